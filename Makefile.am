@@ -7,7 +7,7 @@ AM_LDFLAGS = $(P2P_LDFLAGS)
 
 bin_PROGRAMS =
 lib_LTLIBRARIES = libp2popt.la
-noinst_LTLIBRARIES = libcore.la
+noinst_LTLIBRARIES = libinternal.la
 noinst_HEADERS =
 check_PROGRAMS =
 noinst_PROGRAMS =
@@ -43,7 +43,7 @@ substitute = sed -e 's|[@]prefix[@]|$(prefix)|' -e 's|[@]exec_prefix[@]|$(exec_p
 always:
 p2popt.pc: $(srcdir)/p2popt.pc.in always
 	$(AM_V_at)$(substitute) $(srcdir)/p2popt.pc.in | cmp -s - $@ || $(substitute) $(srcdir)/p2popt.pc.in >$@
-src/base/locate.lo: p2popt.pc
+src/core/base/locate.lo: p2popt.pc
 
 # Folders that are ours alone, if nobody has put anything else there.
 uninstall-hook:
@@ -55,8 +55,8 @@ uninstall-hook:
 	find "$(DESTDIR)$(docdir)/examples" -depth -type d -exec rmdir {} \; 2>/dev/null || :
 	rmdir "$(DESTDIR)$(docdir)" 2>/dev/null || :
 
-# libcore.la holds every object; the installed library exports P2P_API of it, the unit tests see all of it.
-libcore_la_SOURCES =
+# libinternal.la holds every object; the installed library exports P2P_API of it, the unit tests see all of it.
+libinternal_la_SOURCES =
 library_libs = $(ZMQ_LIBS) $(SODIUM_LIBS)
 if WITH_BLAS
 library_libs += $(BLAS_LIBS) $(LAPACKE_LIBS)
@@ -67,9 +67,9 @@ endif
 if WITH_FORMATS
 library_libs += $(EXPAT_LIBS) $(ZLIB_LIBS) $(MINIZIP_LIBS) $(JANSSON_LIBS)
 endif
-libcore_la_LIBADD = $(library_libs)
+libinternal_la_LIBADD = $(library_libs)
 libp2popt_la_SOURCES =
-libp2popt_la_LIBADD = libcore.la
+libp2popt_la_LIBADD = libinternal.la
 libp2popt_la_LDFLAGS = $(AM_LDFLAGS) -version-info $(P2P_VERSION_INFO) -no-undefined $(P2P_LIBRARY_LDFLAGS)
 EXTRA_libp2popt_la_DEPENDENCIES = libp2popt.map
 
@@ -80,36 +80,44 @@ libp2popt.map: $(unstableinclude_HEADERS) $(srcdir)/configure.ac
 		(cd $(srcdir) && $(SED) -n 's/^P2P_API [^(]*\(p2p_[a-z0-9_]*\)(.*/\1;/p' $(unstableinclude_HEADERS)) && \
 		echo '}; P2POPT_2 { global: p2p_*; local: *; };'; } >$@.new && mv -f $@.new $@
 
+# The lists say which members of each family the library has. The core includes nothing else from outside.
+EXTRA_DIST += src/aggregators.def src/compressors.def src/methods.def src/providers.def
+
 include include/local.mk
-include src/base/local.mk
-include src/compress/local.mk
-include src/topology/local.mk
-include src/aggregate/local.mk
-include src/data/local.mk
-include src/problem/local.mk
-include src/statistics/local.mk
-include src/study/local.mk
-include src/model/local.mk
-include src/solve/local.mk
-include src/attack/local.mk
-include src/collective/local.mk
-include src/engine/local.mk
-include src/method/local.mk
-include src/wire/local.mk
-include src/transport/local.mk
-include src/swarm/local.mk
-include src/launch/local.mk
-include src/meeting/local.mk
-include src/choose/local.mk
-include src/compare/local.mk
-include src/rule/local.mk
-include src/privacy/local.mk
-include src/node/local.mk
-include src/search/local.mk
-include src/sim/local.mk
-include src/channel/local.mk
+include src/core/base/local.mk
+include src/core/aggregate/local.mk
+include src/core/attack/local.mk
+include src/core/channel/local.mk
+include src/core/collective/local.mk
+include src/core/compress/local.mk
+include src/core/engine/local.mk
+include src/core/method/local.mk
+include src/core/node/local.mk
+include src/core/problem/local.mk
+include src/core/search/local.mk
+include src/core/sim/local.mk
+include src/core/swarm/local.mk
+include src/core/topology/local.mk
+include src/core/transport/local.mk
+include src/core/wire/local.mk
+include src/catalogue/aggregators/local.mk
+include src/catalogue/compressors/local.mk
+include src/catalogue/methods/local.mk
+include src/tables/data/local.mk
+include src/tables/model/local.mk
+include src/tables/privacy/local.mk
+include src/tables/problems/local.mk
+include src/tables/provider/local.mk
+include src/tables/rule/local.mk
+include src/tables/site/local.mk
+include src/tables/solve/local.mk
+include src/tables/statistics/local.mk
+include src/tables/study/local.mk
+include src/start/choose/local.mk
+include src/start/launch/local.mk
+include src/start/meeting/local.mk
 include src/averager/local.mk
-include src/site/local.mk
+include src/compare/local.mk
 include apps/p2popt/common/local.mk
 include apps/p2popt/local.mk
 include apps/p2popt-lab/local.mk

@@ -68,7 +68,7 @@ AM_CONDITIONAL([SANITIZE], [test "x$enable_sanitize" = xyes])
 AM_CONDITIONAL([FUZZ], [test "x$enable_fuzz" = xyes])
 AC_SUBST([P2P_CFLAGS])
 
-# Kernels for several instruction sets in one library (src/base/numeric/clones.h).
+# Kernels for several instruction sets in one library (src/core/base/numeric/clones.h).
 AC_CACHE_CHECK([whether $CC takes target_clones], [p2p_cv_target_clones],
   [p2p_saved_CFLAGS=$CFLAGS
   CFLAGS="$CFLAGS $P2P_CFLAGS -Werror"

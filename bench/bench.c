@@ -1,6 +1,6 @@
 #include "bench.h"
 
-#include "base/long_memory.h"
+#include "core/base/long_memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
  * undisturbed run. The last rows compare LARGE nodes with NODES on a tiny problem. There, only single nodes crash.
  */
 #include "bench.h"
-#include "sim/sim_run.h"
+#include "core/sim/sim_run.h"
 
 #include <math.h>
 #include <p2popt/random.h>

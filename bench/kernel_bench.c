@@ -6,9 +6,9 @@
  */
 #include "bench.h"
 
-#include "compress/collective.h"
-#include "compress/kernels/hadamard.h"
-#include "compress/measured_error.h"
+#include "core/compress/collective.h"
+#include "core/compress/kernels/hadamard.h"
+#include "core/compress/measured_error.h"
 
 #include <cblas.h>
 #include <p2popt.h>

@@ -1,8 +1,8 @@
 /* Seconds in which a site encodes and masks one Hessian. The yardstick is the Hessian of a logistic regression. */
 #include "bench.h"
-#include "site/fixed_point.h"
-#include "site/masked_sums.h"
-#include "site/pair_masks.h"
+#include "tables/site/fixed_point.h"
+#include "tables/site/masked_sums.h"
+#include "tables/site/pair_masks.h"
 
 #include <p2popt/problem.h>
 #include <p2popt/random.h>

@@ -14,7 +14,7 @@ NODES, NEIGHBOURS = 8, 2
 SWARM = f"""--nodes {NODES} --topology ring --method acold --tolerance 1e-10 --rounds 20000 --report-every 20000
     --data sample:breast-cancer --problem logistic:lambda=1e-3 --shard by-label --optimum none --quiet --json"""
 IN_NAMESPACE = 'ip link set lo up mtu 1500; "$@" >run.json; cat /proc/net/dev >dev; cat /proc/net/netstat >netstat'
-HEADER, FRAME, TCP_IP = 6, 35, 52  # bytes; see src/wire/short_header.h and src/transport/traffic.c
+HEADER, FRAME, TCP_IP = 6, 35, 52  # bytes; see src/core/wire/short_header.h and src/core/transport/traffic.c
 
 
 def run(tool):

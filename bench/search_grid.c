@@ -6,10 +6,10 @@
  */
 #include "lockstep.h"
 
-#include "method/method_family.h"
-#include "problem/built_in.h"
-#include "search/search.h"
-#include "swarm/catalogue.h"
+#include "core/method/method_family.h"
+#include "core/search/search.h"
+#include "core/swarm/catalogue.h"
+#include "tables/problems/built_in.h"
 
 #include <p2popt/unstable/topology_details.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* Each loop twice, from techniques.inc. */
 #include "techniques.h"
 
-#include "base/numeric/clones.h"
 #include "bench.h"
+#include "core/base/numeric/clones.h"
 
 #include <p2popt/random.h>
 #include <stdint.h>

@@ -1,4 +1,4 @@
-# What the operating system, its C library and its linker offer beyond POSIX. src/base/os/ replaces what is missing.
+# What the operating system, its C library and its linker offer beyond POSIX. src/core/base/os/ replaces what is missing.
 
 # P2P_CHECK_FEATURE(NAME, HEADERS, STATEMENTS): define HAVE_NAME if the statements compile and link.
 AC_DEFUN([P2P_CHECK_FEATURE], [

@@ -36,7 +36,7 @@ check-long: test-programs
 	+@logs=$$($(select_suites) "$(quick)" $(TEST_LOGS)) && logs=$$(printf '%s\n' $(TEST_LOGS) | grep -vxF "$$logs") && \
 		$(make_logs)
 
-# The suites whose result depends most on the compiler, or on the replacements in src/base/os.
+# The suites whose result depends most on the compiler, or on the replacements in src/core/base/os.
 portable = api transports golden base aggregate compress contract_compressors meeting tool transport wire cli
 .PHONY: check-portable
 check-portable: test-programs
@@ -50,7 +50,7 @@ endif
 %D%/results.log: message_digests$(EXEEXT)
 %D%/python.log %D%/python-extras.log %D%/frameworks.log %D%/bench.log %D%/web.log: $(python_DATA)
 
-# One program per module: NAME_SOURCES, then TESTS. They see the internals through libcore.la.
+# One program per module: NAME_SOURCES, then TESTS. They see the internals through libinternal.la.
 check_LTLIBRARIES += libunit.la
 libunit_la_SOURCES = %D%/unit/runner.c %D%/unit/runner.h
 libunit_la_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/tests/unit
@@ -58,7 +58,7 @@ libunit_la_CFLAGS = $(AM_CFLAGS) $(CHECK_CFLAGS)
 libunit_la_LIBADD = libdense.la
 unit_cppflags = $(AM_CPPFLAGS) -I$(top_srcdir)/tests/unit
 unit_cflags = $(AM_CFLAGS) $(CHECK_CFLAGS)
-unit_ldadd = libunit.la $(core_ldadd) $(CHECK_LIBS)
+unit_ldadd = libunit.la $(internal_ldadd) $(CHECK_LIBS)
 
 # Programs in which the library's n-th allocation fails.
 failing_memory_sources = %D%/unit/failing_memory.c %D%/unit/failing_memory.h
@@ -185,21 +185,21 @@ EXTRA_DIST += %D%/swarm_lib.sh %D%/results.txt
 # Digests of the messages of every method, for results.sh.
 check_PROGRAMS += message_digests
 message_digests_SOURCES = %D%/message_digests.c
-message_digests_LDADD = $(core_ldadd)
+message_digests_LDADD = $(internal_ldadd)
 message_digests_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2pi_engine_hear
 EXTRA_DIST += %D%/messages.txt
 
 # Problems that give no constant, for random_problems.py.
 check_PROGRAMS += own_problem
 own_problem_SOURCES = %D%/own/own_problem.c
-own_problem_LDADD = $(core_ldadd)
+own_problem_LDADD = $(internal_ldadd)
 %D%/own/random_problems.log: own_problem$(EXEEXT)
 EXTRA_DIST += %D%/own/random_problems.py %D%/own/random_trees.py
 
 # Problems with local variables over failing links. python-extras.sh compares the results with scipy.
 check_PROGRAMS += quadratic_swarm
 quadratic_swarm_SOURCES = %D%/local/quadratic_program.c %D%/local/quadratic_program.h %D%/local/quadratic_swarm.c
-quadratic_swarm_LDADD = $(core_ldadd)
+quadratic_swarm_LDADD = $(internal_ldadd)
 %D%/python-extras.log: quadratic_swarm$(EXEEXT) charge$(EXEEXT) localise$(EXEEXT)
 
 EXTRA_DIST += %D%/study %D%/swarm/fits %D%/swarm/meeting %D%/swarm/sites %D%/wheel

@@ -2,7 +2,7 @@
  * For tests/results.sh. Each line of the input begins with a method. The output has the method, and a digest of all
  * payloads that the nodes of a simulated ring, star and complete graph receive. "-": the run was refused.
  */
-#include "engine/engine.h"
+#include "core/engine/engine.h"
 
 #include <p2popt.h>
 #include <stdio.h>

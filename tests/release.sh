@@ -16,7 +16,7 @@ has CITATION.cff "version: $version"
 has NEWS "p2popt $version ($date)"
 check "make record-release has recorded $version" test -d "$SRCDIR/tests/compatibility/releases/$version"
 
-has src/wire/header.h "P2PI_PROTOCOL = $number "
+has src/core/wire/header.h "P2PI_PROTOCOL = $number "
 has debian/control "Package: libp2popt$number"
 has "debian/libp2popt$number.install" libp2popt.so
 has python/p2popt/_library.py "\"libp2popt.so.$number\""

@@ -50,9 +50,9 @@ cat >"$work/tree/configure" <<'SH'
 if [ -e "$work/has-check" ]; then result='ok   a 1 s 1 tests'; else result='FAIL a 1 s 1 tests, 1 failed'; fi
 mkdir -p src tests/unit
 cat >Makefile <<MAKE
-all test-programs: libcore.la
-libcore.la:
-	echo "build ${PWD##*/}" >>$work/done && touch libcore.la
+all test-programs: libinternal.la
+libinternal.la:
+	echo "build ${PWD##*/}" >>$work/done && touch libinternal.la
 check check-abi check-arm64 check-bench check-claims check-launch check-long check-portable check-quick check-valgrind: all
 	echo "\$@ ${PWD##*/}" >>$work/done && [ ${PWD##*/} != "\$\$DIES" ] && echo "$result"
 check-frameworks: all

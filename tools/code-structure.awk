@@ -4,10 +4,14 @@
 #
 # A file depends on another if it includes it, or if it uses a function or a table that the other defines.
 # The format of EXCEPTIONS is described in src/layer-exceptions.
-BEGIN { LONGEST = 80; SHORT = 25; SHORT_SHARE = 0.9 }
+BEGIN { LONGEST = 80; SHORT = 25; SHORT_SHARE = 0.9; METHODS = "^(core/method|catalogue/methods)(/[^.]|$)" }
 
 function complain(text) { print text; failed = 1 }
-function module_of(path,    part) { split(path, part, "/"); return part[2] }
+# A module is a program of apps/, or a folder of src/ at a depth of at most 2.
+function module_of(path,    name, count) {
+    count = split(path, name, "/")
+    return name[1] == "src" && count > 3 ? name[2] "/" name[3] : name[2]
+}
 
 function depend(from, to, cause) {
     if (from != to && module_of(from) == module_of(to) && !((from, to) in edge)) {
@@ -57,9 +61,9 @@ FNR == 1 { file[++files] = here = FILENAME }
 /^#include ["<]/ {
     header = substr($2, 2, length($2) - 2)
     depend(here, (here ~ /^src/ ? "src" : "apps/" module_of(here)) "/" header, "#include")
-    if (module_of(here) == "method" && $2 ~ /^"|\// && $2 !~ /^("method\/[^.]|<p2popt\/|<sys\/)/ &&
+    if (module_of(here) ~ METHODS && $2 ~ /^"|\// && $2 !~ /^(<p2popt\/|<sys\/|"methods\.def)/ && header !~ METHODS &&
         !((FILENAME, header ":") in private))
-        complain(FILENAME ": includes " header ": methods may include only public headers and method/")
+        complain(FILENAME ": includes " header ": methods may include only public headers and those of methods")
 }
 
 { $0 = code_of($0) }

@@ -6,16 +6,12 @@
 function complain(text) { print text; failed = 1 }
 function refuse(why) { complain(FILENAME ":" FNR ": includes " header ", " why) }
 
-# The first `depth` folders of a path below src/, or "" if it has fewer.
-function folder_of(path, depth,    part) {
-    if (split(path, part, "/") <= depth)
-        return ""
-    return depth == 1 ? part[1] : part[1] "/" part[2]
-}
+# Returns "" for a path without a folder.
+function parent_of(path) { return sub(/\/[^\/]*$/, "", path) ? path : "" }
 
-function read_layer(    layer, i) {
+function read_layer(    layer, folder, i) {
     layer = substr($1, 1, length($1) - 1)
-    if ($1 !~ /^[a-z_]+(\/[a-z_]+)?:$/)
+    if ($1 !~ /^[a-z_]+(\/[a-z_]+)*:$/)
         complain(FILENAME ":" FNR ": expected \"FOLDER: FOLDER...\"")
     for (i = 2; i <= NF; i++) {
         if (!($i in layers))
@@ -24,34 +20,42 @@ function read_layer(    layer, i) {
     }
     layers[layer]
     allowed[layer, layer]
-    if (layer ~ /\//)
-        ordered[folder_of(layer, 1)]
+    for (folder = parent_of(layer); folder != ""; folder = parent_of(folder))
+        divided[folder]
 }
 
-# The line of LAYERS that governs the includes of a file, in addition to the line of its module.
-function layer_of(path) {
-    return folder_of(path, 1) in ordered && folder_of(path, 2) != "" ? folder_of(path, 2) : folder_of(path, 1)
+# The folder whose line governs a file below src/. If one subfolder of a folder has a line, all of them need one.
+function layer_of(path,    name, count, layer, i) {
+    count = split(path, name, "/")
+    layer = count > 1 ? name[1] : ""
+    for (i = 2; i < count && layer in divided; i++)
+        layer = layer "/" name[i]
+    return layer
 }
 
-function check_library(path,    from, to) {
-    from = folder_of(path, 1)
-    to = folder_of(header, 1)
+function is_allowed(from, to) {
+    for (; to != ""; to = parent_of(to))
+        if ((from, to) in allowed)
+            return 1
+    return 0
+}
+
+function check_library(path) {
     if (!(("src/" header) in files))
         return refuse("expected the path of a file below src/")
-    if ((from, to) in allowed && layer_of(path) != from) {
-        if (from == to)
-            to = layer_of(header)
-        from = layer_of(path)
-    }
-    if (!((from, to) in allowed))
-        refuse("but src/layers does not allow " to " in " from)
+    if (header ~ /^[a-z_]+\.def$/)
+        return
+    if (path ~ /^core\// && header !~ /^core\//)
+        refuse("which is outside the core")
+    else if (!is_allowed(layer_of(path), layer_of(header)))
+        refuse("but src/layers does not allow " layer_of(header) " in " layer_of(path))
 }
 
 BEGIN {
     for (i = 3; i < ARGC; i++) {
         files[ARGV[i]]
         name = ARGV[i]
-        if (sub(/^apps\/[^\/]+\//, "", name) || sub(/^src\/base\/(dense|os|json)\//, "", name))
+        if (sub(/^apps\/[^\/]+\//, "", name) || sub(/^src\/core\/base\/(dense|os|json)\//, "", name))
             for_programs[name]
     }
 }
@@ -66,22 +70,22 @@ match($0, /^[ \t]*#[ \t]*include[ \t]*["<]/) {
     if (("include/" header) in files || header == "config.h")
         next
     if (!quoted && !(header in portable) && FILENAME !~ platform)
-        refuse("which is not in tools/portable-headers: put the call into src/base/os/")
+        refuse("which is not in tools/portable-headers: put the call into src/core/base/os/")
     else if (quoted && FILENAME ~ /^src\//)
         check_library(substr(FILENAME, 5))
     else if (quoted && !(FILENAME ~ /^apps\// && header in for_programs))
-        refuse("which is private: expected a public header, or in a program also one of apps/, src/base/dense/, src/base/os/ or src/base/json/")
+        refuse("which is private: expected a public header, or in a program also one of apps/, or of dense/, os/ or json/ in src/core/base/")
 }
 
 END {
     for (file in files)
-        if (sub(/^src\//, "", file))
-            used[layer_of(file)] = used[folder_of(file, 1)] = 1
+        if (sub(/^src\//, "", file) && file !~ /^[a-z_]+\.def$/)
+            used[layer_of(file)]
     for (layer in used)
         if (!(layer in layers))
             complain(ARGV[1] ": no line for src/" layer)
     for (layer in layers)
-        if (!(layer in used))
+        if (!(layer in used) && !(layer in divided))
             complain(ARGV[1] ": no folder src/" layer)
     exit failed
 }

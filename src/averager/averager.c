@@ -1,11 +1,11 @@
 /* The functions of p2popt/averager.h. They check the call, and drive the protocol over the channel. */
 #include "averager/averager_protocol.h"
 #include "averager/averager_swarm.h"
-#include "base/clock.h"
-#include "base/fail.h"
-#include "base/host.h"
-#include "base/sized.h"
-#include "node/drive.h"
+#include "core/base/clock.h"
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "core/base/sized.h"
+#include "core/node/drive.h"
 
 #include <math.h>
 #include <stdio.h>

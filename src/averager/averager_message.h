@@ -12,7 +12,7 @@
 #ifndef P2PI_AVERAGER_MESSAGE_H
 #define P2PI_AVERAGER_MESSAGE_H
 
-#include "base/cursor.h"
+#include "core/base/cursor.h"
 
 #include <p2popt/averager.h>
 

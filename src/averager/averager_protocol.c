@@ -1,7 +1,7 @@
 #include "averager/averager_protocol.h"
 
 #include "averager/view_change.h"
-#include "base/fail.h"
+#include "core/base/fail.h"
 
 p2p_status
 p2pi_protocol_init(p2pi_averager_protocol *self, p2pi_arena *arena)

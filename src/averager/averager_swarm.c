@@ -1,7 +1,7 @@
 #include "averager/averager_swarm.h"
 
-#include "base/spec.h"
-#include "channel/channel_swarm.h"
+#include "core/base/spec.h"
+#include "core/channel/channel_swarm.h"
 
 #include <math.h>
 #include <p2popt/unstable/swarm_details.h>

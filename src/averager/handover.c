@@ -1,6 +1,6 @@
 #include "averager/handover.h"
 
-#include "base/fail.h"
+#include "core/base/fail.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -1,4 +1,4 @@
-libcore_la_SOURCES += \
+libinternal_la_SOURCES += \
 	%D%/averager.c \
 	%D%/averager_message.c %D%/averager_message.h \
 	%D%/averager_protocol.c %D%/averager_protocol.h \

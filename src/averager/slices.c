@@ -1,7 +1,7 @@
 #include "averager/slices.h"
 
-#include "base/fail.h"
-#include "compress/coding/varint.h"
+#include "core/base/fail.h"
+#include "core/compress/coding/varint.h"
 
 #include <math.h>
 #include <sys/param.h>

@@ -1,10 +1,10 @@
 #include "averager/slicing.h"
 
-#include "base/crc32.h"
-#include "base/fail.h"
-#include "compress/coding/varint.h"
-#include "compress/wrappers/layer_choices.h"
-#include "swarm/granularity.h"
+#include "core/base/crc32.h"
+#include "core/base/fail.h"
+#include "core/compress/coding/varint.h"
+#include "core/compress/wrappers/layer_choices.h"
+#include "core/swarm/granularity.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -7,9 +7,9 @@
 #ifndef P2PI_SLICING_H
 #define P2PI_SLICING_H
 
-#include "channel/channel.h"
-#include "collective/pool.h"
-#include "swarm/description.h"
+#include "core/channel/channel.h"
+#include "core/collective/pool.h"
+#include "core/swarm/description.h"
 
 #include <p2popt/averager.h>
 

@@ -1,9 +1,9 @@
 /* Each call of p2p_comparison_next tries one more candidate of each contestant. The last trials measure. */
-#include "base/grow.h"
-#include "base/host.h"
-#include "base/sized.h"
 #include "compare/comparison_table.h"
 #include "compare/grid_search.h"
+#include "core/base/grow.h"
+#include "core/base/host.h"
+#include "core/base/sized.h"
 
 #include <math.h>
 #include <p2popt/unstable/comparison.h>

@@ -1,7 +1,7 @@
 #include "compare/comparison_table.h"
 
-#include "base/decimal.h"
-#include "base/text.h"
+#include "core/base/decimal.h"
+#include "core/base/text.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #include "compare/grid_search.h"
 
-#include "base/decimal.h"
-#include "base/grow.h"
+#include "core/base/decimal.h"
+#include "core/base/grow.h"
 
 #include <math.h>
 

@@ -1,7 +1,7 @@
 #include "compare/grid_text.h"
 
-#include "base/decimal.h"
-#include "base/text.h"
+#include "core/base/decimal.h"
+#include "core/base/text.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-libcore_la_SOURCES += \
+libinternal_la_SOURCES += \
 	%D%/comparison.c \
 	%D%/comparison_table.c %D%/comparison_table.h \
 	%D%/grid_search.c %D%/grid_search.h \

@@ -1,5 +1,5 @@
 /* Statistics over seeds. Scores are often skewed or infinite, so no function here takes their mean. */
-#include "statistics/distributions.h"
+#include "tables/statistics/distributions.h"
 
 #include <math.h>
 #include <p2popt/unstable/comparison.h>

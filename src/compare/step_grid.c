@@ -1,7 +1,7 @@
 /* The default grid of a method. */
-#include "base/decimal.h"
-#include "base/host.h"
-#include "base/spec.h"
+#include "core/base/decimal.h"
+#include "core/base/host.h"
+#include "core/base/spec.h"
 
 #include <p2popt/unstable/comparison.h>
 #include <p2popt/unstable/listing.h>

@@ -5,7 +5,7 @@ EXTRA_DIST += %D%/releases
 
 check_PROGRAMS += recorded_swarm
 recorded_swarm_SOURCES = %D%/recorded_swarm.c
-recorded_swarm_LDADD = $(core_ldadd)
+recorded_swarm_LDADD = $(internal_ldadd)
 recorded_swarm_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2p_random_normal,--wrap=p2pi_hello_compare
 %D%/compatibility.log: recorded_swarm$(EXEEXT)
 

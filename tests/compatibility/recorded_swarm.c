@@ -6,7 +6,7 @@
  *     report      the round of each report of node 0
  *     solution    rank, index and value of each entry of the last iterates
  */
-#include "wire/hello.h"
+#include "core/wire/hello.h"
 
 #include <p2popt.h>
 #include <stdio.h>

@@ -11,7 +11,7 @@
 #include "message_digests.h"
 #include "runner.h"
 
-#include "base/numeric/philox.h"
+#include "core/base/numeric/philox.h"
 
 #include <math.h>
 #include <p2popt/compressor.h>

@@ -1,6 +1,6 @@
 #include "compressor_specs.h"
 
-#include "compress/compressor_registry.h"
+#include "core/compress/compressor_registry.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 #include "processes.h"
 
-#include "base/fail.h"
-#include "node/drive.h"
-#include "node/protocol/components.h"
-#include "swarm/description.h"
-#include "transport/zmq/zmq_link.h"
+#include "core/base/fail.h"
+#include "core/node/drive.h"
+#include "core/node/protocol/components.h"
+#include "core/swarm/description.h"
+#include "core/transport/zmq/zmq_link.h"
 
 #include <arpa/inet.h>
 #include <cblas.h>

@@ -1,6 +1,6 @@
 #include "relay.h"
 
-#include "base/clock.h"
+#include "core/base/clock.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,6 +1,6 @@
 #include "spoiler.h"
 
-#include "wire/header.h"
+#include "core/wire/header.h"
 
 #include <poll.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef SPOILER_H
 #define SPOILER_H
 
-#include "node/protocol/machine.h"
+#include "core/node/protocol/machine.h"
 
 typedef enum {
     SPOIL_NOTHING,

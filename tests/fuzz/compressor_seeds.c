@@ -4,7 +4,7 @@
  */
 #include "compressor_specs.h"
 
-#include "compress/collective.h"
+#include "core/compress/collective.h"
 
 #include <ctype.h>
 #include <p2popt/random.h>

@@ -5,8 +5,8 @@
  * byte for each of its tasks, and the network takes one for each forgery and one for the end of a hop.
  */
 #include "averager/averager_message.h"
-#include "base/text.h"
-#include "channel/channel.h"
+#include "core/base/text.h"
+#include "core/channel/channel.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /* Cards, and the messages of a meeting that carry them. What is read is printable, and is written as the same bytes. */
-#include "base/text.h"
-#include "meeting/meeting_message.h"
+#include "core/base/text.h"
+#include "start/meeting/meeting_message.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Checkpoints of a node: as they stand, then with the length and the sum that belong to them. */
-#include "node/state/checkpoint_file.h"
+#include "core/node/state/checkpoint_file.h"
 
-#include "base/cursor.h"
+#include "core/base/cursor.h"
 
 #include <sodium.h>
 #include <stdlib.h>

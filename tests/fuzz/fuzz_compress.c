@@ -10,7 +10,7 @@
  */
 #include "compressor_specs.h"
 
-#include "compress/collective.h"
+#include "core/compress/collective.h"
 
 #include <p2popt/unstable/compressor_frames.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #define _GNU_SOURCE /* memfd_create */
 #include "fuzz_data.h"
 
-#include "data/dataset.h"
+#include "tables/data/dataset.h"
 
 #include <math.h>
 #include <stdio.h>

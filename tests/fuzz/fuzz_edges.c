@@ -1,7 +1,7 @@
 /* Graph files of all text formats, written back as edge lists. */
 #include "fuzz_topology.h"
 
-#include "topology/files/graph_files.h"
+#include "core/topology/files/graph_files.h"
 
 #include <p2popt/unstable/topology_details.h>
 

@@ -1,7 +1,7 @@
 /* The settings that a guest receives. If they are accepted, they name only the file of the guest, and keep CURVE. */
-#include "base/text.h"
-#include "data/origin.h"
-#include "meeting/offer.h"
+#include "core/base/text.h"
+#include "start/meeting/offer.h"
+#include "tables/data/origin.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* The input is the reply of both kinds of proxies and then of a relay. It is also the URL of a proxy, and no_proxy. */
-#include "base/clock.h"
-#include "base/text.h"
-#include "transport/dial/dial.h"
-#include "transport/dial/proxy_dialogue.h"
+#include "core/base/clock.h"
+#include "core/base/text.h"
+#include "core/transport/dial/dial.h"
+#include "core/transport/dial/proxy_dialogue.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Swarm descriptions: what is read is written, and reads back the same. */
 #define _GNU_SOURCE /* memfd_create */
-#include "swarm/description.h"
+#include "core/swarm/description.h"
 
 #include <p2popt/swarm.h>
 #include <p2popt/unstable/study.h>

@@ -1,7 +1,7 @@
 /* Tickets. An input is a text, and also the bytes before a valid checksum. A ticket that is read can be written again. */
-#include "base/text.h"
-#include "meeting/base32.h"
-#include "meeting/ticket.h"
+#include "core/base/text.h"
+#include "start/meeting/base32.h"
+#include "start/meeting/ticket.h"
 
 #include <sodium.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 #include "fuzz_topology.h"
 
-#include "topology/graph.h"
+#include "core/topology/graph.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #include <p2popt/unstable/topology_details.h>
 #include <stdint.h>
 
-#include "topology/edges.h"
+#include "core/topology/edges.h"
 
 typedef p2p_status graph_parser(p2pi_edges *out, const char *path, const uint8_t *bytes, size_t len);
 

@@ -1,6 +1,6 @@
 /* What a node makes of messages, from the first hello on. */
 #include "fuzz_wire.h"
-#include "wire/short_header.h"
+#include "core/wire/short_header.h"
 
 #include <stdlib.h>
 #include <string.h>

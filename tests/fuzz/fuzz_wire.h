@@ -10,7 +10,7 @@
 
 #include "post_office.h"
 
-#include "wire/header.h"
+#include "core/wire/header.h"
 
 #include <stdlib.h>
 

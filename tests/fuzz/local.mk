@@ -33,88 +33,88 @@ fuzz_compress_SOURCES = %D%/fuzz_compress.c tests/contract/compressor_specs.c te
 	$(fuzz_driver)
 fuzz_compress_CPPFLAGS = $(fuzz_cppflags) -I$(top_srcdir)/tests/contract -DFUZZ_CORPUS=\"compress\"
 fuzz_compress_LDFLAGS = $(fuzz_ldflags)
-fuzz_compress_LDADD = $(core_ldadd)
+fuzz_compress_LDADD = $(internal_ldadd)
 
 # Writes corpus/compress.
 EXTRA_PROGRAMS += compressor_seeds
 compressor_seeds_SOURCES = %D%/compressor_seeds.c tests/contract/compressor_specs.c tests/contract/compressor_specs.h
 compressor_seeds_CPPFLAGS = $(fuzz_cppflags) -I$(top_srcdir)/tests/contract
-compressor_seeds_LDADD = $(core_ldadd)
+compressor_seeds_LDADD = $(internal_ldadd)
 
 fuzz_averager_SOURCES = %D%/fuzz_averager.c $(fuzz_driver)
 fuzz_averager_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"averager\"
 fuzz_averager_LDFLAGS = $(fuzz_ldflags)
-fuzz_averager_LDADD = $(core_ldadd)
+fuzz_averager_LDADD = $(internal_ldadd)
 
 fuzz_checkpoint_SOURCES = %D%/fuzz_checkpoint.c $(fuzz_driver)
 fuzz_checkpoint_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"checkpoint\"
 fuzz_checkpoint_LDFLAGS = $(fuzz_ldflags)
-fuzz_checkpoint_LDADD = $(core_ldadd)
+fuzz_checkpoint_LDADD = $(internal_ldadd)
 
 fuzz_card_SOURCES = %D%/fuzz_card.c $(fuzz_driver)
 fuzz_card_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"card\"
 fuzz_card_LDFLAGS = $(fuzz_ldflags)
-fuzz_card_LDADD = $(core_ldadd)
+fuzz_card_LDADD = $(internal_ldadd)
 
 fuzz_offer_SOURCES = %D%/fuzz_offer.c $(fuzz_driver)
 fuzz_offer_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"offer\"
 fuzz_offer_LDFLAGS = $(fuzz_ldflags)
-fuzz_offer_LDADD = $(core_ldadd)
+fuzz_offer_LDADD = $(internal_ldadd)
 
 fuzz_ticket_SOURCES = %D%/fuzz_ticket.c $(fuzz_driver)
 fuzz_ticket_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"ticket\"
 fuzz_ticket_LDFLAGS = $(fuzz_ldflags)
-fuzz_ticket_LDADD = $(core_ldadd)
+fuzz_ticket_LDADD = $(internal_ldadd)
 
 fuzz_edges_SOURCES = %D%/fuzz_edges.c %D%/fuzz_topology.c %D%/fuzz_topology.h $(fuzz_driver)
 fuzz_edges_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"edges\"
 fuzz_edges_LDFLAGS = $(fuzz_ldflags)
-fuzz_edges_LDADD = $(core_ldadd)
+fuzz_edges_LDADD = $(internal_ldadd)
 
 fuzz_graphml_SOURCES = %D%/fuzz_graphml.c %D%/fuzz_topology.c %D%/fuzz_topology.h $(fuzz_driver)
 fuzz_graphml_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"graphml\"
 fuzz_graphml_LDFLAGS = $(fuzz_ldflags)
-fuzz_graphml_LDADD = $(core_ldadd)
+fuzz_graphml_LDADD = $(internal_ldadd)
 
 fuzz_csv_SOURCES = %D%/fuzz_csv.c %D%/fuzz_data.c %D%/fuzz_data.h $(fuzz_driver)
 fuzz_csv_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"csv\"
 fuzz_csv_LDFLAGS = $(fuzz_ldflags)
-fuzz_csv_LDADD = $(core_ldadd)
+fuzz_csv_LDADD = $(internal_ldadd)
 
 fuzz_libsvm_SOURCES = %D%/fuzz_libsvm.c %D%/fuzz_data.c %D%/fuzz_data.h $(fuzz_driver)
 fuzz_libsvm_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"libsvm\"
 fuzz_libsvm_LDFLAGS = $(fuzz_ldflags)
-fuzz_libsvm_LDADD = $(core_ldadd)
+fuzz_libsvm_LDADD = $(internal_ldadd)
 
 fuzz_model_SOURCES = %D%/fuzz_model.c $(fuzz_driver)
 fuzz_model_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"model\"
 fuzz_model_LDFLAGS = $(fuzz_ldflags)
-fuzz_model_LDADD = $(core_ldadd)
+fuzz_model_LDADD = $(internal_ldadd)
 
 fuzz_npy_SOURCES = %D%/fuzz_npy.c %D%/fuzz_data.c %D%/fuzz_data.h $(fuzz_driver)
 fuzz_npy_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"npy\"
 fuzz_npy_LDFLAGS = $(fuzz_ldflags)
-fuzz_npy_LDADD = $(core_ldadd)
+fuzz_npy_LDADD = $(internal_ldadd)
 
 fuzz_proxy_SOURCES = %D%/fuzz_proxy.c $(fuzz_driver)
 fuzz_proxy_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"proxy\"
 fuzz_proxy_LDFLAGS = $(fuzz_ldflags)
-fuzz_proxy_LDADD = $(core_ldadd)
+fuzz_proxy_LDADD = $(internal_ldadd)
 
 fuzz_swarm_SOURCES = %D%/fuzz_swarm.c $(fuzz_driver)
 fuzz_swarm_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"swarm\"
 fuzz_swarm_LDFLAGS = $(fuzz_ldflags)
-fuzz_swarm_LDADD = $(core_ldadd)
+fuzz_swarm_LDADD = $(internal_ldadd)
 
 wire_sources = %D%/fuzz_wire.h tests/unit/node/post_office.c tests/unit/node/post_office.h
 wire_cppflags = $(fuzz_cppflags) -I$(top_srcdir)/tests/unit/node
 fuzz_wire_SOURCES = %D%/fuzz_wire.c $(wire_sources) $(fuzz_driver)
 fuzz_wire_CPPFLAGS = $(wire_cppflags) -DFUZZ_CORPUS=\"wire\"
 fuzz_wire_LDFLAGS = $(fuzz_ldflags)
-fuzz_wire_LDADD = $(core_ldadd)
+fuzz_wire_LDADD = $(internal_ldadd)
 
 # Writes corpus/wire.
 EXTRA_PROGRAMS += wire_seeds
 wire_seeds_SOURCES = %D%/wire_seeds.c $(wire_sources)
 wire_seeds_CPPFLAGS = $(wire_cppflags)
-wire_seeds_LDADD = $(core_ldadd)
+wire_seeds_LDADD = $(internal_ldadd)

@@ -2,7 +2,7 @@
 #ifndef COLLECTIVE_ROUND_H
 #define COLLECTIVE_ROUND_H
 
-#include "compress/collective.h"
+#include "core/compress/collective.h"
 
 /** Called for every stage of every node, with its bytes before they are reduced. */
 typedef void collective_look(void *user, size_t node, size_t stage, const p2pi_stage *what, const uint8_t *bytes);

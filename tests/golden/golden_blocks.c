@@ -5,7 +5,7 @@
 #include "golden.h"
 #include "lockstep.h"
 
-#include "engine/step_schedule.h"
+#include "core/engine/step_schedule.h"
 
 #include <math.h>
 #include <stdio.h>

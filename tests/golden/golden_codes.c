@@ -1,11 +1,11 @@
 /* Codes that come from papers on systems: one case a file, known by the keys it has. */
 #include "golden.h"
 
-#include "compress/coding/gap_classes.h"
-#include "compress/coding/generalised_normal.h"
-#include "compress/coding/huffman.h"
-#include "compress/wrappers/peeling.h"
-#include "problem/random_network.h"
+#include "catalogue/compressors/sparsifiers/gap_classes.h"
+#include "catalogue/compressors/wrappers/peeling.h"
+#include "core/compress/coding/generalised_normal.h"
+#include "core/compress/coding/huffman.h"
+#include "tables/problems/random_network.h"
 
 #include <math.h>
 #include <p2popt/unstable/compressor_frames.h>

@@ -3,11 +3,11 @@
 
 #include "golden_hex.h"
 
-#include "compress/coding/index_section.h"
-#include "compress/coding/integer_codes.h"
-#include "compress/coding/range_coder.h"
-#include "compress/coding/value_section.h"
-#include "compress/kernels/reals.h"
+#include "core/compress/coding/index_section.h"
+#include "core/compress/coding/integer_codes.h"
+#include "core/compress/coding/range_coder.h"
+#include "core/compress/coding/value_section.h"
+#include "core/compress/kernels/reals.h"
 
 #include <math.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 #include "golden_collective.h"
 
-#include "base/text.h"
 #include "collective_round.h"
-#include "compress/frames/stage_fields.h"
+#include "core/base/text.h"
+#include "core/compress/frames/stage_fields.h"
 #include "golden_hex.h"
 
 #include <math.h>

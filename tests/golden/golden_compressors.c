@@ -1,7 +1,7 @@
 /* Compressors: plain cases, sequences of those with memory, malformed messages, refused inputs. */
 #include "golden.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
 #include "golden_collective.h"
 #include "golden_hex.h"
 

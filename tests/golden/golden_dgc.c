@@ -3,7 +3,7 @@
 #include "golden_hex.h"
 #include "lockstep.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
 
 #include <math.h>
 #include <p2popt/unstable/compressor_frames.h>

@@ -3,11 +3,11 @@
 #include "golden_diagonal.h"
 #include "lockstep.h"
 
-#include "base/option_value.h"
-#include "base/spec.h"
-#include "base/text.h"
-#include "compress/compressor_table.h"
-#include "method/method_family.h"
+#include "core/base/option_value.h"
+#include "core/base/spec.h"
+#include "core/base/text.h"
+#include "core/compress/compressor_table.h"
+#include "core/method/method_family.h"
 
 #include <math.h>
 #include <p2popt/unstable/topology_details.h>

@@ -1,7 +1,7 @@
 /* Golden cases of single problems: data, points, and what each node's oracle answers there. */
 #include "golden.h"
 
-#include "problem/built_in.h"
+#include "tables/problems/built_in.h"
 
 #include <math.h>
 #include <stdio.h>

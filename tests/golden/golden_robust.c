@@ -6,8 +6,8 @@
 #include "golden_diagonal.h"
 #include "lockstep.h"
 
-#include "attack/attack.h"
-#include "base/text.h"
+#include "core/attack/attack.h"
+#include "core/base/text.h"
 
 #include <math.h>
 #include <p2popt/unstable/topology_details.h>

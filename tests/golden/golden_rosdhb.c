@@ -6,7 +6,7 @@
 #include "golden_diagonal.h"
 #include "lockstep.h"
 
-#include "attack/attack.h"
+#include "core/attack/attack.h"
 
 #include <math.h>
 #include <p2popt/unstable/topology_details.h>

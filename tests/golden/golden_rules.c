@@ -1,8 +1,8 @@
 /* Aggregation rules, pre-aggregators and attacks, each applied once ("kind": hub, gossip, pre, attack). */
 #include "golden.h"
 
-#include "attack/attack.h"
-#include "base/text.h"
+#include "core/attack/attack.h"
+#include "core/base/text.h"
 
 #include <math.h>
 #include <p2popt/random.h>

@@ -6,7 +6,7 @@
  */
 #include "golden.h"
 
-#include "base/arena.h"
+#include "core/base/arena.h"
 
 #include <dirent.h>
 #include <math.h>

@@ -5,10 +5,10 @@
 #include "golden_affine.h"
 #include "lockstep.h"
 
-#include "attack/attack.h"
-#include "base/option_value.h"
-#include "base/text.h"
-#include "method/method_family.h"
+#include "core/attack/attack.h"
+#include "core/base/option_value.h"
+#include "core/base/text.h"
+#include "core/method/method_family.h"
 
 #include <math.h>
 #include <stdio.h>

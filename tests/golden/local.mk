@@ -30,7 +30,7 @@ tests_golden_golden_run_SOURCES = \
 	%D%/lockstep.c %D%/lockstep.h
 tests_golden_golden_run_CPPFLAGS = $(AM_CPPFLAGS)
 tests_golden_golden_run_CFLAGS = $(AM_CFLAGS) $(JANSSON_CFLAGS)
-tests_golden_golden_run_LDADD = $(core_ldadd) $(JANSSON_LIBS)
+tests_golden_golden_run_LDADD = $(internal_ldadd) $(JANSSON_LIBS)
 dist_check_SCRIPTS += %D%/golden.sh
 EXTRA_DIST += \
 	%D%/accelerated %D%/accelerated.py \

@@ -1,7 +1,7 @@
 #include "lockstep.h"
 
-#include "engine/engine_state.h"
-#include "swarm/catalogue.h"
+#include "core/engine/engine_state.h"
+#include "core/swarm/catalogue.h"
 
 #include <p2popt/random.h>
 

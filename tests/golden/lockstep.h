@@ -2,7 +2,7 @@
 #ifndef LOCKSTEP_H
 #define LOCKSTEP_H
 
-#include "engine/engine.h"
+#include "core/engine/engine.h"
 
 /** The messages of a node in its last hop. */
 typedef struct {

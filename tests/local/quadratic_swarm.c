@@ -10,7 +10,7 @@
  */
 #include "quadratic_program.h"
 
-#include "sim/sim_run.h"
+#include "core/sim/sim_run.h"
 
 #include <p2popt.h>
 #include <stdio.h>

@@ -4,8 +4,8 @@
  */
 #include "compressor_specs.h"
 
-#include "base/crc32.h"
-#include "base/host.h"
+#include "core/base/crc32.h"
+#include "core/base/host.h"
 
 #include <math.h>
 #include <p2popt/compressor.h>

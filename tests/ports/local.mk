@@ -5,7 +5,7 @@ EXTRA_DIST += %D%/arm64.sh
 check_PROGRAMS += decoded_messages
 decoded_messages_SOURCES = %D%/decoded_messages.c tests/contract/compressor_specs.c tests/contract/compressor_specs.h
 decoded_messages_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/tests/contract
-decoded_messages_LDADD = $(core_ldadd)
+decoded_messages_LDADD = $(internal_ldadd)
 
 # Only the kernels need the optimiser, because it could vectorise or contract them. The rest compiles faster without it.
 arm64_tests = tests/golden/golden.sh %D%/arm64.sh

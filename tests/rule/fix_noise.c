@@ -1,5 +1,5 @@
 /* fix_noise TABLE...: gives each table a record with a known secret, so that its studies have the same noise in each run. */
-#include "rule/table_record.h"
+#include "tables/rule/table_record.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,8 +6,8 @@
  *     share MODEL X...
  *     variances MODEL X... INVERSE...
  */
-#include "base/file.h"
-#include "rule/study_rule.h"
+#include "core/base/file.h"
+#include "tables/rule/study_rule.h"
 
 #include <stdio.h>
 #include <stdlib.h>

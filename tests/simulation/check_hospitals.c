@@ -1,9 +1,9 @@
 /* Failures that networks of hospitals report, at their full length. tests/swarm/site_faults.sh has them in processes. */
-#include "collective/route.h"
-#include "engine/engine_state.h"
+#include "core/collective/route.h"
+#include "core/engine/engine_state.h"
+#include "core/node/protocol/components.h"
 #include "episode.h"
 #include "invariants.h"
-#include "node/protocol/components.h"
 #include "runner.h"
 
 #include <stdio.h>

@@ -3,7 +3,7 @@
  * tickets, so a site that waits in vain waits for two weeks.
  */
 #include "cluster.h"
-#include "node/stepping.h"
+#include "core/node/stepping.h"
 #include "random_choice.h"
 #include "runner.h"
 #include "site_tables.h"

@@ -1,13 +1,13 @@
 /* What the members of a study receive. The tests record all frames, shares and sums, and all masks of libsodium. */
+#include "core/wire/bundle.h"
+#include "core/wire/short_header.h"
 #include "random_choice.h"
-#include "rule/table_record.h"
 #include "runner.h"
-#include "site/fixed_point.h"
-#include "site/masked_sums.h"
-#include "study/study_run.h"
 #include "study_cluster.h"
-#include "wire/bundle.h"
-#include "wire/short_header.h"
+#include "tables/rule/table_record.h"
+#include "tables/site/fixed_point.h"
+#include "tables/site/masked_sums.h"
+#include "tables/study/study_run.h"
 
 #include <float.h>
 #include <math.h>

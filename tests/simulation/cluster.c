@@ -1,6 +1,6 @@
 #include "cluster.h"
 
-#include "node/stepping.h"
+#include "core/node/stepping.h"
 
 #include <math.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 #include "episode.h"
 
-#include "base/host.h"
+#include "core/base/host.h"
 #include "invariants.h"
 
 #include <math.h>

@@ -1,7 +1,7 @@
 #include "faults.h"
 
-#include "node/protocol/components.h"
-#include "node/state/checkpoint_file.h"
+#include "core/node/protocol/components.h"
+#include "core/node/state/checkpoint_file.h"
 
 #include <errno.h>
 #include <math.h>

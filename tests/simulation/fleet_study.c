@@ -2,8 +2,8 @@
  * One site must not decide for the others. A fleet of sensors has one troubled member, and the other members must find
  * the mean of the targets that take part.
  */
-#include "base/fail.h"
 #include "cluster.h"
+#include "core/base/fail.h"
 #include "random_choice.h"
 
 #include <stdio.h>

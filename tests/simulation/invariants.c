@@ -1,7 +1,7 @@
 #include "invariants.h"
 
-#include "engine/engine_state.h"
-#include "node/protocol/components.h"
+#include "core/engine/engine_state.h"
+#include "core/node/protocol/components.h"
 
 #include <math.h>
 #include <string.h>

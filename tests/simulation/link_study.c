@@ -1,12 +1,12 @@
 #include "link_study.h"
 
-#include "base/fail.h"
-#include "base/host.h"
-#include "engine/engine_state.h"
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "core/engine/engine_state.h"
+#include "core/method/method_family.h"
+#include "core/node/protocol/components.h"
 #include "faults.h"
 #include "invariants.h"
-#include "method/method_family.h"
-#include "node/protocol/components.h"
 #include "random_choice.h"
 
 #include <stdio.h>

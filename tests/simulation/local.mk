@@ -34,7 +34,7 @@ simulation_SOURCES = %D%/simulate.c $(world_sources) $(study_sources) \
 	apps/p2popt/run/game_output.c apps/p2popt/common/option_names.c apps/p2popt/run/coefficient_table.c \
 	apps/p2popt/run/last_model.c apps/p2popt/run/site_shares.c apps/p2popt/common/terminal.c apps/p2popt/run/slow_run.c
 simulation_CPPFLAGS = $(AM_CPPFLAGS) $(tool_cppflags)
-simulation_LDADD = $(core_ldadd) $(JANSSON_LIBS)
+simulation_LDADD = $(internal_ldadd) $(JANSSON_LIBS)
 simulation_LDFLAGS = $(world_ldflags) -Wl,--wrap=p2pi_study_use
 
 once += %D%/simulate.sh %D%/regressions.sh

@@ -6,10 +6,10 @@
  * - If all sites return with their tables, they end with the results of the first run, bit for bit.
  * - Otherwise all sites end.
  */
-#include "base/fail.h"
+#include "core/base/fail.h"
 #include "random_choice.h"
-#include "study/study_run.h"
 #include "study_cluster.h"
+#include "tables/study/study_run.h"
 
 #include <sodium.h>
 #include <stdlib.h>

@@ -5,8 +5,8 @@
  * In one training, a program may leave early and begin its next training, while a neighbour crashes and restarts.
  * This neighbour has no bye of the program, and must not admit it to the old run.
  */
-#include "base/fail.h"
 #include "cluster.h"
+#include "core/base/fail.h"
 #include "random_choice.h"
 
 #include <string.h>

@@ -15,8 +15,8 @@
  *
  * The output is TAP.
  */
-#include "base/clock.h"
 #include "cluster.h"
+#include "core/base/clock.h"
 #include "episode.h"
 #include "link_study.h"
 #include "random_choice.h"

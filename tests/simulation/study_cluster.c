@@ -1,7 +1,7 @@
 #include "study_cluster.h"
 
-#include "base/text.h"
-#include "node/stepping.h"
+#include "core/base/text.h"
+#include "core/node/stepping.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -3,9 +3,9 @@
 #define STUDY_CLUSTER_H
 
 #include "cluster.h"
+#include "core/transport/sim/sim_network.h"
 #include "scratch_folder.h"
 #include "site_tables.h"
-#include "transport/sim/sim_network.h"
 
 #include <p2popt/unstable/study.h>
 #include <stdbool.h>

@@ -6,8 +6,8 @@
  * - No site stops the others.
  * - If nothing prevents it, the undisturbed sites reach the tolerance.
  */
-#include "base/fail.h"
 #include "cluster.h"
+#include "core/base/fail.h"
 #include "model_check.h"
 #include "operate/node_model.h"
 #include "random_choice.h"

@@ -11,8 +11,8 @@
 #ifndef WORLD_H
 #define WORLD_H
 
+#include "core/sim/sim_run.h"
 #include "scratch_folder.h"
-#include "sim/sim_run.h"
 
 enum { SITES = 8, DIM = 6, MINUTE = 60, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
 enum { LAST_ROUNDS = 2 * SITES }; /* in which a common model may not have reached all sites */

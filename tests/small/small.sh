@@ -39,7 +39,7 @@ unless "$in_tree" "a value other than yes and no is refused" refuses "--with-bla
 
 # This machine may have the other headers, so the compiler would not notice them.
 includes_no_other_package() {
-    ar t "$BUILDDIR/.libs/libcore.a" | sed 's|\(.*\)\.o$|/\1.Plo|' >linked &&
+    ar t "$BUILDDIR/.libs/libinternal.a" | sed 's|\(.*\)\.o$|/\1.Plo|' >linked &&
         find "$BUILDDIR/src" -name '*.Plo' | grep -Ff linked | xargs cat >headers && said headers /zmq.h &&
         ! grep -E '/(cblas|lapacke|jansson|yaml|expat|zlib|unzip|zip|czmq|microhttpd)\.h' headers
 }

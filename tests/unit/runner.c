@@ -1,6 +1,6 @@
 #include "runner.h"
 
-#include "base/dense/dense.h"
+#include "core/base/dense/dense.h"
 
 #include <dirent.h>
 #include <locale.h>

@@ -10,7 +10,7 @@ cost(step_cost c, double entries)
     return c.fixed + c.each * entries;
 }
 
-/* Returns the bytes of each header for a vector of `size` encoded bytes; see src/wire/short_header.h. */
+/* Returns the bytes of each header for a vector of `size` encoded bytes; see src/core/wire/short_header.h. */
 static double
 header_of(const step_compressor *c, double size, const step_network *net)
 {

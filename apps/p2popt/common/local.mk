@@ -1,7 +1,7 @@
 # The code that p2popt and p2popt-lab share. Of the library, they see only the installed headers and the folders
-# os, dense and json of src/base.
-tool_cppflags = -I$(top_srcdir)/include -I$(top_srcdir)/apps/p2popt $(os_cppflags) -I$(top_srcdir)/src/base/dense \
-	-I$(top_srcdir)/src/base/json
+# os, dense and json of src/core/base.
+tool_cppflags = -I$(top_srcdir)/include -I$(top_srcdir)/apps/p2popt $(os_cppflags) -I$(top_srcdir)/src/core/base/dense \
+	-I$(top_srcdir)/src/core/base/json
 tool_cflags = $(P2P_CFLAGS) $(SODIUM_CFLAGS) $(JANSSON_CFLAGS) $(CZMQ_CFLAGS) $(ZMQ_CFLAGS)
 tool_ldadd = libtoolcommon.a libdense.la libp2popt.la libos.la $(SODIUM_LIBS) $(JANSSON_LIBS) $(CZMQ_LIBS) $(ZMQ_LIBS)
 

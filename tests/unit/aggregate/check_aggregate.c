@@ -1,8 +1,8 @@
 /* The public face: specs, shapes, weights, memory; and the main of the module's tests. */
 #include "runner.h"
 
-#include "aggregate/aggregator_family.h"
 #include "cloud.h"
+#include "core/aggregate/aggregator_family.h"
 
 #include <math.h>
 #include <p2popt/random.h>

@@ -4,7 +4,7 @@
  */
 #include "runner.h"
 
-#include "attack/attack.h"
+#include "core/attack/attack.h"
 
 #include <math.h>
 #include <p2popt/aggregator.h>

@@ -1,9 +1,9 @@
 /* The kernels and the shortcuts of rules against plain loops that follow the definitions. */
 #include "runner.h"
 
-#include "aggregate/ordering.h"
-#include "aggregate/paired_columns.h"
 #include "cloud.h"
+#include "core/aggregate/ordering.h"
+#include "core/aggregate/paired_columns.h"
 
 #include <math.h>
 #include <stdlib.h>

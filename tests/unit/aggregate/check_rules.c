@@ -1,8 +1,8 @@
 /* What holds for every rule in the registry, on both types and at dimensions around the edges of blocks. */
 #include "runner.h"
 
-#include "aggregate/rule.h"
 #include "cloud.h"
+#include "core/aggregate/rule.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* The shares that rules report: they must be the coefficients of the vectors in the result. */
 #include "runner.h"
 
-#include "aggregate/aggregator_family.h"
 #include "cloud.h"
+#include "core/aggregate/aggregator_family.h"
 
 #include <math.h>
 #include <string.h>

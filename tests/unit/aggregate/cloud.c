@@ -1,7 +1,7 @@
 #include "cloud.h"
 
-#include "aggregate/rule.h"
-#include "base/option_value.h"
+#include "core/aggregate/rule.h"
+#include "core/base/option_value.h"
 #include "runner.h"
 
 #include <math.h>

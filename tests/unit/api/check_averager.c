@@ -1,7 +1,7 @@
 /* Programs with an averager on the simulator. A fault begins at each message of some steps in turn. */
-#include "node/stepping.h"
+#include "core/node/stepping.h"
+#include "core/transport/sim/sim_network.h"
 #include "runner.h"
-#include "transport/sim/sim_network.h"
 
 #include <math.h>
 #include <p2popt/averager.h>

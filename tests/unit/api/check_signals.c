@@ -1,10 +1,10 @@
 /* A fast timer interrupts the calls of the library. No call fails, and no thread or descriptor remains. */
 #include "programs.h"
 
-#include "base/clock.h"
-#include "base/host.h"
-#include "privacy/sent_log.h"
-#include "transport/listener.h"
+#include "core/base/clock.h"
+#include "core/base/host.h"
+#include "core/transport/listener.h"
+#include "tables/privacy/sent_log.h"
 
 #include <dirent.h>
 #include <fcntl.h>

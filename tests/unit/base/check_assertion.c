@@ -1,8 +1,8 @@
 /* A false assertion ends a test program. tests/symbols.sh shows that the installed library cannot abort. */
 #include "runner.h"
 
-#include "base/assertion.h"
-#include "compress/collective.h"
+#include "core/base/assertion.h"
+#include "core/compress/collective.h"
 
 #include <signal.h>
 #include <stdio.h>

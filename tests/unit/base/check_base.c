@@ -1,4 +1,4 @@
-/* Unit tests of src/base. */
+/* Unit tests of src/core/base. */
 #include "runner.h"
 
 Suite *array_suite(void);

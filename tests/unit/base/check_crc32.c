@@ -1,5 +1,5 @@
 /* CRC-32 against its published check value, and against the division bit by bit. */
-#include "base/crc32.h"
+#include "core/base/crc32.h"
 #include "runner.h"
 
 START_TEST(has_the_check_value)

@@ -1,5 +1,5 @@
 /* Decimal numbers: correctly rounded, the same in every locale, and nothing but decimal. */
-#include "base/decimal.h"
+#include "core/base/decimal.h"
 #include "runner.h"
 
 #include <math.h>

@@ -1,5 +1,5 @@
 /* Dense linear algebra, with LAPACK or without it, against definitions and known spectra. */
-#include "base/dense/dense.h"
+#include "core/base/dense/dense.h"
 #include "runner.h"
 
 #include <math.h>

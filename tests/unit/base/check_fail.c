@@ -1,5 +1,5 @@
 /* The message of a failure is a line that a terminal can show, whatever was quoted. */
-#include "base/fail.h"
+#include "core/base/fail.h"
 #include "runner.h"
 
 #include <string.h>

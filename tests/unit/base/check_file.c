@@ -1,5 +1,5 @@
 /* Files that appear whole or not at all. */
-#include "base/file.h"
+#include "core/base/file.h"
 #include "runner.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* The largest eigenvalue: from above, and close. */
-#include "base/numeric/lanczos.h"
+#include "core/base/numeric/lanczos.h"
 #include "runner.h"
 
 #include <math.h>

@@ -1,7 +1,7 @@
-/* src/base/os. A build with --enable-portable runs the same tests with the replacements. */
-#include "base/os/os_descriptor.h"
-#include "base/os/os_file.h"
-#include "base/os/os_wait.h"
+/* src/core/base/os. A build with --enable-portable runs the same tests with the replacements. */
+#include "core/base/os/os_descriptor.h"
+#include "core/base/os/os_file.h"
+#include "core/base/os/os_wait.h"
 #include "runner.h"
 
 #include <fcntl.h>

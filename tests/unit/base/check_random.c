@@ -1,5 +1,5 @@
 /* Philox streams against Random123's known answers and against each other. */
-#include "base/numeric/philox.h"
+#include "core/base/numeric/philox.h"
 #include "runner.h"
 
 #include <math.h>

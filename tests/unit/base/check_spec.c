@@ -1,5 +1,5 @@
 /* The spec-string parser: values, ranges, and messages that name the allowed values. */
-#include "base/spec.h"
+#include "core/base/spec.h"
 #include "runner.h"
 
 #include <p2popt/unstable/suggestion.h>

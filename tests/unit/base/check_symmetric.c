@@ -1,5 +1,5 @@
 /* Solvers with small symmetric matrices. */
-#include "method/matrices.h"
+#include "catalogue/methods/matrices.h"
 #include "runner.h"
 
 #include <math.h>

@@ -1,5 +1,5 @@
 /* Times, sizes and rates as text. */
-#include "base/option_value.h"
+#include "core/base/option_value.h"
 #include "runner.h"
 
 #include <math.h>

@@ -2,13 +2,13 @@
  */
 #include "runner.h"
 
-#include "compress/coding/index_section.h"
-#include "compress/coding/integer_codes.h"
-#include "compress/coding/range_coder.h"
-#include "compress/coding/rice_lists.h"
-#include "compress/coding/trits.h"
-#include "compress/coding/value_section.h"
-#include "compress/coding/varint.h"
+#include "core/compress/coding/index_section.h"
+#include "core/compress/coding/integer_codes.h"
+#include "core/compress/coding/range_coder.h"
+#include "core/compress/coding/rice_lists.h"
+#include "core/compress/coding/trits.h"
+#include "core/compress/coding/value_section.h"
+#include "core/compress/coding/varint.h"
 
 #include <p2popt/random.h>
 #include <stdlib.h>

@@ -2,8 +2,8 @@
 #include "collective_round.h"
 #include "runner.h"
 
-#include "compress/collective.h"
-#include "compress/frames/stage_fields.h"
+#include "core/compress/collective.h"
+#include "core/compress/frames/stage_fields.h"
 
 #include <math.h>
 #include <p2popt/random.h>

@@ -1,7 +1,7 @@
 /* Subsets are the tail of the stream's permutation, dithers are the words that the rules name. */
 #include "runner.h"
 
-#include "compress/compress_draws.h"
+#include "core/compress/compress_draws.h"
 
 #include <stdlib.h>
 

@@ -2,8 +2,8 @@
  * Without memory: opening fails cleanly at every allocation, and a compressor once opened needs no more, whatever it
  * encodes or is sent. Other compressors may overwrite its scratch arrays between two calls.
  */
-#include "compress/layered_spec.h"
 #include "compressor_specs.h"
+#include "core/compress/layered_spec.h"
 #include "failing_memory.h"
 #include "runner.h"
 

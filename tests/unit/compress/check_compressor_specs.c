@@ -1,9 +1,9 @@
 /* Spec texts: canonical forms, other names, and messages that say what is allowed. */
 #include "runner.h"
 
-#include "base/option_value.h"
-#include "compress/compressor_registry.h"
-#include "compress/layered_spec.h"
+#include "core/base/option_value.h"
+#include "core/compress/compressor_registry.h"
+#include "core/compress/layered_spec.h"
 
 #include <p2popt/compressor.h>
 

@@ -1,7 +1,7 @@
 /* Codes of several symbols at a time are those of one after the other, and so is what is read. */
 #include "runner.h"
 
-#include "compress/coding/huffman_groups.h"
+#include "core/compress/coding/huffman_groups.h"
 
 #include <math.h>
 #include <p2popt/random.h>

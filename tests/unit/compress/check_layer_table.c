@@ -1,8 +1,8 @@
 /* Layers of a vector: fused to blocks, and their parts of a count. */
 #include "runner.h"
 
-#include "compress/wrappers/layer_table.h"
-#include "compress/wrappers/layers.h"
+#include "core/compress/wrappers/layer_table.h"
+#include "core/compress/wrappers/layers.h"
 
 #include <p2popt/compressor.h>
 #include <stdio.h>

@@ -4,8 +4,8 @@
  */
 #include "runner.h"
 
-#include "base/arena.h"
-#include "compress/pipeline/pipeline.h"
+#include "core/base/arena.h"
+#include "core/compress/pipeline/pipeline.h"
 
 #include <p2popt/random.h>
 #include <stdlib.h>

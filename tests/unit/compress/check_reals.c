@@ -1,8 +1,8 @@
 /* Wire formats: every pattern of the short ones, rounding to nearest even and up, what does not fit. */
 #include "runner.h"
 
-#include "compress/coding/bits.h"
-#include "compress/kernels/reals.h"
+#include "core/compress/coding/bits.h"
+#include "core/compress/kernels/reals.h"
 
 #include <math.h>
 

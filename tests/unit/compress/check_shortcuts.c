@@ -1,10 +1,10 @@
 /* Each shortcut of the pipeline gives the results of the general code. */
 #include "runner.h"
 
-#include "base/numeric/flush.h"
-#include "compress/collective.h"
-#include "compress/kernels/reals.h"
-#include "compress/measured_error.h"
+#include "core/base/numeric/flush.h"
+#include "core/compress/collective.h"
+#include "core/compress/kernels/reals.h"
+#include "core/compress/measured_error.h"
 
 #include <math.h>
 #include <p2popt/random.h>

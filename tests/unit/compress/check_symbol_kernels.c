@@ -1,14 +1,14 @@
 /* Loops that make symbols of entries, pack and count them, against their definitions one by one. */
 #include "runner.h"
 
-#include "compress/coding/bits.h"
-#include "compress/kernels/bit_counts.h"
-#include "compress/kernels/byte_symbols.h"
-#include "compress/kernels/compress_kernels.h"
-#include "compress/kernels/fixed_width.h"
-#include "compress/kernels/float_kernels.h"
-#include "compress/kernels/support.h"
-#include "compress/quantisers/max_norm.h"
+#include "catalogue/compressors/quantisers/max_norm.h"
+#include "core/compress/coding/bits.h"
+#include "core/compress/kernels/bit_counts.h"
+#include "core/compress/kernels/byte_symbols.h"
+#include "core/compress/kernels/compress_kernels.h"
+#include "core/compress/kernels/fixed_width.h"
+#include "core/compress/kernels/float_kernels.h"
+#include "core/compress/kernels/support.h"
 
 #include <float.h>
 #include <math.h>

@@ -1,9 +1,9 @@
 /* fastsgd, hdc, lhc and codes of a law: what their papers promise. */
 #include "runner.h"
 
-#include "compress/coding/gap_classes.h"
-#include "compress/coding/generalised_normal.h"
-#include "compress/wrappers/peeling.h"
+#include "catalogue/compressors/sparsifiers/gap_classes.h"
+#include "catalogue/compressors/wrappers/peeling.h"
+#include "core/compress/coding/generalised_normal.h"
 
 #include <math.h>
 #include <p2popt/compressor.h>

@@ -1,4 +1,4 @@
-/* Unit tests of src/data. */
+/* Unit tests of src/tables/data. */
 #include "runner.h"
 
 Suite *readers_suite(void);

@@ -1,7 +1,7 @@
 /* Sharding: every row goes to one node, by the rule, and a file read in shards equals one split in memory. */
-#include "data/dataset.h"
-#include "data/partition.h"
 #include "runner.h"
+#include "tables/data/dataset.h"
+#include "tables/data/partition.h"
 
 #include <math.h>
 #include <p2popt.h>

@@ -1,8 +1,8 @@
 /* Sites notice other spellings, codes and units, and ignore the ordinary differences of populations. */
-#include "data/profile_sum.h"
-#include "data/scan.h"
-#include "data/site_comparison.h"
 #include "runner.h"
+#include "tables/data/profile_sum.h"
+#include "tables/data/scan.h"
+#include "tables/data/site_comparison.h"
 
 #include <math.h>
 #include <p2popt/random.h>

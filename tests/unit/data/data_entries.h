@@ -2,9 +2,9 @@
 #ifndef DATA_ENTRIES_H
 #define DATA_ENTRIES_H
 
-#include "base/text.h"
-#include "data/dataset.h"
+#include "core/base/text.h"
 #include "runner.h"
+#include "tables/data/dataset.h"
 
 #include <p2popt/unstable/all.h>
 

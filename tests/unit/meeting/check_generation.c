@@ -1,7 +1,7 @@
 /* The meeting for a new generation, over loopback. Sites 0 to 2 are the old members, and site 3 is the guest. */
-#include "meeting/ticket.h"
+#include "core/transport/listener.h"
 #include "runner.h"
-#include "transport/listener.h"
+#include "start/meeting/ticket.h"
 
 #include <p2popt/meeting.h>
 #include <p2popt/unstable/swarm_details.h>

@@ -1,5 +1,5 @@
-#include "meeting/guest_list.h"
 #include "runner.h"
+#include "start/meeting/guest_list.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* Meetings over loopback. The inviter starts a thread for each of its tickets. */
-#include "meeting/secret_meeting.h"
-#include "meeting/visit.h"
+#include "core/transport/listener.h"
 #include "runner.h"
-#include "transport/listener.h"
+#include "start/meeting/secret_meeting.h"
+#include "start/meeting/visit.h"
 
 #include <p2popt/unstable/swarm_details.h>
 #include <pthread.h>

@@ -1,5 +1,5 @@
-#include "meeting/offer.h"
 #include "runner.h"
+#include "start/meeting/offer.h"
 
 #include <stdlib.h>
 

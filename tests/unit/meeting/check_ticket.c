@@ -1,7 +1,7 @@
-#include "meeting/base32.h"
-#include "meeting/meeting_code.h"
+#include "core/swarm/card_text.h"
 #include "runner.h"
-#include "swarm/card_text.h"
+#include "start/meeting/base32.h"
+#include "start/meeting/meeting_code.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* All-reduces: equal replicas, the same bits over a star and a complete graph, and nobody left out. */
 #include "trial.h"
 
-#include "compress/frames/frame_head.h"
+#include "core/compress/frames/frame_head.h"
 
 #include <stdio.h>
 

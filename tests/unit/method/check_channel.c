@@ -1,5 +1,5 @@
 /* The channel with noise: how much of it there is, who gets which part of the power, and that all hear the same. */
-#include "collective/radio.h"
+#include "core/collective/radio.h"
 #include "trial.h"
 
 #include <math.h>

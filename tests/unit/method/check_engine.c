@@ -1,5 +1,5 @@
 /* The engine's contract with its driver: messages, refusals, texts, state, memory; methods of users. */
-#include "method/method_family.h"
+#include "core/method/method_family.h"
 #include "trial.h"
 
 #include <p2popt/unstable/all.h>

@@ -1,6 +1,6 @@
 /* Filters on each route, and methods that call the engine wrongly. */
-#include "base/text.h"
-#include "method/method_family.h"
+#include "core/base/text.h"
+#include "core/method/method_family.h"
 #include "trial.h"
 
 #include <math.h>

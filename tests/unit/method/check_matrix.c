@@ -7,7 +7,7 @@
  */
 #include "trial.h"
 
-#include "method/method_family.h"
+#include "core/method/method_family.h"
 
 #include <math.h>
 #include <p2popt/local.h>

@@ -2,11 +2,11 @@
  * A round allocates nothing: once a swarm has started, every allocation fails, and it goes on all the same. Every
  * method of the registry runs on each kind of problem that it takes, in the first of these settings that it takes.
  */
+#include "core/method/method_family.h"
+#include "core/swarm/catalogue.h"
 #include "failing_memory.h"
 #include "lockstep.h"
-#include "method/method_family.h"
 #include "runner.h"
-#include "swarm/catalogue.h"
 
 #include <p2popt/local.h>
 #include <p2popt/random.h>

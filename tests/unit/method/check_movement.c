@@ -1,5 +1,5 @@
 /* The detection of divergence, with known movements. */
-#include "engine/movement.h"
+#include "core/engine/movement.h"
 #include "runner.h"
 
 #include <math.h>

@@ -1,12 +1,12 @@
 /* Parts, threads, gradients of the driver, and options that change during a run. */
-#include "base/option_value.h"
-#include "compress/collective.h"
-#include "compress/pipeline/pipeline.h"
-#include "engine/engine_state.h"
-#include "engine/parts.h"
-#include "engine/stages.h"
-#include "method/method_family.h"
-#include "swarm/catalogue.h"
+#include "core/base/option_value.h"
+#include "core/compress/collective.h"
+#include "core/compress/pipeline/pipeline.h"
+#include "core/engine/engine_state.h"
+#include "core/engine/parts.h"
+#include "core/engine/stages.h"
+#include "core/method/method_family.h"
+#include "core/swarm/catalogue.h"
 #include "trial.h"
 
 #include <math.h>

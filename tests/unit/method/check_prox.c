@@ -1,5 +1,5 @@
 /* Proximal steps: values, optimality, and composite problems solved by cold and nids. */
-#include "problem/prox.h"
+#include "core/problem/prox.h"
 #include "trial.h"
 
 #include <p2popt.h>

@@ -1,8 +1,8 @@
 /* The search for automatic parameters, and the rules that need no search. */
 #include "trial.h"
 
-#include "search/search.h"
-#include "swarm/catalogue.h"
+#include "core/search/search.h"
+#include "core/swarm/catalogue.h"
 
 #include <stdlib.h>
 

@@ -1,9 +1,9 @@
 /* The stored state of gossip: references, dual vectors, and the sample of the movement. */
 #include "trial.h"
 
-#include "collective/gossip_kernels.h"
-#include "engine/engine_state.h"
-#include "engine/movement.h"
+#include "core/collective/gossip_kernels.h"
+#include "core/engine/engine_state.h"
+#include "core/engine/movement.h"
 
 #include <math.h>
 

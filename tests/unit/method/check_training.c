@@ -2,7 +2,7 @@
  */
 #include "trial.h"
 
-#include "engine/step_schedule.h"
+#include "core/engine/step_schedule.h"
 
 #include <math.h>
 #include <string.h>

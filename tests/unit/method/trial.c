@@ -1,8 +1,8 @@
 #include "trial.h"
 
-#include "problem/built_in.h"
-#include "search/search.h"
-#include "swarm/catalogue.h"
+#include "core/search/search.h"
+#include "core/swarm/catalogue.h"
+#include "tables/problems/built_in.h"
 
 #include <lapacke.h>
 #include <math.h>

@@ -1,7 +1,7 @@
 /* The point for other data predicts like the model, whatever the order, the levels and the scaling of the columns. */
 #include "runner.h"
 
-#include "model/model_point.h"
+#include "tables/model/model_point.h"
 
 #include <math.h>
 #include <p2popt/random.h>

@@ -1,5 +1,5 @@
 /* Links that break between live nodes: the result is right, or it names the ends. */
-#include "node/protocol/components.h"
+#include "core/node/protocol/components.h"
 #include "swarms.h"
 
 #include <math.h>

@@ -2,8 +2,8 @@
  * Whole swarms with attackers in them, on quadratics f_i(x) = 1/2 sum_k D_k (x_k - c_ik)^2 that are similar: what
  * honest nodes reach by rules, and by the mean.
  */
-#include "attack/hostile_link.h"
-#include "node/protocol/components.h"
+#include "core/attack/hostile_link.h"
+#include "core/node/protocol/components.h"
 #include "swarms.h"
 
 #include <math.h>

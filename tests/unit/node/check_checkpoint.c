@@ -1,5 +1,5 @@
 /* Checkpoints: what comes back, and what is refused. */
-#include "node/state/checkpoint_file.h"
+#include "core/node/state/checkpoint_file.h"
 #include "runner.h"
 
 #include <p2popt/random.h>

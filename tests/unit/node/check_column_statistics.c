@@ -1,10 +1,10 @@
 /* Three sites with raw tables reach the model of the pooled table, or name the difference of their columns. */
-#include "data/dataset.h"
-#include "data/differences.h"
+#include "core/swarm/description.h"
+#include "core/wire/header.h"
 #include "post_office.h"
-#include "swarm/description.h"
 #include "swarms.h"
-#include "wire/header.h"
+#include "tables/data/dataset.h"
+#include "tables/data/differences.h"
 
 #include <math.h>
 #include <p2popt/unstable/data_details.h>

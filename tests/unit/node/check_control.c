@@ -2,7 +2,7 @@
  * Control messages of a Byzantine member. Node i minimises |x - c_i|^2 / 2. The trimmed mean guarantees that each entry
  * of an honest model ends between the entries of the honest c_i, which are far from x_0 = 0.
  */
-#include "node/protocol/components.h"
+#include "core/node/protocol/components.h"
 #include "swarms.h"
 
 #include <math.h>

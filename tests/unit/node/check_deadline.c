@@ -1,5 +1,5 @@
 /* How long a neighbour may be silent, from the silences of its recent rounds. */
-#include "node/membership/deadline.h"
+#include "core/node/membership/deadline.h"
 #include "runner.h"
 
 static p2pi_deadline d;

@@ -1,5 +1,5 @@
 /* Requests to stop and to leave, in every order with the failures of other nodes, on the virtual clock. */
-#include "node/protocol/components.h"
+#include "core/node/protocol/components.h"
 #include "swarms.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* What the compressor is given at once: the spec that a description's granularity makes of its compressor. */
 #include "runner.h"
 
-#include "node/protocol/machine.h"
-#include "swarm/granularity.h"
+#include "core/node/protocol/machine.h"
+#include "core/swarm/granularity.h"
 #include "swarms.h"
 
 #include <stdio.h>

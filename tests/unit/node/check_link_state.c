@@ -1,5 +1,5 @@
 /* Link-state updates: the higher version wins, and the log names the unreachable nodes. */
-#include "node/membership/link_state.h"
+#include "core/node/membership/link_state.h"
 #include "swarms.h"
 
 #include <stdio.h>

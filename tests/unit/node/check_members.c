@@ -1,5 +1,5 @@
 /* Swarms in which nodes fail, leave or come late: the numbers must refer to the nodes that take part. */
-#include "node/protocol/components.h"
+#include "core/node/protocol/components.h"
 #include "swarms.h"
 
 #include <math.h>

@@ -1,6 +1,6 @@
 /* Notices of stops, missing nodes and withdrawals, on a simulated network that loses them or their acknowledgements. */
-#include "node/membership/notice_queue.h"
-#include "node/protocol/components.h"
+#include "core/node/membership/notice_queue.h"
+#include "core/node/protocol/components.h"
 #include "swarms.h"
 
 #include <limits.h>

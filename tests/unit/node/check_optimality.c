@@ -1,6 +1,6 @@
 /* Optimality checks between simulated nodes. tests/swarm/bound.sh compares the bounds with the true errors. */
-#include "node/agreement/check_schedule.h"
-#include "node/protocol/components.h"
+#include "core/node/agreement/check_schedule.h"
+#include "core/node/protocol/components.h"
 #include "swarms.h"
 
 #include <math.h>

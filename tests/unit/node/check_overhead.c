@@ -1,9 +1,9 @@
 /* The frames and the bytes that simulated nodes send in addition to their vectors. */
-#include "node/protocol/components.h"
+#include "core/node/protocol/components.h"
+#include "core/transport/traffic.h"
+#include "core/wire/bundle.h"
+#include "core/wire/short_header.h"
 #include "swarms.h"
-#include "transport/traffic.h"
-#include "wire/bundle.h"
-#include "wire/short_header.h"
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 

@@ -4,7 +4,7 @@
  * PATIENCE_SETTINGS=N runs N random settings instead of a sample, from number PATIENCE_FIRST on. It prints their seconds
  * without and with patience.
  */
-#include "node/protocol/components.h"
+#include "core/node/protocol/components.h"
 #include "swarms.h"
 
 #include <math.h>

@@ -1,5 +1,5 @@
 /* Single failures at chosen moments, and the state of the swarm during and after them. */
-#include "node/protocol/changes.h"
+#include "core/node/protocol/changes.h"
 #include "swarms.h"
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })

@@ -1,7 +1,7 @@
 /* The first model of a node, means and kept data: in the simulator and on sockets. */
 #include "swarms.h"
 
-#include "node/protocol/components.h"
+#include "core/node/protocol/components.h"
 
 #include <math.h>
 #include <poll.h>

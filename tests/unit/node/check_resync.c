@@ -10,8 +10,8 @@
 #include "post_office.h"
 #include "runner.h"
 
-#include "engine/engine_state.h"
-#include "node/protocol/components.h"
+#include "core/engine/engine_state.h"
+#include "core/node/protocol/components.h"
 
 #include <stdlib.h>
 

@@ -1,10 +1,10 @@
 /* Sites with their own tables agree on their columns, although node 0 has a false table and changes its messages. */
-#include "base/cursor.h"
-#include "data/dataset.h"
+#include "core/base/cursor.h"
+#include "core/swarm/description.h"
+#include "core/wire/header.h"
 #include "post_office.h"
-#include "swarm/description.h"
 #include "swarms.h"
-#include "wire/header.h"
+#include "tables/data/dataset.h"
 
 #include <stdio.h>
 #include <zmq.h>

@@ -1,11 +1,11 @@
 /* Whole swarms on the simulated network: results, determinism, and every kind of fault. */
-#include "base/option_value.h"
-#include "method/method_family.h"
-#include "node/membership/fingerprint.h"
-#include "node/protocol/message_kinds.h"
-#include "node/protocol/recording.h"
+#include "core/base/option_value.h"
+#include "core/method/method_family.h"
+#include "core/node/membership/fingerprint.h"
+#include "core/node/protocol/message_kinds.h"
+#include "core/node/protocol/recording.h"
+#include "core/wire/header.h"
 #include "swarms.h"
-#include "wire/header.h"
 
 #include <math.h>
 #include <p2popt/random.h>

@@ -1,8 +1,8 @@
 /* All spellings of a spec give the same handshake and the same run. */
 #include "swarms.h"
 
-#include "node/membership/fingerprint.h"
-#include "node/protocol/components.h"
+#include "core/node/membership/fingerprint.h"
+#include "core/node/protocol/components.h"
 
 #include <p2popt/unstable/listing.h>
 #include <p2popt/unstable/spec_traits.h>

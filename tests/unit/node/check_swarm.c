@@ -1,7 +1,7 @@
 /* The swarm description: in memory, as a file, and everything a file can get wrong. */
 #include "runner.h"
 
-#include "swarm/description.h"
+#include "core/swarm/description.h"
 
 #include <p2popt/swarm.h>
 #include <p2popt/unstable/listing.h>

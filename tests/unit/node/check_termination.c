@@ -1,8 +1,8 @@
 /* The stop agreement on a whole graph: all nodes end after the same round, when all have converged. */
-#include "node/agreement/termination.h"
+#include "core/node/agreement/termination.h"
+#include "core/wire/header.h"
 #include "post_office.h"
 #include "swarms.h"
-#include "wire/header.h"
 
 enum { MOST = 12 };
 

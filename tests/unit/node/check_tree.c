@@ -1,7 +1,7 @@
 /* tree-lbfgs and its route in simulated swarms: waves, failures, verdicts and wrong messages. */
 #include "swarms.h"
 
-#include "node/protocol/components.h"
+#include "core/node/protocol/components.h"
 
 #include <math.h>
 

@@ -1,6 +1,6 @@
 #include "post_office.h"
 
-#include "swarm/description.h"
+#include "core/swarm/description.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #ifndef POST_OFFICE_H
 #define POST_OFFICE_H
 
-#include "node/protocol/machine.h"
+#include "core/node/protocol/machine.h"
 
 enum { OFFICE_NODES = 3 /* in most tests */, OFFICE_NODES_MAX = 6, OFFICE_MESSAGES = 1024 };
 

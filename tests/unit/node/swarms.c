@@ -1,7 +1,7 @@
 #include "swarms.h"
 
-#include "wire/bundle.h"
-#include "wire/short_header.h"
+#include "core/wire/bundle.h"
+#include "core/wire/short_header.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
-/* Small swarms for the tests of src/node: quadratics with a known optimum, and what happened in a run. */
+/* Small swarms for the tests of src/core/node: quadratics with a known optimum, and what happened in a run. */
 #ifndef SWARMS_H
 #define SWARMS_H
 
+#include "core/sim/sim_run.h"
+#include "core/wire/header.h"
 #include "runner.h"
-#include "sim/sim_run.h"
-#include "wire/header.h"
 
 enum { SWARM_MOST = 16, SWARM_DIM = 6, LOG_SIZE = 1 << 16 };
 

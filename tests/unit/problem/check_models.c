@@ -1,8 +1,8 @@
 /* Every built-in problem: gradients against finite differences, batches against the full sum, constants as bounds. */
 #include "runner.h"
 
-#include "data/dataset.h"
-#include "problem/built_in.h"
+#include "tables/data/dataset.h"
+#include "tables/problems/built_in.h"
 
 #include <math.h>
 #include <p2popt/unstable/all.h>

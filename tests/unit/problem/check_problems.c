@@ -1,4 +1,4 @@
-/* Unit tests of src/problem. */
+/* Unit tests of src/core/problem. */
 #include "runner.h"
 
 Suite *models_suite(void);

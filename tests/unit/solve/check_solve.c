@@ -1,6 +1,6 @@
 /* The solver reproduces the known optima, pooled and over shards, and says when there is none. */
 #include "runner.h"
-#include "solve/objective_state.h"
+#include "tables/solve/objective_state.h"
 
 #include <math.h>
 #include <p2popt/unstable/array.h>

@@ -1,7 +1,7 @@
 /* Plain fits of hard tables. tests/study compares ordinary ones with R. */
 #include "failing_memory.h"
 #include "runner.h"
-#include "statistics/distributions.h"
+#include "tables/statistics/distributions.h"
 
 #include <math.h>
 #include <p2popt/unstable/all.h>

@@ -1,7 +1,7 @@
 /* Random graphs: the same from the same seed, with the degrees and numbers of edges they promise. */
 #include "topology_helper.h"
 
-#include "topology/draws.h"
+#include "core/topology/draws.h"
 
 #include <math.h>
 #include <p2popt/unstable/topology_details.h>

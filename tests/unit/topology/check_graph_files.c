@@ -1,8 +1,8 @@
 /* Edge lists, GraphML and matrices: what is read, what is refused and how, and that what is written reads back. */
 #include "topology_helper.h"
 
-#include "base/file.h"
-#include "topology/files/graph_files.h"
+#include "core/base/file.h"
+#include "core/topology/files/graph_files.h"
 
 #include <p2popt/unstable/array.h>
 #include <p2popt/unstable/topology_details.h>

@@ -1,7 +1,7 @@
 /* Generators: the edges they promise, at one node, two nodes and more, and what they refuse. */
 #include "topology_helper.h"
 
-#include "topology/generator.h"
+#include "core/topology/generator.h"
 
 #include <p2popt/unstable/topology_details.h>
 

@@ -1,4 +1,4 @@
-/* Unit tests of src/topology. */
+/* Unit tests of src/core/topology. */
 #include "runner.h"
 
 Suite *cut_suite(void);

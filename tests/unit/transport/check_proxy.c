@@ -1,7 +1,7 @@
 /* The choice of a proxy, and the bytes of its dialogue. tests/swarm/outbound.sh uses real proxies. */
-#include "base/clock.h"
+#include "core/base/clock.h"
+#include "core/transport/dial/proxy_dialogue.h"
 #include "runner.h"
-#include "transport/dial/proxy_dialogue.h"
 
 #include <stdlib.h>
 #include <sys/socket.h>

@@ -1,6 +1,6 @@
 /* The simulated network by itself: times, order, sharing, faults. */
+#include "core/transport/sim/sim_network.h"
 #include "runner.h"
-#include "transport/sim/sim_network.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 /* The real link between two nodes of one process: keys, refusals, limits. Every wait is for an event. */
 #include "config.h"
 
+#include "core/transport/zmq/zmq_call.h"
+#include "core/transport/zmq/zmq_link.h"
+#include "core/transport/zmq/zmq_packet.h"
 #include "runner.h"
-#include "transport/zmq/zmq_call.h"
-#include "transport/zmq/zmq_link.h"
-#include "transport/zmq/zmq_packet.h"
 
 #include <arpa/inet.h>
 #include <linux/filter.h>

@@ -1,6 +1,6 @@
 /* Several messages in one frame. */
+#include "core/wire/bundle.h"
 #include "runner.h"
-#include "wire/bundle.h"
 
 static const size_t lengths[] = { 6, 127, 128, 1, 2000 };
 

@@ -1,7 +1,7 @@
 /* Headers and control payloads: what is written reads back, and nothing else reads. */
+#include "core/wire/control.h"
+#include "core/wire/short_header.h"
 #include "runner.h"
-#include "wire/control.h"
-#include "wire/short_header.h"
 
 #include <math.h>
 #include <zlib.h>

@@ -1,6 +1,6 @@
 /* The handshake's fields: differences are named, and a list that is none is refused. */
+#include "core/wire/hello.h"
 #include "runner.h"
-#include "wire/hello.h"
 
 #include <p2popt/random.h>
 #include <sodium.h>

@@ -1,7 +1,7 @@
 /* The signing keys of a node. */
 #include "runner.h"
 
-#include "wire/signing_keys.h"
+#include "core/wire/signing_keys.h"
 
 #include <sodium.h>
 

@@ -1,0 +1,254 @@
+#include "catalogue/compressors/linear/low_rank.h"
+
+#include "core/compress/coding/bits.h"
+#include "core/compress/kernels/compress_kernels.h"
+#include "core/compress/kernels/inspection.h"
+#include "core/compress/matrix_shape.h"
+
+#include <p2popt/random.h>
+#include <string.h>
+
+/* ---- opening */
+
+static void
+choose_shape(p2pi_low_rank *self, const p2pi_low_rank_param *o)
+{
+    const p2pi_matrix_shape shape = p2pi_matrix_shape_of(self->shape.dim, (size_t)o->rows);
+    const size_t least = shape.rows < shape.cols ? shape.rows : shape.cols;
+
+    self->rows = shape.rows;
+    self->cols = shape.cols;
+    self->rank = (size_t)o->rank < least ? (size_t)o->rank : least;
+}
+
+static void
+take_memory(p2pi_low_rank *self, const p2pi_codec *c, p2pi_arena *arena)
+{
+    const size_t entries = self->rows * self->cols, size = p2p_dtype_size(c->shape.type);
+
+    self->v = (p2p_vec){ p2pi_arena_array(arena, entries, size), c->shape.dim, c->shape.type };
+    self->p = p2pi_arena_array(arena, self->rows * self->rank, sizeof *self->p);
+    self->q = p2pi_arena_array(arena, self->cols * self->rank, sizeof *self->q);
+    self->got_p = p2pi_arena_array(arena, self->rows * self->rank, sizeof *self->got_p);
+    self->got_q = p2pi_arena_array(arena, self->cols * self->rank, sizeof *self->got_q);
+    self->reals = p2pi_arena_array(arena, self->factors.count, sizeof *self->reals);
+    self->mine = p2pi_arena_array(arena, self->factors.count, sizeof *self->mine);
+    self->typed[0] = p2pi_arena_array(arena, entries, size);
+    self->typed[1] = p2pi_arena_array(arena, entries, size);
+    self->value = p2pi_take_vector(c, arena);
+}
+
+p2pi_low_rank *
+p2pi_low_rank_open(p2pi_codec *c, p2pi_arena *arena, const p2pi_low_rank_vt *vt)
+{
+    const p2pi_low_rank_param *o = c->part[0].param;
+    p2pi_low_rank *self = c->work;
+    size_t d = c->shape.dim, factors, dense;
+
+    self->vt = vt;
+    self->param = o;
+    self->shape = c->shape;
+    self->memory = (p2pi_low_rank_memory)o->memory;
+    choose_shape(self, o);
+    self->factors = (p2pi_reals_frame){ .head = p2pi_codec_head(c, 0),
+                                        .params = 3,
+                                        .param = { (uint32_t)self->rows, (uint32_t)self->cols, (uint32_t)self->rank },
+                                        .count = self->rank * (self->rows + self->cols) };
+    self->dense = self->factors;
+    self->dense.param[2] = 0;
+    self->dense.count = d;
+    factors = p2pi_reals_frame_bytes(&self->factors);
+    dense = p2pi_reals_frame_bytes(&self->dense);
+    self->whole = self->factors.count >= d;
+    c->info.bound = (factors > dense ? factors : dense) + P2PI_BITS_SPARE;
+    c->info.constants.traits = P2P_STATEFUL | (self->memory == P2PI_MEMORY_NONE ? P2P_ADAPTIVE : 0);
+    take_memory(self, c, arena);
+    if (self->memory != P2PI_MEMORY_NONE)
+        p2pi_keep_state(c, "e", self->v);
+    return self;
+}
+
+/* ---- factors */
+
+void
+p2pi_orthonormalise(double *m, size_t n, size_t columns)
+{
+    double largest = 0;
+
+    for (size_t j = 0; j < columns; j++) {
+        p2p_vec column = { m + j * n, n, P2P_F64 };
+        double length;
+
+        for (int again = 0; again < 2; again++)
+            for (size_t k = 0; k < j; k++) {
+                p2p_view before = { m + k * n, n, P2P_F64 };
+
+                p2p_vec_axpy(column, -p2p_vec_dot(before, p2p_view_of(column)), before);
+            }
+        length = p2p_vec_norm2(p2p_view_of(column));
+        largest = length > largest ? length : largest;
+        if (length > 0x1p-40 * largest)
+            for (size_t i = 0; i < n; i++)
+                m[j * n + i] /= length;
+        else
+            p2p_vec_zero(column);
+    }
+}
+
+/* Drawn row by row, kept column by column. */
+void
+p2pi_low_rank_normals(const p2p_env *env, uint32_t node, uint32_t round, size_t rows, size_t columns, double *m)
+{
+    p2p_random r = p2p_random_open(env->seed, node, round, P2P_STREAM_INIT);
+    double pair[2];
+
+    for (size_t i = 0; i < rows * columns; i++) {
+        if (i % 2 == 0)
+            p2p_random_normal(&r, 2, pair);
+        m[i % columns * rows + i / columns] = pair[i % 2];
+    }
+}
+
+/* ---- messages */
+
+int
+p2pi_low_rank_is_whole(const p2pi_low_rank *self, const p2p_env *env)
+{
+    return self->whole || env->round < self->start || (self->tau > 0 && (env->round - self->start) % self->tau == 0);
+}
+
+void
+p2pi_low_rank_refresh(p2pi_low_rank *self, const p2p_env *env)
+{
+    if (self->vt->refresh != NULL && !self->whole && env->round >= self->start)
+        self->vt->refresh(self);
+}
+
+/* Factors are stored column by column, and travel row by row. */
+static void
+transpose(const double *from, size_t rows, size_t cols, double *to)
+{
+    for (size_t i = 0; i < rows; i++)
+        for (size_t j = 0; j < cols; j++)
+            to[j * rows + i] = from[i * cols + j];
+}
+
+p2p_status
+p2pi_low_rank_take(p2pi_low_rank *self, p2p_view x, const p2p_env *env)
+{
+    if (p2pi_inspection_of(x, P2PI_NORM_NONE).found & P2PI_SCAN_NONFINITE)
+        return p2pi_clean_input(x, self->value); /* fails and names the entry */
+    if (self->drops && p2pi_low_rank_is_whole(self, env))
+        p2p_vec_zero(self->v);
+    p2p_vec_axpy(self->v, 1, x);
+    if (self->begun == 0 && self->vt->start != NULL)
+        self->vt->start(self, env);
+    self->begun = 1;
+    return P2P_OK;
+}
+
+/* A sender alone: its own part is the mean. */
+static void
+factor(p2pi_low_rank *self, const p2p_env *env)
+{
+    if (self->vt->factor != NULL) {
+        self->vt->factor(self, env);
+        return;
+    }
+    for (size_t stage = 0; self->vt->count(self, env, stage) > 0; stage++) {
+        self->vt->emit(self, env, stage, self->reals);
+        self->vt->absorb(self, env, stage, self->reals);
+    }
+}
+
+static p2p_status
+read_factors(p2pi_low_rank *self, const uint8_t *buf, size_t len)
+{
+    const p2p_vec reals = { self->reals, self->factors.count, P2P_F64 };
+    const p2p_status st = p2pi_reals_frame_read(&self->factors, buf, len, reals);
+    size_t bad;
+
+    if (st != P2P_OK)
+        return st;
+    transpose(self->reals, self->rows, self->rank, self->got_p);
+    transpose(self->reals + self->rows * self->rank, self->cols, self->rank, self->got_q);
+    if ((bad = p2pi_low_rank_first_bad(self, self->got_p, self->got_q)) < self->shape.dim)
+        return p2p_fail(P2P_EPROTO, "message: entry %zu of the product would not be finite", bad);
+    return P2P_OK;
+}
+
+/* The sender continues with the factors that receivers get, which are rounded to the wire format. */
+static p2p_status
+encode_factors(p2pi_low_rank *self, const p2p_env *env, uint8_t *buf, size_t *len)
+{
+    const p2p_view reals = { self->reals, self->factors.count, P2P_F64 };
+    p2p_status st;
+
+    factor(self, env);
+    transpose(self->p, self->rank, self->rows, self->reals);
+    transpose(self->q, self->rank, self->cols, self->reals + self->rows * self->rank);
+    if ((st = p2pi_reals_frame_write(&self->factors, reals, buf, len)) != P2P_OK ||
+        (st = read_factors(self, buf, *len)) != P2P_OK)
+        return st;
+    memcpy(self->p, self->got_p, self->rows * self->rank * sizeof *self->p);
+    memcpy(self->q, self->got_q, self->cols * self->rank * sizeof *self->q);
+    if (self->memory != P2PI_MEMORY_NONE)
+        p2pi_low_rank_subtract(self, self->p, self->q, self->v);
+    return P2P_OK;
+}
+
+static p2p_status
+encode_whole(p2pi_low_rank *self, const p2p_env *env, uint8_t *buf, size_t *len)
+{
+    p2p_status st;
+
+    if ((st = p2pi_reals_frame_write(&self->dense, p2p_view_of(self->v), buf, len)) != P2P_OK ||
+        (st = p2pi_reals_frame_read(&self->dense, buf, *len, self->value)) != P2P_OK)
+        return st;
+    p2pi_low_rank_refresh(self, env);
+    p2p_vec_axpy(self->v, -1, p2p_view_of(self->value));
+    return P2P_OK;
+}
+
+/* If V is too large for a message, e cannot be recovered from it, and becomes 0. */
+p2p_status
+p2pi_low_rank_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+{
+    p2pi_low_rank *self = c->work;
+    p2p_status st = p2pi_low_rank_take(self, x, env);
+
+    if (st != P2P_OK)
+        return st;
+    st = (p2pi_low_rank_is_whole(self, env) ? encode_whole : encode_factors)(self, env, buf, len);
+    if (st != P2P_OK || self->memory == P2PI_MEMORY_NONE)
+        p2p_vec_zero(self->v);
+    return st == P2P_EPROTO ? P2P_EINVAL : st;
+}
+
+p2p_status
+p2pi_low_rank_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+{
+    p2pi_low_rank *self = c->work;
+    const int whole = p2pi_low_rank_is_whole(self, env);
+    const p2p_status st =
+        whole ? p2pi_reals_frame_read(&self->dense, buf, len, self->value) : read_factors(self, buf, len);
+
+    if (st != P2P_OK || t->y.data == NULL)
+        return st;
+    if (whole)
+        p2pi_target_give(t, self->value);
+    else
+        p2pi_low_rank_give(self, self->got_p, self->got_q, t);
+    return P2P_OK;
+}
+
+double
+p2pi_low_rank_nominal(const p2pi_codec *c, const uint8_t *buf, size_t len)
+{
+    const p2pi_low_rank *self = c->work;
+    double factors = (double)self->factors.count, dense = (double)self->shape.dim;
+
+    (void)buf;
+    return 8 * (double)p2pi_real_bytes(self->factors.head.real) *
+           (len == p2pi_reals_frame_bytes(&self->dense) ? dense : factors);
+}

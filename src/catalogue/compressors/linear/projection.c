@@ -1,0 +1,199 @@
+#include "catalogue/compressors/linear/projection.h"
+
+#include "core/compress/coding/bits.h"
+#include "core/compress/kernels/compress_kernels.h"
+
+#include <math.h>
+#include <string.h>
+
+/* Reals of a stage of collective execution. */
+static p2p_vec
+part_of(const p2pi_projection *self, size_t stage)
+{
+    const size_t early = self->frame.count - self->late;
+
+    return stage == 0 ? (p2p_vec){ self->reals, early, P2P_F64 }
+                      : (p2p_vec){ self->reals + early, self->late, P2P_F64 };
+}
+
+static p2pi_stage
+sum_of(const p2pi_projection *self, size_t stage)
+{
+    const size_t count = part_of(self, stage).dim;
+
+    return (p2pi_stage){ P2PI_REDUCE_SUM, count, 0, count * p2pi_real_bytes(self->frame.head.real) };
+}
+
+/* What rounding reals to a narrow format adds to the error: they have 1 + omega times the energy of x. */
+static double
+rounded_omega(double omega, double unit)
+{
+    const double error = sqrt(omega) + unit * sqrt(1 + omega);
+
+    return error * error;
+}
+
+void
+p2pi_projection_open(p2pi_codec *c, p2pi_arena *arena)
+{
+    p2pi_projection *self = c->work;
+    p2pi_reals_frame *f = &self->frame;
+    p2p_compressor_constants *k = &c->info.constants;
+
+    self->shape = c->shape;
+    self->comp = c->comp;
+    p2pi_arena_scratch(arena, &self->x, c->shape.dim, sizeof *self->x);
+    p2pi_arena_scratch(arena, &self->reals, f->count, sizeof *self->reals);
+    p2pi_scratch_vector(c, arena, &self->value);
+    c->info.bound = p2pi_reals_frame_bytes(f) + P2PI_BITS_SPARE;
+    if (c->real != p2pi_real_of(c->shape.type))
+        k->omega = rounded_omega(k->omega, p2pi_real_unit(c->real));
+    k->bits_nominal = (double)f->count * 8 * (double)p2pi_real_bytes(c->real);
+    c->info.moment = k->traits & P2P_UNBIASED ? 1 + k->omega : NAN;
+    c->info.gain = k->traits & P2P_UNBIASED ? 1 : NAN;
+    if (c->real != p2pi_real_of(c->shape.type) || !(k->traits & P2P_SHARED))
+        return;
+    c->info.stage[0] = sum_of(self, 0);
+    if (self->late > 0)
+        c->info.stage[c->info.stages++] = sum_of(self, 1);
+}
+
+static p2p_vec
+entries_of(const p2pi_projection *self)
+{
+    return (p2p_vec){ self->x, self->shape.dim, P2P_F64 };
+}
+
+/* Entries as doubles, clean; the reals of their projection. */
+static p2p_status
+project(p2pi_projection *self, p2p_view x, const p2p_env *env)
+{
+    const int clean = p2pi_scan(x) == 0;
+    const p2p_status st = clean ? P2P_OK : p2pi_clean_input(x, self->value);
+
+    if (st != P2P_OK)
+        return st;
+    p2p_vec_convert(entries_of(self), clean ? x : p2p_view_of(self->value));
+    self->vt->project(self, env, self->x, self->reals);
+    return P2P_OK;
+}
+
+static p2p_vec
+reals_of(const p2pi_projection *self)
+{
+    return (p2p_vec){ self->reals, self->frame.count, P2P_F64 };
+}
+
+/* What the reals restore to, as entries. An entry that overflows its type is the sender's fault. */
+static p2p_status
+restore(p2pi_projection *self, const p2p_env *env)
+{
+    size_t bad;
+
+    self->vt->restore(self, env, self->reals, self->x);
+    p2p_vec_convert(self->value, p2p_view_of(entries_of(self)));
+    if ((bad = p2p_vec_first_nonfinite(p2p_view_of(self->value))) < self->shape.dim)
+        return p2p_fail(P2P_EPROTO, "message: entry %zu would not be finite", bad);
+    return P2P_OK;
+}
+
+static p2p_status
+projection_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+{
+    p2pi_projection *self = c->work;
+    p2p_vec reals = reals_of(self);
+    p2p_status st;
+
+    if (self->vt->project_entries != NULL && p2pi_scan(x) == 0)
+        self->vt->project_entries(self, env, x, self->reals);
+    else if ((st = project(self, x, env)) != P2P_OK)
+        return st;
+    if (self->vt->gather != NULL)
+        self->vt->gather(self, self->reals);
+    if (self->vt->project_late != NULL)
+        self->vt->project_late(self, env, self->x, self->reals);
+    if ((st = p2pi_reals_frame_write(&self->frame, p2p_view_of(reals), buf, len)) != P2P_OK ||
+        (self->vt->settle == NULL && c->real != P2PI_REAL_F64)) /* rounding has checked the reals */
+        return st;
+    if ((st = p2pi_reals_frame_read(&self->frame, buf, *len, reals)) != P2P_OK)
+        return st;
+    /* Subtract from the memory the vector that receivers restore. */
+    if (self->vt->settle != NULL && (st = restore(self, env)) == P2P_OK)
+        self->vt->settle(self, env, self->x);
+    return st;
+}
+
+static p2p_status
+projection_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+{
+    p2pi_projection *self = c->work;
+    p2p_status st = p2pi_reals_frame_read(&self->frame, buf, len, reals_of(self));
+
+    if (st != P2P_OK || (st = restore(self, env)) != P2P_OK)
+        return st;
+    p2pi_target_give(t, self->value);
+    return P2P_OK;
+}
+
+/* ---- collective execution */
+
+static p2p_status
+projection_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf)
+{
+    p2pi_projection *self = c->work;
+    p2p_status st;
+
+    if (stage > 0)
+        self->vt->project_late(self, env, self->x, self->reals);
+    else if ((st = project(self, x, env)) != P2P_OK)
+        return st;
+    return p2pi_reals_stage_write(self->frame.head.real, p2p_view_of(part_of(self, stage)), buf);
+}
+
+/* self->x keeps x until finish. */
+static p2p_status
+projection_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf)
+{
+    p2pi_projection *self = c->work;
+    p2p_status st = p2pi_reals_stage_mean(self->frame.head.real, c->shape, buf, part_of(self, stage));
+
+    (void)env;
+    if (st != P2P_OK)
+        return st;
+    if (stage == 0 && self->vt->gather != NULL)
+        self->vt->gather(self, self->reals);
+    return P2P_OK;
+}
+
+static p2p_status
+projection_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual)
+{
+    p2pi_projection *self = c->work;
+    p2p_status st;
+
+    if (residual.data != NULL)
+        p2p_vec_convert(residual, p2p_view_of(entries_of(self)));
+    if ((st = restore(self, env)) != P2P_OK)
+        return st;
+    p2p_vec_copy(y, p2p_view_of(self->value));
+    if (self->vt->settle != NULL)
+        self->vt->settle(self, env, self->x);
+    if (residual.data == NULL)
+        return P2P_OK;
+    /* x less its own projection, restored. */
+    p2p_vec_convert(entries_of(self), p2p_view_of(residual));
+    self->vt->project(self, env, self->x, self->reals);
+    if (self->vt->project_late != NULL)
+        self->vt->project_late(self, env, self->x, self->reals);
+    if ((st = restore(self, env)) == P2P_OK)
+        p2p_vec_axpy(residual, -1, p2p_view_of(self->value));
+    return st;
+}
+
+const p2pi_scheme p2pi_projection_scheme = {
+    .encode = projection_encode,
+    .decode = projection_decode,
+    .emit = projection_emit,
+    .absorb = projection_absorb,
+    .finish = projection_finish,
+};

@@ -1,0 +1,71 @@
+/*
+ * threelc: with M = s ||x||_inf, c = sign(x) where 2 |x| >= M and 0 elsewhere, decoded M c. Five codes a byte, runs
+ * of zero bytes shortened; a larger s makes more zeros.
+ *
+ * s = 1 is contractive with delta = 4/(d + 3), tight. s > 1 decodes the largest entry to s times itself and is no
+ * contraction by itself; 3LC runs it under error feedback, as ef14(threelc).
+ *
+ * Lim, Andersen, Kaminsky, arXiv:1802.07389.
+ */
+#include "core/compress/kernels/compress_kernels.h"
+#include "core/compress/pipeline/pipeline_parts.h"
+
+typedef struct {
+    double s;
+    int64_t code, vt;
+} threelc_param;
+
+static p2p_status
+threelc_open(p2pi_quantiser *self)
+{
+    const threelc_param *o = self->param;
+
+    self->largest = 2;
+    self->signed_codes = 1;
+    self->norm = P2PI_NORM_INF;
+    if (o->s == 1)
+        p2pi_contractive(&self->constants, 4 / ((double)self->shape.dim + 3));
+    self->scales = 1;
+    self->symbol_bits = 8.0 / 5.0;
+    self->zero_is_free = 1;
+    if (self->code == P2PI_CODE_AUTO)
+        self->code = P2PI_CODE_TRITZ;
+    return P2P_OK;
+}
+
+static void
+threelc_measure(p2pi_quantiser *self, p2p_view y)
+{
+    const threelc_param *o = self->param;
+
+    (void)y;
+    self->scale[0] = p2pi_real_near(self->real, o->s * self->norm_found);
+}
+
+static void
+threelc_quantise(p2pi_quantiser *self, size_t at, p2p_view y, uint32_t *symbol)
+{
+    (void)at;
+    /* Of a vector of zeros every entry reaches 0. */
+    p2pi_ternary(y, self->scale[0] > 0 ? self->scale[0] / 2 : 1, symbol);
+}
+
+static const p2pi_quantiser_vt threelc_quantiser = {
+    .open = threelc_open,
+    .measure = threelc_measure,
+    .quantise = threelc_quantise,
+    .dequantise = p2pi_dequantise_codes,
+};
+
+static const p2p_option threelc_options[] = { { "s", P2P_OPT_REAL, "1", "1", "2)",
+                                                "multiplier of the largest magnitude", offsetof(threelc_param, s) },
+                                              P2PI_OPTION_CODE(threelc_param, code),
+                                              P2PI_OPTION_VT(threelc_param, vt),
+                                              P2PI_OPTIONS_END };
+
+const p2pi_compressor_vt p2pi_compressor_threelc = {
+    .entry = { "threelc", "rounds to -1, 0 or 1 times the largest magnitude", "arXiv:1802.07389", threelc_options,
+               sizeof(threelc_param) },
+    .family = 36,
+    .quantiser = &threelc_quantiser,
+};

@@ -1,0 +1,152 @@
+/*
+ * btopk, brandk: keep whole blocks of `block` consecutive entries (the last may be shorter), the k of largest sum of
+ * squares or k at random. With B blocks, btopk is contractive with delta = k/B; brandk times B/k is unbiased with
+ * omega = B/k - 1, unscaled contractive with delta = k/B. Indices within a block cost a bit each; brandk sends none.
+ *
+ * Vogels, Karimireddy, Jaggi, arXiv:1905.13727 (as a baseline).
+ */
+#include "core/compress/compress_draws.h"
+#include "core/compress/kernels/compress_kernels.h"
+#include "core/compress/kernels/top_selection.h"
+#include "core/compress/pipeline/pipeline_parts.h"
+
+typedef struct {
+    p2p_count k;
+    int64_t block, scale, shared, index, vt;
+} block_param;
+
+typedef struct {
+    size_t block, blocks, kept;
+    uint32_t *chosen; /* kept blocks, ascending */
+    double *energy;   /* of each block */
+    p2pi_top top;
+    p2pi_subset subset;
+} blocks;
+
+static blocks *
+open_blocks(p2pi_sparsifier *self)
+{
+    const block_param *o = self->param;
+    size_t d = self->shape.dim, last;
+    blocks *w = self->work;
+
+    w->block = (size_t)o->block;
+    w->blocks = (d - 1) / w->block + 1;
+    w->kept = p2p_count_of(o->k, w->blocks);
+    last = d - (w->blocks - 1) * w->block;
+    self->least = (w->kept - 1) * w->block + last;
+    self->most = w->kept < w->blocks ? w->kept * w->block : d;
+    p2pi_arena_scratch(self->arena, &w->chosen, w->kept, sizeof *w->chosen);
+    return w;
+}
+
+static size_t
+entries_of(const blocks *w, size_t d, uint32_t *index)
+{
+    size_t n = 0;
+
+    for (size_t j = 0; j < w->kept; j++) {
+        size_t begin = w->chosen[j] * w->block, end = begin + w->block < d ? begin + w->block : d;
+
+        for (size_t i = begin; i < end; i++)
+            index[n++] = (uint32_t)i;
+    }
+    return n;
+}
+
+/* ---- btopk */
+
+static p2p_status
+btopk_open(p2pi_sparsifier *self)
+{
+    blocks *w = open_blocks(self);
+
+    self->sent = 1;
+    p2pi_contractive(&self->constants, (double)w->kept / (double)w->blocks);
+    p2pi_arena_scratch(self->arena, &w->energy, w->blocks, sizeof *w->energy);
+    return p2pi_top_open(&w->top, w->blocks, self->arena);
+}
+
+static size_t
+btopk_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
+{
+    blocks *w = self->work;
+
+    for (size_t b = 0; b < w->blocks; b++) {
+        size_t begin = b * w->block;
+        p2p_view part = p2pi_part_of(x, begin, x.dim - begin < w->block ? x.dim - begin : w->block);
+
+        w->energy[b] = p2p_vec_dot(part, part);
+    }
+    p2pi_top_select(&w->top, (p2p_view){ w->energy, w->blocks, P2P_F64 }, w->kept, w->chosen);
+    return entries_of(w, x.dim, index);
+}
+
+/* ---- brandk */
+
+static p2p_status
+brandk_open(p2pi_sparsifier *self)
+{
+    const block_param *o = self->param;
+    blocks *w = open_blocks(self);
+
+    self->constants.traits = P2P_RANDOM;
+    if (o->shared)
+        self->constants.traits |= P2P_LINEAR;
+    if (o->scale)
+        p2pi_unbiased(&self->constants, (double)w->blocks / (double)w->kept - 1);
+    else
+        p2pi_sampling(&self->constants, (double)w->kept / (double)w->blocks);
+    return p2pi_subset_open(&w->subset, w->blocks, w->kept, self->arena);
+}
+
+static size_t
+brandk_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
+{
+    const block_param *o = self->param;
+    blocks *w = self->work;
+    p2p_random r = o->shared ? p2pi_draw_shared(self->env, self->comp) : p2pi_draw(self->env, self->comp);
+
+    p2pi_subset_draw(&w->subset, &r, w->kept, w->chosen);
+    self->factor = o->scale ? (double)w->blocks / (double)w->kept : 1;
+    return entries_of(w, x.dim, index);
+}
+
+#define OPTION_BLOCK                                                                                                 \
+    {                                                                                                                \
+        "block", P2P_OPT_INT, "16", "1", "16777216", "entries of a block", offsetof(block_param, block)              \
+    }
+#define OPTION_KEPT                                                                                                  \
+    {                                                                                                                \
+        "k", P2P_OPT_COUNT, "10%", "1", "100%", "number or percentage of the blocks that are kept",                  \
+            offsetof(block_param, k)                                                                                 \
+    }
+
+static const p2pi_sparsifier_vt btopk_sparsifier = { .open = btopk_open, .pick = btopk_pick };
+static const p2pi_sparsifier_vt brandk_sparsifier = { .open = brandk_open, .pick = brandk_pick };
+
+static const p2p_option btopk_options[] = { OPTION_BLOCK, OPTION_KEPT, P2PI_OPTION_INDEX(block_param, index),
+                                            P2PI_OPTION_VT(block_param, vt), P2PI_OPTIONS_END };
+
+static const p2p_option brandk_options[] = {
+    OPTION_BLOCK,
+    OPTION_KEPT,
+    { "scale", P2P_OPT_BOOL, "1", NULL, NULL, "multiply by blocks/k: unbiased", offsetof(block_param, scale) },
+    { "shared", P2P_OPT_BOOL, "0", NULL, NULL, "the same blocks for all nodes", offsetof(block_param, shared) },
+    P2PI_OPTION_VT(block_param, vt),
+    P2PI_OPTIONS_END
+};
+
+const p2pi_compressor_vt p2pi_compressor_btopk = {
+    .entry = { "btopk", "keep the k blocks of largest norm", "arXiv:1905.13727", btopk_options, sizeof(block_param) },
+    .family = 5,
+    .sparsifier = &btopk_sparsifier,
+    .work = sizeof(blocks),
+};
+
+const p2pi_compressor_vt p2pi_compressor_brandk = {
+    .entry = { "brandk", "keep k random blocks", "arXiv:1905.13727", brandk_options, sizeof(block_param) },
+    .family = 6,
+    .sparsifier = &brandk_sparsifier,
+    .work = sizeof(blocks),
+};

@@ -1,0 +1,151 @@
+#include "catalogue/methods/games/inner_game.h"
+
+#include <math.h>
+
+/* ---- the passes of a round */
+
+static p2p_view
+half_point(void *instance, p2p_context *m)
+{
+    p2pi_inner_game *self = instance;
+    const size_t i = m->pass - self->before;
+
+    if (i == 0)
+        return p2p_view_of(m->x);
+    return p2p_view_of(i % 2 == 0 ? self->u : self->h);
+}
+
+/* z = P(u - eta (F_0(at) + base + (at - c) / step)) */
+static p2p_status
+half_step(void *instance, p2p_context *m)
+{
+    p2pi_inner_game *self = instance;
+    const p2p_view at = half_point(self, m);
+    const p2p_vec z = at.data == self->h.data ? self->u : self->h;
+
+    if (m->pass == self->before) {
+        p2p_vec_combine(self->c, 1 - self->p, p2p_view_of(m->x), self->p, p2p_view_of(self->w));
+        p2p_vec_copy(self->u, p2p_view_of(m->x));
+    }
+    if (self->follows)
+        self->eta = 1 / (m->setting->smoothness + 1 / m->step) / 2;
+    p2p_vec_axpy(m->g, 1, p2p_view_of(self->base));
+    p2p_vec_combine3(m->g, 1, p2p_view_of(m->g), 1 / m->step, at, -1 / m->step, p2p_view_of(self->c));
+    p2p_vec_combine(z, 1, p2p_view_of(self->u), -self->eta, p2p_view_of(m->g));
+    return p2p_prox(m, self->eta, z);
+}
+
+static const p2p_stage *
+stage(const p2pi_inner_game *self, const p2p_context *m)
+{
+    static const p2p_stage inner = { half_point, half_step, NULL, NULL }, idle = { NULL, NULL, NULL, NULL };
+    const size_t halves = 2 * (size_t)self->local;
+
+    if (m->pass < self->before)
+        return &self->stages[m->pass];
+    if (m->pass >= self->before + halves)
+        return &self->stages[m->pass - halves];
+    return p2pi_inner_solves(self, m) ? &inner : &idle;
+}
+
+static p2p_view
+pass_point(void *instance, p2p_context *m)
+{
+    p2pi_inner_game *self = instance;
+
+    if (m->pass == 0)
+        self->solver = self->lowest;
+    return stage(self, m)->send_point != NULL ? stage(self, m)->send_point(self, m) : p2p_nothing;
+}
+
+static p2p_status
+pass_send(void *self, p2p_context *m)
+{
+    return stage(self, m)->send != NULL ? stage(self, m)->send(self, m) : P2P_OK;
+}
+
+static p2p_status
+pass_receive(void *self, p2p_context *m)
+{
+    return stage(self, m)->receive != NULL ? stage(self, m)->receive(self, m) : P2P_OK;
+}
+
+/* ---- messages */
+
+p2p_status
+p2pi_inner_send(const p2pi_inner_game *self, p2p_context *m, p2p_collective *c, p2p_vec x)
+{
+    return p2p_send(m, c, p2pi_inner_solves(self, m) ? p2p_view_of(x) : p2p_nothing);
+}
+
+p2p_status
+p2pi_inner_receive(p2pi_inner_game *self, p2p_context *m, p2p_collective *c, p2p_vec z)
+{
+    p2p_heard h;
+
+    if (!p2p_hear_one(m, c, 0, &h) || (h.node != 0 && !m->root))
+        return p2p_fail(P2P_ETIMEDOUT, "the root, node 0, has failed: a star has no rounds without it");
+    self->lowest = h.node;
+    self->unsolved = 1;
+    for (size_t i = 0; self->unsolved && p2p_hear_one(m, c, i, &h); i++)
+        self->unsolved = h.v.data == NULL;
+    if (!self->unsolved && h.node != m->setting->rank)
+        p2p_vec_copy(z, h.v);
+    return P2P_OK;
+}
+
+/* ---- automatic parameters */
+
+/* The difference between the operators limits the outer step size. */
+static p2p_status
+choose_step(p2pi_inner_game *self, p2p_context *m)
+{
+    p2pi_if_auto(&self->delta, m->setting->smoothness);
+    if (p2p_is_auto(m->step) && !(self->delta > 0))
+        return p2p_fail(P2P_EINVAL,
+                        "method \"%s\": step=auto needs delta, or the Lipschitz constant of the operators",
+                        m->setting->method);
+    return p2p_auto_step(m, 1 / (2 * self->delta), 0);
+}
+
+static p2p_status
+choose_inner_steps(p2pi_inner_game *self, p2p_context *m)
+{
+    const double L = m->setting->smoothness, limit = 1 / (L + 1 / m->step);
+
+    if ((p2p_is_auto(self->eta) || self->local == P2P_AUTO_INT) && !(L > 0))
+        return p2p_fail(P2P_EINVAL,
+                        "method \"%s\": eta=auto and local=auto need the Lipschitz constant of the operators",
+                        m->setting->method);
+    if ((self->follows = p2p_is_auto(self->eta)))
+        self->eta = limit / 2;
+    else if (L > 0 && self->eta >= limit)
+        p2p_warn(m, "method \"%s\": eta=%g is not below 1/(L + 1/step) = %g: expect divergence", m->setting->method,
+                 self->eta, limit);
+    /* Without strong monotonicity, the errors of the inner solutions accumulate. */
+    if (self->local == P2P_AUTO_INT)
+        self->local = (int64_t)fmin(1e6, fmax(5, ceil((m->setting->convexity > 0 ? 4 : 16) * (1 + L * m->step))));
+    return P2P_OK;
+}
+
+/* ---- start */
+
+p2p_status
+p2pi_inner_start(p2pi_inner_game *self, p2p_context *m, const p2p_stage *stages, size_t before, size_t after)
+{
+    p2p_vec *const scratch[] = { &self->base, &self->u, &self->c, &self->h };
+    p2p_status st;
+
+    if ((st = choose_step(self, m)) != P2P_OK || (st = choose_inner_steps(self, m)) != P2P_OK)
+        return st;
+    self->stages = stages;
+    self->before = before;
+    p2p_repeat(m, before + 2 * (size_t)self->local + after);
+    for (size_t i = 0; i < sizeof scratch / sizeof scratch[0] && st == P2P_OK; i++)
+        st = p2p_vector(m, NULL, P2P_SCRATCH, 0, scratch[i]);
+    return st == P2P_OK ? p2p_vector(m, "w", P2P_COMMON, 0, &self->w) : st;
+}
+
+/* ---- the tables */
+
+const p2p_stage p2pi_inner_stages[] = { { pass_point, pass_send, NULL, pass_receive } };

@@ -1,0 +1,53 @@
+#include "catalogue/methods/gossip/chebyshev.h"
+
+p2p_status
+p2pi_chebyshev_start(p2pi_chebyshev *self, p2p_context *m, const char *name)
+{
+    const p2p_setting *at = m->setting;
+    const double low = at->nodes > 1 ? at->gap : 1, high = fmax(low, at->beta);
+
+    if (!(low > 0))
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs the spectral gap of W, which is unknown", at->method);
+    self->gain = 2 / (high + low);
+    self->rho = (high - low) / (high + low);
+    self->root = sqrt(high / low);
+    return p2p_duals_for(m, self->mix, name, &self->d);
+}
+
+double
+p2pi_chebyshev_rate(const p2pi_chebyshev *self, int64_t hops)
+{
+    return pow((self->root - 1) / (self->root + 1), (double)hops);
+}
+
+p2p_status
+p2pi_chebyshev_receive(p2pi_chebyshev *self, p2p_context *m, size_t hop, p2p_vec v)
+{
+    const double before = hop == 1 ? 2 : self->w;
+    p2p_status st;
+
+    self->w = hop == 0 ? 1 : 1 / (1 - self->rho * self->rho * before / 4);
+    p2p_duals_blend(m, self->d, self->w - 1, NULL, 0);
+    if ((st = p2p_laplacian(m, self->mix, self->w * self->gain, self->d, (p2p_vec){ NULL, v.dim, v.type })) == P2P_OK)
+        p2p_vec_axpy(v, -1, p2p_duals_sum(m, self->d));
+    return st;
+}
+
+/* The margin gives all machines the same number of hops if `root` is an integer. */
+p2p_status
+p2pi_accelerated_start(p2pi_chebyshev *self, p2p_context *m, double *mu, int64_t *hops)
+{
+    p2p_status st;
+
+    p2pi_if_auto(mu, m->setting->convexity);
+    if (!(*mu > 0))
+        return p2p_fail(P2P_EINVAL, "method \"%s\": mu=auto needs a strongly convex problem; give mu",
+                        m->setting->method);
+    if ((st = p2pi_open_plain(m, &self->mix, P2P_GOSSIP, 0)) != P2P_OK ||
+        (st = p2pi_chebyshev_start(self, m, "d")) != P2P_OK)
+        return st;
+    if (*hops == P2P_AUTO_INT)
+        *hops = (int64_t)fmin(250, self->root + 1e-6);
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    return P2P_OK;
+}

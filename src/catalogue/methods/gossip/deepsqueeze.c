@@ -1,0 +1,59 @@
+/*
+ * DeepSqueeze compresses the model itself, with error feedback, and mixes the messages.
+ *
+ *     v = x - step g + r;  q = C(v) -> sent;  r <- v - q;  x <- x - step g - gossip sum_j w_ij (q_i - q_j)
+ *
+ * The compression error is proportional to the model and does not vanish. x ends in a neighbourhood of the optimum.
+ *
+ * Source: Tang et al., "DeepSqueeze: decentralization meets error-compensated compression", arXiv:1907.07346.
+ */
+#include "core/method/gossip/gossiping.h"
+
+typedef struct {
+    p2p_method_options common;
+    double gossip;
+    p2p_collective *q;
+} deepsqueeze;
+
+static p2p_status
+deepsqueeze_send(void *instance, p2p_context *m)
+{
+    deepsqueeze *self = instance;
+
+    p2p_vec_axpy(m->x, -m->step, p2p_view_of(m->g));
+    return p2p_send(m, self->q, p2p_view_of(m->x));
+}
+
+static p2p_status
+deepsqueeze_receive(void *instance, p2p_context *m)
+{
+    deepsqueeze *self = instance;
+    p2p_status st = p2p_sent(m, self->q, m->g);
+
+    if (st != P2P_OK)
+        return st;
+    p2p_vec_axpy(m->x, -self->gossip, p2p_view_of(m->g));
+    return p2p_receive_into(m, self->q, 1, p2p_view_of(m->x), self->gossip, m->x);
+}
+
+static p2p_status
+deepsqueeze_start(void *instance, p2p_context *m)
+{
+    deepsqueeze *self = instance;
+    p2pi_tamed c;
+    p2p_status st;
+
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    if ((st = p2pi_auto_gossip(m, &c, &self->gossip)) != P2P_OK || (st = p2p_auto_step(m, 0.1, 2)) != P2P_OK)
+        return st;
+    if (c.flags & P2P_SCALED) /* a random entry arrives late, and 1 / delta times too large */
+        self->gossip *= c.delta;
+    return p2p_open(m, &self->q,
+                    &(p2p_collective_config){ .name = "r", .memory = P2P_ERROR, .flags = P2P_BY_RULE | c.flags });
+}
+
+static const p2p_stage stages[] = { { p2pi_at_x, deepsqueeze_send, NULL, deepsqueeze_receive } };
+static const p2p_option options[] = { P2PI_STEP, P2PI_DECAY, P2PI_OPTION_GOSSIP(deepsqueeze), P2PI_END };
+P2PI_METHOD(deepsqueeze, deepsqueeze, q, "deepsqueeze",
+            "DeepSqueeze: mixes the compressed model with error feedback; approximate", "arXiv:1907.07346", options,
+            .start = deepsqueeze_start, P2PI_STAGES(stages));

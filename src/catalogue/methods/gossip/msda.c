@@ -1,0 +1,121 @@
+/*
+ * MSDA: Nesterov's method on the dual problem, with Chebyshev mixing.
+ *
+ *     x  = argmin f_i(x) - z'x             the gradient of the conjugate of f_i
+ *     y' = z - eta (x - v)                 v is x after the hops
+ *     z <- y' + momentum (y' - y);  y <- y'
+ *
+ * The paper assumes an oracle for x. Here, `local` accelerated gradient steps compute it from the previous x. y and z
+ * are stored per edge, so their sums over the swarm stay zero if edges fail.
+ *
+ * Source: Scaman, Bach, Bubeck, Lee, Massoulie, ICML 2017, arXiv:1702.08704, Algorithm 2.
+ */
+#include "catalogue/methods/gossip/chebyshev.h"
+
+typedef struct {
+    p2p_method_options common;
+    double mu;
+    int64_t hops, local;
+    p2pi_chebyshev mixing;
+    p2p_duals *y, *z;
+    p2p_vec v; /* the point of the next gradient, and then the vector of the hops */
+} msda;
+
+/* ---- a round */
+
+/* Returns 1 / sqrt(kappa). */
+static double
+local_rate(const msda *self, const p2p_context *m)
+{
+    return fmin(1, sqrt(m->step * self->mu));
+}
+
+static p2p_view
+msda_point(void *instance, p2p_context *m)
+{
+    msda *self = instance;
+
+    if (m->pass == 0 || m->pass == (size_t)self->local)
+        p2p_vec_copy(self->v, p2p_view_of(m->x));
+    return m->pass < (size_t)self->local ? p2p_view_of(self->v) : p2p_nothing;
+}
+
+static p2p_status
+msda_send(void *instance, p2p_context *m)
+{
+    msda *self = instance;
+    const double q = local_rate(self, m), momentum = (1 - q) / (1 + q);
+    const p2p_vec next = m->g;
+
+    if (m->pass >= (size_t)self->local)
+        return p2p_send(m, self->mixing.mix, p2p_view_of(self->v));
+    p2p_vec_combine3(next, 1, p2p_view_of(self->v), -m->step, p2p_view_of(m->g), m->step, p2p_duals_sum(m, self->z));
+    p2p_vec_combine(self->v, 1 + momentum, p2p_view_of(next), -momentum, p2p_view_of(m->x));
+    p2p_vec_copy(m->x, p2p_view_of(next));
+    return P2P_OK;
+}
+
+/* z holds y'. d is free until the next round, and keeps the former y. */
+static void
+extrapolate(msda *self, p2p_context *m, double c)
+{
+    const double q = local_rate(self, m) * (1 - c) / (1 + c), momentum = (1 - q) / (1 + q);
+
+    p2p_duals_blend(m, self->mixing.d, 0, self->y, 1);
+    p2p_duals_blend(m, self->y, 0, self->z, 1);
+    p2p_duals_blend(m, self->z, 1 + momentum, self->mixing.d, -momentum);
+}
+
+static p2p_status
+msda_receive(void *instance, p2p_context *m)
+{
+    msda *self = instance;
+    const int64_t hop = (int64_t)m->pass - self->local;
+    p2p_status st;
+    double c;
+
+    if (hop < 0)
+        return P2P_OK;
+    if ((st = p2pi_chebyshev_receive(&self->mixing, m, (size_t)hop, self->v)) != P2P_OK)
+        return st;
+    c = p2pi_chebyshev_rate(&self->mixing, self->hops);
+    p2p_duals_blend(m, self->z, 1, self->mixing.d, -self->mu * (1 + c * c) / ((1 + c) * (1 + c)));
+    if (hop + 1 == self->hops)
+        extrapolate(self, m, c);
+    return P2P_OK;
+}
+
+/* ---- start */
+
+/* The dual momentum amplifies the error of x by sqrt(kappa), so the local steps must reduce it by more than that. */
+static p2p_status
+msda_start(void *instance, p2p_context *m)
+{
+    msda *self = instance;
+    p2p_status st;
+
+    if ((st = p2pi_need_all_samples(m)) != P2P_OK ||
+        (st = p2pi_accelerated_start(&self->mixing, m, &self->mu, &self->hops)) != P2P_OK ||
+        (st = p2p_auto_step(m, 1, 4.0 / 3)) != P2P_OK || (st = p2p_duals_new(m, "y", &self->y)) != P2P_OK ||
+        (st = p2p_duals_new(m, "z", &self->z)) != P2P_OK)
+        return st;
+    if (self->local == P2P_AUTO_INT)
+        self->local = (int64_t)fmin(1e6, ceil((3 - log(local_rate(self, m))) / local_rate(self, m)));
+    p2p_repeat(m, (size_t)(self->local + self->hops));
+    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
+}
+
+/* ---- the tables */
+
+static const p2p_stage stages[] = { { msda_point, msda_send, NULL, msda_receive } };
+
+static const p2p_option options[] = {
+    P2PI_OPTIONS_ACCELERATED(msda),
+    P2PI_INT("local", "auto", "1", "1000000", "gradient steps that solve the local problem of a round", msda, local),
+    P2PI_END,
+};
+
+P2PI_METHOD(msda, msda, mixing, "msda",
+            "MSDA: exact and accelerated on the dual, uncompressed; few messages, but many local gradients",
+            "arXiv:1702.08704", options, .traits = P2P_METHOD_EXACT, .start = msda_start, .compressor = "identity",
+            P2PI_STAGES(stages));

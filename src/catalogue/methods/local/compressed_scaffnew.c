@@ -1,0 +1,207 @@
+/*
+ * compressed-scaffnew: local steps with a control variate. In random rounds the nodes average their models, and only
+ * s workers send each entry (compressor perm):
+ *
+ *     w <- w - step (g_i(w) - h_i)
+ *     with probability p, at all nodes:
+ *         every entry of x <- the mean of w over the entry's s workers
+ *         h_i <- h_i + (p eta / step) (x - w)  on the worker's own entries;  w <- x
+ *
+ * The iterate is x, the last mean. The sum of all h_i is 0. A failure or a return of a worker changes this
+ * sum, so the nodes subtract the mean of the h_i from time to time. This adds 2 % to the bits of a worker.
+ *
+ * Source: Condat, Agarsky, Richtarik, arXiv:2210.13277.
+ */
+#include "core/method/automatic.h"
+
+#include <math.h>
+#include <stdio.h>
+
+typedef struct {
+    p2p_method_options common;
+    int64_t owners;
+    double down_cost, p, eta;
+
+    p2p_collective *up, *down, *balance;
+    p2p_vec w, h, mask, senders;
+} owned;
+
+/* ---- a round */
+
+static int
+averages(const owned *self, const p2p_context *m)
+{
+    return p2p_coin(m, P2P_NODE_SHARED, 0, self->p);
+}
+
+static p2p_view
+local_model(void *instance, p2p_context *m)
+{
+    (void)m;
+    return p2p_view_of(((owned *)instance)->w);
+}
+
+/* C(1) is the mask of the entries of this worker. The second message replaces the first. */
+static p2p_status
+send_entries(void *instance, p2p_context *m)
+{
+    owned *self = instance;
+    p2p_status st;
+
+    p2p_vec_combine3(self->w, 1, p2p_view_of(self->w), -m->step, p2p_view_of(m->g), m->step, p2p_view_of(self->h));
+    if (!averages(self, m))
+        return P2P_OK;
+    p2p_vec_fill(m->g, 1);
+    if ((st = p2p_send(m, self->up, p2p_view_of(m->g))) != P2P_OK ||
+        (st = p2p_sent(m, self->up, self->mask)) != P2P_OK)
+        return st;
+    return p2p_send(m, self->up, p2p_view_of(self->w));
+}
+
+/* Some workers have failed. m->g is the sum of the messages. An entry that no worker has sent stays as it is. */
+static void
+average_remaining(owned *self, p2p_context *m)
+{
+    const p2p_view senders = p2p_view_of(self->senders);
+    p2p_heard one;
+
+    p2p_vec_zero(self->senders);
+    for (size_t i = 0; p2p_hear_one(m, self->up, i, &one); i++)
+        for (size_t k = 0; one.v.data != NULL && k < senders.dim; k++)
+            p2p_vec_set(self->senders, k, p2p_vec_get(senders, k) + (p2p_vec_get(one.v, k) != 0));
+    for (size_t k = 0; k < senders.dim; k++)
+        if (p2p_vec_get(senders, k) > 0)
+            p2p_vec_set(m->x, k, p2p_vec_get(p2p_view_of(m->g), k) / p2p_vec_get(senders, k));
+}
+
+static p2p_status
+receive_entries(void *instance, p2p_context *m)
+{
+    owned *self = instance;
+
+    if (!averages(self, m) || !m->root)
+        return P2P_OK;
+    if (p2pi_received_sum(m, self->up, m->g) < m->setting->nodes) {
+        average_remaining(self, m);
+        return P2P_OK;
+    }
+    p2p_vec_scale(m->g, 1 / (double)self->owners);
+    p2p_vec_copy(m->x, p2p_view_of(m->g));
+    return P2P_OK;
+}
+
+static p2p_status
+send_mean(void *instance, p2p_context *m)
+{
+    owned *self = instance;
+
+    return averages(self, m) ? p2p_send(m, self->down, p2p_view_of(m->x)) : P2P_OK;
+}
+
+static p2p_status
+receive_mean(void *instance, p2p_context *m)
+{
+    owned *self = instance;
+    const p2p_view x = p2p_view_of(m->x), w = p2p_view_of(self->w), h = p2p_view_of(self->h);
+    const double a = self->p * self->eta / m->step;
+    p2p_status st;
+
+    if (!averages(self, m))
+        return P2P_OK;
+    if (!m->root && (st = p2p_receive(m, self->down, m->x)) != P2P_OK)
+        return st;
+    for (size_t k = 0; k < x.dim; k++)
+        if (p2p_vec_get(p2p_view_of(self->mask), k) != 0)
+            p2p_vec_set(self->h, k, p2p_vec_get(h, k) + a * (p2p_vec_get(x, k) - p2p_vec_get(w, k)));
+    p2p_vec_copy(self->w, x);
+    return P2P_OK;
+}
+
+static int
+balances(const owned *self, const p2p_context *m)
+{
+    return fmod(m->round + 1.0, ceil(50 * (double)m->setting->nodes / ((double)self->owners * self->p))) == 0;
+}
+
+static p2p_status
+send_variate(void *instance, p2p_context *m)
+{
+    owned *self = instance;
+
+    return balances(self, m) ? p2p_send(m, self->balance, p2p_view_of(self->h)) : P2P_OK;
+}
+
+static p2p_status
+centre_variate(void *instance, p2p_context *m)
+{
+    owned *self = instance;
+    p2p_status st = P2P_OK;
+
+    if (balances(self, m) && (st = p2p_receive(m, self->balance, m->g)) == P2P_OK)
+        p2p_vec_axpy(self->h, -1, p2p_view_of(m->g));
+    return st;
+}
+
+/* ---- automatic parameters */
+
+/* If mu is unknown, L / mu counts as 25. */
+static p2p_status
+choose(owned *self, p2p_context *m)
+{
+    const p2p_setting *at = m->setting;
+    const double n = (double)at->nodes, inverse = at->convexity > 0 ? at->convexity / at->smoothness : 0.04;
+    double s;
+
+    if (self->owners == 0)
+        self->owners = (int64_t)fmin(n, fmax(fmax(2, floor(n / (double)at->dim)), floor(self->down_cost * n)));
+    s = (double)self->owners;
+    p2pi_if_auto(&self->p, s > 1 ? fmin(1, sqrt((n - 1) / (s - 1) * inverse)) : 1);
+    p2pi_if_auto(&self->eta, n > 1 ? n * (s - 1) / (s * (n - 1)) : 1);
+    return p2p_auto_step(m, 2 / (1 + (at->convexity > 0 ? inverse : 0)) * (1 - 1e-9), 2);
+}
+
+/* ---- start */
+
+static p2p_status
+owned_start(void *instance, p2p_context *m)
+{
+    owned *self = instance;
+    const int64_t nodes = (int64_t)m->setting->nodes, least = nodes < 2 ? nodes : 2;
+    char spec[48];
+    const p2p_collective_config up = { .route = P2P_GATHER, .compressor = spec, .flags = P2P_OPTIONAL };
+    p2p_status st;
+
+    if ((st = p2pi_open_plain(m, &self->down, P2P_BROADCAST, 0)) != P2P_OK || (st = choose(self, m)) != P2P_OK)
+        return st;
+    if (self->owners < least || self->owners > nodes)
+        return p2p_fail(P2P_EINVAL, "method \"%s\": s=%lld: expected %lld to %lld workers per entry, or 0 for auto",
+                        m->setting->method, (long long)self->owners, (long long)least, (long long)nodes);
+    snprintf(spec, sizeof spec, "perm:s=%lld", (long long)self->owners);
+    if ((st = p2p_open(m, &self->up, &up)) != P2P_OK || (st = p2pi_copy_of_x(m, "w", P2P_OWN, &self->w)) != P2P_OK ||
+        (st = p2p_vector(m, "h", P2P_OWN, 0, &self->h)) != P2P_OK)
+        return st;
+    if ((st = p2pi_open_plain(m, &self->balance, P2P_ALL_REDUCE, 0)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->senders)) != P2P_OK)
+        return st;
+    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->mask);
+}
+
+/* ---- the tables */
+
+static const p2p_stage stages[] = { { local_model, send_entries, NULL, receive_entries },
+                                    { NULL, send_mean, NULL, receive_mean },
+                                    { NULL, send_variate, NULL, centre_variate } };
+
+static const p2p_option owned_options[] = {
+    P2PI_STEP,
+    P2PI_INT("s", "0", "0", NULL, "number of workers that send each entry; 0: automatic", owned, owners),
+    P2PI_REAL("down-cost", "0", "0", "1", "cost of a downlink bit relative to an uplink bit, for s=0", owned,
+              down_cost),
+    P2PI_FRACTION("p", "auto", "probability of an average", owned, p),
+    P2PI_FRACTION("eta", "auto", "factor of the update of the control variates", owned, eta),
+    P2PI_END
+};
+
+P2PI_METHOD(compressed_scaffnew, owned, up, "compressed-scaffnew", "scaffnew in which only s workers send each entry",
+            "arXiv:2210.13277", owned_options, .traits = P2P_METHOD_EXACT, .start = owned_start, P2PI_STAGES(stages),
+            .compressor = "auto");

@@ -1,0 +1,233 @@
+#include "catalogue/methods/newton/hessians.h"
+#include "catalogue/methods/matrices.h"
+
+#include <float.h>
+
+enum { DIM_MAX = 4096 };
+
+/* ---- workers */
+
+static double
+distance_to(const p2pi_newton *self, p2p_vec matrix)
+{
+    return p2p_vec_distance(p2p_view_of(self->X), p2p_view_of(matrix));
+}
+
+static int
+is_silent(const p2pi_newton *self, const p2p_context *m)
+{
+    if (self->base.row.variant >= P2PI_NEWTON_COIN)
+        return !p2p_coin(m, P2P_NODE_SHARED, 0, self->p);
+    return self->base.row.variant == P2PI_NEWTON_LAZY && m->round > 0 &&
+           pow(distance_to(self, self->own), 2) <= self->zeta * pow(distance_to(self, self->before), 2);
+}
+
+static p2p_status
+send_map(p2pi_newton *self, p2p_context *m)
+{
+    const p2p_view X = p2p_view_of(self->X), Q = p2p_view_of(self->Q);
+    const int dense = p2pi_hessians_are_dense(self, m);
+    p2p_status st;
+
+    if (!dense && is_silent(self, m))
+        return p2p_send(m, self->change, p2p_nothing);
+    if (dense || self->base.row.variant == P2PI_NEWTON_COIN) {
+        p2p_vec_copy(self->own, X);
+        return p2p_send(m, dense ? self->first : self->change, X);
+    }
+    p2p_vec_sub(self->Q, X, p2p_view_of(self->own));
+    if ((st = p2p_send_change(m, self->change, Q)) == P2P_OK && (st = p2p_sent(m, self->change, self->Q)) == P2P_OK)
+        p2p_vec_axpy(self->own, self->a, Q);
+    return st;
+}
+
+/* fednl updates x before H, so its l_i is the distance to the former H_i. */
+p2p_status
+p2pi_hessians_send(p2pi_newton *self, p2p_context *m, double *distance)
+{
+    p2p_status st = p2p_problem_hessian(m->problem, p2pi_model(&self->base, m), self->work);
+
+    if (st != P2P_OK)
+        return st;
+    if (self->base.row.variant != P2PI_NEWTON_COIN)
+        p2p_vec_copy(self->own, p2p_remembered(m, self->change));
+    p2p_symmetric_pack(m->setting->dim, self->work, self->X);
+    *distance = distance_to(self, self->own);
+    st = send_map(self, m);
+    if (self->base.row.variant != P2PI_NEWTON_FEDNL || p2pi_hessians_are_dense(self, m))
+        *distance = distance_to(self, self->own);
+    if (self->base.row.variant == P2PI_NEWTON_LAZY)
+        p2p_vec_copy(self->before, p2p_view_of(self->X));
+    return st;
+}
+
+/* A coin needs no Hessian, and option 1 needs no distance. So their silent rounds cost only a gradient. */
+p2p_status
+p2pi_hessians_send_with_distance(p2pi_newton *self, p2p_context *m)
+{
+    const int has_coin = self->base.row.variant >= P2PI_NEWTON_COIN && !p2pi_hessians_are_dense(self, m);
+    double distance;
+    p2p_status st;
+
+    if (self->option == 1 && has_coin && is_silent(self, m))
+        return p2p_send(m, self->change, p2p_nothing);
+    if ((st = p2pi_hessians_send(self, m, &distance)) != P2P_OK || self->option == 1)
+        return st;
+    p2p_vec_set(self->l, 0, distance);
+    return p2p_send(m, self->numbers, p2p_view_of(self->l));
+}
+
+/* ---- root */
+
+/* The gain of c is 0, so p2p_receive gives the mean of the references without the messages. */
+p2p_status
+p2pi_hessians_track(const p2pi_newton *self, p2p_context *m, p2p_collective *c, p2p_vec mean, p2p_vec scratch)
+{
+    const double rounding = 256 * (mean.type == P2P_F32 ? FLT_EPSILON : DBL_EPSILON);
+    const p2p_status st = p2p_receive(m, c, scratch);
+    const p2p_view z = p2p_view_of(scratch);
+    size_t nodes = m->setting->nodes;
+    p2p_heard last;
+
+    if (st != P2P_OK)
+        return st;
+    if (p2p_vec_distance(z, p2p_view_of(mean)) > rounding * p2p_vec_norm2(z))
+        p2p_vec_copy(mean, z);
+    while (self->part == 0 && nodes > 1 && !p2p_hear_one(m, c, nodes - 1, &last))
+        nodes--;
+    p2pi_received_sum(m, c, scratch);
+    p2p_vec_scale(scratch, 1 / (double)nodes);
+    p2p_vec_axpy(mean, self->a, z);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_hessians_follow(p2pi_newton *self, p2p_context *m)
+{
+    if (p2pi_hessians_are_dense(self, m))
+        return p2p_receive(m, self->first, self->H);
+    if (self->base.row.variant == P2PI_NEWTON_COIN)
+        return is_silent(self, m) ? P2P_OK : p2p_receive(m, self->change, self->H);
+    return p2pi_hessians_track(self, m, self->change, self->H, self->Q);
+}
+
+p2p_status
+p2pi_hessians_solve(p2pi_newton *self, const p2p_context *m, int clips, double shift)
+{
+    const size_t d = m->setting->dim;
+    double *matrix = self->work, *vectors = matrix + d * d, *b = vectors + d * d;
+
+    p2p_symmetric_unpack(d, p2p_view_of(self->H), matrix);
+    for (size_t i = 0; i < d; i++)
+        matrix[i * d + i] += shift;
+    p2p_vec_convert((p2p_vec){ b, d, P2P_F64 }, p2p_view_of(self->base.out));
+    if (clips)
+        p2pi_solve_clipped(d, matrix, self->mu, b, vectors, b + d);
+    else if (!p2pi_solve_positive(d, matrix, b))
+        return p2p_fail(P2P_EDIVERGED, "the mean Hessian is not positive definite: use option=1 with mu above 0");
+    p2p_vec_convert(self->base.out, (p2p_view){ b, d, P2P_F64 });
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_hessians_direction(p2pi_newton *self, p2p_context *m, int clips)
+{
+    p2p_status st = clips ? P2P_OK : p2p_receive(m, self->numbers, self->l);
+
+    if (st != P2P_OK)
+        return st;
+    st = p2pi_hessians_solve(self, m, clips, clips ? 0 : p2p_vec_get(p2p_view_of(self->l), 0));
+    if (st != P2P_EDIVERGED || !(m->setting->smoothness > 0))
+        return st;
+    p2p_vec_scale(self->base.out, 1 / m->setting->smoothness); /* an indefinite Hessian: take a gradient step */
+    return P2P_OK;
+}
+
+/* ---- start */
+
+static p2p_status
+open_collectives(p2pi_newton *self, p2p_context *m, size_t packed, size_t numbers)
+{
+    const int map = self->base.row.variant;
+    const char *spec = map == P2PI_NEWTON_COIN ? "identity" : NULL;
+    const p2p_memory memory = map == P2PI_NEWTON_COIN ? P2P_FORGET : P2P_REFERENCE;
+    const unsigned flags = map >= P2PI_NEWTON_LAZY ? P2P_SILENT : 0;
+    p2p_collective_config *first = P2PI_GATHER("identity", .memory = memory, .rate = 1, .gain = 1, .dim = packed);
+    const p2p_compressor_constants *c;
+    p2p_status st;
+
+    if ((st = p2p_open(m, &self->base.up, P2PI_GATHER("identity"))) != P2P_OK ||
+        (st = p2p_constants(m, spec, packed, &c, NULL)) != P2P_OK)
+        return st;
+    if (map != P2PI_NEWTON_FEDNL)
+        self->a = 1;
+    p2pi_if_auto(&self->a, c->traits & P2P_UNBIASED ? 1 / (1 + p2pi_omega(c)) : 1);
+    st = p2p_open(
+        m, &self->change,
+        P2PI_GATHER(spec, .name = "H-each", .memory = memory, .rate = self->a, .dim = packed, .flags = flags));
+    first->of = memory == P2P_REFERENCE ? self->change : NULL;
+    if (st != P2P_OK || (st = p2p_open(m, &self->first, first)) != P2P_OK)
+        return st;
+    return p2p_open(m, &self->numbers,
+                    P2PI_GATHER("identity", .name = "z-each", .memory = self->part > 0 ? memory : P2P_FORGET,
+                                .rate = 1, .dim = numbers));
+}
+
+static p2p_status
+allocate(p2pi_newton *self, p2p_context *m, size_t packed, size_t numbers)
+{
+    const size_t d = m->setting->dim;
+    p2p_status st;
+
+    if ((self->work = p2p_alloc(m, (2 * d * d + 2 * d) * sizeof *self->work)) == NULL)
+        return P2P_ENOMEM;
+    if ((st = p2p_vector(m, "H", m->setting->roots > 1 ? P2P_COMMON : P2P_OWN, packed, &self->H)) != P2P_OK ||
+        (st = p2p_vector(m, "own", P2P_OWN, packed, &self->own)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, packed, &self->X)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, packed, &self->Q)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, numbers, &self->l)) != P2P_OK)
+        return st;
+    return self->base.row.variant == P2PI_NEWTON_LAZY ? p2p_vector(m, "y", P2P_OWN, packed, &self->before) : P2P_OK;
+}
+
+/*
+ * An indefinite Hessian needs L for a gradient step. The hinge loss has no curvature at x_0, so full steps jump between
+ * its linear pieces. Only option 1 can use such Hessians.
+ */
+static p2p_status
+check_curvature(const p2pi_newton *self, const p2p_context *m)
+{
+    const int hinge = strncmp(p2p_problem_spec(m->problem), "svm", 3) == 0;
+    const int convex = !(p2p_problem_flags(m->problem) & P2P_PROBLEM_NONCONVEX);
+    double L, mu;
+    const p2p_status st = p2p_problem_constants(m->problem, &L, &mu);
+
+    if (st != P2P_OK || ((L > 0 || convex) && !hinge) || self->option == 1)
+        return st;
+    if (hinge)
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\": full Newton steps diverge on problem svm", m->setting->method);
+    return p2p_fail(
+        P2P_ENOTSUP,
+        "method \"%s\": problem \"%s\" is not convex; option=1,mu=M raises the eigenvalues of the Hessian to M",
+        m->setting->method, p2p_problem_spec(m->problem));
+}
+
+/* The first Hessian shows that the problem has one, and lets it allocate its memory before the rounds. */
+p2p_status
+p2pi_hessians_start(p2pi_newton *self, p2p_context *m, size_t numbers)
+{
+    const size_t packed = m->setting->dim * (m->setting->dim + 1) / 2;
+    p2p_status st;
+
+    self->base.rate = 1;
+    p2pi_if_auto(&self->mu, m->setting->convexity);
+    if ((st = p2pi_check_matrix_size(m, DIM_MAX)) != P2P_OK || (st = p2pi_need_all_samples(m)) != P2P_OK ||
+        (st = open_collectives(self, m, packed, numbers)) != P2P_OK ||
+        (st = allocate(self, m, packed, numbers)) != P2P_OK)
+        return st;
+    if (self->option == 1 && !(self->mu > 0))
+        return p2p_fail(P2P_EINVAL, "method \"%s\": option=1 needs mu above 0; give mu, or option=2",
+                        m->setting->method);
+    st = p2p_problem_hessian(m->problem, p2p_view_of(m->x), self->work);
+    return st == P2P_OK ? check_curvature(self, m) : st;
+}

@@ -1,0 +1,452 @@
+/*
+ * The proximal Newton method with damping. In each round, the nodes add up their values, gradients and Hessians at a
+ * trial point y. If F = f + psi has fallen there, y becomes x. The next trial point is
+ *
+ *     y = argmin_z  g'(z - x) + (z - x)'(H + tau D)(z - x) / 2 + psi(z)
+ *
+ * Each node solves this problem without messages: by Cholesky if psi is 0, else by FISTA with restarts. The damping tau falls if F has followed this
+ * model, and rises if it has not. D is the diagonal of the mean smoothness matrix. All lengths and eigenvalues are in its
+ * metric, so the units of the columns do not matter. D is I if psi joins entries, as a ball does.
+ *
+ * Sources: Lee, Sun, Saunders, "Proximal Newton-type methods", SIAM J. Optim. 24(3), 2014, arXiv:1206.1623; the damping
+ * is that of Levenberg and Marquardt.
+ */
+#include "catalogue/methods/matrices.h"
+#include "core/base/dense/dense.h"
+#include "core/method/automatic.h"
+#include "core/problem/entry_prox.h"
+
+#include <float.h>
+#include <stdbool.h>
+#include <string.h>
+
+enum { DIM_MAX = 1024, INNER_MAX = 20000, INNER_LEAST = 200 };
+static const double inner_products = 1e8; /* multiplications for one trial point */
+static const double invisible = 1e-13;    /* a smaller relative change of F may be a rounding error */
+
+typedef struct {
+    p2p_method_options options;
+    p2p_collective *sum;
+    size_t dim, packed;
+    p2p_vec message;  /* f, g, the upper triangle of H by rows, D, and a mark for each node */
+    p2p_vec g, H, y;  /* g and H are of x */
+    double value;     /* F(x) */
+    double damping;   /* 0: there is no x yet */
+    double predicted; /* F(x) - F(y) in the model */
+    double length;    /* of the previous step */
+    double *diagonal; /* the term of this node in D */
+    p2p_vec unit;     /* 1 / sqrt(D); valid within a round */
+    p2p_vec steps, matrix, work, z, next;
+    p2p_conclusion conclusion;
+} proximal_newton;
+
+/* ---- the metric */
+
+/* The Hessian serves problems without a smoothness matrix. A program may have neither. */
+static p2p_status
+find_diagonal(proximal_newton *self, p2p_context *m)
+{
+    double *matrix = self->matrix.data;
+    p2p_status st = p2p_problem_hessian(m->problem, p2p_view_of(m->x), matrix);
+
+    if (st != P2P_OK || ((st = p2p_problem_smoothness_matrix(m->problem, matrix)) != P2P_OK && st != P2P_ENOTSUP))
+        return st;
+    if ((self->diagonal = p2p_alloc(m, self->dim * sizeof *self->diagonal)) == NULL)
+        return P2P_ENOMEM;
+    for (size_t i = 0; i < self->dim; i++)
+        self->diagonal[i] = fabs(matrix[i * self->dim + i]);
+    return P2P_OK;
+}
+
+static void
+find_units(proximal_newton *self, const p2p_context *m)
+{
+    const int is_separable = p2pi_entry_prox_is_separable(m->problem);
+    const double *D = (const double *)self->message.data + 1 + self->dim + self->packed;
+    double *unit = self->unit.data;
+
+    for (size_t i = 0; i < self->dim; i++)
+        unit[i] = is_separable && D[i] >= DBL_MIN ? 1 / sqrt(D[i]) : 1;
+}
+
+/* The length of a - b. b NULL: 0. */
+static double
+distance(const proximal_newton *self, const double *a, const double *b)
+{
+    const double *unit = self->unit.data;
+    double sum = 0;
+
+    for (size_t i = 0; i < self->dim; i++)
+        sum += pow((a[i] - (b != NULL ? b[i] : 0)) / unit[i], 2);
+    return sqrt(sum);
+}
+
+static double
+gradient_norm(const proximal_newton *self)
+{
+    const double *unit = self->unit.data, *g = self->g.data;
+    double sum = 0;
+
+    for (size_t i = 0; i < self->dim; i++)
+        sum += pow(g[i] * unit[i], 2);
+    return sqrt(sum);
+}
+
+/* out = argmin_z slope'(z - from) + curvature (z - from)'D(z - from) / 2 + psi(z). `slope` may be `out`. */
+static p2p_status
+proximal_step(proximal_newton *self, p2p_context *m, const double *from, const double *slope, double curvature,
+              p2p_vec out)
+{
+    const double *unit = self->unit.data;
+    double *steps = self->steps.data, *z = out.data;
+
+    for (size_t i = 0; i < self->dim; i++) {
+        steps[i] = unit[i] * unit[i] / curvature;
+        z[i] = from[i] - steps[i] * slope[i];
+    }
+    return p2pi_entry_prox(m->problem, steps, out);
+}
+
+/* ---- the model of f at x */
+
+/* out = g + (H + tau D)(z - x). */
+static void
+model_gradient(const proximal_newton *self, const double *x, const double *z, double *out)
+{
+    const double *g = self->g.data, *unit = self->unit.data, *row = self->H.data;
+
+    for (size_t i = 0; i < self->dim; i++, row += self->dim) {
+        double sum = g[i] + self->damping * (z[i] - x[i]) / (unit[i] * unit[i]);
+
+        for (size_t j = 0; j < self->dim; j++)
+            sum += row[j] * (z[j] - x[j]);
+        out[i] = sum;
+    }
+}
+
+static p2p_status
+find_spectrum(proximal_newton *self, double *least, double *largest)
+{
+    const size_t d = self->dim;
+    const double *H = self->H.data, *unit = self->unit.data;
+    double *scaled = self->matrix.data, *values = self->z.data;
+
+    for (size_t i = 0; i < d; i++)
+        for (size_t j = 0; j < d; j++)
+            scaled[i * d + j] = H[i * d + j] * (unit[i] * unit[j]);
+    if (!p2pi_dense_eigenvalues(d, scaled, values, self->work.data))
+        return p2p_fail(P2P_EDIVERGED, "the Hessian has no eigenvalues");
+    *largest = fmax(values[d - 1], 0);
+    *least = values[0] - 4 * (double)d * DBL_EPSILON * *largest;
+    return P2P_OK;
+}
+
+/* One step of FISTA. Returns its length. The momentum restarts if it points uphill (O'Donoghue and Candes, 2015). */
+static double
+extrapolate(proximal_newton *self, double *age)
+{
+    double *y = self->y.data, *z = self->z.data, *next = self->next.data;
+    const double *unit = self->unit.data, length = distance(self, next, y);
+    double uphill = 0;
+
+    for (size_t i = 0; i < self->dim; i++)
+        uphill += (z[i] - next[i]) * (next[i] - y[i]) / (unit[i] * unit[i]);
+    *age = uphill > 0 ? 0 : *age + 1;
+    for (size_t i = 0; i < self->dim; i++) {
+        z[i] = next[i] + *age / (*age + 3) * (next[i] - y[i]);
+        y[i] = next[i];
+    }
+    return length;
+}
+
+/* FISTA would need too many steps for correlated columns. Returns false if rounding has made the matrix indefinite. */
+static bool
+solve_exactly(proximal_newton *self, const p2p_context *m)
+{
+    const size_t d = self->dim;
+    const double *unit = self->unit.data;
+    double *matrix = self->matrix.data;
+
+    p2p_vec_copy(self->matrix, p2p_view_of(self->H));
+    for (size_t i = 0; i < d; i++)
+        matrix[i * d + i] += self->damping / (unit[i] * unit[i]);
+    p2p_vec_copy(self->z, p2p_view_of(self->g));
+    if (!p2pi_solve_positive(d, matrix, self->z.data))
+        return false;
+    p2p_vec_combine(self->y, 1, p2p_view_of(m->x), -1, p2p_view_of(self->z));
+    return true;
+}
+
+static p2p_status
+find_trial_point(proximal_newton *self, p2p_context *m, double smoothness)
+{
+    const double limit = fmin(fmax(inner_products / (double)(self->dim * self->dim), INNER_LEAST), INNER_MAX);
+    p2p_status st = P2P_OK;
+    double age = 0;
+
+    if (!(p2p_problem_flags(m->problem) & P2P_PROBLEM_PROX) && solve_exactly(self, m))
+        return P2P_OK;
+    p2p_vec_copy(self->y, p2p_view_of(m->x));
+    p2p_vec_copy(self->z, p2p_view_of(m->x));
+    for (int k = 0; k < limit && st == P2P_OK; k++) {
+        model_gradient(self, m->x.data, self->z.data, self->next.data);
+        st = proximal_step(self, m, self->z.data, self->next.data, smoothness, self->next);
+        if (extrapolate(self, &age) <= DBL_EPSILON / 4 * distance(self, self->y.data, NULL))
+            break;
+    }
+    return st;
+}
+
+/* *fall = psi(x) - psi(z) - slope'(z - x). It overwrites z. */
+static p2p_status
+linear_fall(p2p_context *m, p2p_view slope, p2p_vec z, double *fall)
+{
+    double before = 0, after = 0;
+    p2p_status st = p2p_problem_regulariser(m->problem, p2p_view_of(m->x), &before);
+
+    if (st == P2P_OK)
+        st = p2p_problem_regulariser(m->problem, p2p_view_of(z), &after);
+    p2p_vec_axpy(z, -1, p2p_view_of(m->x));
+    *fall = before - after - p2p_vec_dot(slope, p2p_view_of(z));
+    return st;
+}
+
+/* The slope of a quadratic between two points is that at their middle. */
+static p2p_status
+predict(proximal_newton *self, p2p_context *m)
+{
+    p2p_vec_combine(self->z, 0.5, p2p_view_of(m->x), 0.5, p2p_view_of(self->y));
+    model_gradient(self, m->x.data, self->z.data, self->next.data);
+    p2p_vec_copy(self->z, p2p_view_of(self->y));
+    return linear_fall(m, p2p_view_of(self->next), self->z, &self->predicted);
+}
+
+/* ---- the end */
+
+/* After a perfect fit, f is 0, but its terms still have the size of x'Hx, and the rounding errors of that size. */
+static int
+is_at_rounding(const proximal_newton *self, const p2p_context *m)
+{
+    const double *x = m->x.data, *H = self->H.data;
+    double terms = 0;
+
+    for (size_t i = 0; i < self->dim; i++)
+        for (size_t j = 0; j < self->dim; j++)
+            terms += x[i] * H[i * self->dim + j] * x[j];
+    return self->predicted <= invisible * fabs(self->value) + 16 * DBL_EPSILON * fabs(terms);
+}
+
+/* A short step shows convergence only if the damping is small. The damping grows after a failure has changed F. */
+static int
+has_converged(const proximal_newton *self, double length_before, double least, double largest)
+{
+    if (largest == 0)
+        return self->length == 0;
+    return self->damping <= fmax(least, invisible * largest) &&
+           (self->length == 0 || self->length > length_before / 2);
+}
+
+/* The bound of core/problem/bound.h. H is that of x, which is close enough to the solution once the steps are invisible. */
+static p2p_status
+find_bound(proximal_newton *self, p2p_context *m, double convexity)
+{
+    double fall = NAN;
+    p2p_status st;
+
+    if ((st = proximal_step(self, m, m->x.data, self->g.data, convexity, self->z)) != P2P_OK ||
+        (st = linear_fall(m, p2p_view_of(self->g), self->z, &fall)) != P2P_OK)
+        return st;
+    self->conclusion.bound = fabs(fall - convexity / 2 * pow(distance(self, self->z.data, NULL), 2));
+    return P2P_OK;
+}
+
+static void
+conclude(const void *instance, p2p_conclusion *out)
+{
+    const proximal_newton *self = instance;
+
+    if (self->conclusion.nodes > 0)
+        *out = self->conclusion;
+}
+
+/* ---- a round */
+
+/* A node sends this value, without derivatives, for a trial point at which its f is larger or overflows. */
+static double
+value_limit(const proximal_newton *self)
+{
+    return 1e30 * (1 + fabs(self->value));
+}
+
+static p2p_status
+write_terms(proximal_newton *self, p2p_context *m, p2p_view y)
+{
+    double *out = self->message.data, *upper = out + 1 + self->dim;
+    const double *H = self->matrix.data;
+    p2p_status st = p2p_problem_value(m->problem, y, NULL, 0, out);
+
+    if (self->damping > 0 && (st == P2P_EDIVERGED || (st == P2P_OK && !(*out < value_limit(self))))) {
+        *out = value_limit(self);
+        return P2P_OK;
+    }
+    if (st != P2P_OK ||
+        (st = p2p_problem_grad(m->problem, y, NULL, 0, (p2p_vec){ out + 1, self->dim, P2P_F64 })) != P2P_OK ||
+        (st = p2p_problem_hessian(m->problem, y, self->matrix.data)) != P2P_OK)
+        return st;
+    for (size_t i = 0; i < self->dim; i++)
+        for (size_t j = i; j < self->dim; j++)
+            *upper++ = H[i * self->dim + j];
+    return P2P_OK;
+}
+
+static p2p_status
+send(void *instance, p2p_context *m)
+{
+    proximal_newton *self = instance;
+    const p2p_view y = p2p_view_of(self->damping > 0 ? self->y : m->x);
+    double *diagonal = (double *)self->message.data + 1 + self->dim + self->packed;
+    p2p_status st;
+
+    p2p_vec_zero(self->message);
+    if ((st = write_terms(self, m, y)) != P2P_OK)
+        return st;
+    memcpy(diagonal, self->diagonal, self->dim * sizeof *diagonal);
+    diagonal[self->dim + m->setting->rank] = 1;
+    return p2p_send(m, self->sum, p2p_view_of(self->message));
+}
+
+static void
+move(proximal_newton *self, p2p_context *m, double value)
+{
+    const double *mean = self->message.data, *upper = mean + 1 + self->dim;
+    double *H = self->H.data;
+
+    p2p_vec_copy(m->x, p2p_view_of(self->y));
+    memcpy(self->g.data, mean + 1, self->dim * sizeof *mean);
+    for (size_t i = 0; i < self->dim; i++)
+        for (size_t j = i; j < self->dim; j++)
+            H[i * self->dim + j] = H[j * self->dim + i] = *upper++;
+    self->value = value;
+}
+
+/* *ratio = the fall of F over its prediction. */
+static p2p_status
+judge_trial_point(proximal_newton *self, p2p_context *m, double *ratio)
+{
+    double value = 0;
+    p2p_status st;
+
+    if (self->damping == 0)
+        p2p_vec_copy(self->y, p2p_view_of(m->x));
+    st = p2p_problem_regulariser(m->problem, p2p_view_of(self->y), &value);
+    value += p2p_vec_get(p2p_view_of(self->message), 0);
+    *ratio = self->damping == 0 || is_at_rounding(self, m) ? 1 : (self->value - value) / self->predicted;
+    if (self->damping > 0 && value > value_limit(self) / (2 * (double)m->setting->nodes))
+        *ratio = -1;
+    if (*ratio > 0)
+        move(self, m, value);
+    return st;
+}
+
+/* The Hessian of a loss with linear pieces can be 0. */
+static void
+adapt_damping(proximal_newton *self, double ratio, double largest)
+{
+    const double scale = fmax(fmax(largest, gradient_norm(self)), 1e-100);
+
+    if (self->damping == 0)
+        self->damping = 1e-3 * scale;
+    else if (ratio < 0.25)
+        self->damping = fmax(10 * self->damping, 1e-8 * scale);
+    else if (ratio > 0.75)
+        self->damping = fmax(self->damping / 10, DBL_EPSILON * (largest > 0 ? largest : scale));
+}
+
+static size_t
+count_marks(const proximal_newton *self)
+{
+    size_t nodes = 0;
+
+    for (size_t i = 1 + 2 * self->dim + self->packed; i < self->message.dim; i++)
+        nodes += p2p_vec_get(p2p_view_of(self->message), i) != 0;
+    return nodes;
+}
+
+static p2p_status
+receive(void *instance, p2p_context *m)
+{
+    proximal_newton *self = instance;
+    const double before = self->length;
+    double ratio, least = 0, largest = 0;
+    p2p_status st;
+
+    if ((st = p2p_receive(m, self->sum, self->message)) != P2P_OK ||
+        (st = judge_trial_point(self, m, &ratio)) != P2P_OK)
+        return st;
+    find_units(self, m);
+    if ((st = find_spectrum(self, &least, &largest)) != P2P_OK)
+        return st;
+    adapt_damping(self, ratio, largest);
+    if ((st = find_trial_point(self, m, largest + self->damping)) != P2P_OK || (st = predict(self, m)) != P2P_OK)
+        return st;
+    self->length = distance(self, self->y.data, m->x.data);
+    self->conclusion = (p2p_conclusion){ .bound = NAN, .value = self->value, .nodes = count_marks(self) };
+    if (ratio <= 0 || !is_at_rounding(self, m))
+        return P2P_OK;
+    self->conclusion.converged = has_converged(self, before, least, largest);
+    return least > 0 ? find_bound(self, m, least) : P2P_OK;
+}
+
+/* ---- start */
+
+static p2p_status
+make_state(proximal_newton *self, p2p_context *m)
+{
+    const size_t d = self->dim;
+    p2p_status st;
+
+    if ((st = p2p_vector(m, "g", P2P_COMMON, d, &self->g)) != P2P_OK ||
+        (st = p2p_vector(m, "H", P2P_COMMON, d * d, &self->H)) != P2P_OK ||
+        (st = p2p_vector(m, "y", P2P_COMMON, d, &self->y)) != P2P_OK ||
+        (st = p2p_number(m, "value", P2P_COMMON, &self->value)) != P2P_OK ||
+        (st = p2p_number(m, "damping", P2P_COMMON, &self->damping)) != P2P_OK ||
+        (st = p2p_number(m, "predicted", P2P_COMMON, &self->predicted)) != P2P_OK ||
+        (st = p2p_number(m, "length", P2P_COMMON, &self->length)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, d, &self->unit)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, d, &self->steps)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, d * d, &self->matrix)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 3 * d, &self->work)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, d, &self->z)) != P2P_OK)
+        return st;
+    return p2p_vector(m, NULL, P2P_SCRATCH, d, &self->next);
+}
+
+static p2p_status
+start(void *instance, p2p_context *m)
+{
+    proximal_newton *self = instance;
+    p2p_collective_config config = { .route = P2P_ALL_REDUCE, .compressor = "identity", .flags = P2P_SUM_ONLY };
+    p2p_status st;
+
+    if (m->setting->type != P2P_F64)
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\": dtype f32: expected f64 for its Hessians", m->setting->method);
+    self->dim = m->setting->dim;
+    self->packed = self->dim * (self->dim + 1) / 2;
+    config.dim = 1 + 2 * self->dim + self->packed + m->setting->nodes;
+    if ((st = p2pi_check_matrix_size(m, DIM_MAX)) != P2P_OK || (st = p2pi_need_all_samples(m)) != P2P_OK ||
+        (st = p2p_open(m, &self->sum, &config)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, config.dim, &self->message)) != P2P_OK ||
+        (st = make_state(self, m)) != P2P_OK)
+        return st;
+    return find_diagonal(self, m);
+}
+
+/* ---- the tables */
+
+static const p2p_stage stages[] = { { .send = send, .receive = receive } };
+static const p2p_option options[] = { P2PI_END };
+
+P2PI_METHOD(proximal_newton, proximal_newton, sum, "proximal-newton",
+            "damped Newton method on summed Hessians, also with a 1-norm or a set", "arXiv:1206.1623", options,
+            .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX, .start = start, P2PI_STAGES(stages),
+            .compressor = "identity", .conclude = conclude);

@@ -1,0 +1,79 @@
+#include "catalogue/methods/newton/trust_region.h"
+#include "catalogue/methods/matrices.h"
+
+#include <float.h>
+#include <math.h>
+#include <string.h>
+
+enum { LATE_ROUND = 100 };
+
+p2p_status
+p2pi_trust_region_start(p2pi_trust_region *self, p2p_context *m)
+{
+    const size_t d = m->setting->dim;
+    p2p_status st;
+
+    if ((self->matrix = p2p_alloc(m, (2 * d * d + d) * sizeof *self->matrix)) == NULL)
+        return P2P_ENOMEM;
+    self->factor = self->matrix + d * d;
+    self->direction = self->factor + d * d;
+    if ((st = p2p_vector(m, "direction", P2P_OWN, 0, &self->last)) != P2P_OK ||
+        (st = p2p_number(m, "slope", P2P_OWN, &self->slope)) != P2P_OK)
+        return st;
+    return p2p_number(m, "shift", P2P_OWN, &self->shift);
+}
+
+/*
+ * The radius halves after an overshoot, and doubles if more than half of the slope is left. L is at most the dimension,
+ * so `safe` is a short gradient step, which is stable even if the nodes mix slowly. If the Hessian jumps, halving and
+ * doubling can form a cycle, so a late overshoot shrinks the radius more.
+ */
+static double
+radius_of(const p2pi_trust_region *self, uint32_t round, p2p_view g)
+{
+    const p2p_view last = p2p_view_of(self->last);
+    const double safe = p2p_vec_norm2(g) / (32 * (double)g.dim), slope = p2p_vec_dot(g, last);
+    const double shrink = round < LATE_ROUND ? 0.5 : 0.3, grow = slope < self->slope / 2 ? 1 : 2;
+
+    if (self->shift == 0)
+        return 100 * p2p_vec_norm2(g);
+    return fmax(safe, p2p_vec_norm2(last) * (slope < 0 ? shrink : grow));
+}
+
+/* Returns the length of the direction, or infinity. The larger diagonal hides rounding errors if H is singular. */
+static double
+solve(p2pi_trust_region *self, p2p_view g, double shift)
+{
+    const double diagonal = 1 + (g.type == P2P_F32 ? 1e-5 : 1e-9);
+    const p2p_vec direction = { self->direction, g.dim, P2P_F64 };
+    const size_t d = g.dim;
+
+    memcpy(self->factor, self->matrix, d * d * sizeof *self->factor);
+    for (size_t i = 0; i < d; i++)
+        self->factor[i * d + i] = diagonal * self->matrix[i * d + i] + shift;
+    p2p_vec_convert(direction, g);
+    return p2pi_solve_positive(d, self->factor, self->direction) ? p2p_vec_norm2(p2p_view_of(direction)) : INFINITY;
+}
+
+/* The first shift that makes the matrix definite may leave it almost singular, so the next one is taken. */
+p2p_status
+p2pi_trust_region_solve(p2pi_trust_region *self, uint32_t round, p2p_view H, p2p_vec g)
+{
+    const double radius = radius_of(self, round, p2p_view_of(g));
+    double length;
+    int definite = 1;
+
+    p2p_symmetric_unpack(g.dim, H, self->matrix);
+    self->shift = fmax(self->shift / 16, 1e-12);
+    while (!((length = solve(self, p2p_view_of(g), self->shift)) <= 2 * radius) || !definite) {
+        definite = isfinite(length);
+        if (!isfinite(self->shift *= 2))
+            return p2p_fail(P2P_EDIVERGED, "the mean Hessian or the mean gradient is not finite");
+    }
+    p2p_vec_convert(self->last, (p2p_view){ self->direction, g.dim, P2P_F64 });
+    if (length > radius)
+        p2p_vec_scale(self->last, radius / length);
+    self->slope = p2p_vec_dot(p2p_view_of(g), p2p_view_of(self->last));
+    p2p_vec_copy(g, p2p_view_of(self->last));
+    return P2P_OK;
+}

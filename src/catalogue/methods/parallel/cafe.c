@@ -1,0 +1,180 @@
+/*
+ * CAFe: workers have no state of their own. They compress the difference to a prediction c that all nodes know.
+ *
+ *     send m_i = C(g_i(x) - c);   G = c + mean m_i;   x <- x - step G
+ *
+ *     cafe      c is G of the previous round, 0 at first. The root sends G, and all nodes update x.
+ *     cafe-s    c is the gradient of the root, which it sends first. Its own m_i is then 0. With guide=FILE, c is the
+ *               gradient over other data, which are not part of f. The root updates x and sends it.
+ *
+ * Sources: Ortega, Huang, Li, Jafarkhani, arXiv:2412.04538 (cafe), arXiv:2512.22623 (cafe-s).
+ */
+#include "core/method/parallel/compose.h"
+
+typedef struct {
+    p2pi_compose base;
+    p2p_text path;
+    p2p_vec c;
+    p2p_collective *prediction;
+    p2p_data *rows; /* guide=FILE, at the root: the data, and the problem over them */
+    p2p_problem *guide;
+} cafe;
+
+static p2p_status
+predicted_send(void *instance, p2p_context *m)
+{
+    cafe *self = instance;
+
+    p2p_vec_sub(m->g, p2p_view_of(m->g), p2p_view_of(self->c));
+    return p2pi_send_up(self, m);
+}
+
+static p2p_status
+predicted_receive(void *instance, p2p_context *m)
+{
+    cafe *self = instance;
+    p2p_status st = p2pi_receive_up(self, m);
+
+    if (st == P2P_OK && m->root)
+        p2p_vec_axpy(self->base.out, 1, p2p_view_of(self->c));
+    return st;
+}
+
+static p2p_status
+predicted_start(void *instance, p2p_context *m)
+{
+    cafe *self = instance;
+    p2p_status st = p2p_open(m, &self->base.up, P2PI_GATHER(NULL));
+
+    return st == P2P_OK ? p2p_vector(m, "c", P2P_COMMON, 0, &self->c) : st;
+}
+
+#define PREDICTED .start = predicted_start, .send = predicted_send, .receive = predicted_receive
+
+/* ---- cafe */
+
+static p2p_status
+keep_direction(void *instance, p2p_context *m)
+{
+    const cafe *self = instance;
+
+    (void)m;
+    p2p_vec_copy(self->c, p2p_view_of(self->base.out));
+    return P2P_OK;
+}
+
+static double
+choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+{
+    const double lost = sqrt(1 - p2pi_delta(c));
+
+    (void)instance;
+    (void)at;
+    return 1 / (1 + lost / (1 - lost));
+}
+
+static const p2pi_compose_link by_direction = { PREDICTED, .finish = keep_direction };
+static const p2p_option cafe_options[] = { P2PI_STEP, P2PI_END };
+
+P2PI_ROW(cafe, cafe, "cafe", "CAFe: the previous mean is the reference of all workers; inexact", "arXiv:2412.04538",
+         cafe_options, 0, "topk", .up = &by_direction, .down = &p2pi_down_direction, P2PI_NEEDS_CONTRACTIVE,
+         .choose = choose);
+
+/* ---- cafe-s has an additional stage, in which the root sends c */
+
+static const p2p_option guided_options[] = {
+    P2PI_STEP,
+    P2PI_TEXT("guide", "hub", "data for the reference gradient: hub for the shard of the root, or a file", cafe,
+              path),
+    P2PI_END
+};
+
+/* The gradient of this node is c. */
+static int
+predicts(const cafe *self, const p2p_context *m)
+{
+    return m->root && self->guide == NULL;
+}
+
+static p2p_view
+guide_point(void *instance, p2p_context *m)
+{
+    return predicts(instance, m) ? p2p_view_of(m->x) : p2p_nothing;
+}
+
+static p2p_status
+guide_send(void *instance, p2p_context *m)
+{
+    const cafe *self = instance;
+    p2p_status st = self->guide != NULL ? p2p_problem_grad(self->guide, p2p_view_of(m->x), NULL, 0, m->g) : P2P_OK;
+
+    return st == P2P_OK ? p2p_send(m, self->prediction, p2p_view_of(m->g)) : st;
+}
+
+static p2p_status
+guide_receive(void *instance, p2p_context *m)
+{
+    const cafe *self = instance;
+
+    return p2p_receive(m, self->prediction, self->c);
+}
+
+static p2p_view
+worker_point(void *instance, p2p_context *m)
+{
+    cafe *self = instance;
+
+    self->base.absent = predicts(self, m);
+    return self->base.absent ? p2p_nothing : p2p_view_of(m->x);
+}
+
+static p2p_status
+read_guide(cafe *self, p2p_context *m)
+{
+    const p2p_setting *at = m->setting;
+    p2p_status st;
+
+    if ((st = p2p_data_read(&self->rows, self->path.s, NULL)) != P2P_OK ||
+        (st = p2p_problem_new(&self->guide, p2p_problem_spec(m->problem), self->rows, at->type, 0, 1, at->seed)) !=
+            P2P_OK)
+        return st;
+    if (p2p_problem_dim(self->guide) != at->dim)
+        return p2p_fail(P2P_EINVAL, "method \"%s\": guide=%s: dimension %zu: expected %zu", at->method, self->path.s,
+                        p2p_problem_dim(self->guide), at->dim);
+    return P2P_OK;
+}
+
+static p2p_status
+guided_start(void *instance, p2p_context *m)
+{
+    static const p2pi_compose_link up = { PREDICTED };
+    static const p2pi_row row = {
+        .options = guided_options, .up = &up, .down = &p2pi_down_model, P2PI_NEEDS_CONTRACTIVE
+    };
+    cafe *self = instance;
+    p2p_status st = p2pi_compose_start(&self->base, m, &row);
+
+    if (st != P2P_OK || (st = p2pi_open_plain(m, &self->prediction, P2P_BROADCAST, 0)) != P2P_OK)
+        return st;
+    if (m->setting->roots != 1)
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs one node as a guide: use topology star",
+                        m->setting->method);
+    return m->root && strcmp(self->path.s, "hub") != 0 ? read_guide(self, m) : P2P_OK;
+}
+
+static void
+guided_end(void *instance)
+{
+    cafe *self = instance;
+
+    p2p_problem_destroy(&self->guide);
+    p2p_data_destroy(&self->rows);
+}
+
+static const p2p_stage guided_stages[] = { { guide_point, guide_send, NULL, guide_receive },
+                                           { worker_point, predicted_send, NULL, predicted_receive },
+                                           { NULL, p2pi_send_model, NULL, p2pi_receive_model } };
+
+P2PI_METHOD(cafe_s, cafe, c, "cafe-s", "cafe with a gradient of the root as the reference; inexact",
+            "arXiv:2512.22623", guided_options, .start = guided_start, P2PI_STAGES(guided_stages),
+            .compressor = "topk", .end = guided_end);

@@ -1,0 +1,212 @@
+#include "core/aggregate/chain.h"
+
+#include "core/aggregate/aggregator_family.h"
+#include "core/base/fail.h"
+#include "core/base/idle_options.h"
+#include "core/base/option_value.h"
+#include "core/base/spec.h"
+#include "core/base/spec_reader.h"
+#include "core/base/text.h"
+
+#include <string.h>
+
+static p2p_status
+parse_member(p2pi_chain_member *member, p2pi_arena *arena, p2pi_span spec)
+{
+    p2pi_span name, options;
+    p2p_status st;
+    size_t i;
+
+    p2pi_spec_split(spec, &name, &options);
+    if ((st = p2pi_spec_find("aggregator", name, p2pi_aggregator_entry, &i)) != P2P_OK)
+        return st;
+    member->vt = p2pi_aggregator_table(i);
+    if ((member->param = p2pi_arena_take(arena, member->vt->entry.param_size)) == NULL)
+        return P2P_ENOMEM;
+    st = p2pi_spec_parse("aggregator", &member->vt->entry, options, member->param);
+    return st == P2P_OK ? p2pi_idle_options_check("aggregator", &member->vt->entry, member->param) : st;
+}
+
+/* A member's option f, or `otherwise` if it has no such option. */
+static int64_t
+option_f(const p2pi_chain_member *member, int64_t otherwise)
+{
+    const p2p_option *f = p2pi_option_find(member->vt->entry.options, p2pi_span_of("f"));
+
+    return f != NULL ? *(const int64_t *)((const char *)member->param + f->offset) : otherwise;
+}
+
+/* A pre-aggregator's f=auto is the rule's f, or 1 if the rule has none. */
+static void
+settle_attackers(p2pi_chain *chain)
+{
+    for (size_t i = 0; i < chain->count; i++) {
+        const int64_t f = option_f(&chain->member[i], 0);
+
+        chain->member[i].f = (size_t)(f == P2P_AUTO_INT ? option_f(&chain->member[chain->count - 1], 1) : f);
+    }
+}
+
+static p2p_status
+check_order(const p2pi_chain *chain, const char *spec)
+{
+    for (size_t i = 0; i < chain->count; i++) {
+        int last = i + 1 == chain->count, is_rule = chain->member[i].vt->mix == NULL;
+
+        if (last && !is_rule)
+            return p2p_fail(P2P_EPARSE, "aggregator \"%s\": %s works before a rule: write %s|RULE, as in %s|median",
+                            spec, chain->member[i].vt->entry.name, chain->member[i].vt->entry.name,
+                            chain->member[i].vt->entry.name);
+        if (!last && is_rule)
+            return p2p_fail(P2P_EPARSE,
+                            "aggregator \"%s\": %s is a rule and must come last; before it may come "
+                            "nnm, bucketing, clip and arc",
+                            spec, chain->member[i].vt->entry.name);
+    }
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_chain_parse(p2pi_chain *chain, p2pi_arena *arena, const char *spec)
+{
+    p2pi_span rest = p2pi_span_of(spec), piece;
+    char text[P2PI_CHAIN_TEXT];
+    p2p_status st;
+
+    chain->count = 0;
+    chain->spec[0] = '\0';
+    while (p2pi_span_next(&rest, '|', &piece)) {
+        p2pi_chain_member *member = &chain->member[chain->count];
+
+        if (chain->count == P2PI_CHAIN_MAX)
+            return p2p_fail(P2P_EPARSE, "aggregator \"%s\": more than %d members", spec, P2PI_CHAIN_MAX);
+        if ((st = parse_member(member, arena, piece)) != P2P_OK)
+            return st;
+        p2pi_spec_format(&member->vt->entry, member->param, text, sizeof text);
+        p2pi_text_append(chain->spec, sizeof chain->spec, "%s%s", chain->count++ ? "|" : "", text);
+    }
+    settle_attackers(chain);
+    return check_order(chain, spec);
+}
+
+p2p_status
+p2pi_aggregator_parse(const char *text, p2p_spec *out)
+{
+    p2pi_arena *arena;
+    p2pi_chain chain;
+    p2p_status st = p2pi_arena_new(&arena);
+
+    if (st == P2P_OK && (st = p2pi_chain_parse(&chain, arena, text)) == P2P_OK)
+        st = p2pi_spec_fill(out, chain.spec, &chain.member[chain.count - 1].vt->entry,
+                            chain.member[0].vt->traits & P2PI_RULE_TRUSTS ? 0 : P2P_SPEC_ROBUST);
+    p2pi_arena_destroy(&arena);
+    return st;
+}
+
+p2p_status
+p2pi_aggregator_tolerance(const char *spec, size_t neighbours, size_t *count)
+{
+    p2pi_arena *arena;
+    p2pi_chain chain;
+    p2p_status st = p2pi_arena_new(&arena);
+
+    *count = 0;
+    if (st == P2P_OK && (st = p2pi_chain_parse(&chain, arena, spec)) == P2P_OK) {
+        const p2pi_chain_member *rule = &chain.member[chain.count - 1];
+        const int64_t third = neighbours > 3 ? (int64_t)neighbours / 3 : 1;
+
+        *count = (size_t)option_f(rule, rule->vt->traits & P2PI_RULE_TRUSTS ? 0 : third);
+        for (size_t i = 0; i < chain.count; i++)
+            if (chain.member[i].f > *count)
+                *count = chain.member[i].f;
+    }
+    p2pi_arena_destroy(&arena);
+    return st;
+}
+
+p2p_status
+p2pi_aggregator_minimum(const char *spec, size_t limit, size_t *count)
+{
+    p2pi_arena *arena;
+    p2pi_chain chain;
+    p2p_status st = p2pi_arena_new(&arena);
+
+    *count = 2;
+    if (st == P2P_OK && (st = p2pi_chain_parse(&chain, arena, spec)) == P2P_OK)
+        while (*count <= limit && p2pi_chain_check(&chain, P2P_ENOTSUP, *count, 1, 0) != P2P_OK)
+            ++*count;
+    p2pi_arena_destroy(&arena);
+    return st;
+}
+
+static int
+rule_has_trait(const char *spec, unsigned trait)
+{
+    const char *bar = strrchr(spec, '|');
+    p2pi_span name, options;
+    size_t i;
+
+    p2pi_spec_split(p2pi_span_of(bar != NULL ? bar + 1 : spec), &name, &options);
+    return p2pi_spec_find("aggregator", name, p2pi_aggregator_entry, &i) == P2P_OK &&
+           (p2pi_aggregator_table(i)->traits & trait);
+}
+
+int
+p2pi_aggregator_is_for_gradients(const char *spec)
+{
+    return rule_has_trait(spec, P2PI_RULE_GRADIENTS);
+}
+
+int
+p2pi_aggregator_is_weighted(const char *spec)
+{
+    return rule_has_trait(spec, P2PI_RULE_WEIGHTED);
+}
+
+size_t
+p2pi_chain_attackers(const p2pi_chain_member *member, size_t refused)
+{
+    return member->f > refused ? member->f - refused : 0;
+}
+
+size_t
+p2pi_chain_outputs(const p2pi_chain_member *member, size_t rows)
+{
+    return member->vt->outputs != NULL ? member->vt->outputs(member->param, rows) : rows;
+}
+
+static p2p_status
+check_member(const p2pi_chain *chain, const p2pi_chain_member *member, p2p_status status, size_t rows, int own,
+             size_t f)
+{
+    const p2pi_aggregator_vt *vt = member->vt;
+    int neighbours = own && (vt->traits & P2PI_RULE_NEIGHBOURS);
+    size_t have = rows - (size_t)neighbours, need = vt->least_f * f + vt->least;
+
+    if (!own && (vt->traits & P2PI_RULE_OWN))
+        return p2p_fail(status, "aggregator \"%s\": %s needs the node's own vector, and there is none", chain->spec,
+                        vt->entry.name);
+    if (have < need)
+        return p2p_fail(status,
+                        "aggregator \"%s\": %zu %s%s%s, %s with f=%zu needs at least %zu (breakdown point %s)",
+                        chain->spec, have, neighbours ? "neighbour" : "vector", have == 1 ? "" : "s",
+                        own && !neighbours ? " with own" : "", vt->entry.name, f, need, vt->breakdown);
+    if (vt->check != NULL && !vt->check(rows, f))
+        return p2pi_fail_context(status, "aggregator \"%s\"", chain->spec);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_chain_check(const p2pi_chain *chain, p2p_status status, size_t rows, int own, size_t refused)
+{
+    for (size_t i = 0; i < chain->count; i++) {
+        const p2pi_chain_member *member = &chain->member[i];
+        p2p_status st = check_member(chain, member, status, rows, own, p2pi_chain_attackers(member, refused));
+
+        if (st != P2P_OK)
+            return st;
+        rows = p2pi_chain_outputs(member, rows);
+        own = own && !(member->vt->traits & P2PI_RULE_MIXES_OWN);
+    }
+    return P2P_OK;
+}

@@ -1,0 +1,289 @@
+/*
+ * Rules that shorten differences to at most tau: clip(u, tau) = u min(1, tau / ||u||). Centred clipping does so
+ * around its own last answer; clipped gossip and CS+ around the node's own vector, with a radius chosen from the
+ * distances and the weight b that attackers may have among the neighbours. As pre-aggregators: a fixed radius, and the
+ * adaptive one of ARC. Comparative gradient clipping shortens the f longest vectors to the length of the next one.
+ *
+ * Cost: O(m d), twice (centred clipping: twice an iteration).
+ */
+#include "core/aggregate/attacker_weight.h"
+#include "core/aggregate/columns.h"
+#include "core/aggregate/ordering.h"
+#include "core/aggregate/shares.h"
+#include "core/aggregate/weight_limit.h"
+
+#include <math.h>
+#include <string.h>
+
+/* Factor that brings a difference of length r to at most tau. */
+static double
+shortened(double r, double tau)
+{
+    return r <= tau ? 1 : tau / r;
+}
+
+/* number_j = ||v_j - row 0||, or ||v_j|| if from_first is 0. coefficient is overwritten. */
+static void
+lengths(const p2pi_rule_input *rows, int from_first, p2pi_scratch *s)
+{
+    memset(s->coefficient, 0, rows->count * sizeof *s->coefficient);
+    s->coefficient[0] = from_first;
+    p2pi_columns_spread(rows, s->coefficient, s->number);
+    for (size_t j = 0; j < rows->count; j++)
+        s->number[j] = sqrt(s->number[j]);
+}
+
+/* ---- centred clipping */
+
+typedef struct {
+    double tau;
+    int64_t iters;
+} centered_clip_param;
+
+static const p2p_option centered_clip_options[] = {
+    { "tau", P2P_OPT_REAL, "1", "(0", "1e100", "clipping radius", offsetof(centered_clip_param, tau) },
+    { "iters", P2P_OPT_INT, "1", "1", "100000", "iterations", offsetof(centered_clip_param, iters) },
+    { .key = NULL }
+};
+
+static void
+centered_clip_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
+{
+    const centered_clip_param *p = rows->param;
+    p2pi_rule_input around = *rows;
+
+    around.row = s->row;
+    around.count = rows->count + 1;
+    around.row[0] = s->memory.data;
+    memcpy(around.row + 1, rows->row, rows->count * sizeof *rows->row);
+    for (int64_t k = 0; k < p->iters; k++) {
+        lengths(&around, 1, s);
+        for (size_t j = 1; j < around.count; j++)
+            s->coefficient[j] = p2pi_shares_clip(s, j - 1, shortened(s->number[j], p->tau)) / (double)rows->count;
+        p2pi_columns_pull(&around, s->coefficient, s->memory);
+    }
+    p2pi_shares_set(rows, s->coefficient + 1, s);
+    p2p_vec_copy(z, p2p_view_of(s->memory));
+}
+
+/* ---- comparative gradient clipping */
+
+/* The weights are limited in each call, because a failed node raises the weights of the others. */
+static void
+cgc_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
+{
+    double tau;
+
+    lengths(rows, 0, s);
+    p2pi_order(rows->count, s->number, s->index);
+    tau = s->number[s->index[rows->count - 1 - rows->attackers]];
+    memcpy(s->coefficient, rows->weight, rows->count * sizeof *s->coefficient);
+    p2pi_weights_limit(rows->count, rows->attackers, s->coefficient, s->pair);
+    for (size_t j = 0; j < rows->count; j++)
+        s->coefficient[j] *= p2pi_shares_clip(s, j, shortened(s->number[j], tau));
+    p2pi_shares_blend(rows, s->coefficient, s, z);
+}
+
+/* ---- around own: the radius */
+
+typedef struct {
+    double tau;
+    p2pi_attacker_weight attackers;
+} clipped_gossip_param;
+
+static const p2p_option clipped_gossip_options[] = {
+    { "tau", P2P_OPT_REAL, "auto", "0", "1e100", "clipping radius; auto: from b and the distances",
+      offsetof(clipped_gossip_param, tau) },
+    P2PI_OPTIONS_ATTACKER_WEIGHT(offsetof(clipped_gossip_param, attackers)),
+    { .key = NULL }
+};
+
+/* Without the farthest neighbours, of weight b at most: tau = sqrt(sum of w_j r_j^2 / b) over the rest. */
+static double
+clipped_gossip_radius(const p2pi_rule_input *rows, double b, p2pi_scratch *s)
+{
+    double left = b, sum = 0;
+    size_t kept = rows->count;
+
+    if (b <= 0)
+        return INFINITY;
+    s->number[0] = -1; /* own comes first */
+    p2pi_order(rows->count, s->number, s->index);
+    while (kept > 1 && rows->weight[s->index[kept - 1]] <= left + 1e-12)
+        left -= rows->weight[s->index[--kept]];
+    p2pi_sort_indices(kept, s->index);
+    for (size_t k = 1; k < kept; k++)
+        sum += rows->weight[s->index[k]] * s->number[s->index[k]] * s->number[s->index[k]];
+    return sqrt(sum / b);
+}
+
+/* The largest distance such that neighbours up to it weigh no more than all less 2 b; 0 if there is none. */
+static double
+cs_plus_radius(const p2pi_rule_input *rows, double b, p2pi_scratch *s)
+{
+    double total = 0, weight = 0, tau = 0;
+
+    if (b <= 0)
+        return INFINITY;
+    s->number[0] = -1; /* own comes first */
+    p2pi_order(rows->count, s->number, s->index);
+    for (size_t k = 1; k < rows->count; k++)
+        total += rows->weight[s->index[k]];
+    for (size_t k = 1; k < rows->count; k++) {
+        weight += rows->weight[s->index[k]];
+        if (weight <= total - 2 * b + 1e-12)
+            tau = s->number[s->index[k]];
+    }
+    return tau;
+}
+
+/* x + sum_j w_j clip(v_j - x, tau), for the lengths in number. */
+static void
+pull_clipped(const p2pi_rule_input *rows, double tau, p2pi_scratch *s, p2p_vec z)
+{
+    for (size_t j = 1; j < rows->count; j++)
+        s->coefficient[j] = rows->weight[j] * p2pi_shares_clip(s, j, shortened(s->number[j], tau));
+    p2pi_shares_pull(rows, s->coefficient, s, z);
+}
+
+static void
+clipped_gossip_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
+{
+    const clipped_gossip_param *p = rows->param;
+    double b = p2pi_attacker_weight_of(&p->attackers, rows);
+
+    lengths(rows, 1, s);
+    pull_clipped(rows, p2p_is_auto(p->tau) ? clipped_gossip_radius(rows, b, s) : p->tau, s, z);
+}
+
+static const p2p_option cs_plus_options[] = { P2PI_OPTIONS_ATTACKER_WEIGHT(0), { .key = NULL } };
+
+static void
+cs_plus_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
+{
+    double b = p2pi_attacker_weight_of(rows->param, rows);
+
+    lengths(rows, 1, s);
+    pull_clipped(rows, cs_plus_radius(rows, b, s), s, z);
+}
+
+/* ---- pre-aggregators: every row is shortened towards own, or towards 0 where there is none */
+
+/* The lengths are in number. */
+static void
+shorten_rows(const p2pi_rule_input *rows, double tau, p2pi_scratch *s, double *matrix, double *weight)
+{
+    size_t n = rows->count;
+
+    memset(matrix, 0, n * n * sizeof *matrix);
+    memcpy(weight, rows->weight, n * sizeof *weight);
+    for (size_t i = 0; i < n; i++) {
+        double factor = p2pi_shares_clip(s, i, shortened(s->number[i], tau));
+
+        if (rows->own)
+            matrix[i * n] = 1 - factor;
+        matrix[i * n + i] += factor;
+    }
+}
+
+typedef struct {
+    double tau;
+} clip_param;
+
+static const p2p_option clip_options[] = { { "tau", P2P_OPT_REAL, "1", "(0", "1e100",
+                                             "clipping radius around the vector of the node, or around 0 at a root",
+                                             offsetof(clip_param, tau) },
+                                           { .key = NULL } };
+
+static void
+clip_mix(const p2pi_rule_input *rows, p2pi_scratch *s, double *matrix, double *weight)
+{
+    lengths(rows, rows->own, s);
+    shorten_rows(rows, ((const clip_param *)rows->param)->tau, s, matrix, weight);
+}
+
+static const p2p_option arc_options[] = { P2PI_OPTION_F("auto", p2pi_rule_attackers), { .key = NULL } };
+
+/* The floor(2 f (m - f) / m) longest are shortened to the length of the next. */
+static void
+arc_mix(const p2pi_rule_input *rows, p2pi_scratch *s, double *matrix, double *weight)
+{
+    size_t n = rows->count, shorter = n - 2 * rows->attackers * (n - rows->attackers) / n;
+
+    lengths(rows, rows->own, s);
+    p2pi_order(n, s->number, s->index);
+    shorten_rows(rows, s->number[s->index[shorter - 1]], s, matrix, weight);
+}
+
+const p2pi_aggregator_vt p2pi_aggregator_centered_clip = {
+    .entry = { .name = "centered-clip",
+               .help = "mean of the vectors, clipped around the previous result",
+               .source = "Karimireddy, He, Jaggi, ICML 2021, arXiv:2012.10333",
+               .options = centered_clip_options,
+               .param_size = sizeof(centered_clip_param) },
+    .traits = P2PI_RULE_MEMORY,
+    .least = 1,
+    .breakdown = "about 0.1",
+    .apply = centered_clip_apply,
+};
+
+const p2pi_aggregator_vt p2pi_aggregator_cgc = {
+    .entry = { .name = "cgc",
+               .help = "weighted mean of gradients, after the f longest are clipped to the length of the next",
+               .source = "Gupta, Vaidya 2019, arXiv:1903.08752",
+               .options = p2pi_rule_attackers_options,
+               .param_size = sizeof(p2pi_rule_attackers) },
+    .traits = P2PI_RULE_GRADIENTS | P2PI_RULE_WEIGHTED,
+    .matrices = 1,
+    .least_f = 2,
+    .least = 1,
+    .breakdown = "1/2",
+    .apply = cgc_apply,
+};
+
+const p2pi_aggregator_vt p2pi_aggregator_clipped_gossip = {
+    .entry = { .name = "clipped-gossip",
+               .help = "weighted mean of the vectors, clipped around the vector of the node",
+               .source = "He, Karimireddy, Jaggi 2022, arXiv:2202.01545",
+               .options = clipped_gossip_options,
+               .param_size = sizeof(clipped_gossip_param) },
+    .traits = P2PI_RULE_OWN | P2PI_RULE_WEIGHTED,
+    .least = 1,
+    .breakdown = "a small part of the neighbours' weight",
+    .apply = clipped_gossip_apply,
+};
+
+const p2pi_aggregator_vt p2pi_aggregator_cs_plus = {
+    .entry = { .name = "cs-plus",
+               .help = "clipped gossip that clips weight 2b of the neighbours",
+               .source = "Gaucher, Dieuleveut, Hendrikx, ICML 2025, arXiv:2410.10418",
+               .options = cs_plus_options,
+               .param_size = sizeof(p2pi_attacker_weight) },
+    .traits = P2PI_RULE_OWN | P2PI_RULE_WEIGHTED,
+    .least = 1,
+    .breakdown = "1/2 of the neighbours' weight",
+    .apply = cs_plus_apply,
+};
+
+const p2pi_aggregator_vt p2pi_aggregator_clip = {
+    .entry = { .name = "clip",
+               .help = "pre-aggregator: clips every vector to the radius tau",
+               .source = "Karimireddy, He, Jaggi, ICML 2021, arXiv:2012.10333",
+               .options = clip_options,
+               .param_size = sizeof(clip_param) },
+    .least = 1,
+    .breakdown = "0",
+    .mix = clip_mix,
+};
+
+const p2pi_aggregator_vt p2pi_aggregator_arc = {
+    .entry = { .name = "arc",
+               .help = "pre-aggregator: clips the 2f(m-f)/m farthest vectors",
+               .source = "Allouah et al., ICLR 2025, arXiv:2405.14432",
+               .options = arc_options,
+               .param_size = sizeof(p2pi_rule_attackers) },
+    .least_f = 2,
+    .least = 1,
+    .breakdown = "1/2",
+    .mix = arc_mix,
+};

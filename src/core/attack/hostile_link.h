@@ -1,0 +1,20 @@
+/* A link that changes the bytes that a Byzantine node sends: nan, garbage, replay, silent, and forgery.h. */
+#ifndef P2PI_HOSTILE_LINK_H
+#define P2PI_HOSTILE_LINK_H
+
+#include "core/attack/forgery.h"
+
+typedef struct {
+    p2pi_link base, *inner;
+    const p2pi_attack *attack;
+    uint64_t seed;
+    p2pi_forgery forgery;
+    int begun;         /* the node has sent a vector */
+    p2pi_packet first; /* replay: copy of the first vector */
+} p2pi_hostile_link;
+
+/** Returns the link through which the node sends. inner and role are borrowed. rounds: of the run. */
+p2pi_link *p2pi_hostile_link_wrap(p2pi_hostile_link *self, p2pi_link *inner, const p2pi_role *role, uint32_t rounds);
+void p2pi_hostile_link_clear(p2pi_hostile_link *self);
+
+#endif

@@ -1,0 +1,104 @@
+/*
+ * Most numbers in data files have few digits. A mantissa below 2^53 times or over a power of ten up to 10^22 takes
+ * one correctly rounded operation. strtod reads all other numbers.
+ *
+ * Source: Clinger, "How to read floating point numbers accurately", PLDI 1990.
+ */
+#include "core/base/decimal.h"
+
+#include <limits.h>
+#include <locale.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* The mantissa overflows after this number of digits. */
+enum { DIGITS_MAX = 19 };
+
+static inline const char *
+scan_digits(const char *at, uint64_t *mantissa)
+{
+    for (unsigned digit; (digit = (unsigned char)*at - (unsigned)'0') <= 9; at++)
+        *mantissa = 10 * *mantissa + digit;
+    return at;
+}
+
+/* An exponent counts only with digits of its own: "1e" is 1, followed by an e. */
+static const char *
+scan_exponent(const char *at, ptrdiff_t *exponent)
+{
+    const char *digits = at + 1;
+    int sign = 1, value = 0;
+
+    if (*at != 'e' && *at != 'E')
+        return at;
+    if (*digits == '+' || *digits == '-')
+        sign = *digits++ == '-' ? -1 : 1;
+    if (*digits < '0' || *digits > '9')
+        return at;
+    for (; *digits >= '0' && *digits <= '9'; digits++)
+        if (value < 100000)
+            value = 10 * value + (*digits - '0');
+    *exponent += sign * value;
+    return digits;
+}
+
+/* Inlined, this function would make every call of its caller save registers. */
+__attribute__((noinline)) static double
+slow(const char *text)
+{
+    locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0), before = uselocale(plain);
+    double value = strtod(text, NULL);
+
+    uselocale(before);
+    freelocale(plain);
+    return value;
+}
+
+double
+p2pi_decimal(const char *text, const char **end)
+{
+    static const double ten[] = { 1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8,  1e9,  1e10, 1e11,
+                                  1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22 };
+    const int negative = *text == '-';
+    const char *first = text + (negative | (*text == '+'));
+    uint64_t mantissa = 0;
+    const char *point = scan_digits(first, &mantissa),
+               *at = *point == '.' ? scan_digits(point + 1, &mantissa) : point;
+    ptrdiff_t exponent = at > point ? point + 1 - at : 0;
+    const ptrdiff_t digits = point - first - exponent;
+    double value;
+
+    if (digits == 0) {
+        *end = text;
+        return 0;
+    }
+    *end = scan_exponent(at, &exponent);
+    if (digits > DIGITS_MAX || mantissa > UINT64_C(1) << 53 || exponent < -22 || exponent > 22)
+        return slow(text);
+    value = exponent < 0 ? (double)(int64_t)mantissa / ten[-exponent] : (double)(int64_t)mantissa * ten[exponent];
+    return value * (1 - 2 * negative); /* a branch on the sign is hard to predict */
+}
+
+int
+p2pi_print(char *text, size_t cap, const char *format, ...)
+{
+    va_list args;
+    int len;
+
+    va_start(args, format);
+    len = p2pi_vprint(text, cap, format, args);
+    va_end(args);
+    return len;
+}
+
+int
+p2pi_vprint(char *text, size_t cap, const char *format, va_list args)
+{
+    locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0), before = uselocale(plain);
+    int len = vsnprintf(text, cap, format, args);
+
+    uselocale(before);
+    freelocale(plain);
+    return len;
+}

@@ -1,0 +1,98 @@
+/* LAPACK stores a matrix column by column, so it sees the transpose of each matrix. */
+#include "core/base/dense/dense.h"
+
+#include <cblas.h>
+#include <lapacke.h>
+
+void
+p2pi_dense_multiply(p2p_dtype type, size_t m, size_t n, size_t k, p2pi_dense_factor a, p2pi_dense_factor b,
+                    p2pi_dense_product c)
+{
+    const int op_a = a.transposed ? CblasTrans : CblasNoTrans, op_b = b.transposed ? CblasTrans : CblasNoTrans;
+
+    if (type == P2P_F64)
+        cblas_dgemm(CblasRowMajor, op_a, op_b, (int)m, (int)n, (int)k, 1, a.data, (int)a.stride, b.data,
+                    (int)b.stride, c.adds ? 1 : 0, c.data, (int)c.stride);
+    else
+        cblas_sgemm(CblasRowMajor, op_a, op_b, (int)m, (int)n, (int)k, 1, a.data, (int)a.stride, b.data,
+                    (int)b.stride, c.adds ? 1 : 0, c.data, (int)c.stride);
+}
+
+int
+p2pi_dense_solve(size_t n, double *a, double *b, int *pivots)
+{
+    return LAPACKE_dgesv(LAPACK_ROW_MAJOR, (int)n, 1, a, (int)n, pivots, b, 1) == 0;
+}
+
+int
+p2pi_dense_solve_positive(size_t n, double *a, double *b)
+{
+    if (LAPACKE_dpotrf(LAPACK_COL_MAJOR, 'L', (int)n, a, (int)n) != 0)
+        return 0;
+    LAPACKE_dpotrs(LAPACK_COL_MAJOR, 'L', (int)n, 1, a, (int)n, b, (int)n);
+    return 1;
+}
+
+int
+p2pi_dense_eigenvalues(size_t n, double *a, double *values, double *work)
+{
+    if (work == NULL)
+        return LAPACKE_dsyev(LAPACK_COL_MAJOR, 'N', 'U', (int)n, a, (int)n, values) == 0;
+    return LAPACKE_dsyev_work(LAPACK_COL_MAJOR, 'N', 'U', (int)n, a, (int)n, values, work, 3 * (int)n) == 0;
+}
+
+static p2p_status
+too_large(size_t rows, size_t cols)
+{
+    return p2p_fail(P2P_EINVAL, "a matrix of %zu x %zu is too large for LAPACK", rows, cols);
+}
+
+p2p_status
+p2pi_dense_eigenvectors_work(size_t n, int *count)
+{
+    double wanted = 0, none = 0;
+
+    if (!p2pi_dense_eigenvectors(n, &none, &none, &wanted, -1))
+        return too_large(n, n);
+    *count = (int)wanted;
+    return P2P_OK;
+}
+
+int
+p2pi_dense_eigenvectors(size_t n, double *a, double *values, double *work, int count)
+{
+    return LAPACKE_dsyev_work(LAPACK_COL_MAJOR, 'V', 'U', (int)n, a, (int)n, values, work, count) == 0;
+}
+
+p2p_status
+p2pi_dense_svd_work(size_t rows, size_t cols, int *count)
+{
+    double wanted = 0, none = 0;
+    int index = 0;
+
+    if (!p2pi_dense_svd(rows, cols, &none, (p2pi_dense_svd_space){ &none, &none, &none, &wanted, -1, &index }))
+        return too_large(rows, cols);
+    *count = (int)wanted;
+    return P2P_OK;
+}
+
+int
+p2pi_dense_svd(size_t rows, size_t cols, double *a, p2pi_dense_svd_space out)
+{
+    const int m = (int)cols, n = (int)rows, k = m < n ? m : n;
+
+    return LAPACKE_dgesdd_work(LAPACK_COL_MAJOR, 'S', m, n, a, m, out.values, out.right, m, out.left, k, out.work,
+                               out.count, out.indices) == 0;
+}
+
+void
+p2pi_dense_use_one_thread(void)
+{
+    openblas_set_num_threads(1);
+}
+
+p2pi_dense_library
+p2pi_dense_describe(void)
+{
+    return (p2pi_dense_library){ openblas_get_config(), openblas_get_corename() };
+}

@@ -1,0 +1,148 @@
+/* The functions of dense.h for a build without BLAS and LAPACK, on the vector kernels of the library. */
+#include "core/base/dense/dense.h"
+
+#include "core/base/left_out.h"
+
+#include <math.h>
+
+static p2p_view
+row_of(p2p_dtype type, p2pi_dense_factor a, size_t i, size_t len)
+{
+    return (p2p_view){ (const char *)a.data + i * a.stride * p2p_dtype_size(type), len, type };
+}
+
+void
+p2pi_dense_multiply(p2p_dtype type, size_t m, size_t n, size_t k, p2pi_dense_factor a, p2pi_dense_factor b,
+                    p2pi_dense_product c)
+{
+    for (size_t i = 0; i < m; i++) {
+        const p2p_vec out = { (char *)c.data + i * c.stride * p2p_dtype_size(type), n, type };
+
+        if (!c.adds)
+            p2p_vec_zero(out);
+        for (size_t j = 0; b.transposed && j < n; j++)
+            p2p_vec_set(out, j,
+                        p2p_vec_get(p2p_view_of(out), j) + p2p_vec_dot(row_of(type, a, i, k), row_of(type, b, j, k)));
+        for (size_t j = 0; !b.transposed && j < k; j++)
+            p2p_vec_axpy(out,
+                         a.transposed ? p2p_vec_get(row_of(type, a, j, m), i) : p2p_vec_get(row_of(type, a, i, k), j),
+                         row_of(type, b, j, n));
+    }
+}
+
+/* ---- Gaussian elimination */
+
+static void
+swap(double *x, double *y, size_t count)
+{
+    for (size_t k = 0; k < count; k++) {
+        const double kept = x[k];
+
+        x[k] = y[k];
+        y[k] = kept;
+    }
+}
+
+/* Subtract multiples of row j from the later rows. Their column j is then taken as 0. */
+static void
+eliminate(size_t n, double *a, double *b, size_t j)
+{
+    const p2p_view rest = { a + j * n + j + 1, n - j - 1, P2P_F64 };
+
+    for (size_t i = j + 1; i < n; i++) {
+        const double multiple = a[i * n + j] / a[j * n + j];
+
+        p2p_vec_axpy((p2p_vec){ a + i * n + j + 1, rest.dim, P2P_F64 }, -multiple, rest);
+        b[i] -= multiple * b[j];
+    }
+}
+
+static void
+substitute_back(size_t n, const double *a, double *b)
+{
+    for (size_t i = n; i-- > 0;) {
+        for (size_t k = i + 1; k < n; k++)
+            b[i] -= a[i * n + k] * b[k];
+        b[i] /= a[i * n + i];
+    }
+}
+
+int
+p2pi_dense_solve(size_t n, double *a, double *b, int *pivots)
+{
+    (void)pivots;
+    for (size_t j = 0; j < n; j++) {
+        size_t largest = j;
+
+        for (size_t i = j + 1; i < n; i++)
+            largest = fabs(a[i * n + j]) > fabs(a[largest * n + j]) ? i : largest;
+        if (!(fabs(a[largest * n + j]) > 0))
+            return 0;
+        swap(a + j * n, a + largest * n, n);
+        swap(b + j, b + largest, 1);
+        eliminate(n, a, b, j);
+    }
+    substitute_back(n, a, b);
+    return 1;
+}
+
+/* A symmetric matrix is positive definite exactly if all pivots are positive without an exchange of rows. */
+int
+p2pi_dense_solve_positive(size_t n, double *a, double *b)
+{
+    for (size_t j = 0; j < n; j++) {
+        if (!(a[j * n + j] > 0))
+            return 0;
+        eliminate(n, a, b, j);
+    }
+    substitute_back(n, a, b);
+    return 1;
+}
+
+int
+p2pi_dense_eigenvalues(size_t n, double *a, double *values, double *work)
+{
+    (void)work;
+    return p2pi_dense_plain_eigenvalues(n, a, values);
+}
+
+/* ---- left out */
+
+p2p_status
+p2pi_dense_eigenvectors_work(size_t n, int *count)
+{
+    (void)n, (void)count;
+    return p2p_fail(P2P_ENOTSUP, P2PI_LEFT_OUT("LAPACK for eigenvectors", "--with-blas"));
+}
+
+int
+p2pi_dense_eigenvectors(size_t n, double *a, double *values, double *work, int count)
+{
+    (void)n, (void)a, (void)values, (void)work, (void)count;
+    return 0;
+}
+
+p2p_status
+p2pi_dense_svd_work(size_t rows, size_t cols, int *count)
+{
+    (void)rows, (void)cols, (void)count;
+    return p2p_fail(P2P_ENOTSUP, P2PI_LEFT_OUT("LAPACK for singular values", "--with-blas"));
+}
+
+int
+p2pi_dense_svd(size_t rows, size_t cols, double *a, p2pi_dense_svd_space out)
+{
+    (void)rows, (void)cols, (void)a, (void)out;
+    return 0;
+}
+
+void
+p2pi_dense_use_one_thread(void)
+{
+}
+
+p2pi_dense_library
+p2pi_dense_describe(void)
+{
+    return (p2pi_dense_library){ NULL, NULL };
+}

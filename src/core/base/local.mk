@@ -1,0 +1,85 @@
+libinternal_la_SOURCES += \
+	%D%/arena.c %D%/arena.h \
+	%D%/array.c \
+	%D%/assertion.h \
+	%D%/clock.c %D%/clock.h \
+	%D%/crc32.c %D%/crc32.h \
+	%D%/cursor.h \
+	%D%/common_names.c %D%/common_names.h \
+	%D%/decimal.c %D%/decimal.h \
+	%D%/fail.c %D%/fail.h \
+	%D%/file.c %D%/file.h \
+	%D%/grow.h \
+	%D%/host.h \
+	%D%/idle_options.c %D%/idle_options.h \
+	%D%/left_out.h \
+	%D%/locate.c \
+	%D%/long_memory.h \
+	%D%/npy.c %D%/npy.h %D%/npy_entry.c \
+	%D%/option_value.c %D%/option_value.h \
+	%D%/sized.c %D%/sized.h \
+	%D%/span.c %D%/span.h \
+	%D%/spec.c %D%/spec.h %D%/spec_reader.h \
+	%D%/suggestion.c \
+	%D%/text.c %D%/text.h \
+	%D%/token.h \
+	%D%/units.c %D%/units_text.h \
+	%D%/utf8.c %D%/utf8.h \
+	%D%/version.c \
+	%D%/numeric/ascending.h %D%/numeric/clones.h \
+	%D%/numeric/flush.c %D%/numeric/flush.h \
+	%D%/numeric/prefetch.h \
+	%D%/numeric/sum.h \
+	%D%/json/json_values.h \
+	%D%/numeric/symmetric.c %D%/numeric/symmetric.h
+
+# libinternal.la lacks the handler of a false assertion. A program that uses the internals links $(internal_ldadd), and aborts.
+noinst_LTLIBRARIES += libaborts.la
+libaborts_la_SOURCES = %D%/assertion_aborts.c
+internal_ldadd = libinternal.la libaborts.la
+if SANITIZE
+libp2popt_la_LIBADD += libaborts.la
+else
+libp2popt_la_SOURCES += %D%/assertion_ignored.c
+endif
+
+# The calls beyond POSIX. The library exports none of them, so the programs link their own copy.
+noinst_LTLIBRARIES += libos.la
+libos_la_SOURCES = \
+	%D%/os/os_descriptor.c %D%/os/os_descriptor.h \
+	%D%/os/os_file.c %D%/os/os_file.h \
+	%D%/os/os_math.c %D%/os/os_math.h \
+	%D%/os/os_memory.c %D%/os/os_memory.h \
+	%D%/os/os_network.c %D%/os/os_network.h \
+	%D%/os/os_process.c %D%/os/os_process.h \
+	%D%/os/os_wait.c %D%/os/os_wait.h
+libinternal_la_LIBADD += libos.la
+os_cppflags = -I$(top_srcdir)/%D%/os
+
+# Dense linear algebra. The programs link their own copy of it too.
+noinst_LTLIBRARIES += libdense.la
+libdense_la_SOURCES = %D%/dense/dense.h %D%/dense/plain_eigenvalues.c
+if WITH_BLAS
+libdense_la_SOURCES += %D%/dense/dense_blas.c
+libdense_la_LIBADD = $(BLAS_LIBS) $(LAPACKE_LIBS)
+else
+libdense_la_SOURCES += %D%/dense/dense_plain.c
+endif
+# p2popt.pc changes with the options of configure, also if all objects exist already.
+EXTRA_libdense_la_DEPENDENCIES = p2popt.pc
+libinternal_la_LIBADD += libdense.la
+
+# Kernels of all modules: they want the vectoriser. Automake puts CFLAGS last, so -O3 must take the place of its -O2.
+noinst_LTLIBRARIES += libkernels.la
+libkernels_la_SOURCES = \
+	%D%/numeric/entrywise.c %D%/numeric/random.c \
+	%D%/numeric/lanczos.c %D%/numeric/lanczos.h \
+	%D%/numeric/processor.h %D%/numeric/philox.c %D%/numeric/philox.h %D%/numeric/philox_x86.c %D%/numeric/philox_lanes.inc \
+	%D%/numeric/vector.c %D%/numeric/vector_entry.h %D%/numeric/vector_kernels.inc
+# No errno of a square root: it is one instruction, the same value.
+libkernels_la_CFLAGS = $(AM_CFLAGS) -fno-math-errno
+$(libkernels_la_OBJECTS): CFLAGS := $(CFLAGS:-O2=-O3)
+libinternal_la_LIBADD += libkernels.la
+
+# Installed sample data and topologies.
+AM_CPPFLAGS += -DP2P_DATADIR=\"$(pkgdatadir)\"

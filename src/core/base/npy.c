@@ -1,0 +1,260 @@
+/*
+ * .npy, versions 1 to 3: magic, version, header length, then a Python dictionary such as
+ *
+ *     {'descr': '<f8', 'fortran_order': False, 'shape': (3, 4), }
+ *
+ * Source: numpy.lib.format, https://numpy.org/doc/stable/reference/generated/numpy.lib.format.html
+ */
+#include "core/base/npy.h"
+
+#include "core/base/cursor.h"
+#include "core/base/fail.h"
+#include "core/base/file.h"
+
+#include <errno.h>
+#include <string.h>
+
+static const uint8_t magic[6] = { 0x93, 'N', 'U', 'M', 'P', 'Y' };
+
+enum { HEADER_MAX = 16384, TEXT_MAX = 1 << 20 };
+
+/* A reading position in the dictionary's text. */
+typedef struct {
+    const char *at, *path;
+} text;
+
+static void
+skip_space(text *t)
+{
+    t->at += strspn(t->at, " \t\n\r");
+}
+
+/* Step over a word such as 'descr' or False if it comes next. */
+static int
+take(text *t, const char *word)
+{
+    skip_space(t);
+    if (strncmp(t->at, word, strlen(word)) != 0)
+        return 0;
+    t->at += strlen(word);
+    return 1;
+}
+
+static p2p_status
+malformed(const text *t, const char *expected)
+{
+    return p2p_fail(P2P_EPARSE, "%s: .npy header: \"%.24s\": expected %s", t->path, t->at, expected);
+}
+
+static int
+read_size(text *t, size_t *value)
+{
+    const char *first;
+
+    skip_space(t);
+    first = t->at;
+    for (*value = 0; *t->at >= '0' && *t->at <= '9'; t->at++)
+        if (__builtin_mul_overflow(*value, (size_t)10, value) ||
+            __builtin_add_overflow(*value, (size_t)(*t->at - '0'), value))
+            return 0;
+    return t->at > first;
+}
+
+static int
+is_known(const p2pi_npy_field *f)
+{
+    if (p2pi_npy_is_text(f))
+        return f->size > 0 && f->size <= TEXT_MAX;
+    return strchr("fiub", f->kind) != NULL &&
+           (f->size == 2 || f->size == 4 || f->size == 8 || (f->size == 1 && f->kind != 'f'));
+}
+
+/* A type such as '<f8' has a byte order, a kind and a size. */
+static p2p_status
+read_field(text *t, p2pi_npy_layout *layout)
+{
+    p2pi_npy_field *f = &layout->fields[layout->field_count++];
+    const int quoted = take(t, "'");
+    const char *type = t->at;
+
+    if (!quoted || strspn(type, "<>|") != 1 || type[1] == '\0')
+        return malformed(t, "a type such as '<f8'");
+    f->big_endian = type[0] == '>';
+    f->kind = type[1];
+    t->at += 2;
+    if (!read_size(t, &f->size) || !take(t, "'") || !is_known(f))
+        return p2p_fail(P2P_EPARSE,
+                        "%s: entries of type '%.*s': expected floats, integers, booleans or text; astype(float) or "
+                        "astype(str) converts the array",
+                        t->path, (int)strcspn(type, "' "), type);
+    f->size *= f->kind == 'U' ? 4 : 1;
+    f->offset = layout->entry;
+    layout->entry += f->size;
+    return P2P_OK;
+}
+
+/* The type of records is a list: [('age', '<i8'), ('town', '<U8')] */
+static p2p_status
+read_type(text *t, p2pi_npy_layout *layout)
+{
+    p2p_status st;
+
+    if (!take(t, "["))
+        return read_field(t, layout);
+    do {
+        if (layout->field_count == P2PI_NPY_FIELDS || !take(t, "('"))
+            return malformed(t, "1 to 256 fields, each with a name and a type");
+        snprintf(layout->fields[layout->field_count].name, sizeof layout->fields->name, "%.*s",
+                 (int)strcspn(t->at, "'"), t->at);
+        t->at += strcspn(t->at, "'");
+        take(t, "',");
+        if ((st = read_field(t, layout)) != P2P_OK)
+            return st;
+    } while (take(t, "),"));
+    return take(t, ")]") ? P2P_OK : malformed(t, "fields with one value each");
+}
+
+static p2p_status
+read_shape(text *t, p2pi_npy *out)
+{
+    const text before = *t;
+    size_t bytes;
+
+    out->cols = 1;
+    out->axes = 1;
+    if (!take(t, "(") || !read_size(t, &out->rows) || !take(t, ","))
+        return malformed(&before, "a shape of one or two axes");
+    if (!take(t, ")")) {
+        out->axes = 2;
+        if (!read_size(t, &out->cols))
+            return malformed(&before, "a shape of one or two axes");
+        take(t, ",");
+        if (!take(t, ")"))
+            return malformed(&before, "a shape of one or two axes");
+    }
+    if (out->rows == 0 || out->cols == 0)
+        return malformed(&before, "at least one entry");
+    if (__builtin_mul_overflow(out->rows, out->cols, &bytes) || __builtin_mul_overflow(bytes, (size_t)8, &bytes))
+        return malformed(&before, "a shape that fits into memory");
+    return P2P_OK;
+}
+
+static p2p_status
+complete_layout(const text *t, p2pi_npy *npy, p2pi_npy_layout *layout, int fortran)
+{
+    if (__builtin_mul_overflow(npy->rows * npy->cols, layout->entry, &layout->bytes))
+        return malformed(t, "a shape that fits into memory");
+    layout->row_stride = fortran ? layout->entry : layout->entry * npy->cols;
+    layout->col_stride = fortran ? layout->entry * npy->rows : layout->entry;
+    npy->type = layout->fields[0].kind == 'f' && layout->entry <= 4 ? P2P_F32 : P2P_F64;
+    return P2P_OK;
+}
+
+static p2p_status
+read_dictionary(text *t, p2pi_npy *out, p2pi_npy_layout *layout)
+{
+    int have_type = 0, have_order = 0, have_shape = 0, fortran = 0;
+    p2p_status st;
+
+    if (!take(t, "{"))
+        return malformed(t, "a dictionary");
+    while (!take(t, "}")) {
+        if (!have_type && take(t, "'descr'") && take(t, ":")) {
+            have_type = 1;
+            if ((st = read_type(t, layout)) != P2P_OK)
+                return st;
+        } else if (!have_order && take(t, "'fortran_order'") && take(t, ":")) {
+            have_order = 1;
+            fortran = take(t, "True");
+            if (!fortran && !take(t, "False"))
+                return malformed(t, "True or False");
+        } else if (!have_shape && take(t, "'shape'") && take(t, ":")) {
+            have_shape = 1;
+            if ((st = read_shape(t, out)) != P2P_OK)
+                return st;
+        } else
+            return malformed(t, "'descr', 'fortran_order' and 'shape', once each");
+        take(t, ",");
+    }
+    if (!have_type || !have_order || !have_shape)
+        return malformed(t, "'descr', 'fortran_order' and 'shape', once each");
+    return complete_layout(t, out, layout, fortran);
+}
+
+/* A wrong header must not cause a large allocation. */
+static p2p_status
+check_size(const p2pi_npy *npy, const p2pi_npy_layout *layout, FILE *stream, const char *path)
+{
+    off_t found;
+
+    if (fseeko(stream, 0, SEEK_END) != 0)
+        return P2P_OK;
+    found = ftello(stream) - (off_t)layout->start;
+    if (fseeko(stream, (off_t)layout->start, SEEK_SET) == 0 && (uintmax_t)found == layout->bytes)
+        return P2P_OK;
+    return p2p_fail(P2P_EPARSE, "%s: %zu x %zu entries need %zu bytes after the header, the file has %lld", path,
+                    npy->rows, npy->cols, layout->bytes, (long long)found);
+}
+
+static p2p_status
+short_header(FILE *stream, const char *path)
+{
+    if (ferror(stream))
+        return p2p_fail(P2P_EIO, "%s: cannot be read: %s", path, strerror(errno));
+    return p2p_fail(P2P_EPARSE, "%s: the file ends within its .npy header", path);
+}
+
+p2p_status
+p2pi_npy_read(p2pi_npy *out, p2pi_npy_layout *layout, FILE *stream, const char *path)
+{
+    char header[HEADER_MAX + 1];
+    uint8_t start[12];
+    size_t width, len;
+    p2pi_reader r;
+    text t = { header, path };
+    p2p_status st;
+
+    if (p2pi_file_get(stream, start, 8) != 8)
+        return short_header(stream, path);
+    if (memcmp(start, magic, sizeof magic) != 0)
+        return p2p_fail(P2P_EPARSE, "%s: not a .npy file: its first bytes are not \\x93NUMPY", path);
+    if (start[6] < 1 || start[6] > 3)
+        return p2p_fail(P2P_EPARSE, "%s: .npy version %u.%u: expected 1.0, 2.0 or 3.0", path, start[6], start[7]);
+    width = start[6] == 1 ? 2 : 4;
+    if (p2pi_file_get(stream, start + 8, width) != width)
+        return short_header(stream, path);
+    r = p2pi_reader_of(start + 8, width);
+    len = (size_t)p2pi_read_uint(&r, width);
+    if (len > HEADER_MAX)
+        return p2p_fail(P2P_EPARSE, "%s: .npy header of %zu bytes: expected at most %d", path, len, HEADER_MAX);
+    if (p2pi_file_get(stream, header, len) != len)
+        return short_header(stream, path);
+    header[len] = '\0';
+    memset(out, 0, sizeof *out);
+    *layout = (p2pi_npy_layout){ .start = 8 + width + len };
+    if ((st = read_dictionary(&t, out, layout)) != P2P_OK)
+        return st;
+    return check_size(out, layout, stream, path);
+}
+
+void
+p2pi_npy_write(const p2pi_npy *self, FILE *stream)
+{
+    char shape[64], dictionary[192];
+    uint8_t start[10];
+    p2pi_writer w = { start, start + sizeof start, 0 };
+    int len, padding;
+
+    if (self->axes == 1)
+        snprintf(shape, sizeof shape, "(%zu,)", self->rows);
+    else
+        snprintf(shape, sizeof shape, "(%zu, %zu)", self->rows, self->cols);
+    len = snprintf(dictionary, sizeof dictionary, "{'descr': '%s', 'fortran_order': False, 'shape': %s, }",
+                   self->type == P2P_F32 ? "<f4" : "<f8", shape);
+    padding = 63 - ((int)sizeof start + len) % 64;
+    p2pi_write_bytes(&w, magic, sizeof magic);
+    p2pi_write_uint(&w, 1, 2); /* version 1.0 */
+    p2pi_write_uint(&w, (uint64_t)len + (uint64_t)padding + 1, 2);
+    fwrite(start, 1, sizeof start, stream);
+    fprintf(stream, "%s%*s\n", dictionary, padding, "");
+}

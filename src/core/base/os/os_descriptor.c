@@ -1,0 +1,201 @@
+#include "config.h"
+
+#include "core/base/os/os_descriptor.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <math.h>
+#include <netinet/in.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* The C library has an older struct tcp_info, and the two headers exclude each other. */
+#ifdef HAVE_TCP_BYTE_COUNTS
+#include <linux/tcp.h>
+#else
+#include <netinet/tcp.h>
+#endif
+
+/* The name on macOS. */
+#if !defined TCP_KEEPIDLE && defined TCP_KEEPALIVE
+#define TCP_KEEPIDLE TCP_KEEPALIVE
+#endif
+
+/* If another thread starts a program before this call, that program inherits the descriptor. */
+__attribute__((unused)) static int
+close_on_exec(int fd)
+{
+    if (fd >= 0)
+        fcntl(fd, F_SETFD, FD_CLOEXEC);
+    return fd;
+}
+
+int
+p2pi_os_pipe(int ends[2])
+{
+#ifdef HAVE_PIPE2
+    return pipe2(ends, O_CLOEXEC);
+#else
+    if (pipe(ends) != 0)
+        return -1;
+    close_on_exec(ends[0]);
+    close_on_exec(ends[1]);
+    return 0;
+#endif
+}
+
+int
+p2pi_os_terminal_width(int fd)
+{
+    struct winsize size = { 0 };
+
+    return ioctl(fd, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
+}
+
+/* ---- sockets */
+
+int
+p2pi_os_socket(int domain, int type)
+{
+#ifdef HAVE_SOCK_CLOEXEC
+    return socket(domain, type | SOCK_CLOEXEC, 0);
+#else
+    return close_on_exec(socket(domain, type, 0));
+#endif
+}
+
+int
+p2pi_os_accept(int listener)
+{
+#ifdef HAVE_ACCEPT4
+    return accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+#else
+    const int fd = close_on_exec(accept(listener, NULL, NULL));
+
+    if (fd >= 0) /* the BSDs copy this flag from the listener */
+        fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) & ~O_NONBLOCK);
+    return fd;
+#endif
+}
+
+/* macOS defines the option, but does not answer it. */
+int
+p2pi_os_is_listening(int fd)
+{
+    int listening = 0;
+
+    if (getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listening, &(socklen_t){ sizeof listening }) != 0)
+        return errno == ENOPROTOOPT;
+    return listening != 0;
+}
+
+static void
+set_option(int fd, int level, int name, int value)
+{
+    setsockopt(fd, level, name, &value, sizeof value);
+}
+
+/* Keepalive tests a silent connection. The user timeout limits these probes, and the repetition of lost bytes. */
+void
+p2pi_os_watch_connection(int fd, double seconds)
+{
+    const int idle = (int)fmax(1, fmin(seconds, 30));
+
+    set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
+    set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
+    set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, idle);
+    set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, idle);
+#ifdef HAVE_TCP_USER_TIMEOUT
+    set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, (int)(1000 * seconds));
+#else
+    set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, seconds < 2 * idle ? 1 : (int)(seconds / idle) - 1);
+#endif
+}
+
+void
+p2pi_os_delay_acknowledgements(int fd)
+{
+#ifdef TCP_QUICKACK
+    set_option(fd, IPPROTO_TCP, TCP_QUICKACK, 0);
+#else
+    (void)fd;
+#endif
+}
+
+int
+p2pi_os_peer_user(int fd, unsigned long *user)
+{
+#if defined HAVE_SO_PEERCRED
+    struct ucred peer;
+
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof peer }) != 0)
+        return -1;
+    *user = peer.uid;
+    return 0;
+#elif defined HAVE_GETPEEREID
+    uid_t peer;
+    gid_t group;
+
+    if (getpeereid(fd, &peer, &group) != 0)
+        return -1;
+    *user = peer;
+    return 0;
+#else
+    (void)fd;
+    (void)user;
+    errno = ENOTSUP;
+    return -1;
+#endif
+}
+
+static uint64_t
+inode_of(int fd)
+{
+    struct stat about;
+
+    return fstat(fd, &about) == 0 && S_ISSOCK(about.st_mode) ? about.st_ino : 0;
+}
+
+/* On the BSDs, only local sockets have an inode. The FNV hash of both addresses identifies the others. */
+uint64_t
+p2pi_os_connection_id(int fd)
+{
+#ifdef HAVE_SOCKET_INODES
+    return inode_of(fd);
+#else
+    struct sockaddr_storage ends[2] = { 0 };
+    uint64_t hash = 0xcbf29ce484222325;
+
+    if (getsockname(fd, (struct sockaddr *)&ends[0], &(socklen_t){ sizeof *ends }) != 0)
+        return 0;
+    if (ends[0].ss_family == AF_UNIX)
+        return inode_of(fd);
+    if (getpeername(fd, (struct sockaddr *)&ends[1], &(socklen_t){ sizeof *ends }) != 0)
+        return 0;
+    for (size_t i = 0; i < sizeof ends; i++)
+        hash = (hash ^ ((const uint8_t *)ends)[i]) * 0x100000001b3;
+    return hash | 1;
+#endif
+}
+
+/* Old kernels and some sandboxes leave the counts at 0, although each connection has received a segment. */
+int
+p2pi_os_byte_counts(int fd, uint64_t *received, uint64_t *acknowledged)
+{
+#ifdef HAVE_TCP_BYTE_COUNTS
+    struct tcp_info info = { 0 };
+
+    if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){ sizeof info }) == 0 && info.tcpi_segs_in > 0) {
+        *received = info.tcpi_bytes_received;
+        *acknowledged = info.tcpi_bytes_acked;
+        return 0;
+    }
+#else
+    (void)fd;
+#endif
+    *received = *acknowledged = 0;
+    errno = ENOTSUP;
+    return -1;
+}

@@ -1,0 +1,32 @@
+/* Numbers that fill a whole token. Each function returns 0 if the token is not such a number. */
+#ifndef P2PI_TOKEN_H
+#define P2PI_TOKEN_H
+
+#include "core/base/decimal.h"
+#include "core/base/span.h"
+
+#include <math.h>
+
+/** Decimal digits with a value from `least` to `most`. */
+static inline int
+p2pi_token_size(p2pi_span token, size_t least, size_t most, size_t *value)
+{
+    *value = 0;
+    for (size_t i = 0; i < token.len; i++)
+        if (token.at[i] < '0' || token.at[i] > '9' || __builtin_mul_overflow(*value, (size_t)10, value) ||
+            __builtin_add_overflow(*value, (size_t)(token.at[i] - '0'), value))
+            return 0;
+    return token.len > 0 && *value >= least && *value <= most;
+}
+
+/** A finite number, as p2pi_decimal reads it. */
+static inline int
+p2pi_token_real(const char *token, double *value)
+{
+    const char *end;
+
+    *value = p2pi_decimal(token, &end);
+    return end > token && *end == '\0' && isfinite(*value);
+}
+
+#endif

@@ -1,0 +1,297 @@
+#include "core/channel/channel.h"
+
+#include "core/base/clock.h"
+#include "core/base/fail.h"
+#include "core/base/text.h"
+#include "core/channel/channel_method.h"
+#include "core/node/protocol/components.h"
+#include "core/node/stepping.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+struct p2pi_channel {
+    p2pi_arena *arena;
+    p2p_node *node;
+    size_t nodes, pages, longest;
+    int is_simulated;
+    float x[P2PI_PAGES_MAX], g[P2PI_PAGES_MAX]; /* of the own loop. To report layer k sends page k */
+    p2pi_page page[P2PI_PAGES_MAX];
+
+    size_t unsent;       /* the pages below this one */
+    int awaits;          /* the node waits for the pages of `round` */
+    uint32_t round;      /* of the open hop */
+    uint32_t closed;     /* round of the last closed hop */
+    uint32_t last_heard; /* 1 + the last round with a message; 0: there was none */
+    int is_connected;
+};
+
+static void
+clear_pages(p2pi_channel *self)
+{
+    for (size_t k = 0; k < self->pages; k++) {
+        self->page[k].is_closed = 0;
+        for (p2pi_tray *t = self->page[k].trays; t < self->page[k].trays + self->nodes; t++)
+            t->writer = p2pi_writer_of(t->out, self->longest);
+    }
+    self->unsent = self->pages;
+}
+
+/* A tray costs memory only where it is written. */
+static p2p_status
+make_pages(p2pi_channel *self)
+{
+    for (size_t k = 0; k < self->pages; k++) {
+        p2pi_tray *trays = self->page[k].trays = p2pi_arena_array(self->arena, self->nodes, sizeof *trays);
+
+        for (size_t r = 0; trays != NULL && r < self->nodes; r++) {
+            trays[r].out = p2pi_arena_take(self->arena, self->longest);
+            trays[r].in = p2pi_arena_take(self->arena, self->longest);
+        }
+    }
+    if (p2pi_arena_status(self->arena) != P2P_OK)
+        return P2P_ENOMEM;
+    clear_pages(self);
+    return P2P_OK;
+}
+
+static p2p_status
+make_node(p2pi_channel *self, p2p_node_config config, p2p_simulator *simulator)
+{
+    p2p_layer layers[P2PI_PAGES_MAX];
+    const p2p_own_loop own = { .size = sizeof own,
+                               .x = { self->x, self->pages, P2P_F32 },
+                               .g = { self->g, self->pages, P2P_F32 },
+                               .layers = layers,
+                               .layer_count = self->pages };
+
+    for (size_t k = 0; k < self->pages; k++)
+        layers[k] = (p2p_layer){ "page", 1, 1, k, 0 };
+    config.own = &own;
+    config.background = 1;
+    return simulator != NULL ? p2p_simulator_node(simulator, &self->node, &config)
+                             : p2p_node_new(&self->node, &config);
+}
+
+p2p_status
+p2pi_channel_new(p2pi_channel **out, p2p_node_config config, p2p_simulator *simulator, size_t pages, size_t longest)
+{
+    p2pi_channel *self = *out = malloc(sizeof *self);
+    p2p_status st;
+
+    if (self == NULL)
+        return p2pi_fail_memory("channel", sizeof *self);
+    *self = (p2pi_channel){
+        .nodes = p2p_swarm_size(config.swarm), .pages = pages, .longest = longest, .is_simulated = simulator != NULL
+    };
+    if ((st = p2pi_arena_new(&self->arena)) != P2P_OK || (st = make_pages(self)) != P2P_OK ||
+        (st = make_node(self, config, simulator)) != P2P_OK)
+        p2pi_channel_destroy(out);
+    return st;
+}
+
+void
+p2pi_channel_destroy(p2pi_channel **self)
+{
+    if (*self == NULL)
+        return;
+    p2p_node_destroy(&(*self)->node);
+    p2pi_arena_destroy(&(*self)->arena);
+    free(*self);
+    *self = NULL;
+}
+
+p2p_node *
+p2pi_channel_node(const p2pi_channel *self)
+{
+    return self->node;
+}
+
+/* ---- sending */
+
+p2pi_writer *
+p2pi_channel_writer(p2pi_channel *self, size_t page, size_t rank)
+{
+    return page < self->unsent ? &self->page[page].trays[rank].writer : NULL;
+}
+
+size_t
+p2pi_channel_next_page(const p2pi_channel *self)
+{
+    return self->awaits && self->unsent > 0 ? self->unsent - 1 : 0;
+}
+
+p2p_status
+p2pi_channel_send_page(p2pi_channel *self)
+{
+    return p2p_node_layer(self->node, --self->unsent);
+}
+
+int
+p2pi_channel_has_begun(const p2pi_channel *self)
+{
+    return self->unsent < self->pages;
+}
+
+/* ---- waiting */
+
+/* The node makes its engine when the nodes have agreed. */
+static void
+open_hop(p2pi_channel *self, uint32_t round)
+{
+    P2PI_TURN(self->node->turns);
+
+    p2pi_channel_method_attach(self->node->driver.machine->engine, self->page);
+    self->is_connected = self->awaits = 1;
+    self->round = round;
+}
+
+static int
+close_hop(p2pi_channel *self)
+{
+    P2PI_TURN(self->node->turns);
+
+    if (!self->page[0].is_closed)
+        return 0;
+    self->closed = self->round;
+    for (size_t r = 0; r < self->nodes; r++)
+        if (p2pi_channel_has(self, r))
+            self->last_heard = self->round + 1;
+    clear_pages(self);
+    return 1;
+}
+
+/* A hop is complete before the node asks for the next one, which takes long if no neighbour is left. */
+static p2p_status
+advance(p2pi_channel *self, double seconds, p2pi_channel_state *state, int *is_idle)
+{
+    static const double longest_wait = 0.1;
+    p2p_event event = { .size = sizeof event };
+    p2p_status st;
+
+    self->unsent = self->awaits ? 0 : self->unsent;
+    self->awaits = 0;
+    st = p2p_node_next(self->node, fmin(seconds, longest_wait), &event);
+    *is_idle = st == P2P_ETIMEDOUT && event.end == P2P_END_NONE;
+    if (close_hop(self))
+        *state = P2PI_CHANNEL_CLOSED;
+    else if (event.end != P2P_END_NONE)
+        *state = P2PI_CHANNEL_ENDED;
+    else if (st == P2P_OK && !self->is_connected)
+        *state = P2PI_CHANNEL_CONNECTED;
+    if (st == P2P_OK && event.kind == P2P_EVENT_GRADIENT)
+        open_hop(self, event.round);
+    return *is_idle || *state == P2PI_CHANNEL_CLOSED ? P2P_OK : st;
+}
+
+p2p_status
+p2pi_channel_wait(p2pi_channel *self, double seconds, p2pi_channel_state *state)
+{
+    const double deadline = p2pi_clock() + seconds;
+    p2p_status st;
+    int is_idle;
+
+    *state = P2PI_CHANNEL_WAITS;
+    while ((st = advance(self, seconds, state, &is_idle)) == P2P_OK && *state == P2PI_CHANNEL_WAITS) {
+        seconds = fmax(deadline - p2pi_clock(), 0);
+        if (is_idle && (self->is_simulated || seconds == 0))
+            break;
+    }
+    return st;
+}
+
+/* ---- the last closed hop */
+
+int
+p2pi_channel_has(const p2pi_channel *self, size_t rank)
+{
+    for (size_t k = 0; k < self->pages; k++)
+        if (!self->page[k].trays[rank].has_arrived)
+            return 0;
+    return 1;
+}
+
+p2pi_reader
+p2pi_channel_reader(const p2pi_channel *self, size_t page, size_t rank)
+{
+    const p2pi_tray *tray = &self->page[page].trays[rank];
+
+    return p2pi_reader_of(tray->in, tray->received);
+}
+
+uint32_t
+p2pi_channel_round(const p2pi_channel *self)
+{
+    return self->closed;
+}
+
+int
+p2pi_channel_has_joined(const p2pi_channel *self)
+{
+    return self->round > 0;
+}
+
+/* A node that leaves after a round sends its bye in the next one. */
+p2pi_others
+p2pi_channel_others(const p2pi_channel *self)
+{
+    P2PI_TURN(self->node->turns);
+    const p2pi_members *members = self->node->driver.machine->members;
+
+    if (!p2pi_members_all_left(members))
+        return P2PI_OTHERS_REMAIN;
+    return p2pi_members_last_bye(members) > self->last_heard ? P2PI_OTHERS_WENT_ON : P2PI_OTHERS_LEFT;
+}
+
+bool
+p2pi_channel_find_finished(const p2pi_channel *self, size_t *rank)
+{
+    P2PI_TURN(self->node->turns);
+    const p2pi_node_state *node = &self->node->driver.machine->node;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (p2pi_has_left(node, i) && node->edges[i].finished) {
+            *rank = node->near.peers[i];
+            return true;
+        }
+    return false;
+}
+
+void
+p2pi_channel_list_missing(const p2pi_channel *self, char *text, size_t cap)
+{
+    P2PI_TURN(self->node->turns);
+    const p2pi_node_state *node = &self->node->driver.machine->node;
+
+    if (p2pi_members_live(self->node->driver.machine->members) == node->near.degree)
+        return;
+    text[0] = '\0';
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (!p2pi_takes_part(node, i))
+            p2pi_text_append(text, cap, "%snode %u is missing: %s", text[0] != '\0' ? "; " : "", node->near.peers[i],
+                             node->edges[i].why);
+}
+
+/* ---- services of the node */
+
+double
+p2pi_channel_now(const p2pi_channel *self)
+{
+    return p2pi_drive_now(&self->node->driver);
+}
+
+void
+p2pi_channel_log(const p2pi_channel *self, int level, const char *line)
+{
+    P2PI_TURN(self->node->turns);
+
+    p2pi_node_log(&self->node->driver.machine->node, level, "%s", line);
+}
+
+void
+p2pi_channel_record(p2pi_channel *self, p2pi_record_fn *note, void *record)
+{
+    P2PI_TURN(self->node->turns);
+
+    p2pi_outbox_record(self->node->driver.machine->outbox, note, record);
+}

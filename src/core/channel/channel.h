@@ -1,0 +1,80 @@
+/*
+ * A channel between all nodes. In a hop, each node sends one message to each other node, and receives the messages of the
+ * nodes that have not failed. A hop is a round of an ordinary node, which detects failures and lets nodes return.
+ *
+ * A message has a fixed number of pages, which travel separately. The last pages can leave early.
+ */
+#ifndef P2PI_CHANNEL_H
+#define P2PI_CHANNEL_H
+
+#include "core/base/cursor.h"
+#include "core/node/common/outbox.h"
+
+#include <p2popt/node.h>
+#include <p2popt/simulator.h>
+#include <stdbool.h>
+
+enum { P2PI_PAGES_MAX = 16 };
+
+typedef struct p2pi_channel p2pi_channel;
+
+/** config->swarm was described by channel_swarm.h, with the same `longest`. */
+p2p_status p2pi_channel_new(p2pi_channel **out, p2p_node_config config, p2p_simulator *simulator, size_t pages,
+                            size_t longest);
+void p2pi_channel_destroy(p2pi_channel **self);
+p2p_node *p2pi_channel_node(const p2pi_channel *self);
+
+/** Returns the writer of a page for one node, or NULL if the page has left. Own rank: for all nodes without such a page. */
+p2pi_writer *p2pi_channel_writer(p2pi_channel *self, size_t page, size_t rank);
+/** Returns the last page that has not left, if it can leave now. Otherwise 0. */
+size_t p2pi_channel_next_page(const p2pi_channel *self);
+/** Send that page, without waiting. It must not be page 0. */
+p2p_status p2pi_channel_send_page(p2pi_channel *self);
+
+/** Returns 1 if a page of this hop has left. */
+int p2pi_channel_has_begun(const p2pi_channel *self);
+
+/** The outcome of a wait. */
+typedef enum {
+    P2PI_CHANNEL_WAITS,     /* the time is up */
+    P2PI_CHANNEL_CONNECTED, /* once: the first hop can begin. Nothing was sent */
+    P2PI_CHANNEL_CLOSED,    /* the messages have arrived, and the next hop begins with empty pages */
+    P2PI_CHANNEL_ENDED      /* the run has ended in order */
+} p2pi_channel_state;
+
+/** Send the remaining pages, and wait for the messages. The errors are those of p2p_node_run. */
+p2p_status p2pi_channel_wait(p2pi_channel *self, double seconds, p2pi_channel_state *state);
+
+/** After P2PI_CHANNEL_CONNECTED: returns 1 if this node has come to a swarm that was in its rounds. */
+int p2pi_channel_has_joined(const p2pi_channel *self);
+
+/* ---- the last closed hop. Its messages are valid until page 0 of the next hop is sent */
+
+/** Returns 1 if the message of another node has arrived. */
+int p2pi_channel_has(const p2pi_channel *self, size_t rank);
+p2pi_reader p2pi_channel_reader(const p2pi_channel *self, size_t page, size_t rank);
+/** Returns a number that is equal at all nodes, and that no other hop has. */
+uint32_t p2pi_channel_round(const p2pi_channel *self);
+
+/** The state of the other nodes. */
+typedef enum {
+    P2PI_OTHERS_REMAIN, /* some take part, or have failed and may return */
+    P2PI_OTHERS_LEFT,   /* all have left, and the last one has done no hop without this node */
+    P2PI_OTHERS_WENT_ON /* all have left, after hops without this node */
+} p2pi_others;
+
+p2pi_others p2pi_channel_others(const p2pi_channel *self);
+/** Returns true if another node has left for good, and sets its rank. */
+bool p2pi_channel_find_finished(const p2pi_channel *self, size_t *rank);
+/** List the nodes that do not take part, with the reasons. The text stays as it is if all take part. */
+void p2pi_channel_list_missing(const p2pi_channel *self, char *text, size_t cap);
+
+/* ---- services of the node */
+
+/** Seconds, which are virtual in a simulator. */
+double p2pi_channel_now(const p2pi_channel *self);
+void p2pi_channel_log(const p2pi_channel *self, int level, const char *line);
+/** As p2pi_outbox_record, before the first wait. */
+void p2pi_channel_record(p2pi_channel *self, p2pi_record_fn *note, void *record);
+
+#endif

@@ -1,0 +1,32 @@
+/*
+ * The method of the node of a channel. In each round it sends one page to each neighbour for each entry of x, and
+ * keeps the pages that arrive. The bytes belong to the channel (channel.h), and x stays 0.
+ */
+#ifndef P2PI_CHANNEL_METHOD_H
+#define P2PI_CHANNEL_METHOD_H
+
+#include "core/base/cursor.h"
+#include "core/engine/engine.h"
+
+#define P2PI_CHANNEL_METHOD "channel"
+
+/** The messages between this node and another one. */
+typedef struct {
+    uint8_t *out, *in; /* of the length of the option `longest` */
+    p2pi_writer writer;
+    size_t received; /* bytes at `in` */
+    int has_arrived;
+} p2pi_tray;
+
+/** One message for each node. The tray of the own rank has the message for all nodes whose own message is empty. */
+typedef struct {
+    p2pi_tray *trays; /* by rank */
+    int is_closed;    /* set by the method: no further message arrives in this round */
+} p2pi_page;
+
+/** Register the method, unless that was done. Errors as in p2p_method_register. */
+p2p_status p2pi_channel_method_register(void);
+/** Let an engine of this method use the pages, one for each entry of x. They are borrowed. */
+void p2pi_channel_method_attach(p2pi_engine *engine, p2pi_page *pages);
+
+#endif

@@ -1,0 +1,49 @@
+#include "core/channel/channel_swarm.h"
+
+#include "core/base/spec.h"
+#include "core/channel/channel_method.h"
+#include "core/swarm/description.h"
+
+#include <stdio.h>
+
+/* Simulated nodes have no endpoints, and thus no cards. */
+p2p_status
+p2pi_channel_swarm_copy_nodes(p2p_swarm *self, const p2p_swarm *from)
+{
+    p2p_status st = P2P_OK;
+
+    for (size_t r = 0; r < from->count && (st = p2p_swarm_add(self, from->members[r].endpoint, NULL)) == P2P_OK;
+         r++) {
+        char *endpoint = self->members[r].endpoint;
+
+        self->members[r] = from->members[r];
+        self->members[r].endpoint = endpoint;
+    }
+    self->is_launched = from->is_launched;
+    return st;
+}
+
+p2p_status
+p2pi_channel_swarm_describe(p2p_swarm *self, const char *purpose, size_t longest)
+{
+    char method[P2PI_SPEC_MAX];
+    /* The node has one entry of 4 bytes for each page, and never ends by itself. */
+    const char *const keys[][2] = { { "method", method },
+                                    { "topology", "complete" },
+                                    { "compressor", "identity" },
+                                    { "granularity", "model" },
+                                    { "layer", "" },
+                                    { "dtype", "f32" },
+                                    { "part", "4" },
+                                    { "rounds", "4000000000" },
+                                    { "tolerance", "0" },
+                                    { "search", "no" } };
+    p2p_status st = p2pi_channel_method_register();
+
+    snprintf(method, sizeof method, P2PI_CHANNEL_METHOD ":purpose=(%s),longest=%zu", purpose, longest);
+    for (size_t i = 0; i < sizeof keys / sizeof *keys && st == P2P_OK; i++)
+        st = p2p_swarm_set(self, keys[i][0], keys[i][1]);
+    if (st == P2P_OK && self->values.threads == P2P_AUTO_INT)
+        st = p2p_swarm_set(self, "threads", "1");
+    return st;
+}

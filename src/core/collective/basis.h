@@ -1,0 +1,26 @@
+/*
+ * Compression in a basis of the sender (p2p_basis). A vector x is sent as C(R^-1 x), and receivers multiply it by R.
+ * R is symmetric. It is sent once, as its upper triangle or its diagonal. Compressors get the diagonal of R^2 as the
+ * weights of the entries.
+ */
+#ifndef P2PI_BASIS_H
+#define P2PI_BASIS_H
+
+#include "core/collective/communicator.h"
+
+typedef struct p2pi_basis p2pi_basis;
+
+/** Set comm->basis. */
+p2p_status p2pi_basis_open(p2pi_comm *comm, const p2p_basis *given);
+/** In round 0, add R to the hop, before the first vector. */
+p2p_status p2pi_basis_send(p2pi_comm *comm, p2pi_direction direction);
+
+/* For transfers with P2PI_DECODED whose owner is the basis. */
+p2p_status p2pi_basis_encode(p2pi_transfer *transfer, p2p_view x);
+/** As p2pi_transfer_encode_for. */
+p2p_status p2pi_basis_encode_for(p2pi_transfer *transfer, size_t neighbour, const p2p_env *env, p2p_view x);
+/** y = the vector in a message of this node. */
+p2p_status p2pi_basis_decode(const p2pi_transfer *transfer, const p2p_env *env, p2pi_message message, p2p_vec y);
+p2pi_accept_fn p2pi_basis_accept;
+
+#endif

@@ -1,0 +1,339 @@
+#include "core/collective/encoding.h"
+
+#include "core/base/spec.h"
+#include "core/collective/basis.h"
+#include "core/collective/filtering.h"
+#include "core/collective/gossip_kernels.h"
+#include "core/compress/compressor_traits.h"
+#include "core/compress/half_layers.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+static unsigned
+traits_of(const p2p_compressor *compressor)
+{
+    return p2p_compressor_constants_of(compressor)->traits;
+}
+
+/* ---- opening */
+
+static p2p_status
+accept_number(p2pi_transfer *transfer, size_t member, p2pi_message message)
+{
+    double value;
+
+    (void)transfer;
+    (void)member;
+    if (message.len != sizeof value)
+        return p2p_fail(P2P_EPROTO, "a number of %zu bytes: expected %zu", message.len, sizeof value);
+    memcpy(&value, message.bytes, sizeof value);
+    return isfinite(value) && value > 0 ? P2P_OK
+                                        : p2p_fail(P2P_EPROTO, "a number that should be above 0 is %g", value);
+}
+
+/* P2P_BY_LAYERS divides the vector, unless it has one layer only, or the compressor keeps state or loses nothing. */
+static p2p_status
+find_compressor(const p2p_collective *c, const char *spec, size_t dim, p2p_compressor **out)
+{
+    char text[P2PI_SPEC_MAX + 8];
+    const p2p_layer *layer;
+    size_t layers;
+    const p2p_status st = p2pi_comm_compressor(c->comm, spec, dim, out);
+
+    p2p_problem_layers(c->comm->problem, &layers, &layer);
+    if (st != P2P_OK || !(c->flags & P2P_BY_LAYERS) || dim > 0 || (layers == 1 && layer[0].cols == 1) ||
+        (traits_of(*out) & (P2P_STATEFUL | P2P_LOSSLESS)) || (p2pi_compressor_traits(*out) & P2PI_LAYERWISE))
+        return st;
+    snprintf(text, sizeof text, "layers(%s)", spec);
+    return p2pi_comm_compressor(c->comm, text, 0, out);
+}
+
+/* Uplinks and compressed gossip send layers of 16 bits in their format. Other vectors must be exact. */
+static p2p_status
+narrow(const p2p_collective *c, const p2p_collective_config *config, p2p_compressor **compressor)
+{
+    const int may_round =
+        c->stream > 0 ? config->route != P2P_BROADCAST : config->route == P2P_GATHER && config->dim == 0;
+    char spec[P2PI_SPEC_MAX];
+    p2pi_layers layers;
+    p2p_status st;
+
+    if (!may_round)
+        return P2P_OK;
+    p2p_problem_layers(c->comm->problem, &layers.count, &layers.at);
+    snprintf(spec, sizeof spec, "%s", p2p_compressor_spec(*compressor));
+    if ((st = p2pi_narrow_spec(layers, spec, sizeof spec)) != P2P_OK ||
+        strcmp(spec, p2p_compressor_spec(*compressor)) == 0)
+        return st;
+    return p2pi_comm_compressor(c->comm, spec, config->dim, compressor);
+}
+
+/*
+ * A decoded copy of each message saves the second decoding after the check, but costs a vector for each member. Only
+ * gossip without references needs it. Vectors of another size than the iterate may be large matrices.
+ */
+static int
+decodes_on_arrival(const p2p_collective *c, size_t dim, const p2pi_transfer *model)
+{
+    enum { FEW_NODES = 256 }; /* more nodes are probably simulated in one process */
+
+    if (dim > 0 || (traits_of(model->compressor) & P2P_SPARSE) || (model->flags & P2PI_LOCAL))
+        return 0;
+    if (c->route->laplacian != NULL && c->memory != P2P_REFERENCE)
+        return 1;
+    return c->shape.dim <= P2PI_SHORT_VECTOR && c->comm->group.nodes <= FEW_NODES;
+}
+
+/* A node with references decodes its own message, and those of its neighbours. */
+static int
+keeps_echo(const p2p_collective *c)
+{
+    return c->memory == P2P_REFERENCE && c->shape.dim > P2PI_SHORT_VECTOR;
+}
+
+static p2p_status
+open_transfer(p2p_collective *c, const char *spec, const p2p_collective_config *config, p2pi_transfer model,
+              p2pi_transfer **out)
+{
+    p2p_status st = find_compressor(c, spec, config->dim, &model.compressor);
+    int plain;
+
+    if (st != P2P_OK || (st = narrow(c, config, &model.compressor)) != P2P_OK ||
+        (st = p2pi_pool_claim(c->comm->pool, &model.compressor)) != P2P_OK)
+        return st;
+    plain = (p2pi_compressor_traits(model.compressor) & P2PI_IDENTITY) != 0;
+    if (!plain && decodes_on_arrival(c, config->dim, &model))
+        model.flags |= P2PI_DECODED;
+    else if (!plain && keeps_echo(c))
+        model.flags |= P2PI_ECHOED;
+    return p2pi_hop_open(&c->comm->hop, &model, c->comm->arena, out);
+}
+
+static p2p_status
+use_basis(p2pi_comm *comm, const p2p_basis *basis, p2pi_transfer *model)
+{
+    const p2p_status st = comm->basis == NULL ? p2pi_basis_open(comm, basis) : P2P_OK;
+
+    model->flags |= P2PI_DECODED;
+    model->accept = p2pi_basis_accept;
+    model->owner = comm->basis;
+    return st;
+}
+
+p2p_status
+p2pi_encoding_open(p2p_collective *c, const p2p_collective_config *config, p2pi_transfer model)
+{
+    p2pi_transfer *other;
+    p2p_status st = config->basis != NULL ? use_basis(c->comm, config->basis, &model) : P2P_OK;
+
+    model.shape = c->shape;
+    model.stream = p2pi_comm_stream(c->comm, model.stream);
+    model.flags |= c->flags & (P2P_SILENT | P2P_OPTIONAL) ? P2PI_MAY_BE_EMPTY : 0;
+    model.flags |= c->flags & P2P_SILENT ? P2PI_PRESENCE_BIT : 0;
+    model.flags |= c->flags & P2P_OWN_RANGE ? P2PI_RANGED : 0;
+    model.tag_count = config->tags;
+    if ((c->flags & P2P_BY_RULE) && c->comm->screening.rule != NULL && c->memory != P2P_REFERENCE &&
+        c->memory != P2P_STORED)
+        model.flags |= P2PI_DECODED;
+    if (c->flags & P2P_NUMBER) {
+        model.bound = sizeof(double);
+        model.accept = accept_number;
+        return p2pi_hop_open(&c->comm->hop, &model, c->comm->arena, &c->transfers);
+    }
+    if (st == P2P_OK)
+        st = open_transfer(c, config->compressor, config, model, &c->transfers);
+    for (; st == P2P_OK && config->others != NULL && config->others[c->others] != NULL; c->others++)
+        st = open_transfer(c, config->others[c->others], config, model, &other);
+    return st;
+}
+
+/* Error feedback and references correct the compression error. So does a compressor whose state is no statistic. */
+static p2p_status
+refuse_second_memory(const p2p_collective *c)
+{
+    const p2p_compressor *compressor = c->transfers->compressor;
+
+    if (compressor == NULL || (traits_of(compressor) & (P2P_STATEFUL | P2P_ADAPTIVE)) != P2P_STATEFUL)
+        return P2P_OK;
+    return p2p_fail(P2P_ENOTSUP,
+                    "compressor \"%s\" and method \"%s\" would both correct the compression error, which diverges; "
+                    "use a compressor without a memory, such as topk",
+                    p2p_compressor_spec(compressor), c->comm->method);
+}
+
+static p2p_status
+open_references(p2p_collective *c, const p2p_collective_config *config)
+{
+    p2pi_comm *comm = c->comm;
+    const p2p_view shape = c->memory == P2P_STORED ? comm->shape : c->shape;
+    const size_t members = comm->group.degree + 1;
+    const p2p_status st =
+        p2pi_state_array(&comm->states, config->name, P2PI_STATE_REFERENCES, shape, members, &c->references);
+
+    for (size_t j = 0; j < members && st == P2P_OK && config->start.data != NULL; j++)
+        p2p_vec_copy(p2pi_state_at(c->references, j), config->start);
+    comm->group.tracked = 1;
+    return st;
+}
+
+p2p_status
+p2pi_encoding_open_memory(p2p_collective *c, const p2p_collective_config *config)
+{
+    p2p_status st = P2P_OK;
+
+    if (c->memory == P2P_ERROR_IF_BIASED)
+        c->memory = traits_of(c->transfers->compressor) & (P2P_UNBIASED | P2P_LOSSLESS | P2P_STATEFUL) ? P2P_FORGET
+                                                                                                       : P2P_ERROR;
+    if (c->memory == P2P_FORGET || (st = refuse_second_memory(c)) != P2P_OK)
+        return st;
+    if (c->memory == P2P_ERROR) {
+        st = p2pi_comm_vector(c->comm, c->shape.dim, &c->stored);
+        return st == P2P_OK ? p2pi_state_add(&c->comm->states, config->name, P2PI_STATE_OWN, c->stored, NULL) : st;
+    }
+    if (config->of != NULL)
+        c->references = config->of->references;
+    else if ((st = open_references(c, config)) != P2P_OK)
+        return st;
+    c->stored = c->references->first;
+    return P2P_OK;
+}
+
+/* ---- sending */
+
+static int
+has_basis(const p2p_collective *c)
+{
+    return c->used->accept == p2pi_basis_accept;
+}
+
+/* The message is C(x - h). h may be p2p_nothing. A filter gets x if each member has a reference, else x - h. */
+static p2p_status
+encode(p2p_collective *c, p2p_view x, p2p_view h)
+{
+    p2pi_transfer *t = c->used;
+    const p2pi_state *references = h.data != NULL ? c->references : NULL;
+    p2p_view v = x;
+
+    if (h.data != NULL && (!t->plain || has_basis(c) || references == NULL)) {
+        p2p_vec_sub(p2pi_comm_scratch(c->comm, x), x, h);
+        v = p2p_view_of(p2pi_comm_scratch(c->comm, x));
+        h = p2p_nothing;
+    }
+    p2pi_filter_note(c, references != NULL ? x : v, references);
+    if (!t->plain && !(t->flags & P2PI_RANGED) && !t->fits && (traits_of(t->compressor) & P2P_ABSOLUTE))
+        c->comm->hop.counts.overloads += p2pi_gossip_outside(
+            v, ldexp(t->scale, (int)t->doublings) * p2p_compressor_constants_of(t->compressor)->range);
+    return has_basis(c) ? p2pi_basis_encode(t, v) : p2pi_transfer_encode(t, v, h);
+}
+
+static p2p_status
+send_with_error(p2p_collective *c, p2p_view x)
+{
+    p2p_status st;
+
+    p2p_vec_axpy(c->stored, 1, x);
+    st = encode(c, p2p_view_of(c->stored), p2p_nothing);
+    return st == P2P_OK ? p2pi_transfer_add(c->used, c->comm->group.degree, -1, c->stored) : st;
+}
+
+static p2p_status
+send_nothing(const p2p_collective *c)
+{
+    const p2pi_group *g = &c->comm->group;
+
+    if ((c->used->flags & (P2PI_MAY_BE_EMPTY | P2PI_LOCAL)) || g->degree == 0 || !p2pi_group_has_receivers(g))
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "p2p_send: the neighbours expect a vector: p2p_nothing needs the flag P2P_OPTIONAL");
+}
+
+static p2p_status
+send_number(p2pi_transfer *t, p2p_view x)
+{
+    memcpy(t->out, x.data, sizeof(double));
+    p2pi_transfer_put(t, sizeof(double), 8 * sizeof(double), 1);
+    return P2P_OK;
+}
+
+/* A matrix counts by its size. Other long vectors are expansions of one iterate, which belong to its compression. */
+static double
+iterates_per_message(const p2p_collective *c)
+{
+    if (p2pi_is_single_entry(c))
+        return 0;
+    return c->references != NULL || c->used->plain ? fmax(1, (double)c->shape.dim / (double)c->comm->shape.dim) : 1;
+}
+
+p2p_status
+p2pi_encoding_send(p2p_collective *c, p2pi_direction direction, p2p_view x, int change)
+{
+    const int relative = c->memory == P2P_REFERENCE && !change && !(c->flags & P2P_REPLACES);
+    p2p_status st = has_basis(c) ? p2pi_basis_send(c->comm, direction) : P2P_OK;
+
+    if (c->range.first != NULL)
+        p2pi_shared_range_apply(&c->range, c->used);
+    if (st != P2P_OK || (st = p2pi_hop_use(&c->comm->hop, c->used, direction)) != P2P_OK)
+        return st;
+    if (x.data == NULL)
+        return send_nothing(c);
+    if (c->flags & P2P_NUMBER)
+        return send_number(c->used, x);
+    if (c->memory == P2P_ERROR && !change)
+        return send_with_error(c, x);
+    st = encode(c, x, relative ? p2p_view_of(c->stored) : p2p_nothing);
+    c->used->vectors *= iterates_per_message(c);
+    return st;
+}
+
+/* ---- references */
+
+/* With a filter, this node also updates the copy that each neighbour has of its reference. */
+static p2p_status
+move_told(const p2p_collective *c, size_t neighbour, double a)
+{
+    p2pi_message told = p2pi_transfer_told(c->used, neighbour);
+    const p2p_vec h = p2pi_state_at(c->references->told, neighbour);
+    const p2p_vec q = c->flags & P2P_REPLACES ? h : p2pi_comm_scratch(c->comm, c->shape);
+    p2p_status st;
+    p2p_env env;
+
+    if (told.len == 0)
+        return P2P_OK;
+    if (told.bytes == c->used->out && q.data != h.data) /* with the rounding errors of the own reference */
+        return p2pi_transfer_add(c->used, c->comm->group.degree, a, h);
+    env = p2pi_transfer_unwrap(c->used, c->comm->group.rank, &told);
+    st = has_basis(c) ? p2pi_basis_decode(c->used, &env, told, q)
+                      : p2p_compressor_decode(c->used->compressor, &env, told.bytes, told.len, q);
+    if (st == P2P_OK && q.data != h.data)
+        p2p_vec_axpy(h, a, p2p_view_of(q));
+    return st;
+}
+
+p2p_status
+p2pi_encoding_move(p2p_collective *c, double to)
+{
+    const p2pi_group *g = &c->comm->group;
+    const int replaces = (c->flags & P2P_REPLACES) != 0;
+    const double a = to - c->moved;
+    p2p_status st = P2P_OK;
+
+    if (c->memory != P2P_REFERENCE || !c->arrived || (a == 0 && !replaces))
+        return P2P_OK;
+    c->moved = to;
+    for (size_t j = 0; j <= g->degree && st == P2P_OK; j++) {
+        const p2p_vec h = p2pi_state_of(c->references, j);
+
+        if (g->member[j].heard && c->used->message[j].len > 0)
+            st = replaces ? p2pi_transfer_get(c->used, j, h) : p2pi_transfer_add(c->used, j, a, h);
+        if (st == P2P_OK && j < g->degree && c->references->told != NULL)
+            st = move_told(c, j, a);
+    }
+    return st;
+}
+
+p2p_status
+p2pi_encoding_finish(p2p_collective *c)
+{
+    return p2pi_encoding_move(c, p2pi_rate_of(c));
+}

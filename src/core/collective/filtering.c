@@ -1,0 +1,166 @@
+#include "core/collective/filtering.h"
+
+#include "core/collective/basis.h"
+
+#include <p2popt/random.h>
+
+static const p2p_filter *
+filter_of(const p2p_collective *c)
+{
+    static const p2p_filter none = { 0 };
+
+    return c->comm->filter != NULL && !(c->flags & P2P_NUMBER) ? c->comm->filter : &none;
+}
+
+/* A second compressor encodes the changed vectors, because the first one may keep state. */
+static p2p_status
+open_personal(p2p_collective *c, p2pi_transfer *t)
+{
+    p2p_compressor *second;
+    const p2p_status st = p2pi_pool_second(c->comm->pool, t->compressor, &second);
+
+    return st == P2P_OK ? p2pi_transfer_init_personal(t, second, c->comm->arena) : st;
+}
+
+p2p_status
+p2pi_filter_open(p2p_collective *c)
+{
+    const p2p_filter *f = filter_of(c);
+    const char *name = f->name != NULL ? f->name : "filter";
+    const int self = (f->flags & P2P_FILTER_SELF) != 0;
+    p2p_status st;
+
+    if (c->comm->filter != NULL && (c->flags & P2P_SUMMED) && !self)
+        return p2p_fail(P2P_ENOTSUP, "%s: method \"%s\" does not send vectors to neighbours in common rounds", name,
+                        c->comm->method);
+    if (f->change == NULL)
+        return P2P_OK;
+    if ((st = p2pi_comm_vector(c->comm, (self ? 1 : 2) * c->shape.dim, &c->filtered.x)) != P2P_OK || self)
+        return st;
+    if ((c->flags & P2P_EACH) && p2pi_group_is_root(&c->comm->group))
+        return p2p_fail(P2P_ENOTSUP, "%s: the root of method \"%s\" has a separate vector for each node", name,
+                        c->comm->method);
+    c->filtered.x.dim = c->shape.dim; /* F(x) follows x */
+    for (p2pi_transfer *t = c->transfers; t != NULL && st == P2P_OK; t = t->next)
+        st = open_personal(c, t);
+    if (st != P2P_OK || c->references == NULL || c->references->told != NULL || c->memory == P2P_STORED)
+        return st;
+    return p2pi_state_add_told(&c->comm->states, c->references);
+}
+
+static p2p_passing
+passing(const p2p_collective *c, uint32_t node, uint32_t receiver, p2p_view x)
+{
+    return (p2p_passing){ .size = sizeof(p2p_passing),
+                          .node = node,
+                          .receiver = receiver,
+                          .round = c->comm->group.round,
+                          .hop = (uint32_t)c->comm->hop.number,
+                          .kind = p2pi_comm_stream(c->comm, c->used->id),
+                          .x = x };
+}
+
+static int
+change(const p2p_collective *c, uint32_t receiver, p2p_view x, p2p_vec out)
+{
+    const p2p_passing what = passing(c, c->comm->group.rank, receiver, x);
+
+    p2p_vec_copy(out, x);
+    return filter_of(c)->change(filter_of(c)->user, &what, out);
+}
+
+static void
+observe(const p2p_collective *c, uint32_t node, p2p_view x)
+{
+    const p2p_passing what = passing(c, node, P2P_NODE_SHARED, x);
+
+    filter_of(c)->observe(filter_of(c)->user, &what);
+}
+
+/* A message that every root computes for itself is not sent, and must stay equal at all of them. */
+p2p_view
+p2pi_filter_own(p2p_collective *c, p2p_view x)
+{
+    const p2p_filter *f = filter_of(c);
+
+    c->filtered.waiting = 0;
+    if (!(f->flags & P2P_FILTER_SELF) || f->change == NULL || x.data == NULL || (c->used->flags & P2PI_LOCAL))
+        return x;
+    return change(c, P2P_NODE_SHARED, x, c->filtered.x) ? p2p_view_of(c->filtered.x) : x;
+}
+
+void
+p2pi_filter_note(p2p_collective *c, p2p_view x, const p2pi_state *references)
+{
+    const p2p_filter *f = filter_of(c);
+
+    if (c->used->flags & P2PI_LOCAL)
+        return;
+    c->filtered.references = references;
+    if (f->observe != NULL)
+        observe(c, c->comm->group.rank, x);
+    if ((c->filtered.waiting = f->change != NULL && !(f->flags & P2P_FILTER_SELF)))
+        p2p_vec_copy(c->filtered.x, x);
+}
+
+static p2p_status
+tell(p2p_collective *c, size_t neighbour, p2p_vec changed)
+{
+    const p2p_env env = p2pi_transfer_env(c->used, c->comm->group.rank, c->used->doublings);
+    const p2pi_state *h = c->filtered.references;
+    const p2p_vec v = h != NULL ? p2pi_comm_scratch(c->comm, c->shape) : changed;
+
+    if (h != NULL)
+        p2p_vec_sub(v, p2p_view_of(changed), p2p_view_of(p2pi_state_at(h->told, neighbour)));
+    if (c->used->accept == p2pi_basis_accept)
+        return p2pi_basis_encode_for(c->used, neighbour, &env, p2p_view_of(v));
+    return p2pi_transfer_encode_for(c->used, neighbour, &env, p2p_view_of(v));
+}
+
+/* After a changed vector, a neighbour has another reference than this node, and needs its own messages. */
+static int
+has_other_reference(const p2pi_state *h, size_t neighbour)
+{
+    return h != NULL && p2p_vec_distance(p2p_view_of(h->first), p2p_view_of(p2pi_state_at(h->told, neighbour))) > 0;
+}
+
+p2p_status
+p2pi_filter_apply(p2p_collective *c)
+{
+    const p2pi_group *g = &c->comm->group;
+    const int each = (filter_of(c)->flags & P2P_FILTER_EACH) != 0;
+    p2p_status st = P2P_OK;
+    int changed = 0;
+
+    for (size_t j = 0; c->filtered.waiting && j < g->degree && st == P2P_OK; j++) {
+        const p2p_vec out = p2pi_slice(c->filtered.x, c->shape.dim, c->shape.dim);
+
+        if (j == 0 || each)
+            changed = change(c, each ? g->member[j].node : P2P_NODE_SHARED, p2p_view_of(c->filtered.x), out);
+        if (changed || has_other_reference(c->filtered.references, j))
+            st = tell(c, j, changed ? out : c->filtered.x);
+    }
+    c->filtered.waiting = 0;
+    return st;
+}
+
+p2p_status
+p2pi_filter_overhear(p2p_collective *c)
+{
+    const p2pi_group *g = &c->comm->group;
+    const p2pi_state *h = c->filtered.references;
+    p2p_status st = P2P_OK;
+
+    if (!(filter_of(c)->flags & P2P_FILTER_HEARS) || filter_of(c)->observe == NULL ||
+        (c->flags & (P2P_SUMMED | P2P_RELAY)))
+        return P2P_OK;
+    for (size_t j = 0; j < g->degree && st == P2P_OK; j++) {
+        const p2p_vec v = h != NULL ? p2pi_state_of(h, j) : p2pi_comm_scratch(c->comm, c->shape);
+
+        if (!g->member[j].heard || c->used->message[j].len == 0)
+            continue;
+        if (h != NULL || (st = p2pi_transfer_get(c->used, j, v)) == P2P_OK)
+            observe(c, g->member[j].node, p2p_view_of(v));
+    }
+    return st;
+}

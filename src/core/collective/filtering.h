@@ -1,0 +1,21 @@
+/*
+ * The filter of a node (p2popt/filter.h). Without P2P_FILTER_SELF, the method continues with its own vector x, and
+ * neighbour j gets C(F(x)). With references it gets C(F(x) - h_j), with h_j its copy of the reference of this node.
+ */
+#ifndef P2PI_FILTERING_H
+#define P2PI_FILTERING_H
+
+#include "core/collective/route.h"
+
+/** Allocate the memory that the filter needs for an open collective. P2P_ENOTSUP: its route cannot be filtered. */
+p2p_status p2pi_filter_open(p2p_collective *c);
+/** With P2P_FILTER_SELF: returns F(x). Else returns x. */
+p2p_view p2pi_filter_own(p2p_collective *c, p2p_view x);
+/** x is being encoded, as a difference to the references unless they are NULL. */
+void p2pi_filter_note(p2p_collective *c, p2p_view x, const p2pi_state *references);
+/** The filter is ready: encode the messages for the neighbours. P2P_EDIVERGED: F(x) is not finite. */
+p2p_status p2pi_filter_apply(p2p_collective *c);
+/** Show the vectors of the neighbours to the filter, after the stage. */
+p2p_status p2pi_filter_overhear(p2p_collective *c);
+
+#endif

@@ -1,0 +1,254 @@
+#include "core/collective/gossip/gossip_route.h"
+
+#include "core/base/assertion.h"
+#include "core/collective/encoding.h"
+#include "core/collective/gossip_kernels.h"
+
+#include <math.h>
+
+static p2p_status
+gossip_open(p2p_collective *c, const p2p_collective_config *config)
+{
+    p2pi_comm *comm = c->comm;
+    const p2pi_transfer model = { .stream = c->stream > 0 ? c->stream - 1 : 0 };
+    p2p_status st = P2P_OK;
+
+    if (c->flags & P2P_BY_RULE)
+        st = p2pi_screening_for_gossip(&comm->screening, comm->shape, &comm->states);
+    if (st == P2P_OK)
+        st = p2pi_encoding_open(c, config, model);
+    return st == P2P_OK ? p2pi_encoding_open_memory(c, config) : st;
+}
+
+/* A silent node with references has saved a vector. */
+static p2p_status
+gossip_send(p2p_collective *c, p2p_view x, int change)
+{
+    const p2p_status st = p2pi_encoding_send(c, P2PI_TO_ALL, x, change);
+
+    if ((c->flags & P2P_SILENT) && c->references != NULL)
+        c->used->vectors = 1;
+    return st;
+}
+
+/* Returns the vectors that a robust aggregator combines, or NULL for the weighted mean. */
+static const p2pi_state *
+screened(const p2p_collective *c)
+{
+    if (!c->comm->screening.gossip)
+        return NULL;
+    if (c->references != NULL)
+        return c->references;
+    return c->flags & P2P_BY_RULE ? &c->used->decoded : NULL;
+}
+
+static int
+is_dense(const p2pi_transfer *t)
+{
+    return !(t->flags & P2PI_MAY_BE_EMPTY) && p2pi_transfer_reals(t, t->group->degree) != NULL;
+}
+
+/* Returns the member whose message is used for member j. */
+static size_t
+speaker(const p2pi_group *g, size_t j)
+{
+    P2PI_ASSERT(g->member[j].alive ||
+                !g->member[j].heard); /* a failed edge is not used, even if its messages have come */
+    return g->member[j].heard ? j : g->degree;
+}
+
+static void *
+reals_of(const p2p_collective *c, size_t j)
+{
+    const p2pi_group *g = &c->comm->group;
+
+    if (c->references != NULL)
+        return p2pi_state_of(c->references,
+                             g->member[j].alive && !g->member[j].fresh && !g->member[j].refused ? j : g->degree)
+            .data;
+    return (void *)p2pi_transfer_reals(c->used, speaker(g, j));
+}
+
+/* ---- Laplacians */
+
+/*
+ * s = own - R(own; v_j). An aggregator R does not divide s among the edges, so only the sum of the duals is kept. If
+ * the own vector is not finite, neither is s, and the method ends as diverged.
+ */
+static p2p_status
+screened_laplacian(p2p_collective *c, double gain, const p2pi_state *duals, p2pi_gossip_result out)
+{
+    const size_t degree = c->comm->group.degree;
+    const p2p_vec z = out.z.data != NULL && out.y.data == NULL ? out.z : p2pi_comm_scratch(c->comm, c->shape);
+    const p2p_view own = { reals_of(c, degree), z.dim, z.type };
+    const p2p_status st = p2pi_screen_neighbours(&c->comm->screening, screened(c), z);
+
+    P2PI_ASSERT(c->comm->screening.gossip);
+    if (st == P2P_EUSER)
+        return st;
+    if (st != P2P_OK)
+        p2p_vec_copy(z, own);
+    p2p_vec_combine(z, 1, own, -1, p2p_view_of(z));
+    if (duals != NULL)
+        p2p_vec_axpy(p2pi_state_at(duals, degree), gain, p2p_view_of(z));
+    if (out.y.data != NULL)
+        p2p_vec_combine(out.z, 1, out.y, out.a, p2p_view_of(z));
+    return P2P_OK;
+}
+
+static void
+weighted_laplacian(p2p_collective *c, double gain, const p2pi_state *duals, p2pi_gossip_result out)
+{
+    const p2pi_comm *comm = c->comm;
+    const size_t degree = comm->group.degree;
+    const void *const *v = (const void *const *)comm->source;
+
+    P2PI_ASSERT(c->references != NULL || is_dense(c->used));
+    for (size_t j = 0; j <= degree; j++) {
+        comm->source[j] = reals_of(c, j);
+        comm->target[j] = duals != NULL ? p2pi_state_at(duals, j).data : NULL;
+        comm->weight[j] = comm->group.weight[j];
+        if (c->flags & P2P_WEIGHTED)
+            comm->weight[j] *= p2pi_transfer_weight(c->used, c->used->message[degree], c->used->message[j]);
+    }
+    p2pi_gossip_laplacian(c->shape, degree, v, comm->weight, gain, duals != NULL ? comm->target : NULL, out);
+}
+
+static p2p_status
+gossip_laplacian(p2p_collective *c, double gain, const p2pi_state *duals, p2pi_gossip_result out)
+{
+    const p2p_status st = p2pi_encoding_move(c, c->gain);
+
+    if (st != P2P_OK)
+        return st;
+    if (c->references == NULL && !is_dense(c->used))
+        return p2p_fail(P2P_ENOTSUP, "p2p_laplacian: the messages are sparse or optional: use P2P_REFERENCE");
+    if (screened(c) != NULL)
+        return screened_laplacian(c, gain, duals, out);
+    weighted_laplacian(c, gain, duals, out);
+    return P2P_OK;
+}
+
+/* ---- mixing */
+
+static void
+weighted_mix(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
+{
+    const p2pi_comm *comm = c->comm;
+    const p2pi_group *g = &comm->group;
+    size_t count = 0;
+
+    for (size_t i = 0; i <= g->degree; i++) {
+        const size_t j = p2pi_group_ordered(g, i);
+
+        if (g->weight[j] == 0 && j < g->degree)
+            continue;
+        comm->source[count] = reals_of(c, j);
+        comm->weight[count++] = g->weight[j];
+    }
+    p2pi_gossip_mix(a, y, b, count, (const void *const *)comm->source, comm->weight, z);
+}
+
+/* All neighbours transmit at the same time, and the receiver adds its own noise. */
+static void
+add_noise(const p2p_collective *c, double b, p2p_vec z)
+{
+    const p2pi_group *g = &c->comm->group;
+    const p2p_vec v = p2pi_comm_scratch(c->comm, c->shape);
+    double largest = 0;
+
+    for (size_t j = 0; j <= g->degree; j++) {
+        if (!g->member[j].heard)
+            continue;
+        p2p_vec_zero(v);
+        p2pi_gossip_update(v, g->weight[j], reals_of(c, j));
+        largest = fmax(largest, p2p_vec_norm2(p2p_view_of(v)));
+    }
+    p2pi_radio_hiss(c->comm->radio, largest, g->rank, c->used->id, b, z);
+}
+
+static p2p_status
+mix_dense(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
+{
+    P2PI_ASSERT(c->references == NULL && c->arrived);
+    weighted_mix(c, a, y, b, z);
+    if (c->comm->radio != NULL && c->used->plain && !(c->flags & P2P_NUMBER))
+        add_noise(c, b, z);
+    return P2P_OK;
+}
+
+static p2p_status
+mix_sparse(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
+{
+    const p2pi_group *g = &c->comm->group;
+    p2p_status st = P2P_OK;
+
+    P2PI_ASSERT(c->references == NULL && c->arrived);
+    if (a == 0)
+        p2p_vec_zero(z);
+    else
+        p2p_vec_combine(z, a, y, 0, y);
+    for (size_t i = 0; i <= g->degree && st == P2P_OK; i++) {
+        const size_t j = p2pi_group_ordered(g, i);
+
+        if (g->weight[j] != 0)
+            st = p2pi_transfer_add(c->used, speaker(g, j), b * g->weight[j], z);
+    }
+    return st;
+}
+
+static p2p_status
+gossip_receive(p2p_collective *c, p2p_vec z)
+{
+    const p2p_status st = p2pi_encoding_move(c, c->gain);
+
+    if (st != P2P_OK)
+        return st;
+    if (screened(c) != NULL)
+        return p2pi_screen_neighbours(&c->comm->screening, screened(c), z);
+    if (c->references == NULL)
+        return (is_dense(c->used) ? mix_dense : mix_sparse)(c, 0, p2p_view_of(z), 1, z);
+    weighted_laplacian(c, 0, NULL, (p2pi_gossip_result){ z, p2p_view_of(c->stored), -1 });
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_mix(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
+{
+    const p2p_vec r = p2pi_comm_scratch(c->comm, c->shape);
+    p2p_status st;
+
+    if (screened(c) == NULL && c->references == NULL)
+        return (is_dense(c->used) ? mix_dense : mix_sparse)(c, a, y, b, z);
+    if ((st = gossip_receive(c, r)) == P2P_OK)
+        p2p_vec_combine(z, b, p2p_view_of(r), a, a == 0 ? p2p_view_of(r) : y);
+    return st;
+}
+
+const p2pi_route p2pi_route_gossip = {
+    .open = gossip_open,
+    .send = gossip_send,
+    .receive = gossip_receive,
+    .finish = p2pi_encoding_finish,
+    .laplacian = gossip_laplacian,
+};
+
+double
+p2pi_squared_distance(const p2pi_comm *comm, size_t neighbour)
+{
+    const p2pi_transfer *t = comm->hop.opened;
+    const p2p_vec v = p2pi_comm_scratch(comm, comm->shape);
+    const size_t own = comm->group.degree;
+
+    if (!comm->group.member[neighbour].alive)
+        return NAN;
+    for (const p2pi_state *h = comm->states.first; h != NULL; h = h->next)
+        if (h->kind == P2PI_STATE_REFERENCES && h->first.dim == v.dim)
+            return pow(p2p_vec_distance(p2p_view_of(h->first), p2p_view_of(p2pi_state_of(h, neighbour))), 2);
+    if (t == NULL || !t->plain || t->accept != p2pi_transfer_accept || t->shape.dim != v.dim ||
+        t->message[own].len == 0 || t->message[neighbour].len == 0)
+        return NAN;
+    p2pi_transfer_get(t, own, v);
+    p2pi_transfer_add(t, neighbour, -1, v);
+    return p2p_vec_dot(p2p_view_of(v), p2p_view_of(v));
+}

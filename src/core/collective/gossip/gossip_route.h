@@ -1,0 +1,17 @@
+/*
+ * P2P_GOSSIP. A neighbour that was not heard counts as having the vector of this node. Its edge then adds
+ * nothing to a Laplacian, and its weight is added to that of this node.
+ */
+#ifndef P2PI_GOSSIP_ROUTE_H
+#define P2PI_GOSSIP_ROUTE_H
+
+#include "core/collective/route.h"
+
+extern const p2pi_route p2pi_route_gossip;
+
+/** See p2p_receive_into. */
+p2p_status p2pi_mix(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z);
+/** Returns the squared distance to the first reference of a neighbour, or else to its first plain vector, or NaN. */
+double p2pi_squared_distance(const p2pi_comm *comm, size_t neighbour);
+
+#endif

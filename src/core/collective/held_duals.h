@@ -1,0 +1,43 @@
+/*
+ * The dual vectors of an edge that is down. They stand for the gradients beyond the edge, so both ends hold them, and
+ * the fixed point of the method does not move. After a release they are 0.
+ *
+ * The ends may have stopped in different rounds, or one may have lost its state. When the edge is restored, they
+ * therefore exchange their vectors. The newer ones win, in a tie those of the lower rank, and the other end takes the
+ * negative. Any choice keeps the method exact.
+ *
+ * Nothing is held with a robust aggregator, because a node then stores only the sum of its dual vectors.
+ */
+#ifndef P2PI_HELD_DUALS_H
+#define P2PI_HELD_DUALS_H
+
+#include "core/collective/communicator.h"
+
+/** Returns 1 if the state has a dual vector for each edge, or if any state has. */
+int p2pi_is_held(const p2pi_comm *comm, const p2pi_state *s);
+int p2pi_holds_duals(const p2pi_comm *comm);
+
+/** Compute the sum of the dual vectors from those of the edges. */
+void p2pi_duals_add_up(p2pi_comm *comm, const p2pi_state *duals);
+
+/** The edge has failed in this round. */
+void p2pi_hold_begin(p2pi_comm *comm, size_t neighbour);
+/** Set the dual vectors of a failed edge to 0. */
+void p2pi_hold_release(p2pi_comm *comm, size_t neighbour);
+/** Returns 1 if the edge is down, and holds nothing. */
+int p2pi_hold_is_released(const p2pi_comm *comm, size_t neighbour);
+/** Before a round: release the edges whose time is over. An edge that has failed since the last call gets `rounds`. */
+void p2pi_hold_review(p2pi_comm *comm, uint32_t round, uint32_t rounds);
+
+/** The node joins a running swarm, and knows none of its dual vectors. */
+void p2pi_hold_nothing(p2pi_comm *comm);
+/** See p2p_duals_guess. */
+void p2pi_hold_guess(p2pi_comm *comm, const p2pi_state *duals, double a, p2p_view g);
+
+/** Bytes of the offer of one state: the dual vector of an edge, and its age. */
+size_t p2pi_hold_bytes(const p2pi_state *duals);
+void p2pi_hold_offer(const p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, uint8_t *out);
+/** Make the dual vector opposite to that of the neighbour, with the offer of the neighbour. */
+void p2pi_hold_agree(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, const uint8_t *offer);
+
+#endif

@@ -1,0 +1,10 @@
+/* Decides whether messages can be divided at the borders of layers. */
+#ifndef P2PI_LAYERED_HOP_H
+#define P2PI_LAYERED_HOP_H
+
+#include "core/collective/hop.h"
+
+/** Returns 1 if the hop has compressors, and all of them treat each layer independently. */
+int p2pi_hop_is_layered(const p2pi_hop *self);
+
+#endif

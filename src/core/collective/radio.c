@@ -1,0 +1,216 @@
+#include "core/collective/radio.h"
+
+#include "core/base/fail.h"
+#include "core/base/spec.h"
+#include "core/base/spec_reader.h"
+
+#include <math.h>
+#include <p2popt/random.h>
+#include <string.h>
+
+typedef struct {
+    double power, sigma;
+    int64_t reference, seed;
+} awgn_param;
+
+enum { REFERENCE_MAX, REFERENCE_MEAN };
+
+static const p2p_option awgn_options[] = {
+    { "power", P2P_OPT_REAL, "100", "(0", NULL, "total power of a sender in a stage", offsetof(awgn_param, power) },
+    { "sigma", P2P_OPT_REAL, "1", "0", NULL, "standard deviation of the receiver's noise",
+      offsetof(awgn_param, sigma) },
+    { "reference", P2P_OPT_CHOICE, "max", "max|mean", NULL,
+      "common scale: the largest norm, which respects each power limit, or the mean norm",
+      offsetof(awgn_param, reference) },
+    { "seed", P2P_OPT_INT, "auto", "0", "9223372036854775807", "seed of the noise; auto: the seed of the swarm",
+      offsetof(awgn_param, seed) },
+    { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 }
+};
+
+enum { NONE, AWGN, CHANNELS };
+static const p2p_entry entries[CHANNELS] = {
+    [NONE] = { "none", "sums arrive without noise", NULL, NULL, 0 },
+    [AWGN] = { "awgn", "the signals of all senders add up, with Gaussian noise", "arXiv:2310.13033", awgn_options,
+               sizeof(awgn_param) },
+};
+
+struct p2pi_radio {
+    awgn_param p;
+    p2p_power power;
+    uint64_t seed;
+    uint32_t round, blocks; /* of the round so far */
+    double claims;          /* of all sums of the stage */
+    int heard;
+};
+
+const p2p_entry *
+p2pi_radio_entry(size_t i)
+{
+    return i < CHANNELS ? &entries[i] : NULL;
+}
+
+p2p_status
+p2pi_radio_spec(const char *text, p2p_spec *out)
+{
+    size_t index;
+    const p2p_status st = p2pi_spec_read("channel", p2pi_radio_entry, text, out, &index);
+
+    out->traits = st == P2P_OK && index != NONE ? P2P_SPEC_NOISY : 0;
+    return st;
+}
+
+p2p_status
+p2pi_radio_open(p2pi_radio **out, const char *spec, uint64_t seed, p2pi_arena *arena)
+{
+    p2pi_span name, options;
+    awgn_param p;
+    size_t index;
+    p2p_status st;
+
+    *out = NULL;
+    p2pi_spec_split(p2pi_span_of(spec), &name, &options);
+    if ((st = p2pi_spec_find("channel", name, p2pi_radio_entry, &index)) != P2P_OK ||
+        (st = p2pi_spec_parse("channel", &entries[index], options, &p)) != P2P_OK || index == NONE)
+        return st;
+    if ((*out = p2pi_arena_take(arena, sizeof **out)) == NULL)
+        return P2P_ENOMEM;
+    (*out)->p = p;
+    (*out)->seed = p.seed == P2P_AUTO_INT ? seed : (uint64_t)p.seed;
+    (*out)->power.exponent = 1;
+    return P2P_OK;
+}
+
+void
+p2pi_radio_split(p2pi_radio *self, p2p_power power)
+{
+    self->power = power;
+}
+
+size_t
+p2pi_radio_blocks(const p2pi_radio *self, size_t columns)
+{
+    return self->power.split == P2P_POWER_COLUMN ? columns : 1;
+}
+
+/* ---- a stage */
+
+void
+p2pi_radio_begin(p2pi_radio *self, uint32_t round)
+{
+    if (round != self->round)
+        self->blocks = 0;
+    self->round = round;
+    self->claims = 0;
+    self->heard = 0;
+}
+
+int
+p2pi_radio_has_heard(const p2pi_radio *self)
+{
+    return self->heard;
+}
+
+void
+p2pi_loudness_begin(p2pi_loudness *l, size_t count, size_t blocks)
+{
+    l->blocks = blocks;
+    l->size = count / blocks;
+    l->senders = 0;
+    l->whole = 0;
+    memset(l->total, 0, blocks * sizeof *l->total);
+    memset(l->largest, 0, blocks * sizeof *l->largest);
+}
+
+static p2p_view
+block_of(const p2pi_loudness *l, p2p_view x, size_t b)
+{
+    return (p2p_view){ (const char *)x.data + b * l->size * p2p_dtype_size(x.type), l->size, x.type };
+}
+
+void
+p2pi_loudness_add(p2pi_loudness *l, p2p_view x)
+{
+    for (size_t b = 0; b < l->blocks; b++) {
+        const double norm = p2p_vec_norm2(block_of(l, x, b));
+
+        l->total[b] += norm;
+        l->largest[b] = fmax(l->largest[b], norm);
+    }
+    l->whole += p2p_vec_norm2(x);
+    l->senders++;
+}
+
+static double
+claim(const p2pi_radio *self, const p2pi_loudness *l)
+{
+    const double norm = l->whole / (double)l->senders;
+
+    if (self->power.split == P2P_POWER_UNIFORM)
+        return 1;
+    return self->power.split == P2P_POWER_OPTIMAL ? norm * sqrt((double)(l->blocks * l->size)) : norm;
+}
+
+void
+p2pi_radio_hear(p2pi_radio *self, p2pi_loudness *l)
+{
+    l->weight = claim(self, l);
+    l->shares = 0;
+    for (size_t b = 0; b < l->blocks; b++)
+        l->shares += pow(l->total[b], self->power.exponent);
+    l->first = self->blocks;
+    self->blocks += (uint32_t)l->blocks;
+    self->claims += l->weight;
+    self->heard = 1;
+}
+
+double
+p2pi_radio_deviation(const p2pi_radio *self, const p2pi_loudness *l, size_t block)
+{
+    const double norm = self->p.reference == REFERENCE_MAX ? l->largest[block] : l->total[block] / (double)l->senders;
+    const double share = l->weight / self->claims * pow(l->total[block], self->power.exponent) / l->shares;
+
+    /* Where nothing is sent there is no power to share, and no noise. */
+    return norm > 0 ? self->p.sigma * norm / sqrt(self->p.power * share) : 0;
+}
+
+static void
+add_noise(p2p_random *r, double deviation, p2p_vec to)
+{
+    double z[64];
+
+    for (size_t i = 0; i < to.dim; i++) {
+        if (i % 64 == 0)
+            p2p_random_normal(r, to.dim - i < 64 ? to.dim - i : 64, z);
+        p2p_vec_set(to, i, p2p_vec_get(p2p_view_of(to), i) + deviation * z[i % 64]);
+    }
+}
+
+/* Every block of a round has a number, and by it noise of its own. */
+void
+p2pi_radio_disturb(const p2pi_radio *self, const p2pi_loudness *l, uint32_t receiver, p2p_vec sum)
+{
+    for (size_t b = 0; b < l->blocks; b++) {
+        const uint32_t node = (receiver << 16) + l->first + (uint32_t)b;
+        p2p_random r = p2p_random_open(self->seed, node, self->round, P2P_STREAM_CHANNEL);
+        const double deviation = p2pi_radio_deviation(self, l, b);
+
+        if (deviation > 0)
+            add_noise(&r, deviation,
+                      (p2p_vec){ (char *)sum.data + b * l->size * p2p_dtype_size(sum.type), l->size, sum.type });
+    }
+}
+
+void
+p2pi_radio_hiss(const p2pi_radio *self, double loudest, uint32_t receiver, uint32_t number, double factor,
+                p2p_vec sum)
+{
+    p2p_random r = p2p_random_open(self->seed, (receiver << 16) + number, self->round, P2P_STREAM_CHANNEL);
+
+    add_noise(&r, factor * self->p.sigma * loudest / sqrt(self->p.power), sum);
+}
+
+double
+p2pi_radio_noise(const p2pi_radio *self, size_t dim)
+{
+    return (double)dim * self->p.sigma * self->p.sigma / self->p.power;
+}

@@ -1,0 +1,401 @@
+#include "core/collective/reduce/all_reduce.h"
+
+#include "core/base/assertion.h"
+#include "core/collective/reduce/cut_ring.h"
+#include "core/collective/reduce/segments.h"
+#include "core/compress/collective.h"
+#include "core/compress/frames/frame_head.h"
+#include "core/compress/frames/stage_fields.h"
+
+#include <string.h>
+
+enum { SPARE = 64 }; /* compressors may touch some bytes after those that they write */
+
+typedef struct {
+    p2pi_comm *comm;
+    p2pi_transfer *transfer;
+    uint8_t *buffers[P2PI_STAGES_MAX]; /* for each phase: the summand of this node, then the result */
+    uint8_t *scratch, *total;
+    const p2pi_stage *phases; /* of this round */
+    size_t count;
+    size_t phase, hop; /* the current phase, and the hop in it */
+    p2pi_loudness loudness;
+    int lost;       /* a message is missing, so this all-reduce has no result */
+    p2pi_path path; /* on a cut ring */
+} reduction;
+
+static p2p_env
+env_of(const p2pi_transfer *t)
+{
+    return p2pi_transfer_env(t, t->group->rank, 0);
+}
+
+static p2pi_segment
+sent_by(const reduction *self, size_t member)
+{
+    const p2pi_group *g = &self->comm->group;
+
+    P2PI_ASSERT(self->phase < self->count);
+    if (g->cut)
+        return p2pi_segment_whole(&self->phases[self->phase]);
+    return p2pi_segment_sent(g, self->comm->shape.type, &self->phases[self->phase], self->hop,
+                             g->member[member].node);
+}
+
+static p2p_vec
+as_reals(const reduction *self, uint8_t *buffer)
+{
+    return (p2p_vec){ buffer, self->phases[self->phase].count, self->comm->shape.type };
+}
+
+/* The messages of a cut ring have one byte more than the buffer, so that no node mistakes them for a segment. */
+static int
+is_usable(const reduction *self, size_t len)
+{
+    const p2pi_group *g = &self->comm->group;
+
+    return len > 0 && (g->graph != P2PI_RING || (len == self->phases[self->phase].bytes + 1) == g->cut);
+}
+
+static int
+has_summand(const reduction *self, size_t member)
+{
+    const p2pi_group *g = &self->comm->group;
+
+    if (member == g->degree)
+        return p2pi_group_counts(g, member);
+    return g->member[member].heard && is_usable(self, self->transfer->message[member].len);
+}
+
+/* Reals are checked before they are summed, so that their sender is known. */
+static p2p_status
+accept_segment(p2pi_transfer *transfer, size_t member, p2pi_message message)
+{
+    const reduction *self = transfer->owner;
+    const p2pi_stage *phase = &self->phases[self->phase];
+    const p2pi_segment s = sent_by(self, member);
+    const p2p_dtype type = self->comm->shape.type;
+    const int frame = phase->reduction == P2PI_REDUCE_BCAST && s.bytes > 0;
+    size_t bad;
+
+    if (transfer->group->changed && !is_usable(self, message.len))
+        return P2P_OK;
+    message.len -= (size_t)transfer->group->cut;
+    if (frame ? message.len < P2PI_FRAME_HEAD || message.len > s.bytes : message.len != s.bytes)
+        return p2p_fail(P2P_EPROTO, "all-reduce: %zu bytes: expected %s%zu", message.len,
+                        frame ? "a frame of at most " : "", s.bytes);
+    if (frame && p2pi_frame_head_length(message.bytes) > message.len) /* put_segment trusts this length */
+        return p2p_fail(P2P_EPROTO, "all-reduce: a frame that claims %zu bytes: expected at most its %zu",
+                        p2pi_frame_head_length(message.bytes), message.len);
+    if (phase->largest > 0 || frame ||
+        (bad = p2pi_reals_first_bad(p2pi_real_of(type), message.bytes, s.count, type)) >= s.count)
+        return P2P_OK;
+    return p2p_fail(P2P_EPROTO, "all-reduce: real %zu is not finite", s.from + bad);
+}
+
+/* ---- opening */
+
+static p2p_status
+open_channel(reduction *self, p2p_compressor *compressor)
+{
+    size_t most = 1;
+
+    if (self->comm->group.graph == P2PI_RING)
+        return p2p_fail(P2P_ENOTSUP,
+                        "channel: on a ring no node receives all signals at once: use topology star or complete");
+    for (size_t s = 0; s < self->count; s++) {
+        const size_t blocks = p2pi_collective_blocks(compressor, s);
+
+        if (self->phases[s].reduction != P2PI_REDUCE_SUM || self->phases[s].largest > 0)
+            return p2p_fail(P2P_ENOTSUP,
+                            "channel: compressor \"%s\" does not send sums of reals alone: use identity, "
+                            "randk:shared=1 or a low-rank one",
+                            p2p_compressor_spec(compressor));
+        most = blocks > most ? blocks : most;
+    }
+    self->loudness.total = p2pi_arena_array(self->comm->arena, most, sizeof *self->loudness.total);
+    self->loudness.largest = p2pi_arena_array(self->comm->arena, most, sizeof *self->loudness.largest);
+    return self->loudness.total != NULL && self->loudness.largest != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+static p2p_status
+open_transfer(reduction *self, p2pi_transfer model)
+{
+    p2pi_arena *arena = self->comm->arena;
+    const int sums_all = self->comm->group.graph != P2PI_RING && p2pi_group_is_root(&self->comm->group);
+
+    model.bound = p2p_compressor_bound(model.compressor);
+    for (size_t s = 0; s < self->count; s++)
+        model.bound = self->phases[s].bytes > model.bound ? self->phases[s].bytes : model.bound;
+    model.bound += self->comm->group.graph == P2PI_RING;
+    for (size_t s = 0; s < p2pi_collective_most(model.compressor); s++)
+        if ((self->buffers[s] = p2pi_arena_take(arena, model.bound + SPARE)) == NULL)
+            return P2P_ENOMEM;
+    if ((self->scratch = p2pi_arena_take(arena, model.bound + SPARE)) == NULL ||
+        (sums_all && (self->total = p2pi_arena_take(arena, model.bound + SPARE)) == NULL))
+        return P2P_ENOMEM;
+    return p2pi_hop_open(&self->comm->hop, &model, arena, &self->transfer);
+}
+
+p2p_status
+p2pi_all_reduce_open(p2pi_comm *comm, const char *spec, size_t stream, size_t dim, p2pi_transfer **out)
+{
+    const p2p_shape shape = { dim, comm->shape.type, comm->group.nodes };
+    const p2p_env first = { .seed = comm->group.seed, .node = comm->group.rank, .scale = 1 };
+    reduction *self = p2pi_arena_take(comm->arena, sizeof *self);
+    p2pi_transfer model = { .shape = { NULL, dim, shape.type }, .accept = accept_segment, .owner = self };
+    p2p_status st = self != NULL ? p2pi_pool_private(comm->pool, spec, &shape, &model.compressor) : P2P_ENOMEM;
+
+    if (st != P2P_OK)
+        return st;
+    model.stream = p2pi_comm_stream(comm, stream);
+    self->comm = comm;
+    self->count = p2pi_collective_stages(model.compressor, &first, &self->phases);
+    if (self->phases[0].reduction == P2PI_REDUCE_NONE)
+        return p2p_fail(P2P_ENOTSUP,
+                        "compressor \"%s\": its messages do not add up over an all-reduce: use a linear or additive "
+                        "one, such as powersgd, maxnorm, clt or randk:shared=1",
+                        p2p_compressor_spec(model.compressor));
+    if (comm->radio == NULL || (st = open_channel(self, model.compressor)) == P2P_OK)
+        st = open_transfer(self, model);
+    *out = self->transfer;
+    return st == P2P_OK ? p2pi_comm_share_states(comm, *out, p2pi_compressor_codec(model.compressor)->info.common)
+                        : st;
+}
+
+size_t
+p2pi_all_reduce_hops(const p2pi_transfer *transfer)
+{
+    return p2pi_collective_most(transfer->compressor) * p2pi_segment_hops(transfer->group);
+}
+
+/* A missing node counts as the mean of the others in a sum of reals, and as 0 in a sum of integers. */
+static void
+replace_missing(const reduction *self, size_t summands, uint8_t *sum)
+{
+    const p2pi_stage *phase = &self->phases[self->phase];
+    const p2pi_group *g = &self->comm->group;
+
+    P2PI_ASSERT(0 < summands && summands <= g->nodes);
+    if (summands == g->nodes || phase->reduction != P2PI_REDUCE_SUM)
+        return;
+    if (phase->largest == 0)
+        p2p_vec_scale(as_reals(self, sum), (double)g->nodes / (double)summands);
+    else if (!p2pi_compressor_codec(self->transfer->compressor)->info.modular) {
+        /* Half an integer is rounded up in every second round. */
+        p2pi_segment_fill(phase, (uint32_t)((phase->largest / g->nodes * (g->nodes - summands) + g->round % 2) / 2),
+                          self->scratch);
+        p2pi_stage_reduce(phase, self->comm->shape.type, 0, phase->count, sum, self->scratch);
+    }
+}
+
+/* ---- sending */
+
+static void
+put_on_path(reduction *self)
+{
+    const size_t bytes = self->phases[self->phase].bytes;
+    const p2pi_path_action action = p2pi_path_send(&self->path, &self->comm->group, self->hop);
+
+    P2PI_ASSERT(self->comm->group.graph == P2PI_RING && !self->lost);
+    if (action == P2PI_PATH_WAIT)
+        return;
+    if (action == P2PI_PATH_TURN)
+        replace_missing(self, self->path.summands, self->buffers[self->phase]);
+    memcpy(self->transfer->out, self->buffers[self->phase], bytes);
+    self->transfer->out[bytes] = 0;
+    p2pi_transfer_put(self->transfer, bytes + 1, 8 * (double)bytes, 0);
+}
+
+/* The bytes of a leader are a frame, which contains its length. */
+static void
+put_segment(const reduction *self)
+{
+    const p2pi_stage *phase = &self->phases[self->phase];
+    p2pi_segment s = sent_by(self, self->comm->group.degree);
+    const uint8_t *bytes = self->buffers[self->phase] + s.at;
+
+    if (s.bytes == 0)
+        return;
+    if (phase->reduction == P2PI_REDUCE_BCAST)
+        s.bytes = p2pi_frame_head_length(bytes);
+    P2PI_ASSERT(s.at + s.bytes <= phase->bytes);
+    if (s.width < p2pi_fields_width(phase))
+        p2pi_fields_repack(s.count, p2pi_fields_width(phase), bytes, s.width, self->transfer->out);
+    else
+        memcpy(self->transfer->out, bytes, s.bytes);
+    p2pi_transfer_put(self->transfer, s.bytes, 8 * (double)s.bytes, 0);
+}
+
+static p2pi_direction
+direction_of(const reduction *self)
+{
+    if (self->comm->group.graph == P2PI_STAR)
+        return self->hop == 0 ? P2PI_TO_ROOT : P2PI_FROM_ROOT;
+    if (self->comm->group.cut)
+        return p2pi_path_direction(&self->comm->group, self->hop);
+    return self->comm->group.graph == P2PI_RING ? P2PI_TO_NEXT : P2PI_TO_ALL;
+}
+
+p2p_status
+p2pi_all_reduce_send(p2pi_transfer *transfer, size_t hop, p2p_view x)
+{
+    reduction *self = transfer->owner;
+    const p2p_env env = env_of(transfer);
+    p2p_status st;
+
+    self->phase = hop / p2pi_segment_hops(transfer->group);
+    self->hop = hop % p2pi_segment_hops(transfer->group);
+    self->lost &= hop > 0;
+    if (hop == 0)
+        self->count = p2pi_collective_stages(transfer->compressor, &env, &self->phases);
+    if (self->phase >= self->count)
+        return P2P_OK;
+    if (self->hop == 0 && !self->lost &&
+        (st = p2pi_collective_emit(transfer->compressor, self->phase, x, &env, self->buffers[self->phase])) != P2P_OK)
+        return p2pi_diverged_if_refused(st);
+    if ((st = p2pi_hop_use(&self->comm->hop, transfer, direction_of(self))) != P2P_OK || self->lost)
+        return st;
+    if (transfer->group->cut)
+        put_on_path(self);
+    else
+        put_segment(self);
+    return P2P_OK;
+}
+
+/* ---- the channel */
+
+static void
+measure_senders(reduction *self)
+{
+    const p2pi_group *g = &self->comm->group;
+    const size_t columns = p2pi_collective_blocks(self->transfer->compressor, self->phase);
+
+    p2pi_loudness_begin(&self->loudness, self->phases[self->phase].count,
+                        p2pi_radio_blocks(self->comm->radio, columns));
+    p2pi_loudness_add(&self->loudness, p2p_view_of(as_reals(self, self->buffers[self->phase])));
+    for (size_t j = 0; j < g->degree; j++)
+        if (has_summand(self, j)) {
+            memcpy(self->scratch, self->transfer->message[j].bytes, self->phases[self->phase].bytes);
+            p2pi_loudness_add(&self->loudness, p2p_view_of(as_reals(self, self->scratch)));
+        }
+    p2pi_radio_hear(self->comm->radio, &self->loudness);
+}
+
+/* All roots add the same noise. The sums of a hop share the power, so all are measured before the first one changes. */
+static void
+add_noise(reduction *self)
+{
+    const p2pi_hop *hop = &self->comm->hop;
+
+    if (!p2pi_radio_has_heard(self->comm->radio))
+        for (size_t i = 0; i < hop->count; i++)
+            if (hop->sent[i]->accept == accept_segment)
+                measure_senders(hop->sent[i]->owner);
+    p2pi_radio_disturb(self->comm->radio, &self->loudness, 0, as_reals(self, self->total));
+}
+
+/* ---- receiving */
+
+/* Reduce the summand of a member into a buffer, or copy it there. */
+static void
+take(const reduction *self, size_t member, int reduce, uint8_t *into)
+{
+    const p2pi_stage *phase = &self->phases[self->phase];
+    const int own = member == self->comm->group.degree;
+    const p2pi_segment s = own ? p2pi_segment_whole(phase) : sent_by(self, member);
+    p2pi_message message =
+        own ? (p2pi_message){ .bytes = self->buffers[self->phase], .len = s.bytes } : self->transfer->message[member];
+
+    P2PI_ASSERT(has_summand(self, member));
+    message.len -= (size_t)self->comm->group.cut;
+    if (reduce && phase->largest == 0 && message.len == s.bytes) { /* reals need no copy */
+        p2pi_stage_reduce(phase, self->comm->shape.type, 0, s.count, into + s.at, message.bytes);
+        return;
+    }
+    p2pi_segment_unpack(phase, s, message, reduce ? self->scratch : into);
+    if (reduce)
+        p2pi_stage_reduce(phase, self->comm->shape.type, s.from, s.count, into, self->scratch);
+}
+
+static void
+reduce_all(reduction *self)
+{
+    const p2pi_group *g = &self->comm->group;
+    const p2pi_stage *phase = &self->phases[self->phase];
+    size_t count = 0;
+
+    P2PI_ASSERT(g->graph != P2PI_RING && p2pi_group_is_root(g));
+    for (size_t i = 0; i <= g->degree; i++)
+        if (has_summand(self, p2pi_group_ordered(g, i)))
+            take(self, p2pi_group_ordered(g, i), count++ > 0, self->total);
+    if (count == 0)
+        return;
+    if (self->comm->radio != NULL)
+        add_noise(self);
+    replace_missing(self, count, self->total);
+    memcpy(self->buffers[self->phase], self->total, phase->bytes);
+}
+
+/* The root of a star replaces a missing leader. */
+static void
+take_segments(reduction *self, int reduce)
+{
+    const p2pi_group *g = &self->comm->group;
+
+    for (size_t j = 0; j < g->degree; j++)
+        if (has_summand(self, j) && (!g->cut || p2pi_path_receive(&self->path, g, self->hop)))
+            take(self, j, reduce, self->buffers[self->phase]);
+        else if (g->direction != P2PI_TO_ROOT && !g->cut && p2pi_group_hears(g, j) && sent_by(self, j).bytes > 0)
+            self->lost = 1;
+}
+
+/* After a failure, nodes may have added different summands in an earlier phase. This sum may then be invalid. */
+static p2p_status
+end_phase(reduction *self)
+{
+    const p2pi_group *g = &self->comm->group;
+    const p2p_env env = env_of(self->transfer);
+    p2p_status st;
+
+    P2PI_ASSERT(self->hop + 1 == p2pi_segment_hops(g));
+    if ((self->lost |= g->cut && !self->path.complete))
+        return P2P_OK;
+    st = p2pi_collective_absorb(self->transfer->compressor, self->phase, &env, self->buffers[self->phase]);
+    self->lost = st == P2P_EPROTO && g->changed;
+    return self->lost ? P2P_OK : st;
+}
+
+p2p_status
+p2pi_all_reduce_receive(p2pi_transfer *transfer)
+{
+    reduction *self = transfer->owner;
+    const p2pi_group *g = transfer->group;
+    int reduce;
+
+    if (self->phase >= self->count || self->lost)
+        return P2P_OK;
+    if (g->direction == P2PI_FROM_ROOT && g->rank != 0 && p2pi_group_need_root(g) != P2P_OK)
+        return P2P_ETIMEDOUT;
+    reduce = self->phases[self->phase].reduction != P2PI_REDUCE_BCAST && 2 * self->hop < p2pi_segment_hops(g);
+    if (reduce && self->total != NULL && g->nodes > 1)
+        reduce_all(self);
+    else
+        take_segments(self, reduce);
+    return self->hop + 1 < p2pi_segment_hops(g) ? P2P_OK : end_phase(self);
+}
+
+int
+p2pi_all_reduce_is_lost(const p2pi_transfer *transfer)
+{
+    return ((const reduction *)transfer->owner)->lost;
+}
+
+p2p_status
+p2pi_all_reduce_finish(p2pi_transfer *transfer, p2p_vec mean, p2p_vec error)
+{
+    const p2p_env env = env_of(transfer);
+
+    P2PI_ASSERT(!p2pi_all_reduce_is_lost(transfer)); /* no node uses an incomplete sum */
+    return p2pi_collective_finish(transfer->compressor, &env, mean, error);
+}

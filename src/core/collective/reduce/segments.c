@@ -1,0 +1,86 @@
+#include "core/collective/reduce/segments.h"
+
+#include "core/compress/coding/bits.h"
+#include "core/compress/frames/stage_fields.h"
+
+#include <string.h>
+
+size_t
+p2pi_segment_hops(const p2pi_group *g)
+{
+    if (g->graph == P2PI_STAR)
+        return 2;
+    return g->graph == P2PI_RING ? 2 * (g->nodes - 1) : 1;
+}
+
+p2pi_segment
+p2pi_segment_whole(const p2pi_stage *phase)
+{
+    return (p2pi_segment){ 0, phase->count, 0, phase->bytes, p2pi_fields_width(phase) };
+}
+
+/* Segment k of n. It begins at a multiple of 8 elements, and therefore at a whole byte. */
+static p2pi_segment
+ring_segment(const p2pi_stage *phase, p2p_dtype type, size_t k, size_t n)
+{
+    const size_t from = phase->count * k / n / 8 * 8;
+    const size_t to = k + 1 == n ? phase->count : phase->count * (k + 1) / n / 8 * 8;
+    const unsigned width = p2pi_fields_width(phase);
+    const size_t bits = width > 0 ? width : 8 * p2p_dtype_size(type);
+
+    return (p2pi_segment){ from, to - from, from / 8 * bits, ((to - from) * bits + 7) / 8, width };
+}
+
+static int
+sends_whole(const p2pi_group *g, const p2pi_stage *phase, size_t t, uint32_t node)
+{
+    const size_t n = g->nodes, leader = g->round % n;
+    const int leads = phase->reduction != P2PI_REDUCE_BCAST || node == leader;
+
+    if (g->graph == P2PI_RING)
+        return t < n - 1 && node == (leader + t) % n;
+    if (g->graph == P2PI_STAR)
+        return t == 0 ? node != 0 && leads : node == 0;
+    return leads;
+}
+
+/* Integers in a buffer have space for the sum of all nodes. In a message, they have space for the nodes summed so far. */
+p2pi_segment
+p2pi_segment_sent(const p2pi_group *g, p2p_dtype type, const p2pi_stage *phase, size_t t, uint32_t node)
+{
+    const size_t n = g->nodes, summed = g->graph == P2PI_RING || t == 0 ? t + 1 : n;
+    p2pi_segment s = { 0 };
+
+    if (g->graph == P2PI_RING && phase->reduction != P2PI_REDUCE_BCAST)
+        s = ring_segment(phase, type, (node + 2 * n - t) % n, n);
+    else if (sends_whole(g, phase, t, node))
+        s = p2pi_segment_whole(phase);
+    if (phase->reduction == P2PI_REDUCE_SUM && phase->largest > 0 && summed < n) {
+        s.width = p2pi_bit_length(phase->largest / n * summed);
+        s.bytes = (s.count * s.width + 7) / 8;
+    }
+    return s;
+}
+
+void
+p2pi_segment_unpack(const p2pi_stage *phase, p2pi_segment s, p2pi_message message, uint8_t *buffer)
+{
+    if (s.width < p2pi_fields_width(phase)) {
+        p2pi_fields_repack(s.count, s.width, message.bytes, p2pi_fields_width(phase), buffer + s.at);
+        return;
+    }
+    memcpy(buffer + s.at, message.bytes, message.len);
+    memset(buffer + s.at + message.len, 0, s.bytes - message.len);
+}
+
+void
+p2pi_segment_fill(const p2pi_stage *phase, uint32_t value, uint8_t *buffer)
+{
+    enum { BLOCK = 256 };
+    uint32_t values[BLOCK];
+
+    for (size_t i = 0; i < BLOCK; i++)
+        values[i] = value;
+    for (size_t at = 0; at < phase->count; at += BLOCK)
+        p2pi_fields_put(phase, at, phase->count - at < BLOCK ? phase->count - at : BLOCK, values, buffer);
+}

@@ -1,0 +1,183 @@
+#include "core/collective/reduce/summed_route.h"
+
+#include "core/base/spec.h"
+#include "core/collective/encoding.h"
+#include "core/collective/filtering.h"
+#include "core/collective/reduce/all_reduce.h"
+#include "core/compress/compressor_traits.h"
+#include "core/compress/kernels/compress_kernels.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static p2p_status
+summed_fits(p2pi_comm *comm, const p2p_collective_config *config)
+{
+    unsigned traits;
+    const p2p_status st = p2pi_compressor_traits_of(config->compressor, &traits);
+
+    if (st != P2P_OK)
+        return st;
+    p2pi_group_find_ring(&comm->group);
+    if (comm->group.graph == P2PI_ANY_GRAPH)
+        return p2p_fail(P2P_ENOTSUP, "an all-reduce needs topology ring, star or complete, the same in every round");
+    if (traits & P2PI_HAS_LAYERWISE)
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"%s\": its all-reduce has one compressor for all layers, and takes them one by one "
+                        "with layers=yes: leave out layer, granularity and layers(..)",
+                        comm->method);
+    if (config->dim == 0 || (config->flags & P2P_ONE_MODEL))
+        comm->x->kind = P2PI_STATE_COMMON;
+    return P2P_OK;
+}
+
+static p2p_status
+open_layer(p2p_collective *c, const char *spec, unsigned traits, size_t stream, const p2p_layer *layer)
+{
+    char text[P2PI_SPEC_MAX];
+    p2pi_transfer *t;
+    p2p_status st;
+
+    snprintf(text, sizeof text, "%s%crows=%zu", spec, strchr(spec, ':') ? ',' : ':', layer->rows);
+    if ((st = p2pi_all_reduce_open(c->comm, traits & P2PI_NEEDS_ROWS ? text : spec, stream, layer->rows * layer->cols,
+                                   &t)) != P2P_OK)
+        return st;
+    if (c->transfers == NULL)
+        c->transfers = t;
+    if (p2pi_all_reduce_hops(t) > c->hops)
+        c->hops = p2pi_all_reduce_hops(t);
+    return P2P_OK;
+}
+
+/* Uncompressed layers are one message, unless they share the power of a channel. */
+static p2p_status
+summed_open(p2p_collective *c, const p2p_collective_config *config)
+{
+    const p2p_layer whole = { "x", c->shape.dim, 1, 0, 0 }, *layer = &whole;
+    p2pi_comm *comm = c->comm;
+    size_t layers = 1;
+    unsigned traits;
+    p2p_status st = p2pi_compressor_traits_of(config->compressor, &traits);
+
+    if (comm->radio != NULL && config->power != NULL)
+        p2pi_radio_split(comm->radio, *config->power);
+    if ((c->flags & P2P_BY_LAYERS) && config->dim == 0 && (!(traits & P2PI_IDENTITY) || comm->radio != NULL))
+        p2p_problem_layers(comm->problem, &layers, &layer);
+    for (size_t l = 0; l < layers && st == P2P_OK; l++)
+        st = open_layer(c, config->compressor, traits, (config->stream > 0 ? config->stream - 1 : 0) + l, &layer[l]);
+    if (st != P2P_OK || (st = p2pi_comm_vector(comm, c->shape.dim, &c->sent)) != P2P_OK ||
+        (st = p2pi_comm_vector(comm, c->shape.dim, &c->result)) != P2P_OK)
+        return st;
+    return p2pi_encoding_open_memory(c, config);
+}
+
+/* Only hop 0 gets x. */
+static p2p_status
+send_layers(p2p_collective *c, size_t hop, p2p_view x)
+{
+    p2pi_transfer *t = c->transfers;
+    p2p_status st = P2P_OK;
+
+    for (size_t at = 0; at < c->shape.dim && st == P2P_OK; at += t->shape.dim, t = t->next)
+        st = p2pi_all_reduce_send(t, hop, hop == 0 ? p2pi_part_of(x, at, t->shape.dim) : t->shape);
+    return st;
+}
+
+static p2p_status
+summed_next_hop(p2p_collective *c, size_t hop)
+{
+    return send_layers(c, hop, c->shape);
+}
+
+static int
+needs_own_message(const p2p_collective *c)
+{
+    return c->memory == P2P_ERROR || !(c->flags & P2P_SUM_ONLY);
+}
+
+/* Until the last hop, c->sent is the vector before compression. */
+static p2p_status
+summed_send(p2p_collective *c, p2p_view x, int change)
+{
+    const p2pi_group *g = &c->comm->group;
+
+    if (x.data == NULL || change || g->chosen != NULL)
+        return p2p_fail(P2P_EINVAL, "p2p_send: P2P_SUMMED needs a vector from every node");
+    if (needs_own_message(c)) {
+        p2p_vec_copy(c->sent, x);
+        x = p2p_view_of(c->sent);
+    }
+    if (c->memory == P2P_ERROR)
+        p2p_vec_axpy(c->sent, 1, p2p_view_of(c->stored));
+    p2pi_filter_note(c, x, NULL);
+    if (!p2pi_is_single_entry(c))
+        c->comm->hop.counts.vectors += g->graph == P2PI_RING ? 2 * (double)(g->nodes - 1) / (double)g->nodes : 1;
+    return send_layers(c, 0, x);
+}
+
+/* If the all-reduce is lost, a common model gets no update, and a node with its own model uses its own vector. */
+static p2p_status
+finish_layer(p2p_collective *c, p2pi_transfer *t, p2p_vec mean, size_t at, p2p_vec errors)
+{
+    const p2p_vec error = errors.data != NULL ? p2pi_slice(errors, at, t->shape.dim) : errors;
+
+    if (!p2pi_all_reduce_is_lost(t))
+        return p2pi_all_reduce_finish(t, mean, error);
+    p2p_vec_zero(mean);
+    if (error.data != NULL) {
+        p2p_vec_zero(error);
+        p2p_vec_copy(c->comm->x->kind == P2PI_STATE_COMMON ? error : mean,
+                     p2p_view_of(p2pi_slice(c->sent, at, t->shape.dim)));
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+finish_layers(p2p_collective *c, p2p_vec means, p2p_vec errors)
+{
+    p2pi_transfer *t = c->transfers;
+    p2p_status st = P2P_OK;
+
+    for (size_t at = 0; at < c->shape.dim && st == P2P_OK; at += t->shape.dim, t = t->next)
+        st = finish_layer(c, t, p2pi_slice(means, at, t->shape.dim), at, errors);
+    return st;
+}
+
+static p2p_status
+summed_end_hop(p2p_collective *c, size_t hop)
+{
+    const p2p_vec error = p2pi_comm_scratch(c->comm, c->shape);
+    p2pi_transfer *t = c->transfers;
+    p2p_status st = P2P_OK;
+
+    for (size_t at = 0; at < c->shape.dim && st == P2P_OK; at += t->shape.dim, t = t->next)
+        st = p2pi_all_reduce_receive(t);
+    if (st != P2P_OK || hop + 1 < c->hops || !needs_own_message(c) ||
+        (st = finish_layers(c, c->result, error)) != P2P_OK)
+        return st;
+    if (c->memory == P2P_ERROR)
+        p2p_vec_copy(c->stored, p2p_view_of(c->sent));
+    p2p_vec_axpy(c->sent, -1, p2p_view_of(error));
+    if (c->memory == P2P_ERROR)
+        p2p_vec_axpy(c->stored, -1, p2p_view_of(c->sent));
+    return P2P_OK;
+}
+
+/* If only the mean is needed, it is decoded directly into z. This saves a vector and a pass. */
+static p2p_status
+summed_receive(p2p_collective *c, p2p_vec z)
+{
+    if (!needs_own_message(c))
+        return finish_layers(c, z, (p2p_vec){ 0 });
+    p2p_vec_copy(z, p2p_view_of(c->result));
+    return P2P_OK;
+}
+
+const p2pi_route p2pi_route_summed = {
+    .fits = summed_fits,
+    .open = summed_open,
+    .send = summed_send,
+    .next_hop = summed_next_hop,
+    .end_hop = summed_end_hop,
+    .receive = summed_receive,
+};

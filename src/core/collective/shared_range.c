@@ -1,0 +1,65 @@
+#include "core/collective/shared_range.h"
+
+#include "core/base/decimal.h"
+
+#include <float.h>
+#include <math.h>
+
+enum { LOOK = 64 };
+
+p2p_status
+p2pi_shared_range_start(p2pi_shared_range *self, p2pi_comm *comm)
+{
+    static const char *const names[] = { "s", "s_round", "overloads", "doublings", "lag" };
+    double *const numbers[] = { &self->s, &self->round, &self->seen, &self->doublings, &self->lag };
+    p2p_status st = P2P_OK;
+
+    for (size_t i = 0; i < sizeof names / sizeof *names && st == P2P_OK; i++)
+        st = p2pi_state_add(&comm->states, names[i], P2PI_STATE_OWN, (p2p_vec){ numbers[i], 1, P2P_F64 }, NULL);
+    return st;
+}
+
+void
+p2pi_shared_range_apply(p2pi_shared_range *self, p2pi_transfer *transfer)
+{
+    const double first = !self->local && *self->first > 0 ? *self->first : 1;
+    const double epsilon = transfer->shape.type == P2P_F64 ? DBL_EPSILON : (double)FLT_EPSILON;
+    const int starting = self->s == 0;
+
+    if (starting)
+        self->s = self->local ? 0x1p-24 : first;
+    for (; self->round < transfer->group->round; self->round++)
+        if ((self->s *= self->decay) < first * epsilon / fmax(1 - self->decay, 1 / (self->round + 1))) {
+            self->s *= 2;
+            self->doublings = fmax(0, self->doublings - 1);
+        }
+    if (starting && self->local && *self->first > self->s)
+        self->doublings = fmin(P2PI_DOUBLINGS_MAX, ilogb(*self->first / self->s) + 1.0);
+    transfer->scale = self->s;
+    transfer->doublings = (unsigned)self->doublings;
+}
+
+/*
+ * A single entry that lags behind makes its dual variable grow, so an adapting range grows until all entries follow. A range
+ * that widens begins to adapt when LOOK rounds in a row had such an entry.
+ */
+void
+p2pi_shared_range_watch(p2pi_shared_range *self, const p2pi_comm *comm, char *warning, size_t cap)
+{
+    const int adapts = self->adapts || self->local || comm->group.changed || self->doublings > 0;
+    const double entries = LOOK * (double)comm->shape.dim;
+    const double outside = (double)comm->hop.counts.overloads - self->seen;
+
+    if (!adapts && !self->widens && (comm->group.round + 1) % LOOK != 0)
+        return;
+    self->seen += outside;
+    self->lag = outside > 0 ? self->lag + 1 : 0;
+    if (adapts || self->widens) {
+        if (self->lag >= (adapts ? 1 : LOOK))
+            self->doublings = fmin(P2PI_DOUBLINGS_MAX, self->doublings + 1);
+    } else if (outside > entries / 4 && warning[0] == '\0')
+        p2pi_print(warning, cap,
+                   "method \"%s\": %.0f of %.0f entries of the last %d rounds were outside the quantiser's range: "
+                   "the references cannot follow; raise decay (now %.6g) or scale",
+                   comm->method, outside, entries, LOOK, self->decay);
+}

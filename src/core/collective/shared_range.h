@@ -1,0 +1,41 @@
+/*
+ * The range s_k = first decay^k of a quantiser. All nodes compute it, so it is not sent.
+ *
+ * References can move by at most first min(k, 1 / (1 - decay)) in k rounds. If s_k became smaller than the rounding error
+ * of such entries, it would have no effect. The range is then doubled, and decreases again.
+ *
+ * When an edge of the swarm fails or is restored, the optimum moves, and the range may be too small to follow. From
+ * then on, a node whose reference lags behind doubles its own range until the reference follows, and sends the number
+ * of doublings with each message. With minibatches it does so from the start, because their noise does not decrease.
+ *
+ * If `first` depends on a gradient of the program, it is not known before the first round, and the nodes cannot agree
+ * on it. s_0 is then a small constant. Each node doubles it up to its own `first`, and adapts it from the start.
+ */
+#ifndef P2PI_SHARED_RANGE_H
+#define P2PI_SHARED_RANGE_H
+
+#include "core/collective/communicator.h"
+
+typedef struct {
+    const double *first; /* NULL: the compressor needs no range */
+    double decay;
+    int adapts;       /* the node adapts its range from the start */
+    int widens;       /* it begins to adapt, instead of a warning, if the range is too small */
+    int local;        /* *first is not equal at all nodes */
+    double s, round;  /* s_k and k */
+    double seen;      /* entries outside the range so far */
+    double doublings; /* of this node's range */
+    double lag;       /* successive rounds with an entry outside the range */
+} p2pi_shared_range;
+
+/** Register the state. */
+p2p_status p2pi_shared_range_start(p2pi_shared_range *self, p2pi_comm *comm);
+/** Set the range of this round in the transfer. s_k is bitwise identical at a node that joined late. */
+void p2pi_shared_range_apply(p2pi_shared_range *self, p2pi_transfer *transfer);
+/**
+ * Call this after the messages of each round. If the range is too small and does not adapt,
+ * and if warning is empty, a warning of at most cap bytes is written.
+ */
+void p2pi_shared_range_watch(p2pi_shared_range *self, const p2pi_comm *comm, char *warning, size_t cap);
+
+#endif

@@ -1,0 +1,360 @@
+#include "core/collective/tree/tree_route.h"
+
+#include "core/base/assertion.h"
+#include "core/collective/tree/tree_map.h"
+
+#include <p2popt/unstable/topology_details.h>
+#include <stdbool.h>
+#include <string.h>
+#include <sys/param.h>
+
+/* The first byte of a message. MAP continues with the number of the discovery and the bits of the map. */
+enum { MAP = 1, UP, DOWN };
+enum { MAP_HEAD = 1 + sizeof(uint32_t) };
+
+typedef enum {
+    DISCOVERING, /* the map is not complete */
+    GATHERING,   /* the node waits for its children */
+    EXPECTING,   /* it waits for its parent */
+    DELIVERING,  /* it has the message of the root, and waits until all nodes have it */
+    BROKEN       /* the next round begins a discovery */
+} tree_phase;
+
+/* The state for checkpoints has no pointers. */
+typedef struct {
+    p2p_tree tree;
+    uint32_t phase;
+    uint32_t discovery;   /* 1 + the round in which the last one began; 0: there was none */
+    uint32_t unsent;      /* MAP or DOWN: the next hop sends this message; 0: none */
+    uint32_t rounds_left; /* DELIVERING: until the delivery. Else: until the node gives up the tree */
+    uint32_t is_stale;    /* DELIVERING: a discovery follows the delivery */
+    uint32_t down_len;
+} tree_state;
+
+typedef struct {
+    p2p_tree_functions call;
+    p2pi_tree_map map;
+    tree_state *s;
+    uint8_t *relative, *awaited, *was_alive; /* of each neighbour */
+    uint8_t *down;                           /* the last message of the root */
+    uint8_t *out; /* any other message. The buffer of the transfer stands for the empty one */
+} tree_route;
+
+/* No phase takes so long. The limit ends a wait that a wrong message has caused. */
+static void
+enter(tree_route *self, tree_phase phase)
+{
+    self->s->phase = phase;
+    self->s->is_stale = 0;
+    self->s->rounds_left = (uint32_t)(4 * self->map.group->nodes + 4);
+}
+
+static void
+begin_wave(tree_route *self)
+{
+    P2PI_ASSERT(self->s->phase == DISCOVERING || self->s->phase == DELIVERING);
+    for (size_t j = 0; j < self->map.group->degree; j++)
+        self->awaited[j] = self->relative[j] == P2PI_CHILD;
+    enter(self, GATHERING);
+}
+
+static void
+begin_tree(tree_route *self)
+{
+    P2PI_ASSERT(self->s->phase == DISCOVERING);
+    self->s->tree = p2pi_tree_map_span(&self->map, self->relative);
+    begin_wave(self);
+    self->call.begin(self->call.self, &self->s->tree);
+}
+
+/* The message of the root may end the run, so a node that has it first delivers it, and passes it on. */
+static void
+join_discovery(tree_route *self, uint32_t discovery)
+{
+    if (self->s->phase == DELIVERING) {
+        self->s->is_stale = 1;
+        return;
+    }
+    self->s->discovery = discovery;
+    self->s->unsent = MAP;
+    p2pi_tree_map_begin(&self->map);
+    enter(self, DISCOVERING);
+}
+
+/* The message of the root is in self->down. It needs these hops to reach the deepest nodes. */
+static void
+pass_down(tree_route *self, size_t len, size_t hops)
+{
+    P2PI_ASSERT(self->s->phase == GATHERING || self->s->phase == EXPECTING); /* at the root, or below it */
+    P2PI_ASSERT(len > 0 && self->down[0] == DOWN);
+    self->s->down_len = (uint32_t)len;
+    self->s->unsent = DOWN;
+    self->s->phase = DELIVERING;
+    self->s->rounds_left = (uint32_t)hops;
+}
+
+/* ---- sending */
+
+/* An edge outside a tree of all nodes may fail and return without effect. */
+static bool
+needs_discovery(tree_route *self)
+{
+    const p2pi_group *g = self->map.group;
+    bool needs = self->s->phase == BROKEN;
+
+    for (size_t j = 0; j < g->degree; j++) {
+        const p2pi_group_member *edge = &g->member[j];
+        const bool is_needed = self->relative[j] != P2PI_NO_RELATIVE || self->s->phase == DISCOVERING;
+
+        if (edge->alive && (edge->fresh || !self->was_alive[j]))
+            needs |= is_needed || self->s->tree.nodes < g->nodes;
+        else
+            needs |= !edge->alive && self->was_alive[j] && is_needed;
+        self->was_alive[j] = edge->alive;
+    }
+    return needs;
+}
+
+/* P2PI_NO_RELATIVE: to all neighbours. The totals count a message once, as in other routes. */
+static void
+post(p2p_collective *c, const uint8_t *bytes, size_t len, p2pi_relative receivers)
+{
+    const tree_route *self = c->own;
+    p2pi_counts *counts = &c->comm->hop.counts;
+    bool leaves = false;
+
+    P2PI_ASSERT(len > 0 && (bytes[0] == MAP) == (receivers == P2PI_NO_RELATIVE)); /* waves stay in the tree */
+    for (size_t j = 0; j < c->comm->group.degree; j++)
+        if (receivers == P2PI_NO_RELATIVE || self->relative[j] == receivers) {
+            c->used->personal.message[j] = (p2pi_message){ .bytes = bytes, .len = len };
+            leaves = true;
+        }
+    if (!leaves)
+        return;
+    counts->bits += 8 * len;
+    counts->bits_nominal += 8 * (double)len;
+    counts->vectors += bytes[0] != MAP;
+}
+
+static void
+post_map(p2p_collective *c)
+{
+    const tree_route *self = c->own;
+    uint8_t *out = self->out;
+
+    out[0] = MAP;
+    memcpy(out + 1, &self->s->discovery, sizeof self->s->discovery);
+    memcpy(out + MAP_HEAD, self->map.bits, self->map.bytes);
+    post(c, out, MAP_HEAD + self->map.bytes, P2PI_NO_RELATIVE);
+}
+
+static void
+complete_sum(p2p_collective *c)
+{
+    tree_route *self = c->own;
+    uint8_t *out = self->out;
+
+    P2PI_ASSERT(self->s->phase == GATHERING && memchr(self->awaited, 1, c->comm->group.degree) == NULL);
+    if (self->s->tree.depth == 0) {
+        self->down[0] = DOWN;
+        pass_down(self, 1 + self->call.turn(self->call.self, self->down + 1), MAX(self->s->tree.height, 1));
+        return;
+    }
+    out[0] = UP;
+    post(c, out, 1 + self->call.up(self->call.self, out + 1), P2PI_PARENT);
+    enter(self, EXPECTING);
+}
+
+static p2p_status
+tree_send(p2p_collective *c, p2p_view x, int change)
+{
+    tree_route *self = c->own;
+    tree_state *s = self->s;
+    p2p_status st;
+
+    if (x.data != NULL || change)
+        return p2p_fail(P2P_EINVAL, "p2p_send: P2P_TREE gets its messages from its functions: send p2p_nothing");
+    if ((st = p2pi_hop_use(&c->comm->hop, c->used, P2PI_TO_ALL)) != P2P_OK)
+        return st;
+    if (needs_discovery(self))
+        join_discovery(self, c->comm->group.round + 1);
+    if (s->unsent == MAP)
+        post_map(c);
+    else if (s->phase == GATHERING && memchr(self->awaited, 1, c->comm->group.degree) == NULL)
+        complete_sum(c);
+    if (s->unsent == DOWN)
+        post(c, self->down, s->down_len, P2PI_CHILD);
+    s->unsent = 0;
+    return P2P_OK;
+}
+
+/* ---- receiving */
+
+static uint32_t
+discovery_of(p2pi_message map)
+{
+    uint32_t discovery;
+
+    memcpy(&discovery, map.bytes + 1, sizeof discovery);
+    return discovery;
+}
+
+static p2p_status
+accept_message(p2pi_transfer *transfer, size_t member, p2pi_message message)
+{
+    const tree_route *self = transfer->owner;
+    const uint8_t kind = message.bytes[0];
+
+    (void)member;
+    P2PI_ASSERT(message.len > 0); /* an empty message needs no check */
+    if ((kind == UP && message.len <= 1 + self->call.longest_up) ||
+        (kind == DOWN && message.len <= 1 + self->call.longest_down) ||
+        (kind == MAP && message.len == MAP_HEAD + self->map.bytes &&
+         discovery_of(message) - 1 <= transfer->group->round))
+        return P2P_OK;
+    return p2p_fail(P2P_EPROTO, "tree: an invalid message of kind %u and %zu bytes", kind, message.len);
+}
+
+/* Returns the kind of the message of a neighbour, or 0. */
+static int
+kind_from(const p2p_collective *c, size_t j)
+{
+    return c->comm->group.member[j].heard && c->used->message[j].len > 0 ? c->used->message[j].bytes[0] : 0;
+}
+
+static void
+take_map(tree_route *self, p2pi_message map)
+{
+    P2PI_ASSERT(map.len == MAP_HEAD + self->map.bytes && discovery_of(map) > 0);
+    if (discovery_of(map) > self->s->discovery)
+        join_discovery(self, discovery_of(map));
+    if (discovery_of(map) == self->s->discovery && self->s->phase == DISCOVERING &&
+        p2pi_tree_map_merge(&self->map, map.bytes + MAP_HEAD))
+        self->s->unsent = MAP;
+}
+
+/* Returns false if the message does not fit into the wave. */
+static bool
+take_wave(p2p_collective *c, size_t j)
+{
+    tree_route *self = c->own;
+    const tree_state *s = self->s;
+    const p2pi_message message = c->used->message[j];
+
+    P2PI_ASSERT(s->phase != DISCOVERING);
+    P2PI_ASSERT(message.bytes[0] == UP || (message.bytes[0] == DOWN && message.len <= 1 + self->call.longest_down));
+    if (message.bytes[0] == DOWN) {
+        if (s->phase != EXPECTING || self->relative[j] != P2PI_PARENT)
+            return false;
+        memcpy(self->down, message.bytes, message.len);
+        pass_down(self, message.len, s->tree.height - s->tree.depth + 1);
+        return true;
+    }
+    if (s->phase != GATHERING || !self->awaited[j])
+        return false;
+    self->awaited[j] = 0;
+    c->comm->group.member[j].refused =
+        self->call.merge(self->call.self, j, message.bytes + 1, message.len - 1) != P2P_OK;
+    return !c->comm->group.member[j].refused;
+}
+
+/* The parent has only forwarded a wrong message of the root, so it gets no blame. */
+static void
+count_down(tree_route *self)
+{
+    tree_state *s = self->s;
+
+    if (s->phase == BROKEN || --s->rounds_left > 0)
+        return;
+    if (s->phase == DELIVERING && self->call.down(self->call.self, self->down + 1, s->down_len - 1) == P2P_OK &&
+        !s->is_stale)
+        begin_wave(self);
+    else
+        s->phase = BROKEN;
+}
+
+static p2p_status
+tree_end_hop(p2p_collective *c, size_t hop)
+{
+    tree_route *self = c->own;
+    tree_state *s = self->s;
+
+    P2PI_ASSERT(hop == 0);
+    for (size_t j = 0; j < c->comm->group.degree; j++)
+        if (kind_from(c, j) == MAP)
+            take_map(self, c->used->message[j]);
+    for (size_t j = 0; j < c->comm->group.degree && s->phase != DISCOVERING; j++)
+        if (kind_from(c, j) > MAP && !take_wave(c, j))
+            s->phase = BROKEN;
+    if (s->phase == DISCOVERING && p2pi_tree_map_is_complete(&self->map))
+        begin_tree(self);
+    count_down(self);
+    return P2P_OK;
+}
+
+/* ---- opening */
+
+static p2p_status
+tree_fits(p2pi_comm *comm, const p2p_collective_config *config)
+{
+    const p2p_tree_functions *f = config->tree;
+
+    if (f == NULL || f->begin == NULL || f->merge == NULL || f->up == NULL || f->turn == NULL || f->down == NULL)
+        return p2p_fail(P2P_EINVAL, "method \"%s\": p2p_open: P2P_TREE needs all functions of `tree`", comm->method);
+    if (p2p_topology_traits(comm->group.topology) != 0)
+        return p2p_fail(P2P_ENOTSUP, "a spanning tree needs the same undirected edges in all rounds, unlike \"%s\"",
+                        p2p_topology_spec(comm->group.topology));
+    if (comm->filter != NULL)
+        return p2p_fail(P2P_ENOTSUP, "%s: method \"%s\" sends no plain vectors that could pass it",
+                        comm->filter->name != NULL ? comm->filter->name : "filter", comm->method);
+    return P2P_OK;
+}
+
+static p2p_status
+open_state(tree_route *self, p2pi_comm *comm, const char *name)
+{
+    const size_t degree = comm->group.degree;
+    const size_t bytes = sizeof *self->s + 3 * degree + self->map.bytes + 1 + self->call.longest_down;
+    void *memory;
+    const p2p_status st = p2pi_state_bytes(&comm->states, name, bytes, &memory);
+
+    if (st != P2P_OK)
+        return st;
+    self->s = memory;
+    self->relative = (uint8_t *)(self->s + 1);
+    self->awaited = self->relative + degree;
+    self->was_alive = memset(self->awaited + degree, 1, degree);
+    self->map.bits = self->was_alive + degree;
+    self->down = self->map.bits + self->map.bytes;
+    return P2P_OK;
+}
+
+/* The first tree needs no discovery, because an empty map has no edge that is down. */
+static p2p_status
+tree_open(p2p_collective *c, const p2p_collective_config *config)
+{
+    p2pi_comm *comm = c->comm;
+    tree_route *self = p2pi_arena_take(comm->arena, sizeof *self);
+    p2pi_transfer model = { .shape = c->shape, .accept = accept_message, .owner = self };
+    p2p_status st = self != NULL ? p2pi_tree_map_init(&self->map, &comm->group, comm->arena) : P2P_ENOMEM;
+
+    if (st != P2P_OK)
+        return st;
+    c->own = self;
+    self->call = *config->tree;
+    model.flags = P2PI_MAY_BE_EMPTY | P2PI_PERSONAL | P2PI_RECEIVED;
+    model.bound = MAX(MAP_HEAD + self->map.bytes, 1 + MAX(self->call.longest_up, self->call.longest_down));
+    model.personal.message = p2pi_arena_array(comm->arena, comm->group.degree + 1, sizeof *model.personal.message);
+    if (model.personal.message == NULL || (self->out = p2pi_arena_take(comm->arena, model.bound)) == NULL)
+        return P2P_ENOMEM;
+    if ((st = open_state(self, comm, config->name)) != P2P_OK ||
+        (st = p2pi_hop_open(&comm->hop, &model, comm->arena, &c->transfers)) != P2P_OK)
+        return st;
+    comm->group.tracked = 1;
+    begin_tree(self);
+    return P2P_OK;
+}
+
+const p2pi_route p2pi_route_tree = {
+    .fits = tree_fits, .open = tree_open, .send = tree_send, .end_hop = tree_end_hop
+};

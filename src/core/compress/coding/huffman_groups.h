@@ -1,0 +1,17 @@
+/*
+ * Huffman codes of symbols that are bytes, several at a time: a look into a table finds the codes of neighbours, joined,
+ * or the symbols that the next bits hold. The bits are those of p2pi_huffman_write and p2pi_huffman_read.
+ */
+#ifndef P2PI_HUFFMAN_GROUPS_H
+#define P2PI_HUFFMAN_GROUPS_H
+
+#include "core/compress/coding/huffman.h"
+
+/** Append the codes of n symbols below alphabet, which is at most 256. */
+void p2pi_huffman_write_bytes(const p2pi_huffman_encoder *e, size_t alphabet, p2pi_bit_writer *w,
+                              const uint8_t *symbol, size_t n);
+
+/** Whether n codes of symbols below 256 follow; symbol has space for n. */
+int p2pi_huffman_read_bytes(const p2pi_huffman_decoder *d, p2pi_bit_reader *r, size_t n, uint8_t *symbol);
+
+#endif

@@ -1,0 +1,29 @@
+/*
+ * An echo is a second form of a message, which is not sent. It decodes to the same vector, and is longer but faster.
+ * It arises when the sender encodes the message, or when a receiver checks it.
+ */
+#ifndef P2PI_ECHO_H
+#define P2PI_ECHO_H
+
+#include "core/base/arena.h"
+
+#include <p2popt/compressor.h>
+
+typedef struct {
+    uint8_t *symbols; /* a byte for each entry, after space for any head; NULL: no echo is wanted */
+    const uint8_t *bytes;
+    size_t len; /* 0: the message has no faster form */
+} p2pi_echo;
+
+/** P2P_ENOMEM. */
+p2p_status p2pi_echo_open(p2pi_echo *self, const p2p_compressor *compressor, p2pi_arena *arena);
+
+/** As p2p_compressor_encode into p2p_compressor_bound bytes. It also writes the echo. */
+p2p_status p2pi_compressor_encode_with_echo(p2p_compressor *self, p2p_view x, const p2p_env *env, uint8_t *buf,
+                                            size_t *len, p2pi_echo *echo);
+
+/** As p2p_compressor_check. It also writes the echo. */
+p2p_status p2pi_compressor_check_with_echo(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len,
+                                           p2pi_echo *echo);
+
+#endif

@@ -1,0 +1,14 @@
+/*
+ * Conversions between floats and float16 or bfloat16 with AVX2 and F16C. They give the bits of float_kernels.h.
+ * Both functions return 0 if they cannot do the work: the processor, the format or the type is another one, the
+ * length is no multiple of 16, or an entry is too large. The caller then uses the general kernels.
+ */
+#ifndef P2PI_HALVES_H
+#define P2PI_HALVES_H
+
+#include "core/compress/kernels/reals.h"
+
+int p2pi_halves_store(p2pi_real format, p2p_view x, uint8_t *bytes);
+int p2pi_halves_load(p2pi_real format, const uint8_t *bytes, p2p_vec y);
+
+#endif

@@ -1,0 +1,99 @@
+/* Chooses the form of a message and writes it: zero, reals, fields of one width, or coded symbols. */
+#include "core/compress/pipeline/pipeline.h"
+
+#include "core/compress/frames/reals_frame.h"
+#include "core/compress/kernels/compress_kernels.h"
+
+static int
+reals_are_zero(const p2pi_pipeline_work *p, p2p_view values)
+{
+    for (size_t i = 0; i < values.dim; i++)
+        if (p2pi_real_near(p->real, p2p_vec_get(values, i)) != 0)
+            return 0;
+    return 1;
+}
+
+/* Decodes until a value is not zero: usually one chunk. */
+static int
+codes_are_zero(const p2pi_pipeline_work *p, const p2pi_pipeline_content *m)
+{
+    uint32_t symbol[P2PI_CHUNK];
+    p2pi_chunk chunk;
+
+    if (p->q->vt->restore != NULL) {
+        p2pi_pipeline_quantise(p, m);
+        return m->n == 0 || p2p_vec_norminf(p->q->vt->restore(p->q, p->symbol, m->n)) == 0;
+    }
+    for (size_t at = 0, n; at < m->n; at += n) {
+        p2p_vec v;
+
+        n = p2pi_pipeline_symbols(p, m, at, symbol);
+        v = p2pi_chunk_vec(&chunk, n, m->values.type);
+        p->q->vt->dequantise(p->q, symbol, at, v);
+        if (p2p_vec_norminf(p2p_view_of(v)) != 0)
+            return 0;
+    }
+    return 1;
+}
+
+/* ---- writing */
+
+static p2p_status
+write_reals(const p2pi_pipeline_work *p, const p2pi_pipeline_content *m, size_t dim, uint8_t *buf, size_t *len)
+{
+    uint8_t *at = p2pi_pipeline_write_head(p, m, buf);
+    p2p_status st;
+
+    if ((m->flags & P2PI_FLAG_SPARSE) && m->n > 0) {
+        p2pi_index_code code = p2pi_index_choose(p->index, m->n, dim, p->s->index);
+
+        at = p2pi_index_write(at, p->index, m->n, dim, &code);
+    }
+    if ((st = p2pi_reals_stage_write(p->real, m->values, at)) != P2P_OK)
+        return st;
+    *len = (size_t)(at - buf) + m->n * p2pi_real_bytes(p->real);
+    return P2P_OK;
+}
+
+/*
+ * Where symbols depend on the entries alone, one read of the vector does everything: scales, which stand before the
+ * symbols, are filled in at the end. 0: entries must be refused or cleaned, or another code is shorter.
+ */
+static int
+encode_at_once(p2pi_pipeline_work *p, p2p_view x, uint8_t *buf, size_t *len)
+{
+    p2pi_pipeline_content m = { p->flags, x.dim, x.dim, p2pi_quantiser_scales(p->q, x.dim), x };
+    p2pi_inspection inspection = { p->q->norm, 0, { 0 } };
+
+    if (p2pi_scan(p2pi_part_of(x, 0, x.dim < P2PI_CHUNK ? x.dim : P2PI_CHUNK)) != 0 ||
+        !p2pi_pipeline_write_fields(p, &m, x.dim, &inspection, buf, len))
+        return 0;
+    p->q->norm_found = p2pi_inspection_result(&inspection, x);
+    if (p2pi_pipeline_measure(p, &m) != P2P_OK || (!p->fixed_layout && codes_are_zero(p, &m)))
+        return 0;
+    p2pi_pipeline_write_head(p, &m, buf);
+    return 1;
+}
+
+p2p_status
+p2pi_pipeline_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+{
+    p2pi_pipeline_work *p = c->work;
+    p2pi_pipeline_content m;
+    p2p_status st = p2pi_pipeline_begin(p, env);
+
+    if (st == P2P_OK && p->s == NULL && p->q->plain_symbols && encode_at_once(p, x, buf, len))
+        return P2P_OK;
+    if ((st = p2pi_pipeline_prepare(p, x, env, &m)) != P2P_OK)
+        return st;
+    if (!p->fixed_layout && (p->q != NULL ? codes_are_zero(p, &m) : reals_are_zero(p, m.values))) {
+        buf[0] = P2PI_FLAG_ZERO;
+        *len = 1;
+        return P2P_OK;
+    }
+    if (p->q == NULL)
+        return write_reals(p, &m, x.dim, buf, len);
+    if (!p2pi_pipeline_write_fields(p, &m, x.dim, NULL, buf, len))
+        p2pi_pipeline_write_symbols(p, &m, x.dim, buf, len, c->echo);
+    return P2P_OK;
+}

@@ -1,0 +1,134 @@
+/*
+ * ef14(C), ef21(C): compressors with memory, so that what was lost in one round is sent in a later one.
+ *
+ *     ef14   send q = C(x + e); e <- x + e - q; receivers use q
+ *     ef21   send q = C(x - g); g <- g + q at both ends; receivers use g
+ *
+ * ef14 needs a contractive C: an unbiased one goes in scaled() first. With ef21 a receiver keeps a copy of g for each
+ * sender, so it opens one compressor for each.
+ *
+ * Seide et al., Interspeech 2014, and Karimireddy et al., arXiv:1901.09847; Richtarik, Sokolov, Fatkhullin,
+ * arXiv:2106.05203.
+ */
+#include "core/compress/error_memory.h"
+#include "core/compress/frames/reals_frame.h"
+
+#include <math.h>
+
+/* The work memory of ef21. That of ef14 is a p2pi_error_memory. */
+typedef struct {
+    p2p_vec sent, received; /* g of what this node sends and receives */
+    p2p_vec scratch;
+} references;
+
+/* What both have in common: the bytes, sizes and constants of C; the constants bound the error of one message. */
+static p2p_status
+open_feedback(p2pi_codec *c)
+{
+    const unsigned inner = c->operand[0]->info.constants.traits;
+
+    if ((inner & P2P_STATEFUL) && !(inner & P2P_ADAPTIVE))
+        return p2p_fail(P2P_EINVAL, "compressor \"%s\": a compressor with memory inside one with memory",
+                        c->part[0].member->entry.name);
+    p2pi_inherit_info(c);
+    c->info.moment = c->info.gain = NAN;
+    c->info.constants.traits = P2P_STATEFUL | (inner & (P2P_SPARSE | P2P_SHARED | P2P_RANDOM | P2P_LOSSLESS));
+    c->info.constants.traits |= p2pi_correlation(&c->operand[0]->info.constants);
+    return P2P_OK;
+}
+
+/* ---- ef14 */
+
+static p2p_status
+ef14_open(p2pi_codec *c, p2pi_arena *arena)
+{
+    const unsigned traits = c->operand[0]->info.constants.traits;
+    p2p_status st;
+
+    if ((traits & P2P_UNBIASED) && !(traits & P2P_CONTRACTIVE))
+        return p2p_fail(P2P_EINVAL, "compressor \"ef14\": the memory of an unbiased compressor grows; write "
+                                    "ef14(scaled(C))");
+    if ((st = open_feedback(c)) == P2P_OK)
+        p2pi_error_memory_open(c->work, c, "e", arena);
+    return st;
+}
+
+static p2p_status
+ef14_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+{
+    return p2pi_error_memory_encode(c->work, 1, c, x, env, buf, len);
+}
+
+/* ---- ef21 */
+
+static p2p_status
+ef21_open(p2pi_codec *c, p2pi_arena *arena)
+{
+    p2p_status st = open_feedback(c);
+    references *f = c->work;
+
+    if (st != P2P_OK)
+        return st;
+    c->info.constants.traits = (c->info.constants.traits & ~(unsigned)P2P_SPARSE) | P2P_TRACKED;
+    p2pi_scratch_vector(c, arena, &f->scratch);
+    f->sent = p2pi_keep_state(c, "g", p2pi_take_vector(c, arena));
+    f->received = p2pi_keep_state(c, "received", p2pi_take_vector(c, arena));
+    return P2P_OK;
+}
+
+static p2p_status
+ef21_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+{
+    references *f = c->work;
+    const p2pi_target add = { f->sent, 1, 1, 1, 1 };
+    p2p_status st;
+
+    p2p_vec_sub(f->scratch, x, p2p_view_of(f->sent));
+    if ((st = p2pi_codec_encode(c->operand[0], p2p_view_of(f->scratch), env, buf, len)) != P2P_OK)
+        return st;
+    return p2pi_codec_decode(c->operand[0], env, buf, *len, &add);
+}
+
+/* The sum is made beside g, so that a message which would make it infinite changes nothing. */
+static p2p_status
+ef21_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+{
+    references *f = c->work;
+    p2pi_target next = { f->scratch, 1, 1, 1, t->trusted };
+    p2p_status st;
+    size_t bad;
+
+    if (t->y.data == NULL)
+        return p2pi_codec_decode(c->operand[0], env, buf, len, t);
+    p2p_vec_copy(f->scratch, p2p_view_of(f->received));
+    if ((st = p2pi_codec_decode(c->operand[0], env, buf, len, &next)) != P2P_OK)
+        return st;
+    if ((bad = p2p_vec_first_nonfinite(p2p_view_of(f->scratch))) < f->scratch.dim)
+        return p2p_fail(P2P_EPROTO, "message: entry %zu of the sender's vector would not be finite", bad);
+    p2p_vec_copy(f->received, p2p_view_of(f->scratch));
+    p2pi_target_give(t, f->scratch);
+    return P2P_OK;
+}
+
+static const p2pi_scheme ef14_scheme = { .encode = ef14_encode };
+
+static const p2pi_scheme ef21_scheme = {
+    .encode = ef21_encode,
+    .decode = ef21_decode,
+};
+
+const p2pi_compressor_vt p2pi_compressor_ef14 = {
+    .entry = { "ef14", "error feedback: adds the compression error to the next vector", "arXiv:1901.09847", NULL, 0 },
+    .scheme = &ef14_scheme,
+    .open = ef14_open,
+    .operands = 1,
+    .work = sizeof(p2pi_error_memory),
+};
+
+const p2pi_compressor_vt p2pi_compressor_ef21 = {
+    .entry = { "ef21", "compressed differences to a reference", "arXiv:2106.05203", NULL, 0 },
+    .scheme = &ef21_scheme,
+    .open = ef21_open,
+    .operands = 1,
+    .work = sizeof(references),
+};

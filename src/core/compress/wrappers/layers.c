@@ -1,0 +1,309 @@
+/*
+ * layers(C, sizes=a/b/..): C on every layer of the vector by itself, each with its own scales and supports. A whole
+ * vector's topk moves the budget to where the large entries are; layers keep a share of it in each: a count such as
+ * k=1000 is of the whole vector, and divided by size. Layers of fewer than `dense` entries travel as they are; layers
+ * one behind the other are fused to blocks of at most `fuse`. Draws are those of slot + 16 times the layer's number.
+ * A layer RxC is a matrix, whose rows a low-rank C takes for its own. In a swarm, empty sizes are those of the
+ * problem's layers. `others` names layers that have another compressor; a count in it is of that layer.
+ *
+ * Dutta et al., arXiv:1911.08250.
+ */
+#include "core/compress/wrappers/layers.h"
+
+#include "core/base/fail.h"
+#include "core/base/spec.h"
+#include "core/base/text.h"
+#include "core/compress/frames/container.h"
+#include "core/compress/half_layers.h"
+#include "core/compress/kernels/compress_kernels.h"
+#include "core/compress/wrappers/layer_choices.h"
+#include "core/compress/wrappers/layer_table.h"
+
+#include <math.h>
+
+enum { FAMILY = 61, SLOTS = 16 };
+
+typedef struct {
+    p2p_text sizes, others;
+    int64_t dense, fuse;
+} layers_param;
+
+typedef struct {
+    p2pi_container parts; /* one a layer */
+    p2pi_layer_table table;
+} layering;
+
+/* ---- opening */
+
+static int
+uses_known_layers(const p2pi_codec *c)
+{
+    const layers_param *o = c->part[0].param;
+
+    return o->sizes.s[0] == '\0' && c->layers.count > 0;
+}
+
+static const p2p_option *
+options_of(const p2pi_choice *part)
+{
+    return part->member != NULL ? part->member->entry.options : NULL;
+}
+
+/* What looks at matrices and chooses their rows, or columns, by itself, looks at this one. */
+static void
+set_number(const p2pi_choice *part, const char *key, size_t number)
+{
+    int64_t *value = p2pi_choice_option(part, key, P2P_OPT_INT);
+
+    if (value != NULL && *value == 0)
+        *value = (int64_t)number;
+}
+
+/* Returns the value of an option if it is a count such as k=10, and otherwise NULL. */
+static p2p_count *
+count_at(const p2pi_choice *part, const p2p_option *o)
+{
+    p2p_count *k = (p2p_count *)(void *)((char *)part->param + o->offset);
+
+    return o->type == P2P_OPT_COUNT && k->share == 0 && k->count > 0 ? k : NULL;
+}
+
+/* Counts are of the whole vector: they become this layer's part. Shares are shares of the layer already. */
+static void
+divide_counts(const p2pi_codec *c, const p2pi_layer_table *table, size_t i)
+{
+    for (size_t p = 0; p < 2; p++)
+        for (const p2p_option *o = options_of(&c->part[p]); o != NULL && o->key != NULL; o++) {
+            p2p_count *k = count_at(&c->part[p], o);
+
+            if (k != NULL)
+                k->count = p2pi_layer_table_part(table, i, k->count);
+        }
+    for (size_t o = 0; o < P2PI_OPERANDS_MAX && c->operand[o] != NULL; o++)
+        divide_counts(c->operand[o], table, i);
+}
+
+/* The text of what layer i has: its own choice, or the operand with its part of the counts. */
+static p2p_status
+fit_operand(const p2pi_codec *c, const p2pi_layer_table *table, size_t i, char *spec, size_t cap, p2pi_arena *arena)
+{
+    const layers_param *o = c->part[0].param;
+    const p2pi_layer_span *l = &table->layer[i];
+    const p2pi_layers named = { uses_known_layers(c) ? c->layers.at : NULL, table->count };
+    p2p_status st = p2pi_layer_choice(o->others.s, named, i, spec, cap);
+    const int chosen = spec[0] != '\0';
+    p2pi_codec *operand;
+
+    if (st != P2P_OK)
+        return st;
+    if (!chosen && p2pi_layer_size(l) < (size_t)o->dense) {
+        p2pi_text_append(spec, cap, "identity");
+        return P2P_OK;
+    }
+    if (!chosen)
+        p2pi_codec_format(c->operand[0], spec, cap);
+    if ((st = p2pi_codec_open(&operand, spec, NULL, arena)) != P2P_OK)
+        return st;
+    if (!chosen)
+        divide_counts(operand, table, i);
+    if (l->cols > 1) {
+        set_number(&operand->part[0], "rows", l->rows);
+        /* a quantiser of the whole layer, no sparsifier before it */
+        if (operand->part[0].member == NULL)
+            set_number(&operand->part[1], "columns", l->cols);
+    }
+    p2pi_codec_format(operand, spec, cap);
+    return P2P_OK;
+}
+
+static p2p_status
+open_layer(layering *w, p2pi_codec *c, size_t i, p2pi_arena *arena)
+{
+    const p2p_shape shape = { p2pi_layer_size(&w->table.layer[i]), c->shape.type, c->shape.nodes };
+    char spec[P2PI_SPEC_MAX] = "";
+    p2p_status st = fit_operand(c, &w->table, i, spec, sizeof spec, arena);
+
+    if (st == P2P_OK && uses_known_layers(c) && w->table.count == c->layers.count)
+        st = p2pi_narrow_spec((p2pi_layers){ &c->layers.at[i], 1 }, spec, sizeof spec);
+    if (st != P2P_OK || (st = p2pi_codec_open(&w->parts.codec[i], spec, &shape, arena)) != P2P_OK)
+        return st;
+    if (w->parts.codec[i]->info.constants.traits & P2P_STATEFUL)
+        return p2p_fail(P2P_EINVAL,
+                        "compressor \"layers\": a compressor with memory inside; memory goes outside, as in "
+                        "ef14(layers(C,sizes=..))");
+    return P2P_OK;
+}
+
+static p2p_status
+open_layers(layering *w, p2pi_codec *c, p2pi_arena *arena)
+{
+    const layers_param *o = c->part[0].param;
+    p2p_status st = uses_known_layers(c) ? p2pi_layer_table_of(&w->table, c->layers, arena)
+                                         : p2pi_layer_table_read(&w->table, o->sizes.s, c->shape.dim, arena);
+
+    if (st != P2P_OK)
+        return st;
+    if (o->others.s[0] != '\0' && o->fuse > 0)
+        return p2p_fail(P2P_EINVAL,
+                        "compressor \"layers\": others= names layers, which fuse= joins: expected one of them");
+    p2pi_layer_table_fuse(&w->table, (size_t)o->fuse);
+    w->parts = (p2pi_container){ .count = w->table.count, .slots = SLOTS };
+    w->parts.codec = p2pi_arena_array(arena, w->table.count, sizeof *w->parts.codec);
+    if (w->parts.codec == NULL)
+        return P2P_ENOMEM;
+    for (size_t i = 0, first = p2pi_arena_free_slot(arena); i < w->table.count && st == P2P_OK; i++) {
+        p2pi_arena_seek_slot(arena, first);
+        st = open_layer(w, c, i, arena);
+    }
+    p2pi_arena_seek_slot(arena, p2pi_arena_free_slot(arena));
+    return st;
+}
+
+/* The constants are those of the worst layer. A guarantee must hold for all layers. */
+static void
+fill_constants(const layering *w, p2p_compressor_constants *k)
+{
+    *k = w->parts.codec[0]->info.constants;
+    for (size_t i = 1; i < w->table.count; i++) {
+        const p2p_compressor_constants *l = &w->parts.codec[i]->info.constants;
+
+        k->traits = (k->traits & l->traits) | ((k->traits | l->traits) & P2P_RANDOM);
+        k->omega = l->omega > k->omega ? l->omega : k->omega;
+        k->delta = l->delta < k->delta ? l->delta : k->delta;
+        k->bias = isnan(l->bias) || l->bias > k->bias ? l->bias : k->bias;
+        k->variance = isnan(l->variance) || l->variance > k->variance ? l->variance : k->variance;
+        k->error2 += l->error2;
+        k->range = l->range < k->range ? l->range : k->range;
+        k->bits_nominal += l->bits_nominal;
+    }
+    for (size_t i = 0; i < w->table.count; i++)
+        k->traits |= p2pi_correlation(&w->parts.codec[i]->info.constants);
+    k->traits &= ~(unsigned)(P2P_LINEAR | P2P_ADDITIVE | P2P_SPARSE | P2P_SHARED);
+}
+
+static p2p_status
+layers_open(p2pi_codec *c, p2pi_arena *arena)
+{
+    layering *w = c->work;
+    p2p_status st;
+
+    if ((st = open_layers(w, c, arena)) != P2P_OK)
+        return st;
+    p2pi_container_set_bounds(&w->parts, &c->info);
+    fill_constants(w, &c->info.constants);
+    c->info.moment = c->info.constants.traits & P2P_UNBIASED ? 1 + c->info.constants.omega : NAN;
+    c->info.gain = c->info.constants.traits & P2P_UNBIASED ? 1 : NAN;
+    return P2P_OK;
+}
+
+/* ---- messages */
+
+static p2p_status
+layers_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+{
+    const layering *w = c->work;
+    uint8_t *at = buf;
+
+    for (size_t i = 0; i < w->table.count; i++) {
+        const p2pi_layer_span *l = &w->table.layer[i];
+        p2p_status st =
+            p2pi_container_encode(&w->parts, i, p2pi_part_of(x, l->begin, p2pi_layer_size(l)), env, at, &at);
+
+        if (st != P2P_OK)
+            return p2pi_fail_context(st, "layer %zu", i);
+    }
+    *len = (size_t)(at - buf);
+    return P2P_OK;
+}
+
+static p2p_status
+decode_each(const layering *w, const p2p_env *env, const uint8_t *buf, size_t len, p2pi_target t)
+{
+    const uint8_t *end = buf + len;
+    const p2p_vec y = t.y;
+    p2p_status st = P2P_OK;
+
+    for (size_t i = 0; i < w->table.count && st == P2P_OK; i++) {
+        if (y.data != NULL)
+            t.y = p2pi_subvector(y, w->table.layer[i].begin, p2pi_layer_size(&w->table.layer[i]));
+        st = p2pi_container_decode_to(&w->parts, i, env, &buf, end, &t);
+    }
+    return st;
+}
+
+/* All layers are checked before the first one is written. */
+static p2p_status
+layers_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+{
+    const p2p_status st = t->trusted ? P2P_OK : decode_each(c->work, env, buf, len, (p2pi_target){ .factor = 1 });
+    p2pi_target checked = *t;
+
+    checked.trusted = 1;
+    return st == P2P_OK && t->y.data != NULL ? decode_each(c->work, env, buf, len, checked) : st;
+}
+
+static const p2pi_scheme layers_scheme = {
+    .encode = layers_encode,
+    .decode = layers_decode,
+    .frame = p2pi_container_frame,
+    .unframe = p2pi_container_unframe,
+    .nominal = p2pi_container_nominal,
+};
+
+static const p2p_option layers_options[] = {
+    { "sizes", P2P_OPT_TEXT, "", NULL, NULL,
+      "entries of each layer, as in 7840/10, 784x10/10 or 10*3; empty: the problem's",
+      offsetof(layers_param, sizes) },
+    { "others", P2P_OPT_TEXT, "", NULL, NULL,
+      "layers with a compressor of their own, as in (0/2=topk:k=1%;1=identity)", offsetof(layers_param, others) },
+    { "dense", P2P_OPT_INT, "0", "0", "4294967295", "number of entries below which a layer is not compressed",
+      offsetof(layers_param, dense) },
+    { "fuse", P2P_OPT_INT, "0", "0", "4294967295",
+      "maximum entries of layers that are compressed together; 0: no fusion", offsetof(layers_param, fuse) },
+    { NULL, P2P_OPT_INT, NULL, NULL, NULL, NULL, 0 }
+};
+
+const p2pi_compressor_vt p2pi_compressor_layers = {
+    .entry = { "layers", "applies another compressor to each layer separately", "arXiv:1911.08250", layers_options,
+               sizeof(layers_param) },
+    .family = FAMILY,
+    .scheme = &layers_scheme,
+    .open = layers_open,
+    .operands = 1,
+    .work = sizeof(layering),
+    .traits = P2PI_LAYERWISE,
+};
+
+/* ---- single layers */
+
+const p2pi_codec *
+p2pi_codec_of_layer(const p2pi_codec *c, size_t i)
+{
+    const layering *w = c->work;
+
+    return c->part[0].member == &p2pi_compressor_layers && i < w->table.count ? w->parts.codec[i] : NULL;
+}
+
+static int
+has_count(const p2pi_codec *c)
+{
+    int found = 0;
+
+    for (size_t p = 0; p < 2; p++)
+        for (const p2p_option *o = options_of(&c->part[p]); o != NULL && o->key != NULL; o++)
+            found |= count_at(&c->part[p], o) != NULL;
+    for (size_t o = 0; o < P2PI_OPERANDS_MAX && c->operand[o] != NULL; o++)
+        found |= has_count(c->operand[o]);
+    return found;
+}
+
+int
+p2pi_layers_are_independent(const p2pi_codec *c)
+{
+    const layers_param *o = c->part[0].param;
+
+    if (c->part[0].member != NULL && (c->part[0].member->traits & P2PI_SCALES))
+        return p2pi_layers_are_independent(c->operand[0]);
+    return p2pi_codec_of_layer(c, 0) != NULL && uses_known_layers(c) && o->others.s[0] == '\0' && o->fuse == 0 &&
+           !has_count(c->operand[0]);
+}

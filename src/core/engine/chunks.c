@@ -1,0 +1,52 @@
+#include "core/engine/chunks.h"
+
+#include "core/compress/compressor_traits.h"
+
+size_t
+p2pi_chunk_entries(p2p_view x, size_t bytes)
+{
+    size_t entries = bytes / p2p_dtype_size(x.type);
+
+    if (entries == 0 || x.dim / entries < 2)
+        return 0;
+    while (x.dim / entries > P2PI_PARTS_MAX)
+        entries *= 2;
+    return entries;
+}
+
+/* Returns NaN if the number of entries in a message depends on the data. */
+static double
+bits_of(const p2p_compressor *compressor)
+{
+    const p2p_compressor_constants *c = p2p_compressor_constants_of(compressor);
+
+    return c->traits & P2P_SPARSE || c->bits_nominal > 0 ? c->bits_nominal
+                                                         : 8 * (double)p2p_compressor_bound(compressor);
+}
+
+/* A count such as k=10, or a rank, would apply to each chunk. Such a compressor has more bits for each entry there. */
+static int
+fits(const p2pi_transfer *t, size_t entries)
+{
+    const p2p_shape shape = { entries, t->shape.type, t->group->nodes };
+    const char *spec = p2p_compressor_spec(t->compressor);
+    p2p_compressor *chunk;
+    int proportional;
+
+    if ((p2p_compressor_constants_of(t->compressor)->traits & P2P_STATEFUL) ||
+        (p2pi_compressor_traits(t->compressor) & P2PI_HAS_LAYERWISE) ||
+        p2p_compressor_new(&chunk, spec, &shape) != P2P_OK)
+        return 0;
+    proportional = bits_of(chunk) / (double)entries <= 1.05 * bits_of(t->compressor) / (double)t->shape.dim;
+    p2p_compressor_destroy(&chunk);
+    return proportional;
+}
+
+int
+p2pi_chunks_fit(const p2pi_part *whole, size_t entries)
+{
+    for (const p2pi_transfer *t = whole->comm.hop.opened; t != NULL; t = t->next)
+        if (t->shape.dim != whole->context.x.dim || !(t->plain || fits(t, entries)))
+            return 0;
+    return 1;
+}

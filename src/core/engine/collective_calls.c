@@ -1,0 +1,287 @@
+/* The functions of p2popt/method.h that send and receive. They check the call, and pass it to the route. */
+#include "core/engine/part.h"
+
+#include "core/collective/filtering.h"
+#include "core/collective/gossip/gossip_route.h"
+#include "core/collective/reduce/root_routes.h"
+
+#include <math.h>
+#include <p2popt/random.h>
+#include <string.h>
+
+static p2p_status
+wrong_call(const p2p_context *m, const char *function, const char *rule)
+{
+    return p2p_fail(P2P_EINVAL, "method \"%s\": %s: %s", m->setting->method, function, rule);
+}
+
+static p2p_status
+check_shape(const p2p_context *m, const char *function, p2p_view v, p2p_view shape)
+{
+    if (v.data != NULL && v.dim == shape.dim && v.type == shape.type)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "method \"%s\": %s: a vector of %zu entries of %s: expected %zu of %s",
+                    m->setting->method, function, v.data != NULL ? v.dim : 0, p2p_dtype_name(v.type), shape.dim,
+                    p2p_dtype_name(shape.type));
+}
+
+/* ---- senders */
+
+static int
+may_choose(p2pi_part *self, size_t count)
+{
+    if (self->chosen == NULL || self->active != NULL || count > self->setting.nodes)
+        self->mistake = "p2p_sample and p2p_select choose some of the nodes for a gather, before the first p2p_send";
+    else
+        self->comm.group.chosen = self->chosen;
+    return self->mistake == NULL;
+}
+
+int
+p2p_sample(p2p_context *m, size_t count, uint32_t round)
+{
+    p2pi_part *self = p2pi_part_of(m);
+    const size_t nodes = m->setting->nodes;
+    p2p_random draw = p2p_random_open(m->setting->seed, P2P_NODE_SHARED, round, P2P_STREAM_TOPOLOGY);
+
+    if (!may_choose(self, count))
+        return 0;
+    p2p_random_permutation(&draw, nodes, self->drawn);
+    for (size_t i = 0; i < nodes; i++)
+        self->chosen[self->drawn[i]] = i >= nodes - count;
+    return self->chosen[m->setting->rank];
+}
+
+int
+p2p_select(p2p_context *m, const unsigned char *sends)
+{
+    if (!may_choose(p2pi_part_of(m), 0))
+        return 0;
+    memcpy(p2pi_part_of(m)->chosen, sends, m->setting->nodes);
+    return sends[m->setting->rank];
+}
+
+/* ---- sending */
+
+void
+p2p_use_other(p2p_context *m, p2p_collective *c, size_t i)
+{
+    if (c == NULL || i > c->others || c->active) {
+        p2pi_part_of(m)->mistake = "p2p_use_other selects a compressor of the collective, before p2p_send";
+        return;
+    }
+    for (c->used = c->transfers; i > 0; i--)
+        c->used = c->used->next;
+}
+
+void
+p2p_tag(p2p_context *m, p2p_collective *c, const float *tags)
+{
+    if (c == NULL || c->used->tag_count == 0 || c->active) {
+        p2pi_part_of(m)->mistake = "p2p_tag needs a collective with tags, and comes before p2p_send";
+        return;
+    }
+    for (size_t i = 0; i < c->used->tag_count; i++)
+        if (!((c->used->tags[i] = tags[i]) >= 0 && isfinite(tags[i])))
+            p2pi_part_of(m)->mistake = "p2p_tag: tags must be finite and not negative";
+}
+
+static void
+activate(p2pi_part *self, p2p_collective *c)
+{
+    p2p_collective **last = &self->active;
+
+    while (*last != NULL && *last != c)
+        last = &(*last)->next_active;
+    *last = c;
+    c->active = 1;
+    self->hops = c->hops > self->hops ? c->hops : self->hops;
+}
+
+static p2p_status
+send(p2p_context *m, p2p_collective *c, p2p_view x, int change)
+{
+    p2pi_part *self = p2pi_part_of(m);
+    p2p_status st;
+
+    if (c == NULL || self->caller != P2PI_IN_SEND)
+        return wrong_call(m, "p2p_send", "only `send` of a stage may call it, with an open collective");
+    if (c->active && (!(c->flags & P2P_OPTIONAL) || c->memory == P2P_ERROR))
+        return wrong_call(m, "p2p_send", "the collective has sent in this stage already: open a second one");
+    if (c->route == &p2pi_route_broadcast && !m->root)
+        x = p2p_nothing;
+    if (x.data != NULL && (st = check_shape(m, "p2p_send", x, c->shape)) != P2P_OK)
+        return st;
+    activate(self, c);
+    c->used->gain = m->dual_gain;
+    return c->route->send(c, p2pi_filter_own(c, x), change);
+}
+
+p2p_status
+p2p_send(p2p_context *m, p2p_collective *c, p2p_view x)
+{
+    return send(m, c, x, 0);
+}
+
+p2p_status
+p2p_send_change(p2p_context *m, p2p_collective *c, p2p_view d)
+{
+    return send(m, c, d, 1);
+}
+
+p2p_status
+p2p_sent(p2p_context *m, p2p_collective *c, p2p_vec q)
+{
+    const p2p_status st = c != NULL ? check_shape(m, "p2p_sent", p2p_view_of(q), c->shape)
+                                    : wrong_call(m, "p2p_sent", "the collective is not open");
+
+    if (st != P2P_OK)
+        return st;
+    if (c->flags & P2P_SUM_ONLY)
+        return wrong_call(m, "p2p_sent", "the collective has the flag P2P_SUM_ONLY");
+    if (c->flags & P2P_RELAY)
+        return c->route->receive(c, q);
+    if (c->sent.data == NULL)
+        return p2pi_transfer_get(c->used, c->comm->group.degree, q);
+    p2p_vec_copy(q, p2p_view_of(c->sent));
+    return P2P_OK;
+}
+
+p2p_view
+p2p_remembered(const p2p_context *m, const p2p_collective *c)
+{
+    (void)m;
+    return c != NULL ? p2p_view_of(c->stored) : p2p_nothing;
+}
+
+void
+p2p_rescale(p2p_context *m, p2p_collective *c, double factor)
+{
+    p2pi_part *part = m->engine;
+
+    if (factor == 1 || c == NULL || c->memory != P2P_ERROR)
+        return;
+    p2p_vec_scale(c->stored, factor);
+    part->rescaled = 1;
+}
+
+/* ---- receiving */
+
+static p2p_status
+check_result(const p2p_context *m, const char *function, const p2p_collective *c, int gossip)
+{
+    if (c == NULL || c->route->receive == NULL || (gossip && c->route != &p2pi_route_gossip))
+        return wrong_call(m, function, "the collective is not open, or its route has no such result");
+    if (!c->arrived && c->references == NULL)
+        return wrong_call(m, function, "only `receive` of a stage in which the collective has sent may call it");
+    return P2P_OK;
+}
+
+p2p_status
+p2p_receive(p2p_context *m, p2p_collective *c, p2p_vec z)
+{
+    p2p_status st = check_result(m, __func__, c, 0);
+
+    if (st != P2P_OK || (c->route == &p2pi_route_gather && !m->root))
+        return st;
+    st = check_shape(m, __func__, p2p_view_of(z), c->memory == P2P_STORED ? c->comm->shape : c->shape);
+    return st == P2P_OK ? c->route->receive(c, z) : st;
+}
+
+p2p_status
+p2p_receive_into(p2p_context *m, p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
+{
+    p2p_status st;
+
+    if ((st = check_result(m, __func__, c, 1)) != P2P_OK ||
+        (st = check_shape(m, __func__, p2p_view_of(z), c->shape)) != P2P_OK ||
+        (a != 0 && (st = check_shape(m, __func__, y, c->shape)) != P2P_OK))
+        return st;
+    return p2pi_mix(c, a, a != 0 ? y : p2p_view_of(z), b, z);
+}
+
+static p2p_status
+laplacian(p2p_context *m, const char *function, p2p_collective *c, double gain, p2p_duals *duals,
+          p2pi_gossip_result out)
+{
+    p2p_status st;
+
+    if (c == NULL || c->route->laplacian == NULL)
+        return check_result(m, function, c, 1);
+    if ((!c->arrived && (st = check_result(m, function, c, 1)) != P2P_OK) ||
+        (out.z.data != NULL && (st = check_shape(m, function, p2p_view_of(out.z), c->shape)) != P2P_OK) ||
+        (duals != NULL && (st = check_shape(m, function, p2p_duals_sum(m, duals), c->shape)) != P2P_OK))
+        return st;
+    return c->route->laplacian(c, gain, (const p2pi_state *)duals, out);
+}
+
+p2p_status
+p2p_laplacian(p2p_context *m, p2p_collective *c, double gain, p2p_duals *duals, p2p_vec s)
+{
+    return laplacian(m, __func__, c, gain, duals, (p2pi_gossip_result){ .z = s });
+}
+
+p2p_status
+p2p_laplacian_into(p2p_context *m, p2p_collective *c, double gain, p2p_duals *duals, p2p_view y, double a, p2p_vec z)
+{
+    p2p_status st;
+
+    if ((st = check_shape(m, __func__, y, p2p_view_of(z))) != P2P_OK ||
+        (st = check_shape(m, __func__, p2p_view_of(z), y)) != P2P_OK)
+        return st;
+    return laplacian(m, __func__, c, gain, duals, (p2pi_gossip_result){ z, y, a });
+}
+
+static int
+read_member(const p2p_collective *c, size_t j, p2p_heard *out)
+{
+    const p2p_vec v = p2pi_comm_scratch(c->comm, c->shape);
+
+    *out = (p2p_heard){ .node = c->comm->group.member[j].node, .weight = c->comm->group.weight[j] };
+    if (c->memory == P2P_STORED || (c->memory == P2P_REFERENCE && c->route == &p2pi_route_gossip))
+        out->stored = p2pi_state_of(c->references, j);
+    if (c->used->message[j].len == 0)
+        return 1;
+    out->v = p2p_view_of(v);
+    return p2pi_transfer_get(c->used, j, v) == P2P_OK;
+}
+
+int
+p2p_hear_one(p2p_context *m, p2p_collective *c, size_t i, p2p_heard *out)
+{
+    const p2pi_group *g = &p2pi_part_of(m)->comm.group;
+
+    if (c == NULL || (!c->arrived && c->references == NULL) ||
+        (c->route != &p2pi_route_gossip && c->route != &p2pi_route_gather)) {
+        p2pi_part_of(m)->mistake = "p2p_hear_one reads the gossip or gather of this stage, in `receive`";
+        return 0;
+    }
+    for (size_t k = 0; k <= g->degree; k++) {
+        const size_t j = p2pi_group_ordered(g, k);
+
+        if (c->route == &p2pi_route_gather && !p2pi_group_counts(g, j))
+            continue;
+        if ((j == g->degree || g->member[j].heard) && i-- == 0)
+            return read_member(c, j, out);
+    }
+    return 0;
+}
+
+int
+p2p_tags_of(p2p_context *m, const p2p_collective *c, size_t i, float *tags)
+{
+    const p2pi_group *g = &p2pi_part_of(m)->comm.group;
+
+    if (c == NULL || !c->arrived || c->used->tag_count == 0) {
+        p2pi_part_of(m)->mistake = "p2p_tags_of reads a collective with tags that has sent, in `receive`";
+        return 0;
+    }
+    for (size_t j = 0; j < g->degree; j++) {
+        if (!g->member[j].heard || c->used->message[j].len == 0 || i-- > 0)
+            continue;
+        for (size_t k = 0; k < c->used->tag_count; k++)
+            tags[k] = p2pi_transfer_tag(c->used, c->used->message[j], k);
+        return 1;
+    }
+    return 0;
+}

@@ -1,0 +1,232 @@
+/* p2p_open checks the configuration of a collective, and chooses its route. */
+#include "core/engine/part.h"
+
+#include "core/base/spec.h"
+#include "core/collective/filtering.h"
+#include "core/collective/gossip/gossip_route.h"
+#include "core/collective/gossip/patient_gossip.h"
+#include "core/collective/reduce/root_routes.h"
+#include "core/collective/reduce/summed_route.h"
+#include "core/collective/tree/tree_route.h"
+#include "core/compress/compressor_traits.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define ON(route) (1u << (route))
+
+/* The routes that accept a flag. */
+static const struct {
+    unsigned flags, routes;
+    const char *rule;
+} flag_rules[] = {
+    { P2P_SUMMED, ON(P2P_ALL_REDUCE), "P2P_SUMMED needs P2P_ALL_REDUCE" },
+    { P2P_ONE_MODEL, ON(P2P_ALL_REDUCE), "P2P_ONE_MODEL needs P2P_ALL_REDUCE" },
+    { P2P_EACH | P2P_REPLY | P2P_RELAY, ON(P2P_BROADCAST), "P2P_EACH, P2P_REPLY and P2P_RELAY need P2P_BROADCAST" },
+    { P2P_SUM_ONLY, ON(P2P_ALL_REDUCE), "P2P_SUM_ONLY needs P2P_ALL_REDUCE" },
+    { P2P_SENDERS, ON(P2P_GATHER), "P2P_SENDERS needs P2P_GATHER" },
+    { P2P_REPLACES, ON(P2P_GOSSIP) | ON(P2P_GATHER), "P2P_REPLACES needs P2P_GOSSIP or P2P_GATHER" },
+    { P2P_BY_RULE, ~ON(P2P_BROADCAST), "P2P_BROADCAST has no vectors to combine by P2P_BY_RULE" },
+    { P2P_NUMBER, ~ON(P2P_ALL_REDUCE), "P2P_ALL_REDUCE does not accept P2P_NUMBER" },
+    { P2P_WEIGHTED | P2P_OWN_RANGE, ON(P2P_GOSSIP), "P2P_WEIGHTED and P2P_OWN_RANGE need P2P_GOSSIP" },
+};
+
+/* These functions return the rule that a configuration breaks, or NULL. */
+static const char *
+wrong_flags(const p2p_collective_config *c, unsigned traits)
+{
+    const int references = c->memory == P2P_REFERENCE;
+
+    if ((unsigned)c->route > P2P_TREE || (unsigned)c->memory > P2P_STORED)
+        return "the route or the memory is unknown";
+    if (c->route == P2P_TREE &&
+        (c->flags != 0 || c->memory != P2P_FORGET || !(traits & P2PI_IDENTITY) || c->others != NULL))
+        return "P2P_TREE needs compressor identity, no memory and no flags";
+    for (size_t i = 0; i < sizeof flag_rules / sizeof *flag_rules; i++)
+        if ((c->flags & flag_rules[i].flags) && !(ON(c->route) & flag_rules[i].routes))
+            return flag_rules[i].rule;
+    if ((c->flags & (P2P_EACH | P2P_REPLACES)) && !references)
+        return "P2P_EACH and P2P_REPLACES need P2P_REFERENCE";
+    if ((c->flags & (P2P_EACH | P2P_SUMMED | P2P_NUMBER)) && (c->others != NULL || c->basis != NULL))
+        return "P2P_EACH, P2P_SUMMED and P2P_NUMBER accept no other compressors and no basis";
+    if ((c->flags & P2P_NUMBER) && (c->memory != P2P_FORGET || !(traits & P2PI_IDENTITY) || (c->flags & P2P_BY_RULE)))
+        return "P2P_NUMBER needs compressor identity, no memory and no aggregator";
+    return NULL;
+}
+
+static const char *
+wrong_tags(const p2pi_part *self, const p2p_collective_config *c)
+{
+    if (c->tags > (c->route == P2P_GOSSIP ? P2P_TAGS_MAX : 0))
+        return "tags need P2P_GOSSIP, and their number is at most P2P_TAGS_MAX";
+    if ((c->tags > 0 || (c->flags & P2P_OWN_RANGE)) && (c->basis != NULL || (c->flags & P2P_NUMBER)))
+        return "a basis and P2P_NUMBER accept no tags and no P2P_OWN_RANGE";
+    if ((c->flags & P2P_WEIGHTED) && (c->tags == 0 || ((c->flags & P2P_BY_RULE) && self->comm.screening.robust)))
+        return "P2P_WEIGHTED needs a tag, and the aggregator mean";
+    return NULL;
+}
+
+static const char *
+wrong_memory(const p2p_collective_config *c, p2p_view shape)
+{
+    if ((c->memory == P2P_STORED && c->route != P2P_GATHER) ||
+        (c->memory == P2P_REFERENCE && c->route == P2P_ALL_REDUCE))
+        return "P2P_STORED needs P2P_GATHER, and P2P_ALL_REDUCE has no references";
+    if (c->start.data != NULL && (c->start.dim != shape.dim || c->start.type != shape.type))
+        return "`start` must have the size and type of the vectors";
+    if (c->of != NULL && c->of->shape.dim != shape.dim)
+        return "the collective `of` has vectors of another size";
+    if (c->flags & P2P_RELAY)
+        return c->of && c->of->route == &p2pi_route_gather && c->memory == P2P_FORGET
+                   ? NULL
+                   : "P2P_RELAY needs a gather in `of`, and no memory";
+    return c->of != NULL && c->of->references == NULL ? "the collective `of` has no references" : NULL;
+}
+
+/* A robust aggregator needs one whole vector of every sender. */
+static const char *
+wrong_use(const p2pi_part *self, const p2p_collective_config *c)
+{
+    const int other_size = c->dim > 0 && c->dim != self->setting.dim;
+
+    if (self->caller != P2PI_IN_START)
+        return "only start may open collectives";
+    if (other_size && c->basis != NULL)
+        return "a basis needs vectors of the size of the iterate";
+    if (!(c->flags & P2P_BY_RULE) || !self->comm.screening.robust || c->memory == P2P_STORED)
+        return NULL;
+    if (other_size || (c->memory == P2P_REFERENCE ? c->route != P2P_GOSSIP && c->route != P2P_GATHER
+                                                  : (c->flags & (P2P_SILENT | P2P_OPTIONAL | P2P_SUMMED)) != 0))
+        return "this collective supports only the aggregator mean";
+    return NULL;
+}
+
+static p2p_view
+shape_of(const p2pi_part *self, const p2p_collective_config *config)
+{
+    if (config->flags & P2P_NUMBER)
+        return (p2p_view){ NULL, 1, P2P_F64 };
+    return (p2p_view){ NULL, config->dim > 0 ? config->dim : self->setting.dim, self->setting.type };
+}
+
+static p2p_status
+check_config(const p2pi_part *self, const p2p_collective_config *config, unsigned traits)
+{
+    const char *rule;
+
+    if ((rule = wrong_flags(config, traits)) || (rule = wrong_memory(config, shape_of(self, config))) ||
+        (rule = wrong_tags(self, config)) || (rule = wrong_use(self, config)))
+        return p2p_fail(P2P_EINVAL, "method \"%s\": p2p_open: %s", self->setting.method, rule);
+    return P2P_OK;
+}
+
+/* ---- opening */
+
+static const p2pi_route *
+route_of(const p2p_collective_config *config)
+{
+    static const p2pi_route *const routes[] = { [P2P_GOSSIP] = &p2pi_route_gossip,
+                                                [P2P_GATHER] = &p2pi_route_gather,
+                                                [P2P_BROADCAST] = &p2pi_route_broadcast,
+                                                [P2P_ALL_REDUCE] = &p2pi_route_reduce,
+                                                [P2P_TREE] = &p2pi_route_tree };
+
+    return config->flags & P2P_SUMMED ? &p2pi_route_summed : routes[config->route];
+}
+
+static p2p_status
+scale_compressor(p2pi_part *self)
+{
+    char spec[P2PI_SPEC_MAX + 8];
+    p2p_compressor *scaled;
+    unsigned traits;
+    p2p_status st = p2pi_compressor_traits_of(self->configured, &traits);
+
+    if (st != P2P_OK || (traits & P2PI_SCALES)) /* a part gets the scaled compressor of the whole vector */
+        return st;
+    snprintf(spec, sizeof spec, "scaled(%s)", self->configured);
+    if ((st = p2pi_comm_compressor(&self->comm, spec, 0, &scaled)) == P2P_OK)
+        self->compressor = p2p_compressor_spec(scaled);
+    return st;
+}
+
+/* A spec of the method may contain that of the swarm. */
+static p2p_status
+note_uses(p2pi_part *self, const p2p_collective *c, const p2p_collective_config *config)
+{
+    self->uses |= c->stream > 0 && strstr(config->compressor, self->compressor) != NULL ? P2PI_USES_COMPRESSOR : 0;
+    self->uses |= config->flags & P2P_BY_RULE ? P2PI_USES_RULE : 0;
+    self->uses |= config->flags & P2P_SUMMED ? P2PI_USES_SUMS : 0;
+    self->uses |= config->flags & P2P_OWN_RANGE ? P2PI_USES_RANGE : 0;
+    self->uses |= config->route == P2P_GOSSIP ? P2PI_USES_GOSSIP : P2PI_USES_ROOT;
+    if (self->chosen != NULL || (c->route != &p2pi_route_gather && c->route != &p2pi_route_reduce))
+        return P2P_OK;
+    self->chosen = p2pi_arena_take(self->comm.arena, self->setting.nodes);
+    self->drawn = p2pi_arena_array(self->comm.arena, self->setting.nodes, sizeof *self->drawn);
+    return self->chosen != NULL && self->drawn != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+static p2p_collective *
+new_collective(p2pi_part *self, const p2pi_route *route, const p2p_collective_config *config, int compresses)
+{
+    p2p_collective *c = p2pi_arena_take(self->comm.arena, sizeof *c);
+    unsigned stream = 1;
+
+    if (c == NULL)
+        return NULL;
+    for (const p2p_collective *other = self->collectives; other != NULL; other = other->next)
+        stream += other->stream > 0;
+    *c = (p2p_collective){ .next = self->collectives, .route = route, .comm = &self->comm, .hops = 1 };
+    c->shape = shape_of(self, config);
+    c->flags = config->flags;
+    c->stream = config->stream == 0 && compresses ? stream : config->stream;
+    c->memory = config->memory;
+    c->rate = config->rate;
+    c->gain = config->gain;
+    c->agreed_rate = config->agreed_rate;
+    return c;
+}
+
+static p2p_status
+open_collective(p2pi_part *self, const p2p_collective_config *config, int compresses, p2p_collective **out)
+{
+    const p2pi_route *route = route_of(config);
+    p2p_status st = route->fits != NULL ? route->fits(&self->comm, config) : P2P_OK;
+    p2p_collective *c;
+
+    if (self->comm.patient && config->route == P2P_GOSSIP && config->memory == P2P_REFERENCE)
+        route = &p2pi_route_patient_gossip;
+    if (st != P2P_OK)
+        return st;
+    if ((c = new_collective(self, route, config, compresses)) == NULL)
+        return P2P_ENOMEM;
+    if ((st = route->open(c, config)) != P2P_OK || (st = p2pi_filter_open(c)) != P2P_OK ||
+        (st = p2pi_pool_reserve(self->comm.pool, c->shape.dim * p2p_dtype_size(c->shape.type))) != P2P_OK)
+        return st;
+    c->used = c->transfers;
+    *out = self->collectives = c;
+    return note_uses(self, c, config);
+}
+
+/* The compressor of the swarm counts as compressing, even if it is identity. */
+p2p_status
+p2p_open(p2p_context *m, p2p_collective **out, const p2p_collective_config *given)
+{
+    const size_t size = given->size > 0 ? given->size : offsetof(p2p_collective_config, power) + sizeof given->power;
+    p2pi_part *self = p2pi_part_of(m);
+    p2p_collective_config config = { 0 };
+    unsigned traits = 0;
+    p2p_status st;
+
+    memcpy(&config, given, size < sizeof config ? size : sizeof config);
+    *out = NULL;
+    if (config.compressor != NULL && config.compressor[0] != '\0' &&
+        (st = p2pi_compressor_traits_of(config.compressor, &traits)) != P2P_OK)
+        return st;
+    if ((st = check_config(self, &config, traits)) != P2P_OK ||
+        ((config.flags & P2P_SCALED) && (st = scale_compressor(self)) != P2P_OK))
+        return st;
+    if (config.compressor == NULL || config.compressor[0] == '\0')
+        config.compressor = self->compressor;
+    return open_collective(self, &config, config.compressor == self->compressor || !(traits & P2PI_IDENTITY), out);
+}

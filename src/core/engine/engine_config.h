@@ -1,0 +1,47 @@
+/* The configuration of an engine (engine.h). */
+#ifndef P2PI_ENGINE_CONFIG_H
+#define P2PI_ENGINE_CONFIG_H
+
+#include "core/collective/named_state.h"
+#include "core/collective/pool.h"
+
+#include <p2popt/filter.h>
+#include <p2popt/method.h>
+#include <p2popt/topology.h>
+#include <p2popt/unstable/topology_details.h>
+
+/** A chunk stays in the cache between the passes of a method, and its header costs nothing. */
+enum { P2PI_CHUNK_BYTES = 1 << 20 };
+/** The budget of config.window. It decides the hops, so the handshake compares it. */
+enum { P2PI_WINDOW_BYTES = 128 << 20 };
+
+/** Objects are borrowed until the engine is destroyed. Specs and `start` are copied. */
+typedef struct {
+    size_t rank;
+    uint64_t seed;
+    const p2p_topology *topology;
+    const p2p_topology_figures *figures; /* NULL: step and gossip must not be auto */
+    p2p_problem *problem;
+    const p2p_method *table;         /* of `method` */
+    const char *method, *aggregator; /* specs; aggregator NULL: mean */
+    const char *compressor;          /* spec; NULL or "auto": the swarm names none */
+    const char *channel;             /* spec; NULL: none */
+    p2p_batch batch;
+    double smoothness, convexity; /* agreed over the swarm; 0: unknown */
+    const double *weights;        /* of all nodes, for the aggregator of a root; NULL: equal */
+    size_t few_owners;            /* round 0: a root refuses an entry that at most this many vectors have */
+    double gradient_factor;       /* multiplies each gradient; 0: none */
+    p2p_view start;               /* x_0; no data: that of the problem */
+    p2p_vec gradient;             /* the driver computes gradients into it; no data: the engine uses the problem */
+    int timed;                    /* 1: measure the seconds in gradients */
+    int paced;                    /* 1: the driver ends the local steps of a round (p2pi_engine_end_step) */
+    int patient;                  /* 1: the driver may close a hop without late neighbours */
+    p2pi_pool *pool;              /* shared by engines on one thread; NULL: the engine has its own */
+    const p2p_filter *filter;     /* NULL: none */
+    size_t part;                  /* minimum bytes of a part of whole layers (part.h); 0: no such parts */
+    size_t chunk;                 /* without `part`: bytes of a chunk (chunks.h); 0: no chunks */
+    size_t window;  /* bytes of the messages of chunks that a node holds at once (windows.h); 0: no limit */
+    size_t threads; /* that work on parts, with the calling one; 0, or with a filter: 1 */
+} p2pi_engine_config;
+
+#endif

@@ -1,0 +1,166 @@
+/* Edges that fail and are restored, and the state for checkpoints, in all parts of an engine. */
+#include "core/engine/engine_state.h"
+
+#include "core/base/assertion.h"
+#include "core/collective/held_duals.h"
+#include "core/collective/resync.h"
+
+static p2pi_comm *
+comm_of(const p2pi_engine *self, size_t part)
+{
+    return &self->parts.at[part]->comm;
+}
+
+void
+p2pi_engine_drop(p2pi_engine *self, size_t neighbour)
+{
+    for (size_t i = 0; i < self->parts.count; i++)
+        p2pi_resync_drop(comm_of(self, i), neighbour);
+}
+
+void
+p2pi_engine_release(p2pi_engine *self, size_t neighbour)
+{
+    for (size_t i = 0; i < self->parts.count; i++)
+        p2pi_hold_release(comm_of(self, i), neighbour);
+}
+
+void
+p2pi_engine_hold(p2pi_engine *self, uint32_t round, uint32_t rounds)
+{
+    for (size_t i = 0; i < self->parts.count; i++)
+        p2pi_hold_review(comm_of(self, i), round, rounds);
+}
+
+void
+p2pi_engine_join(p2pi_engine *self)
+{
+    P2PI_ASSERT(!self->at.has_run);
+    for (size_t i = 0; i < self->parts.count; i++)
+        p2pi_resync_join(comm_of(self, i));
+}
+
+int
+p2pi_engine_refused(const p2pi_engine *self, size_t neighbour)
+{
+    int refused = 0;
+
+    for (size_t i = 0; i < self->parts.count; i++)
+        refused |= comm_of(self, i)->group.member[neighbour].refused;
+    return refused;
+}
+
+void
+p2pi_engine_changed(p2pi_engine *self, int down)
+{
+    for (size_t i = 0; i < self->parts.count; i++) {
+        comm_of(self, i)->group.changed = 1;
+        comm_of(self, i)->group.down = down;
+    }
+}
+
+void
+p2pi_engine_weigh_regulariser(p2pi_engine *self, double weight)
+{
+    for (size_t i = 0; i < self->parts.count; i++)
+        self->parts.at[i]->prox_weight = weight;
+}
+
+/* A robust aggregator needs the vector of the root, which is the only one that it can trust. */
+void
+p2pi_engine_abstain(p2pi_engine *self)
+{
+    for (size_t i = 0; i < self->parts.count && !comm_of(self, i)->screening.robust; i++)
+        comm_of(self, i)->group.abstains = 1;
+}
+
+void
+p2pi_engine_shared_export(const p2pi_engine *self, size_t neighbour, uint8_t *out)
+{
+    for (size_t i = 0; i < self->parts.count; i++)
+        out += p2pi_resync_export(comm_of(self, i), neighbour, out);
+}
+
+static size_t
+shared_bytes(const p2pi_engine *self, size_t part)
+{
+    return p2pi_resync_export(comm_of(self, part), 0, NULL);
+}
+
+static p2p_status
+check_shared(const p2pi_engine *self, const uint8_t *bytes, size_t len)
+{
+    p2p_status st = P2P_OK;
+
+    if (len != self->traits.shared)
+        return p2p_fail(P2P_EPROTO, "shared state: %zu bytes, expected %zu", len, self->traits.shared);
+    for (size_t i = 0; i < self->parts.count && st == P2P_OK; bytes += shared_bytes(self, i++))
+        st = p2pi_resync_check(comm_of(self, i), bytes);
+    return st;
+}
+
+p2p_status
+p2pi_engine_restore(p2pi_engine *self, size_t neighbour, const uint8_t *bytes, size_t len)
+{
+    const p2p_status st = check_shared(self, bytes, len);
+
+    for (size_t i = 0; i < self->parts.count && st == P2P_OK; bytes += shared_bytes(self, i++))
+        p2pi_resync_restore(comm_of(self, i), neighbour, bytes);
+    return st;
+}
+
+p2p_status
+p2pi_engine_follow(p2pi_engine *self, const uint8_t *bytes, size_t len)
+{
+    const p2p_status st = check_shared(self, bytes, len);
+
+    for (size_t i = 0; i < self->parts.count && st == P2P_OK; bytes += shared_bytes(self, i++))
+        p2pi_resync_follow(comm_of(self, i), bytes);
+    return st;
+}
+
+p2p_vec
+p2pi_engine_root_model(const p2pi_engine *self)
+{
+    const p2pi_comm *comm = comm_of(self, 0);
+
+    return comm->x->kind == P2PI_STATE_COMMON && comm->group.graph == P2PI_COMPLETE && comm->screening.robust
+               ? self->x
+               : (p2p_vec){ 0 };
+}
+
+/* Some methods send before their first gradient. A summed collective updates its error only in its last hop. */
+static int
+has_changed_state(const p2pi_part *part)
+{
+    for (const p2p_collective *c = part->active; c != NULL; c = c->next_active)
+        if (c->memory == P2P_ERROR && !(c->flags & P2P_SUMMED))
+            return 1;
+    for (const p2pi_transfer *t = part->comm.hop.opened; t != NULL; t = t->next)
+        if (t->out != NULL && t->compressor != NULL &&
+            (p2p_compressor_constants_of(t->compressor)->traits & P2P_STATEFUL))
+            return 1;
+    return part->rescaled;
+}
+
+int
+p2pi_engine_can_repeat(const p2pi_engine *self)
+{
+    for (size_t i = 0; i < self->parts.count; i++)
+        if (has_changed_state(self->parts.at[i]))
+            return 0;
+    return self->at.stage == 0;
+}
+
+p2p_status
+p2pi_engine_memory(p2pi_engine *self, p2pi_memory_fn *visit, void *user)
+{
+    p2pi_movement *m = &self->movement;
+    p2p_status st = P2P_OK;
+
+    for (size_t i = 0; i < self->parts.count && st == P2P_OK; i++)
+        st = p2pi_comm_memory(comm_of(self, i), visit, user);
+    if (st != P2P_OK || (st = visit(user, "movement.smallest", &m->smallest, sizeof m->smallest)) != P2P_OK)
+        return st;
+    return self->deferred ? visit(user, "initialised", &self->initialised, sizeof self->initialised) : P2P_OK;
+}

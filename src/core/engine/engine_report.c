@@ -1,0 +1,165 @@
+/* Numbers and texts about an engine. */
+#include "core/engine/engine_state.h"
+
+#include "core/base/crc32.h"
+#include "core/base/fail.h"
+#include "core/base/spec.h"
+#include "core/base/text.h"
+#include "core/collective/gossip/gossip_route.h"
+#include "core/problem/evaluation.h"
+
+#include <math.h>
+#include <string.h>
+
+const p2pi_engine_traits *
+p2pi_engine_traits_of(const p2pi_engine *self)
+{
+    return &self->traits;
+}
+
+p2p_view
+p2pi_engine_iterate(const p2pi_engine *self)
+{
+    return p2p_view_of(self->x);
+}
+
+p2p_conclusion
+p2pi_engine_conclusion(const p2pi_engine *self)
+{
+    const p2pi_part *part = p2pi_first_part(self);
+    p2p_conclusion out = { .bound = NAN, .value = NAN };
+
+    if (part->method->conclude != NULL)
+        part->method->conclude(part->options, &out);
+    return out;
+}
+
+/* With a robust aggregator, there is only one part. */
+size_t
+p2pi_engine_shares(const p2pi_engine *self, const p2p_site_share **shares)
+{
+    p2pi_share_tally *tally = p2pi_first_part(self)->comm.screening.tally;
+
+    *shares = NULL;
+    return tally != NULL ? p2pi_share_tally_means(tally, shares) : 0;
+}
+
+p2p_view
+p2pi_engine_personal(const p2pi_engine *self)
+{
+    return self->parts.count == 1 ? p2p_view_of(self->parts.at[0]->context.personal) : p2p_nothing;
+}
+
+/* Each part sends a piece of every vector. */
+p2pi_counts
+p2pi_engine_counts(const p2pi_engine *self)
+{
+    p2pi_counts sum = { .vectors = p2pi_first_part(self)->comm.hop.counts.vectors,
+                        .computing = self->gradients.seconds };
+
+    for (size_t i = 0; i < self->parts.count; i++) {
+        const p2pi_counts *c = &self->parts.at[i]->comm.hop.counts;
+
+        sum.bits += c->bits;
+        sum.bits_nominal += c->bits_nominal;
+        sum.overloads += c->overloads;
+    }
+    return sum;
+}
+
+/* The current window stands for the whole vector, because the messages of the others do not exist. */
+double
+p2pi_engine_disagreement(const p2pi_engine *self)
+{
+    double sum = 0;
+    size_t count = 0, entries = 0;
+
+    for (size_t i = self->at.first; i < self->at.end; i++)
+        entries += self->parts.at[i]->context.x.dim;
+    for (size_t j = 0; j < p2pi_first_part(self)->comm.group.degree; j++) {
+        double square = 0;
+
+        for (size_t i = self->at.first; i < self->at.end; i++)
+            square += p2pi_squared_distance(&self->parts.at[i]->comm, j);
+        if (isnan(square))
+            continue;
+        sum += square * ((double)self->x.dim / (double)entries);
+        count++;
+    }
+    return count > 0 ? sqrt(sum / (double)count) : NAN;
+}
+
+static void
+print_parameters(const p2pi_engine *self, char *text, size_t cap)
+{
+    const p2pi_part *first = p2pi_first_part(self);
+
+    p2pi_spec_format(&first->method->entry, first->options, text, cap);
+    if (self->parts.scaled != NULL)
+        p2pi_text_append(text, cap, " over %s", self->parts.scaled);
+}
+
+/* Each option may get another number later. */
+p2p_status
+p2pi_engine_reserve_parameters(p2pi_engine *self)
+{
+    enum { LONGEST = 640, NUMBER = 26 };
+    char text[LONGEST];
+    size_t size;
+
+    print_parameters(self, text, sizeof text);
+    size = strlen(text) + 1;
+    for (const p2p_option *o = p2pi_first_part(self)->method->entry.options; o != NULL && o->key != NULL; o++)
+        size += strlen(o->key) + NUMBER;
+    self->parameters_size = size < LONGEST ? size : LONGEST;
+    self->parameters = p2pi_arena_take(self->arena, self->parameters_size);
+    return self->parameters != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+const char *
+p2pi_engine_parameters(const p2pi_engine *self)
+{
+    const p2pi_part *first = p2pi_first_part(self);
+    const uint32_t sum = p2pi_crc32(0, first->options, first->method->entry.param_size);
+
+    if (self->parameters[0] == '\0' || sum != self->printed)
+        print_parameters(self, self->parameters, self->parameters_size);
+    ((p2pi_engine *)self)->printed = sum;
+    return self->parameters;
+}
+
+const p2p_method_options *
+p2pi_engine_options(const p2pi_engine *self)
+{
+    return p2pi_first_part(self)->options;
+}
+
+const char *
+p2pi_engine_warning(p2pi_engine *self)
+{
+    static _Thread_local char read[P2PI_WARNING_MAX];
+    char *unread = p2pi_first_part(self)->warning;
+
+    if (unread[0] == '\0')
+        return NULL;
+    memcpy(read, unread, sizeof read);
+    unread[0] = '\0';
+    return read;
+}
+
+p2p_status
+p2pi_engine_explain(const p2pi_engine *self, p2p_status st)
+{
+    if (st != P2P_EDIVERGED || self->traits.concludes ||
+        self->traits.explores) /* such a method names the cause itself */
+        return st;
+    /* If the gradient is the cause, this message names the entry. */
+    if (self->gradients.unchecked && p2pi_problem_check_grad(self->gradients.problem, p2pi_engine_iterate(self),
+                                                             p2p_view_of(self->gradients.g)) == P2P_EUSER)
+        return P2P_EUSER;
+    return p2pi_fail_context(
+        st, "diverged in round %u with %s%s", (unsigned)self->at.round, p2pi_engine_parameters(self),
+        p2pi_first_part(self)->context.step > 0 || !(p2pi_first_part(self)->uses & P2PI_USES_ROOT)
+            ? "; smaller steps or less gossip may help"
+            : "");
+}

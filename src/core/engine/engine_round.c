@@ -1,0 +1,422 @@
+/* The life of a round. Each action does some work, chooses the next action, and may have a task for the driver. */
+#include "core/engine/engine_state.h"
+
+#include "core/base/assertion.h"
+#include "core/base/fail.h"
+#include "core/engine/method_options.h"
+#include "core/engine/windows.h"
+
+#include <sys/param.h>
+
+enum { PLACED_LEAST = 4096 }; /* bytes; the copy of a shorter message costs nothing */
+
+/* Run a job on the parts first .. end - 1. */
+static p2p_status
+for_parts(p2pi_engine *self, p2pi_job_fn *job, size_t first, size_t end)
+{
+    p2p_status st = P2P_OK;
+
+    for (size_t i = first; i < end && st == P2P_OK; i += self->threads)
+        st = p2pi_workers_run(self->workers, job, self->parts.at + i, MIN(self->threads, end - i));
+    return st;
+}
+
+static p2p_status
+ask_gradient(p2pi_engine *self, p2pi_point_fn *point, p2pi_task *task)
+{
+    const p2p_status st = p2pi_gradients_ask(&self->gradients, &self->parts, point, &task->x);
+
+    task->draw = p2pi_first_part(self)->context.draw;
+    if (task->x.data != NULL)
+        task->kind = P2PI_TASK_GRADIENT;
+    return st;
+}
+
+/* All parts of a window are in the same hop. */
+static const p2pi_part *
+first_of_window(const p2pi_engine *self)
+{
+    return self->parts.at[self->at.first];
+}
+
+static void
+open_window(p2pi_engine *self, size_t first)
+{
+    P2PI_ASSERT(first < self->parts.count);
+    self->at.first = first;
+    self->at.end = p2pi_window_end(&self->parts, first);
+}
+
+/* ---- before the stages */
+
+static p2p_status
+run_agreed(p2pi_part *part)
+{
+    return part->method->agreed != NULL ? P2PI_CALLBACK(part->method->agreed(part->options, &part->context)) : P2P_OK;
+}
+
+static p2p_status
+settle(p2pi_engine *self)
+{
+    if (self->settled)
+        return P2P_OK;
+    self->settled = 1;
+    return for_parts(self, run_agreed, 0, self->parts.count);
+}
+
+void
+p2pi_engine_round(p2pi_engine *self, uint32_t round)
+{
+    self->at.round = round;
+    self->at.action = self->initialised ? P2PI_BEGIN_ROUND : P2PI_ASK_INITIAL;
+}
+
+static p2p_status
+ask_initial(p2pi_engine *self, p2pi_task *task)
+{
+    self->at.action = P2PI_RUN_INITIAL;
+    return ask_gradient(self, p2pi_first_part(self)->method->initial_point, task);
+}
+
+void
+p2pi_engine_run_initial(p2pi_engine *self)
+{
+    for (size_t i = 0; i < self->parts.count; i++) {
+        p2pi_part *part = self->parts.at[i];
+
+        part->context.again = 0;
+        if (part->method->initial != NULL)
+            part->method->initial(part->options, &part->context);
+    }
+    self->initialised = !p2pi_first_part(self)->context.again;
+}
+
+static p2p_status
+begin_round(p2pi_engine *self)
+{
+    const uint32_t round = self->at.round;
+    const p2p_status st = settle(self);
+
+    P2PI_ASSERT(self->initialised && self->settled);
+    for (size_t i = 0; i < self->parts.count; i++) {
+        p2pi_part *part = self->parts.at[i];
+
+        p2pi_options_round(part, round, self->at.has_run && part->context.round + 1 == round);
+        p2pi_group_round(&part->comm.group, round);
+        part->comm.hop.number = 0;
+    }
+    if (p2p_is_auto(p2pi_first_part(self)->context.step) ||
+        self->traits.explores) /* measured steps may grow by any factor */
+        self->movement.scale = 0;
+    p2pi_movement_begin(&self->movement, round, p2p_view_of(self->x));
+    self->at = (p2pi_position){ .action = P2PI_BEGIN_STAGE, .round = round, .has_run = 1 };
+    open_window(self, 0);
+    return st;
+}
+
+/* ---- sending */
+
+static void
+begin_hop(p2pi_position *at)
+{
+    at->action = P2PI_ENCODE;
+    at->encoded = at->first;
+    at->part = at->first;
+    at->closed = at->first;
+    at->message = 0;
+    at->handed = 0;
+}
+
+static p2p_status
+begin_stage(p2pi_engine *self, p2pi_task *task)
+{
+    const p2pi_part *first = p2pi_first_part(self);
+
+    P2PI_ASSERT(self->at.first == 0); /* all windows have completed the stage before */
+    if (self->at.stage >= first->method->stage_count * first->passes) {
+        self->at.action = P2PI_ROUND_OVER;
+        return p2pi_movement_end(&self->movement, p2p_view_of(self->x));
+    }
+    for (size_t i = 0; i < self->parts.count; i++)
+        p2pi_stage_begin(self->parts.at[i], self->at.stage);
+    begin_hop(&self->at);
+    if (first->paced && first->stage == first->method->stages)
+        self->at.action = P2PI_LOCAL_STEP;
+    return ask_gradient(self, first->stage->send_point, task);
+}
+
+int
+p2pi_engine_in_step(const p2pi_engine *self)
+{
+    return self->at.action == P2PI_LOCAL_STEP;
+}
+
+void
+p2pi_engine_end_step(p2pi_engine *self, p2p_local_step step)
+{
+    for (size_t i = 0; i < self->parts.count; i++) {
+        p2pi_part *part = self->parts.at[i];
+
+        P2PI_ASSERT(self->at.action == P2PI_LOCAL_STEP);
+        part->local_step = step;
+        part->passes = part->context.pass + (step.last ? 1 : 2);
+    }
+    self->at.action = P2PI_ENCODE;
+}
+
+/* Each thread encodes one part, and these parts travel while the next ones are encoded. A filter waits for all parts. */
+static p2p_status
+encode(p2pi_engine *self)
+{
+    const p2pi_part *first = first_of_window(self);
+    p2pi_part *const *next = self->parts.at + self->at.encoded;
+    const size_t left = self->at.end - self->at.encoded;
+    size_t count = 1;
+
+    P2PI_ASSERT(self->at.first <= self->at.encoded && self->at.encoded < self->at.end);
+    P2PI_ASSERT(p2pi_gradients_cover(&self->gradients, next[0]));
+    while (count < left && count < self->threads && p2pi_gradients_cover(&self->gradients, next[count]))
+        count++;
+    self->at.encoded += count;
+    if (first->comm.filter == NULL)
+        self->at.action = P2PI_HAND_OUT;
+    else
+        self->at.action = count < left ? P2PI_ENCODE : P2PI_FILTER;
+    return p2pi_workers_run(self->workers, first->hop == 0 ? p2pi_stage_send : p2pi_stage_next_hop, next, count);
+}
+
+static void
+describe_message(p2pi_engine *self, const p2pi_transfer *t, p2pi_task *task)
+{
+    const p2pi_group *g = t->group;
+
+    P2PI_ASSERT(self->at.handed < self->traits.messages); /* the queues of the neighbours rely on this */
+    task->kind = P2PI_TASK_SEND;
+    task->number = self->at.handed++;
+    task->message = t->message[g->degree];
+    task->late = self->late;
+    for (size_t j = 0; j < g->degree; j++) {
+        self->each[j] = p2pi_group_sends(g, j) ? p2pi_transfer_told(t, j) : (p2pi_message){ 0 };
+        if (self->each[j].bytes != task->message.bytes)
+            task->each = self->each;
+        if (self->late != NULL)
+            self->late[j] = g->member[j].late;
+    }
+}
+
+/* The gradient for `receive` is computed while the messages of the first hop travel. */
+static p2p_status
+hand_out(p2pi_engine *self, p2pi_task *task)
+{
+    const p2pi_part *first = p2pi_first_part(self);
+    p2pi_position *at = &self->at;
+
+    P2PI_ASSERT(at->part <= at->encoded && at->encoded <= at->end);
+    for (; at->part < at->encoded; at->part++, at->message = 0)
+        if (at->message < self->parts.at[at->part]->comm.hop.count) {
+            describe_message(self, self->parts.at[at->part]->comm.hop.sent[at->message++], task);
+            task->more = at->message < self->parts.at[at->part]->comm.hop.count || at->part + 1 < at->end;
+            return P2P_OK;
+        }
+    at->action = at->encoded < at->end ? P2PI_ENCODE : P2PI_LISTEN;
+    return at->action == P2PI_LISTEN && at->first == 0 && first->hop == 0
+               ? ask_gradient(self, first->stage->receive_point, task)
+               : P2P_OK;
+}
+
+/* A compressor that has once filled its bound will probably do so again. */
+static int
+is_worth_placing(const p2pi_transfer *t)
+{
+    return t->bound >= PLACED_LEAST && !(t->flags & (P2PI_LOCAL | P2PI_RECEIVED)) &&
+           (t->plain || t->placed != NULL || t->message[t->group->degree].len == t->bound);
+}
+
+void
+p2pi_engine_place(p2pi_engine *self, p2pi_place_fn *provide, void *user)
+{
+    size_t place = 0;
+
+    for (size_t i = 0; i < self->parts.count; i++)
+        for (p2pi_transfer *t = self->parts.at[i]->comm.hop.opened; t != NULL; t = t->next, place++)
+            if (is_worth_placing(t))
+                t->placed = provide(user, place, i >= self->at.first && i < self->at.end ? t->bound : 0);
+}
+
+/* ---- receiving */
+
+p2p_status
+p2pi_engine_hear(p2pi_engine *self, size_t neighbour, uint32_t number, p2pi_message message)
+{
+    size_t left = number;
+
+    P2PI_ASSERT(self->at.action == P2PI_LISTEN);
+    for (size_t i = self->at.first; i < self->at.end; left -= self->parts.at[i++]->comm.hop.count)
+        if (left < self->parts.at[i]->comm.hop.count)
+            return p2pi_hop_hear(&self->parts.at[i]->comm.hop, neighbour, left, message);
+    return p2p_fail(P2P_EPROTO, "message %u of a hop that has %zu", number, self->at.handed);
+}
+
+/* Returns 1 if the open parts before `end` have all messages of the member. */
+static int
+has_all(const p2pi_engine *self, size_t member, size_t end)
+{
+    int all = p2pi_first_part(self)->comm.group.member[member].alive;
+
+    for (size_t i = self->at.closed; i < end && all; i++)
+        all = p2pi_hop_has_all(&self->parts.at[i]->comm.hop, member);
+    return all;
+}
+
+static void
+note_heard(p2pi_engine *self, size_t member, size_t end)
+{
+    const p2pi_group *g = &p2pi_first_part(self)->comm.group;
+    const int all = has_all(self, member, end), is_missing = !all && g->member[member].alive;
+    const int patient = p2pi_first_part(self)->comm.patient;
+
+    if (is_missing && g->tracked && !patient)
+        p2pi_engine_drop(self, member);
+    for (size_t i = self->at.closed; i < end; i++) {
+        p2pi_group *group = &self->parts.at[i]->comm.group;
+
+        group->member[member].heard = all && p2pi_group_hears(group, member);
+        group->member[member].late = is_missing && patient;
+        group->member[member].fresh = 0;
+    }
+}
+
+static p2p_status
+close_parts(p2pi_engine *self, size_t end)
+{
+    const size_t first = self->at.closed;
+
+    P2PI_ASSERT(self->at.first <= first && first < end && end <= self->at.end); /* each part is closed once */
+    for (size_t j = 0; self->at.handed > 0 && j <= p2pi_first_part(self)->comm.group.degree; j++)
+        note_heard(self, j, end);
+    self->at.closed = end;
+    return for_parts(self, p2pi_stage_close, first, end);
+}
+
+/* Each thread gets one part. The last part, and all parts after a failure, wait for the end of the hop. */
+p2p_status
+p2pi_engine_mix(p2pi_engine *self)
+{
+    p2p_status st = P2P_OK;
+
+    P2PI_ASSERT(self->at.action == P2PI_LISTEN);
+    for (size_t end; st == P2P_OK && (end = self->at.closed + self->threads) < self->at.end;) {
+        for (size_t j = 0; j < p2pi_first_part(self)->comm.group.degree; j++)
+            if (!has_all(self, j, end))
+                return P2P_OK;
+        st = close_parts(self, end);
+    }
+    return p2pi_engine_explain(self, st);
+}
+
+static p2p_status
+close_hop(p2pi_engine *self)
+{
+    const p2pi_part *first = first_of_window(self);
+    const p2p_status st = close_parts(self, self->at.end);
+    const int complete = first->hop >= first->hops;
+
+    for (size_t i = 0; i < self->parts.count; i++)
+        self->parts.at[i]->comm.hop.number += self->at.handed > 0;
+    if (complete) {
+        p2pi_window_close(&self->parts, self->at.first, self->at.end);
+        open_window(self, self->at.end % self->parts.count);
+    }
+    begin_hop(&self->at);
+    if (complete && self->at.first == 0) {
+        self->at.stage++;
+        self->at.action = P2PI_BEGIN_STAGE;
+    }
+    return st;
+}
+
+p2p_status
+p2pi_engine_close(p2pi_engine *self)
+{
+    P2PI_ASSERT(self->at.action == P2PI_LISTEN);
+    return p2pi_engine_explain(self, close_hop(self));
+}
+
+static p2p_status
+await_messages(p2pi_engine *self, p2pi_task *task)
+{
+    P2PI_ASSERT(self->at.encoded == self->at.end && self->at.part == self->at.end); /* all messages have left */
+    if (self->at.handed == 0)
+        return close_hop(self);
+    task->kind = P2PI_TASK_LISTEN;
+    task->number = self->at.handed;
+    return P2P_OK;
+}
+
+/* ---- tasks */
+
+void
+p2pi_engine_gradient(p2pi_engine *self, size_t layer)
+{
+    p2pi_gradients_report(&self->gradients, layer);
+}
+
+bool
+p2pi_engine_explores(const p2pi_engine *self)
+{
+    return p2pi_first_part(self)->context.explores != 0;
+}
+
+int
+p2pi_engine_ready(const p2pi_engine *self)
+{
+    const p2pi_comm *comm = &first_of_window(self)->comm;
+
+    if (self->at.action == P2PI_ENCODE)
+        return p2pi_gradients_cover(&self->gradients, self->parts.at[self->at.encoded]);
+    if (self->at.action == P2PI_FILTER && comm->filter->ready != NULL && comm->hop.count > 0)
+        return comm->filter->ready(comm->filter->user, self->at.round, (uint32_t)comm->hop.number);
+    return self->at.action == P2PI_HAND_OUT || self->gradients.pending == 0;
+}
+
+static p2p_status
+act(p2pi_engine *self, p2pi_task *task)
+{
+    switch (self->at.action) {
+    case P2PI_ASK_INITIAL:
+        return ask_initial(self, task);
+    case P2PI_RUN_INITIAL:
+        p2pi_engine_run_initial(self);
+        p2pi_engine_round(self, self->at.round);
+        return P2P_OK;
+    case P2PI_BEGIN_ROUND:
+        return begin_round(self);
+    case P2PI_BEGIN_STAGE:
+        return begin_stage(self, task);
+    case P2PI_ENCODE:
+        return encode(self);
+    case P2PI_FILTER:
+        self->at.action = P2PI_HAND_OUT;
+        return for_parts(self, p2pi_stage_filter, self->at.first, self->at.end);
+    case P2PI_HAND_OUT:
+        return hand_out(self, task);
+    case P2PI_LISTEN:
+        return await_messages(self, task);
+    default:
+        P2PI_ASSERT(self->at.action == P2PI_ROUND_OVER);
+        task->kind = P2PI_TASK_NONE;
+        return P2P_OK;
+    }
+}
+
+p2p_status
+p2pi_engine_next(p2pi_engine *self, p2pi_task *task)
+{
+    p2p_status st = P2P_OK;
+
+    *task = (p2pi_task){ .kind = P2PI_TASK_TIME };
+    while (st == P2P_OK && task->kind == P2PI_TASK_TIME && p2pi_engine_ready(self) && !p2pi_engine_in_step(self))
+        st = act(self, task);
+    task->hop = p2pi_first_part(self)->comm.hop.number;
+    return p2pi_engine_explain(self, st);
+}

@@ -1,0 +1,205 @@
+/* An engine, from its configuration to the first round. */
+#include "core/engine/engine_state.h"
+#include "core/engine/fitting.h"
+
+#include "core/base/fail.h"
+#include "core/collective/held_duals.h"
+#include "core/collective/resync.h"
+#include "core/engine/windows.h"
+#include "core/problem/problems.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+static p2p_status
+new_vector(p2pi_engine *self, p2p_vec *out)
+{
+    *out = self->gradients.g;
+    out->data = p2pi_arena_take(self->arena, p2pi_bytes_of(*out));
+    return out->data != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+static p2p_status
+take_start(p2pi_engine *self, const p2pi_engine_config *config)
+{
+    p2p_status st = new_vector(self, &self->x);
+    size_t bad;
+
+    if (st != P2P_OK)
+        return st;
+    if (config->start.data != NULL && config->start.dim != self->x.dim)
+        return p2p_fail(P2P_EINVAL, "starting point: %zu entries, expected %zu", config->start.dim, self->x.dim);
+    if (config->start.data != NULL)
+        p2p_vec_convert(self->x, config->start);
+    else if (!p2pi_problem_starts_apart(config->problem) || (config->table->traits & P2P_METHOD_CONSENSUS))
+        st = p2p_problem_start(config->problem, self->x);
+    if (st == P2P_OK && (bad = p2p_vec_first_nonfinite(p2p_view_of(self->x))) < self->x.dim)
+        return p2p_fail(P2P_EINVAL, "starting point: entry %zu is not finite", bad);
+    return st;
+}
+
+/* ---- gradients before the first round. A program is asked for gradients only in rounds */
+
+static int
+program_computes(const p2pi_engine *self)
+{
+    return !(p2p_problem_flags(self->gradients.problem) & P2P_PROBLEM_ZERO) &&
+           (self->gradients.final != NULL || !p2pi_problem_is_built_in(self->gradients.problem));
+}
+
+/* The nodes cannot agree on a range that `initial` will choose later, nor on any range if some of them may be Byzantine. */
+static void
+make_ranges_local(p2pi_part *part)
+{
+    for (p2p_collective *c = part->collectives; c != NULL; c = c->next)
+        for (size_t i = 0; i < part->agreed_count; i++)
+            if (part->agreed[i] == c->range.first) {
+                c->range.local = 1;
+                part->agreed[i] = part->agreed[--part->agreed_count];
+            }
+}
+
+static p2p_status
+initialise(p2pi_engine *self)
+{
+    p2pi_part *first = p2pi_first_part(self);
+    p2p_status st = P2P_OK;
+    p2p_view x;
+
+    if (first->comm.screening.robust)
+        make_ranges_local(first);
+    while (!self->initialised && st == P2P_OK) {
+        if (program_computes(self) && p2pi_stage_point(first, first->method->initial_point).data != NULL) {
+            self->deferred = 1;
+            make_ranges_local(first);
+            break;
+        }
+        if ((st = p2pi_gradients_ask(&self->gradients, &self->parts, first->method->initial_point, &x)) == P2P_OK)
+            p2pi_engine_run_initial(self);
+    }
+    return st;
+}
+
+/* Without a gradient at x_0, the scale is learnt in the rounds that the farthest gradient needs to arrive. */
+static p2p_status
+watch_movement(p2pi_engine *self)
+{
+    p2pi_part *first = p2pi_first_part(self);
+    double scale = p2p_vec_norm2(p2p_view_of(self->x));
+    const p2p_vec g = self->gradients.g;
+    p2p_vec v = p2pi_slice(g, 0, p2pi_movement_sample(g.dim, first->setting.nodes));
+    p2p_status st = (v.data = p2pi_arena_take(self->arena, p2pi_bytes_of(v))) != NULL ? P2P_OK : P2P_ENOMEM;
+
+    if (st == P2P_OK && first->context.step > 0 && self->gradients.final == NULL &&
+        p2pi_problem_is_built_in(self->gradients.problem) &&
+        (st = p2p_problem_grad(self->gradients.problem, p2p_view_of(self->x), NULL, 0, g)) == P2P_OK)
+        scale = fmax(scale, first->context.step * first->gradient_factor * p2p_vec_norm2(p2p_view_of(g)));
+    p2pi_movement_start(&self->movement, v, scale);
+    if (program_computes(self) && !(first->method->traits & P2P_METHOD_AVERAGES))
+        self->movement.learning = 2 * (first->setting.diameter + 4);
+    first->agreed[first->agreed_count++] = &self->movement.scale;
+    return st;
+}
+
+/* ---- the start */
+
+static p2pi_engine_traits
+traits_of(const p2pi_parts *parts)
+{
+    const p2pi_part *first = parts->at[0];
+    const p2pi_group *g = &first->comm.group;
+    p2pi_engine_traits t = { .may_be_patient = p2pi_obstacle_to_patience(first) == NULL };
+
+    t.gossips = (first->uses & P2PI_USES_GOSSIP) != 0;
+    t.ring = g->graph == P2PI_RING;
+    t.common = first->comm.x->kind == P2PI_STATE_COMMON;
+    t.centre = g->graph == P2PI_STAR && g->rank == 0 && g->degree > (t.common ? 0 : 1);
+    t.holds = p2pi_holds_duals(&first->comm) || (first->method->traits & P2P_METHOD_LOCAL);
+    t.repeats = g->graph != P2PI_STAR && p2pi_resync_has_common(&first->comm);
+    t.needs_edges = (first->uses & P2PI_USES_ROOT) || (p2p_topology_traits(g->topology) & P2P_TOPOLOGY_DIRECTED) ||
+                    (first->method->traits & P2P_METHOD_LOCAL) || !(first->method->traits & P2P_METHOD_EXACT);
+    t.uniform = (!(first->uses & P2PI_USES_ROOT) || g->graph == P2PI_COMPLETE) && (g->sends == NULL || g->tracked);
+    t.concludes =
+        first->method->conclude != NULL && !(first->method->traits & (P2P_METHOD_LOCAL | P2P_METHOD_CHECKED));
+    t.guides_checks = (first->method->traits & P2P_METHOD_CHECKED) != 0;
+    t.explores = first->context.explores;
+    t.exact = p2pi_is_exact(first);
+    t.divided = parts->count > 1;
+    for (size_t i = 0; i < parts->count; i++) {
+        const p2pi_comm *comm = &parts->at[i]->comm;
+
+        t.messages += comm->hop.transfers;
+        t.longest = comm->hop.longest > t.longest ? comm->hop.longest : t.longest;
+        t.shared += p2pi_resync_export(comm, 0, NULL);
+    }
+    return t;
+}
+
+static p2p_status
+start_parts(p2pi_engine *self, p2pi_engine_config config)
+{
+    p2p_status st = config.pool == NULL ? p2pi_pool_new(&self->own_pool) : P2P_OK;
+
+    if (config.pool == NULL)
+        config.pool = self->own_pool;
+    if (config.threads == 0 || config.filter != NULL)
+        config.threads = 1;
+    if (st != P2P_OK ||
+        (st = p2pi_parts_init(&self->parts, &config, self->x, self->gradients.g, self->arena)) != P2P_OK)
+        return st;
+    p2pi_windows_choose(&self->parts, &config);
+    self->at.end = p2pi_window_end(&self->parts, 0);
+    self->traits = traits_of(&self->parts);
+    self->threads = config.threads < self->parts.count ? config.threads : self->parts.count;
+    return self->threads > 1 ? p2pi_workers_new(&self->workers, self->threads - 1) : P2P_OK;
+}
+
+static p2p_status
+set_up(p2pi_engine *self, const p2pi_engine_config *config)
+{
+    p2p_status st;
+
+    self->at.action = P2PI_ROUND_OVER;
+    if ((st = p2pi_arena_new(&self->arena)) != P2P_OK ||
+        (st = p2pi_gradients_init(&self->gradients, config, self->arena)) != P2P_OK ||
+        (st = take_start(self, config)) != P2P_OK || (st = start_parts(self, *config)) != P2P_OK ||
+        (st = initialise(self)) != P2P_OK)
+        return st;
+    if (config->patient &&
+        (self->late = p2pi_arena_take(self->arena, p2pi_first_part(self)->comm.group.degree)) == NULL)
+        return P2P_ENOMEM;
+    self->each = p2pi_arena_array(self->arena, p2pi_first_part(self)->comm.group.degree, sizeof *self->each);
+    return self->each != NULL && p2pi_engine_reserve_parameters(self) == P2P_OK ? watch_movement(self) : P2P_ENOMEM;
+}
+
+p2p_status
+p2pi_engine_new(p2pi_engine **out, const p2pi_engine_config *config)
+{
+    p2p_status st;
+
+    if ((*out = calloc(1, sizeof **out)) == NULL)
+        return p2pi_fail_memory("engine", sizeof **out);
+    if ((st = set_up(*out, config)) != P2P_OK)
+        p2pi_engine_destroy(out);
+    return st;
+}
+
+void
+p2pi_engine_destroy(p2pi_engine **self)
+{
+    if (*self == NULL)
+        return;
+    p2pi_workers_destroy(&(*self)->workers);
+    p2pi_parts_clear(&(*self)->parts);
+    p2pi_pool_destroy(&(*self)->own_pool);
+    p2pi_arena_destroy(&(*self)->arena);
+    free(*self);
+    *self = NULL;
+}
+
+size_t
+p2pi_engine_agreement(p2pi_engine *self, double *const **values)
+{
+    *values = p2pi_first_part(self)->agreed;
+    return p2pi_first_part(self)->agreed_count;
+}

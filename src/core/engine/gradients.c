@@ -1,0 +1,162 @@
+#include "core/engine/gradients.h"
+
+#include "core/base/clock.h"
+#include "core/engine/chunks.h"
+#include "core/problem/evaluation.h"
+
+#include <string.h>
+
+static size_t
+count_layers(const p2pi_gradients *self)
+{
+    const p2p_layer *layer;
+    size_t layers;
+
+    p2p_problem_layers(self->problem, &layers, &layer);
+    return layers;
+}
+
+static int
+has_updates(const p2pi_gradients *self)
+{
+    return (p2p_problem_flags(self->problem) & P2P_PROBLEM_UPDATES) != 0;
+}
+
+p2p_status
+p2pi_gradients_init(p2pi_gradients *self, const p2pi_engine_config *config, p2pi_arena *arena)
+{
+    const p2p_vec shape = { NULL, p2p_problem_dim(config->problem), p2p_problem_type(config->problem) };
+
+    *self = (p2pi_gradients){ config->problem, config->batch, .g = shape, .joined = shape, .timed = config->timed };
+    if ((self->samples = p2pi_arena_array(arena, self->batch.size, sizeof *self->samples)) == NULL ||
+        ((config->part > 0 || p2pi_chunk_entries(p2p_view_of(shape), config->chunk) > 0) &&
+         (self->joined.data = p2pi_arena_take(arena, p2pi_bytes_of(shape))) == NULL))
+        return P2P_ENOMEM;
+    /* If f = 0, the driver computes no gradient. */
+    if (config->gradient.data == NULL || (p2p_problem_flags(self->problem) & P2P_PROBLEM_ZERO))
+        return (self->g.data = p2pi_arena_take(arena, p2pi_bytes_of(shape))) != NULL ? P2P_OK : P2P_ENOMEM;
+    self->g = config->gradient;
+    return (self->final = p2pi_arena_take(arena, count_layers(self))) != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+static size_t
+offset_of(const p2pi_gradients *self, const p2pi_part *part)
+{
+    return (size_t)((char *)part->context.g.data - (char *)self->g.data) / p2p_dtype_size(self->g.type);
+}
+
+/*
+ * The last part begins the vectors. Usually all points are the iterate, which needs no copy. A driver with updates
+ * keeps the point in g, so it needs no other vector.
+ */
+static p2p_status
+join_points(const p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *point, p2p_view *x)
+{
+    const p2p_vec joined = self->final != NULL && has_updates(self) ? self->g : self->joined;
+    p2p_vec whole = { parts->at[parts->count - 1]->context.x.data, self->g.dim, self->g.type };
+
+    *x = p2p_nothing;
+    for (size_t i = 0; i < parts->count; i++) {
+        p2pi_part *part = parts->at[i];
+
+        *x = p2pi_stage_point(part, point);
+        if (part->mistake != NULL)
+            return p2pi_part_status(part, P2P_OK);
+        if (x->data == NULL || parts->count == 1)
+            continue;
+        if (whole.data != joined.data && x->data != part->context.x.data) {
+            if (i > 0)
+                p2p_vec_copy(joined, p2p_view_of(whole));
+            whole = joined;
+        }
+        if (whole.data == joined.data)
+            p2p_vec_copy(p2pi_slice(whole, offset_of(self, part), x->dim), *x);
+        *x = p2p_view_of(whole);
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+compute(p2pi_gradients *self, const p2p_context *m, p2p_view x)
+{
+    const double begun = self->timed ? p2pi_clock() : 0;
+    const size_t *samples = m->sample_count > 0 ? m->samples : self->samples;
+    size_t count = m->sample_count;
+    p2p_status st = P2P_OK;
+
+    if (count == 0 && self->batch.size > 0 && m->draw != P2P_ALL_SAMPLES)
+        st = p2p_problem_batch(self->problem, &self->batch, m->setting->seed, (uint32_t)m->setting->rank, m->draw,
+                               self->samples, &count);
+    if (st == P2P_OK)
+        st = p2pi_problem_unchecked_grad(self->problem, x, count > 0 ? samples : NULL, count, self->g);
+    if (self->timed)
+        self->seconds += p2pi_clock() - begun;
+    return st;
+}
+
+/* In a stage, each of several parts checks its entries just before it uses them, so they are loaded only once. */
+static p2p_status
+check(p2pi_gradients *self, const p2pi_parts *parts, p2p_view x)
+{
+    self->unchecked = parts->count > 1 && parts->at[0]->stage != NULL;
+    for (size_t i = 0; i < parts->count; i++)
+        parts->at[i]->unchecked = self->unchecked;
+    if (parts->at[0]->context.explores)
+        return P2P_OK;
+    return self->unchecked ? P2P_OK : p2pi_problem_check_grad(self->problem, x, p2p_view_of(self->g));
+}
+
+/* A method may have used g as scratch memory. Pages that are only read cost no memory. */
+static p2p_status
+restore_zero(p2p_vec g)
+{
+    if (p2p_vec_norminf(p2p_view_of(g)) != 0)
+        p2p_vec_zero(g);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_gradients_ask(p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *point, p2p_view *x)
+{
+    const p2p_context *m = &parts->at[0]->context;
+    p2p_view at;
+    p2p_status st = join_points(self, parts, point, &at);
+
+    *x = p2p_nothing;
+    if (st != P2P_OK || at.data == NULL)
+        return st;
+    if (p2p_problem_flags(self->problem) & P2P_PROBLEM_ZERO)
+        return restore_zero(self->g);
+    if (self->final == NULL)
+        return (st = compute(self, m, at)) == P2P_OK ? check(self, parts, at) : st;
+    if (m->sample_count > 0)
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" chooses single samples: it needs a problem, not an own loop",
+                        m->setting->method);
+    self->pending = count_layers(self);
+    memset(self->final, 0, self->pending);
+    self->asked_at = p2pi_clock();
+    *x = at;
+    return P2P_OK;
+}
+
+void
+p2pi_gradients_report(p2pi_gradients *self, size_t layer)
+{
+    if (layer < self->pending)
+        self->final[layer] = 1;
+    while (self->pending > 0 && (layer == SIZE_MAX || self->final[self->pending - 1]))
+        if (--self->pending == 0 && self->timed)
+            self->seconds += p2pi_clock() - self->asked_at;
+}
+
+int
+p2pi_gradients_cover(const p2pi_gradients *self, const p2pi_part *part)
+{
+    const p2p_layer *layer;
+    size_t layers;
+
+    if (self->pending == 0)
+        return 1;
+    p2p_problem_layers(self->problem, &layers, &layer);
+    return self->pending < layers && layer[self->pending].offset <= offset_of(self, part);
+}

@@ -1,0 +1,112 @@
+#include "core/engine/method_options.h"
+
+#include "core/engine/step_schedule.h"
+
+/* ---- step size */
+
+static double
+step_at(const p2p_method_options *o, uint32_t round)
+{
+    return p2pi_schedule_at(&o->schedule, o->step, round) / (1 + o->slowing * round);
+}
+
+p2p_status
+p2p_auto_step(p2p_context *m, double factor, double limit)
+{
+    p2pi_part *self = p2pi_part_of(m);
+    const double L = m->setting->smoothness,
+                 times = p2p_is_auto(self->chosen_step) ? p2p_auto_factor(self->chosen_step) : 0;
+    double step = self->chosen_step;
+
+    if (times > 0 && (limit == 0 || (p2p_problem_flags(m->problem) & P2P_PROBLEM_ZERO)))
+        step = limit == 0 ? times * factor : factor; /* without a gradient, any step size is right */
+    else if (times > 0 && !(L > 0) && (p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES))
+        step = times; /* the update has the learning rate of the program already */
+    else if (times > 0 && !(L > 0) && (p2p_problem_flags(m->problem) & P2P_PROBLEM_NETWORK)) {
+        step = times * fmin(factor, 0.3);
+        p2p_warn(m, "method \"%s\": step=%.3g is a guess for a network; halve it if the loss does not decrease",
+                 m->setting->method, step);
+    } else if (times > 0) {
+        if (!(L > 0))
+            return p2p_fail(P2P_EINVAL,
+                            "method \"%s\": step=auto needs the smoothness constant L, which the problem "
+                            "does not give; give a step, as step=0.1",
+                            m->setting->method);
+        step = times * factor / L;
+    }
+    if (limit > 0 && times != 1 && L > 0 && step * L >= limit)
+        p2p_warn(m, "method \"%s\": step=%g is not below %g/L = %g: expect divergence", m->setting->method, step,
+                 limit, limit / L);
+    m->step = self->options->step = step;
+    return P2P_OK;
+}
+
+void
+p2pi_options_round(p2pi_part *self, uint32_t round, int follows)
+{
+    p2p_context *m = &self->context;
+    const uint32_t before = round > 0 ? round - 1 : 0;
+
+    m->round = round;
+    m->step_before = follows ? m->step : step_at(self->options, before);
+    m->step = step_at(self->options, round);
+}
+
+/* ---- clipping: the largest entry is limited by the projection on a box */
+
+void
+p2pi_options_clip(p2pi_part *self)
+{
+    const p2p_context *m = &self->context;
+    double norm;
+
+    if (m->clip > 0 && (norm = p2p_vec_norm2(p2p_view_of(m->g))) > m->clip)
+        p2p_vec_scale(m->g, m->clip / norm);
+    if (self->options->clip_value > 0)
+        p2pi_prox_apply(&self->box, 1, m->g);
+}
+
+/* ---- the regulariser */
+
+static p2p_status
+make_prox(p2pi_part *self)
+{
+    const char *text = self->options->prox.s;
+    p2p_status st = text[0] != '\0' ? p2pi_prox_parse(&self->prox, p2pi_span_of(text)) : P2P_OK;
+
+    if (st == P2P_OK && !p2pi_prox_is_free(&self->prox) &&
+        (p2p_problem_flags(self->context.problem) & P2P_PROBLEM_PROX))
+        return p2p_fail(P2P_EINVAL, "prox=%s: problem \"%s\" has a regulariser or a set of its own: expected none",
+                        text, p2p_problem_spec(self->context.problem));
+    return st;
+}
+
+p2p_status
+p2p_prox(p2p_context *m, double step, p2p_vec x)
+{
+    const p2pi_part *part = p2pi_part_of(m);
+
+    if (p2p_problem_flags(m->problem) & P2P_PROBLEM_PROX)
+        return p2p_problem_prox(m->problem, part->prox_weight * step, x);
+    p2pi_prox_apply(&part->prox, part->prox_weight * step, x);
+    return P2P_OK;
+}
+
+/* ---- the start */
+
+p2p_status
+p2pi_options_start(p2pi_part *self)
+{
+    p2p_context *m = &self->context;
+    p2p_status st;
+
+    self->chosen_step = m->step = self->options->step;
+    m->clip = self->options->clip;
+    self->prox_weight = 1;
+    if ((st = make_prox(self)) != P2P_OK || !(self->options->clip_value > 0))
+        return st;
+    st = p2pi_prox_parse(&self->box, p2pi_span_of("box:lo=-1,hi=1"));
+    self->box.a *= self->options->clip_value;
+    self->box.b *= self->options->clip_value;
+    return st;
+}

@@ -1,0 +1,367 @@
+#include "core/engine/parts.h"
+
+#include "core/base/fail.h"
+#include "core/base/spec.h"
+#include "core/collective/layered_hop.h"
+#include "core/engine/chunks.h"
+#include "core/engine/fitting.h"
+#include "core/engine/method_options.h"
+#include "core/problem/problems.h"
+#include "core/topology/graph.h"
+
+#include <math.h>
+#include <p2popt/unstable/topology_details.h>
+#include <stdio.h>
+#include <string.h>
+
+/* ---- one part */
+
+static int
+names_compressor(const p2pi_engine_config *config)
+{
+    return config->compressor != NULL && strcmp(config->compressor, P2P_COMPRESSOR_AUTO) != 0;
+}
+
+static double
+least_weight(const p2p_topology *topology)
+{
+    double least = INFINITY;
+
+    for (size_t i = 0; i < p2p_topology_size(topology) && p2p_topology_traits(topology) == 0; i++) {
+        const p2p_neighbourhood at = p2p_topology_at(topology, i);
+
+        for (size_t j = 0; j < at.degree; j++)
+            least = fmin(least, fabs(at.weights[j]));
+    }
+    return isfinite(least) ? least : 0;
+}
+
+static void
+describe_graph(p2p_setting *s, const p2pi_group *g, const p2p_topology_figures *figures)
+{
+    s->nodes = g->nodes;
+    s->roots = g->graph == P2PI_COMPLETE ? g->nodes : g->graph == P2PI_STAR;
+    s->diameter = p2p_topology_diameter(g->topology);
+    s->topology = p2p_topology_traits(g->topology);
+    s->least_weight = least_weight(g->topology);
+    if (figures == NULL)
+        return;
+    s->lambda_2 = figures->lambda_2;
+    s->lambda_n = figures->lambda_n;
+    s->gap = figures->gap;
+    s->beta = figures->beta;
+}
+
+/* Returns the mean square of the largest weight of a node, over a sample of nodes. 1 is the bound for changing weights. */
+static double
+loudest_share(const p2p_topology *topology)
+{
+    const size_t nodes = p2p_topology_size(topology), sample = nodes < 64 ? nodes : 64;
+    double sum = 0;
+
+    if (p2p_topology_traits(topology) != 0)
+        return 1;
+    for (size_t k = 0; k < sample; k++) {
+        const p2p_neighbourhood at = p2p_topology_at(topology, k * nodes / sample);
+
+        sum += pow(fmax(fabs(at.self_weight), p2p_vec_norminf((p2p_view){ at.weights, at.degree, P2P_F64 })), 2);
+    }
+    return sum / (double)sample;
+}
+
+static void
+describe_setting(p2pi_part *part, const p2pi_engine_config *config)
+{
+    part->setting = (p2p_setting){ .size = sizeof part->setting,
+                                   .method = part->method->entry.name,
+                                   .aggregator = part->comm.screening.spec,
+                                   .compressor = names_compressor(config) ? part->configured : P2P_COMPRESSOR_AUTO,
+                                   .seed = config->seed,
+                                   .rank = config->rank,
+                                   .dim = part->context.x.dim,
+                                   .type = part->context.x.type,
+                                   .smoothness = config->smoothness,
+                                   .convexity = config->convexity,
+                                   .batch = config->batch.size,
+                                   .shuffle = config->batch.shuffle,
+                                   .robust = part->comm.screening.robust };
+    describe_graph(&part->setting, &part->comm.group, config->figures);
+    if (part->comm.radio != NULL)
+        part->setting.noise = p2pi_radio_noise(part->comm.radio, part->setting.dim) * loudest_share(config->topology);
+    part->context.root = p2pi_group_is_root(&part->comm.group);
+}
+
+/*
+ * One edge counts as a star, whose root sends a downlink and must not fail. Two programs can ask for two roots instead.
+ * Built-in problems keep the star, because their checkpoints have its state.
+ */
+static p2p_status
+make_group(p2pi_group *group, const p2pi_engine_config *config, p2pi_arena *arena)
+{
+    const p2p_status st = p2pi_group_init(group, config->topology, config->rank, config->seed, arena);
+
+    if (group->nodes == 2 && !p2pi_problem_is_built_in(config->problem) &&
+        (config->topology->spec_traits & P2P_SPEC_COMPLETE))
+        group->graph = P2PI_COMPLETE;
+    return st;
+}
+
+/* A part lives in its own arena. */
+static p2p_status
+new_part(p2pi_parts *self, const p2pi_engine_config *config, p2p_vec x, p2p_vec g, p2pi_part **out)
+{
+    p2pi_arena *arena;
+    p2pi_part *part;
+
+    if (p2pi_arena_new(&arena) != P2P_OK)
+        return P2P_ENOMEM;
+    if ((part = p2pi_arena_take(arena, sizeof *part)) == NULL ||
+        (part->options = p2pi_arena_take(arena, config->table->instance_size)) == NULL) {
+        p2pi_arena_destroy(&arena);
+        return P2P_ENOMEM;
+    }
+    part->method = config->table;
+    part->context = (p2p_context){ .size = sizeof(p2p_context),
+                                   .setting = &part->setting,
+                                   .problem = config->problem,
+                                   .x = x,
+                                   .g = g,
+                                   .engine = part };
+    part->comm = (p2pi_comm){ .arena = arena,
+                              .pool = config->pool,
+                              .method = part->method->entry.name,
+                              .filter = config->filter,
+                              .patient = config->patient,
+                              .part = (uint32_t)self->count };
+    *out = self->at[self->count++] = part;
+    return make_group(&part->comm.group, config, arena);
+}
+
+static p2p_status
+start_method(p2pi_part *part, unsigned compressor_traits)
+{
+    p2p_status st;
+
+    if ((st = p2pi_fits_declared(part, compressor_traits)) != P2P_OK || (st = p2pi_options_start(part)) != P2P_OK)
+        return st;
+    part->passes = 1;
+    st = p2pi_part_status(part, P2PI_CALLBACK(part->method->start(part->options, &part->context)));
+    part->caller = P2PI_IN_OTHER;
+    if (p2p_is_auto(part->options->slowing))
+        part->options->slowing = part->context.decay;
+    return st == P2P_OK ? p2pi_fits_started(part, compressor_traits) : st;
+}
+
+/* The options of the part are set. */
+static p2p_status
+start_part(p2pi_part *part, const p2pi_engine_config *config)
+{
+    p2p_compressor *compressor;
+    p2p_status st;
+
+    part->comm.problem = part->context.problem;
+    if ((st = p2pi_comm_init(&part->comm, part->context.x, config->aggregator, config->channel)) != P2P_OK ||
+        (st = p2pi_comm_compressor(&part->comm, names_compressor(config) ? config->compressor : "identity", 0,
+                                   &compressor)) != P2P_OK)
+        return st;
+    part->comm.screening.sites = config->weights;
+    part->comm.screening.few_owners = config->few_owners;
+    part->paced = config->paced;
+    part->gradient_factor = config->gradient_factor > 0 ? config->gradient_factor : 1;
+    part->compressor = part->configured = p2p_compressor_spec(compressor);
+    describe_setting(part, config);
+    return start_method(part, p2p_compressor_constants_of(compressor)->traits);
+}
+
+void
+p2pi_parts_clear(p2pi_parts *self)
+{
+    while (self->count > 0) {
+        p2pi_part *part = self->at[--self->count];
+        p2pi_arena *arena = part->comm.arena;
+
+        if (part->caller != P2PI_IN_START && part->method->end != NULL)
+            part->method->end(part->options);
+        if (part->context.problem != self->whole)
+            p2p_problem_destroy(&part->context.problem);
+        if (part->comm.pool != self->shared_pool && self->count < self->threads)
+            p2pi_pool_destroy(&part->comm.pool);
+        p2p_aggregator_destroy(&part->comm.screening.rule);
+        p2pi_arena_destroy(&arena);
+    }
+}
+
+/* ---- several parts */
+
+/** The vectors to divide. */
+typedef struct {
+    p2p_vec x, g;
+    size_t chunk;  /* entries; 0: divide at the borders of layers */
+    void *options; /* of all parts */
+} vectors;
+
+/* Returns the feature that needs whole vectors, or NULL. The result is equal at all nodes. */
+static const char *
+obstacle(const p2pi_part *whole, size_t chunk)
+{
+    const p2p_separability needed = chunk > 0 ? P2P_SEPARABLE_BY_ENTRIES : P2P_SEPARABLE_BY_LAYERS;
+
+    if (whole->context.separable < needed || whole->agreed_count > 0 || whole->comm.basis != NULL ||
+        (whole->uses & P2PI_USES_RANGE))
+        return "the method";
+    if ((p2p_problem_flags(whole->context.problem) & P2P_PROBLEM_PROX) || !p2pi_prox_is_free(&whole->prox))
+        return "the proximal operator";
+    if (whole->context.clip > 0)
+        return "option clip";
+    if (chunk > 0 && !p2pi_chunks_fit(whole, chunk))
+        return "the compressor";
+    if (whole->comm.screening.robust)
+        return "the aggregator";
+    return whole->comm.radio != NULL ? "the channel" : NULL;
+}
+
+/* Add a part for the entries from .. end - 1 of the vectors. */
+static p2p_status
+add_range(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v, size_t from, size_t end,
+          p2pi_part **out)
+{
+    const size_t number = self->count, dim = end - from;
+    p2p_status st = new_part(self, config, p2pi_slice(v->x, from, dim), p2pi_slice(v->g, from, dim), out);
+
+    if (st == P2P_OK && dim < v->x.dim)
+        st = p2pi_problem_of_range(&(*out)->context.problem, config->problem, from, dim);
+    if (st != P2P_OK || number == 0)
+        return st;
+    if (number < self->threads)
+        return p2pi_pool_new(&(*out)->comm.pool);
+    (*out)->comm.pool = self->at[number - self->threads]->comm.pool;
+    return P2P_OK;
+}
+
+static p2p_status
+add_part(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v, size_t from, size_t end)
+{
+    p2pi_part *part;
+    const p2p_status st = add_range(self, config, v, from, end, &part);
+
+    if (st != P2P_OK)
+        return st;
+    memcpy(part->options, v->options, config->table->entry.param_size);
+    return start_part(part, config);
+}
+
+/* Backpropagation finishes the last layer first. Each part takes layers until it has its size. */
+static p2p_status
+add_layers(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v)
+{
+    const size_t bytes = config->part > 0 ? config->part : config->chunk;
+    const size_t wanted = bytes / p2p_dtype_size(v->x.type), least = v->x.dim / P2PI_PARTS_MAX + 1;
+    const p2p_layer *layer;
+    size_t layers;
+    p2p_status st = P2P_OK;
+
+    p2p_problem_layers(config->problem, &layers, &layer);
+    for (size_t end = v->x.dim, first = layers; first-- > 0 && st == P2P_OK;) {
+        const size_t entries = end - layer[first].offset;
+
+        if (first > 0 && (entries < wanted || (layers > P2PI_PARTS_MAX && entries < least)))
+            continue;
+        st = add_part(self, config, v, layer[first].offset, end);
+        end = layer[first].offset;
+    }
+    return st;
+}
+
+static p2p_status
+add_chunks(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v)
+{
+    p2p_status st = P2P_OK;
+
+    for (size_t end = v->x.dim, i = end / v->chunk; i-- > 0 && st == P2P_OK; end = i * v->chunk)
+        st = add_part(self, config, v, i * v->chunk, end);
+    if (st == P2P_OK && config->filter != NULL)
+        p2p_warn(&self->at[0]->context, "the filter sees each vector in %zu chunks: set part to 0 for whole vectors",
+                 self->count);
+    return st;
+}
+
+/* All parts get the automatic parameters that the method has chosen for the whole vector, and its warning. */
+static p2p_status
+divide(p2pi_parts *self, p2pi_engine_config config, vectors v, p2pi_arena *arena)
+{
+    const p2pi_part whole = *self->at[0];
+    char scaled[P2PI_SPEC_MAX + 8];
+    p2p_status st;
+
+    if ((v.options = p2pi_arena_take(arena, config.table->entry.param_size)) == NULL)
+        return P2P_ENOMEM;
+    memcpy(v.options, whole.options, config.table->entry.param_size);
+    if (self->scaled != NULL) {
+        snprintf(scaled, sizeof scaled, "scaled(%s)", names_compressor(&config) ? config.compressor : "identity");
+        config.compressor = scaled;
+    }
+    p2pi_parts_clear(self);
+    if ((self->at = p2pi_arena_array(arena, P2PI_PARTS_MAX, sizeof *self->at)) == NULL)
+        return P2P_ENOMEM;
+    if ((st = (v.chunk > 0 ? add_chunks : add_layers)(self, &config, &v)) == P2P_OK && whole.warning[0] != '\0')
+        memcpy(self->at[0]->warning, whole.warning, sizeof whole.warning);
+    return st;
+}
+
+static p2p_status
+start_whole(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v, size_t dim)
+{
+    const char *colon = strchr(config->method, ':');
+    p2pi_part *whole;
+    p2p_status st;
+
+    if ((st = add_range(self, config, v, 0, dim, &whole)) != P2P_OK ||
+        (st = p2p_options_parse("method", &config->table->entry, colon ? colon + 1 : "", whole->options)) != P2P_OK ||
+        (st = start_part(whole, config)) != P2P_OK)
+        return st;
+    self->scaled = whole->compressor != whole->configured ? whole->compressor : NULL;
+    return P2P_OK;
+}
+
+/*
+ * Two chunks stand for a long vector, if it will be divided. A test of the compressor on the whole vector would need four
+ * vectors of memory, and a compressor takes at most 2^32 - 1 entries.
+ */
+static p2p_status
+start_undivided(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v)
+{
+    const int is_long = v->chunk > 0 && v->x.dim >= P2PI_LONG_VECTOR;
+    const p2p_status st = start_whole(self, config, v, is_long ? 2 * v->chunk : v->x.dim);
+
+    if (!is_long || st == P2P_ENOMEM || v->x.dim > UINT32_MAX ||
+        (st == P2P_OK && obstacle(self->at[0], v->chunk) == NULL))
+        return st;
+    p2pi_parts_clear(self);
+    return start_whole(self, config, v, v->x.dim);
+}
+
+p2p_status
+p2pi_parts_init(p2pi_parts *self, const p2pi_engine_config *config, p2p_vec x, p2p_vec g, p2pi_arena *arena)
+{
+    const vectors v = { x, g, config->part == 0 ? p2pi_chunk_entries(p2p_view_of(x), config->chunk) : 0, NULL };
+    const char *why;
+    p2p_status st;
+
+    *self = (p2pi_parts){ .whole = config->problem, .shared_pool = config->pool, .threads = config->threads };
+    if ((self->at = p2pi_arena_take(arena, sizeof *self->at)) == NULL)
+        return P2P_ENOMEM;
+    if ((st = start_undivided(self, config, &v)) != P2P_OK || (config->part == 0 && v.chunk == 0))
+        return st;
+    if ((why = obstacle(self->at[0], v.chunk)) == NULL)
+        return divide(self, *config, v, arena);
+    if (self->at[0]->context.x.dim < x.dim)
+        return p2p_fail(P2P_ENOTSUP, "%zu entries: expected at most %u, because %s needs whole vectors", x.dim,
+                        UINT32_MAX, why);
+    if (config->gradient.data != NULL && config->filter == NULL && obstacle(self->at[0], 0) == NULL &&
+        p2pi_hop_is_layered(&self->at[0]->comm.hop))
+        return divide(self, *config, (vectors){ x, g, 0, NULL }, arena); /* an own loop reports single layers */
+    if (config->part > 0)
+        p2p_warn(&self->at[0]->context, "method \"%s\": part=%zu has no effect, because %s needs whole vectors",
+                 config->table->entry.name, config->part, why);
+    return P2P_OK;
+}

@@ -1,0 +1,25 @@
+/* The parts of an engine (part.h): how the vectors are divided among them, and their start. */
+#ifndef P2PI_PARTS_H
+#define P2PI_PARTS_H
+
+#include "core/engine/engine_config.h"
+#include "core/engine/part.h"
+
+/** From this number of entries on, a vector with chunks gets the automatic parameters of two chunks. */
+enum { P2PI_LONG_VECTOR = 1 << 22 };
+
+typedef struct {
+    p2pi_part **at; /* in the order of sending: the part with the last layers comes first */
+    size_t count;
+    const char *scaled; /* the compressor that P2P_SCALED has made, or NULL */
+    const p2p_problem *whole;
+    p2pi_pool *shared_pool;
+    size_t threads; /* part i has the pool of part i - threads */
+} p2pi_parts;
+
+/** Start the method on x and g, which are borrowed. config->pool is not NULL. Clear the parts after an error, too. */
+p2p_status p2pi_parts_init(p2pi_parts *self, const p2pi_engine_config *config, p2p_vec x, p2p_vec g,
+                           p2pi_arena *arena);
+void p2pi_parts_clear(p2pi_parts *self);
+
+#endif

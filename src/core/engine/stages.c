@@ -1,0 +1,136 @@
+#include "core/engine/stages.h"
+
+#include "core/base/assertion.h"
+#include "core/base/fail.h"
+#include "core/collective/filtering.h"
+#include "core/engine/method_options.h"
+
+static void
+begin_hop(p2pi_comm *comm)
+{
+    p2pi_hop_begin(&comm->hop);
+    if (comm->radio != NULL)
+        p2pi_radio_begin(comm->radio, comm->group.round);
+}
+
+void
+p2pi_stage_begin(p2pi_part *self, size_t number)
+{
+    self->stage = &self->method->stages[number % self->method->stage_count];
+    self->context.pass = number / self->method->stage_count;
+    self->active = NULL;
+    self->hop = 0;
+    self->hops = 1;
+    self->rescaled = self->has_gradient = 0;
+    for (p2p_collective *c = self->collectives; c != NULL; c = c->next) {
+        c->used = c->transfers;
+        c->next_active = NULL;
+        c->active = c->arrived = 0;
+        c->moved = 0;
+    }
+    begin_hop(&self->comm);
+}
+
+p2p_view
+p2pi_stage_point(p2pi_part *self, p2pi_point_fn *point)
+{
+    p2p_context *m = &self->context;
+    p2p_view x;
+
+    m->draw = m->round;
+    m->sample_count = 0;
+    x = point != NULL ? point(self->options, m) : p2p_nothing;
+    if (x.data != NULL && (x.dim != m->x.dim || x.type != m->x.type))
+        self->mistake = "the point of a gradient must have the size and type of the iterate";
+    if (x.data == m->g.data)
+        self->mistake = "the point of a gradient must not be g";
+    self->has_gradient |= x.data != NULL;
+    return x;
+}
+
+static p2p_status
+run(p2pi_part *self, p2p_status (*function)(void *, p2p_context *))
+{
+    const p2p_view g = p2p_view_of(self->context.g);
+
+    if (self->has_gradient && self->unchecked && !self->context.explores && p2p_vec_first_nonfinite(g) < g.dim)
+        return p2p_fail(P2P_EDIVERGED, "the gradient is not finite");
+    if (self->has_gradient && self->gradient_factor != 1)
+        p2p_vec_scale(self->context.g, self->gradient_factor);
+    if (self->has_gradient)
+        p2pi_options_clip(self);
+    self->has_gradient = 0;
+    return p2pi_part_status(self, function != NULL ? P2PI_CALLBACK(function(self->options, &self->context)) : P2P_OK);
+}
+
+/* Messages are gone after their hop, so all collectives that read them in `receive` must end in the last hop. */
+p2p_status
+p2pi_stage_send(p2pi_part *self)
+{
+    p2p_status st;
+
+    P2PI_ASSERT(self->hop == 0 && self->active == NULL); /* `send` runs once in a stage */
+    self->context.bits = 0;
+    self->caller = P2PI_IN_SEND;
+    st = run(self, self->stage->send);
+    self->caller = P2PI_IN_OTHER;
+    p2pi_hop_count(&self->comm.hop);
+    self->comm.hop.counts.bits_nominal += self->context.bits;
+    for (const p2p_collective *c = self->active; c != NULL; c = c->next_active)
+        if (c->hops < self->hops && !(c->flags & P2P_SUMMED))
+            self->mistake = "an all-reduce cannot share a stage with another route: use two stages";
+    return p2pi_part_status(self, st);
+}
+
+p2p_status
+p2pi_stage_next_hop(p2pi_part *self)
+{
+    p2p_status st = P2P_OK;
+
+    P2PI_ASSERT(0 < self->hop && self->hop < self->hops);
+    begin_hop(&self->comm);
+    for (p2p_collective *c = self->active; c != NULL && st == P2P_OK; c = c->next_active)
+        if (self->hop < c->hops)
+            st = c->route->next_hop(c, self->hop);
+    p2pi_hop_count(&self->comm.hop);
+    return st;
+}
+
+p2p_status
+p2pi_stage_filter(p2pi_part *self)
+{
+    p2p_status st = P2P_OK;
+
+    for (p2p_collective *c = self->active; c != NULL && st == P2P_OK; c = c->next_active)
+        st = p2pi_filter_apply(c);
+    return st;
+}
+
+/* References change after `receive`, in the order in which their messages were sent. */
+static p2p_status
+receive(p2pi_part *self)
+{
+    p2p_status st = run(self, self->stage->receive);
+
+    for (p2p_collective *c = self->active; c != NULL && st == P2P_OK; c = c->next_active) {
+        if (c->range.first != NULL)
+            p2pi_shared_range_watch(&c->range, &self->comm, self->warning, sizeof self->warning);
+        if (c->route->finish == NULL || (st = c->route->finish(c)) == P2P_OK)
+            st = p2pi_filter_overhear(c);
+    }
+    return st;
+}
+
+p2p_status
+p2pi_stage_close(p2pi_part *self)
+{
+    p2p_status st = P2P_OK;
+
+    P2PI_ASSERT(self->hop < self->hops);
+    for (p2p_collective *c = self->active; c != NULL && st == P2P_OK; c = c->next_active) {
+        c->arrived = 1;
+        if (self->hop < c->hops && c->route->end_hop != NULL)
+            st = c->route->end_hop(c, self->hop);
+    }
+    return ++self->hop == self->hops && st == P2P_OK ? receive(self) : st;
+}

@@ -1,0 +1,279 @@
+#include "core/method/automatic.h"
+
+#include <math.h>
+
+void
+p2pi_if_auto(double *value, double chosen)
+{
+    if (p2p_is_auto(*value))
+        *value = fmin(p2p_auto_factor(*value) * chosen, fmax(1, chosen));
+}
+
+void
+p2pi_unwrap(p2p_text *text)
+{
+    size_t len = strlen(text->s);
+
+    if (len >= 2 && text->s[0] == '(' && text->s[len - 1] == ')')
+        memmove(text->s, text->s + 1, len -= 2);
+    /* A spec without options may end with a colon. */
+    if (len > 1 && text->s[len - 1] == ':')
+        len--;
+    text->s[len] = '\0';
+}
+
+int
+p2pi_may_oscillate(const p2p_setting *at)
+{
+    return at->robust && at->roots != at->nodes;
+}
+
+double
+p2pi_omega(const p2p_compressor_constants *c)
+{
+    return c->traits & P2P_LOSSLESS ? 0 : c->omega;
+}
+
+double
+p2pi_delta(const p2p_compressor_constants *c)
+{
+    return c->traits & P2P_LOSSLESS ? 1 : c->delta;
+}
+
+int
+p2pi_reaches_worst_case(const p2p_compressor_constants *c)
+{
+    return (c->traits & P2P_SPARSE) && c->omega >= 1;
+}
+
+p2p_status
+p2pi_compressor_class_of(p2p_context *m, p2pi_tamed *out)
+{
+    const double real = 8.0 * (double)p2p_dtype_size(m->setting->type);
+    const p2p_compressor_constants *c;
+    p2p_status st = p2p_constants(m, NULL, 0, &c, NULL);
+
+    *out = (p2pi_tamed){ .loss = P2PI_EXACT, .delta = 1 };
+    if (st != P2P_OK || (c->traits & P2P_LOSSLESS) ||
+        ((c->traits & (P2P_UNBIASED | P2P_RANDOM)) && (st = p2p_constants(m, NULL, 0, &c, &out->error)) != P2P_OK))
+        return st;
+    if (c->traits & P2P_UNBIASED) {
+        out->loss = out->error < 0.5 && !p2pi_reaches_worst_case(c) ? P2PI_GENTLE : P2PI_HARSH;
+        out->delta = 1 / (1 + c->omega);
+        return P2P_OK;
+    }
+    out->delta = c->delta;
+    out->loss = P2PI_CONTRACTIVE;
+    if (c->delta > 0 && !(c->traits & (P2P_SPARSE | P2P_RANDOM)) &&
+        c->bits_nominal <= (double)m->setting->dim + 2 * real)
+        out->loss = P2PI_ONE_BIT;
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_tame(p2p_context *m, p2pi_tamed *out)
+{
+    p2p_status st = p2pi_compressor_class_of(m, out);
+
+    if (st == P2P_OK && out->loss == P2PI_CONTRACTIVE && !(out->delta > 0))
+        return p2p_fail(P2P_EINVAL, "gossip=auto: the compressor has no known contraction; give gossip");
+    if (st == P2P_OK && out->loss == P2PI_HARSH) {
+        out->flags = P2P_SCALED;
+        out->loss = P2PI_CONTRACTIVE;
+    }
+    return st;
+}
+
+int
+p2pi_is_blind(const p2pi_tamed *c)
+{
+    return c->loss == P2PI_CONTRACTIVE && c->error > 0 && 1 - c->error < 1.25 * c->delta;
+}
+
+/* The errors of a linear map or of a common random support are correlated between the nodes, and add up. */
+static int
+has_common_errors(unsigned traits)
+{
+    return (traits & (P2P_LINEAR | P2P_CORRELATED)) ||
+           ((traits & P2P_REDUCIBLE) && (traits & (P2P_UNBIASED | P2P_RANDOM)));
+}
+
+double
+p2pi_independent_senders(const p2p_compressor_constants *c, double senders)
+{
+    return p2pi_omega(c) < 1 || !has_common_errors(c->traits) ? senders : 1;
+}
+
+/*
+ * The largest product of gossip and beta for which the variance of the disagreement stays bounded. A blind compressor
+ * updates the reference of an entry after T rounds, with E T = 1 / delta and E T^2 = (2 - delta) / delta^2. Meanwhile
+ * the disagreement is multiplied by 1 - gossip beta T. Above the limit, a run can look good until a long delay ruins
+ * it. A scaled compressor allows more if its variance is below its bound.
+ */
+static double
+mean_square_limit(const p2pi_tamed *c)
+{
+    if (!p2pi_is_blind(c))
+        return INFINITY;
+    return fmax(2 * c->delta / (2 - c->delta), c->flags & P2P_SCALED ? 2 / (1 + c->error) - c->delta : 0);
+}
+
+/*
+ * The same limit for a compressor whose number of entries depends on the data. fastsgd sends many entries, but only k
+ * when the largest ones have just reached a power of its base. If the gossip is unstable with k entries, the error stays
+ * at that power for ever. The short trials of the search do not see this. The measured limit is at least 16 delta.
+ */
+static double
+fewest_entries_limit(const p2p_compressor_constants *c)
+{
+    return isnan(c->bits_nominal) && c->delta > 0 ? 8 * c->delta : INFINITY;
+}
+
+void
+p2pi_biased_gossip(p2p_context *m, const p2pi_tamed *c, double *gossip)
+{
+    const double beta = fmax(1, m->setting->beta);
+    double chosen = c->loss == P2PI_CONTRACTIVE ? fmin(0.4, 2 * c->delta) : 0.4;
+    const p2p_compressor_constants *all;
+    double limit;
+
+    if (!p2p_is_auto(*gossip) || p2p_constants(m, NULL, 0, &all, NULL) != P2P_OK)
+        return;
+    if (c->loss > P2PI_GENTLE && has_common_errors(all->traits))
+        chosen /= 4;
+    limit = fmin(mean_square_limit(c), fewest_entries_limit(all));
+    p2pi_if_auto(gossip, fmin(chosen, 0.7 * limit) / beta);
+    *gossip = fmin(*gossip, limit / beta);
+}
+
+p2p_status
+p2pi_auto_gossip(p2p_context *m, p2pi_tamed *c, double *gossip)
+{
+    p2p_status st;
+
+    c->flags = 0;
+    if (p2p_is_auto(*gossip)) {
+        if ((st = p2pi_need_figures(m, "gossip")) != P2P_OK || (st = p2pi_tame(m, c)) != P2P_OK)
+            return st;
+        p2pi_biased_gossip(m, c, gossip);
+    }
+    return p2pi_check_gossip(m, *gossip);
+}
+
+p2p_status
+p2pi_need_figures(const p2p_context *m, const char *parameter)
+{
+    if (m->setting->nodes == 1 || m->setting->gap > 0)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "method \"%s\": %s=auto needs the spectral gap of W, which was not measured; give %s",
+                    m->setting->method, parameter, parameter);
+}
+
+p2p_status
+p2pi_need_all_samples(const p2p_context *m)
+{
+    if (m->setting->batch == 0)
+        return P2P_OK;
+    return p2p_fail(P2P_ENOTSUP, "method \"%s\" amplifies the noise of minibatches: batch %zu: expected 0",
+                    m->setting->method, m->setting->batch);
+}
+
+p2p_status
+p2pi_check_gossip(const p2p_context *m, double gossip)
+{
+    const double beta = m->setting->beta;
+
+    /* 1/beta is a computed number. A value that is written as a fraction may differ from it by a rounding error. */
+    if (beta > 0 && gossip * beta > 1 + 1e-9)
+        return p2p_fail(P2P_EINVAL,
+                        "method \"%s\": gossip=%g: expected a number from 0 (excluded) to 1/beta = %.6g, "
+                        "beta the largest eigenvalue of I - W",
+                        m->setting->method, gossip, 1 / beta);
+    return P2P_OK;
+}
+
+/*
+ * Returns the largest noise of a channel for which gossip is stable in the mean square. The noise is proportional to x.
+ * Only the gradient steps damp its share in the mean of the nodes, and the mixing also damps the rest. The second term is
+ * the sum over the eigenvalues of a ring. A growth by less than 1e-4 per mix is tolerated.
+ */
+static double
+tolerable_noise(const p2p_context *m, double steps)
+{
+    const p2p_setting *at = m->setting;
+    const double damping = 1e-4 + 1 - pow(1 - fmin(1, m->step * at->convexity), 2 * steps);
+    const double rho = fmax(1 - at->gap, at->beta - 1);
+
+    return 1 / (1 / ((double)at->nodes * damping) + 1 / sqrt(fmin(1, damping + 1 - rho * rho)));
+}
+
+p2p_status
+p2pi_mixing_step(p2p_context *m, double factor, double limit, double steps)
+{
+    const int automatic = p2p_is_auto(m->step);
+    const p2p_status st = p2p_auto_step(m, factor, limit);
+    const double excess = m->setting->noise / tolerable_noise(m, steps);
+
+    if (st != P2P_OK || !automatic || !(excess > 1))
+        return st;
+    return p2p_fail(P2P_ENOTSUP,
+                    "method \"%s\": the noise of the channel grows with the iterate, and step=auto cannot damp it; "
+                    "multiply the power by more than %.3g, or give a step",
+                    m->setting->method, excess);
+}
+
+int
+p2pi_has_updates(const p2p_context *m)
+{
+    return (p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES) && !(m->setting->smoothness > 0);
+}
+
+p2p_status
+p2pi_momentum_step(p2p_context *m, double factor, double limit)
+{
+    return p2p_auto_step(m, factor, p2pi_has_updates(m) ? 0 : limit);
+}
+
+p2p_status
+p2pi_need_gradients(const p2p_context *m)
+{
+    if (!(p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES))
+        return P2P_OK;
+    return p2p_fail(P2P_ENOTSUP,
+                    "method \"%s\" needs gradients, but the program gives the updates of its own optimiser",
+                    m->setting->method);
+}
+
+void
+p2pi_normalises(p2p_context *m)
+{
+    if (p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES)
+        p2p_warn(m,
+                 "method \"%s\" normalises the updates of the program, so its step size replaces the learning rate",
+                 m->setting->method);
+}
+
+double
+p2pi_averaging_probability(const p2p_setting *at)
+{
+    return fmin(1, 1 / sqrt(at->convexity > 0 ? at->smoothness / at->convexity : 25));
+}
+
+double
+p2pi_payload_share(const p2p_setting *at, const p2p_compressor_constants *c)
+{
+    const double share = c->bits_nominal / (8.0 * (double)p2p_dtype_size(at->type) * (double)at->dim);
+
+    return c->traits & P2P_LOSSLESS || !(share < 1) ? 1 : share;
+}
+
+p2p_status
+p2pi_need_traits(p2p_context *m, unsigned needs, const char *wanted, const p2p_compressor_constants **c)
+{
+    const p2p_status st = p2p_constants(m, NULL, 0, c, NULL);
+
+    if (st != P2P_OK || needs == 0 || ((*c)->traits & (needs | P2P_LOSSLESS)))
+        return st;
+    return p2p_fail(P2P_ENOTSUP, "method \"%s\": compressor \"%s\" is not %s", m->setting->method,
+                    m->setting->compressor, wanted);
+}

@@ -1,0 +1,93 @@
+/* Automatic parameters that several methods share. */
+#ifndef P2PI_AUTOMATIC_H
+#define P2PI_AUTOMATIC_H
+
+#include "core/method/method_steps.h"
+#include "core/method/method_tables.h"
+
+/** Classes of compressors. The class limits the consensus step size. */
+typedef enum {
+    P2PI_EXACT,       /* lossless */
+    P2PI_GENTLE,      /* unbiased, with a small error */
+    P2PI_HARSH,       /* unbiased, with a large error: diverges if it is not scaled */
+    P2PI_CONTRACTIVE, /* biased */
+    P2PI_ONE_BIT      /* biased, one bit per entry: much better than its worst case */
+} p2pi_compressor_class;
+
+/** The swarm's compressor, as a method uses it. */
+typedef struct {
+    p2pi_compressor_class loss;
+    double delta;   /* contraction; 1 for a lossless one, NaN if it is unknown */
+    double error;   /* measured relative squared error before scaling; 0 for a deterministic one */
+    unsigned flags; /* for p2p_open: P2P_SCALED or 0 */
+} p2pi_tamed;
+
+/** Describe the compressor as it is. */
+p2p_status p2pi_compressor_class_of(p2p_context *m, p2pi_tamed *out);
+/** The same, but a P2PI_HARSH compressor is described in its scaled form, which is contractive. P2P_EINVAL: no delta. */
+p2p_status p2pi_tame(p2p_context *m, p2pi_tamed *out);
+/** Returns 1 if the compressor does not prefer large entries, as randk. The lag of an entry then has no bound. */
+int p2pi_is_blind(const p2pi_tamed *c);
+/**
+ * If *gossip is auto, set it to min(0.4, 2 delta) / max(1, beta). Only P2PI_CONTRACTIVE has the term with delta. Linear
+ * maps get a quarter. The result is stable with a blind compressor and with fastsgd, also with a factor as in auto*2.
+ */
+void p2pi_biased_gossip(p2p_context *m, const p2pi_tamed *c, double *gossip);
+/**
+ * Consensus step size of the methods without dual variables. If it is automatic, choose it for the tamed compressor;
+ * else leave the compressor as it is. Then check it.
+ */
+p2p_status p2pi_auto_gossip(p2p_context *m, p2pi_tamed *c, double *gossip);
+/** P2P_EINVAL: spectral gap and beta of W are unknown, but an automatic parameter needs them. */
+p2p_status p2pi_need_figures(const p2p_context *m, const char *parameter);
+/** P2P_ENOTSUP: the swarm has minibatches. */
+p2p_status p2pi_need_all_samples(const p2p_context *m);
+/** P2P_EINVAL: gossip is above 1/beta. */
+p2p_status p2pi_check_gossip(const p2p_context *m, double gossip);
+/**
+ * p2p_auto_step for a method that mixes plain iterates, with `steps` gradient steps per mix. P2P_ENOTSUP: the step size
+ * is automatic, and the noise of the channel can cause divergence.
+ */
+p2p_status p2pi_mixing_step(p2p_context *m, double factor, double limit, double steps);
+
+/** Returns 1 if the gradients are the updates of a program, and L is unknown. The program then sets the learning rate. */
+int p2pi_has_updates(const p2p_context *m);
+/** p2p_auto_step for a factor that offsets a momentum. Unlike a factor from a theorem, it also applies to updates. */
+p2p_status p2pi_momentum_step(p2p_context *m, double factor, double limit);
+/** P2P_ENOTSUP: the gradients are the updates of a program, which are noisy and never repeat a minibatch. */
+p2p_status p2pi_need_gradients(const p2p_context *m);
+/** A method whose steps do not scale with the gradients calls this. It warns if they are the updates of a program. */
+void p2pi_normalises(p2p_context *m);
+
+/** Set *value to `chosen` if it is auto. A factor, as in auto*2, raises it to at most 1. */
+void p2pi_if_auto(double *value, double chosen);
+/** Remove parentheses that enclose the whole text. */
+void p2pi_unwrap(p2p_text *text);
+/**
+ * Returns 1 if the aggregator is robust and the graph is not complete. The aggregator can discard the own iterate. On a
+ * bipartite graph, it then acts like the eigenvalue -1 of W.
+ */
+int p2pi_may_oscillate(const p2p_setting *at);
+
+/** Constants omega and delta. For a lossless compressor they are 0 and 1. */
+double p2pi_omega(const p2p_compressor_constants *c);
+double p2pi_delta(const p2p_compressor_constants *c);
+/**
+ * Returns 1 for a sparsifier with omega >= 1, whose measured variance may be misleading. In a feedback loop, an adaptive
+ * sparsifier makes the entries of its input equal in size. It then has the variance omega.
+ */
+int p2pi_reaches_worst_case(const p2p_compressor_constants *c);
+/**
+ * The factor by which a mean reduces the variance: `senders`, or 1 if they all omit the same entries. A variance
+ * omega < 1 is harmless, and counts as independent.
+ */
+double p2pi_independent_senders(const p2p_compressor_constants *c, double senders);
+
+/** Probability that the nodes average their models in a round: sqrt(mu / L), or 1/5 if mu is unknown. */
+double p2pi_averaging_probability(const p2p_setting *at);
+/** Size of a message as a fraction of the uncompressed vector. */
+double p2pi_payload_share(const p2p_setting *at, const p2p_compressor_constants *c);
+/** Get the constants of the swarm's compressor. P2P_ENOTSUP: it is lossy and has none of the traits, `wanted` in words. */
+p2p_status p2pi_need_traits(p2p_context *m, unsigned needs, const char *wanted, const p2p_compressor_constants **c);
+
+#endif

@@ -1,0 +1,248 @@
+/*
+ * cold-vi and dyna-cold-vi are COLD and Dyna-COLD for games. By default they measure their step sizes (measured_vi.h).
+ * With a fixed step size, they have the round of gossip/cold.c, with the optimistic operator in place of the gradient:
+ *
+ *     y_i = x_i - step (2 F_i(x_i) - F_i(x_i') + d_i)        x' is the previous iterate, in round 0 x itself
+ *     e_j <- e_j + C(y_j - e_j)
+ *     s_i = sum_j w_ij (e_i - e_j)
+ *     d_i <- d_i + (dual / step) s_i
+ *     x_i <- P(y_i - gossip s_i)
+ *
+ * Source of the operator: Malitsky, Tam, "A forward-backward splitting method for monotone inclusions without
+ * cocoercivity", SIAM J. Optim. 2020, arXiv:1808.04162.
+ */
+#include "core/method/games/measured_vi.h"
+#include "core/method/gossip/gossiping.h"
+#include "core/method/restart.h"
+
+#include <math.h>
+
+typedef struct {
+    p2p_method_options common;
+    double gossip, dual;
+    double decay, scale; /* of the range */
+    p2pi_restart restart;
+    p2pi_measured_vi *measured; /* NULL: the step size is fixed, and the next members are in use */
+    p2p_collective *e;
+    p2p_duals *d;
+    p2p_vec last, ahead; /* F_i(x_i'), and the optimistic operator */
+} cold_vi;
+
+/* ---- a round */
+
+static p2p_view
+point_of_y(void *instance, p2p_context *m)
+{
+    const cold_vi *self = instance;
+
+    return self->measured != NULL ? p2pi_measured_vi_stage.send_point(self->measured, m) : p2p_view_of(m->x);
+}
+
+/* y takes the place of the operator. */
+static p2p_status
+send_y(void *instance, p2p_context *m)
+{
+    cold_vi *self = instance;
+    const p2p_vec before = p2pi_restart_is_fresh(&self->restart, m) ? m->g : self->last;
+
+    if (self->measured != NULL)
+        return p2pi_measured_vi_stage.send(self->measured, m);
+    p2p_vec_combine(self->ahead, 2, p2p_view_of(m->g), -1, p2p_view_of(before));
+    p2p_vec_copy(self->last, p2p_view_of(m->g));
+    p2p_duals_guess(m, self->d, -1, p2p_view_of(self->ahead));
+    p2p_vec_combine3(m->g, 1, p2p_view_of(m->x), -m->step, p2p_view_of(self->ahead), -m->step,
+                     p2p_duals_sum(m, self->d));
+    m->dual_gain = self->dual / m->step;
+    return p2p_send(m, self->e, p2p_view_of(m->g));
+}
+
+static p2p_view
+point_of_update(void *instance, p2p_context *m)
+{
+    const cold_vi *self = instance;
+
+    return self->measured != NULL ? p2pi_measured_vi_stage.receive_point(self->measured, m) : p2p_nothing;
+}
+
+static p2p_status
+update_d_and_x(void *instance, p2p_context *m)
+{
+    cold_vi *self = instance;
+    p2p_status st;
+
+    if (self->measured != NULL)
+        return p2pi_measured_vi_stage.receive(self->measured, m);
+    st = p2p_laplacian_into(m, self->e, m->dual_gain, self->d, p2p_view_of(m->g), -self->gossip, m->x);
+    if (st == P2P_OK && (st = p2p_prox(m, m->step, m->x)) == P2P_OK)
+        p2pi_restart_end_round(&self->restart, m);
+    return st;
+}
+
+/* ---- automatic parameters */
+
+/* Noise spoils the measurement, and an attacker could shrink the step sizes. Some options belong to a fixed step size. */
+static int
+measures(const cold_vi *self, const p2p_context *m)
+{
+    return p2p_is_auto(m->step) && m->setting->batch == 0 && !m->setting->robust && self->common.slowing == 0 &&
+           self->restart.every <= 0 && !(p2p_problem_flags(m->problem) & (P2P_PROBLEM_NETWORK | P2P_PROBLEM_UPDATES));
+}
+
+/* The optimistic operator halves the stable step size, and compression reduces it further. */
+static double
+step_factor(const p2p_setting *at, p2pi_compressor_class loss)
+{
+    if (loss == P2PI_GENTLE)
+        return at->convexity > 0 ? 0.2 : 0.4;
+    return loss == P2PI_EXACT ? 0.4 : 0.1;
+}
+
+/* No curvature damps the noise of a compressor in a game, so the gains are smaller than those of cold. */
+static void
+choose_gains(cold_vi *self, p2p_context *m, const p2pi_tamed *c, double gentle)
+{
+    if ((c->flags & P2P_SCALED) || p2pi_is_blind(c)) {
+        p2pi_if_auto(&self->gossip, 0.2 * c->delta / fmax(1, m->setting->beta));
+        p2pi_if_auto(&self->dual, 0.1 * self->gossip);
+    } else if (c->loss > P2PI_GENTLE) {
+        p2pi_biased_gossip(m, c, &self->gossip);
+        p2pi_if_auto(&self->dual,
+                     (c->loss == P2PI_ONE_BIT ? fmin(0.04, 1.25 * c->delta) : fmax(c->delta, 0.02)) * self->gossip);
+    }
+    p2pi_if_auto(&self->gossip, gentle);
+    p2pi_if_auto(&self->dual, self->gossip);
+}
+
+static p2p_status
+classify(const cold_vi *self, p2p_context *m, p2pi_tamed *c)
+{
+    p2p_status st;
+
+    if (!p2p_is_auto(self->gossip))
+        return p2pi_compressor_class_of(m, c);
+    return (st = p2pi_need_figures(m, "gossip")) == P2P_OK ? p2pi_tame(m, c) : st;
+}
+
+/* With a robust aggregator, nodes may have different L and mu. They need the same decay, and adapt their ranges. */
+static p2p_status
+choose_decay(cold_vi *self, p2p_context *m)
+{
+    const double mu = m->setting->convexity;
+
+    if (m->setting->robust) {
+        self->decay = 0.99;
+        return P2P_OK;
+    }
+    self->decay = mu > 0 ? 1 - 0.7 * fmin(0.1, fmin(m->step * mu, self->dual * m->setting->gap)) : 0.999;
+    return p2pi_need_figures(m, "decay");
+}
+
+/* ---- start */
+
+static p2p_status
+start_measured(cold_vi *self, p2p_context *m, unsigned flags)
+{
+    const p2pi_measured_options options = { p2p_auto_factor(m->step), self->gossip, self->dual,
+                                            self->restart.every != 0, flags };
+    const p2p_status st = p2pi_check_gains(m, self->gossip, self->dual);
+
+    return st == P2P_OK ? p2pi_measured_vi_start(&self->measured, m, options) : st;
+}
+
+static p2p_status
+start_fixed(cold_vi *self, p2p_context *m, unsigned flags)
+{
+    p2p_status st;
+
+    if ((st = p2pi_check_gains(m, self->gossip, self->dual)) != P2P_OK ||
+        (st = p2p_vector(m, "last", P2P_OWN, 0, &self->last)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->ahead)) != P2P_OK ||
+        (st = p2pi_open_references(m, "e", 1, flags, &self->e)) != P2P_OK ||
+        (st = p2p_duals_new(m, "d", &self->d)) != P2P_OK)
+        return st;
+    return p2pi_restart_start(&self->restart, m, self->d);
+}
+
+static p2p_status
+cold_vi_start(void *instance, p2p_context *m)
+{
+    cold_vi *self = instance;
+    p2pi_tamed c;
+    p2p_status st = classify(self, m, &c);
+
+    if (st != P2P_OK)
+        return st;
+    if (measures(self, m)) {
+        choose_gains(self, m, &c, m->setting->beta > 1.34 ? 0.4 / m->setting->beta : 0.3);
+        return start_measured(self, m, c.flags);
+    }
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    choose_gains(self, m, &c, c.error > 0.2 ? 0.2 : 0.5);
+    st = p2p_auto_step(m, step_factor(m->setting, c.loss), 0.5);
+    return st == P2P_OK ? start_fixed(self, m, c.flags) : st;
+}
+
+/* The rate of the automatic decay is an estimate, so the range may widen. */
+static p2p_status
+dyna_cold_vi_start(void *instance, p2p_context *m)
+{
+    cold_vi *self = instance;
+    const unsigned flags = p2p_is_auto(self->decay) ? P2P_WIDENS : 0;
+    p2p_status st;
+
+    p2pi_if_auto(&self->dual, p2p_is_auto(self->gossip) ? 0.1 : self->gossip);
+    p2pi_if_auto(&self->gossip, fmax(0.2, self->dual));
+    if (measures(self, m) && p2p_is_auto(self->decay) && p2p_is_auto(self->scale)) {
+        self->restart.every = P2P_AUTO_INT;
+        return start_measured(self, m, P2P_OWN_RANGE);
+    }
+    if ((st = p2p_auto_step(m, 0.1, 0.5)) != P2P_OK ||
+        (p2p_is_auto(self->decay) && (st = choose_decay(self, m)) != P2P_OK) ||
+        (st = start_fixed(self, m, flags)) != P2P_OK ||
+        (p2p_is_auto(self->scale) && (st = p2p_agree_max(m, &self->scale)) != P2P_OK))
+        return st;
+    return p2p_range(m, self->e, &self->scale, self->decay);
+}
+
+static p2p_view
+initial_point(void *instance, p2p_context *m)
+{
+    const cold_vi *self = instance;
+
+    if (p2p_is_auto(self->scale))
+        m->draw = P2P_ALL_SAMPLES;
+    return self->measured == NULL ? p2p_view_of(m->x) : p2p_nothing;
+}
+
+/* The first range is the maximum of `scale` over the nodes. Only a node that joins late uses this value of `last`. */
+static void
+initial(void *instance, p2p_context *m)
+{
+    cold_vi *self = instance;
+
+    if (self->measured != NULL)
+        return;
+    if (p2p_is_auto(self->scale))
+        self->scale = 2 * fmax(p2p_vec_norminf(p2p_view_of(m->x)), m->step * p2p_vec_norminf(p2p_view_of(m->g)));
+    p2p_vec_copy(self->last, p2p_view_of(m->g));
+}
+
+/* ---- the tables */
+
+static const p2p_stage stages[] = { { point_of_y, send_y, point_of_update, update_d_and_x } };
+
+#define STEP P2PI_OPTION_STEP("step size, below 1/(2L); auto: measured in each round")
+static const p2p_option cold_vi_options[] = { STEP, P2PI_DECAY, P2PI_OPTIONS_GAINS(cold_vi),
+                                              P2PI_OPTION_RESTART(cold_vi), P2PI_END };
+static const p2p_option dyna_cold_vi_options[] = { STEP, P2PI_OPTIONS_GAINS(cold_vi),
+                                                   P2PI_OPTION_SLOWING("slowing", "0"),
+                                                   P2PI_OPTIONS_RANGE(cold_vi, "auto"), P2PI_END };
+
+#define ROW(id, name, help, traits_, compressor_)                                                                    \
+    P2PI_METHOD(id, cold_vi, restart.x, name, help, "arXiv:2105.06697; arXiv:1808.04162", id##_options,              \
+                .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_GAMES | P2P_METHOD_PATIENT | (traits_),    \
+                .start = id##_start, .initial_point = initial_point, .initial = initial, .compressor = compressor_,  \
+                P2PI_STAGES(stages))
+ROW(cold_vi, "cold-vi", "cold for games, with the optimistic operator", 0, NULL);
+ROW(dyna_cold_vi, "dyna-cold-vi", "dyna-cold for games: one bit per entry in a shrinking range", P2P_METHOD_RANGE,
+    "binary");

@@ -1,0 +1,310 @@
+/*
+ * acold is COLD with Nesterov momentum. A round has one gradient and one compressed message. p is 0 at first.
+ *
+ *     v_i = x_i + p_i
+ *     y_i = v_i - step (grad f_i(v_i) + d_i)
+ *     q_i = C(x_i + (y_i - x_i) / theta - e_i)              is sent
+ *     s_i = sum_j w_ij (e_i + q_i - e_j - q_j);  e_j <- e_j + rate q_j
+ *     d_i <- d_i + (theta dual / step) s_i
+ *     x'  = prox_{step r}(y_i - theta gossip s_i);  p_i <- momentum (x' - x_i);  x_i <- x'
+ *
+ * The friction tau gives momentum = (1 - tau) / (1 + tau) and theta = min(1, 1 - momentum + lead). tau = 1 is COLD. The
+ * message looks ahead by 1 / theta rounds, which keeps d stable under momentum.
+ *
+ * The safeguard of a node may reduce its momentum, down to 0. It needs no agreement, because p is 0 at a fixed point.
+ *
+ * If L or mu is unknown, the nodes measure it (measured_step.h, measured_mu.h), so each has its own step and theta. An edge
+ * then has the smaller theta / step of its ends, so that its duals cancel. The message has prox_{step r}(y_i) instead of
+ * y_i, so that equal messages imply equal iterates.
+ *
+ * v_i is projected on the set, outside of which f may have no gradient.
+ *
+ * The method has no proof of convergence. Its constants come from a linear analysis with equal Hessians, and from
+ * experiments.
+ *
+ * Sources of its parts: COLD, arXiv:2105.06697; APAPC, arXiv:2006.11773; `rate` from LEAD, arXiv:2007.00232; the
+ * friction c / k from Su, Boyd, Candes, arXiv:1503.01243.
+ */
+#include "core/method/gossip/gossiping.h"
+#include "core/method/gossip/measured_mu.h"
+#include "core/method/gossip/measured_step.h"
+#include "core/method/gossip/safeguard.h"
+
+#include <math.h>
+
+enum { TAG_GAIN, TAG_MU, TAG_STEP, TAGS };
+
+typedef struct {
+    p2p_method_options common;
+    double gossip, dual, mu;
+    p2p_collective *e;
+    p2p_duals *d;
+    p2p_vec p, v;
+    p2pi_safeguard safeguard;
+    p2pi_measured_step step;
+    p2pi_measured_mu measured_mu;
+    p2p_vec work;      /* scratch; no data: there is no prox */
+    p2p_vec spare;     /* scratch; no data: there is no prox, or the method measures nothing */
+    double tau, theta; /* of this round */
+    double lead;       /* gossip times the least spectral gap that a failure can leave */
+    double pull;       /* dual times the spectral gap */
+} acold;
+
+/* ---- a round */
+
+static int
+measures(const acold *self)
+{
+    return self->mu == 0 || p2pi_step_is_measured(&self->step);
+}
+
+/*
+ * The least friction balances the rate of x, step mu / (2 tau), with the rate of d, theta pull. The measured curvature
+ * approaches mu from above, and too much friction costs more than too little.
+ */
+static double
+friction(const acold *self, const p2p_context *m)
+{
+    const double q = self->mu > 0 ? m->step * self->mu : 0.6 * self->measured_mu.q, lead = self->lead;
+    const double least = fmax(sqrt(q), (sqrt(lead * lead + 4 * q / self->pull) - lead) / 4);
+
+    return fmin(1, fmax(least, 2 / (m->round + 1.0)));
+}
+
+static double
+momentum_of(double tau)
+{
+    return (1 - tau) / (1 + tau);
+}
+
+/*
+ * end = prox(x + move), where end may be x. The move gets the change that the prox makes, but not the rounding error of the
+ * sum. `work` is overwritten.
+ */
+static p2p_status
+advance(p2p_context *m, double step, p2p_vec move, p2p_vec end, p2p_vec work)
+{
+    p2p_status st;
+
+    p2p_vec_combine(end, 1, p2p_view_of(m->x), 1, p2p_view_of(move));
+    p2p_vec_copy(work, p2p_view_of(end));
+    if ((st = p2p_prox(m, step, end)) != P2P_OK)
+        return st;
+    p2p_vec_sub(work, p2p_view_of(end), p2p_view_of(work));
+    p2p_vec_axpy(move, 1, p2p_view_of(work));
+    return P2P_OK;
+}
+
+/* A prox that fails here fails again in this round, which reports it. */
+static p2p_view
+at_v(void *instance, p2p_context *m)
+{
+    const acold *self = instance;
+
+    p2pi_measured_step_ask(&self->step, m);
+    if (self->work.data != NULL)
+        (void)advance(m, 0, self->p, self->v, self->work);
+    else
+        p2p_vec_combine(self->v, 1, p2p_view_of(m->x), 1, p2p_view_of(self->p));
+    return p2p_view_of(self->v);
+}
+
+static p2p_status
+choose_step_and_friction(acold *self, p2p_context *m)
+{
+    const p2p_status st = p2pi_measured_step_update(&self->step, m, p2p_view_of(self->v));
+
+    if (st != P2P_OK)
+        return st;
+    if (self->step.steps_back > 0) {
+        p2p_vec_zero(self->p);
+        p2p_vec_copy(self->v, p2p_view_of(m->x));
+    }
+    if (self->mu == 0)
+        p2pi_measured_mu_update(&self->measured_mu, m, p2p_view_of(self->v), friction(self, m), self->pull);
+    self->tau = friction(self, m);
+    self->theta = fmin(1, 1 - momentum_of(self->tau) + self->lead);
+    m->dual_gain = measures(self) ? self->dual : self->theta * self->dual / m->step;
+    if (measures(self))
+        p2p_tag(
+            m, self->e,
+            (const float[TAGS]){ p2pi_step_tag(m, self->theta), (float)self->measured_mu.q, p2pi_step_tag(m, 1) });
+    return P2P_OK;
+}
+
+/* v holds y - x from here on. Floats would lose a small gradient step in y itself. */
+static p2p_status
+send_ahead(void *instance, p2p_context *m)
+{
+    acold *self = instance;
+    p2p_vec move = self->v;
+    p2p_status st = choose_step_and_friction(self, m);
+
+    if (st != P2P_OK)
+        return st;
+    p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
+    p2p_vec_combine3(self->v, 1, p2p_view_of(self->p), -m->step, p2p_view_of(m->g), -m->step,
+                     p2p_duals_sum(m, self->d));
+    if (self->spare.data != NULL) {
+        p2p_vec_copy(move = m->g, p2p_view_of(self->v));
+        st = advance(m, m->step, move, self->spare, self->work);
+    }
+    p2p_vec_combine(m->g, 1, p2p_view_of(m->x), 1 / self->theta, p2p_view_of(move));
+    return st == P2P_OK ? p2p_send(m, self->e, p2p_view_of(m->g)) : st;
+}
+
+/* The weights of a method that measures contain theta / step. */
+static p2p_status
+mix(acold *self, p2p_context *m)
+{
+    const p2p_view move = p2p_view_of(self->v);
+    const double gossip = (measures(self) ? m->step : self->theta) * self->gossip;
+
+    if (measures(self)) {
+        p2pi_measured_step_hear(&self->step, m, self->e, TAG_STEP);
+        p2pi_measured_mu_hear(&self->measured_mu, m, self->e, TAG_MU);
+    }
+    return p2p_laplacian_into(m, self->e, m->dual_gain, self->d, move, -gossip, self->v);
+}
+
+/* A measured step size falls if the iterates oscillate. The safeguard would reduce the momentum for ever. */
+static p2p_status
+update(void *instance, p2p_context *m)
+{
+    acold *self = instance;
+    const double tau = fmax(self->tau, self->safeguard.friction);
+    const p2p_view move = p2p_view_of(self->v);
+    p2p_status st = mix(self, m);
+
+    if (st != P2P_OK || (st = advance(m, m->step, self->v, m->x, m->g)) != P2P_OK)
+        return st;
+    if (!p2pi_step_is_measured(&self->step))
+        p2pi_safeguard_watch(&self->safeguard, m, move, p2p_view_of(self->p), p2p_duals_sum(m, self->d), tau);
+    p2p_vec_combine(self->p, momentum_of(tau), move, 0, move);
+    return P2P_OK;
+}
+
+/* ---- automatic parameters */
+
+static int
+is_fine(const p2p_compressor_constants *c, double error)
+{
+    return (c->traits & P2P_LOSSLESS) || (!(c->traits & P2P_SPARSE) && error < (c->traits & P2P_UNBIASED ? 1 : 0.15));
+}
+
+/*
+ * The compression error returns into later messages. The gains of a quantiser are at least 10 % below the limit of
+ * mean-square stability in the worst case: no curvature, and all eigenvalues equal to beta, as on a complete graph.
+ * The references of a sparsifier lag, so its dual gain is smaller, as in cold.
+ */
+static p2p_status
+choose_gains(acold *self, p2p_context *m, double *rate)
+{
+    const double beta = m->setting->nodes > 1 ? m->setting->beta : 1;
+    const p2p_compressor_constants *c;
+    double error = 0;
+    const p2p_status st = p2p_constants(m, NULL, 0, &c, &error);
+
+    if (st != P2P_OK)
+        return st;
+    *rate = is_fine(c, error) || (c->traits & P2P_UNBIASED) ? 1 / (1 + error) : 1;
+    if (is_fine(c, error))
+        p2pi_if_auto(&self->gossip, fmin(1, 1.1 * pow(*rate, 4)) / beta);
+    else if ((c->traits & P2P_SPARSE) && !(c->traits & P2P_RANDOM) && c->delta > 0) {
+        p2pi_if_auto(&self->gossip, fmin(0.4, 4 * c->delta) / beta);
+        p2pi_if_auto(&self->dual, c->delta * self->gossip);
+    } else if (p2p_is_auto(self->gossip) || p2p_is_auto(self->dual))
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"acold\" has no automatic gossip and dual for compressor \"%s\"; use qinf:bits=4 or "
+                        "topk, or give both",
+                        m->setting->compressor);
+    p2pi_if_auto(&self->dual, self->gossip);
+    return p2pi_check_gains(m, self->gossip, self->dual);
+}
+
+/* No connected part of the graph has a spectral gap below w sin^2(pi / n), with w the least weight. */
+static void
+describe_mixing(acold *self, const p2p_setting *at)
+{
+    const double gap = at->nodes > 1 ? at->gap : 1;
+
+    self->lead = self->gossip * fmin(gap / 4, at->least_weight * pow(sin(acos(-1) / (double)at->nodes), 2));
+    self->pull = self->dual * gap;
+}
+
+/* ---- start */
+
+/* Momentum adds up the noise of 1 / tau gradients. */
+static p2p_status
+check_setting(const p2p_context *m)
+{
+    p2p_status st;
+
+    if (m->setting->nodes > 1 && !(m->setting->gap > 0))
+        return p2p_fail(P2P_ENOTSUP, "method \"acold\" needs the spectral gap of W, which is unknown");
+    return (st = p2pi_need_gradients(m)) == P2P_OK ? p2pi_need_all_samples(m) : st;
+}
+
+static p2p_status
+start_measuring(acold *self, p2p_context *m, p2p_collective_config *e)
+{
+    const int has_prox =
+        (p2p_problem_flags(m->problem) & P2P_PROBLEM_PROX) || strcmp(self->common.prox.s, "none") != 0;
+    p2p_status st = p2pi_measured_step_start(&self->step, m, &self->common, 1, 4.0 / 3);
+
+    if (st == P2P_OK && has_prox)
+        st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->work);
+    if (st != P2P_OK || !measures(self)) {
+        m->separable = P2P_SEPARABLE_BY_ENTRIES;
+        return st;
+    }
+    e->flags = P2P_WEIGHTED;
+    e->tags = p2pi_step_is_measured(&self->step) ? TAGS : TAG_STEP;
+    if (self->mu == 0 && (st = p2pi_measured_mu_start(&self->measured_mu, m)) != P2P_OK)
+        return st;
+    return has_prox ? p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->spare) : P2P_OK;
+}
+
+static p2p_status
+acold_start(void *instance, p2p_context *m)
+{
+    acold *self = instance;
+    p2p_collective_config e = { .size = sizeof e, .name = "e", .memory = P2P_REFERENCE, .gain = 1 };
+    p2p_status st;
+
+    p2pi_if_auto(&self->mu, m->setting->convexity);
+    if ((st = check_setting(m)) != P2P_OK || (st = start_measuring(self, m, &e)) != P2P_OK ||
+        (st = choose_gains(self, m, &e.rate)) != P2P_OK || (st = p2p_open(m, &self->e, &e)) != P2P_OK ||
+        (st = p2p_duals_new(m, "d", &self->d)) != P2P_OK ||
+        (st = p2p_vector(m, "p", P2P_OWN, 0, &self->p)) != P2P_OK ||
+        (st = p2pi_safeguard_start(&self->safeguard, m)) != P2P_OK)
+        return st;
+    describe_mixing(self, m->setting);
+    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
+}
+
+static p2p_view
+initial_point(void *self, p2p_context *m)
+{
+    return p2pi_measured_step_point(&((acold *)self)->step, m);
+}
+
+static void
+initial(void *self, p2p_context *m)
+{
+    p2pi_measured_step_initial(&((acold *)self)->step, m);
+}
+
+/* ---- the tables */
+
+static const p2p_stage stages[] = { { at_v, send_ahead, NULL, update } };
+
+static const p2p_option options[] = { P2PI_OPTION_STEP("step size, below 4/(3L)"), P2PI_OPTIONS_GAINS(acold),
+                                      P2PI_REAL("mu", "auto", "0", NULL, "strong convexity; 0: measure it", acold,
+                                                mu),
+                                      P2PI_OPTION_REGULARISER, P2PI_END };
+
+P2PI_METHOD(acold, acold, e, "acold", "COLD with momentum: exact and compressed, for ill-conditioned problems",
+            "arXiv:2105.06697; arXiv:2006.11773", options,
+            .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_PATIENT, .start = acold_start,
+            .initial_point = initial_point, .initial = initial, .compressor = "qinf:bits=4", P2PI_STAGES(stages));

@@ -1,0 +1,517 @@
+/*
+ * Relaxed ADMM on the edges, for problems with local variables (p2popt/local.h). A copy couples two shared entries. A
+ * budget has a price at each node, and each edge couples these prices. With sums over the couplings of an entry:
+ *
+ *     W = sum rho,  T = sum (rho z - u) / W
+ *     shared entry:  solve with w = W, t = T;                v = x
+ *     budget:        solve with w = 1/W, t = share - W T;    v = T + (x - share) / W
+ *     send C(v - e_i), and add it to the reference e_i
+ *     z += 1.5 ((e_i + e_j)/2 - z);  u += 1.5 rho (e_i - e_j)/2
+ *
+ * Each price also has a coupling inside the node, whose other end keeps the price of an inequality at 0 or above.
+ * admm_penalty.h chooses the first rho, and couplings.c adapts it.
+ *
+ * Sources: Bastianello, Carli, Schenato, Todescato, arXiv:1901.09252; Banjac, Rey, Goulart, Lygeros, ACC 2019.
+ */
+#include "core/method/gossip/admm_edge.h"
+#include "core/method/gossip/admm_penalty.h"
+#include "core/method/method_tables.h"
+
+#include <math.h>
+#include <string.h>
+
+/* What a block remembers, also for a warm start. */
+typedef struct {
+    double rho;   /* the first penalty. It converts between the units of z and u */
+    double early; /* the largest |z| or |u| / rho of this node in the first rounds */
+} block_scale;
+
+/* Prices and shared entries have different units, so they have separate messages and penalties. */
+typedef struct {
+    size_t offset, dim; /* in the iterate v */
+    p2p_collective *references;
+    double rate, damping; /* of the references, and of the updates of z and u */
+    p2pi_admm_weight weight;
+    block_scale *scale;
+} entry_block;
+
+typedef struct {
+    p2p_method_options common;
+    double penalty;
+    const p2p_local_vt *f;
+    p2p_vec state;  /* the scales, the own x, the prices, then all couplings */
+    double *price;  /* of each budget, in the state */
+    double *search; /* work of the search for the first penalty */
+    int has_begun;
+    p2pi_entry_size *sizes; /* like v */
+    entry_block prices, shared;
+    p2pi_admm_edge *edges;
+    size_t degree;
+    p2pi_couplings *inner;
+    p2p_collective *joining;
+    p2p_vec offers;
+    int sends_offers;      /* in this round */
+    p2p_vec weights, sums; /* W and W T, like v */
+    p2p_vec w, t;          /* like the own x */
+    p2p_vec heard;         /* the new references of the neighbours, then of this node */
+    double residual;       /* of the own x; infinite unless all its couplings agree with their other ends */
+} admm;
+
+static double *
+entries(p2p_vec v)
+{
+    return v.data;
+}
+
+/* ---- send */
+
+/* A neighbour that has not yet sent its offer may hold copies. */
+static int
+may_have_copies(const p2pi_admm_edge *e)
+{
+    return e->f->width > 0 && (!e->status->known || !p2pi_couplings_are_empty(e->copies));
+}
+
+/*
+ * A multiplier is the part of a budget that one end leaves to the other one. If each short fault took it away, the other
+ * multipliers would move all the time, and the penalties would grow without a limit.
+ */
+static int
+holds_budgets(const admm *s, const p2p_context *m, const p2pi_admm_edge *e)
+{
+    return e->status->known && s->f->budgets > 0 && !p2p_is_released(m, (size_t)(e - s->edges));
+}
+
+/* The couplings of a warm start and of a checkpoint have their penalties. */
+static void
+begin(admm *s)
+{
+    const double given = p2p_is_auto(s->penalty) ? 0 : s->penalty;
+
+    s->prices.scale->rho = p2pi_admm_price_penalty(given > 0 ? given : p2pi_admm_agreed_weight(&s->prices.weight));
+    s->shared.scale->rho = given > 0 ? given : p2pi_admm_agreed_weight(&s->shared.weight);
+    p2pi_couplings_begin(s->inner, s->prices.scale->rho);
+    for (p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++) {
+        p2pi_couplings_begin(e->prices, s->prices.scale->rho);
+        p2pi_couplings_begin(e->copies, s->shared.scale->rho);
+    }
+    s->has_begun = 1;
+}
+
+/*
+ * After its hold, a failed edge loses its prices, so that the other nodes divide the budgets. Copies keep their terms.
+ * In round 0, all ends have the same start. Without these terms, the first prices would overshoot.
+ */
+static void
+add_couplings(admm *s, const p2p_context *m)
+{
+    const double *v = entries(m->x);
+    double *weights = entries(s->weights), *sums = entries(s->sums);
+    int is_complete = 1;
+
+    p2p_vec_zero(s->weights);
+    p2p_vec_zero(s->sums);
+    p2pi_couplings_add(s->inner, weights, sums);
+    for (const p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++) {
+        if (e->status->joined || m->round == 0)
+            p2pi_couplings_add(e->prices, weights, sums);
+        else if (holds_budgets(s, m, e))
+            p2pi_couplings_add_multipliers(e->prices, sums);
+        p2pi_couplings_add(e->copies, weights + s->shared.offset, sums + s->shared.offset);
+        is_complete &= e->status->known != 0;
+    }
+    /* Without its unknown copies, the local problem may have no solution. A proximal term stands for them. */
+    for (size_t k = s->shared.offset; k < s->weights.dim && !is_complete; k++)
+        if (weights[k] == 0) {
+            weights[k] = s->shared.scale->rho;
+            sums[k] = weights[k] * v[k];
+        }
+}
+
+static p2pi_entry_size
+with_floors(p2pi_entry_size size, double rho, double least)
+{
+    return (p2pi_entry_size){ fmax(size.z, fmax(1e-3 * size.u / rho, least)),
+                              fmax(size.u, rho * fmax(1e-3 * size.z, least)) };
+}
+
+/*
+ * A residual is relative to the largest value or multiplier of the block, but at most to 100 times that of its own entry,
+ * whose unit may be another one. Either number may tend to 0, so each has a floor from the other one. The first rounds
+ * give a lower floor, for entries at which both tend to 0.
+ */
+static void
+widen(const entry_block *b, p2pi_entry_size *sizes, int is_early)
+{
+    const double rho = b->scale->rho;
+    p2pi_entry_size all = { 0, 0 };
+    double least;
+
+    for (size_t k = 0; k < b->dim; k++)
+        all = (p2pi_entry_size){ fmax(all.z, sizes[k].z), fmax(all.u, sizes[k].u) };
+    if (is_early)
+        b->scale->early = fmax(b->scale->early, fmax(all.z, all.u / rho));
+    least = 1e-6 * b->scale->early;
+    all = with_floors(all, rho, least);
+    for (size_t k = 0; k < b->dim; k++) {
+        const p2pi_entry_size own = with_floors(sizes[k], rho, least);
+
+        sizes[k] = (p2pi_entry_size){ fmin(all.z, 100 * own.z), fmin(all.u, 100 * own.u) };
+    }
+}
+
+/* Returns the size of the gradient of the cost: the largest price, or multiplier of a copy. */
+static double
+measure(admm *s, const p2p_context *m)
+{
+    const int is_early = m->round <= m->setting->diameter + 2;
+    double gradient = 0;
+
+    memset(s->sizes, 0, m->x.dim * sizeof *s->sizes);
+    p2pi_couplings_measure(s->inner, s->sizes);
+    for (const p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++) {
+        p2pi_couplings_measure(e->prices, s->sizes);
+        p2pi_couplings_measure(e->copies, s->sizes + s->shared.offset);
+    }
+    widen(&s->prices, s->sizes, is_early);
+    widen(&s->shared, s->sizes + s->shared.offset, is_early);
+    for (size_t k = 0; k < m->x.dim; k++)
+        gradient = fmax(gradient, k < s->shared.offset ? s->sizes[k].z : s->sizes[k].u);
+    return gradient;
+}
+
+static p2p_status
+solve(admm *s, p2p_context *m)
+{
+    const p2p_local_vt *f = s->f;
+    const double *weights = entries(s->weights), *sums = entries(s->sums);
+    double *w = entries(s->w), *t = entries(s->t), *x = entries(m->personal), *v = entries(m->x);
+    const double gradient = measure(s, m);
+    p2p_status st;
+
+    for (size_t k = 0; k < f->budgets; k++) {
+        w[k] = 1 / weights[k];
+        t[k] = f->share[k] - sums[k];
+    }
+    for (size_t k = f->budgets; k < f->budgets + f->shared; k++) {
+        w[k] = weights[k];
+        t[k] = weights[k] > 0 ? sums[k] / weights[k] : 0;
+    }
+    if ((st = p2p_local_solve(m->problem, w, t, x, &s->residual)) != P2P_OK)
+        return st;
+    if (s->residual > 0)
+        s->residual /= gradient;
+    for (size_t k = 0; k < f->budgets; k++)
+        v[k] = (sums[k] + x[k] - f->share[k]) / weights[k];
+    for (size_t k = f->budgets; k < m->x.dim; k++)
+        v[k] = k < f->budgets + f->shared ? x[k] : 0;
+    return P2P_OK;
+}
+
+/* The error of a compressed first message would spoil a warm start. */
+static p2p_status
+send_block(p2p_context *m, const entry_block *b)
+{
+    if (b->dim == 0)
+        return P2P_OK;
+    p2p_use_other(m, b->references, m->round == 0);
+    return p2p_send(m, b->references, (p2p_view){ entries(m->x) + b->offset, b->dim, P2P_F64 });
+}
+
+/* An edge that was not heard in the last round needs no offer yet. */
+static p2p_status
+send_offers(admm *s, p2p_context *m)
+{
+    s->sends_offers = 0;
+    for (const p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++)
+        s->sends_offers |= !e->status->joined && e->status->due == m->round;
+    if (!s->sends_offers)
+        return p2p_send(m, s->joining, p2p_nothing);
+    p2p_vec_zero(s->offers);
+    for (size_t j = 0; j < s->degree; j++)
+        p2pi_admm_edge_offer(&s->edges[j], entries(s->offers) + j * p2pi_admm_offer_size(s->f));
+    return p2p_send(m, s->joining, p2p_view_of(s->offers));
+}
+
+static p2p_status
+send(void *self, p2p_context *m)
+{
+    admm *s = self;
+    p2p_status st;
+
+    if (!s->has_begun)
+        begin(s);
+    for (p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++)
+        if (e->status->due != m->round)
+            p2pi_admm_edge_drop(e);
+    add_couplings(s, m);
+    if ((st = solve(s, m)) != P2P_OK || (st = send_block(m, &s->prices)) != P2P_OK ||
+        (st = send_block(m, &s->shared)) != P2P_OK)
+        return st;
+    return send_offers(s, m);
+}
+
+/* ---- receive */
+
+/* Returns the degree if the node is no neighbour. */
+static size_t
+index_of(const admm *s, size_t node)
+{
+    size_t j = 0;
+
+    while (j < s->degree && s->edges[j].node != node)
+        j++;
+    return j;
+}
+
+static double *
+heard_of(const admm *s, size_t j)
+{
+    return entries(s->heard) + j * s->weights.dim;
+}
+
+static void
+hear_block(admm *s, p2p_context *m, const entry_block *b)
+{
+    p2p_heard h;
+
+    for (size_t i = 0; b->dim > 0 && p2p_hear_one(m, b->references, i, &h); i++)
+        p2p_vec_combine((p2p_vec){ heard_of(s, index_of(s, h.node)) + b->offset, b->dim, P2P_F64 }, 1,
+                        p2p_view_of(h.stored), b->rate, h.v);
+}
+
+/* Returns the residual of the terms that `send` has used. If the ends have used different terms, one has infinity. */
+static double
+residual_of(const admm *s, const p2p_context *m, const p2pi_admm_edge *e)
+{
+    const double *v = entries(m->x);
+    const int is_heard = e->status->due > m->round;
+
+    if (!e->status->joined)
+        return is_heard || holds_budgets(s, m, e) || may_have_copies(e) ? INFINITY : 0;
+    if (!is_heard)
+        return INFINITY;
+    return fmax(p2pi_couplings_residual(e->prices, v, s->sizes),
+                p2pi_couplings_residual(e->copies, v + s->shared.offset, s->sizes + s->shared.offset));
+}
+
+static p2p_status
+update_edge(admm *s, p2p_context *m, size_t j, p2p_view offers)
+{
+    const double *own = heard_of(s, s->degree), *other = heard_of(s, j);
+    p2pi_admm_edge *e = &s->edges[j];
+
+    e->status->due = (double)m->round + 1;
+    s->residual = fmax(s->residual, residual_of(s, m, e));
+    if (offers.data != NULL && p2pi_admm_edge_join(e, offers, s->sends_offers, own, other) != P2P_OK)
+        return P2P_EINVAL;
+    if (e->status->joined) {
+        p2pi_couplings_update(e->prices, own, other, s->prices.damping);
+        p2pi_couplings_update(e->copies, own + s->shared.offset, other + s->shared.offset, s->shared.damping);
+    }
+    return P2P_OK;
+}
+
+static void
+update_inner(admm *s, const double *v)
+{
+    double *other = s->price;
+
+    for (size_t k = 0; k < s->f->budgets; k++) {
+        const p2pi_coupling *c = &s->inner->at[k];
+
+        other[k] = fmax(c->z + c->u / s->inner->rho, k < s->f->equalities ? -INFINITY : 0);
+    }
+    s->residual = fmax(s->residual, p2pi_couplings_residual(s->inner, v, s->sizes));
+    s->residual = fmax(s->residual, p2pi_couplings_residual(s->inner, other, s->sizes));
+    p2pi_couplings_update(s->inner, v, other, 1);
+}
+
+static p2p_status
+receive(void *self, p2p_context *m)
+{
+    admm *s = self;
+    p2p_status st = P2P_OK;
+    p2p_heard h;
+
+    hear_block(s, m, &s->prices);
+    hear_block(s, m, &s->shared);
+    for (size_t i = 0; st == P2P_OK && p2p_hear_one(m, s->joining, i, &h); i++)
+        if (h.node != m->setting->rank)
+            st = update_edge(s, m, index_of(s, h.node), h.v);
+    for (const p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++)
+        if (e->status->due <= m->round)
+            s->residual = fmax(s->residual, residual_of(s, m, e));
+    update_inner(s, entries(m->x));
+    return st;
+}
+
+static void
+conclude(const void *self, p2p_conclusion *out)
+{
+    const admm *s = self;
+
+    out->bound = s->residual;
+    out->prices = (p2p_view){ s->price, s->f->budgets, P2P_F64 };
+    out->warm_start = p2p_view_of(s->state);
+}
+
+/* ---- the start */
+
+/*
+ * References of an unbiased compressor move by 1 / (1 + error), so that they converge. They lag by about the inverse of
+ * `progress` rounds, and z and u must not be faster. All nodes need the same numbers, so the measured error is rounded.
+ */
+static p2p_status
+open_block(p2p_context *m, entry_block *b, const char *name, size_t offset, size_t dim)
+{
+    static const char *const uncompressed[] = { "identity", NULL };
+    p2p_collective_config config = {
+        .name = name, .route = P2P_GOSSIP, .others = uncompressed, .memory = P2P_REFERENCE, .dim = dim
+    };
+    const p2p_compressor_constants *compressor;
+    double error, progress;
+    p2p_status st;
+
+    *b = (entry_block){ .offset = offset, .dim = dim };
+    if (dim == 0)
+        return P2P_OK;
+    if ((st = p2p_constants(m, NULL, dim, &compressor, &error)) != P2P_OK)
+        return st;
+    progress = compressor->traits & P2P_UNBIASED ? 1 / (1 + error) : fmax(1 - error, 1 / (double)dim);
+    b->damping = 4 / round(4 / progress);
+    config.rate = config.gain = b->rate = compressor->traits & P2P_UNBIASED ? b->damping : 1;
+    if ((st = p2p_agree_max(m, &b->weight.above)) != P2P_OK || (st = p2p_agree_max(m, &b->weight.below)) != P2P_OK)
+        return st;
+    return p2p_open(m, &b->references, &config);
+}
+
+/* All nodes need vectors of one length. The compressor sends exactly the entries that are not 0. */
+static p2p_status
+open_joining(admm *s, p2p_context *m)
+{
+    p2p_collective_config config = {
+        .name = "offers", .route = P2P_GOSSIP, .compressor = "threshold:rel=1e-300", .flags = P2P_OPTIONAL
+    };
+    size_t largest = 1;
+    p2p_status st;
+
+    for (size_t i = 0; i < m->setting->nodes; i++)
+        if (p2p_topology_at(p2p_graph(m), i).degree > largest)
+            largest = p2p_topology_at(p2p_graph(m), i).degree;
+    config.dim = largest * p2pi_admm_offer_size(s->f);
+    st = p2p_open(m, &s->joining, &config);
+    return st == P2P_OK ? p2p_vector(m, NULL, P2P_SCRATCH, config.dim, &s->offers) : st;
+}
+
+/* Sets *next to the memory of the couplings. */
+static p2p_status
+make_state(admm *s, p2p_context *m, double **next)
+{
+    const p2p_local_vt *f = s->f;
+    const size_t scales = 2 * sizeof(block_scale) / sizeof(double), own = scales + f->dim + f->budgets;
+    const size_t size = own + p2pi_couplings_size(f->budgets) + s->degree * p2pi_admm_edge_size(f);
+    const p2p_status st = p2p_vector(m, "state", P2P_OWN, size, &s->state);
+
+    if (st != P2P_OK)
+        return st;
+    if (f->warm_start != NULL && f->warm_start_count != size)
+        return p2p_fail(
+            P2P_EINVAL,
+            "local problem: warm_start has %zu numbers: expected the %zu of node %zu, from a run with the "
+            "same sizes and the same graph",
+            f->warm_start_count, size, m->setting->rank);
+    if (f->warm_start != NULL)
+        memcpy(s->state.data, f->warm_start, size * sizeof(double));
+    s->prices.scale = s->state.data;
+    s->shared.scale = s->prices.scale + 1;
+    m->personal = (p2p_vec){ entries(s->state) + scales, f->dim, P2P_F64 };
+    s->price = entries(m->personal) + f->dim;
+    *next = entries(s->state) + own;
+    return P2P_OK;
+}
+
+static p2p_status
+make_edges(admm *s, p2p_context *m)
+{
+    const p2p_neighbourhood near = p2p_topology_at(p2p_graph(m), m->setting->rank);
+    const p2p_local_vt *f = s->f;
+    double *next = NULL;
+    p2p_status st;
+
+    s->degree = near.degree;
+    if ((st = make_state(s, m, &next)) != P2P_OK)
+        return st;
+    if ((s->edges = p2p_alloc(m, (near.degree + 1) * sizeof *s->edges)) == NULL)
+        return P2P_ENOMEM;
+    s->inner = p2pi_couplings_take(&next, f->budgets);
+    for (size_t k = 0; k < f->budgets; k++)
+        p2pi_couplings_connect(s->inner, k, k, k);
+    for (size_t j = 0; j < s->degree && st == P2P_OK; j++)
+        st = p2pi_admm_edge_init(&s->edges[j], f, m->setting->rank, near.peers[j], &next);
+    for (size_t i = 0; i < f->copy_count && st == P2P_OK; i++)
+        if (index_of(s, f->copies[i].node) == s->degree)
+            return p2p_fail(P2P_EINVAL, "local problem: copy %zu: node is %zu: expected a neighbour of node %zu", i,
+                            f->copies[i].node, m->setting->rank);
+    return st;
+}
+
+static p2p_status
+make_vectors(admm *s, p2p_context *m)
+{
+    p2p_status st;
+
+    if ((s->sizes = p2p_alloc(m, m->x.dim * sizeof *s->sizes)) == NULL ||
+        (s->search = p2p_alloc(m, P2PI_ADMM_SEARCH_WORK * s->f->dim * sizeof *s->search)) == NULL)
+        return P2P_ENOMEM;
+    if ((st = p2p_vector(m, NULL, P2P_SCRATCH, s->f->dim, &s->w)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, s->f->dim, &s->t)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &s->weights)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &s->sums)) != P2P_OK)
+        return st;
+    return p2p_vector(m, NULL, P2P_SCRATCH, (s->degree + 1) * m->x.dim, &s->heard);
+}
+
+static p2p_status
+start(void *self, p2p_context *m)
+{
+    admm *s = self;
+    const p2p_local_vt *f = s->f = p2p_local_table(m->problem);
+    p2p_status st;
+
+    if (m->setting->topology != 0)
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"admm\" stores multipliers on the edges: topology \"%s\" is directed or changes; "
+                        "use a constant undirected topology",
+                        p2p_topology_spec(p2p_graph(m)));
+    s->residual = INFINITY;
+    if ((st = open_block(m, &s->prices, "prices", 0, f->budgets)) != P2P_OK ||
+        (st = open_block(m, &s->shared, "shared entries", f->budgets, f->width)) != P2P_OK ||
+        (st = open_joining(s, m)) != P2P_OK || (st = make_edges(s, m)) != P2P_OK)
+        return st;
+    return make_vectors(s, m);
+}
+
+static void
+initial(void *self, p2p_context *m)
+{
+    admm *s = self;
+
+    if (s->prices.scale->rho > 0 && s->shared.scale->rho > 0) {
+        s->prices.weight = p2pi_admm_known_weight(p2pi_admm_price_penalty(s->prices.scale->rho));
+        s->shared.weight = p2pi_admm_known_weight(s->shared.scale->rho);
+    } else if (p2p_is_auto(s->penalty)) {
+        s->prices.weight = p2pi_admm_find_weight(m->problem, 0, s->f->budgets, s->search);
+        s->shared.weight = p2pi_admm_find_weight(m->problem, s->f->budgets, s->f->shared, s->search);
+    }
+}
+
+static const p2p_stage stages[] = { { .send = send, .receive = receive } };
+static const p2p_option options[] = {
+    P2PI_POSITIVE("penalty", "auto", "first weight w of the local problems, in cost / x^2", admm, penalty), P2PI_END
+};
+
+P2PI_METHOD(admm, admm, f, "admm", "ADMM for nodes with their own variables, copies and budgets",
+            "Bastianello, Carli, Schenato, Todescato, arXiv:1901.09252", options,
+            .traits = P2P_METHOD_EXACT | P2P_METHOD_LOCAL, .start = start, .initial = initial, P2PI_STAGES(stages),
+            .conclude = conclude);

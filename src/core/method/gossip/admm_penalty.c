@@ -1,0 +1,134 @@
+#include "core/method/gossip/admm_penalty.h"
+
+#include <math.h>
+#include <string.h>
+
+enum { DECADES = 30 }; /* the weights are 1e30 to 1e-30 */
+
+/* The kind of target. It is added to the logarithms, so that the maxima come only from the best kind in the swarm. */
+enum { DISTANT_POINT = 100, END_OF_SET = 200, USUAL_TARGET = 300 };
+
+static const double distant = 1e12;
+
+typedef struct {
+    p2p_problem *problem;
+    const p2p_local_vt *f;
+    size_t first, count;
+    double *w, *t, *x, *last; /* last: the result of the last successful call */
+} weight_search;
+
+static p2p_view
+block_of(const weight_search *s, const double *x)
+{
+    return (p2p_view){ x + s->first, s->count, P2P_F64 };
+}
+
+/* Returns the distance from the last result, or NaN if the solver has failed. */
+static double
+move_to(weight_search *s, double weight)
+{
+    const size_t bytes = s->f->dim * sizeof *s->x;
+    double distance, unused;
+
+    for (size_t k = 0; k < s->f->budgets + s->f->shared; k++)
+        s->w[k] = weight;
+    memcpy(s->x, s->last, bytes);
+    if (p2p_local_solve(s->problem, s->w, s->t, s->x, &unused) != P2P_OK)
+        return NAN;
+    distance = p2p_vec_distance(block_of(s, s->x), block_of(s, s->last));
+    memcpy(s->last, s->x, bytes);
+    return distance;
+}
+
+static int
+is_tenfold(double before, double after)
+{
+    return 8 * before < after && after < 12 * before;
+}
+
+/*
+ * Returns log10 of the weight, or NaN if the solution does not move, or moves without end. Solvers are inexact with extreme
+ * weights. So the first peak after two regular rises counts, and the largest move only if there are no such rises.
+ */
+static double
+find_peak(weight_search *s)
+{
+    double older = 0, old = 0, largest = 0, at_largest = NAN;
+    int has_point = 0, has_risen = 0;
+
+    for (int j = DECADES; j >= -DECADES; j--) {
+        const double move = move_to(s, pow(10, j));
+
+        if (!isfinite(move) || !has_point) {
+            has_point |= isfinite(move);
+            continue;
+        }
+        if (has_risen && move < old)
+            return j + 0.5 + (2 * older + old) / (older + old + move);
+        has_risen |= is_tenfold(older, old) && is_tenfold(old, move);
+        if (move > largest)
+            at_largest = move > 1e-3 * p2p_vec_norm2(block_of(s, s->last)) ? j + 0.5 : NAN;
+        largest = fmax(largest, move);
+        older = old;
+        old = move;
+    }
+    return has_risen ? NAN : at_largest;
+}
+
+static p2pi_admm_weight
+weight_of(double logarithm, int kind)
+{
+    return isnan(logarithm) ? (p2pi_admm_weight){ 0, 0 } : (p2pi_admm_weight){ kind + logarithm, kind - logarithm };
+}
+
+/* The target is the point of the set that is nearest to a distant one. */
+static p2pi_admm_weight
+find_from_afar(weight_search *s, double target)
+{
+    int kind;
+
+    for (size_t k = s->first; k < s->first + s->count; k++)
+        s->t[k] = target;
+    if (isnan(move_to(s, pow(10, DECADES))))
+        return weight_of(NAN, 0);
+    memcpy(s->t + s->first, s->last + s->first, s->count * sizeof *s->t);
+    kind = p2p_vec_norminf(block_of(s, s->t)) < distant / 2 ? END_OF_SET : DISTANT_POINT;
+    return weight_of(find_peak(s), kind);
+}
+
+/* The usual target is the share, or 0. It gives no result if the node wants to stay there, like an idle generator. */
+p2pi_admm_weight
+p2pi_admm_find_weight(p2p_problem *problem, size_t first, size_t count, double *work)
+{
+    const p2p_local_vt *f = p2p_local_table(problem);
+    weight_search s = { problem, f, first, count, work, work + f->dim, work + 2 * f->dim, work + 3 * f->dim };
+    p2pi_admm_weight found = { 0, 0 };
+
+    if (count == 0)
+        return found;
+    memset(work, 0, P2PI_ADMM_SEARCH_WORK * f->dim * sizeof *work);
+    for (size_t k = 0; k < f->budgets; k++)
+        s.t[k] = f->share[k];
+    found = weight_of(find_peak(&s), USUAL_TARGET);
+    for (int sign = 1; sign >= -1 && found.above == 0; sign -= 2)
+        found = find_from_afar(&s, sign * distant);
+    return found;
+}
+
+p2pi_admm_weight
+p2pi_admm_known_weight(double w)
+{
+    return weight_of(log10(w), USUAL_TARGET);
+}
+
+double
+p2pi_admm_agreed_weight(const p2pi_admm_weight *maxima)
+{
+    return pow(10, (maxima->above - maxima->below) / 2);
+}
+
+double
+p2pi_admm_price_penalty(double w)
+{
+    return 1 / (3 * w);
+}

@@ -1,0 +1,62 @@
+#include "core/method/gossip/gossiping.h"
+
+#include <float.h>
+#include <math.h>
+
+p2p_status
+p2pi_open_references(p2p_context *m, const char *name, double rate, unsigned flags, p2p_collective **out)
+{
+    const p2p_collective_config config = {
+        .name = name, .memory = P2P_REFERENCE, .rate = rate, .gain = 1, .flags = P2P_BY_RULE | flags
+    };
+
+    return p2p_open(m, out, &config);
+}
+
+p2p_status
+p2pi_check_gains(const p2p_context *m, double gossip, double dual)
+{
+    const p2p_status st = p2pi_check_gossip(m, gossip);
+
+    if (st != P2P_OK || !(dual > gossip))
+        return st;
+    return p2p_fail(P2P_EINVAL, "method \"%s\": dual=%g: expected a number from 0 (excluded) to gossip = %g",
+                    m->setting->method, dual, gossip);
+}
+
+p2p_view
+p2pi_at_new_x(void *self, p2p_context *m)
+{
+    m->draw = m->round + 1;
+    return p2pi_at_x(self, m);
+}
+
+/* The closed form has fewer rounding errors. It does not hold if the program has changed the step size. */
+double
+p2pi_step_ratio(const p2p_context *m, const p2p_method_options *options)
+{
+    const double ratio = m->step / m->step_before, slowing = options->slowing;
+    const double closed = (1 + slowing * (m->round - 1.0)) / (1 + slowing * m->round);
+
+    return fabs(ratio - closed) <= 4 * DBL_EPSILON ? closed : ratio;
+}
+
+p2p_status
+p2pi_flows_new(p2p_context *m, p2p_duals **out)
+{
+    *out = NULL;
+    return m->setting->topology == 0 ? p2p_duals_new(m, "given", out) : P2P_OK;
+}
+
+void
+p2pi_flows_settle(const p2p_context *m, const p2p_duals *flows, p2p_vec own, p2p_vec held)
+{
+    if (flows != NULL)
+        p2p_vec_sub(held, p2p_view_of(own), p2p_duals_sum(m, flows));
+}
+
+p2p_status
+p2pi_consensus_step(p2p_context *m, p2p_collective *e, double gossip)
+{
+    return p2p_laplacian_into(m, e, 0, NULL, p2p_view_of(m->x), -gossip, m->x);
+}

@@ -1,0 +1,44 @@
+/* Collectives, options and state that several gossip methods share. */
+#ifndef P2PI_GOSSIPING_H
+#define P2PI_GOSSIPING_H
+
+#include "core/method/automatic.h"
+
+/** Open a collective of compressed differences q. Receivers use h + q, then the reference h moves by rate q. */
+p2p_status p2pi_open_references(p2p_context *m, const char *name, double rate, unsigned flags, p2p_collective **out);
+
+/** P2P_EINVAL: gossip is above 1/beta, or dual is above gossip. */
+p2p_status p2pi_check_gains(const p2p_context *m, double gossip, double dual);
+
+/** x -= gossip sum_j w_ij (e_i - e_j). */
+p2p_status p2pi_consensus_step(p2p_context *m, p2p_collective *e, double gossip);
+
+/** Point function for the gradient at x_{k+1}, with the minibatch of the next round. */
+p2p_view p2pi_at_new_x(void *self, p2p_context *m);
+/** Returns step_k / step_{k-1}. */
+double p2pi_step_ratio(const p2p_context *m, const p2p_method_options *options);
+
+/**
+ * Some methods conserve a sum over the swarm: the mean gradient in tracking, the mean of a consensus. A node stores
+ * the flow over each edge, and holds its own term minus these flows. The sum is then also conserved if an edge fails.
+ * *out is NULL if the edges change with the round.
+ */
+p2p_status p2pi_flows_new(p2p_context *m, p2p_duals **out);
+/** held = own - flows. If flows is NULL, held is unchanged. */
+void p2pi_flows_settle(const p2p_context *m, const p2p_duals *flows, p2p_vec own, p2p_vec held);
+
+/** Result of p2p_laplacian that the method does not need. */
+#define P2PI_UNWANTED(m) ((p2p_vec){ NULL, (m)->x.dim, (m)->x.type })
+
+#define P2PI_OPTION_GOSSIP(type) P2PI_GAIN("gossip", "(0", NULL, "consensus step size, at most 1/beta", type, gossip)
+#define P2PI_OPTIONS_GAINS(type)                                                                                     \
+    P2PI_OPTION_GOSSIP(type), P2PI_GAIN("dual", "(0", NULL, "factor of the dual update, at most gossip", type, dual)
+#define P2PI_OPTIONS_RANGE(type, decay_default)                                                                      \
+    P2PI_REAL("decay", decay_default, "(1/2", "1)", "factor of the range each round", type, decay),                  \
+        P2PI_POSITIVE("scale", "auto", "range of the first round", type, scale)
+#define P2PI_OPTION_REGULARISER                                                                                      \
+    P2PI_TEXT("prox", "none",                                                                                        \
+              "common regulariser: none, l1:lambda=, (box:lo=,hi=), orthant, ball:r=, l1-ball:r=, simplex",          \
+              p2p_method_options, prox)
+
+#endif

@@ -1,0 +1,163 @@
+/*
+ * Gradient tracking: t follows the mean gradient of the swarm, and x descends along t. A round sends two uncompressed
+ * vectors, one after the other. gt-ogda is for games: it tracks the optimistic operator.
+ *
+ *     order=atc:     x <- W (x - step t);   t <- W (t + g_new - g_old)
+ *     order=diging:  x <- W x - step t;     t <- W t + g_new - g_old          t^0 = grad f_i(x^0)
+ *     gt-ogda:       order=atc with g = 2 F_i(x^k) - F_i(x^{k-1}),             t^0 = F_i(x^0)
+ *
+ * W may change with the round, but must be doubly stochastic. If W is constant, t is g minus the flows
+ * w_ij (t_i - t_j) of all rounds.
+ *
+ * Sources: Nedic, Olshevsky, Shi, SIAM J. Optim. 2017, arXiv:1607.03218; Qu, Li, IEEE TCNS 2018; Xu et al., CDC 2015;
+ * the optimistic operator: Malitsky, Tam, SIAM J. Optim. 2020, arXiv:1808.04162.
+ */
+#include "core/method/gossip/gossiping.h"
+
+typedef struct {
+    p2p_method_options common;
+    int64_t order;
+    p2p_collective *mix_x, *mix_t;
+    p2p_vec t, g;
+    p2p_vec change; /* g_new - g_old */
+    p2p_vec f;      /* only gt-ogda: F_i(x^k) */
+    p2p_duals *flows;
+} gt;
+
+enum { ATC, DIGING };
+
+/* ---- a round */
+
+static p2p_status
+send_x(void *instance, p2p_context *m)
+{
+    gt *self = instance;
+
+    if (self->flows != NULL)
+        p2p_duals_guess(m, self->flows, 1, p2p_view_of(self->g));
+    p2pi_flows_settle(m, self->flows, self->g, self->t);
+    if (self->order == DIGING)
+        return p2p_send(m, self->mix_x, p2p_view_of(m->x));
+    p2p_vec_combine(m->g, 1, p2p_view_of(m->x), -m->step, p2p_view_of(self->t));
+    return p2p_send(m, self->mix_x, p2p_view_of(m->g));
+}
+
+static p2p_status
+receive_x(void *instance, p2p_context *m)
+{
+    gt *self = instance;
+
+    return p2p_receive_into(m, self->mix_x, self->order == DIGING ? -m->step : 0, p2p_view_of(self->t), 1, m->x);
+}
+
+static p2p_status
+send_t(void *instance, p2p_context *m)
+{
+    gt *self = instance;
+
+    if (self->f.data != NULL) {
+        p2p_vec_combine(m->g, 2, p2p_view_of(m->g), -1, p2p_view_of(self->f));
+        p2p_vec_axpby(self->f, 0.5, p2p_view_of(m->g), 0.5); /* F = (g + f) / 2 */
+    }
+    p2p_vec_sub(self->change, p2p_view_of(m->g), p2p_view_of(self->g));
+    p2p_vec_copy(self->g, p2p_view_of(m->g));
+    if (self->order == ATC)
+        p2p_vec_axpy(self->t, 1, p2p_view_of(self->change));
+    return p2p_send(m, self->mix_t, p2p_view_of(self->t));
+}
+
+static p2p_status
+receive_t(void *instance, p2p_context *m)
+{
+    gt *self = instance;
+    p2p_status st;
+
+    if (self->flows == NULL)
+        return p2p_receive_into(m, self->mix_t, self->order == DIGING ? 1 : 0, p2p_view_of(self->change), 1, self->t);
+    st = p2p_laplacian(m, self->mix_t, 1, self->flows, P2PI_UNWANTED(m));
+    p2pi_flows_settle(m, self->flows, self->g, self->t);
+    return st;
+}
+
+/* ---- automatic parameters */
+
+/*
+ * A negative eigenvalue l of W limits step L to ((1 + l) / l)^2 / 2, and with the optimistic operator of a rotation to
+ * a third of that. These limits are those of the linear recursion for order=atc.
+ */
+static double
+step_factor(const p2p_setting *at, double share)
+{
+    return at->lambda_n < 0 ? fmin(0.3, share * pow(1 + 1 / at->lambda_n, 2)) : 0.3;
+}
+
+/* ---- start */
+
+static p2p_status
+start(gt *self, p2p_context *m, double share, double limit)
+{
+    p2p_status st;
+
+    if (p2pi_may_oscillate(m->setting) && p2p_is_auto(m->step))
+        return p2p_fail(
+            P2P_ENOTSUP,
+            "method \"%s\": with aggregator \"%s\", no step size is safe unless the graph is complete; give a step",
+            m->setting->method, m->setting->aggregator);
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    if ((st = p2p_auto_step(m, step_factor(m->setting, share), limit)) != P2P_OK ||
+        (st = p2pi_open_plain(m, &self->mix_x, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK ||
+        (st = p2pi_open_plain(m, &self->mix_t, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK ||
+        (st = p2p_vector(m, "t", P2P_OWN, 0, &self->t)) != P2P_OK ||
+        (st = p2p_vector(m, "g", P2P_OWN, 0, &self->g)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->change)) != P2P_OK)
+        return st;
+    return p2pi_flows_new(m, &self->flows);
+}
+
+static p2p_status
+gt_start(void *self, p2p_context *m)
+{
+    return start(self, m, 1.0 / 3, 2);
+}
+
+static p2p_status
+gt_ogda_start(void *instance, p2p_context *m)
+{
+    gt *self = instance;
+    p2p_status st = start(self, m, 0.1, 1);
+
+    return st == P2P_OK ? p2p_vector(m, "f", P2P_OWN, 0, &self->f) : st;
+}
+
+static void
+initial(void *instance, p2p_context *m)
+{
+    gt *self = instance;
+
+    p2p_vec_copy(self->g, p2p_view_of(m->g));
+    p2p_vec_copy(self->t, p2p_view_of(m->g));
+    if (self->f.data != NULL)
+        p2p_vec_copy(self->f, p2p_view_of(m->g));
+}
+
+/* ---- the tables */
+
+static const p2p_stage stages[] = { { NULL, send_x, NULL, receive_x }, { p2pi_at_new_x, send_t, NULL, receive_t } };
+
+#define OPTIONS P2PI_OPTION_STEP("step size; theory asks for order gap^2/L"), P2PI_DECAY
+static const p2p_option gt_ogda_options[] = { OPTIONS, P2PI_END };
+static const p2p_option gt_options[] = {
+    OPTIONS,
+    P2PI_CHOICE("order", "atc", "atc|diging", "order of mixing: after (atc) or before (diging) the gradient step", gt,
+                order),
+    P2PI_END
+};
+
+#define ROW(id, name, help, source, traits_)                                                                         \
+    P2PI_METHOD(id, gt, mix_x, name, help, source, id##_options, .traits = P2P_METHOD_EXACT | (traits_),             \
+                .start = id##_start, .initial_point = p2pi_at_x, .initial = initial, .compressor = "identity",       \
+                P2PI_STAGES(stages))
+ROW(gt, "gt", "gradient tracking (DIGing, ATC): exact and linear, uncompressed; two vectors per round",
+    "arXiv:1607.03218", 0);
+ROW(gt_ogda, "gt-ogda", "tracking of the optimistic operator: games without a set, exact and linear, uncompressed",
+    "arXiv:1808.04162", P2P_METHOD_GAMES | P2P_METHOD_SEARCH);

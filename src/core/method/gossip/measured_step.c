@@ -1,0 +1,179 @@
+#include "core/method/gossip/measured_step.h"
+
+#include <math.h>
+
+enum { STEPS_BACK_MAX = 20 }; /* in a row. The step size has then fallen by a factor of 1e12 */
+
+/* ---- a round */
+
+/*
+ * A node that measures no curvature follows its neighbours. If it raised the step size itself, a linear f would raise it
+ * for ever, and the gain of the duals would vanish.
+ */
+static double
+next_step(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
+{
+    const double grown = self->least * (1 + 6 / (m->round + 20.0));
+    const double moved = p2pi_resolved_distance(x, p2p_view_of(self->x), 16);
+    const double changed = p2pi_resolved_distance(p2p_view_of(m->g), p2p_view_of(self->g), 4);
+
+    if (moved == 0 || changed == 0)
+        return fmin(grown, self->largest);
+    p2p_vec_copy(self->x, x);
+    p2p_vec_copy(self->g, p2p_view_of(m->g));
+    return fmin(fmax(fmin(grown, self->factor * moved / changed), 1e-30), 1e30);
+}
+
+/* The cautious step of the search would slow down a swarm that this node joins. */
+static double
+first_step(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
+{
+    self->begun = 1;
+    p2p_vec_copy(self->x, x);
+    p2p_vec_copy(self->g, p2p_view_of(m->g));
+    if (m->round == 0)
+        return self->factor * self->first.step;
+    return self->first.curvature > 0 ? fmin(self->factor / self->first.curvature, 1e30) : 0;
+}
+
+/* x and g are private, so no other node needs to know. */
+static double
+step_back(p2pi_measured_step *self, p2p_context *m)
+{
+    self->steps_back++;
+    p2p_vec_copy(m->x, p2p_view_of(self->x));
+    p2p_vec_copy(m->g, p2p_view_of(self->g));
+    return self->least / 4;
+}
+
+static double
+step_forward(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
+{
+    self->steps_back = 0;
+    if (!self->begun)
+        return first_step(self, m, x);
+    return self->least > 0 ? next_step(self, m, x) : 0;
+}
+
+static bool
+measures_now(const p2pi_measured_step *self)
+{
+    return p2pi_step_is_measured(self) &&
+           p2p_is_auto(self->options->step); /* the program may set it during the run */
+}
+
+void
+p2pi_measured_step_ask(const p2pi_measured_step *self, p2p_context *m)
+{
+    m->explores = measures_now(self) && self->begun && self->steps_back < STEPS_BACK_MAX;
+}
+
+p2p_status
+p2pi_measured_step_update(p2pi_measured_step *self, p2p_context *m, p2p_view x)
+{
+    if (!measures_now(self)) {
+        self->steps_back = 0;
+        return P2P_OK;
+    }
+    if (self->first.random)
+        return p2p_fail(
+            P2P_EINVAL,
+            "method \"%s\": step=auto cannot measure the smoothness constant L, because two gradients at one "
+            "point differ, as with minibatches; give L, or a step, as step=0.1",
+            m->setting->method);
+    if (m->explores && p2p_vec_first_nonfinite(p2p_view_of(m->g)) < m->g.dim)
+        m->step = step_back(self, m);
+    else
+        m->step = step_forward(self, m, x);
+    return P2P_OK;
+}
+
+float
+p2pi_step_tag(const p2p_context *m, double gain)
+{
+    return m->step > 0 ? (float)fmin(gain / m->step, 1e38) : 0;
+}
+
+void
+p2pi_measured_step_hear(p2pi_measured_step *self, p2p_context *m, const p2p_collective *c, size_t tag)
+{
+    float tags[P2P_TAGS_MAX];
+
+    self->least = self->largest = m->step;
+    for (size_t i = 0; p2pi_step_is_measured(self) && p2p_tags_of(m, c, i, tags); i++) {
+        if (tags[tag] == 0)
+            continue;
+        const double step = 1 / (double)tags[tag];
+
+        self->least = self->least > 0 ? fmin(self->least, step) : step;
+        self->largest = fmax(self->largest, step);
+    }
+}
+
+/* ---- start */
+
+/* Noise, or a Byzantine node, would drive the step size to 0. */
+static int
+can_measure(const p2p_context *m, const p2p_method_options *options)
+{
+    const unsigned other = P2P_PROBLEM_ZERO | P2P_PROBLEM_NETWORK | P2P_PROBLEM_UPDATES;
+
+    return m->setting->batch == 0 && !m->setting->robust && !(p2p_problem_flags(m->problem) & other) &&
+           options->slowing == 0;
+}
+
+p2p_status
+p2pi_measured_step_start(p2pi_measured_step *self, p2p_context *m, const p2p_method_options *options, double factor,
+                         double limit)
+{
+    p2p_status st;
+
+    if (!p2p_is_auto(options->step) || m->setting->smoothness > 0 || !can_measure(m, options))
+        return p2p_auto_step(m, factor, limit);
+    self->options = options;
+    self->factor = p2p_auto_factor(options->step);
+    if ((st = p2p_number(m, "least-step", P2P_OWN, &self->least)) != P2P_OK ||
+        (st = p2p_number(m, "largest-step", P2P_OWN, &self->largest)) != P2P_OK ||
+        (st = p2p_number(m, "measures-step", P2P_OWN, &self->begun)) != P2P_OK ||
+        (st = p2p_number(m, "steps-back", P2P_OWN, &self->steps_back)) != P2P_OK ||
+        (st = p2p_vector(m, "last-point", P2P_OWN, 0, &self->x)) != P2P_OK ||
+        (st = p2p_vector(m, "last-gradient", P2P_OWN, 0, &self->g)) != P2P_OK)
+        return st;
+    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->trial);
+}
+
+/* f may have no gradient outside its set. A prox that fails during the search fails again in the first round, which reports it. */
+p2p_view
+p2pi_measured_step_point(p2pi_measured_step *self, p2p_context *m)
+{
+    const double step = self->first.step;
+
+    if (!self->is_projected)
+        (void)p2p_prox(m, 0, m->x);
+    self->is_projected = true;
+    if (!p2pi_step_is_measured(self))
+        return p2p_nothing;
+    m->explores = step > 0;
+    if (step == 0)
+        return p2p_view_of(m->x);
+    m->draw = self->first.trials == 0;
+    p2p_vec_combine(self->trial, 1, p2p_view_of(m->x), -step, p2p_view_of(self->g));
+    (void)p2p_prox(m, step, self->trial);
+    return p2p_view_of(self->trial);
+}
+
+void
+p2pi_measured_step_initial(p2pi_measured_step *self, p2p_context *m)
+{
+    const p2p_view x = p2p_view_of(m->x), g = p2p_view_of(m->g), trial = p2p_view_of(self->trial);
+
+    if (!p2pi_step_is_measured(self))
+        return;
+    if (self->first.step > 0) {
+        m->again = p2pi_first_step_next(&self->first, x, p2p_view_of(self->g), trial, g);
+        return;
+    }
+    p2p_vec_copy(self->g, g);
+    p2pi_first_step_begin(&self->first);
+    m->again = 1;
+}

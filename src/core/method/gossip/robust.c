@@ -1,0 +1,104 @@
+/*
+ * Gradient steps with momentum, then a robust aggregator instead of the mean:
+ *
+ *     both:           v_i <- momentum v_i + (1 - momentum) g_i(x_i);  y_i = x_i - step_k v_i
+ *     robust-gossip:  y_i -> sent;  x_i <- rule(y_i; y_j)
+ *     robust-choco:   q_i = C(y_i - e_i) -> sent;  e_j <- e_j + q_j;  x_i <- y_i + gossip (rule(e_i; e_j) - e_i)
+ *
+ * A Byzantine node can choose its reference e_j freely. The rule bounds its effect, and no dual variable accumulates
+ * it. With the mean, these methods are D-SGD and CHOCO-SGD. Momentum reduces the noise of stochastic gradients, and
+ * the error of robust rules is proportional to this noise.
+ *
+ * Sources: Fang, Yang, Bajwa, IEEE TSIPN 2022, arXiv:1908.08098; He, Karimireddy, Jaggi 2022, arXiv:2202.01545;
+ * Farhadkhani et al., ICML 2023, arXiv:2209.10931; the references: Koloskova, Stich, Jaggi, arXiv:1902.00340.
+ */
+#include "core/method/gossip/gossiping.h"
+
+typedef struct {
+    p2p_method_options common;
+    double gossip, momentum;
+    p2p_collective *mix;
+    p2p_vec v;
+} robust;
+
+/* ---- a round */
+
+static p2p_status
+robust_send(void *instance, p2p_context *m)
+{
+    robust *self = instance;
+
+    if (self->v.data != NULL)
+        p2p_vec_axpby(self->v, 1 - self->momentum, p2p_view_of(m->g), self->momentum);
+    p2p_vec_axpy(m->x, -m->step, p2p_view_of(self->v.data != NULL ? self->v : m->g));
+    return p2p_send(m, self->mix, p2p_view_of(m->x));
+}
+
+static p2p_status
+gossip_receive(void *instance, p2p_context *m)
+{
+    return p2p_receive(m, ((robust *)instance)->mix, m->x);
+}
+
+static p2p_status
+choco_receive(void *instance, p2p_context *m)
+{
+    robust *self = instance;
+    p2p_status st = p2p_receive(m, self->mix, m->g);
+
+    if (st != P2P_OK)
+        return st;
+    p2p_vec_axpy(m->g, -1, p2p_remembered(m, self->mix));
+    p2p_vec_axpy(m->x, self->gossip, p2p_view_of(m->g));
+    return P2P_OK;
+}
+
+/* ---- start */
+
+static p2p_status
+start(robust *self, p2p_context *m)
+{
+    p2p_status st = p2pi_mixing_step(m, 1, 2, 1);
+
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    return st == P2P_OK && self->momentum > 0 ? p2p_vector(m, "v", P2P_OWN, 0, &self->v) : st;
+}
+
+static p2p_status
+gossip_start(void *instance, p2p_context *m)
+{
+    robust *self = instance;
+    p2p_status st = start(self, m);
+
+    return st == P2P_OK ? p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE) : st;
+}
+
+static p2p_status
+choco_start(void *instance, p2p_context *m)
+{
+    robust *self = instance;
+    p2pi_tamed c;
+    p2p_status st;
+
+    if ((st = p2pi_auto_gossip(m, &c, &self->gossip)) != P2P_OK || (st = start(self, m)) != P2P_OK)
+        return st;
+    return p2pi_open_references(m, "e", 1, c.flags, &self->mix);
+}
+
+/* ---- the tables */
+
+static const p2p_stage gossip_stages[] = { { p2pi_at_x, robust_send, NULL, gossip_receive } };
+static const p2p_stage choco_stages[] = { { p2pi_at_x, robust_send, NULL, choco_receive } };
+
+#define STEP P2PI_OPTION_STEP("step size of round 0")
+#define OTHERS                                                                                                       \
+    P2PI_DECAY, P2PI_REAL("momentum", "0", "0", "1)", "weight of the previous gradients", robust, momentum), P2PI_END
+static const p2p_option gossip_options[] = { STEP, OTHERS };
+static const p2p_option choco_options[] = { STEP, P2PI_OPTION_GOSSIP(robust), OTHERS };
+
+#define ROW(id, help, source, compressor_)                                                                           \
+    P2PI_METHOD(robust_##id, robust, mix, "robust-" #id, help, source, id##_options, .traits = P2P_METHOD_ROBUST,    \
+                .start = id##_start, .compressor = compressor_, P2PI_STAGES(id##_stages))
+ROW(gossip, "BRIDGE, ClippedGossip, MoNNA: steps with momentum, then a robust aggregator", "arXiv:2202.01545",
+    "identity");
+ROW(choco, "CHOCO-SGD with a robust aggregator over the references", "arXiv:1902.00340", NULL);

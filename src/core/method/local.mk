@@ -1,0 +1,61 @@
+# What every method needs: its table and list, automatic parameters.
+libinternal_la_SOURCES += \
+	%D%/automatic.c %D%/automatic.h \
+	%D%/first_step.c %D%/first_step.h \
+	%D%/method_steps.c %D%/method_steps.h \
+	%D%/restart.c %D%/restart.h \
+	%D%/method_family.h %D%/method_registry.c %D%/method_tables.h
+
+# Optimisers.
+libinternal_la_SOURCES += %D%/parallel/optimiser.c %D%/parallel/optimiser.h
+libinternal_la_SOURCES += %D%/parallel/orthogonalise.c %D%/parallel/orthogonalise.h
+
+# Rounds of a fixed time.
+libinternal_la_SOURCES += %D%/parallel/paced_steps.c %D%/parallel/paced_steps.h
+
+# Nodes that talk to their neighbours.
+libinternal_la_SOURCES += \
+	%D%/gossip/acold.c \
+	%D%/gossip/admm.c %D%/gossip/admm_edge.c %D%/gossip/admm_edge.h \
+	%D%/gossip/admm_penalty.c %D%/gossip/admm_penalty.h \
+	%D%/gossip/couplings.c %D%/gossip/couplings.h \
+	%D%/gossip/choco.c \
+	%D%/gossip/cold.c \
+	%D%/gossip/consensus_gossip.c \
+	%D%/gossip/dgd.c \
+	%D%/gossip/gossiping.c %D%/gossip/gossiping.h \
+	%D%/gossip/gradient_tracking.c \
+	%D%/gossip/nids.c \
+	%D%/gossip/measured_mu.c %D%/gossip/measured_mu.h \
+	%D%/gossip/measured_step.c %D%/gossip/measured_step.h \
+	%D%/gossip/robust.c \
+	%D%/gossip/safeguard.c %D%/gossip/safeguard.h
+
+# Data-parallel methods: one composition of sources and links, and its rows.
+libinternal_la_SOURCES += \
+	%D%/parallel/byz_ef21.c \
+	%D%/parallel/compose.c %D%/parallel/compose.h %D%/parallel/compose_parts.c \
+	%D%/parallel/downlinks.c \
+	%D%/parallel/step_guard.c %D%/parallel/step_guard.h \
+	%D%/parallel/training_rows.c \
+	%D%/parallel/uplinks.c
+
+# L-BFGS on a spanning tree.
+libinternal_la_SOURCES += \
+	%D%/tree/doubles.h \
+	%D%/tree/eigenvectors.c %D%/tree/eigenvectors.h \
+	%D%/tree/hessian_sketch.c %D%/tree/hessian_sketch.h \
+	%D%/tree/inverse_hessian.c %D%/tree/inverse_hessian.h \
+	%D%/tree/nystrom.c %D%/tree/nystrom.h \
+	%D%/tree/tree_fields.c %D%/tree/tree_fields.h \
+	%D%/tree/tree_root.c %D%/tree/tree_root.h \
+	%D%/tree/tree_lbfgs.c
+
+# Games: variational inequalities.
+libinternal_la_SOURCES += \
+	%D%/games/block_weights.c %D%/games/block_weights.h \
+	%D%/games/cold_vi.c \
+	%D%/games/step_trials.c %D%/games/step_trials.h \
+	%D%/games/measured_vi.c %D%/games/measured_vi.h \
+	%D%/games/notes.c %D%/games/notes.h \
+	%D%/games/extragradient.c

@@ -1,0 +1,104 @@
+#include "core/method/method_family.h"
+
+#include <p2popt/unstable/listing.h>
+#include <string.h>
+
+#define P2P_METHOD(name, evidence) extern const p2p_method p2pi_method_##name;
+#include "methods.def"
+#undef P2P_METHOD
+
+static const p2p_method *const built_in[] = {
+#define P2P_METHOD(name, evidence) &p2pi_method_##name,
+#include "methods.def"
+#undef P2P_METHOD
+};
+
+enum { BUILT_IN = sizeof built_in / sizeof built_in[0], REGISTERED_MAX = 32 };
+
+static p2p_method registered[REGISTERED_MAX];
+static size_t registered_count;
+
+const p2p_method *
+p2pi_method_table(size_t i)
+{
+    if (i < BUILT_IN)
+        return built_in[i];
+    return i - BUILT_IN < registered_count ? &registered[i - BUILT_IN] : NULL;
+}
+
+const p2p_entry *
+p2pi_method_entry(size_t i)
+{
+    return p2pi_method_table(i) != NULL ? &p2pi_method_table(i)->entry : NULL;
+}
+
+int
+p2pi_method_is_built_in(const p2p_method *table)
+{
+    for (size_t i = 0; i < BUILT_IN; i++)
+        if (built_in[i] == table)
+            return 1;
+    return 0;
+}
+
+const char *
+p2p_method_evidence(const p2p_entry *entry)
+{
+    enum { CODE, EQUATIONS, RECONSTRUCTION, OWN };
+    static const char *const texts[] = { "against the code of its authors", "against its published equations",
+                                         "as a reconstruction from the abstract", "as our own design" };
+    static const unsigned char kinds[] = {
+#define P2P_METHOD(name, evidence) evidence,
+#include "methods.def"
+#undef P2P_METHOD
+    };
+
+    for (size_t i = 0; i < BUILT_IN; i++)
+        if (&built_in[i]->entry == entry)
+            return texts[kinds[i]];
+    return NULL;
+}
+
+/* ---- methods of programs */
+
+static p2p_status
+check_table(const p2p_method *table)
+{
+    const char *name = table->entry.name;
+
+    if (name == NULL || table->entry.help == NULL || table->start == NULL || table->stages == NULL ||
+        table->stage_count == 0)
+        return p2p_fail(P2P_EINVAL, "method table \"%s\": name, help, start and stages are required",
+                        name ? name : "");
+    if (table->entry.param_size < sizeof(p2p_method_options))
+        return p2p_fail(P2P_EINVAL,
+                        "method table \"%s\": entry.param_size %zu is less than sizeof(p2p_method_options) = %zu",
+                        name, table->entry.param_size, sizeof(p2p_method_options));
+    if (table->instance_size < table->entry.param_size)
+        return p2p_fail(P2P_EINVAL, "method table \"%s\": instance_size %zu is less than entry.param_size %zu", name,
+                        table->instance_size, table->entry.param_size);
+    return P2P_OK;
+}
+
+p2p_status
+p2p_method_register(const p2p_method *given)
+{
+    const size_t size = given != NULL ? given->size : 0;
+    p2p_method copy = { 0 }, *table = &copy;
+    const p2p_entry *known;
+    p2p_status st;
+
+    if (size < offsetof(p2p_method, compressor) || size > sizeof copy)
+        return p2p_fail(P2P_EINVAL, "method table: size %zu, expected sizeof(p2p_method) = %zu", size, sizeof copy);
+    memcpy(&copy, given, size);
+    if ((st = check_table(table)) != P2P_OK)
+        return st;
+    for (size_t i = 0; (known = p2pi_method_entry(i)) != NULL; i++)
+        if (strcmp(known->name, table->entry.name) == 0)
+            return p2p_fail(P2P_EINVAL, "method table \"%s\": the name is taken", table->entry.name);
+    if (registered_count == REGISTERED_MAX)
+        return p2p_fail(P2P_ENOSPC, "method table \"%s\": %d methods are registered already", table->entry.name,
+                        REGISTERED_MAX);
+    registered[registered_count++] = copy;
+    return P2P_OK;
+}

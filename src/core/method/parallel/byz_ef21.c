@@ -1,0 +1,166 @@
+/*
+ * Byz-EF21 with momentum: ef21 with the aggregator R in the place of the mean. The root holds an estimate h_i of each
+ * gradient. A Byzantine node can choose its h_i freely, but no variable accumulates its effect.
+ *
+ *     y = x + momentum v;  u_i <- (1 - eta) u_i + eta g_i(y);  q_i = C(u_i - h_i) -> root;  h_i <- h_i + q_i
+ *     x' = prox(y - step R(h_1, .., h_n));  v <- x' - x, or 0 if (y - x') . (x' - x) > 0;  x <- x'
+ *
+ * The last condition restarts the momentum if it points uphill. A root also restarts it if the other roots have
+ * corrected its x, because momentum would multiply the effect of an equivocation. All roots restart at regular rounds,
+ * which makes their v equal again after such a correction.
+ *
+ * A game has no momentum, and g_i is the optimistic operator 2 F_i(x) - F_i(previous x). Its first message is not
+ * compressed, so that the roots see the entries that are 0.
+ *
+ * Sources: Rammal, Gruntkowska, Fedin, Gorbunov, Richtarik, AISTATS 2024, arXiv:2310.09804 (momentum 0, eta 1);
+ * the restart: O'Donoghue, Candes, arXiv:1204.3982; the average u: Karimireddy, He, Jaggi, arXiv:2012.10333;
+ * games: Malitsky, Tam, arXiv:1808.04162.
+ */
+#include "core/method/parallel/compose.h"
+#include "core/method/parallel/step_guard.h"
+
+enum { RESTART = 256 }; /* rounds */
+
+typedef struct {
+    p2pi_compose base;
+    double momentum, eta;
+    p2p_vec v, u;
+    p2p_vec before; /* of a game: F_i at the previous x */
+    p2p_vec y;      /* scratch */
+    p2pi_step_guard guard;
+} byz_ef21;
+
+/* ---- a round */
+
+static p2p_view
+look_ahead(void *instance, p2p_context *m)
+{
+    const byz_ef21 *self = instance;
+
+    p2p_vec_combine(self->y, 1, p2p_view_of(m->x), self->momentum, p2p_view_of(self->v));
+    return p2p_view_of(self->y);
+}
+
+static void
+reflect(const byz_ef21 *self, p2p_context *m)
+{
+    p2p_use_other(m, self->base.up, m->round == 0);
+    if (m->round == 0)
+        p2p_vec_copy(self->before, p2p_view_of(m->g));
+    p2p_vec_sub(self->base.out, p2p_view_of(m->g), p2p_view_of(self->before));
+    p2p_vec_copy(self->before, p2p_view_of(m->g));
+    p2p_vec_axpy(m->g, 1, p2p_view_of(self->base.out));
+}
+
+static p2p_status
+average(void *instance, p2p_context *m)
+{
+    const byz_ef21 *self = instance;
+
+    if (self->before.data != NULL)
+        reflect(self, m);
+    if (self->u.data == NULL)
+        return P2P_OK;
+    p2p_vec_axpby(m->g, 1 - self->eta, p2p_view_of(self->u), self->eta);
+    p2p_vec_copy(self->u, p2p_view_of(m->g));
+    return P2P_OK;
+}
+
+/* Returns 1 if x has changed since y was computed. */
+static int
+is_corrected(const byz_ef21 *self, p2p_context *m)
+{
+    p2p_vec_combine(m->g, 1, p2p_view_of(m->x), self->momentum, p2p_view_of(self->v));
+    return p2p_vec_distance(p2p_view_of(m->g), p2p_view_of(self->y)) > 0;
+}
+
+static p2p_status
+descend(void *instance, p2p_context *m)
+{
+    byz_ef21 *self = instance;
+    const double step = p2pi_step_guard_size(&self->guard, m);
+    const p2p_vec next = self->base.out;
+    const int corrected = m->setting->robust && is_corrected(self, m);
+    p2p_status st;
+
+    if (corrected)
+        p2p_vec_copy(self->y, p2p_view_of(m->x));
+    else
+        look_ahead(self, m); /* with the mean, a root may have copied x and v from the leader meanwhile */
+    p2p_vec_axpby(next, 1, p2p_view_of(self->y), -step);
+    if ((st = p2p_prox(m, step, next)) != P2P_OK)
+        return st;
+    p2p_vec_axpy(self->y, -1, p2p_view_of(next));
+    p2p_vec_sub(self->v, p2p_view_of(next), p2p_view_of(m->x));
+    if (p2pi_step_guard_watch(&self->guard, m, p2p_view_of(self->y), corrected) || corrected ||
+        p2p_vec_dot(p2p_view_of(self->y), p2p_view_of(self->v)) > 0 || m->round % RESTART == RESTART - 1)
+        p2p_vec_zero(self->v);
+    p2p_vec_copy(m->x, p2p_view_of(next));
+    return P2P_OK;
+}
+
+/* ---- automatic parameters */
+
+/*
+ * Momentum amplifies the noise of minibatches and the lag of a coarse compressor. The optimiser of a program has its
+ * own momentum. Returns the step size times L.
+ */
+static double
+choose(byz_ef21 *self, const p2p_context *m, const p2pi_tamed *c, int game)
+{
+    const p2p_setting *at = m->setting;
+    const int updates = p2pi_has_updates(m);
+    const int coarse = c->loss == P2PI_CONTRACTIVE || c->loss == P2PI_ONE_BIT;
+    const int noisy = at->batch > 0 || !(at->smoothness > 0);
+
+    p2pi_if_auto(&self->eta, noisy && !game && !updates ? 0.1 : 1);
+    p2pi_if_auto(&self->momentum, game || updates || coarse || self->eta < 1 ? 0 : 0.95);
+    return (game ? 0.3 : 1) * fmin(self->eta, coarse ? c->delta : 1 - sqrt(c->error));
+}
+
+/* ---- start */
+
+/* Noise also reverses the steps, so an average of gradients and the updates of a program have no guard. */
+static p2p_status
+estimate_start(void *instance, p2p_context *m)
+{
+    static const char *const uncompressed[] = { "identity", NULL };
+    byz_ef21 *self = instance;
+    const int game = (p2p_problem_flags(m->problem) & P2P_PROBLEM_GAME) != 0;
+    const int is_automatic = p2p_is_auto(self->base.common.step) && !p2pi_has_updates(m);
+    p2pi_tamed c;
+    p2p_status st = p2pi_tame(m, &c);
+
+    if (st != P2P_OK || (st = p2p_auto_step(m, choose(self, m, &c, game), game ? 0.5 : 2)) != P2P_OK ||
+        (game && (st = p2p_vector(m, "before", P2P_OWN, 0, &self->before)) != P2P_OK) ||
+        (self->eta < 1 && (st = p2p_vector(m, "u", P2P_OWN, 0, &self->u)) != P2P_OK) ||
+        (is_automatic && !game && self->eta == 1 && (st = p2pi_step_guard_start(&self->guard, m)) != P2P_OK) ||
+        (st = p2p_vector(m, "v", P2P_COMMON, 0, &self->v)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y)) != P2P_OK)
+        return st;
+    return p2p_open(m, &self->base.up,
+                    P2PI_GATHER(NULL, P2PI_REFERENCES(1), .name = "h", .flags = P2P_BY_RULE | c.flags,
+                                .others = game ? uncompressed : NULL));
+}
+
+/* ---- the tables */
+
+static const p2pi_source estimate = {
+    .start = estimate_start, .point = look_ahead, .compute = average, .step = descend, .chooses_step = 1
+};
+
+static const p2pi_compose_link references = { .send = p2pi_send_up, .updated = p2pi_receive_up };
+
+static const p2p_option options[] = {
+    P2PI_STEP,
+    P2PI_REAL("momentum", "auto", "0", "1)", "weight of the previous update", byz_ef21, momentum),
+    P2PI_FRACTION("eta", "auto", "weight of the new gradient in the average", byz_ef21, eta),
+    P2PI_DECAY,
+    P2PI_END,
+};
+
+P2PI_ROW(byz_ef21, byz_ef21, "byz-ef21",
+         "Byz-EF21 with momentum: a robust aggregator over estimates of the gradients", "arXiv:2310.09804", options,
+         P2P_METHOD_PROX | P2P_METHOD_GAMES | P2P_METHOD_ROBUST, NULL, .source = &estimate, .up = &references,
+         .down = &p2pi_down_direction,
+         P2PI_NEEDS(P2P_UNBIASED | P2P_CONTRACTIVE, "unbiased or contractive; use qinf or topk"));

@@ -1,0 +1,235 @@
+/* Start and stages of a composed method. */
+#include "core/method/parallel/compose.h"
+
+enum { MODE_EF21, MODE_MCM };
+
+/* ---- start */
+
+/* The compressor of the swarm replaces the default of option up, but not a value of the user. */
+static p2p_status
+check_option_up(const p2pi_compose *self, const p2p_setting *at)
+{
+    for (const p2p_option *o = self->row.options; o->key != NULL; o++)
+        if (o->offset == offsetof(p2pi_compose, up_spec) && strcmp(at->compressor, "auto") != 0 &&
+            strcmp(self->up_spec.s, o->value) != 0)
+            return p2p_fail(P2P_EINVAL, "method \"%s\": up=%s, and compressor \"%s\": expected one of them",
+                            at->method, self->up_spec.s, at->compressor);
+    return P2P_OK;
+}
+
+/* Option down-mode replaces the uncompressed model by another downlink, which needs a smaller step size. */
+static void
+apply_down_mode(p2pi_compose *self)
+{
+    const int ef21 = self->down_mode == MODE_EF21;
+
+    self->row.down = ef21 ? &p2pi_down_ef21 : &p2pi_down_mcm;
+    self->row.needs = ef21 ? P2P_CONTRACTIVE : P2P_UNBIASED;
+    self->row.wanted = ef21 ? "contractive; use down-mode=mcm" : "unbiased; use down-mode=ef21";
+    self->down_share = ef21 ? 0.25 : 1 / (2 + 8 * self->omega_down + 8 * pow(self->omega_down, 1.5));
+    self->alpha_down = NAN;
+}
+
+static p2p_status
+choose_downlink(p2pi_compose *self, p2p_context *m)
+{
+    const char *spec = p2pi_down_spec(self, m);
+    const p2p_compressor_constants *c;
+    p2p_status st;
+
+    if (p2pi_down_is_exact(self) && strcmp(spec, "identity") == 0)
+        return P2P_OK;
+    if ((st = p2p_constants(m, spec, 0, &c, NULL)) != P2P_OK)
+        return st;
+    self->omega_down = p2pi_omega(c);
+    if (self->row.down == &p2pi_down_model)
+        apply_down_mode(self);
+    if (self->row.needs == 0 || (c->traits & (self->row.needs | P2P_LOSSLESS)))
+        return P2P_OK;
+    return p2p_fail(P2P_ENOTSUP, "method \"%s\": down=%s is not %s", m->setting->method, spec, self->row.wanted);
+}
+
+/* The spec names an optimiser with its options and schedule, such as "heavy-ball:beta=0.8,schedule=cosine". */
+static p2p_status
+parse_optimiser(p2pi_compose *self, const p2p_context *m)
+{
+    const char *spec = self->optimiser_spec.s;
+
+    if (spec[0] == '\0' || strcmp(spec, "sgd") == 0)
+        return P2P_OK;
+    if (p2p_problem_flags(m->problem) & P2P_PROBLEM_PROX)
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"%s\": optimiser=%s: a problem with a set or a common regulariser needs sgd",
+                        m->setting->method, spec);
+    return p2pi_optimiser_parse("optimiser", self->optimiser_spec, &self->optimiser_options, &self->common.schedule);
+}
+
+static p2p_status
+read_options(p2pi_compose *self, p2p_context *m)
+{
+    const p2p_compressor_constants *c;
+    p2p_status st;
+
+    p2pi_unwrap(&self->up_spec);
+    p2pi_unwrap(&self->down_spec);
+    p2pi_unwrap(&self->optimiser_spec);
+    if ((st = check_option_up(self, m->setting)) != P2P_OK ||
+        (st = p2pi_need_traits(m, self->row.needs, self->row.wanted, &c)) != P2P_OK ||
+        (self->row.memory == P2P_ERROR && self->up_spec.s[0] != '\0' &&
+         (st = p2p_constants(m, p2pi_up_spec(self, m), 0, &c, NULL)) != P2P_OK) ||
+        (st = choose_downlink(self, m)) != P2P_OK || (st = parse_optimiser(self, m)) != P2P_OK ||
+        (!self->row.source->chooses_step && (st = p2pi_choose_step(self, m, c)) != P2P_OK))
+        return st;
+    return p2pi_check_part(m, self->part);
+}
+
+static p2p_status
+run(p2pi_part_fn *function, p2pi_compose *self, p2p_context *m)
+{
+    return function != NULL ? function(self, m) : P2P_OK;
+}
+
+/* A row that only averages needs neither m->g nor its own message after sending. This saves two vectors. */
+static p2p_status
+make_direction(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
+{
+    if (row->up != &p2pi_up_mean || row->down != &p2pi_down_direction ||
+        (p2p_problem_flags(m->problem) & P2P_PROBLEM_ZERO))
+        return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->out);
+    self->opening.flags |= p2pi_is_summed(self, m) ? P2P_SUM_ONLY : 0;
+    self->out = m->g;
+    return P2P_OK;
+}
+
+/* The optimisers may restrict this later. */
+static int
+is_separable(const p2pi_compose *self)
+{
+    const p2pi_row *row = &self->row;
+
+    return row->source->separable && row->up->separable && row->down->separable && self->part == 0 && !self->rescale;
+}
+
+p2p_status
+p2pi_compose_start(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
+{
+    static const p2pi_source gradient = { .separable = 1 };
+    const p2pi_source *source = row->source != NULL ? row->source : &gradient;
+    p2p_status st;
+
+    self->row = *row;
+    self->row.source = source;
+    self->gradients = self->exchanges = 1;
+    self->down_share = 1;
+    self->paced = (p2pi_paced){ .on = row->paces && p2p_pace(m), .shortening = 1, .size = 1 };
+    if ((st = read_options(self, m)) != P2P_OK)
+        return st;
+    m->separable = is_separable(self) ? P2P_SEPARABLE_BY_ENTRIES : P2P_INSEPARABLE;
+    if ((st = make_direction(self, m, row)) != P2P_OK || (st = run(source->start, self, m)) != P2P_OK ||
+        (st = run(self->row.up->start, self, m)) != P2P_OK || (st = run(self->row.down->start, self, m)) != P2P_OK)
+        return st;
+    if (self->paced.on && (st = p2pi_paced_open(&self->paced, m, self->opening.route)) != P2P_OK)
+        return st;
+    if (self->delay && (st = p2p_vector(m, "late", P2P_OWN, 0, &self->late)) != P2P_OK)
+        return st;
+    p2p_repeat(m, self->gradients - 1 + self->exchanges);
+    return source->step != NULL ? P2P_OK : p2pi_optimiser_start(&self->optimiser, m, &self->optimiser_options);
+}
+
+p2p_status
+p2pi_compose_agreed(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+
+    return run(self->row.source->agreed, self, m);
+}
+
+/* ---- stages */
+
+static int
+computes(const p2pi_compose *self, const p2p_context *m)
+{
+    return m->pass < self->gradients && !self->absent;
+}
+
+typedef p2p_status paced_fn(p2pi_paced *self, p2p_context *m);
+
+/* With the key `every`, a function for the work of the nodes comes before that of the link. Both may be NULL. */
+static p2p_status
+run_link(paced_fn *paced, p2pi_part_fn *function, p2pi_compose *self, p2p_context *m)
+{
+    p2p_status st;
+
+    if (m->pass + 1 < self->gradients)
+        return P2P_OK;
+    st = self->paced.on && paced != NULL ? paced(&self->paced, m) : P2P_OK;
+    return st == P2P_OK ? run(function, self, m) : st;
+}
+
+/* The compression error is rescaled first, because the point of a source may depend on it. */
+static p2p_view
+up_point(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2p_view point;
+
+    if (m->pass == 0 && self->rescale && self->opening.memory == P2P_ERROR)
+        p2p_rescale(m, self->up, p2pi_error_weight(self, m));
+    self->absent = self->part > 0 && !p2p_sample(m, (size_t)self->part, m->round);
+    if (!computes(self, m) || self->delay)
+        return p2p_nothing;
+    point = self->row.source->point != NULL ? self->row.source->point(self, m) : p2pi_model(self, m);
+    if (self->paced.on)
+        p2pi_paced_draw(&self->paced, m);
+    return point;
+}
+
+static p2p_status
+up_send(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2p_status st;
+
+    if (self->paced.on)
+        self->gradients = m->pass + (p2pi_paced_count(&self->paced, m) ? 1 : 2);
+    st = computes(self, m) ? run(self->row.source->compute, self, m) : P2P_OK;
+    return st == P2P_OK ? run_link(p2pi_paced_send_up, self->row.up->send, self, m) : st;
+}
+
+static p2p_view
+delayed_point(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+
+    return self->delay ? p2pi_model(self, m) : p2p_nothing;
+}
+
+static p2p_status
+up_receive(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+
+    if (self->delay)
+        p2p_vec_copy(self->late, p2p_view_of(m->g));
+    return run_link(p2pi_paced_receive_up, self->row.up->receive, self, m);
+}
+
+static p2p_status
+down_send(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2p_status st = run_link(NULL, self->row.up->updated, self, m);
+
+    return st == P2P_OK ? run_link(p2pi_paced_send_down, self->row.down->send, self, m) : st;
+}
+
+static p2p_status
+down_receive(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+
+    return run_link(p2pi_paced_receive_down, self->row.down->receive, self, m);
+}
+
+const p2p_stage p2pi_compose_stages[2] = { { up_point, up_send, delayed_point, up_receive },
+                                           { NULL, down_send, NULL, down_receive } };

@@ -1,0 +1,221 @@
+/*
+ * The standard downlinks. The root has the direction G and sends q. "x along G" is an update by the optimiser.
+ *
+ *     model       x along G;  q = x
+ *     direction   q = C(G + e);  e <- G + e - q if C is biased;  x along q
+ *     estimate    q = C(G - H);  x along H + q;  H <- H + alpha-down q
+ *     ef21        as estimate with alpha-down = 1; round 0 is not compressed
+ *     mcm         x along G;  q = C(x - H);  w = H + q;  H <- H + alpha-down q;  gradients are computed at w
+ *     mcm_each    as mcm, with a separate q, H and w for each node
+ *     replica     y along G;  q = C(y - x);  x <- x + q
+ *
+ * H starts at 0, in mcm at x_0.
+ */
+#include "core/method/parallel/compose.h"
+
+static const char *const uncompressed[] = { "identity", NULL };
+
+p2p_status
+p2pi_send_down(void *instance, p2p_context *m)
+{
+    const p2pi_compose *self = instance;
+
+    return p2p_send(m, self->down, p2p_view_of(self->out));
+}
+
+p2p_status
+p2pi_receive_down(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2p_status st = p2p_receive(m, self->down, self->out);
+
+    return st == P2P_OK ? p2pi_descend(self, m) : st;
+}
+
+p2p_status
+p2pi_open_down(p2pi_compose *self, p2p_context *m, p2p_collective_config config)
+{
+    config.route = P2P_BROADCAST;
+    config.compressor = p2pi_down_spec(self, m);
+    if (self->layers && !p2pi_down_is_exact(self))
+        config.flags |= P2P_BY_LAYERS;
+    return p2p_open(m, &self->down, &config);
+}
+
+/* ---- model */
+
+p2p_status
+p2pi_send_model(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2p_status st = m->root ? p2pi_descend(self, m) : P2P_OK;
+
+    return st == P2P_OK && self->down != NULL ? p2p_send(m, self->down, p2p_view_of(m->x)) : st;
+}
+
+p2p_status
+p2pi_receive_model(void *instance, p2p_context *m)
+{
+    const p2pi_compose *self = instance;
+
+    return m->root ? P2P_OK : p2p_receive(m, self->down, m->x);
+}
+
+static p2p_status
+model_start(void *instance, p2p_context *m)
+{
+    return m->setting->roots > 1 ? P2P_OK : p2pi_open_down(instance, m, (p2p_collective_config){ 0 });
+}
+
+const p2pi_compose_link p2pi_down_model = { model_start, p2pi_send_model, p2pi_receive_model, .separable = 1 };
+
+/* ---- direction; after an all-reduce, or on a complete graph, every node has it already */
+
+static p2p_status
+direction_send(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+
+    if (self->down == NULL)
+        return P2P_OK;
+    p2p_use_other(m, self->down, m->round < self->dense);
+    if (!m->root || self->stored.data == NULL)
+        return p2pi_send_down(self, m);
+    p2p_vec_axpby(self->stored, 1, p2p_view_of(self->out), p2pi_error_weight(self, m));
+    return p2p_send(m, self->down, p2p_view_of(self->stored));
+}
+
+static p2p_status
+direction_receive(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2p_status st = self->down != NULL ? p2p_receive(m, self->down, self->out) : P2P_OK;
+
+    if (st != P2P_OK)
+        return st;
+    if (m->root && self->stored.data != NULL)
+        p2p_vec_axpy(self->stored, -1, p2p_view_of(self->out));
+    return p2pi_descend(self, m);
+}
+
+static p2p_status
+direction_start(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2p_collective_config config = { .others = self->dense > 0 ? uncompressed : NULL, .flags = P2P_REPLY };
+    int biased;
+    p2p_status st;
+
+    if (self->opening.route == P2P_ALL_REDUCE || (m->setting->roots > 1 && strcmp(self->down_spec.s, "none") == 0))
+        return P2P_OK;
+    /* With stored vectors, the direction is not the mean of the messages. */
+    if (strcmp(self->down_spec.s, "nonzeros") == 0 && self->opening.memory != P2P_STORED) {
+        config.flags = P2P_RELAY;
+        config.of = self->up;
+    }
+    if ((st = p2pi_open_down(self, m, config)) != P2P_OK || p2pi_down_is_exact(self) ||
+        (st = p2pi_is_biased(m, p2pi_down_spec(self, m), &biased)) != P2P_OK)
+        return st;
+    return biased ? p2p_vector(m, "e-down", P2P_COMMON, 0, &self->stored) : P2P_OK;
+}
+
+const p2pi_compose_link p2pi_down_direction = { direction_start, direction_send, direction_receive, .separable = 1 };
+
+/* ---- estimate and ef21 */
+
+static p2p_status
+ef21_send(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+
+    p2p_use_other(m, self->down, m->round == 0);
+    return p2pi_send_down(self, m);
+}
+
+static p2p_status
+estimate_start(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+
+    return p2pi_open_down(self, m, (p2p_collective_config){ .name = "H", P2PI_REFERENCES(self->alpha_down) });
+}
+
+static p2p_status
+ef21_start(void *instance, p2p_context *m)
+{
+    return p2pi_open_down(instance, m,
+                          (p2p_collective_config){ .name = "H", P2PI_REFERENCES(1), .others = uncompressed });
+}
+
+const p2pi_compose_link p2pi_down_estimate = { estimate_start, p2pi_send_down, p2pi_receive_down, .separable = 1 };
+const p2pi_compose_link p2pi_down_ef21 = { ef21_start, ef21_send, p2pi_receive_down, .separable = 1 };
+
+/* ---- mcm; the iterate of a worker is w */
+
+static p2p_status
+mcm_receive(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2p_status st = p2p_receive(m, self->down, self->w);
+
+    if (st == P2P_OK && !m->root)
+        p2p_vec_copy(m->x, p2p_view_of(self->w));
+    return st;
+}
+
+static p2p_status
+mcm_start(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    const int each = self->row.down == &p2pi_down_mcm_each;
+    p2p_collective_config config = { .name = "H", P2PI_REFERENCES(0), .start = p2p_view_of(m->x) };
+    p2p_status st;
+
+    p2pi_if_auto(&self->alpha_down, 1 / fmax(1, fmin(8 * self->omega_down, 2 * (1 + self->omega_down))));
+    config.rate = self->alpha_down;
+    config.flags = each ? P2P_EACH : 0;
+    if ((st = p2pi_open_down(self, m, config)) != P2P_OK)
+        return st;
+    return p2pi_copy_of_x(m, "w", each ? P2P_OWN : P2P_COMMON, &self->w);
+}
+
+const p2pi_compose_link p2pi_down_mcm = { mcm_start, p2pi_send_model, mcm_receive, .separable = 1 };
+const p2pi_compose_link p2pi_down_mcm_each = { mcm_start, p2pi_send_model, mcm_receive, .separable = 1 };
+
+/* ---- replica; y - x is the compression error */
+
+static p2p_status
+replica_send(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+
+    if (m->root) {
+        p2pi_optimiser_step(&self->optimiser, self->stored, self->out, m->step);
+        p2p_vec_sub(self->out, p2p_view_of(self->stored), p2p_view_of(m->x));
+    }
+    return p2pi_send_down(self, m);
+}
+
+static p2p_status
+replica_receive(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2p_status st = p2p_receive(m, self->down, self->out);
+
+    if (st == P2P_OK)
+        p2p_vec_axpy(m->x, 1, p2p_view_of(self->out));
+    return st;
+}
+
+static p2p_status
+replica_start(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2p_status st = p2pi_open_down(self, m, (p2p_collective_config){ .flags = P2P_REPLY });
+
+    if (st == P2P_OK)
+        st = p2pi_check_feedback(m, p2pi_down_spec(self, m), self->layers != 0);
+    return st == P2P_OK ? p2pi_copy_of_x(m, "y", P2P_COMMON, &self->stored) : st;
+}
+
+const p2pi_compose_link p2pi_down_replica = { replica_start, replica_send, replica_receive, .separable = 1 };

@@ -1,0 +1,112 @@
+/*
+ * The standard uplinks. Node i has the vector v_i and sends q_i.
+ *
+ *     uplink                  q_i              then                     direction
+ *     mean                    C(v_i)                                    mean q_i, or the result of the aggregator
+ *     mean, error feedback    C(v_i + e_i)     e_i <- v_i + e_i - q_i   as above
+ *     reference               C(v_i - h_i)     h_i <- h_i + lam q_i     mean h_i + nu mean q_i, with the former h_i
+ *
+ * The root stores each h_i, so the mean leaves out a node that has failed. Dense rounds set h_i = v_i.
+ */
+#include "core/method/parallel/compose.h"
+
+/* Without a root, an all-reduce replaces both links if the downlink would only copy the mean. */
+int
+p2pi_is_summed(const p2pi_compose *self, const p2p_context *m)
+{
+    return (self->row.flags & P2P_SUMMED) ||
+           (m->setting->roots == 0 && self->row.down == &p2pi_down_direction && p2pi_down_is_exact(self) &&
+            self->part == 0 && self->opening.others == NULL);
+}
+
+p2p_status
+p2pi_open_up(p2pi_compose *self, p2p_context *m, const char *name, p2p_memory memory)
+{
+    p2p_collective_config *config = &self->opening;
+    const int summed = p2pi_is_summed(self, m);
+    const p2p_status st =
+        memory == P2P_ERROR ? p2pi_check_feedback(m, p2pi_up_spec(self, m), self->layers != 0) : P2P_OK;
+
+    config->name = name;
+    config->memory = memory;
+    config->route = summed ? P2P_ALL_REDUCE : P2P_GATHER;
+    config->compressor = strcmp(m->setting->compressor, "auto") == 0 ? self->up_spec.s : NULL;
+    config->flags |= self->row.flags | (summed ? P2P_SUMMED : 0) | (self->layers ? P2P_BY_LAYERS : 0);
+    return st == P2P_OK ? p2p_open(m, &self->up, config) : st;
+}
+
+p2p_status
+p2pi_choose_feedback(const p2pi_compose *self, p2p_context *m, p2p_memory *memory)
+{
+    int biased;
+    p2p_status st;
+
+    if ((*memory = self->row.memory) != P2P_ERROR_IF_BIASED)
+        return P2P_OK;
+    st = p2pi_is_biased(m, p2pi_up_spec(self, m), &biased);
+    if (self->ef == P2PI_EF_NO && biased)
+        p2p_warn(m, "method \"%s\": ef=no with a biased compressor: its compression error is never corrected",
+                 m->setting->method);
+    *memory = self->ef == P2PI_EF_YES || (self->ef == P2PI_EF_AUTO && biased) ? P2P_ERROR : P2P_FORGET;
+    return st;
+}
+
+static p2p_status
+start_both(p2pi_compose *self, p2p_context *m, const char *name, p2p_memory memory)
+{
+    p2p_collective_config dense = { .route = P2P_GATHER, .compressor = "identity", .rate = 1, .gain = 1 };
+    p2p_status st = p2pi_open_up(self, m, name, memory);
+
+    if (st != P2P_OK || self->dense == 0 || p2pi_is_summed(self, m))
+        return st;
+    if (memory == P2P_REFERENCE) {
+        dense.memory = memory;
+        dense.of = self->up;
+    }
+    return p2p_open(m, &self->up_dense, &dense);
+}
+
+static p2p_status
+mean_start(void *instance, p2p_context *m)
+{
+    p2p_memory memory;
+    p2p_status st = p2pi_choose_feedback(instance, m, &memory);
+
+    return st == P2P_OK ? start_both(instance, m, "e", memory) : st;
+}
+
+static p2p_status
+reference_start(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+
+    self->opening.rate = self->lam;
+    self->opening.gain = self->nu;
+    return start_both(self, m, "h", P2P_REFERENCE);
+}
+
+static p2p_collective *
+collective_now(const p2pi_compose *self, const p2p_context *m)
+{
+    return m->round < self->dense && self->up_dense != NULL ? self->up_dense : self->up;
+}
+
+p2p_status
+p2pi_send_up(void *instance, p2p_context *m)
+{
+    const p2pi_compose *self = instance;
+    const p2p_vec g = self->delay ? self->late : m->g;
+
+    return p2p_send(m, collective_now(self, m), self->absent ? p2p_nothing : p2p_view_of(g));
+}
+
+p2p_status
+p2pi_receive_up(void *instance, p2p_context *m)
+{
+    const p2pi_compose *self = instance;
+
+    return p2p_receive(m, collective_now(self, m), self->out);
+}
+
+const p2pi_compose_link p2pi_up_mean = { mean_start, p2pi_send_up, p2pi_receive_up, .separable = 1 };
+const p2pi_compose_link p2pi_up_reference = { reference_start, p2pi_send_up, p2pi_receive_up, .separable = 1 };

@@ -1,0 +1,55 @@
+#include "core/method/restart.h"
+
+enum { USUAL = 500 };
+
+/* Without a set, or with strong monotonicity, the last iterate converges as fast by itself. */
+static int
+helps(const p2p_context *m)
+{
+    const unsigned both = P2P_PROBLEM_GAME | P2P_PROBLEM_PROX;
+
+    return (p2p_problem_flags(m->problem) & both) == both && !(m->setting->convexity > 0);
+}
+
+p2p_status
+p2pi_restart_start(p2pi_restart *self, p2p_context *m, p2p_duals *duals)
+{
+    const p2p_keeping keeping = duals != NULL ? P2P_OWN : P2P_COMMON; /* without duals, all nodes have the same x */
+    p2p_status st;
+
+    if (self->every == P2P_AUTO_INT)
+        self->every = helps(m) ? USUAL : 0;
+    if (self->every == 1 || self->every == 2)
+        return p2p_fail(P2P_EINVAL, "method \"%s\": restart=%d spirals outwards: expected 0, or at least 3 rounds",
+                        m->setting->method, (int)self->every);
+    self->duals = duals;
+    if (self->every == 0)
+        return P2P_OK;
+    if ((st = p2p_vector(m, "mean", keeping, 0, &self->x)) != P2P_OK || duals == NULL)
+        return st;
+    return p2p_duals_new(m, "mean-d", &self->mean);
+}
+
+int
+p2pi_restart_is_fresh(const p2pi_restart *self, const p2p_context *m)
+{
+    return m->round == 0 || (self->every > 0 && m->round % self->every == 0);
+}
+
+void
+p2pi_restart_end_round(p2pi_restart *self, p2p_context *m)
+{
+    const uint32_t count = self->every > 0 ? m->round % (uint32_t)self->every + 1 : 0;
+    const double share = 1.0 / count;
+
+    if (count == 0)
+        return;
+    p2p_vec_combine(self->x, 1 - share, p2p_view_of(self->x), share, p2p_view_of(m->x));
+    if (self->duals != NULL)
+        p2p_duals_blend(m, self->mean, 1 - share, self->duals, share);
+    if (count < self->every)
+        return;
+    p2p_vec_copy(m->x, p2p_view_of(self->x));
+    if (self->duals != NULL)
+        p2p_duals_blend(m, self->duals, 0, self->mean, 1);
+}

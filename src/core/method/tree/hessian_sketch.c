@@ -1,0 +1,99 @@
+#include "core/method/tree/hessian_sketch.h"
+
+#include "core/method/method_steps.h"
+#include "core/method/tree/eigenvectors.h"
+
+#include <math.h>
+#include <sys/param.h>
+
+enum { BLOCK = 128 }; /* entries of each column that are combined at once */
+
+size_t
+p2pi_sketch_width(size_t rank, size_t dim)
+{
+    return rank > 0 ? MIN(rank * 5 / 4 + 4, dim) : 1;
+}
+
+p2p_status
+p2pi_sketch_init(p2pi_hessian_sketch *self, p2p_context *m, size_t rank)
+{
+    const size_t n = 2 * p2pi_sketch_width(rank, m->x.dim);
+
+    *self = (p2pi_hessian_sketch){ p2p_alloc_state(m, "sketch", sizeof *self->head), .rank = rank, .capacity = n };
+    if (self->head == NULL || (self->matrix = p2p_alloc(m, n * (2 * n + 1 + BLOCK) * sizeof(double))) == NULL)
+        return P2P_ENOMEM;
+    self->vectors = self->matrix + n * n;
+    self->values = self->vectors + n * n;
+    self->work = self->values + n;
+    return p2pi_doubles_new(m, "sketch.columns", n, &self->columns);
+}
+
+void
+p2pi_sketch_decompose(p2pi_hessian_sketch *self, size_t n)
+{
+    p2pi_eigenvectors(n, self->matrix, self->values, self->vectors, self->work);
+}
+
+void
+p2pi_sketch_combine(p2pi_hessian_sketch *self, size_t first, size_t n, size_t count)
+{
+    for (size_t at = 0; at < self->columns.dim; at += BLOCK) {
+        const p2p_vec old = p2pi_doubles(self->work, MIN(BLOCK, self->columns.dim - at));
+
+        for (size_t i = 0; i < n; i++)
+            p2pi_assign(p2pi_nth(old, i), p2pi_slice(p2pi_nth(self->columns, first + i), at, old.dim));
+        for (size_t j = 0; j < count; j++) {
+            const p2p_vec column = p2pi_slice(p2pi_nth(self->columns, j), at, old.dim);
+
+            p2p_vec_zero(column);
+            for (size_t i = 0; i < n; i++)
+                p2pi_add(column, self->vectors[j * n + i], p2pi_nth(old, i));
+        }
+    }
+    self->head->count = count;
+}
+
+double
+p2pi_sketch_reduce(p2pi_hessian_sketch *self, size_t rank)
+{
+    const size_t n = (size_t)self->head->count;
+
+    for (size_t i = 0; i < n; i++)
+        for (size_t j = 0; j <= i; j++)
+            self->matrix[i * n + j] = self->matrix[j * n + i] =
+                p2pi_inner(p2pi_nth(self->columns, i), p2pi_nth(self->columns, j));
+    p2pi_sketch_decompose(self, n);
+    p2pi_sketch_combine(self, 0, n, MIN(rank, n));
+    return rank < n ? fmax(self->values[rank], 0) : 0;
+}
+
+/* The squared rounding error of a column is a quarter of the level. A column below half of the level is not sent. */
+uint8_t *
+p2pi_sketch_put(p2pi_hessian_sketch *self, uint8_t *out, size_t rank, int is_last)
+{
+    const double level = self->head->level + p2pi_sketch_reduce(self, rank) / 2;
+    size_t count = 0;
+
+    while (count < self->head->count && self->values[count] > level / 2)
+        count++;
+    out = p2pi_field_put_real(out, is_last ? level : self->head->level, P2PI_FINE);
+    out = p2pi_field_put(out, count, 1);
+    for (size_t j = 0; j < count; j++)
+        out = p2pi_field_put_vector(out, p2pi_nth(self->columns, j), sqrt(3 * level / (double)self->columns.dim));
+    return out;
+}
+
+void
+p2pi_sketch_take(p2pi_hessian_sketch *self, p2pi_field_reader *in)
+{
+    const double level = p2pi_field_take_real(in, P2PI_FINE);
+    const size_t count = (size_t)p2pi_field_take(in, 1);
+
+    if ((in->has_failed |= count > self->rank))
+        return;
+    if (self->head->count + count > self->capacity)
+        p2pi_sketch_reduce(self, self->capacity / 2);
+    self->head->level += level;
+    for (size_t j = 0; j < count; j++)
+        p2pi_field_take_vector(in, p2pi_nth(self->columns, (size_t)self->head->count++));
+}

@@ -1,0 +1,43 @@
+/* A sketch V V' + c I of a Hessian. Sketches add up: their columns are joined, and the leading ones are kept. */
+#ifndef P2PI_HESSIAN_SKETCH_H
+#define P2PI_HESSIAN_SKETCH_H
+
+#include "core/method/tree/tree_fields.h"
+
+enum { P2PI_RANK_MAX = 128 };
+
+typedef struct {
+    uint64_t count; /* columns of V */
+    double level;   /* c */
+} p2pi_sketch_head;
+
+typedef struct {
+    p2pi_sketch_head *head;
+    p2p_vec columns;
+    size_t rank, capacity; /* most columns of a message, and of V */
+    double *matrix, *vectors,
+        *values; /* scratch: a symmetric matrix of up to `capacity` rows, and its eigenvectors */
+    double *work;
+} p2pi_hessian_sketch;
+
+/** Returns the number of directions that a node measures for a sketch of this rank. */
+size_t p2pi_sketch_width(size_t rank, size_t dim);
+/** The capacity is twice the width. P2P_ENOMEM. */
+p2p_status p2pi_sketch_init(p2pi_hessian_sketch *self, p2p_context *m, size_t rank);
+
+/** Find `values` and `vectors` of the first n x n entries of `matrix`. */
+void p2pi_sketch_decompose(p2pi_hessian_sketch *self, size_t n);
+/** V becomes `count` columns. Column j combines the n columns from `first` on, with row j of `vectors`. */
+void p2pi_sketch_combine(p2pi_hessian_sketch *self, size_t first, size_t n, size_t count);
+/**
+ * Keep at most `rank` leading columns, and make them orthogonal. `values` gets their squared norms. Returns the largest
+ * eigenvalue that is dropped, or 0.
+ */
+double p2pi_sketch_reduce(p2pi_hessian_sketch *self, size_t rank);
+
+/** Write the leading columns, rounded. is_last: the root is the receiver, so c must stand for the dropped columns, too. */
+uint8_t *p2pi_sketch_put(p2pi_hessian_sketch *self, uint8_t *out, size_t rank, int is_last);
+/** Add the sketch in a message. */
+void p2pi_sketch_take(p2pi_hessian_sketch *self, p2pi_field_reader *in);
+
+#endif

@@ -1,0 +1,171 @@
+#include "core/method/tree/nystrom.h"
+
+#include <math.h>
+#include <p2popt/kernels.h>
+
+enum {
+    TRIALS = 8,
+    SLACK = 32,
+    LEAP = 1000
+}; /* of h: their number, the accepted error, and the factor of a blind one */
+
+static p2p_vec
+direction(const p2pi_nystrom *self, size_t i)
+{
+    return p2pi_nth(self->sketch->columns, i);
+}
+
+static p2p_vec
+product(const p2pi_nystrom *self, size_t i)
+{
+    return p2pi_nth(self->sketch->columns, self->width + i);
+}
+
+/* The relative size of a difference. It balances the rounding errors against the change of the Hessian. */
+static double
+share_of(const p2pi_nystrom *self)
+{
+    return self->type == P2P_F64 ? 1e-6 : 1e-3;
+}
+
+static void
+draw_direction(p2pi_nystrom *self, p2p_vec q)
+{
+    p2p_vec_fill(q, 1);
+    p2p_random_signs(&self->random, 1 / sqrt((double)q.dim), q.dim, q.data);
+}
+
+void
+p2pi_nystrom_begin(p2pi_nystrom *self, p2pi_hessian_sketch *sketch, const p2p_context *m, size_t rank, double point,
+                   double slope)
+{
+    const p2p_setting *at = m->setting;
+
+    *self =
+        (p2pi_nystrom){ sketch,          p2p_random_open(at->seed, (uint32_t)at->rank, m->round, P2P_STREAM_METHOD),
+                        at->type,        point,
+                        slope,           .width = p2pi_sketch_width(rank, at->dim),
+                        .trials = TRIALS };
+    self->h = share_of(self) * (point > 0 ? point : 1);
+    self->needs_power_step = self->width < at->dim;
+    for (size_t i = 0; i < self->width; i++)
+        if (self->needs_power_step)
+            draw_direction(self, direction(self, i));
+        else {
+            p2p_vec_zero(direction(self, i));
+            p2p_vec_set(direction(self, i), i, 1);
+        }
+}
+
+void
+p2pi_nystrom_move(const p2pi_nystrom *self, p2p_vec y)
+{
+    p2pi_add(y, self->h, direction(self, self->done));
+}
+
+/*
+ * Returns the factor by which h must change. The size of x says little about its units before the first steps, so the
+ * change of the gradient must also be a share of the gradient.
+ */
+static double
+correction_of(const p2pi_nystrom *self, double largest_change)
+{
+    const double factor = share_of(self) * self->slope / largest_change;
+
+    if (self->slope == 0 || (factor < SLACK && (self->point > 0 || factor * SLACK > 1)))
+        return 1;
+    return fmin(fmax(factor, 1.0 / (LEAP * LEAP)), LEAP);
+}
+
+/* Returns 0 if column i lies in the span of the earlier ones. The second pass removes the errors of the first one. */
+static int
+orthonormalise(const p2pi_nystrom *self, size_t i)
+{
+    const p2p_vec q = direction(self, i);
+    double length = 0;
+
+    for (size_t pass = 0; pass < 2; pass++) {
+        for (size_t j = 0; j < i; j++)
+            p2pi_add(q, -p2pi_inner(direction(self, j), q), direction(self, j));
+        if (!isnormal(length = p2pi_length(q)))
+            return 0;
+        p2p_vec_scale(q, 1 / length);
+    }
+    return length > 0.5;
+}
+
+static void
+take_power_step(p2pi_nystrom *self)
+{
+    for (size_t i = 0; i < self->width; i++) {
+        p2pi_assign(direction(self, i), product(self, i));
+        while (!orthonormalise(self, i))
+            draw_direction(self, direction(self, i));
+    }
+    self->needs_power_step = 0;
+}
+
+/* Returns the norm of the errors of Q'H Q, as far as they make it unsymmetric. */
+static double
+project(const p2pi_nystrom *self)
+{
+    const size_t n = self->width;
+    double *matrix = self->sketch->matrix, squares = 0;
+
+    for (size_t i = 0; i < n; i++)
+        for (size_t j = 0; j <= i; j++) {
+            const double upper = p2pi_inner(direction(self, j), product(self, i));
+            const double lower = p2pi_inner(direction(self, i), product(self, j));
+
+            matrix[i * n + j] = matrix[j * n + i] = (upper + lower) / 2;
+            squares += (upper - lower) * (upper - lower);
+        }
+    return sqrt(squares / (double)n);
+}
+
+/* An eigenvalue below the errors of the differences would amplify them. */
+static void
+finish(const p2pi_nystrom *self)
+{
+    p2pi_hessian_sketch *sketch = self->sketch;
+    const size_t n = self->width;
+    const double noise = fmax(project(self), p2pi_roundoff(self->type) * self->slope / self->h);
+    double least;
+
+    p2pi_sketch_decompose(sketch, n);
+    least = fmax(fmax(sketch->values[n - 1], 1e-9 * sketch->values[0]), fmax(noise, 1e-100));
+    sketch->head->level = 0.9 * least;
+    for (size_t j = 0; j < n; j++) {
+        p2pi_add(product(self, j), -sketch->head->level, direction(self, j));
+        p2p_vec_scale(p2pi_doubles(sketch->vectors + j * n, n),
+                      sketch->values[j] < least ? 0 : 1 / sqrt(sketch->values[j] - sketch->head->level));
+    }
+    p2pi_sketch_combine(sketch, n, n, n);
+}
+
+/* The first direction is repeated until h fits. A product that is not finite counts as 0. */
+int
+p2pi_nystrom_take(p2pi_nystrom *self, p2p_vec change)
+{
+    const p2p_vec y = product(self, self->done);
+    const double correction = p2pi_is_moderate(change) ? correction_of(self, p2pi_length(change)) : 1.0 / LEAP;
+
+    if (self->trials > 0 && correction != 1) {
+        self->trials--;
+        self->h *= correction;
+        return 1;
+    }
+    self->trials = 0;
+    p2pi_assign(y, change);
+    p2p_vec_scale(y, 1 / self->h);
+    if (!p2pi_is_moderate(y))
+        p2p_vec_zero(y);
+    if ((self->done = (self->done + 1) % self->width) > 0)
+        return 1;
+    if (self->needs_power_step) {
+        take_power_step(self);
+        return 1;
+    }
+    finish(self);
+    return 0;
+}

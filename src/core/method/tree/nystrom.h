@@ -1,0 +1,35 @@
+/*
+ * A node finds the sketch of its own Hessian H at x from differences of gradients: H q = (g(x + h q) - g(x)) / h.
+ *
+ *     Q = orthonormal basis of H (random signs), or I if it has as many columns as x has entries
+ *     Q'H Q = U diag(w) U',  c = 0.9 min w,  V = (H - c I) Q U diag(w - c)^(-1/2)
+ *
+ * Source: Frangella, Tropp, Udell, "Randomized Nystrom preconditioning", SIAM J. Matrix Anal. Appl. 44(2), 2023.
+ */
+#ifndef P2PI_NYSTROM_H
+#define P2PI_NYSTROM_H
+
+#include "core/method/tree/hessian_sketch.h"
+
+#include <p2popt/random.h>
+
+/** Its sketch holds Q and H Q until the end. */
+typedef struct {
+    p2pi_hessian_sketch *sketch;
+    p2p_random random;
+    p2p_dtype type;      /* of the gradients */
+    double point, slope; /* |x| and |g(x)| */
+    double h;
+    size_t width, done; /* columns of Q, and of H Q so far */
+    size_t trials;      /* of h that are left */
+    int needs_power_step;
+} p2pi_nystrom;
+
+void p2pi_nystrom_begin(p2pi_nystrom *self, p2pi_hessian_sketch *sketch, const p2p_context *m, size_t rank,
+                        double point, double slope);
+/** y += h q, for the next direction q. */
+void p2pi_nystrom_move(const p2pi_nystrom *self, p2p_vec y);
+/** Take the change of the gradient in this direction. It need not be finite. Returns 0 if the sketch is complete. */
+int p2pi_nystrom_take(p2pi_nystrom *self, p2p_vec change);
+
+#endif

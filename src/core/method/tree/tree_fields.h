@@ -1,0 +1,34 @@
+/* The fields of the messages of tree-lbfgs. After a wrong field, a reader returns only zeros. */
+#ifndef P2PI_TREE_FIELDS_H
+#define P2PI_TREE_FIELDS_H
+
+#include "core/method/tree/doubles.h"
+
+/** Bytes of a real. It is not negative, and has the exponent of a double. The rest is its fraction: 5 or 13 bits. */
+typedef enum { P2PI_COARSE = 2, P2PI_FINE = 3 } p2pi_precision;
+
+#define P2PI_REAL_MAX 0x1p930 /* sums of such reals stay finite */
+
+enum { P2PI_NUMBERS_MAX = 16 }; /* bytes of all fields of a message that are no vectors */
+
+typedef struct {
+    const uint8_t *at;
+    size_t left;
+    int has_failed;
+} p2pi_field_reader;
+
+/* ---- These functions return the end of their field */
+
+uint8_t *p2pi_field_put(uint8_t *out, uint64_t value, size_t bytes);
+/** The real is rounded up, so a bound stays a bound. */
+uint8_t *p2pi_field_put_real(uint8_t *out, double value, p2pi_precision bytes);
+/** Round v as p2p_grid_encode does. */
+uint8_t *p2pi_field_put_vector(uint8_t *out, p2p_vec v, double spacing);
+
+uint64_t p2pi_field_take(p2pi_field_reader *in, size_t bytes);
+double p2pi_field_take_real(p2pi_field_reader *in, p2pi_precision bytes);
+void p2pi_field_take_vector(p2pi_field_reader *in, p2p_vec v);
+/** P2P_EPROTO: a field was wrong, or bytes are left. */
+p2p_status p2pi_field_end(const p2pi_field_reader *in);
+
+#endif

@@ -1,0 +1,562 @@
+/*
+ * L-BFGS on a spanning tree, with compressed innovations and sketches of the curvature.
+ *
+ * f is the sum of the f_i. All nodes have the best point b, which is the iterate, and a trial point x = b + s. Q(v, D)
+ * rounds v to multiples of D. A wave goes up the tree, and down again:
+ *
+ *     node i   q = Q(grad f_i(x) + sum of the children's e - e_i, Dg),  e_i += q
+ *              rise += mean over t = 1/4 .. 1 of s'(grad f_i(b + t s) - grad f_i(b))
+ *              in some waves: a sketch of its Hessian, merged with those of its children
+ *     root     b = x if g's + rise <= 0, with g the gradient at b. By convexity, f has then not grown
+ *              p = -H g, cut to a radius, with H from the sketches and L-BFGS;  gain = -g'p
+ *              Dg = sqrt(12 gain / (n trace H)) / 16,  Dx = sqrt(12 min(gain / trace H^-1, |p|^2 / d)) / 16
+ *     all      x += Q(b + p - x, Dx)
+ *
+ * The grids shrink with the gain, so the method is exact. There is no proof. In a new tree, the first wave finds the
+ * point with the most work behind it, and all nodes restart there.
+ */
+#include "core/method/automatic.h"
+#include "core/method/tree/nystrom.h"
+#include "core/method/tree/tree_root.h"
+
+#include <math.h>
+#include <p2popt/kernels.h>
+#include <sys/param.h>
+
+enum {
+    FRACTIONS = 4, /* gradients along a step */
+    WILD = 100,    /* nothing is learnt from a step whose rise is this multiple of its gain */
+    MARGIN = 16,   /* factor of the estimated rounding errors of a gradient */
+    RANK_STEP = 8, /* growth of the rank with each wave */
+    PATIENCE = 100 /* waves without progress, before the method gives a warning */
+};
+
+/* The first byte of a step of the root. The change of x, the gain and Dg follow. */
+enum {
+    SKETCHES = 1,   /* the next wave has sketches */
+    ACCEPTS = 2,    /* b = x */
+    PROVES = 4,     /* a bound on f(b) - f* ends the message */
+    ADVANCES = 8,   /* the gradient has fallen to half of its least norm */
+    IS_PRECISE = 16 /* the gradient or the bound has reached the rounding errors */
+};
+
+/* The numbers for checkpoints. */
+typedef struct {
+    p2p_tree tree;
+    uint64_t waves;                          /* since the restart */
+    uint64_t work;                           /* sum of the nodes of all rounds behind b */
+    uint64_t advanced;                       /* round of the last progress */
+    uint32_t flags;                          /* of the last message of the root */
+    uint32_t is_precise, lacks_bound;        /* at b */
+    uint32_t chooses_point, needs_gradients; /* in this wave */
+    double gain, spacing;                    /* |g's| and Dg */
+    p2pi_wave_sums sums;                     /* of the subtree */
+    double convexity;                        /* of the subtree */
+} tree_numbers;
+
+typedef struct {
+    p2p_method_options options;
+    int64_t memory;
+
+    p2p_context *m;
+    p2p_collective *waves;
+    tree_numbers *s;
+    p2p_vec x, probe;             /* in the type of the node */
+    p2p_vec at_x, at_b;           /* gradients of this node. While the nodes choose a point, at_x is the best one */
+    p2p_vec sent, heard;          /* e_i, and the e of each neighbour */
+    p2p_vec step, vector, change; /* scratch */
+    p2pi_hessian_sketch sketch;
+    p2pi_nystrom nystrom;
+    p2pi_tree_root root;
+    double convexity, bound;
+    double digest[2];  /* of x_0, and its complement. Their maxima show whether all nodes have the same x_0 */
+    int has_evaluated; /* since its start, so a bound does not rest on a checkpoint */
+    int has_warned;
+} tree_lbfgs;
+
+static size_t
+rank_of(const tree_lbfgs *self)
+{
+    return (size_t)MIN(RANK_STEP * (self->s->waves + 2), self->sketch.rank);
+}
+
+static size_t
+rounds_of_wave(const tree_lbfgs *self)
+{
+    return MAX(2 * self->s->tree.height, 1);
+}
+
+static void
+find_step(tree_lbfgs *self)
+{
+    p2pi_assign(self->step, self->x);
+    p2pi_assign(self->vector, self->m->x);
+    p2pi_add(self->step, -1, self->vector);
+}
+
+static int
+is_wild(const tree_lbfgs *self)
+{
+    return !(self->s->sums.rise <= WILD * self->s->gain);
+}
+
+static void
+begin_wave(tree_lbfgs *self, unsigned flags)
+{
+    self->s->flags = flags;
+    self->s->sums = (p2pi_wave_sums){ 0 };
+    self->s->chooses_point = 0;
+    self->s->needs_gradients = 1;
+    *self->sketch.head = (p2pi_sketch_head){ 0 };
+}
+
+/* All nodes have the same b. */
+static void
+restart(tree_lbfgs *self)
+{
+    tree_numbers *s = self->s;
+
+    p2pi_assign(self->x, self->m->x);
+    p2p_vec_zero(self->sent);
+    for (size_t j = 0; j < s->tree.neighbours; j++)
+        p2p_vec_zero(p2pi_nth(self->heard, j));
+    p2pi_root_restart(&self->root);
+    s->waves = 0;
+    s->gain = 0;
+    s->convexity = self->convexity;
+    self->bound = NAN;
+    begin_wave(self, SKETCHES);
+}
+
+/* ---- the gradients of a wave. Pass 0 is at x, the next ones lie along the step, and the rest serve the sketch */
+
+/* If the nodes have different starts, the first wave chooses one of them. */
+static p2p_view
+next_point(void *instance, p2p_context *m)
+{
+    tree_lbfgs *self = instance;
+
+    if (m->round == 0 && m->pass == 0 && self->digest[0] + self->digest[1] == UINT32_MAX)
+        restart(self);
+    if (!self->s->needs_gradients)
+        return p2p_nothing;
+    return p2p_view_of(m->pass == 0 ? self->x : self->probe);
+}
+
+static void
+take_first(tree_lbfgs *self)
+{
+    p2pi_assign(self->at_x, self->m->g);
+    self->s->sums.size = p2pi_length(self->at_x);
+    self->s->sums.rise = p2pi_is_moderate(self->at_x) ? 0 : (double)INFINITY;
+    self->has_evaluated = 1;
+    find_step(self);
+}
+
+/* Returns 1 if the rise needs another gradient. */
+static int
+take_for_rise(tree_lbfgs *self, size_t pass)
+{
+    p2pi_assign(self->vector, self->m->g);
+    p2pi_add(self->vector, -1, self->at_b);
+    self->s->sums.rise += p2pi_inner(self->step, self->vector) / FRACTIONS;
+    p2pi_assign(self->vector, self->m->x);
+    p2pi_add(self->vector, (double)(pass + 1) / FRACTIONS, self->step);
+    return pass + 1 < FRACTIONS && !is_wild(self);
+}
+
+/* Returns 1 if the wave needs another gradient, at self->vector. */
+static int
+take_gradient(tree_lbfgs *self, p2p_context *m)
+{
+    const size_t along = self->s->waves > 0 ? FRACTIONS : 1;
+
+    if (m->pass == 0)
+        take_first(self);
+    if (self->s->waves > 0 && m->pass < along && take_for_rise(self, m->pass))
+        return 1;
+    if (is_wild(self) || !(self->s->flags & SKETCHES))
+        return 0;
+    if (m->pass < along)
+        p2pi_nystrom_begin(&self->nystrom, &self->sketch, m, rank_of(self), p2pi_length(self->x),
+                           p2pi_length(self->at_x));
+    else {
+        p2pi_assign(self->vector, m->g);
+        p2pi_add(self->vector, -1, self->at_x);
+        if (!p2pi_nystrom_take(&self->nystrom, self->vector))
+            return 0;
+    }
+    p2pi_assign(self->vector, self->x);
+    p2pi_nystrom_move(&self->nystrom, self->vector);
+    return 1;
+}
+
+static int
+has_stalled(const tree_lbfgs *self)
+{
+    return self->m->round > 2 * self->s->advanced + PATIENCE * rounds_of_wave(self);
+}
+
+static p2p_status
+advance(void *instance, p2p_context *m)
+{
+    tree_lbfgs *self = instance;
+
+    if (self->s->needs_gradients && take_gradient(self, m)) {
+        p2pi_assign(self->probe, self->vector);
+        p2p_repeat(m, m->pass + 2);
+        return P2P_OK;
+    }
+    if (self->s->needs_gradients && self->s->waves == 0 && is_wild(self))
+        return p2p_fail(P2P_EDIVERGED,
+                        "tree-lbfgs: the gradient of round %u is not finite, or too large to be squared",
+                        (unsigned)m->round);
+    if (has_stalled(self) && !self->has_warned) {
+        p2p_warn(
+            m,
+            "tree-lbfgs has made no progress since round %llu: it needs a smooth convex problem, exact gradients "
+            "and stable links; use method acold",
+            (unsigned long long)self->s->advanced);
+        self->has_warned = 1;
+    }
+    self->s->needs_gradients = 0;
+    p2p_repeat(m, m->pass + 1);
+    return p2p_send(m, self->waves, p2p_nothing);
+}
+
+/* ---- up the tree */
+
+static uint8_t *
+put_point(tree_lbfgs *self, uint8_t *out)
+{
+    return p2pi_field_put_vector(p2pi_field_put(out, self->s->work, sizeof self->s->work), self->at_x, 0);
+}
+
+/* self->vector = the gradient of the subtree. */
+static void
+add_children(tree_lbfgs *self)
+{
+    p2pi_assign(self->vector, self->at_x);
+    for (size_t j = 0; j < self->s->tree.neighbours; j++)
+        p2pi_add(self->vector, 1, p2pi_nth(self->heard, j));
+}
+
+/* The message after a wild step is empty. The sum of mu is sent as its inverse, because a field is rounded up. */
+static size_t
+write_up(void *instance, uint8_t *first)
+{
+    tree_lbfgs *self = instance;
+    const tree_numbers *s = self->s;
+    const p2p_vec q = self->step;
+    uint8_t *out;
+
+    if (s->chooses_point)
+        return (size_t)(put_point(self, first) - first);
+    if (is_wild(self))
+        return 0;
+    add_children(self);
+    p2p_vec_sub(q, p2p_view_of(self->vector), p2p_view_of(self->sent));
+    out = p2pi_field_put_vector(first, q,
+                                s->waves > 0 ? s->spacing : P2PI_TREE_NOISE * p2pi_length(q) / sqrt((double)q.dim));
+    p2pi_add(self->sent, 1, q);
+    p2pi_add(self->vector, -1, self->sent);
+    out = p2pi_field_put_real(out, s->sums.error + p2pi_length(self->vector), P2PI_COARSE);
+    out = p2pi_field_put_real(out, s->sums.size, P2PI_COARSE);
+    out = p2pi_field_put_real(out, s->waves > 0 ? s->sums.rise : 1 / fmax(s->convexity, DBL_MIN), P2PI_FINE);
+    if (s->flags & SKETCHES)
+        out = p2pi_sketch_put(&self->sketch, out, rank_of(self), s->tree.depth == 1);
+    return (size_t)(out - first);
+}
+
+static p2p_status
+merge_point(tree_lbfgs *self, p2pi_field_reader in)
+{
+    const uint64_t work = p2pi_field_take(&in, sizeof work);
+
+    p2pi_field_take_vector(&in, self->vector);
+    if (!in.has_failed && work > self->s->work) {
+        self->s->work = work;
+        p2pi_assign(self->at_x, self->vector);
+    }
+    return p2pi_field_end(&in);
+}
+
+static p2p_status
+merge(void *instance, size_t neighbour, const uint8_t *bytes, size_t len)
+{
+    tree_lbfgs *self = instance;
+    tree_numbers *s = self->s;
+    p2pi_field_reader in = { bytes, len, 0 };
+    double number;
+
+    if (s->chooses_point)
+        return merge_point(self, in);
+    if (len == 0 && s->waves > 0) {
+        s->sums.rise = INFINITY;
+        return P2P_OK;
+    }
+    p2pi_field_take_vector(&in, self->vector);
+    p2pi_add(p2pi_nth(self->heard, neighbour), 1, self->vector);
+    s->sums.error += p2pi_field_take_real(&in, P2PI_COARSE);
+    s->sums.size += p2pi_field_take_real(&in, P2PI_COARSE);
+    number = p2pi_field_take_real(&in, P2PI_FINE);
+    if (s->waves > 0)
+        s->sums.rise += number;
+    else if (number > 0 && number < P2PI_REAL_MAX)
+        s->convexity += 1 / number;
+    s->sums.plain_bytes = fmax(s->sums.plain_bytes, (double)(len - in.left));
+    s->sums.sketch_bytes = fmax(s->sums.sketch_bytes, (double)in.left);
+    if (s->flags & SKETCHES)
+        p2pi_sketch_take(&self->sketch, &in);
+    return p2pi_field_end(&in);
+}
+
+/* ---- the root */
+
+/*
+ * Returns the flags that describe the new best point. *bound is |grad f|^2 / (2 mu) for the mean of the f_i. Its margin
+ * for rounding errors is only an estimate, so the bound is left to the optimality checks if the type is f32.
+ */
+static unsigned
+assess(tree_lbfgs *self, double *bound)
+{
+    const tree_numbers *s = self->s;
+    p2pi_root_head *h = self->root.head;
+    const double roundoff = p2pi_roundoff(self->x.type), nodes = (double)s->tree.nodes;
+    const double rounding =
+        MARGIN * roundoff * (s->sums.size + self->root.inverse.head->trace * p2pi_length(self->x));
+    const double length = p2pi_length(self->root.gradient), norm = length + s->sums.error + rounding;
+    unsigned flags = ACCEPTS | (length <= rounding ? IS_PRECISE : 0);
+
+    if (s->waves == 0 || norm <= h->least_norm / 2) {
+        flags |= s->waves > 0 ? ADVANCES : 0;
+        h->least_norm = norm;
+    }
+    if (s->convexity == 0 || s->tree.nodes < self->m->setting->nodes || self->x.type != P2P_F64)
+        return flags;
+    *bound = norm * norm / (2 * s->convexity * nodes);
+    flags |= *bound <= roundoff * h->first_gain / nodes ? IS_PRECISE : 0;
+    return flags | (*bound < P2PI_REAL_MAX ? PROVES : 0);
+}
+
+static unsigned
+judge(tree_lbfgs *self, double *bound)
+{
+    tree_numbers *s = self->s;
+
+    if (is_wild(self))
+        s->sums.rise = INFINITY;
+    find_step(self);
+    add_children(self);
+    if (!p2pi_root_judge(&self->root, &s->sums, s->flags & SKETCHES ? &self->sketch : NULL, self->step, self->vector))
+        return 0;
+    return assess(self, bound);
+}
+
+static size_t
+write_down(void *instance, uint8_t *first)
+{
+    tree_lbfgs *self = instance;
+    const p2p_random random =
+        p2p_random_open(self->m->setting->seed, P2P_NODE_SHARED, self->m->round, P2P_STREAM_METHOD);
+    const p2p_vec change = self->change, s = self->step;
+    p2pi_spacings spacing;
+    double bound = 0;
+    unsigned flags;
+    uint8_t *out;
+
+    if (self->s->chooses_point)
+        return (size_t)(put_point(self, first) - first);
+    flags = judge(self, &bound);
+    spacing = p2pi_root_step(&self->root, self->s->tree.nodes, random, change, self->vector);
+    find_step(self);
+    if (flags & ACCEPTS)
+        p2p_vec_zero(s);
+    p2pi_add(change, -1, s);
+    out = p2pi_field_put_vector(first + 1, change, spacing.step);
+    p2pi_add(s, 1, change);
+    out = p2pi_field_put_real(out, fabs(p2pi_inner(self->root.gradient, s)), P2PI_COARSE);
+    out = p2pi_field_put_real(out, spacing.gradient, P2PI_COARSE);
+    if (flags & PROVES)
+        out = p2pi_field_put_real(out, bound, P2PI_COARSE);
+    first[0] = (uint8_t)(flags | (p2pi_root_wants_sketch(&self->root, (size_t)(out - first)) ? SKETCHES : 0));
+    return (size_t)(out - first);
+}
+
+/* ---- down the tree */
+
+static void
+begin_tree(void *instance, const p2p_tree *tree)
+{
+    tree_lbfgs *self = instance;
+
+    self->s->tree = *tree;
+    self->s->chooses_point = 1;
+    self->s->needs_gradients = 0;
+    p2pi_assign(self->at_x, self->m->x);
+}
+
+static p2p_status
+take_point(tree_lbfgs *self, p2pi_field_reader in)
+{
+    const uint64_t work = p2pi_field_take(&in, sizeof work);
+
+    p2pi_field_take_vector(&in, self->vector);
+    if (p2pi_field_end(&in) != P2P_OK)
+        return P2P_EPROTO;
+    self->s->work = work;
+    p2pi_assign(self->m->x, self->vector);
+    restart(self);
+    return P2P_OK;
+}
+
+static void
+accept_point(tree_lbfgs *self, unsigned flags, double bound)
+{
+    tree_numbers *s = self->s;
+
+    p2pi_assign(self->m->x, self->x);
+    p2pi_assign(self->at_b, self->at_x);
+    s->is_precise = (flags & IS_PRECISE) != 0;
+    s->lacks_bound = !(flags & PROVES);
+    self->bound = self->has_evaluated ? bound : (double)NAN;
+}
+
+static p2p_status
+take_down(void *instance, const uint8_t *bytes, size_t len)
+{
+    tree_lbfgs *self = instance;
+    tree_numbers *s = self->s;
+    p2pi_field_reader in = { bytes, len, 0 };
+    unsigned flags;
+    double bound;
+
+    if (s->chooses_point)
+        return take_point(self, in);
+    flags = (unsigned)p2pi_field_take(&in, 1);
+    p2pi_field_take_vector(&in, self->change);
+    s->gain = p2pi_field_take_real(&in, P2PI_COARSE);
+    s->spacing = p2pi_field_take_real(&in, P2PI_COARSE);
+    bound = flags & PROVES ? p2pi_field_take_real(&in, P2PI_COARSE) : (double)NAN;
+    if (p2pi_field_end(&in) != P2P_OK)
+        return P2P_EPROTO;
+    if (flags & ACCEPTS)
+        accept_point(self, flags, bound);
+    if ((flags & ADVANCES) || s->is_precise)
+        s->advanced = self->m->round;
+    p2pi_assign(self->vector, self->x);
+    p2pi_add(self->vector, 1, self->change);
+    p2pi_assign(self->x, self->vector);
+    s->waves++;
+    s->work += s->tree.nodes * rounds_of_wave(self);
+    begin_wave(self, flags);
+    return P2P_OK;
+}
+
+/* A check sends uncompressed vectors, and would cost as much as many waves. */
+static void
+conclude(const void *instance, p2p_conclusion *out)
+{
+    const tree_lbfgs *self = instance;
+
+    out->bound = self->bound;
+    out->nodes = isnan(self->bound) ? 0 : self->m->setting->nodes;
+    out->defers_checks = !self->s->is_precise && !self->s->lacks_bound && !has_stalled(self);
+}
+
+/* ---- start */
+
+/* The pairs get at most half of the budget. A column of the rank needs four columns of memory, and two in messages. */
+static p2p_status
+make_model(tree_lbfgs *self, p2p_context *m)
+{
+    const size_t dim = m->x.dim, vectors = (size_t)((uint64_t)self->memory / sizeof(double) / dim);
+    const size_t pairs = MAX(MIN(vectors / 4, P2PI_PAIRS_MAX), 1);
+    size_t rank = MIN(dim, P2PI_RANK_MAX);
+    p2p_status st;
+
+    while (rank > 0 && 2 * pairs + 4 * p2pi_sketch_width(rank, dim) + 2 * rank > vectors)
+        rank--;
+    if ((st = p2pi_sketch_init(&self->sketch, m, rank)) != P2P_OK)
+        return st;
+    return p2pi_root_init(&self->root, m, MIN(self->sketch.capacity, dim), pairs);
+}
+
+static p2p_status
+make_vectors(tree_lbfgs *self, p2p_context *m)
+{
+    p2p_status st;
+
+    if ((self->s = p2p_alloc_state(m, "numbers", sizeof *self->s)) == NULL)
+        return P2P_ENOMEM;
+    if ((st = p2p_vector(m, "trial", P2P_OWN, 0, &self->x)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->probe)) != P2P_OK ||
+        (st = p2pi_doubles_new(m, "gradient.trial", 1, &self->at_x)) != P2P_OK ||
+        (st = p2pi_doubles_new(m, "gradient.best", 1, &self->at_b)) != P2P_OK ||
+        (st = p2pi_doubles_new(m, "sent", 1, &self->sent)) != P2P_OK ||
+        (st = p2pi_doubles_new(m, NULL, 3, &self->step)) != P2P_OK)
+        return st;
+    self->vector = p2pi_nth(self->step, 1);
+    self->change = p2pi_nth(self->step, 2);
+    return P2P_OK;
+}
+
+static p2p_status
+open_tree(tree_lbfgs *self, p2p_context *m)
+{
+    const size_t vector = p2p_grid_bound(m->x.dim), longest = P2PI_NUMBERS_MAX + vector;
+    const p2p_tree_functions tree = {
+        self, longest + self->sketch.rank * vector, longest, begin_tree, merge, write_up, write_down, take_down
+    };
+    const p2p_collective_config config = { sizeof config, "tree", P2P_TREE, "identity", .tree = &tree };
+    const p2p_status st = p2p_open(m, &self->waves, &config);
+
+    return st == P2P_OK ? p2pi_doubles_new(m, "heard", self->s->tree.neighbours, &self->heard) : st;
+}
+
+/* FNV-1a. */
+static uint32_t
+digest_of(p2p_vec x)
+{
+    const uint8_t *bytes = x.data;
+    uint32_t digest = 2166136261u;
+
+    for (size_t i = 0; i < x.dim * p2p_dtype_size(x.type); i++)
+        digest = (digest ^ bytes[i]) * 16777619u;
+    return digest;
+}
+
+static p2p_status
+start(void *instance, p2p_context *m)
+{
+    tree_lbfgs *self = instance;
+    double smoothness;
+    p2p_status st;
+
+    if (p2p_problem_flags(m->problem) & (P2P_PROBLEM_UPDATES | P2P_PROBLEM_NETWORK | P2P_PROBLEM_ZERO))
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs the gradients of a smooth convex problem, unlike \"%s\"",
+                        m->setting->method, p2p_problem_spec(m->problem));
+    self->m = m;
+    self->bound = NAN;
+    self->digest[0] = digest_of(m->x);
+    self->digest[1] = UINT32_MAX - self->digest[0];
+    m->explores = 1;
+    if ((st = p2pi_need_all_samples(m)) != P2P_OK ||
+        (st = p2p_problem_constants(m->problem, &smoothness, &self->convexity)) != P2P_OK ||
+        (st = p2p_agree_max(m, &self->digest[0])) != P2P_OK || (st = p2p_agree_max(m, &self->digest[1])) != P2P_OK ||
+        (st = make_vectors(self, m)) != P2P_OK || (st = make_model(self, m)) != P2P_OK)
+        return st;
+    return open_tree(self, m);
+}
+
+/* ---- the tables */
+
+static const p2p_stage stages[] = { { .send_point = next_point, .send = advance } };
+static const p2p_option options[] = { P2PI_OPTION(P2P_OPT_SIZE, "memory", "256MB", "0", NULL,
+                                                  "budget of a node for sketches and pairs", tree_lbfgs, memory),
+                                      P2PI_END };
+
+P2PI_METHOD(tree_lbfgs, tree_lbfgs, m, "tree-lbfgs",
+            "L-BFGS on a spanning tree, with compressed innovations and sketches", "arXiv:2110.02820", options,
+            .traits = P2P_METHOD_EXACT | P2P_METHOD_SKETCHES | P2P_METHOD_CHECKED, .start = start,
+            P2PI_STAGES(stages), .compressor = P2P_COMPRESSOR_AUTO, .conclude = conclude);

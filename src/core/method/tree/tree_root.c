@@ -1,0 +1,94 @@
+#include "core/method/tree/tree_root.h"
+
+#include <math.h>
+#include <p2popt/kernels.h>
+
+enum { PROBES = 4 };       /* of the trace of H */
+enum { FRAMING = 2 * 25 }; /* bytes around the two messages of an edge in a wave */
+
+p2p_status
+p2pi_root_init(p2pi_tree_root *self, p2p_context *m, size_t columns, size_t pairs)
+{
+    p2p_status st;
+
+    if ((self->head = p2p_alloc_state(m, "root", sizeof *self->head)) == NULL)
+        return P2P_ENOMEM;
+    st = p2pi_doubles_new(m, "root.gradient", 1, &self->gradient);
+    return st == P2P_OK ? p2pi_inverse_init(&self->inverse, m, columns, pairs) : st;
+}
+
+void
+p2pi_root_restart(p2pi_tree_root *self)
+{
+    *self->head = (p2pi_root_head){ .radius = INFINITY };
+}
+
+/* A rejected step also shows the curvature. The new radius is the minimum of a parabola along that step. */
+int
+p2pi_root_judge(p2pi_tree_root *self, const p2pi_wave_sums *sums, p2pi_hessian_sketch *sketch, p2p_vec s, p2p_vec g)
+{
+    p2pi_root_head *h = self->head;
+    const double gain = -p2pi_inner(self->gradient, s);
+    const int accepts = ++h->waves == 1 || sums->rise <= gain;
+
+    h->radius = accepts ? 4 * h->radius : p2pi_length(s) * fmin(fmax(fabs(gain) / (2 * sums->rise), 0.1), 0.5);
+    h->debt = (sketch != NULL ? sums->sketch_bytes : h->debt) - sums->plain_bytes - FRAMING;
+    h->sketched = sketch != NULL ? h->waves : h->sketched;
+    if (accepts && sketch != NULL) {
+        p2pi_inverse_reset(&self->inverse, sketch);
+        p2pi_assign(self->gradient, g);
+    } else if (isfinite(sums->rise)) {
+        p2pi_add(g, -1, self->gradient);
+        p2pi_inverse_learn(&self->inverse, s, g);
+        p2pi_add(self->gradient, accepts, g);
+    }
+    return accepts;
+}
+
+/* Source: Hutchinson, Commun. Stat. Simul. Comput. 18(3), 1989. */
+static double
+trace_of_inverse(const p2pi_tree_root *self, p2p_random random, p2p_vec z, p2p_vec product)
+{
+    double sum = 0;
+
+    for (size_t i = 0; i < PROBES; i++) {
+        p2p_random_normal(&random, z.dim, z.data);
+        p2pi_assign(product, z);
+        p2pi_inverse_apply(&self->inverse, product);
+        sum += fabs(p2pi_inner(z, product));
+    }
+    return sum / PROBES;
+}
+
+/* The gain falls slowly enough for the grids to hold the next innovations in few bits. */
+p2pi_spacings
+p2pi_root_step(p2pi_tree_root *self, size_t nodes, p2p_random random, p2p_vec p, p2p_vec work)
+{
+    const double trace = trace_of_inverse(self, random, p, work);
+    double *gains = self->head->gains;
+    double mean_square;
+
+    p2pi_assign(p, self->gradient);
+    p2pi_inverse_apply(&self->inverse, p);
+    if (p2pi_is_moderate(p) && p2pi_length(p) > 0)
+        p2p_vec_scale(p, -fmin(1, self->head->radius / p2pi_length(p)));
+    else
+        p2p_vec_zero(p);
+    gains[2] = gains[1];
+    gains[1] = gains[0];
+    gains[0] = fmax(-p2pi_inner(self->gradient, p), P2PI_TREE_NOISE * P2PI_TREE_NOISE * gains[1]);
+    if (self->head->waves == 1)
+        self->head->first_gain = gains[0];
+    mean_square = p2pi_length(p) > 0 ? p2pi_inner(p, p) / (double)p.dim : (double)INFINITY;
+    return (p2pi_spacings){ P2PI_TREE_NOISE * sqrt(12 * gains[0] / ((double)nodes * trace)),
+                            P2PI_TREE_NOISE * sqrt(12 * fmin(gains[0] / self->inverse.head->trace, mean_square)) };
+}
+
+int
+p2pi_root_wants_sketch(p2pi_tree_root *self, size_t bytes)
+{
+    p2pi_root_head *h = self->head;
+
+    h->debt -= (double)bytes;
+    return h->debt <= 0 && h->waves > 2 && 5 * h->waves >= 7 * h->sketched && h->gains[0] > h->gains[2] / 16;
+}

@@ -1,0 +1,172 @@
+#include "core/node/agreement/check_sums.h"
+
+#include "core/problem/evaluation.h"
+
+#include <float.h>
+#include <math.h>
+#include <p2popt/local.h>
+#include <string.h>
+
+static int
+is_game(const p2pi_check_sums *self)
+{
+    return (self->problem->flags & P2P_PROBLEM_GAME) != 0;
+}
+
+size_t
+p2pi_check_sums_scales(const p2pi_check_sums *self, const p2pi_evidence *evidence)
+{
+    const int has_none = p2p_local_table(self->problem) != NULL || p2pi_evidence_has_bound(self->problem, evidence);
+
+    return has_none ? 0 : p2pi_residual_scales(self->problem);
+}
+
+/* The user of a table expects a bound, so a tolerance in the units of f must not loosen the residual. */
+static double
+limit_of(const p2pi_check_sums *self)
+{
+    return p2pi_problem_is_built_in(self->problem) && !is_game(self) ? p2pi_residual_goal(self->problem) : INFINITY;
+}
+
+double
+p2pi_check_sums_goal(const p2pi_check_sums *self, double tolerance)
+{
+    return fmin(limit_of(self), isnan(tolerance) ? p2pi_residual_goal(self->problem) : tolerance);
+}
+
+bool
+p2pi_check_sums_are_finite(const p2pi_check_sums *self)
+{
+    return isfinite(self->evidence->rounding);
+}
+
+void
+p2pi_check_sums_begin(p2pi_check_sums *self)
+{
+    p2p_vec_zero(self->sum);
+    *self->evidence = (p2pi_evidence){ .radius = INFINITY };
+    memset(self->blocks, 0, p2pi_residual_blocks(self->problem) * sizeof *self->blocks);
+    for (size_t k = 0, count = p2pi_check_sums_scales(self, self->evidence); k < count; k++)
+        self->scales[k] = P2PI_NO_SCALE;
+    self->need = P2PI_NEEDS_POINT;
+}
+
+p2p_status
+p2pi_check_sums_point(p2pi_check_sums *self, p2p_view *out)
+{
+    const int is_probe = self->need == P2PI_NEEDS_PROBE || self->need == P2PI_NEEDS_SCALES;
+
+    *out = p2p_view_of(is_probe ? self->work : self->point);
+    if (!is_probe)
+        return P2P_OK;
+    return p2pi_residual_probe(self->problem, p2p_view_of(self->point), self->need == P2PI_NEEDS_SCALES, self->work);
+}
+
+/* A curvature that holds everywhere always gives a bound, so the node saves the probe. */
+static int
+needs_probe(const p2pi_check_sums *self, const p2pi_evidence *own)
+{
+    if (self->problem->flags & P2P_PROBLEM_ZERO)
+        return 0;
+    return is_game(self) || own->convexity == 0 || isfinite(own->radius);
+}
+
+/* A gradient that is not finite counts as 0. The node still takes its other gradients, to stay in step with the others. */
+static p2p_status
+take_own(p2pi_check_sums *self, p2p_view g, p2p_view iterate, p2pi_check_need *next)
+{
+    p2pi_evidence own;
+    const p2p_status st = p2pi_evidence_of(self->problem, p2p_view_of(self->point), iterate, g, &own);
+
+    if (st != P2P_OK)
+        return st;
+    if (isfinite(own.rounding))
+        p2p_vec_copy(self->own, g);
+    else
+        p2p_vec_zero(self->own);
+    p2pi_evidence_add(self->evidence, &own, p2p_view_of(self->sum));
+    p2p_vec_axpy(self->sum, 1, p2p_view_of(self->own));
+    self->needs_scales = p2pi_check_sums_scales(self, &own) > 0;
+    *next = needs_probe(self, &own) ? P2PI_NEEDS_PROBE : P2PI_NEEDS_NOTHING;
+    return P2P_OK;
+}
+
+/* Threads may add the same numbers in another order, which changes only the last digits. */
+static int
+differs(p2p_view a, p2p_view b)
+{
+    return !(p2p_vec_distance(a, b) <= sqrt(a.type == P2P_F32 ? FLT_EPSILON : DBL_EPSILON) * p2p_vec_norm2(a));
+}
+
+p2p_status
+p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iterate)
+{
+    p2p_status st = P2P_OK;
+    p2pi_check_need next = P2PI_NEEDS_NOTHING;
+
+    if (self->need == P2PI_NEEDS_POINT)
+        st = take_own(self, g, iterate, &next);
+    else if (self->need == P2PI_NEEDS_PROBE) {
+        p2pi_residual_add(self->problem, p2p_view_of(self->own), g, self->blocks);
+        next = self->needs_scales ? P2PI_NEEDS_SCALES : P2PI_NEEDS_NOTHING;
+    } else if (self->need == P2PI_NEEDS_SCALES)
+        p2pi_residual_raise(p2p_view_of(self->own), g, self->scales);
+    else {
+        self->is_random = p2pi_check_sums_are_finite(self) && differs(p2p_view_of(self->own), g);
+        self->must_repeat = 0;
+    }
+    self->need = next == P2PI_NEEDS_NOTHING && self->must_repeat ? P2PI_NEEDS_REPEAT : next;
+    return st;
+}
+
+static p2p_status
+find_residual(p2pi_check_sums *self, p2pi_residual *r, p2pi_findings *found)
+{
+    const p2p_view x = p2p_view_of(self->point), g = p2p_view_of(self->sum);
+    const p2pi_entry_scale *scales = p2pi_check_sums_scales(self, self->evidence) > 0 ? self->scales : NULL;
+    p2p_status st =
+        p2pi_residual_at(self->problem, x, g, self->blocks, scales, self->evidence->weight, self->work, r);
+
+    *found = (p2pi_findings){ r->of_blocks.value, p2pi_residual_goal(self->problem), NAN, P2P_MEASURE_RESIDUAL,
+                              .block = (uint32_t)r->of_blocks.block };
+    if (st == P2P_OK && is_game(self) && self->problem->domain.bounded)
+        st = p2p_problem_duality_gap(self->problem, x, g, &found->duality_gap);
+    return st;
+}
+
+/* The entries count only if the blocks meet the goal. An entry that tends to 0 would otherwise hide all progress. */
+static void
+find_unsolved(const p2pi_largest_residual *r, double goal, p2pi_findings *found)
+{
+    if (!(found->figure <= goal && r->value > goal))
+        return;
+    found->figure = r->value;
+    found->block = (uint32_t)r->block;
+    found->unsolved = 1 + (uint64_t)r->entry;
+}
+
+p2p_status
+p2pi_check_sums_evaluate(p2pi_check_sums *self, double tolerance, double *first, p2pi_bound *applied,
+                         p2pi_findings *found)
+{
+    p2pi_residual r;
+    p2p_status st;
+
+    *found = (p2pi_findings){ 0 };
+    p2p_vec_scale(self->sum, 1 / self->evidence->weight);
+    if (!p2pi_evidence_has_bound(self->problem, self->evidence)) {
+        st = find_residual(self, &r, found);
+        *applied = (p2pi_bound){ found->figure, limit_of(self), .goal = found->goal };
+        find_unsolved(&r.of_entries, p2pi_check_sums_goal(self, tolerance), found);
+        return st;
+    }
+    st = p2pi_bound_at(self->problem, p2p_view_of(self->point), self->evidence, p2p_view_of(self->sum), self->work,
+                       applied);
+    if (st != P2P_OK || !(applied->error <= applied->limit))
+        return st == P2P_OK ? find_residual(self, &r, found) : st;
+    if (*first == 0 && isfinite(applied->error))
+        *first = fmin(applied->error, applied->size);
+    p2pi_bound_raise_floor(self->problem, *first, applied);
+    *found = (p2pi_findings){ applied->error, applied->goal, NAN, .measure = P2P_MEASURE_BOUND };
+    return P2P_OK;
+}

@@ -1,0 +1,71 @@
+/*
+ * The last wave of an optimality check (optimality.h), without its messages: the terms of one node at the point, their
+ * sums, and the figure that follows from them. It is a bound (core/problem/bound.h) if the sums prove a curvature, else
+ * a relative residual (core/problem/residual.h).
+ *
+ * The terms take up to four gradients: at the point, at the two probes of the residual, and at the point again. Only the
+ * first check of a program needs the last one. It shows whether the gradients are random, as with minibatches.
+ */
+#ifndef P2PI_CHECK_SUMS_H
+#define P2PI_CHECK_SUMS_H
+
+#include "core/problem/bound.h"
+#include "core/problem/residual.h"
+
+#include <p2popt/verdict.h>
+#include <stdbool.h>
+
+typedef enum {
+    P2PI_NEEDS_NOTHING,
+    P2PI_NEEDS_POINT,
+    P2PI_NEEDS_PROBE,
+    P2PI_NEEDS_SCALES,
+    P2PI_NEEDS_REPEAT
+} p2pi_check_need;
+
+/** The owner provides the memory. The vectors have the shape of the iterate. */
+typedef struct {
+    p2p_problem *problem;
+    p2p_vec point, sum; /* sum: of the gradients */
+    p2pi_evidence *evidence;
+    p2pi_block_sums *blocks;
+    p2pi_entry_scale *scales;
+    p2p_vec own, work; /* the gradient of this node; scratch within one call */
+    p2pi_check_need need;
+    int needs_scales, must_repeat, is_random;
+} p2pi_check_sums;
+
+/** What a check has found, as the leader sends it. */
+typedef struct {
+    double figure;
+    double goal;        /* that the tolerance auto stands for */
+    double duality_gap; /* NaN: there is none */
+    uint32_t measure;   /* a p2p_measure */
+    uint32_t block;     /* with the largest residual */
+    uint64_t unsolved;  /* 1 + the entry whose residual has given the figure; 0: none */
+} p2pi_findings;
+
+/** Returns the number of scales that belong to sums with this evidence. Sums with a bound have none. */
+size_t p2pi_check_sums_scales(const p2pi_check_sums *self, const p2pi_evidence *evidence);
+/** Returns the residual that ends a run with this tolerance. NaN: auto. */
+double p2pi_check_sums_goal(const p2pi_check_sums *self, double tolerance);
+
+/** Set the sums to 0. The point must be set. */
+void p2pi_check_sums_begin(p2pi_check_sums *self);
+/** Get the point of the gradient that self->need names. It is valid until `work` changes. Errors of the prox. */
+p2p_status p2pi_check_sums_point(p2pi_check_sums *self, p2p_view *out);
+/** Take that gradient. iterate: of this node. Errors of the problem. */
+p2p_status p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iterate);
+
+/** Returns false if some node has no finite gradient at the point. The sums then give no figure. */
+bool p2pi_check_sums_are_finite(const p2pi_check_sums *self);
+/**
+ * Evaluate complete sums, and overwrite them. `applied` is the figure to which the tolerance applies. If this is a bound
+ * that does not hold yet, `found` has the residual. If the blocks meet the tolerance and an entry does not, `found` has
+ * the residual of that entry. *first is 0 until the first bound of the run sets it, to at most the size of f.
+ * Errors of the prox.
+ */
+p2p_status p2pi_check_sums_evaluate(p2pi_check_sums *self, double tolerance, double *first, p2pi_bound *applied,
+                                    p2pi_findings *found);
+
+#endif

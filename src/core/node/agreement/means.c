@@ -1,0 +1,368 @@
+#include "core/node/agreement/means.h"
+
+#include "core/base/cursor.h"
+#include "core/base/fail.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { HEAD = 20, MESSAGE = 65536 }; /* bytes before the values of a contribution; maximum bytes of a message */
+
+static const double largest = 1e150; /* magnitude of a value, so that no sum overflows */
+static const double burst = 1;       /* seconds of unused pauses that later messages may use */
+
+typedef struct {
+    uint32_t number; /* 0: none */
+    uint32_t count;
+    uint64_t position;
+    int unsent;
+    double *values;
+    int done; /* a node that has sent the contribution had finished its mean */
+} contribution;
+
+struct p2pi_means {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    size_t nodes;
+    uint32_t number;     /* of the last mean that this node has begun */
+    uint64_t position;   /* of this mean */
+    uint64_t called_at;  /* position of the last call of the program */
+    int open, stale;     /* the program waits for this mean; it did so at the last tick, too */
+    int overdue;         /* it did so at the last two ticks */
+    uint64_t shortfalls; /* means with too few contributions */
+    double begun_at, sent_at;
+    size_t unsent, cursor; /* contributions to send; the one at which the next message begins */
+    double *column;        /* scratch: a number for each node */
+    uint8_t *has;          /* for each node: 1 if the last result includes its values */
+    contribution of[];     /* at 2 rank + number % 2 */
+};
+
+p2pi_means *
+p2pi_means_new(const p2pi_node_state *node, p2pi_outbox *outbox)
+{
+    const size_t nodes = p2p_swarm_size(node->swarm);
+    p2pi_means *self =
+        p2pi_arena_take(node->arena, sizeof *self + nodes * (2 * sizeof *self->of + sizeof *self->column + 1));
+
+    if (self == NULL)
+        return NULL;
+    *self = (p2pi_means){ .node = node, .outbox = outbox, .nodes = nodes, .column = (void *)(self->of + 2 * nodes) };
+    self->has = (uint8_t *)(self->column + nodes);
+    return self;
+}
+
+void
+p2pi_means_free(p2pi_means *self)
+{
+    for (size_t i = 0; self != NULL && i < 2 * self->nodes; i++)
+        free(self->of[i].values);
+}
+
+/* ---- contributions */
+
+static void
+mark_unsent(p2pi_means *self, contribution *c)
+{
+    const int own = (size_t)(c - self->of) / 2 == self->node->rank;
+
+    if (c->number > 0 && !c->unsent && (own || self->node->tolerated == 0)) {
+        c->unsent = 1;
+        self->unsent++;
+    }
+}
+
+/* On a complete graph, contributions are only forwarded on request. */
+static p2p_status
+store(p2pi_means *self, uint32_t rank, uint32_t number, uint64_t position, const double *values, size_t count)
+{
+    contribution *c = &self->of[2 * rank + number % 2];
+    double *copy = c->values;
+
+    for (size_t k = 0; k < count; k++)
+        if (!(fabs(values[k]) <= largest))
+            return p2p_fail(P2P_EINVAL, "mean: value %zu is %g: expected -%g to %g", k, values[k], largest, largest);
+    if (number <= c->number)
+        return P2P_OK;
+    if (count > c->count && (copy = realloc(copy, count * sizeof *copy)) == NULL)
+        return p2pi_fail_memory("mean", count * sizeof *copy);
+    *c =
+        (contribution){ number, (uint32_t)count, position, c->unsent, memcpy(copy, values, count * sizeof *copy), 0 };
+    if (rank == self->node->rank || self->node->layout->figures.diameter > 1)
+        mark_unsent(self, c);
+    return P2P_OK;
+}
+
+/* The contribution of a node to the current mean, or NULL. If this node was absent, it may be a later one. */
+static const contribution *
+current(const p2pi_means *self, size_t rank)
+{
+    const contribution *same = &self->of[2 * rank + self->number % 2],
+                       *other = &self->of[2 * rank + 1 - self->number % 2];
+
+    if (same->number >= self->number)
+        return same;
+    return other->number > self->number ? other : NULL;
+}
+
+int
+p2pi_means_lacks(const p2pi_means *self, size_t i)
+{
+    return p2pi_takes_part(self->node, i) && current(self, self->node->near.peers[i]) == NULL;
+}
+
+/* Byzantine nodes can forge link-state updates, so only the own edges count if the aggregator tolerates them. */
+static int
+is_complete(const p2pi_means *self)
+{
+    const p2pi_node_state *node = self->node;
+    const int late = node->now - self->begun_at > node->values->round_timeout;
+    size_t count = 0, missing = 0;
+
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        count += current(self, rank) != NULL;
+    if (node->tolerated == 0)
+        return count >= node->graph.reached;
+    for (size_t i = 0; i < node->near.degree; i++)
+        missing += (size_t)p2pi_means_lacks(self, i);
+    if (count <= 2 * node->tolerated)
+        return late && missing == 0 && node->phase == P2PI_RUNNING;
+    return missing <= (late ? node->tolerated : 0);
+}
+
+/* ---- the program */
+
+/* The next number, or the highest one that f + 1 nodes have reached, unless the others finished that mean alone. */
+static uint32_t
+next_number(p2pi_means *self)
+{
+    const size_t doubted = self->node->tolerated;
+
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        self->column[rank] = fmax(self->of[2 * rank].number + (double)self->of[2 * rank].done,
+                                  self->of[2 * rank + 1].number + (double)self->of[2 * rank + 1].done);
+    p2pi_mean_without_extremes(self->column, self->nodes, 0); /* sorts */
+    return (uint32_t)fmax(self->number + 1, doubted < self->nodes ? self->column[self->nodes - 1 - doubted] : 0);
+}
+
+static p2p_status
+begin(p2pi_means *self, uint32_t number, uint64_t position, const double *values, size_t count)
+{
+    const p2p_status st = store(self, self->node->rank, number, position, values, count);
+
+    if (st != P2P_OK)
+        return st;
+    self->number = number;
+    self->position = position;
+    self->open = 1;
+    self->stale = self->overdue = 0;
+    self->begun_at = self->node->now;
+    return P2P_OK;
+}
+
+/* The contribution of a node, if it belongs to the result. Else NULL. */
+static const contribution *
+included(const p2pi_means *self, size_t rank)
+{
+    const contribution *c = current(self, rank);
+
+    return c != NULL && c->position == self->position ? c : NULL;
+}
+
+/* An error would end the training of the remaining nodes, so too few contributions cause only a warning. */
+static int
+has_enough(p2pi_means *self)
+{
+    const size_t needed = 2 * self->node->tolerated + 1;
+    size_t count = 0;
+
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        count += included(self, rank) != NULL;
+    if (count < needed && p2pi_worth_a_line(++self->shortfalls))
+        p2pi_node_log(self->node, 1,
+                      "a mean has %zu of the %zu contributions that it needs: the node keeps its own values", count,
+                      needed);
+    return count >= needed;
+}
+
+/* Up to f contributions of another length count as zeros, like any other Byzantine values. */
+static p2p_status
+finish(p2pi_means *self, double *values, size_t count)
+{
+    const contribution *c;
+    size_t wrong = 0;
+    int enough;
+
+    self->open = 0;
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        if ((c = included(self, rank)) != NULL && c->count != count && ++wrong > self->node->tolerated)
+            return p2p_fail(P2P_EINVAL, "mean of %zu values: node %zu has given %u", count, rank, c->count);
+    enough = has_enough(self);
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        self->has[rank] = enough ? included(self, rank) != NULL : rank == self->node->rank;
+    if (!enough)
+        return P2P_OK;
+    for (size_t k = 0; k < count; k++) {
+        size_t n = 0;
+
+        for (size_t rank = 0; rank < self->nodes; rank++)
+            if ((c = included(self, rank)) != NULL)
+                self->column[n++] = c->count == count ? c->values[k] : 0;
+        values[k] = p2pi_mean_without_extremes(self->column, n, self->node->tolerated);
+    }
+    return P2P_OK;
+}
+
+/* Returns 1 if more than f nodes have used this number, or a higher one, for a blocking mean before the position. */
+static int
+is_taken(const p2pi_means *self, uint32_t number, uint64_t position)
+{
+    size_t count = 0;
+
+    for (const contribution *pair = self->of; pair < self->of + 2 * self->nodes; pair += 2) {
+        int earlier = 0;
+
+        for (const contribution *c = pair; c < pair + 2; c++)
+            earlier |= c->number >= number && c->position > 0 && c->position < position;
+        count += (size_t)earlier;
+    }
+    return count > self->node->tolerated;
+}
+
+int
+p2pi_means_blocks(const p2pi_means *self, uint64_t position)
+{
+    return self->open && self->called_at == position && !is_complete(self);
+}
+
+int
+p2pi_means_is_overdue(const p2pi_means *self)
+{
+    return self->open && self->position > 0 && self->overdue && !is_complete(self);
+}
+
+/*
+ * The mean stays open until it is complete. Otherwise a slow node would skip its number. It must have a number that a
+ * program has used, because the other nodes would never complete it otherwise.
+ */
+void
+p2pi_means_abstain(p2pi_means *self, uint64_t position)
+{
+    uint32_t number;
+
+    if (!is_taken(self, self->number + 1, position))
+        return;
+    for (number = next_number(self); !is_taken(self, number, position);)
+        number--;
+    begin(self, number, UINT64_MAX, &(double){ 0 }, 1);
+}
+
+/* The open mean may belong to an earlier position, at this node or at others. */
+static int
+needs_number(const p2pi_means *self, uint64_t position)
+{
+    return !self->open ||
+           (is_complete(self) && (self->position != position || is_taken(self, self->number, position)));
+}
+
+p2p_status
+p2pi_means_get(p2pi_means *self, uint64_t position, double *values, size_t count)
+{
+    p2p_status st;
+
+    if (values == NULL || count == 0 || count > P2P_MEAN_MAX)
+        return p2p_fail(P2P_EINVAL, "mean of %zu values: expected an array of 1 to %d", count, P2P_MEAN_MAX);
+    if (self->node->tolerated > 0 && self->node->layout->figures.diameter > 1)
+        return p2p_fail(P2P_ENOTSUP, "mean with aggregator %s: expected topology complete",
+                        p2p_swarm_get(self->node->swarm, "aggregator"));
+    self->called_at = position;
+    while (needs_number(self, position))
+        if ((st = begin(self, next_number(self), position, values, count)) != P2P_OK)
+            return st;
+    if (is_complete(self))
+        return finish(self, values, count);
+    if (self->node->phase == P2PI_ENDED)
+        return p2p_fail(P2P_EINVAL, "mean: the run has ended");
+    return p2p_fail(P2P_ETIMEDOUT, "mean: the values of some nodes have not arrived yet: call again");
+}
+
+int
+p2pi_means_has(const p2pi_means *self, size_t rank)
+{
+    return rank < self->nodes && self->has[rank];
+}
+
+/* ---- messages */
+
+void
+p2pi_means_repeat(p2pi_means *self)
+{
+    for (size_t i = 0; i < 2 * self->nodes; i++)
+        mark_unsent(self, &self->of[i]);
+}
+
+void
+p2pi_means_send(p2pi_means *self, double pause)
+{
+    uint8_t bytes[MESSAGE];
+    p2pi_writer w = p2pi_writer_of(bytes, sizeof bytes);
+
+    if (self->unsent == 0 || self->node->now - self->sent_at < pause)
+        return;
+    for (; self->unsent > 0; self->cursor = (self->cursor + 1) % (2 * self->nodes)) {
+        contribution *c = &self->of[self->cursor];
+
+        if (!c->unsent)
+            continue;
+        if ((size_t)(w.at - bytes) + HEAD + 8 * c->count > sizeof bytes)
+            break;
+        p2pi_write_uint(&w, self->cursor / 2, 4);
+        p2pi_write_uint(&w, c->number, 4);
+        p2pi_write_uint(&w, c->position, 8);
+        p2pi_write_uint(&w, c->count, 2);
+        p2pi_write_uint(&w, c->number + (uint32_t)self->open <= self->number, 2);
+        for (size_t k = 0; k < c->count; k++)
+            p2pi_write_double(&w, c->values[k]);
+        c->unsent = 0;
+        self->unsent--;
+    }
+    self->sent_at = fmax(self->sent_at, self->node->now - burst) + pause;
+    p2pi_outbox_flood(self->outbox, P2PI_NOBODY, P2PI_MEAN, bytes, (size_t)(w.at - bytes));
+}
+
+void
+p2pi_means_tick(p2pi_means *self)
+{
+    if (self->open && self->stale && !is_complete(self))
+        p2pi_outbox_flood(self->outbox, P2PI_NOBODY, P2PI_MEAN, NULL, 0);
+    self->overdue = self->stale;
+    self->stale = 1;
+    if (self->position == UINT64_MAX && p2pi_means_is_overdue(self))
+        p2pi_means_repeat(self); /* the node that has asked may have failed before it reached all nodes */
+}
+
+p2p_status
+p2pi_means_take(p2pi_means *self, const p2pi_node_message *message)
+{
+    p2pi_reader r = p2pi_reader_of(message->payload, message->header.payload);
+    double values[P2P_MEAN_MAX];
+    p2p_status st = P2P_OK;
+
+    if (message->header.payload == 0)
+        p2pi_means_repeat(self);
+    while (st == P2P_OK && p2pi_reader_left(&r) > 0) {
+        const uint32_t rank = (uint32_t)p2pi_read_uint(&r, 4), number = (uint32_t)p2pi_read_uint(&r, 4);
+        const uint64_t position = p2pi_read_uint(&r, 8);
+        const size_t count = (size_t)p2pi_read_uint(&r, 2);
+        const int done = p2pi_read_uint(&r, 2) != 0;
+
+        for (size_t k = 0; k < count && k < P2P_MEAN_MAX; k++)
+            values[k] = p2pi_read_double(&r);
+        if (r.failed || count == 0 || count > P2P_MEAN_MAX || number == P2PI_NEVER || rank >= self->nodes ||
+            (self->node->tolerated > 0 && rank != message->header.sender))
+            return p2p_fail(P2P_EPROTO, "mean: an invalid contribution of %zu values for node %u", count, rank);
+        st = store(self, rank, number, position, values, count);
+        self->of[2 * rank + number % 2].done |= done && self->of[2 * rank + number % 2].number == number;
+    }
+    return st == P2P_EINVAL ? P2P_EPROTO : st;
+}

@@ -1,0 +1,422 @@
+#include "core/node/agreement/model_transfer.h"
+
+#include "core/base/cursor.h"
+#include "core/base/fail.h"
+#include "core/node/agreement/tree_reduce.h"
+#include "core/node/common/quorum.h"
+
+#include <math.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+typedef struct {
+    p2pi_packet *model; /* received */
+    uint32_t session;   /* of its last request */
+    int wants;
+    double served_at;
+} source;
+
+struct p2pi_model_transfer {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    void *own;           /* x_0 of this node: `stored`, or borrowed */
+    void *stored;        /* a vector, or NULL */
+    void *chosen;        /* a vector; NULL: a received model replaces `own` */
+    p2pi_packet *common; /* the chosen x_0, which all children in the tree get */
+    double *column;      /* scratch for a median */
+    const void **rows;
+    enum { IDLE, FETCHING, FETCHED } state;
+    size_t first, received;
+    uint32_t round;            /* of the newest model that was received */
+    double since, deferred_at; /* when the node began to ask; when a neighbour last deferred its reply */
+    void *kept;
+    size_t kept_len;
+    int common_kept;
+    source of[];
+};
+
+static size_t
+model_bytes(const p2pi_node_state *node)
+{
+    return node->dim * p2p_dtype_size(node->type);
+}
+
+static p2p_vec
+vector_at(const p2pi_model_transfer *self, void *data)
+{
+    return (p2p_vec){ data, self->node->dim, self->node->type };
+}
+
+p2pi_model_transfer *
+p2pi_model_transfer_new(const p2pi_node_state *node, p2pi_outbox *outbox, int common_kept)
+{
+    return P2PI_COMPONENT(p2pi_model_transfer, node, .outbox = outbox, .common_kept = common_kept);
+}
+
+static void
+release_received(p2pi_model_transfer *self)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        p2pi_packet_release(self->node, &self->of[i].model);
+}
+
+void
+p2pi_model_transfer_clear(p2pi_model_transfer *self)
+{
+    release_received(self);
+    p2pi_packet_release(self->node, &self->common);
+    free(self->stored);
+    free(self->chosen);
+    self->own = self->stored = self->chosen = NULL;
+    self->received = 0;
+    self->round = 0;
+    self->state = IDLE;
+}
+
+void
+p2pi_model_transfer_free(p2pi_model_transfer *self)
+{
+    if (self == NULL)
+        return;
+    p2pi_model_transfer_clear(self);
+    free(self->kept);
+}
+
+/* ---- data of this node */
+
+p2p_vec
+p2pi_model_transfer_own(p2pi_model_transfer *self)
+{
+    if (self->stored == NULL)
+        self->own = self->stored = malloc(model_bytes(self->node));
+    return vector_at(self, self->stored);
+}
+
+void
+p2pi_model_transfer_borrow(p2pi_model_transfer *self, p2p_vec start)
+{
+    self->own = start.data;
+}
+
+double
+p2pi_model_transfer_digest(const p2pi_model_transfer *self)
+{
+    uint8_t hash[crypto_generichash_BYTES_MIN] = { 0 };
+    p2pi_reader r = p2pi_reader_of(hash, sizeof hash);
+
+    crypto_generichash(hash, sizeof hash, self->own, model_bytes(self->node), NULL, 0);
+    if (self->common_kept && self->kept_len > 0)
+        crypto_generichash(hash, sizeof hash, self->kept, self->kept_len, hash, sizeof hash);
+    return (double)p2pi_read_uint(&r, 6);
+}
+
+p2p_view
+p2pi_model_transfer_start(const p2pi_model_transfer *self, int own)
+{
+    const int chosen = self->state == FETCHED && self->chosen != NULL && !own;
+
+    return (p2p_view){ chosen ? self->chosen : self->own, self->node->dim, self->node->type };
+}
+
+uint32_t
+p2pi_model_transfer_round(const p2pi_model_transfer *self)
+{
+    return self->round;
+}
+
+size_t
+p2pi_model_transfer_kept_max(const p2pi_node_state *node)
+{
+    const uint64_t maximum = 65536 + 4 * (uint64_t)model_bytes(node);
+
+    return maximum < 1 << 30 ? (size_t)maximum : 1 << 30;
+}
+
+p2p_status
+p2pi_model_transfer_keep(p2pi_model_transfer *self, const void *bytes, size_t len)
+{
+    void *kept = self->kept;
+
+    if (len > p2pi_model_transfer_kept_max(self->node))
+        return p2p_fail(P2P_EINVAL, "kept data of %zu bytes: expected at most %zu", len,
+                        p2pi_model_transfer_kept_max(self->node));
+    if (len > self->kept_len && (kept = realloc(kept, len)) == NULL)
+        return p2pi_fail_memory("kept data", len);
+    if (len > 0 && bytes != NULL)
+        memcpy(kept, bytes, len);
+    self->kept = kept;
+    self->kept_len = len;
+    return P2P_OK;
+}
+
+void *
+p2pi_model_transfer_kept(const p2pi_model_transfer *self, size_t *len)
+{
+    *len = self->kept_len;
+    return self->kept;
+}
+
+/* ---- requests */
+
+/* Returns 1 if a node copies one model, and 0 if it takes a median. */
+static int
+copies(const p2pi_node_state *node, uint32_t rank)
+{
+    return node->tolerated == 0 || p2p_topology_at(node->layout->topology, rank).degree == 1;
+}
+
+/* Returns the number of neighbours that a joining node asks before this one. A neighbour that has left has no turn. */
+static double
+turn_of(const p2pi_model_transfer *self, size_t i)
+{
+    size_t before = 0;
+
+    for (size_t k = self->first; k != i; k = (k + 1) % self->node->near.degree)
+        before += self->node->edges[k].standing == P2PI_ABSENT;
+    return (double)before;
+}
+
+/* A node that joins asks one more neighbour after each round-timeout. */
+static int
+is_needed(const p2pi_model_transfer *self, size_t i)
+{
+    const p2pi_node_state *node = self->node;
+    const uint32_t rank = node->near.peers[i];
+
+    if (self->state != FETCHING || self->of[i].model != NULL || node->edges[i].standing != P2PI_ABSENT)
+        return 0;
+    if (self->first != P2PI_NOBODY)
+        return !copies(node, node->rank) || turn_of(self, i) * node->values->round_timeout <= node->now - self->since;
+    if (node->tolerated == 0 || p2p_swarm_size(node->swarm) == 2)
+        return i == p2pi_tree_parent(node);
+    return p2pi_quorum_includes(node, i) && !copies(node, rank);
+}
+
+p2p_status
+p2pi_model_transfer_fetch(p2pi_model_transfer *self, size_t first, int keeps_own)
+{
+    const int replaces = !keeps_own && self->own != NULL && self->node->tolerated == 0;
+
+    if (self->state != IDLE)
+        return P2P_OK;
+    self->chosen = replaces ? NULL : malloc(model_bytes(self->node));
+    self->column = p2pi_arena_array(self->node->arena, self->node->near.degree + 1, sizeof *self->column);
+    self->rows = p2pi_arena_array(self->node->arena, self->node->near.degree + 1, sizeof *self->rows);
+    if ((self->chosen == NULL && !replaces) || self->column == NULL || self->rows == NULL)
+        return p2pi_fail_memory("node", model_bytes(self->node));
+    self->state = FETCHING;
+    self->first = first;
+    self->since = self->deferred_at = self->node->now;
+    return P2P_OK;
+}
+
+void
+p2pi_model_transfer_request(p2pi_model_transfer *self, size_t i)
+{
+    if (is_needed(self, i))
+        p2pi_outbox_control(self->outbox, i, P2PI_MODEL_REQUEST, 0, NULL, 0);
+}
+
+/* A session gets at most one model in a round-timeout, because requests are repeated while it travels. */
+void
+p2pi_model_transfer_note_request(p2pi_model_transfer *self, const p2pi_node_message *message)
+{
+    source *s = &self->of[message->from];
+
+    s->wants |=
+        s->session != message->header.session || self->node->now - s->served_at > self->node->values->round_timeout;
+    s->session = message->header.session;
+}
+
+static p2pi_packet *
+pack_model(p2pi_model_transfer *self, const void *model)
+{
+    const size_t bytes = model_bytes(self->node);
+    const p2pi_header h = p2pi_outbox_header(self->outbox, P2PI_MODEL, self->node->round, bytes + self->kept_len);
+    p2pi_packet *packet = p2pi_outbox_packet(self->outbox, &h, NULL);
+
+    if (packet == NULL)
+        return NULL;
+    memcpy(packet->bytes + P2PI_HEADER_BYTES, model, bytes);
+    if (self->kept_len > 0)
+        memcpy(packet->bytes + P2PI_HEADER_BYTES + bytes, self->kept, self->kept_len);
+    return packet;
+}
+
+/* *packet is made at its first use, so that several neighbours cost the memory of one model. */
+static void
+send_model(p2pi_model_transfer *self, size_t i, const void *model, p2pi_packet **packet)
+{
+    if (model == NULL || (*packet == NULL && (*packet = pack_model(self, model)) == NULL))
+        return;
+    self->of[i].wants = 0;
+    self->of[i].served_at = p2pi_outbox_share(self->outbox, i, *packet) ? self->node->now : -INFINITY;
+}
+
+void
+p2pi_model_transfer_serve(p2pi_model_transfer *self, p2p_view iterate)
+{
+    const p2pi_node_state *node = self->node;
+    p2pi_packet *packet = NULL;
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        if (!self->of[i].wants)
+            continue;
+        if (node->phase != P2PI_AGREEING)
+            send_model(self, i, iterate.data, &packet);
+        else if (!copies(node, node->near.peers[i]))
+            send_model(self, i, self->own, &packet);
+        else if (self->state == FETCHED)
+            send_model(self, i, p2pi_model_transfer_start(self, 0).data, &self->common);
+    }
+    p2pi_packet_release(node, &packet);
+}
+
+void
+p2pi_model_transfer_defer(p2pi_model_transfer *self, size_t i)
+{
+    p2pi_outbox_control(self->outbox, i, P2PI_MODEL, self->node->round, NULL, 0);
+}
+
+/* ---- received models */
+
+/* A packet may not be aligned, so its pieces are copied. */
+static double
+squared_norm(const p2pi_model_transfer *self, const uint8_t *model)
+{
+    enum { PIECE = 512 };
+    const size_t size = p2p_dtype_size(self->node->type);
+    double piece[PIECE], sum = 0;
+
+    for (size_t at = 0; at < self->node->dim; at += PIECE) {
+        const p2p_view v = { piece, MIN(PIECE, self->node->dim - at), self->node->type };
+
+        memcpy(piece, model + at * size, v.dim * size);
+        sum += p2p_vec_dot(v, v);
+    }
+    return sum;
+}
+
+p2pi_change
+p2pi_model_transfer_take(p2pi_model_transfer *self, p2pi_node_message *message)
+{
+    const size_t bytes = model_bytes(self->node), maximum = bytes + p2pi_model_transfer_kept_max(self->node);
+
+    if (!is_needed(self, message->from))
+        return P2PI_NO_CHANGE;
+    if (message->header.payload == 0 && p2pi_doubted(self->node) == 0) {
+        self->deferred_at = self->node->now;
+        return P2PI_NO_CHANGE;
+    }
+    if (message->header.payload < bytes || message->header.payload > maximum)
+        return p2pi_because(P2PI_INVALID, "a model of %zu bytes: expected %zu to %zu", message->header.payload, bytes,
+                            maximum);
+    if (!isfinite(squared_norm(self, message->payload)))
+        return p2pi_because(P2PI_INVALID, "a model with an entry that is not finite, or too large to be squared");
+    memcpy(self->chosen != NULL ? self->chosen : self->own, message->payload, bytes);
+    self->of[message->from].model = message->packet;
+    self->received++;
+    self->round = MAX(self->round, message->header.round);
+    message->packet = NULL;
+    return P2PI_NO_CHANGE;
+}
+
+static void
+take_median(p2pi_model_transfer *self, int with_own)
+{
+    size_t count = 0;
+
+    if (with_own)
+        self->rows[count++] = self->own;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (self->of[i].model != NULL)
+            self->rows[count++] = self->of[i].model->bytes + P2PI_HEADER_BYTES;
+    p2pi_vector_without_extremes(vector_at(self, self->chosen), self->rows, count, (count - 1) / 2, self->column);
+}
+
+/* Returns how many of the neighbours below `end` have sent these kept data with their model. */
+static size_t
+count_kept(const p2pi_model_transfer *self, size_t end, const void *kept, size_t len)
+{
+    const size_t at = P2PI_HEADER_BYTES + model_bytes(self->node);
+    size_t equal = 0;
+
+    for (size_t i = 0; i < end; i++) {
+        const p2pi_packet *p = self->of[i].model;
+
+        equal += p != NULL && p->len == at + len && memcmp(p->bytes + at, kept, len) == 0;
+    }
+    return equal;
+}
+
+/* Take the data on which more than `doubted` neighbours agree. */
+static void
+take_kept(p2pi_model_transfer *self, size_t doubted)
+{
+    const size_t at = P2PI_HEADER_BYTES + model_bytes(self->node);
+
+    for (size_t i = self->node->near.degree; i-- > 0;) {
+        const p2pi_packet *p = self->of[i].model;
+
+        if (p == NULL || p->len == at || count_kept(self, i, p->bytes + at, p->len - at) < doubted)
+            continue;
+        if (p2pi_model_transfer_keep(self, p->bytes + at, p->len - at) != P2P_OK)
+            p2pi_node_log(self->node, 1, "%s", p2p_last_error());
+        return;
+    }
+    if (self->common_kept && self->kept_len > 0 && self->received > doubted &&
+        count_kept(self, self->node->near.degree, self->kept, self->kept_len) < doubted)
+        p2pi_node_log(self->node, 1,
+                      "the nodes start with different kept data, such as frozen parameters, and a robust swarm "
+                      "trusts no single node: give all nodes the same values");
+}
+
+/* With 2 f models, the node can take a median. A neighbour that has not connected after a second has probably ended. */
+static int
+is_expected(const p2pi_model_transfer *self, size_t i, size_t doubted)
+{
+    const int dispensable = self->first != P2PI_NOBODY && doubted > 0 && self->received >= 2 * doubted;
+
+    return is_needed(self, i) &&
+           !(dispensable && !self->node->sessions[i].greeted && self->node->now - self->since > 1);
+}
+
+static int
+must_wait(p2pi_model_transfer *self, size_t doubted)
+{
+    const p2pi_description *v = self->node->values;
+    const double timeout = fmin(doubted > 0 ? v->round_timeout : INFINITY, v->connect_timeout / 2);
+    size_t missing = self->first != P2PI_NOBODY && self->received == 0;
+
+    if (self->first != P2PI_NOBODY && (self->received > 2 * doubted || self->node->now - self->deferred_at > timeout))
+        return 0;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        missing += (size_t)is_expected(self, i, doubted);
+    return self->first != P2PI_NOBODY ? missing > 0 : p2pi_quorum_waits(self->node, missing, &self->since);
+}
+
+/* A node that joins counts its own x_0 only if it has too few other models. */
+int
+p2pi_model_transfer_choose(p2pi_model_transfer *self)
+{
+    const size_t doubted = p2pi_doubted(self->node);
+    const int joins = self->first != P2PI_NOBODY;
+
+    if (self->state != FETCHING || must_wait(self, doubted))
+        return self->state != FETCHING;
+    self->state = FETCHED;
+    if (self->received == 0 || self->received < 2 * doubted) {
+        free(self->chosen);
+        self->chosen = NULL;
+        self->round = 0;
+        if (joins)
+            p2pi_node_log(self->node, 1, "too few neighbours have sent their model: the node starts from its own");
+    } else if (doubted > 0)
+        take_median(self, !joins || self->received == 2 * doubted);
+    if (joins || self->common_kept)
+        take_kept(self, doubted);
+    release_received(self);
+    return 1;
+}

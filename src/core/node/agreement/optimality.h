@@ -1,0 +1,96 @@
+/*
+ * Optimality checks: the swarm computes a bound or a relative residual at its mean iterate (check_sums.h). If this figure
+ * meets the tolerance, all nodes end after the same round, and this mean is their solution. For a bound, the tolerance
+ * "auto" is machine precision: the bound is below the rounding error of f, or rounding keeps it from falling.
+ *
+ * A check runs beside the rounds, and no node waits for it. Its messages precede the vectors of a hop and take effect
+ * when that hop is closed, so a run does not depend on timing. A check has four waves:
+ *
+ *     SCHEDULE   is flooded by a leader. The first sender becomes the parent of a node. It has the result of the
+ *                previous check, and the number of hops until all nodes copy their iterates, or end.
+ *     ITERATES   are added up the tree.
+ *     POINT      is their mean, and is sent down the tree.
+ *     GRADIENTS  at the point are added up the tree.
+ *
+ * A node without a schedule makes one. So does a node whose check takes too long, because an edge has failed. The
+ * newest schedule wins, and in a tie the lowest rank. Any node can falsify a sum, so a swarm with a robust aggregator
+ * has no checks.
+ *
+ * With patience, a message may take effect some rounds after it was sent. A node then copies its iterate only when all
+ * neighbours have confirmed the schedule. The bound holds for the mean of any copies, from whatever rounds they are.
+ *
+ * With local variables, the last wave adds residuals instead (core/problem/local_evidence.h). The solution of a node is then
+ * its own x from the round in which the iterates were copied.
+ */
+#ifndef P2PI_OPTIMALITY_H
+#define P2PI_OPTIMALITY_H
+
+#include "core/node/agreement/check_sums.h"
+#include "core/node/common/outbox.h"
+
+typedef struct p2pi_optimality p2pi_optimality;
+
+enum {
+    P2PI_CHECKS_ASK = 1, /* the driver computes the gradients (p2pi_optimality_need) */
+    P2PI_CHECKS_GIVE_UP =
+        2 /* the last check before the limit of the rounds ends the run, and so does a hopeless one */
+};
+
+p2pi_optimality *p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
+                                     unsigned flags);
+/** Release the packets. self may be NULL. */
+void p2pi_optimality_clear(p2pi_optimality *self);
+/** Forget the current check. self may be NULL. */
+void p2pi_optimality_reset(p2pi_optimality *self);
+/** The state for a checkpoint. */
+void *p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes);
+/**
+ * Call this after the state was loaded. No bound of a checkpoint counts. If the run had ended at its tolerance, the
+ * next check begins at once, and tests the same point. self may be NULL.
+ */
+void p2pi_optimality_resume(p2pi_optimality *self);
+/** Returns 1 until this check has failed. self may be NULL. */
+int p2pi_optimality_repeats(const p2pi_optimality *self);
+
+/** Call this before the first vector of a hop. `hop` counts from 0 in each round. */
+void p2pi_optimality_send(p2pi_optimality *self, size_t hop);
+/** Check a CHECK message, and keep it until its hop is closed. */
+p2pi_change p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message);
+/** While `defers` is 1, this node does not begin a first check. It takes part in the checks of other nodes. */
+void p2pi_optimality_defer(p2pi_optimality *self, int defers);
+/** A hop was closed. x: the iterate. bits: sent by the method so far. Errors of the problem. */
+p2p_status p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits);
+/** Send the result that has ended the run to all neighbours again. A failure or a late round may have kept it from some. */
+void p2pi_optimality_repeat_result(p2pi_optimality *self);
+/** Between two rounds: other nodes have ended. If their check is the reason, it ends this node, too. */
+p2p_status p2pi_optimality_last_round(p2pi_optimality *self, p2p_view x);
+/** A round is complete. own, residual: of a problem with local variables. */
+void p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double residual);
+/**
+ * Between two rounds, with P2PI_CHECKS_ASK: returns the gradient that the check needs now, and gets its point. All nodes
+ * need theirs after the same round, so their programs stay in step. *status has the errors of the prox.
+ */
+p2pi_check_need p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p_status *status);
+/** Take that gradient. x: the iterate. Errors of the problem. */
+p2p_status p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x);
+/** Returns 1 if the program has given two different gradients at one point. The node then completes no check. */
+int p2pi_optimality_is_random(const p2pi_optimality *self);
+/** Returns 1 if the iterates are added up. The check then has its nodes, and no result yet. */
+int p2pi_optimality_awaits_point(const p2pi_optimality *self);
+/** Returns 1 at the leader if only return-timeout keeps the run from ending. self may be NULL. */
+int p2pi_optimality_awaits_return(const p2pi_optimality *self);
+
+typedef struct {
+    double bound; /* figure of the last check to which the tolerance applies, or NaN */
+    size_t nodes; /* whose data this figure includes */
+    /** P2P_END_TOLERANCE; P2P_END_ROUNDS: the checks give up; P2P_END_STOPPED: the others end without this node. */
+    p2p_end end;
+    double value;   /* P2P_END_TOLERANCE: f at the point; else NaN */
+    p2p_view point; /* with the first two ends: the point of the check */
+    p2pi_findings found;
+} p2pi_verdict;
+
+/** self may be NULL. */
+p2pi_verdict p2pi_optimality_verdict(const p2pi_optimality *self);
+
+#endif

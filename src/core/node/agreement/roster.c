@@ -1,0 +1,200 @@
+#include "core/node/agreement/roster.h"
+
+#include "core/base/cursor.h"
+
+#include <math.h>
+#include <string.h>
+
+enum { HEAD = 12 }; /* bytes before the flags */
+
+typedef struct {
+    uint32_t leader, distance, next;
+} route;
+
+typedef struct {
+    route route;        /* leader P2PI_NEVER: none is known */
+    uint32_t session;   /* of the neighbour */
+    double received_at; /* or the time of its handshake */
+    double sent_at;
+} neighbour;
+
+struct p2pi_roster {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    size_t nodes;
+    route route;
+    uint8_t *message; /* of this node */
+    uint8_t *flags;   /* those of each neighbour, and scratch for this node */
+    uint32_t *tree, *queue;
+    double changed_at; /* of the message */
+    neighbour of[];
+};
+
+p2pi_roster *
+p2pi_roster_new(const p2pi_node_state *node, p2pi_outbox *outbox, const uint32_t **tree)
+{
+    const size_t nodes = p2p_swarm_size(node->swarm);
+    p2pi_roster *self = P2PI_COMPONENT(p2pi_roster, node, .outbox = outbox, .nodes = nodes);
+
+    if (self == NULL || (self->message = p2pi_arena_take(node->arena, HEAD + nodes)) == NULL ||
+        (self->flags = p2pi_arena_array(node->arena, node->near.degree + 1, nodes)) == NULL ||
+        (self->tree = p2pi_arena_array(node->arena, 2 * nodes, sizeof *self->tree)) == NULL)
+        return NULL;
+    self->queue = self->tree + nodes;
+    *tree = memset(self->tree, 0xff, nodes * sizeof *self->tree);
+    return self;
+}
+
+static int
+is_closed(const p2pi_roster *self)
+{
+    return self->route.next == P2PI_NEVER;
+}
+
+int
+p2pi_roster_is_silent(const p2pi_roster *self, size_t i)
+{
+    return self->node->now - self->of[i].received_at > self->node->values->round_timeout;
+}
+
+/* The neighbours get a new message at once. */
+static void
+set_message(p2pi_roster *self, route r, const uint8_t *missing)
+{
+    p2pi_writer w = p2pi_writer_of(self->message, HEAD);
+
+    if (memcmp(&r, &self->route, sizeof r) == 0 && memcmp(missing, self->message + HEAD, self->nodes) == 0)
+        return;
+    self->route = r;
+    self->changed_at = self->node->now;
+    p2pi_write_uint(&w, r.leader, 4);
+    p2pi_write_uint(&w, r.distance, 4);
+    p2pi_write_uint(&w, r.next, 4);
+    memcpy(self->message + HEAD, missing, self->nodes);
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->of[i].sent_at = -INFINITY;
+}
+
+/* ---- the result */
+
+static size_t
+count_present(const p2pi_roster *self, const uint8_t *missing)
+{
+    size_t count = 0;
+
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        count += !missing[rank];
+    return count;
+}
+
+/* Returns 0 if the nodes are too few, or not connected. */
+static int
+close_with(p2pi_roster *self, const uint8_t *missing)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t count = count_present(self, missing);
+
+    if (count < (size_t)node->values->min_nodes)
+        return 0;
+    if (p2pi_layout_tree(node->layout->topology, missing, self->tree, self->queue) < count) {
+        memset(self->tree, 0xff, self->nodes * sizeof *self->tree);
+        return 0;
+    }
+    set_message(self, (route){ .next = P2PI_NEVER }, missing);
+    if (count < self->nodes)
+        p2pi_node_log(node, 2, "the swarm begins with %zu of %zu nodes; %s", count, self->nodes,
+                      missing[node->rank] ? "this node will join it" : "the others can join later");
+    return 1;
+}
+
+static p2pi_change
+take_result(p2pi_roster *self, const uint8_t *missing)
+{
+    if (!is_closed(self) && !close_with(self, missing))
+        return p2pi_because(P2PI_INVALID, "a roster with fewer than min-nodes connected nodes");
+    if (memcmp(missing, self->message + HEAD, self->nodes) != 0)
+        return p2pi_because(P2PI_EXPELLED, "it begins with other nodes than this node: start the nodes again");
+    return P2PI_ACCEPTED;
+}
+
+p2pi_change
+p2pi_roster_take(p2pi_roster *self, const p2pi_node_message *message)
+{
+    p2pi_reader r = p2pi_reader_of(message->payload, message->header.payload);
+    neighbour *n = &self->of[message->from];
+    route got;
+
+    got.leader = (uint32_t)p2pi_read_uint(&r, 4);
+    got.distance = (uint32_t)p2pi_read_uint(&r, 4);
+    got.next = (uint32_t)p2pi_read_uint(&r, 4);
+    if (message->header.payload != HEAD + self->nodes || got.leader >= self->nodes || got.distance >= self->nodes)
+        return p2pi_because(P2PI_INVALID, "a roster of %zu bytes: expected %zu, and a leader among %zu nodes",
+                            message->header.payload, HEAD + self->nodes, self->nodes);
+    n->received_at = self->node->now;
+    if (got.next == P2PI_NEVER)
+        return take_result(self, message->payload + HEAD);
+    n->route = got;
+    memcpy(self->flags + message->from * self->nodes, message->payload + HEAD, self->nodes);
+    return P2PI_ACCEPTED;
+}
+
+/* ---- the nodes that are present */
+
+/* The routes to a leader that has failed grow until they are longer than any path. */
+static route
+choose_route(const p2pi_roster *self)
+{
+    const p2pi_node_state *node = self->node;
+    route best = { node->rank, 0, node->rank };
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const route *r = &self->of[i].route;
+
+        if (r->next != node->rank && r->distance + 1 < self->nodes &&
+            (r->leader < best.leader || (r->leader == best.leader && r->distance + 1 < best.distance)))
+            best = (route){ r->leader, r->distance + 1, node->near.peers[i] };
+    }
+    return best;
+}
+
+static void
+collect(p2pi_roster *self)
+{
+    const p2pi_node_state *node = self->node;
+    const double settling = fmin(node->values->round_timeout, node->values->connect_timeout / 2);
+    const route own = choose_route(self);
+    uint8_t *missing = memset(self->flags + node->near.degree * self->nodes, 1, self->nodes);
+
+    missing[node->rank] = 0;
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (self->of[i].route.next == node->rank && self->of[i].route.leader == own.leader)
+            for (size_t rank = 0; rank < self->nodes; rank++)
+                missing[rank] &= self->flags[i * self->nodes + rank];
+    set_message(self, own, missing);
+    if (own.leader == node->rank &&
+        (memchr(missing, 1, self->nodes) == NULL || node->now - self->changed_at >= settling))
+        close_with(self, missing);
+}
+
+void
+p2pi_roster_advance(p2pi_roster *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const uint32_t session = node->sessions[i].number;
+        neighbour *n = &self->of[i];
+
+        if (n->session != session)
+            *n = (neighbour){ { .leader = P2PI_NEVER }, session, node->now, -INFINITY };
+        if (session == 0 || p2pi_roster_is_silent(self, i))
+            n->route.leader = P2PI_NEVER;
+    }
+    if (!is_closed(self))
+        collect(self);
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (node->sessions[i].greeted &&
+            node->now - self->of[i].sent_at >= fmin(node->values->round_timeout / 4, 1) &&
+            p2pi_outbox_control(self->outbox, i, P2PI_ROSTER, 0, self->message, HEAD + self->nodes))
+            self->of[i].sent_at = node->now;
+}

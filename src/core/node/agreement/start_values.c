@@ -1,0 +1,225 @@
+#include "core/node/agreement/start_values.h"
+
+#include "core/base/fail.h"
+#include "core/node/agreement/tree_reduce.h"
+#include "core/node/byzantine/proposals.h"
+
+#include <math.h>
+
+struct p2pi_start_values {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    uint32_t parent_session;                      /* that has sent the last result */
+    p2pi_tree_reduce *reports[P2PI_AGREE_PHASES]; /* a p2pi_numbers of each child */
+    p2pi_proposals *proposals;                    /* used instead of the tree; NULL: the aggregator is the mean */
+    p2pi_welcome results;                         /* the current phase has the numbers of this node */
+    struct {                                      /* the last report */
+        size_t parent;
+        uint32_t session; /* of the parent; 0: there is no report */
+        unsigned phase;
+        double first_at, again_at;
+    } sent;
+};
+
+p2pi_start_values *
+p2pi_start_values_new(const p2pi_node_state *node, p2pi_outbox *outbox)
+{
+    p2pi_start_values *self = p2pi_arena_take(node->arena, sizeof *self);
+
+    if (self == NULL)
+        return NULL;
+    *self = (p2pi_start_values){ .node = node, .outbox = outbox };
+    if (node->tolerated > 0)
+        return (self->proposals = p2pi_proposals_new(node, outbox)) != NULL ? self : NULL;
+    for (unsigned phase = 0; phase < P2PI_AGREE_PHASES; phase++)
+        if ((self->reports[phase] = p2pi_tree_reduce_new(node)) == NULL)
+            return NULL;
+    return self;
+}
+
+void
+p2pi_start_values_free(p2pi_start_values *self)
+{
+    for (unsigned phase = 0; self != NULL && phase < P2PI_AGREE_PHASES; phase++)
+        p2pi_tree_reduce_clear(self->reports[phase]);
+}
+
+const p2pi_welcome *
+p2pi_start_values_results(const p2pi_start_values *self)
+{
+    return &self->results;
+}
+
+void
+p2pi_start_values_propose(p2pi_start_values *self, const p2pi_numbers *own)
+{
+    self->results.agreed[self->results.phases] = *own;
+}
+
+static void
+send_numbers(p2pi_start_values *self, size_t i, p2pi_kind kind, unsigned phase, const p2pi_numbers *numbers)
+{
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    p2pi_outbox_control(self->outbox, i, kind, 0, bytes, p2pi_agree_write(bytes, phase, numbers));
+}
+
+void
+p2pi_start_values_conclude(p2pi_start_values *self, const p2pi_numbers *result)
+{
+    const unsigned phase = self->results.phases++;
+
+    self->results.agreed[phase] = *result;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (p2pi_tree_is_child(self->node, i))
+            send_numbers(self, i, P2PI_AGREED, phase, result);
+}
+
+/* A parent that has restarted needs reports for the complete phases too. Their results give it the same maxima. */
+static void
+repeat_results(p2pi_start_values *self)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t i = p2pi_tree_parent(node);
+
+    if (i == P2PI_NOBODY || node->sessions[i].number == self->parent_session)
+        return;
+    for (unsigned phase = 0; phase < self->results.phases; phase++)
+        send_numbers(self, i, P2PI_AGREE, phase, &self->results.agreed[phase]);
+}
+
+static p2p_status
+take_maxima(void *user, uint32_t child, const void *bytes, size_t len)
+{
+    p2pi_numbers *maxima = user;
+    const p2pi_numbers *report = bytes;
+
+    (void)len;
+    if (report->count != maxima->count)
+        return p2p_fail(P2P_EPROTO, "agreement of %zu numbers, but node %u sent %zu", maxima->count, child,
+                        report->count);
+    for (size_t k = 0; k < maxima->count; k++)
+        if (report->values[k] > maxima->values[k])
+            maxima->values[k] = report->values[k];
+    return P2P_OK;
+}
+
+/* A report may be lost. Its repetitions have growing pauses, because those of many children can fill a slow line. */
+static int
+is_report_due(p2pi_start_values *self, size_t parent, unsigned phase)
+{
+    const p2pi_node_state *node = self->node;
+    const uint32_t session = node->sessions[parent].number;
+
+    if (parent != self->sent.parent || session != self->sent.session || phase != self->sent.phase) {
+        self->sent.parent = parent;
+        self->sent.session = session;
+        self->sent.phase = phase;
+        self->sent.first_at = node->now;
+    } else if (node->now < self->sent.again_at)
+        return 0;
+    self->sent.again_at = node->now + fmin(node->now - self->sent.first_at, node->values->round_timeout);
+    return 1;
+}
+
+static p2p_status
+report_to_parent(p2pi_start_values *self, p2pi_numbers *total)
+{
+    const p2pi_node_state *node = self->node;
+    const unsigned phase = self->results.phases;
+    p2pi_numbers maxima = self->results.agreed[phase];
+
+    repeat_results(self);
+    if (maxima.count == 0 || !p2pi_tree_reduce_is_complete(self->reports[phase]))
+        return P2P_OK;
+    if (p2pi_tree_reduce_combine(self->reports[phase], take_maxima, &maxima) != P2P_OK)
+        return p2pi_fail_context(P2P_EPROTO, "node %u", node->rank);
+    if (p2pi_tree_is_root(node))
+        *total = maxima;
+    else if (is_report_due(self, p2pi_tree_parent(node), phase))
+        send_numbers(self, p2pi_tree_parent(node), P2PI_AGREE, phase, &maxima);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_start_values_report(p2pi_start_values *self, p2pi_numbers *total)
+{
+    p2pi_numbers *numbers = &self->results.agreed[self->results.phases];
+
+    if (self->proposals == NULL)
+        return report_to_parent(self, total);
+    if (numbers->count > 0 && p2pi_proposals_advance(self->proposals, self->results.phases, numbers))
+        self->results.phases++;
+    return P2P_OK;
+}
+
+/*
+ * A child that reports for a complete phase has restarted or has missed the result. Otherwise its first report counts.
+ * Without memory, a report counts as lost.
+ */
+static p2pi_change
+take_report(p2pi_start_values *self, size_t i, unsigned phase, const p2pi_numbers *numbers)
+{
+    size_t len;
+
+    if (phase < self->results.phases && (self->node->phase < P2PI_RUNNING || p2pi_takes_part(self->node, i)))
+        send_numbers(self, i, P2PI_AGREED, phase, &self->results.agreed[phase]);
+    if (phase < self->results.phases || p2pi_tree_reduce_get(self->reports[phase], i, &len) != NULL ||
+        p2pi_tree_reduce_put(self->reports[phase], i, numbers, sizeof *numbers) != P2P_OK)
+        return P2PI_NO_CHANGE;
+    return self->node->phase == P2PI_AGREEING && phase == self->results.phases ? P2PI_ACCEPTED : P2PI_NO_CHANGE;
+}
+
+p2pi_change
+p2pi_start_values_take(p2pi_start_values *self, const p2pi_node_message *message)
+{
+    const p2pi_node_state *node = self->node;
+    const p2pi_header *h = &message->header;
+    p2pi_numbers numbers;
+    unsigned phase;
+
+    if ((h->kind == P2PI_PROPOSE) != (self->proposals != NULL))
+        return p2pi_because(P2PI_INVALID, "%s in a swarm with aggregator %s", p2pi_kind_name(h->kind),
+                            p2p_swarm_get(node->swarm, "aggregator"));
+    if (h->kind == P2PI_PROPOSE)
+        return p2pi_proposals_take(self->proposals, message);
+    if (p2pi_agree_read(message->payload, h->payload, &phase, &numbers) != P2P_OK)
+        return P2PI_INVALID;
+    if (p2pi_joins_later(node, message->from) || p2pi_is_late(node, node->rank))
+        return P2PI_NO_CHANGE;
+    if (h->kind == P2PI_AGREE ? !p2pi_tree_is_child(node, message->from) : message->from != p2pi_tree_parent(node))
+        return p2pi_because(P2PI_INVALID, "%s from the wrong side of the tree", p2pi_kind_name(h->kind));
+    if (h->kind == P2PI_AGREE)
+        return take_report(self, message->from, phase, &numbers);
+    if (phase != self->results.phases || numbers.count == 0 || numbers.count != self->results.agreed[phase].count)
+        return P2PI_NO_CHANGE;
+    self->parent_session = h->session;
+    p2pi_start_values_conclude(self, &numbers);
+    return P2PI_NO_CHANGE;
+}
+
+/* ---- joining */
+
+int
+p2pi_start_values_welcome(p2pi_start_values *self, size_t i, const p2pi_welcome *welcome)
+{
+    if (self->proposals != NULL)
+        return p2pi_proposals_welcome(self->proposals, i, welcome);
+    self->results = *welcome;
+    return 1;
+}
+
+p2p_status
+p2pi_start_values_join(p2pi_start_values *self, unsigned phase, const p2pi_numbers *own)
+{
+    p2pi_numbers *result = &self->results.agreed[phase];
+
+    if (self->proposals != NULL) {
+        *result = p2pi_proposals_result(self->proposals, phase, own);
+        self->results.phases = phase + 1;
+    }
+    if (result->count != own->count)
+        return p2p_fail(P2P_EPROTO, "node %u: a welcome with %zu numbers, expected %zu", self->node->rank,
+                        result->count, own->count);
+    return P2P_OK;
+}

@@ -1,0 +1,55 @@
+#include "core/node/agreement/termination.h"
+
+#include "core/wire/header.h"
+
+void
+p2pi_termination_start(p2pi_termination *self)
+{
+    *self = (p2pi_termination){ .stop = P2PI_NEVER, .minimum = UINT32_MAX };
+}
+
+void
+p2pi_termination_merge_stop(p2pi_termination *self, uint32_t stop)
+{
+    if (stop < self->stop)
+        self->stop = stop;
+}
+
+void
+p2pi_termination_merge_votes(p2pi_termination *self, uint32_t end_count, uint32_t stop)
+{
+    if (end_count < self->minimum)
+        self->minimum = end_count;
+    p2pi_termination_merge_stop(self, stop);
+}
+
+/* Returns completed + reach, but less than P2PI_NEVER. */
+static uint32_t
+ahead(uint32_t completed, uint32_t reach)
+{
+    return reach < P2PI_NEVER - 1 - completed ? completed + reach : P2PI_NEVER - 1;
+}
+
+/* The count grows only in a round with vectors. */
+static uint32_t
+count(const p2pi_termination *self, int exchanged)
+{
+    const uint32_t minimum = self->minimum < self->end_count ? self->minimum : self->end_count;
+
+    if (!exchanged)
+        return self->end_count;
+    return minimum < UINT32_MAX ? minimum + 1 : minimum;
+}
+
+void
+p2pi_termination_close(p2pi_termination *self, uint32_t completed, int exchanged, int votes, int decides,
+                       uint32_t reach)
+{
+    self->end_count = votes ? count(self, exchanged) : 0;
+    self->minimum = UINT32_MAX;
+    self->silence = exchanged ? 0 : self->silence + 1;
+    if (!exchanged && self->silence <= P2PI_SILENCE_MOST && self->stop < P2PI_NEVER - 1)
+        self->stop++;
+    if (self->end_count > reach || decides || (votes && self->silence > P2PI_SILENCE_MOST))
+        p2pi_termination_merge_stop(self, ahead(completed, reach));
+}

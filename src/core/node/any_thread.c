@@ -1,0 +1,159 @@
+/* Functions of a node that callbacks and other threads may call while it runs. */
+#include "core/base/host.h"
+#include "core/node/protocol/node_verdict.h"
+#include "core/node/stepping.h"
+#include "core/swarm/description.h"
+
+#include <math.h>
+#include <p2popt/unstable/node_details.h>
+#include <p2popt/unstable/statistics.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <string.h>
+
+void
+p2p_node_stop(p2p_node *self)
+{
+    if (self != NULL)
+        __atomic_store_n(&self->stop, 1, __ATOMIC_RELAXED);
+}
+
+void
+p2p_node_leave(p2p_node *self)
+{
+    if (self != NULL)
+        __atomic_fetch_or(&self->leave, P2PI_LEAVE, __ATOMIC_RELAXED);
+}
+
+void
+p2p_node_suspend(p2p_node *self)
+{
+    if (self != NULL)
+        __atomic_fetch_or(&self->leave, P2PI_SUSPEND, __ATOMIC_RELAXED);
+}
+
+p2p_status
+p2p_node_read(p2p_node *self, p2p_vec x, uint32_t *round)
+{
+    return self != NULL && x.data != NULL ? p2pi_snapshot_read(&self->snapshot, x, round) : p2pi_fail_null(__func__);
+}
+
+p2p_status
+p2p_node_health(p2p_node *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity)
+{
+    if (self == NULL || out == NULL || (neighbours == NULL && capacity > 0))
+        return p2pi_fail_null(__func__);
+    return p2pi_machine_health(self->driver.machine, out, neighbours, capacity);
+}
+
+/* ---- functions that wait for a turn */
+
+/* Only the keys of other nodes may change. */
+static p2p_status
+check_successor(const p2p_node *self, p2p_swarm *next)
+{
+    const p2p_swarm *now = self->swarm;
+    const char *own = p2p_swarm_public_key(next, self->rank);
+    p2p_status st;
+
+    if (now->values.security != P2PI_SECURITY_CURVE || next->values.security != P2PI_SECURITY_CURVE)
+        return p2p_fail(P2P_ENOTSUP, "members change by their keys, which needs security curve");
+    if ((st = p2pi_swarm_layout(next)) != P2P_OK)
+        return st;
+    if (next->layout->hash != now->layout->hash)
+        return p2p_fail(P2P_EINVAL, "the topology differs from the topology of the running swarm");
+    for (size_t i = 0; i < now->count; i++) {
+        const char *here = p2p_swarm_endpoint(now, i), *there = p2p_swarm_endpoint(next, i);
+
+        if (here != NULL && (there == NULL || strcmp(here, there) != 0))
+            return p2p_fail(P2P_EINVAL, "node %zu: its endpoint is %s while the swarm runs, and cannot become %s", i,
+                            here, there ? there : "none");
+    }
+    if (own == NULL || strcmp(own, now->members[self->rank].public_key) != 0)
+        return p2p_fail(P2P_EINVAL, "node %zu: its own key cannot change while it runs", self->rank);
+    return P2P_OK;
+}
+
+p2p_status
+p2p_node_admit(p2p_node *self, p2p_swarm *swarm)
+{
+    const p2p_status st = self != NULL && swarm != NULL ? check_successor(self, swarm) : p2pi_fail_null(__func__);
+
+    if (st != P2P_OK)
+        return st;
+    P2PI_TURN(self->turns);
+    if (self->ended)
+        return p2p_fail(P2P_EINVAL, "the run has ended");
+    return self->driver.link != NULL ? p2pi_drive_admit(self->driver.link, swarm) : P2P_OK;
+}
+
+p2p_view
+p2p_node_solution(const p2p_node *self)
+{
+    if (self == NULL)
+        return (p2p_view){ NULL, 0, P2P_F64 };
+    P2PI_TURN(self->turns);
+    return p2pi_machine_solution(self->driver.machine);
+}
+
+const p2p_data *
+p2p_node_data(const p2p_node *self)
+{
+    if (self == NULL)
+        return NULL;
+    P2PI_TURN(self->turns);
+    return p2pi_machine_data(self->driver.machine);
+}
+
+p2p_end
+p2p_node_end(const p2p_node *self)
+{
+    if (self == NULL)
+        return P2P_END_FAILED;
+    P2PI_TURN(self->turns);
+    return p2pi_machine_look(self->driver.machine).end;
+}
+
+p2p_verdict
+p2p_node_verdict(const p2p_node *self)
+{
+    if (self == NULL)
+        return (p2p_verdict){ .figure = NAN, .tolerance = NAN, .duality_gap = NAN };
+    P2PI_TURN(self->turns);
+    return p2pi_machine_verdict(self->driver.machine);
+}
+
+p2p_status
+p2p_node_keep(p2p_node *self, const void *bytes, size_t length)
+{
+    if (self == NULL || (bytes == NULL && length > 0))
+        return p2pi_fail_null(__func__);
+    P2PI_TURN(self->turns);
+    return p2pi_machine_keep(self->driver.machine, bytes, length);
+}
+
+size_t
+p2p_node_kept(p2p_node *self, void *bytes, size_t capacity)
+{
+    if (self == NULL)
+        return 0;
+    P2PI_TURN(self->turns);
+    return p2pi_machine_kept(self->driver.machine, bytes, bytes != NULL ? capacity : 0);
+}
+
+p2p_status
+p2p_node_mean(p2p_node *self, double *values, size_t count)
+{
+    if (self == NULL || values == NULL)
+        return p2pi_fail_null(__func__);
+    P2PI_TURN(self->turns);
+    return p2pi_machine_mean(self->driver.machine, values, count);
+}
+
+int
+p2p_node_mean_has(p2p_node *self, size_t rank)
+{
+    if (self == NULL)
+        return 0;
+    P2PI_TURN(self->turns);
+    return p2pi_machine_mean_has(self->driver.machine, rank);
+}

@@ -1,0 +1,248 @@
+#include "core/node/byzantine/bulletin.h"
+
+#include "core/base/cursor.h"
+#include "core/base/fail.h"
+
+#include <p2popt/unstable/swarm_details.h>
+#include <sodium.h>
+#include <string.h>
+#include <zmq.h>
+
+enum { HEAD = 12 };
+enum { BURST = 100 }; /* messages to a neighbour in one second; its rate limit allows more */
+
+static const char context[] = "p2popt post";
+enum { SIGNED = sizeof context + 16 + P2PI_DIGEST };
+
+typedef struct post_entry {
+    p2pi_post post;
+    uint32_t author, index;
+    size_t size;             /* of `wire` */
+    struct post_entry *next; /* in the order of sending */
+    uint8_t wire[];
+} post_entry;
+
+typedef struct {
+    post_entry *const *unsent; /* link to the first post that the neighbour has not got */
+    double burst_at;
+    unsigned burst;
+} bulletin_peer;
+
+struct p2pi_bulletin {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    p2pi_bulletin_config config;
+    p2pi_arena *arena;       /* holds this struct */
+    size_t nodes, signature; /* bytes of a signature; 0: there are none */
+    uint8_t secret[P2PI_SIGNING_SECRET];
+    const post_entry **slots; /* by author, then by index */
+    post_entry *first, **end;
+    bulletin_peer *of;
+};
+
+/* ---- signatures */
+
+static p2p_status
+take_keys(p2pi_bulletin *self)
+{
+    uint8_t own[P2PI_SIGNING_PUBLIC];
+
+    if (!self->config.forwards || self->config.identity == NULL)
+        return P2P_OK;
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        if (p2p_swarm_public_key(self->node->swarm, rank) != NULL &&
+            p2p_swarm_signing_key(self->node->swarm, rank) == NULL)
+            return p2p_fail(P2P_ENOTSUP,
+                            "node %zu has no signing-key, which a robust swarm with shard own needs on topology %s: "
+                            "add it to the description, or use topology complete",
+                            rank, self->node->values->topology.s);
+    self->signature = P2PI_SIGNATURE;
+    return p2pi_signing_keys(self->config.identity, self->secret, own);
+}
+
+static void
+write_signed(const p2pi_bulletin *self, const post_entry *e, uint8_t out[SIGNED])
+{
+    p2pi_writer w = p2pi_writer_of(out, SIGNED);
+
+    p2pi_write_bytes(&w, context, sizeof context);
+    p2pi_write_uint(&w, self->node->fingerprint, 8);
+    p2pi_write_uint(&w, e->author, 4);
+    p2pi_write_uint(&w, e->index, 4);
+    p2pi_write_bytes(&w, e->post.digest, P2PI_DIGEST);
+}
+
+static int
+is_signed(const p2pi_bulletin *self, const post_entry *e, const uint8_t *signature)
+{
+    const char *text = p2p_swarm_signing_key(self->node->swarm, e->author);
+    uint8_t key[P2PI_SIGNING_PUBLIC], bytes[SIGNED];
+
+    write_signed(self, e, bytes);
+    return text != NULL && zmq_z85_decode(key, text) != NULL &&
+           crypto_sign_verify_detached(signature, bytes, SIGNED, key) == 0;
+}
+
+/* ---- posts */
+
+p2p_status
+p2pi_bulletin_new(p2pi_bulletin **out, const p2pi_node_state *node, p2pi_outbox *outbox,
+                  const p2pi_bulletin_config *config)
+{
+    p2pi_arena *arena;
+    p2pi_bulletin *self;
+    p2p_status st = p2pi_arena_new(&arena);
+
+    if (st != P2P_OK || (*out = self = p2pi_arena_take(arena, sizeof *self)) == NULL) {
+        p2pi_arena_destroy(&arena);
+        return P2P_ENOMEM;
+    }
+    *self = (p2pi_bulletin){ node, outbox, *config, arena, p2p_swarm_size(node->swarm), .end = &self->first };
+    self->slots = p2pi_arena_array(arena, self->nodes, config->indices * sizeof *self->slots);
+    self->of = p2pi_arena_array(arena, node->near.degree + 1, sizeof *self->of);
+    if ((st = p2pi_arena_status(arena)) != P2P_OK || (st = take_keys(self)) != P2P_OK)
+        p2pi_bulletin_destroy(out);
+    return st;
+}
+
+void
+p2pi_bulletin_destroy(p2pi_bulletin **self)
+{
+    p2pi_arena *arena = *self != NULL ? (*self)->arena : NULL;
+
+    if (*self != NULL)
+        sodium_memzero((*self)->secret, sizeof(*self)->secret);
+    p2pi_arena_destroy(&arena);
+    *self = NULL;
+}
+
+const p2pi_post *
+p2pi_bulletin_get(const p2pi_bulletin *self, size_t author, size_t index)
+{
+    const post_entry *e = self->slots[author * self->config.indices + index];
+
+    return e != NULL ? &e->post : NULL;
+}
+
+/* `head` points to the bytes. Returns NULL without memory. */
+static post_entry *
+keep(p2pi_bulletin *self, const post_entry *head, const uint8_t *signature)
+{
+    const size_t size = HEAD + head->post.len + self->signature;
+    post_entry *e = p2pi_arena_take(self->arena, sizeof *e + size);
+    p2pi_writer w;
+
+    if (e == NULL)
+        return NULL;
+    *e = *head;
+    e->size = size;
+    e->post.bytes = e->wire + HEAD;
+    w = p2pi_writer_of(e->wire, size);
+    p2pi_write_uint(&w, e->author, 4);
+    p2pi_write_uint(&w, e->index, 4);
+    p2pi_write_uint(&w, e->post.len, 4);
+    p2pi_write_bytes(&w, head->post.bytes, e->post.len);
+    p2pi_write_bytes(&w, signature, self->signature);
+    self->slots[e->author * self->config.indices + e->index] = e;
+    if (self->config.forwards || e->author == self->node->rank) {
+        *self->end = e;
+        self->end = &e->next;
+    }
+    return e;
+}
+
+p2p_status
+p2pi_bulletin_post(p2pi_bulletin *self, size_t index, const void *bytes, size_t len)
+{
+    post_entry head = { { bytes, len, { 0 } }, .author = self->node->rank, .index = (uint32_t)index };
+    uint8_t text[SIGNED], signature[P2PI_SIGNATURE] = { 0 };
+
+    if (1 + HEAD + len + self->signature > self->config.longest)
+        return p2p_fail(P2P_ENOTSUP, "a post of %zu bytes: expected at most %zu", len,
+                        self->config.longest - 1 - HEAD - self->signature);
+    crypto_generichash(head.post.digest, P2PI_DIGEST, bytes, len, NULL, 0);
+    write_signed(self, &head, text);
+    if (self->signature > 0)
+        crypto_sign_detached(signature, NULL, text, SIGNED, self->secret);
+    return keep(self, &head, signature) != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+/* ---- messages */
+
+/* Without memory, a post counts as lost. */
+static p2pi_change
+take_post(p2pi_bulletin *self, p2pi_reader *r, uint32_t sender)
+{
+    post_entry head = { .author = (uint32_t)p2pi_read_uint(r, 4) };
+    const uint8_t *signature;
+
+    head.index = (uint32_t)p2pi_read_uint(r, 4);
+    head.post.len = (size_t)p2pi_read_uint(r, 4);
+    head.post.bytes = p2pi_read_bytes(r, head.post.len);
+    signature = p2pi_read_bytes(r, self->signature);
+    if (r->failed || head.author >= self->nodes || head.index >= self->config.indices ||
+        (!self->config.forwards && head.author != sender))
+        return p2pi_because(P2PI_INVALID, "post %u of node %u: invalid, or from the wrong sender", head.index,
+                            head.author);
+    if (head.author == self->node->rank || p2pi_bulletin_get(self, head.author, head.index) != NULL)
+        return P2PI_NO_CHANGE;
+    crypto_generichash(head.post.digest, P2PI_DIGEST, head.post.bytes, head.post.len, NULL, 0);
+    if (self->signature > 0 && !is_signed(self, &head, signature))
+        return p2pi_because(P2PI_INVALID, "post %u of node %u: its signature is wrong", head.index, head.author);
+    keep(self, &head, signature);
+    return P2PI_NO_CHANGE;
+}
+
+p2pi_change
+p2pi_bulletin_take(p2pi_bulletin *self, const p2pi_node_message *message)
+{
+    p2pi_reader r = p2pi_reader_of(message->payload + 1, message->header.payload - 1);
+    p2pi_change change = P2PI_NO_CHANGE;
+
+    if (message->header.payload > self->config.longest)
+        return p2pi_because(P2PI_INVALID, "posts of %zu bytes: expected at most %zu", message->header.payload,
+                            self->config.longest);
+    while (change == P2PI_NO_CHANGE && p2pi_reader_left(&r) > 0)
+        change = take_post(self, &r, self->node->near.peers[message->from]);
+    return change;
+}
+
+/* Send as many posts as fit into one message. Returns 0 if the link has not taken it. */
+static int
+send_some(p2pi_bulletin *self, size_t i)
+{
+    post_entry *const *end = self->of[i].unsent;
+    size_t len = 1;
+    p2pi_header h;
+    p2pi_packet *packet;
+    p2pi_writer w;
+
+    for (; *end != NULL && len + (*end)->size <= self->config.longest; end = &(*end)->next)
+        len += (*end)->size;
+    h = p2pi_outbox_header(self->outbox, P2PI_COLUMNS, 0, len);
+    if ((packet = p2pi_outbox_packet(self->outbox, &h, NULL)) == NULL)
+        return 0;
+    w = p2pi_writer_of(packet->bytes + P2PI_HEADER_BYTES, len);
+    p2pi_write_uint(&w, self->config.tag, 1);
+    for (const post_entry *e = *self->of[i].unsent; e != *end; e = e->next)
+        p2pi_write_bytes(&w, e->wire, e->size);
+    if (!p2pi_outbox_send(self->outbox, i, packet))
+        return 0;
+    self->of[i].unsent = end;
+    return 1;
+}
+
+void
+p2pi_bulletin_send(p2pi_bulletin *self, size_t i, int again)
+{
+    bulletin_peer *n = &self->of[i];
+
+    if (again || n->unsent == NULL)
+        n->unsent = &self->first;
+    if (self->node->now >= n->burst_at + 1) {
+        n->burst_at = self->node->now;
+        n->burst = 0;
+    }
+    while (*n->unsent != NULL && n->burst < BURST && send_some(self, i))
+        n->burst++;
+}

@@ -1,0 +1,312 @@
+#include "core/node/byzantine/common_inputs.h"
+
+#include "core/base/text.h"
+#include "core/node/common/quorum.h"
+
+#include <math.h>
+#include <p2popt/unstable/topology_details.h>
+#include <string.h>
+
+enum { VOTE, ECHO, KING, WAVES_OF_PHASE };
+
+typedef struct {
+    uint8_t bytes[P2PI_DIGEST];
+} digest;
+
+static const digest none = { { 0 } };          /* the node has no input */
+static const digest abstention = { { 0xff } }; /* an echo without a digest */
+
+typedef struct {
+    digest value, candidate;
+    int is_sure;
+    int is_late; /* the node has missed a wave, and is not awaited again */
+} site;
+
+/* Post s of a node is the input of node s. Post nodes + w - 1 is its wave w, with a digest for each node. */
+struct p2pi_common_inputs {
+    const p2pi_node_state *node;
+    p2pi_bulletin *bulletin;
+    size_t nodes, f;
+    int is_star, has_begun;
+    size_t wave, last; /* the inputs are wave 0 */
+    double began, since, grace_from;
+    int is_logged;
+    site *sites;
+    digest *outgoing;
+};
+
+p2p_status
+p2pi_common_inputs_new(p2pi_common_inputs **out, const p2pi_node_state *node, p2pi_outbox *outbox,
+                       p2pi_bulletin_config config)
+{
+    const size_t nodes = p2p_swarm_size(node->swarm), diameter = node->layout->figures.diameter;
+    p2pi_common_inputs *self = p2pi_arena_take(node->arena, sizeof *self);
+
+    if ((*out = self) == NULL)
+        return P2P_ENOMEM;
+    *self = (p2pi_common_inputs){ .node = node, .nodes = nodes, .grace_from = NAN };
+    self->f = 2 * node->tolerated < self->nodes ? node->tolerated : (self->nodes - 1) / 2;
+    self->is_star = diameter == 2 && p2p_topology_edges(node->layout->topology) < nodes;
+    self->last = self->is_star ? 0 : WAVES_OF_PHASE * (self->f + 2);
+    if ((self->sites = p2pi_arena_array(node->arena, nodes, sizeof *self->sites)) == NULL ||
+        (self->outgoing = p2pi_arena_array(node->arena, nodes, sizeof *self->outgoing)) == NULL)
+        return P2P_ENOMEM;
+    config.indices = nodes + self->last;
+    config.forwards = diameter > 1 && !self->is_star;
+    return p2pi_bulletin_new(&self->bulletin, node, outbox, &config);
+}
+
+void
+p2pi_common_inputs_destroy(p2pi_common_inputs **self)
+{
+    if (*self != NULL)
+        p2pi_bulletin_destroy(&(*self)->bulletin);
+    *self = NULL;
+}
+
+p2pi_bulletin *
+p2pi_common_inputs_bulletin(p2pi_common_inputs *self)
+{
+    return self->bulletin;
+}
+
+size_t
+p2pi_common_inputs_tolerated(const p2pi_common_inputs *self)
+{
+    return self->f;
+}
+
+int
+p2pi_common_inputs_has_begun(const p2pi_common_inputs *self)
+{
+    return self->has_begun;
+}
+
+p2p_status
+p2pi_common_inputs_begin(p2pi_common_inputs *self, const void *bytes, size_t len)
+{
+    self->has_begun = 1;
+    self->began = self->since = self->node->now;
+    return p2pi_bulletin_post(self->bulletin, self->node->rank, bytes, len);
+}
+
+/* ---- the posts of a wave */
+
+static int
+same(const void *a, const void *b)
+{
+    return memcmp(a, b, P2PI_DIGEST) == 0;
+}
+
+static const p2pi_post *
+post_of(const p2pi_common_inputs *self, size_t author, size_t wave)
+{
+    return p2pi_bulletin_get(self->bulletin, author, wave == 0 ? author : self->nodes + wave - 1);
+}
+
+/* The digest that an author names for node s in this wave, or NULL. */
+static const digest *
+named_by(const p2pi_common_inputs *self, size_t author, size_t s)
+{
+    const p2pi_post *post = post_of(self, author, self->wave);
+    const digest *all = post != NULL && post->len == self->nodes * sizeof *all ? (const digest *)post->bytes : NULL;
+
+    return all != NULL && !same(&all[s], &abstention) ? &all[s] : NULL;
+}
+
+/* Returns the count of *out, which is the majority of the named digests if they have one (Boyer and Moore). */
+static size_t
+find_majority(const p2pi_common_inputs *self, size_t s, digest *out)
+{
+    const digest *d;
+    size_t lead = 0, count = 0;
+
+    *out = none;
+    for (size_t author = 0; author < self->nodes; author++)
+        if ((d = named_by(self, author, s)) != NULL) {
+            *out = lead == 0 ? *d : *out;
+            lead = same(d, out) ? lead + 1 : lead - 1;
+        }
+    for (size_t author = 0; author < self->nodes; author++)
+        count += (d = named_by(self, author, s)) != NULL && same(d, out);
+    return count;
+}
+
+/* ---- closing a wave. Each function returns the digest for the next one */
+
+static digest
+close_inputs(p2pi_common_inputs *self, size_t s)
+{
+    const p2pi_post *input = post_of(self, s, 0);
+
+    if (input != NULL)
+        memcpy(self->sites[s].value.bytes, input->digest, P2PI_DIGEST);
+    return self->sites[s].value;
+}
+
+static digest
+close_votes(const p2pi_common_inputs *self, size_t s)
+{
+    digest majority;
+
+    return find_majority(self, s, &majority) + self->f >= self->nodes ? majority : abstention;
+}
+
+static digest
+close_echoes(p2pi_common_inputs *self, size_t s, size_t phase)
+{
+    site *it = &self->sites[s];
+    digest majority;
+    const size_t count = find_majority(self, s, &majority);
+
+    it->is_sure = count + self->f >= self->nodes;
+    if (count > self->f)
+        it->value = majority;
+    if (phase == 0)
+        it->candidate = count > self->f ? majority : none;
+    return it->value;
+}
+
+/* The king of phase p is node p - 1. */
+static digest
+close_king(p2pi_common_inputs *self, size_t s, size_t phase)
+{
+    site *it = &self->sites[s];
+    const digest *of_king = phase > 0 && phase <= self->nodes ? named_by(self, phase - 1, s) : NULL;
+
+    if (!it->is_sure)
+        it->value = of_king != NULL && same(of_king, &it->candidate) ? it->candidate : none;
+    return it->value;
+}
+
+static p2p_status
+post_copy(p2pi_common_inputs *self, size_t s)
+{
+    const p2pi_post *input = post_of(self, s, 0);
+    const digest *vote;
+
+    for (size_t author = 0; author < self->nodes && input != NULL && s != self->node->rank; author++)
+        if ((vote = named_by(self, author, s)) != NULL && !same(vote, input->digest))
+            return p2pi_bulletin_post(self->bulletin, s, input->bytes, input->len);
+    return P2P_OK;
+}
+
+static p2p_status
+close_wave(p2pi_common_inputs *self)
+{
+    const size_t phase = (self->wave - 1) / WAVES_OF_PHASE, kind = (self->wave - 1) % WAVES_OF_PHASE;
+    p2p_status st = P2P_OK;
+
+    for (size_t s = 0; s < self->nodes && st == P2P_OK; s++) {
+        self->sites[s].is_late |= self->wave > 0 && post_of(self, s, self->wave) == NULL;
+        if (self->wave == 0)
+            self->outgoing[s] = close_inputs(self, s);
+        else if (kind == VOTE)
+            self->outgoing[s] = close_votes(self, s);
+        else
+            self->outgoing[s] = kind == ECHO ? close_echoes(self, s, phase) : close_king(self, s, phase);
+        st = self->wave == 1 ? post_copy(self, s) : P2P_OK;
+    }
+    self->began = self->node->now;
+    self->grace_from = NAN;
+    if (++self->wave > self->last || st != P2P_OK)
+        return st;
+    return p2pi_bulletin_post(self->bulletin, self->nodes + self->wave - 1, self->outgoing,
+                              self->nodes * sizeof *self->outgoing);
+}
+
+/* ---- waiting */
+
+static int
+awaits(const p2pi_common_inputs *self, uint32_t rank)
+{
+    const size_t i = p2pi_neighbour_of(self->node, rank);
+
+    return post_of(self, rank, self->wave) == NULL && !self->sites[rank].is_late &&
+           (i == P2PI_NOBODY || p2pi_quorum_includes(self->node, i));
+}
+
+static size_t
+count_posts(const p2pi_common_inputs *self, size_t wave)
+{
+    size_t count = 0;
+
+    for (size_t rank = 0; rank < self->nodes && wave <= self->last; rank++)
+        count += post_of(self, rank, wave) != NULL;
+    return count;
+}
+
+/*
+ * The last f inputs are awaited as long as handshakes, unless an honest node has begun to vote. A Byzantine node can
+ * make an honest one wait for the whole time of a wave, so each wave has more time than the previous one.
+ */
+static int
+must_wait(p2pi_common_inputs *self)
+{
+    const p2pi_node_state *node = self->node;
+    size_t missing = 0;
+
+    for (uint32_t rank = 0; rank < self->nodes; rank++)
+        missing += (size_t)awaits(self, rank);
+    if (missing == 0 || (self->wave == 0 && !p2pi_quorum_waits(node, missing, &self->since)))
+        return 0;
+    if (isnan(self->grace_from) && missing <= self->f && (self->wave > 0 || count_posts(self, 1) > self->f))
+        self->grace_from = node->now;
+    return !(node->now - self->grace_from >= (double)(self->wave + 1) * node->values->round_timeout);
+}
+
+static p2p_status
+note_wait(p2pi_common_inputs *self)
+{
+    const p2pi_node_state *node = self->node;
+    const double waited = node->now - self->began;
+    const int is_over =
+        waited > 2 * node->values->connect_timeout + (double)(self->wave + 1) * node->values->round_timeout;
+    char who[P2PI_WHY] = "";
+
+    if (!is_over && (self->is_logged || waited < node->values->round_timeout))
+        return P2P_OK;
+    for (uint32_t rank = 0; rank < self->nodes && self->wave <= self->last; rank++)
+        if (awaits(self, rank))
+            p2pi_text_append(who, sizeof who, "%s node %u", who[0] != '\0' ? "," : " from", rank);
+    if (is_over)
+        return p2p_fail(P2P_ETIMEDOUT, "node %u: the agreement on the columns lacks messages%s", node->rank, who);
+    p2pi_node_log(node, 2, "waiting for the columns%s", who);
+    self->is_logged = 1;
+    return P2P_OK;
+}
+
+int
+p2pi_common_inputs_is_ending(const p2pi_common_inputs *self)
+{
+    return self->wave > 0 && self->wave >= self->last &&
+           self->node->now - self->began < self->node->values->round_timeout;
+}
+
+const p2pi_post *
+p2pi_common_inputs_get(const p2pi_common_inputs *self, size_t rank)
+{
+    const p2pi_post *post;
+
+    for (size_t author = 0; author < self->nodes; author++)
+        if ((post = p2pi_bulletin_get(self->bulletin, author, rank)) != NULL &&
+            same(post->digest, &self->sites[rank].value))
+            return post;
+    return NULL;
+}
+
+p2p_status
+p2pi_common_inputs_advance(p2pi_common_inputs *self, int *done)
+{
+    p2p_status st = P2P_OK;
+
+    *done = 0;
+    if (self->is_star && self->node->near.degree == 1)
+        return P2P_OK;
+    while (st == P2P_OK && self->wave <= self->last && !must_wait(self))
+        st = close_wave(self);
+    *done = st == P2P_OK && self->wave > self->last;
+    for (size_t rank = 0; rank < self->nodes && *done; rank++)
+        *done = same(&self->sites[rank].value, &none) || p2pi_common_inputs_get(self, rank) != NULL;
+    return st != P2P_OK || *done ? st : note_wait(self);
+}

@@ -1,0 +1,48 @@
+/*
+ * Interactive consistency: each node has an input of bytes, and all honest nodes get the same list of all inputs.
+ * The list has the input of each honest node. For a Byzantine node it has one of the versions that it has sent, or none.
+ * This holds with more than 3 f nodes, if the messages of honest nodes arrive within round-timeout.
+ *
+ * The nodes post their inputs (bulletin.h), and then agree on a digest for each node. A phase has three waves:
+ *
+ *     vote    each node posts its digest
+ *     echo    it posts the digest that has n - f votes. It takes one with f + 1 echoes, and is sure with n - f
+ *     king    a node that is not sure takes the digest of the king
+ *
+ * The first phase has no king, and leaves only one candidate besides "none". The kings of f + 1 further phases choose
+ * between these two. A node posts a copy of an input if a vote shows that another node lacks it.
+ * The workers of a star depend on their root, so only the root collects the inputs, and there are no waves.
+ *
+ * Sources: Turpin, Coan, Information Processing Letters 18(2), 1984; Berman, Garay, Perry, FOCS 1989.
+ */
+#ifndef P2PI_COMMON_INPUTS_H
+#define P2PI_COMMON_INPUTS_H
+
+#include "core/node/byzantine/bulletin.h"
+
+typedef struct p2pi_common_inputs p2pi_common_inputs;
+
+/** The function sets `indices` and `forwards` of the config. Errors of p2pi_bulletin_new. */
+p2p_status p2pi_common_inputs_new(p2pi_common_inputs **out, const p2pi_node_state *node, p2pi_outbox *outbox,
+                                  p2pi_bulletin_config config);
+void p2pi_common_inputs_destroy(p2pi_common_inputs **self);
+
+/** The caller passes the messages of this bulletin. */
+p2pi_bulletin *p2pi_common_inputs_bulletin(p2pi_common_inputs *self);
+/** The number of Byzantine nodes that the list tolerates: that of the node, and less than half of all nodes. */
+size_t p2pi_common_inputs_tolerated(const p2pi_common_inputs *self);
+
+/** Returns 1 if this node has given its input. */
+int p2pi_common_inputs_has_begun(const p2pi_common_inputs *self);
+/** Give the input, after the handshakes. Errors of p2pi_bulletin_post. */
+p2p_status p2pi_common_inputs_begin(p2pi_common_inputs *self, const void *bytes, size_t len);
+/** Close the waves that are due. *done: the list is complete. P2P_ETIMEDOUT: too many nodes are silent; P2P_ENOMEM. */
+p2p_status p2pi_common_inputs_advance(p2pi_common_inputs *self, int *done);
+
+/** Returns 1 during the first round-timeout of the last wave. Other nodes may be done already. */
+int p2pi_common_inputs_is_ending(const p2pi_common_inputs *self);
+
+/** The input of a node in the complete list, or NULL. */
+const p2pi_post *p2pi_common_inputs_get(const p2pi_common_inputs *self, size_t rank);
+
+#endif

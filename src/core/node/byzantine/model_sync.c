@@ -1,0 +1,127 @@
+#include "core/node/byzantine/model_sync.h"
+
+#include "core/collective/gossip_kernels.h"
+
+#include <sodium.h>
+#include <string.h>
+
+enum { EVERY = 8 }; /* rounds between two comparisons of equal models */
+enum { DIGEST = crypto_generichash_BYTES_MIN, MODEL_AT = P2PI_HEADER_BYTES + DIGEST };
+
+typedef struct {
+    p2pi_packet *packet[2]; /* at round % 2, because the neighbour may be one round ahead */
+    uint32_t round[2];
+    int differs;
+} root;
+
+struct p2pi_model_sync {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    p2p_vec x;
+    uint8_t digest[DIGEST];
+    uint32_t digested; /* round of the digest */
+    const void **rows; /* scratch: the model of each node */
+    double *column;
+    root of[];
+};
+
+p2pi_model_sync *
+p2pi_model_sync_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_vec x)
+{
+    p2pi_model_sync *self = P2PI_COMPONENT(p2pi_model_sync, node, .outbox = outbox, .x = x, .digested = P2PI_NEVER);
+
+    if (self == NULL ||
+        (self->rows = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *self->rows)) == NULL ||
+        (self->column = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *self->column)) == NULL)
+        return NULL;
+    return self;
+}
+
+void
+p2pi_model_sync_clear(p2pi_model_sync *self)
+{
+    for (size_t i = 0; self != NULL && i < 2 * self->node->near.degree; i++)
+        p2pi_packet_release(self->node, &self->of[i / 2].packet[i % 2]);
+}
+
+static const uint8_t *
+own_digest(p2pi_model_sync *self)
+{
+    if (self->digested != self->node->round)
+        crypto_generichash(self->digest, DIGEST, self->x.data, p2pi_bytes_of(self->x), NULL, 0);
+    self->digested = self->node->round;
+    return self->digest;
+}
+
+static void
+send_to(p2pi_model_sync *self, size_t i)
+{
+    const size_t bytes = self->of[i].differs ? p2pi_bytes_of(self->x) : 0;
+    const p2pi_header h = p2pi_outbox_header(self->outbox, P2PI_MODEL_SYNC, self->node->round, DIGEST + bytes);
+    p2pi_packet *packet = p2pi_outbox_packet(self->outbox, &h, NULL);
+
+    if (packet == NULL)
+        return;
+    memcpy(packet->bytes + P2PI_HEADER_BYTES, own_digest(self), DIGEST);
+    memcpy(packet->bytes + MODEL_AT, self->x.data, bytes);
+    p2pi_outbox_send(self->outbox, i, packet);
+}
+
+void
+p2pi_model_sync_send(p2pi_model_sync *self)
+{
+    for (size_t i = 0; self != NULL && i < self->node->near.degree; i++)
+        if (!p2pi_takes_part(self->node, i))
+            self->of[i].differs = 1;
+        else if (self->of[i].differs || self->node->round % EVERY == 1)
+            send_to(self, i);
+}
+
+p2pi_change
+p2pi_model_sync_take(p2pi_model_sync *self, p2pi_node_message *message)
+{
+    const p2pi_header *h = &message->header;
+    root *r;
+
+    if (self == NULL)
+        return P2PI_NO_CHANGE;
+    if (h->payload != DIGEST && (h->payload != DIGEST + p2pi_bytes_of(self->x) ||
+                                 !p2pi_gossip_is_finite(self->x.dim, self->x.type, message->payload + DIGEST)))
+        return p2pi_because(P2PI_INVALID,
+                            "model-sync of %zu bytes: expected a digest, and %zu finite entries or none", h->payload,
+                            self->x.dim);
+    r = &self->of[message->from];
+    p2pi_packet_release(self->node, &r->packet[h->round % 2]);
+    r->packet[h->round % 2] = message->packet;
+    r->round[h->round % 2] = h->round;
+    message->packet = NULL;
+    return P2PI_NO_CHANGE;
+}
+
+/* Compare the digests, and return the model of a neighbour. Without one, it is taken to equal the model of this node. */
+static const void *
+model_of(p2pi_model_sync *self, root *r)
+{
+    const uint32_t round = self->node->round;
+    const p2pi_packet *packet = r->packet[round % 2];
+
+    if (packet == NULL || r->round[round % 2] != round)
+        return self->x.data;
+    r->differs = memcmp(packet->bytes + P2PI_HEADER_BYTES, own_digest(self), DIGEST) != 0;
+    return r->differs && packet->len > MODEL_AT ? packet->bytes + MODEL_AT : self->x.data;
+}
+
+void
+p2pi_model_sync_apply(p2pi_model_sync *self)
+{
+    size_t count = 0, others = 0;
+
+    if (self == NULL)
+        return;
+    self->rows[count++] = self->x.data;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (p2pi_takes_part(self->node, i))
+            others += (self->rows[count++] = model_of(self, &self->of[i])) != self->x.data;
+    if (others > self->node->tolerated && count > 2 * self->node->tolerated)
+        p2pi_vector_without_extremes(self->x, self->rows, count, self->node->tolerated, self->column);
+}

@@ -1,0 +1,52 @@
+#include "core/node/byzantine/phase_king.h"
+
+#include <math.h>
+#include <sys/param.h>
+
+/* Returns 1 if all nodes have the same number k. */
+static int
+find_range(p2pi_phase_king *self, const p2pi_ballot *b, size_t k)
+{
+    const size_t f = b->node->tolerated;
+    double *column = b->column;
+    size_t count = 0;
+
+    column[count++] = self->low[k] = self->high[k] = b->own->claims[k].value = b->own->result.values[k];
+    for (size_t i = 0; i < b->node->near.degree; i++)
+        if (b->received[i] != NULL)
+            column[count++] = b->received[i]->result.values[k];
+    p2pi_mean_without_extremes(column, count, 0); /* sorts */
+    if (count > 2 * f) {
+        self->low[k] = column[f];
+        self->high[k] = column[count - 1 - f];
+        b->own->claims[k].value = column[MIN(2 * f, count - 1 - f)];
+    }
+    return column[0] == column[count - 1];
+}
+
+static void
+follow(const p2pi_phase_king *self, const p2pi_ballot *b, uint32_t rank)
+{
+    const size_t i = p2pi_neighbour_of(b->node, rank);
+    const p2pi_proposal *king = i != P2PI_NOBODY && b->received[i] != NULL ? b->received[i] : b->own;
+
+    for (size_t k = 0; k < b->own->result.count; k++)
+        b->own->result.values[k] = fmin(fmax(king->claims[k].value, self->low[k]), self->high[k]);
+}
+
+int
+p2pi_phase_king_wave(p2pi_phase_king *self, const p2pi_ballot *b)
+{
+    const uint32_t wave = b->own->wave, king = wave / 2 - 1;
+    int equal = 1;
+
+    if (wave == 1)
+        return 0;
+    if (wave % 2 == 1) {
+        follow(self, b, king);
+        return king == b->node->tolerated;
+    }
+    for (size_t k = 0; k < b->own->result.count; k++)
+        equal &= find_range(self, b, k);
+    return equal;
+}

@@ -1,0 +1,276 @@
+#include "core/node/byzantine/proposals.h"
+
+#include "core/node/byzantine/phase_king.h"
+#include "core/node/byzantine/witnesses.h"
+#include "core/node/common/quorum.h"
+
+#include <math.h>
+#include <p2popt/unstable/topology_details.h>
+#include <string.h>
+
+static const double retry = 0.5; /* seconds after which a wave is repeated */
+
+typedef struct {
+    p2pi_proposal last[P2PI_AGREE_PHASES]; /* wave 0: none */
+    int running;                           /* the numbers are results from a welcome */
+} proposer;
+
+struct p2pi_proposals {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    p2pi_proposal sent[P2PI_AGREE_PHASES]; /* wave P2PI_NEVER: the phase is complete */
+    double sent_at, advanced_at;
+    double lag; /* seconds for which this phase has waited for the last f neighbours */
+    int lags;   /* it did so at advanced_at */
+    p2pi_ballot ballot;
+    p2pi_phase_king phase_king;
+    proposer of[];
+};
+
+p2pi_proposals *
+p2pi_proposals_new(const p2pi_node_state *node, p2pi_outbox *outbox)
+{
+    const p2pi_ballot ballot = {
+        .node = node,
+        .received = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *ballot.received),
+        .column = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *ballot.column),
+    };
+
+    if (ballot.received == NULL || ballot.column == NULL)
+        return NULL;
+    return P2PI_COMPONENT(p2pi_proposals, node, .outbox = outbox, .ballot = ballot);
+}
+
+/* ---- the result */
+
+/* Returns NULL unless the neighbour has sent as many numbers as this node has. */
+static const p2pi_proposal *
+proposal_of(const p2pi_proposals *self, size_t i, unsigned phase, const p2pi_numbers *own)
+{
+    const p2pi_proposal *p = &self->of[i].last[phase];
+
+    return p->own.count == own->count ? p : NULL;
+}
+
+static int
+is_outlier(double number, double result)
+{
+    return number > P2PI_PLAUSIBLE * fmax(result, 0);
+}
+
+static void
+log_outliers(const p2pi_proposals *self, unsigned phase, const p2pi_numbers *own, size_t k, double result)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++) {
+        const p2pi_proposal *p = proposal_of(self, i, phase, own);
+
+        if (p != NULL && is_outlier(p->own.values[k], result))
+            p2pi_quorum_ignore(self->node, i, P2PI_PROPOSE, "%s %.3g instead of %.3g",
+                               phase == 0 && k == 0 ? "the smoothness L =" : "a constant of", p->own.values[k],
+                               result);
+    }
+}
+
+/* A node keeps its own number if too few numbers bound the result from below. */
+static double
+confirmed_of(p2pi_proposals *self, unsigned phase, const p2pi_numbers *own, size_t k)
+{
+    const p2pi_proposal *p;
+    size_t count = 0;
+    double result;
+
+    self->ballot.column[count++] = own->values[k];
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if ((p = proposal_of(self, i, phase, own)) != NULL)
+            self->ballot.column[count++] = p->own.values[k];
+    result = p2pi_quorum_value(self->node, self->ballot.column, count);
+    if (count <= 2 * p2pi_doubted(self->node))
+        result = fmax(result, own->values[k]);
+    log_outliers(self, phase, own, k, result);
+    return result;
+}
+
+/* Returns 1 if this node copies the numbers of neighbour i, because f + 1 neighbours have them as their result. */
+static int
+is_settled(const p2pi_proposals *self, size_t i, unsigned phase)
+{
+    const p2pi_numbers *a = &self->of[i].last[phase].result;
+    size_t equal = 0;
+
+    if (self->node->near.degree == 1 && self->of[i].last[phase].wave > 1)
+        return 1;
+    for (const proposer *p = self->of; p < self->of + self->node->near.degree; p++)
+        equal += p->running && memcmp(a->values, p->last[phase].result.values, a->count * sizeof *a->values) == 0;
+    return equal > p2pi_doubted(self->node);
+}
+
+static p2pi_numbers
+confirmed_numbers(p2pi_proposals *self, unsigned phase, const p2pi_numbers *own)
+{
+    p2pi_numbers result = *own;
+
+    for (size_t k = 0; k < own->count; k++)
+        result.values[k] = confirmed_of(self, phase, own, k);
+    return result;
+}
+
+/*
+ * A node keeps its own number if that is an outlier. L on a complete graph is the exception, because the roots of a common
+ * model need equal step sizes. A node with its own model decides later (protocol/starting.c).
+ */
+static p2pi_numbers
+final_numbers(const p2pi_proposals *self, unsigned phase, const p2pi_numbers *own, p2pi_numbers result)
+{
+    const int shares_smoothness = phase == 0 && self->node->layout->figures.diameter == 1;
+
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (proposal_of(self, i, phase, own) != NULL && is_settled(self, i, phase))
+            return self->of[i].last[phase].result;
+    for (size_t k = shares_smoothness ? 1 : 0; k < own->count; k++)
+        if (is_outlier(own->values[k], result.values[k]))
+            result.values[k] = own->values[k];
+    return result;
+}
+
+p2pi_numbers
+p2pi_proposals_result(p2pi_proposals *self, unsigned phase, const p2pi_numbers *own)
+{
+    return final_numbers(self, phase, own, confirmed_numbers(self, phase, own));
+}
+
+/* ---- waves */
+
+static void
+send_to(p2pi_proposals *self, size_t i, const p2pi_proposal *proposal)
+{
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    p2pi_outbox_control(self->outbox, i, P2PI_PROPOSE, 0, bytes, p2pi_proposal_write(bytes, proposal));
+}
+
+static size_t
+count_missing(const p2pi_proposals *self, const p2pi_proposal *sent)
+{
+    size_t missing = 0;
+
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        missing += p2pi_quorum_includes(self->node, i) && self->of[i].last[sent->phase].wave < sent->wave;
+    return missing;
+}
+
+static void
+fill_ballot(p2pi_proposals *self, p2pi_proposal *sent)
+{
+    self->ballot.own = sent;
+    for (size_t i = 0; i < self->node->near.degree; i++) {
+        const p2pi_proposal *p = proposal_of(self, i, sent->phase, &sent->own);
+
+        self->ballot.received[i] = p != NULL && p->wave >= sent->wave ? p : NULL;
+    }
+    if (sent->wave == 1)
+        sent->result = self->ballot.confirmed = confirmed_numbers(self, sent->phase, &sent->own);
+}
+
+/* Returns 1 if the result is final. late: the time of the phase is over. */
+static int
+close_wave(p2pi_proposals *self, int late)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t diameter = node->layout->figures.diameter;
+    const p2pi_proposal *own = self->ballot.own;
+
+    if (diameter <= 2 && p2p_topology_edges(node->layout->topology) < p2p_swarm_size(node->swarm)) /* a star */
+        return late || node->near.degree > 1 || own->wave >= diameter;
+    if (diameter == 1)
+        return p2pi_phase_king_wave(&self->phase_king, &self->ballot) || late;
+    if (late)
+        p2pi_witnesses_object(&self->ballot);
+    else if (!p2pi_witnesses_wave(&self->ballot))
+        return 0;
+    if (own->phase == 0 && own->claims[0].count == 0)
+        p2pi_node_log(node, 1,
+                      "the nodes have not confirmed a common L, so automatic step sizes can differ, which biases the "
+                      "result; a given step avoids this");
+    return 1;
+}
+
+static void
+next_wave(p2pi_proposals *self, p2pi_proposal *sent)
+{
+    fill_ballot(self, sent);
+    if (close_wave(self, count_missing(self, sent) > 0)) {
+        sent->result = final_numbers(self, sent->phase, &sent->own, sent->result);
+        sent->wave = P2PI_NEVER;
+    } else
+        sent->wave++;
+}
+
+/* All waves share one time limit, so that a neighbour cannot delay each of them. */
+static int
+must_wait(p2pi_proposals *self, const p2pi_proposal *sent)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t missing = count_missing(self, sent);
+
+    self->lag += self->lags ? node->now - self->advanced_at : 0;
+    self->lags = missing > 0 && missing <= p2pi_doubted(node);
+    self->advanced_at = node->now;
+    return p2pi_quorum_waits(node, missing, &(double){ node->now - self->lag });
+}
+
+int
+p2pi_proposals_advance(p2pi_proposals *self, unsigned phase, p2pi_numbers *numbers)
+{
+    const p2pi_node_state *node = self->node;
+    p2pi_proposal *sent = &self->sent[phase];
+    const uint32_t before = sent->wave;
+
+    if (sent->wave == 0) {
+        *sent = (p2pi_proposal){ .phase = phase, .wave = 1, .own = *numbers, .result = *numbers };
+        self->lag = self->lags = 0;
+    }
+    while (sent->wave != P2PI_NEVER && !must_wait(self, sent))
+        next_wave(self, sent);
+    if (sent->wave == before && node->now - self->sent_at < retry)
+        return 0;
+    self->sent_at = node->now;
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (p2pi_quorum_includes(node, i))
+            send_to(self, i, sent);
+    if (sent->wave == P2PI_NEVER)
+        *numbers = sent->result;
+    return sent->wave == P2PI_NEVER;
+}
+
+/* A neighbour that repeats a wave of a complete phase has missed the result. */
+p2pi_change
+p2pi_proposals_take(p2pi_proposals *self, const p2pi_node_message *message)
+{
+    const size_t i = message->from;
+    p2pi_proposal got, *last;
+
+    if (p2pi_proposal_read(message->payload, message->header.payload, &got) != P2P_OK)
+        return P2PI_INVALID;
+    last = &self->of[i].last[got.phase];
+    if (self->sent[got.phase].wave == P2PI_NEVER && got.wave != P2PI_NEVER && got.wave <= last->wave &&
+        (self->node->phase < P2PI_RUNNING || p2pi_takes_part(self->node, i)))
+        send_to(self, i, &self->sent[got.phase]);
+    *last = got;
+    self->of[i].running &= got.wave == P2PI_NEVER;
+    return P2PI_ACCEPTED;
+}
+
+int
+p2pi_proposals_welcome(p2pi_proposals *self, size_t i, const p2pi_welcome *welcome)
+{
+    size_t running = 0;
+
+    self->of[i].running = 1;
+    for (unsigned phase = 0; phase < P2PI_AGREE_PHASES; phase++)
+        self->of[i].last[phase] = (p2pi_proposal){
+            .phase = phase, .wave = P2PI_NEVER, .own = welcome->agreed[phase], .result = welcome->agreed[phase]
+        };
+    for (size_t k = 0; k < self->node->near.degree; k++)
+        running += (size_t)self->of[k].running;
+    return running > p2pi_doubted(self->node);
+}

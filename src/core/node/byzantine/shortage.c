@@ -1,0 +1,88 @@
+#include "core/node/byzantine/shortage.h"
+
+#include "core/aggregate/aggregator_family.h"
+
+#include <math.h>
+#include <p2popt/unstable/units.h>
+
+p2p_status
+p2pi_shortage_init(p2pi_shortage *self, const p2pi_node_state *node)
+{
+    *self = (p2pi_shortage){ .since = NAN };
+    if (node->tolerated == 0 || node->near.degree == 0)
+        return P2P_OK;
+    return p2pi_aggregator_minimum(node->values->aggregator.s, p2p_swarm_size(node->swarm), &self->needed);
+}
+
+/* The root of a star applies the rule for its workers. */
+static size_t
+count_vectors(const p2pi_node_state *node)
+{
+    size_t count = 1;
+
+    if (node->near.degree == 1)
+        return node->graph.reached;
+    for (size_t i = 0; i < node->near.degree; i++)
+        count += (size_t)p2pi_takes_part(node, i);
+    return count;
+}
+
+static int
+has_failed_neighbour(const p2pi_node_state *node)
+{
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (!p2pi_takes_part(node, i) && !p2pi_has_left(node, i))
+            return 1;
+    return 0;
+}
+
+/* An edge to a slow neighbour is restored within round-timeout-most. */
+static double
+wait_seconds(const p2pi_node_state *node)
+{
+    return fmax(node->values->return_timeout, node->values->round_timeout_most);
+}
+
+static void
+begin(p2pi_shortage *self, const p2pi_node_state *node, size_t vectors)
+{
+    self->most = 0;
+    self->round = node->round - 1;
+    if (p2pi_worth_a_line(++self->count))
+        p2pi_node_log(
+            node, 1,
+            "aggregator %s has too few vectors from round %u: %zu of the %zu that it needs; waiting for the "
+            "absent nodes for up to %s",
+            p2p_swarm_get(node->swarm, "aggregator"), self->round, vectors, self->needed,
+            p2p_quantity_format(P2P_TIME, wait_seconds(node)).s);
+}
+
+p2p_status
+p2pi_shortage_round(p2pi_shortage *self, const p2pi_node_state *node, int may_leave)
+{
+    const size_t vectors = self->needed > 0 ? count_vectors(node) : 0;
+
+    if (vectors >= self->needed) {
+        self->since = NAN;
+        return P2P_OK;
+    }
+    if (isnan(self->since))
+        begin(self, node, vectors);
+    if (vectors > self->most) { /* the edges of a node that rejoins are restored one after the other */
+        self->most = vectors;
+        self->since = node->now;
+    }
+    if ((node->round < node->values->rounds && node->now - self->since <= wait_seconds(node)) ||
+        (may_leave && !has_failed_neighbour(node)))
+        return P2P_OK;
+    return p2p_fail(P2P_ETIMEDOUT,
+                    "node %u: aggregator %s has had too few vectors since round %u: %zu of the %zu that it needs, so "
+                    "the nodes could not cooperate; return-timeout makes them wait for failed nodes",
+                    node->rank, p2p_swarm_get(node->swarm, "aggregator"), self->round, vectors, self->needed);
+}
+
+int
+p2pi_shortage_awaits_return(const p2pi_shortage *self, const p2pi_node_state *node)
+{
+    return node->now - self->since < node->values->return_timeout;
+}

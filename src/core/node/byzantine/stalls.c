@@ -1,0 +1,167 @@
+#include "core/node/byzantine/stalls.h"
+
+#include "core/node/common/quorum.h"
+
+#include <math.h>
+#include <p2popt/unstable/units.h>
+
+/* All times are in timeouts. */
+static const double drop_debt = 1.5, max_debt = 4;
+static const double repaid = 0.02; /* debt that expires in one timeout */
+
+typedef struct {
+    double lag, lagged_at; /* in this hop; time of the last tick that counted */
+    double work;           /* seconds, as the neighbour has reported */
+    double debt;
+    int excused;      /* in this hop */
+    int catches_up;   /* in this hop */
+    uint32_t reached; /* largest earlier round that it has reported */
+} account;
+
+struct p2pi_stalls {
+    const p2pi_node_state *node;
+    uint32_t round;
+    size_t hop;
+    double previous, ticked_at; /* times of the last two ticks */
+    double timeout, passed;     /* seconds; timeouts between these ticks */
+    double work, waited_at;     /* seconds; time of the last tick at which this node waited */
+    uint32_t waited_in;         /* its round */
+    double *column;             /* scratch: a number for each neighbour and for this node */
+    account of[];
+};
+
+p2pi_stalls *
+p2pi_stalls_new(const p2pi_node_state *node)
+{
+    double *column = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *column);
+
+    return column != NULL ? P2PI_COMPONENT(p2pi_stalls, node, .round = P2PI_NEVER, .column = column) : NULL;
+}
+
+void
+p2pi_stalls_start(p2pi_stalls *self)
+{
+    self->waited_at = self->node->now;
+    self->waited_in = self->node->round;
+}
+
+static void
+measure_work(p2pi_stalls *self, int new_hop)
+{
+    const p2pi_node_state *node = self->node;
+
+    if (new_hop || self->waited_at != self->ticked_at)
+        self->work = fmax(node->now - self->waited_at, 0) / fmax(node->round - self->waited_in, 1);
+    self->waited_at = node->now;
+    self->waited_in = node->round;
+}
+
+/* The median of more than 2 f values lies between two honest ones. */
+static double
+slow_site_seconds(const p2pi_stalls *self)
+{
+    enum { SLOWDOWN = 10 };
+    const p2pi_node_state *node = self->node;
+    size_t count = 0;
+
+    self->column[count++] = self->work;
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (p2pi_takes_part(node, i))
+            self->column[count++] = self->of[i].work;
+    if (count <= 2 * node->tolerated)
+        return 0;
+    return fmin(SLOWDOWN * p2pi_mean_without_extremes(self->column, count, (count - 1) / 2),
+                node->values->round_timeout_most);
+}
+
+/* A long pause between two ticks is the fault of this node. */
+void
+p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout)
+{
+    const p2pi_node_state *node = self->node;
+    const int new_hop = self->round != node->round || self->hop != hop;
+
+    if (waits)
+        measure_work(self, new_hop);
+    self->previous = self->ticked_at;
+    self->ticked_at = node->now;
+    self->timeout = waits ? fmax(timeout, slow_site_seconds(self)) : timeout;
+    self->passed = fmin((node->now - self->previous) / self->timeout, 0.25);
+    for (size_t i = 0; i < node->near.degree; i++) {
+        account *a = &self->of[i];
+
+        if (p2pi_takes_part(node, i))
+            a->debt = fmax(a->debt - repaid * self->passed, 0);
+        if (new_hop)
+            *a = (account){ 0, NAN, a->work, a->debt, .reached = a->reached };
+    }
+    self->round = node->round;
+    self->hop = hop;
+}
+
+void
+p2pi_stalls_describe(const p2pi_stalls *self, p2pi_heartbeat *heartbeat)
+{
+    heartbeat->waits = self->waited_at == self->ticked_at;
+    heartbeat->work_ms = (uint32_t)fmin(1e3 * self->work, UINT32_MAX);
+}
+
+void
+p2pi_stalls_take(p2pi_stalls *self, const p2pi_node_message *message, const p2pi_heartbeat *heartbeat)
+{
+    const p2pi_header *h = &message->header;
+    account *a = &self->of[message->from];
+
+    if (self->node->edges[message->from].standing == P2PI_AWAITED && h->round < self->node->round &&
+        h->round > a->reached) {
+        a->reached = h->round;
+        a->catches_up = 1;
+    }
+    if (!heartbeat->waits)
+        return;
+    a->work = 1e-3 * heartbeat->work_ms;
+    a->excused = 1;
+}
+
+/* On a complete graph, a queue shows that a node delays only some of its neighbours. A slow site does not do that. */
+static double
+free_lag(const p2pi_node_state *node)
+{
+    return node->layout->figures.diameter == 1 && node->waiting > 0 ? 0.75 : 1;
+}
+
+p2pi_change
+p2pi_stalls_lags(p2pi_stalls *self, size_t i)
+{
+    const p2pi_node_state *node = self->node;
+    account *a = &self->of[i];
+
+    a->lag += a->lagged_at == self->previous ? self->passed : 0;
+    a->lagged_at = self->ticked_at;
+    if (a->lag > 0.5 && a->catches_up && node->edges[i].standing == P2PI_AWAITED)
+        return p2pi_because(P2PI_POSTPONED, "it is catching up, and has reached round %u", a->reached);
+    if (a->lag > (a->excused ? 1 : 0.5))
+        p2pi_quorum_delayed(node, i, a->lag * self->timeout);
+    if (a->lag <= free_lag(node))
+        return P2PI_NO_CHANGE;
+    a->debt += self->passed * (1 + (double)node->tolerated * fmin(node->waiting, 3));
+    if (a->debt <= max_debt && a->lag <= 1 + a->excused / (1.0 + node->waiting))
+        return P2PI_NO_CHANGE;
+    return p2pi_because(P2PI_LOST, "it has held up the round for %s",
+                        p2p_quantity_format(P2P_TIME, a->lag * self->timeout).s);
+}
+
+int
+p2pi_stalls_dropped(p2pi_stalls *self, size_t i)
+{
+    account *a = &self->of[i];
+
+    a->debt = fmin(a->debt + drop_debt * fmin(a->lag, 1), max_debt);
+    return a->debt == max_debt;
+}
+
+int
+p2pi_stalls_has_debt(const p2pi_stalls *self, size_t i)
+{
+    return self->of[i].debt > 0;
+}

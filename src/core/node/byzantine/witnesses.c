@@ -1,0 +1,126 @@
+#include "core/node/byzantine/witnesses.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+enum { OBJECTION_WAVES_MAX = 64 };
+
+static size_t
+needed(const p2pi_node_state *node)
+{
+    return MIN(node->tolerated + 1, P2PI_WITNESSES_MAX);
+}
+
+/* Absent nodes make paths longer. */
+static size_t
+claim_waves(const p2pi_node_state *node)
+{
+    return 1 + 2 * node->layout->figures.diameter;
+}
+
+/* The honest nodes have f + 1 disjoint paths between them, which bounds the length of the shortest one. */
+static size_t
+objection_waves(const p2pi_node_state *node)
+{
+    const size_t longest = (p2p_swarm_size(node->swarm) - 2) / (node->tolerated + 1) + 1;
+
+    return 1 + MAX(node->layout->figures.diameter, MIN(longest, OBJECTION_WAVES_MAX));
+}
+
+/* Returns 0 if the node with this rank is known not to reach the value with its number k. */
+static int
+may_reach(const p2pi_ballot *b, uint32_t rank, size_t k, double value)
+{
+    const size_t i = p2pi_neighbour_of(b->node, rank);
+
+    if (i != P2PI_NOBODY)
+        return b->received[i] != NULL && b->received[i]->own.values[k] >= value;
+    return rank == b->node->rank ? b->own->own.values[k] >= value : rank < p2p_swarm_size(b->node->swarm);
+}
+
+static p2pi_claim
+own_claim(const p2pi_ballot *b, size_t k)
+{
+    const p2p_neighbourhood *near = &b->node->near;
+    p2pi_claim claim = { .value = b->confirmed.values[k] };
+
+    for (size_t i = 0; i <= near->degree && claim.count < needed(b->node); i++) {
+        const uint32_t rank = i < near->degree ? near->peers[i] : b->node->rank;
+
+        if (may_reach(b, rank, k, claim.value))
+            claim.witnesses[claim.count++] = rank;
+    }
+    return claim;
+}
+
+static int
+compare(const p2pi_claim *a, const p2pi_claim *b)
+{
+    if (a->count != b->count)
+        return a->count > b->count ? 1 : -1;
+    if (a->value != b->value)
+        return a->value > b->value ? 1 : -1;
+    return memcmp(a->witnesses, b->witnesses, a->count * sizeof *a->witnesses);
+}
+
+static int
+is_credible(const p2pi_ballot *b, const p2pi_claim *claim, size_t k)
+{
+    const double confirmed = b->confirmed.values[k];
+    int credible = claim->value <= MAX(confirmed * P2PI_PLAUSIBLE, confirmed / P2PI_PLAUSIBLE);
+
+    for (size_t w = 0; w < claim->count; w++) {
+        credible &= may_reach(b, claim->witnesses[w], k, claim->value);
+        for (size_t v = 0; v < w; v++)
+            credible &= claim->witnesses[v] != claim->witnesses[w];
+    }
+    return credible && claim->count == needed(b->node);
+}
+
+static void
+take_largest(const p2pi_ballot *b, size_t k)
+{
+    for (const p2pi_proposal **p = b->received; p < b->received + b->node->near.degree; p++)
+        if (*p != NULL && compare(&(*p)->claims[k], &b->own->claims[k]) > 0 && is_credible(b, &(*p)->claims[k], k))
+            b->own->claims[k] = (*p)->claims[k];
+}
+
+/* An objection is a claim without witnesses. */
+static void
+conclude(const p2pi_ballot *b, size_t k, int objects)
+{
+    if (objects)
+        b->own->claims[k].count = 0;
+    b->own->result.values[k] = objects ? b->confirmed.values[k] : b->own->claims[k].value;
+}
+
+static int
+is_disputed(const p2pi_ballot *b, size_t k)
+{
+    for (size_t i = 0; i < b->node->near.degree; i++)
+        if (b->received[i] != NULL && compare(&b->received[i]->claims[k], &b->own->claims[k]) != 0)
+            return 1;
+    return b->own->claims[k].count != needed(b->node);
+}
+
+int
+p2pi_witnesses_wave(const p2pi_ballot *b)
+{
+    const uint32_t wave = b->own->wave;
+
+    for (size_t k = 0; k < b->confirmed.count; k++)
+        if (wave == 1)
+            b->own->claims[k] = own_claim(b, k);
+        else if (wave <= claim_waves(b->node))
+            take_largest(b, k);
+        else
+            conclude(b, k, is_disputed(b, k));
+    return wave >= claim_waves(b->node) + objection_waves(b->node);
+}
+
+void
+p2pi_witnesses_object(const p2pi_ballot *b)
+{
+    for (size_t k = 0; k < b->confirmed.count; k++)
+        conclude(b, k, 1);
+}

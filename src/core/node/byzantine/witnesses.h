@@ -1,0 +1,21 @@
+/*
+ * Makes the agreed numbers equal on a graph that is not complete.
+ *
+ * Each node claims its confirmed number, and names f + 1 nodes that reach it as witnesses. The first waves flood the
+ * largest claim. The remaining waves flood objections. A node objects if a neighbour has another claim, if the claim
+ * is an outlier here, or if it names this node or a neighbour without reason. A false claim names an honest node, whose
+ * objection reaches all others along honest paths.
+ *
+ * The result is the claim if no node objects. Otherwise each node keeps its confirmed number.
+ */
+#ifndef P2PI_WITNESSES_H
+#define P2PI_WITNESSES_H
+
+#include "core/node/byzantine/ballot.h"
+
+/** Close a wave. Returns 1 if the result is final. */
+int p2pi_witnesses_wave(const p2pi_ballot *ballot);
+/** Object to all claims, because the node cannot complete its waves. */
+void p2pi_witnesses_object(const p2pi_ballot *ballot);
+
+#endif

@@ -1,0 +1,336 @@
+#include "core/node/common/inbox.h"
+
+#include "core/wire/short_header.h"
+
+#include <string.h>
+
+typedef struct {
+    p2pi_queued *items;
+    unsigned count, read; /* the first `read` items belong to the current hop */
+    uint64_t sequence;    /* of the next vector */
+    p2pi_packet *state;
+    uint32_t state_round;
+    uint32_t round;        /* of the last vector */
+    unsigned char wanted;  /* the current hop needs more vectors */
+    unsigned char late;    /* an earlier hop has given up these vectors */
+    unsigned char repeats; /* the last vector was too old to be a duplicate of the network */
+} queue;
+
+struct p2pi_inbox {
+    const p2pi_node_state *node;
+    size_t capacity;
+    uint8_t hop;
+    size_t expected, wanted; /* messages of each neighbour in this hop; neighbours that have not sent them all */
+    size_t late, answered;   /* wanted neighbours that are late; neighbours that have sent all */
+    queue of[];
+};
+
+p2pi_inbox *
+p2pi_inbox_new(const p2pi_node_state *node)
+{
+    return P2PI_COMPONENT(p2pi_inbox, node, .capacity = 0);
+}
+
+void
+p2pi_inbox_free(p2pi_inbox *self)
+{
+    if (self != NULL)
+        p2pi_inbox_clear(self);
+}
+
+p2p_status
+p2pi_inbox_reserve(p2pi_inbox *self, size_t messages)
+{
+    const size_t capacity = 2 * messages;
+    p2pi_queued *items = p2pi_arena_array(self->node->arena, self->node->near.degree * capacity, sizeof *items);
+
+    if (items == NULL)
+        return P2P_ENOMEM;
+    p2pi_inbox_clear(self);
+    self->capacity = capacity;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->of[i].items = items + i * capacity;
+    return P2P_OK;
+}
+
+static void
+want(p2pi_inbox *self, queue *q, int wanted)
+{
+    self->wanted = self->wanted - q->wanted + (size_t)wanted;
+    if (q->late)
+        self->late = self->late - q->wanted + (size_t)wanted;
+    q->wanted = (unsigned char)wanted;
+}
+
+/* The engine uses the vectors that were read until the hop is closed. */
+void
+p2pi_inbox_forget(p2pi_inbox *self, size_t i, int restarted)
+{
+    queue *q = &self->of[i];
+
+    while (q->count > q->read)
+        p2pi_packet_release(self->node, &q->items[--q->count].packet);
+    p2pi_packet_release(self->node, &q->state);
+    want(self, q, 0);
+    q->late = 0;
+    if (restarted)
+        q->sequence = 0;
+}
+
+void
+p2pi_inbox_clear(p2pi_inbox *self)
+{
+    p2pi_inbox_close(self);
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        p2pi_inbox_forget(self, i, 0);
+}
+
+uint64_t
+p2pi_inbox_seniority(const p2pi_inbox *self, size_t i)
+{
+    return self->of[i].sequence - self->of[i].count;
+}
+
+/* ---- arriving messages */
+
+int
+p2pi_inbox_complete(const p2pi_inbox *self, p2pi_node_message *message)
+{
+    const queue *q = &self->of[message->from];
+
+    if (!p2pi_header_is_short(message->packet->bytes, message->packet->len))
+        return 1;
+    message->header.dim = self->node->dim;
+    message->header.type = self->node->type;
+    return p2pi_short_header_complete(&message->header, message->packet->bytes,
+                                      self->node->sessions[message->from].number, q->sequence, q->round);
+}
+
+static p2pi_change
+gap(const p2pi_inbox *self, size_t i)
+{
+    if (!p2pi_takes_part(self->node, i))
+        return P2PI_NO_CHANGE;
+    if (self->of[i].repeats)
+        return p2pi_because(P2PI_INVALID, "repeated vectors instead of the next vector");
+    return p2pi_because(P2PI_LOST, "messages were lost in transit");
+}
+
+p2pi_change
+p2pi_inbox_heartbeat(const p2pi_inbox *self, const p2pi_node_message *message)
+{
+    return message->header.sequence > self->of[message->from].sequence ? gap(self, message->from) : P2PI_NO_CHANGE;
+}
+
+/* Neighbours may begin their rounds before this node, but not before it has sized its queues. */
+p2pi_change
+p2pi_inbox_check(p2pi_inbox *self, p2pi_node_message *message)
+{
+    const p2pi_node_state *node = self->node;
+    const p2pi_header *h = &message->header;
+    queue *q = &self->of[message->from];
+    const int live = node->edges[message->from].standing == P2PI_LIVE;
+    const int open = node->phase == P2PI_RUNNING ? live || q->state != NULL : self->capacity > 0;
+
+    if (!open || h->sequence < q->sequence) {
+        q->repeats |= live && h->round + 2 < node->round;
+        return P2PI_UNNEEDED;
+    }
+    if (h->sequence > q->sequence)
+        return gap(self, message->from);
+    if (h->dim != node->dim || h->type != node->type)
+        return p2pi_because(P2PI_INVALID, "data of %llu entries of type %s: expected %zu of type %s",
+                            (unsigned long long)h->dim, p2p_dtype_name(h->type), node->dim,
+                            p2p_dtype_name(node->type));
+    if (node->patient && h->round >= node->values->rounds)
+        return p2pi_because(P2PI_INVALID, "data of round %u, which the run does not have", h->round);
+    if (!node->patient && h->round < node->round)
+        return p2pi_because(P2PI_INVALID, "data of round %u, which is over", h->round);
+    if (q->count == self->capacity)
+        return p2pi_because(P2PI_INVALID, "data far ahead of its turn");
+    return P2PI_ACCEPTED;
+}
+
+void
+p2pi_inbox_push(p2pi_inbox *self, p2pi_node_message *message)
+{
+    const p2pi_header *h = &message->header;
+    queue *q = &self->of[message->from];
+
+    q->sequence++;
+    q->repeats = 0;
+    q->round = h->round;
+    q->items[q->count++] = (p2pi_queued){ .packet = message->packet,
+                                          .len = h->payload,
+                                          .round = h->round,
+                                          .end_count = h->end_count,
+                                          .stop = h->stop,
+                                          .number = h->number,
+                                          .hop = h->hop,
+                                          .doublings = h->doublings };
+    message->packet = NULL;
+}
+
+/* A swarm with patience resumes by restoring all edges without an offer, each end in the round of its checkpoint. */
+static int
+resumes(const p2pi_node_state *node, size_t i)
+{
+    const p2pi_edge_state *edge = &node->edges[i];
+
+    return node->patient && edge->attempt == 0 && (node->phase == P2PI_AGREEING || edge->standing == P2PI_AWAITED);
+}
+
+static int
+is_restore_round(const p2pi_node_state *node, size_t i, uint32_t round)
+{
+    const p2pi_edge_state *edge = &node->edges[i];
+
+    return resumes(node, i) ||
+           (round != P2PI_NEVER && round == (edge->standing == P2PI_AWAITED ? node->round : edge->restore));
+}
+
+/* A state that restores an edge sets the sequence number. The state of a leader uses one up. */
+static p2pi_change
+sequence_state(p2pi_inbox *self, size_t i, const p2pi_header *h, int leads, int follows)
+{
+    const p2pi_edge_state *edge = &self->node->edges[i];
+    queue *q = &self->of[i];
+
+    if (leads) {
+        if (!follows || edge->standing != P2PI_LIVE || h->sequence < q->sequence)
+            return P2PI_NO_CHANGE;
+        if (h->sequence > q->sequence)
+            return gap(self, i);
+        q->sequence++;
+        return P2PI_ACCEPTED;
+    }
+    if (!is_restore_round(self->node, i, h->round))
+        return P2PI_NO_CHANGE;
+    p2pi_inbox_forget(self, i, 0);
+    q->sequence = h->sequence;
+    q->repeats = 0;
+    return P2PI_ACCEPTED;
+}
+
+p2pi_change
+p2pi_inbox_keep_state(p2pi_inbox *self, p2pi_node_message *message, int follows)
+{
+    const p2pi_header *h = &message->header;
+    queue *q = &self->of[message->from];
+    p2pi_state_prefix prefix;
+    p2pi_change change;
+
+    if (p2pi_state_prefix_read(message->payload, h->payload, &prefix) != P2P_OK)
+        return P2PI_INVALID;
+    if (prefix.session != self->node->session || prefix.attempt != self->node->edges[message->from].attempt)
+        return P2PI_NO_CHANGE;
+    if ((change = sequence_state(self, message->from, h, prefix.leads, follows)) != P2PI_ACCEPTED)
+        return change;
+    p2pi_packet_release(self->node, &q->state);
+    q->state = message->packet;
+    q->state_round = h->round;
+    message->packet = NULL;
+    return P2PI_ACCEPTED;
+}
+
+p2pi_packet *
+p2pi_inbox_state(p2pi_inbox *self, size_t i)
+{
+    p2pi_packet *state = self->of[i].state;
+
+    if (self->of[i].state_round != self->node->round && !resumes(self->node, i))
+        return NULL;
+    self->of[i].state = NULL;
+    return state;
+}
+
+/* ---- the current hop */
+
+void
+p2pi_inbox_listen(p2pi_inbox *self, size_t hop, size_t expected)
+{
+    self->hop = (uint8_t)hop;
+    self->expected = expected;
+    self->answered = 0;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        want(self, &self->of[i], p2pi_takes_part(self->node, i));
+}
+
+static int
+is_due(const p2pi_inbox *self, const queue *q)
+{
+    if (self->node->patient)
+        return q->count >= self->expected;
+    return q->read < q->count && q->items[q->read].round == self->node->round && q->items[q->read].hop == self->hop;
+}
+
+const p2pi_queued *
+p2pi_inbox_next(p2pi_inbox *self, size_t i)
+{
+    queue *q = &self->of[i];
+
+    if (!q->wanted || !is_due(self, q))
+        return NULL;
+    if (q->read + 1 == self->expected) {
+        want(self, q, 0);
+        q->late = 0;
+        self->answered++;
+    }
+    return &q->items[q->read++];
+}
+
+p2pi_change
+p2pi_inbox_overtaken(const p2pi_inbox *self, size_t i, uint32_t target)
+{
+    const queue *q = &self->of[i];
+
+    if (!q->wanted || q->read == q->count || self->node->patient)
+        return P2PI_NO_CHANGE;
+    if (q->items[q->read].round == target) /* the SKIP message arrived too late */
+        return p2pi_because(P2PI_LOST, "it has left out round %u", self->node->round);
+    return p2pi_because(P2PI_INVALID, "a vector of round %u after %u of the %zu of round %u", q->items[q->read].round,
+                        q->read, self->expected, self->node->round);
+}
+
+int
+p2pi_inbox_lacks(const p2pi_inbox *self, size_t i)
+{
+    return self->of[i].wanted;
+}
+
+int
+p2pi_inbox_waits(const p2pi_inbox *self, size_t i)
+{
+    if (i == P2PI_NOBODY)
+        return self->wanted > (self->answered > 0 ? self->late : 0);
+    return self->of[i].wanted && !(self->of[i].late && self->answered > 0);
+}
+
+void
+p2pi_inbox_give_up(p2pi_inbox *self, size_t i)
+{
+    queue *q = &self->of[i];
+
+    if (!q->wanted)
+        return;
+    want(self, q, 0);
+    q->late = 1;
+}
+
+int
+p2pi_inbox_is_late(const p2pi_inbox *self, size_t i)
+{
+    return self->of[i].late;
+}
+
+void
+p2pi_inbox_close(p2pi_inbox *self)
+{
+    for (queue *q = self->of; q < self->of + self->node->near.degree; q++) {
+        for (unsigned k = 0; k < q->read; k++)
+            p2pi_packet_release(self->node, &q->items[k].packet);
+        if ((q->count -= q->read) > 0)
+            memmove(q->items, q->items + q->read, q->count * sizeof *q->items);
+        q->read = 0;
+    }
+}

@@ -1,0 +1,91 @@
+#include "core/node/common/node_state.h"
+
+#include "core/base/decimal.h"
+#include "core/base/numeric/ascending.h"
+#include "core/base/text.h"
+#include "core/swarm/node_names.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+void *
+p2pi_component_new(const p2pi_node_state *node, const void *head, size_t bytes, size_t each)
+{
+    void *self = p2pi_arena_take(node->arena, bytes + node->near.degree * each);
+
+    return self != NULL ? memcpy(self, head, bytes) : NULL;
+}
+
+size_t
+p2pi_neighbour_of(const p2pi_node_state *node, uint32_t rank)
+{
+    size_t low = 0, high = node->near.degree;
+
+    while (low < high) {
+        const size_t middle = (low + high) / 2;
+
+        if (node->near.peers[middle] < rank)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low < node->near.degree && node->near.peers[low] == rank ? low : P2PI_NOBODY;
+}
+
+void
+p2pi_node_log(const p2pi_node_state *node, int level, const char *format, ...)
+{
+    char line[1024];
+    va_list args;
+
+    if (node->on_log == NULL)
+        return;
+    va_start(args, format);
+    p2pi_vprint(line, sizeof line, format, args);
+    va_end(args);
+    p2pi_swarm_add_names(node->swarm, line, sizeof line);
+    p2pi_text_make_printable(line);
+    node->on_log(node->user, level, node->rank, line);
+}
+
+int
+p2pi_worth_a_line(uint64_t count)
+{
+    return count <= 3 || (count & (count - 1)) == 0;
+}
+
+double
+p2pi_mean_without_extremes(double *values, size_t count, size_t left_out)
+{
+    double sum = 0;
+
+    qsort(values, count, sizeof *values, p2pi_ascending);
+    for (size_t i = left_out; i < count - left_out; i++)
+        sum += values[i];
+    return sum / (double)(count - 2 * left_out);
+}
+
+static double
+entry_at(const uint8_t *bytes, p2p_dtype type, size_t k)
+{
+    double wide;
+    float narrow;
+
+    memcpy(type == P2P_F64 ? (void *)&wide : (void *)&narrow, bytes + k * p2p_dtype_size(type), p2p_dtype_size(type));
+    return type == P2P_F64 ? wide : (double)narrow;
+}
+
+/* The mean of equal values must be exact, or an extreme vector would change the last bits. */
+void
+p2pi_vector_without_extremes(p2p_vec out, const void *const *vectors, size_t count, size_t left_out, double *column)
+{
+    for (size_t k = 0; k < out.dim; k++) {
+        double mean;
+
+        for (size_t i = 0; i < count; i++)
+            column[i] = entry_at(vectors[i], out.type, k);
+        mean = p2pi_mean_without_extremes(column, count, left_out);
+        p2p_vec_set(out, k, column[left_out] == column[count - 1 - left_out] ? column[left_out] : mean);
+    }
+}

@@ -1,0 +1,227 @@
+/*
+ * Values that all components of a node use.
+ *
+ * Each component has private state. Components do not call each other, except that they send messages through the
+ * outbox. They read the p2pi_node_state, in which each member has one writer. A component gets a received packet as a
+ * message, and returns a change. The files in node/protocol pass the change to the other components.
+ *
+ * A function p2pi_NAME_new takes its memory from the arena of the node, or returns NULL. p2pi_NAME_free releases all
+ * other resources, and accepts NULL.
+ * Neighbours are named by their index in the neighbourhood.
+ */
+#ifndef P2PI_NODE_STATE_H
+#define P2PI_NODE_STATE_H
+
+#include <p2popt/node.h>
+#include <p2popt/unstable/swarm_details.h>
+
+#include "core/base/arena.h"
+#include "core/swarm/description.h"
+#include "core/transport/transport.h"
+#include "core/wire/control.h"
+#include "core/wire/header.h"
+
+/** No neighbour. */
+#define P2PI_NOBODY SIZE_MAX
+
+enum {
+    P2PI_WHY = 200,    /* bytes of the reason why a neighbour takes no part */
+    P2PI_WHY_ALL = 800 /* bytes of the reasons of all neighbours */
+};
+
+typedef enum {
+    P2PI_OPENING,     /* handshakes */
+    P2PI_AGREEING,    /* numbers travel up and down the spanning tree */
+    P2PI_JOINING,     /* the swarm is in its rounds, and this node waits for their model */
+    P2PI_WITHDRAWING, /* the node gives up its start, and waits until its neighbours know it */
+    P2PI_RUNNING,     /* rounds */
+    P2PI_ENDED
+} p2pi_phase;
+
+typedef enum {
+    P2PI_ABSENT,  /* the edge is down, and may be restored */
+    P2PI_AWAITED, /* the edge is restored in this round, but the state of the neighbour is still missing */
+    P2PI_LIVE,
+    P2PI_DEPARTED,   /* the neighbour has ended its run */
+    P2PI_QUARANTINED /* the neighbour is quarantined */
+} p2pi_standing;
+
+/** Meaning of a bye: the run has ended, or only this neighbour has left it. */
+enum { P2PI_ENDS = 1, P2PI_LEAVES };
+
+/** The edge to a neighbour. */
+typedef struct {
+    p2pi_standing standing;
+    uint32_t restore;       /* round in which the edge will be restored; P2PI_NEVER: none */
+    uint32_t restored;      /* number of times that it was restored */
+    uint16_t attempt;       /* number of the attempt to restore it, counted by the end with the lower rank */
+    unsigned char leaving;  /* meaning of its bye; 0: none. The neighbour takes part while its vectors last */
+    unsigned char was_up;   /* since both ends have started */
+    unsigned char finished; /* its bye was final. 0: it may return to this run */
+    unsigned char sits_out; /* according to its last notice (protocol/sitting_out.h) */
+    char why[P2PI_WHY];     /* reason why the edge is down */
+} p2pi_edge_state;
+
+/** The handshake with a neighbour. */
+typedef struct {
+    uint32_t number;          /* session of the last hello of the neighbour; 0: none */
+    uint32_t welcomer;        /* session that sent the last welcome */
+    double hello_at;          /* time of the last hello of this node */
+    unsigned char greeted;    /* this node has accepted the hello of the neighbour */
+    unsigned char welcomed;   /* the neighbour has accepted the hello of this node */
+    unsigned char refused;    /* the neighbour has refused this node */
+    unsigned char unanswered; /* hellos that this node has sent since the last welcome or connection */
+} p2pi_session;
+
+typedef struct {
+    size_t down;       /* edges of the swarm that are down */
+    size_t reached;    /* nodes that this node can reach, itself included */
+    uint32_t diameter; /* upper bound of the diameter of their graph */
+    double changed_at; /* time of the last update; NaN: there was none */
+} p2pi_connectivity;
+
+typedef struct {
+    /* constant */
+    const p2p_swarm *swarm;
+    const p2pi_description *values;
+    const struct p2p_model *start; /* of the config */
+    const p2pi_layout *layout;
+    p2p_neighbourhood near;
+    uint32_t rank, session;
+    size_t dim;
+    p2p_dtype type;
+    size_t tolerated; /* number of Byzantine neighbours that the aggregator tolerates */
+    int patient;      /* a round may continue without late neighbours (swarm key patience) */
+    uint64_t fingerprint;
+    p2pi_arena *arena;
+    p2pi_link *link;
+    p2p_log_fn *on_log;
+    void *user;
+
+    /* written by node/protocol */
+    double now;
+    p2pi_phase phase;
+    uint32_t round;     /* number of complete rounds, and of the current round */
+    double mean_weight; /* of the f_i of the nodes in reach (tables/weights.c) */
+
+    /* written by one component each */
+    const p2pi_edge_state *edges; /* members.c */
+    const p2pi_session *sessions; /* handshake.c */
+    const uint32_t *roster;       /* roster.c: replaces layout->parent; NULL: the swarm begins with all nodes */
+    p2pi_run run;                 /* readmission.c */
+    p2pi_connectivity graph;      /* link_state.c */
+    unsigned waiting;  /* failure_detector.c: length of the queue of nodes whose rounds wait for this node */
+    uint64_t *ignored; /* quorum.c: by neighbour, a bit for each kind of claim that was logged */
+} p2pi_node_state;
+
+/** Make a component with the given members. Its last member `of` gets a zeroed entry for each neighbour. */
+#define P2PI_COMPONENT(type, state, ...)                                                                             \
+    p2pi_component_new(state, &(type){ .node = state, __VA_ARGS__ }, offsetof(type, of), sizeof((type *)0)->of[0])
+void *p2pi_component_new(const p2pi_node_state *node, const void *head, size_t bytes, size_t each);
+
+/** A received packet whose header was checked. */
+typedef struct {
+    size_t from; /* neighbour, or P2PI_NOBODY */
+    p2pi_header header;
+    const uint8_t *payload;
+    p2pi_packet *packet; /* a component that keeps the packet sets this member to NULL */
+} p2pi_node_message;
+
+/** A finding of a component about a neighbour. From P2PI_INVALID on, the reason is in p2p_last_error(). */
+typedef enum {
+    P2PI_NO_CHANGE,
+    P2PI_ACCEPTED,    /* the message has an effect, which the function describes */
+    P2PI_UNNEEDED,    /* the message is valid and has no use */
+    P2PI_UNREACHABLE, /* a message could not be sent */
+    P2PI_INVALID,     /* the message violates the protocol */
+    P2PI_LOST,        /* the edge has failed, and the neighbour does not know it */
+    P2PI_CLOSED,      /* the edge is down, and the neighbour needs no notice */
+    P2PI_POSTPONED,   /* the edge is restored in a later round; this counts as no failure */
+    P2PI_EXPELLED     /* the neighbour must be quarantined */
+} p2pi_change;
+
+/** Set the reason of a change, and return the change. */
+#define p2pi_because(change, ...) (p2p_fail(P2P_EPROTO, __VA_ARGS__), (change))
+
+/** The description decides, so that all transports count the same bytes. */
+static inline int
+p2pi_is_encrypted(const p2pi_node_state *node)
+{
+    return node->values->security == P2PI_SECURITY_CURVE;
+}
+
+/** Returns 1 if the neighbour takes part in the current round. */
+static inline int
+p2pi_takes_part(const p2pi_node_state *node, size_t i)
+{
+    return node->edges[i].standing == P2PI_LIVE || node->edges[i].standing == P2PI_AWAITED;
+}
+
+/** Returns 1 if the neighbour has left the run in order, which is no failure. i may be P2PI_NOBODY. */
+static inline int
+p2pi_has_left(const p2pi_node_state *node, size_t i)
+{
+    return i != P2PI_NOBODY && node->edges[i].leaving == P2PI_LEAVES;
+}
+
+/** Returns 1 if the key of the neighbour was deleted before this node started. */
+static inline int
+p2pi_is_removed(const p2pi_node_state *node, size_t i)
+{
+    return node->layout->removed != SIZE_MAX && p2p_swarm_public_key(node->swarm, node->near.peers[i]) == NULL;
+}
+
+/** Returns 1 if a roster is needed, and the node with this rank is not on it, or not yet. */
+static inline int
+p2pi_is_late(const p2pi_node_state *node, uint32_t rank)
+{
+    return node->roster != NULL && node->roster[rank] == P2PI_CUT_OFF;
+}
+
+/** Returns 1 if the neighbour has no part in the start. It can join when the rounds have begun. */
+static inline int
+p2pi_joins_later(const p2pi_node_state *node, size_t i)
+{
+    return p2pi_is_late(node, node->near.peers[i]);
+}
+
+/** Number of neighbours whose messages alone prove nothing. A node with one neighbour depends on it anyway (quorum.h). */
+static inline size_t
+p2pi_doubted(const p2pi_node_state *node)
+{
+    return node->near.degree > 1 ? node->tolerated : 0;
+}
+
+/** Returns the least number of seconds between two heartbeats. */
+static inline double
+p2pi_heartbeat_period(const p2pi_node_state *node)
+{
+    return node->values->round_timeout / 16;
+}
+
+/** Sort the values, and return their mean without the `left_out` lowest and highest ones. count > 2 left_out. */
+double p2pi_mean_without_extremes(double *values, size_t count, size_t left_out);
+/** Do this for each entry of `count` vectors, which have the shape of `out` and any alignment. column: `count` numbers. */
+void p2pi_vector_without_extremes(p2p_vec out, const void *const *vectors, size_t count, size_t left_out,
+                                  double *column);
+
+/** Return a packet to the link, and set the pointer to NULL. It may be NULL already. */
+static inline void
+p2pi_packet_release(const p2pi_node_state *node, p2pi_packet **packet)
+{
+    if (*packet != NULL)
+        node->link->vt->release(node->link, *packet);
+    *packet = NULL;
+}
+
+/** The neighbour with this rank, or P2PI_NOBODY. */
+size_t p2pi_neighbour_of(const p2pi_node_state *node, uint32_t rank);
+
+/** The levels of p2p_log_fn. */
+enum { P2PI_LOG_ERROR, P2PI_LOG_WARNING, P2PI_LOG_NOTICE, P2PI_LOG_DEBUG };
+
+void p2pi_node_log(const p2pi_node_state *node, int level, const char *format, ...) P2P_PRINTF(3, 4);
+/** Returns 1 if an event is logged when it occurs for the count-th time: 1, 2, 3, 4, 8, 16, ... */
+int p2pi_worth_a_line(uint64_t count);
+
+#endif

@@ -1,0 +1,494 @@
+#include "core/node/common/outbox.h"
+
+#include "core/transport/traffic.h"
+#include "core/wire/bundle.h"
+#include "core/wire/short_header.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+typedef struct {
+    p2pi_packet *packet;
+    int used; /* the packet was sent, so its bytes must not change */
+} packet_slot;
+
+/* The messages that wait for one neighbour. */
+typedef struct {
+    p2pi_packet *packet; /* NULL: none */
+    size_t last;         /* bytes of the last one */
+    int has_vector;
+} bundle;
+
+struct p2pi_outbox {
+    const p2pi_node_state *node;
+    p2pi_output totals;
+    uint32_t end_count, stop;
+    int full_headers; /* short headers and bundles are switched off */
+    int holds;
+    uint32_t previous;    /* round of the last vector; P2PI_NEVER: some neighbour does not have it */
+    p2pi_record_fn *note; /* NULL: there is no record */
+    void *record;
+    int record_errno; /* of the first message to a neighbour that the record has refused */
+    packet_slot *buffers;
+    size_t buffer_count;
+    struct {
+        int unreachable;
+        int is_connected; /* the link has accepted the last packet */
+        uint64_t bytes;
+        uint64_t withheld; /* vectors that it has not got, because it was late. Its sequence numbers omit them */
+        uint32_t previous; /* as above, for this neighbour */
+        bundle held;
+    } of[];
+};
+
+p2pi_outbox *
+p2pi_outbox_new(const p2pi_node_state *node)
+{
+    return P2PI_COMPONENT(p2pi_outbox, node, .stop = P2PI_NEVER, .previous = P2PI_NEVER);
+}
+
+void
+p2pi_outbox_free(p2pi_outbox *self)
+{
+    if (self != NULL)
+        p2pi_outbox_clear(self);
+}
+
+void
+p2pi_outbox_record(p2pi_outbox *self, p2pi_record_fn *note, void *record)
+{
+    self->note = note;
+    self->record = record;
+}
+
+int
+p2pi_outbox_record_error(const p2pi_outbox *self)
+{
+    return self->record_errno;
+}
+
+/* The run needs no reply to a request. Without any other message, the node and its neighbours would wait in vain. */
+static bool
+record_packet(p2pi_outbox *self, size_t receiver, const p2pi_packet *packet, size_t sent)
+{
+    if (self->note == NULL || self->note(self->record, receiver, packet->bytes, packet->len, sent))
+        return true;
+    if (receiver != P2PI_NOBODY && self->record_errno == 0)
+        self->record_errno = errno;
+    return false;
+}
+
+void
+p2pi_outbox_use_full_headers(p2pi_outbox *self)
+{
+    self->full_headers = 1;
+}
+
+void
+p2pi_outbox_vote(p2pi_outbox *self, uint32_t end_count, uint32_t stop)
+{
+    self->end_count = end_count;
+    self->stop = stop;
+}
+
+p2pi_output
+p2pi_outbox_totals(const p2pi_outbox *self)
+{
+    return self->totals;
+}
+
+uint64_t
+p2pi_outbox_bytes_to(const p2pi_outbox *self, size_t i)
+{
+    return self->of[i].bytes;
+}
+
+/* ---- packets */
+
+p2pi_header
+p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size_t len)
+{
+    return (p2pi_header){ .kind = kind,
+                          .type = self->node->type,
+                          .fingerprint = self->node->fingerprint,
+                          .sender = self->node->rank,
+                          .session = self->node->session,
+                          .round = round,
+                          .sequence = self->totals.sequence,
+                          .dim = self->node->dim,
+                          .payload = len,
+                          .end_count = self->end_count,
+                          .stop = self->stop };
+}
+
+static p2pi_header
+header_for(const p2pi_outbox *self, size_t i, p2pi_header h)
+{
+    h.sequence -= self->of[i].withheld;
+    return h;
+}
+
+p2pi_packet *
+p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload)
+{
+    p2pi_packet *packet;
+
+    if ((packet = self->node->link->vt->packet(self->node->link, P2PI_HEADER_BYTES + header->payload)) == NULL) {
+        p2pi_node_log(self->node, 0, "no memory for a message of %zu bytes", header->payload);
+        return NULL;
+    }
+    p2pi_header_write(header, packet->bytes);
+    if (payload != NULL)
+        memcpy(packet->bytes + P2PI_HEADER_BYTES, payload, header->payload);
+    return packet;
+}
+
+static int
+is_short(const p2pi_outbox *self, const p2pi_header *h, uint32_t previous)
+{
+    return !self->full_headers && p2pi_short_header_fits(h, previous);
+}
+
+static p2pi_packet *
+short_packet(p2pi_outbox *self, const p2pi_header *h, const uint8_t *payload)
+{
+    uint8_t header[P2PI_SHORT_HEADER_MAX];
+    const size_t len = p2pi_short_header_write(h, header);
+    p2pi_packet *packet = self->node->link->vt->packet(self->node->link, len + h->payload);
+
+    if (packet == NULL)
+        return NULL;
+    memcpy(packet->bytes, header, len);
+    if (h->payload > 0)
+        memcpy(packet->bytes + len, payload, h->payload);
+    return packet;
+}
+
+/* ---- sending */
+
+/* The last message of a bundle is charged with its frame. */
+static void
+record_bundle(p2pi_outbox *self, size_t i, const p2pi_packet *packet, size_t sent)
+{
+    for (p2pi_reader r = p2pi_reader_of(packet->bytes, packet->len); p2pi_reader_left(&r) > 0;) {
+        const p2pi_bundled m = p2pi_bundle_next(&r);
+        const p2pi_packet message = { packet->bytes + (m.bytes - packet->bytes), m.len };
+
+        record_packet(self, self->node->near.peers[i], &message, p2pi_reader_left(&r) > 0 ? m.len : sent);
+        sent -= m.len;
+    }
+}
+
+static int
+transmit(p2pi_outbox *self, size_t i, p2pi_packet *packet)
+{
+    const int is_encrypted = p2pi_is_encrypted(self->node);
+    size_t bytes = self->of[i].is_connected ? 0 : p2pi_connection_bytes(is_encrypted);
+
+    self->of[i].is_connected = self->node->link->vt->send(self->node->link, i, packet);
+    if (!self->of[i].is_connected)
+        return 0;
+    bytes += p2pi_stream_bytes(packet->len, is_encrypted);
+    record_bundle(self, i, packet, bytes);
+    self->totals.bytes += bytes;
+    self->of[i].bytes += bytes;
+    return 1;
+}
+
+static void
+send_bundle(p2pi_outbox *self, size_t i)
+{
+    bundle *b = &self->of[i].held;
+
+    if (b->packet != NULL && !transmit(self, i, b->packet) && b->has_vector)
+        self->of[i].unreachable = 1;
+    p2pi_packet_release(self->node, &b->packet);
+    b->has_vector = 0;
+}
+
+/* Add a copy of the packet to the bundle of the neighbour. Returns 0 if there is no space. */
+static int
+add_to_bundle(p2pi_outbox *self, size_t i, const p2pi_packet *packet)
+{
+    bundle *b = &self->of[i].held;
+    const p2pi_bundled message = { packet->bytes, packet->len };
+    const p2pi_bundled old =
+        b->packet != NULL ? (p2pi_bundled){ b->packet->bytes, b->packet->len } : (p2pi_bundled){ 0 };
+    const size_t len = p2pi_bundle_bytes(old, b->last, message);
+    p2pi_packet *joined = len <= P2PI_BUNDLE_MAX ? self->node->link->vt->packet(self->node->link, len) : NULL;
+
+    if (joined == NULL)
+        return 0;
+    p2pi_bundle_join(joined->bytes, old, b->last, message);
+    p2pi_packet_release(self->node, &b->packet);
+    b->packet = joined;
+    b->last = packet->len;
+    return 1;
+}
+
+void
+p2pi_outbox_hold(p2pi_outbox *self)
+{
+    self->holds = !self->full_headers;
+}
+
+void
+p2pi_outbox_flush(p2pi_outbox *self)
+{
+    for (size_t i = 0; self->holds && i < self->node->near.degree; i++)
+        send_bundle(self, i);
+    self->holds = 0;
+}
+
+/* is_last: the flush follows at once. A message that is alone then needs no copy. */
+static int
+submit(p2pi_outbox *self, size_t i, p2pi_packet *packet, int is_last)
+{
+    if (packet == NULL || !record_packet(self, self->node->near.peers[i], packet, 0))
+        return 0;
+    if (self->of[i].held.packet != NULL && add_to_bundle(self, i, packet))
+        return 1;
+    send_bundle(self, i);
+    return (self->holds && !is_last && add_to_bundle(self, i, packet)) || transmit(self, i, packet);
+}
+
+int
+p2pi_outbox_share(p2pi_outbox *self, size_t i, p2pi_packet *packet)
+{
+    return submit(self, i, packet, 0);
+}
+
+int
+p2pi_outbox_send(p2pi_outbox *self, size_t i, p2pi_packet *packet)
+{
+    p2pi_packet *shorter = NULL;
+    p2pi_header h;
+    int sent;
+
+    if (packet != NULL && p2pi_header_read(&h, packet->bytes, packet->len) == P2P_OK &&
+        is_short(self, &h, P2PI_NEVER))
+        shorter = short_packet(self, &h, packet->bytes + P2PI_HEADER_BYTES);
+    sent = p2pi_outbox_share(self, i, shorter != NULL ? shorter : packet);
+    p2pi_packet_release(self->node, &shorter);
+    p2pi_packet_release(self->node, &packet);
+    return sent;
+}
+
+/* ---- control messages */
+
+int
+p2pi_outbox_control(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const void *payload, size_t len)
+{
+    const p2pi_header h = header_for(self, i, p2pi_outbox_header(self, kind, round, len));
+
+    return p2pi_outbox_send(self, i, p2pi_outbox_packet(self, &h, payload));
+}
+
+void
+p2pi_outbox_flood(p2pi_outbox *self, size_t except, p2pi_kind kind, const void *payload, size_t len)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (i != except && p2pi_takes_part(self->node, i))
+            p2pi_outbox_control(self, i, kind, self->node->round, payload, len);
+}
+
+void
+p2pi_outbox_reply(p2pi_outbox *self, p2pi_kind kind, const void *payload, size_t len)
+{
+    const p2pi_header h = p2pi_outbox_header(self, kind, self->node->round, len);
+    p2pi_packet *packet = p2pi_outbox_packet(self, &h, payload);
+
+    if (packet != NULL && record_packet(self, P2PI_NOBODY, packet, 0)) {
+        self->node->link->vt->reply(self->node->link, packet);
+        record_packet(self, P2PI_NOBODY, packet, p2pi_stream_bytes(packet->len, p2pi_is_encrypted(self->node)));
+    }
+    p2pi_packet_release(self->node, &packet);
+}
+
+void
+p2pi_outbox_edge_message(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const char *reason)
+{
+    p2pi_edge_message notice = { .session = self->node->sessions[i].number, .attempt = self->node->edges[i].attempt };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    snprintf(notice.reason, sizeof notice.reason, "%s", reason);
+    p2pi_outbox_control(self, i, kind, round, bytes, p2pi_edge_message_write(bytes, &notice));
+}
+
+p2pi_packet *
+p2pi_outbox_state(p2pi_outbox *self, size_t i, size_t len)
+{
+    const p2pi_edge_state *edge = &self->node->edges[i];
+    const p2pi_state_prefix prefix = { self->node->sessions[i].number, edge->attempt, edge->standing == P2PI_LIVE };
+    const p2pi_header h =
+        header_for(self, i, p2pi_outbox_header(self, P2PI_STATE, self->node->round, P2PI_STATE_PREFIX_BYTES + len));
+    p2pi_packet *packet = p2pi_outbox_packet(self, &h, NULL);
+
+    self->previous = self->of[i].previous = P2PI_NEVER;
+    if (packet != NULL)
+        p2pi_state_prefix_write(packet->bytes + P2PI_HEADER_BYTES, &prefix);
+    return packet;
+}
+
+void
+p2pi_outbox_count_state(p2pi_outbox *self)
+{
+    self->totals.sequence++;
+}
+
+/* ---- vectors */
+
+p2p_status
+p2pi_outbox_reserve(p2pi_outbox *self, size_t buffers)
+{
+    p2pi_outbox_clear(self);
+    self->buffers = p2pi_arena_array(self->node->arena, buffers, sizeof *self->buffers);
+    self->buffer_count = self->buffers != NULL ? buffers : 0;
+    return self->buffers != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+uint8_t *
+p2pi_outbox_buffer(void *user, size_t place, size_t len)
+{
+    p2pi_outbox *self = user;
+    packet_slot *r = &self->buffers[place];
+
+    if (r->used || len == 0)
+        p2pi_packet_release(self->node, &r->packet);
+    if (r->packet == NULL && len > 0)
+        *r = (packet_slot){ self->node->link->vt->packet(self->node->link, P2PI_HEADER_BYTES + len), 0 };
+    return r->packet != NULL ? r->packet->bytes + P2PI_HEADER_BYTES : NULL;
+}
+
+void
+p2pi_outbox_clear(p2pi_outbox *self)
+{
+    for (size_t i = 0; i < self->buffer_count; i++)
+        p2pi_packet_release(self->node, &self->buffers[i].packet);
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        p2pi_packet_release(self->node, &self->of[i].held.packet);
+}
+
+/* Returns the buffer that the message fills, or NULL. */
+static packet_slot *
+buffer_of(const p2pi_outbox *self, p2pi_message message)
+{
+    for (size_t i = 0; i < self->buffer_count; i++) {
+        const p2pi_packet *packet = self->buffers[i].packet;
+
+        if (packet != NULL && message.bytes == packet->bytes + P2PI_HEADER_BYTES)
+            return message.len == packet->len - P2PI_HEADER_BYTES ? &self->buffers[i] : NULL;
+    }
+    return NULL;
+}
+
+static p2pi_packet *
+vector_packet(p2pi_outbox *self, const p2pi_header *h, const uint8_t *payload, uint32_t previous)
+{
+    return is_short(self, h, previous) ? short_packet(self, h, payload) : p2pi_outbox_packet(self, h, payload);
+}
+
+/* Get the packet that the receivers of a message share. *made is set to it unless it is a reused buffer. */
+static p2pi_packet *
+common_packet(p2pi_outbox *self, p2pi_header h, p2pi_message message, p2pi_packet **made)
+{
+    packet_slot *r = buffer_of(self, message);
+
+    h.payload = message.len;
+    if (r != NULL && !is_short(self, &h, self->previous)) {
+        p2pi_header_write(&h, r->packet->bytes);
+        r->used = 1;
+        return r->packet;
+    }
+    *made = vector_packet(self, &h, message.bytes, self->previous);
+    return *made;
+}
+
+typedef enum { COMMON, INDIVIDUAL, EMPTY, LATE } receivers;
+
+static p2pi_message
+message_for(const p2pi_task *task, size_t i)
+{
+    return task->each != NULL ? task->each[i] : task->message;
+}
+
+/* A neighbour that was once late has its own sequence numbers, so it shares no packet. */
+static receivers
+receivers_of(const p2pi_outbox *self, const p2pi_task *task, size_t i)
+{
+    const p2pi_message message = message_for(task, i);
+
+    if (task->late != NULL && task->late[i])
+        return LATE;
+    if (self->of[i].withheld > 0)
+        return INDIVIDUAL;
+    if (message.bytes == task->message.bytes && message.len == task->message.len)
+        return COMMON;
+    return message.len > 0 ? INDIVIDUAL : EMPTY;
+}
+
+static p2pi_packet *
+individual_packet(p2pi_outbox *self, size_t i, p2pi_header h, p2pi_message message)
+{
+    h = header_for(self, i, h);
+    h.payload = message.len;
+    h.doublings = (uint8_t)message.doublings;
+    return vector_packet(self, &h, message.bytes, self->of[i].withheld > 0 ? self->of[i].previous : self->previous);
+}
+
+static p2p_status
+send_to(p2pi_outbox *self, receivers group, const p2pi_task *task, p2pi_header h)
+{
+    p2pi_packet *packet = NULL, *made = NULL;
+
+    for (size_t i = 0; i < self->node->near.degree; i++) {
+        if (!p2pi_takes_part(self->node, i) || receivers_of(self, task, i) != group)
+            continue;
+        if (group == COMMON && packet == NULL)
+            packet = common_packet(self, h, task->message, &made);
+        else if (group == INDIVIDUAL || packet == NULL) {
+            p2pi_packet_release(self->node, &made);
+            packet = made = individual_packet(self, i, h, message_for(task, i));
+        }
+        if (packet == NULL)
+            return p2p_fail(P2P_ENOMEM, "node %u: no memory for a message of %zu bytes", h.sender,
+                            message_for(task, i).len);
+        self->of[i].unreachable |= !submit(self, i, packet, !task->more);
+        self->of[i].held.has_vector = self->of[i].held.packet != NULL;
+        self->of[i].previous = h.round;
+    }
+    p2pi_packet_release(self->node, &made);
+    return P2P_OK;
+}
+
+/* Empty messages are sent, too, because every edge needs the round number and the votes. */
+p2p_status
+p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task)
+{
+    p2pi_header header = p2pi_outbox_header(self, P2PI_DATA, self->node->round, task->message.len);
+    p2p_status st = P2P_OK;
+
+    header.hop = (uint8_t)task->hop;
+    header.doublings = (uint8_t)task->message.doublings;
+    header.number = (uint16_t)task->number;
+    self->totals.sequence++;
+    for (receivers group = COMMON;
+         st == P2P_OK && group <= (task->each != NULL || task->late != NULL ? EMPTY : COMMON); group++)
+        st = send_to(self, group, task, header);
+    for (size_t i = 0; task->late != NULL && i < self->node->near.degree; i++)
+        self->of[i].withheld += task->late[i];
+    self->previous = header.round;
+    return st;
+}
+
+size_t
+p2pi_outbox_unreachable(p2pi_outbox *self)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (self->of[i].unreachable) {
+            self->of[i].unreachable = 0;
+            return i;
+        }
+    return P2PI_NOBODY;
+}

@@ -1,0 +1,77 @@
+/* Builds and sends the messages of a node. Functions that return an int return 0 if the message could not be sent. */
+#ifndef P2PI_OUTBOX_H
+#define P2PI_OUTBOX_H
+
+#include "core/engine/engine.h"
+#include "core/node/common/node_state.h"
+
+#include <stdbool.h>
+
+typedef struct p2pi_outbox p2pi_outbox;
+
+p2pi_outbox *p2pi_outbox_new(const p2pi_node_state *node);
+void p2pi_outbox_free(p2pi_outbox *self);
+
+/**
+ * Is called before and after a packet is sent. If the first call returns false, with errno, the packet is not sent.
+ * receiver: a rank, or P2PI_NOBODY for a reply. sent: its bytes on the network; 0 in the first call.
+ */
+typedef bool p2pi_record_fn(void *record, size_t receiver, const uint8_t *message, size_t len, size_t sent);
+/** List all further messages in a record, which is borrowed. */
+void p2pi_outbox_record(p2pi_outbox *self, p2pi_record_fn *note, void *record);
+/** Returns the errno with which the record has refused a message to a neighbour, or 0. */
+int p2pi_outbox_record_error(const p2pi_outbox *self);
+/** Send neither short headers nor bundles, because a hostile link changes each message. */
+void p2pi_outbox_use_full_headers(p2pi_outbox *self);
+/** Set the votes on the end of the run (termination.h) for all further headers. */
+void p2pi_outbox_vote(p2pi_outbox *self, uint32_t end_count, uint32_t stop);
+
+/** Keep short messages from now on, and join those for one neighbour (core/wire/bundle.h). They count as sent. */
+void p2pi_outbox_hold(p2pi_outbox *self);
+/** Send these bundles, and keep no further messages. */
+void p2pi_outbox_flush(p2pi_outbox *self);
+
+p2pi_header p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size_t len);
+/** Make a packet. payload NULL: the caller writes it. Returns NULL without memory, and logs that. */
+p2pi_packet *p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload);
+/** Send a packet, which may be NULL. The caller can send it again. */
+int p2pi_outbox_share(p2pi_outbox *self, size_t i, p2pi_packet *packet);
+/** Send and release a packet, which may be NULL. */
+int p2pi_outbox_send(p2pi_outbox *self, size_t i, p2pi_packet *packet);
+
+int p2pi_outbox_control(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const void *payload, size_t len);
+/** Send to all neighbours that take part, except one or P2PI_NOBODY. */
+void p2pi_outbox_flood(p2pi_outbox *self, size_t except, p2pi_kind kind, const void *payload, size_t len);
+/** Reply to the packet that is being received. Its sender need not be a neighbour. */
+void p2pi_outbox_reply(p2pi_outbox *self, p2pi_kind kind, const void *payload, size_t len);
+/** Send a DROPPED or an OFFER of the current attempt. */
+void p2pi_outbox_edge_message(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const char *reason);
+
+/** Offset of the state in a STATE packet. */
+enum { P2PI_STATE_AT = P2PI_HEADER_BYTES + P2PI_STATE_PREFIX_BYTES };
+/** Make a STATE packet with space for len bytes of state, or return NULL. */
+p2pi_packet *p2pi_outbox_state(p2pi_outbox *self, size_t i, size_t len);
+
+/** Allow this number of buffers. P2P_ENOMEM. */
+p2p_status p2pi_outbox_reserve(p2pi_outbox *self, size_t buffers);
+/** Get a buffer from which a message of exactly len bytes is sent without a copy. `user` is the outbox. */
+p2pi_place_fn p2pi_outbox_buffer;
+/** Return these buffers and the unsent bundles to the link. */
+void p2pi_outbox_clear(p2pi_outbox *self);
+
+/** Send the vector of a P2PI_TASK_SEND to all neighbours that take part and are not late. P2P_ENOMEM. */
+p2p_status p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task);
+/** Returns each neighbour once to which a vector could not be sent, then P2PI_NOBODY. */
+size_t p2pi_outbox_unreachable(p2pi_outbox *self);
+/** Use up a sequence number for a state that was sent to all neighbours, so that they notice its loss. */
+void p2pi_outbox_count_state(p2pi_outbox *self);
+
+typedef struct {
+    uint64_t sequence; /* of the next vector */
+    uint64_t bytes;    /* in the TCP streams */
+} p2pi_output;
+
+p2pi_output p2pi_outbox_totals(const p2pi_outbox *self);
+uint64_t p2pi_outbox_bytes_to(const p2pi_outbox *self, size_t i);
+
+#endif

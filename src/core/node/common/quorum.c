@@ -1,0 +1,98 @@
+#include "core/node/common/quorum.h"
+
+#include "core/base/decimal.h"
+
+#include <math.h>
+#include <p2popt/unstable/units.h>
+#include <stdarg.h>
+
+_Static_assert(P2PI_KIND_END <= 64, "p2pi_node_state.ignored has one bit for each kind");
+
+double
+p2pi_quorum_value(const p2pi_node_state *node, double *values, size_t count)
+{
+    if (count <= p2pi_doubted(node))
+        return -INFINITY;
+    p2pi_mean_without_extremes(values, count, 0); /* sorts */
+    return values[count - 1 - p2pi_doubted(node)];
+}
+
+static int
+is_first(const p2pi_node_state *node, size_t i, p2pi_kind kind)
+{
+    const int first = !(node->ignored[i] >> kind & 1);
+
+    node->ignored[i] |= (uint64_t)1 << kind;
+    return first;
+}
+
+void
+p2pi_quorum_delayed(const p2pi_node_state *node, size_t i, double seconds)
+{
+    if (is_first(node, i, P2PI_HEARTBEAT))
+        p2pi_node_log(node, 1, "node %u delays round %u by %s or more; round-timeout limits this delay",
+                      node->near.peers[i], node->round, p2p_quantity_format(P2P_TIME, seconds).s);
+}
+
+void
+p2pi_quorum_ignore(const p2pi_node_state *node, size_t i, p2pi_kind kind, const char *format, ...)
+{
+    char claim[P2PI_WHY];
+    va_list args;
+
+    if (!is_first(node, i, kind))
+        return;
+    va_start(args, format);
+    p2pi_vprint(claim, sizeof claim, format, args);
+    va_end(args);
+    p2pi_node_log(node, 1, "node %u reports %s; this is not confirmed, and is ignored", node->near.peers[i], claim);
+}
+
+int
+p2pi_quorum_allows_late(const p2pi_node_state *node)
+{
+    return node->values->min_nodes > 0 && (size_t)node->values->min_nodes < p2p_swarm_size(node->swarm);
+}
+
+size_t
+p2pi_quorum_dispensable(const p2pi_node_state *node)
+{
+    const size_t spare = p2p_swarm_size(node->swarm) - (size_t)node->values->min_nodes;
+
+    return spare < p2pi_doubted(node) ? spare : p2pi_doubted(node);
+}
+
+/* The node at the head of a queue must give up first. Otherwise the nodes that wait for it would drop an honest node. */
+static double
+wait_seconds(const p2pi_node_state *node)
+{
+    const p2pi_description *v = node->values;
+
+    if (node->waiting > 0)
+        return 0;
+    if (!p2pi_quorum_allows_late(node))
+        return v->connect_timeout;
+    return fmin(2 * fmax(v->round_timeout, v->round_timeout_most), v->connect_timeout);
+}
+
+int
+p2pi_quorum_waits(const p2pi_node_state *node, size_t missing, double *since)
+{
+    if (missing == 0 || missing > p2pi_doubted(node))
+        *since = node->now;
+    return missing > p2pi_doubted(node) || (missing > 0 && node->now - *since < wait_seconds(node));
+}
+
+int
+p2pi_quorum_excuses(const p2pi_node_state *node, size_t i)
+{
+    return p2pi_joins_later(node, i) || (p2pi_doubted(node) > 0 && node->edges[i].standing >= P2PI_DEPARTED);
+}
+
+int
+p2pi_quorum_includes(const p2pi_node_state *node, size_t i)
+{
+    const p2pi_session *s = &node->sessions[i];
+
+    return !p2pi_quorum_excuses(node, i) && (p2pi_doubted(node) == 0 || (s->greeted && s->welcomed));
+}

@@ -1,0 +1,334 @@
+#include "core/node/drive.h"
+
+#include "core/base/clock.h"
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "core/base/sized.h"
+#include "core/swarm/description.h"
+#include "core/swarm/thread_count.h"
+#include "core/transport/zmq/zmq_link.h"
+
+#include <limits.h>
+#include <math.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    WAIT_OPENING = 10,      /* milliseconds between looks at connections while they come up */
+    WAIT_OPENING_MAX = 200, /* this time grows, because many nodes may start on one machine */
+    WAIT_RUNNING = 50,
+    HELPED_MIN = 1 << 18, /* bytes of the longest message from which a link has several I/O threads */
+    AT_ONCE = 64          /* messages that a machine with work is handed between two steps */
+};
+
+p2p_status
+p2pi_config_take(p2p_node_config *out, const p2p_node_config *config)
+{
+    p2p_status st;
+
+    if (config == NULL)
+        return p2pi_fail_null("node");
+    if ((st = p2pi_sized_read("p2p_node_config", config, offsetof(p2p_node_config, rank), out, sizeof *out)) !=
+        P2P_OK)
+        return st;
+    if (sodium_init() < 0)
+        return p2p_fail(P2P_EIO, "libsodium cannot be started");
+    return out->swarm != NULL ? P2P_OK : p2p_fail(P2P_EINVAL, "node: config.swarm is NULL");
+}
+
+/* List the nodes that have a key. The result is from malloc, or NULL. */
+static p2pi_zmq_member *
+list_members(const p2p_swarm *swarm, size_t *count)
+{
+    p2pi_zmq_member *members = calloc(swarm->count + 1, sizeof *members);
+
+    *count = 0;
+    for (size_t i = 0; members != NULL && i < swarm->count; i++)
+        if (p2p_swarm_public_key(swarm, i) != NULL)
+            members[(*count)++] = (p2pi_zmq_member){ (uint32_t)i, p2p_swarm_public_key(swarm, i) };
+    return members;
+}
+
+p2p_status
+p2pi_drive_admit(p2pi_link *link, const p2p_swarm *swarm)
+{
+    size_t count;
+    p2pi_zmq_member *members = list_members(swarm, &count);
+    const p2p_status st = members != NULL ? p2pi_zmq_admit(link, count, members)
+                                          : p2pi_fail_memory("node", swarm->count * sizeof *members);
+
+    free(members);
+    return st;
+}
+
+static p2pi_zmq_peer_config
+peer_of(const p2p_swarm *swarm, uint32_t rank, int in_process)
+{
+    const char *endpoint = p2p_swarm_endpoint(swarm, rank);
+    p2pi_zmq_peer_config peer = { .rank = rank, .key = p2p_swarm_public_key(swarm, rank) };
+
+    if (in_process)
+        snprintf(peer.endpoint, sizeof peer.endpoint, "inproc://node-%u", rank);
+    else if (endpoint != NULL)
+        snprintf(peer.endpoint, sizeof peer.endpoint, "%s", endpoint);
+    return peer;
+}
+
+/* An I/O thread copies and encrypts for whole connections, and each neighbour has two of them. */
+static size_t
+count_helpers(p2pi_link_limits limits, const p2p_node_config *config, size_t degree)
+{
+    const size_t threads = p2pi_swarm_threads(config->swarm, config->rank, config->threads);
+
+    if (limits.longest < HELPED_MIN || degree == 0)
+        return 0;
+    return (threads < 2 * degree ? threads : 2 * degree) - 1;
+}
+
+p2p_status
+p2pi_drive_link(p2pi_link **out, const p2p_node_config *config, void *context, p2pi_link_limits limits,
+                p2pi_link_client client)
+{
+    const p2pi_description *v = &config->swarm->values;
+    const p2p_neighbourhood near = p2p_topology_at(config->swarm->layout->topology, config->rank);
+    const p2pi_zmq_peer_config own = peer_of(config->swarm, (uint32_t)config->rank, context != NULL);
+    p2pi_zmq_peer_config *peers = calloc(near.degree + 1, sizeof *peers);
+    size_t count;
+    p2pi_zmq_member *members = list_members(config->swarm, &count);
+    const p2pi_zmq_config zmq = {
+        .context = context,
+        .listen = context == NULL && config->listen != NULL ? config->listen : own.endpoint,
+        .listen_fd = context == NULL ? config->listen_fd : 0,
+        .name = p2p_swarm_get(config->swarm, "name"),
+        .rank = own.rank,
+        .degree = near.degree,
+        .peers = peers,
+        .identity = context == NULL && v->security == P2PI_SECURITY_CURVE ? config->identity : NULL,
+        .member_count = count,
+        .members = members,
+        .message_bound = limits.longest,
+        .burst = limits.burst,
+        .helpers = count_helpers(limits, config, near.degree),
+        .linger = fmin(v->round_timeout, 60),
+        .timeout = v->round_timeout,
+        .direct = config->swarm->is_launched,
+        .client = client,
+    };
+    p2p_status st = peers != NULL && members != NULL ? P2P_OK : p2pi_fail_memory("node", near.degree * sizeof *peers);
+
+    for (size_t i = 0; st == P2P_OK && i < near.degree; i++) {
+        peers[i] = peer_of(config->swarm, near.peers[i], context != NULL);
+        peers[i].relay = p2pi_swarm_relay_between(config->swarm, config->rank, near.peers[i]);
+    }
+    if (st == P2P_OK)
+        st = p2pi_zmq_open(out, &zmq);
+    free(members);
+    free(peers);
+    return st;
+}
+
+p2p_status
+p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context)
+{
+    const p2p_status st =
+        p2pi_drive_link(&self->link, config, context, self->limits, p2pi_machine_client(self->machine));
+
+    if (st == P2P_OK)
+        p2pi_machine_attach(self->machine, self->link);
+    return st;
+}
+
+/* The first tick starts the machine, unless the program steps it before. */
+p2p_status
+p2pi_drive_join(p2pi_driver *self, const p2p_node_config *config, p2pi_sim *network)
+{
+    const p2p_neighbourhood near = p2p_topology_at(config->swarm->layout->topology, config->rank);
+    const p2pi_link_client client = p2pi_machine_client(self->machine);
+    const uint32_t rank = (uint32_t)config->rank;
+    p2pi_link *link;
+
+    if (p2pi_sim_wake(network, rank, P2PI_SIM_WAKE, p2pi_sim_now(network)) != P2P_OK ||
+        (link = p2pi_sim_join(network, rank, near.degree, near.peers, &client)) == NULL)
+        return P2P_ENOMEM;
+    p2pi_machine_attach(self->machine, link);
+    self->simulated.network = network;
+    self->simulated.rank = rank;
+    return P2P_OK;
+}
+
+/* Milliseconds until the machine must be stepped again if no message arrives. age: seconds since its start. */
+static int
+milliseconds_to_wait(const p2pi_machine *machine, double age)
+{
+    const p2pi_machine_state state = p2pi_machine_look(machine);
+    double left;
+
+    if (!state.started)
+        return (int)fmin(WAIT_OPENING + 500 * age, WAIT_OPENING_MAX);
+    if (state.awaits_filter)
+        return 1;
+    if (!state.patient)
+        return WAIT_RUNNING;
+    left = ceil((p2pi_machine_due(machine) - p2pi_clock()) * 1000);
+    return (int)fmax(1, fmin(left, WAIT_RUNNING));
+}
+
+static int
+leave_requests(const p2pi_driver *self)
+{
+    return self->leave != NULL ? __atomic_load_n(self->leave, __ATOMIC_RELAXED) : 0;
+}
+
+void
+p2pi_drive_abandon(p2pi_driver *self, p2pi_finality finality)
+{
+    if (!(leave_requests(self) & P2PI_SUSPEND))
+        p2pi_machine_for_good(self->machine, leave_requests(self) != 0 ? P2PI_FINAL : finality);
+    p2pi_machine_abandon(self->machine, P2P_OK);
+}
+
+/* The first step is the request to start. */
+static void
+obey_requests(p2pi_driver *self, double now)
+{
+    const int leave = leave_requests(self);
+
+    if (!self->running) {
+        self->running = 1;
+        self->attended = self->started = now;
+        p2pi_machine_start(self->machine, now);
+    }
+    if (__atomic_load_n(self->stop, __ATOMIC_RELAXED))
+        p2pi_machine_stop(self->machine, now);
+    if (leave == P2PI_LEAVE)
+        p2pi_machine_for_good(self->machine, P2PI_FINAL);
+    if (leave != 0)
+        p2pi_machine_leave(self->machine, now);
+}
+
+/* Pass on the received messages. A machine with patience must not miss those that have arrived. */
+static int
+receive(p2pi_driver *self, int max_wait)
+{
+    const int got = p2pi_zmq_receive(self->link, max_wait);
+
+    for (int i = 0; got && p2pi_machine_look(self->machine).patient && i < AT_ONCE; i++)
+        if (!p2pi_zmq_receive(self->link, 0))
+            break;
+    return got;
+}
+
+/* Connections are examined when there is nothing else to do, and now and then in a swarm that never pauses. */
+static void
+attend(p2pi_driver *self, int got)
+{
+    const double now = p2pi_clock();
+    const p2p_status bound = p2pi_zmq_bind(self->link);
+
+    if (bound != P2P_OK)
+        p2pi_machine_unbound(self->machine, bound, now);
+    p2pi_machine_tick(self->machine, now);
+    if (got && now - self->attended < WAIT_RUNNING * 1e-3)
+        return;
+    self->attended = now;
+    p2pi_zmq_attend(self->link);
+    if (self->limits.provisional)
+        p2pi_zmq_tighten(self->link, p2pi_machine_longest(self->machine));
+}
+
+/* A node that needs no messages, because it is alone or in local rounds, always has work. Others must still reach it. */
+static void
+catch_up(p2pi_driver *self)
+{
+    for (int i = 0; i < AT_ONCE && p2pi_zmq_receive(self->link, 0); i++)
+        continue;
+    attend(self, 0);
+}
+
+/* Returns 1 if the step asks for a gradient. The point is copied, because a message may change it. */
+static int
+compute(p2pi_driver *self, double now)
+{
+    p2p_view point;
+
+    p2pi_machine_step(self->machine, now);
+    if ((point = p2pi_machine_point(self->machine, &self->draw)).data != NULL)
+        p2p_vec_copy(self->point, point);
+    return point.data != NULL;
+}
+
+static p2p_event_kind
+outcome(p2pi_driver *self, int busy)
+{
+    if (p2pi_machine_look(self->machine).has_ended)
+        return P2P_EVENT_END;
+    if (p2pi_machine_look(self->machine).round != self->round) {
+        self->round = p2pi_machine_look(self->machine).round;
+        return P2P_EVENT_ROUND;
+    }
+    busy = busy || p2pi_machine_ready(self->machine) || (self->link != NULL && p2pi_zmq_pending(self->link));
+    return busy ? P2P_EVENT_MORE : P2P_EVENT_WAIT;
+}
+
+/* The network delivers the packets itself, and remembers a lack of memory. */
+static p2p_event_kind
+step_simulated(p2pi_driver *self, double now)
+{
+    double due;
+    int asks;
+
+    p2pi_machine_tick(self->machine, now);
+    asks = p2pi_machine_ready(self->machine) && compute(self, now);
+    p2pi_machine_time_waits(self->machine, now);
+    due = p2pi_machine_due(self->machine);
+    if (isfinite(due) && (self->simulated.wake_at <= now || due < self->simulated.wake_at)) {
+        self->simulated.wake_at = due;
+        p2pi_sim_wake(self->simulated.network, self->simulated.rank, P2PI_SIM_WAKE, due);
+    }
+    return asks ? P2P_EVENT_GRADIENT : outcome(self, 0);
+}
+
+double
+p2pi_drive_now(const p2pi_driver *self)
+{
+    return self->simulated.network != NULL ? p2pi_sim_now(self->simulated.network) : p2pi_clock();
+}
+
+p2p_event_kind
+p2pi_drive_step(p2pi_driver *self, int max_wait, int *due)
+{
+    const double now = p2pi_drive_now(self);
+    int worked, got = 0;
+
+    obey_requests(self, now);
+    if (p2pi_machine_look(self->machine).has_ended)
+        return P2P_EVENT_END;
+    if (self->simulated.network != NULL)
+        return step_simulated(self, now);
+    p2pi_machine_time_waits(self->machine, now);
+    if (now - self->attended > WAIT_RUNNING * 1e-3 && p2pi_machine_ready(self->machine))
+        catch_up(self);
+    if ((worked = p2pi_machine_ready(self->machine)) && compute(self, fmax(now, self->attended)))
+        return P2P_EVENT_GRADIENT;
+    if (worked)
+        p2pi_machine_time_waits(self->machine, p2pi_clock());
+    *due = milliseconds_to_wait(self->machine, now - self->started);
+    if (!worked) {
+        const int wait = max_wait < *due ? max_wait : *due;
+
+        got = receive(self, wait);
+        attend(self, got);
+    }
+    return outcome(self, worked || got);
+}
+
+void
+p2pi_drive(p2pi_driver *self)
+{
+    int due;
+
+    while (p2pi_drive_step(self, INT_MAX, &due) != P2P_EVENT_END)
+        continue;
+}

@@ -1,0 +1,61 @@
+/* Steps one machine: on real time over ZeroMQ, or on the virtual clock of a p2p_simulator. */
+#ifndef P2PI_DRIVE_H
+#define P2PI_DRIVE_H
+
+#include "core/node/protocol/machine.h"
+#include "core/transport/sim/sim_network.h"
+
+/** Copy the config of a program, which may have another size, and start libsodium. P2P_EINVAL, P2P_ENOTSUP, P2P_EIO. */
+p2p_status p2pi_config_take(p2p_node_config *out, const p2p_node_config *config);
+
+/** Accept only the keys of this description. P2P_EINVAL, P2P_ENOMEM. */
+p2p_status p2pi_drive_admit(p2pi_link *link, const p2p_swarm *swarm);
+
+/** Requests to leave. */
+enum { P2PI_LEAVE = 1, P2PI_SUSPEND = 2 };
+
+/** A machine with its link. The thread that steps it sets all members but the requests. */
+typedef struct {
+    p2pi_machine *machine;
+    p2pi_link *link;
+    p2pi_link_limits limits;   /* from a rehearsal */
+    const volatile int *stop;  /* not 0: all nodes end after the same round; borrowed */
+    const volatile int *leave; /* not 0: this node ends after its round; borrowed, or NULL */
+    double attended;           /* when the connections were last examined */
+    uint32_t round;            /* complete rounds that were reported */
+    p2p_vec point;             /* with an own loop: receives the point of P2P_EVENT_GRADIENT; borrowed */
+    uint32_t draw;             /* minibatch of this gradient */
+    int running;               /* the machine has started */
+    double started;
+    struct {
+        p2pi_sim *network; /* instead of `link`; borrowed, or NULL */
+        uint32_t rank;
+        double wake_at; /* time of the next queued tick */
+    } simulated;
+} p2pi_driver;
+
+/** Open a link. context: of ZeroMQ, shared by all nodes of the swarm. NULL: use the endpoints of the description. */
+p2p_status p2pi_drive_link(p2pi_link **out, const p2p_node_config *config, void *context, p2pi_link_limits limits,
+                           p2pi_link_client client);
+/** Open a link, and attach the machine to it. */
+p2p_status p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context);
+/** Join a simulated network instead. A step then never waits. P2P_ENOMEM. */
+p2p_status p2pi_drive_join(p2pi_driver *self, const p2p_node_config *config, p2pi_sim *network);
+
+/** Returns the time in seconds, which is virtual on a simulated network. */
+double p2pi_drive_now(const p2pi_driver *self);
+
+/**
+ * Do the next piece of work, at most one stage.
+ *
+ * @param max_wait  maximum milliseconds to wait for a message if there is no work.
+ * @param due       set to the milliseconds after which the machine must be stepped again if no message arrives.
+ */
+p2p_event_kind p2pi_drive_step(p2pi_driver *self, int max_wait, int *due);
+
+/** Drive the machine to its end. Requests to stop take effect within about 50 ms. */
+void p2pi_drive(p2pi_driver *self);
+/** Leave at once, without callback and checkpoint. finality: unless it was asked to leave or suspend. */
+void p2pi_drive_abandon(p2pi_driver *self, p2pi_finality finality);
+
+#endif

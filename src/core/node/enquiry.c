@@ -1,0 +1,115 @@
+/* Asks a running node for its health, from any machine that has a key of the swarm. */
+#include <p2popt/health.h>
+#include <p2popt/unstable/swarm_details.h>
+
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "core/base/text.h"
+#include "core/swarm/description.h"
+#include "core/transport/endpoint.h"
+#include "core/transport/transport.h"
+#include "core/transport/zmq/zmq_call.h"
+#include "core/wire/header.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static p2p_status
+find_endpoint(const p2p_swarm *swarm, const char *endpoint, size_t *rank)
+{
+    if (p2pi_endpoint_is_outbound(endpoint))
+        return p2p_fail(P2P_EINVAL, "endpoint %s: such a node accepts no connections: ask it on its own machine",
+                        endpoint);
+    for (*rank = 0; *rank < p2p_swarm_size(swarm); ++*rank) {
+        const char *own = p2p_swarm_endpoint(swarm, *rank);
+
+        if (own != NULL && strcmp(own, endpoint) == 0)
+            return P2P_OK;
+    }
+    return p2p_fail(P2P_EINVAL, "endpoint %s: no node of the swarm description has it", endpoint);
+}
+
+/* Move the text of the reply to the start of its buffer. */
+static p2p_status
+read_health(const char *endpoint, uint8_t *reply, size_t len)
+{
+    p2pi_header h;
+    p2p_status st = p2pi_header_read(&h, reply, len);
+
+    if (st == P2P_OK && h.kind != P2PI_HEALTH)
+        return p2p_fail(P2P_EPROTO, "%s: it replies with a message of kind %s", endpoint, p2pi_kind_name(h.kind));
+    if (st != P2P_OK)
+        return st;
+    memmove(reply, reply + P2PI_HEADER_BYTES, h.payload + 1);
+    p2pi_text_make_printable((char *)reply);
+    return P2P_OK;
+}
+
+static p2p_status
+name_sender(p2pi_header *h, const p2p_swarm *swarm, const p2p_identity *identity, size_t receiver)
+{
+    const int stops = (h->flags & P2PI_FLAG_STOP) != 0, secure = swarm->values.security == P2PI_SECURITY_CURVE;
+    size_t sender = stops ? receiver : P2PI_SENDER_UNKNOWN;
+    p2p_status st;
+
+    if ((st = p2pi_swarm_check_key_pair(swarm, identity != NULL)) != P2P_OK)
+        return st;
+    if (secure && p2p_swarm_public_key(swarm, receiver) == NULL)
+        return p2p_fail(P2P_EINVAL, "node %zu: the swarm description has no key for it", receiver);
+    if (secure && (st = p2p_swarm_rank_of(swarm, identity->public_key, &sender)) != P2P_OK)
+        return st;
+    if (stops && sender != receiver)
+        return p2p_fail(P2P_EREFUSED, "the key of node %zu cannot stop node %zu: expected its own key", sender,
+                        receiver);
+    h->sender = (uint32_t)sender;
+    return P2P_OK;
+}
+
+static p2p_status
+enquire(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint, double seconds, unsigned flags,
+        char **text)
+{
+    P2PI_NO_CANCEL;
+    p2pi_header h = { .kind = P2PI_ENQUIRY, .flags = flags };
+    uint8_t request[P2PI_HEADER_BYTES], *reply;
+    const int secure = swarm->values.security == P2PI_SECURITY_CURVE;
+    const p2pi_way way = { .endpoint = endpoint, .direct = swarm->is_launched };
+    size_t rank = 0, len;
+    p2p_status st;
+
+    *text = NULL;
+    if (!(seconds >= 0))
+        return p2p_fail(P2P_EINVAL, "%s: %g seconds: expected at least 0", endpoint, seconds);
+    if ((st = find_endpoint(swarm, endpoint, &rank)) != P2P_OK ||
+        (st = name_sender(&h, swarm, identity, rank)) != P2P_OK)
+        return st;
+    p2pi_header_write(&h, request);
+    st = p2pi_zmq_call(&way, secure ? p2p_swarm_public_key(swarm, rank) : NULL, identity, request, sizeof request,
+                       seconds, &reply, &len);
+    if (st == P2P_OK && (st = read_health(endpoint, reply, len)) == P2P_OK)
+        *text = (char *)reply;
+    else
+        free(reply);
+    return st;
+}
+
+p2p_status
+p2p_swarm_ask(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint, double seconds, char **text)
+{
+    if (swarm == NULL || endpoint == NULL || text == NULL)
+        return p2pi_fail_null(__func__);
+    return enquire(swarm, identity, endpoint, seconds, 0, text);
+}
+
+p2p_status
+p2p_swarm_stop(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint, double seconds)
+{
+    char *text;
+    p2p_status st;
+
+    if (swarm == NULL || endpoint == NULL)
+        return p2pi_fail_null(__func__);
+    st = enquire(swarm, identity, endpoint, seconds, P2PI_FLAG_STOP, &text);
+    free(text);
+    return st;
+}

@@ -1,0 +1,13 @@
+/* A node that cannot be made opens a link only to withdraw (core/node/membership/notices.h). */
+#ifndef P2PI_FAILED_START_H
+#define P2PI_FAILED_START_H
+
+#include "core/node/membership/notices.h"
+
+/**
+ * Wait until the neighbours know the cause, for up to 10 s. The endpoints and keys of the config must be valid, and its
+ * listen_fd stays open. Errors are ignored. If the endpoint is in use, the node may run already, and nothing is sent.
+ */
+void p2pi_failed_start_announce(const p2p_node_config *config, p2pi_cause cause);
+
+#endif

@@ -1,0 +1,79 @@
+libinternal_la_SOURCES += \
+	%D%/any_thread.c \
+	%D%/drive.c %D%/drive.h \
+	%D%/failed_start.c %D%/failed_start.h \
+	%D%/enquiry.c \
+	%D%/node.c \
+	%D%/own_loop.c %D%/own_loop.h \
+	%D%/run_count.c %D%/run_count.h \
+	%D%/snapshot.c %D%/snapshot.h \
+	%D%/stepping.c %D%/stepping.h \
+	%D%/verdict_text.c \
+	%D%/turns.c %D%/turns.h \
+	%D%/agreement/check_message.c %D%/agreement/check_message.h \
+	%D%/agreement/check_schedule.c %D%/agreement/check_schedule.h \
+	%D%/agreement/check_sums.c %D%/agreement/check_sums.h \
+	%D%/agreement/means.c %D%/agreement/means.h \
+	%D%/agreement/model_transfer.c %D%/agreement/model_transfer.h \
+	%D%/agreement/optimality.c %D%/agreement/optimality.h \
+	%D%/agreement/roster.c %D%/agreement/roster.h \
+	%D%/agreement/start_values.c %D%/agreement/start_values.h \
+	%D%/agreement/termination.c %D%/agreement/termination.h \
+	%D%/agreement/tree_reduce.c %D%/agreement/tree_reduce.h \
+	%D%/byzantine/ballot.h \
+	%D%/byzantine/bulletin.c %D%/byzantine/bulletin.h \
+	%D%/byzantine/common_inputs.c %D%/byzantine/common_inputs.h \
+	%D%/byzantine/model_sync.c %D%/byzantine/model_sync.h \
+	%D%/byzantine/phase_king.c %D%/byzantine/phase_king.h \
+	%D%/byzantine/proposals.c %D%/byzantine/proposals.h \
+	%D%/byzantine/shortage.c %D%/byzantine/shortage.h \
+	%D%/byzantine/stalls.c %D%/byzantine/stalls.h \
+	%D%/byzantine/witnesses.c %D%/byzantine/witnesses.h \
+	%D%/common/inbox.c %D%/common/inbox.h \
+	%D%/common/node_state.c %D%/common/node_state.h \
+	%D%/common/outbox.c %D%/common/outbox.h \
+	%D%/common/quorum.c %D%/common/quorum.h \
+	%D%/membership/absences.c %D%/membership/absences.h \
+	%D%/membership/broken_edges.c %D%/membership/broken_edges.h \
+	%D%/membership/deadline.c %D%/membership/deadline.h \
+	%D%/membership/failure_detector.c %D%/membership/failure_detector.h \
+	%D%/membership/fingerprint.c %D%/membership/fingerprint.h \
+	%D%/membership/handshake.c %D%/membership/handshake.h \
+	%D%/membership/link_state.c %D%/membership/link_state.h \
+	%D%/membership/link_state_quorum.c %D%/membership/link_state_quorum.h \
+	%D%/membership/members.c %D%/membership/members.h \
+	%D%/membership/notice_queue.c %D%/membership/notice_queue.h \
+	%D%/membership/notices.c %D%/membership/notices.h \
+	%D%/membership/quarantine.c %D%/membership/quarantine.h \
+	%D%/membership/readmission.c %D%/membership/readmission.h \
+	%D%/membership/redial.c %D%/membership/redial.h \
+	%D%/membership/round_skip.c %D%/membership/round_skip.h \
+	%D%/protocol/arrivals.c \
+	%D%/protocol/assembly.c \
+	%D%/protocol/changes.c %D%/protocol/changes.h \
+	%D%/protocol/components.h \
+	%D%/protocol/ending.c %D%/protocol/ending.h \
+	%D%/protocol/engine_setup.c %D%/protocol/engine_setup.h \
+	%D%/protocol/estimating.c %D%/protocol/estimating.h \
+	%D%/protocol/holding.c %D%/protocol/holding.h \
+	%D%/protocol/machine.h \
+	%D%/protocol/message_kinds.c %D%/protocol/message_kinds.h \
+	%D%/protocol/recording.c %D%/protocol/recording.h \
+	%D%/protocol/requests.c %D%/protocol/requests.h \
+	%D%/protocol/returning.c %D%/protocol/returning.h \
+	%D%/protocol/round_ticks.c %D%/protocol/round_ticks.h \
+	%D%/protocol/rounds.c %D%/protocol/rounds.h \
+	%D%/protocol/sitting_out.c %D%/protocol/sitting_out.h \
+	%D%/protocol/start_model.c %D%/protocol/start_model.h \
+	%D%/protocol/starting.c %D%/protocol/starting.h \
+	%D%/protocol/node_verdict.c %D%/protocol/node_verdict.h \
+	%D%/protocol/waits.c %D%/protocol/waits.h \
+	%D%/protocol/ticks.c \
+	%D%/provider/provider.c %D%/provider/provider.h \
+	%D%/provider/weights.c %D%/provider/weights.h \
+	%D%/state/checkpoint_file.c %D%/state/checkpoint_file.h \
+	%D%/state/checkpoints.c %D%/state/checkpoints.h \
+	%D%/state/health_record.c %D%/state/health_record.h \
+	%D%/state/patience.c %D%/state/patience.h \
+	%D%/state/wait_clock.c %D%/state/wait_clock.h \
+	%D%/state/work_clock.c %D%/state/work_clock.h

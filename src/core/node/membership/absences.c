@@ -1,0 +1,113 @@
+#include "core/node/membership/absences.h"
+
+#include "core/base/grow.h"
+
+/* A node that was absent before keeps its first round. */
+static void
+add(p2pi_absences *self, p2p_absence absence)
+{
+    size_t i = self->count;
+
+    while (i > 0 && self->list[i - 1].rank > absence.rank)
+        i--;
+    if (i > 0 && self->list[i - 1].rank == absence.rank) {
+        p2p_absence *known = &self->list[i - 1];
+
+        if (known->until != P2P_STILL_ABSENT && absence.reachable > known->reachable)
+            known->reachable = absence.reachable;
+        known->until = absence.until;
+        return;
+    }
+    if (p2pi_grow("node", &self->list, &self->capacity, self->count + 1, sizeof absence) != P2P_OK)
+        return;
+    memmove(self->list + i + 1, self->list + i, (self->count++ - i) * sizeof absence);
+    self->list[i] = absence;
+}
+
+void
+p2pi_absences_join(p2pi_absences *self, const p2pi_node_state *node, uint32_t from)
+{
+    self->count = 0;
+    self->joining = 1;
+    add(self, (p2p_absence){ node->rank, from, P2P_STILL_ABSENT, 1, 0 });
+}
+
+void
+p2pi_absences_update(p2pi_absences *self, const p2pi_node_state *node, const uint32_t *reached)
+{
+    const size_t nodes = p2p_swarm_size(node->swarm);
+
+    for (size_t i = 0; i < node->near.degree && self->joining; i++)
+        self->joining = node->edges[i].standing != P2PI_LIVE || node->graph.reached == 1;
+    if (self->joining)
+        return;
+    for (size_t i = 0; i < self->count; i++)
+        if (reached[self->list[i].rank] && self->list[i].until == P2P_STILL_ABSENT)
+            self->list[i].until = node->round;
+    for (uint32_t rank = 0; rank < nodes; rank++)
+        if (!reached[rank])
+            add(self, (p2p_absence){ rank, node->round, P2P_STILL_ABSENT, (uint32_t)node->graph.reached, 0 });
+}
+
+static const p2p_absence *
+find(const p2pi_absences *self, uint32_t rank)
+{
+    for (size_t i = 0; i < self->count; i++)
+        if (self->list[i].rank == rank)
+            return &self->list[i];
+    return NULL;
+}
+
+int
+p2pi_absences_has(const p2pi_absences *self, uint32_t rank)
+{
+    return find(self, rank) != NULL;
+}
+
+int
+p2pi_absences_lacks(const p2pi_absences *self, uint32_t rank)
+{
+    const p2p_absence *absence = find(self, rank);
+
+    return absence != NULL && absence->until == P2P_STILL_ABSENT;
+}
+
+uint32_t
+p2pi_absences_since(const p2pi_absences *self, const p2pi_node_state *node, uint32_t rank)
+{
+    const p2p_absence *absence = find(self, rank);
+
+    return absence != NULL ? absence->from : node->round;
+}
+
+size_t
+p2pi_absences_lacking(const p2pi_absences *self)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < self->count; i++)
+        count += self->list[i].until == P2P_STILL_ABSENT;
+    return count;
+}
+
+void
+p2pi_absences_copy(p2pi_absences *self, const p2pi_absences *from)
+{
+    if (from->count == 0 ||
+        p2pi_grow("node", &self->list, &self->capacity, from->count, sizeof *self->list) != P2P_OK)
+        return;
+    memcpy(self->list, from->list, from->count * sizeof *self->list);
+    self->count = from->count;
+}
+
+const p2p_absence *
+p2pi_absences_list(p2pi_absences *self, const p2pi_node_state *node)
+{
+    for (size_t k = 0; k < self->count && node->tolerated > 0; k++) {
+        const size_t i = p2pi_neighbour_of(node, self->list[k].rank);
+
+        self->list[k].rejected =
+            i != P2PI_NOBODY && (node->edges[i].standing == P2PI_QUARANTINED || (node->ignored[i] >> P2PI_BYE & 1));
+    }
+    return self->list;
+}

@@ -1,0 +1,31 @@
+/* The record of all nodes that were unreachable at some time of a run. */
+#ifndef P2PI_ABSENCES_H
+#define P2PI_ABSENCES_H
+
+#include "core/node/common/node_state.h"
+
+/** Set all members to 0 at the start, and free `list` at the end. */
+typedef struct {
+    p2p_absence *list; /* in ascending order of rank */
+    size_t count, capacity;
+    int joining;
+} p2pi_absences;
+
+/** The node joins a running swarm. It has been absent from round `from` until it has an edge. No other node has. */
+void p2pi_absences_join(p2pi_absences *self, const p2pi_node_state *node, uint32_t from);
+/** The graph has changed. reached: by rank, not 0 for the reachable nodes. */
+void p2pi_absences_update(p2pi_absences *self, const p2pi_node_state *node, const uint32_t *reached);
+/** The first round in which the node with this rank was absent, or the current round if it has never been. */
+uint32_t p2pi_absences_since(const p2pi_absences *self, const p2pi_node_state *node, uint32_t rank);
+/** Returns 1 if the node with this rank is absent, or has been. */
+int p2pi_absences_has(const p2pi_absences *self, uint32_t rank);
+/** Returns 1 if the node with this rank is absent now. */
+int p2pi_absences_lacks(const p2pi_absences *self, uint32_t rank);
+/** Number of nodes that are absent now. */
+size_t p2pi_absences_lacking(const p2pi_absences *self);
+/** Copy the list of another record. Without memory, the list stays as it is. */
+void p2pi_absences_copy(p2pi_absences *self, const p2pi_absences *from);
+/** The list for a report. */
+const p2p_absence *p2pi_absences_list(p2pi_absences *self, const p2pi_node_state *node);
+
+#endif

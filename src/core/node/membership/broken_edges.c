@@ -1,0 +1,33 @@
+#include "core/node/membership/broken_edges.h"
+
+#include "core/base/grow.h"
+
+void
+p2pi_broken_edges_note(p2pi_broken_edges *self, const p2pi_edge *edge, uint32_t round)
+{
+    for (size_t k = 0; k < self->count; k++)
+        if (self->list[k].low == edge->low && self->list[k].high == edge->high) {
+            self->list[k].is_down = !edge->up;
+            return;
+        }
+    if (!edge->up && !edge->left &&
+        p2pi_grow("node", &self->list, &self->capacity, self->count + 1, sizeof *self->list) == P2P_OK)
+        self->list[self->count++] = (p2pi_broken_edge){ edge->low, edge->high, round, 1 };
+}
+
+void
+p2pi_broken_edges_update(p2pi_broken_edges *self, const uint32_t *reached)
+{
+    for (size_t k = self->count; k-- > 0;)
+        if (self->list[k].is_down && !(reached[self->list[k].low] && reached[self->list[k].high]))
+            self->list[k] = self->list[--self->count];
+}
+
+int
+p2pi_broken_edges_touch(const p2pi_broken_edges *self, uint32_t rank)
+{
+    for (size_t k = 0; k < self->count; k++)
+        if (self->list[k].low == rank || self->list[k].high == rank)
+            return 1;
+    return 0;
+}

@@ -1,0 +1,156 @@
+#include "core/node/membership/failure_detector.h"
+
+#include "core/node/common/quorum.h"
+#include "core/node/membership/deadline.h"
+
+#include <math.h>
+#include <p2popt/unstable/units.h>
+
+typedef struct {
+    int received; /* since the last tick */
+    double received_at;
+    int down;              /* the connection is lost */
+    double down_at;        /* since this time */
+    int unreachable;       /* a send has failed */
+    double unreachable_at; /* for the first time */
+    double overrun;        /* timeout that the neighbour has exceeded; 0: none */
+    unsigned depth;        /* in its last heartbeat */
+    p2pi_deadline deadline;
+} timer;
+
+struct p2pi_failure_detector {
+    const p2pi_node_state *node;
+    int ticked;     /* in this round */
+    double *column; /* scratch: a number for each neighbour */
+    timer of[];
+};
+
+p2pi_failure_detector *
+p2pi_failure_detector_new(const p2pi_node_state *node)
+{
+    double *column = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *column);
+
+    return column != NULL ? P2PI_COMPONENT(p2pi_failure_detector, node, .column = column) : NULL;
+}
+
+void
+p2pi_failure_detector_note(p2pi_failure_detector *self, size_t i, p2pi_sign sign)
+{
+    timer *t = &self->of[i];
+
+    t->received |= sign == P2PI_SIGN_MESSAGE;
+    if (sign == P2PI_SIGN_EXPECTED || sign == P2PI_SIGN_REJOINED) {
+        t->received_at = self->node->now;
+        t->unreachable = 0;
+    }
+    if (sign == P2PI_SIGN_UNREACHABLE && !t->unreachable) {
+        t->unreachable = 1;
+        t->unreachable_at = self->node->now;
+    }
+    if (sign == P2PI_SIGN_REJOINED && t->overrun > 0)
+        p2pi_deadline_returned(&t->deadline, t->overrun);
+    if (sign == P2PI_SIGN_REJOINED || sign == P2PI_SIGN_STARTED)
+        t->overrun = 0;
+    if (sign == P2PI_SIGN_CONNECTED || sign == P2PI_SIGN_DISCONNECTED) {
+        t->down = sign == P2PI_SIGN_DISCONNECTED;
+        t->down_at = self->node->now;
+    }
+}
+
+void
+p2pi_failure_detector_tick(p2pi_failure_detector *self)
+{
+    self->ticked = 1;
+    for (size_t i = 0; i < self->node->near.degree; i++) {
+        timer *t = &self->of[i];
+
+        if (!t->received)
+            continue;
+        if (p2pi_takes_part(self->node, i))
+            p2pi_deadline_received(&t->deadline, self->node->now - t->received_at);
+        t->received = 0;
+        t->received_at = self->node->now;
+    }
+}
+
+void
+p2pi_failure_detector_round(p2pi_failure_detector *self)
+{
+    for (size_t i = 0; self->ticked && i < self->node->near.degree; i++)
+        if (p2pi_takes_part(self->node, i))
+            p2pi_deadline_round(&self->of[i].deadline);
+    self->ticked = 0;
+}
+
+double
+p2pi_failure_detector_received_at(const p2pi_failure_detector *self, size_t i)
+{
+    return self->of[i].received_at;
+}
+
+/* Before the rounds, a node may have much to compute. */
+double
+p2pi_failure_detector_seconds(const p2pi_failure_detector *self, size_t i)
+{
+    const double minimum = self->node->values->round_timeout, maximum = self->node->values->round_timeout_most;
+
+    return self->node->phase == P2PI_RUNNING ? p2pi_deadline_seconds(&self->of[i].deadline, minimum, maximum)
+                                             : fmax(minimum, maximum);
+}
+
+double
+p2pi_failure_detector_confirmed(const p2pi_failure_detector *self)
+{
+    const p2pi_node_state *node = self->node;
+    size_t count = 0;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (node->edges[i].standing == P2PI_LIVE)
+            self->column[count++] = p2pi_failure_detector_seconds(self, i);
+    return count > p2pi_doubted(node) ? p2pi_quorum_value(node, self->column, count)
+                                      : fmax(node->values->round_timeout, node->values->round_timeout_most);
+}
+
+/*
+ * A lost connection and a failed send count after a delay. The last messages of the neighbour travel on another
+ * connection and may still be unread. One of them may be its bye.
+ */
+int
+p2pi_failure_detector_expired(p2pi_failure_detector *self, size_t i, double since)
+{
+    const double now = self->node->now, silence = now - fmax(self->of[i].received_at, since);
+    const double delay = fmin(self->node->values->round_timeout / 4, 1);
+    timer *t = &self->of[i];
+
+    if (silence > self->node->values->round_timeout && silence > p2pi_failure_detector_seconds(self, i)) {
+        t->overrun = p2pi_failure_detector_seconds(self, i);
+        return p2pi_because(1, "silent for %s", p2p_quantity_format(P2P_TIME, t->overrun).s);
+    }
+    if (t->down && now - t->down_at > delay && now - t->received_at > delay)
+        return p2pi_because(1, "the connection is lost");
+    if (t->unreachable && now - t->unreachable_at > delay && p2pi_takes_part(self->node, i))
+        return p2pi_because(1, "it takes no messages");
+    return 0;
+}
+
+static size_t
+count_deeper(const p2pi_failure_detector *self, unsigned depth)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        count += (self->node->phase < P2PI_RUNNING || p2pi_takes_part(self->node, i)) && self->of[i].depth > depth;
+    return count;
+}
+
+unsigned
+p2pi_failure_detector_waiter(p2pi_failure_detector *self, size_t i, unsigned depth)
+{
+    enum { DEEPEST = 16 };
+    unsigned confirmed = 0;
+
+    self->of[i].depth = depth;
+    while (confirmed < DEEPEST && count_deeper(self, confirmed) > p2pi_doubted(self->node))
+        confirmed++;
+    return confirmed;
+}

@@ -1,0 +1,246 @@
+#include "core/node/membership/fingerprint.h"
+
+#include "core/base/fail.h"
+#include "core/base/spec.h"
+#include "core/base/text.h"
+#include "core/compress/layered_spec.h"
+#include "core/engine/chunks.h"
+#include "core/engine/engine_config.h"
+#include "core/problem/problems.h"
+#include "core/problem/set_summary.h"
+#include "core/swarm/granularity.h"
+#include "core/swarm/plugins.h"
+#include "core/topology/graph_paths.h"
+
+#include <p2popt/unstable/topology_details.h>
+#include <string.h>
+
+/* The layers are not known before the sites have pooled their columns. */
+static p2p_status
+add_written_compressor(p2pi_hello *hello, const p2pi_description *v)
+{
+    p2p_status st;
+
+    if ((st = p2pi_hello_add(hello, "compressor", "%s", v->compressor.s)) != P2P_OK ||
+        (st = p2pi_hello_add(hello, "granularity", "%s", v->granularity.s)) != P2P_OK)
+        return st;
+    return p2pi_hello_add(hello, "layer", "%s", v->layer.s);
+}
+
+/* A compressor must be opened to get its canonical spec. */
+static p2p_status
+add_compressor(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
+{
+    p2p_shape shape = { node->dim, node->type, p2p_swarm_size(node->swarm) };
+    char given[P2PI_SPEC_MAX];
+    p2p_compressor *compressor;
+    p2p_status st;
+
+    if (problem == NULL)
+        return add_written_compressor(hello, node->values);
+    if ((st = p2pi_granular_compressor(node->values, problem, given)) != P2P_OK)
+        return p2pi_swarm_blame(node->swarm, "layer", st);
+    if (strcmp(given, P2P_COMPRESSOR_AUTO) == 0)
+        return p2pi_hello_add(hello, "compressor", "%s", node->values->compressor.s);
+    if (node->dim > UINT32_MAX) /* only the chunks of such a vector have compressors */
+        return p2pi_hello_add(hello, "compressor", "%s", given);
+    st = p2pi_compressor_layered(&compressor, given, &shape, (p2pi_layers){ problem->layers, problem->layer_count });
+    if (st != P2P_OK)
+        return p2pi_swarm_blame(node->swarm, "compressor", st);
+    st = p2pi_hello_add(hello, "compressor", "%s", p2p_compressor_spec(compressor));
+    p2p_compressor_destroy(&compressor);
+    return st;
+}
+
+/* The formats of the layers decide those of the messages. */
+static p2p_status
+add_type(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *problem)
+{
+    size_t f16 = 0, bf16 = 0;
+
+    for (size_t i = 0; problem != NULL && i < problem->layer_count; i++) {
+        f16 += (problem->layers[i].flags & P2P_LAYER_F16) != 0;
+        bf16 += (problem->layers[i].flags & P2P_LAYER_BF16) != 0;
+    }
+    if (f16 + bf16 == 0)
+        return p2pi_hello_add(hello, "dtype", "%s", p2p_dtype_name(node->type));
+    return p2pi_hello_add(hello, "dtype", "%s with %zu layers of f16 and %zu of bf16", p2p_dtype_name(node->type),
+                          f16, bf16);
+}
+
+/* The spec of a built-in problem determines its kind and its set. Those of a program must be compared. */
+static p2p_status
+add_program(p2pi_hello *hello, const p2p_problem *problem)
+{
+    const unsigned flags = p2p_problem_flags(problem);
+    const p2p_status st =
+        p2pi_hello_add(hello, "problem", "%s%s%s", p2p_problem_spec(problem),
+                       flags & P2P_PROBLEM_GAME ? ", a game" : "", flags & P2P_PROBLEM_NETWORK ? ", a network" : "");
+    p2p_text set;
+
+    p2pi_problem_set_summary(problem, &set);
+    return st == P2P_OK ? p2pi_hello_add(hello, "set or regulariser", "%s", set.s) : st;
+}
+
+static p2p_status
+add_problem(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *problem)
+{
+    p2p_status st;
+
+    if (problem == NULL)
+        st = p2pi_hello_add(hello, "problem", "%s", node->values->problem.s);
+    else if (p2pi_problem_is_built_in(problem))
+        st = p2pi_hello_add(hello, "problem", "%s", p2p_problem_spec(problem));
+    else
+        st = add_program(hello, problem);
+    if (st != P2P_OK || (st = add_type(hello, node, problem)) != P2P_OK)
+        return st;
+    return problem != NULL ? p2pi_hello_add(hello, "dimension", "%zu", node->dim)
+                           : p2pi_hello_add(hello, "dimension", "from the columns of all sites");
+}
+
+/* Two plug-ins can give one name to different code. */
+static p2p_status
+add_plugins(p2pi_hello *hello, const p2pi_description *v)
+{
+    char text[P2PI_FIELD_VALUE_MAX];
+
+    p2pi_plugins_in_use(v, text, sizeof text);
+    return text[0] != '\0' ? p2pi_hello_add(hello, "plug-ins", "%s", text) : P2P_OK;
+}
+
+/* The path of a graph file differs between machines. The hash covers its content. */
+static p2p_status
+leave_out(void *user, p2p_text *path)
+{
+    (void)user;
+    path->s[0] = '\0';
+    return P2P_OK;
+}
+
+/* A refusal names the first of these settings that differs. */
+static p2p_status
+add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
+{
+    const p2pi_description *v = node->values;
+    const p2p_topology *t = node->layout->topology;
+    p2p_text graph;
+    const char *topology = v->topology.traits & P2P_SPEC_FILE ? "file" : graph.s;
+    const char *mixing = v->mixing.traits & P2P_SPEC_FILE ? "file" : v->mixing.s;
+    p2p_status st;
+
+    strcpy(graph.s, v->topology.s);
+    if ((st = p2pi_graph_paths_map("topology", &graph, leave_out, NULL)) != P2P_OK ||
+        (st = p2pi_hello_open(hello)) != P2P_OK || (st = p2pi_hello_add(hello, "name", "%s", v->name.s)) != P2P_OK ||
+        (st = p2pi_hello_add(hello, "method", "%s", v->method.s)) != P2P_OK ||
+        (st = add_compressor(hello, node, problem)) != P2P_OK ||
+        (st = p2pi_hello_add(hello, "aggregator", "%s", v->aggregator.s)) != P2P_OK ||
+        (st = add_plugins(hello, v)) != P2P_OK || (st = add_problem(hello, node, problem)) != P2P_OK ||
+        (st = p2pi_hello_add(hello, "topology", "%s mixed by %s, %zu nodes, %zu edges, hash %016llx", topology,
+                             mixing, p2p_topology_size(t), p2p_topology_edges(t),
+                             (unsigned long long)node->layout->hash)) != P2P_OK ||
+        (st = p2pi_hello_add(hello, "shard", "%s", v->shard.s)) != P2P_OK ||
+        (st = p2pi_hello_add(hello, "batch", "%lld%s", (long long)v->batch, v->shuffle ? " shuffled" : "")) !=
+            P2P_OK ||
+        (st = p2pi_hello_add(hello, "seed", "%lld", (long long)v->seed)) != P2P_OK ||
+        (st = p2pi_hello_add(hello, "draws", "%s", node->layout->draws)) != P2P_OK)
+        return st;
+    if (v->tolerate > 0 && (st = p2pi_hello_add(hello, "tolerate", "%lld, rows %s", (long long)v->tolerate,
+                                                v->rows.s[0] != '\0' ? v->rows.s : "not given")) != P2P_OK)
+        return st;
+    if (v->previous.s[0] != '\0' && (st = p2pi_hello_add(hello, "previous", "%s", v->previous.s)) != P2P_OK)
+        return st;
+    if (v->every > 0 && (st = p2pi_hello_add(hello, "local steps", "for a fixed time")) != P2P_OK)
+        return st;
+    if (node->patient && (st = p2pi_hello_add(hello, "patience", "yes")) != P2P_OK)
+        return st;
+    if (!v->search && (st = p2pi_hello_add(hello, "search", "no")) != P2P_OK)
+        return st;
+    if ((v->channel.traits & P2P_SPEC_NOISY) && (st = p2pi_hello_add(hello, "channel", "%s", v->channel.s)) != P2P_OK)
+        return st;
+    return v->part != P2P_AUTO_INT ? p2pi_hello_add(hello, "part", "%lld", (long long)v->part) : P2P_OK;
+}
+
+/*
+ * The spec of a built-in problem determines its layers. Those of a program must be compared, and so must
+ * P2P_PROBLEM_UPDATES, which changes automatic parameters.
+ */
+static p2p_status
+add_layers(p2pi_hello *hello, const p2p_problem *problem)
+{
+    const unsigned long long prime = 0x100000001b3; /* of the FNV hash */
+    unsigned long long hash = 0;
+
+    if (problem == NULL || p2pi_problem_is_built_in(problem))
+        return P2P_OK;
+    for (size_t i = 0; i < problem->layer_count; i++)
+        hash = (((hash ^ problem->layers[i].rows) * prime ^ problem->layers[i].cols) * prime ^
+                problem->layers[i].flags) *
+               prime;
+    return p2pi_hello_add(hello, "model", "%zu layers%s, hash of their shapes and flags %016llx",
+                          problem->layer_count,
+                          p2p_problem_flags(problem) & P2P_PROBLEM_UPDATES ? " updated in place" : "", hash);
+}
+
+/* The budget of the windows decides the hops of a vector with chunks. Without a problem, the length is not yet known. */
+static p2p_status
+add_window(p2pi_hello *hello, const p2p_problem *problem)
+{
+    if (problem != NULL && p2pi_chunk_entries((p2p_view){ NULL, p2p_problem_dim(problem), p2p_problem_type(problem) },
+                                              P2PI_CHUNK_BYTES) == 0)
+        return P2P_OK;
+    return p2pi_hello_add(hello, "window", "%d", P2PI_WINDOW_BYTES);
+}
+
+/* Settings that may differ when a run resumes. A checkpoint has its own digest of the data. */
+static p2p_status
+add_changeable(p2pi_hello *hello, const p2pi_description *v, const char *rounds, const p2pi_data_marks *data)
+{
+    char tolerance[32];
+    p2p_status st;
+
+    p2pi_text_real(tolerance, sizeof tolerance, v->tolerance);
+    if (data->digest != 0 &&
+        (st = p2pi_hello_add(hello, "data", "digest %016llx", (unsigned long long)data->digest)) != P2P_OK)
+        return st;
+    if ((st = p2pi_hello_add(hello, "rounds", "%s", rounds)) != P2P_OK)
+        return st;
+    if (v->every > 0 && (st = p2pi_hello_add(hello, "every", "%.9g s", v->every)) != P2P_OK)
+        return st;
+    if (v->min_nodes > 0 && (st = p2pi_hello_add(hello, "min-nodes", "%lld", (long long)v->min_nodes)) != P2P_OK)
+        return st;
+    return p2pi_hello_add(hello, "tolerance", "%s", isnan(v->tolerance) ? "auto" : tolerance);
+}
+
+/* A draft has the length of the final hello. */
+static p2p_status
+add_prox(p2pi_hello *hello, p2p_problem *problem, int has_started)
+{
+    unsigned long long hash = 0;
+    p2p_status st;
+
+    if (problem == NULL || problem->user.prox == NULL)
+        return P2P_OK;
+    hello->is_draft = !has_started;
+    if (has_started && (st = p2pi_problem_probe_prox(problem, &hash)) != P2P_OK)
+        return st;
+    return p2pi_hello_add(hello, "function prox", "hash of its results %016llx", hash);
+}
+
+p2p_status
+p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_problem *problem,
+                      const p2pi_data_marks *data, int has_started)
+{
+    p2p_status st;
+
+    memset(out, 0, sizeof *out);
+    if ((st = add_fixed(&out->hello, node, problem)) != P2P_OK || (st = add_layers(&out->hello, problem)) != P2P_OK)
+        return st;
+    out->run_id = p2pi_hello_fingerprint(&out->hello);
+    if ((st = add_prox(&out->hello, problem, has_started)) != P2P_OK ||
+        (st = add_window(&out->hello, problem)) != P2P_OK ||
+        (st = add_changeable(&out->hello, node->values, p2p_swarm_get(node->swarm, "rounds"), data)) != P2P_OK)
+        return st;
+    out->fingerprint = p2pi_hello_fingerprint(&out->hello);
+    return p2pi_hello_close(&out->hello, data->columns, data->column_count);
+}

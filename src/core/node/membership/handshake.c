@@ -1,0 +1,334 @@
+#include "core/node/membership/handshake.h"
+
+#include "core/base/text.h"
+#include "core/node/common/quorum.h"
+#include "core/transport/endpoint.h"
+
+#include <limits.h>
+#include <math.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/unstable/units.h>
+#include <stdio.h>
+#include <string.h>
+
+static const double retry = 1;      /* seconds between two hellos, at first */
+static const double retry_most = 8; /* and at most */
+static const double warn_after = 4; /* seconds without a connection until a warning; a power of two */
+
+struct p2pi_handshake {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    uint8_t *payload; /* of a hello: the run, then the settings */
+    size_t hello_len; /* of the settings */
+    int is_draft;
+    const char *const *columns;
+    double heartbeat_at;     /* time of the last heartbeat of this node */
+    double log_after;        /* seconds after the start at which the missing neighbours are logged next */
+    double waits_since;      /* for p2pi_quorum_waits; NaN: the node has not started */
+    unsigned char *answered; /* for each neighbour: a welcome has arrived since the last probe */
+    p2pi_session of[];
+};
+
+p2pi_handshake *
+p2pi_handshake_new(p2pi_node_state *node, p2pi_outbox *outbox, const p2pi_hello *hello, const char *const *columns)
+{
+    uint8_t *copy = p2pi_arena_take(node->arena, P2PI_RUN_BYTES + hello->len);
+    p2pi_handshake *self = P2PI_COMPONENT(p2pi_handshake, node, .outbox = outbox, .columns = columns, .log_after = 1,
+                                          .waits_since = NAN);
+
+    if (self == NULL || copy == NULL ||
+        (self->answered = p2pi_arena_take(node->arena, node->near.degree + 1)) == NULL)
+        return NULL;
+    self->payload = copy;
+    memcpy(copy + P2PI_RUN_BYTES, hello->bytes, hello->len);
+    self->hello_len = hello->len;
+    self->is_draft = hello->is_draft;
+    for (size_t i = 0; i < node->near.degree; i++)
+        self->of[i].hello_at = -INFINITY;
+    node->sessions = self->of;
+    return self;
+}
+
+int
+p2pi_handshake_has_draft(const p2pi_handshake *self)
+{
+    return self->is_draft;
+}
+
+void
+p2pi_handshake_update(p2pi_handshake *self, const p2pi_hello *hello)
+{
+    memcpy(self->payload + P2PI_RUN_BYTES, hello->bytes, self->hello_len);
+    self->is_draft = 0;
+}
+
+int
+p2pi_handshake_is_done(const p2pi_handshake *self, size_t i)
+{
+    return self->of[i].greeted && self->of[i].welcomed;
+}
+
+/* ---- hellos of this node */
+
+/* A link may hold messages back, and deliver them at once. More hellos than heartbeats would then exceed the rate limit. */
+static double
+least_pause(const p2pi_node_state *node)
+{
+    return node->phase == P2PI_RUNNING ? p2pi_heartbeat_period(node) : 0;
+}
+
+/* At the start a node greets all its neighbours. Repetitions at a fixed rate would then congest a slow line. */
+static double
+pause_of(const p2pi_handshake *self, const p2pi_session *h)
+{
+    return self->node->phase == P2PI_OPENING ? fmin(ldexp(retry, h->unanswered - 1), retry_most)
+                                             : least_pause(self->node);
+}
+
+void
+p2pi_handshake_greet(p2pi_handshake *self, size_t i)
+{
+    p2pi_session *h = &self->of[i];
+
+    if (h->welcomed || h->refused || self->node->edges[i].finished ||
+        self->node->now - h->hello_at < fmax(pause_of(self, h), retry))
+        return;
+    p2pi_run_write(self->payload, self->node->run);
+    if (p2pi_outbox_control(self->outbox, i, P2PI_HELLO, 0, self->payload, P2PI_RUN_BYTES + self->hello_len)) {
+        h->hello_at = self->node->now;
+        h->unanswered += h->unanswered < UCHAR_MAX;
+    }
+}
+
+void
+p2pi_handshake_greet_again(p2pi_handshake *self, size_t i)
+{
+    if (self->of[i].welcomed)
+        self->of[i].unanswered = 0;
+    self->of[i].welcomed = 0;
+    p2pi_handshake_greet(self, i);
+}
+
+void
+p2pi_handshake_probe(p2pi_handshake *self, size_t i)
+{
+    self->answered[i] = 0;
+    if (self->node->now - self->of[i].hello_at >= least_pause(self->node))
+        self->of[i].hello_at = -INFINITY;
+    p2pi_handshake_greet_again(self, i);
+}
+
+/* The neighbour replies to a probe with its own hello, too. If that follows the welcome, the handshake is open again. */
+int
+p2pi_handshake_has_answered(const p2pi_handshake *self, size_t i)
+{
+    return self->of[i].greeted && self->answered[i];
+}
+
+void
+p2pi_handshake_forget(p2pi_handshake *self, size_t i)
+{
+    self->of[i] = (p2pi_session){ .hello_at = -INFINITY };
+}
+
+void
+p2pi_handshake_connection(p2pi_handshake *self, size_t i, p2pi_link_event event)
+{
+    if (event == P2PI_LINK_UP) {
+        self->of[i].refused = self->of[i].unanswered = 0;
+        if (!self->is_draft)
+            p2pi_handshake_greet(self, i);
+    } else if (event == P2PI_LINK_REPLACED)
+        p2pi_handshake_forget(self, i);
+}
+
+p2pi_change
+p2pi_handshake_welcome(p2pi_handshake *self, const p2pi_node_message *message, p2pi_welcome *out)
+{
+    p2pi_session *h = &self->of[message->from];
+
+    if (p2pi_welcome_read(message->payload, message->header.payload, out) != P2P_OK)
+        return P2PI_INVALID;
+    if (out->session != self->node->session)
+        return P2PI_NO_CHANGE;
+    /* The welcome of another session counts when the hello of that session arrives. */
+    h->welcomer = message->header.session;
+    self->answered[message->from] = 1;
+    if (h->number != 0 && h->number != h->welcomer)
+        return P2PI_NO_CHANGE;
+    h->welcomed = 1;
+    return P2PI_ACCEPTED;
+}
+
+p2p_status
+p2pi_handshake_refused(p2pi_handshake *self, size_t i, int running)
+{
+    const p2pi_node_state *node = self->node;
+    const uint32_t rank = node->near.peers[i];
+    const char *endpoint = p2p_swarm_endpoint(node->swarm, rank), *why = node->edges[i].why;
+    size_t refusals = 0;
+    int all = 1;
+
+    if (!self->of[i].refused)
+        p2pi_node_log(node, 1, "node %u refuses this node: %s", rank, why);
+    self->of[i].refused = 1;
+    for (size_t k = 0; k < node->near.degree; k++) {
+        all = all && (self->of[k].refused || p2pi_is_removed(node, k));
+        refusals += self->of[k].refused;
+    }
+    if (node->phase != P2PI_OPENING || !(all || (running && refusals > p2pi_doubted(node))))
+        return P2P_OK;
+    return p2p_fail(P2P_EREFUSED, "node %u: refused by node %u%s%s%s: %s", node->rank, rank, endpoint ? " (" : "",
+                    endpoint ? endpoint : "", endpoint ? ")" : "", why);
+}
+
+/* ---- hellos of other nodes */
+
+static void
+refuse(p2pi_handshake *self, uint32_t session)
+{
+    p2pi_refusal refusal = { .session = session, .running = self->node->phase == P2PI_RUNNING };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    snprintf(refusal.reason, sizeof refusal.reason, "%s", p2p_last_error());
+    p2pi_outbox_reply(self->outbox, P2PI_REFUSE, bytes, p2pi_refusal_write(bytes, &refusal));
+}
+
+p2p_status
+p2pi_handshake_check(p2pi_handshake *self, const p2pi_node_message *hello)
+{
+    char us[16], them[16];
+    p2p_status st;
+
+    snprintf(us, sizeof us, "node %u", self->node->rank);
+    snprintf(them, sizeof them, "node %u", hello->header.sender);
+    st = p2pi_hello_compare(self->payload + P2PI_RUN_BYTES, self->hello_len, self->columns, us, hello->payload,
+                            hello->header.payload, them);
+    if (st == P2P_OK && hello->from == P2PI_NOBODY)
+        st = p2p_fail(P2P_EREFUSED, "%s is not a neighbour of %s", them, us);
+    if (st == P2P_EREFUSED)
+        refuse(self, hello->header.session);
+    return st;
+}
+
+/*
+ * A known session may repeat its hello during the rounds because it has received the hello of a second start of this
+ * node, on another machine. The neighbour uses the last hello, so this node sends its own again. It never delays
+ * this reply, because two nodes with delayed replies would greet each other for ever.
+ */
+void
+p2pi_handshake_accept(p2pi_handshake *self, const p2pi_node_message *hello, const p2pi_welcome *agreed)
+{
+    const size_t i = hello->from;
+    p2pi_session *h = &self->of[i];
+    p2pi_welcome welcome = *agreed;
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    welcome.session = hello->header.session;
+    welcome.run = self->node->run.number;
+    if (welcome.session != h->number) {
+        *h = (p2pi_session){ welcome.session, h->welcomer, -INFINITY, .welcomed = h->welcomer == welcome.session };
+        p2pi_handshake_greet(self, i);
+    } else if (self->node->phase == P2PI_RUNNING && self->node->now - h->hello_at >= fmax(pause_of(self, h), retry))
+        p2pi_handshake_greet_again(self, i);
+    h->greeted = 1;
+    p2pi_outbox_control(self->outbox, i, P2PI_WELCOME, self->node->round, bytes, p2pi_welcome_write(bytes, &welcome));
+}
+
+/* ---- waiting */
+
+static size_t
+count_missing(const p2pi_handshake *self)
+{
+    size_t missing = 0;
+
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        missing += !p2pi_quorum_excuses(self->node, i) && !p2pi_handshake_is_done(self, i);
+    return missing;
+}
+
+int
+p2pi_handshake_complete(p2pi_handshake *self)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t missing = count_missing(self);
+
+    if (isnan(self->waits_since))
+        self->waits_since = node->now;
+    return !p2pi_quorum_waits(node, missing, &self->waits_since) && missing <= p2pi_quorum_dispensable(node) &&
+           !p2pi_is_late(node, node->rank);
+}
+
+static void
+list_missing(const p2pi_handshake *self, char text[P2PI_WHY_ALL])
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const char *endpoint = p2p_swarm_endpoint(node->swarm, node->near.peers[i]), *why = node->edges[i].why;
+
+        if (!p2pi_handshake_is_done(self, i))
+            p2pi_text_append(text, P2PI_WHY_ALL, "%snode %u%s%s: %s", text[0] ? "; " : "", node->near.peers[i],
+                             endpoint ? " at " : "", endpoint ? endpoint : "", why[0] ? why : "no answer");
+    }
+    if (text[0] == '\0')
+        p2pi_text_append(text, P2PI_WHY_ALL,
+                         p2pi_is_late(node, node->rank) ? "distant nodes" : "the columns of other sites");
+}
+
+/* A neighbour that has completed all its handshakes has begun the agreement, in which silence counts as a failure. */
+static void
+send_heartbeats(p2pi_handshake *self)
+{
+    self->heartbeat_at = self->node->now;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (p2pi_handshake_is_done(self, i))
+            p2pi_outbox_control(self->outbox, i, P2PI_HEARTBEAT, 0, NULL, 0);
+}
+
+/* A node cannot distinguish a neighbour that has not started from one that it cannot reach in either direction. */
+static void
+warn_of_nat(const p2pi_handshake *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const char *endpoint = p2p_swarm_endpoint(node->swarm, node->near.peers[i]);
+
+        if (endpoint != NULL && !p2pi_endpoint_is_local(endpoint) &&
+            p2pi_swarm_relay_between(node->swarm, node->rank, node->near.peers[i]) == NULL &&
+            !p2pi_is_removed(node, i) && !self->of[i].greeted && self->of[i].hello_at == -INFINITY &&
+            node->edges[i].why[0] == '\0')
+            p2pi_node_log(node, 1,
+                          "node %u at %s has not answered. If it runs, check whether it and this node are "
+                          "both behind NAT or a firewall: one of two neighbours must accept connections",
+                          node->near.peers[i], endpoint);
+    }
+}
+
+p2p_status
+p2pi_handshake_wait(p2pi_handshake *self, double started)
+{
+    const p2pi_node_state *node = self->node;
+    const double waited = node->now - started;
+    const double timeout =
+        node->tolerated == 0 || node->roster != NULL || count_missing(self) > p2pi_quorum_dispensable(node)
+            ? node->values->connect_timeout
+            : INFINITY;
+    char missing[P2PI_WHY_ALL] = "";
+
+    if (node->now - fmax(self->heartbeat_at, started) >= fmin(node->values->round_timeout / 4, 1))
+        send_heartbeats(self);
+    if (waited <= timeout && waited < self->log_after)
+        return P2P_OK;
+    list_missing(self, missing);
+    if (waited > timeout)
+        return p2p_fail(P2P_ETIMEDOUT, "node %u: the swarm is not complete after %s: %s", node->rank,
+                        p2p_quantity_format(P2P_TIME, timeout).s, missing);
+    p2pi_node_log(node, 2, "waiting for %s (for up to %s)", missing,
+                  p2p_quantity_format(P2P_TIME, ceil(fmax(node->values->connect_timeout - waited, 0))).s);
+    if (self->log_after == warn_after)
+        warn_of_nat(self);
+    self->log_after *= 2;
+    return P2P_OK;
+}

@@ -1,0 +1,487 @@
+#include "core/node/membership/link_state.h"
+
+#include "core/base/grow.h"
+#include "core/base/text.h"
+#include "core/node/membership/link_state_quorum.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+/* With f > 0, updates of one edge that are sent in a second. More could get this node quarantined (quarantine.h). */
+enum { RATE = 4 };
+enum { REFRESH = 8 };       /* round timeouts between two repetitions of all updates */
+enum { REACHED = 1, LEFT }; /* marks of nodes */
+
+typedef struct {
+    p2pi_edge last;
+    unsigned updates; /* in this second */
+    uint32_t round;   /* of the last update */
+    int dropped;      /* by this node, not before its restart */
+} edge_record;
+
+struct p2pi_link_state {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    p2pi_connectivity *graph;
+    edge_record *edges; /* each edge that has had an update */
+    size_t count, capacity;
+    size_t logged;     /* nodes in reach according to the log */
+    size_t failed;     /* nodes that are out of reach and have not left */
+    double second;     /* start of the current second */
+    double refresh_at; /* 0: not yet set */
+    p2pi_link_state_quorum claims;
+    p2pi_absences absences;
+    p2pi_broken_edges broken;
+};
+
+p2pi_link_state *
+p2pi_link_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_connectivity *graph)
+{
+    p2pi_link_state *self = p2pi_arena_take(node->arena, sizeof *self);
+
+    *graph = (p2pi_connectivity){ 0, p2p_swarm_size(node->swarm), (uint32_t)node->layout->figures.diameter, NAN };
+    if (self != NULL)
+        *self = (p2pi_link_state){ .node = node, .outbox = outbox, .graph = graph, .logged = graph->reached };
+    return self;
+}
+
+void
+p2pi_link_state_free(p2pi_link_state *self)
+{
+    if (self == NULL)
+        return;
+    free(self->edges);
+    free(self->claims.items);
+    free(self->absences.list);
+    free(self->broken.list);
+}
+
+p2pi_absences *
+p2pi_link_state_absences(p2pi_link_state *self)
+{
+    return &self->absences;
+}
+
+const p2pi_broken_edges *
+p2pi_link_state_broken(const p2pi_link_state *self)
+{
+    return &self->broken;
+}
+
+static edge_record *
+find(const p2pi_link_state *self, uint32_t a, uint32_t b)
+{
+    uint32_t low = a < b ? a : b, high = a < b ? b : a;
+
+    for (size_t i = 0; i < self->count; i++)
+        if (self->edges[i].last.low == low && self->edges[i].last.high == high)
+            return &self->edges[i];
+    return NULL;
+}
+
+static int
+exists(const p2p_topology *topology, uint32_t low, uint32_t high)
+{
+    p2p_neighbourhood near = p2p_topology_at(topology, low);
+
+    for (size_t i = 0; i < near.degree; i++)
+        if (near.peers[i] == high)
+            return 1;
+    return 0;
+}
+
+int
+p2pi_link_state_is_up(const p2pi_link_state *self, uint32_t a, uint32_t b)
+{
+    const edge_record *edge = find(self, a, b);
+
+    return edge == NULL || edge->last.up;
+}
+
+/* Write the ranks of the nodes that are not reached, as in "3, 5-7". */
+static void
+list_failed(const uint32_t *reached, size_t n, char *text, size_t cap)
+{
+    for (size_t i = 0; i < n; i++) {
+        size_t first = i;
+
+        if (reached[i])
+            continue;
+        while (i + 1 < n && !reached[i + 1])
+            i++;
+        p2pi_text_append(text, cap, "%s%zu", text[0] ? ", " : "", first);
+        if (i > first)
+            p2pi_text_append(text, cap, "-%zu", i);
+    }
+}
+
+/* Breadth-first search over the edges that are up. Returns the number of nodes that it has marked. */
+static size_t
+search(const p2pi_link_state *self, uint32_t *reached, uint32_t *queue)
+{
+    size_t count = 1;
+
+    queue[0] = self->node->rank;
+    reached[queue[0]] = REACHED;
+    for (size_t k = 0; k < count; k++) {
+        const p2p_neighbourhood near = p2p_topology_at(self->node->layout->topology, queue[k]);
+
+        for (size_t i = 0; i < near.degree; i++)
+            if (!reached[near.peers[i]] && p2pi_link_state_is_up(self, queue[k], near.peers[i])) {
+                reached[near.peers[i]] = REACHED;
+                queue[count++] = near.peers[i];
+            }
+    }
+    return count;
+}
+
+/* Returns 1 if a path of one or two edges to the node is up. */
+static int
+is_within_two_edges(const p2pi_link_state *self, uint32_t rank)
+{
+    const p2p_neighbourhood near = p2p_topology_at(self->node->layout->topology, rank);
+    const uint32_t own = self->node->rank;
+    int found = p2pi_link_state_is_up(self, own, rank);
+
+    for (size_t i = 0; i < near.degree && !found; i++)
+        found = p2pi_neighbour_of(self->node, near.peers[i]) != P2PI_NOBODY &&
+                p2pi_link_state_is_up(self, own, near.peers[i]) && p2pi_link_state_is_up(self, near.peers[i], rank);
+    return found;
+}
+
+/*
+ * With f > 0, the failure of a distant edge may never be confirmed. A long path is thus no evidence that an absent
+ * neighbour still takes part. Returns the number of nodes that stay marked.
+ */
+static size_t
+search_with_evidence(const p2pi_link_state *self, uint32_t *reached, uint32_t *queue)
+{
+    const p2pi_node_state *node = self->node;
+    const int distrusts = p2pi_doubted(node) > 0 && node->layout->figures.diameter > 1;
+    size_t count = search(self, reached, queue);
+
+    for (size_t i = 0; distrusts && i < node->near.degree; i++) {
+        const uint32_t peer = node->near.peers[i];
+        const edge_record *edge = find(self, node->rank, peer);
+
+        if (reached[peer] && edge != NULL && edge->dropped && !is_within_two_edges(self, peer)) {
+            reached[peer] = 0;
+            count--;
+        }
+    }
+    return count;
+}
+
+/* The rank of the end that has left the run, or P2PI_NEVER. */
+static uint32_t
+leaver_of(const p2pi_edge *edge)
+{
+    if (edge->left == 0)
+        return P2PI_NEVER;
+    return edge->left == 1 ? edge->low : edge->high;
+}
+
+/* With f > 0, only the bye of a node proves that it has left. */
+static void
+mark_leavers(const p2pi_link_state *self, uint32_t *marks)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (const edge_record *r = self->edges; r < self->edges + self->count && p2pi_doubted(node) == 0; r++)
+        if (r->last.left && !marks[leaver_of(&r->last)])
+            marks[leaver_of(&r->last)] = LEFT;
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (p2pi_has_left(node, i) && !marks[node->near.peers[i]])
+            marks[node->near.peers[i]] = LEFT;
+}
+
+/* Returns the number of nodes without a mark, or 0 if nodes that have left cut all of them off. */
+static size_t
+count_failed(const p2pi_node_state *node, const uint32_t *marks)
+{
+    size_t count = 0;
+    int known = 0;
+
+    for (uint32_t rank = 0; rank < p2p_swarm_size(node->swarm); rank++) {
+        const p2p_neighbourhood near = p2p_topology_at(node->layout->topology, rank);
+
+        count += !marks[rank];
+        for (size_t i = 0; i < near.degree && !marks[rank] && !known; i++)
+            known = marks[near.peers[i]] == REACHED;
+    }
+    return known ? count : 0;
+}
+
+static void
+log_reach(p2pi_link_state *self, uint32_t *marks)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t n = p2p_swarm_size(node->swarm), reached = self->graph->reached, before = self->failed;
+    char failed[200] = "";
+
+    self->logged = reached;
+    mark_leavers(self, marks);
+    self->failed = count_failed(node, marks);
+    list_failed(marks, n, failed, sizeof failed);
+    if (reached == n)
+        p2pi_node_log(node, 2, "all %zu nodes are in reach again", n);
+    else if (self->failed == 0)
+        p2pi_node_log(node, 2, "%zu of %zu nodes are in reach, because nodes have left", reached, n);
+    else
+        p2pi_node_log(node, self->failed != before ? 1 : 2,
+                      "%zu of %zu nodes are in reach, and continue to the optimum of their own data; failed: %s",
+                      reached, n, failed);
+}
+
+static void
+update_graph(p2pi_link_state *self)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t n = p2p_swarm_size(node->swarm);
+    uint32_t *marks = calloc(2 * n, sizeof *marks);
+    const size_t reached = marks != NULL ? search_with_evidence(self, marks, marks + n) : self->graph->reached;
+
+    self->graph->reached = reached;
+    self->graph->changed_at = node->now;
+    self->graph->diameter = self->graph->down > 0 ? (uint32_t)n - 1 : (uint32_t)node->layout->figures.diameter;
+    if (marks != NULL) {
+        p2pi_absences_update(&self->absences, node, marks);
+        p2pi_broken_edges_update(&self->broken, marks);
+    }
+    if (reached != self->logged && marks != NULL && !self->absences.joining)
+        log_reach(self, marks);
+    free(marks);
+}
+
+/* Returns NULL without memory. */
+static edge_record *
+record_of(p2pi_link_state *self, uint32_t a, uint32_t b)
+{
+    edge_record *r = find(self, a, b);
+
+    if (r != NULL || p2pi_grow("node", &self->edges, &self->capacity, self->count + 1, sizeof *r) != P2P_OK)
+        return r;
+    self->edges[self->count] = (edge_record){ .last = { a < b ? a : b, a < b ? b : a, 0, 1, 0 } };
+    return &self->edges[self->count++];
+}
+
+static void
+flood(p2pi_link_state *self, const edge_record *r, size_t except)
+{
+    const p2pi_node_state *node = self->node;
+    uint8_t bytes[P2PI_CONTROL_MAX];
+    const size_t len = p2pi_edge_write(bytes, &r->last);
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (i != except && (p2pi_takes_part(node, i) || node->edges[i].sits_out))
+            p2pi_outbox_control(self->outbox, i, P2PI_LINK_STATE, node->round, bytes, len);
+}
+
+/* Returns 1 if this node would learn that an end of the edge has failed. With f > 0, it may learn only a part of that. */
+static int
+can_judge(const p2pi_link_state *self, const p2pi_edge *edge)
+{
+    const p2pi_node_state *node = self->node;
+
+    return !self->absences.joining && (p2pi_doubted(node) == 0 || node->layout->figures.diameter == 1 ||
+                                       edge->low == node->rank || edge->high == node->rank);
+}
+
+/* The edges of a node that returns come up one after the other, so they are not recorded while the run lasts. */
+void
+p2pi_link_state_finish(p2pi_link_state *self)
+{
+    for (const edge_record *r = self->edges; r < self->edges + self->count; r++)
+        if (!r->last.up && can_judge(self, &r->last) && !p2pi_absences_lacks(&self->absences, r->last.low) &&
+            !p2pi_absences_lacks(&self->absences, r->last.high))
+            p2pi_broken_edges_note(&self->broken, &r->last, r->round);
+}
+
+/* A node whose edge is up again has restarted, so it can fail later. */
+static void
+forget_leavers(p2pi_link_state *self, const p2pi_edge *restored)
+{
+    for (edge_record *r = self->edges; r < self->edges + self->count; r++)
+        if (leaver_of(&r->last) == restored->low || leaver_of(&r->last) == restored->high)
+            r->last.left = 0;
+}
+
+static void
+forward(p2pi_link_state *self, edge_record *r, uint32_t version, int up, int left, size_t from)
+{
+    const int changes = r->last.up != up;
+
+    if (up)
+        forget_leavers(self, &r->last);
+    self->graph->down += (size_t)r->last.up - (size_t)up;
+    r->last.version = version;
+    r->last.up = up;
+    r->last.left = up ? 0 : left;
+    r->round = self->node->round;
+    if (changes && can_judge(self, &r->last))
+        p2pi_broken_edges_note(&self->broken, &r->last, r->round);
+    p2pi_link_state_quorum_settle(&self->claims, &r->last);
+    if (self->node->tolerated == 0 || ++r->updates <= RATE)
+        flood(self, r, from);
+    update_graph(self);
+}
+
+void
+p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up)
+{
+    const uint32_t peer = self->node->near.peers[i];
+    const int side = peer < self->node->rank ? 1 : 2, left = p2pi_has_left(self->node, i) ? side : 0;
+    edge_record *r = record_of(self, self->node->rank, peer);
+
+    if (r == NULL)
+        return;
+    r->dropped = !up;
+    forward(self, r, r->last.version + (r->last.version < UINT32_MAX), up, left, P2PI_NOBODY);
+}
+
+/* The two ends of an edge count its versions independently. If their updates contradict, the failure wins. */
+static int
+is_new(const p2pi_node_state *node, const p2pi_edge *update, const edge_record *r)
+{
+    if (r == NULL || update->version != r->last.version)
+        return update->version > (r != NULL ? r->last.version : 0);
+    return r->last.up && !update->up && p2pi_doubted(node) == 0;
+}
+
+/* With f > 0, a node believes only itself about its own edges. */
+static int
+state_of(const p2pi_node_state *node, const p2pi_edge *update)
+{
+    const uint32_t other = update->low == node->rank ? update->high : update->low;
+
+    if (p2pi_doubted(node) == 0 || node->phase != P2PI_RUNNING ||
+        (update->low != node->rank && update->high != node->rank))
+        return update->up;
+    return p2pi_takes_part(node, p2pi_neighbour_of(node, other));
+}
+
+p2pi_change
+p2pi_link_state_take(p2pi_link_state *self, const p2pi_node_message *message)
+{
+    p2pi_edge update;
+    edge_record *r;
+
+    if (p2pi_edge_read(message->payload, message->header.payload, p2p_swarm_size(self->node->swarm), &update) !=
+        P2P_OK)
+        return P2PI_INVALID;
+    if (!exists(self->node->layout->topology, update.low, update.high))
+        return p2pi_because(P2PI_INVALID, "edge %u-%u: not in the topology", update.low, update.high);
+    r = find(self, update.low, update.high);
+    if (!is_new(self->node, &update, r) ||
+        !p2pi_link_state_quorum_add(&self->claims, self->node, message->from, &update) ||
+        (r = record_of(self, update.low, update.high)) == NULL)
+        return P2PI_NO_CHANGE;
+    forward(self, r, update.version, state_of(self->node, &update), update.left, message->from);
+    return P2PI_ACCEPTED;
+}
+
+/* Updates can be lost. */
+static void
+refresh(p2pi_link_state *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t k = 0; self->refresh_at > 0 && k < self->count; k++)
+        flood(self, &self->edges[k], P2PI_NOBODY);
+    self->refresh_at = node->now + fmax(REFRESH * node->values->round_timeout, (double)self->count / RATE);
+}
+
+/*
+ * A node that restarts has forgotten its versions, so an old update can win. Each end therefore corrects its edges:
+ * at a refresh, as soon as a failed edge has carried two rounds, and at once if the neighbour has sent no hello.
+ * A node that joins waits with the last rule, because it would count as alone. Returns 1 after a correction.
+ */
+static int
+correct_own_edges(p2pi_link_state *self, int refreshes)
+{
+    const p2pi_node_state *node = self->node;
+    int corrected = 0;
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const edge_record *r = find(self, node->rank, node->near.peers[i]);
+        const int live = p2pi_takes_part(node, i);
+
+        if (node->edges[i].standing == P2PI_AWAITED) /* the attempt to restore the edge may fail */
+            continue;
+        if ((r == NULL || r->last.up) != live &&
+            (refreshes ||
+             (live ? node->round > r->round + 2 : !node->sessions[i].greeted && !self->absences.joining))) {
+            p2pi_link_state_spread(self, i, live);
+            corrected = 1;
+        }
+    }
+    return corrected;
+}
+
+int
+p2pi_link_state_correct(p2pi_link_state *self)
+{
+    return correct_own_edges(self, 1);
+}
+
+static void
+send_delayed(p2pi_link_state *self)
+{
+    if (self->node->tolerated == 0 || self->node->now - self->second < 1)
+        return;
+    self->second = self->node->now;
+    for (size_t k = 0; k < self->count; k++) {
+        if (self->edges[k].updates > RATE)
+            flood(self, &self->edges[k], P2PI_NOBODY);
+        self->edges[k].updates = 0;
+    }
+}
+
+int
+p2pi_link_state_review(p2pi_link_state *self)
+{
+    const int first = self->refresh_at == 0, due = self->node->now >= self->refresh_at;
+
+    p2pi_link_state_quorum_review(&self->claims, self->node);
+    if (due)
+        refresh(self);
+    send_delayed(self);
+    return correct_own_edges(self, due && !first);
+}
+
+static int
+is_near(const p2pi_node_state *node, uint32_t rank)
+{
+    return rank == node->rank || p2pi_takes_part(node, p2pi_neighbour_of(node, rank));
+}
+
+int
+p2pi_link_state_is_clique(const p2pi_link_state *self)
+{
+    size_t near = 1;
+
+    for (size_t k = 0; k < self->count; k++) {
+        const p2pi_edge *edge = &self->edges[k].last;
+
+        if (!edge->up && is_near(self->node, edge->low) && is_near(self->node, edge->high))
+            return 0;
+    }
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        near += (size_t)p2pi_takes_part(self->node, i);
+    return near >= self->graph->reached;
+}
+
+void
+p2pi_link_state_repeat(p2pi_link_state *self, size_t i)
+{
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    /* The edges from a node that joins to silent neighbours have no update yet, and would count as up. */
+    for (size_t k = 0; k < self->node->near.degree; k++)
+        if (k != i && !p2pi_takes_part(self->node, k) && !self->node->sessions[k].greeted &&
+            find(self, self->node->rank, self->node->near.peers[k]) == NULL)
+            p2pi_link_state_spread(self, k, 0);
+    for (size_t k = 0; k < self->count; k++)
+        p2pi_outbox_control(self->outbox, i, P2PI_LINK_STATE, self->node->round, bytes,
+                            p2pi_edge_write(bytes, &self->edges[k].last));
+}

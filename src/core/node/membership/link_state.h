@@ -1,0 +1,42 @@
+/*
+ * Floods link-state updates: a node that loses or restores an edge informs its neighbours, and each node forwards the
+ * updates that are new to it. An update counts if it comes from an end of its edge, or from f + 1 neighbours.
+ */
+#ifndef P2PI_LINK_STATE_H
+#define P2PI_LINK_STATE_H
+
+#include "core/node/common/outbox.h"
+#include "core/node/membership/absences.h"
+#include "core/node/membership/broken_edges.h"
+
+typedef struct p2pi_link_state p2pi_link_state;
+
+/** The component keeps *graph up to date. */
+p2pi_link_state *p2pi_link_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_connectivity *graph);
+void p2pi_link_state_free(p2pi_link_state *self);
+
+/** The records of unreachable nodes and of broken edges, which the component keeps up to date. */
+p2pi_absences *p2pi_link_state_absences(p2pi_link_state *self);
+const p2pi_broken_edges *p2pi_link_state_broken(const p2pi_link_state *self);
+/** At the end of the run: also record the edges that have stayed down since one of their ends has returned. */
+void p2pi_link_state_finish(p2pi_link_state *self);
+/** Returns 0 if the last update of the edge between these ranks has reported its failure. */
+int p2pi_link_state_is_up(const p2pi_link_state *self, uint32_t a, uint32_t b);
+
+/** Report that the edge to a neighbour is up or down. */
+void p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up);
+/** Process a LINK_STATE message. P2PI_ACCEPTED: the update is new. */
+p2pi_change p2pi_link_state_take(p2pi_link_state *self, const p2pi_node_message *message);
+/**
+ * After each round and tick: send the updates that the rate limit has delayed, repeat old ones, and log unconfirmed
+ * ones. Returns 1 if the graph has changed, because the state of an edge of this node was wrong.
+ */
+int p2pi_link_state_review(p2pi_link_state *self);
+/** Correct the state of the edges of this node now. Returns 1 if the graph has changed. */
+int p2pi_link_state_correct(p2pi_link_state *self);
+/** On a complete graph: returns 1 if all edges between the nodes in reach are up. */
+int p2pi_link_state_is_clique(const p2pi_link_state *self);
+/** Send all known updates to a neighbour that rejoins. */
+void p2pi_link_state_repeat(p2pi_link_state *self, size_t i);
+
+#endif

@@ -1,0 +1,21 @@
+/* Link-state updates that neighbours have forwarded, until f + 1 of them have forwarded the same one (quorum.h). */
+#ifndef P2PI_LINK_STATE_QUORUM_H
+#define P2PI_LINK_STATE_QUORUM_H
+
+#include "core/node/common/node_state.h"
+
+/** Set all members to 0 first. The owner frees `items`. There is at most one for each neighbour and edge. */
+typedef struct {
+    struct p2pi_unconfirmed_update *items;
+    size_t count, capacity;
+} p2pi_link_state_quorum;
+
+/** Store the update that a neighbour has sent. Returns 1 if it is confirmed, or concerns an edge of the neighbour. */
+int p2pi_link_state_quorum_add(p2pi_link_state_quorum *self, const p2pi_node_state *node, size_t from,
+                               const p2pi_edge *update);
+/** Remove the claims that an accepted update replaces. */
+void p2pi_link_state_quorum_settle(p2pi_link_state_quorum *self, const p2pi_edge *update);
+/** Log the claims whose confirmation is overdue. */
+void p2pi_link_state_quorum_review(const p2pi_link_state_quorum *self, const p2pi_node_state *node);
+
+#endif

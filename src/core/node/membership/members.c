@@ -1,0 +1,425 @@
+#include "core/node/membership/members.h"
+
+#include "core/base/text.h"
+
+#include <math.h>
+#include <p2popt/unstable/units.h>
+#include <stdio.h>
+
+enum { MARGIN = 2, MARGIN_MAX = 1 << 20 };
+
+typedef struct {
+    int end, status;
+    uint32_t round; /* 0 after a failure, which nodes notice in different rounds */
+} end_report;
+
+typedef struct {
+    uint32_t margin; /* number of rounds by which the next offer is ahead */
+    uint32_t named;  /* round of the attempt that the last DROPPED message has ended */
+    double offered_at;
+    end_report bye;
+    unsigned char overdue; /* heartbeats that arrived instead of the state */
+    unsigned char missed;  /* this node has logged an absence of the neighbour */
+} member;
+
+struct p2pi_members {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    size_t live;
+    int sits_out;
+    double paused_at; /* NaN: the node does not pause */
+    double pause;     /* its length in seconds */
+    p2pi_edge_state *edges;
+    member of[];
+};
+
+p2pi_members *
+p2pi_members_new(const p2pi_node_state *node, p2pi_outbox *outbox, const p2pi_edge_state **edges)
+{
+    p2pi_members *self =
+        p2pi_arena_take(node->arena, sizeof *self + node->near.degree * (sizeof *self->of + sizeof *self->edges));
+
+    if (self == NULL)
+        return NULL;
+    *self = (p2pi_members){ .node = node, .outbox = outbox, .paused_at = NAN };
+    *edges = self->edges = (p2pi_edge_state *)(self->of + node->near.degree);
+    for (size_t i = 0; i < node->near.degree; i++) {
+        self->edges[i].restore = P2PI_NEVER;
+        self->of[i].margin = MARGIN;
+    }
+    return self;
+}
+
+size_t
+p2pi_members_live(const p2pi_members *self)
+{
+    return self->live;
+}
+
+uint32_t
+p2pi_members_next_restore(const p2pi_members *self)
+{
+    uint32_t next = P2PI_NEVER;
+
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (self->edges[i].restore < next)
+            next = self->edges[i].restore;
+    return next;
+}
+
+/* ---- standing */
+
+void
+p2pi_members_set(p2pi_members *self, size_t i, p2pi_standing standing)
+{
+    self->live -= (size_t)p2pi_takes_part(self->node, i);
+    self->edges[i].restored += self->edges[i].standing == P2PI_AWAITED && standing == P2PI_LIVE;
+    self->edges[i].standing = standing;
+    self->edges[i].restore = P2PI_NEVER;
+    self->live += (size_t)p2pi_takes_part(self->node, i);
+    self->of[i].overdue = 0;
+    if (standing == P2PI_LIVE) {
+        self->edges[i].was_up = 1;
+        self->edges[i].sits_out = 0;
+        self->of[i].margin = MARGIN;
+        self->paused_at = NAN;
+    }
+}
+
+void
+p2pi_members_explain(p2pi_members *self, size_t i, const char *why)
+{
+    snprintf(self->edges[i].why, P2PI_WHY, "%.*s", P2PI_WHY - 1, why);
+}
+
+void
+p2pi_members_explain_failure(p2pi_members *self, size_t i, const char *why)
+{
+    if (!self->edges[i].leaving)
+        p2pi_members_explain(self, i, why);
+}
+
+static void
+send_dropped(p2pi_members *self, size_t i)
+{
+    p2pi_outbox_edge_message(self->outbox, i, P2PI_DROPPED, self->sits_out ? P2PI_NEVER : self->node->round,
+                             self->edges[i].why);
+}
+
+int
+p2pi_members_drop(p2pi_members *self, size_t i, int notify, const char *why)
+{
+    const p2pi_node_state *node = self->node;
+    const int departed = self->edges[i].leaving;
+    /* A node that joins may need several attempts for an edge to a healthy neighbour. */
+    const int cancelled = self->edges[i].standing == P2PI_AWAITED && !notify && !departed && !self->of[i].missed;
+
+    p2pi_members_explain_failure(self, i, why);
+    self->edges[i].restore = P2PI_NEVER;
+    if (!p2pi_takes_part(node, i)) {
+        if (notify && self->sits_out)
+            send_dropped(self, i); /* the neighbour may have a restore round */
+        return 0;
+    }
+    p2pi_members_set(self, i, departed ? P2PI_DEPARTED : P2PI_ABSENT);
+    if (cancelled)
+        p2pi_node_log(node, 2, "the link to node %u has not come up in round %u", node->near.peers[i], node->round);
+    else
+        p2pi_node_log(node, p2pi_has_left(node, i) || self->sits_out ? 2 : 1, "node %u is %s from round %u: %s",
+                      node->near.peers[i], departed ? "gone" : "absent", node->round, self->edges[i].why);
+    self->of[i].missed |= !cancelled;
+    if (notify)
+        send_dropped(self, i);
+    return 1;
+}
+
+void
+p2pi_members_restore(p2pi_members *self, size_t i)
+{
+    const p2pi_node_state *node = self->node;
+
+    p2pi_members_set(self, i, P2PI_LIVE);
+    if (self->of[i].missed)
+        p2pi_node_log(node, 2, "node %u is back from round %u", node->near.peers[i], node->round);
+    else
+        p2pi_node_log(node, 2, "the link to node %u is up from round %u", node->near.peers[i], node->round);
+}
+
+void
+p2pi_members_greeted(p2pi_members *self, size_t i, int restarted)
+{
+    self->edges[i].attempt = 0;
+    if (!restarted)
+        return;
+    self->edges[i].leaving = self->edges[i].finished = self->edges[i].was_up = 0;
+    if (self->edges[i].standing == P2PI_DEPARTED)
+        self->edges[i].standing = P2PI_ABSENT;
+}
+
+/* ---- choosing the restore round */
+
+void
+p2pi_members_sit_out(p2pi_members *self, int sits_out)
+{
+    self->sits_out = sits_out;
+}
+
+int
+p2pi_members_sits_out(const p2pi_members *self)
+{
+    return self->sits_out;
+}
+
+void
+p2pi_members_invite(p2pi_members *self, size_t i)
+{
+    if (!self->sits_out && self->edges[i].standing == P2PI_ABSENT && self->edges[i].restore == P2PI_NEVER)
+        send_dropped(self, i);
+}
+
+static int
+leads(const p2pi_members *self, size_t i)
+{
+    return self->node->rank < self->node->near.peers[i];
+}
+
+/* The round of the current attempt, or P2PI_NEVER. */
+static uint32_t
+named_round(const p2pi_members *self, size_t i)
+{
+    return self->edges[i].standing == P2PI_AWAITED ? self->node->round : self->edges[i].restore;
+}
+
+static int
+awaits_state(const p2pi_members *self)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (self->edges[i].standing == P2PI_AWAITED)
+            return 1;
+    return 0;
+}
+
+/*
+ * The margin is doubled if the neighbour had passed the round of the last offer. A late reply instead means that one
+ * end has waited in vain. A large margin would then move it further ahead with each attempt. A node that is ahead and
+ * is about to restore another edge needs no margin of its own.
+ */
+static void
+make_offer(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named, int begun)
+{
+    const uint32_t later = theirs > self->node->round ? theirs : self->node->round;
+    const uint32_t last = (uint32_t)self->node->values->rounds;
+    p2pi_edge_state *edge = &self->edges[i];
+    member *m = &self->of[i];
+
+    if (theirs <= named && self->node->now - m->offered_at > self->node->values->round_timeout)
+        m->margin = MARGIN;
+    else if (theirs >= named && m->margin < MARGIN_MAX)
+        m->margin *= 2;
+    m->offered_at = self->node->now;
+    edge->restore = P2PI_NEVER;
+    if (later < last && last - later <= m->margin) /* or the edge would stay down for the rest of the run */
+        m->margin = MARGIN;
+    if (later >= last || last - later <= m->margin)
+        return;
+    edge->restore = later + m->margin;
+    if (!begun && awaits_state(self) && theirs < later && later - theirs >= m->margin)
+        edge->restore = later;
+    edge->attempt++;
+    self->paused_at = NAN;
+    p2pi_outbox_edge_message(self->outbox, i, P2PI_OFFER, edge->restore, "");
+}
+
+static int
+is_outdated(const p2pi_edge_state *edge, const p2pi_edge_message *notice)
+{
+    return (int16_t)(notice->attempt - edge->attempt) < 0;
+}
+
+static p2pi_change
+check_dropped(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edge_message *notice)
+{
+    const uint32_t named = self->of[i].named = named_round(self, i);
+
+    if (self->node->phase != P2PI_RUNNING || !is_outdated(&self->edges[i], notice))
+        return p2pi_takes_part(self->node, i) ? p2pi_because(P2PI_CLOSED, "it dropped this node: %s", notice->reason)
+                                              : P2PI_ACCEPTED;
+    if (!leads(self, i) || named == P2PI_NEVER)
+        return P2PI_NO_CHANGE;
+    /* The neighbour had not received the current offer. */
+    if (self->edges[i].standing != P2PI_AWAITED && h->round >= named)
+        make_offer(self, i, h->round, named, 1);
+    else
+        p2pi_outbox_edge_message(self->outbox, i, P2PI_OFFER, named, "");
+    return P2PI_NO_CHANGE;
+}
+
+static p2pi_change
+check_offer(const p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edge_message *notice)
+{
+    const p2pi_edge_state *edge = &self->edges[i];
+    const int up = p2pi_takes_part(self->node, i);
+
+    if (is_outdated(edge, notice) || (notice->attempt == edge->attempt && (up || edge->restore == h->round)))
+        return P2PI_NO_CHANGE;
+    return up ? p2pi_because(P2PI_CLOSED, "it restarts the edge") : P2PI_ACCEPTED;
+}
+
+p2pi_change
+p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p2pi_edge_message *notice)
+{
+    const uint32_t last = (uint32_t)self->node->values->rounds;
+    const p2pi_header *h = &message->header;
+
+    if (h->kind == P2PI_OFFER && (leads(self, message->from) || h->round >= last))
+        return p2pi_because(P2PI_INVALID,
+                            "an offer of round %u by node %u: expected a round below %u and a rank below %u",
+                            h->round, h->sender, last, self->node->rank);
+    if (notice->session != self->node->session)
+        return P2PI_NO_CHANGE;
+    return h->kind == P2PI_DROPPED ? check_dropped(self, message->from, h, notice)
+                                   : check_offer(self, message->from, h, notice);
+}
+
+void
+p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, const p2pi_edge_message *notice,
+                       int begun)
+{
+    const size_t i = message->from;
+    const p2pi_header *h = &message->header;
+    p2pi_edge_state *edge = &self->edges[i];
+
+    if (h->kind == P2PI_DROPPED && edge->standing != P2PI_ABSENT)
+        return;
+    edge->attempt = notice->attempt;
+    edge->restore = P2PI_NEVER;
+    edge->sits_out = h->round == P2PI_NEVER;
+    if (edge->sits_out || (self->sits_out && h->kind == P2PI_DROPPED))
+        return;
+    if (leads(self, i))
+        make_offer(self, i, h->round, self->of[i].named, begun);
+    else if (!self->sits_out && h->kind == P2PI_OFFER && h->round >= self->node->round + (begun != 0)) {
+        edge->restore = h->round;
+        self->paused_at = NAN;
+    } else
+        send_dropped(self, i);
+}
+
+/* The neighbour sends its state when it begins the round. At its first heartbeat, it may be about to do so. */
+p2pi_change
+p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *heartbeat)
+{
+    if (heartbeat->header.round >= self->node->round && ++self->of[heartbeat->from].overdue > 1)
+        return p2pi_because(P2PI_LOST, "its state was lost in transit");
+    return P2PI_NO_CHANGE;
+}
+
+/* ---- neighbours that end */
+
+/* Before the first round, any bye shows that the swarm cannot begin. */
+static int
+confirms(const p2pi_members *self, size_t i, const end_report *a)
+{
+    const end_report *b = &self->of[i].bye;
+
+    if (self->node->phase < P2PI_JOINING)
+        return self->edges[i].leaving != 0;
+    return self->edges[i].leaving == P2PI_ENDS && a->end == b->end && a->status == b->status && a->round == b->round;
+}
+
+int
+p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t round)
+{
+    size_t count = 0;
+
+    self->edges[i].leaving = bye->end == P2P_END_LEFT ? P2PI_LEAVES : P2PI_ENDS;
+    self->edges[i].finished = (unsigned char)bye->final;
+    self->of[i].bye = (end_report){ bye->end, bye->status, bye->status == P2P_OK ? round : 0 };
+    self->paused_at = NAN;
+    if (bye->reason[0] && p2pi_doubted(self->node) > 0)
+        snprintf(self->edges[i].why, P2PI_WHY, "it has ended, and claims \"%.170s\"", bye->reason);
+    else if (bye->reason[0])
+        p2pi_members_explain(self, i, bye->reason);
+    else
+        p2pi_members_explain(self, i, bye->end == P2P_END_LEFT ? "it has left" : "it has ended");
+    if (self->edges[i].standing == P2PI_ABSENT && self->node->phase == P2PI_RUNNING && bye->status != P2P_OK)
+        p2pi_node_log(self->node, 1, "node %u has given up: %s", self->node->near.peers[i], self->edges[i].why);
+    if (self->edges[i].standing == P2PI_ABSENT)
+        p2pi_members_set(self, i, P2PI_DEPARTED);
+    for (size_t k = 0; k < self->node->near.degree; k++)
+        count += (size_t)confirms(self, k, &self->of[i].bye);
+    return count > p2pi_doubted(self->node);
+}
+
+int
+p2pi_members_all_left(const p2pi_members *self)
+{
+    const int took_part = p2pi_outbox_totals(self->outbox).sequence > 0;
+
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (!p2pi_has_left(self->node, i) && (self->node->sessions[i].number != 0 || !took_part))
+            return 0;
+    return 1;
+}
+
+uint32_t
+p2pi_members_last_bye(const p2pi_members *self)
+{
+    uint32_t last = 0;
+
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (self->node->edges[i].leaving && self->of[i].bye.round > last)
+            last = self->of[i].bye.round;
+    return last;
+}
+
+int
+p2pi_members_paused(const p2pi_members *self)
+{
+    return !isnan(self->paused_at) || self->sits_out;
+}
+
+double
+p2pi_members_pause_ends(const p2pi_members *self)
+{
+    return self->paused_at + self->pause;
+}
+
+/* A site leaves when its machine reboots, and a program also leaves after an exception. */
+static int
+may_return(const p2pi_members *self, size_t i)
+{
+    const p2pi_standing standing = self->edges[i].standing;
+
+    return standing == P2PI_ABSENT ||
+           (standing == P2PI_DEPARTED && p2pi_has_left(self->node, i) && !self->edges[i].finished);
+}
+
+p2p_status
+p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *ignored, int logs)
+{
+    const p2pi_node_state *node = self->node;
+    char failed[P2PI_WHY_ALL] = "";
+    int can_rejoin = 0;
+
+    if (self->sits_out || node->now - self->paused_at <= self->pause)
+        return P2P_OK;
+    for (size_t i = 0; i < node->near.degree; i++) {
+        can_rejoin |= may_return(self, i) && !(ignored != NULL && ignored[node->near.peers[i]]);
+        p2pi_text_append(failed, sizeof failed, "%snode %u: %s", i ? "; " : "", node->near.peers[i],
+                         self->edges[i].why);
+    }
+    if (p2pi_members_paused(self))
+        return p2p_fail(P2P_ETIMEDOUT,
+                        "node %u: no neighbour is left after round %u, and none has rejoined in %s: %s", node->rank,
+                        node->round, p2p_quantity_format(P2P_TIME, self->pause).s, failed);
+    if (!can_rejoin)
+        return p2p_fail(P2P_ETIMEDOUT, "node %u: no neighbour is left after round %u: %s", node->rank, node->round,
+                        failed);
+    self->paused_at = node->now;
+    self->pause = seconds;
+    if (logs)
+        p2pi_node_log(node, 1, "no neighbour is left after round %u, waiting for a neighbour for up to %s: %s",
+                      node->round, p2p_quantity_format(P2P_TIME, self->pause).s, failed);
+    return P2P_OK;
+}

@@ -1,0 +1,404 @@
+#include "core/node/membership/notices.h"
+
+#include "core/node/membership/notice_queue.h"
+
+#include <math.h>
+
+/* The notices about one node. Each of them enters the queue only once, so that its flood ends. */
+typedef struct {
+    uint16_t causes; /* a bit for each cause of its withdrawals */
+    uint8_t cause;   /* the newest of these causes */
+    bool is_queued;  /* the queue has the notice that it was missing */
+    bool is_claimed; /* this node makes that notice itself */
+    bool is_received;
+    bool is_recorded; /* this node has recorded an absence */
+    bool is_absent;   /* that absence had not ended at the last review */
+} notice_subject;
+
+_Static_assert(P2PI_CAUSES <= 16, "notice_subject.causes has one bit for each cause");
+
+struct p2pi_notices {
+    const p2pi_node_state *node;
+    const p2pi_absences *absences;
+    const p2pi_broken_edges *broken;
+    p2pi_notice_queue *queue;
+    notice_subject *subjects; /* by rank; NULL until they are needed */
+    uint32_t *unconfirmed;    /* for reports */
+    bool has_stop, is_ending;
+    p2pi_notice withdrawal; /* of this node; no cause: none */
+    double withdraws_until;
+    struct {
+        uint32_t stopped;   /* session whose own stop was logged */
+        uint32_t withdrawn; /* session whose withdrawal has arrived last */
+        uint32_t hello;     /* session of its last hello at that time */
+    } of[];
+};
+
+static bool
+withdraws(const p2pi_notices *self)
+{
+    return self->withdrawal.cause != P2PI_NO_CAUSE;
+}
+
+/* A withdrawal is out of date when a later session of its node has sent a hello. i may be P2PI_NOBODY. */
+static bool
+has_started_again(const p2pi_notices *self, size_t i)
+{
+    return i != P2PI_NOBODY && self->node->sessions[i].number != self->of[i].hello;
+}
+
+static bool
+forwards_withdrawal(const p2pi_notices *self, const p2pi_notice *notice, size_t i)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t origin = p2pi_neighbour_of(node, notice->rank);
+
+    if (node->phase >= P2PI_RUNNING || i == origin || node->sessions[i].number == 0)
+        return false;
+    return notice->cause == self->subjects[notice->rank].cause && !has_started_again(self, origin);
+}
+
+static bool
+is_for(const void *user, const p2pi_notice *notice, size_t i)
+{
+    const p2pi_notices *self = user;
+    const p2pi_node_state *node = self->node;
+    const notice_subject *subject;
+
+    if (withdraws(self))
+        return notice->topic == P2PI_TOPIC_WITHDRAWAL && notice->rank == node->rank;
+    if (notice->topic == P2PI_TOPIC_WITHDRAWAL)
+        return forwards_withdrawal(self, notice, i);
+    if (notice->topic == P2PI_TOPIC_STOP)
+        return node->sessions[i].number != 0 && (self->is_ending || p2pi_takes_part(node, i));
+    subject = &self->subjects[notice->rank];
+    return node->edges[i].standing == P2PI_LIVE && (subject->is_claimed || subject->is_received);
+}
+
+p2pi_notices *
+p2pi_notices_new(const p2pi_node_state *node, p2pi_outbox *outbox, const p2pi_absences *absences,
+                 const p2pi_broken_edges *broken)
+{
+    p2pi_notices *self = P2PI_COMPONENT(p2pi_notices, node, .absences = absences, .broken = broken);
+
+    if (self == NULL)
+        return NULL;
+    self->queue = p2pi_notice_queue_new(node, outbox, is_for, self);
+    return self->queue != NULL ? self : NULL;
+}
+
+/* Returns false without memory. */
+static bool
+need_subjects(p2pi_notices *self)
+{
+    const size_t nodes = p2p_swarm_size(self->node->swarm);
+
+    if (self->unconfirmed == NULL)
+        self->unconfirmed = p2pi_arena_array(self->node->arena, nodes, sizeof *self->unconfirmed);
+    if (self->subjects == NULL && self->unconfirmed != NULL)
+        self->subjects = p2pi_arena_array(self->node->arena, nodes, sizeof *self->subjects);
+    return self->subjects != NULL;
+}
+
+/* ---- stops */
+
+static void
+log_stop(const p2pi_node_state *node, uint32_t rank)
+{
+    p2pi_node_log(node, P2PI_LOG_NOTICE, "node %u has asked the swarm to stop%s", rank,
+                  p2pi_doubted(node) > 0 ? "; with a robust aggregator, each node needs a request of its own" : "");
+}
+
+static void
+add_stop(p2pi_notices *self, uint32_t rank)
+{
+    if (self->has_stop)
+        return;
+    self->has_stop = true;
+    log_stop(self->node, rank);
+    p2pi_notice_queue_add(self->queue, (p2pi_notice){ .topic = P2PI_TOPIC_STOP, .rank = rank });
+}
+
+void
+p2pi_notices_stop(p2pi_notices *self)
+{
+    add_stop(self, self->node->rank);
+    p2pi_notice_queue_send(self->queue);
+}
+
+static p2pi_change
+take_stop(p2pi_notices *self, const p2pi_node_message *message, uint32_t rank)
+{
+    const p2pi_header *h = &message->header;
+
+    if (p2pi_doubted(self->node) == 0) {
+        add_stop(self, rank);
+        return P2PI_ACCEPTED;
+    }
+    if (rank == h->sender && self->of[message->from].stopped != h->session) {
+        self->of[message->from].stopped = h->session;
+        log_stop(self->node, rank);
+    }
+    return P2PI_NO_CHANGE;
+}
+
+void
+p2pi_notices_finish(p2pi_notices *self)
+{
+    self->is_ending = true;
+    p2pi_notice_queue_send(self->queue);
+}
+
+/* ---- missing nodes */
+
+static void
+add_missing(p2pi_notices *self, uint32_t rank)
+{
+    if (self->subjects[rank].is_queued || rank == self->node->rank)
+        return;
+    self->subjects[rank].is_queued = true;
+    p2pi_notice_queue_add(self->queue, (p2pi_notice){ .topic = P2PI_TOPIC_MISSING, .rank = rank });
+}
+
+static void
+claim_missing(p2pi_notices *self, uint32_t rank)
+{
+    self->subjects[rank].is_claimed = true;
+    add_missing(self, rank);
+}
+
+static void
+claim_absences(p2pi_notices *self)
+{
+    for (size_t k = 0; k < self->absences->count; k++) {
+        const p2p_absence *absence = &self->absences->list[k];
+        const bool is_absent = absence->until == P2P_STILL_ABSENT;
+        notice_subject *subject = &self->subjects[absence->rank];
+
+        if (!subject->is_recorded || (is_absent && !subject->is_absent))
+            claim_missing(self, absence->rank);
+        subject->is_recorded = true;
+        subject->is_absent = is_absent;
+    }
+}
+
+/* A node that wakes up loses its edges one after the other, and may complete two rounds meanwhile. */
+static void
+claim_other_ends(p2pi_notices *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t k = 0; k < self->broken->count; k++) {
+        const p2pi_broken_edge *edge = &self->broken->list[k];
+
+        if ((edge->low == node->rank || edge->high == node->rank) && node->round > edge->round + 2)
+            claim_missing(self, edge->low + edge->high - node->rank);
+    }
+}
+
+/* All others seem absent to a node that is cut off. It must not name them when it rejoins. */
+static void
+review_claims(p2pi_notices *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    if (node->tolerated == 0 || node->phase != P2PI_RUNNING)
+        return;
+    if (self->absences->count + self->broken->count == 0 || !need_subjects(self))
+        return;
+    claim_absences(self);
+    claim_other_ends(self);
+    for (size_t rank = 0; node->graph.reached == 1 && rank < p2p_swarm_size(node->swarm); rank++)
+        self->subjects[rank].is_claimed = false;
+}
+
+static p2pi_change
+take_missing(p2pi_notices *self, uint32_t rank)
+{
+    const p2pi_node_state *node = self->node;
+    const bool has_left = p2pi_has_left(node, p2pi_neighbour_of(node, rank));
+
+    if (node->tolerated == 0)
+        return p2pi_because(P2PI_INVALID, "a notice of a missing node needs a robust aggregator");
+    if (rank == node->rank || !need_subjects(self) || self->subjects[rank].is_received)
+        return P2PI_NO_CHANGE;
+    self->subjects[rank].is_received = true;
+    if (!self->subjects[rank].is_recorded) /* the line names no sender, which may be an honest forwarder */
+        p2pi_node_log(node, has_left ? P2PI_LOG_NOTICE : P2PI_LOG_WARNING, "unconfirmed notice: node %u was missing",
+                      rank);
+    add_missing(self, rank);
+    p2pi_notices_review(self);
+    return P2PI_NO_CHANGE;
+}
+
+const uint32_t *
+p2pi_notices_unconfirmed(p2pi_notices *self, bool with_ends, size_t *count)
+{
+    const bool has_ends = with_ends && self->broken->count > 0;
+
+    *count = 0;
+    if ((self->subjects == NULL && !has_ends) || !need_subjects(self))
+        return NULL;
+    for (uint32_t rank = 0; rank < p2p_swarm_size(self->node->swarm); rank++) {
+        const bool is_end = has_ends && p2pi_broken_edges_touch(self->broken, rank);
+
+        if ((self->subjects[rank].is_received || is_end) && !p2pi_absences_has(self->absences, rank))
+            self->unconfirmed[(*count)++] = rank;
+    }
+    return self->unconfirmed;
+}
+
+/* ---- the withdrawal of this node */
+
+/* The operator waits for the end. The longer the other nodes would wait, the more time their notice is worth. */
+void
+p2pi_notices_withdraw(p2pi_notices *self, p2pi_cause cause)
+{
+    const p2pi_node_state *node = self->node;
+
+    if (!withdraws(self)) {
+        self->withdrawal = (p2pi_notice){ .topic = P2PI_TOPIC_WITHDRAWAL, .rank = node->rank, .cause = cause };
+        self->withdraws_until = node->now + fmin(node->values->connect_timeout / 30, P2PI_NOTICE_SECONDS);
+        p2pi_notice_queue_add(self->queue, self->withdrawal);
+    }
+    p2pi_notice_queue_send(self->queue);
+}
+
+/* Returns true if the last session that has greeted this node has neither ended nor withdrawn. */
+static bool
+seems_to_run(const p2pi_notices *self, size_t i)
+{
+    const bool is_withdrawn = self->of[i].withdrawn != 0 && !has_started_again(self, i);
+
+    return self->node->sessions[i].greeted && !self->node->edges[i].leaving && !is_withdrawn;
+}
+
+/* After an interrupt, the operator expects a quick end. The node then waits for no neighbour that has yet to start. */
+static bool
+awaits(const p2pi_notices *self, size_t i)
+{
+    const p2pi_notice_delivery delivery = p2pi_notice_queue_delivery(self->queue, i, &self->withdrawal);
+
+    if (delivery == P2PI_NOTICE_UNSENT && self->withdrawal.cause == P2PI_CAUSE_INTERRUPT)
+        return seems_to_run(self, i);
+    return delivery != P2PI_NOTICE_SETTLED;
+}
+
+bool
+p2pi_notices_has_withdrawn(const p2pi_notices *self)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (awaits(self, i))
+            return self->node->now >= self->withdraws_until;
+    return true;
+}
+
+/* ---- the withdrawals of other nodes */
+
+static void
+log_withdrawal(const p2pi_node_state *node, const p2pi_notice *notice)
+{
+    p2pi_node_log(node, notice->cause == P2PI_CAUSE_INTERRUPT ? P2PI_LOG_NOTICE : P2PI_LOG_WARNING,
+                  "node %u has withdrawn until its next start: %s", notice->rank, p2pi_cause_text(notice->cause));
+}
+
+static bool
+floods_withdrawals(const p2pi_node_state *node)
+{
+    return node->tolerated == 0 && node->phase < P2PI_RUNNING;
+}
+
+/* Returns false if the node has withdrawn with this cause before. */
+static bool
+add_withdrawal(p2pi_notices *self, const p2pi_notice *notice)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t origin = p2pi_neighbour_of(node, notice->rank);
+    const uint16_t bit = (uint16_t)(1 << notice->cause);
+
+    if (!need_subjects(self) || (self->subjects[notice->rank].causes & bit))
+        return false;
+    self->subjects[notice->rank].causes |= bit;
+    self->subjects[notice->rank].cause = (uint8_t)notice->cause;
+    if (origin != P2PI_NOBODY)
+        self->of[origin].hello = node->sessions[origin].number;
+    log_withdrawal(node, notice);
+    if (floods_withdrawals(node)) {
+        p2pi_notice_queue_add(self->queue, *notice);
+        p2pi_notice_queue_send(self->queue);
+    }
+    return true;
+}
+
+/* Each start of a neighbour has its own line in the log. */
+static p2pi_change
+take_own_withdrawal(p2pi_notices *self, const p2pi_node_message *message, const p2pi_notice *notice)
+{
+    const size_t i = message->from;
+    const uint32_t before = self->of[i].withdrawn;
+
+    if (!add_withdrawal(self, notice) && before != 0 && before != message->header.session)
+        log_withdrawal(self->node, notice);
+    if (before != message->header.session)
+        self->of[i].hello = self->node->sessions[i].number;
+    self->of[i].withdrawn = message->header.session;
+    return P2PI_ACCEPTED;
+}
+
+/* A neighbour that also withdraws needs no notice. */
+static p2pi_change
+take_withdrawal(p2pi_notices *self, const p2pi_node_message *message, const p2pi_notice *notice)
+{
+    const bool is_own = notice->rank == message->header.sender;
+
+    if (withdraws(self)) {
+        if (is_own)
+            p2pi_notice_queue_settle(self->queue, message->from, &self->withdrawal);
+        return P2PI_NO_CHANGE;
+    }
+    if (is_own)
+        return take_own_withdrawal(self, message, notice);
+    if (notice->rank != self->node->rank && floods_withdrawals(self->node))
+        add_withdrawal(self, notice);
+    return P2PI_NO_CHANGE;
+}
+
+/* ---- all notices */
+
+static bool
+is_of_session(const p2pi_node_state *node, const p2pi_node_message *message)
+{
+    const p2pi_header *h = &message->header;
+
+    return h->fingerprint == node->fingerprint && h->session == node->sessions[message->from].number;
+}
+
+/* A notice that comes before the handshake is not acknowledged, so its sender repeats it. */
+p2pi_change
+p2pi_notices_take(p2pi_notices *self, const p2pi_node_message *message, p2pi_notice *out)
+{
+    const p2pi_node_state *node = self->node;
+
+    if (p2pi_notice_read(message->payload, message->header.payload, p2p_swarm_size(node->swarm), out) != P2P_OK)
+        return P2PI_INVALID;
+    if (out->topic != P2PI_TOPIC_WITHDRAWAL && (withdraws(self) || !is_of_session(node, message)))
+        return P2PI_NO_CHANGE;
+    if (out->is_acknowledgement) {
+        if (out->session == node->session)
+            p2pi_notice_queue_settle(self->queue, message->from, out);
+        return P2PI_NO_CHANGE;
+    }
+    p2pi_notice_queue_acknowledge(self->queue, message, *out);
+    if (out->topic == P2PI_TOPIC_STOP)
+        return take_stop(self, message, out->rank);
+    if (out->topic == P2PI_TOPIC_MISSING)
+        return take_missing(self, out->rank);
+    return take_withdrawal(self, message, out);
+}
+
+void
+p2pi_notices_review(p2pi_notices *self)
+{
+    review_claims(self);
+    p2pi_notice_queue_send(self->queue);
+}

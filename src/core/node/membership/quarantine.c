@@ -1,0 +1,311 @@
+#include "core/node/membership/quarantine.h"
+
+#include "core/transport/traffic.h"
+
+#include <math.h>
+#include <p2popt/unstable/topology_details.h>
+#include <p2popt/unstable/units.h>
+#include <stdio.h>
+
+enum {
+    WORTH = 256,     /* valid vectors that cancel a strike */
+    CAPACITY = 1024, /* of the leaky bucket for unneeded messages; see capacity_of */
+    LEAK = 256       /* messages that leave the bucket in a second */
+};
+
+enum {
+    PENALTY_MAX = 10,
+    OUTLIER = 2 /* this limit grows by this multiple of the mean penalty of the other edges */
+};
+
+/* Times, in round timeouts. */
+enum {
+    HALF_LIFE = 30, /* of the penalty */
+    FIRST_QUARANTINE = 30,
+    LONGEST_QUARANTINE = 1000
+};
+
+typedef struct {
+    p2pi_intake intake;
+    int connection; /* of the last control message; -1: none */
+
+    unsigned strikes;
+    unsigned good; /* vectors since the last strike was cancelled */
+
+    double bucket, filled_at;
+    unsigned allowed; /* messages that may still accompany the last vector */
+    double backlog;   /* messages that may have waited while this node did not run */
+
+    double penalty, failed_at;
+    double backoff; /* round timeouts of the last quarantine for stalls; 0: the neighbour has kept pace since */
+    double until;   /* end of a temporary quarantine; 0: none */
+} record;
+
+struct p2pi_quarantine {
+    const p2pi_node_state *node;
+    p2pi_intake total;
+    uint64_t strangers; /* invalid messages of nodes that are no neighbours */
+    record of[];
+};
+
+p2pi_quarantine *
+p2pi_quarantine_new(const p2pi_node_state *node)
+{
+    p2pi_quarantine *self = P2PI_COMPONENT(p2pi_quarantine, node, .strangers = 0);
+
+    for (size_t i = 0; self != NULL && i < node->near.degree; i++)
+        self->of[i].connection = -1;
+    return self;
+}
+
+/* ---- traffic */
+
+void
+p2pi_quarantine_count_bytes(p2pi_quarantine *self, size_t i, size_t len)
+{
+    const int is_encrypted = p2pi_is_encrypted(self->node),
+              is_first = i != P2PI_NOBODY && self->of[i].intake.bytes == 0;
+    const size_t bytes = p2pi_stream_bytes(len, is_encrypted) + (is_first ? p2pi_connection_bytes(is_encrypted) : 0);
+
+    self->total.bytes += bytes;
+    if (i != P2PI_NOBODY)
+        self->of[i].intake.bytes += bytes;
+}
+
+p2pi_intake
+p2pi_quarantine_intake(const p2pi_quarantine *self, size_t i)
+{
+    return i == P2PI_NOBODY ? self->total : self->of[i].intake;
+}
+
+/* ---- invalid messages */
+
+void
+p2pi_quarantine_stranger(p2pi_quarantine *self, uint32_t sender)
+{
+    char who[32] = "someone";
+
+    self->total.invalid++;
+    if (sender != P2PI_SENDER_UNKNOWN)
+        snprintf(who, sizeof who, "node %u", sender);
+    if (p2pi_worth_a_line(++self->strangers))
+        p2pi_node_log(self->node, 1, "a bad message from %s (%llu so far): %s", who,
+                      (unsigned long long)self->strangers, p2p_last_error());
+    self->node->link->vt->disconnect(self->node->link);
+}
+
+/* Without authentication, an invalid packet counts against the neighbour that used its connection last. */
+size_t
+p2pi_quarantine_blame(p2pi_quarantine *self, uint32_t sender)
+{
+    const p2pi_node_state *node = self->node;
+    const int connection = sender == P2PI_SENDER_UNKNOWN ? node->link->vt->origin(node->link) : -1;
+    size_t culprit = p2pi_neighbour_of(node, sender);
+
+    for (size_t i = 0; connection >= 0 && culprit == P2PI_NOBODY && i < node->near.degree; i++)
+        if (self->of[i].connection == connection)
+            culprit = i;
+    if (culprit == P2PI_NOBODY)
+        p2pi_quarantine_stranger(self, sender);
+    return culprit;
+}
+
+p2pi_change
+p2pi_quarantine_strike(p2pi_quarantine *self, size_t i)
+{
+    self->total.invalid++;
+    self->of[i].intake.invalid++;
+    if (self->node->edges[i].standing == P2PI_QUARANTINED)
+        return P2PI_NO_CHANGE;
+    if (++self->of[i].strikes >= P2PI_STRIKES)
+        return P2PI_EXPELLED;
+    if (!p2pi_takes_part(self->node, i))
+        return P2PI_NO_CHANGE;
+    return p2pi_because(P2PI_LOST, "it sent a bad message: %s", p2p_last_error());
+}
+
+void
+p2pi_quarantine_good(p2pi_quarantine *self, size_t i)
+{
+    record *r = &self->of[i];
+
+    r->allowed = 4;
+    if (r->strikes > 0 && ++r->good == WORTH) {
+        r->strikes--;
+        r->good = 0;
+    }
+}
+
+/* ---- the rate limit */
+
+/* An honest neighbour may send at once an update for each edge, and a notice and an acknowledgement for each node. */
+static double
+capacity_of(const p2pi_node_state *node)
+{
+    const size_t notices = 2 * p2p_swarm_size(node->swarm);
+
+    return CAPACITY + (double)(p2p_topology_edges(node->layout->topology) + notices);
+}
+
+p2pi_change
+p2pi_quarantine_unneeded(p2pi_quarantine *self, size_t i)
+{
+    const double capacity = capacity_of(self->node);
+    record *r = &self->of[i];
+
+    r->bucket = fmax(0, r->bucket - LEAK * (self->node->now - r->filled_at)) + 1;
+    r->filled_at = self->node->now;
+    if (r->bucket <= capacity)
+        return P2PI_NO_CHANGE;
+    r->bucket = 0;
+    return p2pi_because(P2PI_INVALID, "more than %g unneeded messages", capacity);
+}
+
+int
+p2pi_quarantine_accompanies(p2pi_quarantine *self, size_t i)
+{
+    return self->of[i].allowed > 0 && self->of[i].allowed--;
+}
+
+void
+p2pi_quarantine_slept(p2pi_quarantine *self, double seconds)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->of[i].backlog = fmax(self->of[i].backlog, LEAK * seconds);
+}
+
+/* Replies to a whole backlog would exceed the rate limit of the neighbour. It repeats the messages that still matter. */
+static int
+skips_backlog(record *r, double now)
+{
+    if (r->backlog < 1 || r->bucket - LEAK * (now - r->filled_at) < CAPACITY / 4.0)
+        return 0;
+    r->backlog--;
+    return 1;
+}
+
+p2pi_change
+p2pi_quarantine_admit(p2pi_quarantine *self, size_t i, p2pi_rate_limit limit)
+{
+    const p2pi_node_state *node = self->node;
+
+    if (node->edges[i].standing == P2PI_QUARANTINED) {
+        node->link->vt->disconnect(node->link);
+        return P2PI_NO_CHANGE;
+    }
+    if (limit == P2PI_UNLIMITED || (limit == P2PI_LIMITED_IF_ROBUST && node->tolerated == 0) ||
+        (limit == P2PI_PER_VECTOR && p2pi_quarantine_accompanies(self, i)))
+        return P2PI_ACCEPTED;
+    self->of[i].connection = node->link->vt->origin(node->link);
+    if (limit != P2PI_LIMITED_FINAL && skips_backlog(&self->of[i], node->now))
+        return P2PI_NO_CHANGE;
+    return p2pi_quarantine_unneeded(self, i) == P2PI_INVALID ? P2PI_INVALID : P2PI_ACCEPTED;
+}
+
+/* ---- start and end of a quarantine */
+
+void
+p2pi_quarantine_expel(p2pi_quarantine *self, size_t i)
+{
+    self->of[i].penalty = self->of[i].until = 0;
+    p2pi_node_log(self->node, 1, "node %u is quarantined: %s", self->node->near.peers[i], p2p_last_error());
+}
+
+static void
+suspend(p2pi_quarantine *self, size_t i, double timeouts, const char *why)
+{
+    const double seconds = timeouts * self->node->values->round_timeout;
+
+    self->of[i].until = self->node->now + seconds;
+    p2pi_node_log(self->node, 1, "node %u is quarantined for %s: %s", self->node->near.peers[i],
+                  p2p_quantity_format(P2P_TIME, seconds).s, why);
+}
+
+static double
+penalty_of(const p2pi_quarantine *self, size_t i)
+{
+    const double half_life = HALF_LIFE * self->node->values->round_timeout;
+
+    return self->of[i].penalty * exp2((self->of[i].failed_at - self->node->now) / half_life);
+}
+
+/* If all edges fail often, the cause is the network or this node. The last neighbour is never quarantined. */
+int
+p2pi_quarantine_edge_failed(p2pi_quarantine *self, size_t i)
+{
+    const p2pi_node_state *node = self->node;
+    record *r = &self->of[i];
+    double others = 0;
+    int alone = 1;
+
+    r->penalty = penalty_of(self, i) + 1;
+    r->failed_at = node->now;
+    r->until = 0;
+    for (size_t k = 0; k < node->near.degree; k++) {
+        alone &= node->edges[k].standing != P2PI_LIVE;
+        others += k != i ? penalty_of(self, k) : 0;
+    }
+    if (alone || r->penalty <= PENALTY_MAX + OUTLIER * others / (double)(node->near.degree - 1))
+        return 0;
+    suspend(self, i, FIRST_QUARANTINE, "its link has failed again and again");
+    return 1;
+}
+
+/* If more than f neighbours stall, some of them are honest. f + 1 other neighbours must remain, live or absent. */
+static int
+can_spare_one(const p2pi_quarantine *self)
+{
+    const p2pi_node_state *node = self->node;
+    size_t suspended = 0, remaining = 0;
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        suspended += node->edges[i].standing == P2PI_QUARANTINED && self->of[i].backoff > 0;
+        remaining += node->edges[i].standing < P2PI_DEPARTED;
+    }
+    return suspended < node->tolerated && remaining > node->tolerated + 1;
+}
+
+int
+p2pi_quarantine_stalled(p2pi_quarantine *self, size_t i)
+{
+    record *r = &self->of[i];
+
+    if (!can_spare_one(self))
+        return 0;
+    r->backoff = fmin(fmax(2 * r->backoff, FIRST_QUARANTINE), LONGEST_QUARANTINE);
+    suspend(self, i, r->backoff,
+            "it holds up the rounds again and again; if it is only slow, increase round-timeout");
+    return 1;
+}
+
+void
+p2pi_quarantine_kept_pace(p2pi_quarantine *self, size_t i)
+{
+    self->of[i].backoff = 0;
+}
+
+/* With f > 0, a node waits for its absent neighbours, because the quarantined one could hold it back. */
+static int
+needs_all(const p2pi_node_state *node)
+{
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (p2pi_takes_part(node, i) || (p2pi_doubted(node) > 0 && node->edges[i].standing == P2PI_ABSENT))
+            return 0;
+    return 1;
+}
+
+int
+p2pi_quarantine_is_over(p2pi_quarantine *self, size_t i)
+{
+    if (self->of[i].until == 0 || (self->node->now < self->of[i].until && !needs_all(self->node)))
+        return 0;
+    self->of[i].until = 0;
+    return 1;
+}
+
+void
+p2pi_quarantine_pardon(p2pi_quarantine *self, size_t i)
+{
+    self->of[i].strikes = 0;
+    self->of[i].penalty = self->of[i].until = 0;
+}

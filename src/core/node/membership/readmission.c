@@ -1,0 +1,158 @@
+#include "core/node/membership/readmission.h"
+
+#include <math.h>
+#include <stdio.h>
+
+/* The last hello of a new session. */
+typedef struct {
+    uint32_t session;
+    uint64_t received; /* bytes before it */
+} sighting;
+
+typedef struct {
+    p2pi_run run;     /* in its last hello */
+    uint32_t running; /* run in its last welcome; 0: none */
+    uint32_t left;    /* run in its last refusal; 0: none */
+    sighting seen;
+} known_peer;
+
+struct p2pi_readmission {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    p2pi_run *run;
+    uint32_t *finished;
+    int overtakes;
+    known_peer of[];
+};
+
+p2pi_readmission *
+p2pi_readmission_new(p2pi_node_state *node, p2pi_outbox *outbox, uint32_t *finished, int overtakes)
+{
+    node->run.number = 1 + (finished != NULL ? __atomic_load_n(finished, __ATOMIC_RELAXED) : 0);
+    return P2PI_COMPONENT(p2pi_readmission, node, .outbox = outbox, .run = &node->run, .finished = finished,
+                          .overtakes = overtakes);
+}
+
+/* ---- the run of this node */
+
+static void
+remember(p2pi_readmission *self, uint32_t finished)
+{
+    if (self->finished != NULL)
+        __atomic_store_n(self->finished, finished, __ATOMIC_RELAXED);
+}
+
+static void
+set_run(p2pi_readmission *self, double number, int has_begun)
+{
+    *self->run = (p2pi_run){ (uint32_t)fmin(fmax(number, 1), UINT32_MAX - 1), has_begun };
+    remember(self, self->run->number - 1);
+}
+
+void
+p2pi_readmission_begin(p2pi_readmission *self, double number)
+{
+    set_run(self, number, 1);
+}
+
+int
+p2pi_readmission_join(p2pi_readmission *self, size_t i, uint32_t number)
+{
+    size_t count = 0;
+
+    self->of[i].running = number;
+    for (size_t k = 0; k < self->node->near.degree; k++)
+        count += self->of[k].running == number;
+    if (count <= p2pi_doubted(self->node))
+        return 0;
+    set_run(self, number, 1);
+    return 1;
+}
+
+void
+p2pi_readmission_finish(p2pi_readmission *self)
+{
+    remember(self, self->run->number);
+}
+
+p2p_status
+p2pi_readmission_refused(p2pi_readmission *self, size_t i, uint32_t left)
+{
+    const p2pi_node_state *node = self->node;
+    size_t count = 0;
+
+    self->of[i].left = left;
+    for (size_t k = 0; k < node->near.degree; k++)
+        count += self->of[k].left == left;
+    if (left < self->run->number || count <= p2pi_doubted(node))
+        return P2P_OK;
+    if (!self->run->has_begun) {
+        set_run(self, left + 1.0, 0);
+        return P2P_OK;
+    }
+    remember(self, left);
+    return p2p_fail(P2P_EREFUSED,
+                    "node %u: it has joined run %u, but node %u reports that it had left this run for good: start it "
+                    "again for the next run",
+                    node->rank, self->run->number, node->near.peers[i]);
+}
+
+/* ---- the runs of the neighbours */
+
+static int
+precedes(p2pi_run a, p2pi_run b)
+{
+    return a.has_begun && a.number < b.number;
+}
+
+int
+p2pi_readmission_order(const p2pi_readmission *self, size_t i)
+{
+    return precedes(*self->run, self->of[i].run) - precedes(self->of[i].run, *self->run);
+}
+
+/*
+ * Each session has its own connection, and the link reads all connections in turn. The old one therefore has no bye left
+ * if nothing has arrived between two hellos.
+ */
+static int
+bye_may_follow(p2pi_readmission *self, size_t i, sighting now)
+{
+    const sighting before = self->of[i].seen;
+
+    self->of[i].seen = now;
+    if (!self->overtakes || !p2pi_takes_part(self->node, i) || self->node->edges[i].leaving)
+        return 0;
+    return now.session != before.session || now.received != before.received;
+}
+
+int
+p2pi_readmission_defers(p2pi_readmission *self, const p2pi_node_message *hello, p2pi_run run, uint64_t received)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t i = hello->from;
+    p2pi_refusal refusal = { .session = hello->header.session, .later = 1 };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+    int is_new;
+
+    if (i == P2PI_NOBODY)
+        return 0;
+    is_new = refusal.session != node->sessions[i].number;
+    if (!is_new && p2pi_takes_part(node, i))
+        return 0;
+    self->of[i].run = run;
+    if (p2pi_readmission_order(self, i) < 0)
+        snprintf(refusal.reason, sizeof refusal.reason, "it has left run %u", run.number);
+    else if (p2pi_readmission_order(self, i) > 0 || (is_new && node->run.has_begun && node->edges[i].finished)) {
+        refusal.left = node->run.number;
+        snprintf(refusal.reason, sizeof refusal.reason, "it is still in run %u, which this node has left for good",
+                 refusal.left);
+    } else if (is_new && bye_may_follow(self, i, (sighting){ refusal.session, received }))
+        snprintf(refusal.reason, sizeof refusal.reason, "an earlier start of this node still takes part in its run");
+    else {
+        self->of[i].left = 0;
+        return 0;
+    }
+    p2pi_outbox_reply(self->outbox, P2PI_REFUSE, bytes, p2pi_refusal_write(bytes, &refusal));
+    return 1;
+}

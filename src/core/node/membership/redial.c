@@ -1,0 +1,63 @@
+#include "core/node/membership/redial.h"
+
+#include <math.h>
+
+enum { PAUSE_LEAST = 2 /* seconds for a handshake */, DOUBLINGS_MAX = 2 };
+
+struct p2pi_redial {
+    const p2pi_node_state *node;
+    struct {
+        int has_answered; /* since the last tick */
+        int attempts;     /* since the last answer */
+        double since;     /* time of the last answer or attempt */
+    } of[];
+};
+
+p2pi_redial *
+p2pi_redial_new(const p2pi_node_state *node)
+{
+    return P2PI_COMPONENT(p2pi_redial, node, );
+}
+
+void
+p2pi_redial_answered(p2pi_redial *self, size_t i)
+{
+    self->of[i].has_answered = 1;
+}
+
+/* The failure detector decides on a neighbour that takes part. */
+static int
+is_wanted(const p2pi_node_state *node, size_t i)
+{
+    const p2pi_edge_state *edge = &node->edges[i];
+
+    return !p2pi_takes_part(node, i) && edge->standing != P2PI_QUARANTINED && !edge->finished;
+}
+
+/* Before the rounds, a node may have much to compute. */
+static double
+pause_of(const p2pi_node_state *node, int attempts)
+{
+    const p2pi_description *v = node->values;
+    const double timeout =
+        node->phase == P2PI_RUNNING ? v->round_timeout : fmax(v->round_timeout, v->round_timeout_most);
+
+    return ldexp(fmax(timeout, PAUSE_LEAST), attempts < DOUBLINGS_MAX ? attempts : DOUBLINGS_MAX);
+}
+
+/* The link itself tries to reach a neighbour that has sent no hello yet. */
+void
+p2pi_redial_tick(p2pi_redial *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (self->of[i].has_answered || node->sessions[i].number == 0) {
+            self->of[i].has_answered = self->of[i].attempts = 0;
+            self->of[i].since = node->now;
+        } else if (is_wanted(node, i) && node->now - self->of[i].since > pause_of(node, self->of[i].attempts)) {
+            self->of[i].attempts++;
+            self->of[i].since = node->now;
+            node->link->vt->reconnect(node->link, i);
+        }
+}

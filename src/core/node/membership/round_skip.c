@@ -1,0 +1,184 @@
+#include "core/node/membership/round_skip.h"
+
+#include "core/node/common/quorum.h"
+
+#include <math.h>
+
+/* A component that lags by more than 2 diameters + FAR rounds skips them instead of computing them. */
+enum { FAR = 8 };
+
+static const p2pi_skip no_skip = { P2PI_NEVER, P2PI_NEVER };
+
+typedef struct {
+    uint32_t target;    /* round to which the neighbour will skip */
+    uint32_t round;     /* of its last notice or heartbeat */
+    double received_at; /* time of this message */
+} skip_peer;
+
+struct p2pi_round_skip {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    p2pi_skip skip;
+    skip_peer of[];
+};
+
+p2pi_round_skip *
+p2pi_round_skip_new(const p2pi_node_state *node, p2pi_outbox *outbox)
+{
+    return P2PI_COMPONENT(p2pi_round_skip, node, .outbox = outbox, .skip = no_skip);
+}
+
+/* Returns 1 if f + 1 neighbours wait for this node at the round or later, or if f = 0. */
+static int
+is_confirmed(const p2pi_node_state *node, uint32_t to)
+{
+    size_t waiting = 0;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        waiting += node->edges[i].restore != P2PI_NEVER && node->edges[i].restore >= to;
+    return p2pi_doubted(node) == 0 || waiting > p2pi_doubted(node);
+}
+
+static void
+announce(p2pi_round_skip *self, size_t except)
+{
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    p2pi_outbox_flood(self->outbox, except, P2PI_SKIP, bytes, p2pi_skip_write(bytes, &self->skip));
+}
+
+void
+p2pi_round_skip_note(p2pi_round_skip *self, const p2pi_node_message *message)
+{
+    self->of[message->from].round = message->header.round;
+    self->of[message->from].received_at = self->node->now;
+}
+
+static int
+is_far_ahead(const p2pi_round_skip *self, size_t i)
+{
+    const p2pi_node_state *node = self->node;
+
+    return self->of[i].round > (uint64_t)node->round + FAR &&
+           node->now - self->of[i].received_at <= fmax(node->values->round_timeout, node->values->round_timeout_most);
+}
+
+int
+p2pi_round_skip_can_reach(const p2pi_round_skip *self, size_t i)
+{
+    const p2pi_node_state *node = self->node;
+    size_t ahead = 0;
+
+    if (p2pi_doubted(node) == 0 || !is_far_ahead(self, i))
+        return 1;
+    for (size_t k = 0; k < node->near.degree; k++) {
+        if (p2pi_takes_part(node, k))
+            return 1;
+        ahead += (size_t)is_far_ahead(self, k);
+    }
+    return ahead > p2pi_doubted(node);
+}
+
+int
+p2pi_round_skip_is_awaited(const p2pi_round_skip *self)
+{
+    const p2pi_node_state *node = self->node;
+    size_t waiting = 0;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        waiting += node->edges[i].restore != P2PI_NEVER && node->edges[i].restore == self->of[i].round;
+    return waiting > p2pi_doubted(node);
+}
+
+uint32_t
+p2pi_round_skip_goal(const p2pi_round_skip *self, uint32_t next)
+{
+    const p2pi_node_state *node = self->node;
+    const uint32_t span = p2pi_round_skip_is_awaited(self) ? 0 : FAR;
+    uint32_t far = P2PI_NEVER;
+    size_t near = 0;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (node->edges[i].restore - next <= span)
+            near++;
+        else if (node->edges[i].restore < far)
+            far = node->edges[i].restore;
+    return near <= p2pi_doubted(node) && is_confirmed(node, far) ? far : next;
+}
+
+int
+p2pi_round_skip_allows(const p2pi_round_skip *self, uint32_t to)
+{
+    return to <= self->node->round + FAR || is_confirmed(self->node, to);
+}
+
+void
+p2pi_round_skip_propose(p2pi_round_skip *self, uint32_t to)
+{
+    const p2pi_node_state *node = self->node;
+
+    if (self->skip.at != P2PI_NEVER || to - node->round <= 2 * node->graph.diameter + FAR || !is_confirmed(node, to))
+        return;
+    self->skip = (p2pi_skip){ node->round + node->graph.diameter, to };
+    announce(self, P2PI_NOBODY);
+}
+
+/* With f > 0, a skip is forwarded only when it is executed. Otherwise a neighbour could make this node flood the others. */
+static void
+adopt(p2pi_round_skip *self, p2pi_skip skip, size_t from)
+{
+    if (!is_confirmed(self->node, skip.to)) {
+        p2pi_quorum_ignore(self->node, from, P2PI_SKIP, "a skip from round %u to %u", skip.at, skip.to);
+        return;
+    }
+    self->skip = skip;
+    if (p2pi_doubted(self->node) == 0)
+        announce(self, from);
+}
+
+p2pi_change
+p2pi_round_skip_take(p2pi_round_skip *self, const p2pi_node_message *message)
+{
+    const uint32_t last = (uint32_t)self->node->values->rounds;
+    p2pi_skip skip;
+
+    if (p2pi_skip_read(message->payload, message->header.payload, &skip) != P2P_OK)
+        return P2PI_INVALID;
+    if (skip.to >= last)
+        return p2pi_because(P2PI_INVALID, "skip to round %u: expected less than the %u rounds of the run", skip.to,
+                            last);
+    self->of[message->from].target = skip.to;
+    if (self->node->phase == P2PI_RUNNING && skip.at >= self->node->round &&
+        (p2pi_doubted(self->node) == 0 || skip.at - self->node->round <= 2 * p2p_swarm_size(self->node->swarm)) &&
+        (skip.at < self->skip.at || (skip.at == self->skip.at && skip.to < self->skip.to)))
+        adopt(self, skip, message->from);
+    return P2PI_NO_CHANGE;
+}
+
+void
+p2pi_round_skip_repeat(p2pi_round_skip *self, size_t i)
+{
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    if (self->skip.at != P2PI_NEVER)
+        p2pi_outbox_control(self->outbox, i, P2PI_SKIP, self->node->round, bytes,
+                            p2pi_skip_write(bytes, &self->skip));
+}
+
+uint32_t
+p2pi_round_skip_round(p2pi_round_skip *self)
+{
+    const p2pi_skip skip = self->skip;
+
+    if (skip.at == self->node->round && p2pi_doubted(self->node) > 0)
+        announce(self, P2PI_NOBODY);
+    if (skip.at <= self->node->round)
+        self->skip = no_skip;
+    return skip.at == self->node->round ? skip.to : self->node->round;
+}
+
+uint32_t
+p2pi_round_skip_target(const p2pi_round_skip *self, size_t i)
+{
+    return self->of[i].target;
+}

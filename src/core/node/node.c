@@ -1,0 +1,236 @@
+/* Makes and destroys one node of a swarm of processes. */
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "core/node/failed_start.h"
+#include "core/node/run_count.h"
+#include "core/node/stepping.h"
+#include "core/swarm/description.h"
+#include "core/transport/endpoint.h"
+#include "core/transport/zmq/zmq_link.h"
+
+#include <p2popt/unstable/node_details.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <pthread.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* With security none, the node neither listens to other machines nor connects to them. */
+static p2p_status
+check_local(const p2p_swarm *swarm, size_t rank, const char *endpoint)
+{
+    if (swarm->values.security != P2PI_SECURITY_NONE || p2pi_endpoint_is_local(endpoint))
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "node %zu: %s is open to other machines and security is none; use curve, or insecure",
+                    rank, endpoint);
+}
+
+static p2p_status
+check_keys(const p2p_node_config *config)
+{
+    const char *key = p2p_swarm_public_key(config->swarm, config->rank);
+    const p2p_status st = p2pi_swarm_check_key_pair(config->swarm, config->identity != NULL);
+
+    if (st != P2P_OK)
+        return p2pi_fail_context(st, "node %zu", config->rank);
+    if (config->identity == NULL)
+        return P2P_OK;
+    if (key == NULL)
+        return p2p_fail(P2P_EINVAL, "node %zu: the swarm description has no key for it", config->rank);
+    if (strncmp(key, config->identity->public_key, sizeof config->identity->public_key) != 0)
+        return p2p_fail(P2P_EREFUSED, "node %zu: the key pair is of %.40s, the swarm description has %s",
+                        config->rank, config->identity->public_key, key);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_node_check_link(const p2p_node_config *config)
+{
+    p2p_neighbourhood near = p2p_topology_at(config->swarm->layout->topology, config->rank);
+    const char *own = p2p_swarm_endpoint(config->swarm, config->rank);
+    const char *listen = config->listen ? config->listen : own;
+    p2p_status st;
+
+    for (size_t i = 0; i < near.degree; i++)
+        if (p2p_swarm_endpoint(config->swarm, near.peers[i]) == NULL)
+            return p2p_fail(P2P_EINVAL, "node %u has no endpoint", near.peers[i]);
+    if (listen == NULL)
+        return p2p_fail(P2P_EINVAL, "node %zu has no endpoint", config->rank);
+    if (!p2pi_endpoint_is(listen) && !p2pi_endpoint_is_outbound(listen))
+        return p2p_fail(P2P_EINVAL, "node %zu: `listen` \"%.80s\": expected " P2PI_ENDPOINT_FORM, config->rank,
+                        listen);
+    st = check_local(config->swarm, config->rank, listen);
+    for (size_t i = 0; i < near.degree && st == P2P_OK; i++)
+        st = check_local(config->swarm, near.peers[i], p2p_swarm_endpoint(config->swarm, near.peers[i]));
+    return st == P2P_OK ? check_keys(config) : st;
+}
+
+/* Without own tables, invalid settings are those of the description, and each node finds them itself. */
+static int
+is_local_failure(const p2p_swarm *swarm, p2p_status status)
+{
+    return (swarm->values.shard.traits & P2P_SPEC_OWN_TABLES) || (status != P2P_EINVAL && status != P2P_ENOTSUP);
+}
+
+p2p_status
+p2pi_node_withdraw(const p2p_node_config *config, p2p_status status, p2pi_cause cause)
+{
+    char error[1024];
+
+    snprintf(error, sizeof error, "%s", p2p_last_error());
+    if (p2pi_swarm_layout(config->swarm) == P2P_OK && config->rank < p2p_swarm_size(config->swarm) &&
+        is_local_failure(config->swarm, status) && p2pi_node_check_link(config) == P2P_OK)
+        p2pi_failed_start_announce(config, cause != P2PI_NO_CAUSE ? cause : p2pi_cause_of(status));
+    return p2p_fail(status, "%s", error);
+}
+
+static p2p_status
+open_link(p2p_node *self, const p2p_node_config *config)
+{
+    p2p_status st = p2pi_node_check_link(config);
+    p2pi_cause cause;
+
+    if (st != P2P_OK)
+        return st;
+    if ((st = p2pi_machine_guard(self->driver.machine, config, &cause)) != P2P_OK)
+        return p2pi_node_withdraw(config, st, cause);
+    st = p2pi_drive_open(&self->driver, config, NULL);
+    return st == P2P_OK ? st : p2pi_fail_context(st, "node %zu", config->rank);
+}
+
+static p2p_status
+make_machine(p2p_node *self, p2p_node_config config, int has_sockets)
+{
+    p2pi_machine_setup setup = { .session = 1 + randombytes_uniform(UINT32_MAX),
+                                 .finished_runs = self->finished_runs,
+                                 .separate = 1,
+                                 .is_site = has_sockets,
+                                 .overtakes = has_sockets };
+    p2p_status st;
+
+    if (config.own != NULL && config.problem != NULL)
+        return p2p_fail(P2P_EINVAL, "node: config.own and config.problem are both set: expected one of them");
+    if (config.own != NULL) {
+        if ((st = p2pi_own_loop_init(&self->own, config.own)) != P2P_OK)
+            return st;
+        config.problem = self->own.problem;
+        setup.start = self->own.point;
+        setup.common_kept = self->own.common_kept;
+        setup.gradient = self->own.g;
+    }
+    if ((st = p2pi_machine_new(&self->driver.machine, &config, setup)) != P2P_OK)
+        return st;
+    self->driver.point = self->own.point;
+    self->snapshot.x = p2pi_machine_solution(self->driver.machine);
+    return p2pi_machine_rehearse(self->driver.machine, &self->driver.limits);
+}
+
+static p2p_status
+set_up(p2p_node *self, const p2p_node_config *config, p2pi_sim *network, uint32_t *finished_runs)
+{
+    p2p_status st;
+
+    *self = (p2p_node){ .swarm = config->swarm,
+                        .rank = config->rank,
+                        .finished_runs = finished_runs,
+                        .news.fd = -1,
+                        .snapshot.lock = PTHREAD_MUTEX_INITIALIZER,
+                        .driver = { .stop = &self->stop, .leave = &self->leave } };
+    if ((st = p2pi_turns_new(&self->turns)) != P2P_OK ||
+        (st = make_machine(self, *config, network == NULL)) != P2P_OK ||
+        (st = p2pi_machine_health_record(self->driver.machine)) != P2P_OK)
+        return network == NULL ? p2pi_node_withdraw(config, st, P2PI_NO_CAUSE) : st;
+    if (network != NULL)
+        return p2pi_drive_join(&self->driver, config, network);
+    if ((st = open_link(self, config)) != P2P_OK)
+        return st;
+    return config->background ? p2pi_stepping_background(self) : P2P_OK;
+}
+
+p2p_status
+p2pi_node_new(p2p_node **out, const p2p_node_config *config, p2pi_sim *network, uint32_t *finished_runs)
+{
+    p2p_node *self = malloc(sizeof *self);
+    p2p_status st;
+
+    if (self == NULL)
+        return p2pi_fail_memory("node", sizeof *self);
+    if ((st = set_up(self, config, network, finished_runs)) != P2P_OK)
+        p2p_node_destroy(&self);
+    *out = self;
+    return st;
+}
+
+p2p_status
+p2p_node_new(p2p_node **out, const p2p_node_config *given)
+{
+    P2PI_NO_CANCEL;
+    p2p_node_config config;
+    p2p_status st;
+
+    if (out == NULL)
+        return p2pi_fail_null(__func__);
+    *out = NULL;
+    st = p2pi_config_take(&config, given);
+    return st == P2P_OK ? p2pi_node_new(out, &config, NULL, p2pi_run_count(config.swarm, config.rank)) : st;
+}
+
+void
+p2p_node_withdraw(const p2p_node_config *given, p2p_status status)
+{
+    P2PI_NO_CANCEL;
+    p2p_node_config config;
+
+    if (p2pi_config_take(&config, given) == P2P_OK)
+        p2pi_node_withdraw(&config, status, P2PI_NO_CAUSE);
+}
+
+p2p_status
+p2p_node_open(p2p_node **out, const char *swarm_file, const char *key_file, p2p_vec x)
+{
+    P2PI_NO_CANCEL;
+    const p2p_own_loop own = { .size = sizeof own, .x = x };
+    p2p_identity identity;
+    p2p_node_config config = { .size = sizeof config, .identity = &identity, .own = &own, .background = 1 };
+    p2p_status st;
+
+    if (out == NULL)
+        return p2pi_fail_null(__func__);
+    *out = NULL;
+    if ((st = p2p_swarm_read(&config.swarm, swarm_file)) == P2P_OK &&
+        (st = p2p_identity_read(&identity, key_file)) == P2P_OK &&
+        (st = p2pi_swarm_check_key_pair(config.swarm, 1)) == P2P_OK &&
+        (st = p2p_swarm_rank_of(config.swarm, identity.public_key, &config.rank)) == P2P_OK &&
+        (st = p2p_node_new(out, &config)) == P2P_OK)
+        (*out)->own_swarm = config.swarm;
+    else
+        p2p_swarm_destroy(&config.swarm);
+    p2p_identity_clear(&identity);
+    return st;
+}
+
+void
+p2p_node_destroy(p2p_node **node)
+{
+    P2PI_NO_CANCEL;
+    p2p_node *self = node != NULL ? *node : NULL;
+
+    if (self == NULL || (self->turns != NULL && p2pi_turn_is_mine(self->turns)))
+        return;
+    p2pi_turns_destroy(&self->turns);
+    if (self->driver.link != NULL || self->listed != NULL)
+        p2pi_drive_abandon(&self->driver, P2PI_FINAL_IN_PROCESS);
+    if (self->listed != NULL) {
+        p2pi_sim_detach(self->driver.simulated.network, self->driver.simulated.rank);
+        *self->listed = NULL;
+    }
+    p2pi_machine_destroy(&self->driver.machine);
+    p2pi_zmq_close(&self->driver.link);
+    p2pi_own_loop_clear(&self->own);
+    p2p_swarm_destroy(&self->own_swarm);
+    p2pi_os_event_close(&self->news);
+    free(self->snapshot.copy);
+    free(self);
+    *node = NULL;
+}

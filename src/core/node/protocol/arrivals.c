@@ -1,0 +1,240 @@
+/* Dispatches the events of the link: received messages, and connections to neighbours that come up or fail. */
+#include "core/node/protocol/changes.h"
+#include "core/node/protocol/holding.h"
+#include "core/node/protocol/message_kinds.h"
+#include "core/node/protocol/starting.h"
+#include "core/wire/bundle.h"
+#include "core/wire/short_header.h"
+
+/* ---- packets */
+
+static p2p_status
+read_header(uint32_t sender, const p2pi_packet *packet, p2pi_header *h)
+{
+    if (p2pi_any_header_read(h, packet->bytes, packet->len) != P2P_OK)
+        return P2P_EPROTO;
+    if (sender != P2PI_SENDER_UNKNOWN && h->sender != sender)
+        return p2p_fail(P2P_EPROTO, "it claims to be node %u", h->sender);
+    return P2P_OK;
+}
+
+/* Sets message->from to the neighbour that is responsible for an invalid packet. */
+static p2pi_change
+blame(p2pi_machine *self, uint32_t sender, p2pi_node_message *message)
+{
+    message->from = p2pi_quarantine_blame(self->quarantine, sender);
+    return message->from != P2PI_NOBODY ? P2PI_INVALID : P2PI_NO_CHANGE;
+}
+
+/* A short header has no fingerprint. */
+static int
+is_foreign(const p2pi_node_state *node, const p2pi_node_message *message)
+{
+    return !p2pi_header_is_short(message->packet->bytes, message->packet->len) &&
+           message->header.fingerprint != node->fingerprint;
+}
+
+static p2pi_change
+check_sender(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, p2pi_sender_rule rule)
+{
+    const p2pi_header *h = &message->header;
+
+    if (rule >= P2PI_FROM_NEIGHBOUR && message->from == P2PI_NOBODY) {
+        p2p_fail(P2P_EPROTO, "%s from a node that is not a neighbour", p2pi_kind_name(h->kind));
+        return blame(self, h->sender, message);
+    }
+    if (rule < P2PI_FROM_SWARM || !is_foreign(&self->node, message))
+        return P2PI_ACCEPTED;
+    /* Before its hello, a neighbour may still end an earlier run with other settings. */
+    if (!self->node.sessions[message->from].greeted)
+        return P2PI_UNNEEDED;
+    p2p_fail(P2P_EPROTO, "%s with the fingerprint of another swarm", p2pi_kind_name(h->kind));
+    return blame(self, sender, message);
+}
+
+/* A message of the current session shows that the neighbour is alive. */
+static p2pi_change
+check_session(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_node_state *node = &self->node;
+    const size_t i = message->from;
+    const int drops_edge = message->header.kind == P2PI_DROPPED;
+
+    if (!p2pi_inbox_complete(self->inbox, message))
+        return message->header.kind == P2PI_DATA ? P2PI_UNNEEDED : P2PI_NO_CHANGE;
+    if (message->header.session != node->sessions[i].number) {
+        /* A delayed hello can replace the live session by an old one. Only a new handshake restores the edge. */
+        if (drops_edge && node->phase == P2PI_RUNNING && node->edges[i].standing == P2PI_ABSENT)
+            p2pi_handshake_greet_again(self->handshake, i);
+        return P2PI_NO_CHANGE;
+    }
+    /* A neighbour that has dropped the edge must time out, even if its notices count as outdated. */
+    if (!drops_edge || !p2pi_takes_part(node, i))
+        p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_MESSAGE);
+    if (!drops_edge)
+        p2pi_redial_answered(self->redial, i);
+    return P2PI_ACCEPTED;
+}
+
+/* A component that keeps a control message finds its payload after a full header. Returns 0 without memory. */
+static int
+expand(const p2pi_node_state *node, p2pi_node_message *message)
+{
+    p2pi_packet *full;
+
+    if (message->header.kind == P2PI_DATA || !p2pi_header_is_short(message->packet->bytes, message->packet->len))
+        return 1;
+    if ((full = node->link->vt->packet(node->link, P2PI_HEADER_BYTES + message->header.payload)) == NULL)
+        return 0;
+    message->header.fingerprint = node->fingerprint;
+    p2pi_header_write(&message->header, full->bytes);
+    message->payload = memcpy(full->bytes + P2PI_HEADER_BYTES, message->payload, message->header.payload);
+    p2pi_packet_release(node, &message->packet);
+    message->packet = full;
+    return 1;
+}
+
+static p2pi_change
+dispatch(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, const p2pi_kind_rules *rules)
+{
+    p2pi_change change = check_sender(self, sender, message, rules->sender);
+
+    if (change == P2PI_ACCEPTED && message->from != P2PI_NOBODY)
+        change = p2pi_quarantine_admit(self->quarantine, message->from, rules->limit);
+    if (change == P2PI_ACCEPTED && rules->sender == P2PI_FROM_SESSION)
+        change = check_session(self, message);
+    if (change != P2PI_ACCEPTED)
+        return change;
+    if (!(rules->phases >> self->node.phase & 1))
+        return rules->limit == P2PI_UNLIMITED ? P2PI_UNNEEDED : P2PI_NO_CHANGE; /* the others have been counted */
+    return expand(&self->node, message) ? rules->take(self, message) : P2PI_NO_CHANGE;
+}
+
+static void
+count_frame(p2pi_machine *self, size_t i, size_t frame)
+{
+    if (frame != SIZE_MAX)
+        p2pi_quarantine_count_bytes(self->quarantine, i, frame);
+}
+
+/* Returns the change for message->from. */
+static p2pi_change
+receive(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, size_t frame)
+{
+    const p2pi_packet *packet = message->packet;
+    const p2pi_kind_rules *rules;
+
+    if (read_header(sender, packet, &message->header) != P2P_OK) {
+        count_frame(self, P2PI_NOBODY, frame);
+        return blame(self, sender, message);
+    }
+    rules = &p2pi_message_kinds[message->header.kind];
+    message->payload = packet->bytes + packet->len - message->header.payload;
+    message->from = p2pi_neighbour_of(&self->node, message->header.sender);
+    count_frame(self, rules->sender != P2PI_FROM_ANYONE ? message->from : P2PI_NOBODY, frame);
+    return dispatch(self, sender, message, rules);
+}
+
+/* Process one message, and release its packet. frame: bytes of its bundle; SIZE_MAX: they were counted already. */
+static void
+take_message(p2pi_machine *self, uint32_t sender, p2pi_packet *packet, size_t frame)
+{
+    p2pi_node_message message;
+
+    message.packet = packet;
+    if (packet != NULL && self->node.phase != P2PI_ENDED) {
+        const p2pi_change change = receive(self, sender, &message, frame);
+
+        p2pi_changes_apply(self, message.from, change);
+    }
+    p2pi_packet_release(&self->node, &message.packet);
+}
+
+/* Without memory, the message is lost. */
+static p2pi_packet *
+copy_of(const p2pi_node_state *node, p2pi_bundled message)
+{
+    p2pi_packet *packet = node->link->vt->packet(node->link, message.len);
+
+    if (packet != NULL)
+        memcpy(packet->bytes, message.bytes, message.len);
+    return packet;
+}
+
+/* sender is the rank that the link has authenticated. */
+static void
+arrived(void *user, uint32_t sender, p2pi_packet *packet)
+{
+    p2pi_machine *self = user;
+    p2pi_reader bundle = p2pi_reader_of(packet->bytes, packet->len);
+    const p2pi_bundled first = p2pi_bundle_next(&bundle);
+
+    if (first.len == packet->len) {
+        take_message(self, sender, packet, packet->len);
+        return;
+    }
+    take_message(self, sender, copy_of(&self->node, first), packet->len);
+    while (p2pi_reader_left(&bundle) > 0)
+        take_message(self, sender, copy_of(&self->node, p2pi_bundle_next(&bundle)), SIZE_MAX);
+    p2pi_packet_release(&self->node, &packet);
+}
+
+/* ---- connections */
+
+static void
+replace(p2pi_machine *self, size_t i)
+{
+    p2pi_members_greeted(self->members, i, 1);
+    p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, "it has a new key in the swarm description"));
+    p2pi_members_set(self->members, i, P2PI_ABSENT);
+    p2pi_quarantine_pardon(self->quarantine, i);
+}
+
+static void
+changed(void *user, size_t i, p2pi_link_event event)
+{
+    p2pi_machine *self = user;
+
+    if (self->node.phase == P2PI_ENDED || self->node.phase == P2PI_WITHDRAWING)
+        return;
+    p2pi_handshake_connection(self->handshake, i, event);
+    if (event == P2PI_LINK_UP || event == P2PI_LINK_DOWN)
+        p2pi_failure_detector_note(self->failure_detector, i,
+                                   event == P2PI_LINK_UP ? P2PI_SIGN_CONNECTED : P2PI_SIGN_DISCONNECTED);
+    else if (event == P2PI_LINK_REFUSED)
+        p2pi_starting_refused(self, i, 0, "its swarm description does not have this node's key");
+    else if (event == P2PI_LINK_NO_HANDSHAKE)
+        p2pi_members_explain_failure(
+            self->members, i, "its endpoint accepts connections, but they end before the handshake is complete");
+    else if (event == P2PI_LINK_REMOVED) {
+        p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, "its key was removed from the swarm description"));
+        p2pi_holding_end(self, i);
+    } else
+        replace(self, i);
+}
+
+static void
+noticed(void *user, const char *line)
+{
+    p2pi_health_record_refusal(((p2pi_machine *)user)->health_record, P2PI_SENDER_UNKNOWN, line);
+}
+
+/* All edges fail with their relay, and one line says so. */
+static void
+hindered(void *user, size_t i, const char *why)
+{
+    p2pi_machine *self = user;
+    int is_known = self->node.phase == P2PI_ENDED;
+
+    for (size_t k = 0; k < self->node.near.degree; k++)
+        is_known = is_known || strncmp(self->node.edges[k].why, why, P2PI_WHY - 1) == 0;
+    if (!is_known)
+        p2pi_node_log(&self->node, 1, "%s; the node tries again", why);
+    p2pi_members_explain_failure(self->members, i, why);
+}
+
+p2pi_link_client
+p2pi_machine_client(p2pi_machine *self)
+{
+    return (p2pi_link_client){ self, arrived, changed, noticed, hindered, p2pi_is_encrypted(&self->node) };
+}

@@ -1,0 +1,263 @@
+/* Makes and destroys the components of a node, and connects them with the driver. */
+#include "core/attack/attack_filter.h"
+#include "core/base/fail.h"
+#include "core/base/sized.h"
+#include "core/node/membership/fingerprint.h"
+#include "core/node/protocol/engine_setup.h"
+#include "core/node/protocol/estimating.h"
+#include "core/node/protocol/recording.h"
+#include "core/problem/problems.h"
+#include "core/swarm/round_limit.h"
+#include "core/swarm/thread_count.h"
+
+#include <math.h>
+#include <p2popt/local.h>
+#include <stdlib.h>
+
+static p2p_status
+take_filter(p2pi_machine *self, const p2p_node_config *config)
+{
+    const p2pi_node_state *node = &self->node;
+    p2p_filter *filter = &self->given.filter;
+    p2p_status st;
+
+    if (config->filter != NULL && config->byzantine != NULL)
+        return p2p_fail(P2P_EINVAL, "node: filter and byzantine \"%s\": expected one of them", config->byzantine);
+    if (config->filter != NULL)
+        return p2pi_sized_read("p2p_filter", config->filter, P2PI_SIZE_WITH(p2p_filter, change), filter,
+                               sizeof *filter);
+    if (config->byzantine == NULL)
+        return P2P_OK;
+    if ((st = p2pi_role_new(&self->given.role, config->byzantine, p2p_swarm_size(node->swarm), node->rank)) != P2P_OK)
+        return st;
+    st = p2pi_role_make_filter(self->given.role, node->layout->topology, (uint64_t)node->values->seed);
+    self->given.attack = p2pi_role_attack(self->given.role);
+    self->given.role->board = self->setup.board;
+    *filter = self->given.role->filter;
+    return st;
+}
+
+/* A Byzantine node could forge a roster. */
+static int
+needs_roster(const p2pi_machine *self)
+{
+    return p2pi_quorum_allows_late(&self->node) && self->node.tolerated == 0;
+}
+
+static int
+flips_labels(const p2pi_machine *self)
+{
+    return self->given.attack != NULL && p2pi_attack_tactic(self->given.attack) == P2PI_TACTIC_DATA;
+}
+
+static p2p_status
+make_provider(p2pi_machine *self, const p2p_node_config *config)
+{
+    p2pi_node_state *node = &self->node;
+
+    if ((self->outbox = p2pi_outbox_new(node)) == NULL)
+        return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
+    return p2pi_provider_new(&self->provider, config,
+                             (p2pi_provider_setup){ .node = node,
+                                                    .outbox = self->outbox,
+                                                    .is_site = self->setup.is_site,
+                                                    .role = self->given.role,
+                                                    .flips_labels = flips_labels(self),
+                                                    .dim = &node->dim });
+}
+
+static p2p_status
+make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_settings *settings)
+{
+    p2pi_node_state *node = &self->node;
+    p2pi_outbox *outbox = self->outbox;
+    p2p_status st;
+
+    node->fingerprint = settings->fingerprint;
+    self->given.run_id = settings->run_id;
+    p2pi_termination_start(&self->termination);
+    node->ignored = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *node->ignored);
+    if (node->ignored == NULL || (self->inbox = p2pi_inbox_new(node)) == NULL ||
+        (self->failure_detector = p2pi_failure_detector_new(node)) == NULL ||
+        (self->redial = p2pi_redial_new(node)) == NULL || (self->quarantine = p2pi_quarantine_new(node)) == NULL ||
+
+        (self->members = p2pi_members_new(node, outbox, &node->edges)) == NULL ||
+        (self->link_state = p2pi_link_state_new(node, outbox, &node->graph)) == NULL ||
+        (self->notices = p2pi_notices_new(node, outbox, p2pi_link_state_absences(self->link_state),
+                                          p2pi_link_state_broken(self->link_state))) == NULL ||
+        (self->readmission = p2pi_readmission_new(node, outbox, self->setup.finished_runs, self->setup.overtakes)) ==
+            NULL ||
+        (self->round_skip = p2pi_round_skip_new(node, outbox)) == NULL ||
+        (self->wait_clock = p2pi_wait_clock_new(node)) == NULL ||
+        (self->patience = p2pi_patience_new(node)) == NULL ||
+        (self->health_record = p2pi_health_record_new(node, outbox, config, &self->provider->problem,
+                                                      &self->provider->validation)) == NULL ||
+        (self->handshake = p2pi_handshake_new(node, outbox, &settings->hello, self->provider->marks.columns)) ==
+            NULL ||
+        (node->tolerated > 0 && (self->stalls = p2pi_stalls_new(node)) == NULL) ||
+        (self->model_transfer = p2pi_model_transfer_new(node, outbox, self->setup.common_kept)) == NULL ||
+        (needs_roster(self) && (self->roster = p2pi_roster_new(node, outbox, &node->roster)) == NULL) ||
+        (self->start_values = p2pi_start_values_new(node, outbox)) == NULL)
+        return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
+    if (self->given.attack != NULL)
+        p2pi_outbox_use_full_headers(outbox);
+    st = p2pi_checkpoints_open(&self->checkpoints, node, config, settings->run_id);
+    return st == P2P_OK ? p2pi_provider_resume(self->provider, self->checkpoints) : st;
+}
+
+/* Other nodes may use the description at the same time, so this node changes a copy. */
+static p2p_status
+take_defaults(p2pi_machine *self, const p2p_problem *problem)
+{
+    p2pi_node_state *node = &self->node;
+    p2pi_description *values;
+
+    if (node->values->rounds != P2P_AUTO_INT && p2p_local_table(problem) == NULL)
+        return P2P_OK;
+    if ((values = p2pi_arena_take(node->arena, sizeof *values)) == NULL)
+        return P2P_ENOMEM;
+    *values = *node->values;
+    node->values = self->rule.values = values;
+    if (values->rounds == P2P_AUTO_INT)
+        values->rounds = P2PI_USUAL_ROUNDS;
+    if (p2p_local_table(problem) == NULL || p2pi_swarm_is_given(node->swarm, "method"))
+        return P2P_OK;
+    values->compresses_by_itself = 0;
+    return p2p_spec_parse("method", "admm", &values->method);
+}
+
+static p2p_status
+assemble(p2pi_machine *self, const p2p_node_config *config)
+{
+    p2pi_settings settings;
+    p2p_status st;
+
+    self->node = (p2pi_node_state){ .swarm = config->swarm,
+                                    .values = &config->swarm->values,
+                                    .start = config->start,
+                                    .layout = config->swarm->layout,
+                                    .near = p2p_topology_at(config->swarm->layout->topology, config->rank),
+                                    .rank = (uint32_t)config->rank,
+                                    .session = self->setup.session,
+                                    .type = (p2p_dtype)config->swarm->values.dtype,
+                                    .patient = !isinf(config->swarm->values.patience_seconds),
+                                    .mean_weight = 1,
+                                    .on_log = config->on_log,
+                                    .user = config->user };
+    self->join_from = P2PI_NOBODY;
+    self->run.began = self->end.requested_at = NAN;
+    if ((st = p2pi_arena_new(&self->node.arena)) != P2P_OK || (st = take_defaults(self, config->problem)) != P2P_OK ||
+        (st = p2pi_swarm_tolerance(config->swarm, &self->node.tolerated)) != P2P_OK ||
+        (st = p2pi_shortage_init(&self->shortage, &self->node)) != P2P_OK ||
+        (st = take_filter(self, config)) != P2P_OK || (st = make_provider(self, config)) != P2P_OK ||
+        (st = p2pi_fingerprint_take(&settings, &self->node, self->provider->problem, &self->provider->marks, 0)) !=
+            P2P_OK)
+        return st;
+    return make_components(self, config, &settings);
+}
+
+p2p_status
+p2pi_machine_new(p2pi_machine **out, const p2p_node_config *config, p2pi_machine_setup setup)
+{
+    p2p_status st;
+
+    *out = NULL;
+    if ((st = p2pi_swarm_layout(config->swarm)) != P2P_OK)
+        return st;
+    if (config->rank >= p2p_swarm_size(config->swarm))
+        return p2p_fail(P2P_EINVAL, "rank %zu: expected 0 to %zu", config->rank, p2p_swarm_size(config->swarm) - 1);
+    if ((*out = calloc(1, sizeof **out)) == NULL)
+        return p2pi_fail_memory("node", sizeof **out);
+    (*out)->setup = setup;
+    (*out)->given.threads = p2pi_swarm_threads(config->swarm, config->rank, config->threads);
+    if ((st = assemble(*out, config)) != P2P_OK)
+        p2pi_machine_destroy(out);
+    return st;
+}
+
+void
+p2pi_machine_destroy(p2pi_machine **out)
+{
+    p2pi_machine *self = *out;
+
+    if (self == NULL)
+        return;
+    p2pi_engine_destroy(&self->engine);
+    p2pi_outbox_free(self->outbox);
+    p2pi_inbox_free(self->inbox);
+    p2pi_link_state_free(self->link_state);
+    free(self->checked.list);
+    free(self->complete.list);
+    p2pi_start_values_free(self->start_values);
+    p2pi_model_transfer_free(self->model_transfer);
+    p2pi_optimality_clear(self->optimality);
+    p2pi_model_sync_clear(self->model_sync);
+    p2pi_means_free(self->means);
+    p2pi_estimator_destroy(&self->estimate.running);
+    p2pi_provider_free(self->provider);
+    p2pi_role_destroy(&self->given.role);
+    p2pi_hostile_link_clear(&self->given.hostile);
+    p2pi_arena_destroy(&self->node.arena);
+    free(self->end.message);
+    free(self);
+    *out = NULL;
+}
+
+/* ---- before the start */
+
+p2p_status
+p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits)
+{
+    p2p_status st;
+
+    *limits = (p2pi_link_limits){ P2PI_OPEN_LONGEST, P2PI_OPEN_BURST, 1 };
+    if (self->provider->problem == NULL)
+        return P2P_OK;
+    if ((st = p2pi_estimating_rehearse(self)) == P2P_OK)
+        *limits = (p2pi_link_limits){ p2pi_machine_longest(self), p2pi_engine_traits_of(self->engine)->messages, 0 };
+    p2pi_engine_setup_discard(self);
+    return st;
+}
+
+p2p_status
+p2pi_machine_guard(p2pi_machine *self, const p2p_node_config *config, p2pi_cause *cause)
+{
+    const p2p_status st = p2pi_provider_guard(self->provider, config);
+
+    *cause = self->provider->cause;
+    return st;
+}
+
+void
+p2pi_machine_attach(p2pi_machine *self, p2pi_link *link)
+{
+    if (self->given.attack != NULL)
+        link =
+            p2pi_hostile_link_wrap(&self->given.hostile, link, self->given.role, (uint32_t)self->node.values->rounds);
+    self->node.link = link;
+}
+
+p2p_status
+p2pi_machine_health_record(p2pi_machine *self)
+{
+    self->gauges = p2pi_health_record_attach(self->health_record);
+    p2pi_recording_health(self);
+    return self->gauges != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+/* ---- at any time */
+
+p2p_view
+p2pi_machine_solution(const p2pi_machine *self)
+{
+    const p2p_local_vt *local = p2p_local_table(self->provider->problem);
+    const p2p_view none = { NULL, local != NULL ? local->dim : self->node.dim, self->node.type };
+
+    return isnan(self->run.began) ? none : p2pi_recording_point(self);
+}
+
+const p2p_data *
+p2pi_machine_data(const p2pi_machine *self)
+{
+    return self->provider->data;
+}

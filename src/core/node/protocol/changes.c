@@ -1,0 +1,141 @@
+#include "core/node/protocol/changes.h"
+
+#include "core/node/protocol/ending.h"
+#include "core/node/protocol/holding.h"
+
+#include <stdio.h>
+
+void
+p2pi_changes_weights(p2pi_machine *self)
+{
+    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+
+    if (self->node.phase == P2PI_RUNNING)
+        p2pi_engine_weigh_regulariser(self->engine, p2pi_weights_in_reach(&self->provider->weights, &self->node,
+                                                                          self->provider->problem, absences,
+                                                                          &self->node.mean_weight));
+}
+
+void
+p2pi_changes_graph(p2pi_machine *self)
+{
+    if (self->node.phase == P2PI_RUNNING)
+        p2pi_engine_changed(self->engine, self->node.graph.down > 0);
+    self->edges_changed = 1;
+    p2pi_changes_weights(self);
+    p2pi_notices_review(self->notices);
+}
+
+void
+p2pi_changes_edge_up(p2pi_machine *self, size_t i)
+{
+    p2pi_members_restore(self->members, i);
+    p2pi_link_state_spread(self->link_state, i, 1);
+    p2pi_changes_graph(self);
+}
+
+static void
+drop(p2pi_machine *self, size_t i, int notify, const char *why)
+{
+    p2pi_inbox_forget(self->inbox, i, 0);
+    if (!p2pi_members_drop(self->members, i, notify, why))
+        return;
+    p2pi_engine_drop(self->engine, i);
+    p2pi_link_state_spread(self->link_state, i, 0);
+    p2pi_changes_graph(self);
+}
+
+static void
+suspend(p2pi_machine *self, size_t i, const char *why)
+{
+    p2pi_members_explain(self->members, i, why);
+    p2pi_members_set(self->members, i, P2PI_QUARANTINED);
+}
+
+static void
+fail_edge(p2pi_machine *self, size_t i, int notify, const char *why)
+{
+    const int counts = p2pi_takes_part(&self->node, i) && !self->node.edges[i].leaving;
+
+    drop(self, i, notify, why);
+    if (counts && p2pi_quarantine_edge_failed(self->quarantine, i))
+        suspend(self, i, "it is quarantined: its link has failed again and again");
+}
+
+void
+p2pi_changes_stalled(p2pi_machine *self, size_t i)
+{
+    fail_edge(self, i, 1, p2p_last_error());
+    if (self->node.edges[i].standing == P2PI_ABSENT && p2pi_stalls_dropped(self->stalls, i) &&
+        p2pi_quarantine_stalled(self->quarantine, i))
+        suspend(self, i, "it is quarantined: it holds up the rounds again and again");
+}
+
+void
+p2pi_changes_release(p2pi_machine *self)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_quarantine_is_over(self->quarantine, i)) {
+            p2pi_members_explain(self->members, i, "its quarantine has ended");
+            p2pi_members_set(self->members, i, P2PI_ABSENT);
+        }
+}
+
+static void
+expel(p2pi_machine *self, size_t i)
+{
+    char why[P2PI_WHY];
+
+    snprintf(why, sizeof why, "it is quarantined: %s", p2p_last_error());
+    p2pi_quarantine_expel(self->quarantine, i);
+    drop(self, i, 1, why);
+    p2pi_holding_end(self, i);
+    suspend(self, i, why);
+}
+
+p2pi_change
+p2pi_changes_apply(p2pi_machine *self, size_t i, p2pi_change change)
+{
+    p2pi_change effect = change;
+
+    if (effect == P2PI_UNNEEDED)
+        effect = p2pi_quarantine_unneeded(self->quarantine, i);
+    if (effect == P2PI_INVALID)
+        effect = p2pi_quarantine_strike(self->quarantine, i);
+    if (effect == P2PI_EXPELLED)
+        expel(self, i);
+    else if (effect == P2PI_UNREACHABLE)
+        p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_UNREACHABLE);
+    else if (effect == P2PI_LOST || effect == P2PI_CLOSED)
+        fail_edge(self, i, effect == P2PI_LOST, p2p_last_error());
+    else if (effect == P2PI_POSTPONED)
+        drop(self, i, 1, p2p_last_error());
+    return change;
+}
+
+/* Programs leave when their data end. The one with the most data finishes its loop alone. */
+static int
+is_last_program(const p2pi_machine *self)
+{
+    return p2pi_has_own_loop(self) && !self->run.needs_root && p2pi_members_all_left(self->members);
+}
+
+/* A Byzantine node does not wait for other Byzantine nodes. A node that has sent no vector is about to join. */
+int
+p2pi_changes_alone(p2pi_machine *self)
+{
+    const unsigned char *ignored = self->given.attack != NULL ? self->given.role->is_byzantine : NULL;
+
+    if (p2pi_members_live(self->members) > 0 || self->node.near.degree == 0)
+        return 0;
+    if (p2pi_ending_requested(self) != P2P_END_NONE) {
+        p2pi_ending_finish(self, p2pi_ending_requested(self));
+        return 1;
+    }
+    if (is_last_program(self) && !p2pi_members_sits_out(self->members))
+        return 0;
+    p2pi_changes_release(self);
+    p2pi_ending_ok(self, p2pi_members_pause(self->members, p2pi_holding_seconds(self), ignored,
+                                            p2pi_outbox_totals(self->outbox).sequence > 0));
+    return 1;
+}

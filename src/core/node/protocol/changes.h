@@ -1,0 +1,22 @@
+/* Passes the change that one component has found on to the other components. */
+#ifndef P2PI_CHANGES_H
+#define P2PI_CHANGES_H
+
+#include "core/node/protocol/components.h"
+
+/** Count a message against a neighbour, and drop or quarantine the neighbour if necessary. Returns `change`. */
+p2pi_change p2pi_changes_apply(p2pi_machine *self, size_t i, p2pi_change change);
+/** The edge to a neighbour is restored. */
+void p2pi_changes_edge_up(p2pi_machine *self, size_t i);
+/** Some edge of the swarm has failed or was restored. */
+void p2pi_changes_graph(p2pi_machine *self);
+/** Pass the weight of the nodes in reach to the node state and the engine (tables/weights.c). */
+void p2pi_changes_weights(p2pi_machine *self);
+/** End the temporary quarantines that are over. */
+void p2pi_changes_release(p2pi_machine *self);
+/** If no neighbour takes part, pause the rounds or end the run. Returns 1 in both cases. */
+int p2pi_changes_alone(p2pi_machine *self);
+/** Drop a neighbour that holds up a hop (stalls.h), with the reason in p2p_last_error(). It may be quarantined. */
+void p2pi_changes_stalled(p2pi_machine *self, size_t i);
+
+#endif

@@ -1,0 +1,219 @@
+/*
+ * The components of a node (core/node/common/node_state.h). Only the files of this folder connect them. Each of these files
+ * calls only files further down in this list:
+ *
+ *     assembly.c          makes and destroys the components
+ *     arrivals.c          checks each received packet by the rules of its kind
+ *     message_kinds.c     has these rules, and passes each message to its component
+ *     ticks.c             retries and timeouts
+ *     waits.c             measures the waits, and logs long ones
+ *     round_ticks.c       heartbeats and timeouts during the rounds
+ *     starting.c          from the handshakes to the first round
+ *     start_model.c       the model at which the node starts
+ *     engine_setup.c      makes the engine
+ *     rounds.c            does the tasks of the engine
+ *     sitting_out.c       one end of a broken edge pauses, if the method needs that edge
+ *     returning.c         restores edges, and makes the models equal again
+ *     changes.c           drops edges, and updates the weight of the nodes in reach
+ *     ending.c            ends the run
+ *     recording.c         collects reports, health and checkpoints
+ *     node_verdict.c      decides whether checks end the run, and judges its result
+ *     requests.c          means and kept data
+ */
+#ifndef P2PI_COMPONENTS_H
+#define P2PI_COMPONENTS_H
+
+#include "core/attack/byzantine.h"
+#include "core/attack/hostile_link.h"
+#include "core/node/agreement/means.h"
+#include "core/node/agreement/model_transfer.h"
+#include "core/node/agreement/optimality.h"
+#include "core/node/agreement/roster.h"
+#include "core/node/agreement/start_values.h"
+#include "core/node/agreement/termination.h"
+#include "core/node/agreement/tree_reduce.h"
+#include "core/node/byzantine/model_sync.h"
+#include "core/node/byzantine/shortage.h"
+#include "core/node/byzantine/stalls.h"
+#include "core/node/common/inbox.h"
+#include "core/node/common/quorum.h"
+#include "core/node/membership/failure_detector.h"
+#include "core/node/membership/handshake.h"
+#include "core/node/membership/link_state.h"
+#include "core/node/membership/members.h"
+#include "core/node/membership/notices.h"
+#include "core/node/membership/quarantine.h"
+#include "core/node/membership/readmission.h"
+#include "core/node/membership/redial.h"
+#include "core/node/membership/round_skip.h"
+#include "core/node/protocol/machine.h"
+#include "core/node/provider/provider.h"
+#include "core/node/state/checkpoints.h"
+#include "core/node/state/health_record.h"
+#include "core/node/state/patience.h"
+#include "core/node/state/wait_clock.h"
+#include "core/node/state/work_clock.h"
+#include "core/search/estimator.h"
+
+typedef enum {
+    P2PI_BETWEEN,   /* two rounds */
+    P2PI_RESTORING, /* the round waits for the states of neighbours that rejoin */
+    P2PI_COMPUTING, /* the engine works, or waits for a gradient */
+    P2PI_LISTENING  /* the hop waits for vectors */
+} p2pi_activity;
+
+/** Counts that continue after a checkpoint. */
+typedef struct {
+    uint64_t bytes_out, bytes_in;
+} p2pi_traffic;
+
+/** A wait that is logged if it becomes long. */
+typedef struct {
+    double since;
+    double log_after; /* length in seconds at which it is logged next; 0: the node does not wait */
+    uint32_t round;
+} p2pi_wait;
+
+enum { P2PI_WAITS = 5 };
+
+/** The link of a site that pools its columns is opened before the dimension is known. It starts with these limits. */
+enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
+
+/* The comment of each group names the file that writes it. */
+struct p2pi_machine {
+    p2pi_node_state node;
+    p2pi_machine_setup setup;
+    p2pi_provider *provider;
+    p2pi_outbox *outbox;
+    p2pi_inbox *inbox;
+    p2pi_handshake *handshake;
+    p2pi_readmission *readmission;
+    p2pi_failure_detector *failure_detector;
+    p2pi_redial *redial;
+    p2pi_quarantine *quarantine;
+    p2pi_stalls *stalls; /* NULL: the aggregator is the mean */
+    p2pi_shortage shortage;
+    p2pi_members *members;
+    p2pi_link_state *link_state;
+    p2pi_notices *notices;
+    p2pi_roster *roster; /* NULL unless the nodes agree on those that begin */
+    p2pi_start_values *start_values;
+    p2pi_round_skip *round_skip;
+    p2pi_termination termination;
+    p2pi_checkpoints *checkpoints;
+    p2pi_checkpoints *exports; /* NULL until the program saves the state */
+    p2pi_health_record *health_record;
+    p2pi_wait_clock *wait_clock;
+    p2pi_patience *patience;
+    p2pi_gauges *gauges;         /* of the health record; NULL: there is none */
+    p2pi_optimality *optimality; /* NULL: the run has no checks */
+    p2pi_model_transfer *model_transfer;
+    p2pi_model_sync *model_sync; /* NULL unless every node is a root with a robust aggregator */
+    p2pi_means *means;           /* NULL until the first mean */
+    p2pi_engine *engine;         /* NULL until the swarm has agreed on the constants */
+
+    struct { /* assembly.c */
+        size_t threads;
+        uint64_t run_id;           /* identifies the settings in checkpoints */
+        p2p_filter filter;         /* of the program or of the role; size 0: none */
+        p2pi_role *role;           /* NULL: the run is no test with Byzantine nodes */
+        const p2pi_attack *attack; /* NULL: this node is honest */
+        p2pi_hostile_link hostile;
+    } given;
+    struct {                      /* node_verdict.c */
+        p2pi_description *values; /* node.values, if the key rounds is auto. It sets the limit there */
+        int is_exact;             /* the run can converge to the solution, and the nodes can test this */
+        int is_random;            /* a check has found that the gradients of the program are random */
+        size_t awaited, reported; /* layers of the gradient that a check has asked for; those that are final */
+        double start_value;       /* with a robust aggregator: f_i(x_0), or NaN */
+        uint32_t start_digest;    /* of x_0; 0: none */
+        int no_better;
+    } rule;
+    struct { /* ticks.c */
+        double started, due;
+        double heartbeat_at; /* time at which heartbeats and offers were last due */
+        double alive_at;     /* time of the last heartbeats to the neighbours that take part */
+    } clock;
+    struct { /* waits.c */
+        p2pi_wait of[P2PI_WAITS], address;
+        p2pi_wait any;    /* the wait that gets the advice */
+        double advise_at; /* earliest time of the next such line */
+        int has_named_slowest;
+    } waits;
+    struct { /* estimating.c */
+        int is_rehearsed, has_begun;
+        unsigned wanted;         /* the constants that need an estimate */
+        p2pi_estimator *running; /* NULL unless it waits for gradients of the program */
+        size_t awaited;          /* layers of the gradient */
+        double smoothness, convexity;
+    } estimate;
+    size_t join_from;     /* starting.c: neighbour whose running swarm this node will join, or P2PI_NOBODY */
+    uint32_t absent_from; /* starting.c: round from which that neighbour has missed this node */
+    int missed_start;     /* starting.c: the swarm has begun its rounds without this node */
+    struct {              /* rounds.c */
+        p2pi_activity activity;
+        size_t hops;     /* closed in this round */
+        size_t expected; /* messages of each neighbour in the last hop that began to listen */
+        double began;    /* time of the first step; NaN: none yet */
+        uint32_t rounds; /* completed since then */
+        double waits_since;
+        double rests_until; /* the next hop is not closed before this time */
+        p2p_view point;     /* of the gradient that the driver computes; no data: none */
+        uint32_t draw;
+        int needs_root; /* the node is a worker, and has once lost its root */
+    } run;
+    p2pi_work_clock work;   /* rounds.c */
+    p2pi_absences checked;  /* rounds.c: the absences during the last optimality check */
+    p2pi_absences complete; /* rounds.c: the absences when all nodes were last in reach */
+    int edges_changed;      /* changes.c, returning.c: an edge has changed since the models were made equal */
+    uint32_t drifting;      /* returning.c: consecutive rounds in which the models may have differed */
+    struct {                /* sitting_out.c */
+        unsigned was_alone; /* since it has last had all its edges */
+        unsigned doublings; /* vain returns since then */
+        size_t missing;     /* the neighbour for which it waits */
+    } sitting_out;
+    struct { /* recording.c */
+        uint32_t round;
+        p2pi_traffic traffic;
+    } resumed;
+    struct {                 /* ending.c */
+        double requested_at; /* time of the request to stop; NaN: none */
+        int leaves;
+        p2pi_finality finality;   /* if it leaves */
+        int serves;               /* the node is the centre of a star, and stays only for its neighbours */
+        p2p_end reason;           /* P2P_END_NONE until the node ends */
+        const uint32_t *finisher; /* rank of a neighbour that has completed the run; NULL: none */
+        p2p_status status;
+        char *message;
+    } end;
+};
+
+/**
+ * Returns 1 if a program drives the node with its own loop. Such a node computes no gradient itself, has slow rounds,
+ * and leaves when its data end.
+ */
+static inline int
+p2pi_has_own_loop(const p2pi_machine *self)
+{
+    return self->setup.gradient.data != NULL;
+}
+
+/** Returns true if the round waits for a neighbour. */
+static inline bool
+p2pi_round_waits(const p2pi_machine *self)
+{
+    return self->run.activity == P2PI_RESTORING ||
+           (self->run.activity == P2PI_LISTENING && p2pi_inbox_waits(self->inbox, P2PI_NOBODY));
+}
+
+/**
+ * Returns 1 if the heartbeats of a waiting node cannot wait for the next tick. Three in a timeout are enough. More can
+ * fill a slow line, so that the node waits still longer.
+ */
+static inline int
+p2pi_must_show_life(const p2pi_machine *self)
+{
+    return self->clock.due - self->clock.alive_at > self->node.values->round_timeout / 3;
+}
+
+#endif

@@ -1,0 +1,432 @@
+#include "core/node/protocol/ending.h"
+
+#include "core/base/text.h"
+#include "core/node/protocol/node_verdict.h"
+#include "core/node/protocol/recording.h"
+
+#include <math.h>
+#include <string.h>
+
+p2pi_machine_state
+p2pi_machine_look(const p2pi_machine *self)
+{
+    const int is_byzantine = self->given.attack != NULL;
+    const char *no_message = self->end.status != P2P_OK ? "no memory" : "";
+
+    return (p2pi_machine_state){
+        .rank = self->node.rank,
+        .round = self->node.round,
+        .started = self->node.phase >= P2PI_RUNNING,
+        .patient = self->node.patient,
+        .is_byzantine = is_byzantine,
+        .awaits_filter =
+            self->given.role == NULL ? self->given.filter.ready != NULL : is_byzantine && self->setup.board != NULL,
+        .has_ended = self->node.phase == P2PI_ENDED,
+        .end = self->end.reason,
+        .status = self->end.status,
+        .message = self->end.message != NULL ? self->end.message : no_message,
+    };
+}
+
+/* A node that has failed, or that has ended before its rounds, may return. */
+static p2pi_finality
+finality_of(const p2pi_machine *self)
+{
+    if (self->node.phase != P2PI_RUNNING || self->end.status != P2P_OK)
+        return P2PI_NOT_FINAL;
+    return self->end.reason != P2P_END_LEFT || p2pi_ending_has_served(self) ? P2PI_FINAL : self->end.finality;
+}
+
+static bool
+lacks_record(const p2pi_machine *self)
+{
+    return p2pi_outbox_record_error(self->outbox) != 0;
+}
+
+static const char *
+reason_to_send(const p2pi_machine *self)
+{
+    const p2pi_cause cause = lacks_record(self) ? P2PI_CAUSE_FILE : self->provider->cause;
+
+    if (self->end.status != P2P_OK && cause != P2PI_NO_CAUSE)
+        return p2pi_cause_text(cause);
+    return p2pi_machine_look(self).message;
+}
+
+/* Before the rounds, a bye would end the other nodes. After a withdrawal, they wait for a restart instead. */
+static bool
+must_withdraw(const p2pi_machine *self, p2p_end reason)
+{
+    if (self->node.phase == P2PI_WITHDRAWING)
+        return true;
+    return self->node.phase < P2PI_RUNNING && (reason == P2P_END_LEFT || lacks_record(self));
+}
+
+static void
+withdraw(p2pi_machine *self)
+{
+    self->node.phase = P2PI_WITHDRAWING;
+    p2pi_notices_withdraw(self->notices, lacks_record(self) ? P2PI_CAUSE_FILE : P2PI_CAUSE_INTERRUPT);
+}
+
+static void
+send_bye(p2pi_machine *self)
+{
+    const char *message = reason_to_send(self);
+    p2pi_bye bye = { .end = (int)self->end.reason,
+                     .status = self->end.status,
+                     .final = finality_of(self) == P2PI_FINAL };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+    size_t len;
+
+    p2pi_outbox_flush(self->outbox);
+    if (must_withdraw(self, self->end.reason)) {
+        withdraw(self);
+        return;
+    }
+    if (bye.status != P2P_OK && strncmp(message, "node ", 5) != 0)
+        p2pi_text_append(bye.reason, sizeof bye.reason, "node %u: ", self->node.rank);
+    p2pi_text_append(bye.reason, sizeof bye.reason, "%s", message);
+    len = p2pi_bye_write(bytes, &bye);
+    if (self->means != NULL)
+        p2pi_means_send(self->means, 0);
+    if (p2pi_optimality_verdict(self->optimality).end != P2P_END_NONE)
+        p2pi_optimality_repeat_result(self->optimality);
+    p2pi_notices_finish(self->notices);
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (self->node.sessions[i].greeted)
+            p2pi_outbox_control(self->outbox, i, P2PI_BYE, self->node.round, bytes, len);
+}
+
+/* The error always names a node, so that it does not look like a failure of this one. */
+static p2p_status
+failure_of(const p2pi_bye *bye, uint32_t sender)
+{
+    if (strncmp(bye->reason, "node ", 5) == 0)
+        return p2p_fail((p2p_status)bye->status, "%s", bye->reason);
+    return p2p_fail((p2p_status)bye->status, "node %u has ended the run, and claims \"%s\"", sender, bye->reason);
+}
+
+/* The node keeps no packet after its end, so that its link can be closed. */
+static void
+close_down(p2pi_machine *self)
+{
+    p2pi_outbox_clear(self->outbox);
+    p2pi_inbox_clear(self->inbox);
+    p2pi_model_sync_clear(self->model_sync);
+    p2pi_model_transfer_clear(self->model_transfer);
+    p2pi_optimality_clear(self->optimality);
+    if (finality_of(self) != P2PI_NOT_FINAL)
+        p2pi_readmission_finish(self->readmission);
+    self->node.phase = P2PI_ENDED;
+    p2pi_recording_health(self);
+    p2pi_provider_end(self->provider);
+    p2pi_role_leave(self->given.role);
+}
+
+static void
+check_fit(p2pi_machine *self)
+{
+    p2p_verdict verdict;
+
+    if (isnan(self->run.began) || (self->end.reason != P2P_END_TOLERANCE && self->end.reason != P2P_END_ROUNDS))
+        return;
+    verdict = p2pi_machine_verdict(self);
+    p2pi_provider_check_fit(self->provider, p2pi_recording_point(self), &verdict);
+}
+
+static void
+report_end(p2pi_machine *self, p2p_end reason)
+{
+    if (self->end.reason != P2P_END_NONE)
+        return;
+    self->end.reason = reason;
+    if (reason == P2P_END_STOPPED && self->end.finisher != NULL)
+        p2pi_node_log(
+            &self->node, 1,
+            "node %u has finished the run without this node: ask it for the model, or start all nodes again",
+            *self->end.finisher);
+    p2pi_verdict_finish(self);
+    check_fit(self);
+    p2pi_link_state_finish(self->link_state);
+    p2pi_recording_save(self);
+    if (!isnan(self->run.began))
+        p2pi_recording_report(self);
+}
+
+void
+p2pi_ending_finish(p2pi_machine *self, p2p_end reason)
+{
+    if (self->node.phase == P2PI_ENDED)
+        return;
+    report_end(self, reason);
+    send_bye(self);
+    close_down(self);
+}
+
+void
+p2pi_machine_abandon(p2pi_machine *self, p2p_status status)
+{
+    if (self->node.phase == P2PI_ENDED)
+        return;
+    if (self->end.reason == P2P_END_NONE) {
+        self->end.reason = status == P2P_OK ? P2P_END_LEFT : P2P_END_FAILED;
+        self->end.status = status;
+        self->end.message = status == P2P_OK ? NULL : strdup(p2p_last_error());
+    }
+    self->node.on_log = NULL;
+    send_bye(self);
+    close_down(self);
+}
+
+int
+p2pi_ending_ok(p2pi_machine *self, p2p_status status)
+{
+    if (status == P2P_OK)
+        return 1;
+    if (self->end.reason == P2P_END_NONE) {
+        self->end.status = status;
+        self->end.message = strdup(p2p_last_error());
+    }
+    p2pi_ending_finish(self, P2P_END_FAILED);
+    return 0;
+}
+
+int
+p2pi_ending_awaits_return(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    return node->tolerated == 0 && node->graph.reached < p2p_swarm_size(node->swarm) &&
+           node->now - node->graph.changed_at < node->values->return_timeout;
+}
+
+/* ---- votes */
+
+/* If the aggregator tolerates Byzantine nodes, a stop round counts only if this node was asked to stop itself. */
+static int
+trusts_one_neighbour(const p2pi_machine *self)
+{
+    return p2pi_doubted(&self->node) == 0 || !isnan(self->end.requested_at);
+}
+
+void
+p2pi_ending_merge_votes(p2pi_machine *self, size_t i, const p2pi_queued *vector)
+{
+    if (vector->stop != P2PI_NEVER && !trusts_one_neighbour(self))
+        p2pi_quorum_ignore(&self->node, i, P2PI_DATA, "the end of the run after round %u", vector->stop);
+    p2pi_termination_merge_votes(&self->termination, vector->end_count,
+                                 trusts_one_neighbour(self) ? vector->stop : P2PI_NEVER);
+}
+
+/*
+ * A stop request to one node ends all nodes. If the aggregator tolerates Byzantine nodes, a request ends only the
+ * nodes that received it. These nodes vote for the end, so that all nodes end after the same round if all received
+ * it. After a second, a node no longer waits for the others, and ends with the nodes that received the request by then.
+ */
+void
+p2pi_ending_vote(p2pi_machine *self)
+{
+    const p2pi_connectivity *graph = &self->node.graph;
+    const int exchanged = self->run.hops > 0 || self->node.near.degree == 0;
+    const int robust = self->node.tolerated > 0, stop_requested = !isnan(self->end.requested_at);
+    const int decides = stop_requested && (!robust || self->node.now - self->end.requested_at > 1);
+
+    p2pi_termination_close(&self->termination, self->node.round, exchanged, robust && stop_requested,
+                           decides || p2pi_verdict_asks_to_stop(self), graph->diameter);
+}
+
+p2p_end
+p2pi_ending_due(const p2pi_machine *self)
+{
+    const uint32_t rounds = (uint32_t)self->node.values->rounds;
+    const p2p_end checked = p2pi_verdict_of(self).end;
+
+    if (checked != P2P_END_NONE || (self->node.round < rounds && self->node.round < self->termination.stop))
+        return checked;
+    return self->termination.stop >= rounds ? P2P_END_ROUNDS : P2P_END_STOPPED;
+}
+
+p2p_status
+p2pi_ending_catch_up(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (self->optimality == NULL || node->round < self->termination.stop ||
+        self->termination.stop >= node->values->rounds || (!node->patient && self->end.finisher == NULL))
+        return P2P_OK;
+    return p2pi_optimality_last_round(self->optimality, p2pi_engine_iterate(self->engine));
+}
+
+/* ---- requests and byes */
+
+p2p_end
+p2pi_ending_requested(const p2pi_machine *self)
+{
+    if (!isnan(self->end.requested_at))
+        return P2P_END_STOPPED;
+    return self->end.leaves ? P2P_END_LEFT : P2P_END_NONE;
+}
+
+/* Returns 1 if the round has waited for a neighbour for longer than this. */
+static int
+is_held_up(const p2pi_machine *self, double seconds)
+{
+    return p2pi_round_waits(self) && self->node.now - self->run.waits_since > seconds;
+}
+
+/*
+ * Returns 1 if a stopped node no longer tries to end after the same round as the others. No node can be in its rounds
+ * before this node has an engine, because the last agreement needs its numbers. A round waits long enough for a
+ * neighbour that must itself wait for the timeout of a failed node.
+ */
+static int
+stops_alone(const p2pi_machine *self)
+{
+    const p2pi_description *v = self->node.values;
+
+    if (self->node.phase < P2PI_RUNNING)
+        return self->engine == NULL || self->node.now - self->end.requested_at > v->round_timeout;
+    return is_held_up(self, 2 * fmax(v->round_timeout, v->round_timeout_most));
+}
+
+static int
+leaves_at_once(const p2pi_machine *self)
+{
+    return self->end.leaves && (self->node.phase < P2PI_RUNNING || is_held_up(self, 1));
+}
+
+void
+p2pi_ending_review(p2pi_machine *self)
+{
+    const p2p_end requested = p2pi_ending_requested(self);
+
+    if (must_withdraw(self, requested)) {
+        withdraw(self);
+        if (!p2pi_notices_has_withdrawn(self->notices))
+            return;
+    }
+    if (lacks_record(self))
+        p2pi_ending_ok(
+            self, p2p_fail(P2P_EIO,
+                           "node %u: its sent log cannot be written: %s; free some space, and start the node again",
+                           self->node.rank, strerror(p2pi_outbox_record_error(self->outbox))));
+    if (requested == P2P_END_NONE)
+        return;
+    if (p2pi_members_paused(self->members) || leaves_at_once(self) ||
+        (requested == P2P_END_STOPPED && stops_alone(self)))
+        p2pi_ending_finish(self, requested);
+}
+
+void
+p2pi_machine_stop(p2pi_machine *self, double now)
+{
+    self->node.now = now;
+    if (!isnan(self->end.requested_at) || self->node.phase == P2PI_ENDED)
+        return;
+    self->end.requested_at = now;
+    p2pi_notices_stop(self->notices);
+    p2pi_ending_review(self);
+}
+
+void
+p2pi_machine_leave(p2pi_machine *self, double now)
+{
+    self->node.now = now;
+    self->end.leaves = 1;
+    p2pi_ending_review(self);
+}
+
+void
+p2pi_machine_for_good(p2pi_machine *self, p2pi_finality finality)
+{
+    self->end.finality = finality;
+}
+
+p2p_status
+p2pi_machine_serve(p2pi_machine *self)
+{
+    if (self->node.phase != P2PI_RUNNING || !p2pi_has_own_loop(self))
+        return p2p_fail(P2P_EINVAL, "node %u cannot serve: expected an own loop in its rounds", self->node.rank);
+    if (!p2pi_engine_traits_of(self->engine)->centre)
+        return p2p_fail(P2P_ENOTSUP, "node %u cannot serve: expected the centre of a star", self->node.rank);
+    self->end.serves = 1;
+    p2pi_engine_abstain(self->engine);
+    return P2P_OK;
+}
+
+int
+p2pi_ending_has_served(const p2pi_machine *self)
+{
+    return self->end.serves && p2pi_members_live(self->members) == 0;
+}
+
+/* Returns 1 if the bye claims that the run of all nodes is over before its last round. */
+static int
+claims_early_end(const p2pi_machine *self, const p2pi_bye *bye, uint32_t round)
+{
+    return bye->status == P2P_EDIVERGED || bye->end == P2P_END_TOLERANCE ||
+           (bye->end == P2P_END_ROUNDS && round < self->node.values->rounds);
+}
+
+/* Programs leave when their data end, so the run is over if all have left. Other nodes that leave may return. */
+static int
+has_missed_all_programs(const p2pi_machine *self)
+{
+    return p2pi_has_own_loop(self) && p2pi_members_all_left(self->members);
+}
+
+/* With patience, the other nodes may complete the run before this one. It then ends after its current round. */
+p2pi_change
+p2pi_ending_without(p2pi_machine *self, size_t i)
+{
+    const p2pi_edge_state *edge = &self->node.edges[i];
+
+    if (!self->node.patient || edge->standing != P2PI_LIVE || edge->leaving != P2PI_ENDS || !edge->finished)
+        return p2pi_because(P2PI_CLOSED, "%s", edge->why);
+    p2pi_inbox_give_up(self->inbox, i);
+    return P2PI_NO_CHANGE;
+}
+
+static void
+follow_end(p2pi_machine *self, uint32_t round)
+{
+    p2pi_termination_merge_stop(&self->termination, round);
+    p2pi_patience_catch_up(self->patience, round);
+}
+
+p2pi_change
+p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_edge_state *edge = &self->node.edges[message->from];
+    p2pi_bye bye;
+    int confirmed;
+
+    if (p2pi_bye_read(message->payload, message->header.payload, &bye) != P2P_OK)
+        return P2PI_INVALID;
+    confirmed = p2pi_members_bye(self->members, message->from, &bye, message->header.round);
+    if (!confirmed && claims_early_end(self, &bye, message->header.round))
+        p2pi_quorum_ignore(&self->node, message->from, P2PI_BYE, "the end of the swarm");
+    /* If no round has a message, a neighbour can finish all of them while this node still agrees. */
+    if (self->node.phase == P2PI_AGREEING && bye.end == P2P_END_ROUNDS)
+        return P2PI_NO_CHANGE;
+    if (self->node.phase < P2PI_RUNNING && bye.status != P2P_OK && p2pi_joins_later(&self->node, message->from))
+        return P2PI_NO_CHANGE;
+    if (self->node.phase < P2PI_RUNNING && bye.end == P2P_END_LEFT && !has_missed_all_programs(self))
+        return P2PI_NO_CHANGE;
+    if ((self->node.phase < P2PI_RUNNING && !confirmed) || (self->node.phase == P2PI_JOINING && bye.status != P2P_OK))
+        return P2PI_NO_CHANGE;
+    if (confirmed && (bye.end == P2P_END_TOLERANCE || bye.end == P2P_END_ROUNDS))
+        self->end.finisher = &self->node.near.peers[message->from];
+    if (self->node.phase < P2PI_RUNNING && bye.status == P2P_OK)
+        p2pi_ending_finish(self, P2P_END_STOPPED);
+    else if (self->node.phase < P2PI_RUNNING || (bye.status == P2P_EDIVERGED && confirmed))
+        p2pi_ending_ok(self, failure_of(&bye, message->header.sender));
+    else if (bye.status == P2P_OK && bye.end != P2P_END_LEFT && (confirmed || trusts_one_neighbour(self)))
+        follow_end(self, message->header.round);
+    /* The neighbour takes part as long as its queued vectors last. */
+    if (self->node.phase == P2PI_RUNNING &&
+        (edge->standing == P2PI_AWAITED || p2pi_inbox_lacks(self->inbox, message->from)))
+        return p2pi_ending_without(self, message->from);
+    return P2PI_NO_CHANGE;
+}

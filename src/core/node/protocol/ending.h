@@ -1,0 +1,35 @@
+/* The end of a run: requests to stop, votes on the last round, and the byes of this node and of its neighbours. */
+#ifndef P2PI_ENDING_H
+#define P2PI_ENDING_H
+
+#include "core/node/protocol/components.h"
+
+#define P2PI_ASK_FOR_MODEL "if other nodes have finished, ask one of them for the model"
+
+/** Report the end, send the bye, and stop all work. */
+void p2pi_ending_finish(p2pi_machine *self, p2p_end reason);
+/** Returns 1 for P2P_OK. Any other status ends the run, with the message in p2p_last_error(). */
+int p2pi_ending_ok(p2pi_machine *self, p2p_status status);
+
+/** Count the votes in a vector of a neighbour. */
+void p2pi_ending_merge_votes(p2pi_machine *self, size_t i, const p2pi_queued *vector);
+/** Update the votes after a round. */
+void p2pi_ending_vote(p2pi_machine *self);
+/** Between two rounds: the reason why the swarm has no further round, or P2P_END_NONE. */
+p2p_end p2pi_ending_due(const p2pi_machine *self);
+/** Returns P2P_END_STOPPED or P2P_END_LEFT if the node was asked to end, else P2P_END_NONE. */
+p2p_end p2pi_ending_requested(const p2pi_machine *self);
+/** End a node that was asked to end, if it cannot complete its rounds, or one without its record. Call this at each tick. */
+void p2pi_ending_review(p2pi_machine *self);
+/** Process a BYE. */
+p2pi_change p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message);
+/** Returns 1 while nodes are absent, and return-timeout has not passed. A robust swarm waits only for too few vectors. */
+int p2pi_ending_awaits_return(const p2pi_machine *self);
+/** Returns 1 if the node stays only for its neighbours (p2p_node_serve), and none of them takes part. */
+int p2pi_ending_has_served(const p2pi_machine *self);
+/** Before p2pi_ending_due: take over the result of a check that has ended the other nodes. */
+p2p_status p2pi_ending_catch_up(p2pi_machine *self);
+/** Returns the change for a neighbour that has sent its bye, and whose vectors are used up. */
+p2pi_change p2pi_ending_without(p2pi_machine *self, size_t i);
+
+#endif

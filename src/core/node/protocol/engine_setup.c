@@ -1,0 +1,194 @@
+#include "core/node/protocol/engine_setup.h"
+
+#include "core/base/fail.h"
+#include "core/base/spec.h"
+#include "core/node/protocol/start_model.h"
+#include "core/search/search.h"
+#include "core/swarm/advice.h"
+#include "core/swarm/catalogue.h"
+#include "core/swarm/granularity.h"
+#include "core/swarm/tolerate.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+size_t
+p2pi_machine_longest(const p2pi_machine *self)
+{
+    const size_t model = self->node.dim * p2p_dtype_size(self->node.type) + p2pi_model_transfer_kept_max(&self->node);
+    const p2pi_engine_traits *t;
+
+    if (self->engine == NULL)
+        return SIZE_MAX;
+    t = p2pi_engine_traits_of(self->engine);
+    return P2PI_STATE_AT + MAX(MAX(t->longest, t->shared), MAX(model, self->provider->longest));
+}
+
+/* Refuse the keys of the description that have no effect with this method. */
+static p2p_status
+check_idle_keys(const p2pi_description *v, const p2pi_engine_traits *traits)
+{
+    if ((v->mixing.traits & P2P_SPEC_SETS_WEIGHTS) && !traits->gossips)
+        return p2p_fail(P2P_ENOTSUP, "mixing=%s does nothing with method=%s: expected mixing auto", v->mixing.s,
+                        v->method.s);
+    if (v->batch > 0 && (p2pi_method_row(&v->method)->traits & P2P_METHOD_CONSENSUS))
+        return p2p_fail(P2P_ENOTSUP, "batch=%lld does nothing with method=%s: expected a method that uses gradients",
+                        (long long)v->batch, v->method.s);
+    return P2P_OK;
+}
+
+static p2p_status
+fit_components(p2pi_machine *self)
+{
+    const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
+    const p2pi_description *v = self->node.values;
+    const p2p_vec model = p2pi_engine_root_model(self->engine);
+
+    if (self->provider->longest > 0 && p2pi_machine_longest(self) > P2PI_OPEN_LONGEST)
+        return p2p_fail(P2P_ENOTSUP, "method %s: messages of %zu bytes: expected at most %d with shard own",
+                        v->method.s, p2pi_machine_longest(self), P2PI_OPEN_LONGEST);
+    if (traits->messages > UINT16_MAX)
+        return p2p_fail(P2P_ENOTSUP, "method %s: %zu messages in a hop: expected at most %d", v->method.s,
+                        traits->messages, UINT16_MAX);
+    if (model.data != NULL && (self->model_sync = p2pi_model_sync_new(&self->node, self->outbox, model)) == NULL)
+        return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+    return p2pi_outbox_reserve(self->outbox, traits->messages);
+}
+
+void
+p2pi_engine_setup_discard(p2pi_machine *self)
+{
+    p2pi_engine_destroy(&self->engine);
+    p2pi_model_sync_clear(self->model_sync);
+    self->model_sync = NULL;
+}
+
+/* 2 f honest nodes cannot outvote f others. A filter changes the own vector, which then shows nothing. */
+static size_t
+few_owners(const p2pi_machine *self, const p2pi_description *v)
+{
+    const int is_game = (p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_GAME) != 0;
+
+    return is_game && !v->allows_own_entries && self->given.filter.size == 0 ? 2 * (size_t)v->tolerate : 0;
+}
+
+/* constants: numbers of phase 0 of the agreement. *out points to `compressor`. */
+static p2p_status
+configure(const p2pi_machine *self, const p2pi_description *v, const double *constants,
+          char compressor[P2PI_SPEC_MAX], p2pi_engine_config *out)
+{
+    const p2p_status st = p2pi_granular_compressor(v, self->provider->problem, compressor);
+
+    *out = (p2pi_engine_config){
+        .rank = self->node.rank,
+        .seed = (uint64_t)v->seed,
+        .topology = self->node.layout->topology,
+        .figures = &self->node.layout->figures,
+        .problem = self->provider->problem,
+        .table = p2pi_method_row(&v->method),
+        .method = v->method.s,
+        .compressor = compressor,
+        .aggregator = v->aggregator.traits & P2P_SPEC_ROBUST ? v->aggregator.s : NULL,
+        .channel = v->channel.traits & P2P_SPEC_NOISY ? v->channel.s : NULL,
+        .batch = { (size_t)v->batch, (int)v->shuffle },
+        .smoothness = constants[P2PI_AGREED_UNKNOWN] > P2PI_ESTIMATED ? 0 : constants[P2PI_AGREED_L],
+        .convexity = -constants[P2PI_AGREED_MU],
+        .weights = self->provider->weights.by_rule ? self->provider->weights.of : NULL,
+        .few_owners = few_owners(self, v),
+        .gradient_factor = self->provider->weights.factor,
+        .start = p2pi_start_model_get(self),
+        .gradient = self->setup.gradient,
+        .timed = self->gauges != NULL,
+        .paced = v->every > 0,
+        .patient = self->node.patient,
+        .pool = self->setup.pool,
+        .filter = self->given.filter.size > 0 ? &self->given.filter : NULL,
+        .part = v->part > 0 ? (size_t)v->part : 0,
+        .chunk = v->part == P2P_AUTO_INT ? P2PI_CHUNK_BYTES : 0,
+        .window = P2PI_WINDOW_BYTES,
+        .threads = self->given.threads,
+    };
+    return st;
+}
+
+/* The factors are 0 if there was no search. The caller destroys *out, also after an error. */
+static p2p_status
+make_engine(const p2pi_machine *self, const p2pi_description *v, const double *constants, p2pi_engine **out)
+{
+    char compressor[P2PI_SPEC_MAX], method[P2PI_SPEC_MAX];
+    p2pi_engine_config config;
+    p2p_status st = p2pi_tolerate_protects(v, self->node.layout->topology, self->provider->problem);
+
+    if (st != P2P_OK || (st = configure(self, v, constants, compressor, &config)) != P2P_OK)
+        return st;
+    if (v->search && constants[P2PI_AGREED_FACTORS] > 0) {
+        st = p2pi_factors_multiply(&config, constants + P2PI_AGREED_FACTORS, method);
+        config.method = method;
+    }
+    if (st != P2P_OK || (st = p2pi_engine_new(out, &config)) != P2P_OK)
+        return st;
+    return check_idle_keys(v, p2pi_engine_traits_of(*out));
+}
+
+typedef struct {
+    const p2pi_machine *machine;
+    double constants[P2PI_AGREED_DIGEST]; /* without the factors */
+} engine_trial;
+
+static int
+accepts(void *user, const p2pi_description *v)
+{
+    const engine_trial *trial = user;
+    p2pi_engine *engine = NULL;
+    const p2p_status st = make_engine(trial->machine, v, trial->constants, &engine);
+
+    p2pi_engine_destroy(&engine);
+    return st == P2P_OK;
+}
+
+static p2p_status
+refuse_method(p2pi_machine *self, const double *constants)
+{
+    engine_trial trial = { self, { 0 } };
+
+    memcpy(trial.constants, constants, P2PI_AGREED_FACTORS * sizeof *constants);
+    p2pi_engine_destroy(&self->engine);
+    p2pi_advise(self->node.swarm, p2pi_method_row(&self->node.values->method), self->provider->problem, accepts,
+                &trial);
+    return p2pi_swarm_blame(self->node.swarm, "method", P2P_ENOTSUP);
+}
+
+p2p_status
+p2pi_engine_setup_make(p2pi_machine *self, const double *constants)
+{
+    p2p_status st;
+
+    p2pi_engine_setup_discard(self);
+    if ((st = make_engine(self, self->node.values, constants, &self->engine)) != P2P_OK)
+        return st == P2P_ENOTSUP ? refuse_method(self, constants) : st;
+    if (self->given.role != NULL && p2pi_engine_traits_of(self->engine)->common)
+        self->given.role->model = p2pi_engine_iterate(self->engine);
+    return fit_components(self);
+}
+
+p2p_status
+p2pi_engine_setup_try(p2pi_machine *self, double smoothness, double convexity)
+{
+    return p2pi_engine_setup_make(self, (const double[P2PI_AGREED_DIGEST]){ smoothness, -convexity });
+}
+
+/* Only the root of the tree searches. Other machines could round differently, and then find other factors. */
+p2p_status
+p2pi_engine_setup_search(const p2pi_machine *self, double *constants)
+{
+    char compressor[P2PI_SPEC_MAX];
+    p2pi_engine_config config;
+    p2pi_factors factors;
+    p2p_status st = configure(self, self->node.values, constants, compressor, &config);
+
+    config.patient = 0;
+    config.paced = 0; /* the surrogate does tau steps, which are as long as those of a round */
+    if (st == P2P_OK && (st = p2pi_search(&config, constants[P2PI_AGREED_DIAGONAL], &factors)) == P2P_OK)
+        memcpy(constants + P2PI_AGREED_FACTORS, factors.of, sizeof factors.of);
+    return st;
+}

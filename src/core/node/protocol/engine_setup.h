@@ -1,0 +1,16 @@
+/* Makes the engine of a node from the description and the constants of the problem. */
+#ifndef P2PI_ENGINE_SETUP_H
+#define P2PI_ENGINE_SETUP_H
+
+#include "core/node/protocol/components.h"
+
+/** Replace the engine, and the components that depend on it. constants: the numbers of phase 0 (start_values.h). */
+p2p_status p2pi_engine_setup_make(p2pi_machine *self, const double *constants);
+/** Make an engine before the agreement, to check the description. */
+p2p_status p2pi_engine_setup_try(p2pi_machine *self, double smoothness, double convexity);
+void p2pi_engine_setup_discard(p2pi_machine *self);
+
+/** Search the factors of the automatic parameters, and write them into the constants. */
+p2p_status p2pi_engine_setup_search(const p2pi_machine *self, double *constants);
+
+#endif

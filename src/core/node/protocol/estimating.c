@@ -1,0 +1,187 @@
+#include "core/node/protocol/estimating.h"
+
+#include "core/base/fail.h"
+#include "core/base/option_value.h"
+#include "core/node/protocol/ending.h"
+#include "core/node/protocol/engine_setup.h"
+#include "core/node/protocol/start_model.h"
+#include "core/problem/problems.h"
+#include "core/swarm/catalogue.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+enum { SMOOTHNESS = 1, CONVEXITY = 2 };
+
+/* ---- the constants that the method lacks */
+
+/* The rehearsal must not call the program. It uses x_0 = 0 instead of the start of a callback problem. */
+static p2p_status
+make_test_engine(p2pi_machine *self, double smoothness, double convexity)
+{
+    void *zeros;
+    p2p_status st;
+
+    if (self->setup.start.data != NULL || p2pi_problem_is_built_in(self->provider->problem))
+        return p2pi_engine_setup_try(self, smoothness, convexity);
+    if ((zeros = calloc(self->node.dim, p2p_dtype_size(self->node.type))) == NULL)
+        return p2p_fail(P2P_ENOMEM, "node %u: no memory for %zu entries", self->node.rank, self->node.dim);
+    self->setup.start = (p2p_vec){ zeros, self->node.dim, self->node.type };
+    self->provider->problem->muted = 1;
+    st = p2pi_engine_setup_try(self, smoothness, convexity);
+    self->provider->problem->muted = 0;
+    self->setup.start.data = NULL;
+    free(zeros);
+    return st;
+}
+
+/* A method that cannot do without mu has an option for it. A robust swarm confirms estimates like given constants. */
+static unsigned
+estimable(const p2pi_machine *self, double smoothness, double convexity)
+{
+    const p2p_method *method = p2pi_method_row(&self->node.values->method);
+    const int has_mu = method->entry.options != NULL && p2pi_option_find(method->entry.options, p2pi_span_of("mu"));
+
+    if ((p2p_problem_flags(self->provider->problem) &
+         (P2P_PROBLEM_ZERO | P2P_PROBLEM_NETWORK | P2P_PROBLEM_UPDATES)) ||
+        (method->traits & P2P_METHOD_LOCAL))
+        return 0;
+    return (smoothness > 0 ? 0u : SMOOTHNESS) | (convexity > 0 || !has_mu ? 0u : CONVEXITY);
+}
+
+/* The method gets no guess, then one for L, then one for mu, then both. */
+p2p_status
+p2pi_estimating_rehearse(p2pi_machine *self)
+{
+    double L, mu;
+    p2p_status st = p2p_problem_constants(self->provider->problem, &L, &mu);
+    const unsigned allowed = st == P2P_OK ? estimable(self, L, mu) : 0;
+
+    for (unsigned guessed = 0; guessed <= allowed && (guessed == 0 ? st == P2P_OK : st == P2P_EINVAL); guessed++) {
+        const double smoothness = guessed & SMOOTHNESS ? fmax(1, 1e3 * mu) : L;
+
+        if ((guessed & ~allowed) != 0)
+            continue;
+        st = make_test_engine(self, smoothness, guessed & CONVEXITY ? 1e-3 * fmax(smoothness, 1e-30) : mu);
+        self->estimate.wanted = st == P2P_OK ? guessed : 0;
+    }
+    self->estimate.is_rehearsed = 1;
+    return st;
+}
+
+/* An error of the method returns when the node makes its real engine. */
+static unsigned
+find_wanted(p2pi_machine *self)
+{
+    double L, mu;
+
+    if (!self->estimate.is_rehearsed && p2p_problem_constants(self->provider->problem, &L, &mu) == P2P_OK &&
+        estimable(self, L, mu) != 0) {
+        p2pi_estimating_rehearse(self);
+        p2pi_engine_setup_discard(self);
+    }
+    return self->estimate.wanted;
+}
+
+/* ---- the estimate */
+
+static void
+conclude(p2pi_machine *self)
+{
+    if (!p2pi_estimator_result(self->estimate.running, &self->estimate.smoothness, &self->estimate.convexity))
+        self->estimate.wanted = 0;
+    p2pi_estimator_destroy(&self->estimate.running);
+}
+
+static p2p_status
+begin(p2pi_machine *self)
+{
+    p2p_status st;
+
+    if ((st = p2pi_start_model_store(self)) != P2P_OK ||
+        (st = p2pi_estimator_new(&self->estimate.running, self->provider->problem,
+                                 p2pi_model_transfer_start(self->model_transfer, 1))) != P2P_OK ||
+        p2pi_has_own_loop(self))
+        return st;
+    st = p2pi_estimator_run(self->estimate.running);
+    conclude(self);
+    return st;
+}
+
+int
+p2pi_estimating_advance(p2pi_machine *self)
+{
+    if (!self->estimate.has_begun) {
+        self->estimate.has_begun = 1;
+        if (find_wanted(self) != 0 && !p2pi_ending_ok(self, begin(self)))
+            return 0;
+    }
+    return self->estimate.running == NULL;
+}
+
+int
+p2pi_estimating_is_ready(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_OPENING && self->estimate.running != NULL && self->estimate.awaited == 0;
+}
+
+void
+p2pi_estimating_ask(p2pi_machine *self)
+{
+    const p2p_layer *layers;
+
+    self->run.point = p2pi_estimator_point(self->estimate.running, &self->run.draw);
+    p2p_problem_layers(self->provider->problem, &self->estimate.awaited, &layers);
+}
+
+/* The points have overwritten x_0 of the own loop, and the last one has restored it. */
+bool
+p2pi_estimating_gradient(p2pi_machine *self, size_t layer)
+{
+    uint32_t draw;
+
+    if (self->node.phase != P2PI_OPENING || self->estimate.awaited == 0 ||
+        (layer != P2P_ALL_LAYERS && --self->estimate.awaited > 0))
+        return false;
+    self->estimate.awaited = 0;
+    if (!p2pi_ending_ok(self, p2pi_estimator_use(self->estimate.running, p2p_view_of(self->setup.gradient))) ||
+        p2pi_estimator_point(self->estimate.running, &draw).data != NULL)
+        return false;
+    conclude(self);
+    return true;
+}
+
+/* ---- the agreement */
+
+double
+p2pi_estimating_fill(const p2pi_machine *self, double *smoothness, double *convexity)
+{
+    const unsigned wanted = self->estimate.wanted;
+
+    if (wanted & SMOOTHNESS)
+        *smoothness = self->estimate.smoothness;
+    if (wanted & CONVEXITY)
+        *convexity = self->estimate.convexity;
+    if (!(wanted & SMOOTHNESS) && !(*smoothness > 0))
+        return P2PI_L_UNKNOWN;
+    return wanted != 0 ? P2PI_ESTIMATED : P2PI_GIVEN;
+}
+
+/* The root of the tree may know the constants of its own data. */
+void
+p2pi_estimating_log(const p2pi_machine *self, const double *agreed, int level)
+{
+    const unsigned wanted = self->estimate.wanted;
+    const char *method = p2pi_method_row(&self->node.values->method)->entry.name;
+
+    if (wanted == SMOOTHNESS)
+        p2pi_node_log(&self->node, level,
+                      "method \"%s\" uses the estimate L = %.3g, because the problem gives no L; give a smaller step "
+                      "if the run diverges",
+                      method, agreed[P2PI_AGREED_L]);
+    else if (wanted != 0 || agreed[P2PI_AGREED_UNKNOWN] == P2PI_ESTIMATED)
+        p2pi_node_log(&self->node, level,
+                      "method \"%s\" uses L = %.3g and mu = %.3g, which include estimates; give step or mu if the "
+                      "run diverges or is slow",
+                      method, agreed[P2PI_AGREED_L], -agreed[P2PI_AGREED_MU]);
+}

@@ -1,0 +1,30 @@
+/*
+ * If the method refuses to start only because the problem gives no L or no mu, the node estimates them before the nodes
+ * agree on the constants (core/search/estimator.h). An own loop computes these gradients before its first round.
+ */
+#ifndef P2PI_ESTIMATING_H
+#define P2PI_ESTIMATING_H
+
+#include "core/node/protocol/components.h"
+
+/**
+ * Make the engine without calling the program, and find the constants that need an estimate. Guesses stand for them. The
+ * caller discards the engine. Errors of the method.
+ */
+p2p_status p2pi_estimating_rehearse(p2pi_machine *self);
+/** Call this when the problem is final. Returns 0 while the estimate waits for gradients of the program, or has failed. */
+int p2pi_estimating_advance(p2pi_machine *self);
+
+/** Returns 1 if the program must be asked for a gradient. */
+int p2pi_estimating_is_ready(const p2pi_machine *self);
+/** Set run.point and run.draw. */
+void p2pi_estimating_ask(p2pi_machine *self);
+/** The program has computed one layer of the gradient, or P2P_ALL_LAYERS. Returns true if this completes the estimate. */
+bool p2pi_estimating_gradient(p2pi_machine *self, size_t layer);
+
+/** Replace the missing constants by their estimates. Returns the value of this node for P2PI_AGREED_UNKNOWN. */
+double p2pi_estimating_fill(const p2pi_machine *self, double *smoothness, double *convexity);
+/** Log a notice if the agreed constants of phase 0 include an estimate. */
+void p2pi_estimating_log(const p2pi_machine *self, const double *agreed, int level);
+
+#endif

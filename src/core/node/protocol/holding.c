@@ -1,0 +1,51 @@
+#include "core/node/protocol/holding.h"
+
+#include <math.h>
+
+/* With noisy gradients, a release costs little, and the old gradient of an absent node would drive the model away. */
+enum { NOISY_ROUNDS = 100 };
+
+/*
+ * A release costs about as many rounds as the run has taken, so a node waits that long. Half of the remaining rounds
+ * are kept for the optimum of the nodes in reach.
+ */
+static uint32_t
+rounds_to_hold(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const int noisy = node->values->batch > 0 || (p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_UPDATES);
+    const double half = fmax(0, (double)node->values->rounds - node->round) / 2;
+
+    return (uint32_t)fmin(fmin(node->round, half), noisy ? NOISY_ROUNDS : INFINITY);
+}
+
+void
+p2pi_holding_round(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (!p2pi_engine_traits_of(self->engine)->holds)
+        return;
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (node->edges[i].finished)
+            p2pi_holding_end(self, i);
+    p2pi_engine_hold(self->engine, node->round, rounds_to_hold(self));
+}
+
+void
+p2pi_holding_end(p2pi_machine *self, size_t i)
+{
+    if (self->node.phase == P2PI_RUNNING && !p2pi_takes_part(&self->node, i))
+        p2pi_engine_release(self->engine, i);
+}
+
+double
+p2pi_holding_seconds(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const double seconds = fmax(node->values->connect_timeout, node->values->return_timeout);
+
+    if (!p2pi_engine_traits_of(self->engine)->holds || self->run.rounds == 0)
+        return seconds;
+    return fmax(seconds, floor(rounds_to_hold(self) * (node->now - self->run.began) / self->run.rounds));
+}

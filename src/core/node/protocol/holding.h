@@ -1,0 +1,14 @@
+/* How long the nodes wait for each other after a failure. core/collective/held_duals.h explains what they keep meanwhile. */
+#ifndef P2PI_HOLDING_H
+#define P2PI_HOLDING_H
+
+#include "core/node/protocol/components.h"
+
+/** Before each round: release the dual vectors of edges that have been down for long, or that cannot return. */
+void p2pi_holding_round(p2pi_machine *self);
+/** The edge is down, and the neighbour will not return as it was: release its dual vectors now. */
+void p2pi_holding_end(p2pi_machine *self, size_t i);
+/** Seconds for which a node without neighbours waits. The others would wait for it no longer. */
+double p2pi_holding_seconds(const p2pi_machine *self);
+
+#endif

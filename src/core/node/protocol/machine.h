@@ -1,0 +1,151 @@
+/*
+ * A node without network and clock: a state machine that never waits. Its driver passes packets and the time to it.
+ * The same machine runs on sockets (drive.c) and in the simulator (core/sim/sim_run.c). node/protocol implements it.
+ *
+ *     start, then until the end: step while it is ready, pass received packets to its client, tick when that is due
+ *
+ * `now` is the time of the driver in seconds. It never decreases. Objects that are passed to a machine are borrowed.
+ */
+#ifndef P2PI_MACHINE_H
+#define P2PI_MACHINE_H
+
+#include <p2popt/health.h>
+#include <p2popt/node.h>
+
+#include "core/attack/board.h"
+#include "core/collective/pool.h"
+#include "core/transport/sim/sim_processor.h"
+#include "core/transport/transport.h"
+#include "core/wire/control.h"
+
+typedef struct p2pi_machine p2pi_machine;
+
+/** The later nodes that must not rejoin the run that a node leaves. */
+typedef enum {
+    P2PI_NOT_FINAL,        /* none */
+    P2PI_FINAL_IN_PROCESS, /* those of its process, which counts the run as finished */
+    P2PI_FINAL             /* also those of a new process, because the bye is final */
+} p2pi_finality;
+
+/** Choices of the driver. All members but the session may be 0. */
+typedef struct {
+    uint32_t session;          /* distinguishes this start of the node from earlier ones */
+    uint32_t *finished_runs;   /* of this rank in this process (membership/readmission.h) */
+    p2pi_pool *pool;           /* shared by the machines of one thread */
+    p2pi_board *board;         /* on which Byzantine nodes see the vectors of the honest nodes of this process */
+    p2p_vec gradient;          /* the driver computes the gradients, into this vector */
+    p2p_vec start;             /* x_0 in this case; until the rounds begin, only the machine may change it */
+    int common_kept;           /* as in p2p_own_loop */
+    int separate;              /* a step returns after each round, before the next round begins */
+    int overtakes;             /* the link may deliver a hello before the last messages of the previous session */
+    int is_site;               /* the other nodes may have other owners, so an own table has the default limits */
+    p2pi_processor *processor; /* of the simulator; it does not count the time of reports */
+} p2pi_machine_setup;
+
+/** Make a node from its description. It reads its data unless config->problem is set. */
+p2p_status p2pi_machine_new(p2pi_machine **out, const p2p_node_config *config, p2pi_machine_setup setup);
+void p2pi_machine_destroy(p2pi_machine **self);
+
+/* ---- before the start */
+
+typedef struct {
+    size_t longest;  /* bytes of a valid packet */
+    size_t burst;    /* messages to a neighbour in one hop */
+    int provisional; /* the dimension is not known yet. p2pi_machine_longest gives the limit later */
+} p2pi_link_limits;
+
+/** Make the method once with the constants of this node, to find errors early and to get the limits. */
+p2p_status p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits);
+/**
+ * For a site: check the consent of its operator, and open its record. P2P_EINVAL, P2P_EIO, P2P_ENOMEM.
+ *
+ * @param cause set to the cause of the error, or to P2PI_NO_CAUSE if the status implies it.
+ */
+p2p_status p2pi_machine_guard(p2pi_machine *self, const p2p_node_config *config, p2pi_cause *cause);
+/** Maximum bytes of a valid packet. SIZE_MAX while the node has no engine. */
+size_t p2pi_machine_longest(const p2pi_machine *self);
+/** Keep a health record up to date. P2P_ENOMEM. */
+p2p_status p2pi_machine_health_record(p2pi_machine *self);
+/** The functions that the link calls. */
+p2pi_link_client p2pi_machine_client(p2pi_machine *self);
+void p2pi_machine_attach(p2pi_machine *self, p2pi_link *link);
+
+/* ---- running */
+
+void p2pi_machine_start(p2pi_machine *self, double now);
+/** Returns 1 if p2pi_machine_step has work. */
+int p2pi_machine_ready(const p2pi_machine *self);
+/** Close the hop that is complete, and work until the node needs messages or a gradient. */
+void p2pi_machine_step(p2pi_machine *self, double now);
+/** Time of the next tick. */
+double p2pi_machine_due(const p2pi_machine *self);
+/** Handle retries, heartbeats and timeouts. A call before the tick is due only sets the time. */
+void p2pi_machine_tick(p2pi_machine *self, double now);
+/** Call this before and after each step that takes time, and after received messages. It measures the waits. */
+void p2pi_machine_time_waits(p2pi_machine *self, double now);
+/** Before a tick: the link is not bound, as p2p_last_error() explains. P2P_ETIMEDOUT: wait. Else the node fails. */
+void p2pi_machine_unbound(p2pi_machine *self, p2p_status status, double now);
+
+/**
+ * Directly after a step: the point and the minibatch of the gradient that the step has asked for. No data: none. Copy
+ * the point before the next call of the machine.
+ */
+p2p_view p2pi_machine_point(const p2pi_machine *self, uint32_t *draw);
+/** Report that a layer of this gradient is final. SIZE_MAX: all layers. */
+void p2pi_machine_gradient(p2pi_machine *self, size_t layer);
+/** While a gradient is awaited: note whether the program computes from now on, or waits for the swarm. */
+void p2pi_machine_computes(p2pi_machine *self, int computes, double now);
+/** As p2p_node_local_step, before any layer of this gradient is reported. */
+p2p_status p2pi_machine_local_step(p2pi_machine *self, double size, double now, int *due);
+
+/** Ask the swarm to stop. Before the first round, the node ends at once. */
+void p2pi_machine_stop(p2pi_machine *self, double now);
+/** End this node after its current round, or at once before the first round. The other nodes continue. */
+void p2pi_machine_leave(p2pi_machine *self, double now);
+/** Set the finality for the case that this node leaves. */
+void p2pi_machine_for_good(p2pi_machine *self, p2pi_finality finality);
+/** As p2p_node_serve. */
+p2p_status p2pi_machine_serve(p2pi_machine *self);
+/** End at once, without callback and checkpoint. P2P_OK: the node leaves. Else it fails with the last message. */
+void p2pi_machine_abandon(p2pi_machine *self, p2p_status status);
+
+/** As the public functions p2p_node_mean, p2p_node_keep and p2p_node_kept. Callbacks may call them. */
+p2p_status p2pi_machine_mean(p2pi_machine *self, double *values, size_t count);
+int p2pi_machine_mean_has(const p2pi_machine *self, size_t rank);
+p2p_status p2pi_machine_keep(p2pi_machine *self, const void *bytes, size_t len);
+size_t p2pi_machine_kept(const p2pi_machine *self, void *bytes, size_t capacity);
+/** As p2p_node_wait_mean, but it returns P2P_ETIMEDOUT instead of waiting. */
+p2p_status p2pi_machine_blocking_mean(p2pi_machine *self, double *values, size_t count);
+/** As p2p_node_save. untouched: the driver has got a point, and has reported no layer of its gradient. */
+p2p_status p2pi_machine_save(p2pi_machine *self, const char *path, int untouched);
+
+/* ---- state */
+
+typedef struct {
+    uint32_t rank;
+    uint32_t round;    /* number of complete rounds */
+    int started;       /* the rounds have begun */
+    int patient;       /* a hop may close at a deadline, so the driver must pass all packets that have arrived */
+    int is_byzantine;  /* the node is Byzantine */
+    int awaits_filter; /* the node may wait for its filter. No packet announces the end of that wait */
+    int has_ended;     /* the node has no more work. It may know its end earlier */
+    p2p_end end;
+    p2p_status status;   /* of a failure, or P2P_OK */
+    const char *message; /* of this status */
+} p2pi_machine_state;
+
+p2pi_machine_state p2pi_machine_look(const p2pi_machine *self);
+/** As p2p_node_health, after p2pi_machine_health_record. Any thread may call this. */
+p2p_status p2pi_machine_health(p2pi_machine *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity);
+/** The iterate. Its data is NULL until the rounds begin. */
+p2p_view p2pi_machine_solution(const p2pi_machine *self);
+/** As p2p_node_verdict. */
+p2p_verdict p2pi_machine_verdict(const p2pi_machine *self);
+/** Returns 1 if the driver computes the gradient of a check. The probe of a check may be outside the domain of f. */
+int p2pi_machine_checks(const p2pi_machine *self);
+/** Returns 1 if a check or the method tests the next gradient itself, so it need not be finite. */
+int p2pi_machine_tests_gradient(const p2pi_machine *self);
+/** As p2p_node_data. */
+const p2p_data *p2pi_machine_data(const p2pi_machine *self);
+
+#endif

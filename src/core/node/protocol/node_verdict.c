@@ -1,0 +1,338 @@
+#include "core/node/protocol/node_verdict.h"
+
+#include "core/base/crc32.h"
+#include "core/swarm/round_limit.h"
+
+#include <math.h>
+#include <p2popt/local.h>
+#include <stdio.h>
+
+/* ---- the rule */
+
+static unsigned
+problem_flags(const p2pi_machine *self)
+{
+    return p2p_problem_flags(self->provider->problem);
+}
+
+static int
+asks_for_gradients(const p2pi_machine *self)
+{
+    return p2pi_has_own_loop(self) && !(problem_flags(self) & P2P_PROBLEM_ZERO);
+}
+
+/* Returns NULL if this node can take part in optimality checks. */
+static const char *
+why_no_checks(const p2pi_machine *self)
+{
+    const char *prox = p2pi_engine_options(self->engine)->prox.s;
+    p2pi_prox parsed;
+
+    if (self->node.values->aggregator.traits & P2P_SPEC_ROBUST)
+        return "the aggregator expects Byzantine nodes, which could falsify the mean gradient";
+    if (self->given.filter.size > 0 && self->given.role == NULL)
+        return "a check would send vectors that have not passed the filter";
+    if (asks_for_gradients(self) && ((problem_flags(self) & P2P_PROBLEM_UPDATES) || self->node.values->batch > 0))
+        return "the program gives no full gradients";
+    if (prox[0] != '\0' && p2pi_prox_parse(&parsed, p2pi_span_of(prox)) == P2P_OK && !p2pi_prox_is_free(&parsed))
+        return "the option prox of the method changes the problem";
+    return problem_flags(self) & (P2P_PROBLEM_NETWORK | P2P_PROBLEM_NONCONVEX) ? "the problem is not convex" : NULL;
+}
+
+static int
+is_exact(const p2pi_machine *self)
+{
+    const unsigned inexact = P2P_PROBLEM_NETWORK | P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_UPDATES;
+
+    return p2pi_engine_traits_of(self->engine)->exact && self->node.values->batch == 0 &&
+           !(problem_flags(self) & inexact) && self->given.role == NULL;
+}
+
+static int
+has_own_limit(const p2pi_machine *self)
+{
+    return self->node.swarm->values.rounds == P2P_AUTO_INT;
+}
+
+static void
+set_limit(p2pi_machine *self, int64_t rounds)
+{
+    if (has_own_limit(self))
+        self->rule.values->rounds = rounds;
+}
+
+static void
+log_no_checks(const p2pi_machine *self, const char *why)
+{
+    const p2pi_node_state *node = &self->node;
+
+    p2pi_node_log(node, p2pi_tree_is_root(node) && node->values->tolerance > 0 ? 1 : 2,
+                  "the nodes cannot check the tolerance and will do all rounds: %s", why);
+}
+
+/* Returns 1 if the run must meet a tolerance. The tolerance auto applies only to an exact run. */
+static int
+has_tolerance(const p2pi_machine *self)
+{
+    const double tolerance = self->node.values->tolerance;
+
+    return isnan(tolerance) ? self->rule.is_exact : tolerance > 0;
+}
+
+p2p_status
+p2pi_verdict_prepare(p2pi_machine *self)
+{
+    const int concludes = p2pi_engine_traits_of(self->engine)->concludes;
+    const char *why = concludes ? NULL : why_no_checks(self);
+    unsigned flags = asks_for_gradients(self) ? P2PI_CHECKS_ASK : 0;
+
+    if (self->optimality != NULL)
+        return P2P_OK;
+    self->rule.is_exact = is_exact(self);
+    if (concludes || !has_tolerance(self))
+        return P2P_OK;
+    if (why != NULL) {
+        log_no_checks(self, why);
+        return P2P_OK;
+    }
+    if (self->rule.is_exact && has_own_limit(self)) {
+        set_limit(self, p2pi_checked_rounds(self->node.values));
+        flags |= P2PI_CHECKS_GIVE_UP;
+    }
+    self->optimality = p2pi_optimality_new(&self->node, self->outbox, self->provider->problem, flags);
+    return self->optimality != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+}
+
+/* ---- gradients for the checks */
+
+static void
+end_checks(p2pi_machine *self)
+{
+    log_no_checks(self, "the program gives different gradients at the same point, as with minibatches");
+    p2pi_optimality_clear(self->optimality);
+    self->optimality = NULL;
+    self->rule.is_exact = 0;
+    self->rule.is_random = 1;
+    set_limit(self, P2PI_USUAL_ROUNDS);
+}
+
+/* Nodes with exact gradients still have the longer limit. */
+static void
+announce_limit(p2pi_machine *self)
+{
+    const uint32_t limit = (uint32_t)self->node.values->rounds;
+
+    if (has_own_limit(self) && self->node.round + self->node.graph.diameter + 1 >= limit)
+        p2pi_termination_merge_stop(&self->termination, limit);
+}
+
+int
+p2pi_verdict_asks(p2pi_machine *self, p2p_status *status)
+{
+    if (self->rule.is_random)
+        announce_limit(self);
+    if (self->optimality == NULL)
+        return 0;
+    if (self->rule.awaited > 0)
+        *status = p2pi_optimality_gradient(self->optimality, p2p_view_of(self->setup.gradient),
+                                           p2pi_engine_iterate(self->engine));
+    self->rule.awaited = self->rule.reported = 0;
+    if (p2pi_optimality_is_random(self->optimality))
+        end_checks(self);
+    if (*status != P2P_OK || self->optimality == NULL ||
+        !p2pi_optimality_need(self->optimality, &self->run.point, status))
+        return 0;
+    self->run.draw = self->node.round;
+    self->rule.awaited = self->provider->problem->layer_count;
+    return 1;
+}
+
+void
+p2pi_verdict_gradient(p2pi_machine *self, size_t layer)
+{
+    self->rule.reported = layer == SIZE_MAX ? self->rule.awaited : self->rule.reported + 1;
+}
+
+int
+p2pi_machine_checks(const p2pi_machine *self)
+{
+    return self->rule.awaited > 0;
+}
+
+int
+p2pi_machine_tests_gradient(const p2pi_machine *self)
+{
+    return p2pi_machine_checks(self) || (self->node.phase == P2PI_RUNNING && p2pi_engine_explores(self->engine));
+}
+
+/* ---- the evidence */
+
+/* A flat problem has no bound. As in the checks, the criterion of the tolerance auto then ends the run. */
+static int
+meets_tolerance(const p2pi_machine *self, const p2p_conclusion *c)
+{
+    const double tolerance = self->node.values->tolerance;
+
+    return c->converged && (isnan(tolerance) || (tolerance > 0 && (isnan(c->bound) || c->bound <= tolerance)));
+}
+
+static int
+includes_all_in_reach(const p2pi_machine *self, const p2p_conclusion *c)
+{
+    return c->nodes == self->node.graph.reached;
+}
+
+/* The clocks of the nodes differ, so a run that has waited for absent nodes ends at a stop round. */
+static int
+includes_enough(const p2pi_machine *self, const p2p_conclusion *c)
+{
+    const p2pi_node_state *node = &self->node;
+
+    return c->nodes == p2p_swarm_size(node->swarm) || node->round >= self->termination.stop ||
+           (node->values->return_timeout == 0 && includes_all_in_reach(self, c));
+}
+
+/* The checks have the figure once they have begun. */
+static p2pi_verdict
+guided_verdict(const p2pi_machine *self)
+{
+    const p2pi_verdict checked = p2pi_optimality_verdict(self->optimality);
+    const p2p_conclusion c = p2pi_engine_conclusion(self->engine);
+    const double tolerance = self->node.values->tolerance;
+    const int meets = tolerance > 0 && c.bound <= tolerance && c.nodes == p2p_swarm_size(self->node.swarm);
+
+    if (isnan(c.bound) || checked.end != P2P_END_NONE || (!meets && checked.found.measure != P2P_MEASURE_NONE))
+        return checked;
+    return (p2pi_verdict){ c.bound,
+                           c.nodes,
+                           meets ? P2P_END_TOLERANCE : P2P_END_NONE,
+                           c.value,
+                           p2pi_engine_iterate(self->engine),
+                           { c.bound, NAN, NAN, .measure = P2P_MEASURE_BOUND } };
+}
+
+p2pi_verdict
+p2pi_verdict_of(const p2pi_machine *self)
+{
+    p2p_conclusion c;
+    p2pi_findings found;
+
+    if (self->engine != NULL && p2pi_engine_traits_of(self->engine)->guides_checks)
+        return guided_verdict(self);
+    if (self->engine == NULL || !p2pi_engine_traits_of(self->engine)->concludes)
+        return p2pi_optimality_verdict(self->optimality);
+    c = p2pi_engine_conclusion(self->engine);
+    found = (p2pi_findings){ c.bound, NAN, NAN, .measure = isnan(c.bound) ? P2P_MEASURE_NONE : P2P_MEASURE_BOUND };
+    if (meets_tolerance(self, &c) && includes_enough(self, &c))
+        return (
+            p2pi_verdict){ c.bound, c.nodes, P2P_END_TOLERANCE, c.value, p2pi_engine_iterate(self->engine), found };
+    return (p2pi_verdict){ .bound = c.bound, .nodes = c.nodes, .value = NAN, .found = found };
+}
+
+int
+p2pi_verdict_asks_to_stop(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const p2p_conclusion c = p2pi_engine_conclusion(self->engine);
+
+    return meets_tolerance(self, &c) && c.nodes < p2p_swarm_size(node->swarm) && includes_all_in_reach(self, &c) &&
+           node->now - node->graph.changed_at >= node->values->return_timeout;
+}
+
+/* ---- the verdict. A robust swarm has no checks, so each node compares the result with x_0 by itself */
+
+static uint32_t
+digest_of(p2p_view x)
+{
+    return p2pi_crc32(0, x.data, x.dim * p2p_dtype_size(x.type)) | 1;
+}
+
+static double
+own_value(const p2pi_machine *self)
+{
+    const p2p_view x = p2pi_engine_iterate(self->engine);
+    p2p_problem *problem = self->provider->problem;
+    double f, psi;
+
+    if ((problem->flags & P2P_PROBLEM_GAME) || p2p_problem_value(problem, x, NULL, 0, &f) != P2P_OK ||
+        p2p_problem_regulariser(problem, x, &psi) != P2P_OK)
+        return NAN;
+    return f + problem->weight * psi;
+}
+
+void
+p2pi_verdict_start(p2pi_machine *self)
+{
+    if (!(self->node.values->aggregator.traits & P2P_SPEC_ROBUST) || self->node.round > 0 ||
+        (problem_flags(self) & P2P_PROBLEM_ZERO))
+        return;
+    self->rule.start_value = own_value(self);
+    self->rule.start_digest = digest_of(p2pi_engine_iterate(self->engine));
+}
+
+static void
+log_unsolved_entry(const p2pi_machine *self)
+{
+    const uint64_t unsolved = p2pi_optimality_verdict(self->optimality).found.unsolved;
+
+    if (unsolved > 0)
+        p2pi_node_log(&self->node, p2pi_tree_is_root(&self->node) ? 1 : 2,
+                      "entry %zu of x, counted from 0, is not solved: the problem may have no solution, or its "
+                      "entries need similar sizes",
+                      (size_t)unsolved - 1);
+}
+
+/* The rows of one site may prefer the start to a good model, so only a model that has not moved causes a warning. */
+void
+p2pi_verdict_finish(p2pi_machine *self)
+{
+    log_unsolved_entry(self);
+    if (self->rule.start_digest == 0 || self->end.reason != P2P_END_ROUNDS)
+        return;
+    self->rule.no_better = digest_of(p2pi_engine_iterate(self->engine)) == self->rule.start_digest;
+    if (self->rule.no_better)
+        p2pi_node_log(&self->node, 1, "the result is no better than the start: the model has not moved");
+    else
+        self->rule.no_better = own_value(self) >= self->rule.start_value;
+}
+
+/* A run that a user stops has not missed the tolerance auto. */
+static p2p_outcome
+outcome_of(const p2pi_machine *self)
+{
+    const int is_checked =
+        self->optimality != NULL || (self->engine != NULL && p2pi_engine_traits_of(self->engine)->concludes);
+
+    if (self->end.reason == P2P_END_TOLERANCE)
+        return P2P_CONVERGED;
+    if ((self->end.reason != P2P_END_NONE && self->node.values->tolerance > 0) ||
+        (self->end.reason == P2P_END_ROUNDS && is_checked && has_tolerance(self)))
+        return P2P_NOT_CONVERGED;
+    return self->rule.is_exact || self->engine == NULL ? P2P_UNCHECKED : P2P_APPROXIMATE;
+}
+
+p2p_verdict
+p2pi_machine_verdict(const p2pi_machine *self)
+{
+    const p2pi_findings found = p2pi_verdict_of(self).found;
+    const p2p_problem *problem = self->provider->problem;
+    const double tolerance = self->node.values->tolerance;
+    p2p_verdict v = { outcome_of(self),
+                      (p2p_measure)found.measure,
+                      NAN,
+                      tolerance > 0 ? tolerance : NAN,
+                      NAN,
+                      (uint32_t)self->node.values->rounds,
+                      self->rule.no_better,
+                      "" };
+
+    if (v.measure == P2P_MEASURE_NONE)
+        return v;
+    v.figure = found.figure;
+    v.duality_gap = found.duality_gap;
+    if (isnan(tolerance))
+        v.tolerance = found.goal;
+    if (v.measure == P2P_MEASURE_RESIDUAL && p2pi_residual_blocks(problem) > 1 && p2p_local_table(problem) == NULL)
+        snprintf(v.layer, sizeof v.layer, "%s", problem->layers[found.block].name);
+    return v;
+}

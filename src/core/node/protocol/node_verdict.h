@@ -1,0 +1,30 @@
+/*
+ * The rule that ends a run, and its verdict (p2popt-verdict(7)). The evidence comes from the method if that tests its
+ * iterate, else from optimality checks.
+ */
+#ifndef P2PI_VERDICT_H
+#define P2PI_VERDICT_H
+
+#include "core/node/protocol/components.h"
+
+/** The engine exists: choose the limit of the rounds, and make the component for checks if they apply. P2P_ENOMEM. */
+p2p_status p2pi_verdict_prepare(p2pi_machine *self);
+/** The rounds begin. */
+void p2pi_verdict_start(p2pi_machine *self);
+/** The run ends, and self->end has the reason. */
+void p2pi_verdict_finish(p2pi_machine *self);
+
+/**
+ * Between two rounds: returns 1 if the driver must first compute a gradient for a check, at self->run.point. It also
+ * ends the checks of a program whose gradients are random. *status has the errors of the problem.
+ */
+int p2pi_verdict_asks(p2pi_machine *self, p2p_status *status);
+/** A layer of that gradient is final. SIZE_MAX: all layers. */
+void p2pi_verdict_gradient(p2pi_machine *self, size_t layer);
+
+/** Between two rounds. */
+p2pi_verdict p2pi_verdict_of(const p2pi_machine *self);
+/** Returns 1 if the method has met the tolerance without some nodes, and return-timeout has passed. */
+int p2pi_verdict_asks_to_stop(const p2pi_machine *self);
+
+#endif

@@ -1,0 +1,327 @@
+#include "core/node/protocol/recording.h"
+
+#include "core/base/fail.h"
+#include "core/base/text.h"
+#include "core/node/protocol/node_verdict.h"
+#include "core/node/protocol/requests.h"
+
+#include <math.h>
+#include <p2popt/local.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+static p2pi_traffic
+traffic_of(const p2pi_machine *self)
+{
+    const p2pi_traffic *before = &self->resumed.traffic;
+    const p2pi_output out = p2pi_outbox_totals(self->outbox);
+
+    return (p2pi_traffic){ before->bytes_out + out.bytes,
+                           before->bytes_in + p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).bytes };
+}
+
+p2p_view
+p2pi_recording_point(const p2pi_machine *self)
+{
+    if (self->end.reason == P2P_END_TOLERANCE ||
+        (self->end.reason == P2P_END_ROUNDS && p2pi_verdict_of(self).end == P2P_END_ROUNDS))
+        return p2pi_verdict_of(self).point;
+    return (p2p_local_table(self->provider->problem) != NULL ? p2pi_engine_personal
+                                                             : p2pi_engine_iterate)(self->engine);
+}
+
+/*
+ * A node that fails or returns after the last check changes neither the solution nor its bound. But a link-state update
+ * can be late. The list from the start of the check then does not fit the number of its terms. A method may have its
+ * own bound, without a check. If this bound includes all nodes, no node is absent from the solution.
+ */
+static p2pi_absences *
+absences_of(p2pi_machine *self)
+{
+    const size_t left_out = p2p_swarm_size(self->node.swarm) - p2pi_verdict_of(self).nodes;
+    p2pi_absences *current = p2pi_link_state_absences(self->link_state);
+
+    if (self->end.reason == P2P_END_TOLERANCE && p2pi_optimality_verdict(self->optimality).end != P2P_END_NONE &&
+        p2pi_absences_lacking(&self->checked) == left_out)
+        return &self->checked;
+    if (self->end.reason == P2P_END_TOLERANCE && left_out == 0 && p2pi_absences_lacking(current) > 0)
+        return &self->complete;
+    return current;
+}
+
+/* Returns 1 if a broken edge can have changed the result. Without gradients, nothing repairs an average. */
+static int
+depends_on_edges(const p2pi_machine *self)
+{
+    return self->end.reason != P2P_END_TOLERANCE &&
+           (p2pi_engine_traits_of(self->engine)->needs_edges || self->node.tolerated > 0 ||
+            (p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_ZERO));
+}
+
+/* A program may read only the log. */
+static void
+log_broken_edges(const p2pi_machine *self)
+{
+    const p2pi_broken_edges *broken = p2pi_link_state_broken(self->link_state);
+    char links[P2PI_WHY_ALL] = "";
+
+    for (size_t k = 0; k < broken->count; k++)
+        p2pi_text_append(links, sizeof links, "%snode %u to node %u in round %u", k > 0 ? ", " : "",
+                         broken->list[k].low, broken->list[k].high, broken->list[k].round);
+    if (broken->count > 0)
+        p2pi_node_log(&self->node, 1, "broken links may have changed the result: %s", links);
+}
+
+/* In other rounds, one step of the machine has the gradients and the messages, so the clock cannot separate them. */
+static double
+busy_share(const p2pi_machine *self)
+{
+    return self->node.values->every > 0 || p2pi_has_own_loop(self)
+               ? p2pi_work_clock_share(&self->work, self->run.began, self->node.now)
+               : NAN;
+}
+
+p2p_waiting
+p2pi_recording_waiting(const p2pi_machine *self)
+{
+    return p2pi_wait_clock_read(self->wait_clock,
+                                p2pi_processor_time(self->setup.processor, self->node.now) - self->run.began);
+}
+
+void
+p2pi_recording_report(p2pi_machine *self)
+{
+    const p2pi_traffic traffic = traffic_of(self);
+    const p2pi_counts counts = p2pi_engine_counts(self->engine);
+    p2p_report report = {
+        .size = sizeof report,
+        .rank = self->node.rank,
+        .round = self->node.round,
+        .x = p2pi_recording_point(self),
+        .personal = p2pi_engine_personal(self->engine),
+        .prices = p2pi_engine_conclusion(self->engine).prices,
+        .warm_start = p2pi_engine_conclusion(self->engine).warm_start,
+        .vectors_sent = (uint64_t)llround(counts.vectors),
+        .bits_sent = counts.bits,
+        .absences = p2pi_absences_list(absences_of(self), &self->node),
+        .absence_count = absences_of(self)->count,
+        .bytes_out = traffic.bytes_out,
+        .bytes_in = traffic.bytes_in,
+        .neighbours = self->node.near.degree,
+        .absent = self->node.near.degree - p2pi_members_live(self->members),
+        .residual = p2pi_verdict_of(self).bound,
+        .seconds = p2pi_processor_time(self->setup.processor, self->node.now) - self->run.began,
+        .end = self->end.reason,
+        .parameters = p2pi_engine_parameters(self->engine),
+        .bits_nominal = counts.bits_nominal,
+        .resumed = self->resumed.round,
+        .compute = counts.computing,
+        .busy = busy_share(self),
+        .local_steps = self->work.steps,
+        .waiting = p2pi_recording_waiting(self),
+        .objective = p2pi_verdict_of(self).value,
+        .checked = p2pi_verdict_of(self).nodes,
+        .verdict = p2pi_machine_verdict(self),
+    };
+    const int working = p2pi_processor_work(self->setup.processor, 0, 0);
+
+    report.unconfirmed = p2pi_notices_unconfirmed(self->notices, depends_on_edges(self), &report.unconfirmed_count);
+    if (report.end != P2P_END_NONE && report.end != P2P_END_FAILED && depends_on_edges(self))
+        log_broken_edges(self);
+    report.share_count = p2pi_engine_shares(self->engine, &report.shares);
+    if (p2pi_health_record_is_followed(self->health_record))
+        p2pi_recording_health(self);
+    p2pi_health_record_report(self->health_record, &report);
+    p2pi_processor_work(self->setup.processor, working, 0);
+}
+
+/* ---- health */
+
+static p2p_neighbour_state
+state_of(const p2pi_machine *self, size_t i)
+{
+    const p2pi_edge_state *edge = &self->node.edges[i];
+
+    if (self->node.sessions[i].refused || edge->standing == P2PI_QUARANTINED)
+        return P2P_NEIGHBOUR_REFUSED;
+    if (edge->standing == P2PI_DEPARTED)
+        return P2P_NEIGHBOUR_GONE;
+    if (self->node.phase < P2PI_RUNNING)
+        return p2pi_handshake_is_done(self->handshake, i) ? P2P_NEIGHBOUR_LIVE : P2P_NEIGHBOUR_CONNECTING;
+    if (edge->standing == P2PI_AWAITED || edge->restore != P2PI_NEVER)
+        return P2P_NEIGHBOUR_CONNECTING;
+    return edge->standing == P2PI_LIVE ? P2P_NEIGHBOUR_LIVE : P2P_NEIGHBOUR_ABSENT;
+}
+
+static void
+describe(const p2pi_machine *self, size_t i, p2p_neighbour *out)
+{
+    out->rank = self->node.near.peers[i];
+    out->state = state_of(self, i);
+    out->bytes_out = p2pi_outbox_bytes_to(self->outbox, i);
+    out->bytes_in = p2pi_quarantine_intake(self->quarantine, i).bytes;
+    out->bad = p2pi_quarantine_intake(self->quarantine, i).invalid;
+    out->resyncs = self->node.edges[i].restored;
+    out->deadline = p2pi_failure_detector_seconds(self->failure_detector, i);
+    snprintf(out->why, sizeof out->why, "%s", out->state != P2P_NEIGHBOUR_LIVE ? self->node.edges[i].why : "");
+}
+
+/* The node itself is in the list, between its neighbours. */
+static void
+describe_shares(const p2pi_machine *self, p2pi_gauges *g)
+{
+    const p2p_site_share *shares = NULL;
+    const size_t count = self->engine != NULL ? p2pi_engine_shares(self->engine, &shares) : 0;
+
+    g->node.use = (p2p_share){ NAN, NAN, NAN, NAN };
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        g->neighbours[i].use = g->node.use;
+    for (size_t k = 0; k < count; k++)
+        if (shares[k].rank == self->node.rank)
+            g->node.use = shares[k].use;
+        else
+            g->neighbours[k - (shares[k].rank > self->node.rank)].use = shares[k].use;
+}
+
+void
+p2pi_recording_health(p2pi_machine *self)
+{
+    const p2pi_traffic traffic = traffic_of(self);
+    p2pi_gauges *g = self->gauges;
+
+    if (g == NULL)
+        return;
+    g->node.end = self->end.reason;
+    g->node.seconds = p2pi_processor_time(self->setup.processor, self->node.now) - self->clock.started;
+    g->node.busy = busy_share(self);
+    g->node.local_steps = self->work.steps;
+    g->node.waiting = p2pi_recording_waiting(self);
+    g->node.bytes_out = traffic.bytes_out;
+    g->node.bytes_in = traffic.bytes_in;
+    g->node.bad = p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).invalid;
+    if (self->engine != NULL) {
+        g->node.compute = p2pi_engine_counts(self->engine).computing;
+        g->node.residual = p2pi_verdict_of(self).bound;
+        g->node.bits_sent = p2pi_engine_counts(self->engine).bits;
+    }
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        describe(self, i, &g->neighbours[i]);
+    describe_shares(self, g);
+    p2pi_health_record_publish(self->health_record);
+    if (self->node.link != NULL) /* p2p_node_new calls no callback */
+        p2pi_health_record_announce(self->health_record);
+}
+
+p2p_status
+p2pi_machine_health(p2pi_machine *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity)
+{
+    return p2pi_health_record_read(self->health_record, out, neighbours, capacity);
+}
+
+/* ---- checkpoints */
+
+static void
+list_state(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
+{
+    p2pi_engine_memory(self->engine, p2pi_checkpoints_add, list);
+    p2pi_checkpoints_add(list, "end count", &self->termination.end_count, sizeof self->termination.end_count);
+    p2pi_checkpoints_add(list, "bytes out", &traffic->bytes_out, sizeof traffic->bytes_out);
+    p2pi_checkpoints_add(list, "bytes in", &traffic->bytes_in, sizeof traffic->bytes_in);
+}
+
+static const char kept_name[] = "kept data", check_name[] = "optimality check";
+
+/* A run without a tolerance can resume one with a tolerance. It reads the state of the check, and does not use it. */
+static p2p_status
+list_check(p2pi_machine *self, p2pi_checkpoints *list)
+{
+    p2pi_optimality *check = self->optimality;
+    size_t bytes;
+    void *state;
+
+    if (check == NULL && (check = p2pi_optimality_new(&self->node, self->outbox, self->provider->problem, 0)) == NULL)
+        return P2P_ENOMEM;
+    state = p2pi_optimality_memory(check, &bytes);
+    return p2pi_checkpoints_add(list, check_name, state, bytes);
+}
+
+/* A checkpoint has this part only if the program uses it. */
+static void
+list_kept(p2pi_machine *self, p2pi_checkpoints *list)
+{
+    size_t len;
+    void *kept = p2pi_model_transfer_kept(self->model_transfer, &len);
+
+    if (len > 0)
+        p2pi_checkpoints_add(list, kept_name, kept, len);
+}
+
+static int
+is_whole(const p2pi_machine *self)
+{
+    return p2pi_members_live(self->members) == self->node.near.degree &&
+           self->node.graph.reached == p2p_swarm_size(self->node.swarm);
+}
+
+/* The list borrows *traffic until it is written. */
+static void
+list_all(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
+{
+    *traffic = traffic_of(self);
+    list_state(self, list, traffic);
+    list_kept(self, list);
+    if (self->optimality != NULL)
+        list_check(self, list);
+    p2pi_provider_list(self->provider, list, 0);
+}
+
+/* A finished run keeps its last checkpoint, so that each restart repeats the same check. */
+void
+p2pi_recording_save(p2pi_machine *self)
+{
+    p2pi_traffic traffic;
+
+    if (!p2pi_checkpoints_due(self->checkpoints, self->end.reason, p2pi_patience_lag(self->patience)) ||
+        self->run.activity > P2PI_RESTORING || p2pi_optimality_repeats(self->optimality))
+        return;
+    list_all(self, self->checkpoints, &traffic);
+    p2pi_checkpoints_save(self->checkpoints, is_whole(self));
+}
+
+p2p_status
+p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
+{
+    p2pi_traffic traffic;
+
+    if (isnan(self->run.began) || self->node.round == 0)
+        return p2p_fail(P2P_ENOTSUP, "no checkpoint: no round is complete");
+    if (self->run.activity > P2PI_RESTORING && !(untouched && p2pi_engine_can_repeat(self->engine)))
+        return p2p_fail(P2P_ENOTSUP, "no checkpoint: round %u is partly done", self->node.round);
+    if (self->exports == NULL && (self->exports = p2pi_checkpoints_new(&self->node, self->given.run_id)) == NULL)
+        return P2P_ENOMEM;
+    p2pi_provider_bind(self->provider, self->exports); /* it has no files to refuse */
+    list_all(self, self->exports, &traffic);
+    return p2pi_checkpoints_write(self->exports, path);
+}
+
+p2p_status
+p2pi_recording_load(p2pi_machine *self, uint32_t round)
+{
+    p2p_status st = p2pi_model_transfer_keep(self->model_transfer, NULL,
+                                             p2pi_checkpoints_measure(self->checkpoints, round, kept_name));
+
+    if (st != P2P_OK)
+        return st;
+    list_state(self, self->checkpoints, &self->resumed.traffic);
+    list_kept(self, self->checkpoints);
+    p2pi_provider_list(self->provider, self->checkpoints, round);
+    if (p2pi_checkpoints_measure(self->checkpoints, round, check_name) > 0)
+        st = list_check(self, self->checkpoints);
+    if (st != P2P_OK || (st = p2pi_checkpoints_load(self->checkpoints, round)) != P2P_OK) {
+        p2pi_model_transfer_keep(self->model_transfer, NULL, 0);
+        return st;
+    }
+    self->node.round = self->resumed.round = round;
+    p2pi_optimality_resume(self->optimality);
+    return P2P_OK;
+}

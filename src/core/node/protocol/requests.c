@@ -1,0 +1,112 @@
+#include "core/node/protocol/requests.h"
+
+#include <string.h>
+
+/* Seconds between two MEAN messages that accompany no vector. This keeps them below the rate limit (quarantine.h). */
+static const double mean_pause = 0.005;
+
+static p2p_status
+need_means(p2pi_machine *self)
+{
+    if (self->means == NULL)
+        self->means = p2pi_means_new(&self->node, self->outbox);
+    return self->means != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+}
+
+/* Of a blocking mean. Nodes that wait for the same gradient have the same position. */
+static uint64_t
+position(const p2pi_machine *self)
+{
+    return ((uint64_t)self->node.round << 32) + 1 + (self->run.activity >= P2PI_COMPUTING ? self->run.hops : 0) +
+           (self->run.activity == P2PI_LISTENING);
+}
+
+/* ---- calls of the program */
+
+p2p_status
+p2pi_machine_mean(p2pi_machine *self, double *values, size_t count)
+{
+    const p2p_status st = need_means(self);
+
+    return st == P2P_OK ? p2pi_means_get(self->means, 0, values, count) : st;
+}
+
+p2p_status
+p2pi_machine_blocking_mean(p2pi_machine *self, double *values, size_t count)
+{
+    p2p_status st = need_means(self);
+
+    if (st != P2P_OK)
+        return st;
+    if (self->node.patient)
+        return p2p_fail(P2P_ENOTSUP, "a mean that waits for all nodes needs common rounds: leave out `patience`");
+    st = p2pi_means_get(self->means, position(self), values, count);
+    p2pi_means_send(self->means, mean_pause);
+    return st;
+}
+
+int
+p2pi_machine_mean_has(const p2pi_machine *self, size_t rank)
+{
+    return self->means != NULL && p2pi_means_has(self->means, rank);
+}
+
+p2p_status
+p2pi_machine_keep(p2pi_machine *self, const void *bytes, size_t len)
+{
+    return p2pi_model_transfer_keep(self->model_transfer, bytes, len);
+}
+
+size_t
+p2pi_machine_kept(const p2pi_machine *self, void *bytes, size_t capacity)
+{
+    size_t len;
+    const void *kept = p2pi_model_transfer_kept(self->model_transfer, &len);
+
+    if (bytes != NULL && len > 0)
+        memcpy(bytes, kept, len < capacity ? len : capacity);
+    return len;
+}
+
+/* ---- the protocol */
+
+int
+p2pi_requests_blocked(const p2pi_machine *self)
+{
+    return self->means != NULL && p2pi_means_blocks(self->means, position(self));
+}
+
+void
+p2pi_requests_send(p2pi_machine *self)
+{
+    if (self->means != NULL)
+        p2pi_means_send(self->means, 0);
+}
+
+void
+p2pi_requests_repeat(p2pi_machine *self)
+{
+    if (self->means != NULL)
+        p2pi_means_repeat(self->means);
+}
+
+void
+p2pi_requests_tick(p2pi_machine *self, int due)
+{
+    if (self->means == NULL)
+        return;
+    if (due)
+        p2pi_means_tick(self->means);
+    if (!p2pi_requests_blocked(self))
+        p2pi_means_abstain(self->means, position(self));
+    p2pi_means_send(self->means, mean_pause);
+}
+
+/* A message that cannot be used yet, or for which there is no memory, counts as lost. It will be repeated. */
+p2pi_change
+p2pi_requests_take(p2pi_machine *self, p2pi_node_message *message)
+{
+    if (need_means(self) != P2P_OK)
+        return P2PI_NO_CHANGE;
+    return p2pi_means_take(self->means, message) == P2P_EPROTO ? P2PI_INVALID : P2PI_NO_CHANGE;
+}

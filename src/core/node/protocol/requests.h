@@ -1,0 +1,18 @@
+/* Requests of the program: means and kept data. The component for means is made on first use. */
+#ifndef P2PI_REQUESTS_H
+#define P2PI_REQUESTS_H
+
+#include "core/node/protocol/components.h"
+
+/** Before the first vector of a round: send the contributions to means. */
+void p2pi_requests_send(p2pi_machine *self);
+/** Send the last means again, because a neighbour may not know them. */
+void p2pi_requests_repeat(p2pi_machine *self);
+/** Time has passed during the rounds. due: it is a regular tick. */
+void p2pi_requests_tick(p2pi_machine *self, int due);
+/** Process a MEAN. */
+p2pi_change p2pi_requests_take(p2pi_machine *self, p2pi_node_message *message);
+/** Returns 1 if the program waits for contributions in p2p_node_wait_mean. */
+int p2pi_requests_blocked(const p2pi_machine *self);
+
+#endif

@@ -1,0 +1,206 @@
+#include "core/node/protocol/returning.h"
+
+#include "core/node/protocol/changes.h"
+#include "core/node/protocol/requests.h"
+
+static void
+send_state(p2pi_machine *self, size_t i)
+{
+    p2pi_packet *packet = p2pi_outbox_state(self->outbox, i, p2pi_engine_traits_of(self->engine)->shared);
+
+    if (packet != NULL)
+        p2pi_engine_shared_export(self->engine, i, packet->bytes + P2PI_STATE_AT);
+    if (!p2pi_outbox_send(self->outbox, i, packet))
+        p2pi_changes_apply(self, i, P2PI_UNREACHABLE);
+}
+
+/* Returns P2PI_NOBODY if this node leads. in_hop: number of vectors that it has sent in this hop. */
+static size_t
+leader(const p2pi_machine *self, size_t in_hop)
+{
+    uint64_t maximum = p2pi_outbox_totals(self->outbox).sequence - in_hop;
+    uint32_t rank = self->node.rank;
+
+    for (size_t i = 0; i < self->node.near.degree; i++) {
+        const uint64_t sent = p2pi_inbox_seniority(self->inbox, i);
+
+        if (p2pi_takes_part(&self->node, i) &&
+            (sent > maximum || (sent == maximum && self->node.near.peers[i] < rank))) {
+            maximum = sent;
+            rank = self->node.near.peers[i];
+        }
+    }
+    return p2pi_neighbour_of(&self->node, rank);
+}
+
+static int
+follows(const p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (!p2pi_engine_traits_of(self->engine)->ring)
+        return leader(self, self->run.expected) == i;
+    return (node->near.peers[i] + 1) % p2p_swarm_size(node->swarm) == node->rank &&
+           (node->rank > 0 || node->graph.down > 0);
+}
+
+/* A state crosses one edge in each round. */
+static int
+leads_on_ring(p2pi_machine *self)
+{
+    self->drifting = self->edges_changed ? 1 : self->drifting + (self->drifting > 0);
+    self->edges_changed = 0;
+    if (self->drifting > p2p_swarm_size(self->node.swarm) + P2PI_SETTLING)
+        self->drifting = 0;
+    return self->drifting > 0;
+}
+
+static int
+leads_roots(p2pi_machine *self)
+{
+    if (!self->edges_changed)
+        return 0;
+    self->edges_changed = !p2pi_link_state_is_clique(self->link_state);
+    self->drifting = self->edges_changed ? self->drifting + 1 : 0;
+    return leader(self, 0) == P2PI_NOBODY;
+}
+
+void
+p2pi_returning_lead(p2pi_machine *self)
+{
+    const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
+
+    if (!traits->repeats || !(traits->ring ? leads_on_ring(self) : leads_roots(self)))
+        return;
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_takes_part(&self->node, i))
+            send_state(self, i);
+    p2pi_outbox_count_state(self->outbox);
+}
+
+/* A root that was alone takes the model of its first neighbour, so that it computes no gradient at an old model. */
+static int
+catches_up(const p2pi_machine *self, size_t i)
+{
+    const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
+
+    for (size_t k = 0; k < self->node.near.degree; k++)
+        if (self->node.edges[k].standing == P2PI_LIVE)
+            return 0;
+    return traits->repeats && !traits->ring &&
+           p2pi_inbox_seniority(self->inbox, i) > p2pi_outbox_totals(self->outbox).sequence;
+}
+
+static p2p_status
+use_state(p2pi_machine *self, size_t i, const uint8_t *state, size_t len)
+{
+    if (self->node.edges[i].standing == P2PI_LIVE)
+        return follows(self, i) ? p2pi_engine_follow(self->engine, state, len) : P2P_OK;
+    if (p2pi_engine_restore(self->engine, i, state, len) != P2P_OK ||
+        (catches_up(self, i) && p2pi_engine_follow(self->engine, state, len) != P2P_OK))
+        return P2P_EPROTO;
+    p2pi_changes_edge_up(self, i);
+    p2pi_link_state_repeat(self->link_state, i);
+    p2pi_round_skip_repeat(self->round_skip, i);
+    return P2P_OK;
+}
+
+void
+p2pi_returning_state(p2pi_machine *self, size_t i)
+{
+    const p2pi_standing standing = self->node.edges[i].standing;
+    const int listens = standing == P2PI_LIVE && self->run.activity == P2PI_LISTENING && self->run.hops == 0;
+    p2pi_packet *packet = listens || standing == P2PI_AWAITED ? p2pi_inbox_state(self->inbox, i) : NULL;
+
+    if (packet != NULL && use_state(self, i, packet->bytes + P2PI_STATE_AT, packet->len - P2PI_STATE_AT) != P2P_OK)
+        p2pi_changes_apply(self, i, P2PI_INVALID);
+    p2pi_packet_release(&self->node, &packet);
+}
+
+int
+p2pi_returning_waits(const p2pi_machine *self)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (self->node.edges[i].standing == P2PI_AWAITED)
+            return 1;
+    return 0;
+}
+
+/* ---- before a round */
+
+static void
+skip_to(p2pi_machine *self, uint32_t round)
+{
+    if (round <= self->node.round)
+        return;
+    p2pi_node_log(&self->node, 2, "rounds %u to %u are left out", self->node.round, round - 1);
+    self->node.round = round;
+}
+
+/* A node that joins knows no failures. It would count failed nodes as reached, so the updates precede a new edge. */
+static void
+restore_edge(p2pi_machine *self, size_t i)
+{
+    const uint32_t round = self->node.edges[i].restore;
+
+    if (round < self->node.round)
+        p2pi_changes_apply(self, i, p2pi_because(P2PI_LOST, "its round %u has passed", round));
+    if (round != self->node.round)
+        return;
+    p2pi_members_set(self->members, i, P2PI_AWAITED);
+    p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_REJOINED);
+    if (!self->node.edges[i].was_up)
+        p2pi_link_state_repeat(self->link_state, i);
+    p2pi_requests_repeat(self);
+    send_state(self, i);
+    p2pi_returning_state(self, i);
+}
+
+void
+p2pi_returning_resume(p2pi_machine *self, size_t i)
+{
+    p2pi_engine_drop(self->engine, i);
+    p2pi_members_set(self->members, i, P2PI_AWAITED);
+    send_state(self, i);
+    p2pi_returning_state(self, i);
+}
+
+/*
+ * Returns 1 if a neighbour in another component may wait for this node at the round. A neighbour in reach would skip with
+ * this node, and a slow edge would then deliver each offer too late. With f > 0, the reach is not known for sure.
+ */
+static int
+is_awaited_outside(const p2pi_machine *self, uint32_t round)
+{
+    const p2pi_node_state *node = &self->node;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (node->edges[i].restore == round &&
+            p2pi_absences_lacks(p2pi_link_state_absences(self->link_state), node->near.peers[i]))
+            return 1;
+    return node->tolerated > 0;
+}
+
+/* A node without neighbours skips to the next restore round as soon as that is confirmed, and again if that edge fails. */
+void
+p2pi_returning_round(p2pi_machine *self)
+{
+    uint32_t next;
+
+    skip_to(self, p2pi_round_skip_round(self->round_skip));
+    while ((next = p2pi_members_next_restore(self->members)) != P2PI_NEVER) {
+        next = p2pi_round_skip_goal(self->round_skip, next);
+        if (p2pi_members_live(self->members) == 0 && !p2pi_round_skip_allows(self->round_skip, next))
+            return;
+        if (p2pi_members_live(self->members) == 0)
+            skip_to(self, next);
+        else if (self->node.patient && is_awaited_outside(self, next))
+            p2pi_patience_catch_up(self->patience, next);
+        else if (next > self->node.round && is_awaited_outside(self, next))
+            p2pi_round_skip_propose(self->round_skip, next);
+        for (size_t i = 0; i < self->node.near.degree; i++)
+            restore_edge(self, i);
+        if (p2pi_members_live(self->members) > 0)
+            return;
+    }
+}

@@ -1,0 +1,175 @@
+#include "core/node/protocol/round_ticks.h"
+
+#include "core/node/protocol/changes.h"
+#include "core/node/protocol/requests.h"
+#include "core/node/protocol/sitting_out.h"
+
+#include <math.h>
+
+static int
+is_awaited(const p2pi_machine *self, size_t i)
+{
+    return self->node.edges[i].standing == P2PI_AWAITED || p2pi_inbox_waits(self->inbox, i);
+}
+
+/* The rounds continue without a late neighbour, so its last vector may have left long before this round. */
+static double
+waits_since(const p2pi_machine *self, size_t i)
+{
+    return p2pi_inbox_is_late(self->inbox, i) ? p2pi_patience_opened_at(self->patience, i) : self->run.waits_since;
+}
+
+/* With patience, a neighbour may complete the run while this node still computes a gradient. */
+static int
+is_late(const p2pi_machine *self, size_t i)
+{
+    const p2pi_edge_state *edge = &self->node.edges[i];
+
+    return p2pi_inbox_is_late(self->inbox, i) && !(edge->leaving == P2PI_ENDS && edge->finished);
+}
+
+static int
+has_timed_out(p2pi_machine *self, size_t i)
+{
+    /* A neighbour that receives nothing from this node repeats its hello. It is not silent, but sends no state. */
+    if (self->node.edges[i].standing == P2PI_AWAITED && !p2pi_handshake_is_done(self->handshake, i) &&
+        self->node.now - self->run.waits_since > p2pi_failure_detector_seconds(self->failure_detector, i))
+        return p2pi_because(1, "it receives nothing from this node");
+    return (is_awaited(self, i) || is_late(self, i)) &&
+           p2pi_failure_detector_expired(self->failure_detector, i, waits_since(self, i));
+}
+
+/* Returns 1 if the round or a blocking mean waits for the neighbour. */
+static int
+is_missing(const p2pi_machine *self, size_t i)
+{
+    return is_awaited(self, i) || (p2pi_requests_blocked(self) && p2pi_means_lacks(self->means, i));
+}
+
+static size_t
+count_missing(const p2pi_machine *self)
+{
+    size_t missing = 0;
+
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        missing += (size_t)is_missing(self, i);
+    return missing;
+}
+
+static void
+send_heartbeat(p2pi_machine *self, size_t i)
+{
+    p2pi_heartbeat heartbeat = { .queue = (uint16_t)(is_missing(self, i) ? 1 + self->node.waiting : 0) };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    if (self->stalls != NULL)
+        p2pi_stalls_describe(self->stalls, &heartbeat);
+    p2pi_outbox_control(self->outbox, i, P2PI_HEARTBEAT, self->node.round, bytes,
+                        p2pi_heartbeat_write(bytes, &heartbeat));
+}
+
+/* Nodes begin at different times, and the first rounds have no measured timeouts. A queue may be in later rounds. */
+static double
+lag_timeout(const p2pi_machine *self, int lags)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (node->waiting == 0 && node->round - self->resumed.round <= node->layout->figures.diameter)
+        return fmax(node->values->round_timeout, node->values->round_timeout_most);
+    return lags ? p2pi_failure_detector_confirmed(self->failure_detector) : node->values->round_timeout;
+}
+
+/* At most f neighbours could keep a node that rejoins in old rounds, until the other nodes quarantine it. */
+static p2pi_change
+judge_lag(p2pi_machine *self, size_t i)
+{
+    if (p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
+        return P2PI_LOST;
+    if (p2pi_members_live(self->members) <= p2pi_doubted(&self->node) && p2pi_round_skip_is_awaited(self->round_skip))
+        return p2pi_because(P2PI_LOST, "more neighbours wait for this node");
+    return p2pi_stalls_lags(self->stalls, i);
+}
+
+static void
+limit_wait(p2pi_machine *self, size_t missing)
+{
+    const int lags = missing > 0 && missing <= p2pi_doubted(&self->node);
+
+    p2pi_stalls_tick(self->stalls, self->run.activity >= P2PI_COMPUTING ? self->run.hops : 0, missing > 0,
+                     lag_timeout(self, lags));
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_takes_part(&self->node, i) && !p2pi_stalls_has_debt(self->stalls, i))
+            p2pi_quarantine_kept_pace(self->quarantine, i);
+    for (size_t i = 0; lags && i < self->node.near.degree; i++) {
+        const p2pi_change change = is_missing(self, i) ? judge_lag(self, i) : P2PI_NO_CHANGE;
+
+        if (change == P2PI_LOST)
+            p2pi_changes_stalled(self, i);
+        else
+            p2pi_changes_apply(self, i, change);
+    }
+}
+
+static int
+mean_is_overdue(const p2pi_machine *self)
+{
+    return self->means != NULL && p2pi_means_is_overdue(self->means);
+}
+
+/*
+ * A blocking mean waits for all nodes in reach, and stops the rounds of all nodes. No node then gets to the hop in
+ * which it would miss a neighbour, or to the round in which it would restore an edge that the other nodes assume to
+ * be up.
+ */
+static void
+check_mean(p2pi_machine *self)
+{
+    if (mean_is_overdue(self) && p2pi_link_state_correct(self->link_state))
+        p2pi_changes_graph(self);
+    for (size_t i = 0; i < self->node.near.degree && (p2pi_requests_blocked(self) || mean_is_overdue(self)); i++)
+        if (p2pi_takes_part(&self->node, i) && self->node.edges[i].leaving)
+            p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, "%s", self->node.edges[i].why));
+        else if (p2pi_takes_part(&self->node, i) &&
+                 p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
+            p2pi_changes_apply(self, i, P2PI_LOST);
+}
+
+/*
+ * A node that sends no vectors, because it waits for a neighbour or for a gradient, sends heartbeats. stalls.h needs their
+ * news at each tick.
+ */
+void
+p2pi_round_tick(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const int heartbeat_due = node->now - self->clock.heartbeat_at >= p2pi_heartbeat_period(node);
+    const int shows_life = heartbeat_due && (self->stalls != NULL || p2pi_must_show_life(self));
+    const double quiet = node->values->round_timeout / 8;
+    const int idle = heartbeat_due && node->now - self->run.waits_since > quiet;
+    const int reports_round = p2pi_doubted(node) > 0 ? heartbeat_due : idle; /* for stalls.h */
+
+    if (self->stalls != NULL)
+        limit_wait(self, count_missing(self));
+    if (heartbeat_due)
+        self->clock.heartbeat_at = node->now;
+    for (size_t i = 0; i < node->near.degree; i++) {
+        if (has_timed_out(self, i))
+            p2pi_changes_apply(self, i, P2PI_LOST);
+        else if (p2pi_takes_part(node, i) && shows_life && node->now - waits_since(self, i) > quiet) {
+            self->clock.alive_at = node->now;
+            send_heartbeat(self, i);
+        } else if (!p2pi_takes_part(node, i) && reports_round && node->edges[i].restore != P2PI_NEVER)
+            send_heartbeat(self, i);
+        else if (heartbeat_due && p2pi_handshake_is_done(self->handshake, i) &&
+                 p2pi_round_skip_can_reach(self->round_skip, i))
+            p2pi_members_invite(self->members, i);
+        p2pi_handshake_greet(self->handshake, i);
+    }
+    check_mean(self);
+    if (p2pi_link_state_review(self->link_state))
+        p2pi_changes_graph(self);
+    if (p2pi_members_paused(self->members))
+        p2pi_changes_alone(self);
+    if (p2pi_members_sits_out(self->members))
+        p2pi_sitting_out_tick(self);
+}

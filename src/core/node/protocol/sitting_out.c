@@ -1,0 +1,179 @@
+#include "core/node/protocol/sitting_out.h"
+
+#include "core/node/protocol/changes.h"
+#include "core/node/protocol/ending.h"
+#include "core/node/protocol/returning.h"
+
+#include <stdio.h>
+
+enum { DOUBLINGS_MAX = 10 };
+
+/* ---- the start */
+
+/* Returns 1 if the other node is in reach, but the edge to it is down. */
+static int
+is_missing(const p2pi_machine *self, uint32_t rank, uint32_t other)
+{
+    return !p2pi_link_state_is_up(self->link_state, rank, other) &&
+           !p2pi_absences_lacks(p2pi_link_state_absences(self->link_state), other);
+}
+
+static size_t
+count_missing(const p2pi_machine *self, uint32_t rank)
+{
+    size_t count = 0;
+
+    for (uint32_t other = 0; other < p2p_swarm_size(self->node.swarm); other++)
+        count += (size_t)is_missing(self, rank, other);
+    return count;
+}
+
+/* The link state can be wrong about an edge that is being restored. */
+static int
+lacks(const p2pi_machine *self, size_t i)
+{
+    return !p2pi_takes_part(&self->node, i) && is_missing(self, self->node.rank, self->node.near.peers[i]);
+}
+
+/* Returns 1 if this node has more missing edges than the other end of each of them, or as many and a higher rank. */
+static int
+is_worst(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const size_t own = count_missing(self, node->rank);
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const uint32_t peer = node->near.peers[i];
+
+        if (lacks(self, i) && count_missing(self, peer) + (peer > node->rank) > own)
+            return 0;
+    }
+    return 1;
+}
+
+static int
+has_broken_edge(const p2pi_machine *self)
+{
+    return p2pi_broken_edges_touch(p2pi_link_state_broken(self->link_state), self->node.rank);
+}
+
+/*
+ * The rounds for which this node tolerates a missing edge. A slow edge needs several offers, so each vain return doubles
+ * them. An edge that has not failed just now may lead to a node that returns, which must sit out first.
+ */
+static uint32_t
+tolerated_rounds(const p2pi_machine *self)
+{
+    const uint32_t rounds = P2PI_SETTLING << self->sitting_out.doublings;
+
+    if (self->sitting_out.was_alone)
+        return is_worst(self) ? 2 * rounds : 4 * rounds;
+    if (!is_worst(self))
+        return P2PI_NEVER;
+    return has_broken_edge(self) ? rounds : 8 * rounds;
+}
+
+static void
+sit_out(p2pi_machine *self, size_t missing)
+{
+    const p2pi_node_state *node = &self->node;
+    char why[P2PI_WHY];
+
+    snprintf(why, sizeof why, "node %u sits out until its link to node %u works", node->rank,
+             node->near.peers[missing]);
+    p2pi_node_log(node, 1, "%s, because the method needs all links", why);
+    self->sitting_out.missing = missing;
+    self->sitting_out.doublings += self->sitting_out.was_alone && self->sitting_out.doublings < DOUBLINGS_MAX;
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (lacks(self, i))
+            p2pi_handshake_probe(self->handshake, i);
+    p2pi_members_sit_out(self->members, 1);
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (p2pi_takes_part(node, i) || node->edges[i].restore != P2PI_NEVER)
+            p2pi_changes_apply(self, i, p2pi_because(P2PI_POSTPONED, "%s", why));
+}
+
+void
+p2pi_sitting_out_round(p2pi_machine *self)
+{
+    const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
+
+    if (!traits->repeats || traits->ring)
+        return;
+    /* After a return or a partition, the other edges must not wait for the next tick. */
+    for (size_t i = 0; self->drifting == 1 && !has_broken_edge(self) && i < self->node.near.degree; i++)
+        if (lacks(self, i) && p2pi_handshake_is_done(self->handshake, i))
+            p2pi_members_invite(self->members, i);
+    for (size_t i = 0; self->drifting > P2PI_SETTLING && i < self->node.near.degree; i++)
+        if (lacks(self, i)) {
+            if (self->drifting > tolerated_rounds(self))
+                sit_out(self, i);
+            break;
+        }
+    if (p2pi_members_live(self->members) == 0) {
+        self->sitting_out.was_alone = 1;
+        self->drifting = 0;
+    } else if (!self->edges_changed)
+        self->sitting_out.was_alone = self->sitting_out.doublings = 0;
+}
+
+/* ---- the return */
+
+/* A neighbour that waits for this node sends a notice at each tick. A welcome also counts as a message. */
+static int
+is_connected(const p2pi_machine *self, size_t i)
+{
+    const double silence = self->node.now - p2pi_failure_detector_received_at(self->failure_detector, i);
+
+    return self->node.edges[i].standing == P2PI_ABSENT && p2pi_handshake_has_answered(self->handshake, i) &&
+           silence <= p2pi_failure_detector_seconds(self->failure_detector, i);
+}
+
+/* Returns 1 if neighbour i has an edge to a neighbour that is connected to this node. */
+static int
+is_present(const p2pi_machine *self, size_t i)
+{
+    const p2p_neighbourhood *near = &self->node.near;
+
+    for (size_t k = 0; k < near->degree; k++)
+        if (k != i && is_connected(self, k) &&
+            p2pi_link_state_is_up(self->link_state, near->peers[i], near->peers[k]))
+            return 1;
+    return 0;
+}
+
+static int
+has_missed_the_end(const p2pi_machine *self)
+{
+    int has_ended = 0;
+
+    for (size_t i = 0; i < self->node.near.degree; i++) {
+        if (is_connected(self, i))
+            return 0;
+        has_ended |= self->node.edges[i].finished;
+    }
+    return has_ended;
+}
+
+void
+p2pi_sitting_out_tick(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (has_missed_the_end(self)) {
+        p2pi_ending_ok(self,
+                       p2p_fail(P2P_ETIMEDOUT,
+                                "node %u: the swarm has ended without this node, which has sat out from round %u, "
+                                "because its link to node %u is broken",
+                                node->rank, node->round, node->near.peers[self->sitting_out.missing]));
+        return;
+    }
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (!is_connected(self, i) && node->edges[i].standing != P2PI_DEPARTED && is_present(self, i)) {
+            self->sitting_out.missing = i;
+            p2pi_handshake_probe(self->handshake, i);
+            return;
+        }
+    p2pi_node_log(node, 2, "this node no longer sits out");
+    p2pi_members_sit_out(self->members, 0);
+}

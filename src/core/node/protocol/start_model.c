@@ -1,0 +1,124 @@
+#include "core/node/protocol/start_model.h"
+
+#include "core/base/fail.h"
+#include "core/node/agreement/tree_reduce.h"
+#include "core/node/protocol/ending.h"
+#include "core/problem/problems.h"
+#include "core/swarm/catalogue.h"
+
+int
+p2pi_start_model_is_own(const p2pi_machine *self)
+{
+    return (p2pi_method_row(&self->node.values->method)->traits & P2P_METHOD_CONSENSUS) != 0;
+}
+
+/* x_0 is stored, because the callback of a program may return another one at each call. */
+p2p_status
+p2pi_start_model_store(p2pi_machine *self)
+{
+    p2p_vec x;
+
+    if (self->setup.start.data != NULL && self->node.start != NULL)
+        return p2p_fail(P2P_EINVAL, "node: config.own and config.start are both set: expected x_0 in config.own");
+    if (self->setup.start.data != NULL) {
+        p2pi_model_transfer_borrow(self->model_transfer, self->setup.start);
+        return P2P_OK;
+    }
+    if ((x = p2pi_model_transfer_own(self->model_transfer)).data == NULL)
+        return p2pi_fail_memory("node", x.dim * p2p_dtype_size(x.type));
+    return self->node.start != NULL ? p2pi_provider_trained_point(self->provider, x)
+                                    : p2p_problem_start(self->provider->problem, x);
+}
+
+/* A built-in problem has the same x_0 at all nodes, unless a trained model gives it. */
+static int
+may_differ(const p2pi_machine *self)
+{
+    return self->provider->problem->vt == NULL || self->setup.start.data != NULL || self->node.start != NULL;
+}
+
+/* With Byzantine nodes, digests prove nothing. A node then asks for a median by a digest without its negative. */
+p2p_status
+p2pi_start_model_add_digest(p2pi_machine *self, p2pi_numbers *own)
+{
+    double *digests = own->values + P2PI_AGREED_DIGEST;
+    const int robust = self->node.tolerated > 0;
+    p2p_status st;
+
+    own->count = P2PI_AGREED_DIGEST + 2;
+    digests[0] = digests[1] = 0;
+    if (p2pi_start_model_is_own(self) || (!robust && !may_differ(self)))
+        return P2P_OK;
+    if ((st = p2pi_start_model_store(self)) != P2P_OK)
+        return st;
+    digests[0] = robust ? may_differ(self) : p2pi_model_transfer_digest(self->model_transfer);
+    digests[1] = robust ? 0 : -digests[0];
+    return P2P_OK;
+}
+
+/* ---- the transfer */
+
+p2p_view
+p2pi_start_model_get(const p2pi_machine *self)
+{
+    const p2p_view stored = p2pi_model_transfer_start(self->model_transfer, 1);
+
+    return stored.data != NULL ? p2pi_model_transfer_start(self->model_transfer, p2pi_start_model_is_own(self))
+                               : p2p_view_of(self->setup.start);
+}
+
+void
+p2pi_start_model_serve(p2pi_machine *self)
+{
+    p2pi_model_transfer_serve(self->model_transfer,
+                              self->node.phase == P2PI_RUNNING ? p2pi_engine_iterate(self->engine) : (p2p_view){ 0 });
+}
+
+/* Parts change one after the other. They are from one round between two rounds, and until a layer is reported. */
+static int
+may_be_mixed(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_RUNNING && p2pi_engine_traits_of(self->engine)->divided &&
+           self->run.activity >= P2PI_COMPUTING && self->run.point.data == NULL;
+}
+
+void
+p2pi_start_model_reply(p2pi_machine *self, size_t i)
+{
+    if (may_be_mixed(self))
+        p2pi_model_transfer_defer(self->model_transfer, i);
+    else
+        p2pi_start_model_serve(self);
+}
+
+/* The root of the tree sends its x_0 even if only other nodes have a trained one. */
+static p2p_status
+fetch_common(p2pi_machine *self)
+{
+    p2p_status st = P2P_OK;
+
+    if (p2pi_model_transfer_start(self->model_transfer, 1).data == NULL) {
+        st = p2pi_start_model_store(self);
+        if (p2pi_tree_is_root(&self->node))
+            p2pi_node_log(&self->node, 1,
+                          "other nodes have a model to start from, but only the x_0 of this node counts");
+    }
+    return st == P2P_OK ? p2pi_model_transfer_fetch(self->model_transfer, P2PI_NOBODY, p2pi_start_model_is_own(self))
+                        : st;
+}
+
+int
+p2pi_start_model_is_known(p2pi_machine *self)
+{
+    const double *digests = p2pi_start_values_results(self->start_values)->agreed[0].values + P2PI_AGREED_DIGEST;
+    int known;
+
+    if (self->node.phase == P2PI_AGREEING && digests[0] != -digests[1] && !p2pi_ending_ok(self, fetch_common(self)))
+        return 0;
+    known = p2pi_model_transfer_choose(self->model_transfer);
+    p2pi_start_model_serve(self);
+    for (size_t i = 0; !known && i < self->node.near.degree; i++)
+        if (p2pi_handshake_is_done(self->handshake, i))
+            p2pi_model_transfer_request(self->model_transfer, i);
+    return known;
+}

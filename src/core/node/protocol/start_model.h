@@ -1,0 +1,25 @@
+/* The model at which a node starts: its own x_0, the x_0 of another node, or the model of a running swarm. */
+#ifndef P2PI_START_MODEL_H
+#define P2PI_START_MODEL_H
+
+#include "core/node/protocol/components.h"
+
+/** Returns 1 for a consensus method. It averages the x_0 of the nodes, so each node keeps its own. */
+int p2pi_start_model_is_own(const p2pi_machine *self);
+
+/** Store the x_0 of this node. */
+p2p_status p2pi_start_model_store(p2pi_machine *self);
+/** Complete the numbers of phase 0. If x_0 may differ between the nodes, store it and add its digest. */
+p2p_status p2pi_start_model_add_digest(p2pi_machine *self, p2pi_numbers *own);
+
+/** Returns 1 if the node knows the model. Otherwise it asks its neighbours. */
+int p2pi_start_model_is_known(p2pi_machine *self);
+/** The model for the engine. No data: the x_0 of the problem. */
+p2p_view p2pi_start_model_get(const p2pi_machine *self);
+
+/** Send the model to the neighbours that have asked for it, if it is known. */
+void p2pi_start_model_serve(p2pi_machine *self);
+/** Reply to the MODEL_REQUEST of a neighbour: send the model if it is known, or defer it to the end of the round. */
+void p2pi_start_model_reply(p2pi_machine *self, size_t i);
+
+#endif

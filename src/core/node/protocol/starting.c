@@ -1,0 +1,448 @@
+#include "core/node/protocol/starting.h"
+
+#include "core/base/fail.h"
+#include "core/base/spec.h"
+#include "core/node/protocol/ending.h"
+#include "core/node/protocol/engine_setup.h"
+#include "core/node/protocol/estimating.h"
+#include "core/node/protocol/node_verdict.h"
+#include "core/node/protocol/recording.h"
+#include "core/node/protocol/rounds.h"
+#include "core/node/protocol/start_model.h"
+#include "core/problem/problems.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+static const double stable_excess = 1.5; /* factor by which the L of a node may exceed that of its step size */
+
+/* ---- the numbers of this node */
+
+/* The steps follow the gradients of minibatches, which are steeper than that of all samples. */
+static p2p_status
+curvature_of(const p2pi_machine *self, double *smoothness, double *convexity)
+{
+    p2p_status st = p2p_problem_constants(self->provider->problem, smoothness, convexity);
+
+    if (st != P2P_OK)
+        return st;
+    st = p2pi_problem_batch_smoothness(self->provider->problem, (size_t)self->node.values->batch, smoothness);
+    *smoothness *= self->provider->weights.factor;
+    *convexity *= self->provider->weights.factor;
+    return st;
+}
+
+/* A node refuses the checkpoints of other data only now, so that its bye tells the other nodes the reason. */
+static p2p_status
+own_constants(p2pi_machine *self, p2pi_numbers *out)
+{
+    double smoothness = 0, convexity = 0, unknown;
+    p2p_status st = p2pi_provider_bind(self->provider, self->checkpoints);
+
+    if (st == P2P_OK)
+        st = curvature_of(self, &smoothness, &convexity);
+    unknown = p2pi_estimating_fill(self, &smoothness, &convexity);
+    *out = (p2pi_numbers){ P2PI_AGREED_DIGEST, { smoothness, -convexity, unknown } };
+    out->values[P2PI_AGREED_DIAGONAL] =
+        self->provider->weights.factor * p2pi_problem_diagonal(self->provider->problem);
+    out->values[P2PI_AGREED_RUN] = self->node.run.number;
+    if (st == P2P_OK && (!isfinite(smoothness) || !isfinite(convexity)))
+        return p2p_fail(P2P_EDIVERGED, "node %u: the problem's constants are L = %g, mu = %g", self->node.rank,
+                        smoothness, convexity);
+    return st == P2P_OK ? p2pi_start_model_add_digest(self, out) : st;
+}
+
+/*
+ * With a robust aggregator, the agreed L can be smaller than that of this node. A node with its own model would then
+ * diverge. A common model needs equal step sizes, and the aggregator limits the gradient of this node.
+ */
+static p2p_status
+make_stable_engine(p2pi_machine *self)
+{
+    p2pi_numbers constants = p2pi_start_values_results(self->start_values)->agreed[0];
+    double smoothness, convexity;
+    p2p_status st = p2pi_engine_setup_make(self, constants.values);
+
+    if (st != P2P_OK || self->node.tolerated == 0 || p2pi_engine_traits_of(self->engine)->common ||
+        (st = curvature_of(self, &smoothness, &convexity)) != P2P_OK ||
+        smoothness <= stable_excess * constants.values[P2PI_AGREED_L])
+        return st;
+    p2pi_node_log(
+        &self->node, 2,
+        "this node keeps its L = %.3g, because only %.3g is confirmed; an automatic step size then gives its "
+        "data less weight",
+        smoothness, constants.values[P2PI_AGREED_L]);
+    constants.values[P2PI_AGREED_L] = smoothness;
+    return p2pi_engine_setup_make(self, constants.values);
+}
+
+/* Make the engine with the agreed constants, and get the numbers for the second phase. */
+static p2p_status
+own_numbers(p2pi_machine *self, p2pi_numbers *out)
+{
+    const char *method = self->node.values->method.s;
+    const p2pi_engine_traits *traits;
+    double *const *values;
+    const p2p_status st = make_stable_engine(self);
+
+    if (st != P2P_OK)
+        return st;
+    if (p2pi_verdict_prepare(self) != P2P_OK)
+        return P2P_ENOMEM;
+    if ((out->count = p2pi_engine_agreement(self->engine, &values)) > P2PI_AGREE_MAX - 2)
+        return p2p_fail(P2P_ENOTSUP, "method %s: agrees on %zu numbers: at most %d", method, out->count,
+                        P2PI_AGREE_MAX - 2);
+    for (size_t i = 0; i < out->count; i++)
+        if (!isfinite(out->values[i] = *values[i]))
+            return p2p_fail(P2P_EDIVERGED, "node %u: method %s: a number to agree on is not finite", self->node.rank,
+                            method);
+    p2pi_checkpoints_propose(self->checkpoints, out);
+    traits = p2pi_engine_traits_of(self->engine);
+    return p2pi_inbox_reserve(self->inbox, traits->messages);
+}
+
+/* ---- beginning */
+
+static void
+use_agreed_numbers(p2pi_machine *self)
+{
+    double *const *values;
+    const size_t count = p2pi_engine_agreement(self->engine, &values);
+
+    for (size_t i = 0; i < count; i++)
+        *values[i] = p2pi_start_values_results(self->start_values)->agreed[1].values[i];
+}
+
+/*
+ * An old model would set the neighbours back, or the whole swarm if this node is the root of a star. The method
+ * therefore starts again from a newer model of the swarm, unless only the checkpoint has the model of this node.
+ * The checkpoint is loaded in each case, because it also has the kept data and the traffic.
+ */
+static p2p_status
+load_checkpoint(p2pi_machine *self, uint32_t round, int joining)
+{
+    p2p_status st = p2pi_recording_load(self, round);
+
+    if (st != P2P_OK)
+        return st;
+    if (!joining || p2pi_model_transfer_round(self->model_transfer) <= round || p2pi_start_model_is_own(self) ||
+        p2pi_engine_personal(self->engine).data != NULL) {
+        p2pi_node_log(&self->node, 2, joining ? "continues from its state after round %u" : "resumes from round %u",
+                      round);
+        return P2P_OK;
+    }
+    p2pi_node_log(&self->node, 2, "takes the model of the swarm, which is newer than its state after round %u",
+                  round);
+    if ((st = make_stable_engine(self)) != P2P_OK)
+        return st;
+    use_agreed_numbers(self);
+    p2pi_engine_join(self->engine);
+    return P2P_OK;
+}
+
+/*
+ * The models of roots differ until all their edges are restored. Each end offers a round after the later one of the two
+ * nodes. A program that joins therefore begins one round ahead of its neighbours, so that all edges get the same round.
+ * With other methods it begins in the round of its model, so that the next node that joins sees the age of this model.
+ */
+static uint32_t
+first_round(const p2pi_machine *self, uint32_t model)
+{
+    const uint32_t last = (uint32_t)self->node.values->rounds - 1;
+
+    if (!p2pi_has_own_loop(self) || model < self->node.round || model >= last)
+        return self->node.round;
+    return model + (p2pi_engine_traits_of(self->engine)->repeats != 0);
+}
+
+static p2p_status
+begin(p2pi_machine *self, int joining)
+{
+    const p2pi_numbers *agreed = &p2pi_start_values_results(self->start_values)->agreed[1];
+    uint32_t round = p2pi_checkpoints_newest(self->checkpoints);
+    p2p_status st = joining ? P2P_OK : p2pi_checkpoints_choose(self->checkpoints, self->node.rank, agreed, &round);
+
+    use_agreed_numbers(self);
+    if (self->node.patient && round > 0) /* the rounds of the nodes need not be equal */
+        round = p2pi_checkpoints_newest(self->checkpoints);
+    if (st == P2P_OK && round > 0 && !p2pi_checkpoints_has(self->checkpoints, round)) {
+        p2pi_node_log(&self->node, 1, "another node resumes from round %u, of which this node has no checkpoint",
+                      round);
+        round = p2pi_checkpoints_newest(self->checkpoints);
+        joining = 1;
+    }
+    if (st != P2P_OK || (round > 0 && (st = load_checkpoint(self, round, joining)) != P2P_OK))
+        return st;
+    if (joining && round == 0)
+        p2pi_engine_join(self->engine);
+    if (joining) {
+        self->node.round = first_round(self, p2pi_model_transfer_round(self->model_transfer));
+        p2pi_termination_start(&self->termination);
+        p2pi_optimality_reset(self->optimality);
+    }
+    p2pi_model_transfer_clear(self->model_transfer);
+    p2pi_estimating_log(self, p2pi_start_values_results(self->start_values)->agreed[0].values,
+                        p2pi_tree_is_root(&self->node) ? 1 : 2);
+    p2pi_rounds_start(self, joining);
+    p2pi_start_model_serve(self);
+    return P2P_OK;
+}
+
+/* The search would use up the margin of an estimated L. */
+static p2p_status
+report_numbers(p2pi_machine *self)
+{
+    const int searches = self->node.values->search && p2pi_start_values_results(self->start_values)->phases == 0;
+    p2pi_numbers total = { 0 };
+    p2p_status st = p2pi_start_values_report(self->start_values, &total);
+
+    if (st != P2P_OK || total.count == 0 ||
+        (searches && total.values[P2PI_AGREED_UNKNOWN] != P2PI_ESTIMATED &&
+         (st = p2pi_engine_setup_search(self, total.values)) != P2P_OK))
+        return st;
+    p2pi_start_values_conclude(self->start_values, &total);
+    return P2P_OK;
+}
+
+static p2p_status
+propose(p2pi_machine *self, p2p_status (*numbers_of)(p2pi_machine *, p2pi_numbers *))
+{
+    p2pi_numbers own;
+    const p2p_status st = numbers_of(self, &own);
+
+    if (st != P2P_OK)
+        return st;
+    p2pi_start_values_propose(self->start_values, &own);
+    return report_numbers(self);
+}
+
+static p2p_status
+open_agreement(p2pi_machine *self)
+{
+    self->node.phase = P2PI_AGREEING;
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_EXPECTED);
+    return propose(self, own_constants);
+}
+
+/* An own loop asks for the model even if it has a checkpoint. */
+static p2p_status
+prepare_join(p2pi_machine *self, size_t i)
+{
+    const int has_state = p2pi_checkpoints_newest(self->checkpoints) > 0 && !p2pi_has_own_loop(self);
+    p2pi_numbers own;
+    p2p_status st;
+
+    self->node.phase = P2PI_JOINING;
+    p2pi_engine_setup_discard(self);
+    p2pi_model_transfer_clear(self->model_transfer);
+    if ((st = own_constants(self, &own)) != P2P_OK ||
+        (st = p2pi_start_values_join(self->start_values, 0, &own)) != P2P_OK || has_state ||
+        (st = p2pi_start_model_store(self)) != P2P_OK)
+        return st;
+    return p2pi_model_transfer_fetch(self->model_transfer, i, p2pi_start_model_is_own(self));
+}
+
+/* Sets *depends to 1 if the method has other parameters with this L than with the agreed one. */
+static p2p_status
+depends_on_smoothness(p2pi_machine *self, double smoothness, int *depends)
+{
+    p2pi_numbers constants = p2pi_start_values_results(self->start_values)->agreed[0];
+    char agreed[P2PI_SPEC_MAX];
+    p2p_status st = p2pi_engine_setup_make(self, constants.values);
+
+    if (st != P2P_OK)
+        return st;
+    snprintf(agreed, sizeof agreed, "%s", p2pi_engine_parameters(self->engine));
+    constants.values[P2PI_AGREED_L] = smoothness;
+    if ((st = p2pi_engine_setup_make(self, constants.values)) == P2P_OK)
+        *depends = strcmp(agreed, p2pi_engine_parameters(self->engine)) != 0;
+    return st;
+}
+
+/* Automatic step sizes follow from the largest L of the nodes that began. A larger one could drive all nodes apart. */
+static p2p_status
+check_smoothness(p2pi_machine *self)
+{
+    const double *agreed = p2pi_start_values_results(self->start_values)->agreed[0].values;
+    double smoothness, convexity;
+    int depends = 0;
+    p2p_status st = curvature_of(self, &smoothness, &convexity);
+
+    if (st != P2P_OK || self->node.tolerated > 0 || agreed[P2PI_AGREED_UNKNOWN] > 0 ||
+        smoothness <= 1.01 * agreed[P2PI_AGREED_L] ||
+        (st = depends_on_smoothness(self, smoothness, &depends)) != P2P_OK || !depends)
+        return st;
+    p2p_fail(
+        P2P_EREFUSED,
+        "the data of this node have L = %.3g, but the automatic step size was chosen for L = %.3g and may be too "
+        "large; start the swarm again with this node, or set step",
+        smoothness, agreed[P2PI_AGREED_L]);
+    if (smoothness > stable_excess * agreed[P2PI_AGREED_L])
+        return p2pi_fail_context(P2P_EREFUSED, "node %u cannot join", self->node.rank);
+    p2pi_node_log(&self->node, 1, "%s", p2p_last_error());
+    return P2P_OK;
+}
+
+static p2p_status
+join(p2pi_machine *self)
+{
+    p2pi_numbers own;
+    p2p_status st = check_smoothness(self);
+
+    if (st == P2P_OK)
+        st = own_numbers(self, &own);
+    if (st == P2P_OK)
+        st = p2pi_start_values_join(self->start_values, 1, &own);
+    return st == P2P_OK ? begin(self, 1) : st;
+}
+
+/* The pooling of the columns makes the problem, and its constants may need an estimate. */
+static int
+has_final_problem(p2pi_machine *self)
+{
+    return self->provider->problem != NULL && p2pi_estimating_advance(self);
+}
+
+/* A node can rejoin a swarm that has removed a member. If no neighbour is in its rounds, it would wait in vain. */
+static p2p_status
+check_members(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (node->layout->removed == SIZE_MAX || p2pi_quorum_allows_late(node))
+        return P2P_OK;
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (!p2pi_is_removed(node, i) && !p2pi_handshake_is_done(self->handshake, i))
+            return P2P_OK;
+    return p2p_fail(P2P_EINVAL,
+                    "node %zu has no key, and a run cannot begin without it: delete its entry, or set min-nodes. "
+                    "A site can join later by an invitation with `previous`",
+                    node->layout->removed);
+}
+
+/* Joining and agreeing need the problem. */
+static p2p_status
+leave_opening(p2pi_machine *self)
+{
+    if (self->join_from != P2PI_NOBODY)
+        return has_final_problem(self) ? prepare_join(self, self->join_from) : P2P_OK;
+    if (check_members(self) != P2P_OK)
+        return P2P_EINVAL;
+    return has_final_problem(self) && p2pi_handshake_complete(self->handshake) ? open_agreement(self) : P2P_OK;
+}
+
+/* Neighbours reconnect at different times. A program waits a second for all of them (first_round). */
+static int
+awaits_handshakes(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (!p2pi_has_own_loop(self) || node->layout->figures.diameter > 1 || node->now - self->clock.started > 1)
+        return 0;
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (!p2pi_handshake_is_done(self->handshake, i))
+            return 1;
+    return 0;
+}
+
+/* A neighbour that takes no part in the roster may have begun its rounds. Its next welcome then shows this. */
+static void
+advance_roster(p2pi_machine *self)
+{
+    p2pi_roster_advance(self->roster);
+    for (size_t i = 0; i < self->node.near.degree && p2pi_is_late(&self->node, self->node.rank); i++)
+        if (p2pi_handshake_is_done(self->handshake, i) && p2pi_roster_is_silent(self->roster, i))
+            p2pi_handshake_greet_again(self->handshake, i);
+}
+
+void
+p2pi_starting_advance(p2pi_machine *self, int report)
+{
+    const p2pi_welcome *results = p2pi_start_values_results(self->start_values);
+
+    if (self->roster != NULL && self->node.phase < P2PI_JOINING && self->join_from == P2PI_NOBODY)
+        advance_roster(self);
+    /* The test of the handshakes starts their time limit, so it is made only if the tables need it. */
+    p2pi_ending_ok(self, p2pi_provider_advance(self->provider, self->provider->problem == NULL &&
+                                                                   p2pi_handshake_complete(self->handshake)));
+    if (self->node.phase == P2PI_OPENING)
+        p2pi_ending_ok(self, leave_opening(self));
+    else if (self->node.phase == P2PI_AGREEING && report)
+        p2pi_ending_ok(self, report_numbers(self));
+    if (self->node.phase == P2PI_AGREEING && results->phases > 0)
+        p2pi_readmission_begin(self->readmission, results->agreed[0].values[P2PI_AGREED_RUN]);
+    if (self->node.phase == P2PI_AGREEING && results->phases == 1 && self->engine == NULL &&
+        p2pi_start_model_is_known(self))
+        p2pi_ending_ok(self, propose(self, own_numbers));
+    if (self->node.phase == P2PI_AGREEING && results->phases == P2PI_AGREE_PHASES)
+        p2pi_ending_ok(self, begin(self, 0));
+    if (self->node.phase == P2PI_JOINING && !awaits_handshakes(self) && p2pi_start_model_is_known(self))
+        p2pi_ending_ok(self, join(self));
+}
+
+/* A gradient serves the estimate before the rounds, a check, or the round. */
+void
+p2pi_machine_gradient(p2pi_machine *self, size_t layer)
+{
+    self->run.point.data = NULL;
+    if (p2pi_estimating_gradient(self, layer))
+        p2pi_starting_advance(self, 0);
+    if (p2pi_machine_checks(self))
+        p2pi_verdict_gradient(self, layer);
+    else if (self->node.phase == P2PI_RUNNING)
+        p2pi_engine_gradient(self->engine, layer);
+}
+
+/* ---- joining */
+
+/* A neighbour in a later run has left this one, even if its bye has not arrived here. */
+void
+p2pi_starting_separate(p2pi_machine *self, size_t i, uint32_t session)
+{
+    static const p2pi_bye bye = { .end = P2P_END_LEFT, .final = 1 };
+    const int order = p2pi_readmission_order(self->readmission, i);
+
+    if (order == 0 || p2pi_takes_part(&self->node, i))
+        return;
+    if (session == self->node.sessions[i].number)
+        p2pi_handshake_forget(self->handshake, i);
+    if (order > 0 && !self->node.edges[i].finished)
+        p2pi_members_bye(self->members, i, &bye, self->node.round);
+}
+
+/* Before a node knows its run, it may have accepted neighbours that wait for the next one. */
+void
+p2pi_starting_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome)
+{
+    const p2pi_phase phase = self->node.phase;
+    int is_confirmed;
+
+    if (welcome->phases < P2PI_AGREE_PHASES || welcome->run < self->node.run.number ||
+        !(phase == P2PI_OPENING || (phase == P2PI_AGREEING && self->missed_start)))
+        return;
+    is_confirmed = p2pi_readmission_join(self->readmission, i, welcome->run);
+    if (!p2pi_start_values_welcome(self->start_values, i, welcome) || !is_confirmed)
+        return;
+    for (size_t k = 0; k < self->node.near.degree; k++)
+        p2pi_starting_separate(self, k, self->node.sessions[k].number);
+    self->join_from = i;
+    self->absent_from = welcome->absent_from;
+    if (has_final_problem(self))
+        p2pi_ending_ok(self, prepare_join(self, i));
+}
+
+void
+p2pi_starting_missed(p2pi_machine *self, size_t i)
+{
+    self->missed_start = 1;
+    p2pi_handshake_greet_again(self->handshake, i);
+}
+
+void
+p2pi_starting_refused(p2pi_machine *self, size_t i, int running, const char *why)
+{
+    p2pi_members_explain(self->members, i, why);
+    p2pi_ending_ok(self, p2pi_handshake_refused(self->handshake, i, running));
+}

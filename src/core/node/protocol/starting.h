@@ -1,0 +1,22 @@
+/*
+ * From the handshakes to the first round. When all handshakes of a node are complete, the swarm agrees on L and mu.
+ * Nodes with different x_0 choose one. Each node makes its engine with these values. The swarm then agrees on the
+ * numbers of the method and on the checkpoint.
+ */
+#ifndef P2PI_STARTING_H
+#define P2PI_STARTING_H
+
+#include "core/node/protocol/components.h"
+
+/** Go as far towards the first round as the messages allow. report: send the numbers of this node (again). */
+void p2pi_starting_advance(p2pi_machine *self, int report);
+/** Part from a neighbour if its last hello, which came from this session, belongs to another run. */
+void p2pi_starting_separate(p2pi_machine *self, size_t i, uint32_t session);
+/** Join the swarm if a welcome shows that it has begun without this node. */
+void p2pi_starting_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome);
+/** A neighbour is in its rounds without this node: ask it for the results of the agreement. */
+void p2pi_starting_missed(p2pi_machine *self, size_t i);
+/** A neighbour refuses this node, which may end the run. running: the neighbour is in its rounds. */
+void p2pi_starting_refused(p2pi_machine *self, size_t i, int running, const char *why);
+
+#endif

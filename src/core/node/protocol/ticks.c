@@ -1,0 +1,132 @@
+/* Work that depends on the time: repeated messages and timeouts. */
+#include "core/base/fail.h"
+#include "core/node/membership/fingerprint.h"
+#include "core/node/protocol/changes.h"
+#include "core/node/protocol/ending.h"
+#include "core/node/protocol/recording.h"
+#include "core/node/protocol/requests.h"
+#include "core/node/protocol/round_ticks.h"
+#include "core/node/protocol/rounds.h"
+#include "core/node/protocol/starting.h"
+#include "core/node/protocol/waits.h"
+
+#include <math.h>
+
+static void
+greet_all(p2pi_machine *self)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        p2pi_handshake_greet(self->handshake, i);
+}
+
+/* The hello has a hash of the results of the program's prox. Only a node that has started may call the program. */
+static p2p_status
+complete_hello(p2pi_machine *self)
+{
+    p2pi_settings settings;
+    p2p_status st;
+
+    if (!p2pi_handshake_has_draft(self->handshake))
+        return P2P_OK;
+    if ((st = p2pi_fingerprint_take(&settings, &self->node, self->provider->problem, &self->provider->marks, 1)) !=
+        P2P_OK)
+        return st;
+    self->node.fingerprint = settings.fingerprint;
+    p2pi_handshake_update(self->handshake, &settings.hello);
+    return P2P_OK;
+}
+
+void
+p2pi_machine_start(p2pi_machine *self, double now)
+{
+    self->node.now = self->clock.started = self->clock.due = now;
+    if (!p2pi_ending_ok(self, complete_hello(self)))
+        return;
+    p2pi_provider_start(self->provider);
+    if (p2pi_role_wants_optimum(self->given.role) && self->given.role->optimum.data == NULL)
+        p2pi_node_log(&self->node, 2, "%s: this node cannot compute the honest optimum, so 0 stands in for it",
+                      self->given.role->name);
+    greet_all(self);
+    p2pi_starting_advance(self, 0);
+}
+
+/* The agreement fails if more than f neighbours fail, and do not restart within connect-timeout. */
+static p2p_status
+check_agreement(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const int shows_life = p2pi_must_show_life(self);
+    size_t failed = 0;
+
+    if (shows_life)
+        self->clock.alive_at = node->now;
+    for (size_t i = 0; i < node->near.degree; i++) {
+        if (!p2pi_quorum_includes(node, i))
+            continue;
+        if (shows_life)
+            p2pi_outbox_control(self->outbox, i, P2PI_HEARTBEAT, 0, NULL, 0);
+        if (node->now - p2pi_failure_detector_received_at(self->failure_detector, i) >
+                node->values->connect_timeout &&
+            p2pi_failure_detector_expired(self->failure_detector, i, 0) && ++failed > p2pi_doubted(node))
+            return p2pi_fail_context(P2P_ETIMEDOUT, "node %u: node %u failed before the first round", node->rank,
+                                     node->near.peers[i]);
+    }
+    return P2P_OK;
+}
+
+static void
+tick_before_rounds(p2pi_machine *self)
+{
+    greet_all(self);
+    if (self->node.phase == P2PI_OPENING)
+        p2pi_ending_ok(self, p2pi_handshake_wait(self->handshake, self->clock.started));
+    else if (self->node.phase == P2PI_AGREEING)
+        p2pi_ending_ok(self, check_agreement(self));
+    p2pi_starting_advance(self, 1);
+}
+
+/* The limits of stalls.h differ by fractions of a timeout, and need more ticks. */
+static double
+tick_seconds(const p2pi_node_state *node)
+{
+    const double timeout = node->values->round_timeout;
+    const bool connects = node->phase == P2PI_OPENING || node->phase == P2PI_WITHDRAWING;
+
+    return fmin(timeout / (node->tolerated > 0 && timeout >= 0.2 ? 10 : 4), connects ? 0.1 : 1);
+}
+
+void
+p2pi_machine_tick(p2pi_machine *self, double now)
+{
+    self->node.now = now;
+    if (self->node.phase == P2PI_RUNNING) {
+        p2pi_requests_tick(self, now >= self->clock.due);
+        p2pi_rounds_review_patience(self);
+    }
+    if (now < self->clock.due || self->node.phase == P2PI_ENDED)
+        return;
+    if (now - self->clock.due > 1)
+        p2pi_quarantine_slept(self->quarantine, now - self->clock.due);
+    self->clock.due = now + tick_seconds(&self->node);
+    p2pi_notices_review(self->notices);
+    if (self->node.phase == P2PI_WITHDRAWING) {
+        p2pi_ending_review(self);
+        return;
+    }
+    p2pi_failure_detector_tick(self->failure_detector);
+    p2pi_redial_tick(self->redial);
+    p2pi_changes_release(self);
+    if (self->node.phase < P2PI_RUNNING)
+        tick_before_rounds(self);
+    else
+        p2pi_round_tick(self);
+    p2pi_ending_review(self);
+    p2pi_waits_log(self);
+    p2pi_recording_health(self);
+}
+
+double
+p2pi_machine_due(const p2pi_machine *self)
+{
+    return fmin(self->clock.due, p2pi_patience_deadline(self->patience));
+}

@@ -1,0 +1,321 @@
+#include "core/node/protocol/waits.h"
+
+#include "core/base/fail.h"
+#include "core/base/text.h"
+#include "core/node/protocol/ending.h"
+#include "core/node/protocol/recording.h"
+#include "core/node/protocol/requests.h"
+
+#include <math.h>
+#include <p2popt/unstable/units.h>
+
+/* Returns 1 if the node waits for this neighbour. */
+typedef int awaits_fn(const p2pi_machine *self, size_t i);
+
+static void
+append_rank(char text[P2PI_WHY_ALL], uint32_t rank)
+{
+    p2pi_text_append(text, P2PI_WHY_ALL, "%snode %u", text[0] ? ", " : "", rank);
+}
+
+static const char *
+list_neighbours(const p2pi_machine *self, awaits_fn *awaits, char text[P2PI_WHY_ALL])
+{
+    text[0] = '\0';
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (awaits(self, i))
+            append_rank(text, self->node.near.peers[i]);
+    return text;
+}
+
+static int
+awaits_any(const p2pi_machine *self, awaits_fn *awaits)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (awaits(self, i))
+            return 1;
+    return 0;
+}
+
+/* The rest of a timeout that has begun at `since`, in whole seconds. */
+static p2p_quantity_text
+rest_of(const p2pi_node_state *node, double timeout, double since)
+{
+    return p2p_quantity_format(P2P_TIME, ceil(fmax(since + timeout - node->now, 0)));
+}
+
+/* ---- before the rounds */
+
+static int
+is_included(const p2pi_machine *self, size_t i)
+{
+    return p2pi_quorum_includes(&self->node, i);
+}
+
+static int
+is_silent(const p2pi_machine *self, size_t i)
+{
+    const double silence = self->node.now - p2pi_failure_detector_received_at(self->failure_detector, i);
+
+    return is_included(self, i) && silence > self->node.values->round_timeout;
+}
+
+static int
+agrees(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_AGREEING;
+}
+
+static void
+log_agreement(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    char who[P2PI_WHY_ALL];
+    double since = node->now;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (is_silent(self, i))
+            since = fmin(since, p2pi_failure_detector_received_at(self->failure_detector, i));
+    if (since < node->now)
+        p2pi_node_log(node, 2, "waiting for the start values from %s, for up to %s",
+                      list_neighbours(self, is_silent, who), rest_of(node, node->values->connect_timeout, since).s);
+    else
+        p2pi_node_log(node, 2, "waiting for the start values from %s, as long as these nodes respond",
+                      list_neighbours(self, is_included, who));
+}
+
+static int
+is_greeted(const p2pi_machine *self, size_t i)
+{
+    return p2pi_handshake_is_done(self->handshake, i);
+}
+
+static int
+joins(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_JOINING;
+}
+
+static void
+log_joining(const p2pi_machine *self)
+{
+    char who[P2PI_WHY_ALL];
+
+    p2pi_node_log(&self->node, 2, "waiting for the model of the swarm from %s, as long as these nodes respond",
+                  list_neighbours(self, is_greeted, who));
+}
+
+/* ---- in the rounds */
+
+static int
+delays_round(const p2pi_machine *self, size_t i)
+{
+    return self->node.edges[i].standing == P2PI_AWAITED || p2pi_inbox_waits(self->inbox, i) ||
+           (p2pi_requests_blocked(self) && p2pi_means_lacks(self->means, i));
+}
+
+static int
+is_delayed(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_RUNNING && awaits_any(self, delays_round);
+}
+
+static void
+log_round(const p2pi_machine *self)
+{
+    char who[P2PI_WHY_ALL];
+    double timeout = 0;
+
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (delays_round(self, i))
+            timeout = fmax(timeout, p2pi_failure_detector_seconds(self->failure_detector, i));
+    p2pi_node_log(&self->node, 2, "waiting in round %u for %s, until it is silent for %s", self->node.round,
+                  list_neighbours(self, delays_round, who), p2p_quantity_format(P2P_TIME, timeout).s);
+}
+
+static int
+is_away(const p2pi_machine *self, size_t i)
+{
+    return !p2pi_takes_part(&self->node, i);
+}
+
+static int
+is_alone(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_RUNNING && p2pi_members_paused(self->members);
+}
+
+static void
+log_pause(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    char who[P2PI_WHY_ALL];
+
+    if (p2pi_members_sits_out(self->members))
+        p2pi_node_log(node, 2, "waiting for the link to node %u, as long as the other nodes continue",
+                      node->near.peers[self->sitting_out.missing]);
+    else
+        p2pi_node_log(node, 2, "waiting without a neighbour for %s, for up to %s",
+                      list_neighbours(self, is_away, who),
+                      rest_of(node, p2pi_members_pause_ends(self->members) - node->now, node->now).s);
+}
+
+/* Only the leader of a check knows that the tolerance is met, so the line holds whether it is met or not. */
+static int
+awaits_return(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_RUNNING && !is_alone(self) && p2pi_ending_awaits_return(self);
+}
+
+static void
+log_return(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+    char who[P2PI_WHY_ALL] = "";
+
+    for (size_t k = 0; k < absences->count; k++)
+        if (absences->list[k].until == P2P_STILL_ABSENT)
+            append_rank(who, absences->list[k].rank);
+    p2pi_node_log(node, 2, "waiting for the return of %s %s, for up to %s", who,
+                  self->optimality != NULL ? "before the tolerance can end the run" : "with slow rounds",
+                  rest_of(node, node->values->return_timeout, node->graph.changed_at).s);
+}
+
+/* ---- the remedy */
+
+/* Seconds until a wait gets the advice, and at least between two such lines. */
+enum { ADVISE_AFTER = 120, ADVISE_EVERY = 3600 };
+
+static int
+waits_for_others(const p2pi_machine *self)
+{
+    if (self->node.phase != P2PI_RUNNING)
+        return self->node.phase != P2PI_ENDED;
+    return p2pi_round_waits(self) || is_delayed(self) || is_alone(self) || awaits_return(self);
+}
+
+/* The rounds continue while the swarm waits for the return of a node. */
+static void
+advise(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    p2pi_wait *wait = &self->waits.any;
+    const double waited = node->now - wait->since;
+
+    if (!waits_for_others(self))
+        wait->log_after = 0;
+    else if (wait->log_after == 0 || (wait->round != node->round && !awaits_return(self)))
+        *wait = (p2pi_wait){ node->now, ADVISE_AFTER, node->round };
+    else if (waited >= wait->log_after && node->now >= self->waits.advise_at) {
+        self->waits.advise_at = node->now + ADVISE_EVERY;
+        wait->log_after = 2 * waited;
+        p2pi_node_log(
+            node, 2,
+            "this node has waited for %s: Ctrl-C or SIGTERM ends it, and it can start again; " P2PI_ASK_FOR_MODEL,
+            p2p_quantity_format(P2P_TIME, floor(waited)).s);
+    }
+}
+
+/* ---- the share of the waits */
+
+void
+p2pi_machine_time_waits(p2pi_machine *self, double now)
+{
+    size_t missing = P2PI_NOBODY, count = 0;
+
+    p2pi_wait_clock_stop(self->wait_clock, now);
+    if (self->node.phase != P2PI_RUNNING || isnan(self->run.began))
+        return;
+    for (size_t i = 0; i < self->node.near.degree && count < 2; i++)
+        if (delays_round(self, i)) {
+            missing = i;
+            count++;
+        }
+    if (count > 0)
+        p2pi_wait_clock_start(self->wait_clock, count == 1 ? missing : P2PI_NOBODY,
+                              p2pi_processor_time(self->setup.processor, now));
+}
+
+/* Without this neighbour, the rounds would be twice as fast. The first rounds and a single failure prove nothing. */
+static void
+name_slowest(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const p2p_waiting waiting = p2pi_recording_waiting(self);
+
+    if (self->waits.has_named_slowest || waiting.for_slowest <= 0.5 || node->near.degree < 2 ||
+        node->round < self->resumed.round + 20 || node->now - self->run.began < 10 || node->graph.down > 0)
+        return;
+    self->waits.has_named_slowest = 1;
+    p2pi_node_log(node, 2, "this node has waited only for node %zu in %.0f %% of its time%s", waiting.slowest,
+                  100 * waiting.for_slowest,
+                  !node->patient && p2pi_engine_traits_of(self->engine)->may_be_patient
+                      ? "; with patience=auto, the rounds continue without late neighbours"
+                      : "");
+}
+
+/* ---- the table */
+
+static const struct {
+    int (*holds)(const p2pi_machine *self);
+    void (*log)(const p2pi_machine *self);
+    int per_round; /* 1: each round is another wait */
+} waits[P2PI_WAITS] = {
+    { agrees, log_agreement, 0 }, { joins, log_joining, 0 },        { is_delayed, log_round, 1 },
+    { is_alone, log_pause, 0 },   { awaits_return, log_return, 0 },
+};
+
+/* Returns 1 if the line is due. */
+static int
+is_due(p2pi_wait *wait, double now)
+{
+    if (now - wait->since < wait->log_after)
+        return 0;
+    wait->log_after = 2 * (now - wait->since);
+    return 1;
+}
+
+/* A wait is long after half of round-timeout, so that its line comes before a neighbour counts as failed. */
+void
+p2pi_waits_log(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    for (size_t k = 0; k < P2PI_WAITS; k++) {
+        p2pi_wait *wait = &self->waits.of[k];
+
+        if (!waits[k].holds(self))
+            wait->log_after = 0;
+        else if (wait->log_after == 0 || (waits[k].per_round && wait->round != node->round))
+            *wait = (p2pi_wait){ node->now, fmax(node->values->round_timeout / 2, 1), node->round };
+        else if (is_due(wait, node->now))
+            waits[k].log(self);
+    }
+    advise(self);
+    name_slowest(self);
+}
+
+/* A node that has its neighbours anyway, as if it were behind NAT, goes on without its address. */
+void
+p2pi_machine_unbound(p2pi_machine *self, p2p_status status, double now)
+{
+    const p2pi_node_state *node = &self->node;
+    const double timeout = node->values->connect_timeout, started = self->clock.started;
+    p2pi_wait *wait = &self->waits.address;
+
+    self->node.now = now;
+    if (status != P2P_ETIMEDOUT || (node->phase == P2PI_OPENING && now - started > timeout)) {
+        p2pi_ending_ok(self, p2pi_fail_context(status, "node %u", node->rank));
+        return;
+    }
+    if (wait->log_after == 0)
+        *wait = (p2pi_wait){ started, 1, 0 };
+    if (!is_due(wait, now) || node->phase == P2PI_ENDED)
+        return;
+    if (node->phase == P2PI_OPENING)
+        p2pi_node_log(node, 1, "waiting for the host name of this node, for up to %s: %s",
+                      rest_of(node, timeout, started).s, p2p_last_error());
+    else
+        p2pi_node_log(node, 1, "this node accepts no connections yet: %s", p2p_last_error());
+}

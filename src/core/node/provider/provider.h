@@ -1,0 +1,97 @@
+/*
+ * A provider gives a node its problem. The core has the provider for programs, which only takes config->problem.
+ * providers.def names the provider of the built-in problems. That one reads tables, and may exchange COLUMNS messages
+ * with the other sites before it has a problem.
+ */
+#ifndef P2PI_PROVIDER_H
+#define P2PI_PROVIDER_H
+
+#include "core/attack/byzantine.h"
+#include "core/node/common/outbox.h"
+#include "core/node/membership/fingerprint.h"
+#include "core/node/provider/weights.h"
+#include "core/node/state/checkpoints.h"
+
+#include <stdbool.h>
+
+typedef struct p2pi_provider p2pi_provider;
+
+/** The functions below with the same names describe these operations. Each may be NULL, except `open`. */
+typedef struct {
+    /** Call p2pi_provider_use, now or in `advance`. */
+    p2p_status (*open)(p2pi_provider *self, const p2p_node_config *config);
+    void (*free)(p2pi_provider *self);
+    p2p_status (*guard)(p2pi_provider *self, const p2p_node_config *config);
+    void (*start)(p2pi_provider *self);
+    p2p_status (*advance)(p2pi_provider *self, bool is_greeted);
+    p2pi_change (*take)(p2pi_provider *self, const p2pi_node_message *message);
+    p2p_status (*trained_point)(p2pi_provider *self, p2p_vec x);
+    void (*check_fit)(p2pi_provider *self, p2p_view x, const p2p_verdict *verdict);
+    void (*end)(p2pi_provider *self);
+    p2p_status (*resume)(p2pi_provider *self, const p2pi_checkpoints *checkpoints);
+    p2p_status (*bind)(p2pi_provider *self, p2pi_checkpoints *checkpoints);
+    void (*list)(p2pi_provider *self, p2pi_checkpoints *checkpoints, uint32_t round);
+} p2pi_provider_vt;
+
+typedef struct {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    bool is_site;      /* as in p2pi_machine_setup */
+    p2pi_role *role;   /* NULL: the run is no test with Byzantine nodes */
+    bool flips_labels; /* this node attacks by wrong labels */
+    size_t *dim;       /* gets the dimension of the problem */
+} p2pi_provider_setup;
+
+/** The node reads the members from `problem` on. Only the provider writes them. */
+struct p2pi_provider {
+    const p2pi_provider_vt *vt;
+    void *state; /* of the table vt */
+    p2pi_provider_setup setup;
+    p2p_problem *problem;    /* NULL until the columns are pooled */
+    p2p_problem *validation; /* NULL: none */
+    p2p_data *data;          /* NULL: the node has read none */
+    p2pi_data_marks marks;
+    size_t longest; /* bytes of a COLUMNS packet; 0: the sites do not pool */
+    p2pi_site_weights weights;
+    p2pi_cause cause; /* of an error whose message must stay at the site */
+};
+
+/** The caller frees *out after an error too. */
+p2p_status p2pi_provider_new(p2pi_provider **out, const p2p_node_config *config, p2pi_provider_setup setup);
+/** self may be NULL. */
+void p2pi_provider_free(p2pi_provider *self);
+/** As p2pi_machine_guard. */
+p2p_status p2pi_provider_guard(p2pi_provider *self, const p2p_node_config *config);
+
+/* ---- the run */
+
+/** The node starts. Log what the operator should know about the problem. */
+void p2pi_provider_start(p2pi_provider *self);
+/** Continue the work on a problem that does not exist yet. is_greeted: the handshakes are complete. */
+p2p_status p2pi_provider_advance(p2pi_provider *self, bool is_greeted);
+/** Process a COLUMNS. P2PI_EXPELLED: the neighbour has another result than this node. */
+p2pi_change p2pi_provider_take(p2pi_provider *self, const p2pi_node_message *message);
+/** Set x from the trained model node->start. P2P_EINVAL: the model does not fit the problem. */
+p2p_status p2pi_provider_trained_point(p2pi_provider *self, p2p_vec x);
+/** The rounds have ended with the solution x. Log a warning if the fit may not exist. */
+void p2pi_provider_check_fit(p2pi_provider *self, p2p_view x, const p2p_verdict *verdict);
+/** The node has ended. */
+void p2pi_provider_end(p2pi_provider *self);
+
+/* ---- checkpoints, which may be NULL in the first two functions */
+
+/** Continue with the state in the newest checkpoint. P2P_EPROTO, P2P_ENOMEM. */
+p2p_status p2pi_provider_resume(p2pi_provider *self, const p2pi_checkpoints *checkpoints);
+/** As p2pi_checkpoints_bind, with the digest of the rows. The problem must exist. */
+p2p_status p2pi_provider_bind(p2pi_provider *self, p2pi_checkpoints *checkpoints);
+/** Add the state to the arrays of a save (round 0), or let the load of a round skip it. */
+void p2pi_provider_list(p2pi_provider *self, p2pi_checkpoints *checkpoints, uint32_t round);
+
+/* ---- for the operations */
+
+/** Give the node this problem. P2P_EINVAL: it has another type. Errors of p2p_swarm_weights. */
+p2p_status p2pi_provider_use(p2pi_provider *self, p2p_problem *problem);
+/** Use config->problem. P2P_EINVAL, P2P_ENOTSUP: a setting needs a table that the node reads itself. */
+p2p_status p2pi_provider_use_given(p2pi_provider *self, const p2p_node_config *config);
+
+#endif

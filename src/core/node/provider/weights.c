@@ -1,0 +1,118 @@
+/*
+ * With weights=samples, f_i includes the weight n m_i / N. These weights have the mean 1 only over all N rows. If the
+ * nodes in reach have the mean weight c, their objective is mean(f_i) / c + psi. The method finds its minimiser if it
+ * multiplies the common regulariser psi by c. Its step sizes stay valid, because the f_i do not change.
+ *
+ * With the key tolerate, the weights w_i of p2p_swarm_weights replace those of the problem. If the aggregator takes
+ * weights, it gets them, and the gradients have none. Otherwise the gradient of a node includes n w_i.
+ */
+#include "core/node/provider/weights.h"
+
+#include "core/aggregate/aggregator_family.h"
+#include "core/base/text.h"
+#include "core/problem/problems.h"
+#include "core/swarm/tolerate.h"
+
+#include <p2popt/unstable/swarm_details.h>
+
+static const double row_margin = 1.25; /* factor by which a table may differ from its stated rows without a warning */
+
+/* ---- the key tolerate */
+
+p2p_status
+p2pi_weights_find(p2pi_site_weights *self, const p2pi_node_state *node, const p2p_problem *problem)
+{
+    const size_t nodes = p2p_swarm_size(node->swarm);
+    double *weights;
+    p2p_status st;
+
+    self->factor = 1;
+    if (node->values->tolerate == 0)
+        return P2P_OK;
+    if ((weights = p2pi_arena_array(node->arena, nodes, sizeof *weights)) == NULL)
+        return P2P_ENOMEM;
+    if ((st = p2p_swarm_weights(node->swarm, problem, nodes, weights)) != P2P_OK)
+        return st;
+    self->of = weights;
+    self->by_rule = p2pi_aggregator_is_for_gradients(node->values->aggregator.s);
+    self->factor = (self->by_rule ? 1 : (double)nodes * weights[node->rank]) / problem->weight;
+    return P2P_OK;
+}
+
+static void
+compare_rows(const p2pi_node_state *node, size_t samples)
+{
+    double stated[P2P_TEXT_MAX / 2];
+    size_t count;
+
+    if (p2pi_site_rows_parse(node->values->rows.s, stated, P2P_TEXT_MAX / 2, &count) != P2P_OK || count == 0 ||
+        samples == 0)
+        return;
+    if ((double)samples > row_margin * stated[node->rank] || row_margin * (double)samples < stated[node->rank])
+        p2pi_node_log(
+            node, 1,
+            "this site trains on %zu rows, but its weight follows the %.0f rows that the description states: "
+            "correct the key rows at all sites",
+            samples, stated[node->rank]);
+}
+
+void
+p2pi_weights_report(const p2pi_site_weights *self, const p2pi_node_state *node, const p2p_problem *problem)
+{
+    char list[300] = "";
+
+    if (self->of == NULL)
+        return;
+    for (size_t rank = 0; rank < p2p_swarm_size(node->swarm) && rank < 24; rank++)
+        p2pi_text_append(list, sizeof list, " %.3g", self->of[rank]);
+    p2pi_node_log(node, 2, "weights of the sites:%s%s", list, p2p_swarm_size(node->swarm) > 24 ? " ..." : "");
+    compare_rows(node, p2p_problem_samples(problem));
+}
+
+/* ---- the nodes in reach */
+
+static double
+mean_of_tolerate(const p2pi_site_weights *self, const p2pi_node_state *node, const p2pi_absences *absences)
+{
+    const size_t nodes = p2p_swarm_size(node->swarm);
+    double sum = 0, present = 0;
+
+    for (uint32_t rank = 0; rank < nodes; rank++)
+        if (rank == node->rank || !p2pi_absences_lacks(absences, rank)) {
+            sum += self->of[rank];
+            present++;
+        }
+    return self->by_rule ? 1 : (double)nodes * sum / present;
+}
+
+/* Returns 1 if the rows of a node in reach are not known. */
+static double
+mean_of_rows(const p2pi_node_state *node, const p2p_problem *problem, const p2pi_absences *absences)
+{
+    const size_t nodes = p2p_swarm_size(node->swarm);
+    size_t present = 0, rows = 0;
+
+    /* The count of a site with its own file may be forged. */
+    if (problem->shards.count != nodes || (problem->shards.are_claimed && node->tolerated > 0))
+        return 1;
+    for (uint32_t rank = 0; rank < nodes; rank++) {
+        const size_t count = problem->shards.rows[rank];
+
+        if (rank != node->rank && p2pi_absences_lacks(absences, rank))
+            continue;
+        if (count == 0)
+            return 1;
+        rows += count;
+        present++;
+    }
+    return (double)nodes * (double)rows / ((double)present * (double)problem->shards.total);
+}
+
+double
+p2pi_weights_in_reach(const p2pi_site_weights *self, const p2pi_node_state *node, const p2p_problem *problem,
+                      const p2pi_absences *absences, double *mean_weight)
+{
+    if (problem->weighs_samples)
+        *mean_weight = mean_of_rows(node, problem, absences);
+    return self->of != NULL ? mean_of_tolerate(self, node, absences) : *mean_weight;
+}

@@ -1,0 +1,44 @@
+#include "core/node/run_count.h"
+
+#include <p2popt/unstable/swarm_details.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { MEMBERS = 4096 };
+
+/* A hash table without locks, so that a forked process can use it. */
+static struct {
+    uint64_t member; /* 0: the entry is free */
+    uint32_t count;
+} table[MEMBERS];
+
+static uint64_t
+hash_member(const p2p_swarm *swarm, size_t rank)
+{
+    const char *endpoint = p2p_swarm_endpoint(swarm, rank), *key = p2p_swarm_public_key(swarm, rank);
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+    char text[512];
+    uint64_t member;
+
+    snprintf(text, sizeof text, "%zu %s %s", rank, key != NULL ? key : "", endpoint != NULL ? endpoint : "");
+    crypto_generichash(hash, sizeof hash, (const uint8_t *)text, strlen(text), NULL, 0);
+    memcpy(&member, hash, sizeof member);
+    return member != 0 ? member : 1;
+}
+
+/* In a full table, a new member continues the count of another one. Its first run then has a larger number. */
+uint32_t *
+p2pi_run_count(const p2p_swarm *swarm, size_t rank)
+{
+    const uint64_t member = hash_member(swarm, rank);
+    size_t at = (size_t)(member % MEMBERS);
+
+    for (size_t tried = 0; tried < MEMBERS; tried++, at = (at + 1) % MEMBERS) {
+        const uint64_t owner = __sync_val_compare_and_swap(&table[at].member, 0, member);
+
+        if (owner == 0 || owner == member)
+            break;
+    }
+    return &table[at].count;
+}

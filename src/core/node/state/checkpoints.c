@@ -1,0 +1,353 @@
+#include "core/node/state/checkpoints.h"
+
+#include "core/base/fail.h"
+#include "core/node/state/checkpoint_file.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Index of the newest file of each kind. The previous file follows it. */
+enum { WHOLE, PARTIAL = 2, FILES = 4 };
+
+static const char digest_name[] = "digest of the rows";
+
+struct p2pi_checkpoints {
+    const p2pi_node_state *node;
+    uint32_t every;       /* rounds between checkpoints; 0: only at the end */
+    uint32_t last, whole; /* rounds of the last checkpoint and of the last whole one; 0: none */
+    unsigned whole_ones;  /* whole checkpoints since the last partial one */
+    uint64_t failures;    /* consecutive failures to write */
+    char *path[FILES];
+    uint32_t found[FILES]; /* round of each file at the start; 0: not usable */
+    int has_digest;
+    p2pi_rows_digest digest;
+    p2pi_checkpoint file;
+    p2pi_checkpoint_part *parts; /* of the file; the names are owned */
+    int incomplete;              /* there was no memory for a part */
+    unsigned char of[];          /* by neighbour: the edge was down */
+};
+
+/* ---- files */
+
+static p2p_status
+name_files(p2pi_checkpoints *self, const char *folder, size_t kind)
+{
+    char path[P2PI_CHECKPOINT_PATH], previous[P2PI_CHECKPOINT_PATH];
+    const int len = snprintf(path, sizeof path, "%s/node-%u.checkpoint%s", folder, self->node->rank,
+                             kind == PARTIAL ? ".partial" : "");
+
+    if (len < 0 || (size_t)len >= sizeof path || p2pi_checkpoint_previous(previous, path) != P2P_OK)
+        return p2p_fail(P2P_EINVAL, "checkpoint folder %.60s...: the path is too long", folder);
+    self->path[kind] = p2pi_arena_text(self->node->arena, path);
+    self->path[kind + 1] = p2pi_arena_text(self->node->arena, previous);
+    return self->path[kind] && self->path[kind + 1] ? P2P_OK : P2P_ENOMEM;
+}
+
+/* A damaged file is logged and ignored. A file of another run is an error. */
+static p2p_status
+find_files(p2pi_checkpoints *self, const p2p_node_config *config)
+{
+    for (size_t i = 0; i < FILES; i++) {
+        uint32_t round;
+        const p2p_status st = p2pi_checkpoint_look(&self->file, self->path[i], &round);
+
+        if (st == P2P_EREFUSED || st == P2P_ENOMEM)
+            return st;
+        if (st == P2P_OK)
+            self->found[i] = round;
+        else if (st == P2P_EPARSE)
+            p2pi_node_log(self->node, 1, "%s", p2p_last_error());
+    }
+    if (p2pi_checkpoints_newest(self) > 0 || config->resume == P2P_RESUME_IF_ANY)
+        return P2P_OK;
+    return p2p_fail(
+        P2P_EIO,
+        "no checkpoint of node %u in %s to resume from; without resuming it joins a running swarm at its model",
+        self->node->rank, config->checkpoint);
+}
+
+p2pi_checkpoints *
+p2pi_checkpoints_new(const p2pi_node_state *node, uint64_t settings)
+{
+    return P2PI_COMPONENT(p2pi_checkpoints, node, .file = { .fingerprint = settings, .node = node->rank });
+}
+
+p2p_status
+p2pi_checkpoints_open(p2pi_checkpoints **out, const p2pi_node_state *node, const p2p_node_config *config,
+                      uint64_t settings)
+{
+    p2pi_checkpoints *self;
+    p2p_status st;
+
+    if (config->checkpoint == NULL)
+        return config->resume ? p2p_fail(P2P_EINVAL, "to resume, a folder with checkpoints is needed") : P2P_OK;
+    if ((*out = self = p2pi_checkpoints_new(node, settings)) == NULL)
+        return P2P_ENOMEM;
+    self->every = config->checkpoint_every;
+    if ((st = name_files(self, config->checkpoint, WHOLE)) != P2P_OK ||
+        (st = name_files(self, config->checkpoint, PARTIAL)) != P2P_OK)
+        return st;
+    if (access(config->checkpoint, F_OK) != 0)
+        return p2p_fail(P2P_EIO, "checkpoint folder %s is not found: create it first", config->checkpoint);
+    return config->resume ? find_files(self, config) : P2P_OK;
+}
+
+static int
+has_same_rows(const p2pi_checkpoints *self, const char *path)
+{
+    p2pi_rows_digest saved;
+
+    return p2pi_checkpoint_extract(path, digest_name, &saved, sizeof saved) == sizeof saved &&
+           memcmp(&saved, &self->digest, sizeof saved) == 0;
+}
+
+/* A node that has joined a swarm with new rows may still have some files of its old rows. */
+p2p_status
+p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2pi_rows_digest *digest)
+{
+    const char *other = NULL;
+
+    self->digest = *digest;
+    self->has_digest = 1;
+    for (size_t i = FILES; i-- > 0;)
+        if (self->found[i] > 0 && !has_same_rows(self, self->path[i])) {
+            self->found[i] = 0;
+            other = self->path[i];
+        }
+    if (other == NULL || p2pi_checkpoints_newest(self) > 0)
+        return P2P_OK;
+    return p2p_fail(P2P_EREFUSED,
+                    "node %u: %s: the rows or columns have changed since this checkpoint: restore the data, or "
+                    "remove the checkpoints of all nodes to train again",
+                    self->node->rank, other);
+}
+
+/* ---- the list of arrays */
+
+p2p_status
+p2pi_checkpoints_add(void *user, const char *name, void *data, size_t bytes)
+{
+    p2pi_checkpoints *self = user;
+    p2pi_checkpoint_part *parts = realloc(self->parts, (self->file.count + 1) * sizeof *parts);
+
+    if (parts != NULL)
+        self->file.parts = self->parts = parts;
+    if (parts != NULL && (name = strdup(name)) != NULL)
+        parts[self->file.count++] = (p2pi_checkpoint_part){ name, data, bytes };
+    else
+        self->incomplete = 1;
+    return self->incomplete ? p2pi_fail_memory("checkpoint", sizeof *parts) : P2P_OK;
+}
+
+/* p2pi_checkpoints_add also reports a lack of memory in earlier calls. */
+static p2p_status
+complete_list(p2pi_checkpoints *self)
+{
+    if (self->has_digest)
+        p2pi_checkpoints_add(self, digest_name, &self->digest, sizeof self->digest);
+    return p2pi_checkpoints_add(self, "failed edges", self->of, self->node->near.degree);
+}
+
+static void
+clear_list(p2pi_checkpoints *self)
+{
+    while (self->file.count > 0)
+        free((char *)self->parts[--self->file.count].name);
+    free(self->parts);
+    self->parts = NULL;
+    self->incomplete = 0;
+}
+
+/* ---- writing */
+
+static void
+advise(const p2pi_checkpoints *self)
+{
+    char with_all[64] = "";
+
+    if (self->whole > 0 && self->whole < self->last)
+        snprintf(with_all, sizeof with_all, ", the last complete checkpoint is of round %u", self->whole);
+    p2pi_node_log(self->node, 1,
+                  "its newest checkpoint is of round %u%s: the run can continue with `resume`, a failed node on any "
+                  "machine that has its file",
+                  self->last, with_all);
+}
+
+/* Launched nodes restart together. If one fails early, it must have a checkpoint too, or no node could resume. */
+static int
+is_periodic(const p2pi_checkpoints *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    return self->every > 0 && (node->round % self->every == 0 || (node->round == 1 && node->swarm->is_launched));
+}
+
+int
+p2pi_checkpoints_due(const p2pi_checkpoints *self, p2p_end end, uint32_t lag)
+{
+    if (self != NULL && end == P2P_END_FAILED && self->last > 0)
+        advise(self);
+    if (self == NULL || end == P2P_END_FAILED || self->node->round == self->last)
+        return 0;
+    return end != P2P_END_NONE || (is_periodic(self) && lag < self->every);
+}
+
+static void
+note_saved(p2pi_checkpoints *self, int whole)
+{
+    const uint32_t round = self->node->round;
+
+    if (whole)
+        self->whole = round;
+    else if (self->whole_ones > 0)
+        p2pi_node_log(
+            self->node, 2,
+            "checkpoints from round %u on lack the failed nodes; the complete checkpoint of round %u is kept", round,
+            self->whole);
+    else if (self->last == 0)
+        p2pi_node_log(self->node, 2, "checkpoints from round %u on lack the absent nodes", round);
+    self->whole_ones = whole ? self->whole_ones + 1 : 0;
+    for (size_t i = PARTIAL; self->whole_ones == 2 && i < FILES; i++)
+        unlink(self->path[i]);
+    self->last = round;
+    self->failures = 0;
+}
+
+p2p_status
+p2pi_checkpoints_write(p2pi_checkpoints *self, const char *path)
+{
+    const p2pi_node_state *node = self->node;
+    p2p_status st;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        self->of[i] = node->edges[i].standing != P2PI_LIVE;
+    if ((st = complete_list(self)) == P2P_OK)
+        st = p2pi_checkpoint_save(&self->file, path, node->round);
+    clear_list(self);
+    return st;
+}
+
+void
+p2pi_checkpoints_save(p2pi_checkpoints *self, int whole)
+{
+    if (p2pi_checkpoints_write(self, self->path[whole ? WHOLE : PARTIAL]) == P2P_OK)
+        note_saved(self, whole);
+    else if (p2pi_worth_a_line(++self->failures))
+        p2pi_node_log(self->node, 1, "%s", p2p_last_error());
+}
+
+/* ---- resuming */
+
+uint32_t
+p2pi_checkpoints_newest(const p2pi_checkpoints *self)
+{
+    uint32_t newest = 0;
+
+    for (size_t i = 0; self != NULL && i < FILES; i++)
+        newest = self->found[i] > newest ? self->found[i] : newest;
+    return newest;
+}
+
+void
+p2pi_checkpoints_propose(const p2pi_checkpoints *self, p2pi_numbers *own)
+{
+    const uint32_t newest = p2pi_checkpoints_newest(self);
+
+    own->values[own->count++] = newest > 0 ? -(double)newest : 0;
+    own->values[own->count++] = newest > 0;
+}
+
+/* A node that joins a running swarm may replace the files. */
+p2p_status
+p2pi_checkpoints_check_unused(const p2pi_checkpoints *self)
+{
+    for (size_t i = 0; self != NULL && i < FILES; i++)
+        if (access(self->path[i], F_OK) == 0)
+            return p2p_fail(P2P_EREFUSED,
+                            "%.*s: has checkpoints of an earlier run: continue from them with `resume`, or name "
+                            "another folder, or remove this one",
+                            (int)(strrchr(self->path[i], '/') - self->path[i]), self->path[i]);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_checkpoints_choose(const p2pi_checkpoints *self, uint32_t rank, const p2pi_numbers *agreed, uint32_t *round)
+{
+    const double named = -agreed->values[agreed->count - 2];
+    const int resumes = p2pi_checkpoints_newest(self) > 0;
+
+    *round = 0;
+    if (agreed->values[agreed->count - 1] <= 0)
+        return p2pi_checkpoints_check_unused(self);
+    if (named < 0 || named >= P2PI_NEVER)
+        return p2p_fail(P2P_EPROTO, "node %u: the others resume from round %g: expected a whole number below %u",
+                        rank, named, P2PI_NEVER);
+    if ((*round = (uint32_t)ceil(named)) == 0 || !resumes)
+        return p2p_fail(P2P_EREFUSED, "node %u: some nodes of the swarm resume and others do not: this one %s", rank,
+                        resumes ? "does" : "does not");
+    return P2P_OK;
+}
+
+/* A whole checkpoint takes precedence over a partial one of the same round. */
+static p2p_status
+find_round(const p2pi_checkpoints *self, uint32_t round, size_t *which)
+{
+    for (*which = 0; *which < FILES; ++*which)
+        if (self->found[*which] == round)
+            return P2P_OK;
+    return p2p_fail(P2P_EIO, "node %u: no checkpoint of round %u", self->node->rank, round);
+}
+
+int
+p2pi_checkpoints_has(const p2pi_checkpoints *self, uint32_t round)
+{
+    return find_round(self, round, &(size_t){ 0 }) == P2P_OK;
+}
+
+size_t
+p2pi_checkpoints_measure(const p2pi_checkpoints *self, uint32_t round, const char *name)
+{
+    size_t which;
+
+    return find_round(self, round, &which) == P2P_OK ? p2pi_checkpoint_extract(self->path[which], name, NULL, 0) : 0;
+}
+
+size_t
+p2pi_checkpoints_extract(const p2pi_checkpoints *self, const char *name, void *out, size_t capacity)
+{
+    const uint32_t round = p2pi_checkpoints_newest(self);
+    size_t which;
+
+    if (round == 0 || find_round(self, round, &which) != P2P_OK)
+        return 0;
+    return p2pi_checkpoint_extract(self->path[which], name, out, capacity);
+}
+
+p2p_status
+p2pi_checkpoints_load(p2pi_checkpoints *self, uint32_t round)
+{
+    size_t which;
+    p2p_status st = find_round(self, round, &which);
+
+    if (st == P2P_OK && (st = complete_list(self)) == P2P_OK)
+        st = p2pi_checkpoint_load(&self->file, self->path[which], &self->last);
+    clear_list(self);
+    if (st != P2P_OK)
+        return st;
+    self->whole = which < PARTIAL ? round : 0;
+    self->whole_ones = which < PARTIAL;
+    /* Later checkpoints belong to an abandoned run. They would not fit the files that the neighbours write next. */
+    for (size_t i = 0; i < FILES; i++)
+        if (self->found[i] > round)
+            unlink(self->path[i]);
+    return P2P_OK;
+}
+
+int
+p2pi_checkpoints_lacks(const p2pi_checkpoints *self, size_t i)
+{
+    return self != NULL && self->of[i];
+}

@@ -1,0 +1,68 @@
+/*
+ * Decides when a node writes a checkpoint, and from which one it resumes.
+ *
+ * A checkpoint is whole if all nodes took part in its round, and partial otherwise. The last two of each kind are
+ * kept. A swarm can therefore resume with all nodes from a whole one, or without the failed nodes from a partial one.
+ *
+ * A node without a folder for checkpoints has NULL for this component.
+ */
+#ifndef P2PI_CHECKPOINTS_H
+#define P2PI_CHECKPOINTS_H
+
+#include "core/node/common/node_state.h"
+
+typedef struct p2pi_checkpoints p2pi_checkpoints;
+
+typedef struct {
+    uint8_t bytes[32];
+} p2pi_rows_digest;
+
+/**
+ * `settings` is the fingerprint of the settings that change the result.
+ *
+ * @return P2P_OK; P2P_EREFUSED: the files belong to another run; P2P_EIO: there is no file to resume from.
+ */
+p2p_status p2pi_checkpoints_open(p2pi_checkpoints **out, const p2pi_node_state *node, const p2p_node_config *config,
+                                 uint64_t settings);
+
+/** Make a component without a folder, for p2pi_checkpoints_write. NULL: no memory. */
+p2pi_checkpoints *p2pi_checkpoints_new(const p2pi_node_state *node, uint64_t settings);
+
+/**
+ * Bind all later checkpoints to the data of the node, and use only the files of these data.
+ *
+ * @return P2P_OK; P2P_EREFUSED: all files belong to other data.
+ */
+p2p_status p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2pi_rows_digest *digest);
+/** P2P_EREFUSED: the folder has files of an earlier run, which a new run must not replace. self may be NULL. */
+p2p_status p2pi_checkpoints_check_unused(const p2pi_checkpoints *self);
+
+/** Add an array to the save or load that must follow, which also reports a lack of memory. self: a p2pi_checkpoints. */
+p2p_status p2pi_checkpoints_add(void *self, const char *name, void *data, size_t bytes);
+
+/** Returns 1 if a checkpoint is due after this round. end: the reason if the run ends now. Logs advice after a failure. lag: rounds that the node is about to leave out. Of these, only the last periodic one is due. */
+int p2pi_checkpoints_due(const p2pi_checkpoints *self, p2p_end end, uint32_t lag);
+/** Write the arrays to this file. P2P_EIO, P2P_ENOMEM. */
+p2p_status p2pi_checkpoints_write(p2pi_checkpoints *self, const char *path);
+/** Write the arrays to the folder. A failure is only logged. */
+void p2pi_checkpoints_save(p2pi_checkpoints *self, int whole);
+
+/** Round of the newest checkpoint from which the node can resume; 0: it does not resume. */
+uint32_t p2pi_checkpoints_newest(const p2pi_checkpoints *self);
+/** Append two numbers for the agreement. */
+void p2pi_checkpoints_propose(const p2pi_checkpoints *self, p2pi_numbers *own);
+/** Get the round at which the swarm begins from the agreed numbers. P2P_EREFUSED, P2P_EPROTO. */
+p2p_status p2pi_checkpoints_choose(const p2pi_checkpoints *self, uint32_t rank, const p2pi_numbers *agreed,
+                                   uint32_t *round);
+/** Returns 1 if the node has found a checkpoint of this round at its start. */
+int p2pi_checkpoints_has(const p2pi_checkpoints *self, uint32_t round);
+/** Bytes of an array in the checkpoint of a round; 0: there is none. */
+size_t p2pi_checkpoints_measure(const p2pi_checkpoints *self, uint32_t round, const char *name);
+/** As p2pi_checkpoint_extract, from the newest checkpoint. Returns 0 if the node does not resume. */
+size_t p2pi_checkpoints_extract(const p2pi_checkpoints *self, const char *name, void *out, size_t capacity);
+/** Read the arrays from the checkpoint of a round. P2P_EIO: there is none. */
+p2p_status p2pi_checkpoints_load(p2pi_checkpoints *self, uint32_t round);
+/** Returns 1 if the loaded checkpoint was written while the edge to this neighbour was down. */
+int p2pi_checkpoints_lacks(const p2pi_checkpoints *self, size_t i);
+
+#endif

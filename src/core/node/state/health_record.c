@@ -1,0 +1,238 @@
+#include "core/node/state/health_record.h"
+
+#include "core/base/sized.h"
+
+#include <math.h>
+#include <p2popt/unstable/node_details.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+static const double between = 0.05; /* minimum seconds between two replies to enquiries */
+static const double window = 1;     /* minimum seconds over which a rate is measured */
+
+struct p2pi_health_record {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    p2p_report_fn *on_report;
+    p2p_round_fn *on_round;
+    p2p_ask_fn *on_ask;
+    p2p_health_fn *on_health;
+    p2p_problem *const *validation;
+    uint32_t report_every;
+    p2p_problem *const *problem; /* set before the first round */
+    int values;                  /* reports have the value at x */
+    p2pi_gauges *gauges, *record;
+    pthread_mutex_t lock;         /* of the record */
+    uint64_t hellos, connections; /* refused */
+    double replied_at, measured_at;
+    struct {
+        double begun;     /* time at which the state began */
+        uint64_t out, in; /* bytes at measured_at */
+    } of[];
+};
+
+p2pi_health_record *
+p2pi_health_record_new(const p2pi_node_state *node, p2pi_outbox *outbox, const p2p_node_config *config,
+                       p2p_problem *const *problem, p2p_problem *const *validation)
+{
+    const uint32_t every = config->report_every ? config->report_every : (uint32_t)node->values->report_every;
+
+    return P2PI_COMPONENT(p2pi_health_record, node, .outbox = outbox, .on_report = config->on_report,
+                          .on_round = config->on_round, .on_ask = config->on_ask, .on_health = config->on_health,
+                          .validation = validation, .report_every = every, .problem = problem,
+                          .values = config->values, .lock = PTHREAD_MUTEX_INITIALIZER);
+}
+
+/* ---- health */
+
+p2pi_gauges *
+p2pi_health_record_attach(p2pi_health_record *self)
+{
+    const size_t degree = self->node->near.degree, bytes = sizeof *self->gauges + degree * sizeof(p2p_neighbour);
+
+    if ((self->gauges = p2pi_arena_take(self->node->arena, bytes)) == NULL ||
+        (self->record = p2pi_arena_take(self->node->arena, bytes)) == NULL)
+        return NULL;
+    self->gauges->node = (p2p_health){
+        .size = sizeof(p2p_health),
+        .rank = self->node->rank,
+        .neighbours = degree,
+        .consensus = NAN,
+        .residual = NAN,
+        .value = NAN,
+        .accuracy = NAN,
+        .validation_value = NAN,
+        .validation_accuracy = NAN,
+    };
+    return self->gauges;
+}
+
+static void
+complete_neighbour(p2pi_health_record *self, size_t i, double seconds)
+{
+    const double passed = seconds - self->measured_at;
+    p2p_neighbour *n = &self->gauges->neighbours[i];
+
+    if (n->state != self->record->neighbours[i].state) {
+        self->of[i].begun = seconds;
+        n->since_round = self->node->round;
+    }
+    n->size = sizeof *n;
+    n->seconds = seconds - self->of[i].begun;
+    self->gauges->node.resyncs += n->resyncs;
+    if (passed < window)
+        return;
+    n->rate_out = 8 * (double)(n->bytes_out - self->of[i].out) / passed;
+    n->rate_in = 8 * (double)(n->bytes_in - self->of[i].in) / passed;
+    self->of[i].out = n->bytes_out;
+    self->of[i].in = n->bytes_in;
+}
+
+void
+p2pi_health_record_publish(p2pi_health_record *self)
+{
+    p2p_health *h = &self->gauges->node;
+
+    self->gauges->ticked = 1;
+    h->round = self->node->round;
+    h->running = self->node->phase == P2PI_RUNNING;
+    h->wait = fmax(h->seconds - h->compute - h->encode - h->decode, 0);
+    h->refusals = self->hellos + self->connections;
+    h->resyncs = 0;
+    for (size_t i = 0; i < h->neighbours; i++)
+        complete_neighbour(self, i, h->seconds);
+    if (h->seconds - self->measured_at >= window)
+        self->measured_at = h->seconds;
+    pthread_mutex_lock(&self->lock);
+    memcpy(self->record, self->gauges, sizeof *self->record + h->neighbours * sizeof(p2p_neighbour));
+    pthread_mutex_unlock(&self->lock);
+}
+
+int
+p2pi_health_record_is_followed(const p2pi_health_record *self)
+{
+    return self->on_health != NULL;
+}
+
+void
+p2pi_health_record_announce(const p2pi_health_record *self)
+{
+    if (self->on_health != NULL)
+        self->on_health(self->node->user, &self->record->node, self->record->neighbours);
+}
+
+p2p_status
+p2pi_health_record_read(p2pi_health_record *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity)
+{
+    p2p_status st;
+
+    pthread_mutex_lock(&self->lock);
+    st = p2pi_sized_write("p2p_health", out, &self->record->node, sizeof *out);
+    for (size_t i = 0; i < self->node->near.degree && i < capacity && st == P2P_OK; i++) {
+        size_t *entry = (void *)((char *)neighbours + i * neighbours->size);
+
+        *entry = neighbours->size;
+        st = p2pi_sized_write("p2p_neighbour", entry, &self->record->neighbours[i], sizeof *neighbours);
+    }
+    pthread_mutex_unlock(&self->lock);
+    return st;
+}
+
+const char *
+p2p_neighbour_state_name(p2p_neighbour_state state)
+{
+    static const char *const names[] = { "connecting", "live", "absent", "refused", "gone" };
+
+    return (size_t)state < sizeof names / sizeof *names ? names[state] : "unknown";
+}
+
+void
+p2pi_health_record_refusal(p2pi_health_record *self, uint32_t sender, const char *why)
+{
+    if (sender == P2PI_SENDER_UNKNOWN && p2pi_worth_a_line(++self->connections))
+        p2pi_node_log(self->node, 2, "%s", why);
+    if (sender != P2PI_SENDER_UNKNOWN && p2pi_worth_a_line(++self->hellos))
+        p2pi_node_log(self->node, 1, "node %u was refused: %s", sender, why);
+}
+
+int
+p2pi_health_record_enquiry(p2pi_health_record *self, const p2pi_header *header)
+{
+    const int stops = (header->flags & P2PI_FLAG_STOP) && header->sender == self->node->rank;
+    char *text;
+
+    if (self->on_ask == NULL || (!stops && self->node->now < self->replied_at + between)) {
+        self->node->link->vt->disconnect(self->node->link);
+        return 0;
+    }
+    self->replied_at = self->node->now;
+    if ((text = self->on_ask(self->node->user)) != NULL)
+        p2pi_outbox_reply(self->outbox, P2PI_HEALTH, text, strlen(text));
+    free(text);
+    return stops;
+}
+
+/* ---- reports */
+
+int
+p2pi_health_record_round(const p2pi_health_record *self)
+{
+    if (self->gauges != NULL && self->node->round > 0)
+        self->gauges->ticked = 0;
+    if (self->on_round != NULL)
+        self->on_round(self->node->user, self->node->round);
+    return self->on_report != NULL && self->report_every > 0 && self->node->round % self->report_every == 0;
+}
+
+static double
+value_at(p2pi_health_record *self, p2p_view x)
+{
+    double value, psi;
+
+    if (p2p_problem_value(*self->problem, x, NULL, 0, &value) != P2P_OK ||
+        p2p_problem_regulariser(*self->problem, x, &psi) != P2P_OK)
+        return NAN;
+    return value / self->node->mean_weight + psi;
+}
+
+static double
+accuracy_at(p2p_problem *problem, p2p_view x)
+{
+    double accuracy;
+
+    return problem != NULL && p2p_problem_accuracy(problem, x, &accuracy) == P2P_OK ? accuracy : NAN;
+}
+
+static void
+add_values(p2pi_health_record *self, p2p_report *report)
+{
+    report->value = value_at(self, report->x);
+    report->accuracy = accuracy_at(*self->problem, report->x);
+    report->validation_accuracy = accuracy_at(*self->validation, report->x);
+    if (*self->validation == NULL ||
+        p2p_problem_value(*self->validation, report->x, NULL, 0, &report->validation_value) != P2P_OK)
+        report->validation_value = NAN;
+    if (self->gauges == NULL || isnan(report->value))
+        return;
+    self->gauges->node.value = report->value;
+    self->gauges->node.value_round = self->node->round;
+    self->gauges->node.accuracy = report->accuracy;
+    self->gauges->node.validation_value = report->validation_value;
+    self->gauges->node.validation_accuracy = report->validation_accuracy;
+}
+
+void
+p2pi_health_record_report(p2pi_health_record *self, p2p_report *report)
+{
+    if (self->on_report == NULL)
+        return;
+    report->compute = self->gauges != NULL ? report->compute : NAN;
+    report->encode = self->gauges != NULL ? self->gauges->node.encode : NAN;
+    report->decode = self->gauges != NULL ? self->gauges->node.decode : NAN;
+    report->value = report->accuracy = report->validation_value = report->validation_accuracy = NAN;
+    report->personal_value = report->personal.data != NULL ? value_at(self, report->personal) : NAN;
+    if (self->values)
+        add_values(self, report);
+    self->on_report(self->node->user, report);
+}

@@ -1,0 +1,47 @@
+/* Informs the program about a node: reports, the health record, and replies to enquiries. */
+#ifndef P2PI_HEALTH_RECORD_H
+#define P2PI_HEALTH_RECORD_H
+
+#include "core/node/common/outbox.h"
+
+#include <p2popt/health.h>
+
+typedef struct p2pi_health_record p2pi_health_record;
+
+p2pi_health_record *p2pi_health_record_new(const p2pi_node_state *node, p2pi_outbox *outbox,
+                                           const p2p_node_config *config, p2p_problem *const *problem,
+                                           p2p_problem *const *validation);
+
+/** Figures that are only measured for a node with a health record. */
+typedef struct {
+    p2p_health node;
+    int ticked;         /* a tick has passed in this round, so the distance to the neighbours is measured */
+    double rests_until; /* time before which it is not measured again */
+    p2p_neighbour neighbours[];
+} p2pi_gauges;
+
+/** Keep a health record from now on. Returns its next content, for the caller to fill, or NULL without memory. */
+p2pi_gauges *p2pi_health_record_attach(p2pi_health_record *self);
+/** Complete the gauges, and copy them to the record. */
+void p2pi_health_record_publish(p2pi_health_record *self);
+/** Returns 1 if the program has on_health. */
+int p2pi_health_record_is_followed(const p2pi_health_record *self);
+/** Pass the record to on_health. */
+void p2pi_health_record_announce(const p2pi_health_record *self);
+/** As p2p_node_health. Any thread may call this. */
+p2p_status p2pi_health_record_read(p2pi_health_record *self, p2p_health *out, p2p_neighbour *neighbours,
+                                   size_t capacity);
+
+/** Call this before the first round and after each round. Returns 1 if a report is due. */
+int p2pi_health_record_round(const p2pi_health_record *self);
+/** Add the times and the value of the objective to a report, and pass it to the program. */
+void p2pi_health_record_report(p2pi_health_record *self, p2p_report *report);
+/** Count and log a refused hello of a node, or with P2PI_SENDER_UNKNOWN a refused connection. */
+void p2pi_health_record_refusal(p2pi_health_record *self, uint32_t sender, const char *why);
+/**
+ * Reply to the enquiry that is being received (p2p_swarm_ask). If enquiries are too frequent, end its connection.
+ * Returns 1 if the node must stop: the enquiry has P2PI_FLAG_STOP, and comes from the key of this node.
+ */
+int p2pi_health_record_enquiry(p2pi_health_record *self, const p2pi_header *header);
+
+#endif

@@ -1,0 +1,121 @@
+#include "core/node/state/patience.h"
+
+#include <math.h>
+
+enum { MEMORY = 16 }; /* exchanges in the running mean */
+
+/*
+ * A round begins when the hop before it stops waiting. An exchange lasts from then until its answer, also if that comes
+ * in a later round. The length of the rounds is no measure: each late edge shortens them, which would make more edges late.
+ */
+struct p2pi_patience {
+    const p2pi_node_state *node;
+    double began;    /* time at which this round began; NaN: it is the first one */
+    double answered; /* time of the first answer in this hop; NaN: there is none */
+    double usual;    /* running mean of the seconds of an exchange */
+    unsigned count;  /* of the exchanges in it */
+    int listens;
+    uint32_t next; /* the node leaves out the rounds before this one */
+    struct {
+        double opened_at;
+        int has_answered; /* since the last call of p2pi_patience_ends. The clock is not exact while packets arrive */
+    } of[];
+};
+
+p2pi_patience *
+p2pi_patience_new(const p2pi_node_state *node)
+{
+    return P2PI_COMPONENT(p2pi_patience, node, .began = NAN);
+}
+
+/* ---- hops */
+
+void
+p2pi_patience_listen(p2pi_patience *self)
+{
+    self->answered = NAN;
+    self->listens = self->node->patient;
+}
+
+void
+p2pi_patience_open(p2pi_patience *self, size_t i)
+{
+    self->of[i].opened_at = fmin(self->began, self->node->now);
+}
+
+double
+p2pi_patience_opened_at(const p2pi_patience *self, size_t i)
+{
+    return self->of[i].opened_at;
+}
+
+void
+p2pi_patience_answered(p2pi_patience *self, size_t i, uint32_t round)
+{
+    self->of[i].has_answered = 1;
+    p2pi_patience_catch_up(self, round + 1);
+}
+
+/* Nodes begin at different times, so the first rounds are uneven without any fault. */
+static int
+knows_usual(const p2pi_patience *self)
+{
+    return !isnan(self->began) && self->node->round > self->node->layout->figures.diameter;
+}
+
+/* Messages that arrive at the same simulated time are read one by one, so the patience is never quite 0. */
+double
+p2pi_patience_deadline(const p2pi_patience *self)
+{
+    const double given = self->node->values->patience_seconds;
+
+    if (!self->listens || isnan(self->answered) || (isnan(given) && !knows_usual(self)))
+        return INFINITY;
+    return fmax(self->answered, self->began + self->usual) + fmax(isnan(given) ? self->usual / 2 : given, 1e-6);
+}
+
+/* A late exchange counts as at most two usual ones. */
+static void
+measure(p2pi_patience *self, double seconds)
+{
+    if (self->count < MEMORY)
+        self->count++;
+    else if (self->usual > 0)
+        seconds = fmin(seconds, 2 * self->usual);
+    self->usual += (seconds - self->usual) / self->count;
+}
+
+int
+p2pi_patience_ends(p2pi_patience *self, int waits)
+{
+    const double now = self->node->now;
+
+    if (!self->listens)
+        return 0;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (self->of[i].has_answered) {
+            self->of[i].has_answered = 0;
+            self->answered = fmin(self->answered, now);
+            measure(self, now - self->of[i].opened_at);
+        }
+    if (waits && now < p2pi_patience_deadline(self))
+        return 0;
+    self->began = now;
+    self->listens = 0;
+    return 1;
+}
+
+/* ---- rounds */
+
+void
+p2pi_patience_catch_up(p2pi_patience *self, uint32_t round)
+{
+    if (self->node->patient && round > self->next)
+        self->next = round;
+}
+
+uint32_t
+p2pi_patience_lag(const p2pi_patience *self)
+{
+    return self->next > self->node->round ? self->next - self->node->round : 0;
+}

@@ -1,0 +1,37 @@
+/*
+ * The swarm key patience: when a hop stops waiting for late neighbours, and which rounds a late node leaves out.
+ *
+ * A hop waits for one neighbour in any case, and for as long as exchanges usually take. It then waits for the other ones
+ * during the patience. It does not wait at all for a neighbour that was already late in the last hop (core/inbox.h).
+ *
+ * A node continues after the latest round of the messages that it has used. It passes the rounds in between without
+ * work, so all nodes still count the same rounds for reports, checkpoints, restored edges and the end of the run.
+ */
+#ifndef P2PI_PATIENCE_H
+#define P2PI_PATIENCE_H
+
+#include "core/node/common/node_state.h"
+
+typedef struct p2pi_patience p2pi_patience;
+
+p2pi_patience *p2pi_patience_new(const p2pi_node_state *node);
+
+/** A hop begins to listen. */
+void p2pi_patience_listen(p2pi_patience *self);
+/** This hop has opened an exchange with the neighbour. */
+void p2pi_patience_open(p2pi_patience *self, size_t i);
+/** Returns the time at which the round began that has opened the last exchange with the neighbour. */
+double p2pi_patience_opened_at(const p2pi_patience *self, size_t i);
+/** The hop has read all messages of the neighbour, which are of this round. */
+void p2pi_patience_answered(p2pi_patience *self, size_t i, uint32_t round);
+/** Call this after packets have arrived. Returns 1 once in each hop: when it waits for nobody, or must give up. */
+int p2pi_patience_ends(p2pi_patience *self, int waits);
+/** Returns the time at which the hop gives up, or infinity. */
+double p2pi_patience_deadline(const p2pi_patience *self);
+
+/** Leave out the rounds before this one. Without patience, do nothing. */
+void p2pi_patience_catch_up(p2pi_patience *self, uint32_t round);
+/** Returns the number of rounds that the node leaves out, from its current round on. */
+uint32_t p2pi_patience_lag(const p2pi_patience *self);
+
+#endif

@@ -1,0 +1,64 @@
+#include "core/node/state/work_clock.h"
+
+#include <math.h>
+#include <string.h>
+
+static double
+seconds_until(const p2pi_work_clock *self, double now)
+{
+    return self->seconds + (self->running ? fmax(now - self->since, 0) : 0);
+}
+
+void
+p2pi_work_clock_run(p2pi_work_clock *self, int running, double now)
+{
+    self->seconds = seconds_until(self, now);
+    self->running = running;
+    self->since = now;
+}
+
+double
+p2pi_work_clock_share(const p2pi_work_clock *self, double began, double now)
+{
+    return now > began ? fmin(seconds_until(self, now) / (now - began), 1) : 0;
+}
+
+void
+p2pi_work_clock_begin_round(p2pi_work_clock *self, double now)
+{
+    memset(&self->round, 0, sizeof self->round);
+    self->round.began = self->round.step_began = now;
+}
+
+/*
+ * The next step is expected to take the mean time of those before. The margin keeps the rounding of a virtual clock
+ * from deciding. If such a clock stands still, the round must end, too.
+ */
+static int
+count_step(p2pi_work_clock *self, double every, double now)
+{
+    const double passed = now - self->round.began;
+
+    self->steps++;
+    self->round.steps++;
+    self->round.step_began = now;
+    return passed <= 0 || passed + passed / (double)self->round.steps > every * (1 + 1e-9);
+}
+
+int
+p2pi_work_clock_report(p2pi_work_clock *self, double size, double every, double now)
+{
+    self->round.reported++;
+    self->round.size += size;
+    return count_step(self, every, now);
+}
+
+p2p_local_step
+p2pi_work_clock_end_step(p2pi_work_clock *self, double every, double now)
+{
+    const double duration = now > self->round.began ? (now - self->round.step_began) / every : 1;
+
+    if (self->round.reported > 0)
+        return (p2p_local_step){ .last = 1, .size = self->round.size, .duration = (now - self->round.began) / every };
+    return (p2p_local_step){ .last = count_step(self, every, now), .size = 1, .duration = duration };
+}

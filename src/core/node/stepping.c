@@ -1,0 +1,364 @@
+/* All ways to run a node are loops over `work`. */
+#include "core/node/stepping.h"
+
+#include "core/base/clock.h"
+#include "core/base/host.h"
+#include "core/base/sized.h"
+#include "core/swarm/node_names.h"
+#include "core/transport/zmq/zmq_link.h"
+
+#include <limits.h>
+#include <math.h>
+#include <p2popt/pace.h>
+#include <p2popt/unstable/units.h>
+#include <stdio.h>
+
+/* Do one piece of work within a turn. `max_wait` and `due` are as in p2pi_drive_step. */
+static p2p_event_kind
+work(p2p_node *self, int max_wait, int *due)
+{
+    P2PI_FLUSHED;
+    p2pi_machine *machine = self->driver.machine;
+    p2p_event_kind kind;
+
+    if (self->ended)
+        return P2P_EVENT_END;
+    if (self->working)
+        p2pi_machine_abandon(machine, p2p_fail(P2P_EUSER, "a callback has thrown an exception or ended its thread"));
+    p2pi_snapshot_reclaim(&self->snapshot);
+    self->working = 1;
+    kind = p2pi_drive_step(&self->driver, max_wait, due);
+    self->working = 0;
+    self->ended = kind == P2P_EVENT_END;
+    if (kind != P2P_EVENT_MORE && kind != P2P_EVENT_WAIT)
+        self->pending |= 1u << kind;
+    if (kind == P2P_EVENT_ROUND || kind == P2P_EVENT_END)
+        p2pi_snapshot_lend(&self->snapshot, p2pi_machine_solution(machine), p2pi_machine_look(machine).round);
+    return kind;
+}
+
+static int
+work_in_background(void *node)
+{
+    p2p_node *self = node;
+    P2PI_TURN(self->turns);
+    const unsigned before = self->pending;
+    int due = 0;
+    const p2p_event_kind kind = work(self, 0, &due);
+
+    if (self->pending != before)
+        p2pi_os_event_set(&self->news);
+    if (kind == P2P_EVENT_END)
+        return -1;
+    return kind == P2P_EVENT_WAIT ? due : 0;
+}
+
+p2p_status
+p2pi_stepping_background(p2p_node *self)
+{
+    if (p2pi_os_event_open(&self->news) != 0)
+        return p2p_fail(P2P_EIO, "background thread: no file descriptor");
+    return p2pi_turns_background(self->turns, work_in_background, self, p2pi_zmq_fd(self->driver.link));
+}
+
+void
+p2pi_stepping_settle(p2p_node *self)
+{
+    P2PI_TURN(self->turns);
+    int due;
+
+    while (!self->ended && work(self, 0, &due) != P2P_EVENT_WAIT)
+        continue;
+}
+
+static int
+is_simulated(const p2p_node *self)
+{
+    return self->driver.simulated.network != NULL;
+}
+
+/* ---- events, on the thread of the program */
+
+/* A node that leaves within a gradient may have applied some of its layers. The program then keeps its x. */
+static void
+report_end(p2p_node *self, p2p_event *event)
+{
+    const p2pi_machine_state state = p2pi_machine_look(self->driver.machine);
+
+    event->kind = P2P_EVENT_END;
+    event->end = state.end;
+    event->error.status = state.status;
+    snprintf(event->error.text, sizeof event->error.text, "%s", state.message);
+    p2pi_swarm_add_names(self->swarm, event->error.text, sizeof event->error.text);
+    if (self->pending != 0 && self->own.problem != NULL && event->x.data != NULL && event->end != P2P_END_FAILED &&
+        !(event->end == P2P_END_LEFT && p2pi_own_loop_is_partial(&self->own)))
+        p2p_vec_copy(self->own.x, event->x);
+    self->pending = 0;
+}
+
+static void
+report_gradient(p2p_node *self, p2p_event *event)
+{
+    event->kind = P2P_EVENT_GRADIENT;
+    event->x = p2pi_own_loop_give_point(&self->own);
+    event->draw = self->driver.draw;
+}
+
+/* Events of the background thread and of p2p_node_layer come before new work. */
+static void
+advance(p2p_node *self, int max_wait, p2p_event *event)
+{
+    P2PI_TURN(self->turns);
+
+    if (self->pending == 0)
+        event->kind = work(self, max_wait, &event->wait);
+    event->round = p2pi_machine_look(self->driver.machine).round;
+    event->x = p2pi_machine_solution(self->driver.machine);
+    if (self->news.fd >= 0 && !self->ended)
+        event->x.data = NULL;
+    if (self->pending & (1u << P2P_EVENT_ROUND))
+        event->kind = P2P_EVENT_ROUND;
+    else if (self->ended)
+        report_end(self, event);
+    else if (self->pending != 0)
+        report_gradient(self, event);
+    self->pending &= ~(1u << event->kind);
+}
+
+/* Run until the node needs a gradient or ends. A thread can be cancelled only between two turns. */
+static p2p_status
+fail_with_names(const p2p_node *self, p2p_status status)
+{
+    char text[1024];
+
+    snprintf(text, sizeof text, "%s", p2pi_machine_look(self->driver.machine).message);
+    p2pi_swarm_add_names(self->swarm, text, sizeof text);
+    return p2p_fail(status, "%s", text);
+}
+
+static p2p_status
+advance_for(p2p_node *self, double seconds, p2p_event *event)
+{
+    P2PI_FOREGROUND(self->turns);
+    const double deadline = p2pi_clock() + seconds;
+    double left = seconds;
+
+    do {
+        pthread_testcancel();
+        advance(self, left < 1 ? (int)ceil(left * 1000) : INT_MAX, event);
+        if (event->end == P2P_END_FAILED)
+            return fail_with_names(self, event->error.status);
+        if (event->kind == P2P_EVENT_GRADIENT || event->kind == P2P_EVENT_END)
+            return P2P_OK;
+    } while (is_simulated(self) ? event->kind != P2P_EVENT_WAIT
+                                : isinf(left) || (left = deadline - p2pi_clock()) > 0);
+    return p2p_fail(P2P_ETIMEDOUT, "the node needs no gradient within %s: call p2p_node_next again",
+                    p2p_quantity_format(P2P_TIME, seconds).s);
+}
+
+/* ---- the public functions */
+
+/* The size of an event is checked before any work, so that no event is lost. */
+static p2p_status
+check_call(p2p_node *self, p2p_event *event, const char *function)
+{
+    static const p2p_event empty;
+
+    if (self == NULL)
+        return p2pi_fail_null(function);
+    if (p2pi_turn_is_mine(self->turns))
+        return p2p_fail(P2P_EINVAL, "%s: a callback of the node must not call this function", function);
+    return event != NULL ? p2pi_sized_write("p2p_event", event, &empty, sizeof empty) : P2P_OK;
+}
+
+static p2p_status
+check_seconds(double seconds, double maximum, const char *function)
+{
+    if (seconds >= 0 && seconds <= maximum)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "%s: %g seconds: expected 0 to %g", function, seconds, maximum);
+}
+
+p2p_status
+p2p_node_step(p2p_node *self, p2p_event *event)
+{
+    const p2p_status st = event != NULL ? check_call(self, event, __func__) : p2pi_fail_null(__func__);
+    p2p_event now = { .size = sizeof now };
+
+    if (st != P2P_OK)
+        return st;
+    P2PI_FOREGROUND(self->turns);
+    if (self->news.fd >= 0)
+        p2pi_os_event_clear(&self->news);
+    advance(self, 0, &now);
+    return p2pi_sized_write("p2p_event", event, &now, sizeof now);
+}
+
+static int
+has_reported_end(p2p_node *self)
+{
+    P2PI_TURN(self->turns);
+
+    return self->ended && self->pending == 0;
+}
+
+int
+p2p_node_fd(p2p_node *self)
+{
+    if (self == NULL)
+        return -1;
+    P2PI_TURN(self->turns);
+    if (has_reported_end(self) || self->driver.link == NULL)
+        return -1;
+    return self->news.fd >= 0 ? self->news.fd : p2pi_zmq_fd(self->driver.link);
+}
+
+p2p_status
+p2p_node_run(p2p_node *self)
+{
+    p2p_status st = check_call(self, NULL, __func__);
+    p2p_event event = { .size = sizeof event };
+
+    if (st != P2P_OK)
+        return st;
+    if (self->own.problem != NULL)
+        return p2p_fail(P2P_EINVAL, "the node needs gradients from the program: use p2p_node_next");
+    if (has_reported_end(self))
+        return p2p_fail(P2P_EINVAL, "node: it has run already");
+    st = advance_for(self, INFINITY, &event);
+    P2PI_TURN(self->turns);
+    p2pi_zmq_close(&self->driver.link);
+    return st;
+}
+
+static p2p_status
+take_layer(p2p_node *self, size_t layer)
+{
+    P2PI_TURN(self->turns);
+
+    return p2pi_own_loop_take(&self->own, layer, self->driver.machine);
+}
+
+p2p_status
+p2p_node_layer(p2p_node *self, size_t layer)
+{
+    p2p_status st = check_call(self, NULL, __func__);
+    int due;
+
+    if (st != P2P_OK || (st = take_layer(self, layer)) != P2P_OK)
+        return st;
+    P2PI_FOREGROUND(self->turns);
+    if (self->news.fd < 0) {
+        P2PI_TURN(self->turns);
+
+        if (self->pending == 0)
+            work(self, 0, &due);
+    }
+    return P2P_OK;
+}
+
+p2p_status
+p2p_node_next(p2p_node *self, double seconds, p2p_event *event)
+{
+    p2p_status st = check_call(self, event, __func__);
+    p2p_event now = { .size = sizeof now };
+
+    if (st == P2P_OK)
+        st = check_seconds(seconds, INFINITY, __func__);
+    if (st == P2P_OK && event == NULL && has_reported_end(self))
+        st = p2p_fail(P2P_EINVAL, "%s: the run has ended, so the node takes no more gradients", __func__);
+    if (st != P2P_OK || (st = take_layer(self, P2P_ALL_LAYERS)) != P2P_OK)
+        return st;
+    st = advance_for(self, seconds, &now);
+    if (event != NULL)
+        p2pi_sized_write("p2p_event", event, &now, sizeof now);
+    return st;
+}
+
+p2p_status
+p2p_node_local_step(p2p_node *self, double size, int *due)
+{
+    const p2p_status st = due != NULL ? check_call(self, NULL, __func__) : p2pi_fail_null(__func__);
+
+    if (st != P2P_OK)
+        return st;
+    if (!(size >= 0 && size <= 1e30))
+        return p2p_fail(P2P_EINVAL, "local step: size %g: expected 0 to 1e30", size);
+    P2PI_TURN(self->turns);
+    if (!p2pi_own_loop_awaits_all(&self->own) || !(p2p_problem_flags(self->own.problem) & P2P_PROBLEM_UPDATES))
+        return p2p_fail(P2P_EINVAL, "local step: expected an own loop without g, after P2P_EVENT_GRADIENT");
+    return p2pi_machine_local_step(self->driver.machine, size, p2pi_drive_now(&self->driver), due);
+}
+
+static p2p_status
+try_mean(p2p_node *self, double *values, size_t count)
+{
+    P2PI_TURN(self->turns);
+    p2p_status st;
+
+    if (self->ended)
+        return p2p_fail(P2P_EINVAL, "mean: the run has ended");
+    if (!p2pi_own_loop_awaits_all(&self->own))
+        return p2p_fail(P2P_EINVAL, "mean: the node is sending: wait for a mean before any layer is reported");
+    st = p2pi_machine_blocking_mean(self->driver.machine, values, count);
+    p2pi_machine_computes(self->driver.machine, st != P2P_ETIMEDOUT, p2pi_drive_now(&self->driver));
+    return st;
+}
+
+p2p_status
+p2p_node_wait_mean(p2p_node *self, double *values, size_t count, double seconds)
+{
+    enum { SLICE = 5 }; /* milliseconds, so that paced contributions leave soon */
+    const double deadline = p2pi_clock() + seconds;
+    p2p_status st = check_call(self, NULL, __func__);
+    int due;
+
+    if (st != P2P_OK || (st = check_seconds(seconds, INFINITY, __func__)) != P2P_OK)
+        return st;
+    P2PI_FOREGROUND(self->turns);
+    while ((st = try_mean(self, values, count)) == P2P_ETIMEDOUT && !is_simulated(self) && p2pi_clock() < deadline) {
+        pthread_testcancel();
+        P2PI_TURN(self->turns);
+        work(self, SLICE, &due);
+    }
+    return st;
+}
+
+p2p_status
+p2p_node_save(p2p_node *self, const char *path)
+{
+    const p2p_status st = path != NULL ? check_call(self, NULL, __func__) : p2pi_fail_null(__func__);
+
+    if (st != P2P_OK)
+        return st;
+    P2PI_TURN(self->turns);
+    return p2pi_machine_save(self->driver.machine, path, p2pi_own_loop_awaits_all(&self->own));
+}
+
+p2p_status
+p2p_node_serve(p2p_node *self)
+{
+    const p2p_status st = check_call(self, NULL, __func__);
+
+    if (st != P2P_OK)
+        return st;
+    P2PI_TURN(self->turns);
+    return p2pi_machine_serve(self->driver.machine);
+}
+
+p2p_status
+p2p_node_disconnect(p2p_node *self, double seconds)
+{
+    p2p_status st = check_call(self, NULL, __func__);
+
+    if (st != P2P_OK || (st = check_seconds(seconds, 86400, __func__)) != P2P_OK)
+        return st;
+    P2PI_TURN(self->turns);
+    p2pi_drive_abandon(&self->driver, P2PI_FINAL);
+    if (!self->ended)
+        self->pending = 1u << P2P_EVENT_END;
+    self->ended = 1;
+    p2pi_zmq_linger(self->driver.link, seconds);
+    p2pi_zmq_close(&self->driver.link);
+    return P2P_OK;
+}

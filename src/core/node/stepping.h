@@ -1,0 +1,40 @@
+/* The public node. node.c makes it, stepping.c runs it, and any_thread.c has its other functions. */
+#ifndef P2PI_STEPPING_H
+#define P2PI_STEPPING_H
+
+#include "core/base/os/os_wait.h"
+#include "core/node/drive.h"
+#include "core/node/own_loop.h"
+#include "core/node/snapshot.h"
+#include "core/node/turns.h"
+
+struct p2p_node {
+    const p2p_swarm *swarm;
+    p2p_swarm *own_swarm; /* read by p2p_node_open */
+    p2p_node **listed;    /* entry in a simulator, cleared when the node is destroyed; NULL: none */
+    size_t rank;
+    uint32_t *finished_runs; /* as in p2pi_machine_setup */
+    p2pi_os_event news;      /* the background thread announces events by it; closed: there is no such thread */
+    volatile int stop, leave;
+    p2pi_snapshot snapshot;
+
+    p2pi_turns *turns; /* protects the members below */
+    p2pi_driver driver;
+    p2pi_own_loop own;
+    unsigned pending; /* bit k: the program has not yet got an event of kind k */
+    int working;      /* set during a step. It stays set if a callback does not return */
+    int ended;
+};
+
+/** Check the endpoints and the keys that a node needs for its link. The swarm has its layout. */
+p2p_status p2pi_node_check_link(const p2p_node_config *config);
+/** As p2p_node_new, with a config from p2pi_config_take. network: NULL for ZeroMQ. */
+p2p_status p2pi_node_new(p2p_node **out, const p2p_node_config *config, p2pi_sim *network, uint32_t *finished_runs);
+/** As p2p_node_withdraw, with a cause or P2PI_NO_CAUSE. Returns the status, and keeps the last error. */
+p2p_status p2pi_node_withdraw(const p2p_node_config *config, p2p_status status, p2pi_cause cause);
+/** Work until the node must wait. The program gets the events with its next call. */
+void p2pi_stepping_settle(p2p_node *self);
+/** Make the background thread. P2P_EIO. */
+p2p_status p2pi_stepping_background(p2p_node *self);
+
+#endif

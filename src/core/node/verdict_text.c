@@ -1,0 +1,39 @@
+#include "core/base/text.h"
+
+#include <math.h>
+#include <p2popt/verdict.h>
+
+#define APPEND(text, ...) p2pi_text_append((text).s, sizeof(text).s, __VA_ARGS__)
+
+const char *
+p2p_outcome_name(p2p_outcome outcome)
+{
+    static const char *const names[] = { "unchecked", "approximate", "converged", "not converged" };
+
+    return names[outcome <= P2P_NOT_CONVERGED ? outcome : P2P_UNCHECKED];
+}
+
+p2p_text
+p2p_verdict_text(const p2p_verdict *self)
+{
+    p2p_text text = { "" };
+
+    if (self == NULL)
+        return text;
+    APPEND(text, "%s", p2p_outcome_name(self->outcome));
+    if (self->measure == P2P_MEASURE_BOUND)
+        APPEND(text, ": f - f* is at most %.3g", self->figure);
+    if (self->measure == P2P_MEASURE_RESIDUAL)
+        APPEND(text, ": relative residual %.3g (no bound on the error)", self->figure);
+    if (self->outcome == P2P_NOT_CONVERGED && self->measure == P2P_MEASURE_NONE)
+        APPEND(text, ": no check has given a figure");
+    if (self->outcome == P2P_NOT_CONVERGED && self->layer[0] != '\0')
+        APPEND(text, ", largest in layer \"%.*s\"", (int)sizeof self->layer, self->layer);
+    if (self->outcome == P2P_NOT_CONVERGED && self->tolerance > 0)
+        APPEND(text, ", tolerance %.3g", self->tolerance);
+    if (self->measure != P2P_MEASURE_NONE && !isnan(self->duality_gap))
+        APPEND(text, ", duality gap %.3g", self->duality_gap);
+    if (self->no_better)
+        APPEND(text, "; the result is no better than the start");
+    return text;
+}

@@ -1,0 +1,206 @@
+#include "core/problem/bound.h"
+
+#include "core/base/dense/dense.h"
+#include "core/base/fail.h"
+
+#include <float.h>
+#include <math.h>
+#include <stdlib.h>
+
+enum { DENSE_MOST = 1024 };
+
+static int
+has_local_convexity(const p2p_problem *problem)
+{
+    return problem->vt != NULL && problem->vt->least_hessian != NULL && problem->dim <= DENSE_MOST;
+}
+
+/* The value may be outside the range of a float. */
+static double
+round_to_24_bits(double value)
+{
+    int exponent;
+    const float fraction = (float)frexp(value, &exponent);
+
+    return ldexp(fraction, exponent);
+}
+
+/* The last digits of the eigenvalue depend on the processor and would reach the step size, so they are cut off. */
+p2p_status
+p2pi_convexity_near(p2p_problem *problem, const p2p_view *x, double smoothness, double *convexity, double *radius)
+{
+    const size_t d = problem->dim;
+    double *h, *point, least = 0;
+    p2p_status st;
+
+    *convexity = 0;
+    if (!has_local_convexity(problem))
+        return P2P_OK;
+    if ((h = calloc(d * (d + 1), sizeof *h)) == NULL)
+        return p2pi_fail_memory("Hessian", d * d * sizeof *h);
+    point = h + d * d;
+    if (x != NULL)
+        p2p_vec_convert((p2p_vec){ point, d, P2P_F64 }, *x);
+    if ((st = problem->vt->least_hessian(problem, point, h, radius)) == P2P_OK &&
+        p2pi_dense_eigenvalues(d, h, point, NULL))
+        least = point[0] - 4 * (double)d * DBL_EPSILON * smoothness;
+    free(h);
+    *convexity = least > 0 ? round_to_24_bits(least * (1 - 1e-6)) : 0;
+    return st;
+}
+
+/* ---- evidence */
+
+static double
+unit_roundoff(p2p_dtype type)
+{
+    return (type == P2P_F64 ? DBL_EPSILON : FLT_EPSILON) / 2;
+}
+
+static double
+rounding_of(p2p_view v)
+{
+    return unit_roundoff(v.type) * p2p_vec_norm2(v);
+}
+
+static double
+value_at(p2p_problem *problem, p2p_view x)
+{
+    double f, psi;
+
+    if (p2p_problem_value(problem, x, NULL, 0, &f) != P2P_OK || p2p_problem_regulariser(problem, x, &psi) != P2P_OK)
+        return NAN;
+    return f + problem->weight * psi;
+}
+
+p2p_status
+p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_view g, p2pi_evidence *out)
+{
+    p2p_status st;
+
+    *out = (p2pi_evidence){ .weight = problem->weight, .radius = INFINITY };
+    if (problem->flags & P2P_PROBLEM_ZERO) {
+        out->spread = pow(p2p_vec_distance(own, x), 2);
+        return P2P_OK;
+    }
+    if ((st = p2p_problem_constants(problem, &out->smoothness, &out->convexity)) != P2P_OK)
+        return st;
+    out->rounding = rounding_of(g);
+    if (!isfinite(out->rounding)) {
+        out->rounding = INFINITY;
+        return P2P_OK;
+    }
+    out->value = value_at(problem, x);
+    if (out->convexity == 0) {
+        st = p2pi_convexity_near(problem, &x, out->smoothness / problem->weight, &out->convexity, &out->radius);
+        out->convexity *= problem->weight;
+    }
+    if (out->smoothness == 0)
+        out->smoothness = INFINITY;
+    return st;
+}
+
+void
+p2pi_evidence_add(p2pi_evidence *self, const p2pi_evidence *other, p2p_view sum)
+{
+    self->weight += other->weight;
+    self->value += other->value;
+    self->smoothness += other->smoothness;
+    self->convexity += other->convexity;
+    self->radius = fmin(self->radius, other->radius);
+    self->rounding += other->rounding + rounding_of(sum);
+    self->spread += other->spread;
+}
+
+/* ---- bounds */
+
+int
+p2pi_evidence_has_bound(const p2p_problem *problem, const p2pi_evidence *e)
+{
+    return (problem->flags & P2P_PROBLEM_ZERO) || (!(problem->flags & P2P_PROBLEM_GAME) && e->convexity > 0);
+}
+
+/* y = prox(x - step g) - x, and *change = psi(x + y) - psi(x). */
+static p2p_status
+proximal_step(p2p_problem *problem, p2p_view x, p2p_view g, double step, p2p_vec y, double *change)
+{
+    double before;
+    p2p_status st;
+
+    p2p_vec_combine(y, 1, x, -step, g);
+    if ((st = p2p_problem_prox(problem, step, y)) != P2P_OK ||
+        (st = p2p_problem_regulariser(problem, x, &before)) != P2P_OK ||
+        (st = p2p_problem_regulariser(problem, p2p_view_of(y), change)) != P2P_OK)
+        return st;
+    *change -= before;
+    p2p_vec_axpy(y, -1, x);
+    return P2P_OK;
+}
+
+/* Get the number that replaces |g| in the bounds if the problem has a set or a common regulariser. */
+static p2p_status
+proximal_norm(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_evidence *e, p2p_vec y, double *norm)
+{
+    const double c = e->convexity / e->weight;
+    double change = 0;
+    const p2p_status st = proximal_step(problem, x, g, 1 / c, y, &change);
+    const double length = p2p_vec_norm2(p2p_view_of(y));
+    const double decrease = -change - p2p_vec_dot(g, p2p_view_of(y)) - c / 2 * length * length;
+
+    *norm = fmax(sqrt(2 * c * fabs(decrease)), c * length) + 2 * c * rounding_of(x);
+    return st;
+}
+
+static double
+floor_at(const p2p_problem *problem, p2p_view x, const p2pi_evidence *e)
+{
+    const double mu = e->convexity / e->weight;
+    const double noise =
+        (e->rounding + (isinf(e->smoothness) ? e->convexity : e->smoothness) * rounding_of(x)) / e->weight;
+
+    if (problem->flags & P2P_PROBLEM_ZERO)
+        return e->weight * pow(rounding_of(x), 2);
+    return noise * noise / (2 * mu);
+}
+
+void
+p2pi_bound_raise_floor(const p2p_problem *problem, double first, p2pi_bound *bound)
+{
+    const double floor = pow(unit_roundoff(problem->type), 2) * first;
+
+    bound->floor = fmax(bound->floor, floor);
+    bound->goal = fmax(bound->goal, floor);
+}
+
+/*
+ * The rounding errors of a method add up, so its gradient may stall with a third of its digits above the floor.
+ * With a huge condition number, that floor is no solution.
+ */
+int
+p2pi_bound_is_near_floor(const p2p_problem *problem, const p2pi_bound *bound)
+{
+    const double margin = 1 / cbrt(unit_roundoff(problem->type));
+
+    return bound->error <= bound->floor * margin * margin && !(bound->error > 1e-4 * bound->size);
+}
+
+p2p_status
+p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view g, p2p_vec work, p2pi_bound *out)
+{
+    const double mu = e->convexity / e->weight, floor = floor_at(problem, x, e);
+    double norm = p2p_vec_norm2(g);
+    p2p_status st = P2P_OK;
+
+    *out = (p2pi_bound){ .error = e->spread, .limit = INFINITY, .floor = floor, .goal = floor, .size = INFINITY };
+    if (problem->flags & P2P_PROBLEM_ZERO)
+        return P2P_OK;
+    if (isfinite(e->value))
+        out->goal = unit_roundoff(x.type) * fabs(e->value) / e->weight;
+    if (problem->flags & P2P_PROBLEM_PROX)
+        st = proximal_norm(problem, x, g, e, work, &norm);
+    norm += e->rounding / e->weight;
+    out->error = norm * norm / (2 * mu);
+    out->size = (e->smoothness * pow(p2p_vec_norm2(x), 2) + fmax(fabs(e->value), 0)) / e->weight;
+    out->limit = mu * e->radius * e->radius / 8;
+    return st;
+}

@@ -1,0 +1,56 @@
+/*
+ * Upper bounds on the error of a point x, from the weighted mean g of the full gradients of the nodes.
+ *
+ * If f is mu-strongly convex, f(y) + psi(y) >= f(x) + g'(y - x) + mu/2 |y - x|^2 + psi(y) for all y. The minimum of the
+ * right side is at y = prox(x - g/mu), and it is at most f*. Without psi and without a set, this gives
+ * f(x) - f* <= |g|^2 / (2 mu). If mu holds only in a ball around x, the bound holds if 2 |y - x| is below its radius:
+ * no point on the surface is then better than x, so convexity puts the optimum inside.
+ *
+ * Source: Nesterov, Introductory lectures on convex optimization, 2004, 2.1.3.
+ */
+#ifndef P2PI_BOUND_H
+#define P2PI_BOUND_H
+
+#include "core/problem/problems.h"
+
+/** Numbers that accompany a sum of gradients. */
+typedef struct {
+    double weight;                /* sum of the weights w_i that the f_i include */
+    double value;                 /* sum of f_i(x) + w_i psi(x); NaN: the problem has no value */
+    double smoothness, convexity; /* sums of L_i and of mu_i */
+    double radius;                /* of the ball around x in which all mu_i hold */
+    double rounding; /* bound on the norm of the rounding error of the sum; infinite if a term is not finite */
+    double spread;   /* consensus: sum of |x_i - x|^2 */
+} p2pi_evidence;
+
+typedef struct {
+    double error; /* NaN: unknown */
+    double limit; /* `error` is a bound only if it is at most this */
+    double floor; /* the error that the rounding of x and of the gradients alone would give */
+    double goal;  /* machine precision: the rounding error of f. For an average, it is the floor */
+    double size;  /* of the terms of f: |f| + L |x|^2. Infinite for an average, and if L is unknown */
+} p2pi_bound;
+
+/** Compute the evidence of one node from its gradient g at x. `own` is its iterate. Errors of the problem. */
+p2p_status p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_view g, p2pi_evidence *out);
+/** Add the evidence of other nodes. `sum` already includes their gradients. */
+void p2pi_evidence_add(p2pi_evidence *self, const p2pi_evidence *other, p2p_view sum);
+
+/** Returns 1 for an average, and for a minimisation whose evidence shows a curvature. */
+int p2pi_evidence_has_bound(const p2p_problem *problem, const p2pi_evidence *evidence);
+/** Compute this bound at a feasible x, from the mean gradient g. Errors of the prox. */
+p2p_status p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *evidence, p2p_view g, p2p_vec work,
+                         p2pi_bound *out);
+/** If x* and f* are 0, rounding sets no floor. Machine precision then refers to the first bound of the run. */
+void p2pi_bound_raise_floor(const p2p_problem *problem, double first, p2pi_bound *bound);
+/** Returns 1 if rounding can explain that the bound no longer falls. */
+int p2pi_bound_is_near_floor(const p2p_problem *problem, const p2pi_bound *bound);
+
+/**
+ * Get mu of a built-in problem with `least_hessian` in a ball around x, without the weight of the node. x NULL: 0.
+ * mu is 0 if the Hessian is singular or has more than 1024 rows. P2P_ENOMEM.
+ */
+p2p_status p2pi_convexity_near(p2p_problem *problem, const p2p_view *x, double smoothness, double *convexity,
+                               double *radius);
+
+#endif

@@ -1,0 +1,159 @@
+/* Second order: Hessians and their products, and the matrices that bound them. */
+#include "core/problem/call_checks.h"
+
+#include "core/base/fail.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+double *
+p2pi_problem_hessian_work(p2p_problem *self, size_t entries)
+{
+    if (self->hessian_work == NULL)
+        self->hessian_work = p2pi_arena_array(self->arena, entries, sizeof *self->hessian_work);
+    return self->hessian_work;
+}
+
+/* H e_k is column k. */
+static p2p_status
+hessian_by_columns(p2p_problem *self, const double *x, double *hessian)
+{
+    const size_t d = self->dim;
+    double *unit = p2pi_problem_hessian_work(self, 2 * d), *column = unit + d;
+
+    if (unit == NULL)
+        return P2P_ENOMEM;
+    for (size_t k = 0; k < d; k++) {
+        unit[k] = 1;
+        self->vt->hvp(self, x, unit, column);
+        unit[k] = 0;
+        for (size_t i = 0; i < d; i++)
+            hessian[i * d + k] = column[i];
+    }
+    return P2P_OK;
+}
+
+/* The products of a program have the element type of the node. */
+static p2p_status
+hessian_of_program(p2p_problem *self, p2p_view x, double *hessian)
+{
+    const size_t d = self->dim;
+    double *work = p2pi_problem_hessian_work(self, 2 * d);
+    p2p_status st = work != NULL ? P2P_OK : P2P_ENOMEM;
+
+    for (size_t k = 0; k < d && st == P2P_OK; k++) {
+        const p2p_vec unit = { work, d, self->type }, column = { work + d, d, self->type };
+
+        p2p_vec_set(unit, k, 1);
+        if (self->muted)
+            p2p_vec_copy(column, p2p_view_of(unit));
+        else
+            st = p2p_problem_hvp(self, x, p2p_view_of(unit), column);
+        p2p_vec_set(unit, k, 0);
+        for (size_t i = 0; i < d; i++)
+            hessian[i * d + k] = p2p_vec_get(p2p_view_of(column), i);
+    }
+    return st;
+}
+
+p2p_status
+p2p_problem_hessian(p2p_problem *self, p2p_view x, double *hessian)
+{
+    const size_t most = 4096;
+    p2p_status st;
+
+    if ((st = p2pi_call_shape(self, "x", x.dim, x.type)) != P2P_OK)
+        return st;
+    if (self->vt == NULL && self->user.hvp == NULL)
+        return p2pi_call_lacks(self, "Hessian: expected a problem table with the function hvp");
+    if (self->vt != NULL && self->vt->hessian == NULL && self->vt->hvp == NULL)
+        return p2pi_call_lacks(self, "Hessian");
+    if (self->dim > most)
+        return p2p_fail(P2P_ENOTSUP, "problem \"%s\": a Hessian of %zu x %zu: expected at most %zu", self->spec,
+                        self->dim, self->dim, most);
+    if (self->vt == NULL)
+        return hessian_of_program(self, x, hessian);
+    memset(hessian, 0, self->dim * self->dim * sizeof *hessian);
+    st = self->vt->hessian != NULL ? self->vt->hessian(self, p2pi_call_entries(x, self->x), hessian)
+                                   : hessian_by_columns(self, p2pi_call_entries(x, self->x), hessian);
+    if (st == P2P_OK && self->weight != 1)
+        p2p_vec_scale((p2p_vec){ hessian, self->dim * self->dim, P2P_F64 }, self->weight);
+    return st;
+}
+
+p2p_status
+p2p_problem_smoothness_matrix(p2p_problem *self, double *matrix)
+{
+    const size_t entries = self->dim * self->dim;
+    p2p_status st;
+
+    if (self->vt == NULL || self->vt->smoothness_matrix == NULL)
+        return p2pi_call_lacks(self, "smoothness matrix");
+    memset(matrix, 0, entries * sizeof *matrix);
+    st = self->vt->smoothness_matrix(self, NULL, matrix);
+    p2p_vec_scale((p2p_vec){ matrix, entries, P2P_F64 }, self->weight);
+    return st;
+}
+
+double
+p2pi_problem_diagonal(const p2p_problem *self)
+{
+    return self->smoothness * (self->diagonal_share > 0 ? fmin(1, self->diagonal_share) : 1);
+}
+
+p2p_status
+p2p_problem_sample_smoothness(p2p_problem *self, double *each)
+{
+    if (self->vt == NULL || self->vt->sample_smoothness == NULL)
+        return p2pi_call_lacks(self, "smoothness constants of samples");
+    self->vt->sample_smoothness(self, each);
+    p2p_vec_scale((p2p_vec){ each, self->samples, P2P_F64 }, self->weight);
+    return P2P_OK;
+}
+
+/* The paper takes the largest constant of a sample. Their weighted mean depends less on a single outlier. */
+p2p_status
+p2pi_problem_batch_smoothness(p2p_problem *self, size_t batch, double *smoothness)
+{
+    double *each, sum = 0, squares = 0;
+
+    if (batch == 0 || batch >= self->samples || self->vt == NULL || self->vt->sample_smoothness == NULL)
+        return P2P_OK;
+    if ((each = calloc(self->samples, sizeof *each)) == NULL)
+        return p2pi_fail_memory("problem", self->samples * sizeof *each);
+    self->vt->sample_smoothness(self, each);
+    for (size_t j = 0; j < self->samples; j++) {
+        sum += each[j];
+        squares += each[j] * each[j];
+    }
+    free(each);
+    if (sum > 0)
+        *smoothness += fmax(0, self->weight * squares / sum - *smoothness) / (double)batch;
+    return P2P_OK;
+}
+
+p2p_status
+p2p_problem_hvp(p2p_problem *self, p2p_view x, p2p_view v, p2p_vec h)
+{
+    double *computed, *scratch = NULL;
+    p2p_status st;
+
+    if ((st = p2pi_call_shape(self, "x", x.dim, x.type)) != P2P_OK ||
+        (st = p2pi_call_shape(self, "v", v.dim, v.type)) != P2P_OK ||
+        (st = p2pi_call_shape(self, "h", h.dim, h.type)) != P2P_OK)
+        return st;
+    if (self->vt == NULL && self->user.hvp != NULL) {
+        if ((st = P2PI_CALL_USER(self, hvp, x, v, h)) != P2P_OK)
+            return st;
+        return p2pi_call_finite(self, "the Hessian product", x, p2p_view_of(h));
+    }
+    if (self->vt == NULL || self->vt->hvp == NULL)
+        return p2pi_call_lacks(self, "Hessian product");
+    if (self->type == P2P_F32 && (scratch = malloc(self->dim * sizeof *scratch)) == NULL)
+        return p2pi_fail_memory("problem", self->dim * sizeof *scratch);
+    computed = p2pi_call_buffer(h, self->g);
+    self->vt->hvp(self, p2pi_call_entries(x, self->x), p2pi_call_entries(v, scratch), computed);
+    p2pi_call_deliver(self, h, computed);
+    free(scratch);
+    return p2pi_call_finite(self, "the Hessian product", x, p2p_view_of(h));
+}

@@ -1,0 +1,15 @@
+libinternal_la_SOURCES += \
+	%D%/bound.c %D%/bound.h \
+	%D%/call_checks.c %D%/call_checks.h \
+	%D%/curvature.c \
+	%D%/domain.c %D%/domain.h \
+	%D%/entry_prox.c %D%/entry_prox.h \
+	%D%/evaluation.c %D%/evaluation.h \
+	%D%/gradient_check.c \
+	%D%/local_evidence.c %D%/local_evidence.h \
+	%D%/local_problem.c \
+	%D%/minibatch.c \
+	%D%/problem.c %D%/problem_parts.c %D%/problems.h \
+	%D%/prox.c %D%/prox.h %D%/prox_kernels.inc \
+	%D%/residual.c %D%/residual.h \
+	%D%/set_summary.c %D%/set_summary.h

@@ -1,0 +1,104 @@
+#include "core/problem/local_evidence.h"
+
+#include <math.h>
+#include <p2popt/local.h>
+
+/* The ratio of a number that counts as infinite to the usual ones. */
+static const double far = 1e6;
+
+static double
+price_of(const p2p_local_vt *f, const double *mean, size_t k)
+{
+    return k < f->equalities ? mean[k] : fmax(mean[k], 0);
+}
+
+static double
+largest_price(const p2p_local_vt *f, const double *mean)
+{
+    double largest = 0;
+
+    for (size_t k = 0; k < f->budgets; k++)
+        largest = fmax(largest, fabs(price_of(f, mean, k)));
+    return largest;
+}
+
+/* Returns the largest entry of two arrays, or 1 if all are 0. */
+static double
+size_of(const double *a, const double *b, size_t count)
+{
+    double size = 0;
+
+    for (size_t k = 0; k < count; k++)
+        size = fmax(size, fmax(fabs(a[k]), fabs(b[k])));
+    return size > 0 ? size : 1;
+}
+
+/*
+ * y is the projection of a distant point: the large weight makes the cost negligible. Returns the uncertainty of p'y for
+ * a largest price of 1. It is infinite if y follows the distant point, because the set may then be unbounded.
+ */
+static double
+probe(p2p_problem *problem, const double *mean, const double *x, double *work, double *excess)
+{
+    const p2p_local_vt *f = p2p_local_table(problem);
+    const double price = largest_price(f, mean);
+    double *w = work, *t = w + f->dim, *y = t + f->dim;
+    const double size = size_of(x, f->share, f->budgets), length = size_of(x + f->budgets, x + f->budgets, f->shared);
+    double squares = 0, unused;
+
+    for (size_t k = 0; k < f->dim; k++) {
+        w[k] = k < f->budgets + f->shared ? price * size / (length * length) : 0;
+        if (k < f->budgets)
+            w[k] = far * fmax(1, price / size);
+        t[k] = k < f->budgets ? f->share[k] - far * size * price_of(f, mean, k) / price : x[k];
+        y[k] = x[k];
+    }
+    if (p2p_local_solve(problem, w, t, y, &unused) != P2P_OK)
+        return INFINITY;
+    for (size_t k = 0; k < f->budgets; k++) {
+        excess[k] = y[k] - f->share[k];
+        squares += excess[k] * excess[k];
+    }
+    return squares < far * size * size ? (size + squares / size) / far : INFINITY;
+}
+
+p2pi_evidence
+p2pi_local_evidence(p2p_problem *problem, const double *mean, const double *x, double residual, double *work,
+                    p2p_vec excess)
+{
+    p2pi_evidence out = { .weight = 1, .value = NAN, .spread = residual * residual, .rounding = INFINITY };
+
+    p2p_vec_zero(excess);
+    if (largest_price(p2p_local_table(problem), mean) > 0)
+        out.rounding = probe(problem, mean, x, work, excess.data);
+    return out;
+}
+
+p2pi_bound
+p2pi_local_bound(const p2pi_evidence *evidence)
+{
+    return (p2pi_bound){ .error = isfinite(evidence->spread) ? sqrt(evidence->spread) : NAN,
+                         .limit = INFINITY,
+                         .goal = 1e-6 };
+}
+
+p2p_status
+p2pi_local_feasibility(const p2p_problem *problem, const double *mean, const p2pi_evidence *evidence,
+                       const double *excess)
+{
+    const p2p_local_vt *f = p2p_local_table(problem);
+    size_t dearest = 0;
+    double sum = 0, prices = 0;
+
+    for (size_t k = 0; k < f->budgets; k++) {
+        sum += price_of(f, mean, k) * excess[k];
+        prices += fabs(price_of(f, mean, k));
+        if (fabs(price_of(f, mean, k)) > fabs(price_of(f, mean, dearest)))
+            dearest = k;
+    }
+    if (!(sum > evidence->rounding * largest_price(f, mean)))
+        return P2P_OK;
+    return p2p_fail(P2P_EDIVERGED, "budget %zu cannot be met%s: the nodes miss %s by at least %.3g; %s the shares",
+                    dearest, f->budgets > 1 ? " together with the others" : "", f->budgets > 1 ? "a budget" : "it",
+                    sum / prices, mean[dearest] > 0 ? "raise" : "lower");
+}

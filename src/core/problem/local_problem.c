@@ -1,0 +1,229 @@
+/* Problems with local variables. For the engine, such a problem is a callback problem with the length of a message. */
+#include <p2popt/local.h>
+
+#include "core/base/host.h"
+#include "core/base/sized.h"
+#include "core/problem/call_checks.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { GRADIENT_STEPS = 30, DIM_MAX = 1 << 24 };
+
+typedef struct {
+    p2p_local_vt table;
+    void *user;
+    double *g;
+    char spec[96]; /* neighbours compare it */
+} local_problem;
+
+/* ---- the table */
+
+static p2p_status
+check_sizes(const p2p_local_vt *f)
+{
+    if (f->dim == 0 || f->dim > DIM_MAX)
+        return p2p_fail(P2P_EINVAL, "dim is %zu: expected 1 to %d", f->dim, DIM_MAX);
+    if (f->budgets > f->dim || f->shared > f->dim - f->budgets)
+        return p2p_fail(P2P_EINVAL, "%zu budgets and %zu shared entries: expected at most dim = %zu together",
+                        f->budgets, f->shared, f->dim);
+    if (f->equalities > f->budgets)
+        return p2p_fail(P2P_EINVAL, "%zu equalities: expected at most the %zu budgets", f->equalities, f->budgets);
+    if (f->width < f->shared || f->width > DIM_MAX)
+        return p2p_fail(P2P_EINVAL, "width is %zu: expected shared = %zu to %d", f->width, f->shared, DIM_MAX);
+    if (f->budgets + f->width == 0)
+        return p2p_fail(P2P_EINVAL, "nothing couples the nodes: expected budgets or shared entries");
+    for (size_t k = 0; f->share != NULL && k < f->budgets; k++)
+        if (!isfinite(f->share[k]))
+            return p2p_fail(P2P_EINVAL, "share[%zu] is %g: expected a finite number", k, f->share[k]);
+    return P2P_OK;
+}
+
+static p2p_status
+check_warm_start(const p2p_local_vt *f)
+{
+    if ((f->warm_start == NULL) != (f->warm_start_count == 0))
+        return p2p_fail(P2P_EINVAL, "warm_start and warm_start_count: expected both or neither");
+    for (size_t k = 0; k < f->warm_start_count; k++)
+        if (!isfinite(f->warm_start[k]))
+            return p2p_fail(P2P_EINVAL, "warm_start[%zu] is %g: expected a finite number", k, f->warm_start[k]);
+    return P2P_OK;
+}
+
+static p2p_status
+check_copies(const p2p_local_vt *f)
+{
+    if (f->copy_count > 0 && f->copies == NULL)
+        return p2p_fail(P2P_EINVAL, "copies is NULL: expected %zu copies", f->copy_count);
+    for (size_t i = 0; i < f->copy_count; i++) {
+        const p2p_copy *c = &f->copies[i];
+
+        if (c->entry < f->budgets || c->entry - f->budgets >= f->shared)
+            return p2p_fail(P2P_EINVAL, "copy %zu: entry is %zu: expected one of the %zu shared entries from %zu", i,
+                            c->entry, f->shared, f->budgets);
+        if (c->source < f->budgets || c->source - f->budgets >= f->width)
+            return p2p_fail(P2P_EINVAL, "copy %zu: source is %zu: expected one of the width = %zu entries from %zu",
+                            i, c->source, f->width, f->budgets);
+    }
+    return P2P_OK;
+}
+
+static double
+lower_bound(const p2p_local_vt *f, size_t k)
+{
+    return f->lo != NULL ? f->lo[k] : -INFINITY;
+}
+
+static double
+upper_bound(const p2p_local_vt *f, size_t k)
+{
+    return f->hi != NULL ? f->hi[k] : INFINITY;
+}
+
+static p2p_status
+check_solver(const p2p_local_vt *f)
+{
+    if ((f->solve == NULL) == (f->grad == NULL))
+        return p2p_fail(P2P_EINVAL, "solve and grad: expected exactly one of them");
+    if (f->solve != NULL && (f->smoothness != 0 || f->lo != NULL || f->hi != NULL))
+        return p2p_fail(P2P_EINVAL, "smoothness, lo and hi do nothing with solve: expected grad");
+    if (f->grad != NULL && !(f->smoothness > 0 && isfinite(f->smoothness)))
+        return p2p_fail(P2P_EINVAL, "smoothness is %g: expected a finite number above 0", f->smoothness);
+    for (size_t k = 0; k < f->dim; k++) {
+        const double lo = lower_bound(f, k), hi = upper_bound(f, k);
+
+        if (!(lo <= hi && lo < INFINITY && hi > -INFINITY))
+            return p2p_fail(P2P_EINVAL, "entry %zu: lo is %g and hi is %g: expected a number between them", k, lo,
+                            hi);
+    }
+    return P2P_OK;
+}
+
+/* Returns zeros if `from` is NULL. The arena remembers a failure. */
+static void *
+copy_of(p2pi_arena *arena, const void *from, size_t count, size_t size)
+{
+    void *to = count > 0 ? p2pi_arena_array(arena, count, size) : NULL;
+
+    return to != NULL && from != NULL ? memcpy(to, from, count * size) : to;
+}
+
+static p2p_status
+attach(p2p_problem *problem, p2p_local_vt f, void *user)
+{
+    p2pi_arena *arena = problem->arena;
+    local_problem *self = p2pi_arena_take(arena, sizeof *self);
+
+    if (self == NULL)
+        return P2P_ENOMEM;
+    f.size = sizeof f;
+    f.share = copy_of(arena, f.share, f.budgets, sizeof *f.share);
+    f.copies = copy_of(arena, f.copies, f.copy_count, sizeof *f.copies);
+    f.warm_start = copy_of(arena, f.warm_start, f.warm_start_count, sizeof *f.warm_start);
+    f.lo = f.lo != NULL ? copy_of(arena, f.lo, f.dim, sizeof *f.lo) : NULL;
+    f.hi = f.hi != NULL ? copy_of(arena, f.hi, f.dim, sizeof *f.hi) : NULL;
+    *self = (local_problem){ .table = f, .user = user, .g = copy_of(arena, NULL, f.dim, sizeof *self->g) };
+    snprintf(self->spec, sizeof self->spec, "local:budgets=%zu,equalities=%zu,width=%zu", f.budgets, f.equalities,
+             f.width);
+    problem->spec = self->spec;
+    problem->user_data = self;
+    return p2pi_arena_status(arena);
+}
+
+/* This function also identifies the problems of this file. */
+static p2p_status
+refuse_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
+{
+    (void)user, (void)x, (void)idx, (void)count, (void)g;
+    return p2p_fail(P2P_ENOTSUP, "a problem with local variables has no common gradient");
+}
+
+p2p_status
+p2p_problem_local(p2p_problem **out, const p2p_local_vt *given, void *user)
+{
+    p2p_layer layer = { "message", 0, 1, 0, 0 };
+    const p2p_problem_vt message = { sizeof message, &layer, 1, 0, P2P_PROBLEM_ZERO, .grad = refuse_gradient };
+    p2p_local_vt f;
+    p2p_status st;
+
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || given == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = p2pi_sized_read("p2p_local_vt", given, P2PI_SIZE_WITH(p2p_local_vt, hi), &f, sizeof f)) != P2P_OK)
+        return st;
+    f.width = f.width > 0 ? f.width : f.shared;
+    if ((st = check_sizes(&f)) != P2P_OK || (st = check_copies(&f)) != P2P_OK || (st = check_solver(&f)) != P2P_OK ||
+        (st = check_warm_start(&f)) != P2P_OK)
+        return p2pi_fail_context(st, "local problem");
+    layer.rows = f.budgets + f.width;
+    if ((st = p2p_problem_callback(out, &message, NULL, P2P_F64)) == P2P_OK && (st = attach(*out, f, user)) != P2P_OK)
+        p2p_problem_destroy(out);
+    return st;
+}
+
+const p2p_local_vt *
+p2p_local_table(const p2p_problem *problem)
+{
+    if (problem == NULL || problem->user.grad != refuse_gradient)
+        return NULL;
+    return &((const local_problem *)problem->user_data)->table;
+}
+
+/* ---- the local solver */
+
+static p2p_status
+check_result(const char *function, p2p_status st, const double *result, size_t dim)
+{
+    const size_t bad = st == P2P_OK ? p2p_vec_first_nonfinite((p2p_view){ result, dim, P2P_F64 }) : dim;
+
+    if (bad < dim)
+        return p2p_fail(P2P_EUSER, "local problem: entry %zu of the result of %s is not finite", bad, function);
+    return p2pi_call_user(function, st);
+}
+
+static double
+project(const p2p_local_vt *f, size_t k, double value)
+{
+    return fmin(fmax(value, lower_bound(f, k)), upper_bound(f, k));
+}
+
+/* A step d leaves an error of at most L |d| in the optimality condition of the new point. */
+static p2p_status
+descend(local_problem *self, const double *w, const double *t, double *x, double *residual)
+{
+    const p2p_local_vt *f = &self->table;
+    const p2p_status st = check_result("grad", P2PI_CALLBACK(f->grad(self->user, x, self->g)), self->g, f->dim);
+
+    *residual = 0;
+    for (size_t k = 0; k < f->dim && st == P2P_OK; k++) {
+        const double next = project(f, k, x[k] - (self->g[k] + w[k] * (x[k] - t[k])) / (f->smoothness + w[k]));
+
+        *residual = fmax(*residual, f->smoothness * fabs(next - x[k]));
+        x[k] = next;
+    }
+    return st;
+}
+
+p2p_status
+p2p_local_solve(p2p_problem *problem, const double *w, const double *t, double *x, double *residual)
+{
+    const p2p_local_vt *f = p2p_local_table(problem);
+    local_problem *self;
+    p2p_status st = P2P_OK;
+
+    if (f == NULL)
+        return p2p_fail(P2P_EINVAL, "%s: expected a problem of p2p_problem_local", __func__);
+    if (problem->muted)
+        return p2p_fail(P2P_EINVAL, "%s: the run has not begun", __func__);
+    self = problem->user_data;
+    *residual = 0;
+    if (f->solve != NULL)
+        return check_result("solve", P2PI_CALLBACK(f->solve(self->user, w, t, x)), x, f->dim);
+    for (size_t k = 0; k < f->dim; k++)
+        x[k] = project(f, k, x[k]);
+    for (int step = 0; step < GRADIENT_STEPS && st == P2P_OK; step++)
+        st = descend(self, w, t, x, residual);
+    return st;
+}

@@ -1,0 +1,208 @@
+/* Problems as objects, and the problem of a program. */
+#include "core/problem/problems.h"
+
+#include "core/base/fail.h"
+#include "core/base/sized.h"
+
+#include <p2popt/unstable/node_details.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+p2p_status
+p2pi_problem_make_scratch(p2p_problem *self)
+{
+    if (self->samples > 0 &&
+        (self->permutation = p2pi_arena_array(self->arena, self->samples, sizeof *self->permutation)) == NULL)
+        return P2P_ENOMEM;
+    if (self->type == P2P_F64 || self->vt == NULL)
+        return P2P_OK;
+    self->x = p2pi_arena_array(self->arena, self->dim, sizeof *self->x);
+    self->g = p2pi_arena_array(self->arena, self->dim, sizeof *self->g);
+    return self->x && self->g ? P2P_OK : P2P_ENOMEM;
+}
+
+static p2p_status
+check_table(const p2p_problem_vt *table)
+{
+    size_t offset = 0;
+
+    if (table->grad == NULL || table->layers == NULL || table->layer_count == 0)
+        return p2p_fail(P2P_EINVAL, "problem table: grad and at least one layer are required");
+    if (table->set != NULL && table->prox != NULL)
+        return p2p_fail(P2P_EINVAL, "problem table: set and prox: expected at most one of them");
+    if ((table->lower != NULL || table->upper != NULL) && table->prox != NULL)
+        return p2p_fail(P2P_EINVAL, "problem table: bounds and prox: expected at most one of them");
+    for (size_t i = 0; i < table->layer_count; i++) {
+        const p2p_layer *layer = &table->layers[i];
+        size_t entries;
+
+        if (layer->name == NULL || layer->rows == 0 || layer->cols == 0 || layer->offset != offset ||
+            __builtin_mul_overflow(layer->rows, layer->cols, &entries) ||
+            __builtin_add_overflow(offset, entries, &offset))
+            return p2p_fail(P2P_EINVAL, "problem table: layer %zu: expected a name, rows and cols, and offset %zu", i,
+                            offset);
+    }
+    if (offset > PTRDIFF_MAX / sizeof(double))
+        return p2p_fail(P2P_EINVAL, "problem table: %zu entries: expected at most %zu", offset,
+                        PTRDIFF_MAX / sizeof(double));
+    return P2P_OK;
+}
+
+static p2p_status
+open_set(p2p_problem *self, const p2p_problem_vt *table)
+{
+    p2p_status st = p2pi_problem_set(self, table->set != NULL ? table->set : "none");
+
+    if (st != P2P_OK || (table->lower == NULL && table->upper == NULL))
+        return st;
+    st = p2pi_domain_set_bounds(&self->domain, self->arena, table->lower, table->upper);
+    self->flags |= self->domain.active ? P2P_PROBLEM_PROX : 0;
+    return st;
+}
+
+/* The layers and the set are copied: the table's pointers to them are not used again. */
+static p2p_status
+open_table(p2p_problem *self, const p2p_problem_vt *table)
+{
+    self->flags = table->flags | (table->prox != NULL ? P2P_PROBLEM_PROX : 0);
+    self->samples = table->samples;
+    self->smoothness = table->smoothness;
+    self->convexity = table->convexity;
+    for (const p2p_layer *l = table->layers; l < table->layers + table->layer_count; l++) {
+        const char *name = p2pi_arena_text(self->arena, l->name);
+
+        if (name == NULL || p2pi_problem_layer(self, name, l->rows, l->cols, l->flags) != P2P_OK)
+            return P2P_ENOMEM; /* check_table has excluded an overflow */
+    }
+    return open_set(self, table);
+}
+
+p2p_status
+p2p_problem_callback(p2p_problem **out, const p2p_problem_vt *given, void *user, p2p_dtype type)
+{
+    p2p_problem_vt table;
+    p2p_problem *self;
+    p2p_status st;
+
+    *out = NULL;
+    st = p2pi_sized_read("problem table", given, P2PI_SIZE_WITH(p2p_problem_vt, grad), &table, sizeof table);
+    if (st != P2P_OK || (st = check_table(&table)) != P2P_OK)
+        return st;
+    if ((self = calloc(1, sizeof *self)) == NULL)
+        return p2pi_fail_memory("problem", sizeof *self);
+    *self = (p2p_problem){ .user = table, .user_data = user, .type = type, .weight = 1, .spec = "callback" };
+    if ((st = p2pi_arena_new(&self->arena)) != P2P_OK || (st = open_table(self, &table)) != P2P_OK ||
+        (st = p2pi_problem_make_scratch(self)) != P2P_OK)
+        p2p_problem_destroy(&self);
+    *out = self;
+    return st;
+}
+
+p2p_problem *
+p2p_problem_share(p2p_problem *self)
+{
+    self->other_owners++;
+    return self;
+}
+
+void
+p2p_problem_destroy(p2p_problem **self)
+{
+    if (*self != NULL && (*self)->other_owners-- == 0) {
+        p2pi_arena_destroy(&(*self)->arena);
+        free(*self);
+    }
+    *self = NULL;
+}
+
+static p2p_status
+no_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
+{
+    (void)user, (void)x, (void)idx, (void)count, (void)g;
+    return p2p_fail(P2P_ENOTSUP, "a part of the layers has no gradient of its own: use the point functions");
+}
+
+/* A layer that is cut becomes one column. */
+p2p_status
+p2pi_problem_of_range(p2p_problem **out, const p2p_problem *whole, size_t from, size_t dim)
+{
+    p2p_layer *layers = malloc(whole->layer_count * sizeof *layers);
+    p2p_problem_vt table = { sizeof table, layers, 0, whole->samples, whole->flags, .grad = no_gradient };
+    p2p_status st;
+
+    if (layers == NULL)
+        return p2pi_fail_memory("problem", whole->layer_count * sizeof *layers);
+    for (const p2p_layer *l = whole->layers; l < whole->layers + whole->layer_count; l++) {
+        const size_t first = MAX(l->offset, from), end = MIN(l->offset + l->rows * l->cols, from + dim);
+        const size_t cols = end - first == l->rows * l->cols ? l->cols : 1;
+
+        if (first < end)
+            layers[table.layer_count++] = (p2p_layer){ l->name, (end - first) / cols, cols, first - from, l->flags };
+    }
+    st = p2p_problem_callback(out, &table, NULL, whole->type);
+    free(layers);
+    return st;
+}
+
+/* ---- what it is */
+
+int
+p2pi_problem_is_built_in(const p2p_problem *self)
+{
+    return self->vt != NULL;
+}
+
+size_t
+p2p_problem_dim(const p2p_problem *self)
+{
+    return self->dim;
+}
+
+p2p_dtype
+p2p_problem_type(const p2p_problem *self)
+{
+    return self->type;
+}
+
+size_t
+p2p_problem_samples(const p2p_problem *self)
+{
+    return self->samples;
+}
+
+unsigned
+p2p_problem_flags(const p2p_problem *self)
+{
+    return self->flags;
+}
+
+const char *
+p2p_problem_spec(const p2p_problem *self)
+{
+    return self->spec;
+}
+
+const char *
+p2p_problem_notice(const p2p_problem *self)
+{
+    return self->notice != NULL ? self->notice : "";
+}
+
+const char *
+p2p_problem_entry_name(const p2p_problem *self, size_t k)
+{
+    return self->entry_names != NULL && k < self->dim ? self->entry_names[k] : NULL;
+}
+
+int
+p2p_problem_is_matrix(const p2p_problem *self)
+{
+    return self->data != NULL && (self->vt->traits & P2PI_PROBLEM_VALUES) && (self->flags & P2P_PROBLEM_GAME);
+}
+
+void
+p2p_problem_layers(const p2p_problem *self, size_t *count, const p2p_layer **layers)
+{
+    *count = self->layer_count;
+    *layers = self->layers;
+}

@@ -1,0 +1,136 @@
+/* Problem families: the table every built-in problem fills, and the instance behind p2p_problem. */
+#ifndef P2PI_PROBLEMS_H
+#define P2PI_PROBLEMS_H
+
+#include "core/base/arena.h"
+#include "core/problem/domain.h"
+
+#include <p2popt/problem.h>
+#include <stdbool.h>
+
+struct p2pi_predictor;
+
+enum {
+    P2PI_PROBLEM_DATA = 1,       /* needs a data set; the others draw their own */
+    P2PI_PROBLEM_VALUES = 2,     /* takes a data set if there is one, as values instead of samples */
+    P2PI_PROBLEM_APART = 4,      /* start is the node's own, for methods that average it; the others begin at 0 */
+    P2PI_PROBLEM_WHOLE = 8,      /* depends on the rows of the whole set: not for nodes with data of their own */
+    P2PI_PROBLEM_SMOOTH = 32,    /* f is convex, and its Hessian is continuous and bounded */
+    P2PI_PROBLEM_PIECEWISE = 64, /* f is convex, and its Hessian is bounded but jumps */
+    P2PI_PROBLEM_FIT = 256,      /* Newton's method fits it from sums over the sites */
+    P2PI_PROBLEM_L1 = 512        /* its penalty has the norm |x|_1 */
+};
+
+/** The link function of a regression. It decides how much weight an offset gives to its row. */
+typedef enum { P2PI_NO_LINK, P2PI_IDENTITY_LINK, P2PI_LOG_LINK, P2PI_LOGIT_LINK } p2pi_link_function;
+
+/**
+ * A built-in problem, once per entry of problems.def.
+ *
+ * Everything is computed in double: a node of floats has its vectors converted in call_checks.c, so that its gradient is
+ * the exact one, rounded once. Pointers marked NULL-able say "not offered".
+ */
+typedef struct {
+    p2p_entry entry;
+    unsigned traits;
+    unsigned auxiliaries;    /* a bit for each kind of number that it takes from the rows (tables/data/records.h) */
+    p2pi_link_function link; /* each problem that takes offsets has one */
+    size_t state_size;       /* of the instance's own part; starts with the parameter struct (entry.param_size) */
+    const void *model;       /* whatever the members of one file share: a row of their table */
+    /** Parameters are parsed, data is set: check both, set layers (p2pi_problem_layer), fill the own part. */
+    p2p_status (*open)(p2p_problem *self);
+    /** f_i over the m samples idx (NULL: all m), its gradient; regularisers once. g is overwritten. */
+    double (*value)(p2p_problem *self, const double *x, const size_t *idx, size_t m); /* NULL-able for a game */
+    void (*grad)(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g);
+    void (*hvp)(p2p_problem *self, const double *x, const double *v, double *h); /* NULL-able */
+    /** h is zeroed, dim x dim. NULL: column by column of hvp. */
+    p2p_status (*hessian)(p2p_problem *self, const double *x, double *h);
+    /** As hessian, for a convex f: h is below the Hessian at all points within *radius of x. NULL-able */
+    p2p_status (*least_hessian)(p2p_problem *self, const double *x, double *h, double *radius);
+    p2p_status (*constants)(p2p_problem *self, double *smoothness, double *convexity); /* NULL: both 0 */
+    /** M of f(y) <= f(x) + g'(y - x) + (y - x)'M(y - x)/2, zeroed; and L of the function of each sample. NULL-able */
+    p2p_status (*smoothness_matrix)(p2p_problem *self, const double *x, double *matrix); /* as hessian; x is NULL */
+    void (*sample_smoothness)(p2p_problem *self, double *each);
+    double (*accuracy)(p2p_problem *self, const double *x); /* NULL-able */
+    void (*start)(p2p_problem *self, double *x);            /* NULL: zero */
+    /** grad of a node of floats, in floats: for models where the double's exactness costs twice the time. */
+    void (*grad_f32)(p2p_problem *self, const float *x, const size_t *idx, size_t m, float *g); /* NULL-able */
+    /** Fill an empty predictor, for the features as the data set has them. NULL: the problem predicts nothing. */
+    p2p_status (*describe)(const p2p_problem *self, const double *x, struct p2pi_predictor *out);
+} p2pi_problem_vt;
+
+struct p2p_problem {
+    const p2pi_problem_vt *vt; /* NULL: a user's */
+    p2p_problem_vt user;
+    void *user_data;
+    p2pi_arena *arena; /* holds everything pointed at, but the data */
+    void *state;
+    const char *spec;
+    const char *notice;       /* p2p_problem_notice; NULL: none */
+    const char *event;        /* the class with the sign +1, such as "status=dead"; NULL: the labels have no signs */
+    const char **entry_names; /* p2p_problem_entry_name; NULL: none */
+    p2p_layer *layers;
+    size_t layer_count, layer_capacity, dim, samples;
+    unsigned flags;
+    unsigned other_owners;
+    p2pi_domain domain;
+    struct p2pi_regression *regression; /* NULL: the problem is no regression */
+    int muted; /* a rehearsal must not call the program, so its Hessian and its prox count as the identity */
+    p2p_dtype type;
+    const p2p_data *data; /* the core does not look into it */
+    struct {
+        const size_t *rows; /* of each node; 0: not known */
+        size_t count, total;
+        bool are_claimed; /* each site has counted its own file */
+    } shards;
+    size_t node, nodes;
+    uint64_t seed;
+    int weighs_samples;    /* the option weights is samples */
+    int may_weigh_samples; /* the problem has this option, and the user has not set it to nodes */
+    double weight;         /* f_i is multiplied by it */
+    int lacks_total;       /* the rows of a table have unequal weights, only because their total is not known */
+    double *x, *g;         /* a float node's vectors as doubles */
+    double *hessian_work;  /* from the first Hessian on */
+    int have_constants;
+    double smoothness, convexity;
+    double diagonal_share; /* p2pi_problem_diagonal / L; 0: unknown */
+    size_t *permutation;   /* of the epoch below, for minibatches by shuffle */
+    uint64_t epoch_seed;
+    uint32_t epoch_node, epoch;
+    int have_epoch;
+};
+
+/** Whether the problem has the trait P2PI_PROBLEM_APART. */
+int p2pi_problem_starts_apart(const p2p_problem *self);
+
+/** Returns 0 if the functions of the problem are callbacks of a program. */
+int p2pi_problem_is_built_in(const p2p_problem *self);
+
+/** After p2p_problem_constants: about the largest diagonal entry that a Hessian can have. L if it is unknown. */
+double p2pi_problem_diagonal(const p2p_problem *self);
+/**
+ * Raise *smoothness, which is L, to the expected smoothness of a minibatch of `batch` samples. It stays if the batch has
+ * all samples, or their constants are unknown. P2P_ENOMEM. Source: Gower et al., ICML 2019, arXiv:1901.09401.
+ */
+p2p_status p2pi_problem_batch_smoothness(p2p_problem *self, size_t batch, double *smoothness);
+
+/** A problem with dim entries of another one, and with their layers. It has no gradients. P2P_ENOMEM. */
+p2p_status p2pi_problem_of_range(p2p_problem **out, const p2p_problem *whole, size_t from, size_t dim);
+
+/** Replace the weight of a built-in problem by another positive number. */
+void p2pi_problem_reweigh(p2p_problem *self, double weight);
+
+/** Append a layer; dim grows. The name is not copied. */
+p2p_status p2pi_problem_layer(p2p_problem *self, const char *name, size_t rows, size_t cols, unsigned flags);
+
+/** Take the set, once all layers are there: the flag P2P_PROBLEM_PROX says that there is one. P2P_EPARSE, P2P_EINVAL.
+ */
+p2p_status p2pi_problem_set(p2p_problem *self, const char *text);
+
+/** Allocate the memory of minibatches and of a node of floats, once dim and samples are known. P2P_ENOMEM. */
+p2p_status p2pi_problem_make_scratch(p2p_problem *self);
+
+/** Memory for Hessians, as much at each call, zeroed at the first: rounds after that allocate nothing. NULL: P2P_ENOMEM. */
+double *p2pi_problem_hessian_work(p2p_problem *self, size_t entries);
+
+#endif

@@ -1,0 +1,342 @@
+#include "core/problem/residual.h"
+
+#include <float.h>
+#include <math.h>
+#include <stdbool.h>
+
+static const double probe_length = 1e-3;
+static const double shrunk = 1e-3; /* a block below this share of its largest size may tend to 0 */
+
+typedef struct {
+    double game,
+        minimum;     /* goals. The error of a minimisation is often 1000 times its residual, and falls steadily */
+    double vanished; /* a block below this share of the other blocks is rounding noise */
+    double roundoff;
+} precision;
+
+static const precision *
+precision_of(const p2p_problem *problem)
+{
+    static const precision f32 = { 1e-5, 1e-5, 1e-5, FLT_EPSILON / 2 }, f64 = { 1e-6, 1e-9, 1e-9, DBL_EPSILON / 2 };
+
+    return problem->type == P2P_F32 ? &f32 : &f64;
+}
+
+double
+p2pi_residual_goal(const p2p_problem *problem)
+{
+    return problem->flags & P2P_PROBLEM_GAME ? precision_of(problem)->game : precision_of(problem)->minimum;
+}
+
+/* ---- blocks */
+
+size_t
+p2pi_residual_blocks(const p2p_problem *problem)
+{
+    const p2pi_domain *domain = &problem->domain;
+
+    if (problem->user.prox != NULL || (domain->count == 1 && !p2pi_prox_is_separable(&domain->parts[0].prox)))
+        return 1;
+    return problem->layer_count;
+}
+
+/* The domain must have a part. A single part covers all blocks. */
+static const p2pi_prox *
+prox_of(const p2pi_domain *domain, size_t block)
+{
+    return &domain->parts[domain->count > 1 ? block : 0].prox;
+}
+
+static int
+is_separable(const p2p_problem *problem, size_t block)
+{
+    const p2pi_domain *domain = &problem->domain;
+
+    return problem->user.prox == NULL && (domain->count == 0 || p2pi_prox_is_separable(prox_of(domain, block)));
+}
+
+static bool
+is_simplex(const p2p_problem *problem, size_t block)
+{
+    const p2pi_domain *domain = &problem->domain;
+
+    return problem->user.prox == NULL && domain->count > 0 && p2pi_prox_is_simplex(prox_of(domain, block));
+}
+
+/* By chance, the least S_k of d entries is d times below the others. */
+static double
+margin_of(const p2p_problem *problem)
+{
+    return 30 * (double)problem->dim;
+}
+
+size_t
+p2pi_residual_scales(const p2p_problem *problem)
+{
+    const bool tests_entries = margin_of(problem) * p2pi_residual_goal(problem) < 1;
+
+    for (size_t b = 0; b < p2pi_residual_blocks(problem); b++)
+        if (is_simplex(problem, b) || (tests_entries && is_separable(problem, b)))
+            return problem->dim;
+    return 0;
+}
+
+static size_t
+offset_of(const p2p_problem *problem, size_t block)
+{
+    return block < p2pi_residual_blocks(problem) ? problem->layers[block].offset : problem->dim;
+}
+
+static p2p_view
+block_of(const p2p_problem *problem, size_t block, p2p_view v)
+{
+    const size_t from = offset_of(problem, block);
+
+    return (p2p_view){ (const char *)v.data + from * p2p_dtype_size(v.type), offset_of(problem, block + 1) - from,
+                       v.type };
+}
+
+static p2p_vec
+writable_block_of(const p2p_problem *problem, size_t block, p2p_vec v)
+{
+    const p2p_view part = block_of(problem, block, p2p_view_of(v));
+
+    return (p2p_vec){ (void *)part.data, part.dim, part.type };
+}
+
+static double
+rms_of(const p2p_problem *problem, size_t block, p2p_view v)
+{
+    const p2p_view part = block_of(problem, block, v);
+
+    return p2p_vec_norm2(part) / sqrt((double)part.dim);
+}
+
+/* ---- the point */
+
+/* Blocks that tend to 0 together must be tried together, although they shrink at different times. */
+void
+p2pi_residual_try_zero(const p2p_problem *problem, p2p_vec x, double *largest)
+{
+    const size_t blocks = p2pi_residual_blocks(problem);
+    int has_shrunk = 0;
+
+    for (size_t b = 0; b < blocks; b++) {
+        const double size = rms_of(problem, b, p2p_view_of(x));
+
+        largest[b] = fmax(largest[b], size);
+        has_shrunk |= size > 0 && size < shrunk * largest[b];
+    }
+    for (size_t b = 0; has_shrunk && b < blocks; b++) {
+        const double size = rms_of(problem, b, p2p_view_of(x));
+
+        if (size < sqrt(shrunk) * largest[b]) {
+            largest[b] = size;
+            p2p_vec_zero(writable_block_of(problem, b, x));
+        }
+    }
+}
+
+int
+p2pi_residual_drop_small(const p2p_problem *problem, p2p_vec x, double share)
+{
+    int has_changed = 0;
+
+    for (size_t b = 0; b < p2pi_residual_blocks(problem); b++) {
+        const double small = is_separable(problem, b) ? share * rms_of(problem, b, p2p_view_of(x)) : 0;
+
+        for (size_t k = offset_of(problem, b), end = offset_of(problem, b + 1); k < end; k++) {
+            const double size = fabs(p2p_vec_get(p2p_view_of(x), k));
+
+            if (size > 0 && size < small) {
+                p2p_vec_set(x, k, 0);
+                has_changed = 1;
+            }
+        }
+    }
+    return has_changed;
+}
+
+/* ---- the probes */
+
+/* On a simplex, the probe for the entries only raises them. The projection then keeps the unused entries at 0. */
+p2p_status
+p2pi_residual_probe(p2p_problem *problem, p2p_view x, int for_entries, p2p_vec y)
+{
+    for (size_t b = 0; b < p2pi_residual_blocks(problem); b++) {
+        const double size = rms_of(problem, b, x);
+        const double lift = for_entries && is_simplex(problem, b) ? 1.5 : 0;
+
+        for (size_t k = offset_of(problem, b), end = offset_of(problem, b + 1); k < end; k++) {
+            const double s = lift + (k % 2 ? -1 : 1) * (1 + sin((double)k * (double)k) / 2), x_k = p2p_vec_get(x, k);
+
+            p2p_vec_set(y, k, x_k + probe_length * (for_entries ? x_k : size) * s);
+        }
+    }
+    return p2p_problem_prox(problem, FLT_MIN, y);
+}
+
+void
+p2pi_residual_add(const p2p_problem *problem, p2p_view at_x, p2p_view at_probe, p2pi_block_sums *sums)
+{
+    for (size_t b = 0; b < p2pi_residual_blocks(problem); b++) {
+        const double change = pow(p2p_vec_distance(block_of(problem, b, at_x), block_of(problem, b, at_probe)), 2);
+
+        sums[b].gradient += pow(p2p_vec_norm2(block_of(problem, b, at_x)), 2);
+        sums[b].change += isfinite(change) ? change : 0;
+    }
+}
+
+void
+p2pi_residual_raise(p2p_view at_x, p2p_view at_probe, p2pi_entry_scale *scales)
+{
+    for (size_t k = 0; k < at_x.dim; k++) {
+        const double f = p2p_vec_get(at_x, k), slope = fabs(p2p_vec_get(at_probe, k) - f) / probe_length;
+        const double size = fabs(f) + (isfinite(slope) ? slope : 0);
+
+        if (size > 0 && isfinite(size) && ilogb(size) >= scales[k])
+            scales[k] = (p2pi_entry_scale)(ilogb(size) + 1);
+    }
+}
+
+/* ---- the residuals */
+
+/* Returns G. Its lower limit keeps the rounding errors of the F_i well below the goal. */
+static double
+slope_of(const p2p_problem *problem, const p2pi_block_sums *sums, double terms, int is_origin)
+{
+    const double gradient = sqrt(sums->gradient / terms), slope = sqrt(sums->change / terms) / probe_length;
+    const double least = 64 * precision_of(problem)->roundoff / p2pi_residual_goal(problem) * gradient;
+
+    return slope > 0 || is_origin ? fmax(slope, least) : gradient;
+}
+
+/*
+ * A block that is 0 takes its units from the other blocks. product: their largest X G. If they have none, X is so small
+ * that no bound limits the step.
+ */
+static double
+size_of(double size, double slope, double product)
+{
+    if (size > 0 || slope == 0)
+        return size;
+    return product > 0 ? product / slope : 1e-15;
+}
+
+/* Rounding noise never converges relative to its own size. The intercept of centred data is such noise. */
+static double
+unless_vanished(const precision *p, double size, double reference)
+{
+    return size > p->vanished * reference ? size : p->vanished / p->game * reference;
+}
+
+/* If F is 0 in a block, only a regulariser can move it. */
+static double
+step_of(double size, double slope)
+{
+    return slope > 0 ? size / slope : 1e30;
+}
+
+static p2p_status
+apply_prox(p2p_problem *problem, size_t block, double step, p2p_vec y)
+{
+    const p2pi_domain *domain = &problem->domain;
+    const size_t from = offset_of(problem, block);
+
+    if (p2pi_residual_blocks(problem) == 1)
+        return p2p_problem_prox(problem, step, y);
+    if (domain->count > 0)
+        p2pi_prox_apply(prox_of(domain, block), step, y);
+    if (domain->lower != NULL)
+        p2pi_prox_clip(domain->lower + from, domain->upper + from, y);
+    return P2P_OK;
+}
+
+/* Returns the part of F_k that the prox does not cancel. y_k: after the step, which rounding may have absorbed. */
+static double
+free_part(const precision *p, double x_k, double g_k, double y_k, double step)
+{
+    return step * fabs(g_k) <= p->roundoff * fabs(x_k) ? fabs(g_k) : fabs(x_k - y_k) / step;
+}
+
+/* If both x_k and F_k vanish beside their block, they may be rounding errors. */
+static void
+test_entries(const p2p_problem *problem, size_t block, p2p_view x, p2p_view g, p2p_view y, double step, double slope,
+             const p2pi_entry_scale *scales, p2pi_largest_residual *largest)
+{
+    const precision *p = precision_of(problem);
+    const double small = p2pi_residual_goal(problem) * rms_of(problem, block, x), noise = 8 * p->roundoff * slope;
+
+    for (size_t k = offset_of(problem, block), end = offset_of(problem, block + 1); k < end; k++) {
+        const double x_k = p2p_vec_get(x, k), f = free_part(p, x_k, p2p_vec_get(g, k), p2p_vec_get(y, k), step);
+        const double r = fmin(1, ldexp(f, -scales[k])) / margin_of(problem);
+
+        if (r > largest->value && (fabs(x_k) > small || f > noise))
+            *largest = (p2pi_largest_residual){ r, block, k };
+    }
+}
+
+/* The projection leaves rounding errors in unused entries. */
+static void
+test_duality_gap(const p2p_problem *problem, size_t block, p2p_view x, p2p_view g, const p2pi_entry_scale *scales,
+                 p2pi_largest_residual *largest)
+{
+    const size_t from = offset_of(problem, block), end = offset_of(problem, block + 1);
+    const double unused = 8 * precision_of(problem)->roundoff * p2p_vec_norm1(block_of(problem, block, x));
+    double gap = 0, payoffs = 0, r;
+    size_t best = from;
+
+    for (size_t k = from; k < end; k++)
+        if (p2p_vec_get(g, k) < p2p_vec_get(g, best))
+            best = k;
+    for (size_t k = from; k < end; k++) {
+        const double x_k = p2p_vec_get(x, k);
+
+        if (x_k <= unused)
+            continue;
+        gap += x_k * (p2p_vec_get(g, k) - p2p_vec_get(g, best));
+        payoffs += ldexp(x_k, scales[k]);
+    }
+    r = gap > 0 ? pow(fmin(1, gap / payoffs), 2) : 0;
+    if (r > largest->value)
+        *largest = (p2pi_largest_residual){ r, block, best };
+}
+
+p2p_status
+p2pi_residual_at(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_block_sums *sums,
+                 const p2pi_entry_scale *scales, double weight, p2p_vec work, p2pi_residual *out)
+{
+    const size_t blocks = p2pi_residual_blocks(problem);
+    const int is_origin = p2p_vec_norm2(x) == 0;
+    double product = 0;
+
+    *out = (p2pi_residual){ 0 };
+    for (size_t b = 0; b < blocks; b++)
+        product =
+            fmax(product, rms_of(problem, b, x) *
+                              slope_of(problem, &sums[b], weight * (double)block_of(problem, b, x).dim, is_origin));
+    for (size_t b = 0; b < blocks; b++) {
+        const p2p_vec y = writable_block_of(problem, b, work);
+        const double slope = slope_of(problem, &sums[b], weight * (double)y.dim, is_origin);
+        const double own = size_of(rms_of(problem, b, x), slope, product), step = step_of(own, slope);
+        const double size = unless_vanished(precision_of(problem), own, slope > 0 ? sqrt(product * step) : 0);
+        double moved;
+        p2p_status st;
+
+        p2p_vec_combine(y, 1, block_of(problem, b, x), -step, block_of(problem, b, g));
+        if ((st = apply_prox(problem, b, step, y)) != P2P_OK)
+            return st;
+        moved = p2p_vec_distance(p2p_view_of(y), block_of(problem, b, x)) / sqrt((double)y.dim);
+        if (!isfinite(moved) || !isfinite(slope))
+            moved = INFINITY;
+        else
+            moved = size > 0 ? moved / size : moved > 0;
+        if (moved > out->of_blocks.value)
+            out->of_blocks = (p2pi_largest_residual){ moved, b, 0 };
+        if (scales != NULL && size == own && is_separable(problem, b))
+            test_entries(problem, b, x, g, p2p_view_of(work), step, slope, scales, &out->of_entries);
+        if (scales != NULL && is_simplex(problem, b))
+            test_duality_gap(problem, b, x, g, scales, &out->of_entries);
+    }
+    return P2P_OK;
+}

@@ -1,0 +1,198 @@
+#include "core/search/estimator.h"
+
+#include "core/base/fail.h"
+#include "core/method/first_step.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+enum { POWERS = 16, DESCENTS = 100, VECTORS = 5 };
+typedef enum { AT_START, FIRST_STEP, POWER_AT_START, DESCENT, POWER_AT_END, RETURN, DONE } estimator_phase;
+
+struct p2pi_estimator {
+    p2p_problem *problem;
+    estimator_phase phase;
+    int count; /* gradients of this phase */
+    p2pi_first_step first;
+    double radius; /* of the power iteration */
+    double step;   /* of the descent */
+    double largest, least;
+    p2p_vec x_0, point;
+    p2p_vec x, g; /* the point with which the next one is compared, and its gradient */
+    p2p_vec work;
+    double memory[];
+};
+
+p2p_status
+p2pi_estimator_new(p2pi_estimator **out, p2p_problem *problem, p2p_view x_0)
+{
+    const size_t bytes = x_0.dim * p2p_dtype_size(x_0.type);
+    p2pi_estimator *self = *out = calloc(1, sizeof *self + VECTORS * bytes);
+
+    if (self == NULL)
+        return p2pi_fail_memory("estimate of L", VECTORS * bytes);
+    p2p_vec *const vectors[VECTORS] = { &self->x_0, &self->point, &self->x, &self->g, &self->work };
+
+    for (size_t i = 0; i < VECTORS; i++)
+        *vectors[i] = (p2p_vec){ (char *)self->memory + i * bytes, x_0.dim, x_0.type };
+    self->problem = problem;
+    self->least = INFINITY;
+    p2p_vec_copy(self->x_0, x_0);
+    p2p_vec_copy(self->point, x_0);
+    return P2P_OK;
+}
+
+void
+p2pi_estimator_destroy(p2pi_estimator **self)
+{
+    free(*self);
+    *self = NULL;
+}
+
+p2p_view
+p2pi_estimator_point(const p2pi_estimator *self, uint32_t *draw)
+{
+    *draw = self->phase == FIRST_STEP && self->count == 0;
+    return (p2p_view){ self->phase == DONE ? NULL : self->point.data, self->point.dim, self->point.type };
+}
+
+/* ---- the next point */
+
+static p2p_status
+descend(p2pi_estimator *self, double step)
+{
+    p2p_vec_combine(self->point, 1, p2p_view_of(self->x), -step, p2p_view_of(self->g));
+    return p2p_problem_prox(self->problem, step, self->point);
+}
+
+/* `work` has the direction. */
+static p2p_status
+deviate(p2pi_estimator *self)
+{
+    const double norm = p2p_vec_norm2(p2p_view_of(self->work));
+
+    p2p_vec_combine(self->point, 1, p2p_view_of(self->x), norm > 0 ? self->radius / norm : 0,
+                    p2p_view_of(self->work));
+    return p2p_problem_prox(self->problem, 0, self->point);
+}
+
+static p2p_status
+begin(p2pi_estimator *self, estimator_phase phase)
+{
+    self->phase = phase;
+    self->count = 0;
+    if (phase == FIRST_STEP || phase == DESCENT)
+        return descend(self, self->step = self->first.step);
+    if (phase >= RETURN) {
+        p2p_vec_copy(self->point, p2p_view_of(self->x_0));
+        return P2P_OK;
+    }
+    for (size_t k = 0; k < self->work.dim; k++)
+        p2p_vec_set(self->work, k, sin((double)(k + 1) * (double)(k + 1)));
+    self->radius = fmax(self->radius, 1e-4 * p2p_vec_norm2(p2p_view_of(self->x)));
+    return deviate(self);
+}
+
+/* ---- the phases */
+
+static void
+move_to_point(p2pi_estimator *self, p2p_view g)
+{
+    p2p_vec_copy(self->x, p2p_view_of(self->point));
+    p2p_vec_copy(self->g, g);
+}
+
+/* Returns the curvature between the two points, or 0 if rounding hides it. `work` gets the change of the gradient. */
+static double
+compare(p2pi_estimator *self, p2p_view g)
+{
+    const double moved = p2pi_resolved_distance(p2p_view_of(self->x), p2p_view_of(self->point), 256);
+    const double curvature = moved > 0 ? p2pi_resolved_distance(p2p_view_of(self->g), g, 256) / moved : 0;
+
+    p2p_vec_sub(self->work, g, p2p_view_of(self->g));
+    return curvature;
+}
+
+/* If x_0 is the optimum of this node, nothing gives a length. */
+static p2p_status
+search_first_step(p2pi_estimator *self, p2p_view g)
+{
+    const p2p_view x = p2p_view_of(self->x), point = p2p_view_of(self->point);
+
+    if (p2pi_first_step_next(&self->first, x, p2p_view_of(self->g), point, g))
+        return descend(self, self->first.step);
+    if (self->first.step > 0)
+        self->radius = 0.1 * p2p_vec_distance(x, point);
+    else if (p2p_vec_norm2(x) == 0)
+        self->radius = 1e-6;
+    return begin(self, self->first.random ? RETURN : POWER_AT_START);
+}
+
+static p2p_status
+iterate_power(p2pi_estimator *self, p2p_view g)
+{
+    const int descends = self->first.step > 0 && !(p2p_problem_flags(self->problem) & P2P_PROBLEM_GAME);
+    const double curvature = compare(self, g);
+
+    self->largest = fmax(self->largest, curvature);
+    if (curvature > 0 && self->count < POWERS)
+        return deviate(self);
+    return begin(self, self->phase == POWER_AT_START && descends ? DESCENT : RETURN);
+}
+
+/* A long step may reach a curvature that no method meets, as with exp(x). The descent therefore does not raise L. */
+static p2p_status
+iterate_descent(p2pi_estimator *self, p2p_view g)
+{
+    const double curvature = compare(self, g);
+
+    if (curvature > 0)
+        self->least = fmin(self->least, curvature);
+    self->step = fmin(1.3 * self->step, curvature > 0 ? 1 / curvature : self->step);
+    move_to_point(self, g);
+    return self->count < DESCENTS ? descend(self, self->step) : begin(self, POWER_AT_END);
+}
+
+p2p_status
+p2pi_estimator_use(p2pi_estimator *self, p2p_view g)
+{
+    self->count++;
+    switch (self->phase) {
+    case AT_START:
+        move_to_point(self, g);
+        p2pi_first_step_begin(&self->first);
+        return begin(self, FIRST_STEP);
+    case FIRST_STEP:
+        return search_first_step(self, g);
+    case DESCENT:
+        return iterate_descent(self, g);
+    case POWER_AT_START:
+    case POWER_AT_END:
+        return iterate_power(self, g);
+    default:
+        return begin(self, DONE);
+    }
+}
+
+p2p_status
+p2pi_estimator_run(p2pi_estimator *self)
+{
+    const size_t bytes = self->x.dim * p2p_dtype_size(self->x.type);
+    const p2p_vec g = { malloc(bytes), self->x.dim, self->x.type };
+    p2p_status st = g.data != NULL ? P2P_OK : p2pi_fail_memory("estimate of L", bytes);
+
+    while (st == P2P_OK && self->phase != DONE)
+        if ((st = p2p_problem_grad(self->problem, p2p_view_of(self->point), NULL, 0, g)) == P2P_OK)
+            st = p2pi_estimator_use(self, p2p_view_of(g));
+    free(g.data);
+    return st;
+}
+
+/* A linear f on a set has no curvature, and gets the step that crosses the set. */
+int
+p2pi_estimator_result(const p2pi_estimator *self, double *smoothness, double *convexity)
+{
+    *smoothness = self->largest > 0 || self->first.step == 0 ? 1.5 * self->largest : 1 / self->first.step;
+    *convexity = fmax(isfinite(self->least) ? self->least : 0, 1e-4 * *smoothness);
+    return !self->first.random;
+}

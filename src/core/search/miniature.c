@@ -1,0 +1,201 @@
+#include "core/search/miniature.h"
+
+#include "core/compress/compressor_traits.h"
+#include "core/engine/engine.h"
+
+#include <p2popt/unstable/topology_details.h>
+
+enum {
+    CONDITION_MAX = 10000, /* of the surrogate: a trial is too short to distinguish larger ones */
+    USUAL_LAG = 16         /* of a compressor without constants */
+};
+
+static p2p_status
+first_engine(const p2pi_miniature *self, const p2pi_factors *factors, p2pi_engine **out)
+{
+    p2pi_engine_config config = self->config;
+    char spec[P2PI_SPEC_MAX];
+    const p2p_status st = p2pi_factors_replace(&self->config, factors->of, spec);
+
+    config.method = spec;
+    config.problem = p2pi_surrogate_problem(self->first, 0);
+    return st == P2P_OK ? p2pi_engine_new(out, &config) : st;
+}
+
+/* ---- compressors */
+
+static p2p_status
+delay_of(const p2pi_miniature *self, const p2p_compressor *compressor, double *delay)
+{
+    const p2p_compressor_constants *c = p2p_compressor_constants_of(compressor);
+    p2p_status st = P2P_OK;
+    double error;
+
+    *delay = INFINITY;
+    if (c->traits & P2P_LOSSLESS)
+        *delay = 1;
+    else if ((c->traits & P2P_ABSOLUTE) && (self->config.table->traits & P2P_METHOD_RANGE))
+        *delay = 2;
+    else if (c->bias < 1 && !(c->traits & (P2P_CONTRACTIVE | P2P_STATEFUL)))
+        *delay = (1 + c->variance) / (1 - c->bias * c->bias);
+    else if ((c->traits & (P2P_UNBIASED | P2P_CONTRACTIVE)) && !(c->traits & P2P_STATEFUL) &&
+             (st = p2pi_pool_compressor_error(self->config.pool, compressor, &error)) == P2P_OK &&
+             ((c->traits & P2P_UNBIASED) || error < 1))
+        *delay = c->traits & P2P_UNBIASED ? 1 + error : 1 / (1 - error);
+    return st;
+}
+
+/* A sparsifier without constants shows its fraction of entries by the size of a message. */
+static double
+lag_of(const p2pi_miniature *self, const p2p_compressor_constants *c, double delay)
+{
+    const double dense = 8 * (double)(self->shape.dim * p2p_dtype_size(self->shape.type));
+    const double fraction = c->delta > 0 ? c->delta : c->bits_nominal / dense;
+
+    if ((c->traits & P2P_SPARSE) && !(c->traits & P2P_LOSSLESS) && fraction > 0)
+        return 1 / fraction;
+    if (isfinite(delay))
+        return delay;
+    return c->traits & P2P_ABSOLUTE ? 1 : USUAL_LAG;
+}
+
+/* An engine has filled the pool with the compressors of the method. */
+static p2p_status
+measure_compressors(p2pi_miniature *self)
+{
+    const p2p_compressor *c;
+    p2p_status st = P2P_OK;
+
+    self->delay = self->lag = 1;
+    for (size_t i = 0; st == P2P_OK && (c = p2pi_pool_at(self->config.pool, i)) != NULL; i++) {
+        double delay;
+
+        st = delay_of(self, c, &delay);
+        self->delay = fmax(self->delay, delay);
+        self->lag = fmax(self->lag, lag_of(self, p2p_compressor_constants_of(c), delay));
+        self->compresses |= !(p2pi_compressor_traits(c) & P2PI_IDENTITY);
+    }
+    return st;
+}
+
+static int
+are_close(double a, double b)
+{
+    return a == b || fabs(a - b) <= 0.03 + 0.15 * (fmin(a, b) - 1);
+}
+
+/* If a sparsifier is blind to the size of the entries, its delay is only a noisy measurement of its lag. */
+int
+p2pi_miniature_resembles(const p2pi_miniature *self, const p2pi_miniature *other)
+{
+    const int blind = self->delay >= self->lag / 2 && other->delay >= other->lag / 2;
+
+    return (blind || are_close(self->delay, other->delay)) && are_close(self->lag, other->lag);
+}
+
+/* ---- opening */
+
+static void
+choose_shape(p2pi_miniature *self, double diagonal, size_t dim)
+{
+    const p2pi_engine_config *c = &self->config;
+    const int consensus = (c->table->traits & P2P_METHOD_CONSENSUS) != 0;
+    const double L = consensus ? 1 : c->smoothness;
+
+    self->layer = (p2p_layer){ "x", dim, 1, 0, P2P_LAYER_DECAY };
+    self->shape =
+        (p2pi_surrogate_config){ .nodes = p2p_topology_size(c->topology),
+                                 .dim = dim,
+                                 .layer_count = 1,
+                                 .layers = &self->layer,
+                                 .type = p2p_problem_type(c->problem),
+                                 .consensus = consensus,
+                                 .game = (p2p_problem_flags(c->problem) & P2P_PROBLEM_GAME) != 0,
+                                 .spread = 3,
+                                 .smoothness = L,
+                                 .convexity = consensus ? 1 : fmin(L, fmax(c->convexity, L / CONDITION_MAX)),
+                                 .diagonal = diagonal > 0 ? fmin(diagonal, L) : L };
+    if (dim == p2p_problem_dim(c->problem))
+        p2p_problem_layers(c->problem, &self->shape.layer_count, &self->shape.layers);
+}
+
+static p2p_status
+measure(p2pi_miniature *self)
+{
+    p2pi_engine_traits traits;
+    p2pi_engine *engine;
+    const p2p_status st = first_engine(self, &P2PI_FORMULAS, &engine);
+
+    if (st != P2P_OK)
+        return st;
+    traits = *p2pi_engine_traits_of(engine);
+    p2pi_engine_destroy(&engine);
+    self->mixing = traits.uniform || p2p_topology_traits(self->config.topology) ? 1 / self->config.figures->gap : 1;
+    return measure_compressors(self);
+}
+
+/* The miniature has its own seed, so that runs with different seeds have equal parameters. */
+p2p_status
+p2pi_miniature_open(p2pi_miniature *self, const p2pi_engine_config *swarm, double diagonal, size_t dim)
+{
+    p2pi_surrogate_config single;
+    p2p_status st;
+
+    *self = (p2pi_miniature){ .config = { .topology = swarm->topology,
+                                          .figures = swarm->figures,
+                                          .problem = swarm->problem,
+                                          .table = swarm->table,
+                                          .method = swarm->method,
+                                          .compressor = swarm->compressor,
+                                          .smoothness = swarm->smoothness,
+                                          .convexity = swarm->convexity } };
+    choose_shape(self, diagonal, dim);
+    single = self->shape;
+    single.nodes = 1;
+    if ((st = p2pi_pool_new(&self->config.pool)) != P2P_OK ||
+        (st = p2pi_surrogate_new(&self->first, &single)) != P2P_OK)
+        return st;
+    return measure(self);
+}
+
+void
+p2pi_miniature_close(p2pi_miniature *self)
+{
+    p2pi_surrogate_destroy(&self->first);
+    p2pi_pool_destroy(&self->config.pool);
+}
+
+/* ---- parameters */
+
+p2p_status
+p2pi_miniature_parameters(const p2pi_miniature *self, const p2pi_factors *factors, p2pi_parameters *out)
+{
+    p2pi_engine *engine;
+    p2p_status st = first_engine(self, factors, &engine);
+
+    if (st != P2P_OK)
+        return st;
+    *out = (p2pi_parameters){ .warns = p2pi_engine_warning(engine) != NULL };
+    for (const char *c = p2pi_engine_parameters(engine); *c != '\0'; c++)
+        out->hash = (out->hash ^ (unsigned char)*c) * 0x100000001b3; /* FNV */
+    st = p2pi_factors_values(&self->config, p2pi_engine_options(engine), out->value);
+    p2pi_engine_destroy(&engine);
+    return st;
+}
+
+/* The formula of an option may use earlier options. That of the step size may use all others, so it comes last. */
+p2p_status
+p2pi_miniature_factors(const p2pi_miniature *self, const p2pi_parameters *wanted, p2pi_factors *out)
+{
+    p2p_status st = P2P_OK;
+
+    *out = P2PI_FORMULAS;
+    for (size_t k = 1; k <= P2PI_FACTORS_MAX && st == P2P_OK; k++) {
+        const size_t i = k % P2PI_FACTORS_MAX;
+        p2pi_parameters now;
+
+        if (wanted->value[i] > 0 && (st = p2pi_miniature_parameters(self, out, &now)) == P2P_OK && now.value[i] > 0)
+            out->of[i] = wanted->value[i] / now.value[i];
+    }
+    return st;
+}

@@ -1,0 +1,307 @@
+#include "core/search/trials.h"
+
+#include "core/search/dry_run.h"
+
+#include <p2popt/unstable/topology_details.h>
+
+enum {
+    PLAIN_DIM = 32,       /* of the surrogate, if nothing is compressed */
+    COMPRESSED_DIM = 100, /* its least dimension otherwise, of which 1 % is an entry */
+    DIM_MAX = 50000,      /* of a compressed vector: each trial makes one engine of this size */
+    ROUNDS_MIN = 48,
+    TRIALS_MIN = 6,  /* a comparison needs the budget for so many trials */
+    HARD_LENGTH = 3, /* of a hard trial, as a multiple of the other ones */
+    LONG_ROUNDS = 2000
+};
+
+/* Returns 1 if st is P2P_OK. A method may refuse a surrogate or its parameters, which is no failure of the search. */
+static int
+succeeds(p2pi_trials *self, p2p_status st)
+{
+    if (st == P2P_ENOMEM)
+        self->status = st;
+    return st == P2P_OK && self->status == P2P_OK;
+}
+
+/* ---- the size of a trial */
+
+/*
+ * The budget counts operations and not seconds, so that the result does not depend on the machine. A vector costs its
+ * entries and 64 more. Many samples, many shards, slow mixing and strong compression make a run long, so that it repays
+ * a longer search.
+ */
+static double
+budget_of(const p2pi_miniature *m)
+{
+    const double samples = (double)p2p_problem_samples(m->config.problem);
+    const double gradient = samples * (double)p2p_problem_dim(m->config.problem);
+    const double swarm = samples > 1 ? fmax(fmin((double)m->shape.nodes / 32, 8), fmin(m->mixing / 8, 16)) : 1;
+
+    return fmin((2e7 + 200 * gradient) * fmax(1, swarm) * fmin(m->delay, 4), 5e8) / ((double)m->shape.dim + 64);
+}
+
+static double
+affordable_rounds(const p2pi_miniature *m)
+{
+    return budget_of(m) / (2 * (double)(m->shape.nodes + p2p_topology_edges(m->config.topology)));
+}
+
+/* A trial must be longer than the delays of compression, of gossip and of momentum. */
+static double
+rounds_for(const p2pi_miniature *m, double delay)
+{
+    return floor(ROUNDS_MIN + delay * (16 + 8 * m->mixing) + sqrt(m->shape.smoothness / m->shape.convexity));
+}
+
+/* ---- opening */
+
+static int
+resize(p2pi_trials *self, const p2pi_engine_config *config, double diagonal, size_t dim)
+{
+    p2pi_miniature_close(&self->small);
+    return succeeds(self, p2pi_miniature_open(&self->small, config, diagonal, dim));
+}
+
+/* Find a shorter vector with the same compression error, which holds two blocks of the surrogate. */
+static int
+shorten(p2pi_trials *self, const p2pi_engine_config *config, double diagonal)
+{
+    const size_t whole = p2p_problem_dim(config->problem);
+
+    if (whole < 2 * COMPRESSED_DIM || !succeeds(self, p2pi_miniature_open(&self->whole, config, diagonal, whole)))
+        return 0;
+    for (size_t dim = COMPRESSED_DIM; 2 * dim <= whole; dim *= 2)
+        if ((double)dim * self->whole.shape.diagonal >= 2 * self->whole.shape.smoothness &&
+            resize(self, config, diagonal, dim) && p2pi_miniature_resembles(&self->small, &self->whole))
+            return 1;
+    return 0;
+}
+
+/* The dimension matters only to compressors. */
+static int
+choose_dimension(p2pi_trials *self, const p2pi_engine_config *config, double diagonal)
+{
+    if (resize(self, config, diagonal, PLAIN_DIM) && !self->small.compresses)
+        return 1;
+    if (p2p_problem_dim(config->problem) > DIM_MAX)
+        return 0;
+    if (shorten(self, config, diagonal))
+        return 1;
+    p2pi_miniature_close(&self->whole);
+    return resize(self, config, diagonal, p2p_problem_dim(config->problem));
+}
+
+int
+p2pi_trials_open(p2pi_trials *self, const p2pi_engine_config *config, double diagonal)
+{
+    *self = (p2pi_trials){ .status = P2P_OK };
+    if (!choose_dimension(self, config, diagonal))
+        return 0;
+    self->budget = budget_of(&self->small);
+    return 1;
+}
+
+p2p_status
+p2pi_trials_close(p2pi_trials *self)
+{
+    p2pi_miniature_close(&self->small);
+    p2pi_miniature_close(&self->whole);
+    return self->status;
+}
+
+/* ---- one trial */
+
+static int
+is_shortened(const p2pi_trials *self)
+{
+    return self->whole.first != NULL;
+}
+
+/* Get the parameters that the factors give in the real swarm. Returns 0 if the method refuses them. */
+static int
+parameters_of(p2pi_trials *self, const p2pi_factors *factors, p2pi_parameters *out)
+{
+    return succeeds(self, p2pi_miniature_parameters(is_shortened(self) ? &self->whole : &self->small, factors, out));
+}
+
+/* Many formulas depend on the dimension, so a shorter vector needs other factors for the same parameters. */
+static int
+write_spec(p2pi_trials *self, p2pi_factors factors, char spec[P2PI_SPEC_MAX])
+{
+    p2pi_parameters real;
+
+    if (is_shortened(self) && !(parameters_of(self, &factors, &real) &&
+                                succeeds(self, p2pi_miniature_factors(&self->small, &real, &factors))))
+        return 0;
+    return succeeds(self, p2pi_factors_replace(&self->small.config, factors.of, spec));
+}
+
+static double
+speed_on(p2pi_trials *self, const p2pi_surrogate_config *shape, const p2pi_factors *factors, double rounds,
+         int strict, double *budget)
+{
+    p2pi_engine_config config = self->small.config;
+    p2pi_surrogate *surrogate = NULL;
+    char spec[P2PI_SPEC_MAX];
+    double speed = -INFINITY;
+
+    config.method = spec;
+    config.seed = shape->seed;
+    if (write_spec(self, *factors, spec) && succeeds(self, p2pi_surrogate_new(&surrogate, shape)))
+        succeeds(self, p2pi_dry_run(&config, surrogate, (uint32_t)rounds, strict, budget, &speed));
+    p2pi_surrogate_destroy(&surrogate);
+    return speed;
+}
+
+/* ---- speed */
+
+int
+p2pi_trials_can_compare(const p2pi_trials *self)
+{
+    return TRIALS_MIN * rounds_for(&self->small, self->small.delay) <= affordable_rounds(&self->small);
+}
+
+/* Different factors can give equal parameters, because methods limit their values. */
+static int
+note_new(p2pi_trials *self, uint64_t hash)
+{
+    for (size_t i = 0; i < self->count; i++)
+        if (self->tried[i] == hash)
+            return 0;
+    self->tried[self->count++] = hash;
+    return 1;
+}
+
+double
+p2pi_trials_speed(p2pi_trials *self, const p2pi_factors *factors)
+{
+    p2pi_parameters p;
+
+    if (self->budget < 0 || self->count == P2PI_TRIALS_MAX || !parameters_of(self, factors, &p) || p.warns ||
+        !note_new(self, p.hash))
+        return -INFINITY;
+    return speed_on(self, &self->small.shape, factors, rounds_for(&self->small, self->small.delay), 1, &self->budget);
+}
+
+/* curvature: factor of L */
+static p2pi_surrogate_config
+bent(p2pi_surrogate_config shape, double curvature)
+{
+    shape.smoothness *= curvature;
+    shape.diagonal *= curvature;
+    shape.convexity = fmin(shape.convexity, shape.smoothness);
+    return shape;
+}
+
+/* Nodes that are almost equal make the same compression errors, which then add up. */
+static double
+hard_speed(p2pi_trials *self, const p2pi_factors *factors, double curvature, int one_block)
+{
+    p2pi_surrogate_config shape = bent(self->small.shape, curvature);
+    double budget = budget_of(&self->small);
+
+    shape.one_block = one_block;
+    shape.spread = one_block ? 1e-3 : shape.spread;
+    shape.seed = one_block ? 2 : 1;
+    return speed_on(self, &shape, factors, HARD_LENGTH * rounds_for(&self->small, self->small.delay), 1, &budget);
+}
+
+/* Curvature damps the oscillations of compressed gossip, and a classifier loses its curvature near the optimum. */
+int
+p2pi_trials_allow(p2pi_trials *self, const p2pi_factors *factors, size_t i, double speed)
+{
+    const double curvature = fmax(0.125, self->small.shape.convexity / self->small.shape.smoothness);
+    p2pi_factors larger = *factors;
+    p2pi_parameters p;
+
+    if (self->small.delay < 1.1)
+        return 1;
+    larger.of[i] *= 1.15;
+    return hard_speed(self, parameters_of(self, &larger, &p) ? &larger : factors, curvature, 0) >
+           curvature * speed / 3;
+}
+
+/*
+ * Small blocks are hard for the noise of a compressor. One block is hard for its delay. With a large compression error,
+ * the limit of stability depends on details that the surrogate does not have.
+ */
+int
+p2pi_trials_confirm(p2pi_trials *self, const p2pi_factors *factors, double speed)
+{
+    const double delay = self->small.delay, margin = 1.03 + 0.25 * fmin(1, delay - 1);
+
+    return hard_speed(self, factors, margin, 0) > speed / 2 &&
+           (delay == 1 || hard_speed(self, factors, margin, 1) > speed / 3);
+}
+
+/* ---- stability */
+
+/* The time -1 corresponds to an error of up to e^2 times the initial one. A trial that is too long shows nothing. */
+static p2pi_outcome
+outcome_on(p2pi_trials *self, const p2pi_surrogate_config *shape, const p2pi_factors *factors, double rounds,
+           int strict)
+{
+    double budget = 4 * budget_of(&self->small); /* a round may have several gradients and vectors */
+    const double time = rounds * speed_on(self, shape, factors, rounds, strict, &budget);
+
+    if (time > 0 || budget < 0)
+        return P2PI_CONVERGES;
+    return time > -1 ? P2PI_STALLS : P2PI_DIVERGES;
+}
+
+/*
+ * Along a flat direction, only the gossip damps the errors of the compressor. An instability can grow for thousands of
+ * rounds, so the trial is long, and its factors have a margin. An error that stays near its initial value is no failure.
+ */
+int
+p2pi_trials_endure(p2pi_trials *self, const p2pi_factors *factors)
+{
+    const p2pi_miniature *m = &self->small;
+    const p2pi_surrogate_config flat = bent(m->shape, fmax(1e-3, m->shape.convexity / m->shape.smoothness));
+    const double rounds = fmin(LONG_ROUNDS, affordable_rounds(m) / 2);
+    p2pi_factors larger = *factors;
+    p2pi_parameters p;
+
+    if (m->lag < 1.1 || rounds < rounds_for(m, m->lag / 8))
+        return 1;
+    for (size_t i = 1; i < P2PI_FACTORS_MAX; i++)
+        larger.of[i] *= 1.25;
+    return outcome_on(self, &flat, parameters_of(self, &larger, &p) ? &larger : factors, rounds, 1) != P2PI_DIVERGES;
+}
+
+/* A step size that does not follow from L, as that of Adam, depends on the scale of x, which is unknown. */
+static int
+step_follows_curvature(p2pi_trials *self)
+{
+    p2pi_miniature steeper = self->small;
+    p2pi_parameters usual, other;
+
+    steeper.config.smoothness *= 2;
+    steeper.config.convexity *= 2;
+    return succeeds(self, p2pi_miniature_parameters(&self->small, &P2PI_FORMULAS, &usual)) &&
+           succeeds(self, p2pi_miniature_parameters(&steeper, &P2PI_FORMULAS, &other)) &&
+           other.value[0] < 0.6 * usual.value[0];
+}
+
+/* A trial of a few lags already shows a strong instability. */
+int
+p2pi_trials_can_guard(p2pi_trials *self)
+{
+    const p2pi_miniature *m = &self->small;
+
+    return m->lag >= 1.1 && rounds_for(m, m->lag / 8) <= affordable_rounds(m) && step_follows_curvature(self);
+}
+
+/*
+ * The error floor of an inexact method grows with the spread. Shards of a data set usually have related optima. Other
+ * problems may have independent ones. This outcome can refuse a run, so a method may use its safeguard.
+ */
+p2pi_outcome
+p2pi_trials_outcome(p2pi_trials *self, const p2pi_factors *factors)
+{
+    p2pi_surrogate_config shape = self->small.shape;
+    const double rounds = fmin(rounds_for(&self->small, self->small.lag), affordable_rounds(&self->small));
+
+    shape.spread = p2p_problem_samples(self->small.config.problem) > 1 ? 1 : fmin(3, sqrt((double)shape.nodes));
+    return outcome_on(self, &shape, factors, rounds, 0);
+}

@@ -1,0 +1,378 @@
+#include "core/sim/sim_run.h"
+
+#include "core/attack/byzantine.h"
+#include "core/base/fail.h"
+#include "core/sim/churn.h"
+#include "core/swarm/description.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { WAKE_TICK = P2PI_SIM_WAKE, WAKE_STEP };
+
+typedef struct {
+    p2pi_machine *machine;
+    p2p_problem *problem;
+    uint32_t session;
+    double tick_at; /* time of the queued tick; infinite: none */
+    double step_at; /* time at which the current stage is computed; infinite: there is none */
+    double slower;  /* additional seconds of a stage */
+    double ahead;   /* seconds by which the clock of the node is ahead */
+    int ended;
+} actor;
+
+struct p2pi_sim_run {
+    p2p_node_config config;
+    p2pi_problem_of *problem_of;
+    p2p_sim_links links;
+    p2pi_sim *network;
+    p2pi_pool *pool;
+    p2pi_board *board; /* NULL: no attack needs one */
+    p2pi_churn *churn; /* NULL: none, or not before every node is in its rounds */
+    const volatile int *stop;
+    int stopped;
+    uint32_t last;         /* node of the last event */
+    size_t count, running; /* all nodes; nodes that are present and have not ended */
+    actor *actors;
+    p2p_status status;
+    char message[1024];
+};
+
+/* Keep the first failure, with the message in p2p_last_error(). */
+static void
+note(p2pi_sim_run *self, p2p_status status)
+{
+    if (status == P2P_OK || self->status != P2P_OK)
+        return;
+    self->status = status;
+    snprintf(self->message, sizeof self->message, "%s", p2p_last_error());
+}
+
+p2p_status
+p2pi_honest_status(const p2pi_machine *machine)
+{
+    const p2pi_machine_state state = p2pi_machine_look(machine);
+
+    if (state.status == P2P_OK || state.is_byzantine)
+        return P2P_OK;
+    p2p_fail(state.status, "%s", state.message);
+    return strncmp(state.message, "node ", 5) == 0 ? state.status
+                                                   : p2pi_fail_context(state.status, "node %u", state.rank);
+}
+
+/* ---- starting a node */
+
+static p2p_status
+make_machine(p2pi_sim_run *self, size_t rank, int resume)
+{
+    p2p_node_config config = self->config;
+    actor *a = &self->actors[rank];
+    p2p_status st;
+
+    if (self->problem_of != NULL && a->problem == NULL &&
+        (st = p2pi_problem_from(self->problem_of, config.user, rank, &a->problem)) != P2P_OK)
+        return st;
+    config.rank = rank;
+    config.problem = a->problem;
+    config.resume = resume;
+    a->tick_at = a->step_at = INFINITY;
+    st = p2pi_machine_new(&a->machine, &config,
+                          (p2pi_machine_setup){ ++a->session, .pool = self->pool, .board = self->board,
+                                                .processor = p2pi_sim_processor(self->network, (uint32_t)rank) });
+    return st == P2P_OK && config.on_health != NULL ? p2pi_machine_health_record(a->machine) : st;
+}
+
+static p2p_status
+join(p2pi_sim_run *self, size_t rank)
+{
+    p2p_neighbourhood near = p2p_topology_at(self->config.swarm->layout->topology, rank);
+    p2pi_link_client client = p2pi_machine_client(self->actors[rank].machine);
+    p2pi_link *link = p2pi_sim_join(self->network, (uint32_t)rank, near.degree, near.peers, &client);
+
+    if (link == NULL)
+        return P2P_ENOMEM;
+    p2pi_machine_attach(self->actors[rank].machine, link);
+    self->running++;
+    return P2P_OK;
+}
+
+/* ---- the work of a node */
+
+static double
+clock_of(const p2pi_sim_run *self, size_t rank)
+{
+    return p2pi_sim_now(self->network) + self->actors[rank].ahead;
+}
+
+/* Without a time of computing, all stages that are complete are finished at once. */
+static void
+compute(p2pi_sim_run *self, size_t rank, double now)
+{
+    actor *a = &self->actors[rank];
+    p2pi_processor *processor = p2pi_sim_processor(self->network, (uint32_t)rank);
+
+    if (self->links.compute + self->links.cpu == 0) {
+        while (p2pi_machine_ready(a->machine)) {
+            if (*self->stop)
+                p2pi_machine_stop(a->machine, clock_of(self, rank));
+            p2pi_machine_step(a->machine, clock_of(self, rank));
+        }
+        return;
+    }
+    if (now >= a->step_at) {
+        a->step_at = INFINITY;
+        p2pi_processor_work(processor, 1, now);
+        p2pi_machine_step(a->machine, clock_of(self, rank));
+        p2pi_processor_work(processor, 0, now);
+    }
+    if (a->step_at == INFINITY && p2pi_machine_ready(a->machine)) {
+        a->step_at = p2pi_processor_time(processor, now) + self->links.compute + a->slower;
+        note(self, p2pi_sim_wake(self->network, (uint32_t)rank, WAKE_STEP, a->step_at));
+    }
+}
+
+static void
+settle(p2pi_sim_run *self, size_t rank)
+{
+    double now = p2pi_sim_now(self->network), due;
+    actor *a = &self->actors[rank];
+
+    if (a->machine == NULL || a->ended)
+        return;
+    p2pi_machine_time_waits(a->machine, clock_of(self, rank));
+    p2pi_machine_tick(a->machine, clock_of(self, rank));
+    compute(self, rank, now);
+    p2pi_machine_time_waits(a->machine, clock_of(self, rank));
+    due = p2pi_machine_due(a->machine) - a->ahead;
+    if (!p2pi_machine_look(a->machine).has_ended) {
+        if (due < a->tick_at) {
+            a->tick_at = due;
+            note(self, p2pi_sim_wake(self->network, (uint32_t)rank, WAKE_TICK, due));
+        }
+        return;
+    }
+    a->ended = 1;
+    self->running--;
+    note(self, p2pi_honest_status(a->machine));
+}
+
+static void
+stop_all(p2pi_sim_run *self)
+{
+    self->stopped = 1;
+    for (size_t i = 0; i < self->count; i++)
+        if (self->actors[i].machine != NULL) {
+            p2pi_machine_stop(self->actors[i].machine, clock_of(self, i));
+            settle(self, i);
+        }
+}
+
+/* A Byzantine node may wait for vectors on the board. No event announces them. */
+static void
+settle_byzantine(p2pi_sim_run *self)
+{
+    for (size_t i = 0; self->board != NULL && i < self->count; i++) {
+        const actor *a = &self->actors[i];
+
+        if (a->machine != NULL && !a->ended && p2pi_machine_look(a->machine).is_byzantine &&
+            p2pi_machine_ready(a->machine))
+            settle(self, i);
+    }
+}
+
+/* ---- making and destroying a run */
+
+static p2p_status
+start_all(p2pi_sim_run *self)
+{
+    p2p_status st;
+
+    for (size_t i = 0; i < self->count; i++)
+        if ((st = make_machine(self, i, self->config.resume)) != P2P_OK ||
+            (i == 0 && (st = p2pi_machine_rehearse(self->actors[0].machine, &(p2pi_link_limits){ 0 })) != P2P_OK))
+            return st;
+    for (size_t i = 0; i < self->count; i++)
+        if ((st = join(self, i)) != P2P_OK)
+            return st;
+    for (size_t i = 0; i < self->count; i++) {
+        p2pi_sim_run_pace(self, i, i + 1 == self->count ? fmax(1, self->links.slow) : 1, 0);
+        p2pi_machine_start(self->actors[i].machine, 0);
+        settle(self, i);
+    }
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_problem_from(p2pi_problem_of *problem_of, void *user, size_t rank, p2p_problem **out)
+{
+    p2p_status st = P2PI_CALLBACK(problem_of(user, rank, out));
+
+    if (st == P2P_OK && *out == NULL)
+        st = p2p_fail(P2P_EINVAL, "returned P2P_OK without a problem");
+    return st == P2P_OK ? st : p2pi_fail_context(st, "node %zu: problem_of", rank);
+}
+
+p2p_status
+p2pi_sim_run_new(p2pi_sim_run **out, const p2p_node_config *config, const p2p_sim_links *links,
+                 p2pi_problem_of *problem_of, const volatile int *stop)
+{
+    static const volatile int never;
+    p2pi_sim_run *self;
+    const uint64_t seed = (uint64_t)config->swarm->values.seed;
+    p2p_status st;
+
+    *out = NULL;
+    if ((st = p2pi_swarm_layout(config->swarm)) != P2P_OK)
+        return st;
+    if ((*out = self = calloc(1, sizeof *self)) == NULL)
+        return p2pi_fail_memory("sim", sizeof *self);
+    self->config = *config;
+    self->problem_of = problem_of;
+    self->links = *links;
+    self->stop = stop ? stop : &never;
+    self->count = p2p_topology_size(config->swarm->layout->topology);
+    if (links->churn > 0 && links->latency + links->compute == 0)
+        st = p2p_fail(P2P_EINVAL, "sim: churn needs time to pass: give latency or compute");
+    else if (config->swarm->values.every > 0 && links->compute + links->cpu == 0)
+        st = p2p_fail(P2P_EINVAL, "sim: every needs local steps that take time: give compute or cpu");
+    else if (links->slow > 1 && links->compute + links->cpu == 0)
+        st = p2p_fail(P2P_EINVAL, "sim: slow=%g has no effect: give compute or cpu", links->slow);
+    else if (links->cut > 0 && links->latency + links->compute == 0)
+        st = p2p_fail(P2P_EINVAL, "sim: cut needs time to pass: give latency or compute");
+    else if (links->slow_link > 1 && links->latency + links->bandwidth == 0)
+        st = p2p_fail(P2P_EINVAL, "sim: slow-link=%g has no effect: give latency or bandwidth", links->slow_link);
+    else if ((self->actors = calloc(self->count, sizeof *self->actors)) == NULL)
+        st = p2pi_fail_memory("sim", self->count * sizeof *self->actors);
+    else if ((st = p2pi_board_for(&self->board, config->byzantine, config->swarm->layout->topology)) == P2P_OK &&
+             (st = p2pi_pool_new(&self->pool)) == P2P_OK &&
+             (st = p2pi_sim_new(&self->network, self->count, links, seed)) == P2P_OK)
+        st = start_all(self);
+    if (st != P2P_OK)
+        p2pi_sim_run_destroy(out);
+    return st;
+}
+
+void
+p2pi_sim_run_destroy(p2pi_sim_run **out)
+{
+    p2pi_sim_run *self = *out;
+
+    if (self == NULL)
+        return;
+    for (size_t i = 0; self->actors != NULL && i < self->count; i++) {
+        p2pi_machine_destroy(&self->actors[i].machine);
+        p2p_problem_destroy(&self->actors[i].problem);
+    }
+    p2pi_sim_destroy(&self->network);
+    p2pi_pool_destroy(&self->pool);
+    p2pi_board_destroy(&self->board);
+    free(self->churn);
+    free(self->actors);
+    free(self);
+    *out = NULL;
+}
+
+p2p_status
+p2pi_sim_run_status(const p2pi_sim_run *self)
+{
+    if (self->status != P2P_OK)
+        return p2p_fail(self->status, "%s", self->message);
+    if (p2pi_sim_failed(self->network))
+        return p2p_fail(P2P_ENOMEM, "sim: no memory for a message");
+    return P2P_OK;
+}
+
+p2pi_machine *
+p2pi_sim_run_machine(p2pi_sim_run *self, size_t rank)
+{
+    return self->actors[rank].machine;
+}
+
+p2pi_sim *
+p2pi_sim_run_network(const p2pi_sim_run *self)
+{
+    return self->network;
+}
+
+size_t
+p2pi_sim_run_last(const p2pi_sim_run *self)
+{
+    return self->last;
+}
+
+/* ---- faults */
+
+void
+p2pi_sim_run_pace(p2pi_sim_run *self, size_t rank, double slowdown, double ahead)
+{
+    self->actors[rank].slower = (slowdown - 1) * self->links.compute;
+    p2pi_sim_processor(self->network, (uint32_t)rank)->factor = slowdown * self->links.cpu;
+    self->actors[rank].ahead = ahead;
+}
+
+void
+p2pi_sim_run_kill(p2pi_sim_run *self, size_t rank)
+{
+    actor *a = &self->actors[rank];
+
+    p2pi_machine_destroy(&a->machine);
+    p2pi_sim_leave(self->network, (uint32_t)rank);
+    self->running -= !a->ended;
+    a->ended = 0;
+}
+
+p2p_status
+p2pi_sim_run_revive(p2pi_sim_run *self, size_t rank)
+{
+    p2p_status st = make_machine(self, rank, self->config.checkpoint != NULL ? P2P_RESUME_IF_ANY : 0);
+
+    if (st != P2P_OK || (st = join(self, rank)) != P2P_OK)
+        return st;
+    p2pi_machine_start(self->actors[rank].machine, clock_of(self, rank));
+    settle(self, rank);
+    return P2P_OK;
+}
+
+/* Faults begin when every node is in its rounds. */
+static void
+disturb(p2pi_sim_run *self)
+{
+    const uint64_t seed = (uint64_t)self->config.swarm->values.seed;
+    p2pi_fault fault;
+    size_t rank;
+
+    for (size_t i = 0; self->churn == NULL && i < self->count; i++)
+        if (!p2pi_machine_look(self->actors[i].machine).started)
+            return;
+    if (self->churn == NULL)
+        note(self, p2pi_churn_new(&self->churn, self->network, &self->links, seed, self->count));
+    while (self->churn != NULL && (fault = p2pi_churn_next(self->churn, &rank)) != P2PI_FAULT_NONE)
+        if (fault == P2PI_FAULT_KILL && !self->actors[rank].ended)
+            p2pi_sim_run_kill(self, rank);
+        else if (fault == P2PI_FAULT_START && self->actors[rank].machine == NULL && self->running > 0)
+            note(self, p2pi_sim_run_revive(self, rank));
+}
+
+/* ---- one event */
+
+int
+p2pi_sim_run_step(p2pi_sim_run *self)
+{
+    uint32_t rank;
+    int what;
+
+    if (*self->stop && !self->stopped)
+        stop_all(self);
+    settle_byzantine(self);
+    if (self->links.churn > 0)
+        disturb(self);
+    if (self->running == 0 || (what = p2pi_sim_next(self->network, &rank)) == P2PI_SIM_OVER)
+        return 0;
+    self->last = rank;
+    if (what == WAKE_TICK && self->actors[rank].tick_at <= p2pi_sim_now(self->network))
+        self->actors[rank].tick_at = INFINITY;
+    settle(self, rank);
+    return 1;
+}

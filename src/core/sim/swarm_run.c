@@ -1,0 +1,280 @@
+/* A whole swarm in one process: simulated, or with one thread for each node. */
+#include <p2popt/node.h>
+#include <p2popt/unstable/topology_details.h>
+
+#include "core/attack/byzantine.h"
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "core/base/idle_options.h"
+#include "core/base/sized.h"
+#include "core/base/spec.h"
+#include "core/node/drive.h"
+#include "core/sim/sim_run.h"
+#include "core/swarm/description.h"
+#include "core/transport/zmq/zmq_link.h"
+#include "core/transport/zmq/zmq_socket.h"
+
+#include <math.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- simulated */
+
+static p2p_status
+run_sim(const p2p_node_config *config, const p2p_sim_links *links, p2pi_problem_of *problem_of, volatile int *stop)
+{
+    P2PI_FLUSHED;
+    __attribute__((cleanup(p2pi_sim_run_destroy))) p2pi_sim_run *run = NULL;
+    const p2p_status st = p2pi_sim_run_new(&run, config, links, problem_of, stop);
+
+    if (st != P2P_OK)
+        return st;
+    while (p2pi_sim_run_step(run))
+        pthread_testcancel();
+    return p2pi_sim_run_status(run);
+}
+
+/* ---- threads */
+
+typedef struct {
+    p2p_problem *problem;
+    p2pi_driver driver;
+    pthread_t thread;
+    int running;
+} hand;
+
+typedef struct {
+    const p2p_node_config *config;
+    volatile int *stop;
+    volatile int leave;
+    void *context;
+    p2pi_board *board; /* NULL: no attack needs one */
+    size_t count;
+    hand *hands;
+    pthread_mutex_t lock; /* one callback at a time */
+} crew;
+
+static void
+on_report(void *user, const p2p_report *report)
+{
+    crew *c = user;
+
+    pthread_mutex_lock(&c->lock);
+    c->config->on_report(c->config->user, report);
+    pthread_mutex_unlock(&c->lock);
+}
+
+static void
+on_log(void *user, int level, size_t rank, const char *line)
+{
+    crew *c = user;
+
+    pthread_mutex_lock(&c->lock);
+    c->config->on_log(c->config->user, level, rank, line);
+    pthread_mutex_unlock(&c->lock);
+}
+
+static void
+on_health(void *user, const p2p_health *health, const p2p_neighbour *neighbours)
+{
+    crew *c = user;
+
+    pthread_mutex_lock(&c->lock);
+    c->config->on_health(c->config->user, health, neighbours);
+    pthread_mutex_unlock(&c->lock);
+}
+
+static p2p_status
+make_hand(crew *c, size_t rank, p2pi_problem_of *problem_of)
+{
+    P2PI_NO_CANCEL;
+    hand *h = &c->hands[rank];
+    p2p_node_config config = *c->config;
+    p2p_status st;
+
+    h->driver = (p2pi_driver){ .limits = c->hands[0].driver.limits, .stop = c->stop, .leave = &c->leave };
+    config.rank = rank;
+    config.on_report = c->config->on_report ? on_report : NULL;
+    config.on_log = c->config->on_log ? on_log : NULL;
+    config.on_health = c->config->on_health ? on_health : NULL;
+    config.user = c;
+    if (problem_of != NULL && (st = p2pi_problem_from(problem_of, c->config->user, rank, &h->problem)) != P2P_OK)
+        return st;
+    config.problem = h->problem;
+    if ((st = p2pi_machine_new(&h->driver.machine, &config,
+                               (p2pi_machine_setup){ .session = 1, .board = c->board })) != P2P_OK ||
+        (config.on_health != NULL && (st = p2pi_machine_health_record(h->driver.machine)) != P2P_OK) ||
+        (rank == 0 && (st = p2pi_machine_rehearse(h->driver.machine, &h->driver.limits)) != P2P_OK))
+        return st;
+    return p2pi_drive_open(&h->driver, &config, c->context);
+}
+
+static void *
+work(void *argument)
+{
+    hand *h = argument;
+    P2PI_FLUSHED;
+
+    p2pi_drive(&h->driver);
+    p2pi_zmq_close(&h->driver.link);
+    return NULL;
+}
+
+static void
+join_hands(crew *c)
+{
+    for (size_t i = 0; i < c->count && c->hands != NULL; i++) {
+        if (c->hands[i].running)
+            pthread_join(c->hands[i].thread, NULL);
+        c->hands[i].running = 0;
+    }
+}
+
+/* If the calling thread is cancelled, the nodes are still running. */
+static void
+clear_crew(crew *c)
+{
+    P2PI_NO_CANCEL;
+
+    __atomic_store_n(&c->leave, 1, __ATOMIC_RELAXED);
+    join_hands(c);
+    for (size_t i = 0; i < c->count && c->hands != NULL; i++) {
+        p2pi_machine_destroy(&c->hands[i].driver.machine);
+        p2pi_zmq_close(&c->hands[i].driver.link);
+        p2p_problem_destroy(&c->hands[i].problem);
+    }
+    /* After a failed start, ZeroMQ binds the missing endpoints itself. It would wait for ever if that call failed. */
+    P2PI_NO_SIGNALS;
+    p2pi_zmq_context_end(c->context);
+    p2pi_board_destroy(&c->board);
+    free(c->hands);
+    pthread_mutex_destroy(&c->lock);
+}
+
+static p2p_status
+run_hands(crew *c)
+{
+    p2p_status st = P2P_OK;
+
+    for (size_t i = 0; i < c->count && st == P2P_OK; i++) {
+        int error = pthread_create(&c->hands[i].thread, NULL, work, &c->hands[i]);
+
+        c->hands[i].running = error == 0;
+        if (error != 0) {
+            st = p2p_fail(P2P_EIO, "a thread for node %zu cannot be started: %s", i, strerror(error));
+            *c->stop = 1;
+        }
+    }
+    join_hands(c);
+    for (size_t i = 0; i < c->count && st == P2P_OK; i++)
+        st = p2pi_honest_status(c->hands[i].driver.machine);
+    return st;
+}
+
+static p2p_status
+run_threads(const p2p_node_config *config, p2pi_problem_of *problem_of, volatile int *stop)
+{
+    volatile int own_stop = 0;
+    __attribute__((cleanup(clear_crew)))
+    crew c = { .config = config, .stop = stop ? stop : &own_stop, .lock = PTHREAD_MUTEX_INITIALIZER };
+    size_t sockets;
+    p2p_status st;
+
+    if ((st = p2pi_swarm_layout(config->swarm)) != P2P_OK)
+        return st;
+    c.count = p2p_topology_size(config->swarm->layout->topology);
+    if ((c.hands = calloc(c.count, sizeof *c.hands)) == NULL)
+        return p2pi_fail_memory("swarm", c.count * sizeof *c.hands);
+    st = p2pi_board_for(&c.board, config->byzantine, config->swarm->layout->topology);
+    sockets = c.count + 2 * p2p_topology_edges(config->swarm->layout->topology) + 16;
+    if (st == P2P_OK)
+        st = p2pi_zmq_context(&c.context, sockets, sockets);
+    for (size_t i = 0; i < c.count && st == P2P_OK; i++)
+        st = make_hand(&c, i, problem_of);
+    if (st == P2P_OK)
+        st = run_hands(&c);
+    return st;
+}
+
+/* ---- either */
+
+static p2p_status
+parse_transport(const char *text, p2p_spec *spec, p2p_sim_links *links)
+{
+    p2pi_span name, options;
+    p2p_status st = p2pi_transport_spec(text, spec);
+
+    if (st == P2P_OK && (spec->traits & P2P_SPEC_PROCESSES))
+        return p2p_fail(P2P_ENOTSUP, "transport \"%s\": is between processes; within one, use sim or inproc",
+                        spec->s);
+    if (st != P2P_OK || !(spec->traits & P2P_SPEC_SIMULATED))
+        return st;
+    p2pi_spec_split(p2pi_span_of(text), &name, &options);
+    st = p2pi_spec_parse("transport", spec->row, options, links);
+    return st == P2P_OK ? p2pi_idle_options_check("transport", spec->row, links) : st;
+}
+
+static p2p_status
+take_links(p2p_sim_links *out, const p2p_sim_links *given)
+{
+    const p2p_status st = p2pi_sized_read("p2p_sim_links", given, sizeof given->size, out, sizeof *out);
+
+    if (st != P2P_OK)
+        return st;
+    const double values[] = { out->latency,     out->bandwidth, out->compute, out->loss,     (double)out->churn,
+                              out->churn_every, out->churn_for, out->line,    out->cpu,      out->slow,
+                              out->slow_link,   out->cut,       out->cut_for, out->cut_every };
+    for (size_t i = 0; i < sizeof values / sizeof *values; i++)
+        if (!isfinite(values[i]) || values[i] < 0)
+            return p2p_fail(P2P_EINVAL, "p2p_sim_links: a member is %g: expected a finite number from 0", values[i]);
+    return P2P_OK;
+}
+
+/* All nodes get the same config, so these members would have no effect. */
+static p2p_status
+refuse_members_of_one_node(const p2p_node_config *config)
+{
+    const struct {
+        const char *name;
+        int is_set;
+    } members[] = {
+        { "own", config->own != NULL },
+        { "background", config->background != 0 },
+        { "rank", config->rank != 0 },
+        { "identity", config->identity != NULL },
+        { "problem", config->problem != NULL },
+        { "validation", config->validation != NULL },
+        { "listen", config->listen != NULL },
+        { "listen_fd", config->listen_fd != 0 },
+        { "on_ask", config->on_ask != NULL },
+        { "on_round", config->on_round != NULL },
+        { "sent_log", config->sent_log != NULL },
+    };
+
+    for (size_t i = 0; i < sizeof members / sizeof *members; i++)
+        if (members[i].is_set)
+            return p2p_fail(P2P_ENOTSUP, "p2p_swarm_run: config.%s is for one node: leave it 0, or use p2p_node_new",
+                            members[i].name);
+    return P2P_OK;
+}
+
+p2p_status
+p2p_swarm_run(const p2p_node_config *given, const char *transport, const p2p_sim_links *links,
+              p2p_status (*problem_of)(void *user, size_t rank, p2p_problem **out), volatile int *stop)
+{
+    p2p_node_config config;
+    p2p_sim_links parsed;
+    p2p_spec spec;
+    p2p_status st;
+
+    if (transport == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = p2pi_config_take(&config, given)) != P2P_OK || (st = refuse_members_of_one_node(&config)) != P2P_OK ||
+        (st = parse_transport(transport, &spec, &parsed)) != P2P_OK ||
+        (links != NULL && (st = take_links(&parsed, links)) != P2P_OK))
+        return st;
+    if (spec.traits & P2P_SPEC_SIMULATED)
+        return run_sim(&config, &parsed, problem_of, stop);
+    return run_threads(&config, problem_of, stop);
+}

@@ -1,0 +1,137 @@
+#include "core/swarm/advice.h"
+
+#include "core/base/text.h"
+#include "core/method/method_family.h"
+#include "core/swarm/catalogue.h"
+#include "core/swarm/tolerate.h"
+
+#include <p2popt/unstable/swarm_details.h>
+#include <stdio.h>
+#include <string.h>
+
+/* Each trial allocates the vectors of a method. With long vectors, only the usual methods are tried. */
+enum { NAMES_MAX = 3, LONG_VECTOR = 1 << 16 };
+
+/* If no method fits the settings, one of them changes. */
+typedef struct {
+    const char *compressor; /* NULL: it stays */
+    const char *options, *words;
+} concession;
+
+static const concession concessions[] = {
+    { NULL, "", "" },
+    { P2P_COMPRESSOR_AUTO, "", " without a compressor" },
+    { NULL, ":step=1", " with the option step" },
+};
+
+typedef struct {
+    const p2p_swarm *swarm;
+    const p2p_method *refused;
+    const p2p_problem *problem;
+    p2pi_accepts_fn *accepts;
+    void *user;
+    const concession *concession;
+    const p2p_method *found[NAMES_MAX];
+    size_t count;
+} advice_search;
+
+/*
+ * Some methods start, but are poor advice: those for averages ignore the problem, those for games minimise slowly, and
+ * others accept an aggregator that cannot protect them.
+ */
+static int
+is_useful(const advice_search *self, const p2p_method *method)
+{
+    const unsigned kind = p2p_problem_flags(self->problem);
+
+    for (size_t i = 0; i < self->count; i++)
+        if (self->found[i] == method)
+            return 0;
+    if ((method->traits & P2P_METHOD_CONSENSUS) && !(kind & P2P_PROBLEM_ZERO))
+        return 0;
+    if ((method->traits & (P2P_METHOD_GAMES | P2P_METHOD_ROBUST)) == P2P_METHOD_GAMES && !(kind & P2P_PROBLEM_GAME))
+        return 0;
+    if ((self->swarm->values.aggregator.traits & P2P_SPEC_ROBUST) && !(method->traits & P2P_METHOD_ROBUST))
+        return 0;
+    return method != self->refused && p2pi_method_is_built_in(method);
+}
+
+static void
+try_method(advice_search *self, const p2p_method *method)
+{
+    const char *compressor = self->concession->compressor;
+    p2p_swarm *copy;
+    p2p_text spec;
+
+    if (method == NULL || self->count == NAMES_MAX || !is_useful(self, method) ||
+        p2p_swarm_copy_settings(&copy, self->swarm) != P2P_OK)
+        return;
+    snprintf(spec.s, sizeof spec.s, "%s%s", method->entry.name, self->concession->options);
+    if (p2p_swarm_set(copy, "method", spec.s) == P2P_OK &&
+        (compressor == NULL || p2p_swarm_set(copy, "compressor", compressor) == P2P_OK) &&
+        self->accepts(self->user, &copy->values))
+        self->found[self->count++] = method;
+    p2p_swarm_destroy(&copy);
+}
+
+static void
+try_name(advice_search *self, const char *name)
+{
+    const p2p_method *method;
+
+    if (p2pi_catalogue_method(name, &method) == P2P_OK)
+        try_method(self, method);
+}
+
+/* The catalogue lists related methods side by side. */
+static void
+try_nearest(advice_search *self)
+{
+    size_t at = 0;
+
+    while (p2pi_method_table(at) != NULL && p2pi_method_table(at) != self->refused)
+        at++;
+    for (size_t distance = 1; distance <= at || p2pi_method_table(at + distance) != NULL; distance++) {
+        try_method(self, p2pi_method_table(at + distance));
+        try_method(self, distance <= at ? p2pi_method_table(at - distance) : NULL);
+    }
+}
+
+/* The last place is left for a relative of the refused method. */
+static void
+find_methods(advice_search *self)
+{
+    const char *name;
+
+    if (self->swarm->values.tolerate > 0) {
+        try_name(self, p2pi_tolerant_method(1).s);
+        try_name(self, p2pi_tolerant_method(0).s);
+    }
+    for (size_t i = 0; self->count < NAMES_MAX - 1 && (name = p2p_family_recommended(P2P_FAMILY_METHOD, i)); i++)
+        try_name(self, name);
+    if (p2p_problem_dim(self->problem) < LONG_VECTOR)
+        try_nearest(self);
+}
+
+void
+p2pi_advise(const p2p_swarm *swarm, const p2p_method *refused, const p2p_problem *problem, p2pi_accepts_fn *accepts,
+            void *user)
+{
+    advice_search self = { swarm, refused, problem, accepts, user, .count = 0 };
+    char message[1024] = "";
+    int has_remedy;
+
+    p2pi_text_append(message, sizeof message, "%s", p2p_last_error());
+    has_remedy = strchr(message, ';') != NULL || strstr(message, ": expected ") != NULL;
+    for (size_t i = 0; i < sizeof concessions / sizeof *concessions && self.count == 0; i++) {
+        self.concession = &concessions[i];
+        find_methods(&self);
+    }
+    if (self.count > 0)
+        p2pi_text_append(message, sizeof message, "%s use method %s", has_remedy ? ", or" : ";",
+                         self.found[0]->entry.name);
+    for (size_t i = 1; i < self.count; i++)
+        p2pi_text_append(message, sizeof message, "%s %s", i + 1 < self.count ? "," : " or",
+                         self.found[i]->entry.name);
+    p2p_fail(P2P_ENOTSUP, "%s%s", message, self.count > 0 ? self.concession->words : "");
+}

@@ -1,0 +1,131 @@
+#include "core/swarm/card_text.h"
+
+#include "core/base/fail.h"
+#include "core/base/span.h"
+
+#include <p2popt/unstable/swarm_details.h>
+#include <stdio.h>
+#include <string.h>
+#include <zmq.h>
+
+#define ALPHANUMERIC "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
+p2p_status
+p2pi_swarm_add_card(p2p_swarm *swarm, const p2p_card *card)
+{
+    const size_t rank = p2p_swarm_size(swarm);
+    p2p_status st;
+
+    if ((st = p2p_swarm_add(swarm, card->endpoint, card->public_key)) != P2P_OK ||
+        (st = p2p_swarm_set_signing_key(swarm, rank, card->signing_key)) != P2P_OK)
+        return st;
+    return card->name[0] != '\0' ? p2p_swarm_set_node_name(swarm, rank, card->name) : P2P_OK;
+}
+
+/* Returns 0 if the text does not fit. It may be NULL. */
+static int
+copy(char *field, size_t cap, const char *text)
+{
+    return (size_t)snprintf(field, cap, "%s", text != NULL ? text : "") < cap;
+}
+
+void
+p2pi_swarm_card(const p2p_swarm *swarm, size_t rank, p2p_card *out)
+{
+    copy(out->name, sizeof out->name, p2p_swarm_node_name(swarm, rank));
+    copy(out->endpoint, sizeof out->endpoint, p2p_swarm_endpoint(swarm, rank));
+    copy(out->public_key, sizeof out->public_key, p2p_swarm_public_key(swarm, rank));
+    copy(out->signing_key, sizeof out->signing_key, p2p_swarm_signing_key(swarm, rank));
+}
+
+/* Returns 1 if only these characters occur. */
+static int
+consists_of(const char *text, const char *others)
+{
+    for (; *text != '\0'; text++)
+        if (strchr(others, *text) == NULL && strchr(ALPHANUMERIC, *text) == NULL)
+            return 0;
+    return 1;
+}
+
+static int
+is_key(const char *text)
+{
+    uint8_t bytes[32];
+
+    return strlen(text) == 40 && consists_of(text, ".-:+=^!/*?&<>()[]{}@%$#") && zmq_z85_decode(bytes, text) != NULL;
+}
+
+/* A card is valid if a description accepts it, and if it names no local file. */
+static p2p_status
+check(const p2p_card *card)
+{
+    p2p_swarm *trial;
+    p2p_status st;
+
+    if (!consists_of(card->endpoint, ".:/_-[]%") || strncmp(card->endpoint, "ipc:", 4) == 0)
+        return p2p_fail(P2P_EINVAL, "the endpoint is invalid: expected tcp://HOST:PORT, relay://HOST:PORT or nat");
+    if (!is_key(card->public_key) || !is_key(card->signing_key))
+        return p2p_fail(P2P_EINVAL, "a key is invalid: expected 40 characters of Z85");
+    if ((st = p2p_swarm_new(&trial)) == P2P_OK)
+        st = p2pi_swarm_add_card(trial, card);
+    p2p_swarm_destroy(&trial);
+    return st;
+}
+
+p2p_status
+p2pi_card_make(p2p_card *out, const char *name, const char *endpoint, const p2p_identity *identity)
+{
+    p2p_status st;
+
+    memset(out, 0, sizeof *out);
+    if (!copy(out->name, sizeof out->name, name))
+        return p2p_fail(P2P_EINVAL, "name \"%.40s...\": expected at most %d bytes", name, P2P_NAME_MAX - 1);
+    if (!copy(out->endpoint, sizeof out->endpoint, endpoint))
+        return p2p_fail(P2P_EINVAL, "endpoint \"%.40s...\": expected at most 255 bytes", endpoint);
+    memcpy(out->public_key, identity->public_key, 40);
+    return (st = p2p_identity_signing_key(identity, out->signing_key)) == P2P_OK ? check(out) : st;
+}
+
+int
+p2pi_card_is_same_site(const p2p_card *a, const p2p_card *b)
+{
+    return strcmp(a->public_key, b->public_key) == 0 && strcmp(a->signing_key, b->signing_key) == 0 &&
+           strcmp(a->endpoint, b->endpoint) == 0;
+}
+
+void
+p2pi_card_format(const p2p_card *card, char text[P2PI_CARD_TEXT])
+{
+    snprintf(text, P2PI_CARD_TEXT, "%s %s %s %s", card->public_key, card->signing_key, card->endpoint, card->name);
+}
+
+/* Take a field and the space after it. Returns 0 if it is missing or too long. */
+static int
+take(p2pi_span *rest, char *field, size_t cap)
+{
+    const char *space = memchr(rest->at, ' ', rest->len);
+    const size_t len = space != NULL ? (size_t)(space - rest->at) : cap;
+
+    if (len >= cap)
+        return 0;
+    memcpy(field, rest->at, len);
+    *rest = (p2pi_span){ space + 1, rest->len - len - 1 };
+    return 1;
+}
+
+p2p_status
+p2pi_card_parse(p2p_card *out, const char *text, size_t len)
+{
+    p2pi_span rest = { text, len };
+    p2p_status st;
+
+    memset(out, 0, sizeof *out);
+    if (memchr(text, '\0', len) != NULL || !take(&rest, out->public_key, sizeof out->public_key) ||
+        !take(&rest, out->signing_key, sizeof out->signing_key) ||
+        !take(&rest, out->endpoint, sizeof out->endpoint) || rest.len >= sizeof out->name)
+        return p2p_fail(P2P_EPROTO, "card: expected two keys, an endpoint and a name");
+    memcpy(out->name, rest.at, rest.len);
+    st = check(out);
+    return st == P2P_EINVAL ? p2pi_fail_context(P2P_EPROTO, "card") : st;
+}

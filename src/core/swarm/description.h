@@ -1,0 +1,71 @@
+/* The content of a swarm description: the values of its keys, its nodes, and its layout. */
+#ifndef P2PI_DESCRIPTION_H
+#define P2PI_DESCRIPTION_H
+
+#include <p2popt/swarm.h>
+#include <p2popt/unstable/spec_traits.h>
+
+#include "core/swarm/layout.h"
+
+/** The values of p2p_swarm_options(). The specs are first. */
+typedef struct {
+    p2p_spec topology, mixing, method, compressor, aggregator, channel, problem, shard;
+    p2p_text name, granularity, layer, data, rows, previous, patience;
+    int64_t part, threads, batch, shuffle, search, dtype, seed, rounds, security, report_every, min_nodes, tolerate,
+        allows_own_entries;
+    double every, tolerance, round_timeout, round_timeout_most, connect_timeout, return_timeout;
+    double patience_seconds;  /* INFINITY: never; NaN: auto */
+    int compresses_by_itself; /* the options of the method already select this compressor */
+} p2pi_description;
+
+/** The values of the key security. */
+enum { P2PI_SECURITY_CURVE, P2PI_SECURITY_NONE, P2PI_SECURITY_INSECURE };
+
+enum { P2PI_KEYS_MAX = 40 };
+
+typedef struct {
+    char *endpoint;      /* or NULL */
+    char public_key[41]; /* empty: none */
+    char signing_key[41];
+    char name[P2P_NAME_MAX]; /* empty: none */
+    unsigned line;           /* of the file; 0: none */
+} p2pi_member;
+
+struct p2p_swarm {
+    p2pi_description values;
+    char text[P2PI_KEYS_MAX]
+             [P2P_TEXT_MAX];            /* value of each key, as p2p_swarm_get returns it. A spec is as it was set */
+    unsigned line[P2PI_KEYS_MAX];       /* line of each key in the file; 0: none */
+    unsigned char given[P2PI_KEYS_MAX]; /* 0: the key has its default, which may follow from other keys */
+    char *path;                         /* of the file; NULL: none */
+    char *study;                        /* the text of the key study; NULL: none */
+    p2pi_member *members;
+    size_t count, capacity;
+    int is_launched;     /* a launcher has started the nodes, so they connect without a proxy */
+    p2pi_layout *layout; /* once built, the description is fixed */
+};
+
+/** Return P2P_EPARSE for an unknown key. The error suggests a key, or a name of the list `further`. */
+p2p_status p2pi_swarm_unknown(const char *key, const char *further);
+
+/** Read a description from text. path appears in errors. */
+p2p_status p2pi_swarm_parse(p2p_swarm **out, const char *path, const uint8_t *text, size_t len);
+
+/** Returns 1 if the key was set, and 0 if it has its default. */
+int p2pi_swarm_is_given(const p2p_swarm *self, const char *key);
+/** Returns the size of the previous generation, whose nodes have the first ranks. 0: there is none. */
+size_t p2pi_swarm_old_members(const p2p_swarm *self);
+
+/** Build the layout, unless it exists. */
+p2p_status p2pi_swarm_layout(p2p_swarm *self);
+
+/** As p2p_swarm_tolerated. P2P_ENOMEM. */
+p2p_status p2pi_swarm_tolerance(const p2p_swarm *self, size_t *f);
+
+/** Put "FILE:LINE: " before the last error if the key was read from a file. */
+p2p_status p2pi_swarm_blame(const p2p_swarm *self, const char *key, p2p_status status);
+
+/** P2P_EINVAL unless a key pair is given exactly if security is curve. A description must not switch off encryption. */
+p2p_status p2pi_swarm_check_key_pair(const p2p_swarm *self, int given);
+
+#endif

@@ -1,0 +1,21 @@
+libinternal_la_SOURCES += \
+	%D%/advice.c %D%/advice.h \
+	%D%/card_text.c %D%/card_text.h \
+	%D%/catalogue.c %D%/catalogue.h \
+	%D%/description.h \
+	%D%/granularity.c %D%/granularity.h \
+	%D%/layout.c %D%/layout.h \
+	%D%/node_list.c \
+	%D%/node_names.c %D%/node_names.h \
+	%D%/plugins.c %D%/plugins.h \
+	%D%/round_limit.h \
+	%D%/swarm.c \
+	%D%/swarm_file.c %D%/swarm_yaml.h \
+	%D%/thread_count.c %D%/thread_count.h \
+	%D%/tolerate.c %D%/tolerate.h
+
+if WITH_YAML
+libinternal_la_SOURCES += %D%/swarm_yaml.c
+else
+libinternal_la_SOURCES += %D%/yaml_left_out.c
+endif

@@ -1,0 +1,22 @@
+/* The limits for which the key rounds stands if it is auto. core/node/protocol/node_verdict.c chooses between them. */
+#ifndef P2PI_ROUND_LIMIT_H
+#define P2PI_ROUND_LIMIT_H
+
+#include "core/swarm/description.h"
+
+#include <math.h>
+
+enum {
+    P2PI_USUAL_ROUNDS = 1000,
+    P2PI_CHECKED_ROUNDS = 100000, /* an exact method that optimality checks end */
+    P2PI_HOPELESS_ROUNDS = 10000  /* from here on, such a run also ends if its figure no longer falls */
+};
+
+/** With patience, the fastest nodes count the rounds. They may do hundreds of them for each exchange with a slow node. */
+static inline int
+p2pi_checked_rounds(const p2pi_description *v)
+{
+    return isinf(v->patience_seconds) ? P2PI_CHECKED_ROUNDS : 100 * P2PI_CHECKED_ROUNDS;
+}
+
+#endif

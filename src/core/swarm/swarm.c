@@ -1,0 +1,703 @@
+/* The swarm description in memory: keys by an option table, nodes in rank order. */
+#include <p2popt/node.h>
+#include <p2popt/swarm.h>
+#include <p2popt/unstable/study.h>
+#include <p2popt/unstable/suggestion.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/unstable/topology_details.h>
+
+#include "core/aggregate/aggregator_family.h"
+#include "core/base/common_names.h"
+#include "core/base/fail.h"
+#include "core/base/grow.h"
+#include "core/base/host.h"
+#include "core/base/idle_options.h"
+#include "core/base/option_value.h"
+#include "core/base/spec.h"
+#include "core/base/text.h"
+#include "core/base/units_text.h"
+#include "core/swarm/catalogue.h"
+#include "core/swarm/description.h"
+#include "core/swarm/granularity.h"
+#include "core/swarm/tolerate.h"
+#include "core/topology/graph_paths.h"
+#include "core/transport/endpoint.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The order is that of the file and of the man page. */
+static const p2p_option keys[] = {
+    { "name", P2P_OPT_TEXT, "swarm", NULL, NULL, "name of the swarm, in logs and in the handshake",
+      offsetof(p2pi_description, name) },
+    { "topology", P2P_OPT_TEXT, "ring", NULL, NULL, "communication graph: a spec, or file:PATH",
+      offsetof(p2pi_description, topology) },
+    { "mixing", P2P_OPT_TEXT, "auto", NULL, NULL, "rule of the mixing matrix, or file:PATH",
+      offsetof(p2pi_description, mixing) },
+    { "method", P2P_OPT_TEXT, "cold", NULL, NULL, "the algorithm, as in cold:step=auto,gossip=auto",
+      offsetof(p2pi_description, method) },
+    { "every", P2P_OPT_TIME, "0", "0", "1d",
+      "time of a round, which each node fills with local steps; 0: a fixed number of steps",
+      offsetof(p2pi_description, every) },
+    { "search", P2P_OPT_BOOL, "yes", NULL, NULL, "improve the automatic parameters by a short search before round 0",
+      offsetof(p2pi_description, search) },
+    { "compressor", P2P_OPT_TEXT, "qinf:bits=4", NULL, NULL,
+      "compression of the messages; auto: the default of the method", offsetof(p2pi_description, compressor) },
+    { "granularity", P2P_OPT_TEXT, "model", NULL, NULL, "input of the compressor: model, layer or bucket:SIZE",
+      offsetof(p2pi_description, granularity) },
+    { "layer", P2P_OPT_TEXT, "", NULL, NULL, "layers with a compressor of their own, as in W1=topk:k=1%;b*=identity",
+      offsetof(p2pi_description, layer) },
+    { "part", P2P_OPT_SIZE, "auto", "0", "2GB",
+      "size of the layers in a message, such as 4MB; 0: whole vectors; auto: chunks",
+      offsetof(p2pi_description, part) },
+    { "threads", P2P_OPT_INT, "auto", "1", "64", "threads of a node that encode and mix parts; auto: up to 4",
+      offsetof(p2pi_description, threads) },
+    { "aggregator", P2P_OPT_TEXT, "mean", NULL, NULL,
+      "rule that combines vectors; a robust one tolerates Byzantine nodes", offsetof(p2pi_description, aggregator) },
+    { "tolerate", P2P_OPT_INT, "0", "0", "1000",
+      "Byzantine nodes to tolerate; it chooses method, aggregator and topology",
+      offsetof(p2pi_description, tolerate) },
+    { "rows", P2P_OPT_TEXT, "", NULL, NULL, "rows of each site, as in 2000,600,300, for the weights of tolerate",
+      offsetof(p2pi_description, rows) },
+    { "own-entries", P2P_OPT_CHOICE, "refuse", "refuse|allow", NULL,
+      "games in which a node owns its entries, which tolerate cannot protect",
+      offsetof(p2pi_description, allows_own_entries) },
+    { "channel", P2P_OPT_TEXT, "none", NULL, NULL, "channel model for sums over nodes, as in awgn:power=50",
+      offsetof(p2pi_description, channel) },
+    { "problem", P2P_OPT_TEXT, "logistic", NULL, NULL, "objective function, as in logistic:lambda=1e-3",
+      offsetof(p2pi_description, problem) },
+    { "data", P2P_OPT_TEXT, "", NULL, NULL, "data file, or sample:NAME; each node reads it where it runs",
+      offsetof(p2pi_description, data) },
+    { "shard", P2P_OPT_TEXT, "contiguous", NULL, NULL,
+      "distribution of the rows among the nodes; own: each node has its own file",
+      offsetof(p2pi_description, shard) },
+    { "batch", P2P_OPT_INT, "0", "0", "1000000000", "samples for each gradient; 0: all",
+      offsetof(p2pi_description, batch) },
+    { "batch-shuffle", P2P_OPT_BOOL, "no", NULL, NULL,
+      "draw the samples without replacement, in a new order for each pass", offsetof(p2pi_description, shuffle) },
+    { "dtype", P2P_OPT_CHOICE, "f64", "f32|f64", NULL, "element type of every vector",
+      offsetof(p2pi_description, dtype) },
+    { "seed", P2P_OPT_INT, "1", "0", "9223372036854775807",
+      "seed of all random numbers. The same seed repeats the run", offsetof(p2pi_description, seed) },
+    { "rounds", P2P_OPT_INT, "auto", "1", "4000000000",
+      "maximum number of rounds; auto: 100000 if checks end the run, else 1000", offsetof(p2pi_description, rounds) },
+    { "tolerance", P2P_OPT_REAL, "auto", "0", NULL,
+      "end at this bound on f - f*, or this relative residual; 0: never, the default if rounds is a number",
+      offsetof(p2pi_description, tolerance) },
+    { "patience", P2P_OPT_TEXT, "never", NULL, NULL,
+      "further time to wait for late neighbours, before a round continues without them",
+      offsetof(p2pi_description, patience) },
+    { "round-timeout", P2P_OPT_TIME, "10s", "10ms", "1d", "time without a message after which a neighbour has failed",
+      offsetof(p2pi_description, round_timeout) },
+    { "round-timeout-most", P2P_OPT_TIME, "60s", "10ms", "1d",
+      "upper limit of the timeout, which adapts to slow neighbours", offsetof(p2pi_description, round_timeout_most) },
+    { "connect-timeout", P2P_OPT_TIME, "60s", "10ms", "365d",
+      "time to wait for neighbours at the start, or if none is left", offsetof(p2pi_description, connect_timeout) },
+    { "return-timeout", P2P_OPT_TIME, "0", "0", "7d", "time that the swarm waits for nodes that are absent",
+      offsetof(p2pi_description, return_timeout) },
+    { "min-nodes", P2P_OPT_INT, "0", "0", "10000",
+      "nodes that suffice to begin, more than half; the others join later. 0: all",
+      offsetof(p2pi_description, min_nodes) },
+    { "security", P2P_OPT_CHOICE, "curve", "curve|none|insecure", NULL,
+      "curve: encrypted, members only; none: open, on this machine only; insecure: open anywhere",
+      offsetof(p2pi_description, security) },
+    { "report-every", P2P_OPT_INT, "10", "0", "4000000000",
+      "rounds between reports, by default a hundredth of all, at most 100; 0: only the last",
+      offsetof(p2pi_description, report_every) },
+    { "previous", P2P_OPT_TEXT, "", NULL, NULL,
+      "NODES:HASH of the description that this one continues; an invitation of further sites sets it",
+      offsetof(p2pi_description, previous) },
+    { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 }
+};
+
+static const p2p_entry description_entry = { "swarm", NULL, NULL, keys, sizeof(p2pi_description) };
+
+/* Returns the member that holds the parsed value of a key, or NULL if the key has no spec. */
+static const p2p_spec *
+spec_of(const p2pi_description *v, const p2p_option *key)
+{
+    const int is_spec = key != NULL && key->offset < offsetof(p2pi_description, name);
+
+    return is_spec ? (const void *)((const char *)v + key->offset) : NULL;
+}
+
+static p2p_status
+read_patience(const char *text, double *seconds)
+{
+    if (strcmp(text, "never") == 0 || strcmp(text, "auto") == 0)
+        *seconds = text[0] == 'n' ? INFINITY : NAN;
+    else if (!p2pi_quantity_read(P2P_TIME, text, seconds) || !(*seconds >= 0))
+        return p2p_fail(P2P_EINVAL,
+                        "description \"swarm\": patience=%.80s: expected never, auto or a time such as 50ms", text);
+    return P2P_OK;
+}
+
+/* A spec is parsed when it is set, so that the error can name the line. Its files are read later. */
+static p2p_status
+store(p2p_swarm *self, size_t i, const char *value)
+{
+    const int is_spec = spec_of(&self->values, &keys[i]) != NULL;
+    const p2p_option key = keys[i];
+    double patience;
+    p2p_spec spec;
+    p2p_status st = is_spec ? p2p_spec_parse(key.key, value, &spec) : P2P_OK;
+
+    if (strcmp(key.key, "patience") == 0 && (st = read_patience(value, &patience)) == P2P_OK)
+        self->values.patience_seconds = patience;
+    if (st != P2P_OK ||
+        (st = p2pi_option_set("description", "swarm", &key, p2pi_span_of(value), &self->values)) != P2P_OK)
+        return st;
+    p2pi_option_format(&keys[i], &self->values, self->text[i], sizeof self->text[i]);
+    if (is_spec)
+        memcpy((char *)&self->values + key.offset, &spec, sizeof spec);
+    self->line[i] = 0;
+    return P2P_OK;
+}
+
+const p2p_option *
+p2p_swarm_options(void)
+{
+    return keys;
+}
+
+p2p_status
+p2p_swarm_new(p2p_swarm **out)
+{
+    p2p_swarm *self;
+    p2p_status st;
+
+    if (out == NULL)
+        return p2pi_fail_null(__func__);
+    *out = NULL;
+    if ((self = calloc(1, sizeof *self)) == NULL)
+        return p2pi_fail_memory("swarm", sizeof *self);
+    for (size_t i = 0; keys[i].key != NULL; i++)
+        if ((st = store(self, i, keys[i].value)) != P2P_OK) {
+            p2p_swarm_destroy(&self);
+            return st;
+        }
+    *out = self;
+    return P2P_OK;
+}
+
+p2p_status
+p2p_swarm_copy_settings(p2p_swarm **out, const p2p_swarm *from)
+{
+    p2p_status st = p2p_swarm_new(out);
+
+    if (st != P2P_OK)
+        return st;
+    if (from == NULL) {
+        p2p_swarm_destroy(out);
+        return p2pi_fail_null(__func__);
+    }
+    (*out)->values = from->values;
+    memcpy((*out)->text, from->text, sizeof from->text);
+    memcpy((*out)->given, from->given, sizeof from->given);
+    if (from->study == NULL || ((*out)->study = strdup(from->study)) != NULL)
+        return P2P_OK;
+    p2p_swarm_destroy(out);
+    return p2pi_fail_memory("swarm", strlen(from->study) + 1);
+}
+
+void
+p2p_swarm_destroy(p2p_swarm **self)
+{
+    if (self == NULL || *self == NULL)
+        return;
+    for (size_t i = 0; i < (*self)->count; i++)
+        free((*self)->members[i].endpoint);
+    free((*self)->members);
+    free((*self)->path);
+    free((*self)->study);
+    p2pi_layout_destroy(&(*self)->layout);
+    free(*self);
+    *self = NULL;
+}
+
+static p2p_status
+fixed(const p2p_swarm *self)
+{
+    if (self == NULL)
+        return p2pi_fail_null("swarm");
+    if (self->layout == NULL)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "swarm: the description is in use and cannot be changed");
+}
+
+static p2p_status
+check_previous(const char *value)
+{
+    const size_t digits = strspn(value, "0123456789");
+
+    if (value[0] == '\0' || (digits > 0 && digits < 6 && value[digits] == ':' && value[digits + 1] != '\0'))
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "description \"swarm\": previous=%.80s: expected NODES:HASH", value);
+}
+
+static p2p_status
+check_value(const p2p_option *key, const char *value)
+{
+    if (!p2pi_text_is_printable(value)) /* it could forge lines of a log, or control a terminal */
+        return p2p_fail(P2P_EINVAL, "description \"swarm\": %s: expected printable characters", key->key);
+    if (strcmp(key->key, "granularity") == 0)
+        return p2pi_granularity_check(value);
+    if (strcmp(key->key, "rows") == 0)
+        return p2pi_site_rows_parse(value, NULL, 0, &(size_t){ 0 });
+    if (strcmp(key->key, "previous") == 0)
+        return check_previous(value);
+    if (strcmp(key->key, "layer") == 0)
+        return p2pi_layer_overrides_check(value);
+    return P2P_OK;
+}
+
+static const p2p_option *
+find(const char *key)
+{
+    return p2pi_option_find(keys, p2pi_span_of(key));
+}
+
+/* Set a key that is not given. "": its usual default. */
+static p2p_status
+follow(p2p_swarm *self, const char *key, const char *value)
+{
+    const size_t i = (size_t)(find(key) - keys);
+
+    if (self->given[i])
+        return P2P_OK;
+    return store(self, i, value[0] != '\0' ? value : keys[i].value);
+}
+
+static p2p_text
+usual_method(const p2pi_description *v, int complete)
+{
+    if (v->tolerate > 0)
+        return p2pi_tolerant_method(complete);
+    return v->every > 0 ? (p2p_text){ "local-sgd" } : (p2p_text){ "" };
+}
+
+/* usual: the compressor of the method. The method reports a wrong one, if the swarm has another. */
+static p2p_status
+compare_compressors(p2pi_description *v, const char *usual)
+{
+    const char *own = p2pi_method_row(&v->method)->compressor;
+    p2p_spec parsed;
+    p2p_status st = P2P_OK;
+
+    v->compresses_by_itself = own != NULL && strcmp(own, P2P_COMPRESSOR_AUTO) == 0 &&
+                              (st = p2p_spec_parse("compressor", usual, &parsed)) == P2P_OK &&
+                              strcmp(parsed.s, v->compressor.s) == 0;
+    return st == P2P_ENOMEM ? st : P2P_OK;
+}
+
+/* The keys tolerate and every change other defaults. The default compressor follows from the method. */
+static p2p_status
+follow_defaults(p2p_swarm *self)
+{
+    p2pi_description *v = &self->values;
+    const int tolerates = v->tolerate > 0;
+    p2p_status st = follow(self, "topology", tolerates || v->every > 0 ? "complete" : "");
+    const int complete = self->layout != NULL ? p2pi_graph_is_complete(self->layout->topology)
+                                              : (v->topology.traits & P2P_SPEC_COMPLETE) != 0;
+    p2p_text usual;
+
+    if (st != P2P_OK || (st = follow(self, "method", usual_method(v, complete).s)) != P2P_OK ||
+        (st = follow(self, "aggregator", tolerates ? p2pi_tolerant_aggregator(v).s : "")) != P2P_OK ||
+        (st = p2pi_usual_compressor(&v->method, &usual)) != P2P_OK ||
+        (st = follow(self, "compressor", usual.s)) != P2P_OK)
+        return st;
+    return compare_compressors(v, usual.s);
+}
+
+/* By default, a run with a number of rounds does all of them, and has at least a hundred reports. */
+static p2p_status
+follow_rounds(p2p_swarm *self)
+{
+    const int64_t rounds = self->values.rounds, every = rounds / 100;
+    const p2p_status st = follow(self, "tolerance", rounds == P2P_AUTO_INT ? "" : "0");
+    char text[32] = "";
+
+    if (rounds != P2P_AUTO_INT)
+        snprintf(text, sizeof text, "%d", (int)fmax(1, fmin((double)every, 100)));
+    return st == P2P_OK ? follow(self, "report-every", text) : st;
+}
+
+/* A description stores local-sgd for fedavg, so that all nodes compare the same name. A registered method keeps its name. */
+static const char *
+with_own_name(const char *key, const char *spec, char text[P2PI_SPEC_MAX])
+{
+    const size_t length = strcspn(spec, ":");
+    const char *own = p2pi_name_for_common(key, (p2pi_span){ spec, length });
+    const p2p_method *method;
+
+    if (own == NULL)
+        return spec;
+    if (strcmp(key, "method") == 0 && p2pi_catalogue_method(spec, &method) == P2P_OK)
+        own = method->entry.name;
+    return snprintf(text, P2PI_SPEC_MAX, "%s%s", own, spec + length) < P2PI_SPEC_MAX ? text : spec;
+}
+
+p2p_status
+p2p_swarm_set(p2p_swarm *self, const char *key, const char *value)
+{
+    char renamed[P2PI_SPEC_MAX];
+    const p2p_option *option;
+    p2p_status st;
+
+    if (key == NULL || value == NULL)
+        return p2pi_fail_null(__func__);
+    if ((option = find(key)) == NULL)
+        return p2pi_swarm_unknown(key, "");
+    value = with_own_name(key, value, renamed);
+    if ((st = fixed(self)) != P2P_OK || (st = check_value(option, value)) != P2P_OK ||
+        (st = store(self, (size_t)(option - keys), value)) != P2P_OK)
+        return st;
+    self->given[option - keys] = strcmp(key, "compressor") != 0 || self->values.compressor.row != NULL;
+    if (strcmp(key, "rounds") == 0)
+        return follow_rounds(self);
+    return follow_defaults(self);
+}
+
+p2p_status
+p2p_swarm_set_study(p2p_swarm *self, const char *origin, const char *text)
+{
+    static const char *const usual[][2] = { { "shard", "own" }, { "topology", "complete" } };
+    p2p_status st = origin != NULL ? fixed(self) : p2pi_fail_null(__func__);
+    char *copy;
+
+    if (st != P2P_OK || (st = p2pi_catalogue_keys()->study(&copy, origin, text)) != P2P_OK)
+        return st;
+    free(self->study);
+    self->study = copy;
+    for (size_t i = 0; i < sizeof usual / sizeof *usual && st == P2P_OK; i++)
+        if (!p2pi_swarm_is_given(self, usual[i][0]))
+            st = p2p_swarm_set(self, usual[i][0], usual[i][1]);
+    return st;
+}
+
+const char *
+p2p_swarm_study(const p2p_swarm *self)
+{
+    return self != NULL ? self->study : NULL;
+}
+
+p2p_status
+p2p_swarm_map_paths(p2p_swarm *self, p2p_path_fn *map, void *user)
+{
+    static const char *const graph_keys[] = { "topology", "mixing" };
+    p2p_status st = self != NULL && map != NULL ? P2P_OK : p2pi_fail_null(__func__);
+
+    for (size_t k = 0; k < 2 && st == P2P_OK; k++) {
+        const size_t i = (size_t)(find(graph_keys[k]) - keys);
+        const unsigned line = self->line[i];
+        p2p_text spec;
+
+        strcpy(spec.s, self->text[i]);
+        if ((st = p2pi_graph_paths_map(graph_keys[k], &spec, map, user)) == P2P_OK)
+            st = store(self, i, spec.s);
+        self->line[i] = line;
+    }
+    return st;
+}
+
+p2p_status
+p2pi_swarm_unknown(const char *key, const char *further)
+{
+    p2p_suggestion best = { 0 };
+
+    for (size_t i = 0; keys[i].key != NULL; i++)
+        p2p_suggest(&best, key, strlen(key), keys[i].key);
+    p2p_suggest(&best, key, strlen(key), further);
+    return p2p_fail(P2P_EPARSE, "description: key \"%.80s\": unknown%s", key,
+                    best.text[0] != '\0' ? best.text : "; p2popt-swarm(5) lists the keys");
+}
+
+const char *
+p2p_swarm_get(const p2p_swarm *self, const char *key)
+{
+    const p2p_option *option = self != NULL && key != NULL ? find(key) : NULL;
+
+    return option ? self->text[option - keys] : NULL;
+}
+
+const p2p_spec *
+p2p_swarm_spec(const p2p_swarm *self, const char *key)
+{
+    return self != NULL && key != NULL ? spec_of(&self->values, find(key)) : NULL;
+}
+
+int
+p2pi_swarm_is_given(const p2p_swarm *self, const char *key)
+{
+    return self->given[find(key) - keys];
+}
+
+size_t
+p2pi_swarm_old_members(const p2p_swarm *self)
+{
+    return strtoul(self->values.previous.s, NULL, 10);
+}
+
+p2p_status
+p2pi_swarm_blame(const p2p_swarm *self, const char *key, p2p_status status)
+{
+    const p2p_option *option = find(key);
+
+    if (option == NULL || self->path == NULL || self->line[option - keys] == 0)
+        return status;
+    return p2pi_fail_context(status, "%s:%u", self->path, self->line[option - keys]);
+}
+
+static int
+is_z85(const char *text)
+{
+    static const char alphabet[] =
+        "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^!/*?&<>()[]{}@%$#";
+
+    return strlen(text) == 40 && strspn(text, alphabet) == 40;
+}
+
+p2p_status
+p2p_swarm_add(p2p_swarm *self, const char *endpoint, const char *public_key)
+{
+    p2pi_member *member;
+    p2p_status st = fixed(self);
+
+    if (st != P2P_OK)
+        return st;
+    if (endpoint != NULL && !p2pi_endpoint_is(endpoint) && !p2pi_endpoint_is_outbound(endpoint))
+        return p2p_fail(P2P_EINVAL,
+                        "node %zu: endpoint \"%.80s\": expected " P2PI_ENDPOINT_FORM
+                        ", or else nat or relay://HOST:PORT",
+                        self->count, endpoint);
+    if (public_key != NULL && !is_z85(public_key))
+        return p2p_fail(P2P_EINVAL, "node %zu: key \"%.80s\": expected a public key, 40 characters of Z85",
+                        self->count, public_key);
+    if (p2pi_grow("swarm", &self->members, &self->capacity, self->count + 1, sizeof *member) != P2P_OK)
+        return P2P_ENOMEM;
+    member = &self->members[self->count];
+    memset(member, 0, sizeof *member);
+    if (endpoint != NULL && (member->endpoint = strdup(endpoint)) == NULL)
+        return p2pi_fail_memory("swarm", strlen(endpoint) + 1);
+    if (public_key != NULL)
+        strcpy(member->public_key, public_key);
+    self->count++;
+    return P2P_OK;
+}
+
+p2p_status
+p2p_swarm_set_signing_key(p2p_swarm *self, size_t rank, const char *key)
+{
+    p2p_status st = fixed(self);
+
+    if (st != P2P_OK)
+        return st;
+    if (rank >= self->count)
+        return p2p_fail(P2P_EINVAL, "node %zu: there are %zu", rank, self->count);
+    if (key == NULL)
+        return p2pi_fail_null(__func__);
+    if (!is_z85(key))
+        return p2p_fail(P2P_EINVAL, "node %zu: signing-key \"%.80s\": expected 40 characters of Z85", rank, key);
+    strcpy(self->members[rank].signing_key, key);
+    return P2P_OK;
+}
+
+/* A name must not look like a rank, or like a list. */
+static int
+is_name(const char *name)
+{
+    const size_t length = strlen(name);
+
+    return length < P2P_NAME_MAX && strspn(name, "0123456789 ") < length && strchr(name, ',') == NULL &&
+           p2pi_text_is_plain_utf8(name);
+}
+
+p2p_status
+p2p_swarm_set_node_name(p2p_swarm *self, size_t rank, const char *name)
+{
+    const p2p_status st = fixed(self);
+
+    if (st != P2P_OK)
+        return st;
+    if (name == NULL)
+        return p2pi_fail_null(__func__);
+    if (rank >= self->count)
+        return p2p_fail(P2P_EINVAL, "node %zu: there are %zu", rank, self->count);
+    if (!is_name(name))
+        return p2p_fail(P2P_EINVAL,
+                        "node %zu: name \"%s\": expected up to %d bytes of printable UTF-8, without a comma, and "
+                        "not only digits",
+                        rank, p2pi_text_is_plain_utf8(name) && strlen(name) < 200 ? name : "...", P2P_NAME_MAX - 1);
+    for (size_t other = 0; other < self->count; other++)
+        if (other != rank && strcmp(self->members[other].name, name) == 0)
+            return p2p_fail(P2P_EINVAL, "node %zu: name \"%s\" already belongs to node %zu", rank, name, other);
+    strcpy(self->members[rank].name, name);
+    return P2P_OK;
+}
+
+const char *
+p2p_swarm_node_name(const p2p_swarm *self, size_t rank)
+{
+    return self != NULL && rank < self->count && self->members[rank].name[0] ? self->members[rank].name : NULL;
+}
+
+p2p_node_label
+p2p_swarm_label(const p2p_swarm *self, size_t rank)
+{
+    const char *name = p2p_swarm_node_name(self, rank);
+    p2p_node_label label;
+
+    if (name != NULL)
+        snprintf(label.s, sizeof label.s, "node %zu (%s)", rank, name);
+    else
+        snprintf(label.s, sizeof label.s, "node %zu", rank);
+    return label;
+}
+
+p2p_status
+p2p_swarm_add_identity(p2p_swarm *self, const char *endpoint, const p2p_identity *identity)
+{
+    char signing_key[41];
+    p2p_status st;
+
+    if (identity == NULL)
+        return p2p_swarm_add(self, endpoint, NULL);
+    if ((st = p2p_identity_signing_key(identity, signing_key)) != P2P_OK ||
+        (st = p2p_swarm_add(self, endpoint, identity->public_key)) != P2P_OK)
+        return st;
+    return p2p_swarm_set_signing_key(self, self->count - 1, signing_key);
+}
+
+size_t
+p2p_swarm_size(const p2p_swarm *self)
+{
+    if (self == NULL)
+        return 0;
+    return self->count == 0 && self->layout != NULL ? p2p_topology_size(self->layout->topology) : self->count;
+}
+
+/* A node with one neighbour, such as a worker of a star, confirms nothing and does not count. */
+p2p_status
+p2pi_swarm_tolerance(const p2p_swarm *self, size_t *f)
+{
+    const p2p_status st = p2pi_aggregator_tolerance(self->values.aggregator.s, 0, f);
+    size_t fewest = 0;
+
+    if (st != P2P_OK || *f == 0 || self->layout == NULL)
+        return st;
+    for (size_t rank = 0; rank < p2p_swarm_size(self); rank++) {
+        const size_t degree = p2p_topology_at(self->layout->topology, rank).degree;
+
+        if (degree > 1 && (fewest == 0 || degree < fewest))
+            fewest = degree;
+    }
+    return p2pi_aggregator_tolerance(self->values.aggregator.s, fewest, f);
+}
+
+size_t
+p2p_swarm_tolerated(const p2p_swarm *self)
+{
+    size_t f;
+
+    return self != NULL && p2pi_swarm_tolerance(self, &f) == P2P_OK ? f : 0;
+}
+
+p2p_status
+p2pi_swarm_check_key_pair(const p2p_swarm *self, int given)
+{
+    if (given == (self->values.security == P2PI_SECURITY_CURVE))
+        return P2P_OK;
+    if (!given)
+        return p2p_fail(P2P_EINVAL, "security curve needs the key pair of a node");
+    p2p_fail(P2P_EINVAL,
+             "security %s has no encryption and admits everyone, but a key pair is given: expected security curve, "
+             "or no key pair",
+             p2p_swarm_get(self, "security"));
+    return p2pi_swarm_blame(self, "security", P2P_EINVAL);
+}
+
+/* In a robust swarm, each node counts its own neighbours, and does without at most f of them. */
+static p2p_status
+check_min_nodes(const p2p_swarm *self)
+{
+    const size_t nodes = p2p_swarm_size(self), given = (size_t)self->values.min_nodes, f = p2p_swarm_tolerated(self);
+    const size_t diameter = self->layout->figures.diameter;
+    const size_t least = f > 0 && 2 * f < nodes ? nodes - f : nodes / 2 + 1;
+
+    if (given == 0 || given == nodes)
+        return P2P_OK;
+    if (given < least || given > nodes)
+        return p2p_fail(P2P_EINVAL, "min-nodes %zu: expected %zu to %zu, because %s", given, least, nodes,
+                        f > 0 ? "a robust swarm begins without at most f nodes"
+                              : "two halves must not begin two runs");
+    if (f > 0 && diameter > 1 && (diameter > 2 || p2p_topology_edges(self->layout->topology) >= nodes))
+        return p2p_fail(P2P_EINVAL, "min-nodes %zu with aggregator %s: expected topology complete or star", given,
+                        p2p_swarm_get(self, "aggregator"));
+    return P2P_OK;
+}
+
+/* A study makes sums over all sites, and needs no other key of a run. */
+static p2p_status
+check_study(const p2p_swarm *self)
+{
+    static const char *const unused[] = { "method", "compressor", "layer", "aggregator", "tolerate", "channel" };
+
+    if (!(self->values.shard.traits & P2P_SPEC_OWN_TABLES))
+        return p2p_fail(P2P_EINVAL, "shard %s: a study expects shard own", self->values.shard.s);
+    if (self->count < 2)
+        return p2p_fail(P2P_EINVAL, "a study of one site: expected at least two, or a rehearsal");
+    if (!p2pi_graph_is_complete(self->layout->topology))
+        return p2p_fail(P2P_EINVAL, "topology %s: a study expects a complete graph", self->values.topology.s);
+    if (self->values.min_nodes > 0 && (size_t)self->values.min_nodes < self->count)
+        return p2p_fail(P2P_EINVAL, "min-nodes %lld: a study expects all %zu sites",
+                        (long long)self->values.min_nodes, self->count);
+    for (size_t i = 0; i < sizeof unused / sizeof *unused; i++)
+        if (!p2pi_option_is_usual(p2pi_option_find(keys, p2pi_span_of(unused[i])), &self->values))
+            return p2p_fail(P2P_EINVAL, "%s %s does nothing in a study: leave out this key", unused[i],
+                            p2p_swarm_get(self, unused[i]));
+    return P2P_OK;
+}
+
+/* Only the graph shows whether a topology with another name is complete. */
+static p2p_status
+check_layout(p2p_swarm *self)
+{
+    p2p_status st = self->values.tolerate > 0 ? follow_defaults(self) : P2P_OK;
+    const char *key = "tolerate";
+
+    if (st != P2P_OK || (st = p2pi_tolerate_check(&self->values, self->layout->topology, &key)) != P2P_OK)
+        return p2pi_swarm_blame(self, key, st);
+    if (check_min_nodes(self) != P2P_OK)
+        return p2pi_swarm_blame(self, "min-nodes", P2P_EINVAL);
+    return self->study != NULL ? check_study(self) : P2P_OK;
+}
+
+p2p_status
+p2pi_swarm_layout(p2p_swarm *self)
+{
+    const char *key = "";
+    p2p_status st;
+
+    if (self->layout != NULL)
+        return P2P_OK;
+    if ((st = p2pi_idle_options_check("description", &description_entry, &self->values)) != P2P_OK ||
+        (st = p2pi_layout_new(&self->layout, self, &key)) != P2P_OK)
+        return p2pi_swarm_blame(self, key, st);
+    if ((st = check_layout(self)) != P2P_OK)
+        p2pi_layout_destroy(&self->layout);
+    return st;
+}
+
+p2p_status
+p2p_swarm_topology(p2p_swarm *self, const p2p_topology **out)
+{
+    p2p_status st;
+
+    if (self == NULL || out == NULL)
+        return p2pi_fail_null(__func__);
+    st = p2pi_swarm_layout(self);
+    *out = st == P2P_OK ? self->layout->topology : NULL;
+    return st;
+}

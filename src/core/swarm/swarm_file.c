@@ -1,0 +1,207 @@
+/* Reads and writes the file of a description. swarm_yaml.c has the parser. */
+#include <p2popt/swarm.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/unstable/units.h>
+
+#include "core/base/fail.h"
+#include "core/base/file.h"
+#include "core/base/host.h"
+#include "core/base/units_text.h"
+#include "core/swarm/description.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { FILE_LIMIT = 64 << 20 };
+
+/* A file beside the description takes precedence over one in the working folder. */
+static p2p_status
+look_beside(void *description, p2p_text *path)
+{
+    const char *file = description, *slash = strrchr(file, '/');
+    char beside[4096];
+
+    if (slash == NULL || path->s[0] == '/')
+        return P2P_OK;
+    snprintf(beside, sizeof beside, "%.*s/%s", (int)(slash - file), file, path->s);
+    if (access(beside, F_OK) != 0)
+        return P2P_OK;
+    if (strlen(beside) >= sizeof path->s)
+        return p2p_fail(P2P_ENOSPC, "%.80s...: expected a path of fewer than %d bytes", beside, P2P_TEXT_MAX);
+    strcpy(path->s, beside);
+    return P2P_OK;
+}
+
+p2p_status
+p2p_swarm_read(p2p_swarm **out, const char *path)
+{
+    uint8_t *text;
+    size_t len;
+    p2p_status st;
+
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || path == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = p2pi_file_read(path, FILE_LIMIT, &text, &len)) != P2P_OK)
+        return st;
+    if ((st = p2pi_swarm_parse(out, path, text, len)) == P2P_OK &&
+        (st = p2p_swarm_map_paths(*out, look_beside, (void *)path)) != P2P_OK)
+        p2p_swarm_destroy(out);
+    free(text);
+    return st;
+}
+
+p2p_status
+p2p_swarm_from_text(p2p_swarm **out, const char *origin, const char *text)
+{
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || origin == NULL || text == NULL)
+        return p2pi_fail_null(__func__);
+    return p2pi_swarm_parse(out, origin, (const uint8_t *)text, strlen(text));
+}
+
+/* Write a prefix and a double-quoted scalar of YAML. */
+static void
+write_quoted(FILE *out, const char *prefix, const char *text)
+{
+    fprintf(out, "%s\"", prefix);
+    for (; *text != '\0'; text++)
+        if (*text == '"' || *text == '\\')
+            fprintf(out, "\\%c", *text);
+        else if ((unsigned char)*text < ' ')
+            fprintf(out, "\\x%02x", (unsigned char)*text);
+        else
+            fputc(*text, out);
+    fputc('"', out);
+}
+
+/* The form for people has only three digits, so it is used only if it reads back as the same value. */
+static void
+write_quantity(FILE *out, p2p_quantity kind, const char *plain)
+{
+    double value = NAN, again;
+    p2p_quantity_text text;
+
+    p2pi_quantity_read(kind, plain, &value);
+    text = p2p_quantity_format(kind, value);
+    fputs(p2pi_quantity_read(kind, text.s, &again) && again == value ? text.s : plain, out);
+}
+
+static void
+write_key(FILE *out, const p2p_option *option, const char *value, int is_comment)
+{
+    fprintf(out, "\n# %s\n", option->help);
+    if (option->type == P2P_OPT_CHOICE)
+        fprintf(out, "# One of %s.\n", option->min);
+    if (option->type == P2P_OPT_TIME)
+        fputs("# Seconds, or a time with a unit such as 500ms or 2h.\n", out);
+    if (option->type == P2P_OPT_SIZE)
+        fputs("# Bytes, or a size with a unit such as 64kB or 4MiB.\n", out);
+    fprintf(out, "%s%s: ", is_comment ? "#" : "", option->key);
+    if (option->type == P2P_OPT_TEXT)
+        write_quoted(out, "", value);
+    else if (option->type == P2P_OPT_TIME || option->type == P2P_OPT_SIZE)
+        write_quantity(out, option->type == P2P_OPT_TIME ? P2P_TIME : P2P_SIZE, value);
+    else
+        fputs(value, out);
+    fputc('\n', out);
+}
+
+static void
+write_member(FILE *out, const p2pi_member *member)
+{
+    if (member->name[0] != '\0')
+        write_quoted(out, "  - name: ", member->name);
+    write_quoted(out, member->name[0] != '\0' ? "\n    endpoint: " : "  - endpoint: ", member->endpoint);
+    if (member->public_key[0] != '\0')
+        write_quoted(out, "\n    key: ", member->public_key);
+    if (member->signing_key[0] != '\0')
+        write_quoted(out, "\n    signing-key: ", member->signing_key);
+    fputc('\n', out);
+}
+
+static void
+write_study(FILE *out, const char *text)
+{
+    fputs("\n# The study, which replaces the problem. See p2popt-study(5).\nstudy: |2\n", out);
+    for (const char *end; (end = strchr(text, '\n')) != NULL; text = end + 1)
+        fprintf(out, "  %.*s\n", (int)(end - text), text);
+}
+
+/* A program has defaults of its own. A file has another default of connect-timeout, so it must state this key. */
+static int
+is_open(const p2p_swarm *self, const char *key)
+{
+    return !p2pi_swarm_is_given(self, "problem") && !p2pi_swarm_is_given(self, "data") &&
+           !p2pi_swarm_is_given(self, key) && strcmp(key, "connect-timeout") != 0;
+}
+
+static void
+write_description(FILE *out, const p2p_swarm *self)
+{
+    const p2p_option *all = p2p_swarm_options();
+
+    fputs("# A swarm of p2popt: the common settings and the addresses of its nodes. See p2popt-swarm(5).\n", out);
+    if (is_open(self, "problem"))
+        fputs("# The program may choose each key that has # before it. Remove the # to set the key.\n", out);
+    for (size_t i = 0; all[i].key != NULL; i++)
+        write_key(out, &all[i], self->text[i], is_open(self, all[i].key));
+    if (self->study != NULL)
+        write_study(out, self->study);
+    fputs("\n# The nodes in the order of their numbers, from 0: where each listens, and its public key.\n", out);
+    fputs(self->count > 0 ? "nodes:\n" : "nodes: []\n", out);
+    for (size_t i = 0; i < self->count; i++)
+        write_member(out, &self->members[i]);
+}
+
+static p2p_status
+check_endpoints(const p2p_swarm *self, const char *place)
+{
+    for (size_t i = 0; i < self->count; i++)
+        if (self->members[i].endpoint == NULL)
+            return p2p_fail(P2P_EINVAL, "%s: node %zu has no endpoint", place, i);
+    return P2P_OK;
+}
+
+p2p_status
+p2p_swarm_write(const p2p_swarm *self, const char *path)
+{
+    p2pi_new_file file;
+    p2p_status st;
+
+    if (self == NULL || path == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = check_endpoints(self, path)) != P2P_OK ||
+        (st = p2pi_file_begin(&file, path, P2PI_FILE_UMASK)) != P2P_OK)
+        return st;
+    write_description(file.stream, self);
+    return p2pi_file_commit(&file);
+}
+
+p2p_status
+p2p_swarm_to_text(const p2p_swarm *self, char **text)
+{
+    size_t length = 0;
+    FILE *out;
+    int failed;
+
+    if (text != NULL)
+        *text = NULL;
+    if (self == NULL || text == NULL)
+        return p2pi_fail_null(__func__);
+    if (check_endpoints(self, "swarm") != P2P_OK)
+        return P2P_EINVAL;
+    if ((out = open_memstream(text, &length)) == NULL)
+        return p2pi_fail_memory("swarm", BUFSIZ);
+    write_description(out, self);
+    failed = ferror(out);
+    if (fclose(out) == 0 && !failed && *text != NULL)
+        return P2P_OK;
+    free(*text);
+    *text = NULL;
+    return p2pi_fail_memory("swarm", length);
+}

@@ -1,0 +1,35 @@
+#include "core/swarm/thread_count.h"
+
+#include "core/base/os/os_process.h"
+#include "core/swarm/description.h"
+#include "core/transport/endpoint.h"
+
+#include <p2popt/unstable/swarm_details.h>
+#include <string.h>
+#include <sys/param.h>
+
+enum { AUTO_MOST = 4 }; /* the bandwidth of memory limits the gain, and the program needs cores too */
+
+/* Nodes without an endpoint run in one process. */
+static int
+share_host(const char *a, const char *b)
+{
+    const char *port = a != NULL ? strrchr(a, ':') : NULL;
+
+    if (a == NULL || b == NULL || p2pi_endpoint_is_local(b))
+        return 1;
+    return port != NULL && !p2pi_endpoint_is_relay(a) && strncmp(a, b, (size_t)(port - a) + 1) == 0;
+}
+
+size_t
+p2pi_swarm_threads(const p2p_swarm *swarm, size_t rank, size_t wanted)
+{
+    size_t cores, nodes = 1;
+
+    if (wanted > 0 || swarm->values.threads != P2P_AUTO_INT)
+        return wanted > 0 ? wanted : (size_t)swarm->values.threads;
+    cores = p2pi_os_processors();
+    for (size_t i = 0; i < p2p_swarm_size(swarm) && nodes < cores; i++)
+        nodes += i != rank && share_host(p2p_swarm_endpoint(swarm, rank), p2p_swarm_endpoint(swarm, i));
+    return MIN(cores / nodes, AUTO_MOST);
+}

@@ -1,0 +1,202 @@
+#include "core/swarm/tolerate.h"
+
+#include "core/aggregate/aggregator_family.h"
+#include "core/aggregate/weight_limit.h"
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "core/base/text.h"
+#include "core/problem/problems.h"
+#include "core/swarm/catalogue.h"
+
+#include <p2popt/local.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/unstable/topology_details.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- defaults */
+
+p2p_text
+p2pi_tolerant_method(int complete)
+{
+    return complete ? (p2p_text){ "byz-ef21" } : (p2p_text){ "robust-choco" };
+}
+
+/* The protected methods for games, byz-ef21 among them, combine operators at a root. Clipping keeps their directions. */
+p2p_text
+p2pi_tolerant_aggregator(const p2pi_description *values)
+{
+    const unsigned clipped = P2P_METHOD_ROBUST | P2P_METHOD_GAMES;
+    p2p_text spec = { "" };
+
+    p2pi_text_append(spec.s, sizeof spec.s, "%s:f=%lld",
+                     (p2pi_method_row(&values->method)->traits & clipped) == clipped ? "cgc" : "trimmed-mean",
+                     (long long)values->tolerate);
+    return spec;
+}
+
+int
+p2pi_graph_is_complete(const p2p_topology *graph)
+{
+    const size_t n = p2p_topology_size(graph);
+
+    return p2p_topology_traits(graph) == 0 && p2p_topology_edges(graph) == n * (n - 1) / 2;
+}
+
+/* ---- checks */
+
+p2p_status
+p2pi_site_rows_parse(const char *text, double *rows, size_t cap, size_t *count)
+{
+    char *end;
+
+    *count = 0;
+    if (strlen(text) >= P2P_TEXT_MAX)
+        return p2p_fail(P2P_EINVAL,
+                        "rows has %zu characters: expected at most %d. Leave rows out: the weights then follow the "
+                        "shards of a common file, or are equal",
+                        strlen(text), P2P_TEXT_MAX - 1);
+    for (const char *at = text; *text != '\0'; at = end + 1) {
+        const long long number = strtoll(at, &end, 10);
+
+        if (number < 1 || number > 1000000000000000 || (*end != ',' && *end != '\0'))
+            return p2p_fail(
+                P2P_EINVAL,
+                "rows: entry %zu is \"%.*s\": expected an integer from 1 for each node, as in 2000,600,300",
+                *count + 1, (int)strcspn(at, ","), at);
+        if (++*count <= cap)
+            rows[*count - 1] = (double)number;
+        if (*end == '\0')
+            break;
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+check_rows(const p2pi_description *v, size_t nodes, double *rows)
+{
+    size_t count;
+    const p2p_status st = p2pi_site_rows_parse(v->rows.s, rows, rows != NULL ? nodes : 0, &count);
+
+    if (st != P2P_OK || count == 0)
+        return st;
+    if (v->tolerate == 0)
+        return p2p_fail(P2P_EINVAL, "rows has no effect with tolerate 0: expected tolerate from 1, or no rows");
+    return count == nodes
+               ? P2P_OK
+               : p2p_fail(P2P_EINVAL, "rows has %zu numbers: expected one for each of the %zu nodes", count, nodes);
+}
+
+/* Agreement needs more than 3 f nodes, and 2 f + 1 disjoint paths between any two: Dolev, J. Algorithms 3(1), 1982. */
+static p2p_status
+check_graph(const char *spec, const p2p_topology *graph, size_t f)
+{
+    const size_t nodes = p2p_topology_size(graph);
+    uint32_t *cut;
+    size_t size;
+    p2p_status st;
+
+    if (nodes <= 3 * f)
+        return p2p_fail(P2P_EINVAL, "tolerate %zu needs at least %zu nodes, but there are %zu: add nodes%s", f,
+                        3 * f + 1, nodes, nodes > 3 ? ", or tolerate fewer" : "");
+    if (p2pi_graph_is_complete(graph))
+        return P2P_OK;
+    if (p2p_topology_traits(graph) != 0)
+        return p2p_fail(
+            P2P_EINVAL,
+            "tolerate %zu: topology %s is directed or changes: expected a constant graph, such as complete", f, spec);
+    if ((cut = calloc(2 * f, sizeof *cut)) == NULL)
+        return p2pi_fail_memory("vertex cut", 2 * f * sizeof *cut);
+    if ((st = p2p_topology_cut(graph, 2 * f, cut, &size)) == P2P_OK && size <= 2 * f)
+        st =
+            p2p_fail(P2P_EINVAL,
+                     "tolerate %zu needs %zu disjoint paths between any two nodes, but topology %s has only %zu: use "
+                     "topology complete, or add edges",
+                     f, 2 * f + 1, spec, size);
+    free(cut);
+    return st;
+}
+
+static p2p_status
+check_aggregator(const p2pi_description *v, size_t neighbours)
+{
+    size_t f;
+    const p2p_status st = p2pi_aggregator_tolerance(v->aggregator.s, neighbours, &f);
+
+    if (st != P2P_OK || f >= (size_t)v->tolerate)
+        return st;
+    return p2p_fail(P2P_EINVAL, "tolerate %lld, but aggregator %s tolerates %zu: leave the aggregator out, or use %s",
+                    (long long)v->tolerate, v->aggregator.s, f, p2pi_tolerant_aggregator(v).s);
+}
+
+p2p_status
+p2pi_tolerate_check(const p2pi_description *v, const p2p_topology *graph, const char **key)
+{
+    size_t fewest = SIZE_MAX;
+    p2p_status st = check_rows(v, p2p_topology_size(graph), NULL);
+
+    *key = st != P2P_OK ? "rows" : "tolerate";
+    if (st == P2P_OK && v->tolerate == 0 && v->allows_own_entries) {
+        *key = "own-entries";
+        return p2p_fail(P2P_EINVAL, "own-entries has no effect with tolerate 0: expected tolerate from 1");
+    }
+    if (st != P2P_OK || v->tolerate == 0)
+        return st;
+    for (size_t rank = 0; rank < p2p_topology_size(graph); rank++)
+        if (p2p_topology_at(graph, rank).degree < fewest)
+            fewest = p2p_topology_at(graph, rank).degree;
+    st = check_graph(v->topology.s, graph, (size_t)v->tolerate);
+    return st == P2P_OK ? check_aggregator(v, fewest) : st;
+}
+
+p2p_status
+p2pi_tolerate_protects(const p2pi_description *v, const p2p_topology *graph, const p2p_problem *problem)
+{
+    const p2p_method *method = p2pi_method_row(&v->method);
+
+    if (v->tolerate == 0)
+        return P2P_OK;
+    if (p2p_local_table(problem) != NULL)
+        return p2p_fail(P2P_ENOTSUP, "tolerate cannot protect local variables, because no other node can check them");
+    if ((p2p_problem_flags(problem) & P2P_PROBLEM_GAME) && !p2pi_graph_is_complete(graph))
+        return p2p_fail(P2P_ENOTSUP, "tolerate cannot protect a game on topology %s; use topology complete",
+                        v->topology.s);
+    if (method->traits & P2P_METHOD_ROBUST)
+        return P2P_OK;
+    return p2p_fail(P2P_ENOTSUP, "tolerate cannot protect method \"%s\"%s", method->entry.name,
+                    method->traits & P2P_METHOD_RANGE ? " (compressor sign also sends one bit for each entry)" : "");
+}
+
+/* ---- weights */
+
+/* Each node has counted the shards of a common file itself. It cannot verify the rows of another site. */
+static const size_t *
+rows_of_shards(const p2p_problem *problem, size_t nodes)
+{
+    if (problem == NULL || !problem->may_weigh_samples || problem->shards.are_claimed)
+        return NULL;
+    return problem->shards.count == nodes ? problem->shards.rows : NULL;
+}
+
+p2p_status
+p2p_swarm_weights(const p2p_swarm *swarm, const p2p_problem *problem, size_t nodes, double *weights)
+{
+    const size_t *rows = rows_of_shards(problem, nodes);
+    double *work;
+    p2p_status st;
+
+    if (swarm == NULL || weights == NULL)
+        return p2pi_fail_null(__func__);
+    if (swarm->values.tolerate == 0 || nodes == 0)
+        return p2p_fail(P2P_EINVAL, "weights of %zu nodes with tolerate %lld: expected at least 1 for both", nodes,
+                        (long long)swarm->values.tolerate);
+    for (size_t rank = 0; rank < nodes; rank++)
+        weights[rank] = rows != NULL ? (double)rows[rank] : 1;
+    if ((st = check_rows(&swarm->values, nodes, weights)) != P2P_OK)
+        return st;
+    if ((work = calloc(nodes, sizeof *work)) == NULL)
+        return p2pi_fail_memory("weights", nodes * sizeof *work);
+    p2pi_weights_limit(nodes, (size_t)swarm->values.tolerate, weights, work);
+    free(work);
+    return P2P_OK;
+}

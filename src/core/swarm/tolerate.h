@@ -1,0 +1,31 @@
+/* The keys tolerate and rows: the defaults that follow from them, their checks, and the weights of the sites. */
+#ifndef P2PI_TOLERATE_H
+#define P2PI_TOLERATE_H
+
+#include "core/swarm/description.h"
+
+#include <p2popt/problem.h>
+
+/** The default of the key method or aggregator, if tolerate is not 0. complete: 1 if the graph is complete. */
+p2p_text p2pi_tolerant_method(int complete);
+p2p_text p2pi_tolerant_aggregator(const p2pi_description *values);
+
+/** Returns 1 if each node is a neighbour of all others, in each round. */
+int p2pi_graph_is_complete(const p2p_topology *graph);
+
+/** P2P_EINVAL: the graph, the aggregator or the key rows does not fit the key tolerate. *key is then the one to blame. */
+p2p_status p2pi_tolerate_check(const p2pi_description *values, const p2p_topology *graph, const char **key);
+
+/** P2P_ENOTSUP: tolerate is not 0, and cannot protect the method on this problem. */
+p2p_status p2pi_tolerate_protects(const p2pi_description *values, const p2p_topology *graph,
+                                  const p2p_problem *problem);
+
+/**
+ * Parse a value of the key rows. P2P_EINVAL.
+ *
+ * @param rows  gets the first `cap` numbers.
+ * @param count gets the number of all.
+ */
+p2p_status p2pi_site_rows_parse(const char *text, double *rows, size_t cap, size_t *count);
+
+#endif

@@ -1,0 +1,194 @@
+/*
+ * Edge lists: each line is "u v" or "u v w", unless a header names the columns. The comment "# node 3 Oslo" names a
+ * node. A first comment with "u v w_uv" states that the weights are a mixing matrix.
+ */
+#include "config.h"
+
+#include "core/topology/files/graph_formats.h"
+#include "core/topology/files/graph_lines.h"
+
+#include "core/base/file.h"
+#include "core/base/token.h"
+
+#include <string.h>
+
+typedef struct {
+    size_t source, target, weight; /* columns; SIZE_MAX: there is none */
+    int numbered;                  /* every node must be a number */
+} edge_columns;
+
+static int
+is_integer(p2pi_span text)
+{
+    size_t value;
+
+    return p2pi_token_size(text, 0, SIZE_MAX, &value);
+}
+
+static size_t
+column_of(p2pi_graph_line line, const char *name)
+{
+    for (size_t i = 0; line.fields.len > 0; i++)
+        if (p2pi_graph_word_is(p2pi_graph_field(&line), name))
+            return i;
+    return SIZE_MAX;
+}
+
+/* pandas writes ",u,v" or ",0,1" above numbered rows. A square table may be a matrix. */
+static int
+has_row_numbers(p2pi_graph_line line)
+{
+    const size_t width = p2pi_graph_width(line);
+    const int named = !is_integer(p2pi_graph_field_at(line, 1));
+    size_t rows = 0;
+
+    if (width < 3 || p2pi_graph_field_at(line, 0).len > 0)
+        return 0;
+    for (; p2pi_graph_next_row(&line); rows++)
+        if (!is_integer(p2pi_graph_field_at(line, 0)))
+            return 0;
+    return named ? width == 3 || rows + 1 != width : width == 3 && rows != 2;
+}
+
+static int
+read_header(p2pi_graph_line line, edge_columns *out)
+{
+    static const char *const names[][2] = { { "source", "target" }, { "from", "to" }, { "src", "dst" } };
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        edge_columns found = { column_of(line, names[i][0]), column_of(line, names[i][1]), column_of(line, "weight"),
+                               0 };
+
+        if (found.source == SIZE_MAX || found.target == SIZE_MAX)
+            continue;
+        if (found.weight == SIZE_MAX && found.source + found.target == 1 && p2pi_graph_width(line) == 3)
+            found.weight = 2;
+        *out = found;
+        return 1;
+    }
+    if (!has_row_numbers(line))
+        return 0;
+    *out = (edge_columns){ 1, 2, p2pi_graph_width(line) == 4 ? 3 : column_of(line, "weight"), 0 };
+    return 1;
+}
+
+static int
+has_end(p2pi_graph_line line, p2pi_span node)
+{
+    for (int i = 0; i < 2; i++) {
+        const p2pi_span end = p2pi_graph_field(&line);
+
+        if (end.len == node.len && memcmp(end.at, node.at, node.len) == 0)
+            return 1;
+    }
+    return 0;
+}
+
+/* Two names that occur in no other line cannot be an edge of a connected graph. A header has no number. */
+static int
+is_other_header(p2pi_graph_line line)
+{
+    const p2pi_span u = p2pi_graph_field_at(line, 0), v = p2pi_graph_field_at(line, 1);
+    size_t rows = 0;
+
+    while (line.fields.len > 0)
+        if (!isnan(p2pi_graph_number(p2pi_graph_field(&line))) || line.attributes.len > 0)
+            return 0;
+    for (; p2pi_graph_next_row(&line); rows++)
+        if (has_end(line, u) || has_end(line, v))
+            return 0;
+    return rows > 0;
+}
+
+static int
+states_mixing(p2pi_span text)
+{
+    static const char mark[] = "u v w_uv";
+    p2pi_graph_line line = { .rest = text };
+
+    return p2pi_graph_next_line(&line) && memmem(line.comment.at, line.comment.len, mark, strlen(mark)) != NULL;
+}
+
+int
+p2pi_is_edge_list(p2pi_span text)
+{
+    p2pi_graph_line line = { .rest = text };
+    edge_columns unused;
+
+    return states_mixing(text) || !p2pi_graph_next_row(&line) || text.at[0] == '%' || read_header(line, &unused);
+}
+
+/* Returns the line of the header, or 0. A name among numbers is probably a typing error. */
+static size_t
+find_layout(p2pi_graph_reader *graph, p2pi_span text, edge_columns *out)
+{
+    p2pi_graph_line line = { .rest = text };
+
+    *out = (edge_columns){ 0, 1, 2, 0 };
+    if (!p2pi_graph_next_row(&line))
+        return 0;
+    if (read_header(line, out) || is_other_header(line)) {
+        p2pi_edges_note(graph->out, "first line taken as a header");
+        return line.number;
+    }
+    out->numbered = is_integer(p2pi_graph_field_at(line, 0)) &&
+                    !isnan(p2pi_graph_number(p2pi_graph_field_at(line, 1))) && line.attributes.len == 0 &&
+                    !p2pi_file_stem(graph->out->source, ".ncol");
+    return 0;
+}
+
+static uint32_t
+take_node(p2pi_graph_reader *graph, const edge_columns *columns, p2pi_span id)
+{
+    if (columns->numbered && !is_integer(id))
+        p2pi_graph_fail(graph, "node \"%.*s\": expected a number from 0; a .ncol file may mix numbers and names",
+                        P2PI_SHOWN(id));
+    while (columns->numbered && id.len > 1 && id.at[0] == '0')
+        id = (p2pi_span){ id.at + 1, id.len - 1 };
+    return p2pi_graph_node(graph, id);
+}
+
+static void
+take_edge(p2pi_graph_reader *graph, const edge_columns *columns, p2pi_graph_line line)
+{
+    uint32_t u, v;
+
+    if (p2pi_graph_width(line) < 2)
+        p2pi_graph_fail(graph, "\"%.*s\" is not a pair of nodes; expected " P2PI_GRAPH_FORMATS,
+                        P2PI_SHOWN(line.fields));
+    if (line.attributes.len > 0 && p2pi_graph_width(line) > 2)
+        p2pi_graph_fail(graph, "\"%.*s\": expected two nodes; separate names that have blanks by commas or tabs",
+                        P2PI_SHOWN(line.fields));
+    u = take_node(graph, columns, p2pi_graph_field_at(line, columns->source));
+    v = take_node(graph, columns, p2pi_graph_field_at(line, columns->target));
+    p2pi_graph_edge(graph, u, v,
+                    line.attributes.len > 0 ? p2pi_graph_weight_attribute(&line)
+                                            : p2pi_graph_field_at(line, columns->weight));
+}
+
+static void
+take_comment(p2pi_graph_reader *graph, p2pi_span comment)
+{
+    p2pi_graph_line words = { .fields = comment, .separator = ' ' };
+    const p2pi_span first = p2pi_graph_field(&words), id = p2pi_graph_field(&words);
+
+    if (p2pi_span_is(first, "node") && is_integer(id) && words.fields.len > 0)
+        p2pi_graph_label(graph, p2pi_graph_node(graph, id), words.fields);
+}
+
+void
+p2pi_edge_list_parse(p2pi_graph_reader *graph, p2pi_span text)
+{
+    p2pi_graph_line line = { .rest = text };
+    edge_columns columns;
+    const size_t header = find_layout(graph, text, &columns);
+
+    if (states_mixing(text))
+        p2pi_graph_has_mixing(graph);
+    while (graph->status == P2P_OK && p2pi_graph_next_line(&line))
+        take_comment(graph, line.comment);
+    line = (p2pi_graph_line){ .rest = text };
+    while (graph->status == P2P_OK && p2pi_graph_next_row(&line))
+        if ((graph->line = line.number) != header)
+            take_edge(graph, &columns, line);
+}

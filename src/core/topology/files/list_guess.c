@@ -1,0 +1,174 @@
+/* Distinguishes edge lists, adjacency lists and matrices by the ending of the file or else by the shape of its lines. */
+#include "core/topology/files/graph_formats.h"
+#include "core/topology/files/graph_lines.h"
+
+#include "core/base/file.h"
+
+#include <math.h>
+#include <string.h>
+
+typedef struct {
+    size_t rows, narrowest, widest;
+    int attributes, multiline; /* some line has attributes; after a single node */
+    int words, fractions;      /* some field is no number; is a number, but no integer */
+    int above_one, diagonal;   /* some field is above 1; field i of some row i is not 0 */
+} shape;
+
+static shape
+shape_of(p2pi_span text)
+{
+    shape s = { .narrowest = SIZE_MAX };
+
+    for (p2pi_graph_line line = { .rest = text }; p2pi_graph_next_row(&line); s.rows++) {
+        size_t width = 0;
+
+        for (; line.fields.len > 0; width++) {
+            const double value = p2pi_graph_number(p2pi_graph_field(&line));
+
+            s.words |= isnan(value) != 0;
+            s.fractions |= value > floor(value);
+            s.above_one |= value > 1;
+            s.diagonal |= width == s.rows && value != 0;
+        }
+        s.narrowest = width < s.narrowest ? width : s.narrowest;
+        s.widest = width > s.widest ? width : s.widest;
+        s.attributes |= line.attributes.len > 0;
+        s.multiline |= line.attributes.len > 0 && width == 1;
+    }
+    return s;
+}
+
+static int
+equal(p2pi_span a, p2pi_span b)
+{
+    return a.len == b.len && memcmp(a.at, b.at, a.len) == 0;
+}
+
+static int
+is_matrix(const shape *s, p2pi_graph_line first)
+{
+    p2pi_graph_line second = first;
+
+    if (p2pi_graph_field_at(first, 0).len == 0)
+        return 1;
+    /* The header of R, or with tabs, has no field above the names. */
+    if (p2pi_graph_width(first) + 1 == s->rows && s->widest == s->rows && p2pi_graph_next_row(&second) &&
+        p2pi_graph_width(second) == s->rows)
+        return equal(p2pi_graph_field(&first), p2pi_graph_field(&second));
+    return s->rows > 2 && s->narrowest == s->rows && s->widest == s->rows && !s->words &&
+           !(s->diagonal && s->above_one);
+}
+
+/* Returns 1 if exactly one later line begins with the node, and that line has the neighbour. */
+static int
+lists(p2pi_graph_line line, p2pi_span node, p2pi_span neighbour)
+{
+    int lines = 0, found = 0;
+
+    while (p2pi_graph_next_row(&line))
+        if (equal(p2pi_graph_field(&line), node))
+            for (lines++; line.fields.len > 0;)
+                found |= equal(p2pi_graph_field(&line), neighbour);
+    return lines == 1 && found;
+}
+
+/* The colon of "a: b" is in every line, and never after a neighbour. Other colons belong to names. */
+static int
+colons_mark_nodes(p2pi_graph_line line)
+{
+    do {
+        if (!p2pi_graph_has_colon(p2pi_graph_field_at(line, 0)) || p2pi_graph_has_colon(p2pi_graph_field_at(line, 1)))
+            return 0;
+    } while (p2pi_graph_next_row(&line));
+    return 1;
+}
+
+/* The lines of a regular graph have equal lengths. Unlike a weight, the last neighbour lists the node in turn. */
+static int
+is_adjacency_list(const shape *s, p2pi_graph_line first)
+{
+    const p2pi_span node = p2pi_graph_field_at(first, 0), second = p2pi_graph_field_at(first, 1),
+                    last = p2pi_graph_field_at(first, s->widest - 1);
+
+    if (s->attributes || s->fractions)
+        return 0;
+    return s->narrowest < s->widest || colons_mark_nodes(first) || p2pi_span_is(second, "--") ||
+           p2pi_span_is(second, "->") ||
+           (!equal(second, last) && lists(first, second, node) && lists(first, last, node));
+}
+
+static int
+has_ending(const p2pi_graph_reader *graph, const char *ending)
+{
+    return p2pi_file_stem(graph->out->source, ending) > 0;
+}
+
+static void
+parse_by_shape(p2pi_graph_reader *graph, p2pi_span text)
+{
+    const shape s = shape_of(text);
+    p2pi_graph_line first = { .rest = text };
+
+    p2pi_graph_next_row(&first);
+    if (s.multiline)
+        p2pi_multiline_list_parse(graph, text);
+    else if (has_ending(graph, ".adjlist"))
+        p2pi_adjacency_list_parse(graph, text);
+    else if (has_ending(graph, ".lgl") || (s.widest == 1 && text.at[0] == '#'))
+        p2pi_lgl_parse(graph, text);
+    else if (is_matrix(&s, first)) {
+        p2pi_edges_note(graph->out, "read as an adjacency matrix (the ending .edges selects an edge list)");
+        p2pi_adjacency_matrix_parse(graph, text);
+    } else if (has_ending(graph, ".adj") || is_adjacency_list(&s, first)) {
+        p2pi_edges_note(graph->out, "read as an adjacency list (the ending .edges selects an edge list)");
+        p2pi_adjacency_list_parse(graph, text);
+    } else {
+        if (s.widest > 2 && !s.fractions)
+            p2pi_edges_note(graph->out, "read as an edge list (the ending .adjlist selects an adjacency list)");
+        p2pi_edge_list_parse(graph, text);
+    }
+}
+
+/* Returns 1 if the line has a word but no quotes. The marks of adjacency lists, such as "->" and "3:", are no words. */
+static int
+has_bare_word(p2pi_graph_line line)
+{
+    if (memchr(line.fields.at, '"', line.fields.len) != NULL)
+        return 0;
+    while (line.fields.len > 0) {
+        const p2pi_span field = p2pi_graph_field(&line);
+
+        if (isnan(p2pi_graph_number(field)) && field.len > 0 && field.at[0] != '-' && field.at[field.len - 1] != ':')
+            return 1;
+    }
+    return 0;
+}
+
+/* networkx writes "New York Boston" without quotes. Only "u v", and "u v w" in all lines, have a single reading. */
+static int
+may_split_names(p2pi_span text)
+{
+    int long_line = 0, all_weighted = 1;
+
+    for (p2pi_graph_line line = { .rest = text }; p2pi_graph_next_row(&line);) {
+        const size_t width = p2pi_graph_width(line);
+
+        if (line.separator != ' ')
+            return 0;
+        long_line |= width > 2 && has_bare_word(line);
+        all_weighted &= width == 3 && !isnan(p2pi_graph_number(p2pi_graph_field_at(line, 2)));
+    }
+    return long_line && !all_weighted;
+}
+
+void
+p2pi_graph_list_parse(p2pi_graph_reader *graph, p2pi_span text)
+{
+    if (has_ending(graph, ".edges") || has_ending(graph, ".edgelist") || has_ending(graph, ".ncol") ||
+        p2pi_is_edge_list(text))
+        p2pi_edge_list_parse(graph, text);
+    else
+        parse_by_shape(graph, text);
+    if (may_split_names(text))
+        p2pi_edges_note(graph->out, "each blank ends a name (quotes prevent that)");
+}

@@ -1,0 +1,208 @@
+/* Nodes at positions in space. Two nodes are neighbours if they are within the range of their radios. */
+#include "core/topology/generator.h"
+
+#include "core/base/decimal.h"
+#include "core/base/fail.h"
+#include "core/base/file.h"
+#include "core/base/grow.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { AXES = 3, NODES_MAX = 16384, FILE_MAX = 1 << 22 }; /* all pairs are compared */
+
+typedef struct {
+    double range;
+    p2p_text positions, file;
+} geometric_param;
+
+static const p2p_option geometric_options[] = {
+    { "range", P2P_OPT_REAL, "auto", "(0", NULL,
+      "largest distance of two neighbours; auto: the least one that connects all nodes",
+      offsetof(geometric_param, range) },
+    { "positions", P2P_OPT_TEXT, "", NULL, NULL,
+      "X:Y or X:Y:Z of each rank, joined by /; none: random in the unit square",
+      offsetof(geometric_param, positions) },
+    { "file", P2P_OPT_TEXT, "", NULL, NULL, "file with the position of one rank in each line",
+      offsetof(geometric_param, file) },
+    { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
+};
+
+typedef struct {
+    double at[AXES];
+    double reach; /* for least_range */
+} position;
+
+typedef struct {
+    position *of;
+    size_t count, capacity;
+} positions;
+
+static p2p_status
+add_position(positions *self, position p)
+{
+    if (self->count == NODES_MAX)
+        return p2p_fail(P2P_EINVAL, "too many nodes: expected at most %d", NODES_MAX);
+    if (p2pi_grow("topology", &self->of, &self->capacity, self->count + 1, sizeof p) != P2P_OK)
+        return P2P_ENOMEM;
+    self->of[self->count++] = p;
+    return P2P_OK;
+}
+
+/* Returns the number of coordinates up to `end`, or 0 if the text is no position. */
+static size_t
+read_position(const char *text, const char *end, position *out)
+{
+    static const char separators[] = ":, \t\r";
+    size_t axes = 0;
+
+    for (const char *next; (text += strspn(text, separators)) < end; text = next) {
+        const double value = p2pi_decimal(text, &next);
+
+        if (next == text || !isfinite(value) || axes == AXES || (next < end && strchr(separators, *next) == NULL))
+            return 0;
+        out->at[axes++] = value;
+    }
+    return axes;
+}
+
+static p2p_status
+read_list(positions *self, const char *text, const char *separator)
+{
+    size_t expected = 0;
+    p2p_status st = P2P_OK;
+
+    while (st == P2P_OK && *text != '\0') {
+        const int len = (int)strcspn(text, separator);
+        position p = { 0 };
+        const size_t axes = read_position(text, text + len, &p);
+
+        expected = self->count == 0 ? axes : expected;
+        if (axes == 0 || axes != expected)
+            return p2p_fail(P2P_EINVAL,
+                            "position of rank %zu is \"%.*s\": expected 1 to 3 numbers, as many as rank 0",
+                            self->count, len < 40 ? len : 40, text);
+        st = add_position(self, p);
+        text += len + strspn(text + len, separator);
+    }
+    return st;
+}
+
+static p2p_status
+read_file(positions *self, const char *path)
+{
+    uint8_t *text;
+    size_t len;
+    p2p_status st = p2pi_file_read(path, FILE_MAX, &text, &len);
+
+    if (st != P2P_OK)
+        return st;
+    st = read_list(self, (const char *)text, "\r\n");
+    free(text);
+    return st == P2P_OK ? st : p2pi_fail_context(st, "%s", path);
+}
+
+static p2p_status
+draw(positions *self, size_t nodes, p2pi_draws *draws)
+{
+    p2p_status st = P2P_OK;
+
+    while (st == P2P_OK && self->count < nodes) {
+        position p = { 0 };
+
+        p.at[0] = p2pi_draw_below(draws, 1 << 30) * 0x1p-30;
+        p.at[1] = p2pi_draw_below(draws, 1 << 30) * 0x1p-30;
+        st = add_position(self, p);
+    }
+    return st;
+}
+
+static p2p_status
+find_positions(positions *self, const p2pi_graph_request *r)
+{
+    const geometric_param *p = r->param;
+    p2p_status st;
+
+    if (p->file.s[0] != '\0')
+        st = read_file(self, p->file.s);
+    else
+        st = p->positions.s[0] != '\0' ? read_list(self, p->positions.s, "/") : draw(self, r->nodes, r->draws);
+    if (st == P2P_OK && p->file.s[0] != '\0' && p->positions.s[0] != '\0')
+        return p2p_fail(P2P_EINVAL, "positions and file: expected one of them");
+    if (st == P2P_OK && self->count == 0)
+        return p2p_fail(P2P_EINVAL, "the number of nodes is missing; expected nodes, or positions");
+    if (st == P2P_OK && r->nodes != 0 && r->nodes != self->count)
+        return p2p_fail(P2P_EINVAL, "%zu positions: expected one for each of the %zu nodes", self->count, r->nodes);
+    return st;
+}
+
+static double
+distance(const position *a, const position *b)
+{
+    double squares = 0;
+
+    for (size_t k = 0; k < AXES; k++)
+        squares += (a->at[k] - b->at[k]) * (a->at[k] - b->at[k]);
+    return sqrt(squares);
+}
+
+/* Returns the longest edge of a minimum spanning tree, by Prim's algorithm. A node in the tree has a negative reach. */
+static double
+least_range(positions *self)
+{
+    position *const end = self->of + self->count;
+    double longest = 0;
+
+    for (position *p = self->of; p < end; p++)
+        p->reach = p == self->of ? 0 : INFINITY;
+    for (position *added = self->of, *next; added != NULL; added = next) {
+        longest = fmax(longest, added->reach);
+        added->reach = -1;
+        next = NULL;
+        for (position *p = self->of; p < end; p++) {
+            p->reach = fmin(p->reach, distance(p, added));
+            if (p->reach >= 0 && (next == NULL || p->reach < next->reach))
+                next = p;
+        }
+    }
+    return longest;
+}
+
+/* Decimal positions are rounded, so a distance that equals the range may exceed it a little. */
+static p2p_status
+join_neighbours(positions *self, double range, p2pi_edges *out)
+{
+    const double least = least_range(self), limit = (p2p_is_auto(range) ? least : range) * (1 + 1e-9);
+    p2p_status st = p2pi_edges_set_nodes(out, self->count);
+
+    if (least > limit)
+        return p2p_fail(P2P_EINVAL, "range=%g does not connect all nodes: expected at least %.10g", range, least);
+    for (uint32_t u = 0; u < self->count; u++)
+        for (uint32_t v = u + 1; v < self->count && st == P2P_OK; v++)
+            if (distance(&self->of[u], &self->of[v]) <= limit)
+                st = p2pi_edges_add(out, u, v);
+    return st;
+}
+
+static p2p_status
+build_geometric(const p2pi_graph_request *r, p2pi_edges *out)
+{
+    positions all = { 0 };
+    p2p_status st = find_positions(&all, r);
+
+    if (st == P2P_OK)
+        st = join_neighbours(&all, ((const geometric_param *)r->param)->range, out);
+    free(all.of);
+    return st == P2P_OK ? st : p2pi_fail_context(st, "topology \"geometric\"");
+}
+
+const p2pi_generator p2pi_topology_geometric = {
+    .entry = { .name = "geometric",
+               .help = "nodes at positions, joined if they are within a radio range",
+               .source = "Gilbert 1961, J. SIAM 9(4)",
+               .options = geometric_options,
+               .param_size = sizeof(geometric_param) },
+    .traits = P2PI_OWN_SIZE,
+    .build = build_geometric,
+};

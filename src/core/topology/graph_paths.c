@@ -1,0 +1,81 @@
+/* The options path and file have one path, files has several, and graph has a spec. */
+#include "core/topology/graph_paths.h"
+
+#include "core/base/option_value.h"
+#include "core/base/text.h"
+#include "core/topology/generator.h"
+
+#include <stdio.h>
+#include <string.h>
+
+typedef struct {
+    const char *family;
+    p2p_path_fn *map;
+    void *user;
+    const char *rest; /* the part of the old spec that the new one still lacks */
+    char spec[P2PI_SPEC_MAX];
+} mapping;
+
+static p2p_status
+map_list(mapping *self, p2pi_span list, char separator)
+{
+    p2p_status st = P2P_OK;
+
+    for (p2pi_span old; st == P2P_OK && list.len > 0 && p2pi_span_next(&list, separator, &old);) {
+        p2p_text path;
+
+        snprintf(path.s, sizeof path.s, "%.*s", (int)old.len, old.at);
+        if ((st = self->map(self->user, &path)) == P2P_OK && strpbrk(path.s, (char[]){ ',', separator, 0 }) != NULL &&
+            !p2pi_span_is(old, path.s))
+            st = p2p_fail(P2P_EINVAL, "%s: path %s: expected a folder without a comma, and in a list without +",
+                          self->family, path.s);
+        p2pi_text_append(self->spec, sizeof self->spec, "%.*s%s", (int)(old.at - self->rest), self->rest, path.s);
+        self->rest = old.at + old.len;
+    }
+    return st;
+}
+
+static p2p_status
+map_spec(mapping *self, p2pi_span spec)
+{
+    const p2p_entry *(*entry)(size_t) = strcmp(self->family, "mixing") == 0 ? p2pi_mixing_entry : p2pi_topology_entry;
+    p2pi_span name, options, piece;
+    p2p_status st = P2P_OK;
+    size_t i;
+
+    p2pi_spec_split(p2pi_span_unwrap(spec), &name, &options);
+    if (p2pi_spec_find(self->family, name, entry, &i) != P2P_OK || entry(i)->options == NULL)
+        return P2P_OK;
+    while (st == P2P_OK && p2pi_span_next(&options, ',', &piece)) {
+        p2pi_span value = piece, key;
+
+        p2pi_span_next(&value, '=', &key);
+        if (value.at == NULL || p2pi_option_find(entry(i)->options, key) == NULL) {
+            key = p2pi_option_key(entry(i)->options);
+            value = piece;
+        }
+        if (p2pi_span_is(key, "graph"))
+            st = map_spec(self, value);
+        else if (p2pi_span_is(key, "files"))
+            st = map_list(self, value, '+');
+        else if (p2pi_span_is(key, "path") || p2pi_span_is(key, "file"))
+            st = map_list(self, value, ',');
+    }
+    return st;
+}
+
+p2p_status
+p2pi_graph_paths_map(const char *family, p2p_text *spec, p2p_path_fn *map, void *user)
+{
+    mapping self = { family, map, user, .rest = spec->s };
+    const p2p_status st = map_spec(&self, p2pi_span_of(spec->s));
+
+    if (st != P2P_OK)
+        return st;
+    p2pi_text_append(self.spec, sizeof self.spec, "%s", self.rest);
+    if (strlen(self.spec) >= sizeof spec->s)
+        return p2p_fail(P2P_ENOSPC, "%s %.80s...: expected fewer than %d bytes, with the folders of its files",
+                        family, self.spec, P2P_TEXT_MAX);
+    strcpy(spec->s, self.spec);
+    return P2P_OK;
+}

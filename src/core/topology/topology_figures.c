@@ -1,0 +1,45 @@
+/* Eigenvalues, degrees and diameter of a topology. */
+#include "core/topology/graph.h"
+#include "core/topology/schedule.h"
+
+#include "core/base/sized.h"
+
+#include <p2popt/unstable/topology_details.h>
+
+/* If W changes, the long-run rate and a bound on I - W replace its eigenvalues. */
+static p2p_status
+measure_schedule(const p2p_topology *self, double *gap, double *beta)
+{
+    double factor;
+    p2p_status st = p2pi_schedule_contraction(self, &factor);
+
+    *gap = st == P2P_OK ? 1 - factor : 0;
+    *beta = self->schedule->beta;
+    return st;
+}
+
+p2p_status
+p2p_topology_measure_sized(const p2p_topology *self, p2p_topology_figures *out)
+{
+    p2p_topology_figures f = { .nodes = self->nodes, .edges = self->edges, .gap = 1, .beta = 1 };
+    p2p_status st = P2P_OK;
+
+    if (self->nodes > 1)
+        st = self->schedule ? measure_schedule(self, &f.gap, &f.beta)
+                            : p2pi_topology_spectrum(self, 0, &f.gap, &f.beta);
+    if (st != P2P_OK)
+        return st;
+    f.lambda_2 = 1 - f.gap;
+    f.lambda_n = 1 - f.beta;
+    f.degree_min = self->nodes;
+    for (size_t i = 0; i < self->nodes; i++) {
+        size_t degree = self->start[i + 1] - self->start[i];
+
+        f.degree_min = degree < f.degree_min ? degree : f.degree_min;
+        f.degree_max = degree > f.degree_max ? degree : f.degree_max;
+    }
+    f.degree_mean = 2.0 * (double)self->edges / (double)self->nodes;
+    f.diameter = self->diameter;
+    f.diameter_exact = self->diameter_exact;
+    return p2pi_sized_write("topology figures", out, &f, sizeof f);
+}

@@ -1,0 +1,46 @@
+#include "core/transport/dial/address.h"
+
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
+
+unsigned
+p2pi_address_port(const char *text)
+{
+    const size_t digits = strspn(text, "0123456789");
+
+    return digits > 0 && digits <= 5 && text[digits] == '\0' && atoi(text) <= 65535 ? (unsigned)atoi(text) : 0;
+}
+
+int
+p2pi_address_read(p2pi_address *self, const char *text, size_t len, unsigned port)
+{
+    const int brackets = len > 0 && text[0] == '[';
+    char copy[sizeof self->host];
+    const char *rest;
+    size_t length;
+
+    if (len >= sizeof copy)
+        return 0;
+    snprintf(copy, sizeof copy, "%.*s", (int)len, text);
+    length = strspn(copy + brackets, brackets ? NAME_CHARACTERS ":%" : NAME_CHARACTERS);
+    rest = copy + brackets + length;
+    if (length == 0 || (brackets && *rest++ != ']') || (*rest != '\0' && *rest != ':'))
+        return 0;
+    snprintf(self->host, sizeof self->host, "%.*s", (int)length, copy + brackets);
+    self->port = *rest == ':' ? p2pi_address_port(rest + 1) : port;
+    snprintf(self->text, sizeof self->text, brackets ? "[%s]:%u" : "%s:%u", self->host, self->port);
+    return self->port != 0;
+}
+
+size_t
+p2pi_address_bytes(const char *host, uint8_t bytes[16])
+{
+    if (inet_pton(AF_INET, host, bytes) == 1)
+        return 4;
+    return inet_pton(AF_INET6, host, bytes) == 1 ? 16 : 0;
+}

@@ -1,0 +1,25 @@
+/* The proxy that the environment names. The variables and their forms are those of curl(1). */
+#ifndef P2PI_PROXY_CHOICE_H
+#define P2PI_PROXY_CHOICE_H
+
+#include "core/transport/dial/address.h"
+
+#include <p2popt/status.h>
+
+typedef struct {
+    enum { P2PI_PROXY_NONE, P2PI_PROXY_HTTP, P2PI_PROXY_SOCKS5 } kind;
+    const char *variable; /* that has named it */
+    p2pi_address address;
+    char user[256], password[256]; /* empty: none */
+} p2pi_proxy;
+
+/** Read [SCHEME://][USER[:PASSWORD]@]HOST[:PORT][/]. P2P_EINVAL names the variable, and never the password. */
+p2p_status p2pi_proxy_read(p2pi_proxy *self, const char *variable, const char *url);
+
+/** Returns 1 if a list in the form of no_proxy has the host: "*", domains, addresses and networks. */
+int p2pi_proxy_excludes(const char *list, const char *host);
+
+/** Get the proxy for a host from https_proxy, all_proxy and no_proxy. Loopback has none. P2P_EINVAL. */
+p2p_status p2pi_proxy_choose(p2pi_proxy *self, const char *host);
+
+#endif

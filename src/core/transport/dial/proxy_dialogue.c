@@ -1,0 +1,133 @@
+#include "core/transport/dial/proxy_dialogue.h"
+
+#include "core/base/text.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+/* ---- HTTP */
+
+static p2p_status
+send_connect(p2pi_stream *stream, const p2pi_proxy *proxy, const p2pi_address *to)
+{
+    char pair[sizeof proxy->user + sizeof proxy->password], request[2048] = "";
+    char encoded[sodium_base64_ENCODED_LEN(sizeof pair, sodium_base64_VARIANT_ORIGINAL)];
+
+    p2pi_text_append(request, sizeof request, "CONNECT %s HTTP/1.1\r\nHost: %s\r\n", to->text, to->text);
+    if (proxy->user[0] != '\0') {
+        snprintf(pair, sizeof pair, "%s:%s", proxy->user, proxy->password);
+        sodium_bin2base64(encoded, sizeof encoded, (const uint8_t *)pair, strlen(pair),
+                          sodium_base64_VARIANT_ORIGINAL);
+        p2pi_text_append(request, sizeof request, "Proxy-Authorization: Basic %s\r\n", encoded);
+    }
+    p2pi_text_append(request, sizeof request, "\r\n");
+    return p2pi_stream_write(stream, request, strlen(request));
+}
+
+static p2p_status
+ask_http(p2pi_stream *stream, const p2pi_proxy *proxy, const p2pi_address *to)
+{
+    char line[64];
+    const char *status = line + strlen("HTTP/1.1 ");
+    p2p_status st;
+
+    if ((st = send_connect(stream, proxy, to)) != P2P_OK ||
+        (st = p2pi_stream_line(stream, line, sizeof line)) != P2P_OK)
+        return st;
+    if (strncmp(line, "HTTP/1.", 7) != 0 || strlen(line) < strlen("HTTP/1.1 200"))
+        return p2p_fail(P2P_EPROTO, "it replies \"%.30s\": expected HTTP", line);
+    if (strncmp(status, "407", 3) == 0)
+        return p2p_fail(P2P_EREFUSED, "%s: expected http://USER:PASSWORD@HOST:PORT", status);
+    if (status[0] != '2')
+        return p2p_fail(P2P_EREFUSED, "%s", status);
+    while ((st = p2pi_stream_line(stream, line, sizeof line)) == P2P_OK && line[0] != '\0')
+        continue;
+    return st;
+}
+
+/* ---- SOCKS5 */
+
+enum { VERSION = 5, CONNECT = 1, WITHOUT_PASSWORD = 0, WITH_PASSWORD = 2, PASSWORD_VERSION = 1 };
+enum { IPV4 = 1, NAME = 3, IPV6 = 4 };
+
+/* Writes the length of a text and the text. Returns the end. */
+static uint8_t *
+put_text(uint8_t *out, const char *text)
+{
+    *out = (uint8_t)strlen(text);
+    memcpy(out + 1, text, *out);
+    return out + 1 + *out;
+}
+
+/* Sends a request, and reads the first two bytes of the reply. */
+static p2p_status
+exchange(p2pi_stream *stream, const uint8_t *request, const uint8_t *end, uint8_t reply[2])
+{
+    const p2p_status st = p2pi_stream_write(stream, request, (size_t)(end - request));
+
+    return st == P2P_OK ? p2pi_stream_read(stream, reply, 2) : st;
+}
+
+static p2p_status
+log_in(p2pi_stream *stream, const p2pi_proxy *proxy)
+{
+    const uint8_t methods = proxy->user[0] != '\0' ? 2 : 1;
+    const uint8_t greeting[] = { VERSION, methods, WITHOUT_PASSWORD, WITH_PASSWORD };
+    uint8_t request[1 + sizeof proxy->user + sizeof proxy->password] = { PASSWORD_VERSION }, reply[2];
+    p2p_status st;
+
+    if ((st = exchange(stream, greeting, greeting + 2 + methods, reply)) != P2P_OK)
+        return st;
+    if (reply[0] != VERSION)
+        return p2p_fail(P2P_EPROTO, "its reply begins with the byte %u: expected SOCKS5", reply[0]);
+    if (reply[1] == WITHOUT_PASSWORD)
+        return P2P_OK;
+    if (reply[1] != WITH_PASSWORD || methods == 1)
+        return p2p_fail(P2P_EREFUSED, "it demands a login: expected socks5://USER:PASSWORD@HOST:PORT");
+    st = exchange(stream, request, put_text(put_text(request + 1, proxy->user), proxy->password), reply);
+    return st == P2P_OK && reply[1] != 0 ? p2p_fail(P2P_EREFUSED, "wrong user or password") : st;
+}
+
+/* A reply ends with the address and the port that the proxy has bound. */
+static p2p_status
+skip_address(p2pi_stream *stream)
+{
+    uint8_t start[3], rest[255 + 2]; /* reserved byte, type, first byte of the address */
+    const p2p_status st = p2pi_stream_read(stream, start, sizeof start);
+
+    if (st != P2P_OK)
+        return st;
+    if (start[1] != IPV4 && start[1] != IPV6 && start[1] != NAME)
+        return p2p_fail(P2P_EPROTO, "its reply has the address type %u: expected 1, 3 or 4", start[1]);
+    if (start[1] == NAME)
+        return p2pi_stream_read(stream, rest, start[2] + 2u);
+    return p2pi_stream_read(stream, rest, (start[1] == IPV4 ? 3u : 15u) + 2);
+}
+
+static p2p_status
+ask_socks(p2pi_stream *stream, const p2pi_proxy *proxy, const p2pi_address *to)
+{
+    static const char *const reasons[] = { "general failure",  "not allowed by its rules", "network unreachable",
+                                           "host unreachable", "connection refused",       "no answer" };
+    uint8_t request[4 + sizeof to->host + 2] = { VERSION, CONNECT, 0, NAME }, reply[2];
+    const size_t size = p2pi_address_bytes(to->host, request + 4);
+    uint8_t *port = size > 0 ? request + 4 + size : put_text(request + 4, to->host);
+    p2p_status st;
+
+    if (size > 0)
+        request[3] = size == 4 ? IPV4 : IPV6;
+    port[0] = (uint8_t)(to->port >> 8);
+    port[1] = (uint8_t)to->port;
+    if ((st = log_in(stream, proxy)) != P2P_OK || (st = exchange(stream, request, port + 2, reply)) != P2P_OK)
+        return st;
+    if (reply[1] != 0)
+        return p2p_fail(P2P_EREFUSED, "%s", reasons[reply[1] <= sizeof reasons / sizeof *reasons ? reply[1] - 1 : 0]);
+    return skip_address(stream);
+}
+
+p2p_status
+p2pi_proxy_ask(p2pi_stream *stream, const p2pi_proxy *proxy, const p2pi_address *to)
+{
+    return proxy->kind == P2PI_PROXY_HTTP ? ask_http(stream, proxy, to) : ask_socks(stream, proxy, to);
+}

@@ -1,0 +1,71 @@
+#include "core/transport/dial/splice.h"
+
+#include "core/base/clock.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+
+enum { BUFFER = 65536, LAST_BYTES = 5000 /* milliseconds of silence after the end of one direction */ };
+
+typedef struct {
+    int from, to;
+    int has_ended;
+    size_t start, end; /* of the bytes that wait */
+    char bytes[BUFFER];
+} direction;
+
+static struct pollfd
+awaited(const direction *self)
+{
+    if (self->has_ended)
+        return (struct pollfd){ .fd = -1 };
+    return self->start < self->end ? (struct pollfd){ self->to, POLLOUT, 0 }
+                                   : (struct pollfd){ self->from, POLLIN, 0 };
+}
+
+/* A socket that is closed with unread bytes loses its unsent ones. So the end is a shutdown, and reading goes on. */
+static void
+advance(direction *self)
+{
+    ssize_t count;
+
+    if (self->start == self->end) {
+        if ((count = recv(self->from, self->bytes, BUFFER, 0)) <= 0) {
+            self->has_ended = count == 0 || errno != EAGAIN;
+            if (self->has_ended)
+                shutdown(self->to, SHUT_WR);
+            return;
+        }
+        self->start = 0;
+        self->end = (size_t)count;
+    }
+    if ((count = send(self->to, self->bytes + self->start, self->end - self->start, MSG_NOSIGNAL)) >= 0)
+        self->start += (size_t)count;
+    else if (errno != EAGAIN)
+        self->start = self->end; /* the receiver has gone, which the other direction reports */
+}
+
+void
+p2pi_splice(int a, int b, int cancel, unsigned *received_at)
+{
+    direction *both = calloc(2, sizeof *both);
+
+    if (both == NULL)
+        return;
+    both[0].from = both[1].to = a;
+    both[0].to = both[1].from = b;
+    while (!both[0].has_ended || !both[1].has_ended) {
+        struct pollfd fds[] = { awaited(&both[0]), awaited(&both[1]), { cancel, POLLIN, 0 } };
+
+        if (poll(fds, 3, both[0].has_ended || both[1].has_ended ? LAST_BYTES : -1) <= 0 || fds[2].revents != 0)
+            break;
+        if (fds[1].revents & POLLIN)
+            __atomic_store_n(received_at, (unsigned)p2pi_clock(), __ATOMIC_RELAXED);
+        for (int i = 0; i < 2; i++)
+            if (fds[i].revents != 0)
+                advance(&both[i]);
+    }
+    free(both);
+}

@@ -1,0 +1,125 @@
+#include "core/transport/dial/stream.h"
+
+#include "core/base/clock.h"
+#include "core/base/os/os_descriptor.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <math.h>
+#include <netdb.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+static p2p_status
+fail_with(int error)
+{
+    return p2p_fail(P2P_EIO, "%s", strerror(error));
+}
+
+static p2p_status
+await(const p2pi_stream *self, short event, double deadline)
+{
+    struct pollfd fds[] = { { self->fd, event, 0 }, { self->cancel, POLLIN, 0 } };
+    int ready = 0;
+
+    for (double left; ready <= 0 && (left = deadline - p2pi_clock()) > 0;)
+        ready = poll(fds, 2, (int)ceil(1000 * left));
+    return ready > 0 && fds[1].revents == 0 ? P2P_OK : p2p_fail(P2P_ETIMEDOUT, "no answer");
+}
+
+static p2p_status
+connect_to(p2pi_stream *self, const struct addrinfo *address, double deadline)
+{
+    int error = 0;
+    p2p_status st;
+
+    if ((self->fd = p2pi_os_socket(address->ai_family, SOCK_STREAM)) < 0 ||
+        fcntl(self->fd, F_SETFL, O_NONBLOCK) != 0 ||
+        (connect(self->fd, address->ai_addr, address->ai_addrlen) != 0 && errno != EINPROGRESS))
+        return fail_with(errno);
+    if ((st = await(self, POLLOUT, deadline)) != P2P_OK)
+        return st;
+    getsockopt(self->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){ sizeof error });
+    return error == 0 ? P2P_OK : fail_with(error);
+}
+
+/* An address that does not answer gets half of the remaining time, if there is another one. */
+p2p_status
+p2pi_stream_connect(p2pi_stream *self, const p2pi_address *to)
+{
+    const struct addrinfo wanted = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV };
+    struct addrinfo *all;
+    p2p_status st = P2P_EIO;
+    char port[16];
+    int error;
+
+    snprintf(port, sizeof port, "%u", to->port);
+    if ((error = getaddrinfo(to->host, port, &wanted, &all)) != 0)
+        return p2p_fail(P2P_EIO, "%s", gai_strerror(error));
+    for (const struct addrinfo *a = all; a != NULL && st != P2P_OK; a = a->ai_next)
+        if ((st = connect_to(self, a, a->ai_next != NULL ? (p2pi_clock() + self->deadline) / 2 : self->deadline)))
+            p2pi_stream_close(self);
+    freeaddrinfo(all);
+    return st;
+}
+
+void
+p2pi_stream_close(p2pi_stream *self)
+{
+    if (self->fd >= 0)
+        close(self->fd);
+    self->fd = -1;
+}
+
+p2p_status
+p2pi_stream_write(p2pi_stream *self, const void *bytes, size_t len)
+{
+    for (size_t done = 0; done < len;) {
+        const p2p_status st = await(self, POLLOUT, self->deadline);
+        ssize_t sent;
+
+        if (st != P2P_OK)
+            return st;
+        if ((sent = send(self->fd, (const char *)bytes + done, len - done, MSG_NOSIGNAL)) >= 0)
+            done += (size_t)sent;
+        else if (errno != EAGAIN)
+            return fail_with(errno);
+    }
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_stream_read(p2pi_stream *self, void *bytes, size_t len)
+{
+    for (size_t done = 0; done < len;) {
+        const p2p_status st = await(self, POLLIN, self->deadline);
+        ssize_t got;
+
+        if (st != P2P_OK)
+            return st;
+        if ((got = recv(self->fd, (char *)bytes + done, len - done, 0)) > 0)
+            done += (size_t)got;
+        else if (got == 0)
+            return p2p_fail(P2P_EIO, "it has closed the connection");
+        else if (errno != EAGAIN)
+            return fail_with(errno);
+    }
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_stream_line(p2pi_stream *self, char *line, size_t cap)
+{
+    size_t len = 0;
+    unsigned char byte;
+    p2p_status st;
+
+    while ((st = p2pi_stream_read(self, &byte, 1)) == P2P_OK && byte != '\n')
+        if (byte != '\r' && len + 1 < cap)
+            line[len++] = byte >= ' ' && byte <= '~' ? (char)byte : '?';
+    line[len] = '\0';
+    return st;
+}

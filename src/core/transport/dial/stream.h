@@ -1,0 +1,27 @@
+/* A TCP connection for a short dialogue. Each function waits until the deadline, or until another thread cancels it. */
+#ifndef P2PI_STREAM_H
+#define P2PI_STREAM_H
+
+#include "core/transport/dial/address.h"
+
+#include <p2popt/status.h>
+
+typedef struct {
+    int fd;          /* does not block; -1: not connected */
+    int cancel;      /* all waits end when this descriptor is readable; -1: none */
+    double deadline; /* by p2pi_clock */
+} p2pi_stream;
+
+/* The functions return P2P_OK, P2P_ETIMEDOUT or P2P_EIO. The message is only the reason, such as "no answer". */
+
+/** Connect to the first address of the host that accepts. */
+p2p_status p2pi_stream_connect(p2pi_stream *self, const p2pi_address *to);
+void p2pi_stream_close(p2pi_stream *self);
+
+p2p_status p2pi_stream_write(p2pi_stream *self, const void *bytes, size_t len);
+/** Read exactly len bytes. */
+p2p_status p2pi_stream_read(p2pi_stream *self, void *bytes, size_t len);
+/** Read one line and no byte more. The result is printable, has no line end, and is cut to cap bytes. */
+p2p_status p2pi_stream_line(p2pi_stream *self, char *line, size_t cap);
+
+#endif

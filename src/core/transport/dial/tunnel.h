@@ -1,0 +1,29 @@
+/*
+ * A tunnel has a thread that dials, connects to a local socket, and copies the bytes between the two connections. If one
+ * of them ends, it dials again. It sees only what the network sees, so CURVE runs from end to end.
+ *
+ * The local socket is in a private folder. The tunnel connects to it only when the partner is there, so no handshake
+ * waits in vain.
+ */
+#ifndef P2PI_TUNNEL_H
+#define P2PI_TUNNEL_H
+
+#include "core/transport/dial/dial.h"
+
+typedef struct p2pi_tunnel p2pi_tunnel;
+
+/** Make the folder. P2P_EIO, P2P_ENOMEM. Close the tunnel also after an error. */
+p2p_status p2pi_tunnel_new(p2pi_tunnel **out, const p2pi_dial *dial);
+/** Returns ipc://PATH. Bind a socket to it before the start. */
+const char *p2pi_tunnel_endpoint(const p2pi_tunnel *self);
+/** Start the thread. P2P_EIO. */
+p2p_status p2pi_tunnel_start(p2pi_tunnel *self);
+/** Call this after the local socket is closed. It waits at most `linger` seconds until the last bytes have left. */
+void p2pi_tunnel_close(p2pi_tunnel **self, double linger);
+
+/** End the connection, so that the thread dials again. One that is receiving bytes stays. self may be NULL. */
+void p2pi_tunnel_redial(p2pi_tunnel *self);
+/** Returns 1 and the reason, if the proxy or the relay has failed in the last attempt. self may be NULL. */
+int p2pi_tunnel_trouble(p2pi_tunnel *self, char *line, size_t cap);
+
+#endif

@@ -1,0 +1,217 @@
+#include "core/transport/listener.h"
+
+#include "core/base/os/os_descriptor.h"
+#include "core/base/os/os_network.h"
+#include "core/base/text.h"
+#include "core/transport/host_name.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* An address for documentation (RFC 5737). Only the default route leads there. */
+static const char anywhere[] = "203.0.113.1";
+
+/* The family is 0 until there is an address. */
+typedef union {
+    struct sockaddr_in6 v6; /* the longest member comes first, so that { 0 } sets all bytes */
+    struct sockaddr_in v4;
+    struct sockaddr any;
+} ip_address;
+
+static socklen_t
+length_of(const struct sockaddr *a)
+{
+    return a->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+}
+
+static int
+is_loopback(const ip_address *a)
+{
+    return a->any.sa_family == AF_INET ? ntohl(a->v4.sin_addr.s_addr) >> 24 == 127
+                                       : IN6_IS_ADDR_LOOPBACK(&a->v6.sin6_addr);
+}
+
+/* Keep the first address, but prefer IPv4. A link-local address of IPv6 has no meaning at another machine. */
+static void
+consider(ip_address *best, const struct sockaddr *given, int allows_loopback)
+{
+    ip_address a = { 0 };
+
+    memcpy(&a, given, length_of(given));
+    if ((is_loopback(&a) && !allows_loopback) ||
+        (a.any.sa_family == AF_INET6 && IN6_IS_ADDR_LINKLOCAL(&a.v6.sin6_addr)))
+        return;
+    if (best->any.sa_family == 0 || (best->any.sa_family == AF_INET6 && a.any.sa_family == AF_INET))
+        *best = a;
+}
+
+/* The connect of a datagram socket only selects the route, and sends nothing. */
+static int
+find_by_route(ip_address *best, const char *host)
+{
+    struct addrinfo *all;
+
+    if (host == NULL || getaddrinfo(host, "9", &(struct addrinfo){ .ai_socktype = SOCK_DGRAM }, &all) != 0)
+        return 0;
+    for (const struct addrinfo *to = all; to != NULL; to = to->ai_next) {
+        const int fd = p2pi_os_socket(to->ai_family, SOCK_DGRAM);
+        ip_address source;
+
+        if (fd < 0)
+            continue;
+        if (connect(fd, to->ai_addr, to->ai_addrlen) == 0 &&
+            getsockname(fd, &source.any, &(socklen_t){ sizeof source }) == 0)
+            consider(best, &source.any, 0);
+        close(fd);
+    }
+    freeaddrinfo(all);
+    return best->any.sa_family != 0;
+}
+
+typedef struct {
+    const char *wanted; /* NULL: any interface but loopback */
+    ip_address *best;
+    char names[200];
+} address_search;
+
+static void
+visit(void *user, const char *interface, const struct sockaddr *given)
+{
+    address_search *self = user;
+    char word[64];
+
+    if (self->wanted == NULL || strcmp(self->wanted, interface) == 0)
+        consider(self->best, given, self->wanted != NULL);
+    snprintf(word, sizeof word, " %s,", interface);
+    if (strstr(self->names, word) == NULL)
+        p2pi_text_append(self->names, sizeof self->names, "%s", word);
+}
+
+static p2p_status
+find_address(ip_address *best, const char *interface, const char *toward)
+{
+    address_search all = { .wanted = interface, .best = best };
+    char host[256] = "";
+
+    gethostname(host, sizeof host - 1);
+    if (interface == NULL &&
+        (find_by_route(best, toward) || find_by_route(best, host) || find_by_route(best, anywhere)))
+        return P2P_OK;
+    if (p2pi_os_addresses(visit, &all) != 0)
+        return p2p_fail(P2P_EIO, "the network interfaces cannot be listed: %s", strerror(errno));
+    if (best->any.sa_family != 0)
+        return P2P_OK;
+    if (interface != NULL)
+        return p2p_fail(P2P_EINVAL, "interface \"%.40s\" has no address at %s: expected%s or none", interface, host,
+                        all.names);
+    best->v4 = (struct sockaddr_in){ .sin_family = AF_INET, .sin_addr = { htonl(INADDR_LOOPBACK) } };
+    return P2P_OK;
+}
+
+static void
+format(const ip_address *a, char text[P2PI_ADDRESS_TEXT])
+{
+    const int is_v4 = a->any.sa_family == AF_INET;
+    char plain[INET6_ADDRSTRLEN];
+
+    inet_ntop(a->any.sa_family, is_v4 ? (const void *)&a->v4.sin_addr : &a->v6.sin6_addr, plain, sizeof plain);
+    snprintf(text, P2PI_ADDRESS_TEXT, is_v4 ? "%s" : "[%s]", plain);
+}
+
+p2p_status
+p2pi_own_address(char text[P2PI_ADDRESS_TEXT], const char *interface, const char *toward)
+{
+    ip_address own = { 0 };
+    const p2p_status st = find_address(&own, interface, toward);
+
+    if (st == P2P_OK)
+        format(&own, text);
+    return st;
+}
+
+/* Returns a descriptor, or -1 with errno. The node of a site uses the port again after a restart. */
+static int
+listen_at(ip_address *own, unsigned port)
+{
+    const int fd = p2pi_os_socket(own->any.sa_family, SOCK_STREAM);
+    int error;
+
+    *(own->any.sa_family == AF_INET ? &own->v4.sin_port : &own->v6.sin6_port) = htons((uint16_t)port);
+    if (fd < 0 || (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int)) == 0 &&
+                   fcntl(fd, F_SETFL, O_NONBLOCK) == 0 && bind(fd, &own->any, length_of(&own->any)) == 0 &&
+                   listen(fd, SOMAXCONN) == 0))
+        return fd;
+    error = errno;
+    close(fd);
+    errno = error;
+    return -1;
+}
+
+p2p_status
+p2pi_listener_open(int *fd, char endpoint[P2PI_LISTENER_ENDPOINT], const char *interface, const char *toward)
+{
+    ip_address own = { 0 };
+    const p2p_status st = find_address(&own, interface, toward);
+    char text[P2PI_ADDRESS_TEXT];
+
+    *fd = -1;
+    if (st != P2P_OK)
+        return st;
+    format(&own, text);
+    if ((*fd = listen_at(&own, 0)) < 0)
+        return p2p_fail(P2P_EIO, "%s: no port can be opened: %s", text, strerror(errno));
+    snprintf(endpoint, P2PI_LISTENER_ENDPOINT, "tcp://%s:%u", text, p2pi_listener_port(*fd));
+    return P2P_OK;
+}
+
+/* Returns 0 unless the text is an address, * or [IPv6]. */
+static int
+parse(ip_address *out, char *host)
+{
+    if (host[0] == '[' && host[strlen(host) - 1] == ']') {
+        host[strlen(host) - 1] = '\0';
+        out->v6.sin6_family = AF_INET6;
+        return inet_pton(AF_INET6, host + 1, &out->v6.sin6_addr) == 1;
+    }
+    out->v4.sin_family = AF_INET;
+    return strcmp(host, "*") == 0 || inet_pton(AF_INET, host, &out->v4.sin_addr) == 1;
+}
+
+p2p_status
+p2pi_listener_bind(int *fd, const char *endpoint, unsigned ports)
+{
+    const char *port = strrchr(endpoint, ':');
+    const unsigned first = (unsigned)atoi(port + 1);
+    char resolved[300];
+    ip_address own = { 0 };
+
+    *fd = -1;
+    if (p2pi_host_to_bind(endpoint, resolved, sizeof resolved) != P2P_OK)
+        return P2P_EIO;
+    *strrchr(resolved, ':') = '\0';
+    if (!parse(&own, resolved + strlen("tcp://")))
+        return p2p_fail(P2P_EIO, "%s cannot be bound: expected an address or the name of this machine", endpoint);
+    for (unsigned i = 0; i < ports && (*fd = listen_at(&own, first + i)) < 0 && errno == EADDRINUSE; i++)
+        continue;
+    if (*fd < 0 && errno == EADDRNOTAVAIL)
+        return p2p_fail(
+            P2P_EIO, "%s is no address of this machine: if a router forwards the port, use `listen` tcp://0.0.0.0%s",
+            endpoint, port);
+    return *fd >= 0 ? P2P_OK : p2p_fail(P2P_EIO, "%s cannot be bound: %s", endpoint, strerror(errno));
+}
+
+unsigned
+p2pi_listener_port(int fd)
+{
+    ip_address own = { 0 };
+
+    getsockname(fd, &own.any, &(socklen_t){ sizeof own });
+    return ntohs(own.any.sa_family == AF_INET ? own.v4.sin_port : own.v6.sin6_port);
+}

@@ -1,0 +1,448 @@
+#include "core/transport/sim/sim_network.h"
+
+#include "core/base/fail.h"
+#include "core/base/grow.h"
+#include "core/transport/traffic.h"
+
+#include <math.h>
+#include <p2popt/random.h>
+#include <stdlib.h>
+#include <string.h>
+
+typedef struct {
+    double time;
+    uint64_t order;
+    p2pi_packet *packet; /* NULL: wake */
+    uint32_t node, sender;
+    int reason;
+} event;
+
+typedef struct {
+    p2pi_packet base;
+    size_t holders;
+    uint8_t bytes[];
+} sim_packet;
+
+typedef struct {
+    p2pi_link base;
+    p2pi_sim *network;
+    uint32_t node;
+    size_t count;
+    const uint32_t *peers;
+    double *free_at;                /* by neighbour: end of the last transmission */
+    double out_free_at, in_free_at; /* end of the last transmission in each direction of the line */
+    p2pi_processor processor;
+    double frozen_until;
+    p2pi_link_client client;
+    int present, side;
+} sim_link;
+
+struct p2pi_sim {
+    p2p_sim_links links;
+    size_t nodes;
+    double now;
+    uint64_t order;
+    event *heap; /* later events, the earliest first */
+    size_t heaped, heap_capacity;
+    event *line; /* events of the current time, first in first out: a ring buffer with `lined` entries from `head` */
+    size_t head, lined, line_capacity;
+    uint32_t reply_to;
+    uint32_t bad_peer; /* the first neighbour of the last node */
+    p2p_random random; /* of losses */
+    p2pi_sim_fate *fate;
+    void *fate_user;
+    int failed;
+    sim_link link[];
+};
+
+static void
+release_packet(p2pi_link *link, p2pi_packet *packet)
+{
+    (void)link;
+    if (packet != NULL && --((sim_packet *)packet)->holders == 0)
+        free(packet);
+}
+
+/* ---- the queue */
+
+static int
+before(const event *a, const event *b)
+{
+    return a->time < b->time || (a->time == b->time && a->order < b->order);
+}
+
+static int
+heap_push(p2pi_sim *self, event e)
+{
+    size_t i = self->heaped;
+
+    if (p2pi_grow("sim", &self->heap, &self->heap_capacity, i + 1, sizeof e) != P2P_OK)
+        return 0;
+    self->heaped++;
+    for (; i > 0 && before(&e, &self->heap[(i - 1) / 2]); i = (i - 1) / 2)
+        self->heap[i] = self->heap[(i - 1) / 2];
+    self->heap[i] = e;
+    return 1;
+}
+
+static event
+heap_pop(p2pi_sim *self)
+{
+    event top = self->heap[0], last = self->heap[--self->heaped];
+    size_t i = 0, child;
+
+    while ((child = 2 * i + 1) < self->heaped) {
+        if (child + 1 < self->heaped && before(&self->heap[child + 1], &self->heap[child]))
+            child++;
+        if (!before(&self->heap[child], &last))
+            break;
+        self->heap[i] = self->heap[child];
+        i = child;
+    }
+    self->heap[i] = last;
+    return top;
+}
+
+static int
+line_push(p2pi_sim *self, event e)
+{
+    if (self->lined == self->line_capacity) {
+        if (p2pi_grow("sim", &self->line, &self->line_capacity, self->lined + 1, sizeof e) != P2P_OK)
+            return 0;
+        memcpy(self->line + self->lined, self->line, self->head * sizeof e); /* the events that had wrapped around */
+    }
+    self->line[(self->head + self->lined++) % self->line_capacity] = e;
+    return 1;
+}
+
+/* Most events of an ideal network happen at once: they need no sorting. */
+static void
+push(p2pi_sim *self, event e)
+{
+    e.order = self->order++;
+    if (e.time <= self->now ? line_push(self, e) : heap_push(self, e))
+        return;
+    self->failed = 1;
+    release_packet(NULL, e.packet);
+}
+
+/* Events of the current time in the heap are older than the events in the line. */
+static int
+pop(p2pi_sim *self, event *out)
+{
+    if (self->lined > 0 && (self->heaped == 0 || self->heap[0].time > self->now)) {
+        *out = self->line[self->head];
+        self->head = (self->head + 1) % self->line_capacity;
+        self->lined--;
+        return 1;
+    }
+    if (self->heaped == 0)
+        return 0;
+    *out = heap_pop(self);
+    return 1;
+}
+
+/* ---- links */
+
+static p2pi_packet *
+make_packet(p2pi_link *link, size_t len)
+{
+    sim_packet *packet = malloc(sizeof *packet + len);
+
+    (void)link;
+    if (packet == NULL)
+        return NULL;
+    packet->base.bytes = packet->bytes;
+    packet->base.len = len;
+    packet->holders = 1;
+    return &packet->base;
+}
+
+/* A queue transmits one packet after the other. Returns the end of the transmission. */
+static double
+transmit(double *free_at, double start, size_t len, double rate)
+{
+    return rate > 0 ? *free_at = fmax(*free_at, start) + (double)len / rate : start;
+}
+
+/* Returns 1 for both directions of the edge that the links may slow down or cut. */
+static int
+is_bad_edge(const p2pi_sim *self, uint32_t from, uint32_t to)
+{
+    const uint32_t last = (uint32_t)self->nodes - 1;
+
+    return (from == last && to == self->bad_peer) || (to == last && from == self->bad_peer);
+}
+
+static double
+slowdown(const p2pi_sim *self, uint32_t from, uint32_t to)
+{
+    return self->links.slow_link > 1 && is_bad_edge(self, from, to) ? self->links.slow_link : 1;
+}
+
+static int
+is_cut(const p2pi_sim *self, uint32_t from, uint32_t to)
+{
+    const p2p_sim_links *links = &self->links;
+    const double since = self->now - links->cut;
+
+    if (links->cut == 0 || since < 0 || !is_bad_edge(self, from, to) || (links->one_way && from < to))
+        return 0;
+    return links->cut_for == 0 || (links->cut_every > 0 ? fmod(since, links->cut_every) : since) < links->cut_for;
+}
+
+/* A packet passes its connection and the lines of both nodes at the same time. The slowest of them decides. */
+static double
+arrival(sim_link *from, size_t neighbour, size_t len)
+{
+    p2pi_sim *self = from->network;
+    const double start = p2pi_processor_time(&from->processor, self->now);
+    const size_t bytes = p2pi_line_bytes(len, from->client.is_encrypted);
+    const double slow = slowdown(self, from->node, from->peers[neighbour]);
+    const double carried = transmit(&from->free_at[neighbour], start, bytes, self->links.bandwidth / slow);
+    const double sent = transmit(&from->out_free_at, start, bytes, self->links.line);
+    const double received = transmit(&self->link[from->peers[neighbour]].in_free_at, start, bytes, self->links.line);
+
+    return fmax(carried, fmax(sent, received)) + slow * self->links.latency;
+}
+
+static int
+is_lost(p2pi_sim *self, uint32_t from, uint32_t to)
+{
+    double u;
+
+    if (self->link[from].side != self->link[to].side || is_cut(self, from, to))
+        return 1;
+    if (self->links.loss == 0)
+        return 0;
+    p2p_random_uniform(&self->random, 1, &u);
+    return u < self->links.loss;
+}
+
+static int
+carry(p2pi_sim *self, uint32_t from, uint32_t to, double time, p2pi_packet *packet)
+{
+    event e = { .time = time, .packet = packet, .node = to, .sender = from, .reason = P2PI_SIM_ARRIVAL };
+    double delay = 0;
+    int times = 1;
+
+    if (is_lost(self, from, to))
+        return 1;
+    if (self->fate == NULL)
+        ((sim_packet *)packet)->holders++;
+    else {
+        if ((e.packet = make_packet(NULL, packet->len)) == NULL) {
+            self->failed = 1;
+            return 0;
+        }
+        memcpy(e.packet->bytes, packet->bytes, packet->len);
+        times = self->fate(self->fate_user, from, to, e.packet, &delay);
+        e.time += delay;
+        ((sim_packet *)e.packet)->holders = (size_t)times;
+        if (times == 0)
+            free(e.packet);
+    }
+    for (int i = 0; i < times; i++)
+        push(self, e);
+    return 1;
+}
+
+static int
+send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
+{
+    sim_link *from = (sim_link *)link;
+    uint32_t to = from->peers[neighbour];
+
+    if (!from->network->link[to].present)
+        return 0;
+    return carry(from->network, from->node, to, arrival(from, neighbour, packet->len), packet);
+}
+
+static int
+send_reply(p2pi_link *link, p2pi_packet *packet)
+{
+    sim_link *from = (sim_link *)link;
+    p2pi_sim *self = from->network;
+
+    if (!self->link[self->reply_to].present)
+        return 0;
+    return carry(self, from->node, self->reply_to,
+                 self->now + slowdown(self, from->node, self->reply_to) * self->links.latency, packet);
+}
+
+/* There are no connections. */
+static int
+no_origin(p2pi_link *link)
+{
+    (void)link;
+    return -1;
+}
+
+static void
+disconnect_nothing(p2pi_link *link)
+{
+    (void)link;
+}
+
+static void
+reconnect_nothing(p2pi_link *link, size_t neighbour)
+{
+    (void)link, (void)neighbour;
+}
+
+static const p2pi_link_vt link_vt = { make_packet, release_packet,     send_packet,      send_reply,
+                                      no_origin,   disconnect_nothing, reconnect_nothing };
+
+/* ---- the network */
+
+p2p_status
+p2pi_sim_new(p2pi_sim **out, size_t nodes, const p2p_sim_links *links, uint64_t seed)
+{
+    p2pi_sim *self = calloc(1, sizeof *self + nodes * sizeof *self->link);
+
+    *out = self;
+    if (self == NULL)
+        return p2pi_fail_memory("sim", nodes * sizeof *self->link);
+    self->links = *links;
+    self->nodes = nodes;
+    self->random = p2p_random_open(seed, 0, 0, P2P_STREAM_CHANNEL);
+    return P2P_OK;
+}
+
+void
+p2pi_sim_destroy(p2pi_sim **out)
+{
+    p2pi_sim *self = *out;
+    event e;
+
+    if (self == NULL)
+        return;
+    while (pop(self, &e))
+        release_packet(NULL, e.packet);
+    for (size_t i = 0; i < self->nodes; i++)
+        free(self->link[i].free_at);
+    free(self->heap);
+    free(self->line);
+    free(self);
+    *out = NULL;
+}
+
+/* Inform the neighbours of a node that their connection to it has changed. */
+static void
+notify_neighbours(p2pi_sim *self, const sim_link *changed, p2pi_link_event what)
+{
+    for (size_t i = 0; i < changed->count; i++) {
+        sim_link *other = &self->link[changed->peers[i]];
+
+        for (size_t k = 0; other->present && k < other->count; k++)
+            if (other->peers[k] == changed->node)
+                other->client.changed(other->client.user, k, what);
+    }
+}
+
+p2pi_link *
+p2pi_sim_join(p2pi_sim *self, uint32_t node, size_t count, const uint32_t *peers, const p2pi_link_client *client)
+{
+    sim_link *link = &self->link[node];
+
+    if (link->free_at == NULL && (link->free_at = calloc(count + 1, sizeof *link->free_at)) == NULL) {
+        p2pi_fail_memory("sim", count * sizeof *link->free_at);
+        return NULL;
+    }
+    link->base.vt = &link_vt;
+    link->network = self;
+    link->node = node;
+    link->count = count;
+    link->peers = peers;
+    link->client = *client;
+    link->present = 1;
+    if (node + 1 == self->nodes && count > 0)
+        self->bad_peer = peers[0];
+    notify_neighbours(self, link, P2PI_LINK_UP);
+    return &link->base;
+}
+
+p2pi_processor *
+p2pi_sim_processor(p2pi_sim *self, uint32_t node)
+{
+    return &self->link[node].processor;
+}
+
+void
+p2pi_sim_leave(p2pi_sim *self, uint32_t node)
+{
+    self->link[node].present = 0;
+    notify_neighbours(self, &self->link[node], P2PI_LINK_DOWN);
+}
+
+void
+p2pi_sim_detach(p2pi_sim *self, uint32_t node)
+{
+    self->link[node].client.arrived = NULL;
+    self->link[node].count = 0;
+}
+
+void
+p2pi_sim_freeze(p2pi_sim *self, uint32_t node, double until)
+{
+    self->link[node].frozen_until = until;
+}
+
+void
+p2pi_sim_side(p2pi_sim *self, uint32_t node, int side)
+{
+    self->link[node].side = side;
+}
+
+void
+p2pi_sim_set_fate(p2pi_sim *self, p2pi_sim_fate *fate, void *user)
+{
+    self->fate = fate;
+    self->fate_user = user;
+}
+
+double
+p2pi_sim_now(const p2pi_sim *self)
+{
+    return self->now;
+}
+
+p2p_status
+p2pi_sim_wake(p2pi_sim *self, uint32_t node, int reason, double time)
+{
+    push(self, (event){ .time = time, .node = node, .reason = reason });
+    return self->failed ? p2pi_fail_memory("sim", sizeof(event)) : P2P_OK;
+}
+
+int
+p2pi_sim_failed(const p2pi_sim *self)
+{
+    return self->failed;
+}
+
+int
+p2pi_sim_next(p2pi_sim *self, uint32_t *node)
+{
+    sim_link *link;
+    event e;
+
+    for (;;) {
+        if (!pop(self, &e))
+            return P2PI_SIM_OVER;
+        if (e.time > self->now)
+            self->now = e.time;
+        link = &self->link[e.node];
+        if (e.time >= link->frozen_until)
+            break;
+        e.time = link->frozen_until; /* the events of a frozen node wait, and keep their order */
+        push(self, e);
+    }
+    *node = e.node;
+    if (!link->present || link->client.arrived == NULL)
+        release_packet(NULL, e.packet);
+    else if (e.packet != NULL) {
+        self->reply_to = e.sender;
+        link->client.arrived(link->client.user, e.sender, e.packet);
+    }
+    return e.reason;
+}

@@ -1,0 +1,41 @@
+#include "core/transport/sim/sim_processor.h"
+
+#include <math.h>
+#include <time.h>
+
+static double
+cpu_seconds(void)
+{
+    struct timespec t;
+
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+    return (double)t.tv_sec + 1e-9 * (double)t.tv_nsec;
+}
+
+int
+p2pi_processor_work(p2pi_processor *self, int working, double now)
+{
+    int before;
+
+    if (self == NULL || self->factor == 0)
+        return 0;
+    before = self->working;
+    self->free_at = p2pi_processor_time(self, now);
+    if ((self->working = working))
+        self->since = cpu_seconds();
+    return before;
+}
+
+double
+p2pi_processor_time(p2pi_processor *self, double now)
+{
+    if (self == NULL || self->factor == 0)
+        return now;
+    if (self->working) {
+        const double before = self->since;
+
+        self->since = cpu_seconds();
+        self->free_at += self->factor * (self->since - before);
+    }
+    return fmax(self->free_at, now);
+}

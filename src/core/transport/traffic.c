@@ -1,0 +1,45 @@
+#include "core/transport/traffic.h"
+
+#include <stdint.h>
+
+enum {
+    CURVE_BOX = 8 + 8 + 16 + 1, /* command, nonce, authenticator and flags */
+    GREETING = 64,
+    PLAIN_HANDSHAKE = 43 + 43,              /* READY of both sockets */
+    CURVE_HANDSHAKE = 202 + 170 + 301 + 67, /* HELLO, WELCOME, INITIATE and READY */
+    SEGMENT_HEADERS = 52 + 52 / 2           /* IPv4 and TCP with timestamps. Every second packet is acknowledged */
+};
+
+/* A frame begins with its flags, and its length in 1 or 8 bytes. */
+static size_t
+framed(size_t len, int is_encrypted)
+{
+    const size_t body = len + (is_encrypted ? CURVE_BOX : 0);
+
+    return body + (body <= UINT8_MAX ? 2 : 9);
+}
+
+size_t
+p2pi_stream_bytes(size_t len, int is_encrypted)
+{
+    const size_t piece = is_encrypted ? P2PI_CURVE_FRAME_BYTES : P2PI_PLAIN_FRAME_BYTES;
+
+    if (len <= piece)
+        return framed(len, is_encrypted);
+    return framed(sizeof(uint64_t), is_encrypted) + len / piece * framed(piece, is_encrypted) +
+           (len % piece > 0 ? framed(len % piece, is_encrypted) : 0);
+}
+
+size_t
+p2pi_line_bytes(size_t len, int is_encrypted)
+{
+    const size_t stream = p2pi_stream_bytes(len, is_encrypted);
+
+    return stream + (stream + P2PI_SEGMENT_BYTES - 1) / P2PI_SEGMENT_BYTES * SEGMENT_HEADERS;
+}
+
+size_t
+p2pi_connection_bytes(int is_encrypted)
+{
+    return 2 * GREETING + (is_encrypted ? CURVE_HANDSHAKE : PLAIN_HANDSHAKE);
+}

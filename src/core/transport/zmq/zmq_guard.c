@@ -1,0 +1,260 @@
+#include "core/transport/zmq/zmq_guard.h"
+
+#include "core/base/clock.h"
+#include "core/base/fail.h"
+#include "core/base/grow.h"
+#include "core/base/host.h"
+#include "core/transport/zmq/accepted.h"
+#include "core/transport/zmq/zmq_socket.h"
+
+#include <math.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    IN_ALL = 64, /* half-open connections of all addresses, in addition to one for each neighbour */
+    TURN = 3,    /* seconds for which a handshake can keep its place against newer ones */
+    PERIOD = 50, /* milliseconds between two checks while a connection is half-open */
+    BATCH = 64   /* new connections between two checks */
+};
+
+typedef struct {
+    p2pi_accepted connection;
+    p2pi_accepted_state state;
+    int closing; /* it is shut down, but ZeroMQ can still read the bytes that have arrived */
+    double since;
+    size_t ahead; /* half-open connections of its address that take precedence */
+} entry;
+
+struct p2pi_guard {
+    void *monitor;
+    p2pi_zap *zap;
+    char listen[256];
+    size_t neighbours;
+    pthread_t thread;
+    int running;
+    pthread_mutex_t lock; /* protects the members below */
+    entry *entries;
+    size_t count, capacity, accepted;
+    double first_conflict, last_conflict; /* times of the latest series of conflicts for a place */
+};
+
+/* ---- limits */
+
+/* An event can be older than the socket that has its descriptor now, so a socket can be announced twice. */
+static void
+add(p2pi_guard *self, int fd)
+{
+    entry e = { .since = p2pi_clock() };
+
+    if (!p2pi_accepted_find(&e.connection, fd, self->listen))
+        return;
+    for (size_t i = 0; i < self->count; i++)
+        if (self->entries[i].connection.socket == e.connection.socket)
+            return;
+    if (p2pi_grow("guard", &self->entries, &self->capacity, self->count + 1, sizeof e) == P2P_OK)
+        self->entries[self->count++] = e;
+    else
+        p2pi_accepted_close(&e.connection);
+}
+
+static void
+close_entry(entry *e)
+{
+    p2pi_accepted_close(&e->connection);
+    e->closing = 1;
+}
+
+/* Members can share an address. If one of them has proved its key, the missing neighbours may connect together. */
+static size_t
+allowance(const p2pi_guard *self, uint64_t source)
+{
+    size_t ready = 0, here = 0;
+
+    for (const entry *e = self->entries; e < self->entries + self->count; e++) {
+        ready += e->state == P2PI_ACCEPTED_READY;
+        here += e->state == P2PI_ACCEPTED_READY && e->connection.source == source;
+    }
+    return here > 0 && ready < self->neighbours ? 1 + self->neighbours - ready : 1;
+}
+
+/*
+ * If the newest connection always won, two members on a slow path could displace each other for ever. If the oldest one
+ * always won, a stranger could block its address. While conflicts continue, the two rules therefore take turns.
+ */
+static int
+keeps_place(const p2pi_guard *self, const entry *e, double now)
+{
+    return e->state == P2PI_ACCEPTED_HALF_OPEN && now - e->since < TURN &&
+           fmod(now - self->first_conflict, 2 * TURN) < TURN;
+}
+
+static int
+is_half_open(const entry *e)
+{
+    return !e->closing && (e->state == P2PI_ACCEPTED_SILENT || e->state == P2PI_ACCEPTED_HALF_OPEN);
+}
+
+/* The entries are in the order of their arrival. */
+static size_t
+count_ahead(const p2pi_guard *self, const entry *e, double now)
+{
+    const int keeps = keeps_place(self, e, now);
+    size_t ahead = 0;
+
+    for (const entry *other = self->entries; other < self->entries + self->count; other++)
+        if (other != e && is_half_open(other) && other->connection.source == e->connection.source)
+            ahead += keeps_place(self, other, now) ? !keeps || other < e : !keeps && other > e;
+    return ahead;
+}
+
+static p2pi_accepted_state
+look(const p2pi_guard *self, const entry *e)
+{
+    const p2pi_accepted_state state = p2pi_accepted_look(&e->connection);
+
+    if (state != P2PI_ACCEPTED_UNCOUNTED)
+        return state;
+    return e->state == P2PI_ACCEPTED_READY || p2pi_zap_has_accepted(self->zap, e->connection.source)
+               ? P2PI_ACCEPTED_READY
+               : P2PI_ACCEPTED_HALF_OPEN;
+}
+
+/* Returns the number of half-open connections that remain. */
+static size_t
+limit_addresses(p2pi_guard *self)
+{
+    const double now = p2pi_clock();
+    size_t half_open = 0;
+
+    if (now - self->last_conflict > TURN)
+        self->first_conflict = now;
+    for (size_t i = 0; i < self->count; i++)
+        if ((self->entries[i].state = look(self, &self->entries[i])) == P2PI_ACCEPTED_EXCESSIVE)
+            close_entry(&self->entries[i]);
+    for (size_t i = 0; i < self->count; i++) {
+        entry *e = &self->entries[i];
+
+        if (is_half_open(e) && (e->ahead = count_ahead(self, e, now)) >=
+                                   (now - e->since > TURN ? 1 : allowance(self, e->connection.source))) {
+            close_entry(e);
+            self->last_conflict = now;
+        }
+        half_open += is_half_open(e);
+    }
+    return half_open;
+}
+
+/* The busiest address goes first, and then the oldest connection. */
+static void
+limit_total(p2pi_guard *self, size_t half_open)
+{
+    const size_t most = IN_ALL + self->neighbours;
+
+    for (size_t ahead = 1 + self->neighbours; ahead-- > 0;)
+        for (size_t i = 0; i < self->count && half_open > most; i++)
+            if (is_half_open(&self->entries[i]) && self->entries[i].ahead == ahead) {
+                close_entry(&self->entries[i]);
+                half_open--;
+            }
+}
+
+/* Returns 1 if a connection is still half-open. */
+static int
+enforce(p2pi_guard *self)
+{
+    const size_t half_open = limit_addresses(self);
+    size_t kept = 0;
+
+    limit_total(self, half_open);
+    for (size_t i = 0; i < self->count; i++)
+        if (self->entries[i].state != P2PI_ACCEPTED_CLOSED)
+            self->entries[kept++] = self->entries[i];
+    self->count = kept;
+    return half_open > 0;
+}
+
+/* ---- the thread */
+
+static int
+check(p2pi_guard *self)
+{
+    int fd, half_open;
+
+    pthread_mutex_lock(&self->lock);
+    for (int i = 0; i < BATCH && p2pi_zmq_event(self->monitor, &fd) != 0; i++, self->accepted++)
+        add(self, fd);
+    half_open = enforce(self);
+    pthread_mutex_unlock(&self->lock);
+    return half_open;
+}
+
+static void *
+run(void *argument)
+{
+    p2pi_guard *self = argument;
+    zmq_pollitem_t item = { .socket = self->monitor, .events = ZMQ_POLLIN };
+
+    while (p2pi_zmq_poll(&item, 1, check(self) ? PERIOD : -1) >= 0)
+        continue;
+    return NULL;
+}
+
+void
+p2pi_guard_close(p2pi_guard *self, int (*keeps)(const void *user, int fd), const void *user)
+{
+    pthread_mutex_lock(&self->lock);
+    for (size_t i = 0; i < self->count; i++)
+        if (!keeps(user, self->entries[i].connection.fd))
+            close_entry(&self->entries[i]);
+    pthread_mutex_unlock(&self->lock);
+}
+
+size_t
+p2pi_guard_accepted(p2pi_guard *self)
+{
+    size_t accepted;
+
+    pthread_mutex_lock(&self->lock);
+    accepted = self->accepted;
+    pthread_mutex_unlock(&self->lock);
+    return accepted;
+}
+
+p2p_status
+p2pi_guard_start(p2pi_guard **out, void *context, p2pi_zap *zap, void *router, const char *listen, size_t neighbours)
+{
+    p2pi_guard *self = *out = calloc(1, sizeof *self);
+    int error;
+
+    if (self == NULL)
+        return p2pi_fail_memory("guard", sizeof *self);
+    pthread_mutex_init(&self->lock, NULL);
+    snprintf(self->listen, sizeof self->listen, "%s", listen);
+    self->neighbours = neighbours;
+    self->zap = zap;
+    error = p2pi_zmq_monitor(&self->monitor, context, router, ZMQ_EVENT_ACCEPTED)
+                ? p2pi_start_thread(&self->thread, run, self)
+                : zmq_errno();
+    self->running = error == 0;
+    return self->running ? P2P_OK
+                         : p2p_fail(P2P_EIO, "the guard of %s cannot start: %s", listen, zmq_strerror(error));
+}
+
+void
+p2pi_guard_stop(p2pi_guard **out)
+{
+    p2pi_guard *self = *out;
+
+    if (self == NULL)
+        return;
+    if (self->running)
+        pthread_join(self->thread, NULL);
+    if (self->monitor != NULL)
+        zmq_close(self->monitor);
+    pthread_mutex_destroy(&self->lock);
+    free(self->entries);
+    free(self);
+    *out = NULL;
+}

@@ -1,0 +1,501 @@
+#include "core/transport/zmq/zmq_link.h"
+
+#include "core/base/clock.h"
+#include "core/base/fail.h"
+#include "core/base/os/os_descriptor.h"
+#include "core/base/os/os_wait.h"
+#include "core/transport/endpoint.h"
+#include "core/transport/host_name.h"
+#include "core/transport/zmq/accepted.h"
+#include "core/transport/zmq/socket_file.h"
+#include "core/transport/zmq/zmq_peer.h"
+#include "core/transport/zmq/zmq_server.h"
+#include "core/transport/zmq/zmq_socket.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+typedef struct {
+    p2pi_link base;
+    p2pi_zmq_server server;
+    p2pi_zmq_own own;
+    double linger;
+    char listen[256];     /* the endpoint it is bound to */
+    ino_t file;           /* of the local socket that it has made there; 0: none */
+    int wait;             /* the router's receive timeout, as set */
+    p2pi_os_watch *watch; /* of all sockets; NULL: not yet made */
+    struct {
+        char endpoint[256]; /* empty: the router is bound, or needs no address */
+        char why[400];
+        double retry_at;
+    } unbound;
+    size_t degree;
+    size_t bound; /* bytes of the longest message */
+    int secure;   /* the link uses CURVE */
+    int has_new_keys;
+    int polls;             /* messages also arrive at the DEALERs, as they do behind NAT */
+    zmq_pollitem_t *items; /* the DEALERs, then the ROUTER */
+    zmq_msg_t origin;      /* routing id of the current message */
+    int has_origin;
+    p2pi_zmq_peer *origin_peer; /* the peer whose DEALER has received the current message */
+    p2pi_zmq_spares spares;
+    p2pi_link_client client;
+    p2pi_zmq_peer peers[];
+} zmq_link;
+
+/* ---- packets */
+
+static p2pi_packet *
+make_packet(p2pi_link *link, size_t len)
+{
+    return (p2pi_packet *)p2pi_zmq_packet_new(&((zmq_link *)link)->spares, len);
+}
+
+static void
+release_packet(p2pi_link *link, p2pi_packet *packet)
+{
+    p2pi_zmq_packet_release(&((zmq_link *)link)->spares, (p2pi_zmq_packet *)packet);
+}
+
+static int
+send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
+{
+    zmq_link *self = (zmq_link *)link;
+
+    return p2pi_zmq_peer_send(&self->peers[neighbour], (p2pi_zmq_packet *)packet);
+}
+
+static int
+send_reply(p2pi_link *link, p2pi_packet *packet)
+{
+    zmq_link *self = (zmq_link *)link;
+
+    if (self->origin_peer != NULL)
+        return p2pi_zmq_peer_send(self->origin_peer, (p2pi_zmq_packet *)packet);
+    return self->has_origin && p2pi_zmq_share(self->server.router, &self->origin, ZMQ_SNDMORE) &&
+           p2pi_zmq_share(self->server.router, &((p2pi_zmq_packet *)packet)->message, 0);
+}
+
+/* ---- connections */
+
+static int
+find_origin(p2pi_link *link)
+{
+    zmq_link *self = (zmq_link *)link;
+
+    return self->has_origin ? zmq_msg_get(&self->origin, ZMQ_SRCFD) : -1;
+}
+
+/* The descriptor may belong to a newer connection by now. A neighbour that is disconnected by mistake connects again. */
+static void
+disconnect_origin(p2pi_link *link)
+{
+    const zmq_link *self = (zmq_link *)link;
+    const int fd = find_origin(link);
+    p2pi_accepted connection;
+    int found = p2pi_accepted_find(&connection, fd, self->listen);
+
+    for (const p2pi_zmq_peer *peer = self->peers; !found && peer < self->peers + self->degree; peer++)
+        found = peer->incoming != NULL && p2pi_accepted_find(&connection, fd, p2pi_tunnel_endpoint(peer->incoming));
+    if (found)
+        p2pi_accepted_close(&connection);
+}
+
+static void
+reconnect(p2pi_link *link, size_t neighbour)
+{
+    p2pi_zmq_peer_reconnect(&((zmq_link *)link)->peers[neighbour]);
+}
+
+static const p2pi_link_vt link_vt = { make_packet, release_packet,    send_packet, send_reply,
+                                      find_origin, disconnect_origin, reconnect };
+
+/* ---- receiving */
+
+static void
+note_connection(zmq_link *self, size_t neighbour, const p2pi_zmq_packet *packet)
+{
+    if (p2pi_zmq_peer_received(&self->peers[neighbour], &self->origin, packet))
+        self->client.changed(self->client.user, neighbour, P2PI_LINK_UP);
+}
+
+/* The user id of a connection has the rank and the key (zmq_zap.c). Returns 0 if this key is no longer accepted. */
+static int
+read_sender(zmq_link *self, p2pi_zmq_packet *packet, uint32_t *sender)
+{
+    const char *user = self->secure ? zmq_msg_gets(&packet->message, "User-Id") : NULL;
+    char *key;
+
+    *sender = self->secure ? P2PI_SENDER_UNKNOWN - 1 : P2PI_SENDER_UNKNOWN;
+    if (user == NULL)
+        return 1;
+    *sender = (uint32_t)strtoul(user, &key, 10);
+    for (size_t i = 0; i < self->degree; i++)
+        if (self->peers[i].rank == *sender) {
+            if (strcmp(key + 1, self->peers[i].key) != 0)
+                return 0;
+            note_connection(self, i, packet);
+            return 1;
+        }
+    return p2pi_zap_rank(self->server.zap, key + 1) == *sender;
+}
+
+static int
+receive_at_router(zmq_link *self, int milliseconds)
+{
+    p2pi_link *link = &self->base;
+    p2pi_zmq_packet *packet = NULL;
+    uint32_t sender;
+
+    if (milliseconds > 0 && milliseconds != self->wait) {
+        zmq_setsockopt(self->server.router, ZMQ_RCVTIMEO, &milliseconds, sizeof milliseconds);
+        self->wait = milliseconds;
+    }
+    zmq_msg_init(&self->origin);
+    if ((milliseconds > 0 ? p2pi_zmq_await : p2pi_zmq_take)(self->server.router, &self->origin) &&
+        zmq_msg_more(&self->origin))
+        packet = p2pi_zmq_packet_receive(&self->spares, self->server.router);
+    if (packet != NULL) {
+        const int accepted = read_sender(self, packet, &sender);
+
+        self->has_origin = 1;
+        if (p2pi_zmq_packet_complete(&self->spares, packet, self->server.router, self->bound) && accepted)
+            self->client.arrived(self->client.user, sender, &packet->base);
+        else {
+            disconnect_origin(link);
+            release_packet(link, &packet->base);
+        }
+        self->has_origin = 0;
+    }
+    zmq_msg_close(&self->origin);
+    return packet != NULL;
+}
+
+/* With CURVE, the sender is the holder of the key of the neighbour. */
+static int
+receive_at_dealer(zmq_link *self, p2pi_zmq_peer *peer)
+{
+    p2pi_zmq_packet *packet = p2pi_zmq_packet_receive(&self->spares, peer->dealer);
+
+    if (packet == NULL)
+        return 0;
+    self->polls = 1;
+    self->origin_peer = peer;
+    if (p2pi_zmq_packet_complete(&self->spares, packet, peer->dealer, self->bound))
+        self->client.arrived(self->client.user, peer->rank, &packet->base);
+    else
+        p2pi_zmq_packet_release(&self->spares, packet);
+    self->origin_peer = NULL;
+    return 1;
+}
+
+/* Waiting for one socket is faster than polling all of them. */
+int
+p2pi_zmq_receive(p2pi_link *link, int milliseconds)
+{
+    zmq_link *self = (zmq_link *)link;
+    int got = 0;
+
+    if (!self->polls)
+        return receive_at_router(self, milliseconds);
+    for (size_t i = 0; i <= self->degree; i++)
+        self->items[i] =
+            (zmq_pollitem_t){ i < self->degree ? self->peers[i].dealer : self->server.router, .events = ZMQ_POLLIN };
+    p2pi_zmq_poll(self->items, (int)self->degree + 1, milliseconds);
+    for (size_t i = 0; i <= self->degree; i++)
+        if (self->items[i].revents != 0)
+            got |= i < self->degree ? receive_at_dealer(self, &self->peers[i]) : receive_at_router(self, 0);
+    return got;
+}
+
+/* ---- events of connections, and keys */
+
+static void
+attend_peer(zmq_link *self, size_t neighbour)
+{
+    const p2pi_link_client *c = &self->client;
+    p2pi_link_event event;
+    char why[400];
+
+    while (p2pi_zmq_peer_event(&self->peers[neighbour], &event))
+        c->changed(c->user, neighbour, event);
+    if (p2pi_zmq_peer_trouble(&self->peers[neighbour], why, sizeof why))
+        c->hindered(c->user, neighbour, why);
+    p2pi_zmq_peer_retry(&self->peers[neighbour]);
+    p2pi_zmq_peer_save_packets(&self->peers[neighbour]);
+}
+
+static int
+is_of_neighbour(const void *link, int fd)
+{
+    const zmq_link *self = link;
+
+    for (size_t i = 0; i < self->degree; i++)
+        if (self->peers[i].inbound.fd == fd)
+            return 1;
+    return 0;
+}
+
+/* The key of a silent connection is unknown. If a key was removed, all connections but those of neighbours are closed. */
+static void
+take_keys(zmq_link *self)
+{
+    p2pi_link_event event;
+
+    self->has_new_keys = 0;
+    for (size_t i = 0; i < self->degree; i++)
+        if (p2pi_zmq_peer_rekey(&self->peers[i], &event))
+            self->client.changed(self->client.user, i, event);
+    if (p2pi_zap_has_removed(self->server.zap) && self->server.guard != NULL)
+        p2pi_guard_close(self->server.guard, is_of_neighbour, self);
+}
+
+p2p_status
+p2pi_zmq_admit(p2pi_link *link, size_t count, const p2pi_zmq_member *members)
+{
+    zmq_link *self = (zmq_link *)link;
+    const p2p_status st = p2pi_zap_admit(self->server.zap, count, members);
+
+    for (p2pi_zmq_peer *peer = self->peers; st == P2P_OK && peer < self->peers + self->degree; peer++) {
+        peer->next[0] = '\0';
+        for (size_t i = 0; i < count; i++)
+            if (members[i].rank == peer->rank)
+                memcpy(peer->next, members[i].public_key, sizeof peer->next);
+    }
+    self->has_new_keys |= st == P2P_OK;
+    return st;
+}
+
+void
+p2pi_zmq_attend(p2pi_link *link)
+{
+    zmq_link *self = (zmq_link *)link;
+    char line[256];
+
+    if (self->has_new_keys)
+        take_keys(self);
+    for (size_t i = 0; i < self->degree; i++) {
+        attend_peer(self, i);
+        receive_at_dealer(self, &self->peers[i]);
+    }
+    while (self->server.zap != NULL && p2pi_zap_next_refusal(self->server.zap, line, sizeof line))
+        self->client.noticed(self->client.user, line);
+}
+
+void
+p2pi_zmq_tighten(p2pi_link *link, size_t bound)
+{
+    zmq_link *self = (zmq_link *)link;
+
+    self->bound = bound < self->bound ? bound : self->bound;
+}
+
+/* ---- waiting in an event loop */
+
+int
+p2pi_zmq_pending(p2pi_link *link)
+{
+    zmq_link *self = (zmq_link *)link;
+    int pending = p2pi_zmq_has(self->server.router, ZMQ_POLLIN);
+
+    for (size_t i = 0; i < self->degree && !pending; i++)
+        pending = p2pi_zmq_has(self->peers[i].dealer, ZMQ_POLLIN) || p2pi_zmq_has(self->peers[i].monitor, ZMQ_POLLIN);
+    if (!pending && self->watch != NULL)
+        p2pi_os_watch_renew(self->watch);
+    return pending;
+}
+
+static int
+add_descriptor(int *fds, size_t *count, void *socket)
+{
+    return socket == NULL || zmq_getsockopt(socket, ZMQ_FD, &fds[(*count)++], &(size_t){ sizeof *fds }) == 0;
+}
+
+static p2pi_os_watch *
+watch_sockets(const zmq_link *self)
+{
+    int *fds = malloc((1 + 2 * self->degree) * sizeof *fds);
+    size_t count = 0;
+    int ok = fds != NULL && add_descriptor(fds, &count, self->server.router);
+    p2pi_os_watch *watch;
+
+    for (const p2pi_zmq_peer *peer = self->peers; ok && peer < self->peers + self->degree; peer++)
+        ok = add_descriptor(fds, &count, peer->dealer) && add_descriptor(fds, &count, peer->monitor);
+    watch = ok ? p2pi_os_watch_new(fds, count) : NULL;
+    free(fds);
+    return watch;
+}
+
+int
+p2pi_zmq_fd(p2pi_link *link)
+{
+    zmq_link *self = (zmq_link *)link;
+
+    if (self->watch == NULL)
+        self->watch = watch_sockets(self);
+    return self->watch != NULL ? p2pi_os_watch_fd(self->watch) : -1;
+}
+
+/* ---- opening and closing */
+
+/* The name of a new machine or container can appear after its start, and so can the address behind it. */
+static p2p_status
+try_bind(zmq_link *self, const char *endpoint)
+{
+    size_t size = sizeof self->listen;
+    int error;
+
+    if (p2pi_host_to_bind(endpoint, self->listen, size) != P2P_OK)
+        return P2P_ETIMEDOUT;
+    if (p2pi_zmq_set(self->server.router, ZMQ_IPV6, p2pi_host_needs_ipv6(self->listen)) &&
+        p2pi_zmq_apply(zmq_bind, self->server.router, self->listen) &&
+        zmq_getsockopt(self->server.router, ZMQ_LAST_ENDPOINT, self->listen, &size) == 0)
+        return P2P_OK;
+    error = zmq_errno();
+    return p2p_fail(error == EADDRNOTAVAIL && p2pi_host_is_named(endpoint) ? P2P_ETIMEDOUT : P2P_EIO,
+                    "%s cannot be bound: %s%s", endpoint, zmq_strerror(error),
+                    error == EADDRNOTAVAIL ? "; `listen` names an address of this machine" : "");
+}
+
+p2p_status
+p2pi_zmq_bind(p2pi_link *link)
+{
+    zmq_link *self = (zmq_link *)link;
+    p2p_status st;
+
+    if (self->unbound.endpoint[0] == '\0')
+        return P2P_OK;
+    if (p2pi_clock() < self->unbound.retry_at)
+        return p2p_fail(P2P_ETIMEDOUT, "%s", self->unbound.why);
+    if ((st = try_bind(self, self->unbound.endpoint)) == P2P_OK)
+        self->unbound.endpoint[0] = '\0';
+    else
+        snprintf(self->unbound.why, sizeof self->unbound.why, "%s", p2p_last_error());
+    self->unbound.retry_at = p2pi_clock() + 1;
+    return st;
+}
+
+static p2p_status
+open_router(zmq_link *self, const p2pi_zmq_config *config)
+{
+    const size_t frame = self->secure && self->bound > P2PI_CURVE_FRAME_LIMIT ? P2PI_CURVE_FRAME_LIMIT : self->bound;
+    void *s = self->server.router =
+        p2pi_zmq_socket(self->server.context, ZMQ_ROUTER, config->listen, frame, config->linger);
+    int ok =
+        s != NULL && p2pi_zmq_set(s, ZMQ_ROUTER_MANDATORY, 1) && p2pi_zmq_limit(s, config->burst, config->timeout);
+    const int listens = !p2pi_endpoint_is_outbound(config->listen);
+    p2p_status st;
+
+    /* ZeroMQ aborts if it cannot use the descriptor. */
+    if (config->listen_fd > 0 && !p2pi_os_is_listening(config->listen_fd))
+        return p2p_fail(P2P_EINVAL, "descriptor %d: expected a socket that listens", config->listen_fd);
+    if (config->listen_fd <= 0 && (st = p2pi_socket_file_check(config->listen)) != P2P_OK)
+        return st;
+    if (ok && config->listen_fd > 0)
+        ok = p2pi_zmq_set(s, ZMQ_USE_FD, config->listen_fd);
+    if (!ok)
+        return p2p_fail(P2P_EIO, "%s cannot be bound: %s", config->listen, zmq_strerror(zmq_errno()));
+    if (self->secure && ((st = p2pi_zmq_server_secure(&self->server, config->identity, 0,
+                                                      listens ? config->listen : NULL, self->degree)) != P2P_OK ||
+                         (st = p2pi_zap_admit(self->server.zap, config->member_count, config->members)) != P2P_OK))
+        return st;
+    if (!listens)
+        return P2P_OK;
+    snprintf(self->unbound.endpoint, sizeof self->unbound.endpoint, "%s", config->listen);
+    if ((st = p2pi_zmq_bind(&self->base)) == P2P_OK && config->listen_fd == 0)
+        self->file = p2pi_socket_file_inode(self->listen);
+    return st == P2P_ETIMEDOUT ? P2P_OK : st;
+}
+
+static void
+set_own(zmq_link *self, const p2pi_zmq_config *config)
+{
+    const char *name = config->name != NULL ? config->name : "";
+
+    self->own = (p2pi_zmq_own){ self->server.router, self->listen, .timeout = config->timeout,
+                                .linger = config->linger, .direct = config->direct };
+    self->own.is_outbound = p2pi_endpoint_is_outbound(config->listen);
+    if (config->identity != NULL)
+        self->own.identity = *config->identity;
+    snprintf(self->own.swarm, sizeof self->own.swarm, "%s", name);
+}
+
+/* Each connection has a descriptor, and each socket too. A tunnel adds five, and an edge may have two tunnels. */
+static size_t
+count_files(const p2pi_zmq_config *config)
+{
+    const size_t without_relay = p2pi_endpoint_is_outbound(config->listen) ? 5 : 0;
+    size_t files = 5 * config->degree + 18 + 2 * config->helpers;
+
+    for (size_t i = 0; i < config->degree; i++)
+        files += config->peers[i].relay != NULL ? 10 : without_relay;
+    return files;
+}
+
+p2p_status
+p2pi_zmq_open(p2pi_link **out, const p2pi_zmq_config *config)
+{
+    zmq_link *self =
+        calloc(1, sizeof *self + config->degree * sizeof *self->peers + (config->degree + 1) * sizeof *self->items);
+    p2p_status st = P2P_OK;
+
+    *out = (p2pi_link *)self;
+    if (self == NULL)
+        return p2pi_fail_memory("link", sizeof *self);
+    self->base.vt = &link_vt;
+    self->client = config->client;
+    self->bound = config->message_bound;
+    self->degree = config->degree;
+    self->linger = config->linger;
+    self->secure = config->identity != NULL;
+    self->items = (zmq_pollitem_t *)(self->peers + self->degree);
+    self->server = (p2pi_zmq_server){ config->context, .shares_context = config->context != NULL };
+    if (config->context == NULL &&
+        (st = p2pi_zmq_context(&self->server.context, 3 * config->degree + 64, count_files(config))) == P2P_OK)
+        zmq_ctx_set(self->server.context, ZMQ_IO_THREADS, 1 + (int)config->helpers);
+    if (st == P2P_OK)
+        st = open_router(self, config);
+    set_own(self, config);
+    for (size_t i = 0; st == P2P_OK && i < self->degree; i++)
+        st = p2pi_zmq_peer_open(&self->peers[i], self->server.context, &self->own, config, i);
+    if (st != P2P_OK)
+        p2pi_zmq_close(out);
+    return st;
+}
+
+void
+p2pi_zmq_linger(p2pi_link *link, double seconds)
+{
+    zmq_link *self = (zmq_link *)link;
+
+    if (self == NULL)
+        return;
+    self->linger = seconds;
+    for (size_t i = 0; i <= self->degree; i++)
+        p2pi_zmq_set(i < self->degree ? self->peers[i].dealer : self->server.router, ZMQ_LINGER,
+                     (int)(seconds * 1000));
+}
+
+void
+p2pi_zmq_close(p2pi_link **link)
+{
+    zmq_link *self = (zmq_link *)*link;
+    double deadline;
+
+    if (self == NULL)
+        return;
+    deadline = p2pi_clock() + self->linger;
+    p2pi_os_watch_destroy(&self->watch);
+    for (size_t i = 0; i < self->degree; i++)
+        p2pi_zmq_peer_close(&self->peers[i]);
+    p2pi_socket_file_remove(self->listen, self->file);
+    p2pi_zmq_server_close(&self->server);
+    for (size_t i = 0; i < self->degree; i++)
+        p2pi_zmq_peer_close_tunnels(&self->peers[i], deadline);
+    p2pi_zmq_spares_clear(&self->spares);
+    sodium_memzero(&self->own, sizeof self->own);
+    free(self);
+    *link = NULL;
+}

@@ -1,0 +1,152 @@
+#include "core/transport/zmq/zmq_memory.h"
+
+#include "core/base/long_memory.h"
+#include "core/base/os/os_memory.h"
+
+#include <stdatomic.h>
+
+enum {
+    LONG = 1 << 15,        /* bytes from which the memory of a frame is reused */
+    ANCHOR_MOST = 1 << 23, /* bytes; a longer frame would waste too much memory as an anchor */
+    RARE = 1 << 23,        /* bytes from which a buffer is kept only if its length has occurred before */
+    RARE_USES = 2,    /* these uses of such a length do not count: a node receives the first model and forwards it */
+    HEAP_BITS = 26,   /* the heaps of a thread in glibc have 64 MiB, and are aligned to this size */
+    IDLE_DEMANDS = 32 /* demands for each buffer of the list, after which an unused one is freed */
+};
+
+typedef struct p2pi_zmq_buffer {
+    struct p2pi_zmq_buffer *next;
+    atomic_int owners; /* the list, and a frame */
+    size_t size;
+    uint64_t used; /* number of its last demand */
+    _Alignas(P2PI_MEMORY_ALIGN) uint8_t bytes[];
+} buffer;
+
+static void
+disown(void *bytes, void *hint)
+{
+    buffer *b = hint;
+
+    (void)bytes;
+    if (atomic_fetch_sub(&b->owners, 1) == 1)
+        free(b);
+}
+
+static void
+remove_buffer(p2pi_zmq_memory *self, buffer **link)
+{
+    buffer *b = *link;
+
+    *link = b->next;
+    self->count--;
+    disown(NULL, b);
+}
+
+/* The margin lets the buffer take later messages of a compressor, whose lengths vary. */
+static buffer *
+add_buffer(p2pi_zmq_memory *self, size_t len)
+{
+    const size_t size = (len + len / 16) / P2PI_MEMORY_ALIGN * P2PI_MEMORY_ALIGN;
+    buffer *b = len < SIZE_MAX / 2 ? p2pi_long_memory(sizeof *b + size) : NULL;
+
+    if (b == NULL)
+        return NULL;
+    atomic_init(&b->owners, 1);
+    b->size = size;
+    b->next = self->buffers;
+    self->count++;
+    return self->buffers = b;
+}
+
+/* Before the list grows, it frees idle buffers that are too long. */
+static void
+remove_longer(p2pi_zmq_memory *self, size_t len)
+{
+    for (buffer **link = &self->buffers, *b; (b = *link) != NULL;)
+        if (b->size / 8 > len && atomic_load(&b->owners) == 1)
+            remove_buffer(self, link);
+        else
+            link = &b->next;
+}
+
+/* Takes the shortest free buffer that fits. It also frees buffers that were not used for a long time. */
+static buffer *
+find_buffer(p2pi_zmq_memory *self, size_t len)
+{
+    buffer *best = NULL;
+
+    for (buffer **link = &self->buffers, *b; (b = *link) != NULL;) {
+        if (self->demands - b->used > IDLE_DEMANDS * self->count) {
+            remove_buffer(self, link);
+            continue;
+        }
+        if (b->size >= len && b->size / 2 <= len && atomic_load(&b->owners) == 1 && (!best || b->size < best->size))
+            best = b;
+        link = &b->next;
+    }
+    if (best != NULL)
+        return best;
+    remove_longer(self, len);
+    return add_buffer(self, len);
+}
+
+/* A dense message ends with its reals, so the end of the frame is aligned. */
+int
+p2pi_zmq_memory_frame(p2pi_zmq_memory *self, zmq_msg_t *frame, size_t len)
+{
+    buffer *b;
+
+    if (len < LONG)
+        return zmq_msg_init_size(frame, len) == 0;
+    if ((b = find_buffer(self, len)) == NULL)
+        return 0;
+    b->used = ++self->demands;
+    if (zmq_msg_init_data(frame, b->bytes + (b->size - len) % P2PI_MEMORY_ALIGN, len, disown, b) != 0)
+        return 0;
+    atomic_fetch_add(&b->owners, 1);
+    if (b->size > self->longest) {
+        self->longest = b->size;
+        self->longest_uses = 0;
+    }
+    if (b->size == self->longest && b->size >= RARE && ++self->longest_uses <= RARE_USES)
+        remove_buffer(self, &self->buffers); /* b is new, so it begins the list */
+    return 1;
+}
+
+static uintptr_t
+address(zmq_msg_t *frame)
+{
+    return (uintptr_t)zmq_msg_data(frame);
+}
+
+void
+p2pi_zmq_memory_anchor(p2pi_zmq_memory *self, zmq_msg_t *frame)
+{
+    size_t i = 0;
+
+    if (zmq_msg_size(frame) < LONG || zmq_msg_size(frame) > ANCHOR_MOST)
+        return;
+    while (i < self->anchors && address(&self->anchor[i]) >> HEAP_BITS != address(frame) >> HEAP_BITS)
+        i++;
+    if (i == P2PI_ANCHORS || (i < self->anchors && address(&self->anchor[i]) >= address(frame)))
+        return;
+    if (i == self->anchors)
+        zmq_msg_init(&self->anchor[self->anchors++]);
+    zmq_msg_copy(&self->anchor[i], frame);
+}
+
+void
+p2pi_zmq_memory_trim(size_t len)
+{
+    if (len >= RARE)
+        p2pi_os_trim_heap();
+}
+
+void
+p2pi_zmq_memory_clear(p2pi_zmq_memory *self)
+{
+    while (self->anchors > 0)
+        zmq_msg_close(&self->anchor[--self->anchors]);
+    while (self->buffers != NULL)
+        remove_buffer(self, &self->buffers);
+}

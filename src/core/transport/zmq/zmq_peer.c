@@ -1,0 +1,337 @@
+#include "core/transport/zmq/zmq_peer.h"
+
+#include "core/base/clock.h"
+#include "core/base/fail.h"
+#include "core/transport/endpoint.h"
+#include "core/transport/pair_secret.h"
+#include "core/transport/zmq/zmq_socket.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    RECONNECT_FIRST = 20, /* milliseconds */
+    RECONNECT_MOST = 1000,
+    RETRY = 1,       /* seconds until a refused connection is tried again, which ZeroMQ does not do */
+    UNREACHABLE = 3, /* seconds in which only the neighbour can connect, after which it counts as behind NAT */
+    BUSY = 1,        /* seconds in which handshakes may fail because another one of this address is in progress */
+    FAILURES_MIN = 3 /* consecutive handshakes that fail without a reason before this is reported */
+};
+
+static int
+is_in_process(const p2pi_zmq_peer *self)
+{
+    return strncmp(self->endpoint, "inproc://", 9) == 0;
+}
+
+/* ---- messages */
+
+static size_t
+frame_bytes(const p2pi_zmq_peer *self)
+{
+    if (is_in_process(self))
+        return SIZE_MAX;
+    return self->secure ? P2PI_CURVE_FRAME_BYTES : P2PI_PLAIN_FRAME_BYTES;
+}
+
+int
+p2pi_zmq_peer_send(p2pi_zmq_peer *self, p2pi_zmq_packet *packet)
+{
+    void *router = self->own->router;
+
+    /* After the removal of a key, ZeroMQ keeps the connection for a moment. */
+    if (self->secure && self->key[0] == '\0')
+        return 0;
+    if (self->inbound.sends && !p2pi_zmq_share(router, &self->inbound.id, ZMQ_SNDMORE))
+        return 0;
+    return p2pi_zmq_packet_share_pieces(self->inbound.sends ? router : self->dealer, packet, frame_bytes(self));
+}
+
+static void
+note_inbound(p2pi_zmq_peer *self, zmq_msg_t *id)
+{
+    const char *listen = self->incoming != NULL ? p2pi_tunnel_endpoint(self->incoming) : self->own->listen;
+
+    zmq_msg_copy(&self->inbound.id, id);
+    self->inbound.fd = zmq_msg_get(id, ZMQ_SRCFD);
+    self->inbound.alone_since = 0;
+    /* A neighbour that connects again does not end, so the loss of the DEALER counts at once. */
+    if (self->lost_at > 0)
+        self->lost_at = p2pi_clock() - self->own->linger;
+    if (!p2pi_accepted_find(&self->inbound.connection, self->inbound.fd, listen))
+        self->inbound.connection.socket = 0;
+}
+
+/* A change of the connection can reorder messages, so the DEALER gets some time to connect. */
+int
+p2pi_zmq_peer_received(p2pi_zmq_peer *self, zmq_msg_t *id, const p2pi_zmq_packet *first_frame)
+{
+    const size_t len = zmq_msg_size(id);
+
+    if (len != zmq_msg_size(&self->inbound.id) || memcmp(zmq_msg_data(id), zmq_msg_data(&self->inbound.id), len) != 0)
+        note_inbound(self, id);
+    self->inbound.has_short = first_frame->base.len < P2PI_SEGMENT_BYTES && !zmq_msg_more(&first_frame->message);
+    if (self->connected || self->inbound.sends)
+        return 0;
+    if (self->inbound.alone_since == 0)
+        self->inbound.alone_since = p2pi_clock();
+    if (self->lost_at > 0)
+        return 0;
+    self->inbound.sends = self->endpoint[0] == '\0' || (p2pi_clock() - self->inbound.alone_since > UNREACHABLE &&
+                                                        !p2pi_zmq_has(self->dealer, ZMQ_POLLOUT));
+    return self->inbound.sends;
+}
+
+void
+p2pi_zmq_peer_save_packets(p2pi_zmq_peer *self)
+{
+    if (self->inbound.has_short && self->inbound.connection.socket != 0)
+        p2pi_accepted_delay_acknowledgements(&self->inbound.connection);
+    self->inbound.has_short = 0;
+}
+
+/* ---- events */
+
+/* Returns 1 if an event of ZeroMQ is an event of the link. */
+static int
+translate(p2pi_zmq_peer *self, int seen, p2pi_link_event *event)
+{
+    if (self->connected && seen == ZMQ_EVENT_DISCONNECTED) {
+        self->connected = 0;
+        self->lost_at = p2pi_clock();
+        return 0;
+    }
+    self->connected = seen == ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
+    if (self->connected) {
+        self->failures = 0;
+        self->inbound.alone_since = self->inbound.sends = 0;
+        *event = P2PI_LINK_UP;
+    } else if (seen == ZMQ_EVENT_DISCONNECTED)
+        *event = P2PI_LINK_DOWN;
+    else if (seen == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL) {
+        *event = P2PI_LINK_NO_HANDSHAKE;
+        if (self->failures++ == 0)
+            self->failing_since = p2pi_clock();
+        return self->failures >= FAILURES_MIN && p2pi_clock() - self->failing_since > BUSY;
+    } else {
+        self->retry_at = p2pi_clock() + RETRY;
+        *event = seen == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH ? P2PI_LINK_REFUSED : P2PI_LINK_NO_HANDSHAKE;
+    }
+    return 1;
+}
+
+static int
+next_event(p2pi_zmq_peer *self)
+{
+    const int held = self->held;
+    int value;
+
+    self->held = 0;
+    return held != 0 || self->monitor == NULL ? held : p2pi_zmq_event(self->monitor, &value);
+}
+
+/* A relay or a forwarded port also accepts connections for a neighbour that has ended, but nobody answers them. */
+static int
+is_answered_again(p2pi_zmq_peer *self)
+{
+    int seen;
+
+    do
+        seen = next_event(self);
+    while (seen == ZMQ_EVENT_DISCONNECTED || seen == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL);
+    self->held = seen;
+    return seen != 0;
+}
+
+/*
+ * Returns 1 if the loss of the DEALER must be reported now. A proxy does not notice that the machine of a relay has
+ * restarted, unless it has bytes to send. So a silent connection of the neighbour is closed, and its tunnel dials again.
+ */
+static int
+is_lost(p2pi_zmq_peer *self)
+{
+    const p2pi_accepted *inbound = &self->inbound.connection;
+
+    if (inbound->socket == 0 || p2pi_accepted_look(inbound) == P2PI_ACCEPTED_CLOSED || is_answered_again(self))
+        return 1;
+    if (p2pi_clock() - self->lost_at < self->own->linger)
+        return 0;
+    if (self->incoming != NULL && self->inbound.alone_since == 0)
+        p2pi_accepted_close(inbound);
+    return 1;
+}
+
+int
+p2pi_zmq_peer_event(p2pi_zmq_peer *self, p2pi_link_event *event)
+{
+    int seen;
+
+    while (self->lost_at == 0 && (seen = next_event(self)) != 0)
+        if (translate(self, seen, event) && !self->inbound.sends)
+            return 1;
+    if (self->lost_at == 0 || !is_lost(self))
+        return 0;
+    self->lost_at = 0;
+    *event = P2PI_LINK_DOWN;
+    return 1;
+}
+
+int
+p2pi_zmq_peer_trouble(p2pi_zmq_peer *self, char *line, size_t cap)
+{
+    const int has_trouble = p2pi_tunnel_trouble(self->outgoing, line, cap),
+              is_new = has_trouble && !self->is_hindered;
+
+    self->is_hindered = has_trouble || (self->is_hindered && !self->connected);
+    return is_new;
+}
+
+/* ---- connecting */
+
+static p2p_status
+connect_at_relay(const p2pi_zmq_peer *self, p2pi_tunnel **tunnel, void *socket, p2pi_way way)
+{
+    if (!p2pi_edge_token(way.token, &self->own->identity, self->key, self->own->swarm, socket == self->dealer))
+        return p2p_fail(P2P_EINVAL, "node %u: a relay needs security curve, and a valid key", self->rank);
+    way.side = socket == self->dealer;
+    return p2pi_zmq_connect(tunnel, socket, &way);
+}
+
+static p2p_status
+connect_peer(p2pi_zmq_peer *self)
+{
+    const p2pi_way way = { self->endpoint, .timeout = self->own->timeout, .direct = self->own->direct,
+                           .receives = self->own->is_outbound };
+    p2p_status st;
+
+    if ((self->secure && self->key[0] == '\0') || self->endpoint[0] == '\0')
+        return P2P_OK;
+    if (self->secure && zmq_setsockopt(self->dealer, ZMQ_CURVE_SERVERKEY, self->key, 41) != 0)
+        return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", self->endpoint, zmq_strerror(zmq_errno()));
+    if (!p2pi_endpoint_is_relay(self->endpoint))
+        return p2pi_zmq_connect(&self->outgoing, self->dealer, &way);
+    st = connect_at_relay(self, &self->outgoing, self->dealer, way);
+    return st == P2P_OK ? connect_at_relay(self, &self->incoming, self->own->router, way) : st;
+}
+
+static void
+connect_again(p2pi_zmq_peer *self)
+{
+    self->retry_at = self->lost_at = 0;
+    self->connected = 0;
+    p2pi_zmq_disconnect(&self->outgoing, self->dealer, self->endpoint);
+    if (self->incoming != NULL)
+        p2pi_zmq_disconnect(&self->incoming, self->own->router, self->endpoint);
+    connect_peer(self);
+}
+
+/* A neighbour that has refused the handshake may get a new description. A tunnel connects again by itself. */
+void
+p2pi_zmq_peer_retry(p2pi_zmq_peer *self)
+{
+    if (self->retry_at != 0 && p2pi_clock() >= self->retry_at && self->outgoing == NULL)
+        connect_again(self);
+}
+
+void
+p2pi_zmq_peer_reconnect(p2pi_zmq_peer *self)
+{
+    if (self->outgoing == NULL && self->connected)
+        connect_again(self);
+    p2pi_tunnel_redial(self->outgoing);
+    p2pi_tunnel_redial(self->incoming);
+}
+
+int
+p2pi_zmq_peer_rekey(p2pi_zmq_peer *self, p2pi_link_event *event)
+{
+    if (strcmp(self->next, self->key) == 0)
+        return 0;
+    memcpy(self->key, self->next, sizeof self->key);
+    self->inbound.fd = -1;
+    self->inbound.sends = 0;
+    connect_again(self);
+    *event = self->key[0] == '\0' ? P2PI_LINK_REMOVED : P2PI_LINK_REPLACED;
+    if (*event == P2PI_LINK_REMOVED)
+        return 1;
+    if (strcmp(self->key, self->last) == 0)
+        return 0;
+    memcpy(self->last, self->key, sizeof self->last);
+    return 1;
+}
+
+/* ---- opening and closing */
+
+static int
+set_keys(p2pi_zmq_peer *self, const p2p_identity *own, const char *key)
+{
+    if (own == NULL)
+        return 1;
+    self->secure = 1;
+    if (key != NULL) {
+        snprintf(self->key, sizeof self->key, "%s", key);
+        memcpy(self->last, self->key, sizeof self->last);
+    }
+    return p2pi_zmq_set_identity(self->dealer, own);
+}
+
+/* An address has one handshake at a time (zmq_guard.h). On loopback, each node can have its own source address. */
+static void
+set_endpoint(p2pi_zmq_peer *self, const p2pi_zmq_peer_config *peer, const p2pi_zmq_config *config)
+{
+    const char *endpoint = peer->endpoint;
+    const unsigned rank = config->rank;
+
+    if (p2pi_endpoint_is_outbound(endpoint))
+        snprintf(self->endpoint, sizeof self->endpoint, "%s", peer->relay != NULL ? peer->relay : "");
+    else if (config->identity != NULL && !self->own->is_outbound && strncmp(endpoint, "tcp://127.", 10) == 0 &&
+             strspn(endpoint + 6, "0123456789.:") == strlen(endpoint + 6))
+        snprintf(self->endpoint, sizeof self->endpoint, "tcp://127.1.%u.%u:0;%.32s", rank / 256 % 256, rank % 256,
+                 endpoint + 6);
+    else
+        snprintf(self->endpoint, sizeof self->endpoint, "%s", endpoint);
+}
+
+static int
+watch(p2pi_zmq_peer *self, void *context)
+{
+    return is_in_process(self) || p2pi_zmq_monitor(&self->monitor, context, self->dealer,
+                                                   ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |
+                                                       ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
+                                                       ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_DISCONNECTED);
+}
+
+p2p_status
+p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_own *own, const p2pi_zmq_config *config,
+                   size_t i)
+{
+    const char *endpoint = config->peers[i].endpoint;
+    void *s = self->dealer = p2pi_zmq_socket(context, ZMQ_DEALER, endpoint, config->message_bound, config->linger);
+
+    zmq_msg_init(&self->inbound.id);
+    self->inbound.fd = -1;
+    self->rank = config->peers[i].rank;
+    self->own = own;
+    set_endpoint(self, &config->peers[i], config);
+    if (s != NULL && p2pi_zmq_limit(s, config->burst, config->timeout) && p2pi_zmq_set(s, ZMQ_IMMEDIATE, 1) &&
+        p2pi_zmq_set(s, ZMQ_RECONNECT_IVL, RECONNECT_FIRST) &&
+        p2pi_zmq_set(s, ZMQ_RECONNECT_IVL_MAX, RECONNECT_MOST) &&
+        set_keys(self, config->identity, config->peers[i].key) && watch(self, context))
+        return connect_peer(self);
+    return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", endpoint, zmq_strerror(zmq_errno()));
+}
+
+void
+p2pi_zmq_peer_close(p2pi_zmq_peer *self)
+{
+    if (self->dealer != NULL)
+        zmq_msg_close(&self->inbound.id);
+    p2pi_zmq_socket_close(self->dealer, self->monitor);
+}
+
+void
+p2pi_zmq_peer_close_tunnels(p2pi_zmq_peer *self, double deadline)
+{
+    p2pi_tunnel_close(&self->outgoing, deadline - p2pi_clock());
+    p2pi_tunnel_close(&self->incoming, deadline - p2pi_clock());
+}

@@ -1,0 +1,84 @@
+/*
+ * The connections with one neighbour. Messages to it leave by a DEALER that connects to its ROUTER. With CURVE, only
+ * the holder of its key can be at the other end.
+ *
+ * A neighbour behind NAT accepts no connection. Messages to it then leave by the ROUTER, over the connection that the
+ * neighbour has opened. This needs CURVE, because the key identifies that connection.
+ *
+ * If both nodes are behind NAT, each DEALER reaches the ROUTER of the other node through a relay. Only the two nodes can
+ * compute the tokens of these connections.
+ *
+ * A neighbour that ends closes its ROUTER while its last messages are still on their way. The loss of the DEALER therefore
+ * becomes an event only when the connection of the neighbour ends too, or after `linger` seconds.
+ */
+#ifndef P2PI_ZMQ_PEER_H
+#define P2PI_ZMQ_PEER_H
+
+#include "core/transport/zmq/accepted.h"
+#include "core/transport/zmq/zmq_link.h"
+#include "core/transport/zmq/zmq_packet.h"
+#include "core/transport/zmq/zmq_tunnel.h"
+
+/** What all peers of a link need to connect. */
+typedef struct {
+    void *router;
+    const char *listen; /* the endpoint to which it is bound */
+    p2p_identity identity;
+    char swarm[256]; /* its name */
+    double timeout, linger;
+    int direct;
+    int is_outbound; /* it accepts no connections, so its DEALERs receive */
+} p2pi_zmq_own;
+
+typedef struct {
+    const p2pi_zmq_own *own;
+    uint32_t rank;
+    int secure;
+    char endpoint[288]; /* for p2pi_zmq_connect; "": only the neighbour connects */
+    char key[41];       /* "": the neighbour has no key, and no connection */
+    char next[41];      /* the key after the next p2pi_zmq_peer_rekey */
+    char last[41];      /* the last key that was not empty */
+    void *dealer, *monitor;
+    p2pi_tunnel *outgoing, *incoming; /* of the DEALER and of the ROUTER; NULL: none */
+    int is_hindered;                  /* the trouble of `outgoing` was reported */
+    unsigned failures;                /* consecutive handshakes that have failed */
+    double failing_since;
+    double retry_at;  /* 0: ZeroMQ retries by itself */
+    int connected;    /* the DEALER has a connection */
+    double lost_at;   /* time at which it has lost its connection, until that is reported; else 0 */
+    int held;         /* event of ZeroMQ that waits until that loss is reported; 0: none */
+    struct {          /* the connection on which the last message of the neighbour has arrived */
+        zmq_msg_t id; /* routing id; empty: none */
+        int fd;
+        p2pi_accepted connection; /* its socket is 0 if it was not found */
+        double alone_since;       /* time since which it works while the DEALER does not; 0: the DEALER works */
+        int sends;                /* it replaces the DEALER */
+        int has_short;            /* its last message was short, and has come after p2pi_zmq_peer_save_packets */
+    } inbound;
+} p2pi_zmq_peer;
+
+/** Connect to neighbour i of config. Close it also after an error. `own` must outlive it. */
+p2p_status p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_own *own,
+                              const p2pi_zmq_config *config, size_t i);
+void p2pi_zmq_peer_close(p2pi_zmq_peer *self);
+/** Call this when all sockets are closed. The tunnels may send their last bytes until the deadline of p2pi_clock. */
+void p2pi_zmq_peer_close_tunnels(p2pi_zmq_peer *self, double deadline);
+
+/** Send without waiting. Returns 0 if there is no connection, or if its queue is full. */
+int p2pi_zmq_peer_send(p2pi_zmq_peer *self, p2pi_zmq_packet *packet);
+/** The ROUTER has received a message of the neighbour. Returns 1 if its connection replaces the DEALER from now on. */
+int p2pi_zmq_peer_received(p2pi_zmq_peer *self, zmq_msg_t *id, const p2pi_zmq_packet *first_frame);
+/** Call this regularly. An acknowledgement of TCP is nearly as long as a short message, so two of them share one. */
+void p2pi_zmq_peer_save_packets(p2pi_zmq_peer *self);
+/** Get the next event of the DEALER. Returns 0 if there is none. */
+int p2pi_zmq_peer_event(p2pi_zmq_peer *self, p2pi_link_event *event);
+/** Returns 1 and the reason, once for each time that the proxy or the relay begins to fail. */
+int p2pi_zmq_peer_trouble(p2pi_zmq_peer *self, char *line, size_t cap);
+/** Connect again if ZeroMQ has given up and the pause is over. */
+void p2pi_zmq_peer_retry(p2pi_zmq_peer *self);
+/** Replace connections that may be dead, although they have not ended. */
+void p2pi_zmq_peer_reconnect(p2pi_zmq_peer *self);
+/** Use the key `next`. Returns 1 if that is an event. */
+int p2pi_zmq_peer_rekey(p2pi_zmq_peer *self, p2pi_link_event *event);
+
+#endif

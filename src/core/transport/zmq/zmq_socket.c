@@ -1,0 +1,266 @@
+#include "core/transport/zmq/zmq_socket.h"
+
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "core/transport/host_name.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <math.h>
+#include <sodium.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/resource.h>
+
+enum { HANDSHAKE_MOST = 15000, TIMEOUT_LEAST = 2000, TIMEOUT_MOST = 600000, CONNECT_MOST = 8000 }; /* milliseconds */
+enum { HOP_MOST = 512 }; /* messages; this limits the memory that a flood takes */
+enum { Z85_KEY = 40 };   /* characters */
+
+static p2p_status
+check_files(size_t wanted)
+{
+    struct rlimit limit;
+    size_t free = 0;
+
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
+        return P2P_OK;
+    for (int fd = 0; free < wanted && (rlim_t)fd < limit.rlim_cur; fd++)
+        free += fcntl(fd, F_GETFD) < 0;
+    if (free == wanted)
+        return P2P_OK;
+    return p2p_fail(P2P_EIO,
+                    "%zu more files must be open at once, but the limit allows %zu: raise the limit (ulimit -n)",
+                    wanted, free);
+}
+
+p2p_status
+p2pi_zmq_context(void **out, size_t sockets, size_t files)
+{
+    p2p_status st = check_files(files);
+
+    if (st != P2P_OK)
+        return st;
+    if ((*out = zmq_ctx_new()) != NULL && zmq_ctx_set(*out, ZMQ_MAX_SOCKETS, (int)sockets) == 0)
+        return P2P_OK;
+    return p2p_fail(P2P_EIO, "ZeroMQ cannot have %zu sockets: %s", sockets, zmq_strerror(zmq_errno()));
+}
+
+void
+p2pi_zmq_context_end(void *context)
+{
+    while (context != NULL && zmq_ctx_term(context) != 0 && errno == EINTR)
+        continue;
+}
+
+int
+p2pi_zmq_set(void *socket, int option, int value)
+{
+    return zmq_setsockopt(socket, option, &value, sizeof value) == 0;
+}
+
+static int
+is_key(const char *text)
+{
+    uint8_t key[32];
+    const int valid = strnlen(text, Z85_KEY + 1) == Z85_KEY && zmq_z85_decode(key, text) != NULL;
+
+    sodium_memzero(key, sizeof key);
+    return valid;
+}
+
+p2p_status
+p2pi_zmq_check_identity(const p2p_identity *identity)
+{
+    if (identity == NULL || (is_key(identity->public_key) && is_key(identity->secret_key)))
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "the key pair is invalid: expected two keys with 40 characters of Z85");
+}
+
+int
+p2pi_zmq_set_identity(void *socket, const p2p_identity *identity)
+{
+    return zmq_setsockopt(socket, ZMQ_CURVE_PUBLICKEY, identity->public_key, Z85_KEY + 1) == 0 &&
+           zmq_setsockopt(socket, ZMQ_CURVE_SECRETKEY, identity->secret_key, Z85_KEY + 1) == 0;
+}
+
+/* Limits hold from the moment a socket is bound or connected, so they are set before. */
+void *
+p2pi_zmq_socket(void *context, int type, const char *endpoint, size_t bound, double linger)
+{
+    void *socket = zmq_socket(context, type);
+    int64_t most = (int64_t)bound;
+
+    if (socket == NULL)
+        return NULL;
+    if (p2pi_zmq_set(socket, ZMQ_SNDHWM, P2PI_HIGH_WATER) && p2pi_zmq_set(socket, ZMQ_RCVHWM, P2PI_HIGH_WATER) &&
+        p2pi_zmq_set(socket, ZMQ_LINGER, (int)(linger * 1000)) &&
+        p2pi_zmq_set(socket, ZMQ_HANDSHAKE_IVL, HANDSHAKE_MOST) && p2pi_zmq_set(socket, ZMQ_TCP_KEEPALIVE, 1) &&
+        p2pi_zmq_set(socket, ZMQ_TCP_KEEPALIVE_IDLE, 30) && p2pi_zmq_set(socket, ZMQ_TCP_KEEPALIVE_INTVL, 10) &&
+        p2pi_zmq_set(socket, ZMQ_TCP_KEEPALIVE_CNT, 3) &&
+        p2pi_zmq_set(socket, ZMQ_IPV6, p2pi_host_needs_ipv6(endpoint)) &&
+        zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &most, sizeof most) == 0)
+        return socket;
+    zmq_close(socket);
+    return NULL;
+}
+
+void
+p2pi_zmq_socket_close(void *socket, void *monitor)
+{
+    if (socket == NULL)
+        return;
+    zmq_socket_monitor(socket, NULL, 0);
+    if (monitor != NULL)
+        zmq_close(monitor);
+    zmq_close(socket);
+}
+
+int
+p2pi_zmq_apply(int (*call)(void *, const char *), void *socket, const char *endpoint)
+{
+    P2PI_NO_SIGNALS;
+
+    return call(socket, endpoint) == 0;
+}
+
+/*
+ * Keepalive does not run while bytes are unacknowledged, and TCP repeats them for 15 minutes. Only a new connection
+ * resolves the name again, and finds a neighbour that has another address. Heartbeats would wait behind long messages.
+ * TCP doubles the pause between its attempts to connect, so a long attempt would miss the end of a partition.
+ */
+int
+p2pi_zmq_limit(void *socket, size_t burst, double timeout)
+{
+    const int milliseconds = (int)fmin(fmax(1000 * timeout, TIMEOUT_LEAST), TIMEOUT_MOST);
+    /* Two hops can be in transit, and ZeroMQ reports free space only after half of the queue. */
+    const int queue = P2PI_HIGH_WATER + 4 * (int)burst;
+    /* Two hops can arrive while the node computes. If they had to wait, TCP would end the connection. */
+    const int inbound = P2PI_HIGH_WATER + 2 * (int)(burst < HOP_MOST ? burst : HOP_MOST);
+
+    return p2pi_zmq_set(socket, ZMQ_SNDHWM, queue) && p2pi_zmq_set(socket, ZMQ_RCVHWM, inbound) &&
+           p2pi_zmq_set(socket, ZMQ_TCP_MAXRT, milliseconds) &&
+           p2pi_zmq_set(socket, ZMQ_CONNECT_TIMEOUT, milliseconds < CONNECT_MOST ? milliseconds : CONNECT_MOST);
+}
+
+int
+p2pi_zmq_monitor(void **out, void *context, void *socket, int events)
+{
+    P2PI_NO_SIGNALS;
+    char where[64];
+
+    snprintf(where, sizeof where, "inproc://watch-%p", socket);
+    return (*out = zmq_socket(context, ZMQ_PAIR)) != NULL && zmq_socket_monitor(socket, where, events) == 0 &&
+           p2pi_zmq_set(*out, ZMQ_LINGER, 0) && zmq_connect(*out, where) == 0;
+}
+
+int
+p2pi_zmq_event(void *monitor, int *value)
+{
+    uint16_t event = 0;
+    zmq_msg_t frame;
+
+    zmq_msg_init(&frame);
+    if (p2pi_zmq_take(monitor, &frame)) {
+        memcpy(&event, zmq_msg_data(&frame), sizeof event);
+        memcpy(value, (const char *)zmq_msg_data(&frame) + sizeof event, sizeof *value);
+        p2pi_zmq_skip(monitor);
+    }
+    zmq_msg_close(&frame);
+    return event;
+}
+
+int
+p2pi_zmq_has(void *socket, int event)
+{
+    int events = 0;
+
+    while (socket != NULL && zmq_getsockopt(socket, ZMQ_EVENTS, &events, &(size_t){ sizeof events }) != 0 &&
+           errno == EINTR)
+        continue;
+    return (events & event) != 0;
+}
+
+int
+p2pi_zmq_poll(zmq_pollitem_t *items, int count, int milliseconds)
+{
+    int ready;
+
+    while ((ready = zmq_poll(items, count, milliseconds)) < 0 && errno == EINTR)
+        milliseconds = 0;
+    return ready;
+}
+
+static int
+try_send(void *socket, zmq_msg_t *message, int flags)
+{
+    int sent;
+
+    do
+        sent = zmq_msg_send(message, socket, ZMQ_DONTWAIT | flags);
+    while (sent < 0 && errno == EINTR);
+    return sent >= 0;
+}
+
+/* A socket may consider its queue full by old information. A query of its events updates that information. */
+int
+p2pi_zmq_send(void *socket, zmq_msg_t *message, int flags)
+{
+    if (try_send(socket, message, flags) ||
+        (errno == EAGAIN && p2pi_zmq_has(socket, ZMQ_POLLOUT) && try_send(socket, message, flags)))
+        return 1;
+    zmq_msg_close(message);
+    return 0;
+}
+
+int
+p2pi_zmq_share(void *socket, zmq_msg_t *message, int flags)
+{
+    zmq_msg_t copy;
+
+    zmq_msg_init(&copy);
+    zmq_msg_copy(&copy, message);
+    return p2pi_zmq_send(socket, &copy, flags);
+}
+
+int
+p2pi_zmq_send_bytes(void *socket, const void *bytes, size_t len, int flags)
+{
+    zmq_msg_t frame;
+
+    if (zmq_msg_init_size(&frame, len) != 0)
+        return 0;
+    memcpy(zmq_msg_data(&frame), bytes, len);
+    return p2pi_zmq_send(socket, &frame, flags);
+}
+
+int
+p2pi_zmq_take(void *socket, zmq_msg_t *message)
+{
+    int received;
+
+    do
+        received = zmq_msg_recv(message, socket, ZMQ_DONTWAIT);
+    while (received < 0 && errno == EINTR);
+    return received >= 0;
+}
+
+int
+p2pi_zmq_await(void *socket, zmq_msg_t *message)
+{
+    return zmq_msg_recv(message, socket, 0) >= 0 || (errno == EINTR && p2pi_zmq_take(socket, message));
+}
+
+void
+p2pi_zmq_skip(void *socket)
+{
+    int more = 1;
+
+    while (more) {
+        zmq_msg_t part;
+
+        zmq_msg_init(&part);
+        more = p2pi_zmq_take(socket, &part) && zmq_msg_more(&part);
+        zmq_msg_close(&part);
+    }
+}

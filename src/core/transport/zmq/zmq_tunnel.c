@@ -1,0 +1,40 @@
+#include "core/transport/zmq/zmq_tunnel.h"
+
+#include "core/transport/zmq/zmq_socket.h"
+
+static p2p_status
+fail_for(const char *endpoint)
+{
+    return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", endpoint, zmq_strerror(zmq_errno()));
+}
+
+/*
+ * The role in CURVE does not depend on the side that binds. A socket that connects with ZMQ_IMMEDIATE drops its unread
+ * messages when the connection ends. A bound one keeps them, so a way that receives has a tunnel too.
+ */
+p2p_status
+p2pi_zmq_connect(p2pi_tunnel **out, void *socket, const p2pi_way *way)
+{
+    p2pi_dial dial;
+    p2p_status st;
+
+    *out = NULL;
+    if ((st = p2pi_dial_plan(&dial, way)) != P2P_OK)
+        return st;
+    if (!p2pi_dial_is_needed(&dial) && !(way->receives && dial.to.port != 0))
+        return p2pi_zmq_apply(zmq_connect, socket, way->endpoint) ? P2P_OK : fail_for(way->endpoint);
+    if ((st = p2pi_tunnel_new(out, &dial)) != P2P_OK)
+        return st;
+    return p2pi_zmq_apply(zmq_bind, socket, p2pi_tunnel_endpoint(*out)) ? p2pi_tunnel_start(*out)
+                                                                        : fail_for(way->endpoint);
+}
+
+void
+p2pi_zmq_disconnect(p2pi_tunnel **tunnel, void *socket, const char *endpoint)
+{
+    if (*tunnel != NULL)
+        p2pi_zmq_apply(zmq_unbind, socket, p2pi_tunnel_endpoint(*tunnel));
+    else
+        p2pi_zmq_apply(zmq_disconnect, socket, endpoint);
+    p2pi_tunnel_close(tunnel, 0);
+}

@@ -1,0 +1,19 @@
+/* Connects a socket of ZeroMQ on any way: directly, through a proxy, or to a partner at a relay. */
+#ifndef P2PI_ZMQ_TUNNEL_H
+#define P2PI_ZMQ_TUNNEL_H
+
+#include "core/transport/dial/tunnel.h"
+
+/**
+ * As zmq_connect. Set all options of the socket before. A CURVE server may connect to a relay too, also several times.
+ *
+ * @param out NULL after a direct connection. Otherwise the socket has no peer until the partner is there. Close the
+ *            tunnel after the socket, also after an error.
+ * @return P2P_OK; P2P_EINVAL: the relay or the variable of the proxy is invalid; P2P_EIO; P2P_ENOMEM.
+ */
+p2p_status p2pi_zmq_connect(p2pi_tunnel **out, void *socket, const p2pi_way *way);
+
+/** End what p2pi_zmq_connect has begun with this endpoint, and close the tunnel at once. */
+void p2pi_zmq_disconnect(p2pi_tunnel **tunnel, void *socket, const char *endpoint);
+
+#endif

@@ -1,0 +1,243 @@
+#include "core/transport/zmq/zmq_zap.h"
+
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "core/transport/zmq/accepted.h"
+#include "core/transport/zmq/zmq_socket.h"
+
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { KEY = 32, LINE = 160, NOTES = 16, SOURCES = 256 };
+
+typedef struct {
+    uint8_t key[KEY];
+    uint32_t rank;
+} admitted_key;
+
+struct p2pi_zap {
+    void *socket;
+    pthread_t thread;
+    int running;
+    int is_open;           /* strangers are accepted */
+    int removed;           /* a key was removed since the last query */
+    pthread_mutex_t lock;  /* protects the members below */
+    admitted_key *members; /* by key */
+    size_t count;
+    char notes[NOTES][LINE];
+    unsigned noted;
+    uint64_t sources[SOURCES]; /* of accepted keys, as a ring */
+    size_t source_count;
+};
+
+static int
+by_key(const void *a, const void *b)
+{
+    return memcmp(((const admitted_key *)a)->key, ((const admitted_key *)b)->key, KEY);
+}
+
+int
+p2pi_zap_next_refusal(p2pi_zap *self, char *line, size_t cap)
+{
+    int found;
+
+    pthread_mutex_lock(&self->lock);
+    if ((found = self->noted > 0))
+        snprintf(line, cap, "%s", self->notes[--self->noted]);
+    pthread_mutex_unlock(&self->lock);
+    return found;
+}
+
+/* A request, in parts: version, id, domain, address, routing id, mechanism, key. */
+enum { VERSION, ID, ZAP_DOMAIN, ADDRESS, ROUTING, MECHANISM, CREDENTIAL, PARTS };
+
+typedef struct {
+    char part[PARTS][256];
+    size_t len[PARTS];
+} request;
+
+/* Returns 1 for a valid request, 0 for an invalid one, and -1 if the context is shut down. */
+static int
+receive(void *socket, request *r)
+{
+    int i = 0, more = 1;
+
+    memset(r, 0, sizeof *r);
+    for (; more; i++) {
+        char rest[256], *into = i < PARTS ? r->part[i] : rest;
+        int len = zmq_recv(socket, into, 255, 0);
+        size_t size = sizeof more;
+
+        if (len < 0 && zmq_errno() == EINTR) {
+            i--;
+            continue;
+        }
+        if (len < 0)
+            return -1;
+        if (i < PARTS)
+            r->len[i] = (size_t)len;
+        zmq_getsockopt(socket, ZMQ_RCVMORE, &more, &size);
+    }
+    return i == PARTS && r->len[ID] <= 255 && r->len[CREDENTIAL] == KEY && strcmp(r->part[VERSION], "1.0") == 0 &&
+           strcmp(r->part[MECHANISM], "CURVE") == 0;
+}
+
+static void
+reply(void *socket, const request *r, const char *code, const char *text, const char *user)
+{
+    zmq_send(socket, "1.0", 3, ZMQ_SNDMORE);
+    zmq_send(socket, r->part[ID], r->len[ID], ZMQ_SNDMORE);
+    zmq_send(socket, code, 3, ZMQ_SNDMORE);
+    zmq_send(socket, text, strlen(text), ZMQ_SNDMORE);
+    zmq_send(socket, user, strlen(user), ZMQ_SNDMORE);
+    zmq_send(socket, "", 0, 0);
+}
+
+uint32_t
+p2pi_zap_rank(p2pi_zap *self, const char *key)
+{
+    const admitted_key *found;
+    admitted_key wanted = { .rank = P2PI_SENDER_UNKNOWN };
+
+    zmq_z85_decode(wanted.key, key);
+    pthread_mutex_lock(&self->lock);
+    if ((found = bsearch(&wanted, self->members, self->count, sizeof wanted, by_key)) != NULL)
+        wanted.rank = found->rank;
+    pthread_mutex_unlock(&self->lock);
+    return wanted.rank;
+}
+
+int
+p2pi_zap_has_accepted(p2pi_zap *self, uint64_t source)
+{
+    int found = 0;
+
+    pthread_mutex_lock(&self->lock);
+    for (size_t i = 0; i < self->source_count && i < SOURCES; i++)
+        found |= self->sources[i] == source;
+    pthread_mutex_unlock(&self->lock);
+    return found;
+}
+
+static void
+note_source(p2pi_zap *self, const char *host)
+{
+    uint64_t source;
+
+    if (!p2pi_accepted_source(&source, host) || p2pi_zap_has_accepted(self, source))
+        return;
+    pthread_mutex_lock(&self->lock);
+    self->sources[self->source_count++ % SOURCES] = source;
+    pthread_mutex_unlock(&self->lock);
+}
+
+static void
+authenticate(p2pi_zap *self, const request *r)
+{
+    char key[41], user[64] = "";
+    const uint32_t rank = p2pi_zap_rank(self, zmq_z85_encode(key, (const uint8_t *)r->part[CREDENTIAL], KEY));
+
+    pthread_mutex_lock(&self->lock);
+    if (rank != P2PI_SENDER_UNKNOWN || self->is_open)
+        snprintf(user, sizeof user, "%u %s", rank, key);
+    else if (self->noted < NOTES)
+        snprintf(self->notes[self->noted++], LINE, "a stranger at %.40s was refused: its key %s is not in the swarm",
+                 r->part[ADDRESS], key);
+    pthread_mutex_unlock(&self->lock);
+    if (user[0] != '\0')
+        note_source(self, r->part[ADDRESS]);
+    reply(self->socket, r, user[0] ? "200" : "400", user[0] ? "OK" : "not a member", user);
+}
+
+static void *
+run(void *argument)
+{
+    p2pi_zap *self = argument;
+    request r;
+    int got;
+
+    while ((got = receive(self->socket, &r)) >= 0) {
+        if (got > 0)
+            authenticate(self, &r);
+        else
+            reply(self->socket, &r, "500", "request not understood", "");
+    }
+    zmq_close(self->socket);
+    return NULL;
+}
+
+p2p_status
+p2pi_zap_admit(p2pi_zap *self, size_t count, const p2pi_zmq_member *members)
+{
+    admitted_key *all = calloc(count + 1, sizeof *all);
+
+    if (all == NULL)
+        return p2pi_fail_memory("zap", count * sizeof *all);
+    for (size_t i = 0; i < count; i++) {
+        if (members[i].public_key == NULL || strlen(members[i].public_key) != 40 ||
+            zmq_z85_decode(all[i].key, members[i].public_key) == NULL) {
+            free(all);
+            return p2p_fail(P2P_EINVAL, "node %u: its public key is not Z85", members[i].rank);
+        }
+        all[i].rank = members[i].rank;
+    }
+    qsort(all, count, sizeof *all, by_key);
+    for (size_t i = 0; i < self->count; i++)
+        self->removed |= bsearch(&self->members[i], all, count, sizeof *all, by_key) == NULL;
+    pthread_mutex_lock(&self->lock);
+    free(self->members);
+    self->members = all;
+    self->count = count;
+    pthread_mutex_unlock(&self->lock);
+    return P2P_OK;
+}
+
+int
+p2pi_zap_has_removed(p2pi_zap *self)
+{
+    const int removed = self->removed;
+
+    self->removed = 0;
+    return removed;
+}
+
+p2p_status
+p2pi_zap_start(p2pi_zap **out, void *context, int is_open)
+{
+    p2pi_zap *self = calloc(1, sizeof *self);
+    int error;
+
+    *out = self;
+    if (self == NULL)
+        return p2pi_fail_memory("zap", sizeof *self);
+    self->is_open = is_open;
+    pthread_mutex_init(&self->lock, NULL);
+    if (p2pi_zap_admit(self, 0, NULL) != P2P_OK)
+        return P2P_ENOMEM;
+    self->socket = zmq_socket(context, ZMQ_REP);
+    if (self->socket == NULL || !p2pi_zmq_apply(zmq_bind, self->socket, "inproc://zeromq.zap.01"))
+        return p2p_fail(P2P_EIO, "the authentication thread cannot start: %s", zmq_strerror(zmq_errno()));
+    if ((error = p2pi_start_thread(&self->thread, run, self)) != 0)
+        return p2p_fail(P2P_EIO, "the authentication thread cannot start: %s", strerror(error));
+    self->running = 1;
+    return P2P_OK;
+}
+
+void
+p2pi_zap_stop(p2pi_zap **out)
+{
+    p2pi_zap *self = *out;
+
+    if (self == NULL)
+        return;
+    if (self->running)
+        pthread_join(self->thread, NULL);
+    else if (self->socket != NULL)
+        zmq_close(self->socket);
+    pthread_mutex_destroy(&self->lock);
+    free(self->members);
+    free(self);
+    *out = NULL;
+}

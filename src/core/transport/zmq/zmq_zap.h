@@ -1,0 +1,34 @@
+/*
+ * Authentication for the CURVE servers of a context (ZAP, ZeroMQ RFC 27). A thread accepts members by their public
+ * key, names them by their rank, and reports strangers.
+ */
+#ifndef P2PI_ZMQ_ZAP_H
+#define P2PI_ZMQ_ZAP_H
+
+#include "core/transport/zmq/zmq_link.h"
+
+typedef struct p2pi_zap p2pi_zap;
+
+/**
+ * Start it before any server of the context binds. It has no members yet. Stop it also after P2P_EIO or P2P_ENOMEM.
+ *
+ * @param is_open also accept the keys of strangers, with the rank P2PI_SENDER_UNKNOWN.
+ */
+p2p_status p2pi_zap_start(p2pi_zap **out, void *context, int is_open);
+
+/** Replace the members. Open connections are not affected. P2P_EINVAL, P2P_ENOMEM. */
+p2p_status p2pi_zap_admit(p2pi_zap *self, size_t count, const p2pi_zmq_member *members);
+/** Returns 1 if p2pi_zap_admit has removed a key since the last call. */
+int p2pi_zap_has_removed(p2pi_zap *self);
+/** Rank of the member with a key of 40 characters, or P2PI_SENDER_UNKNOWN. */
+uint32_t p2pi_zap_rank(p2pi_zap *self, const char *key);
+/** Returns 1 if a key was accepted from this source (accepted.h). Only the latest 256 sources are kept. */
+int p2pi_zap_has_accepted(p2pi_zap *self, uint64_t source);
+
+/** Get the log line about the next refused stranger. Returns 0 if there is none. */
+int p2pi_zap_next_refusal(p2pi_zap *self, char *line, size_t cap);
+
+/** Ends the thread. Call zmq_ctx_shutdown first. */
+void p2pi_zap_stop(p2pi_zap **self);
+
+#endif

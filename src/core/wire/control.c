@@ -1,0 +1,436 @@
+#include "core/wire/control.h"
+
+#include "core/base/cursor.h"
+#include "core/base/fail.h"
+
+#include <math.h>
+#include <p2popt/node.h>
+
+static void
+write_numbers(p2pi_writer *w, const p2pi_numbers *numbers)
+{
+    p2pi_write_uint(w, numbers->count, 1);
+    for (size_t i = 0; i < numbers->count; i++)
+        p2pi_write_double(w, numbers->values[i]);
+}
+
+static p2p_status
+read_numbers(p2pi_reader *r, p2pi_numbers *out)
+{
+    *out = (p2pi_numbers){ .count = (size_t)p2pi_read_uint(r, 1) };
+    if (out->count > P2PI_AGREE_MAX)
+        return p2p_fail(P2P_EPROTO, "agreement: %zu numbers: expected at most %d", out->count, P2PI_AGREE_MAX);
+    for (size_t i = 0; i < out->count; i++) {
+        out->values[i] = p2pi_read_double(r);
+        if (!isfinite(out->values[i]))
+            return p2p_fail(P2P_EPROTO, "agreement: number %zu is not finite", i);
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+finished(const p2pi_reader *r, const char *what)
+{
+    if (r->failed || p2pi_reader_left(r) > 0)
+        return p2p_fail(P2P_EPROTO, "%s: its length does not fit its content", what);
+    return P2P_OK;
+}
+
+/* ---- agreement */
+
+size_t
+p2pi_agree_write(uint8_t *out, unsigned phase, const p2pi_numbers *numbers)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
+
+    p2pi_write_uint(&w, phase, 1);
+    write_numbers(&w, numbers);
+    return (size_t)(w.at - out);
+}
+
+p2p_status
+p2pi_agree_read(const uint8_t *bytes, size_t len, unsigned *phase, p2pi_numbers *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+    p2p_status st;
+
+    *phase = (unsigned)p2pi_read_uint(&r, 1);
+    if (*phase >= P2PI_AGREE_PHASES)
+        return p2p_fail(P2P_EPROTO, "agreement: phase %u: expected less than %d", *phase, P2PI_AGREE_PHASES);
+    if ((st = read_numbers(&r, out)) != P2P_OK)
+        return st;
+    return finished(&r, "agreement");
+}
+
+static void
+write_claim(p2pi_writer *w, const p2pi_claim *claim)
+{
+    p2pi_write_double(w, claim->value);
+    p2pi_write_uint(w, claim->count, 1);
+    for (size_t i = 0; i < claim->count; i++)
+        p2pi_write_uint(w, claim->witnesses[i], 4);
+}
+
+static p2p_status
+read_claim(p2pi_reader *r, p2pi_claim *out)
+{
+    out->value = p2pi_read_double(r);
+    out->count = (size_t)p2pi_read_uint(r, 1);
+    if (!isfinite(out->value) || out->count > P2PI_WITNESSES_MAX)
+        return p2p_fail(P2P_EPROTO, "proposal: claim %g with %zu witnesses: expected a finite number and at most %d",
+                        out->value, out->count, P2PI_WITNESSES_MAX);
+    for (size_t i = 0; i < out->count; i++)
+        out->witnesses[i] = (uint32_t)p2pi_read_uint(r, 4);
+    return P2P_OK;
+}
+
+size_t
+p2pi_proposal_write(uint8_t *out, const p2pi_proposal *proposal)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
+
+    p2pi_write_uint(&w, proposal->phase, 1);
+    p2pi_write_uint(&w, proposal->wave, 4);
+    write_numbers(&w, &proposal->own);
+    write_numbers(&w, &proposal->result);
+    for (size_t k = 0; k < proposal->own.count; k++)
+        write_claim(&w, &proposal->claims[k]);
+    return (size_t)(w.at - out);
+}
+
+p2p_status
+p2pi_proposal_read(const uint8_t *bytes, size_t len, p2pi_proposal *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+    p2p_status st;
+
+    out->phase = (unsigned)p2pi_read_uint(&r, 1);
+    out->wave = (uint32_t)p2pi_read_uint(&r, 4);
+    if (out->phase >= P2PI_AGREE_PHASES)
+        return p2p_fail(P2P_EPROTO, "proposal: phase %u: expected less than %d", out->phase, P2PI_AGREE_PHASES);
+    if ((st = read_numbers(&r, &out->own)) != P2P_OK || (st = read_numbers(&r, &out->result)) != P2P_OK)
+        return st;
+    r.failed |= out->own.count != out->result.count;
+    for (size_t k = 0; k < out->own.count && st == P2P_OK; k++)
+        st = read_claim(&r, &out->claims[k]);
+    return st == P2P_OK ? finished(&r, "proposal") : st;
+}
+
+void
+p2pi_run_write(uint8_t out[P2PI_RUN_BYTES], p2pi_run run)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_RUN_BYTES);
+
+    p2pi_write_uint(&w, run.number, 4);
+    p2pi_write_uint(&w, run.has_begun != 0, 1);
+}
+
+p2p_status
+p2pi_run_read(const uint8_t *bytes, size_t len, p2pi_run *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+
+    out->number = (uint32_t)p2pi_read_uint(&r, 4);
+    out->has_begun = p2pi_read_uint(&r, 1) != 0;
+    return r.failed ? p2p_fail(P2P_EPROTO, "hello of %zu bytes: too short", len) : P2P_OK;
+}
+
+size_t
+p2pi_welcome_write(uint8_t *out, const p2pi_welcome *welcome)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
+
+    p2pi_write_uint(&w, welcome->session, 4);
+    p2pi_write_uint(&w, welcome->run, 4);
+    p2pi_write_uint(&w, welcome->phases, 1);
+    for (unsigned i = 0; i < welcome->phases; i++)
+        write_numbers(&w, &welcome->agreed[i]);
+    if (welcome->phases == P2PI_AGREE_PHASES)
+        p2pi_write_uint(&w, welcome->absent_from, 4);
+    return (size_t)(w.at - out);
+}
+
+p2p_status
+p2pi_welcome_read(const uint8_t *bytes, size_t len, p2pi_welcome *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+    p2p_status st;
+
+    out->session = (uint32_t)p2pi_read_uint(&r, 4);
+    out->run = (uint32_t)p2pi_read_uint(&r, 4);
+    out->phases = (unsigned)p2pi_read_uint(&r, 1);
+    if (out->phases > P2PI_AGREE_PHASES)
+        return p2p_fail(P2P_EPROTO, "welcome: %u phases: expected at most %d", out->phases, P2PI_AGREE_PHASES);
+    for (unsigned i = 0; i < out->phases; i++)
+        if ((st = read_numbers(&r, &out->agreed[i])) != P2P_OK)
+            return st;
+    out->absent_from = out->phases == P2PI_AGREE_PHASES ? (uint32_t)p2pi_read_uint(&r, 4) : 0;
+    return finished(&r, "welcome");
+}
+
+/* ---- payloads that end with a reason */
+
+enum { RUNNING = 1, LATER = 2 }; /* flags of a refusal */
+enum { FINAL = 128 };            /* flag in the first byte of a bye, which also has the end */
+
+static size_t
+write_reason(p2pi_writer *w, const uint8_t *start, const char *reason)
+{
+    p2pi_write_bytes(w, reason, strlen(reason));
+    return (size_t)(w->at - start);
+}
+
+/* A received reason is logged, so it must be one line of printable characters. */
+static p2p_status
+read_reason(const p2pi_reader *r, const char *what, char out[P2PI_REASON_MAX + 1])
+{
+    size_t len;
+
+    if (r->failed)
+        return p2p_fail(P2P_EPROTO, "%s: too short", what);
+    len = p2pi_reader_left(r) < P2PI_REASON_MAX ? p2pi_reader_left(r) : P2PI_REASON_MAX;
+    for (size_t i = 0; i < len; i++)
+        out[i] = r->at[i] < ' ' || r->at[i] >= 0x7f ? '?' : (char)r->at[i];
+    out[len] = '\0';
+    return P2P_OK;
+}
+
+size_t
+p2pi_refusal_write(uint8_t *out, const p2pi_refusal *refusal)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
+
+    p2pi_write_uint(&w, refusal->session, 4);
+    p2pi_write_uint(&w, refusal->left, 4);
+    p2pi_write_uint(&w, (refusal->running ? RUNNING : 0) | (refusal->later ? LATER : 0), 1);
+    return write_reason(&w, out, refusal->reason);
+}
+
+p2p_status
+p2pi_refusal_read(const uint8_t *bytes, size_t len, p2pi_refusal *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+    uint64_t flags;
+
+    out->session = (uint32_t)p2pi_read_uint(&r, 4);
+    out->left = (uint32_t)p2pi_read_uint(&r, 4);
+    flags = p2pi_read_uint(&r, 1);
+    out->running = (flags & RUNNING) != 0;
+    out->later = (flags & LATER) != 0;
+    return read_reason(&r, "refusal", out->reason);
+}
+
+size_t
+p2pi_edge_message_write(uint8_t *out, const p2pi_edge_message *notice)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
+
+    p2pi_write_uint(&w, notice->session, 4);
+    p2pi_write_uint(&w, notice->attempt, 2);
+    return write_reason(&w, out, notice->reason);
+}
+
+p2p_status
+p2pi_edge_message_read(const uint8_t *bytes, size_t len, p2pi_edge_message *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+
+    out->session = (uint32_t)p2pi_read_uint(&r, 4);
+    out->attempt = (uint16_t)p2pi_read_uint(&r, 2);
+    return read_reason(&r, "message about an edge", out->reason);
+}
+
+size_t
+p2pi_bye_write(uint8_t *out, const p2pi_bye *bye)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
+
+    p2pi_write_uint(&w, (uint64_t)bye->end | (bye->final ? FINAL : 0), 1);
+    p2pi_write_uint(&w, (uint64_t)-bye->status, 1);
+    return write_reason(&w, out, bye->reason);
+}
+
+p2p_status
+p2pi_bye_read(const uint8_t *bytes, size_t len, p2pi_bye *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+    const int end = (int)p2pi_read_uint(&r, 1);
+
+    out->end = end & ~FINAL;
+    out->final = (end & FINAL) != 0;
+    out->status = -(int)p2pi_read_uint(&r, 1);
+    if (out->end > P2P_END_LEFT || out->status < P2P_EUSER)
+        return p2p_fail(P2P_EPROTO, "bye with end %d and status %d: expected 0 to %d, and %d to 0", out->end,
+                        out->status, P2P_END_LEFT, P2P_EUSER);
+    return read_reason(&r, "bye", out->reason);
+}
+
+/* ---- membership */
+
+void
+p2pi_state_prefix_write(uint8_t out[P2PI_STATE_PREFIX_BYTES], const p2pi_state_prefix *prefix)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_STATE_PREFIX_BYTES);
+
+    p2pi_write_uint(&w, prefix->session, 4);
+    p2pi_write_uint(&w, prefix->attempt, 2);
+    p2pi_write_uint(&w, prefix->leads != 0, 2);
+}
+
+p2p_status
+p2pi_state_prefix_read(const uint8_t *bytes, size_t len, p2pi_state_prefix *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+
+    out->session = (uint32_t)p2pi_read_uint(&r, 4);
+    out->attempt = (uint16_t)p2pi_read_uint(&r, 2);
+    out->leads = p2pi_read_uint(&r, 2) != 0;
+    return r.failed ? p2p_fail(P2P_EPROTO, "state of %zu bytes: too short", len) : P2P_OK;
+}
+
+size_t
+p2pi_heartbeat_write(uint8_t *out, const p2pi_heartbeat *heartbeat)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
+
+    p2pi_write_uint(&w, heartbeat->queue, 2);
+    p2pi_write_uint(&w, heartbeat->waits != 0, 1);
+    p2pi_write_uint(&w, heartbeat->work_ms, 4);
+    return (size_t)(w.at - out);
+}
+
+p2p_status
+p2pi_heartbeat_read(const uint8_t *bytes, size_t len, p2pi_heartbeat *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+
+    *out = (p2pi_heartbeat){ 0 };
+    if (len == 0)
+        return P2P_OK;
+    out->queue = (uint16_t)p2pi_read_uint(&r, 2);
+    out->waits = p2pi_read_uint(&r, 1) != 0;
+    out->work_ms = (uint32_t)p2pi_read_uint(&r, 4);
+    return finished(&r, "heartbeat");
+}
+
+size_t
+p2pi_edge_write(uint8_t *out, const p2pi_edge *edge)
+{
+    const uint64_t down = edge->left > 0 ? 1 + (uint64_t)edge->left : 0;
+    p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
+
+    p2pi_write_uint(&w, edge->low, 4);
+    p2pi_write_uint(&w, edge->high, 4);
+    p2pi_write_uint(&w, edge->version, 4);
+    p2pi_write_uint(&w, edge->up ? 1 : down, 1);
+    return (size_t)(w.at - out);
+}
+
+p2p_status
+p2pi_edge_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_edge *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+    uint64_t up;
+
+    out->low = (uint32_t)p2pi_read_uint(&r, 4);
+    out->high = (uint32_t)p2pi_read_uint(&r, 4);
+    out->version = (uint32_t)p2pi_read_uint(&r, 4);
+    up = p2pi_read_uint(&r, 1);
+    out->up = up == 1;
+    out->left = up > 1 ? (int)up - 1 : 0;
+    if (out->low >= out->high || out->high >= nodes || up > 3)
+        return p2p_fail(P2P_EPROTO, "edge %u-%u: no edge of %zu nodes", out->low, out->high, nodes);
+    return finished(&r, "edge");
+}
+
+p2pi_cause
+p2pi_cause_of(p2p_status status)
+{
+    switch (status) {
+    case P2P_EIO:
+        return P2PI_CAUSE_FILE;
+    case P2P_EPARSE:
+        return P2PI_CAUSE_CONTENT;
+    case P2P_EREFUSED:
+        return P2PI_CAUSE_MISMATCH;
+    case P2P_ENOMEM:
+        return P2PI_CAUSE_MEMORY;
+    default:
+        return P2PI_CAUSE_OTHER;
+    }
+}
+
+const char *
+p2pi_cause_text(p2pi_cause cause)
+{
+    static const char *const texts[P2PI_CAUSES] = {
+        [P2PI_NO_CAUSE] = "",
+        [P2PI_CAUSE_OTHER] = "it has failed; its own error has the details",
+        [P2PI_CAUSE_INTERRUPT] = "it was interrupted",
+        [P2PI_CAUSE_CONSENT] = "the run needs the consent of its operator",
+        [P2PI_CAUSE_CHANGED_TABLE] = "its table has changed, and its operator must decide",
+        [P2PI_CAUSE_CONTENT] = "its table cannot be read, or another file is invalid; its own error has the details",
+        [P2PI_CAUSE_FILE] = "it cannot use a file or a port, and its disk may be full",
+        [P2PI_CAUSE_MISMATCH] = "its table, its checkpoint or its settings do not fit the run",
+        [P2PI_CAUSE_MEMORY] = "it has too little memory",
+    };
+
+    return texts[cause];
+}
+
+size_t
+p2pi_notice_write(uint8_t *out, const p2pi_notice *notice)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
+
+    p2pi_write_uint(&w, notice->rank, 4);
+    p2pi_write_uint(&w, notice->topic, 1);
+    p2pi_write_uint(&w, notice->cause, 1);
+    if (notice->is_acknowledgement)
+        p2pi_write_uint(&w, notice->session, 4);
+    return (size_t)(w.at - out);
+}
+
+p2p_status
+p2pi_notice_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_notice *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+    const uint32_t rank = (uint32_t)p2pi_read_uint(&r, 4);
+    const unsigned topic = (unsigned)p2pi_read_uint(&r, 1);
+    const unsigned cause = (unsigned)p2pi_read_uint(&r, 1);
+
+    if (rank >= nodes)
+        return p2p_fail(P2P_EPROTO, "notice of node %u: expected 0 to %zu", rank, nodes - 1);
+    if (topic >= P2PI_TOPICS)
+        return p2p_fail(P2P_EPROTO, "notice with topic %u: expected 0 to %d", topic, P2PI_TOPICS - 1);
+    if (cause >= P2PI_CAUSES || (cause != P2PI_NO_CAUSE) != (topic == P2PI_TOPIC_WITHDRAWAL))
+        return p2p_fail(P2P_EPROTO, "notice with cause %u: expected 1 to %d in a withdrawal, and otherwise 0", cause,
+                        P2PI_CAUSES - 1);
+    *out = (p2pi_notice){ .topic = (p2pi_topic)topic, .rank = rank, .cause = (p2pi_cause)cause };
+    out->is_acknowledgement = p2pi_reader_left(&r) > 0;
+    if (out->is_acknowledgement)
+        out->session = (uint32_t)p2pi_read_uint(&r, 4);
+    return finished(&r, "notice");
+}
+
+size_t
+p2pi_skip_write(uint8_t *out, const p2pi_skip *skip)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
+
+    p2pi_write_uint(&w, skip->at, 4);
+    p2pi_write_uint(&w, skip->to, 4);
+    return (size_t)(w.at - out);
+}
+
+p2p_status
+p2pi_skip_read(const uint8_t *bytes, size_t len, p2pi_skip *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+
+    out->at = (uint32_t)p2pi_read_uint(&r, 4);
+    out->to = (uint32_t)p2pi_read_uint(&r, 4);
+    if (out->at >= out->to)
+        return p2p_fail(P2P_EPROTO, "skip from round %u to %u", out->at, out->to);
+    return finished(&r, "skip");
+}

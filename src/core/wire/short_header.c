@@ -1,0 +1,124 @@
+#include "core/wire/short_header.h"
+
+#include "core/wire/leb128.h"
+
+enum { SHORT = 0x80, CONTROL = 0x40, RESERVED = 0x20, AT_HASH = 1 };
+enum { HOP, DOUBLINGS, NUMBER, END_COUNT, STOP, OPTIONAL };
+enum { ROUNDS_APART = 64 };
+
+/* Every run has these kinds, or they recur in its rounds. Their receiver accepts them only from a known session. */
+static int
+is_frequent_control(p2pi_kind kind)
+{
+    return kind == P2PI_AGREE || kind == P2PI_AGREED || kind == P2PI_BYE || kind == P2PI_HEARTBEAT ||
+           kind == P2PI_CHECK || kind == P2PI_MEAN || kind == P2PI_MODEL_SYNC;
+}
+
+static uint16_t
+hash_of(const p2pi_header *h)
+{
+    const uint64_t words[] = { h->sequence, (uint64_t)h->session << 32 | h->round,
+                               (uint64_t)h->sender << 32 | h->payload, (uint64_t)h->end_count << 32 | h->stop,
+                               (uint64_t)h->kind << 40 | (uint64_t)h->number << 16 | h->doublings * 256u | h->hop };
+    uint64_t hash = 0;
+
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        hash = (hash ^ hash >> 32 ^ words[i]) * UINT64_C(0x9e3779b97f4a7c15);
+    return (uint16_t)(hash >> 48);
+}
+
+int
+p2pi_short_header_fits(const p2pi_header *h, uint32_t previous)
+{
+    if (h->payload > P2PI_SHORT_PAYLOAD_MAX)
+        return 0;
+    if (h->kind != P2PI_DATA)
+        return is_frequent_control(h->kind);
+    return h->round >= previous && h->round - previous <= ROUNDS_APART;
+}
+
+/* The stop round travels plus 1, so that P2PI_NEVER becomes 0. */
+size_t
+p2pi_short_header_write(const p2pi_header *h, uint8_t bytes[P2PI_SHORT_HEADER_MAX])
+{
+    const uint32_t optional[OPTIONAL] = { h->hop, h->doublings, h->number, h->end_count, h->stop + 1 };
+    p2pi_writer w = p2pi_writer_of(bytes, P2PI_SHORT_HEADER_MAX);
+
+    p2pi_write_uint(&w, h->kind == P2PI_DATA ? SHORT : SHORT | CONTROL, 1);
+    p2pi_write_uint(&w, hash_of(h), 2);
+    if (h->kind == P2PI_DATA) {
+        p2pi_write_uint(&w, h->sequence, 1);
+        p2pi_write_uint(&w, h->round, 1);
+    } else {
+        p2pi_write_leb128(&w, h->kind);
+        p2pi_write_leb128(&w, h->sequence);
+        p2pi_write_leb128(&w, h->round);
+    }
+    p2pi_write_leb128(&w, h->sender);
+    for (unsigned i = 0; i < OPTIONAL; i++)
+        if (optional[i] != 0) {
+            bytes[0] |= (uint8_t)(1 << i);
+            p2pi_write_leb128(&w, optional[i]);
+        }
+    return (size_t)(w.at - bytes);
+}
+
+static uint32_t
+read_optional(p2pi_reader *r, uint64_t first, unsigned field, uint32_t maximum)
+{
+    return first >> field & 1 ? (uint32_t)p2pi_read_leb128(r, maximum) : 0;
+}
+
+p2p_status
+p2pi_short_header_read(p2pi_header *out, const uint8_t *bytes, size_t len)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+    const uint64_t first = p2pi_read_uint(&r, 1);
+
+    p2pi_read_bytes(&r, sizeof(uint16_t));
+    *out = (p2pi_header){ .kind = P2PI_DATA };
+    if (first & CONTROL) {
+        out->kind = (p2pi_kind)p2pi_read_leb128(&r, P2PI_KIND_END - 1);
+        out->sequence = p2pi_read_leb128(&r, UINT64_MAX);
+        out->round = (uint32_t)p2pi_read_leb128(&r, UINT32_MAX);
+        r.failed |= !is_frequent_control(out->kind);
+    } else {
+        out->sequence = p2pi_read_uint(&r, 1);
+        out->round = (uint32_t)p2pi_read_uint(&r, 1);
+    }
+    out->sender = (uint32_t)p2pi_read_leb128(&r, UINT32_MAX);
+    out->hop = (uint8_t)read_optional(&r, first, HOP, UINT8_MAX);
+    out->doublings = (uint8_t)read_optional(&r, first, DOUBLINGS, UINT8_MAX);
+    out->number = (uint16_t)read_optional(&r, first, NUMBER, UINT16_MAX);
+    out->end_count = read_optional(&r, first, END_COUNT, UINT32_MAX);
+    out->stop = read_optional(&r, first, STOP, UINT32_MAX) - 1;
+    out->payload = p2pi_reader_left(&r);
+    if (r.failed || (first & RESERVED) || out->payload > P2PI_SHORT_PAYLOAD_MAX)
+        return p2p_fail(P2P_EPROTO, "message of %zu bytes with an invalid short header", len);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_any_header_read(p2pi_header *out, const uint8_t *bytes, size_t len)
+{
+    return (p2pi_header_is_short(bytes, len) ? p2pi_short_header_read : p2pi_header_read)(out, bytes, len);
+}
+
+/* Returns the number with this lowest byte that is nearest to `near`. */
+static uint64_t
+nearest(uint64_t lowest, uint64_t near)
+{
+    return near - 128 + (uint8_t)(lowest - near + 128);
+}
+
+int
+p2pi_short_header_complete(p2pi_header *self, const uint8_t *bytes, uint32_t session, uint64_t sequence,
+                           uint32_t round)
+{
+    self->session = session;
+    if (self->kind == P2PI_DATA) {
+        self->sequence = nearest(self->sequence, sequence);
+        self->round = (uint32_t)nearest(self->round, round);
+    }
+    return hash_of(self) == (bytes[AT_HASH] | bytes[AT_HASH + 1] << 8);
+}

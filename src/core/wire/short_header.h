@@ -1,0 +1,47 @@
+/*
+ * A short header omits all fields that its receiver knows from the handshake. That of a vector usually has 6 bytes:
+ *
+ *     1 byte     0x80, plus a bit for each optional field that is present
+ *     2 bytes    hash of all fields, the session and the length
+ *     2 bytes    sequence number and round, each modulo 256
+ *     LEB128     the sender
+ *     LEB128     optional: hop, doublings, number and end count unless they are 0, and the stop round if there is one
+ *
+ * The receiver takes the numbers that are nearest to those of the last vector, as in RFC 5795 (ROHC). The hash reveals
+ * a wrong guess. Lost, repeated and reordered messages therefore have the same effects as with full headers.
+ *
+ * The frequent control messages must also be readable after a loss. They begin with 0xc0 instead, and have their kind,
+ * their sequence number and their round in LEB128.
+ */
+#ifndef P2PI_SHORT_HEADER_H
+#define P2PI_SHORT_HEADER_H
+
+#include "core/wire/header.h"
+
+enum { P2PI_SHORT_HEADER_USUAL = 6, P2PI_SHORT_HEADER_MAX = 41 };
+enum { P2PI_SHORT_PAYLOAD_MAX = 4096 }; /* a longer message gains little, and is sent without a copy */
+
+/** Returns 1 if a message can have a short header. previous: for DATA, the round of the vector before it. */
+int p2pi_short_header_fits(const p2pi_header *header, uint32_t previous);
+/** Returns the number of bytes. */
+size_t p2pi_short_header_write(const p2pi_header *header, uint8_t bytes[P2PI_SHORT_HEADER_MAX]);
+
+static inline int
+p2pi_header_is_short(const uint8_t *bytes, size_t len)
+{
+    return len > 0 && bytes[0] >= 0x80;
+}
+
+/** Read the fields that a message of len bytes contains. The other fields become 0. P2P_EPROTO. */
+p2p_status p2pi_short_header_read(p2pi_header *out, const uint8_t *bytes, size_t len);
+/** Read a short or a full header. */
+p2p_status p2pi_any_header_read(p2pi_header *out, const uint8_t *bytes, size_t len);
+/**
+ * Add the session. For DATA, complete the sequence number and the round from those of a recent vector of the sender.
+ *
+ * @return 0 if the message is damaged, or belongs to another session or to a distant round.
+ */
+int p2pi_short_header_complete(p2pi_header *self, const uint8_t *bytes, uint32_t session, uint64_t sequence,
+                               uint32_t round);
+
+#endif

@@ -1,9 +1,0 @@
-libcore_la_SOURCES += \
-	%D%/double_vectors.h \
-	%D%/equilibrium_solver.c %D%/equilibrium_solver.h \
-	%D%/mean_problem.c %D%/mean_problem.h \
-	%D%/objective.c %D%/objective_state.h \
-	%D%/proximal_solver.c %D%/proximal_solver.h \
-	%D%/smooth_solver.c %D%/smooth_solver.h \
-	%D%/solve.c \
-	%D%/solver_progress.h

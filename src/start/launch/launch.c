@@ -1,0 +1,219 @@
+/* The steps of a start: a key, a port, the settings of rank 0, the exchange of cards, and the nodes. */
+#include <p2popt/launch.h>
+#include <p2popt/unstable/swarm_details.h>
+
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "core/base/sized.h"
+#include "core/base/text.h"
+#include "core/swarm/card_text.h"
+#include "core/transport/endpoint.h"
+#include "core/transport/listener.h"
+#include "start/launch/gather.h"
+#include "start/launch/launcher.h"
+#include "start/launch/meeting_address.h"
+#include "start/launch/pmix_client.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+typedef struct {
+    p2p_swarm *swarm;
+    p2p_launch launch;
+    p2pi_launch_group group;
+    p2pi_meeting_address meeting; /* used if the group has no all-gather */
+    p2p_card own;
+    char note[P2PI_NOTE_SIZE]; /* a line KEY=VALUE for each key that rank 0 has set */
+} start;
+
+static p2p_status
+check_empty(const p2p_swarm *swarm)
+{
+    if (swarm->count == 0 && swarm->layout == NULL)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "the description has nodes or is in use: expected one without nodes");
+}
+
+static p2p_status
+read_arguments(start *self, p2p_swarm *swarm, const p2p_launch *launch)
+{
+    const p2p_status st =
+        p2pi_sized_read("p2p_launch", launch, P2PI_SIZE_WITH(p2p_launch, listen_fd), &self->launch, sizeof *launch);
+
+    self->swarm = swarm;
+    if (st == P2P_OK && sodium_init() < 0)
+        return p2p_fail(P2P_EIO, "libsodium cannot be initialised");
+    return st == P2P_OK ? check_empty(swarm) : st;
+}
+
+/* The name of a node shows its machine in logs. The rank makes it unique. */
+static p2p_status
+make_card(start *self)
+{
+    char endpoint[P2PI_LISTENER_ENDPOINT], host[256] = "", name[P2P_NAME_MAX];
+    p2p_launch *launch = &self->launch;
+    p2p_status st = p2pi_listener_open(&launch->listen_fd, endpoint, launch->interface, launch->coordinator);
+
+    if (st != P2P_OK || (st = p2p_identity_new(&launch->identity)) != P2P_OK)
+        return st;
+    if (self->meeting.endpoint[0] != '\0' && launch->interface == NULL && p2pi_endpoint_is_local(endpoint) &&
+        !p2pi_endpoint_is_local(self->meeting.endpoint))
+        return p2p_fail(P2P_EIO,
+                        "this machine has no address in a network: connect it, or give the interface lo if all "
+                        "ranks run here");
+    gethostname(host, sizeof host - 1);
+    host[strcspn(host, ".")] = '\0';
+    snprintf(name, sizeof name, "%.50s/%u", host, (unsigned)self->group.rank);
+    return p2pi_card_make(&self->own, name, endpoint, &launch->identity);
+}
+
+static p2p_status
+write_note(start *self)
+{
+    const p2p_option *keys = p2p_swarm_options();
+    const p2p_status st = P2PI_CALLBACK(self->launch.prepare(self->launch.user, self->swarm, self->group.nodes));
+
+    for (size_t i = 0; st == P2P_OK && keys[i].key != NULL; i++)
+        if (self->swarm->given[i])
+            p2pi_text_append(self->note, sizeof self->note, "%s=%s\n", keys[i].key, self->swarm->text[i]);
+    return st;
+}
+
+static p2p_status
+read_note(start *self)
+{
+    for (char *line = self->note, *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
+        char *value = memchr(line, '=', (size_t)(end - line));
+        p2p_status st;
+
+        if (value == NULL)
+            return p2p_fail(P2P_EPROTO, "the settings of rank 0 are invalid: expected KEY=VALUE");
+        *value++ = *end = '\0';
+        if ((st = p2p_swarm_set(self->swarm, line, value)) != P2P_OK)
+            return p2pi_fail_context(st, "the settings of rank 0");
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+exchange(start *self)
+{
+    p2p_card *cards = calloc(self->group.nodes, sizeof *cards);
+    p2p_status st;
+
+    if (cards == NULL)
+        return p2pi_fail_memory("launch", self->group.nodes * sizeof *cards);
+    st = self->group.gather == NULL ? p2pi_meeting_address_cards(&self->meeting, &self->own, self->note, cards)
+                                    : p2pi_gather_cards(&self->group, &self->own, self->note, cards);
+    for (size_t rank = 0; st == P2P_OK && rank < self->group.nodes; rank++)
+        st = p2pi_swarm_add_card(self->swarm, &cards[rank]);
+    self->swarm->is_launched = 1;
+    free(cards);
+    return st;
+}
+
+static p2p_status
+run(start *self, p2p_launch *results)
+{
+    const size_t rank = self->group.rank, nodes = self->group.nodes;
+    p2p_status st;
+
+    if (nodes > P2PI_RANKS_MAX || rank >= nodes)
+        return p2p_fail(P2P_EINVAL, "rank %zu of %zu: expected 1 to %d ranks, counted from 0", rank, nodes,
+                        P2PI_RANKS_MAX);
+    if ((st = make_card(self)) == P2P_OK && rank == 0 && self->launch.prepare != NULL)
+        st = write_note(self);
+    if (st == P2P_OK && (st = exchange(self)) == P2P_OK && rank != 0)
+        st = read_note(self);
+    if (st == P2P_OK) {
+        results->rank = rank;
+        results->identity = self->launch.identity;
+        results->listen_fd = self->launch.listen_fd;
+    } else if (self->launch.listen_fd >= 0)
+        close(self->launch.listen_fd);
+    p2p_identity_clear(&self->launch.identity);
+    return st;
+}
+
+p2p_status
+p2p_swarm_gather(p2p_swarm *swarm, size_t rank, size_t nodes, p2p_gather_fn *gather, p2p_launch *launch)
+{
+    start self = { .group = { rank, nodes, gather, NULL } };
+    p2p_status st;
+
+    if (swarm == NULL || gather == NULL || launch == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = read_arguments(&self, swarm, launch)) != P2P_OK)
+        return st;
+    self.group.user = launch->user;
+    return run(&self, launch);
+}
+
+static p2p_status
+run_with_pmix(start *self, p2p_launch *results)
+{
+    p2pi_pmix pmix;
+    p2p_status st = p2pi_pmix_open(&pmix, self->swarm->values.connect_timeout);
+
+    self->group = (p2pi_launch_group){ pmix.own.rank, pmix.nodes, p2pi_pmix_gather, &pmix };
+    if (st == P2P_OK && (st = run(self, results)) == P2P_OK)
+        p2pi_pmix_close();
+    return st;
+}
+
+static p2p_status
+run_with_meeting(start *self, const p2p_launcher *launcher, p2p_launch *results)
+{
+    const p2p_status st =
+        p2pi_meeting_address_find(&self->meeting, launcher, &self->launch, self->swarm->values.connect_timeout);
+
+    self->group = (p2pi_launch_group){ .rank = launcher->rank, .nodes = launcher->nodes };
+    if (self->launch.coordinator == NULL)
+        self->launch.coordinator = self->meeting.host;
+    return st == P2P_OK ? run(self, results) : st;
+}
+
+p2p_status
+p2p_swarm_launched(p2p_swarm *swarm, p2p_launch *launch)
+{
+    P2PI_NO_CANCEL;
+    p2p_launcher launcher = { .size = sizeof launcher };
+    start self = { 0 };
+    p2p_status st;
+
+    if (swarm == NULL || launch == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = read_arguments(&self, swarm, launch)) != P2P_OK || (st = p2p_launcher_find(&launcher)) != P2P_OK)
+        return st;
+    if (launcher.name == NULL)
+        return p2p_fail(P2P_EINVAL, "no launcher has started this process: expected srun --mpi=pmix, mpirun, "
+                                    "torchrun, or the variable P2POPT_MEET; see p2popt-launch(7)");
+    if (strcmp(launcher.name, "PMIx") == 0)
+        return run_with_pmix(&self, launch);
+    if (strcmp(launcher.name, "P2POPT_MEET") == 0)
+        return run_with_meeting(&self, &launcher, launch);
+    return p2p_fail(P2P_ENOTSUP, "RANK is set, but only Python can use the store of torchrun: expected the variables "
+                                 "P2POPT_MEET and P2POPT_SECRET");
+}
+
+p2p_status
+p2p_swarm_copy_nodes(p2p_swarm *swarm, const p2p_swarm *from)
+{
+    p2p_status st;
+
+    if (swarm == NULL || from == NULL)
+        return p2pi_fail_null(__func__);
+    st = check_empty(swarm);
+    for (size_t rank = 0; st == P2P_OK && rank < from->count; rank++) {
+        p2p_card card;
+
+        p2pi_swarm_card(from, rank, &card);
+        st = p2pi_swarm_add_card(swarm, &card);
+    }
+    if (st == P2P_OK)
+        swarm->is_launched = from->is_launched;
+    return st;
+}

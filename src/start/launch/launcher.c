@@ -1,0 +1,165 @@
+#include "start/launch/launcher.h"
+
+#include "core/base/host.h"
+#include "core/base/sized.h"
+#include "core/base/token.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { SECRET_LEAST = 16 }; /* characters */
+
+/* A rank and a number of ranks, for a meeting. */
+typedef struct {
+    const char *rank, *nodes;
+} numbering;
+
+/* The innermost launcher comes first. Only a step of Slurm counts: a batch script has SLURM_PROCID too. */
+static const numbering numberings[] = {
+    { "RANK", "WORLD_SIZE" },
+    { "OMPI_COMM_WORLD_RANK", "OMPI_COMM_WORLD_SIZE" },
+    { "PMI_RANK", "PMI_SIZE" },
+    { "SLURM_PROCID", "SLURM_STEP_NUM_TASKS" },
+    { "JOB_COMPLETION_INDEX", "P2POPT_NODES" },
+};
+
+const char *
+p2pi_variable(const char *name)
+{
+    const char *value = getenv(name);
+
+    return value != NULL && value[0] != '\0' ? value : NULL;
+}
+
+p2p_status
+p2pi_launcher_secret(const char **secret)
+{
+    if ((*secret = p2pi_variable("P2POPT_SECRET")) == NULL || strlen(*secret) >= SECRET_LEAST)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL,
+                    "P2POPT_SECRET has %zu characters: expected at least %d, as from openssl rand -hex 16",
+                    strlen(*secret), SECRET_LEAST);
+}
+
+static p2p_status
+require(const char *present, const char *name, const char *meaning)
+{
+    if (p2pi_variable(name) != NULL)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "%s is set, but %s is not: expected %s", present, name, meaning);
+}
+
+static p2p_status
+read_number(const char *name, size_t least, size_t most, size_t *number)
+{
+    if (p2pi_token_size(p2pi_span_of(p2pi_variable(name)), least, most, number))
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "%s=%.40s: expected a number from %zu to %zu", name, p2pi_variable(name), least,
+                    most);
+}
+
+static p2p_status
+read_numbering(p2p_launcher *self, numbering names)
+{
+    p2p_status st = require(names.rank, names.nodes, "the number of ranks");
+
+    if (st == P2P_OK)
+        st = read_number(names.nodes, 1, P2PI_RANKS_MAX, &self->nodes);
+    return st == P2P_OK ? read_number(names.rank, 0, self->nodes - 1, &self->rank) : st;
+}
+
+/* Returns NULL if no launcher has numbered this process. */
+static const numbering *
+find_numbering(void)
+{
+    for (size_t i = 0; i < sizeof numberings / sizeof *numberings; i++)
+        if (p2pi_variable(numberings[i].rank) != NULL && p2pi_variable(numberings[i].nodes) != NULL)
+            return &numberings[i];
+    return NULL;
+}
+
+static p2p_status
+find_meeting(p2p_launcher *self)
+{
+    const numbering *found = find_numbering();
+    const char *nodes = p2pi_variable("P2POPT_NODES"), *secret;
+    p2p_status st = require("P2POPT_MEET", "P2POPT_SECRET", "the same random text at all ranks");
+
+    self->name = "P2POPT_MEET";
+    if (st != P2P_OK || (st = p2pi_launcher_secret(&secret)) != P2P_OK)
+        return st;
+    if (p2pi_variable("P2POPT_RANK") != NULL)
+        return read_numbering(self, (numbering){ "P2POPT_RANK", "P2POPT_NODES" });
+    if (found == NULL && p2pi_variable("JOB_COMPLETION_INDEX") != NULL)
+        return require("JOB_COMPLETION_INDEX", "P2POPT_NODES", "the number of ranks");
+    if (found == NULL)
+        return require("P2POPT_MEET", "P2POPT_RANK", "a rank from 0, or a start by srun or an indexed Job");
+    if (nodes != NULL && strcmp(nodes, p2pi_variable(found->nodes)) != 0)
+        return p2p_fail(P2P_EINVAL, "P2POPT_NODES=%.20s and %s=%.20s differ: expected equal numbers, or P2POPT_RANK",
+                        nodes, found->nodes, p2pi_variable(found->nodes));
+    return read_numbering(self, *found);
+}
+
+static p2p_status
+find_torchrun(p2p_launcher *self)
+{
+    p2p_status st = read_numbering(self, numberings[0]);
+
+    self->name = "torchrun";
+    if (st != P2P_OK || (st = require("RANK", "MASTER_ADDR", "the host of rank 0, as torchrun sets it")) != P2P_OK ||
+        (st = require("RANK", "MASTER_PORT", "a port at rank 0, as torchrun sets it")) != P2P_OK)
+        return st;
+    return read_number("MASTER_PORT", 0, 65535, &(size_t){ 0 });
+}
+
+static p2p_status
+find_pmix(p2p_launcher *self)
+{
+    const p2p_status st = require("PMIX_RANK", "PMIX_NAMESPACE", "a start by mpirun or srun --mpi=pmix");
+
+    self->name = "PMIx";
+    return st == P2P_OK ? read_number("PMIX_RANK", 0, P2PI_RANKS_MAX - 1, &self->rank) : st;
+}
+
+/* Without these errors, a program might take each rank for a swarm of its own. */
+static p2p_status
+check_leftovers(void)
+{
+    static const char meeting[] = "HOST:PORT of rank 0, and P2POPT_SECRET";
+    const numbering *found = find_numbering();
+
+    if (p2pi_variable("WORLD_SIZE") != NULL)
+        return require("WORLD_SIZE", "RANK", "a start by torchrun");
+    if (p2pi_variable("PMIX_NAMESPACE") != NULL)
+        return require("PMIX_NAMESPACE", "PMIX_RANK", "a start by mpirun or srun --mpi=pmix");
+    if (found != NULL && strcmp(p2pi_variable(found->nodes), "1") == 0) /* such as the shell of srun --pty */
+        found = NULL;
+    if (found != NULL && strcmp(found->rank, "SLURM_PROCID") == 0)
+        return p2p_fail(P2P_EINVAL, "srun has started this rank without PMIx: expected srun --mpi=pmix, or the "
+                                    "variables P2POPT_MEET and P2POPT_SECRET");
+    if (found != NULL)
+        return require(found->rank, "P2POPT_MEET", meeting);
+    if (p2pi_variable("P2POPT_NODES") != NULL)
+        return require("P2POPT_NODES", "P2POPT_MEET", meeting);
+    return p2pi_variable("P2POPT_SECRET") != NULL ? require("P2POPT_SECRET", "P2POPT_MEET", "HOST:PORT of rank 0")
+                                                  : P2P_OK;
+}
+
+p2p_status
+p2p_launcher_find(p2p_launcher *out)
+{
+    p2p_launcher self = { .size = sizeof self };
+    p2p_status st;
+
+    if (out == NULL)
+        return p2pi_fail_null(__func__);
+    if (p2pi_variable("P2POPT_MEET") != NULL)
+        st = find_meeting(&self);
+    else if (p2pi_variable("P2POPT_RANK") != NULL)
+        st = require("P2POPT_RANK", "P2POPT_MEET", "HOST:PORT of rank 0");
+    else if (p2pi_variable("RANK") != NULL)
+        st = find_torchrun(&self);
+    else
+        st = p2pi_variable("PMIX_RANK") != NULL ? find_pmix(&self) : check_leftovers();
+    return st == P2P_OK ? p2pi_sized_write("p2p_launcher", out, &self, sizeof self) : st;
+}

@@ -1,0 +1,27 @@
+/* The exchange of cards at the address P2POPT_MEET. */
+#ifndef P2PI_MEETING_ADDRESS_H
+#define P2PI_MEETING_ADDRESS_H
+
+#include "start/launch/gather.h"
+
+typedef struct {
+    char endpoint[P2P_TEXT_MAX], host[P2P_TEXT_MAX];
+    size_t rank, nodes;
+    double seconds;
+    const p2p_launch *launch;
+} p2pi_meeting_address;
+
+/**
+ * Read the variable, and wait until its host has an address, because the route to it selects the own address. Rank 0
+ * does not wait: its name may appear only when it listens.
+ *
+ * @return P2P_OK; P2P_EINVAL; P2P_ETIMEDOUT.
+ */
+p2p_status p2pi_meeting_address_find(p2pi_meeting_address *self, const p2p_launcher *launcher,
+                                     const p2p_launch *launch, double seconds);
+
+/** As p2pi_gather_cards. */
+p2p_status p2pi_meeting_address_cards(const p2pi_meeting_address *self, const p2p_card *own,
+                                      char note[P2PI_NOTE_SIZE], p2p_card *cards);
+
+#endif

@@ -1,0 +1,239 @@
+#include "start/meeting/agenda.h"
+
+#include "core/base/fail.h"
+#include "core/swarm/description.h"
+#include "start/meeting/generation.h"
+#include "start/meeting/meeting_log.h"
+#include "start/meeting/offer.h"
+
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- the proposal */
+
+static p2p_status
+add_nodes(const p2pi_guest_list *list, p2p_swarm *swarm)
+{
+    p2p_status st = P2P_OK;
+
+    for (size_t rank = 0; rank < list->nodes && st == P2P_OK; rank++)
+        st = list->cards[rank].public_key[0] != '\0' ? p2pi_swarm_add_card(swarm, &list->cards[rank])
+                                                     : p2p_swarm_add(swarm, NULL, NULL);
+    return st;
+}
+
+/* After a failure, the earlier draft stays. */
+static p2p_status
+make_draft(p2pi_agenda *self, const p2pi_guest_list *list, const char *topology)
+{
+    const p2p_meeting *m = self->meeting;
+    char *draft = NULL;
+    p2p_swarm *swarm;
+    p2p_status st = p2p_swarm_copy_settings(&swarm, self->settings);
+
+    if (st == P2P_OK && topology != NULL)
+        st = p2p_swarm_set(swarm, "topology", topology);
+    if (st == P2P_OK && (st = add_nodes(list, swarm)) == P2P_OK && m->choose != NULL)
+        st = P2PI_CALLBACK(m->choose(m->user, swarm));
+    if (st == P2P_OK && (st = p2pi_offer_make(&draft, swarm)) == P2P_OK) {
+        free(self->draft);
+        self->draft = draft;
+    }
+    p2p_swarm_destroy(&swarm);
+    return st;
+}
+
+static p2p_status
+propose(p2pi_agenda *self, const p2pi_guest_list *list, int has_cards)
+{
+    char *text = p2pi_proposal_format(self->draft, has_cards ? list->cards : NULL, list->nodes);
+    p2p_status st = text != NULL ? p2pi_proposal_take(&self->proposal, text, 0, list->nodes)
+                                 : p2pi_fail_memory("meeting", list->nodes * sizeof *list->cards);
+
+    free(text);
+    return st == P2P_OK ? p2p_swarm_topology(self->proposal.preview, &(const p2p_topology *){ NULL }) : st;
+}
+
+/* The guests get a draft when this site has agreed to it. */
+static p2p_status
+review_draft(p2pi_agenda *self, const p2pi_guest_list *list)
+{
+    self->step = 0;
+    p2pi_edge_test_end(&self->edges);
+    return propose(self, list, 0);
+}
+
+static p2p_status
+begin(p2pi_agenda *self, p2pi_guest_list *list, p2pi_step step)
+{
+    self->step = step;
+    return p2pi_guest_list_publish(list, (char)step, self->proposal.text);
+}
+
+/* ---- the edges */
+
+/* Returns 1 and its ends if an edge does not work. */
+static int
+find_broken_edge(const p2pi_agenda *self, const p2pi_guest_list *list, const p2pi_rank_set *own, size_t ends[2])
+{
+    const p2p_topology *graph;
+
+    p2p_swarm_topology(self->proposal.preview, &graph);
+    for (size_t a = 0; a < list->nodes; a++) {
+        const p2p_neighbourhood near = p2p_topology_at(graph, a);
+
+        for (size_t k = 0; k < near.degree; k++) {
+            const size_t b = near.peers[k];
+
+            if (!p2pi_rank_set_has(a == 0 ? own : &list->places[a].knock.reached, b) &&
+                !p2pi_rank_set_has(b == 0 ? own : &list->places[b].knock.reached, a)) {
+                ends[0] = a;
+                ends[1] = b;
+                return 1;
+            }
+        }
+    }
+    return 0;
+}
+
+/* A star needs no edge between guests, but a study needs all edges. */
+static p2p_status
+avoid_edge(p2pi_agenda *self, p2pi_guest_list *list, const size_t ends[2])
+{
+    const bool is_study = self->settings->study != NULL;
+
+    if (self->has_tried_star) {
+        p2pi_guest_list_report_edge(list, ends[0], ends[1]);
+        return P2P_OK;
+    }
+    self->has_tried_star = 1;
+    if (ends[0] > 0 && !is_study && !p2pi_swarm_is_given(self->settings, "topology") &&
+        make_draft(self, list, "star") == P2P_OK) {
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE,
+                         "%s and %s cannot reach each other, so the topology is star",
+                         p2pi_guest_list_label(list, ends[0]).s, p2pi_guest_list_label(list, ends[1]).s);
+        return review_draft(self, list);
+    }
+    p2pi_guest_list_report_edge(list, ends[0], ends[1]);
+    if (ends[0] > 0 && !is_study)
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE,
+                         "the topology star needs no such edge. For it, the tickets stay valid: end this command by "
+                         "SIGTERM, and repeat it with that topology");
+    return P2P_OK;
+}
+
+/* The tests go on, so the meeting continues when an operator has opened a port. */
+static p2p_status
+judge_edges(p2pi_agenda *self, p2pi_guest_list *list)
+{
+    p2pi_rank_set own;
+    const int is_complete = p2pi_edge_test_result(&self->edges, &own) && p2pi_guest_list_all_agree(list);
+    size_t ends[2];
+    p2p_status st;
+
+    for (size_t rank = 1; rank < list->nodes; rank++)
+        if (!p2pi_guest_list_has_offer(list, rank))
+            return P2P_OK;
+    if (find_broken_edge(self, list, &own, ends))
+        return is_complete ? avoid_edge(self, list, ends) : P2P_OK;
+    p2pi_edge_test_end(&self->edges);
+    list->news = (p2pi_news){ .trouble = P2PI_TROUBLE_NONE };
+    if ((st = p2p_swarm_topology(self->proposal.swarm, &(const p2p_topology *){ NULL })) != P2P_OK)
+        return st;
+    return begin(self, list, P2PI_STEP_MEMBERS);
+}
+
+/* ---- the steps */
+
+static p2p_status
+await_settings(p2pi_agenda *self, p2pi_guest_list *list)
+{
+    p2p_status st;
+
+    if (!self->is_complete || !p2pi_guest_list_all_agree(list))
+        return P2P_OK;
+    if ((st = propose(self, list, 1)) != P2P_OK ||
+        (st = p2pi_edge_test_begin(&self->edges, &self->proposal, self->door)) != P2P_OK)
+        return st;
+    return begin(self, list, P2PI_STEP_EDGES);
+}
+
+/* A node of the earlier run would refuse a node of the new one. */
+static p2p_status
+await_members(p2pi_agenda *self, p2pi_guest_list *list)
+{
+    const p2p_status st = p2pi_proposal_confirm(&self->proposal);
+
+    if (st != P2P_OK || !p2pi_guest_list_all_agree(list) ||
+        !p2pi_generation_stop(self->meeting, &self->has_asked_own_node))
+        return st;
+    return begin(self, list, P2PI_STEP_PROMISE);
+}
+
+static p2p_status
+take_step(p2pi_agenda *self, p2pi_guest_list *list, int *is_done)
+{
+    p2p_status st;
+
+    switch (self->step) {
+    case P2PI_STEP_SETTINGS:
+        return await_settings(self, list);
+    case P2PI_STEP_EDGES:
+        return judge_edges(self, list);
+    case P2PI_STEP_MEMBERS:
+        return await_members(self, list);
+    case P2PI_STEP_PROMISE:
+        *is_done = p2pi_guest_list_all_agree(list);
+        return *is_done ? p2pi_journal_promise(self->journal, self->proposal.text) : P2P_OK;
+    default:
+        if (list->is_approving && !self->proposal.has_agreed) /* the program has another question */
+            return P2P_OK;
+        return (st = p2pi_proposal_agree(&self->proposal)) == P2P_OK ? begin(self, list, P2PI_STEP_SETTINGS) : st;
+    }
+}
+
+/* The choice depends on the endpoints, so it is repeated when all are known. */
+static p2p_status
+follow_roster(p2pi_agenda *self, const p2pi_guest_list *list)
+{
+    const int has_changed = self->roster != list->roster, is_complete = p2pi_guest_list_all_approved(list);
+    p2p_status st;
+
+    self->roster = list->roster;
+    if (has_changed)
+        self->is_complete = self->has_tried_star = 0;
+    if (self->draft != NULL && (self->is_complete || !is_complete))
+        return has_changed ? review_draft(self, list) : P2P_OK;
+    self->is_complete = is_complete;
+    return (st = make_draft(self, list, NULL)) == P2P_OK ? review_draft(self, list) : st;
+}
+
+p2p_status
+p2pi_agenda_lead(void *agenda, p2pi_guest_list *list, int *is_done)
+{
+    p2pi_agenda *self = agenda;
+    p2p_status st;
+
+    for (size_t rank = 1; rank < list->first; rank++)
+        if (list->places[rank].knock.trouble == P2PI_TROUBLE_DECLINED)
+            return p2p_fail(P2P_EREFUSED, "%s has not agreed, so the swarm stays as it is",
+                            p2pi_guest_list_label(list, rank).s);
+    for (size_t rank = 1; rank < list->nodes && self->settings->study != NULL; rank++)
+        if (list->places[rank].is_approved && list->places[rank].knock.trouble == P2PI_TROUBLE_ROWS)
+            return p2p_fail(P2P_EREFUSED,
+                            "the table of %s does not allow this study: ask its operator for the reason, and invite "
+                            "again",
+                            p2pi_guest_list_label(list, rank).s);
+    if ((st = follow_roster(self, list)) == P2P_OK)
+        st = take_step(self, list, is_done);
+    return st == P2P_ETIMEDOUT ? P2P_OK : st;
+}
+
+void
+p2pi_agenda_close(p2pi_agenda *self)
+{
+    p2pi_edge_test_close(&self->edges);
+    p2pi_proposal_clear(&self->proposal);
+    free(self->draft);
+}

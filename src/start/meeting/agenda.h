@@ -1,0 +1,29 @@
+/* The side of the inviter in the steps of a proposal (proposal.h). */
+#ifndef P2PI_AGENDA_H
+#define P2PI_AGENDA_H
+
+#include "start/meeting/edge_test.h"
+#include "start/meeting/guest_list.h"
+#include "start/meeting/journal.h"
+
+/** Set the first four members and those of the proposal, and zero the others. */
+typedef struct {
+    const p2p_meeting *meeting;
+    const p2p_swarm *settings;
+    const char *door; /* the address of the meeting */
+    p2pi_journal *journal;
+    p2pi_meeting_proposal proposal;
+
+    p2pi_edge_test edges;
+    char *draft;     /* the settings of the proposal */
+    p2pi_step step;  /* 0: this site has not agreed to the draft */
+    uint64_t roster; /* of the guest list, for which the step has begun */
+    int is_complete; /* the draft knows all sites */
+    int has_tried_star, has_asked_own_node;
+} p2pi_agenda;
+
+/** The function `lead` of a reception. When it is done, the journal has the proposal as its promise. */
+p2p_status p2pi_agenda_lead(void *agenda, p2pi_guest_list *list, int *is_done);
+void p2pi_agenda_close(p2pi_agenda *self);
+
+#endif

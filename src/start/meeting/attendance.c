@@ -1,0 +1,188 @@
+#include "start/meeting/attendance.h"
+
+#include "core/base/fail.h"
+#include "core/transport/endpoint.h"
+#include "start/meeting/generation.h"
+#include "start/meeting/meeting_log.h"
+#include "start/meeting/own_card.h"
+
+#include <p2popt/unstable/swarm_details.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Seconds for which a patient site waits for the first reply at a port, and at a relay. */
+enum { AT_PORT = 2, AT_RELAY = 20 };
+
+/* ---- the steps */
+
+static p2p_status
+check_members(const p2pi_attendance *self)
+{
+    const p2pi_meeting_proposal *p = &self->proposal;
+    p2p_card card;
+
+    if (p->swarm == NULL)
+        return p2p_fail(P2P_EPROTO, "the proposal of the inviter has no members");
+    p2pi_swarm_card(p->swarm, p->rank, &card);
+    if (!p2pi_card_is_same_site(&card, &self->card))
+        return p2p_fail(P2P_EPROTO, "the members from %s do not include this site as node %zu", self->ticket.address,
+                        p->rank);
+    if (strcmp(p2p_swarm_public_key(p->swarm, 0), self->ticket.key) != 0)
+        return p2p_fail(P2P_EPROTO, "the members from %s do not include the inviter", self->ticket.address);
+    return self->meeting.previous != NULL ? p2pi_generation_check(&self->meeting, p->swarm) : P2P_OK;
+}
+
+static p2p_status
+light_beacon(p2pi_attendance *self)
+{
+    p2p_meeting *m = &self->meeting;
+
+    p2pi_generation_listen(m, &self->card);
+    if (self->edges.beacon != NULL || m->listen_fd <= 0)
+        return P2P_OK;
+    return p2pi_beacon_start(&self->edges.beacon, m->listen_fd, m->identity->public_key);
+}
+
+/* An inviter that has decided opens no door, so each earlier step releases this site from its promise. */
+static p2p_status
+begin_step(p2pi_attendance *self, const char *offer, size_t rank, size_t nodes)
+{
+    static const char steps[] = { P2PI_STEP_SETTINGS, P2PI_STEP_EDGES, P2PI_STEP_MEMBERS, P2PI_STEP_PROMISE };
+    p2p_status st;
+
+    if (memchr(steps, offer[0], sizeof steps) == NULL)
+        return p2p_fail(P2P_EPROTO, "the inviter has sent no proposal: expected the same version of p2popt");
+    self->step = (p2pi_step)offer[0];
+    p2pi_edge_test_end(&self->edges);
+    if ((self->step != P2PI_STEP_PROMISE && (st = p2pi_journal_promise(&self->journal, NULL)) != P2P_OK) ||
+        (st = p2pi_proposal_take(&self->proposal, offer + 1, rank, nodes)) != P2P_OK ||
+        (st = light_beacon(self)) != P2P_OK || self->step == P2PI_STEP_SETTINGS ||
+        (st = check_members(self)) != P2P_OK || self->step != P2PI_STEP_EDGES)
+        return st;
+    return p2pi_edge_test_begin(&self->edges, &self->proposal, self->ticket.address);
+}
+
+static p2p_status
+consider(void *user, const char *offer, size_t rank, size_t nodes, int again)
+{
+    p2pi_attendance *self = user;
+    p2p_status st = again ? P2P_OK : begin_step(self, offer, rank, nodes);
+
+    if (st != P2P_OK)
+        return st;
+    if (self->step == P2PI_STEP_SETTINGS)
+        return p2pi_proposal_agree(&self->proposal);
+    if (self->step == P2PI_STEP_EDGES)
+        return p2pi_edge_test_result(&self->edges, &(p2pi_rank_set){ { 0 } }) ? P2P_OK : P2P_ETIMEDOUT;
+    if ((st = p2pi_proposal_confirm(&self->proposal)) != P2P_OK || self->step == P2PI_STEP_MEMBERS)
+        return st;
+    if (!p2pi_generation_stop(&self->meeting, &self->has_asked_own_node))
+        return P2P_ETIMEDOUT;
+    return p2pi_journal_promise(&self->journal, self->proposal.text);
+}
+
+/* ---- the visits */
+
+/* An old member visits two ports in turn, and the door may be at the first one. */
+static p2p_status
+watch_if_in_doubt(p2pi_attendance *self)
+{
+    const p2p_swarm *previous = self->meeting.previous;
+    const char *door = self->ticket.address;
+    p2p_status st;
+
+    if (self->journal.promise == NULL || self->edges.is_watch || p2pi_generation_is_running(&self->meeting))
+        return P2P_OK;
+    if (previous != NULL && !p2pi_endpoint_is_relay(door))
+        door = p2p_swarm_endpoint(previous, 0);
+    if ((st = p2pi_proposal_recall(&self->proposal, self->journal.promise)) != P2P_OK ||
+        (st = light_beacon(self)) != P2P_OK)
+        return st;
+    return p2pi_edge_test_watch(&self->edges, &self->proposal, door);
+}
+
+static int
+has_missed_start(const p2pi_attendance *self)
+{
+    return p2pi_edge_test_found_node(&self->edges) || (self->last.found_node && self->edges.trusts_any_node);
+}
+
+/* After a restart, this site may have found another port than that of its promise. */
+static p2p_status
+start(p2pi_attendance *self, p2p_swarm **out)
+{
+    const p2p_status st = p2pi_proposal_conclude(&self->proposal, out);
+
+    p2pi_edge_test_close(&self->edges);
+    if (st == P2P_OK && strcmp(p2p_swarm_endpoint(*out, self->proposal.rank), self->card.endpoint) != 0)
+        p2pi_meeting_close_port(&self->meeting);
+    return st;
+}
+
+static p2p_status
+conclude_visit(p2pi_attendance *self, p2p_status st, p2p_swarm **out)
+{
+    if (st == P2P_OK && self->last.has_cards && self->step != P2PI_STEP_PROMISE)
+        return p2p_fail(P2P_EPROTO, "the inviter starts the swarm, but this site has not agreed");
+    if (st != P2P_OK || self->last.has_cards)
+        return st == P2P_OK ? start(self, out) : st;
+    if (has_missed_start(self)) {
+        p2pi_meeting_log(&self->meeting, P2PI_MEETING_NOTICE, "the meeting has ended, and the other nodes run");
+        return start(self, out);
+    }
+    if (self->last.found_node && self->journal.promise != NULL) /* the next visit begins the watch */
+        return P2P_OK;
+    if (self->last.found_node && self->meeting.previous == NULL) {
+        p2pi_journal_remove(&self->journal);
+        return p2p_fail(P2P_EREFUSED, "the ticket has been used or is void: the swarm at %s runs already",
+                        self->ticket.address);
+    }
+    if (self->last.was_heard || (!self->misses_inviter && self->meeting.previous == NULL))
+        p2pi_meeting_log(&self->meeting, P2PI_MEETING_WARNING,
+                         "the inviter at %s does not answer: waiting until it is back. If it has begun another "
+                         "invitation, this site needs a new ticket",
+                         self->ticket.address);
+    self->misses_inviter |= self->last.was_heard || self->meeting.previous == NULL;
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_attendance_visit(p2pi_attendance *self, int is_patient, p2p_swarm **out)
+{
+    const double patience = p2pi_endpoint_is_relay(self->ticket.address) ? AT_RELAY : AT_PORT;
+    const p2pi_visit visit = { .meeting = &self->meeting,
+                               .ticket = &self->ticket,
+                               .card = self->card,
+                               .seconds = is_patient ? patience : 0,
+                               .consider = consider,
+                               .user = self,
+                               .edges = &self->edges,
+                               .misses_inviter = self->misses_inviter,
+                               .log = &self->last };
+    p2p_card *cards = NULL;
+    p2p_status st = watch_if_in_doubt(self);
+
+    if (st == P2P_OK)
+        st = p2pi_visit_run(&visit, &cards);
+    free(cards); /* those of the proposal count, because this site has agreed to them */
+    if (self->last.refusal != P2PI_ADMITTED && self->last.refusal != P2PI_REFUSED_DUPLICATE)
+        p2pi_journal_remove(&self->journal);
+    return conclude_visit(self, st, out);
+}
+
+p2p_status
+p2pi_attendance_open(p2pi_attendance *self, const char *subject, const char *data)
+{
+    self->proposal = (p2pi_meeting_proposal){ .meeting = &self->meeting, .data = data };
+    return p2pi_journal_open(&self->journal, self->meeting.journal, subject);
+}
+
+void
+p2pi_attendance_close(p2pi_attendance *self)
+{
+    p2pi_edge_test_close(&self->edges);
+    p2pi_proposal_clear(&self->proposal);
+    p2pi_journal_close(&self->journal);
+    sodium_memzero(&self->ticket, sizeof self->ticket);
+}

@@ -1,0 +1,43 @@
+#include "start/meeting/base32.h"
+
+#include <string.h>
+
+static const char alphabet[] = "abcdefghijklmnopqrstuvwxyz234567";
+
+void
+p2pi_base32_encode(char *text, const uint8_t *bytes, size_t len)
+{
+    unsigned pending = 0, bits = 0;
+
+    for (size_t i = 0; i < len; i++) {
+        pending = pending << 8 | bytes[i];
+        for (bits += 8; bits >= 5; bits -= 5)
+            *text++ = alphabet[pending >> (bits - 5) & 31];
+    }
+    if (bits > 0)
+        *text++ = alphabet[pending << (5 - bits) & 31];
+    *text = '\0';
+}
+
+/* The bits after the last byte must be 0, so that no two words have the same bytes. */
+size_t
+p2pi_base32_decode(uint8_t *bytes, size_t cap, const char *text)
+{
+    unsigned pending = 0, bits = 0;
+    size_t len = 0;
+
+    for (; *text != '\0'; text++) {
+        const char *digit = strchr(alphabet, *text >= 'A' && *text <= 'Z' ? *text - 'A' + 'a' : *text);
+
+        if (strchr(" \t\r\n", *text) != NULL)
+            continue;
+        if (digit == NULL || (bits >= 3 && len == cap))
+            return 0;
+        pending = pending << 5 | (unsigned)(digit - alphabet);
+        if ((bits += 5) >= 8) {
+            bits -= 8;
+            bytes[len++] = (uint8_t)(pending >> bits);
+        }
+    }
+    return bits < 5 && (pending & ((1u << bits) - 1)) == 0 ? len : 0;
+}

@@ -1,0 +1,164 @@
+#include "start/meeting/door.h"
+
+#include "core/base/fail.h"
+#include "core/transport/endpoint.h"
+#include "core/transport/listener.h"
+#include "core/transport/zmq/zmq_server.h"
+#include "core/transport/zmq/zmq_socket.h"
+#include "core/transport/zmq/zmq_tunnel.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { FRAME_LIMIT = 2048, LINGER = 1 /* second */ };
+
+struct p2pi_door {
+    p2pi_zmq_server server; /* it has no guard at a relay */
+    char address[256];
+    size_t accepted; /* connections until the last sweep */
+    size_t count;
+    p2pi_tunnel *tunnels[]; /* an old ticket keeps its tunnel, so that its holder learns why it is refused */
+};
+
+static p2p_status
+fail_for(const p2pi_door *self)
+{
+    return p2p_fail(P2P_EIO, "%s cannot be opened for guests: %s", self->address, zmq_strerror(zmq_errno()));
+}
+
+/* ZeroMQ closes the descriptor that it gets. It and the guard need an endpoint with its port. */
+static p2p_status
+listen_at(p2pi_door *self, const p2p_identity *identity, int listen_fd, size_t guests)
+{
+    char endpoint[32];
+    p2p_status st;
+    int copy;
+
+    snprintf(endpoint, sizeof endpoint, "tcp://0.0.0.0:%u", p2pi_listener_port(listen_fd));
+    if ((st = p2pi_zmq_server_secure(&self->server, identity, 1, endpoint, guests)) != P2P_OK)
+        return st;
+    if ((copy = fcntl(listen_fd, F_DUPFD_CLOEXEC, 3)) < 0)
+        return fail_for(self);
+    if (p2pi_zmq_set(self->server.router, ZMQ_USE_FD, copy) &&
+        p2pi_zmq_apply(zmq_bind, self->server.router, endpoint))
+        return P2P_OK;
+    fail_for(self);
+    close(copy);
+    return P2P_EIO;
+}
+
+p2p_status
+p2pi_door_open(p2pi_door **out, const p2p_identity *identity, const char *address, int listen_fd, size_t guests,
+               size_t tickets)
+{
+    p2pi_door *self = *out = calloc(1, sizeof *self + tickets * sizeof *self->tunnels);
+    const int at_relay = p2pi_endpoint_is_relay(address);
+    p2p_status st;
+
+    if (self == NULL)
+        return p2pi_fail_memory("meeting", sizeof *self);
+    snprintf(self->address, sizeof self->address, "%s", address);
+    if ((st = p2pi_zmq_context(&self->server.context, 16, (at_relay ? 6 : 1) * guests + 18)) != P2P_OK)
+        return st;
+    self->server.router = p2pi_zmq_socket(self->server.context, ZMQ_ROUTER, "", FRAME_LIMIT, LINGER);
+    if (self->server.router == NULL)
+        return fail_for(self);
+    if (!at_relay)
+        return listen_at(self, identity, listen_fd, guests);
+    st = p2pi_zmq_server_secure(&self->server, identity, 1, NULL, guests);
+    return st == P2P_OK ? p2pi_dial_probe(address) : st;
+}
+
+void
+p2pi_door_close(p2pi_door **door)
+{
+    p2pi_door *self = *door;
+
+    if (self == NULL)
+        return;
+    p2pi_zmq_server_close(&self->server);
+    for (size_t i = 0; i < self->count; i++)
+        p2pi_tunnel_close(&self->tunnels[i], LINGER);
+    free(self);
+    *door = NULL;
+}
+
+int
+p2pi_door_trouble(p2pi_door *self, char *line, size_t cap)
+{
+    return self->count > 0 && p2pi_tunnel_trouble(self->tunnels[0], line, cap);
+}
+
+p2p_status
+p2pi_door_expect(p2pi_door *self, const uint8_t secret[P2PI_SECRET_BYTES])
+{
+    p2pi_way way = { .endpoint = self->address, .side = 0 };
+
+    if (!p2pi_endpoint_is_relay(self->address))
+        return P2P_OK;
+    p2pi_ticket_token(secret, way.token);
+    return p2pi_zmq_connect(&self->tunnels[self->count++], self->server.router, &way);
+}
+
+/* The name from ZAP is a rank and the key. */
+static void
+describe(const p2pi_door *self, zmq_msg_t *body, p2pi_delivery *out)
+{
+    const char *user = zmq_msg_gets(body, "User-Id"), *address = zmq_msg_gets(body, "Peer-Address");
+    const char *key = user != NULL ? strchr(user, ' ') : NULL;
+
+    snprintf(out->key, sizeof out->key, "%s", key != NULL ? key + 1 : "");
+    snprintf(out->address, sizeof out->address, "%s", address != NULL && self->server.guard != NULL ? address : "");
+    out->from.fd = zmq_msg_get(body, ZMQ_SRCFD);
+    out->len = zmq_msg_size(body) <= sizeof out->bytes ? zmq_msg_size(body) : 0;
+    memcpy(out->bytes, zmq_msg_data(body), out->len);
+}
+
+int
+p2pi_door_receive(p2pi_door *self, p2pi_delivery *out, int milliseconds)
+{
+    zmq_pollitem_t item = { .socket = self->server.router, .events = ZMQ_POLLIN };
+    zmq_msg_t id, body;
+    int received;
+
+    if (p2pi_zmq_poll(&item, 1, milliseconds) <= 0)
+        return 0;
+    zmq_msg_init(&id);
+    zmq_msg_init(&body);
+    if ((received = p2pi_zmq_take(self->server.router, &id) && p2pi_zmq_take(self->server.router, &body))) {
+        out->from.len = zmq_msg_size(&id) <= sizeof out->from.id ? zmq_msg_size(&id) : 0;
+        memcpy(out->from.id, zmq_msg_data(&id), out->from.len);
+        describe(self, &body, out);
+        if (zmq_msg_more(&body))
+            p2pi_zmq_skip(self->server.router);
+    }
+    zmq_msg_close(&id);
+    zmq_msg_close(&body);
+    return received;
+}
+
+void
+p2pi_door_send(p2pi_door *self, const p2pi_caller *to, const p2pi_reply *reply)
+{
+    size_t len;
+    uint8_t *bytes = p2pi_reply_encode(reply, &len);
+
+    if (bytes != NULL && p2pi_zmq_send_bytes(self->server.router, to->id, to->len, ZMQ_SNDMORE))
+        p2pi_zmq_send_bytes(self->server.router, bytes, len, 0);
+    free(bytes);
+}
+
+size_t
+p2pi_door_sweep(p2pi_door *self, int (*keeps)(const void *user, int fd), const void *user)
+{
+    const size_t before = self->accepted;
+
+    if (self->server.guard == NULL)
+        return 0;
+    p2pi_guard_close(self->server.guard, keeps, user);
+    self->accepted = p2pi_guard_accepted(self->server.guard);
+    return self->accepted - before;
+}

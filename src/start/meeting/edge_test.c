@@ -1,0 +1,152 @@
+#include "start/meeting/edge_test.h"
+
+#include "core/base/fail.h"
+#include "core/swarm/description.h"
+#include "core/swarm/layout.h"
+#include "core/transport/endpoint.h"
+#include "core/transport/pair_secret.h"
+
+#include <p2popt/unstable/swarm_details.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { ATTEMPTS = 2 };
+
+/* The preview has the graph also if two neighbours are behind NAT. */
+static p2p_status
+prepare(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, p2p_neighbourhood *near)
+{
+    const p2p_topology *graph;
+    const p2p_status st = p2p_swarm_topology(proposal->preview, &graph);
+
+    p2pi_edge_test_end(self);
+    if (st != P2P_OK)
+        return st;
+    *near = p2p_topology_at(graph, proposal->rank);
+    self->probes = calloc(proposal->nodes, sizeof *self->probes);
+    return self->probes != NULL ? P2P_OK : p2pi_fail_memory("meeting", proposal->nodes * sizeof *self->probes);
+}
+
+/* No probe is added if only the other site can connect. At a relay, the probe takes the place of this site's node. */
+static p2p_status
+add_probe(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, size_t rank, unsigned wanted)
+{
+    const p2p_identity *own = proposal->meeting->identity;
+    const char *relay = p2pi_swarm_relay_between(proposal->swarm, proposal->rank, rank);
+    p2pi_way way = { .endpoint = relay != NULL ? relay : p2p_swarm_endpoint(proposal->swarm, rank), .side = 1 };
+    p2pi_edge_probe *probe = &self->probes[self->count];
+
+    if (relay == NULL && p2pi_endpoint_is_outbound(way.endpoint))
+        return P2P_OK;
+    probe->rank = rank;
+    probe->wanted = wanted;
+    strcpy(probe->key, p2p_swarm_public_key(proposal->swarm, rank));
+    if (relay != NULL)
+        p2pi_edge_token(way.token, own, probe->key, p2p_swarm_get(proposal->swarm, "name"), 1);
+    self->count++;
+    return p2pi_dial_plan(&probe->dial, &way);
+}
+
+/* All sites have reached the door. It is at their relay, or at the host of the inviter. */
+static int
+needs_no_probe(const p2pi_meeting_proposal *proposal, size_t rank, const char *door)
+{
+    const char *relay = p2pi_swarm_relay_between(proposal->swarm, proposal->rank, rank);
+
+    return relay != NULL || (!p2pi_endpoint_is_relay(door) && (proposal->rank == 0 || rank == 0));
+}
+
+p2p_status
+p2pi_edge_test_begin(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, const char *door)
+{
+    const size_t old_members = p2pi_swarm_old_members(proposal->swarm);
+    p2p_neighbourhood near;
+    p2p_status st = prepare(self, proposal, &near);
+
+    for (size_t k = 0; st == P2P_OK && k < near.degree; k++) {
+        const size_t rank = near.peers[k];
+
+        if (needs_no_probe(proposal, rank, door))
+            p2pi_rank_set_add(&self->known, rank);
+        else
+            st = add_probe(self, proposal, rank, P2PI_FOUND_BEACON | (rank < old_members ? P2PI_FOUND_NODE : 0));
+    }
+    return st == P2P_OK ? p2pi_prober_start(&self->prober, self->probes, self->count) : st;
+}
+
+/* The node of an old member may be that of the earlier generation, so an old member prefers to watch the new sites. */
+static p2p_status
+watch_new_sites(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, p2p_neighbourhood near)
+{
+    const size_t first = p2pi_swarm_old_members(proposal->swarm);
+    p2p_status st = P2P_OK;
+
+    for (size_t rank = first; rank < proposal->nodes && proposal->rank < first && st == P2P_OK; rank++) {
+        int is_in_reach = !p2pi_endpoint_is_outbound(p2p_swarm_endpoint(proposal->swarm, rank));
+
+        for (size_t k = 0; k < near.degree; k++)
+            is_in_reach |= near.peers[k] == rank;
+        if (is_in_reach)
+            st = add_probe(self, proposal, rank, P2PI_FOUND_NODE);
+    }
+    return st;
+}
+
+/* Only a knock can distinguish the door from a node (visit.h). */
+p2p_status
+p2pi_edge_test_watch(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, const char *door)
+{
+    p2p_neighbourhood near;
+    p2p_status st = prepare(self, proposal, &near);
+
+    if (st != P2P_OK || (st = watch_new_sites(self, proposal, near)) != P2P_OK)
+        return st;
+    self->is_watch = 1;
+    self->trusts_any_node = self->count == 0;
+    self->visits = p2pi_beacon_visits(self->beacon);
+    for (size_t k = 0; k < near.degree && self->trusts_any_node && st == P2P_OK; k++)
+        if (p2pi_endpoint_is_relay(door) || strcmp(p2p_swarm_endpoint(proposal->swarm, near.peers[k]), door) != 0)
+            st = add_probe(self, proposal, near.peers[k], P2PI_FOUND_NODE);
+    return st == P2P_OK ? p2pi_prober_start(&self->prober, self->probes, self->count) : st;
+}
+
+void
+p2pi_edge_test_end(p2pi_edge_test *self)
+{
+    p2pi_prober_stop(&self->prober);
+    free(self->probes);
+    *self = (p2pi_edge_test){ .beacon = self->beacon };
+}
+
+void
+p2pi_edge_test_close(p2pi_edge_test *self)
+{
+    p2pi_edge_test_end(self);
+    p2pi_beacon_stop(&self->beacon);
+}
+
+int
+p2pi_edge_test_result(const p2pi_edge_test *self, p2pi_rank_set *reached)
+{
+    int is_complete = 1;
+
+    *reached = self->known;
+    for (const p2pi_edge_probe *probe = self->probes; probe != NULL && probe < self->probes + self->count; probe++) {
+        const int has_tried = probe->attempts >= ATTEMPTS;
+
+        if (probe->has_found)
+            p2pi_rank_set_add(reached, probe->rank);
+        else
+            is_complete &= has_tried;
+    }
+    return is_complete;
+}
+
+int
+p2pi_edge_test_found_node(const p2pi_edge_test *self)
+{
+    for (size_t i = 0; i < self->count && self->is_watch; i++)
+        if (self->probes[i].has_found)
+            return 1;
+    return self->trusts_any_node && p2pi_beacon_visits(self->beacon) > self->visits;
+}

@@ -1,0 +1,381 @@
+#include "start/meeting/guest_list.h"
+
+#include "core/base/fail.h"
+#include "core/transport/endpoint.h"
+#include "start/meeting/generation.h"
+#include "start/meeting/meeting_log.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Seconds: for which two processes may claim one rank, and in which the knock of a dead one may still arrive. */
+enum { CONTEST = 2 * P2PI_MEETING_SILENCE, IN_TRANSIT = 1 };
+
+size_t
+p2pi_guest_list_capacity(const p2pi_guest_list *self)
+{
+    return self->nodes - self->first + P2PI_SPARE_TICKETS;
+}
+
+p2p_status
+p2pi_guest_list_open(p2pi_guest_list *self)
+{
+    self->places = calloc(self->nodes, sizeof *self->places);
+    self->tickets = calloc(p2pi_guest_list_capacity(self), sizeof *self->tickets);
+    if (self->places == NULL || self->tickets == NULL)
+        return p2pi_fail_memory("meeting", self->nodes * sizeof *self->places);
+    for (size_t rank = 1; rank < self->first; rank++) {
+        p2pi_place *place = &self->places[rank];
+        p2p_status st;
+
+        *place = (p2pi_place){ .serial = ++self->arrivals, .is_approved = 1, .is_absent = 1 };
+        if ((st = p2pi_generation_secret(self->meeting, rank, place->knock.secret)) != P2P_OK)
+            return st;
+    }
+    return P2P_OK;
+}
+
+void
+p2pi_guest_list_close(p2pi_guest_list *self)
+{
+    if (self->places != NULL)
+        sodium_memzero(self->places, self->nodes * sizeof *self->places);
+    if (self->tickets != NULL)
+        sodium_memzero(self->tickets, self->issued * sizeof *self->tickets);
+    free(self->places);
+    free(self->tickets);
+    free(self->offer);
+}
+
+p2p_node_label
+p2pi_guest_list_label(const p2pi_guest_list *self, size_t rank)
+{
+    p2p_node_label label;
+
+    if (self->cards[rank].name[0] != '\0')
+        snprintf(label.s, sizeof label.s, "node %zu (%s)", rank, self->cards[rank].name);
+    else
+        snprintf(label.s, sizeof label.s, "node %zu", rank);
+    return label;
+}
+
+/* ---- tickets */
+
+static void
+cancel(p2pi_issued_ticket **ticket, p2pi_admission fate)
+{
+    if (*ticket != NULL)
+        (*ticket)->fate = fate;
+    *ticket = NULL;
+}
+
+static p2pi_issued_ticket *
+find_ticket(const p2pi_guest_list *self, const uint8_t *secret)
+{
+    for (size_t i = 0; i < self->issued; i++)
+        if (sodium_memcmp(self->tickets[i].secret, secret, P2PI_SECRET_BYTES) == 0)
+            return &self->tickets[i];
+    return NULL;
+}
+
+static int
+is_available(const p2pi_place *place)
+{
+    return place->serial == 0 || place->is_absent;
+}
+
+p2p_status
+p2pi_guest_list_issue(p2pi_guest_list *self, double now, const p2pi_issued_ticket **out)
+{
+    *out = NULL;
+    for (size_t rank = self->first; rank < self->nodes && self->secret == NULL; rank++) {
+        p2pi_place *place = &self->places[rank];
+
+        if (!is_available(place) || (place->open != NULL && place->open->was_shown))
+            continue;
+        if (place->open == NULL && self->issued == p2pi_guest_list_capacity(self))
+            return p2p_fail(P2P_EREFUSED, "%d tickets have been replaced, which is the limit: invite again",
+                            P2PI_SPARE_TICKETS);
+        if (place->open == NULL) {
+            place->open = &self->tickets[self->issued++];
+            *place->open = (p2pi_issued_ticket){ .rank = rank, .expiry = now + self->meeting->lifetime };
+            randombytes_buf(place->open->secret, P2PI_SECRET_BYTES);
+            self->changes++;
+        }
+        place->open->was_shown = 1;
+        *out = place->open;
+        break;
+    }
+    return P2P_OK;
+}
+
+/* ---- the offer */
+
+p2p_status
+p2pi_guest_list_publish(p2pi_guest_list *self, char step, const char *text)
+{
+    char *offer = malloc(strlen(text) + 2);
+
+    if (offer == NULL)
+        return p2pi_fail_memory("meeting", strlen(text));
+    offer[0] = step;
+    strcpy(offer + 1, text);
+    free(self->offer);
+    self->offer = offer;
+    self->offered = self->roster;
+    p2pi_offer_digest(p2pi_span_of(offer), self->nodes, self->digest);
+    return P2P_OK;
+}
+
+int
+p2pi_guest_list_has_offer(const p2pi_guest_list *self, size_t rank)
+{
+    const p2pi_place *place = &self->places[rank];
+
+    return place->is_approved && !place->is_absent && self->offer != NULL &&
+           memcmp(place->knock.offer, self->digest, sizeof self->digest) == 0;
+}
+
+int
+p2pi_guest_list_agrees(const p2pi_guest_list *self, size_t rank)
+{
+    return p2pi_guest_list_has_offer(self, rank) && self->places[rank].knock.stance == P2PI_GUEST_AGREES;
+}
+
+int
+p2pi_guest_list_all_agree(const p2pi_guest_list *self)
+{
+    for (size_t rank = 1; rank < self->nodes; rank++)
+        if (!p2pi_guest_list_agrees(self, rank))
+            return 0;
+    return 1;
+}
+
+int
+p2pi_guest_list_all_approved(const p2pi_guest_list *self)
+{
+    for (size_t rank = 1; rank < self->nodes; rank++)
+        if (!self->places[rank].is_approved)
+            return 0;
+    return 1;
+}
+
+/* ---- troubles */
+
+void
+p2pi_guest_list_report_edge(p2pi_guest_list *self, size_t a, size_t b)
+{
+    p2pi_news news = { .trouble = P2PI_TROUBLE_EDGE };
+
+    snprintf(news.sites, sizeof news.sites, "%.120s and %.120s", p2pi_guest_list_label(self, a).s,
+             p2pi_guest_list_label(self, b).s);
+    if (self->news.trouble != news.trouble || strcmp(self->news.sites, news.sites) != 0)
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "%s %s", news.sites, p2pi_trouble_text(news.trouble));
+    self->news = news;
+}
+
+static void
+miss(p2pi_guest_list *self, size_t rank, p2pi_trouble trouble)
+{
+    const int has_ticket = self->secret == NULL && rank >= self->first;
+
+    self->places[rank].is_absent = 1;
+    if (self->places[rank].open != NULL)
+        self->places[rank].open->was_shown = 0;
+    self->news = (p2pi_news){ .trouble = trouble };
+    snprintf(self->news.sites, sizeof self->news.sites, "%s", p2pi_guest_list_label(self, rank).s);
+    p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "%s %s%s", self->news.sites, p2pi_trouble_text(trouble),
+                     has_ticket ? ": it keeps its place if it returns before the new ticket is used" : "");
+}
+
+/* ---- guests */
+
+void
+p2pi_guest_list_remove(p2pi_guest_list *self, size_t rank, p2pi_admission refusal)
+{
+    p2pi_place *place = &self->places[rank];
+
+    cancel(&place->used, refusal);
+    *place = (p2pi_place){ .open = place->open };
+    memset(&self->cards[rank], 0, sizeof *self->cards);
+    self->roster++;
+    self->changes++;
+}
+
+void
+p2pi_guest_list_review(p2pi_guest_list *self, double now)
+{
+    for (size_t rank = 1; rank < self->nodes; rank++) {
+        p2pi_place *place = &self->places[rank];
+
+        if (!is_available(place) && now - place->heard > P2PI_MEETING_SILENCE)
+            miss(self, rank, P2PI_TROUBLE_SILENT);
+        if (is_available(place) && place->open != NULL && now >= place->open->expiry) {
+            cancel(&place->open, P2PI_REFUSED_EXPIRED);
+            p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "the ticket for node %zu has expired", rank);
+        }
+    }
+}
+
+static int
+conflict(const p2p_card *a, const p2p_card *b)
+{
+    return strcmp(a->public_key, b->public_key) == 0 ||
+           (strcmp(a->endpoint, b->endpoint) == 0 && !p2pi_endpoint_is_outbound(a->endpoint));
+}
+
+/* Returns 0 if another site has the key or the endpoint. An absent guest loses them: its process has freed the port. */
+static int
+claim(p2pi_guest_list *self, size_t rank, const p2p_card *card)
+{
+    for (size_t i = 0; i < self->nodes; i++) {
+        if (i == rank || !conflict(&self->cards[i], card))
+            continue;
+        if (i < self->first || !self->places[i].is_absent)
+            return 0;
+        if (self->secret != NULL || strcmp(self->cards[i].public_key, card->public_key) == 0)
+            p2pi_guest_list_remove(self, i, P2PI_REFUSED_WITHDRAWN);
+        else
+            strcpy(self->cards[i].endpoint, "nat"); /* until it returns with another port */
+    }
+    return 1;
+}
+
+static int
+has_name(const p2pi_guest_list *self, const char *name)
+{
+    for (size_t i = 0; i < self->nodes; i++)
+        if (strcmp(self->cards[i].name, name) == 0)
+            return 1;
+    return 0;
+}
+
+/* Sites on one machine have the same default name. The rank is appended if it fits. */
+static void
+enter_card(p2pi_guest_list *self, size_t rank, p2p_card card)
+{
+    char longer[2 * sizeof card.name];
+
+    if (card.name[0] != '\0' && has_name(self, card.name)) {
+        snprintf(longer, sizeof longer, "%s-%zu", card.name, rank);
+        strcpy(card.name, strlen(longer) < sizeof card.name && !has_name(self, longer) ? longer : "");
+    }
+    self->cards[rank] = card;
+}
+
+static p2pi_admission
+arrive(p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
+{
+    p2pi_place *place = &self->places[rank];
+
+    if (!is_available(place))
+        return P2PI_REFUSED_WITHDRAWN;
+    if (!claim(self, rank, &knock->card))
+        return P2PI_REFUSED_DUPLICATE;
+    p2pi_guest_list_remove(self, rank, P2PI_REFUSED_WITHDRAWN);
+    place->serial = ++self->arrivals;
+    place->used = place->open;
+    cancel(&place->open, P2PI_REFUSED_USED);
+    enter_card(self, rank, knock->card);
+    return P2PI_ADMITTED;
+}
+
+static int
+holds(const p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
+{
+    return strcmp(self->cards[rank].public_key, knock->card.public_key) == 0;
+}
+
+/* A guest that returns may have another address. */
+static p2pi_admission
+readmit(p2pi_guest_list *self, size_t rank, const p2p_card *card)
+{
+    if (strcmp(self->cards[rank].endpoint, card->endpoint) == 0)
+        return P2PI_ADMITTED;
+    if (!claim(self, rank, card))
+        return P2PI_REFUSED_DUPLICATE;
+    strcpy(self->cards[rank].endpoint, card->endpoint);
+    self->roster++;
+    self->changes++;
+    return P2PI_ADMITTED;
+}
+
+/* The secret of an old member shows that it has the same description. */
+static p2pi_admission
+admit_by_ticket(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank)
+{
+    const p2pi_issued_ticket *ticket = find_ticket(self, knock->secret);
+
+    for (*rank = 1; *rank < self->first; ++*rank)
+        if (holds(self, *rank, knock))
+            return sodium_memcmp(self->places[*rank].knock.secret, knock->secret, P2PI_SECRET_BYTES) == 0
+                       ? P2PI_ADMITTED
+                       : P2PI_REFUSED_GENERATION;
+    if (ticket == NULL)
+        return P2PI_REFUSED_UNKNOWN;
+    *rank = ticket->rank;
+    if (ticket->fate != P2PI_ADMITTED)
+        return ticket == self->places[*rank].used && holds(self, *rank, knock) ? readmit(self, *rank, &knock->card)
+                                                                               : ticket->fate;
+    return now < ticket->expiry ? arrive(self, *rank, knock) : P2PI_REFUSED_EXPIRED;
+}
+
+/* A rank that starts again has a new key. It gets its place when the first process is silent, or is refused. */
+static p2pi_admission
+contest(p2pi_place *place, double now)
+{
+    if (now >= place->contested_until)
+        place->contested_until = now + CONTEST;
+    if (place->heard > place->contested_until - CONTEST + IN_TRANSIT) {
+        place->contested_until = 0;
+        return P2PI_REFUSED_RANK;
+    }
+    place->knock.stance = P2PI_GUEST_WAITS;
+    return P2PI_UNDECIDED;
+}
+
+static p2pi_admission
+admit_by_secret(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank)
+{
+    if (sodium_memcmp(self->secret, knock->secret, P2PI_SECRET_BYTES) != 0)
+        return P2PI_REFUSED_UNKNOWN;
+    if (knock->nodes != self->nodes)
+        return P2PI_REFUSED_NODES;
+    if ((*rank = knock->rank) < self->first || *rank >= self->nodes)
+        return P2PI_REFUSED_RANK;
+    if (holds(self, *rank, knock))
+        return P2PI_ADMITTED;
+    if (knock->stance == P2PI_GUEST_LEAVES) /* the farewell of a refused process is no claim */
+        return P2PI_REFUSED_RANK;
+    return is_available(&self->places[*rank]) ? arrive(self, *rank, knock) : contest(&self->places[*rank], now);
+}
+
+p2pi_admission
+p2pi_guest_list_admit(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank)
+{
+    const p2pi_admission refusal =
+        self->secret != NULL ? admit_by_secret(self, knock, now, rank) : admit_by_ticket(self, knock, now, rank);
+    p2pi_place *place;
+
+    if (refusal != P2PI_ADMITTED)
+        return refusal;
+    place = &self->places[*rank];
+    if (knock->stance == P2PI_GUEST_LEAVES) {
+        if (!place->is_absent)
+            miss(self, *rank, knock->trouble);
+    } else {
+        if (place->is_absent)
+            p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%s %s", p2pi_guest_list_label(self, *rank).s,
+                             place->heard != 0 ? "is back" : "has arrived");
+        if (place->is_absent || place->heard == 0)
+            self->news = (p2pi_news){ .trouble = P2PI_TROUBLE_NONE };
+        place->is_absent = 0;
+    }
+    place->knock = *knock;
+    if (now < place->contested_until && knock->stance == P2PI_GUEST_AGREES)
+        place->knock.stance = P2PI_GUEST_WAITS;
+    place->heard = now;
+    return P2PI_ADMITTED;
+}

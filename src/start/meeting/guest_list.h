@@ -1,0 +1,91 @@
+/*
+ * The tickets and the guests of an invitation. It has no socket and no clock.
+ *
+ * The first valid knock with a ticket binds its place to the key of the guest. A place that is free again gets a new
+ * ticket. So does the place of a guest that is absent: it is silent, or has left. That guest keeps the place if it returns
+ * before the new ticket is used. An old member (generation.h) has its place from the start, and cannot lose it.
+ */
+#ifndef P2PI_GUEST_LIST_H
+#define P2PI_GUEST_LIST_H
+
+#include "start/meeting/door.h"
+
+#include <p2popt/meeting.h>
+#include <p2popt/unstable/swarm_details.h>
+
+/** An invitation ends after it has replaced this number of tickets. */
+enum { P2PI_SPARE_TICKETS = 100 };
+
+typedef struct {
+    uint8_t secret[P2PI_SECRET_BYTES];
+    size_t rank;
+    double expiry;
+    p2pi_admission fate; /* P2PI_ADMITTED: it is unused and valid */
+    int was_shown;       /* since its place has become available */
+} p2pi_issued_ticket;
+
+typedef struct {
+    uint64_t serial;  /* of the arrival, from 1. 0: the place is free */
+    p2pi_knock knock; /* the latest one */
+    p2pi_caller caller;
+    double heard;
+    double contested_until; /* another process claims the rank, so the guest does not count as ready */
+    int is_approved, is_absent;
+    p2pi_issued_ticket *used, *open; /* each may be NULL */
+} p2pi_place;
+
+/** Set the first five members, and zero the others. */
+typedef struct {
+    const p2p_meeting *meeting; /* for its log and its lifetime */
+    p2p_card *cards;            /* of all nodes. A rank without a guest has a zeroed card */
+    size_t first, nodes;        /* the guests have the ranks from `first` on */
+    const uint8_t *secret;      /* that all guests share, and with which they state their ranks. NULL: tickets */
+
+    p2pi_place *places; /* by rank */
+    p2pi_issued_ticket *tickets;
+    size_t issued;
+    uint64_t arrivals;
+    uint64_t roster;  /* counts the changes of the cards */
+    uint64_t changes; /* counts the changes that p2pi_guest_list_encode must follow */
+    int is_approving; /* the program has not answered about a guest */
+    p2pi_news news;   /* for all guests */
+    char *offer;      /* NULL: none yet */
+    uint8_t digest[P2PI_OFFER_DIGEST];
+    uint64_t offered; /* the roster of the offer */
+} p2pi_guest_list;
+
+/** P2P_EINVAL: the key of an old member is invalid; P2P_ENOMEM. Close the list also after an error. */
+p2p_status p2pi_guest_list_open(p2pi_guest_list *self);
+void p2pi_guest_list_close(p2pi_guest_list *self);
+/** Returns the maximum number of tickets. */
+size_t p2pi_guest_list_capacity(const p2pi_guest_list *self);
+
+/** Record the knock of a guest that has proved the key of its card. Its rank is set unless it is refused. */
+p2pi_admission p2pi_guest_list_admit(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank);
+/** Free a place. Later knocks with its ticket get this refusal. */
+void p2pi_guest_list_remove(p2pi_guest_list *self, size_t rank, p2pi_admission refusal);
+/** Find the silent guests and the expired tickets. */
+void p2pi_guest_list_review(p2pi_guest_list *self, double now);
+
+/** Get the next ticket that must be shown. *out is NULL if there is none. P2P_EREFUSED: no spare ticket is left. */
+p2p_status p2pi_guest_list_issue(p2pi_guest_list *self, double now, const p2pi_issued_ticket **out);
+
+/** Replace the offer by a copy of the text, with `step` in front. P2P_ENOMEM. */
+p2p_status p2pi_guest_list_publish(p2pi_guest_list *self, char step, const char *text);
+/** Returns 1 if the site is present and approved, and has the offer. */
+int p2pi_guest_list_has_offer(const p2pi_guest_list *self, size_t rank);
+int p2pi_guest_list_agrees(const p2pi_guest_list *self, size_t rank);
+int p2pi_guest_list_all_agree(const p2pi_guest_list *self);
+int p2pi_guest_list_all_approved(const p2pi_guest_list *self);
+/** Log that two sites cannot reach each other, unless that is the news already. */
+void p2pi_guest_list_report_edge(p2pi_guest_list *self, size_t a, size_t b);
+
+/** Returns the tickets and the guests as bytes from malloc, or NULL. `epoch` is the calendar time at which now is 0. */
+uint8_t *p2pi_guest_list_encode(const p2pi_guest_list *self, double epoch, size_t *len);
+/** Restore them in a new list. The guests count as present. Returns 0 if the bytes are invalid. */
+int p2pi_guest_list_decode(p2pi_guest_list *self, const uint8_t *bytes, size_t len, double epoch, double now);
+
+/** The words for a guest in the log, such as "node 2 (bonn)". */
+p2p_node_label p2pi_guest_list_label(const p2pi_guest_list *self, size_t rank);
+
+#endif

@@ -1,0 +1,96 @@
+/*
+ * A guest list in a journal:
+ *
+ *     number of tickets (4), and for each: secret (16)  rank (4)  fate (1)  expiry as a calendar time (8)
+ *     for each place of a guest: 1 + the index of its used ticket, or 0 (4). With a ticket: approved (1)  length (4)  card
+ */
+#include "core/base/cursor.h"
+#include "start/meeting/guest_list.h"
+
+#include <stdlib.h>
+
+enum { TICKET_BYTES = P2PI_SECRET_BYTES + 13, PLACE_BYTES = 9 + P2PI_CARD_TEXT };
+
+uint8_t *
+p2pi_guest_list_encode(const p2pi_guest_list *self, double epoch, size_t *len)
+{
+    const size_t cap = 4 + self->issued * TICKET_BYTES + self->nodes * PLACE_BYTES;
+    uint8_t *bytes = malloc(cap);
+    p2pi_writer w;
+
+    if (bytes == NULL)
+        return NULL;
+    w = p2pi_writer_of(bytes, cap);
+    p2pi_write_uint(&w, self->issued, 4);
+    for (const p2pi_issued_ticket *ticket = self->tickets; ticket < self->tickets + self->issued; ticket++) {
+        p2pi_write_bytes(&w, ticket->secret, sizeof ticket->secret);
+        p2pi_write_uint(&w, ticket->rank, 4);
+        p2pi_write_uint(&w, ticket->fate, 1);
+        p2pi_write_double(&w, epoch + ticket->expiry);
+    }
+    for (size_t rank = self->first; rank < self->nodes; rank++) {
+        const p2pi_place *place = &self->places[rank];
+        char card[P2PI_CARD_TEXT];
+
+        p2pi_write_uint(&w, place->used != NULL ? 1 + (size_t)(place->used - self->tickets) : 0, 4);
+        if (place->used == NULL)
+            continue;
+        p2pi_card_format(&self->cards[rank], card);
+        p2pi_write_uint(&w, (uint64_t)place->is_approved, 1);
+        p2pi_write_uint(&w, strlen(card), 4);
+        p2pi_write_bytes(&w, card, strlen(card));
+    }
+    *len = (size_t)(w.at - bytes);
+    return bytes;
+}
+
+static int
+read_ticket(p2pi_guest_list *self, p2pi_reader *r, double epoch)
+{
+    p2pi_issued_ticket *ticket = &self->tickets[self->issued++];
+    const uint8_t *secret = p2pi_read_bytes(r, sizeof ticket->secret);
+    const uint64_t rank = p2pi_read_uint(r, 4), fate = p2pi_read_uint(r, 1);
+
+    ticket->expiry = p2pi_read_double(r) - epoch;
+    if (r->failed || rank < self->first || rank >= self->nodes || fate >= P2PI_REFUSALS)
+        return 0;
+    memcpy(ticket->secret, secret, sizeof ticket->secret);
+    ticket->rank = (size_t)rank;
+    if ((ticket->fate = (p2pi_admission)fate) == P2PI_ADMITTED)
+        self->places[rank].open = ticket;
+    return 1;
+}
+
+static int
+read_place(p2pi_guest_list *self, p2pi_reader *r, size_t rank, double now)
+{
+    p2pi_place *place = &self->places[rank];
+    const uint64_t used = p2pi_read_uint(r, 4);
+    const uint8_t *card;
+    size_t len;
+
+    if (used == 0 || used > self->issued)
+        return used == 0;
+    place->used = &self->tickets[used - 1];
+    memcpy(place->knock.secret, place->used->secret, sizeof place->knock.secret);
+    place->serial = ++self->arrivals;
+    place->heard = now;
+    place->is_approved = p2pi_read_uint(r, 1) != 0;
+    len = (size_t)p2pi_read_uint(r, 4);
+    card = p2pi_read_bytes(r, len);
+    return card != NULL && p2pi_card_parse(&self->cards[rank], (const char *)card, len) == P2P_OK;
+}
+
+int
+p2pi_guest_list_decode(p2pi_guest_list *self, const uint8_t *bytes, size_t len, double epoch, double now)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+    const uint64_t issued = p2pi_read_uint(&r, 4);
+    int is_valid = issued <= p2pi_guest_list_capacity(self);
+
+    while (is_valid && self->issued < issued)
+        is_valid = read_ticket(self, &r, epoch);
+    for (size_t rank = self->first; is_valid && rank < self->nodes; rank++)
+        is_valid = read_place(self, &r, rank, now);
+    return is_valid && !r.failed;
+}

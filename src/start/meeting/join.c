@@ -1,0 +1,115 @@
+/* p2p_swarm_join: the attendance of a guest. */
+#include "core/base/clock.h"
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "core/swarm/description.h"
+#include "start/meeting/attendance.h"
+#include "start/meeting/meeting_code.h"
+#include "start/meeting/meeting_log.h"
+#include "start/meeting/offer.h"
+#include "start/meeting/own_card.h"
+
+#include <p2popt/unstable/units.h>
+#include <string.h>
+#include <time.h>
+
+/* These mistakes do not cost the ticket. A ticket does not expire after its first use. */
+static p2p_status
+check_ticket(const p2pi_attendance *self)
+{
+    const double age = (double)time(NULL) - (double)self->ticket.expiry;
+
+    if (age > 0 && !self->journal.is_continued)
+        return p2p_fail(P2P_EREFUSED, "the ticket expired %s ago, by the clock of this machine: ask for a new one",
+                        p2p_quantity_format(P2P_TIME, age).s);
+    if (self->ticket.needs_table && self->meeting.data == NULL)
+        return p2p_fail(P2P_EINVAL, "the ticket is for a site with a table: expected a join with the member `data`");
+    if (!self->ticket.needs_table && self->meeting.data != NULL)
+        return p2p_fail(P2P_EINVAL, "%s: the ticket is for a swarm without tables: expected no file",
+                        self->meeting.data);
+    return self->meeting.data != NULL ? p2pi_offer_check_table(self->meeting.data) : P2P_OK;
+}
+
+/* An old member on the same machine has a port that looks free, because its node has ended. */
+static p2p_status
+visit_with_free_port(p2pi_attendance *self, int is_patient, p2p_swarm **out)
+{
+    p2p_status st;
+
+    do {
+        if (strcmp(self->journal.endpoint, self->card.endpoint) != 0) {
+            strcpy(self->journal.endpoint, self->card.endpoint);
+            if ((st = p2pi_journal_save(&self->journal)) != P2P_OK)
+                return st;
+        }
+        st = p2pi_attendance_visit(self, is_patient, out);
+        if (self->last.refusal == P2PI_REFUSED_DUPLICATE)
+            p2pi_edge_test_close(&self->edges); /* its beacon has the port */
+    } while (self->last.refusal == P2PI_REFUSED_DUPLICATE && p2pi_own_card_move(&self->card, &self->meeting));
+    return st;
+}
+
+static double
+patience_of(const p2pi_attendance *self)
+{
+    return self->proposal.preview != NULL ? self->proposal.preview->values.connect_timeout : P2PI_INVITATION_SECONDS;
+}
+
+/* A new guest needs an answer at once, because its address may be wrong. Later it outlasts a restart of the inviter. */
+static p2p_status
+attend(p2pi_attendance *self, p2p_swarm **out)
+{
+    double heard = p2pi_clock();
+    p2p_status st = visit_with_free_port(self, self->journal.is_continued, out);
+
+    if (!self->journal.is_continued && !self->last.has_knocked)
+        p2pi_journal_remove(&self->journal);
+    while (st == P2P_OK && *out == NULL) {
+        if (self->last.was_heard)
+            heard = p2pi_clock();
+        if (p2pi_clock() - heard > patience_of(self))
+            return p2p_fail(P2P_ETIMEDOUT, "the inviter at %s has not answered for %s: ask for a new ticket",
+                            self->ticket.address, p2p_quantity_format(P2P_TIME, patience_of(self)).s);
+        st = visit_with_free_port(self, 1, out);
+    }
+    return st;
+}
+
+/* The pair code names the ticket and the key, and does not reveal the secret. */
+static p2p_status
+join(p2pi_attendance *self, p2p_swarm **out)
+{
+    const p2p_code code = p2pi_pair_code(self->ticket.key, self->meeting.identity->public_key, self->ticket.secret);
+    p2p_status st;
+
+    if ((st = p2pi_attendance_open(self, code.s, self->meeting.data)) != P2P_OK ||
+        (st = check_ticket(self)) != P2P_OK ||
+        (st = p2pi_own_card(&self->card, &self->meeting, self->ticket.address, self->journal.endpoint)) != P2P_OK)
+        return st;
+    if (self->journal.is_continued)
+        p2pi_meeting_log(&self->meeting, P2PI_MEETING_NOTICE, "continuing the meeting of %s", self->journal.path);
+    p2pi_meeting_log(&self->meeting, P2PI_MEETING_NOTICE, "pair code %s: the inviter must see this code to approve",
+                     code.s);
+    return attend(self, out);
+}
+
+p2p_status
+p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_meeting *meeting)
+{
+    P2PI_NO_CANCEL;
+    p2pi_attendance self = { .misses_inviter = 0 };
+    p2p_status st;
+
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || ticket == NULL || meeting == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = p2pi_meeting_read(&self.meeting, meeting)) != P2P_OK)
+        return st;
+    self.meeting.previous = NULL;
+    self.meeting.is_running = NULL;
+    if ((st = p2pi_ticket_parse(&self.ticket, ticket)) == P2P_OK)
+        st = join(&self, out);
+    p2pi_attendance_close(&self);
+    return p2pi_meeting_conclude(meeting, &self.meeting, out, st);
+}

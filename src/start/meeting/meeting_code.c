@@ -1,0 +1,82 @@
+#include "start/meeting/meeting_code.h"
+
+#include "core/base/option_value.h"
+#include "core/swarm/card_text.h"
+#include "core/swarm/description.h"
+#include "start/meeting/base32.h"
+
+#include <p2popt/unstable/swarm_details.h>
+#include <sodium.h>
+#include <string.h>
+
+/*
+ * A thief must match a given pair code, which takes 2^80 trials. An inviter can vary two descriptions until their codes
+ * collide, which takes only the square root of the trials. The swarm code is therefore longer.
+ */
+enum { PAIR_BYTES = 10, SWARM_BYTES = 15, GROUP = 4 };
+
+static void
+add(crypto_generichash_state *hash, const char *text)
+{
+    crypto_generichash_update(hash, (const uint8_t *)text, strlen(text) + 1);
+}
+
+static p2p_code
+finish(crypto_generichash_state *hash, size_t bytes)
+{
+    uint8_t digest[crypto_generichash_BYTES];
+    p2p_code plain, code = { "" };
+    char *end = code.s;
+
+    crypto_generichash_final(hash, digest, sizeof digest);
+    p2pi_base32_encode(plain.s, digest, bytes);
+    for (size_t i = 0; plain.s[i] != '\0'; i++) {
+        if (i > 0 && i % GROUP == 0)
+            *end++ = '-';
+        *end++ = plain.s[i];
+    }
+    return code;
+}
+
+p2p_code
+p2pi_pair_code(const char *inviter, const char *guest, const uint8_t secret[P2PI_SECRET_BYTES])
+{
+    crypto_generichash_state hash;
+
+    crypto_generichash_init(&hash, secret, P2PI_SECRET_BYTES, crypto_generichash_BYTES);
+    add(&hash, "p2popt pair code");
+    add(&hash, inviter);
+    add(&hash, guest);
+    return finish(&hash, PAIR_BYTES);
+}
+
+/* A key with its default is left out, so that a release with more keys computes the same code. */
+p2p_code
+p2p_swarm_code(const p2p_swarm *swarm)
+{
+    crypto_generichash_state hash;
+
+    if (swarm == NULL)
+        return (p2p_code){ "" };
+    crypto_generichash_init(&hash, NULL, 0, crypto_generichash_BYTES);
+    add(&hash, "p2popt swarm code");
+    for (const p2p_option *option = p2p_swarm_options(); option->key != NULL; option++)
+        if (strcmp(option->key, "data") != 0 && !p2pi_option_is_usual(option, &swarm->values)) {
+            add(&hash, option->key);
+            add(&hash, p2p_swarm_get(swarm, option->key));
+        }
+    if (swarm->study != NULL) {
+        add(&hash, "study");
+        add(&hash, swarm->study);
+    }
+    add(&hash, "nodes");
+    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++) {
+        char line[P2PI_CARD_TEXT];
+        p2p_card card;
+
+        p2pi_swarm_card(swarm, rank, &card);
+        p2pi_card_format(&card, line);
+        add(&hash, line);
+    }
+    return finish(&hash, SWARM_BYTES);
+}

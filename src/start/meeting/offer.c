@@ -1,0 +1,222 @@
+#include "start/meeting/offer.h"
+
+#include "core/base/fail.h"
+#include "core/base/spec.h"
+#include "core/base/text.h"
+#include "core/swarm/card_text.h"
+#include "tables/data/formats/lines.h"
+#include "tables/data/origin.h"
+
+#include <errno.h>
+#include <p2popt/unstable/spec_traits.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/unstable/topology_details.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { SPEC_SIZE = 2 * P2P_TEXT_MAX };
+
+/* ---- the data */
+
+static p2pi_span
+key_of(p2pi_span option)
+{
+    p2pi_span key;
+
+    p2pi_span_next(&option, '=', &key);
+    return key;
+}
+
+static int
+has_key(p2pi_span options, p2pi_span key)
+{
+    for (p2pi_span option; options.len > 0 && p2pi_span_next(&options, ',', &option);)
+        if (key_of(option).len == key.len && memcmp(option.at, key.at, key.len) == 0)
+            return 1;
+    return 0;
+}
+
+/* Append the options whose keys are not in `except`. */
+static void
+append_options(char spec[SPEC_SIZE], p2pi_span options, p2pi_span except)
+{
+    for (p2pi_span option; options.len > 0 && p2pi_span_next(&options, ',', &option);)
+        if (!has_key(except, key_of(option)))
+            p2pi_text_append(spec, SPEC_SIZE, "%s%.*s", spec[strlen(spec) - 1] == ':' ? "" : ",", (int)option.len,
+                             option.at);
+}
+
+/* The sites may write their tables with different separators. */
+static p2p_status
+remove_path(p2p_swarm *offer)
+{
+    char spec[SPEC_SIZE] = "";
+    p2pi_origin origin;
+    const p2p_status st = p2pi_origin_find(&origin, p2p_swarm_get(offer, "data"));
+
+    if (st != P2P_OK)
+        return st;
+    p2pi_text_append(spec, sizeof spec, "%s:", origin.format->entry.name);
+    append_options(spec, origin.options, p2pi_span_of("delimiter,decimal"));
+    return p2p_swarm_set(offer, "data", spec);
+}
+
+p2p_status
+p2pi_offer_check_table(const char *data)
+{
+    p2pi_origin origin;
+    const p2p_status st = p2pi_origin_find(&origin, data);
+
+    if (st != P2P_OK || access(origin.input.path, R_OK) == 0)
+        return st;
+    p2p_fail(P2P_EIO, "%s: cannot be read: %s", origin.input.path, strerror(errno));
+    return p2pi_lines_has_parts(origin.input.path, origin.format->suffixes) ? P2P_OK : P2P_EIO;
+}
+
+/* The options of the site take precedence. Crafted options could become a path, so the result is parsed again. */
+static p2p_status
+insert_path(p2p_swarm *swarm, const char *data)
+{
+    char spec[SPEC_SIZE] = "";
+    p2pi_span format, options;
+    p2pi_origin own, result;
+    p2p_status st;
+
+    p2pi_spec_split(p2pi_span_of(p2p_swarm_get(swarm, "data")), &format, &options);
+    if ((st = p2pi_origin_find(&own, data)) != P2P_OK)
+        return st;
+    if (options.len == 0)
+        return p2p_swarm_set(swarm, "data", data);
+    p2pi_text_append(spec, sizeof spec, "%s:%.*s", own.format->entry.name, (int)own.options.len, own.options.at);
+    append_options(spec, options, own.options);
+    p2pi_text_append(spec, sizeof spec, ":%s", own.input.path);
+    if (strlen(spec) >= P2P_TEXT_MAX)
+        return p2p_fail(P2P_EINVAL, "%s: the path and the options of the inviter exceed %d bytes: shorten the path",
+                        data, P2P_TEXT_MAX - 1);
+    if ((st = p2pi_origin_find(&result, spec)) != P2P_OK)
+        return p2pi_fail_context(st, "%s with the options of the inviter", data);
+    if (strcmp(result.input.path, own.input.path) != 0)
+        return p2p_fail(P2P_EPROTO, "the settings of the inviter name a file in the key data: expected only options");
+    return p2p_swarm_set(swarm, "data", spec);
+}
+
+/* ---- the graph */
+
+/* A spec can contain another one. The names of specs and of their options have no other spelling. */
+static int
+names_file(const char *spec)
+{
+    return strstr(spec, "file") != NULL || strstr(spec, "periodic") != NULL;
+}
+
+static void
+list_edges(const p2p_topology *graph, char spec[SPEC_SIZE])
+{
+    for (size_t i = 0; i < p2p_topology_size(graph); i++) {
+        const p2p_neighbourhood near = p2p_topology_at(graph, i);
+
+        for (size_t k = 0; k < near.degree; k++)
+            if (near.peers[k] > i)
+                p2pi_text_append(spec, SPEC_SIZE, "%s%zu-%u", spec[0] == '\0' ? "edges:" : "/", i, near.peers[k]);
+    }
+}
+
+/* The hash covers the weights and the directions. */
+static p2p_status
+inline_graph(p2p_swarm *offer, size_t nodes)
+{
+    const char *given = p2p_swarm_get(offer, "topology"), *mixing = p2p_swarm_get(offer, "mixing");
+    const uint64_t seed = strtoull(p2p_swarm_get(offer, "seed"), NULL, 10);
+    p2p_topology *graph, *copy = NULL;
+    char spec[SPEC_SIZE] = "";
+    p2p_status st = p2p_topology_new(&graph, given, mixing, nodes, seed);
+
+    if (st != P2P_OK)
+        return st;
+    list_edges(graph, spec);
+    if (strlen(spec) < P2P_TEXT_MAX && p2p_topology_new(&copy, spec, mixing, nodes, seed) == P2P_OK &&
+        p2p_topology_hash(copy) == p2p_topology_hash(graph))
+        st = p2p_swarm_set(offer, "topology", spec);
+    else
+        st = p2p_fail(P2P_ENOTSUP,
+                      "topology %s cannot travel with a ticket: expected a constant graph without weights or "
+                      "directions, with up to about 50 edges. Otherwise use p2popt init",
+                      given);
+    p2p_topology_destroy(&graph);
+    p2p_topology_destroy(&copy);
+    return st;
+}
+
+/* ---- the whole offer */
+
+/* With another shard rule, a node would not apply the limits of its site. */
+static p2p_status
+check(const p2p_swarm *offer, p2p_status status)
+{
+    const char *shard = p2p_swarm_get(offer, "shard");
+
+    if (strcmp(p2p_swarm_get(offer, "security"), "curve") != 0)
+        return p2p_fail(status, "security %s: tickets need curve", p2p_swarm_get(offer, "security"));
+    if (*p2p_swarm_get(offer, "data") != '\0' && !(p2p_swarm_spec(offer, "shard")->traits & P2P_SPEC_OWN_TABLES))
+        return p2p_fail(status, "shard %s: with tickets each site has its own table: expected own", shard);
+    if (strstr(p2p_swarm_spec(offer, "method")->s, "guide=") != NULL) /* the canonical text has no default */
+        return p2p_fail(status, "method %s names a file, which cannot travel with a ticket: expected guide=hub",
+                        p2p_swarm_get(offer, "method"));
+    if (p2p_swarm_spec(offer, "mixing")->traits & P2P_SPEC_FILE)
+        return p2p_fail(status, "mixing %s names a file, which cannot travel with a ticket: expected a rule",
+                        p2p_swarm_get(offer, "mixing"));
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_offer_make(char **text, const p2p_swarm *swarm)
+{
+    p2p_swarm *offer;
+    p2p_status st = check(swarm, P2P_ENOTSUP);
+
+    *text = NULL;
+    if (st != P2P_OK || (st = p2p_swarm_copy_settings(&offer, swarm)) != P2P_OK)
+        return st;
+    if (*p2p_swarm_get(offer, "data") != '\0')
+        st = remove_path(offer);
+    if (st == P2P_OK && names_file(p2p_swarm_get(offer, "topology")))
+        st = inline_graph(offer, p2p_swarm_size(swarm));
+    if (st == P2P_OK)
+        st = p2p_swarm_to_text(offer, text);
+    p2p_swarm_destroy(&offer);
+    return st;
+}
+
+static p2p_status
+check_received(const p2p_swarm *offer, const char *data, size_t nodes)
+{
+    if (p2p_swarm_size(offer) > 0 || nodes > P2PI_OFFER_NODES_MAX)
+        return p2p_fail(P2P_EPROTO, "the settings of the inviter have nodes, or are for more than %d",
+                        P2PI_OFFER_NODES_MAX);
+    for (const p2p_option *option = p2p_swarm_options(); option->key != NULL; option++)
+        if (!p2pi_text_is_plain_utf8(p2p_swarm_get(offer, option->key)))
+            return p2p_fail(P2P_EPROTO, "the settings of the inviter have invisible characters in the key %s",
+                            option->key);
+    if (names_file(p2p_swarm_get(offer, "topology")))
+        return p2p_fail(P2P_EPROTO, "the settings of the inviter name a file: topology %s",
+                        p2p_swarm_get(offer, "topology"));
+    if ((*p2p_swarm_get(offer, "data") != '\0') != (data != NULL))
+        return p2p_fail(P2P_EPROTO, "the settings of the inviter need %s table, unlike its ticket",
+                        data != NULL ? "no" : "a");
+    return check(offer, P2P_EPROTO) == P2P_OK ? P2P_OK : p2pi_fail_context(P2P_EPROTO, "the settings of the inviter");
+}
+
+p2p_status
+p2pi_offer_open(p2p_swarm **out, const char *text, const char *data, const p2p_card *cards, size_t nodes)
+{
+    p2p_status st = p2p_swarm_from_text(out, "the settings of the inviter", text);
+
+    if (st == P2P_OK && (st = check_received(*out, data, nodes)) == P2P_OK && data != NULL)
+        st = insert_path(*out, data);
+    for (size_t rank = 0; rank < nodes && st == P2P_OK; rank++)
+        st = cards != NULL ? p2pi_swarm_add_card(*out, &cards[rank]) : p2p_swarm_add(*out, NULL, NULL);
+    if (st != P2P_OK)
+        p2p_swarm_destroy(out);
+    return st;
+}

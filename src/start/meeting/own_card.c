@@ -1,0 +1,171 @@
+#include "start/meeting/own_card.h"
+
+#include "core/base/sized.h"
+#include "core/swarm/card_text.h"
+#include "core/swarm/swarm_yaml.h"
+#include "core/transport/dial/address.h"
+#include "core/transport/dial/dial.h"
+#include "core/transport/endpoint.h"
+#include "core/transport/listener.h"
+#include "core/transport/zmq/zmq_socket.h"
+#include "start/meeting/meeting_log.h"
+#include "start/meeting/ticket.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { FIRST_PORT = 5600, PORTS = 100, ENDPOINT_SIZE = 300 };
+
+p2p_status
+p2pi_meeting_read(p2p_meeting *out, const p2p_meeting *given)
+{
+    p2p_status st = p2pi_sized_read("p2p_meeting", given, P2PI_SIZE_WITH(p2p_meeting, listen_fd), out, sizeof *out);
+
+    out->listen_fd = 0;
+    /* A later failure would use up the ticket. */
+    if (st != P2P_OK || (st = p2pi_swarm_require_yaml("tickets")) != P2P_OK)
+        return st;
+    if (out->identity == NULL)
+        return p2p_fail(P2P_EINVAL, "p2p_meeting: identity is NULL: expected the key pair of this site");
+    return sodium_init() >= 0 ? p2pi_zmq_check_identity(out->identity) : p2p_fail(P2P_EIO, "libsodium cannot start");
+}
+
+void
+p2pi_meeting_close_port(p2p_meeting *self)
+{
+    if (self->listen_fd > 0)
+        close(self->listen_fd);
+    self->listen_fd = 0;
+}
+
+p2p_status
+p2pi_meeting_conclude(p2p_meeting *given, p2p_meeting *self, p2p_swarm **swarm, p2p_status status)
+{
+    if (status != P2P_OK) {
+        p2p_swarm_destroy(swarm);
+        p2pi_meeting_close_port(self);
+    }
+    given->listen_fd = self->listen_fd;
+    return status;
+}
+
+/* Returns 0 if the host has no port, and gets the default. An IPv6 address may lack its brackets. */
+static int
+complete(const char *host, char endpoint[ENDPOINT_SIZE])
+{
+    const char *colon = strrchr(host, ':');
+    const int is_bare = host[0] != '[' && colon != strchr(host, ':');
+    const int has_port = colon != NULL && !is_bare && strchr(colon, ']') == NULL;
+
+    if (has_port)
+        snprintf(endpoint, ENDPOINT_SIZE, "tcp://%s", host);
+    else
+        snprintf(endpoint, ENDPOINT_SIZE, is_bare ? "tcp://[%s]:%d" : "tcp://%s:%d", host, FIRST_PORT);
+    return has_port;
+}
+
+static p2p_status
+listen_as(p2p_meeting *m, const char *host, const char *earlier, char endpoint[ENDPOINT_SIZE])
+{
+    const int has_port = complete(host, endpoint);
+    p2p_status st;
+
+    if (!p2pi_ticket_is_address(endpoint) || strncmp(endpoint, "tcp://0.0.0.0:", 14) == 0 ||
+        strncmp(endpoint, "tcp://[::]:", 11) == 0)
+        return p2p_fail(P2P_EINVAL,
+                        "host \"%.80s\": expected HOST[:PORT] at which the others reach this site, or nat", host);
+    if (m->listen != NULL && !(strncmp(m->listen, "tcp://", 6) == 0 && p2pi_endpoint_is(m->listen)))
+        return p2p_fail(P2P_EINVAL, "`listen` \"%.80s\": expected tcp://ADDRESS:PORT", m->listen);
+    if (!has_port && strncmp(earlier, endpoint, (size_t)(strrchr(endpoint, ':') + 1 - endpoint)) == 0)
+        snprintf(endpoint, ENDPOINT_SIZE, "%s", earlier);
+    if (m->listen != NULL)
+        st = p2pi_listener_bind(&m->listen_fd, m->listen, 1);
+    else
+        st = p2pi_listener_bind(&m->listen_fd, endpoint, has_port ? 1 : PORTS);
+    if (st == P2P_OK && !has_port)
+        snprintf(strrchr(endpoint, ':'), 8, ":%u", p2pi_listener_port(m->listen_fd));
+    return st;
+}
+
+/* Only a ticket that names this machine leads to a loopback address. */
+static p2p_status
+guess_host(char host[P2PI_ADDRESS_TEXT], const char *address)
+{
+    p2pi_address inviter = { .host = "" };
+    p2p_status st;
+
+    if (address != NULL && p2pi_endpoint_is_local(address)) {
+        strcpy(host, strchr(address, '[') != NULL ? "[::1]" : "127.0.0.1");
+        return P2P_OK;
+    }
+    if (address != NULL)
+        p2pi_address_read(&inviter, address + strlen("tcp://"), strlen(address) - strlen("tcp://"), 0);
+    if ((st = p2pi_own_address(host, NULL, address != NULL ? inviter.host : NULL)) == P2P_OK &&
+        strncmp(host, "127.", 4) == 0)
+        return p2p_fail(P2P_EIO, "this machine has no address in a network: connect it, or give the host 127.0.0.1 "
+                                 "if all sites run here");
+    return st;
+}
+
+/* A guest that needs a proxy to reach the inviter is not in its network. */
+static p2p_status
+find_endpoint(p2p_meeting *m, const char *address, const char *earlier, char endpoint[ENDPOINT_SIZE])
+{
+    char host[P2PI_ADDRESS_TEXT];
+    p2pi_dial dial;
+    p2p_status st;
+
+    if (m->host != NULL && strcmp(m->host, "nat") != 0)
+        return listen_as(m, m->host, earlier, endpoint);
+    if (address != NULL && (st = p2pi_dial_plan(&dial, &(p2pi_way){ .endpoint = address })) != P2P_OK)
+        return st;
+    if (m->host != NULL || (address != NULL && p2pi_dial_is_needed(&dial))) {
+        strcpy(endpoint, p2pi_endpoint_is_relay(address) ? address : "nat");
+        return m->listen == NULL ? P2P_OK
+                                 : p2p_fail(P2P_EINVAL,
+                                            "listen %.80s does nothing at a site with the endpoint %s: "
+                                            "expected a host too",
+                                            m->listen, endpoint);
+    }
+    if ((st = guess_host(host, address)) == P2P_OK && (st = listen_as(m, host, earlier, endpoint)) == P2P_OK)
+        p2pi_meeting_log(m, P2PI_MEETING_NOTICE,
+                         "guessing that the others reach this site at %s; if not, give a host or use a relay",
+                         endpoint);
+    return st;
+}
+
+p2p_status
+p2pi_own_card(p2p_card *out, p2p_meeting *meeting, const char *address, const char *earlier)
+{
+    char endpoint[ENDPOINT_SIZE], machine[256] = "";
+    const p2p_status st = find_endpoint(meeting, address, earlier, endpoint);
+
+    if (st != P2P_OK)
+        return st;
+    if (meeting->name != NULL)
+        return p2pi_card_make(out, meeting->name, endpoint, meeting->identity);
+    gethostname(machine, sizeof machine - 1);
+    machine[strcspn(machine, ".")] = '\0';
+    if (p2pi_card_make(out, machine, endpoint, meeting->identity) == P2P_OK)
+        return P2P_OK;
+    return p2pi_card_make(out, NULL, endpoint, meeting->identity);
+}
+
+int
+p2pi_own_card_move(p2p_card *card, p2p_meeting *m)
+{
+    char endpoint[ENDPOINT_SIZE], *colon = strrchr(card->endpoint, ':');
+    const unsigned port = m->listen_fd > 0 ? p2pi_listener_port(m->listen_fd) : 0;
+    int fd;
+
+    if (port < FIRST_PORT || port >= FIRST_PORT + PORTS || m->listen != NULL ||
+        (m->host != NULL && complete(m->host, endpoint)) || p2pi_listener_bind(&fd, card->endpoint, PORTS) != P2P_OK)
+        return 0;
+    close(m->listen_fd);
+    m->listen_fd = fd;
+    snprintf(colon, sizeof card->endpoint - (size_t)(colon - card->endpoint), ":%u", p2pi_listener_port(fd));
+    p2pi_meeting_log(m, P2PI_MEETING_NOTICE, "a member has that endpoint, so this site takes %s", card->endpoint);
+    return 1;
+}

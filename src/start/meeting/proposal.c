@@ -1,0 +1,147 @@
+#include "start/meeting/proposal.h"
+
+#include "core/base/fail.h"
+#include "start/meeting/meeting_log.h"
+#include "start/meeting/meeting_message.h"
+#include "start/meeting/offer.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { SEPARATOR = '\f', TICK = 50 /* milliseconds */ };
+
+/* ---- the text */
+
+char *
+p2pi_proposal_format(const char *settings, const p2p_card *cards, size_t nodes)
+{
+    char *lines = p2pi_cards_format(cards, cards != NULL ? nodes : 0);
+    const size_t size = lines != NULL ? strlen(lines) + strlen(settings) + 2 : 0;
+    char *text = lines != NULL ? malloc(size) : NULL;
+
+    if (text != NULL)
+        snprintf(text, size, "%s%c%s", lines, SEPARATOR, settings);
+    free(lines);
+    return text;
+}
+
+static p2p_status
+open_swarm(const p2pi_meeting_proposal *self, p2p_swarm **out)
+{
+    const char *separator = strchr(self->text, SEPARATOR);
+    p2p_card *cards = calloc(self->nodes + 1, sizeof *cards);
+    p2p_status st;
+
+    if (cards == NULL)
+        return p2pi_fail_memory("meeting", self->nodes * sizeof *cards);
+    if ((st = p2pi_cards_parse(cards, self->nodes, (p2pi_span){ self->text, (size_t)(separator - self->text) })))
+        p2pi_fail_context(st, "the members from the inviter");
+    else
+        st = p2pi_offer_open(out, separator + 1, self->data, cards, self->nodes);
+    free(cards);
+    return st;
+}
+
+p2p_status
+p2pi_proposal_take(p2pi_meeting_proposal *self, const char *text, size_t rank, size_t nodes)
+{
+    const char *separator = strchr(text, SEPARATOR);
+    char *copy;
+    p2p_status st = P2P_OK;
+
+    self->was_asked = 0;
+    if (separator == NULL)
+        return p2p_fail(P2P_EPROTO, "the proposal of the inviter has no settings");
+    if (self->text == NULL || strcmp(strchr(self->text, SEPARATOR), separator) != 0 || rank != self->rank ||
+        nodes != self->nodes) {
+        if (self->text != NULL && rank > 0)
+            p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "the inviter has changed the settings");
+        self->has_agreed = 0;
+        self->confirmed[0] = '\0';
+        p2p_swarm_destroy(&self->preview);
+        st = p2pi_offer_open(&self->preview, separator + 1, self->data, NULL, nodes);
+    }
+    if (st != P2P_OK)
+        return st;
+    if ((copy = strdup(text)) == NULL)
+        return p2pi_fail_memory("meeting", strlen(text));
+    free(self->text);
+    self->text = copy;
+    self->rank = rank;
+    self->nodes = nodes;
+    p2p_swarm_destroy(&self->swarm);
+    return copy[0] != SEPARATOR ? open_swarm(self, &self->swarm) : P2P_OK;
+}
+
+/* A card is a line that begins with the key. */
+p2p_status
+p2pi_proposal_recall(p2pi_meeting_proposal *self, const char *text)
+{
+    const char *key = self->meeting->identity->public_key;
+    size_t nodes = 0, rank = SIZE_MAX;
+
+    for (const char *at = text, *end; *at != SEPARATOR && (end = strchr(at, '\n')) != NULL; at = end + 1, nodes++)
+        if (strncmp(at, key, strlen(key)) == 0)
+            rank = nodes;
+    if (rank == SIZE_MAX)
+        return p2p_fail(P2P_EINVAL, "%s belongs to another key: delete the file to start over",
+                        self->meeting->journal);
+    return p2pi_proposal_take(self, text, rank, nodes);
+}
+
+void
+p2pi_proposal_clear(p2pi_meeting_proposal *self)
+{
+    free(self->text);
+    p2p_swarm_destroy(&self->preview);
+    p2p_swarm_destroy(&self->swarm);
+}
+
+/* ---- the questions */
+
+static p2p_status
+ask(p2pi_meeting_proposal *self, p2p_status (*question)(void *, p2p_swarm *, size_t, int), p2p_swarm *swarm)
+{
+    const p2p_status st =
+        question != NULL ? P2PI_CALLBACK(question(self->meeting->user, swarm, self->rank, self->was_asked)) : P2P_OK;
+
+    self->was_asked = st == P2P_ETIMEDOUT;
+    return st;
+}
+
+p2p_status
+p2pi_proposal_agree(p2pi_meeting_proposal *self)
+{
+    const p2p_status st = self->has_agreed ? P2P_OK : ask(self, self->meeting->agree, self->preview);
+
+    self->has_agreed = st == P2P_OK;
+    return st;
+}
+
+p2p_status
+p2pi_proposal_confirm(p2pi_meeting_proposal *self)
+{
+    const p2p_code code = p2p_swarm_code(self->swarm);
+    p2p_status st = p2pi_proposal_agree(self);
+
+    if (st != P2P_OK || strcmp(self->confirmed, code.s) == 0)
+        return st;
+    if (!self->was_asked)
+        p2pi_meeting_log_swarm(self->meeting, self->swarm);
+    if ((st = ask(self, self->meeting->confirm, self->swarm)) == P2P_OK)
+        strcpy(self->confirmed, code.s);
+    return st;
+}
+
+/* The program may have fixed self->swarm, so the caller gets another copy. */
+p2p_status
+p2pi_proposal_conclude(p2pi_meeting_proposal *self, p2p_swarm **out)
+{
+    p2p_status st;
+
+    while ((st = p2pi_proposal_confirm(self)) == P2P_ETIMEDOUT && (st = p2pi_meeting_wait(self->meeting)) == P2P_OK)
+        poll(NULL, 0, TICK);
+    return st == P2P_OK ? open_swarm(self, out) : st;
+}

@@ -1,0 +1,462 @@
+#include "start/meeting/reception.h"
+
+#include "core/base/clock.h"
+#include "core/base/fail.h"
+#include "core/base/text.h"
+#include "start/meeting/meeting_code.h"
+#include "start/meeting/meeting_log.h"
+#include "start/meeting/proposal.h"
+
+#include <math.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/unstable/units.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+enum {
+    TICK = 50 /* milliseconds */,
+    BATCH = 256 /* messages between two ticks, in addition to those of the guests */
+};
+/* In a period of SWEEP seconds, the log gets REFUSALS lines, and FLOOD connections of strangers are a flood. */
+enum { SWEEP = 4, REFUSALS = 5, FLOOD = 50 };
+
+typedef struct {
+    const p2pi_reception *config;
+    const p2p_meeting *meeting;
+    p2pi_door *door;
+    p2pi_guest_list list;
+    uint64_t asked;  /* serial of the guest about which the program was asked last */
+    uint64_t saved;  /* the changes of the list that the journal has */
+    size_t expected; /* tickets for which the door waits */
+    char *cards;     /* their text, after all have agreed */
+    double swept;
+    unsigned refusals;
+    int expects_members, is_flooded, has_trouble;
+    p2pi_news farewell; /* of the inviter, after its failure */
+    int is_over;
+} reception;
+
+/* ---- replies */
+
+static size_t
+count_ready(const reception *self)
+{
+    size_t ready = 1;
+
+    for (size_t rank = 1; rank < self->list.nodes; rank++)
+        ready += (size_t)p2pi_guest_list_agrees(&self->list, rank);
+    return ready;
+}
+
+/* An offer with cards is outdated as soon as a card changes. */
+static void
+answer(reception *self, size_t rank)
+{
+    const p2pi_guest_list *list = &self->list;
+    const p2pi_place *place = &list->places[rank];
+    const p2pi_news *news = self->farewell.trouble != P2PI_TROUBLE_NONE ? &self->farewell : &list->news;
+    p2pi_reply reply = { .kind = P2PI_REPLY_WAIT, .rank = rank, .nodes = list->nodes };
+
+    if (place->is_approved) {
+        reply.trouble = news->trouble;
+        reply.text = p2pi_span_of(news->sites);
+        reply.number = count_ready(self);
+    } else {
+        reply.text = p2pi_span_of("");
+    }
+    if (self->is_over || place->knock.stance == P2PI_GUEST_LEAVES) { /* it acknowledges a farewell */
+        reply.kind = P2PI_REPLY_REFUSAL;
+        reply.number = P2PI_REFUSED_ENDED;
+    } else if (self->cards != NULL && place->knock.stance != P2PI_GUEST_HAS_CARDS &&
+               p2pi_guest_list_has_offer(list, rank)) {
+        reply.kind = P2PI_REPLY_CARDS;
+        reply.text = p2pi_span_of(self->cards);
+    } else if (place->is_approved && list->offer != NULL && list->offered == list->roster &&
+               !p2pi_guest_list_has_offer(list, rank) && news == &list->news) {
+        reply.kind = P2PI_REPLY_OFFER;
+        reply.text = p2pi_span_of(list->offer);
+    }
+    if (place->caller.len > 0)
+        p2pi_door_send(self->door, &place->caller, &reply);
+}
+
+static void
+answer_all(reception *self)
+{
+    for (size_t rank = 1; rank < self->list.nodes; rank++)
+        if (self->list.places[rank].serial != 0 && !self->list.places[rank].is_absent)
+            answer(self, rank);
+}
+
+static void
+send_refusal(reception *self, const p2pi_caller *to, p2pi_admission refusal)
+{
+    if (refusal != P2PI_UNDECIDED)
+        p2pi_door_send(self->door, to, &(p2pi_reply){ .kind = P2PI_REPLY_REFUSAL, .number = refusal });
+}
+
+static void
+refuse(reception *self, const p2pi_delivery *delivery, p2pi_admission refusal)
+{
+    send_refusal(self, &delivery->from, refusal);
+    if (refusal != P2PI_REFUSED_BY_INVITER && refusal != P2PI_UNDECIDED && self->refusals++ < REFUSALS)
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "a guest at %s was refused: %s",
+                         delivery->address[0] != '\0' ? delivery->address : "the relay",
+                         p2pi_refusal_reason(refusal));
+}
+
+/* ---- knocks */
+
+static p2p_code
+code_of(const reception *self, size_t rank)
+{
+    return p2pi_pair_code(self->config->ticket.key, self->list.cards[rank].public_key,
+                          self->list.places[rank].knock.secret);
+}
+
+static void
+log_agreement(const reception *self, size_t rank)
+{
+    const int step = (unsigned char)self->list.offer[0];
+
+    if (step == P2PI_STEP_SETTINGS || step == P2PI_STEP_MEMBERS)
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%s%s has %s: %zu of %zu sites are ready",
+                         rank < self->list.first ? "the member " : "", p2pi_guest_list_label(&self->list, rank).s,
+                         step == P2PI_STEP_SETTINGS ? "agreed" : "confirmed the members", count_ready(self),
+                         self->list.nodes);
+}
+
+static int
+is_ready_guest(const reception *self, const char *key)
+{
+    for (size_t rank = 1; rank < self->list.nodes; rank++)
+        if (strcmp(self->list.cards[rank].public_key, key) == 0)
+            return p2pi_guest_list_agrees(&self->list, rank);
+    return 0;
+}
+
+static int
+proves_key(const reception *self, const p2pi_knock *knock, const p2pi_delivery *delivery)
+{
+    uint8_t proof[P2PI_SECRET_BYTES];
+
+    return p2pi_knock_proof(proof, self->meeting->identity, knock->card.public_key, delivery->key) &&
+           sodium_memcmp(proof, knock->proof, sizeof proof) == 0;
+}
+
+/* After the cards have left, the node of a guest can connect. Its messages are no knocks. */
+static void
+take(reception *self, const p2pi_delivery *delivery)
+{
+    const uint64_t arrivals = self->list.arrivals;
+    p2pi_knock knock;
+    const p2p_status st = p2pi_knock_decode(&knock, delivery->bytes, delivery->len);
+    const int was_ready = st == P2P_OK && is_ready_guest(self, knock.card.public_key);
+    p2pi_admission refusal = st == P2P_ENOTSUP ? P2PI_REFUSED_VERSION : P2PI_REFUSED_CARD;
+    size_t rank = 0;
+
+    if (st == P2P_OK && proves_key(self, &knock, delivery))
+        refusal = p2pi_guest_list_admit(&self->list, &knock, p2pi_clock(), &rank);
+    if (refusal == P2PI_ADMITTED) {
+        self->list.places[rank].caller = delivery->from;
+        if (self->list.arrivals > arrivals)
+            p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%s has arrived at %s, with the pair code %s",
+                             p2pi_guest_list_label(&self->list, rank).s, knock.card.endpoint, code_of(self, rank).s);
+        if (!was_ready && p2pi_guest_list_agrees(&self->list, rank))
+            log_agreement(self, rank);
+        answer(self, rank);
+    } else if (st == P2P_OK ? knock.stance <= P2PI_GUEST_AGREES : self->cards == NULL) {
+        refuse(self, delivery, refusal);
+    } else if (st == P2P_OK) {
+        send_refusal(self, &delivery->from, refusal); /* it acknowledges a farewell */
+    }
+    sodium_memzero(&knock, sizeof knock);
+}
+
+static void
+receive(reception *self)
+{
+    p2pi_delivery delivery;
+
+    for (size_t i = 0; i < BATCH + self->list.nodes && p2pi_door_receive(self->door, &delivery, i == 0 ? TICK : 0);
+         i++)
+        take(self, &delivery);
+    sodium_memzero(&delivery, sizeof delivery);
+}
+
+/* ---- the work between two knocks */
+
+static int
+belongs_to_guest(const void *user, int fd)
+{
+    const reception *self = user;
+    const p2pi_guest_list *list = &self->list;
+
+    for (size_t rank = 1; rank < list->nodes; rank++)
+        if (list->places[rank].caller.len > 0 && list->places[rank].caller.fd == fd)
+            return 1;
+    return 0;
+}
+
+/* A guest whose handshake is interrupted connects again. */
+static void
+watch_door(reception *self)
+{
+    const int had_trouble = self->has_trouble, was_flooded = self->is_flooded;
+    char trouble[512];
+
+    if (p2pi_clock() - self->swept < SWEEP)
+        return;
+    self->swept = p2pi_clock();
+    self->refusals = 0;
+    self->is_flooded =
+        p2pi_door_sweep(self->door, belongs_to_guest, self) > (was_flooded ? 0 : FLOOD) + self->list.nodes;
+    if (self->is_flooded && !was_flooded)
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING,
+                         "strangers flood %s: their connections are closed, and the invitation goes on",
+                         self->config->ticket.address);
+    if ((self->has_trouble = p2pi_door_trouble(self->door, trouble, sizeof trouble)) && !had_trouble)
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "%s", trouble);
+}
+
+static void
+hand_out(const reception *self, const p2pi_issued_ticket *issued)
+{
+    p2pi_ticket ticket = self->config->ticket;
+    char text[P2PI_TICKET_TEXT];
+
+    memcpy(ticket.secret, issued->secret, sizeof ticket.secret);
+    ticket.expiry = (uint64_t)ceil((double)time(NULL) + issued->expiry - p2pi_clock());
+    p2pi_ticket_format(&ticket, text);
+    self->meeting->on_ticket(self->meeting->user, issued->rank, text);
+    sodium_memzero(&ticket, sizeof ticket);
+    sodium_memzero(text, sizeof text);
+}
+
+static p2p_status
+save(reception *self)
+{
+    p2pi_journal *journal = self->config->journal;
+
+    if (journal == NULL || self->saved == self->list.changes)
+        return P2P_OK;
+    self->saved = self->list.changes;
+    if (journal->guests != NULL)
+        sodium_memzero(journal->guests, journal->guests_len);
+    free(journal->guests);
+    journal->guests = p2pi_guest_list_encode(&self->list, (double)time(NULL) - p2pi_clock(), &journal->guests_len);
+    return journal->guests != NULL ? p2pi_journal_save(journal) : p2pi_fail_memory("meeting", journal->guests_len);
+}
+
+/* The tickets come first: the door tests the relay with its first connection, which a member could take at once. */
+static p2p_status
+expect_callers(reception *self)
+{
+    p2p_status st = P2P_OK;
+
+    while (st == P2P_OK && self->expected < self->list.issued)
+        st = p2pi_door_expect(self->door, self->list.tickets[self->expected++].secret);
+    for (size_t rank = 1; st == P2P_OK && rank < self->list.first && !self->expects_members; rank++)
+        st = p2pi_door_expect(self->door, self->list.places[rank].knock.secret);
+    self->expects_members = 1;
+    return st;
+}
+
+static p2p_status
+issue_tickets(reception *self)
+{
+    const p2pi_issued_ticket *issued;
+    p2p_status st;
+
+    while ((st = p2pi_guest_list_issue(&self->list, p2pi_clock(), &issued)) == P2P_OK &&
+           (st = save(self)) == P2P_OK && (st = expect_callers(self)) == P2P_OK && issued != NULL)
+        hand_out(self, issued);
+    return st;
+}
+
+/* Returns the rank of the guest that has waited longest for its approval, or 0. */
+static size_t
+next_to_approve(const reception *self)
+{
+    const p2pi_place *places = self->list.places;
+    size_t next = 0;
+
+    for (size_t rank = self->list.first; rank < self->list.nodes; rank++)
+        if (places[rank].serial != 0 && !places[rank].is_approved && !places[rank].is_absent &&
+            (next == 0 || places[rank].serial < places[next].serial))
+            next = rank;
+    return next;
+}
+
+static void
+approve_guests(reception *self)
+{
+    const p2p_meeting *m = self->meeting;
+
+    self->list.is_approving = 0;
+    for (size_t rank; (rank = next_to_approve(self)) != 0;) {
+        p2pi_place *place = &self->list.places[rank];
+        const p2p_status st = m->approve == NULL ? P2P_OK
+                                                 : m->approve(m->user, &self->list.cards[rank], code_of(self, rank).s,
+                                                              self->asked == place->serial);
+
+        self->asked = place->serial;
+        if ((self->list.is_approving = st == P2P_ETIMEDOUT))
+            return;
+        self->list.changes++;
+        if ((place->is_approved = st == P2P_OK))
+            continue;
+        p2pi_meeting_log(m, P2PI_MEETING_NOTICE, "%s is refused, and its ticket is void",
+                         p2pi_guest_list_label(&self->list, rank).s);
+        send_refusal(self, &place->caller, P2PI_REFUSED_BY_INVITER);
+        p2pi_guest_list_remove(&self->list, rank, P2PI_REFUSED_BY_INVITER);
+    }
+}
+
+static p2p_status
+release_cards(reception *self)
+{
+    if ((self->cards = p2pi_cards_format(self->list.cards, self->list.nodes)) == NULL)
+        return p2pi_fail_memory("meeting", self->list.nodes * P2PI_CARD_TEXT);
+    return P2P_OK;
+}
+
+/* The guests receive each change as soon as the journal has it. */
+static p2p_status
+advance(reception *self)
+{
+    const p2pi_guest_list before = self->list;
+    int is_done = 0;
+    p2p_status st = P2P_OK;
+
+    if (self->list.offer != NULL) {
+        p2pi_guest_list_review(&self->list, p2pi_clock());
+        watch_door(self);
+        approve_guests(self);
+        st = issue_tickets(self);
+    }
+    if (st != P2P_OK || (st = self->config->lead(self->config->user, &self->list, &is_done)) != P2P_OK ||
+        (is_done && (st = release_cards(self)) != P2P_OK))
+        return st;
+    if (is_done || before.changes != self->list.changes || before.offered != self->list.offered ||
+        memcmp(before.digest, self->list.digest, sizeof before.digest) != 0)
+        answer_all(self);
+    return P2P_OK;
+}
+
+/* ---- the whole meeting */
+
+static p2p_status
+fail_late(const reception *self)
+{
+    char missing[128] = "";
+
+    for (size_t rank = 1; rank < self->list.nodes; rank++)
+        if (!p2pi_guest_list_agrees(&self->list, rank))
+            p2pi_text_append(missing, sizeof missing, "%s%zu", missing[0] != '\0' ? ", " : "", rank);
+    return p2p_fail(P2P_ETIMEDOUT, "%s: only %zu of %zu nodes are ready after %s, not node %s: raise connect-timeout",
+                    self->config->ticket.address, count_ready(self), self->list.nodes,
+                    p2p_quantity_format(P2P_TIME, self->config->seconds).s, missing);
+}
+
+static p2p_status
+gather(reception *self)
+{
+    const double began = p2pi_clock();
+    int has_reminded = !self->config->shares_secret;
+    p2p_status st;
+
+    while ((st = p2pi_meeting_wait(self->meeting)) == P2P_OK && (st = advance(self)) == P2P_OK &&
+           self->cards == NULL) {
+        if (p2pi_clock() - began > self->config->seconds)
+            return fail_late(self);
+        p2pi_meeting_remind(self->meeting, began, &has_reminded);
+        receive(self);
+    }
+    return st;
+}
+
+/* A guest that misses its cards finds the nodes (edge_test.h). */
+static void
+await_receipts(reception *self)
+{
+    const double until = p2pi_clock() + P2PI_MEETING_SILENCE;
+
+    for (size_t rank = 1; rank < self->list.nodes; rank++)
+        while (self->list.places[rank].knock.stance == P2PI_GUEST_AGREES && p2pi_clock() < until)
+            receive(self);
+}
+
+int
+p2pi_reception_is_over(p2p_status status)
+{
+    return status == P2P_EREFUSED || status == P2P_ETIMEDOUT;
+}
+
+/* ZeroMQ drops unread messages with their connection, so the door stays open for a while. */
+static void
+dismiss_guests(reception *self, p2p_status status)
+{
+    const p2pi_journal *journal = self->config->journal;
+    const p2pi_trouble trouble = p2pi_trouble_of(status);
+    char error[1024];
+    double until;
+
+    snprintf(error, sizeof error, "%s", p2p_last_error());
+    self->is_over = journal == NULL || journal->path == NULL || p2pi_reception_is_over(status);
+    until = p2pi_clock() + (self->is_over ? P2PI_MEETING_SILENCE : 0.5);
+    self->farewell = (p2pi_news){ .trouble = trouble == P2PI_TROUBLE_DECLINED ? P2PI_TROUBLE_STOPPED : trouble };
+    snprintf(self->farewell.sites, sizeof self->farewell.sites, "%s", p2pi_guest_list_label(&self->list, 0).s);
+    if (trouble == P2PI_TROUBLE_DECLINED &&
+        (self->list.news.trouble == P2PI_TROUBLE_DECLINED || self->list.news.trouble == P2PI_TROUBLE_ROWS))
+        self->farewell = self->list.news;
+    answer_all(self);
+    for (size_t rank = 1; rank < self->list.nodes; rank++)
+        while (self->list.places[rank].caller.len > 0 && !self->list.places[rank].is_absent && p2pi_clock() < until)
+            receive(self);
+    p2p_fail(status, "%s", error);
+}
+
+static p2p_status
+restore(reception *self)
+{
+    const p2pi_journal *journal = self->config->journal;
+    const double now = p2pi_clock();
+
+    if (journal == NULL || journal->guests == NULL ||
+        p2pi_guest_list_decode(&self->list, journal->guests, journal->guests_len, (double)time(NULL) - now, now))
+        return P2P_OK;
+    return p2p_fail(P2P_EIO, "%s is damaged: delete the file to start over", journal->path);
+}
+
+p2p_status
+p2pi_reception_run(const p2pi_reception *c)
+{
+    const size_t callers = c->nodes - 1;
+    reception self = { .config = c,
+                       .meeting = c->meeting,
+                       .list = { .meeting = c->meeting,
+                                 .cards = c->cards,
+                                 .first = c->first,
+                                 .nodes = c->nodes,
+                                 .secret = c->shares_secret ? c->ticket.secret : NULL },
+                       .swept = p2pi_clock() };
+    p2p_status st;
+
+    if ((st = p2pi_guest_list_open(&self.list)) == P2P_OK &&
+        (st = p2pi_door_open(&self.door, c->meeting->identity, c->ticket.address, c->meeting->listen_fd, callers,
+                             callers + P2PI_SPARE_TICKETS)) == P2P_OK &&
+        (st = restore(&self)) == P2P_OK) {
+        if ((st = gather(&self)) == P2P_OK)
+            await_receipts(&self);
+        else
+            dismiss_guests(&self, st);
+    }
+    p2pi_door_close(&self.door);
+    p2pi_guest_list_close(&self.list);
+    free(self.cards);
+    return st;
+}

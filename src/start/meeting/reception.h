@@ -1,0 +1,32 @@
+/*
+ * The side of the inviter in a meeting. An approved guest gets the offer. When the meeting is done, all get the cards.
+ * The inviter waits only a few seconds for their receipts.
+ */
+#ifndef P2PI_RECEPTION_H
+#define P2PI_RECEPTION_H
+
+#include "start/meeting/guest_list.h"
+#include "start/meeting/journal.h"
+
+#include <p2popt/meeting.h>
+
+typedef struct {
+    const p2p_meeting *meeting; /* its identity is the key of the door, and listen_fd is the port */
+    p2pi_ticket ticket;         /* the parts that all tickets have in common */
+    int shares_secret;          /* all guests have the secret of `ticket`, and state their ranks */
+    p2p_card *cards;            /* of all nodes. Those of the guests are zeroed, and are the result */
+    size_t first, nodes;        /* the guests have the ranks from `first` on */
+    double seconds;             /* maximum duration */
+    p2pi_journal *journal;      /* NULL: none */
+    /** Called repeatedly. It publishes the offers, and sets *is_done. The tickets follow the first offer. */
+    p2p_status (*lead)(void *user, p2pi_guest_list *list, int *is_done);
+    void *user;
+} p2pi_reception;
+
+/** Returns 1 if this failure ends an invitation with a journal. Other failures only interrupt it. */
+int p2pi_reception_is_over(p2p_status status);
+
+/** Errors: as p2p_swarm_invite. */
+p2p_status p2pi_reception_run(const p2pi_reception *config);
+
+#endif

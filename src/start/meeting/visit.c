@@ -1,0 +1,397 @@
+#include "start/meeting/visit.h"
+
+#include "core/base/clock.h"
+#include "core/base/fail.h"
+#include "core/transport/endpoint.h"
+#include "core/transport/zmq/zmq_socket.h"
+#include "core/transport/zmq/zmq_tunnel.h"
+#include "start/meeting/meeting_log.h"
+
+#include <p2popt/unstable/units.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { TICK = 50 /* milliseconds */, REPLY_LIMIT = P2PI_MEETING_NODES_MAX * P2PI_CARD_TEXT, BATCH = 64 };
+/* Seconds: between two knocks, until the first reply, the same with a connection, and until the door closes. */
+enum { PERIOD = 1, FIRST_REPLY = 10, PATIENCE = 120, FAREWELL = 2 };
+
+typedef struct {
+    const p2pi_visit *config;
+    const p2p_meeting *meeting;
+    const char *address;
+    void *context, *dealer, *monitor;
+    p2pi_tunnel *tunnel;
+    p2p_identity one_time;
+    p2pi_knock knock;
+    p2pi_visit_log log;
+    p2pi_news news;
+    double began, knocked, heard; /* heard: 0 before the first reply */
+    double failing_since;         /* of the handshakes. 0: the last one has not failed */
+    int is_connected, is_over, has_warned, has_reminded;
+    char *offer; /* NULL: none yet */
+    int was_asked;
+    size_t rank, nodes, ready;
+    p2p_card *cards;
+} visit;
+
+/* ---- the connection */
+
+/* The ranks of a cluster ignore its proxy. */
+static p2p_status
+connect_to_door(visit *self)
+{
+    const p2pi_ticket *ticket = self->config->ticket;
+    p2pi_way way = { .endpoint = ticket->address, .side = 1, .direct = self->config->nodes > 0 };
+    p2p_status st = p2p_identity_new(&self->one_time);
+
+    if (st != P2P_OK || (st = p2pi_zmq_context(&self->context, 8, 18)) != P2P_OK)
+        return st;
+    if (!p2pi_knock_proof(self->knock.proof, self->meeting->identity, ticket->key, self->one_time.public_key))
+        return p2p_fail(P2P_EPARSE, "the key of the inviter at %s is invalid", ticket->address);
+    self->dealer = p2pi_zmq_socket(self->context, ZMQ_DEALER, ticket->address, REPLY_LIMIT, 0.5);
+    if (self->dealer == NULL || !p2pi_zmq_limit(self->dealer, 0, P2PI_MEETING_SILENCE) ||
+        !p2pi_zmq_set(self->dealer, ZMQ_IMMEDIATE, 1) || !p2pi_zmq_set_identity(self->dealer, &self->one_time) ||
+        zmq_setsockopt(self->dealer, ZMQ_CURVE_SERVERKEY, ticket->key, sizeof ticket->key) != 0 ||
+        !p2pi_zmq_monitor(&self->monitor, self->context, self->dealer, ZMQ_EVENT_ALL))
+        return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", ticket->address, zmq_strerror(zmq_errno()));
+    p2pi_ticket_token(ticket->secret, way.token);
+    return p2pi_zmq_connect(&self->tunnel, self->dealer, &way);
+}
+
+static void
+disconnect(visit *self)
+{
+    p2pi_zmq_socket_close(self->dealer, self->monitor);
+    p2pi_zmq_context_end(self->context);
+    p2pi_tunnel_close(&self->tunnel, 0.5);
+}
+
+static void
+take_events(visit *self)
+{
+    for (int event, value; (event = p2pi_zmq_event(self->monitor, &value)) != 0;) {
+        if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED || event == ZMQ_EVENT_DISCONNECTED)
+            self->is_connected = event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
+        if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED)
+            self->failing_since = self->knocked = 0;
+        if ((event == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL || event == ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL) &&
+            self->failing_since == 0)
+            self->failing_since = p2pi_clock();
+        self->log.found_node |= event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH;
+    }
+}
+
+static void
+knock(visit *self)
+{
+    uint8_t bytes[P2PI_KNOCK_MAX];
+
+    if (p2pi_zmq_has(self->dealer, ZMQ_POLLOUT) &&
+        p2pi_zmq_send_bytes(self->dealer, bytes, p2pi_knock_encode(&self->knock, bytes), 0)) {
+        self->knocked = p2pi_clock();
+        self->log.has_knocked = 1;
+    }
+    sodium_memzero(bytes, sizeof bytes);
+}
+
+static void
+take_stance(visit *self, p2pi_stance stance)
+{
+    self->knock.stance = stance;
+    self->knocked = 0;
+    knock(self);
+}
+
+static void
+await_news(visit *self)
+{
+    zmq_pollitem_t items[] = { { self->dealer, 0, ZMQ_POLLIN, 0 }, { self->monitor, 0, ZMQ_POLLIN, 0 } };
+
+    p2pi_zmq_poll(items, 2, TICK);
+    take_events(self);
+    if (p2pi_clock() - self->knocked >= PERIOD)
+        knock(self);
+}
+
+/* ---- replies */
+
+static p2p_status
+take_offer(visit *self, const p2pi_reply *reply)
+{
+    uint8_t digest[P2PI_OFFER_DIGEST];
+
+    p2pi_offer_digest(reply->text, reply->nodes, digest);
+    if (memcmp(digest, self->knock.offer, sizeof digest) == 0)
+        return P2P_OK;
+    self->knock.reached = (p2pi_rank_set){ { 0 } };
+    free(self->offer);
+    if ((self->offer = strndup(reply->text.at, reply->text.len)) == NULL)
+        return p2pi_fail_memory("meeting", reply->text.len);
+    memcpy(self->knock.offer, digest, sizeof digest);
+    self->rank = reply->rank;
+    self->nodes = reply->nodes;
+    self->was_asked = 0;
+    self->knock.stance = P2PI_GUEST_WAITS;
+    return P2P_OK;
+}
+
+static int
+is_own(const visit *self, const p2p_card *card)
+{
+    const p2pi_visit *c = self->config;
+
+    return p2pi_card_is_same_site(card, &c->card) &&
+           (c->nodes == 0 || (c->nodes == self->nodes && c->rank == self->rank));
+}
+
+static p2p_status
+take_cards(visit *self, const p2pi_reply *reply)
+{
+    p2p_status st;
+
+    if (self->knock.stance != P2PI_GUEST_AGREES)
+        return p2p_fail(P2P_EPROTO, "the inviter starts the swarm, but this site has not agreed");
+    if ((self->cards = calloc(self->nodes, sizeof *self->cards)) == NULL)
+        return p2pi_fail_memory("meeting", self->nodes * sizeof *self->cards);
+    if ((st = p2pi_cards_parse(self->cards, self->nodes, reply->text)) != P2P_OK)
+        return p2pi_fail_context(st, "the members from %s", self->address);
+    if (!is_own(self, &self->cards[self->rank]))
+        return p2p_fail(P2P_EPROTO, "the members from %s do not include this site as node %zu", self->address,
+                        self->rank);
+    return P2P_OK;
+}
+
+static void
+take_news(visit *self, const p2pi_reply *reply)
+{
+    p2pi_news news = { .trouble = reply->trouble };
+
+    snprintf(news.sites, sizeof news.sites, "%.*s", (int)(reply->text.len % sizeof news.sites), reply->text.at);
+    if (news.trouble != P2PI_TROUBLE_NONE &&
+        (news.trouble != self->news.trouble || strcmp(news.sites, self->news.sites) != 0))
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "%s %s", news.sites, p2pi_trouble_text(news.trouble));
+    self->news = news;
+}
+
+static void
+take_progress(visit *self, const p2pi_reply *reply)
+{
+    take_news(self, reply);
+    if (self->knock.stance == P2PI_GUEST_AGREES && reply->number != self->ready && reply->number > 1 &&
+        reply->number < reply->nodes)
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%zu of %zu sites are ready: waiting for the others",
+                         self->ready = reply->number, reply->nodes);
+}
+
+static p2p_status
+take_reply(visit *self, zmq_msg_t *message)
+{
+    p2pi_reply reply;
+    const p2p_status st = p2pi_reply_decode(&reply, zmq_msg_data(message), zmq_msg_size(message));
+
+    if (st != P2P_OK)
+        return st;
+    if (self->config->misses_inviter && !self->log.was_heard)
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "the inviter answers again");
+    self->log.was_heard = 1;
+    self->heard = p2pi_clock();
+    switch (reply.kind) {
+    case P2PI_REPLY_OFFER:
+        return take_offer(self, &reply);
+    case P2PI_REPLY_CARDS:
+        return take_cards(self, &reply);
+    case P2PI_REPLY_REFUSAL:
+        take_news(self, &reply);
+        self->log.refusal = (p2pi_admission)reply.number;
+        return p2p_fail(P2P_EREFUSED, "%s: %s", p2pi_refusal_reason((p2pi_admission)reply.number),
+                        p2pi_refusal_remedy((p2pi_admission)reply.number));
+    default:
+        take_progress(self, &reply);
+        return P2P_OK;
+    }
+}
+
+static p2p_status
+receive(visit *self)
+{
+    p2p_status st = P2P_OK;
+    zmq_msg_t message;
+
+    zmq_msg_init(&message);
+    for (int i = 0; i < BATCH && st == P2P_OK && self->cards == NULL && p2pi_zmq_take(self->dealer, &message); i++)
+        st = take_reply(self, &message);
+    zmq_msg_close(&message);
+    return st;
+}
+
+/* The program may read a long table. That time is no silence of the inviter. */
+static p2p_status
+consider(visit *self)
+{
+    const p2pi_visit *c = self->config;
+    const double began = p2pi_clock();
+    p2p_status st;
+
+    if (self->offer == NULL || self->knock.stance != P2PI_GUEST_WAITS)
+        return P2P_OK;
+    st = c->consider(c->user, self->offer, self->rank, self->nodes, self->was_asked);
+    self->was_asked = 1;
+    self->heard += p2pi_clock() - began;
+    if (st == P2P_ETIMEDOUT)
+        return P2P_OK;
+    if (st == P2P_OK)
+        self->knock.stance = P2PI_GUEST_AGREES;
+    self->knocked = 0;
+    return st;
+}
+
+/* An answer leaves together with the edges that it refers to. */
+static void
+report(visit *self)
+{
+    const p2pi_rank_set before = self->knock.reached;
+
+    if (self->config->edges != NULL && self->was_asked)
+        p2pi_edge_test_result(self->config->edges, &self->knock.reached);
+    if (self->knocked == 0 || memcmp(&before, &self->knock.reached, sizeof before) != 0)
+        knock(self);
+}
+
+/* ---- silence */
+
+/* Rank 0 may start long after the other ranks. */
+static p2p_status
+check_rank_0(visit *self, double now)
+{
+    if (self->failing_since > 0 && self->heard == 0 && now - self->failing_since > FIRST_REPLY)
+        return p2p_fail(P2P_EREFUSED, "%s does not accept the secret: expected rank 0 there, with the same secret",
+                        self->address);
+    if (self->heard == 0 && now - self->began > FIRST_REPLY && self->failing_since == 0 && !self->has_warned) {
+        self->has_warned = 1;
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "waiting for rank 0 at %s, for up to %s", self->address,
+                         p2p_quantity_format(P2P_TIME, self->config->seconds).s);
+    }
+    p2pi_meeting_remind(self->meeting, self->began, &self->has_reminded);
+    if (now - self->began < self->config->seconds)
+        return P2P_OK;
+    return p2p_fail(P2P_ETIMEDOUT, "%s: %s after %s: check the %s, or raise connect-timeout", self->address,
+                    self->heard > 0 ? "ranks are missing" : "rank 0 does not answer",
+                    p2p_quantity_format(P2P_TIME, self->config->seconds).s,
+                    self->heard > 0 ? "log of rank 0" : "address");
+}
+
+static p2p_status
+check_first_contact(const visit *self, double now)
+{
+    char trouble[512];
+
+    if (p2pi_tunnel_trouble(self->tunnel, trouble, sizeof trouble))
+        return p2p_fail(P2P_EIO, "%s", trouble);
+    if (now - self->began < (self->is_connected ? PATIENCE : FIRST_REPLY))
+        return P2P_OK;
+    if (self->failing_since > 0)
+        return p2p_fail(P2P_EREFUSED,
+                        "the ticket does not belong to the program at %s, or the link fails: repeat the command, or "
+                        "ask for a new ticket",
+                        self->address);
+    if (p2pi_endpoint_is_relay(self->address))
+        return p2p_fail(P2P_ETIMEDOUT,
+                        "no inviter waits for this ticket at %s: it has been used, or the invitation has ended",
+                        self->address);
+    return p2p_fail(P2P_ETIMEDOUT,
+                    "no inviter answers at %s: check that p2popt invite still runs, and that this site can reach the "
+                    "port. Otherwise the inviter needs `host` or `relay`",
+                    self->address);
+}
+
+/* After the meeting, the node of the inviter has its port and its key, and refuses strangers. */
+static p2p_status
+check_inviter(visit *self)
+{
+    const double now = p2pi_clock();
+
+    if (self->config->nodes > 0)
+        return check_rank_0(self, now);
+    if (self->log.found_node || (self->config->edges != NULL && p2pi_edge_test_found_node(self->config->edges)))
+        self->is_over = 1;
+    else if (self->heard > 0)
+        self->is_over = now - self->heard > P2PI_MEETING_SILENCE;
+    else if (self->config->seconds > 0)
+        self->is_over = now - self->began > self->config->seconds + (self->is_connected ? FIRST_REPLY : 0);
+    else
+        return check_first_contact(self, now);
+    return P2P_OK;
+}
+
+/* ---- the whole visit */
+
+/*
+ * A refusal acknowledges that the guest leaves. After the cards, the guest waits until the door closes, so that its node
+ * does not find the door at the port of the inviter.
+ */
+static void
+say_farewell(visit *self, p2pi_stance stance)
+{
+    const double until = p2pi_clock() + FAREWELL;
+    zmq_msg_t reply;
+
+    take_stance(self, stance);
+    zmq_msg_init(&reply);
+    while (self->is_connected && p2pi_clock() < until) {
+        await_news(self);
+        if (p2pi_zmq_take(self->dealer, &reply) && zmq_msg_size(&reply) > 0 &&
+            *(const uint8_t *)zmq_msg_data(&reply) == P2PI_REPLY_REFUSAL)
+            break;
+    }
+    zmq_msg_close(&reply);
+}
+
+static p2p_status
+await_cards(visit *self)
+{
+    p2p_status st;
+
+    do {
+        await_news(self);
+        if ((st = receive(self)) != P2P_OK || self->cards != NULL)
+            break;
+        if ((st = check_inviter(self)) == P2P_OK && (st = p2pi_meeting_wait(self->meeting)) == P2P_OK &&
+            (st = consider(self)) == P2P_OK)
+            report(self);
+    } while (st == P2P_OK && !self->is_over);
+    self->knock.trouble = st == P2P_OK ? P2PI_TROUBLE_NONE : p2pi_trouble_of(st);
+    if (self->log.refusal != P2PI_ADMITTED)
+        self->knock.trouble = P2PI_TROUBLE_STOPPED;
+    if ((self->log.has_cards = st == P2P_OK && self->cards != NULL))
+        say_farewell(self, P2PI_GUEST_HAS_CARDS);
+    else if (st != P2P_OK && self->heard > 0)
+        say_farewell(self, P2PI_GUEST_LEAVES);
+    return st;
+}
+
+p2p_status
+p2pi_visit_run(const p2pi_visit *c, p2p_card **cards)
+{
+    visit self = { .config = c,
+                   .meeting = c->meeting,
+                   .address = c->ticket->address,
+                   .knock = { .rank = c->rank, .nodes = c->nodes, .card = c->card },
+                   .began = p2pi_clock() };
+    p2p_status st;
+
+    memcpy(self.knock.secret, c->ticket->secret, sizeof self.knock.secret);
+    if ((st = connect_to_door(&self)) == P2P_OK)
+        st = await_cards(&self);
+    disconnect(&self);
+    if (c->log != NULL)
+        *c->log = self.log;
+    p2p_identity_clear(&self.one_time);
+    sodium_memzero(&self.knock, sizeof self.knock);
+    free(self.offer);
+    *cards = st == P2P_OK ? self.cards : NULL;
+    if (st != P2P_OK)
+        free(self.cards);
+    return st;
+}

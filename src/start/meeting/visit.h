@@ -1,0 +1,39 @@
+/* The side of a guest in a meeting. */
+#ifndef P2PI_VISIT_H
+#define P2PI_VISIT_H
+
+#include "start/meeting/edge_test.h"
+
+#include <p2popt/meeting.h>
+
+/** The events of a visit. */
+typedef struct {
+    int has_knocked, was_heard, has_cards;
+    int found_node; /* a node has the address of the meeting */
+    p2pi_admission refusal;
+} p2pi_visit_log;
+
+typedef struct {
+    const p2p_meeting *meeting; /* for its identity, its log and on_wait */
+    const p2pi_ticket *ticket;
+    p2p_card card;
+    size_t rank, nodes; /* with a secret that all guests share. 0: the inviter decides */
+    double seconds; /* with such a secret: maximum duration. Else the wait for an inviter that may be away, or 0 */
+    /** Does the guest agree? After P2P_ETIMEDOUT, it is called with again = 1. */
+    p2p_status (*consider)(void *user, const char *offer, size_t rank, size_t nodes, int again);
+    void *user;
+    const p2pi_edge_test *edges; /* its results go to the inviter. NULL: none */
+    int misses_inviter;          /* the log has a warning about its silence */
+    p2pi_visit_log *log;         /* may be NULL */
+} p2pi_visit;
+
+/**
+ * Wait for the cards. They belong to the last offer, to which the guest has agreed.
+ *
+ * @param cards of all nodes, from malloc. That of the guest is at the rank of the offer, and may have another name.
+ *              With a ticket, it is NULL if the inviter is silent, or if a node has been found.
+ * @return as p2p_swarm_join.
+ */
+p2p_status p2pi_visit_run(const p2pi_visit *config, p2p_card **cards);
+
+#endif

@@ -1,9 +1,0 @@
-libcore_la_SOURCES += \
-	%D%/distributions.c %D%/distributions.h \
-	%D%/families.c %D%/families.h \
-	%D%/term_numbers.h %D%/term_text.c \
-	%D%/triangular.c %D%/triangular.h
-
-if WITH_FORMATS
-libcore_la_SOURCES += %D%/term_table.c %D%/term_table.h
-endif

@@ -1,0 +1,249 @@
+#include "tables/data/confirmed_profile.h"
+
+#include "core/base/numeric/ascending.h"
+#include "tables/data/profile_sum.h"
+#include "tables/data/site_comparison.h"
+#include "tables/data/table/levels.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The rows and the width of a site count up to these multiples of the value that f + 1 sites reach. */
+enum { ROWS_FACTOR = 4, WIDTH_FACTOR = 2 };
+
+typedef struct {
+    const p2pi_profile **site; /* without gaps */
+    size_t count, f;
+    const p2pi_profile *usual;
+    double *values; /* scratch: one for each site */
+    p2pi_arena *arena;
+} profile_list;
+
+const p2pi_profile *
+p2pi_profiles_usual(const p2pi_site_profiles *sites)
+{
+    const p2pi_profile *best = NULL;
+    size_t most = 0;
+
+    for (size_t i = 0; i < sites->nodes && most < sites->nodes; i++) {
+        size_t count = 0;
+
+        for (size_t j = 0; j < sites->nodes && sites->of[i] != NULL; j++)
+            count += sites->of[j] != NULL && p2pi_profile_compare(sites->of[i], "", sites->of[j], "") == P2P_OK;
+        if (count > most) {
+            most = count;
+            best = sites->of[i];
+        }
+    }
+    return best;
+}
+
+/* ---- order statistics of e->values */
+
+static double
+largest_confirmed(const profile_list *e, size_t count)
+{
+    qsort(e->values, count, sizeof *e->values, p2pi_ascending);
+    return e->values[count - 1 - e->f];
+}
+
+/* Equal values give exactly this value, so a constant column keeps the variance 0. */
+static double
+trimmed_mean(const profile_list *e, size_t count)
+{
+    const double top = largest_confirmed(e, count);
+    double below = 0;
+
+    for (size_t k = e->f; k < count - e->f; k++)
+        below += (top - e->values[k]) / (double)(count - 2 * e->f);
+    return top - below;
+}
+
+/* ---- one column */
+
+static const p2pi_column_profile *
+column_of(const profile_list *e, size_t site, size_t i)
+{
+    return &e->site[site]->columns[i > 0 ? p2pi_profile_find(e->site[site], e->usual->columns[i].name, i) : 0];
+}
+
+typedef enum { MEAN, VARIANCE, NEGATIVE_LOW, HIGH } statistic;
+
+/* Set e->values for the sites with numbers in column i, and return their count. */
+static size_t
+collect(const profile_list *e, size_t i, statistic which, double centre)
+{
+    size_t count = 0;
+
+    for (size_t site = 0; site < e->count; site++) {
+        const p2pi_column_profile *c = column_of(e, site, i);
+        const double squares = c->squares + (double)c->count * (c->mean - centre) * (c->mean - centre);
+        const double all[] = { c->mean, squares / (double)e->site[site]->rows, -c->low, c->high };
+
+        if (c->count > 0)
+            e->values[count++] = all[which];
+    }
+    return count;
+}
+
+static p2p_status
+confirm_numbers(const profile_list *e, size_t i, p2pi_profile *out)
+{
+    p2pi_column_profile *c = &out->columns[i];
+    const size_t count = collect(e, i, MEAN, 0);
+
+    if (count <= 2 * e->f)
+        return p2p_fail(P2P_EREFUSED,
+                        "%s has numbers at %zu sites, and no level that %zu sites share: a robust swarm needs such a "
+                        "level, or numbers at %zu sites; skip=COLUMN leaves the column out",
+                        p2pi_profile_mention(out, i).s, count, e->f + 1, 2 * e->f + 1);
+    c->count = out->rows;
+    c->mean = trimmed_mean(e, count);
+    if (i > 0 && out->scale == P2P_SCALE_STANDARD)
+        c->squares = (double)out->rows * trimmed_mean(e, collect(e, i, VARIANCE, c->mean));
+    c->low = -largest_confirmed(e, collect(e, i, NEGATIVE_LOW, 0));
+    c->high = largest_confirmed(e, collect(e, i, HIGH, 0));
+    if (!isfinite(c->mean) || !isfinite(c->squares))
+        return p2p_fail(P2P_EREFUSED, "%s: the values of the sites are too far apart",
+                        p2pi_profile_mention(out, i).s);
+    return P2P_OK;
+}
+
+/* A site lists a level only once. The numbers of rows of a level are not confirmed, and are set to 1. */
+static p2p_status
+confirm_levels(const profile_list *e, size_t i, p2pi_column_profile *out)
+{
+    size_t total = 0, count = 0;
+
+    for (size_t site = 0; site < e->count; site++)
+        total += column_of(e, site, i)->level_count;
+    if ((out->tallies = p2pi_arena_array(e->arena, total + 1, sizeof *out->tallies)) == NULL)
+        return P2P_ENOMEM;
+    for (size_t site = 0; site < e->count; site++)
+        for (size_t k = 0; k < column_of(e, site, i)->level_count; k++)
+            out->tallies[count++] = (p2pi_tally){ column_of(e, site, i)->levels[k], 1, 1 };
+    qsort(out->tallies, total, sizeof *out->tallies, p2pi_tally_order);
+    for (size_t first = 0, end = 0; first < total && out->tally_count < P2PI_LEVELS_MAX; first = end) {
+        while (end < total && p2pi_tally_order(&out->tallies[first], &out->tallies[end]) == 0)
+            end++;
+        if (end - first > e->f)
+            out->tallies[out->tally_count++] = out->tallies[first];
+    }
+    return p2pi_profile_set_levels(out, e->arena);
+}
+
+/* ---- all columns */
+
+static void
+confirm_classes(const profile_list *e, p2pi_class_list *out)
+{
+    for (size_t site = 0; site < e->count; site++)
+        for (size_t k = 0; k < e->site[site]->classes.count && out->count < P2PI_CLASSES_MAX; k++) {
+            const double *label = &e->site[site]->classes.values[k];
+            size_t sites = 0;
+
+            for (size_t other = site; other < e->count && sites <= e->f; other++)
+                sites += (size_t)p2pi_class_list_has(&e->site[other]->classes, *label);
+            if (sites > e->f)
+                p2pi_class_list_add(out, label, 1);
+        }
+}
+
+static void
+confirm_sizes(const profile_list *e, p2pi_profile *out)
+{
+    double limit;
+
+    for (size_t site = 0; site < e->count; site++)
+        e->values[site] = (double)e->site[site]->rows;
+    limit = ROWS_FACTOR * largest_confirmed(e, e->count);
+    for (size_t site = 0; site < e->count; site++) {
+        const p2pi_profile *p = e->site[site];
+        const double rows = fmin((double)p->rows, limit);
+
+        out->incomplete += (uint64_t)fmin((double)p->incomplete, limit);
+        out->rows += (uint64_t)rows;
+        e->values[site] = (double)p->width;
+    }
+    limit = WIDTH_FACTOR * largest_confirmed(e, e->count);
+    for (size_t k = 0; k < e->count && e->values[k] <= limit; k++)
+        out->width = (size_t)e->values[k];
+}
+
+p2p_status
+p2pi_profiles_confirm(p2pi_profile *out, const p2pi_site_profiles *sites, const p2pi_profile *usual,
+                      p2pi_arena *arena)
+{
+    profile_list e = { .site = p2pi_arena_array(arena, sites->nodes, sizeof *e.site),
+                       .f = sites->f,
+                       .usual = usual,
+                       .values = p2pi_arena_array(arena, sites->nodes, sizeof *e.values),
+                       .arena = arena };
+    p2p_status st = P2P_OK;
+
+    if (e.site == NULL || e.values == NULL)
+        return P2P_ENOMEM;
+    for (size_t rank = 0; rank < sites->nodes; rank++)
+        if (sites->of[rank] != NULL)
+            e.site[e.count++] = sites->of[rank];
+    if (e.count <= 2 * e.f)
+        return p2p_fail(P2P_EREFUSED, "%zu sites have tables with the same columns: a robust swarm needs %zu",
+                        e.count, 2 * e.f + 1);
+    *out = (p2pi_profile){
+        .count = usual->count, .scale = usual->scale, .missing = usual->missing, .options = usual->options
+    };
+    if ((out->columns = p2pi_arena_array(arena, out->count, sizeof *out->columns)) == NULL)
+        return P2P_ENOMEM;
+    confirm_sizes(&e, out);
+    confirm_classes(&e, &out->classes);
+    for (size_t i = 0; i < out->count && st == P2P_OK; i++) {
+        out->columns[i].name = usual->columns[i].name;
+        if ((st = confirm_levels(&e, i, &out->columns[i])) == P2P_OK && out->columns[i].level_count == 0)
+            st = confirm_numbers(&e, i, out);
+    }
+    return st;
+}
+
+/* ---- the result and the sites */
+
+void
+p2pi_profiles_compare(p2pi_differences *out, const p2pi_site_profiles *sites, const p2pi_profile *usual,
+                      p2pi_arena *arena)
+{
+    p2pi_profile sum = *usual;
+
+    if ((sum.columns = p2pi_arena_array(arena, sum.count, sizeof *sum.columns)) == NULL)
+        return;
+    memcpy(sum.columns, usual->columns, sum.count * sizeof *sum.columns);
+    for (size_t rank = 0; rank < sites->nodes; rank++)
+        if (sites->of[rank] != NULL && sites->of[rank] != usual &&
+            p2pi_profile_sum(&sum, "", sites->of[rank], "", arena) != P2P_OK)
+            return;
+    for (uint32_t rank = 0; rank < sites->nodes; rank++)
+        if (sites->of[rank] != NULL && p2pi_site_compare(out, sites->of[rank], rank, &sum, 1) != P2P_OK)
+            return;
+}
+
+p2p_status
+p2pi_profile_admits(const p2pi_profile *confirmed, size_t f, const p2pi_profile *site, const char *name)
+{
+    const char *level = p2pi_profile_new_level(&confirmed->columns[0], &site->columns[0]);
+    const p2p_status st = p2pi_profile_compare(confirmed, "the swarm", site, name);
+
+    if (st != P2P_OK)
+        return st;
+    if (level != NULL)
+        return p2p_fail(P2P_EREFUSED, "%s has the class \"%.40s\": a robust swarm needs each class at %zu sites",
+                        name, level, f + 1);
+    if (confirmed->classes.count > 0 && site->classes.count == 0)
+        return p2p_fail(P2P_EREFUSED, "%s has labels that are not classes: expected the classes of the swarm", name);
+    for (size_t i = 0; i < site->classes.count; i++)
+        if (!p2pi_class_list_has(&confirmed->classes, site->classes.values[i]))
+            return p2p_fail(P2P_EREFUSED, "%s has the class %g: a robust swarm needs each class at %zu sites", name,
+                            site->classes.values[i], f + 1);
+    if (site->width > confirmed->width)
+        return p2p_fail(P2P_EREFUSED, "%s has %zu features, the swarm has %zu: expected shard=own:features=N", name,
+                        site->width, confirmed->width);
+    return P2P_OK;
+}

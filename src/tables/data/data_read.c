@@ -1,0 +1,314 @@
+/* A file is read twice. The scan finds the schema and the shards. The second pass stores the rows of one shard. */
+#include "tables/data/data_read.h"
+
+#include "core/base/fail.h"
+#include "core/base/sized.h"
+#include "tables/data/data_summary.h"
+#include "tables/data/feature_map.h"
+#include "tables/data/passes.h"
+#include "tables/data/reference_levels.h"
+#include "tables/data/schemas.h"
+#include "tables/data/sites_in_file.h"
+
+#include <p2popt/unstable/data_details.h>
+#include <string.h>
+
+static const p2p_shard all_rows = { sizeof(p2p_shard), 1, 0, NULL };
+
+/* ---- the second pass */
+
+typedef struct {
+    p2pi_scan *scan;
+    p2pi_features *features;
+    p2p_data *data;
+    p2pi_data_arrays storage;
+    size_t seen;   /* rows of the file so far */
+    size_t *place; /* by row of the file: its row in the shard, from 1; 0: it belongs to another node */
+} filling;
+
+static p2p_status
+changed(const p2pi_scan *s)
+{
+    return p2p_fail(P2P_EIO, "%s: changed while it was read", s->origin.input.path);
+}
+
+static void
+store(const filling *f, size_t local, const p2pi_record *row)
+{
+    const p2pi_data_arrays *storage = &f->storage;
+
+    storage->labels[local] = row->label;
+    for (size_t kind = 0; row->auxiliary != NULL && kind < P2PI_AUXILIARIES; kind++)
+        if (f->data->auxiliary[kind] != NULL)
+            f->data->auxiliary[kind][local] = row->auxiliary[kind];
+    if (storage->columns == NULL)
+        for (size_t i = 0; i < row->count; i++)
+            storage->values[local * f->data->rows.cols + row->columns[i]] = row->values[i];
+    else if (row->count > 0) {
+        memcpy(storage->columns + storage->starts[local], row->columns, row->count * sizeof *row->columns);
+        memcpy(storage->values + storage->starts[local], row->values, row->count * sizeof *row->values);
+    }
+}
+
+static p2p_status
+fill_row(void *user, const p2pi_record *record)
+{
+    filling *f = user;
+    const p2pi_scan *s = f->scan;
+    const p2pi_record row = p2pi_features_of(f->features, record);
+    const size_t j = f->seen++;
+
+    if (j >= s->rows) /* appended after the scan */
+        return P2P_OK;
+    if (memcmp(&row.label, &s->labels[j], sizeof row.label) != 0 || row.count != s->counts[j] ||
+        (row.count > 0 && row.columns[row.count - 1] >= f->data->rows.cols))
+        return changed(s);
+    p2pi_ranges_add(&f->data->whole->ranges, &row);
+    if (f->place[j] > 0)
+        store(f, f->place[j] - 1, &row);
+    return P2P_OK;
+}
+
+static p2p_status
+make_space(filling *f, size_t cols, const p2pi_partition *partition, size_t rank)
+{
+    const p2pi_scan *s = f->scan;
+    const size_t *mine = partition->order + partition->cut[rank],
+                 rows = partition->cut[rank + 1] - partition->cut[rank];
+    const int dense = (double)s->entries > 0.4 * (double)s->rows * (double)cols;
+    size_t entries = 0;
+    p2p_status st;
+
+    if ((f->place = p2pi_arena_array(s->arena, s->rows, sizeof *f->place)) == NULL)
+        return P2P_ENOMEM;
+    for (size_t i = 0; i < rows; i++) {
+        f->place[mine[i]] = i + 1;
+        entries += s->counts[mine[i]];
+    }
+    if ((st = p2pi_data_make(&f->data, &f->storage, rows, cols, dense, entries)) != P2P_OK)
+        return st;
+    for (size_t i = 0; i < rows && !dense; i++)
+        f->storage.starts[i + 1] = f->storage.starts[i] + s->counts[mine[i]];
+    for (size_t i = 0; s->table.roles.has_auxiliary && i < P2PI_AUXILIARY_OPTIONS && st == P2P_OK; i++)
+        if (s->table.roles.auxiliary[i] != P2PI_NO_COLUMN)
+            st = p2pi_data_add_auxiliary(f->data, p2pi_auxiliary_kind(i));
+    return st;
+}
+
+static p2pi_sites
+sites_of(const p2pi_scan *s, const char *column)
+{
+    return (p2pi_sites){ column, s->site_count, s->site_names, s->sites };
+}
+
+static p2p_status
+fill(filling *f, const p2p_schema *schema, const p2pi_partition *partition, size_t rank, const p2pi_sites *sites)
+{
+    p2p_status st;
+
+    if ((st = make_space(f, schema->features, partition, rank)) != P2P_OK ||
+        (st = p2pi_data_describe(f->data, schema)) != P2P_OK ||
+        (st = p2pi_reference_levels(&f->data->whole->references, f->scan->origin.input.param.reference.s, schema,
+                                    f->data->whole->arena)) != P2P_OK ||
+        (st = p2pi_data_keep_sites(f->data, sites, f->scan->rows)) != P2P_OK ||
+        (st = p2pi_partition_place(partition, rank, f->data)) != P2P_OK ||
+        (st = p2pi_scan_read(f->scan, fill_row, f)) != P2P_OK)
+        return st;
+    if (f->seen < f->scan->rows)
+        return changed(f->scan);
+    p2pi_ranges_end(&f->data->whole->ranges);
+    p2pi_data_summarise(f->data, f->scan);
+    return P2P_OK;
+}
+
+/* column: that of the shard rule, or "". */
+static p2p_status
+read_rows(p2p_data **out, p2pi_scan *s, const p2p_schema *schema, const p2p_shard *shard, const char *column)
+{
+    const p2pi_classes classes = p2pi_classes_of(schema->classes, schema->class_count);
+    const p2pi_deck deck = { s->rows, s->labels, &classes, sites_of(s, column) };
+    filling f = { .scan = s };
+    p2pi_partition partition;
+    p2p_status st = p2pi_features_new(&f.features, s, schema);
+
+    if (st != P2P_OK)
+        return st;
+    for (size_t j = 0; j < s->rows; j++)
+        s->labels[j] = p2pi_features_label(f.features, s->labels[j]);
+    if ((st = p2pi_partition_make(&partition, shard->rule, shard->nodes, &deck)) != P2P_OK)
+        return p2pi_fail_context(st, "%s", s->origin.input.path);
+    p2pi_pass_begin(s->origin.input.path, 2);
+    if ((st = fill(&f, schema, &partition, shard->rank, &deck.sites)) != P2P_OK)
+        p2p_data_destroy(&f.data);
+    p2pi_pass_end();
+    p2pi_partition_clear(&partition);
+    *out = f.data;
+    return st;
+}
+
+static uint64_t
+count_missing(const p2pi_profile *profile)
+{
+    uint64_t missing = 0;
+
+    for (const p2pi_column_profile *c = profile->columns + 1; c < profile->columns + profile->count; c++) {
+        uint64_t values = c->count;
+
+        for (size_t k = 0; k < c->level_count && k < c->tally_count; k++)
+            values += c->tallies[k].rows;
+        missing += values < profile->rows ? profile->rows - values : 0;
+    }
+    return missing;
+}
+
+static p2p_status
+read_by_profile(p2p_data **out, p2pi_scan *s, const p2pi_profile *profile, const p2p_shard *shard, const char *column)
+{
+    p2p_schema schema;
+    p2p_status st = p2pi_profile_schema(profile, s->arena, &schema);
+
+    if (st != P2P_OK)
+        return p2pi_fail_context(st, "%s", s->origin.input.path);
+    if ((st = read_rows(out, s, &schema, shard, column)) != P2P_OK)
+        return st;
+    (*out)->whole->imputed = count_missing(profile);
+    (*out)->whole->incomplete = profile->incomplete;
+    return s->site_count > 1 ? p2pi_sites_in_file_compare(s, *out) : P2P_OK;
+}
+
+/* ---- the file of one site */
+
+static p2p_status
+check_site(const p2pi_scan *s, const p2pi_shard_rule *rule)
+{
+    const p2pi_profile *p = &s->profile;
+
+    if (rule->rows > 0 && rule->rows < s->rows)
+        return p2p_fail(P2P_EINVAL, "has %zu rows: expected at most %zu, the total in the shard rule", s->rows,
+                        rule->rows);
+    if (rule->features > 0 && rule->features < p->width)
+        return p2p_fail(P2P_EINVAL, "has %zu features: expected at most %zu, as in the shard rule", p->width,
+                        rule->features);
+    if (rule->features > 0 && p2pi_scan_is_table(s) && rule->features != p->count - 1)
+        return p2p_fail(P2P_EINVAL, "has %zu columns of features: expected %zu, as in the shard rule", p->count - 1,
+                        rule->features);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_rule *rule, const char *name)
+{
+    p2p_status st = p2pi_scan_of_site(out, path, name);
+
+    if (st != P2P_OK)
+        return st;
+    if ((st = check_site(*out, rule)) != P2P_OK) {
+        p2pi_fail_context(st, "%s", (*out)->origin.input.path);
+        p2pi_scan_destroy(out);
+    } else if (rule->features > 0 && !p2pi_scan_is_table(*out))
+        (*out)->profile.width = rule->features;
+    return st;
+}
+
+p2p_status
+p2pi_site_read(p2p_data **out, p2pi_scan *scan, const p2pi_profile *pooled, const p2pi_shard_rule *rule)
+{
+    p2p_status st = read_by_profile(out, scan, pooled, &all_rows, "");
+
+    if (st == P2P_OK) {
+        (*out)->own = 1;
+        (*out)->total = rule->rows > 0 ? rule->rows : (size_t)pooled->rows;
+    }
+    return st;
+}
+
+/* Returns the option that needs the sums of all sites, or NULL. */
+static const char *
+needs_sums(const p2pi_table_param *param)
+{
+    if (param->scale != P2P_SCALE_NONE)
+        return "scale";
+    if (param->missing == P2P_MISSING_MEAN)
+        return "missing=mean";
+    return param->text.s[0] != '\0' ? "text" : NULL;
+}
+
+/* Read the file of a site that knows nothing about the other sites. */
+static p2p_status
+read_alone(p2p_data **out, p2pi_scan *s, const p2p_shard *shard, const p2pi_shard_rule *rule)
+{
+    const char *need = needs_sums(&s->origin.input.param);
+    p2p_status st;
+
+    for (size_t i = 0; i < s->profile.count; i++)
+        need = s->profile.columns[i].level_count > 0 ? "a column of text" : need;
+    if (need != NULL)
+        return p2p_fail(P2P_EINVAL,
+                        "%s: %s depends on the rows of all nodes: expected a shard rule other than own, or a node "
+                        "that pools its columns; see p2popt-data(7)",
+                        s->origin.input.path, need);
+    if ((st = p2pi_site_read(out, s, &s->profile, rule)) != P2P_OK)
+        return st;
+    (*out)->total = rule->rows;
+    (*out)->classes.partial = 1;
+    if ((st = p2pi_data_count_sites(*out, shard->nodes)) == P2P_OK)
+        (*out)->site_rows[shard->rank] = s->rows;
+    return st;
+}
+
+/* ---- public functions */
+
+static p2p_status
+take_shard(p2p_shard *out, p2pi_shard_rule *rule, const p2p_shard *given)
+{
+    p2p_status st = p2pi_sized_read("shard", given, P2PI_SIZE_WITH(p2p_shard, rank), out, sizeof *out);
+
+    if (st != P2P_OK || (st = p2pi_partition_check(out->rule, rule)) != P2P_OK)
+        return st;
+    if (out->rank == P2P_ALL_RANKS) {
+        *out = all_rows;
+        rule->own = 0;
+    }
+    if (out->rank >= out->nodes)
+        return p2p_fail(P2P_EINVAL, "shard %zu of %zu: expected a number below the number of nodes", out->rank,
+                        out->nodes);
+    return P2P_OK;
+}
+
+p2p_status
+p2p_data_read(p2p_data **out, const char *path, const p2p_shard *given)
+{
+    p2pi_shard_rule rule;
+    p2pi_scan *s;
+    p2p_shard shard;
+    p2p_status st;
+
+    *out = NULL;
+    if ((st = take_shard(&shard, &rule, given != NULL ? given : &all_rows)) != P2P_OK ||
+        (st = rule.own ? p2pi_site_scan(&s, path, &rule, "own") : p2pi_scan_new(&s, path, rule.column.s, NULL)) !=
+            P2P_OK)
+        return st;
+    if (rule.own)
+        st = read_alone(out, s, &shard, &rule);
+    else if ((st = read_by_profile(out, s, &s->profile, &shard, rule.column.s)) == P2P_OK)
+        (*out)->whole->digest = s->digest;
+    p2pi_scan_destroy(&s);
+    if (st != P2P_OK)
+        p2p_data_destroy(out);
+    return st;
+}
+
+p2p_status
+p2p_data_read_as(p2p_data **out, const char *path, const p2p_schema *given)
+{
+    p2p_schema schema;
+    p2pi_scan *s;
+    p2p_status st;
+
+    *out = NULL;
+    if ((st = p2pi_schema_take(&schema, given)) != P2P_OK || (st = p2pi_scan_new(&s, path, "", &schema)) != P2P_OK)
+        return st;
+    st = read_rows(out, s, &schema, &all_rows, "");
+    p2pi_scan_destroy(&s);
+    return st;
+}

@@ -1,0 +1,18 @@
+/* The two passes of p2p_data_read for the shard rule `own`. Between them, the nodes can pool their profiles. */
+#ifndef P2PI_DATA_READ_H
+#define P2PI_DATA_READ_H
+
+#include "tables/data/partition.h"
+#include "tables/data/scan.h"
+
+/** Read the file of one site, and check it against the options of the rule. */
+p2p_status p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_rule *rule, const char *name);
+
+/**
+ * Read the rows of the site. A scan can be used for this only once.
+ *
+ * @param pooled profile of all sites, with the same columns as that of the scan.
+ */
+p2p_status p2pi_site_read(p2p_data **out, p2pi_scan *scan, const p2pi_profile *pooled, const p2pi_shard_rule *rule);
+
+#endif

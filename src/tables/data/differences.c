@@ -1,0 +1,110 @@
+#include "tables/data/differences.h"
+
+#include "core/base/text.h"
+
+#include <string.h>
+
+enum { LISTED = 6 }; /* levels in a warning */
+
+static int
+order(const p2pi_difference *a, const p2pi_difference *b)
+{
+    if (a->column != b->column)
+        return a->column < b->column ? -1 : 1;
+    if (a->kind != b->kind)
+        return a->kind < b->kind ? -1 : 1;
+    return (a->rank > b->rank) - (a->rank < b->rank);
+}
+
+int
+p2pi_differences_add(p2pi_differences *self, p2pi_difference difference)
+{
+    size_t at = 0;
+
+    while (at < self->count && order(&self->of[at], &difference) < 0)
+        at++;
+    if (at == P2PI_DIFFERENCES_MAX || (at < self->count && order(&self->of[at], &difference) == 0))
+        return 0;
+    self->count += self->count < P2PI_DIFFERENCES_MAX;
+    memmove(self->of + at + 1, self->of + at, (self->count - at - 1) * sizeof difference);
+    self->of[at] = difference;
+    return 1;
+}
+
+/* ---- bytes */
+
+void
+p2pi_differences_write(p2pi_writer *w, const p2pi_differences *self)
+{
+    for (size_t i = 0; i < self->count; i++) {
+        p2pi_write_uint(w, self->of[i].column, 4);
+        p2pi_write_uint(w, self->of[i].kind, 1);
+        p2pi_write_uint(w, self->of[i].rank, 4);
+    }
+}
+
+int
+p2pi_differences_read(p2pi_reader *r, p2pi_differences *out, size_t columns, size_t nodes)
+{
+    out->count = 0;
+    while (p2pi_reader_left(r) > 0) {
+        p2pi_difference d;
+
+        d.column = (uint32_t)p2pi_read_uint(r, 4);
+        d.kind = (uint32_t)p2pi_read_uint(r, 1);
+        d.rank = (uint32_t)p2pi_read_uint(r, 4);
+        if (r->failed || d.column >= columns || d.kind >= P2PI_DIFFERS_NOT || d.rank >= nodes ||
+            out->count == P2PI_DIFFERENCES_MAX || !p2pi_differences_add(out, d))
+            return 0;
+    }
+    return 1;
+}
+
+/* ---- warnings */
+
+/* The list ends before a level that does not fit. */
+static void
+list_levels(const p2p_column *column, char text[P2PI_NOTICE_MAX])
+{
+    for (size_t k = 0; k < column->level_count; k++) {
+        if (k == LISTED || strlen(text) + strlen(column->levels[k]) > P2PI_NOTICE_MAX - 40) {
+            p2pi_text_append(text, P2PI_NOTICE_MAX, "%s", k > 0 ? " and others" : "");
+            return;
+        }
+        p2pi_text_append(text, P2PI_NOTICE_MAX, "%s\"%s\"", k > 0 ? ", " : "; the sites have ", column->levels[k]);
+    }
+}
+
+int
+p2pi_differences_explain(const p2pi_differences *self, size_t i, const p2p_schema *schema, char text[P2PI_NOTICE_MAX])
+{
+    static const char *const findings[] = {
+        [P2PI_DIFFERS_EMPTY] = "has few or no values, unlike the other sites",
+        [P2PI_DIFFERS_CASE] = "has a level that differs from another one only in case or separators",
+        [P2PI_DIFFERS_LEVELS] = "has other levels or codes than other sites: check their spelling and meaning",
+        [P2PI_DIFFERS_CONSTANT] = "has the same value in all rows, unlike the other sites",
+        [P2PI_DIFFERS_UNITS] = "has numbers of another size than the other sites: check the units and the codes for "
+                               "missing values",
+        [P2PI_DIFFERS_GROUPS] =
+            "the sites have numbers of different sizes: check the units and the codes for missing "
+            "values",
+    };
+    const p2pi_difference *d = &self->of[i];
+    const p2p_column *column = d->column > 0 ? &schema->columns[d->column - 1] : &schema->label;
+
+    text[0] = '\0';
+    if (d->kind == P2PI_DIFFERS_GROUPS && i > 0 && d[-1].column == d->column && d[-1].kind != P2PI_DIFFERS_EMPTY)
+        return 0;
+    if (column->name != NULL)
+        p2pi_text_append(text, P2PI_NOTICE_MAX, "column \"%.64s\": ", column->name);
+    else if (d->column > 0)
+        p2pi_text_append(text, P2PI_NOTICE_MAX, "feature %u: ", (unsigned)d->column);
+    else
+        p2pi_text_append(text, P2PI_NOTICE_MAX, "the label: ");
+    if (d->kind != P2PI_DIFFERS_GROUPS)
+        p2pi_text_append(text, P2PI_NOTICE_MAX, "node %u ", (unsigned)d->rank);
+    p2pi_text_append(text, P2PI_NOTICE_MAX, "%s", findings[d->kind]);
+    if (d->kind == P2PI_DIFFERS_CASE || d->kind == P2PI_DIFFERS_LEVELS)
+        list_levels(column, text);
+    return 1;
+}

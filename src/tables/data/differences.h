@@ -1,0 +1,45 @@
+/* The columns in which sites differ suspiciously. Nodes merge their lists in any order, and get the same list. */
+#ifndef P2PI_DIFFERENCES_H
+#define P2PI_DIFFERENCES_H
+
+#include "core/base/cursor.h"
+#include "tables/data/guesses.h"
+
+#include <p2popt/schema.h>
+
+typedef enum {
+    P2PI_DIFFERS_EMPTY,    /* the site has few or no values */
+    P2PI_DIFFERS_CASE,     /* two levels differ only in case or in separators */
+    P2PI_DIFFERS_LEVELS,   /* the site has a level or a code in place of another one */
+    P2PI_DIFFERS_CONSTANT, /* the site has only one value */
+    P2PI_DIFFERS_UNITS,    /* the numbers of the site have another size than those of all other sites */
+    P2PI_DIFFERS_GROUPS,   /* the numbers have different sizes, and no single site stands out. The rank is 0 */
+    P2PI_DIFFERS_NOT
+} p2pi_difference_kind;
+
+typedef struct {
+    uint32_t column; /* 0: the label; else from 1 in the schema */
+    uint32_t kind, rank;
+} p2pi_difference;
+
+enum { P2PI_DIFFERENCES_MAX = 256, P2PI_DIFFERENCE_BYTES = 9 };
+
+/** Zero it first. It is sorted by column, kind and rank. A full list keeps its first entries. */
+typedef struct p2pi_differences {
+    size_t count;
+    p2pi_difference of[P2PI_DIFFERENCES_MAX];
+} p2pi_differences;
+
+/** Returns 1 if the list has changed. */
+int p2pi_differences_add(p2pi_differences *self, p2pi_difference difference);
+
+/** Each entry has its column (4 bytes), its kind (1) and its rank (4). */
+void p2pi_differences_write(p2pi_writer *w, const p2pi_differences *self);
+/** Read and check all remaining bytes. `columns` includes the label. Returns 0 if they are invalid. */
+int p2pi_differences_read(p2pi_reader *r, p2pi_differences *out, size_t columns, size_t nodes);
+
+/** Write the warning for entry i. Returns 0 if it needs none, because another entry names the site. */
+int p2pi_differences_explain(const p2pi_differences *self, size_t i, const p2p_schema *schema,
+                             char text[P2PI_NOTICE_MAX]);
+
+#endif

@@ -1,0 +1,10 @@
+/* Decides whether the first record of a text table names the columns. */
+#ifndef P2PI_CSV_HEADER_H
+#define P2PI_CSV_HEADER_H
+
+#include "tables/data/formats/data_format.h"
+
+/** Set the width and the names of a grid whose delimiter is known. */
+p2p_status p2pi_csv_header(p2pi_grid *grid);
+
+#endif

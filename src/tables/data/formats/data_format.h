@@ -1,0 +1,93 @@
+/* File formats. The format of a table only finds its cells. The files in data/table interpret them. */
+#ifndef P2PI_DATA_FORMAT_H
+#define P2PI_DATA_FORMAT_H
+
+#include "core/base/arena.h"
+#include "core/base/spec.h"
+#include "tables/data/guesses.h"
+#include "tables/data/records.h"
+
+enum { P2PI_PATH_MAX = 4096 };
+enum { P2PI_GUESSED, P2PI_YES, P2PI_NO };            /* options header and index */
+enum { P2PI_DECIMAL_POINT = 1, P2PI_DECIMAL_COMMA }; /* option decimal; 0: auto */
+
+/** The options of all tables. A list has '/' between its words. */
+typedef struct {
+    p2p_text label, use, skip, text, na, arrays;
+    p2p_text weight, offset, exposure, trials, time, event, reference, site;
+    int64_t scale, missing, index, delimiter, decimal, header;
+} p2pi_table_param;
+
+#define P2PI_TABLE_OPTION(key, type, value, choices, help)                                                           \
+    {                                                                                                                \
+#key, type, value, choices, NULL, help, offsetof(p2pi_table_param, key)                                      \
+    }
+#define P2PI_TABLE_OPTIONS                                                                                           \
+    P2PI_TABLE_OPTION(label, P2P_OPT_TEXT, "auto", NULL, "column of the labels"),                                    \
+        P2PI_TABLE_OPTION(use, P2P_OPT_TEXT, "", NULL, "columns of the features; empty: all others"),                \
+        P2PI_TABLE_OPTION(skip, P2P_OPT_TEXT, "", NULL, "columns to leave out"),                                     \
+        P2PI_TABLE_OPTION(text, P2P_OPT_TEXT, "", NULL, "columns whose values are categories"),                      \
+        P2PI_TABLE_OPTION(scale, P2P_OPT_CHOICE, "none", "none|standard|range|minmax", "scaling of the numbers"),    \
+        P2PI_TABLE_OPTION(missing, P2P_OPT_CHOICE, "error", "error|mean|drop", "treatment of missing values"),       \
+        P2PI_TABLE_OPTION(index, P2P_OPT_CHOICE, "auto", "auto|yes|no", "whether the first column has row numbers"), \
+        P2PI_TABLE_OPTION(weight, P2P_OPT_TEXT, "", NULL, "column with the weight of each row"),                     \
+        P2PI_TABLE_OPTION(offset, P2P_OPT_TEXT, "", NULL, "column that is added to the score"),                      \
+        P2PI_TABLE_OPTION(exposure, P2P_OPT_TEXT, "", NULL, "column whose logarithm is added to the score"),         \
+        P2PI_TABLE_OPTION(trials, P2P_OPT_TEXT, "", NULL, "column of the trials, whose successes are the label"),    \
+        P2PI_TABLE_OPTION(time, P2P_OPT_TEXT, "", NULL, "column of the time until the event or the censoring"),      \
+        P2PI_TABLE_OPTION(event, P2P_OPT_TEXT, "", NULL, "with time: the label that means the event"),               \
+        P2PI_TABLE_OPTION(reference, P2P_OPT_TEXT, "", NULL, "reference levels, as COLUMN=LEVEL; empty: the first"), \
+        P2PI_TABLE_OPTION(site, P2P_OPT_TEXT, "", NULL,                                                              \
+                          "text of an added column site; auto: an effect for each site")
+
+/** A file that can be read more than once. */
+typedef struct {
+    char path[P2PI_PATH_MAX]; /* for messages */
+    char file[P2PI_PATH_MAX]; /* for open: the path, or the copy of a pipe */
+    p2pi_table_param param;
+} p2pi_input;
+
+/** One row of a table. Cell k is texts[k], or numbers[k] if texts[k] is NULL. */
+typedef struct {
+    size_t count;
+    const char *const *texts;
+    const double *numbers;
+} p2pi_cells;
+
+/** An error ends the reading. The format puts the place in front of the message of P2P_EPARSE. */
+typedef p2p_status p2pi_visit_cells(void *user, const p2pi_cells *row);
+/** Status of a visitor that needs no more rows. */
+#define P2PI_ENOUGH P2P_ENOSPC
+
+/** An open table. */
+typedef struct {
+    const p2pi_input *input;
+    p2pi_arena *arena;
+    p2pi_guesses *guesses;
+
+    /* set by the format */
+    size_t width;        /* cells of each row */
+    const char **names;  /* of the columns; NULL: there is no header */
+    int names_are_cells; /* the names look like a row of the table, so they must not leave the site */
+    size_t label;        /* column that the structure of the file suggests as label, from 1; 0: none */
+    char delimiter;      /* 0: the file is binary */
+    const char *dialect; /* for the summary, such as "comma" */
+    void *state;
+} p2pi_grid;
+
+/** Errors: P2P_EIO, P2P_EPARSE (with the file and the line or row), P2P_EINVAL, P2P_ENOMEM, those of the visitor. */
+typedef struct {
+    p2p_entry entry;             /* name and options */
+    const char *const *suffixes; /* of file names, with the dot; ends with NULL */
+    /** Visit all rows. NULL for tables, which have the functions below. */
+    p2p_status (*read_rows)(const p2pi_input *input, p2pi_visit_row *visit, void *user);
+    p2p_status (*open)(p2pi_grid *grid);
+    /** Visit all rows except the header. */
+    p2p_status (*read_cells)(const p2pi_grid *grid, p2pi_visit_cells *visit, void *user);
+    /** Release resources outside the arena, also after open has failed. May be NULL. */
+    void (*close)(p2pi_grid *grid);
+} p2pi_format;
+
+extern const p2pi_format p2pi_format_libsvm, p2pi_format_csv, p2pi_format_npy, p2pi_format_npz;
+
+#endif

@@ -1,0 +1,132 @@
+#include "tables/data/formats/lines.h"
+
+#include "core/base/fail.h"
+#include "core/base/file.h"
+#include "core/base/grow.h"
+#include "tables/data/formats/byte_stream.h"
+#include "tables/data/passes.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { CHUNK = 1 << 16, PARTS_MAX = 999 };
+
+typedef struct {
+    const char *path;
+    p2pi_visit_line *visit;
+    void *user;
+    unsigned part, parts; /* this file, from 0, and all files of the data set */
+    double bytes;         /* size of the file; 0: unknown */
+    p2pi_byte_stream stream;
+    size_t number; /* of the line read last, from 1 */
+    char *buffer;  /* an incomplete line, then a chunk */
+    size_t capacity;
+} line_reader;
+
+/* K if STEM.1ofK SUFFIX is there, else 0. */
+static unsigned
+count_parts(const char *stem, size_t stem_len, const char *suffix)
+{
+    char path[P2PI_PATH_MAX];
+
+    for (unsigned k = 1; k <= PARTS_MAX; k++) {
+        int len = snprintf(path, sizeof path, "%.*s.1of%u%s", (int)stem_len, stem, k, suffix);
+
+        if (len > 0 && (size_t)len < sizeof path && access(path, F_OK) == 0)
+            return k;
+    }
+    return 0;
+}
+
+int
+p2pi_lines_has_parts(const char *path, const char *const *suffixes)
+{
+    for (size_t i = 0; suffixes[i] != NULL; i++)
+        if (count_parts(path, strlen(path), suffixes[i]) > 0)
+            return 1;
+    return 0;
+}
+
+static p2p_status
+deliver(line_reader *self, char *line, size_t len)
+{
+    p2p_status st;
+
+    self->number++;
+    if (len > 0 && line[len - 1] == '\r')
+        len--;
+    line[len] = '\0';
+    if (strlen(line) != len)
+        return p2p_fail(P2P_EPARSE, "%s:%zu: a NUL byte: expected text in UTF-8, not UTF-16", self->path,
+                        self->number);
+    if (self->number == 1 && strncmp(line, "\xEF\xBB\xBF", 3) == 0)
+        line += 3;
+    st = self->visit(self->user, line);
+    return st == P2P_EPARSE ? p2pi_fail_context(st, "%s:%zu", self->path, self->number) : st;
+}
+
+static p2p_status
+read_chunks(line_reader *self)
+{
+    size_t held = 0; /* bytes of the incomplete line */
+    p2p_status st;
+
+    while ((st = p2pi_grow(self->path, &self->buffer, &self->capacity, held + CHUNK, 1)) == P2P_OK) {
+        char *line = self->buffer, *at = line + held, *end;
+        size_t got;
+
+        if ((st = p2pi_byte_stream_read(&self->stream, at, CHUNK, self->number, &got)) != P2P_OK)
+            return st;
+        if (got == 0)
+            return held > 0 ? deliver(self, line, held) : P2P_OK;
+        for (end = at + got; (at = memchr(at, '\n', (size_t)(end - at))) != NULL; line = ++at)
+            if ((st = deliver(self, line, (size_t)(at - line))) != P2P_OK)
+                return st;
+        if (self->bytes > 0)
+            p2pi_pass_advance((self->part + p2pi_byte_stream_offset(&self->stream) / self->bytes) / self->parts);
+        held = (size_t)(end - line);
+        if (line > self->buffer)
+            memmove(self->buffer, line, held);
+    }
+    return st;
+}
+
+static p2p_status
+read_file(const char *file, line_reader self)
+{
+    struct stat about;
+    p2p_status st = p2pi_byte_stream_open(&self.stream, file, self.path, CHUNK);
+
+    if (st != P2P_OK)
+        return st;
+    self.bytes = stat(file, &about) == 0 ? (double)about.st_size : 0;
+    st = read_chunks(&self);
+    p2pi_byte_stream_close(&self.stream);
+    free(self.buffer);
+    return st;
+}
+
+p2p_status
+p2pi_lines_read(const p2pi_input *input, const char *const *suffixes, p2pi_visit_line *visit, void *user)
+{
+    const char *path = input->file;
+    char name[P2PI_PATH_MAX];
+    p2p_status st = P2P_OK;
+
+    for (; *suffixes != NULL && access(path, F_OK) != 0; suffixes++) {
+        const size_t before = p2pi_file_stem(path, *suffixes), stem = before > 0 ? before : strlen(path);
+        const unsigned parts = count_parts(path, stem, *suffixes);
+
+        for (unsigned k = 1; k <= parts && st == P2P_OK; k++) {
+            if (snprintf(name, sizeof name, "%.*s.%uof%u%s", (int)stem, path, k, parts, *suffixes) >= P2PI_PATH_MAX)
+                return p2p_fail(P2P_EIO, "%.60s...: the path is longer than %d bytes", path, P2PI_PATH_MAX - 1);
+            st = read_file(name, (line_reader){ name, visit, user, .part = k - 1, .parts = parts });
+        }
+        if (parts > 0)
+            return st;
+    }
+    return read_file(path, (line_reader){ input->path, visit, user, .parts = 1 });
+}

@@ -1,0 +1,155 @@
+/* Arrays of NumPy as a table. The arrays of a .npz file stand side by side, and each field of a record is a column. */
+#include "core/base/fail.h"
+#include "tables/data/formats/npy_arrays.h"
+#include "tables/data/passes.h"
+
+typedef struct {
+    const p2pi_npy_field *field;
+    const uint8_t *first; /* the cell of row 0 */
+    size_t stride;        /* bytes from one row to the next */
+    char *text;           /* buffer of a text column */
+} array_column;
+
+typedef struct {
+    p2pi_stored_array *arrays;
+    array_column *columns;
+    const char **texts;
+    double *numbers;
+} array_table;
+
+static size_t
+width_of(const p2pi_stored_array *a)
+{
+    return a->shape.cols * a->layout.field_count;
+}
+
+static p2p_status
+measure(p2pi_grid *grid, const p2pi_stored_array *first)
+{
+    size_t vectors = 0;
+
+    for (const p2pi_stored_array *a = first; a != NULL; a = a->next) {
+        if (a->shape.rows != first->shape.rows)
+            return p2p_fail(
+                P2P_EPARSE,
+                "%s: array \"%s\" has %zu rows: expected %zu, as \"%s\"; npz:arrays=NAME/NAME:FILE selects arrays",
+                grid->input->path, a->name, a->shape.rows, first->shape.rows, first->name);
+        grid->width += width_of(a);
+        if (width_of(a) == 1)
+            grid->label = ++vectors == 1 ? grid->width : 0;
+    }
+    return P2P_OK;
+}
+
+/* Column i of an array becomes column k of the table. The caller checks the arena. */
+static void
+add_column(p2pi_grid *grid, size_t k, const p2pi_stored_array *a, size_t i)
+{
+    array_table *self = grid->state;
+    const p2pi_npy_layout *layout = &a->layout;
+    const p2pi_npy_field *field = &layout->fields[i % layout->field_count];
+    char name[sizeof a->name + 24];
+
+    self->columns[k] =
+        (array_column){ field, a->entries + i / layout->field_count * layout->col_stride + field->offset,
+                        layout->row_stride, NULL };
+    if (p2pi_npy_is_text(field))
+        self->texts[k] = self->columns[k].text = p2pi_arena_take(grid->arena, field->size + 1);
+    snprintf(name, sizeof name, "%s_%zu", a->name, i + 1);
+    if (grid->names != NULL && field->name[0] != '\0')
+        grid->names[k] = field->name;
+    else if (grid->names != NULL)
+        grid->names[k] = width_of(a) == 1 ? a->name : p2pi_arena_text(grid->arena, name);
+}
+
+static p2p_status
+open_arrays(p2pi_grid *grid, p2p_status (*load)(p2pi_stored_array **, const p2pi_input *))
+{
+    array_table *self = grid->state = p2pi_arena_take(grid->arena, sizeof *self);
+    p2p_status st = self != NULL ? load(&self->arrays, grid->input) : P2P_ENOMEM;
+    size_t k = 0;
+
+    if (st != P2P_OK || (st = measure(grid, self->arrays)) != P2P_OK)
+        return st;
+    self->columns = p2pi_arena_array(grid->arena, grid->width, sizeof *self->columns);
+    self->texts = p2pi_arena_array(grid->arena, grid->width, sizeof *self->texts);
+    self->numbers = p2pi_arena_array(grid->arena, grid->width, sizeof *self->numbers);
+    if (self->arrays->next != NULL || self->arrays->layout.fields[0].name[0] != '\0')
+        grid->names = p2pi_arena_array(grid->arena, grid->width, sizeof *grid->names);
+    for (const p2pi_stored_array *a = self->arrays; a != NULL; a = a->next)
+        for (size_t i = 0; i < width_of(a) && p2pi_arena_status(grid->arena) == P2P_OK; i++)
+            add_column(grid, k++, a, i);
+    return p2pi_arena_status(grid->arena);
+}
+
+static p2p_status
+npy_open(p2pi_grid *grid)
+{
+    grid->dialect = "npy";
+    return open_arrays(grid, p2pi_arrays_of_npy);
+}
+
+static p2p_status
+npz_open(p2pi_grid *grid)
+{
+    grid->dialect = "npz";
+    return open_arrays(grid, p2pi_arrays_of_npz);
+}
+
+static p2p_status
+read_arrays(const p2pi_grid *grid, p2pi_visit_cells *visit, void *user)
+{
+    const array_table *self = grid->state;
+    p2p_status st = P2P_OK;
+
+    for (size_t j = 0; j < self->arrays->shape.rows && st == P2P_OK; j++) {
+        for (size_t k = 0; k < grid->width; k++) {
+            const array_column *c = &self->columns[k];
+
+            if (c->text != NULL)
+                p2pi_npy_text(c->field, c->first + j * c->stride, c->text);
+            else
+                self->numbers[k] = p2pi_npy_number(c->field, c->first + j * c->stride);
+        }
+        if (j % 1024 == 0)
+            p2pi_pass_advance((double)j / (double)self->arrays->shape.rows);
+        st = visit(user, &(p2pi_cells){ grid->width, self->texts, self->numbers });
+    }
+    return st == P2P_EPARSE ? p2pi_fail_context(st, "%s", grid->input->path) : st;
+}
+
+static void
+close_arrays(p2pi_grid *grid)
+{
+    const array_table *self = grid->state;
+
+    if (self != NULL)
+        p2pi_arrays_free(self->arrays);
+}
+
+#define NA_OPTION P2PI_TABLE_OPTION(na, P2P_OPT_TEXT, "", NULL, "numbers or words for a missing value")
+
+static const p2p_option npy_options[] = { P2PI_TABLE_OPTIONS,
+                                          NA_OPTION,
+                                          { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 } };
+const p2pi_format p2pi_format_npy = {
+    .entry = { "npy", "an array of numpy.save", "numpy.lib.format", npy_options, sizeof(p2pi_table_param) },
+    .suffixes = (const char *const[]){ ".npy", NULL },
+    .open = npy_open,
+    .read_cells = read_arrays,
+    .close = close_arrays,
+};
+
+static const p2p_option npz_options[] = {
+    P2PI_TABLE_OPTIONS,
+    NA_OPTION,
+    P2PI_TABLE_OPTION(arrays, P2P_OPT_TEXT, "", NULL, "arrays to read, instead of all"),
+    { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
+};
+const p2pi_format p2pi_format_npz = {
+    .entry = { "npz", "the arrays of numpy.savez", "numpy.lib.format", npz_options, sizeof(p2pi_table_param) },
+    .suffixes = (const char *const[]){ ".npz", NULL },
+    .open = npz_open,
+    .read_cells = read_arrays,
+    .close = close_arrays,
+};

@@ -1,0 +1,114 @@
+#include "tables/data/formats/npy_arrays.h"
+
+#include "core/base/file.h"
+#include "core/base/grow.h"
+
+#include <errno.h>
+#include <minizip/unzip.h>
+#include <p2popt/unstable/suggestion.h>
+#include <unistd.h>
+
+enum { CHUNK = 1 << 16 };
+
+/* The buffer grows with the bytes that arrive, because the archive may state any size. */
+static p2p_status
+unpack(p2pi_stored_array *self, unzFile zip)
+{
+    size_t capacity = 0;
+    int got = -1;
+
+    if (unzGetCurrentFileInfo64(zip, NULL, self->name, sizeof self->name - 1, NULL, 0, NULL, 0) == UNZ_OK &&
+        unzOpenCurrentFile(zip) == UNZ_OK)
+        do {
+            if (p2pi_grow(self->name, &self->bytes, &capacity, self->len + CHUNK, 1) != P2P_OK)
+                return P2P_ENOMEM;
+            got = unzReadCurrentFile(zip, self->bytes + self->len, CHUNK);
+            self->len += got > 0 ? (size_t)got : 0;
+        } while (got > 0);
+    if (got < 0 || unzCloseCurrentFile(zip) != UNZ_OK || self->len == 0)
+        return p2p_fail(P2P_EPARSE, "member \"%s\" is damaged: expected an array of numpy.savez", self->name);
+    return P2P_OK;
+}
+
+static p2p_status
+read_member(p2pi_stored_array **out, unzFile zip)
+{
+    p2pi_stored_array *self = *out = calloc(1, sizeof *self);
+    p2p_status st = self != NULL ? unpack(self, zip) : p2pi_fail_memory("array", sizeof *self);
+    FILE *stream;
+
+    if (st != P2P_OK)
+        return st;
+    if ((stream = fmemopen(self->bytes, self->len, "rb")) == NULL)
+        return p2pi_fail_memory(self->name, BUFSIZ);
+    if ((st = p2pi_npy_read(&self->shape, &self->layout, stream, self->name)) == P2P_OK)
+        self->entries = self->bytes + self->layout.start;
+    fclose(stream);
+    if (p2pi_file_stem(self->name, ".npy") > 0)
+        *strrchr(self->name, '.') = '\0';
+    return st;
+}
+
+static p2p_status
+unknown_array(unzFile zip, p2pi_span name)
+{
+    p2p_suggestion best = { 0 };
+
+    for (int next = unzGoToFirstFile(zip); next == UNZ_OK; next = unzGoToNextFile(zip)) {
+        char member[P2P_TEXT_MAX] = "";
+
+        if (unzGetCurrentFileInfo64(zip, NULL, member, sizeof member - 1, NULL, 0, NULL, 0) != UNZ_OK)
+            break;
+        if (p2pi_file_stem(member, ".npy") > 0)
+            *strrchr(member, '.') = '\0';
+        p2p_suggest(&best, name.at, name.len, member);
+    }
+    return p2p_fail(P2P_EINVAL, "arrays=%.*s: no such array: expected a name that numpy.savez was given%s",
+                    (int)name.len, name.at, best.text);
+}
+
+static p2p_status
+read_named(p2pi_stored_array **list, unzFile zip, p2pi_span names)
+{
+    char member[P2P_TEXT_MAX + 4];
+    p2p_status st;
+
+    for (p2pi_span name; p2pi_span_next(&names, '/', &name); list = &(*list)->next) {
+        snprintf(member, sizeof member, "%.*s.npy", (int)name.len, name.at);
+        if (unzLocateFile(zip, member, 1) != UNZ_OK)
+            return unknown_array(zip, name);
+        if ((st = read_member(list, zip)) != P2P_OK)
+            return st;
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+read_all(p2pi_stored_array **list, unzFile zip)
+{
+    p2p_status st;
+    int next;
+
+    do {
+        if ((st = read_member(list, zip)) != P2P_OK)
+            return st;
+        list = &(*list)->next;
+    } while ((next = unzGoToNextFile(zip)) == UNZ_OK);
+    return next == UNZ_END_OF_LIST_OF_FILE ? P2P_OK : p2p_fail(P2P_EPARSE, "the list of the members is damaged");
+}
+
+p2p_status
+p2pi_arrays_of_npz(p2pi_stored_array **list, const p2pi_input *input)
+{
+    const p2pi_span names = p2pi_span_of(input->param.arrays.s);
+    unzFile zip;
+    p2p_status st;
+
+    if (access(input->file, R_OK) != 0)
+        return p2p_fail(P2P_EIO, "%s: cannot be read: %s", input->path, strerror(errno));
+    if ((zip = unzOpen64(input->file)) == NULL)
+        return p2p_fail(P2P_EPARSE, "%s: no ZIP archive: expected a file of numpy.savez", input->path);
+    st = names.len > 0 ? read_named(list, zip, names) : read_all(list, zip);
+    unzClose(zip);
+    return st == P2P_OK ? st : p2pi_fail_context(st, "%s", input->path);
+}

@@ -1,0 +1,32 @@
+/* The file that a user's text for a data set names: "PATH", "csv:label=last:PATH", "sample:NAME". */
+#ifndef P2PI_ORIGIN_H
+#define P2PI_ORIGIN_H
+
+#include "tables/data/formats/data_format.h"
+
+typedef struct {
+    const p2pi_format *format;
+    p2pi_span options; /* in the text */
+    p2pi_input input;
+    int is_sample;
+    int copy; /* descriptor of the copy of a pipe; -1: none */
+} p2pi_origin;
+
+/** Parse the text. P2P_EINVAL, P2P_EPARSE; P2P_EIO: the name has no known suffix, and no such file exists. */
+p2p_status p2pi_origin_find(p2pi_origin *out, const char *text);
+
+/** Returns 1 for a table that is no installed sample. */
+static inline int
+p2pi_origin_is_user_table(const p2pi_origin *o)
+{
+    return o->format->open != NULL && !o->is_sample;
+}
+
+/** For a site with its own file: replace the data option site=auto by its name. */
+void p2pi_origin_name_site(p2pi_origin *o, const char *name);
+
+/** Complete the input. A pipe is copied into memory. Close the origin afterwards, also after P2P_EIO. */
+p2p_status p2pi_origin_open(p2pi_origin *o);
+void p2pi_origin_close(p2pi_origin *o);
+
+#endif

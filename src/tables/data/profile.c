@@ -1,0 +1,125 @@
+#include "tables/data/profile.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+int
+p2pi_tally_order(const void *a, const void *b)
+{
+    return strcmp(((const p2pi_tally *)a)->word, ((const p2pi_tally *)b)->word);
+}
+
+p2p_status
+p2pi_profile_set_levels(p2pi_column_profile *c, p2pi_arena *arena)
+{
+    if ((c->levels = p2pi_arena_array(arena, c->tally_count, sizeof *c->levels)) == NULL)
+        return P2P_ENOMEM;
+    for (c->level_count = 0; c->level_count < c->tally_count; c->level_count++)
+        c->levels[c->level_count] = c->tallies[c->level_count].word;
+    return P2P_OK;
+}
+
+size_t
+p2pi_profile_find(const p2pi_profile *self, const char *name, size_t place)
+{
+    if (place < self->count && (name == NULL || strcmp(self->columns[place].name, name) == 0))
+        return place;
+    for (size_t i = 1; name != NULL && i < self->count; i++)
+        if (strcmp(self->columns[i].name, name) == 0)
+            return i;
+    return 0;
+}
+
+void
+p2pi_profile_forget_classes(p2pi_profile *self)
+{
+    self->classes.count = 0;
+    self->columns[0].tally_count = self->columns[0].level_count;
+}
+
+void
+p2pi_profile_forget_rare_codes(p2pi_profile *self, size_t least)
+{
+    for (p2pi_column_profile *c = self->columns; c < self->columns + self->count; c++) {
+        size_t kept = 0;
+
+        for (size_t k = 0; k < c->tally_count; k++)
+            if (c->level_count > 0 || c->tallies[k].rows >= least)
+                c->tallies[kept++] = c->tallies[k];
+        c->tally_count = kept;
+    }
+}
+
+size_t
+p2pi_profile_features(const p2pi_profile *self)
+{
+    size_t features = self->width;
+
+    for (size_t i = 1; i < self->count; i++)
+        features += self->columns[i].level_count > 0 ? self->columns[i].level_count : 1;
+    return features;
+}
+
+p2pi_mention
+p2pi_profile_mention(const p2pi_profile *self, size_t i)
+{
+    p2pi_mention m = { "the label" };
+
+    if (self->columns[i].name != NULL)
+        snprintf(m.s, sizeof m.s, "column \"%.64s\"", self->columns[i].name);
+    else if (i > 0)
+        snprintf(m.s, sizeof m.s, "feature %zu", i);
+    return m;
+}
+
+/* The variance is that of the column after the mean has replaced its missing values. A constant column becomes 0. */
+static p2p_status
+describe_column(const p2pi_profile *self, size_t i, p2p_column *out)
+{
+    const p2pi_column_profile *c = &self->columns[i];
+
+    *out = (p2p_column){ c->name, c->level_count, c->levels, c->mean, 0, 1 };
+    if (c->count == 0 && c->level_count == 0)
+        return p2p_fail(P2P_EINVAL, "%s has only missing values: expected a value; skip=COLUMN leaves it out",
+                        p2pi_profile_mention(self, i).s);
+    if (i > 0 && c->count > 0 && self->scale != P2P_SCALE_NONE) {
+        out->offset = self->scale == P2P_SCALE_STANDARD ? c->mean : c->low;
+        out->spread = self->scale == P2P_SCALE_STANDARD ? sqrt(c->squares / (double)self->rows) : c->high - c->low;
+        out->spread = out->spread == 0 ? 1 : out->spread;
+    }
+    if (!isfinite(out->mean) || !isfinite(out->spread))
+        return p2p_fail(P2P_EINVAL, "%s: its values are too far apart: expected sums within the range of a double",
+                        p2pi_profile_mention(self, i).s);
+    return P2P_OK;
+}
+
+static p2p_status
+describe_classes(const p2pi_profile *self, p2pi_arena *arena, p2p_schema *out)
+{
+    const size_t levels = self->columns[0].level_count;
+    double *classes;
+
+    out->class_count = levels > 0 ? levels : self->classes.count;
+    if ((out->classes = classes = p2pi_arena_array(arena, out->class_count, sizeof *classes)) == NULL)
+        return P2P_ENOMEM;
+    for (size_t i = 0; i < out->class_count; i++)
+        classes[i] = levels > 0 ? (double)i : self->classes.values[i];
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_profile_schema(const p2pi_profile *self, p2pi_arena *arena, p2p_schema *out)
+{
+    p2p_column *columns = p2pi_arena_array(arena, self->count - 1, sizeof *columns);
+    p2p_status st;
+
+    if (columns == NULL)
+        return P2P_ENOMEM;
+    *out = (p2p_schema){ sizeof *out, p2pi_profile_features(self), self->count - 1,
+                         columns,     .scale = self->scale,        .missing = self->missing };
+    st = describe_column(self, 0, &out->label);
+    for (size_t i = 0; i < out->column_count && st == P2P_OK; i++)
+        st = describe_column(self, i + 1, &columns[i]);
+    return st == P2P_OK ? describe_classes(self, arena, out) : st;
+}

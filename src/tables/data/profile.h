@@ -1,0 +1,89 @@
+/* Statistics of a data set from which its schema follows. The profiles of several sites add up to that of all rows. */
+#ifndef P2PI_PROFILE_H
+#define P2PI_PROFILE_H
+
+#include "core/base/arena.h"
+#include "tables/data/classes.h"
+
+#include <p2popt/schema.h>
+#include <stdint.h>
+
+/** A level or a code with fewer rows can identify a person. DataSHIELD and vantage6 have the same limit. */
+enum { P2PI_LEVEL_ROWS_MIN = 3 };
+
+/** How frequent a level or a code (codes.h) is. */
+typedef struct {
+    const char *word;
+    uint64_t rows;
+    uint64_t among; /* values of the column at the sites that have this word */
+} p2pi_tally;
+
+/** For qsort and bsearch: by strcmp of the words. */
+int p2pi_tally_order(const void *a, const void *b);
+
+/** A column without any value has no type. */
+typedef struct {
+    const char *name; /* NULL: the table has no header */
+    size_t level_count;
+    const char **levels;  /* ascending by strcmp */
+    uint64_t count;       /* numbers; 0 in a column of text */
+    double mean, squares; /* squares: sum of (number - mean)^2 */
+    double within;        /* squares around the mean of each site */
+    double spreads;       /* sum of count * standard deviation over the sites */
+    double low, high;
+    size_t tally_count;
+    p2pi_tally *tallies; /* ascending. In a column of text, tally k belongs to level k */
+} p2pi_column_profile;
+
+typedef struct {
+    uint64_t rows;
+    uint64_t incomplete;          /* further rows, which are left out for a missing value */
+    size_t width;                 /* features of a set that is no table; else 0 */
+    size_t count;                 /* columns with the label; 1 if the set is no table */
+    p2pi_column_profile *columns; /* the label first */
+    p2pi_class_list classes;      /* of labels that are numbers */
+    p2p_scale scale;
+    p2p_missing missing;
+    uint32_t options; /* p2pi_auxiliary_digest */
+} p2pi_profile;
+
+/** Add a number (Welford, Technometrics 4, 1962). */
+static inline void
+p2pi_profile_add(p2pi_column_profile *c, double value)
+{
+    const double from = value - c->mean;
+
+    c->low = c->count == 0 || value < c->low ? value : c->low;
+    c->high = c->count == 0 || value > c->high ? value : c->high;
+    c->mean += from / (double)++c->count;
+    c->squares += from * (value - c->mean);
+}
+
+/** Make the words of the tallies the levels of a column of text. P2P_ENOMEM. */
+p2p_status p2pi_profile_set_levels(p2pi_column_profile *c, p2pi_arena *arena);
+
+/** Index of the feature column with this name, or 0. `place` is tried first. It is the result for a name NULL. */
+size_t p2pi_profile_find(const p2pi_profile *self, const char *name, size_t place);
+
+/** Remove the classes and the codes of labels that are numbers. */
+void p2pi_profile_forget_classes(p2pi_profile *self);
+/** Remove the codes of the columns of numbers that have fewer than `least` rows. */
+void p2pi_profile_forget_rare_codes(p2pi_profile *self, size_t least);
+
+/** Number of features of all columns. */
+size_t p2pi_profile_features(const p2pi_profile *self);
+
+/**
+ * Derive the schema, without its sites. It points into the profile and the arena.
+ *
+ * @return P2P_OK; P2P_EINVAL: a column has no value, or its numbers overflow; P2P_ENOMEM.
+ */
+p2p_status p2pi_profile_schema(const p2pi_profile *self, p2pi_arena *arena, p2p_schema *out);
+
+/** Column i in a message: `column "age"`, `feature 3` or `the label`. */
+typedef struct {
+    char s[80];
+} p2pi_mention;
+p2pi_mention p2pi_profile_mention(const p2pi_profile *self, size_t i);
+
+#endif

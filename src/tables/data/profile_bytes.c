@@ -1,0 +1,155 @@
+#include "tables/data/profile_bytes.h"
+
+#include "tables/data/table/cells.h"
+#include "tables/data/table/levels.h"
+
+#include <float.h>
+#include <math.h>
+
+enum { COLUMN_BYTES = 43 /* minimum */ };
+
+/* Squares that overflow are an error only if the scaling needs them. */
+static void
+write_column(p2pi_writer *w, const p2pi_column_profile *c, p2p_scale scale)
+{
+    if (c->name != NULL)
+        p2pi_write_bytes(w, c->name, strlen(c->name) + 1);
+    p2pi_write_uint(w, c->level_count > 0, 1);
+    p2pi_write_uint(w, c->tally_count, 2);
+    for (const p2pi_tally *t = c->tallies; t != NULL && t < c->tallies + c->tally_count; t++) {
+        p2pi_write_bytes(w, t->word, strlen(t->word) + 1);
+        p2pi_write_uint(w, t->rows, 4);
+        p2pi_write_uint(w, t->among, 4);
+    }
+    p2pi_write_uint(w, c->count, 8);
+    p2pi_write_double(w, c->mean);
+    p2pi_write_double(w, scale == P2P_SCALE_STANDARD ? c->squares : fmin(c->squares, DBL_MAX));
+    p2pi_write_double(w, fmin(c->within, DBL_MAX));
+    p2pi_write_double(w, fmin(c->spreads, DBL_MAX));
+    if (scale == P2P_SCALE_RANGE) {
+        p2pi_write_double(w, c->low);
+        p2pi_write_double(w, c->high);
+    }
+}
+
+void
+p2pi_profile_write(p2pi_writer *w, const p2pi_profile *profile)
+{
+    p2pi_write_uint(w, profile->rows, 8);
+    p2pi_write_uint(w, profile->incomplete, 4);
+    p2pi_write_uint(w, profile->width, 4);
+    p2pi_write_uint(w, profile->scale, 1);
+    p2pi_write_uint(w, profile->missing, 1);
+    p2pi_write_uint(w, profile->columns[0].name != NULL, 1);
+    p2pi_write_uint(w, profile->classes.count, 2);
+    for (size_t i = 0; i < profile->classes.count; i++)
+        p2pi_write_double(w, profile->classes.values[i]);
+    p2pi_write_uint(w, profile->count, 4);
+    for (size_t i = 0; i < profile->count; i++)
+        write_column(w, &profile->columns[i], i > 0 ? profile->scale : P2P_SCALE_NONE);
+    p2pi_write_uint(w, profile->options, 4);
+}
+
+/* ---- reading: an invalid value makes the reader fail */
+
+static uint64_t
+read_count(p2pi_reader *r, size_t width, uint64_t most)
+{
+    const uint64_t count = p2pi_read_uint(r, width);
+
+    r->failed |= count > most;
+    return r->failed ? 0 : count;
+}
+
+static double
+read_finite(p2pi_reader *r)
+{
+    const double value = p2pi_read_double(r);
+
+    r->failed |= !isfinite(value);
+    return value;
+}
+
+/* A valid word is one that the reader of a table can produce. */
+static const char *
+read_word(p2pi_reader *r)
+{
+    const char *text = (const char *)p2pi_read_bytes(r, strnlen((const char *)r->at, p2pi_reader_left(r)) + 1);
+    char word[P2PI_WORD];
+    int latin;
+
+    r->failed |= text == NULL || !p2pi_cell_word(word, text, &latin) || strcmp(word, text) != 0;
+    return r->failed ? "" : text;
+}
+
+static void
+read_tallies(p2pi_reader *r, p2pi_column_profile *c, uint64_t rows, p2pi_arena *arena)
+{
+    const int is_text = (int)read_count(r, 1, 1);
+
+    c->tally_count = (size_t)read_count(r, 2, P2PI_LEVELS_MAX);
+    r->failed |= (c->tallies = p2pi_arena_array(arena, c->tally_count, sizeof *c->tallies)) == NULL;
+    for (size_t i = 0; i < c->tally_count && !r->failed; i++) {
+        p2pi_tally *t = &c->tallies[i];
+
+        t->word = read_word(r);
+        t->rows = read_count(r, 4, rows);
+        t->among = read_count(r, 4, rows);
+        r->failed |= t->rows == 0 || t->rows > t->among || (i > 0 && p2pi_tally_order(t - 1, t) >= 0);
+    }
+    if (is_text && !r->failed)
+        r->failed |= p2pi_profile_set_levels(c, arena) != P2P_OK;
+}
+
+static void
+read_numbers(p2pi_reader *r, p2pi_column_profile *c, uint64_t rows, p2p_scale scale)
+{
+    c->count = read_count(r, 8, c->level_count > 0 ? 0 : rows);
+    c->mean = read_finite(r);
+    c->squares = read_finite(r);
+    c->within = read_finite(r);
+    c->spreads = read_finite(r);
+    if (scale == P2P_SCALE_RANGE) {
+        c->low = read_finite(r);
+        c->high = read_finite(r);
+    }
+    r->failed |=
+        c->squares < 0 || c->within < 0 || (c->count == 0 && c->tally_count > c->level_count) || c->low > c->high;
+}
+
+static void
+read_classes(p2pi_reader *r, p2pi_class_list *out)
+{
+    const size_t count = (size_t)read_count(r, 2, P2PI_CLASSES_MAX);
+
+    for (size_t i = 0; i < count; i++)
+        p2pi_class_list_add(out, &(double){ read_finite(r) }, 1);
+    r->failed |= out->count != count;
+}
+
+p2p_status
+p2pi_profile_read(p2pi_profile *out, const uint8_t *bytes, size_t len, p2pi_arena *arena)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+    int named;
+
+    *out = (p2pi_profile){ .rows = read_count(&r, 8, SIZE_MAX) };
+    out->incomplete = p2pi_read_uint(&r, 4);
+    out->width = (size_t)read_count(&r, 4, INT32_MAX);
+    out->scale = (p2p_scale)read_count(&r, 1, P2P_SCALE_RANGE);
+    out->missing = (p2p_missing)read_count(&r, 1, P2P_MISSING_DROP);
+    named = (int)read_count(&r, 1, 1);
+    read_classes(&r, &out->classes);
+    out->count = (size_t)read_count(&r, 4, len / COLUMN_BYTES);
+    r.failed |= out->rows == 0 || out->count == 0 || (out->count > 1 ? out->width > 0 : named);
+    r.failed |= (out->columns = p2pi_arena_array(arena, out->count, sizeof *out->columns)) == NULL;
+    for (size_t i = 0; i < out->count && !r.failed; i++) {
+        out->columns[i].name = named ? read_word(&r) : NULL;
+        read_tallies(&r, &out->columns[i], out->rows, arena);
+        read_numbers(&r, &out->columns[i], out->rows, i > 0 ? out->scale : P2P_SCALE_NONE);
+    }
+    out->options = (uint32_t)p2pi_read_uint(&r, 4);
+    if (p2pi_arena_status(arena) == P2P_OK && (r.failed || p2pi_reader_left(&r) > 0))
+        return p2p_fail(P2P_EPROTO, "sums of columns: invalid at byte %zu of %zu", len - p2pi_reader_left(&r), len);
+    return p2pi_arena_status(arena);
+}

@@ -1,0 +1,24 @@
+/*
+ * A profile in a message. Numbers are little-endian, and a text ends with NUL.
+ *
+ *     rows (8), width (4), scale (1), missing (1), whether the columns have names (1)
+ *     number of classes (2), the classes (8 each)
+ *     number of columns (4), and for each column:
+ *         its name, whether it has text (1), number of tallies (2), and for each tally: word, rows (4), among (4)
+ *         count (8), mean (8), squares (8), within (8), spreads (8)
+ *         for a feature with scale=range: low (8), high (8)
+ *
+ * The other members do not leave their site, and are read as 0.
+ */
+#ifndef P2PI_PROFILE_BYTES_H
+#define P2PI_PROFILE_BYTES_H
+
+#include "core/base/cursor.h"
+#include "tables/data/profile.h"
+
+void p2pi_profile_write(p2pi_writer *w, const p2pi_profile *profile);
+
+/** Read and check all bytes. The result points into them and into the arena. P2P_EPROTO, P2P_ENOMEM. */
+p2p_status p2pi_profile_read(p2pi_profile *out, const uint8_t *bytes, size_t len, p2pi_arena *arena);
+
+#endif

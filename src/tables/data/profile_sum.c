@@ -1,0 +1,226 @@
+#include "tables/data/profile_sum.h"
+
+#include "tables/data/table/levels.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The width of LIBSVM text decides the memory of a node. Another site can enlarge it only this far. */
+enum { WIDTH_FACTOR = 16, WIDTH_MORE = 1 << 20 };
+
+/* The column of b that corresponds to column i of a. */
+static const p2pi_column_profile *
+partner(const p2pi_profile *a, size_t i, const p2pi_profile *b)
+{
+    const size_t k = i > 0 ? p2pi_profile_find(b, a->columns[i].name, i) : 0;
+
+    return i == 0 || k > 0 ? &b->columns[k] : NULL;
+}
+
+/* ---- comparing */
+
+static const char *
+form_of(const p2pi_profile *p)
+{
+    if (p->count == 1)
+        return "LIBSVM text";
+    return p->columns[0].name != NULL ? "a table with a header" : "a table without a header";
+}
+
+static p2p_status
+compare_forms(const p2pi_profile *a, const char *us, const p2pi_profile *b, const char *them)
+{
+    const char *label = a->columns[0].name;
+
+    if (strcmp(form_of(a), form_of(b)) != 0)
+        return p2p_fail(P2P_EREFUSED, "%s has %s, %s has %s: expected the same form at all sites", them, form_of(b),
+                        us, form_of(a));
+    if (a->scale != b->scale || a->missing != b->missing)
+        return p2p_fail(P2P_EREFUSED, "%s and %s differ in the data option %s: expected the same value at all sites",
+                        them, us, a->scale != b->scale ? "scale" : "missing");
+    if (a->options != b->options)
+        return p2p_fail(P2P_EREFUSED,
+                        "%s and %s differ in the data option weight, offset, exposure, trials, time or reference: "
+                        "expected the same value at all sites",
+                        them, us);
+    if (label != NULL && strcmp(label, b->columns[0].name) != 0)
+        return p2p_fail(P2P_EREFUSED,
+                        "%s has its labels in column \"%.64s\", %s in column \"%.64s\": expected the same column; "
+                        "csv:label=NAME:FILE selects it",
+                        them, b->columns[0].name, us, label);
+    return P2P_OK;
+}
+
+/* Returns an error if b lacks something that a has. */
+static p2p_status
+find_columns(const p2pi_profile *a, const char *us, const p2pi_profile *b, const char *them)
+{
+    if (a->width > WIDTH_FACTOR * (uint64_t)b->width + WIDTH_MORE)
+        return p2p_fail(P2P_EREFUSED,
+                        "%s has %zu features, %s only %zu: expected shard=own:features=N for such a difference", us,
+                        a->width, them, b->width);
+    for (size_t i = 0; i < a->count; i++) {
+        const p2pi_column_profile *c = partner(a, i, b);
+
+        if (c == NULL)
+            return p2p_fail(P2P_EREFUSED, "%s has no %s, which %s has: expected the same columns at all sites", them,
+                            p2pi_profile_mention(a, i).s, us);
+        if (a->columns[i].level_count > 0 && c->count > 0)
+            return p2p_fail(P2P_EREFUSED,
+                            "%s has text such as \"%.40s\" in %s, %s has numbers: expected the same type; "
+                            "text=COLUMN reads numbers as categories",
+                            us, a->columns[i].levels[0], p2pi_profile_mention(a, i).s, them);
+    }
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_profile_compare(const p2pi_profile *a, const char *us, const p2pi_profile *b, const char *them)
+{
+    p2p_status st;
+
+    if ((st = compare_forms(a, us, b, them)) != P2P_OK || (st = find_columns(a, us, b, them)) != P2P_OK ||
+        (st = find_columns(b, them, a, us)) != P2P_OK)
+        return st;
+    return a->count == b->count ? P2P_OK : p2p_fail(P2P_EREFUSED, "%s or %s has a column twice", us, them);
+}
+
+/* ---- adding */
+
+/* Chan, Golub, LeVeque, The American Statistician 37, 1983. A large mean costs this formula no digits. */
+static void
+add_numbers(p2pi_column_profile *a, const p2pi_column_profile *b)
+{
+    const double apart = b->mean - a->mean, share = (double)b->count / (double)(a->count + b->count);
+
+    a->low = a->count > 0 ? fmin(a->low, b->low) : b->low;
+    a->high = a->count > 0 ? fmax(a->high, b->high) : b->high;
+    a->squares += b->squares + (double)a->count * share * apart * apart;
+    a->within += b->within;
+    a->spreads += b->spreads;
+    a->mean += share * apart;
+    a->count += b->count;
+}
+
+/* Codes only serve the comparison of sites, so those beyond the limit are left out. */
+static p2p_status
+add_tallies(p2pi_column_profile *a, const p2pi_column_profile *b, p2pi_arena *arena)
+{
+    const int is_text = a->level_count + b->level_count > 0;
+    p2pi_tally *both = p2pi_arena_array(arena, a->tally_count + b->tally_count, sizeof *both);
+    size_t count = 0;
+
+    if (both == NULL)
+        return P2P_ENOMEM;
+    for (size_t i = 0, j = 0; i < a->tally_count || j < b->tally_count; count++) {
+        int order = i == a->tally_count ? 1 : -1;
+
+        if (i < a->tally_count && j < b->tally_count)
+            order = p2pi_tally_order(&a->tallies[i], &b->tallies[j]);
+        both[count] = order <= 0 ? a->tallies[i] : b->tallies[j];
+        if (order == 0) {
+            both[count].rows += b->tallies[j].rows;
+            both[count].among += b->tallies[j].among;
+        }
+        i += order <= 0;
+        j += order >= 0;
+    }
+    a->tallies = both;
+    a->tally_count = is_text || count < P2PI_LEVELS_MAX ? count : P2PI_LEVELS_MAX;
+    return is_text ? p2pi_profile_set_levels(a, arena) : P2P_OK;
+}
+
+static p2p_status
+add_column(p2pi_profile *self, size_t i, const p2pi_column_profile *other, p2pi_arena *arena)
+{
+    p2pi_column_profile *c = &self->columns[i];
+
+    if (other->count > 0)
+        add_numbers(c, other);
+    if (add_tallies(c, other, arena) != P2P_OK)
+        return P2P_ENOMEM;
+    if (c->level_count > P2PI_LEVELS_MAX)
+        return p2p_fail(P2P_EREFUSED, "%s has %zu levels at the sites together: expected at most %d",
+                        p2pi_profile_mention(self, i).s, c->level_count, P2PI_LEVELS_MAX);
+    if (!isfinite(c->mean) || (self->scale == P2P_SCALE_STANDARD && i > 0 && !isfinite(c->squares)))
+        return p2p_fail(P2P_EREFUSED, "%s: the values of the sites are too far apart to be added",
+                        p2pi_profile_mention(self, i).s);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_profile_sum(p2pi_profile *self, const char *us, const p2pi_profile *other, const char *them, p2pi_arena *arena)
+{
+    p2p_status st = p2pi_profile_compare(self, us, other, them);
+
+    for (size_t i = 0; i < self->count && st == P2P_OK; i++)
+        st = add_column(self, i, partner(self, i, other), arena);
+    if (self->classes.count > 0 && other->classes.count > 0)
+        p2pi_class_list_add(&self->classes, other->classes.values, other->classes.count);
+    else
+        self->classes.count = 0;
+    self->incomplete += other->incomplete;
+    self->width = other->width > self->width ? other->width : self->width;
+    self->rows += other->rows;
+    return st;
+}
+
+/* ---- a sum and one site */
+
+static int
+by_text(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+const char *
+p2pi_profile_new_level(const p2pi_column_profile *sum, const p2pi_column_profile *site)
+{
+    for (size_t i = 0; i < site->level_count; i++)
+        if (sum->level_count == 0 ||
+            bsearch(&site->levels[i], sum->levels, sum->level_count, sizeof *sum->levels, by_text) == NULL)
+            return site->levels[i];
+    return NULL;
+}
+
+p2p_status
+p2pi_profile_covers(const p2pi_profile *sum, const char *us, const p2pi_profile *site, const char *them)
+{
+    static const char advice[] = "the model cannot grow during a run, so start all sites together";
+    const p2p_status st = p2pi_profile_compare(sum, us, site, them);
+    const char *level;
+
+    if (st != P2P_OK)
+        return st;
+    for (size_t i = 0; i < site->count; i++)
+        if ((level = p2pi_profile_new_level(partner(site, i, sum), &site->columns[i])) != NULL)
+            return p2p_fail(P2P_EREFUSED, "%s has the level \"%.40s\" in %s, which %s lacks: %s", them, level,
+                            p2pi_profile_mention(site, i).s, us, advice);
+    if (sum->classes.count > 0 && site->classes.count == 0)
+        return p2p_fail(P2P_EREFUSED, "%s has labels that are not classes: expected the classes of %s", them, us);
+    for (size_t i = 0; sum->classes.count > 0 && i < site->classes.count; i++)
+        if (!p2pi_class_list_has(&sum->classes, site->classes.values[i]))
+            return p2p_fail(P2P_EREFUSED, "%s has the class %g, which %s lacks: %s", them, site->classes.values[i],
+                            us, advice);
+    if (site->width > sum->width)
+        return p2p_fail(P2P_EREFUSED, "%s has %zu features, %s has %zu: %s", them, site->width, us, sum->width,
+                        advice);
+    return P2P_OK;
+}
+
+int
+p2pi_profile_may_contain(const p2pi_profile *sum, const p2pi_profile *site)
+{
+    for (size_t i = 1; i < site->count; i++) {
+        const p2pi_column_profile *c = &site->columns[i], *all = partner(site, i, sum);
+        const double apart = fmax(0, fabs(c->mean - all->mean) - 1e-12 * fabs(all->mean));
+
+        if (c->count > all->count ||
+            (c->count > 0 && sum->scale == P2P_SCALE_RANGE && (c->low < all->low || c->high > all->high)) ||
+            (sum->scale == P2P_SCALE_STANDARD &&
+             c->squares + (double)c->count * apart * apart > 1.001 * all->squares))
+            return 0;
+    }
+    return 1;
+}

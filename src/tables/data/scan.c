@@ -1,0 +1,277 @@
+#include "tables/data/scan.h"
+
+#include "core/base/grow.h"
+#include "tables/data/passes.h"
+#include "tables/data/table/cells.h"
+#include "tables/data/table/column_verdict.h"
+
+#include <math.h>
+
+/* ---- the digest */
+
+/* The digest detects a wrong copy of a file. It does not resist an attacker. */
+static void
+stir(uint64_t *digest, uint64_t bits)
+{
+    *digest = (*digest ^ bits) * 0x9e3779b97f4a7c15;
+    *digest ^= *digest >> 32;
+}
+
+static void
+stir_number(uint64_t *digest, double x)
+{
+    uint64_t bits;
+
+    memcpy(&bits, &x, sizeof bits);
+    stir(digest, bits);
+}
+
+static void
+stir_row(uint64_t *digest, const p2pi_record *row)
+{
+    stir_number(digest, row->label);
+    for (size_t i = 0; row->auxiliary != NULL && i < P2PI_AUXILIARIES; i++)
+        stir_number(digest, row->auxiliary[i]);
+    for (size_t i = 0; i < row->count; i++)
+        if (row->values[i] != 0) {
+            stir(digest, row->columns ? row->columns[i] : i);
+            stir_number(digest, row->values[i]);
+        }
+}
+
+/* ---- rows */
+
+static inline void
+add_value(p2pi_scan *self, size_t i, double value)
+{
+    if (isnan(value) || p2pi_scan_levels(self, i)->count > 0)
+        return;
+    p2pi_profile_add(&self->profile.columns[i], value);
+    if (self->codes[i].count <= P2PI_CODES_MAX)
+        p2pi_codes_add(&self->codes[i], value);
+}
+
+/* Returns the number of entries. */
+static size_t
+add_features(p2pi_scan *self, const p2pi_record *row)
+{
+    size_t entries = 0;
+
+    if (!p2pi_scan_is_table(self)) {
+        if (row->count > 0 && row->columns[row->count - 1] >= self->profile.width)
+            self->profile.width = (size_t)row->columns[row->count - 1] + 1;
+        return row->count;
+    }
+    for (size_t i = 0; i < row->count; i++) {
+        add_value(self, i + 1, row->values[i]);
+        entries += (row->values[i] != 0) | p2pi_scan_keeps_zero(self, i + 1);
+    }
+    return entries;
+}
+
+static p2p_status
+add_row(void *user, const p2pi_record *row)
+{
+    p2pi_scan *self = user;
+    const char *path = self->origin.input.path;
+    const size_t j = self->rows++;
+
+    if (p2pi_grow(path, &self->labels, &self->label_capacity, j + 1, sizeof *self->labels) != P2P_OK ||
+        p2pi_grow(path, &self->counts, &self->count_capacity, j + 1, sizeof *self->counts) != P2P_OK)
+        return P2P_ENOMEM;
+    if (p2pi_scan_is_table(self) && self->table.roles.site != P2PI_NO_COLUMN) {
+        if (p2pi_grow(path, &self->sites, &self->site_capacity, j + 1, sizeof *self->sites) != P2P_OK)
+            return P2P_ENOMEM;
+        self->sites[j] = row->site;
+    }
+    self->labels[j] = row->label;
+    add_value(self, 0, row->label);
+    self->entries += self->counts[j] = (uint32_t)add_features(self, row);
+    stir_row(&self->digest, row);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_scan_read(p2pi_scan *self, p2pi_visit_row *visit, void *user)
+{
+    if (p2pi_scan_is_table(self))
+        return p2pi_table_read(&self->table, visit, user);
+    return self->origin.format->read_rows(&self->origin.input, visit, user);
+}
+
+/* ---- after the last row */
+
+static p2p_status
+tally_levels(p2pi_scan *self, const p2pi_levels *levels, p2pi_column_profile *c)
+{
+    uint64_t values = 0;
+
+    if ((c->tallies = p2pi_arena_array(self->arena, levels->count, sizeof *c->tallies)) == NULL)
+        return P2P_ENOMEM;
+    for (size_t k = 0; k < levels->count; k++)
+        values += levels->sorted[k].added;
+    for (size_t k = 0; k < levels->count; k++) {
+        c->tallies[c->tally_count++] = (p2pi_tally){ levels->sorted[k].word, levels->sorted[k].added, values };
+        stir(&self->digest, levels->sorted[k].number);
+    }
+    return p2pi_profile_set_levels(c, self->arena);
+}
+
+static p2p_status
+complete_column(p2pi_scan *self, size_t i)
+{
+    const p2pi_levels *levels = p2pi_scan_levels(self, i);
+    const p2pi_table *table = &self->table;
+    p2pi_column_profile *c = &self->profile.columns[i];
+
+    if (table->grid.names != NULL && table->roles.used[i] != P2PI_NO_COLUMN)
+        c->name = table->grid.names[table->roles.used[i]];
+    c->within = c->squares;
+    c->spreads = sqrt((double)c->count * c->squares);
+    return levels->count > 0 ? tally_levels(self, levels, c) : p2pi_codes_tally(&self->codes[i], c, self->arena);
+}
+
+/* Site 2 comes before site 10. */
+static int
+by_site(const void *a, const void *b)
+{
+    const char *s = *(const char *const *)a, *t = *(const char *const *)b;
+    double x, y;
+
+    if (!p2pi_cell_number(s, &x))
+        x = INFINITY;
+    if (!p2pi_cell_number(t, &y))
+        y = INFINITY;
+    return x != y ? (x > y) - (x < y) : strcmp(s, t);
+}
+
+static p2p_status
+order_sites(p2pi_scan *self)
+{
+    const p2pi_levels *levels = &self->table.levels[self->table.roles.site];
+    uint32_t *place = p2pi_arena_array(self->arena, levels->count, sizeof *place);
+
+    self->site_count = levels->count;
+    if (place == NULL || (self->site_names = p2pi_arena_array(self->arena, levels->count, sizeof(char *))) == NULL)
+        return P2P_ENOMEM;
+    for (size_t i = 0; i < levels->count; i++)
+        self->site_names[i] = levels->sorted[i].word;
+    qsort(self->site_names, levels->count, sizeof *self->site_names, by_site);
+    for (size_t i = 0; i < levels->count; i++)
+        place[p2pi_levels_find(levels, self->site_names[i])] = (uint32_t)i;
+    for (size_t j = 0; j < self->rows; j++) {
+        self->sites[j] = place[self->sites[j]];
+        stir(&self->digest, self->sites[j]);
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+complete(p2pi_scan *self)
+{
+    p2pi_profile *p = &self->profile;
+
+    if ((p->rows = self->rows) == 0)
+        return p2p_fail(P2P_EPARSE, "%s: holds no rows", self->origin.input.path);
+    p->incomplete = self->table.counts.dropped;
+    for (size_t i = 0; i < p->count; i++)
+        if (complete_column(self, i) != P2P_OK)
+            return P2P_ENOMEM;
+    if (self->origin.input.param.trials.s[0] != '\0') /* successes are no classes */
+        p2pi_profile_forget_classes(p);
+    else if (p->columns[0].level_count == 0)
+        p2pi_class_list_add(&p->classes, self->labels, self->rows);
+    stir(&self->digest, p->scale);
+    return self->sites != NULL ? order_sites(self) : P2P_OK;
+}
+
+/* ---- the scan */
+
+p2p_status
+p2pi_scan_check(const p2pi_origin *origin, const char *site)
+{
+    if (site[0] == '\0' || origin->format->open != NULL)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "%s: shard column:%s: LIBSVM text has no columns: expected a table",
+                    origin->input.path, site);
+}
+
+static p2p_status
+open_file(p2pi_scan *self, const char *site, const p2p_schema *schema)
+{
+    const p2pi_origin *o = &self->origin;
+    const p2pi_table_param *param = &o->input.param;
+    p2pi_profile *p = &self->profile;
+    p2p_status st = p2pi_origin_open(&self->origin);
+
+    if (st == P2P_OK && o->format->open != NULL)
+        st = p2pi_table_open(&self->table, o->format, &o->input, site, schema, &self->guesses);
+    if (st == P2P_OK && p2pi_origin_is_user_table(o))
+        st = p2pi_table_find_identifier(&self->table, &self->identifier);
+    if (st != P2P_OK || (st = p2pi_arena_new(&self->arena)) != P2P_OK)
+        return st;
+    p->scale = param->scale > P2P_SCALE_RANGE ? P2P_SCALE_RANGE : (p2p_scale)param->scale; /* minmax is range */
+    p->missing = (p2p_missing)param->missing;
+    p->options = p2pi_auxiliary_digest(param);
+    p->count = p2pi_scan_is_table(self) ? self->table.roles.count : 1;
+    p->columns = p2pi_arena_array(self->arena, p->count, sizeof *p->columns);
+    self->codes = p2pi_arena_array(self->arena, p->count, sizeof *self->codes);
+    return p2pi_arena_status(self->arena);
+}
+
+static p2p_status
+first_pass(p2pi_scan *self, const char *site, const p2p_schema *schema)
+{
+    p2p_status st;
+
+    p2pi_pass_begin(self->origin.input.path, 1);
+    if ((st = open_file(self, site, schema)) == P2P_OK && (st = p2pi_scan_read(self, add_row, self)) == P2P_OK)
+        st = complete(self);
+    p2pi_pass_end();
+    return st;
+}
+
+static p2p_status
+scan_file(p2pi_scan **out, const char *path, const char *site, const p2p_schema *schema, const char *own_name)
+{
+    p2pi_scan *self = *out = calloc(1, sizeof *self);
+    p2p_status st;
+
+    if (self == NULL)
+        return p2pi_fail_memory("data", sizeof *self);
+    if ((st = p2pi_origin_find(&self->origin, path)) == P2P_OK && own_name != NULL)
+        p2pi_origin_name_site(&self->origin, own_name);
+    if (st != P2P_OK || (st = p2pi_scan_check(&self->origin, site)) != P2P_OK ||
+        (st = first_pass(self, site, schema)) != P2P_OK)
+        p2pi_scan_destroy(out);
+    return st;
+}
+
+p2p_status
+p2pi_scan_new(p2pi_scan **out, const char *path, const char *site, const p2p_schema *schema)
+{
+    return scan_file(out, path, site, schema, NULL);
+}
+
+p2p_status
+p2pi_scan_of_site(p2pi_scan **out, const char *path, const char *name)
+{
+    return scan_file(out, path, "", NULL, name);
+}
+
+void
+p2pi_scan_destroy(p2pi_scan **out)
+{
+    p2pi_scan *self = *out;
+
+    if (self == NULL)
+        return;
+    p2pi_table_close(&self->table);
+    p2pi_origin_close(&self->origin);
+    p2pi_arena_destroy(&self->arena);
+    free(self->labels);
+    free(self->counts);
+    free(self->sites);
+    free(self);
+    *out = NULL;
+}

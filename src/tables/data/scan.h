@@ -1,0 +1,71 @@
+/* The first pass over a data file. It finds the profile of the file, and the facts that shard rules need. */
+#ifndef P2PI_SCAN_H
+#define P2PI_SCAN_H
+
+#include "tables/data/codes.h"
+#include "tables/data/origin.h"
+#include "tables/data/profile.h"
+#include "tables/data/table/table_rows.h"
+
+typedef struct {
+    p2pi_origin origin;
+    p2pi_table table; /* zero if the format is no table */
+    p2pi_guesses guesses;
+    p2pi_title identifier; /* of p2pi_table_find_identifier */
+    p2pi_arena *arena;
+    p2pi_profile profile;
+    p2pi_codes *codes; /* of the columns of the profile */
+    uint64_t digest;   /* of the rows and of the options that change them. It is independent of the format */
+    size_t rows, entries;
+
+    /* one for each row */
+    double *labels;   /* as in the records */
+    uint32_t *counts; /* entries */
+    uint32_t *sites;  /* index into site_names; NULL: the shard rule has no column */
+    size_t label_capacity, count_capacity, site_capacity;
+
+    size_t site_count;
+    const char **site_names; /* numbers in ascending order, then words in the order of strcmp */
+} p2pi_scan;
+
+/** P2P_EINVAL if a shard rule names a column, and the format has none. */
+p2p_status p2pi_scan_check(const p2pi_origin *origin, const char *site);
+
+/**
+ * Read a file once. It stays open for p2pi_scan_read.
+ *
+ * @param path         as for p2p_data_read.
+ * @param site, schema as for p2pi_table_open.
+ */
+p2p_status p2pi_scan_new(p2pi_scan **out, const char *path, const char *site, const p2p_schema *schema);
+/** As p2pi_scan_new, for the own file of the site with this name. */
+p2p_status p2pi_scan_of_site(p2pi_scan **out, const char *path, const char *name);
+void p2pi_scan_destroy(p2pi_scan **self);
+
+/** Visit all rows again. */
+p2p_status p2pi_scan_read(p2pi_scan *self, p2pi_visit_row *visit, void *user);
+
+static inline int
+p2pi_scan_is_table(const p2pi_scan *self)
+{
+    return self->table.format != NULL;
+}
+
+/** The levels of column i of the profile. */
+static inline const p2pi_levels *
+p2pi_scan_levels(const p2pi_scan *self, size_t i)
+{
+    static const p2pi_levels none;
+    const size_t k = p2pi_scan_is_table(self) ? self->table.roles.used[i] : P2PI_NO_COLUMN;
+
+    return k != P2PI_NO_COLUMN ? &self->table.levels[k] : &none;
+}
+
+/** Returns 1 if a 0 in column i of the profile can become another number. It then counts as an entry. */
+static inline int
+p2pi_scan_keeps_zero(const p2pi_scan *self, size_t i)
+{
+    return self->profile.scale != P2P_SCALE_NONE || self->table.for_schema || p2pi_scan_levels(self, i)->count > 0;
+}
+
+#endif

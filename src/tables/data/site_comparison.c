@@ -1,0 +1,338 @@
+/*
+ * Sites always differ: one has older patients, and another one lacks a rare level. A rule therefore needs both a
+ * difference that populations hardly have, and enough rows to exclude chance.
+ */
+#include "tables/data/site_comparison.h"
+
+#include "tables/data/profile_sum.h"
+
+#include <math.h>
+#include <p2popt/unstable/suggestion.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A value is absent by chance with a probability of about exp(-rows), if this number of rows is expected. */
+enum { ROWS_LIKELY = 3, ROWS_SURE = 5, ROWS_CERTAIN = 8 };
+enum { SPREAD_ROWS = 10 };              /* give a usable standard deviation */
+static const double common_share = 0.1; /* of the rows */
+
+/* The numbers of a column at some sites. */
+typedef struct {
+    double count, mean;
+    double within, total; /* standard deviations: around the mean of each site, and around the common mean */
+} moments;
+
+typedef struct {
+    const p2pi_column_profile *own, *all; /* `all` includes `own` */
+    double own_rows, other_rows;          /* with and without a value */
+    double own_values, other_values;
+    moments here, others;
+} comparison;
+
+static const p2pi_tally *
+tally_of(const p2pi_column_profile *c, const char *word)
+{
+    if (c->tally_count == 0)
+        return NULL;
+    return bsearch(&(p2pi_tally){ .word = word }, c->tallies, c->tally_count, sizeof *c->tallies, p2pi_tally_order);
+}
+
+static double
+count_values(const p2pi_column_profile *c)
+{
+    double values = (double)c->count;
+
+    for (size_t k = 0; k < c->level_count; k++)
+        values += (double)c->tallies[k].rows;
+    return values;
+}
+
+/* This reverses add_numbers of profile_sum.c. */
+static void
+find_moments(comparison *c)
+{
+    const double n = (double)c->own->count, m = (double)c->all->count - n;
+    double mean, spread, between;
+
+    if (n <= 0 || m <= 0)
+        return;
+    spread = sqrt(c->own->squares / n);
+    mean = c->all->mean + n / m * (c->all->mean - c->own->mean);
+    between = n * m / (n + m) * pow(mean - c->own->mean, 2);
+    c->here = (moments){ n, c->own->mean, spread, spread };
+    c->others = (moments){ m, mean, sqrt(fmax(c->all->within - c->own->squares, 0) / m),
+                           sqrt(fmax(c->all->squares - c->own->squares - between, 0) / m) };
+}
+
+/* ---- levels and codes */
+
+static char
+folded(char c)
+{
+    return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
+}
+
+/* A hyphen at an end is a sign, as in the blood group A-. */
+static const char *
+skip_separators(const char *word, const char *at)
+{
+    while (*at == ' ' || *at == '_' || (*at == '-' && at > word && at[1] != '\0'))
+        at++;
+    return at;
+}
+
+/* Digits must stand in the same places, because the range 1-2 is not the number 12. */
+static int
+are_twins(const char *a, const char *b)
+{
+    for (const char *s = a, *t = b;; s++, t++) {
+        const char *next_s = skip_separators(a, s), *next_t = skip_separators(b, t);
+
+        if (folded(*next_s) != folded(*next_t) || (*next_s >= '0' && *next_s <= '9' && (next_s > s) != (next_t > t)))
+            return 0;
+        if (*next_s == '\0')
+            return 1;
+        s = next_s;
+        t = next_t;
+    }
+}
+
+/* The sites with the rarer spelling report it. */
+static int
+has_twin(const comparison *c)
+{
+    for (size_t i = 0; i < c->own->level_count; i++) {
+        const p2pi_tally *own = tally_of(c->all, c->own->levels[i]);
+
+        for (const p2pi_tally *t = c->all->tallies; t < c->all->tallies + c->all->tally_count; t++)
+            if (t != own && t->rows >= own->rows && are_twins(own->word, t->word))
+                return 1;
+    }
+    return 0;
+}
+
+/* One word is the initial of the other one, or a misspelling. */
+static int
+are_similar(const char *a, const char *b)
+{
+    if (a[0] != '\0' && b[0] != '\0' && (a[1] == '\0' || b[1] == '\0'))
+        return folded(a[0]) == folded(b[0]);
+    return p2p_suggest(&(p2p_suggestion){ 0 }, a, strlen(a), b)[0] != '\0';
+}
+
+/*
+ * Returns 1 if the sites with one level lack the other one, and chance explains neither absence. The sites with fewer
+ * rows report it. A column with one level at each site only names the sites.
+ */
+static int
+replaces(const comparison *c, const p2pi_tally *own, const p2pi_tally *other)
+{
+    const double own_share = (double)own->rows / (double)own->among;
+    const double other_share = (double)other->rows / (double)other->among;
+    const double expected = fmin(own_share * (double)other->among, other_share * (double)own->among);
+    const int is_text = c->all->level_count > 0, is_common = fmin(own_share, other_share) >= common_share;
+
+    if (own->among > other->among || (double)(own->among + other->among) > c->own_values + c->other_values ||
+        (own->rows == own->among && other->rows == other->among))
+        return 0;
+    if (!is_text) /* with 1 and 2 for 0 and 1, a rare code can take the place of the usual one */
+        return (is_common || fmax(own_share, other_share) >= 0.5) && expected >= ROWS_CERTAIN;
+    return (is_common && expected >= ROWS_SURE) || (expected >= ROWS_LIKELY && are_similar(own->word, other->word));
+}
+
+static int
+has_replacement(const comparison *c)
+{
+    for (const p2pi_tally *other = c->all->tallies; other < c->all->tallies + c->all->tally_count; other++) {
+        if (tally_of(c->own, other->word) != NULL)
+            continue;
+        for (size_t i = 0; i < c->own->tally_count; i++) {
+            const p2pi_tally *own = tally_of(c->all, c->own->tallies[i].word);
+
+            if (own != NULL && replaces(c, own, other))
+                return 1;
+        }
+    }
+    return 0;
+}
+
+static int
+shares_no_level(const comparison *c)
+{
+    for (size_t i = 0; i < c->own->level_count; i++)
+        if (tally_of(c->all, c->own->levels[i])->rows > c->own->tallies[i].rows)
+            return 0;
+    return c->own->level_count > 1 && c->other_values >= c->own_values;
+}
+
+/* ---- one value, or none */
+
+static int
+is_empty(const comparison *c)
+{
+    const double own_share = c->own_values / c->own_rows, other_share = c->other_values / c->other_rows;
+
+    return c->own_values == 0 ||
+           (own_share < common_share * other_share && other_share * c->own_rows >= ROWS_CERTAIN);
+}
+
+static int
+varies_within_sites(const p2pi_column_profile *all)
+{
+    for (size_t k = 0; k < all->level_count; k++)
+        if (all->tallies[k].rows < all->tallies[k].among)
+            return 1;
+    return all->within > 0;
+}
+
+/* The share of the other rows that differ from the only value here. For 0, it is the bound of Cantelli. */
+static double
+share_of_other_values(const comparison *c)
+{
+    const p2pi_tally *t = c->own->tally_count > 0 ? tally_of(c->all, c->own->tallies[0].word) : NULL;
+
+    if (c->own->count > 0 && c->own->mean == 0 && c->others.mean != 0)
+        return 1 / (1 + pow(c->others.total / c->others.mean, 2));
+    return t != NULL ? 1 - ((double)t->rows - c->own_values) / c->other_values : 1;
+}
+
+static int
+is_constant(const comparison *c)
+{
+    return (c->own->count > 0 ? c->own->squares == 0 : c->own->level_count == 1) && varies_within_sites(c->all) &&
+           share_of_other_values(c) * c->own_values >= ROWS_CERTAIN;
+}
+
+/* ---- units */
+
+static double
+distance(const moments *a, const moments *b)
+{
+    return fabs(a->mean - b->mean) / fmax(a->within, b->within);
+}
+
+/*
+ * Another unit multiplies the mean and the standard deviation by one factor. A population can also do this, so a
+ * small factor, such as that of pounds and kilograms, counts only if the means are far apart. The closer
+ * they are, the better the two factors must match.
+ */
+static int
+is_multiple(const moments *large, const moments *small)
+{
+    const double of_means = large->mean / small->mean, of_spreads = large->within / small->within;
+    const double error =
+        hypot(large->within / large->mean / sqrt(large->count), small->within / small->mean / sqrt(small->count));
+
+    if (of_spreads >= 10 && fmin(large->count, small->count) >= SPREAD_ROWS && small->within > 0)
+        return 1;
+    if (!(of_means >= 1.8) || log(of_means) < 4 * error)
+        return 0;
+    return (of_means >= 5 && of_spreads >= 5) ||
+           (distance(large, small) >= 1 && fabs(log(of_spreads / of_means)) < fmin(distance(large, small) / 4, 0.5));
+}
+
+/* The profile of another site usually lacks the range, and then has low = high. */
+static int
+is_one_sided(const comparison *c)
+{
+    return c->own->low < c->own->high && fmin(-c->own->low, c->own->high) <= c->here.within;
+}
+
+/*
+ * Another unit of values around 0, such as changes, shows only in the standard deviation. Its logarithm has the
+ * standard error sqrt((kurtosis - 1) / (4 rows)). The rule assumes the kurtosis 5, and needs three such errors. A
+ * column with one long tail has a larger kurtosis.
+ */
+static int
+has_other_spread(const comparison *c)
+{
+    const moments *a = &c->here, *b = &c->others;
+
+    if (c->own->tally_count > 0 || fmin(a->count, b->count) < SPREAD_ROWS || is_one_sided(c) ||
+        fabs(a->mean) >= a->within / 2 || fabs(b->mean) >= b->within / 2)
+        return 0;
+    return fabs(log(a->within / b->within)) >= fmax(log(2), 3 * sqrt(1 / a->count + 1 / b->count));
+}
+
+/* The mean and the spread of codes only show how frequent they are. */
+static int
+has_other_units(const comparison *c)
+{
+    const moments *a = &c->here, *b = &c->others;
+
+    if (fmin(a->count, b->count) < ROWS_LIKELY || a->count + b->count < SPREAD_ROWS || c->all->within == 0)
+        return 0;
+    return distance(a, b) >= 4 ||
+           (c->own->tally_count == 0 && a->within > 0 && (is_multiple(a, b) || is_multiple(b, a)));
+}
+
+/* The mean of the standard deviations of the other sites. */
+static double
+mean_spread(const comparison *c)
+{
+    return (c->all->spreads - c->own->spreads) / c->others.count;
+}
+
+/* If the other sites differ from each other, one of them may cause the difference. */
+static p2pi_difference_kind
+compare_units(const comparison *c)
+{
+    if (has_other_units(c))
+        return c->others.total <= 1.25 * mean_spread(c) ? P2PI_DIFFERS_UNITS : P2PI_DIFFERS_GROUPS;
+    if (has_other_spread(c))
+        return c->others.within <= 1.04 * mean_spread(c) ? P2PI_DIFFERS_UNITS : P2PI_DIFFERS_GROUPS;
+    return P2PI_DIFFERS_NOT;
+}
+
+/* ---- all rules */
+
+static p2pi_difference_kind
+compare_column(comparison *c)
+{
+    c->own_values = count_values(c->own);
+    c->other_values = count_values(c->all) - c->own_values;
+    find_moments(c);
+    if (has_twin(c))
+        return P2PI_DIFFERS_CASE;
+    if (c->other_values <= 0 || c->other_rows <= 0)
+        return P2PI_DIFFERS_NOT;
+    if (is_empty(c))
+        return P2PI_DIFFERS_EMPTY;
+    if (shares_no_level(c) || has_replacement(c))
+        return P2PI_DIFFERS_LEVELS;
+    return is_constant(c) ? P2PI_DIFFERS_CONSTANT : compare_units(c);
+}
+
+static void
+compare_columns(p2pi_differences *out, const p2pi_profile *site, uint32_t rank, const p2pi_profile *sum)
+{
+    for (size_t i = 0; i < site->count; i++) {
+        const size_t k = i > 0 ? p2pi_profile_find(sum, site->columns[i].name, i) : 0;
+        comparison c = { &site->columns[i], &sum->columns[k], (double)site->rows,
+                         .other_rows = (double)sum->rows - (double)site->rows };
+        const p2pi_difference_kind kind = compare_column(&c);
+
+        if (kind != P2PI_DIFFERS_NOT)
+            p2pi_differences_add(out, (p2pi_difference){ (uint32_t)k, kind, kind == P2PI_DIFFERS_GROUPS ? 0 : rank });
+    }
+}
+
+p2p_status
+p2pi_site_compare(p2pi_differences *out, const p2pi_profile *site, uint32_t rank, const p2pi_profile *sum,
+                  int contained)
+{
+    p2pi_profile all = *sum;
+    p2pi_arena *arena;
+    p2p_status st = p2pi_arena_new(&arena);
+
+    if (st != P2P_OK)
+        return st;
+    if ((all.columns = p2pi_arena_array(arena, sum->count, sizeof *all.columns)) == NULL)
+        st = P2P_ENOMEM;
+    else
+        memcpy(all.columns, sum->columns, sum->count * sizeof *all.columns);
+    if (st == P2P_OK && (contained || (st = p2pi_profile_sum(&all, "the swarm", site, "this node", arena)) == P2P_OK))
+        compare_columns(out, site, rank, &all);
+    p2pi_arena_destroy(&arena);
+    return st;
+}

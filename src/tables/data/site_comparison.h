@@ -1,0 +1,18 @@
+/* Compares the columns of one site with those of all other sites together. p2popt-data(7) lists the rules. */
+#ifndef P2PI_SITE_COMPARISON_H
+#define P2PI_SITE_COMPARISON_H
+
+#include "tables/data/differences.h"
+#include "tables/data/profile.h"
+
+/**
+ * Add at most one difference for each column.
+ *
+ * @param sum       covers the site (profile_sum.h).
+ * @param contained 0: the rows of the site are not part of the sum.
+ * @return P2P_OK; P2P_EREFUSED: the numbers overflow; P2P_ENOMEM.
+ */
+p2p_status p2pi_site_compare(p2pi_differences *out, const p2pi_profile *site, uint32_t rank, const p2pi_profile *sum,
+                             int contained);
+
+#endif

@@ -1,0 +1,130 @@
+#include "tables/data/sites_in_file.h"
+
+#include "tables/data/profile_sum.h"
+#include "tables/data/site_comparison.h"
+
+#include <math.h>
+
+/* The arrays have an entry for each site and column. */
+typedef struct {
+    p2pi_scan *scan;
+    p2pi_profile *sites;
+    p2pi_codes *codes;
+    uint64_t **level_rows; /* by the number of a level; NULL: the column has numbers */
+    size_t seen;
+} census;
+
+static p2p_status
+make_space(census *self)
+{
+    const p2pi_scan *s = self->scan;
+    const size_t count = s->profile.count;
+
+    self->sites = p2pi_arena_array(s->arena, s->site_count, sizeof *self->sites);
+    self->codes = p2pi_arena_array(s->arena, s->site_count * count, sizeof *self->codes);
+    self->level_rows = p2pi_arena_array(s->arena, s->site_count * count, sizeof *self->level_rows);
+    for (size_t k = 0; k < s->site_count && p2pi_arena_status(s->arena) == P2P_OK; k++) {
+        self->sites[k] = (p2pi_profile){ .count = count };
+        self->sites[k].columns = p2pi_arena_array(s->arena, count, sizeof *self->sites[k].columns);
+        for (size_t i = 0; i < count; i++)
+            if (p2pi_scan_levels(s, i)->count > 0)
+                self->level_rows[k * count + i] =
+                    p2pi_arena_array(s->arena, p2pi_scan_levels(s, i)->count, sizeof(uint64_t));
+    }
+    return p2pi_arena_status(s->arena);
+}
+
+/* The file may have changed after the scan. */
+static p2p_status
+add_row(void *user, const p2pi_record *row)
+{
+    census *self = user;
+    const p2pi_scan *s = self->scan;
+    const size_t j = self->seen++, count = s->profile.count;
+
+    if (j >= s->rows)
+        return P2P_OK;
+    self->sites[s->sites[j]].rows++;
+    for (size_t i = 0, at = s->sites[j] * count; i < count; i++, at++) {
+        const double value = i == 0 ? row->label : row->values[i - 1];
+
+        if (self->level_rows[at] != NULL && value < (double)s->profile.columns[i].level_count)
+            self->level_rows[at][(size_t)value]++;
+        if (self->level_rows[at] != NULL || isnan(value))
+            continue;
+        p2pi_profile_add(&self->sites[s->sites[j]].columns[i], value);
+        if (self->codes[at].count <= P2PI_CODES_MAX)
+            p2pi_codes_add(&self->codes[at], value);
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+tally_levels(const p2pi_levels *levels, const uint64_t *rows, p2pi_column_profile *c, p2pi_arena *arena)
+{
+    uint64_t values = 0;
+
+    if ((c->tallies = p2pi_arena_array(arena, levels->count, sizeof *c->tallies)) == NULL)
+        return P2P_ENOMEM;
+    for (size_t k = 0; k < levels->count; k++)
+        values += rows[k];
+    for (const p2pi_level *level = levels->sorted; level < levels->sorted + levels->count; level++)
+        if (rows[level->number] > 0)
+            c->tallies[c->tally_count++] = (p2pi_tally){ level->word, rows[level->number], values };
+    return p2pi_profile_set_levels(c, arena);
+}
+
+static p2p_status
+complete_site(census *self, size_t k)
+{
+    const p2pi_scan *s = self->scan;
+    p2p_status st = P2P_OK;
+
+    for (size_t i = 0, at = k * s->profile.count; i < s->profile.count && st == P2P_OK; i++, at++) {
+        p2pi_column_profile *c = &self->sites[k].columns[i];
+
+        c->name = s->profile.columns[i].name;
+        c->within = c->squares;
+        c->spreads = sqrt((double)c->count * c->squares);
+        st = self->level_rows[at] != NULL ? tally_levels(p2pi_scan_levels(s, i), self->level_rows[at], c, s->arena)
+                                          : p2pi_codes_tally(&self->codes[at], c, s->arena);
+    }
+    return st;
+}
+
+static p2p_status
+compare(census *self, p2pi_differences *out)
+{
+    const p2pi_scan *s = self->scan;
+    p2pi_profile sum = self->sites[0];
+    p2p_status st = P2P_OK;
+
+    for (size_t k = 0; k < s->site_count && st == P2P_OK; k++)
+        st = complete_site(self, k);
+    if (st != P2P_OK || (sum.columns = p2pi_arena_array(s->arena, sum.count, sizeof *sum.columns)) == NULL)
+        return P2P_ENOMEM;
+    memcpy(sum.columns, self->sites[0].columns, sum.count * sizeof *sum.columns);
+    for (size_t k = 1; k < s->site_count && st == P2P_OK; k++)
+        st = p2pi_profile_sum(&sum, "the other sites", &self->sites[k], s->site_names[k], s->arena);
+    for (size_t k = 0; k < s->site_count && st == P2P_OK; k++)
+        st = p2pi_site_compare(out, &self->sites[k], (uint32_t)k, &sum, 1);
+    return st;
+}
+
+p2p_status
+p2pi_sites_in_file_compare(p2pi_scan *scan, p2p_data *data)
+{
+    p2pi_differences *found = p2pi_arena_array(data->whole->arena, 1, sizeof *found);
+    census self = { .scan = scan };
+    char text[P2PI_NOTICE_MAX];
+    p2p_status st = found != NULL ? make_space(&self) : P2P_ENOMEM;
+
+    if (st != P2P_OK || (st = p2pi_scan_read(scan, add_row, &self)) != P2P_OK ||
+        (st = compare(&self, found)) != P2P_OK)
+        return st;
+    data->differences = found;
+    for (size_t i = 0; i < found->count; i++)
+        if (p2pi_differences_explain(found, i, &data->schema, text))
+            p2pi_guess(&data->whole->read.guesses, "%s", text);
+    return P2P_OK;
+}

@@ -1,0 +1,93 @@
+/* The shards of a data set in memory. They equal the shards of p2p_data_read. */
+
+#include "tables/data/partition.h"
+
+#include <p2popt/unstable/data_details.h>
+#include <string.h>
+
+static size_t
+entries_of(const p2pi_rows *a, size_t row)
+{
+    return a->columns ? a->starts[row + 1] - a->starts[row] : a->cols;
+}
+
+static size_t
+start_of(const p2pi_rows *a, size_t row)
+{
+    return a->columns ? a->starts[row] : row * a->cols;
+}
+
+/* The shard of a node, in the storage format of the whole data set. */
+static p2p_status
+pick(p2p_data **out, const p2p_data *whole, const p2pi_partition *partition, size_t node)
+{
+    const p2pi_rows *a = &whole->rows;
+    const size_t *rows = partition->order + partition->cut[node],
+                 count = partition->cut[node + 1] - partition->cut[node];
+    p2pi_data_arrays storage;
+    size_t entries = 0, at = 0;
+    p2p_status st;
+
+    for (size_t i = 0; i < count; i++)
+        entries += entries_of(a, rows[i]);
+    if ((st = p2pi_data_make(out, &storage, count, a->cols, a->columns == NULL, entries)) != P2P_OK)
+        return st;
+    for (size_t i = 0; i < count; i++) {
+        const size_t from = start_of(a, rows[i]), n = entries_of(a, rows[i]);
+
+        memcpy(storage.values + at, a->values + from, n * sizeof *storage.values);
+        if (a->columns != NULL) {
+            memcpy(storage.columns + at, a->columns + from, n * sizeof *storage.columns);
+            storage.starts[i + 1] = at + n;
+        }
+        storage.labels[i] = whole->labels[rows[i]];
+        at += n;
+    }
+    for (size_t kind = 0; kind < P2PI_AUXILIARIES; kind++) {
+        if (whole->auxiliary[kind] != NULL && (st = p2pi_data_add_auxiliary(*out, kind)) != P2P_OK)
+            return st;
+        for (size_t i = 0; whole->auxiliary[kind] != NULL && i < count; i++)
+            (*out)->auxiliary[kind][i] = whole->auxiliary[kind][rows[i]];
+    }
+    p2pi_data_inherit(*out, whole);
+    return p2pi_partition_place(partition, node, *out);
+}
+
+static p2p_status
+partition_rows(p2pi_partition *out, const p2p_data *whole, const char *rule, size_t nodes)
+{
+    return p2pi_partition_make(out, rule, nodes,
+                               &(p2pi_deck){ whole->rows.rows, whole->labels, &whole->classes, whole->sites });
+}
+
+p2p_status
+p2p_data_split(const p2p_data *whole, const char *rule, size_t nodes, p2p_data **parts)
+{
+    p2pi_partition partition;
+    p2p_status st;
+
+    memset(parts, 0, nodes * sizeof *parts);
+    if ((st = partition_rows(&partition, whole, rule, nodes)) != P2P_OK)
+        return st;
+    for (size_t i = 0; i < nodes && st == P2P_OK; i++)
+        st = pick(&parts[i], whole, &partition, i);
+    for (size_t i = 0; i < nodes && st != P2P_OK; i++)
+        p2p_data_destroy(&parts[i]);
+    p2pi_partition_clear(&partition);
+    return st;
+}
+
+p2p_status
+p2p_data_validation(const p2p_data *whole, const char *rule, size_t nodes, p2p_data **out)
+{
+    p2pi_partition partition;
+    p2p_status st;
+
+    *out = NULL;
+    if ((st = partition_rows(&partition, whole, rule, nodes)) != P2P_OK)
+        return st;
+    if (partition.cut[nodes + 1] > partition.cut[nodes] && (st = pick(out, whole, &partition, nodes)) != P2P_OK)
+        p2p_data_destroy(out);
+    p2pi_partition_clear(&partition);
+    return st;
+}

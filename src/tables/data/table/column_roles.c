@@ -1,0 +1,446 @@
+#include "tables/data/table/column_roles.h"
+
+#include "core/base/text.h"
+#include "core/base/token.h"
+#include "tables/data/table/cells.h"
+
+#include <p2popt/unstable/data_details.h>
+#include <p2popt/unstable/suggestion.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { SAMPLE = 100, SURE_ROWS = 10 /* fewer labels may be 1, 2, 3 by chance */ };
+enum { LIST_BYTES = 130 /* one more name still fits into a notice */ };
+
+enum { SKIPPED = 2 /* a bit of `unused`: the option skip has the column, and wins over use and site */ };
+
+typedef struct {
+    p2pi_roles *roles;
+    const p2pi_grid *grid;
+    const p2pi_table_param *param;
+    size_t label;
+    unsigned char *unused;    /* by column */
+    unsigned char *has_words; /* by column, in the sample */
+    size_t rows, counted;     /* of the sample; counted: its first cell is start + the index of the row */
+    double start;
+} role_finder;
+
+p2pi_title
+p2pi_column_title(const p2pi_grid *grid, size_t column)
+{
+    p2pi_title title;
+
+    if (grid->names != NULL && grid->names[column][0] != '\0')
+        snprintf(title.s, sizeof title.s, "\"%.64s\"", grid->names[column]);
+    else
+        snprintf(title.s, sizeof title.s, "%zu", column + 1);
+    return title;
+}
+
+static size_t
+find_name(const p2pi_grid *grid, p2pi_span name)
+{
+    for (size_t k = 0; grid->names != NULL && k < grid->width; k++)
+        if (p2pi_span_is(name, grid->names[k]))
+            return k;
+    return P2PI_NO_COLUMN;
+}
+
+/* The first, the second ... of the columns that are still in use. */
+static size_t
+in_use(const role_finder *self, size_t place)
+{
+    for (size_t k = 0; k < self->grid->width; k++)
+        if (!self->unused[k] && place-- == 0)
+            return k;
+    return P2PI_NO_COLUMN;
+}
+
+static size_t
+count_in_use(const role_finder *self)
+{
+    size_t count = 0;
+
+    for (size_t k = 0; k < self->grid->width; k++)
+        count += !self->unused[k];
+    return count;
+}
+
+/* ---- options */
+
+static p2p_status
+find(const p2pi_grid *grid, const char *option, p2pi_span word, size_t *column)
+{
+    p2p_suggestion best = { 0 };
+    size_t number;
+    const int is_number = p2pi_token_size(word, 1, grid->width, &number);
+
+    *column = find_name(grid, word);
+    if (*column != P2PI_NO_COLUMN && is_number && *column + 1 != number)
+        p2pi_guess(grid->guesses, "%s%zu is read as a name, which column %zu has", option, number, *column + 1);
+    if (*column == P2PI_NO_COLUMN && is_number)
+        *column = number - 1;
+    if (*column != P2PI_NO_COLUMN)
+        return P2P_OK;
+    for (size_t k = 0; grid->names != NULL && k < grid->width; k++)
+        p2p_suggest(&best, word.at, word.len, grid->names[k]);
+    if (best.text[0] == '\0' && grid->names != NULL && grid->width > 0 && strcmp(option, "label=") == 0)
+        snprintf(best.text, sizeof best.text, ", such as \"%.40s\"", grid->names[grid->width - 1]);
+    return p2p_fail(P2P_EINVAL, "%s: %s%.*s: no such column: expected %s1 to %zu%s%s", grid->input->path, option,
+                    (int)word.len, word.at, strcmp(option, "label=") == 0 ? "first, last, " : "", grid->width,
+                    grid->names != NULL ? ", or a name of the first line" : "; the first line has no names",
+                    best.text);
+}
+
+/* A prediction needs only the offsets. */
+static p2p_status
+find_auxiliary(role_finder *self, int predicts)
+{
+    p2pi_span list, word;
+    char option[16];
+    size_t k;
+
+    if (self->param->event.s[0] != '\0' && self->param->time.s[0] == '\0')
+        return p2p_fail(P2P_EINVAL, "event=%.64s: expected the option time too, or the problem option positive",
+                        self->param->event.s);
+    for (size_t i = 0; i < P2PI_AUXILIARY_OPTIONS; i++) {
+        list = p2pi_span_of(p2pi_auxiliary_column(self->param, i));
+        if (!p2pi_next_word(&list, &word))
+            continue;
+        snprintf(option, sizeof option, "%s=", p2pi_auxiliary_key(i));
+        if (find(self->grid, option, list.len == 0 ? word : p2pi_span_of(p2pi_auxiliary_column(self->param, i)),
+                 &k) != P2P_OK)
+            return P2P_EINVAL;
+        self->unused[k] = 1;
+        if (!predicts || p2pi_auxiliary_kind(i) == P2PI_OFFSETS) {
+            self->roles->auxiliary[i] = k;
+            self->roles->types[k] = P2PI_NUMBERS;
+            self->roles->has_auxiliary = 1;
+        }
+    }
+    return P2P_OK;
+}
+
+/* The column of the sites stays a feature if the option site asks for their effects. */
+static p2p_status
+keep_listed(role_finder *self)
+{
+    p2pi_span list = p2pi_span_of(self->param->use.s), word;
+    unsigned char *listed = p2pi_arena_take(self->grid->arena, self->grid->width);
+    size_t k;
+
+    if (listed == NULL)
+        return P2P_ENOMEM;
+    if (self->label == P2PI_NO_COLUMN && (list.len > 0 || self->param->site.s[0] != '\0'))
+        return p2p_fail(P2P_EINVAL,
+                        "%s: the option %s needs the name or the number of the label: expected label=COLUMN",
+                        self->grid->input->path, list.len > 0 ? "use" : "site");
+    while (p2pi_next_word(&list, &word)) {
+        if (find(self->grid, "use=", word, &k) != P2P_OK)
+            return P2P_EINVAL;
+        if ((self->unused[k] & ~SKIPPED) || k == self->label)
+            return p2p_fail(P2P_EINVAL, "%s: use=%.*s: another option has this column: expected a feature",
+                            self->grid->input->path, (int)word.len, word.at);
+        listed[k] = 1;
+    }
+    for (k = 0; self->param->use.s[0] != '\0' && k < self->grid->width; k++)
+        self->unused[k] |= !listed[k] && k != self->label;
+    if (self->param->site.s[0] != '\0') {
+        k = strcmp(self->param->site.s, "auto") == 0 ? self->roles->site : self->grid->width - 1;
+        self->unused[k] &= SKIPPED;
+        self->roles->types[k] = P2PI_CATEGORIES;
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+follow_options(role_finder *self, const char *site)
+{
+    p2pi_span list, word;
+    p2p_status st = P2P_OK;
+    size_t k;
+
+    for (list = p2pi_span_of(self->param->skip.s); st == P2P_OK && p2pi_next_word(&list, &word);)
+        if ((st = find(self->grid, "skip=", word, &k)) == P2P_OK)
+            self->unused[k] |= SKIPPED;
+    for (list = p2pi_span_of(self->param->text.s); st == P2P_OK && p2pi_next_word(&list, &word);)
+        if ((st = find(self->grid, "text=", word, &k)) == P2P_OK)
+            self->roles->types[k] = P2PI_CATEGORIES;
+    if (st == P2P_OK && site[0] != '\0' &&
+        (st = find(self->grid, "shard column:", p2pi_span_of(site), &k)) == P2P_OK) {
+        self->roles->site = k;
+        self->roles->types[k] = P2PI_CATEGORIES;
+        self->unused[k] |= 1;
+    }
+    self->unused[0] |= self->param->index == P2PI_YES;
+    return st;
+}
+
+static int
+label_is(const role_finder *self, const char *word)
+{
+    return strcmp(self->param->label.s, word) == 0;
+}
+
+static p2p_status
+find_label(role_finder *self)
+{
+    p2pi_span name = p2pi_span_of(self->param->label.s), list = name;
+    p2p_status st;
+
+    if (label_is(self, "auto") || label_is(self, "first") || label_is(self, "last"))
+        return P2P_OK;
+    if (name.at[0] == '(' && find_name(self->grid, name) == P2PI_NO_COLUMN)
+        p2pi_next_word(&list, &name);
+    st = find(self->grid, "label=", name, &self->label);
+    if (st == P2P_OK && self->unused[self->label])
+        return p2p_fail(
+            P2P_EINVAL,
+            "%s: label=%s: another option or the shard rule leaves this column out: expected another column",
+            self->grid->input->path, self->param->label.s);
+    return st;
+}
+
+/* ---- guesses */
+
+static p2p_status
+sample_row(void *user, const p2pi_cells *row)
+{
+    role_finder *self = user;
+    double value;
+
+    for (size_t k = 0; k < row->count; k++)
+        self->has_words[k] |= row->texts[k] != NULL && !p2pi_cell_number(row->texts[k], &value) &&
+                              !p2pi_cell_is_missing(row->texts[k], self->param->na.s);
+    if (row->texts[0] == NULL)
+        value = row->numbers[0];
+    else if (!p2pi_cell_number(row->texts[0], &value))
+        value = NAN;
+    if (self->rows == 0)
+        self->start = value;
+    self->counted += value == self->start + (double)self->rows;
+    return ++self->rows < SAMPLE ? P2P_OK : P2PI_ENOUGH;
+}
+
+/* The word consists of small letters. The name may have capital letters. */
+static int
+is_named(const role_finder *self, size_t k, const char *word)
+{
+    const char *name = self->grid->names != NULL ? self->grid->names[k] : "";
+
+    while (*word != '\0' && (*name | 0x20) == *word)
+        name++, word++;
+    return *name == '\0' && *word == '\0';
+}
+
+static void
+leave_out(role_finder *self, size_t k)
+{
+    self->unused[k] = 1;
+    p2pi_guess(self->grid->guesses, "column %s is left out, because it seems to number the rows; index=no keeps it",
+               p2pi_column_title(self->grid, k).s);
+}
+
+/* pandas and R write row numbers without a name. pandas calls this column "Unnamed: 0" when it reads the file. */
+static void
+leave_out_unnamed(role_finder *self)
+{
+    const char *const *names = self->grid->names;
+
+    for (size_t k = 0; names != NULL && self->param->index != P2PI_NO && k < self->grid->width; k++)
+        if (!self->unused[k] && k != self->label &&
+            (names[k][0] == '\0' || strncmp(names[k], "Unnamed: ", 9) == 0 || is_named(self, k, "rownames")))
+            leave_out(self, k);
+}
+
+static int
+may_number_rows(const role_finder *self)
+{
+    if (self->param->index != P2PI_GUESSED || self->unused[0] || count_in_use(self) < 3)
+        return 0;
+    return is_named(self, 0, "id") || is_named(self, 0, "index") ||
+           (self->counted == self->rows && self->rows >= SURE_ROWS);
+}
+
+/* Next to a column x, a column y may be a coordinate. */
+static size_t
+label_by_name(const role_finder *self)
+{
+    static const char *const names[] = { "label", "target", "class", "outcome", "x", "y" };
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        for (size_t k = 0; k < self->grid->width; k++)
+            if (!self->unused[k] && is_named(self, k, names[i]))
+                return is_named(self, k, "x") ? P2PI_NO_COLUMN : k;
+    return P2PI_NO_COLUMN;
+}
+
+static size_t
+guess_label(const role_finder *self)
+{
+    const size_t named = label_by_name(self), last = in_use(self, count_in_use(self) - 1);
+
+    if (self->grid->label > 0 && !self->unused[self->grid->label - 1])
+        return self->grid->label - 1;
+    if (named != P2PI_NO_COLUMN)
+        return named;
+    return self->has_words[last] && !self->has_words[in_use(self, 0)] ? last : in_use(self, 0);
+}
+
+/* At least two columns are in use. Consecutive years may be a feature, but are hardly the label. */
+static void
+choose_label(role_finder *self)
+{
+    if (label_is(self, "auto")) {
+        if (may_number_rows(self) && label_by_name(self) != 0 && (guess_label(self) == 0 || self->start <= 1))
+            leave_out(self, 0);
+        self->label = guess_label(self);
+        p2pi_guess(self->grid->guesses, P2P_LABEL_GUESS " %s; label=COLUMN selects another one",
+                   p2pi_column_title(self->grid, self->label).s);
+    } else if (self->label == P2PI_NO_COLUMN)
+        self->label = in_use(self, label_is(self, "last") ? count_in_use(self) - 1 : 0);
+}
+
+/* ---- roles */
+
+static p2p_status
+begin(role_finder *self, p2pi_roles *out, const p2pi_grid *grid, size_t columns)
+{
+    *self = (role_finder){ out, grid, &grid->input->param, .label = P2PI_NO_COLUMN };
+    *out = (p2pi_roles){ .site = P2PI_NO_COLUMN };
+    for (size_t i = 0; i < P2PI_AUXILIARY_OPTIONS; i++)
+        out->auxiliary[i] = P2PI_NO_COLUMN;
+    out->used = p2pi_arena_array(grid->arena, columns + 1, sizeof *out->used);
+    out->types = p2pi_arena_array(grid->arena, grid->width, sizeof *out->types);
+    self->unused = p2pi_arena_take(grid->arena, grid->width);
+    self->has_words = p2pi_arena_take(grid->arena, grid->width);
+    return p2pi_arena_status(grid->arena);
+}
+
+/* A table with exactly `features` columns has no label. */
+static p2p_status
+choose(role_finder *self, const p2pi_format *format, const char *site, size_t features)
+{
+    p2p_status st = format->read_cells(self->grid, sample_row, self);
+
+    if ((st != P2P_OK && st != P2PI_ENOUGH) || (st = follow_options(self, site)) != P2P_OK ||
+        (st = find_label(self)) != P2P_OK || (st = keep_listed(self)) != P2P_OK)
+        return st;
+    leave_out_unnamed(self);
+    if (count_in_use(self) >= 2 && count_in_use(self) != features)
+        choose_label(self);
+    self->roles->used[self->roles->count++] = self->label;
+    for (size_t k = 0; k < self->grid->width; k++)
+        if (!self->unused[k] && k != self->label)
+            self->roles->used[self->roles->count++] = k;
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_roles_choose(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *grid, const char *site)
+{
+    role_finder self;
+    p2p_status st;
+
+    if (grid->width < 2)
+        return p2p_fail(P2P_EPARSE,
+                        "%s: one column: expected a label and at least one feature, with commas, semicolons, tabs or "
+                        "blanks between them, and no title or comment above the header",
+                        grid->input->path);
+    if ((st = begin(&self, out, grid, grid->width)) != P2P_OK || (st = find_auxiliary(&self, 0)) != P2P_OK ||
+        (st = choose(&self, format, site, 0)) != P2P_OK)
+        return st;
+    if (count_in_use(&self) < 2)
+        return p2p_fail(P2P_EINVAL, "%s: %zu of %zu columns are left out: expected a label and at least one feature",
+                        grid->input->path, grid->width - count_in_use(&self), grid->width);
+    return P2P_OK;
+}
+
+static p2p_status
+match_names(role_finder *self, const p2p_schema *schema)
+{
+    const p2pi_grid *grid = self->grid;
+
+    if (schema->label.name != NULL)
+        self->label = find_name(grid, p2pi_span_of(schema->label.name));
+    if (find_label(self) != P2P_OK)
+        return P2P_EINVAL;
+    self->roles->used[self->roles->count++] = self->label;
+    for (size_t i = 0; i < schema->column_count; i++) {
+        const p2pi_span name = p2pi_span_of(schema->columns[i].name);
+        const size_t k = self->roles->used[self->roles->count++] = find_name(grid, name);
+
+        if (k == P2PI_NO_COLUMN)
+            return p2p_fail(P2P_EINVAL, "%s: no column \"%s\": expected all %zu columns of the model%s",
+                            grid->input->path, name.at, schema->column_count,
+                            p2pi_span_is(name, "site") ? "; csv:site=NAME:FILE adds this one" : "");
+    }
+    return P2P_OK;
+}
+
+static void
+report_order(const role_finder *self, const p2p_schema *schema)
+{
+    char list[P2PI_NOTICE_MAX] = "";
+
+    for (size_t i = 0; i < schema->column_count && schema->columns[i].name != NULL; i++) {
+        if (strlen(list) > LIST_BYTES) {
+            p2pi_text_append(list, sizeof list, " and %zu more, as in the model", schema->column_count - i);
+            break;
+        }
+        p2pi_text_append(list, sizeof list, "%s\"%.64s\"", i == 0 ? ": " : ", ", schema->columns[i].name);
+    }
+    p2pi_guess(self->grid->guesses, "the columns are matched by their order, because the %s has no names%s%s",
+               list[0] != '\0' ? "table" : "model", list[0] != '\0' ? "; features" : "", list);
+}
+
+static p2p_status
+match_order(role_finder *self, const p2pi_format *format, const p2p_schema *schema)
+{
+    const size_t columns = schema->column_count > 0 ? schema->column_count : schema->features;
+    const p2p_status st = choose(self, format, "", columns);
+
+    if (st == P2P_OK && self->roles->count != columns + 1)
+        return p2p_fail(P2P_EINVAL, "%s: %zu columns: expected the %zu of the model, or one more for the labels",
+                        self->grid->input->path, count_in_use(self), columns);
+    report_order(self, schema);
+    return st;
+}
+
+/* For a schema without features. */
+static p2p_status
+match_label(role_finder *self, const p2p_schema *schema)
+{
+    p2p_status st = find_label(self);
+
+    if (st == P2P_OK && label_is(self, "auto") && schema->label.name != NULL)
+        st = find(self->grid, "column ", p2pi_span_of(schema->label.name), &self->label);
+    if (self->label == P2PI_NO_COLUMN)
+        self->label = label_is(self, "first") ? 0 : self->grid->width - 1;
+    self->roles->used[self->roles->count++] = self->label;
+    return st;
+}
+
+p2p_status
+p2pi_roles_match(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *grid, const p2p_schema *schema)
+{
+    const size_t count = schema->column_count;
+    const int named = grid->names != NULL && count > 0 && schema->columns[0].name != NULL;
+    role_finder self;
+    p2p_status st = begin(&self, out, grid, named ? count : grid->width);
+
+    if (st == P2P_OK)
+        st = find_auxiliary(&self, 1);
+    if (st == P2P_OK && schema->features == 0)
+        st = match_label(&self, schema);
+    else if (st == P2P_OK)
+        st = named ? match_names(&self, schema) : match_order(&self, format, schema);
+    for (size_t i = 0; i < out->count && st == P2P_OK; i++) {
+        const int has_levels =
+            i == 0 ? schema->label.level_count > 0 : count > 0 && schema->columns[i - 1].level_count > 0;
+
+        if (out->used[i] != P2PI_NO_COLUMN)
+            out->types[out->used[i]] = has_levels ? P2PI_CATEGORIES : P2PI_NUMBERS;
+    }
+    return st;
+}

@@ -1,0 +1,104 @@
+#include "tables/data/table/column_survey.h"
+
+#include "tables/data/passes.h"
+#include "tables/data/table/cells.h"
+
+#include <math.h>
+
+void
+p2pi_facts_add(p2pi_column_facts *c, double value, size_t row)
+{
+    size_t k = 0;
+
+    c->numbers++;
+    c->has_fraction |= value != floor(value);
+    if (c->distinct_numbers <= P2PI_SURVEY_DISTINCT) {
+        while (k < c->distinct_numbers && c->values[k] != value)
+            k++;
+        c->repeats |= k < c->distinct_numbers;
+        if (k == c->distinct_numbers)
+            c->values[c->distinct_numbers++] = value;
+    }
+    c->counted += value == c->values[0] + (double)row;
+}
+
+static p2p_status
+add_word(p2pi_column_facts *c, const char *text)
+{
+    char word[P2PI_WORD];
+    size_t number;
+    int latin;
+
+    c->words++;
+    c->has_long_text |= !p2pi_cell_word(word, text, &latin);
+    return c->levels.count <= P2PI_SURVEY_DISTINCT ? p2pi_levels_add(&c->levels, word, &number) : P2P_OK;
+}
+
+static p2p_status
+add_row(void *user, const p2pi_cells *row)
+{
+    p2pi_survey *self = user;
+    const p2pi_roles *roles = &self->table.roles;
+
+    if (p2pi_table_is_missing(&self->table, row, roles->used[0])) {
+        self->unlabelled++;
+        return P2P_OK;
+    }
+    for (size_t i = 0; i < roles->count; i++) {
+        const size_t k = roles->used[i];
+        double value = row->texts[k] == NULL ? row->numbers[k] : 0;
+
+        if (p2pi_table_is_missing(&self->table, row, k))
+            continue;
+        if (row->texts[k] == NULL || p2pi_cell_number(row->texts[k], &value) != P2PI_NO_NUMBER)
+            p2pi_facts_add(&self->columns[i], value, self->rows + self->unlabelled);
+        else if (add_word(&self->columns[i], row->texts[k]) != P2P_OK)
+            return P2P_ENOMEM;
+    }
+    return ++self->rows == self->most ? P2PI_ENOUGH : P2P_OK;
+}
+
+static p2p_status
+read_facts(p2pi_survey *self)
+{
+    const p2pi_table *table = &self->table;
+
+    if ((self->columns = p2pi_arena_array(table->grid.arena, table->roles.count, sizeof *self->columns)) == NULL)
+        return P2P_ENOMEM;
+    return table->format->read_cells(&table->grid, add_row, self);
+}
+
+p2p_status
+p2pi_survey_sample(p2pi_survey *self, const p2pi_table *table, size_t rows)
+{
+    p2p_status st;
+
+    *self = (p2pi_survey){ .table = *table, .most = rows };
+    st = read_facts(self);
+    return st == P2PI_ENOUGH ? P2P_OK : st;
+}
+
+p2p_status
+p2pi_survey_open(p2pi_survey *self, const p2pi_origin *origin, const char *site)
+{
+    p2pi_table *table = &self->table;
+    p2p_status st;
+
+    *self = (p2pi_survey){ .rows = 0 };
+    if ((st = p2pi_table_open(table, origin->format, &origin->input, site, NULL, &self->guesses)) != P2P_OK)
+        return st;
+    p2pi_pass_begin(origin->input.path, 1);
+    st = read_facts(self);
+    p2pi_pass_end();
+    return st;
+}
+
+void
+p2pi_survey_close(p2pi_survey *self)
+{
+    for (size_t i = 0; self->columns != NULL && i < self->table.roles.count; i++)
+        p2pi_levels_clear(&self->columns[i].levels);
+    if (self->most == 0)
+        p2pi_table_close(&self->table);
+    *self = (p2pi_survey){ .rows = 0 };
+}

@@ -1,0 +1,167 @@
+#include "tables/data/table/column_verdict.h"
+
+#include <p2popt/unstable/table.h>
+#include <string.h>
+
+enum { FEW = 10, MANY = 30, FIRST_YEAR = 1500, LAST_YEAR = 2200 };
+enum { SAMPLE = 1000, SAMPLE_WIDTH = 1025 /* a wider table has no table of coefficients */ };
+
+static int
+is_lower(char c)
+{
+    return c >= 'a' && c <= 'z';
+}
+
+static int
+is_upper(char c)
+{
+    return c >= 'A' && c <= 'Z';
+}
+
+/* The words have no capital letters, and end with NULL. The text may have capital letters. */
+static int
+is_among(const char *text, const char *const *words)
+{
+    for (; *words != NULL; words++) {
+        size_t i = 0;
+
+        while (text[i] != '\0' && (is_upper(text[i]) ? text[i] - 'A' + 'a' : text[i]) == (*words)[i])
+            i++;
+        if (text[i] == '\0' && (*words)[i] == '\0')
+            return 1;
+    }
+    return 0;
+}
+
+int
+p2pi_column_has_markers(const p2pi_column_facts *c)
+{
+    static const char *const markers[] = { ".", "-", "--", "na", "n.a.", "nan", "null", "missing", "unknown", NULL };
+
+    for (size_t k = 0; k < c->levels.count; k++)
+        if (!is_among(c->levels.sorted[k].word, markers))
+            return 0;
+    return c->numbers > 0 && c->words > 0;
+}
+
+/* The last word of patient_id, Patient.ID and patientId is id. */
+static const char *
+last_word(const char *name)
+{
+    const char *word = name + strlen(name);
+
+    while (word > name && (is_lower(word[-1]) || is_upper(word[-1])) && !(is_upper(word[0]) && is_lower(word[-1])))
+        word--;
+    return word;
+}
+
+static int
+is_name_of_identifier(const char *name)
+{
+    static const char *const names[] = { "index", "row", "obs", "case", "subject", "patient", "person", NULL };
+    static const char *const words[] = { "id", "uuid", "mrn", "ssn", NULL };
+
+    return is_among(name, names) || is_among(last_word(name), words);
+}
+
+/* Such a name can also belong to a count, as node_number does. The letters "id" alone also end fluid and lipid. */
+static int
+ends_like_identifier(const char *name)
+{
+    static const char *const endings[] = { "no", "nr", "num", "number", "key", "code", NULL };
+    static const char *const names[] = {
+        "patientid", "patid", "pid", "subjectid", "subjid", "caseid", "studyid", NULL
+    };
+
+    return is_among(last_word(name), endings) || is_among(name, names);
+}
+
+/* Consecutive years are a feature. */
+static int
+is_identifier(const char *name, const p2pi_column_facts *c, size_t rows)
+{
+    const size_t distinct = p2pi_facts_distinct(c);
+
+    if (c->has_fraction)
+        return 0;
+    if (c->counted == rows && distinct >= FEW && (c->values[0] < FIRST_YEAR || c->values[0] > LAST_YEAR))
+        return 1;
+    return (is_name_of_identifier(name) && (distinct >= FEW || distinct == rows)) ||
+           (ends_like_identifier(name) && !c->repeats && c->distinct_numbers >= MANY);
+}
+
+int
+p2p_column_is_identifier(const char *name, const double *values, size_t count)
+{
+    p2pi_column_facts facts = { 0 };
+
+    for (size_t row = 0; row < count; row++)
+        p2pi_facts_add(&facts, values[row], row);
+    return is_identifier(name, &facts, count);
+}
+
+/* A level needs more than two rows on average, or the model only memorises the rows. */
+static int
+is_free_text(const p2pi_column_facts *c)
+{
+    const size_t distinct = p2pi_facts_distinct(c);
+
+    return c->has_long_text || distinct > P2PI_SURVEY_DISTINCT ||
+           (distinct > 3 && 2 * distinct >= c->numbers + c->words);
+}
+
+p2pi_column_quality
+p2pi_column_verdict(const p2pi_survey *survey, size_t i)
+{
+    const p2pi_column_facts *c = &survey->columns[i];
+    const p2pi_grid *grid = &survey->table.grid;
+    const size_t k = survey->table.roles.used[i];
+    const int is_mark = i > 0 && c->words > 0 && c->words < survey->rows && survey->table.missing == P2P_MISSING_MEAN;
+
+    if (c->numbers + c->words == 0)
+        return P2PI_COLUMN_EMPTY;
+    if (p2pi_facts_distinct(c) == 1 && !is_mark)
+        return P2PI_COLUMN_CONSTANT;
+    if (survey->table.roles.types[k] == P2PI_CATEGORIES)
+        return P2PI_COLUMN_PLAIN;
+    if (i > 0 && grid->input->param.index != P2PI_NO &&
+        is_identifier(grid->names != NULL ? grid->names[k] : "", c, survey->rows))
+        return P2PI_COLUMN_IDENTIFIER;
+    if (c->words == 0)
+        return P2PI_COLUMN_PLAIN;
+    if (c->distinct_numbers > FEW && c->levels.count <= FEW && c->words < c->numbers)
+        return P2PI_COLUMN_SPOILED;
+    if (is_free_text(c))
+        return P2PI_COLUMN_FREE_TEXT;
+    return c->numbers > 0 ? P2PI_COLUMN_CODES : P2PI_COLUMN_PLAIN;
+}
+
+/* At a small site, an ordinary category has few rows for each level too. */
+static int
+identifies_rows(const p2pi_survey *survey, size_t i)
+{
+    const p2pi_column_quality verdict = p2pi_column_verdict(survey, i);
+    const size_t distinct = p2pi_facts_distinct(&survey->columns[i]);
+
+    if (verdict != P2PI_COLUMN_FREE_TEXT)
+        return verdict == P2PI_COLUMN_IDENTIFIER;
+    return distinct >= MANY || (distinct >= FEW && distinct == survey->rows);
+}
+
+/* The scan reports the errors of the file. */
+p2p_status
+p2pi_table_find_identifier(const p2pi_table *table, p2pi_title *out)
+{
+    p2pi_survey survey;
+    p2p_status st;
+
+    *out = (p2pi_title){ "" };
+    if (table->for_schema || table->grid.input->param.use.s[0] != '\0' || table->roles.count > SAMPLE_WIDTH)
+        return P2P_OK;
+    st = p2pi_survey_sample(&survey, table, SAMPLE);
+    for (size_t i = 1; st == P2P_OK && i < table->roles.count && out->s[0] == '\0'; i++)
+        if (identifies_rows(&survey, i))
+            *out = p2pi_survey_title(&survey, i);
+    p2pi_survey_close(&survey);
+    return st == P2P_ENOMEM ? st : P2P_OK;
+}

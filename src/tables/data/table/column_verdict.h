@@ -1,0 +1,26 @@
+/* Decides from a survey how a column is used. SHORT FORM in p2popt-data(7) lists the rules. */
+#ifndef P2PI_COLUMN_VERDICT_H
+#define P2PI_COLUMN_VERDICT_H
+
+#include "tables/data/table/column_survey.h"
+
+typedef enum {
+    P2PI_COLUMN_PLAIN,   /* the reader needs no option */
+    P2PI_COLUMN_CODES,   /* numbers and words, which are all categories */
+    P2PI_COLUMN_SPOILED, /* numbers, and a few words that may be typing errors */
+    P2PI_COLUMN_EMPTY,
+    P2PI_COLUMN_CONSTANT,
+    P2PI_COLUMN_IDENTIFIER,
+    P2PI_COLUMN_FREE_TEXT /* too many or too long texts for categories */
+} p2pi_column_quality;
+
+/** For column i of the survey. Column 0, the label, is never an identifier. */
+p2pi_column_quality p2pi_column_verdict(const p2pi_survey *survey, size_t i);
+
+/** Find an identifier or free text among the features, unless an option confirms it. "": there is none. P2P_ENOMEM. */
+p2p_status p2pi_table_find_identifier(const p2pi_table *table, p2pi_title *out);
+
+/** Returns 1 if a column has numbers, and all its words stand for a missing value, such as "." or "unknown". */
+int p2pi_column_has_markers(const p2pi_column_facts *c);
+
+#endif

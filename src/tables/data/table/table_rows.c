@@ -1,0 +1,377 @@
+#include "tables/data/table/table_rows.h"
+
+#include "core/base/fail.h"
+#include "core/base/token.h"
+#include "tables/data/table/cells.h"
+#include "tables/data/table/site_column.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+typedef struct {
+    p2pi_table *table;
+    p2pi_visit_row *visit;
+    void *user;
+} table_pass;
+
+/* ---- cells */
+
+static p2p_status
+at_cell(const p2pi_table *self, size_t k, p2p_status st)
+{
+    if (self->grid.names == NULL)
+        return p2pi_fail_context(st, "row %zu, column %zu", self->counts.rows, k + 1);
+    return p2pi_fail_context(st, "row %zu, column %zu (\"%.64s\")", self->counts.rows, k + 1, self->grid.names[k]);
+}
+
+int
+p2pi_table_is_missing(const p2pi_table *self, const p2pi_cells *row, size_t k)
+{
+    return row->texts[k] != NULL ? p2pi_cell_is_missing(row->texts[k], self->grid.input->param.na.s)
+                                 : p2pi_number_is_missing(row->numbers[k], self->grid.input->param.na.s);
+}
+
+/* In a file with both marks, one of them separates thousands. */
+static p2p_status
+check_mark(p2pi_table *self, const char *text, p2pi_number_form form)
+{
+    const int64_t option = self->grid.input->param.decimal;
+    p2pi_table_counts *c = &self->counts;
+
+    if (form == P2PI_COMMA_NUMBER) {
+        c->comma = c->comma > 0 ? c->comma : c->rows;
+        c->sure_comma |= strlen(strchr(text, ',')) != 4 || text[*text == '-'] == '0';
+    } else if (c->point == 0 && strchr(text, '.') != NULL)
+        c->point = c->rows;
+    else
+        return P2P_OK;
+    if ((c->point == 0 && option != P2PI_DECIMAL_POINT) || (c->comma == 0 && option != P2PI_DECIMAL_COMMA))
+        return P2P_OK;
+    return p2p_fail(P2P_EPARSE, "\"%.40s\": expected a decimal %s as %s, and no separator of thousands", text,
+                    form == P2PI_COMMA_NUMBER ? "point" : "comma",
+                    option != P2PI_GUESSED ? "in the option decimal" : "in the numbers before");
+}
+
+/* pandas writes the code 3 as 3.0 if its column has a missing value. Both must be the same level. */
+static void
+shorten_integer(char *word)
+{
+    char *end = word + strspn(word, "-0123456789");
+
+    if (end > word && (strcmp(end, ".0") == 0 || strcmp(end, ",0") == 0))
+        *end = '\0';
+}
+
+static p2p_status
+read_level(p2pi_table *self, const p2pi_cells *row, size_t k, double *value)
+{
+    char word[P2PI_WORD];
+    size_t number;
+
+    if (row->texts[k] == NULL)
+        p2pi_print(word, sizeof word, "%.15g", row->numbers[k]);
+    else if (!p2pi_cell_word(word, row->texts[k], &self->latin))
+        return p2p_fail(P2P_EPARSE,
+                        "\"%.40s...\": expected a category of at most 250 bytes; skip=COLUMN leaves the column out",
+                        word);
+    shorten_integer(word);
+    if (p2pi_levels_add(&self->levels[k], word, &number) != P2P_OK)
+        return P2P_ENOMEM;
+    *value = (double)number;
+    if (number >= P2PI_LEVELS_MAX && k != self->roles.site && !self->for_schema)
+        return p2p_fail(P2P_EPARSE,
+                        "\"%.40s\": expected at most %d different texts; skip=COLUMN leaves the column out", word,
+                        P2PI_LEVELS_MAX);
+    return P2P_OK;
+}
+
+/* One typing error must not turn a column of numbers into categories. */
+static p2p_status
+refuse_mixture(const p2pi_table *self, size_t k, const char *text)
+{
+    const char *advice =
+        self->for_schema ? "" : "; text=COLUMN reads all values as categories, na=WORD reads a word as missing";
+
+    if (self->roles.types[k] == P2PI_NUMBERS)
+        return p2p_fail(P2P_EPARSE, "\"%.40s\": expected a finite number%s", text, advice);
+    return p2p_fail(P2P_EPARSE, "\"%.40s\": expected text, like \"%.40s\" above%s%s", text,
+                    self->levels[k].sorted[0].word, advice,
+                    self->grid.names == NULL ? ", header=yes reads the first line as names" : "");
+}
+
+static p2p_status
+read_cell(p2pi_table *self, const p2pi_cells *row, size_t k, double *value)
+{
+    const char *text = row->texts[k];
+    p2pi_column_type *type = &self->roles.types[k];
+    const p2pi_number_form form = text != NULL ? p2pi_cell_number(text, value) : P2PI_NO_NUMBER;
+    const p2pi_column_type found = form != P2PI_NO_NUMBER || text == NULL ? P2PI_NUMBERS : P2PI_WORDS;
+
+    if ((form == P2PI_NO_NUMBER || self->grid.input->param.na.s[0] != '\0') && p2pi_table_is_missing(self, row, k)) {
+        *value = NAN;
+        return P2P_OK;
+    }
+    if (*type == P2PI_UNTYPED)
+        *type = found;
+    if (*type != found && *type != P2PI_CATEGORIES)
+        return refuse_mixture(self, k, text);
+    if (*type != P2PI_NUMBERS)
+        return read_level(self, row, k, value);
+    if (text != NULL)
+        return check_mark(self, text, form);
+    return isfinite(*value = row->numbers[k]) ? P2P_OK : p2p_fail(P2P_EPARSE, "expected a finite number");
+}
+
+/* ---- rows */
+
+/* This test comes first, because a dropped row must add no level. Only features are replaced by a mean. */
+static int
+is_dropped(const p2pi_table *self, const p2pi_cells *row)
+{
+    const p2pi_roles *roles = &self->roles;
+
+    if (self->missing == P2P_MISSING_ERROR || self->for_schema)
+        return 0;
+    for (size_t i = 0; i < (self->missing == P2P_MISSING_DROP ? roles->count : 1); i++)
+        if (p2pi_table_is_missing(self, row, roles->used[i]))
+            return 1;
+    for (size_t i = 0; roles->has_auxiliary && i < P2PI_AUXILIARY_OPTIONS; i++)
+        if (roles->auxiliary[i] != P2PI_NO_COLUMN && p2pi_table_is_missing(self, row, roles->auxiliary[i]))
+            return 1;
+    return roles->site != P2PI_NO_COLUMN && p2pi_table_is_missing(self, row, roles->site);
+}
+
+static int
+is_zero(const p2pi_cells *row, size_t k)
+{
+    double value;
+
+    if (k == P2PI_NO_COLUMN)
+        return 0;
+    return row->texts[k] == NULL ? row->numbers[k] == 0 : p2pi_cell_number(row->texts[k], &value) && value == 0;
+}
+
+/* Such a row is in no loss. It must not count for the limits of a site, or remain in the sums of the columns. */
+static int
+is_weightless(const p2pi_table *self, const p2pi_cells *row)
+{
+    const p2pi_roles *roles = &self->roles;
+
+    return roles->has_auxiliary && (is_zero(row, roles->auxiliary[P2PI_WEIGHTS]) ||
+                                    (is_zero(row, roles->auxiliary[P2PI_TRIALS]) && is_zero(row, roles->used[0])));
+}
+
+static p2p_status
+read_value(p2pi_table *self, const p2pi_cells *row, size_t k, double *value)
+{
+    p2p_status st = read_cell(self, row, k, value);
+
+    if (st == P2P_OK && isnan(*value) && !(self->for_schema && k == self->roles.used[0])) {
+        char code[32] = "NaN";
+
+        self->counts.gaps++;
+        if (row->texts[k] == NULL && !isnan(row->numbers[k]))
+            p2pi_print(code, sizeof code, "%g", row->numbers[k]);
+        if (self->lacks_means)
+            st = p2p_fail(P2P_EPARSE,
+                          "the value is missing, and the model has no mean for it: expected complete rows");
+        else if (self->missing == P2P_MISSING_ERROR)
+            st = p2p_fail(P2P_EPARSE, "\"%.40s\" is a missing value: expected a value, or the option %s",
+                          row->texts[k] != NULL ? row->texts[k] : code,
+                          self->for_schema ? "missing=mean" : "missing=drop or missing=mean");
+    }
+    return st == P2P_OK ? st : at_cell(self, k, st);
+}
+
+/* Returns 1 for the most common cell: a number that changes none of the findings. */
+static inline int
+read_usual(const p2pi_table *self, const char *text, size_t k, double *value)
+{
+    return text != NULL && self->roles.types[k] == P2PI_NUMBERS && self->grid.input->param.na.s[0] == '\0' &&
+           p2pi_token_real(text, value) && (self->counts.point > 0 || strchr(text, '.') == NULL);
+}
+
+/* Where semicolons are usual, 1.200 often means 1200. One number such as 1.25 or 0.125 excludes that for its column. */
+static void
+classify_points(p2pi_table *self, const p2pi_cells *row)
+{
+    for (size_t i = 0; i < self->roles.count; i++) {
+        const size_t k = self->roles.used[i];
+        const char *digits, *point;
+
+        if (isnan(self->values[i]) || self->roles.types[k] != P2PI_NUMBERS || self->points[k] == P2PI_SURE_POINTS)
+            continue;
+        digits = row->texts[k] + strspn(row->texts[k], "+-");
+        if ((point = strchr(digits, '.')) != NULL)
+            self->points[k] = strlen(point) == 4 && *digits != '0' ? P2PI_MAYBE_THOUSANDS : P2PI_SURE_POINTS;
+    }
+}
+
+static p2p_status
+read_auxiliary(p2pi_table *self, const p2pi_cells *row, double numbers[P2PI_AUXILIARIES])
+{
+    for (size_t i = 0; i < P2PI_AUXILIARY_OPTIONS; i++) {
+        const size_t k = self->roles.auxiliary[i];
+        double value;
+        p2p_status st;
+
+        if (k != P2PI_NO_COLUMN && ((st = read_cell(self, row, k, &value)) != P2P_OK ||
+                                    (st = p2pi_auxiliary_take(i, value, self->values[0], numbers)) != P2P_OK))
+            return at_cell(self, k, st);
+    }
+    return P2P_OK;
+}
+
+/* A level counts its rows, so a column that is also a feature is not read again. */
+static p2p_status
+read_site(p2pi_table *self, const p2pi_cells *row, double *site)
+{
+    for (size_t i = 1; i < self->roles.count; i++)
+        if (self->roles.used[i] == self->roles.site) {
+            *site = self->values[i];
+            return P2P_OK;
+        }
+    return read_value(self, row, self->roles.site, site);
+}
+
+static p2p_status
+read_row(void *user, const p2pi_cells *row)
+{
+    const table_pass *pass = user;
+    p2pi_table *self = pass->table;
+    const p2pi_roles *roles = &self->roles;
+    double *values = self->values, site = 0, auxiliary[P2PI_AUXILIARIES] = { 0 };
+    p2p_status st;
+
+    self->counts.rows++;
+    if (is_dropped(self, row)) {
+        self->counts.dropped++;
+        return P2P_OK;
+    }
+    if (is_weightless(self, row)) {
+        self->counts.weightless++;
+        return P2P_OK;
+    }
+    values[0] = NAN;
+    for (size_t i = roles->used[0] == P2PI_NO_COLUMN; i < roles->count; i++)
+        if (!read_usual(self, row->texts[roles->used[i]], roles->used[i], &values[i]) &&
+            (st = read_value(self, row, roles->used[i], &values[i])) != P2P_OK)
+            return st;
+    if (roles->site != P2PI_NO_COLUMN && (st = read_site(self, row, &site)) != P2P_OK)
+        return st;
+    if (roles->has_auxiliary && (st = read_auxiliary(self, row, auxiliary)) != P2P_OK)
+        return st;
+    if (self->grid.delimiter == ';' && self->counts.point > 0 && self->grid.input->param.decimal == P2PI_GUESSED)
+        classify_points(self, row);
+    return pass->visit(pass->user, &(p2pi_record){ values[0], roles->count - 1, NULL, values + 1, (uint32_t)site,
+                                                   roles->has_auxiliary ? auxiliary : NULL });
+}
+
+p2p_status
+p2pi_table_read(p2pi_table *self, p2pi_visit_row *visit, void *user)
+{
+    const p2pi_input *input = self->grid.input;
+    const p2pi_table_counts *c = &self->counts;
+    p2p_status st;
+
+    self->counts = (p2pi_table_counts){ 0 };
+    if ((st = self->format->read_cells(&self->grid, read_row, &(table_pass){ self, visit, user })) != P2P_OK)
+        return st;
+    if (c->comma > 0 && !c->sure_comma && self->grid.delimiter == ',' && input->param.decimal == P2PI_GUESSED)
+        return p2p_fail(P2P_EPARSE,
+                        "%s: row %zu: a comma may separate thousands: expected numbers without it, or decimal=comma",
+                        input->path, c->comma);
+    if (c->dropped == c->rows)
+        return p2p_fail(P2P_EPARSE, "%s: all %zu rows are dropped for a missing value: expected a complete row",
+                        input->path, c->rows);
+    return P2P_OK;
+}
+
+/* ---- the table */
+
+/* The second column "a" becomes "a.1", as in pandas. Columns without a name are usually left out. */
+static p2p_status
+make_distinct(const p2pi_grid *grid, size_t k, char name[P2PI_WORD], p2pi_levels *seen)
+{
+    const size_t len = strlen(name);
+    size_t copies = 0, number;
+
+    if (len == 0 && grid->input->param.index != P2PI_NO)
+        return P2P_OK;
+    while (p2pi_levels_find(seen, name) != SIZE_MAX)
+        if (snprintf(name + len, P2PI_WORD - len, ".%zu", ++copies) >= (int)(P2PI_WORD - len))
+            return p2p_fail(P2P_EPARSE, "%s: column %zu: expected a name of at most 240 bytes", grid->input->path,
+                            k + 1);
+    if (copies == 1)
+        p2pi_guess(grid->guesses, "column %zu repeats a name, and is called \"%.64s\"", k + 1, name);
+    return p2pi_levels_add(seen, name, &number);
+}
+
+/* Names go into messages and JSON files. A name that is too long is cut. */
+static p2p_status
+clean_names(p2pi_table *self)
+{
+    const p2pi_grid *grid = &self->grid;
+    p2pi_levels seen = { 0 };
+    char word[P2PI_WORD];
+    p2p_status st = P2P_OK;
+
+    for (size_t k = 0; grid->names != NULL && k < grid->width && st == P2P_OK; k++) {
+        p2pi_cell_word(word, grid->names[k], &self->latin);
+        st = make_distinct(grid, k, word, &seen);
+        grid->names[k] = p2pi_arena_text(grid->arena, word);
+    }
+    p2pi_levels_clear(&seen);
+    return st == P2P_OK ? p2pi_arena_status(grid->arena) : st;
+}
+
+/* With the shard rule `column`, the table has its sites already. A site with its own file replaces auto by its name. */
+static p2p_status
+add_site_column(p2pi_table *self, const char *site)
+{
+    const char *name = self->grid.input->param.site.s;
+
+    if (strcmp(name, "auto") != 0)
+        return name[0] != '\0' ? p2pi_site_column_add(&self->format, &self->grid, name) : P2P_OK;
+    return site[0] != '\0'
+               ? P2P_OK
+               : p2p_fail(P2P_EINVAL,
+                          "%s: site=auto: expected the shard rule own or column:NAME, or the name of a site",
+                          self->grid.input->path);
+}
+
+p2p_status
+p2pi_table_open(p2pi_table *self, const p2pi_format *format, const p2pi_input *input, const char *site,
+                const p2p_schema *schema, p2pi_guesses *guesses)
+{
+    p2pi_grid *grid = &self->grid;
+    p2p_status st;
+
+    *self = (p2pi_table){ format, { input, .guesses = guesses }, .for_schema = schema != NULL };
+    self->missing =
+        schema != NULL && schema->missing != P2P_MISSING_ERROR ? schema->missing : (p2p_missing)input->param.missing;
+    for (size_t i = 0; schema != NULL && i < schema->column_count; i++)
+        self->lacks_means |= isnan(schema->columns[i].mean);
+    if ((st = p2pi_arena_new(&grid->arena)) != P2P_OK || (st = format->open(grid)) != P2P_OK ||
+        (st = clean_names(self)) != P2P_OK || (st = add_site_column(self, site)) != P2P_OK)
+        return st;
+    st = schema != NULL ? p2pi_roles_match(&self->roles, self->format, grid, schema)
+                        : p2pi_roles_choose(&self->roles, self->format, grid, site);
+    if (st != P2P_OK)
+        return st;
+    self->levels = p2pi_arena_array(grid->arena, grid->width, sizeof *self->levels);
+    self->points = p2pi_arena_array(grid->arena, grid->width, sizeof *self->points);
+    self->values = p2pi_arena_array(grid->arena, self->roles.count, sizeof *self->values);
+    return p2pi_arena_status(grid->arena);
+}
+
+void
+p2pi_table_close(p2pi_table *self)
+{
+    for (size_t k = 0; self->levels != NULL && k < self->grid.width; k++)
+        p2pi_levels_clear(&self->levels[k]);
+    if (self->format != NULL && self->format->close != NULL)
+        self->format->close(&self->grid);
+    p2pi_arena_destroy(&self->grid.arena);
+}

@@ -1,0 +1,220 @@
+/* Makes, reads and writes a model. */
+#include "core/base/fail.h"
+#include "core/base/file.h"
+#include "core/base/host.h"
+#include "core/base/sized.h"
+#include "tables/model/model_decode.h"
+#include "tables/model/model_encode.h"
+#include "tables/model/model_json.h"
+#include "tables/model/model_npz.h"
+#include "tables/statistics/families.h"
+#include "tables/statistics/term_table.h"
+
+#include <math.h>
+#include <p2popt/unstable/statistics.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static p2p_status
+allocate(p2p_model **out)
+{
+    p2p_model *self = *out = calloc(1, sizeof *self);
+
+    if (self == NULL)
+        return p2pi_fail_memory("model", sizeof *self);
+    self->schema.size = sizeof self->schema;
+    self->info = (p2p_model_info){ .size = sizeof self->info, .schema = &self->schema };
+    return p2pi_arena_new(&self->arena);
+}
+
+/* Publishes the arrays, or destroys the model after an error. */
+static p2p_status
+finish(p2p_model **self, p2p_status st)
+{
+    if (st != P2P_OK) {
+        p2p_model_destroy(self);
+        return st;
+    }
+    (*self)->info.arrays = (*self)->predictor.arrays;
+    (*self)->info.array_count = (*self)->predictor.count;
+    return P2P_OK;
+}
+
+void
+p2p_model_destroy(p2p_model **self)
+{
+    if (self == NULL || *self == NULL)
+        return;
+    p2pi_predictor_clear(&(*self)->predictor);
+    p2pi_arena_destroy(&(*self)->arena);
+    json_decref((*self)->document);
+    free(*self);
+    *self = NULL;
+}
+
+const p2p_model_info *
+p2p_model_describe(const p2p_model *self)
+{
+    return &self->info;
+}
+
+const p2p_statistics *
+p2p_model_statistics(const p2p_model *self)
+{
+    return self != NULL ? self->statistics : NULL;
+}
+
+/* ---- the model of a problem */
+
+static p2p_status
+take_training(p2p_training *own, const p2p_training *given, const p2p_problem *problem)
+{
+    p2p_status st;
+
+    *own = (p2p_training){ .value = NAN };
+    if (given != NULL && (st = p2pi_sized_read("p2p_training", given, P2PI_SIZE_WITH(p2p_training, rounds), own,
+                                               sizeof *own)) != P2P_OK)
+        return st;
+    if (problem != NULL && own->problem == NULL)
+        own->problem = p2p_problem_spec(problem);
+    if (problem != NULL && own->nodes == 0)
+        own->nodes = problem->nodes;
+    for (size_t i = 0; i < own->absence_count; i++)
+        if (own->absences[i].rank >= own->nodes)
+            return p2p_fail(P2P_EINVAL, "training: absence of node %u: expected a rank below %zu",
+                            (unsigned)own->absences[i].rank, own->nodes);
+    for (size_t i = 0; i < own->share_count; i++)
+        if (own->shares[i].rank >= own->nodes)
+            return p2p_fail(P2P_EINVAL, "training: share of node %u: expected a rank below %zu",
+                            (unsigned)own->shares[i].rank, own->nodes);
+    return P2P_OK;
+}
+
+/* Rows from memory have no columns, unless the program describes them. */
+static p2p_status
+name_columns(p2p_schema *schema, const p2p_column *columns)
+{
+    if (schema->column_count > 0)
+        return p2p_fail(P2P_EINVAL, "training: columns: expected NULL, because the data are a table");
+    for (size_t c = 0; c < schema->features; c++)
+        if (columns[c].name == NULL || columns[c].level_count > 0 || !isfinite(columns[c].mean))
+            return p2p_fail(P2P_EINVAL, "training: column %zu: expected a name, a finite mean and no levels", c);
+    schema->columns = columns;
+    schema->column_count = schema->features;
+    return P2P_OK;
+}
+
+/* A difference between the sites can spoil the estimates, so each warning is a caveat. Returns 0 without memory. */
+static int
+add_statistics(p2p_model *self, const p2p_problem *problem, const p2p_training *training)
+{
+    json_t *table;
+
+    if (!p2pi_has_coefficient_table(problem))
+        return 1;
+    table = p2pi_term_table_encode(problem, &self->predictor, json_object_get(self->document, "features"), training);
+    return json_object_set_new(self->document, "statistics", table) == 0 &&
+           json_array_extend(json_object_get(table, "caveats"), json_object_get(self->document, "warnings")) == 0;
+}
+
+static p2p_status
+take_solution(p2p_model *self, const p2p_problem *problem, const double *x, const p2p_training *training)
+{
+    const int predicts = problem != NULL && problem->vt != NULL && problem->vt->describe != NULL;
+    const p2p_data *data = problem != NULL ? problem->data : NULL;
+    p2p_schema schema = data != NULL ? *p2p_data_schema(data) : (p2p_schema){ 0 };
+    p2p_status st = predicts ? problem->vt->describe(problem, x, &self->predictor) : P2P_OK;
+
+    if (st != P2P_OK)
+        return st;
+    if (predicts)
+        p2pi_predictor_unscale(&self->predictor, &schema);
+    if (training->columns != NULL && (st = name_columns(&schema, training->columns)) != P2P_OK)
+        return st;
+    self->document = p2pi_model_encode(&self->predictor, data != NULL ? &schema : NULL,
+                                       data != NULL ? data->differences : NULL, training);
+    if (self->document == NULL || (predicts && !add_statistics(self, problem, training)))
+        return p2p_fail(P2P_ENOMEM, "no memory for the model");
+    return predicts ? p2pi_model_decode(self) : P2P_OK;
+}
+
+p2p_status
+p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x, const p2p_training *given)
+{
+    p2p_training training;
+    p2p_status st;
+
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || (problem != NULL && x == NULL))
+        return p2pi_fail_null(__func__);
+    if ((st = allocate(out)) == P2P_OK && (st = take_training(&training, given, problem)) == P2P_OK)
+        st = take_solution(*out, problem, x, &training);
+    return finish(out, st);
+}
+
+/* ---- files */
+
+static p2p_status
+take_file(p2p_model *self, const char *path)
+{
+    p2p_status st = p2pi_json_read(&self->document, path);
+
+    if (st != P2P_OK)
+        return st;
+    if ((st = p2pi_model_decode(self)) == P2P_OK)
+        st = p2pi_model_decode_arrays(self, path);
+    return st == P2P_OK ? st : p2pi_fail_context(st, "%s", path);
+}
+
+p2p_status
+p2p_model_read(p2p_model **out, const char *path)
+{
+    p2p_status st;
+
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || path == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = allocate(out)) == P2P_OK)
+        st = take_file(*out, path);
+    return finish(out, st);
+}
+
+/* npz: the file of the arrays; NULL: it was not written. A name that is no UTF-8 cannot be stored. */
+static p2p_status
+write_document(const p2p_model *self, const char *path, const char *npz)
+{
+    const char *slash = npz != NULL ? strrchr(npz, '/') : NULL, *name = slash != NULL ? slash + 1 : npz;
+    json_t *copy = json_copy(self->document);
+    p2p_status st;
+
+    if (json_object_set_new(copy, "layers", npz != NULL ? json_string(name) : json_null()))
+        st = p2p_fail(P2P_EIO, "%s: cannot be written: no memory, or the name is not UTF-8", path);
+    else
+        st = p2pi_json_write(copy, path);
+    json_decref(copy);
+    return st;
+}
+
+/* If one of the two files fails, the other must not be combined with a file of an earlier run. */
+p2p_status
+p2p_model_write(const p2p_model *self, const char *path)
+{
+    char npz[4104];
+    size_t stem;
+    p2p_status arrays, st;
+
+    if (self == NULL || path == NULL)
+        return p2pi_fail_null(__func__);
+    if (json_object_get(self->document, "layers") == NULL)
+        return p2pi_json_write(self->document, path);
+    stem = p2pi_file_stem(path, ".json");
+    snprintf(npz, sizeof npz, "%.*s.npz", (int)(stem > 0 ? stem : strlen(path)), path);
+    arrays = p2pi_predictor_write(&self->predictor, npz);
+    st = write_document(self, path, arrays == P2P_OK ? npz : NULL);
+    if (st != P2P_OK && arrays == P2P_OK)
+        unlink(path);
+    return st != P2P_OK ? st : arrays;
+}

@@ -1,0 +1,81 @@
+/* jansson converts numbers in the locale of the thread, and fails if its decimal point has several bytes. */
+#include "tables/model/model_json.h"
+
+#include "core/base/file.h"
+
+#include <locale.h>
+#include <stdlib.h>
+
+/* Returns the previous locale of the thread, or 0 without memory. */
+static locale_t
+enter_c_locale(void)
+{
+    const locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);
+
+    return plain != (locale_t)0 ? uselocale(plain) : plain;
+}
+
+static void
+leave_c_locale(locale_t before)
+{
+    freelocale(uselocale(before));
+}
+
+enum { FILE_MAX = 1 << 30 }; /* bytes */
+
+static p2p_status
+load(json_t **out, const uint8_t *bytes, size_t len, const char *path)
+{
+    const locale_t before = enter_c_locale();
+    json_error_t error;
+
+    if (before == (locale_t)0)
+        return p2p_fail(P2P_ENOMEM, "%s: no memory", path);
+    *out = json_loadb((const char *)bytes, len, JSON_REJECT_DUPLICATES, &error);
+    leave_c_locale(before);
+    if (*out == NULL)
+        return p2p_fail(P2P_EPARSE, "%s:%d: %s; expected a model.json of p2popt", path, error.line, error.text);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_json_read(json_t **out, const char *path)
+{
+    uint8_t *bytes;
+    size_t len;
+    p2p_status st = p2pi_file_read(path, FILE_MAX, &bytes, &len);
+
+    if (st == P2P_OK)
+        st = load(out, bytes, len, path);
+    free(bytes);
+    return st;
+}
+
+/* Returns 0 without memory. An error of the stream stays in the stream. */
+static int
+dump(const json_t *document, FILE *stream)
+{
+    const locale_t before = enter_c_locale();
+    int failed;
+
+    if (before == (locale_t)0)
+        return 0;
+    failed = json_dumpf(document, stream, JSON_INDENT(2));
+    leave_c_locale(before);
+    fputc('\n', stream);
+    return !failed || ferror(stream);
+}
+
+p2p_status
+p2pi_json_write(const json_t *document, const char *path)
+{
+    p2pi_new_file file;
+    const p2p_status st = p2pi_file_begin(&file, path, P2PI_FILE_UMASK);
+
+    if (st != P2P_OK)
+        return st;
+    if (dump(document, file.stream))
+        return p2pi_file_commit(&file);
+    p2pi_file_abandon(&file);
+    return p2p_fail(P2P_ENOMEM, "%s: no memory", path);
+}

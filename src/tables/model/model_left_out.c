@@ -1,0 +1,104 @@
+/* A model is a JSON document. Without jansson no model can be made, so the other functions never get one. */
+#include "core/base/left_out.h"
+#include "tables/model/model_point.h"
+
+#include <p2popt/unstable/statistics.h>
+#include <p2popt/unstable/study.h>
+
+static p2p_status
+left_out(const char *function)
+{
+    return p2p_fail(P2P_ENOTSUP, "%s: " P2PI_LEFT_OUT("trained models", "--enable-formats"), function);
+}
+
+p2p_status
+p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x, const p2p_training *training)
+{
+    (void)problem, (void)x, (void)training;
+    if (out != NULL)
+        *out = NULL;
+    return left_out(__func__);
+}
+
+p2p_status
+p2p_model_read(p2p_model **out, const char *path)
+{
+    (void)path;
+    if (out != NULL)
+        *out = NULL;
+    return left_out(__func__);
+}
+
+p2p_status
+p2p_model_write(const p2p_model *self, const char *path)
+{
+    (void)self, (void)path;
+    return left_out(__func__);
+}
+
+p2p_status
+p2p_model_read_rows(const p2p_model *self, const char *path, p2p_data **out)
+{
+    (void)self, (void)path;
+    if (out != NULL)
+        *out = NULL;
+    return left_out(__func__);
+}
+
+p2p_status
+p2p_model_predict(const p2p_model *self, const p2p_data *rows, p2p_prediction **out)
+{
+    (void)self, (void)rows;
+    if (out != NULL)
+        *out = NULL;
+    return left_out(__func__);
+}
+
+p2p_status
+p2pi_model_point(const p2p_model *model, p2p_problem *problem, p2p_vec x, size_t *matched)
+{
+    (void)model, (void)problem, (void)x, (void)matched;
+    return left_out("config.start");
+}
+
+p2p_status
+p2p_study_write(const p2p_study *self, const char *folder)
+{
+    (void)self, (void)folder;
+    return left_out(__func__);
+}
+
+p2p_status
+p2p_study_json(const p2p_study *self, char **text)
+{
+    (void)self;
+    if (text != NULL)
+        *text = NULL;
+    return left_out(__func__);
+}
+
+const p2p_model_info *
+p2p_model_describe(const p2p_model *self)
+{
+    (void)self;
+    return NULL;
+}
+
+const p2p_statistics *
+p2p_model_statistics(const p2p_model *self)
+{
+    (void)self;
+    return NULL;
+}
+
+void
+p2p_model_destroy(p2p_model **self)
+{
+    (void)self;
+}
+
+void
+p2p_prediction_destroy(p2p_prediction **self)
+{
+    (void)self;
+}

@@ -1,0 +1,110 @@
+/* A .npz file is a ZIP archive of .npy files. */
+#include "tables/model/model_npz.h"
+
+#include "core/base/fail.h"
+#include "core/base/file.h"
+#include "tables/data/formats/npy_arrays.h"
+
+#include <errno.h>
+#include <minizip/zip.h>
+#include <string.h>
+
+enum { NAME_SIZE = 32, CHUNK = 1 << 20 };
+
+static char *
+name_of(const p2pi_predictor *self, size_t i, char name[NAME_SIZE])
+{
+    static const char *const of_rvfl[P2PI_RVFL_ARRAYS] = { "keys", "low", "high", "kappa", "W" };
+
+    if (self->kind == P2P_MODEL_RVFL && i < P2PI_RVFL_ARRAYS)
+        snprintf(name, NAME_SIZE, "%s", of_rvfl[i]);
+    else
+        snprintf(name, NAME_SIZE, "%c%zu", i % 2 == 0 ? 'W' : 'b', i / 2 + 1);
+    return name;
+}
+
+static int
+write_header(zipFile zip, const p2p_array *array)
+{
+    char header[256];
+    FILE *stream = fmemopen(header, sizeof header, "wb");
+    long len;
+
+    if (stream == NULL)
+        return 0;
+    p2pi_npy_write(&(p2pi_npy){ array->rows, array->cols, array->axes, P2P_F64 }, stream);
+    len = ftell(stream);
+    return fclose(stream) == 0 && zipWriteInFileInZip(zip, header, (unsigned)len) == ZIP_OK;
+}
+
+/* A fixed date keeps the files of equal models identical. */
+static int
+write_member(zipFile zip, const char *name, const p2p_array *array)
+{
+    const zip_fileinfo date = { .tmz_date = { .tm_mday = 1, .tm_year = 1980 } };
+    const size_t len = array->rows * array->cols * sizeof(double);
+    int ok = zipOpenNewFileInZip64(zip, name, &date, NULL, 0, NULL, 0, NULL, 0, 0, len > INT32_MAX) == ZIP_OK &&
+             write_header(zip, array);
+
+    for (size_t at = 0; ok && at < len; at += CHUNK)
+        ok = zipWriteInFileInZip(zip, (const char *)array->data + at, len - at < CHUNK ? len - at : CHUNK) == ZIP_OK;
+    return ok && zipCloseFileInZip(zip) == ZIP_OK;
+}
+
+p2p_status
+p2pi_predictor_write(const p2pi_predictor *self, const char *path)
+{
+    char name[NAME_SIZE];
+    p2pi_new_file file;
+    p2p_status st = p2pi_file_begin(&file, path, P2PI_FILE_UMASK);
+    zipFile zip;
+    int ok;
+
+    if (st != P2P_OK)
+        return st;
+    ok = (zip = zipOpen64(file.temporary[0] != '\0' ? file.temporary : file.path, APPEND_STATUS_CREATE)) != NULL;
+    for (size_t i = 0; ok && i < self->count; i++)
+        ok = write_member(zip, strcat(name_of(self, i, name), ".npy"), &self->arrays[i]);
+    if (zip != NULL && zipClose(zip, NULL) == ZIP_OK && ok)
+        return p2pi_file_commit(&file);
+    st = p2p_fail(P2P_EIO, "%s: cannot be written: %s", path, strerror(errno));
+    p2pi_file_abandon(&file);
+    return st;
+}
+
+static p2p_status
+take_next(p2pi_predictor *self, const p2pi_stored_array *a, const char *path)
+{
+    char name[NAME_SIZE];
+    double *entry;
+
+    name_of(self, self->count, name);
+    while (a != NULL && strcmp(a->name, name) != 0)
+        a = a->next;
+    if (a == NULL || a->layout.field_count > 1 || p2pi_npy_is_text(a->layout.fields))
+        return p2p_fail(P2P_EPARSE, "%s: expected an array of numbers with the name %s", path, name);
+    if (p2pi_predictor_add(self, a->shape.rows, a->shape.axes == 2 ? a->shape.cols : 0, NULL) != P2P_OK)
+        return P2P_ENOMEM;
+    entry = self->arrays[self->count - 1].data;
+    for (size_t i = 0; i < a->shape.rows; i++)
+        for (size_t j = 0; j < a->shape.cols; j++)
+            *entry++ =
+                p2pi_npy_number(a->layout.fields, a->entries + i * a->layout.row_stride + j * a->layout.col_stride);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_predictor_read(p2pi_predictor *self, const char *path)
+{
+    p2pi_stored_array *list = NULL;
+    p2pi_input input = { .path = "" };
+    p2p_status st;
+
+    snprintf(input.path, sizeof input.path, "%s", path);
+    snprintf(input.file, sizeof input.file, "%s", path);
+    st = p2pi_arrays_of_npz(&list, &input);
+    for (const p2pi_stored_array *a = list; a != NULL && st == P2P_OK; a = a->next)
+        st = take_next(self, list, path);
+    p2pi_arrays_free(list);
+    return st;
+}

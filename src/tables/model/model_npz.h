@@ -1,0 +1,12 @@
+/* The arrays of a model in a .npz file of NumPy. */
+#ifndef P2PI_MODEL_NPZ_H
+#define P2PI_MODEL_NPZ_H
+
+#include "tables/problems/predictor.h"
+
+/** The file appears whole or not at all. P2P_EIO, P2P_ENOMEM. */
+p2p_status p2pi_predictor_write(const p2pi_predictor *self, const char *path);
+/** Read into a predictor that has its kind and no arrays. P2P_EIO, P2P_EPARSE, P2P_ENOMEM. */
+p2p_status p2pi_predictor_read(p2pi_predictor *self, const char *path);
+
+#endif

@@ -1,0 +1,117 @@
+/* Reads new rows for a model, with the options of the training data that they need. */
+#include "core/base/host.h"
+#include "core/base/text.h"
+#include "tables/model/model_state.h"
+
+#include <fnmatch.h>
+#include <p2popt/unstable/data_details.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { TABLE_PREFIX = sizeof "csv:" - 1 };
+
+/* Returns the length of "csv:label=last:" in the data of the training, if the new file needs these options. Else 0. */
+static int
+inherited_options(const p2p_model *self, const char *path)
+{
+    const char *spec = self->data_spec != NULL ? self->data_spec : "";
+    const char *colon = strrchr(spec, ':'), *ending = strrchr(spec, '.'), *own = strrchr(path, '.');
+
+    if (self->schema.column_count == 0 || self->schema.columns[0].name != NULL || strchr(path, ':') != NULL)
+        return 0;
+    return colon != NULL && ending != NULL && own != NULL && strcmp(ending, own) == 0 ? (int)(colon + 1 - spec) : 0;
+}
+
+static int
+has_table_prefix(const char *spec)
+{
+    return fnmatch("csv:*", spec, 0) == 0 || fnmatch("np[yz]:*", spec, 0) == 0;
+}
+
+/* Returns the length of the options in "FORMAT:OPTIONS:PATH", or 0. */
+static size_t
+options_length(const char *spec)
+{
+    const char *rest = spec != NULL && has_table_prefix(spec) ? spec + TABLE_PREFIX : "";
+
+    return rest[strcspn(rest, "=/:")] == '=' && strchr(rest, ':') != NULL ? strcspn(rest, ":") : 0;
+}
+
+/* Returns the length of the option "KEY=VALUE" at *option, or 0. Commas in parentheses separate no options. */
+static int
+find_option(const char *spec, const char *key, const char **option)
+{
+    const size_t end = TABLE_PREFIX + options_length(spec);
+
+    for (size_t start = TABLE_PREFIX, i = start; start < end; start = ++i) {
+        for (int depth = 0; i < end && (spec[i] != ',' || depth > 0); i++)
+            depth += (spec[i] == '(') - (spec[i] == ')');
+        *option = spec + start;
+        if (strncmp(*option, key, strlen(key)) == 0)
+            return (int)(i - start);
+    }
+    return 0;
+}
+
+/* Returns a text that begins with "csv", "npy" or "npz", or NULL for other formats. */
+static const char *
+table_format(const char *spec)
+{
+    if (has_table_prefix(spec))
+        return spec;
+    if (fnmatch("libsvm:*", spec, 0) == 0)
+        return NULL;
+    if (fnmatch("*.np[yz]", spec, 0) == 0)
+        return strrchr(spec, '.') + 1;
+    return fnmatch("*.[ct]sv", spec, 0) == 0 || fnmatch("*.[ct]sv.gz", spec, 0) == 0 ? "csv" : NULL;
+}
+
+/* The events of a Cox model may be text, and no prediction is compared with them. */
+static p2p_status
+read_as(const p2p_model *self, const char *spec, p2p_data **out)
+{
+    p2p_schema schema = self->schema;
+
+    if (self->predictor.response == P2PI_RESPONSE_RISK)
+        schema.label.name = NULL;
+    return p2p_data_read_as(out, spec, &schema);
+}
+
+/* A code such as -999 that meant a missing value in the training must not count as a number. A score has its offset. */
+static p2p_status
+read_with_options(const p2p_model *self, const char *path, p2p_data **out)
+{
+    static const char *const keys[] = { "na=", "offset=", "exposure=" };
+    const char *option = "", *own, *format = table_format(path);
+    const char *rest = path + (has_table_prefix(path) ? TABLE_PREFIX : 0);
+    char options[1024] = "", spec[8192];
+
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        const int length = find_option(self->data_spec, keys[i], &option);
+
+        if (length > 0 && find_option(path, keys[i], &own) == 0)
+            p2pi_text_append(options, sizeof options, "%s%.*s", options[0] != '\0' ? "," : "", length, option);
+    }
+    if (options[0] == '\0' || format == NULL)
+        return read_as(self, path, out);
+    snprintf(spec, sizeof spec, "%.3s:%s%c%s", format, options, options_length(path) > 0 ? ',' : ':', rest);
+    return read_as(self, spec, out);
+}
+
+/* Columns without names have the layout of the training, or else are only the features. */
+p2p_status
+p2p_model_read_rows(const p2p_model *self, const char *path, p2p_data **out)
+{
+    char spec[8192];
+
+    if (out != NULL)
+        *out = NULL;
+    if (self == NULL || path == NULL || out == NULL)
+        return p2pi_fail_null(__func__);
+    if (inherited_options(self, path) > 0) {
+        snprintf(spec, sizeof spec, "%.*s%s", inherited_options(self, path), self->data_spec, path);
+        if (read_as(self, spec, out) == P2P_OK)
+            return P2P_OK;
+    }
+    return read_with_options(self, path, out);
+}

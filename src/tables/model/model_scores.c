@@ -1,0 +1,160 @@
+/* Checks the arrays of a model, and applies them to rows. */
+#include "tables/model/model_scores.h"
+
+#include "core/base/fail.h"
+#include "tables/data/dataset.h"
+#include "tables/problems/random_network.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+static int
+is_vector(const p2p_array *a, size_t dim)
+{
+    return a->rows == dim && a->cols == 1;
+}
+
+static int
+layers_fit(const p2pi_predictor *self, size_t width)
+{
+    if (self->count == 0 || self->count % 2 != 0 || (self->kind == P2P_MODEL_LINEAR && self->count > 2))
+        return 0;
+    for (const p2p_array *a = self->arrays; a < self->arrays + self->count; width = a->rows, a += 2)
+        if (a->cols != width || !is_vector(a + 1, a->rows))
+            return 0;
+    return 1;
+}
+
+static int
+rvfl_fits(const p2pi_predictor *self, size_t features)
+{
+    const p2p_array *a = self->arrays;
+
+    return self->count == P2PI_RVFL_ARRAYS && a[P2PI_RVFL_KEYS].rows == features &&
+           is_vector(&a[P2PI_RVFL_LOW], features) && is_vector(&a[P2PI_RVFL_HIGH], features) &&
+           is_vector(&a[P2PI_RVFL_KAPPA], 1) && fabs(*(const double *)a[P2PI_RVFL_KAPPA].data) <= INT8_MAX &&
+           a[P2PI_RVFL_W].cols == a[P2PI_RVFL_KEYS].cols;
+}
+
+static int
+is_finite(const p2p_array *a)
+{
+    const double *entries = a->data;
+
+    for (size_t i = 0; i < a->rows * a->cols; i++)
+        if (!isfinite(entries[i]))
+            return 0;
+    return 1;
+}
+
+p2p_status
+p2pi_predictor_check(const p2pi_predictor *self, size_t features)
+{
+    size_t scores;
+
+    if (!(self->kind == P2P_MODEL_RVFL ? rvfl_fits(self, features) : layers_fit(self, features)))
+        return p2p_fail(P2P_EPARSE, "the layers of the model do not fit each other, or %zu features", features);
+    scores = self->arrays[self->count - 1].rows;
+    if (scores == 1 ? self->classes != 0 && self->classes != 2 : scores == 0 || scores != self->classes)
+        return p2p_fail(P2P_EPARSE, "the model has %zu scores for %zu classes", scores, self->classes);
+    for (size_t i = 0; i < self->count; i++)
+        if (!is_finite(&self->arrays[i]))
+            return p2p_fail(P2P_EPARSE, "array %zu of the model has a NaN or an infinity: expected finite numbers",
+                            i + 1);
+    return P2P_OK;
+}
+
+static void
+multiply(const p2p_array *w, const double *x, double *y)
+{
+    const p2pi_rows rows = { .rows = w->rows, .cols = w->cols, .values = w->data };
+
+    for (p2pi_pick pick = { NULL, 0, 0 }; p2pi_pick_next(&pick, w->rows, P2PI_BLOCK);)
+        p2pi_rows_times(&rows, pick, x, y + pick.first);
+}
+
+/* z becomes the scores of a row. The first layer keeps sparse rows sparse. */
+static void
+apply_layers(const p2pi_predictor *self, const p2pi_rows *rows, size_t row, double *z, double *hidden)
+{
+    const p2p_array *a = self->arrays;
+
+    for (size_t k = 0; k < a->rows; k++)
+        p2pi_rows_times(rows, (p2pi_pick){ NULL, row, 1 }, (const double *)a->data + k * a->cols, &z[k]);
+    for (size_t l = 0; l < self->count; l += 2) {
+        if (l > 0)
+            multiply(&a[l], hidden, z);
+        for (size_t k = 0; k < a[l].rows; k++) {
+            z[k] += ((const double *)a[l + 1].data)[k];
+            hidden[k] = self->kind == P2P_MODEL_TANH ? tanh(z[k]) : fmax(z[k], 0);
+        }
+    }
+}
+
+static p2p_status
+score_by_layers(const p2pi_predictor *self, const p2pi_rows *rows, const p2p_array *scores)
+{
+    size_t widest = 1;
+    double *work;
+
+    for (size_t l = 0; l < self->count; l++)
+        widest = self->arrays[l].rows > widest ? self->arrays[l].rows : widest;
+    if ((work = calloc(2 * widest, sizeof *work)) == NULL)
+        return p2pi_fail_memory("layer", 2 * widest * sizeof *work);
+    for (size_t j = 0; j < rows->rows; j++) {
+        apply_layers(self, rows, j, work, work + widest);
+        memcpy((double *)scores->data + j * scores->cols, work, scores->cols * sizeof *work);
+    }
+    free(work);
+    return P2P_OK;
+}
+
+static p2p_status
+score_by_rvfl(const p2p_array *a, const p2pi_rows *rows, const p2p_array *scores)
+{
+    const double *keys = a[P2PI_RVFL_KEYS].data, *kappa = a[P2PI_RVFL_KAPPA].data;
+    p2pi_random_network net = { rows->cols, a[P2PI_RVFL_KEYS].cols, (int)*kappa, NULL };
+    double *x = malloc((net.features + net.hidden) * sizeof *x + net.features * net.hidden);
+
+    if (x == NULL)
+        return p2pi_fail_memory("layer", net.features * net.hidden);
+    net.keys = (int8_t *)(x + net.features + net.hidden);
+    for (size_t i = 0; i < net.features * net.hidden; i++)
+        net.keys[i] = keys[i] < 0 ? -1 : 1;
+    for (size_t j = 0; j < rows->rows; j++) {
+        p2pi_rows_get(rows, j, x);
+        p2pi_random_network_scale(&net, a[P2PI_RVFL_LOW].data, a[P2PI_RVFL_HIGH].data, x);
+        p2pi_random_network_apply(&net, x, x + net.features);
+        multiply(&a[P2PI_RVFL_W], x + net.features, (double *)scores->data + j * scores->cols);
+    }
+    free(x);
+    return P2P_OK;
+}
+
+/* offsets may be NULL. */
+static void
+respond(p2pi_response response, const double *offsets, size_t rows, double *scores)
+{
+    for (size_t j = 0; j < rows; j++) {
+        scores[j] += offsets != NULL ? offsets[j] : 0;
+        if (response != P2PI_RESPONSE_SCORE)
+            scores[j] = response == P2PI_RESPONSE_PROBABILITY ? 1 / (1 + exp(-scores[j])) : exp(scores[j]);
+    }
+}
+
+p2p_status
+p2pi_predictor_scores(const p2pi_predictor *self, const p2p_data *data, p2p_array *scores)
+{
+    const p2pi_rows *rows = &data->rows;
+    const int rvfl = self->kind == P2P_MODEL_RVFL;
+    p2p_status st;
+
+    *scores = (p2p_array){ NULL, rows->rows, self->arrays[self->count - 1].rows, 2, P2P_F64 };
+    if ((scores->data = calloc(scores->rows, scores->cols * sizeof(double))) == NULL)
+        return p2pi_fail_memory("scores", scores->rows * scores->cols * sizeof(double));
+    st = rvfl ? score_by_rvfl(self->arrays, rows, scores) : score_by_layers(self, rows, scores);
+    if (scores->cols == 1)
+        respond(self->response, data->auxiliary[P2PI_OFFSETS], scores->rows, scores->data);
+    return st;
+}

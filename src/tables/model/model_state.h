@@ -1,0 +1,30 @@
+/* The members of p2p_model, and the words of its file. */
+#ifndef P2PI_MODEL_STATE_H
+#define P2PI_MODEL_STATE_H
+
+#include "core/base/arena.h"
+#include "tables/problems/predictor.h"
+
+#include <jansson.h>
+#include <p2popt/unstable/statistics.h>
+
+#define P2PI_MODEL_FORMAT "p2popt model 1"
+/* The words for p2p_model_kind, p2p_scale, p2p_missing and p2pi_response, and for p2p_end from P2P_END_ROUNDS on. */
+#define P2PI_MODEL_KINDS "none", "linear", "relu", "tanh", "rvfl"
+#define P2PI_MODEL_SCALES "none", "standard", "range"
+#define P2PI_MODEL_MISSING "error", "mean", "drop"
+#define P2PI_MODEL_RESPONSES "score", "count", "relative risk", "probability"
+#define P2PI_MODEL_ENDS "rounds", "tolerance", "stopped", "failed", "left"
+
+/* A new model also gets its description from its document, so it predicts like one that was written and read. */
+struct p2p_model {
+    json_t *document;  /* model.json. It owns all texts */
+    p2pi_arena *arena; /* holds the lists of the schema and of the info */
+    p2pi_predictor predictor;
+    p2p_schema schema;
+    p2p_model_info info;
+    const p2p_statistics *statistics; /* NULL: none */
+    const char *data_spec;            /* of the training; NULL: unknown */
+};
+
+#endif

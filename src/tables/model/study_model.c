@@ -1,0 +1,160 @@
+/* A logarithm, a spline or an interaction becomes a column of numbers with the name of its term. */
+#include "tables/model/study_model.h"
+
+#include "core/base/text.h"
+#include "tables/data/origin.h"
+#include "tables/data/table/cells.h"
+#include "tables/model/model_encode.h"
+#include "tables/statistics/term_table.h"
+#include "tables/study/study_tables.h"
+#include "tables/study/study_terms.h"
+
+#include <math.h>
+
+typedef struct {
+    const p2p_study *study;
+    const p2pi_study_model *model;
+    const p2p_statistics *table;
+    p2pi_arena *arena;
+    p2pi_predictor predictor;
+    p2p_schema schema;
+    const char *classes[2];
+    char label[300], data[2 * P2P_TEXT_MAX];
+} model_parts;
+
+static p2p_status
+list_columns(model_parts *p)
+{
+    const p2pi_study_site *site = p->study->site;
+    const p2pi_study_model *m = p->model;
+    const p2p_term *first = p->table->terms + p->table->has_intercept, *next = first;
+    const size_t features = p->table->term_count - (size_t)p->table->has_intercept;
+    p2p_column *columns = p2pi_arena_array(p->arena, features, sizeof *columns);
+    double *weights = p2pi_arena_array(p->arena, features, sizeof *weights);
+
+    if (columns == NULL || weights == NULL)
+        return P2P_ENOMEM;
+    p->schema.columns = columns;
+    p->schema.features = features;
+    for (const p2pi_formula_term *term = m->terms; term < m->terms + m->term_count; term++) {
+        const p2pi_level_names levels = site->levels[term->of[0].column];
+
+        if (p2pi_term_has_reference(site, term)) {
+            *columns++ = (p2p_column){ site->study->columns[term->of[0].column].name, levels.count, levels.names,
+                                       .spread = 1 };
+            next += levels.count;
+        } else
+            for (size_t k = 0; k < p2pi_term_width(site, term); k++)
+                *columns++ = (p2p_column){ next++->name, .mean = NAN, .spread = 1 };
+    }
+    p->schema.column_count = (size_t)(columns - p->schema.columns);
+    for (size_t k = 0; k < features; k++)
+        weights[k] = first[k].estimate;
+    return p2pi_predictor_layer(&p->predictor, 1, features, weights,
+                                p->table->has_intercept ? &p->table->terms[0].estimate : NULL);
+}
+
+/* The event is the second class. */
+static void
+describe_classes(model_parts *p, p2pi_level_names codes, const char *event)
+{
+    double no, yes;
+
+    p->classes[0] = codes.names[strcmp(codes.names[0], event) == 0];
+    p->classes[1] = event;
+    p->predictor.classes = 2;
+    p->predictor.logits = 1;
+    p->predictor.label_step = 1;
+    if (p2pi_cell_number(p->classes[0], &no) == P2PI_PLAIN_NUMBER &&
+        p2pi_cell_number(event, &yes) == P2PI_PLAIN_NUMBER && fabs(no) < 1e9 && fabs(yes - no) == 1 &&
+        no == floor(no)) {
+        p->predictor.first_label = no;
+        p->predictor.label_step = yes - no;
+    } else
+        p->schema.label = (p2p_column){ p->label, 2, p->classes, .spread = 1 };
+}
+
+static void
+describe_label(model_parts *p)
+{
+    const p2pi_variable outcome = p->model->outcome;
+    const p2pi_study_column *c = &p->study->plan->columns[outcome.column];
+    const p2pi_level_names codes = p->study->site->levels[outcome.column];
+
+    p2pi_text_append(p->label, sizeof p->label, outcome.transform == P2PI_LOGARITHM ? "log(%s)" : "%s", c->name);
+    p->schema.label.name = p->label;
+    if (p->model->family == P2PI_POISSON)
+        p->predictor.response = P2PI_RESPONSE_COUNT;
+    else if (p->model->family == P2PI_COX)
+        p->predictor.response = P2PI_RESPONSE_RISK;
+    else if (p->model->family == P2PI_LOGISTIC && codes.count == 2)
+        describe_classes(p, codes, c->event);
+    else if (p->model->family == P2PI_LOGISTIC) {
+        p->predictor.response = P2PI_RESPONSE_PROBABILITY;
+        p->schema.label.name = NULL;
+    }
+}
+
+/* A prediction needs the words for missing values, and the offset. */
+static p2p_status
+describe_data(model_parts *p)
+{
+    const p2pi_variable offset = p->model->offset;
+    p2pi_origin origin;
+    p2pi_span option;
+    const p2p_status st = p2pi_origin_find(&origin, p->study->setup.data);
+
+    if (st != P2P_OK)
+        return st;
+    p2pi_text_append(p->data, sizeof p->data, "csv:missing=error");
+    while (origin.options.len > 0 && p2pi_span_next(&origin.options, ',', &option))
+        if (strncmp(option.at, "na=", 3) == 0)
+            p2pi_text_append(p->data, sizeof p->data, ",%.*s", (int)option.len, option.at);
+    if (offset.column != P2PI_NO_INDEX)
+        p2pi_text_append(p->data, sizeof p->data, ",%s=(%s)",
+                         offset.transform == P2PI_LOGARITHM ? "exposure" : "offset",
+                         p->study->plan->columns[offset.column].name);
+    p2pi_text_append(p->data, sizeof p->data, ":*");
+    return P2P_OK;
+}
+
+static json_t *
+encode(const model_parts *p)
+{
+    const p2p_training training = { .size = sizeof training,
+                                    .problem = p->model->formula,
+                                    .data = p->data,
+                                    .nodes = p->study->setup.sites,
+                                    .value = NAN,
+                                    .tolerance = NAN,
+                                    .reached = P2P_TOLERANCE_REACHED,
+                                    .end = P2P_END_TOLERANCE };
+    json_t *document = p2pi_model_encode(&p->predictor, &p->schema, NULL, &training);
+
+    if (json_object_set_new(document, "statistics", p2pi_term_table_json(p->table)) == 0)
+        return document;
+    json_decref(document);
+    return NULL;
+}
+
+p2p_status
+p2pi_study_model_json(const p2p_study *study, size_t model, json_t **out)
+{
+    model_parts p = { study, &study->plan->models[model], &study->tables[model],
+                      .predictor = { .kind = P2P_MODEL_LINEAR },
+                      .schema = { .size = sizeof p.schema,
+                                  .missing = P2P_MISSING_ERROR, /* a study pools no means that could fill a gap */
+                                  .site_count = study->setup.sites,
+                                  .site_rows = study->site_rows,
+                                  .site_names = study->setup.names } };
+    p2p_status st = p2pi_arena_new(&p.arena);
+
+    *out = NULL;
+    describe_label(&p);
+    if (st == P2P_OK && (st = list_columns(&p)) == P2P_OK && (st = describe_data(&p)) == P2P_OK &&
+        (*out = encode(&p)) == NULL)
+        st = p2p_fail(P2P_ENOMEM, "no memory for the model %s", p.model->name);
+    p2pi_predictor_clear(&p.predictor);
+    p2pi_arena_destroy(&p.arena);
+    return st;
+}

@@ -1,0 +1,300 @@
+#include "tables/privacy/disclosure.h"
+
+#include "core/base/decimal.h"
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "core/base/sized.h"
+#include "core/base/text.h"
+#include "core/swarm/description.h"
+#include "core/swarm/round_limit.h"
+#include "tables/privacy/site_consent.h"
+
+#include <p2popt/unstable/privacy.h>
+#include <p2popt/unstable/study.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+typedef struct {
+    char s[32];
+} number_text;
+
+static number_text
+number(double value)
+{
+    number_text text;
+
+    p2pi_print(text.s, sizeof text.s, "%.6g", value);
+    return text;
+}
+
+static void
+write_receivers(FILE *out, const p2pi_site *site, const p2p_topology *topology)
+{
+    const p2p_neighbourhood near = p2p_topology_at(topology, site->rank);
+
+    fprintf(out, "The node sends to:%s\n", near.degree == 0 ? " nobody" : "");
+    for (size_t i = 0; i < near.degree; i++) {
+        const char *endpoint = p2p_swarm_endpoint(site->swarm, near.peers[i]);
+
+        fprintf(out, "  %s%s%s\n", p2p_swarm_label(site->swarm, near.peers[i]).s, endpoint != NULL ? " at " : "",
+                endpoint != NULL ? endpoint : "");
+    }
+}
+
+static void
+write_levels(FILE *out, const p2pi_profile *profile, size_t i)
+{
+    const p2pi_column_profile *c = &profile->columns[i];
+
+    fprintf(out, "%s", c->level_count > 0 ? "text with the levels" : "numbers");
+    for (size_t k = 0; k < c->level_count; k++)
+        fprintf(out, "%s \"%s\"", k > 0 ? "," : "", c->levels[k]);
+    for (size_t k = 0; c->level_count == 0 && (i > 0 || profile->classes.count == 0) && k < c->tally_count; k++)
+        fprintf(out, "%s %s", k > 0 ? "," : " with the codes", c->tallies[k].word);
+    for (size_t k = 0; i == 0 && k < profile->classes.count; k++)
+        fprintf(out, "%s %.0f", k > 0 ? "," : " with the classes", profile->classes.values[k]);
+}
+
+static void
+write_sums(FILE *out, const p2pi_profile *profile, size_t i)
+{
+    const p2pi_column_profile *c = &profile->columns[i];
+
+    if (c->count > 0)
+        fprintf(out, "; %llu values, mean %s, standard deviation %s", (unsigned long long)c->count, number(c->mean).s,
+                number(sqrt(c->squares / (double)c->count)).s);
+    if (c->count > 0 && i > 0 && profile->scale == P2P_SCALE_RANGE)
+        fprintf(out, ", minimum %s, maximum %s", number(c->low).s, number(c->high).s);
+    for (size_t k = 0; k < c->tally_count; k++)
+        fprintf(out, "%s %llu x \"%s\"", k > 0 ? "," : ";", (unsigned long long)c->tallies[k].rows,
+                c->tallies[k].word);
+}
+
+static void
+write_readable(FILE *out, const p2pi_site *site)
+{
+    const p2pi_profile *profile = &site->scan->profile;
+
+    fprintf(out, "They can read:\n  the number of rows: %zu\n", site->scan->rows);
+    if (profile->width > 0)
+        fprintf(out, "  the number of features: %zu\n", profile->width);
+    for (size_t i = 0; i < profile->count; i++) {
+        fprintf(out, "  %s: ", p2pi_profile_mention(profile, i).s);
+        write_levels(out, profile, i);
+        write_sums(out, profile, i);
+        fputc('\n', out);
+    }
+    fputs("  warnings that a column differs from the other sites: the column and the kind, without numbers\n"
+          "  the settings and the address of the node, the times and sizes of its messages, and why it ends\n",
+          out);
+}
+
+static void
+write_other_run(FILE *out, const p2pi_site *site)
+{
+    const p2pi_description *v = &site->swarm->values;
+    const long long rounds = v->rounds != P2P_AUTO_INT ? v->rounds : p2pi_checked_rounds(v);
+
+    write_readable(out, site);
+    fprintf(out,
+            "The run is no study, and has no masks. They can therefore also read these numbers of this site:\n"
+            "  the smoothness and the convexity of its loss\n"
+            "  in each of at most %lld rounds: the vectors of the method %s, such as models, gradients or Hessians\n"
+            "  its loss, its gradient in checks of the tolerance, and its loss and accuracy in the status\n",
+            rounds, v->method.s);
+    fputs("A neighbour may compute rows of this site from these numbers.\n", out);
+}
+
+/* ---- a study */
+
+static void
+write_smallest_level(FILE *out, const p2pi_study_site *site)
+{
+    const size_t width = site->study->column_count;
+    size_t least = SIZE_MAX, column = 0, level = 0;
+
+    for (size_t i = 0; i < width; i++)
+        for (size_t k = 0; k < site->levels[i].count; k++) {
+            size_t rows = 0;
+
+            for (size_t j = 0; j < site->rows; j++)
+                rows += site->values[j * width + i] == (double)k;
+            if (rows > 0 && rows < least) {
+                least = rows;
+                column = i;
+                level = k;
+            }
+        }
+    if (least != SIZE_MAX)
+        fprintf(out, "The smallest level at this site is %s=%s, with %zu rows.\n", site->study->columns[column].name,
+                site->levels[column].names[level], least);
+}
+
+static void
+write_study(FILE *out, const p2pi_site *site)
+{
+    const p2pi_study_site *rows = site->study;
+    const p2pi_table_record *record = site->record;
+
+    fprintf(out, "They can read:\n  the number of rows in the study: %zu\n", rows->rows);
+    for (size_t i = 0; i < rows->study->column_count; i++) {
+        if (rows->study->columns[i].kind != P2PI_DECLARED_POOLED)
+            continue;
+        fprintf(out, "  the levels of %s:", rows->study->columns[i].name);
+        for (size_t k = 0; k < rows->levels[i].count; k++)
+            fprintf(out, "%s \"%s\"", k > 0 ? "," : "", rows->levels[i].names[k]);
+        fputc('\n', out);
+    }
+    fprintf(
+        out,
+        "  the settings and the address of the node, the times and sizes of its messages, and why it ends\n"
+        "These numbers leave with masks, so that only their sums over all %zu sites can be read:\n"
+        "  exact counts: rows outside the cohort (%zu), incomplete rows (%zu), levels, events and refused points\n"
+        "  %s: means and spreads for Table 1, and the losses, gradients, Hessians and robust variances\n"
+        "Each member can subtract its own share, and all other members together can compute that of this site.\n",
+        p2p_swarm_size(site->swarm), rows->outside, rows->incomplete,
+        rows->study->is_exact ? "without noise" : "with a little noise");
+    write_smallest_level(out, rows);
+    fprintf(out, "The record of the table has %zu stud%s and %zu sum%s: %s\n", record->study_count,
+            record->study_count == 1 ? "y" : "ies", record->sums, p2pi_plural(record->sums), record->folder);
+    if (record->predecessor != NULL)
+        fprintf(out, "The record of an earlier version of the table is %s\n", record->predecessor);
+}
+
+/* ---- all runs */
+
+static void
+write_limits(FILE *out, const p2pi_site_limits *limits)
+{
+    if (limits->sums == SIZE_MAX)
+        fputs("The limits of this site are: none\n", out);
+    else
+        fprintf(out, "The limits of this site are: rows=%zu,sites=%zu,level-rows=%zu,sums=%zu\n", limits->rows,
+                limits->sites, limits->level_rows, limits->sums);
+}
+
+p2p_status
+p2pi_disclosure_write(const p2pi_site *site, char **text)
+{
+    const p2p_topology *topology;
+    const p2p_status st = p2p_swarm_topology(site->swarm, &topology);
+    size_t len;
+    FILE *out;
+
+    *text = NULL;
+    if (st != P2P_OK)
+        return st;
+    if ((out = open_memstream(text, &len)) == NULL)
+        return p2pi_fail_memory("dry run", BUFSIZ);
+    write_receivers(out, site, topology);
+    if (p2p_swarm_size(site->swarm) > 1) {
+        if (site->study != NULL)
+            write_study(out, site);
+        else
+            write_other_run(out, site);
+        write_limits(out, site->limits);
+    }
+    return fclose(out) == 0 && *text != NULL ? P2P_OK : p2pi_fail_memory("dry run", BUFSIZ);
+}
+
+/* ---- the dry run */
+
+static p2p_status
+disclose(const p2pi_site *site, p2p_status refusal, const char *reason, p2p_disclosure *out)
+{
+    p2pi_consent consent;
+
+    out->refusal.status = refusal;
+    snprintf(out->refusal.text, sizeof out->refusal.text, "%.*s", (int)sizeof out->refusal.text - 1,
+             refusal != P2P_OK ? reason : "");
+    p2pi_consent_find(&consent, site);
+    snprintf(out->consent, sizeof out->consent, "%s", consent.why);
+    return p2pi_disclosure_write(site, &out->text);
+}
+
+static p2p_status
+disclose_study(p2pi_site site, p2p_disclosure *out)
+{
+    const char *data = site.swarm->values.data.s;
+    p2pi_table_record *record = NULL;
+    p2pi_study_site *rows = NULL;
+    p2pi_study *study;
+    p2p_status st;
+
+    if ((st = p2pi_study_parse(&study, "study", p2p_swarm_study(site.swarm))) == P2P_OK &&
+        (st = p2pi_study_site_new(&rows, study, data, p2p_swarm_label(site.swarm, site.rank).s)) == P2P_OK &&
+        (st = p2pi_table_record_open(&record, data, site.limits->sums)) == P2P_OK) {
+        site.study = rows;
+        site.record = record;
+        st = p2pi_site_limits_admit(&site);
+        st = disclose(&site, st, p2p_last_error(), out);
+    }
+    p2pi_table_record_destroy(&record);
+    p2pi_study_site_destroy(&rows);
+    p2pi_study_destroy(&study);
+    return st;
+}
+
+static p2p_status
+disclose_other_run(p2pi_site site, const p2pi_shard_rule *rule, p2p_disclosure *out)
+{
+    p2pi_scan *scan = NULL;
+    p2pi_breach breach;
+    p2p_status st = p2pi_own_table_scan(&scan, site.swarm, site.rank, rule);
+
+    if (st == P2P_OK) {
+        p2pi_site_limits_apply(site.limits, site.swarm, scan, &breach);
+        site.scan = scan;
+        st = disclose(&site, breach.error.status, breach.warning, out);
+    }
+    p2pi_scan_destroy(&scan);
+    return st;
+}
+
+static p2p_status
+take_config(p2p_node_config *out, p2pi_shard_rule *rule, const p2p_node_config *given)
+{
+    p2p_status st =
+        p2pi_sized_read("p2p_node_config", given, P2PI_SIZE_WITH(p2p_node_config, rank), out, sizeof *out);
+
+    if (st != P2P_OK)
+        return st;
+    if (out->swarm == NULL)
+        return p2pi_fail_null("p2p_node_disclose");
+    if (out->rank >= p2p_swarm_size(out->swarm))
+        return p2p_fail(P2P_EINVAL, "rank %zu: expected less than %zu", out->rank, p2p_swarm_size(out->swarm));
+    if ((st = p2pi_partition_check(out->swarm->values.shard.s, rule)) != P2P_OK || rule->own)
+        return st;
+    return p2p_fail(P2P_EINVAL,
+                    "a dry run does nothing with shard=%s, which gives all nodes the same file: expected shard own",
+                    out->swarm->values.shard.s);
+}
+
+p2p_status
+p2p_node_disclose(const p2p_node_config *given, p2p_disclosure *out)
+{
+    P2PI_NO_CANCEL;
+    p2p_disclosure result = { .size = sizeof result };
+    p2p_node_config config;
+    p2pi_shard_rule rule;
+    p2pi_site_limits limits;
+    p2pi_site site;
+    p2p_status st;
+
+    if (given == NULL || out == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = take_config(&config, &rule, given)) != P2P_OK ||
+        (st = p2pi_site_limits_read(&limits, &config, 1)) != P2P_OK)
+        return st;
+    site = (p2pi_site){ config.swarm, config.rank, .limits = &limits };
+    if (p2p_swarm_study(config.swarm) != NULL)
+        st = disclose_study(site, &result);
+    else
+        st = disclose_other_run(site, &rule, &result);
+    if (st == P2P_OK)
+        st = p2pi_sized_write("p2p_disclosure", out, &result, sizeof result);
+    if (st != P2P_OK)
+        free(result.text);
+    return st;
+}

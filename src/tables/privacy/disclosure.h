@@ -1,0 +1,10 @@
+/* Describes everything that leaves a site, for the dry run and for the sent log. */
+#ifndef P2PI_DISCLOSURE_H
+#define P2PI_DISCLOSURE_H
+
+#include "tables/privacy/site_limits.h"
+
+/** The caller frees the text. P2P_ENOMEM, and the errors of p2p_swarm_topology. */
+p2p_status p2pi_disclosure_write(const p2pi_site *site, char **text);
+
+#endif

@@ -1,0 +1,62 @@
+#include "tables/privacy/site_consent.h"
+
+#include "core/base/text.h"
+#include "core/swarm/catalogue.h"
+#include "core/swarm/description.h"
+
+static void
+add_reason(p2pi_consent *self, const char *reason, const char *consequence)
+{
+    p2pi_text_append(self->why, sizeof self->why, "%s%s, so %s", self->why[0] != '\0' ? "; " : "", reason,
+                     consequence);
+}
+
+static void
+find_for_study(p2pi_consent *out, const p2pi_site *site)
+{
+    const size_t old_members = p2pi_swarm_old_members(site->swarm);
+
+    if (site->study->study->is_exact)
+        add_reason(out, "the study asks for exact sums",
+                   "this site neither tests nor blurs them, and the other sites may compute its rows");
+    if (site->record->predecessor != NULL)
+        add_reason(out, "the table has changed since an earlier study",
+                   "this site cannot test both studies together, and the other sites may compute the rows in which "
+                   "they differ");
+    if (p2p_swarm_size(site->swarm) == 2)
+        add_reason(out, "there are only two sites",
+                   "the other site can compute the counts and the sums of this site alone");
+    else if (old_members > 0 && site->rank >= old_members)
+        add_reason(out, "this site is new in this generation",
+                   "the earlier members can compute sums of the new sites as the difference of the two generations");
+}
+
+static void
+find_for_other_run(p2pi_consent *out, const p2pi_site *site)
+{
+    add_reason(out, "the run is no study and has no masks",
+               "the neighbours will see the column sums and the gradients or Hessians of this site, from which they "
+               "may compute its rows");
+    if (p2pi_method_row(&site->swarm->values.method)->traits & P2P_METHOD_SKETCHES)
+        add_reason(out, "the method sends sketches of the Hessian",
+                   "the neighbours will learn more about the rows than from gradients");
+}
+
+void
+p2pi_consent_find(p2pi_consent *out, const p2pi_site *site)
+{
+    *out = (p2pi_consent){ "" };
+    if (site->study != NULL)
+        find_for_study(out, site);
+    else if (p2p_swarm_size(site->swarm) > 1)
+        find_for_other_run(out, site);
+}
+
+p2p_status
+p2pi_consent_check(const p2pi_consent *self, const p2p_node_config *config)
+{
+    if (self->why[0] == '\0' || config->allow_unmasked)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "node %zu: %s: agree to this with `allow_unmasked`; see p2popt-privacy(7)",
+                    config->rank, self->why);
+}

@@ -1,0 +1,17 @@
+/* The runs in which other sites may compute rows of a site. They need the consent of its operator. */
+#ifndef P2PI_SITE_CONSENT_H
+#define P2PI_SITE_CONSENT_H
+
+#include "tables/privacy/site_limits.h"
+
+typedef struct {
+    char why[512]; /* the reason, and what the other sites can compute. "": the run needs no consent */
+} p2pi_consent;
+
+/** Find the reason for a node with an own table. */
+void p2pi_consent_find(p2pi_consent *out, const p2pi_site *site);
+
+/** P2P_EINVAL if the run needs a consent that the config does not give. */
+p2p_status p2pi_consent_check(const p2pi_consent *self, const p2p_node_config *config);
+
+#endif

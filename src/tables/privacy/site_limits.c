@@ -1,0 +1,160 @@
+#include "tables/privacy/site_limits.h"
+
+#include "core/base/spec.h"
+#include "core/swarm/description.h"
+#include "tables/data/data_read.h"
+#include "tables/problems/built_in.h"
+
+#include <p2popt/unstable/swarm_details.h>
+#include <stdio.h>
+
+typedef struct {
+    int64_t rows, sites, level_rows, sums;
+} limits_param;
+
+static const p2p_option options[] = {
+    { "rows", P2P_OPT_INT, "11", "1", "1e9", "minimum rows", offsetof(limits_param, rows) },
+    { "sites", P2P_OPT_INT, "1", "1", "1e9", "minimum sites", offsetof(limits_param, sites) },
+    { "level-rows", P2P_OPT_INT, "3", "1", "1e9", "minimum rows of a level", offsetof(limits_param, level_rows) },
+    { "sums", P2P_OPT_INT, "200", "0", "1e9", "maximum sums of all studies of the table",
+      offsetof(limits_param, sums) },
+    { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
+};
+static const p2p_entry entry = { "limits", "the limits of a site", "", options, sizeof(limits_param) };
+
+/* A single node sends nothing. Two sites always need the consent, so the default allows any number. */
+p2p_status
+p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int is_site)
+{
+    const char *usual = is_site ? "" : "none", *text = config->limits != NULL ? config->limits : usual;
+    limits_param given;
+    p2p_status st;
+
+    *out = (p2pi_site_limits){ 1, 1, 1, SIZE_MAX };
+    if (strcmp(text, "none") == 0)
+        return P2P_OK;
+    if ((st = p2pi_spec_parse("site", &entry, p2pi_span_of(text), &given)) != P2P_OK ||
+        p2p_swarm_size(config->swarm) == 1)
+        return st;
+    out->rows = (size_t)given.rows;
+    out->level_rows = (size_t)given.level_rows;
+    out->sums = (size_t)given.sums;
+    out->sites = (size_t)given.sites;
+    return P2P_OK;
+}
+
+/* The author of a description could otherwise switch the limits off, by calling the table a file of all nodes. */
+p2p_status
+p2pi_site_limits_refuse_idle(const p2p_node_config *config)
+{
+    const char *shard = config->swarm->values.shard.s;
+    const char *name = config->limits != NULL ? "limits" : "sent_log";
+    const char *value = config->limits != NULL ? config->limits : config->sent_log;
+
+    if (value == NULL)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "%s=%.40s does nothing with shard=%s: expected shard own", name, value, shard);
+}
+
+/* ---- the table */
+
+p2p_status
+p2pi_own_table_scan(p2pi_scan **out, const p2p_swarm *swarm, size_t rank, const p2pi_shard_rule *rule)
+{
+    const char *name = p2p_swarm_node_name(swarm, rank);
+
+    return p2pi_site_scan(out, swarm->values.data.s, rule, name != NULL ? name : p2p_swarm_label(swarm, rank).s);
+}
+
+static p2p_status
+check_sites(const p2pi_site_limits *self, const p2p_swarm *swarm)
+{
+    const size_t sites = swarm->values.min_nodes > 0 ? (size_t)swarm->values.min_nodes : p2p_swarm_size(swarm);
+
+    if (sites >= self->sites)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL,
+                    "the run may begin with %zu site%s: expected at least %zu: add sites, or start that node with "
+                    "`limits` sites=%zu",
+                    sites, p2pi_plural(sites), self->sites, sites);
+}
+
+/* The error does not have the number of rows, which this limit protects. */
+static p2p_status
+check_rows(const p2pi_site_limits *self, const p2pi_scan *scan, p2pi_breach *breach)
+{
+    const size_t rows = scan->rows;
+
+    if (rows >= self->rows)
+        return P2P_OK;
+    snprintf(breach->warning, sizeof breach->warning,
+             "the table has %zu row%s: the node will not train with this file without `limits` rows=%zu", rows,
+             p2pi_plural(rows), rows);
+    return p2p_fail(P2P_EINVAL,
+                    "its table has fewer than %zu rows, so its sums can identify a person: add rows, or "
+                    "start that node with a lower `limits` rows=N",
+                    self->rows);
+}
+
+/* The names of columns and levels leave the site. The error does not have the level. */
+static p2p_status
+check_names(const p2pi_site_limits *self, const p2pi_scan *scan, p2pi_breach *breach)
+{
+    const p2pi_profile *profile = &scan->profile;
+
+    if (self->level_rows > 1 && scan->table.grid.names_are_cells)
+        return p2p_fail(P2P_EREFUSED, "the first line of its table looks like a row, which must not leave the site "
+                                      "as names: use header=no, or start that node with `limits` level-rows=1");
+    for (size_t i = 0; i < profile->count; i++)
+        for (size_t k = 0; k < profile->columns[i].level_count; k++) {
+            const p2pi_tally *level = &profile->columns[i].tallies[k];
+
+            if (level->rows == 0 || level->rows >= self->level_rows)
+                continue;
+            snprintf(breach->warning, sizeof breach->warning,
+                     "the level \"%.60s\" of %s has fewer than %zu rows: leave the column out, merge such levels, or "
+                     "lower `limits` level-rows",
+                     level->word, p2pi_profile_mention(profile, i).s, self->level_rows);
+            return p2p_fail(P2P_EREFUSED,
+                            "%s has a level with fewer than %zu rows, which can identify a person: leave the column "
+                            "out with skip=COLUMN, merge such levels, or start that node with `limits` level-rows=1",
+                            p2pi_profile_mention(profile, i).s, self->level_rows);
+        }
+    return P2P_OK;
+}
+
+void
+p2pi_site_limits_apply(const p2pi_site_limits *self, const p2p_swarm *swarm, p2pi_scan *scan, p2pi_breach *breach)
+{
+    const p2pi_problem_vt *problem = p2pi_problem_row(&swarm->values.problem);
+    p2p_status st;
+
+    *breach = (p2pi_breach){ { P2P_OK, "" }, "" };
+    if (problem == NULL ||
+        !p2pi_problem_has_classes(problem)) /* the labels of a regression must not leave the site */
+        p2pi_profile_forget_classes(&scan->profile);
+    p2pi_profile_forget_rare_codes(&scan->profile, self->level_rows);
+    if ((st = check_sites(self, swarm)) == P2P_OK && (st = check_rows(self, scan, breach)) == P2P_OK &&
+        (st = check_names(self, scan, breach)) == P2P_OK)
+        return;
+    breach->error.status = st;
+    snprintf(breach->error.text, sizeof breach->error.text, "%s", p2p_last_error());
+    if (breach->warning[0] == '\0')
+        snprintf(breach->warning, sizeof breach->warning, "the node will not train: %s", breach->error.text);
+}
+
+p2p_status
+p2pi_site_limits_admit(const p2pi_site *site)
+{
+    const size_t rows = site->study->rows;
+    const p2p_status st = check_sites(site->limits, site->swarm);
+
+    if (st != P2P_OK || p2p_swarm_size(site->swarm) == 1)
+        return st;
+    if (rows < site->limits->rows)
+        return p2p_fail(
+            P2P_EREFUSED,
+            "the study has %zu complete row%s of this table: expected at least %zu, which is `limits` rows", rows,
+            p2pi_plural(rows), site->limits->rows);
+    return p2pi_rule_admit(site->study, site->record, site->limits->level_rows);
+}

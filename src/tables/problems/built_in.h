@@ -1,0 +1,72 @@
+/* The list of the built-in problems, and the functions that they share. */
+#ifndef P2PI_BUILT_IN_H
+#define P2PI_BUILT_IN_H
+
+#include "core/problem/problems.h"
+#include "tables/data/dataset.h"
+#include "tables/problems/predictor.h"
+#include "tables/problems/regression.h"
+
+#include <p2popt/unstable/spec_traits.h>
+
+/** As p2p_spec_parse. */
+p2p_status p2pi_problem_spec(const char *text, p2p_spec *out);
+
+/** The table of a parsed problem. */
+static inline const p2pi_problem_vt *
+p2pi_problem_row(const p2p_spec *spec)
+{
+    return (const p2pi_problem_vt *)spec->row;
+}
+
+/** The table of the problem that a spec names, or NULL. */
+const p2pi_problem_vt *p2pi_problem_named(const char *spec);
+
+/** Index function of the family. */
+const p2p_entry *p2pi_problem_entry(size_t i);
+
+/** Returns 1 if the labels of the problem are classes. */
+static inline int
+p2pi_problem_has_classes(const p2pi_problem_vt *vt)
+{
+    return vt->accuracy != NULL;
+}
+
+/* p2p_problem_new finds these two options by their names. It replaces auto before `open`, and applies the weights. */
+enum { P2PI_WEIGHTS_AUTO, P2PI_WEIGHTS_NODES, P2PI_WEIGHTS_SAMPLES };
+#define P2PI_WEIGHTS_OPTION(type, field)                                                                             \
+    {                                                                                                                \
+        "weights", P2P_OPT_CHOICE, "auto", "auto|nodes|samples", NULL,                                               \
+            "equal weight in f for all nodes, or for all samples; auto: samples for a table", offsetof(type, field)  \
+    }
+#define P2PI_INTERCEPT_OPTION(type, field)                                                                           \
+    {                                                                                                                \
+        "intercept", P2P_OPT_BOOL, "auto", NULL, NULL,                                                               \
+            "add a constant term, not regularised; auto: yes for a table", offsetof(type, field)                     \
+    }
+
+/** n numbers in the arena, uniform in [low, high), from a round of the node's data stream. P2P_ENOMEM. */
+p2p_status p2pi_problem_draw(p2p_problem *self, uint32_t round, size_t n, double low, double high, double **out);
+/** 0.1 times normal numbers of the seed, the same at all nodes. */
+void p2pi_problem_small_start(p2p_problem *self, double *x);
+
+/**
+ * The samples' classes as 0 .. *count - 1, for members with data.
+ *
+ * @param wish the option classes: P2P_AUTO_INT, or how many. At least two. P2P_EINVAL, P2P_ENOMEM.
+ */
+p2p_status p2pi_problem_classes(p2p_problem *self, int64_t wish, size_t *count, const uint32_t **labels);
+/**
+ * The samples' classes as sign = label * scale + shift, with the sign -1 or +1.
+ *
+ * @param positive the class with the sign +1; "": the evident one (tables/data/classes.h), or else the second one.
+ * @param is_event the model reports the odds or the hazard of this class, so a text that is not evident must be named.
+ * @return P2P_OK; P2P_EINVAL; P2P_ENOMEM.
+ */
+p2p_status p2pi_problem_signs(p2p_problem *self, const char *positive, int is_event, double *scale, double *shift);
+/** For `constants` of a model whose Hessians are bounded by a multiple of A'A / rows, with this largest eigenvalue. */
+p2p_status p2pi_problem_measure_diagonal(p2p_problem *self, const p2pi_rows *a, double largest);
+/** Returns the largest norm of a row. */
+double p2pi_longest_row(const p2pi_rows *a);
+
+#endif

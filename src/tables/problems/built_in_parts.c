@@ -1,0 +1,146 @@
+/* Parts that the built-in problems share: random data, a start, classes, and sizes of rows and columns. */
+#include "tables/problems/built_in.h"
+
+#include "core/base/fail.h"
+
+#include <math.h>
+#include <p2popt/random.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+p2p_status
+p2pi_problem_draw(p2p_problem *self, uint32_t round, size_t n, double low, double high, double **out)
+{
+    p2p_random r = p2p_random_open(self->seed, (uint32_t)self->node, round, P2P_STREAM_DATA);
+
+    if ((*out = p2pi_arena_array(self->arena, n, sizeof **out)) == NULL)
+        return P2P_ENOMEM;
+    p2p_random_uniform(&r, n, *out);
+    for (size_t i = 0; i < n; i++)
+        (*out)[i] = low + (high - low) * (*out)[i];
+    return P2P_OK;
+}
+
+void
+p2pi_problem_small_start(p2p_problem *self, double *x)
+{
+    p2p_random r = p2p_random_open(self->seed, 0, 0, P2P_STREAM_INIT);
+
+    p2p_random_normal(&r, self->dim, x);
+    for (size_t i = 0; i < self->dim; i++)
+        x[i] *= 0.1;
+}
+
+static p2p_status
+keep_notice(p2p_problem *self, const char *text)
+{
+    return (self->notice = p2pi_arena_text(self->arena, text)) != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+p2p_status
+p2pi_problem_classes(p2p_problem *self, int64_t wish, size_t *count, const uint32_t **labels)
+{
+    char notice[P2PI_NOTICE_MAX];
+    uint32_t *numbers;
+    double scale, shift;
+    p2p_status st;
+
+    *count = wish == P2P_AUTO_INT ? 0 : (size_t)wish;
+    if ((st = p2pi_classes_numbers(&self->data->classes, count, &scale, &shift)) != P2P_OK)
+        return st;
+    if (*count < 2)
+        return p2p_fail(P2P_EINVAL, "one class: expected at least two");
+    if ((numbers = p2pi_arena_array(self->arena, self->samples, sizeof *numbers)) == NULL)
+        return P2P_ENOMEM;
+    for (size_t j = 0; j < self->samples; j++)
+        numbers[j] = (uint32_t)(self->data->labels[j] * scale + shift);
+    *labels = numbers;
+    if (shift != -1)
+        return P2P_OK;
+    snprintf(notice, sizeof notice, "labels 1 to %zu are taken as classes 0 to %zu", *count, *count - 1);
+    return keep_notice(self, notice);
+}
+
+/* A label as the file has it. */
+static p2p_text
+class_name(const p2p_column *label, double value)
+{
+    p2p_text name;
+
+    if (value >= 0 && value < (double)label->level_count)
+        snprintf(name.s, sizeof name.s, "%s", label->levels[(size_t)value]);
+    else
+        snprintf(name.s, sizeof name.s, "%d", (int)value);
+    return name;
+}
+
+static int
+names_class(const char *word, const p2p_column *label, const p2p_text *name)
+{
+    return strcmp(word + (label->level_count == 0 && word[0] == '+'), name->s) == 0;
+}
+
+p2p_status
+p2pi_problem_signs(p2p_problem *self, const char *positive, int is_event, double *scale, double *shift)
+{
+    const p2p_column *label = &self->data->schema.label;
+    const p2p_status st = p2pi_classes_signs(&self->data->classes, scale, shift);
+    char notice[P2PI_NOTICE_MAX], event[2 * P2P_TEXT_MAX];
+    p2p_text names[2];
+    int swaps;
+
+    if (st != P2P_OK || self->data->is_substitute)
+        return st;
+    if (label->level_count == 1)
+        return p2p_fail(P2P_EINVAL, "all labels are \"%.64s\": expected two classes", label->levels[0]);
+    names[0] = class_name(label, (-1 - *shift) / *scale);
+    names[1] = class_name(label, (1 - *shift) / *scale);
+    swaps =
+        positive[0] != '\0' ? names_class(positive, label, &names[0]) : p2pi_event_is_evident(names[1].s, names[0].s);
+    if (positive[0] == '\0' && is_event && label->level_count > 0 && self->data->whole->is_user_table &&
+        p2pi_event_require_evident(names[0].s, names[1].s, self->vt->entry.name) != P2P_OK)
+        return P2P_EINVAL;
+    if (positive[0] != '\0' && !swaps && !names_class(positive, label, &names[1]))
+        return p2p_fail(P2P_EINVAL, "positive=%.64s: expected the class \"%.64s\" or \"%.64s\"", positive, names[0].s,
+                        names[1].s);
+    if (swaps) {
+        *scale = -*scale;
+        *shift = -*shift;
+    }
+    snprintf(event, sizeof event, "%s=%s", label->name != NULL ? label->name : "label", names[!swaps].s);
+    if ((self->event = p2pi_arena_text(self->arena, event)) == NULL)
+        return P2P_ENOMEM;
+    if (*scale == 1 && !self->data->whole->is_user_table)
+        return P2P_OK;
+    snprintf(notice, sizeof notice,
+             "the positive class is \"%.64s\"; the problem option positive=%.64s selects the other one",
+             names[!swaps].s, names[swaps].s);
+    return keep_notice(self, notice);
+}
+
+p2p_status
+p2pi_problem_measure_diagonal(p2p_problem *self, const p2pi_rows *a, double largest)
+{
+    double *squares = calloc(a->cols + 1, sizeof *squares); /* of each column */
+
+    if (squares == NULL)
+        return p2pi_fail_memory("problem", (a->cols + 1) * sizeof *squares);
+    p2pi_rows_column_squares(a, squares);
+    squares[a->cols] = a->ones ? (double)a->rows : 0;
+    if (largest > 0)
+        self->diagonal_share =
+            p2p_vec_norminf((p2p_view){ squares, a->cols + 1, P2P_F64 }) / (double)a->rows / largest;
+    free(squares);
+    return P2P_OK;
+}
+
+double
+p2pi_longest_row(const p2pi_rows *a)
+{
+    double square = 0;
+
+    for (size_t j = 0; j < a->rows; j++)
+        square = fmax(square, p2pi_rows_square(a, j));
+    return sqrt(square);
+}

@@ -1,0 +1,561 @@
+/*
+ * Linear models: f_i(x) = (1/m) sum_j phi(a_j'x, b_j) + r(x), one row of a table each. Gradient A' phi'(A x) / m +
+ * grad r, Hessian A' diag(phi'') A / m + Hess r. An intercept is one more entry of x, behind the features, not
+ * regularised. A row may have a weight, which multiplies phi, and an offset, which is added to a_j'x.
+ */
+#include "tables/problems/built_in.h"
+
+#include "core/base/decimal.h"
+#include "core/base/fail.h"
+#include "core/base/numeric/sum.h"
+#include "core/problem/bound.h"
+#include "tables/problems/linear_losses.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+typedef struct {
+    double lambda, l1, width; /* width: of the loss */
+    int64_t intercept, weights;
+    p2p_text positive;
+} linear_param;
+
+typedef struct {
+    linear_param param; /* first: options are parsed into it */
+    p2pi_rows a;
+    const p2pi_loss *loss;
+    const double *b;
+    const double *weights, *offsets; /* by row; NULL: 1 and 0 */
+    double scale, shift;             /* with two classes: b = label * scale + shift */
+} linear;
+
+typedef enum { REGULAR_NONE, REGULAR_L2, REGULAR_NONCONVEX } regular;
+
+typedef struct {
+    const p2pi_loss *loss;
+    regular regular;
+} model;
+
+/* ---- regularisers, over the features alone */
+
+static const model *
+model_of(const p2p_problem *self)
+{
+    return self->vt->model;
+}
+
+static double
+regular_value(const p2p_problem *self, const double *x)
+{
+    const linear *s = self->state;
+    double sum = 0;
+
+    switch (model_of(self)->regular) {
+    case REGULAR_NONE:
+        break;
+    case REGULAR_L2:
+        P2PI_SUM(sum, s->a.cols, i, x[i] * x[i]);
+        return 0.5 * s->param.lambda * sum;
+    case REGULAR_NONCONVEX:
+        P2PI_SUM(sum, s->a.cols, i, x[i] * x[i] / (1 + x[i] * x[i]));
+        return s->param.lambda * sum;
+    }
+    return 0;
+}
+
+static double
+regular_slope(regular kind, double lambda, double x)
+{
+    double q = 1 + x * x;
+
+    switch (kind) {
+    case REGULAR_L2:
+        return lambda * x;
+    case REGULAR_NONCONVEX:
+        return 2 * lambda * x / (q * q);
+    default:
+        return 0;
+    }
+}
+
+/* The second derivative has its maximum at x = 0. */
+static double
+regular_curve(regular kind, double lambda, double x)
+{
+    double q = 1 + x * x;
+
+    switch (kind) {
+    case REGULAR_L2:
+        return lambda;
+    case REGULAR_NONCONVEX:
+        return 2 * lambda * (1 - 3 * x * x) / (q * q * q);
+    default:
+        return 0;
+    }
+}
+
+/* ---- passes over the rows in blocks */
+
+/* A block of rows: which ones, their labels, and their inner products with a vector. */
+typedef struct {
+    p2pi_pick pick;
+    double b[P2PI_BLOCK], u[P2PI_BLOCK];
+} row_block;
+
+/* x NULL: the products are not needed. */
+static int
+next_block(const linear *s, row_block *k, size_t all, const double *x)
+{
+    if (!p2pi_pick_next(&k->pick, all, p2pi_rows_block(&s->a)))
+        return 0;
+    for (size_t i = 0; i < k->pick.count; i++)
+        k->b[i] = s->b[p2pi_pick_at(&k->pick, i)];
+    if (x != NULL)
+        p2pi_rows_times(&s->a, k->pick, x, k->u);
+    for (size_t i = 0; x != NULL && s->offsets != NULL && i < k->pick.count; i++)
+        k->u[i] += s->offsets[p2pi_pick_at(&k->pick, i)];
+    return 1;
+}
+
+static double
+weight_of(const linear *s, size_t row)
+{
+    return s->weights != NULL ? s->weights[row] : 1;
+}
+
+/* The weighted phi, phi' or phi'' of a block. A row of weight 0 has no effect, also if its loss overflows. */
+static void
+apply(const linear *s, p2pi_loss_pass *pass, const row_block *k, const double *u, double *out)
+{
+    pass(s->param.width, k->pick.count, u, k->b, out);
+    for (size_t i = 0; s->weights != NULL && i < k->pick.count; i++) {
+        const double weight = s->weights[p2pi_pick_at(&k->pick, i)];
+
+        out[i] = weight > 0 ? weight * out[i] : 0;
+    }
+}
+
+static double
+linear_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
+{
+    const linear *s = self->state;
+    row_block k = { .pick = { idx, 0, 0 } };
+    double sum = 0;
+
+    while (next_block(s, &k, m, x)) {
+        double phi[P2PI_BLOCK], part;
+
+        apply(s, s->loss->value, &k, k.u, phi);
+        P2PI_SUM(part, k.pick.count, i, phi[i]);
+        sum += part;
+    }
+    return sum / (double)m + regular_value(self, x);
+}
+
+static void
+linear_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g)
+{
+    const linear *s = self->state;
+    row_block k = { .pick = { idx, 0, 0 } };
+
+    memset(g, 0, self->dim * sizeof *g);
+    while (next_block(s, &k, m, x)) {
+        double slope[P2PI_BLOCK];
+
+        apply(s, s->loss->slope, &k, k.u, slope);
+        p2pi_rows_add(&s->a, k.pick, slope, g);
+    }
+    for (size_t i = 0; i < self->dim; i++)
+        g[i] /= (double)m;
+    for (size_t i = 0; i < s->a.cols; i++)
+        g[i] += regular_slope(model_of(self)->regular, s->param.lambda, x[i]);
+}
+
+static void
+linear_hvp(p2p_problem *self, const double *x, const double *v, double *h)
+{
+    const linear *s = self->state;
+    row_block k = { .pick = { NULL, 0, 0 } };
+
+    memset(h, 0, self->dim * sizeof *h);
+    while (next_block(s, &k, self->samples, x)) {
+        double w[P2PI_BLOCK], along[P2PI_BLOCK];
+
+        apply(s, s->loss->curve, &k, k.u, w);
+        p2pi_rows_times(&s->a, k.pick, v, along);
+        for (size_t i = 0; i < k.pick.count; i++)
+            w[i] *= along[i];
+        p2pi_rows_add(&s->a, k.pick, w, h);
+    }
+    for (size_t i = 0; i < self->dim; i++)
+        h[i] /= (double)self->samples;
+    for (size_t i = 0; i < s->a.cols; i++)
+        h[i] += regular_curve(model_of(self)->regular, s->param.lambda, x[i]) * v[i];
+}
+
+/* w = the minimum of phi'' within `margin` of each product. phi'' is unimodal, so it is at one of the two ends. */
+static void
+least_curves(const p2p_problem *self, const row_block *k, double margin, double *w)
+{
+    const linear *s = self->state;
+
+    for (int side = 0; side <= (margin > 0); side++) {
+        double u[P2PI_BLOCK] = { 0 }, curve[P2PI_BLOCK];
+
+        for (size_t i = 0; i < k->pick.count; i++)
+            u[i] = k->u[i] + (side ? -margin : margin);
+        apply(s, s->loss->curve, k, u, curve);
+        for (size_t i = 0; i < k->pick.count; i++)
+            w[i] = side ? fmin(w[i], curve[i]) : curve[i];
+    }
+}
+
+/* h = the Hessian with the curvatures of least_curves. x NULL: its upper bound for all x. */
+static p2p_status
+hessian_within(p2p_problem *self, const double *x, double margin, double *h)
+{
+    const linear *s = self->state;
+    const size_t d = self->dim;
+    double *work = p2pi_problem_hessian_work(self, p2pi_rows_gram_work(&s->a));
+    row_block k = { .pick = { NULL, 0, 0 } };
+
+    if (work == NULL)
+        return P2P_ENOMEM;
+    while (next_block(s, &k, self->samples, x)) {
+        double w[P2PI_BLOCK];
+
+        if (x != NULL)
+            least_curves(self, &k, margin, w);
+        for (size_t i = 0; i < k.pick.count; i++)
+            w[i] = (x != NULL ? w[i] : weight_of(s, k.pick.first + i) * s->loss->curvature(s->param.width)) /
+                   (double)self->samples;
+        p2pi_rows_gram(&s->a, k.pick.first, k.pick.count, w, h, d, work);
+    }
+    for (size_t i = 0; i < s->a.cols; i++)
+        h[i * d + i] += regular_curve(model_of(self)->regular, s->param.lambda, x != NULL ? x[i] : 0);
+    return P2P_OK;
+}
+
+static p2p_status
+linear_hessian(p2p_problem *self, const double *x, double *h)
+{
+    return hessian_within(self, x, 0, h);
+}
+
+static p2p_status
+linear_least_hessian(p2p_problem *self, const double *x, double *h, double *radius)
+{
+    const linear *s = self->state;
+    const double margin = s->param.width > 0 ? s->param.width / 8 : 0.5;
+
+    *radius = s->loss->quadratic ? INFINITY : margin / p2pi_longest_row(&s->a);
+    return hessian_within(self, x, margin, h);
+}
+
+static void
+linear_sample_smoothness(p2p_problem *self, double *each)
+{
+    const linear *s = self->state;
+
+    for (size_t j = 0; j < self->samples; j++)
+        each[j] = weight_of(s, j) * s->loss->curvature(s->param.width) * p2pi_rows_square(&s->a, j) +
+                  regular_curve(model_of(self)->regular, s->param.lambda, 0);
+}
+
+static double
+linear_accuracy(p2p_problem *self, const double *x)
+{
+    const linear *s = self->state;
+    row_block k = { .pick = { NULL, 0, 0 } };
+    double right = 0, all = 0;
+
+    while (next_block(s, &k, self->samples, x)) {
+        for (size_t i = 0; i < k.pick.count; i++) {
+            const double positive = fmax(k.b[i], 0), weight = weight_of(s, k.pick.first + i);
+
+            right += weight * (k.u[i] >= 0 ? positive : 1 - positive);
+            all += weight;
+        }
+    }
+    return right / all;
+}
+
+static p2p_status
+linear_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
+{
+    const linear *s = self->state;
+
+    out->kind = P2P_MODEL_LINEAR;
+    out->logits = s->loss == &p2pi_loss_logistic;
+    if (s->loss == &p2pi_loss_poisson || s->loss == &p2pi_loss_binomial)
+        out->response = s->loss == &p2pi_loss_poisson ? P2PI_RESPONSE_COUNT : P2PI_RESPONSE_PROBABILITY;
+    if (s->loss->two_classes)
+        p2pi_predictor_signs(out, s->scale, s->shift);
+    return p2pi_predictor_layer(out, 1, s->a.cols, x, s->param.intercept ? x + s->a.cols : NULL);
+}
+
+/* ---- constants */
+
+static p2p_status
+linear_constants(p2p_problem *self, double *smoothness, double *convexity)
+{
+    const linear *s = self->state;
+    const model *model = model_of(self);
+    double largest, heaviest = s->weights == NULL;
+    p2p_status st;
+
+    if ((st = p2pi_rows_largest(&s->a, &largest)) != P2P_OK ||
+        (st = p2pi_problem_measure_diagonal(self, &s->a, largest)) != P2P_OK)
+        return st;
+    for (size_t j = 0; s->weights != NULL && j < self->samples; j++)
+        heaviest = fmax(heaviest, s->weights[j]);
+    *smoothness = s->loss->curvature(s->param.width) * largest * heaviest;
+    *smoothness += regular_curve(model_of(self)->regular, s->param.lambda, 0);
+    *convexity = model->regular == REGULAR_L2 && !s->param.intercept ? s->param.lambda : 0;
+    if (s->loss->quadratic && self->samples >= self->dim) {
+        double low, radius;
+
+        if ((st = p2pi_convexity_near(self, NULL, *smoothness, &low, &radius)) != P2P_OK)
+            return st;
+        *convexity = fmax(*convexity, low);
+    }
+    return P2P_OK;
+}
+
+/* ---- opening */
+
+/* A row with n trials is a row of weight n whose label is the fraction of successes. */
+static p2p_status
+take_trials(p2p_problem *self)
+{
+    linear *s = self->state;
+    const double *trials = self->data->auxiliary[P2PI_TRIALS];
+    double *b = p2pi_arena_array(self->arena, 2 * self->samples, sizeof *b), *weights;
+
+    if (b == NULL)
+        return P2P_ENOMEM;
+    if (self->data->schema.label.level_count > 0 || s->param.positive.s[0] != '\0')
+        return p2p_fail(P2P_EINVAL, "with trials, the label has no classes: expected numbers of successes");
+    weights = b + self->samples;
+    for (size_t j = 0; j < self->samples; j++) {
+        b[j] = trials[j] > 0 ? self->data->labels[j] / trials[j] : 0;
+        weights[j] = weight_of(s, j) * trials[j];
+    }
+    s->loss = &p2pi_loss_binomial;
+    s->b = b;
+    s->weights = weights;
+    return P2P_OK;
+}
+
+static p2p_status
+check_counts(const p2p_problem *self)
+{
+    for (size_t j = 0; j < self->samples; j++)
+        if (self->data->labels[j] < 0)
+            return p2p_fail(P2P_EINVAL, "a label is negative: expected counts");
+    return P2P_OK;
+}
+
+static p2pi_regression_family
+family_of(const p2p_problem *self)
+{
+    const model *model = model_of(self);
+
+    if (model->loss == &p2pi_loss_squares)
+        return P2PI_LINEAR;
+    if (model->loss == &p2pi_loss_poisson)
+        return P2PI_POISSON;
+    return model->loss == &p2pi_loss_logistic && model->regular == REGULAR_L2 ? P2PI_LOGISTIC : P2PI_NO_REGRESSION;
+}
+
+static p2p_status
+take_labels(p2p_problem *self)
+{
+    linear *s = self->state;
+    double *b;
+    p2p_status st;
+
+    s->b = self->data->labels;
+    if (s->loss == &p2pi_loss_logistic && self->data->auxiliary[P2PI_TRIALS] != NULL)
+        return take_trials(self);
+    if (!s->loss->two_classes)
+        return s->loss == &p2pi_loss_poisson ? check_counts(self) : P2P_OK;
+    st = p2pi_problem_signs(self, s->param.positive.s, family_of(self) == P2PI_LOGISTIC && s->param.lambda == 0,
+                            &s->scale, &s->shift);
+    if (st != P2P_OK || s->scale == 1)
+        return st;
+    if ((b = p2pi_arena_array(self->arena, self->samples, sizeof *b)) == NULL)
+        return P2P_ENOMEM;
+    for (size_t j = 0; j < self->samples; j++)
+        b[j] = s->scale * self->data->labels[j] + s->shift;
+    s->b = b;
+    return P2P_OK;
+}
+
+/* l1 |x|_1 of the features is common to all nodes and in no f_i. */
+static p2p_status
+take_one_norm(p2p_problem *self)
+{
+    const linear *s = self->state;
+    char text[64];
+
+    if (s->param.l1 == 0)
+        return P2P_OK;
+    p2pi_print(text, sizeof text, s->param.intercept ? "l1:lambda=%.17g|none" : "l1:lambda=%.17g", s->param.l1);
+    return p2pi_problem_set(self, text);
+}
+
+/* The regulariser is curved along the features. A loss without linear pieces is curved along the intercept. */
+static int
+is_strict(const p2p_problem *self)
+{
+    const linear *s = self->state;
+
+    return model_of(self)->regular == REGULAR_L2 && s->param.lambda > 0 && s->param.width == 0;
+}
+
+static p2p_status
+linear_open(p2p_problem *self)
+{
+    linear *s = self->state;
+    p2p_status st;
+
+    s->a = self->data->rows;
+    s->loss = model_of(self)->loss;
+    s->weights = self->data->auxiliary[P2PI_WEIGHTS];
+    s->offsets = self->data->auxiliary[P2PI_OFFSETS];
+    s->a.ones = (int)s->param.intercept;
+    self->flags |= model_of(self)->regular == REGULAR_NONCONVEX && s->param.lambda > 0 ? P2P_PROBLEM_NONCONVEX : 0;
+    self->flags |= s->param.intercept && is_strict(self) ? P2P_PROBLEM_STRICT : 0;
+    if ((st = p2pi_problem_layer(self, "x", s->a.cols, 1, P2P_LAYER_DECAY)) != P2P_OK)
+        return st;
+    if (s->param.intercept && (st = p2pi_problem_layer(self, "intercept", 1, 1, 0)) != P2P_OK)
+        return st;
+    if ((st = take_one_norm(self)) != P2P_OK || (st = take_labels(self)) != P2P_OK)
+        return st;
+    return p2pi_problem_regression(self, &(p2pi_regression){ .family = family_of(self), .lambda = s->param.lambda });
+}
+
+/* ---- the table */
+
+#define LAMBDA                                                                                                       \
+    {                                                                                                                \
+        "lambda|lam", P2P_OPT_REAL, "1e-3", "0", NULL, "weight of the regulariser", offsetof(linear_param, lambda)   \
+    }
+#define POSITIVE                                                                                                     \
+    {                                                                                                                \
+        "positive", P2P_OPT_TEXT, "", NULL, NULL, "class with the label +1; empty: yes, or the second in order",     \
+            offsetof(linear_param, positive)                                                                         \
+    }
+#define INTERCEPT P2PI_INTERCEPT_OPTION(linear_param, intercept)
+
+static const p2p_option plain_options[] = { INTERCEPT, P2PI_WEIGHTS_OPTION(linear_param, weights), { .key = NULL } };
+static const p2p_option lambda_options[] = {
+    LAMBDA, INTERCEPT, P2PI_WEIGHTS_OPTION(linear_param, weights), { .key = NULL }
+};
+static const p2p_option logistic_options[] = { P2PI_PENALTY_OPTION(linear_param, lambda),
+                                               POSITIVE,
+                                               INTERCEPT,
+                                               P2PI_WEIGHTS_OPTION(linear_param, weights),
+                                               { .key = NULL } };
+static const p2p_option nonconvex_options[] = {
+    LAMBDA, POSITIVE, INTERCEPT, P2PI_WEIGHTS_OPTION(linear_param, weights), { .key = NULL }
+};
+static const p2p_option poisson_options[] = {
+    P2PI_PENALTY_OPTION(linear_param, lambda), INTERCEPT, P2PI_WEIGHTS_OPTION(linear_param, weights), { .key = NULL }
+};
+static const p2p_option lasso_options[] = { { "lambda|lam", P2P_OPT_REAL, "1e-3", "0", NULL, "weight of the 1-norm",
+                                              offsetof(linear_param, l1) },
+                                            INTERCEPT,
+                                            P2PI_WEIGHTS_OPTION(linear_param, weights),
+                                            { .key = NULL } };
+static const p2p_option elastic_net_options[] = {
+    { "l1", P2P_OPT_REAL, "1e-3", "0", NULL, "weight of the 1-norm", offsetof(linear_param, l1) },
+    { "l2", P2P_OPT_REAL, "1e-3", "0", NULL, "weight of the squared 2-norm", offsetof(linear_param, lambda) },
+    INTERCEPT,
+    P2PI_WEIGHTS_OPTION(linear_param, weights),
+    { .key = NULL }
+};
+static const p2p_option huber_options[] = { { "delta", P2P_OPT_REAL, "1", "(0", NULL,
+                                              "residual above which the loss is linear",
+                                              offsetof(linear_param, width) },
+                                            LAMBDA,
+                                            INTERCEPT,
+                                            P2PI_WEIGHTS_OPTION(linear_param, weights),
+                                            { .key = NULL } };
+static const p2p_option svm_options[] = { { "gamma", P2P_OPT_REAL, "0.5", "(0", NULL,
+                                            "width of the smoothed interval of the hinge",
+                                            offsetof(linear_param, width) },
+                                          LAMBDA,
+                                          POSITIVE,
+                                          INTERCEPT,
+                                          P2PI_WEIGHTS_OPTION(linear_param, weights),
+                                          { .key = NULL } };
+
+enum {
+    SMOOTH_FIT = P2PI_PROBLEM_SMOOTH | P2PI_PROBLEM_FIT,
+    PIECEWISE_FIT = P2PI_PROBLEM_PIECEWISE | P2PI_PROBLEM_FIT
+};
+
+#define MEMBER(id, name_, help_, source_, options_, accuracy_, loss_, regular_, more_, link_, traits_)               \
+    static const model model_##id = { loss_, regular_ };                                                             \
+    const p2pi_problem_vt p2pi_problem_##id = {                                                                      \
+        .entry = { name_, help_, source_, options_, sizeof(linear_param) },                                          \
+        .traits = P2PI_PROBLEM_DATA | (traits_),                                                                     \
+        .link = link_,                                                                                               \
+        .auxiliaries = 1 << P2PI_WEIGHTS | 1 << P2PI_OFFSETS | (more_),                                              \
+        .state_size = sizeof(linear),                                                                                \
+        .model = &model_##id,                                                                                        \
+        .open = linear_open,                                                                                         \
+        .describe = linear_describe,                                                                                 \
+        .value = linear_value,                                                                                       \
+        .grad = linear_grad,                                                                                         \
+        .hvp = linear_hvp,                                                                                           \
+        .hessian = linear_hessian,                                                                                   \
+        .least_hessian = regular_ == REGULAR_NONCONVEX ? NULL : linear_least_hessian,                                \
+        .smoothness_matrix = linear_hessian,                                                                         \
+        .sample_smoothness = linear_sample_smoothness,                                                               \
+        .constants = linear_constants,                                                                               \
+        .accuracy = accuracy_,                                                                                       \
+    }
+
+MEMBER(least_squares, "least-squares", "mean of (a'x - b)^2 / 2", "Legendre, 1805", plain_options, NULL,
+       &p2pi_loss_squares, REGULAR_NONE, 0, P2PI_IDENTITY_LINK, SMOOTH_FIT);
+MEMBER(ridge, "ridge", "least squares + lambda/2 |x|^2", "Hoerl, Kennard, Technometrics 1970", lambda_options, NULL,
+       &p2pi_loss_squares, REGULAR_L2, 0, P2PI_IDENTITY_LINK, SMOOTH_FIT);
+MEMBER(lasso, "lasso", "least squares + lambda |x|_1", "Tibshirani, JRSS B 1996", lasso_options, NULL,
+       &p2pi_loss_squares, REGULAR_NONE, 0, P2PI_IDENTITY_LINK, SMOOTH_FIT | P2PI_PROBLEM_L1);
+MEMBER(elastic_net, "elastic-net", "least squares + l1 |x|_1 + l2/2 |x|^2", "Zou, Hastie, JRSS B 2005",
+       elastic_net_options, NULL, &p2pi_loss_squares, REGULAR_L2, 0, P2PI_IDENTITY_LINK,
+       SMOOTH_FIT | P2PI_PROBLEM_L1);
+MEMBER(huber, "huber", "Huber's robust regression + lambda/2 |x|^2", "Huber, Annals of Mathematical Statistics 1964",
+       huber_options, NULL, &p2pi_loss_huber, REGULAR_L2, 0, P2PI_IDENTITY_LINK, PIECEWISE_FIT);
+MEMBER(logistic, "logistic", "logistic regression of two classes + lambda/2 |x|^2", "Cox, JRSS B 1958",
+       logistic_options, linear_accuracy, &p2pi_loss_logistic, REGULAR_L2, 1 << P2PI_TRIALS, P2PI_LOGIT_LINK,
+       SMOOTH_FIT);
+MEMBER(logistic_nc, "logistic-nc", "logistic regression + nonconvex lambda sum x^2/(1+x^2)",
+       "Antoniadis, Gijbels, Nikolova, AISM 2011", nonconvex_options, linear_accuracy, &p2pi_loss_logistic,
+       REGULAR_NONCONVEX, 0, P2PI_LOGIT_LINK, 0);
+MEMBER(svm, "svm", "support vector machine with a smoothed hinge + lambda/2 |x|^2",
+       "Shalev-Shwartz, Zhang, JMLR 2013", svm_options, linear_accuracy, &p2pi_loss_hinge, REGULAR_L2, 0,
+       P2PI_IDENTITY_LINK, PIECEWISE_FIT);
+
+/* Its curvature has no bound, so it has no constants. */
+static const model model_poisson = { &p2pi_loss_poisson, REGULAR_L2 };
+const p2pi_problem_vt p2pi_problem_poisson = {
+    .entry = { "poisson", "Poisson regression of counts + lambda/2 |x|^2", "Nelder, Wedderburn, JRSS A 1972",
+               poisson_options, sizeof(linear_param) },
+    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_FIT,
+    .link = P2PI_LOG_LINK,
+    .auxiliaries = 1 << P2PI_WEIGHTS | 1 << P2PI_OFFSETS,
+    .state_size = sizeof(linear),
+    .model = &model_poisson,
+    .open = linear_open,
+    .describe = linear_describe,
+    .value = linear_value,
+    .grad = linear_grad,
+    .hvp = linear_hvp,
+    .hessian = linear_hessian,
+    .least_hessian = linear_least_hessian,
+};

@@ -1,0 +1,97 @@
+#include "tables/problems/linear_losses.h"
+
+#include <math.h>
+
+/* Defines a p2pi_loss_pass by its formula in u, b and width. */
+#define PASS(name, formula)                                                                                          \
+    static void name(double width, size_t n, const double *products, const double *labels, double *out)              \
+    {                                                                                                                \
+        for (size_t i = 0; i < n; i++) {                                                                             \
+            const double u = products[i], b = labels[i];                                                             \
+                                                                                                                     \
+            (void)width, (void)u, (void)b;                                                                           \
+            out[i] = (formula);                                                                                      \
+        }                                                                                                            \
+    }
+
+PASS(squares_value, 0.5 * (u - b) * (u - b))
+PASS(squares_slope, u - b)
+PASS(squares_curve, 1)
+
+static double
+one(double width)
+{
+    (void)width;
+    return 1;
+}
+
+/* Huber: quadratic to delta, then straight. */
+PASS(huber_value, fabs(u - b) <= width ? 0.5 * (u - b) * (u - b) : width * fabs(u - b) - 0.5 * width * width)
+PASS(huber_slope, fmin(fmax(u - b, -width), width))
+PASS(huber_curve, fabs(u - b) <= width)
+
+/* s(-z), the logistic function, without overflow for any z. */
+static double
+logistic_tail(double z)
+{
+    return 0.5 * (1 + tanh(-0.5 * z));
+}
+
+static double
+bernoulli_variance(double p)
+{
+    return p * (1 - p);
+}
+
+PASS(logistic_value, (b * u < 0 ? -(b * u) : 0) + log1p(exp(-fabs((b * u)))))
+PASS(logistic_slope, (-b * logistic_tail(b * u)))
+PASS(logistic_curve, bernoulli_variance(logistic_tail((b * u))))
+
+static double
+quarter(double width)
+{
+    (void)width;
+    return 0.25;
+}
+
+/* The logistic loss of a fraction b of successes. */
+PASS(binomial_value, (u < 0 ? -b * u : (1 - b) * u) + log1p(exp(-fabs(u))))
+PASS(binomial_slope, u < 0 ? 1 / (1 + exp(-u)) - b : 1 - b - 1 / (1 + exp(u)))
+PASS(binomial_curve, bernoulli_variance(1 / (1 + exp(fabs(u)))))
+
+/* Half of the deviance of a count b. It is small near the optimum, so its sum keeps its digits. */
+static double
+half_deviance(double u, double b)
+{
+    return b > 0 ? b * (expm1(u - log(b)) - (u - log(b))) : exp(u);
+}
+
+PASS(poisson_value, half_deviance(u, b))
+PASS(poisson_slope, exp(u) - b)
+PASS(poisson_curve, exp(u))
+
+/* Hinge, its corner rounded off over the width. */
+static double
+hinge(double below, double width)
+{
+    if (below <= 0)
+        return 0;
+    return below < width ? below * below / (2 * width) : below - 0.5 * width;
+}
+
+PASS(hinge_value, hinge(1 - b * u, width))
+PASS(hinge_slope, (-b * fmin(fmax((1 - b * u) / width, 0), 1)))
+PASS(hinge_curve, 1 - b * u > 0 && 1 - b * u < width ? 1 / width : 0)
+
+static double
+hinge_curvature(double width)
+{
+    return 1 / width;
+}
+
+const p2pi_loss p2pi_loss_squares = { squares_value, squares_slope, squares_curve, one, 0, 1 };
+const p2pi_loss p2pi_loss_huber = { huber_value, huber_slope, huber_curve, one, 0, 0 };
+const p2pi_loss p2pi_loss_logistic = { logistic_value, logistic_slope, logistic_curve, quarter, 1, 0 };
+const p2pi_loss p2pi_loss_hinge = { hinge_value, hinge_slope, hinge_curve, hinge_curvature, 1, 0 };
+const p2pi_loss p2pi_loss_binomial = { binomial_value, binomial_slope, binomial_curve, quarter, 0, 0 };
+const p2pi_loss p2pi_loss_poisson = { poisson_value, poisson_slope, poisson_curve, NULL, 0, 0 };

@@ -1,0 +1,26 @@
+libinternal_la_SOURCES += \
+	%D%/built_in.c %D%/built_in.h \
+	%D%/built_in_parts.c \
+	%D%/consensus.c \
+	%D%/linear.c \
+	%D%/linear_losses.c %D%/linear_losses.h \
+	%D%/matfac.c \
+	%D%/matrix_games.c \
+	%D%/mlp.c \
+	%D%/predictor.c %D%/predictor.h \
+	%D%/problems.def \
+	%D%/random_network.c %D%/random_network.h \
+	%D%/regression.c %D%/regression.h \
+	%D%/ridge.c %D%/ridge.h \
+	%D%/robust_ls.c \
+	%D%/rvfl.c \
+	%D%/saddle.c \
+	%D%/sensing.c \
+	%D%/separation.c \
+	%D%/softmax.c \
+	%D%/tiny_gan.c
+
+libkernels_la_SOURCES += \
+	%D%/dense_net.c %D%/dense_net.h \
+	%D%/dense_net_passes.inc \
+	%D%/quadratic.c

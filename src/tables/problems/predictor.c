@@ -1,0 +1,95 @@
+#include "tables/problems/predictor.h"
+
+#include "core/base/fail.h"
+#include "tables/data/dataset.h"
+
+#include <p2popt/unstable/array.h>
+#include <stdlib.h>
+#include <string.h>
+
+p2p_status
+p2pi_predictor_add(p2pi_predictor *self, size_t rows, size_t cols, const double *entries)
+{
+    p2p_array *list = realloc(self->arrays, (self->count + 1) * sizeof *list);
+    p2p_array array = { NULL, rows, cols > 0 ? cols : 1, cols > 0 ? 2 : 1, P2P_F64 };
+
+    if (list != NULL)
+        self->arrays = list;
+    if (list == NULL || (array.data = calloc(rows, array.cols * sizeof(double))) == NULL)
+        return p2pi_fail_memory("model", rows * array.cols * sizeof(double));
+    if (entries != NULL)
+        memcpy(array.data, entries, rows * array.cols * sizeof(double));
+    list[self->count++] = array;
+    return P2P_OK;
+}
+
+void
+p2pi_predictor_clear(p2pi_predictor *self)
+{
+    while (self->count > 0)
+        p2p_array_clear(&self->arrays[--self->count]);
+    free(self->arrays);
+    self->arrays = NULL;
+}
+
+p2p_status
+p2pi_predictor_layer(p2pi_predictor *self, size_t outputs, size_t inputs, const double *w, const double *b)
+{
+    const p2p_status st = p2pi_predictor_add(self, outputs, inputs, w);
+
+    return st == P2P_OK ? p2pi_predictor_add(self, outputs, 0, b) : st;
+}
+
+void
+p2pi_predictor_classes(p2pi_predictor *self, const p2p_data *data, size_t count)
+{
+    double scale, shift;
+
+    p2pi_classes_numbers(&data->classes, &count, &scale, &shift);
+    self->classes = count;
+    self->first_label = -shift / scale;
+    self->label_step = 1 / scale;
+}
+
+void
+p2pi_predictor_signs(p2pi_predictor *self, double scale, double shift)
+{
+    self->classes = 2;
+    self->first_label = (-1 - shift) / scale;
+    self->label_step = 2 / scale;
+}
+
+/* ---- original units */
+
+/* w (a - offset) / spread + b = (w / spread) a + (b - offset w / spread) */
+static void
+unscale_layer(p2p_array *arrays, size_t feature, const p2p_column *column)
+{
+    double *w = arrays[0].data, *b = arrays[1].data;
+
+    for (size_t k = 0; k < arrays[0].rows; k++, w += arrays[0].cols) {
+        w[feature] /= column->spread;
+        b[k] -= column->offset * w[feature];
+    }
+}
+
+static void
+unscale_range(p2p_array *arrays, size_t feature, const p2p_column *column)
+{
+    double *low = arrays[P2PI_RVFL_LOW].data, *high = arrays[P2PI_RVFL_HIGH].data;
+
+    low[feature] = column->offset + column->spread * low[feature];
+    high[feature] = column->offset + column->spread * high[feature];
+}
+
+void
+p2pi_predictor_unscale(p2pi_predictor *self, const p2p_schema *schema)
+{
+    for (size_t c = 0, feature = 0; c < schema->column_count; c++)
+        if (schema->columns[c].level_count > 0)
+            feature += schema->columns[c].level_count;
+        else if (self->kind == P2P_MODEL_RVFL)
+            unscale_range(self->arrays, feature++, &schema->columns[c]);
+        else
+            unscale_layer(self->arrays, feature++, &schema->columns[c]);
+}

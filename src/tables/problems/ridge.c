@@ -1,0 +1,156 @@
+#include "tables/problems/ridge.h"
+
+#include "core/base/dense/dense.h"
+#include "core/base/fail.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { FOLDS = 4, NO_FOLD = FOLDS, LEAST = -10, LAMBDAS = 16 };
+
+/* Rows over the roots of d, as U S V'; t = V' Y. */
+typedef struct {
+    size_t rank;
+    double *u, *s, *t; /* cols x rank by columns, rank, rank x classes */
+    double *v, *a;     /* rank x rows by columns, and space for the rows */
+    double *work;
+    int *iwork, lwork;
+} factors;
+
+static void
+clear(factors *f)
+{
+    free(f->u);
+    free(f->s);
+    free(f->t);
+    free(f->v);
+    free(f->a);
+    free(f->work);
+    free(f->iwork);
+}
+
+static p2p_status
+make_space(const p2pi_ridge *r, size_t rows, factors *f)
+{
+    const p2p_status st = p2pi_dense_svd_work(rows, r->cols, &f->lwork);
+
+    if (st != P2P_OK)
+        return p2pi_fail_context(st, "ridge");
+    f->rank = rows < r->cols ? rows : r->cols;
+    f->a = calloc(rows * r->cols, sizeof *f->a);
+    f->u = calloc(r->cols * f->rank, sizeof *f->u);
+    f->s = calloc(f->rank, sizeof *f->s);
+    f->v = calloc(f->rank * rows, sizeof *f->v);
+    f->t = calloc(f->rank * r->classes, sizeof *f->t);
+    f->iwork = calloc(8 * f->rank, sizeof *f->iwork);
+    if (f->a && f->u && f->s && f->v && f->t && f->iwork)
+        f->work = calloc((size_t)f->lwork, sizeof *f->work);
+    return f->work != NULL ? P2P_OK : p2pi_fail_memory("ridge", rows * r->cols * sizeof(double));
+}
+
+/* Of all rows but those of a fold. Free with clear, also after an error. */
+static p2p_status
+decompose(const p2pi_ridge *r, size_t fold, factors *f)
+{
+    size_t rows = 0, at = 0;
+    p2p_status st;
+
+    memset(f, 0, sizeof *f);
+    for (size_t j = 0; j < r->rows; j++)
+        rows += j % FOLDS != fold;
+    if ((st = make_space(r, rows, f)) != P2P_OK)
+        return st;
+    for (size_t j = 0; j < r->rows; j++) {
+        for (size_t k = 0; k < r->cols && j % FOLDS != fold; k++)
+            f->a[at * r->cols + k] = r->h[j * r->cols + k] / sqrt(r->decay[k]);
+        at += j % FOLDS != fold;
+    }
+    if (!p2pi_dense_svd(rows, r->cols, f->a, (p2pi_dense_svd_space){ f->v, f->s, f->u, f->work, f->lwork, f->iwork }))
+        return p2p_fail(P2P_ENOTSUP, "ridge: the singular values of %zu x %zu entries were not found", rows, r->cols);
+    at = 0;
+    for (size_t j = 0; j < r->rows; j++) {
+        for (size_t i = 0; i < f->rank && j % FOLDS != fold; i++)
+            f->t[i * r->classes + r->labels[j]] += f->v[at * f->rank + i];
+        at += j % FOLDS != fold;
+    }
+    return P2P_OK;
+}
+
+/* s / (s^2 + lambda): what a singular value is worth. */
+static double
+worth(double s, double lambda)
+{
+    return s / (s * s + lambda);
+}
+
+p2p_status
+p2pi_ridge_solve(const p2pi_ridge *r, double lambda, double *w)
+{
+    factors f;
+    p2p_status st = decompose(r, NO_FOLD, &f);
+
+    memset(w, 0, r->classes * r->cols * sizeof *w);
+    for (size_t i = 0; i < f.rank && st == P2P_OK; i++)
+        for (size_t c = 0; c < r->classes; c++) {
+            const double by = worth(f.s[i], lambda) * f.t[i * r->classes + c];
+
+            for (size_t k = 0; k < r->cols; k++)
+                w[c * r->cols + k] += by * f.u[i * r->cols + k] / sqrt(r->decay[k]);
+        }
+    clear(&f);
+    return st;
+}
+
+/* |W h_j - e_{y_j}|^2 for a row that f does not know; p = U' h_j. */
+static double
+error_of(const p2pi_ridge *r, const factors *f, const double *p, double lambda, uint32_t label)
+{
+    double sum = 0;
+
+    for (size_t c = 0; c < r->classes; c++) {
+        double score = -(double)(c == label);
+
+        for (size_t i = 0; i < f->rank; i++)
+            score += p[i] * worth(f->s[i], lambda) * f->t[i * r->classes + c];
+        sum += score * score;
+    }
+    return sum;
+}
+
+static void
+add_errors(const p2pi_ridge *r, size_t fold, factors *f, double *errors)
+{
+    double *p = f->v; /* done with */
+
+    for (size_t j = fold; j < r->rows; j += FOLDS) {
+        for (size_t i = 0; i < f->rank; i++) {
+            p[i] = 0;
+            for (size_t k = 0; k < r->cols; k++)
+                p[i] += f->u[i * r->cols + k] * r->h[j * r->cols + k] / sqrt(r->decay[k]);
+        }
+        for (int l = 0; l < LAMBDAS; l++)
+            errors[l] += error_of(r, f, p, ldexp(1, LEAST + l), r->labels[j]);
+    }
+}
+
+p2p_status
+p2pi_ridge_choose(const p2pi_ridge *r, double *lambda)
+{
+    double errors[LAMBDAS] = { 0 };
+    int best = -LEAST;
+    p2p_status st = P2P_OK;
+
+    for (size_t fold = 0; fold < FOLDS && r->rows > FOLDS && st == P2P_OK; fold++) {
+        factors f;
+
+        if ((st = decompose(r, fold, &f)) == P2P_OK)
+            add_errors(r, fold, &f, errors);
+        clear(&f);
+    }
+    for (int l = 0; l < LAMBDAS; l++)
+        if (errors[l] < errors[best])
+            best = l;
+    *lambda = ldexp(1, LEAST + best);
+    return st;
+}

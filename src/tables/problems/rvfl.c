@@ -1,0 +1,290 @@
+/*
+ * rvfl: a linear readout W, classes x hidden, of a random network that is equal at all nodes (random_network.h):
+ *
+ *     f_i(W) = (1/2m) [sum_j |W h_j - e_{y_j}|^2 + lambda sum_c sum_k d_k W_ck^2]
+ *
+ * Each node starts at the minimiser of its own f_i, for methods that average; others begin at 0 and minimise the sum.
+ * Features are scaled to [0, 1] by their range in the whole data set.
+ *
+ * Rosato, Panella, Osipov, Kleyko, arXiv:2106.00881 and 2106.09831.
+ */
+#include "tables/problems/built_in.h"
+#include "tables/problems/random_network.h"
+#include "tables/problems/ridge.h"
+
+#include "core/base/numeric/sum.h"
+
+#include <math.h>
+#include <string.h>
+
+enum { RIDGE_PLAIN, RIDGE_VAR };
+
+typedef struct {
+    int64_t hidden, kappa;
+    double lambda;
+    int64_t ridge, classes, weights;
+} rvfl_param;
+
+typedef struct {
+    rvfl_param param;
+    p2pi_random_network net;
+    p2pi_rows h;
+    size_t k;               /* classes */
+    const uint32_t *labels; /* 0 .. k - 1 */
+    double *decay;          /* lambda d / m */
+    double *own;            /* the node's own minimiser */
+    double *u;              /* k x P2PI_BLOCK */
+} rvfl;
+
+/* ---- making */
+
+static p2p_status
+take_hidden(p2p_problem *self)
+{
+    rvfl *s = self->state;
+    const size_t features = self->data->rows.cols, n = (size_t)s->param.hidden;
+    const double *low = self->data->whole->ranges.low, *high = self->data->whole->ranges.high;
+    double *h, *x = p2pi_arena_array(self->arena, features, sizeof *x);
+    p2p_status st;
+
+    if (low == NULL)
+        return p2p_fail(P2P_ENOTSUP, "%zu features: expected at most %d", features, P2PI_RANGE_FEATURES);
+    if ((st = p2pi_random_network_open(&s->net, features, n, (int)s->param.kappa, self->seed, self->arena)) != P2P_OK)
+        return st;
+    if (x == NULL || (h = p2pi_arena_array(self->arena, self->samples * n, sizeof *h)) == NULL)
+        return P2P_ENOMEM;
+    for (size_t j = 0; j < self->samples; j++) {
+        p2pi_rows_get(&self->data->rows, j, x);
+        p2pi_random_network_scale(&s->net, low, high, x);
+        p2pi_random_network_apply(&s->net, x, h + j * n);
+    }
+    s->h = (p2pi_rows){ .rows = self->samples, .cols = n, .values = h };
+    return P2P_OK;
+}
+
+/* d = 1, or the variance of each hidden entry; one that hardly varies counts as if it did a little. */
+static void
+fill_decay(const rvfl *s)
+{
+    const size_t m = s->h.rows, n = s->h.cols;
+
+    for (size_t k = 0; k < n; k++) {
+        double sum = 0, squares = 0;
+
+        for (size_t j = 0; j < m && s->param.ridge == RIDGE_VAR; j++) {
+            sum += s->h.values[j * n + k];
+            squares += s->h.values[j * n + k] * s->h.values[j * n + k];
+        }
+        s->decay[k] =
+            s->param.ridge == RIDGE_VAR ? fmax(squares / (double)m - sum * sum / ((double)m * (double)m), 1e-3) : 1;
+    }
+}
+
+static p2p_status
+train_alone(p2p_problem *self)
+{
+    rvfl *s = self->state;
+    const p2pi_ridge own = { s->h.rows, s->h.cols, s->k, s->h.values, s->labels, s->decay };
+    double lambda = s->param.lambda;
+    p2p_status st;
+
+    if (p2p_is_auto(lambda) && (st = p2pi_ridge_choose(&own, &lambda)) != P2P_OK)
+        return st;
+    if ((st = p2pi_ridge_solve(&own, lambda, s->own)) != P2P_OK)
+        return st;
+    for (size_t k = 0; k < s->h.cols; k++)
+        s->decay[k] *= lambda / (double)self->samples;
+    return P2P_OK;
+}
+
+static p2p_status
+rvfl_open(p2p_problem *self)
+{
+    rvfl *s = self->state;
+    p2p_status st;
+
+    if ((st = p2pi_problem_classes(self, s->param.classes, &s->k, &s->labels)) != P2P_OK ||
+        (st = p2pi_problem_layer(self, "W", s->k, (size_t)s->param.hidden, P2P_LAYER_DECAY)) != P2P_OK ||
+        (st = take_hidden(self)) != P2P_OK)
+        return st;
+    s->decay = p2pi_arena_array(self->arena, s->h.cols, sizeof *s->decay);
+    s->own = p2pi_arena_array(self->arena, self->dim, sizeof *s->own);
+    s->u = p2pi_arena_array(self->arena, s->k * P2PI_BLOCK, sizeof *s->u);
+    if (s->decay == NULL || s->own == NULL || s->u == NULL)
+        return P2P_ENOMEM;
+    fill_decay(s);
+    return train_alone(self);
+}
+
+static void
+rvfl_start(p2p_problem *self, double *x)
+{
+    const rvfl *s = self->state;
+
+    memcpy(x, s->own, self->dim * sizeof *x);
+}
+
+/* ---- oracles; rows are visited in blocks, whose scores are stored class by class */
+
+static void
+scores(const rvfl *s, p2pi_pick b, const double *x)
+{
+    for (size_t c = 0; c < s->k; c++)
+        p2pi_rows_times(&s->h, b, x + c * s->h.cols, s->u + c * P2PI_BLOCK);
+}
+
+static void
+take_labels_off(const rvfl *s, p2pi_pick b)
+{
+    for (size_t i = 0; i < b.count; i++)
+        s->u[s->labels[p2pi_pick_at(&b, i)] * P2PI_BLOCK + i] -= 1;
+}
+
+static double
+rvfl_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
+{
+    const rvfl *s = self->state;
+    p2pi_pick b = { idx, 0, 0 };
+    double sum = 0, part;
+
+    while (p2pi_pick_next(&b, m, p2pi_rows_block(&s->h))) {
+        scores(s, b, x);
+        take_labels_off(s, b);
+        for (size_t c = 0; c < s->k; c++) {
+            const double *u = s->u + c * P2PI_BLOCK;
+
+            P2PI_SUM(part, b.count, i, u[i] * u[i]);
+            sum += part;
+        }
+    }
+    P2PI_SUM(part, self->dim, i, s->decay[i % s->h.cols] * x[i] * x[i]);
+    return 0.5 * (sum / (double)m + part);
+}
+
+/* With labels the gradient, without the product with the Hessian. */
+static void
+residuals(p2p_problem *self, const double *x, const size_t *idx, size_t m, int labels, double *g)
+{
+    const rvfl *s = self->state;
+    p2pi_pick b = { idx, 0, 0 };
+
+    memset(g, 0, self->dim * sizeof *g);
+    while (p2pi_pick_next(&b, m, p2pi_rows_block(&s->h))) {
+        scores(s, b, x);
+        if (labels)
+            take_labels_off(s, b);
+        for (size_t c = 0; c < s->k; c++)
+            p2pi_rows_add(&s->h, b, s->u + c * P2PI_BLOCK, g + c * s->h.cols);
+    }
+    for (size_t i = 0; i < self->dim; i++)
+        g[i] = g[i] / (double)m + s->decay[i % s->h.cols] * x[i];
+}
+
+static void
+rvfl_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g)
+{
+    residuals(self, x, idx, m, 1, g);
+}
+
+static void
+rvfl_hvp(p2p_problem *self, const double *x, const double *v, double *h)
+{
+    (void)x;
+    residuals(self, v, NULL, self->samples, 0, h);
+}
+
+/* Every class has the same block, H'H / m + decay. */
+static p2p_status
+rvfl_hessian(p2p_problem *self, const double *x, double *h)
+{
+    const rvfl *s = self->state;
+    const size_t n = s->h.cols, d = self->dim;
+    double *work = p2pi_problem_hessian_work(self, p2pi_rows_gram_work(&s->h)), w[P2PI_BLOCK];
+    p2pi_pick b = { NULL, 0, 0 };
+
+    (void)x;
+    if (work == NULL)
+        return P2P_ENOMEM;
+    for (size_t i = 0; i < P2PI_BLOCK; i++)
+        w[i] = 1 / (double)self->samples;
+    while (p2pi_pick_next(&b, self->samples, p2pi_rows_block(&s->h)))
+        p2pi_rows_gram(&s->h, b.first, b.count, w, h, d, work);
+    for (size_t k = 0; k < n; k++)
+        h[k * d + k] += s->decay[k];
+    for (size_t c = 1; c < s->k; c++)
+        for (size_t k = 0; k < n; k++)
+            memcpy(h + (c * n + k) * d + c * n, h + k * d, n * sizeof *h);
+    return P2P_OK;
+}
+
+static p2p_status
+rvfl_constants(p2p_problem *self, double *smoothness, double *convexity)
+{
+    const rvfl *s = self->state;
+    double least = INFINITY, most = 0;
+    p2p_status st = p2pi_rows_largest(&s->h, smoothness);
+
+    for (size_t k = 0; k < s->h.cols; k++) {
+        least = fmin(least, s->decay[k]);
+        most = fmax(most, s->decay[k]);
+    }
+    *smoothness += most;
+    *convexity = least;
+    return st;
+}
+
+static double
+rvfl_accuracy(p2p_problem *self, const double *x)
+{
+    const rvfl *s = self->state;
+
+    return p2pi_rows_accuracy(&s->h, s->labels, s->k, x, NULL);
+}
+
+static p2p_status
+rvfl_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
+{
+    const rvfl *s = self->state;
+    const p2pi_ranges *ranges = &self->data->whole->ranges;
+    const double kappa = s->net.kappa;
+
+    out->kind = P2P_MODEL_RVFL;
+    p2pi_predictor_classes(out, self->data, s->k);
+    if (p2pi_predictor_add(out, s->net.features, s->net.hidden, NULL) != P2P_OK ||
+        p2pi_predictor_add(out, s->net.features, 0, ranges->low) != P2P_OK ||
+        p2pi_predictor_add(out, s->net.features, 0, ranges->high) != P2P_OK ||
+        p2pi_predictor_add(out, 1, 0, &kappa) != P2P_OK)
+        return P2P_ENOMEM;
+    for (size_t i = 0; i < s->net.features * s->net.hidden; i++)
+        ((double *)out->arrays[P2PI_RVFL_KEYS].data)[i] = s->net.keys[i];
+    return p2pi_predictor_add(out, s->k, s->net.hidden, x);
+}
+
+static const p2p_option rvfl_options[] = {
+    { "hidden", P2P_OPT_INT, "500", "1", "65536", "entries of the hidden layer", offsetof(rvfl_param, hidden) },
+    { "kappa", P2P_OPT_INT, "3", "1", "127", "largest magnitude of a hidden entry", offsetof(rvfl_param, kappa) },
+    { "lambda|lam", P2P_OPT_REAL, "auto", "(0", NULL,
+      "weight of the regulariser; auto: by cross-validation at each node", offsetof(rvfl_param, lambda) },
+    { "ridge", P2P_OPT_CHOICE, "plain", "plain|var", NULL,
+      "weights in the regulariser: equal, or the variances of the hidden entries", offsetof(rvfl_param, ridge) },
+    { "classes", P2P_OPT_INT, "auto", "2", "1000", "number of classes; auto: as in the data",
+      offsetof(rvfl_param, classes) },
+    P2PI_WEIGHTS_OPTION(rvfl_param, weights),
+    { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
+};
+
+const p2pi_problem_vt p2pi_problem_rvfl = {
+    .entry = { "rvfl", "linear readout of a fixed random network", "arXiv:2106.09831", rvfl_options,
+               sizeof(rvfl_param) },
+    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_WHOLE | P2PI_PROBLEM_APART | P2PI_PROBLEM_SMOOTH,
+    .state_size = sizeof(rvfl),
+    .open = rvfl_open,
+    .describe = rvfl_describe,
+    .value = rvfl_value,
+    .grad = rvfl_grad,
+    .hvp = rvfl_hvp,
+    .hessian = rvfl_hessian,
+    .constants = rvfl_constants,
+    .accuracy = rvfl_accuracy,
+    .start = rvfl_start,
+};

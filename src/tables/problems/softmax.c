@@ -1,0 +1,359 @@
+/*
+ * Softmax regression of K classes: W is K x p, z = W a, f_i = (1/m) sum_j [lse(z_j) - z_{j,c_j}] + lambda/2 |W|^2.
+ * With P = softmax(z): gradient (P - Y)'A / m + lambda W.
+ *
+ * With intercepts, z = W a + b, and b follows W in x. A constant that is added to all of b changes no probability. The
+ * term (sum b)^2 / (4 K) selects the solution with sum 0, as in scikit-learn, and leaves the minimum unchanged.
+ *
+ * Rows are visited in blocks. Scores of a block are stored class by class, so that every step is a loop over rows.
+ *
+ * Source: Boehning, "Multinomial logistic regression algorithm", AISM 1992 (the Hessian's bound).
+ */
+#include "tables/problems/built_in.h"
+
+#include "core/base/fail.h"
+#include "core/base/numeric/sum.h"
+#include "core/problem/bound.h"
+
+#include <math.h>
+#include <string.h>
+
+typedef struct {
+    int64_t classes;
+    double lambda;
+    int64_t intercept, weights;
+} softmax_param;
+
+typedef struct {
+    softmax_param param;
+    const p2pi_rows *a;
+    size_t k, p;            /* classes, features */
+    const uint32_t *labels; /* 0 .. k - 1 */
+    size_t most;            /* rows of a block */
+    double *z, *u;          /* k x most each: scores, and for Hessians their change */
+} softmax;
+
+/* A block of rows, and what is known of each: the largest score, then log-sum-exp. */
+typedef struct {
+    p2pi_pick pick;
+    double largest[P2PI_BLOCK], sum[P2PI_BLOCK];
+} score_block;
+
+static uint32_t
+label_of(const softmax *s, const score_block *b, size_t i)
+{
+    return s->labels[p2pi_pick_at(&b->pick, i)];
+}
+
+/* Scores of every class, z[c * most + i] for row i of the block. */
+static void
+scores(const softmax *s, const score_block *b, const double *x, double *z)
+{
+    for (size_t c = 0; c < s->k; c++) {
+        p2pi_rows_times(s->a, b->pick, x + c * s->p, z + c * s->most);
+        for (size_t i = 0; s->param.intercept && i < b->pick.count; i++)
+            z[c * s->most + i] += x[s->k * s->p + c];
+    }
+}
+
+static double
+mean_intercept(const softmax *s, const double *x)
+{
+    double sum = 0;
+
+    for (size_t c = 0; s->param.intercept && c < s->k; c++)
+        sum += x[s->k * s->p + c];
+    return sum / (double)s->k;
+}
+
+/* z becomes exp(z - largest), with the sum of each row: no overflow for any finite score. */
+static void
+exponentials(const softmax *s, score_block *b)
+{
+    const size_t n = b->pick.count;
+
+    memcpy(b->largest, s->z, n * sizeof *b->largest);
+    for (size_t c = 1; c < s->k; c++)
+        for (size_t i = 0; i < n; i++)
+            b->largest[i] = fmax(b->largest[i], s->z[c * s->most + i]);
+    memset(b->sum, 0, n * sizeof *b->sum);
+    for (size_t c = 0; c < s->k; c++)
+        for (size_t i = 0; i < n; i++) {
+            double *z = &s->z[c * s->most + i];
+
+            *z = exp(*z - b->largest[i]);
+            b->sum[i] += *z;
+        }
+}
+
+/* z becomes P: the probability of each class. */
+static void
+probabilities(const softmax *s, score_block *b, const double *x)
+{
+    scores(s, b, x, s->z);
+    exponentials(s, b);
+    for (size_t c = 0; c < s->k; c++)
+        for (size_t i = 0; i < b->pick.count; i++)
+            s->z[c * s->most + i] /= b->sum[i];
+}
+
+static double
+softmax_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
+{
+    const softmax *s = self->state;
+    score_block b = { .pick = { idx, 0, 0 } };
+    double sum = 0, squares;
+
+    while (p2pi_pick_next(&b.pick, m, s->most)) {
+        const size_t count = b.pick.count;
+        double right[P2PI_BLOCK], part;
+
+        scores(s, &b, x, s->z);
+        for (size_t i = 0; i < count; i++)
+            right[i] = s->z[label_of(s, &b, i) * s->most + i];
+        exponentials(s, &b);
+        P2PI_SUM(part, count, i, b.largest[i] + log(b.sum[i]) - right[i]);
+        sum += part;
+    }
+    P2PI_SUM(squares, s->k * s->p, i, x[i] * x[i]);
+    return sum / (double)m + 0.5 * s->param.lambda * squares + (double)s->k / 4 * pow(mean_intercept(s, x), 2);
+}
+
+/* g = sum over classes of A' z, divided by m, plus lambda x: how gradients and Hessian products end. */
+static void
+finish(const p2p_problem *self, size_t m, const double *x, double *g)
+{
+    const softmax *s = self->state;
+    const double centring = mean_intercept(s, x) / 2;
+
+    for (size_t i = 0; i < s->k * s->p; i++)
+        g[i] = g[i] / (double)m + s->param.lambda * x[i];
+    for (size_t i = s->k * s->p; i < self->dim; i++)
+        g[i] = g[i] / (double)m + centring;
+}
+
+static void
+add_classes(const softmax *s, const score_block *b, const double *z, double *g)
+{
+    for (size_t c = 0; c < s->k; c++) {
+        p2pi_rows_add(s->a, b->pick, z + c * s->most, g + c * s->p);
+        for (size_t i = 0; s->param.intercept && i < b->pick.count; i++)
+            g[s->k * s->p + c] += z[c * s->most + i];
+    }
+}
+
+static void
+softmax_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g)
+{
+    const softmax *s = self->state;
+    score_block b = { .pick = { idx, 0, 0 } };
+
+    memset(g, 0, self->dim * sizeof *g);
+    while (p2pi_pick_next(&b.pick, m, s->most)) {
+        probabilities(s, &b, x);
+        for (size_t i = 0; i < b.pick.count; i++)
+            s->z[label_of(s, &b, i) * s->most + i] -= 1;
+        add_classes(s, &b, s->z, g);
+    }
+    finish(self, m, x, g);
+}
+
+/* w_j = p_j o (u_j - p_j'u_j), u = A V' */
+static void
+softmax_hvp(p2p_problem *self, const double *x, const double *v, double *h)
+{
+    const softmax *s = self->state;
+    score_block b = { .pick = { NULL, 0, 0 } };
+
+    memset(h, 0, self->dim * sizeof *h);
+    while (p2pi_pick_next(&b.pick, self->samples, s->most)) {
+        double mean[P2PI_BLOCK] = { 0 };
+
+        probabilities(s, &b, x);
+        scores(s, &b, v, s->u);
+        for (size_t c = 0; c < s->k; c++)
+            for (size_t i = 0; i < b.pick.count; i++)
+                mean[i] += s->z[c * s->most + i] * s->u[c * s->most + i];
+        for (size_t c = 0; c < s->k; c++)
+            for (size_t i = 0; i < b.pick.count; i++)
+                s->u[c * s->most + i] = s->z[c * s->most + i] * (s->u[c * s->most + i] - mean[i]);
+        add_classes(s, &b, s->u, h);
+    }
+    finish(self, self->samples, v, h);
+}
+
+/* Block (c, e) of the Hessian, e >= c: A' diag(p_c ([c = e] - p_e)) A / m. */
+static void
+add_hessian_blocks(const p2p_problem *self, const score_block *b, double *h, double *work)
+{
+    const softmax *s = self->state;
+
+    for (size_t c = 0; c < s->k; c++)
+        for (size_t e = c; e < s->k; e++) {
+            double w[P2PI_BLOCK];
+
+            for (size_t i = 0; i < b->pick.count; i++)
+                w[i] = s->z[c * s->most + i] * ((c == e) - s->z[e * s->most + i]) / (double)self->samples;
+            p2pi_rows_gram(s->a, b->pick.first, b->pick.count, w, h + c * s->p * self->dim + e * s->p, self->dim,
+                           work);
+        }
+}
+
+/* The rows of the intercepts are products with unit vectors. `unit` has zeros before and after the call. */
+static void
+add_intercept_rows(p2p_problem *self, const double *x, double *h, double *unit)
+{
+    const softmax *s = self->state;
+    const size_t d = self->dim;
+
+    for (size_t i = s->k * s->p; i < d; i++) {
+        unit[i] = 1;
+        softmax_hvp(self, x, unit, h + i * d);
+        unit[i] = 0;
+        for (size_t j = 0; j < i; j++)
+            h[j * d + i] = h[i * d + j];
+    }
+}
+
+static p2p_status
+softmax_hessian(p2p_problem *self, const double *x, double *h)
+{
+    const softmax *s = self->state;
+    const size_t d = self->dim;
+    double *work = p2pi_problem_hessian_work(self, p2pi_rows_gram_work(s->a) + d);
+    score_block b = { .pick = { NULL, 0, 0 } };
+
+    if (work == NULL)
+        return P2P_ENOMEM;
+    while (p2pi_pick_next(&b.pick, self->samples, s->most)) {
+        probabilities(s, &b, x);
+        add_hessian_blocks(self, &b, h, work);
+    }
+    for (size_t i = 0; i < s->k * s->p; i++) {
+        for (size_t j = 0; j < i / s->p * s->p; j++)
+            h[i * d + j] = h[j * d + i];
+        h[i * d + i] += s->param.lambda;
+    }
+    add_intercept_rows(self, x, h, work + p2pi_rows_gram_work(s->a));
+    return P2P_OK;
+}
+
+static p2pi_rows
+rows_with_ones(const softmax *s)
+{
+    p2pi_rows a = *s->a;
+
+    a.ones = (int)s->param.intercept;
+    return a;
+}
+
+/*
+ * If no score moves by more than m, each probability keeps the fraction exp(-2 m). So does the Hessian, because
+ * v'(diag(p) - p p')v is the minimum over t of sum p_c (v_c - t)^2.
+ */
+static p2p_status
+softmax_least_hessian(p2p_problem *self, const double *x, double *h, double *radius)
+{
+    const double margin = 0.25;
+    const p2pi_rows a = rows_with_ones(self->state);
+    const p2p_status st = softmax_hessian(self, x, h);
+
+    *radius = margin / p2pi_longest_row(&a);
+    p2p_vec_scale((p2p_vec){ h, self->dim * self->dim, P2P_F64 }, exp(-2 * margin));
+    return st;
+}
+
+/* diag(p) - p p' has norm at most 1/2 */
+static p2p_status
+softmax_constants(p2p_problem *self, double *smoothness, double *convexity)
+{
+    const softmax *s = self->state;
+    const p2pi_rows a = rows_with_ones(s);
+    double largest;
+    p2p_status st = p2pi_rows_largest(&a, &largest);
+
+    if (st != P2P_OK)
+        return st;
+    *smoothness = 0.5 * largest + s->param.lambda;
+    *convexity = s->param.intercept ? 0 : s->param.lambda;
+    return p2pi_problem_measure_diagonal(self, &a, largest);
+}
+
+static void
+softmax_sample_smoothness(p2p_problem *self, double *each)
+{
+    const softmax *s = self->state;
+    const p2pi_rows a = rows_with_ones(s);
+
+    for (size_t j = 0; j < self->samples; j++)
+        each[j] = 0.5 * p2pi_rows_square(&a, j) + s->param.lambda;
+}
+
+static double
+softmax_accuracy(p2p_problem *self, const double *x)
+{
+    const softmax *s = self->state;
+
+    return p2pi_rows_accuracy(s->a, s->labels, s->k, x, s->param.intercept ? x + s->k * s->p : NULL);
+}
+
+static p2p_status
+softmax_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
+{
+    const softmax *s = self->state;
+
+    out->kind = P2P_MODEL_LINEAR;
+    out->logits = 1;
+    p2pi_predictor_classes(out, self->data, s->k);
+    return p2pi_predictor_layer(out, s->k, s->p, x, s->param.intercept ? x + s->k * s->p : NULL);
+}
+
+static p2p_status
+softmax_open(p2p_problem *self)
+{
+    enum { SCORES = 2048 }; /* of a block: they stay in the first-level cache */
+    softmax *s = self->state;
+    p2p_status st;
+
+    s->a = &self->data->rows;
+    s->p = s->a->cols;
+    if ((st = p2pi_problem_classes(self, s->param.classes, &s->k, &s->labels)) != P2P_OK ||
+        (st = p2pi_problem_layer(self, "W", s->k, s->p, P2P_LAYER_DECAY)) != P2P_OK)
+        return st;
+    if (s->param.intercept && (st = p2pi_problem_layer(self, "intercept", s->k, 1, 0)) != P2P_OK)
+        return st;
+    self->flags |= s->param.intercept && s->param.lambda > 0 ? P2P_PROBLEM_STRICT : 0;
+    s->most = p2pi_rows_block(s->a);
+    if (s->most > SCORES / s->k)
+        s->most = SCORES / s->k < 4 ? 4 : SCORES / s->k;
+    s->z = p2pi_arena_array(self->arena, 2 * s->k * s->most, sizeof *s->z);
+    s->u = s->z + s->k * s->most;
+    if (s->z == NULL)
+        return P2P_ENOMEM;
+    return p2pi_problem_regression(self, &(p2pi_regression){ .family = P2PI_SOFTMAX, .lambda = s->param.lambda });
+}
+
+static const p2p_option softmax_options[] = {
+    { "classes", P2P_OPT_INT, "auto", "2", "1000", "number of classes; auto: as in the data",
+      offsetof(softmax_param, classes) },
+    { "lambda|lam", P2P_OPT_REAL, "1e-3", "0", NULL, "weight of the regulariser", offsetof(softmax_param, lambda) },
+    P2PI_INTERCEPT_OPTION(softmax_param, intercept),
+    P2PI_WEIGHTS_OPTION(softmax_param, weights),
+    { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
+};
+const p2pi_problem_vt p2pi_problem_softmax = {
+    .entry = { "softmax", "softmax regression of K classes + lambda/2 |W|^2", "Boehning, AISM 1992", softmax_options,
+               sizeof(softmax_param) },
+    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_SMOOTH | P2PI_PROBLEM_FIT,
+    .state_size = sizeof(softmax),
+    .open = softmax_open,
+    .describe = softmax_describe,
+    .value = softmax_value,
+    .grad = softmax_grad,
+    .hvp = softmax_hvp,
+    .hessian = softmax_hessian,
+    .least_hessian = softmax_least_hessian,
+    .constants = softmax_constants,
+    .sample_smoothness = softmax_sample_smoothness,
+    .accuracy = softmax_accuracy,
+};

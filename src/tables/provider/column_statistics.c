@@ -1,0 +1,488 @@
+#include "tables/provider/column_statistics.h"
+
+#include "core/base/fail.h"
+#include "core/node/agreement/tree_reduce.h"
+#include "tables/data/profile_bytes.h"
+#include "tables/data/profile_sum.h"
+#include "tables/data/site_comparison.h"
+#include "tables/provider/robust_columns.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { SUM, RESULT, DIFFERENCES, POSTS, ROW_BYTES = 4, REVISION_BYTES = 1, REVISION_MAX = 255 };
+static const double first_pause = 1, longest_pause = 16; /* seconds until a message is repeated */
+
+/* A checked copy of a payload. */
+typedef struct {
+    p2pi_arena *arena; /* NULL: there is no message */
+    uint8_t *bytes;
+    size_t len;
+    p2pi_profile *profile;
+} profile_bytes;
+
+typedef struct {
+    uint32_t session; /* that has got the current message of this node; 0: none */
+    double sent_at, pause;
+    int waits; /* the neighbour has shown that it lacks the result */
+} column_peer;
+
+struct p2pi_column_statistics {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    size_t nodes;
+    p2pi_tree_reduce *children;  /* their payloads */
+    p2pi_robust_columns *robust; /* replaces the tree; NULL: the aggregator is the mean */
+    profile_bytes sum, result;
+    profile_bytes saved; /* the result of the run that resumes */
+    int accepted;
+    size_t *rows;
+    p2pi_differences differences;
+    column_peer of[];
+};
+
+p2p_status
+p2pi_column_statistics_new(p2pi_column_statistics **out, const p2pi_node_state *node, p2pi_outbox *outbox,
+                           const p2p_identity *identity)
+{
+    const p2pi_bulletin_config posts = { .longest = P2PI_COLUMN_STATISTICS_BYTES - P2PI_HEADER_BYTES,
+                                         .tag = POSTS,
+                                         .identity = identity };
+    const size_t nodes = p2p_swarm_size(node->swarm);
+    size_t *rows = p2pi_arena_array(node->arena, nodes, sizeof *rows);
+    p2pi_tree_reduce *children = p2pi_tree_reduce_new(node);
+
+    if (rows == NULL || children == NULL ||
+        (*out = P2PI_COMPONENT(p2pi_column_statistics, node, .outbox = outbox, .nodes = nodes, .children = children,
+                               .rows = rows)) == NULL)
+        return P2P_ENOMEM;
+    return node->tolerated > 0 ? p2pi_robust_columns_new(&(*out)->robust, node, outbox, &posts) : P2P_OK;
+}
+
+static void
+forget_sums(p2pi_column_statistics *self)
+{
+    p2pi_arena_destroy(&self->sum.arena);
+    p2pi_arena_destroy(&self->saved.arena);
+    p2pi_tree_reduce_clear(self->children);
+}
+
+void
+p2pi_column_statistics_free(p2pi_column_statistics *self)
+{
+    if (self == NULL)
+        return;
+    forget_sums(self);
+    p2pi_robust_columns_close(self->robust);
+    p2pi_arena_destroy(&self->result.arena);
+}
+
+const p2pi_profile *
+p2pi_column_statistics_result(const p2pi_column_statistics *self)
+{
+    return self->result.arena != NULL ? self->result.profile : NULL;
+}
+
+const size_t *
+p2pi_column_statistics_rows(const p2pi_column_statistics *self)
+{
+    return self->rows;
+}
+
+const p2pi_differences *
+p2pi_column_statistics_differences(const p2pi_column_statistics *self)
+{
+    return &self->differences;
+}
+
+/* ---- messages */
+
+/* Offset of the rows of a node. The profile follows the last node. */
+static size_t
+offset_of(size_t rank)
+{
+    return 1 + (ROW_BYTES + REVISION_BYTES) * rank;
+}
+
+static size_t
+rows_in(const uint8_t *bytes, size_t rank)
+{
+    p2pi_reader r = p2pi_reader_of(bytes + offset_of(rank), ROW_BYTES);
+
+    return (size_t)p2pi_read_uint(&r, ROW_BYTES);
+}
+
+static unsigned
+revision_in(const uint8_t *bytes, size_t rank)
+{
+    return bytes[offset_of(rank) + ROW_BYTES];
+}
+
+/* The profile of the result lacks the sites that have joined late, and has the first tables of the others. */
+static p2p_status
+check_rows(const p2pi_column_statistics *self, const profile_bytes *m)
+{
+    uint64_t total = 0;
+    int is_revised = 0;
+
+    for (size_t rank = 0; rank < self->nodes; rank++) {
+        total += rows_in(m->bytes, rank);
+        is_revised |= revision_in(m->bytes, rank) > 0;
+    }
+    if (total == m->profile->rows || (m->bytes[0] == RESULT && (total > m->profile->rows || is_revised)))
+        return P2P_OK;
+    return p2p_fail(P2P_EPROTO, "sums of columns: the rows of the sites do not add up");
+}
+
+/* *out changes only on success. */
+static p2p_status
+store(const p2pi_column_statistics *self, profile_bytes *out, const uint8_t *bytes, size_t len)
+{
+    const size_t start = offset_of(self->nodes);
+    profile_bytes m = { .len = len };
+    p2p_status st = P2P_ENOMEM;
+
+    if (p2pi_arena_new(&m.arena) == P2P_OK && (m.bytes = p2pi_arena_take(m.arena, len)) != NULL &&
+        (m.profile = p2pi_arena_take(m.arena, sizeof *m.profile)) != NULL) {
+        memcpy(m.bytes, bytes, len);
+        st = p2pi_profile_read(m.profile, m.bytes + start, len - start, m.arena);
+    }
+    if (st != P2P_OK || (st = check_rows(self, &m)) != P2P_OK) {
+        p2pi_arena_destroy(&m.arena);
+        return st;
+    }
+    p2pi_arena_destroy(&out->arena);
+    *out = m;
+    return P2P_OK;
+}
+
+static p2p_status
+compose(const p2pi_column_statistics *self, profile_bytes *out, int kind, const p2pi_profile *profile)
+{
+    uint8_t *bytes = malloc(P2PI_COLUMN_STATISTICS_BYTES);
+    p2pi_writer w;
+    p2p_status st;
+
+    if (bytes == NULL)
+        return p2pi_fail_memory("columns", P2PI_COLUMN_STATISTICS_BYTES);
+    w = p2pi_writer_of(bytes, P2PI_COLUMN_STATISTICS_BYTES - P2PI_HEADER_BYTES);
+    p2pi_write_uint(&w, (uint64_t)kind, 1);
+    for (size_t rank = 0; rank < self->nodes; rank++) {
+        p2pi_write_uint(&w, self->rows[rank], ROW_BYTES);
+        p2pi_write_uint(&w, 0, REVISION_BYTES);
+    }
+    p2pi_profile_write(&w, profile);
+    st = w.failed ? p2p_fail(P2P_ENOTSUP, "%zu columns: expected at most %d bytes of names, levels and sums",
+                             profile->count, P2PI_COLUMN_STATISTICS_BYTES)
+                  : store(self, out, bytes, (size_t)(w.at - bytes));
+    free(bytes);
+    return st;
+}
+
+/* ---- sending */
+
+static void
+send_again_to_all(p2pi_column_statistics *self)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->of[i].session = 0;
+}
+
+static const profile_bytes *
+message_for(const p2pi_column_statistics *self, size_t i)
+{
+    static const profile_bytes request;
+    const int is_parent = i == p2pi_tree_parent(self->node);
+
+    if (self->accepted)
+        return &self->result;
+    return is_parent && self->sum.arena != NULL ? &self->sum : &request;
+}
+
+/* Returns 0 if the link has not taken the message. */
+static int
+send_differences(p2pi_column_statistics *self, size_t i)
+{
+    uint8_t bytes[1 + P2PI_DIFFERENCES_MAX * P2PI_DIFFERENCE_BYTES];
+    p2pi_writer w = p2pi_writer_of(bytes, sizeof bytes);
+
+    if (!self->accepted || self->differences.count == 0)
+        return 1;
+    p2pi_write_uint(&w, DIFFERENCES, 1);
+    p2pi_differences_write(&w, &self->differences);
+    return p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, bytes, (size_t)(w.at - bytes));
+}
+
+/* Returns 1 if the message was due and sent. The pause grows, so that long messages do not pile up on a slow link. */
+static int
+send_to(p2pi_column_statistics *self, size_t i)
+{
+    const p2pi_node_state *node = self->node;
+    const profile_bytes *m = message_for(self, i);
+    column_peer *n = &self->of[i];
+    const int repeats = n->session == node->sessions[i].number;
+
+    if ((repeats && (node->now < n->sent_at + n->pause || (self->accepted && !n->waits))) ||
+        !p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, m->bytes, m->len) || !send_differences(self, i))
+        return 0;
+    *n = (column_peer){ node->sessions[i].number, node->now,
+                        repeats ? fmin(2 * n->pause, longest_pause) : first_pause, 0 };
+    return 1;
+}
+
+static p2pi_bulletin *
+bulletin_of(const p2pi_column_statistics *self)
+{
+    return self->robust != NULL ? p2pi_robust_columns_bulletin(self->robust) : NULL;
+}
+
+/* Each message repeats the posts. The neighbours of a node in its rounds need only its result. */
+void
+p2pi_column_statistics_send(p2pi_column_statistics *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    if (self->accepted && node->phase >= P2PI_JOINING)
+        p2pi_robust_columns_close(self->robust);
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (node->sessions[i].greeted && node->sessions[i].welcomed) {
+            const int sent = send_to(self, i);
+
+            if (bulletin_of(self) != NULL)
+                p2pi_bulletin_send(bulletin_of(self), i, sent);
+        }
+}
+
+/* ---- sums */
+
+/* A site that joins late may have another spanning tree. Its sum is then only a request. */
+static p2pi_change
+take_sum(p2pi_column_statistics *self, size_t i, const uint8_t *bytes, size_t len)
+{
+    size_t known_len;
+    const void *known = p2pi_tree_reduce_get(self->children, i, &known_len);
+    profile_bytes checked = { 0 };
+
+    if (self->result.arena != NULL || self->robust != NULL || !p2pi_tree_is_child(self->node, i) ||
+        (known_len == len && memcmp(known, bytes, len) == 0))
+        return P2PI_NO_CHANGE;
+    for (uint32_t rank = 0; rank < self->nodes; rank++)
+        if (rows_in(bytes, rank) > 0 && !p2pi_tree_is_below(self->node, rank, i))
+            return p2pi_because(P2PI_INVALID, "sums of columns: node %u is not in the subtree of the sender", rank);
+    if (store(self, &checked, bytes, len) != P2P_OK)
+        return P2PI_INVALID;
+    p2pi_arena_destroy(&checked.arena);
+    if (p2pi_tree_reduce_put(self->children, i, bytes, len) != P2P_OK)
+        return P2PI_INVALID;
+    p2pi_arena_destroy(&self->sum.arena);
+    return P2PI_ACCEPTED;
+}
+
+/* The profile of self->sum then points into `bytes`, until it is composed again. */
+static p2p_status
+add_child(void *user, uint32_t child, const void *bytes, size_t len)
+{
+    p2pi_column_statistics *self = user;
+    const size_t start = offset_of(self->nodes);
+    p2pi_profile *profile = p2pi_arena_take(self->sum.arena, sizeof *profile);
+    char us[16], them[16];
+    p2p_status st;
+
+    if (profile == NULL)
+        return P2P_ENOMEM;
+    if ((st = p2pi_profile_read(profile, (const uint8_t *)bytes + start, len - start, self->sum.arena)) != P2P_OK)
+        return st;
+    snprintf(us, sizeof us, "node %u", self->node->rank);
+    snprintf(them, sizeof them, "node %u", child);
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        self->rows[rank] += rows_in(bytes, rank);
+    return p2pi_profile_sum(self->sum.profile, us, profile, them, self->sum.arena);
+}
+
+static p2p_status
+conclude(p2pi_column_statistics *self, const p2pi_profile *profile)
+{
+    return self->saved.arena != NULL ? store(self, &self->result, self->saved.bytes, self->saved.len)
+                                     : compose(self, &self->result, RESULT, profile);
+}
+
+/* The other nodes need the last posts of this one, even if it fails. */
+static p2p_status
+add_robustly(p2pi_column_statistics *self, const p2pi_profile *own)
+{
+    p2pi_robust_result result = { .rows = self->rows, .differences = &self->differences };
+    const p2p_status st = p2pi_robust_columns_advance(self->robust, own, &result);
+
+    p2pi_column_statistics_send(self);
+    return st == P2P_OK && result.profile != NULL ? conclude(self, result.profile) : st;
+}
+
+p2p_status
+p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own)
+{
+    p2p_status st;
+
+    if (self->robust != NULL)
+        return self->result.arena == NULL ? add_robustly(self, own) : P2P_OK;
+    if (!p2pi_tree_reduce_is_complete(self->children) || self->sum.arena != NULL || self->result.arena != NULL)
+        return P2P_OK;
+    memset(self->rows, 0, self->nodes * sizeof *self->rows);
+    self->rows[self->node->rank] = (size_t)own->rows;
+    send_again_to_all(self);
+    if ((st = compose(self, &self->sum, SUM, own)) != P2P_OK ||
+        (st = p2pi_tree_reduce_combine(self->children, add_child, self)) != P2P_OK)
+        return st;
+    return p2pi_tree_is_root(self->node) ? conclude(self, self->sum.profile)
+                                         : compose(self, &self->sum, SUM, self->sum.profile);
+}
+
+/* ---- the result */
+
+void *
+p2pi_column_statistics_memory(p2pi_column_statistics *self, size_t *len)
+{
+    *len = self->result.len;
+    return self->result.bytes;
+}
+
+p2p_status
+p2pi_column_statistics_resume(p2pi_column_statistics *self, const uint8_t *bytes, size_t len)
+{
+    if (len <= offset_of(self->nodes) || bytes[0] != RESULT)
+        return p2p_fail(P2P_EPROTO, "checkpoint: sums of columns: %zu bytes of an unknown form", len);
+    return store(self, &self->saved, bytes, len);
+}
+
+static void
+write_rows(p2pi_column_statistics *self, size_t rank, size_t rows, unsigned revision)
+{
+    p2pi_writer w = p2pi_writer_of(self->result.bytes + offset_of(rank), ROW_BYTES + REVISION_BYTES);
+
+    p2pi_write_uint(&w, rows, ROW_BYTES);
+    p2pi_write_uint(&w, revision, REVISION_BYTES);
+    send_again_to_all(self);
+}
+
+/* Correct the entry of this node, if it has joined late or with another table. */
+static void
+announce_rows(p2pi_column_statistics *self)
+{
+    const uint32_t rank = self->node->rank;
+    const size_t listed = rows_in(self->result.bytes, rank);
+    const unsigned revision = revision_in(self->result.bytes, rank) + (listed > 0);
+
+    if (listed != self->rows[rank] && revision <= REVISION_MAX && self->robust == NULL)
+        write_rows(self, rank, self->rows[rank], revision);
+}
+
+/* Only a later revision replaces a number. This limits the messages that a neighbour can cause. */
+static void
+learn_rows(p2pi_column_statistics *self, size_t rank, size_t rows, unsigned revision)
+{
+    if (rows == 0 || (rows_in(self->result.bytes, rank) > 0 && revision <= revision_in(self->result.bytes, rank)))
+        return;
+    write_rows(self, rank, rows, revision);
+    if (rank == self->node->rank && self->accepted)
+        announce_rows(self);
+    else
+        self->rows[rank] = rows;
+}
+
+static p2pi_change
+take_result(p2pi_column_statistics *self, size_t i, const uint8_t *bytes, size_t len)
+{
+    const size_t start = offset_of(self->nodes);
+
+    if (self->result.arena == NULL && self->robust != NULL &&
+        !p2pi_robust_columns_confirms(self->robust, i, bytes, len))
+        return P2PI_NO_CHANGE;
+    if (self->result.arena == NULL)
+        return store(self, &self->result, bytes, len) == P2P_OK ? P2PI_ACCEPTED : P2PI_INVALID;
+    if (len != self->result.len || memcmp(bytes + start, self->result.bytes + start, len - start) != 0)
+        return p2pi_because(P2PI_EXPELLED, "it uses other columns or other sums than this node");
+    /* The result of a robust swarm never changes, because a node that joins needs equal copies. */
+    for (size_t rank = 0; rank < self->nodes && self->robust == NULL; rank++)
+        learn_rows(self, rank, rows_in(bytes, rank), revision_in(bytes, rank));
+    return P2PI_NO_CHANGE;
+}
+
+static p2pi_change
+take_differences(p2pi_column_statistics *self, const uint8_t *bytes, size_t len)
+{
+    p2pi_reader r = p2pi_reader_of(bytes + 1, len - 1);
+    p2pi_differences received;
+    int changed = 0;
+
+    if (self->result.arena == NULL || p2pi_doubted(self->node) > 0)
+        return P2PI_NO_CHANGE;
+    if (!p2pi_differences_read(&r, &received, self->result.profile->count, self->nodes))
+        return p2pi_because(P2PI_INVALID, "differences of columns: %zu invalid bytes", len);
+    for (size_t i = 0; i < received.count; i++)
+        changed |= p2pi_differences_add(&self->differences, received.of[i]);
+    if (changed)
+        send_again_to_all(self);
+    return changed ? P2PI_ACCEPTED : P2PI_NO_CHANGE;
+}
+
+/* The result does not show which sites have joined late. If there are any, a site may thus be compared with itself. */
+static p2p_status
+compare_site(p2pi_column_statistics *self, const p2pi_profile *own)
+{
+    const p2pi_profile *result = self->result.profile;
+    const int contained = self->rows[self->node->rank] == own->rows &&
+                          revision_in(self->result.bytes, self->node->rank) == 0 &&
+                          p2pi_profile_may_contain(result, own);
+    uint64_t total = 0;
+
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        total += self->rows[rank];
+    if (!contained)
+        p2pi_node_log(self->node, 1,
+                      "the sums of the swarm do not contain the present rows of this node; its means and its scaling "
+                      "stay as they are");
+    return p2pi_site_compare(&self->differences, own, self->node->rank, result, contained && total == result->rows);
+}
+
+p2p_status
+p2pi_column_statistics_accept(p2pi_column_statistics *self, const p2pi_profile *own)
+{
+    const p2pi_node_state *node = self->node;
+    char us[16];
+    p2p_status st;
+
+    snprintf(us, sizeof us, "node %u", node->rank);
+    st = self->robust != NULL ? p2pi_robust_columns_accept(self->robust, self->result.profile, own)
+                              : p2pi_profile_covers(self->result.profile, "the swarm", own, us);
+    if (st != P2P_OK)
+        return st;
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        self->rows[rank] = rows_in(self->result.bytes, rank);
+    if (self->robust == NULL && (st = compare_site(self, own)) != P2P_OK)
+        return st;
+    self->rows[node->rank] = (size_t)own->rows;
+    announce_rows(self);
+    self->accepted = 1;
+    forget_sums(self);
+    send_again_to_all(self);
+    return P2P_OK;
+}
+
+p2pi_change
+p2pi_column_statistics_take(p2pi_column_statistics *self, const p2pi_node_message *message)
+{
+    const size_t len = message->header.payload;
+
+    if (len > 0 && message->payload[0] == DIFFERENCES)
+        return take_differences(self, message->payload, len);
+    if (len > 0 && message->payload[0] == POSTS && self->robust != NULL)
+        return bulletin_of(self) != NULL ? p2pi_bulletin_take(bulletin_of(self), message) : P2PI_NO_CHANGE;
+    if (len > 0 &&
+        (len <= offset_of(self->nodes) || len > P2PI_COLUMN_STATISTICS_BYTES || message->payload[0] > RESULT))
+        return p2pi_because(P2PI_INVALID, "sums of columns: %zu bytes of an unknown form", len);
+    self->of[message->from].waits = len == 0 || message->payload[0] == SUM;
+    if (len == 0)
+        return P2PI_NO_CHANGE;
+    return message->payload[0] == SUM ? take_sum(self, message->from, message->payload, len)
+                                      : take_result(self, message->from, message->payload, len);
+}

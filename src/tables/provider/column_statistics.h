@@ -1,0 +1,68 @@
+/*
+ * The agreement on the columns, if each site has its own file. It comes before the problem exists.
+ *
+ * The profiles of the sites are added up the spanning tree (tree_reduce.h). Every node sends the result to all
+ * neighbours, which check that it equals their own. A node that restarts or joins late gets the result in the same
+ * way. The profile of the result never changes during a run. A site that rejoins with another number of rows floods
+ * this number with the next revision.
+ *
+ * Each site then compares its own profile with the result. The differences that it finds are flooded. They travel ahead
+ * of the start values, so all nodes have the same list before the first round.
+ *
+ * A COLUMNS message without payload is a request for the result. The other messages are:
+ *
+ *     0: a sum, 1: the result (1 byte); for each node its rows or 0 (4 bytes), and their revision (1 byte);
+ *        a profile (tables/data/profile_bytes.h)
+ *     2 (1 byte); all differences that the sender knows (tables/data/differences.h). This message follows each result
+ *     3 (1 byte); posts (byzantine/bulletin.h)
+ *
+ * No node can verify the sums of another one. A swarm that tolerates Byzantine nodes therefore finds its result by
+ * tables/robust_columns.h. It sends posts instead of sums, and each node finds all differences itself.
+ */
+#ifndef P2PI_COLUMN_STATISTICS_H
+#define P2PI_COLUMN_STATISTICS_H
+
+#include "core/node/common/outbox.h"
+#include "tables/data/differences.h"
+#include "tables/data/profile.h"
+
+/** Maximum bytes of a COLUMNS packet. */
+enum { P2PI_COLUMN_STATISTICS_BYTES = 4 << 20 };
+
+typedef struct p2pi_column_statistics p2pi_column_statistics;
+
+/** identity: NULL without keys. Errors of p2pi_robust_columns_new. */
+p2p_status p2pi_column_statistics_new(p2pi_column_statistics **out, const p2pi_node_state *node, p2pi_outbox *outbox,
+                                      const p2p_identity *identity);
+void p2pi_column_statistics_free(p2pi_column_statistics *self);
+
+/** P2PI_ACCEPTED: the message is stored. P2PI_EXPELLED: the neighbour has another result than this node. */
+p2pi_change p2pi_column_statistics_take(p2pi_column_statistics *self, const p2pi_node_message *message);
+
+/** Add the profile of this node to those of its children, if all are there. P2P_EREFUSED names a difference. */
+p2p_status p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own);
+
+/** The result as bytes for a checkpoint, after p2pi_column_statistics_accept. */
+void *p2pi_column_statistics_memory(p2pi_column_statistics *self, size_t *len);
+/**
+ * Copy such bytes. The root of the tree then uses them instead of new sums. A resumed run thus keeps its scaling and
+ * its weights, even if sites have joined or were removed. P2P_EPROTO, P2P_ENOMEM.
+ */
+p2p_status p2pi_column_statistics_resume(p2pi_column_statistics *self, const uint8_t *bytes, size_t len);
+
+/** Send the messages that are due. */
+void p2pi_column_statistics_send(p2pi_column_statistics *self);
+
+/** The profile of all sites, or NULL if it is not known yet. */
+const p2pi_profile *p2pi_column_statistics_result(const p2pi_column_statistics *self);
+
+/** Check the result against the profile of this node. The node then passes it on, with its differences. P2P_EREFUSED. */
+p2p_status p2pi_column_statistics_accept(p2pi_column_statistics *self, const p2pi_profile *own);
+
+/** The number of rows of each node. An entry is 0 until its node joins. */
+const size_t *p2pi_column_statistics_rows(const p2pi_column_statistics *self);
+
+/** The differences of all sites so far. A site that joins late can add to them. */
+const p2pi_differences *p2pi_column_statistics_differences(const p2pi_column_statistics *self);
+
+#endif

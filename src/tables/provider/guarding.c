@@ -1,0 +1,83 @@
+/* Applies the limits, the consent and the sent log of a site to its own table (src/tables/privacy). */
+#include "tables/privacy/disclosure.h"
+#include "tables/privacy/site_consent.h"
+#include "tables/problems/built_in.h"
+#include "tables/provider/tables.h"
+
+#include <stdlib.h>
+
+p2p_status
+p2pi_guarding_table(p2pi_tables *self, const p2p_node_config *config, p2p_status *breach)
+{
+    p2pi_breach found;
+    p2p_status st;
+
+    if ((st = p2pi_site_limits_read(&self->site.limits, config, self->provider->setup.is_site)) != P2P_OK)
+        return st;
+    p2pi_site_limits_apply(&self->site.limits, config->swarm, self->scan, &found);
+    if ((*breach = found.error.status) != P2P_OK) {
+        p2pi_node_log(self->node, 1, "%s", found.warning);
+        p2p_fail(*breach, "%s", found.error.text);
+    }
+    return P2P_OK;
+}
+
+_Static_assert(P2PI_REQUESTER == P2PI_NOBODY, "the outbox and the sent log name the sender of a request");
+
+static p2p_status
+open_sent_log(p2pi_tables *self, const p2p_node_config *config, const p2pi_site *site)
+{
+    char *text = NULL;
+    p2p_status st = p2pi_disclosure_write(site, &text);
+
+    if (st == P2P_OK)
+        st = p2pi_sent_log_open(&self->site.sent, config->sent_log, config->swarm, config->rank, text);
+    free(text);
+    if (st == P2P_OK)
+        p2pi_outbox_record(self->provider->setup.outbox, p2pi_sent_log_note, self->site.sent);
+    return st;
+}
+
+/* A program may have read the table itself, and made a built-in problem of it. */
+static int
+has_own_table(const p2pi_tables *self)
+{
+    const p2p_problem *problem = self->provider->problem;
+
+    return self->scan != NULL || (problem != NULL && problem->data != NULL && problem->data->own);
+}
+
+p2p_status
+p2pi_guarding_begin(p2pi_provider *provider, const p2p_node_config *config)
+{
+    p2pi_tables *self = provider->state;
+    p2pi_site site = { config->swarm, config->rank, &self->site.limits, self->scan, NULL, NULL };
+    p2pi_consent consent;
+    p2p_status st;
+
+    if (!has_own_table(self))
+        return P2P_OK;
+    p2pi_consent_find(&consent, &site);
+    if ((st = p2pi_consent_check(&consent, config)) != P2P_OK) {
+        self->provider->cause = P2PI_CAUSE_CONSENT;
+        return st;
+    }
+    if (consent.why[0] != '\0' && (self->site.agreed = p2pi_arena_text(self->node->arena, consent.why)) == NULL)
+        return P2P_ENOMEM;
+    return config->sent_log != NULL ? open_sent_log(self, config, &site) : P2P_OK;
+}
+
+void
+p2pi_guarding_report(const p2pi_tables *self)
+{
+    if (self->site.agreed != NULL)
+        p2pi_node_log(self->node, 2, "as the operator has agreed: %s", self->site.agreed);
+}
+
+void
+p2pi_guarding_end(p2pi_provider *provider)
+{
+    p2pi_tables *self = provider->state;
+
+    p2pi_sent_log_sum_up(self->site.sent);
+}

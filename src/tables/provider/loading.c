@@ -1,0 +1,284 @@
+/* Reads the data of a node, and makes its problem. Sites with their own files first pool their columns. */
+#include "core/base/fail.h"
+#include "core/base/text.h"
+#include "tables/data/data_read.h"
+#include "tables/data/data_summary.h"
+#include "tables/data/empty_columns.h"
+#include "tables/problems/built_in.h"
+#include "tables/provider/tables.h"
+
+#include <math.h>
+#include <p2popt/unstable/data_details.h>
+#include <stdio.h>
+
+/* Seconds for which a site that cannot pool waits for neighbours, only to send them the reason of its end. */
+static const double farewell = 10;
+/* Seconds for which a site forwards the differences of the columns, after the problem has refused the pooled rows. */
+static const double flooding = 2;
+
+/* Keep the last error for end_if_due. */
+static p2p_status
+defer(p2pi_tables *self, p2p_status status)
+{
+    self->refusal.status = status;
+    self->refused_at = self->node->now;
+    self->refusal.message = p2pi_arena_text(self->node->arena, p2p_last_error());
+    return self->refusal.message != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+static p2p_status
+make_problem(p2pi_tables *self)
+{
+    const p2pi_node_state *node = self->node;
+    p2p_status st;
+
+    if (self->provider->setup.flips_labels && (st = p2pi_data_flip_labels(self->provider->data)) != P2P_OK)
+        return st;
+    st = p2p_problem_new(&self->own_problem, node->values->problem.s, self->provider->data, node->type, node->rank,
+                         p2p_swarm_size(node->swarm), (uint64_t)node->values->seed);
+    return st == P2P_OK ? p2pi_provider_use(self->provider, self->own_problem)
+                        : p2pi_swarm_blame(node->swarm, "problem", st);
+}
+
+/* Other errors of the scan quote cells. They stay at the site, and the other sites wait for its restart. */
+static p2p_status
+find_empty_column(p2pi_tables *self, p2p_status scanned)
+{
+    char error[1024];
+    p2p_status st;
+
+    snprintf(error, sizeof error, "%s", p2p_last_error());
+    if ((st = p2pi_empty_column_refuse(self->node->values->data.s)) == P2P_OK)
+        return p2p_fail(scanned, "%s", error);
+    return defer(self, st);
+}
+
+/* Any other problem refuses the table when it is made, so nothing leaves the site. */
+static int
+can_use_own_table(const p2pi_problem_vt *problem)
+{
+    return problem != NULL && (problem->traits & (P2PI_PROBLEM_DATA | P2PI_PROBLEM_VALUES)) &&
+           !(problem->traits & P2PI_PROBLEM_WHOLE);
+}
+
+static p2p_status
+read_data(p2pi_tables *self, const p2p_node_config *config)
+{
+    const p2pi_node_state *node = self->node;
+    const p2pi_description *v = node->values;
+    const p2p_shard shard = { sizeof shard, p2p_swarm_size(node->swarm), node->rank, v->shard.s };
+    const p2pi_problem_vt *problem = p2pi_problem_row(&v->problem);
+    p2pi_shard_rule rule;
+    p2p_status st = p2pi_partition_check(shard.rule, &rule), breach;
+
+    if (st != P2P_OK)
+        return st;
+    if (!rule.own && (st = p2pi_site_limits_refuse_idle(config)) != P2P_OK)
+        return st;
+    if (!rule.own || !can_use_own_table(problem))
+        return p2p_data_read(&self->provider->data, v->data.s, &shard);
+    if ((st = p2pi_own_table_scan(&self->scan, node->swarm, node->rank, &rule)) != P2P_OK)
+        return st == P2P_EPARSE ? find_empty_column(self, st) : st;
+    if ((st = p2pi_guarding_table(self, config, &breach)) != P2P_OK)
+        return st;
+    return breach == P2P_OK ? P2P_OK : defer(self, breach);
+}
+
+p2p_status
+p2pi_loading_begin(p2pi_tables *self, const p2p_node_config *config)
+{
+    const p2pi_node_state *node = self->node;
+    const p2pi_provider_setup *setup = &self->provider->setup;
+    const bool reads = node->values->data.s[0] != '\0';
+    p2p_status st;
+
+    if (config->problem != NULL)
+        return p2pi_provider_use_given(self->provider, config);
+    if (setup->flips_labels && !reads)
+        return p2p_fail(P2P_ENOTSUP, "%s: node %u has no data with labels", setup->role->name, node->rank);
+    if (!reads && (st = p2pi_site_limits_refuse_idle(config)) != P2P_OK)
+        return st;
+    if (!reads && (node->values->shard.traits & P2P_SPEC_NEEDS_DATA))
+        return p2pi_swarm_blame(node->swarm, "shard",
+                                p2p_fail(P2P_EINVAL, "shard %s: needs data", node->values->shard.s));
+    if (reads && (st = read_data(self, config)) != P2P_OK)
+        return p2pi_swarm_blame(node->swarm, "data", st);
+    return self->scan == NULL && self->refusal.status == P2P_OK ? make_problem(self) : P2P_OK;
+}
+
+static void
+report_problem(const p2pi_tables *self)
+{
+    const p2p_problem *problem = self->provider->problem;
+
+    p2pi_weights_report(&self->provider->weights, self->node, problem);
+    if (problem == NULL || problem->data == NULL || !problem->data->whole->is_user_table)
+        return;
+    if (problem->notice != NULL)
+        p2pi_node_log(self->node, 2, "%s", problem->notice);
+    if (problem->lacks_total && self->provider->weights.of == NULL)
+        p2pi_node_log(
+            self->node, 1,
+            "each site has the same weight, whatever its number of rows, because the total is not known: "
+            "shard=own:rows=N gives each row the same weight, and weights=nodes confirms the present weights");
+}
+
+static void
+report_table(const p2pi_tables *self)
+{
+    const p2p_data *data = self->provider->data;
+    const int has_labels = !(self->node->values->problem.traits & P2P_SPEC_VALUES);
+    p2pi_interpretation read;
+
+    if (self->scan != NULL)
+        p2pi_scan_interpret(self->scan, p2pi_profile_features(&self->scan->profile), &read);
+    else if (data != NULL && data->schema.column_count > 0)
+        read = data->whole->read;
+    else
+        return;
+    if (has_labels)
+        p2pi_node_log(self->node, 2, "%s: %s", self->node->values->data.s, read.summary);
+    for (size_t i = 0; i < read.guesses.count; i++)
+        if (has_labels || strncmp(read.guesses.text[i], P2P_LABEL_GUESS, strlen(P2P_LABEL_GUESS)) != 0)
+            p2pi_node_log(self->node, 2, "%s", read.guesses.text[i]);
+}
+
+void
+p2pi_loading_start(p2pi_provider *provider)
+{
+    p2pi_tables *self = provider->state;
+
+    self->started = self->node->now;
+    report_table(self);
+    p2pi_guarding_report(self);
+    report_problem(self);
+}
+
+/* ---- pooled columns */
+
+/* A site cannot see the files of the others, so it is shown all classes. */
+static void
+log_classes(const p2pi_node_state *node, const p2p_column *label)
+{
+    char all[400] = "";
+
+    for (size_t i = 0; i < label->level_count; i++)
+        p2pi_text_append(all, sizeof all, "%s\"%s\"", i > 0 ? ", " : "", label->levels[i]);
+    if (label->level_count > 0)
+        p2pi_node_log(node, 2, "the sites have %zu classes: %s", label->level_count, all);
+}
+
+static void
+log_differences(p2pi_tables *self)
+{
+    const p2pi_differences *all = p2pi_column_statistics_differences(self->column_statistics);
+    char text[P2PI_NOTICE_MAX];
+
+    for (size_t i = 0; i < all->count; i++)
+        if (p2pi_differences_add(self->logged, all->of[i]) &&
+            p2pi_differences_explain(all, i, &self->provider->data->schema, text))
+            p2pi_node_log(self->node, 1, "%s", text);
+}
+
+static p2p_status
+read_table(p2pi_tables *self)
+{
+    const p2pi_node_state *node = self->node;
+    const p2pi_profile *pooled = p2pi_column_statistics_result(self->column_statistics);
+    p2pi_shard_rule rule;
+    p2p_data *data;
+    p2p_status st;
+
+    if ((st = p2pi_partition_check(node->values->shard.s, &rule)) != P2P_OK)
+        return st;
+    st = p2pi_site_read(&self->provider->data, self->scan, pooled, &rule);
+    if (st != P2P_OK) {
+        self->provider->cause = P2PI_CAUSE_CONTENT; /* the error quotes cells */
+        return st;
+    }
+    data = self->provider->data;
+    if (node->tolerated > 0)
+        p2pi_node_log(node, 2, "the sites have agreed on their columns: %zu features, with robust means and scaling",
+                      data->schema.features);
+    else
+        p2pi_node_log(node, 2, "the sites have pooled their columns: %zu features, %zu rows in all",
+                      data->schema.features, (size_t)pooled->rows);
+    log_classes(node, &data->schema.label);
+    if (pooled->count > 1 && pooled->columns[0].name == NULL)
+        p2pi_node_log(node, 2, "the tables have no header, so the order of their columns is not checked");
+    data->schema.site_count = p2p_swarm_size(node->swarm);
+    data->schema.site_rows = p2pi_column_statistics_rows(self->column_statistics);
+    data->differences = p2pi_column_statistics_differences(self->column_statistics);
+    p2pi_scan_destroy(&self->scan);
+    if ((self->logged = p2pi_arena_take(node->arena, sizeof *self->logged)) == NULL)
+        return P2P_ENOMEM;
+    log_differences(self);
+    if ((st = make_problem(self)) != P2P_OK) {
+        return self->provider->problem == NULL ? defer(self, st) : st;
+    }
+    report_problem(self);
+    return P2P_OK;
+}
+
+static p2p_status
+read_pooled(p2pi_tables *self)
+{
+    const p2p_status st = p2pi_column_statistics_accept(self->column_statistics, &self->scan->profile);
+
+    if (st != P2P_OK)
+        return st;
+    p2pi_column_statistics_send(self->column_statistics); /* so that all sites read their files at the same time */
+    return read_table(self);
+}
+
+/* If the sites write their labels differently, the advice of the problem, such as softmax, would be wrong. */
+static p2p_status
+refuse_problem(const p2pi_tables *self)
+{
+    const p2pi_differences *all = self->logged;
+    char text[P2PI_NOTICE_MAX];
+
+    for (size_t i = 0; i < all->count && all->of[i].column == 0; i++)
+        if ((all->of[i].kind == P2PI_DIFFERS_CASE || all->of[i].kind == P2PI_DIFFERS_LEVELS) &&
+            p2pi_differences_explain(all, i, &self->provider->data->schema, text))
+            return p2p_fail(self->refusal.status,
+                            "node %u: the labels do not fit the problem: expected the same spelling at all sites; %s",
+                            self->node->rank, text);
+    return p2p_fail(self->refusal.status, "%s", self->refusal.message);
+}
+
+static p2p_status
+end_if_due(const p2pi_tables *self, int is_greeted)
+{
+    const p2pi_node_state *node = self->node;
+    const double longest = node->values->connect_timeout / 2;
+
+    if (self->logged != NULL)
+        return node->now - self->refused_at < fmin(flooding, longest) ? P2P_OK : refuse_problem(self);
+    if (!is_greeted && node->now - self->started < fmin(farewell, longest))
+        return P2P_OK;
+    return p2p_fail(self->refusal.status, "node %u: %s", node->rank, self->refusal.message);
+}
+
+/* The sums are added after all handshakes, so that the reason of a refusal reaches every neighbour. */
+p2p_status
+p2pi_loading_advance(p2pi_provider *provider, bool is_greeted)
+{
+    p2pi_tables *self = provider->state;
+    const p2pi_scan *scan = self->scan;
+    p2p_status st;
+
+    if (self->column_statistics == NULL || self->node->phase == P2PI_ENDED)
+        return P2P_OK;
+    if (self->refusal.status != P2P_OK && self->logged == NULL)
+        return end_if_due(self, is_greeted);
+    if (scan != NULL && is_greeted &&
+        (st = p2pi_column_statistics_add(self->column_statistics, &scan->profile)) != P2P_OK)
+        return st;
+    if (scan != NULL && p2pi_column_statistics_result(self->column_statistics) != NULL)
+        return read_pooled(self);
+    p2pi_column_statistics_send(self->column_statistics);
+    if (self->logged != NULL)
+        log_differences(self);
+    return self->refusal.status != P2P_OK ? end_if_due(self, is_greeted) : P2P_OK;
+}

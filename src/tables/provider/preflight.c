@@ -1,0 +1,177 @@
+/* Finds the errors of a node without starting it, also on a machine that lacks its data. */
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "core/node/protocol/machine.h"
+#include "core/node/stepping.h"
+#include "core/swarm/description.h"
+#include "tables/data/data_read.h"
+#include "tables/data/empty_columns.h"
+#include "tables/data/table/auxiliary_columns.h"
+
+#include <p2popt/unstable/node_details.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+static p2p_status
+rehearse(p2p_node_config config, p2p_problem *problem)
+{
+    p2pi_machine *machine;
+    p2pi_link_limits limits;
+    p2p_status st;
+
+    config.problem = problem;
+    if ((st = p2pi_machine_new(&machine, &config, (p2pi_machine_setup){ .session = 1, .is_site = 1 })) == P2P_OK)
+        st = p2pi_machine_rehearse(machine, &limits);
+    p2pi_machine_destroy(&machine);
+    return st;
+}
+
+static p2p_status
+open_problem(p2p_problem **out, const p2p_node_config *config, const p2p_data *data)
+{
+    const p2pi_description *v = &config->swarm->values;
+
+    return p2p_problem_new(out, v->problem.s, data, (p2p_dtype)v->dtype, config->rank, p2p_swarm_size(config->swarm),
+                           (uint64_t)v->seed);
+}
+
+/* ---- data of other machines */
+
+/* The identity matrix above as many rows of zeros, with the classes 0 and 1. It has full rank with an intercept. */
+static p2p_status
+make_substitute(p2p_data **out, size_t features)
+{
+    const size_t rows = 2 * features;
+    double *labels = calloc(features + 1, rows * sizeof *labels);
+    p2p_status st;
+
+    if (labels == NULL)
+        return p2pi_fail_memory("data", (features + 1) * rows * sizeof *labels);
+    for (size_t j = 0; j < features; j++)
+        labels[j] = labels[rows + j * features + j] = 1;
+    st = p2p_data_from_dense(out, rows, features, labels + rows, labels);
+    free(labels);
+    return st;
+}
+
+/* The problem must take the columns that the options of the data name. */
+static p2p_status
+add_auxiliaries(p2p_data *data, const p2pi_table_param *param)
+{
+    for (size_t option = 0; option < P2PI_AUXILIARY_OPTIONS; option++) {
+        const size_t kind = p2pi_auxiliary_kind(option);
+
+        if (p2pi_auxiliary_column(param, option)[0] == '\0')
+            continue;
+        if (p2pi_data_add_auxiliary(data, kind) != P2P_OK)
+            return P2P_ENOMEM;
+        for (size_t j = 0; j < data->rows.rows; j++)
+            data->auxiliary[kind][j] = 1;
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+try_substitute(const p2p_node_config *config, const p2pi_origin *origin, const p2pi_shard_rule *rule, size_t size)
+{
+    p2p_problem *problem = NULL;
+    p2p_data *data = NULL;
+    p2p_status st = make_substitute(&data, size);
+
+    if (st != P2P_OK)
+        return st;
+    data->own = rule->own;
+    data->whole->is_user_table = p2pi_origin_is_user_table(origin);
+    data->is_substitute = 1;
+    if ((st = add_auxiliaries(data, &origin->input.param)) == P2P_OK &&
+        (st = open_problem(&problem, config, data)) == P2P_OK)
+        st = rehearse(*config, problem);
+    p2p_problem_destroy(&problem);
+    p2p_data_destroy(&data);
+    return st;
+}
+
+/* An error counts if it is the same for two sizes. Other errors depend on the data, such as too large a k of topk. */
+static p2p_status
+try_any_data(const p2p_node_config *config, const p2pi_origin *origin, const p2pi_shard_rule *rule)
+{
+    char first[256];
+    p2p_status st;
+
+    if (try_substitute(config, origin, rule, 16) == P2P_OK)
+        return P2P_OK;
+    snprintf(first, sizeof first, "%s", p2p_last_error());
+    st = try_substitute(config, origin, rule, 240);
+    return strncmp(first, p2p_last_error(), sizeof first - 1) == 0 ? st : P2P_OK;
+}
+
+/* ---- the file of one site */
+
+/* Returns 1 if a problem could refuse these labels only because some classes are at other sites. */
+static int
+has_gaps(const p2pi_classes *c)
+{
+    return c->count == 1 || (c->count > 1 && (c->low > 1 || c->high - c->low >= (double)c->count));
+}
+
+static p2p_status
+try_labels(const p2p_node_config *config)
+{
+    p2p_problem *problem = NULL;
+    p2p_data *data;
+    p2p_status st = P2P_OK;
+
+    /* With missing=mean, a column may have values only at other sites. */
+    if (p2p_data_read(&data, config->swarm->values.data.s, NULL) != P2P_OK)
+        return p2pi_empty_column_refuse(config->swarm->values.data.s) == P2P_OK ? P2P_OK : P2P_EINVAL;
+    data->own = 1;
+    if (!has_gaps(&data->classes))
+        st = open_problem(&problem, config, data);
+    p2p_problem_destroy(&problem);
+    p2p_data_destroy(&data);
+    return st;
+}
+
+static p2p_status
+preflight(const p2p_node_config *config)
+{
+    const p2pi_description *v = &config->swarm->values;
+    p2pi_shard_rule rule;
+    p2pi_origin origin;
+    struct stat file;
+    p2p_status st;
+
+    if (config->swarm->study != NULL) /* it has no method, and p2p_node_disclose tests its table */
+        return P2P_OK;
+    if (config->problem != NULL || v->data.s[0] == '\0')
+        return rehearse(*config, config->problem);
+    if ((st = p2pi_origin_find(&origin, v->data.s)) == P2P_EIO)
+        return p2p_fail(
+            P2P_EINVAL,
+            "data %s: the name does not show the format: expected a prefix such as csv: or libsvm:", v->data.s);
+    if (st != P2P_OK || (st = p2pi_partition_check(v->shard.s, &rule)) != P2P_OK ||
+        (st = p2pi_scan_check(&origin, rule.column.s)) != P2P_OK)
+        return st;
+    if (stat(origin.input.path, &file) != 0 || !S_ISREG(file.st_mode))
+        return try_any_data(config, &origin, &rule);
+    if ((st = rehearse(*config, NULL)) != P2P_OK || !rule.own || (st = try_labels(config)) != P2P_OK)
+        return st;
+    return try_any_data(config, &origin, &rule);
+}
+
+p2p_status
+p2p_node_check(const p2p_node_config *given)
+{
+    P2PI_NO_CANCEL;
+    p2p_node_config config;
+    p2p_status st = p2pi_config_take(&config, given);
+
+    if (st == P2P_OK && config.own != NULL)
+        return p2p_fail(P2P_ENOTSUP,
+                        "p2p_node_check: config.own is set: expected config.problem, or a built-in problem");
+    if (st != P2P_OK || (st = p2pi_swarm_layout(config.swarm)) != P2P_OK || (st = preflight(&config)) != P2P_OK)
+        return st;
+    return p2pi_node_check_link(&config);
+}

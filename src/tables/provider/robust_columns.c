@@ -1,0 +1,181 @@
+#include "tables/provider/robust_columns.h"
+
+#include "core/base/fail.h"
+#include "core/node/byzantine/common_inputs.h"
+#include "tables/data/profile_bytes.h"
+#include "tables/data/profile_sum.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+typedef struct {
+    char s[16];
+} node_name;
+
+struct p2pi_robust_columns {
+    const p2pi_node_state *node;
+    size_t longest, f;
+    p2pi_common_inputs *inputs;
+    p2pi_arena *arena;         /* of the profiles */
+    uint8_t of[][P2PI_DIGEST]; /* of the last result of each neighbour */
+};
+
+static node_name
+name_of(size_t rank)
+{
+    node_name name;
+
+    snprintf(name.s, sizeof name.s, "node %u", (unsigned)rank);
+    return name;
+}
+
+p2p_status
+p2pi_robust_columns_new(p2pi_robust_columns **out, const p2pi_node_state *node, p2pi_outbox *outbox,
+                        const p2pi_bulletin_config *config)
+{
+    p2pi_robust_columns *self = *out = P2PI_COMPONENT(p2pi_robust_columns, node, .longest = config->longest);
+    p2p_status st;
+
+    if (self == NULL)
+        return P2P_ENOMEM;
+    if ((st = p2pi_common_inputs_new(&self->inputs, node, outbox, *config)) != P2P_OK)
+        return st;
+    self->f = p2pi_common_inputs_tolerated(self->inputs);
+    return p2pi_arena_new(&self->arena);
+}
+
+void
+p2pi_robust_columns_close(p2pi_robust_columns *self)
+{
+    if (self == NULL)
+        return;
+    p2pi_common_inputs_destroy(&self->inputs);
+    p2pi_arena_destroy(&self->arena);
+}
+
+p2pi_bulletin *
+p2pi_robust_columns_bulletin(p2pi_robust_columns *self)
+{
+    return self->inputs != NULL ? p2pi_common_inputs_bulletin(self->inputs) : NULL;
+}
+
+/* ---- the agreement */
+
+static p2p_status
+begin(p2pi_robust_columns *self, const p2pi_profile *own)
+{
+    uint8_t *bytes = malloc(self->longest);
+    p2pi_writer w;
+    p2p_status st;
+
+    if (bytes == NULL)
+        return p2pi_fail_memory("columns", self->longest);
+    w = p2pi_writer_of(bytes, self->longest);
+    p2pi_profile_write(&w, own);
+    st = w.failed ? p2p_fail(P2P_ENOTSUP, "%zu columns: expected at most %zu bytes of names, levels and sums",
+                             own->count, self->longest)
+                  : p2pi_common_inputs_begin(self->inputs, bytes, (size_t)(w.at - bytes));
+    free(bytes);
+    return st;
+}
+
+/* The reason is the last error. */
+static void
+leave_out(const p2pi_robust_columns *self, p2pi_site_profiles *sites, size_t rank)
+{
+    p2pi_node_log(self->node, 1, "the table of node %zu has no part in the scaling: %s", rank, p2p_last_error());
+    sites->of[rank] = NULL;
+}
+
+static p2p_status
+read_profiles(const p2pi_robust_columns *self, p2pi_site_profiles *sites)
+{
+    for (size_t rank = 0; rank < sites->nodes; rank++) {
+        const p2pi_post *input = p2pi_common_inputs_get(self->inputs, rank);
+        p2pi_profile *profile = p2pi_arena_take(self->arena, sizeof *profile);
+        p2p_status st = profile != NULL ? P2P_OK : P2P_ENOMEM;
+
+        if (st == P2P_OK) {
+            st = input != NULL ? p2pi_profile_read(profile, input->bytes, input->len, self->arena)
+                               : p2p_fail(P2P_EPROTO, "the nodes have not received one version of its columns");
+            sites->of[rank] = profile;
+        }
+        if (st == P2P_ENOMEM)
+            return st;
+        if (st != P2P_OK)
+            leave_out(self, sites, rank);
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+combine(p2pi_robust_columns *self, p2pi_robust_result *out)
+{
+    const size_t nodes = p2p_swarm_size(self->node->swarm);
+    p2pi_site_profiles sites = { p2pi_arena_array(self->arena, nodes, sizeof *sites.of), nodes, self->f };
+    p2pi_profile *result = p2pi_arena_take(self->arena, sizeof *result);
+    const p2pi_profile *usual;
+    p2p_status st;
+
+    if (sites.of == NULL || result == NULL || read_profiles(self, &sites) != P2P_OK)
+        return P2P_ENOMEM;
+    usual = p2pi_profiles_usual(&sites);
+    for (size_t rank = 0; rank < nodes; rank++) {
+        if (sites.of[rank] != NULL &&
+            p2pi_profile_compare(usual, "the swarm", sites.of[rank], name_of(rank).s) != P2P_OK)
+            leave_out(self, &sites, rank);
+        out->rows[rank] = 0;
+        if (sites.of[rank] != NULL)
+            out->rows[rank] = sites.of[rank]->rows < UINT32_MAX ? (size_t)sites.of[rank]->rows : UINT32_MAX;
+    }
+    if ((st = p2pi_profiles_confirm(result, &sites, usual, self->arena)) != P2P_OK)
+        return st;
+    p2pi_profiles_compare(out->differences, &sites, usual, self->arena);
+    out->profile = result;
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_robust_columns_advance(p2pi_robust_columns *self, const p2pi_profile *own, p2pi_robust_result *out)
+{
+    int done = 0;
+    p2p_status st = p2pi_common_inputs_has_begun(self->inputs) ? P2P_OK : begin(self, own);
+
+    out->profile = NULL;
+    if (st == P2P_OK)
+        st = p2pi_common_inputs_advance(self->inputs, &done);
+    return st == P2P_OK && done ? combine(self, out) : st;
+}
+
+/* ---- results */
+
+/* A node prefers to finish the agreement itself, because a result lacks the differences of the sites. */
+int
+p2pi_robust_columns_confirms(p2pi_robust_columns *self, size_t i, const uint8_t *bytes, size_t len)
+{
+    size_t count = 0;
+
+    crypto_generichash(self->of[i], P2PI_DIGEST, bytes, len, NULL, 0);
+    for (size_t k = 0; k < self->node->near.degree; k++)
+        count += memcmp(self->of[k], self->of[i], P2PI_DIGEST) == 0;
+    return count > p2pi_doubted(self->node) && !p2pi_common_inputs_is_ending(self->inputs);
+}
+
+p2p_status
+p2pi_robust_columns_accept(const p2pi_robust_columns *self, const p2pi_profile *result, const p2pi_profile *own)
+{
+    const p2p_status st = p2pi_profile_admits(result, self->f, own, name_of(self->node->rank).s);
+
+    for (size_t i = 1; i < own->count && st == P2P_OK; i++) {
+        const p2pi_column_profile *all = &result->columns[p2pi_profile_find(result, own->columns[i].name, i)];
+        const char *level = p2pi_profile_new_level(all, &own->columns[i]);
+
+        if (level != NULL)
+            p2pi_node_log(self->node, 1,
+                          "%s has levels such as \"%.40s\" that fewer than %zu sites have: a robust swarm gives them "
+                          "no feature",
+                          p2pi_profile_mention(own, i).s, level, self->f + 1);
+    }
+    return st;
+}

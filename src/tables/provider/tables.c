@@ -1,0 +1,185 @@
+#include "tables/provider/tables.h"
+#include "core/base/fail.h"
+#include "core/swarm/catalogue.h"
+#include "tables/data/dataset.h"
+#include "tables/data/partition.h"
+#include "tables/model/model_point.h"
+#include "tables/problems/built_in.h"
+#include "tables/provider/honest_optimum.h"
+#include "tables/provider/rows_digest.h"
+#include "tables/study/study_plan.h"
+
+#include <p2popt/unstable/statistics.h>
+#include <stdlib.h>
+
+/* Sites that do not pool their columns must have the same names in the same order. Cells are not sent. */
+static p2p_status
+find_marks(p2pi_tables *self)
+{
+    const p2p_data *data = self->provider->problem->data;
+    p2pi_data_marks *marks = &self->provider->marks;
+
+    marks->digest = self->provider->data != NULL ? self->provider->data->whole->digest : 0;
+    if (data == NULL || !data->own || data->schema.label.name == NULL || data->whole->read.names_are_cells)
+        return P2P_OK;
+    marks->column_count = data->schema.column_count + 1;
+    if ((marks->columns = p2pi_arena_array(self->node->arena, marks->column_count, sizeof *marks->columns)) == NULL)
+        return P2P_ENOMEM;
+    marks->columns[0] = data->schema.label.name;
+    for (size_t i = 1; i < marks->column_count; i++)
+        marks->columns[i] = data->schema.columns[i - 1].name;
+    return P2P_OK;
+}
+
+static p2p_status
+begin_pooling(p2pi_tables *self, const p2p_identity *identity)
+{
+    self->provider->longest = P2PI_COLUMN_STATISTICS_BYTES;
+    return p2pi_column_statistics_new(&self->column_statistics, self->node, self->provider->setup.outbox, identity);
+}
+
+static p2p_status
+open_tables(p2pi_provider *provider, const p2p_node_config *config)
+{
+    p2pi_role *role = provider->setup.role;
+    p2pi_tables *self = p2pi_arena_take(provider->setup.node->arena, sizeof *self);
+    p2p_status st;
+
+    if (self == NULL)
+        return P2P_ENOMEM;
+    *self = (p2pi_tables){ .provider = provider, .node = provider->setup.node };
+    provider->state = self;
+    if (role != NULL && p2pi_role_wants_optimum(role) && config->problem == NULL)
+        p2pi_role_find_optimum(role, config->swarm);
+    if ((st = p2pi_loading_begin(self, config)) != P2P_OK)
+        return st;
+    return self->provider->problem != NULL ? find_marks(self) : begin_pooling(self, config->identity);
+}
+
+static void
+free_tables(p2pi_provider *provider)
+{
+    p2pi_tables *self = provider->state;
+
+    if (self == NULL)
+        return;
+    p2pi_sent_log_close(&self->site.sent);
+    p2p_problem_destroy(&self->own_problem);
+    p2pi_column_statistics_free(self->column_statistics);
+    p2pi_scan_destroy(&self->scan);
+    p2p_data_destroy(&self->provider->data);
+}
+
+static p2pi_change
+take_columns(p2pi_provider *provider, const p2pi_node_message *message)
+{
+    p2pi_tables *self = provider->state;
+
+    if (self->column_statistics == NULL)
+        return P2PI_NO_CHANGE;
+    return p2pi_column_statistics_take(self->column_statistics, message);
+}
+
+/* A new generation must not fail because its new site has changed the problem, such as the columns of rvfl. */
+static p2p_status
+trained_point(p2pi_provider *provider, p2p_vec x)
+{
+    const p2pi_node_state *node = provider->setup.node;
+    p2p_problem *problem = provider->problem;
+    size_t matched;
+    const p2p_status st = p2pi_model_point(node->start, problem, x, &matched);
+
+    if (st == P2P_OK)
+        p2pi_node_log(node, 2, "the model to start from has %zu of the %zu features", matched,
+                      p2p_data_schema(problem->data)->features);
+    if (st != P2P_EINVAL || node->values->previous.s[0] == '\0')
+        return st;
+    p2pi_node_log(node, 1, "%s; the node starts without it", p2p_last_error());
+    return p2p_problem_start(problem, x);
+}
+
+/* ---- checkpoints */
+
+static const char columns_name[] = "sums of the columns";
+
+static p2p_status
+resume(p2pi_provider *provider, const p2pi_checkpoints *checkpoints)
+{
+    p2pi_tables *self = provider->state;
+    const size_t len = p2pi_checkpoints_extract(checkpoints, columns_name, NULL, 0);
+    uint8_t *bytes;
+    p2p_status st;
+
+    if (self->column_statistics == NULL || len == 0)
+        return P2P_OK;
+    if ((bytes = calloc(len, 1)) == NULL)
+        return p2pi_fail_memory("checkpoint", len);
+    p2pi_checkpoints_extract(checkpoints, columns_name, bytes, len);
+    st = p2pi_column_statistics_resume(self->column_statistics, bytes, len);
+    free(bytes);
+    return st;
+}
+
+static p2p_status
+bind_rows(p2pi_provider *provider, p2pi_checkpoints *checkpoints)
+{
+    p2pi_tables *self = provider->state;
+
+    if (checkpoints == NULL || (!self->has_digest && self->provider->problem->data == NULL))
+        return P2P_OK;
+    if (!self->has_digest)
+        self->digest = p2pi_rows_digest_of(self->provider->problem->data);
+    self->has_digest = 1;
+    return p2pi_checkpoints_bind(checkpoints, &self->digest);
+}
+
+static void
+list_columns(p2pi_provider *provider, p2pi_checkpoints *checkpoints, uint32_t round)
+{
+    p2pi_tables *self = provider->state;
+    void *bytes = NULL;
+    size_t len;
+
+    if (self->column_statistics == NULL)
+        return;
+    if (round == 0)
+        bytes = p2pi_column_statistics_memory(self->column_statistics, &len);
+    else
+        len = p2pi_checkpoints_measure(checkpoints, round, columns_name);
+    p2pi_checkpoints_add(checkpoints, columns_name, bytes, len);
+}
+
+static void
+check_fit(p2pi_provider *provider, p2p_view x, const p2p_verdict *verdict)
+{
+    p2pi_tables *self = provider->state;
+    const double residual = verdict->measure == P2P_MEASURE_RESIDUAL ? verdict->tolerance : 0;
+    const char *warning = p2p_problem_fit_warning(self->provider->problem, x, residual);
+
+    if (warning != NULL)
+        p2pi_node_log(self->node, 1, "%s", warning);
+}
+
+/* ---- the tables of providers.def */
+
+const p2pi_provider_vt p2pi_provider_tables = {
+    .open = open_tables,
+    .free = free_tables,
+    .guard = p2pi_guarding_begin,
+    .start = p2pi_loading_start,
+    .advance = p2pi_loading_advance,
+    .take = take_columns,
+    .trained_point = trained_point,
+    .check_fit = check_fit,
+    .end = p2pi_guarding_end,
+    .resume = resume,
+    .bind = bind_rows,
+    .list = list_columns,
+};
+
+const p2pi_provider_keys p2pi_keys_tables = {
+    .problem_at = p2pi_problem_entry,
+    .problem = p2pi_problem_spec,
+    .shard = p2pi_partition_spec,
+    .study = p2pi_study_source,
+};

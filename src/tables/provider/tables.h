@@ -1,0 +1,58 @@
+/*
+ * The provider of the built-in problems (core/node/provider/provider.h). These are the parts that its files share.
+ *
+ * Most nodes have their problem at once. Sites with their own files first pool their columns, by COLUMNS messages. The
+ * provider also applies the limits of its site.
+ */
+#ifndef P2PI_TABLES_H
+#define P2PI_TABLES_H
+
+#include "core/node/provider/provider.h"
+#include "tables/privacy/sent_log.h"
+#include "tables/privacy/site_limits.h"
+#include "tables/provider/column_statistics.h"
+
+typedef struct {
+    p2pi_provider *provider;
+    const p2pi_node_state *node;
+    p2p_problem *own_problem;
+    p2pi_scan *scan;                           /* instead of the problem and its data, until the columns are pooled */
+    p2pi_column_statistics *column_statistics; /* NULL unless the sites pool their columns */
+    p2pi_differences *logged;                  /* NULL until the columns are pooled */
+    struct { /* an error that ends the node later, so that the other sites learn its reason */
+        p2p_status status;
+        const char *message;
+    } refusal;
+    double started, refused_at;
+    p2pi_rows_digest digest;
+    int has_digest;
+    struct {                     /* guarding.c */
+        p2pi_site_limits limits; /* all 0: the node has no own table */
+        p2pi_sent_log *sent;     /* NULL: none */
+        const char *agreed;      /* the reason of the consent; NULL: the run needs none */
+    } site;
+} p2pi_tables;
+
+/* ---- loading.c */
+
+/** Give the node its problem. If the columns must be pooled first, set scan or refusal instead. */
+p2p_status p2pi_loading_begin(p2pi_tables *self, const p2p_node_config *config);
+/** Operations of the provider. */
+void p2pi_loading_start(p2pi_provider *provider);
+p2p_status p2pi_loading_advance(p2pi_provider *provider, bool is_greeted);
+
+/* ---- guarding.c */
+
+/**
+ * Check the scan against the limits, and log a breach.
+ *
+ * @param breach set to its status. The last error then has the reason, which the other sites may read.
+ */
+p2p_status p2pi_guarding_table(p2pi_tables *self, const p2p_node_config *config, p2p_status *breach);
+/** Log what the operator has agreed to. */
+void p2pi_guarding_report(const p2pi_tables *self);
+/** Operations of the provider: check the consent and open the sent log, and append the totals to that log. */
+p2p_status p2pi_guarding_begin(p2pi_provider *provider, const p2p_node_config *config);
+void p2pi_guarding_end(p2pi_provider *provider);
+
+#endif

@@ -1,0 +1,34 @@
+/*
+ * The leverage of a row is the largest fraction that it has of the squares of any combination of some columns. It is at
+ * least 1/m in a group of m rows. One number thus finds rare levels, outliers, and small differences between models,
+ * subgroups or studies. A site uses only its own rows, so invented rows of other members do not weaken the test.
+ */
+#ifndef P2PI_LEVERAGES_H
+#define P2PI_LEVERAGES_H
+
+#include "core/base/arena.h"
+
+#include <stdint.h>
+
+/** A row stands out if it has this fraction of a sum. A fraction of exactly 0.9 counts, also after rounding. */
+#define P2PI_DOMINANT (0.9 - 1e-9)
+
+/** Set the first two members, and zero the others. */
+typedef struct {
+    p2pi_arena *arena;
+    size_t rows;
+    size_t columns;
+    double *of_rows, *remainder;
+    struct p2pi_unit_column *units;
+} p2pi_leverages;
+
+/**
+ * Add a column. A combination of the earlier columns changes no leverage. Cost: O(rows x rank). P2P_ENOMEM.
+ *
+ * @param factor NULL, or the zeroed factor R of the columns A, with R'R = A'A, packed as in tables/statistics/triangular.h.
+ *               It gets one more column.
+ * @param row    set to the first row that stands out, or to SIZE_MAX.
+ */
+p2p_status p2pi_leverages_add(p2pi_leverages *self, const double *column, double *factor, size_t *row);
+
+#endif

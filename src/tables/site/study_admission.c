@@ -1,0 +1,172 @@
+#include "tables/site/study_admission.h"
+
+#include "core/base/fail.h"
+#include "tables/privacy/disclosure.h"
+
+#include <p2popt/unstable/swarm_details.h>
+#include <sodium.h>
+#include <stdlib.h>
+
+static const char *const *
+name_sites(const p2p_swarm *swarm, p2pi_arena *arena)
+{
+    const char **names = p2pi_arena_array(arena, p2p_swarm_size(swarm), sizeof *names);
+
+    for (size_t rank = 0; names != NULL && rank < p2p_swarm_size(swarm); rank++)
+        if ((names[rank] = p2p_swarm_node_name(swarm, rank)) == NULL)
+            names[rank] = p2pi_arena_text(arena, p2p_swarm_label(swarm, rank).s);
+    return p2pi_arena_status(arena) == P2P_OK ? names : NULL;
+}
+
+/* ---- the pin */
+
+static void
+add_text(crypto_generichash_state *hash, const char *text)
+{
+    if (text != NULL)
+        crypto_generichash_update(hash, (const uint8_t *)text, strlen(text) + 1);
+}
+
+/* The own key is left out, so that a site with a replaced key finds its pin. */
+static void
+name_pin(p2pi_table_pin *pin, const p2p_swarm *swarm, size_t own_rank)
+{
+    crypto_generichash_state hash;
+
+    crypto_generichash_init(&hash, NULL, 0, sizeof pin->name);
+    add_text(&hash, p2p_swarm_study(swarm));
+    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++) {
+        add_text(&hash, rank == own_rank ? "this site" : "another site");
+        if (rank != own_rank)
+            add_text(&hash, p2p_swarm_public_key(swarm, rank));
+    }
+    crypto_generichash_final(&hash, pin->name, sizeof pin->name);
+}
+
+/* The digest covers everything of the table on which a sum depends. The record decides the noise. */
+static void
+digest_table(uint8_t out[P2PI_RECORD_DIGEST], const p2pi_study_site *site, const p2pi_table_record *record)
+{
+    const uint64_t counts[] = { site->outside, site->incomplete };
+    crypto_generichash_state hash;
+
+    crypto_generichash_init(&hash, NULL, 0, P2PI_RECORD_DIGEST);
+    crypto_generichash_update(&hash, (const uint8_t *)record->marks.digest, sizeof record->marks.digest);
+    crypto_generichash_update(&hash, (const uint8_t *)counts, sizeof counts);
+    crypto_generichash_update(&hash, (const uint8_t *)site->values,
+                              site->rows * site->study->column_count * sizeof *site->values);
+    for (const p2pi_level_names *c = site->levels; c < site->levels + site->study->column_count; c++)
+        for (size_t k = 0; k < c->count; k++)
+            add_text(&hash, c->names[k]);
+    crypto_generichash_final(&hash, out, P2PI_RECORD_DIGEST);
+}
+
+/* ---- the start */
+
+static p2p_status
+blame(p2pi_study_admission *self, p2pi_cause cause, p2p_status status)
+{
+    if (status == P2P_EREFUSED || status == P2P_EINVAL)
+        self->cause = cause;
+    return status;
+}
+
+static p2p_status
+open_sent_log(p2pi_study_admission *self, const p2p_node_config *config, const p2pi_site *site)
+{
+    char *text = NULL;
+    p2p_status st = p2pi_disclosure_write(site, &text);
+
+    if (st == P2P_OK)
+        st = p2pi_sent_log_open(&self->sent, config->sent_log, config->swarm, config->rank, text);
+    free(text);
+    return st;
+}
+
+/* The counts of a study already answer questions, so it enters the record before anything leaves the site. */
+static p2p_status
+admit(p2pi_study_admission *self, const p2p_node_config *config, const p2pi_site *site)
+{
+    p2p_status st;
+
+    name_pin(&self->pin, config->swarm, config->rank);
+    digest_table(self->pin.digest, site->study, self->record);
+    if ((st = p2pi_table_pin_check(&self->pin)) != P2P_OK)
+        return blame(self, P2PI_CAUSE_CHANGED_TABLE, st);
+    p2pi_consent_find(&self->consent, site);
+    if ((st = p2pi_site_limits_admit(site)) != P2P_OK || (st = p2pi_consent_check(&self->consent, config)) != P2P_OK)
+        return blame(self, P2PI_CAUSE_CONSENT, st);
+    if (config->sent_log != NULL && (st = open_sent_log(self, config, site)) != P2P_OK)
+        return st;
+    if (!site->study->study->is_exact)
+        self->guard = p2pi_rule_guard(self->record);
+    return p2pi_table_record_add(self->record, self->setup.text);
+}
+
+p2p_status
+p2pi_study_admission_open(p2pi_study_admission *self, const p2p_node_config *config,
+                          void (*warn)(void *user, const char *line), void *user)
+{
+    p2pi_site_limits limits;
+    p2p_status st = p2pi_arena_new(&self->arena);
+
+    if (st != P2P_OK || (st = p2pi_site_limits_read(&limits, config, true)) != P2P_OK)
+        return st;
+    self->setup = (p2pi_study_setup){ .origin = "study",
+                                      .text = p2p_swarm_study(config->swarm),
+                                      .data = p2p_swarm_get(config->swarm, "data"),
+                                      .sites = p2p_swarm_size(config->swarm),
+                                      .rank = config->rank,
+                                      .names = name_sites(config->swarm, self->arena),
+                                      .guard = &self->guard,
+                                      .warn = warn,
+                                      .user = user };
+    if (self->setup.names == NULL)
+        return P2P_ENOMEM;
+    if ((st = p2pi_study_new(&self->unused, &self->setup)) != P2P_OK ||
+        (st = p2pi_table_record_open(&self->record, self->setup.data, limits.sums)) != P2P_OK)
+        return st;
+    return admit(
+        self, config,
+        &(p2pi_site){ config->swarm, config->rank, &limits, .study = self->unused->site, .record = self->record });
+}
+
+void
+p2pi_study_admission_clear(p2pi_study_admission *self)
+{
+    p2p_study_destroy(&self->unused);
+    p2pi_sent_log_close(&self->sent);
+    p2pi_table_record_destroy(&self->record);
+    p2pi_arena_destroy(&self->arena);
+}
+
+/* ---- runs */
+
+/* A run changes its rows when it pools the levels, so each further run reads the file again. */
+static p2p_status
+read_again(p2pi_study_admission *self)
+{
+    uint8_t digest[P2PI_RECORD_DIGEST];
+    const p2p_status st = p2pi_study_new(&self->unused, &self->setup);
+
+    if (st != P2P_OK)
+        return st;
+    digest_table(digest, self->unused->site, self->record);
+    if (memcmp(digest, self->pin.digest, sizeof digest) == 0)
+        return P2P_OK;
+    p2p_study_destroy(&self->unused);
+    return p2p_fail(P2P_EREFUSED, "%s has changed during the study: restore it, and start the node again",
+                    self->setup.data);
+}
+
+p2p_status
+p2pi_study_admission_begin(p2pi_study_admission *self, p2p_study **out)
+{
+    p2p_status st = self->unused != NULL ? P2P_OK : read_again(self);
+
+    if (st != P2P_OK || (st = p2pi_table_pin_set(&self->pin)) != P2P_OK)
+        return st;
+    *out = self->unused;
+    self->unused = NULL;
+    return P2P_OK;
+}

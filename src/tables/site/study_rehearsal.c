@@ -1,0 +1,109 @@
+/* Runs all sites of a study in one process, with exact sums. */
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "tables/data/origin.h"
+#include "tables/data/profile.h"
+#include "tables/rule/study_rule.h"
+#include "tables/study/study_run.h"
+
+#include <stdlib.h>
+
+typedef struct {
+    size_t count;
+    p2p_study **sites;
+    p2pi_arena *arena;
+    char *text;
+} rehearsal;
+
+/* A site has the name of its file. */
+static p2p_status
+name_sites(const rehearsal *self, const char *const *tables, const char **names)
+{
+    for (size_t rank = 0; rank < self->count; rank++) {
+        p2pi_origin origin;
+        const p2p_status st =
+            tables[rank] != NULL ? p2pi_origin_find(&origin, tables[rank]) : p2pi_fail_null("tables");
+
+        if (st != P2P_OK)
+            return st;
+        if (p2pi_level_index(names, rank, origin.input.path) != P2PI_NO_INDEX)
+            return p2p_fail(P2P_EINVAL, "%s is given twice: expected one table for each site", origin.input.path);
+        if ((names[rank] = p2pi_arena_text(self->arena, origin.input.path)) == NULL)
+            return P2P_ENOMEM;
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+open_sites(rehearsal *self, const char *origin, const char *const *tables)
+{
+    const char **names = p2pi_arena_array(self->arena, self->count, sizeof *names);
+    p2p_status st;
+
+    if (names == NULL || (self->sites = p2pi_arena_array(self->arena, self->count, sizeof(p2p_study *))) == NULL)
+        return P2P_ENOMEM;
+    st = name_sites(self, tables, names);
+    for (size_t rank = 0; rank < self->count && st == P2P_OK; rank++)
+        st = p2pi_study_new(&self->sites[rank], &(p2pi_study_setup){ origin, self->text, tables[rank], self->count,
+                                                                     rank, .names = names });
+    return st;
+}
+
+static p2p_status
+test_rows(const p2p_study *site, void (*warn)(const char *line))
+{
+    const p2p_status st = p2pi_rule_admit(site->site, NULL, P2PI_LEVEL_ROWS_MIN);
+
+    if (st != P2P_EREFUSED)
+        return st;
+    p2pi_fail_context(st, "a site with %s would refuse this study", site->site->name);
+    warn(p2p_last_error());
+    return P2P_OK;
+}
+
+static p2p_status
+add_shares(const rehearsal *self, size_t count)
+{
+    double *sums = calloc(count, 2 * sizeof *sums), *share;
+    p2p_status st = P2P_OK;
+
+    if (sums == NULL)
+        return p2pi_fail_memory("study", 2 * count * sizeof *sums);
+    share = sums + count;
+    for (size_t rank = 0; rank < self->count && st == P2P_OK; rank++) {
+        memset(share, 0, count * sizeof *share);
+        st = p2pi_study_fill(self->sites[rank], share);
+        for (size_t i = 0; i < count; i++)
+            sums[i] += share[i];
+    }
+    for (size_t rank = 0; rank < self->count && st == P2P_OK; rank++)
+        st = p2pi_study_use(self->sites[rank], sums);
+    free(sums);
+    return st;
+}
+
+p2p_status
+p2p_study_solve(p2p_study **out, const char *origin, const char *text, const char *const *tables, size_t count,
+                void (*warn)(const char *line))
+{
+    rehearsal self = { .count = count };
+    p2p_status st;
+
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || origin == NULL || tables == NULL || count == 0)
+        return p2pi_fail_null(__func__);
+    if ((st = p2pi_arena_new(&self.arena)) == P2P_OK && (st = p2pi_study_source(&self.text, origin, text)) == P2P_OK)
+        st = open_sites(&self, origin, tables);
+    for (size_t rank = 0; rank < count && st == P2P_OK && warn != NULL; rank++)
+        st = test_rows(self.sites[rank], warn);
+    while (st == P2P_OK && p2pi_study_count(self.sites[0]) > 0)
+        st = add_shares(&self, p2pi_study_count(self.sites[0]));
+    if (st == P2P_OK)
+        *out = self.sites[0];
+    for (size_t rank = st == P2P_OK; rank < count && self.sites != NULL; rank++)
+        p2p_study_destroy(&self.sites[rank]);
+    free(self.text);
+    p2pi_arena_destroy(&self.arena);
+    return st;
+}

@@ -1,0 +1,175 @@
+/*
+ * Without a set, Newton's method finds the zero of F. On a set, extragradient steps solve the variational inequality.
+ *
+ * Source: Korpelevich, "The extragradient method for finding saddle points and other problems", Matecon 12, 1976.
+ */
+#include "tables/solve/equilibrium_solver.h"
+
+#include "core/base/dense/dense.h"
+#include "tables/solve/double_vectors.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+enum { NEWTON_MOST = 4096, NEWTON_STEPS = 100, STEPS_MAX = 400000, CHECK_EVERY = 100 };
+
+typedef struct {
+    const p2pi_mean_problem *mean;
+    size_t dim;
+    p2pi_solver_progress *progress;
+    double *x, *f;           /* iterate, F there */
+    double *next, *work;     /* a candidate, or half point; scratch */
+    double *jacobian, *part; /* Newton's method */
+    int *pivots;
+    double residual;
+} game_search;
+
+/* ---- without a set */
+
+/* next = x - J^-1 F(x), J the derivative of F at x. */
+static p2p_status
+newton_step(const game_search *s)
+{
+    const size_t all = s->dim * s->dim;
+    p2p_status st;
+
+    p2p_vec_zero(vec(all, s->jacobian));
+    for (size_t i = 0; i < s->mean->count; i++) {
+        if ((st = p2p_problem_hessian(s->mean->parts[i], view(s->dim, s->x), s->part)) != P2P_OK)
+            return st;
+        p2p_vec_axpy(vec(all, s->jacobian), 1 / s->mean->weight, view(all, s->part));
+    }
+    p2p_vec_copy(vec(s->dim, s->next), view(s->dim, s->f));
+    if (!p2pi_dense_solve(s->dim, s->jacobian, s->next, s->pivots))
+        return p2p_fail(P2P_EDIVERGED, "problem \"%s\": the derivative of its operator is singular",
+                        p2p_problem_spec(s->mean->parts[0]));
+    p2p_vec_sub(vec(s->dim, s->next), view(s->dim, s->x), view(s->dim, s->next));
+    return P2P_OK;
+}
+
+/* Steps as long as they make F smaller. */
+static p2p_status
+newton(game_search *s)
+{
+    double residual;
+    p2p_status st;
+
+    for (; p2pi_solver_continues(s->progress, s->residual, NEWTON_STEPS); s->progress->done++) {
+        if ((st = p2pi_solver_report(s->progress, s->residual)) != P2P_OK)
+            return st;
+        if ((st = newton_step(s)) != P2P_OK ||
+            (st = p2pi_mean_residual(s->mean, s->next, &residual, s->f, s->work)) != P2P_OK)
+            return st;
+        if (!(residual < s->residual))
+            break;
+        p2p_vec_copy(vec(s->dim, s->x), view(s->dim, s->next));
+        s->residual = residual;
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+solve_freely(game_search *s)
+{
+    const size_t all = s->dim * s->dim;
+    p2p_status st = P2P_ENOMEM;
+
+    if (s->dim > NEWTON_MOST)
+        return p2p_fail(P2P_ENOTSUP, "problem \"%s\": %zu entries: expected at most %d",
+                        p2p_problem_spec(s->mean->parts[0]), s->dim, NEWTON_MOST);
+    s->jacobian = malloc(2 * all * sizeof *s->jacobian);
+    s->pivots = malloc(s->dim * sizeof *s->pivots);
+    s->part = s->jacobian + all;
+    if (s->jacobian == NULL || s->pivots == NULL)
+        p2p_fail(P2P_ENOMEM, "equilibrium: no memory for a derivative of %zu x %zu", s->dim, s->dim);
+    else
+        st = newton(s);
+    free(s->jacobian);
+    free(s->pivots);
+    return st;
+}
+
+/* ---- on a set */
+
+/* 0.7 over the largest of the parts' Lipschitz constants. */
+static p2p_status
+step_of(const game_search *s, double *step)
+{
+    double largest = 0;
+
+    for (size_t i = 0; i < s->mean->count; i++) {
+        double L, mu;
+        p2p_status st = p2p_problem_constants(s->mean->parts[i], &L, &mu);
+
+        if (st != P2P_OK)
+            return st;
+        largest = fmax(largest, L * ((double)s->mean->count / s->mean->weight));
+    }
+    if (!(largest > 0))
+        return p2p_fail(P2P_ENOTSUP, "problem \"%s\": its Lipschitz constant is unknown",
+                        p2p_problem_spec(s->mean->parts[0]));
+    *step = 0.7 / largest;
+    return P2P_OK;
+}
+
+/* z = P(x - step F(at)) */
+static p2p_status
+forward(const game_search *s, double step, const double *at, double *z)
+{
+    p2p_status st = p2pi_mean_evaluate(s->mean, at, NULL, s->f, s->work);
+
+    if (st != P2P_OK)
+        return st;
+    p2p_vec_combine(vec(s->dim, z), 1, view(s->dim, s->x), -step, view(s->dim, s->f));
+    return p2p_problem_prox(s->mean->parts[0], step, vec(s->dim, z));
+}
+
+/* Iterate until the residual reaches the rounding error. It is checked every 100 iterations. */
+static p2p_status
+solve_on_set(game_search *s)
+{
+    double step = 0, least = INFINITY;
+    int rests = 0;
+    p2p_status st;
+
+    if ((st = step_of(s, &step)) != P2P_OK ||
+        (st = p2p_problem_prox(s->mean->parts[0], 0, vec(s->dim, s->x))) != P2P_OK)
+        return st;
+    while (rests < 3 && p2pi_solver_continues(s->progress, s->residual, STEPS_MAX)) {
+        if ((st = forward(s, step, s->x, s->next)) != P2P_OK || (st = forward(s, step, s->next, s->x)) != P2P_OK)
+            return st;
+        if (++s->progress->done % CHECK_EVERY != 0)
+            continue;
+        if ((st = p2pi_mean_residual(s->mean, s->x, &s->residual, s->f, s->work)) != P2P_OK)
+            return st;
+        if ((st = p2pi_solver_report(s->progress, s->residual)) != P2P_OK)
+            return st;
+        rests = s->residual < 1e-12 && s->residual >= least ? rests + 1 : 0;
+        least = fmin(least, s->residual);
+    }
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_solve_equilibrium(const p2pi_mean_problem *f, p2pi_solver_progress *progress, double *x)
+{
+    const size_t dim = f->dim;
+    game_search s = { .mean = f, .dim = dim, .progress = progress, .x = x };
+    double *memory = malloc(3 * dim * sizeof *memory), start;
+    p2p_status st;
+
+    if (memory == NULL)
+        return p2p_fail(P2P_ENOMEM, "equilibrium: no memory for vectors of %zu entries", dim);
+    s.f = memory;
+    s.next = s.f + dim;
+    s.work = s.next + dim;
+    if ((st = p2pi_mean_residual(f, x, &s.residual, s.f, s.work)) == P2P_OK) {
+        start = s.residual;
+        st = p2p_problem_flags(f->parts[0]) & P2P_PROBLEM_PROX ? solve_on_set(&s) : solve_freely(&s);
+        if (st == P2P_OK && !(s.residual <= 1e-8 * fmax(start, 1)) && !p2pi_solver_at_limit(progress, s.residual))
+            st = p2p_fail(P2P_EDIVERGED, "problem \"%s\": no solution found: |x - P(x - F(x))| is still %.3g",
+                          p2p_problem_spec(f->parts[0]), s.residual);
+    }
+    free(memory);
+    return st;
+}

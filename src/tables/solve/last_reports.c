@@ -1,0 +1,190 @@
+#include "tables/solve/last_reports.h"
+
+#include "core/base/fail.h"
+#include "tables/solve/iterates.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+typedef struct {
+    p2p_report report;     /* end is P2P_END_NONE if there is none */
+    p2p_absence *absences; /* the copy to which the report points */
+    size_t reach;          /* nodes that the iterate includes */
+} kept_report;
+
+struct p2pi_last_reports {
+    size_t nodes;
+    p2pi_iterates *iterates;
+    unsigned char *is_member; /* a flag for each node */
+    const kept_report *speaker;
+    kept_report of[];
+};
+
+p2pi_last_reports *
+p2pi_last_reports_new(size_t nodes, size_t dim)
+{
+    p2pi_last_reports *self = calloc(1, sizeof *self + nodes * sizeof *self->of);
+
+    if (self == NULL)
+        return NULL;
+    self->nodes = nodes;
+    self->iterates = p2pi_iterates_new(nodes, dim);
+    self->is_member = calloc(nodes, 1);
+    if (self->iterates == NULL || self->is_member == NULL)
+        p2pi_last_reports_destroy(&self);
+    return self;
+}
+
+void
+p2pi_last_reports_destroy(p2pi_last_reports **self)
+{
+    if (*self == NULL)
+        return;
+    for (size_t rank = 0; rank < (*self)->nodes; rank++)
+        free((*self)->of[rank].absences);
+    free((*self)->iterates);
+    free((*self)->is_member);
+    free(*self);
+    *self = NULL;
+}
+
+static const p2p_absence *
+absence_in(const p2p_report *report, size_t rank)
+{
+    for (size_t i = 0; i < report->absence_count; i++)
+        if (report->absences[i].rank == rank)
+            return &report->absences[i];
+    return NULL;
+}
+
+static int
+lacks(const p2p_report *report, size_t rank)
+{
+    const p2p_absence *absence = absence_in(report, rank);
+
+    return absence != NULL && absence->until == P2P_STILL_ABSENT;
+}
+
+/* A node that names itself has not yet joined the others. */
+static size_t
+reach_of(const p2p_report *report, size_t nodes)
+{
+    size_t reach = nodes;
+
+    if (report->end == P2P_END_TOLERANCE && report->checked > 0)
+        return report->checked;
+    for (size_t i = 0; i < report->absence_count && reach > 1; i++)
+        reach -= report->absences[i].until == P2P_STILL_ABSENT;
+    return lacks(report, report->rank) ? 1 : reach;
+}
+
+static int
+has_half(const p2pi_last_reports *self, const kept_report *node)
+{
+    return 2 * node->reach >= self->nodes;
+}
+
+/* 0: the node has not finished the run. */
+static int
+merit_of(const kept_report *node)
+{
+    return node->report.end == P2P_END_TOLERANCE ? 2 : node->report.end == P2P_END_ROUNDS;
+}
+
+/* If both nodes were stopped, the later round wins. The earlier report lacks the absences after its round. */
+static int
+is_worse(const p2pi_last_reports *self, const kept_report *a, const kept_report *b)
+{
+    if (has_half(self, a) != has_half(self, b))
+        return has_half(self, b);
+    if (merit_of(a) != merit_of(b))
+        return merit_of(a) < merit_of(b);
+    if (merit_of(a) == 0 && a->report.round != b->report.round)
+        return a->report.round < b->report.round;
+    return a->reach < b->reach;
+}
+
+/* Checks that include different nodes are checks of different problems. */
+static int
+ends_like_speaker(const p2pi_last_reports *self, const kept_report *node)
+{
+    const kept_report *speaker = self->speaker;
+
+    if (node->report.end == P2P_END_NONE || (node != speaker && lacks(&speaker->report, node->report.rank)))
+        return 0;
+    if (merit_of(speaker) == 0)
+        return 1;
+    if (node->report.end != speaker->report.end)
+        return 0;
+    return node->report.end == P2P_END_TOLERANCE ? node->reach == speaker->reach
+                                                 : has_half(self, node) == has_half(self, speaker);
+}
+
+p2p_status
+p2pi_last_reports_take(p2pi_last_reports *self, const p2p_report *report)
+{
+    const size_t size = report->absence_count * sizeof *report->absences;
+    kept_report *node = &self->of[report->rank];
+
+    if (size > 0) {
+        if ((node->absences = malloc(size)) == NULL)
+            return p2pi_fail_memory("monitor", size);
+        memcpy(node->absences, report->absences, size);
+    }
+    node->report = *report;
+    node->report.absences = node->absences;
+    node->reach = reach_of(report, self->nodes);
+    p2pi_iterates_add(self->iterates, report->rank, report->x, 0);
+    if (self->speaker == NULL || is_worse(self, self->speaker, node)) {
+        self->speaker = node;
+        for (size_t rank = 0; rank < self->nodes; rank++)
+            self->is_member[rank] = (unsigned char)ends_like_speaker(self, &self->of[rank]);
+    }
+    self->is_member[report->rank] = (unsigned char)ends_like_speaker(self, node);
+    return P2P_OK;
+}
+
+const p2p_report *
+p2pi_last_reports_speaker(const p2pi_last_reports *self)
+{
+    return self->speaker != NULL ? &self->speaker->report : NULL;
+}
+
+const p2p_report *
+p2pi_last_reports_member(const p2pi_last_reports *self, size_t rank)
+{
+    return rank < self->nodes && self->is_member[rank] ? &self->of[rank].report : NULL;
+}
+
+size_t
+p2pi_last_reports_count(const p2pi_last_reports *self)
+{
+    size_t count = 0;
+
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        count += self->is_member[rank];
+    return count;
+}
+
+double
+p2pi_last_reports_mean(const p2pi_last_reports *self, double *mean)
+{
+    return p2pi_iterates_mean(self->iterates, self->is_member, mean);
+}
+
+/* A node of the result is not absent at the end. Another node is absent if one member reports its absence. */
+p2p_absence
+p2pi_last_reports_absence(const p2pi_last_reports *self, size_t rank)
+{
+    p2p_absence found = { 0 };
+
+    for (size_t other = 0; other < self->nodes; other++) {
+        const p2p_absence *absence = self->is_member[other] ? absence_in(&self->of[other].report, rank) : NULL;
+
+        if (absence != NULL && absence->until != P2P_STILL_ABSENT)
+            found = *absence;
+        else if (absence != NULL && !self->is_member[rank])
+            return *absence;
+    }
+    return found;
+}

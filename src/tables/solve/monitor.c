@@ -1,0 +1,413 @@
+/*
+ * Neighbours may be one round apart, so distant nodes may be many rounds apart. A round stays open until all running
+ * nodes have reported it. The monitor then measures and closes it. The open rounds form a list in ascending order.
+ */
+#include "core/base/host.h"
+#include "core/base/sized.h"
+#include "tables/solve/iterates.h"
+#include "tables/solve/last_reports.h"
+#include "tables/solve/objective_state.h"
+#include "tables/solve/share_table.h"
+
+#include <p2popt/monitor.h>
+#include <p2popt/unstable/node_details.h>
+#include <p2popt/unstable/objective_details.h>
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { ROUND_ROWS = 1024 /* of the iterates of an open round */ };
+
+typedef struct open_round {
+    struct open_round *next;
+    uint32_t round;
+    size_t count, going; /* nodes that have reported it; those of them that will report further rounds */
+    unsigned char *in;   /* a flag for each node */
+    p2pi_iterates *iterates;
+    p2p_round_figures sums;
+} open_round;
+
+struct p2p_monitor {
+    p2p_monitor_config config;
+    open_round *open, *spare;
+    unsigned char *lost, *ended;
+    size_t going; /* nodes that will report further rounds */
+    p2pi_last_reports *final;
+    p2pi_share_table *shares;
+    double *mean;
+    p2p_end early_end; /* of a node that has no iterate */
+    p2p_round_figures last;
+};
+
+static void
+free_rounds(open_round *round)
+{
+    while (round != NULL) {
+        open_round *next = round->next;
+
+        free(round->in);
+        free(round->iterates);
+        free(round);
+        round = next;
+    }
+}
+
+/* The sums over the reports are 0. */
+static p2p_round_figures
+unmeasured(const p2p_monitor *self)
+{
+    return (p2p_round_figures){ .size = sizeof(p2p_round_figures),
+                                .x = self->mean,
+                                .value = NAN,
+                                .gap = NAN,
+                                .consensus_distance = NAN,
+                                .residual = NAN,
+                                .accuracy = NAN,
+                                .validation_value = NAN,
+                                .validation_accuracy = NAN,
+                                .verdict = { .figure = NAN, .tolerance = NAN, .duality_gap = NAN } };
+}
+
+static p2p_status
+take_config(p2p_monitor_config *own, const p2p_monitor_config *given)
+{
+    const p2p_status st =
+        p2pi_sized_read("p2p_monitor_config", given, P2PI_SIZE_WITH(p2p_monitor_config, user), own, sizeof *own);
+
+    if (st != P2P_OK)
+        return st;
+    if (own->nodes == 0 || own->dim == 0)
+        return p2p_fail(P2P_EINVAL, "monitor: %zu nodes of dimension %zu: expected numbers from 1", own->nodes,
+                        own->dim);
+    if (own->objective != NULL && p2p_objective_dim(own->objective) != own->dim)
+        return p2p_fail(P2P_EINVAL, "monitor: dimension %zu: expected the %zu of the objective", own->dim,
+                        p2p_objective_dim(own->objective));
+    return P2P_OK;
+}
+
+p2p_status
+p2p_monitor_new(p2p_monitor **out, const p2p_monitor_config *given)
+{
+    p2p_monitor_config config;
+    p2p_monitor *self;
+    p2p_status st;
+
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || given == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = take_config(&config, given)) != P2P_OK)
+        return st;
+    if ((self = calloc(1, sizeof *self)) == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory to watch the run");
+    self->config = config;
+    self->going = config.nodes;
+    for (size_t rank = 0; config.ignored != NULL && rank < config.nodes; rank++)
+        self->going -= config.ignored[rank] != 0;
+    self->lost = calloc(config.nodes, 1);
+    self->ended = calloc(config.nodes, 1);
+    self->final = p2pi_last_reports_new(config.nodes, config.dim);
+    self->mean = calloc(config.dim, sizeof(double));
+    self->shares = p2pi_share_table_new(config.nodes, config.ignored);
+    if (self->lost == NULL || self->ended == NULL || self->final == NULL || self->mean == NULL ||
+        self->shares == NULL) {
+        p2p_monitor_destroy(&self);
+        return p2p_fail(P2P_ENOMEM, "no memory to watch %zu nodes of dimension %zu", config.nodes, config.dim);
+    }
+    self->last = unmeasured(self);
+    self->last.personal_value = NAN;
+    *out = self;
+    return P2P_OK;
+}
+
+void
+p2p_monitor_destroy(p2p_monitor **self)
+{
+    if (self == NULL || *self == NULL)
+        return;
+    free_rounds((*self)->open);
+    free_rounds((*self)->spare);
+    free((*self)->lost);
+    free((*self)->ended);
+    p2pi_last_reports_destroy(&(*self)->final);
+    free((*self)->mean);
+    p2pi_share_table_destroy(&(*self)->shares);
+    free(*self);
+    *self = NULL;
+}
+
+/* A cleared round, from the spare ones if there is one. */
+static open_round *
+take_round(p2p_monitor *self)
+{
+    open_round *round = self->spare;
+
+    if (round != NULL) {
+        self->spare = round->next;
+        memset(round->in, 0, self->config.nodes);
+        p2pi_iterates_clear(round->iterates);
+    } else {
+        if ((round = calloc(1, sizeof *round)) == NULL)
+            return NULL;
+        round->in = calloc(self->config.nodes, 1);
+        round->iterates =
+            p2pi_iterates_new(self->config.nodes < ROUND_ROWS ? self->config.nodes : ROUND_ROWS, self->config.dim);
+        if (round->in == NULL || round->iterates == NULL) {
+            round->next = NULL;
+            free_rounds(round);
+            return NULL;
+        }
+    }
+    round->count = round->going = 0;
+    round->sums = unmeasured(self);
+    return round;
+}
+
+/* The open round of that number, opened if need be; NULL: no memory, or the round is closed already. */
+static open_round *
+find_round(p2p_monitor *self, uint32_t number)
+{
+    open_round **at = &self->open, *round;
+
+    while (*at != NULL && (*at)->round < number)
+        at = &(*at)->next;
+    if (*at != NULL && (*at)->round == number)
+        return *at;
+    if (self->last.nodes > 0 && number <= self->last.round)
+        return NULL;
+    if ((round = take_round(self)) == NULL)
+        return NULL;
+    round->round = number;
+    round->next = *at;
+    *at = round;
+    return round;
+}
+
+static void
+evaluate(const p2p_monitor_config *config, p2p_round_figures *f)
+{
+    if (p2p_objective_value(config->objective, f->x, &f->value) != P2P_OK)
+        f->value = NAN;
+    f->gap = p2pi_objective_gap(config->objective, f->x, f->value);
+    if (!config->quality)
+        return;
+    f->accuracy = p2p_objective_accuracy(config->objective, f->x);
+    p2p_objective_validate(config->objective, f->x, &f->validation_value, &f->validation_accuracy);
+}
+
+/* Turn the sums over the reports into their means, and evaluate x. */
+static void
+complete(const p2p_monitor *self, p2p_round_figures *f)
+{
+    const double count = (double)f->nodes;
+
+    f->bits /= count;
+    f->personal_value /= count;
+    f->bytes /= count;
+    f->nominal /= count;
+    f->vectors /= count;
+    if (self->config.objective != NULL)
+        evaluate(&self->config, f);
+}
+
+static void
+measure(p2p_monitor *self, const open_round *round)
+{
+    p2p_round_figures *f = &self->last;
+
+    *f = round->sums;
+    f->round = round->round;
+    f->nodes = round->count;
+    f->consensus_distance = p2pi_iterates_mean(round->iterates, NULL, self->mean);
+    complete(self, f);
+    if (self->config.on_round != NULL)
+        self->config.on_round(self->config.user, f);
+}
+
+static int
+has_survivors(const p2p_monitor *self, const open_round *round)
+{
+    for (size_t rank = 0; rank < self->config.nodes; rank++)
+        if (round->in[rank] && !self->lost[rank])
+            return 1;
+    return 0;
+}
+
+static int
+has_whole_round(const p2p_monitor *self)
+{
+    const open_round *round = self->open;
+
+    while (round != NULL && round->going != self->going)
+        round = round->next;
+    return round != NULL;
+}
+
+/* Rounds close in order. If a later round is whole, the missing nodes have skipped the earlier ones. */
+static void
+close_whole_rounds(p2p_monitor *self)
+{
+    while (has_whole_round(self)) {
+        open_round *round = self->open;
+
+        self->open = round->next;
+        if (has_survivors(self, round))
+            measure(self, round);
+        round->next = self->spare;
+        self->spare = round;
+    }
+}
+
+static void
+add_figures(p2p_round_figures *sums, const p2p_report *report)
+{
+    sums->bits += (double)report->bits_sent;
+    /* Multiples of 2^-16 add up exactly, so the order of the reports does not matter. */
+    sums->nominal += rint(report->bits_nominal * 0x1p16) / 0x1p16;
+    sums->vectors += (double)report->vectors_sent;
+    sums->bytes += (double)report->bytes_out;
+    sums->personal_value += report->personal_value;
+    sums->absent += report->absent;
+    sums->resumed = report->resumed;
+    sums->verdict = report->verdict;
+    sums->seconds = fmax(sums->seconds, report->seconds);
+    sums->residual = fmax(sums->residual, report->residual); /* NaN counts as nothing */
+}
+
+static void
+add_report(p2p_monitor *self, open_round *round, const p2p_report *report)
+{
+    p2pi_iterates_add(round->iterates, report->rank, report->x, round->in[report->rank]);
+    if (round->in[report->rank])
+        return;
+    round->in[report->rank] = 1;
+    round->count++;
+    round->going += !self->lost[report->rank] && !self->ended[report->rank];
+    add_figures(&round->sums, report);
+}
+
+/* A node that will not report again: no round waits for it. */
+static void
+leave(p2p_monitor *self, size_t rank, unsigned char *flags)
+{
+    if (self->lost[rank] || self->ended[rank])
+        return;
+    flags[rank] = 1;
+    self->going--;
+    for (open_round *round = self->open; round != NULL; round = round->next)
+        round->going -= round->in[rank];
+}
+
+static p2p_status
+finish(p2p_monitor *self, const p2p_report *report)
+{
+    if (self->lost[report->rank] || self->ended[report->rank])
+        return P2P_OK;
+    leave(self, report->rank, self->ended);
+    return p2pi_last_reports_take(self->final, report);
+}
+
+/* After a fault, the last round may be that of other nodes than those of the result. */
+static void
+conclude(p2p_monitor *self, const p2p_report *speaker)
+{
+    p2p_round_figures f = unmeasured(self);
+
+    for (size_t rank = 0; rank < self->config.nodes; rank++) {
+        const p2p_report *report = p2pi_last_reports_member(self->final, rank);
+
+        if (report == NULL)
+            continue;
+        add_figures(&f, report);
+        f.nodes++;
+        f.round = report->round > f.round ? report->round : f.round;
+    }
+    if (f.nodes < self->config.nodes || f.nodes != self->last.nodes || f.round != self->last.round) {
+        f.consensus_distance = p2pi_last_reports_mean(self->final, self->mean);
+        complete(self, &f);
+        self->last = f;
+    }
+    self->last.verdict = speaker->verdict;
+    if (self->config.objective != NULL && speaker->end == P2P_END_ROUNDS)
+        self->last.verdict.no_better =
+            p2pi_objective_is_like_start(self->config.objective, self->last.value, self->last.gap);
+}
+
+static p2p_status
+take_report(p2p_monitor *self, const p2p_report *report)
+{
+    const size_t going = self->going;
+    open_round *round;
+    p2p_status st = P2P_OK;
+
+    if (report->end == P2P_END_FAILED)
+        leave(self, report->rank, self->lost);
+    else if (report->x.data == NULL) { /* stopped before the first round */
+        leave(self, report->rank, self->ended);
+        self->early_end = report->end;
+    } else {
+        if ((round = find_round(self, report->round)) != NULL)
+            add_report(self, round, report);
+        if (report->end != P2P_END_NONE)
+            st = finish(self, report);
+    }
+    close_whole_rounds(self);
+    if (going > 0 && self->going == 0 && p2pi_last_reports_speaker(self->final) != NULL)
+        conclude(self, p2pi_last_reports_speaker(self->final));
+    return st;
+}
+
+p2p_status
+p2p_monitor_report(p2p_monitor *self, const p2p_report *given)
+{
+    const p2p_monitor_config *config;
+    p2p_report report;
+    p2p_status st;
+
+    if (self == NULL || given == NULL)
+        return p2pi_fail_null(__func__);
+    config = &self->config;
+    st = p2pi_sized_read("p2p_report", given, P2PI_SIZE_WITH(p2p_report, personal_value), &report, sizeof report);
+    if (st != P2P_OK)
+        return st;
+    if (report.rank >= config->nodes)
+        return p2p_fail(P2P_EINVAL, "monitor: report of node %zu: expected 0 to %zu", report.rank, config->nodes - 1);
+    if (report.end != P2P_END_FAILED && report.x.data != NULL && report.x.dim != config->dim)
+        return p2p_fail(P2P_EINVAL, "monitor: node %zu reports %zu entries: expected %zu", report.rank, report.x.dim,
+                        config->dim);
+    if ((config->ignored == NULL || !config->ignored[report.rank]) && (st = take_report(self, &report)) != P2P_OK)
+        return st;
+    return p2pi_share_table_take(self->shares, &report);
+}
+
+size_t
+p2p_monitor_shares(p2p_monitor *self, const p2p_site_share **shares)
+{
+    return p2pi_share_table_join(self->shares, shares);
+}
+
+const p2p_round_figures *
+p2p_monitor_last(const p2p_monitor *self)
+{
+    return &self->last;
+}
+
+size_t
+p2p_monitor_result(const p2p_monitor *self, double *x, p2p_end *end)
+{
+    const p2p_report *speaker = p2pi_last_reports_speaker(self->final);
+
+    if (x != NULL)
+        p2pi_last_reports_mean(self->final, x);
+    if (end != NULL)
+        *end = speaker != NULL ? speaker->end : self->early_end;
+    return p2pi_last_reports_count(self->final);
+}
+
+int
+p2p_monitor_has_result(const p2p_monitor *self, size_t rank, p2p_absence *absence)
+{
+    *absence = rank < self->config.nodes ? p2pi_last_reports_absence(self->final, rank) : (p2p_absence){ 0 };
+    return p2pi_last_reports_member(self->final, rank) != NULL;
+}

@@ -1,0 +1,340 @@
+#include "tables/solve/objective_state.h"
+
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "tables/problems/built_in.h"
+#include "tables/solve/double_vectors.h"
+
+#include <math.h>
+#include <p2popt/unstable/data_details.h>
+#include <p2popt/unstable/objective_details.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- the problems of the nodes */
+
+static p2p_status
+allocate(p2p_objective **out, size_t nodes)
+{
+    p2p_objective *self;
+
+    if (nodes == 0)
+        return p2p_fail(P2P_EINVAL, "objective: 0 nodes: expected at least 1");
+    if ((*out = self = calloc(1, sizeof *self)) == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory for the objective");
+    self->optimum = NAN;
+    self->shards = calloc(nodes, sizeof *self->shards);
+    self->problems = calloc(nodes, sizeof *self->problems);
+    self->excluded = calloc(nodes, sizeof *self->excluded);
+    self->mean.parts = calloc(nodes, sizeof *self->mean.parts);
+    if (self->shards == NULL || self->problems == NULL || self->excluded == NULL || self->mean.parts == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory for the problems of %zu nodes", nodes);
+    self->nodes = nodes;
+    return P2P_OK;
+}
+
+static p2p_status
+form_mean(p2p_objective *self)
+{
+    const size_t dim = p2p_problem_dim(self->problems[0]);
+
+    memcpy(self->mean.parts, self->problems, self->nodes * sizeof *self->problems);
+    self->mean.count = self->nodes;
+    self->mean.weight = (double)self->nodes;
+    self->mean.dim = dim;
+    if ((self->g = calloc(dim, 2 * sizeof *self->g)) == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory for vectors of %zu entries", dim);
+    self->work = self->g + dim;
+    return P2P_OK;
+}
+
+static p2p_status
+open_problems(p2p_objective *self, const char *spec, const p2p_data *data, const char *rule, uint64_t seed)
+{
+    p2p_status st = P2P_OK;
+
+    if (data != NULL && (st = p2p_data_split(data, rule, self->nodes, self->shards)) == P2P_OK)
+        st = p2p_data_validation(data, rule, self->nodes, &self->held_out);
+    for (size_t rank = 0; rank < self->nodes && st == P2P_OK; rank++)
+        st = p2p_problem_new(&self->problems[rank], spec, self->shards[rank], P2P_F64, rank, self->nodes, seed);
+    if (st == P2P_OK && self->held_out != NULL)
+        st = p2p_problem_new(&self->validation, spec, self->held_out, P2P_F64, 0, 1, seed);
+    return st;
+}
+
+p2p_status
+p2p_objective_new(p2p_objective **out, const char *problem, const p2p_data *data, const char *shard, size_t nodes,
+                  uint64_t seed)
+{
+    p2p_status st;
+
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || problem == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = allocate(out, nodes)) != P2P_OK || (st = open_problems(*out, problem, data, shard, seed)) != P2P_OK ||
+        (st = form_mean(*out)) != P2P_OK)
+        p2p_objective_destroy(out);
+    return st;
+}
+
+static p2p_status
+share_problems(p2p_objective *self, p2p_problem *const *problems)
+{
+    const size_t dim = problems[0] != NULL ? p2p_problem_dim(problems[0]) : 0;
+
+    for (size_t rank = 0; rank < self->nodes; rank++) {
+        if (problems[rank] == NULL)
+            return p2p_fail(P2P_EINVAL, "objective: problem %zu is NULL: expected one for each node", rank);
+        if (p2p_problem_type(problems[rank]) != P2P_F64 || p2p_problem_dim(problems[rank]) != dim)
+            return p2p_fail(P2P_EINVAL, "objective: problem %zu has %zu entries of %s: expected %zu of f64", rank,
+                            p2p_problem_dim(problems[rank]), p2p_dtype_name(p2p_problem_type(problems[rank])), dim);
+        self->problems[rank] = p2p_problem_share(problems[rank]);
+    }
+    return P2P_OK;
+}
+
+p2p_status
+p2p_objective_from_problems(p2p_objective **out, p2p_problem *const *problems, size_t nodes)
+{
+    p2p_status st;
+
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || problems == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = allocate(out, nodes)) != P2P_OK || (st = share_problems(*out, problems)) != P2P_OK ||
+        (st = form_mean(*out)) != P2P_OK)
+        p2p_objective_destroy(out);
+    return st;
+}
+
+void
+p2p_objective_destroy(p2p_objective **self)
+{
+    p2p_objective *o = self != NULL ? *self : NULL;
+
+    if (o == NULL)
+        return;
+    for (size_t rank = 0; rank < o->nodes; rank++) {
+        p2p_problem_destroy(&o->problems[rank]);
+        p2p_data_destroy(&o->shards[rank]);
+    }
+    p2p_problem_destroy(&o->validation);
+    p2p_data_destroy(&o->held_out);
+    free(o->shards);
+    free(o->problems);
+    free(o->excluded);
+    free(o->mean.parts);
+    free(o->solution);
+    free(o->g);
+    free(o);
+    *self = NULL;
+}
+
+static void
+forget_solution(p2p_objective *self)
+{
+    free(self->solution);
+    self->solution = NULL;
+    self->optimum = NAN;
+}
+
+static void
+set_weights(p2p_objective *self, const double *weights)
+{
+    self->mean.weight = 0;
+    for (size_t rank = 0; rank < self->nodes; rank++) {
+        p2pi_problem_reweigh(self->problems[rank], (double)self->nodes * weights[rank]);
+        self->mean.weight += self->excluded[rank] ? 0 : self->problems[rank]->weight;
+    }
+    forget_solution(self);
+}
+
+p2p_status
+p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm)
+{
+    double *weights;
+    p2p_status st;
+
+    if (self == NULL || swarm == NULL)
+        return p2pi_fail_null(__func__);
+    if (strcmp(p2p_swarm_get(swarm, "tolerate"), "0") == 0)
+        return P2P_OK;
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        if (!p2pi_problem_is_built_in(self->problems[rank]))
+            return p2p_fail(P2P_ENOTSUP, "objective: problem %zu is that of a program: it cannot be weighted", rank);
+    if ((weights = calloc(self->nodes, sizeof *weights)) == NULL)
+        return p2pi_fail_memory("weights", self->nodes * sizeof *weights);
+    if ((st = p2p_swarm_weights(swarm, self->problems[0], self->nodes, weights)) == P2P_OK)
+        set_weights(self, weights);
+    free(weights);
+    return st;
+}
+
+void
+p2p_objective_exclude(p2p_objective *self, size_t rank)
+{
+    p2pi_mean_problem *mean = &self->mean;
+    size_t i = 0;
+
+    if (rank >= self->nodes || self->excluded[rank])
+        return;
+    for (size_t lower = 0; lower < rank; lower++)
+        i += !self->excluded[lower];
+    self->excluded[rank] = 1;
+    mean->count--;
+    mean->weight -= self->problems[rank]->weight;
+    memmove(&mean->parts[i], &mean->parts[i + 1], (mean->count - i) * sizeof *mean->parts);
+    mean->parts[mean->count] = self->problems[rank];
+    forget_solution(self);
+}
+
+size_t
+p2p_objective_dim(const p2p_objective *self)
+{
+    return self->mean.dim;
+}
+
+p2p_problem *const *
+p2p_objective_problems(const p2p_objective *self, size_t *count)
+{
+    if (count != NULL)
+        *count = self->mean.count;
+    return self->mean.parts;
+}
+
+const p2p_data *
+p2p_objective_shard(const p2p_objective *self, size_t rank)
+{
+    return rank < self->nodes ? self->shards[rank] : NULL;
+}
+
+/* ---- measures at a point */
+
+p2p_status
+p2p_objective_value(p2p_objective *self, const double *x, double *value)
+{
+    if (self == NULL || x == NULL || value == NULL)
+        return p2pi_fail_null(__func__);
+    if (self->mean.count == 0)
+        return p2p_fail(P2P_ENOTSUP, "no node is left");
+    return p2pi_mean_value(&self->mean, x, value);
+}
+
+double
+p2p_objective_accuracy(p2p_objective *self, const double *x)
+{
+    double right = 0, samples = 0;
+
+    for (size_t i = 0; i < self->mean.count; i++) {
+        const double count = (double)p2p_problem_samples(self->mean.parts[i]);
+        double accuracy;
+
+        if (p2p_problem_accuracy(self->mean.parts[i], view(self->mean.dim, x), &accuracy) != P2P_OK)
+            return NAN;
+        right += accuracy * count;
+        samples += count;
+    }
+    return samples > 0 ? right / samples : NAN;
+}
+
+void
+p2p_objective_validate(p2p_objective *self, const double *x, double *value, double *accuracy)
+{
+    const p2p_view at = view(self->mean.dim, x);
+
+    if (self->validation == NULL || p2p_problem_value(self->validation, at, NULL, 0, value) != P2P_OK)
+        *value = NAN;
+    if (self->validation == NULL || p2p_problem_accuracy(self->validation, at, accuracy) != P2P_OK)
+        *accuracy = NAN;
+}
+
+/* ---- the distance from the solution */
+
+static int
+is_game(const p2p_objective *self)
+{
+    return (p2p_problem_flags(self->problems[0]) & P2P_PROBLEM_GAME) != 0;
+}
+
+p2p_status
+p2p_objective_set_solution(p2p_objective *self, const double *x)
+{
+    if (self == NULL || x == NULL)
+        return p2pi_fail_null(__func__);
+    if (!is_game(self)) {
+        double value = NAN;
+        const p2p_status st = p2p_objective_value(self, x, &value);
+
+        self->optimum = st == P2P_OK ? value : NAN;
+        return st;
+    }
+    if (self->solution == NULL && (self->solution = malloc(self->mean.dim * sizeof *x)) == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory for the solution");
+    memcpy(self->solution, x, self->mean.dim * sizeof *x);
+    return P2P_OK;
+}
+
+double
+p2p_objective_optimum(const p2p_objective *self)
+{
+    return self->optimum;
+}
+
+/* Only a bounded set has a duality gap, at any point. */
+p2p_gap_kind
+p2p_objective_gap_kind(const p2p_objective *self)
+{
+    const p2p_view any = view(self->mean.dim, self->g);
+    double gap;
+
+    if (!is_game(self))
+        return P2P_GAP_SUBOPTIMALITY;
+    if (p2p_problem_duality_gap(self->problems[0], any, any, &gap) == P2P_OK)
+        return P2P_GAP_DUALITY;
+    return self->solution != NULL ? P2P_GAP_DISTANCE : P2P_GAP_RESIDUAL;
+}
+
+double
+p2pi_objective_gap(p2p_objective *self, const double *x, double value)
+{
+    const p2pi_mean_problem *f = &self->mean;
+    const p2p_view at = view(f->dim, x);
+    double gap;
+
+    if (f->count == 0)
+        return NAN;
+    switch (p2p_objective_gap_kind(self)) {
+    case P2P_GAP_SUBOPTIMALITY:
+        return value - self->optimum;
+    case P2P_GAP_DUALITY:
+        if (p2pi_mean_evaluate(f, x, NULL, self->g, self->work) != P2P_OK ||
+            p2p_problem_duality_gap(f->parts[0], at, view(f->dim, self->g), &gap) != P2P_OK)
+            return NAN;
+        return gap;
+    case P2P_GAP_DISTANCE:
+        return p2p_vec_distance(at, view(f->dim, self->solution));
+    default:
+        return p2pi_mean_residual(f, x, &gap, self->g, self->work) == P2P_OK ? gap : NAN;
+    }
+}
+
+int
+p2pi_objective_is_like_start(p2p_objective *self, double value, double gap)
+{
+    p2p_problem *first = self->mean.count > 0 ? self->mean.parts[0] : NULL;
+    double *x = first != NULL && !p2pi_problem_starts_apart(first) ? calloc(self->mean.dim, sizeof *x) : NULL;
+    double before = NAN;
+    int is_like = 0;
+
+    if (x != NULL && p2p_problem_start(first, (p2p_vec){ x, self->mean.dim, P2P_F64 }) == P2P_OK) {
+        if (p2p_problem_flags(first) & P2P_PROBLEM_GAME)
+            is_like = gap >= p2pi_objective_gap(self, x, NAN);
+        else
+            is_like = p2p_objective_value(self, x, &before) == P2P_OK && value >= before;
+    }
+    free(x);
+    return is_like;
+}

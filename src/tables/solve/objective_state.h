@@ -1,0 +1,27 @@
+/* The members of p2p_objective. */
+#ifndef P2PI_OBJECTIVE_STATE_H
+#define P2PI_OBJECTIVE_STATE_H
+
+#include "tables/solve/mean_problem.h"
+
+#include <p2popt/objective.h>
+
+struct p2p_objective {
+    size_t nodes;
+    p2p_data **shards;       /* by rank; NULLs without data */
+    p2p_problem **problems;  /* by rank */
+    unsigned char *excluded; /* by rank */
+    p2pi_mean_problem mean;  /* the excluded problems follow its parts */
+    p2p_data *held_out;      /* NULL: no rows are held out */
+    p2p_problem *validation; /* on these rows */
+    double optimum;          /* of a minimisation; NaN: unknown */
+    double *solution;        /* of a game; NULL: unknown */
+    double *g, *work;        /* scratch vectors */
+};
+
+/** The measure of p2p_objective_gap_kind at x, or NaN. value: p2p_objective_value at x. */
+double p2pi_objective_gap(p2p_objective *self, const double *x, double value);
+/** Returns 1 if a point with this value and this measure is no better than x_0 of the problem. 0 if that is unknown. */
+int p2pi_objective_is_like_start(p2p_objective *self, double value, double gap);
+
+#endif

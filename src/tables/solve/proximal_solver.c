@@ -1,0 +1,119 @@
+/*
+ * Accelerated proximal gradient steps of size 1/L. The momentum restarts whenever it points uphill, so convergence is
+ * linear without a known strong convexity. The solver ends when the residual has reached the rounding error.
+ *
+ * Sources: Beck, Teboulle, SIAM J. Imaging Sciences 2009; O'Donoghue, Candes, "Adaptive restart for accelerated
+ * gradient schemes", Foundations of Computational Mathematics 2015, arXiv:1204.3982 (the gradient scheme).
+ */
+#include "tables/solve/proximal_solver.h"
+
+#include "tables/solve/double_vectors.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+enum { STEPS_MAX = 400000, CHECK_EVERY = 50 };
+
+typedef struct {
+    const p2pi_mean_problem *mean;
+    size_t dim;
+    p2pi_solver_progress *progress;
+    double *x, *y; /* iterate, extrapolated */
+    double *next, *g, *work;
+    double step, momentum;
+} prox_search;
+
+/* 1/L of the mean. */
+static p2p_status
+choose_step(prox_search *s)
+{
+    double sum = 0;
+
+    for (size_t i = 0; i < s->mean->count; i++) {
+        double L, mu;
+        p2p_status st = p2p_problem_constants(s->mean->parts[i], &L, &mu);
+
+        if (st != P2P_OK)
+            return st;
+        if (!(L > 0))
+            return p2p_fail(P2P_ENOTSUP, "problem \"%s\": its smoothness constant is unknown",
+                            p2p_problem_spec(s->mean->parts[i]));
+        sum += L / s->mean->weight;
+    }
+    s->step = 1 / sum;
+    return P2P_OK;
+}
+
+/* next = prox(y - step grad f(y)); x and y follow. */
+static p2p_status
+advance(prox_search *s)
+{
+    double grown = (1 + sqrt(1 + 4 * s->momentum * s->momentum)) / 2, uphill = 0;
+    p2p_status st = p2pi_mean_evaluate(s->mean, s->y, NULL, s->g, s->work);
+
+    if (st != P2P_OK)
+        return st;
+    p2p_vec_combine(vec(s->dim, s->next), 1, view(s->dim, s->y), -s->step, view(s->dim, s->g));
+    if ((st = p2p_problem_prox(s->mean->parts[0], s->step, vec(s->dim, s->next))) != P2P_OK)
+        return st;
+    for (size_t i = 0; i < s->dim; i++)
+        uphill += (s->y[i] - s->next[i]) * (s->next[i] - s->x[i]);
+    if (uphill > 0)
+        s->momentum = grown = 1;
+    p2p_vec_combine(vec(s->dim, s->y), 1 + (s->momentum - 1) / grown, view(s->dim, s->next),
+                    -(s->momentum - 1) / grown, view(s->dim, s->x));
+    p2p_vec_copy(vec(s->dim, s->x), view(s->dim, s->next));
+    s->momentum = grown;
+    return P2P_OK;
+}
+
+static p2p_status
+run(prox_search *s)
+{
+    double start, residual, least = INFINITY;
+    int rests = 0;
+    p2p_status st;
+
+    if ((st = choose_step(s)) != P2P_OK ||
+        (st = p2p_problem_prox(s->mean->parts[0], 0, vec(s->dim, s->x))) != P2P_OK ||
+        (st = p2pi_mean_residual(s->mean, s->x, &start, s->g, s->work)) != P2P_OK)
+        return st;
+    residual = start;
+    s->momentum = 1;
+    p2p_vec_copy(vec(s->dim, s->y), view(s->dim, s->x));
+    while (rests < 5 && p2pi_solver_continues(s->progress, residual, STEPS_MAX) && !isnan(residual)) {
+        if ((st = advance(s)) != P2P_OK)
+            return st;
+        if (++s->progress->done % CHECK_EVERY != 0)
+            continue;
+        if ((st = p2pi_mean_residual(s->mean, s->x, &residual, s->g, s->work)) != P2P_OK)
+            return st;
+        if ((st = p2pi_solver_report(s->progress, residual)) != P2P_OK)
+            return st;
+        rests = residual < 1e-12 * fmax(start, 1) && residual >= least ? rests + 1 : 0;
+        least = fmin(least, residual);
+    }
+    if (!(residual <= 1e-8 * fmax(start, 1)) && !p2pi_solver_at_limit(s->progress, residual))
+        return p2p_fail(P2P_EDIVERGED, "problem \"%s\": no minimum found: |x - prox(x - gradient)| is still %.3g",
+                        p2p_problem_spec(s->mean->parts[0]), residual);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_solve_proximal(const p2pi_mean_problem *f, p2pi_solver_progress *progress, double *x)
+{
+    const size_t dim = f->dim;
+    prox_search s = { .mean = f, .dim = dim, .progress = progress, .x = x };
+    double *memory = malloc(4 * dim * sizeof *memory);
+    p2p_status st;
+
+    if (memory == NULL)
+        return p2p_fail(P2P_ENOMEM, "optimum: no memory for vectors of %zu entries", dim);
+    s.y = memory;
+    s.next = s.y + dim;
+    s.g = s.next + dim;
+    s.work = s.g + dim;
+    st = run(&s);
+    free(memory);
+    return st;
+}

@@ -1,0 +1,11 @@
+/* The minimiser of a smooth function. */
+#ifndef P2PI_SMOOTH_SOLVER_H
+#define P2PI_SMOOTH_SOLVER_H
+
+#include "tables/solve/mean_problem.h"
+#include "tables/solve/solver_progress.h"
+
+/** x and the errors are those of p2p_objective_solve. */
+p2p_status p2pi_solve_smooth(const p2pi_mean_problem *f, p2pi_solver_progress *progress, double *x);
+
+#endif

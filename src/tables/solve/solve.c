@@ -1,0 +1,71 @@
+/* Selects the solver for an objective, and describes its result. */
+#include "core/base/host.h"
+#include "core/base/sized.h"
+#include "tables/solve/double_vectors.h"
+#include "tables/solve/equilibrium_solver.h"
+#include "tables/solve/objective_state.h"
+#include "tables/solve/proximal_solver.h"
+#include "tables/solve/smooth_solver.h"
+
+#include <math.h>
+#include <p2popt/unstable/statistics.h>
+
+static p2p_status
+run_solver(p2p_objective *self, p2pi_solver_progress *progress, double *x)
+{
+    const p2pi_mean_problem *f = &self->mean;
+    const unsigned flags = p2p_problem_flags(f->parts[0]);
+
+    if (flags & P2P_PROBLEM_GAME)
+        return p2pi_solve_equilibrium(f, progress, x);
+    return flags & P2P_PROBLEM_PROX ? p2pi_solve_proximal(f, progress, x) : p2pi_solve_smooth(f, progress, x);
+}
+
+static p2p_status
+value_at(const p2pi_mean_problem *f, const double *x, double *value)
+{
+    if (!(p2p_problem_flags(f->parts[0]) & P2P_PROBLEM_GAME))
+        return p2pi_mean_value(f, x, value);
+    if (p2pi_mean_evaluate(f, x, value, NULL, NULL) != P2P_OK)
+        *value = NAN;
+    return P2P_OK;
+}
+
+static p2p_status
+describe(p2p_objective *self, const p2pi_solver_progress *progress, const double *x, p2p_solver_result *out)
+{
+    const p2p_solver_config *config = &progress->config;
+    p2p_solver_result result = { .iterations = progress->done };
+    p2p_status st;
+
+    if ((st = value_at(&self->mean, x, &result.value)) != P2P_OK ||
+        (st = p2pi_mean_residual(&self->mean, x, &result.residual, self->g, self->work)) != P2P_OK)
+        return st;
+    result.gradient_norm = p2p_vec_norm2(view(self->mean.dim, self->g));
+    for (size_t i = 0; i < self->mean.count && result.warning == NULL; i++)
+        result.warning = p2p_problem_fit_warning(self->mean.parts[i], view(self->mean.dim, x), config->tolerance);
+    if (config->tolerance > 0)
+        result.converged = result.residual <= config->tolerance;
+    else
+        result.converged = config->iterations == 0 || progress->done < config->iterations;
+    return p2pi_sized_write("p2p_solver_result", out, &result, sizeof result);
+}
+
+p2p_status
+p2p_objective_solve(p2p_objective *self, const p2p_solver_config *config, double *x, p2p_solver_result *result)
+{
+    p2pi_solver_progress progress = { .done = 0 };
+    p2p_status st;
+
+    if (self == NULL || x == NULL)
+        return p2pi_fail_null(__func__);
+    if (config != NULL && (st = p2pi_sized_read("p2p_solver_config", config, P2PI_SIZE_WITH(p2p_solver_config, user),
+                                                &progress.config, sizeof progress.config)) != P2P_OK)
+        return st;
+    if (!(progress.config.tolerance >= 0))
+        return p2p_fail(P2P_EINVAL, "solver: tolerance %g: expected a number from 0", progress.config.tolerance);
+    if (self->mean.count == 0)
+        return p2p_fail(P2P_ENOTSUP, "no node is left");
+    st = run_solver(self, &progress, x);
+    return st == P2P_OK && result != NULL ? describe(self, &progress, x, result) : st;
+}

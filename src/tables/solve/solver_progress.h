@@ -1,0 +1,38 @@
+/* The iterations of a solver, the limits that end it before machine precision, and its callback. */
+#ifndef P2PI_SOLVER_PROGRESS_H
+#define P2PI_SOLVER_PROGRESS_H
+
+#include "core/base/fail.h"
+
+#include <p2popt/objective.h>
+
+typedef struct {
+    p2p_solver_config config;
+    uint32_t done; /* iterations, counted by the solver */
+} p2pi_solver_progress;
+
+/** Returns 1 if a limit of the program ends the solver at this residual. Such an end is no failure. */
+static inline int
+p2pi_solver_at_limit(const p2pi_solver_progress *self, double residual)
+{
+    const p2p_solver_config *c = &self->config;
+
+    return residual <= c->tolerance || (c->iterations > 0 && self->done >= c->iterations);
+}
+
+/** Returns 1 if another iteration is allowed. `most` is the maximum of the algorithm. */
+static inline int
+p2pi_solver_continues(const p2pi_solver_progress *self, double residual, uint32_t most)
+{
+    return !p2pi_solver_at_limit(self, residual) && (self->config.iterations > 0 || self->done < most);
+}
+
+static inline p2p_status
+p2pi_solver_report(const p2pi_solver_progress *self, double residual)
+{
+    const p2p_solver_config *c = &self->config;
+
+    return c->on_progress != NULL ? P2PI_CALLBACK(c->on_progress(c->user, self->done, residual)) : P2P_OK;
+}
+
+#endif

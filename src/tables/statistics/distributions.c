@@ -1,0 +1,82 @@
+/*
+ * libm has the normal distribution. For Student's t, P(|T| > t) = I_x(n/2, 1/2) with x = n / (n + t^2), and I is
+ * evaluated by its continued fraction. The C libraries that have it, GSL and Rmath, are under the GPL.
+ *
+ * Source: NIST Digital Library of Mathematical Functions, 8.17.4 and 8.17.22.
+ */
+#include "tables/statistics/distributions.h"
+
+#include <math.h>
+
+enum { FRACTION_DEPTH = 400, BISECTIONS = 64 };
+
+/* Gamma(a + 1/2) / Gamma(a). The series is DLMF 5.11.8. lgamma would lose digits, and is not thread-safe. */
+static double
+gamma_ratio(double a)
+{
+    return a < 100 ? tgamma(a + 0.5) / tgamma(a) : sqrt(a) * exp(-1 / (8 * a) + 1 / (192 * a * a * a));
+}
+
+/* 1 + d_1 / (1 + d_2 / ...), from the inside. It converges fast for x < (a + 1) / (a + b + 2). */
+static double
+fraction(double a, double b, double x)
+{
+    double value = 1;
+
+    for (double m = FRACTION_DEPTH; m > 0; m--) {
+        const double even = m * (b - m) * x / ((a + 2 * m - 1) * (a + 2 * m));
+        const double odd = -(a + m - 1) * (a + b + m - 1) * x / ((a + 2 * m - 2) * (a + 2 * m - 1));
+
+        value = 1 + odd / (1 + even / value);
+    }
+    return value;
+}
+
+double
+p2pi_two_sided_p(double t, double degrees)
+{
+    const double a = degrees / 2, odds = t * t / degrees, x = 1 / (1 + odds), y = odds * x;
+    double density;
+
+    if (isnan(degrees) || !isfinite(t * t))
+        return erfc(fabs(t) / sqrt(2));
+    density = exp(-a * log1p(odds)) * sqrt(y) * gamma_ratio(a) / tgamma(0.5);
+    if (x < (a + 1) / (a + 2.5))
+        return density / (a * fraction(a, 0.5, x));
+    return 1 - density / (0.5 * fraction(0.5, a, y));
+}
+
+double
+p2pi_critical_value(double p, double degrees)
+{
+    double low = 0, high = 1;
+
+    while (p2pi_two_sided_p(high, degrees) > p)
+        high *= 2;
+    for (int i = 0; i < BISECTIONS; i++) {
+        const double middle = (low + high) / 2;
+
+        *(p2pi_two_sided_p(middle, degrees) > p ? &low : &high) = middle;
+    }
+    return high;
+}
+
+/* The tail for count = 2b + 2 is that for count = 2b plus one term. See DLMF 8.17.21 and 8.8.6. */
+double
+p2pi_squares_p(double squares, size_t count, double degrees)
+{
+    const int is_odd = count % 2 == 1, is_normal = isnan(degrees);
+    const double a = degrees / 2, y = is_normal ? squares / 2 : squares / (squares + degrees);
+    double p = is_odd ? p2pi_two_sided_p(sqrt(squares), degrees) : 0;
+    double term = exp(is_normal ? -y : -a * log1p(squares / degrees));
+
+    if (is_odd)
+        term *= sqrt(y) * (is_normal ? 1 : gamma_ratio(a)) / tgamma(1.5);
+    for (size_t twice = count % 2; twice < count; twice += 2) {
+        const double b = (double)twice / 2;
+
+        p += term;
+        term *= y * (is_normal ? 1 : a + b) / (b + 1);
+    }
+    return fmin(p, 1);
+}

@@ -1,0 +1,42 @@
+#include "tables/statistics/families.h"
+
+#include <p2popt/unstable/data_details.h>
+#include <p2popt/unstable/statistics.h>
+
+enum { TERMS_MAX = 1024 };
+
+static const p2pi_model_family families[] = {
+    [P2PI_LINEAR] = { "linear regression", NULL },
+    [P2PI_LOGISTIC] = { "logistic regression", "odds ratio" },
+    [P2PI_POISSON] = { "Poisson regression", "rate ratio" },
+    [P2PI_COX] = { "Cox regression", "hazard ratio" },
+};
+
+const p2pi_model_family *
+p2pi_model_family_at(p2pi_regression_family family)
+{
+    return &families[family];
+}
+
+const p2pi_model_family *
+p2pi_model_family_of(const p2p_problem *problem)
+{
+    return &families[p2pi_regression_of(problem)->family];
+}
+
+/* The samples and LIBSVM files are for benchmarks of methods, and many of them have dependent features. */
+int
+p2pi_has_coefficient_table(const p2p_problem *problem)
+{
+    const p2pi_regression_family family = p2pi_regression_of(problem)->family;
+
+    return family != P2PI_NO_REGRESSION && family != P2PI_SOFTMAX && problem->dim <= TERMS_MAX &&
+           (problem->data->whole->is_user_table || p2p_data_summary(problem->data)[0] == '\0');
+}
+
+int
+p2p_problem_is_plain_fit(const p2p_problem *problem)
+{
+    return problem != NULL && problem->type == P2P_F64 && p2pi_problem_is_plain(problem) &&
+           p2pi_has_coefficient_table(problem);
+}

@@ -1,0 +1,18 @@
+/* The properties of each family of regressions. */
+#ifndef P2PI_FAMILIES_H
+#define P2PI_FAMILIES_H
+
+#include "tables/problems/built_in.h"
+
+typedef struct {
+    const char *name;  /* "logistic regression" */
+    const char *ratio; /* the name of exp(coefficient); NULL: none */
+} p2pi_model_family;
+
+const p2pi_model_family *p2pi_model_family_at(p2pi_regression_family family);
+/** The problem must have a table of coefficients. */
+const p2pi_model_family *p2pi_model_family_of(const p2p_problem *problem);
+/** Returns 1 if the model of this problem has a table of coefficients; see p2p_model_statistics. */
+int p2pi_has_coefficient_table(const p2p_problem *problem);
+
+#endif

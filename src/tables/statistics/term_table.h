@@ -1,0 +1,24 @@
+/* The member "statistics" of model.json. */
+#ifndef P2PI_TERM_TABLE_H
+#define P2PI_TERM_TABLE_H
+
+#include "tables/problems/built_in.h"
+
+#include <jansson.h>
+#include <p2popt/unstable/statistics.h>
+
+/**
+ * Make the table of a problem with p2pi_has_coefficient_table. Returns NULL without memory.
+ *
+ * @param model    in the units of the file.
+ * @param names    the list of the names of the features.
+ * @param training with all members of this version.
+ */
+json_t *p2pi_term_table_encode(const p2p_problem *problem, const p2pi_predictor *model, const json_t *names,
+                               const p2p_training *training);
+/** Encode a finished table. Returns NULL without memory. */
+json_t *p2pi_term_table_json(const p2p_statistics *table);
+/** The result is in the arena, and borrows texts from the table. NULL if the table is. P2P_EPARSE, P2P_ENOMEM. */
+p2p_status p2pi_term_table_decode(const p2p_statistics **out, const json_t *table, p2pi_arena *arena);
+
+#endif

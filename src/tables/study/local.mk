@@ -1,0 +1,21 @@
+libinternal_la_SOURCES += \
+	%D%/design.c %D%/design.h \
+	%D%/formula.c %D%/formula.h \
+	%D%/study_plan.h \
+	%D%/study_fit.c %D%/study_fit.h \
+	%D%/study_guard.h \
+	%D%/study_levels.c %D%/study_levels.h \
+	%D%/study_run.c %D%/study_run.h \
+	%D%/study_site.c %D%/study_site.h \
+	%D%/study_source.c \
+	%D%/study_tables.c %D%/study_tables.h \
+	%D%/study_terms.c %D%/study_terms.h \
+	%D%/study_text.c \
+	%D%/study_vectors.c \
+	%D%/table1.c %D%/table1.h
+
+if WITH_YAML
+libinternal_la_SOURCES += %D%/study_yaml.c
+else
+libinternal_la_SOURCES += %D%/study_left_out.c
+endif

@@ -1,0 +1,46 @@
+/*
+ * Newton's method for one model of a study, from sums that may have noise. Sites that get the same sums have the same
+ * state. Each point costs a site one of its sums, so the method has no line search, and only halves its steps.
+ */
+#ifndef P2PI_STUDY_FIT_H
+#define P2PI_STUDY_FIT_H
+
+#include "core/base/arena.h"
+#include "tables/study/study_guard.h"
+
+typedef enum { P2PI_FIT_STEPS, P2PI_FIT_SANDWICH, P2PI_FIT_DONE, P2PI_FIT_FAILED } p2pi_fit_stage;
+
+/** Set the first five members, zero the others, and call p2pi_study_fit_begin. */
+typedef struct {
+    const p2pi_design *design;
+    int is_robust, is_exact;
+    double rows, events; /* of all sites. Only logistic and Cox models have events */
+
+    p2pi_fit_stage stage;
+    char failure[320];
+    double *x, *variances; /* the estimates, and the squares of their standard errors */
+    double loss;           /* of the last accepted point, and at the end of x */
+
+    /* private */
+    double *step, *hessian, *earlier_variances; /* of the last accepted point */
+    double *factor, *root, *work;               /* R'R is the Hessian, and `root` is the inverse of R */
+    double *inverse;                            /* of the Hessian, for the sandwich */
+    double decrement;                           /* the square of the step, in standard errors */
+    unsigned points, refusals, near;            /* near: consecutive points with a short step */
+} p2pi_study_fit;
+
+/** P2P_ENOMEM. */
+p2p_status p2pi_study_fit_begin(p2pi_study_fit *self, p2pi_arena *arena);
+
+/** Entries of the next sum. 0: the fit has ended. */
+size_t p2pi_study_fit_count(const p2pi_study_fit *self);
+/** Write the share of this site. It is exact if the guard has no functions. Errors of the guard, and P2P_ENOMEM. */
+p2p_status p2pi_study_fit_fill(const p2pi_study_fit *self, const p2pi_study_guard *guard, double *share);
+void p2pi_study_fit_use(p2pi_study_fit *self, const double *sums);
+/** There is no sum, because a site has refused the point, or has reached its limit. */
+void p2pi_study_fit_refuse(p2pi_study_fit *self, int is_at_limit);
+
+/** The variance of the residuals of a linear model. 1 for the other families. */
+double p2pi_study_fit_dispersion(const p2pi_study_fit *self);
+
+#endif

@@ -1,0 +1,126 @@
+/* A study as its file declares it. See p2popt-study(5). */
+#ifndef P2PI_STUDY_PLAN_H
+#define P2PI_STUDY_PLAN_H
+
+#include "core/base/arena.h"
+#include "core/base/span.h"
+#include "tables/problems/regression.h"
+
+#include <string.h>
+
+#define P2PI_NO_INDEX SIZE_MAX
+
+/** A name with one of these characters needs backquotes in a formula. */
+#define P2PI_FORMULA_SIGNS " +-*/:~^|,()`"
+
+/** The options of a table that describe its format. The study declares all that the others would choose. */
+#define P2PI_STUDY_DATA_OPTIONS "na|delimiter|decimal|header|arrays"
+
+enum { P2PI_STUDY_BYTES = 32 << 10, P2PI_TERMS_MAX = 256 /* of a model */, P2PI_TERM_FACTORS = 3 };
+
+typedef enum {
+    P2PI_DECLARED_NUMBER,
+    P2PI_DECLARED_CODES,
+    P2PI_DECLARED_POOLED, /* codes: any. The levels are those of all sites */
+    P2PI_DECLARED_CUTS,
+    P2PI_DECLARED_SITE
+} p2pi_declaration;
+
+typedef struct {
+    const char *name;
+    const char *source; /* the column of the table */
+    p2pi_declaration kind;
+    size_t level_count;  /* of codes or cuts */
+    const char **levels; /* the first one is the reference */
+    const char *event;   /* NULL: none */
+    double low, high;    /* the range, which may be infinite */
+    size_t point_count;
+    double *points; /* the cuts, or the knots of a number */
+} p2pi_study_column;
+
+/** Returns 1 if the cells of the column are read as words. */
+static inline int
+p2pi_has_codes(const p2pi_study_column *column)
+{
+    return column->kind == P2PI_DECLARED_CODES || column->kind == P2PI_DECLARED_POOLED;
+}
+
+/** Returns 1 if a list such as "a|b" has the word. */
+static inline int
+p2pi_is_among(p2pi_span word, const char *list)
+{
+    for (p2pi_span rest = p2pi_span_of(list), next; p2pi_span_next(&rest, '|', &next);)
+        if (next.len == word.len && memcmp(next.at, word.at, word.len) == 0)
+            return 1;
+    return 0;
+}
+
+/** Returns the index of a word in a list, or P2PI_NO_INDEX. */
+static inline size_t
+p2pi_level_index(const char *const *levels, size_t count, const char *word)
+{
+    for (size_t k = 0; k < count; k++)
+        if (strcmp(levels[k], word) == 0)
+            return k;
+    return P2PI_NO_INDEX;
+}
+
+/** The rows with one of some levels, or with a number in an interval. */
+typedef struct p2pi_condition {
+    size_t column;
+    double low, high;
+    unsigned char *has_level; /* NULL: the interval counts */
+    struct p2pi_condition *next;
+} p2pi_condition;
+
+typedef enum { P2PI_AS_IT_IS, P2PI_LOGARITHM, P2PI_SPLINE } p2pi_transform;
+
+typedef struct {
+    size_t column; /* P2PI_NO_INDEX: there is none */
+    p2pi_transform transform;
+} p2pi_variable;
+
+/** A variable, or the interaction of several. */
+typedef struct {
+    size_t count;
+    p2pi_variable of[P2PI_TERM_FACTORS];
+} p2pi_formula_term;
+
+typedef struct {
+    const char *name, *formula;
+    p2pi_regression_family family;
+    p2pi_variable outcome, time, offset;
+    size_t term_count;
+    p2pi_formula_term *terms; /* without the intercept */
+    p2pi_condition *where;
+    const char *subgroup; /* `where` as text; "": all rows */
+    int is_robust;
+} p2pi_study_model;
+
+typedef struct {
+    p2pi_arena *arena;
+    size_t column_count, model_count;
+    p2pi_study_column *columns;
+    p2pi_study_model *models;
+    p2pi_condition *cohort;
+    int has_table1;
+    size_t groups; /* the column by which Table 1 is divided, or P2PI_NO_INDEX */
+    int is_exact;  /* sums: exact */
+} p2pi_study;
+
+/** Parse a text, which is untrusted. Errors begin with "ORIGIN:LINE". P2P_EPARSE, P2P_ENOTSUP, P2P_ENOMEM. */
+p2p_status p2pi_study_parse(p2pi_study **out, const char *origin, const char *text);
+
+/** Check a text, or the file `origin` if it is NULL. *out is from malloc, and has one newline at its end. Also P2P_EIO. */
+p2p_status p2pi_study_source(char **out, const char *origin, const char *text);
+
+static inline void
+p2pi_study_destroy(p2pi_study **self)
+{
+    p2pi_arena *arena = *self != NULL ? (*self)->arena : NULL;
+
+    p2pi_arena_destroy(&arena);
+    *self = NULL;
+}
+
+#endif

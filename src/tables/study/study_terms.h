@@ -1,0 +1,16 @@
+/* Turns the values of a site into the designs of its models. */
+#ifndef P2PI_STUDY_TERMS_H
+#define P2PI_STUDY_TERMS_H
+
+#include "tables/study/study_site.h"
+
+/** Returns 1 if a row of values meets all conditions of a list. A missing value meets each condition. */
+int p2pi_conditions_hold(const p2pi_condition *list, const double *row);
+
+/** Returns the number of columns that a term has in a design. */
+size_t p2pi_term_width(const p2pi_study_site *site, const p2pi_formula_term *term);
+
+/** Replace site->designs. P2P_EINVAL: a value does not fit its use, or a model is too large. P2P_ENOMEM. */
+p2p_status p2pi_study_terms_make(p2pi_study_site *site);
+
+#endif
