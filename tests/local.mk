@@ -6,6 +6,7 @@ AM_TESTS_ENVIRONMENT = CK_TAP=1; export CK_TAP; \
 	P2POPT_LAB=$(abs_top_builddir)/p2popt-lab; export P2POPT_LAB; \
 	P2POPT_DATADIR=$(abs_top_srcdir)/share:$(abs_top_srcdir); export P2POPT_DATADIR; \
 	PYTHON='$(PYTHON)'; export PYTHON; \
+	CORE_CC='$(CC) $(AM_CFLAGS) $(CFLAGS)'; CORE_LIBS='$(library_libs) $(LIBS)'; export CORE_CC CORE_LIBS; \
 	SRCDIR=$(abs_top_srcdir); export SRCDIR; \
 	BUILDDIR=$(abs_top_builddir); export BUILDDIR;
 AM_COLOR_TESTS = no
@@ -28,7 +29,7 @@ test-programs: all-am $(check_LTLIBRARIES) $(check_PROGRAMS) $(check_SCRIPTS)
 # `make check` has two parts. The quick suites are those of `tools/setup check`. They use only its packages, and need
 # five minutes on two cores, with their compilation. The slowest come first. All other suites are long.
 quick = python cli api method readme transports golden base aggregate compress data meeting model_file problems \
-	solve statistics tool topology transport wire three_sites examples linking symbols
+	solve statistics tool topology transport wire three_sites examples linking symbols core-alone
 .PHONY: check-quick check-long
 check-quick: all-am
 	+@logs=$$($(select_suites) "$(quick)" $(TEST_LOGS)) && $(make_logs)
@@ -76,6 +77,7 @@ once = \
 	%D%/own/random_problems.sh \
 	%D%/own/random_trees.sh \
 	%D%/layers.sh \
+	%D%/core-alone.sh \
 	%D%/changed-files.sh \
 	%D%/linking.sh \
 	%D%/installed.sh \
