@@ -53,7 +53,7 @@ AC_ARG_ENABLE([fuzz],
   [AS_HELP_STRING([--enable-fuzz], [build the fuzz targets as libFuzzer programs (needs clang)])],
   [], [enable_fuzz=no])
 
-# Rounding is part of the contract: no fused multiply-add (doc/ARCHITECTURE.md, "Numbers").
+# Rounding is part of the contract: no fused multiply-add (doc/PORTABILITY.md).
 P2P_CFLAGS="-std=gnu11 -Wall -Wextra -fvisibility=hidden -fexceptions -ffp-contract=off"
 P2P_LDFLAGS=
 AS_IF([test "x$enable_werror" = xyes], [P2P_CFLAGS="$P2P_CFLAGS -Werror"])

@@ -30,7 +30,7 @@ for page in "$man"/*.[1357]; do
     fi
 done
 
-# doc/ARCHITECTURE.md has the standard terms for these words.
+# doc/GLOSSARY.md has the standard terms for these words.
 (cd "$SRCDIR" && ! grep -rIniwE 'liars?|bears?|borne|rooms?|anew|alike|owes?|owed|whoever|dealt' man include src apps doc) >out
 result $? "the pages and the sources use no retired word"
 

@@ -43,7 +43,7 @@ def numbers(process, pattern):
 
 
 def test_the_gpt_under_torchrun_beats_the_frequencies_of_the_bytes(start):
-    text = SOURCE / "doc/ARCHITECTURE.md"
+    text = SOURCE / "doc/SECURITY.md"
     counts = collections.Counter(text.read_bytes())
     entropy = -sum(count * math.log(count / counts.total()) for count in counts.values()) / counts.total()
     torchrun = "-m", "torch.distributed.run", "--nproc-per-node=2", f"--master-port={free_ports(1)[0]}"
