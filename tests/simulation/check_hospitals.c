@@ -194,8 +194,6 @@ first_entry(const p2pi_comm *comm, int dual)
 {
     const p2pi_state *s = comm->states.first;
 
-    if (comm->compact != NULL)
-        return dual ? comm->compact->dual.data : comm->compact->stored.data;
     while (s->kind != (dual ? P2PI_STATE_DUALS : P2PI_STATE_REFERENCES))
         s = s->next;
     return s->first.data;

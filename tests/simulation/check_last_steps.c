@@ -1,6 +1,6 @@
 /*
- * One site fails at each of its last messages of a run, or before its rounds. The timeouts are those of a swarm from
- * tickets, so a site that waits in vain waits for two weeks.
+ * One site of a star fails at each of its last messages of a run, or before its rounds. The timeouts are those of a swarm from
+ * tickets, so a site that waits in vain waits for two weeks. check_study_cuts.c has the same faults in a study.
  */
 #include "cluster.h"
 #include "core/node/stepping.h"
@@ -15,8 +15,6 @@
 enum { SITES = 3, STEPS = 14, SHORT = 5, PATIENCE = 180 /* seconds */, LOG_BYTES = 1 << 14 };
 
 typedef enum { KILL, INTERRUPT, CUT, MUTE, FAULTS } fault_kind;
-
-static const char *const topologies[] = { "complete", "star" };
 
 typedef struct {
     double started, result_at, ended_at; /* NaN: not yet */
@@ -153,7 +151,7 @@ run_until(trial *t, double time)
 }
 
 static trial *
-new_trial(size_t kind, size_t victim)
+new_trial(size_t victim)
 {
     trial *t = calloc(1, sizeof *t);
 
@@ -164,9 +162,9 @@ new_trial(size_t kind, size_t victim)
 
         snprintf(data, sizeof data, "csv:label=y:%zu.csv", i);
         ck_ok(cluster_describe(&t->swarms[i], SITES,
-                               (const char *const[]){ "method", "proximal-newton", "topology", topologies[kind],
-                                                      "problem", TABLE_PROBLEM, "data", data, "shard", "own",
-                                                      "connect-timeout", "14d", NULL }));
+                               (const char *const[]){ "method", "proximal-newton", "topology", "star", "problem",
+                                                      TABLE_PROBLEM, "data", data, "shard", "own", "connect-timeout",
+                                                      "14d", NULL }));
     }
     return t;
 }
@@ -215,13 +213,13 @@ check_site(const trial *t, size_t rank)
 
 START_TEST(each_site_has_the_model_or_says_what_to_do)
 {
-    const size_t kind = (size_t)_i / 2, victim = _i % 2 == 0 ? 0 : SITES - 1;
-    trial *calm = run_trial(new_trial(kind, victim));
+    const size_t victim = _i == 0 ? 0 : SITES - 1;
+    trial *calm = run_trial(new_trial(victim));
 
     for (size_t rank = 0; rank < SITES; rank++)
         demand(calm, rank, calm->of[rank].ended_at < 5, "waits without a fault");
     for (size_t k = 0; k < 2 * FAULTS * STEPS; k++) {
-        trial *t = new_trial(kind, victim);
+        trial *t = new_trial(victim);
 
         t->length = k % 2 == 0 ? SHORT : PATIENCE;
         t->fault = (fault_kind)(k / 2 % FAULTS);
@@ -237,10 +235,10 @@ END_TEST
 
 /* ---- the start */
 
-/* On a star, site 1 learns the cause from the centre, although it starts later. */
+/* Site 1 learns the cause from the centre, although it starts later. */
 START_TEST(all_sites_learn_of_an_interrupted_start)
 {
-    trial *t = new_trial((size_t)_i, 2);
+    trial *t = new_trial(2);
 
     start(t, 0);
     start(t, 2);
@@ -271,8 +269,8 @@ main(void)
 
     tcase_add_checked_fixture(tc, enter_folder, leave_folder);
     tcase_add_checked_fixture(tc, set_up, NULL);
-    tcase_add_loop_test(tc, each_site_has_the_model_or_says_what_to_do, 0, 2 * COUNT(topologies));
-    tcase_add_loop_test(tc, all_sites_learn_of_an_interrupted_start, 0, COUNT(topologies));
+    tcase_add_loop_test(tc, each_site_has_the_model_or_says_what_to_do, 0, 2);
+    tcase_add_test(tc, all_sites_learn_of_an_interrupted_start);
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);
 }

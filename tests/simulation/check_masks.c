@@ -77,6 +77,7 @@ typedef struct {
     size_t longest;     /* bytes of a frame that passes from site 0 to site 1 after some sums; 0: any */
     size_t slow_site;
     double slow_until;  /* that site computes until this time, after some sums */
+    bool stops;         /* site 1 is asked to stop the swarm after some sums */
     p2p_random *damage; /* changes a byte of one message in 16; NULL: none */
 
     bool has_killed;
@@ -162,6 +163,8 @@ attend(void *user, size_t rank)
 
     if (rank == r->slow_site && is_under_way(r) && cluster_now(&sites.cluster) < r->slow_until)
         return P2P_OK;
+    if (r->stops && is_under_way(r))
+        p2p_node_stop(p2p_study_node_base(sites.of[1].node));
     study_cluster_attend(&sites, rank);
     if (rank == 0 || rank != r->victim || r->has_killed || !is_under_way(r))
         return P2P_OK;
@@ -467,6 +470,18 @@ START_TEST(a_slow_site_is_awaited)
 }
 END_TEST
 
+START_TEST(a_stop_ends_all_sites_without_results)
+{
+    run *r = new_run();
+
+    r->stops = true;
+    do_run(r);
+    for (size_t rank = 0; rank < SITES; rank++)
+        ck_assert(r->results[rank] == NULL && sites.of[rank].error.status == P2P_OK && sites.of[rank].ended_at < 5);
+    free_run(r);
+}
+END_TEST
+
 START_TEST(a_neighbour_with_another_study_gets_no_share)
 {
     run *r;
@@ -691,6 +706,7 @@ main(void)
     tcase_add_loop_test(tc, a_site_with_another_table_cannot_return, 1, 3);
     tcase_add_loop_test(tc, a_broken_link_is_named, 0, 2);
     tcase_add_loop_test(tc, a_slow_site_is_awaited, 0, 2);
+    tcase_add_test(tc, a_stop_ends_all_sites_without_results);
     tcase_add_test(tc, a_neighbour_with_another_study_gets_no_share);
     tcase_add_test(tc, damaged_sums_do_no_other_harm);
     tcase_add_loop_test(tc, a_column_may_have_any_scale, 0, 4);

@@ -60,10 +60,10 @@ category() {
 }
 check "a column of text has a reference level, and the fit ends" category
 resumes() {
-    mv 0/out/coefficients.csv first.csv && start --checkpoint saved --resume && is $ends 000 statuses &&
-        ends_early 0/out && cmp 0/out/coefficients.csv first.csv
+    rm 0/out/coefficients.csv && start --checkpoint saved --resume && is $ends 000 statuses && said 0.err "resumes from round" &&
+        ends_early 0/out && is_pooled_fit 0/out && cmp 0/out/coefficients.csv 2/out/coefficients.csv
 }
-check "a finished run has the same table after a resume" resumes
+check "a finished run has the same fit after a resume" resumes
 two_sites() {
     describe 2 --problem logistic && start && is $ends 00 statuses && ends_early 1/out &&
         has 1/out sex=male 0.835329426462

@@ -377,10 +377,11 @@ def full_folder():
 
 
 def missing_rank():
-    """Each rank waits at its own address, because a handshake can time out while the clocks skip."""
+    """Each rank waits at its own port, because a handshake can time out while the clocks skip."""
     with Sites("ab") as sites:
         for rank, site in enumerate(sites):
-            names = dict(MEET=f"{site.host}:{20000 + os.getpid() % 8000}", SECRET="0" * 16, NODES=3, RANK=rank)
+            port = 20000 + os.getpid() % 8000 + rank
+            names = dict(MEET=f"{site.host}:{port}", SECRET="0" * 16, NODES=3, RANK=rank)
             site.env = {f"P2POPT_{name}": str(value) for name, value in names.items()}
             site.start("node", "t.csv", "--label", "y", "--connect-timeout", "14d")
         until(lambda: all([site.skip(5) or "end this wait by Ctrl-C" in site.log for site in sites]))
