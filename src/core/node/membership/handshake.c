@@ -85,19 +85,36 @@ pause_of(const p2pi_handshake *self, const p2pi_session *h)
                                              : least_pause(self->node);
 }
 
-void
-p2pi_handshake_greet(p2pi_handshake *self, size_t i)
+static void
+send_hello(p2pi_handshake *self, size_t i)
 {
     p2pi_session *h = &self->of[i];
 
-    if (h->welcomed || h->refused || self->node->edges[i].finished ||
-        self->node->now - h->hello_at < fmax(pause_of(self, h), retry))
-        return;
     p2pi_run_write(self->payload, self->node->run);
     if (p2pi_outbox_control(self->outbox, i, P2PI_HELLO, 0, self->payload, P2PI_RUN_BYTES + self->hello_len)) {
         h->hello_at = self->node->now;
         h->unanswered += h->unanswered < UCHAR_MAX;
     }
+}
+
+/* After its welcome, a neighbour may have got a delayed hello of an earlier start of this node. It then sends no hello. */
+static bool
+needs_hello(const p2pi_handshake *self, const p2pi_session *h)
+{
+    const p2pi_node_state *node = self->node;
+
+    return !h->welcomed ||
+           (node->phase < P2PI_RUNNING && !h->greeted && node->now - h->hello_at >= node->values->round_timeout);
+}
+
+void
+p2pi_handshake_greet(p2pi_handshake *self, size_t i)
+{
+    const p2pi_session *h = &self->of[i];
+
+    if (needs_hello(self, h) && !h->refused && !self->node->edges[i].finished &&
+        self->node->now - h->hello_at >= fmax(pause_of(self, h), retry))
+        send_hello(self, i);
 }
 
 void
@@ -214,7 +231,8 @@ p2pi_handshake_check(p2pi_handshake *self, const p2pi_node_message *hello)
 /*
  * A known session may repeat its hello during the rounds because it has received the hello of a second start of this
  * node, on another machine. The neighbour uses the last hello, so this node sends its own again. It never delays
- * this reply, because two nodes with delayed replies would greet each other for ever.
+ * this reply, because two nodes with delayed replies would greet each other for ever. Before the rounds, slow links also
+ * cause repeated hellos, so only a late one gets this reply.
  */
 void
 p2pi_handshake_accept(p2pi_handshake *self, const p2pi_node_message *hello, const p2pi_welcome *agreed)
@@ -231,6 +249,9 @@ p2pi_handshake_accept(p2pi_handshake *self, const p2pi_node_message *hello, cons
         p2pi_handshake_greet(self, i);
     } else if (self->node->phase == P2PI_RUNNING && self->node->now - h->hello_at >= fmax(pause_of(self, h), retry))
         p2pi_handshake_greet_again(self, i);
+    else if (self->node->phase < P2PI_RUNNING && h->welcomed &&
+             self->node->now - h->hello_at >= fmax(self->node->values->round_timeout, retry))
+        send_hello(self, i);
     h->greeted = 1;
     p2pi_outbox_control(self->outbox, i, P2PI_WELCOME, self->node->round, bytes, p2pi_welcome_write(bytes, &welcome));
 }

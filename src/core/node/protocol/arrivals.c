@@ -52,6 +52,18 @@ check_sender(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, p2
     return blame(self, sender, message);
 }
 
+/* A delayed hello can replace the live session by an old one. Only a new handshake restores the edge. */
+static bool
+may_have_old_session(const p2pi_machine *self, size_t i, bool drops_edge)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (node->phase == P2PI_RUNNING)
+        return drops_edge && node->edges[i].standing == P2PI_ABSENT;
+    return node->sessions[i].greeted &&
+           node->now - p2pi_failure_detector_received_at(self->failure_detector, i) > node->values->round_timeout;
+}
+
 /* A message of the current session shows that the neighbour is alive. */
 static p2pi_change
 check_session(p2pi_machine *self, p2pi_node_message *message)
@@ -63,8 +75,7 @@ check_session(p2pi_machine *self, p2pi_node_message *message)
     if (!p2pi_inbox_complete(self->inbox, message))
         return message->header.kind == P2PI_DATA ? P2PI_UNNEEDED : P2PI_NO_CHANGE;
     if (message->header.session != node->sessions[i].number) {
-        /* A delayed hello can replace the live session by an old one. Only a new handshake restores the edge. */
-        if (drops_edge && node->phase == P2PI_RUNNING && node->edges[i].standing == P2PI_ABSENT)
+        if (may_have_old_session(self, i, drops_edge))
             p2pi_handshake_greet_again(self->handshake, i);
         return P2PI_NO_CHANGE;
     }
