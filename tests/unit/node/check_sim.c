@@ -88,7 +88,7 @@ START_TEST(every_kind_has_rules)
     for (int kind = 1; kind < P2PI_KIND_END; kind++) {
         const p2pi_kind_rules *rules = &p2pi_message_kinds[kind];
 
-        ck_assert_msg(rules->phases != 0 && rules->take[0] != NULL, "%s", p2pi_kind_name(kind));
+        ck_assert_msg(rules->phases != 0 && rules->take != NULL, "%s", p2pi_kind_name(kind));
     }
 }
 END_TEST
