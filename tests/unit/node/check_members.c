@@ -70,6 +70,41 @@ START_TEST(a_restarted_node_revives_no_other_node)
 }
 END_TEST
 
+/* ---- offers for an edge that must stay down */
+
+/* Node 0 asks node 1, which is its neighbour number 0 too, to restart their edge soon. */
+static void
+offer_restart(void)
+{
+    const p2pi_node_state *target = &machine(1)->node;
+    const p2pi_edge_message offer = { .session = target->session,
+                                      .attempt = (uint16_t)(target->edges[0].attempt + 1) };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    p2pi_outbox_control(machine(0)->outbox, 0, P2PI_OFFER, target->round + 5, bytes,
+                        p2pi_edge_message_write(bytes, &offer));
+}
+
+/* The last offer ends the edge once too often. It must not also give the edge a restore round. */
+START_TEST(an_offer_does_not_end_a_quarantine)
+{
+    start(4, quadratic_of, KEYS("topology=complete", "rounds=1000000"));
+    run_until(0.5);
+    const p2pi_edge_state *edge = &machine(1)->node.edges[0];
+
+    while (edge->standing != P2PI_QUARANTINED) {
+        ck_with_log(&out, now() < 60, "%s", "node 0 is never quarantined");
+        while (edge->standing != P2PI_LIVE && edge->standing != P2PI_QUARANTINED)
+            ck_assert_int_eq(p2pi_sim_run_step(run), 1);
+        offer_restart();
+        run_until(now() + 0.002);
+    }
+    ck_assert_uint_eq(edge->restore, P2PI_NEVER);
+    run_until(now() + 1);
+    ck_assert_int_eq(edge->standing, P2PI_QUARANTINED);
+}
+END_TEST
+
 /* ---- too few vectors */
 
 static const char *const robust[][2] = { { "topology=complete", "method=robust-gossip" },
@@ -262,6 +297,7 @@ members_suite(void)
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, teardown);
     tcase_add_loop_test(tc, a_restarted_node_revives_no_other_node, 0, 2);
+    tcase_add_test(tc, an_offer_does_not_end_a_quarantine);
     tcase_add_loop_test(tc, too_few_vectors_fail_the_run, 0, 2 * COUNT(robust));
     tcase_add_loop_test(tc, too_few_vectors_wait_for_a_return, 0, COUNT(robust));
     tcase_add_loop_test(tc, a_bad_gradient_fails_only_its_node, 0, 2);

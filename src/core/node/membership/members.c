@@ -289,7 +289,7 @@ p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, con
     const p2pi_header *h = &message->header;
     p2pi_edge_state *edge = &self->edges[i];
 
-    if (h->kind == P2PI_DROPPED && edge->standing != P2PI_ABSENT)
+    if (edge->standing != P2PI_ABSENT) /* the neighbour has ended, or this message has caused its quarantine */
         return;
     edge->attempt = notice->attempt;
     edge->restore = P2PI_NEVER;
