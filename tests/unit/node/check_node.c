@@ -27,6 +27,7 @@ Suite *notices_suite(void);
 Suite *requests_suite(void);
 Suite *recovery_suite(void);
 Suite *members_suite(void);
+Suite *forgeries_suite(void);
 Suite *pace_suite(void);
 Suite *patience_suite(void);
 
@@ -34,16 +35,36 @@ int
 main(void)
 {
     Suite *suites[] = {
-        optimality_suite(),   overhead_suite(),   column_statistics_suite(),
-        swarm_suite(),        spellings_suite(),  termination_suite(),
-        tree_suite(),         link_state_suite(), byzantine_suite(),
-        sim_suite(),          resync_suite(),     short_faults_suite(),
-        broken_links_suite(), checkpoint_suite(), granularity_suite(),
-        churn_suite(),        deadline_suite(),   drive_suite(),
-        locale_suite(),       events_suite(),     recovery_suite(),
-        requests_suite(),     notices_suite(),    control_suite(),
-        endings_suite(),      members_suite(),    robust_columns_suite(),
-        pace_suite(),         patience_suite(),
+        optimality_suite(),
+        overhead_suite(),
+        column_statistics_suite(),
+        swarm_suite(),
+        spellings_suite(),
+        termination_suite(),
+        tree_suite(),
+        link_state_suite(),
+        byzantine_suite(),
+        sim_suite(),
+        resync_suite(),
+        short_faults_suite(),
+        broken_links_suite(),
+        checkpoint_suite(),
+        granularity_suite(),
+        churn_suite(),
+        deadline_suite(),
+        drive_suite(),
+        locale_suite(),
+        events_suite(),
+        recovery_suite(),
+        requests_suite(),
+        notices_suite(),
+        control_suite(),
+        endings_suite(),
+        members_suite(),
+        forgeries_suite(),
+        robust_columns_suite(),
+        pace_suite(),
+        patience_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);
