@@ -1,5 +1,6 @@
 #include "core/node/common/inbox.h"
 
+#include "core/base/assertion.h"
 #include "core/wire/short_header.h"
 
 #include <string.h>
@@ -44,6 +45,7 @@ p2pi_inbox_reserve(p2pi_inbox *self, size_t messages)
     const size_t capacity = 2 * messages;
     p2pi_queued *items = p2pi_arena_array(self->node->arena, self->node->near.degree * capacity, sizeof *items);
 
+    P2PI_ASSERT(self->node->phase < P2PI_RUNNING);
     if (items == NULL)
         return P2P_ENOMEM;
     p2pi_inbox_clear(self);
@@ -60,6 +62,7 @@ want(p2pi_inbox *self, queue *q, int wanted)
     if (q->late)
         self->late = self->late - q->wanted + (size_t)wanted;
     q->wanted = (unsigned char)wanted;
+    P2PI_ASSERT(self->late <= self->wanted && self->wanted <= self->node->near.degree);
 }
 
 /* The engine uses the vectors that were read until the hop is closed. */
@@ -157,6 +160,7 @@ p2pi_inbox_push(p2pi_inbox *self, p2pi_node_message *message)
     const p2pi_header *h = &message->header;
     queue *q = &self->of[message->from];
 
+    P2PI_ASSERT(h->sequence == q->sequence && q->count < self->capacity); /* p2pi_inbox_check has accepted it */
     q->sequence++;
     q->repeats = 0;
     q->round = h->round;
@@ -238,6 +242,7 @@ p2pi_inbox_state(p2pi_inbox *self, size_t i)
 {
     p2pi_packet *state = self->of[i].state;
 
+    P2PI_ASSERT(p2pi_takes_part(self->node, i));
     if (self->of[i].state_round != self->node->round && !resumes(self->node, i))
         return NULL;
     self->of[i].state = NULL;
@@ -249,11 +254,14 @@ p2pi_inbox_state(p2pi_inbox *self, size_t i)
 void
 p2pi_inbox_listen(p2pi_inbox *self, size_t hop, size_t expected)
 {
+    P2PI_ASSERT(0 < expected && 2 * expected <= self->capacity); /* a neighbour may be one hop ahead */
     self->hop = (uint8_t)hop;
     self->expected = expected;
     self->answered = 0;
-    for (size_t i = 0; i < self->node->near.degree; i++)
+    for (size_t i = 0; i < self->node->near.degree; i++) {
+        P2PI_ASSERT(self->of[i].read == 0); /* the last hop is closed */
         want(self, &self->of[i], p2pi_takes_part(self->node, i));
+    }
 }
 
 static int
@@ -271,6 +279,8 @@ p2pi_inbox_next(p2pi_inbox *self, size_t i)
 
     if (!q->wanted || !is_due(self, q))
         return NULL;
+    P2PI_ASSERT(p2pi_takes_part(self->node, i)); /* the vectors of a failed edge are forgotten */
+    P2PI_ASSERT(q->read < self->expected && q->read < q->count);
     if (q->read + 1 == self->expected) {
         want(self, q, 0);
         q->late = 0;
@@ -313,6 +323,7 @@ p2pi_inbox_give_up(p2pi_inbox *self, size_t i)
 
     if (!q->wanted)
         return;
+    P2PI_ASSERT(self->node->patient);
     want(self, q, 0);
     q->late = 1;
 }
@@ -327,6 +338,7 @@ void
 p2pi_inbox_close(p2pi_inbox *self)
 {
     for (queue *q = self->of; q < self->of + self->node->near.degree; q++) {
+        P2PI_ASSERT(q->read <= q->count);
         for (unsigned k = 0; k < q->read; k++)
             p2pi_packet_release(self->node, &q->items[k].packet);
         if ((q->count -= q->read) > 0)

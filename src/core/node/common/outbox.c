@@ -1,5 +1,6 @@
 #include "core/node/common/outbox.h"
 
+#include "core/base/assertion.h"
 #include "core/transport/traffic.h"
 #include "core/wire/bundle.h"
 #include "core/wire/short_header.h"
@@ -245,6 +246,7 @@ p2pi_outbox_flush(p2pi_outbox *self)
 static int
 submit(p2pi_outbox *self, size_t i, p2pi_packet *packet, int is_last)
 {
+    P2PI_ASSERT(self->holds || self->of[i].held.packet == NULL); /* a flush leaves no bundle */
     if (packet == NULL || !record_packet(self, self->node->near.peers[i], packet, 0))
         return 0;
     if (self->of[i].held.packet != NULL && add_to_bundle(self, i, packet))
@@ -325,6 +327,7 @@ p2pi_outbox_state(p2pi_outbox *self, size_t i, size_t len)
         header_for(self, i, p2pi_outbox_header(self, P2PI_STATE, self->node->round, P2PI_STATE_PREFIX_BYTES + len));
     p2pi_packet *packet = p2pi_outbox_packet(self, &h, NULL);
 
+    P2PI_ASSERT(p2pi_takes_part(self->node, i));
     self->previous = self->of[i].previous = P2PI_NEVER;
     if (packet != NULL)
         p2pi_state_prefix_write(packet->bytes + P2PI_HEADER_BYTES, &prefix);
@@ -354,6 +357,7 @@ p2pi_outbox_buffer(void *user, size_t place, size_t len)
     p2pi_outbox *self = user;
     packet_slot *r = &self->buffers[place];
 
+    P2PI_ASSERT(place < self->buffer_count);
     if (r->used || len == 0)
         p2pi_packet_release(self->node, &r->packet);
     if (r->packet == NULL && len > 0)
@@ -397,6 +401,7 @@ common_packet(p2pi_outbox *self, p2pi_header h, p2pi_message message, p2pi_packe
 
     h.payload = message.len;
     if (r != NULL && !is_short(self, &h, self->previous)) {
+        P2PI_ASSERT(!r->used); /* the link may still read a packet that was sent */
         p2pi_header_write(&h, r->packet->bytes);
         r->used = 1;
         return r->packet;
@@ -469,6 +474,8 @@ p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task)
     p2pi_header header = p2pi_outbox_header(self, P2PI_DATA, self->node->round, task->message.len);
     p2p_status st = P2P_OK;
 
+    P2PI_ASSERT(task->kind == P2PI_TASK_SEND);
+    P2PI_ASSERT(self->previous == P2PI_NEVER || self->previous <= self->node->round); /* rounds never go back */
     header.hop = (uint8_t)task->hop;
     header.doublings = (uint8_t)task->message.doublings;
     header.number = (uint16_t)task->number;

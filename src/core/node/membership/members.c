@@ -1,5 +1,6 @@
 #include "core/node/membership/members.h"
 
+#include "core/base/assertion.h"
 #include "core/base/text.h"
 
 #include <math.h>
@@ -61,9 +62,11 @@ p2pi_members_next_restore(const p2pi_members *self)
 {
     uint32_t next = P2PI_NEVER;
 
-    for (size_t i = 0; i < self->node->near.degree; i++)
+    for (size_t i = 0; i < self->node->near.degree; i++) {
+        P2PI_ASSERT(self->edges[i].restore == P2PI_NEVER || self->edges[i].standing == P2PI_ABSENT);
         if (self->edges[i].restore < next)
             next = self->edges[i].restore;
+    }
     return next;
 }
 
@@ -72,11 +75,17 @@ p2pi_members_next_restore(const p2pi_members *self)
 void
 p2pi_members_set(p2pi_members *self, size_t i, p2pi_standing standing)
 {
+    const p2pi_standing old = self->edges[i].standing;
+
+    /* A live edge becomes awaited only if a swarm with patience resumes. */
+    P2PI_ASSERT(standing != P2PI_AWAITED || old == P2PI_ABSENT || (old == P2PI_LIVE && self->node->patient));
+    P2PI_ASSERT(standing != P2PI_QUARANTINED || !p2pi_takes_part(self->node, i)); /* it is dropped first */
     self->live -= (size_t)p2pi_takes_part(self->node, i);
-    self->edges[i].restored += self->edges[i].standing == P2PI_AWAITED && standing == P2PI_LIVE;
+    self->edges[i].restored += old == P2PI_AWAITED && standing == P2PI_LIVE;
     self->edges[i].standing = standing;
     self->edges[i].restore = P2PI_NEVER;
     self->live += (size_t)p2pi_takes_part(self->node, i);
+    P2PI_ASSERT(self->live <= self->node->near.degree);
     self->of[i].overdue = 0;
     if (standing == P2PI_LIVE) {
         self->edges[i].was_up = 1;
@@ -102,6 +111,7 @@ p2pi_members_explain_failure(p2pi_members *self, size_t i, const char *why)
 static void
 send_dropped(p2pi_members *self, size_t i)
 {
+    P2PI_ASSERT(!p2pi_takes_part(self->node, i));
     p2pi_outbox_edge_message(self->outbox, i, P2PI_DROPPED, self->sits_out ? P2PI_NEVER : self->node->round,
                              self->edges[i].why);
 }
@@ -138,6 +148,7 @@ p2pi_members_restore(p2pi_members *self, size_t i)
 {
     const p2pi_node_state *node = self->node;
 
+    P2PI_ASSERT(node->phase == P2PI_RUNNING && self->edges[i].standing == P2PI_AWAITED);
     p2pi_members_set(self, i, P2PI_LIVE);
     if (self->of[i].missed)
         p2pi_node_log(node, 2, "node %u is back from round %u", node->near.peers[i], node->round);
@@ -212,6 +223,7 @@ make_offer(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named, int be
     p2pi_edge_state *edge = &self->edges[i];
     member *m = &self->of[i];
 
+    P2PI_ASSERT(leads(self, i) && edge->standing == P2PI_ABSENT);
     if (theirs <= named && self->node->now - m->offered_at > self->node->values->round_timeout)
         m->margin = MARGIN;
     else if (theirs >= named && m->margin < MARGIN_MAX)
@@ -225,6 +237,7 @@ make_offer(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named, int be
     edge->restore = later + m->margin;
     if (!begun && awaits_state(self) && theirs < later && later - theirs >= m->margin)
         edge->restore = later;
+    P2PI_ASSERT(later <= edge->restore && edge->restore < last); /* both ends can reach it */
     edge->attempt++;
     self->paused_at = NAN;
     p2pi_outbox_edge_message(self->outbox, i, P2PI_OFFER, edge->restore, "");
@@ -271,6 +284,7 @@ p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p
     const uint32_t last = (uint32_t)self->node->values->rounds;
     const p2pi_header *h = &message->header;
 
+    P2PI_ASSERT(h->kind == P2PI_DROPPED || h->kind == P2PI_OFFER);
     if (h->kind == P2PI_OFFER && (leads(self, message->from) || h->round >= last))
         return p2pi_because(P2PI_INVALID,
                             "an offer of round %u by node %u: expected a round below %u and a rank below %u",
@@ -289,6 +303,8 @@ p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, con
     const p2pi_header *h = &message->header;
     p2pi_edge_state *edge = &self->edges[i];
 
+    P2PI_ASSERT(self->node->phase == P2PI_RUNNING);
+    P2PI_ASSERT(!p2pi_takes_part(self->node, i)); /* the caller has applied the change of p2pi_members_check */
     if (edge->standing != P2PI_ABSENT) /* the neighbour has ended, or this message has caused its quarantine */
         return;
     edge->attempt = notice->attempt;
@@ -309,6 +325,7 @@ p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, con
 p2pi_change
 p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *heartbeat)
 {
+    P2PI_ASSERT(self->edges[heartbeat->from].standing == P2PI_AWAITED);
     if (heartbeat->header.round >= self->node->round && ++self->of[heartbeat->from].overdue > 1)
         return p2pi_because(P2PI_LOST, "its state was lost in transit");
     return P2PI_NO_CHANGE;
@@ -402,6 +419,7 @@ p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *igno
     char failed[P2PI_WHY_ALL] = "";
     int can_rejoin = 0;
 
+    P2PI_ASSERT(self->live == 0);
     if (self->sits_out || node->now - self->paused_at <= self->pause)
         return P2P_OK;
     for (size_t i = 0; i < node->near.degree; i++) {

@@ -1,6 +1,7 @@
 #include "core/node/protocol/rounds.h"
 
 #include "core/aggregate/aggregator_family.h"
+#include "core/base/assertion.h"
 #include "core/base/clock.h"
 #include "core/node/protocol/changes.h"
 #include "core/node/protocol/ending.h"
@@ -114,6 +115,7 @@ p2pi_rounds_start(p2pi_machine *self, int joining)
 {
     p2pi_node_state *node = &self->node;
 
+    P2PI_ASSERT(node->phase < P2PI_RUNNING && p2pi_members_live(self->members) == 0);
     node->phase = P2PI_RUNNING;
     self->run.waits_since = node->now;
     p2pi_node_log(node, 2, joining ? "joining a swarm that is in its rounds" : "the rounds begin");
@@ -155,6 +157,7 @@ send_vector(p2pi_machine *self, const p2pi_task *task)
 {
     p2p_status st;
 
+    P2PI_ASSERT(self->run.activity == P2PI_COMPUTING);
     p2pi_outbox_hold(self->outbox);
     if (self->run.hops == 0 && task->number == 0) {
         p2pi_requests_send(self);
@@ -178,6 +181,8 @@ pass_to_engine(p2pi_machine *self, size_t i, const p2pi_queued *vector)
     const double begun = stopwatch(self);
     const p2p_status st = p2pi_engine_hear(self->engine, i, vector->number, message);
 
+    P2PI_ASSERT(self->run.activity == P2PI_LISTENING && self->node.edges[i].standing == P2PI_LIVE);
+    P2PI_ASSERT(self->node.patient || vector->round == self->node.round);
     if (self->gauges != NULL)
         self->gauges->node.decode += stopwatch(self) - begun;
     return st;
@@ -227,6 +232,7 @@ listen_to_all(p2pi_machine *self, const p2pi_task *task)
 {
     const int follows = p2pi_engine_traits_of(self->engine)->repeats;
 
+    P2PI_ASSERT(self->run.activity == P2PI_COMPUTING && task->hop == self->run.hops);
     self->run.activity = P2PI_LISTENING;
     self->run.expected = task->number;
     self->run.waits_since = self->node.now;
@@ -263,6 +269,7 @@ close_in_engine(p2pi_machine *self)
     double begun;
     p2p_status st;
 
+    P2PI_ASSERT(self->run.activity == P2PI_LISTENING && !p2pi_inbox_waits(self->inbox, P2PI_NOBODY));
     if (self->run.hops == 0)
         p2pi_model_sync_apply(self->model_sync);
     if (self->gauges != NULL && self->gauges->ticked)
@@ -345,6 +352,7 @@ close_round(p2pi_machine *self)
 {
     int reports;
 
+    P2PI_ASSERT(self->run.activity == P2PI_COMPUTING || self->node.patient); /* a late node leaves out rounds */
     if (self->node.near.degree == 0 && !p2pi_ending_ok(self, advance_check(self)))
         return;
     self->run.activity = P2PI_BETWEEN;
@@ -407,6 +415,7 @@ compute(p2pi_machine *self)
     p2pi_task task;
     p2p_status st;
 
+    P2PI_ASSERT(self->run.activity == P2PI_COMPUTING);
     if (p2pi_engine_in_step(self->engine))
         end_local_step(self);
     do {
@@ -427,6 +436,7 @@ compute(p2pi_machine *self)
 static void
 leave_out_round(p2pi_machine *self)
 {
+    P2PI_ASSERT(self->node.patient && self->run.activity == P2PI_BETWEEN);
     p2pi_requests_send(self);
     if (self->optimality != NULL)
         p2pi_optimality_send(self->optimality, 0);
@@ -493,6 +503,8 @@ begin_round(p2pi_machine *self)
     if (!reach_round(self))
         return;
     self->run.activity = P2PI_COMPUTING;
+    P2PI_ASSERT(self->node.phase == P2PI_RUNNING);
+    P2PI_ASSERT(!p2pi_returning_waits(self)); /* each edge is live or down during a round */
     p2pi_work_clock_begin_round(&self->work, self->node.now);
     p2pi_engine_round(self->engine, self->node.round);
     compute(self);
