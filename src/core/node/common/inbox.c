@@ -11,10 +11,10 @@ typedef struct {
     uint64_t sequence;    /* of the next vector */
     p2pi_packet *state;
     uint32_t state_round;
-    uint32_t round;        /* of the last vector */
-    unsigned char wanted;  /* the current hop needs more vectors */
-    unsigned char late;    /* an earlier hop has given up these vectors */
-    unsigned char repeats; /* the last vector was too old to be a duplicate of the network */
+    uint32_t round; /* of the last vector */
+    bool wanted;    /* the current hop needs more vectors */
+    bool late;      /* an earlier hop has given up these vectors */
+    bool repeats;   /* the last vector was too old to be a duplicate of the network */
 } queue;
 
 struct p2pi_inbox {
@@ -56,26 +56,26 @@ p2pi_inbox_reserve(p2pi_inbox *self, size_t messages)
 }
 
 static void
-want(p2pi_inbox *self, queue *q, int wanted)
+want(p2pi_inbox *self, queue *q, bool wanted)
 {
     self->wanted = self->wanted - q->wanted + (size_t)wanted;
     if (q->late)
         self->late = self->late - q->wanted + (size_t)wanted;
-    q->wanted = (unsigned char)wanted;
+    q->wanted = wanted;
     P2PI_ASSERT(self->late <= self->wanted && self->wanted <= self->node->near.degree);
 }
 
 /* The engine uses the vectors that were read until the hop is closed. */
 void
-p2pi_inbox_forget(p2pi_inbox *self, size_t i, int restarted)
+p2pi_inbox_forget(p2pi_inbox *self, size_t i, bool restarted)
 {
     queue *q = &self->of[i];
 
     while (q->count > q->read)
         p2pi_packet_release(self->node, &q->items[--q->count].packet);
     p2pi_packet_release(self->node, &q->state);
-    want(self, q, 0);
-    q->late = 0;
+    want(self, q, false);
+    q->late = false;
     if (restarted)
         q->sequence = 0;
 }
@@ -85,7 +85,7 @@ p2pi_inbox_clear(p2pi_inbox *self)
 {
     p2pi_inbox_close(self);
     for (size_t i = 0; i < self->node->near.degree; i++)
-        p2pi_inbox_forget(self, i, 0);
+        p2pi_inbox_forget(self, i, false);
 }
 
 uint64_t
@@ -96,13 +96,13 @@ p2pi_inbox_seniority(const p2pi_inbox *self, size_t i)
 
 /* ---- arriving messages */
 
-int
+bool
 p2pi_inbox_complete(const p2pi_inbox *self, p2pi_node_message *message)
 {
     const queue *q = &self->of[message->from];
 
     if (!p2pi_header_is_short(message->packet->bytes, message->packet->len))
-        return 1;
+        return true;
     message->header.dim = self->node->dim;
     message->header.type = self->node->type;
     return p2pi_short_header_complete(&message->header, message->packet->bytes,
@@ -132,8 +132,8 @@ p2pi_inbox_check(p2pi_inbox *self, p2pi_node_message *message)
     const p2pi_node_state *node = self->node;
     const p2pi_header *h = &message->header;
     queue *q = &self->of[message->from];
-    const int live = node->edges[message->from].standing == P2PI_LIVE;
-    const int open = node->phase == P2PI_RUNNING ? live || q->state != NULL : self->capacity > 0;
+    const bool live = node->edges[message->from].standing == P2PI_LIVE;
+    const bool open = node->phase == P2PI_RUNNING ? live || q->state != NULL : self->capacity > 0;
 
     if (!open || h->sequence < q->sequence) {
         q->repeats |= live && h->round + 2 < node->round;
@@ -162,7 +162,7 @@ p2pi_inbox_push(p2pi_inbox *self, p2pi_node_message *message)
 
     P2PI_ASSERT(h->sequence == q->sequence && q->count < self->capacity); /* p2pi_inbox_check has accepted it */
     q->sequence++;
-    q->repeats = 0;
+    q->repeats = false;
     q->round = h->round;
     q->items[q->count++] = (p2pi_queued){ .packet = message->packet,
                                           .len = h->payload,
@@ -176,7 +176,7 @@ p2pi_inbox_push(p2pi_inbox *self, p2pi_node_message *message)
 }
 
 /* A swarm with patience resumes by restoring all edges without an offer, each end in the round of its checkpoint. */
-static int
+static bool
 resumes(const p2pi_node_state *node, size_t i)
 {
     const p2pi_edge_state *edge = &node->edges[i];
@@ -184,7 +184,7 @@ resumes(const p2pi_node_state *node, size_t i)
     return node->patient && edge->attempt == 0 && (node->phase == P2PI_AGREEING || edge->standing == P2PI_AWAITED);
 }
 
-static int
+static bool
 is_restore_round(const p2pi_node_state *node, size_t i, uint32_t round)
 {
     const p2pi_edge_state *edge = &node->edges[i];
@@ -195,7 +195,7 @@ is_restore_round(const p2pi_node_state *node, size_t i, uint32_t round)
 
 /* A state that restores an edge sets the sequence number. The state of a leader uses one up. */
 static p2pi_change
-sequence_state(p2pi_inbox *self, size_t i, const p2pi_header *h, int leads, int follows)
+sequence_state(p2pi_inbox *self, size_t i, const p2pi_header *h, bool leads, bool follows)
 {
     const p2pi_edge_state *edge = &self->node->edges[i];
     queue *q = &self->of[i];
@@ -210,14 +210,14 @@ sequence_state(p2pi_inbox *self, size_t i, const p2pi_header *h, int leads, int 
     }
     if (!is_restore_round(self->node, i, h->round))
         return P2PI_NO_CHANGE;
-    p2pi_inbox_forget(self, i, 0);
+    p2pi_inbox_forget(self, i, false);
     q->sequence = h->sequence;
-    q->repeats = 0;
+    q->repeats = false;
     return P2PI_ACCEPTED;
 }
 
 p2pi_change
-p2pi_inbox_keep_state(p2pi_inbox *self, p2pi_node_message *message, int follows)
+p2pi_inbox_keep_state(p2pi_inbox *self, p2pi_node_message *message, bool follows)
 {
     const p2pi_header *h = &message->header;
     queue *q = &self->of[message->from];
@@ -264,7 +264,7 @@ p2pi_inbox_listen(p2pi_inbox *self, size_t hop, size_t expected)
     }
 }
 
-static int
+static bool
 is_due(const p2pi_inbox *self, const queue *q)
 {
     if (self->node->patient)
@@ -282,8 +282,8 @@ p2pi_inbox_next(p2pi_inbox *self, size_t i)
     P2PI_ASSERT(p2pi_takes_part(self->node, i)); /* the vectors of a failed edge are forgotten */
     P2PI_ASSERT(q->read < self->expected && q->read < q->count);
     if (q->read + 1 == self->expected) {
-        want(self, q, 0);
-        q->late = 0;
+        want(self, q, false);
+        q->late = false;
         self->answered++;
     }
     return &q->items[q->read++];
@@ -302,13 +302,13 @@ p2pi_inbox_overtaken(const p2pi_inbox *self, size_t i, uint32_t target)
                         q->read, self->expected, self->node->round);
 }
 
-int
+bool
 p2pi_inbox_lacks(const p2pi_inbox *self, size_t i)
 {
     return self->of[i].wanted;
 }
 
-int
+bool
 p2pi_inbox_waits(const p2pi_inbox *self, size_t i)
 {
     if (i == P2PI_NOBODY)
@@ -324,11 +324,11 @@ p2pi_inbox_give_up(p2pi_inbox *self, size_t i)
     if (!q->wanted)
         return;
     P2PI_ASSERT(self->node->patient);
-    want(self, q, 0);
-    q->late = 1;
+    want(self, q, false);
+    q->late = true;
 }
 
-int
+bool
 p2pi_inbox_is_late(const p2pi_inbox *self, size_t i)
 {
     return self->of[i].late;
@@ -341,7 +341,8 @@ p2pi_inbox_close(p2pi_inbox *self)
         P2PI_ASSERT(q->read <= q->count);
         for (unsigned k = 0; k < q->read; k++)
             p2pi_packet_release(self->node, &q->items[k].packet);
-        if ((q->count -= q->read) > 0)
+        q->count -= q->read;
+        if (q->count > 0)
             memmove(q->items, q->items + q->read, q->count * sizeof *q->items);
         q->read = 0;
     }

@@ -22,8 +22,8 @@ p2p_status p2pi_inbox_reserve(p2pi_inbox *self, size_t messages);
 /** Return all packets to the link. */
 void p2pi_inbox_clear(p2pi_inbox *self);
 
-/** Complete a short header. Returns 0 if it does not belong to the session, or to the recent vectors, of its sender. */
-int p2pi_inbox_complete(const p2pi_inbox *self, p2pi_node_message *message);
+/** Complete a short header. Returns false if it does not belong to the session, or to the recent vectors, of its sender. */
+bool p2pi_inbox_complete(const p2pi_inbox *self, p2pi_node_message *message);
 /** Check a vector, and unpack it if necessary. P2PI_ACCEPTED: it is the next one of its sender. */
 p2pi_change p2pi_inbox_check(p2pi_inbox *self, p2pi_node_message *message);
 /** Queue a vector that p2pi_inbox_check has accepted. */
@@ -31,12 +31,12 @@ void p2pi_inbox_push(p2pi_inbox *self, p2pi_node_message *message);
 /** Compare the sequence number in a heartbeat with the received vectors. */
 p2pi_change p2pi_inbox_heartbeat(const p2pi_inbox *self, const p2pi_node_message *message);
 /** Discard the state and the unread vectors of a neighbour. restarted: its sequence numbers begin at 0. */
-void p2pi_inbox_forget(p2pi_inbox *self, size_t i, int restarted);
+void p2pi_inbox_forget(p2pi_inbox *self, size_t i, bool restarted);
 /** Number of vectors that a neighbour has sent before the current hop. */
 uint64_t p2pi_inbox_seniority(const p2pi_inbox *self, size_t i);
 
 /** Process a STATE message. follows: a state over a live edge is valid, too. P2PI_ACCEPTED: it is kept. */
-p2pi_change p2pi_inbox_keep_state(p2pi_inbox *self, p2pi_node_message *message, int follows);
+p2pi_change p2pi_inbox_keep_state(p2pi_inbox *self, p2pi_node_message *message, bool follows);
 /** Remove and return the state of a neighbour for the current round, or NULL. The caller releases it. */
 p2pi_packet *p2pi_inbox_state(p2pi_inbox *self, size_t i);
 
@@ -55,10 +55,10 @@ void p2pi_inbox_listen(p2pi_inbox *self, size_t hop, size_t expected);
 const p2pi_queued *p2pi_inbox_next(p2pi_inbox *self, size_t i);
 /** After all was read: check that no later vector replaces a missing one. target: see p2pi_round_skip_target. */
 p2pi_change p2pi_inbox_overtaken(const p2pi_inbox *self, size_t i, uint32_t target);
-/** Returns 1 if the hop has not read all vectors of this neighbour, and would still read them. */
-int p2pi_inbox_lacks(const p2pi_inbox *self, size_t i);
-/** Returns 1 if the hop waits for vectors of this neighbour. P2PI_NOBODY: of any neighbour. */
-int p2pi_inbox_waits(const p2pi_inbox *self, size_t i);
+/** Returns true if the hop has not read all vectors of this neighbour, and would still read them. */
+bool p2pi_inbox_lacks(const p2pi_inbox *self, size_t i);
+/** Returns true if the hop waits for vectors of this neighbour. P2PI_NOBODY: of any neighbour. */
+bool p2pi_inbox_waits(const p2pi_inbox *self, size_t i);
 /** Release the vectors that were read. */
 void p2pi_inbox_close(p2pi_inbox *self);
 
@@ -66,6 +66,6 @@ void p2pi_inbox_close(p2pi_inbox *self);
 
 /** The hop reads no more vectors of this neighbour. It is late if some are missing. */
 void p2pi_inbox_give_up(p2pi_inbox *self, size_t i);
-int p2pi_inbox_is_late(const p2pi_inbox *self, size_t i);
+bool p2pi_inbox_is_late(const p2pi_inbox *self, size_t i);
 
 #endif

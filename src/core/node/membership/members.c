@@ -20,14 +20,14 @@ typedef struct {
     double offered_at;
     end_report bye;
     unsigned char overdue; /* heartbeats that arrived instead of the state */
-    unsigned char missed;  /* this node has logged an absence of the neighbour */
+    bool missed;           /* this node has logged an absence of the neighbour */
 } member;
 
 struct p2pi_members {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     size_t live;
-    int sits_out;
+    bool sits_out;
     double paused_at; /* NaN: the node does not pause */
     double pause;     /* its length in seconds */
     p2pi_edge_state *edges;
@@ -43,7 +43,8 @@ p2pi_members_new(const p2pi_node_state *node, p2pi_outbox *outbox, const p2pi_ed
     if (self == NULL)
         return NULL;
     *self = (p2pi_members){ .node = node, .outbox = outbox, .paused_at = NAN };
-    *edges = self->edges = (p2pi_edge_state *)(self->of + node->near.degree);
+    self->edges = (p2pi_edge_state *)(self->of + node->near.degree);
+    *edges = self->edges;
     for (size_t i = 0; i < node->near.degree; i++) {
         self->edges[i].restore = P2PI_NEVER;
         self->of[i].margin = MARGIN;
@@ -88,8 +89,8 @@ p2pi_members_set(p2pi_members *self, size_t i, p2pi_standing standing)
     P2PI_ASSERT(self->live <= self->node->near.degree);
     self->of[i].overdue = 0;
     if (standing == P2PI_LIVE) {
-        self->edges[i].was_up = 1;
-        self->edges[i].sits_out = 0;
+        self->edges[i].was_up = true;
+        self->edges[i].sits_out = false;
         self->of[i].margin = MARGIN;
         self->paused_at = NAN;
     }
@@ -116,31 +117,34 @@ send_dropped(p2pi_members *self, size_t i)
                              self->edges[i].why);
 }
 
-int
-p2pi_members_drop(p2pi_members *self, size_t i, int notify, const char *why)
+bool
+p2pi_members_drop(p2pi_members *self, size_t i, bool notify, const char *why)
 {
     const p2pi_node_state *node = self->node;
-    const int departed = self->edges[i].leaving;
+    const bool departed = self->edges[i].leaving;
     /* A node that joins may need several attempts for an edge to a healthy neighbour. */
-    const int cancelled = self->edges[i].standing == P2PI_AWAITED && !notify && !departed && !self->of[i].missed;
+    const bool cancelled = self->edges[i].standing == P2PI_AWAITED && !notify && !departed && !self->of[i].missed;
 
     p2pi_members_explain_failure(self, i, why);
     self->edges[i].restore = P2PI_NEVER;
     if (!p2pi_takes_part(node, i)) {
         if (notify && self->sits_out)
             send_dropped(self, i); /* the neighbour may have a restore round */
-        return 0;
+        return false;
     }
     p2pi_members_set(self, i, departed ? P2PI_DEPARTED : P2PI_ABSENT);
+    const int level = p2pi_has_left(node, i) || self->sits_out ? P2PI_LOG_NOTICE : P2PI_LOG_WARNING;
+
     if (cancelled)
-        p2pi_node_log(node, 2, "the link to node %u has not come up in round %u", node->near.peers[i], node->round);
+        p2pi_node_log(node, P2PI_LOG_NOTICE, "the link to node %u has not come up in round %u", node->near.peers[i],
+                      node->round);
     else
-        p2pi_node_log(node, p2pi_has_left(node, i) || self->sits_out ? 2 : 1, "node %u is %s from round %u: %s",
-                      node->near.peers[i], departed ? "gone" : "absent", node->round, self->edges[i].why);
+        p2pi_node_log(node, level, "node %u is %s from round %u: %s", node->near.peers[i],
+                      departed ? "gone" : "absent", node->round, self->edges[i].why);
     self->of[i].missed |= !cancelled;
     if (notify)
         send_dropped(self, i);
-    return 1;
+    return true;
 }
 
 void
@@ -151,18 +155,21 @@ p2pi_members_restore(p2pi_members *self, size_t i)
     P2PI_ASSERT(node->phase == P2PI_RUNNING && self->edges[i].standing == P2PI_AWAITED);
     p2pi_members_set(self, i, P2PI_LIVE);
     if (self->of[i].missed)
-        p2pi_node_log(node, 2, "node %u is back from round %u", node->near.peers[i], node->round);
+        p2pi_node_log(node, P2PI_LOG_NOTICE, "node %u is back from round %u", node->near.peers[i], node->round);
     else
-        p2pi_node_log(node, 2, "the link to node %u is up from round %u", node->near.peers[i], node->round);
+        p2pi_node_log(node, P2PI_LOG_NOTICE, "the link to node %u is up from round %u", node->near.peers[i],
+                      node->round);
 }
 
 void
-p2pi_members_greeted(p2pi_members *self, size_t i, int restarted)
+p2pi_members_greeted(p2pi_members *self, size_t i, bool restarted)
 {
     self->edges[i].attempt = 0;
     if (!restarted)
         return;
-    self->edges[i].leaving = self->edges[i].finished = self->edges[i].was_up = 0;
+    self->edges[i].leaving = 0;
+    self->edges[i].finished = false;
+    self->edges[i].was_up = false;
     if (self->edges[i].standing == P2PI_DEPARTED)
         self->edges[i].standing = P2PI_ABSENT;
 }
@@ -170,12 +177,12 @@ p2pi_members_greeted(p2pi_members *self, size_t i, int restarted)
 /* ---- choosing the restore round */
 
 void
-p2pi_members_sit_out(p2pi_members *self, int sits_out)
+p2pi_members_sit_out(p2pi_members *self, bool sits_out)
 {
     self->sits_out = sits_out;
 }
 
-int
+bool
 p2pi_members_sits_out(const p2pi_members *self)
 {
     return self->sits_out;
@@ -188,7 +195,7 @@ p2pi_members_invite(p2pi_members *self, size_t i)
         send_dropped(self, i);
 }
 
-static int
+static bool
 leads(const p2pi_members *self, size_t i)
 {
     return self->node->rank < self->node->near.peers[i];
@@ -201,13 +208,13 @@ named_round(const p2pi_members *self, size_t i)
     return self->edges[i].standing == P2PI_AWAITED ? self->node->round : self->edges[i].restore;
 }
 
-static int
+static bool
 awaits_state(const p2pi_members *self)
 {
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (self->edges[i].standing == P2PI_AWAITED)
-            return 1;
-    return 0;
+            return true;
+    return false;
 }
 
 /*
@@ -216,7 +223,7 @@ awaits_state(const p2pi_members *self)
  * is about to restore another edge needs no margin of its own.
  */
 static void
-make_offer(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named, int begun)
+make_offer(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named, bool begun)
 {
     const uint32_t later = theirs > self->node->round ? theirs : self->node->round;
     const uint32_t last = (uint32_t)self->node->values->rounds;
@@ -243,7 +250,7 @@ make_offer(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named, int be
     p2pi_outbox_edge_message(self->outbox, i, P2PI_OFFER, edge->restore, "");
 }
 
-static int
+static bool
 is_outdated(const p2pi_edge_state *edge, const p2pi_edge_message *notice)
 {
     return (int16_t)(notice->attempt - edge->attempt) < 0;
@@ -252,8 +259,9 @@ is_outdated(const p2pi_edge_state *edge, const p2pi_edge_message *notice)
 static p2pi_change
 check_dropped(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edge_message *notice)
 {
-    const uint32_t named = self->of[i].named = named_round(self, i);
+    const uint32_t named = named_round(self, i);
 
+    self->of[i].named = named;
     if (self->node->phase != P2PI_RUNNING || !is_outdated(&self->edges[i], notice))
         return p2pi_takes_part(self->node, i) ? p2pi_because(P2PI_CLOSED, "it dropped this node: %s", notice->reason)
                                               : P2PI_ACCEPTED;
@@ -261,7 +269,7 @@ check_dropped(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edg
         return P2PI_NO_CHANGE;
     /* The neighbour had not received the current offer. */
     if (self->edges[i].standing != P2PI_AWAITED && h->round >= named)
-        make_offer(self, i, h->round, named, 1);
+        make_offer(self, i, h->round, named, true);
     else
         p2pi_outbox_edge_message(self->outbox, i, P2PI_OFFER, named, "");
     return P2PI_NO_CHANGE;
@@ -271,7 +279,7 @@ static p2pi_change
 check_offer(const p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edge_message *notice)
 {
     const p2pi_edge_state *edge = &self->edges[i];
-    const int up = p2pi_takes_part(self->node, i);
+    const bool up = p2pi_takes_part(self->node, i);
 
     if (is_outdated(edge, notice) || (notice->attempt == edge->attempt && (up || edge->restore == h->round)))
         return P2PI_NO_CHANGE;
@@ -297,7 +305,7 @@ p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p
 
 void
 p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, const p2pi_edge_message *notice,
-                       int begun)
+                       bool begun)
 {
     const size_t i = message->from;
     const p2pi_header *h = &message->header;
@@ -314,7 +322,7 @@ p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, con
         return;
     if (leads(self, i))
         make_offer(self, i, h->round, self->of[i].named, begun);
-    else if (!self->sits_out && h->kind == P2PI_OFFER && h->round >= self->node->round + (begun != 0)) {
+    else if (!self->sits_out && h->kind == P2PI_OFFER && h->round >= self->node->round + begun) {
         edge->restore = h->round;
         self->paused_at = NAN;
     } else
@@ -334,7 +342,7 @@ p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *heartbeat)
 /* ---- neighbours that end */
 
 /* Before the first round, any bye shows that the swarm cannot begin. */
-static int
+static bool
 confirms(const p2pi_members *self, size_t i, const end_report *a)
 {
     const end_report *b = &self->of[i].bye;
@@ -344,7 +352,7 @@ confirms(const p2pi_members *self, size_t i, const end_report *a)
     return self->edges[i].leaving == P2PI_ENDS && a->end == b->end && a->status == b->status && a->round == b->round;
 }
 
-int
+bool
 p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t round)
 {
     size_t count = 0;
@@ -360,7 +368,8 @@ p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t rou
     else
         p2pi_members_explain(self, i, bye->end == P2P_END_LEFT ? "it has left" : "it has ended");
     if (self->edges[i].standing == P2PI_ABSENT && self->node->phase == P2PI_RUNNING && bye->status != P2P_OK)
-        p2pi_node_log(self->node, 1, "node %u has given up: %s", self->node->near.peers[i], self->edges[i].why);
+        p2pi_node_log(self->node, P2PI_LOG_WARNING, "node %u has given up: %s", self->node->near.peers[i],
+                      self->edges[i].why);
     if (self->edges[i].standing == P2PI_ABSENT)
         p2pi_members_set(self, i, P2PI_DEPARTED);
     for (size_t k = 0; k < self->node->near.degree; k++)
@@ -368,15 +377,15 @@ p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t rou
     return count > p2pi_doubted(self->node);
 }
 
-int
+bool
 p2pi_members_all_left(const p2pi_members *self)
 {
-    const int took_part = p2pi_outbox_totals(self->outbox).sequence > 0;
+    const bool took_part = p2pi_outbox_totals(self->outbox).sequence > 0;
 
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (!p2pi_has_left(self->node, i) && (self->node->sessions[i].number != 0 || !took_part))
-            return 0;
-    return 1;
+            return false;
+    return true;
 }
 
 uint32_t
@@ -390,7 +399,7 @@ p2pi_members_last_bye(const p2pi_members *self)
     return last;
 }
 
-int
+bool
 p2pi_members_paused(const p2pi_members *self)
 {
     return !isnan(self->paused_at) || self->sits_out;
@@ -403,7 +412,7 @@ p2pi_members_pause_ends(const p2pi_members *self)
 }
 
 /* A site leaves when its machine reboots, and a program also leaves after an exception. */
-static int
+static bool
 may_return(const p2pi_members *self, size_t i)
 {
     const p2pi_standing standing = self->edges[i].standing;
@@ -413,11 +422,11 @@ may_return(const p2pi_members *self, size_t i)
 }
 
 p2p_status
-p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *ignored, int logs)
+p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *ignored, bool logs)
 {
     const p2pi_node_state *node = self->node;
     char failed[P2PI_WHY_ALL] = "";
-    int can_rejoin = 0;
+    bool can_rejoin = false;
 
     P2PI_ASSERT(self->live == 0);
     if (self->sits_out || node->now - self->paused_at <= self->pause)
@@ -437,7 +446,8 @@ p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *igno
     self->paused_at = node->now;
     self->pause = seconds;
     if (logs)
-        p2pi_node_log(node, 1, "no neighbour is left after round %u, waiting for a neighbour for up to %s: %s",
-                      node->round, p2p_quantity_format(P2P_TIME, self->pause).s, failed);
+        p2pi_node_log(node, P2PI_LOG_WARNING,
+                      "no neighbour is left after round %u, waiting for a neighbour for up to %s: %s", node->round,
+                      p2p_quantity_format(P2P_TIME, self->pause).s, failed);
     return P2P_OK;
 }

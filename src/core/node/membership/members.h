@@ -29,14 +29,14 @@ void p2pi_members_explain(p2pi_members *self, size_t i, const char *why);
 void p2pi_members_explain_failure(p2pi_members *self, size_t i, const char *why);
 /** Make the edge live, and log it. The log says "is back" only if it has reported an absence. */
 void p2pi_members_restore(p2pi_members *self, size_t i);
-/** Take an edge down, and send a notice to the neighbour if `notify` is set. Returns 0 if it was down already. */
-int p2pi_members_drop(p2pi_members *self, size_t i, int notify, const char *why);
+/** Take an edge down, and send a notice to the neighbour if `notify` is set. Returns false if it was down already. */
+bool p2pi_members_drop(p2pi_members *self, size_t i, bool notify, const char *why);
 /** The neighbour repeats the handshake, so attempts are counted from 0. restarted: it has a new session. */
-void p2pi_members_greeted(p2pi_members *self, size_t i, int restarted);
+void p2pi_members_greeted(p2pi_members *self, size_t i, bool restarted);
 
 /** Begin or end to sit out. Meanwhile the node pauses without a limit, and restores no edge. */
-void p2pi_members_sit_out(p2pi_members *self, int sits_out);
-int p2pi_members_sits_out(const p2pi_members *self);
+void p2pi_members_sit_out(p2pi_members *self, bool sits_out);
+bool p2pi_members_sits_out(const p2pi_members *self);
 
 /** Send a DROPPED message if the edge is down and has no restore round. */
 void p2pi_members_invite(p2pi_members *self, size_t i);
@@ -44,30 +44,30 @@ void p2pi_members_invite(p2pi_members *self, size_t i);
 p2pi_change p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p2pi_edge_message *notice);
 /** Offer, accept or decline a restore round. begun: the current round has begun. */
 void p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, const p2pi_edge_message *notice,
-                            int begun);
+                            bool begun);
 /** An awaited neighbour has sent a heartbeat instead of its state. P2PI_LOST: the state will not arrive. */
 p2pi_change p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *heartbeat);
 
-/** Record the bye of a neighbour. Returns 1 if f + 1 neighbours have ended in the same way. */
-int p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t round);
+/** Record the bye of a neighbour. Returns true if f + 1 neighbours have ended in the same way. */
+bool p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t round);
 
 /**
  * No neighbour takes part: pause until one rejoins. Call this again at each tick of the pause.
  *
  * @param seconds length of the pause, if it begins now.
  * @param ignored by rank, 1 for nodes that are not worth waiting for; may be NULL.
- * @param logs    1: log the start of the pause.
+ * @param logs    true: log the start of the pause.
  * @return P2P_OK; P2P_ETIMEDOUT: no neighbour can rejoin, or none did in time.
  */
-p2p_status p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *ignored, int logs);
-int p2pi_members_paused(const p2pi_members *self);
+p2p_status p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *ignored, bool logs);
+bool p2pi_members_paused(const p2pi_members *self);
 /** The time at which the pause ends. */
 double p2pi_members_pause_ends(const p2pi_members *self);
 /**
- * Returns 1 if every neighbour has ended with P2P_END_LEFT. Once this node has taken part in a round, neighbours that
+ * Returns true if every neighbour has ended with P2P_END_LEFT. Once this node has taken part in a round, neighbours that
  * never sent it a hello do not count. They may have left before it started.
  */
-int p2pi_members_all_left(const p2pi_members *self);
+bool p2pi_members_all_left(const p2pi_members *self);
 /** Returns the latest round in which a neighbour has ended in order, or 0. */
 uint32_t p2pi_members_last_bye(const p2pi_members *self);
 

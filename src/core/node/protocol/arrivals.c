@@ -195,7 +195,7 @@ arrived(void *user, uint32_t sender, p2pi_packet *packet)
 static void
 replace(p2pi_machine *self, size_t i)
 {
-    p2pi_members_greeted(self->members, i, 1);
+    p2pi_members_greeted(self->members, i, true);
     p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, "it has a new key in the swarm description"));
     p2pi_members_set(self->members, i, P2PI_ABSENT);
     p2pi_quarantine_pardon(self->quarantine, i);

@@ -37,7 +37,7 @@ p2pi_changes_edge_up(p2pi_machine *self, size_t i)
 static void
 drop(p2pi_machine *self, size_t i, int notify, const char *why)
 {
-    p2pi_inbox_forget(self->inbox, i, 0);
+    p2pi_inbox_forget(self->inbox, i, false);
     if (!p2pi_members_drop(self->members, i, notify, why))
         return;
     p2pi_engine_drop(self->engine, i);

@@ -32,7 +32,7 @@ accept_hello(p2pi_machine *self, const p2pi_node_message *message)
     if (restarted) {
         if (p2pi_takes_part(&self->node, i))
             p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, "it was started again"));
-        p2pi_inbox_forget(self->inbox, i, 1);
+        p2pi_inbox_forget(self->inbox, i, true);
         p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_STARTED);
     }
     p2pi_members_greeted(self->members, i, restarted);

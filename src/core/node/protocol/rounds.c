@@ -66,7 +66,7 @@ provide_buffers(p2pi_machine *self)
 
 /* A neighbour that has ended or is quarantined keeps its standing. */
 static void
-open_edge(p2pi_machine *self, size_t i, int joining)
+open_edge(p2pi_machine *self, size_t i, bool joining)
 {
     p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_EXPECTED);
     if (!joining && p2pi_quorum_includes(&self->node, i))
@@ -82,7 +82,7 @@ open_edge(p2pi_machine *self, size_t i, int joining)
 static void
 begin_without(p2pi_machine *self, size_t i, const char *why)
 {
-    const int banned = self->node.edges[i].standing == P2PI_QUARANTINED;
+    const bool banned = self->node.edges[i].standing == P2PI_QUARANTINED;
 
     p2pi_members_set(self->members, i, P2PI_LIVE);
     p2pi_changes_apply(self, i,
@@ -92,7 +92,7 @@ begin_without(p2pi_machine *self, size_t i, const char *why)
 }
 
 static void
-open_edges(p2pi_machine *self, int joining)
+open_edges(p2pi_machine *self, bool joining)
 {
     for (size_t i = 0; i < self->node.near.degree; i++)
         open_edge(self, i, joining);
@@ -111,20 +111,22 @@ open_edges(p2pi_machine *self, int joining)
 
 /* The first warning of the method is equal at all nodes, so only the root of the tree logs it as a warning. */
 void
-p2pi_rounds_start(p2pi_machine *self, int joining)
+p2pi_rounds_start(p2pi_machine *self, bool joining)
 {
     p2pi_node_state *node = &self->node;
+    const int level = p2pi_tree_is_root(node) ? P2PI_LOG_WARNING : P2PI_LOG_NOTICE;
 
     P2PI_ASSERT(node->phase < P2PI_RUNNING && p2pi_members_live(self->members) == 0);
     node->phase = P2PI_RUNNING;
     self->run.waits_since = node->now;
-    p2pi_node_log(node, 2, joining ? "joining a swarm that is in its rounds" : "the rounds begin");
-    p2pi_node_log(node, 2, "parameters: %s", p2pi_engine_parameters(self->engine));
-    log_warning(self, p2pi_tree_is_root(node) ? 1 : 2);
-    log_granularity(self, p2pi_tree_is_root(node) ? 1 : 2);
-    log_mixing(self, p2pi_tree_is_root(node) ? 1 : 2);
+    p2pi_node_log(node, P2PI_LOG_NOTICE, joining ? "joining a swarm that is in its rounds" : "the rounds begin");
+    p2pi_node_log(node, P2PI_LOG_NOTICE, "parameters: %s", p2pi_engine_parameters(self->engine));
+    log_warning(self, level);
+    log_granularity(self, level);
+    log_mixing(self, level);
     if (self->model_sync != NULL && node->near.degree < 3 * node->tolerated)
-        p2pi_node_log(node, 1, "a node that equivocates can drive %zu roots apart: use %zu nodes, or topology star",
+        p2pi_node_log(node, P2PI_LOG_WARNING,
+                      "a node that equivocates can drive %zu roots apart: use %zu nodes, or topology star",
                       node->near.degree + 1, 3 * node->tolerated + 1);
     if (joining)
         p2pi_absences_join(p2pi_link_state_absences(self->link_state), node,
@@ -178,11 +180,12 @@ pass_to_engine(p2pi_machine *self, size_t i, const p2pi_queued *vector)
     const p2pi_packet *packet = vector->packet;
     const p2pi_message message = { packet->bytes + packet->len - vector->len, vector->len, vector->doublings,
                                    vector->round };
-    const double begun = stopwatch(self);
-    const p2p_status st = p2pi_engine_hear(self->engine, i, vector->number, message);
 
     P2PI_ASSERT(self->run.activity == P2PI_LISTENING && self->node.edges[i].standing == P2PI_LIVE);
     P2PI_ASSERT(self->node.patient || vector->round == self->node.round);
+    const double begun = stopwatch(self);
+    const p2p_status st = p2pi_engine_hear(self->engine, i, vector->number, message);
+
     if (self->gauges != NULL)
         self->gauges->node.decode += stopwatch(self) - begun;
     return st;
@@ -230,7 +233,7 @@ p2pi_rounds_review_patience(p2pi_machine *self)
 static void
 listen_to_all(p2pi_machine *self, const p2pi_task *task)
 {
-    const int follows = p2pi_engine_traits_of(self->engine)->repeats;
+    const bool follows = p2pi_engine_traits_of(self->engine)->repeats;
 
     P2PI_ASSERT(self->run.activity == P2PI_COMPUTING && task->hop == self->run.hops);
     self->run.activity = P2PI_LISTENING;
@@ -313,7 +316,7 @@ close_hop(p2pi_machine *self)
     const p2p_status st = close_in_engine(self);
 
     if (st == P2P_ETIMEDOUT && self->node.near.degree == 1 && !p2pi_takes_part(&self->node, 0)) {
-        p2pi_node_log(&self->node, 1, "%s", p2p_last_error());
+        p2pi_node_log(&self->node, P2PI_LOG_WARNING, "%s", p2p_last_error());
         self->run.needs_root = 1;
         abandon_round(self);
         return;
@@ -326,7 +329,7 @@ close_hop(p2pi_machine *self)
     for (size_t i = 0; i < self->node.near.degree; i++)
         if (p2pi_takes_part(&self->node, i) && p2pi_engine_refused(self->engine, i))
             p2pi_changes_apply(self, i, p2pi_because(P2PI_INVALID, "%s", why));
-    log_warning(self, 1);
+    log_warning(self, P2PI_LOG_WARNING);
     provide_buffers(self);
 }
 
@@ -339,9 +342,9 @@ close_hop(p2pi_machine *self)
 static void
 choose_pace(p2pi_machine *self)
 {
-    const int awaits = (self->optimality != NULL ? p2pi_optimality_awaits_return(self->optimality)
-                                                 : p2pi_ending_awaits_return(self)) ||
-                       p2pi_shortage_awaits_return(&self->shortage, &self->node);
+    const bool awaits = (self->optimality != NULL ? p2pi_optimality_awaits_return(self->optimality)
+                                                  : p2pi_ending_awaits_return(self)) ||
+                        p2pi_shortage_awaits_return(&self->shortage, &self->node);
 
     if (awaits && self->termination.stop == P2PI_NEVER && self->run.hops > 0)
         self->run.rests_until = self->clock.due;
@@ -350,7 +353,7 @@ choose_pace(p2pi_machine *self)
 static void
 close_round(p2pi_machine *self)
 {
-    int reports;
+    bool reports;
 
     P2PI_ASSERT(self->run.activity == P2PI_COMPUTING || self->node.patient); /* a late node leaves out rounds */
     if (self->node.near.degree == 0 && !p2pi_ending_ok(self, advance_check(self)))
@@ -363,7 +366,7 @@ close_round(p2pi_machine *self)
     if (self->optimality != NULL)
         p2pi_optimality_round(self->optimality, p2pi_engine_iterate(self->engine), p2pi_engine_personal(self->engine),
                               p2pi_engine_conclusion(self->engine).bound);
-    log_warning(self, 1);
+    log_warning(self, P2PI_LOG_WARNING);
     reports = p2pi_health_record_round(self->health_record);
     p2pi_failure_detector_round(self->failure_detector);
     p2pi_ending_vote(self);
@@ -393,7 +396,7 @@ do_task(p2pi_machine *self, const p2pi_task *task)
 }
 
 /* A node that is about to end does not fill its rounds, and neither does a node that only serves the others. */
-static int
+static bool
 is_in_a_hurry(const p2pi_machine *self)
 {
     return p2pi_ending_requested(self) != P2P_END_NONE || self->termination.stop != P2PI_NEVER || self->end.serves;
@@ -447,54 +450,54 @@ leave_out_round(p2pi_machine *self)
 }
 
 /* This is called again when the states of rejoining neighbours have arrived. */
-static int
+static bool
 prepare_round(p2pi_machine *self)
 {
     p2p_end end;
 
     self->run.activity = P2PI_BETWEEN;
     if (!p2pi_ending_ok(self, p2pi_ending_catch_up(self)))
-        return 0;
+        return false;
     end = p2pi_ending_due(self);
     if (end != P2P_END_NONE || self->end.leaves) {
         p2pi_ending_finish(self, end != P2P_END_NONE ? end : p2pi_ending_requested(self));
-        return 0;
+        return false;
     }
     p2pi_sitting_out_round(self);
     p2pi_returning_round(self);
     if (p2pi_returning_waits(self)) {
         self->run.activity = P2PI_RESTORING;
-        return 0;
+        return false;
     }
     if (p2pi_ending_has_served(self)) {
         p2pi_ending_finish(self, P2P_END_LEFT);
-        return 0;
+        return false;
     }
     p2pi_outbox_vote(self->outbox, self->termination.end_count, self->termination.stop);
     if (p2pi_changes_alone(self))
-        return 0;
+        return false;
     p2pi_holding_round(self);
-    return 1;
+    return true;
 }
 
-/* Returns 1 if the engine can begin a round. A late node first catches up with its neighbours. */
-static int
+/* Returns true if the engine can begin a round. A late node first catches up with its neighbours. */
+static bool
 reach_round(p2pi_machine *self)
 {
     while (self->node.phase == P2PI_RUNNING && prepare_round(self)) {
         self->run.hops = 0;
         if (p2pi_patience_lag(self->patience) == 0)
-            return 1;
+            return true;
         leave_out_round(self);
     }
-    return 0;
+    return false;
 }
 
 static void
 begin_round(p2pi_machine *self)
 {
     p2p_status st = P2P_OK;
-    const int asks =
+    const bool asks =
         self->run.activity == P2PI_BETWEEN && p2pi_ending_due(self) == P2P_END_NONE && p2pi_verdict_asks(self, &st);
 
     if (!p2pi_ending_ok(self, st) || asks)

@@ -5,7 +5,7 @@
 #include "core/node/protocol/components.h"
 
 /** Begin the rounds. joining: the swarm is in its rounds already, so all edges must be restored first. */
-void p2pi_rounds_start(p2pi_machine *self, int joining);
+void p2pi_rounds_start(p2pi_machine *self, bool joining);
 /** Pass the queued vectors of a neighbour to the engine, if the current hop needs them. */
 p2pi_change p2pi_rounds_deliver(p2pi_machine *self, size_t i);
 /** With patience: give up the missing neighbours, if the hop has waited long enough. Pass all packets before. */

@@ -87,7 +87,7 @@ sit_out(p2pi_machine *self, size_t missing)
     for (size_t i = 0; i < node->near.degree; i++)
         if (lacks(self, i))
             p2pi_handshake_probe(self->handshake, i);
-    p2pi_members_sit_out(self->members, 1);
+    p2pi_members_sit_out(self->members, true);
     for (size_t i = 0; i < node->near.degree; i++)
         if (p2pi_takes_part(node, i) || node->edges[i].restore != P2PI_NEVER)
             p2pi_changes_apply(self, i, p2pi_because(P2PI_POSTPONED, "%s", why));
@@ -175,5 +175,5 @@ p2pi_sitting_out_tick(p2pi_machine *self)
             return;
         }
     p2pi_node_log(node, 2, "this node no longer sits out");
-    p2pi_members_sit_out(self->members, 0);
+    p2pi_members_sit_out(self->members, false);
 }
