@@ -139,7 +139,7 @@ START_TEST(another_window_budget_is_refused_by_name)
 
     ck_ok(p2pi_sim_run_new(&run, &config, &ideal, NULL, NULL));
     m = p2pi_sim_run_machine(run, 0);
-    ck_ok(p2pi_fingerprint_take(&theirs, &m->node, m->loaded->problem, &m->loaded->marks, 1));
+    ck_ok(p2pi_fingerprint_take(&theirs, &m->node, m->provider->problem, &m->provider->marks, 1));
     hello.payload = theirs.hello.bytes;
     hello.header.payload = theirs.hello.len;
     ck_ok(p2pi_handshake_check(m->handshake, &hello));

@@ -42,7 +42,7 @@ handshake_of(p2p_swarm *swarm)
 
     ck_ok(p2pi_sim_run_new(&run, &config, &ideal, NULL, NULL));
     m = p2pi_sim_run_machine(run, 0);
-    ck_ok(p2pi_fingerprint_take(&settings, &m->node, m->loaded->problem, &m->loaded->marks, 1));
+    ck_ok(p2pi_fingerprint_take(&settings, &m->node, m->provider->problem, &m->provider->marks, 1));
     p2pi_sim_run_destroy(&run);
     return settings.fingerprint;
 }
