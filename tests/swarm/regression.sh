@@ -144,6 +144,12 @@ counts_rows() {
 }
 check "each site learns how many rows are left out" counts_rows 3
 check "also on a star" counts_rows 3 --topology star
+same_predictions() {
+    printf '%s\n' sex,age,marker male,,1 NA,50, >gaps.csv && here solve --nodes 1 && "$P2POPT" predict --model here gaps.csv >first &&
+        here solve && said out p-value && "$P2POPT" predict --model here gaps.csv | paste -d, first - |
+        awk -F, 'NR > 1 { print; far += ($(NF / 2) - $NF) ^ 2 > 1e-12 } END { exit far || NR != 3 }'
+}
+check "the model of the own table fills gaps with its means, also in a study" same_predictions
 complete_rows() {
     here solve && said out "7 more rows are left out" && said err 'column "sex" has the most, 4 of 300' &&
         mv here/coefficients.csv first.csv && grep -v '^NA\|,,' all.csv >complete.csv && mv complete.csv all.csv &&

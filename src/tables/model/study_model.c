@@ -10,6 +10,7 @@
 #include "tables/study/study_terms.h"
 
 #include <math.h>
+#include <stdbool.h>
 
 typedef struct {
     const p2p_study *study;
@@ -22,6 +23,26 @@ typedef struct {
     char label[300], data[2 * P2P_TEXT_MAX];
 } model_parts;
 
+/* Several sites pool no means that could fill a gap. */
+static bool
+has_means(const p2p_study *study)
+{
+    return study->setup.sites == 1;
+}
+
+static double
+mean_of(const model_parts *p, size_t term)
+{
+    const p2pi_design *design = p->study->fits[p->model - p->study->plan->models].design;
+    double sum = 0;
+
+    if (!has_means(p->study))
+        return NAN;
+    for (size_t row = 0; row < design->rows; row++)
+        sum += design->z[row * design->terms + term];
+    return sum / (double)design->rows;
+}
+
 static p2p_status
 list_columns(model_parts *p)
 {
@@ -31,6 +52,7 @@ list_columns(model_parts *p)
     const size_t features = p->table->term_count - (size_t)p->table->has_intercept;
     p2p_column *columns = p2pi_arena_array(p->arena, features, sizeof *columns);
     double *weights = p2pi_arena_array(p->arena, features, sizeof *weights);
+    size_t place = 1; /* in the design, which has an intercept and no reference levels */
 
     if (columns == NULL || weights == NULL)
         return P2P_ENOMEM;
@@ -43,9 +65,10 @@ list_columns(model_parts *p)
             *columns++ = (p2p_column){ site->study->columns[term->of[0].column].name, levels.count, levels.names,
                                        .spread = 1 };
             next += levels.count;
+            place += levels.count - 1;
         } else
             for (size_t k = 0; k < p2pi_term_width(site, term); k++)
-                *columns++ = (p2p_column){ next++->name, .mean = NAN, .spread = 1 };
+                *columns++ = (p2p_column){ next++->name, .mean = mean_of(p, place++), .spread = 1 };
     }
     p->schema.column_count = (size_t)(columns - p->schema.columns);
     for (size_t k = 0; k < features; k++)
@@ -143,7 +166,7 @@ p2pi_study_model_json(const p2p_study *study, size_t model, json_t **out)
     model_parts p = { study, &study->plan->models[model], &study->tables[model],
                       .predictor = { .kind = P2P_MODEL_LINEAR },
                       .schema = { .size = sizeof p.schema,
-                                  .missing = P2P_MISSING_ERROR, /* a study pools no means that could fill a gap */
+                                  .missing = has_means(study) ? P2P_MISSING_DROP : P2P_MISSING_ERROR,
                                   .site_count = study->setup.sites,
                                   .site_rows = study->site_rows,
                                   .site_names = study->setup.names } };
