@@ -17,8 +17,6 @@ enum {
     P2PI_PROBLEM_WHOLE = 8,      /* depends on the rows of the whole set: not for nodes with data of their own */
     P2PI_PROBLEM_SMOOTH = 32,    /* f is convex, and its Hessian is continuous and bounded */
     P2PI_PROBLEM_PIECEWISE = 64, /* f is convex, and its Hessian is bounded but jumps */
-    P2PI_PROBLEM_FIT = 256,      /* Newton's method fits it from sums over the sites */
-    P2PI_PROBLEM_L1 = 512        /* its penalty has the norm |x|_1 */
 };
 
 /** The link function of a regression. It decides how much weight an offset gives to its row. */

@@ -493,11 +493,6 @@ static const p2p_option svm_options[] = { { "gamma", P2P_OPT_REAL, "0.5", "(0", 
                                           P2PI_WEIGHTS_OPTION(linear_param, weights),
                                           { .key = NULL } };
 
-enum {
-    SMOOTH_FIT = P2PI_PROBLEM_SMOOTH | P2PI_PROBLEM_FIT,
-    PIECEWISE_FIT = P2PI_PROBLEM_PIECEWISE | P2PI_PROBLEM_FIT
-};
-
 #define MEMBER(id, name_, help_, source_, options_, accuracy_, loss_, regular_, more_, link_, traits_)               \
     static const model model_##id = { loss_, regular_ };                                                             \
     const p2pi_problem_vt p2pi_problem_##id = {                                                                      \
@@ -521,32 +516,31 @@ enum {
     }
 
 MEMBER(least_squares, "least-squares", "mean of (a'x - b)^2 / 2", "Legendre, 1805", plain_options, NULL,
-       &p2pi_loss_squares, REGULAR_NONE, 0, P2PI_IDENTITY_LINK, SMOOTH_FIT);
+       &p2pi_loss_squares, REGULAR_NONE, 0, P2PI_IDENTITY_LINK, P2PI_PROBLEM_SMOOTH);
 MEMBER(ridge, "ridge", "least squares + lambda/2 |x|^2", "Hoerl, Kennard, Technometrics 1970", lambda_options, NULL,
-       &p2pi_loss_squares, REGULAR_L2, 0, P2PI_IDENTITY_LINK, SMOOTH_FIT);
+       &p2pi_loss_squares, REGULAR_L2, 0, P2PI_IDENTITY_LINK, P2PI_PROBLEM_SMOOTH);
 MEMBER(lasso, "lasso", "least squares + lambda |x|_1", "Tibshirani, JRSS B 1996", lasso_options, NULL,
-       &p2pi_loss_squares, REGULAR_NONE, 0, P2PI_IDENTITY_LINK, SMOOTH_FIT | P2PI_PROBLEM_L1);
+       &p2pi_loss_squares, REGULAR_NONE, 0, P2PI_IDENTITY_LINK, P2PI_PROBLEM_SMOOTH);
 MEMBER(elastic_net, "elastic-net", "least squares + l1 |x|_1 + l2/2 |x|^2", "Zou, Hastie, JRSS B 2005",
-       elastic_net_options, NULL, &p2pi_loss_squares, REGULAR_L2, 0, P2PI_IDENTITY_LINK,
-       SMOOTH_FIT | P2PI_PROBLEM_L1);
+       elastic_net_options, NULL, &p2pi_loss_squares, REGULAR_L2, 0, P2PI_IDENTITY_LINK, P2PI_PROBLEM_SMOOTH);
 MEMBER(huber, "huber", "Huber's robust regression + lambda/2 |x|^2", "Huber, Annals of Mathematical Statistics 1964",
-       huber_options, NULL, &p2pi_loss_huber, REGULAR_L2, 0, P2PI_IDENTITY_LINK, PIECEWISE_FIT);
+       huber_options, NULL, &p2pi_loss_huber, REGULAR_L2, 0, P2PI_IDENTITY_LINK, P2PI_PROBLEM_PIECEWISE);
 MEMBER(logistic, "logistic", "logistic regression of two classes + lambda/2 |x|^2", "Cox, JRSS B 1958",
        logistic_options, linear_accuracy, &p2pi_loss_logistic, REGULAR_L2, 1 << P2PI_TRIALS, P2PI_LOGIT_LINK,
-       SMOOTH_FIT);
+       P2PI_PROBLEM_SMOOTH);
 MEMBER(logistic_nc, "logistic-nc", "logistic regression + nonconvex lambda sum x^2/(1+x^2)",
        "Antoniadis, Gijbels, Nikolova, AISM 2011", nonconvex_options, linear_accuracy, &p2pi_loss_logistic,
        REGULAR_NONCONVEX, 0, P2PI_LOGIT_LINK, 0);
 MEMBER(svm, "svm", "support vector machine with a smoothed hinge + lambda/2 |x|^2",
        "Shalev-Shwartz, Zhang, JMLR 2013", svm_options, linear_accuracy, &p2pi_loss_hinge, REGULAR_L2, 0,
-       P2PI_IDENTITY_LINK, PIECEWISE_FIT);
+       P2PI_IDENTITY_LINK, P2PI_PROBLEM_PIECEWISE);
 
 /* Its curvature has no bound, so it has no constants. */
 static const model model_poisson = { &p2pi_loss_poisson, REGULAR_L2 };
 const p2pi_problem_vt p2pi_problem_poisson = {
     .entry = { "poisson", "Poisson regression of counts + lambda/2 |x|^2", "Nelder, Wedderburn, JRSS A 1972",
                poisson_options, sizeof(linear_param) },
-    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_FIT,
+    .traits = P2PI_PROBLEM_DATA,
     .link = P2PI_LOG_LINK,
     .auxiliaries = 1 << P2PI_WEIGHTS | 1 << P2PI_OFFSETS,
     .state_size = sizeof(linear),

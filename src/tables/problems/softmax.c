@@ -344,7 +344,7 @@ static const p2p_option softmax_options[] = {
 const p2pi_problem_vt p2pi_problem_softmax = {
     .entry = { "softmax", "softmax regression of K classes + lambda/2 |W|^2", "Boehning, AISM 1992", softmax_options,
                sizeof(softmax_param) },
-    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_SMOOTH | P2PI_PROBLEM_FIT,
+    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_SMOOTH,
     .state_size = sizeof(softmax),
     .open = softmax_open,
     .describe = softmax_describe,
