@@ -48,7 +48,11 @@ typedef enum {
     P2PI_KIND_END
 } p2pi_kind;
 
-enum { P2PI_FLAG_STOP = 1 }; /* ENQUIRY: a request to stop */
+/** The meaning of the one flag depends on the kind. */
+enum {
+    P2PI_FLAG_STOP = 1, /* ENQUIRY: a request to stop */
+    P2PI_FLAG_GREET = 1 /* HELLO: a request for the hello of the receiver */
+};
 
 /** No stop round. */
 #define P2PI_NEVER UINT32_MAX

@@ -85,13 +85,17 @@ pause_of(const p2pi_handshake *self, const p2pi_session *h)
                                              : least_pause(self->node);
 }
 
+/* If another session has sent the welcome, the known one may be from a delayed hello of an earlier start. */
 static void
-send_hello(p2pi_handshake *self, size_t i)
+send_hello(p2pi_handshake *self, size_t i, bool may_ask)
 {
     p2pi_session *h = &self->of[i];
+    p2pi_header header = p2pi_outbox_header(self->outbox, P2PI_HELLO, 0, P2PI_RUN_BYTES + self->hello_len);
 
+    if (may_ask && h->unanswered > 0 && h->welcomer != 0 && h->welcomer != h->number)
+        header.flags = P2PI_FLAG_GREET;
     p2pi_run_write(self->payload, self->node->run);
-    if (p2pi_outbox_control(self->outbox, i, P2PI_HELLO, 0, self->payload, P2PI_RUN_BYTES + self->hello_len)) {
+    if (p2pi_outbox_send(self->outbox, i, p2pi_outbox_packet(self->outbox, &header, self->payload))) {
         h->hello_at = self->node->now;
         h->unanswered += h->unanswered < UCHAR_MAX;
     }
@@ -114,7 +118,7 @@ p2pi_handshake_greet(p2pi_handshake *self, size_t i)
 
     if (needs_hello(self, h) && !h->refused && !self->node->edges[i].finished &&
         self->node->now - h->hello_at >= fmax(pause_of(self, h), retry))
-        send_hello(self, i);
+        send_hello(self, i, true);
 }
 
 void
@@ -232,7 +236,7 @@ p2pi_handshake_check(p2pi_handshake *self, const p2pi_node_message *hello)
  * A known session may repeat its hello during the rounds because it has received the hello of a second start of this
  * node, on another machine. The neighbour uses the last hello, so this node sends its own again. It never delays
  * this reply, because two nodes with delayed replies would greet each other for ever. Before the rounds, slow links also
- * cause repeated hellos, so only a late one gets this reply.
+ * cause repeated hellos, so only a hello with the flag gets this reply.
  */
 void
 p2pi_handshake_accept(p2pi_handshake *self, const p2pi_node_message *hello, const p2pi_welcome *agreed)
@@ -249,9 +253,8 @@ p2pi_handshake_accept(p2pi_handshake *self, const p2pi_node_message *hello, cons
         p2pi_handshake_greet(self, i);
     } else if (self->node->phase == P2PI_RUNNING && self->node->now - h->hello_at >= fmax(pause_of(self, h), retry))
         p2pi_handshake_greet_again(self, i);
-    else if (self->node->phase < P2PI_RUNNING && h->welcomed &&
-             self->node->now - h->hello_at >= fmax(self->node->values->round_timeout, retry))
-        send_hello(self, i);
+    else if (self->node->phase < P2PI_RUNNING && (hello->header.flags & P2PI_FLAG_GREET))
+        send_hello(self, i, false);
     h->greeted = 1;
     p2pi_outbox_control(self->outbox, i, P2PI_WELCOME, self->node->round, bytes, p2pi_welcome_write(bytes, &welcome));
 }
