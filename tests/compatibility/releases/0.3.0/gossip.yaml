@@ -4,23 +4,23 @@
 name: "swarm"
 
 # communication graph: a spec, or file:PATH
-topology: "complete"
+topology: "path"
 
 # rule of the mixing matrix, or file:PATH
 mixing: "auto"
 
 # the algorithm, as in cold:step=auto,gossip=auto
-method: "newton"
+method: "cold"
 
 # time of a round, which each node fills with local steps; 0: a fixed number of steps
 # Seconds, or a time with a unit such as 500ms or 2h.
 every: 0 s
 
 # improve the automatic parameters by a short search before round 0
-search: 1
+search: 0
 
 # compression of the messages; auto: the default of the method
-compressor: "identity"
+compressor: "qinf:bits=4"
 
 # input of the compressor: model, layer or bucket:SIZE
 granularity: "model"
@@ -52,13 +52,13 @@ own-entries: refuse
 channel: "none"
 
 # objective function, as in logistic:lambda=1e-3
-problem: "logistic"
+problem: "logistic:lambda=0.1"
 
 # data file, or sample:NAME; each node reads it where it runs
-data: "csv:label=ill,missing=drop,scale=standard:table.csv"
+data: "csv:label=ill,missing=mean,scale=standard:table.csv"
 
 # distribution of the rows among the nodes; own: each node has its own file
-shard: "own"
+shard: "contiguous"
 
 # samples for each gradient; 0: all
 batch: 0
@@ -69,10 +69,6 @@ batch-shuffle: 0
 # element type of every vector
 # One of f32|f64.
 dtype: f64
-
-# form of the references and dual vectors of choco and cold
-# One of auto|full|sum|f16|bf16.
-state: auto
 
 # seed of all random numbers. The same seed repeats the run
 seed: 1
@@ -109,14 +105,8 @@ min-nodes: 0
 # One of curve|none|insecure.
 security: curve
 
-# compress messages by zstd too, if that makes them shorter
-zstd: 0
-
-# rounds between signed digests, which expose equivocation; 0: never
-digest-every: 0
-
 # rounds between reports, by default a hundredth of all, at most 100; 0: only the last
-report-every: 1
+report-every: 10
 
 # NODES:HASH of the description that this one continues; an invitation of further sites sets it
 previous: ""
@@ -124,11 +114,11 @@ previous: ""
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "Lh>7ykkqtP<J+s*SNJrr-vj([Yo-ohR6EK=6bD/j"
-    signing-key: "COE$HLmiVb7KwDL49NeN5kaub@lCU.f42kti/+l{"
+    key: "5A>4tok5!GC0t-2dB[sb=C!mfebmm=zazxF/m#}1"
+    signing-key: "NOB5li9hnb4c]}TuKcZvQJaXknuGTGfG$I#FYWIK"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "sdmPl<75O)HQa9Sj{M1iUPS:^mRY7[ftHw1O8c:w"
-    signing-key: "dEP$m^RX4r46*3]t4p@F&b.]ZMSGtPWqROhjra.{"
+    key: "ZH]c5>2]1%MB+kciZeM2ofpA[h{S]#DQ(@+Ftx!M"
+    signing-key: "/ti?0m$#39:iWiz=/O?)A0y!!V^L92e^Wa/bf{8U"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "L*y{d0#&W?H/KFCKjTk9x!SE=-M^fdQIjWZ*f^Z4"
-    signing-key: "NOLFGZ]>]1eu{AzsM[H%A<$j}biPA7![NiX.1BJx"
+    key: "w}8=DQQ9qa9Rza.lM#DqIA8sLY2sf#J9/OCuu$x{"
+    signing-key: "<w+B$s8#tWgW@qbd+QSCXdP-=E6gysbLL.7A!PAm"

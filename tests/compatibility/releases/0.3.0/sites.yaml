@@ -4,23 +4,23 @@
 name: "swarm"
 
 # communication graph: a spec, or file:PATH
-topology: "star"
+topology: "complete"
 
 # rule of the mixing matrix, or file:PATH
 mixing: "auto"
 
 # the algorithm, as in cold:step=auto,gossip=auto
-method: "ef21"
+method: "proximal-newton"
 
 # time of a round, which each node fills with local steps; 0: a fixed number of steps
 # Seconds, or a time with a unit such as 500ms or 2h.
 every: 0 s
 
 # improve the automatic parameters by a short search before round 0
-search: 0
+search: 1
 
 # compression of the messages; auto: the default of the method
-compressor: "topk:k=2"
+compressor: "identity"
 
 # input of the compressor: model, layer or bucket:SIZE
 granularity: "model"
@@ -52,16 +52,16 @@ own-entries: refuse
 channel: "none"
 
 # objective function, as in logistic:lambda=1e-3
-problem: "logistic:lambda=0.1"
+problem: "logistic"
 
 # data file, or sample:NAME; each node reads it where it runs
-data: "csv:label=ill,missing=mean,scale=standard:table.csv"
+data: "csv:label=ill,missing=drop,scale=standard:table.csv"
 
 # distribution of the rows among the nodes; own: each node has its own file
-shard: "contiguous"
+shard: "own"
 
 # samples for each gradient; 0: all
-batch: 4
+batch: 0
 
 # draw the samples without replacement, in a new order for each pass
 batch-shuffle: 0
@@ -70,12 +70,8 @@ batch-shuffle: 0
 # One of f32|f64.
 dtype: f64
 
-# form of the references and dual vectors of choco and cold
-# One of auto|full|sum|f16|bf16.
-state: auto
-
 # seed of all random numbers. The same seed repeats the run
-seed: 7
+seed: 1
 
 # maximum number of rounds; auto: 100000 if checks end the run, else 1000
 rounds: auto
@@ -109,14 +105,8 @@ min-nodes: 0
 # One of curve|none|insecure.
 security: curve
 
-# compress messages by zstd too, if that makes them shorter
-zstd: 0
-
-# rounds between signed digests, which expose equivocation; 0: never
-digest-every: 0
-
 # rounds between reports, by default a hundredth of all, at most 100; 0: only the last
-report-every: 10
+report-every: 1
 
 # NODES:HASH of the description that this one continues; an invitation of further sites sets it
 previous: ""
@@ -124,8 +114,11 @@ previous: ""
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "(Bq0Fuq3oYxg.gM/9qtm(1{*[<b$xO!@?stzj0dE"
-    signing-key: "l{%lOmAL1O{^%tx@zn*u=OBN/9-hR4^zxg9cG}w8"
+    key: "Ek=/nqyl[RXeML5&RE)6nZ$<j)s+It7oa&FD.+1t"
+    signing-key: "naAS:DX%3R85M1f(Cy7{AxVEKNWsyuNX=2z86l$P"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "rl#]H2*6(=SKrIB%lFC]=a=]+m^.?xgN40xJ-lU}"
-    signing-key: "lDKCf(H<GgSpb/b1XiAQ*JS1{*X94UETojP3OXx@"
+    key: "UsdRdR2}r&flc.u)OHMmb7<4}fpWU-pVWX>[(qhF"
+    signing-key: "m:D}*se*^5hz85f7e42WQ^KwXgYwrJA3osXC*P$b"
+  - endpoint: "tcp://127.0.0.1:5602"
+    key: "!LY!V.233JofeJw8nZOBN}Y=+}6xvM-etenjKn*K"
+    signing-key: "nfHIu=.#WM^FUr}W(xW$MA*lg^bSlp^<<j:Cz]FE"

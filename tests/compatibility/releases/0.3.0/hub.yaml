@@ -4,13 +4,13 @@
 name: "swarm"
 
 # communication graph: a spec, or file:PATH
-topology: "path"
+topology: "star"
 
 # rule of the mixing matrix, or file:PATH
 mixing: "auto"
 
 # the algorithm, as in cold:step=auto,gossip=auto
-method: "cold"
+method: "ef21"
 
 # time of a round, which each node fills with local steps; 0: a fixed number of steps
 # Seconds, or a time with a unit such as 500ms or 2h.
@@ -20,7 +20,7 @@ every: 0 s
 search: 0
 
 # compression of the messages; auto: the default of the method
-compressor: "qinf:bits=4"
+compressor: "topk:k=2"
 
 # input of the compressor: model, layer or bucket:SIZE
 granularity: "model"
@@ -61,7 +61,7 @@ data: "csv:label=ill,missing=mean,scale=standard:table.csv"
 shard: "contiguous"
 
 # samples for each gradient; 0: all
-batch: 0
+batch: 4
 
 # draw the samples without replacement, in a new order for each pass
 batch-shuffle: 0
@@ -70,12 +70,8 @@ batch-shuffle: 0
 # One of f32|f64.
 dtype: f64
 
-# form of the references and dual vectors of choco and cold
-# One of auto|full|sum|f16|bf16.
-state: auto
-
 # seed of all random numbers. The same seed repeats the run
-seed: 1
+seed: 7
 
 # maximum number of rounds; auto: 100000 if checks end the run, else 1000
 rounds: auto
@@ -109,12 +105,6 @@ min-nodes: 0
 # One of curve|none|insecure.
 security: curve
 
-# compress messages by zstd too, if that makes them shorter
-zstd: 0
-
-# rounds between signed digests, which expose equivocation; 0: never
-digest-every: 0
-
 # rounds between reports, by default a hundredth of all, at most 100; 0: only the last
 report-every: 10
 
@@ -124,11 +114,8 @@ previous: ""
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "B#o@}D@Wyaq<p[j&tu^R:@-q3K#J]#w/>FgdIJ1c"
-    signing-key: "/-%scJg9VYpd1gZ3=#(tR:dzuE+K>nd[/$1ns2(0"
+    key: "P/WHa.G9VHVl[gx.XRg]xIKR)n3g/>5Wa{GcaNm]"
+    signing-key: "[-0>pg(Ty(lfk7S>h.M:s-!$aJvc0Ju>X&Pcor3I"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "CP<#z2W}kN@XPt1v[2IrD7.F2EL#7aMBMOrhT6l/"
-    signing-key: "HcZw0@dKuFTG:F0gO(JbMUV94S3y<<dc)}:IrZ00"
-  - endpoint: "tcp://127.0.0.1:5602"
-    key: "k]Zmdq1<I&mQbEGjR:kU&w6gQqjPYrPs.W!yLW{%"
-    signing-key: "[5P$*4B4C+?Xm*4Dm$0ZcIS3h/])[!9dYbnmD]h-"
+    key: "Wk]jk=0Ew.{E3zMKxv{wyVJAlT60w%)uG3M?[o7<"
+    signing-key: "(rb+ZpvKV$0V><SN:gA?DNpSGubjkqmO)<KOqtHp"
