@@ -78,6 +78,7 @@ typedef struct {
     size_t slow_site;
     double slow_until;  /* that site computes until this time, after some sums */
     bool stops;         /* site 1 is asked to stop the swarm after some sums */
+    bool splits;        /* the other sites get other sums than site 0 */
     p2p_random *damage; /* changes a byte of one message in 16; NULL: none */
 
     bool has_killed;
@@ -118,6 +119,8 @@ __wrap_p2pi_masked_sums_take(p2pi_masked_sums *self, size_t sender, p2pi_reader 
 
     if (current != NULL && len > P2PI_PIECE_HEAD)
         add_item(&current->pieces, sender, bytes, len);
+    if (current != NULL && current->splits && sender == 0 && len > P2PI_PIECE_HEAD)
+        bytes[P2PI_PIECE_HEAD] ^= 1;
     if (current != NULL && current->damage != NULL && below(current->damage, 16) < 1)
         bytes[(size_t)below(current->damage, (double)len)] ^= (uint8_t)(1 << (int)below(current->damage, 8));
     st = __real_p2pi_masked_sums_take(self, sender, p2pi_reader_of(bytes, len), fits);
@@ -515,6 +518,55 @@ START_TEST(damaged_sums_do_no_other_harm)
 }
 END_TEST
 
+/* The keys are complete at once in each attempt, so the sites hardly wait. */
+START_TEST(sites_with_different_sums_give_up)
+{
+    run *r = new_run();
+
+    r->splits = true;
+    do_run(r);
+    for (size_t rank = 0; rank < SITES; rank++) {
+        ck_assert_int_eq(sites.of[rank].error.status, P2P_ETIMEDOUT);
+        check_error(rank, "the study has failed in 100 attempts: the sites do not get the same sums");
+    }
+    free_run(r);
+}
+END_TEST
+
+static p2p_status
+refuse_moments(void *user, p2pi_moments *moments, size_t count)
+{
+    (void)user;
+    (void)moments;
+    (void)count;
+    return p2p_fail(P2P_ENOSPC, "the table has given all its sums");
+}
+
+/* A refused Table 1 has no noise. The last sender knows the sum of the counts, and can cancel the refusal in it. */
+START_TEST(a_false_sum_cannot_cancel_the_refusal_of_table_1)
+{
+    enum { REFUSALS = 2 }; /* their entry in the counts */
+    const p2pi_study_guard guard = { .moments = refuse_moments };
+    const p2pi_study_setup setup = { .origin = "study",
+                                     .text = NOISY_STUDY,
+                                     .data = sites.of[0].path,
+                                     .sites = 1,
+                                     .names = (const char *const[]){ "site" },
+                                     .guard = &guard };
+    double sums[64] = { 0 };
+    p2p_study *study;
+
+    ck_ok(p2pi_study_new(&study, &setup));
+    ck_ok(__real_p2pi_study_use(study, sums)); /* no column has names of levels */
+    ck_assert_uint_le(p2pi_study_count(study), COUNT(sums));
+    ck_ok(p2pi_study_fill(study, sums));
+    ck_assert(sums[REFUSALS] == 1);
+    sums[REFUSALS] = _i;
+    ck_assert_int_eq(__real_p2pi_study_use(study, sums), _i == 0 ? P2P_EPROTO : P2P_OK);
+    p2p_study_destroy(&study);
+}
+END_TEST
+
 /* ---- numbers */
 
 static double
@@ -709,6 +761,8 @@ main(void)
     tcase_add_test(tc, a_stop_ends_all_sites_without_results);
     tcase_add_test(tc, a_neighbour_with_another_study_gets_no_share);
     tcase_add_test(tc, damaged_sums_do_no_other_harm);
+    tcase_add_test(tc, sites_with_different_sums_give_up);
+    tcase_add_loop_test(tc, a_false_sum_cannot_cancel_the_refusal_of_table_1, 0, 2);
     tcase_add_loop_test(tc, a_column_may_have_any_scale, 0, 4);
     tcase_add_test(tc, an_overflow_ends_all_sites);
     tcase_add_test(tc, fixed_point_sums_are_exact);

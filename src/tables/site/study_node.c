@@ -1,9 +1,9 @@
 /*
  * Runs a study on top of an ordinary node, over its channel. The node never sees the table.
  *
- * An attempt exchanges new keys, and then makes all sums of the study (masked_sums.h). A hop that lacks a site ends the
- * attempt, and the sites exchange keys until all are present again. The next attempt asks the same questions. It gets the
- * same noise and the same sums, so it reveals nothing new.
+ * An attempt exchanges new keys, and then makes all sums of the study (masked_sums.h). A hop that lacks a site ends
+ * the attempt, and the sites exchange keys until all are present again. The next attempt asks the same questions. It
+ * gets the same noise and the same sums, so it reveals nothing new.
  *
  * The first byte of each message says whether its sender is done: it has the results, or the sums have caused an error.
  * Such a site takes part in further attempts until all sites are done, but waits only for a short time.
@@ -26,6 +26,7 @@
 #include <stdlib.h>
 
 enum { LONGEST = 1 + P2PI_PIECE_BYTES };
+enum { ATTEMPTS_MAX = 100 }; /* sites with different sums hardly wait between two attempts */
 
 struct p2p_study_node {
     size_t sites, rank;
@@ -40,6 +41,7 @@ struct p2p_study_node {
     size_t finished;        /* sums */
 
     /* the waits */
+    size_t attempts;            /* that have finished a sum */
     size_t most_finished;       /* in any attempt */
     double waited;              /* seconds without an attempt, since most_finished has last grown */
     double looked_at;           /* the end of those seconds */
@@ -264,6 +266,8 @@ continue_study(p2p_study_node *self)
     }
     if ((st = use_sum(self)) == P2P_ENOMEM)
         return st;
+    if (self->finished == 0)
+        self->attempts++;
     if (++self->finished > self->most_finished) {
         self->most_finished = self->finished;
         self->waited = 0;
@@ -374,6 +378,7 @@ longest_wait(const p2p_study_node *self)
 static p2p_status
 check_wait(p2p_study_node *self)
 {
+    const char *reason;
     size_t rank;
 
     if (!is_held_up(self))
@@ -381,11 +386,14 @@ check_wait(p2p_study_node *self)
     if (p2pi_channel_find_finished(self->channel, &rank))
         return p2p_fail(P2P_ETIMEDOUT, "node %zu: node %zu has left the study for good", self->rank, rank);
     p2pi_channel_list_missing(self->channel, self->missing, sizeof self->missing);
+    reason = self->missing[0] != '\0' ? self->missing : "the sites do not get the same sums";
+    if (self->attempts >= ATTEMPTS_MAX)
+        return p2p_fail(P2P_ETIMEDOUT, "node %zu: the study has failed in %d attempts: %s", self->rank, ATTEMPTS_MAX,
+                        reason);
     if (self->waited <= longest_wait(self))
         return P2P_OK;
     return p2p_fail(P2P_ETIMEDOUT, "node %zu: the study has waited for %s, which return-timeout sets: %s", self->rank,
-                    p2p_quantity_format(P2P_TIME, longest_wait(self)).s,
-                    self->missing[0] != '\0' ? self->missing : "the sites do not get the same sums");
+                    p2p_quantity_format(P2P_TIME, longest_wait(self)).s, reason);
 }
 
 /* ---- the end */

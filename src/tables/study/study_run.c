@@ -65,6 +65,13 @@ is_refusal(const p2p_study *self, p2p_status status)
     return 1;
 }
 
+/* A member can falsify a sum. The site must then not send the numbers that it has refused. */
+static p2p_status
+fail_for_lost_refusal(void)
+{
+    return p2p_fail(P2P_EPROTO, "a sum lacks the refusal of this site: start all sites again");
+}
+
 /* ---- counts: those below, the rows of each site, the rows and events of each model, and the codings of each column */
 
 enum { OUTSIDE, INCOMPLETE, TABLE1_REFUSALS, SITE_ROWS };
@@ -100,9 +107,10 @@ fill_counts(p2p_study *self, double *share)
 
     if (st == P2P_OK && self->plan->has_table1 && guard->moments != NULL)
         st = guard->moments(guard->user, self->table1.own, p2pi_table1_cells(&self->table1));
+    self->lacks_table1 = is_refusal(self, st);
     share[OUTSIDE] = (double)self->site->outside;
     share[INCOMPLETE] = (double)self->site->incomplete;
-    share[TABLE1_REFUSALS] = is_refusal(self, st);
+    share[TABLE1_REFUSALS] = self->lacks_table1;
     share[SITE_ROWS + self->setup.rank] = (double)self->site->rows;
     for (size_t i = 0; i < self->plan->model_count; i++, next += 2) {
         const p2pi_design *d = &self->site->designs[i];
@@ -115,7 +123,7 @@ fill_counts(p2p_study *self, double *share)
         next[0] = has_coding(self->site, i, 0);
         next[1] = has_coding(self->site, i, 1);
     }
-    return share[TABLE1_REFUSALS] > 0 ? P2P_OK : st;
+    return self->lacks_table1 ? P2P_OK : st;
 }
 
 static size_t
@@ -130,6 +138,8 @@ use_counts(p2p_study *self, const double *sums)
     const double *next = sums + SITE_ROWS + self->setup.sites;
     size_t entries = 0;
 
+    if (self->lacks_table1 && sums[TABLE1_REFUSALS] == 0)
+        return fail_for_lost_refusal();
     self->outside = as_count(sums[OUTSIDE]);
     self->incomplete = as_count(sums[INCOMPLETE]);
     self->lacks_table1 = sums[TABLE1_REFUSALS] != 0;
@@ -231,7 +241,7 @@ use_refusals(p2p_study *self, const double *sums)
         const int is_refused = sums[2 * i] != 0 || sums[2 * i + 1] != 0;
 
         if (self->is_refused[i] && !is_refused)
-            return p2p_fail(P2P_EPROTO, "a sum lacks the refusal of this site: start all sites again");
+            return fail_for_lost_refusal();
         self->is_refused[i] = is_refused;
         if (is_refused && p2pi_study_fit_count(&self->fits[i]) > 0)
             p2pi_study_fit_refuse(&self->fits[i], sums[2 * i + 1] != 0);
