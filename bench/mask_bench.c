@@ -40,21 +40,20 @@ seconds_of_hessian(size_t rows)
 }
 
 static void
-mask(const p2pi_pair_masks *masks, uint64_t *share, size_t words)
+mask(const p2pi_pair_masks *masks, uint64_t *share)
 {
     p2pi_bytes32 tag;
 
     for (size_t k = 0; k < ENTRIES; k++)
-        p2pi_fixed_encode(share + k * words, words, hessian[k]);
+        p2pi_fixed_encode(share + k * P2PI_SUM_WORDS, hessian[k]);
     p2pi_pair_masks_tag(masks, &(p2pi_bytes32){ { 0 } }, &tag);
-    p2pi_pair_masks_apply(masks, &tag, share, ENTRIES, words);
+    p2pi_pair_masks_apply(masks, &tag, share, ENTRIES);
 }
 
 static double
 seconds_of_masks(size_t sites)
 {
-    const size_t words = P2PI_SUM_WORDS;
-    uint64_t *share = bench_memory(ENTRIES * words * sizeof *share);
+    uint64_t *share = bench_memory(ENTRIES * P2PI_SUM_WORDS * sizeof *share);
     p2pi_pair_masks *masks[SITES_MAX] = { NULL };
     double seconds;
 
@@ -62,7 +61,7 @@ seconds_of_masks(size_t sites)
         need(p2pi_pair_masks_new(&masks[rank], sites, rank));
     for (size_t rank = 1; rank < sites; rank++)
         need(p2pi_pair_masks_learn(masks[0], rank, p2pi_pair_masks_key(masks[rank])));
-    BENCH_BEST_WITHIN(seconds, 0.1, mask(masks[0], share, words));
+    BENCH_BEST_WITHIN(seconds, 0.1, mask(masks[0], share));
     for (size_t rank = 0; rank < sites; rank++)
         p2pi_pair_masks_destroy(&masks[rank]);
     return seconds;

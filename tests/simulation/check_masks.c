@@ -9,7 +9,6 @@
 #include "tables/site/masked_sums.h"
 #include "tables/study/study_run.h"
 
-#include <float.h>
 #include <math.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -266,18 +265,18 @@ tear_down(void)
 
 /* Returns 1 if the number becomes valid when at most `left` masks are removed. */
 static int
-opens(const uint64_t *number, size_t words, const mask *first, int left)
+opens(const uint64_t *number, const mask *first, int left)
 {
     uint64_t rest[P2PI_SUM_WORDS];
 
     for (const mask *m = first; left > 0 && m < masks + mask_count; m++)
         for (int subtracts = 0; subtracts < 2; subtracts++) {
-            memcpy(rest, number, words * sizeof *rest);
-            p2pi_fixed_add(rest, m->start, 1, words, subtracts);
-            if (opens(rest, words, m + 1, left - 1))
+            memcpy(rest, number, sizeof rest);
+            p2pi_fixed_add(rest, m->start, 1, subtracts);
+            if (opens(rest, m + 1, left - 1))
                 return 1;
         }
-    return number[words - 1] >> 16 == 0 || number[words - 1] >> 16 == UINT64_MAX >> 16;
+    return number[P2PI_SUM_WORDS - 1] >> 16 == 0 || number[P2PI_SUM_WORDS - 1] >> 16 == UINT64_MAX >> 16;
 }
 
 /* The receiver knows only one mask of the sender. No entry may be a plain number. */
@@ -288,11 +287,11 @@ check_piece(const item *piece)
 
     for (size_t k = (piece->len - P2PI_PIECE_HEAD) / ENTRY_BYTES; k-- > 0;) {
         memcpy(number, piece->bytes + P2PI_PIECE_HEAD + k * ENTRY_BYTES, ENTRY_BYTES);
-        if (opens(number, P2PI_SUM_WORDS, masks, 0))
+        if (opens(number, masks, 0))
             ck_abort_msg("entry %zu of site %zu has no mask", k, piece->site);
     }
-    ck_assert(!opens(number, P2PI_SUM_WORDS, masks, 1));
-    ck_assert(opens(number, P2PI_SUM_WORDS, masks, SITES - 1));
+    ck_assert(!opens(number, masks, 1));
+    ck_assert(opens(number, masks, SITES - 1));
 }
 
 static void
@@ -613,16 +612,16 @@ START_TEST(an_overflow_ends_all_sites)
 END_TEST
 
 static double
-sum_of(const double *terms, size_t count, size_t words)
+sum_of(const double *terms, size_t count)
 {
-    uint64_t sum[P2PI_WORDS_MAX] = { 0 }, term[P2PI_WORDS_MAX];
+    uint64_t sum[P2PI_SUM_WORDS] = { 0 }, term[P2PI_SUM_WORDS];
 
     for (size_t k = 0; k < count; k++) {
-        if (!p2pi_fixed_encode(term, words, k % 2 == 1 ? -terms[k] : terms[k]))
+        if (!p2pi_fixed_encode(term, k % 2 == 1 ? -terms[k] : terms[k]))
             return INFINITY;
-        p2pi_fixed_add(sum, term, 1, words, k % 2 == 1);
+        p2pi_fixed_add(sum, term, 1, k % 2 == 1);
     }
-    return p2pi_fixed_decode(sum, words);
+    return p2pi_fixed_decode(sum);
 }
 
 START_TEST(fixed_point_sums_are_exact)
@@ -630,18 +629,17 @@ START_TEST(fixed_point_sums_are_exact)
     p2p_random random = p2p_random_open(2, 0, 0, P2P_STREAM_DATA);
 
     for (int k = 0; k < 5000; k++) {
-        const double a = ldexp(below(&random, 2) - 1, (int)below(&random, 1800) - 900);
+        const double a = ldexp(below(&random, 2) - 1, (int)below(&random, 400) - 120);
         const double b = a * ldexp(below(&random, 2) - 1, -(int)below(&random, 70));
 
-        if (sum_of((double[]){ a, b }, 2, P2PI_WORDS_MAX) != a + b ||
-            sum_of((double[]){ a, b, -a }, 3, P2PI_WORDS_MAX) != b)
+        if (sum_of((double[]){ a, b }, 2) != a + b || sum_of((double[]){ a, b, -a }, 3) != b)
             ck_abort_msg("%a + %a", a, b);
     }
-    ck_assert(sum_of((double[]){ 0x1p131, -0x1p-132, -0x1p131 }, 3, 5) == -0x1p-132);
-    ck_assert(sum_of((double[]){ 0x1p-133 }, 1, 5) == 0);
-    ck_assert(isinf(sum_of((double[]){ 0x1p132 }, 1, 5)));
-    ck_assert(isinf(sum_of((double[]){ NAN }, 1, P2PI_WORDS_MAX)));
-    ck_assert(isnan(sum_of((double[]){ DBL_MAX, DBL_MAX }, 2, P2PI_WORDS_MAX)));
+    ck_assert(sum_of((double[]){ 0x1p291, -0x1p-292, -0x1p291 }, 3) == -0x1p-292);
+    ck_assert(sum_of((double[]){ 0x1p-293 }, 1) == 0);
+    ck_assert(isinf(sum_of((double[]){ 0x1p292 }, 1)));
+    ck_assert(isinf(sum_of((double[]){ NAN }, 1)));
+    ck_assert(isnan(p2pi_fixed_decode((uint64_t[P2PI_SUM_WORDS]){ [P2PI_SUM_WORDS - 1] = 1 << 24 })));
 }
 END_TEST
 

@@ -2,7 +2,6 @@
 
 #include "core/base/assertion.h"
 #include "core/base/fail.h"
-#include "tables/site/fixed_point.h"
 #include "tables/site/pair_masks.h"
 
 #include <math.h>
@@ -64,10 +63,10 @@ p2pi_masked_sums_begin(p2pi_masked_sums *self, const double *share, size_t count
     self->count = count;
     self->first = 0;
     for (size_t k = 0; k < count; k++)
-        if (!p2pi_fixed_encode(self->numbers + k * P2PI_SUM_WORDS, P2PI_SUM_WORDS, share[k]))
+        if (!p2pi_fixed_encode(self->numbers + k * P2PI_SUM_WORDS, share[k]))
             randombytes_buf(self->numbers + k * P2PI_SUM_WORDS, ENTRY_BYTES);
     p2pi_pair_masks_tag(self->masks, &self->history, &self->tag);
-    p2pi_pair_masks_apply(self->masks, &self->tag, self->numbers, count, P2PI_SUM_WORDS);
+    p2pi_pair_masks_apply(self->masks, &self->tag, self->numbers, count);
     return P2P_OK;
 }
 
@@ -86,7 +85,7 @@ p2pi_masked_sums_finish(p2pi_masked_sums *self, double *sums)
 {
     P2PI_ASSERT(self->numbers != NULL && self->first == self->count);
     for (size_t k = 0; k < self->count; k++)
-        sums[k] = p2pi_fixed_decode(self->numbers + k * P2PI_SUM_WORDS, P2PI_SUM_WORDS);
+        sums[k] = p2pi_fixed_decode(self->numbers + k * P2PI_SUM_WORDS);
     free(self->numbers);
     self->numbers = NULL;
     extend_history(self, sums);
@@ -140,8 +139,7 @@ take_piece(p2pi_masked_sums *self, size_t sender, const p2pi_bytes32 *tag, p2pi_
         return P2P_OK;
     if (p2pi_reader_left(&in) != bytes)
         return refuse_message(sender);
-    p2pi_fixed_add(self->numbers + first * P2PI_SUM_WORDS, p2pi_read_bytes(&in, bytes), piece_entries(self),
-                   P2PI_SUM_WORDS, false);
+    p2pi_fixed_add(self->numbers + first * P2PI_SUM_WORDS, p2pi_read_bytes(&in, bytes), piece_entries(self), false);
     return P2P_OK;
 }
 

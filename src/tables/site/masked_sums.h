@@ -1,6 +1,6 @@
 /*
- * Exact sums over all sites, with one set of keys, and without a network. In each hop, each site sends one message to all
- * others. The first hop exchanges the keys. Each later hop carries one piece of the masked shares of a sum.
+ * Exact sums over all sites, with one set of keys, and without a network. In each hop, each site sends one message to
+ * all others. The first hop exchanges the keys. Each later hop carries one piece of the masked shares of a sum.
  *
  *     key     1, the public key (32)
  *     piece   2, the tag of the sum (32), the index of its first entry (4), the fixed-point numbers
@@ -13,12 +13,12 @@
 #define P2PI_MASKED_SUMS_H
 
 #include "core/base/cursor.h"
+#include "tables/site/fixed_point.h"
 
 #include <p2popt/status.h>
 #include <stdbool.h>
 
 enum {
-    P2PI_SUM_WORDS = 10, /* of an entry (fixed_point.h). They reach from 1e-88 to 1e88 */
     P2PI_PIECE_ENTRIES = 2048,
     P2PI_PIECE_HEAD = 37,
     P2PI_PIECE_BYTES = P2PI_PIECE_HEAD + P2PI_PIECE_ENTRIES * P2PI_SUM_WORDS * 8
@@ -36,7 +36,7 @@ bool p2pi_masked_sums_has_keys(const p2pi_masked_sums *self);
 
 /** Begin a sum with the share of this site, after the keys or the last sum. P2P_ENOMEM. */
 p2p_status p2pi_masked_sums_begin(p2pi_masked_sums *self, const double *share, size_t count);
-/** Finish a complete sum. `sums` has as many entries as the share. P2P_EDIVERGED: a share was too large, or not finite. */
+/** Finish a complete sum, with as many entries as the share. P2P_EDIVERGED: a share was too large, or not finite. */
 p2p_status p2pi_masked_sums_finish(p2pi_masked_sums *self, double *sums);
 
 /* ---- a hop: write, take the message of each other site, and close */

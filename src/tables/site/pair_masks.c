@@ -90,24 +90,23 @@ p2pi_pair_masks_tag(const p2pi_pair_masks *self, const p2pi_bytes32 *context, p2
 
 /* The nonce is the index of the first number of a block. */
 static void
-add_mask(const uint8_t *key, uint64_t *numbers, size_t count, size_t words, int subtracts)
+add_mask(const uint8_t *key, uint64_t *numbers, size_t count, bool subtracts)
 {
-    const size_t most = BLOCK_WORDS / words;
+    const size_t most = BLOCK_WORDS / P2PI_SUM_WORDS;
     uint8_t block[BLOCK_WORDS * sizeof *numbers], nonce[crypto_stream_chacha20_NONCEBYTES];
 
     for (size_t first = 0; first < count; first += most) {
         const size_t length = count - first < most ? count - first : most;
 
         memcpy(nonce, &(uint64_t){ first }, sizeof nonce);
-        crypto_stream_chacha20(block, length * words * sizeof *numbers, nonce, key);
-        p2pi_fixed_add(numbers + first * words, block, length, words, subtracts);
+        crypto_stream_chacha20(block, length * P2PI_SUM_WORDS * sizeof *numbers, nonce, key);
+        p2pi_fixed_add(numbers + first * P2PI_SUM_WORDS, block, length, subtracts);
     }
     sodium_memzero(block, sizeof block);
 }
 
 void
-p2pi_pair_masks_apply(const p2pi_pair_masks *self, const p2pi_bytes32 *tag, uint64_t *numbers, size_t count,
-                      size_t words)
+p2pi_pair_masks_apply(const p2pi_pair_masks *self, const p2pi_bytes32 *tag, uint64_t *numbers, size_t count)
 {
     uint8_t key[crypto_stream_chacha20_KEYBYTES];
 
@@ -115,7 +114,7 @@ p2pi_pair_masks_apply(const p2pi_pair_masks *self, const p2pi_bytes32 *tag, uint
         if (rank != self->rank) {
             crypto_generichash(key, sizeof key, tag->bytes, sizeof tag->bytes, self->of[rank].secret,
                                sizeof self->of[rank].secret);
-            add_mask(key, numbers, count, words, rank < self->rank);
+            add_mask(key, numbers, count, rank < self->rank);
         }
     sodium_memzero(key, sizeof key);
 }

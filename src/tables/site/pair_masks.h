@@ -35,7 +35,6 @@ p2p_status p2pi_pair_masks_learn(p2pi_pair_masks *self, size_t rank, const p2pi_
 /** Compute the tag of a context, after the keys of all nodes were set. */
 void p2pi_pair_masks_tag(const p2pi_pair_masks *self, const p2pi_bytes32 *context, p2pi_bytes32 *tag);
 /** Add the masks of a tag to `count` numbers (fixed_point.h). No key may have changed since the tag was computed. */
-void p2pi_pair_masks_apply(const p2pi_pair_masks *self, const p2pi_bytes32 *tag, uint64_t *numbers, size_t count,
-                           size_t words);
+void p2pi_pair_masks_apply(const p2pi_pair_masks *self, const p2pi_bytes32 *tag, uint64_t *numbers, size_t count);
 
 #endif
