@@ -1,6 +1,6 @@
 /*
- * A channel between all nodes. In a hop, each node sends one message to each other node, and receives the messages of the
- * nodes that have not failed. A hop is a round of an ordinary node, which detects failures and lets nodes return.
+ * A channel between all nodes. In a hop, each node sends one message to each other node, and receives the messages of
+ * the nodes that have not failed. A hop is a round of an ordinary node, which detects failures and lets nodes return.
  *
  * A message has a fixed number of pages, which travel separately. The last pages can leave early.
  */
@@ -24,7 +24,7 @@ p2p_status p2pi_channel_new(p2pi_channel **out, p2p_node_config config, p2p_simu
 void p2pi_channel_destroy(p2pi_channel **self);
 p2p_node *p2pi_channel_node(const p2pi_channel *self);
 
-/** Returns the writer of a page for one node, or NULL if the page has left. Own rank: for all nodes without such a page. */
+/** Returns the writer of a page for one node, or NULL if it has left. Own rank: for all nodes without such a page. */
 p2pi_writer *p2pi_channel_writer(p2pi_channel *self, size_t page, size_t rank);
 /** Returns the last page that has not left, if it can leave now. Otherwise 0. */
 size_t p2pi_channel_next_page(const p2pi_channel *self);

@@ -239,7 +239,7 @@ fastest_form(const p2pi_transfer *self, size_t member, p2p_env *env)
     p2pi_message message = self->message[member];
 
     *env = p2pi_transfer_unwrap(self, self->group->member[member].node, &message);
-    if (!p2pi_transfer_has_echo(self, member))
+    if (self->echo == NULL || self->echo[member].len == 0)
         return message;
     return (p2pi_message){ self->echo[member].bytes, self->echo[member].len, message.doublings, message.round };
 }

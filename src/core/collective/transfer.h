@@ -119,12 +119,6 @@ const void *p2pi_transfer_reals(const p2pi_transfer *self, size_t member);
 p2p_status p2pi_transfer_add(const p2pi_transfer *self, size_t member, double a, p2p_vec y);
 p2p_status p2pi_transfer_get(const p2pi_transfer *self, size_t member, p2p_vec y);
 
-static inline int
-p2pi_transfer_has_echo(const p2pi_transfer *self, size_t member)
-{
-    return self->echo != NULL && self->echo[member].len > 0;
-}
-
 /** A compressor refuses a vector of the right shape only if an entry is not finite or too large. */
 static inline p2p_status
 p2pi_diverged_if_refused(p2p_status st)

@@ -34,7 +34,7 @@ enum {
     P2PI_IF_SIMILAR = 1 << 18,    /* the shards have the same distribution */
     P2PI_IF_ROOT = 1 << 19,       /* the graph is complete or a star, or it is not given */
     P2PI_IF_RELIABLE = 1 << 20,   /* no failures are announced */
-    P2PI_IF_WHOLE = 1 << 21,      /* no setting divides or signs the vectors */
+    P2PI_IF_WHOLE = 1 << 21,      /* no setting divides the vectors */
     P2PI_IF_UNBIASED = 1 << 22,   /* the compressor is given, and is unbiased */
     P2PI_IF_PROGRAM = 1 << 23,    /* the description has no data */
     P2PI_IF_TOLERATE = 1 << 24,   /* the key tolerate is not 0 */

@@ -1,4 +1,4 @@
-/* The function from features to scores that the solution of a problem defines. src/tables/model stores and applies it. */
+/* The function from features to scores that the solution of a problem defines. A model stores and applies it. */
 #ifndef P2PI_PREDICTOR_H
 #define P2PI_PREDICTOR_H
 

@@ -25,8 +25,8 @@ typedef struct {
 /**
  * Add a column. A combination of the earlier columns changes no leverage. Cost: O(rows x rank). P2P_ENOMEM.
  *
- * @param factor NULL, or the zeroed factor R of the columns A, with R'R = A'A, packed as in tables/statistics/triangular.h.
- *               It gets one more column.
+ * @param factor NULL, or the zeroed factor R of the columns A, with R'R = A'A, packed as in
+ *               tables/statistics/triangular.h. It gets one more column.
  * @param row    set to the first row that stands out, or to SIZE_MAX.
  */
 p2p_status p2pi_leverages_add(p2pi_leverages *self, const double *column, double *factor, size_t *row);

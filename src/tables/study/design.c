@@ -201,14 +201,6 @@ p2pi_design_share(const p2pi_design *self, const double *x, double *work, double
 }
 
 void
-p2pi_design_gram(const p2pi_design *self, const double *weights, double *packed)
-{
-    memset(packed, 0, p2pi_triangle(self->terms) * sizeof *packed);
-    for (size_t j = 0; j < self->rows; j++)
-        add_square(self->terms, packed, weights[j], row_of(self, j));
-}
-
-void
 p2pi_design_variances(const p2pi_design *self, const double *x, const double *inverse, double *work,
                       double *variances)
 {

@@ -46,9 +46,6 @@ p2pi_design_work(const p2pi_design *self)
 /** Write the exact share at x. `work` then begins with the scores, the residuals and the weights. */
 void p2pi_design_share(const p2pi_design *self, const double *x, double *work, double *share);
 
-/** Write Z' diag(weights) Z, packed. With the squares of the residuals, this is the middle of a sandwich. */
-void p2pi_design_gram(const p2pi_design *self, const double *weights, double *packed);
-
 /** Write the exact diagonal of A M A. A is `inverse`, with terms x terms entries. M is the middle of the sandwich at x. */
 void p2pi_design_variances(const p2pi_design *self, const double *x, const double *inverse, double *work,
                            double *variances);

@@ -246,7 +246,7 @@ has_converged(const proximal_newton *self, double length_before, double least, d
            (self->length == 0 || self->length > length_before / 2);
 }
 
-/* The bound of core/problem/bound.h. H is that of x, which is close enough to the solution once the steps are invisible. */
+/* The bound of core/problem/bound.h. H is that of x, which is close to the solution once the steps are invisible. */
 static p2p_status
 find_bound(proximal_newton *self, p2p_context *m, double convexity)
 {

@@ -19,8 +19,8 @@
  * With patience, a message may take effect some rounds after it was sent. A node then copies its iterate only when all
  * neighbours have confirmed the schedule. The bound holds for the mean of any copies, from whatever rounds they are.
  *
- * With local variables, the last wave adds residuals instead (core/problem/local_evidence.h). The solution of a node is then
- * its own x from the round in which the iterates were copied.
+ * With local variables, the last wave adds residuals instead (core/problem/local_evidence.h). The solution of a
+ * node is then its own x from the round in which the iterates were copied.
  */
 #ifndef P2PI_OPTIMALITY_H
 #define P2PI_OPTIMALITY_H

@@ -5,7 +5,8 @@
  *     quarantine. Valid vectors cancel strikes, so that rare accidents do not end a long run.
  *   - Each failure of an edge adds 1 to a penalty that decays with time, as in route flap damping (RFC 2439). This
  *     quarantine ends by itself, because a bad line can be repaired.
- *   - A neighbour that stalls the rounds (core/node/byzantine/stalls.h) is quarantined for a time that doubles at each repetition.
+ *   - A neighbour that stalls the rounds (core/node/byzantine/stalls.h) is quarantined for a time that doubles at
+ *     each repetition.
  */
 #ifndef P2PI_QUARANTINE_H
 #define P2PI_QUARANTINE_H

@@ -1,6 +1,6 @@
 /*
- * The components of a node (core/node/common/node_state.h). Only the files of this folder connect them. Each of these files
- * calls only files further down in this list:
+ * The components of a node (core/node/common/node_state.h). Only the files of this folder connect them. Each of
+ * these files calls only files further down in this list:
  *
  *     assembly.c          makes and destroys the components
  *     arrivals.c          checks each received packet by the rules of its kind

@@ -1,4 +1,4 @@
-/* How long the nodes wait for each other after a failure. core/collective/held_duals.h explains what they keep meanwhile. */
+/* How long the nodes wait for each other after a failure. core/collective/held_duals.h says what they keep. */
 #ifndef P2PI_HOLDING_H
 #define P2PI_HOLDING_H
 
