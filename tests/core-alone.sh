@@ -3,9 +3,7 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 
 ar t "$BUILDDIR/.libs/libinternal.a" >members || exit 99
-for object in $(find "$BUILDDIR/src/core" -path '*/.libs/*.o'); do
-    ! grep -qxF "${object##*/}" members || echo "$object"
-done >objects
+find "$BUILDDIR/src/core" -path '*/.libs/*.o' | awk -F / 'NR == FNR { linked[$0]; next } $NF in linked' members - >objects
 nm -g --defined-only $(cat objects) | awk '{ print $3 }' >symbols
 
 # The line P2P_METHOD(cold, ...) stays if the core defines p2pi_method_cold.
