@@ -123,20 +123,20 @@ def test_a_killed_node_returns_with_the_current_model(method, topology):
         model, optimizer = replica(swarm, seed)
         first, first_accuracy = optimizer.round, accuracy(model)
 
-        def step(rate):
+        def step(rate, batch):
             """Return True if all four nodes have taken part."""
             optimizer.param_groups[0]["lr"] = rate
-            train(model.train(), optimizer, swarm.rank, [optimizer.round])
+            train(model.train(), optimizer, swarm.rank, [batch])
             if killed and (swarm.rank, optimizer.round) == (0, 20):
                 os.kill(os.getpid(), signal.SIGKILL)
             return optimizer.mean(swarm.rank) == 1.5
 
-        # The last 160 steps begin when the fourth node is back, however long that takes.
-        while not step(0.05 if optimizer.round < 40 else 0) or optimizer.round < 40:
+        # The last 160 steps begin when the fourth node is back, however long that takes. Their batches are fixed.
+        while not step(0.05 if optimizer.round < 40 else 0, optimizer.round) or optimizer.round < 40:
             if optimizer.round >= 40:
                 missed.set()
         for left in range(160, 0, -1):
-            assert step(0.05 * left / 200)
+            assert step(0.05 * left / 200, 200 - left)
         optimizer.leave()
         return first, first_accuracy, accuracy(model), flat(model)
 
