@@ -21,7 +21,7 @@ typedef struct p2pi_references {
 const p2pi_regression *
 p2pi_regression_of(const p2p_problem *self)
 {
-    static const p2pi_regression none = { P2PI_NO_REGRESSION };
+    static const p2pi_regression none = { .family = P2PI_NO_REGRESSION };
 
     return self->regression != NULL ? self->regression : &none;
 }
