@@ -20,6 +20,7 @@ typedef struct {
     uint32_t version; /* the end with the higher one has the better vectors */
     uint32_t until;   /* round of the release; 0: not yet chosen */
     uint8_t unknown;  /* this node has joined without them */
+    uint8_t delays;   /* times that it may still postpone the edge for this reason */
 } p2pi_hold;
 
 typedef struct {

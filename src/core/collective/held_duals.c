@@ -5,8 +5,10 @@
 
 #include <string.h>
 
-/* Values of `version`. Vectors from a failure in round k have FAILED + k. */
-enum { RELEASED, SHARED_GUESS, GUESS, FAILED };
+/* Values of `version`. Vectors from a failure in round k have FAILED + k. Only an offer has PENDING. */
+enum { RELEASED, PENDING, SHARED_GUESS, GUESS, FAILED };
+
+enum { SPREAD = 8 }; /* number of different limits for the delays of an edge */
 
 int
 p2pi_is_held(const p2pi_comm *comm, const p2pi_state *s)
@@ -41,7 +43,8 @@ p2pi_hold_begin(p2pi_comm *comm, size_t neighbour)
     p2pi_hold *hold = &comm->group.member[neighbour].hold;
 
     P2PI_ASSERT(comm->group.member[neighbour].alive); /* the edge fails now */
-    *hold = (p2pi_hold){ .version = hold->unknown ? RELEASED : FAILED + comm->group.round, .unknown = hold->unknown };
+    if (!hold->unknown)
+        *hold = (p2pi_hold){ .version = FAILED + comm->group.round };
 }
 
 void
@@ -81,11 +84,16 @@ p2pi_hold_review(p2pi_comm *comm, uint32_t round, uint32_t rounds)
 
 /* ---- a node without state */
 
+/* The edges of a cycle give up at different times. After the first one, the gradients determine all others. */
 void
-p2pi_hold_nothing(p2pi_comm *comm)
+p2pi_hold_nothing(p2pi_comm *comm, uint8_t delays)
 {
-    for (size_t j = 0; j < comm->group.degree; j++)
-        comm->group.member[j].hold.unknown = 1;
+    for (size_t j = 0; j < comm->group.degree; j++) {
+        p2pi_group_member *other = &comm->group.member[j];
+        const unsigned share = SPREAD + (comm->group.rank + other->node) % SPREAD;
+
+        other->hold = (p2pi_hold){ .unknown = 1, .delays = (uint8_t)(delays * share / (2 * SPREAD)) };
+    }
 }
 
 /* The gradient determines a single unknown vector. Several ones share the rest equally, which is a worse guess. */
@@ -113,6 +121,25 @@ p2pi_hold_guess(p2pi_comm *comm, const p2pi_state *duals, double a, p2p_view g)
 
 /* ---- an edge is restored */
 
+/* A method that has made no guess in its first round will never make one. */
+static uint32_t
+offered_version(const p2pi_hold *hold)
+{
+    const bool has_run = hold->until > 0;
+    const bool may_learn = hold->version == SHARED_GUESS || (hold->version == RELEASED && !has_run);
+
+    return hold->unknown && hold->delays > 0 && may_learn ? PENDING : hold->version;
+}
+
+static uint32_t
+version_in(const p2pi_state *duals, const uint8_t *offer)
+{
+    uint32_t version;
+
+    memcpy(&version, offer + p2pi_bytes_of(duals->first), sizeof version);
+    return version;
+}
+
 size_t
 p2pi_hold_bytes(const p2pi_state *duals)
 {
@@ -123,9 +150,21 @@ void
 p2pi_hold_offer(const p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, uint8_t *out)
 {
     const size_t bytes = p2pi_bytes_of(duals->first);
+    const uint32_t version = offered_version(&comm->group.member[neighbour].hold);
 
     memcpy(out, p2pi_state_at(duals, neighbour).data, bytes);
-    memcpy(out + bytes, &comm->group.member[neighbour].hold.version, sizeof(uint32_t));
+    memcpy(out + bytes, &version, sizeof version);
+}
+
+bool
+p2pi_hold_postpone(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, const uint8_t *offer)
+{
+    p2pi_hold *hold = &comm->group.member[neighbour].hold;
+
+    if (offered_version(hold) != PENDING || version_in(duals, offer) != PENDING)
+        return false;
+    hold->delays--;
+    return true;
 }
 
 void
@@ -133,10 +172,10 @@ p2pi_hold_agree(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, cons
 {
     const p2pi_group_member *other = &comm->group.member[neighbour];
     const p2p_vec d = p2pi_state_at(duals, neighbour);
-    uint32_t theirs;
+    const uint32_t own = offered_version(&other->hold);
+    const uint32_t theirs = version_in(duals, offer);
 
-    memcpy(&theirs, offer + p2pi_bytes_of(d), sizeof theirs);
-    if (theirs < other->hold.version || (theirs == other->hold.version && comm->group.rank < other->node))
+    if (theirs < own || (theirs == own && comm->group.rank < other->node))
         return;
     memcpy(d.data, offer, p2pi_bytes_of(d));
     p2p_vec_scale(d, -1);

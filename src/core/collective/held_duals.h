@@ -6,12 +6,17 @@
  * therefore exchange their vectors. The newer ones win, in a tie those of the lower rank, and the other end takes the
  * negative. Any choice keeps the method exact.
  *
+ * If both ends have lost their state, a wrong choice would set the whole swarm back. They postpone the edge until one of
+ * them has no other unknown edge, because its gradient then determines the vectors. The number of delays is limited.
+ *
  * Nothing is held with a robust aggregator, because a node then stores only the sum of its dual vectors.
  */
 #ifndef P2PI_HELD_DUALS_H
 #define P2PI_HELD_DUALS_H
 
 #include "core/collective/communicator.h"
+
+#include <stdbool.h>
 
 /** Returns 1 if the state has a dual vector for each edge, or if any state has. */
 int p2pi_is_held(const p2pi_comm *comm, const p2pi_state *s);
@@ -29,14 +34,16 @@ int p2pi_hold_is_released(const p2pi_comm *comm, size_t neighbour);
 /** Before a round: release the edges whose time is over. An edge that has failed since the last call gets `rounds`. */
 void p2pi_hold_review(p2pi_comm *comm, uint32_t round, uint32_t rounds);
 
-/** The node joins a running swarm, and knows none of its dual vectors. */
-void p2pi_hold_nothing(p2pi_comm *comm);
+/** The node joins a running swarm, and knows none of its dual vectors. It postpones an edge at most `delays` times. */
+void p2pi_hold_nothing(p2pi_comm *comm, uint8_t delays);
 /** See p2p_duals_guess. */
 void p2pi_hold_guess(p2pi_comm *comm, const p2pi_state *duals, double a, p2p_view g);
 
 /** Bytes of the offer of one state: the dual vector of an edge, and its age. */
 size_t p2pi_hold_bytes(const p2pi_state *duals);
 void p2pi_hold_offer(const p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, uint8_t *out);
+/** Returns true if neither end knows the dual vector yet, and counts the delay. Both ends get the same result. */
+bool p2pi_hold_postpone(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, const uint8_t *offer);
 /** Make the dual vector opposite to that of the neighbour, with the offer of the neighbour. */
 void p2pi_hold_agree(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, const uint8_t *offer);
 

@@ -22,13 +22,13 @@ p2pi_resync_drop(p2pi_comm *comm, size_t neighbour)
  * the first message would disturb the whole swarm. With a filter, the iterate must not leave the node.
  */
 void
-p2pi_resync_join(p2pi_comm *comm)
+p2pi_resync_join(p2pi_comm *comm, uint8_t delays)
 {
     const p2pi_state *s = comm->states.first;
 
     if (!p2pi_holds_duals(comm))
         return;
-    p2pi_hold_nothing(comm);
+    p2pi_hold_nothing(comm, delays);
     while (s != NULL && s->kind != P2PI_STATE_REFERENCES)
         s = s->next;
     if (s != NULL && s->first.dim == comm->x->first.dim && comm->filter == NULL)
@@ -82,6 +82,15 @@ p2pi_resync_check(const p2pi_comm *comm, const uint8_t *bytes)
         if (shared_bytes(comm, s) > 0 && !p2pi_gossip_is_finite(s->first.dim, s->first.type, bytes))
             return p2p_fail(P2P_EPROTO, "shared state: \"%s\" is not finite", s->name);
     return P2P_OK;
+}
+
+bool
+p2pi_resync_postpone(p2pi_comm *comm, size_t neighbour, const uint8_t *bytes)
+{
+    for (const p2pi_state *s = comm->states.first; s != NULL; bytes += shared_bytes(comm, s), s = s->next)
+        if (p2pi_is_held(comm, s))
+            return p2pi_hold_postpone(comm, s, neighbour, bytes);
+    return false;
 }
 
 void

@@ -130,8 +130,11 @@ void p2pi_engine_drop(p2pi_engine *self, size_t neighbour);
 void p2pi_engine_release(p2pi_engine *self, size_t neighbour);
 /** Before a round: hold the dual vectors of newly failed edges for `rounds` rounds, and release those that are due. */
 void p2pi_engine_hold(p2pi_engine *self, uint32_t round, uint32_t rounds);
-/** Before the first round: the node joins a running swarm, and has no state but its iterate. */
-void p2pi_engine_join(p2pi_engine *self);
+/**
+ * Before the first round: the node joins a running swarm, and has no state but its iterate. It postpones an edge at most
+ * `delays` times.
+ */
+void p2pi_engine_join(p2pi_engine *self, uint8_t delays);
 /** Some edge of the swarm has failed or was restored. down: some edge is down now. */
 void p2pi_engine_changed(p2pi_engine *self, int down);
 /** Multiply the common regulariser by this factor from now on. At first it is 1. */
@@ -140,6 +143,8 @@ void p2pi_engine_weigh_regulariser(p2pi_engine *self, double weight);
 void p2pi_engine_abstain(p2pi_engine *self);
 /** Write the shared state for a neighbour (core/collective/resync.h): traits.shared bytes. */
 void p2pi_engine_shared_export(const p2pi_engine *self, size_t neighbour, uint8_t *out);
+/** Call this once before p2pi_engine_restore. Returns true at both ends if they must try again later (held_duals.h). */
+bool p2pi_engine_postpone(p2pi_engine *self, size_t neighbour, const uint8_t *bytes, size_t len);
 /** Restore an edge with the export of the neighbour. Both ends do so between the same two rounds. P2P_EPROTO. */
 p2p_status p2pi_engine_restore(p2pi_engine *self, size_t neighbour, const uint8_t *bytes, size_t len);
 /**

@@ -33,11 +33,11 @@ p2pi_engine_hold(p2pi_engine *self, uint32_t round, uint32_t rounds)
 }
 
 void
-p2pi_engine_join(p2pi_engine *self)
+p2pi_engine_join(p2pi_engine *self, uint8_t delays)
 {
     P2PI_ASSERT(!self->at.has_run);
     for (size_t i = 0; i < self->parts.count; i++)
-        p2pi_resync_join(comm_of(self, i));
+        p2pi_resync_join(comm_of(self, i), delays);
 }
 
 int
@@ -97,6 +97,17 @@ check_shared(const p2pi_engine *self, const uint8_t *bytes, size_t len)
     for (size_t i = 0; i < self->parts.count && st == P2P_OK; bytes += shared_bytes(self, i++))
         st = p2pi_resync_check(comm_of(self, i), bytes);
     return st;
+}
+
+/* All parts have the same unknown edges, so they agree. */
+bool
+p2pi_engine_postpone(p2pi_engine *self, size_t neighbour, const uint8_t *bytes, size_t len)
+{
+    bool postpones = len == self->traits.shared;
+
+    for (size_t i = 0; i < self->parts.count && postpones; bytes += shared_bytes(self, i++))
+        postpones = p2pi_resync_postpone(comm_of(self, i), neighbour, bytes);
+    return postpones;
 }
 
 p2p_status

@@ -1,6 +1,8 @@
 /* Faults in a swarm that has converged. Short ones must leave it at the optimum, and long ones must move it. */
 #include "swarms.h"
 
+#include "core/node/protocol/components.h"
+
 #include <math.h>
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
@@ -117,6 +119,61 @@ START_TEST(restarts_without_checkpoints_leave_the_optimum)
 }
 END_TEST
 
+/* The last nodes restart together. Returns the largest distance from the optimum, relative to the one before. */
+static double
+restart_last(size_t count)
+{
+    const double before = converge();
+
+    for (size_t rank = NODES - count; rank < NODES; rank++)
+        p2pi_sim_run_kill(run, rank);
+    run_to(CONVERGED + 20, all);
+    for (size_t rank = NODES - count; rank < NODES; rank++)
+        ck_ok(p2pi_sim_run_revive(run, rank));
+    return run_to(2 * CONVERGED, all) / (before + 1e-14);
+}
+
+static void
+expect_all_edges(void)
+{
+    for (size_t rank = 0; rank < NODES; rank++) {
+        const p2pi_machine *machine = p2pi_sim_run_machine(run, rank);
+
+        ck_assert_uint_eq(p2pi_members_live(machine->members), machine->node.near.degree);
+    }
+}
+
+START_TEST(neighbours_that_restart_together_leave_the_optimum)
+{
+    begin((p2p_sim_links){ 0 },
+          KEYS(methods[_i].method, methods[_i].compressor, "topology=complete", "rounds=100000"));
+    ck_assert_double_le(restart_last(2), 100);
+    expect_all_edges();
+}
+END_TEST
+
+/* In a cycle of restarted nodes, each node has two unknown edges. */
+START_TEST(a_cycle_of_restarted_nodes_leaves_the_optimum)
+{
+    begin((p2p_sim_links){ 0 }, KEYS("method=acold", "topology=complete", "rounds=100000"));
+    ck_assert_double_le(restart_last(3), 100);
+    expect_all_edges();
+    ck_with_log(&out, strstr(out.log, "quarantine") == NULL, "%s", "the attempts count as failures");
+}
+END_TEST
+
+START_TEST(a_node_that_joins_begins_in_the_round_of_its_model)
+{
+    begin((p2p_sim_links){ 0 }, KEYS("method=acold", "rounds=100000"));
+    converge();
+    p2pi_sim_run_kill(run, 4);
+    ck_ok(p2pi_sim_run_revive(run, 4));
+    while (p2pi_sim_run_machine(run, 4)->node.phase != P2PI_RUNNING)
+        ck_assert(p2pi_sim_run_step(run));
+    ck_assert_uint_ge(look(4).round, CONVERGED - 2);
+}
+END_TEST
+
 /* Node 4 restarts at the optimum. The release of its edge to node 5 is the first force that it sees. */
 START_TEST(a_restarted_node_keeps_its_momentum)
 {
@@ -205,6 +262,9 @@ short_faults_suite(void)
     tcase_add_checked_fixture(tc, NULL, end);
     tcase_add_loop_test(tc, a_flapping_link_leaves_the_optimum, 0, 2 * METHODS);
     tcase_add_loop_test(tc, restarts_without_checkpoints_leave_the_optimum, 0, METHODS);
+    tcase_add_loop_test(tc, neighbours_that_restart_together_leave_the_optimum, 0, METHODS);
+    tcase_add_test(tc, a_cycle_of_restarted_nodes_leaves_the_optimum);
+    tcase_add_test(tc, a_node_that_joins_begins_in_the_round_of_its_model);
     tcase_add_test(tc, a_restarted_node_keeps_its_momentum);
     tcase_add_loop_test(tc, a_long_absence_ends_the_hold, 0, 2);
     tcase_add_loop_test(tc, only_a_final_bye_ends_the_hold_at_once, 0, 2);

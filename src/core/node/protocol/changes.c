@@ -45,6 +45,13 @@ drop(p2pi_machine *self, size_t i, int notify, const char *why)
     p2pi_changes_graph(self);
 }
 
+void
+p2pi_changes_try_again(p2pi_machine *self, size_t i, const char *why)
+{
+    drop(self, i, 0, why);
+    p2pi_members_invite(self->members, i);
+}
+
 static void
 suspend(p2pi_machine *self, size_t i, const char *why)
 {

@@ -8,6 +8,8 @@
 p2pi_change p2pi_changes_apply(p2pi_machine *self, size_t i, p2pi_change change);
 /** The edge to a neighbour is restored. */
 void p2pi_changes_edge_up(p2pi_machine *self, size_t i);
+/** Both ends give up this attempt to restore the edge, and begin the next one. This counts as no failure. */
+void p2pi_changes_try_again(p2pi_machine *self, size_t i, const char *why);
 /** Some edge of the swarm has failed or was restored. */
 void p2pi_changes_graph(p2pi_machine *self);
 /** Pass the weight of the nodes in reach to the node state and the engine (tables/weights.c). */

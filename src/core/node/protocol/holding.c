@@ -5,6 +5,15 @@
 /* With noisy gradients, a release costs little, and the old gradient of an absent node would drive the model away. */
 enum { NOISY_ROUNDS = 100 };
 
+/* Each attempt to restore an edge takes a few rounds, and costs an uncompressed state. */
+enum { DELAYS_MAX = 32, ROUNDS_OF_DELAY = 4 };
+
+static bool
+is_noisy(const p2pi_machine *self)
+{
+    return self->node.values->batch > 0 || (p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_UPDATES);
+}
+
 /*
  * A release costs about as many rounds as the run has taken, so a node waits that long. Half of the remaining rounds
  * are kept for the optimum of the nodes in reach.
@@ -13,10 +22,18 @@ static uint32_t
 rounds_to_hold(const p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
-    const int noisy = node->values->batch > 0 || (p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_UPDATES);
     const double half = fmax(0, (double)node->values->rounds - node->round) / 2;
 
-    return (uint32_t)fmin(fmin(node->round, half), noisy ? NOISY_ROUNDS : INFINITY);
+    return (uint32_t)fmin(fmin(node->round, half), is_noisy(self) ? NOISY_ROUNDS : INFINITY);
+}
+
+/* A wrong guess costs as much as a release. A noisy gradient determines no dual vector, so a delay would not help. */
+void
+p2pi_holding_join(p2pi_machine *self)
+{
+    const double delays = is_noisy(self) ? 0 : fmin(DELAYS_MAX, (double)rounds_to_hold(self) / ROUNDS_OF_DELAY);
+
+    p2pi_engine_join(self->engine, (uint8_t)delays);
 }
 
 void

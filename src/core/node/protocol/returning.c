@@ -96,6 +96,10 @@ use_state(p2pi_machine *self, size_t i, const uint8_t *state, size_t len)
 {
     if (self->node.edges[i].standing == P2PI_LIVE)
         return follows(self, i) ? p2pi_engine_follow(self->engine, state, len) : P2P_OK;
+    if (p2pi_engine_postpone(self->engine, i, state, len)) {
+        p2pi_changes_try_again(self, i, "both ends have restarted, and first need their other edges");
+        return P2P_OK;
+    }
     if (p2pi_engine_restore(self->engine, i, state, len) != P2P_OK ||
         (catches_up(self, i) && p2pi_engine_follow(self->engine, state, len) != P2P_OK))
         return P2P_EPROTO;

@@ -5,6 +5,7 @@
 #include "core/node/protocol/ending.h"
 #include "core/node/protocol/engine_setup.h"
 #include "core/node/protocol/estimating.h"
+#include "core/node/protocol/holding.h"
 #include "core/node/protocol/node_verdict.h"
 #include "core/node/protocol/recording.h"
 #include "core/node/protocol/rounds.h"
@@ -117,10 +118,11 @@ use_agreed_numbers(p2pi_machine *self)
 /*
  * An old model would set the neighbours back, or the whole swarm if this node is the root of a star. The method
  * therefore starts again from a newer model of the swarm, unless only the checkpoint has the model of this node.
- * The checkpoint is loaded in each case, because it also has the kept data and the traffic.
+ * The checkpoint is loaded in each case, because it also has the kept data and the traffic. *has_state says whether
+ * the engine continues from it.
  */
 static p2p_status
-load_checkpoint(p2pi_machine *self, uint32_t round, int joining)
+load_checkpoint(p2pi_machine *self, uint32_t round, int joining, bool *has_state)
 {
     p2p_status st = p2pi_recording_load(self, round);
 
@@ -130,6 +132,7 @@ load_checkpoint(p2pi_machine *self, uint32_t round, int joining)
         p2pi_engine_personal(self->engine).data != NULL) {
         p2pi_node_log(&self->node, 2, joining ? "continues from its state after round %u" : "resumes from round %u",
                       round);
+        *has_state = true;
         return P2P_OK;
     }
     p2pi_node_log(&self->node, 2, "takes the model of the swarm, which is newer than its state after round %u",
@@ -137,7 +140,6 @@ load_checkpoint(p2pi_machine *self, uint32_t round, int joining)
     if ((st = make_stable_engine(self)) != P2P_OK)
         return st;
     use_agreed_numbers(self);
-    p2pi_engine_join(self->engine);
     return P2P_OK;
 }
 
@@ -145,13 +147,15 @@ load_checkpoint(p2pi_machine *self, uint32_t round, int joining)
  * The models of roots differ until all their edges are restored. Each end offers a round after the later one of the two
  * nodes. A program that joins therefore begins one round ahead of its neighbours, so that all edges get the same round.
  * With other methods it begins in the round of its model, so that the next node that joins sees the age of this model.
+ * So does any node with dual vectors. Two such neighbours would else count from round 0, and soon release their vectors.
  */
 static uint32_t
 first_round(const p2pi_machine *self, uint32_t model)
 {
     const uint32_t last = (uint32_t)self->node.values->rounds - 1;
+    const bool follows_model = p2pi_has_own_loop(self) || p2pi_engine_traits_of(self->engine)->holds;
 
-    if (!p2pi_has_own_loop(self) || model < self->node.round || model >= last)
+    if (!follows_model || model < self->node.round || model >= last)
         return self->node.round;
     return model + (p2pi_engine_traits_of(self->engine)->repeats != 0);
 }
@@ -162,6 +166,7 @@ begin(p2pi_machine *self, int joining)
     const p2pi_numbers *agreed = &p2pi_start_values_results(self->start_values)->agreed[1];
     uint32_t round = p2pi_checkpoints_newest(self->checkpoints);
     p2p_status st = joining ? P2P_OK : p2pi_checkpoints_choose(self->checkpoints, self->node.rank, agreed, &round);
+    bool has_state = false;
 
     use_agreed_numbers(self);
     if (self->node.patient && round > 0) /* the rounds of the nodes need not be equal */
@@ -172,15 +177,15 @@ begin(p2pi_machine *self, int joining)
         round = p2pi_checkpoints_newest(self->checkpoints);
         joining = 1;
     }
-    if (st != P2P_OK || (round > 0 && (st = load_checkpoint(self, round, joining)) != P2P_OK))
+    if (st != P2P_OK || (round > 0 && (st = load_checkpoint(self, round, joining, &has_state)) != P2P_OK))
         return st;
-    if (joining && round == 0)
-        p2pi_engine_join(self->engine);
     if (joining) {
         self->node.round = first_round(self, p2pi_model_transfer_round(self->model_transfer));
         p2pi_termination_start(&self->termination);
         p2pi_optimality_reset(self->optimality);
     }
+    if (joining && !has_state)
+        p2pi_holding_join(self);
     p2pi_model_transfer_clear(self->model_transfer);
     p2pi_estimating_log(self, p2pi_start_values_results(self->start_values)->agreed[0].values,
                         p2pi_tree_is_root(&self->node) ? 1 : 2);
