@@ -262,6 +262,7 @@ typedef struct {
  *
  * A wave goes up the tree and down again, one hop in each round, so it takes 2 height rounds. The nodes choose a root
  * that makes the tree shallow. After a failure or a rejoin they build a new tree, and the current wave is lost.
+ * If the new tree has the same nodes as the last one, and they are a majority, it also has the same root.
  */
 typedef struct {
     void *self;                      /* the first argument of the functions */

@@ -19,8 +19,9 @@ static struct {
     double unit;  /* of the gradients */
     double noise; /* of the gradients */
     int hides_mu, is_long;
-    uint32_t cut[2]; /* the ends of an edge that loses all messages */
-    uint32_t spoils; /* a byte of each longer message of node 1 is changed with this mask */
+    uint32_t cut[2];  /* the ends of an edge that loses all messages */
+    uint32_t spoils;  /* a byte of each longer message of node 1 is changed with this mask */
+    size_t gradients; /* of all nodes so far */
 } scene;
 
 /* ---- f_i(x) = sum_k a_ik (x_k - c_ik)^2 / 2, plus exp(x_k - c_ik), which overflows after a long step */
@@ -45,6 +46,7 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
     static unsigned calls;
 
     (void)idx, (void)count;
+    scene.gradients++;
     for (size_t k = 0; k < x.dim; k++)
         p2p_vec_set(g, k, scene.unit * slope_of((size_t)user, k, p2p_vec_get(x, k)) + scene.noise * sin(calls++));
     return P2P_OK;
@@ -247,6 +249,49 @@ START_TEST(an_edge_fails_and_returns)
 }
 END_TEST
 
+/* Without the edge 0-1, node 4 is the centre. A first wave without a sketch has one gradient at each node. */
+START_TEST(a_new_tree_keeps_the_point_and_the_curvature)
+{
+    size_t gradients;
+    double error;
+
+    scene.is_long = 1;
+    begin(KEYS("topology=ring", "tolerance=0", "rounds=5000"));
+    run_to(0, 1);
+    for (uint32_t round = 6; (error = error_at(0, NODES)) > 1e-6; round += 6)
+        run_to(0, round);
+    scene.cut[1] = 1;
+    run_to(0, look(0).round + 8);
+    gradients = scene.gradients;
+    while (scene.gradients == gradients)
+        run_to(0, look(0).round + 1);
+    run_to(0, look(0).round + 4);
+    ck_assert_uint_eq(scene.gradients - gradients, NODES);
+    for (int i = 0; i < 10; i++) {
+        ck_assert_double_le(error_at(0, NODES), 10 * error);
+        run_to(0, look(0).round + 6);
+    }
+    ck_assert_double_lt(error_at(0, NODES), error);
+    ck_with_log(&out, strstr(out.log, "acold") == NULL, "%s", "one failure is no reason for advice");
+}
+END_TEST
+
+START_TEST(a_new_tree_keeps_the_goal_of_precision)
+{
+    const char *const *keys = KEYS("topology=ring", "tolerance=auto", "rounds=5000", "return-timeout=10");
+    uint32_t undisturbed;
+
+    begin(keys);
+    finish();
+    undisturbed = look(0).round;
+    begin(keys);
+    run_to(3, undisturbed / 2);
+    scene.cut[1] = 1;
+    expect_optimum(NODES, 2e-7);
+    ck_assert_uint_le(look(0).round, 2 * undisturbed);
+}
+END_TEST
+
 /* Node 0 is the root. */
 START_TEST(a_node_fails_and_returns)
 {
@@ -312,6 +357,8 @@ tree_suite(void)
     tcase_add_loop_test(tc, a_budget_limits_the_memory, 0, 2);
     tcase_add_test(tc, a_run_without_progress_names_acold);
     tcase_add_loop_test(tc, an_edge_fails_and_returns, 0, 6);
+    tcase_add_test(tc, a_new_tree_keeps_the_point_and_the_curvature);
+    tcase_add_test(tc, a_new_tree_keeps_the_goal_of_precision);
     tcase_add_loop_test(tc, a_node_fails_and_returns, 0, 12);
     tcase_add_test(tc, the_rest_finds_its_own_optimum);
     tcase_add_loop_test(tc, a_cut_in_the_last_wave_gives_no_wrong_verdict, 0, 7);

@@ -6,6 +6,10 @@
 enum { CANDIDATES = 32 };
 static const uint32_t FAR = UINT32_MAX;
 
+typedef struct {
+    uint32_t root, members;
+} root_claim;
+
 static p2p_neighbourhood
 near_of(const p2pi_tree_map *self, uint32_t node)
 {
@@ -24,7 +28,7 @@ p2pi_tree_map_init(p2pi_tree_map *self, const p2pi_group *group, p2pi_arena *are
     *self = (p2pi_tree_map){ group, .first = arrays, arrays + n, arrays + 2 * n, arrays + 3 * n };
     for (uint32_t node = 0; node < n; bits += near_of(self, node++).degree)
         self->first[node] = (uint32_t)bits;
-    self->bytes = (bits + 7) / 8;
+    self->bytes = (bits + 7) / 8 + sizeof(root_claim);
     return P2P_OK;
 }
 
@@ -52,12 +56,21 @@ cut_end(p2pi_tree_map *self, uint32_t node, uint32_t peer)
             set_bit(self, self->first[node] + i);
 }
 
+static uint8_t *
+claim_in(const p2pi_tree_map *self)
+{
+    return self->bits + self->bytes - sizeof(root_claim);
+}
+
 void
-p2pi_tree_map_begin(p2pi_tree_map *self)
+p2pi_tree_map_begin(p2pi_tree_map *self, uint32_t members)
 {
     const p2pi_group *g = self->group;
+    const root_claim claim = { g->rank, members };
 
     memset(self->bits, 0, self->bytes);
+    if (members != 0)
+        memcpy(claim_in(self), &claim, sizeof claim);
     set_bit(self, g->rank);
     for (size_t j = 0; j < g->degree; j++)
         if (!g->member[j].alive) {
@@ -143,6 +156,31 @@ find_centre(p2pi_tree_map *self)
     return centre;
 }
 
+/* FNV-1a of the ranks that the last search has reached. */
+static uint32_t
+digest_of_reached(const p2pi_tree_map *self)
+{
+    uint32_t digest = 2166136261u;
+
+    for (uint32_t node = 0; node < self->group->nodes; node++)
+        if (self->depth[node] != FAR)
+            digest = (digest ^ node) * 16777619u;
+    return MAX(digest, 1);
+}
+
+static uint32_t
+find_root(p2pi_tree_map *self, uint32_t *members)
+{
+    root_claim claim;
+
+    memcpy(&claim, claim_in(self), sizeof claim);
+    search(self, self->group->rank);
+    *members = digest_of_reached(self);
+    if (claim.members == *members && claim.root < self->group->nodes && self->depth[claim.root] != FAR)
+        return claim.root;
+    return find_centre(self);
+}
+
 /* Each node begins to look at another edge, so that the parents share the children. */
 static uint32_t
 parent_of(const p2pi_tree_map *self, uint32_t node)
@@ -159,10 +197,10 @@ parent_of(const p2pi_tree_map *self, uint32_t node)
 }
 
 p2p_tree
-p2pi_tree_map_span(p2pi_tree_map *self, uint8_t *relatives)
+p2pi_tree_map_span(p2pi_tree_map *self, uint8_t *relatives, uint32_t *members)
 {
     const p2pi_group *g = self->group;
-    const size_t count = search(self, find_centre(self));
+    const size_t count = search(self, find_root(self, members));
     const uint32_t parent = parent_of(self, g->rank);
 
     for (size_t j = 0; j < g->degree; j++) {

@@ -1,6 +1,9 @@
 /*
  * A map of the graph: the nodes that have reported their edges, and the edges that are down. Maps merge by a bitwise or.
  * All nodes with the same complete map find the same spanning tree in it.
+ *
+ * A root may have state that is worth keeping. It adds a claim to the map, with its rank and a digest of the members of its
+ * tree. It stays the root if the new tree has the same members. Two claims spoil each other.
  */
 #ifndef P2PI_TREE_MAP_H
 #define P2PI_TREE_MAP_H
@@ -13,7 +16,7 @@ typedef enum { P2PI_NO_RELATIVE, P2PI_PARENT, P2PI_CHILD } p2pi_relative;
 
 typedef struct {
     const p2pi_group *group;
-    uint8_t *bits; /* one for each node, then one for each end of an edge. The owner provides them */
+    uint8_t *bits; /* one for each node, one for each end of an edge, and then the claim. The owner provides them */
     size_t bytes;
     uint32_t *first;                 /* the bit of the first edge of each node */
     uint32_t *depth, *queue, *least; /* scratch for the searches */
@@ -21,16 +24,19 @@ typedef struct {
 
 /** P2P_ENOMEM. */
 p2p_status p2pi_tree_map_init(p2pi_tree_map *self, const p2pi_group *group, p2pi_arena *arena);
-/** Forget all reports, and enter the edges of this node. */
-void p2pi_tree_map_begin(p2pi_tree_map *self);
+/** Forget all reports, and enter the edges of this node. members: the digest for its claim; 0: it has none. */
+void p2pi_tree_map_begin(p2pi_tree_map *self, uint32_t members);
 /** Add the bits of another map. Returns 1 if one of them is new. */
 int p2pi_tree_map_merge(p2pi_tree_map *self, const uint8_t *bits);
 /** Returns 1 if all nodes in reach have reported. */
 int p2pi_tree_map_is_complete(p2pi_tree_map *self);
 /**
- * Find a breadth-first tree of the nodes in reach. Its root is a centre: no other root gives a lower tree. In a graph of
- * more than 32 nodes, it is the best of 32 candidates. relatives: a p2pi_relative for each neighbour.
+ * Find a breadth-first tree of the nodes in reach. Without a valid claim, its root is a centre: no other root gives a lower
+ * tree. In a graph of more than 32 nodes, it is the best of 32 candidates.
+ *
+ * @param relatives set to a p2pi_relative for each neighbour.
+ * @param members   set to the digest of the nodes in reach, which is not 0.
  */
-p2p_tree p2pi_tree_map_span(p2pi_tree_map *self, uint8_t *relatives);
+p2p_tree p2pi_tree_map_span(p2pi_tree_map *self, uint8_t *relatives, uint32_t *members);
 
 #endif

@@ -29,6 +29,8 @@ typedef struct {
     uint32_t rounds_left; /* DELIVERING: until the delivery. Else: until the node gives up the tree */
     uint32_t is_stale;    /* DELIVERING: a discovery follows the delivery */
     uint32_t down_len;
+    uint32_t members; /* digest of the nodes of the tree */
+    uint32_t claim;   /* the same for the last wave, if this node was its root and had a majority; else 0 */
 } tree_state;
 
 typedef struct {
@@ -62,7 +64,7 @@ static void
 begin_tree(tree_route *self)
 {
     P2PI_ASSERT(self->s->phase == DISCOVERING);
-    self->s->tree = p2pi_tree_map_span(&self->map, self->relative);
+    self->s->tree = p2pi_tree_map_span(&self->map, self->relative, &self->s->members);
     begin_wave(self);
     self->call.begin(self->call.self, &self->s->tree);
 }
@@ -77,7 +79,7 @@ join_discovery(tree_route *self, uint32_t discovery)
     }
     self->s->discovery = discovery;
     self->s->unsent = MAP;
-    p2pi_tree_map_begin(&self->map);
+    p2pi_tree_map_begin(&self->map, self->s->claim);
     enter(self, DISCOVERING);
 }
 
@@ -85,8 +87,11 @@ join_discovery(tree_route *self, uint32_t discovery)
 static void
 pass_down(tree_route *self, size_t len, size_t hops)
 {
+    const bool claims = self->s->tree.depth == 0 && 2 * self->s->tree.nodes > self->map.group->nodes;
+
     P2PI_ASSERT(self->s->phase == GATHERING || self->s->phase == EXPECTING); /* at the root, or below it */
     P2PI_ASSERT(len > 0 && self->down[0] == DOWN);
+    self->s->claim = claims ? self->s->members : 0;
     self->s->down_len = (uint32_t)len;
     self->s->unsent = DOWN;
     self->s->phase = DELIVERING;

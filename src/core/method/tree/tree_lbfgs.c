@@ -13,7 +13,8 @@
  *     all      x += Q(b + p - x, Dx)
  *
  * The grids shrink with the gain, so the method is exact. There is no proof. In a new tree, the first wave finds the
- * point with the most work behind it, and all nodes restart there.
+ * point with the most work behind it, and all nodes restart there. They keep Dg and the goal of precision. A root that
+ * stays the root of as many nodes also keeps H.
  */
 #include "core/method/automatic.h"
 #include "core/method/tree/nystrom.h"
@@ -21,14 +22,17 @@
 
 #include <math.h>
 #include <p2popt/kernels.h>
+#include <stdbool.h>
 #include <sys/param.h>
 
 enum {
-    FRACTIONS = 4, /* gradients along a step */
-    WILD = 100,    /* nothing is learnt from a step whose rise is this multiple of its gain */
-    MARGIN = 16,   /* factor of the estimated rounding errors of a gradient */
-    RANK_STEP = 8, /* growth of the rank with each wave */
-    PATIENCE = 100 /* waves without progress, before the method gives a warning */
+    FRACTIONS = 4,       /* gradients along a step */
+    WILD = 100,          /* nothing is learnt from a step whose rise is this multiple of its gain */
+    MARGIN = 16,         /* factor of the estimated rounding errors of a gradient */
+    RANK_STEP = 8,       /* growth of the rank with each wave */
+    PATIENCE = 100,      /* waves without progress, before the method gives a warning */
+    SHORT_TREE = 10,     /* a tree with fewer waves has spent much of its time on its start */
+    SHORT_TREES_MAX = 10 /* in a row, before the method gives a warning */
 };
 
 /* The first byte of a step of the root. The change of x, the gain and Dg follow. */
@@ -44,15 +48,24 @@ enum {
 typedef struct {
     p2p_tree tree;
     uint64_t waves;                          /* since the restart */
+    uint64_t earlier_waves;                  /* behind the H that the root has kept at the restart */
+    uint64_t short_trees;                    /* in a row, until this one */
     uint64_t work;                           /* sum of the nodes of all rounds behind b */
     uint64_t advanced;                       /* round of the last progress */
     uint32_t flags;                          /* of the last message of the root */
     uint32_t is_precise, lacks_bound;        /* at b */
     uint32_t chooses_point, needs_gradients; /* in this wave */
     double gain, spacing;                    /* |g's| and Dg */
+    double first_gain;                       /* the largest one after a restart. It sets the goal of precision */
     p2pi_wave_sums sums;                     /* of the subtree */
     double convexity;                        /* of the subtree */
 } tree_numbers;
+
+/* The numbers that travel with a point, in the first wave of a new tree. */
+typedef struct {
+    uint64_t work;
+    double spacing, first_gain;
+} point_numbers;
 
 typedef struct {
     p2p_method_options options;
@@ -77,7 +90,7 @@ typedef struct {
 static size_t
 rank_of(const tree_lbfgs *self)
 {
-    return (size_t)MIN(RANK_STEP * (self->s->waves + 2), self->sketch.rank);
+    return (size_t)MIN(RANK_STEP * (self->s->earlier_waves + self->s->waves + 2), self->sketch.rank);
 }
 
 static size_t
@@ -110,9 +123,9 @@ begin_wave(tree_lbfgs *self, unsigned flags)
     *self->sketch.head = (p2pi_sketch_head){ 0 };
 }
 
-/* All nodes have the same b. */
+/* All nodes have the same b. earlier_waves is 0 if the root needs a new H. */
 static void
-restart(tree_lbfgs *self)
+restart(tree_lbfgs *self, uint64_t earlier_waves)
 {
     tree_numbers *s = self->s;
 
@@ -120,12 +133,13 @@ restart(tree_lbfgs *self)
     p2p_vec_zero(self->sent);
     for (size_t j = 0; j < s->tree.neighbours; j++)
         p2p_vec_zero(p2pi_nth(self->heard, j));
-    p2pi_root_restart(&self->root);
-    s->waves = 0;
+    if (earlier_waves == 0 || s->tree.depth > 0)
+        p2pi_root_restart(&self->root, s->tree.nodes);
+    s->earlier_waves = earlier_waves;
     s->gain = 0;
     s->convexity = self->convexity;
     self->bound = NAN;
-    begin_wave(self, SKETCHES);
+    begin_wave(self, earlier_waves == 0 ? SKETCHES : 0);
 }
 
 /* ---- the gradients of a wave. Pass 0 is at x, the next ones lie along the step, and the rest serve the sketch */
@@ -137,7 +151,7 @@ next_point(void *instance, p2p_context *m)
     tree_lbfgs *self = instance;
 
     if (m->round == 0 && m->pass == 0 && self->digest[0] + self->digest[1] == UINT32_MAX)
-        restart(self);
+        restart(self, 0);
     if (!self->s->needs_gradients)
         return p2p_nothing;
     return p2p_view_of(m->pass == 0 ? self->x : self->probe);
@@ -197,6 +211,28 @@ has_stalled(const tree_lbfgs *self)
     return self->m->round > 2 * self->s->advanced + PATIENCE * rounds_of_wave(self);
 }
 
+static void
+advise(tree_lbfgs *self, p2p_context *m)
+{
+    const bool is_unstable = self->s->short_trees >= SHORT_TREES_MAX;
+
+    if (self->has_warned || !(is_unstable || has_stalled(self)))
+        return;
+    if (is_unstable)
+        p2p_warn(
+            m,
+            "tree-lbfgs has rebuilt its tree %d times in a row after fewer than %d waves: it needs stable links; "
+            "use method acold",
+            SHORT_TREES_MAX, SHORT_TREE);
+    else
+        p2p_warn(
+            m,
+            "tree-lbfgs has made no progress since round %llu: it needs a smooth convex problem, exact gradients "
+            "and stable links; use method acold",
+            (unsigned long long)self->s->advanced);
+    self->has_warned = 1;
+}
+
 static p2p_status
 advance(void *instance, p2p_context *m)
 {
@@ -211,14 +247,7 @@ advance(void *instance, p2p_context *m)
         return p2p_fail(P2P_EDIVERGED,
                         "tree-lbfgs: the gradient of round %u is not finite, or too large to be squared",
                         (unsigned)m->round);
-    if (has_stalled(self) && !self->has_warned) {
-        p2p_warn(
-            m,
-            "tree-lbfgs has made no progress since round %llu: it needs a smooth convex problem, exact gradients "
-            "and stable links; use method acold",
-            (unsigned long long)self->s->advanced);
-        self->has_warned = 1;
-    }
+    advise(self, m);
     self->s->needs_gradients = 0;
     p2p_repeat(m, m->pass + 1);
     return p2p_send(m, self->waves, p2p_nothing);
@@ -229,7 +258,35 @@ advance(void *instance, p2p_context *m)
 static uint8_t *
 put_point(tree_lbfgs *self, uint8_t *out)
 {
-    return p2pi_field_put_vector(p2pi_field_put(out, self->s->work, sizeof self->s->work), self->at_x, 0);
+    out = p2pi_field_put(out, self->s->work, sizeof self->s->work);
+    out = p2pi_field_put_real(out, self->s->spacing, P2PI_COARSE);
+    out = p2pi_field_put_real(out, self->s->first_gain, P2PI_COARSE);
+    return p2pi_field_put_vector(out, self->at_x, 0);
+}
+
+/* The point goes to self->vector. */
+static point_numbers
+read_point(tree_lbfgs *self, p2pi_field_reader *in)
+{
+    point_numbers point;
+
+    point.work = p2pi_field_take(in, sizeof point.work);
+    point.spacing = p2pi_field_take_real(in, P2PI_COARSE);
+    point.first_gain = p2pi_field_take_real(in, P2PI_COARSE);
+    p2pi_field_take_vector(in, self->vector);
+    return point;
+}
+
+/* Near the optimum, a coarse first gradient would hide the sum, and the next steps would leave the point. */
+static double
+spacing_of(const tree_lbfgs *self, p2p_vec q)
+{
+    const tree_numbers *s = self->s;
+
+    if (s->waves > 0)
+        return s->spacing;
+    return fmin(P2PI_TREE_NOISE * p2pi_length(q) / sqrt((double)q.dim),
+                s->spacing > 0 ? s->spacing : (double)INFINITY);
 }
 
 /* self->vector = the gradient of the subtree. */
@@ -256,8 +313,7 @@ write_up(void *instance, uint8_t *first)
         return 0;
     add_children(self);
     p2p_vec_sub(q, p2p_view_of(self->vector), p2p_view_of(self->sent));
-    out = p2pi_field_put_vector(first, q,
-                                s->waves > 0 ? s->spacing : P2PI_TREE_NOISE * p2pi_length(q) / sqrt((double)q.dim));
+    out = p2pi_field_put_vector(first, q, spacing_of(self, q));
     p2pi_add(self->sent, 1, q);
     p2pi_add(self->vector, -1, self->sent);
     out = p2pi_field_put_real(out, s->sums.error + p2pi_length(self->vector), P2PI_COARSE);
@@ -271,14 +327,17 @@ write_up(void *instance, uint8_t *first)
 static p2p_status
 merge_point(tree_lbfgs *self, p2pi_field_reader in)
 {
-    const uint64_t work = p2pi_field_take(&in, sizeof work);
+    const point_numbers point = read_point(self, &in);
 
-    p2pi_field_take_vector(&in, self->vector);
-    if (!in.has_failed && work > self->s->work) {
-        self->s->work = work;
+    if (p2pi_field_end(&in) != P2P_OK)
+        return P2P_EPROTO;
+    self->s->first_gain = fmax(self->s->first_gain, point.first_gain);
+    if (point.work > self->s->work) {
+        self->s->work = point.work;
+        self->s->spacing = point.spacing;
         p2pi_assign(self->at_x, self->vector);
     }
-    return p2pi_field_end(&in);
+    return P2P_OK;
 }
 
 static p2p_status
@@ -328,14 +387,14 @@ assess(tree_lbfgs *self, double *bound)
     const double length = p2pi_length(self->root.gradient), norm = length + s->sums.error + rounding;
     unsigned flags = ACCEPTS | (length <= rounding ? IS_PRECISE : 0);
 
-    if (s->waves == 0 || norm <= h->least_norm / 2) {
-        flags |= s->waves > 0 ? ADVANCES : 0;
+    if (h->waves == 1 || norm <= h->least_norm / 2) {
+        flags |= h->waves > 1 ? ADVANCES : 0;
         h->least_norm = norm;
     }
     if (s->convexity == 0 || s->tree.nodes < self->m->setting->nodes || self->x.type != P2P_F64)
         return flags;
     *bound = norm * norm / (2 * s->convexity * nodes);
-    flags |= *bound <= roundoff * h->first_gain / nodes ? IS_PRECISE : 0;
+    flags |= *bound <= roundoff * s->first_gain / nodes ? IS_PRECISE : 0;
     return flags | (*bound < P2PI_REAL_MAX ? PROVES : 0);
 }
 
@@ -353,6 +412,16 @@ judge(tree_lbfgs *self, double *bound)
     return assess(self, bound);
 }
 
+/* The last byte has the waves behind the H that the root keeps. */
+static size_t
+write_chosen_point(tree_lbfgs *self, uint8_t *first)
+{
+    const p2pi_root_head *h = self->root.head;
+    const uint64_t earlier_waves = h->nodes == self->s->tree.nodes ? MIN(h->waves, UINT8_MAX) : 0;
+
+    return (size_t)(p2pi_field_put(put_point(self, first), earlier_waves, 1) - first);
+}
+
 static size_t
 write_down(void *instance, uint8_t *first)
 {
@@ -366,7 +435,7 @@ write_down(void *instance, uint8_t *first)
     uint8_t *out;
 
     if (self->s->chooses_point)
-        return (size_t)(put_point(self, first) - first);
+        return write_chosen_point(self, first);
     flags = judge(self, &bound);
     spacing = p2pi_root_step(&self->root, self->s->tree.nodes, random, change, self->vector);
     find_step(self);
@@ -390,6 +459,9 @@ begin_tree(void *instance, const p2p_tree *tree)
 {
     tree_lbfgs *self = instance;
 
+    if (self->s->tree.nodes > 0) /* this is not the first tree */
+        self->s->short_trees = self->s->waves < SHORT_TREE ? self->s->short_trees + 1 : 0;
+    self->s->waves = 0;
     self->s->tree = *tree;
     self->s->chooses_point = 1;
     self->s->needs_gradients = 0;
@@ -399,14 +471,16 @@ begin_tree(void *instance, const p2p_tree *tree)
 static p2p_status
 take_point(tree_lbfgs *self, p2pi_field_reader in)
 {
-    const uint64_t work = p2pi_field_take(&in, sizeof work);
+    const point_numbers point = read_point(self, &in);
+    const uint64_t earlier_waves = p2pi_field_take(&in, 1);
 
-    p2pi_field_take_vector(&in, self->vector);
     if (p2pi_field_end(&in) != P2P_OK)
         return P2P_EPROTO;
-    self->s->work = work;
+    self->s->work = point.work;
+    self->s->spacing = point.spacing;
+    self->s->first_gain = point.first_gain;
     p2pi_assign(self->m->x, self->vector);
-    restart(self);
+    restart(self, earlier_waves);
     return P2P_OK;
 }
 
@@ -440,6 +514,8 @@ take_down(void *instance, const uint8_t *bytes, size_t len)
     bound = flags & PROVES ? p2pi_field_take_real(&in, P2PI_COARSE) : (double)NAN;
     if (p2pi_field_end(&in) != P2P_OK)
         return P2P_EPROTO;
+    if (s->waves == 0)
+        s->first_gain = fmax(s->first_gain, s->gain);
     if (flags & ACCEPTS)
         accept_point(self, flags, bound);
     if ((flags & ADVANCES) || s->is_precise)

@@ -18,9 +18,9 @@ p2pi_root_init(p2pi_tree_root *self, p2p_context *m, size_t columns, size_t pair
 }
 
 void
-p2pi_root_restart(p2pi_tree_root *self)
+p2pi_root_restart(p2pi_tree_root *self, size_t nodes)
 {
-    *self->head = (p2pi_root_head){ .radius = INFINITY };
+    *self->head = (p2pi_root_head){ .radius = INFINITY, .nodes = nodes };
 }
 
 /* A rejected step also shows the curvature. The new radius is the minimum of a parabola along that step. */
@@ -77,8 +77,6 @@ p2pi_root_step(p2pi_tree_root *self, size_t nodes, p2p_random random, p2p_vec p,
     gains[2] = gains[1];
     gains[1] = gains[0];
     gains[0] = fmax(-p2pi_inner(self->gradient, p), P2PI_TREE_NOISE * P2PI_TREE_NOISE * gains[1]);
-    if (self->head->waves == 1)
-        self->head->first_gain = gains[0];
     mean_square = p2pi_length(p) > 0 ? p2pi_inner(p, p) / (double)p.dim : (double)INFINITY;
     return (p2pi_spacings){ P2PI_TREE_NOISE * sqrt(12 * gains[0] / ((double)nodes * trace)),
                             P2PI_TREE_NOISE * sqrt(12 * fmin(gains[0] / self->inverse.head->trace, mean_square)) };

@@ -18,10 +18,11 @@ typedef struct {
 } p2pi_wave_sums;
 
 typedef struct {
-    uint64_t waves, sketched;      /* since the restart: all waves, and those up to the last sketch */
-    double radius, gains[3];       /* the newest gain first */
-    double first_gain, least_norm; /* of the first step; of the gradient at the last progress */
-    double debt;                   /* bytes of the last sketch, minus those of the plain messages since then */
+    uint64_t waves, sketched; /* since the restart: all waves, and those up to the last sketch */
+    double radius, gains[3];  /* the newest gain first */
+    uint64_t nodes;           /* of the tree at the restart */
+    double least_norm;        /* of the gradient at the last progress */
+    double debt;              /* bytes of the last sketch, minus those of the plain messages since then */
 } p2pi_root_head;
 
 typedef struct {
@@ -37,7 +38,7 @@ typedef struct {
 /** P2P_ENOMEM. */
 p2p_status p2pi_root_init(p2pi_tree_root *self, p2p_context *m, size_t columns, size_t pairs);
 /** The next wave is the first one. It must have a sketch, and a finite rise. */
-void p2pi_root_restart(p2pi_tree_root *self);
+void p2pi_root_restart(p2pi_tree_root *self, size_t nodes);
 /**
  * Learn from a wave. Returns 1 if x becomes the best point.
  *
