@@ -36,6 +36,7 @@ typedef struct p2p_neighbour {
     uint64_t bad;                 /* invalid messages from this neighbour */
     double deadline;              /* timeout in seconds */
     p2p_share use;                /* of its vectors, as in p2p_report; NaN: there is none */
+    uint64_t exchanges; /* hops in which all its messages were used. With patience, a slow neighbour has fewer */
 } p2p_neighbour;
 
 /** The state of a running node, from p2p_node_health. */
@@ -60,10 +61,13 @@ typedef struct p2p_health {
     uint64_t bad;      /* invalid messages from all senders */
     uint64_t resyncs;
     double accuracy, validation_value, validation_accuracy; /* as in the report of `value` */
-    p2p_share use;        /* of its own vectors, as in p2p_report; NaN: there is none */
-    double busy;          /* as in p2p_report */
-    uint64_t local_steps; /* as in p2p_report */
-    p2p_waiting waiting;  /* as in p2p_report */
+    p2p_share use;         /* of its own vectors, as in p2p_report; NaN: there is none */
+    double busy;           /* as in p2p_report */
+    uint64_t local_steps;  /* as in p2p_report */
+    p2p_waiting waiting;   /* as in p2p_report */
+    size_t reached;        /* nodes in reach, with this one; 0 before the rounds */
+    double check_age;      /* seconds since an optimality check has changed `residual`; NaN: none has */
+    double checkpoint_age; /* seconds since the node has written a checkpoint; NaN: it has written none */
 } p2p_health;
 
 /**

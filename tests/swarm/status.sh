@@ -20,7 +20,8 @@ node() {
 table() { "$P2POPT" status node-1 | tr -s ' ' | grep -q "$1"; }
 told() { wait_for 60 table "$1" || { "$P2POPT" status node-1; return 1; }; }
 
-node 1 --control node-1 --metrics-listen 0
+mkdir saved
+node 1 --control node-1 --metrics-listen 0 --checkpoint saved --checkpoint-every 1000
 middle=$pid
 check "no node is there: connecting" told "^node 1: connecting, round 0"
 node 0
@@ -41,6 +42,11 @@ objective() {
 }
 check "the same as JSON, and by an ipc endpoint" figures
 check "the value of the node's objective at its last report" objective
+whole() {
+    told "^swarm: 3 of 3 nodes in reach, no check, last checkpoint [0-9].* ago" &&
+        told "^0 live [0-9]* [0-9.]* *[a-z]* [1-9][0-9]* [0-9.]* *[A-Za-z]*/s"
+}
+check "the nodes in reach, the age of the checkpoint, and the exchanges" whole
 
 # As from another machine: with the description and any node's key pair. Node 0 is no friend of node 2's.
 abroad() {
@@ -64,6 +70,8 @@ scrape() {
 metrics() {
     scrape /metrics >metrics && said metrics 'p2popt_neighbour_state{neighbour="2",state="live"} 1' \
         'p2popt_bytes_total{neighbour="0",direction="in"}' 'p2popt_seconds_total{in="encode"}' \
+        'p2popt_nodes_in_reach 3' 'p2popt_check_age_seconds NaN' 'p2popt_checkpoint_age_seconds ' \
+        'p2popt_neighbour_exchanges_total{neighbour="0"}' \
         'p2popt_consensus_distance' 'p2popt_value 0.' '# TYPE p2popt_rounds_total counter' && ! grep -v -e '^#' -e '^p2popt_' metrics |
         tr -d '\r' | grep -v -e '^HTTP/1.[01] 200 OK$' -e '^[A-Z][-A-Za-z]*: ' -e '^$'
 }

@@ -61,6 +61,7 @@ neighbour_json(const p2p_neighbour *n, const p2p_swarm *swarm)
                   json_number(n->rate_out), "bits_per_second_in", json_number(n->rate_in), "resyncs",
                   (json_int_t)n->resyncs, "bad_messages", (json_int_t)n->bad, "deadline", json_number(n->deadline));
 
+    json_object_set_new(object, "exchanges", json_integer((json_int_t)n->exchanges));
     add_name(object, swarm, n->rank);
     add_share(object, &n->use);
     return object;
@@ -85,6 +86,10 @@ node_health_json(p2p_node *node, const p2p_swarm *swarm)
         (json_int_t)h.value_round, "payload_bits", (json_int_t)h.bits_sent, "bytes_out", (json_int_t)h.bytes_out,
         "bytes_in", (json_int_t)h.bytes_in, "refusals", (json_int_t)h.refusals, "bad_messages", (json_int_t)h.bad,
         "resyncs", (json_int_t)h.resyncs, "resident_bytes", (json_int_t)p2pi_os_resident_bytes(), "neighbours", list);
+    json_object_set_new(object, "nodes", json_integer((json_int_t)p2p_swarm_size(swarm)));
+    json_object_set_new(object, "nodes_in_reach", json_integer((json_int_t)h.reached));
+    json_object_set_new(object, "check_age_seconds", json_number(h.check_age));
+    json_object_set_new(object, "checkpoint_age_seconds", json_number(h.checkpoint_age));
     json_add_quality(object, h.accuracy, h.validation_value, h.validation_accuracy);
     add_name(object, swarm, h.rank);
     add_share(object, &h.use);
@@ -239,6 +244,10 @@ print_neighbours(FILE *out, const p2p_neighbour *n, size_t count)
     for (size_t i = 0; i < count; i++)
         fprintf(out, "p2popt_neighbour_resyncs_total{neighbour=\"%u\"} %" PRIu64 "\n", (unsigned)n[i].rank,
                 n[i].resyncs);
+    family(out, "neighbour_exchanges_total", "counter", "Hops in which all messages of the neighbour were used.");
+    for (size_t i = 0; i < count; i++)
+        fprintf(out, "p2popt_neighbour_exchanges_total{neighbour=\"%u\"} %" PRIu64 "\n", (unsigned)n[i].rank,
+                n[i].exchanges);
 }
 
 char *
@@ -254,6 +263,9 @@ node_health_metrics(p2p_node *node, size_t *len)
         counter(out, "payload_bits_total", "Payload bits of the vectors. Each message counts once.", h.bits_sent);
         print_seconds(out, &h);
         print_neighbours(out, neighbours, h.neighbours);
+        gauge(out, "nodes_in_reach", "Nodes that this node can reach, itself included.", (double)h.reached);
+        gauge(out, "check_age_seconds", "Seconds since an optimality check has changed the residual.", h.check_age);
+        gauge(out, "checkpoint_age_seconds", "Seconds since the node has written a checkpoint.", h.checkpoint_age);
         gauge(out, "consensus_distance", "Root mean square distance to the neighbours.", h.consensus);
         gauge(out, "residual", "Bound on f - f*, or relative residual, from the last optimality check.", h.residual);
         gauge(out, "value", "The node's own function at its iterate, in its last report.", h.value);

@@ -50,8 +50,8 @@ label(const json_t *node)
 static void
 print_neighbour(const json_t *n, int width)
 {
-    printf("%-*s %-10s %10.0f %8s %11s %11s %7.0f  %s\n", width, label(n).s, text(n, "state"),
-           number(n, "since_round"), p2p_quantity_format(P2P_TIME, number(n, "seconds")).s,
+    printf("%-*s %-10s %10.0f %8s %9.0f %11s %11s %7.0f  %s\n", width, label(n).s, text(n, "state"),
+           number(n, "since_round"), p2p_quantity_format(P2P_TIME, number(n, "seconds")).s, number(n, "exchanges"),
            p2p_quantity_format(P2P_RATE, number(n, "bits_per_second_out") / 8).s,
            p2p_quantity_format(P2P_RATE, number(n, "bits_per_second_in") / 8).s, number(n, "resyncs"),
            text(n, "why"));
@@ -97,6 +97,32 @@ print_waits(const json_t *status, const json_t *neighbours)
     site_waits_print(waiting, "rounds: the node", slowest);
 }
 
+typedef struct {
+    char s[64];
+} age_text;
+
+/* "last check 3 s ago", or "no check". */
+static age_text
+age_of(const json_t *status, const char *key, const char *event)
+{
+    age_text out;
+
+    if (json_is_number(json_object_get(status, key)))
+        snprintf(out.s, sizeof out.s, "last %s %s ago", event, p2p_quantity_format(P2P_TIME, number(status, key)).s);
+    else
+        snprintf(out.s, sizeof out.s, "no %s", event);
+    return out;
+}
+
+static void
+print_swarm(const json_t *status)
+{
+    if (number(status, "nodes_in_reach") > 0)
+        terminal_line(stdout, "swarm: %.0f of %.0f nodes in reach, %s, %s", number(status, "nodes_in_reach"),
+                      number(status, "nodes"), age_of(status, "check_age_seconds", "check").s,
+                      age_of(status, "checkpoint_age_seconds", "checkpoint").s);
+}
+
 static void
 print_table(const json_t *status)
 {
@@ -111,10 +137,11 @@ print_table(const json_t *status)
         label(status).s, text(status, "state"), number(status, "round"), p2p_quantity_format(P2P_TIME, seconds).s,
         share * number(status, "compute_seconds"), share * number(status, "encode_seconds"),
         share * number(status, "decode_seconds"), share * number(status, "wait_seconds"));
+    print_swarm(status);
     print_waits(status, neighbours);
     print_iterate(status);
-    printf("%-*s %-10s %10s %8s %11s %11s %7s  %s\n", (int)width, "neighbour", "state", "from round", "for", "out",
-           "in", "resyncs", "why");
+    printf("%-*s %-10s %10s %8s %9s %11s %11s %7s  %s\n", (int)width, "neighbour", "state", "from round", "for",
+           "exchanges", "out", "in", "resyncs", "why");
     for (size_t i = 0; i < json_array_size(neighbours); i++)
         print_neighbour(json_array_get(neighbours, i), (int)width);
 }

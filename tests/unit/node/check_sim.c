@@ -125,6 +125,40 @@ START_TEST(another_protocol_is_refused_by_name)
 }
 END_TEST
 
+/* Node 3 is ten times slower than node 1. */
+START_TEST(the_health_shows_a_slow_neighbour_and_the_last_check)
+{
+    static const p2p_sim_links links = { .size = sizeof links, .compute = 0.01 };
+    p2p_swarm *s = swarm_of(4, KEYS("method=cold", "compressor=qinf:bits=2", "topology=ring", "patience=auto",
+                                    "tolerance=1e-300", "rounds=100000"));
+    p2p_node_config config = config_of(s, &out);
+    p2p_neighbour neighbours[2] = { { .size = sizeof *neighbours } };
+    p2p_health h = { .size = sizeof h };
+    p2pi_sim_run *run;
+    p2pi_machine *m;
+    double checked_at;
+
+    ck_ok(p2pi_sim_run_new(&run, &config, &links, quadratic_of, NULL));
+    p2pi_sim_run_pace(run, 3, 10, 0);
+    m = p2pi_sim_run_machine(run, 0);
+    ck_ok(p2pi_machine_health_record(m));
+    ck_ok(p2pi_machine_health(m, &h, neighbours, 2));
+    ck_assert(h.reached == 0 && isnan(h.check_age));
+    while (isnan(h.residual) && p2pi_sim_run_step(run))
+        ck_ok(p2pi_machine_health(m, &h, neighbours, 2));
+    ck_assert(h.reached == 4 && h.check_age == 0 && isnan(h.checkpoint_age));
+    ck_assert_uint_gt(neighbours[1].exchanges, 0);
+    ck_assert_uint_gt(neighbours[0].exchanges, 2 * neighbours[1].exchanges);
+    checked_at = m->node.now;
+    m->node.now += 5;
+    p2pi_recording_health(m);
+    ck_ok(p2pi_machine_health(m, &h, neighbours, 2));
+    ck_assert_double_eq_tol(h.check_age, m->node.now - checked_at, 1e-9);
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&s);
+}
+END_TEST
+
 /* A build with another budget would divide a long vector into other hops. */
 START_TEST(another_window_budget_is_refused_by_name)
 {
@@ -867,6 +901,7 @@ sim_suite(void)
     tcase_add_test(runs, identity_compresses_nothing_or_is_refused);
     tcase_add_test(runs, every_kind_has_rules);
     tcase_add_test(runs, another_protocol_is_refused_by_name);
+    tcase_add_test(runs, the_health_shows_a_slow_neighbour_and_the_last_check);
     tcase_add_test(runs, another_window_budget_is_refused_by_name);
     tcase_add_test(runs, all_end_together_by_tolerance);
     tcase_add_loop_test(runs, all_end_together_without_vectors_in_some_rounds, 0, 4);

@@ -162,6 +162,7 @@ describe(const p2pi_machine *self, size_t i, p2p_neighbour *out)
     out->bytes_in = p2pi_quarantine_intake(self->quarantine, i).bytes;
     out->bad = p2pi_quarantine_intake(self->quarantine, i).invalid;
     out->resyncs = self->node.edges[i].restored;
+    out->exchanges = p2pi_patience_exchanges(self->patience, i);
     out->deadline = p2pi_failure_detector_seconds(self->failure_detector, i);
     snprintf(out->why, sizeof out->why, "%s", out->state != P2P_NEIGHBOUR_LIVE ? self->node.edges[i].why : "");
 }
@@ -183,6 +184,17 @@ describe_shares(const p2pi_machine *self, p2pi_gauges *g)
             g->neighbours[k - (shares[k].rank > self->node.rank)].use = shares[k].use;
 }
 
+static void
+describe_check(const p2pi_machine *self, p2pi_gauges *g)
+{
+    const double residual = p2pi_verdict_of(self).bound;
+
+    if (!isnan(residual) && residual != g->node.residual)
+        g->checked_at = self->node.now;
+    g->node.residual = residual;
+    g->node.check_age = self->node.now - g->checked_at;
+}
+
 void
 p2pi_recording_health(p2pi_machine *self)
 {
@@ -199,10 +211,12 @@ p2pi_recording_health(p2pi_machine *self)
     g->node.bytes_out = traffic.bytes_out;
     g->node.bytes_in = traffic.bytes_in;
     g->node.bad = p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).invalid;
+    g->node.reached = isnan(self->run.began) ? 0 : self->node.graph.reached;
+    g->node.checkpoint_age = fmin(p2pi_checkpoints_age(self->checkpoints), p2pi_checkpoints_age(self->exports));
     if (self->engine != NULL) {
         g->node.compute = p2pi_engine_counts(self->engine).computing;
-        g->node.residual = p2pi_verdict_of(self).bound;
         g->node.bits_sent = p2pi_engine_counts(self->engine).bits;
+        describe_check(self, g);
     }
     for (size_t i = 0; i < self->node.near.degree; i++)
         describe(self, i, &g->neighbours[i]);

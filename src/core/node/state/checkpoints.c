@@ -20,6 +20,7 @@ struct p2pi_checkpoints {
     uint32_t last, whole; /* rounds of the last checkpoint and of the last whole one; 0: none */
     unsigned whole_ones;  /* whole checkpoints since the last partial one */
     uint64_t failures;    /* consecutive failures to write */
+    double written_at;    /* NaN: never */
     char *path[FILES];
     uint32_t found[FILES]; /* round of each file at the start; 0: not usable */
     int has_digest;
@@ -72,7 +73,8 @@ find_files(p2pi_checkpoints *self, const p2p_node_config *config)
 p2pi_checkpoints *
 p2pi_checkpoints_new(const p2pi_node_state *node, uint64_t settings)
 {
-    return P2PI_COMPONENT(p2pi_checkpoints, node, .file = { .fingerprint = settings, .node = node->rank });
+    return P2PI_COMPONENT(p2pi_checkpoints, node, .written_at = NAN,
+                          .file = { .fingerprint = settings, .node = node->rank });
 }
 
 p2p_status
@@ -227,7 +229,15 @@ p2pi_checkpoints_write(p2pi_checkpoints *self, const char *path)
     if ((st = complete_list(self)) == P2P_OK)
         st = p2pi_checkpoint_save(&self->file, path, node->round);
     clear_list(self);
+    if (st == P2P_OK)
+        self->written_at = node->now;
     return st;
+}
+
+double
+p2pi_checkpoints_age(const p2pi_checkpoints *self)
+{
+    return self != NULL ? self->node->now - self->written_at : NAN;
 }
 
 void

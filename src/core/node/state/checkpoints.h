@@ -44,6 +44,8 @@ p2p_status p2pi_checkpoints_add(void *self, const char *name, void *data, size_t
 int p2pi_checkpoints_due(const p2pi_checkpoints *self, p2p_end end, uint32_t lag);
 /** Write the arrays to this file. P2P_EIO, P2P_ENOMEM. */
 p2p_status p2pi_checkpoints_write(p2pi_checkpoints *self, const char *path);
+/** Returns the seconds since the last file was written, or NaN. self may be NULL. */
+double p2pi_checkpoints_age(const p2pi_checkpoints *self);
 /** Write the arrays to the folder. A failure is only logged. */
 void p2pi_checkpoints_save(p2pi_checkpoints *self, int whole);
 

@@ -64,7 +64,10 @@ p2pi_health_record_attach(p2pi_health_record *self)
         .accuracy = NAN,
         .validation_value = NAN,
         .validation_accuracy = NAN,
+        .check_age = NAN,
+        .checkpoint_age = NAN,
     };
+    self->gauges->checked_at = NAN;
     return self->gauges;
 }
 

@@ -17,6 +17,7 @@ typedef struct {
     p2p_health node;
     int ticked;         /* a tick has passed in this round, so the distance to the neighbours is measured */
     double rests_until; /* time before which it is not measured again */
+    double checked_at;  /* time at which node.residual has changed; NaN: never */
     p2p_neighbour neighbours[];
 } p2pi_gauges;
 

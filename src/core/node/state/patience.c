@@ -18,6 +18,7 @@ struct p2pi_patience {
     uint32_t next; /* the node leaves out the rounds before this one */
     struct {
         double opened_at;
+        uint64_t exchanges;
         int has_answered; /* since the last call of p2pi_patience_ends. The clock is not exact while packets arrive */
     } of[];
 };
@@ -53,7 +54,14 @@ void
 p2pi_patience_answered(p2pi_patience *self, size_t i, uint32_t round)
 {
     self->of[i].has_answered = 1;
+    self->of[i].exchanges++;
     p2pi_patience_catch_up(self, round + 1);
+}
+
+uint64_t
+p2pi_patience_exchanges(const p2pi_patience *self, size_t i)
+{
+    return self->of[i].exchanges;
 }
 
 /* Nodes begin at different times, so the first rounds are uneven without any fault. */
