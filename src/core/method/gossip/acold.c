@@ -101,12 +101,11 @@ at_v(void *instance, p2p_context *m)
 {
     const acold *self = instance;
 
-    p2pi_measured_step_ask(&self->step, m);
     if (self->work.data != NULL)
         (void)advance(m, 0, self->p, self->v, self->work);
     else
         p2p_vec_combine(self->v, 1, p2p_view_of(m->x), 1, p2p_view_of(self->p));
-    return p2p_view_of(self->v);
+    return p2pi_measured_step_ask(&self->step, m, p2p_view_of(self->v));
 }
 
 static p2p_status
@@ -138,9 +137,12 @@ send_ahead(void *instance, p2p_context *m)
 {
     acold *self = instance;
     p2p_vec move = self->v;
-    p2p_status st = choose_step_and_friction(self, m);
+    p2p_status st;
 
-    if (st != P2P_OK)
+    p2pi_measured_step_measure(&self->step, m, p2p_view_of(self->v));
+    if (p2pi_measured_step_probes(&self->step))
+        return P2P_OK;
+    if ((st = choose_step_and_friction(self, m)) != P2P_OK)
         return st;
     p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
     p2p_vec_combine3(self->v, 1, p2p_view_of(self->p), -m->step, p2p_view_of(m->g), -m->step,
@@ -174,9 +176,11 @@ update(void *instance, p2p_context *m)
     acold *self = instance;
     const double tau = fmax(self->tau, self->safeguard.friction);
     const p2p_view move = p2p_view_of(self->v);
-    p2p_status st = mix(self, m);
+    p2p_status st;
 
-    if (st != P2P_OK || (st = advance(m, m->step, self->v, m->x, m->g)) != P2P_OK)
+    if (p2pi_measured_step_probes(&self->step))
+        return P2P_OK;
+    if ((st = mix(self, m)) != P2P_OK || (st = advance(m, m->step, self->v, m->x, m->g)) != P2P_OK)
         return st;
     if (!p2pi_step_is_measured(&self->step))
         p2pi_safeguard_watch(&self->safeguard, m, move, p2p_view_of(self->p), p2p_duals_sum(m, self->d), tau);
@@ -250,7 +254,7 @@ start_measuring(acold *self, p2p_context *m, p2p_collective_config *e)
 {
     const int has_prox =
         (p2p_problem_flags(m->problem) & P2P_PROBLEM_PROX) || strcmp(self->common.prox.s, "none") != 0;
-    p2p_status st = p2pi_measured_step_start(&self->step, m, &self->common, 1, 4.0 / 3);
+    p2p_status st = p2pi_measured_step_start(&self->step, m, &self->common, 1, 4.0 / 3, 1);
 
     if (st == P2P_OK && has_prox)
         st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->work);

@@ -39,8 +39,7 @@ at_x(void *instance, p2p_context *m)
 {
     const cold *self = instance;
 
-    p2pi_measured_step_ask(&self->step, m);
-    return p2p_view_of(m->x);
+    return p2pi_measured_step_ask(&self->step, m, p2p_view_of(m->x));
 }
 
 static p2p_status
@@ -60,9 +59,12 @@ static p2p_status
 send_y(void *instance, p2p_context *m)
 {
     cold *self = instance;
-    const p2p_status st = p2pi_measured_step_update(&self->step, m, p2p_view_of(m->x));
+    p2p_status st;
 
-    if (st != P2P_OK)
+    p2pi_measured_step_measure(&self->step, m, p2p_view_of(m->x));
+    if (p2pi_measured_step_probes(&self->step))
+        return P2P_OK;
+    if ((st = p2pi_measured_step_update(&self->step, m, p2p_view_of(m->x))) != P2P_OK)
         return st;
     p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
     p2p_vec_combine3(m->g, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g), -m->step, p2p_duals_sum(m, self->d));
@@ -77,8 +79,11 @@ update_d_and_x(void *instance, p2p_context *m)
     cold *self = instance;
     const p2p_view y = p2p_view_of(m->g);
     const double gossip = p2pi_step_is_measured(&self->step) ? self->gossip * m->step : self->gossip;
-    const p2p_status st = p2p_laplacian_into(m, self->e, m->dual_gain, self->d, y, -gossip, m->x);
+    p2p_status st;
 
+    if (p2pi_measured_step_probes(&self->step))
+        return P2P_OK;
+    st = p2p_laplacian_into(m, self->e, m->dual_gain, self->d, y, -gossip, m->x);
     p2pi_measured_step_hear(&self->step, m, self->e, 0);
     return st == P2P_OK ? p2p_prox(m, m->step, m->x) : st;
 }
@@ -105,6 +110,13 @@ step_factor(const cold *self, const p2p_setting *at, p2pi_compressor_class loss)
     if (is_biased(loss))
         return mu > 0 ? fmin(1, fmax(0.1, sqrt(self->dual * at->gap * L / mu))) : 1;
     return at->batch == 0 && L > 0 && !at->robust ? fmin(1.9, 2 / (1 + mu / L)) : 1;
+}
+
+/* The same for a measured step size. Its margin is larger, because the power iteration approaches L from below. */
+static double
+measured_cap(p2pi_compressor_class loss)
+{
+    return is_biased(loss) ? 1 : 1.5;
 }
 
 /*
@@ -183,8 +195,8 @@ cold_start(void *instance, p2p_context *m)
     p2p_status st;
 
     if ((st = choose_gains(self, m, &c)) != P2P_OK ||
-        (st = p2pi_measured_step_start(&self->step, m, &self->common, step_factor(self, m->setting, c.loss), 2)) !=
-            P2P_OK)
+        (st = p2pi_measured_step_start(&self->step, m, &self->common, step_factor(self, m->setting, c.loss), 2,
+                                       measured_cap(c.loss))) != P2P_OK)
         return st;
     if (!p2pi_step_is_measured(&self->step))
         m->separable = P2P_SEPARABLE_BY_ENTRIES;
@@ -208,7 +220,7 @@ static p2p_status
 dyna_cold_start(void *instance, p2p_context *m)
 {
     cold *self = instance;
-    const p2p_status st = p2pi_measured_step_start(&self->step, m, &self->common, 1, 2);
+    const p2p_status st = p2pi_measured_step_start(&self->step, m, &self->common, 1, 2, 1);
 
     if (st != P2P_OK)
         return st;

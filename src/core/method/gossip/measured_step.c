@@ -1,34 +1,149 @@
 #include "core/method/gossip/measured_step.h"
 
+#include <float.h>
 #include <math.h>
 
 enum { STEPS_BACK_MAX = 20 }; /* in a row. The step size has then fallen by a factor of 1e12 */
 
-/* ---- a round */
+enum { PASS_POINT, PASS_PROBE, PASS_POINT_AGAIN };
+
+static bool
+measures_now(const p2pi_measured_step *self)
+{
+    return p2pi_step_is_measured(self) &&
+           p2p_is_auto(self->options->step); /* the program may set it during the run */
+}
+
+static bool
+is_finite(p2p_vec g)
+{
+    return p2p_vec_first_nonfinite(p2p_view_of(g)) == g.dim;
+}
+
+static double
+grown_step(const p2pi_measured_step *self, const p2p_context *m)
+{
+    return self->least * (1 + 6 / (m->round + 20.0));
+}
+
+/* ---- the curvature */
+
+/* Returns the slope of the gradient from self->x to x, or 0 if rounding errors hide it. */
+static double
+slope_to(const p2pi_measured_step *self, p2p_view x, p2p_view g)
+{
+    const double moved = p2pi_resolved_distance(x, p2p_view_of(self->x), 16);
+
+    return moved > 0 ? p2pi_resolved_distance(g, p2p_view_of(self->g), 4) / moved : 0;
+}
+
+/*
+ * The last change of the gradient starts the iteration, and adds directions that have become steep since. The probe
+ * changes the gradient about as much as the round has. It is longer if noise could hide that, but never longer than the move.
+ */
+static void
+aim_power_step(p2pi_measured_step *self, p2p_context *m, p2p_view x)
+{
+    const p2p_view trial = p2p_view_of(self->trial);
+    const double moved = p2p_vec_distance(x, p2p_view_of(self->x));
+    const double changed = self->slope * moved;
+    const double clear = cbrt(x.type == P2P_F32 ? (double)FLT_EPSILON : DBL_EPSILON) * p2p_vec_norm2(x);
+    const double length = fmin(moved, fmax(self->least * changed, clear));
+
+    p2p_vec_sub(self->trial, p2p_view_of(m->g), p2p_view_of(self->g));
+    p2p_vec_combine(self->trial, 1, p2p_view_of(self->direction), 0.1 / changed, trial);
+    p2p_vec_combine(self->trial, 1, x, length / p2p_vec_norm2(trial), trial);
+    (void)p2p_prox(m, 0, self->trial); /* a prox that fails here fails again in this round, which reports it */
+    self->due = self->rounds * 9 / 8;
+}
+
+static void
+begin_measurement(p2pi_measured_step *self, p2p_context *m, p2p_view x)
+{
+    self->probe = P2PI_NO_PROBE;
+    if (!measures_now(self) || self->rounds == 0 || self->least == 0 || !is_finite(m->g))
+        return;
+    self->slope = slope_to(self, x, p2p_view_of(m->g));
+    if (self->slope == 0)
+        return;
+    if (self->slope > 2 * self->curvature && self->slope * grown_step(self, m) > self->factor) {
+        self->probe = P2PI_PROBE_LAST_POINT;
+        p2p_vec_copy(self->trial, p2p_view_of(self->x));
+    } else if (self->rounds >= self->due) {
+        self->probe = P2PI_PROBE_POWER;
+        aim_power_step(self, m, x);
+    }
+    p2p_vec_copy(self->x, x);
+    p2p_vec_copy(self->g, p2p_view_of(m->g));
+}
+
+/* `trial` becomes the change of the gradient. */
+static void
+take_probe(p2pi_measured_step *self, const p2p_context *m)
+{
+    const p2p_view g = p2p_view_of(is_finite(m->g) ? m->g : self->g);
+
+    self->probe_slope = slope_to(self, p2p_view_of(self->trial), g);
+    p2p_vec_sub(self->trial, g, p2p_view_of(self->g));
+}
+
+static void
+end_probe(p2pi_measured_step *self, const p2p_context *m)
+{
+    const p2p_view change = p2p_view_of(self->trial);
+    const double changed = p2p_vec_norm2(change);
+    const bool is_valid = p2p_vec_distance(p2p_view_of(m->g), p2p_view_of(self->g)) <= changed / 4;
+
+    if (self->probe == P2PI_PROBE_LAST_POINT) {
+        self->slope = is_valid ? self->probe_slope : 0;
+        self->curvature = fmax(self->curvature, self->slope);
+    } else if (is_valid) {
+        self->curvature = self->probe_slope;
+        p2p_vec_combine(self->direction, self->curvature > 0 ? 1 / changed : 0, change, 0, change);
+    }
+    self->probe = P2PI_NO_PROBE;
+}
+
+p2p_view
+p2pi_measured_step_ask(const p2pi_measured_step *self, p2p_context *m, p2p_view x)
+{
+    m->explores =
+        m->pass == PASS_PROBE || (measures_now(self) && self->rounds > 0 && self->steps_back < STEPS_BACK_MAX);
+    return m->pass == PASS_PROBE ? p2p_view_of(self->trial) : x;
+}
+
+void
+p2pi_measured_step_measure(p2pi_measured_step *self, p2p_context *m, p2p_view x)
+{
+    if (m->pass == PASS_POINT)
+        begin_measurement(self, m, x);
+    else if (m->pass == PASS_PROBE)
+        take_probe(self, m);
+    else
+        end_probe(self, m);
+    p2p_repeat(m, m->pass + (p2pi_measured_step_probes(self) ? 2 : 1));
+}
+
+/* ---- the step size */
 
 /*
  * A node that measures no curvature follows its neighbours. If it raised the step size itself, a linear f would raise it
  * for ever, and the gain of the duals would vanish.
  */
 static double
-next_step(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
+next_step(const p2pi_measured_step *self, const p2p_context *m)
 {
-    const double grown = self->least * (1 + 6 / (m->round + 20.0));
-    const double moved = p2pi_resolved_distance(x, p2p_view_of(self->x), 16);
-    const double changed = p2pi_resolved_distance(p2p_view_of(m->g), p2p_view_of(self->g), 4);
+    const double grown = grown_step(self, m);
 
-    if (moved == 0 || changed == 0)
+    if (self->slope == 0)
         return fmin(grown, self->largest);
-    p2p_vec_copy(self->x, x);
-    p2p_vec_copy(self->g, p2p_view_of(m->g));
-    return fmin(fmax(fmin(grown, self->factor * moved / changed), 1e-30), 1e30);
+    return fmin(fmax(fmin(grown, self->factor / fmax(self->slope, self->curvature / self->cap)), 1e-30), 1e30);
 }
 
 /* The cautious step of the search would slow down a swarm that this node joins. */
 static double
 first_step(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
 {
-    self->begun = 1;
     p2p_vec_copy(self->x, x);
     p2p_vec_copy(self->g, p2p_view_of(m->g));
     if (m->round == 0)
@@ -50,22 +165,9 @@ static double
 step_forward(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
 {
     self->steps_back = 0;
-    if (!self->begun)
+    if (self->rounds++ == 0)
         return first_step(self, m, x);
-    return self->least > 0 ? next_step(self, m, x) : 0;
-}
-
-static bool
-measures_now(const p2pi_measured_step *self)
-{
-    return p2pi_step_is_measured(self) &&
-           p2p_is_auto(self->options->step); /* the program may set it during the run */
-}
-
-void
-p2pi_measured_step_ask(const p2pi_measured_step *self, p2p_context *m)
-{
-    m->explores = measures_now(self) && self->begun && self->steps_back < STEPS_BACK_MAX;
+    return self->least > 0 ? next_step(self, m) : 0;
 }
 
 p2p_status
@@ -81,7 +183,7 @@ p2pi_measured_step_update(p2pi_measured_step *self, p2p_context *m, p2p_view x)
             "method \"%s\": step=auto cannot measure the smoothness constant L, because two gradients at one "
             "point differ, as with minibatches; give L, or a step, as step=0.1",
             m->setting->method);
-    if (m->explores && p2p_vec_first_nonfinite(p2p_view_of(m->g)) < m->g.dim)
+    if (m->explores && !is_finite(m->g))
         m->step = step_back(self, m);
     else
         m->step = step_forward(self, m, x);
@@ -124,7 +226,7 @@ can_measure(const p2p_context *m, const p2p_method_options *options)
 
 p2p_status
 p2pi_measured_step_start(p2pi_measured_step *self, p2p_context *m, const p2p_method_options *options, double factor,
-                         double limit)
+                         double limit, double cap)
 {
     p2p_status st;
 
@@ -132,9 +234,13 @@ p2pi_measured_step_start(p2pi_measured_step *self, p2p_context *m, const p2p_met
         return p2p_auto_step(m, factor, limit);
     self->options = options;
     self->factor = p2p_auto_factor(options->step);
+    self->cap = cap;
     if ((st = p2p_number(m, "least-step", P2P_OWN, &self->least)) != P2P_OK ||
         (st = p2p_number(m, "largest-step", P2P_OWN, &self->largest)) != P2P_OK ||
-        (st = p2p_number(m, "measures-step", P2P_OWN, &self->begun)) != P2P_OK ||
+        (st = p2p_number(m, "measured-rounds", P2P_OWN, &self->rounds)) != P2P_OK ||
+        (st = p2p_number(m, "probe-due", P2P_OWN, &self->due)) != P2P_OK ||
+        (st = p2p_number(m, "curvature", P2P_OWN, &self->curvature)) != P2P_OK ||
+        (st = p2p_vector(m, "steepest-direction", P2P_OWN, 0, &self->direction)) != P2P_OK ||
         (st = p2p_number(m, "steps-back", P2P_OWN, &self->steps_back)) != P2P_OK ||
         (st = p2p_vector(m, "last-point", P2P_OWN, 0, &self->x)) != P2P_OK ||
         (st = p2p_vector(m, "last-gradient", P2P_OWN, 0, &self->g)) != P2P_OK)

@@ -2,10 +2,17 @@
  * The step size of a gossip method that does not know L. Each node has its own, and measures it in each round:
  *
  *     L_i = |g_i - g_i'| / |x_i - x_i'|                    ' marks the previous round
- *     step_i <- min((1 + 6 / (k + 20)) min_j step_j, 1 / L_i)        j: i and its neighbours
+ *     step_i <- min((1 + 6 / (k + 20)) min_j step_j, 1 / L_i, cap / C_i)        j: i and its neighbours
  *
  * A step size falls at once, and the fall spreads by one hop in each round. It grows as k^6 at most. The nodes thus follow
  * a curvature that falls by orders of magnitude, and yet disturb a late run only a little.
+ *
+ * L_i is the curvature along the move. Flat directions hide a steep one until it has become unstable, so the node also
+ * measures the largest curvature C_i, by a power iteration. Each of its steps is a probe: the round gets two more passes,
+ * with the gradients at a point nearby and at x_i again. If the two gradients at x_i differ, the data have changed, and the
+ * probe is void. The probes become rare, because the step size grows ever more slowly.
+ *
+ * A change of the data between two rounds looks like a huge L_i. So an L_i far above C_i is replaced by a probe at x_i'.
  *
  * If a gradient is not finite, the node steps back: it returns to its last point, and quarters its step size.
  *
@@ -23,26 +30,37 @@
 #include <p2popt/method.h>
 #include <stdbool.h>
 
+typedef enum { P2PI_NO_PROBE, P2PI_PROBE_POWER, P2PI_PROBE_LAST_POINT } p2pi_probe_kind;
+
 typedef struct {
     const p2p_method_options *options; /* NULL: the step size is not measured */
     double factor;                     /* of 1 / L_i, as in step=auto*0.5 */
+    double cap;                        /* the largest product of the step size and C_i */
     p2pi_first_step first;
     bool is_projected; /* x_0 is within the set */
 
     /* The state of the node. A step size of 0 is unknown: the node rests until a neighbour has one. */
     double least, largest; /* step sizes of this node and its neighbours */
-    double begun;          /* a round has set x and g */
+    double rounds;         /* that this node has measured. The first one sets x and g */
+    double due;            /* value of `rounds` for the next step of the power iteration */
+    double curvature;      /* C_i; 0: unknown */
     double steps_back;     /* in a row, until this round */
     p2p_vec x, g;          /* the last point that was measured, and its gradient */
-    p2p_vec trial;         /* scratch, which the method may use in its rounds */
+    p2p_vec direction;     /* of the power iteration; its length is 1, or 0 at first */
+
+    /* This round. */
+    double slope;          /* L_i; 0: unknown */
+    p2pi_probe_kind probe; /* that waits for a gradient */
+    double probe_slope;    /* the same as L_i, between x_i and the probe */
+    p2p_vec trial;         /* scratch, which the method may use after the probe */
 } p2pi_measured_step;
 
 /**
  * Prepare to measure if the step size is auto, L is unknown and the gradients are exact. Else call p2p_auto_step with
- * `factor` and `limit`.
+ * `factor` and `limit`. cap: the largest stable step size of the method in units of 1 / L, with a margin.
  */
 p2p_status p2pi_measured_step_start(p2pi_measured_step *self, p2p_context *m, const p2p_method_options *options,
-                                    double factor, double limit);
+                                    double factor, double limit, double cap);
 
 static inline int
 p2pi_step_is_measured(const p2pi_measured_step *self)
@@ -54,10 +72,23 @@ p2pi_step_is_measured(const p2pi_measured_step *self)
 p2p_view p2pi_measured_step_point(p2pi_measured_step *self, p2p_context *m);
 void p2pi_measured_step_initial(p2pi_measured_step *self, p2p_context *m);
 
-/** In `send_point`: accept a gradient that is not finite, if the node can step back. */
-void p2pi_measured_step_ask(const p2pi_measured_step *self, p2p_context *m);
 /**
- * In `send`: set m->step, with m->g the gradient at x. A step back also sets m->x and m->g.
+ * In `send_point`: returns x, which must be the same in all passes, or the point of a probe. The engine accepts a gradient
+ * that is not finite, if the node can step back.
+ */
+p2p_view p2pi_measured_step_ask(const p2pi_measured_step *self, p2p_context *m, p2p_view x);
+/** First in `send`: use the gradient of this pass. */
+void p2pi_measured_step_measure(p2pi_measured_step *self, p2p_context *m, p2p_view x);
+
+/** Returns true if another pass follows. `send` and `receive` must then do nothing else. */
+static inline bool
+p2pi_measured_step_probes(const p2pi_measured_step *self)
+{
+    return self->probe != P2PI_NO_PROBE;
+}
+
+/**
+ * In `send` of the last pass: set m->step, with m->g the gradient at x. A step back also sets m->x and m->g.
  * P2P_EINVAL: the gradients are random.
  */
 p2p_status p2pi_measured_step_update(p2pi_measured_step *self, p2p_context *m, p2p_view x);
