@@ -26,6 +26,14 @@ def test_a_game_is_solved_in_other_units(make, size, force):
     assert_solved(make(), size=size, force=force)
 
 
+@pytest.mark.parametrize("large", [1e4, 1e7])
+def test_a_large_dominated_payoff_does_no_harm(large):
+    payoffs = np.array([[0, -2, 1, large], [2, 0, -3, 5], [-1, 3, 0, 5]])
+    node, x = games.solve(games.zero_sum(games.deal(payoffs, 3)), rounds=4000, tolerance="auto")
+    assert node.verdict.outcome == "converged"
+    assert_allclose(x, [1 / 2, 1 / 6, 1 / 3, 1 / 2, 1 / 6, 1 / 3, 0], atol=0.01)
+
+
 def test_floats_are_enough():
     assert_solved(games.transport(), 1e-3, size=1e-6, force=1e6, dtype=np.float32)
 

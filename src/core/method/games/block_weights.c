@@ -3,6 +3,7 @@
 #include "core/method/method_steps.h"
 
 #include <float.h>
+#include <stdbool.h>
 
 static const double PROBE = 1e-3; /* length of the probe, relative to X */
 static const double FLOOR = 1e-3; /* least X, relative to its maximum. A block whose solution is 0 keeps a weight */
@@ -23,6 +24,7 @@ p2pi_weights_start(p2pi_weights *self, p2p_context *m)
         (st = p2p_vector(m, "largest", P2P_OWN, self->count, &self->largest)) != P2P_OK ||
         (st = p2p_vector(m, "change", P2P_OWN, self->count, &self->change)) != P2P_OK ||
         (st = p2p_vector(m, "turns", P2P_OWN, self->count, &self->turns)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->mask)) != P2P_OK ||
         (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->root)) != P2P_OK)
         return st;
     return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->work);
@@ -49,6 +51,38 @@ without_rounding(double change, double size, p2p_dtype type)
     return fmax(0, change - 8 * (type == P2P_F32 ? (double)FLT_EPSILON : DBL_EPSILON) * size);
 }
 
+/* ---- entries that the set holds */
+
+static bool
+is_free(const p2pi_weights *self, size_t k)
+{
+    return p2p_vec_get(p2p_view_of(self->mask), k) != 0;
+}
+
+/* The two signs have different factors, so they cannot cancel. */
+void
+p2pi_weights_hold(const p2pi_weights *self, p2p_view before, p2p_view x, p2p_view next)
+{
+    p2p_vec_sub(self->mask, x, before);
+    p2p_map(P2P_MAP_SIGN, self->mask, (p2p_operands){ 0 });
+    p2p_vec_sub(self->work, next, x);
+    p2p_map(P2P_MAP_SIGN, self->work, (p2p_operands){ 0 });
+    p2p_vec_axpy(self->mask, 2, p2p_view_of(self->work));
+    p2p_map(P2P_MAP_SIGN, self->mask, (p2p_operands){ 0 });
+}
+
+/* The entries that the set holds count as 0. */
+static double
+free_rms(const p2pi_weights *self, p2p_view v, size_t b)
+{
+    double norm = 0;
+
+    for (size_t k = begin_of(self, b); k < self->ends[b]; k++)
+        if (is_free(self, k))
+            norm = hypot(norm, p2p_vec_get(v, k));
+    return norm / sqrt((double)(self->ends[b] - begin_of(self, b)));
+}
+
 /* ---- the probe */
 
 /* The maximum is forgotten once the size has settled, so that a start far from the solution leaves no trace. */
@@ -71,7 +105,9 @@ p2pi_weights_probe(const p2pi_weights *self, p2p_context *m, p2p_vec point)
 
         for (uint32_t word; k < self->ends[b]; k++) {
             p2p_random_words(&draw, 1, &word);
-            p2p_vec_set(point, k, p2p_vec_get(x, k) + (word & 1 ? length : -length) * (0.5 + ldexp(word, -32)));
+            const double shift = (word & 1 ? length : -length) * (0.5 + ldexp(word, -32));
+
+            p2p_vec_set(point, k, p2p_vec_get(x, k) + (is_free(self, k) ? shift : 0));
         }
     }
     return p2p_prox(m, FLT_MIN, point);
@@ -87,8 +123,8 @@ p2pi_weights_measure(p2pi_weights *self, p2p_context *m, p2p_view at_x, p2p_view
     p2p_vec_sub(self->work, at_probe, at_x);
     for (size_t b = 0; b < self->count; b++) {
         const double size = rms(self, p2p_view_of(m->x), b), largest = largest_size(self, size, b);
-        const double f = rms(self, at_x, b);
-        const double change = without_rounding(rms(self, p2p_view_of(self->work), b), f, at_x.type);
+        const double f = free_rms(self, at_x, b);
+        const double change = without_rounding(free_rms(self, p2p_view_of(self->work), b), f, at_x.type);
         const double larger = fmax(change, p2p_vec_get(p2p_view_of(self->change), b));
 
         p2p_vec_set(self->change, b, change);
@@ -138,10 +174,11 @@ p2pi_weights_choose(const p2pi_weights *self, p2p_view measured, double factor, 
 }
 
 /* Weights that keep changing can keep the iterates from converging. The rule is from Kesten, Ann. Math. Stat. 29, 1958. */
-void
+double
 p2pi_weights_adapt(p2pi_weights *self, p2p_view measured, p2p_vec weights)
 {
     const double product = largest_product(self, measured);
+    double growth = 1;
 
     for (size_t b = 0; b < self->count; b++) {
         const double w = target(self, measured, product, b), old = p2pi_note_value(p2p_view_of(weights), b);
@@ -152,7 +189,9 @@ p2pi_weights_adapt(p2pi_weights *self, p2p_view measured, p2p_vec weights)
             continue;
         p2p_vec_set(self->turns, b, w > old ? turns : -turns);
         p2p_vec_set(weights, b, p2pi_note_of(old * pow(w / old, 2 / (3 + turns))));
+        growth = fmax(growth, p2pi_note_value(p2p_view_of(weights), b) / old);
     }
+    return growth;
 }
 
 /* ---- lengths */
@@ -199,6 +238,7 @@ p2pi_weights_difference(const p2pi_weights *self, p2p_view f, p2p_view g)
 {
     p2p_vec_combine(self->work, 1, f, g.data != NULL ? -1 : 0, g.data != NULL ? g : f);
     p2p_map(P2P_MAP_PRODUCT, self->work, (p2p_operands){ .x = p2p_view_of(self->root) });
+    p2p_map(P2P_MAP_PRODUCT, self->work, (p2p_operands){ .x = p2p_view_of(self->mask) });
     return p2p_vec_norm2(p2p_view_of(self->work));
 }
 

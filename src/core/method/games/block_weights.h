@@ -3,6 +3,9 @@
  * size of x in the block, and G is the change of F_i if x changes by its own size. Both are root mean squares, and maxima
  * over the nodes. Lengths are those of x / sqrt(w) and of F sqrt(w).
  *
+ * An entry that the set holds has no effect on the other ones. The probe does not move it, and no change of F_i includes it.
+ * So a large payoff of a dominated strategy does not shorten the steps.
+ *
  * Source: the primal weight of Applegate et al., "Practical large-scale linear programming using primal-dual hybrid
  * gradient", NeurIPS 2021, arXiv:2106.04756.
  */
@@ -17,10 +20,14 @@ typedef struct {
     p2p_vec change;        /* of F_i at the last probe */
     p2p_vec turns;         /* how often the weight has changed its direction, with the sign of the last change */
     p2p_vec root;          /* sqrt(w) for each entry */
+    p2p_vec mask;          /* 0 for each entry that the set holds in this round, else 1 or -1 */
     p2p_vec work;
 } p2pi_weights;
 
 p2p_status p2pi_weights_start(p2pi_weights *self, p2p_context *m);
+
+/** The set holds the entries in which three successive points are equal. */
+void p2pi_weights_hold(const p2pi_weights *self, p2p_view before, p2p_view x, p2p_view next);
 
 /** point = x, moved by a small fraction of X in a random direction. */
 p2p_status p2pi_weights_probe(const p2pi_weights *self, p2p_context *m, p2p_vec point);
@@ -28,8 +35,11 @@ p2p_status p2pi_weights_probe(const p2pi_weights *self, p2p_context *m, p2p_vec 
 void p2pi_weights_measure(p2pi_weights *self, p2p_context *m, p2p_view at_x, p2p_view at_probe, p2p_vec measured);
 /** Write the notes of the first weights: `factor` times X / G. */
 void p2pi_weights_choose(const p2pi_weights *self, p2p_view measured, double factor, p2p_vec weights);
-/** Move the notes of the weights towards X / G: half of the way on a logarithmic scale, and less after each turn. */
-void p2pi_weights_adapt(p2pi_weights *self, p2p_view measured, p2p_vec weights);
+/**
+ * Move the notes of the weights towards X / G: half of the way on a logarithmic scale, and less after each turn. Returns the
+ * largest factor by which a weight has grown, or 1.
+ */
+double p2pi_weights_adapt(p2pi_weights *self, p2p_view measured, p2p_vec weights);
 
 /** root = sqrt(w) for each entry, from the notes of the weights. A weight of 0 counts as 1. */
 void p2pi_weights_expand(const p2pi_weights *self, p2p_view weights, p2p_vec root);

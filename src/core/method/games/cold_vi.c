@@ -142,8 +142,10 @@ choose_decay(cold_vi *self, p2p_context *m)
 static p2p_status
 start_measured(cold_vi *self, p2p_context *m, unsigned flags)
 {
+    const bool has_set =
+        (p2p_problem_flags(m->problem) & P2P_PROBLEM_PROX) || strcmp(self->common.prox.s, "none") != 0;
     const p2pi_measured_options options = { p2p_auto_factor(m->step), self->gossip, self->dual,
-                                            self->restart.every != 0, flags };
+                                            self->restart.every != 0, flags,        has_set };
     const p2p_status st = p2pi_check_gains(m, self->gossip, self->dual);
 
     return st == P2P_OK ? p2pi_measured_vi_start(&self->measured, m, options) : st;

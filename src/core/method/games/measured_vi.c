@@ -9,6 +9,8 @@ static const double LEAST_STEP = 1e-15;
 
 enum { EVERY = 25, SHARE = 8 }; /* a calibration comes after max(EVERY, round / SHARE) rounds */
 enum { PERIOD = 4, HALVINGS_MAX = 8 };
+enum { LEAP = 8 };      /* a weight that grows by this factor shows that the dual vectors have a wrong scale */
+enum { FORGET = 2047 }; /* the vote to set them to 0. No epoch has this number */
 
 /* The notes begin with these maxima. X and G of each block follow, then the weights, and then the vote. */
 enum { FIRST_RATE, MEAN_SPEED, LAST_SPEED, SCALARS };
@@ -102,7 +104,7 @@ has_weights(const p2pi_measured_vi *self, p2p_vec notes)
     return p2pi_note_value(p2p_view_of(weights_in(self, notes)), 0) > 0;
 }
 
-/* The number of the epoch from whose means the node restarts, or 0. */
+/* The number of the epoch from whose means the node restarts, or FORGET, or 0. */
 static double
 vote_in(p2p_vec notes)
 {
@@ -152,23 +154,42 @@ refuse_noise(const p2pi_measured_vi *self, const p2p_context *m)
         m->setting->method);
 }
 
+/* A trial step shows which entries stay where they are. Their operators have no effect, however fast they change. */
+static p2p_status
+find_held_entries(p2pi_measured_vi *self, p2p_context *m, double step, p2p_view force)
+{
+    const p2p_view x = p2p_view_of(m->x);
+    p2p_status st;
+
+    if (!self->options.has_set)
+        return P2P_OK;
+    if ((st = p2pi_weights_step(&self->weights, m, x, step, force, self->point)) == P2P_OK)
+        p2pi_weights_hold(&self->weights, p2p_view_of(self->before), x, p2p_view_of(self->point));
+    return st;
+}
+
 static p2p_status
 move(p2pi_measured_vi *self, p2p_context *m)
 {
     const p2p_view x = p2p_view_of(m->x), f = p2p_view_of(self->at_x);
     const p2p_view last = self->remembers ? p2p_view_of(self->last) : f;
     const double length = self->options.length * exp2(-self->brake.halvings);
-    const double limit = length * LIMIT, change = p2pi_weights_change(&self->weights, f, last);
+    const double limit = length * LIMIT;
     const double distance = p2pi_weights_distance(&self->weights, x, p2p_view_of(self->before));
     double step = self->least > 0 ? fmin(GROWTH * self->least, length) : limit;
+    double change;
+    p2p_status st;
 
+    p2p_vec_combine3(self->next, 2, f, -1, last, 1, p2p_duals_sum(m, self->d));
+    p2p_vec_axpy(self->next, self->options.gossip, p2p_view_of(self->s));
+    if ((st = find_held_entries(self, m, step, p2p_view_of(self->next))) != P2P_OK)
+        return st;
+    change = p2pi_weights_change(&self->weights, f, last);
     if (distance > 0 && step * change > limit * distance)
         step = limit * distance / change;
     if (!p2p_is_auto(m->step)) /* the program has set it during the run */
         step = fmin(step, m->step / pow(p2p_vec_norminf(p2p_view_of(self->weights.root)), 2));
     self->step = (float)fmax(step, LEAST_STEP);
-    p2p_vec_combine3(self->next, 2, f, -1, last, 1, p2p_duals_sum(m, self->d));
-    p2p_vec_axpy(self->next, self->options.gossip, p2p_view_of(self->s));
     return p2pi_weights_step(&self->weights, m, x, self->step, p2p_view_of(self->next), self->next);
 }
 
@@ -220,6 +241,7 @@ send_round(void *instance, p2p_context *m)
 
     if (m->pass == 0) {
         find_phase(self, m);
+        p2p_vec_fill(self->weights.mask, 1);
         p2p_vec_copy(self->at_x, p2p_view_of(m->g));
         p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
         self->search.step = 0;
@@ -329,6 +351,21 @@ restart(p2pi_measured_vi *self, p2p_context *m)
     self->remembers = 0;
 }
 
+/*
+ * A large operator leaves large dual vectors behind, also after the set holds its entry at all nodes. They would release this
+ * entry again at the node with that operator.
+ */
+static void
+forget_duals(p2pi_measured_vi *self, p2p_context *m)
+{
+    p2p_heard other;
+
+    for (size_t i = 0; p2p_hear_one(m, self->notes.published, i, &other); i++)
+        if (other.node != m->setting->rank && vote_in(other.stored) == FORGET)
+            p2p_vec_zero(p2p_duals_edge(m, self->d, other.node));
+    p2p_duals_add_up(m, self->d);
+}
+
 /* ---- calibrations */
 
 static void
@@ -374,13 +411,17 @@ decide(p2pi_measured_vi *self)
     const p2p_view notes = p2p_view_of(draft), measured = p2p_view_of(measured_in(self, draft));
     const int circles = 2 * p2pi_note_value(notes, MEAN_SPEED) < p2pi_note_value(notes, LAST_SPEED);
     const double rate = p2pi_note_value(notes, FIRST_RATE);
+    double growth = 1;
 
     watch_progress(&self->brake, self->calibration, p2pi_note_value(notes, LAST_SPEED), circles);
     if (has_weights(self, draft))
-        p2pi_weights_adapt(&self->weights, measured, weights_in(self, draft));
+        growth = p2pi_weights_adapt(&self->weights, measured, weights_in(self, draft));
     else
         p2pi_weights_choose(&self->weights, measured, rate > 0 ? 1 / (rate * LIMIT) : 1, weights_in(self, draft));
-    p2p_vec_set(draft, draft.dim - 1, circles && self->options.restarts ? self->epoch.number : 0);
+    if (growth >= LEAP)
+        p2p_vec_set(draft, draft.dim - 1, FORGET);
+    else
+        p2p_vec_set(draft, draft.dim - 1, circles && self->options.restarts ? self->epoch.number : 0);
 }
 
 /* An epoch also ends after a third of the run, so that its mean forgets the start. */
@@ -389,10 +430,13 @@ end_calibration(p2pi_measured_vi *self, p2p_context *m)
 {
     const double number = self->epoch.number;
     const int restarts = number > 0 && vote_in(own_notes(self, m)) == number;
+    const bool forgets = vote_in(own_notes(self, m)) == FORGET;
 
     if (restarts)
         restart(self, m);
-    if (restarts || number == 0 || m->round - self->epoch.round > m->round / 3.0)
+    if (forgets)
+        forget_duals(self, m);
+    if (restarts || forgets || number == 0 || m->round - self->epoch.round > m->round / 3.0)
         begin_epoch(self, m, self->calibration);
 }
 

@@ -9,10 +9,12 @@
  *     s_i = sum_j W_ij (e_i - e_j) / max(a_i w_i, a_j w_j)
  *     d_i <- d_i + dual s_i
  *
- * In rounds that all nodes know, a calibration floods some maxima. They give the new weights, and decide whether x and d
- * restart from their means, and whether all step sizes are halved. The nodes stand still during the first calibration,
- * which also finds the first step size. After a failure, nodes may see different maxima. This costs only speed, because
- * each edge uses the numbers that both of its ends have published (notes.h).
+ * The change of F_i leaves out the entries that the set holds.
+ *
+ * In rounds that all nodes know, a calibration floods some maxima. They give the new weights, and decide whether x and
+ * d restart from their means, whether d restarts from 0, and whether all step sizes are halved. The nodes stand still
+ * during the first calibration, which also finds the first step size. After a failure, nodes may see different maxima.
+ * This costs only speed, because each edge uses the numbers that both of its ends have published (notes.h).
  *
  * Sources: Malitsky, Tam, "A first-order algorithm for decentralised min-max problems", arXiv:2308.11876, has a fixed
  * step size and no compression. The restarts follow Applegate et al., NeurIPS 2021, arXiv:2106.04756.
@@ -21,6 +23,7 @@
 #define P2PI_MEASURED_VI_H
 
 #include <p2popt/method.h>
+#include <stdbool.h>
 
 typedef struct p2pi_measured_vi p2pi_measured_vi;
 
@@ -29,6 +32,7 @@ typedef struct {
     double gossip, dual;
     int restarts;
     unsigned flags; /* for the collective of the references */
+    bool has_set;   /* or a regulariser, which can also hold an entry */
 } p2pi_measured_options;
 
 /** The node owns *out. */
