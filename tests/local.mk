@@ -99,6 +99,7 @@ once = \
 	%D%/swarm/run.sh \
 	%D%/swarm/plugins.sh \
 	%D%/swarm/failed_sites.sh \
+	%D%/swarm/restarts.sh \
 	%D%/swarm/members.sh \
 	%D%/swarm/killed_nodes.sh \
 	%D%/swarm/control.sh \

@@ -49,6 +49,8 @@ typedef struct {
     const uint32_t *observer; /* rank of the node that has reported `shares`; NULL: they are from a monitor */
     const char *aggregator;   /* spec; NULL: unknown */
     const char *attack;       /* of a test, see p2p_node_config; NULL: none */
+    const uint32_t *missing;  /* the sites that have not contributed, as in the last p2p_report */
+    size_t missing_count;
 } p2p_training;
 
 /**

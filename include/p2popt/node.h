@@ -209,6 +209,9 @@ typedef struct {
      * if the budget grows by one unit. A copy of `warm_start` lets a later run begin at this solution.
      */
     p2p_view prices, warm_start;
+    /** In the last report: the ascending ranks of the sites that the result does not include; see p2popt-verdict(7). */
+    const uint32_t *missing;
+    size_t missing_count;
 } p2p_report;
 
 /**

@@ -12,10 +12,11 @@ extern "C" {
 
 /** What is known about the result of a run. */
 typedef enum {
-    P2P_UNCHECKED,    /* the run had no tolerance, was stopped, or has not ended */
-    P2P_APPROXIMATE,  /* the method is inexact, or has minibatches, a neural network or a robust aggregator */
-    P2P_CONVERGED,    /* the result has met the tolerance */
-    P2P_NOT_CONVERGED /* the run has ended before it met its tolerance */
+    P2P_UNCHECKED,     /* the run had no tolerance, was stopped, or has not ended */
+    P2P_APPROXIMATE,   /* the method is inexact, or has minibatches, a neural network or a robust aggregator */
+    P2P_CONVERGED,     /* the result has met the tolerance */
+    P2P_NOT_CONVERGED, /* the run has ended before it met its tolerance */
+    P2P_PARTIAL        /* the result lacks some sites. Otherwise it would have one of the first three outcomes */
 } p2p_outcome;
 
 /** The meaning of the figure of a check. */
@@ -30,14 +31,17 @@ typedef struct {
     p2p_outcome outcome;
     p2p_measure measure;
     double figure;
-    double tolerance;   /* that applies to the figure, also if the swarm key is auto */
-    double duality_gap; /* of a game on a bounded set */
-    uint32_t limit;     /* maximum number of rounds, also if the swarm key is auto */
-    int no_better;      /* 1: the result is no better than the start */
-    char layer[32];     /* name of the layer with the largest residual; "": the vector was measured as a whole */
+    double tolerance;       /* that applies to the figure, also if the swarm key is auto */
+    double duality_gap;     /* of a game on a bounded set */
+    uint32_t limit;         /* maximum number of rounds, also if the swarm key is auto */
+    int no_better;          /* 1: the result is no better than the start */
+    char layer[32];         /* name of the layer with the largest residual; "": the vector was measured as a whole */
+    uint32_t sites;         /* of the swarm */
+    uint32_t missing_count; /* sites that the result does not include. It is 0 until the run has ended */
+    uint32_t missing[16];   /* their ranks in ascending order, as far as they fit. The last p2p_report has all */
 } p2p_verdict;
 
-/** Returns "unchecked", "approximate", "converged" or "not converged". */
+/** Returns "unchecked", "approximate", "converged", "not converged" or "partial". */
 P2P_API const char *p2p_outcome_name(p2p_outcome outcome);
 
 /** Describe a verdict in one line, such as "converged: relative residual 4e-07 (no bound on the error)". */

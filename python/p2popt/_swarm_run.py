@@ -59,6 +59,8 @@ class SwarmRun:
             if absence.reachable:
                 absences.append(ffi.new("p2p_absence *", absence[0]))
         self.absences = ffi.new("p2p_absence[]", [copy[0] for copy in absences])
+        missing = [rank for rank in range(len(self._swarm)) if lib.p2p_monitor_lacks(self._monitor, rank)]
+        self.missing = ffi.new("uint32_t[]", missing)
         lib.p2p_monitor_result(self._monitor, pointer("double", self.x), end)
         self.end, self.verdict = end_name(end[0]), verdict_of(lib.p2p_monitor_last(self._monitor).verdict)
         shares = ffi.new("p2p_site_share **")

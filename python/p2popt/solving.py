@@ -145,7 +145,7 @@ class Result:
         self.value, self.residual, self.seconds = last["value"], last["residual"], last["seconds"]
         self.rounds, self.bits = last["round"], last["bits_per_node"]
         self._rows, self._absences, self._objective = run.rows, run.absences, objective
-        self._unconfirmed = run.unconfirmed
+        self._unconfirmed, self._missing = run.unconfirmed, run.missing
         self._is_byzantine, self._shares = run.is_byzantine, run.shares
         self._aggregator, self._attack = swarm["aggregator"], run.attack
         self.shares = [{"rank": site.rank, **{key: getattr(site.use, key) for key in _USE}} for site in run.shares]
@@ -190,6 +190,7 @@ class Result:
         training.end = getattr(lib, f"P2P_END_{self.end.upper()}")
         training.absences, training.absence_count = self._absences, len(self._absences)
         training.unconfirmed, training.unconfirmed_count = self._unconfirmed, len(self._unconfirmed)
+        training.missing, training.missing_count = self._missing, len(self._missing)
         names = {ffi.new("char[]", name.encode()): mean for name, mean in self._means.items()}
         columns = ffi.new("p2p_column[]", [{"name": name, "mean": mean, "spread": 1} for name, mean in names.items()])
         training.columns = columns if names else ffi.NULL

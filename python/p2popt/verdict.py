@@ -15,13 +15,15 @@ class ToleranceWarning(RuntimeWarning):
 class Verdict:
     """The outcome of a run, and the figures of its last check. A number is NaN if it is unknown. `str` gives one line."""
 
-    outcome: str  #: "converged", "not converged", "approximate" or "unchecked"
+    outcome: str  #: "converged", "not converged", "partial", "approximate" or "unchecked"
     measure: str | None  #: "bound" on f - f*, or relative "residual", which is no bound on the error
     figure: float  #: in this measure
     tolerance: float  #: that applies to the figure
     duality_gap: float  #: of a game on a bounded set
     layer: str | None  #: with the largest residual
     no_better: bool  #: the result is no better than the start
+    included: int  #: number of sites that the result includes
+    missing: tuple[int, ...]  #: ranks of the other sites; of a long list, the first 16
     _text: str = dataclasses.field(repr=False)
 
     def __str__(self) -> str:
@@ -33,7 +35,8 @@ def verdict_of(v: Any) -> Verdict:
     line = lib.p2p_verdict_text(ffi.addressof(v))
     words = text(lib.p2p_outcome_name(v.outcome)), (None, "bound", "residual")[v.measure]
     layer = ffi.string(v.layer).decode(errors="ignore") or None
-    return Verdict(*words, v.figure, v.tolerance, v.duality_gap, layer, bool(v.no_better), text(line.s))
+    sites = v.sites - v.missing_count, tuple(v.missing)[: v.missing_count]
+    return Verdict(*words, v.figure, v.tolerance, v.duality_gap, layer, bool(v.no_better), *sites, text(line.s))
 
 
 def warn_unless_converged(verdict: Verdict, rounds: int, stacklevel: int) -> None:

@@ -89,6 +89,9 @@ p2pi_averager_swarm_finish(p2p_swarm *self, const p2pi_slicing *slicing, int hop
 
     snprintf(purpose, sizeof purpose, "averager:compressor=(%s),entries=%zu,hops=%d,layers=%u",
              self->values.compressor.s, slicing->entries, hops, slicing->checksum);
+    /* The steps continue at full speed without a failed node. Only a node that is alone waits for return-timeout. */
+    self->values.connect_timeout = fmax(self->values.connect_timeout, self->values.return_timeout);
+    self->values.return_timeout = 0;
     st = p2pi_channel_swarm_describe(self, purpose, longest);
     return st == P2P_OK ? extend_timeouts(self, bytes) : st;
 }

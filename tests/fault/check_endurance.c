@@ -131,7 +131,7 @@ START_TEST(a_torus_is_parted)
     for (uint32_t i = 0; i < 8; i++)
         for (uint32_t j = 8; j < 16; j++)
             crowd_order_both(&c, (relay_order){ i, j, RELAY_STALL, 0, PARTED });
-    crowd_until_log(&c, "node 0: 8 of 16 nodes are in reach");
+    crowd_until_log(&c, "node 0: node 12 is absent");
     crowd_outlast_faults(&c);
     end(P2P_END_TOLERANCE);
 }

@@ -146,8 +146,9 @@ START_TEST(a_killed_process_leaves_the_others_running)
 {
     const int present[8] = { 1, 1, 1, 0, 1, 1, 1, 1 };
 
-    crowd_prepare(&c, 8, "tcp", 1,
-                  KEYS("rounds=1000000", "tolerance=1e-13", "method=cold:step=0.02", "round-timeout=8"));
+    crowd_prepare(
+        &c, 8, "tcp", 1,
+        KEYS("rounds=1000000", "tolerance=1e-13", "method=cold:step=0.02", "round-timeout=8", "return-timeout=1"));
     crowd_start_all(&c);
     crowd_until_round(&c, 3, 20);
     crowd_signal(&c, 3, SIGKILL);
@@ -301,9 +302,11 @@ END_TEST
 START_TEST(a_running_swarm_refuses_at_once)
 {
     const int present[6] = { 1, 1, 1, 0, 1, 1 };
-    oddity odd = { .keys = KEYS("rounds=1000000", "tolerance=1e-13", "method=cold:step=0.005", "seed=77") };
+    oddity odd = { .keys = KEYS("rounds=1000000", "tolerance=1e-13", "method=cold:step=0.005", "return-timeout=0",
+                                "seed=77") };
 
-    crowd_prepare(&c, 6, "tcp", 1, KEYS("rounds=1000000", "tolerance=1e-13", "method=cold:step=0.005"));
+    crowd_prepare(&c, 6, "tcp", 1,
+                  KEYS("rounds=1000000", "tolerance=1e-13", "method=cold:step=0.005", "return-timeout=0"));
     crowd_start_all(&c);
     crowd_until_round(&c, 3, 5);
     crowd_signal(&c, 3, SIGKILL);

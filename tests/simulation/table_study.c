@@ -13,6 +13,7 @@
 #include "random_choice.h"
 #include "scratch_folder.h"
 
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -187,6 +188,16 @@ check_model(const study *self, const site *s)
     return st;
 }
 
+/* After a check, the verdict counts the sites of that check. check_model confirms the model for the sites that it lists. */
+static bool
+lists_checked_sites(const study *self, const site *s)
+{
+    const p2p_report *r = &s->last;
+
+    return r->checked + r->missing_count == self->cluster.count && r->verdict.missing_count == r->missing_count &&
+           r->verdict.outcome == (r->missing_count > 0 ? P2P_PARTIAL : P2P_CONVERGED);
+}
+
 static p2p_status
 finish(study *self, site *s, const p2p_event *event)
 {
@@ -197,6 +208,8 @@ finish(study *self, site *s, const p2p_event *event)
         st = p2p_fail(P2P_EPROTO, "another site has stopped it");
     else if (event->end != P2P_END_TOLERANCE && self->must_reach && !s->disturbed)
         st = p2p_fail(P2P_EPROTO, "it ends in round %u without the tolerance: %s", event->round, event->error.text);
+    else if (event->end == P2P_END_TOLERANCE && !lists_checked_sites(self, s))
+        st = p2p_fail(P2P_EPROTO, "its verdict does not list the %zu sites of its check", s->last.checked);
     else if (s->has_rounds)
         st = check_model(self, s);
     self->is_intact &= event->end == P2P_END_TOLERANCE;
@@ -316,8 +329,9 @@ open_study(study *self, int verbose)
         { "gd", "identity", "complete" },   { "gd", "identity", "star" },
         { "diana", "qinf:bits=4", "star" }, { "newton-tracking", "identity", "complete" },
     };
+    static const char *const return_timeouts[] = { "0", "0", "30", "auto" };
     const char *const *method = PICK(&self->random, methods);
-    const char *return_timeout = below(&self->random, 1) < 0.5 ? "0" : "30";
+    const char *return_timeout = return_timeouts[(size_t)below(&self->random, 4)];
     p2p_status st = cluster_open(&self->cluster, 3 + (size_t)below(&self->random, CLUSTER_MAX - 2), verbose);
 
     self->topology = method[2];

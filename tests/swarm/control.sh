@@ -7,7 +7,7 @@ swarm="--nodes 5 --topology complete --method robust-gossip --aggregator trimmed
 "$P2POPT" init $swarm --output s >hints || exit 99
 sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
 
-# nodes_withstand ATTACK TEXT [STATUSES]: the honest nodes do all rounds with a useful step size, and log the text.
+# nodes_withstand ATTACK TEXT: the honest nodes do all rounds with a useful step size, and log the text.
 nodes_withstand() {
     honest=
     for rank in 0 1 2 3 4; do
@@ -26,7 +26,7 @@ nodes_withstand() {
         said $rank.log "all rounds done" "round 120" "step=1." "node 4 $2" &&
             ! grep -e "left out" -e "step=[0-9.]*e-" $rank.log || return 1
     done
-    is $statuses ${3:-0000} "exit statuses"
+    is $statuses 0000 "exit statuses"
 }
 check "stop" nodes_withstand stop "reports the end of the run"
 check "skip" nodes_withstand skip "reports a skip"
@@ -34,9 +34,9 @@ check "bye" nodes_withstand bye "is gone"
 check "bye in the handshake" nodes_withstand bye:at=0 "is gone from round 0"
 check "huge-smoothness" nodes_withstand huge-smoothness "reports the smoothness"
 check "false-link-state" nodes_withstand false-link-state "reports a failure of edge"
-# These two attacks look like failures of the site.
-check "flapping-link" nodes_withstand flapping-link "is absent" 1111
-check "bad-resync" nodes_withstand bad-resync "is absent" 1111
+# These two attacks look like failures of the site, which the swarm tolerates too.
+check "flapping-link" nodes_withstand flapping-link "is absent"
+check "bad-resync" nodes_withstand bad-resync "is absent"
 
 # run_withstands TRANSPORT ATTACK: f - f* begins at 0.3.
 run_withstands() {

@@ -18,8 +18,8 @@ lose_last_node() {
     node 0
     node 1 --allow-missing
     node 2 --json
-    node 3
-    wait_for 60 grep '^round' 3.err && kill -KILL $pid3 && wait_for 60 grep '; failed: 3' 0.err
+    node 3 --kill-after 3
+    wait_for 60 grep '; failed: 3' 0.err && wait_for 60 grep -E '^round [0-9]{3}' 0.err
 }
 # names RANK PID STATUS TEXT: the last line of the node names node 3, and no other.
 names() {
@@ -43,18 +43,33 @@ in_model() {
 }
 check "the model file names the site" in_model
 
-lose_last_node && node 3 && wait_for 60 grep 'in reach again' 0.err || exit 99
+# has_caught_up: node 3 has computed more than half of the rounds.
+has_caught_up() {
+    back=$(sed -n 's/.*is up from round \([0-9]*\).*/\1/p' 3.err | head -n 1)
+    [ "$(sed -n 's/^round \([0-9]*\) .*/\1/p' 3.err | tail -n 1)" -gt $((2 * ${back:-1000000000} + 20)) ]
+}
+ends $pid3 60
+lose_last_node && node 3 && wait_for 60 grep 'in reach again' 0.err && wait_for 120 has_caught_up || exit 99
 "$P2POPT" stop control-0 >stop.out
-check "a site that has rejoined is named with its rounds" names 0 $pid0 1 rounds
-check "this site names itself" names 3 $pid3 1 rounds
+check "a site that has rejoined is named with its rounds, and the status is 0" names 0 $pid0 0 rounds
+check "this site names itself" names 3 $pid3 0 rounds
 
 simulated() {
     "$P2POPT" run --nodes 6 --method cold --transport sim:latency=0.01,churn=2 --problem quadratic:dim=3 --rounds 5000 \
-        --round-timeout 0.1 --quiet $2 >run.out
-    is $? $1 status && tail -n 1 run.out | grep '^failed sites: node '
+        --round-timeout 0.1 --quiet >run.out
+    is $? 0 status && tail -n 1 run.out | grep '^failed sites: node '
 }
-check "p2popt run names the sites, and exits with 1" simulated 1
-check "p2popt run has --allow-missing" simulated 0 --allow-missing
+check "p2popt run names the sites that have returned, and exits with 0" simulated
+# leaf_is_lost STATUS OPTION...
+leaf_is_lost() {
+    wanted=$1
+    shift
+    "$P2POPT" run --nodes 4 --topology star --method cold --problem quadratic:dim=3 --round-timeout 0.1 --quiet \
+        --transport sim:latency=10ms,cut=200ms "$@" >run.out
+    is $? "$wanted" status && said run.out "partial: f - f* = " "the result includes 3 of 4 sites, and lacks node 3"
+}
+check "p2popt run names the site that its result lacks, and exits with 1" leaf_is_lost 1
+check "p2popt run has --allow-missing" leaf_is_lost 0 --allow-missing
 
 # cut_leaf FIRST LAST OPTION...: leaf 3 is cut off at each millisecond FIRST, FIRST + 10, ... LAST. In one of these runs,
 # the other nodes finish before they miss it.
@@ -66,7 +81,8 @@ cut_leaf() {
             --transport sim:latency=10ms,cut=${time}ms --output cut --force "$@" >cut.out 2>cut.err
         status=$?
         grep -q '^failed sites' cut.out || { is $status 0 status && continue; } || return 1
-        is $status 1 status && tail -n 1 cut.out | grep -x 'failed sites: node 3 (from round [0-9]*)' &&
+        lacks=$(grep -c '^the result includes 3 of 4 sites' cut.out)
+        is $status "$lacks" status && tail -n 1 cut.out | grep -x 'failed sites: node 3 (from round [0-9]*)' &&
             ! grep 'not converged' cut.out && said cut.out 'f - f* = ' || return 1
         grep -q '^1 of 4 nodes have missed the end' cut.out || continue
         missed=$((missed + 1))
@@ -86,7 +102,8 @@ ends $pid2 60
 lose_last_node || exit 99
 "$P2POPT" stop control-0 control-1 control-2 >stop.out
 ends $pid0 60
-check "a robust aggregator does not hide a failed site" is "$status" 1 status
+tolerated() { is "$status" 0 status && said 0.out "partial" "the result includes 3 of 4 sites, and lacks node 3"; }
+check "a robust aggregator names a failed site, and tolerates it" tolerated
 
 # In the cube, only the nodes 1, 2 and 7 are neighbours of node 3.
 ends $pid1 60

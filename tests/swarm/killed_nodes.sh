@@ -61,6 +61,12 @@ check "the eight nodes do not notice" undisturbed
 plan_lines() { for i in 0 1 2 3 4 5 6 7; do json residual <results/node-$i.jsonl >/dev/null || return 1; done; }
 check "each has left its metrics" plan_lines
 
+# lacks_most_rounds FOLDER NODES: far more reports lack a node than have all nodes.
+lacks_most_rounds() {
+    whole=$(grep -c "\"nodes\":$2" "$1/run.jsonl.part")
+    [ "$(wc -l <"$1/run.jsonl.part")" -gt $((2 * whole + 4)) ]
+}
+
 # A node of a run dies in the middle.
 death() {
     "$P2POPT" run --nodes 8 --method cold --compressor qinf:bits=2 --problem logistic:lambda=1e-2,weights=samples \
@@ -71,7 +77,7 @@ death() {
     wait_for 60 test -s death/run.jsonl.part || return 1
     kill -KILL "$(cut -d ' ' -f 4 /proc/$pid/task/$pid/children)"
     # The others go on to the optimum of what they hold together.
-    wait_for 120 at_optimum || { tail -n 3 death/run.jsonl.part; cat death.err; return 1; }
+    wait_for 120 at_optimum && wait_for 120 lacks_most_rounds death 8 || { tail -n 3 death/run.jsonl.part; cat death.err; return 1; }
     kill -INT $pid
     ends $pid 60
     is "$status" 1 status && said death.err "failed: killed by signal 9" && is "$(json nodes_lost <death.json)" 1 lost &&
@@ -93,9 +99,9 @@ last_one() {
     sleep 0.1
     kill -INT $pid
     ends $pid 60
-    is "$status" 1 status
+    is "$status" 0 status && said last.out "3 of 4 nodes have failed"
 }
-check "the last node left ends, too" last_one
+check "the last node left ends, too, with the rounds of all sites" last_one
 
 # A star: without a worker the others go on, without the hub the run ends and says why.
 star_loses() {
@@ -109,7 +115,7 @@ star_loses() {
 }
 without_worker() {
     star_loses 4 || return 1
-    wait_for 60 grep -q '"nodes":4' star4/run.jsonl.part || return 1
+    wait_for 120 lacks_most_rounds star4 5 || return 1
     kill -INT $pid
     ends $pid 60
     is "$status" 1 status && test -s star4/solution.npy

@@ -44,7 +44,7 @@ contributed() { is "$(json sites <site$1/model.json | json contributed | xargs)"
 table 0 600 && table 1 30 && table 2 40 && table 3 50 || exit 99
 large_site_fails() {
     problem=$1
-    describe --topology complete --method $2 || return 1
+    describe --topology complete --method $2 --return-timeout 0 || return 1
     node 0 --byzantine silent
     for rank in 1 2 3; do node $rank; done
     finishes 1 2 3 && contributed 3 "false true true true"

@@ -190,6 +190,8 @@ node_launch_find(node_launch *self, const char *description, int argc, char **ar
                                  self->launcher.name != NULL ? ": expected it, or FILE --label COLUMN" : ""));
     swarm_arguments_check(cmd, self->swarm);
     take_data(self);
+    if (!p2p_swarm_is_given(self->swarm, "return-timeout")) /* a launched rank cannot return */
+        p2p_swarm_set(self->swarm, "return-timeout", "0");
 }
 
 /* ---- the start */

@@ -33,7 +33,7 @@ node_print_json(const node_outcome *o, uint32_t rank)
         "failed_sites", failed_sites_json(o->failed), "unconfirmed_sites", failed_sites_unconfirmed_json(o->failed));
 
     json_object_set_new(object, "bytes_out", json_integer((json_int_t)r->bytes_out));
-    json_object_set_new(object, "verdict", run_verdict_json(&verdict));
+    json_object_set_new(object, "verdict", run_verdict_json(&verdict, o->failed));
     site_shares_add_json(&o->shares, object);
     site_work_add_json(site_work_of(r), object);
     site_waits_add_json(r->waiting, object);
@@ -47,7 +47,7 @@ node_print_summary(const node_outcome *o)
                                         "stopped", "failed",          "left the swarm" };
     const p2p_end end = p2p_node_end(o->node);
     const p2p_verdict verdict = p2p_node_verdict(o->node);
-    const int is_proven = end == P2P_END_TOLERANCE && verdict.measure != P2P_MEASURE_RESIDUAL;
+    const int is_proven = verdict.outcome == P2P_CONVERGED && verdict.measure != P2P_MEASURE_RESIDUAL;
 
     printf("%s after round %u: %s sent, %s",
            is_proven && !node_has_tolerance(o->swarm) ? "machine precision reached" : ends[end],

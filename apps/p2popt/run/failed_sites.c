@@ -11,8 +11,9 @@ failed_sites_open(failed_sites *out, size_t nodes)
     *out = (failed_sites){ .of = calloc(nodes + 1, sizeof *out->of),
                            .noticed = calloc(nodes + 1, 1),
                            .unfinished = calloc(nodes + 1, 1),
+                           .lacked = calloc(nodes + 1, 1),
                            .killed = SIZE_MAX };
-    if (out->of == NULL || out->noticed == NULL || out->unfinished == NULL) {
+    if (out->of == NULL || out->noticed == NULL || out->unfinished == NULL || out->lacked == NULL) {
         failed_sites_clear(out);
         return p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", nodes);
     }
@@ -26,6 +27,7 @@ failed_sites_clear(failed_sites *self)
     free(self->of);
     free(self->noticed);
     free(self->unfinished);
+    free(self->lacked);
     *self = (failed_sites){ 0 };
 }
 
@@ -114,6 +116,30 @@ failed_sites_take(failed_sites *self, const p2p_report *report)
     memset(self->noticed, 0, self->nodes);
     for (size_t i = 0; i < report->unconfirmed_count; i++)
         failed_sites_notice(self, report->unconfirmed[i]);
+    memset(self->lacked, 0, self->nodes);
+    for (size_t i = 0; i < report->missing_count; i++)
+        self->lacked[report->missing[i]] = 1;
+}
+
+p2p_verdict
+failed_sites_verdict(const failed_sites *self, p2p_verdict verdict)
+{
+    verdict.sites = (uint32_t)self->nodes;
+    verdict.missing_count = 0;
+    for (uint32_t rank = 0; rank < self->nodes; rank++)
+        if (self->lacked[rank])
+            p2p_verdict_add_missing(&verdict, rank);
+    return verdict;
+}
+
+static size_t
+count_lacked(const failed_sites *self)
+{
+    size_t count = 0;
+
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        count += self->lacked[rank];
+    return count;
 }
 
 size_t
@@ -145,6 +171,21 @@ print_site(const char *before, const p2p_swarm *swarm, size_t rank, FILE *out)
 }
 
 static void
+print_lacked(const failed_sites *self, const p2p_swarm *swarm, FILE *out)
+{
+    const size_t lacked = count_lacked(self);
+    size_t count = 0;
+
+    if (lacked == 0)
+        return;
+    fprintf(out, "the result includes %zu of %zu sites, and", self->nodes - lacked, self->nodes);
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        if (self->lacked[rank])
+            print_site(count++ == 0 ? " lacks" : ",", swarm, rank, out);
+    fputc('\n', out);
+}
+
+static void
 print_unconfirmed(const failed_sites *self, const p2p_swarm *swarm, FILE *out)
 {
     size_t count = 0;
@@ -161,6 +202,7 @@ failed_sites_print(const failed_sites *self, const p2p_swarm *swarm, FILE *out)
 {
     size_t count = 0;
 
+    print_lacked(self, swarm, out);
     print_unconfirmed(self, swarm, out);
     for (size_t rank = 0; rank < self->nodes; rank++) {
         const p2p_absence a = entry_of(self, rank);
@@ -202,16 +244,26 @@ failed_sites_unconfirmed_json(const failed_sites *self)
     return list;
 }
 
-/* The aggregator exists to do without f attackers, so they do not count as failures. */
+json_t *
+failed_sites_lacked_json(const failed_sites *self)
+{
+    json_t *list = json_array();
+
+    for (size_t rank = 0; self != NULL && rank < self->nodes; rank++)
+        if (self->lacked[rank])
+            json_array_append_new(list, json_integer((json_int_t)rank));
+    return list;
+}
+
+/* A robust aggregator exists to do without f nodes. At most one part of a divided swarm has more than half. */
 int
 failed_sites_status(const failed_sites *self, const p2p_swarm *swarm, int allow_missing, int missed)
 {
-    size_t absent = 0, rejected = 0;
+    const size_t lacked = count_lacked(self);
 
-    for (size_t rank = 0; rank < self->nodes; rank++) {
-        absent += entry_of(self, rank).reachable > 0;
-        rejected += self->of[rank].rejected;
-    }
-    return missed || (!allow_missing && (absent > rejected || absent > p2p_swarm_tolerated(swarm))) ? EXIT_RUN
-                                                                                                    : EXIT_OK;
+    if (missed)
+        return EXIT_RUN;
+    if (lacked == 0 || lacked <= p2p_swarm_tolerated(swarm))
+        return EXIT_OK;
+    return allow_missing && 2 * lacked < self->nodes ? EXIT_OK : EXIT_RUN;
 }

@@ -1,4 +1,4 @@
-/* The sites that failed during a run, and the exit status that p2popt run and p2popt node share. */
+/* The sites that failed during a run, those that its result lacks, and the exit status of p2popt run and p2popt node. */
 #ifndef FAILED_SITES_H
 #define FAILED_SITES_H
 
@@ -7,7 +7,7 @@
 
 #define ALLOW_MISSING_OPTION(opt)                                                                                    \
     {                                                                                                                \
-        "allow-missing", opt, NULL, "exit with status 0 although sites have failed"                                  \
+        "allow-missing", opt, NULL, "exit with status 0 if the result has most sites"                                \
     }
 
 typedef struct {
@@ -16,6 +16,7 @@ typedef struct {
     int majority;              /* the absences were reported by nodes that reached at least half of the swarm */
     unsigned char *noticed;    /* by rank; 1: an unconfirmed notice has named the node */
     unsigned char *unfinished; /* by rank; 1: the node has missed the end, but the result includes its data */
+    unsigned char *lacked;     /* by rank; 1: the result does not include the site */
     uint32_t last_round;       /* of that result */
     size_t killed;             /* rank of a node whose failure needs no majority, because of --kill; SIZE_MAX: none */
     uint32_t killed_from, killed_until; /* the rounds that this node has not reported; the second is excluded */
@@ -45,7 +46,7 @@ void failed_sites_add_unfinished(failed_sites *self, size_t rank, uint32_t last_
 
 /** A report names this node as unconfirmed. */
 void failed_sites_notice(failed_sites *self, size_t rank);
-/** Take the absent and the unconfirmed nodes of a report of one node in place of the earlier ones. */
+/** Take the absent, unconfirmed and missing nodes of a report of one node in place of the earlier ones. */
 void failed_sites_take(failed_sites *self, const p2p_report *report);
 
 /** The absence of a node, or NULL. self may be NULL. */
@@ -55,12 +56,17 @@ int failed_sites_is_unconfirmed(const failed_sites *self, size_t rank);
 /** The number of sites that are absent in a round. */
 size_t failed_sites_missing(const failed_sites *self, uint32_t round);
 
-/** Print a line for the unconfirmed sites and one for the failed sites, if any. swarm: for endpoints, or NULL. */
+/** Returns the verdict with the sites that the result lacks. */
+p2p_verdict failed_sites_verdict(const failed_sites *self, p2p_verdict verdict);
+
+/** Print a line each for the lacked, the unconfirmed and the failed sites, if any. swarm: for endpoints, or NULL. */
 void failed_sites_print(const failed_sites *self, const p2p_swarm *swarm, FILE *out);
 /** An array of objects with rank, from_round and until_round. self may be NULL. */
 json_t *failed_sites_json(const failed_sites *self);
 /** An array of the ranks that only unconfirmed notices name. self may be NULL. */
 json_t *failed_sites_unconfirmed_json(const failed_sites *self);
+/** An array of the ranks that the result lacks. self may be NULL. */
+json_t *failed_sites_lacked_json(const failed_sites *self);
 
 /** Exit status of a run that has a result. missed: a tolerance was set and not reached. */
 int failed_sites_status(const failed_sites *self, const p2p_swarm *swarm, int allow_missing, int missed);

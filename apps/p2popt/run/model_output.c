@@ -30,9 +30,10 @@ model_output_reached(int reached)
     return reached ? P2P_TOLERANCE_REACHED : P2P_TOLERANCE_MISSED;
 }
 
-/* Both lists have space for all nodes. */
+/* The lists have space for all nodes. */
 static p2p_status
-make_with_lists(p2p_model **out, const model_output *self, p2p_absence *absences, uint32_t *unconfirmed)
+make_with_lists(p2p_model **out, const model_output *self, p2p_absence *absences, uint32_t *unconfirmed,
+                uint32_t *missing)
 {
     p2p_training training = self->training;
 
@@ -44,6 +45,10 @@ make_with_lists(p2p_model **out, const model_output *self, p2p_absence *absences
             absences[training.absence_count++] = *failed_sites_at(self->failed, rank);
         else if (failed_sites_is_unconfirmed(self->failed, rank))
             unconfirmed[training.unconfirmed_count++] = (uint32_t)rank;
+    training.missing = missing;
+    for (uint32_t rank = 0; self->failed != NULL && rank < self->failed->nodes; rank++)
+        if (self->failed->lacked[rank])
+            missing[training.missing_count++] = rank;
     return p2p_model_new(out, self->problem, self->x, &training);
 }
 
@@ -52,11 +57,14 @@ make_model(p2p_model **out, const model_output *self)
 {
     p2p_absence *absences = calloc(self->training.nodes, sizeof *absences);
     uint32_t *unconfirmed = calloc(self->training.nodes, sizeof *unconfirmed);
-    const p2p_status st = absences != NULL && unconfirmed != NULL ? make_with_lists(out, self, absences, unconfirmed)
-                                                                  : p2p_fail(P2P_ENOMEM, "no memory for the model");
+    uint32_t *missing = calloc(self->training.nodes, sizeof *missing);
+    const p2p_status st = absences != NULL && unconfirmed != NULL && missing != NULL
+                              ? make_with_lists(out, self, absences, unconfirmed, missing)
+                              : p2p_fail(P2P_ENOMEM, "no memory for the model");
 
     free(absences);
     free(unconfirmed);
+    free(missing);
     return st;
 }
 

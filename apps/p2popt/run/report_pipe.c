@@ -41,7 +41,7 @@ typedef struct {
     size_t length;
 } piece;
 
-enum { PIECES = 6 };
+enum { PIECES = 7 };
 
 /* A head, the pieces, and zeros up to the next boundary. */
 static int
@@ -73,13 +73,14 @@ report_pipe_report(int fd, const p2p_report *report)
     piece fixed = { &told, sizeof told }, absences = { told.absences, told.absence_count * sizeof *told.absences },
           shares = { told.shares, told.share_count * sizeof *told.shares }, iterate;
     const piece unconfirmed = { told.unconfirmed, told.unconfirmed_count * sizeof *told.unconfirmed };
+    const piece missing = { told.missing, told.missing_count * sizeof *told.missing };
 
     if (told.x.data == NULL) /* stopped before the first round */
         told.x.dim = 0;
     iterate = (piece){ told.x.data, told.x.dim * p2p_dtype_size(told.x.type) };
 
     return write_record(fd, RECORD_REPORT, 0,
-                        (piece[PIECES]){ fixed, shares, absences, iterate, unconfirmed,
+                        (piece[PIECES]){ fixed, shares, absences, iterate, unconfirmed, missing,
                                          text_piece(report->parameters ? report->parameters : "") });
 }
 
@@ -136,6 +137,11 @@ handle_report(const unsigned char *bytes, size_t length, const report_handlers *
     report.unconfirmed = (const void *)bytes;
     length -= report.unconfirmed_count * sizeof *report.unconfirmed;
     bytes += report.unconfirmed_count * sizeof *report.unconfirmed;
+    if (report.missing_count > length / sizeof *report.missing)
+        return 0;
+    report.missing = (const void *)bytes;
+    length -= report.missing_count * sizeof *report.missing;
+    bytes += report.missing_count * sizeof *report.missing;
     if (memchr(bytes, '\0', length) == NULL)
         return 0;
     report.personal.data = NULL;

@@ -266,6 +266,8 @@ print_failure(local_run *run, p2p_status st, double seconds)
     outcome.accuracy = outcome.validation_value = outcome.validation_accuracy = NAN;
     outcome.last.value = outcome.last.gap = NAN;
     run->missed = run_reached(&outcome) == 0;
+    for (size_t rank = 0; rank < run->nodes; rank++)
+        run->failed.lacked[rank] = (unsigned char)is_absent(run, rank);
     if (st != P2P_OK && run->model.round > 0 && write_last_model(run, outcome))
         outcome.output = run->request.output;
     if (run->request.json)
@@ -306,6 +308,16 @@ print_summary(const local_run *run, const run_outcome *o, const double *x)
     model_output_print(&model, stdout);
 }
 
+/* If the tool itself has found that the tolerance is met, it has measured f of the remaining nodes. */
+static void
+list_lacked_sites(local_run *run, const run_outcome *o)
+{
+    const int is_checked = run_reached(o) == 1;
+
+    for (size_t rank = 0; rank < run->nodes; rank++)
+        run->failed.lacked[rank] = p2p_monitor_lacks(run->monitor, rank) || (is_checked && is_absent(run, rank));
+}
+
 static void
 report_solution(local_run *run, double seconds, double *x)
 {
@@ -314,6 +326,7 @@ report_solution(local_run *run, double seconds, double *x)
     p2p_monitor_result(run->monitor, x, NULL);
     if (outcome.lost > 0)
         measure_again(run, &outcome, x);
+    list_lacked_sites(run, &outcome);
     outcome.output = run->request.output != NULL && write_results(run, &outcome, x) ? run->request.output : NULL;
     if (run->request.saving.resume && outcome.last.resumed >= outcome.last.verdict.limit)
         fprintf(stderr, "p2popt run: nothing left to do: the checkpoints are from round %u, and --rounds is %u\n",

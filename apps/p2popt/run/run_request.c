@@ -184,6 +184,9 @@ run_request_read(run_request *self, const command *cmd, p2p_swarm *swarm, web_pa
         p2p_swarm_set(swarm, "report-every", "0");
     tuned_swarm_take(cmd, self->tuned, swarm, &self->nodes, &self->choice);
     check_profile(self, swarm);
+    /* Only --kill starts a process again. */
+    if (run_has_processes(self) && self->kill.round == 0 && !p2p_swarm_is_given(swarm, "return-timeout"))
+        p2p_swarm_set(swarm, "return-timeout", "0");
     if (self->kill.round > 0 && !run_has_processes(self))
         exit(command_usage_error(cmd, "--kill: expected --transport tcp or ipc; the simulator has sim:churn=N"));
     self->table.allows_study = true;

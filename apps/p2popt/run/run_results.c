@@ -69,18 +69,19 @@ verdict_of(const run_outcome *o)
 
     if (run_reached(o) >= 0)
         verdict.outcome = run_reached(o) ? P2P_CONVERGED : P2P_NOT_CONVERGED;
-    return verdict;
+    return o->failed != NULL ? failed_sites_verdict(o->failed, verdict) : verdict;
 }
 
 json_t *
-run_verdict_json(const p2p_verdict *v)
+run_verdict_json(const p2p_verdict *v, const failed_sites *failed)
 {
     static const char *const measures[] = { NULL, "bound", "residual" };
 
-    return json_pack("{s:s, s:s?, s:o, s:o, s:o, s:o, s:b}", "outcome", p2p_outcome_name(v->outcome), "measure",
+    return json_pack("{s:s, s:s?, s:o, s:o, s:o, s:o, s:b, s:o}", "outcome", p2p_outcome_name(v->outcome), "measure",
                      measures[v->measure], "figure", json_number(v->figure), "tolerance", json_number(v->tolerance),
                      "duality_gap", json_number(v->duality_gap), "layer",
-                     v->layer[0] != '\0' ? json_text(v->layer) : json_null(), "no_better", v->no_better);
+                     v->layer[0] != '\0' ? json_text(v->layer) : json_null(), "no_better", v->no_better, "missing",
+                     failed_sites_lacked_json(failed));
 }
 
 static void
@@ -236,7 +237,7 @@ run_print_json(const run_outcome *o)
     json_object_set_new(object, "round_seconds", times_object(&o->times));
     json_object_set_new(object, "tolerance", json_number(tolerance_of(o)));
     json_object_set_new(object, "reached", reached < 0 ? json_null() : json_boolean(reached));
-    json_object_set_new(object, "verdict", run_verdict_json(&verdict));
+    json_object_set_new(object, "verdict", run_verdict_json(&verdict, o->failed));
     json_print(object, JSON_INDENT(2));
 }
 
@@ -280,6 +281,8 @@ print_error(const run_outcome *o, const p2p_verdict *verdict)
                o->measure == P2P_GAP_SUBOPTIMALITY ? "optimum" : "solution", terminal_colour(stdout, STYLE_PLAIN));
     if (verdict->outcome == P2P_NOT_CONVERGED)
         printf("%snot converged:%s ", terminal_colour(stdout, STYLE_ERROR), terminal_colour(stdout, STYLE_PLAIN));
+    if (verdict->outcome == P2P_PARTIAL)
+        printf("%spartial:%s ", terminal_colour(stdout, STYLE_ERROR), terminal_colour(stdout, STYLE_PLAIN));
     if (!isnan(f->gap))
         printf("%s = %.3g", measure_text(o->measure), f->gap < 0 && -f->gap <= rounding_of(o) ? 0 : f->gap);
     else if (!isnan(f->value))
@@ -302,7 +305,8 @@ print_verdict(const run_outcome *o)
     const p2p_verdict verdict = verdict_of(o);
 
     print_error(o, &verdict);
-    if (verdict.measure == P2P_MEASURE_RESIDUAL && o->end == P2P_END_TOLERANCE && verdict.outcome != P2P_CONVERGED)
+    if (verdict.measure == P2P_MEASURE_RESIDUAL && o->end == P2P_END_TOLERANCE &&
+        verdict.outcome == P2P_NOT_CONVERGED)
         terminal_line(stdout,
                       "the nodes have stopped at the relative residual %.3g, which is too large for this problem. "
                       "Try a smaller --tolerance, with --dtype f64",

@@ -46,7 +46,7 @@ int run_is_far(const run_outcome *outcome);
 int run_reached(const run_outcome *outcome);
 
 /** The member "verdict" of a result. */
-json_t *run_verdict_json(const p2p_verdict *verdict);
+json_t *run_verdict_json(const p2p_verdict *verdict, const failed_sites *failed);
 
 /** "rounds", "tolerance", "stopped", "failed" or "left". */
 const char *run_end_name(p2p_end end);

@@ -53,6 +53,11 @@ P2P_API const char *p2p_problem_entry_name(const p2p_problem *self, size_t k);
  * @param absence set to the absence of the node in the reports of the result. `reachable` is 0 if there is none.
  */
 P2P_API int p2p_monitor_has_result(const p2p_monitor *self, size_t rank, p2p_absence *absence);
+/** Returns 1 if the result does not include the data of the site. A node that the monitor ignores is not missing. */
+P2P_API int p2p_monitor_lacks(const p2p_monitor *self, size_t rank);
+
+/** Add a site that the result lacks, after all lower ranks. The outcome becomes partial, unless it is "not converged". */
+P2P_API void p2p_verdict_add_missing(p2p_verdict *self, uint32_t rank);
 
 #ifdef __cplusplus
 }

@@ -10,8 +10,12 @@ libinternal_la_SOURCES += \
 	%D%/stepping.c %D%/stepping.h \
 	%D%/verdict_text.c \
 	%D%/turns.c %D%/turns.h \
+	%D%/agreement/check_end.c \
+	%D%/agreement/check_judge.c \
 	%D%/agreement/check_message.c %D%/agreement/check_message.h \
+	%D%/agreement/check_packets.c \
 	%D%/agreement/check_schedule.c %D%/agreement/check_schedule.h \
+	%D%/agreement/check_state.c %D%/agreement/check_state.h \
 	%D%/agreement/check_sums.c %D%/agreement/check_sums.h \
 	%D%/agreement/means.c %D%/agreement/means.h \
 	%D%/agreement/model_transfer.c %D%/agreement/model_transfer.h \
@@ -34,10 +38,13 @@ libinternal_la_SOURCES += \
 	%D%/common/outbox.c %D%/common/outbox.h \
 	%D%/common/quorum.c %D%/common/quorum.h \
 	%D%/membership/absences.c %D%/membership/absences.h \
+	%D%/membership/round_count.c %D%/membership/round_count.h \
 	%D%/membership/broken_edges.c %D%/membership/broken_edges.h \
+	%D%/membership/common_tree.c %D%/membership/common_tree.h \
 	%D%/membership/deadline.c %D%/membership/deadline.h \
 	%D%/membership/failure_detector.c %D%/membership/failure_detector.h \
 	%D%/membership/fingerprint.c %D%/membership/fingerprint.h \
+	%D%/membership/grace.c %D%/membership/grace.h \
 	%D%/membership/handshake.c %D%/membership/handshake.h \
 	%D%/membership/link_state.c %D%/membership/link_state.h \
 	%D%/membership/link_state_quorum.c %D%/membership/link_state_quorum.h \
@@ -66,6 +73,8 @@ libinternal_la_SOURCES += \
 	%D%/protocol/sitting_out.c %D%/protocol/sitting_out.h \
 	%D%/protocol/start_model.c %D%/protocol/start_model.h \
 	%D%/protocol/starting.c %D%/protocol/starting.h \
+	%D%/protocol/inclusion.c %D%/protocol/inclusion.h \
+	%D%/protocol/last_service.c %D%/protocol/last_service.h \
 	%D%/protocol/node_verdict.c %D%/protocol/node_verdict.h \
 	%D%/protocol/waits.c %D%/protocol/waits.h \
 	%D%/protocol/ticks.c \

@@ -1,6 +1,7 @@
 #include "core/base/text.h"
 
 #include <math.h>
+#include <p2popt/unstable/node_details.h>
 #include <p2popt/verdict.h>
 
 #define APPEND(text, ...) p2pi_text_append((text).s, sizeof(text).s, __VA_ARGS__)
@@ -8,9 +9,32 @@
 const char *
 p2p_outcome_name(p2p_outcome outcome)
 {
-    static const char *const names[] = { "unchecked", "approximate", "converged", "not converged" };
+    static const char *const names[] = { "unchecked", "approximate", "converged", "not converged", "partial" };
 
-    return names[outcome <= P2P_NOT_CONVERGED ? outcome : P2P_UNCHECKED];
+    return names[outcome <= P2P_PARTIAL ? outcome : P2P_UNCHECKED];
+}
+
+void
+p2p_verdict_add_missing(p2p_verdict *self, uint32_t rank)
+{
+    if (self->missing_count < sizeof self->missing / sizeof *self->missing)
+        self->missing[self->missing_count] = rank;
+    self->missing_count++;
+    if (self->outcome != P2P_NOT_CONVERGED)
+        self->outcome = P2P_PARTIAL;
+}
+
+static void
+append_missing(p2p_text *text, const p2p_verdict *self)
+{
+    const size_t named = sizeof self->missing / sizeof *self->missing;
+
+    APPEND(*text, "; the result includes %u of %u sites, and lacks %s", self->sites - self->missing_count,
+           self->sites, self->missing_count == 1 ? "node" : "nodes");
+    for (size_t k = 0; k < self->missing_count && k < named; k++)
+        APPEND(*text, "%s %u", k > 0 ? "," : "", self->missing[k]);
+    if (self->missing_count > named)
+        APPEND(*text, " and %zu more", self->missing_count - named);
 }
 
 p2p_text
@@ -35,5 +59,7 @@ p2p_verdict_text(const p2p_verdict *self)
         APPEND(text, ", duality gap %.3g", self->duality_gap);
     if (self->no_better)
         APPEND(text, "; the result is no better than the start");
+    if (self->missing_count > 0)
+        append_missing(&text, self);
     return text;
 }

@@ -103,7 +103,8 @@ make_hand(crew *c, size_t rank, p2pi_problem_of *problem_of)
         return st;
     config.problem = h->problem;
     if ((st = p2pi_machine_new(&h->driver.machine, &config,
-                               (p2pi_machine_setup){ .session = 1, .board = c->board })) != P2P_OK ||
+                               (p2pi_machine_setup){ .session = 1, .board = c->board, .has_no_restarts = 1 })) !=
+            P2P_OK ||
         (config.on_health != NULL && (st = p2pi_machine_health_record(h->driver.machine)) != P2P_OK) ||
         (rank == 0 && (st = p2pi_machine_rehearse(h->driver.machine, &h->driver.limits)) != P2P_OK))
         return st;

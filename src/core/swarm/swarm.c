@@ -95,7 +95,7 @@ static const p2p_option keys[] = {
       "upper limit of the timeout, which adapts to slow neighbours", offsetof(p2pi_description, round_timeout_most) },
     { "connect-timeout", P2P_OPT_TIME, "60s", "10ms", "365d",
       "time to wait for neighbours at the start, or if none is left", offsetof(p2pi_description, connect_timeout) },
-    { "return-timeout", P2P_OPT_TIME, "0", "0", "7d", "time that the swarm waits for nodes that are absent",
+    { "return-timeout", P2P_OPT_TIME, "auto", "0", "7d", "time that the swarm waits for nodes that are absent",
       offsetof(p2pi_description, return_timeout) },
     { "min-nodes", P2P_OPT_INT, "0", "0", "10000",
       "nodes that suffice to begin, more than half; the others join later. 0: all",

@@ -145,8 +145,10 @@ p2pi_welcome_write(uint8_t *out, const p2pi_welcome *welcome)
     p2pi_write_uint(&w, welcome->phases, 1);
     for (unsigned i = 0; i < welcome->phases; i++)
         write_numbers(&w, &welcome->agreed[i]);
-    if (welcome->phases == P2PI_AGREE_PHASES)
+    if (welcome->phases == P2PI_AGREE_PHASES) {
         p2pi_write_uint(&w, welcome->absent_from, 4);
+        p2pi_write_uint(&w, welcome->computed, 4);
+    }
     return (size_t)(w.at - out);
 }
 
@@ -165,6 +167,7 @@ p2pi_welcome_read(const uint8_t *bytes, size_t len, p2pi_welcome *out)
         if ((st = read_numbers(&r, &out->agreed[i])) != P2P_OK)
             return st;
     out->absent_from = out->phases == P2PI_AGREE_PHASES ? (uint32_t)p2pi_read_uint(&r, 4) : 0;
+    out->computed = out->phases == P2PI_AGREE_PHASES ? (uint32_t)p2pi_read_uint(&r, 4) : 0;
     return finished(&r, "welcome");
 }
 

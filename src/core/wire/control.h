@@ -58,6 +58,7 @@ typedef struct {
     p2pi_numbers agreed[P2PI_AGREE_PHASES];
     uint32_t run;
     uint32_t absent_from; /* if all phases are complete: round in which the receiver has first been absent */
+    uint32_t computed;    /* if all phases are complete: rounds that the site of the receiver has computed */
 } p2pi_welcome;
 
 size_t p2pi_welcome_write(uint8_t *out, const p2pi_welcome *welcome);
@@ -150,12 +151,12 @@ p2pi_cause p2pi_cause_of(p2p_status status);
 /** A sentence about another node, such as "it was interrupted". */
 const char *p2pi_cause_text(p2pi_cause cause);
 
-typedef enum { P2PI_TOPIC_STOP, P2PI_TOPIC_MISSING, P2PI_TOPIC_WITHDRAWAL, P2PI_TOPICS } p2pi_topic;
+typedef enum { P2PI_TOPIC_STOP, P2PI_TOPIC_MISSING, P2PI_TOPIC_WITHDRAWAL, P2PI_TOPIC_LATE, P2PI_TOPICS } p2pi_topic;
 
 /** NOTICE: rank (4 bytes), topic (1), cause (1). An acknowledgement repeats these bytes, and adds the session (4). */
 typedef struct {
     p2pi_topic topic;
-    uint32_t rank;    /* of the node that was asked to stop, was missing or withdraws */
+    uint32_t rank;    /* of the node that was asked to stop, was missing, withdraws or is late */
     p2pi_cause cause; /* a withdrawal has one, and the other topics have none */
     bool is_acknowledgement;
     uint32_t session; /* of the receiver of an acknowledgement */

@@ -84,6 +84,10 @@ take_training(p2p_training *own, const p2p_training *given, const p2p_problem *p
         if (own->absences[i].rank >= own->nodes)
             return p2p_fail(P2P_EINVAL, "training: absence of node %u: expected a rank below %zu",
                             (unsigned)own->absences[i].rank, own->nodes);
+    for (size_t i = 0; i < own->missing_count; i++)
+        if (own->missing[i] >= own->nodes)
+            return p2p_fail(P2P_EINVAL, "training: missing node %u: expected a rank below %zu",
+                            (unsigned)own->missing[i], own->nodes);
     for (size_t i = 0; i < own->share_count; i++)
         if (own->shares[i].rank >= own->nodes)
             return p2p_fail(P2P_EINVAL, "training: share of node %u: expected a rank below %zu",

@@ -192,8 +192,6 @@ sites_json(const p2p_training *t, const p2p_schema *schema)
         const p2p_absence *a = &t->absences[i];
         const int rejoined = a->until != P2P_STILL_ABSENT;
 
-        if (!rejoined)
-            json_object_set_new(json_array_get(sites, a->rank), "contributed", json_false());
         json_array_append_new(failed, json_pack("{s:I, s:I, s:o}", "rank", (json_int_t)a->rank, "from_round",
                                                 (json_int_t)a->from, "until_round",
                                                 rejoined ? json_integer(a->until) : json_null()));
@@ -202,6 +200,8 @@ sites_json(const p2p_training *t, const p2p_schema *schema)
         json_object_set_new(json_array_get(sites, t->unconfirmed[i]), "contributed", json_null());
         json_array_append_new(unconfirmed, json_integer(t->unconfirmed[i]));
     }
+    for (size_t i = 0; i < t->missing_count; i++)
+        json_object_set_new(json_array_get(sites, t->missing[i]), "contributed", json_false());
     return json_pack("{s:o, s:o, s:o}", "sites", sites, "failed_sites", failed, "unconfirmed_sites", unconfirmed);
 }
 

@@ -9,6 +9,7 @@
 typedef struct {
     p2p_report report;     /* end is P2P_END_NONE if there is none */
     p2p_absence *absences; /* the copy to which the report points */
+    uint32_t *missing;     /* the same */
     size_t reach;          /* nodes that the iterate includes */
 } kept_report;
 
@@ -40,8 +41,10 @@ p2pi_last_reports_destroy(p2pi_last_reports **self)
 {
     if (*self == NULL)
         return;
-    for (size_t rank = 0; rank < (*self)->nodes; rank++)
+    for (size_t rank = 0; rank < (*self)->nodes; rank++) {
         free((*self)->of[rank].absences);
+        free((*self)->of[rank].missing);
+    }
     free((*self)->iterates);
     free((*self)->is_member);
     free(*self);
@@ -124,6 +127,7 @@ p2p_status
 p2pi_last_reports_take(p2pi_last_reports *self, const p2p_report *report)
 {
     const size_t size = report->absence_count * sizeof *report->absences;
+    const size_t missing = report->missing_count * sizeof *report->missing;
     kept_report *node = &self->of[report->rank];
 
     if (size > 0) {
@@ -131,7 +135,13 @@ p2pi_last_reports_take(p2pi_last_reports *self, const p2p_report *report)
             return p2pi_fail_memory("monitor", size);
         memcpy(node->absences, report->absences, size);
     }
+    if (missing > 0) {
+        if ((node->missing = malloc(missing)) == NULL)
+            return p2pi_fail_memory("monitor", missing);
+        memcpy(node->missing, report->missing, missing);
+    }
     node->report = *report;
+    node->report.missing = node->missing;
     node->report.absences = node->absences;
     node->reach = reach_of(report, self->nodes);
     p2pi_iterates_add(self->iterates, report->rank, report->x, 0);
@@ -170,6 +180,26 @@ double
 p2pi_last_reports_mean(const p2pi_last_reports *self, double *mean)
 {
     return p2pi_iterates_mean(self->iterates, self->is_member, mean);
+}
+
+static bool
+lists_as_missing(const p2p_report *report, size_t rank)
+{
+    for (size_t k = 0; k < report->missing_count; k++)
+        if (report->missing[k] == rank)
+            return true;
+    return false;
+}
+
+/* The notice of a node that has left out most rounds can reach the speaker too late. */
+bool
+p2pi_last_reports_lack(const p2pi_last_reports *self, size_t rank)
+{
+    if (self->speaker == NULL || rank >= self->nodes)
+        return false;
+    if (lists_as_missing(&self->speaker->report, rank))
+        return true;
+    return self->speaker->report.end != P2P_END_TOLERANCE && lists_as_missing(&self->of[rank].report, rank);
 }
 
 /* A node of the result is not absent at the end. Another node is absent if one member reports its absence. */

@@ -10,6 +10,7 @@
 #define P2PI_LAST_REPORTS_H
 
 #include <p2popt/node.h>
+#include <stdbool.h>
 
 typedef struct p2pi_last_reports p2pi_last_reports;
 
@@ -20,7 +21,7 @@ void p2pi_last_reports_destroy(p2pi_last_reports **self);
 /** Keep the report of a node that has ended with an iterate. P2P_ENOMEM. */
 p2p_status p2pi_last_reports_take(p2pi_last_reports *self, const p2p_report *report);
 
-/** Returns the report of the speaker, or NULL. `absences` is the only valid pointer in a kept report. */
+/** Returns the report of the speaker, or NULL. Only `absences` and `missing` are valid pointers in a kept report. */
 const p2p_report *p2pi_last_reports_speaker(const p2pi_last_reports *self);
 /** The report of a node of the result, or NULL. */
 const p2p_report *p2pi_last_reports_member(const p2pi_last_reports *self, size_t rank);
@@ -30,5 +31,7 @@ size_t p2pi_last_reports_count(const p2pi_last_reports *self);
 double p2pi_last_reports_mean(const p2pi_last_reports *self, double *mean);
 /** The absence of a node as the nodes of the result have reported it. `reachable` is 0 if there is none. */
 p2p_absence p2pi_last_reports_absence(const p2pi_last_reports *self, size_t rank);
+/** Returns true if the result does not include the data of the site. */
+bool p2pi_last_reports_lack(const p2pi_last_reports *self, size_t rank);
 
 #endif

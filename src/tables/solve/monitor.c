@@ -308,6 +308,27 @@ finish(p2p_monitor *self, const p2p_report *report)
     return p2pi_last_reports_take(self->final, report);
 }
 
+int
+p2p_monitor_lacks(const p2p_monitor *self, size_t rank)
+{
+    return p2pi_last_reports_lack(self->final, rank) && (self->config.ignored == NULL || !self->config.ignored[rank]);
+}
+
+/* A run with ignored nodes is a test with attackers, so it is not exact. */
+static p2p_verdict
+verdict_of_result(const p2p_monitor *self, const p2p_report *speaker)
+{
+    p2p_verdict verdict = speaker->verdict;
+
+    if (verdict.outcome == P2P_PARTIAL)
+        verdict.outcome = speaker->end == P2P_END_TOLERANCE ? P2P_CONVERGED : P2P_APPROXIMATE;
+    verdict.missing_count = 0;
+    for (uint32_t rank = 0; rank < self->config.nodes; rank++)
+        if (p2p_monitor_lacks(self, rank))
+            p2p_verdict_add_missing(&verdict, rank);
+    return verdict;
+}
+
 /* After a fault, the last round may be that of other nodes than those of the result. */
 static void
 conclude(p2p_monitor *self, const p2p_report *speaker)
@@ -328,7 +349,7 @@ conclude(p2p_monitor *self, const p2p_report *speaker)
         complete(self, &f);
         self->last = f;
     }
-    self->last.verdict = speaker->verdict;
+    self->last.verdict = verdict_of_result(self, speaker);
     if (self->config.objective != NULL && speaker->end == P2P_END_ROUNDS)
         self->last.verdict.no_better =
             p2pi_objective_is_like_start(self->config.objective, self->last.value, self->last.gap);

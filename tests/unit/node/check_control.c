@@ -470,9 +470,8 @@ END_TEST
 static int
 false_welcome(size_t neighbour, p2pi_header *h, uint8_t *payload)
 {
-    const p2pi_welcome welcome = {
-        1, P2PI_AGREE_PHASES, { { P2PI_AGREED_DIGEST + 2, { 1e-9 } }, { 1, { 7 } } }, 1, 0
-    };
+    const p2pi_welcome welcome = { 1, P2PI_AGREE_PHASES, { { P2PI_AGREED_DIGEST + 2, { 1e-9 } }, { 1, { 7 } } }, 1, 0,
+                                   0 };
     const p2pi_refusal refusal = { .session = 1, .running = 1 };
 
     if (h->kind != P2PI_WELCOME)

@@ -302,8 +302,9 @@ START_TEST(all_nodes_log_the_wait_for_a_return)
     pass_events(200);
     act(LEAVE, 3);
     pass_seconds(20);
+    ck_log(&out, "node 2: waiting for the return of node 3 before the tolerance can end the run, for up to");
+    pass_seconds(300); /* the grace */
     ck_log(&out, "node 0: waiting for the return of node 3 before the tolerance can end the run, for up to");
-    ck_log(&out, "node 2: waiting for the return of node 3");
     finish();
 }
 END_TEST

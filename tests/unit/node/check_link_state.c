@@ -38,7 +38,7 @@ setup(void)
                                       .arena = arena,
                                       .on_log = on_log,
                                       .edges = absent };
-        states[i] = p2pi_link_state_new(&nodes[i], p2pi_outbox_new(&nodes[i]), &nodes[i].graph);
+        states[i] = p2pi_link_state_new(&nodes[i], p2pi_outbox_new(&nodes[i]), &nodes[i].graph, &nodes[i].tree);
         lost_by[i][0] = '\0';
     }
 }

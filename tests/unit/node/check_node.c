@@ -16,6 +16,7 @@ Suite *resync_suite(void);
 Suite *short_faults_suite(void);
 Suite *broken_links_suite(void);
 Suite *checkpoint_suite(void);
+Suite *grace_suite(void);
 Suite *granularity_suite(void);
 Suite *churn_suite(void);
 Suite *deadline_suite(void);
@@ -65,6 +66,7 @@ main(void)
         robust_columns_suite(),
         pace_suite(),
         patience_suite(),
+        grace_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

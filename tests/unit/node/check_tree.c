@@ -168,7 +168,8 @@ expect_optimum(size_t nodes, double error)
 {
     finish();
     for (size_t rank = 0; rank < nodes; rank++) {
-        ck_with_log(&out, outcome_at(rank) == P2P_CONVERGED, "node %zu has not converged", rank);
+        ck_with_log(&out, outcome_at(rank) == (nodes < p2p_swarm_size(swarm) ? P2P_PARTIAL : P2P_CONVERGED),
+                    "node %zu has not converged", rank);
         ck_with_log(&out, error_at(rank, nodes) < error, "node %zu has the error %g", rank, error_at(rank, nodes));
     }
 }
@@ -288,7 +289,8 @@ START_TEST(a_new_tree_keeps_the_goal_of_precision)
     run_to(3, undisturbed / 2);
     scene.cut[1] = 1;
     expect_optimum(NODES, 2e-7);
-    ck_assert_uint_le(look(0).round, 2 * undisturbed);
+    /* The bound stalls at its rounding errors. If these lower it once more, the run needs two further checks. */
+    ck_assert_uint_le(look(0).round, 3 * undisturbed);
 }
 END_TEST
 

@@ -11,6 +11,7 @@ check_node_SOURCES = \
 	%D%/check_endings.c \
 	%D%/check_events.c \
 	%D%/check_forgeries.c \
+	%D%/check_grace.c \
 	%D%/check_granularity.c \
 	%D%/check_link_state.c \
 	%D%/check_locale.c \

@@ -165,14 +165,14 @@ END_TEST
 
 START_TEST(welcome_reads_back_and_every_cut_is_refused)
 {
-    p2pi_welcome w = { 77, 2, { { 1, { 3 } }, { 2, { 4, 5 } } }, 9, 40 }, read;
+    p2pi_welcome w = { 77, 2, { { 1, { 3 } }, { 2, { 4, 5 } } }, 9, 40, 30 }, read;
     uint8_t bytes[P2PI_CONTROL_MAX];
     size_t len = p2pi_welcome_write(bytes, &w);
 
     ck_ok(p2pi_welcome_read(bytes, len, &read));
     ck_assert(read.session == 77 && read.phases == 2 && read.agreed[0].count == 1 && read.agreed[1].count == 2);
     ck_assert(read.agreed[0].values[0] == 3 && read.agreed[1].values[1] == 5 && read.run == 9 &&
-              read.absent_from == 40);
+              read.absent_from == 40 && read.computed == 30);
     for (size_t cut = 0; cut < len; cut++)
         ck_fails(p2pi_welcome_read(bytes, cut, &read), P2P_EPROTO, "");
     bytes[8] = P2PI_AGREE_PHASES + 1;
@@ -206,7 +206,7 @@ START_TEST(notices_read_back_or_are_refused)
         const char *message;
     } bad[] = {
         { { .topic = P2PI_TOPIC_STOP, .rank = 5 }, "notice of node 5: expected 0 to 4" },
-        { { .topic = P2PI_TOPICS }, "topic 3" },
+        { { .topic = P2PI_TOPICS }, "topic 4" },
         { { .topic = P2PI_TOPIC_WITHDRAWAL }, "cause 0" },
         { { .topic = P2PI_TOPIC_WITHDRAWAL, .cause = P2PI_CAUSES }, "cause 9" },
         { { .topic = P2PI_TOPIC_MISSING, .cause = P2PI_CAUSE_FILE }, "cause 6" },

@@ -26,14 +26,16 @@ read_time(p2pi_reader *r)
 }
 
 static void
-write_schedule(p2pi_writer *w, const p2pi_check_schedule *p, const p2pi_findings *f)
+write_result(p2pi_writer *w, const p2pi_check_result *p)
 {
-    write_time(w, p->previous);
+    const p2pi_findings *f = &p->findings;
+
+    write_time(w, p->made);
+    p2pi_write_uint(w, p->point, 4);
     p2pi_write_double(w, p->bound);
     p2pi_write_double(w, p->value);
     p2pi_write_leb128(w, p->nodes);
-    p2pi_write_leb128(w, p->parent);
-    p2pi_write_leb128(w, p->countdown);
+    p2pi_write_leb128(w, p->flags);
     p2pi_write_double(w, f->figure);
     p2pi_write_double(w, f->goal);
     p2pi_write_double(w, f->duality_gap);
@@ -43,14 +45,16 @@ write_schedule(p2pi_writer *w, const p2pi_check_schedule *p, const p2pi_findings
 }
 
 static void
-read_schedule(p2pi_reader *r, p2pi_check_schedule *p, p2pi_findings *f)
+read_result(p2pi_reader *r, p2pi_check_result *p)
 {
-    p->previous = read_time(r);
+    p2pi_findings *f = &p->findings;
+
+    p->made = read_time(r);
+    p->point = p2pi_read_uint(r, 4);
     p->bound = p2pi_read_double(r);
     p->value = p2pi_read_double(r);
     p->nodes = read_number(r);
-    p->parent = read_number(r);
-    p->countdown = read_number(r);
+    p->flags = (uint32_t)p2pi_read_leb128(r, P2PI_IS_PRECISE | P2PI_IS_LAST);
     f->figure = p2pi_read_double(r);
     f->goal = p2pi_read_double(r);
     f->duality_gap = p2pi_read_double(r);
@@ -59,39 +63,91 @@ read_schedule(p2pi_reader *r, p2pi_check_schedule *p, p2pi_findings *f)
     f->unsolved = p2pi_read_leb128(r, UINT64_MAX);
 }
 
+static void
+write_stamp(p2pi_writer *w, p2pi_check_stamp stamp)
+{
+    write_time(w, stamp.made);
+    p2pi_write_uint(w, stamp.gradient, 4);
+}
+
+static void
+read_stamp(p2pi_reader *r, p2pi_check_stamp *stamp)
+{
+    stamp->made = read_time(r);
+    stamp->gradient = (uint32_t)p2pi_read_uint(r, 4);
+}
+
+static bool
+has_result(const p2pi_check_message *m)
+{
+    return m->wave == P2PI_WAVE_START || m->wave == P2PI_WAVE_END;
+}
+
+static bool
+has_sum(const p2pi_check_message *m)
+{
+    return m->wave == P2PI_WAVE_ITERATES || m->wave == P2PI_WAVE_GRADIENTS;
+}
+
 size_t
 p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_message *m)
 {
     p2pi_writer w = p2pi_writer_of(out, P2PI_CHECK_MESSAGE_MAX);
 
     p2pi_write_leb128(&w, m->wave);
+    if (m->wave == P2PI_WAVE_STAMPS) {
+        write_stamp(&w, m->of_sender);
+        write_stamp(&w, m->of_receiver);
+        return (size_t)(w.at - out);
+    }
+    p2pi_write_leb128(&w, m->flags);
     write_time(&w, m->sent);
-    write_time(&w, m->schedule.made);
-    p2pi_write_leb128(&w, m->schedule.leader);
-    if (m->wave == P2PI_WAVE_SCHEDULE)
-        write_schedule(&w, &m->schedule, &m->findings);
-    else if (m->wave != P2PI_WAVE_POINT)
+    p2pi_write_uint(&w, m->check.tree, 8);
+    write_time(&w, m->check.made);
+    p2pi_write_uint(&w, m->check.point, 4);
+    if (has_result(m)) {
+        p2pi_write_leb128(&w, m->countdown);
+        write_result(&w, &m->result);
+    }
+    if (has_sum(m))
         p2pi_write_leb128(&w, m->nodes);
     if (m->wave == P2PI_WAVE_GRADIENTS)
         p2pi_write_bytes(&w, &m->evidence, sizeof m->evidence);
     return (size_t)(w.at - out);
 }
 
+static void
+read_wave(p2pi_reader *r, p2pi_check_message *out)
+{
+    const uint8_t *evidence = NULL;
+
+    out->flags = (uint32_t)p2pi_read_leb128(r, P2PI_IS_TRIAL | P2PI_HAS_POINT);
+    out->sent = read_time(r);
+    out->check.tree = p2pi_read_uint(r, 8);
+    out->check.made = read_time(r);
+    out->check.point = p2pi_read_uint(r, 4);
+    if (has_result(out)) {
+        out->countdown = read_number(r);
+        read_result(r, &out->result);
+    }
+    if (has_sum(out))
+        out->nodes = read_number(r);
+    if (out->wave == P2PI_WAVE_GRADIENTS)
+        evidence = p2pi_read_bytes(r, sizeof out->evidence);
+    if (evidence != NULL)
+        memcpy(&out->evidence, evidence, sizeof out->evidence);
+}
+
 size_t
 p2pi_check_message_read(const uint8_t *bytes, size_t len, p2pi_check_message *out)
 {
     p2pi_reader r = p2pi_reader_of(bytes, len);
-    const uint8_t *evidence;
 
-    *out = (p2pi_check_message){ .wave = (uint32_t)p2pi_read_leb128(&r, P2PI_WAVE_GRADIENTS) };
-    out->sent = read_time(&r);
-    out->schedule.made = read_time(&r);
-    out->schedule.leader = read_number(&r);
-    if (out->wave == P2PI_WAVE_SCHEDULE)
-        read_schedule(&r, &out->schedule, &out->findings);
-    else if (out->wave != P2PI_WAVE_POINT)
-        out->nodes = read_number(&r);
-    if (out->wave == P2PI_WAVE_GRADIENTS && (evidence = p2pi_read_bytes(&r, sizeof out->evidence)) != NULL)
-        memcpy(&out->evidence, evidence, sizeof out->evidence);
+    *out = (p2pi_check_message){ .wave = (uint32_t)p2pi_read_leb128(&r, P2PI_WAVE_STAMPS) };
+    if (out->wave == P2PI_WAVE_STAMPS) {
+        read_stamp(&r, &out->of_sender);
+        read_stamp(&r, &out->of_receiver);
+    } else
+        read_wave(&r, out);
     return r.failed || out->wave == P2PI_NO_WAVE ? 0 : (size_t)(r.at - bytes);
 }

@@ -1,36 +1,70 @@
 /*
- * The start of a CHECK message (optimality.h). It has only the fields that its wave needs. Integers are in LEB128, and a
- * time is its round and its hop.
+ * The start of a CHECK message (optimality.h). It has only the fields that its wave needs. Integers are in LEB128, except
+ * for the digests. A time is its round and its hop.
  *
- *     all waves    wave, sent, schedule.made, schedule.leader
- *     SCHEDULE     the rest of the schedule, and the findings
+ *     all waves    wave, and except in STAMPS: flags, sent, check
+ *     START        countdown and result
  *     ITERATES     nodes. The vector follows
  *     POINT        nothing more. The vector follows
  *     GRADIENTS    nodes and evidence. The vector, the blocks and the scales follow
+ *     END          countdown and result. The point may follow, and then the missing sites, if there are any
+ *     STAMPS       two stamps
  */
 #ifndef P2PI_CHECK_MESSAGE_H
 #define P2PI_CHECK_MESSAGE_H
 
 #include "core/node/agreement/check_sums.h"
 
-enum { P2PI_NO_WAVE, P2PI_WAVE_SCHEDULE, P2PI_WAVE_ITERATES, P2PI_WAVE_POINT, P2PI_WAVE_GRADIENTS };
+enum {
+    P2PI_NO_WAVE,
+    P2PI_WAVE_START,
+    P2PI_WAVE_ITERATES,
+    P2PI_WAVE_POINT,
+    P2PI_WAVE_GRADIENTS,
+    P2PI_WAVE_END,
+    P2PI_WAVE_STAMPS
+};
 
-/** A time is 2^32 round + hop. The time at which a schedule was made and its leader identify a check. */
+/** Flags of a message. */
+enum {
+    P2PI_IS_TRIAL = 1, /* POINT: the root has set its small entries to 0 */
+    P2PI_HAS_POINT = 2 /* END */
+};
+
+/** Flags of a result: the bound meets the tolerance auto, or else the checks give up. */
+enum { P2PI_IS_PRECISE = 1, P2PI_IS_LAST = 2 };
+
+/** The name of a check. A time is 2^32 round + hop. */
 typedef struct {
-    uint64_t made, previous; /* times of this schedule and of the schedule that gave `bound` */
-    double bound;            /* NaN: none */
-    double value;            /* f at the point of the bound */
-    uint32_t nodes;          /* whose data the bound includes */
-    uint32_t leader, parent; /* ranks */
-    uint32_t countdown;      /* the hops that are left, and the flags of optimality.c */
-} p2pi_check_schedule;
+    uint64_t tree;  /* its digest */
+    uint64_t made;  /* time at which the root has begun the check */
+    uint64_t point; /* its digest of 32 bits; 0: the check has none yet */
+} p2pi_check_name;
 
 typedef struct {
-    uint32_t wave, nodes; /* nodes: number of terms of the sum */
-    uint64_t sent;        /* time */
-    p2pi_check_schedule schedule;
+    uint64_t made, point; /* of the name of its check */
+    double bound;         /* NaN: none */
+    double value;         /* f at the point */
+    uint32_t nodes;       /* whose data the sums include */
+    uint32_t flags;
     p2pi_findings findings;
+} p2pi_check_result;
+
+/** The record that a node has computed a gradient for a check (check_end.c). */
+typedef struct {
+    uint64_t made;     /* of the name of that check; 0: there is none */
+    uint32_t gradient; /* its digest */
+} p2pi_check_stamp;
+
+typedef struct {
+    uint32_t wave, flags;
+    uint64_t sent; /* time */
+    p2pi_check_name check;
+    uint32_t countdown; /* hops until all nodes copy their iterates, or end */
+    p2pi_check_result result;
+    uint32_t nodes; /* number of terms of the sum */
     p2pi_evidence evidence;
+    p2pi_check_stamp of_sender, of_receiver;
 } p2pi_check_message;
 
 enum { P2PI_CHECK_MESSAGE_MAX = 120 };

@@ -1,567 +1,135 @@
 #include "core/node/agreement/optimality.h"
 
-#include "core/base/cursor.h"
-#include "core/node/agreement/check_message.h"
-#include "core/node/agreement/check_schedule.h"
+#include "core/node/agreement/check_state.h"
 #include "core/problem/evaluation.h"
 #include "core/problem/local_evidence.h"
-#include "core/swarm/round_limit.h"
 
 #include <float.h>
 #include <math.h>
-#include <p2popt/local.h>
 #include <string.h>
 
 enum {
     NO_WAVE = P2PI_NO_WAVE,
-    SCHEDULE = P2PI_WAVE_SCHEDULE,
+    START = P2PI_WAVE_START,
     ITERATES = P2PI_WAVE_ITERATES,
     POINT = P2PI_WAVE_POINT,
-    GRADIENTS = P2PI_WAVE_GRADIENTS
+    GRADIENTS = P2PI_WAVE_GRADIENTS,
+    END = P2PI_WAVE_END
 };
 
-/* Flags of a countdown: the bound meets the tolerance auto, or else the checks give up. */
-static const uint32_t PRECISE = UINT32_C(1) << 31, LAST = UINT32_C(1) << 30;
-
-/* Roles of neighbours. With patience, a role is UNKNOWN until the neighbour has sent its copy of the schedule. */
-enum { NO_CHILD, CHILD, AWAITED_CHILD, UNKNOWN };
-
-/* The state has no pointers, so that a checkpoint can copy it. Its arrays follow it. */
-typedef struct {
-    p2pi_check_schedule schedule;
-    uint32_t wave, unsent; /* the last wave that has reached this node; the wave to send in the next hop */
-    uint32_t adding;       /* the sum of this wave is not complete */
-    uint32_t has_point;    /* the point is that of schedule.bound */
-    uint64_t is_trial;     /* the leader has set small entries of the point to 0 */
-    uint64_t hops, copied; /* hops so far; hops before the iterate was copied */
-    double bound, nodes;   /* for reports */
-    double first;          /* bound of the run; 0: none yet */
-    uint64_t terms;        /* nodes in the sum */
-    struct {               /* the check of the point. Its result may arrive after a newer schedule */
-        uint64_t made;
-        uint32_t leader, is_known;
-    } evaluated;
-    p2pi_findings findings, found; /* of the schedule; the last ones that include this node */
-    p2pi_evidence evidence;
-    p2pi_check_history history;
-} state;
-
-struct p2pi_optimality {
-    const p2pi_node_state *node;
-    p2pi_outbox *outbox;
-    p2p_problem *problem;
-    state *s;
-    unsigned flags;
-    p2p_vec point, sum, work;
-    p2pi_check_sums sums;
-    double *largest;   /* size of each block, for p2pi_residual_try_zero */
-    p2p_vec gradient;  /* that the node computes itself */
-    uint32_t asked_in; /* round after which the driver has computed the gradient at the point */
-    struct {
-        p2p_vec x;       /* from the round in which the iterates were copied; no entries: the variables are common */
-        double residual; /* the largest one since that round */
-        double *work;
-        int has_warned;
-    } local;
-    uint8_t *role;  /* of each neighbour */
-    double met_for; /* graph.changed_at at the last check, if it has met the tolerance without some nodes; else NaN */
-    double adopted_at; /* time at which the node got its schedule */
-    int loaded;        /* the sum of the gradients is partly from a checkpoint */
-    int is_deferred;   /* this node does not begin a first check */
-    int repeats;       /* the point is the solution of the run that resumes */
-    struct {
-        p2pi_packet *kept[2]; /* the newer one first. A neighbour is at most one hop ahead */
-    } of[];
-};
-
-static size_t
-vector_bytes(const p2pi_optimality *self)
+static bool
+is_root(const p2pi_optimality *self)
 {
-    return self->node->dim * p2p_dtype_size(self->node->type);
+    return self->node->tree.parent == P2PI_NOBODY;
 }
 
-static size_t
-block_bytes(const p2pi_optimality *self)
+/* A check rests while the node has another tree. */
+static bool
+is_in_progress(const p2pi_optimality *self)
 {
-    return p2pi_residual_blocks(self->problem) * sizeof(p2pi_block_sums);
+    return self->s->wave != NO_WAVE && self->s->wave != END && self->s->check.tree == self->node->tree.digest;
 }
 
-static size_t
-scale_bytes(const p2pi_optimality *self, const p2pi_evidence *evidence)
+/* ---- sending */
+
+/* Returns the wave that the neighbour gets in this hop, and clears that duty. */
+static uint32_t
+next_wave(p2pi_optimality *self, size_t i)
 {
-    return p2pi_check_sums_scales(&self->sums, evidence) * sizeof(p2pi_entry_scale);
-}
+    const uint32_t wave = self->s->wave;
 
-static size_t
-most_scale_bytes(const p2pi_optimality *self)
-{
-    return scale_bytes(self, &(p2pi_evidence){ 0 });
-}
-
-void *
-p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes)
-{
-    *bytes = sizeof(state) + p2pi_residual_blocks(self->problem) * sizeof *self->largest + block_bytes(self) +
-             2 * vector_bytes(self) + self->local.x.dim * sizeof(double) + most_scale_bytes(self) +
-             self->node->near.degree;
-    return self->s;
-}
-
-static void
-divide_memory(p2pi_optimality *self)
-{
-    const size_t blocks = p2pi_residual_blocks(self->problem);
-    p2pi_check_sums *sums = &self->sums;
-
-    self->largest = (void *)(self->s + 1);
-    sums->blocks = (void *)(self->largest + blocks);
-    self->point.data = sums->blocks + blocks;
-    self->sum.data = (uint8_t *)self->point.data + vector_bytes(self);
-    self->local.x.data = (uint8_t *)self->sum.data + vector_bytes(self);
-    sums->scales = (void *)((uint8_t *)self->local.x.data + self->local.x.dim * sizeof(double));
-    self->role = (uint8_t *)sums->scales + most_scale_bytes(self);
-    sums->point = self->point;
-    sums->sum = self->sum;
-    sums->work = self->work;
-    sums->evidence = &self->s->evidence;
-}
-
-p2pi_optimality *
-p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem, unsigned flags)
-{
-    const p2p_vec shape = { NULL, node->dim, node->type };
-    p2pi_optimality *self = P2PI_COMPONENT(
-        p2pi_optimality, node, .outbox = outbox, .problem = problem, .point = shape, .sum = shape, .work = shape,
-        .gradient = shape, .sums.own = shape, .sums.problem = problem, .flags = flags, .met_for = NAN);
-    const p2p_local_vt *local = p2p_local_table(problem);
-    size_t bytes;
-
-    if (self == NULL)
-        return NULL;
-    self->local.x = (p2p_vec){ NULL, local != NULL ? local->dim : 0, P2P_F64 };
-    self->local.residual = INFINITY;
-    if (local != NULL &&
-        (self->local.work = p2pi_arena_array(node->arena, P2PI_LOCAL_WORK * local->dim, sizeof(double))) == NULL)
-        return NULL;
-    p2pi_optimality_memory(self, &bytes);
-    if ((self->s = p2pi_arena_take(node->arena, bytes)) == NULL ||
-        (self->work.data = p2pi_arena_take(node->arena, vector_bytes(self))) == NULL ||
-        (self->sums.own.data = p2pi_arena_take(node->arena, vector_bytes(self))) == NULL ||
-        (!(flags & P2PI_CHECKS_ASK) &&
-         (self->gradient.data = p2pi_arena_take(node->arena, vector_bytes(self))) == NULL))
-        return NULL;
-    divide_memory(self);
-    self->sums.must_repeat = !p2pi_problem_is_built_in(problem) && !(problem->flags & P2P_PROBLEM_ZERO);
-    self->s->bound = NAN;
-    return self;
-}
-
-void
-p2pi_optimality_clear(p2pi_optimality *self)
-{
-    for (size_t i = 0; self != NULL && i < 2 * self->node->near.degree; i++)
-        p2pi_packet_release(self->node, &self->of[i / 2].kept[i % 2]);
-}
-
-void
-p2pi_optimality_reset(p2pi_optimality *self)
-{
-    if (self == NULL)
-        return;
-    self->s->wave = self->s->unsent = self->s->adding = self->s->evaluated.is_known = 0;
-    self->repeats = 0;
-    self->sums.need = P2PI_NEEDS_NOTHING;
-}
-
-/* ---- messages */
-
-static uint64_t
-time_of(const p2pi_optimality *self, size_t hop)
-{
-    return (uint64_t)self->node->round << 32 | hop;
-}
-
-/* Returns the bytes of the vector, the blocks and the scales. They are the end of a packet. */
-static size_t
-bytes_of(const p2pi_optimality *self, const p2pi_check_message *m)
-{
-    return (m->wave != SCHEDULE ? vector_bytes(self) : 0) +
-           (m->wave == GRADIENTS ? block_bytes(self) + scale_bytes(self, &m->evidence) : 0);
-}
-
-/* Returns the blocks in a packet of the wave GRADIENTS. The scales follow them. */
-static const uint8_t *
-blocks_in(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
-{
-    return packet->bytes + packet->len - scale_bytes(self, &m->evidence) - block_bytes(self);
-}
-
-static void
-send_to(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
-{
-    uint8_t start[P2PI_CHECK_MESSAGE_MAX];
-    const size_t len = p2pi_check_message_write(start, m);
-    const p2pi_header header =
-        p2pi_outbox_header(self->outbox, P2PI_CHECK, self->node->round, len + bytes_of(self, m));
-    p2pi_packet *packet = p2pi_outbox_packet(self->outbox, &header, NULL);
-    p2pi_writer w;
-
-    if (packet == NULL)
-        return;
-    w = p2pi_writer_of(packet->bytes + P2PI_HEADER_BYTES, header.payload);
-    p2pi_write_bytes(&w, start, len);
-    if (m->wave != SCHEDULE)
-        p2pi_write_bytes(&w, (m->wave == POINT ? self->point : self->sum).data, vector_bytes(self));
-    if (m->wave == GRADIENTS) {
-        p2pi_write_bytes(&w, self->sums.blocks, block_bytes(self));
-        p2pi_write_bytes(&w, self->sums.scales, scale_bytes(self, &m->evidence));
+    if (wave != END && !is_in_progress(self))
+        return NO_WAVE;
+    if (self->duties[i] & P2PI_SENDS_WAVE) {
+        self->duties[i] &= (uint8_t)~P2PI_SENDS_WAVE;
+        if (wave == END)
+            return END;
+        return wave == GRADIENTS ? POINT : START;
     }
-    p2pi_outbox_send(self->outbox, i, packet);
-}
-
-static int
-is_parent(const p2pi_optimality *self, size_t i)
-{
-    return self->node->near.peers[i] == self->s->schedule.parent;
+    if (!(self->duties[i] & P2PI_SENDS_SUM))
+        return NO_WAVE;
+    self->duties[i] &= (uint8_t)~P2PI_SENDS_SUM;
+    return wave;
 }
 
 void
 p2pi_optimality_send(p2pi_optimality *self, size_t hop)
 {
-    const uint32_t wave = self->s->unsent;
-    const p2pi_check_message m = {
-        wave, (uint32_t)self->s->terms, time_of(self, hop), self->s->schedule, self->s->findings, self->s->evidence
-    };
+    for (size_t i = 0; i < self->node->near.degree; i++) {
+        uint32_t wave;
 
-    for (size_t i = 0; wave != NO_WAVE && i < self->node->near.degree; i++)
-        if (p2pi_takes_part(self->node, i) &&
-            (wave == SCHEDULE || (wave == POINT ? self->role[i] != NO_CHILD : is_parent(self, i))))
-            send_to(self, i, &m);
-    self->s->unsent = NO_WAVE;
-}
+        if (!p2pi_takes_part(self->node, i))
+            continue;
+        if (self->duties[i] & P2PI_SENDS_STAMPS)
+            p2pi_check_send_stamps(self, i, hop);
+        self->duties[i] &= (uint8_t)~P2PI_SENDS_STAMPS;
+        wave = next_wave(self, i);
+        if (wave == END)
+            p2pi_check_send_end(self, i, hop);
+        else if (wave != NO_WAVE) {
+            const p2pi_check_message m = p2pi_check_message_of(self, wave, hop);
 
-void
-p2pi_optimality_repeat_result(p2pi_optimality *self)
-{
-    self->s->unsent = SCHEDULE;
-    p2pi_optimality_send(self, 0);
-}
-
-/* The vector of the message is copied to self->work. Returns 0 if the message is invalid or has a wrong length. */
-static int
-unpack(p2pi_optimality *self, const p2pi_packet *packet, p2pi_check_message *m)
-{
-    const uint8_t *bytes = packet->bytes + P2PI_HEADER_BYTES;
-    const size_t len = packet->len - P2PI_HEADER_BYTES, at = p2pi_check_message_read(bytes, len, m);
-
-    if (at == 0 || len - at != bytes_of(self, m))
-        return 0;
-    if (m->wave != SCHEDULE)
-        memcpy(self->work.data, bytes + at, vector_bytes(self));
-    return 1;
-}
-
-static p2pi_block_sums
-block_in(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet, size_t block)
-{
-    p2pi_block_sums sums;
-
-    memcpy(&sums, blocks_in(self, m, packet) + block * sizeof sums, sizeof sums);
-    return sums;
-}
-
-static int
-has_valid_sums(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
-{
-    const p2pi_evidence *e = &m->evidence;
-
-    for (size_t b = 0; m->wave == GRADIENTS && b < p2pi_residual_blocks(self->problem); b++)
-        if (!(block_in(self, m, packet, b).gradient >= 0 && block_in(self, m, packet, b).change >= 0))
-            return 0;
-    return e->weight >= 0 && isfinite(e->weight) && e->smoothness >= 0 && e->convexity >= 0 &&
-           isfinite(e->convexity) && e->radius >= 0 && e->rounding >= 0 && e->spread >= 0 &&
-           p2p_vec_first_nonfinite(p2p_view_of(self->work)) == self->work.dim;
-}
-
-static int
-is_in_range(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
-{
-    const size_t n = p2p_swarm_size(self->node->swarm);
-    const p2pi_findings *f = &m->findings;
-
-    if (m->schedule.made >= m->sent || m->schedule.bound < 0 || m->schedule.nodes > n || m->schedule.leader >= n ||
-        m->schedule.parent >= n || m->nodes > n)
-        return 0;
-    if (m->wave != SCHEDULE)
-        return has_valid_sums(self, m, packet);
-    return !(f->figure < 0) && f->measure <= P2P_MEASURE_RESIDUAL && f->block < p2pi_residual_blocks(self->problem) &&
-           f->unsolved <= self->node->dim;
-}
-
-p2pi_change
-p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
-{
-    p2pi_packet **kept = self->of[message->from].kept;
-    const int overflows = kept[0] != NULL && kept[1] != NULL;
-    p2pi_check_message m;
-
-    if (!unpack(self, message->packet, &m))
-        return p2pi_because(P2PI_INVALID, "check of %zu bytes: expected a wave and its numbers",
-                            message->header.payload);
-    if (!is_in_range(self, &m, message->packet))
-        return p2pi_because(P2PI_INVALID, "check with a number that is out of range");
-    if (kept[0] != NULL) {
-        p2pi_packet_release(self->node, &kept[1]);
-        kept[1] = kept[0];
+            p2pi_check_send(self, i, &m);
+        }
     }
-    kept[0] = message->packet;
-    message->packet = NULL;
-    return overflows ? P2PI_UNNEEDED : P2PI_NO_CHANGE;
 }
 
-/* ---- schedules */
-
-static uint32_t
-hops_left(const p2pi_check_schedule *p)
+/* The new duties replace those of the last wave. */
+static void
+begin_wave(p2pi_optimality *self, uint32_t wave, unsigned towards_children)
 {
-    return p->countdown & (LAST - 1);
-}
-
-static int
-meets_tolerance(const p2pi_optimality *self, const p2pi_check_schedule *p)
-{
-    const double tolerance = self->node->values->tolerance;
-
-    return isnan(tolerance) ? (p->countdown & PRECISE) && !isnan(p->bound) : p->bound <= tolerance;
-}
-
-static int
-ends_run(const p2pi_optimality *self, const p2pi_check_schedule *p)
-{
-    return meets_tolerance(self, p) || (p->countdown & LAST);
-}
-
-static int
-is_ending(const p2pi_optimality *self)
-{
-    return self->s->wave == SCHEDULE && ends_run(self, &self->s->schedule);
-}
-
-void
-p2pi_optimality_resume(p2pi_optimality *self)
-{
-    if (self == NULL)
-        return;
-    if (is_ending(self)) {
-        p2pi_optimality_reset(self);
-        self->repeats = self->s->has_point && hops_left(&self->s->schedule) == 0;
+    self->s->wave = wave;
+    self->s->adding = wave != START;
+    self->s->terms = 1;
+    self->s->repeat_at = self->s->hops + p2pi_check_longest(self);
+    for (size_t i = 0; i < self->node->near.degree; i++) {
+        self->duties[i] &= wave == ITERATES ? P2PI_SENDS_STAMPS | P2PI_SENDS_WAVE : P2PI_SENDS_STAMPS;
+        if (self->node->tree.is_child[i])
+            self->duties[i] |= (uint8_t)towards_children;
     }
-    if (self->node->patient && self->s->wave != NO_WAVE) /* the checkpoints of the nodes may be of different rounds */
-        p2pi_optimality_reset(self);
-    self->loaded = self->s->wave == GRADIENTS;
-    self->s->bound = self->s->schedule.bound = NAN;
-    self->s->nodes = 0;
-    self->s->findings = self->s->found = (p2pi_findings){ 0 };
-}
-
-int
-p2pi_optimality_repeats(const p2pi_optimality *self)
-{
-    return self != NULL && self->repeats;
-}
-
-static int
-wins(const p2pi_optimality *self, const p2pi_check_schedule *p)
-{
-    const p2pi_check_schedule *own = &self->s->schedule;
-
-    return !is_ending(self) && (self->s->wave == NO_WAVE || ends_run(self, p) || p->made > own->made ||
-                                (p->made == own->made && p->leader < own->leader));
 }
 
 static void
-adopt(p2pi_optimality *self, p2pi_check_schedule p, p2pi_findings findings, uint32_t parent)
+offer_sum(p2pi_optimality *self)
 {
-    state *s = self->s;
+    if (!is_root(self) && self->s->wave != START && !self->s->adding)
+        self->duties[self->node->tree.parent] |= P2PI_SENDS_SUM;
+}
 
-    s->has_point = s->evaluated.is_known && p.previous == s->evaluated.made && p.leader == s->evaluated.leader;
-    if (s->has_point && !isnan(p.bound)) {
-        s->bound = p.bound;
-        s->nodes = p.nodes;
-    }
-    if (s->has_point && findings.measure != P2P_MEASURE_NONE)
-        s->found = findings;
-    if (s->wave == GRADIENTS && !ends_run(self, &p))
-        self->repeats = 0;
-    self->sums.need = P2PI_NEEDS_NOTHING;
-    s->findings = findings;
-    s->schedule = p;
-    s->schedule.parent = parent;
-    s->wave = s->unsent = SCHEDULE;
+/* ---- the start */
+
+static void
+begin_check(p2pi_optimality *self, p2pi_check_name check, const p2pi_check_result *previous, uint32_t countdown)
+{
+    p2pi_check_progress *s = self->s;
+
+    if (s->wave == GRADIENTS)
+        self->repeats = false;
+    p2pi_check_note_result(self, previous);
+    s->check = check;
+    s->countdown = countdown;
     s->copied = s->hops;
-    s->adding = 0;
-    self->adopted_at = self->node->now;
-    for (size_t i = 0; i < self->node->near.degree; i++)
-        self->role[i] = self->node->patient && p2pi_takes_part(self->node, i) ? UNKNOWN : NO_CHILD;
+    s->is_on_time = countdown > 0;
+    self->sums.need = P2PI_NEEDS_NOTHING;
+    begin_wave(self, START, P2PI_SENDS_WAVE);
 }
 
-/* A schedule needs one hop more than the diameter, because a node learns its children from their copies of it. */
+/* The start reaches all nodes before its countdown ends. */
 static void
-lead(p2pi_optimality *self, uint64_t now, double bound, p2pi_findings findings, uint32_t flags, double delay)
+lead(p2pi_optimality *self, uint64_t now, const p2pi_check_result *previous, double delay)
 {
-    const uint32_t diameter = self->node->graph.diameter;
-    p2pi_check_schedule p = { now, self->s->schedule.made, bound, .leader = self->node->rank, .countdown = flags };
+    const p2pi_check_name check = { self->node->tree.digest, now, 0 };
 
-    if (!isnan(bound)) {
-        p.nodes = (uint32_t)self->s->terms;
-        p.value = self->s->evidence.value / self->s->evidence.weight;
-    }
-    p.countdown |= ends_run(self, &p) ? diameter : (uint32_t)fmin(fmax(delay, diameter + 1), LAST - 1);
-    adopt(self, p, findings, p.leader);
+    begin_check(self, check, previous, (uint32_t)fmin(fmax(delay, self->node->graph.diameter + 1), INT32_MAX));
 }
 
 static void
 lead_without_result(p2pi_optimality *self, uint64_t now, double delay)
 {
-    lead(self, now, NAN, (p2pi_findings){ 0 }, 0, delay);
-}
-
-/* Returns the hops after which a check has taken too long. A driver computes its gradients after two rounds. */
-static uint64_t
-longest_check(const p2pi_optimality *self)
-{
-    const uint64_t round = self->s->hops / (self->node->round + 1) + 1;
-
-    return 4 * ((uint64_t)self->node->graph.diameter + 1) + (self->flags & P2PI_CHECKS_ASK ? 4 * round : 0);
-}
-
-/*
- * In a check, a node sends 1.5 uncompressed vectors to each neighbour in the tree, and reads all its samples. A mu with
- * a radius needs a Hessian, which costs about dim / 8 gradients, unless the method itself sends Hessians.
- */
-static double
-delay_of(const p2pi_optimality *self, uint64_t bits)
-{
-    const double hops = (double)self->s->hops, batch = (double)self->node->values->batch;
-    const double bytes = 1.5 * (double)(P2PI_HEADER_BYTES + P2PI_CHECK_MESSAGE_MAX + vector_bytes(self));
-    const double sending = bytes / (P2PI_HEADER_BYTES + (double)bits / 8 / hops);
-    const double gradients = isnormal(self->s->evidence.radius) && sending > 1 ? (double)self->node->dim / 8 : 0;
-    const double computing =
-        batch > 0 ? (1 + gradients) * (double)p2p_problem_samples(self->problem) / batch : gradients;
-
-    return p2pi_check_delay(&self->s->history, hops, fmax(sending, computing));
-}
-
-/* A bound without the data of some nodes counts only if they have been out of reach for return-timeout. */
-static int
-includes_enough(const p2pi_node_state *node, size_t nodes)
-{
-    return nodes == p2p_swarm_size(node->swarm) ||
-           (nodes == node->graph.reached && node->now - node->graph.changed_at >= node->values->return_timeout);
-}
-
-/* Nodes that are absent may return with their shares, so only all nodes together can fail. */
-static p2p_status
-check_budgets(p2pi_optimality *self)
-{
-    const p2p_status st = p2pi_local_feasibility(self->problem, self->point.data, &self->s->evidence, self->sum.data);
-
-    if (st == P2P_OK || self->s->terms == p2p_swarm_size(self->node->swarm))
-        return st;
-    if (!self->local.has_warned)
-        p2pi_node_log(self->node, 1, "with only %zu nodes in reach, %s", (size_t)self->s->terms, p2p_last_error());
-    self->local.has_warned = 1;
-    return P2P_OK;
-}
-
-static p2p_status
-find_figure(p2pi_optimality *self, p2pi_bound *applied, p2pi_findings *found)
-{
-    if (self->local.x.dim == 0)
-        return p2pi_check_sums_evaluate(&self->sums, self->node->values->tolerance, &self->s->first, applied, found);
-    *applied = p2pi_local_bound(&self->s->evidence);
-    *found = (p2pi_findings){ applied->error, applied->goal, NAN,
-                              .measure = isnan(applied->error) ? P2P_MEASURE_NONE : P2P_MEASURE_RESIDUAL };
-    return check_budgets(self);
-}
-
-/* The next check must end within the limit, so that the run has a figure for the point that it returns. */
-static int
-gives_up(const p2pi_optimality *self, double delay)
-{
-    const double round = self->node->round, hops = delay + 2 * (double)longest_check(self);
-
-    return (self->flags & P2PI_CHECKS_GIVE_UP) && round >= P2PI_HOPELESS_ROUNDS &&
-           (p2pi_check_is_hopeless(&self->s->history) ||
-            round * (1 + hops / (double)self->s->hops) >= (double)self->node->values->rounds);
-}
-
-/* The point of this check says nothing about the run. */
-static void
-discard(p2pi_optimality *self, uint64_t now, double delay)
-{
-    lead_without_result(self, now, gives_up(self, delay) ? 0 : delay);
-}
-
-static p2p_status
-judge(p2pi_optimality *self, uint64_t now, uint64_t bits)
-{
-    state *s = self->s;
-    p2pi_bound b;
-    p2pi_findings found;
-    const p2p_status st = find_figure(self, &b, &found);
-    const int is_complete = includes_enough(self->node, (size_t)s->terms);
-    const int automatic = isnan(self->node->values->tolerance);
-    const double goal = fmin(b.limit, automatic ? b.goal : self->node->values->tolerance);
-    uint32_t flags;
-    double delay;
-    int met;
-
-    if (!s->is_trial)
-        p2pi_check_record(&s->history, (double)s->copied, b.error, goal);
-    if (found.unsolved > 0)
-        b.error = NAN;
-    met = b.error <= goal || (automatic && b.error <= b.limit && p2pi_check_has_stalled(&s->history) &&
-                              p2pi_bound_is_near_floor(self->problem, &b));
-    self->met_for = met && !is_complete ? self->node->graph.changed_at : NAN;
-    delay = delay_of(self, bits);
-    if (st != P2P_OK || !is_complete || self->loaded) {
-        lead_without_result(self, now, delay);
-        return st;
-    }
-    if (s->is_trial && !met) {
-        discard(self, now, delay);
-        return P2P_OK;
-    }
-    if (met)
-        found.goal = fmax(found.goal, b.error);
-    flags = met && automatic ? PRECISE : 0;
-    if (!met && gives_up(self, delay))
-        flags = LAST;
-    lead(self, now, b.error <= b.limit ? b.error : NAN, found, flags, delay);
-    return P2P_OK;
-}
-
-static p2p_status
-conclude(p2pi_optimality *self, uint64_t now, uint64_t bits)
-{
-    if (self->local.x.dim > 0 || p2pi_check_sums_are_finite(&self->sums))
-        return judge(self, now, bits);
-    discard(self, now, delay_of(self, bits));
-    return P2P_OK;
+    lead(self, now, &(p2pi_check_result){ .bound = NAN }, delay);
 }
 
 /* ---- sums */
-
-static void
-begin_sum(p2pi_optimality *self, uint32_t wave)
-{
-    self->s->wave = wave;
-    self->s->adding = 1;
-    self->s->terms = 1;
-    for (size_t i = 0; i < self->node->near.degree; i++)
-        self->role[i] = self->role[i] == CHILD || self->role[i] == AWAITED_CHILD ? AWAITED_CHILD : NO_CHILD;
-}
 
 static p2p_status
 compute_gradients(p2pi_optimality *self, p2p_view x)
@@ -576,151 +144,265 @@ compute_gradients(p2pi_optimality *self, p2p_view x)
         if (st == P2P_OK)
             st = p2pi_check_sums_take(&self->sums, p2p_view_of(self->gradient), x);
     }
+    p2pi_check_make_stamp(self);
     return st;
 }
 
-static p2p_status
-evaluate(p2pi_optimality *self, p2p_view point, p2p_view x)
+/* The copies of local variables must be from one round. A node without such a copy spoils the count of the terms. */
+static void
+evaluate_local(p2pi_optimality *self, bool has_copy)
 {
-    p2p_vec_copy(self->point, point);
-    self->s->evaluated.made = self->s->schedule.made;
-    self->s->evaluated.leader = self->s->schedule.leader;
-    self->s->evaluated.is_known = 1;
-    self->loaded = 0;
-    begin_sum(self, GRADIENTS);
-    self->s->unsent = POINT;
-    if (self->local.x.dim == 0) {
-        p2pi_check_sums_begin(&self->sums);
-        return self->flags & P2PI_CHECKS_ASK ? P2P_OK : compute_gradients(self, x);
+    if (has_copy) {
+        self->s->evidence = p2pi_local_evidence(self->problem, self->point.data, self->local.x.data,
+                                                self->local.residual, self->local.work, self->sum);
+        return;
     }
-    self->s->evidence = p2pi_local_evidence(self->problem, self->point.data, self->local.x.data, self->local.residual,
-                                            self->local.work, self->sum);
-    return P2P_OK;
+    self->s->terms = 0;
+    self->s->evidence = (p2pi_evidence){ 0 };
+    p2p_vec_zero(self->sum);
 }
 
-/* Send a complete sum to the parent. Returns 1 instead if this node is the leader. */
-static int
+static p2p_status
+evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view x)
+{
+    p2pi_check_progress *s = self->s;
+    const bool has_copy = s->wave == ITERATES && s->check.made == check.made && s->check.tree == check.tree;
+
+    p2p_vec_copy(self->point, point);
+    if (!has_copy)
+        s->copied = s->hops;
+    s->countdown = 0;
+    s->check = check;
+    s->evaluated = check;
+    begin_wave(self, GRADIENTS, P2PI_SENDS_WAVE | P2PI_AWAITS_SUM);
+    if (p2pi_check_is_local(self)) {
+        evaluate_local(self, has_copy && s->is_on_time);
+        return P2P_OK;
+    }
+    p2pi_check_sums_begin(&self->sums);
+    return self->flags & P2PI_CHECKS_ASK ? P2P_OK : compute_gradients(self, x);
+}
+
+/* Any point gives a true bound, so the sum of the iterates waits for no absent child. */
+static bool
+awaits_child(const p2pi_optimality *self, size_t i)
+{
+    return (self->duties[i] & P2PI_AWAITS_SUM) && (self->s->wave == GRADIENTS || p2pi_takes_part(self->node, i));
+}
+
+/* Send a complete sum to the parent. Returns true instead if this node is the root. */
+static bool
 completes(p2pi_optimality *self)
 {
-    state *s = self->s;
-
-    if (!s->adding || self->sums.need != P2PI_NEEDS_NOTHING || self->sums.is_random ||
-        memchr(self->role, AWAITED_CHILD, self->node->near.degree) != NULL)
-        return 0;
-    if (s->schedule.parent == self->node->rank)
-        return 1;
-    s->adding = 0;
-    s->unsent = s->wave;
-    return 0;
+    if (!is_in_progress(self) || !self->s->adding || self->sums.need != P2PI_NEEDS_NOTHING || self->sums.is_random)
+        return false;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (awaits_child(self, i))
+            return false;
+    if (is_root(self))
+        return true;
+    self->s->adding = false;
+    offer_sum(self);
+    return false;
 }
 
-/* The smallest step size projects the mean onto a set, and does not move it otherwise. */
+/* Turn the sum of the iterates into the point. The smallest step size only projects the mean onto a set. */
 static p2p_status
-take_mean(p2pi_optimality *self, p2p_view x)
+choose_point(p2pi_optimality *self)
 {
-    p2p_status st;
+    p2pi_check_progress *s = self->s;
 
-    self->s->is_trial = 0;
+    s->is_trial = false;
     if (self->repeats) {
         p2p_vec_copy(self->sum, p2p_view_of(self->point));
-        return evaluate(self, p2p_view_of(self->sum), x);
+        return P2P_OK;
     }
-    p2p_vec_scale(self->sum, 1 / (double)self->s->terms);
-    if (self->s->found.measure != P2P_MEASURE_BOUND && self->local.x.dim == 0)
+    p2p_vec_scale(self->sum, 1 / (double)s->terms);
+    if (s->found.measure != P2P_MEASURE_BOUND && !p2pi_check_is_local(self))
         p2pi_residual_try_zero(self->problem, self->sum, self->largest);
-    if (self->s->findings.unsolved > 0)
-        self->s->is_trial = (uint64_t)p2pi_residual_drop_small(
+    if (s->result.findings.unsolved > 0)
+        s->is_trial = (uint32_t)p2pi_residual_drop_small(
             self->problem, self->sum, p2pi_check_sums_goal(&self->sums, self->node->values->tolerance));
-    st = p2p_problem_prox(self->problem, FLT_MIN, self->sum);
-    return st == P2P_OK ? evaluate(self, p2p_view_of(self->sum), x) : st;
-}
-
-/* ---- hops and rounds */
-
-static void
-add_blocks(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
-{
-    const uint8_t *scales = blocks_in(self, m, packet) + block_bytes(self);
-
-    for (size_t k = 0, count = p2pi_check_sums_scales(&self->sums, &m->evidence); k < count; k++) {
-        p2pi_entry_scale scale;
-
-        memcpy(&scale, scales + k * sizeof scale, sizeof scale);
-        if (scale > self->sums.scales[k])
-            self->sums.scales[k] = scale;
-    }
-    for (size_t b = 0; b < p2pi_residual_blocks(self->problem); b++) {
-        self->sums.blocks[b].gradient += block_in(self, m, packet, b).gradient;
-        self->sums.blocks[b].change += block_in(self, m, packet, b).change;
-    }
+    return p2p_problem_prox(self->problem, FLT_MIN, self->sum);
 }
 
 static p2p_status
-apply(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet, p2p_view x)
+conclude_iterates(p2pi_optimality *self, uint64_t now, p2p_view x)
 {
-    state *s = self->s;
+    p2pi_check_name check = self->s->check;
+    p2p_status st;
 
-    if (m->wave == SCHEDULE && wins(self, &m->schedule))
-        adopt(self, m->schedule, m->findings, self->node->near.peers[i]);
-    if (m->schedule.made != s->schedule.made || m->schedule.leader != s->schedule.leader)
+    if (p2pi_check_is_local(self) && self->s->terms < self->node->tree.size) {
+        lead_without_result(self, now, 0);
         return P2P_OK;
-    if (m->wave == SCHEDULE && s->wave == SCHEDULE)
-        self->role[i] = m->schedule.parent == self->node->rank ? CHILD : NO_CHILD;
-    else if (m->wave == POINT && s->wave == ITERATES && is_parent(self, i))
-        return evaluate(self, p2p_view_of(self->work), x);
-    else if (m->wave == s->wave && self->role[i] == AWAITED_CHILD) {
-        self->role[i] = CHILD;
-        s->terms += m->nodes;
-        p2p_vec_axpy(self->sum, 1, p2p_view_of(self->work));
-        p2pi_evidence_add(&s->evidence, &m->evidence, p2p_view_of(self->sum));
-        if (m->wave == GRADIENTS)
-            add_blocks(self, m, packet);
+    }
+    st = choose_point(self);
+    if (st != P2P_OK)
+        return st;
+    check.point = p2pi_check_digest(p2p_view_of(self->sum));
+    return evaluate(self, check, p2p_view_of(self->sum), x);
+}
+
+static p2p_status
+conclude_gradients(p2pi_optimality *self, uint64_t now, uint64_t bits)
+{
+    p2pi_check_result result;
+    double delay;
+    const p2p_status st = p2pi_check_judge(self, bits, &result, &delay);
+
+    if (p2pi_check_meets_tolerance(self, &result) || (result.flags & P2PI_IS_LAST))
+        p2pi_check_begin_end(self, &result);
+    else
+        lead(self, now, &result, delay);
+    return st;
+}
+
+/* ---- received messages */
+
+static bool
+is_of_this_check(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    return is_in_progress(self) && m->check.made == self->s->check.made;
+}
+
+/* The check of the parent replaces any other one. A parent that repeats its wave lacks the sum. */
+static p2p_status
+follow(p2pi_optimality *self, const p2pi_check_message *m, uint64_t now, p2p_view x)
+{
+    if (is_of_this_check(self, m) && m->check.point == self->s->check.point) {
+        offer_sum(self);
+        return P2P_OK;
+    }
+    if (m->wave == START) {
+        begin_check(self, m->check, &m->result, m->countdown);
+        if (m->sent != now && !self->node->patient)
+            self->s->is_on_time = false;
+        return P2P_OK;
+    }
+    self->s->is_trial = (m->flags & P2PI_IS_TRIAL) != 0;
+    return evaluate(self, m->check, p2p_view_of(self->work), x);
+}
+
+/* A root that has restarted gets the point back from a child. */
+static bool
+follows(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+{
+    if (is_root(self))
+        return m->wave == POINT && self->s->wave == NO_WAVE && !p2pi_check_is_local(self);
+    return i == self->node->tree.parent;
+}
+
+static p2p_status
+apply(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet, uint64_t now,
+      p2p_view x)
+{
+    const p2pi_check_progress *s = self->s;
+
+    if (m->wave == END)
+        return p2pi_check_take_end(self, m, packet);
+    if (s->wave == END)
+        return P2P_OK;
+    if (m->wave == START || m->wave == POINT)
+        return follows(self, i, m) ? follow(self, m, now, x) : P2P_OK;
+    if (is_of_this_check(self, m) && m->check.point == s->check.point && m->wave == s->wave && s->adding &&
+        (self->duties[i] & P2PI_AWAITS_SUM)) {
+        self->duties[i] &= (uint8_t) ~(P2PI_AWAITS_SUM | P2PI_SENDS_WAVE);
+        p2pi_check_add_sums(self, m, packet);
     }
     return P2P_OK;
 }
 
-/* With patience, a child may copy its iterate before its parent does. */
-static int
-is_early(const p2pi_optimality *self, const p2pi_check_message *m, uint64_t now)
+/*
+ * A neighbour may learn of a new tree first. With patience, a child may copy its iterate before its parent does. An end
+ * that comes over an edge that is down belongs to no hop.
+ */
+static bool
+is_early(const p2pi_optimality *self, size_t i, const p2pi_check_message *m, uint64_t now)
 {
-    const state *s = self->s;
-
-    return m->sent > now || (self->node->patient && m->wave == ITERATES && s->wave == SCHEDULE &&
-                             m->schedule.made == s->schedule.made);
+    if (m->wave == END)
+        return m->sent > now && p2pi_takes_part(self->node, i);
+    if (m->sent > now || m->check.tree != self->node->tree.digest)
+        return true;
+    return m->wave == ITERATES && self->s->wave == START && is_of_this_check(self, m);
 }
 
+/* A message that takes effect makes the older one useless. */
 static p2p_status
 apply_all(p2pi_optimality *self, uint64_t now, p2p_view x)
 {
     p2p_status st = P2P_OK;
 
-    for (size_t i = 0; i < 2 * self->node->near.degree && st == P2P_OK; i++) {
-        p2pi_packet **packet = &self->of[i / 2].kept[1 - i % 2];
+    for (size_t k = 0; k < 2 * self->node->near.degree && st == P2P_OK; k++) {
+        p2pi_packet **kept = self->of[k / 2].kept;
+        p2pi_packet **packet = &kept[1 - k % 2];
         p2pi_check_message m;
 
-        if (*packet == NULL || !unpack(self, *packet, &m) || is_early(self, &m, now))
+        if (*packet == NULL || !p2pi_check_unpack(self, *packet, &m) || is_early(self, k / 2, &m, now))
             continue;
-        if (m.sent == now || self->node->patient)
-            st = apply(self, i / 2, &m, *packet, x);
+        st = apply(self, k / 2, &m, *packet, now, x);
         p2pi_packet_release(self->node, packet);
+        p2pi_packet_release(self->node, &kept[1]);
     }
     return st;
 }
 
-/* With patience, a check is as slow as the latest node. Its limit then grows with the run, unless an edge has changed. */
-static int
-is_overdue(const p2pi_optimality *self)
-{
-    const p2pi_node_state *node = self->node;
-    const uint64_t hops = self->s->hops - self->s->copied;
+/* ---- repetitions. No message does harm if it arrives twice */
 
-    if (hops <= longest_check(self) || is_ending(self))
-        return 0;
-    if (!node->patient)
-        return self->s->wave != SCHEDULE;
-    return node->graph.changed_at >= self->adopted_at ||
-           (hops > node->round / 4 && node->now - self->adopted_at > node->values->round_timeout);
+/* The neighbour may have restarted, or have missed a message. */
+static void
+repeat_for(p2pi_optimality *self, size_t i)
+{
+    const p2pi_common_tree *tree = &self->node->tree;
+    const uint32_t wave = self->s->wave;
+
+    self->duties[i] |= P2PI_SENDS_STAMPS;
+    if (wave == END) {
+        self->duties[i] |= P2PI_SENDS_WAVE;
+        return;
+    }
+    if (!is_in_progress(self))
+        return;
+    if (tree->is_child[i] && (wave == START || (self->s->adding && (self->duties[i] & P2PI_AWAITS_SUM))))
+        self->duties[i] |= P2PI_SENDS_WAVE;
+    if (i == tree->parent && wave == GRADIENTS && self->node->near.peers[i] == tree->root)
+        self->duties[i] |= P2PI_SENDS_WAVE;
 }
+
+/* Messages and link-state updates can be lost. The pauses grow, because a check may wait for minutes. */
+static void
+repeat_if_overdue(p2pi_optimality *self)
+{
+    p2pi_check_progress *s = self->s;
+    const double longest = (double)p2pi_check_longest(self);
+
+    if (!is_in_progress(self) || !s->adding || s->hops < s->repeat_at)
+        return;
+    s->repeat_at = s->hops + (uint64_t)fmin(fmax(longest, (double)(s->hops - s->copied) / 2), 16 * longest);
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (self->duties[i] & P2PI_AWAITS_SUM) {
+            self->duties[i] |= P2PI_SENDS_WAVE;
+            self->of[i].doubts_tree = true;
+        }
+}
+
+/* This comes before the messages of a hop are sent, so a root that has restarted gets the point in its first hop. */
+void
+p2pi_optimality_edge_up(p2pi_optimality *self, size_t i)
+{
+    if (self != NULL)
+        repeat_for(self, i);
+}
+
+bool
+p2pi_optimality_doubts_tree(p2pi_optimality *self, size_t i)
+{
+    const bool doubts = self->of[i].doubts_tree;
+
+    self->of[i].doubts_tree = false;
+    return doubts && p2pi_takes_part(self->node, i);
+}
+
+/* ---- hops and rounds */
 
 void
 p2pi_optimality_defer(p2pi_optimality *self, int defers)
@@ -728,67 +410,73 @@ p2pi_optimality_defer(p2pi_optimality *self, int defers)
     self->is_deferred = defers;
 }
 
+/* The check of a new tree keeps the time that was chosen for the old one. */
+static void
+lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
+{
+    if (!is_root(self) || is_in_progress(self) || self->s->wave == END)
+        return;
+    if (self->s->wave != NO_WAVE)
+        lead_without_result(self, now, self->s->countdown);
+    else if (self->repeats)
+        lead_without_result(self, now, 0);
+    else if (!self->is_deferred)
+        lead_without_result(self, now, p2pi_check_next_delay(self, bits));
+}
+
 p2p_status
 p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits)
 {
-    const uint64_t now = time_of(self, hop);
-    state *s = self->s;
+    const uint64_t now = p2pi_check_time(self, hop);
+    p2pi_check_progress *s = self->s;
     const p2p_status st = apply_all(self, now, x);
 
     s->hops++;
-    if (hops_left(&s->schedule) > 0) {
-        s->schedule.countdown--;
+    if (s->countdown > 0) {
+        s->countdown--;
         s->copied = s->hops;
     }
-    if (st == P2P_OK && completes(self))
-        return s->wave == ITERATES ? take_mean(self, x) : conclude(self, now, bits);
-    if (s->wave == NO_WAVE && self->is_deferred && !self->repeats)
+    if (st != P2P_OK)
         return st;
-    if (s->wave == NO_WAVE)
-        lead_without_result(self, now, self->repeats ? 0 : delay_of(self, bits));
-    else if (is_overdue(self))
-        lead_without_result(self, now, 0);
-    return st;
+    if (completes(self))
+        return s->wave == ITERATES ? conclude_iterates(self, now, x) : conclude_gradients(self, now, bits);
+    repeat_if_overdue(self);
+    lead_if_needed(self, now, bits);
+    return P2P_OK;
 }
 
 p2p_status
 p2pi_optimality_last_round(p2pi_optimality *self, p2p_view x)
 {
-    const p2p_status st = apply_all(self, time_of(self, 0), x);
+    const p2p_status st = apply_all(self, UINT64_MAX, x);
 
-    if (is_ending(self))
-        self->s->schedule.countdown -= hops_left(&self->s->schedule);
+    if (self->s->wave == END)
+        self->s->countdown = 0;
     return st;
-}
-
-/* The parent must also know this node as its child. */
-static int
-knows_tree(const p2pi_optimality *self)
-{
-    for (size_t i = 0; i < self->node->near.degree; i++)
-        if (self->role[i] == UNKNOWN && p2pi_takes_part(self->node, i))
-            return 0;
-    return !self->node->patient || self->s->unsent == NO_WAVE;
 }
 
 /* An edge that returns during a check could join two components with different prices. Its residual shows this. */
 void
 p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double residual)
 {
-    state *s = self->s;
+    p2pi_check_progress *s = self->s;
 
     self->local.residual = fmax(self->local.residual, residual);
-    if (s->wave != SCHEDULE || hops_left(&s->schedule) > 0 || is_ending(self) || !knows_tree(self))
+    if (s->wave != START || s->countdown > 0)
         return;
-    if (self->local.x.dim > 0) {
+    if (!is_in_progress(self)) {
+        s->is_on_time = false;
+        return;
+    }
+    if (p2pi_check_is_local(self)) {
         p2p_vec_copy(self->local.x, own);
-        s->evaluated.is_known = 0;
+        s->evaluated = (p2pi_check_name){ 0 };
     }
     self->local.residual = residual;
     s->copied = s->hops;
     s->evidence = (p2pi_evidence){ 0 };
     p2p_vec_copy(self->sum, x);
-    begin_sum(self, ITERATES);
+    begin_wave(self, ITERATES, P2PI_AWAITS_SUM);
     completes(self);
 }
 
@@ -816,37 +504,4 @@ int
 p2pi_optimality_is_random(const p2pi_optimality *self)
 {
     return self->sums.is_random;
-}
-
-int
-p2pi_optimality_awaits_point(const p2pi_optimality *self)
-{
-    return self->s->wave == ITERATES;
-}
-
-int
-p2pi_optimality_awaits_return(const p2pi_optimality *self)
-{
-    return self != NULL && self->met_for == self->node->graph.changed_at &&
-           self->node->graph.reached < p2p_swarm_size(self->node->swarm) &&
-           self->node->now - self->met_for < self->node->values->return_timeout;
-}
-
-p2pi_verdict
-p2pi_optimality_verdict(const p2pi_optimality *self)
-{
-    p2p_end end = P2P_END_NONE;
-
-    if (self == NULL)
-        return (p2pi_verdict){ .bound = NAN, .value = NAN };
-    if (is_ending(self) && hops_left(&self->s->schedule) == 0)
-        end = meets_tolerance(self, &self->s->schedule) ? P2P_END_TOLERANCE : P2P_END_ROUNDS;
-    if (end != P2P_END_NONE && !self->s->has_point)
-        end = P2P_END_STOPPED;
-    return (p2pi_verdict){ self->s->bound,
-                           (size_t)self->s->nodes,
-                           end,
-                           end == P2P_END_TOLERANCE ? self->s->schedule.value : NAN,
-                           p2p_view_of(self->local.x.dim > 0 ? self->local.x : self->point),
-                           self->s->found };
 }

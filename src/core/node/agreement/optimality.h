@@ -4,20 +4,23 @@
  * "auto" is machine precision: the bound is below the rounding error of f, or rounding keeps it from falling.
  *
  * A check runs beside the rounds, and no node waits for it. Its messages precede the vectors of a hop and take effect
- * when that hop is closed, so a run does not depend on timing. A check has four waves:
+ * when that hop is closed, so a run does not depend on timing. A check has four waves on a tree that each node computes
+ * from the link states (core/node/membership/common_tree.h):
  *
- *     SCHEDULE   is flooded by a leader. The first sender becomes the parent of a node. It has the result of the
- *                previous check, and the number of hops until all nodes copy their iterates, or end.
- *     ITERATES   are added up the tree.
+ *     START      is sent down the tree. It has the result of the previous check, and the number of hops until all
+ *                nodes copy their iterates.
+ *     ITERATES   are added up the tree. This sum waits for no absent node.
  *     POINT      is their mean, and is sent down the tree.
- *     GRADIENTS  at the point are added up the tree.
+ *     GRADIENTS  at the point are added up the tree. This sum waits for each child.
  *
- * A node without a schedule makes one. So does a node whose check takes too long, because an edge has failed. The
- * newest schedule wins, and in a tie the lowest rank. Any node can falsify a sum, so a swarm with a robust aggregator
- * has no checks.
+ * If the result ends the run, END replaces the next START (check_end.c).
  *
- * With patience, a message may take effect some rounds after it was sent. A node then copies its iterate only when all
- * neighbours have confirmed the schedule. The bound holds for the mean of any copies, from whatever rounds they are.
+ * Only another tree makes a check start again. If an edge of the tree returns, or if a sum is overdue, the parent repeats
+ * its wave and the child its sum. A parent adds the sum of a child once. Any node can falsify a sum, so a swarm with a
+ * robust aggregator has no checks.
+ *
+ * With patience, a message may take effect some rounds after it was sent. The bound holds for the mean of any copies,
+ * from whatever rounds they are.
  *
  * With local variables, the last wave adds residuals instead (core/problem/local_evidence.h). The solution of a
  * node is then its own x from the round in which the iterates were copied.
@@ -56,12 +59,16 @@ int p2pi_optimality_repeats(const p2pi_optimality *self);
 void p2pi_optimality_send(p2pi_optimality *self, size_t hop);
 /** Check a CHECK message, and keep it until its hop is closed. */
 p2pi_change p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message);
-/** While `defers` is 1, this node does not begin a first check. It takes part in the checks of other nodes. */
+/** While `defers` is 1, the root does not begin a first check. */
 void p2pi_optimality_defer(p2pi_optimality *self, int defers);
 /** A hop was closed. x: the iterate. bits: sent by the method so far. Errors of the problem. */
 p2p_status p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits);
-/** Send the result that has ended the run to all neighbours again. A failure or a late round may have kept it from some. */
-void p2pi_optimality_repeat_result(p2pi_optimality *self);
+/** The edge to the neighbour is restored. self may be NULL. */
+void p2pi_optimality_edge_up(p2pi_optimality *self, size_t i);
+/** Returns true once if the neighbour may have another tree. It should then get the link states again. */
+bool p2pi_optimality_doubts_tree(p2pi_optimality *self, size_t i);
+/** Send the result that has ended the run again. A failure or a late round may have kept it from the neighbour. */
+void p2pi_optimality_repeat_end(p2pi_optimality *self, size_t i);
 /** Between two rounds: other nodes have ended. If their check is the reason, it ends this node, too. */
 p2p_status p2pi_optimality_last_round(p2pi_optimality *self, p2p_view x);
 /** A round is complete. own, residual: of a problem with local variables. */
@@ -75,9 +82,7 @@ p2pi_check_need p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p
 p2p_status p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x);
 /** Returns 1 if the program has given two different gradients at one point. The node then completes no check. */
 int p2pi_optimality_is_random(const p2pi_optimality *self);
-/** Returns 1 if the iterates are added up. The check then has its nodes, and no result yet. */
-int p2pi_optimality_awaits_point(const p2pi_optimality *self);
-/** Returns 1 at the leader if only return-timeout keeps the run from ending. self may be NULL. */
+/** Returns 1 at the root if only return-timeout keeps the run from ending. self may be NULL. */
 int p2pi_optimality_awaits_return(const p2pi_optimality *self);
 
 typedef struct {
@@ -88,6 +93,7 @@ typedef struct {
     double value;   /* P2P_END_TOLERANCE: f at the point; else NaN */
     p2p_view point; /* with the first two ends: the point of the check */
     p2pi_findings found;
+    const uint8_t *missing; /* with the first two ends: a bit for each site that the check lacks; else NULL */
 } p2pi_verdict;
 
 /** self may be NULL. */

@@ -21,6 +21,8 @@
 #include "core/wire/control.h"
 #include "core/wire/header.h"
 
+#include <stdbool.h>
+
 /** No neighbour. */
 #define P2PI_NOBODY SIZE_MAX
 
@@ -80,6 +82,16 @@ typedef struct {
     double changed_at; /* time of the last update; NaN: there was none */
 } p2pi_connectivity;
 
+/** The tree of the optimality checks (membership/common_tree.h). */
+typedef struct {
+    uint64_t digest;  /* equal digests mean equal trees */
+    size_t size;      /* number of its nodes; 0: it is not known yet */
+    uint32_t root;    /* rank */
+    size_t parent;    /* neighbour, or P2PI_NOBODY */
+    bool *is_child;   /* by neighbour */
+    uint8_t *missing; /* a bit for each rank that it lacks */
+} p2pi_common_tree;
+
 typedef struct {
     /* constant */
     const p2p_swarm *swarm;
@@ -103,6 +115,7 @@ typedef struct {
     p2pi_phase phase;
     uint32_t round;     /* number of complete rounds, and of the current round */
     double mean_weight; /* of the f_i of the nodes in reach (tables/weights.c) */
+    double grace;       /* seconds for which only the ends of an edge know of its failure (membership/grace.h) */
 
     /* written by one component each */
     const p2pi_edge_state *edges; /* members.c */
@@ -110,6 +123,7 @@ typedef struct {
     const uint32_t *roster;       /* roster.c: replaces layout->parent; NULL: the swarm begins with all nodes */
     p2pi_run run;                 /* readmission.c */
     p2pi_connectivity graph;      /* link_state.c */
+    p2pi_common_tree tree;        /* link_state.c */
     unsigned waiting;  /* failure_detector.c: length of the queue of nodes whose rounds wait for this node */
     uint64_t *ignored; /* quorum.c: by neighbour, a bit for each kind of claim that was logged */
 } p2pi_node_state;
@@ -190,6 +204,26 @@ static inline size_t
 p2pi_doubted(const p2pi_node_state *node)
 {
     return node->near.degree > 1 ? node->tolerated : 0;
+}
+
+/** The key return-timeout, in seconds. With auto, the swarm waits only during the grace. */
+static inline double
+p2pi_return_timeout(const p2pi_node_state *node)
+{
+    return node->values->return_timeout > 0 ? node->values->return_timeout : 0;
+}
+
+/** Bytes of a set with one bit for each rank. */
+static inline size_t
+p2pi_rank_set_bytes(const p2pi_node_state *node)
+{
+    return (p2p_swarm_size(node->swarm) + 7) / 8;
+}
+
+static inline bool
+p2pi_rank_set_has(const uint8_t *set, uint32_t rank)
+{
+    return (set[rank / 8] >> rank % 8 & 1) != 0;
 }
 
 /** Returns the least number of seconds between two heartbeats. */

@@ -100,6 +100,48 @@ p2pi_absences_copy(p2pi_absences *self, const p2pi_absences *from)
     self->count = from->count;
 }
 
+void
+p2pi_absences_add_own(p2pi_absences *self, const p2pi_node_state *node, uint32_t from)
+{
+    add(self, (p2p_absence){ node->rank, from, node->round, 1, 0 });
+}
+
+/* Returns false if the entry is dropped. */
+static bool
+end_absence(p2p_absence *absence, const p2pi_node_state *node, const p2pi_absences *earlier)
+{
+    const p2p_absence *before = find(earlier, absence->rank);
+
+    if (absence->rank == node->rank)
+        absence->until = node->round;
+    else if (before != NULL)
+        *absence = *before;
+    return absence->until != P2P_STILL_ABSENT;
+}
+
+void
+p2pi_absences_settle(p2pi_absences *self, const p2pi_node_state *node, const p2pi_absences *earlier,
+                     const uint8_t *missing)
+{
+    const uint32_t nodes = (uint32_t)p2p_swarm_size(node->swarm);
+    uint32_t included = nodes;
+    size_t count = 0;
+
+    for (size_t k = 0; k < self->count; k++) {
+        p2p_absence absence = self->list[k];
+        const bool is_missing = missing != NULL && p2pi_rank_set_has(missing, absence.rank);
+
+        if (is_missing || absence.until != P2P_STILL_ABSENT || end_absence(&absence, node, earlier))
+            self->list[count++] = absence;
+    }
+    self->count = count;
+    for (uint32_t rank = 0; missing != NULL && rank < nodes; rank++)
+        included -= p2pi_rank_set_has(missing, rank);
+    for (uint32_t rank = 0; missing != NULL && rank < nodes; rank++)
+        if (p2pi_rank_set_has(missing, rank))
+            add(self, (p2p_absence){ rank, node->round, P2P_STILL_ABSENT, included, 0 });
+}
+
 const p2p_absence *
 p2pi_absences_list(p2pi_absences *self, const p2pi_node_state *node)
 {

@@ -25,6 +25,14 @@ int p2pi_absences_lacks(const p2pi_absences *self, uint32_t rank);
 size_t p2pi_absences_lacking(const p2pi_absences *self);
 /** Copy the list of another record. Without memory, the list stays as it is. */
 void p2pi_absences_copy(p2pi_absences *self, const p2pi_absences *from);
+/** The node itself was cut off from this round until now. */
+void p2pi_absences_add_own(p2pi_absences *self, const p2pi_node_state *node, uint32_t from);
+/**
+ * The run has ended with a result that lacks exactly the sites in the set `missing`, which may be NULL. A later failure
+ * does not concern the result, so such a node gets its entry in `earlier` back, or none.
+ */
+void p2pi_absences_settle(p2pi_absences *self, const p2pi_node_state *node, const p2pi_absences *earlier,
+                          const uint8_t *missing);
 /** The list for a report. */
 const p2p_absence *p2pi_absences_list(p2pi_absences *self, const p2pi_node_state *node);
 

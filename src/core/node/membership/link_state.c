@@ -2,6 +2,8 @@
 
 #include "core/base/grow.h"
 #include "core/base/text.h"
+#include "core/node/membership/common_tree.h"
+#include "core/node/membership/grace.h"
 #include "core/node/membership/link_state_quorum.h"
 
 #include <math.h>
@@ -11,18 +13,25 @@
 enum { RATE = 4 };
 enum { REFRESH = 8 };       /* round timeouts between two repetitions of all updates */
 enum { REACHED = 1, LEFT }; /* marks of nodes */
+/* Without a grace, a failed edge stays in the tree for so many rounds. A lost message then cancels no check. */
+enum { SETTLING = 8 };
 
 typedef struct {
     p2pi_edge last;
-    unsigned updates; /* in this second */
-    uint32_t round;   /* of the last update */
-    int dropped;      /* by this node, not before its restart */
+    unsigned updates;    /* in this second */
+    uint32_t round;      /* of the last update */
+    int dropped;         /* by this node, not before its restart */
+    uint32_t changed_in; /* round in which `up` has last changed */
+    bool is_left_out;    /* of the graph from which the tree was computed */
 } edge_record;
 
 struct p2pi_link_state {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     p2pi_connectivity *graph;
+    p2pi_common_tree *tree;
+    bool has_tree; /* that fits the records */
+    p2pi_grace *grace;
     edge_record *edges; /* each edge that has had an update */
     size_t count, capacity;
     size_t logged;     /* nodes in reach according to the log */
@@ -35,14 +44,18 @@ struct p2pi_link_state {
 };
 
 p2pi_link_state *
-p2pi_link_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_connectivity *graph)
+p2pi_link_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_connectivity *graph,
+                    p2pi_common_tree *tree)
 {
     p2pi_link_state *self = p2pi_arena_take(node->arena, sizeof *self);
 
     *graph = (p2pi_connectivity){ 0, p2p_swarm_size(node->swarm), (uint32_t)node->layout->figures.diameter, NAN };
-    if (self != NULL)
-        *self = (p2pi_link_state){ .node = node, .outbox = outbox, .graph = graph, .logged = graph->reached };
-    return self;
+    if (self == NULL || !p2pi_common_tree_init(tree, node))
+        return NULL;
+    *self =
+        (p2pi_link_state){ .node = node, .outbox = outbox, .graph = graph, .tree = tree, .logged = graph->reached };
+    self->grace = p2pi_grace_new(node);
+    return self->grace != NULL ? self : NULL;
 }
 
 void
@@ -96,6 +109,54 @@ p2pi_link_state_is_up(const p2pi_link_state *self, uint32_t a, uint32_t b)
     const edge_record *edge = find(self, a, b);
 
     return edge == NULL || edge->last.up;
+}
+
+static bool
+is_up(const void *self, uint32_t a, uint32_t b)
+{
+    return p2pi_link_state_is_up(self, a, b);
+}
+
+static bool
+may_be_in_tree(const void *self, uint32_t a, uint32_t b)
+{
+    const edge_record *edge = find(self, a, b);
+
+    return edge == NULL || !edge->is_left_out;
+}
+
+bool
+p2pi_link_state_renew_tree(p2pi_link_state *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t k = 0; k < self->count; k++) {
+        edge_record *r = &self->edges[k];
+        const bool is_left_out = !r->last.up && (node->grace > 0 || node->round - r->changed_in >= SETTLING);
+
+        if (is_left_out != r->is_left_out)
+            self->has_tree = false;
+        r->is_left_out = is_left_out;
+    }
+    if (!self->has_tree)
+        self->has_tree = p2pi_common_tree_find(self->tree, node, (p2pi_subgraph){ may_be_in_tree, self });
+    return self->has_tree;
+}
+
+/* With f > 0, the failure of a distant edge may never be confirmed. */
+static uint32_t
+bound_diameter(const p2pi_link_state *self)
+{
+    const p2pi_node_state *node = self->node;
+    const uint32_t whole = (uint32_t)node->layout->figures.diameter;
+    uint32_t bound;
+
+    if (self->graph->down == 0)
+        return whole;
+    if (node->tolerated > 0)
+        return (uint32_t)p2p_swarm_size(node->swarm) - 1;
+    bound = p2pi_common_tree_diameter(node, (p2pi_subgraph){ is_up, self });
+    return bound > whole ? bound : whole;
 }
 
 /* Write the ranks of the nodes that are not reached, as in "3, 5-7". */
@@ -243,7 +304,7 @@ update_graph(p2pi_link_state *self)
 
     self->graph->reached = reached;
     self->graph->changed_at = node->now;
-    self->graph->diameter = self->graph->down > 0 ? (uint32_t)n - 1 : (uint32_t)node->layout->figures.diameter;
+    self->graph->diameter = bound_diameter(self);
     if (marks != NULL) {
         p2pi_absences_update(&self->absences, node, marks);
         p2pi_broken_edges_update(&self->broken, marks);
@@ -318,6 +379,8 @@ forward(p2pi_link_state *self, edge_record *r, uint32_t version, int up, int lef
     r->last.up = up;
     r->last.left = up ? 0 : left;
     r->round = self->node->round;
+    if (changes)
+        r->changed_in = r->round;
     if (changes && can_judge(self, &r->last))
         p2pi_broken_edges_note(&self->broken, &r->last, r->round);
     p2pi_link_state_quorum_settle(&self->claims, &r->last);
@@ -326,8 +389,8 @@ forward(p2pi_link_state *self, edge_record *r, uint32_t version, int up, int lef
     update_graph(self);
 }
 
-void
-p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up)
+static void
+report(p2pi_link_state *self, size_t i, int up)
 {
     const uint32_t peer = self->node->near.peers[i];
     const int side = peer < self->node->rank ? 1 : 2, left = p2pi_has_left(self->node, i) ? side : 0;
@@ -337,6 +400,52 @@ p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up)
         return;
     r->dropped = !up;
     forward(self, r, r->last.version + (r->last.version < UINT32_MAX), up, left, P2PI_NOBODY);
+}
+
+static bool
+is_reported_up(const p2pi_link_state *self, size_t i)
+{
+    return p2pi_link_state_is_up(self, self->node->rank, self->node->near.peers[i]);
+}
+
+double
+p2pi_link_state_grace(const p2pi_link_state *self, size_t i)
+{
+    const double left = p2pi_grace_left(self->grace, i);
+
+    return left > 0 && is_reported_up(self, i) ? left : 0;
+}
+
+uint32_t
+p2pi_link_state_failed_in(const p2pi_link_state *self, size_t i)
+{
+    return p2pi_grace_failed_in(self->grace, i);
+}
+
+/* An edge that returns within its grace needs no update. It may still be the first edge of a node that joins. */
+void
+p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up)
+{
+    p2pi_grace_note(self->grace, i, up);
+    if (up && self->node->grace > 0 && is_reported_up(self, i)) {
+        if (self->absences.joining)
+            update_graph(self);
+    } else if (p2pi_link_state_grace(self, i) == 0)
+        report(self, i, up);
+}
+
+bool
+p2pi_link_state_end_grace(p2pi_link_state *self)
+{
+    bool changed = false;
+
+    p2pi_grace_end(self->grace);
+    for (size_t i = 0; i < self->node->near.degree && self->node->grace > 0; i++)
+        if (!p2pi_takes_part(self->node, i) && is_reported_up(self, i)) {
+            report(self, i, 0);
+            changed = true;
+        }
+    return changed;
 }
 
 /* The two ends of an edge count its versions independently. If their updates contradict, the failure wins. */
@@ -393,7 +502,7 @@ refresh(p2pi_link_state *self)
 
 /*
  * A node that restarts has forgotten its versions, so an old update can win. Each end therefore corrects its edges:
- * at a refresh, as soon as a failed edge has carried two rounds, and at once if the neighbour has sent no hello.
+ * at a refresh, at the end of a grace, as soon as a failed edge has carried two rounds, and at once if the neighbour has sent no hello.
  * A node that joins waits with the last rule, because it would count as alone. Returns 1 after a correction.
  */
 static int
@@ -408,8 +517,11 @@ correct_own_edges(p2pi_link_state *self, int refreshes)
 
         if (node->edges[i].standing == P2PI_AWAITED) /* the attempt to restore the edge may fail */
             continue;
+        p2pi_grace_note(self->grace, i, live);
+        if (p2pi_link_state_grace(self, i) > 0)
+            continue;
         if ((r == NULL || r->last.up) != live &&
-            (refreshes ||
+            (refreshes || (!live && node->grace > 0) ||
              (live ? node->round > r->round + 2 : !node->sessions[i].greeted && !self->absences.joining))) {
             p2pi_link_state_spread(self, i, live);
             corrected = 1;

@@ -1,6 +1,7 @@
 /*
  * Floods link-state updates: a node that loses or restores an edge informs its neighbours, and each node forwards the
  * updates that are new to it. An update counts if it comes from an end of its edge, or from f + 1 neighbours.
+ * A failed edge is reported only after its grace (grace.h).
  */
 #ifndef P2PI_LINK_STATE_H
 #define P2PI_LINK_STATE_H
@@ -11,8 +12,9 @@
 
 typedef struct p2pi_link_state p2pi_link_state;
 
-/** The component keeps *graph up to date. */
-p2pi_link_state *p2pi_link_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_connectivity *graph);
+/** The component keeps *graph and *tree up to date. */
+p2pi_link_state *p2pi_link_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_connectivity *graph,
+                                     p2pi_common_tree *tree);
 void p2pi_link_state_free(p2pi_link_state *self);
 
 /** The records of unreachable nodes and of broken edges, which the component keeps up to date. */
@@ -23,7 +25,17 @@ void p2pi_link_state_finish(p2pi_link_state *self);
 /** Returns 0 if the last update of the edge between these ranks has reported its failure. */
 int p2pi_link_state_is_up(const p2pi_link_state *self, uint32_t a, uint32_t b);
 
-/** Report that the edge to a neighbour is up or down. */
+/** Before each hop of a run with checks: compute the tree again if its edges have changed. false: no memory. */
+bool p2pi_link_state_renew_tree(p2pi_link_state *self);
+
+/** Returns the seconds for which the swarm does not yet learn that the edge to a neighbour is down. */
+double p2pi_link_state_grace(const p2pi_link_state *self, size_t i);
+/** Returns the round in which the edge to a neighbour has failed, or the current round if it is up. */
+uint32_t p2pi_link_state_failed_in(const p2pi_link_state *self, size_t i);
+/** Report the edges that are down now, whatever their grace. Returns true if the graph has changed. */
+bool p2pi_link_state_end_grace(p2pi_link_state *self);
+
+/** The edge to a neighbour is up or down. */
 void p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up);
 /** Process a LINK_STATE message. P2PI_ACCEPTED: the update is new. */
 p2pi_change p2pi_link_state_take(p2pi_link_state *self, const p2pi_node_message *message);

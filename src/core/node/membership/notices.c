@@ -11,6 +11,7 @@ typedef struct {
     bool is_queued;  /* the queue has the notice that it was missing */
     bool is_claimed; /* this node makes that notice itself */
     bool is_received;
+    bool is_late;
     bool is_recorded; /* this node has recorded an absence */
     bool is_absent;   /* that absence had not ended at the last review */
 } notice_subject;
@@ -71,6 +72,8 @@ is_for(const void *user, const p2pi_notice *notice, size_t i)
         return forwards_withdrawal(self, notice, i);
     if (notice->topic == P2PI_TOPIC_STOP)
         return node->sessions[i].number != 0 && (self->is_ending || p2pi_takes_part(node, i));
+    if (notice->topic == P2PI_TOPIC_LATE)
+        return p2pi_takes_part(node, i);
     subject = &self->subjects[notice->rank];
     return node->edges[i].standing == P2PI_LIVE && (subject->is_claimed || subject->is_received);
 }
@@ -147,6 +150,34 @@ p2pi_notices_finish(p2pi_notices *self)
 {
     self->is_ending = true;
     p2pi_notice_queue_send(self->queue);
+}
+
+/* ---- late nodes */
+
+static void
+add_late(p2pi_notices *self, uint32_t rank)
+{
+    if (self->node->tolerated > 0 || !need_subjects(self) || self->subjects[rank].is_late)
+        return;
+    self->subjects[rank].is_late = true;
+    p2pi_node_log(self->node, rank == self->node->rank ? P2PI_LOG_WARNING : P2PI_LOG_NOTICE,
+                  "node %u has left out more than half of the rounds, so the result lacks it; with patience=never, "
+                  "the rounds wait for it",
+                  rank);
+    p2pi_notice_queue_add(self->queue, (p2pi_notice){ .topic = P2PI_TOPIC_LATE, .rank = rank });
+    p2pi_notice_queue_send(self->queue);
+}
+
+void
+p2pi_notices_late(p2pi_notices *self)
+{
+    add_late(self, self->node->rank);
+}
+
+bool
+p2pi_notices_is_late(const p2pi_notices *self, uint32_t rank)
+{
+    return self->subjects != NULL && self->subjects[rank].is_late;
 }
 
 /* ---- missing nodes */
@@ -393,7 +424,10 @@ p2pi_notices_take(p2pi_notices *self, const p2pi_node_message *message, p2pi_not
         return take_stop(self, message, out->rank);
     if (out->topic == P2PI_TOPIC_MISSING)
         return take_missing(self, out->rank);
-    return take_withdrawal(self, message, out);
+    if (out->topic == P2PI_TOPIC_WITHDRAWAL)
+        return take_withdrawal(self, message, out);
+    add_late(self, out->rank);
+    return P2PI_NO_CHANGE;
 }
 
 void

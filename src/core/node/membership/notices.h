@@ -1,10 +1,11 @@
 /*
  * A notice is a flooded fact about one node. Each edge repeats it until it is acknowledged (notice_queue.h).
  *
- *     topic        meaning                          effect              if f > 0
- *     stop         the node was asked to stop       all nodes stop      only its neighbours log it
- *     missing      the node was missing             log and reports     it exists only then
- *     withdrawal   the node gives up its start      log                 only its neighbours log it
+ *     topic        meaning                             effect                 if f > 0
+ *     stop         the node was asked to stop          all nodes stop         only its neighbours log it
+ *     missing      the node was missing                log and reports        it exists only then
+ *     withdrawal   the node gives up its start         log                    only its neighbours log it
+ *     late         the node has left out most rounds   the result lacks it    it is ignored
  *
  * Any member can forge a notice about another node. With f > 0, a notice therefore never changes the run.
  *
@@ -31,6 +32,10 @@ p2pi_notices *p2pi_notices_new(const p2pi_node_state *node, p2pi_outbox *outbox,
 
 /** This node was asked to stop. Only the first request or notice counts. */
 void p2pi_notices_stop(p2pi_notices *self);
+/** This node has left out more than half of the rounds of the run. */
+void p2pi_notices_late(p2pi_notices *self);
+/** Returns true if the node with this rank has sent that notice. */
+bool p2pi_notices_is_late(const p2pi_notices *self, uint32_t rank);
 /** This node withdraws, and sends no other notice from now on. Only the first cause counts. */
 void p2pi_notices_withdraw(p2pi_notices *self, p2pi_cause cause);
 /** Returns true if the neighbours have acknowledged the withdrawal of this node, or if its time is up. */

@@ -77,12 +77,13 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
     self->given.run_id = settings->run_id;
     p2pi_termination_start(&self->termination);
     node->ignored = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *node->ignored);
-    if (node->ignored == NULL || (self->inbox = p2pi_inbox_new(node)) == NULL ||
+    self->missing.ranks = malloc(p2p_swarm_size(node->swarm) * sizeof *self->missing.ranks);
+    if (node->ignored == NULL || self->missing.ranks == NULL || (self->inbox = p2pi_inbox_new(node)) == NULL ||
         (self->failure_detector = p2pi_failure_detector_new(node)) == NULL ||
         (self->redial = p2pi_redial_new(node)) == NULL || (self->quarantine = p2pi_quarantine_new(node)) == NULL ||
 
         (self->members = p2pi_members_new(node, outbox, &node->edges)) == NULL ||
-        (self->link_state = p2pi_link_state_new(node, outbox, &node->graph)) == NULL ||
+        (self->link_state = p2pi_link_state_new(node, outbox, &node->graph, &node->tree)) == NULL ||
         (self->notices = p2pi_notices_new(node, outbox, p2pi_link_state_absences(self->link_state),
                                           p2pi_link_state_broken(self->link_state))) == NULL ||
         (self->readmission = p2pi_readmission_new(node, outbox, self->setup.finished_runs, self->setup.overtakes)) ==
@@ -186,7 +187,7 @@ p2pi_machine_destroy(p2pi_machine **out)
     p2pi_outbox_free(self->outbox);
     p2pi_inbox_free(self->inbox);
     p2pi_link_state_free(self->link_state);
-    free(self->checked.list);
+    free(self->missing.ranks);
     free(self->complete.list);
     p2pi_start_values_free(self->start_values);
     p2pi_model_transfer_free(self->model_transfer);

@@ -26,9 +26,30 @@ p2pi_changes_graph(p2pi_machine *self)
     p2pi_notices_review(self->notices);
 }
 
+/* The swarm learns nothing of a node that is cut off within the grace, so that node records its absence itself. */
+static void
+record_own_absence(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+    uint32_t from = 0;
+
+    if (node->near.degree < 2 || absences->joining)
+        return;
+    for (size_t i = 0; i < node->near.degree; i++) {
+        if (p2pi_link_state_grace(self->link_state, i) == 0)
+            return;
+        if (p2pi_link_state_failed_in(self->link_state, i) > from)
+            from = p2pi_link_state_failed_in(self->link_state, i);
+    }
+    p2pi_absences_add_own(absences, node, from);
+}
+
 void
 p2pi_changes_edge_up(p2pi_machine *self, size_t i)
 {
+    record_own_absence(self);
+    p2pi_optimality_edge_up(self->optimality, i);
     p2pi_members_restore(self->members, i);
     p2pi_link_state_spread(self->link_state, i, 1);
     p2pi_changes_graph(self);
@@ -127,6 +148,20 @@ is_last_program(const p2pi_machine *self)
     return p2pi_has_own_loop(self) && !self->run.needs_root && p2pi_members_all_left(self->members);
 }
 
+/* A node may lose its neighbours while it counts down to the end of the run. It needs no further round. */
+static bool
+ends_with_last_check(p2pi_machine *self)
+{
+    if (self->node.grace == 0 || self->optimality == NULL)
+        return false;
+    if (!p2pi_ending_ok(self, p2pi_optimality_last_round(self->optimality, p2pi_engine_iterate(self->engine))))
+        return true;
+    if (p2pi_optimality_verdict(self->optimality).end != P2P_END_TOLERANCE)
+        return false;
+    p2pi_ending_finish(self, P2P_END_TOLERANCE);
+    return true;
+}
+
 /* A Byzantine node does not wait for other Byzantine nodes. A node that has sent no vector is about to join. */
 int
 p2pi_changes_alone(p2pi_machine *self)
@@ -139,6 +174,8 @@ p2pi_changes_alone(p2pi_machine *self)
         p2pi_ending_finish(self, p2pi_ending_requested(self));
         return 1;
     }
+    if (ends_with_last_check(self))
+        return 1;
     if (is_last_program(self) && !p2pi_members_sits_out(self->members))
         return 0;
     p2pi_changes_release(self);

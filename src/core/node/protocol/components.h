@@ -16,7 +16,9 @@
  *     returning.c         restores edges, and makes the models equal again
  *     changes.c           drops edges, and updates the weight of the nodes in reach
  *     ending.c            ends the run
+ *     last_service.c      stays after the end, for neighbours that may return
  *     recording.c         collects reports, health and checkpoints
+ *     inclusion.c         lists the sites that the result lacks
  *     node_verdict.c      decides whether checks end the run, and judges its result
  *     requests.c          means and kept data
  */
@@ -45,6 +47,7 @@
 #include "core/node/membership/quarantine.h"
 #include "core/node/membership/readmission.h"
 #include "core/node/membership/redial.h"
+#include "core/node/membership/round_count.h"
 #include "core/node/membership/round_skip.h"
 #include "core/node/protocol/machine.h"
 #include "core/node/provider/provider.h"
@@ -74,7 +77,7 @@ typedef struct {
     uint32_t round;
 } p2pi_wait;
 
-enum { P2PI_WAITS = 5 };
+enum { P2PI_WAITS = 6 };
 
 /** The link of a site that pools its columns is opened before the dimension is known. It starts with these limits. */
 enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
@@ -162,8 +165,12 @@ struct p2pi_machine {
         uint32_t draw;
         int needs_root; /* the node is a worker, and has once lost its root */
     } run;
+    p2pi_round_count round_count; /* inclusion.c. A welcome or a checkpoint has the rounds before a restart */
+    struct {                      /* inclusion.c */
+        uint32_t *ranks;          /* with space for all nodes */
+        size_t count;
+    } missing;
     p2pi_work_clock work;   /* rounds.c */
-    p2pi_absences checked;  /* rounds.c: the absences during the last optimality check */
     p2pi_absences complete; /* rounds.c: the absences when all nodes were last in reach */
     int edges_changed;      /* changes.c, returning.c: an edge has changed since the models were made equal */
     uint32_t drifting;      /* returning.c: consecutive rounds in which the models may have differed */
@@ -181,6 +188,7 @@ struct p2pi_machine {
         int leaves;
         p2pi_finality finality;   /* if it leaves */
         int serves;               /* the node is the centre of a star, and stays only for its neighbours */
+        bool stays;               /* last_service.c */
         p2p_end reason;           /* P2P_END_NONE until the node ends */
         const uint32_t *finisher; /* rank of a neighbour that has completed the run; NULL: none */
         p2p_status status;
@@ -196,6 +204,14 @@ static inline int
 p2pi_has_own_loop(const p2pi_machine *self)
 {
     return self->setup.gradient.data != NULL;
+}
+
+/** Returns true for minibatches, and for a program that updates x itself. */
+static inline bool
+p2pi_has_noisy_gradients(const p2pi_machine *self)
+{
+    return self->node.values->batch > 0 || self->rule.is_random ||
+           (p2p_problem_flags(self->provider->problem) & (P2P_PROBLEM_UPDATES | P2P_PROBLEM_NETWORK));
 }
 
 /** Returns true if the round waits for a neighbour. */

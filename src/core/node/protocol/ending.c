@@ -1,6 +1,8 @@
 #include "core/node/protocol/ending.h"
 
 #include "core/base/text.h"
+#include "core/node/protocol/inclusion.h"
+#include "core/node/protocol/last_service.h"
 #include "core/node/protocol/node_verdict.h"
 #include "core/node/protocol/recording.h"
 
@@ -69,33 +71,47 @@ withdraw(p2pi_machine *self)
     p2pi_notices_withdraw(self->notices, lacks_record(self) ? P2PI_CAUSE_FILE : P2PI_CAUSE_INTERRUPT);
 }
 
+/* The result of the last check precedes the bye. */
 static void
-send_bye(p2pi_machine *self)
+send_bye_to(p2pi_machine *self, size_t i)
 {
     const char *message = reason_to_send(self);
     p2pi_bye bye = { .end = (int)self->end.reason,
                      .status = self->end.status,
                      .final = finality_of(self) == P2PI_FINAL };
     uint8_t bytes[P2PI_CONTROL_MAX];
-    size_t len;
 
+    if (bye.status != P2P_OK && strncmp(message, "node ", 5) != 0)
+        p2pi_text_append(bye.reason, sizeof bye.reason, "node %u: ", self->node.rank);
+    p2pi_text_append(bye.reason, sizeof bye.reason, "%s", message);
+    if (p2pi_optimality_verdict(self->optimality).end != P2P_END_NONE &&
+        (p2pi_takes_part(&self->node, i) || self->node.grace > 0))
+        p2pi_optimality_repeat_end(self->optimality, i);
+    p2pi_outbox_control(self->outbox, i, P2PI_BYE, self->node.round, bytes, p2pi_bye_write(bytes, &bye));
+}
+
+/* A neighbour that is about to join would end without a result, so it gets the bye only when it is in its rounds. */
+static void
+send_bye(p2pi_machine *self)
+{
     p2pi_outbox_flush(self->outbox);
     if (must_withdraw(self, self->end.reason)) {
         withdraw(self);
         return;
     }
-    if (bye.status != P2P_OK && strncmp(message, "node ", 5) != 0)
-        p2pi_text_append(bye.reason, sizeof bye.reason, "node %u: ", self->node.rank);
-    p2pi_text_append(bye.reason, sizeof bye.reason, "%s", message);
-    len = p2pi_bye_write(bytes, &bye);
     if (self->means != NULL)
         p2pi_means_send(self->means, 0);
-    if (p2pi_optimality_verdict(self->optimality).end != P2P_END_NONE)
-        p2pi_optimality_repeat_result(self->optimality);
     p2pi_notices_finish(self->notices);
     for (size_t i = 0; i < self->node.near.degree; i++)
-        if (self->node.sessions[i].greeted)
-            p2pi_outbox_control(self->outbox, i, P2PI_BYE, self->node.round, bytes, len);
+        if (self->node.sessions[i].greeted && !p2pi_last_service_awaits(self, i))
+            send_bye_to(self, i);
+}
+
+void
+p2pi_ending_answer(p2pi_machine *self, size_t i)
+{
+    if (!self->node.edges[i].finished)
+        send_bye_to(self, i);
 }
 
 /* The error always names a node, so that it does not look like a failure of this one. */
@@ -146,12 +162,24 @@ report_end(p2pi_machine *self, p2p_end reason)
             &self->node, 1,
             "node %u has finished the run without this node: ask it for the model, or start all nodes again",
             *self->end.finisher);
+    p2pi_link_state_finish(self->link_state);
+    p2pi_inclusion_finish(self);
     p2pi_verdict_finish(self);
     check_fit(self);
-    p2pi_link_state_finish(self->link_state);
     p2pi_recording_save(self);
     if (!isnan(self->run.began))
         p2pi_recording_report(self);
+}
+
+/* The other neighbours have got their byes when the node began to stay. */
+static void
+stop_staying(p2pi_machine *self)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (self->node.sessions[i].greeted && !p2pi_takes_part(&self->node, i))
+            p2pi_ending_answer(self, i);
+    self->end.stays = false;
+    close_down(self);
 }
 
 void
@@ -159,9 +187,16 @@ p2pi_ending_finish(p2pi_machine *self, p2p_end reason)
 {
     if (self->node.phase == P2PI_ENDED)
         return;
+    if (self->end.stays) {
+        stop_staying(self);
+        return;
+    }
     report_end(self, reason);
+    if (p2pi_ending_requested(self) == P2P_END_NONE)
+        p2pi_last_service_begin(self);
     send_bye(self);
-    close_down(self);
+    if (!self->end.stays)
+        close_down(self);
 }
 
 void
@@ -175,6 +210,10 @@ p2pi_machine_abandon(p2pi_machine *self, p2p_status status)
         self->end.message = status == P2P_OK ? NULL : strdup(p2p_last_error());
     }
     self->node.on_log = NULL;
+    if (self->end.stays) {
+        stop_staying(self);
+        return;
+    }
     send_bye(self);
     close_down(self);
 }
@@ -197,8 +236,10 @@ p2pi_ending_awaits_return(const p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
 
+    if (self->optimality == NULL && p2pi_has_noisy_gradients(self))
+        return 0;
     return node->tolerated == 0 && node->graph.reached < p2p_swarm_size(node->swarm) &&
-           node->now - node->graph.changed_at < node->values->return_timeout;
+           node->now - node->graph.changed_at < p2pi_return_timeout(node) - node->grace;
 }
 
 /* ---- votes */
@@ -251,9 +292,13 @@ p2p_status
 p2pi_ending_catch_up(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
+    const bool is_last_round = node->round >= self->termination.stop && self->termination.stop < node->values->rounds;
+    const bool has_returned_late = node->grace > 0 && self->end.finisher != NULL &&
+                                   !p2pi_takes_part(node, p2pi_neighbour_of(node, *self->end.finisher));
 
-    if (self->optimality == NULL || node->round < self->termination.stop ||
-        self->termination.stop >= node->values->rounds || (!node->patient && self->end.finisher == NULL))
+    if (self->optimality == NULL)
+        return P2P_OK;
+    if (!has_returned_late && (!is_last_round || (!node->patient && self->end.finisher == NULL)))
         return P2P_OK;
     return p2pi_optimality_last_round(self->optimality, p2pi_engine_iterate(self->engine));
 }
@@ -301,6 +346,11 @@ p2pi_ending_review(p2pi_machine *self)
 {
     const p2p_end requested = p2pi_ending_requested(self);
 
+    if (self->end.stays) {
+        if (requested != P2P_END_NONE || lacks_record(self) || p2pi_last_service_is_over(self))
+            stop_staying(self);
+        return;
+    }
     if (must_withdraw(self, requested)) {
         withdraw(self);
         if (!p2pi_notices_has_withdrawn(self->notices))
@@ -404,7 +454,13 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
 
     if (p2pi_bye_read(message->payload, message->header.payload, &bye) != P2P_OK)
         return P2PI_INVALID;
+    if (p2pi_last_service_awaits(self, message->from))
+        send_bye_to(self, message->from);
     confirmed = p2pi_members_bye(self->members, message->from, &bye, message->header.round);
+    if (self->end.stays) {
+        p2pi_ending_review(self);
+        return P2PI_NO_CHANGE;
+    }
     if (!confirmed && claims_early_end(self, &bye, message->header.round))
         p2pi_quorum_ignore(&self->node, message->from, P2PI_BYE, "the end of the swarm");
     /* If no round has a message, a neighbour can finish all of them while this node still agrees. */

@@ -6,7 +6,7 @@
 
 #define P2PI_ASK_FOR_MODEL "if other nodes have finished, ask one of them for the model"
 
-/** Report the end, send the bye, and stop all work. */
+/** Report the end, send the bye, and stop all work, unless the node stays (last_service.h). */
 void p2pi_ending_finish(p2pi_machine *self, p2p_end reason);
 /** Returns 1 for P2P_OK. Any other status ends the run, with the message in p2p_last_error(). */
 int p2pi_ending_ok(p2pi_machine *self, p2p_status status);
@@ -21,9 +21,14 @@ p2p_end p2pi_ending_due(const p2pi_machine *self);
 p2p_end p2pi_ending_requested(const p2pi_machine *self);
 /** End a node that was asked to end, if it cannot complete its rounds, or one without its record. Call this at each tick. */
 void p2pi_ending_review(p2pi_machine *self);
+/** The node stays, and the neighbour is in its rounds: send it the end and the bye. */
+void p2pi_ending_answer(p2pi_machine *self, size_t i);
 /** Process a BYE. */
 p2pi_change p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message);
-/** Returns 1 while nodes are absent, and return-timeout has not passed. A robust swarm waits only for too few vectors. */
+/**
+ * Returns 1 while nodes are absent, and return-timeout has not passed. A robust swarm waits only for too few vectors,
+ * and a run with noisy gradients does not wait.
+ */
 int p2pi_ending_awaits_return(const p2pi_machine *self);
 /** Returns 1 if the node stays only for its neighbours (p2p_node_serve), and none of them takes part. */
 int p2pi_ending_has_served(const p2pi_machine *self);

@@ -36,6 +36,16 @@ p2pi_holding_join(p2pi_machine *self)
     p2pi_engine_join(self->engine, (uint8_t)delays);
 }
 
+static bool
+is_in_grace(const p2pi_machine *self)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_link_state_grace(self->link_state, i) > 0)
+            return true;
+    return false;
+}
+
+/* During a grace, the engine only learns when the new holds end. For round 0, none of them is over. */
 void
 p2pi_holding_round(p2pi_machine *self)
 {
@@ -46,7 +56,10 @@ p2pi_holding_round(p2pi_machine *self)
     for (size_t i = 0; i < node->near.degree; i++)
         if (node->edges[i].finished)
             p2pi_holding_end(self, i);
-    p2pi_engine_hold(self->engine, node->round, rounds_to_hold(self));
+    if (is_in_grace(self))
+        p2pi_engine_hold(self->engine, 0, node->round + rounds_to_hold(self) + 1);
+    else
+        p2pi_engine_hold(self->engine, node->round, rounds_to_hold(self));
 }
 
 void
@@ -60,7 +73,7 @@ double
 p2pi_holding_seconds(const p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
-    const double seconds = fmax(node->values->connect_timeout, node->values->return_timeout);
+    const double seconds = fmax(node->values->connect_timeout, fmax(p2pi_return_timeout(node), node->grace));
 
     if (!p2pi_engine_traits_of(self->engine)->holds || self->run.rounds == 0)
         return seconds;

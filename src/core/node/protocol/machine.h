@@ -39,6 +39,7 @@ typedef struct {
     int separate;              /* a step returns after each round, before the next round begins */
     int overtakes;             /* the link may deliver a hello before the last messages of the previous session */
     int is_site;               /* the other nodes may have other owners, so an own table has the default limits */
+    int has_no_restarts;       /* no node that fails is started again, so none gets a grace */
     p2pi_processor *processor; /* of the simulator; it does not count the time of reports */
 } p2pi_machine_setup;
 

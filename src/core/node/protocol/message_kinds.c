@@ -38,6 +38,9 @@ accept_hello(p2pi_machine *self, const p2pi_node_message *message)
     p2pi_members_greeted(self->members, i, restarted);
     welcome.absent_from =
         p2pi_absences_since(p2pi_link_state_absences(self->link_state), &self->node, message->header.sender);
+    if (p2pi_link_state_grace(self->link_state, i) > 0 && welcome.absent_from == self->node.round)
+        welcome.absent_from = p2pi_link_state_failed_in(self->link_state, i);
+    welcome.computed = p2pi_round_count_of(&self->round_count, &self->node, message->header.sender);
     p2pi_handshake_accept(self->handshake, message, &welcome);
     after_greeting(self, i);
 }
@@ -248,6 +251,10 @@ take_edge_message(p2pi_machine *self, p2pi_node_message *message)
 
     if (p2pi_edge_message_read(message->payload, message->header.payload, &notice) != P2P_OK)
         return P2PI_INVALID;
+    if (self->end.stays) {
+        p2pi_ending_answer(self, message->from);
+        return P2PI_NO_CHANGE;
+    }
     change = p2pi_members_check(self->members, message, &notice);
     if (change != P2PI_ACCEPTED && change != P2PI_CLOSED)
         return change;
@@ -331,20 +338,21 @@ enum {
     STARTING = AGREEING | 1 << P2PI_JOINING,
     OPENED = STARTING | RUNNING,
     ALWAYS = OPENED | 1 << P2PI_OPENING,
+    STAYING = 1 << P2PI_ENDED,          /* the node stays after its end (last_service.h) */
     WITHDRAWING = 1 << P2PI_WITHDRAWING /* the node takes only notices */
 };
 
 /* Sender, rate limit, phases, and handler. */
 const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
-    [P2PI_HELLO] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, take_hello },
-    [P2PI_WELCOME] = { P2PI_FROM_SWARM, P2PI_LIMITED, ALWAYS, take_welcome },
+    [P2PI_HELLO] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS | STAYING, take_hello },
+    [P2PI_WELCOME] = { P2PI_FROM_SWARM, P2PI_LIMITED, ALWAYS | STAYING, take_welcome },
     [P2PI_REFUSE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS, take_refusal },
     [P2PI_ROSTER] = { P2PI_FROM_SESSION, P2PI_LIMITED, BEGINNING, take_roster },
-    [P2PI_COLUMNS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_columns },
+    [P2PI_COLUMNS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS | STAYING, take_columns },
     [P2PI_AGREE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_numbers },
     [P2PI_AGREED] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING, take_numbers },
     [P2PI_PROPOSE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_numbers },
-    [P2PI_MODEL_REQUEST] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, serve_model },
+    [P2PI_MODEL_REQUEST] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS | STAYING, serve_model },
     [P2PI_MODEL] = { P2PI_FROM_SESSION, P2PI_LIMITED, STARTING, take_model },
 
     [P2PI_DATA] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, OPENED, take_vector },
@@ -353,14 +361,14 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, take_mean },
 
     [P2PI_HEARTBEAT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_heartbeat },
-    [P2PI_DROPPED] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_edge_message },
-    [P2PI_OFFER] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, take_edge_message },
+    [P2PI_DROPPED] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS | STAYING, take_edge_message },
+    [P2PI_OFFER] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING | STAYING, take_edge_message },
     [P2PI_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING | RUNNING, take_state },
     [P2PI_SKIP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_skip },
     [P2PI_LINK_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_link_state },
-    [P2PI_NOTICE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS | WITHDRAWING, take_notice },
-    [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS, p2pi_ending_bye },
+    [P2PI_NOTICE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS | WITHDRAWING | STAYING, take_notice },
+    [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS | STAYING, p2pi_ending_bye },
 
-    [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, take_enquiry },
+    [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS | STAYING, take_enquiry },
     [P2PI_HEALTH] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, ignore },
 };

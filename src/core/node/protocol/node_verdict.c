@@ -1,10 +1,12 @@
 #include "core/node/protocol/node_verdict.h"
 
 #include "core/base/crc32.h"
+#include "core/node/membership/grace.h"
 #include "core/swarm/round_limit.h"
 
 #include <math.h>
 #include <p2popt/local.h>
+#include <p2popt/unstable/node_details.h>
 #include <stdio.h>
 
 /* ---- the rule */
@@ -79,6 +81,25 @@ has_tolerance(const p2pi_machine *self)
     return isnan(tolerance) ? self->rule.is_exact : tolerance > 0;
 }
 
+/*
+ * A grace needs a method that keeps its fixed point while an edge is down, and a check that a node can join at any time.
+ * The programs of own loops must stay in step, and local variables and averages need copies from one round.
+ */
+static double
+grace_of(const p2pi_machine *self)
+{
+    const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
+    const double given = self->node.values->return_timeout;
+
+    if (self->setup.has_no_restarts || !self->rule.is_exact || !traits->holds || traits->needs_edges ||
+        traits->guides_checks)
+        return 0;
+    if (p2pi_has_own_loop(self) || (problem_flags(self) & P2P_PROBLEM_ZERO) ||
+        p2p_local_table(self->provider->problem) != NULL)
+        return 0;
+    return isnan(given) ? P2PI_GRACE_MOST : fmin(given, P2PI_GRACE_MOST);
+}
+
 p2p_status
 p2pi_verdict_prepare(p2pi_machine *self)
 {
@@ -100,7 +121,10 @@ p2pi_verdict_prepare(p2pi_machine *self)
         flags |= P2PI_CHECKS_GIVE_UP;
     }
     self->optimality = p2pi_optimality_new(&self->node, self->outbox, self->provider->problem, flags);
-    return self->optimality != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+    self->node.grace = grace_of(self);
+    if (self->optimality == NULL || !p2pi_link_state_renew_tree(self->link_state))
+        return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+    return P2P_OK;
 }
 
 /* ---- gradients for the checks */
@@ -189,7 +213,7 @@ includes_enough(const p2pi_machine *self, const p2p_conclusion *c)
     const p2pi_node_state *node = &self->node;
 
     return c->nodes == p2p_swarm_size(node->swarm) || node->round >= self->termination.stop ||
-           (node->values->return_timeout == 0 && includes_all_in_reach(self, c));
+           (p2pi_return_timeout(node) == 0 && includes_all_in_reach(self, c));
 }
 
 /* The checks have the figure once they have begun. */
@@ -208,7 +232,7 @@ guided_verdict(const p2pi_machine *self)
                            meets ? P2P_END_TOLERANCE : P2P_END_NONE,
                            c.value,
                            p2pi_engine_iterate(self->engine),
-                           { c.bound, NAN, NAN, .measure = P2P_MEASURE_BOUND } };
+                           .found = { c.bound, NAN, NAN, .measure = P2P_MEASURE_BOUND } };
 }
 
 p2pi_verdict
@@ -224,8 +248,8 @@ p2pi_verdict_of(const p2pi_machine *self)
     c = p2pi_engine_conclusion(self->engine);
     found = (p2pi_findings){ c.bound, NAN, NAN, .measure = isnan(c.bound) ? P2P_MEASURE_NONE : P2P_MEASURE_BOUND };
     if (meets_tolerance(self, &c) && includes_enough(self, &c))
-        return (
-            p2pi_verdict){ c.bound, c.nodes, P2P_END_TOLERANCE, c.value, p2pi_engine_iterate(self->engine), found };
+        return (p2pi_verdict){ c.bound,       c.nodes, P2P_END_TOLERANCE, c.value, p2pi_engine_iterate(self->engine),
+                               .found = found };
     return (p2pi_verdict){ .bound = c.bound, .nodes = c.nodes, .value = NAN, .found = found };
 }
 
@@ -236,7 +260,7 @@ p2pi_verdict_asks_to_stop(const p2pi_machine *self)
     const p2p_conclusion c = p2pi_engine_conclusion(self->engine);
 
     return meets_tolerance(self, &c) && c.nodes < p2p_swarm_size(node->swarm) && includes_all_in_reach(self, &c) &&
-           node->now - node->graph.changed_at >= node->values->return_timeout;
+           node->now - node->graph.changed_at >= p2pi_return_timeout(node);
 }
 
 /* ---- the verdict. A robust swarm has no checks, so each node compares the result with x_0 by itself */
@@ -317,15 +341,17 @@ p2pi_machine_verdict(const p2pi_machine *self)
     const p2pi_findings found = p2pi_verdict_of(self).found;
     const p2p_problem *problem = self->provider->problem;
     const double tolerance = self->node.values->tolerance;
-    p2p_verdict v = { outcome_of(self),
-                      (p2p_measure)found.measure,
-                      NAN,
-                      tolerance > 0 ? tolerance : NAN,
-                      NAN,
-                      (uint32_t)self->node.values->rounds,
-                      self->rule.no_better,
-                      "" };
+    p2p_verdict v = { .outcome = outcome_of(self),
+                      .measure = (p2p_measure)found.measure,
+                      .figure = NAN,
+                      .tolerance = tolerance > 0 ? tolerance : NAN,
+                      .duality_gap = NAN,
+                      .limit = (uint32_t)self->node.values->rounds,
+                      .no_better = self->rule.no_better,
+                      .sites = (uint32_t)p2p_swarm_size(self->node.swarm) };
 
+    for (size_t k = 0; k < self->missing.count; k++)
+        p2p_verdict_add_missing(&v, self->missing.ranks[k]);
     if (v.measure == P2P_MEASURE_NONE)
         return v;
     v.figure = found.figure;

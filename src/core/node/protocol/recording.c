@@ -30,25 +30,6 @@ p2pi_recording_point(const p2pi_machine *self)
                                                              : p2pi_engine_iterate)(self->engine);
 }
 
-/*
- * A node that fails or returns after the last check changes neither the solution nor its bound. But a link-state update
- * can be late. The list from the start of the check then does not fit the number of its terms. A method may have its
- * own bound, without a check. If this bound includes all nodes, no node is absent from the solution.
- */
-static p2pi_absences *
-absences_of(p2pi_machine *self)
-{
-    const size_t left_out = p2p_swarm_size(self->node.swarm) - p2pi_verdict_of(self).nodes;
-    p2pi_absences *current = p2pi_link_state_absences(self->link_state);
-
-    if (self->end.reason == P2P_END_TOLERANCE && p2pi_optimality_verdict(self->optimality).end != P2P_END_NONE &&
-        p2pi_absences_lacking(&self->checked) == left_out)
-        return &self->checked;
-    if (self->end.reason == P2P_END_TOLERANCE && left_out == 0 && p2pi_absences_lacking(current) > 0)
-        return &self->complete;
-    return current;
-}
-
 /* Returns 1 if a broken edge can have changed the result. Without gradients, nothing repairs an average. */
 static int
 depends_on_edges(const p2pi_machine *self)
@@ -103,8 +84,8 @@ p2pi_recording_report(p2pi_machine *self)
         .warm_start = p2pi_engine_conclusion(self->engine).warm_start,
         .vectors_sent = (uint64_t)llround(counts.vectors),
         .bits_sent = counts.bits,
-        .absences = p2pi_absences_list(absences_of(self), &self->node),
-        .absence_count = absences_of(self)->count,
+        .absences = p2pi_absences_list(p2pi_link_state_absences(self->link_state), &self->node),
+        .absence_count = p2pi_link_state_absences(self->link_state)->count,
         .bytes_out = traffic.bytes_out,
         .bytes_in = traffic.bytes_in,
         .neighbours = self->node.near.degree,
@@ -122,6 +103,8 @@ p2pi_recording_report(p2pi_machine *self)
         .objective = p2pi_verdict_of(self).value,
         .checked = p2pi_verdict_of(self).nodes,
         .verdict = p2pi_machine_verdict(self),
+        .missing = self->missing.ranks,
+        .missing_count = self->missing.count,
     };
     const int working = p2pi_processor_work(self->setup.processor, 0, 0);
 
@@ -335,7 +318,10 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
         p2pi_model_transfer_keep(self->model_transfer, NULL, 0);
         return st;
     }
-    self->node.round = self->resumed.round = round;
+    self->node.round = round;
+    self->resumed.round = round;
+    if (round > self->round_count.computed)
+        self->round_count.computed = round;
     p2pi_optimality_resume(self->optimality);
     return P2P_OK;
 }

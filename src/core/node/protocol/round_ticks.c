@@ -124,6 +124,8 @@ mean_is_overdue(const p2pi_machine *self)
 static void
 check_mean(p2pi_machine *self)
 {
+    if (mean_is_overdue(self) && p2pi_link_state_end_grace(self->link_state))
+        p2pi_changes_graph(self);
     if (mean_is_overdue(self) && p2pi_link_state_correct(self->link_state))
         p2pi_changes_graph(self);
     for (size_t i = 0; i < self->node.near.degree && (p2pi_requests_blocked(self) || mean_is_overdue(self)); i++)

@@ -7,6 +7,7 @@
 #include "core/node/protocol/ending.h"
 #include "core/node/protocol/estimating.h"
 #include "core/node/protocol/holding.h"
+#include "core/node/protocol/inclusion.h"
 #include "core/node/protocol/node_verdict.h"
 #include "core/node/protocol/recording.h"
 #include "core/node/protocol/requests.h"
@@ -294,8 +295,11 @@ advance_check(p2pi_machine *self)
     if (self->optimality == NULL)
         return P2P_OK;
     p2pi_optimality_defer(self->optimality, p2pi_engine_conclusion(self->engine).defers_checks);
-    if (p2pi_optimality_awaits_point(self->optimality))
-        p2pi_absences_copy(&self->checked, absences);
+    if (!p2pi_link_state_renew_tree(self->link_state))
+        return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_optimality_doubts_tree(self->optimality, i))
+            p2pi_link_state_repeat(self->link_state, i);
     return p2pi_optimality_hop(self->optimality, self->run.hops, p2pi_engine_iterate(self->engine),
                                p2pi_engine_counts(self->engine).bits);
 }
@@ -336,22 +340,46 @@ close_hop(p2pi_machine *self)
 /* ---- rounds */
 
 /*
+ * The checks wait for an edge of the tree during its grace. After a third of the run, further rounds may be needless.
+ * The rounds before a restore round must not be slow, because the neighbour may wait there.
+ */
+static bool
+holds_up_checks(const p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+    const double failed_in = p2pi_link_state_failed_in(self->link_state, i);
+    const double rounds = fmin(failed_in / 2, ((double)node->values->rounds - failed_in) / 4);
+
+    return (node->tree.is_child[i] || node->tree.parent == i) && p2pi_link_state_grace(self->link_state, i) > 0 &&
+           node->edges[i].restore == P2PI_NEVER && node->round - failed_in > fmax(rounds, node->graph.diameter);
+}
+
+static bool
+saves_rounds(const p2pi_machine *self)
+{
+    if (self->optimality == NULL)
+        return p2pi_ending_awaits_return(self);
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (holds_up_checks(self, i))
+            return true;
+    return p2pi_optimality_awaits_return(self->optimality);
+}
+
+/*
  * Further rounds only let failed nodes rejoin. One round in each tick is enough, and slows the whole swarm down. Without
  * optimality checks, the limit of the rounds ends the run, so the nodes save their rounds from the failure on.
  */
 static void
 choose_pace(p2pi_machine *self)
 {
-    const bool awaits = (self->optimality != NULL ? p2pi_optimality_awaits_return(self->optimality)
-                                                  : p2pi_ending_awaits_return(self)) ||
-                        p2pi_shortage_awaits_return(&self->shortage, &self->node);
+    const bool awaits = saves_rounds(self) || p2pi_shortage_awaits_return(&self->shortage, &self->node);
 
     if (awaits && self->termination.stop == P2PI_NEVER && self->run.hops > 0)
         self->run.rests_until = self->clock.due;
 }
 
 static void
-close_round(p2pi_machine *self)
+close_round(p2pi_machine *self, bool computed)
 {
     bool reports;
 
@@ -361,6 +389,7 @@ close_round(p2pi_machine *self)
     self->run.activity = P2PI_BETWEEN;
     self->node.round++;
     self->run.rounds++;
+    p2pi_inclusion_round(self, computed);
     if (!p2pi_ending_ok(self, p2pi_shortage_round(&self->shortage, &self->node, p2pi_has_own_loop(self))))
         return;
     if (self->optimality != NULL)
@@ -372,6 +401,9 @@ close_round(p2pi_machine *self)
     p2pi_ending_vote(self);
     if (reports && p2pi_ending_due(self) == P2P_END_NONE)
         p2pi_recording_report(self);
+    if (self->termination.stop != P2PI_NEVER && self->end.finisher == NULL &&
+        p2pi_link_state_end_grace(self->link_state))
+        p2pi_changes_graph(self);
     if (p2pi_link_state_review(self->link_state))
         p2pi_changes_graph(self);
     p2pi_notices_review(self->notices);
@@ -387,7 +419,7 @@ do_task(p2pi_machine *self, const p2pi_task *task)
     if (task->kind == P2PI_TASK_LISTEN)
         listen_to_all(self, task);
     else if (task->kind == P2PI_TASK_NONE)
-        close_round(self);
+        close_round(self, true);
     else if (task->kind == P2PI_TASK_GRADIENT) {
         self->run.point = task->x;
         self->run.draw = task->draw;
@@ -446,7 +478,7 @@ leave_out_round(p2pi_machine *self)
     if (!p2pi_ending_ok(self, advance_check(self)))
         return;
     self->run.hops = 1;
-    close_round(self);
+    close_round(self, false);
 }
 
 /* This is called again when the states of rejoining neighbours have arrived. */
@@ -518,7 +550,7 @@ p2pi_machine_ready(const p2pi_machine *self)
 {
     if (self->node.phase != P2PI_RUNNING)
         return p2pi_estimating_is_ready(self);
-    if (self->rule.reported < self->rule.awaited)
+    if (self->end.stays || self->rule.reported < self->rule.awaited)
         return 0;
     switch (self->run.activity) {
     case P2PI_LISTENING:

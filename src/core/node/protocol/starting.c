@@ -434,6 +434,7 @@ p2pi_starting_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome)
         p2pi_starting_separate(self, k, self->node.sessions[k].number);
     self->join_from = i;
     self->absent_from = welcome->absent_from;
+    self->round_count.computed = welcome->computed;
     if (has_final_problem(self))
         p2pi_ending_ok(self, prepare_join(self, i));
 }

@@ -3,6 +3,7 @@
 #include "core/node/membership/fingerprint.h"
 #include "core/node/protocol/changes.h"
 #include "core/node/protocol/ending.h"
+#include "core/node/protocol/last_service.h"
 #include "core/node/protocol/recording.h"
 #include "core/node/protocol/requests.h"
 #include "core/node/protocol/round_ticks.h"
@@ -99,7 +100,7 @@ void
 p2pi_machine_tick(p2pi_machine *self, double now)
 {
     self->node.now = now;
-    if (self->node.phase == P2PI_RUNNING) {
+    if (self->node.phase == P2PI_RUNNING && !self->end.stays) {
         p2pi_requests_tick(self, now >= self->clock.due);
         p2pi_rounds_review_patience(self);
     }
@@ -118,10 +119,13 @@ p2pi_machine_tick(p2pi_machine *self, double now)
     p2pi_changes_release(self);
     if (self->node.phase < P2PI_RUNNING)
         tick_before_rounds(self);
+    else if (self->end.stays)
+        p2pi_last_service_tick(self);
     else
         p2pi_round_tick(self);
     p2pi_ending_review(self);
-    p2pi_waits_log(self);
+    if (!self->end.stays)
+        p2pi_waits_log(self);
     p2pi_recording_health(self);
 }
 

@@ -160,7 +160,32 @@ log_pause(const p2pi_machine *self)
                       rest_of(node, p2pi_members_pause_ends(self->members) - node->now, node->now).s);
 }
 
-/* Only the leader of a check knows that the tolerance is met, so the line holds whether it is met or not. */
+static int
+has_grace(const p2pi_machine *self, size_t i)
+{
+    return !p2pi_takes_part(&self->node, i) && p2pi_link_state_grace(self->link_state, i) > 0;
+}
+
+static int
+awaits_neighbour(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_RUNNING && !is_alone(self) && awaits_any(self, has_grace);
+}
+
+static void
+log_grace(const p2pi_machine *self)
+{
+    char who[P2PI_WHY_ALL];
+    double left = 0;
+
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        left = fmax(left, p2pi_link_state_grace(self->link_state, i));
+    p2pi_node_log(&self->node, P2PI_LOG_NOTICE,
+                  "waiting for the return of %s before the tolerance can end the run, for up to %s",
+                  list_neighbours(self, has_grace, who), rest_of(&self->node, left, self->node.now).s);
+}
+
+/* Only the root of a check knows that the tolerance is met, so the line holds whether it is met or not. */
 static int
 awaits_return(const p2pi_machine *self)
 {
@@ -179,7 +204,7 @@ log_return(const p2pi_machine *self)
             append_rank(who, absences->list[k].rank);
     p2pi_node_log(node, 2, "waiting for the return of %s %s, for up to %s", who,
                   self->optimality != NULL ? "before the tolerance can end the run" : "with slow rounds",
-                  rest_of(node, node->values->return_timeout, node->graph.changed_at).s);
+                  rest_of(node, p2pi_return_timeout(node) - node->grace, node->graph.changed_at).s);
 }
 
 /* ---- the remedy */
@@ -263,7 +288,7 @@ static const struct {
     int per_round; /* 1: each round is another wait */
 } waits[P2PI_WAITS] = {
     { agrees, log_agreement, 0 }, { joins, log_joining, 0 },        { is_delayed, log_round, 1 },
-    { is_alone, log_pause, 0 },   { awaits_return, log_return, 0 },
+    { is_alone, log_pause, 0 },   { awaits_return, log_return, 0 }, { awaits_neighbour, log_grace, 0 },
 };
 
 /* Returns 1 if the line is due. */

@@ -1,0 +1,182 @@
+/*
+ * The end of a run travels over all edges, with the sites that the result lacks. A neighbour that may have restarted also
+ * gets the point.
+ *
+ * Such a node may have returned with other data, and the verdict is then not about its data. So each node leaves a
+ * stamp with its neighbours: the digest of its gradient at the point. After a restart it gets the stamp back, and takes
+ * the point only if it computes the same gradient there.
+ */
+#include "core/node/agreement/check_state.h"
+#include "core/problem/evaluation.h"
+
+#include <math.h>
+#include <string.h>
+
+/* ---- stamps */
+
+void
+p2pi_check_make_stamp(p2pi_optimality *self)
+{
+    if (self->node->grace == 0)
+        return;
+    self->stamp = (p2pi_check_stamp){ self->s->check.made, p2pi_check_digest(p2p_view_of(self->sums.own)) };
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->duties[i] |= P2PI_SENDS_STAMPS;
+}
+
+void
+p2pi_check_send_stamps(p2pi_optimality *self, size_t i, size_t hop)
+{
+    p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_STAMPS, hop);
+
+    m.of_sender = self->stamp;
+    m.of_receiver = self->of[i].stamp;
+    if (m.of_sender.made > 0 || m.of_receiver.made > 0)
+        p2pi_check_send(self, i, &m);
+}
+
+/* The point is in self->work. */
+static p2p_status
+compare_with_stamp(p2pi_optimality *self, const p2pi_check_result *result, bool *is_equal)
+{
+    p2p_status st;
+
+    *is_equal = false;
+    if (self->stamp.made != result->made)
+        return P2P_OK;
+    st = p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->work), NULL, 0, self->gradient);
+    *is_equal = st == P2P_OK && p2pi_check_digest(p2p_view_of(self->gradient)) == self->stamp.gradient;
+    return st;
+}
+
+/* ---- results */
+
+static void
+show_result(p2pi_check_progress *s)
+{
+    if (!isnan(s->result.bound)) {
+        s->bound = s->result.bound;
+        s->nodes = s->result.nodes;
+    }
+    if (s->result.findings.measure != P2P_MEASURE_NONE)
+        s->found = s->result.findings;
+}
+
+void
+p2pi_check_note_result(p2pi_optimality *self, const p2pi_check_result *result)
+{
+    p2pi_check_progress *s = self->s;
+
+    s->result = *result;
+    s->has_point =
+        s->evaluated.point != 0 && result->made == s->evaluated.made && result->point == s->evaluated.point;
+    if (s->has_point)
+        show_result(s);
+}
+
+static void
+spread_end(p2pi_optimality *self)
+{
+    memset(self->duties, P2PI_SENDS_WAVE, self->node->near.degree);
+}
+
+static void
+adopt_end(p2pi_optimality *self, const p2pi_check_result *result, uint32_t countdown)
+{
+    p2pi_check_note_result(self, result);
+    self->s->wave = P2PI_WAVE_END;
+    self->s->countdown = countdown;
+    self->s->adding = false;
+    self->sums.need = P2PI_NEEDS_NOTHING;
+    spread_end(self);
+}
+
+void
+p2pi_check_begin_end(p2pi_optimality *self, const p2pi_check_result *result)
+{
+    memcpy(self->missing, self->node->tree.missing, p2pi_rank_set_bytes(self->node));
+    adopt_end(self, result, self->node->graph.diameter);
+}
+
+/* A result that lacks this site claims nothing about its data. */
+static p2p_status
+take_point(p2pi_optimality *self)
+{
+    p2pi_check_progress *s = self->s;
+    bool fits = true;
+    p2p_status st = P2P_OK;
+
+    if (p2pi_check_digest(p2p_view_of(self->work)) != s->result.point)
+        return P2P_OK;
+    if (!p2pi_rank_set_has(self->missing, self->node->rank))
+        st = compare_with_stamp(self, &s->result, &fits);
+    if (!fits)
+        return st;
+    p2p_vec_copy(self->point, p2p_view_of(self->work));
+    s->has_point = true;
+    show_result(s);
+    spread_end(self);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    const size_t bytes = p2pi_rank_set_bytes(self->node);
+
+    if (self->s->wave != P2PI_WAVE_END) {
+        if (m->result.nodes < p2p_swarm_size(self->node->swarm))
+            memcpy(self->missing, packet->bytes + packet->len - bytes, bytes);
+        adopt_end(self, &m->result, m->countdown);
+    }
+    if (self->s->has_point || !(m->flags & P2PI_HAS_POINT) || self->node->grace == 0)
+        return P2P_OK;
+    return take_point(self);
+}
+
+/* A neighbour whose edge has never failed has the point from the check. */
+void
+p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop)
+{
+    const p2pi_node_state *node = self->node;
+    p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_END, hop);
+
+    if (self->s->has_point && node->grace > 0 &&
+        (node->edges[i].restored > 0 || node->edges[i].standing != P2PI_LIVE)) {
+        m.flags = P2PI_HAS_POINT;
+        p2pi_check_send_stamps(self, i, hop);
+    }
+    p2pi_check_send(self, i, &m);
+}
+
+void
+p2pi_optimality_repeat_end(p2pi_optimality *self, size_t i)
+{
+    p2pi_check_send_end(self, i, 0);
+}
+
+p2pi_verdict
+p2pi_optimality_verdict(const p2pi_optimality *self)
+{
+    p2pi_verdict v = { .bound = NAN, .value = NAN };
+
+    if (self == NULL)
+        return v;
+    v.bound = self->s->bound;
+    v.nodes = (size_t)self->s->nodes;
+    v.point = p2p_view_of(p2pi_check_is_local(self) ? self->local.x : self->point);
+    v.found = self->s->found;
+    if (self->s->wave != P2PI_WAVE_END || self->s->countdown > 0)
+        return v;
+    if (!self->s->has_point) {
+        v.end = P2P_END_STOPPED;
+        return v;
+    }
+    v.missing = self->missing;
+    v.end = P2P_END_ROUNDS;
+    if (p2pi_check_meets_tolerance(self, &self->s->result)) {
+        v.end = P2P_END_TOLERANCE;
+        v.value = self->s->result.value;
+    }
+    return v;
+}

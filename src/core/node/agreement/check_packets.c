@@ -1,0 +1,202 @@
+#include "core/base/cursor.h"
+#include "core/node/agreement/check_state.h"
+
+#include <math.h>
+#include <string.h>
+
+static bool
+has_vector(const p2pi_check_message *m)
+{
+    if (m->wave == P2PI_WAVE_END)
+        return (m->flags & P2PI_HAS_POINT) != 0;
+    return m->wave != P2PI_WAVE_START && m->wave != P2PI_WAVE_STAMPS;
+}
+
+static bool
+has_missing_sites(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    return m->wave == P2PI_WAVE_END && m->result.nodes < p2p_swarm_size(self->node->swarm);
+}
+
+/* Returns the bytes of the arrays, which are the end of a packet. */
+static size_t
+bytes_of(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    size_t bytes = has_vector(m) ? p2pi_check_vector_bytes(self) : 0;
+
+    if (m->wave == P2PI_WAVE_GRADIENTS)
+        bytes += p2pi_check_block_bytes(self) + p2pi_check_scale_bytes(self, &m->evidence);
+    if (has_missing_sites(self, m))
+        bytes += p2pi_rank_set_bytes(self->node);
+    return bytes;
+}
+
+/* ---- sending */
+
+p2pi_check_message
+p2pi_check_message_of(const p2pi_optimality *self, uint32_t wave, size_t hop)
+{
+    const p2pi_check_progress *s = self->s;
+
+    return (p2pi_check_message){ .wave = wave,
+                                 .flags = wave == P2PI_WAVE_POINT && s->is_trial ? P2PI_IS_TRIAL : 0,
+                                 .sent = p2pi_check_time(self, hop),
+                                 .check = s->check,
+                                 .countdown = s->countdown,
+                                 .result = s->result,
+                                 .nodes = (uint32_t)s->terms,
+                                 .evidence = s->evidence };
+}
+
+void
+p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+{
+    const bool is_sum = m->wave == P2PI_WAVE_ITERATES || m->wave == P2PI_WAVE_GRADIENTS;
+    uint8_t start[P2PI_CHECK_MESSAGE_MAX];
+    const size_t len = p2pi_check_message_write(start, m);
+    const p2pi_header header =
+        p2pi_outbox_header(self->outbox, P2PI_CHECK, self->node->round, len + bytes_of(self, m));
+    p2pi_packet *packet = p2pi_outbox_packet(self->outbox, &header, NULL);
+    p2pi_writer w;
+
+    if (packet == NULL)
+        return;
+    w = p2pi_writer_of(packet->bytes + P2PI_HEADER_BYTES, header.payload);
+    p2pi_write_bytes(&w, start, len);
+    if (has_vector(m))
+        p2pi_write_bytes(&w, is_sum ? self->sum.data : self->point.data, p2pi_check_vector_bytes(self));
+    if (m->wave == P2PI_WAVE_GRADIENTS) {
+        p2pi_write_bytes(&w, self->sums.blocks, p2pi_check_block_bytes(self));
+        p2pi_write_bytes(&w, self->sums.scales, p2pi_check_scale_bytes(self, &m->evidence));
+    }
+    if (has_missing_sites(self, m))
+        p2pi_write_bytes(&w, self->missing, p2pi_rank_set_bytes(self->node));
+    p2pi_outbox_send(self->outbox, i, packet);
+}
+
+/* ---- receiving */
+
+bool
+p2pi_check_unpack(p2pi_optimality *self, const p2pi_packet *packet, p2pi_check_message *m)
+{
+    const uint8_t *bytes = packet->bytes + P2PI_HEADER_BYTES;
+    const size_t len = packet->len - P2PI_HEADER_BYTES;
+    const size_t at = p2pi_check_message_read(bytes, len, m);
+
+    if (at == 0 || len - at != bytes_of(self, m))
+        return false;
+    if (has_vector(m))
+        memcpy(self->work.data, bytes + at, p2pi_check_vector_bytes(self));
+    return true;
+}
+
+/* Returns the blocks in a packet of the wave GRADIENTS. The scales follow them. */
+static const uint8_t *
+blocks_in(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    return packet->bytes + packet->len - p2pi_check_scale_bytes(self, &m->evidence) - p2pi_check_block_bytes(self);
+}
+
+static p2pi_block_sums
+block_in(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet, size_t block)
+{
+    p2pi_block_sums sums;
+
+    memcpy(&sums, blocks_in(self, m, packet) + block * sizeof sums, sizeof sums);
+    return sums;
+}
+
+static bool
+has_valid_sums(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    const p2pi_evidence *e = &m->evidence;
+
+    for (size_t b = 0; m->wave == P2PI_WAVE_GRADIENTS && b < p2pi_residual_blocks(self->problem); b++)
+        if (!(block_in(self, m, packet, b).gradient >= 0 && block_in(self, m, packet, b).change >= 0))
+            return false;
+    return e->weight >= 0 && isfinite(e->weight) && e->smoothness >= 0 && e->convexity >= 0 &&
+           isfinite(e->convexity) && e->radius >= 0 && e->rounding >= 0 && e->spread >= 0 &&
+           p2p_vec_first_nonfinite(p2p_view_of(self->work)) == self->work.dim;
+}
+
+static void
+add_blocks(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    const uint8_t *scales = blocks_in(self, m, packet) + p2pi_check_block_bytes(self);
+
+    for (size_t k = 0, count = p2pi_check_sums_scales(&self->sums, &m->evidence); k < count; k++) {
+        p2pi_entry_scale scale;
+
+        memcpy(&scale, scales + k * sizeof scale, sizeof scale);
+        if (scale > self->sums.scales[k])
+            self->sums.scales[k] = scale;
+    }
+    for (size_t b = 0; b < p2pi_residual_blocks(self->problem); b++) {
+        self->sums.blocks[b].gradient += block_in(self, m, packet, b).gradient;
+        self->sums.blocks[b].change += block_in(self, m, packet, b).change;
+    }
+}
+
+void
+p2pi_check_add_sums(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    self->s->terms += m->nodes;
+    p2p_vec_axpy(self->sum, 1, p2p_view_of(self->work));
+    p2pi_evidence_add(&self->s->evidence, &m->evidence, p2p_view_of(self->sum));
+    if (m->wave == P2PI_WAVE_GRADIENTS)
+        add_blocks(self, m, packet);
+}
+
+static bool
+is_in_range(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    const size_t n = p2p_swarm_size(self->node->swarm);
+    const p2pi_findings *f = &m->result.findings;
+
+    if (m->result.bound < 0 || m->result.nodes > n || m->nodes > n)
+        return false;
+    if (has_vector(m) && !has_valid_sums(self, m, packet))
+        return false;
+    return !(f->figure < 0) && f->measure <= P2P_MEASURE_RESIDUAL && f->block < p2pi_residual_blocks(self->problem) &&
+           f->unsolved <= self->node->dim;
+}
+
+/* A node that has restarted gets its own stamp back. */
+static void
+take_stamps(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+{
+    if (m->of_sender.made > 0)
+        self->of[i].stamp = m->of_sender;
+    if (self->s->evaluated.point != 0 || m->of_receiver.made <= self->stamp.made)
+        return;
+    self->stamp = m->of_receiver;
+    for (size_t k = 0; k < self->node->near.degree; k++)
+        self->duties[k] |= P2PI_SENDS_STAMPS;
+}
+
+p2pi_change
+p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
+{
+    p2pi_packet **kept = self->of[message->from].kept;
+    const bool overflows = kept[0] != NULL && kept[1] != NULL;
+    p2pi_check_message m;
+
+    if (!p2pi_check_unpack(self, message->packet, &m))
+        return p2pi_because(P2PI_INVALID, "check of %zu bytes: expected a wave and its numbers",
+                            message->header.payload);
+    if (!is_in_range(self, &m, message->packet))
+        return p2pi_because(P2PI_INVALID, "check with a number that is out of range");
+    if (m.wave == P2PI_WAVE_STAMPS) {
+        take_stamps(self, message->from, &m);
+        return P2PI_NO_CHANGE;
+    }
+    if (m.wave != P2PI_WAVE_END && m.check.tree != self->node->tree.digest)
+        self->of[message->from].doubts_tree = true;
+    if (kept[0] != NULL) {
+        p2pi_packet_release(self->node, &kept[1]);
+        kept[1] = kept[0];
+    }
+    kept[0] = message->packet;
+    message->packet = NULL;
+    return overflows ? P2PI_UNNEEDED : P2PI_NO_CHANGE;
+}

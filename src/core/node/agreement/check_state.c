@@ -1,0 +1,150 @@
+#include "core/node/agreement/check_state.h"
+
+#include "core/base/crc32.h"
+#include "core/problem/evaluation.h"
+#include "core/problem/local_evidence.h"
+
+#include <math.h>
+#include <p2popt/local.h>
+
+uint32_t
+p2pi_check_digest(p2p_view v)
+{
+    return p2pi_crc32(0, v.data, v.dim * p2p_dtype_size(v.type)) | 1;
+}
+
+size_t
+p2pi_check_vector_bytes(const p2pi_optimality *self)
+{
+    return self->node->dim * p2p_dtype_size(self->node->type);
+}
+
+size_t
+p2pi_check_block_bytes(const p2pi_optimality *self)
+{
+    return p2pi_residual_blocks(self->problem) * sizeof(p2pi_block_sums);
+}
+
+size_t
+p2pi_check_scale_bytes(const p2pi_optimality *self, const p2pi_evidence *evidence)
+{
+    return p2pi_check_sums_scales(&self->sums, evidence) * sizeof(p2pi_entry_scale);
+}
+
+static size_t
+most_scale_bytes(const p2pi_optimality *self)
+{
+    return p2pi_check_scale_bytes(self, &(p2pi_evidence){ 0 });
+}
+
+void *
+p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes)
+{
+    *bytes = sizeof *self->s + p2pi_residual_blocks(self->problem) * sizeof *self->largest +
+             p2pi_check_block_bytes(self) + 2 * p2pi_check_vector_bytes(self) + self->local.x.dim * sizeof(double) +
+             most_scale_bytes(self) + self->node->near.degree;
+    return self->s;
+}
+
+static void
+divide_memory(p2pi_optimality *self)
+{
+    const size_t blocks = p2pi_residual_blocks(self->problem);
+    p2pi_check_sums *sums = &self->sums;
+
+    self->largest = (void *)(self->s + 1);
+    sums->blocks = (void *)(self->largest + blocks);
+    self->point.data = sums->blocks + blocks;
+    self->sum.data = (uint8_t *)self->point.data + p2pi_check_vector_bytes(self);
+    self->local.x.data = (uint8_t *)self->sum.data + p2pi_check_vector_bytes(self);
+    sums->scales = (void *)((uint8_t *)self->local.x.data + self->local.x.dim * sizeof(double));
+    self->duties = (uint8_t *)sums->scales + most_scale_bytes(self);
+    sums->point = self->point;
+    sums->sum = self->sum;
+    sums->work = self->work;
+    sums->evidence = &self->s->evidence;
+}
+
+p2pi_optimality *
+p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem, unsigned flags)
+{
+    const p2p_vec shape = { NULL, node->dim, node->type };
+    p2pi_optimality *self = P2PI_COMPONENT(
+        p2pi_optimality, node, .outbox = outbox, .problem = problem, .point = shape, .sum = shape, .work = shape,
+        .gradient = shape, .sums.own = shape, .sums.problem = problem, .flags = flags, .met_for = NAN);
+    const p2p_local_vt *local = p2p_local_table(problem);
+    size_t bytes;
+
+    if (self == NULL)
+        return NULL;
+    self->local.x = (p2p_vec){ NULL, local != NULL ? local->dim : 0, P2P_F64 };
+    self->local.residual = INFINITY;
+    if (local != NULL &&
+        (self->local.work = p2pi_arena_array(node->arena, P2PI_LOCAL_WORK * local->dim, sizeof(double))) == NULL)
+        return NULL;
+    p2pi_optimality_memory(self, &bytes);
+    self->missing = p2pi_arena_take(node->arena, p2pi_rank_set_bytes(node));
+    if (self->missing == NULL || (self->s = p2pi_arena_take(node->arena, bytes)) == NULL ||
+        (self->work.data = p2pi_arena_take(node->arena, p2pi_check_vector_bytes(self))) == NULL ||
+        (self->sums.own.data = p2pi_arena_take(node->arena, p2pi_check_vector_bytes(self))) == NULL ||
+        (!(flags & P2PI_CHECKS_ASK) &&
+         (self->gradient.data = p2pi_arena_take(node->arena, p2pi_check_vector_bytes(self))) == NULL))
+        return NULL;
+    divide_memory(self);
+    self->sums.must_repeat = !p2pi_problem_is_built_in(problem) && !(problem->flags & P2P_PROBLEM_ZERO);
+    self->s->bound = NAN;
+    return self;
+}
+
+void
+p2pi_optimality_clear(p2pi_optimality *self)
+{
+    for (size_t i = 0; self != NULL && i < 2 * self->node->near.degree; i++)
+        p2pi_packet_release(self->node, &self->of[i / 2].kept[i % 2]);
+}
+
+void
+p2pi_optimality_reset(p2pi_optimality *self)
+{
+    if (self == NULL)
+        return;
+    self->s->wave = P2PI_NO_WAVE;
+    self->s->adding = false;
+    self->s->countdown = 0;
+    self->s->check = (p2pi_check_name){ 0 };
+    self->s->evaluated = (p2pi_check_name){ 0 };
+    memset(self->duties, 0, self->node->near.degree);
+    self->repeats = false;
+    self->sums.need = P2PI_NEEDS_NOTHING;
+}
+
+/* A sum that lacks its terms gives no result, so no gradient of a checkpoint counts. */
+void
+p2pi_optimality_resume(p2pi_optimality *self)
+{
+    p2pi_check_progress *s;
+
+    if (self == NULL)
+        return;
+    s = self->s;
+    if (s->wave == P2PI_WAVE_END) {
+        const bool has_finished = s->has_point && s->countdown == 0;
+
+        p2pi_optimality_reset(self);
+        self->repeats = has_finished;
+    }
+    if (self->node->patient && s->wave != P2PI_NO_WAVE) /* the checkpoints may be of different rounds */
+        p2pi_optimality_reset(self);
+    if (s->wave == P2PI_WAVE_GRADIENTS)
+        s->terms = 0;
+    s->result = (p2pi_check_result){ .bound = NAN };
+    s->bound = NAN;
+    s->nodes = 0;
+    s->found = (p2pi_findings){ 0 };
+}
+
+int
+p2pi_optimality_repeats(const p2pi_optimality *self)
+{
+    return self != NULL && self->repeats;
+}

@@ -1,0 +1,130 @@
+/*
+ * The state of the optimality checks (optimality.h). Each of its files calls only files further down in this list:
+ *
+ *     optimality.c       the waves
+ *     check_end.c        the end of the run, and the verdict
+ *     check_judge.c      the result of complete sums, and the time of the next check
+ *     check_packets.c    makes, checks and keeps the packets
+ *     check_state.c      the memory, and checkpoints
+ */
+#ifndef P2PI_CHECK_STATE_H
+#define P2PI_CHECK_STATE_H
+
+#include "core/node/agreement/check_message.h"
+#include "core/node/agreement/check_schedule.h"
+#include "core/node/agreement/optimality.h"
+
+/** Bits of the duties towards a neighbour. */
+enum {
+    P2PI_AWAITS_SUM = 1, /* of this child */
+    P2PI_SENDS_WAVE = 2, /* the start, the point or the end */
+    P2PI_SENDS_SUM = 4,
+    P2PI_SENDS_STAMPS = 8
+};
+
+/** This part has no pointers, so that a checkpoint can copy it. Its arrays follow it. */
+typedef struct {
+    p2pi_check_name check;
+    p2pi_check_name evaluated; /* the last check whose gradient this node has computed since it joined */
+    uint32_t wave;             /* none, START, ITERATES, GRADIENTS or END */
+    uint32_t countdown;        /* of START and END */
+    uint32_t adding;           /* the sum of this wave is not complete */
+    uint32_t is_on_time;       /* the node copies its iterate in the same round as the root */
+    uint32_t has_point;        /* the point is that of the result */
+    uint32_t is_trial;         /* the root has set small entries of the point to 0 */
+    uint64_t hops, copied;     /* hops so far; hops before the iterate was copied */
+    uint64_t repeat_at;        /* hop at which the children without a sum get the wave again */
+    uint64_t terms;            /* nodes in the sum */
+    double bound, nodes;       /* for reports */
+    double first;              /* bound of the run; 0: none yet */
+    p2pi_check_result result;  /* of the previous check, or of the last one */
+    p2pi_findings found;       /* the last ones that include this node */
+    p2pi_evidence evidence;
+    p2pi_check_history history;
+} p2pi_check_progress;
+
+struct p2pi_optimality {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    p2p_problem *problem;
+    p2pi_check_progress *s;
+    unsigned flags;
+    p2p_vec point, sum, work;
+    p2pi_check_sums sums;
+    double *largest;   /* size of each block, for p2pi_residual_try_zero */
+    p2p_vec gradient;  /* that the node computes itself */
+    uint32_t asked_in; /* round after which the driver has computed the gradient at the point */
+    struct {
+        p2p_vec x;       /* from the round in which the iterates were copied; no entries: the variables are common */
+        double residual; /* the largest one since that round */
+        double *work;
+        bool has_warned;
+    } local;
+    uint8_t *duties;  /* by neighbour */
+    uint8_t *missing; /* at the end: a bit for each site that the result lacks */
+    p2pi_check_stamp stamp;
+    double met_for; /* graph.changed_at at the last check, if it has met the tolerance without some nodes; else NaN */
+    bool is_deferred; /* the root does not begin a first check */
+    bool repeats;     /* the point is the solution of the run that resumes */
+    struct {
+        p2pi_packet *kept[2]; /* the newer one first. A neighbour is at most one hop ahead */
+        p2pi_check_stamp stamp;
+        bool doubts_tree; /* the neighbour may have another tree */
+    } of[];
+};
+
+static inline bool
+p2pi_check_is_local(const p2pi_optimality *self)
+{
+    return self->local.x.dim > 0;
+}
+
+static inline uint64_t
+p2pi_check_time(const p2pi_optimality *self, size_t hop)
+{
+    return (uint64_t)self->node->round << 32 | hop;
+}
+
+/* ---- check_state.c */
+
+size_t p2pi_check_vector_bytes(const p2pi_optimality *self);
+size_t p2pi_check_block_bytes(const p2pi_optimality *self);
+size_t p2pi_check_scale_bytes(const p2pi_optimality *self, const p2pi_evidence *evidence);
+/** The digest of a point or a gradient. It is not 0. */
+uint32_t p2pi_check_digest(p2p_view v);
+
+/* ---- check_packets.c */
+
+/** Returns a message of this wave with the state of the node. */
+p2pi_check_message p2pi_check_message_of(const p2pi_optimality *self, uint32_t wave, size_t hop);
+/** Send the message with the arrays of its wave. */
+void p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m);
+/** Copies the vector of the message to self->work. Returns false if the message is invalid or has a wrong length. */
+bool p2pi_check_unpack(p2pi_optimality *self, const p2pi_packet *packet, p2pi_check_message *m);
+/** Add the sums of a packet that was just unpacked. */
+void p2pi_check_add_sums(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet);
+
+/* ---- check_judge.c */
+
+/** Returns the hops that a check needs at most if no node is absent or late. */
+uint64_t p2pi_check_longest(const p2pi_optimality *self);
+/** Returns the hops until the next check. bits: sent by the method so far. */
+double p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits);
+/** At the root, with complete sums: get the result, and the hops until the next check. Errors of the problem. */
+p2p_status p2pi_check_judge(p2pi_optimality *self, uint64_t bits, p2pi_check_result *result, double *delay);
+bool p2pi_check_meets_tolerance(const p2pi_optimality *self, const p2pi_check_result *result);
+
+/* ---- check_end.c */
+
+/** A START or an END has brought this result. */
+void p2pi_check_note_result(p2pi_optimality *self, const p2pi_check_result *result);
+/** At the root: the result ends the run. */
+void p2pi_check_begin_end(p2pi_optimality *self, const p2pi_check_result *result);
+/** Apply an END that was just unpacked. Errors of the problem. */
+p2p_status p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet);
+void p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop);
+/** The node has computed its gradient at the point. */
+void p2pi_check_make_stamp(p2pi_optimality *self);
+void p2pi_check_send_stamps(p2pi_optimality *self, size_t i, size_t hop);
+
+#endif

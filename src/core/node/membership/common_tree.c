@@ -1,0 +1,121 @@
+#include "core/node/membership/common_tree.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+typedef struct {
+    const p2pi_node_state *node;
+    p2pi_subgraph graph;
+    uint32_t *level; /* by rank: 1 + the distance from the start; 0: not reached */
+    uint32_t *queue;
+    size_t count; /* of the nodes in the queue */
+} tree_search;
+
+static void
+search_from(tree_search *s, uint32_t start)
+{
+    const size_t nodes = p2p_swarm_size(s->node->swarm);
+
+    memset(s->level, 0, nodes * sizeof *s->level);
+    s->level[start] = 1;
+    s->queue[0] = start;
+    s->count = 1;
+    for (size_t k = 0; k < s->count && s->count < nodes; k++) {
+        const uint32_t rank = s->queue[k];
+        const p2p_neighbourhood near = p2p_topology_at(s->node->layout->topology, rank);
+
+        for (size_t i = 0; i < near.degree; i++) {
+            if (s->level[near.peers[i]] > 0 || !s->graph.has_edge(s->graph.user, rank, near.peers[i]))
+                continue;
+            s->level[near.peers[i]] = s->level[rank] + 1;
+            s->queue[s->count++] = near.peers[i];
+        }
+    }
+}
+
+/* Search from the lowest rank in reach. The caller frees s->level. Returns false without memory. */
+static bool
+search_from_root(tree_search *s)
+{
+    const size_t nodes = p2p_swarm_size(s->node->swarm);
+    uint32_t root = 0;
+
+    s->level = malloc(2 * nodes * sizeof *s->level);
+    if (s->level == NULL)
+        return false;
+    s->queue = s->level + nodes;
+    search_from(s, 0);
+    if (s->level[s->node->rank] > 0)
+        return true;
+    search_from(s, s->node->rank);
+    while (s->level[root] == 0)
+        root++;
+    search_from(s, root);
+    return true;
+}
+
+/* The root is its own parent. */
+static uint32_t
+parent_of(const tree_search *s, uint32_t rank)
+{
+    const p2p_neighbourhood near = p2p_topology_at(s->node->layout->topology, rank);
+
+    for (size_t i = 0; i < near.degree && s->level[rank] > 1; i++)
+        if (s->level[near.peers[i]] + 1 == s->level[rank] && s->graph.has_edge(s->graph.user, rank, near.peers[i]))
+            return near.peers[i];
+    return rank;
+}
+
+static uint64_t
+hash_of(uint32_t rank, uint32_t parent)
+{
+    uint64_t z = (((uint64_t)rank << 32 | parent) + 1) * UINT64_C(0x9e3779b97f4a7c15);
+
+    z = (z ^ z >> 32) * UINT64_C(0xbf58476d1ce4e5b9);
+    return z ^ z >> 29;
+}
+
+bool
+p2pi_common_tree_init(p2pi_common_tree *self, const p2pi_node_state *node)
+{
+    self->is_child = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *self->is_child);
+    self->missing = p2pi_arena_take(node->arena, p2pi_rank_set_bytes(node));
+    return self->is_child != NULL && self->missing != NULL;
+}
+
+bool
+p2pi_common_tree_find(p2pi_common_tree *self, const p2pi_node_state *node, p2pi_subgraph graph)
+{
+    tree_search s = { .node = node, .graph = graph };
+
+    if (!search_from_root(&s))
+        return false;
+    self->size = s.count;
+    self->root = s.queue[0];
+    self->parent = p2pi_neighbour_of(node, parent_of(&s, node->rank));
+    for (size_t i = 0; i < node->near.degree; i++)
+        self->is_child[i] = parent_of(&s, node->near.peers[i]) == node->rank;
+    self->digest = 0;
+    memset(self->missing, 0, p2pi_rank_set_bytes(node));
+    for (uint32_t rank = 0; rank < p2p_swarm_size(node->swarm); rank++)
+        if (s.level[rank] > 0)
+            self->digest += hash_of(rank, parent_of(&s, rank));
+        else
+            self->missing[rank / 8] |= (uint8_t)(1 << rank % 8);
+    free(s.level);
+    return true;
+}
+
+uint32_t
+p2pi_common_tree_diameter(const p2pi_node_state *node, p2pi_subgraph graph)
+{
+    const uint32_t longest = (uint32_t)p2p_swarm_size(node->swarm) - 1;
+    tree_search s = { .node = node, .graph = graph };
+    uint32_t depth;
+
+    if (!search_from_root(&s))
+        return longest;
+    depth = s.level[s.queue[s.count - 1]] - 1;
+    free(s.level);
+    return 2 * depth < longest ? 2 * depth : longest;
+}

@@ -1,0 +1,63 @@
+#include "core/node/membership/grace.h"
+
+#include <math.h>
+
+struct p2pi_grace {
+    const p2pi_node_state *node;
+    struct {
+        bool is_down;
+        uint32_t round; /* of the failure */
+        double until;
+    } of[];
+};
+
+p2pi_grace *
+p2pi_grace_new(const p2pi_node_state *node)
+{
+    return p2pi_component_new(node, &(p2pi_grace){ .node = node }, offsetof(p2pi_grace, of),
+                              sizeof((p2pi_grace *)0)->of[0]);
+}
+
+/* A node that the swarm has begun without is known to be absent. */
+void
+p2pi_grace_note(p2pi_grace *self, size_t i, bool is_up)
+{
+    const p2pi_node_state *node = self->node;
+    const bool is_late = p2pi_joins_later(node, i) && node->edges[i].restored == 0;
+
+    if (!is_up && !self->of[i].is_down) {
+        self->of[i].round = node->round;
+        self->of[i].until = is_late ? node->now : node->now + node->grace;
+    }
+    self->of[i].is_down = !is_up;
+}
+
+void
+p2pi_grace_end(p2pi_grace *self)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->of[i].until = -INFINITY;
+}
+
+/* Without a time from the user, half of the remaining rounds are kept for the optimum of the other nodes. */
+static bool
+needs_rounds(const p2pi_node_state *node, uint32_t failed_in)
+{
+    return isnan(node->values->return_timeout) && 2 * (int64_t)node->round > node->values->rounds + failed_in;
+}
+
+double
+p2pi_grace_left(const p2pi_grace *self, size_t i)
+{
+    if (self->node->grace == 0 || !self->of[i].is_down)
+        return 0;
+    if (self->node->edges[i].finished || needs_rounds(self->node, self->of[i].round))
+        return 0;
+    return fmax(0, self->of[i].until - self->node->now);
+}
+
+uint32_t
+p2pi_grace_failed_in(const p2pi_grace *self, size_t i)
+{
+    return self->of[i].is_down ? self->of[i].round : self->node->round;
+}

@@ -1,0 +1,25 @@
+/*
+ * The grace of the edges of a node. If an edge fails, only its two ends know it for node->grace seconds. Checks wait for
+ * the edge meanwhile, and its dual vectors are held. link_state.h reports the edge to the swarm when its grace is over.
+ */
+#ifndef P2PI_GRACE_H
+#define P2PI_GRACE_H
+
+#include "core/node/common/node_state.h"
+
+enum { P2PI_GRACE_MOST = 300 /* seconds */ };
+
+typedef struct p2pi_grace p2pi_grace;
+
+p2pi_grace *p2pi_grace_new(const p2pi_node_state *node);
+
+/** The edge is up or down. Only the first call for a failure begins a grace. */
+void p2pi_grace_note(p2pi_grace *self, size_t i, bool is_up);
+/** No edge that is down now has any grace left. */
+void p2pi_grace_end(p2pi_grace *self);
+/** Returns the seconds of grace that the edge has left. It has none if it is up, or if the neighbour cannot return. */
+double p2pi_grace_left(const p2pi_grace *self, size_t i);
+/** Returns the round in which the edge has failed, or the current round if it is up. */
+uint32_t p2pi_grace_failed_in(const p2pi_grace *self, size_t i);
+
+#endif

@@ -1,0 +1,12 @@
+/* The sites that the result of a run includes (p2popt-verdict(7)). */
+#ifndef P2PI_INCLUSION_H
+#define P2PI_INCLUSION_H
+
+#include "core/node/protocol/components.h"
+
+/** A round is complete. computed: this node has not left it out. */
+void p2pi_inclusion_round(p2pi_machine *self, bool computed);
+/** The run ends, and self->end has the reason: list the sites that the result lacks. */
+void p2pi_inclusion_finish(p2pi_machine *self);
+
+#endif

@@ -1,0 +1,55 @@
+#include "core/node/protocol/last_service.h"
+
+#include <math.h>
+#include <p2popt/unstable/units.h>
+
+static bool
+may_return(const p2pi_machine *self, size_t i)
+{
+    return !p2pi_takes_part(&self->node, i) && p2pi_link_state_grace(self->link_state, i) > 0;
+}
+
+void
+p2pi_last_service_begin(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (self->end.reason != P2P_END_TOLERANCE || p2pi_optimality_verdict(self->optimality).end != P2P_END_TOLERANCE)
+        return;
+    for (size_t i = 0; i < node->near.degree; i++) {
+        if (!may_return(self, i))
+            continue;
+        self->end.stays = true;
+        p2pi_members_set(self->members, i, node->edges[i].standing); /* the edge needs no restore round */
+        p2pi_node_log(node, P2PI_LOG_NOTICE, "the run has ended; waiting for up to %s to give node %u the result",
+                      p2p_quantity_format(P2P_TIME, ceil(p2pi_link_state_grace(self->link_state, i))).s,
+                      node->near.peers[i]);
+    }
+}
+
+bool
+p2pi_last_service_awaits(const p2pi_machine *self, size_t i)
+{
+    return self->end.stays && may_return(self, i);
+}
+
+bool
+p2pi_last_service_is_over(const p2pi_machine *self)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_last_service_awaits(self, i))
+            return false;
+    return true;
+}
+
+void
+p2pi_last_service_tick(p2pi_machine *self)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++) {
+        if (!p2pi_last_service_awaits(self, i))
+            continue;
+        if (p2pi_handshake_is_done(self->handshake, i))
+            p2pi_members_invite(self->members, i);
+        p2pi_handshake_greet(self->handshake, i);
+    }
+}

@@ -1,0 +1,35 @@
+"""The middle link of a path breaks for good, early in the run. Each half solves the problem of its own data."""
+
+import json
+import subprocess
+from pathlib import Path
+
+from forwarding import Forwarder, free_ports
+
+NODES = 4
+keys = {"topology": "path", "problem": "logistic:lambda=0.01", "data": "sample:heart", "method": "cold"}
+keys |= {"security": "none", "round-timeout": 2, "round-timeout-most": 2, "return-timeout": 3, "search": "no"}
+ports = free_ports(NODES)
+
+
+def start(rank):
+    seen = list(ports)
+    if rank in (1, 2):
+        seen[3 - rank] = Forwarder(ports[3 - rank], limit=4000).port
+    lines = [f'{key}: "{value}"' for key, value in keys.items()]
+    lines += ["nodes:", *(f'  - endpoint: "tcp://127.0.0.1:{port}"' for port in seen)]
+    Path(f"{rank}.yaml").write_text("\n".join(lines) + "\n")
+    command = f"p2popt node --swarm {rank}.yaml --rank {rank} --allow-missing --json"
+    return subprocess.Popen(command.split(), stdout=subprocess.PIPE)
+
+
+nodes = [start(rank) for rank in range(NODES)]
+try:
+    results = [json.loads(node.communicate(timeout=300)[0]) for node in nodes]
+finally:
+    for node in nodes:
+        node.kill()
+print(results)
+assert [node.returncode for node in nodes] == NODES * [1]
+assert all(result["end"] == "tolerance" and result["verdict"]["outcome"] == "partial" for result in results)
+assert [result["verdict"]["missing"] for result in results] == [[2, 3], [2, 3], [0, 1], [0, 1]]

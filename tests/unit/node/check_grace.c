@@ -1,0 +1,367 @@
+/* Checks that wait for absent nodes, the end that carries the model, and the sites that a result includes. */
+#include "core/node/protocol/components.h"
+#include "swarms.h"
+
+#include <math.h>
+#include <p2popt/random.h>
+#include <stdlib.h>
+
+#define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
+
+static const double tolerance = 1e-10;
+static outcome out;
+static p2p_swarm *swarm;
+static p2pi_sim_run *run;
+static size_t nodes;
+static p2p_verdict verdicts[SWARM_MOST];
+static double centres[SWARM_MOST]; /* the data of a node */
+static p2p_report_fn *fill_outcome;
+
+/* f_i(x) = a_i/2 |x - c_i|^2 has the condition number 20. */
+static double
+curvature(size_t rank, size_t k)
+{
+    return (1 + 0.25 * (double)(rank % 4)) / (k % 2 ? 20 : 1);
+}
+
+static p2p_status
+gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec g)
+{
+    const size_t rank = (size_t)user;
+
+    (void)samples, (void)count;
+    for (size_t k = 0; k < x.dim; k++)
+        p2p_vec_set(g, k, curvature(rank, k) * (p2p_vec_get(x, k) - centres[rank]));
+    return P2P_OK;
+}
+
+static p2p_status
+problem_of(void *user, size_t rank, p2p_problem **problem)
+{
+    static const p2p_layer layer = { "x", SWARM_DIM, 1, 0, 0 };
+    const p2p_problem_vt table = { .size = sizeof table,
+                                   .layers = &layer,
+                                   .layer_count = 1,
+                                   .grad = gradient,
+                                   .smoothness = curvature(rank, 0),
+                                   .convexity = curvature(rank, 1) };
+
+    (void)user;
+    return p2p_problem_callback(problem, &table, (void *)rank, P2P_F64);
+}
+
+/* f - f* of the sites that the report includes, in closed form. */
+static double
+gap_of(const p2p_report *report)
+{
+    bool lacks[SWARM_MOST] = { false };
+    double gap = 0;
+
+    for (size_t i = 0; i < report->missing_count; i++)
+        lacks[report->missing[i]] = true;
+    for (size_t k = 0; k < SWARM_DIM; k++) {
+        double weight = 0, moment = 0;
+
+        for (size_t rank = 0; rank < nodes; rank++) {
+            weight += lacks[rank] ? 0 : curvature(rank, k);
+            moment += lacks[rank] ? 0 : curvature(rank, k) * centres[rank];
+        }
+        gap += weight / 2 * pow(p2p_vec_get(report->x, k) - moment / weight, 2);
+    }
+    return gap / (double)(nodes - report->missing_count);
+}
+
+static void
+on_report(void *user, const p2p_report *report)
+{
+    fill_outcome(user, report);
+    verdicts[report->rank] = report->verdict;
+    if (report->end != P2P_END_TOLERANCE)
+        return;
+    ck_assert_int_eq(report->verdict.outcome, report->missing_count > 0 ? P2P_PARTIAL : P2P_CONVERGED);
+    ck_assert_uint_eq(report->checked + report->missing_count, nodes);
+    ck_with_log(&out, gap_of(report) <= 1.001 * tolerance, "node %zu: f - f* is %g", report->rank, gap_of(report));
+}
+
+/* A round takes about a second. */
+static void
+begin_with_loss(size_t n, double loss, const char *const *keys)
+{
+    const p2p_sim_links links = { .size = sizeof links, .latency = 0.03, .compute = 0.97, .loss = loss };
+    p2p_node_config config;
+
+    nodes = n;
+    memset(verdicts, 0, sizeof verdicts);
+    for (size_t rank = 0; rank < n; rank++)
+        centres[rank] = sin(1.7 * (double)rank);
+    swarm = swarm_of(n, keys);
+    config = config_of(swarm, &out);
+    fill_outcome = config.on_report;
+    config.on_report = on_report;
+    ck_ok(p2pi_sim_run_new(&run, &config, &links, problem_of, NULL));
+}
+
+static void
+begin_ring(void)
+{
+    begin_with_loss(6, 0, KEYS("method=acold", "topology=ring", "tolerance=1e-10", "rounds=5000"));
+}
+
+static void
+end(void)
+{
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&swarm);
+}
+
+static double
+now(void)
+{
+    return p2pi_sim_now(p2pi_sim_run_network(run));
+}
+
+static void
+run_for(double seconds)
+{
+    const double until = now() + seconds;
+
+    while (now() < until && p2pi_sim_run_step(run))
+        continue;
+}
+
+static void
+run_to(size_t rank, uint32_t round)
+{
+    while (p2pi_machine_look(p2pi_sim_run_machine(run, rank)).round < round)
+        ck_assert(p2pi_sim_run_step(run));
+}
+
+static void
+restart(size_t rank, double seconds)
+{
+    p2pi_sim_run_kill(run, rank);
+    run_for(seconds);
+    ck_ok(p2pi_sim_run_revive(run, rank));
+}
+
+static void
+expect_one_result(void)
+{
+    for (size_t rank = 0; rank < nodes; rank++) {
+        ck_with_log(&out, verdicts[rank].outcome == P2P_CONVERGED, "node %zu has not converged", rank);
+        ck_assert_mem_eq(out.x[rank], out.x[0], sizeof out.x[0]);
+    }
+}
+
+static uint32_t
+undisturbed_rounds(void)
+{
+    begin_ring();
+    run_for(INFINITY);
+    expect_one_result();
+    end();
+    return out.round[0];
+}
+
+/* The failure falls into all waves of the first checks. Node 0 is the root. */
+START_TEST(a_short_absence_concerns_only_the_neighbours)
+{
+    const size_t absent = (size_t)_i % 2;
+
+    begin_ring();
+    run_to(absent, (uint32_t)_i);
+    restart(absent, 100);
+    run_for(INFINITY);
+    expect_one_result();
+    ck_assert(isnan(p2pi_sim_run_machine(run, 4)->node.graph.changed_at));
+    ck_assert_uint_eq(out.failed[absent], 1u << absent);
+    ck_log(&out, "waiting for the return of node ");
+}
+END_TEST
+
+START_TEST(a_node_that_stays_away_costs_the_grace)
+{
+    begin_ring();
+    run_to(2, 20);
+    p2pi_sim_run_kill(run, 2);
+    run_for(290);
+    ck_assert_uint_eq(p2pi_sim_run_machine(run, 5)->node.graph.reached, nodes);
+    run_for(30);
+    ck_assert_uint_eq(p2pi_sim_run_machine(run, 5)->node.graph.reached, nodes - 1);
+    run_for(INFINITY);
+    ck_assert_int_eq(verdicts[5].outcome, P2P_PARTIAL);
+    ck_assert_ptr_nonnull(strstr(p2p_verdict_text(&verdicts[5]).s, "includes 5 of 6 sites, and lacks node 2"));
+}
+END_TEST
+
+START_TEST(a_node_that_leaves_for_good_costs_no_grace)
+{
+    begin_ring();
+    run_to(2, 20);
+    p2pi_machine_for_good(p2pi_sim_run_machine(run, 2), P2PI_FINAL);
+    p2pi_machine_leave(p2pi_sim_run_machine(run, 2), now());
+    run_for(5);
+    ck_assert_uint_eq(p2pi_sim_run_machine(run, 5)->node.graph.reached, nodes - 1);
+}
+END_TEST
+
+/* Node 3 is the deepest leaf. It fails after the last check has its gradient, and returns after the end. */
+START_TEST(the_end_carries_the_model)
+{
+    const uint32_t last = undisturbed_rounds();
+    const bool has_other_data = _i;
+
+    begin_ring();
+    run_to(3, last - 4);
+    p2pi_sim_run_kill(run, 3);
+    run_for(100);
+    ck_assert_uint_eq(out.ended, nodes - 1);
+    centres[3] += has_other_data;
+    ck_ok(p2pi_sim_run_revive(run, 3));
+    run_for(INFINITY);
+    ck_assert_double_lt(now(), last + 150);
+    if (has_other_data)
+        ck_assert_int_eq(verdicts[3].outcome, P2P_NOT_CONVERGED);
+    else
+        expect_one_result();
+}
+END_TEST
+
+/* The root has the result of the last check, and loses both neighbours before its last round. */
+START_TEST(a_node_that_is_alone_at_the_end_reports_its_result)
+{
+    const uint32_t last = undisturbed_rounds();
+
+    begin_ring();
+    run_to(0, last - 3);
+    p2pi_sim_run_kill(run, 1);
+    p2pi_sim_run_kill(run, 5);
+    run_for(60);
+    ck_assert_int_eq(out.end[0], P2P_END_TOLERANCE);
+    ck_ok(p2pi_sim_run_revive(run, 1));
+    ck_ok(p2pi_sim_run_revive(run, 5));
+    run_for(INFINITY);
+    expect_one_result();
+}
+END_TEST
+
+START_TEST(a_restart_of_the_root_does_not_cancel_the_check)
+{
+    const uint32_t last = undisturbed_rounds();
+    double undisturbed[SWARM_DIM];
+
+    memcpy(undisturbed, out.x[0], sizeof undisturbed);
+    begin_ring();
+    run_to(0, last - 5);
+    restart(0, 30);
+    run_for(INFINITY);
+    expect_one_result();
+    ck_assert_mem_eq(out.x[0], undisturbed, sizeof undisturbed);
+}
+END_TEST
+
+/* Node 2 fails at 20 % or at 80 % of a run without checks. Or it restarts at both times. */
+START_TEST(a_site_counts_with_half_of_the_rounds)
+{
+    begin_with_loss(6, 0, KEYS("method=cold", "topology=ring", "rounds=500"));
+    run_to(2, 100);
+    if (_i == 2)
+        restart(2, 30);
+    run_to(0, _i == 0 ? 100 : 400);
+    if (_i == 2)
+        restart(2, 30);
+    else
+        p2pi_sim_run_kill(run, 2);
+    run_for(INFINITY);
+    for (size_t rank = 0; rank < nodes; rank++)
+        if (rank != 2 || _i == 2) {
+            ck_assert_int_eq(out.end[rank], P2P_END_ROUNDS);
+            ck_assert_int_eq(verdicts[rank].outcome, _i == 0 ? P2P_PARTIAL : P2P_UNCHECKED);
+        }
+}
+END_TEST
+
+START_TEST(all_nodes_name_a_site_that_patience_neglects)
+{
+    begin_with_loss(6, 0, KEYS("method=cold", "topology=ring", "rounds=500", "patience=auto", "round-timeout=100"));
+    p2pi_sim_run_pace(run, 2, 10, 0);
+    run_for(INFINITY);
+    for (size_t rank = 0; rank < nodes; rank++) {
+        ck_assert_int_eq(verdicts[rank].outcome, P2P_PARTIAL);
+        ck_assert(verdicts[rank].missing_count == 1 && verdicts[rank].missing[0] == 2);
+    }
+}
+END_TEST
+
+static double
+draw(p2p_random *random)
+{
+    double u;
+
+    p2p_random_uniform(random, 1, &u);
+    return u;
+}
+
+/* A node crashes once in 10 minutes, and returns after 30 s on average. A few stay away for longer than the grace. */
+static void
+disturb(p2p_random *random, double *back_at)
+{
+    for (size_t rank = 0; rank < nodes; rank++) {
+        const p2pi_machine *m = p2pi_sim_run_machine(run, rank);
+
+        if (m == NULL && now() >= back_at[rank])
+            ck_ok(p2pi_sim_run_revive(run, rank));
+        else if (m != NULL && m->node.round > 10 && m->end.reason == P2P_END_NONE && draw(random) < 1.0 / 600) {
+            back_at[rank] = now() - log(1 - draw(random)) * (draw(random) < 0.1 ? 1000 : 30);
+            p2pi_sim_run_kill(run, rank);
+        }
+    }
+}
+
+/* on_report compares each verdict with the optimum of the sites that it lists. */
+START_TEST(no_verdict_under_random_faults_is_false)
+{
+    static const char *const topologies[] = { "topology=ring", "topology=random-regular:degree=4",
+                                              "topology=complete" };
+    static const char *const methods[] = { "method=acold", "method=cold", "method=nids", "method=gt" };
+    p2p_random random = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_CHANNEL);
+    double back_at[SWARM_MOST] = { 0 };
+    size_t proven = 0;
+
+    begin_with_loss(6 + (size_t)(5 * draw(&random)), draw(&random) < 0.3 ? 0.001 : 0,
+                    KEYS(methods[_i / 3 % 4], topologies[_i % 3], "tolerance=1e-10", "rounds=100000",
+                         "connect-timeout=1000", _i % 5 ? "return-timeout=auto" : "return-timeout=0"));
+    while (now() < 20000 && p2pi_sim_run_step(run)) {
+        run_for(1);
+        if (now() < 2000)
+            disturb(&random, back_at);
+    }
+    for (size_t rank = 0; rank < nodes; rank++)
+        proven += out.end[rank] == P2P_END_TOLERANCE;
+    ck_with_log(&out, proven > 0, "seed %d: no node has a verdict", _i);
+}
+END_TEST
+
+Suite *
+grace_suite(void)
+{
+    const char *seeds = getenv("GRACE_SEEDS");
+    Suite *suite = suite_create("grace");
+    TCase *tc = tcase_create("grace");
+    TCase *random = tcase_create("random-faults");
+
+    tcase_add_checked_fixture(tc, NULL, end);
+    tcase_add_loop_test(tc, a_short_absence_concerns_only_the_neighbours, 4, 24);
+    tcase_add_test(tc, a_node_that_stays_away_costs_the_grace);
+    tcase_add_test(tc, a_node_that_leaves_for_good_costs_no_grace);
+    tcase_add_loop_test(tc, the_end_carries_the_model, 0, 2);
+    tcase_add_test(tc, a_node_that_is_alone_at_the_end_reports_its_result);
+    tcase_add_test(tc, a_restart_of_the_root_does_not_cancel_the_check);
+    tcase_add_loop_test(tc, a_site_counts_with_half_of_the_rounds, 0, 3);
+    tcase_add_test(tc, all_nodes_name_a_site_that_patience_neglects);
+    suite_add_tcase(suite, tc);
+    tcase_add_checked_fixture(random, NULL, end);
+    tcase_add_loop_test(random, no_verdict_under_random_faults_is_false, 0, seeds != NULL ? atoi(seeds) : 60);
+    suite_add_tcase(suite, random);
+    return suite;
+}
