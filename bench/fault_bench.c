@@ -1,10 +1,11 @@
 /*
  * What lost messages and churn cost acold on a simulated expander, until the bound on f - f* is 1e-8.
  *
- * Usage: fault_bench NODES SEEDS [LARGE]. A round takes a second, and a fault lasts 30 s on average.
+ * Usage: fault_bench NODES SEEDS [LARGE]... A round takes a second, and a fault lasts 30 s on average.
  *
  * The first rows use the faults of the transport sim, a quarter of which split the whole swarm. Their yardstick is the
- * undisturbed run. The last rows compare LARGE nodes with NODES on a tiny problem. There, only single nodes crash.
+ * undisturbed run. The last rows compare LARGE nodes with NODES on a tiny problem, with known and with measured L and
+ * mu. There, only single nodes crash. A run without a verdict has 10000 rounds.
  */
 #include "bench.h"
 #include "core/sim/sim_run.h"
@@ -21,11 +22,13 @@ typedef struct {
     const char *problem, *data;
     double loss;
     double churn, crashes; /* share of the nodes in a minute */
+    int measures;          /* without `problem`: the tiny problem does not declare L and mu */
 } trial_setting;
 
 typedef struct {
     double rounds, bytes; /* of a node that has reached the tolerance, at most; infinite: there is none */
     size_t reached;
+    int measures; /* of the setting */
 } trial_result;
 
 static void
@@ -45,6 +48,34 @@ on_report(void *user, const p2p_report *report)
     r->rounds = fmax(r->rounds, report->round);
     r->bytes = fmax(r->bytes, (double)report->bytes_out);
     r->reached++;
+}
+
+/* Each node has other curvatures from 0.05 to 1, and another centre. */
+static p2p_status
+tiny_gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec g)
+{
+    const double rank = (double)(size_t)user;
+
+    (void)samples, (void)count;
+    for (size_t k = 0; k < x.dim; k++) {
+        const double curvature = 0.05 + 0.95 * pow(sin(rank + (double)k), 2) * pow(0.2, (double)k);
+
+        p2p_vec_set(g, k, curvature * (p2p_vec_get(x, k) - 1 - sin(1.7 * rank + 0.9 * (double)k)));
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+tiny_problem(void *user, size_t rank, p2p_problem **out)
+{
+    static const p2p_layer layer = { "x", 4, 1, 0, 0 };
+    p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = tiny_gradient };
+
+    if (!((const trial_result *)user)->measures) {
+        table.smoothness = 1;
+        table.convexity = 0.05;
+    }
+    return p2p_problem_callback(out, &table, (void *)rank, P2P_F64);
 }
 
 static p2p_swarm *
@@ -93,7 +124,7 @@ run_once(const trial_setting *s, int seed)
                                   .churn = s->churn > 0 ? 1000000 : 0,
                                   .churn_every = MINUTE / (s->churn * (double)s->nodes),
                                   .churn_for = FAULT_SECONDS };
-    trial_result r = { 0 };
+    trial_result r = { .measures = s->measures };
     p2p_node_config config = {
         .size = sizeof config, .swarm = describe(s, seed), .on_report = on_report, .user = &r
     };
@@ -101,13 +132,13 @@ run_once(const trial_setting *s, int seed)
     p2pi_sim_run *run;
     double due = 0;
 
-    must(p2pi_sim_run_new(&run, &config, &links, NULL, NULL));
+    must(p2pi_sim_run_new(&run, &config, &links, s->problem == NULL ? tiny_problem : NULL, NULL));
     while (2 * r.reached <= s->nodes && p2pi_sim_run_step(run))
         for (; s->crashes > 0 && due < p2pi_sim_now(p2pi_sim_run_network(run)); due++)
             crash_and_restart(run, s, &random);
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&config.swarm);
-    return 2 * r.reached > s->nodes ? r : (trial_result){ ROUNDS_MAX, r.bytes, 0 };
+    return 2 * r.reached > s->nodes ? r : (trial_result){ .rounds = ROUNDS_MAX, .bytes = r.bytes };
 }
 
 static void
@@ -131,25 +162,41 @@ measure_faults(size_t nodes, int seed)
 }
 
 static void
-measure_growth(size_t nodes, size_t large)
+print_growth(const trial_setting *s, trial_result r, trial_result small)
 {
-    const trial_result small = run_once(&(trial_setting){ nodes, "quadratic:dim=4", .crashes = 0.01 }, 1);
-    const trial_result r = run_once(&(trial_setting){ large, "quadratic:dim=4", .crashes = 0.01 }, 1);
-    char size[64];
+    char name[64], size[64];
 
-    snprintf(size, sizeof size, "%zu nodes", large);
-    bench_row("faults", "crashes of 1 %, against few nodes", size, r.rounds, "rounds", small.rounds);
-    bench_row("faults", "crashes of 1 %, against few nodes", size, r.bytes / 1000, "kB", small.bytes / 1000);
+    snprintf(name, sizeof name, "crashes of %g %%, %s L and mu", 100 * s->crashes,
+             s->measures ? "measured" : "known");
+    snprintf(size, sizeof size, "%zu nodes", s->nodes);
+    bench_row("faults", name, size, r.rounds, "rounds", small.rounds);
+    bench_row("faults", name, size, r.bytes / 1000, "kB", small.bytes / 1000);
+    fflush(stdout);
+}
+
+/* large: numbers of nodes, up to a NULL. */
+static void
+measure_growth(trial_setting s, char **large)
+{
+    const trial_result small = run_once(&s, 1);
+
+    print_growth(&s, small, small);
+    for (; *large != NULL; large++) {
+        s.nodes = (size_t)atoi(*large);
+        print_growth(&s, run_once(&s, 1), small);
+    }
 }
 
 int
 main(int argc, char **argv)
 {
     if (argc < 3)
-        bench_fail("faults", "usage: fault_bench NODES SEEDS [LARGE]");
+        bench_fail("faults", "usage: fault_bench NODES SEEDS [LARGE]...");
     for (int seed = 1; seed <= atoi(argv[2]); seed++)
         measure_faults((size_t)atoi(argv[1]), seed);
-    if (argc > 3)
-        measure_growth((size_t)atoi(argv[1]), (size_t)atoi(argv[3]));
+    for (int measures = 0; measures < 2 && argc > 3; measures++) {
+        measure_growth((trial_setting){ (size_t)atoi(argv[1]), .crashes = 0.01, .measures = measures }, argv + 3);
+        measure_growth((trial_setting){ (size_t)atoi(argv[1]), .crashes = 0.1, .measures = measures }, argv + 3);
+    }
     return 0;
 }

@@ -31,7 +31,7 @@ measure() {
         ;;
     convergence) bench/convergence_bench ${quick:+sample:heart} ;;
     engine) bench/engine_bench ${quick:+-s 0.02 -t 1} ./p2popt ${quick:+100} ;;
-    faults) if [ -n "$quick" ]; then bench/fault_bench 6 1 12; else bench/fault_bench 64 3 1000; fi ;;
+    faults) if [ -n "$quick" ]; then bench/fault_bench 6 1 12; else bench/fault_bench 64 3 1024 10000; fi ;;
     gossip) python_bench gossip.py ./p2popt $quick ;;
     gradients) bench/gradient_bench ${quick:+20 5} && { [ -z "$quick" ] || bench/gradient_bench 2; } ;;
     kernels) bench/kernel_bench ${quick:+10000} ;;
