@@ -302,6 +302,13 @@ draw(p2p_random *random)
     return u;
 }
 
+/* The crashes end after 2000 seconds, so that each run has a verdict. */
+static bool
+may_crash(const p2pi_machine *m)
+{
+    return m != NULL && m->node.round > 10 && m->end.reason == P2P_END_NONE && now() < 2000;
+}
+
 /* A node crashes once in 10 minutes, and returns after 30 s on average. A few stay away for longer than the grace. */
 static void
 disturb(p2p_random *random, double *back_at)
@@ -311,7 +318,7 @@ disturb(p2p_random *random, double *back_at)
 
         if (m == NULL && now() >= back_at[rank])
             ck_ok(p2pi_sim_run_revive(run, rank));
-        else if (m != NULL && m->node.round > 10 && m->end.reason == P2P_END_NONE && draw(random) < 1.0 / 600) {
+        else if (may_crash(m) && draw(random) < 1.0 / 600) {
             back_at[rank] = now() - log(1 - draw(random)) * (draw(random) < 0.1 ? 1000 : 30);
             p2pi_sim_run_kill(run, rank);
         }
@@ -333,8 +340,7 @@ START_TEST(no_verdict_under_random_faults_is_false)
                          "connect-timeout=1000", _i % 5 ? "return-timeout=auto" : "return-timeout=0"));
     while (now() < 20000 && p2pi_sim_run_step(run)) {
         run_for(1);
-        if (now() < 2000)
-            disturb(&random, back_at);
+        disturb(&random, back_at);
     }
     for (size_t rank = 0; rank < nodes; rank++)
         proven += out.end[rank] == P2P_END_TOLERANCE;
