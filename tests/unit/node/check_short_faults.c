@@ -152,6 +152,25 @@ START_TEST(neighbours_that_restart_together_leave_the_optimum)
 }
 END_TEST
 
+/* Node 3 is frozen meanwhile, so nodes 4 and 5 each have two unknown edges. It later brings the right vectors. */
+START_TEST(restarted_neighbours_wait_for_their_other_edges)
+{
+    double before;
+
+    begin((p2p_sim_links){ 0 },
+          KEYS(methods[_i].method, methods[_i].compressor, "topology=complete", "rounds=100000"));
+    before = converge();
+    p2pi_sim_freeze(p2pi_sim_run_network(run), 3, p2pi_sim_now(p2pi_sim_run_network(run)) + 0.075);
+    p2pi_sim_run_kill(run, 4);
+    p2pi_sim_run_kill(run, 5);
+    run_to(CONVERGED + 20, all);
+    ck_ok(p2pi_sim_run_revive(run, 4));
+    ck_ok(p2pi_sim_run_revive(run, 5));
+    ck_assert_double_le(run_to(2 * CONVERGED, all), 100 * before + 1e-12);
+    expect_all_edges();
+}
+END_TEST
+
 /* In a cycle of restarted nodes, each node has two unknown edges. */
 START_TEST(a_cycle_of_restarted_nodes_leaves_the_optimum)
 {
@@ -263,6 +282,7 @@ short_faults_suite(void)
     tcase_add_loop_test(tc, a_flapping_link_leaves_the_optimum, 0, 2 * METHODS);
     tcase_add_loop_test(tc, restarts_without_checkpoints_leave_the_optimum, 0, METHODS);
     tcase_add_loop_test(tc, neighbours_that_restart_together_leave_the_optimum, 0, METHODS);
+    tcase_add_loop_test(tc, restarted_neighbours_wait_for_their_other_edges, 0, METHODS);
     tcase_add_test(tc, a_cycle_of_restarted_nodes_leaves_the_optimum);
     tcase_add_test(tc, a_node_that_joins_begins_in_the_round_of_its_model);
     tcase_add_test(tc, a_restarted_node_keeps_its_momentum);
