@@ -51,6 +51,14 @@ def test_acold_is_stable_on_one_hot_rows(mean):
     assert fit(columns, clicks, mean, 1 / 8000, method="acold", rounds=1000) < 1e-6
 
 
+@pytest.mark.parametrize(
+    "method, compressor", [("cold", "qinf:bits=2"), ("cold", "topk:k=10%"), ("dyna-cold", "binary")]
+)
+def test_cold_is_stable_on_one_hot_rows(method, compressor):
+    columns, clicks = one_hot(2000, (2, 3, 4, 7, 10, 24, 30, 100, 300))
+    assert fit(columns, clicks, np.exp, 0.01, method=method, compressor=compressor, rounds=800) < 1e-6
+
+
 CURVATURE = np.array([1.0, 0.3, 0.1])
 READINGS = np.array([[1.0, 2, 3], [2, 0, 1], [4, 1, 1], [1, 5, 3]])
 JUMP = np.array([[0.0], [8], [0], [0]])

@@ -22,6 +22,8 @@
 
 #include <math.h>
 
+static const double STEP_MAX = 1.9; /* in units of 1 / L. A step size of 2 / L is unstable */
+
 typedef struct {
     p2p_method_options common;
     double gossip, dual;
@@ -109,14 +111,7 @@ step_factor(const cold *self, const p2p_setting *at, p2pi_compressor_class loss)
 
     if (is_biased(loss))
         return mu > 0 ? fmin(1, fmax(0.1, sqrt(self->dual * at->gap * L / mu))) : 1;
-    return at->batch == 0 && L > 0 && !at->robust ? fmin(1.9, 2 / (1 + mu / L)) : 1;
-}
-
-/* The same for a measured step size. Its margin is larger, because the power iteration approaches L from below. */
-static double
-measured_cap(p2pi_compressor_class loss)
-{
-    return is_biased(loss) ? 1 : 1.5;
+    return at->batch == 0 && L > 0 && !at->robust ? fmin(STEP_MAX, 2 / (1 + mu / L)) : 1;
 }
 
 /*
@@ -196,7 +191,7 @@ cold_start(void *instance, p2p_context *m)
 
     if ((st = choose_gains(self, m, &c)) != P2P_OK ||
         (st = p2pi_measured_step_start(&self->step, m, &self->common, step_factor(self, m->setting, c.loss), 2,
-                                       measured_cap(c.loss))) != P2P_OK)
+                                       STEP_MAX)) != P2P_OK)
         return st;
     if (!p2pi_step_is_measured(&self->step))
         m->separable = P2P_SEPARABLE_BY_ENTRIES;
@@ -220,7 +215,7 @@ static p2p_status
 dyna_cold_start(void *instance, p2p_context *m)
 {
     cold *self = instance;
-    const p2p_status st = p2pi_measured_step_start(&self->step, m, &self->common, 1, 2, 1);
+    const p2p_status st = p2pi_measured_step_start(&self->step, m, &self->common, 1, 2, STEP_MAX);
 
     if (st != P2P_OK)
         return st;
