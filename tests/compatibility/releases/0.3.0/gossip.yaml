@@ -96,7 +96,7 @@ connect-timeout: 14 d
 
 # time that the swarm waits for nodes that are absent
 # Seconds, or a time with a unit such as 500ms or 2h.
-return-timeout: 0 s
+return-timeout: auto
 
 # nodes that suffice to begin, more than half; the others join later. 0: all
 min-nodes: 0
@@ -114,11 +114,11 @@ previous: ""
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "5A>4tok5!GC0t-2dB[sb=C!mfebmm=zazxF/m#}1"
-    signing-key: "NOB5li9hnb4c]}TuKcZvQJaXknuGTGfG$I#FYWIK"
+    key: "mscIKFUneq*H2J:mqzfRQ(a?N(q5ZCEP(iWSr3ir"
+    signing-key: "3N&K7}s3S>gDj!7RdYR[CHDab?TygC6l2!AVIgOj"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "ZH]c5>2]1%MB+kciZeM2ofpA[h{S]#DQ(@+Ftx!M"
-    signing-key: "/ti?0m$#39:iWiz=/O?)A0y!!V^L92e^Wa/bf{8U"
+    key: "EUI]^6uv>Xje<mBbkl8TYZ6(wTZ&iKika3>IYuR7"
+    signing-key: "/t<QrFbpyG1X0}o1)qokmC/zIoquO^)*M]dJ6YuL"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "w}8=DQQ9qa9Rza.lM#DqIA8sLY2sf#J9/OCuu$x{"
-    signing-key: "<w+B$s8#tWgW@qbd+QSCXdP-=E6gysbLL.7A!PAm"
+    key: "[IJ?(9y${BI=Il9m!VrHihXT2[eo%mPOngHC>9[e"
+    signing-key: "[UuklLtt&X[T)+{g487YBe05erv>f<t1&qR!Y*Kv"

@@ -96,7 +96,7 @@ connect-timeout: 14 d
 
 # time that the swarm waits for nodes that are absent
 # Seconds, or a time with a unit such as 500ms or 2h.
-return-timeout: 0 s
+return-timeout: auto
 
 # nodes that suffice to begin, more than half; the others join later. 0: all
 min-nodes: 0
@@ -114,8 +114,8 @@ previous: ""
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "P/WHa.G9VHVl[gx.XRg]xIKR)n3g/>5Wa{GcaNm]"
-    signing-key: "[-0>pg(Ty(lfk7S>h.M:s-!$aJvc0Ju>X&Pcor3I"
+    key: "]58tEc@2J)Da[rvY9O)Em8aa@+)d}.s6P6CZS]!&"
+    signing-key: "yC0cBrU*5?o4AJu7ct=]iX81=}-LJV{E}50I7)S!"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "Wk]jk=0Ew.{E3zMKxv{wyVJAlT60w%)uG3M?[o7<"
-    signing-key: "(rb+ZpvKV$0V><SN:gA?DNpSGubjkqmO)<KOqtHp"
+    key: "TnozP?%Q>sEr3FWfV{Vo8<{F+47UHmI&3H]0ie<J"
+    signing-key: "?VKOF.!x>eQO)8@gf{2!@]4.XpJehk2Id[^i#BDR"

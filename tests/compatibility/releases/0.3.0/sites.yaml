@@ -96,7 +96,7 @@ connect-timeout: 14 d
 
 # time that the swarm waits for nodes that are absent
 # Seconds, or a time with a unit such as 500ms or 2h.
-return-timeout: 0 s
+return-timeout: auto
 
 # nodes that suffice to begin, more than half; the others join later. 0: all
 min-nodes: 0
@@ -114,11 +114,11 @@ previous: ""
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "Ek=/nqyl[RXeML5&RE)6nZ$<j)s+It7oa&FD.+1t"
-    signing-key: "naAS:DX%3R85M1f(Cy7{AxVEKNWsyuNX=2z86l$P"
+    key: "Iw)2kPf?IJaXspikES-GS=[yRG=m?DW8Yg9+!Glf"
+    signing-key: "BF@c%](.Zkk[v%?hY%^^&rcGH.$.Cs=Y^u/RbSNB"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "UsdRdR2}r&flc.u)OHMmb7<4}fpWU-pVWX>[(qhF"
-    signing-key: "m:D}*se*^5hz85f7e42WQ^KwXgYwrJA3osXC*P$b"
+    key: "<{?y!+I>P$iEAvscALTvLWNXE/D<zJpLG>A9?T/n"
+    signing-key: "NffTJI<8AobAa9F9DLz.>08084(#T(0-uOLEGRnC"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "!LY!V.233JofeJw8nZOBN}Y=+}6xvM-etenjKn*K"
-    signing-key: "nfHIu=.#WM^FUr}W(xW$MA*lg^bSlp^<<j:Cz]FE"
+    key: "Q5&/AKGzy$kRhFzCd.I[bDEnkvo>xE0(XPyXGDe9"
+    signing-key: "^>?%%B7BBm0Grp&SFNK3bg:YvomwqZ!NKGpQOhH3"
