@@ -227,6 +227,30 @@ START_TEST(the_end_carries_the_model)
 }
 END_TEST
 
+/* Node 3 returns without a grace just before the end, or with other data after it. Nobody has asked it to stop. */
+START_TEST(a_node_without_the_model_has_missed_the_tolerance_auto)
+{
+    const bool has_other_data = _i;
+    const char *const *keys =
+        KEYS("method=acold", "topology=ring", has_other_data ? "return-timeout=auto" : "return-timeout=0");
+    uint32_t last;
+
+    begin_with_loss(6, 0, keys);
+    run_for(INFINITY);
+    last = out.round[0];
+    end();
+    begin_with_loss(6, 0, keys);
+    run_to(3, last - 5);
+    p2pi_sim_run_kill(run, 3);
+    run_for(has_other_data ? 100 : 3);
+    centres[3] += has_other_data;
+    ck_ok(p2pi_sim_run_revive(run, 3));
+    run_for(INFINITY);
+    ck_assert_int_eq(out.end[3], P2P_END_STOPPED);
+    ck_assert_int_eq(verdicts[3].outcome, P2P_NOT_CONVERGED);
+}
+END_TEST
+
 /* The root has the result of the last check, and loses both neighbours before its last round. */
 START_TEST(a_node_that_is_alone_at_the_end_reports_its_result)
 {
@@ -361,6 +385,7 @@ grace_suite(void)
     tcase_add_test(tc, a_node_that_stays_away_costs_the_grace);
     tcase_add_test(tc, a_node_that_leaves_for_good_costs_no_grace);
     tcase_add_loop_test(tc, the_end_carries_the_model, 0, 2);
+    tcase_add_loop_test(tc, a_node_without_the_model_has_missed_the_tolerance_auto, 0, 2);
     tcase_add_test(tc, a_node_that_is_alone_at_the_end_reports_its_result);
     tcase_add_test(tc, a_restart_of_the_root_does_not_cancel_the_check);
     tcase_add_loop_test(tc, a_site_counts_with_half_of_the_rounds, 0, 3);

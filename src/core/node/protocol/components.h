@@ -191,6 +191,7 @@ struct p2pi_machine {
         bool stays;               /* last_service.c */
         p2p_end reason;           /* P2P_END_NONE until the node ends */
         const uint32_t *finisher; /* rank of a neighbour that has completed the run; NULL: none */
+        bool others_converged;    /* a neighbour has ended at the tolerance */
         p2p_status status;
         char *message;
     } end;

@@ -320,6 +320,15 @@ p2pi_verdict_finish(p2pi_machine *self)
         self->rule.no_better = own_value(self) >= self->rule.start_value;
 }
 
+/* The others have ended the run by its tolerance, and this node has not got their result. */
+static bool
+is_left_behind(const p2pi_machine *self)
+{
+    if (self->end.reason != P2P_END_STOPPED || !isnan(self->end.requested_at))
+        return false;
+    return self->end.others_converged || p2pi_optimality_verdict(self->optimality).end == P2P_END_STOPPED;
+}
+
 /* A run that a user stops has not missed the tolerance auto. */
 static p2p_outcome
 outcome_of(const p2pi_machine *self)
@@ -329,6 +338,8 @@ outcome_of(const p2pi_machine *self)
 
     if (self->end.reason == P2P_END_TOLERANCE)
         return P2P_CONVERGED;
+    if (is_left_behind(self))
+        return P2P_NOT_CONVERGED;
     if ((self->end.reason != P2P_END_NONE && self->node.values->tolerance > 0) ||
         (self->end.reason == P2P_END_ROUNDS && is_checked && has_tolerance(self)))
         return P2P_NOT_CONVERGED;
