@@ -31,5 +31,6 @@ tables 8000184 a site leaves while it should forward the result of the last chec
 masks 13 before the rounds, a site has the welcome of a neighbour, but never gets its hello
 masks 22 a delayed hello of an earlier start replaces the live session before the rounds
 masks 83 the same, after a kill
+masks 962644 the same, and the live session sends only short headers
 END
 echo "1..$count"

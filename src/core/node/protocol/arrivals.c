@@ -64,20 +64,19 @@ may_have_old_session(const p2pi_machine *self, size_t i, bool drops_edge)
            node->now - p2pi_failure_detector_received_at(self->failure_detector, i) > node->values->round_timeout;
 }
 
-/* A message of the current session shows that the neighbour is alive. */
+/* A message of the current session shows that the neighbour is alive. Only that session completes a short header. */
 static p2pi_change
 check_session(p2pi_machine *self, p2pi_node_message *message)
 {
     const p2pi_node_state *node = &self->node;
     const size_t i = message->from;
-    const int drops_edge = message->header.kind == P2PI_DROPPED;
+    const bool drops_edge = message->header.kind == P2PI_DROPPED;
+    const bool is_complete = p2pi_inbox_complete(self->inbox, message);
 
-    if (!p2pi_inbox_complete(self->inbox, message))
-        return message->header.kind == P2PI_DATA ? P2PI_UNNEEDED : P2PI_NO_CHANGE;
-    if (message->header.session != node->sessions[i].number) {
-        if (may_have_old_session(self, i, drops_edge))
+    if (!is_complete || message->header.session != node->sessions[i].number) {
+        if (may_have_old_session(self, i, drops_edge && is_complete))
             p2pi_handshake_greet_again(self->handshake, i);
-        return P2PI_NO_CHANGE;
+        return !is_complete && message->header.kind == P2PI_DATA ? P2PI_UNNEEDED : P2PI_NO_CHANGE;
     }
     /* A neighbour that has dropped the edge must time out, even if its notices count as outdated. */
     if (!drops_edge || !p2pi_takes_part(node, i))
