@@ -1,4 +1,4 @@
-/* What the members of a study receive. The tests record all frames, shares and sums, and all masks of libsodium. */
+/* The messages that the members of a study receive. The tests record all frames, shares and sums, and all masks of libsodium. */
 #include "core/wire/bundle.h"
 #include "core/wire/short_header.h"
 #include "random_choice.h"

@@ -1,8 +1,8 @@
 /*
  * Fixed-point numbers of 10 words, in two's complement. Their sums are exact, and do not depend on the order.
  *
- * A number has 292 bits before the point, and equally many after it, so it reaches from 1e-88 to 1e88. Of the other
- * 56 bits, 16 take the carries of a sum. The top 40 bits of a valid sum equal its sign.
+ * A number has 292 bits on each side of the point, so it reaches from 1e-88 to 1e88. The next 16 bits take the carries
+ * of a sum. The top 40 bits of a valid sum equal its sign.
  */
 #ifndef P2PI_FIXED_POINT_H
 #define P2PI_FIXED_POINT_H

@@ -35,7 +35,7 @@ typedef struct {
     int needs_scales, must_repeat, is_random;
 } p2pi_check_sums;
 
-/** What a check has found, as the root sends it. */
+/** The result of a check, as the root sends it. */
 typedef struct {
     double figure;
     double goal;        /* that the tolerance auto stands for */

@@ -13,7 +13,7 @@
 enum { RATE = 4 };
 enum { REFRESH = 8 };       /* round timeouts between two repetitions of all updates */
 enum { REACHED = 1, LEFT }; /* marks of nodes */
-/* Without a grace, a failed edge stays in the tree for so many rounds. A lost message then cancels no check. */
+/* Rounds for which a failed edge without a grace stays in the tree. A lost message then cancels no check. */
 enum { SETTLING = 8 };
 
 typedef struct {
