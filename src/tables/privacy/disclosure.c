@@ -298,3 +298,15 @@ p2p_node_disclose(const p2p_node_config *given, p2p_disclosure *out)
         free(result.text);
     return st;
 }
+
+p2p_status
+p2pi_disclosure_open_log(p2pi_sent_log **out, const p2pi_site *site, const char *path)
+{
+    char *text = NULL;
+    p2p_status st = p2pi_disclosure_write(site, &text);
+
+    if (st == P2P_OK)
+        st = p2pi_sent_log_open(out, path, site->swarm, site->rank, text);
+    free(text);
+    return st;
+}

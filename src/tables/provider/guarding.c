@@ -4,8 +4,6 @@
 #include "tables/problems/built_in.h"
 #include "tables/provider/tables.h"
 
-#include <stdlib.h>
-
 p2p_status
 p2pi_guarding_table(p2pi_tables *self, const p2p_node_config *config, p2p_status *breach)
 {
@@ -27,12 +25,8 @@ _Static_assert(P2PI_REQUESTER == P2PI_NOBODY, "the outbox and the sent log name 
 static p2p_status
 open_sent_log(p2pi_tables *self, const p2p_node_config *config, const p2pi_site *site)
 {
-    char *text = NULL;
-    p2p_status st = p2pi_disclosure_write(site, &text);
+    const p2p_status st = p2pi_disclosure_open_log(&self->site.sent, site, config->sent_log);
 
-    if (st == P2P_OK)
-        st = p2pi_sent_log_open(&self->site.sent, config->sent_log, config->swarm, config->rank, text);
-    free(text);
     if (st == P2P_OK)
         p2pi_outbox_record(self->provider->setup.outbox, p2pi_sent_log_note, self->site.sent);
     return st;

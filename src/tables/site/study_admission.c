@@ -71,18 +71,6 @@ blame(p2pi_study_admission *self, p2pi_cause cause, p2p_status status)
     return status;
 }
 
-static p2p_status
-open_sent_log(p2pi_study_admission *self, const p2p_node_config *config, const p2pi_site *site)
-{
-    char *text = NULL;
-    p2p_status st = p2pi_disclosure_write(site, &text);
-
-    if (st == P2P_OK)
-        st = p2pi_sent_log_open(&self->sent, config->sent_log, config->swarm, config->rank, text);
-    free(text);
-    return st;
-}
-
 /* The counts of a study already answer questions, so it enters the record before anything leaves the site. */
 static p2p_status
 admit(p2pi_study_admission *self, const p2p_node_config *config, const p2pi_site *site)
@@ -96,7 +84,7 @@ admit(p2pi_study_admission *self, const p2p_node_config *config, const p2pi_site
     p2pi_consent_find(&self->consent, site);
     if ((st = p2pi_site_limits_admit(site)) != P2P_OK || (st = p2pi_consent_check(&self->consent, config)) != P2P_OK)
         return blame(self, P2PI_CAUSE_CONSENT, st);
-    if (config->sent_log != NULL && (st = open_sent_log(self, config, site)) != P2P_OK)
+    if (config->sent_log != NULL && (st = p2pi_disclosure_open_log(&self->sent, site, config->sent_log)) != P2P_OK)
         return st;
     if (!site->study->study->is_exact)
         self->guard = p2pi_rule_guard(self->record);
