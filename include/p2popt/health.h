@@ -66,7 +66,7 @@ typedef struct p2p_health {
     uint64_t local_steps;  /* as in p2p_report */
     p2p_waiting waiting;   /* as in p2p_report */
     size_t reached;        /* nodes in reach, with this one; 0 before the rounds */
-    double check_age;      /* seconds since an optimality check has changed `residual`; NaN: none has */
+    double check_age;      /* seconds since the last optimality check that gave a figure; NaN: none has */
     double checkpoint_age; /* seconds since the node has written a checkpoint; NaN: it has written none */
 } p2p_health;
 
@@ -95,10 +95,11 @@ P2P_API p2p_status p2p_swarm_ask(const p2p_swarm *swarm, const p2p_identity *ide
 /**
  * Call p2p_node_stop at a node over the network. With security curve, a node accepts this only from its own key pair.
  *
+ * @param text as in p2p_swarm_ask. It may be NULL.
  * @return as p2p_swarm_ask; P2P_EREFUSED if the identity belongs to another node. A node without on_ask does not stop.
  */
 P2P_API p2p_status p2p_swarm_stop(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint,
-                                  double seconds);
+                                  double seconds, char **text);
 
 #ifdef __cplusplus
 }

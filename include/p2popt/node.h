@@ -142,8 +142,6 @@ typedef struct {
     uint32_t from;      /* round in which the reporting node learnt of the first failure */
     uint32_t until;     /* round of the last return, or P2P_STILL_ABSENT */
     uint32_t reachable; /* nodes that the reporting node could reach after the failure, itself included */
-    /** 1: a robust aggregator is used, and this neighbour is quarantined or has tried to end the swarm alone. */
-    uint32_t rejected;
 } p2p_absence;
 
 /** How long the rounds of a node have waited for its neighbours. Shares refer to the time since its first round. */

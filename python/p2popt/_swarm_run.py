@@ -62,7 +62,7 @@ class SwarmRun:
         missing = [rank for rank in range(len(self._swarm)) if lib.p2p_monitor_lacks(self._monitor, rank)]
         self.missing = ffi.new("uint32_t[]", missing)
         lib.p2p_monitor_result(self._monitor, pointer("double", self.x), end)
-        self.end, self.verdict = end_name(end[0]), verdict_of(lib.p2p_monitor_last(self._monitor).verdict)
+        self.end, self.verdict = end_name(end[0]), verdict_of(lib.p2p_monitor_last(self._monitor).verdict, missing)
         shares = ffi.new("p2p_site_share **")
         count = lib.p2p_monitor_shares(self._monitor, shares)
         self.shares = ffi.new("p2p_site_share[]", [shares[0][i] for i in range(count)])

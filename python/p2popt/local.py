@@ -161,7 +161,8 @@ class _Run:
 
     def _report(self, _user: Any, r: Any) -> None:
         if r.end:
-            figures = end_name(r.end), r.round, r.residual, r.checked, r.bits_sent, verdict_of(r.verdict)
+            verdict = verdict_of(r.verdict, (r.missing[k] for k in range(r.missing_count)))
+            figures = end_name(r.end), r.round, r.residual, r.checked, r.bits_sent, verdict
             figures += array_of(r.prices).copy(), array_of(r.warm_start).copy()
             self._results[r.rank] = LocalResult(array_of(r.x).copy(), *figures)
 

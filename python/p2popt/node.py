@@ -320,7 +320,8 @@ class Node:
         """Whether x has converged. It is final when `next` has returned False, and then outlasts `close`."""
         if self._verdict is not None:
             return self._verdict
-        return verdict_of(lib.p2p_node_verdict(self._node))
+        verdict = lib.p2p_node_verdict(self._node)
+        return verdict_of(verdict, (rank for rank in range(verdict.sites) if lib.p2p_node_lacks(self._node, rank)))
 
     @property
     def report(self) -> Report:

@@ -2,6 +2,7 @@
 
 import dataclasses
 import warnings
+from collections.abc import Iterable
 from typing import Any
 
 from ._library import ffi, lib, text
@@ -23,19 +24,19 @@ class Verdict:
     layer: str | None  #: with the largest residual
     no_better: bool  #: the result is no better than the start
     included: int  #: number of sites that the result includes
-    missing: tuple[int, ...]  #: ranks of the other sites; of a long list, the first 16
+    missing: tuple[int, ...]  #: ranks of the other sites
     _text: str = dataclasses.field(repr=False)
 
     def __str__(self) -> str:
         return self._text
 
 
-def verdict_of(v: Any) -> Verdict:
-    """Copy a p2p_verdict."""
+def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
+    """Copy a p2p_verdict. It has only the first of the missing ranks."""
     line = lib.p2p_verdict_text(ffi.addressof(v))
     words = text(lib.p2p_outcome_name(v.outcome)), (None, "bound", "residual")[v.measure]
     layer = ffi.string(v.layer).decode(errors="ignore") or None
-    sites = v.sites - v.missing_count, tuple(v.missing)[: v.missing_count]
+    sites = v.sites - v.missing_count, tuple(missing) if v.missing_count else ()
     return Verdict(*words, v.figure, v.tolerance, v.duality_gap, layer, bool(v.no_better), *sites, text(line.s))
 
 

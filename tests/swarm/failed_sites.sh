@@ -34,6 +34,7 @@ in_json() {
 
 lose_last_node || exit 99
 "$P2POPT" stop control-0 >stop.out
+check "stop names the node that it does not reach" said stop.out "control-0: the request may not reach node 3; stop each"
 check "a node three edges away names the site, and exits with 1" names 0 $pid0 1 "from round"
 check "--allow-missing changes only the status" names 1 $pid1 0 "from round"
 check "the JSON object names the site" in_json

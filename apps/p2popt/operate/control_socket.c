@@ -79,8 +79,11 @@ admit(const control_socket *self)
 static json_t *
 stop(const control_socket *self)
 {
+    json_t *answer = node_health_json(self->subject.node, self->subject.swarm);
+
     p2p_node_stop(self->subject.node);
-    return json_pack("{s:I, s:b}", "rank", (json_int_t)self->subject.rank, "robust", self->subject.robust);
+    json_object_set_new(answer, "robust", json_boolean(self->subject.robust));
+    return answer;
 }
 
 static json_t *

@@ -14,7 +14,6 @@ typedef struct control_socket control_socket;
 typedef struct {
     p2p_node *node;
     const p2p_swarm *swarm;
-    size_t rank;
     const char *description; /* the file of the swarm description, for "admit" */
     int robust;              /* 1: the aggregator tolerates Byzantine nodes, so "stop" ends only this node */
 } controlled_node;

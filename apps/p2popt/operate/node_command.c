@@ -371,7 +371,7 @@ report_early_end(const node_run *run)
 static p2p_status
 open_services(node_run *run, p2p_node *node)
 {
-    const controlled_node subject = { node, run->swarm, run->request->rank, run->request->description,
+    const controlled_node subject = { node, run->swarm, run->request->description,
                                       p2p_swarm_tolerated(run->swarm) > 0 };
     char where[96], line[160];
     p2p_status st = P2P_OK;
@@ -395,8 +395,9 @@ open_page(node_run *run, p2p_node *node, const p2p_identity *identity)
     };
     const p2p_status st = web_page_open(&run->request->page, &subject, on_button, node);
 
-    return st == P2P_OK ? swarm_poll_new(&run->poll, run->swarm, identity, subject.rank, run->request->page.board)
-                        : st;
+    return st == P2P_OK
+               ? swarm_poll_new(&run->poll, run->swarm, identity, run->request->rank, run->request->page.board)
+               : st;
 }
 
 static p2p_status

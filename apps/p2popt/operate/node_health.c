@@ -67,6 +67,17 @@ neighbour_json(const p2p_neighbour *n, const p2p_swarm *swarm)
     return object;
 }
 
+static json_t *
+out_of_reach(p2p_node *node, const p2p_swarm *swarm)
+{
+    json_t *ranks = json_array();
+
+    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++)
+        if (p2p_node_misses(node, rank))
+            json_array_append_new(ranks, json_integer((json_int_t)rank));
+    return ranks;
+}
+
 json_t *
 node_health_json(p2p_node *node, const p2p_swarm *swarm)
 {
@@ -88,6 +99,7 @@ node_health_json(p2p_node *node, const p2p_swarm *swarm)
         "resyncs", (json_int_t)h.resyncs, "resident_bytes", (json_int_t)p2pi_os_resident_bytes(), "neighbours", list);
     json_object_set_new(object, "nodes", json_integer((json_int_t)p2p_swarm_size(swarm)));
     json_object_set_new(object, "nodes_in_reach", json_integer((json_int_t)h.reached));
+    json_object_set_new(object, "out_of_reach", out_of_reach(node, swarm));
     json_object_set_new(object, "check_age_seconds", json_number(h.check_age));
     json_object_set_new(object, "checkpoint_age_seconds", json_number(h.checkpoint_age));
     json_add_quality(object, h.accuracy, h.validation_value, h.validation_accuracy);
@@ -264,7 +276,7 @@ node_health_metrics(p2p_node *node, size_t *len)
         print_seconds(out, &h);
         print_neighbours(out, neighbours, h.neighbours);
         gauge(out, "nodes_in_reach", "Nodes that this node can reach, itself included.", (double)h.reached);
-        gauge(out, "check_age_seconds", "Seconds since an optimality check has changed the residual.", h.check_age);
+        gauge(out, "check_age_seconds", "Seconds since the last optimality check.", h.check_age);
         gauge(out, "checkpoint_age_seconds", "Seconds since the node has written a checkpoint.", h.checkpoint_age);
         gauge(out, "consensus_distance", "Root mean square distance to the neighbours.", h.consensus);
         gauge(out, "residual", "Bound on f - f*, or relative residual, from the last optimality check.", h.residual);

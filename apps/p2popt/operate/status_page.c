@@ -20,7 +20,8 @@ on_stop(void *user)
 {
     const own_node *self = user;
 
-    return p2p_swarm_stop(self->swarm, &self->identity, p2p_swarm_endpoint(self->swarm, self->rank), STOP_SECONDS);
+    return p2p_swarm_stop(self->swarm, &self->identity, p2p_swarm_endpoint(self->swarm, self->rank), STOP_SECONDS,
+                          NULL);
 }
 
 static p2p_status

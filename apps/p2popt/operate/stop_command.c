@@ -3,18 +3,36 @@
 #include "common/certificate.h"
 #include "common/plugin_arguments.h"
 #include "operate/control_socket.h"
+#include "operate/node_health.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { OPTION_SWARM = 256, OPTION_CERTIFICATE };
 enum { TIMEOUT_SECONDS = 5 };
 
 static void
-print_stop(const char *endpoint, long long rank, int robust)
+print_unreached(const char *endpoint, const json_t *ranks)
+{
+    const size_t count = json_array_size(ranks);
+
+    if (count == 0)
+        return;
+    printf("%s: the request may not reach", endpoint);
+    for (size_t k = 0; k < count; k++)
+        printf("%s node %lld", k > 0 ? "," : "", (long long)json_integer_value(json_array_get(ranks, k)));
+    puts("; stop each of these nodes at its site, if it still runs");
+}
+
+/* health: of the node when it got the request. */
+static void
+print_stop(const char *endpoint, long long rank, int robust, const json_t *health)
 {
     printf("%s: node %lld %s\n", endpoint, rank,
            robust ? "stops; with a robust aggregator, each node needs a request of its own" : "stops the swarm");
+    if (!robust)
+        print_unreached(endpoint, json_object_get(health, "out_of_reach"));
 }
 
 static p2p_status
@@ -25,7 +43,7 @@ stop_at(const char *endpoint)
 
     if (st == P2P_OK)
         print_stop(endpoint, json_integer_value(json_object_get(answer, "rank")),
-                   json_is_true(json_object_get(answer, "robust")));
+                   json_is_true(json_object_get(answer, "robust")), answer);
     json_decref(answer);
     return st;
 }
@@ -41,6 +59,23 @@ is_asked(const p2p_swarm *swarm, const p2p_identity *identity, size_t rank)
     return key != NULL && strcmp(key, identity->public_key) == 0;
 }
 
+static p2p_status
+stop_member(const p2p_swarm *swarm, const p2p_identity *identity, size_t rank)
+{
+    const char *endpoint = p2p_swarm_endpoint(swarm, rank);
+    char *text;
+    json_t *health;
+    const p2p_status st = p2p_swarm_stop(swarm, identity, endpoint, TIMEOUT_SECONDS, &text);
+
+    if (st != P2P_OK)
+        return st;
+    health = node_health_loads(text);
+    print_stop(endpoint, (long long)rank, identity != NULL && p2p_swarm_tolerated(swarm) > 0, health);
+    json_decref(health);
+    free(text);
+    return P2P_OK;
+}
+
 /* Returns an exit status. */
 static int
 stop_members(const p2p_swarm *swarm, const p2p_identity *identity)
@@ -49,14 +84,10 @@ stop_members(const p2p_swarm *swarm, const p2p_identity *identity)
     p2p_status st;
 
     for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++) {
-        const char *endpoint = p2p_swarm_endpoint(swarm, rank);
-
         if (!is_asked(swarm, identity, rank))
             continue;
         asked = 1;
-        if ((st = p2p_swarm_stop(swarm, identity, endpoint, TIMEOUT_SECONDS)) == P2P_OK)
-            print_stop(endpoint, (long long)rank, identity != NULL && p2p_swarm_tolerated(swarm) > 0);
-        else
+        if ((st = stop_member(swarm, identity, rank)) != P2P_OK)
             status = command_failure(&stop_command, st);
     }
     return asked ? status

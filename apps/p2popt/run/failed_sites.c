@@ -97,7 +97,7 @@ entry_of(const failed_sites *self, size_t rank)
 
     if (!self->unfinished[rank])
         return self->of[rank];
-    return (p2p_absence){ (uint32_t)rank, known != NULL ? known->from : self->last_round, P2P_STILL_ABSENT, 1, 0 };
+    return (p2p_absence){ (uint32_t)rank, known != NULL ? known->from : self->last_round, P2P_STILL_ABSENT, 1 };
 }
 
 void

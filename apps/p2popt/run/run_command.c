@@ -104,8 +104,8 @@ on_lost(void *user, size_t rank, const char *why)
     snprintf(line, sizeof line, "same reason as node %zu", like);
     print_line("failed: ", rank, like == rank ? why : line);
     if (!run_has_finished_with(run, rank)) {
-        failed_sites_add(&run->lost, (p2p_absence){ (uint32_t)rank, p2p_monitor_last(run->monitor)->round,
-                                                    P2P_STILL_ABSENT, 1, 0 });
+        failed_sites_add(&run->lost,
+                         (p2p_absence){ (uint32_t)rank, p2p_monitor_last(run->monitor)->round, P2P_STILL_ABSENT, 1 });
         p2p_objective_exclude(run->objective, rank);
         known_optimum_renew(run->request.optimum, run->objective);
     }

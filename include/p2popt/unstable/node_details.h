@@ -56,6 +56,14 @@ P2P_API int p2p_monitor_has_result(const p2p_monitor *self, size_t rank, p2p_abs
 /** Returns 1 if the result does not include the data of the site. A node that the monitor ignores is not missing. */
 P2P_API int p2p_monitor_lacks(const p2p_monitor *self, size_t rank);
 
+/** Returns 1 if the run has ended, and the result of the node does not include the site. */
+P2P_API int p2p_node_lacks(const p2p_node *self, size_t rank);
+/**
+ * Returns 1 if the node knows that the site is out of reach, or has lost the edge to it within the grace. Any thread may
+ * call this.
+ */
+P2P_API int p2p_node_misses(p2p_node *self, size_t rank);
+
 /** Add a site that the result lacks, after all lower ranks. The outcome becomes partial, unless it is "not converged". */
 P2P_API void p2p_verdict_add_missing(p2p_verdict *self, uint32_t rank);
 

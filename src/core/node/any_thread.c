@@ -45,6 +45,12 @@ p2p_node_health(p2p_node *self, p2p_health *out, p2p_neighbour *neighbours, size
     return p2pi_machine_health(self->driver.machine, out, neighbours, capacity);
 }
 
+int
+p2p_node_misses(p2p_node *self, size_t rank)
+{
+    return self != NULL && p2pi_machine_misses(self->driver.machine, rank);
+}
+
 /* ---- functions that wait for a turn */
 
 /* Only the keys of other nodes may change. */
@@ -120,6 +126,15 @@ p2p_node_verdict(const p2p_node *self)
         return (p2p_verdict){ .figure = NAN, .tolerance = NAN, .duality_gap = NAN };
     P2PI_TURN(self->turns);
     return p2pi_machine_verdict(self->driver.machine);
+}
+
+int
+p2p_node_lacks(const p2p_node *self, size_t rank)
+{
+    if (self == NULL)
+        return 0;
+    P2PI_TURN(self->turns);
+    return p2pi_machine_lacks(self->driver.machine, rank);
 }
 
 p2p_status

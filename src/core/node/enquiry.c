@@ -102,14 +102,18 @@ p2p_swarm_ask(const p2p_swarm *swarm, const p2p_identity *identity, const char *
 }
 
 p2p_status
-p2p_swarm_stop(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint, double seconds)
+p2p_swarm_stop(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint, double seconds,
+               char **text)
 {
-    char *text;
+    char *reply;
     p2p_status st;
 
     if (swarm == NULL || endpoint == NULL)
         return p2pi_fail_null(__func__);
-    st = enquire(swarm, identity, endpoint, seconds, P2PI_FLAG_STOP, &text);
-    free(text);
+    st = enquire(swarm, identity, endpoint, seconds, P2PI_FLAG_STOP, &reply);
+    if (text != NULL)
+        *text = reply;
+    else
+        free(reply);
     return st;
 }

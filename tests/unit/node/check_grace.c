@@ -227,6 +227,24 @@ START_TEST(the_end_carries_the_model)
 }
 END_TEST
 
+/* The last check has the gradient of node 0, 1, 2 or 3, and waits for node 4. on_report uses the new data. */
+START_TEST(a_check_starts_again_if_a_node_returns_with_other_data)
+{
+    const uint32_t last = undisturbed_rounds();
+
+    begin_ring();
+    run_to(4, last - 8);
+    p2pi_sim_run_kill(run, 4);
+    run_for(30);
+    centres[_i]++;
+    restart((size_t)_i, 10);
+    run_for(30);
+    ck_ok(p2pi_sim_run_revive(run, 4));
+    run_for(INFINITY);
+    expect_one_result();
+}
+END_TEST
+
 /* Node 3 returns without a grace just before the end, or with other data after it. Nobody has asked it to stop. */
 START_TEST(a_node_without_the_model_has_missed_the_tolerance_auto)
 {
@@ -317,6 +335,45 @@ START_TEST(all_nodes_name_a_site_that_patience_neglects)
 }
 END_TEST
 
+START_TEST(a_stop_names_the_nodes_that_it_has_not_reached)
+{
+    p2pi_machine *neighbour;
+
+    begin_ring();
+    neighbour = p2pi_sim_run_machine(run, 1);
+    ck_ok(p2pi_machine_health_record(neighbour));
+    run_to(2, 20);
+    p2pi_sim_run_kill(run, 2);
+    run_for(30);
+    for (size_t rank = 0; rank <= nodes; rank++)
+        ck_assert_int_eq(p2pi_machine_misses(neighbour, rank), rank == 2);
+    p2pi_machine_stop(p2pi_sim_run_machine(run, 5), now());
+    run_for(INFINITY);
+    ck_log(&out, "the request to stop may not have reached node 2");
+    for (size_t rank = 0; rank < nodes; rank++)
+        ck_assert_int_eq(verdicts[rank].missing_count, rank != 2);
+}
+END_TEST
+
+/* With steps of 1e-300, all checks find the same figure. */
+START_TEST(each_check_resets_the_age_of_the_last_check)
+{
+    p2p_health health = { .size = sizeof health };
+    size_t checks = 0;
+    double figure = NAN;
+
+    begin_with_loss(4, 0, KEYS("method=nids:step=1e-300", "topology=ring", "tolerance=1e-10", "rounds=1000"));
+    ck_ok(p2pi_machine_health_record(p2pi_sim_run_machine(run, 0)));
+    for (double age = NAN; now() < 900; age = health.check_age) {
+        run_for(1);
+        ck_ok(p2pi_machine_health(p2pi_sim_run_machine(run, 0), &health, NULL, 0));
+        checks += health.check_age < age && health.residual == figure;
+        figure = health.residual;
+    }
+    ck_assert_uint_gt(checks, 1);
+}
+END_TEST
+
 static double
 draw(p2p_random *random)
 {
@@ -385,11 +442,14 @@ grace_suite(void)
     tcase_add_test(tc, a_node_that_stays_away_costs_the_grace);
     tcase_add_test(tc, a_node_that_leaves_for_good_costs_no_grace);
     tcase_add_loop_test(tc, the_end_carries_the_model, 0, 2);
+    tcase_add_loop_test(tc, a_check_starts_again_if_a_node_returns_with_other_data, 0, 4);
     tcase_add_loop_test(tc, a_node_without_the_model_has_missed_the_tolerance_auto, 0, 2);
     tcase_add_test(tc, a_node_that_is_alone_at_the_end_reports_its_result);
     tcase_add_test(tc, a_restart_of_the_root_does_not_cancel_the_check);
     tcase_add_loop_test(tc, a_site_counts_with_half_of_the_rounds, 0, 3);
     tcase_add_test(tc, all_nodes_name_a_site_that_patience_neglects);
+    tcase_add_test(tc, a_stop_names_the_nodes_that_it_has_not_reached);
+    tcase_add_test(tc, each_check_resets_the_age_of_the_last_check);
     suite_add_tcase(suite, tc);
     tcase_add_checked_fixture(random, NULL, end);
     tcase_add_loop_test(random, no_verdict_under_random_faults_is_false, 0, seeds != NULL ? atoi(seeds) : 60);

@@ -182,7 +182,7 @@ end_without(size_t rank, uint32_t round, double a, p2p_end end, unsigned lacking
     r.verdict.outcome = end == P2P_END_TOLERANCE ? P2P_CONVERGED : P2P_NOT_CONVERGED;
     for (uint32_t other = 0; other < NODES; other++)
         if (lacking >> other & 1)
-            absences[r.absence_count++] = (p2p_absence){ other, round, P2P_STILL_ABSENT, 1, 0 };
+            absences[r.absence_count++] = (p2p_absence){ other, round, P2P_STILL_ABSENT, 1 };
     ck_ok(p2p_monitor_report(m, &r));
 }
 

@@ -5,6 +5,10 @@
  * Such a node may have returned with other data, and the verdict is then not about its data. So each node leaves a
  * stamp with its neighbours: the digest of its gradient at the point. After a restart it gets the stamp back, and takes
  * the point only if it computes the same gradient there.
+ *
+ * A node that returns before the end gets the point from its parent, and makes a new stamp. If this differs from its old
+ * one, the news that the check is outdated is flooded, and the root begins another one. If the root has already ended the
+ * run, the nodes with this news have no verdict.
  */
 #include "core/node/agreement/check_state.h"
 #include "core/problem/evaluation.h"
@@ -17,9 +21,13 @@
 void
 p2pi_check_make_stamp(p2pi_optimality *self)
 {
+    const p2pi_check_stamp before = self->stamp;
+
     if (self->node->grace == 0)
         return;
     self->stamp = (p2pi_check_stamp){ self->s->check.made, p2pi_check_digest(p2p_view_of(self->sums.own)) };
+    if (before.made == self->stamp.made && before.gradient != self->stamp.gradient)
+        self->outdated = before.made;
     for (size_t i = 0; i < self->node->near.degree; i++)
         self->duties[i] |= P2PI_SENDS_STAMPS;
 }
@@ -31,7 +39,8 @@ p2pi_check_send_stamps(p2pi_optimality *self, size_t i, size_t hop)
 
     m.of_sender = self->stamp;
     m.of_receiver = self->of[i].stamp;
-    if (m.of_sender.made > 0 || m.of_receiver.made > 0)
+    m.outdated = self->outdated;
+    if (m.of_sender.made > 0 || m.of_receiver.made > 0 || m.outdated > 0)
         p2pi_check_send(self, i, &m);
 }
 
@@ -166,9 +175,11 @@ p2pi_optimality_verdict(const p2pi_optimality *self)
     v.nodes = (size_t)self->s->nodes;
     v.point = p2p_view_of(p2pi_check_is_local(self) ? self->local.x : self->point);
     v.found = self->s->found;
+    if (self->s->result.findings.measure != P2P_MEASURE_NONE)
+        v.check = self->s->result.made;
     if (self->s->wave != P2PI_WAVE_END || self->s->countdown > 0)
         return v;
-    if (!self->s->has_point) {
+    if (!self->s->has_point || p2pi_check_is_outdated(self, self->s->result.made)) {
         v.end = P2P_END_STOPPED;
         return v;
     }

@@ -98,6 +98,7 @@ p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_m
     if (m->wave == P2PI_WAVE_STAMPS) {
         write_stamp(&w, m->of_sender);
         write_stamp(&w, m->of_receiver);
+        write_time(&w, m->outdated);
         return (size_t)(w.at - out);
     }
     p2pi_write_leb128(&w, m->flags);
@@ -147,6 +148,7 @@ p2pi_check_message_read(const uint8_t *bytes, size_t len, p2pi_check_message *ou
     if (out->wave == P2PI_WAVE_STAMPS) {
         read_stamp(&r, &out->of_sender);
         read_stamp(&r, &out->of_receiver);
+        out->outdated = read_time(&r);
     } else
         read_wave(&r, out);
     return r.failed || out->wave == P2PI_NO_WAVE ? 0 : (size_t)(r.at - bytes);

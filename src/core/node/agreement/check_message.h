@@ -8,7 +8,7 @@
  *     POINT        nothing more. The vector follows
  *     GRADIENTS    nodes and evidence. The vector, the blocks and the scales follow
  *     END          countdown and result. The point may follow, and then the missing sites, if there are any
- *     STAMPS       two stamps
+ *     STAMPS       two stamps and outdated
  */
 #ifndef P2PI_CHECK_MESSAGE_H
 #define P2PI_CHECK_MESSAGE_H
@@ -65,6 +65,7 @@ typedef struct {
     uint32_t nodes; /* number of terms of the sum */
     p2pi_evidence evidence;
     p2pi_check_stamp of_sender, of_receiver;
+    uint64_t outdated; /* `made` of the newest check in which a node has returned with other data; 0: none */
 } p2pi_check_message;
 
 enum { P2PI_CHECK_MESSAGE_MAX = 120 };

@@ -161,17 +161,37 @@ is_in_range(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi
            f->unsolved <= self->node->dim;
 }
 
+static void
+spread_stamps(p2pi_optimality *self)
+{
+    for (size_t k = 0; k < self->node->near.degree; k++)
+        self->duties[k] |= P2PI_SENDS_STAMPS;
+}
+
+static void
+note_outdated(p2pi_optimality *self, uint64_t made)
+{
+    if (made <= self->outdated)
+        return;
+    self->outdated = made;
+    spread_stamps(self);
+}
+
 /* A node that has restarted gets its own stamp back. */
 static void
 take_stamps(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 {
+    const p2pi_check_stamp *kept = &self->of[i].stamp;
+
+    note_outdated(self, m->outdated);
+    if (m->of_sender.made == kept->made && m->of_sender.gradient != kept->gradient)
+        note_outdated(self, kept->made);
     if (m->of_sender.made > 0)
         self->of[i].stamp = m->of_sender;
     if (self->s->evaluated.point != 0 || m->of_receiver.made <= self->stamp.made)
         return;
     self->stamp = m->of_receiver;
-    for (size_t k = 0; k < self->node->near.degree; k++)
-        self->duties[k] |= P2PI_SENDS_STAMPS;
+    spread_stamps(self);
 }
 
 p2pi_change

@@ -63,6 +63,7 @@ struct p2pi_optimality {
     uint8_t *duties;  /* by neighbour */
     uint8_t *missing; /* at the end: a bit for each site that the result lacks */
     p2pi_check_stamp stamp;
+    uint64_t outdated; /* as in p2pi_check_message */
     double met_for; /* graph.changed_at at the last check, if it has met the tolerance without some nodes; else NaN */
     bool is_deferred; /* the root does not begin a first check */
     bool repeats;     /* the point is the solution of the run that resumes */
@@ -77,6 +78,12 @@ static inline bool
 p2pi_check_is_local(const p2pi_optimality *self)
 {
     return self->local.x.dim > 0;
+}
+
+static inline bool
+p2pi_check_is_outdated(const p2pi_optimality *self, uint64_t made)
+{
+    return self->outdated > 0 && self->outdated == made;
 }
 
 static inline uint64_t

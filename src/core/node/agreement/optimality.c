@@ -348,7 +348,7 @@ apply_all(p2pi_optimality *self, uint64_t now, p2p_view x)
 
 /* ---- repetitions. No message does harm if it arrives twice */
 
-/* The neighbour may have restarted, or have missed a message. */
+/* The neighbour may have restarted, or have missed a message. A child gets the point again, to test its data. */
 static void
 repeat_for(p2pi_optimality *self, size_t i)
 {
@@ -363,6 +363,8 @@ repeat_for(p2pi_optimality *self, size_t i)
     if (!is_in_progress(self))
         return;
     if (tree->is_child[i] && (wave == START || (self->s->adding && (self->duties[i] & P2PI_AWAITS_SUM))))
+        self->duties[i] |= P2PI_SENDS_WAVE;
+    if (tree->is_child[i] && wave == GRADIENTS && self->node->grace > 0)
         self->duties[i] |= P2PI_SENDS_WAVE;
     if (i == tree->parent && wave == GRADIENTS && self->node->near.peers[i] == tree->root)
         self->duties[i] |= P2PI_SENDS_WAVE;
@@ -438,6 +440,8 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
     }
     if (st != P2P_OK)
         return st;
+    if (is_root(self) && s->wave == GRADIENTS && p2pi_check_is_outdated(self, s->check.made))
+        lead_without_result(self, now, 0);
     if (completes(self))
         return s->wave == ITERATES ? conclude_iterates(self, now, x) : conclude_gradients(self, now, bits);
     repeat_if_overdue(self);

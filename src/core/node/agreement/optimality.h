@@ -15,9 +15,9 @@
  *
  * If the result ends the run, END replaces the next START (check_end.c).
  *
- * Only another tree makes a check start again. If an edge of the tree returns, or if a sum is overdue, the parent repeats
- * its wave and the child its sum. A parent adds the sum of a child once. Any node can falsify a sum, so a swarm with a
- * robust aggregator has no checks.
+ * Only another tree, or a node that returns with other data, makes a check start again. If an edge of the tree returns, or
+ * if a sum is overdue, the parent repeats its wave and the child its sum. A parent adds the sum of a child once. Any node
+ * can falsify a sum, so a swarm with a robust aggregator has no checks.
  *
  * With patience, a message may take effect some rounds after it was sent. The bound holds for the mean of any copies,
  * from whatever rounds they are.
@@ -94,6 +94,7 @@ typedef struct {
     p2p_view point; /* with the first two ends: the point of the check */
     p2pi_findings found;
     const uint8_t *missing; /* with the first two ends: a bit for each site that the check lacks; else NULL */
+    uint64_t check;         /* differs for each check; 0: the last one has given no figure */
 } p2pi_verdict;
 
 /** self may be NULL. */

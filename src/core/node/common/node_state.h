@@ -226,6 +226,12 @@ p2pi_rank_set_has(const uint8_t *set, uint32_t rank)
     return (set[rank / 8] >> rank % 8 & 1) != 0;
 }
 
+static inline void
+p2pi_rank_set_add(uint8_t *set, uint32_t rank)
+{
+    set[rank / 8] |= (uint8_t)(1 << rank % 8);
+}
+
 /** Returns the least number of seconds between two heartbeats. */
 static inline double
 p2pi_heartbeat_period(const p2pi_node_state *node)

@@ -29,7 +29,7 @@ p2pi_absences_join(p2pi_absences *self, const p2pi_node_state *node, uint32_t fr
 {
     self->count = 0;
     self->joining = 1;
-    add(self, (p2p_absence){ node->rank, from, P2P_STILL_ABSENT, 1, 0 });
+    add(self, (p2p_absence){ node->rank, from, P2P_STILL_ABSENT, 1 });
 }
 
 void
@@ -46,7 +46,7 @@ p2pi_absences_update(p2pi_absences *self, const p2pi_node_state *node, const uin
             self->list[i].until = node->round;
     for (uint32_t rank = 0; rank < nodes; rank++)
         if (!reached[rank])
-            add(self, (p2p_absence){ rank, node->round, P2P_STILL_ABSENT, (uint32_t)node->graph.reached, 0 });
+            add(self, (p2p_absence){ rank, node->round, P2P_STILL_ABSENT, (uint32_t)node->graph.reached });
 }
 
 static const p2p_absence *
@@ -103,7 +103,7 @@ p2pi_absences_copy(p2pi_absences *self, const p2pi_absences *from)
 void
 p2pi_absences_add_own(p2pi_absences *self, const p2pi_node_state *node, uint32_t from)
 {
-    add(self, (p2p_absence){ node->rank, from, node->round, 1, 0 });
+    add(self, (p2p_absence){ node->rank, from, node->round, 1 });
 }
 
 /* Returns false if the entry is dropped. */
@@ -139,17 +139,5 @@ p2pi_absences_settle(p2pi_absences *self, const p2pi_node_state *node, const p2p
         included -= p2pi_rank_set_has(missing, rank);
     for (uint32_t rank = 0; missing != NULL && rank < nodes; rank++)
         if (p2pi_rank_set_has(missing, rank))
-            add(self, (p2p_absence){ rank, node->round, P2P_STILL_ABSENT, included, 0 });
-}
-
-const p2p_absence *
-p2pi_absences_list(p2pi_absences *self, const p2pi_node_state *node)
-{
-    for (size_t k = 0; k < self->count && node->tolerated > 0; k++) {
-        const size_t i = p2pi_neighbour_of(node, self->list[k].rank);
-
-        self->list[k].rejected =
-            i != P2PI_NOBODY && (node->edges[i].standing == P2PI_QUARANTINED || (node->ignored[i] >> P2PI_BYE & 1));
-    }
-    return self->list;
+            add(self, (p2p_absence){ rank, node->round, P2P_STILL_ABSENT, included });
 }

@@ -33,7 +33,5 @@ void p2pi_absences_add_own(p2pi_absences *self, const p2pi_node_state *node, uin
  */
 void p2pi_absences_settle(p2pi_absences *self, const p2pi_node_state *node, const p2pi_absences *earlier,
                           const uint8_t *missing);
-/** The list for a report. */
-const p2p_absence *p2pi_absences_list(p2pi_absences *self, const p2pi_node_state *node);
 
 #endif

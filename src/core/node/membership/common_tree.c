@@ -101,7 +101,7 @@ p2pi_common_tree_find(p2pi_common_tree *self, const p2pi_node_state *node, p2pi_
         if (s.level[rank] > 0)
             self->digest += hash_of(rank, parent_of(&s, rank));
         else
-            self->missing[rank / 8] |= (uint8_t)(1 << rank % 8);
+            p2pi_rank_set_add(self->missing, rank);
     free(s.level);
     return true;
 }

@@ -151,6 +151,22 @@ check_fit(p2pi_machine *self)
     p2pi_provider_check_fit(self->provider, p2pi_recording_point(self), &verdict);
 }
 
+/* The grace has ended, so the absences include the neighbours. */
+static void
+log_unreached(const p2pi_machine *self)
+{
+    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+    char who[P2PI_WHY_ALL] = "";
+
+    if (self->end.reason != P2P_END_STOPPED || isnan(self->end.requested_at) || self->node.tolerated > 0)
+        return;
+    for (size_t k = 0; k < absences->count; k++)
+        if (absences->list[k].until == P2P_STILL_ABSENT && absences->list[k].rank != self->node.rank)
+            p2pi_text_append(who, sizeof who, "%snode %u", who[0] ? ", " : "", absences->list[k].rank);
+    if (who[0] != '\0')
+        p2pi_node_log(&self->node, P2PI_LOG_NOTICE, "the request to stop may not have reached %s", who);
+}
+
 static void
 report_end(p2pi_machine *self, p2p_end reason)
 {
@@ -164,6 +180,7 @@ report_end(p2pi_machine *self, p2p_end reason)
             *self->end.finisher);
     p2pi_link_state_finish(self->link_state);
     p2pi_inclusion_finish(self);
+    log_unreached(self);
     p2pi_verdict_finish(self);
     check_fit(self);
     p2pi_recording_save(self);

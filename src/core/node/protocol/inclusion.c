@@ -72,3 +72,12 @@ p2pi_inclusion_finish(p2pi_machine *self)
         if (checked != NULL ? p2pi_rank_set_has(checked, rank) : lacks(self, absences, rank))
             self->missing.ranks[self->missing.count++] = rank;
 }
+
+bool
+p2pi_machine_lacks(const p2pi_machine *self, size_t rank)
+{
+    for (size_t k = 0; k < self->missing.count; k++)
+        if (self->missing.ranks[k] == rank)
+            return true;
+    return false;
+}

@@ -18,6 +18,8 @@
 #include "core/transport/transport.h"
 #include "core/wire/control.h"
 
+#include <stdbool.h>
+
 typedef struct p2pi_machine p2pi_machine;
 
 /** The later nodes that must not rejoin the run that a node leaves. */
@@ -138,6 +140,10 @@ typedef struct {
 p2pi_machine_state p2pi_machine_look(const p2pi_machine *self);
 /** As p2p_node_health, after p2pi_machine_health_record. Any thread may call this. */
 p2p_status p2pi_machine_health(p2pi_machine *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity);
+/** As p2p_node_misses, after p2pi_machine_health_record. Any thread may call this. */
+bool p2pi_machine_misses(p2pi_machine *self, size_t rank);
+/** As p2p_node_lacks. */
+bool p2pi_machine_lacks(const p2pi_machine *self, size_t rank);
 /** The iterate. Its data is NULL until the rounds begin. */
 p2p_view p2pi_machine_solution(const p2pi_machine *self);
 /** As p2p_node_verdict. */

@@ -9,6 +9,7 @@
 #include <p2popt/local.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 static p2pi_traffic
 traffic_of(const p2pi_machine *self)
@@ -84,7 +85,7 @@ p2pi_recording_report(p2pi_machine *self)
         .warm_start = p2pi_engine_conclusion(self->engine).warm_start,
         .vectors_sent = (uint64_t)llround(counts.vectors),
         .bits_sent = counts.bits,
-        .absences = p2pi_absences_list(p2pi_link_state_absences(self->link_state), &self->node),
+        .absences = p2pi_link_state_absences(self->link_state)->list,
         .absence_count = p2pi_link_state_absences(self->link_state)->count,
         .bytes_out = traffic.bytes_out,
         .bytes_in = traffic.bytes_in,
@@ -167,15 +168,42 @@ describe_shares(const p2pi_machine *self, p2pi_gauges *g)
             g->neighbours[k - (shares[k].rank > self->node.rank)].use = shares[k].use;
 }
 
+/* The bound of a method that tests its iterate itself comes from no check. */
 static void
 describe_check(const p2pi_machine *self, p2pi_gauges *g)
 {
-    const double residual = p2pi_verdict_of(self).bound;
+    const p2pi_verdict verdict = p2pi_verdict_of(self);
+    const bool is_new_check = verdict.check != 0 && verdict.check != g->check;
 
-    if (!isnan(residual) && residual != g->node.residual)
+    if (is_new_check || (!isnan(verdict.bound) && verdict.bound != g->node.residual))
         g->checked_at = self->node.now;
-    g->node.residual = residual;
+    g->check = verdict.check;
+    g->node.residual = verdict.bound;
     g->node.check_age = self->node.now - g->checked_at;
+}
+
+static bool
+misses_neighbour(const p2pi_machine *self, size_t i)
+{
+    if (self->node.phase < P2PI_RUNNING)
+        return !p2pi_handshake_is_done(self->handshake, i);
+    return !p2pi_takes_part(&self->node, i) && p2pi_link_state_grace(self->link_state, i) > 0;
+}
+
+static void
+describe_reach(const p2pi_machine *self, p2pi_gauges *g)
+{
+    const p2pi_node_state *node = &self->node;
+    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+
+    g->node.reached = isnan(self->run.began) ? 0 : node->graph.reached;
+    memset(g->missed, 0, p2pi_rank_set_bytes(node));
+    for (size_t k = 0; k < absences->count; k++)
+        if (absences->list[k].until == P2P_STILL_ABSENT && absences->list[k].rank != node->rank)
+            p2pi_rank_set_add(g->missed, absences->list[k].rank);
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (misses_neighbour(self, i))
+            p2pi_rank_set_add(g->missed, node->near.peers[i]);
 }
 
 void
@@ -194,7 +222,7 @@ p2pi_recording_health(p2pi_machine *self)
     g->node.bytes_out = traffic.bytes_out;
     g->node.bytes_in = traffic.bytes_in;
     g->node.bad = p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).invalid;
-    g->node.reached = isnan(self->run.began) ? 0 : self->node.graph.reached;
+    describe_reach(self, g);
     g->node.checkpoint_age = fmin(p2pi_checkpoints_age(self->checkpoints), p2pi_checkpoints_age(self->exports));
     if (self->engine != NULL) {
         g->node.compute = p2pi_engine_counts(self->engine).computing;
@@ -213,6 +241,12 @@ p2p_status
 p2pi_machine_health(p2pi_machine *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity)
 {
     return p2pi_health_record_read(self->health_record, out, neighbours, capacity);
+}
+
+bool
+p2pi_machine_misses(p2pi_machine *self, size_t rank)
+{
+    return p2pi_health_record_misses(self->health_record, rank);
 }
 
 /* ---- checkpoints */

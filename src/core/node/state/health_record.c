@@ -23,6 +23,7 @@ struct p2pi_health_record {
     p2p_problem *const *problem; /* set before the first round */
     int values;                  /* reports have the value at x */
     p2pi_gauges *gauges, *record;
+    uint8_t *missed;              /* of the record */
     pthread_mutex_t lock;         /* of the record */
     uint64_t hellos, connections; /* refused */
     double replied_at, measured_at;
@@ -53,6 +54,10 @@ p2pi_health_record_attach(p2pi_health_record *self)
 
     if ((self->gauges = p2pi_arena_take(self->node->arena, bytes)) == NULL ||
         (self->record = p2pi_arena_take(self->node->arena, bytes)) == NULL)
+        return NULL;
+    self->missed = p2pi_arena_take(self->node->arena, p2pi_rank_set_bytes(self->node));
+    self->gauges->missed = p2pi_arena_take(self->node->arena, p2pi_rank_set_bytes(self->node));
+    if (self->missed == NULL || self->gauges->missed == NULL)
         return NULL;
     self->gauges->node = (p2p_health){
         .size = sizeof(p2p_health),
@@ -109,6 +114,7 @@ p2pi_health_record_publish(p2pi_health_record *self)
         self->measured_at = h->seconds;
     pthread_mutex_lock(&self->lock);
     memcpy(self->record, self->gauges, sizeof *self->record + h->neighbours * sizeof(p2p_neighbour));
+    memcpy(self->missed, self->gauges->missed, p2pi_rank_set_bytes(self->node));
     pthread_mutex_unlock(&self->lock);
 }
 
@@ -140,6 +146,17 @@ p2pi_health_record_read(p2pi_health_record *self, p2p_health *out, p2p_neighbour
     }
     pthread_mutex_unlock(&self->lock);
     return st;
+}
+
+bool
+p2pi_health_record_misses(p2pi_health_record *self, size_t rank)
+{
+    bool misses;
+
+    pthread_mutex_lock(&self->lock);
+    misses = rank < p2p_swarm_size(self->node->swarm) && p2pi_rank_set_has(self->missed, (uint32_t)rank);
+    pthread_mutex_unlock(&self->lock);
+    return misses;
 }
 
 const char *

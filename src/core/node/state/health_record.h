@@ -17,7 +17,9 @@ typedef struct {
     p2p_health node;
     int ticked;         /* a tick has passed in this round, so the distance to the neighbours is measured */
     double rests_until; /* time before which it is not measured again */
-    double checked_at;  /* time at which node.residual has changed; NaN: never */
+    double checked_at;  /* time of the last check; NaN: none */
+    uint64_t check;     /* its name */
+    uint8_t *missed;    /* a bit for each rank, as p2p_node_misses */
     p2p_neighbour neighbours[];
 } p2pi_gauges;
 
@@ -32,6 +34,8 @@ void p2pi_health_record_announce(const p2pi_health_record *self);
 /** As p2p_node_health. Any thread may call this. */
 p2p_status p2pi_health_record_read(p2pi_health_record *self, p2p_health *out, p2p_neighbour *neighbours,
                                    size_t capacity);
+/** As p2p_node_misses. Any thread may call this. */
+bool p2pi_health_record_misses(p2pi_health_record *self, size_t rank);
 
 /** Call this before the first round and after each round. Returns 1 if a report is due. */
 int p2pi_health_record_round(const p2pi_health_record *self);
