@@ -15,8 +15,9 @@ typedef enum {
     P2P_UNCHECKED,     /* the run had no tolerance, was stopped, or has not ended */
     P2P_APPROXIMATE,   /* the method is inexact, or has minibatches, a neural network or a robust aggregator */
     P2P_CONVERGED,     /* the result has met the tolerance */
+    P2P_STATIONARY,    /* the gradient has vanished, but the error of the solution is unknown */
     P2P_NOT_CONVERGED, /* the run has ended before it met its tolerance */
-    P2P_PARTIAL        /* the result lacks some sites. Otherwise it would have one of the first three outcomes */
+    P2P_PARTIAL        /* the result lacks some sites. Otherwise it would have one of the first four outcomes */
 } p2p_outcome;
 
 /** The meaning of the figure of a check. */
@@ -41,7 +42,7 @@ typedef struct {
     uint32_t missing[16];   /* their ranks in ascending order, as far as they fit. The last p2p_report has all */
 } p2p_verdict;
 
-/** Returns "unchecked", "approximate", "converged", "not converged" or "partial". */
+/** Returns "unchecked", "approximate", "converged", "stationary", "not converged" or "partial". */
 P2P_API const char *p2p_outcome_name(p2p_outcome outcome);
 
 /** Describe a verdict in one line, such as "converged: relative residual 4e-07 (no bound on the error)". */

@@ -16,7 +16,7 @@ class ToleranceWarning(RuntimeWarning):
 class Verdict:
     """The outcome of a run, and the figures of its last check. A number is NaN if it is unknown. `str` gives one line."""
 
-    outcome: str  #: "converged", "not converged", "partial", "approximate" or "unchecked"
+    outcome: str  #: "converged", "stationary", "not converged", "partial", "approximate" or "unchecked"
     measure: str | None  #: "bound" on f - f*, or relative "residual", which is no bound on the error
     figure: float  #: in this measure
     tolerance: float  #: that applies to the figure

@@ -67,8 +67,10 @@ verdict_of(const run_outcome *o)
 {
     p2p_verdict verdict = o->last.verdict;
 
-    if (run_reached(o) >= 0)
-        verdict.outcome = run_reached(o) ? P2P_CONVERGED : P2P_NOT_CONVERGED;
+    if (run_reached(o) == 0)
+        verdict.outcome = P2P_NOT_CONVERGED;
+    else if (run_reached(o) > 0 && verdict.outcome != P2P_STATIONARY)
+        verdict.outcome = P2P_CONVERGED;
     return o->failed != NULL ? failed_sites_verdict(o->failed, verdict) : verdict;
 }
 
@@ -292,7 +294,7 @@ print_error(const run_outcome *o, const p2p_verdict *verdict)
     printf(" after %u rounds", (unsigned)f->round);
     if (o->end == P2P_END_STOPPED)
         printf(" (stopped)");
-    if (verdict->outcome < P2P_CONVERGED)
+    if (verdict->outcome < P2P_CONVERGED || verdict->outcome == P2P_STATIONARY)
         printf(" (%s)", p2p_outcome_name(verdict->outcome));
     else if (verdict->outcome == P2P_CONVERGED && tolerance_of(o) <= 0 && verdict->measure != P2P_MEASURE_RESIDUAL)
         printf(" (machine precision)");

@@ -9,7 +9,8 @@
 const char *
 p2p_outcome_name(p2p_outcome outcome)
 {
-    static const char *const names[] = { "unchecked", "approximate", "converged", "not converged", "partial" };
+    static const char *const names[] = { "unchecked",  "approximate",   "converged",
+                                         "stationary", "not converged", "partial" };
 
     return names[outcome <= P2P_PARTIAL ? outcome : P2P_UNCHECKED];
 }
@@ -45,9 +46,11 @@ p2p_verdict_text(const p2p_verdict *self)
     if (self == NULL)
         return text;
     APPEND(text, "%s", p2p_outcome_name(self->outcome));
-    if (self->measure == P2P_MEASURE_BOUND)
+    if (self->outcome == P2P_STATIONARY)
+        APPEND(text, ": the gradient has vanished, but the error of the solution is unknown");
+    else if (self->measure == P2P_MEASURE_BOUND)
         APPEND(text, ": f - f* is at most %.3g", self->figure);
-    if (self->measure == P2P_MEASURE_RESIDUAL)
+    else if (self->measure == P2P_MEASURE_RESIDUAL)
         APPEND(text, ": relative residual %.3g (no bound on the error)", self->figure);
     if (self->outcome == P2P_NOT_CONVERGED && self->measure == P2P_MEASURE_NONE)
         APPEND(text, ": no check has given a figure");
