@@ -90,8 +90,8 @@ typedef struct {
     p2p_status (*start)(void *user, p2p_vec x);
     /**
      * Bounds lower[k] <= x[k] <= upper[k], equal at all nodes. Each array has one double for each entry of x, and is
-     * copied. NULL, -INFINITY and INFINITY mean no bound. They exclude prox. With `set`, only entries under "none" or
-     * "l1" may have bounds.
+     * copied. NULL, -INFINITY and INFINITY mean no bound. They exclude prox. With `set`, only entries under "none", "l1"
+     * or "simplex" may have bounds.
      */
     const double *lower, *upper;
 } p2p_problem_vt;

@@ -90,3 +90,15 @@ def test_a_closed_road_gives_no_false_success():
     limit = {"rounds": 1000, "tolerance": "auto"}
     x, verdict = solve(2, "cold", times, [0] * 4, swarm=limit, set="simplex:total=10000")
     assert (verdict.outcome == "converged") == (abs(x - [3583.3, 4645.1, 1771.6, 0]).max() < 5)
+
+
+@pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+@pytest.mark.parametrize("subsidy", [1, 1e20])
+def test_an_entry_at_its_cap_leaves_no_gap_and_hides_none(subsidy):
+    def times(_, x):
+        return 1 + x[0], 1 + 3 * x[1], -subsidy
+
+    limit = {"rounds": 1000, "tolerance": "auto"}
+    x, verdict = solve(2, "cold-vi", times, [0, 1, 0], swarm=limit, game=True, set="simplex", upper=[1, 1, 0.2])
+    assert (verdict.outcome == "converged") == (abs(x - [0.6, 0.2, 0.2]).max() < 1e-3)
+    assert verdict.outcome == "converged" or subsidy > 1

@@ -2,7 +2,9 @@
 
 #include "core/base/fail.h"
 
+#include <float.h>
 #include <math.h>
+#include <stdbool.h>
 
 /* ---- the parts */
 
@@ -72,8 +74,39 @@ check_bounds(const p2pi_domain_part *part, size_t k, double lower, double upper)
     if (p2pi_prox_allows_bounds(&part->prox) || (isinf(lower) && isinf(upper)))
         return P2P_OK;
     p2pi_prox_format(&part->prox, set.s, sizeof set.s);
-    return p2p_fail(P2P_EINVAL, "entry %zu has a bound and the set %s: expected none or l1 for entries with bounds",
-                    k, set.s);
+    return p2p_fail(P2P_EINVAL,
+                    "entry %zu has a bound and the set %s: expected none, l1 or simplex for entries with bounds", k,
+                    set.s);
+}
+
+/* The bounds of a simplex become those that its entries can reach. Ten caps of 0.1 must suffice despite rounding. */
+static p2p_status
+bound_simplex(p2pi_domain_part *part, double *lower, double *upper)
+{
+    const double total = part->prox.a, rounding = (double)part->dim * DBL_EPSILON * total;
+    const size_t end = part->offset + part->dim;
+    double least = 0, most = 0;
+    bool has_bounds = false;
+
+    for (size_t k = part->offset; k < end; k++)
+        has_bounds |= lower[k] > 0 || upper[k] < total;
+    if (!has_bounds)
+        return P2P_OK;
+    for (size_t k = part->offset; k < end; k++) {
+        if (upper[k] < 0)
+            return p2p_fail(P2P_EINVAL, "entry %zu has the upper bound %g: expected at least 0 on a simplex", k,
+                            upper[k]);
+        lower[k] = fmax(lower[k], 0);
+        upper[k] = fmin(upper[k], fmax(total, lower[k]));
+        least += lower[k];
+        most += upper[k];
+    }
+    if (least > total + rounding || most < total - rounding)
+        return p2p_fail(P2P_EINVAL,
+                        "the simplex of entries %zu to %zu has the total %.15g: its bounds allow %.15g to %.15g",
+                        part->offset, end - 1, total, least, most);
+    part->simplex = (p2pi_bounded_simplex){ lower + part->offset, upper + part->offset, total };
+    return P2P_OK;
 }
 
 p2p_status
@@ -101,10 +134,22 @@ p2pi_domain_set_bounds(p2pi_domain *self, p2pi_arena *arena, const double *lower
             self->bounded &= p2pi_prox_is_free(&part->prox) ? isfinite(low[k]) && isfinite(high[k])
                                                             : p2pi_prox_is_bounded(&part->prox);
         }
+    for (p2pi_domain_part *part = self->parts; part <= last; part++)
+        if (p2pi_prox_is_simplex(&part->prox) && (st = bound_simplex(part, low, high)) != P2P_OK)
+            return st;
     return P2P_OK;
 }
 
 /* ---- the maps */
+
+void
+p2pi_domain_apply_part(const p2pi_domain_part *part, double step, p2p_vec x)
+{
+    if (part->simplex.lower != NULL)
+        p2pi_bounded_simplex_project(&part->simplex, x);
+    else
+        p2pi_prox_apply(&part->prox, step, x);
+}
 
 /* The prox of a function of one entry on an interval is its free prox, clipped to the interval. */
 void
@@ -115,7 +160,7 @@ p2pi_domain_apply(const p2pi_domain *self, double step, p2p_vec x)
     for (size_t i = 0; i < self->count; i++) {
         p2p_vec part = { (char *)x.data + self->parts[i].offset * width, self->parts[i].dim, x.type };
 
-        p2pi_prox_apply(&self->parts[i].prox, step, part);
+        p2pi_domain_apply_part(&self->parts[i], step, part);
     }
     if (self->lower != NULL)
         p2pi_prox_clip(self->lower, self->upper, x);
@@ -158,7 +203,11 @@ p2pi_domain_lowest(const p2pi_domain *self, p2p_view g)
     double sum = 0;
 
     for (size_t i = 0; i < self->count; i++)
-        sum += p2pi_prox_is_free(&self->parts[i].prox) ? lowest_in_bounds(self, &self->parts[i], g)
-                                                       : p2pi_prox_lowest(&self->parts[i].prox, part_of(self, i, g));
+        if (p2pi_prox_is_free(&self->parts[i].prox))
+            sum += lowest_in_bounds(self, &self->parts[i], g);
+        else if (self->parts[i].simplex.lower != NULL)
+            sum += p2pi_bounded_simplex_lowest(&self->parts[i].simplex, part_of(self, i, g));
+        else
+            sum += p2pi_prox_lowest(&self->parts[i].prox, part_of(self, i, g));
     return sum;
 }

@@ -6,6 +6,7 @@
 #define P2PI_DOMAIN_H
 
 #include "core/base/arena.h"
+#include "core/problem/bounded_simplex.h"
 #include "core/problem/prox.h"
 
 #include <p2popt/problem.h>
@@ -13,6 +14,7 @@
 typedef struct {
     p2pi_prox prox;
     size_t offset, dim;
+    p2pi_bounded_simplex simplex; /* lower is NULL unless the part is a simplex with bounds */
 } p2pi_domain_part;
 
 /** All members are 0 without a set. The arrays belong to an arena. */
@@ -37,6 +39,8 @@ p2p_status p2pi_domain_parse(p2pi_domain *out, p2pi_arena *arena, const char *te
 p2p_status p2pi_domain_set_bounds(p2pi_domain *self, p2pi_arena *arena, const double *lower, const double *upper);
 
 void p2pi_domain_apply(const p2pi_domain *self, double step, p2p_vec x);
+/** As p2pi_domain_apply for one part, without the bounds of other sets than a simplex. x has only its entries. */
+void p2pi_domain_apply_part(const p2pi_domain_part *part, double step, p2p_vec x);
 /** The sum of the regularisers at x; sets count 0. */
 double p2pi_domain_value(const p2pi_domain *self, p2p_view x);
 /** The least g'w over the points w of a bounded set. */

@@ -1,5 +1,6 @@
 libinternal_la_SOURCES += \
 	%D%/bound.c %D%/bound.h \
+	%D%/bounded_simplex.c %D%/bounded_simplex.h \
 	%D%/call_checks.c %D%/call_checks.h \
 	%D%/curvature.c \
 	%D%/domain.c %D%/domain.h \

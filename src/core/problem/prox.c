@@ -104,13 +104,13 @@ p2pi_prox_is_regulariser(const p2pi_prox *self)
 int
 p2pi_prox_allows_bounds(const p2pi_prox *self)
 {
-    return self->kind == NONE || self->kind == L1;
+    return self->kind == NONE || self->kind == L1 || self->kind == SIMPLEX;
 }
 
 int
 p2pi_prox_is_separable(const p2pi_prox *self)
 {
-    return p2pi_prox_allows_bounds(self) || self->kind == BOX || self->kind == ORTHANT;
+    return self->kind == NONE || self->kind == L1 || self->kind == BOX || self->kind == ORTHANT;
 }
 
 int

@@ -33,7 +33,7 @@ double p2pi_prox_value(const p2pi_prox *self, p2p_view x);
 int p2pi_prox_is_free(const p2pi_prox *self);
 /** Whether r is no set, so that its prox depends on the step. */
 int p2pi_prox_is_regulariser(const p2pi_prox *self);
-/** Whether r is finite and a sum over the entries, so that its prox may be clipped to bounds. */
+/** Whether the entries may also have bounds. */
 int p2pi_prox_allows_bounds(const p2pi_prox *self);
 /** Whether r is a sum over the entries, so that each entry may have its own step size. */
 int p2pi_prox_is_separable(const p2pi_prox *self);

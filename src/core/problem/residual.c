@@ -41,10 +41,10 @@ p2pi_residual_blocks(const p2p_problem *problem)
 }
 
 /* The domain must have a part. A single part covers all blocks. */
-static const p2pi_prox *
-prox_of(const p2pi_domain *domain, size_t block)
+static const p2pi_domain_part *
+part_of(const p2pi_domain *domain, size_t block)
 {
-    return &domain->parts[domain->count > 1 ? block : 0].prox;
+    return &domain->parts[domain->count > 1 ? block : 0];
 }
 
 static int
@@ -52,7 +52,8 @@ is_separable(const p2p_problem *problem, size_t block)
 {
     const p2pi_domain *domain = &problem->domain;
 
-    return problem->user.prox == NULL && (domain->count == 0 || p2pi_prox_is_separable(prox_of(domain, block)));
+    return problem->user.prox == NULL &&
+           (domain->count == 0 || p2pi_prox_is_separable(&part_of(domain, block)->prox));
 }
 
 static bool
@@ -60,7 +61,7 @@ is_simplex(const p2p_problem *problem, size_t block)
 {
     const p2pi_domain *domain = &problem->domain;
 
-    return problem->user.prox == NULL && domain->count > 0 && p2pi_prox_is_simplex(prox_of(domain, block));
+    return problem->user.prox == NULL && domain->count > 0 && p2pi_prox_is_simplex(&part_of(domain, block)->prox);
 }
 
 /* By chance, the least S_k of d entries is d times below the others. */
@@ -246,7 +247,7 @@ apply_prox(p2p_problem *problem, size_t block, double step, p2p_vec y)
     if (p2pi_residual_blocks(problem) == 1)
         return p2p_problem_prox(problem, step, y);
     if (domain->count > 0)
-        p2pi_prox_apply(prox_of(domain, block), step, y);
+        p2pi_domain_apply_part(part_of(domain, block), step, y);
     if (domain->lower != NULL)
         p2pi_prox_clip(domain->lower + from, domain->upper + from, y);
     return P2P_OK;
@@ -276,6 +277,20 @@ test_entries(const p2p_problem *problem, size_t block, p2p_view x, p2p_view g, p
     }
 }
 
+/* Returns the entry of a block that the best reply fills last. */
+static size_t
+marginal_entry(const p2pi_bounded_simplex *bounds, p2p_view g)
+{
+    size_t best = 0;
+
+    if (bounds->lower != NULL)
+        return p2pi_bounded_simplex_marginal(bounds, 1, g);
+    for (size_t k = 0; k < g.dim; k++)
+        if (p2p_vec_get(g, k) < p2p_vec_get(g, best))
+            best = k;
+    return best;
+}
+
 /* The projection leaves rounding errors in unused entries. */
 static void
 test_duality_gap(const p2p_problem *problem, size_t block, p2p_view x, p2p_view g, const p2pi_entry_scale *scales,
@@ -283,19 +298,20 @@ test_duality_gap(const p2p_problem *problem, size_t block, p2p_view x, p2p_view 
 {
     const size_t from = offset_of(problem, block), end = offset_of(problem, block + 1);
     const double unused = 8 * precision_of(problem)->roundoff * p2p_vec_norm1(block_of(problem, block, x));
+    const p2pi_bounded_simplex *bounds = &part_of(&problem->domain, block)->simplex;
+    const size_t best = from + marginal_entry(bounds, block_of(problem, block, g));
     double gap = 0, payoffs = 0, r;
-    size_t best = from;
 
-    for (size_t k = from; k < end; k++)
-        if (p2p_vec_get(g, k) < p2p_vec_get(g, best))
-            best = k;
     for (size_t k = from; k < end; k++) {
-        const double x_k = p2p_vec_get(x, k);
+        const double excess = p2p_vec_get(g, k) - p2p_vec_get(g, best);
+        double in_use = p2p_vec_get(x, k);
 
-        if (x_k <= unused)
+        if (bounds->lower != NULL)
+            in_use = excess < 0 ? bounds->upper[k - from] - in_use : in_use - bounds->lower[k - from];
+        if (in_use <= unused)
             continue;
-        gap += x_k * (p2p_vec_get(g, k) - p2p_vec_get(g, best));
-        payoffs += ldexp(x_k, scales[k]);
+        gap += in_use * fabs(excess);
+        payoffs += ldexp(in_use, scales[k]);
     }
     r = gap > 0 ? pow(fmin(1, gap / payoffs), 2) : 0;
     if (r > largest->value)

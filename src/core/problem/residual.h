@@ -19,6 +19,9 @@
  *
  *     r_k = min(1, sum_j x_j (F_j - F_k) / sum_j x_j S_j)^2                   the duality gap over the payoffs in use
  *
+ * With bounds, k is the entry that the best reply fills last. x_j is then the distance from the lower bound, or from the
+ * upper bound if F_j < F_k, and |F_j - F_k| replaces the difference.
+ *
  * Sources: the natural residual is from Facchinei, Pang, Finite-Dimensional Variational Inequalities, 2003, 1.5.
  * 30 d r_k estimates the componentwise backward error of Oettli, Prager, Numer. Math. 6, 1964.
  */

@@ -54,6 +54,9 @@ open_pairs(p2p_problem **out, const char *set, const double *low, const double *
 static const double free_low[] = { -INFINITY, -INFINITY, -1, 0 }, free_high[] = { INFINITY, INFINITY, 2, 0 };
 static const double low[] = { 1, -2, -1, 0 }, high[] = { 2, 8, 2, 0 };
 
+static const double caps[] = { 0.5, 0.5, 0.25, 0 }, floors[] = { 0.25, -1, 0, 0.25 },
+                    caps_of_pairs[] = { 0.5, 9, 9, 9 };
+
 static const struct {
     const char *set;
     const double *lower, *upper;
@@ -64,6 +67,8 @@ static const struct {
     { NULL, NULL, high, { 2, -4, 2, -4 }, NAN },
     { "l1:lambda=1", free_low, free_high, { 3, -3, 2, 0 }, NAN },
     { "simplex|none", free_low, free_high, { 1, 0, 2, 0 }, 2 },
+    { "simplex", NULL, caps, { 0.5, 0.25, 0.25, 0 }, 0 },
+    { "simplex|simplex", floors, caps_of_pairs, { 0.5, 0.5, 0.75, 0.25 }, 1.5 },
 };
 
 START_TEST(bounds_clip_each_entry)
@@ -89,6 +94,59 @@ START_TEST(bounds_clip_each_entry)
 }
 END_TEST
 
+enum { ASSETS = 10 };
+
+/* x is nearest to v if no entry that can grow is further below v than one that can shrink. */
+static void
+assert_nearest(const double *v, const double *x, const double *least, const double *most)
+{
+    double sum = 0;
+
+    for (size_t i = 0; i < ASSETS; i++) {
+        ck_assert(x[i] >= least[i] && x[i] <= most[i]);
+        sum += x[i];
+        for (size_t j = 0; j < ASSETS; j++)
+            if (x[i] < most[i] - 1e-12 && x[j] > least[j] + 1e-12)
+                ck_assert(v[i] - v[j] <= x[i] - x[j] + 1e-12);
+    }
+    ck_assert_double_eq_tol(sum, 1, 1e-14);
+}
+
+/* Some points have ties, a huge offset or one huge entry. Some sets are a single point. */
+START_TEST(a_simplex_with_bounds_has_an_exact_projection_and_gap)
+{
+    static const p2p_layer layer = { "w", ASSETS, 1, 0, 0 };
+    p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_BATCH);
+    double least[ASSETS], most[ASSETS], v[ASSETS], x[ASSETS], f[ASSETS], gap;
+    const p2p_problem_vt table = { sizeof table,   &layer,       1, .grad = gradient, .set = "simplex",
+                                   .lower = least, .upper = most };
+    p2p_problem *problem;
+
+    for (size_t trial = 0; trial < 400; trial++) {
+        for (size_t k = 0; k < ASSETS; k++) {
+            double u[3];
+
+            p2p_random_uniform(&random, 3, u);
+            least[k] = trial % 11 == 0 ? 0.1 : fmax(0, 0.2 * u[0] - 0.1);
+            most[k] = trial % 7 == 0 ? 0.1 : 0.1 + pow(u[1], 4);
+            v[k] = trial % 2 ? 2 * u[2] - 1 : round(4 * u[2]) / 4;
+            v[k] += trial % 3 == 0 ? 1e15 : 0;
+        }
+        v[trial % ASSETS] *= trial % 5 == 0 ? 1e20 : 1;
+        memcpy(x, v, sizeof x);
+        ck_ok(p2p_problem_callback(&problem, &table, NULL, P2P_F64));
+        ck_ok(p2p_problem_prox(problem, 1, (p2p_vec){ x, ASSETS, P2P_F64 }));
+        assert_nearest(v, x, least, most);
+        for (size_t k = 0; k < ASSETS; k++)
+            f[k] = x[k] - v[k];
+        ck_ok(p2p_problem_duality_gap(problem, (p2p_view){ x, ASSETS, P2P_F64 }, (p2p_view){ f, ASSETS, P2P_F64 },
+                                      &gap));
+        ck_assert_double_le(fabs(gap), 1e-14 * p2p_vec_norm1((p2p_view){ f, ASSETS, P2P_F64 }));
+        p2p_problem_destroy(&problem);
+    }
+}
+END_TEST
+
 START_TEST(wrong_sets_are_refused)
 {
     p2p_problem *problem;
@@ -98,6 +156,9 @@ START_TEST(wrong_sets_are_refused)
     ck_fails(open_pairs(&problem, NULL, free_high, NULL, P2P_F64), P2P_EINVAL, "entry 0 has the bounds inf");
     ck_fails(open_pairs(&problem, "none|ball", free_low, NULL, P2P_F64), P2P_EINVAL,
              "entry 2 has a bound and the set ball");
+    ck_fails(open_pairs(&problem, "none|simplex", NULL, caps, P2P_F64), P2P_EINVAL,
+             "entries 2 to 3 has the total 1: its bounds allow 0 to 0.25");
+    ck_fails(open_pairs(&problem, "simplex", NULL, low, P2P_F64), P2P_EINVAL, "entry 1 has the upper bound -2");
     ck_fails(open_pairs(&problem, "none|bowl", NULL, NULL, P2P_F64), P2P_EPARSE, "set of layer 1 (v)");
 }
 END_TEST
@@ -188,6 +249,7 @@ sets_suite(void)
 
     tcase_add_loop_test(problems, each_of_many_layers_has_its_set, 0, 2);
     tcase_add_loop_test(problems, bounds_clip_each_entry, 0, 2 * sizeof projections / sizeof *projections);
+    tcase_add_test(problems, a_simplex_with_bounds_has_an_exact_projection_and_gap);
     tcase_add_test(problems, wrong_sets_are_refused);
     suite_add_tcase(suite, problems);
     tcase_add_checked_fixture(nodes, NULL, close_programs);

@@ -1,0 +1,23 @@
+/* The points x with lower[k] <= x[k] <= upper[k] whose entries have a given sum. No function allocates memory. */
+#ifndef P2PI_BOUNDED_SIMPLEX_H
+#define P2PI_BOUNDED_SIMPLEX_H
+
+#include <p2popt/vector.h>
+
+/** The set is not empty, and all bounds lie between 0 and total. The arrays are borrowed. */
+typedef struct {
+    const double *lower, *upper;
+    double total;
+} p2pi_bounded_simplex;
+
+/**
+ * The point w with the least sign g'w fills the entries in ascending order of sign g[k]. Returns the entry that it
+ * fills last. sign: 1 or -1.
+ */
+size_t p2pi_bounded_simplex_marginal(const p2pi_bounded_simplex *self, double sign, p2p_view g);
+/** The least g'w over the points w of the set. */
+double p2pi_bounded_simplex_lowest(const p2pi_bounded_simplex *self, p2p_view g);
+/** Move x to the nearest point of the set. */
+void p2pi_bounded_simplex_project(const p2pi_bounded_simplex *self, p2p_vec x);
+
+#endif
