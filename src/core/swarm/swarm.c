@@ -339,6 +339,17 @@ with_own_name(const char *key, const char *spec, char text[P2PI_SPEC_MAX])
     return snprintf(text, P2PI_SPEC_MAX, "%s%s", own, spec + length) < P2PI_SPEC_MAX ? text : spec;
 }
 
+static p2p_status
+unset(p2p_swarm *self, const p2p_option *key)
+{
+    const p2p_status st = fixed(self);
+
+    if (st != P2P_OK)
+        return st;
+    self->given[key - keys] = 0;
+    return follow_defaults(self);
+}
+
 p2p_status
 p2p_swarm_set(p2p_swarm *self, const char *key, const char *value)
 {
@@ -350,6 +361,8 @@ p2p_swarm_set(p2p_swarm *self, const char *key, const char *value)
         return p2pi_fail_null(__func__);
     if ((option = find(key)) == NULL)
         return p2pi_swarm_unknown(key, "");
+    if (strcmp(key, "method") == 0 && strcmp(value, "auto") == 0)
+        return unset(self, option);
     value = with_own_name(key, value, renamed);
     if ((st = fixed(self)) != P2P_OK || (st = check_value(option, value)) != P2P_OK ||
         (st = store(self, (size_t)(option - keys), value)) != P2P_OK)

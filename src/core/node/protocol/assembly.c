@@ -106,14 +106,34 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
     return st == P2P_OK ? p2pi_provider_resume(self->provider, self->checkpoints) : st;
 }
 
+/*
+ * Returns the method for the problem of a program, or NULL to keep that of the description. The handshake compares all
+ * inputs of this choice. Momentum adds up the noise of minibatches, and does not suit the updates of an optimiser.
+ */
+static const char *
+usual_method(const p2p_swarm *swarm, const p2p_problem *problem)
+{
+    const p2pi_description *v = &swarm->values;
+
+    if (problem == NULL || p2pi_swarm_is_given(swarm, "method"))
+        return NULL;
+    if (p2p_local_table(problem) != NULL)
+        return "admm";
+    if (p2pi_problem_is_built_in(problem) || v->tolerate > 0 || v->every > 0 || v->batch > 0 ||
+        (problem->flags & P2P_PROBLEM_UPDATES))
+        return NULL;
+    return problem->flags & P2P_PROBLEM_GAME ? "cold-vi" : "acold";
+}
+
 /* Other nodes may use the description at the same time, so this node changes a copy. */
 static p2p_status
 take_defaults(p2pi_machine *self, const p2p_problem *problem)
 {
     p2pi_node_state *node = &self->node;
+    const char *method = usual_method(node->swarm, problem);
     p2pi_description *values;
 
-    if (node->values->rounds != P2P_AUTO_INT && p2p_local_table(problem) == NULL)
+    if (node->values->rounds != P2P_AUTO_INT && method == NULL)
         return P2P_OK;
     if ((values = p2pi_arena_take(node->arena, sizeof *values)) == NULL)
         return P2P_ENOMEM;
@@ -121,10 +141,10 @@ take_defaults(p2pi_machine *self, const p2p_problem *problem)
     node->values = self->rule.values = values;
     if (values->rounds == P2P_AUTO_INT)
         values->rounds = P2PI_USUAL_ROUNDS;
-    if (p2p_local_table(problem) == NULL || p2pi_swarm_is_given(node->swarm, "method"))
+    if (method == NULL)
         return P2P_OK;
     values->compresses_by_itself = 0;
-    return p2p_spec_parse("method", "admm", &values->method);
+    return p2p_spec_parse("method", method, &values->method);
 }
 
 static p2p_status
