@@ -18,3 +18,12 @@ foreach(source IN LISTS sources)
   add_executable(${program} "${source}")
   target_link_libraries(${program} PRIVATE p2popt::p2popt m)
 endforeach()
+
+# The one call from C++, if there is a compiler for it.
+include(CheckLanguage)
+check_language(CXX)
+if(CMAKE_CXX_COMPILER)
+  enable_language(CXX)
+  add_executable(portfolio portfolio.cc)
+  target_link_libraries(portfolio PRIVATE p2popt::p2popt)
+endif()

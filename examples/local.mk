@@ -4,8 +4,8 @@ exampledir = $(docdir)
 nobase_dist_example_SCRIPTS = %D%/by-hand.sh %D%/cournot.py %D%/fashion.sh %D%/own-method.sh %D%/platoon.py
 nobase_dist_example_DATA = %D%/CMakeLists.txt %D%/train.py %D%/classify.c %D%/embed.c %D%/factorise.c \
 	%D%/factorise-alone.c %D%/federated.c %D%/game.c %D%/network.c %D%/rule.c %D%/sensors.c %D%/thermometer.c \
-	%D%/charge.c %D%/cournot.c %D%/localise.c %D%/plugin.c %D%/line.c
-example_programs = charge classify cournot embed factorise factorise-alone federated game localise network rule sensors line \
+	%D%/charge.c %D%/constraint.c %D%/localise.c %D%/plugin.c %D%/line.c
+example_programs = charge classify constraint embed factorise factorise-alone federated game localise network rule sensors line \
 	thermometer
 check_PROGRAMS += $(example_programs)
 tests/examples.log: $(example_programs) $(check_SCRIPTS)
@@ -21,10 +21,10 @@ classify_SOURCES = %D%/classify.c
 classify_CPPFLAGS = $(embed_CPPFLAGS)
 classify_CFLAGS = $(P2P_CFLAGS)
 classify_LDADD = libp2popt.la
-cournot_SOURCES = %D%/cournot.c
-cournot_CPPFLAGS = $(embed_CPPFLAGS)
-cournot_CFLAGS = $(P2P_CFLAGS)
-cournot_LDADD = libp2popt.la
+constraint_SOURCES = %D%/constraint.c
+constraint_CPPFLAGS = $(embed_CPPFLAGS)
+constraint_CFLAGS = $(P2P_CFLAGS)
+constraint_LDADD = libp2popt.la
 factorise_SOURCES = %D%/factorise.c
 factorise_CPPFLAGS = $(embed_CPPFLAGS)
 factorise_CFLAGS = $(P2P_CFLAGS)
@@ -66,16 +66,18 @@ thermometer_CPPFLAGS = $(embed_CPPFLAGS)
 thermometer_CFLAGS = $(P2P_CFLAGS)
 thermometer_LDADD = libp2popt.la
 
-# Only this program and one test use C++. With a rule of their own, configure needs no checks for that language.
+# Only these programs and one test use C++. With a rule of their own, configure needs no checks for that language.
 link_cxx = $(AM_V_GEN)$(LIBTOOL) $(AM_V_lt) --tag=CC --mode=link $(CXX) -std=c++17 -Wall -Wextra \
 	-I$(top_srcdir)/include $(P2P_LDFLAGS)
-nobase_dist_example_DATA += %D%/dispatch.cc
+nobase_dist_example_DATA += %D%/dispatch.cc %D%/portfolio.cc
 if HAVE_CXX
-check_SCRIPTS += dispatch
-CLEANFILES += dispatch
+check_SCRIPTS += dispatch portfolio
+CLEANFILES += dispatch portfolio
 endif
 dispatch: %D%/dispatch.cc libp2popt.la
 	$(link_cxx) -o $@ $(srcdir)/%D%/dispatch.cc libp2popt.la -pthread
+portfolio: %D%/portfolio.cc libp2popt.la
+	$(link_cxx) -o $@ $(srcdir)/%D%/portfolio.cc libp2popt.la
 
 # The same program against what was installed, the way its users compile it.
 installcheck-local:

@@ -22,6 +22,7 @@ p2poptinclude_HEADERS += \
 	include/p2popt/random.h \
 	include/p2popt/schema.h \
 	include/p2popt/simulator.h \
+	include/p2popt/solve.h \
 	include/p2popt/status.h \
 	include/p2popt/swarm.h \
 	include/p2popt/topology.h \

@@ -24,6 +24,7 @@ python_modules = \
 	%D%/p2popt/compressor.py \
 	%D%/p2popt/errors.py \
 	%D%/p2popt/local.py \
+	%D%/p2popt/minimizing.py \
 	%D%/p2popt/model.py \
 	%D%/p2popt/node.py \
 	%D%/p2popt/own.py \

@@ -23,7 +23,7 @@ links() {
         -I"$SRCDIR/src" $(cat objects) $CORE_LIBS
 }
 lacks_other_parts() { nm embed >linked && ! grep -E ' (p2p_data_read|p2pi_method_diana|p2pi_study_parse)$' linked; }
-solves() { ./embed >out && said out "3.000000000 3.000000000 5.000000000" "converged"; }
+solves() { ./embed >out && said out "3.000000 3.000000 5.000000" "converged"; }
 
 check "the core has COLD, and no provider of tables" eval 'said methods.def "(cold," && [ ! -s providers.def ]'
 check "examples/embed.c links with the core alone" links

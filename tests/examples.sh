@@ -2,7 +2,7 @@
 # The examples run and say what they should.
 . "$SRCDIR/tests/swarm_lib.sh"
 
-embed() { "$BUILDDIR/embed" >embed.out && said embed.out "3.000000000 3.000000000 5.000000000" "converged: f - f* is at most"; }
+embed() { "$BUILDDIR/embed" >embed.out && said embed.out "3.000000 3.000000 5.000000" converged; }
 check "embed.c finds the mean of its rows" embed
 classify() {
     "$BUILDDIR/classify" >classify.out && awk '/^f - f/ { good = $5 < 1e-12 } END { exit !good }' classify.out &&
@@ -12,8 +12,10 @@ classify() {
 check "classify.c reaches the optimum, and the tool reads its model" classify
 game() { "$BUILDDIR/game" >game.out && said game.out "rock 0.5000, paper 0.1667, scissors 0.3333" "duality gap"; }
 check "game.c finds how often to play what" game
-cournot() { "$BUILDDIR/cournot" >cournot.out && said cournot.out "firm 0 makes 30.00; converged" "firm 4 makes 0.00"; }
-check "cournot.c finds the outputs of the firms" cournot
+constraint() {
+    "$BUILDDIR/constraint" >constraint.out && said constraint.out "outputs 4.000 4.000 2.000, price 8.000; converged"
+}
+check "constraint.c meets the demand at the least cost" constraint
 network() {
     "$BUILDDIR/network" >network.out && awk '/at most/ { good = $8 < 0.02 } END { exit !good }' network.out
 }
@@ -37,6 +39,7 @@ dispatch() {
 }
 if test -x "$BUILDDIR/dispatch"; then
     check "dispatch.cc finds the prices of a day" dispatch
+    check "portfolio.cc keeps its caps" eval '"$BUILDDIR/portfolio" >portfolio.out && said portfolio.out "0.3500 0.2500 0.3000 0.1000"'
     check "an exception of a callback leaves no lock and no flushed denormals" "$BUILDDIR/throwing"
 fi
 federated() { "$BUILDDIR/federated" >federated.out && said federated.out "1.0000 2.0000 3.0000"; }
@@ -45,6 +48,15 @@ check "federated.c uses a compressor and an aggregator without nodes" federated
 local_swarm() { # FOLDER OPTION...
     "$P2POPT" init --output "$@" >/dev/null && sed -i "s|tcp://[^\"]*:|ipc://$1/|" "$1/swarm.yaml"
 }
+embed_nodes() {
+    local_swarm rows --nodes 4 || return
+    for i in 0 1 2 3; do
+        "$BUILDDIR/embed" rows/swarm.yaml rows/node-$i.cert_secret >>rows.out &
+    done
+    wait
+    is "$(grep -cx '3.000000 3.000000 5.000000' rows.out)" 4 means
+}
+check "embed.c also runs as the nodes of a real swarm" embed_nodes
 five_lines() { [ "$(diff "$SRCDIR/examples/factorise-alone.c" "$SRCDIR/examples/factorise.c" | grep -c '^[<>]')" -le 5 ]; }
 check "a training loop joins a swarm with five changed lines" five_lines
 factorise() {

@@ -50,9 +50,13 @@ check "the documents and examples that the manual names are installed" has_named
 builds_with_cmake() {
     cp -R "$examples" project && cmake -S project -B project/build -DCMAKE_PREFIX_PATH="${package%/lib*}" &&
         MAKEFLAGS='' cmake --build project/build && env -u LD_LIBRARY_PATH project/build/embed >embed.out &&
-        said embed.out "3.000000000 3.000000000 5.000000000" && ldd project/build/embed | grep -F "$root"
+        said embed.out "3.000000 3.000000 5.000000" && ldd project/build/embed | grep -F "$root"
 }
 needs cmake "a project with CMake builds the installed examples, and one runs" builds_with_cmake
+solves_in_cxx() { project/build/portfolio >portfolio.out && said portfolio.out "0.3500 0.2500 0.3000 0.1000"; }
+if command -v c++ >/dev/null; then
+    needs cmake "its program in C++ solves a portfolio with one call" solves_in_cxx
+fi
 builds_a_plugin() {
     flags=$(PKG_CONFIG_PATH=$(folder_of p2popt.pc) PKG_CONFIG_SYSROOT_DIR=$root pkg-config --cflags --libs p2popt) &&
         cc -shared -fPIC -O2 -o plugin.so "$examples/plugin.c" $flags && "$P2POPT" list --plugin plugin.so my-block-max

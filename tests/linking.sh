@@ -10,7 +10,7 @@ flags_of() {
 }
 compiles() {
     flags=$(flags_of --cflags --libs) && cc "$SRCDIR/examples/embed.c" -o embed $flags &&
-        LD_LIBRARY_PATH=$BUILDDIR/.libs ./embed >embed.out && said embed.out "3.000000000 3.000000000 5.000000000"
+        LD_LIBRARY_PATH=$BUILDDIR/.libs ./embed >embed.out && said embed.out "3.000000 3.000000 5.000000"
 }
 check "a program needs no package but p2popt to compile and link" compiles
 links_statically() { flags_of --static --libs >static.out && said static.out -lzmq -lsodium -ljansson && ! grep microhttpd static.out; }

@@ -70,14 +70,14 @@ sed -n 's/^    X(\(P2P_[A-Z]*\), *\(-\{0,1\}[0-9]*\), *"\(.*\)").*/.It Dv \1 Ta 
     "$SRCDIR/include/p2popt/status.h" >statuses
 sed -n '/^\.Sh ERRORS/,$p' "$man/libp2popt.3" | grep '^\.It Dv P2P_' | diff statuses - >out 2>&1
 result $? "libp2popt(3) has the list of statuses"
-"$helpers/extract-code" "$man/libp2popt.3" examples/embed.c | diff "$SRCDIR/examples/embed.c" - >out 2>&1
-result $? "libp2popt(3) has examples/embed.c, which is compiled and run by another test"
+for example in examples/embed.c examples/constraint.c; do
+    "$helpers/extract-code" "$man/libp2popt.3" $example | diff "$SRCDIR/$example" - >out 2>&1
+    result $? "libp2popt(3) has $example, which is compiled and run by another test"
+done
 "$helpers/extract-code" "$man/p2popt-local.7" examples/localise.c | diff "$SRCDIR/examples/localise.c" - >out 2>&1
 result $? "p2popt-local(7) has examples/localise.c, which is compiled and run by another test"
-for example in examples/cournot.py examples/cournot.c; do
-    "$helpers/extract-code" "$man/p2popt-own-game.7" $example | diff "$SRCDIR/$example" - >out 2>&1
-    result $? "p2popt-own-game(7) has $example, which is run by another test"
-done
+"$helpers/extract-code" "$man/p2popt-own-game.7" examples/cournot.py | diff "$SRCDIR/examples/cournot.py" - >out 2>&1
+result $? "p2popt-own-game(7) has examples/cournot.py, which is run by another test"
 "$helpers/extract-code" "$man/p2popt-own-method.7" my_method.c >out && [ "$(wc -l <out)" -le 40 ]
 result $? "the method of p2popt-own-method(7), which check_outside_methods runs, has at most 40 lines"
 

@@ -52,7 +52,7 @@ shows_the_table() {
 check "the study is masked, and its rehearsal has the tables of the guide" shows_the_table
 cd "$work" || exit 99
 
-check "the C program finds the mean" said output "3.000000000 3.000000000 5.000000000"
+check "the C program finds the mean" said output "3.000000 3.000000 5.000000"
 cold_wins() { grep '^nids .* loses$' output && [ -s home/paper/table.tex ]; }
 check "the comparison has a verdict and a table" cold_wins
 

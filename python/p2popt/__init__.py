@@ -16,6 +16,7 @@ from .comparison import Comparison, Standing, compare
 from .compressor import Compressor, compress
 from .errors import Diverged, Error, InvalidArgument, NotSupported, ProtocolError, Refused, RunEnded, Timeout
 from .local import LocalProblem, LocalResult, solve_local
+from .minimizing import Solution, minimize, solve_vi
 from .model import Model, load_model
 from .node import Node, Report
 from .results import plot, read_run
@@ -46,6 +47,7 @@ __all__ = [
     "Result",
     "RunEnded",
     "Simulation",
+    "Solution",
     "Standing",
     "Statistics",
     "Study",
@@ -64,10 +66,12 @@ __all__ = [
     "launcher",
     "load_model",
     "load_study",
+    "minimize",
     "own",
     "plot",
     "read_run",
     "simulate",
     "solve",
     "solve_local",
+    "solve_vi",
 ]

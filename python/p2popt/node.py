@@ -191,7 +191,7 @@ class Node:
         game: g is a monotone operator instead of a gradient; see p2popt-games(7).
         set: set or regulariser of p2popt-problems(7), such as "simplex", or one for each layer: "simplex|none".
         lower, upper: bounds of x, as a number or an array of d entries. Infinite entries are no bounds. With `set`,
-            only entries under "none" or "l1" may have bounds. The set and the bounds must be equal at all nodes.
+            only entries under "none", "l1" or "simplex" may have bounds. All nodes need the same set and bounds.
         kept: data that belong to the model: at most 64 KiB plus four times the size of x, and 1 GiB.
         state: a result of `state`, from which the node resumes.
 
@@ -304,6 +304,13 @@ class Node:
     def _point(self) -> np.ndarray | None:
         """Return what `next` has written to x, if the node awaits its gradient. It is borrowed until `layer`."""
         return array_of(self._event.x) if self._event.kind == lib.P2P_EVENT_GRADIENT else None
+
+    def _read(self, x: np.ndarray) -> bool:
+        """Copy the iterate. Return False if no round is complete since the first call."""
+        status = lib.p2p_node_read(self._node, vector(x, True), ffi.NULL)
+        if status != lib.P2P_ETIMEDOUT:
+            check(status)
+        return status == lib.P2P_OK
 
     @property
     def round(self) -> int:

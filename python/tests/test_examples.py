@@ -30,6 +30,7 @@ def test_the_manual_page_runs(tmp_path, monkeypatch):
     pytest.importorskip("matplotlib").use("Agg")
     monkeypatch.chdir(tmp_path)
     names = run_page("p2popt-numpy.7")
+    assert names["best"].success and abs(names["best"].x - [1.5, 2]).max() < 1e-6
     assert names["fit"].gap < 1e-10 and 30 < names["sim"].seconds < 45 and (tmp_path / "cold.svg").exists()
 
 
@@ -55,8 +56,8 @@ def test_the_page_on_own_code_runs_and_its_methods_converge():
 
 def test_the_guide_to_games_finds_the_known_solutions():
     names = run_page("p2popt-own-game.7")
-    assert names["verdict"].outcome == "converged" and names["cost"] == pytest.approx(153.675, rel=1e-5)
-    np.testing.assert_allclose(names["outputs"], [36.93, 41.82, 43.71, 42.66, 39.18], atol=0.005)
+    assert names["market"].verdict.outcome == "converged" and names["cost"] == pytest.approx(153.675, rel=1e-5)
+    np.testing.assert_allclose(names["market"].x, [36.93, 41.82, 43.71, 42.66, 39.18], atol=0.005)
 
 
 def test_the_tutorial_has_its_table_and_a_figure_with_five_baselines(tmp_path, monkeypatch):

@@ -7,6 +7,7 @@ check_api_SOURCES = \
 	%D%/check_host.c \
 	%D%/check_local_variables.c \
 	%D%/check_misuse.c \
+	%D%/check_one_call.c \
 	%D%/check_own_loop.c \
 	%D%/check_preconditions.c \
 	%D%/check_saving.c \

@@ -1,0 +1,79 @@
+/*
+ * One call solves the problem of a program. Node i has a function f_i, and the swarm minimises the mean of these
+ * functions. The program gives the gradient of f_i and a start, and gets the solution:
+ *
+ *     p2p_solve_config problem = { .size = sizeof problem, .dim = 3, .gradient = gradient };
+ *     double x[3] = { 0, 0, 0 };
+ *     p2p_verdict verdict;
+ *
+ *     p2p_solve_in_process(&problem, 8, x, &verdict);                        all 8 nodes, for a first try
+ *     p2p_solve(&problem, "swarm.yaml", "node-0.cert_secret", x, &verdict);  one node of a real swarm
+ */
+#ifndef P2POPT_SOLVE_H
+#define P2POPT_SOLVE_H
+
+#include <p2popt/node.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/**
+ * Write the gradient of the function of node `rank` at x to g, which comes as zeros. It is called on the thread of the
+ * program, and must give equal results for equal points.
+ *
+ * @return P2P_OK, or the result of p2p_fail, which ends the call.
+ */
+typedef p2p_status p2p_gradient_fn(void *user, size_t rank, const double *x, double *g);
+
+/**
+ * A problem for p2p_solve. Set all bytes to 0, then fill the first three members and the others that you need. All
+ * nodes must have the same dimension, bounds, set and settings.
+ */
+typedef struct {
+    size_t size; /* sizeof(p2p_solve_config) */
+    size_t dim;  /* entries of x, of the gradient and of the bounds */
+    p2p_gradient_fn *gradient;
+    void *user; /* for the callbacks */
+    /** lower[k] <= x[k] <= upper[k]. NULL, -INFINITY and INFINITY mean no bound. */
+    const double *lower, *upper;
+    /** A set of p2popt-problems(7), such as "simplex" or "ball:r=2". A simplex and "l1" may have bounds. NULL: none. */
+    const char *set;
+    /** 1: `gradient` is a monotone operator F_i, and the swarm solves the variational inequality of their mean. */
+    int game;
+    /**
+     * Keys of p2popt-swarm(5) with spaces between them, such as "topology=complete tolerance=1e-6". They replace those
+     * of the file. NULL: none.
+     */
+    const char *settings;
+    p2p_log_fn *on_log; /* gets warnings, such as a failed neighbour. NULL: none */
+} p2p_solve_config;
+
+/**
+ * Solve a problem as one node of a swarm. Each node calls this function with its own key and its own gradient.
+ *
+ * @param swarm_file the description that p2popt-init(1) has written.
+ * @param key_file   the secret key of this node. Its place in the description is the rank.
+ * @param x          the start, and then the result. All nodes begin at the start of node 0, or at the nearest point of
+ *                   the set. After a failure, x is unchanged.
+ * @param verdict    set to what is known about the result. Test it: P2P_OK does not mean that x is a solution.
+ * @return P2P_OK: the run has ended in order; P2P_EINVAL, P2P_EPARSE: a member of the problem or the start is invalid;
+ *         P2P_EREFUSED: no node has this key, or a neighbour has another problem; other errors of p2p_swarm_read,
+ *         p2p_identity_read, p2p_node_new and p2p_node_run.
+ */
+P2P_API p2p_status p2p_solve(const p2p_solve_config *problem, const char *swarm_file, const char *key_file, double *x,
+                             p2p_verdict *verdict);
+
+/**
+ * As p2p_solve, but run all nodes on the calling thread, with a simulated network. It needs no file and no socket.
+ *
+ * @param nodes number of nodes. The gradient is called with each rank below it.
+ * @return as p2p_solve. The failure of one node ends all nodes.
+ */
+P2P_API p2p_status p2p_solve_in_process(const p2p_solve_config *problem, size_t nodes, double *x,
+                                        p2p_verdict *verdict);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

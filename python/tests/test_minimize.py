@@ -1,0 +1,110 @@
+"""minimize and solve_vi: their arguments, results and errors."""
+
+import numpy as np
+import processes
+import pytest
+from numpy.testing import assert_allclose
+
+import p2popt
+from p2popt._library import ffi, lib
+from p2popt.verdict import verdict_of
+
+ROWS = np.array([[1.0, 2], [3, -8], [5, 0]])
+GRADIENTS = [lambda x, scale=1, row=row: [1, 30] * (x - scale * row) for row in ROWS]
+
+
+def test_the_result_has_the_members_of_scipy():
+    iterates, start = [], np.zeros(2)
+    result = p2popt.minimize(GRADIENTS, start, 2, callback=iterates.append)
+    assert result.success and result.message == str(result.verdict) and not start.any()
+    assert len(iterates) == result.nit <= result.njev
+    assert_allclose([result.x, iterates[-1]], [[6, -4]] * 2, rtol=1e-6)
+    assert not np.allclose(iterates[0], result.x)
+
+
+def test_tol_and_maxiter_end_the_run():
+    assert p2popt.minimize(GRADIENTS, [0, 0], tol=1e-2).verdict.tolerance == 1e-2
+    with pytest.warns(p2popt.ToleranceWarning):
+        result = p2popt.minimize(GRADIENTS, [0, 0], options={"maxiter": 5})
+    assert not result.success and result.nit == 5 and result.message.startswith("not converged")
+    assert p2popt.minimize(GRADIENTS, [0, 0], options={"maxiter": 5000}).success
+
+
+def test_a_callback_stops_the_run():
+    def stop(_x):
+        raise StopIteration
+
+    result = p2popt.minimize(GRADIENTS, [0, 0], callback=stop)
+    assert not result.success and result.nit < 20
+
+
+def test_a_stationary_point_is_a_success_that_names_what_is_unknown(monkeypatch):
+    stationary = ffi.new("p2p_verdict *", {"outcome": lib.P2P_STATIONARY, "duality_gap": np.nan})
+    monkeypatch.setattr(p2popt.node, "verdict_of", lambda _: verdict_of(stationary[0]))
+    result = p2popt.minimize(GRADIENTS, [0, 0])
+    assert result.success
+    assert result.message == "stationary: the gradient has vanished, but the error of the solution is unknown"
+
+
+def test_none_is_no_bound():
+    assert_allclose(p2popt.minimize(GRADIENTS, [9, 9], bounds=[(None, 2), (None, None)]).x, [2, -2], rtol=1e-6)
+    assert_allclose(p2popt.minimize([lambda x: x - 3], 0, bounds=[(None, 2)]).x, [2])
+
+
+@pytest.mark.parametrize("call", [1, 2, 40])
+def test_an_exception_of_the_gradient_arrives(call):
+    calls = []
+
+    def failing(x):
+        calls.append(x)
+        return x if len(calls) != call else {}["sensor"]
+
+    with pytest.raises(KeyError, match="sensor"):
+        p2popt.minimize([*GRADIENTS, failing], [1, 1])
+
+
+@pytest.mark.parametrize(
+    "arguments, message",
+    [
+        (dict(grad=[lambda x: np.ones(3)]), r"the gradient has the shape \(3,\): expected \(2,\)"),
+        (dict(grad=[lambda x: 1.0]), r"the gradient has the shape \(1,\)"),
+        (dict(grad=GRADIENTS[0]), "expected one function and a swarm"),
+        (dict(grad=[]), "expected one function and a swarm"),
+        (dict(swarm=p2popt.Swarm(3)), "expected one function and a swarm"),
+        (dict(x0=[]), r"x0 has the shape \(0,\)"),
+        (dict(x0=[0, np.nan]), "entry 1 of x0 is nan"),
+        (dict(bounds=[(0, 1)] * 3), r"bounds has the shape \(3, 2\)"),
+        (dict(bounds=[(0, 1), (2, 1)]), "entry 1 has the bounds 2 and 1"),
+        (dict(bounds=[(0, 0.25)] * 2, set="simplex"), "has the total 1: its bounds allow 0 to 0.5"),
+        (dict(options={"gtol": 1}), "options has the key 'gtol'"),
+    ],
+)
+def test_wrong_arguments_are_refused(arguments, message):
+    with pytest.raises(p2popt.InvalidArgument, match=message):
+        p2popt.minimize(**{"grad": GRADIENTS, "x0": [0, 0], **arguments})
+
+
+def test_nodes_with_different_dimensions_refuse_each_other():
+    with pytest.raises(p2popt.Refused, match="dimension"):
+        p2popt.simulate(2).run(lambda swarm, rank: p2popt.minimize(lambda x: x, np.ones(2 + rank), swarm=swarm))
+
+
+def test_all_nodes_begin_at_the_start_of_node_0():
+    """The wells are at -1 and 1."""
+
+    def node(swarm):
+        return p2popt.minimize(lambda x: x**3 - x, [1.2 if swarm.rank == 0 else -1.4], swarm=swarm).x
+
+    assert_allclose(processes.run(node, processes.local_swarm(3)), [[1]] * 3, rtol=1e-6)
+
+
+def test_the_swarm_may_come_from_a_launcher(monkeypatch):
+    def node(rank):
+        monkeypatch.setenv("P2POPT_RANK", str(rank))
+        return p2popt.minimize(GRADIENTS[rank], [0, 0], swarm=p2popt.Swarm.launched()).x
+
+    monkeypatch.setenv("P2POPT_MEET", f"127.0.0.1:{processes.free_ports(1)[0]}")
+    monkeypatch.setenv("P2POPT_NODES", "2")
+    monkeypatch.setenv("P2POPT_SECRET", "a secret of this test")
+    with processes.Process(node, 0) as first, processes.Process(node, 1) as second:
+        assert_allclose([first.result(), second.result()], [[2, -3]] * 2, rtol=1e-6)

@@ -1,0 +1,253 @@
+/* The one call of a program. It makes a description and a problem of callbacks, and runs one node or all nodes. */
+#include <p2popt/solve.h>
+#include <p2popt/unstable/topology_details.h>
+
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "core/base/sized.h"
+#include "core/swarm/description.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+typedef struct solve_call solve_call;
+
+/* The user data of the problem of one node. */
+typedef struct {
+    solve_call *call;
+    size_t rank;
+} solve_share;
+
+struct solve_call {
+    p2p_solve_config config;
+    const double *start;
+    p2p_swarm *swarm;
+    solve_share *shares; /* one for each rank */
+    p2p_identity identity;
+    p2p_problem *problem;
+    p2p_node *node;
+    double *result;
+    p2p_verdict verdict; /* sites is 0 until a node has reported the result */
+    p2p_error error;     /* the first failure of the gradient */
+    volatile int stop;
+};
+
+/* This also runs if the gradient throws an exception. */
+static void
+clear_call(solve_call *self)
+{
+    p2p_node_destroy(&self->node);
+    p2p_problem_destroy(&self->problem);
+    p2p_swarm_destroy(&self->swarm);
+    p2p_identity_clear(&self->identity);
+    free(self->shares);
+    free(self->result);
+}
+
+/* ---- the callbacks of the nodes */
+
+/* A node survives the failure of a probe, but the program must learn of it. */
+static p2p_status
+gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
+{
+    const solve_share *share = user;
+    solve_call *self = share->call;
+
+    (void)idx, (void)count;
+    if (self->error.status != P2P_OK)
+        return p2p_fail(self->error.status, "%s", self->error.text);
+    p2p_vec_zero(g);
+    self->error.status = P2PI_CALLBACK(self->config.gradient(self->config.user, share->rank, x.data, g.data));
+    if (self->error.status != P2P_OK)
+        snprintf(self->error.text, sizeof self->error.text, "gradient of node %zu: %.400s", share->rank,
+                 p2p_last_error());
+    return self->error.status;
+}
+
+static p2p_status
+start(void *user, p2p_vec x)
+{
+    const solve_share *share = user;
+
+    memcpy(x.data, share->call->start, x.dim * sizeof(double));
+    return P2P_OK;
+}
+
+static p2p_status
+problem_of(void *user, size_t rank, p2p_problem **out)
+{
+    solve_call *self = user;
+    const p2p_layer whole = { "x", self->config.dim, 1, 0, 0 };
+    const p2p_problem_vt table = { .size = sizeof table,
+                                   .layers = &whole,
+                                   .layer_count = 1,
+                                   .flags = self->config.game ? P2P_PROBLEM_GAME : 0,
+                                   .grad = gradient,
+                                   .set = self->config.set,
+                                   .start = start,
+                                   .lower = self->config.lower,
+                                   .upper = self->config.upper };
+
+    self->shares[rank] = (solve_share){ self, rank };
+    return p2p_problem_callback(out, &table, &self->shares[rank], P2P_F64);
+}
+
+static void
+on_log(void *user, int level, size_t rank, const char *line)
+{
+    const solve_call *self = user;
+
+    if (self->config.on_log != NULL)
+        self->config.on_log(self->config.user, level, rank, line);
+}
+
+/* In one process, the result is that of node 0. */
+static void
+on_report(void *user, const p2p_report *report)
+{
+    solve_call *self = user;
+
+    if (report->end == P2P_END_FAILED)
+        self->stop = 1;
+    else if (report->end != P2P_END_NONE && (self->node != NULL || report->rank == 0)) {
+        memcpy(self->result, report->x.data, self->config.dim * sizeof(double));
+        self->verdict = report->verdict;
+    }
+}
+
+/* ---- the steps of both forms */
+
+static p2p_status
+take_problem(solve_call *self, const p2p_solve_config *given, const double *x, p2p_verdict *verdict)
+{
+    p2p_solve_config *config = &self->config;
+    p2p_status st;
+    size_t bad;
+
+    if (given == NULL || x == NULL || verdict == NULL)
+        return p2pi_fail_null("p2p_solve");
+    *verdict = (p2p_verdict){ .figure = NAN, .tolerance = NAN, .duality_gap = NAN };
+    st = p2pi_sized_read("p2p_solve_config", given, P2PI_SIZE_WITH(p2p_solve_config, gradient), config,
+                         sizeof *config);
+    if (st != P2P_OK)
+        return st;
+    if (config->gradient == NULL)
+        return p2p_fail(P2P_EINVAL, "p2p_solve_config: gradient is NULL: expected a function");
+    if (config->dim == 0)
+        return p2p_fail(P2P_EINVAL, "p2p_solve_config: dim is 0: expected the number of entries of x");
+    if ((self->result = calloc(config->dim, sizeof *x)) == NULL)
+        return p2pi_fail_memory("p2p_solve", config->dim * sizeof *x);
+    if ((bad = p2p_vec_first_nonfinite((p2p_view){ x, config->dim, P2P_F64 })) < config->dim)
+        return p2p_fail(P2P_EINVAL, "entry %zu of the start is %g: expected a finite number", bad, x[bad]);
+    self->start = x;
+    return P2P_OK;
+}
+
+static p2p_status
+apply_settings(p2p_swarm *swarm, const char *settings)
+{
+    char *words = strdup(settings), *rest = NULL;
+    p2p_status st = P2P_OK;
+
+    if (words == NULL)
+        return p2pi_fail_memory("p2p_solve", strlen(settings));
+    for (char *key = strtok_r(words, " ", &rest); key != NULL && st == P2P_OK; key = strtok_r(NULL, " ", &rest)) {
+        char *equals = strchr(key, '=');
+
+        if (equals == NULL) {
+            st = p2p_fail(P2P_EPARSE, "p2p_solve_config: setting \"%.80s\": expected KEY=VALUE", key);
+            break;
+        }
+        *equals = '\0';
+        st = p2p_swarm_set(swarm, key, equals + 1);
+    }
+    free(words);
+    return st;
+}
+
+/* A limit of the rounds does not switch off the checks, because the caller asks for a verdict. */
+static p2p_status
+finish_swarm(solve_call *self)
+{
+    p2p_status st = self->config.settings != NULL ? apply_settings(self->swarm, self->config.settings) : P2P_OK;
+
+    if (st == P2P_OK && !p2pi_swarm_is_given(self->swarm, "tolerance"))
+        st = p2p_swarm_set(self->swarm, "tolerance", "auto");
+    if (st != P2P_OK || (st = p2pi_swarm_layout(self->swarm)) != P2P_OK)
+        return st;
+    self->shares = calloc(p2p_swarm_size(self->swarm), sizeof *self->shares);
+    return self->shares != NULL ? P2P_OK : p2pi_fail_memory("p2p_solve", p2p_swarm_size(self->swarm));
+}
+
+static p2p_node_config
+config_of(solve_call *self)
+{
+    return (p2p_node_config){
+        .size = sizeof(p2p_node_config), .swarm = self->swarm, .on_report = on_report, .on_log = on_log, .user = self
+    };
+}
+
+/* A node that is stopped before its first round reports nothing. */
+static p2p_status
+give_result(const solve_call *self, p2p_status status, double *x, p2p_verdict *verdict)
+{
+    if (self->error.status != P2P_OK)
+        return p2p_fail(self->error.status, "%s", self->error.text);
+    if (status != P2P_OK)
+        return status;
+    if (self->verdict.sites == 0)
+        return p2p_fail(P2P_EREFUSED, "the swarm was stopped before its first round, so there is no result");
+    memcpy(x, self->result, self->config.dim * sizeof *x);
+    *verdict = self->verdict;
+    return P2P_OK;
+}
+
+/* ---- the two forms */
+
+p2p_status
+p2p_solve(const p2p_solve_config *problem, const char *swarm_file, const char *key_file, double *x,
+          p2p_verdict *verdict)
+{
+    __attribute__((cleanup(clear_call))) solve_call self = { .swarm = NULL };
+    p2p_node_config config;
+    p2p_status st;
+
+    if ((st = take_problem(&self, problem, x, verdict)) != P2P_OK ||
+        (st = p2p_swarm_read(&self.swarm, swarm_file)) != P2P_OK || (st = finish_swarm(&self)) != P2P_OK ||
+        (st = p2p_identity_read(&self.identity, key_file)) != P2P_OK ||
+        (st = p2pi_swarm_check_key_pair(self.swarm, 1)) != P2P_OK)
+        return st;
+    config = config_of(&self);
+    config.identity = &self.identity;
+    if ((st = p2p_swarm_rank_of(self.swarm, self.identity.public_key, &config.rank)) != P2P_OK ||
+        (st = problem_of(&self, config.rank, &self.problem)) != P2P_OK)
+        return st;
+    config.problem = self.problem;
+    if ((st = p2p_node_new(&self.node, &config)) != P2P_OK)
+        return st;
+    st = p2p_node_run(self.node);
+    return give_result(&self, st, x, verdict);
+}
+
+p2p_status
+p2p_solve_in_process(const p2p_solve_config *problem, size_t nodes, double *x, p2p_verdict *verdict)
+{
+    __attribute__((cleanup(clear_call))) solve_call self = { .swarm = NULL };
+    p2p_node_config config;
+    p2p_status st;
+
+    if ((st = take_problem(&self, problem, x, verdict)) != P2P_OK)
+        return st;
+    if (nodes == 0 || nodes > P2P_TOPOLOGY_NODES_MAX)
+        return p2p_fail(P2P_EINVAL, "%zu nodes: expected 1 to %d", nodes, P2P_TOPOLOGY_NODES_MAX);
+    st = p2p_swarm_new(&self.swarm);
+    for (size_t rank = 0; rank < nodes && st == P2P_OK; rank++)
+        st = p2p_swarm_add(self.swarm, NULL, NULL);
+    if (st != P2P_OK || (st = finish_swarm(&self)) != P2P_OK)
+        return st;
+    config = config_of(&self);
+    st = p2p_swarm_run(&config, "sim", NULL, problem_of, &self.stop);
+    return give_result(&self, st, x, verdict);
+}

@@ -1,0 +1,160 @@
+/* p2p_solve_in_process with wrong input, and the method that a program gets. test_one_call.py compares with scipy. */
+#include "programs.h"
+
+static size_t calls, failing_call;
+
+static p2p_status
+bowl(void *user, size_t rank, const double *x, double *g)
+{
+    (void)user;
+    if (++calls == failing_call)
+        return p2p_fail(P2P_EUSER, "the sensor is broken");
+    ck_assert(g[0] == 0 && g[1] == 0);
+    g[rank % 2] = (1 + 30 * (double)(rank % 2)) * (x[rank % 2] - (double)rank - 1);
+    return P2P_OK;
+}
+
+static const p2p_solve_config usual = { .size = sizeof usual, .dim = 2, .gradient = bowl };
+
+START_TEST(a_limit_of_the_rounds_keeps_the_verdict)
+{
+    p2p_solve_config problem = usual;
+    double x[2] = { 9, 9 };
+    p2p_verdict verdict;
+
+    problem.settings = "topology=complete  rounds=3";
+    ck_ok(p2p_solve_in_process(&problem, 4, x, &verdict));
+    ck_assert_int_eq(verdict.outcome, P2P_NOT_CONVERGED);
+    ck_assert_double_lt(x[1], 9);
+    problem.settings = "rounds=5000";
+    ck_ok(p2p_solve_in_process(&problem, 4, x, &verdict));
+    ck_assert_int_eq(verdict.outcome, P2P_CONVERGED);
+    ck_assert_double_eq_tol(x[0], 2, 1e-6);
+    ck_assert_double_eq_tol(x[1], 3, 1e-6);
+}
+END_TEST
+
+/* The nodes probe the gradient in their start and in their checks. No failure may get lost there. */
+START_TEST(each_failure_of_the_gradient_ends_the_call)
+{
+    double x[2] = { 9, 9 };
+    p2p_verdict verdict;
+    size_t all;
+
+    calls = failing_call = 0;
+    ck_ok(p2p_solve_in_process(&usual, 2, (double[]){ 9, 9 }, &verdict));
+    all = calls;
+    for (failing_call = 1; failing_call <= all; failing_call += 1 + all / 100) {
+        calls = 0;
+        ck_fails(p2p_solve_in_process(&usual, 2, x, &verdict), P2P_EUSER, "the sensor is broken");
+        ck_assert_uint_eq(calls, failing_call);
+        ck_assert(x[0] == 9 && x[1] == 9 && verdict.outcome == P2P_UNCHECKED);
+    }
+    failing_call = 0;
+}
+END_TEST
+
+START_TEST(wrong_problems_are_refused)
+{
+    const double ones[] = { 1, 1 }, crossing[] = { 2, 0 };
+    const struct {
+        p2p_solve_config problem;
+        p2p_status status;
+        const char *message;
+    } cases[] = {
+        { { 0, 2, .gradient = bowl }, P2P_EINVAL, "size" },
+        { { sizeof usual, 0, .gradient = bowl }, P2P_EINVAL, "dim is 0" },
+        { { sizeof usual, .dim = 2 }, P2P_EINVAL, "gradient is NULL" },
+        { { sizeof usual, 2, bowl, .lower = ones, .upper = crossing }, P2P_EINVAL, "entry 1 has the bounds 1 and 0" },
+        { { sizeof usual, 2, bowl, .lower = ones, .set = "simplex" }, P2P_EINVAL, "its bounds allow 2 to 2" },
+        { { sizeof usual, 2, bowl, .settings = "rounds 5" }, P2P_EPARSE, "\"rounds\": expected KEY=VALUE" },
+        { { sizeof usual, 2, bowl, .settings = "round=5" }, P2P_EPARSE, "key \"round\": unknown" },
+        { { sizeof usual, 2, bowl, .settings = "dtype=f32" }, P2P_EINVAL, "f32" },
+    };
+    double x[2] = { 0, 0 };
+    p2p_verdict verdict;
+
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        ck_fails(p2p_solve_in_process(&cases[i].problem, 2, x, &verdict), cases[i].status, cases[i].message);
+    ck_fails(p2p_solve_in_process(&usual, 0, x, &verdict), P2P_EINVAL, "0 nodes");
+    ck_fails(p2p_solve_in_process(&usual, 2, x, NULL), P2P_EINVAL, "NULL");
+    ck_fails(p2p_solve_in_process(&usual, 2, (double[]){ 0, NAN }, &verdict), P2P_EINVAL, "entry 1 of the start");
+    ck_fails(p2p_solve(&usual, NULL, NULL, x, &verdict), P2P_EINVAL, "NULL");
+}
+END_TEST
+
+/* ---- the default method */
+
+static const struct {
+    const char *key, *value;
+    unsigned flags;
+    const char *method;
+} defaults[] = {
+    { "seed", "1", 0, "acold:" },
+    { "method", "auto", 0, "acold:" },
+    { "method", "auto", P2P_PROBLEM_GAME, "cold-vi:" },
+    { "method", "cold", 0, "cold:" },
+    { "batch", "2", 0, "cold:" },
+    { "seed", "1", P2P_PROBLEM_UPDATES, "cold:" },
+    { "tolerate", "1", 0, "byz-ef21:" },
+};
+
+static p2p_status
+identity(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
+{
+    (void)user, (void)idx, (void)count;
+    p2p_vec_copy(g, x);
+    return P2P_OK;
+}
+
+static p2p_status
+problem_of_row(void *user, size_t rank, p2p_problem **out)
+{
+    static const p2p_layer layer = { "x", 2, 1, 0, 0 };
+    const p2p_problem_vt table = { sizeof table, &layer,         1, 10, defaults[*(int *)user].flags,
+                                   identity,     .smoothness = 1 };
+
+    (void)rank;
+    return p2p_problem_callback(out, &table, NULL, P2P_F64);
+}
+
+static void
+count_method(void *user, const p2p_report *report)
+{
+    const char *method = defaults[*(int *)user].method;
+
+    ck_assert_msg(strncmp(report->parameters, method, strlen(method)) == 0, "%s", report->parameters);
+    calls += report->end != P2P_END_NONE;
+}
+
+START_TEST(the_reports_name_the_default_method)
+{
+    p2p_node_config config = { .size = sizeof config, .on_report = count_method, .user = &_i };
+
+    calls = 0;
+    ck_ok(p2p_swarm_new(&config.swarm));
+    ck_ok(p2p_swarm_set(config.swarm, "rounds", "3"));
+    if (strcmp(defaults[_i].key, "method") == 0)
+        ck_ok(p2p_swarm_set(config.swarm, "method", "dyna-cold"));
+    ck_ok(p2p_swarm_set(config.swarm, defaults[_i].key, defaults[_i].value));
+    for (size_t rank = 0; rank < 5; rank++)
+        ck_ok(p2p_swarm_add(config.swarm, NULL, NULL));
+    ck_ok(p2p_swarm_run(&config, "sim", NULL, problem_of_row, NULL));
+    ck_assert_uint_eq(calls, 5);
+    p2p_swarm_destroy(&config.swarm);
+}
+END_TEST
+
+Suite *
+one_call_suite(void)
+{
+    Suite *suite = suite_create("one_call");
+    TCase *all = tcase_create("all");
+
+    tcase_add_test(all, a_limit_of_the_rounds_keeps_the_verdict);
+    tcase_add_test(all, each_failure_of_the_gradient_ends_the_call);
+    tcase_add_test(all, wrong_problems_are_refused);
+    tcase_add_loop_test(all, the_reports_name_the_default_method, 0, sizeof defaults / sizeof *defaults);
+    suite_add_tcase(suite, all);
+    return suite;
+}
