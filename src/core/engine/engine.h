@@ -166,6 +166,7 @@ p2pi_counts p2pi_engine_counts(const p2pi_engine *self);
 /** How the robust aggregator has used the vectors, as in p2p_report. The list is valid until the next call. */
 size_t p2pi_engine_shares(const p2pi_engine *self, const p2p_site_share **shares);
 
+/** With config.scales, the view does not follow the iterate until the next call. */
 p2p_view p2pi_engine_iterate(const p2pi_engine *self);
 /** Between two rounds. Without `conclude` of the method, the result has no bound. */
 p2p_conclusion p2pi_engine_conclusion(const p2pi_engine *self);

@@ -28,6 +28,7 @@ typedef struct {
     const char *channel;             /* spec; NULL: none */
     p2p_batch batch;
     double smoothness, convexity; /* agreed over the swarm; 0: unknown */
+    const double *scales;         /* of the entries of x (scales.h). The two constants refer to z. NULL: none */
     const double *weights;        /* of all nodes, for the aggregator of a root; NULL: equal */
     size_t few_owners;            /* round 0: a root refuses an entry that at most this many vectors have */
     double gradient_factor;       /* multiplies each gradient; 0: none */

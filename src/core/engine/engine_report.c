@@ -6,6 +6,7 @@
 #include "core/base/spec.h"
 #include "core/base/text.h"
 #include "core/collective/gossip/gossip_route.h"
+#include "core/engine/scales.h"
 #include "core/problem/evaluation.h"
 
 #include <math.h>
@@ -20,7 +21,10 @@ p2pi_engine_traits_of(const p2pi_engine *self)
 p2p_view
 p2pi_engine_iterate(const p2pi_engine *self)
 {
-    return p2p_view_of(self->x);
+    if (self->gradients.scales == NULL)
+        return p2p_view_of(self->x);
+    p2pi_scales_multiply(self->gradients.scales, p2p_view_of(self->x), self->unscaled);
+    return p2p_view_of(self->unscaled);
 }
 
 p2p_conclusion

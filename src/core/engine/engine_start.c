@@ -5,6 +5,7 @@
 #include "core/base/fail.h"
 #include "core/collective/held_duals.h"
 #include "core/collective/resync.h"
+#include "core/engine/scales.h"
 #include "core/engine/windows.h"
 #include "core/problem/problems.h"
 
@@ -35,7 +36,10 @@ take_start(p2pi_engine *self, const p2pi_engine_config *config)
         st = p2p_problem_start(config->problem, self->x);
     if (st == P2P_OK && (bad = p2p_vec_first_nonfinite(p2p_view_of(self->x))) < self->x.dim)
         return p2p_fail(P2P_EINVAL, "starting point: entry %zu is not finite", bad);
-    return st;
+    if (st != P2P_OK || config->scales == NULL)
+        return st;
+    p2pi_scales_divide(config->scales, self->x);
+    return new_vector(self, &self->unscaled);
 }
 
 /* ---- gradients before the first round. A program is asked for gradients only in rounds */
@@ -92,8 +96,11 @@ watch_movement(p2pi_engine *self)
 
     if (st == P2P_OK && first->context.step > 0 && self->gradients.final == NULL &&
         p2pi_problem_is_built_in(self->gradients.problem) &&
-        (st = p2p_problem_grad(self->gradients.problem, p2p_view_of(self->x), NULL, 0, g)) == P2P_OK)
+        (st = p2p_problem_grad(self->gradients.problem, p2pi_engine_iterate(self), NULL, 0, g)) == P2P_OK) {
+        if (self->gradients.scales != NULL)
+            p2pi_scales_multiply(self->gradients.scales, p2p_view_of(g), g);
         scale = fmax(scale, first->context.step * first->gradient_factor * p2p_vec_norm2(p2p_view_of(g)));
+    }
     p2pi_movement_start(&self->movement, v, scale);
     if (program_computes(self) && !(first->method->traits & P2P_METHOD_AVERAGES))
         self->movement.learning = 2 * (first->setting.diameter + 4);

@@ -2,6 +2,7 @@
 
 #include "core/base/clock.h"
 #include "core/engine/chunks.h"
+#include "core/engine/scales.h"
 #include "core/problem/evaluation.h"
 
 #include <string.h>
@@ -31,6 +32,10 @@ p2pi_gradients_init(p2pi_gradients *self, const p2pi_engine_config *config, p2pi
     if ((self->samples = p2pi_arena_array(arena, self->batch.size, sizeof *self->samples)) == NULL ||
         ((config->part > 0 || p2pi_chunk_entries(p2p_view_of(shape), config->chunk) > 0) &&
          (self->joined.data = p2pi_arena_take(arena, p2pi_bytes_of(shape))) == NULL))
+        return P2P_ENOMEM;
+    self->scales = config->scales;
+    self->point = shape;
+    if (self->scales != NULL && (self->point.data = p2pi_arena_take(arena, p2pi_bytes_of(shape))) == NULL)
         return P2P_ENOMEM;
     /* If f = 0, the driver computes no gradient. */
     if (config->gradient.data == NULL || (p2p_problem_flags(self->problem) & P2P_PROBLEM_ZERO))
@@ -77,6 +82,19 @@ join_points(const p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *
 }
 
 static p2p_status
+gradient_at(p2pi_gradients *self, p2p_view z, const size_t *samples, size_t count)
+{
+    p2p_status st;
+
+    if (self->scales == NULL)
+        return p2pi_problem_unchecked_grad(self->problem, z, samples, count, self->g);
+    p2pi_scales_multiply(self->scales, z, self->point);
+    st = p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->point), samples, count, self->g);
+    p2pi_scales_multiply(self->scales, p2p_view_of(self->g), self->g);
+    return st;
+}
+
+static p2p_status
 compute(p2pi_gradients *self, const p2p_context *m, p2p_view x)
 {
     const double begun = self->timed ? p2pi_clock() : 0;
@@ -88,7 +106,7 @@ compute(p2pi_gradients *self, const p2p_context *m, p2p_view x)
         st = p2p_problem_batch(self->problem, &self->batch, m->setting->seed, (uint32_t)m->setting->rank, m->draw,
                                self->samples, &count);
     if (st == P2P_OK)
-        st = p2pi_problem_unchecked_grad(self->problem, x, count > 0 ? samples : NULL, count, self->g);
+        st = gradient_at(self, x, count > 0 ? samples : NULL, count);
     if (self->timed)
         self->seconds += p2pi_clock() - begun;
     return st;

@@ -1,6 +1,8 @@
 #include "core/engine/method_options.h"
 
+#include "core/engine/scales.h"
 #include "core/engine/step_schedule.h"
+#include "core/problem/problems.h"
 
 /* ---- step size */
 
@@ -81,11 +83,27 @@ make_prox(p2pi_part *self)
     return st;
 }
 
+/* Either the problem or the method has a regulariser. A problem with scales has no bounds. */
+static void
+prox_with_scales(const p2pi_part *self, double step, p2p_vec z)
+{
+    const p2pi_domain *domain = &self->context.problem->domain;
+
+    p2pi_scales_prox(self->scales, &self->prox, step, z, 0, z.dim);
+    for (size_t i = 0; i < domain->count; i++)
+        p2pi_scales_prox(self->scales, &domain->parts[i].prox, step, z, domain->parts[i].offset,
+                         domain->parts[i].dim);
+}
+
 p2p_status
 p2p_prox(p2p_context *m, double step, p2p_vec x)
 {
     const p2pi_part *part = p2pi_part_of(m);
 
+    if (part->scales != NULL) {
+        prox_with_scales(part, part->prox_weight * step, x);
+        return P2P_OK;
+    }
     if (p2p_problem_flags(m->problem) & P2P_PROBLEM_PROX)
         return p2p_problem_prox(m->problem, part->prox_weight * step, x);
     p2pi_prox_apply(&part->prox, part->prox_weight * step, x);

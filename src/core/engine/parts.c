@@ -167,6 +167,7 @@ start_part(p2pi_part *part, const p2pi_engine_config *config)
     part->comm.screening.sites = config->weights;
     part->comm.screening.few_owners = config->few_owners;
     part->paced = config->paced;
+    part->scales = config->scales;
     part->gradient_factor = config->gradient_factor > 0 ? config->gradient_factor : 1;
     part->compressor = part->configured = p2p_compressor_spec(compressor);
     describe_setting(part, config);

@@ -102,6 +102,18 @@ p2pi_problem_diagonal(const p2p_problem *self)
 }
 
 p2p_status
+p2pi_problem_scaled_constants(p2p_problem *self, double *smoothness, double *diagonal)
+{
+    const p2p_status st = self->vt->scaled_constants(self, smoothness, diagonal);
+
+    if (st != P2P_OK)
+        return st;
+    *smoothness *= self->weight;
+    *diagonal *= self->weight;
+    return P2P_OK;
+}
+
+p2p_status
 p2p_problem_sample_smoothness(p2p_problem *self, double *each)
 {
     if (self->vt == NULL || self->vt->sample_smoothness == NULL)

@@ -46,6 +46,8 @@ typedef struct {
     /** As hessian, for a convex f: h is below the Hessian at all points within *radius of x. NULL-able */
     p2p_status (*least_hessian)(p2p_problem *self, const double *x, double *h, double *radius);
     p2p_status (*constants)(p2p_problem *self, double *smoothness, double *convexity); /* NULL: both 0 */
+    /** With p2p_problem.scales: L of f_i(S z), and the largest diagonal entry of the bound on its Hessian. */
+    p2p_status (*scaled_constants)(p2p_problem *self, double *smoothness, double *diagonal);
     /** M of f(y) <= f(x) + g'(y - x) + (y - x)'M(y - x)/2, zeroed; and L of the function of each sample. NULL-able */
     p2p_status (*smoothness_matrix)(p2p_problem *self, const double *x, double *matrix); /* as hessian; x is NULL */
     void (*sample_smoothness)(p2p_problem *self, double *each);
@@ -92,6 +94,7 @@ struct p2p_problem {
     int have_constants;
     double smoothness, convexity;
     double diagonal_share; /* p2pi_problem_diagonal / L; 0: unknown */
+    const double *scales;  /* of the entries of x, equal at all nodes (core/engine/scales.h); NULL: it needs none */
     size_t *permutation;   /* of the epoch below, for minibatches by shuffle */
     uint64_t epoch_seed;
     uint32_t epoch_node, epoch;
@@ -106,6 +109,8 @@ int p2pi_problem_is_built_in(const p2p_problem *self);
 
 /** After p2p_problem_constants: about the largest diagonal entry that a Hessian can have. L if it is unknown. */
 double p2pi_problem_diagonal(const p2p_problem *self);
+/** Call `scaled_constants`, and apply the weight. P2P_ENOMEM. */
+p2p_status p2pi_problem_scaled_constants(p2p_problem *self, double *smoothness, double *diagonal);
 /**
  * Raise *smoothness, which is L, to the expected smoothness of a minibatch of `batch` samples. It stays if the batch has
  * all samples, or their constants are unknown. P2P_ENOMEM. Source: Gower et al., ICML 2019, arXiv:1901.09401.

@@ -171,6 +171,8 @@ read_by_profile(p2p_data **out, p2pi_scan *s, const p2pi_profile *profile, const
         return p2pi_fail_context(st, "%s", s->origin.input.path);
     if ((st = read_rows(out, s, &schema, shard, column)) != P2P_OK)
         return st;
+    if ((st = p2pi_profile_sizes(profile, &schema, (*out)->whole->arena, &(*out)->whole->sizes)) != P2P_OK)
+        return st;
     (*out)->whole->imputed = count_missing(profile);
     (*out)->whole->incomplete = profile->incomplete;
     return s->site_count > 1 ? p2pi_sites_in_file_compare(s, *out) : P2P_OK;
@@ -251,6 +253,7 @@ read_alone(p2p_data **out, p2pi_scan *s, const p2p_shard *shard, const p2pi_shar
         return st;
     (*out)->total = rule->rows;
     (*out)->classes.partial = 1;
+    (*out)->whole->sizes.count = 0; /* the other sites have other sizes */
     if ((st = p2pi_data_count_sites(*out, shard->nodes)) == P2P_OK)
         (*out)->site_rows[shard->rank] = s->rows;
     return st;

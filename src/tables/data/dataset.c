@@ -151,6 +151,23 @@ check_rows(const p2pi_rows *a, const double *labels)
 }
 
 static p2p_status
+find_sizes(p2p_data *self)
+{
+    p2pi_column_sums sums = { 0 };
+    p2p_status st = P2P_OK;
+
+    for (size_t j = 0; j < self->rows.rows && st == P2P_OK; j++) {
+        const p2pi_record row = record_at(&self->rows, j);
+
+        st = p2pi_column_sums_add(&sums, &row);
+    }
+    if (st == P2P_OK)
+        st = p2pi_column_sums_sizes(&sums, self->whole->arena, &self->whole->sizes);
+    free(sums.of);
+    return st;
+}
+
+static p2p_status
 describe_rows(p2p_data *self)
 {
     const p2pi_rows *a = &self->rows;
@@ -169,7 +186,7 @@ describe_rows(p2p_data *self)
         p2pi_ranges_add(&self->whole->ranges, &row);
     }
     p2pi_ranges_end(&self->whole->ranges);
-    return P2P_OK;
+    return find_sizes(self);
 }
 
 static p2p_status

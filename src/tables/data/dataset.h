@@ -3,6 +3,7 @@
 #define P2PI_DATASET_H
 
 #include "tables/data/classes.h"
+#include "tables/data/column_sizes.h"
 #include "tables/data/feature_range.h"
 #include "tables/data/guesses.h"
 #include "tables/data/records.h"
@@ -24,6 +25,7 @@ typedef struct {
     p2pi_arena *arena; /* also holds the columns and the classes of the schema */
     uint64_t digest;   /* of the file; 0: the nodes have no common file */
     p2pi_ranges ranges;
+    p2pi_column_sizes sizes;
     const char *const *site_names;
     const size_t *references; /* the reference level of each column (reference_levels.h); NULL: the first ones */
     int is_user_table;        /* a table, and no installed sample. The defaults of problems depend on it */

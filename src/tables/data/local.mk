@@ -1,6 +1,7 @@
 libinternal_la_SOURCES += \
 	%D%/classes.c %D%/classes.h \
 	%D%/codes.c %D%/codes.h \
+	%D%/column_sizes.c %D%/column_sizes.h \
 	%D%/confirmed_profile.c %D%/confirmed_profile.h \
 	%D%/data_read.c %D%/data_read.h \
 	%D%/data_summary.c %D%/data_summary.h \

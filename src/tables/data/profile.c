@@ -123,3 +123,40 @@ p2pi_profile_schema(const p2pi_profile *self, p2pi_arena *arena, p2p_schema *out
         st = describe_column(self, i + 1, &columns[i]);
     return st == P2P_OK ? describe_classes(self, arena, out) : st;
 }
+
+/* The profile does not count zeros. It shows them only in a column of 0 and 1, whose squares equal its values. */
+static p2pi_column_size
+size_of_numbers(const p2pi_profile *self, const p2pi_column_profile *c, const p2p_column *column)
+{
+    const double rows = (double)self->rows;
+    const double mean = (c->mean - column->offset) / column->spread;
+    const double squares = c->squares / column->spread / column->spread + rows * mean * mean;
+    const bool is_indicator = fabs(squares - rows * mean) < 1e-9 * squares && mean < 1;
+
+    return p2pi_column_size_of(squares, is_indicator ? squares : rows, rows);
+}
+
+p2p_status
+p2pi_profile_sizes(const p2pi_profile *self, const p2p_schema *schema, p2pi_arena *arena, p2pi_column_sizes *out)
+{
+    p2pi_column_size *next;
+
+    *out = self->sizes;
+    if (self->count == 1)
+        return p2pi_column_sizes_join(out, &self->sizes, arena); /* a copy */
+    if ((next = p2pi_arena_array(arena, schema->features, sizeof *next)) == NULL)
+        return P2P_ENOMEM;
+    *out = (p2pi_column_sizes){ schema->features, next };
+    for (size_t i = 1; i < self->count; i++) {
+        const p2pi_column_profile *c = &self->columns[i];
+
+        if (c->level_count == 0)
+            *next++ = size_of_numbers(self, c, &schema->columns[i - 1]);
+        for (size_t k = 0; k < c->level_count; k++) {
+            const double rows = (double)(k < c->tally_count ? c->tallies[k].rows : self->rows);
+
+            *next++ = p2pi_column_size_of(rows, rows, (double)self->rows);
+        }
+    }
+    return P2P_OK;
+}

@@ -4,6 +4,7 @@
 
 #include "core/base/arena.h"
 #include "tables/data/classes.h"
+#include "tables/data/column_sizes.h"
 
 #include <p2popt/schema.h>
 #include <stdint.h>
@@ -41,6 +42,7 @@ typedef struct {
     size_t width;                 /* features of a set that is no table; else 0 */
     size_t count;                 /* columns with the label; 1 if the set is no table */
     p2pi_column_profile *columns; /* the label first */
+    p2pi_column_sizes sizes;      /* of the features of a set that is no table */
     p2pi_class_list classes;      /* of labels that are numbers */
     p2p_scale scale;
     p2p_missing missing;
@@ -79,6 +81,10 @@ size_t p2pi_profile_features(const p2pi_profile *self);
  * @return P2P_OK; P2P_EINVAL: a column has no value, or its numbers overflow; P2P_ENOMEM.
  */
 p2p_status p2pi_profile_schema(const p2pi_profile *self, p2pi_arena *arena, p2p_schema *out);
+
+/** Get the sizes of the features of that schema, in the arena. P2P_ENOMEM. */
+p2p_status p2pi_profile_sizes(const p2pi_profile *self, const p2p_schema *schema, p2pi_arena *arena,
+                              p2pi_column_sizes *out);
 
 /** Column i in a message: `column "age"`, `feature 3` or `the label`. */
 typedef struct {

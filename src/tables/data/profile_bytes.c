@@ -5,6 +5,7 @@
 
 #include <float.h>
 #include <math.h>
+#include <sys/param.h>
 
 enum { COLUMN_BYTES = 43 /* minimum */ };
 
@@ -32,6 +33,16 @@ write_column(p2pi_writer *w, const p2pi_column_profile *c, p2p_scale scale)
     }
 }
 
+static void
+write_sizes(p2pi_writer *w, const p2pi_column_sizes *sizes)
+{
+    p2pi_write_uint(w, sizes->count, 4);
+    for (size_t k = 0; k < sizes->count; k++) {
+        p2pi_write_uint(w, (uint64_t)(sizes->of[k].of_values - INT8_MIN), 1);
+        p2pi_write_uint(w, (uint64_t)(sizes->of[k].of_rows - INT8_MIN), 1);
+    }
+}
+
 void
 p2pi_profile_write(p2pi_writer *w, const p2pi_profile *profile)
 {
@@ -48,6 +59,8 @@ p2pi_profile_write(p2pi_writer *w, const p2pi_profile *profile)
     for (size_t i = 0; i < profile->count; i++)
         write_column(w, &profile->columns[i], i > 0 ? profile->scale : P2P_SCALE_NONE);
     p2pi_write_uint(w, profile->options, 4);
+    if (profile->width > 0)
+        write_sizes(w, &profile->sizes);
 }
 
 /* ---- reading: an invalid value makes the reader fail */
@@ -127,6 +140,19 @@ read_classes(p2pi_reader *r, p2pi_class_list *out)
     r->failed |= out->count != count;
 }
 
+static void
+read_sizes(p2pi_reader *r, p2pi_profile *out, p2pi_arena *arena)
+{
+    p2pi_column_sizes *sizes = &out->sizes;
+
+    sizes->count = (size_t)read_count(r, 4, MIN(out->width, p2pi_reader_left(r) / 2));
+    r->failed |= (sizes->of = p2pi_arena_array(arena, sizes->count, sizeof *sizes->of)) == NULL;
+    for (size_t k = 0; k < sizes->count && !r->failed; k++) {
+        sizes->of[k].of_values = (int8_t)((int)p2pi_read_uint(r, 1) + INT8_MIN);
+        sizes->of[k].of_rows = (int8_t)((int)p2pi_read_uint(r, 1) + INT8_MIN);
+    }
+}
+
 p2p_status
 p2pi_profile_read(p2pi_profile *out, const uint8_t *bytes, size_t len, p2pi_arena *arena)
 {
@@ -149,6 +175,8 @@ p2pi_profile_read(p2pi_profile *out, const uint8_t *bytes, size_t len, p2pi_aren
         read_numbers(&r, &out->columns[i], out->rows, i > 0 ? out->scale : P2P_SCALE_NONE);
     }
     out->options = (uint32_t)p2pi_read_uint(&r, 4);
+    if (out->width > 0)
+        read_sizes(&r, out, arena);
     if (p2pi_arena_status(arena) == P2P_OK && (r.failed || p2pi_reader_left(&r) > 0))
         return p2p_fail(P2P_EPROTO, "sums of columns: invalid at byte %zu of %zu", len - p2pi_reader_left(&r), len);
     return p2pi_arena_status(arena);

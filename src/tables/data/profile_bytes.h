@@ -7,6 +7,8 @@
  *         its name, whether it has text (1), number of tallies (2), and for each tally: word, rows (4), among (4)
  *         count (8), mean (8), squares (8), within (8), spreads (8)
  *         for a feature with scale=range: low (8), high (8)
+ *     digest of the options (4)
+ *     if the width is not 0: number of sizes (4), and for each size: of_values + 128 (1), of_rows + 128 (1)
  *
  * The other members do not leave their site, and are read as 0.
  */

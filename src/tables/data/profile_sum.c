@@ -156,6 +156,8 @@ p2pi_profile_sum(p2pi_profile *self, const char *us, const p2pi_profile *other, 
 
     for (size_t i = 0; i < self->count && st == P2P_OK; i++)
         st = add_column(self, i, partner(self, i, other), arena);
+    if (st == P2P_OK)
+        st = p2pi_column_sizes_join(&self->sizes, &other->sizes, arena);
     if (self->classes.count > 0 && other->classes.count > 0)
         p2pi_class_list_add(&self->classes, other->classes.values, other->classes.count);
     else

@@ -88,7 +88,7 @@ add_row(void *user, const p2pi_record *row)
     add_value(self, 0, row->label);
     self->entries += self->counts[j] = (uint32_t)add_features(self, row);
     stir_row(&self->digest, row);
-    return P2P_OK;
+    return p2pi_scan_is_table(self) ? P2P_OK : p2pi_column_sums_add(&self->sums, row);
 }
 
 p2p_status
@@ -174,6 +174,8 @@ complete(p2pi_scan *self)
     if ((p->rows = self->rows) == 0)
         return p2p_fail(P2P_EPARSE, "%s: holds no rows", self->origin.input.path);
     p->incomplete = self->table.counts.dropped;
+    if (p2pi_column_sums_sizes(&self->sums, self->arena, &p->sizes) != P2P_OK)
+        return P2P_ENOMEM;
     for (size_t i = 0; i < p->count; i++)
         if (complete_column(self, i) != P2P_OK)
             return P2P_ENOMEM;
@@ -269,6 +271,7 @@ p2pi_scan_destroy(p2pi_scan **out)
     p2pi_table_close(&self->table);
     p2pi_origin_close(&self->origin);
     p2pi_arena_destroy(&self->arena);
+    free(self->sums.of);
     free(self->labels);
     free(self->counts);
     free(self->sites);

@@ -17,6 +17,7 @@ typedef struct {
     p2pi_codes *codes; /* of the columns of the profile */
     uint64_t digest;   /* of the rows and of the options that change them. It is independent of the format */
     size_t rows, entries;
+    p2pi_column_sums sums; /* zero for a table */
 
     /* one for each row */
     double *labels;   /* as in the records */

@@ -79,6 +79,8 @@ write_readable(FILE *out, const p2pi_site *site)
     fprintf(out, "They can read:\n  the number of rows: %zu\n", site->scan->rows);
     if (profile->width > 0)
         fprintf(out, "  the number of features: %zu\n", profile->width);
+    if (profile->sizes.count > 0)
+        fputs("  for each feature: whether it occurs, and roughly how large and how frequent its values are\n", out);
     for (size_t i = 0; i < profile->count; i++) {
         fprintf(out, "  %s: ", p2pi_profile_mention(profile, i).s);
         write_levels(out, profile, i);

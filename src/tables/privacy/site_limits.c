@@ -2,6 +2,7 @@
 
 #include "core/base/spec.h"
 #include "core/swarm/description.h"
+#include "core/swarm/scaled_runs.h"
 #include "tables/data/data_read.h"
 #include "tables/problems/built_in.h"
 
@@ -62,8 +63,13 @@ p2p_status
 p2pi_own_table_scan(p2pi_scan **out, const p2p_swarm *swarm, size_t rank, const p2pi_shard_rule *rule)
 {
     const char *name = p2p_swarm_node_name(swarm, rank);
+    const p2p_status st =
+        p2pi_site_scan(out, swarm->values.data.s, rule, name != NULL ? name : p2p_swarm_label(swarm, rank).s);
 
-    return p2pi_site_scan(out, swarm->values.data.s, rule, name != NULL ? name : p2p_swarm_label(swarm, rank).s);
+    /* The sizes leave the site only if the run can use them. */
+    if (st == P2P_OK && !p2pi_run_allows_scales(&swarm->values))
+        (*out)->profile.sizes.count = 0;
+    return st;
 }
 
 static p2p_status

@@ -9,6 +9,7 @@
 #include "core/base/fail.h"
 #include "core/base/numeric/sum.h"
 #include "core/problem/bound.h"
+#include "tables/problems/column_scales.h"
 #include "tables/problems/linear_losses.h"
 
 #include <math.h>
@@ -297,20 +298,48 @@ linear_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
 
 /* ---- constants */
 
+static double
+largest_weight(const p2p_problem *self)
+{
+    const linear *s = self->state;
+    double largest = s->weights == NULL;
+
+    for (size_t j = 0; s->weights != NULL && j < self->samples; j++)
+        largest = fmax(largest, s->weights[j]);
+    return largest;
+}
+
+/* It leaves out the weights of the rows, which differ between the nodes. */
+static p2pi_linear_shape
+shape_of(const p2p_problem *self)
+{
+    const linear *s = self->state;
+
+    return (p2pi_linear_shape){ s->a, 1, s->loss->curvature(s->param.width),
+                                regular_curve(model_of(self)->regular, s->param.lambda, 0) };
+}
+
+static p2p_status
+linear_scaled_constants(p2p_problem *self, double *smoothness, double *diagonal)
+{
+    p2pi_linear_shape shape = shape_of(self);
+
+    shape.curvature *= largest_weight(self);
+    return p2pi_column_scales_constants(self, &shape, smoothness, diagonal);
+}
+
 static p2p_status
 linear_constants(p2p_problem *self, double *smoothness, double *convexity)
 {
     const linear *s = self->state;
     const model *model = model_of(self);
-    double largest, heaviest = s->weights == NULL;
+    double largest;
     p2p_status st;
 
     if ((st = p2pi_rows_largest(&s->a, &largest)) != P2P_OK ||
         (st = p2pi_problem_measure_diagonal(self, &s->a, largest)) != P2P_OK)
         return st;
-    for (size_t j = 0; s->weights != NULL && j < self->samples; j++)
-        heaviest = fmax(heaviest, s->weights[j]);
-    *smoothness = s->loss->curvature(s->param.width) * largest * heaviest;
+    *smoothness = s->loss->curvature(s->param.width) * largest * largest_weight(self);
     *smoothness += regular_curve(model_of(self)->regular, s->param.lambda, 0);
     *convexity = model->regular == REGULAR_L2 && !s->param.intercept ? s->param.lambda : 0;
     if (s->loss->quadratic && self->samples >= self->dim) {
@@ -416,6 +445,17 @@ is_strict(const p2p_problem *self)
 }
 
 static p2p_status
+choose_scales(p2p_problem *self)
+{
+    p2pi_linear_shape shape;
+
+    if (self->vt->scaled_constants == NULL)
+        return P2P_OK;
+    shape = shape_of(self);
+    return p2pi_column_scales_choose(self, &shape);
+}
+
+static p2p_status
 linear_open(p2p_problem *self)
 {
     linear *s = self->state;
@@ -432,7 +472,8 @@ linear_open(p2p_problem *self)
         return st;
     if (s->param.intercept && (st = p2pi_problem_layer(self, "intercept", 1, 1, 0)) != P2P_OK)
         return st;
-    if ((st = take_one_norm(self)) != P2P_OK || (st = take_labels(self)) != P2P_OK)
+    if ((st = take_one_norm(self)) != P2P_OK || (st = take_labels(self)) != P2P_OK ||
+        (st = choose_scales(self)) != P2P_OK)
         return st;
     return p2pi_problem_regression(self, &(p2pi_regression){ .family = family_of(self), .lambda = s->param.lambda });
 }
@@ -512,6 +553,7 @@ static const p2p_option svm_options[] = { { "gamma", P2P_OPT_REAL, "0.5", "(0", 
         .smoothness_matrix = linear_hessian,                                                                         \
         .sample_smoothness = linear_sample_smoothness,                                                               \
         .constants = linear_constants,                                                                               \
+        .scaled_constants = linear_scaled_constants,                                                                 \
         .accuracy = accuracy_,                                                                                       \
     }
 

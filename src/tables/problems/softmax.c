@@ -14,6 +14,7 @@
 #include "core/base/fail.h"
 #include "core/base/numeric/sum.h"
 #include "core/problem/bound.h"
+#include "tables/problems/column_scales.h"
 
 #include <math.h>
 #include <string.h>
@@ -279,6 +280,20 @@ softmax_constants(p2p_problem *self, double *smoothness, double *convexity)
     return p2pi_problem_measure_diagonal(self, &a, largest);
 }
 
+static p2pi_linear_shape
+shape_of(const softmax *s)
+{
+    return (p2pi_linear_shape){ rows_with_ones(s), s->k, 0.5, s->param.lambda };
+}
+
+static p2p_status
+softmax_scaled_constants(p2p_problem *self, double *smoothness, double *diagonal)
+{
+    const p2pi_linear_shape shape = shape_of(self->state);
+
+    return p2pi_column_scales_constants(self, &shape, smoothness, diagonal);
+}
+
 static void
 softmax_sample_smoothness(p2p_problem *self, double *each)
 {
@@ -313,6 +328,7 @@ softmax_open(p2p_problem *self)
 {
     enum { SCORES = 2048 }; /* of a block: they stay in the first-level cache */
     softmax *s = self->state;
+    p2pi_linear_shape shape;
     p2p_status st;
 
     s->a = &self->data->rows;
@@ -330,6 +346,9 @@ softmax_open(p2p_problem *self)
     s->u = s->z + s->k * s->most;
     if (s->z == NULL)
         return P2P_ENOMEM;
+    shape = shape_of(s);
+    if ((st = p2pi_column_scales_choose(self, &shape)) != P2P_OK)
+        return st;
     return p2pi_problem_regression(self, &(p2pi_regression){ .family = P2PI_SOFTMAX, .lambda = s->param.lambda });
 }
 
@@ -354,6 +373,7 @@ const p2pi_problem_vt p2pi_problem_softmax = {
     .hessian = softmax_hessian,
     .least_hessian = softmax_least_hessian,
     .constants = softmax_constants,
+    .scaled_constants = softmax_scaled_constants,
     .sample_smoothness = softmax_sample_smoothness,
     .accuracy = softmax_accuracy,
 };

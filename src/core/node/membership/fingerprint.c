@@ -1,5 +1,6 @@
 #include "core/node/membership/fingerprint.h"
 
+#include "core/base/crc32.h"
 #include "core/base/fail.h"
 #include "core/base/spec.h"
 #include "core/base/text.h"
@@ -10,8 +11,10 @@
 #include "core/problem/set_summary.h"
 #include "core/swarm/granularity.h"
 #include "core/swarm/plugins.h"
+#include "core/swarm/scaled_runs.h"
 #include "core/topology/graph_paths.h"
 
+#include <math.h>
 #include <p2popt/unstable/topology_details.h>
 #include <string.h>
 
@@ -97,6 +100,20 @@ add_problem(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *p
         return st;
     return problem != NULL ? p2pi_hello_add(hello, "dimension", "%zu", node->dim)
                            : p2pi_hello_add(hello, "dimension", "from the columns of all sites");
+}
+
+/* A program can give its nodes shards of different sets. Sites that pool their columns compare the result instead. */
+static p2p_status
+add_scales(p2pi_hello *hello, const p2pi_description *v, const p2p_problem *problem)
+{
+    const double *scales = p2pi_run_scales(v, problem);
+    uint32_t sum = 0;
+
+    if (scales == NULL)
+        return P2P_OK;
+    for (size_t k = 0; k < problem->dim; k++)
+        sum = p2pi_crc32(sum, &(uint8_t){ (uint8_t)ilogb(scales[k]) }, 1);
+    return p2pi_hello_add(hello, "scales of the columns", "hash %08lx", (unsigned long)sum);
 }
 
 /* Two plug-ins can give one name to different code. */
@@ -239,7 +256,8 @@ p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_probl
     out->run_id = p2pi_hello_fingerprint(&out->hello);
     if ((st = add_prox(&out->hello, problem, has_started)) != P2P_OK ||
         (st = add_window(&out->hello, problem)) != P2P_OK ||
-        (st = add_changeable(&out->hello, node->values, p2p_swarm_get(node->swarm, "rounds"), data)) != P2P_OK)
+        (st = add_changeable(&out->hello, node->values, p2p_swarm_get(node->swarm, "rounds"), data)) != P2P_OK ||
+        (st = add_scales(&out->hello, node->values, problem)) != P2P_OK)
         return st;
     out->fingerprint = p2pi_hello_fingerprint(&out->hello);
     return p2pi_hello_close(&out->hello, data->columns, data->column_count);

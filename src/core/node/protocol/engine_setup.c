@@ -7,6 +7,7 @@
 #include "core/swarm/advice.h"
 #include "core/swarm/catalogue.h"
 #include "core/swarm/granularity.h"
+#include "core/swarm/scaled_runs.h"
 #include "core/swarm/tolerate.h"
 
 #include <string.h>
@@ -93,6 +94,7 @@ configure(const p2pi_machine *self, const p2pi_description *v, const double *con
         .batch = { (size_t)v->batch, (int)v->shuffle },
         .smoothness = constants[P2PI_AGREED_UNKNOWN] > P2PI_ESTIMATED ? 0 : constants[P2PI_AGREED_L],
         .convexity = -constants[P2PI_AGREED_MU],
+        .scales = p2pi_run_scales(v, self->provider->problem),
         .weights = self->provider->weights.by_rule ? self->provider->weights.of : NULL,
         .few_owners = few_owners(self, v),
         .gradient_factor = self->provider->weights.factor,
@@ -186,6 +188,7 @@ p2pi_engine_setup_search(const p2pi_machine *self, double *constants)
     p2pi_factors factors;
     p2p_status st = configure(self, self->node.values, constants, compressor, &config);
 
+    config.scales = NULL; /* the surrogate stands for the problem in z */
     config.patient = 0;
     config.paced = 0; /* the surrogate does tau steps, which are as long as those of a round */
     if (st == P2P_OK && (st = p2pi_search(&config, constants[P2PI_AGREED_DIAGONAL], &factors)) == P2P_OK)

@@ -11,6 +11,7 @@
 #include "core/node/protocol/rounds.h"
 #include "core/node/protocol/start_model.h"
 #include "core/problem/problems.h"
+#include "core/swarm/scaled_runs.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -20,17 +21,30 @@ static const double stable_excess = 1.5; /* factor by which the L of a node may 
 
 /* ---- the numbers of this node */
 
-/* The steps follow the gradients of minibatches, which are steeper than that of all samples. */
-static p2p_status
-curvature_of(const p2pi_machine *self, double *smoothness, double *convexity)
-{
-    p2p_status st = p2p_problem_constants(self->provider->problem, smoothness, convexity);
+typedef struct {
+    double smoothness, convexity, diagonal;
+} curvature;
 
-    if (st != P2P_OK)
-        return st;
-    st = p2pi_problem_batch_smoothness(self->provider->problem, (size_t)self->node.values->batch, smoothness);
-    *smoothness *= self->provider->weights.factor;
-    *convexity *= self->provider->weights.factor;
+/*
+ * The steps follow the gradients of minibatches, which are steeper than that of all samples. With scales, the mu that
+ * follows from the penalty is far too small, so it counts as unknown.
+ */
+static p2p_status
+curvature_of(const p2pi_machine *self, curvature *out)
+{
+    p2p_problem *problem = self->provider->problem;
+    p2p_status st;
+
+    *out = (curvature){ 0 };
+    if (p2pi_run_scales(self->node.values, problem) != NULL)
+        st = p2pi_problem_scaled_constants(problem, &out->smoothness, &out->diagonal);
+    else if ((st = p2p_problem_constants(problem, &out->smoothness, &out->convexity)) == P2P_OK) {
+        out->diagonal = p2pi_problem_diagonal(problem);
+        st = p2pi_problem_batch_smoothness(problem, (size_t)self->node.values->batch, &out->smoothness);
+    }
+    out->smoothness *= self->provider->weights.factor;
+    out->convexity *= self->provider->weights.factor;
+    out->diagonal *= self->provider->weights.factor;
     return st;
 }
 
@@ -38,19 +52,19 @@ curvature_of(const p2pi_machine *self, double *smoothness, double *convexity)
 static p2p_status
 own_constants(p2pi_machine *self, p2pi_numbers *out)
 {
-    double smoothness = 0, convexity = 0, unknown;
+    curvature c = { 0 };
+    double unknown;
     p2p_status st = p2pi_provider_bind(self->provider, self->checkpoints);
 
     if (st == P2P_OK)
-        st = curvature_of(self, &smoothness, &convexity);
-    unknown = p2pi_estimating_fill(self, &smoothness, &convexity);
-    *out = (p2pi_numbers){ P2PI_AGREED_DIGEST, { smoothness, -convexity, unknown } };
-    out->values[P2PI_AGREED_DIAGONAL] =
-        self->provider->weights.factor * p2pi_problem_diagonal(self->provider->problem);
+        st = curvature_of(self, &c);
+    unknown = p2pi_estimating_fill(self, &c.smoothness, &c.convexity);
+    *out = (p2pi_numbers){ P2PI_AGREED_DIGEST, { c.smoothness, -c.convexity, unknown } };
+    out->values[P2PI_AGREED_DIAGONAL] = c.diagonal;
     out->values[P2PI_AGREED_RUN] = self->node.run.number;
-    if (st == P2P_OK && (!isfinite(smoothness) || !isfinite(convexity)))
+    if (st == P2P_OK && (!isfinite(c.smoothness) || !isfinite(c.convexity)))
         return p2p_fail(P2P_EDIVERGED, "node %u: the problem's constants are L = %g, mu = %g", self->node.rank,
-                        smoothness, convexity);
+                        c.smoothness, c.convexity);
     return st == P2P_OK ? p2pi_start_model_add_digest(self, out) : st;
 }
 
@@ -62,19 +76,18 @@ static p2p_status
 make_stable_engine(p2pi_machine *self)
 {
     p2pi_numbers constants = p2pi_start_values_results(self->start_values)->agreed[0];
-    double smoothness, convexity;
+    curvature c;
     p2p_status st = p2pi_engine_setup_make(self, constants.values);
 
     if (st != P2P_OK || self->node.tolerated == 0 || p2pi_engine_traits_of(self->engine)->common ||
-        (st = curvature_of(self, &smoothness, &convexity)) != P2P_OK ||
-        smoothness <= stable_excess * constants.values[P2PI_AGREED_L])
+        (st = curvature_of(self, &c)) != P2P_OK || c.smoothness <= stable_excess * constants.values[P2PI_AGREED_L])
         return st;
     p2pi_node_log(
         &self->node, 2,
         "this node keeps its L = %.3g, because only %.3g is confirmed; an automatic step size then gives its "
         "data less weight",
-        smoothness, constants.values[P2PI_AGREED_L]);
-    constants.values[P2PI_AGREED_L] = smoothness;
+        c.smoothness, constants.values[P2PI_AGREED_L]);
+    constants.values[P2PI_AGREED_L] = c.smoothness;
     return p2pi_engine_setup_make(self, constants.values);
 }
 
@@ -271,20 +284,20 @@ static p2p_status
 check_smoothness(p2pi_machine *self)
 {
     const double *agreed = p2pi_start_values_results(self->start_values)->agreed[0].values;
-    double smoothness, convexity;
+    curvature c;
     int depends = 0;
-    p2p_status st = curvature_of(self, &smoothness, &convexity);
+    p2p_status st = curvature_of(self, &c);
 
     if (st != P2P_OK || self->node.tolerated > 0 || agreed[P2PI_AGREED_UNKNOWN] > 0 ||
-        smoothness <= 1.01 * agreed[P2PI_AGREED_L] ||
-        (st = depends_on_smoothness(self, smoothness, &depends)) != P2P_OK || !depends)
+        c.smoothness <= 1.01 * agreed[P2PI_AGREED_L] ||
+        (st = depends_on_smoothness(self, c.smoothness, &depends)) != P2P_OK || !depends)
         return st;
     p2p_fail(
         P2P_EREFUSED,
         "the data of this node have L = %.3g, but the automatic step size was chosen for L = %.3g and may be too "
         "large; start the swarm again with this node, or set step",
-        smoothness, agreed[P2PI_AGREED_L]);
-    if (smoothness > stable_excess * agreed[P2PI_AGREED_L])
+        c.smoothness, agreed[P2PI_AGREED_L]);
+    if (c.smoothness > stable_excess * agreed[P2PI_AGREED_L])
         return p2pi_fail_context(P2P_EREFUSED, "node %u cannot join", self->node.rank);
     p2pi_node_log(&self->node, 1, "%s", p2p_last_error());
     return P2P_OK;

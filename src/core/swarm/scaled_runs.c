@@ -1,0 +1,66 @@
+#include "core/swarm/scaled_runs.h"
+
+#include "core/base/option_value.h"
+#include "core/base/spec.h"
+#include "core/swarm/catalogue.h"
+
+#include <string.h>
+
+static bool
+is_cold_family(const p2p_entry *method)
+{
+    static const char *const names[] = { "cold", "acold", "dyna-cold" };
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (strcmp(method->name, names[i]) == 0)
+            return true;
+    return false;
+}
+
+/* A positive number for one of these options refers to the units of x. */
+static bool
+has_units(const p2p_entry *method, const void *values)
+{
+    static const char *const keys[] = { "step", "mu", "scale" };
+
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        const p2p_option *o = p2pi_option_find(method->options, p2pi_span_of(keys[i]));
+
+        if (o != NULL && *(const double *)((const char *)values + o->offset) > 0)
+            return true;
+    }
+    return false;
+}
+
+static bool
+options_allow_scales(const p2p_entry *method, const char *spec)
+{
+    const char *colon = strchr(spec, ':');
+    struct {
+        p2p_method_options common;
+        double own[8];
+    } values = { 0 };
+    p2pi_prox prox;
+
+    if (method->param_size > sizeof values ||
+        p2p_options_parse("method", method, colon != NULL ? colon + 1 : "", &values) != P2P_OK)
+        return false;
+    return !has_units(method, &values) && p2pi_prox_parse(&prox, p2pi_span_of(values.common.prox.s)) == P2P_OK &&
+           p2pi_prox_is_separable(&prox);
+}
+
+bool
+p2pi_run_allows_scales(const p2pi_description *v)
+{
+    const p2p_method *method = p2pi_method_row(&v->method);
+
+    if (v->batch > 0 || (v->aggregator.traits & P2P_SPEC_ROBUST))
+        return false;
+    return is_cold_family(&method->entry) && options_allow_scales(&method->entry, v->method.s);
+}
+
+const double *
+p2pi_run_scales(const p2pi_description *v, const p2p_problem *problem)
+{
+    return problem != NULL && problem->scales != NULL && p2pi_run_allows_scales(v) ? problem->scales : NULL;
+}

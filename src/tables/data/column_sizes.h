@@ -1,0 +1,48 @@
+/*
+ * The size of each feature in the rows of all nodes, as powers of 2. All nodes have the same sizes, so they can derive
+ * the same scales from them (tables/problems/column_scales.h).
+ */
+#ifndef P2PI_COLUMN_SIZES_H
+#define P2PI_COLUMN_SIZES_H
+
+#include "core/base/arena.h"
+#include "tables/data/records.h"
+
+#include <stdbool.h>
+
+/** A set with more features has no sizes. Their bytes must fit into one message. */
+enum { P2PI_SIZES_MAX = 1 << 20 };
+/** The exponent of a feature that is 0 in all rows. It is below all others. */
+enum { P2PI_NO_SIZE = INT8_MIN };
+
+/** The binary exponents of two root mean squares. */
+typedef struct {
+    int8_t of_values; /* the values that are not 0 */
+    int8_t of_rows;   /* all rows */
+} p2pi_column_size;
+
+typedef struct {
+    size_t count; /* later features are 0 in all rows. 0: the sizes are not known */
+    p2pi_column_size *of;
+} p2pi_column_sizes;
+
+/** The size of a feature with this sum of squares, whose `values` of all `rows` are not 0. */
+p2pi_column_size p2pi_column_size_of(double squares, double values, double rows);
+/** Give each feature the larger one of its two sizes. The result is in the arena. P2P_ENOMEM. */
+p2p_status p2pi_column_sizes_join(p2pi_column_sizes *self, const p2pi_column_sizes *other, p2pi_arena *arena);
+
+/** The sums from which the sizes follow. All members are 0 at first. The owner frees `of`. */
+typedef struct {
+    size_t rows, count, capacity;
+    bool is_too_wide;
+    struct {
+        double squares, values;
+    } * of;
+} p2pi_column_sums;
+
+/** P2P_ENOMEM. */
+p2p_status p2pi_column_sums_add(p2pi_column_sums *self, const p2pi_record *row);
+/** P2P_ENOMEM. */
+p2p_status p2pi_column_sums_sizes(const p2pi_column_sums *self, p2pi_arena *arena, p2pi_column_sizes *out);
+
+#endif
