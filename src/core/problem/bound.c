@@ -2,6 +2,7 @@
 
 #include "core/base/dense/dense.h"
 #include "core/base/fail.h"
+#include "core/problem/call_checks.h"
 
 #include <float.h>
 #include <math.h>
@@ -95,6 +96,9 @@ p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_view g, p2p
         st = p2pi_convexity_near(problem, &x, out->smoothness / problem->weight, &out->convexity, &out->radius);
         out->convexity *= problem->weight;
     }
+    if (out->convexity == 0 && problem->intercept.penalty > 0)
+        out->intercept =
+            problem->weight * problem->vt->intercept_curvature(problem, p2pi_call_entries(x, problem->x));
     if (out->smoothness == 0)
         out->smoothness = INFINITY;
     return st;
@@ -114,10 +118,22 @@ p2pi_evidence_add(p2pi_evidence *self, const p2pi_evidence *other, p2p_view sum)
 
 /* ---- bounds */
 
+static bool
+relies_on_penalty(const p2p_problem *problem, const p2pi_evidence *e)
+{
+    return e->convexity == 0 && problem->intercept.penalty > 0 && e->intercept > 0;
+}
+
+static double
+mu_of(const p2p_problem *problem, const p2pi_evidence *e)
+{
+    return relies_on_penalty(problem, e) ? problem->intercept.penalty : e->convexity / e->weight;
+}
+
 int
 p2pi_evidence_has_bound(const p2p_problem *problem, const p2pi_evidence *e)
 {
-    return (problem->flags & P2P_PROBLEM_ZERO) || (!(problem->flags & P2P_PROBLEM_GAME) && e->convexity > 0);
+    return (problem->flags & P2P_PROBLEM_ZERO) || (!(problem->flags & P2P_PROBLEM_GAME) && mu_of(problem, e) > 0);
 }
 
 /* y = prox(x - step g) - x, and *change = psi(x + y) - psi(x). */
@@ -141,7 +157,7 @@ proximal_step(p2p_problem *problem, p2p_view x, p2p_view g, double step, p2p_vec
 static p2p_status
 proximal_norm(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_evidence *e, p2p_vec y, double *norm)
 {
-    const double c = e->convexity / e->weight;
+    const double c = mu_of(problem, e);
     double change = 0;
     const p2p_status st = proximal_step(problem, x, g, 1 / c, y, &change);
     const double length = p2p_vec_norm2(p2p_view_of(y));
@@ -154,13 +170,34 @@ proximal_norm(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_evidence 
 static double
 floor_at(const p2p_problem *problem, p2p_view x, const p2pi_evidence *e)
 {
-    const double mu = e->convexity / e->weight;
+    const double mu = mu_of(problem, e);
     const double noise =
         (e->rounding + (isinf(e->smoothness) ? e->convexity : e->smoothness) * rounding_of(x)) / e->weight;
 
     if (problem->flags & P2P_PROBLEM_ZERO)
         return e->weight * pow(rounding_of(x), 2);
     return noise * noise / (2 * mu);
+}
+
+/*
+ * f(0) - f* is about mu |x|^2 / 2 or more, and each f_i is |g_i|^2 / (2 L) or more above its own minimum. L |x|^2 is no
+ * such measure: with columns in different units, it exceeds each value of f by many powers of 10.
+ */
+static double
+size_at(p2p_view x, const p2pi_evidence *e)
+{
+    const double gradients = e->rounding / unit_roundoff(x.type);
+    const double smoothness = isinf(e->smoothness) ? e->convexity : e->smoothness;
+    const double terms = e->convexity * pow(p2p_vec_norm2(x), 2) + gradients / smoothness * gradients;
+
+    return (terms + fmax(fabs(e->value), 0)) / e->weight;
+}
+
+/* The floor grows with the square of the condition number. A point at a higher floor than this is no solution. */
+static double
+highest_floor(p2p_dtype type, double size)
+{
+    return sqrt(unit_roundoff(type)) * size;
 }
 
 void
@@ -172,35 +209,47 @@ p2pi_bound_raise_floor(const p2p_problem *problem, double first, p2pi_bound *bou
     bound->goal = fmax(bound->goal, floor);
 }
 
-/*
- * The rounding errors of a method add up, so its gradient may stall with a third of its digits above the floor.
- * With a huge condition number, that floor is no solution.
- */
+/* The rounding errors of a method add up, so its gradient may stall with a third of its digits above the floor. */
 int
 p2pi_bound_is_near_floor(const p2p_problem *problem, const p2pi_bound *bound)
 {
     const double margin = 1 / cbrt(unit_roundoff(problem->type));
 
-    return bound->error <= bound->floor * margin * margin && !(bound->error > 1e-4 * bound->size);
+    return bound->error <= bound->floor * margin * margin &&
+           bound->error <= highest_floor(problem->type, bound->size);
+}
+
+/* norm: of the gradient, as in the bound with mu. */
+static void
+bound_with_intercept(const p2p_problem *problem, const p2pi_evidence *e, p2p_view g, double norm, p2pi_bound *out)
+{
+    const double slope = fabs(p2p_vec_get(g, g.dim - 1)), c = e->intercept / e->weight;
+    const double others = norm + sqrt(e->smoothness / e->intercept) * slope;
+
+    out->error = slope * slope / (2 * c) + others * others / (2 * problem->intercept.penalty);
+    out->limit = c * problem->intercept.radius * problem->intercept.radius / 8;
 }
 
 p2p_status
 p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view g, p2p_vec work, p2pi_bound *out)
 {
-    const double mu = e->convexity / e->weight, floor = floor_at(problem, x, e);
+    const double mu = mu_of(problem, e), floor = floor_at(problem, x, e);
     double norm = p2p_vec_norm2(g);
     p2p_status st = P2P_OK;
 
     *out = (p2pi_bound){ .error = e->spread, .limit = INFINITY, .floor = floor, .goal = floor, .size = INFINITY };
     if (problem->flags & P2P_PROBLEM_ZERO)
         return P2P_OK;
+    out->size = size_at(x, e);
+    out->goal = fmin(floor, highest_floor(x.type, out->size));
     if (isfinite(e->value))
         out->goal = unit_roundoff(x.type) * fabs(e->value) / e->weight;
     if (problem->flags & P2P_PROBLEM_PROX)
         st = proximal_norm(problem, x, g, e, work, &norm);
     norm += e->rounding / e->weight;
     out->error = norm * norm / (2 * mu);
-    out->size = (e->smoothness * pow(p2p_vec_norm2(x), 2) + fmax(fabs(e->value), 0)) / e->weight;
     out->limit = mu * e->radius * e->radius / 8;
+    if (relies_on_penalty(problem, e))
+        bound_with_intercept(problem, e, g, norm, out);
     return st;
 }

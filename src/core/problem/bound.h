@@ -6,6 +6,10 @@
  * f(x) - f* <= |g|^2 / (2 mu). If mu holds only in a ball around x, the bound holds if 2 |y - x| is below its radius:
  * no point on the surface is then better than x, so convexity puts the optimum inside.
  *
+ * An intercept b has no penalty, so mu can be too small to be computed. Let c be the least curvature along b. The best b
+ * lowers f by at most g_b^2 / (2 c), and changes the other entries of g by at most sqrt(L / c) |g_b|. The minimum of f
+ * over b is strongly convex in these entries, with the penalty as mu.
+ *
  * Source: Nesterov, Introductory lectures on convex optimization, 2004, 2.1.3.
  */
 #ifndef P2PI_BOUND_H
@@ -20,7 +24,10 @@ typedef struct {
     double smoothness, convexity; /* sums of L_i and of mu_i */
     double radius;                /* of the ball around x in which all mu_i hold */
     double rounding; /* bound on the norm of the rounding error of the sum; infinite if a term is not finite */
-    double spread;   /* consensus: sum of |x_i - x|^2 */
+    union {
+        double spread;    /* consensus: sum of |x_i - x|^2 */
+        double intercept; /* other problems: sum of c_i of the nodes without a mu; 0: not known */
+    };
 } p2pi_evidence;
 
 typedef struct {
@@ -28,7 +35,7 @@ typedef struct {
     double limit; /* `error` is a bound only if it is at most this */
     double floor; /* the error that the rounding of x and of the gradients alone would give */
     double goal;  /* machine precision: the rounding error of f. For an average, it is the floor */
-    double size;  /* of the terms of f: |f| + L |x|^2. Infinite for an average, and if L is unknown */
+    double size;  /* a lower estimate of the terms of f. Infinite for an average */
 } p2pi_bound;
 
 /** Compute the evidence of one node from its gradient g at x. `own` is its iterate. Errors of the problem. */
@@ -43,7 +50,7 @@ p2p_status p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *
                          p2pi_bound *out);
 /** If x* and f* are 0, rounding sets no floor. Machine precision then refers to the first bound of the run. */
 void p2pi_bound_raise_floor(const p2p_problem *problem, double first, p2pi_bound *bound);
-/** Returns 1 if rounding can explain that the bound no longer falls. */
+/** Returns 1 if rounding can explain that the bound no longer falls, and the bound proves half of the digits of f. */
 int p2pi_bound_is_near_floor(const p2p_problem *problem, const p2pi_bound *bound);
 
 /**

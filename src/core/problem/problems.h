@@ -45,6 +45,8 @@ typedef struct {
     p2p_status (*hessian)(p2p_problem *self, const double *x, double *h);
     /** As hessian, for a convex f: h is below the Hessian at all points within *radius of x. NULL-able */
     p2p_status (*least_hessian)(p2p_problem *self, const double *x, double *h, double *radius);
+    /** With intercept.penalty: the least second derivative along the intercept, within intercept.radius of its value. */
+    double (*intercept_curvature)(p2p_problem *self, const double *x);
     p2p_status (*constants)(p2p_problem *self, double *smoothness, double *convexity); /* NULL: both 0 */
     /** With p2p_problem.scales: L of f_i(S z), and the largest diagonal entry of the bound on its Hessian. */
     p2p_status (*scaled_constants)(p2p_problem *self, double *smoothness, double *diagonal);
@@ -83,6 +85,11 @@ struct p2p_problem {
         size_t count, total;
         bool are_claimed; /* each site has counted its own file */
     } shards;
+    struct {
+        double
+            penalty; /* > 0: the last entry is an intercept, and all others have the penalty |x|^2 / 2 times this */
+        double radius;
+    } intercept;
     size_t node, nodes;
     uint64_t seed;
     int weighs_samples;    /* the option weights is samples */

@@ -244,14 +244,37 @@ linear_hessian(p2p_problem *self, const double *x, double *h)
     return hessian_within(self, x, 0, h);
 }
 
+static double
+margin_of(const linear *s)
+{
+    return s->param.width > 0 ? s->param.width / 8 : 0.5;
+}
+
 static p2p_status
 linear_least_hessian(p2p_problem *self, const double *x, double *h, double *radius)
 {
     const linear *s = self->state;
-    const double margin = s->param.width > 0 ? s->param.width / 8 : 0.5;
+    const double margin = margin_of(s);
 
     *radius = s->loss->quadratic ? INFINITY : margin / p2pi_longest_row(&s->a);
     return hessian_within(self, x, margin, h);
+}
+
+static double
+linear_intercept_curvature(p2p_problem *self, const double *x)
+{
+    const linear *s = self->state;
+    row_block k = { .pick = { NULL, 0, 0 } };
+    double sum = 0;
+
+    while (next_block(s, &k, self->samples, x)) {
+        double w[P2PI_BLOCK];
+
+        least_curves(self, &k, margin_of(s), w);
+        for (size_t i = 0; i < k.pick.count; i++)
+            sum += w[i];
+    }
+    return sum / (double)self->samples;
 }
 
 static void
@@ -468,6 +491,10 @@ linear_open(p2p_problem *self)
     s->a.ones = (int)s->param.intercept;
     self->flags |= model_of(self)->regular == REGULAR_NONCONVEX && s->param.lambda > 0 ? P2P_PROBLEM_NONCONVEX : 0;
     self->flags |= s->param.intercept && is_strict(self) ? P2P_PROBLEM_STRICT : 0;
+    if ((self->flags & P2P_PROBLEM_STRICT) && self->vt->intercept_curvature != NULL) {
+        self->intercept.penalty = s->param.lambda;
+        self->intercept.radius = s->loss->quadratic ? INFINITY : margin_of(s);
+    }
     if ((st = p2pi_problem_layer(self, "x", s->a.cols, 1, P2P_LAYER_DECAY)) != P2P_OK)
         return st;
     if (s->param.intercept && (st = p2pi_problem_layer(self, "intercept", 1, 1, 0)) != P2P_OK)
@@ -552,6 +579,7 @@ static const p2p_option svm_options[] = { { "gamma", P2P_OPT_REAL, "0.5", "(0", 
         .least_hessian = regular_ == REGULAR_NONCONVEX ? NULL : linear_least_hessian,                                \
         .smoothness_matrix = linear_hessian,                                                                         \
         .sample_smoothness = linear_sample_smoothness,                                                               \
+        .intercept_curvature = linear_intercept_curvature,                                                           \
         .constants = linear_constants,                                                                               \
         .scaled_constants = linear_scaled_constants,                                                                 \
         .accuracy = accuracy_,                                                                                       \
