@@ -2,15 +2,20 @@
  * Accelerated proximal gradient steps of size 1/L. The momentum restarts whenever it points uphill, so convergence is
  * linear without a known strong convexity. The solver ends when the residual has reached the rounding error.
  *
+ * If the problem has scales, L is that of the scaled problem, and each step size is multiplied by the square of its scale.
+ *
  * Sources: Beck, Teboulle, SIAM J. Imaging Sciences 2009; O'Donoghue, Candes, "Adaptive restart for accelerated
  * gradient schemes", Foundations of Computational Mathematics 2015, arXiv:1204.3982 (the gradient scheme).
  */
 #include "tables/solve/proximal_solver.h"
 
+#include "core/problem/entry_prox.h"
+#include "core/problem/problems.h"
 #include "tables/solve/double_vectors.h"
 
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum { STEPS_MAX = 400000, CHECK_EVERY = 50 };
 
@@ -21,7 +26,21 @@ typedef struct {
     double *x, *y; /* iterate, extrapolated */
     double *next, *g, *work;
     double step, momentum;
+    const double *scales; /* NULL: none */
+    double *steps;        /* with scales: of each entry */
 } prox_search;
+
+/* Parts with their own data may have different scales. */
+static const double *
+common_scales(const p2pi_mean_problem *mean)
+{
+    const double *scales = mean->parts[0]->scales;
+
+    for (size_t i = 1; i < mean->count && scales != NULL; i++)
+        if (mean->parts[i]->scales == NULL || memcmp(mean->parts[i]->scales, scales, mean->dim * sizeof *scales) != 0)
+            return NULL;
+    return scales;
+}
 
 /* 1/L of the mean. */
 static p2p_status
@@ -30,8 +49,9 @@ choose_step(prox_search *s)
     double sum = 0;
 
     for (size_t i = 0; i < s->mean->count; i++) {
-        double L, mu;
-        p2p_status st = p2p_problem_constants(s->mean->parts[i], &L, &mu);
+        double L, unused;
+        p2p_status st = s->scales != NULL ? p2pi_problem_scaled_constants(s->mean->parts[i], &L, &unused)
+                                          : p2p_problem_constants(s->mean->parts[i], &L, &unused);
 
         if (st != P2P_OK)
             return st;
@@ -41,23 +61,35 @@ choose_step(prox_search *s)
         sum += L / s->mean->weight;
     }
     s->step = 1 / sum;
+    for (size_t i = 0; s->scales != NULL && i < s->dim; i++)
+        s->steps[i] = s->step * s->scales[i] * s->scales[i];
     return P2P_OK;
 }
 
-/* next = prox(y - step grad f(y)); x and y follow. */
+/* next = prox(y - step g) */
+static p2p_status
+descend(prox_search *s)
+{
+    if (s->scales == NULL) {
+        p2p_vec_combine(vec(s->dim, s->next), 1, view(s->dim, s->y), -s->step, view(s->dim, s->g));
+        return p2p_problem_prox(s->mean->parts[0], s->step, vec(s->dim, s->next));
+    }
+    for (size_t i = 0; i < s->dim; i++)
+        s->next[i] = s->y[i] - s->steps[i] * s->g[i];
+    return p2pi_entry_prox(s->mean->parts[0], s->steps, vec(s->dim, s->next));
+}
+
+/* Take one step from y. x and y follow. */
 static p2p_status
 advance(prox_search *s)
 {
     double grown = (1 + sqrt(1 + 4 * s->momentum * s->momentum)) / 2, uphill = 0;
     p2p_status st = p2pi_mean_evaluate(s->mean, s->y, NULL, s->g, s->work);
 
-    if (st != P2P_OK)
-        return st;
-    p2p_vec_combine(vec(s->dim, s->next), 1, view(s->dim, s->y), -s->step, view(s->dim, s->g));
-    if ((st = p2p_problem_prox(s->mean->parts[0], s->step, vec(s->dim, s->next))) != P2P_OK)
+    if (st != P2P_OK || (st = descend(s)) != P2P_OK)
         return st;
     for (size_t i = 0; i < s->dim; i++)
-        uphill += (s->y[i] - s->next[i]) * (s->next[i] - s->x[i]);
+        uphill += (s->y[i] - s->next[i]) * (s->next[i] - s->x[i]) / (s->scales != NULL ? s->steps[i] : 1);
     if (uphill > 0)
         s->momentum = grown = 1;
     p2p_vec_combine(vec(s->dim, s->y), 1 + (s->momentum - 1) / grown, view(s->dim, s->next),
@@ -103,8 +135,8 @@ p2p_status
 p2pi_solve_proximal(const p2pi_mean_problem *f, p2pi_solver_progress *progress, double *x)
 {
     const size_t dim = f->dim;
-    prox_search s = { .mean = f, .dim = dim, .progress = progress, .x = x };
-    double *memory = malloc(4 * dim * sizeof *memory);
+    prox_search s = { .mean = f, .dim = dim, .progress = progress, .x = x, .scales = common_scales(f) };
+    double *memory = malloc(5 * dim * sizeof *memory);
     p2p_status st;
 
     if (memory == NULL)
@@ -113,6 +145,7 @@ p2pi_solve_proximal(const p2pi_mean_problem *f, p2pi_solver_progress *progress, 
     s.next = s.y + dim;
     s.g = s.next + dim;
     s.work = s.g + dim;
+    s.steps = s.work + dim;
     st = run(&s);
     free(memory);
     return st;
