@@ -6,13 +6,13 @@
 
 #include <string.h>
 
-static bool
-is_cold_family(const p2p_entry *method)
+bool
+p2pi_method_takes_scales(const char *spec)
 {
     static const char *const names[] = { "cold", "acold", "dyna-cold" };
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (strcmp(method->name, names[i]) == 0)
+        if (strcspn(spec, ":") == strlen(names[i]) && strncmp(spec, names[i], strlen(names[i])) == 0)
             return true;
     return false;
 }
@@ -56,7 +56,7 @@ p2pi_run_allows_scales(const p2pi_description *v)
 
     if (v->batch > 0 || (v->aggregator.traits & P2P_SPEC_ROBUST))
         return false;
-    return is_cold_family(&method->entry) && options_allow_scales(&method->entry, v->method.s);
+    return p2pi_method_takes_scales(method->entry.name) && options_allow_scales(&method->entry, v->method.s);
 }
 
 const double *

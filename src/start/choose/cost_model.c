@@ -199,6 +199,20 @@ entry_bytes(const p2pi_situation *is, const char *spec, double entries)
     return bits > 0 ? bits / 8 / (double)shape.dim : is->entry;
 }
 
+/*
+ * The condition number with scales is not known. Scales do not remove correlations, so they give no advantage over a
+ * method that can send Hessians.
+ */
+static double
+condition_of(const p2pi_situation *is, const p2pi_plan *plan)
+{
+    const unsigned excluded = P2PI_IF_HESSIAN | P2PI_IF_NOISE | P2PI_IF_ROBUST;
+
+    if (is->has_scales && !(is->flags & excluded) && plan->takes_scales)
+        return fmin(is->condition, P2PI_ASSUMED_CONDITION);
+    return is->condition;
+}
+
 /* The lag of a coarse compressor is between 1 and its saving of bytes. The model takes the geometric mean. */
 static terms
 terms_of(const p2pi_situation *is, const p2pi_plan *plan)
@@ -209,7 +223,7 @@ terms_of(const p2pi_situation *is, const p2pi_plan *plan)
 
     return (terms){ .is = is,
                     .e_folds = is->flags & P2PI_IF_GAME ? e_folds : e_folds / 2,
-                    .kappa = is->condition,
+                    .kappa = condition_of(is, plan),
                     .chi = g->nodes > 1 && g->gap > 0 ? fmax(1, g->beta / g->gap) : 1,
                     .lag = is->flags & P2PI_IF_COARSE ? sqrt(fmax(1, saving)) : 1,
                     .local_steps = fmax(1, plan->local_steps),

@@ -33,6 +33,7 @@ typedef struct {
     const char *compressor;
     int compresses; /* the compressor is not identity */
     p2p_topology_figures graph;
+    bool takes_scales;
 } p2pi_plan;
 
 typedef struct {

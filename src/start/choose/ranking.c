@@ -1,5 +1,7 @@
 #include "start/choose/ranking.h"
 
+#include "core/swarm/scaled_runs.h"
+
 #include <p2popt/unstable/spec_traits.h>
 #include <p2popt/unstable/topology_details.h>
 #include <string.h>
@@ -95,8 +97,9 @@ estimate(void *user, const p2pi_candidate *c, const char *topology)
     ranking *self = user;
     const p2pi_situation *is = self->situation;
     const char *compressor = is->compressor != NULL ? is->compressor : c->compressor;
-    p2pi_plan plan = { c->law, c->local_steps, compressor,
-                       (p2p_spec_traits("compressor", compressor) & P2P_SPEC_COMPRESSES) != 0, is->graph };
+    p2pi_plan plan = { c->law,     c->local_steps,
+                       compressor, (p2p_spec_traits("compressor", compressor) & P2P_SPEC_COMPRESSES) != 0,
+                       is->graph,  p2pi_method_takes_scales(c->method) };
     p2pi_estimate e = { c, plan.compressor, topology, .is_preferred = is_compressed_gossip(&plan) };
     p2p_status st;
 

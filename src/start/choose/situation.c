@@ -14,7 +14,7 @@
 #include <string.h>
 
 /* A node stores several Hessians for each edge. */
-enum { HESSIAN_DIM_MAX = 1024, ASSUMED_DIM = 1000, ASSUMED_SAMPLES = 1000, ASSUMED_CONDITION = 1000 };
+enum { HESSIAN_DIM_MAX = 1024, ASSUMED_DIM = 1000, ASSUMED_SAMPLES = 1000 };
 
 /* Sites that are connected by the internet: 10 Mbit/s and 30 ms. */
 static const double assumed_line = 1.25e6, assumed_latency = 0.03;
@@ -100,6 +100,7 @@ add_problem(p2pi_situation *self, p2p_problem *problem, size_t nodes)
     self->dim = (double)p2p_problem_dim(problem);
     self->samples = fmax(1, (double)p2p_problem_samples(problem) / (double)nodes);
     self->assumed.dim = 0;
+    self->has_scales = problem->scales != NULL;
     add_condition(self, problem);
 }
 
@@ -293,7 +294,7 @@ p2pi_situation_find(p2pi_situation *out, const p2p_swarm *swarm, const p2p_choic
 
     *out = (p2pi_situation){ .dim = ASSUMED_DIM,
                              .samples = ASSUMED_SAMPLES,
-                             .condition = ASSUMED_CONDITION,
+                             .condition = P2PI_ASSUMED_CONDITION,
                              .has_own_tables = (swarm->values.shard.traits & P2P_SPEC_OWN_TABLES) != 0,
                              .assumed = { .dim = 1, .condition = 1 } };
     st = p2pi_sized_read("p2p_choice", choice, P2PI_SIZE_WITH(p2p_choice, reason), &out->choice, sizeof out->choice);

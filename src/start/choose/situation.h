@@ -44,6 +44,7 @@ enum {
 };
 
 enum { P2PI_COMPLETE_NODES_MAX = 64 };
+enum { P2PI_ASSUMED_CONDITION = 1000 };
 enum { P2PI_NETWORK_BATCH = 16 /* rows, unless the batch is given */ };
 
 typedef struct {
@@ -55,6 +56,7 @@ typedef struct {
     double entry;        /* bytes of an uncompressed entry */
     int is_encrypted;
     bool has_own_tables;
+    bool has_scales;            /* the columns of the problem differ much in size */
     p2p_sim_links links;        /* bandwidth and line are INFINITY if they have no limit */
     p2p_topology_figures graph; /* if the topology is given, or follows from the key tolerate */
     const char *compressor;     /* NULL: it is not given */

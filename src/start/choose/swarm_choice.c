@@ -213,7 +213,7 @@ choose_fastest(decision *self)
 static p2p_status
 choose_tolerant(decision *self)
 {
-    const p2pi_plan plan = { P2PI_LAW_GOSSIP, 1, "identity", 0, self->situation.graph };
+    const p2pi_plan plan = { P2PI_LAW_GOSSIP, 1, "identity", 0, self->situation.graph, false };
     const long long tolerated = self->swarm->values.tolerate;
 
     self->status = p2pi_tolerant_choice(self->swarm, &self->situation);
