@@ -124,6 +124,7 @@ once = \
 	%D%/swarm/masked_runs.sh \
 	%D%/swarm/withdrawals.sh \
 	%D%/swarm/own_data.sh \
+	%D%/swarm/mixed_units.sh \
 	%D%/swarm/admit.sh \
 	%D%/swarm/names.sh \
 	%D%/swarm/generations.sh \
@@ -183,7 +184,7 @@ check-sites:
 check-meetings:
 	FAULTS=long $(MAKE) check TESTS=%D%/swarm/meeting_faults.sh
 EXTRA_DIST += %D%/sites_lib.sh %D%/meeting_lib.sh %D%/outbound_lib.sh %D%/readme_lib.sh
-EXTRA_DIST += %D%/swarm_lib.sh %D%/results.txt
+EXTRA_DIST += %D%/swarm_lib.sh %D%/results.txt %D%/swarm/word_rows.py
 
 # Digests of the messages of every method, for results.sh.
 check_PROGRAMS += message_digests
