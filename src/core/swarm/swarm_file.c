@@ -10,6 +10,7 @@
 #include "core/swarm/description.h"
 
 #include <math.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -148,8 +149,14 @@ write_description(FILE *out, const p2p_swarm *self)
     fputs("# A swarm of p2popt: the common settings and the addresses of its nodes. See p2popt-swarm(5).\n", out);
     if (is_open(self, "problem"))
         fputs("# The program may choose each key that has # before it. Remove the # to set the key.\n", out);
-    for (size_t i = 0; all[i].key != NULL; i++)
-        write_key(out, &all[i], self->text[i], is_open(self, all[i].key));
+    for (size_t i = 0; all[i].key != NULL; i++) {
+        const bool is_comment = is_open(self, all[i].key);
+        /* The problem of the program replaces the plain default of the method. */
+        const bool is_auto =
+            is_comment && strcmp(all[i].key, "method") == 0 && strcmp(self->text[i], all[i].value) == 0;
+
+        write_key(out, &all[i], is_auto ? "auto" : self->text[i], is_comment);
+    }
     if (self->study != NULL)
         write_study(out, self->study);
     fputs("\n# The nodes in the order of their numbers, from 0: where each listens, and its public key.\n", out);
