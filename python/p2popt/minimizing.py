@@ -43,6 +43,14 @@ def _limits(bounds: Any, dim: int) -> dict[str, Any]:
     return {"lower": pairs[:, 0].squeeze(), "upper": pairs[:, 1].squeeze()}
 
 
+def _wants_to_stop(callback: Callable[[np.ndarray], Any], x: np.ndarray) -> bool:
+    try:
+        callback(x)
+    except StopIteration:
+        return True
+    return False
+
+
 def _run_node(swarm: Swarm, grad: Gradient, x0: np.ndarray, args: tuple, callback: Any, **problem: Any) -> Solution:
     """A limit of the rounds does not switch off the checks, because the caller asks for a verdict."""
     x, g, calls, reported = x0.copy(), np.zeros_like(x0), 0, 0
@@ -50,9 +58,7 @@ def _run_node(swarm: Swarm, grad: Gradient, x0: np.ndarray, args: tuple, callbac
         while node.next():
             if callback is not None and node._read(iterate := np.empty_like(x)) and node.round > reported:
                 reported = node.round
-                try:
-                    callback(iterate)
-                except StopIteration:
+                if _wants_to_stop(callback, iterate):
                     callback = None
                     node.stop()
             value = np.atleast_1d(reals(grad(x.copy(), *args)))
@@ -61,10 +67,7 @@ def _run_node(swarm: Swarm, grad: Gradient, x0: np.ndarray, args: tuple, callbac
             g[:] = value
             calls += 1
     if callback is not None and node.round > reported:
-        try:
-            callback(x.copy())
-        except StopIteration:
-            pass
+        _wants_to_stop(callback, x.copy())
     success = node.verdict.outcome in ("converged", "stationary")
     return Solution(x, success, str(node.verdict), node.round, calls, node.verdict)
 

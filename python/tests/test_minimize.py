@@ -1,5 +1,7 @@
 """minimize and solve_vi: their arguments, results and errors."""
 
+import itertools
+
 import numpy as np
 import processes
 import pytest
@@ -40,7 +42,7 @@ def test_a_callback_stops_the_run():
 
 def test_a_stationary_point_is_a_success_that_names_what_is_unknown(monkeypatch):
     stationary = ffi.new("p2p_verdict *", {"outcome": lib.P2P_STATIONARY, "duality_gap": np.nan})
-    monkeypatch.setattr(p2popt.node, "verdict_of", lambda _: verdict_of(stationary[0]))
+    monkeypatch.setattr(p2popt.node, "verdict_of", lambda _, missing: verdict_of(stationary[0], missing))
     result = p2popt.minimize(GRADIENTS, [0, 0])
     assert result.success
     assert result.message == "stationary: the gradient has vanished, but the error of the solution is unknown"
@@ -96,6 +98,23 @@ def test_all_nodes_begin_at_the_start_of_node_0():
         return p2popt.minimize(lambda x: x**3 - x, [1.2 if swarm.rank == 0 else -1.4], swarm=swarm).x
 
     assert_allclose(processes.run(node, processes.local_swarm(3)), [[1]] * 3, rtol=1e-6)
+
+
+def test_an_exception_ends_only_its_node_of_a_real_swarm():
+    def node(swarm):
+        calls = itertools.count()
+
+        def gradient(x):
+            return {}["sensor"] if swarm.rank == 0 and next(calls) == 20 else GRADIENTS[swarm.rank](x)
+
+        try:
+            return p2popt.minimize(gradient, [0, 0], swarm=swarm)
+        except KeyError as error:
+            return error
+
+    failed, *others = processes.run(node, processes.local_swarm(3))
+    assert isinstance(failed, KeyError)
+    assert [(r.success, r.verdict.outcome, r.verdict.missing) for r in others] == [(False, "partial", (0,))] * 2
 
 
 def test_the_swarm_may_come_from_a_launcher(monkeypatch):
