@@ -32,5 +32,6 @@ masks 13 before the rounds, a site has the welcome of a neighbour, but never get
 masks 22 a delayed hello of an earlier start replaces the live session before the rounds
 masks 83 the same, after a kill
 masks 962644 the same, and the live session sends only short headers
+links 963883 a link of proximal-newton fails in the last rounds, and its ends lack the last sums
 END
 echo "1..$count"

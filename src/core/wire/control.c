@@ -147,13 +147,13 @@ p2pi_welcome_write(uint8_t *out, const p2pi_welcome *welcome)
         write_numbers(&w, &welcome->agreed[i]);
     if (welcome->phases == P2PI_AGREE_PHASES) {
         p2pi_write_uint(&w, welcome->absent_from, 4);
-        p2pi_write_uint(&w, welcome->computed, 4);
+        p2pi_write_uint(&w, welcome->rounds, 4);
     }
     return (size_t)(w.at - out);
 }
 
 p2p_status
-p2pi_welcome_read(const uint8_t *bytes, size_t len, p2pi_welcome *out)
+p2pi_welcome_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_welcome *out)
 {
     p2pi_reader r = p2pi_reader_of(bytes, len);
     p2p_status st;
@@ -167,7 +167,9 @@ p2pi_welcome_read(const uint8_t *bytes, size_t len, p2pi_welcome *out)
         if ((st = read_numbers(&r, &out->agreed[i])) != P2P_OK)
             return st;
     out->absent_from = out->phases == P2PI_AGREE_PHASES ? (uint32_t)p2pi_read_uint(&r, 4) : 0;
-    out->computed = out->phases == P2PI_AGREE_PHASES ? (uint32_t)p2pi_read_uint(&r, 4) : 0;
+    out->rounds = out->phases == P2PI_AGREE_PHASES ? (uint32_t)p2pi_read_uint(&r, 4) : 0;
+    out->missed_bytes = out->phases == P2PI_AGREE_PHASES && p2pi_reader_left(&r) > 0 ? 4 * nodes : 0;
+    out->missed = p2pi_read_bytes(&r, out->missed_bytes);
     return finished(&r, "welcome");
 }
 

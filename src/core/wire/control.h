@@ -58,11 +58,16 @@ typedef struct {
     p2pi_numbers agreed[P2PI_AGREE_PHASES];
     uint32_t run;
     uint32_t absent_from; /* if all phases are complete: round in which the receiver has first been absent */
-    uint32_t computed;    /* if all phases are complete: rounds that the site of the receiver has computed */
+    uint32_t rounds;      /* if all phases are complete: rounds of the swarm so far */
+    /** If all phases are complete: for each rank, 4 bytes with the rounds that it has missed. No bytes: all are 0. */
+    const void *missed;
+    size_t missed_bytes;
 } p2pi_welcome;
 
+/** The bytes of `missed` are not written. They follow these. */
 size_t p2pi_welcome_write(uint8_t *out, const p2pi_welcome *welcome);
-p2p_status p2pi_welcome_read(const uint8_t *bytes, size_t len, p2pi_welcome *out);
+/** out->missed points into the bytes. */
+p2p_status p2pi_welcome_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_welcome *out);
 
 /* In the next three payloads, the reason is printable. A longer text is truncated. */
 

@@ -470,8 +470,9 @@ END_TEST
 static int
 false_welcome(size_t neighbour, p2pi_header *h, uint8_t *payload)
 {
-    const p2pi_welcome welcome = { 1, P2PI_AGREE_PHASES, { { P2PI_AGREED_DIGEST + 2, { 1e-9 } }, { 1, { 7 } } }, 1, 0,
-                                   0 };
+    const p2pi_welcome welcome = {
+        1, P2PI_AGREE_PHASES, { { P2PI_AGREED_DIGEST + 2, { 1e-9 } }, { 1, { 7 } } }, .run = 1
+    };
     const p2pi_refusal refusal = { .session = 1, .running = 1 };
 
     if (h->kind != P2PI_WELCOME)
@@ -495,7 +496,7 @@ false_run(size_t neighbour, p2pi_header *h, uint8_t *payload)
     p2pi_welcome welcome;
 
     (void)neighbour;
-    if (h->kind == P2PI_WELCOME && p2pi_welcome_read(payload, h->payload, &welcome) == P2P_OK) {
+    if (h->kind == P2PI_WELCOME && p2pi_welcome_read(payload, h->payload, settings[3].nodes, &welcome) == P2P_OK) {
         welcome.run = 1;
         p2pi_welcome_write(payload, &welcome);
     }

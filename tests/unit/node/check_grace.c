@@ -5,6 +5,7 @@
 #include <math.h>
 #include <p2popt/random.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
@@ -16,6 +17,7 @@ static size_t nodes;
 static p2p_verdict verdicts[SWARM_MOST];
 static double centres[SWARM_MOST]; /* the data of a node */
 static p2p_report_fn *fill_outcome;
+static p2p_node_config saving; /* has the members for checkpoints */
 
 /* f_i(x) = a_i/2 |x - c_i|^2 has the condition number 20. */
 static double
@@ -98,6 +100,9 @@ begin_with_loss(size_t n, double loss, const char *const *keys)
     config = config_of(swarm, &out);
     fill_outcome = config.on_report;
     config.on_report = on_report;
+    config.checkpoint = saving.checkpoint;
+    config.checkpoint_every = saving.checkpoint_every;
+    config.resume = saving.resume;
     ck_ok(p2pi_sim_run_new(&run, &config, &links, problem_of, NULL));
 }
 
@@ -194,6 +199,22 @@ START_TEST(a_node_that_stays_away_costs_the_grace)
 }
 END_TEST
 
+/* Node 2 fails for good, and its neighbours restart again and again. */
+START_TEST(restarts_do_not_keep_the_dual_vectors_of_a_lost_site)
+{
+    begin_with_loss(6, 0, KEYS("method=acold", "topology=complete", "tolerance=1e-10", "rounds=100000"));
+    run_to(2, 20);
+    p2pi_sim_run_kill(run, 2);
+    run_for(320);
+    for (size_t k = 0; now() < 3000 && out.ended == 0; k++) {
+        restart(3 + k % 3, 3);
+        run_for(20);
+    }
+    ck_assert_int_eq(out.end[0], P2P_END_TOLERANCE);
+    ck_assert_uint_eq(verdicts[0].missing_count, 1);
+}
+END_TEST
+
 START_TEST(a_node_that_leaves_for_good_costs_no_grace)
 {
     begin_ring();
@@ -224,6 +245,20 @@ START_TEST(the_end_carries_the_model)
         ck_assert_int_eq(verdicts[3].outcome, P2P_NOT_CONVERGED);
     else
         expect_one_result();
+}
+END_TEST
+
+/* The neighbours need no further message of node 3 for their last round. */
+START_TEST(a_node_that_fails_in_the_last_rounds_gets_the_model)
+{
+    const uint32_t last = undisturbed_rounds();
+
+    begin_ring();
+    run_to(3, last - 1 - (uint32_t)_i / 2);
+    restart(3, _i % 2 ? 100 : 3);
+    run_for(INFINITY);
+    expect_one_result();
+    ck_assert_double_lt(now(), last + 150);
 }
 END_TEST
 
@@ -320,6 +355,116 @@ START_TEST(a_site_counts_with_half_of_the_rounds)
             ck_assert_int_eq(out.end[rank], P2P_END_ROUNDS);
             ck_assert_int_eq(verdicts[rank].outcome, _i == 0 ? P2P_PARTIAL : P2P_UNCHECKED);
         }
+}
+END_TEST
+
+static void
+expect_missing(size_t rank, uint32_t count)
+{
+    ck_assert_int_eq(out.end[rank], P2P_END_ROUNDS);
+    ck_with_log(&out, verdicts[rank].missing_count == count, "node %zu lacks %u sites", rank,
+                verdicts[rank].missing_count);
+    ck_assert(count == 0 || verdicts[rank].missing[0] == 2);
+}
+
+/* Node 2 misses two times 150 or 100 of 500 rounds, and all other nodes restart in between. */
+START_TEST(a_restart_keeps_the_rounds_that_others_have_missed)
+{
+    const uint32_t missed = _i ? 150 : 100;
+
+    begin_with_loss(6, 0, KEYS("method=cold", "topology=complete", "rounds=500"));
+    run_to(2, 20);
+    p2pi_sim_run_kill(run, 2);
+    run_to(0, 20 + missed);
+    ck_ok(p2pi_sim_run_revive(run, 2));
+    for (size_t rank = 0; rank < nodes; rank++) {
+        run_for(20);
+        if (rank != 2)
+            restart(rank, 3);
+    }
+    run_to(2, 500 - missed);
+    p2pi_sim_run_kill(run, 2);
+    run_to(0, 450);
+    restart(5, 3);
+    run_for(INFINITY);
+    for (size_t rank = 0; rank < nodes; rank++)
+        if (rank != 2)
+            expect_missing(rank, (uint32_t)_i);
+}
+END_TEST
+
+/* Node 2 misses 300 of 500 rounds. Then all nodes end at once, and resume. */
+START_TEST(a_checkpoint_has_the_rounds_that_sites_have_missed)
+{
+    enter_folder();
+    saving = (p2p_node_config){ .checkpoint = ".", .checkpoint_every = 400 };
+    begin_with_loss(6, 0, KEYS("method=cold", "topology=ring", "rounds=500"));
+    run_to(2, 20);
+    p2pi_sim_run_kill(run, 2);
+    run_to(0, 320);
+    ck_ok(p2pi_sim_run_revive(run, 2));
+    run_to(0, 420);
+    end();
+    saving.resume = P2P_RESUME;
+    begin_with_loss(6, 0, KEYS("method=cold", "topology=ring", "rounds=500"));
+    saving = (p2p_node_config){ 0 };
+    run_for(INFINITY);
+    ck_log(&out, "resumes from round 400");
+    for (size_t rank = 0; rank < nodes; rank++)
+        expect_missing(rank, 1);
+    leave_folder();
+}
+END_TEST
+
+/* The neighbours of node 4 have no round yet when they welcome it. */
+START_TEST(nodes_that_restart_together_keep_their_rounds)
+{
+    begin_with_loss(6, 0, KEYS("method=cold", "topology=ring", "rounds=500"));
+    run_to(0, 400);
+    for (size_t rank = 3; rank < nodes; rank++)
+        p2pi_sim_run_kill(run, rank);
+    run_for(20);
+    for (size_t rank = 3; rank < nodes; rank++)
+        ck_ok(p2pi_sim_run_revive(run, rank));
+    run_for(INFINITY);
+    for (size_t rank = 0; rank < nodes; rank++)
+        expect_missing(rank, 0);
+}
+END_TEST
+
+/* Node 0 claims that all sites have missed all rounds, or that node 2 has missed none. */
+START_TEST(one_neighbour_cannot_falsify_the_counts)
+{
+    const uint32_t sites = 6, away = _i ? 300 : 5;
+    p2pi_round_count *liar;
+
+    begin_with_loss(sites, 0, KEYS("tolerate=1", "topology=complete", "rounds=500"));
+    run_to(2, 20);
+    p2pi_sim_run_kill(run, 2);
+    run_to(0, 20 + away);
+    ck_ok(p2pi_sim_run_revive(run, 2));
+    run_to(0, 400);
+    liar = &p2pi_sim_run_machine(run, 0)->round_count;
+    for (uint32_t rank = 0; rank < sites; rank++)
+        liar->missed[rank] = _i ? 0 : 400;
+    restart(2, 3);
+    run_for(20);
+    restart(5, 3);
+    run_for(INFINITY);
+    expect_missing(2, (uint32_t)_i);
+    expect_missing(5, (uint32_t)_i);
+}
+END_TEST
+
+START_TEST(a_node_that_is_alone_for_an_hour_says_that_the_swarm_may_have_ended)
+{
+    begin_with_loss(2, 0, KEYS("method=cold", "topology=path", "connect-timeout=5000", "rounds=500"));
+    run_to(0, 20);
+    p2pi_sim_run_kill(run, 1);
+    run_for(3500);
+    ck_assert_ptr_null(strstr(out.log, "may have ended"));
+    run_for(200);
+    ck_log(&out, "so the swarm may have ended: ask another site for the model");
 }
 END_TEST
 
@@ -440,6 +585,7 @@ grace_suite(void)
     tcase_add_checked_fixture(tc, NULL, end);
     tcase_add_loop_test(tc, a_short_absence_concerns_only_the_neighbours, 4, 24);
     tcase_add_test(tc, a_node_that_stays_away_costs_the_grace);
+    tcase_add_test(tc, restarts_do_not_keep_the_dual_vectors_of_a_lost_site);
     tcase_add_test(tc, a_node_that_leaves_for_good_costs_no_grace);
     tcase_add_loop_test(tc, the_end_carries_the_model, 0, 2);
     tcase_add_loop_test(tc, a_check_starts_again_if_a_node_returns_with_other_data, 0, 4);
@@ -447,6 +593,12 @@ grace_suite(void)
     tcase_add_test(tc, a_node_that_is_alone_at_the_end_reports_its_result);
     tcase_add_test(tc, a_restart_of_the_root_does_not_cancel_the_check);
     tcase_add_loop_test(tc, a_site_counts_with_half_of_the_rounds, 0, 3);
+    tcase_add_loop_test(tc, a_node_that_fails_in_the_last_rounds_gets_the_model, 0, 6);
+    tcase_add_loop_test(tc, a_restart_keeps_the_rounds_that_others_have_missed, 0, 2);
+    tcase_add_test(tc, a_checkpoint_has_the_rounds_that_sites_have_missed);
+    tcase_add_test(tc, nodes_that_restart_together_keep_their_rounds);
+    tcase_add_loop_test(tc, one_neighbour_cannot_falsify_the_counts, 0, 2);
+    tcase_add_test(tc, a_node_that_is_alone_for_an_hour_says_that_the_swarm_may_have_ended);
     tcase_add_test(tc, all_nodes_name_a_site_that_patience_neglects);
     tcase_add_test(tc, a_stop_names_the_nodes_that_it_has_not_reached);
     tcase_add_test(tc, each_check_resets_the_age_of_the_last_check);

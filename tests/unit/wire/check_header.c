@@ -165,18 +165,22 @@ END_TEST
 
 START_TEST(welcome_reads_back_and_every_cut_is_refused)
 {
-    p2pi_welcome w = { 77, 2, { { 1, { 3 } }, { 2, { 4, 5 } } }, 9, 40, 30 }, read;
+    p2pi_welcome w = { 77, 2, { { 1, { 3 } }, { 2, { 4, 5 } } }, 9, 40, .rounds = 30 }, read;
     uint8_t bytes[P2PI_CONTROL_MAX];
     size_t len = p2pi_welcome_write(bytes, &w);
 
-    ck_ok(p2pi_welcome_read(bytes, len, &read));
+    ck_ok(p2pi_welcome_read(bytes, len, 3, &read));
     ck_assert(read.session == 77 && read.phases == 2 && read.agreed[0].count == 1 && read.agreed[1].count == 2);
     ck_assert(read.agreed[0].values[0] == 3 && read.agreed[1].values[1] == 5 && read.run == 9 &&
-              read.absent_from == 40 && read.computed == 30);
+              read.absent_from == 40 && read.rounds == 30 && read.missed_bytes == 0);
     for (size_t cut = 0; cut < len; cut++)
-        ck_fails(p2pi_welcome_read(bytes, cut, &read), P2P_EPROTO, "");
+        ck_fails(p2pi_welcome_read(bytes, cut, 3, &read), P2P_EPROTO, "");
+    ck_ok(p2pi_welcome_read(bytes, len + 12, 3, &read));
+    ck_assert(read.missed == bytes + len && read.missed_bytes == 12);
+    ck_fails(p2pi_welcome_read(bytes, len + 8, 3, &read), P2P_EPROTO, "length");
+    ck_fails(p2pi_welcome_read(bytes, len + 16, 3, &read), P2P_EPROTO, "length");
     bytes[8] = P2PI_AGREE_PHASES + 1;
-    ck_fails(p2pi_welcome_read(bytes, len, &read), P2P_EPROTO, "3 phases");
+    ck_fails(p2pi_welcome_read(bytes, len, 3, &read), P2P_EPROTO, "3 phases");
 }
 END_TEST
 

@@ -9,6 +9,7 @@
 #include <p2popt/unstable/swarm_details.h>
 #include <p2popt/unstable/units.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static const double retry = 1;      /* seconds between two hellos, at first */
@@ -168,7 +169,8 @@ p2pi_handshake_welcome(p2pi_handshake *self, const p2pi_node_message *message, p
 {
     p2pi_session *h = &self->of[message->from];
 
-    if (p2pi_welcome_read(message->payload, message->header.payload, out) != P2P_OK)
+    if (p2pi_welcome_read(message->payload, message->header.payload, p2p_swarm_size(self->node->swarm), out) !=
+        P2P_OK)
         return P2PI_INVALID;
     if (out->session != self->node->session)
         return P2PI_NO_CHANGE;
@@ -232,6 +234,23 @@ p2pi_handshake_check(p2pi_handshake *self, const p2pi_node_message *hello)
     return st;
 }
 
+/* Without memory for the message, the neighbour repeats its hello. */
+static void
+send_welcome(p2pi_handshake *self, size_t i, const p2pi_welcome *welcome)
+{
+    const size_t tail = welcome->phases == P2PI_AGREE_PHASES ? welcome->missed_bytes : 0;
+    uint8_t *bytes = malloc(P2PI_CONTROL_MAX + tail);
+    size_t len;
+
+    if (bytes == NULL)
+        return;
+    len = p2pi_welcome_write(bytes, welcome);
+    if (tail > 0)
+        memcpy(bytes + len, welcome->missed, tail);
+    p2pi_outbox_control(self->outbox, i, P2PI_WELCOME, self->node->round, bytes, len + tail);
+    free(bytes);
+}
+
 /*
  * A known session may repeat its hello during the rounds because it has received the hello of a second start of this
  * node, on another machine. The neighbour uses the last hello, so this node sends its own again. It never delays
@@ -244,7 +263,6 @@ p2pi_handshake_accept(p2pi_handshake *self, const p2pi_node_message *hello, cons
     const size_t i = hello->from;
     p2pi_session *h = &self->of[i];
     p2pi_welcome welcome = *agreed;
-    uint8_t bytes[P2PI_CONTROL_MAX];
 
     welcome.session = hello->header.session;
     welcome.run = self->node->run.number;
@@ -256,7 +274,7 @@ p2pi_handshake_accept(p2pi_handshake *self, const p2pi_node_message *hello, cons
     else if (self->node->phase < P2PI_RUNNING && (hello->header.flags & P2PI_FLAG_GREET))
         send_hello(self, i, false);
     h->greeted = 1;
-    p2pi_outbox_control(self->outbox, i, P2PI_WELCOME, self->node->round, bytes, p2pi_welcome_write(bytes, &welcome));
+    send_welcome(self, i, &welcome);
 }
 
 /* ---- waiting */

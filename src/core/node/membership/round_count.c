@@ -1,42 +1,164 @@
 #include "core/node/membership/round_count.h"
 
-static void
-count_missed(p2pi_round_count *self, const p2pi_node_state *node, uint32_t rank)
+#include <string.h>
+
+static uint32_t
+sites_of(const p2pi_node_state *node)
 {
-    if (self->missed == NULL)
-        self->missed = p2pi_arena_array(node->arena, p2p_swarm_size(node->swarm), sizeof *self->missed);
-    if (self->missed != NULL)
-        self->missed[rank]++;
+    return (uint32_t)p2p_swarm_size(node->swarm);
 }
 
+static uint32_t
+excess(uint32_t a, uint32_t b)
+{
+    return a > b ? a - b : 0;
+}
+
+/* ---- the counts before this process */
+
+/*
+ * The row of another site has its missed rounds, and the row of this site its computed ones. The row after the last
+ * rank has the round of these numbers. Each row is in descending order.
+ */
+static uint32_t *
+row_of(const p2pi_round_count *self, const p2pi_node_state *node, uint32_t row)
+{
+    return self->earlier + row * (p2pi_doubted(node) + 1);
+}
+
+static uint32_t
+earlier(const p2pi_round_count *self, const p2pi_node_state *node, uint32_t row)
+{
+    return self->earlier != NULL ? row_of(self, node, row)[p2pi_doubted(node)] : 0;
+}
+
+/* Returns false without memory. */
+static bool
+need_earlier(p2pi_round_count *self, const p2pi_node_state *node)
+{
+    if (self->has_told == NULL)
+        self->has_told = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *self->has_told);
+    if (self->earlier == NULL && self->has_told != NULL)
+        self->earlier =
+            p2pi_arena_array(node->arena, (sites_of(node) + 1) * (p2pi_doubted(node) + 1), sizeof *self->earlier);
+    return self->earlier != NULL;
+}
+
+static void
+insert(p2pi_round_count *self, const p2pi_node_state *node, uint32_t row, uint32_t number)
+{
+    uint32_t *largest = row_of(self, node, row);
+
+    for (size_t k = 0; k <= p2pi_doubted(node); k++) {
+        const uint32_t kept = largest[k];
+
+        if (number > kept) {
+            largest[k] = number;
+            number = kept;
+        }
+    }
+}
+
+static uint32_t
+missed_since_start(const p2pi_round_count *self, uint32_t rank)
+{
+    return self->missed != NULL ? self->missed[rank] : 0;
+}
+
+/* missed: by rank, with any alignment, or NULL. Late numbers include the rounds that this process has counted itself. */
+static void
+insert_all(p2pi_round_count *self, const p2pi_node_state *node, uint32_t rounds, const void *missed)
+{
+    for (uint32_t rank = 0; rank < sites_of(node); rank++) {
+        uint32_t number = 0;
+
+        if (missed != NULL)
+            memcpy(&number, (const uint8_t *)missed + rank * sizeof number, sizeof number);
+        if (rank == node->rank)
+            insert(self, node, rank, excess(excess(rounds, number), self->counted));
+        else
+            insert(self, node, rank, excess(number, missed_since_start(self, rank)));
+    }
+    insert(self, node, sites_of(node), rounds);
+}
+
+/* A checkpoint needs no support. */
+void
+p2pi_round_count_resume(p2pi_round_count *self, const p2pi_node_state *node, const uint32_t *missed)
+{
+    for (size_t k = 0; k <= p2pi_doubted(node) && need_earlier(self, node); k++)
+        insert_all(self, node, node->round, missed);
+}
+
+void
+p2pi_round_count_welcome(p2pi_round_count *self, const p2pi_node_state *node, size_t i, const p2pi_welcome *welcome)
+{
+    if (!need_earlier(self, node) || self->has_told[i])
+        return;
+    self->has_told[i] = true;
+    insert_all(self, node, welcome->rounds, welcome->missed_bytes > 0 ? welcome->missed : NULL);
+}
+
+/* ---- the counts of this process */
+
+static void
+count_missed(p2pi_round_count *self, const p2pi_node_state *node, uint32_t rank, uint32_t rounds)
+{
+    if (self->missed == NULL)
+        self->missed = p2pi_arena_array(node->arena, sites_of(node), sizeof *self->missed);
+    if (self->missed != NULL)
+        self->missed[rank] += rounds;
+}
+
+/* A site that is absent in the first round has also missed those for which this node has no numbers. */
 void
 p2pi_round_count_round(p2pi_round_count *self, const p2pi_node_state *node, const p2pi_absences *absences,
                        bool computed)
 {
+    const uint32_t rounds = self->counted == 0 ? excess(node->round, earlier(self, node, sites_of(node))) : 1;
+
     if (absences->joining)
         return;
-    if (self->since == 0)
-        self->since = node->round;
+    self->counted++;
     if (computed)
         self->computed++;
     for (size_t k = 0; k < absences->count; k++)
         if (absences->list[k].until == P2P_STILL_ABSENT)
-            count_missed(self, node, absences->list[k].rank);
+            count_missed(self, node, absences->list[k].rank, rounds);
+}
+
+/* ---- all counts */
+
+uint32_t
+p2pi_round_count_rounds(const p2pi_round_count *self, const p2pi_node_state *node)
+{
+    const uint32_t told = earlier(self, node, sites_of(node));
+
+    return self->counted == 0 && told > node->round ? told : node->round;
 }
 
 uint32_t
-p2pi_round_count_of(const p2pi_round_count *self, const p2pi_node_state *node, uint32_t rank)
+p2pi_round_count_missed(const p2pi_round_count *self, const p2pi_node_state *node, uint32_t rank)
 {
+    const uint64_t missed = (uint64_t)earlier(self, node, rank) + missed_since_start(self, rank);
+
     if (rank == node->rank)
-        return self->computed;
-    return self->missed != NULL ? node->round - self->missed[rank] : node->round;
+        return excess(excess(p2pi_round_count_rounds(self, node), self->computed), earlier(self, node, rank));
+    return missed < UINT32_MAX ? (uint32_t)missed : UINT32_MAX;
 }
 
-bool
-p2pi_round_count_lacks(const p2pi_round_count *self, const p2pi_node_state *node, const p2pi_absences *absences,
-                       uint32_t rank)
+uint32_t *
+p2pi_round_count_totals(p2pi_round_count *self, const p2pi_node_state *node)
 {
-    if (p2pi_absences_lacks(absences, rank) && p2pi_absences_since(absences, node, rank) <= self->since)
-        return true;
-    return 2 * (uint64_t)p2pi_round_count_of(self, node, rank) < node->round;
+    bool has_missed = false;
+
+    for (uint32_t rank = 0; rank < sites_of(node) && !has_missed; rank++)
+        has_missed = p2pi_round_count_missed(self, node, rank) > 0;
+    if (!has_missed)
+        return NULL;
+    if (self->totals == NULL)
+        self->totals = p2pi_arena_array(node->arena, sites_of(node), sizeof *self->totals);
+    for (uint32_t rank = 0; self->totals != NULL && rank < sites_of(node); rank++)
+        self->totals[rank] = p2pi_round_count_missed(self, node, rank);
+    return self->totals;
 }

@@ -27,6 +27,7 @@
 
 #include "core/attack/byzantine.h"
 #include "core/attack/hostile_link.h"
+#include "core/node/agreement/conclusion.h"
 #include "core/node/agreement/means.h"
 #include "core/node/agreement/model_transfer.h"
 #include "core/node/agreement/optimality.h"
@@ -77,7 +78,7 @@ typedef struct {
     uint32_t round;
 } p2pi_wait;
 
-enum { P2PI_WAITS = 6 };
+enum { P2PI_WAITS = 7 };
 
 /** The link of a site that pools its columns is opened before the dimension is known. It starts with these limits. */
 enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
@@ -110,6 +111,7 @@ struct p2pi_machine {
     p2pi_patience *patience;
     p2pi_gauges *gauges;         /* of the health record; NULL: there is none */
     p2pi_optimality *optimality; /* NULL: the run has no checks */
+    p2pi_received_conclusion conclusion;
     p2pi_model_transfer *model_transfer;
     p2pi_model_sync *model_sync; /* NULL unless every node is a root with a robust aggregator */
     p2pi_means *means;           /* NULL until the first mean */

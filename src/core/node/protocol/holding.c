@@ -1,5 +1,7 @@
 #include "core/node/protocol/holding.h"
 
+#include "core/node/protocol/ending.h"
+
 #include <math.h>
 
 /* With noisy gradients, a release costs little, and the old gradient of an absent node would drive the model away. */
@@ -45,6 +47,19 @@ is_in_grace(const p2pi_machine *self)
     return false;
 }
 
+/*
+ * A node that has restarted only guesses the vector of an edge that it has never had. If the swarm no longer waits for
+ * that neighbour, the guess is wrong, and each restart would hold a new one.
+ */
+static bool
+is_given_up(const p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+
+    return node->grace > 0 && !node->edges[i].was_up && !p2pi_ending_awaits_return(self) &&
+           p2pi_absences_lacks(p2pi_link_state_absences(self->link_state), node->near.peers[i]);
+}
+
 /* During a grace, the engine only learns when the new holds end. For round 0, none of them is over. */
 void
 p2pi_holding_round(p2pi_machine *self)
@@ -54,7 +69,7 @@ p2pi_holding_round(p2pi_machine *self)
     if (!p2pi_engine_traits_of(self->engine)->holds)
         return;
     for (size_t i = 0; i < node->near.degree; i++)
-        if (node->edges[i].finished)
+        if (node->edges[i].finished || is_given_up(self, i))
             p2pi_holding_end(self, i);
     if (is_in_grace(self))
         p2pi_engine_hold(self->engine, 0, node->round + rounds_to_hold(self) + 1);

@@ -12,8 +12,26 @@ p2pi_inclusion_round(p2pi_machine *self, bool computed)
     const double rounds = fmin((double)node->values->rounds, self->termination.stop);
 
     p2pi_round_count_round(&self->round_count, node, p2pi_link_state_absences(self->link_state), computed);
-    if (!computed && self->optimality == NULL && (double)node->round - self->round_count.computed > rounds / 2)
+    if (!computed && self->optimality == NULL &&
+        p2pi_round_count_missed(&self->round_count, node, node->rank) > rounds / 2)
         p2pi_notices_late(self->notices);
+}
+
+/* A run with checks needs no counts, and a large swarm would send them at each restart. */
+void
+p2pi_inclusion_describe(p2pi_machine *self, p2pi_welcome *welcome)
+{
+    welcome->rounds = p2pi_round_count_rounds(&self->round_count, &self->node);
+    welcome->missed = self->optimality == NULL ? p2pi_round_count_totals(&self->round_count, &self->node) : NULL;
+    welcome->missed_bytes = welcome->missed != NULL ? p2p_swarm_size(self->node.swarm) * sizeof(uint32_t) : 0;
+}
+
+static bool
+has_missed_most(const p2pi_machine *self, uint32_t rank)
+{
+    const uint64_t missed = p2pi_round_count_missed(&self->round_count, &self->node, rank);
+
+    return 2 * missed > p2pi_round_count_rounds(&self->round_count, &self->node);
 }
 
 /*
@@ -54,8 +72,9 @@ lacks(const p2pi_machine *self, const p2pi_absences *absences, uint32_t rank)
         return p2pi_absences_has(absences, rank);
     if (self->end.reason == P2P_END_TOLERANCE || self->optimality != NULL)
         return p2pi_absences_lacks(absences, rank);
-    return p2pi_round_count_lacks(&self->round_count, &self->node, absences, rank) ||
-           p2pi_notices_is_late(self->notices, rank);
+    if (self->round_count.counted == 0 && p2pi_absences_lacks(absences, rank))
+        return true;
+    return has_missed_most(self, rank) || p2pi_notices_is_late(self->notices, rank);
 }
 
 void

@@ -9,6 +9,12 @@ may_return(const p2pi_machine *self, size_t i)
     return !p2pi_takes_part(&self->node, i) && p2pi_link_state_grace(self->link_state, i) > 0;
 }
 
+static bool
+owes_bye(const p2pi_machine *self, size_t i)
+{
+    return self->node.grace > 0 && p2pi_takes_part(&self->node, i) && !self->node.edges[i].leaving;
+}
+
 void
 p2pi_last_service_begin(p2pi_machine *self)
 {
@@ -16,7 +22,9 @@ p2pi_last_service_begin(p2pi_machine *self)
 
     if (self->end.reason != P2P_END_TOLERANCE || p2pi_optimality_verdict(self->optimality).end != P2P_END_TOLERANCE)
         return;
+    self->run.waits_since = node->now;
     for (size_t i = 0; i < node->near.degree; i++) {
+        self->end.stays |= owes_bye(self, i);
         if (!may_return(self, i))
             continue;
         self->end.stays = true;
@@ -37,19 +45,22 @@ bool
 p2pi_last_service_is_over(const p2pi_machine *self)
 {
     for (size_t i = 0; i < self->node.near.degree; i++)
-        if (p2pi_last_service_awaits(self, i))
+        if (p2pi_last_service_awaits(self, i) || owes_bye(self, i))
             return false;
     return true;
 }
 
-void
+size_t
 p2pi_last_service_tick(p2pi_machine *self)
 {
     for (size_t i = 0; i < self->node.near.degree; i++) {
+        if (owes_bye(self, i) && p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
+            return i;
         if (!p2pi_last_service_awaits(self, i))
             continue;
         if (p2pi_handshake_is_done(self->handshake, i))
             p2pi_members_invite(self->members, i);
         p2pi_handshake_greet(self->handshake, i);
     }
+    return P2PI_NOBODY;
 }

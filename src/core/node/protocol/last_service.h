@@ -1,6 +1,9 @@
 /*
  * After a check has ended the run, a node stays for the neighbours that are absent and still have a grace. It has
  * reported its result, and does no rounds. A neighbour that returns joins as usual, and then gets the end and the bye.
+ *
+ * A neighbour may also have failed in the last rounds without notice. The node therefore waits for the bye of each
+ * neighbour. If one is silent instead, its edge is dropped, and its grace begins.
  */
 #ifndef P2PI_LAST_SERVICE_H
 #define P2PI_LAST_SERVICE_H
@@ -9,11 +12,11 @@
 
 /** The node has its result. Set self->end.stays if a neighbour may return. */
 void p2pi_last_service_begin(p2pi_machine *self);
-/** Returns true if the node stays for this neighbour. */
+/** Returns true if the node stays for this neighbour, which is absent. */
 bool p2pi_last_service_awaits(const p2pi_machine *self, size_t i);
 /** Returns true if no neighbour is left to stay for. */
 bool p2pi_last_service_is_over(const p2pi_machine *self);
-/** Call the absent neighbours. */
-void p2pi_last_service_tick(p2pi_machine *self);
+/** Call the absent neighbours. Returns a neighbour whose bye is overdue, or P2PI_NOBODY. */
+size_t p2pi_last_service_tick(p2pi_machine *self);
 
 #endif

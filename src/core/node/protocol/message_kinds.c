@@ -3,6 +3,7 @@
 #include "core/base/fail.h"
 #include "core/node/protocol/changes.h"
 #include "core/node/protocol/ending.h"
+#include "core/node/protocol/inclusion.h"
 #include "core/node/protocol/requests.h"
 #include "core/node/protocol/returning.h"
 #include "core/node/protocol/rounds.h"
@@ -40,7 +41,7 @@ accept_hello(p2pi_machine *self, const p2pi_node_message *message)
         p2pi_absences_since(p2pi_link_state_absences(self->link_state), &self->node, message->header.sender);
     if (p2pi_link_state_grace(self->link_state, i) > 0 && welcome.absent_from == self->node.round)
         welcome.absent_from = p2pi_link_state_failed_in(self->link_state, i);
-    welcome.computed = p2pi_round_count_of(&self->round_count, &self->node, message->header.sender);
+    p2pi_inclusion_describe(self, &welcome);
     p2pi_handshake_accept(self->handshake, message, &welcome);
     after_greeting(self, i);
 }
@@ -192,7 +193,11 @@ take_sync(p2pi_machine *self, p2pi_node_message *message)
 static p2pi_change
 take_check(p2pi_machine *self, p2pi_node_message *message)
 {
-    return self->optimality != NULL ? p2pi_optimality_take(self->optimality, message) : P2PI_NO_CHANGE;
+    if (self->optimality != NULL)
+        return p2pi_optimality_take(self->optimality, message);
+    if (self->node.phase == P2PI_RUNNING && p2pi_engine_traits_of(self->engine)->concludes)
+        return p2pi_conclusion_take(&self->conclusion, &self->node, message);
+    return P2PI_NO_CHANGE;
 }
 
 /* Means are unneeded unless they accompany a vector. */

@@ -235,21 +235,36 @@ guided_verdict(const p2pi_machine *self)
                            .found = { c.bound, NAN, NAN, .measure = P2P_MEASURE_BOUND } };
 }
 
+/* A neighbour may have concluded from sums that this node lacks. */
+static p2p_conclusion
+conclusion_of(const p2pi_machine *self, p2p_view *x)
+{
+    const p2pi_received_conclusion *received = &self->conclusion;
+
+    *x = p2pi_engine_iterate(self->engine);
+    if (received->x.data == NULL || self->node.round < received->round)
+        return p2pi_engine_conclusion(self->engine);
+    *x = p2p_view_of(received->x);
+    return (p2p_conclusion){
+        .converged = 1, .bound = received->bound, .value = received->value, .nodes = p2p_swarm_size(self->node.swarm)
+    };
+}
+
 p2pi_verdict
 p2pi_verdict_of(const p2pi_machine *self)
 {
     p2p_conclusion c;
     p2pi_findings found;
+    p2p_view x;
 
     if (self->engine != NULL && p2pi_engine_traits_of(self->engine)->guides_checks)
         return guided_verdict(self);
     if (self->engine == NULL || !p2pi_engine_traits_of(self->engine)->concludes)
         return p2pi_optimality_verdict(self->optimality);
-    c = p2pi_engine_conclusion(self->engine);
+    c = conclusion_of(self, &x);
     found = (p2pi_findings){ c.bound, NAN, NAN, .measure = isnan(c.bound) ? P2P_MEASURE_NONE : P2P_MEASURE_BOUND };
     if (meets_tolerance(self, &c) && includes_enough(self, &c))
-        return (p2pi_verdict){ c.bound,       c.nodes, P2P_END_TOLERANCE, c.value, p2pi_engine_iterate(self->engine),
-                               .found = found };
+        return (p2pi_verdict){ c.bound, c.nodes, P2P_END_TOLERANCE, c.value, x, .found = found };
     return (p2pi_verdict){ .bound = c.bound, .nodes = c.nodes, .value = NAN, .found = found };
 }
 

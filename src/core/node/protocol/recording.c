@@ -260,7 +260,7 @@ list_state(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
     p2pi_checkpoints_add(list, "bytes in", &traffic->bytes_in, sizeof traffic->bytes_in);
 }
 
-static const char kept_name[] = "kept data", check_name[] = "optimality check";
+static const char kept_name[] = "kept data", check_name[] = "optimality check", missed_name[] = "missed rounds";
 
 /* A run without a tolerance can resume one with a tolerance. It reads the state of the check, and does not use it. */
 static p2p_status
@@ -287,6 +287,14 @@ list_kept(p2pi_machine *self, p2pi_checkpoints *list)
         p2pi_checkpoints_add(list, kept_name, kept, len);
 }
 
+/* A checkpoint has this part only if a site has missed a round. */
+static void
+list_missed(p2pi_machine *self, p2pi_checkpoints *list, uint32_t *missed)
+{
+    if (missed != NULL)
+        p2pi_checkpoints_add(list, missed_name, missed, p2p_swarm_size(self->node.swarm) * sizeof *missed);
+}
+
 static int
 is_whole(const p2pi_machine *self)
 {
@@ -301,6 +309,7 @@ list_all(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
     *traffic = traffic_of(self);
     list_state(self, list, traffic);
     list_kept(self, list);
+    list_missed(self, list, p2pi_round_count_totals(&self->round_count, &self->node));
     if (self->optimality != NULL)
         list_check(self, list);
     p2pi_provider_list(self->provider, list, 0);
@@ -340,11 +349,18 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
 {
     p2p_status st = p2pi_model_transfer_keep(self->model_transfer, NULL,
                                              p2pi_checkpoints_measure(self->checkpoints, round, kept_name));
+    uint32_t *missed = NULL;
 
     if (st != P2P_OK)
         return st;
+    if (p2pi_checkpoints_measure(self->checkpoints, round, missed_name) > 0) {
+        missed = p2pi_arena_array(self->node.arena, p2p_swarm_size(self->node.swarm), sizeof *missed);
+        if (missed == NULL)
+            return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+    }
     list_state(self, self->checkpoints, &self->resumed.traffic);
     list_kept(self, self->checkpoints);
+    list_missed(self, self->checkpoints, missed);
     p2pi_provider_list(self->provider, self->checkpoints, round);
     if (p2pi_checkpoints_measure(self->checkpoints, round, check_name) > 0)
         st = list_check(self, self->checkpoints);
@@ -354,8 +370,7 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
     }
     self->node.round = round;
     self->resumed.round = round;
-    if (round > self->round_count.computed)
-        self->round_count.computed = round;
+    p2pi_round_count_resume(&self->round_count, &self->node, missed);
     p2pi_optimality_resume(self->optimality);
     return P2P_OK;
 }

@@ -435,10 +435,14 @@ void
 p2pi_starting_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome)
 {
     const p2pi_phase phase = self->node.phase;
+    const bool may_join = phase == P2PI_OPENING || (phase == P2PI_AGREEING && self->missed_start);
     int is_confirmed;
 
-    if (welcome->phases < P2PI_AGREE_PHASES || welcome->run < self->node.run.number ||
-        !(phase == P2PI_OPENING || (phase == P2PI_AGREEING && self->missed_start)))
+    if (welcome->phases < P2PI_AGREE_PHASES || welcome->run < self->node.run.number)
+        return;
+    if (may_join || self->join_from != P2PI_NOBODY)
+        p2pi_round_count_welcome(&self->round_count, &self->node, i, welcome);
+    if (!may_join)
         return;
     is_confirmed = p2pi_readmission_join(self->readmission, i, welcome->run);
     if (!p2pi_start_values_welcome(self->start_values, i, welcome) || !is_confirmed)
@@ -447,7 +451,6 @@ p2pi_starting_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome)
         p2pi_starting_separate(self, k, self->node.sessions[k].number);
     self->join_from = i;
     self->absent_from = welcome->absent_from;
-    self->round_count.computed = welcome->computed;
     if (has_final_problem(self))
         p2pi_ending_ok(self, prepare_join(self, i));
 }

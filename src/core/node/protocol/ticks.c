@@ -86,6 +86,13 @@ tick_before_rounds(p2pi_machine *self)
     p2pi_starting_advance(self, 1);
 }
 
+static void
+tick_while_staying(p2pi_machine *self)
+{
+    for (size_t i; (i = p2pi_last_service_tick(self)) != P2PI_NOBODY;)
+        p2pi_changes_apply(self, i, P2PI_CLOSED);
+}
+
 /* The limits of stalls.h differ by fractions of a timeout, and need more ticks. */
 static double
 tick_seconds(const p2pi_node_state *node)
@@ -120,7 +127,7 @@ p2pi_machine_tick(p2pi_machine *self, double now)
     if (self->node.phase < P2PI_RUNNING)
         tick_before_rounds(self);
     else if (self->end.stays)
-        p2pi_last_service_tick(self);
+        tick_while_staying(self);
     else
         p2pi_round_tick(self);
     p2pi_ending_review(self);

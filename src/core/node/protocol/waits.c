@@ -207,6 +207,24 @@ log_return(const p2pi_machine *self)
                   rest_of(node, p2pi_return_timeout(node) - node->grace, node->graph.changed_at).s);
 }
 
+/* A node with a checkpoint has had its first round in an earlier process. */
+static int
+is_left_alone(const p2pi_machine *self)
+{
+    if (self->node.phase == P2PI_OPENING)
+        return p2pi_checkpoints_newest(self->checkpoints) > 0 && !awaits_any(self, is_greeted);
+    return is_alone(self) && !p2pi_members_sits_out(self->members);
+}
+
+static void
+log_left_alone(const p2pi_machine *self)
+{
+    p2pi_node_log(
+        &self->node, P2PI_LOG_WARNING,
+        "this node has had no neighbour for an hour or more, so the swarm may have ended: ask another site for "
+        "the model, and end this node with Ctrl-C or SIGTERM");
+}
+
 /* ---- the remedy */
 
 /* Seconds until a wait gets the advice, and at least between two such lines. */
@@ -286,9 +304,15 @@ static const struct {
     int (*holds)(const p2pi_machine *self);
     void (*log)(const p2pi_machine *self);
     int per_round; /* 1: each round is another wait */
+    double least;  /* seconds before the first line */
 } waits[P2PI_WAITS] = {
-    { agrees, log_agreement, 0 }, { joins, log_joining, 0 },        { is_delayed, log_round, 1 },
-    { is_alone, log_pause, 0 },   { awaits_return, log_return, 0 }, { awaits_neighbour, log_grace, 0 },
+    { agrees, log_agreement, 0, 1 },
+    { joins, log_joining, 0, 1 },
+    { is_delayed, log_round, 1, 1 },
+    { is_alone, log_pause, 0, 1 },
+    { awaits_return, log_return, 0, 1 },
+    { awaits_neighbour, log_grace, 0, 1 },
+    { is_left_alone, log_left_alone, 0, 3600 },
 };
 
 /* Returns 1 if the line is due. */
@@ -313,7 +337,7 @@ p2pi_waits_log(p2pi_machine *self)
         if (!waits[k].holds(self))
             wait->log_after = 0;
         else if (wait->log_after == 0 || (waits[k].per_round && wait->round != node->round))
-            *wait = (p2pi_wait){ node->now, fmax(node->values->round_timeout / 2, 1), node->round };
+            *wait = (p2pi_wait){ node->now, fmax(node->values->round_timeout / 2, waits[k].least), node->round };
         else if (is_due(wait, node->now))
             waits[k].log(self);
     }
