@@ -68,6 +68,19 @@ def test_two_nodes_are_killed():
         expect_replicas(nodes, [1, 3])
 
 
+def test_the_steps_keep_their_speed_without_a_failed_node():
+    def node(swarm, rank):
+        with p2popt.Averager(swarm, {"x": (4,)}) as averager:
+            while averager.steps < (5 if rank == 2 else 100):
+                averager.settle(lambda _: b"", lambda _: None)
+                averager.put(0, np.ones(4, np.float32))
+                averager.step()
+        return sim.seconds
+
+    sim = p2popt.simulate(3, latency=0.001, round_timeout=4, return_timeout="1h")
+    assert max(sim.run(node)) < 10
+
+
 def is_complete(outcome):
     return not outcome.missing
 

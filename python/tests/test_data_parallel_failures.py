@@ -16,9 +16,10 @@ torch = pytest.importorskip("torch")
 
 from processes import PATIENCE, Process, context, free_ports, local_swarm, started
 from torch import nn
-from training import flat, hooked, loss_of, network
+from training import flat, hooked, loss_of, momentum, network, train
 
 import p2popt
+from p2popt.torch import Optimizer
 
 STEPS = 60
 
@@ -83,6 +84,21 @@ def test_a_node_returns_with_the_model_the_optimizer_and_the_schedulers(nodes, f
         return training.until(STEPS).result()
 
     assert are_equal(simulated(node, nodes)) and "discards" not in caplog.text and "drift" not in caplog.text
+
+
+@pytest.mark.parametrize("uses_optimizer", [False, True])
+def test_the_steps_keep_their_speed_without_a_failed_node(uses_optimizer):
+    def node(swarm, rank):
+        steps = 5 if rank == 2 else 100
+        if uses_optimizer:
+            model = network(0, nn.BatchNorm1d)
+            train(model, Optimizer(momentum(model), model, swarm), rank, range(steps))
+        else:
+            Training(swarm).until(steps)
+        return sim.seconds
+
+    sim = p2popt.simulate(3, compute=0.01, latency=0.001, round_timeout=4, return_timeout="1h")
+    assert max(sim.run(node)) < 10
 
 
 def test_the_leader_fails_while_it_gives_its_state():

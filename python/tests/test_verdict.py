@@ -251,3 +251,31 @@ def test_solve_says_that_an_attack_has_spoilt_the_model():
         ROWS, LABELS, "ridge", 4, method="gd", topology="star", rounds=5, byzantine="sign-flip:scale=9@1"
     )
     assert fit.verdict.outcome == "approximate" and str(fit.verdict).endswith("no better than the start")
+
+
+@pytest.mark.parametrize("batch", [0, 4])
+def test_minibatches_keep_their_speed_without_a_failed_node(batch):
+    """With full gradients, the nodes save their rounds for its return."""
+
+    def work(swarm, rank):
+        x, g = np.zeros(DIM), np.zeros(DIM)
+        with p2popt.Node(swarm, x, g, smoothness=4) as member:
+            while member.next() and (rank != 2 or member.round < 5):
+                g[:] = x - rank
+        return sim.seconds
+
+    keys = {"method": "dgd:step=0.1", "batch": batch, "rounds": 100, "round_timeout": 4, "return_timeout": "1h"}
+    sim = p2popt.simulate(NODES, latency=0.001, **keys)
+    assert (max(sim.run(work)) < 10) == (batch > 0)
+
+
+def test_the_verdict_names_all_missing_sites():
+    def work(swarm, rank):
+        x, g = np.zeros(DIM), np.zeros(DIM)
+        with p2popt.Node(swarm, x, g, smoothness=4) as member:
+            while member.next() and (rank < 2 or member.round < 2):
+                g[:] = x - rank
+        return member.verdict if rank == 0 else None
+
+    verdict = p2popt.simulate(20, method="dgd:step=0.1", topology="complete", rounds=20).run(work)[0]
+    assert (verdict.outcome, verdict.included, verdict.missing) == ("partial", 2, tuple(range(2, 20)))
