@@ -127,6 +127,9 @@ typedef struct {
      * decides only about the gradient.
      */
     int explores;
+    /** With P2P_RESTARTS: the round in which the method has last restarted, or 0. The curvature is about 1 since then. */
+    uint32_t restarted;
+    double step_limit; /* the longest step size that is safe since then */
 } p2p_context;
 
 /**
@@ -323,7 +326,13 @@ enum {
      */
     P2P_WEIGHTED = 32768,
     /** P2P_GOSSIP with a P2P_ABSOLUTE compressor: each message has the least range that holds its vector, in 32 bits. */
-    P2P_OWN_RANGE = 65536
+    P2P_OWN_RANGE = 65536,
+    /**
+     * P2P_WEIGHTED with references, as the only collective of a method that measures its step size. The node may then
+     * change the variables between two rounds, so that the problem is well scaled (p2popt-gossip(7)). It sets all other
+     * state of the method to 0, and sets m->restarted. The first gradient must then be at x. Each message has 32 more bits.
+     */
+    P2P_RESTARTS = 1 << 17
 };
 
 /**

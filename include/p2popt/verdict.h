@@ -24,7 +24,8 @@ typedef enum {
 typedef enum {
     P2P_MEASURE_NONE,    /* no check has given a figure */
     P2P_MEASURE_BOUND,   /* an upper bound on f(x) - f* */
-    P2P_MEASURE_RESIDUAL /* a relative residual. It has no units, and is no bound on the error */
+    P2P_MEASURE_RESIDUAL, /* a relative residual. It has no units, and is no bound on the error */
+    P2P_MEASURE_NEWTON /* the largest relative error of an entry of x, as a Newton step estimates it */
 } p2p_measure;
 
 /** The outcome of a run, and the figures of its last check. A number is NaN if it is unknown. */

@@ -84,6 +84,8 @@ p2pi_comm_memory(p2pi_comm *self, p2pi_memory_fn *visit, void *user)
         st = visit(user, s->name, s->first.data, s->count * s->stride);
     for (p2pi_transfer *t = self->hop.opened; t != NULL && st == P2P_OK; t = t->next)
         st = visit_transfer(t, visit, user);
+    if (st == P2P_OK && self->group.epochs != NULL)
+        st = visit(user, "epochs", self->group.epochs, (self->group.degree + 1) * sizeof *self->group.epochs);
     if (st == P2P_OK && self->screening.tally != NULL)
         st = p2pi_share_tally_memory(self->screening.tally, visit, user);
     if (st != P2P_OK || (st = visit(user, "bits", &c->bits, sizeof c->bits)) != P2P_OK ||

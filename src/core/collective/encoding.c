@@ -2,6 +2,7 @@
 
 #include "core/base/spec.h"
 #include "core/collective/basis.h"
+#include "core/collective/epochs.h"
 #include "core/collective/filtering.h"
 #include "core/collective/gossip_kernels.h"
 #include "core/compress/compressor_traits.h"
@@ -133,6 +134,7 @@ p2pi_encoding_open(p2p_collective *c, const p2p_collective_config *config, p2pi_
     model.flags |= c->flags & (P2P_SILENT | P2P_OPTIONAL) ? P2PI_MAY_BE_EMPTY : 0;
     model.flags |= c->flags & P2P_SILENT ? P2PI_PRESENCE_BIT : 0;
     model.flags |= c->flags & P2P_OWN_RANGE ? P2PI_RANGED : 0;
+    model.flags |= c->flags & P2P_RESTARTS ? P2PI_EPOCHS : 0;
     model.tag_count = config->tags;
     if ((c->flags & P2P_BY_RULE) && c->comm->screening.rule != NULL && c->memory != P2P_REFERENCE &&
         c->memory != P2P_STORED)
@@ -324,8 +326,10 @@ p2pi_encoding_move(p2p_collective *c, double to)
     for (size_t j = 0; j <= g->degree && st == P2P_OK; j++) {
         const p2p_vec h = p2pi_state_of(c->references, j);
 
-        if (g->member[j].heard && c->used->message[j].len > 0)
+        if (g->member[j].heard && c->used->message[j].len > 0) {
+            p2pi_epochs_hear(c, j);
             st = replaces ? p2pi_transfer_get(c->used, j, h) : p2pi_transfer_add(c->used, j, a, h);
+        }
         if (st == P2P_OK && j < g->degree && c->references->told != NULL)
             st = move_told(c, j, a);
     }

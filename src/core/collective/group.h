@@ -34,6 +34,11 @@ typedef struct {
     uint8_t fresh;   /* the edge was restored in this hop, so the other end may not use it yet */
 } p2pi_group_member;
 
+/** The epochs of the references of an edge (epochs.h). Only patience needs `mine`. */
+typedef struct {
+    uint32_t theirs, mine;
+} p2pi_edge_epochs;
+
 typedef struct {
     const p2p_topology *topology;
     p2pi_graph_kind graph;
@@ -42,6 +47,7 @@ typedef struct {
     size_t nodes, degree;
     size_t lower; /* number of neighbours below rank */
     p2pi_group_member *member;
+    p2pi_edge_epochs *epochs; /* of each member; NULL: the method never restarts */
     double *weight; /* w_ij of each member in this round */
     uint8_t *sends; /* neighbours that this round sends to; NULL: the topology is the same in all rounds */
     int tracked;    /* both ends of an edge have state that every message changes, so each round uses all edges */
@@ -83,6 +89,12 @@ static inline int
 p2pi_group_counts(const p2pi_group *self, size_t member)
 {
     return member < self->degree || !self->abstains;
+}
+
+static inline uint32_t
+p2pi_group_epoch(const p2pi_group *self)
+{
+    return self->epochs != NULL ? self->epochs[self->degree].theirs : 0;
 }
 
 static inline int

@@ -3,6 +3,7 @@ libinternal_la_SOURCES += \
 	%D%/basis.c %D%/basis.h \
 	%D%/communicator.c %D%/communicator.h \
 	%D%/encoding.c %D%/encoding.h \
+	%D%/epochs.c %D%/epochs.h \
 	%D%/filtering.c %D%/filtering.h \
 	%D%/group.c %D%/group.h \
 	%D%/held_duals.c %D%/held_duals.h \

@@ -1,6 +1,7 @@
 #include "core/collective/resync.h"
 
 #include "core/base/assertion.h"
+#include "core/collective/epochs.h"
 #include "core/collective/gossip_kernels.h"
 #include "core/collective/held_duals.h"
 #include "core/collective/route.h"
@@ -72,7 +73,7 @@ p2pi_resync_export(const p2pi_comm *comm, size_t neighbour, uint8_t *out)
             p2pi_hold_offer(comm, s, neighbour, out + size);
         else if (out != NULL && shared_bytes(comm, s) > 0)
             memcpy(out + size, p2pi_state_of(s, s->count - 1).data, shared_bytes(comm, s));
-    return size;
+    return size + p2pi_epochs_export(comm, out != NULL ? out + size : NULL);
 }
 
 p2p_status
@@ -134,6 +135,7 @@ p2pi_resync_restore(p2pi_comm *comm, size_t neighbour, const uint8_t *bytes)
         if (s->told != NULL)
             p2p_vec_copy(p2pi_state_at(s->told, neighbour), p2p_view_of(s->first));
     }
+    p2pi_epochs_restore(comm, neighbour, bytes);
     comm->group.member[neighbour].hold.unknown = 0;
     comm->group.member[neighbour].alive = comm->group.member[neighbour].fresh = 1;
 }

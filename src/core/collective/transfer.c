@@ -18,7 +18,7 @@ bytes_of_reals(const p2pi_transfer *self)
 static size_t
 floats_of_trailer(const p2pi_transfer *self)
 {
-    return self->tag_count + ((self->flags & P2PI_RANGED) != 0);
+    return self->tag_count + ((self->flags & P2PI_RANGED) != 0) + ((self->flags & P2PI_EPOCHS) != 0);
 }
 
 enum { GAIN, RANGE, DOUBLES_MAX };
@@ -150,10 +150,24 @@ p2pi_transfer_is_fitted(const p2pi_transfer *self, p2pi_message message)
     return doubles_of_trailer(self) > RANGE && double_of(self, message, RANGE) < 0;
 }
 
+uint32_t
+p2pi_transfer_epoch(const p2pi_transfer *self, p2pi_message message)
+{
+    if (!(self->flags & P2PI_EPOCHS))
+        return 0;
+    return (uint32_t)fminf(p2pi_transfer_tag(self, message, floats_of_trailer(self) - 1), 0x1p24F) - 1;
+}
+
+bool
+p2pi_transfer_counts(const p2pi_transfer *self, p2pi_message message)
+{
+    return message.len > 0 && p2pi_transfer_epoch(self, message) == p2pi_group_epoch(self->group);
+}
+
 double
 p2pi_transfer_weight(const p2pi_transfer *self, p2pi_message mine, p2pi_message theirs)
 {
-    if (mine.len == 0 || theirs.len == 0)
+    if (!p2pi_transfer_counts(self, mine) || !p2pi_transfer_counts(self, theirs))
         return 0;
     return (double)fminf(p2pi_transfer_tag(self, mine, 0), p2pi_transfer_tag(self, theirs, 0));
 }
@@ -193,10 +207,12 @@ wrap(const p2pi_transfer *self, const p2p_env *env, uint8_t *bytes, size_t len)
 {
     const double doubles[DOUBLES_MAX] = { [GAIN] = self->gain, [RANGE] = self->fits ? -env->scale : env->scale };
     const size_t floats = floats_of_trailer(self) * sizeof(float);
-    float trailer[P2P_TAGS_MAX + 1];
+    float trailer[P2P_TAGS_MAX + 2];
 
     memcpy(trailer, self->tags, sizeof self->tags);
     trailer[self->tag_count] = (float)env->scale;
+    if (self->flags & P2PI_EPOCHS)
+        trailer[floats_of_trailer(self) - 1] = (float)(1 + p2pi_group_epoch(self->group));
     memcpy(bytes + len, trailer, floats);
     memcpy(bytes + len + floats, doubles, bytes_of_trailer(self) - floats);
     return len + bytes_of_trailer(self);

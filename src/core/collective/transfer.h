@@ -4,7 +4,7 @@
  * Each message is checked when it arrives, and is then read in one of three ways. Plain reals are read in place. Other
  * messages are added directly from their bytes, or from the vector that their check has decoded.
  *
- * A message may end with a trailer of floats: the tags of the method, and then the range of the quantiser.
+ * A message may end with a trailer of floats: the tags of the method, the range of the quantiser, and 1 + the epoch.
  * With P2PI_DATED, doubles follow: the gain of the dual vectors, and the range of a quantiser that has no own range.
  * This range is negative if the sender has fitted it to the vector.
  */
@@ -16,6 +16,7 @@
 #include "core/compress/echo.h"
 
 #include <p2popt/method.h>
+#include <stdbool.h>
 
 enum { P2PI_DOUBLINGS_MAX = 64, P2PI_SHORT_VECTOR = 4096 /* entries */ };
 
@@ -35,6 +36,7 @@ enum {
     P2PI_ECHOED = 32,      /* encoding or checking a message leaves an echo, which costs a byte for each entry */
     P2PI_RECEIVED = 64,    /* this node never has a message of its own: it is a worker in a broadcast */
     P2PI_RANGED = 128,     /* each message has its own range */
+    P2PI_EPOCHS = 512, /* each message has the epoch of its sender (epochs.h) */
     P2PI_DATED = 256       /* a message may be used in another round, so it has the gain and the range of its round */
 };
 
@@ -91,7 +93,11 @@ p2p_env p2pi_transfer_env(const p2pi_transfer *self, uint32_t sender, unsigned d
 p2p_env p2pi_transfer_unwrap(const p2pi_transfer *self, uint32_t sender, p2pi_message *message);
 /** Returns tag i of a checked message that is not empty. */
 float p2pi_transfer_tag(const p2pi_transfer *self, p2pi_message message, size_t i);
-/** Returns the factor of w_ij for P2P_WEIGHTED, from the two messages of an edge. It is 0 if one of them is empty. */
+/** Returns the epoch of such a message. */
+uint32_t p2pi_transfer_epoch(const p2pi_transfer *self, p2pi_message message);
+/** Returns true if a checked message is not empty, and belongs to the epoch of this node. */
+bool p2pi_transfer_counts(const p2pi_transfer *self, p2pi_message message);
+/** Returns the factor of w_ij for P2P_WEIGHTED, from the two messages of an edge. It is 0 unless both count. */
 double p2pi_transfer_weight(const p2pi_transfer *self, p2pi_message mine, p2pi_message theirs);
 
 /** Returns the gain in a checked message of a transfer with P2PI_DATED. */

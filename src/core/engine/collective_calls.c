@@ -277,7 +277,7 @@ p2p_tags_of(p2p_context *m, const p2p_collective *c, size_t i, float *tags)
         return 0;
     }
     for (size_t j = 0; j < g->degree; j++) {
-        if (!g->member[j].heard || c->used->message[j].len == 0 || i-- > 0)
+        if (!g->member[j].heard || !p2pi_transfer_counts(c->used, c->used->message[j]) || i-- > 0)
             continue;
         for (size_t k = 0; k < c->used->tag_count; k++)
             tags[k] = p2pi_transfer_tag(c->used, c->used->message[j], k);

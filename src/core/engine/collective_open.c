@@ -2,6 +2,7 @@
 #include "core/engine/part.h"
 
 #include "core/base/spec.h"
+#include "core/collective/epochs.h"
 #include "core/collective/filtering.h"
 #include "core/collective/gossip/gossip_route.h"
 #include "core/collective/gossip/patient_gossip.h"
@@ -63,6 +64,10 @@ wrong_tags(const p2pi_part *self, const p2p_collective_config *c)
         return "a basis and P2P_NUMBER accept no tags and no P2P_OWN_RANGE";
     if ((c->flags & P2P_WEIGHTED) && (c->tags == 0 || ((c->flags & P2P_BY_RULE) && self->comm.screening.robust)))
         return "P2P_WEIGHTED needs a tag, and the aggregator mean";
+    if ((c->flags & P2P_RESTARTS) && (!(c->flags & P2P_WEIGHTED) || c->memory != P2P_REFERENCE || c->dim > 0))
+        return "P2P_RESTARTS needs P2P_WEIGHTED, P2P_REFERENCE and the size of the iterate";
+    if (self->collectives != NULL && ((c->flags & P2P_RESTARTS) || self->coordinates != NULL))
+        return "P2P_RESTARTS allows only one collective";
     return NULL;
 }
 
@@ -187,6 +192,18 @@ new_collective(p2pi_part *self, const p2pi_route *route, const p2p_collective_co
     return c;
 }
 
+/* A ball and the prox of a program allow no other variables, and a filter no checks. */
+static p2p_status
+allow_restarts(p2pi_part *self, p2p_collective_config *config)
+{
+    if (!p2pi_has_limits(self->context.problem) || self->comm.filter != NULL)
+        config->flags &= ~(unsigned)P2P_RESTARTS;
+    if (!(config->flags & P2P_RESTARTS))
+        return P2P_OK;
+    self->coordinates = p2pi_coordinates_new(self->context.problem, self->comm.arena);
+    return self->coordinates != NULL ? p2pi_epochs_open(&self->comm) : P2P_ENOMEM;
+}
+
 static p2p_status
 open_collective(p2pi_part *self, const p2p_collective_config *config, int compresses, p2p_collective **out)
 {
@@ -223,7 +240,7 @@ p2p_open(p2p_context *m, p2p_collective **out, const p2p_collective_config *give
     if (config.compressor != NULL && config.compressor[0] != '\0' &&
         (st = p2pi_compressor_traits_of(config.compressor, &traits)) != P2P_OK)
         return st;
-    if ((st = check_config(self, &config, traits)) != P2P_OK ||
+    if ((st = check_config(self, &config, traits)) != P2P_OK || (st = allow_restarts(self, &config)) != P2P_OK ||
         ((config.flags & P2P_SCALED) && (st = scale_compressor(self)) != P2P_OK))
         return st;
     if (config.compressor == NULL || config.compressor[0] == '\0')

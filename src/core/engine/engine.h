@@ -14,6 +14,7 @@
 
 #include "core/collective/hop.h"
 #include "core/engine/engine_config.h"
+#include "core/metric/metric.h"
 
 #include <p2popt/aggregator.h>
 #include <p2popt/pace.h>
@@ -40,6 +41,7 @@ typedef struct {
     int concludes;     /* the method tests its iterate itself (p2pi_engine_conclusion) */
     int holds;         /* a failed edge keeps its dual vectors (core/collective/held_duals.h) */
     int exact;         /* with these settings and full gradients, it converges to the solution of the problem */
+    int restarts; /* the method accepts a metric (p2pi_engine_adopt) */
     int divided;       /* the vectors have several parts (part.h) */
     size_t messages;   /* maximum number of messages in a hop */
     size_t longest;    /* maximum bytes of a message */
@@ -78,6 +80,8 @@ typedef struct {
 
 /** Begin a round. Rounds in between are skipped. */
 void p2pi_engine_round(p2pi_engine *self, uint32_t round);
+/** Before a round, with traits.restarts: continue in the variables of the metric. Nothing happens if it is not new. */
+void p2pi_engine_adopt(p2pi_engine *self, const p2pi_metric *metric, uint32_t round);
 /** Work up to the next task. P2P_EDIVERGED names the parameters. Other errors come from the method or the problem. */
 p2p_status p2pi_engine_next(p2pi_engine *self, p2pi_task *task);
 /** Returns 0 if p2pi_engine_next would return P2PI_TASK_TIME again: a gradient or a filter is not ready. */

@@ -21,6 +21,10 @@ p2pi_engine_traits_of(const p2pi_engine *self)
 p2p_view
 p2pi_engine_iterate(const p2pi_engine *self)
 {
+    const p2pi_coordinates *coordinates = p2pi_part_coordinates(p2pi_first_part(self));
+
+    if (coordinates != NULL)
+        return p2pi_coordinates_iterate(coordinates);
     if (self->gradients.scales == NULL)
         return p2p_view_of(self->x);
     p2pi_scales_multiply(self->gradients.scales, p2p_view_of(self->x), self->unscaled);

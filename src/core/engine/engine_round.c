@@ -3,6 +3,7 @@
 
 #include "core/base/assertion.h"
 #include "core/base/fail.h"
+#include "core/collective/epochs.h"
 #include "core/engine/method_options.h"
 #include "core/engine/windows.h"
 
@@ -71,6 +72,20 @@ p2pi_engine_round(p2pi_engine *self, uint32_t round)
     self->at.action = self->initialised ? P2PI_BEGIN_ROUND : P2PI_ASK_INITIAL;
 }
 
+/* The search for a first step size is needless in the new variables. */
+void
+p2pi_engine_adopt(p2pi_engine *self, const p2pi_metric *metric, uint32_t round)
+{
+    p2pi_part *part = p2pi_first_part(self);
+
+    P2PI_ASSERT(self->traits.restarts && round > 0);
+    if (metric->head->epoch == p2pi_group_epoch(&part->comm.group))
+        return;
+    p2pi_coordinates_adopt(part->coordinates, metric, round, p2pi_engine_iterate(self), self->x);
+    p2pi_epochs_begin(&part->comm, metric->head->epoch);
+    self->initialised = 1;
+}
+
 static p2p_status
 ask_initial(p2pi_engine *self, p2pi_task *task)
 {
@@ -135,6 +150,8 @@ begin_stage(p2pi_engine *self, p2pi_task *task)
     P2PI_ASSERT(self->at.first == 0); /* all windows have completed the stage before */
     if (self->at.stage >= first->method->stage_count * first->passes) {
         self->at.action = P2PI_ROUND_OVER;
+        if (p2pi_part_coordinates(first) != NULL)
+            p2pi_coordinates_note(first->coordinates, p2p_view_of(self->x));
         return p2pi_movement_end(&self->movement, p2p_view_of(self->x));
     }
     for (size_t i = 0; i < self->parts.count; i++)

@@ -131,6 +131,7 @@ traits_of(const p2pi_parts *parts)
     t.guides_checks = (first->method->traits & P2P_METHOD_CHECKED) != 0;
     t.explores = first->context.explores;
     t.exact = p2pi_is_exact(first);
+    t.restarts = first->coordinates != NULL;
     t.divided = parts->count > 1;
     for (size_t i = 0; i < parts->count; i++) {
         const p2pi_comm *comm = &parts->at[i]->comm;

@@ -81,12 +81,13 @@ join_points(const p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *
     return P2P_OK;
 }
 
+/* The variables of a metric replace the scales, and the part converts them. */
 static p2p_status
-gradient_at(p2pi_gradients *self, p2p_view z, const size_t *samples, size_t count)
+gradient_at(p2pi_gradients *self, const p2p_context *m, p2p_view z, const size_t *samples, size_t count)
 {
     p2p_status st;
 
-    if (self->scales == NULL)
+    if (self->scales == NULL || p2pi_part_coordinates(p2pi_part_of(m)) != NULL)
         return p2pi_problem_unchecked_grad(self->problem, z, samples, count, self->g);
     p2pi_scales_multiply(self->scales, z, self->point);
     st = p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->point), samples, count, self->g);
@@ -106,7 +107,7 @@ compute(p2pi_gradients *self, const p2p_context *m, p2p_view x)
         st = p2p_problem_batch(self->problem, &self->batch, m->setting->seed, (uint32_t)m->setting->rank, m->draw,
                                self->samples, &count);
     if (st == P2P_OK)
-        st = gradient_at(self, x, count > 0 ? samples : NULL, count);
+        st = gradient_at(self, m, x, count > 0 ? samples : NULL, count);
     if (self->timed)
         self->seconds += p2pi_clock() - begun;
     return st;

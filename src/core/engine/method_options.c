@@ -50,6 +50,10 @@ p2pi_options_round(p2pi_part *self, uint32_t round, int follows)
     const uint32_t before = round > 0 ? round - 1 : 0;
 
     m->round = round;
+    if (p2pi_part_coordinates(self) != NULL) {
+        m->restarted = p2pi_coordinates_epoch(self->coordinates).round;
+        m->step_limit = p2pi_coordinates_epoch(self->coordinates).step_limit;
+    }
     m->step_before = follows ? m->step : step_at(self->options, before);
     m->step = step_at(self->options, round);
 }
@@ -100,6 +104,10 @@ p2p_prox(p2p_context *m, double step, p2p_vec x)
 {
     const p2pi_part *part = p2pi_part_of(m);
 
+    if (p2pi_part_coordinates(part) != NULL) {
+        p2pi_coordinates_prox(part->coordinates, part->prox_weight * step, x);
+        return P2P_OK;
+    }
     if (part->scales != NULL) {
         prox_with_scales(part, part->prox_weight * step, x);
         return P2P_OK;

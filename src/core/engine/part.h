@@ -6,6 +6,7 @@
 #define P2PI_PART_H
 
 #include "core/collective/route.h"
+#include "core/metric/coordinates.h"
 #include "core/problem/prox.h"
 
 #include <p2popt/pace.h>
@@ -45,6 +46,7 @@ typedef struct {
 
     /* Set by `start`. */
     p2p_collective *collectives;
+    p2pi_coordinates *coordinates; /* NULL: no collective has P2P_RESTARTS */
     unsigned uses;
     size_t passes;
     double *agreed[P2PI_AGREED_MAX];
@@ -69,6 +71,13 @@ static inline p2pi_part *
 p2pi_part_of(const p2p_context *m)
 {
     return m->engine;
+}
+
+/** Returns the variables of the method, or NULL if they are those of the problem. */
+static inline p2pi_coordinates *
+p2pi_part_coordinates(const p2pi_part *self)
+{
+    return self->coordinates != NULL && p2pi_coordinates_epoch(self->coordinates).number != 0 ? self->coordinates : NULL;
 }
 
 /** Returns the status of a function of the method, or P2P_EINVAL if it has made a mistake. */

@@ -45,6 +45,8 @@ p2pi_stage_point(p2pi_part *self, p2pi_point_fn *point)
     if (x.data == m->g.data)
         self->mistake = "the point of a gradient must not be g";
     self->has_gradient |= x.data != NULL;
+    if (x.data != NULL && self->mistake == NULL && p2pi_part_coordinates(self) != NULL)
+        return p2pi_coordinates_point(self->coordinates, x);
     return x;
 }
 
@@ -55,6 +57,8 @@ run(p2pi_part *self, p2p_status (*function)(void *, p2p_context *))
 
     if (self->has_gradient && self->unchecked && !self->context.explores && p2p_vec_first_nonfinite(g) < g.dim)
         return p2p_fail(P2P_EDIVERGED, "the gradient is not finite");
+    if (self->has_gradient && p2pi_part_coordinates(self) != NULL)
+        p2pi_coordinates_pull(self->coordinates, self->context.g);
     if (self->has_gradient && self->gradient_factor != 1)
         p2p_vec_scale(self->context.g, self->gradient_factor);
     if (self->has_gradient)

@@ -43,7 +43,6 @@ libinternal_la_SOURCES += \
 # L-BFGS on a spanning tree.
 libinternal_la_SOURCES += \
 	%D%/tree/doubles.h \
-	%D%/tree/eigenvectors.c %D%/tree/eigenvectors.h \
 	%D%/tree/hessian_sketch.c %D%/tree/hessian_sketch.h \
 	%D%/tree/inverse_hessian.c %D%/tree/inverse_hessian.h \
 	%D%/tree/nystrom.c %D%/tree/nystrom.h \

@@ -10,9 +10,11 @@ libinternal_la_SOURCES += \
 	%D%/stepping.c %D%/stepping.h \
 	%D%/verdict_text.c \
 	%D%/turns.c %D%/turns.h \
+	%D%/agreement/check_curvature.c \
 	%D%/agreement/check_end.c \
 	%D%/agreement/check_judge.c \
 	%D%/agreement/check_message.c %D%/agreement/check_message.h \
+	%D%/agreement/check_metric.c \
 	%D%/agreement/check_packets.c \
 	%D%/agreement/check_schedule.c %D%/agreement/check_schedule.h \
 	%D%/agreement/check_state.c %D%/agreement/check_state.h \

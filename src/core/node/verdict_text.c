@@ -52,6 +52,8 @@ p2p_verdict_text(const p2p_verdict *self)
         APPEND(text, ": f - f* is at most %.3g", self->figure);
     else if (self->measure == P2P_MEASURE_RESIDUAL)
         APPEND(text, ": relative residual %.3g (no bound on the error)", self->figure);
+    else if (self->measure == P2P_MEASURE_NEWTON)
+        APPEND(text, ": estimated relative error %.3g", self->figure);
     if (self->outcome == P2P_NOT_CONVERGED && self->measure == P2P_MEASURE_NONE)
         APPEND(text, ": no check has given a figure");
     if (self->outcome == P2P_NOT_CONVERGED && self->layer[0] != '\0')

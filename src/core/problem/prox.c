@@ -119,6 +119,19 @@ p2pi_prox_is_simplex(const p2pi_prox *self)
     return self->kind == SIMPLEX;
 }
 
+void
+p2pi_prox_of_entry(const p2pi_prox *self, double *lower, double *upper, double *l1)
+{
+    if (self->kind == L1)
+        *l1 = self->a;
+    if (self->kind == ORTHANT || self->kind == SIMPLEX)
+        *lower = 0;
+    if (self->kind == BOX) {
+        *lower = self->a;
+        *upper = self->b;
+    }
+}
+
 int
 p2pi_prox_is_bounded(const p2pi_prox *self)
 {

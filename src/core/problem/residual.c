@@ -116,11 +116,11 @@ rms_of(const p2p_problem *problem, size_t block, p2p_view v)
 /* ---- the point */
 
 /* Blocks that tend to 0 together must be tried together, although they shrink at different times. */
-void
+bool
 p2pi_residual_try_zero(const p2p_problem *problem, p2p_vec x, double *largest)
 {
     const size_t blocks = p2pi_residual_blocks(problem);
-    int has_shrunk = 0;
+    bool has_shrunk = false;
 
     for (size_t b = 0; b < blocks; b++) {
         const double size = rms_of(problem, b, p2p_view_of(x));
@@ -136,6 +136,7 @@ p2pi_residual_try_zero(const p2p_problem *problem, p2p_vec x, double *largest)
             p2p_vec_zero(writable_block_of(problem, b, x));
         }
     }
+    return has_shrunk;
 }
 
 int

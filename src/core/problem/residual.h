@@ -58,8 +58,9 @@ double p2pi_residual_goal(const p2p_problem *problem);
 /**
  * Relative to its own size, a block that tends to 0 never converges. Set the blocks of x to 0 that have shrunk a lot, so
  * that a check can test this point. largest: the size of each block since it was last tried; it begins zeroed.
+ * Returns true if x has changed.
  */
-void p2pi_residual_try_zero(const p2p_problem *problem, p2p_vec x, double *largest);
+bool p2pi_residual_try_zero(const p2p_problem *problem, p2p_vec x, double *largest);
 /** Set each entry to 0 that is below `share` times the size of its block. Returns 1 if x has changed. */
 int p2pi_residual_drop_small(const p2p_problem *problem, p2p_vec x, double share);
 /** Set y to the point of the probe for the blocks, or for the entries. Errors of the prox. */

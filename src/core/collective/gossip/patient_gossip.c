@@ -6,6 +6,7 @@
 
 #include "core/base/assertion.h"
 #include "core/collective/encoding.h"
+#include "core/collective/epochs.h"
 
 #include <math.h>
 #include <string.h>
@@ -105,6 +106,7 @@ patient_send(p2p_collective *c, p2p_view x, int change)
     for (size_t j = 0, twin; j < degree && st == P2P_OK; j++) {
         if (!opens_exchange(c, j))
             continue;
+        p2pi_epochs_tell(c, j);
         if ((twin = first_twin(c, j)) < j)
             keep(c, j, open[twin]);
         else if ((st = encode(c, x, mine(c, j))) == P2P_OK)
@@ -184,6 +186,7 @@ exchange(const p2p_collective *c, size_t j, const p2pi_state *duals)
     p2p_status st;
 
     P2PI_ASSERT(c->comm->group.member[j].heard && !c->comm->group.member[j].late);
+    p2pi_epochs_hear(c, j);
     if ((st = p2pi_transfer_recall(c->used, own)) != P2P_OK || (st = move(c, j, c->gain)) != P2P_OK)
         return st;
     p2pi_gossip_laplacian(c->shape, 1, references, &weight, dual_gain(c, j, own, other), dual,
@@ -213,7 +216,7 @@ patient_laplacian(p2p_collective *c, double gain, const p2pi_state *duals, p2pi_
     c->moved = 1;
     p2p_vec_zero(c->result);
     for (size_t j = 0; j < degree; j++)
-        if (comm->group.member[j].late)
+        if (comm->group.member[j].late && p2pi_epochs_agree(comm, j))
             pull(c, j);
     for (size_t j = 0; j < degree && st == P2P_OK; j++) {
         comm->target[j] = p2pi_state_at(duals, j).data;

@@ -58,6 +58,13 @@ measures(const acold *self)
     return self->mu == 0 || p2pi_step_is_measured(&self->step);
 }
 
+/* The mu of the problem belongs to its own variables. */
+static double
+known_mu(const acold *self, const p2p_context *m)
+{
+    return m->restarted > 0 ? 0 : self->mu;
+}
+
 /*
  * The least friction balances the rate of x, step mu / (2 tau), with the rate of d, theta pull. The measured curvature
  * approaches mu from above, and too much friction costs more than too little.
@@ -65,10 +72,10 @@ measures(const acold *self)
 static double
 friction(const acold *self, const p2p_context *m)
 {
-    const double q = self->mu > 0 ? m->step * self->mu : 0.6 * self->measured_mu.q, lead = self->lead;
+    const double q = known_mu(self, m) > 0 ? m->step * self->mu : 0.6 * self->measured_mu.q, lead = self->lead;
     const double least = fmax(sqrt(q), (sqrt(lead * lead + 4 * q / self->pull) - lead) / 4);
 
-    return fmin(1, fmax(least, 2 / (m->round + 1.0)));
+    return fmin(1, fmax(least, 2 / (m->round - m->restarted + 1.0)));
 }
 
 static double
@@ -119,7 +126,7 @@ choose_step_and_friction(acold *self, p2p_context *m)
         p2p_vec_zero(self->p);
         p2p_vec_copy(self->v, p2p_view_of(m->x));
     }
-    if (self->mu == 0)
+    if (known_mu(self, m) == 0)
         p2pi_measured_mu_update(&self->measured_mu, m, p2p_view_of(self->v), friction(self, m), self->pull);
     self->tau = friction(self, m);
     self->theta = fmin(1, 1 - momentum_of(self->tau) + self->lead);
@@ -263,8 +270,10 @@ start_measuring(acold *self, p2p_context *m, p2p_collective_config *e)
         return st;
     }
     e->flags = P2P_WEIGHTED;
+    if (p2pi_step_is_measured(&self->step) && (self->mu == 0 || self->mu == m->setting->convexity))
+        e->flags |= P2P_RESTARTS;
     e->tags = p2pi_step_is_measured(&self->step) ? TAGS : TAG_STEP;
-    if (self->mu == 0 && (st = p2pi_measured_mu_start(&self->measured_mu, m)) != P2P_OK)
+    if ((self->mu == 0 || (e->flags & P2P_RESTARTS)) && (st = p2pi_measured_mu_start(&self->measured_mu, m)) != P2P_OK)
         return st;
     return has_prox ? p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->spare) : P2P_OK;
 }

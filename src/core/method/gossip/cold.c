@@ -177,6 +177,8 @@ start(cold *self, p2p_context *m, unsigned flags)
 
     e.tags = (size_t)p2pi_step_is_measured(&self->step);
     e.flags = flags | (e.tags > 0 ? P2P_WEIGHTED : P2P_BY_RULE);
+    if (e.tags > 0 && !(flags & P2P_WIDENS)) /* a range that shrinks with the rounds cannot restart */
+        e.flags |= P2P_RESTARTS;
     if (st != P2P_OK || (st = p2p_open(m, &self->e, &e)) != P2P_OK)
         return st;
     return p2p_duals_new(m, "d", &self->d);

@@ -5,6 +5,8 @@
 
 enum { STEPS_BACK_MAX = 20 }; /* in a row. The step size has then fallen by a factor of 1e12 */
 
+static const double FIRST_STEP = 0.1; /* after a restart. The curvature of one node may be far above the mean, which is 1 */
+
 enum { PASS_POINT, PASS_PROBE, PASS_POINT_AGAIN };
 
 static bool
@@ -23,7 +25,7 @@ is_finite(p2p_vec g)
 static double
 grown_step(const p2pi_measured_step *self, const p2p_context *m)
 {
-    return self->least * (1 + 6 / (m->round + 20.0));
+    return self->least * (1 + 6 / (m->round - m->restarted + 20.0));
 }
 
 /* ---- the curvature */
@@ -146,6 +148,8 @@ first_step(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
 {
     p2p_vec_copy(self->x, x);
     p2p_vec_copy(self->g, p2p_view_of(m->g));
+    if (m->restarted > 0)
+        return self->factor * FIRST_STEP;
     if (m->round == 0)
         return self->factor * self->first.step;
     return self->first.curvature > 0 ? fmin(self->factor / self->first.curvature, 1e30) : 0;
@@ -187,6 +191,8 @@ p2pi_measured_step_update(p2pi_measured_step *self, p2p_context *m, p2p_view x)
         m->step = step_back(self, m);
     else
         m->step = step_forward(self, m, x);
+    if (m->restarted > 0)
+        m->step = fmin(m->step, m->step_limit);
     return P2P_OK;
 }
 

@@ -1,16 +1,12 @@
-/* tree-lbfgs computes in doubles, whatever the type of the node is. These are short names for the kernels on them. */
+/* tree-lbfgs computes in doubles, whatever the type of the node is. */
 #ifndef P2PI_DOUBLES_H
 #define P2PI_DOUBLES_H
+
+#include "core/base/numeric/doubles.h"
 
 #include <p2popt/method.h>
 
 #include <float.h>
-
-static inline p2p_vec
-p2pi_doubles(double *data, size_t dim)
-{
-    return (p2p_vec){ data, dim, P2P_F64 };
-}
 
 /** Returns vector i of an array that begins with `first`. */
 static inline p2p_vec
@@ -27,25 +23,6 @@ p2pi_doubles_new(p2p_context *m, const char *name, size_t count, p2p_vec *first)
 
     *first = p2pi_doubles(name != NULL ? p2p_alloc_state(m, name, bytes) : p2p_alloc(m, bytes), m->x.dim);
     return first->data != NULL ? P2P_OK : P2P_ENOMEM;
-}
-
-static inline double
-p2pi_inner(p2p_vec x, p2p_vec y)
-{
-    return p2p_vec_dot(p2p_view_of(x), p2p_view_of(y));
-}
-
-static inline double
-p2pi_length(p2p_vec x)
-{
-    return p2p_vec_norm2(p2p_view_of(x));
-}
-
-/** y += a x */
-static inline void
-p2pi_add(p2p_vec y, double a, p2p_vec x)
-{
-    p2p_vec_axpy(y, a, p2p_view_of(x));
 }
 
 /** y = x. The types may differ. */

@@ -22,7 +22,8 @@ p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits)
 {
     const double hops = (double)self->s->hops, batch = (double)self->node->values->batch;
     const double bytes = 1.5 * (double)(P2PI_HEADER_BYTES + P2PI_CHECK_MESSAGE_MAX + p2pi_check_vector_bytes(self));
-    const double sending = bytes / (P2PI_HEADER_BYTES + (double)bits / 8 / hops);
+    const double of_matrix = p2pi_check_measures(self) && !(self->flags & P2PI_CHECKS_EPOCHS) ? (double)p2pi_metric_bytes(self->node->dim) : 0;
+    const double sending = (bytes + of_matrix) / (P2PI_HEADER_BYTES + (double)bits / 8 / hops);
     const double gradients = isnormal(self->s->evidence.radius) && sending > 1 ? (double)self->node->dim / 8 : 0;
     const double computing =
         batch > 0 ? (1 + gradients) * (double)p2p_problem_samples(self->problem) / batch : gradients;
@@ -111,64 +112,180 @@ gives_up(const p2pi_optimality *self, double delay)
 
 /* The point of this check says nothing about the run. */
 static void
-discard(const p2pi_optimality *self, double *delay)
+discard(const p2pi_optimality *self, p2pi_judgement *j)
 {
-    if (gives_up(self, *delay))
-        *delay = 0;
+    if (gives_up(self, j->delay))
+        j->delay = 0;
+}
+
+/* ---- the figure */
+
+typedef struct {
+    p2pi_findings found;
+    double figure; /* to which the tolerance applies; NaN: none */
+    bool is_met;
+    p2pi_estimate estimate; /* if the check has measured the curvature */
+} assessment;
+
+static bool
+has_bound(const p2pi_optimality *self)
+{
+    return !p2pi_check_is_local(self) && p2pi_evidence_has_bound(self->problem, &self->s->evidence);
+}
+
+static void
+record(p2pi_optimality *self, double figure, double goal)
+{
+    if (!self->s->is_trial)
+        p2pi_check_record(&self->s->history, (double)self->s->copied, figure, goal);
 }
 
 static p2p_status
-judge(p2pi_optimality *self, uint64_t bits, p2pi_check_result *result, double *delay)
+assess_bound_or_residual(p2pi_optimality *self, assessment *a)
 {
-    p2pi_check_progress *s = self->s;
-    p2pi_bound b;
-    p2pi_findings found;
-    const p2p_status st = find_figure(self, &b, &found);
-    const bool is_complete = includes_enough(self->node, (size_t)s->terms);
     const bool automatic = isnan(self->node->values->tolerance);
+    p2pi_bound b;
+    const p2p_status st = find_figure(self, &b, &a->found);
     const double goal = fmin(b.limit, automatic ? b.goal : self->node->values->tolerance);
-    bool met;
 
-    if (!s->is_trial)
-        p2pi_check_record(&s->history, (double)s->copied, b.error, goal);
-    if (found.unsolved > 0)
-        b.error = NAN;
-    met = b.error <= goal || (automatic && b.error <= b.limit && p2pi_check_has_stalled(&s->history) &&
-                              p2pi_bound_is_near_floor(self->problem, &b));
-    self->met_for = met && !is_complete ? self->node->graph.changed_at : NAN;
-    *delay = delay_after_check(self, bits);
-    if (st != P2P_OK || !is_complete)
+    if (self->s->measures && !has_bound(self))
         return st;
-    if (s->is_trial && !met) {
-        discard(self, delay);
+    record(self, b.error, goal);
+    if (a->found.unsolved > 0 || !(b.error <= b.limit))
+        return st;
+    a->figure = b.error;
+    a->is_met = b.error <= goal || (automatic && p2pi_check_has_stalled(&self->s->history) &&
+                                    p2pi_bound_is_near_floor(self->problem, &b));
+    return st;
+}
+
+/* A small residual does not show a small error. The next checks estimate it, if the problem is small enough. */
+static void
+doubt_residual(p2pi_optimality *self, assessment *a)
+{
+    if (self->sums.probes == NULL) {
+        a->found.is_stationary = true;
+        return;
+    }
+    *a = (assessment){ .figure = NAN, .estimate.error = NAN };
+    self->s->is_close = true;
+    self->s->history = (p2pi_check_history){ 0 };
+}
+
+/* The tolerance of a table has the units of f, so it must not loosen the Newton step. */
+static double
+newton_tolerance(const p2pi_optimality *self)
+{
+    const double tolerance = self->node->values->tolerance;
+
+    return p2pi_problem_is_built_in(self->problem) && tolerance >= p2pi_residual_goal(self->problem) ? NAN : tolerance;
+}
+
+static void
+use_estimate(const p2pi_optimality *self, assessment *a)
+{
+    const p2pi_estimate *e = &a->estimate;
+
+    a->found = (p2pi_findings){ e->error, p2pi_newton_goal(self->problem), NAN, .measure = P2P_MEASURE_NEWTON };
+    if (e->kind == P2PI_IS_STATIONARY || !p2pi_metric_is_full(self->node->dim)) {
+        a->found.figure = e->residual;
+        a->found.goal = p2pi_residual_goal(self->problem);
+        a->found.measure = P2P_MEASURE_RESIDUAL;
+    }
+    if (isnan(a->found.figure))
+        a->found.measure = P2P_MEASURE_NONE;
+    a->found.is_stationary = e->kind == P2PI_IS_STATIONARY;
+    a->is_met = e->kind != P2PI_UNSOLVED && !(a->found.figure > self->node->values->tolerance);
+    a->figure = a->found.figure;
+    if (!a->is_met && a->figure <= self->node->values->tolerance) /* it is not yet trusted */
+        a->figure = NAN;
+}
+
+/* A bound decides, unless rounding keeps it above the tolerance auto. */
+static p2p_status
+assess_curvature(p2pi_optimality *self, assessment *a)
+{
+    const double tolerance = has_bound(self) ? NAN : newton_tolerance(self);
+    const p2pi_estimate *e = &a->estimate;
+    const p2p_status st =
+        p2pi_check_estimate(self, (p2pi_demand){ tolerance, p2pi_check_has_stalled(&self->s->history) }, &a->estimate);
+
+    if (st != P2P_OK || e->overshoots)
+        return st;
+    if (has_bound(self)) {
+        if (e->kind == P2PI_IS_MINIMUM && e->is_at_noise && isnan(self->node->values->tolerance))
+            use_estimate(self, a);
         return P2P_OK;
     }
-    if (met)
-        found.goal = fmax(found.goal, b.error);
-    if (met && automatic)
-        result->flags = P2PI_IS_PRECISE;
-    if (!met && gives_up(self, *delay))
-        result->flags = P2PI_IS_LAST;
-    result->findings = found;
-    result->nodes = (uint32_t)s->terms;
-    if (b.error <= b.limit) {
-        result->bound = b.error;
-        result->value = s->evidence.value / s->evidence.weight;
+    use_estimate(self, a);
+    if (a->found.measure != P2P_MEASURE_NONE)
+        record(self, e->progress, e->progress * (isnan(tolerance) ? a->found.goal : tolerance) / a->found.figure);
+    return P2P_OK;
+}
+
+static p2p_status
+assess(p2pi_optimality *self, assessment *a)
+{
+    const p2p_status st = assess_bound_or_residual(self, a);
+
+    if (st != P2P_OK || (a->is_met && has_bound(self)))
+        return st;
+    if (a->is_met && p2pi_has_limits(self->problem))
+        doubt_residual(self, a);
+    if (!self->s->measures)
+        return P2P_OK;
+    if (!has_bound(self))
+        a->found = (p2pi_findings){ 0 };
+    return p2pi_check_has_curvature(self) ? assess_curvature(self, a) : P2P_OK;
+}
+
+/* ---- the result */
+
+static p2p_status
+judge(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
+{
+    p2pi_check_progress *s = self->s;
+    assessment a = { .figure = NAN, .estimate.error = NAN };
+    const p2p_status st = assess(self, &a);
+    const bool is_complete = includes_enough(self->node, (size_t)s->terms);
+
+    self->met_for = a.is_met && !is_complete ? self->node->graph.changed_at : NAN;
+    j->retreats = a.estimate.overshoots;
+    j->delay = delay_after_check(self, bits);
+    if (p2pi_check_measures(self) && !a.is_met)
+        j->delay = p2pi_check_delay_with_matrix(self, &a.estimate, j->delay);
+    if (st != P2P_OK || !is_complete || j->retreats)
+        return st;
+    if (!a.is_met && (s->is_trial || (p2pi_check_measures(self) && a.found.measure == P2P_MEASURE_NONE))) {
+        discard(self, j);
+        return P2P_OK;
     }
+    if (a.is_met)
+        a.found.goal = fmax(a.found.goal, a.figure);
+    if (a.is_met && isnan(self->node->values->tolerance))
+        j->result.flags = P2PI_IS_PRECISE;
+    if (!a.is_met && gives_up(self, j->delay))
+        j->result.flags = P2PI_IS_LAST;
+    j->result.findings = a.found;
+    j->result.nodes = (uint32_t)s->terms;
+    j->result.bound = a.figure;
+    if (!isnan(a.figure))
+        j->result.value = s->evidence.value / s->evidence.weight;
     return P2P_OK;
 }
 
 p2p_status
-p2pi_check_judge(p2pi_optimality *self, uint64_t bits, p2pi_check_result *result, double *delay)
+p2pi_check_judge(p2pi_optimality *self, uint64_t bits, p2pi_judgement *out)
 {
     const bool has_figure =
         p2pi_check_is_local(self) ? self->s->terms == self->node->tree.size : p2pi_check_sums_are_finite(&self->sums);
 
-    *result = (p2pi_check_result){ .made = self->s->check.made, .point = self->s->check.point, .bound = NAN };
+    *out = (p2pi_judgement){ .result = { .made = self->s->check.made, .point = self->s->check.point, .bound = NAN } };
     if (has_figure)
-        return judge(self, bits, result, delay);
-    *delay = delay_after_check(self, bits);
-    discard(self, delay);
+        return judge(self, bits, out);
+    out->retreats = p2pi_check_can_retreat(self);
+    out->delay = delay_after_check(self, bits);
+    discard(self, out);
     return P2P_OK;
 }
 

@@ -39,7 +39,7 @@ write_result(p2pi_writer *w, const p2pi_check_result *p)
     p2pi_write_double(w, f->figure);
     p2pi_write_double(w, f->goal);
     p2pi_write_double(w, f->duality_gap);
-    p2pi_write_leb128(w, f->measure);
+    p2pi_write_leb128(w, 2 * (uint64_t)f->measure + f->is_stationary);
     p2pi_write_leb128(w, f->block);
     p2pi_write_leb128(w, f->unsolved);
 }
@@ -59,6 +59,8 @@ read_result(p2pi_reader *r, p2pi_check_result *p)
     f->goal = p2pi_read_double(r);
     f->duality_gap = p2pi_read_double(r);
     f->measure = read_number(r);
+    f->is_stationary = f->measure % 2;
+    f->measure /= 2;
     f->block = read_number(r);
     f->unsolved = p2pi_read_leb128(r, UINT64_MAX);
 }
@@ -122,7 +124,7 @@ read_wave(p2pi_reader *r, p2pi_check_message *out)
 {
     const uint8_t *evidence = NULL;
 
-    out->flags = (uint32_t)p2pi_read_leb128(r, P2PI_IS_TRIAL | P2PI_HAS_POINT);
+    out->flags = (uint32_t)p2pi_read_leb128(r, P2PI_IS_TRIAL | P2PI_HAS_POINT | P2PI_MEASURES | P2PI_HAS_HESSIAN);
     out->sent = read_time(r);
     out->check.tree = p2pi_read_uint(r, 8);
     out->check.made = read_time(r);

@@ -6,8 +6,9 @@
  *     START        countdown and result
  *     ITERATES     nodes. The vector follows
  *     POINT        nothing more. The vector follows
- *     GRADIENTS    nodes and evidence. The vector, the blocks and the scales follow
+ *     GRADIENTS    nodes and evidence. The vector and the blocks follow, and then the scales or the curvature
  *     END          countdown and result. The point may follow, and then the missing sites, if there are any
+ *     METRIC       nothing more. The metric follows
  *     STAMPS       two stamps and outdated
  */
 #ifndef P2PI_CHECK_MESSAGE_H
@@ -22,13 +23,16 @@ enum {
     P2PI_WAVE_POINT,
     P2PI_WAVE_GRADIENTS,
     P2PI_WAVE_END,
+    P2PI_WAVE_METRIC,
     P2PI_WAVE_STAMPS
 };
 
 /** Flags of a message. */
 enum {
     P2PI_IS_TRIAL = 1, /* POINT: the root has set its small entries to 0 */
-    P2PI_HAS_POINT = 2 /* END */
+    P2PI_HAS_POINT = 2, /* END */
+    P2PI_MEASURES = 4, /* POINT, GRADIENTS: the check measures the curvature */
+    P2PI_HAS_HESSIAN = 8 /* GRADIENTS */
 };
 
 /** Flags of a result: the bound meets the tolerance auto, or else the checks give up. */

@@ -9,13 +9,28 @@ has_vector(const p2pi_check_message *m)
 {
     if (m->wave == P2PI_WAVE_END)
         return (m->flags & P2PI_HAS_POINT) != 0;
-    return m->wave != P2PI_WAVE_START && m->wave != P2PI_WAVE_STAMPS;
+    return m->wave == P2PI_WAVE_ITERATES || m->wave == P2PI_WAVE_POINT || m->wave == P2PI_WAVE_GRADIENTS;
 }
 
 static bool
 has_missing_sites(const p2pi_optimality *self, const p2pi_check_message *m)
 {
     return m->wave == P2PI_WAVE_END && m->result.nodes < p2p_swarm_size(self->node->swarm);
+}
+
+static bool
+has_curvature(const p2pi_check_message *m)
+{
+    return m->wave == P2PI_WAVE_GRADIENTS && (m->flags & P2PI_MEASURES);
+}
+
+/* Returns the bytes that follow the blocks of the wave GRADIENTS. */
+static size_t
+bytes_after_blocks(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    if (has_curvature(m))
+        return p2pi_curvature_bytes(self->node->dim, (m->flags & P2PI_HAS_HESSIAN) != 0);
+    return p2pi_check_scale_bytes(self, &m->evidence);
 }
 
 /* Returns the bytes of the arrays, which are the end of a packet. */
@@ -25,7 +40,9 @@ bytes_of(const p2pi_optimality *self, const p2pi_check_message *m)
     size_t bytes = has_vector(m) ? p2pi_check_vector_bytes(self) : 0;
 
     if (m->wave == P2PI_WAVE_GRADIENTS)
-        bytes += p2pi_check_block_bytes(self) + p2pi_check_scale_bytes(self, &m->evidence);
+        bytes += p2pi_check_block_bytes(self) + bytes_after_blocks(self, m);
+    if (m->wave == P2PI_WAVE_METRIC)
+        bytes += p2pi_metric_bytes(self->node->dim);
     if (has_missing_sites(self, m))
         bytes += p2pi_rank_set_bytes(self->node);
     return bytes;
@@ -33,13 +50,25 @@ bytes_of(const p2pi_optimality *self, const p2pi_check_message *m)
 
 /* ---- sending */
 
+static uint32_t
+flags_of(const p2pi_optimality *self, uint32_t wave)
+{
+    const uint32_t measures = self->s->measures && self->sums.probes != NULL ? P2PI_MEASURES : 0;
+
+    if (wave == P2PI_WAVE_POINT)
+        return measures | (self->s->is_trial ? P2PI_IS_TRIAL : 0);
+    if (wave != P2PI_WAVE_GRADIENTS || !measures)
+        return 0;
+    return measures | (p2pi_curvature_has_hessian(p2pi_probes_sums(self->sums.probes)) ? P2PI_HAS_HESSIAN : 0);
+}
+
 p2pi_check_message
 p2pi_check_message_of(const p2pi_optimality *self, uint32_t wave, size_t hop)
 {
     const p2pi_check_progress *s = self->s;
 
     return (p2pi_check_message){ .wave = wave,
-                                 .flags = wave == P2PI_WAVE_POINT && s->is_trial ? P2PI_IS_TRIAL : 0,
+                                 .flags = flags_of(self, wave),
                                  .sent = p2pi_check_time(self, hop),
                                  .check = s->check,
                                  .countdown = s->countdown,
@@ -69,6 +98,10 @@ p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
         p2pi_write_bytes(&w, self->sums.blocks, p2pi_check_block_bytes(self));
         p2pi_write_bytes(&w, self->sums.scales, p2pi_check_scale_bytes(self, &m->evidence));
     }
+    if (has_curvature(m))
+        p2pi_curvature_write(p2pi_probes_sums(self->sums.probes), w.at);
+    if (m->wave == P2PI_WAVE_METRIC)
+        p2pi_write_bytes(&w, self->metric.head, p2pi_metric_bytes(self->node->dim));
     if (has_missing_sites(self, m))
         p2pi_write_bytes(&w, self->missing, p2pi_rank_set_bytes(self->node));
     p2pi_outbox_send(self->outbox, i, packet);
@@ -85,16 +118,18 @@ p2pi_check_unpack(p2pi_optimality *self, const p2pi_packet *packet, p2pi_check_m
 
     if (at == 0 || len - at != bytes_of(self, m))
         return false;
+    if (self->sums.probes == NULL && (m->wave == P2PI_WAVE_METRIC || (m->flags & P2PI_MEASURES)))
+        return false;
     if (has_vector(m))
         memcpy(self->work.data, bytes + at, p2pi_check_vector_bytes(self));
     return true;
 }
 
-/* Returns the blocks in a packet of the wave GRADIENTS. The scales follow them. */
+/* Returns the blocks in a packet of the wave GRADIENTS. The scales or the curvature follow them. */
 static const uint8_t *
 blocks_in(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
 {
-    return packet->bytes + packet->len - p2pi_check_scale_bytes(self, &m->evidence) - p2pi_check_block_bytes(self);
+    return packet->bytes + packet->len - bytes_after_blocks(self, m) - p2pi_check_block_bytes(self);
 }
 
 static p2pi_block_sums
@@ -114,6 +149,8 @@ has_valid_sums(const p2pi_optimality *self, const p2pi_check_message *m, const p
     for (size_t b = 0; m->wave == P2PI_WAVE_GRADIENTS && b < p2pi_residual_blocks(self->problem); b++)
         if (!(block_in(self, m, packet, b).gradient >= 0 && block_in(self, m, packet, b).change >= 0))
             return false;
+    if (has_curvature(m) && !p2pi_curvature_is_valid(packet->bytes + packet->len - bytes_after_blocks(self, m), self->node->dim, (m->flags & P2PI_HAS_HESSIAN) != 0))
+        return false;
     return e->weight >= 0 && isfinite(e->weight) && e->smoothness >= 0 && e->convexity >= 0 &&
            isfinite(e->convexity) && e->radius >= 0 && e->rounding >= 0 && e->spread >= 0 &&
            p2p_vec_first_nonfinite(p2p_view_of(self->work)) == self->work.dim;
@@ -137,14 +174,27 @@ add_blocks(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet
     }
 }
 
+static void
+add_curvature(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    p2pi_curvature_sums *sums = p2pi_probes_sums(self->sums.probes);
+
+    if (!has_curvature(m))
+        sums->head.flags |= P2PI_OTHER_METRIC;
+    else if (!p2pi_curvature_add(sums, packet->bytes + packet->len - bytes_after_blocks(self, m)))
+        self->duties[i] |= P2PI_SENDS_METRIC;
+}
+
 void
-p2pi_check_add_sums(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
+p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
 {
     self->s->terms += m->nodes;
     p2p_vec_axpy(self->sum, 1, p2p_view_of(self->work));
     p2pi_evidence_add(&self->s->evidence, &m->evidence, p2p_view_of(self->sum));
     if (m->wave == P2PI_WAVE_GRADIENTS)
         add_blocks(self, m, packet);
+    if (m->wave == P2PI_WAVE_GRADIENTS && self->s->measures)
+        add_curvature(self, i, m, packet);
 }
 
 static bool
@@ -157,7 +207,7 @@ is_in_range(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi
         return false;
     if (has_vector(m) && !has_valid_sums(self, m, packet))
         return false;
-    return !(f->figure < 0) && f->measure <= P2P_MEASURE_RESIDUAL && f->block < p2pi_residual_blocks(self->problem) &&
+    return !(f->figure < 0) && f->measure <= P2P_MEASURE_NEWTON && f->block < p2pi_residual_blocks(self->problem) &&
            f->unsolved <= self->node->dim;
 }
 
@@ -210,6 +260,8 @@ p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
         take_stamps(self, message->from, &m);
         return P2PI_NO_CHANGE;
     }
+    if (m.wave == P2PI_WAVE_METRIC)
+        return p2pi_check_take_metric(self, message, m.sent) ? P2PI_NO_CHANGE : p2pi_because(P2PI_INVALID, "metric with a number that is out of range");
     if (m.wave != P2PI_WAVE_END && m.check.tree != self->node->tree.digest)
         self->of[message->from].doubts_tree = true;
     if (kept[0] != NULL) {

@@ -31,16 +31,36 @@ p2pi_check_scale_bytes(const p2pi_optimality *self, const p2pi_evidence *evidenc
     return p2pi_check_sums_scales(&self->sums, evidence) * sizeof(p2pi_entry_scale);
 }
 
+/* A checkpoint has the same size, whatever the flags are. */
 static size_t
 most_scale_bytes(const p2pi_optimality *self)
 {
-    return p2pi_check_scale_bytes(self, &(p2pi_evidence){ 0 });
+    return p2pi_residual_scales(self->problem) * sizeof(p2pi_entry_scale);
+}
+
+static bool
+allows_metric(const p2pi_optimality *self)
+{
+    return p2pi_has_limits(self->problem);
+}
+
+static size_t
+metric_bytes(const p2pi_optimality *self)
+{
+    return allows_metric(self) ? p2pi_metric_bytes(self->node->dim) : sizeof(p2pi_metric_head);
+}
+
+/* The sums of the gradients have a vector of doubles at most. */
+size_t
+p2pi_optimality_longest(const p2pi_node_state *node)
+{
+    return p2pi_metric_is_full(node->dim) ? P2PI_CHECK_MESSAGE_MAX + p2pi_metric_bytes(node->dim) : 0;
 }
 
 void *
 p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes)
 {
-    *bytes = sizeof *self->s + p2pi_residual_blocks(self->problem) * sizeof *self->largest +
+    *bytes = sizeof *self->s + metric_bytes(self) + p2pi_residual_blocks(self->problem) * sizeof *self->largest +
              p2pi_check_block_bytes(self) + 2 * p2pi_check_vector_bytes(self) + self->local.x.dim * sizeof(double) +
              most_scale_bytes(self) + self->node->near.degree;
     return self->s;
@@ -52,7 +72,8 @@ divide_memory(p2pi_optimality *self)
     const size_t blocks = p2pi_residual_blocks(self->problem);
     p2pi_check_sums *sums = &self->sums;
 
-    self->largest = (void *)(self->s + 1);
+    self->metric = allows_metric(self) ? p2pi_metric_in(self->s + 1, self->node->dim) : (p2pi_metric){ .head = (void *)(self->s + 1) };
+    self->largest = (void *)((uint8_t *)(self->s + 1) + metric_bytes(self));
     sums->blocks = (void *)(self->largest + blocks);
     self->point.data = sums->blocks + blocks;
     self->sum.data = (uint8_t *)self->point.data + p2pi_check_vector_bytes(self);
@@ -91,6 +112,9 @@ p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_proble
          (self->gradient.data = p2pi_arena_take(node->arena, p2pi_check_vector_bytes(self))) == NULL))
         return NULL;
     divide_memory(self);
+    if (allows_metric(self) && (p2pi_metric_is_full(node->dim) || (flags & P2PI_CHECKS_EPOCHS)) &&
+        (self->sums.probes = p2pi_probes_new(problem, node->arena)) == NULL)
+        return NULL;
     self->sums.must_repeat = !p2pi_problem_is_built_in(problem) && !(problem->flags & P2P_PROBLEM_ZERO);
     self->s->bound = NAN;
     return self;
@@ -101,6 +125,8 @@ p2pi_optimality_clear(p2pi_optimality *self)
 {
     for (size_t i = 0; self != NULL && i < 2 * self->node->near.degree; i++)
         p2pi_packet_release(self->node, &self->of[i / 2].kept[i % 2]);
+    if (self != NULL)
+        p2pi_packet_release(self->node, &self->offer.packet);
 }
 
 void

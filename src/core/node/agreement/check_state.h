@@ -4,12 +4,14 @@
  *     optimality.c       the waves
  *     check_end.c        the end of the run, and the verdict
  *     check_judge.c      the result of complete sums, and the time of the next check
+ *     check_curvature.c  the part of this result that needs the curvature
  *     check_packets.c    makes, checks and keeps the packets
  *     check_state.c      the memory, and checkpoints
  */
 #ifndef P2PI_CHECK_STATE_H
 #define P2PI_CHECK_STATE_H
 
+#include "core/metric/newton_step.h"
 #include "core/node/agreement/check_message.h"
 #include "core/node/agreement/check_schedule.h"
 #include "core/node/agreement/optimality.h"
@@ -19,7 +21,8 @@ enum {
     P2PI_AWAITS_SUM = 1, /* of this child */
     P2PI_SENDS_WAVE = 2, /* the start, the point or the end */
     P2PI_SENDS_SUM = 4,
-    P2PI_SENDS_STAMPS = 8
+    P2PI_SENDS_STAMPS = 8,
+    P2PI_SENDS_METRIC = 16
 };
 
 /** This part has no pointers, so that a checkpoint can copy it. Its arrays follow it. */
@@ -32,6 +35,9 @@ typedef struct {
     uint32_t is_on_time;       /* the node copies its iterate in the same round as the root */
     uint32_t has_point;        /* the point is that of the result */
     uint32_t is_trial;         /* the root has set small entries of the point to 0 */
+    uint32_t measures;         /* the nodes measure the curvature at the point */
+    uint32_t is_close;         /* at the root: the residual has met the tolerance */
+    uint32_t halvings;         /* at the root: of the move to the point */
     uint64_t hops, copied;     /* hops so far; hops before the iterate was copied */
     uint64_t repeat_at;        /* hop at which the children without a sum get the wave again */
     uint64_t terms;            /* nodes in the sum */
@@ -51,6 +57,12 @@ struct p2pi_optimality {
     unsigned flags;
     p2p_vec point, sum, work;
     p2pi_check_sums sums;
+    p2pi_metric metric;
+    struct { /* a newer metric that takes effect when its hop is closed */
+        p2pi_packet *packet;
+        uint64_t sent;
+        size_t from;
+    } offer;
     double *largest;   /* size of each block, for p2pi_residual_try_zero */
     p2p_vec gradient;  /* that the node computes itself */
     uint32_t asked_in; /* round after which the driver has computed the gradient at the point */
@@ -70,6 +82,7 @@ struct p2pi_optimality {
     struct {
         p2pi_packet *kept[2]; /* the newer one first. A neighbour is at most one hop ahead */
         p2pi_check_stamp stamp;
+        uint32_t greeted; /* the session that has got the metric before its edge was restored */
         bool doubts_tree; /* the neighbour may have another tree */
     } of[];
 };
@@ -109,16 +122,46 @@ void p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *
 /** Copies the vector of the message to self->work. Returns false if the message is invalid or has a wrong length. */
 bool p2pi_check_unpack(p2pi_optimality *self, const p2pi_packet *packet, p2pi_check_message *m);
 /** Add the sums of a packet that was just unpacked. */
-void p2pi_check_add_sums(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet);
+void p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet);
+
+/* ---- check_metric.c */
+
+void p2pi_check_send_metric(p2pi_optimality *self, size_t i, size_t hop);
+/** Returns false if the metric of an unpacked message is invalid. */
+bool p2pi_check_take_metric(p2pi_optimality *self, p2pi_node_message *message, uint64_t sent);
+/** A hop was closed. */
+void p2pi_check_review_offer(p2pi_optimality *self, uint64_t now);
+/** Copy a metric, and pass it on. from: a neighbour, or P2PI_NOBODY. */
+void p2pi_check_adopt_metric(p2pi_optimality *self, const void *bytes, size_t from);
+
+/* ---- check_curvature.c. All functions are for the root */
+
+/** Returns true if the next point needs its curvature. */
+bool p2pi_check_measures(const p2pi_optimality *self);
+/** Returns true if all nodes have measured it with the metric of the root. */
+bool p2pi_check_has_curvature(const p2pi_optimality *self);
+/** Estimate the error from the mean gradient in self->sum. Renew the metric, unless out->overshoots. P2P_ENOMEM. */
+p2p_status p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_estimate *out);
+/** Returns the hops until the next check. */
+double p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_estimate *e, double usual);
+bool p2pi_check_can_retreat(const p2pi_optimality *self);
+/** Set self->sum to the middle between the point and the origin of the metric. */
+void p2pi_check_retreat(p2pi_optimality *self);
 
 /* ---- check_judge.c */
+
+typedef struct {
+    p2pi_check_result result;
+    double delay;  /* hops until the next check */
+    bool retreats; /* the point is too far from the last one */
+} p2pi_judgement;
 
 /** Returns the hops that a check needs at most if no node is absent or late. */
 uint64_t p2pi_check_longest(const p2pi_optimality *self);
 /** Returns the hops until the next check. bits: sent by the method so far. */
 double p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits);
-/** At the root, with complete sums: get the result, and the hops until the next check. Errors of the problem. */
-p2p_status p2pi_check_judge(p2pi_optimality *self, uint64_t bits, p2pi_check_result *result, double *delay);
+/** At the root, with complete sums. Errors of the problem. */
+p2p_status p2pi_check_judge(p2pi_optimality *self, uint64_t bits, p2pi_judgement *out);
 bool p2pi_check_meets_tolerance(const p2pi_optimality *self, const p2pi_check_result *result);
 
 /* ---- check_end.c */

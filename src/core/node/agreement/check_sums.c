@@ -16,9 +16,9 @@ is_game(const p2pi_check_sums *self)
 size_t
 p2pi_check_sums_scales(const p2pi_check_sums *self, const p2pi_evidence *evidence)
 {
-    const int has_none = p2p_local_table(self->problem) != NULL || p2pi_evidence_has_bound(self->problem, evidence);
-
-    return has_none ? 0 : p2pi_residual_scales(self->problem);
+    if (self->probes != NULL || p2p_local_table(self->problem) != NULL)
+        return 0;
+    return p2pi_evidence_has_bound(self->problem, evidence) ? 0 : p2pi_residual_scales(self->problem);
 }
 
 /* The user of a table expects a bound, so a tolerance in the units of f must not loosen the residual. */
@@ -41,7 +41,7 @@ p2pi_check_sums_are_finite(const p2pi_check_sums *self)
 }
 
 void
-p2pi_check_sums_begin(p2pi_check_sums *self)
+p2pi_check_sums_begin(p2pi_check_sums *self, const p2pi_metric *metric)
 {
     p2p_vec_zero(self->sum);
     *self->evidence = (p2pi_evidence){ .radius = INFINITY };
@@ -49,6 +49,9 @@ p2pi_check_sums_begin(p2pi_check_sums *self)
     for (size_t k = 0, count = p2pi_check_sums_scales(self, self->evidence); k < count; k++)
         self->scales[k] = P2PI_NO_SCALE;
     self->need = P2PI_NEEDS_POINT;
+    self->measures = metric != NULL;
+    if (self->measures)
+        p2pi_probes_begin(self->probes, metric, p2p_view_of(self->point), p2p_view_of(self->own));
 }
 
 p2p_status
@@ -56,7 +59,9 @@ p2pi_check_sums_point(p2pi_check_sums *self, p2p_view *out)
 {
     const int is_probe = self->need == P2PI_NEEDS_PROBE || self->need == P2PI_NEEDS_SCALES;
 
-    *out = p2p_view_of(is_probe ? self->work : self->point);
+    *out = p2p_view_of(is_probe || self->need == P2PI_NEEDS_CURVATURE ? self->work : self->point);
+    if (self->need == P2PI_NEEDS_CURVATURE)
+        p2pi_probes_point(self->probes, self->work);
     if (!is_probe)
         return P2P_OK;
     return p2pi_residual_probe(self->problem, p2p_view_of(self->point), self->need == P2PI_NEEDS_SCALES, self->work);
@@ -104,6 +109,11 @@ p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iterate)
     p2p_status st = P2P_OK;
     p2pi_check_need next = P2PI_NEEDS_NOTHING;
 
+    if (self->need == P2PI_NEEDS_CURVATURE) {
+        if (!p2pi_probes_take(self->probes, g))
+            self->need = P2PI_NEEDS_NOTHING;
+        return P2P_OK;
+    }
     if (self->need == P2PI_NEEDS_POINT)
         st = take_own(self, g, iterate, &next);
     else if (self->need == P2PI_NEEDS_PROBE) {
@@ -115,7 +125,11 @@ p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iterate)
         self->is_random = p2pi_check_sums_are_finite(self) && differs(p2p_view_of(self->own), g);
         self->must_repeat = 0;
     }
-    self->need = next == P2PI_NEEDS_NOTHING && self->must_repeat ? P2PI_NEEDS_REPEAT : next;
+    if (next == P2PI_NEEDS_NOTHING && self->must_repeat)
+        next = P2PI_NEEDS_REPEAT;
+    if (next == P2PI_NEEDS_NOTHING && self->measures && !self->is_random && p2pi_check_sums_are_finite(self))
+        next = P2PI_NEEDS_CURVATURE;
+    self->need = next;
     return st;
 }
 

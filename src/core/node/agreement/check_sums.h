@@ -5,10 +5,12 @@
  *
  * The terms take up to four gradients: at the point, at the two probes of the residual, and at the point again. Only the
  * first check of a program needs the last one. It shows whether the gradients are random, as with minibatches.
+ * The probes for the curvature follow, if the check measures it (core/metric/probes.h).
  */
 #ifndef P2PI_CHECK_SUMS_H
 #define P2PI_CHECK_SUMS_H
 
+#include "core/metric/probes.h"
 #include "core/problem/bound.h"
 #include "core/problem/residual.h"
 
@@ -20,7 +22,8 @@ typedef enum {
     P2PI_NEEDS_POINT,
     P2PI_NEEDS_PROBE,
     P2PI_NEEDS_SCALES,
-    P2PI_NEEDS_REPEAT
+    P2PI_NEEDS_REPEAT,
+    P2PI_NEEDS_CURVATURE
 } p2pi_check_need;
 
 /** The owner provides the memory. The vectors have the shape of the iterate. */
@@ -31,7 +34,9 @@ typedef struct {
     p2pi_block_sums *blocks;
     p2pi_entry_scale *scales;
     p2p_vec own, work; /* the gradient of this node; scratch within one call */
+    p2pi_probes *probes; /* NULL: no check measures the curvature */
     p2pi_check_need need;
+    bool measures;
     int needs_scales, must_repeat, is_random;
 } p2pi_check_sums;
 
@@ -42,16 +47,17 @@ typedef struct {
     double duality_gap; /* NaN: there is none */
     uint32_t measure;   /* a p2p_measure */
     uint32_t block;     /* with the largest residual */
+    uint32_t is_stationary; /* the figure shows only that the gradient has vanished */
     uint64_t unsolved;  /* 1 + the entry whose residual has given the figure; 0: none */
 } p2pi_findings;
 
-/** Returns the number of scales that belong to sums with this evidence. Sums with a bound have none. */
+/** Returns the number of scales that belong to sums with this evidence. Sums with a bound or with probes have none. */
 size_t p2pi_check_sums_scales(const p2pi_check_sums *self, const p2pi_evidence *evidence);
 /** Returns the residual that ends a run with this tolerance. NaN: auto. */
 double p2pi_check_sums_goal(const p2pi_check_sums *self, double tolerance);
 
-/** Set the sums to 0. The point must be set. */
-void p2pi_check_sums_begin(p2pi_check_sums *self);
+/** Set the sums to 0. The point must be set. metric NULL: the check does not measure the curvature. */
+void p2pi_check_sums_begin(p2pi_check_sums *self, const p2pi_metric *metric);
 /** Get the point of the gradient that self->need names. It is valid until `work` changes. Errors of the prox. */
 p2p_status p2pi_check_sums_point(p2pi_check_sums *self, p2p_view *out);
 /** Take that gradient. iterate: of this node. Errors of the problem. */

@@ -17,6 +17,8 @@ enum {
     END = P2PI_WAVE_END
 };
 
+enum { NEWS = P2PI_SENDS_STAMPS | P2PI_SENDS_METRIC }; /* these duties outlast a wave */
+
 static bool
 is_root(const p2pi_optimality *self)
 {
@@ -62,7 +64,9 @@ p2pi_optimality_send(p2pi_optimality *self, size_t hop)
             continue;
         if (self->duties[i] & P2PI_SENDS_STAMPS)
             p2pi_check_send_stamps(self, i, hop);
-        self->duties[i] &= (uint8_t)~P2PI_SENDS_STAMPS;
+        if (self->duties[i] & P2PI_SENDS_METRIC)
+            p2pi_check_send_metric(self, i, hop);
+        self->duties[i] &= (uint8_t)~NEWS;
         wave = next_wave(self, i);
         if (wave == END)
             p2pi_check_send_end(self, i, hop);
@@ -83,7 +87,7 @@ begin_wave(p2pi_optimality *self, uint32_t wave, unsigned towards_children)
     self->s->terms = 1;
     self->s->repeat_at = self->s->hops + p2pi_check_longest(self);
     for (size_t i = 0; i < self->node->near.degree; i++) {
-        self->duties[i] &= wave == ITERATES ? P2PI_SENDS_STAMPS | P2PI_SENDS_WAVE : P2PI_SENDS_STAMPS;
+        self->duties[i] &= wave == ITERATES ? NEWS | P2PI_SENDS_WAVE : NEWS;
         if (self->node->tree.is_child[i])
             self->duties[i] |= (uint8_t)towards_children;
     }
@@ -179,7 +183,7 @@ evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view 
         evaluate_local(self, has_copy && s->is_on_time);
         return P2P_OK;
     }
-    p2pi_check_sums_begin(&self->sums);
+    p2pi_check_sums_begin(&self->sums, s->measures ? &self->metric : NULL);
     return self->flags & P2PI_CHECKS_ASK ? P2P_OK : compute_gradients(self, x);
 }
 
@@ -213,13 +217,19 @@ choose_point(p2pi_optimality *self)
     p2pi_check_progress *s = self->s;
 
     s->is_trial = false;
+    s->measures = p2pi_check_measures(self);
+    s->halvings = 0;
     if (self->repeats) {
         p2p_vec_copy(self->sum, p2p_view_of(self->point));
         return P2P_OK;
     }
     p2p_vec_scale(self->sum, 1 / (double)s->terms);
     if (s->found.measure != P2P_MEASURE_BOUND && !p2pi_check_is_local(self))
-        p2pi_residual_try_zero(self->problem, self->sum, self->largest);
+        s->is_trial = p2pi_residual_try_zero(self->problem, self->sum, self->largest) && s->measures;
+    if (s->measures) {
+        p2pi_limits_settle(self->problem, self->sum);
+        return P2P_OK;
+    }
     if (s->result.findings.unsolved > 0)
         s->is_trial = (uint32_t)p2pi_residual_drop_small(
             self->problem, self->sum, p2pi_check_sums_goal(&self->sums, self->node->values->tolerance));
@@ -244,16 +254,20 @@ conclude_iterates(p2pi_optimality *self, uint64_t now, p2p_view x)
 }
 
 static p2p_status
-conclude_gradients(p2pi_optimality *self, uint64_t now, uint64_t bits)
+conclude_gradients(p2pi_optimality *self, uint64_t now, p2p_view x, uint64_t bits)
 {
-    p2pi_check_result result;
-    double delay;
-    const p2p_status st = p2pi_check_judge(self, bits, &result, &delay);
+    p2pi_judgement j;
+    const p2p_status st = p2pi_check_judge(self, bits, &j);
 
-    if (p2pi_check_meets_tolerance(self, &result) || (result.flags & P2PI_IS_LAST))
-        p2pi_check_begin_end(self, &result);
+    if (st == P2P_OK && j.retreats) {
+        p2pi_check_retreat(self);
+        return evaluate(self, (p2pi_check_name){ self->s->check.tree, now, p2pi_check_digest(p2p_view_of(self->sum)) },
+                        p2p_view_of(self->sum), x);
+    }
+    if (p2pi_check_meets_tolerance(self, &j.result) || (j.result.flags & P2PI_IS_LAST))
+        p2pi_check_begin_end(self, &j.result);
     else
-        lead(self, now, &result, delay);
+        lead(self, now, &j.result, j.delay);
     return st;
 }
 
@@ -280,6 +294,7 @@ follow(p2pi_optimality *self, const p2pi_check_message *m, uint64_t now, p2p_vie
         return P2P_OK;
     }
     self->s->is_trial = (m->flags & P2PI_IS_TRIAL) != 0;
+    self->s->measures = (m->flags & P2PI_MEASURES) != 0;
     return evaluate(self, m->check, p2p_view_of(self->work), x);
 }
 
@@ -307,7 +322,7 @@ apply(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_p
     if (is_of_this_check(self, m) && m->check.point == s->check.point && m->wave == s->wave && s->adding &&
         (self->duties[i] & P2PI_AWAITS_SUM)) {
         self->duties[i] &= (uint8_t) ~(P2PI_AWAITS_SUM | P2PI_SENDS_WAVE);
-        p2pi_check_add_sums(self, m, packet);
+        p2pi_check_add_sums(self, i, m, packet);
     }
     return P2P_OK;
 }
@@ -355,7 +370,7 @@ repeat_for(p2pi_optimality *self, size_t i)
     const p2pi_common_tree *tree = &self->node->tree;
     const uint32_t wave = self->s->wave;
 
-    self->duties[i] |= P2PI_SENDS_STAMPS;
+    self->duties[i] |= NEWS;
     if (wave == END) {
         self->duties[i] |= P2PI_SENDS_WAVE;
         return;
@@ -420,7 +435,7 @@ lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
         return;
     if (self->s->wave != NO_WAVE)
         lead_without_result(self, now, self->s->countdown);
-    else if (self->repeats)
+    else if (self->repeats || (self->flags & P2PI_CHECKS_EPOCHS))
         lead_without_result(self, now, 0);
     else if (!self->is_deferred)
         lead_without_result(self, now, p2pi_check_next_delay(self, bits));
@@ -431,8 +446,10 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
 {
     const uint64_t now = p2pi_check_time(self, hop);
     p2pi_check_progress *s = self->s;
-    const p2p_status st = apply_all(self, now, x);
+    p2p_status st;
 
+    p2pi_check_review_offer(self, now);
+    st = apply_all(self, now, x);
     s->hops++;
     if (s->countdown > 0) {
         s->countdown--;
@@ -443,7 +460,7 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
     if (is_root(self) && s->wave == GRADIENTS && p2pi_check_is_outdated(self, s->check.made))
         lead_without_result(self, now, 0);
     if (completes(self))
-        return s->wave == ITERATES ? conclude_iterates(self, now, x) : conclude_gradients(self, now, bits);
+        return s->wave == ITERATES ? conclude_iterates(self, now, x) : conclude_gradients(self, now, x, bits);
     repeat_if_overdue(self);
     lead_if_needed(self, now, bits);
     return P2P_OK;

@@ -13,6 +13,9 @@
  *     POINT      is their mean, and is sent down the tree.
  *     GRADIENTS  at the point are added up the tree. This sum waits for each child.
  *
+ * A check of a minimisation may also measure the curvature. The root then sends a new METRIC (core/metric/metric.h). If the
+ * method has gone too far with the last one, the root halves its move, and sends that POINT at once.
+ *
  * If the result ends the run, END replaces the next START (check_end.c).
  *
  * Only another tree, or a node that returns with other data, makes a check start again. If an edge of the tree returns, or
@@ -35,8 +38,8 @@ typedef struct p2pi_optimality p2pi_optimality;
 
 enum {
     P2PI_CHECKS_ASK = 1, /* the driver computes the gradients (p2pi_optimality_need) */
-    P2PI_CHECKS_GIVE_UP =
-        2 /* the last check before the limit of the rounds ends the run, and so does a hopeless one */
+    P2PI_CHECKS_GIVE_UP = 2, /* the last check before the limit of the rounds ends the run, and so does a hopeless one */
+    P2PI_CHECKS_EPOCHS = 4 /* the method continues in each new metric */
 };
 
 p2pi_optimality *p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
@@ -65,6 +68,12 @@ void p2pi_optimality_defer(p2pi_optimality *self, int defers);
 p2p_status p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits);
 /** The edge to the neighbour is restored. self may be NULL. */
 void p2pi_optimality_edge_up(p2pi_optimality *self, size_t i);
+/** The neighbour asks to restore its edge. self may be NULL. */
+void p2pi_optimality_greet(p2pi_optimality *self, size_t i);
+/** Returns the metric in which the method should work, or NULL. self may be NULL. */
+const p2pi_metric *p2pi_optimality_metric(const p2pi_optimality *self);
+/** Returns the most bytes of the arrays of a message. */
+size_t p2pi_optimality_longest(const p2pi_node_state *node);
 /** Returns true once if the neighbour may have another tree. It should then get the link states again. */
 bool p2pi_optimality_doubts_tree(p2pi_optimality *self, size_t i);
 /** Send the result that has ended the run again. A failure or a late round may have kept it from the neighbour. */

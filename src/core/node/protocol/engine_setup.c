@@ -18,12 +18,13 @@ p2pi_machine_longest(const p2pi_machine *self)
 {
     const size_t model = self->node.dim * p2p_dtype_size(self->node.type) + p2pi_model_transfer_kept_max(&self->node);
     const size_t welcome = P2PI_CONTROL_MAX + p2p_swarm_size(self->node.swarm) * sizeof(uint32_t);
+    const size_t of_node = MAX(MAX(model, welcome), p2pi_optimality_longest(&self->node));
     const p2pi_engine_traits *t;
 
     if (self->engine == NULL)
         return SIZE_MAX;
     t = p2pi_engine_traits_of(self->engine);
-    return P2PI_STATE_AT + MAX(MAX(t->longest, t->shared), MAX(MAX(model, welcome), self->provider->longest));
+    return P2PI_STATE_AT + MAX(MAX(t->longest, t->shared), MAX(of_node, self->provider->longest));
 }
 
 /* Refuse the keys of the description that have no effect with this method. */

@@ -264,6 +264,8 @@ take_edge_message(p2pi_machine *self, p2pi_node_message *message)
     if (change != P2PI_ACCEPTED && change != P2PI_CLOSED)
         return change;
     p2pi_changes_apply(self, message->from, change);
+    if (self->node.phase == P2PI_RUNNING)
+        p2pi_optimality_greet(self->optimality, message->from);
     if (message->header.kind == P2PI_DROPPED)
         p2pi_round_skip_note(self->round_skip, message);
     if (self->node.phase == P2PI_RUNNING &&

@@ -120,6 +120,8 @@ p2pi_verdict_prepare(p2pi_machine *self)
         set_limit(self, p2pi_checked_rounds(self->node.values));
         flags |= P2PI_CHECKS_GIVE_UP;
     }
+    if (p2pi_engine_traits_of(self->engine)->restarts)
+        flags |= P2PI_CHECKS_EPOCHS;
     self->optimality = p2pi_optimality_new(&self->node, self->outbox, self->provider->problem, flags);
     self->node.grace = grace_of(self);
     if (self->optimality == NULL || !p2pi_link_state_renew_tree(self->link_state))
@@ -352,7 +354,7 @@ outcome_of(const p2pi_machine *self)
         self->optimality != NULL || (self->engine != NULL && p2pi_engine_traits_of(self->engine)->concludes);
 
     if (self->end.reason == P2P_END_TOLERANCE)
-        return P2P_CONVERGED;
+        return p2pi_verdict_of(self).found.is_stationary ? P2P_STATIONARY : P2P_CONVERGED;
     if (is_left_behind(self))
         return P2P_NOT_CONVERGED;
     if ((self->end.reason != P2P_END_NONE && self->node.values->tolerance > 0) ||
@@ -384,7 +386,7 @@ p2pi_machine_verdict(const p2pi_machine *self)
     v.duality_gap = found.duality_gap;
     if (isnan(tolerance))
         v.tolerance = found.goal;
-    if (v.measure == P2P_MEASURE_RESIDUAL && p2pi_residual_blocks(problem) > 1 && p2p_local_table(problem) == NULL)
+    if (v.measure == P2P_MEASURE_RESIDUAL && p2pi_optimality_metric(self->optimality) == NULL && p2pi_residual_blocks(problem) > 1 && p2p_local_table(problem) == NULL)
         snprintf(v.layer, sizeof v.layer, "%s", problem->layers[found.block].name);
     return v;
 }

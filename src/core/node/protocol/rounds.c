@@ -495,6 +495,8 @@ prepare_round(p2pi_machine *self)
         p2pi_ending_finish(self, end != P2P_END_NONE ? end : p2pi_ending_requested(self));
         return false;
     }
+    if (p2pi_optimality_metric(self->optimality) != NULL && !p2pi_returning_waits(self))
+        p2pi_engine_adopt(self->engine, p2pi_optimality_metric(self->optimality), self->node.round);
     p2pi_sitting_out_round(self);
     p2pi_returning_round(self);
     if (p2pi_returning_waits(self)) {

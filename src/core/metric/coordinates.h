@@ -1,0 +1,45 @@
+/*
+ * The variables z in which a method works during an epoch (metric.h). The method knows nothing of them.
+ *
+ *     with a matrix:   x = c + T z,   gradient = T'(grad f_i(x) - grad f_i(c) + w_i g),   z begins at 0
+ *     else:            x = t z,       gradient = t grad f_i(x),                           x keeps its value
+ *
+ * c is the checked point, g the mean gradient there, and w_i the weight of the node. The added terms have the sum 0, and
+ * are the right dual vector at c. So an epoch needs no state of the last one. If a node is absent, the others solve a
+ * problem with the right gradient at c and their own curvature, and the next epoch corrects the rest.
+ */
+#ifndef P2PI_COORDINATES_H
+#define P2PI_COORDINATES_H
+
+#include "core/base/arena.h"
+#include "core/metric/face.h"
+
+typedef struct p2pi_coordinates p2pi_coordinates;
+
+typedef struct {
+    uint32_t number;   /* of the metric; 0: z is x. Only then may the functions after p2pi_coordinates_adopt not be called */
+    uint32_t round;    /* in which it has begun */
+    double step_limit; /* the longest step size that is safe */
+} p2pi_epoch;
+
+/** The problem is borrowed, and p2pi_has_limits is true for it. Returns NULL without memory. */
+p2pi_coordinates *p2pi_coordinates_new(const p2p_problem *problem, p2pi_arena *arena);
+/** The state for a checkpoint. */
+void *p2pi_coordinates_memory(p2pi_coordinates *self, size_t *bytes);
+p2pi_epoch p2pi_coordinates_epoch(const p2pi_coordinates *self);
+
+/** Begin the epoch of the metric, at the latest in this round. x: the iterate. z is set to the start. It may be x. */
+void p2pi_coordinates_adopt(p2pi_coordinates *self, const p2pi_metric *metric, uint32_t round, p2p_view x, p2p_vec z);
+
+/** Returns the x at which the gradient for z is needed. z must not change until p2pi_coordinates_pull. */
+p2p_view p2pi_coordinates_point(p2pi_coordinates *self, p2p_view z);
+/** Turn that gradient into the one for z. The first point of an epoch must be its start. */
+void p2pi_coordinates_pull(p2pi_coordinates *self, p2p_vec g);
+void p2pi_coordinates_prox(p2pi_coordinates *self, double step, p2p_vec z);
+
+/** Note the iterate at the end of a round. */
+void p2pi_coordinates_note(p2pi_coordinates *self, p2p_view z);
+/** Returns its x. */
+p2p_view p2pi_coordinates_iterate(const p2pi_coordinates *self);
+
+#endif

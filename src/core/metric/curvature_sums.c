@@ -1,0 +1,101 @@
+#include "core/metric/curvature_sums.h"
+
+#include <math.h>
+#include <string.h>
+
+static const float LARGEST = 1e30F; /* of an entry of the Hessian, so that no sum overflows */
+
+bool
+p2pi_curvature_has_hessian(const p2pi_curvature_sums *self)
+{
+    return self->head.epoch != 0 && p2pi_metric_is_full(self->dim);
+}
+
+size_t
+p2pi_curvature_bytes(size_t dim, bool has_hessian)
+{
+    return sizeof(p2pi_curvature_head) + (has_hessian ? p2pi_triangle(dim) * sizeof(float) : dim * sizeof(p2pi_scale));
+}
+
+static bool
+is_moderate(const p2pi_curvature_sums *self)
+{
+    for (size_t i = 0; i < p2pi_triangle(self->dim); i++)
+        if (!(fabsf(self->hessian[i]) <= LARGEST))
+            return false;
+    return true;
+}
+
+void
+p2pi_curvature_write(const p2pi_curvature_sums *self, uint8_t *out)
+{
+    const bool has_hessian = p2pi_curvature_has_hessian(self);
+    const size_t bytes = p2pi_curvature_bytes(self->dim, has_hessian) - sizeof self->head;
+    p2pi_curvature_head head = self->head;
+
+    memcpy(out + sizeof head, has_hessian ? (const void *)self->hessian : self->scales, bytes);
+    if (has_hessian && !is_moderate(self)) {
+        head.flags |= P2PI_NO_HESSIAN;
+        memset(out + sizeof head, 0, bytes);
+    }
+    memcpy(out, &head, sizeof head);
+}
+
+static float
+float_at(const uint8_t *bytes, size_t i)
+{
+    float value;
+
+    memcpy(&value, bytes + sizeof(p2pi_curvature_head) + i * sizeof value, sizeof value);
+    return value;
+}
+
+static p2pi_scale
+scale_at(const uint8_t *bytes, size_t k)
+{
+    p2pi_scale scale;
+
+    memcpy(&scale, bytes + sizeof(p2pi_curvature_head) + k * sizeof scale, sizeof scale);
+    return scale;
+}
+
+bool
+p2pi_curvature_is_valid(const uint8_t *bytes, size_t dim, bool has_hessian)
+{
+    p2pi_curvature_sums sums = { .dim = dim };
+
+    memcpy(&sums.head, bytes, sizeof sums.head);
+    if (has_hessian != p2pi_curvature_has_hessian(&sums))
+        return false;
+    for (size_t i = 0; has_hessian && i < p2pi_triangle(dim); i++)
+        if (!(fabsf(float_at(bytes, i)) <= LARGEST))
+            return false;
+    for (size_t k = 0; !has_hessian && k < dim; k++)
+        if (scale_at(bytes, k) < -P2PI_SCALE_MOST ||
+            (scale_at(bytes, k) > P2PI_SCALE_MOST && scale_at(bytes, k) != P2PI_FLAT))
+            return false;
+    return sums.head.grain >= 0 && sums.head.grain < 1 && sums.head.noise >= 0;
+}
+
+bool
+p2pi_curvature_add(p2pi_curvature_sums *self, const uint8_t *bytes)
+{
+    p2pi_curvature_head other;
+
+    memcpy(&other, bytes, sizeof other);
+    if (other.epoch != self->head.epoch) {
+        self->head.flags |= P2PI_OTHER_METRIC;
+        return false;
+    }
+    self->head.flags |= other.flags;
+    self->head.grain = fmax(self->head.grain, other.grain);
+    self->head.noise += other.noise;
+    self->head.slopes[0] += other.slopes[0];
+    self->head.slopes[1] += other.slopes[1];
+    for (size_t i = 0; p2pi_curvature_has_hessian(self) && i < p2pi_triangle(self->dim); i++)
+        self->hessian[i] += float_at(bytes, i);
+    for (size_t k = 0; !p2pi_curvature_has_hessian(self) && k < self->dim; k++)
+        if (scale_at(bytes, k) < self->scales[k])
+            self->scales[k] = scale_at(bytes, k);
+    return true;
+}

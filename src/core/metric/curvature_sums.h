@@ -1,0 +1,39 @@
+/*
+ * What the nodes of a subtree have measured (probes.h). A check with a matrix of an earlier check has a Hessian. The other
+ * checks have scales instead.
+ */
+#ifndef P2PI_CURVATURE_SUMS_H
+#define P2PI_CURVATURE_SUMS_H
+
+#include "core/metric/metric.h"
+
+enum {
+    P2PI_OTHER_METRIC = 1, /* the nodes have measured with different metrics, so the sums are useless */
+    P2PI_NO_HESSIAN = 2    /* some probe had no finite gradient */
+};
+
+typedef struct {
+    uint32_t epoch; /* of the metric of the probes */
+    uint32_t flags;
+    double grain;     /* maximum: the relative precision of the gradients */
+    double noise;     /* sum: the error of the gradient, in the metric */
+    double slopes[2]; /* sums: of f along the line from the origin of the metric, at 1/2 and 3/4 of its length */
+} p2pi_curvature_head;
+
+typedef struct {
+    size_t dim;
+    p2pi_curvature_head head;
+    p2pi_scale *scales; /* minimum */
+    float *hessian;     /* sum: the upper triangle of R^-T H R^-1 */
+} p2pi_curvature_sums;
+
+bool p2pi_curvature_has_hessian(const p2pi_curvature_sums *self);
+/** Returns the bytes of sums in a message. */
+size_t p2pi_curvature_bytes(size_t dim, bool has_hessian);
+void p2pi_curvature_write(const p2pi_curvature_sums *self, uint8_t *out);
+/** Test sums from a message. */
+bool p2pi_curvature_is_valid(const uint8_t *bytes, size_t dim, bool has_hessian);
+/** Add valid sums. Returns false if they belong to another metric. */
+bool p2pi_curvature_add(p2pi_curvature_sums *self, const uint8_t *bytes);
+
+#endif

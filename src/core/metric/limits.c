@@ -1,0 +1,257 @@
+#include "core/metric/limits.h"
+
+#include <float.h>
+#include <math.h>
+
+bool
+p2pi_has_limits(const p2p_problem *problem)
+{
+    if (problem->user.prox != NULL || (problem->flags & (P2P_PROBLEM_GAME | P2P_PROBLEM_ZERO)))
+        return false;
+    for (size_t i = 0; i < problem->domain.count; i++) {
+        const p2pi_prox *prox = &problem->domain.parts[i].prox;
+
+        if (!p2pi_prox_is_separable(prox) && !p2pi_prox_is_simplex(prox))
+            return false;
+    }
+    return true;
+}
+
+double
+p2pi_epsilon_of(const p2p_problem *problem)
+{
+    return problem->type == P2P_F32 ? (double)FLT_EPSILON : DBL_EPSILON;
+}
+
+static const p2pi_prox *
+prox_at(const p2pi_domain *domain, size_t k)
+{
+    size_t first = 0;
+    size_t end = domain->count;
+
+    while (end - first > 1) {
+        const size_t middle = (first + end) / 2;
+
+        if (domain->parts[middle].offset <= k)
+            first = middle;
+        else
+            end = middle;
+    }
+    return &domain->parts[first].prox;
+}
+
+p2pi_limits
+p2pi_limits_of(const p2p_problem *problem, size_t k)
+{
+    const p2pi_domain *domain = &problem->domain;
+    p2pi_limits limits = { -INFINITY, INFINITY, 0 };
+
+    if (domain->count > 0)
+        p2pi_prox_of_entry(prox_at(domain, k), &limits.lower, &limits.upper, &limits.l1);
+    if (domain->lower != NULL) {
+        limits.lower = fmax(limits.lower, domain->lower[k]);
+        limits.upper = fmin(limits.upper, domain->upper[k]);
+    }
+    if (problem->type == P2P_F32) {
+        limits.lower = (double)(float)limits.lower;
+        limits.upper = (double)(float)limits.upper;
+    }
+    return limits;
+}
+
+bool
+p2pi_next_simplex(const p2p_problem *problem, size_t *part, p2pi_simplex *out)
+{
+    while (*part < problem->domain.count) {
+        const p2pi_domain_part *p = &problem->domain.parts[(*part)++];
+
+        if (p2pi_prox_is_simplex(&p->prox)) {
+            *out = (p2pi_simplex){ p->offset, p->offset + p->dim, p->prox.a };
+            return true;
+        }
+    }
+    return false;
+}
+
+static double
+clip(p2pi_limits limits, double x_k)
+{
+    if (x_k < limits.lower)
+        return limits.lower;
+    return x_k > limits.upper ? limits.upper : x_k;
+}
+
+/* ---- rounding errors */
+
+bool
+p2pi_is_at_limit(p2pi_limits limits, double x_k)
+{
+    return x_k <= limits.lower || x_k >= limits.upper || (x_k == 0 && limits.l1 > 0);
+}
+
+double
+p2pi_limits_snap(p2pi_limits limits, double x_k, double distance)
+{
+    if (x_k - limits.lower <= distance)
+        return limits.lower;
+    if (limits.upper - x_k <= distance)
+        return limits.upper;
+    return limits.l1 > 0 && fabs(x_k) <= distance ? 0 : x_k;
+}
+
+/* The entry that is farthest from its bounds takes the difference. */
+static void
+restore_total(const p2p_problem *problem, p2pi_simplex simplex, p2p_vec x)
+{
+    double excess = -simplex.total;
+    double most = 0;
+    size_t best = simplex.from;
+
+    for (size_t k = simplex.from; k < simplex.end; k++) {
+        const p2pi_limits limits = p2pi_limits_of(problem, k);
+        const double x_k = p2p_vec_get(p2p_view_of(x), k);
+        const double room = fmin(x_k - limits.lower, limits.upper - x_k);
+
+        excess += x_k;
+        if (room > most) {
+            most = room;
+            best = k;
+        }
+    }
+    if (fabs(excess) < most)
+        p2p_vec_set(x, best, p2p_vec_get(p2p_view_of(x), best) - excess);
+}
+
+void
+p2pi_limits_settle(const p2p_problem *problem, p2p_vec x)
+{
+    p2pi_simplex simplex;
+
+    for (size_t k = 0; problem->domain.active && k < x.dim; k++) {
+        const double x_k = p2p_vec_get(p2p_view_of(x), k);
+
+        if (isfinite(x_k))
+            p2p_vec_set(x, k,
+                        p2pi_limits_snap(p2pi_limits_of(problem, k), x_k, 16 * p2pi_epsilon_of(problem) * fabs(x_k)));
+    }
+    for (size_t part = 0; p2pi_next_simplex(problem, &part, &simplex);)
+        restore_total(problem, simplex, x);
+}
+
+/* ---- the prox */
+
+/*
+ * Returns the theta for which the clipped y_k - theta t_k^2 have the total. It lies between low and high, which decides
+ * about some entries. The other ones count as free, and each pass decides about more of them.
+ * Source: Kiwiel, "Variable fixing algorithms for the continuous quadratic knapsack problem", JOTA 136, 2008.
+ */
+static double
+find_shift(const p2p_problem *problem, p2pi_simplex simplex, const double *t, const double *y)
+{
+    double low = -INFINITY;
+    double high = INFINITY;
+    double theta = 0;
+
+    for (size_t pass = simplex.from; pass <= simplex.end; pass++) {
+        double excess = -simplex.total;
+        double weight = 0;
+        double clipped = 0;
+
+        for (size_t k = simplex.from; k < simplex.end; k++) {
+            const p2pi_limits limits = p2pi_limits_of(problem, k);
+
+            if (y[k] - low * t[k] * t[k] <= limits.lower)
+                excess += limits.lower;
+            else if (y[k] - high * t[k] * t[k] >= limits.upper)
+                excess += limits.upper;
+            else {
+                excess += y[k];
+                weight += t[k] * t[k];
+            }
+        }
+        if (weight == 0)
+            break;
+        theta = excess / weight;
+        for (size_t k = simplex.from; k < simplex.end; k++) {
+            const p2pi_limits limits = p2pi_limits_of(problem, k);
+            const double moved = y[k] - theta * t[k] * t[k];
+
+            if (y[k] - low * t[k] * t[k] > limits.lower && y[k] - high * t[k] * t[k] < limits.upper)
+                clipped += clip(limits, moved) - moved;
+        }
+        if (clipped == 0 || theta == low || theta == high)
+            break;
+        if (clipped > 0)
+            low = theta;
+        else
+            high = theta;
+    }
+    return theta;
+}
+
+void
+p2pi_limits_prox(const p2p_problem *problem, double step, const double *t, double *y)
+{
+    p2pi_simplex simplex;
+
+    for (size_t part = 0; p2pi_next_simplex(problem, &part, &simplex);) {
+        const double theta = find_shift(problem, simplex, t, y);
+
+        for (size_t k = simplex.from; k < simplex.end; k++)
+            y[k] -= theta * t[k] * t[k];
+    }
+    for (size_t k = 0; problem->domain.active && k < problem->dim; k++) {
+        const p2pi_limits limits = p2pi_limits_of(problem, k);
+        const double shrunk = fabs(y[k]) - step * t[k] * t[k] * limits.l1;
+
+        y[k] = clip(limits, shrunk <= 0 ? 0 : copysign(shrunk, y[k]));
+    }
+}
+
+/* ---- held entries */
+
+/* A rise of x_k gains at most `offered`, and a fall costs at least `asked`. Both are 0 outside a simplex. */
+static bool
+is_held(p2pi_limits limits, double x_k, double g_k, double offered, double asked)
+{
+    const bool may_rise = x_k < limits.upper && g_k + (x_k < 0 ? -limits.l1 : limits.l1) <= offered;
+    const bool may_fall = x_k > limits.lower && g_k + (x_k > 0 ? limits.l1 : -limits.l1) >= asked;
+
+    return p2pi_is_at_limit(limits, x_k) && !may_rise && !may_fall;
+}
+
+static bool
+release_in_part(const p2p_problem *problem, p2pi_simplex range, const double *x, const double *g, uint8_t *held)
+{
+    double offered = range.total > 0 ? -INFINITY : 0;
+    double asked = -offered;
+    bool has_changed = false;
+
+    for (size_t k = range.from; range.total > 0 && k < range.end; k++) {
+        if (x[k] > p2pi_limits_of(problem, k).lower)
+            offered = fmax(offered, g[k]);
+        if (x[k] < p2pi_limits_of(problem, k).upper)
+            asked = fmin(asked, g[k]);
+    }
+    for (size_t k = range.from; k < range.end; k++)
+        if (held[k] && !is_held(p2pi_limits_of(problem, k), x[k], g[k], offered, asked)) {
+            held[k] = 0;
+            has_changed = true;
+        }
+    return has_changed;
+}
+
+bool
+p2pi_limits_release(const p2p_problem *problem, const double *x, const double *g, uint8_t *held)
+{
+    p2pi_simplex simplex;
+    size_t done = 0;
+    bool has_changed = false;
+
+    for (size_t part = 0; p2pi_next_simplex(problem, &part, &simplex); done = simplex.end) {
+        has_changed |= release_in_part(problem, (p2pi_simplex){ done, simplex.from, 0 }, x, g, held);
+        has_changed |= release_in_part(problem, simplex, x, g, held);
+    }
+    has_changed |= release_in_part(problem, (p2pi_simplex){ done, problem->dim, 0 }, x, g, held);
+    return has_changed;
+}

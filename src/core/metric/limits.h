@@ -1,0 +1,43 @@
+/*
+ * The set of a problem, entry by entry: bounds, a 1-norm, and the totals of simplices. A ball and the prox of a program
+ * have no such form. All arrays have one double for each entry of x.
+ */
+#ifndef P2PI_LIMITS_H
+#define P2PI_LIMITS_H
+
+#include "core/problem/problems.h"
+
+typedef struct {
+    double lower, upper;
+    double l1; /* weight of |x_k| */
+} p2pi_limits;
+
+/** The entries from .. end - 1 have this sum. */
+typedef struct {
+    size_t from, end;
+    double total;
+} p2pi_simplex;
+
+/** Returns true for a minimisation with a common gradient whose set has this form. The other functions need that. */
+bool p2pi_has_limits(const p2p_problem *problem);
+/** The bounds are numbers of the type of the problem. */
+p2pi_limits p2pi_limits_of(const p2p_problem *problem, size_t k);
+/** Get the next simplex. *part is 0 at first. Returns false after the last one. */
+bool p2pi_next_simplex(const p2p_problem *problem, size_t *part, p2pi_simplex *out);
+
+/** Returns true if x_k lies on a bound, or on the kink of the 1-norm. */
+bool p2pi_is_at_limit(p2pi_limits limits, double x_k);
+/** Set x_k to a bound or kink that is at most this far away. */
+double p2pi_limits_snap(p2pi_limits limits, double x_k, double distance);
+/** Remove the rounding errors by which x misses its set. Unlike a projection, this keeps the digits of small entries. */
+void p2pi_limits_settle(const p2p_problem *problem, p2p_vec x);
+
+/** y = argmin r(z) + sum_k (z_k - y_k)^2 / (2 step t_k^2). */
+void p2pi_limits_prox(const p2p_problem *problem, double step, const double *t, double *y);
+/** Clear held[k] unless x_k lies on a bound or kink, and the gradient g keeps it there. Returns true after a change. */
+bool p2pi_limits_release(const p2p_problem *problem, const double *x, const double *g, uint8_t *held);
+
+/** Returns the distance from 1 to the next number of the type of the problem. */
+double p2pi_epsilon_of(const p2p_problem *problem);
+
+#endif

@@ -1,0 +1,49 @@
+/*
+ * The root turns the sums of a check into the next metric (metric.h), and estimates the error of the point.
+ *
+ * A is the mean Hessian in the variables R x of the last metric, and |A| has its absolute eigenvalues. The new matrix is
+ *
+ *     R'|A|R + 50 grain diag(t)^-2
+ *
+ * The second term replaces curvatures that rounding hides. With the Newton step p within the set, and with b_k the part
+ * of entry k that the noise of the gradient leaves open,
+ *
+ *     error = max_k (|p_k| + b_k) / |x_k|            an entry within a few b_k of 0 does not count
+ *
+ * The estimate is trusted only if the curvature has settled: two checks agree on it within a factor of 4. It then shows a
+ * local minimum, or a point of inflection.
+ */
+#ifndef P2PI_NEWTON_STEP_H
+#define P2PI_NEWTON_STEP_H
+
+#include "core/metric/scaling.h"
+
+typedef enum {
+    P2PI_UNSOLVED,
+    P2PI_IS_MINIMUM,   /* the error meets the tolerance */
+    P2PI_IS_STATIONARY /* the gradient has vanished, but the error is unknown */
+} p2pi_solution_kind;
+
+typedef struct {
+    p2pi_solution_kind kind;
+    double error;    /* NaN: the check has measured no Hessian */
+    double residual; /* in the variables x / t */
+    double progress; /* the length of the Newton step against that of x, in the metric; else the residual */
+    bool is_settled;
+    bool is_at_noise;  /* the gradient is within its rounding errors */
+    bool overshoots;   /* f rises on the second half of the line from the origin of the last metric */
+    double spread;     /* without a matrix: of the scales, against those of the last metric (p2pi_scaling_spread) */
+} p2pi_estimate;
+
+typedef struct {
+    double tolerance; /* NaN: auto */
+    bool has_stalled; /* the method comes no closer, so its own rounding errors count as noise */
+} p2pi_demand;
+
+/** Returns the error that the tolerance auto stands for. */
+double p2pi_newton_goal(const p2p_problem *problem);
+/** Fill `next` except for its name. `last` is the metric of the sums. P2P_ENOMEM. */
+p2p_status p2pi_newton_estimate(const p2pi_measurement *m, const p2pi_metric *last, p2pi_demand demand,
+                                const p2pi_metric *next, p2pi_estimate *out);
+
+#endif

@@ -1,0 +1,428 @@
+#include "core/metric/probes.h"
+
+#include "core/metric/face.h"
+#include "core/metric/scaling.h"
+
+#include <float.h>
+#include <math.h>
+#include <string.h>
+
+enum { GRAIN_PROBES = 3, SCALE_PROBES = 4, LINE_PROBES = 2, PASSES_MOST = 12 };
+
+typedef enum { GRAIN, SCALES, NOISE, LINE, HESSIAN, DONE } stage;
+
+struct p2pi_probes {
+    const p2p_problem *problem;
+    size_t dim;
+    p2pi_curvature_sums sums;
+    p2p_view x, g;
+    stage stage;
+    size_t probe;     /* in this stage. With SCALES and HESSIAN, probe 0 is at the base */
+    size_t passes;    /* of SCALES, in this check */
+    bool has_scales;  /* of an earlier check */
+    double grain;     /* of this node */
+    double length;    /* of a probe, in the metric */
+    double *t;        /* the scales of this node */
+    uint8_t *is_flat; /* for each entry */
+    double *base;     /* a point near x, from which the probes stay within the bounds. With GRAIN: a slope */
+    double *at_base;  /* its gradient. With GRAIN: a slope */
+    double *change;   /* of the gradient. With SCALES: the sum of its squares */
+    double *pulled;
+    p2pi_face face; /* T is R^-1 */
+};
+
+p2pi_probes *
+p2pi_probes_new(const p2p_problem *problem, p2pi_arena *arena)
+{
+    const size_t dim = problem->dim;
+    const bool is_full = p2pi_metric_is_full(dim);
+    p2pi_probes *self = p2pi_arena_take(arena, sizeof *self);
+    double *doubles = p2pi_arena_array(arena, 4 * dim + (is_full ? dim + p2pi_face_doubles(dim) : 0), sizeof(double));
+
+    if (self == NULL || doubles == NULL)
+        return NULL;
+    *self = (p2pi_probes){ .problem = problem, .dim = dim, .sums.dim = dim, .t = doubles, .base = doubles + dim };
+    self->at_base = doubles + 2 * dim;
+    self->change = doubles + 3 * dim;
+    self->is_flat = p2pi_arena_take(arena, dim);
+    self->sums.scales = p2pi_arena_array(arena, dim, sizeof(p2pi_scale));
+    if (is_full) {
+        self->pulled = doubles + 4 * dim;
+        self->face = p2pi_face_in(doubles + 5 * dim, problem);
+        self->sums.hessian = p2pi_arena_array(arena, p2pi_triangle(dim), sizeof(float));
+    }
+    return p2pi_arena_status(arena) == P2P_OK ? self : NULL;
+}
+
+p2pi_curvature_sums *
+p2pi_probes_sums(p2pi_probes *self)
+{
+    return &self->sums;
+}
+
+static double
+x_at(const p2pi_probes *self, size_t k)
+{
+    return p2p_vec_get(self->x, k);
+}
+
+static double
+g_at(const p2pi_probes *self, size_t k)
+{
+    return p2p_vec_get(self->g, k);
+}
+
+static p2p_vec
+vector(const p2pi_probes *self, double *data)
+{
+    return (p2p_vec){ data, self->dim, P2P_F64 };
+}
+
+/* Returns a number with a random sign, and a size from 0.5 to 1.5. Equal sizes could cancel. */
+static double
+direction(size_t k, size_t number)
+{
+    uint64_t bits = ((uint64_t)k << 8 | number) * 0x9E3779B97F4A7C15U + 0x632BE59BD9B4E019U;
+
+    bits = (bits ^ bits >> 30) * 0xBF58476D1CE4E5B9U;
+    bits = (bits ^ bits >> 27) * 0x94D049BB133111EBU;
+    return (bits >> 63 ? -1 : 1) * (0.5 + (double)(bits >> 32 & 0xFFFFF) / 0x100000);
+}
+
+static double
+room_of(const p2pi_probes *self, size_t k)
+{
+    const p2pi_limits limits = p2pi_limits_of(self->problem, k);
+
+    return limits.upper / 2 - limits.lower / 2;
+}
+
+static void
+set_base(p2pi_probes *self, size_t k, double reach)
+{
+    const p2pi_limits limits = p2pi_limits_of(self->problem, k);
+
+    reach = fmin(reach, room_of(self, k));
+    self->base[k] = fmin(fmax(x_at(self, k), limits.lower + reach), limits.upper - reach);
+}
+
+/* A base at x needs no probe. */
+static void
+begin_at_base(p2pi_probes *self, stage next)
+{
+    self->stage = next;
+    self->probe = 1;
+    for (size_t k = 0; k < self->dim; k++) {
+        self->at_base[k] = g_at(self, k);
+        if (self->base[k] != x_at(self, k))
+            self->probe = 0;
+    }
+}
+
+static void
+begin_stage(p2pi_probes *self, stage next)
+{
+    self->stage = next;
+    self->probe = 0;
+}
+
+/* ---- scales */
+
+static void
+begin_pass(p2pi_probes *self)
+{
+    double size = 0;
+
+    for (size_t k = 0; k < self->dim; k++)
+        if (!self->is_flat[k])
+            size = fmax(size, p2pi_size_of_entry(self->t[k], x_at(self, k), g_at(self, k)));
+    self->length = pow(self->grain, 0.625) * (size > 0 ? size : 1);
+    for (size_t k = 0; k < self->dim; k++)
+        set_base(self, k, 1.5 * self->length * self->t[k]);
+    p2p_vec_zero(vector(self, self->change));
+    begin_at_base(self, SCALES);
+}
+
+static void
+begin_scales(p2pi_probes *self)
+{
+    for (size_t k = 0; !self->has_scales && k < self->dim; k++) {
+        self->t[k] = x_at(self, k) != 0 ? fabs(x_at(self, k)) : 1;
+        self->is_flat[k] = false;
+    }
+    self->passes = self->has_scales ? PASSES_MOST - 1 : 0;
+    begin_pass(self);
+}
+
+/* Returns the largest factor by which a scale has changed. A flat entry gets longer probes. */
+static double
+update_scales(p2pi_probes *self)
+{
+    const double size = self->length / pow(self->grain, 0.625);
+    double largest = 1;
+
+    if (p2p_vec_first_nonfinite(p2p_view_of(vector(self, self->change))) < self->dim) {
+        p2p_vec_scale(vector(self, self->t), 1.0 / 16);
+        return 16;
+    }
+    for (size_t k = 0; k < self->dim; k++) {
+        const double change = sqrt(self->change[k] / SCALE_PROBES);
+        const double old = self->t[k];
+        double t;
+
+        self->is_flat[k] = change <= 16 * self->grain * fabs(g_at(self, k));
+        if (self->is_flat[k])
+            t = p2pi_flat_scale(old, size, x_at(self, k), g_at(self, k));
+        else
+            t = sqrt(old * self->length / change);
+        self->t[k] = p2pi_scale_value(p2pi_scale_of(t));
+        largest = fmax(largest, fmax(self->t[k] / old, old / self->t[k]));
+    }
+    return largest;
+}
+
+static void
+end_pass(p2pi_probes *self)
+{
+    if (update_scales(self) > 3 && ++self->passes < PASSES_MOST) {
+        begin_pass(self);
+        return;
+    }
+    self->has_scales = !p2pi_metric_is_full(self->dim);
+    for (size_t k = 0; k < self->dim; k++)
+        if (!self->is_flat[k] && p2pi_scale_of(self->t[k]) < self->sums.scales[k])
+            self->sums.scales[k] = p2pi_scale_of(self->t[k]);
+    begin_stage(self, NOISE);
+}
+
+static void
+take_for_scales(p2pi_probes *self, p2p_view g)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        self->change[k] += pow(p2p_vec_get(g, k) - self->at_base[k], 2);
+    if (self->probe++ == SCALE_PROBES)
+        end_pass(self);
+}
+
+/* ---- the grain */
+
+static const double GRAIN_LENGTHS[GRAIN_PROBES] = { 1e-11, 1e-5, 2e-5 };
+
+static void
+end_grain(p2pi_probes *self)
+{
+    self->sums.head.grain = fmax(self->sums.head.grain, self->grain);
+    if (p2pi_curvature_has_hessian(&self->sums))
+        begin_stage(self, NOISE);
+    else
+        begin_scales(self);
+}
+
+/* With floats, the two long probes agree, and the short one does not, although a double could show its change. */
+static void
+take_for_grain(p2pi_probes *self, p2p_view g)
+{
+    double *const slopes[GRAIN_PROBES] = { self->base, self->at_base, self->change };
+    size_t moved = 0;
+    size_t coarse = 0;
+
+    for (size_t k = 0; k < self->dim; k++)
+        slopes[self->probe][k] = (p2p_vec_get(g, k) - g_at(self, k)) / GRAIN_LENGTHS[self->probe];
+    if (++self->probe < GRAIN_PROBES)
+        return;
+    for (size_t k = 0; k < self->dim; k++) {
+        const double slope = fabs(slopes[1][k]);
+        const double rounding = 64 * DBL_EPSILON * fabs(g_at(self, k)) / GRAIN_LENGTHS[0];
+
+        moved += slope > 0;
+        coarse += fabs(slopes[2][k] - slopes[1][k]) < 0.1 * slope &&
+                  fabs(slopes[0][k] - slopes[1][k]) > 0.3 * slope + rounding;
+    }
+    if (2 * coarse > moved)
+        self->grain = FLT_EPSILON;
+    end_grain(self);
+}
+
+/* ---- the noise */
+
+/* Returns the length of a gradient in the metric. With `absolute`, its entries count as errors of any sign. */
+static double
+length_of(p2pi_probes *self, double *v, bool absolute)
+{
+    if (!p2pi_curvature_has_hessian(&self->sums)) {
+        for (size_t k = 0; k < self->dim; k++)
+            v[k] *= self->t[k];
+        return p2p_vec_norm2(p2p_view_of(vector(self, v)));
+    }
+    p2p_vec_zero(vector(self, self->pulled));
+    for (size_t i = 0; i < self->dim * self->dim; i++) {
+        const double term = self->face.basis[i] * v[i / self->dim];
+
+        self->pulled[i % self->dim] += absolute ? fabs(term) : term;
+    }
+    return p2p_vec_norm2(p2p_view_of(vector(self, self->pulled)));
+}
+
+/* Returns the size of the terms of the gradient, in the metric. */
+static double
+size_of_terms(p2pi_probes *self, bool skips_limits)
+{
+    double size;
+
+    for (size_t k = 0; k < self->dim; k++)
+        self->change[k] = x_at(self, k) / self->t[k];
+    size = p2p_vec_norm2(p2p_view_of(vector(self, self->change)));
+    for (size_t k = 0; k < self->dim; k++) {
+        const bool is_skipped = skips_limits && p2pi_is_at_limit(p2pi_limits_of(self->problem, k), x_at(self, k));
+
+        self->change[k] = is_skipped ? 0 : g_at(self, k);
+    }
+    return size + length_of(self, self->change, true);
+}
+
+/* The large gradient of an entry on a bound does not disturb the others. */
+static void
+take_for_noise(p2pi_probes *self, p2p_view g)
+{
+    const double terms = size_of_terms(self, true);
+    double noise;
+
+    for (size_t k = 0; k < self->dim; k++) {
+        self->change[k] = p2p_vec_get(g, k) - g_at(self, k);
+        if (!isfinite(self->change[k]) || p2pi_is_at_limit(p2pi_limits_of(self->problem, k), x_at(self, k)))
+            self->change[k] = 0;
+    }
+    noise = length_of(self, self->change, false) + p2pi_epsilon_of(self->problem) * terms;
+    self->sums.head.noise += isnan(noise) ? INFINITY : noise;
+    noise = fmax(noise, self->grain * (terms > 0 ? terms : size_of_terms(self, false)));
+    self->length = pow(self->grain, -0.25) * fmax(noise, 1e-150);
+    begin_stage(self, p2pi_curvature_has_hessian(&self->sums) ? LINE : DONE);
+}
+
+/* ---- the Hessian */
+
+/* A narrow interval shortens the probes that move its entry. An entry without any room does not count. */
+static double
+length_of_column(const p2pi_probes *self, size_t j)
+{
+    double length = self->length;
+
+    for (size_t k = 0; k < self->dim; k++)
+        if (room_of(self, k) > 0)
+            length = fmin(length, room_of(self, k) / fabs(self->face.basis[k * self->dim + j]));
+    return length;
+}
+
+static void
+take_for_line(p2pi_probes *self, p2p_view g)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        self->sums.head.slopes[self->probe] += p2p_vec_get(g, k) * (x_at(self, k) - self->face.origin[k]);
+    if (++self->probe < LINE_PROBES)
+        return;
+    p2p_vec_zero(vector(self, self->change));
+    for (size_t j = 0; j < self->dim; j++) {
+        const double length = length_of_column(self, j);
+
+        for (size_t k = 0; k < self->dim; k++)
+            self->change[k] = fmax(self->change[k], length * fabs(self->face.basis[k * self->dim + j]));
+    }
+    for (size_t k = 0; k < self->dim; k++)
+        set_base(self, k, self->change[k]);
+    begin_at_base(self, HESSIAN);
+}
+
+/* An entry beside the diagonal is the mean of two measurements. */
+static void
+take_for_hessian(p2pi_probes *self, p2p_view g)
+{
+    const size_t j = self->probe - 1;
+    const double length = length_of_column(self, j);
+
+    for (size_t k = 0; k < self->dim; k++)
+        self->change[k] = room_of(self, k) > 0 ? (p2p_vec_get(g, k) - self->at_base[k]) / length : 0;
+    p2pi_face_pull(&self->face, self->change, self->pulled);
+    for (size_t i = 0; i < self->dim; i++) {
+        const size_t at = i < j ? p2pi_triangle_at(self->dim, i, j) : p2pi_triangle_at(self->dim, j, i);
+
+        if (fabs(self->pulled[i]) < (double)FLT_MAX)
+            self->sums.hessian[at] += (float)(i == j ? self->pulled[i] : self->pulled[i] / 2);
+        else
+            self->sums.head.flags |= P2PI_NO_HESSIAN;
+    }
+    if (self->probe++ == self->dim)
+        self->stage = DONE;
+}
+
+/* ---- the sequence */
+
+void
+p2pi_probes_begin(p2pi_probes *self, const p2pi_metric *metric, p2p_view x, p2p_view g)
+{
+    const bool is_full = p2pi_metric_is_full(self->dim);
+
+    self->x = x;
+    self->g = g;
+    self->grain = p2pi_epsilon_of(self->problem);
+    self->sums.head = (p2pi_curvature_head){ .epoch = is_full ? metric->head->epoch : 0 };
+    begin_stage(self, GRAIN);
+    for (size_t k = 0; k < self->dim; k++)
+        self->sums.scales[k] = P2PI_FLAT;
+    if (!p2pi_curvature_has_hessian(&self->sums))
+        return;
+    memset(self->sums.hessian, 0, p2pi_triangle(self->dim) * sizeof(float));
+    p2pi_face_build(&self->face, metric, NULL, 0);
+    for (size_t k = 0; k < self->dim; k++)
+        self->t[k] = p2pi_scale_value(metric->scales[k]);
+}
+
+static double
+entry_of_probe(const p2pi_probes *self, size_t k, double length)
+{
+    const double x_k = x_at(self, k);
+
+    if (self->stage == GRAIN)
+        return x_k * (1 + GRAIN_LENGTHS[self->probe] * direction(k, 0));
+    if (self->stage == NOISE)
+        return x_k * (1 + 4 * self->grain * direction(k, 0));
+    if (self->stage == LINE)
+        return x_k + (self->face.origin[k] - x_k) / (self->probe == 0 ? 2 : 4);
+    if (self->probe == 0)
+        return self->base[k];
+    if (self->stage == SCALES)
+        return self->base[k] + length * self->t[k] * direction(k, self->passes * SCALE_PROBES + self->probe);
+    return self->base[k] + length * self->face.basis[k * self->dim + self->probe - 1];
+}
+
+/* Only a program with doubles can have another grain than its type. */
+void
+p2pi_probes_point(p2pi_probes *self, p2p_vec out)
+{
+    double length;
+
+    if (self->stage == GRAIN && (self->problem->type == P2P_F32 || p2pi_problem_is_built_in(self->problem)))
+        end_grain(self);
+    length = self->stage == HESSIAN && self->probe > 0 ? length_of_column(self, self->probe - 1) : self->length;
+    for (size_t k = 0; k < self->dim; k++) {
+        const p2pi_limits limits = p2pi_limits_of(self->problem, k);
+        const double entry = entry_of_probe(self, k, length);
+
+        p2p_vec_set(out, k, isfinite(entry) ? fmin(fmax(entry, limits.lower), limits.upper) : x_at(self, k));
+    }
+}
+
+bool
+p2pi_probes_take(p2pi_probes *self, p2p_view g)
+{
+    static void (*const takers[])(p2pi_probes *, p2p_view) = {
+        [GRAIN] = take_for_grain, [SCALES] = take_for_scales,   [NOISE] = take_for_noise,
+        [LINE] = take_for_line,   [HESSIAN] = take_for_hessian,
+    };
+
+    if (self->probe == 0 && (self->stage == SCALES || self->stage == HESSIAN)) {
+        p2p_vec_convert(vector(self, self->at_base), g);
+        self->probe = 1;
+    } else
+        takers[self->stage](self, g);
+    return self->stage != DONE;
+}

@@ -1,0 +1,33 @@
+/* The scales t of a metric (metric.h), and the residual in the variables x / t. It depends on the units of no entry. */
+#ifndef P2PI_SCALING_H
+#define P2PI_SCALING_H
+
+#include "core/metric/curvature_sums.h"
+#include "core/metric/limits.h"
+
+/** The results of a check. The arrays have doubles. */
+typedef struct {
+    const p2p_problem *problem;
+    const p2pi_curvature_sums *sums;
+    double weight; /* of the nodes in the sums */
+    double *x, *g; /* the point, and the mean gradient */
+} p2pi_measurement;
+
+typedef struct {
+    double size;  /* |x / t| */
+    double slope; /* |(prox(x - t^2 g) - x) / t| */
+} p2pi_scaled_residual;
+
+/** Returns the larger of the entry and its gradient, in the variables x / t. */
+double p2pi_size_of_entry(double t, double x_k, double g_k);
+/** Returns the scale of an entry without curvature. A step of 1 then moves it as far as an entry of this size. */
+double p2pi_flat_scale(double t, double size, double x_k, double g_k);
+
+/** Get the scales from sums without a Hessian. */
+void p2pi_scaling_find(const p2pi_measurement *m, p2pi_scale *scales);
+/** Returns the ratio of the largest t_k / old t_k to the least one. old NULL: all are 1. Flat entries do not count. */
+double p2pi_scaling_spread(const p2pi_measurement *m, const p2pi_scale *old);
+/** work: 2 dim doubles. */
+p2pi_scaled_residual p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_scale *scales, double *work);
+
+#endif

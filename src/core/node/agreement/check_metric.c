@@ -1,0 +1,106 @@
+/*
+ * The metric (core/metric/metric.h) travels over the edges of the tree, and over each edge that is restored. A node takes
+ * any metric that is newer than its own, and answers an older one with its own. Nothing waits for it: a check in which
+ * some node has measured with another metric has no result, and its parent sends the metric again.
+ */
+#include "core/node/agreement/check_state.h"
+
+#include <string.h>
+
+static const uint8_t *
+metric_in(const p2pi_optimality *self, const p2pi_packet *packet)
+{
+    return packet->bytes + packet->len - p2pi_metric_bytes(self->node->dim);
+}
+
+static p2pi_metric_head
+head_in(const p2pi_optimality *self, const p2pi_packet *packet)
+{
+    p2pi_metric_head head;
+
+    memcpy(&head, metric_in(self, packet), sizeof head);
+    return head;
+}
+
+void
+p2pi_check_send_metric(p2pi_optimality *self, size_t i, size_t hop)
+{
+    const p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_METRIC, hop);
+
+    if (self->sums.probes != NULL && self->metric.head->epoch != 0)
+        p2pi_check_send(self, i, &m);
+}
+
+/* A node that has restarted should have the metric before it sends its references. */
+void
+p2pi_optimality_greet(p2pi_optimality *self, size_t i)
+{
+    if (self == NULL || self->of[i].greeted == self->node->sessions[i].number || p2pi_takes_part(self->node, i))
+        return;
+    self->of[i].greeted = self->node->sessions[i].number;
+    p2pi_check_send_metric(self, i, 0);
+}
+
+void
+p2pi_check_adopt_metric(p2pi_optimality *self, const void *bytes, size_t from)
+{
+    const p2pi_common_tree *tree = &self->node->tree;
+
+    memcpy(self->metric.head, bytes, p2pi_metric_bytes(self->node->dim));
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (i != from && (tree->is_child[i] || tree->parent == i))
+            self->duties[i] |= P2PI_SENDS_METRIC;
+}
+
+void
+p2pi_check_review_offer(p2pi_optimality *self, uint64_t now)
+{
+    if (self->offer.packet == NULL || self->offer.sent > now)
+        return;
+    if (p2pi_metric_is_newer(head_in(self, self->offer.packet), *self->metric.head))
+        p2pi_check_adopt_metric(self, metric_in(self, self->offer.packet), self->offer.from);
+    p2pi_packet_release(self->node, &self->offer.packet);
+}
+
+static bool
+replaces_offer(const p2pi_optimality *self, p2pi_metric_head head, uint64_t sent, size_t from)
+{
+    p2pi_metric_head offered;
+
+    if (self->offer.packet == NULL)
+        return true;
+    offered = head_in(self, self->offer.packet);
+    if (head.epoch != offered.epoch)
+        return p2pi_metric_is_newer(head, offered);
+    return sent < self->offer.sent || (sent == self->offer.sent && from < self->offer.from);
+}
+
+/* A message over an edge that is down belongs to no hop. */
+bool
+p2pi_check_take_metric(p2pi_optimality *self, p2pi_node_message *message, uint64_t sent)
+{
+    const p2pi_metric_head head = head_in(self, message->packet);
+
+    if (!p2pi_metric_is_valid(metric_in(self, message->packet), self->node->dim))
+        return false;
+    if (p2pi_metric_is_newer(*self->metric.head, head))
+        self->duties[message->from] |= P2PI_SENDS_METRIC;
+    if (!p2pi_metric_is_newer(head, *self->metric.head))
+        return true;
+    if (!p2pi_takes_part(self->node, message->from))
+        p2pi_check_adopt_metric(self, metric_in(self, message->packet), message->from);
+    else if (replaces_offer(self, head, sent, message->from)) {
+        p2pi_packet_release(self->node, &self->offer.packet);
+        self->offer.packet = message->packet;
+        self->offer.sent = sent;
+        self->offer.from = message->from;
+        message->packet = NULL;
+    }
+    return true;
+}
+
+const p2pi_metric *
+p2pi_optimality_metric(const p2pi_optimality *self)
+{
+    return self != NULL && (self->flags & P2PI_CHECKS_EPOCHS) && self->metric.head->epoch != 0 ? &self->metric : NULL;
+}
