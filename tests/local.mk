@@ -75,6 +75,7 @@ once = \
 	%D%/python-extras.sh \
 	%D%/random.sh \
 	%D%/own/random_problems.sh \
+	%D%/own/scaled_problems.sh \
 	%D%/own/random_trees.sh \
 	%D%/layers.sh \
 	%D%/core-alone.sh \
@@ -198,7 +199,11 @@ check_PROGRAMS += own_problem
 own_problem_SOURCES = %D%/own/own_problem.c
 own_problem_LDADD = $(internal_ldadd)
 %D%/own/random_problems.log: own_problem$(EXEEXT)
-EXTRA_DIST += %D%/own/random_problems.py %D%/own/random_trees.py
+check_PROGRAMS += linear_model
+linear_model_SOURCES = %D%/own/linear_model.c
+linear_model_LDADD = $(internal_ldadd)
+%D%/own/scaled_problems.log: linear_model$(EXEEXT)
+EXTRA_DIST += %D%/own/random_problems.py %D%/own/random_trees.py %D%/own/scaled_problems.py
 
 # Problems with local variables over failing links. python-extras.sh compares the results with scipy.
 check_PROGRAMS += quadratic_swarm
