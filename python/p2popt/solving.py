@@ -250,7 +250,7 @@ def _warn_of_small_shares(shares: Any, is_byzantine: Any) -> None:
 def _warn_of_separation(objective: Any, result: Result) -> None:
     count, x = ffi.new("size_t *"), {"data": pointer("double", result.x), "dim": result.x.size, "type": lib.P2P_F64}
     problems = lib.p2p_objective_problems(objective, count)
-    residual = result.verdict.tolerance if result.verdict.measure == "residual" else 0
+    residual = result.verdict.tolerance if result.verdict.measure not in (None, "bound") else 0
     for problem in problems[0 : count[0]]:
         if warning := text(lib.p2p_problem_fit_warning(problem, x, residual)):
             warnings.warn(warning, RuntimeWarning, stacklevel=3)

@@ -17,7 +17,7 @@ class Verdict:
     """The outcome of a run, and the figures of its last check. A number is NaN if it is unknown. `str` gives one line."""
 
     outcome: str  #: "converged", "stationary", "not converged", "partial", "approximate" or "unchecked"
-    measure: str | None  #: "bound" on f - f*, or relative "residual", which is no bound on the error
+    measure: str | None  #: "bound" on f - f*, estimated relative "error", or relative "residual" or "gradient"
     figure: float  #: in this measure
     tolerance: float  #: that applies to the figure
     duality_gap: float  #: of a game on a bounded set
@@ -34,7 +34,7 @@ class Verdict:
 def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
     """Copy a p2p_verdict. It has only the first of the missing ranks."""
     line = lib.p2p_verdict_text(ffi.addressof(v))
-    words = text(lib.p2p_outcome_name(v.outcome)), (None, "bound", "residual")[v.measure]
+    words = text(lib.p2p_outcome_name(v.outcome)), (None, "bound", "residual", "error", "gradient")[v.measure]
     layer = ffi.string(v.layer).decode(errors="ignore") or None
     sites = v.sites - v.missing_count, tuple(missing) if v.missing_count else ()
     return Verdict(*words, v.figure, v.tolerance, v.duality_gap, layer, bool(v.no_better), *sites, text(line.s))

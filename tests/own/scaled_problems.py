@@ -119,6 +119,7 @@ class Problem:
     def solve(self, transport, settings):
         program = os.path.join(os.environ["BUILDDIR"], "linear_model")
         arguments = [self.kind if self.has_floats else "f64", str(self.loss), str(self.layers), self.set, transport]
+        settings = [*settings, "dtype=f32"] if self.kind == "f32" else settings
         return subprocess.run([program, *arguments, *settings], input=self.numbers().tobytes(), capture_output=True)
 
 

@@ -47,7 +47,7 @@ node_print_summary(const node_outcome *o)
                                         "stopped", "failed",          "left the swarm" };
     const p2p_end end = p2p_node_end(o->node);
     const p2p_verdict verdict = p2p_node_verdict(o->node);
-    const int is_proven = verdict.outcome == P2P_CONVERGED && verdict.measure != P2P_MEASURE_RESIDUAL;
+    const int is_proven = verdict.outcome == P2P_CONVERGED && verdict.measure < P2P_MEASURE_RESIDUAL;
 
     printf("%s after round %u: %s sent, %s",
            is_proven && !node_has_tolerance(o->swarm) ? "machine precision reached" : ends[end],

@@ -68,6 +68,7 @@ explain_slowness(const local_run *run, const run_outcome *o, const double *x)
                       .rounds = o->last.round,
                       .end = o->end,
                       .no_better = o->last.verdict.no_better,
+                      .has_stalled = o->last.verdict.has_stalled,
                       .method_named = run->request.choice.method != NULL,
                       .inaccurate = run->missed || far };
 

@@ -46,13 +46,13 @@ run_reached(const run_outcome *o)
     double tolerance = tolerance_of(o);
 
     /* A residual is no bound, so the known optimum can refute it. */
-    if (o->end == P2P_END_TOLERANCE && verdict->measure == P2P_MEASURE_RESIDUAL)
+    if (o->end == P2P_END_TOLERANCE && verdict->measure >= P2P_MEASURE_RESIDUAL)
         return o->measure != P2P_GAP_SUBOPTIMALITY || o->last.gap <= tolerance || !run_is_far(o);
     if (o->end == P2P_END_TOLERANCE && tolerance <= 0)
         return 1;
     if (tolerance <= 0)
         return verdict->outcome == P2P_NOT_CONVERGED ? 0 : -1;
-    if (o->measure != P2P_GAP_SUBOPTIMALITY && verdict->measure == P2P_MEASURE_RESIDUAL)
+    if (o->measure != P2P_GAP_SUBOPTIMALITY && verdict->measure >= P2P_MEASURE_RESIDUAL)
         return 0;
     /* The rounding errors of a large f must not refute the bound of the nodes. */
     if (o->end == P2P_END_TOLERANCE)
@@ -69,18 +69,17 @@ verdict_of(const run_outcome *o)
 
     if (run_reached(o) == 0)
         verdict.outcome = P2P_NOT_CONVERGED;
-    else if (run_reached(o) > 0 && verdict.outcome != P2P_STATIONARY)
-        verdict.outcome = P2P_CONVERGED;
+    else if (run_reached(o) > 0)
+        verdict.outcome = o->end == P2P_END_TOLERANCE ? p2p_outcome_at_tolerance(verdict.measure) : P2P_CONVERGED;
     return o->failed != NULL ? failed_sites_verdict(o->failed, verdict) : verdict;
 }
 
 json_t *
 run_verdict_json(const p2p_verdict *v, const failed_sites *failed)
 {
-    static const char *const measures[] = { NULL, "bound", "residual" };
 
     return json_pack("{s:s, s:s?, s:o, s:o, s:o, s:o, s:b, s:o}", "outcome", p2p_outcome_name(v->outcome), "measure",
-                     measures[v->measure], "figure", json_number(v->figure), "tolerance", json_number(v->tolerance),
+                     p2p_measure_name(v->measure), "figure", json_number(v->figure), "tolerance", json_number(v->tolerance),
                      "duality_gap", json_number(v->duality_gap), "layer",
                      v->layer[0] != '\0' ? json_text(v->layer) : json_null(), "no_better", v->no_better, "missing",
                      failed_sites_lacked_json(failed));
@@ -296,7 +295,7 @@ print_error(const run_outcome *o, const p2p_verdict *verdict)
         printf(" (stopped)");
     if (verdict->outcome < P2P_CONVERGED || verdict->outcome == P2P_STATIONARY)
         printf(" (%s)", p2p_outcome_name(verdict->outcome));
-    else if (verdict->outcome == P2P_CONVERGED && tolerance_of(o) <= 0 && verdict->measure != P2P_MEASURE_RESIDUAL)
+    else if (verdict->outcome == P2P_CONVERGED && tolerance_of(o) <= 0 && verdict->measure < P2P_MEASURE_RESIDUAL)
         printf(" (machine precision)");
     putchar('\n');
 }
@@ -307,13 +306,14 @@ print_verdict(const run_outcome *o)
     const p2p_verdict verdict = verdict_of(o);
 
     print_error(o, &verdict);
-    if (verdict.measure == P2P_MEASURE_RESIDUAL && o->end == P2P_END_TOLERANCE &&
+    if (verdict.measure >= P2P_MEASURE_RESIDUAL && o->end == P2P_END_TOLERANCE &&
         verdict.outcome == P2P_NOT_CONVERGED)
         terminal_line(stdout,
-                      "the nodes have stopped at the relative residual %.3g, which is too large for this problem. "
+                      "the nodes have stopped at the relative %s %.3g, which is too large for this problem. "
                       "Try a smaller --tolerance, with --dtype f64",
+                      p2p_measure_name(verdict.measure),
                       verdict.figure);
-    else if (verdict.measure == P2P_MEASURE_RESIDUAL)
+    else if (verdict.measure >= P2P_MEASURE_RESIDUAL)
         terminal_line(stdout, "%s", p2p_verdict_text(&verdict).s);
     else if (tolerance_of(o) > 0)
         printf("tolerance %.3g, ", tolerance_of(o));
@@ -323,7 +323,7 @@ print_verdict(const run_outcome *o)
     if (verdict.outcome == P2P_NOT_CONVERGED && o->end == P2P_END_ROUNDS && isnan(o->last.gap) &&
         verdict.measure == P2P_MEASURE_NONE)
         puts("all rounds done, suboptimality unknown");
-    if (verdict.no_better && verdict.measure != P2P_MEASURE_RESIDUAL)
+    if (verdict.no_better && verdict.measure < P2P_MEASURE_RESIDUAL)
         puts("the result is no better than the start");
 }
 

@@ -166,13 +166,18 @@ slow_run_explain(const slow_run *run, FILE *out)
     condition = condition_number(run);
     gap = spectral_gap(run->swarm);
     by_floor = explain_floor(run, out);
+    if (run->has_stalled && !by_floor) {
+        terminal_line(out, "stalled: the last third of the rounds has made no progress. Try --dtype f64, less compression, "
+                           "a larger lambda, or --method auto");
+        return;
+    }
     /* With an error floor, the rate matters only if the rounds were too few for one digit. */
     digits = by_floor ? 1 : DIGITS;
     /* A robust aggregator stays inexact, however well the problem is conditioned. */
     by_condition =
         p2p_swarm_tolerated(run->swarm) == 0 && condition >= LARGE_CONDITION && digits * condition >= run->rounds;
     by_graph = 1 / gap >= SLOW_MIXING && digits / gap >= run->rounds;
-    if (run->no_better) /* more rounds would not help */
+    if (run->no_better || run->has_stalled) /* more rounds would not help */
         by_condition = by_graph = 0;
     if (by_condition)
         explain_condition(run, condition, out);

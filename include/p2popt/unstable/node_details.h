@@ -64,6 +64,11 @@ P2P_API int p2p_node_lacks(const p2p_node *self, size_t rank);
  */
 P2P_API int p2p_node_misses(p2p_node *self, size_t rank);
 
+/** Returns the outcome of a result with all sites whose figure has met the tolerance. */
+P2P_API p2p_outcome p2p_outcome_at_tolerance(p2p_measure measure);
+/** Returns "bound", "residual", "error" or "gradient", or NULL for no measure. */
+P2P_API const char *p2p_measure_name(p2p_measure measure);
+
 /** Add a site that the result lacks, after all lower ranks. The outcome becomes partial, unless it is "not converged". */
 P2P_API void p2p_verdict_add_missing(p2p_verdict *self, uint32_t rank);
 

@@ -15,9 +15,9 @@ p2pi_resolved_distance(p2p_view x, p2p_view y, double roundings)
 }
 
 void
-p2pi_first_step_begin(p2pi_first_step *self)
+p2pi_first_step_begin(p2pi_first_step *self, p2p_view g_0)
 {
-    *self = (p2pi_first_step){ .step = shortest };
+    *self = (p2pi_first_step){ .step = shortest / fmax(1, 1e-10 * p2p_vec_norm2(g_0)) };
 }
 
 static int

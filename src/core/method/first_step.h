@@ -19,7 +19,7 @@ typedef struct {
 } p2pi_first_step;
 
 /** The first trial is so short that it repeats x_0. The caller should draw another minibatch for it. */
-void p2pi_first_step_begin(p2pi_first_step *self);
+void p2pi_first_step_begin(p2pi_first_step *self, p2p_view g_0);
 /** Use the gradient g at the point x of a trial. g need not be finite. Returns 1 if another trial follows. */
 int p2pi_first_step_next(p2pi_first_step *self, p2p_view x_0, p2p_view g_0, p2p_view x, p2p_view g);
 

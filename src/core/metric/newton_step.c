@@ -312,6 +312,7 @@ estimate_with_matrix(space *s, p2pi_demand demand, p2pi_estimate *out)
         judge_step(s, demand, r.size, out);
 }
 
+/* Each node has measured the noise in its own scales, which can make it far too large. So it only explains a stall. */
 static void
 estimate_with_scales(const space *s, p2pi_demand demand, p2pi_estimate *out)
 {
@@ -323,7 +324,7 @@ estimate_with_scales(const space *s, p2pi_demand demand, p2pi_estimate *out)
     find_residual(s, &r, out);
     out->spread = p2pi_scaling_spread(m, s->last->head->epoch != 0 ? s->last->scales : NULL);
     out->is_settled = true;
-    out->is_at_noise = r.slope <= margin_of(m, demand) * m->sums->head.noise / m->weight;
+    out->is_at_noise = demand.has_stalled && r.slope <= 64 * m->sums->head.noise / m->weight;
     if (!isnan(demand.tolerance) && out->residual <= demand.tolerance)
         out->kind = P2PI_IS_STATIONARY;
     if (isnan(demand.tolerance) && out->residual <= (out->is_at_noise ? sqrt(goal) : goal))

@@ -15,6 +15,20 @@ p2p_outcome_name(p2p_outcome outcome)
     return names[outcome <= P2P_PARTIAL ? outcome : P2P_UNCHECKED];
 }
 
+p2p_outcome
+p2p_outcome_at_tolerance(p2p_measure measure)
+{
+    return measure == P2P_MEASURE_GRADIENT ? P2P_STATIONARY : P2P_CONVERGED;
+}
+
+const char *
+p2p_measure_name(p2p_measure measure)
+{
+    static const char *const names[] = { NULL, "bound", "residual", "error", "gradient" };
+
+    return names[measure <= P2P_MEASURE_GRADIENT ? measure : P2P_MEASURE_NONE];
+}
+
 void
 p2p_verdict_add_missing(p2p_verdict *self, uint32_t rank)
 {
@@ -50,7 +64,7 @@ p2p_verdict_text(const p2p_verdict *self)
         APPEND(text, ": the gradient has vanished, but the error of the solution is unknown");
     else if (self->measure == P2P_MEASURE_BOUND)
         APPEND(text, ": f - f* is at most %.3g", self->figure);
-    else if (self->measure == P2P_MEASURE_RESIDUAL)
+    else if (self->measure == P2P_MEASURE_RESIDUAL || self->measure == P2P_MEASURE_GRADIENT)
         APPEND(text, ": relative residual %.3g (no bound on the error)", self->figure);
     else if (self->measure == P2P_MEASURE_NEWTON)
         APPEND(text, ": estimated relative error %.3g", self->figure);
@@ -62,6 +76,8 @@ p2p_verdict_text(const p2p_verdict *self)
         APPEND(text, ", tolerance %.3g", self->tolerance);
     if (self->measure != P2P_MEASURE_NONE && !isnan(self->duality_gap))
         APPEND(text, ", duality gap %.3g", self->duality_gap);
+    if (self->outcome == P2P_NOT_CONVERGED && self->has_stalled)
+        APPEND(text, "; the run has stalled");
     if (self->no_better)
         APPEND(text, "; the result is no better than the start");
     if (self->missing_count > 0)

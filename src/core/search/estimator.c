@@ -160,7 +160,7 @@ p2pi_estimator_use(p2pi_estimator *self, p2p_view g)
     switch (self->phase) {
     case AT_START:
         move_to_point(self, g);
-        p2pi_first_step_begin(&self->first);
+        p2pi_first_step_begin(&self->first, g);
         return begin(self, FIRST_STEP);
     case FIRST_STEP:
         return search_first_step(self, g);

@@ -153,7 +153,7 @@ static void
 check_fit(p2pi_provider *provider, p2p_view x, const p2p_verdict *verdict)
 {
     p2pi_tables *self = provider->state;
-    const double residual = verdict->measure == P2P_MEASURE_RESIDUAL ? verdict->tolerance : 0;
+    const double residual = verdict->measure >= P2P_MEASURE_RESIDUAL ? verdict->tolerance : 0;
     const char *warning = p2p_problem_fit_warning(self->provider->problem, x, residual);
 
     if (warning != NULL)

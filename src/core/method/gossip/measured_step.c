@@ -286,6 +286,6 @@ p2pi_measured_step_initial(p2pi_measured_step *self, p2p_context *m)
         return;
     }
     p2p_vec_copy(self->g, g);
-    p2pi_first_step_begin(&self->first);
+    p2pi_first_step_begin(&self->first, g);
     m->again = 1;
 }

@@ -164,7 +164,7 @@ static void
 doubt_residual(p2pi_optimality *self, assessment *a)
 {
     if (self->sums.probes == NULL) {
-        a->found.is_stationary = true;
+        a->found.measure = P2P_MEASURE_GRADIENT;
         return;
     }
     *a = (assessment){ .figure = NAN, .estimate.error = NAN };
@@ -190,11 +190,10 @@ use_estimate(const p2pi_optimality *self, assessment *a)
     if (e->kind == P2PI_IS_STATIONARY || !p2pi_metric_is_full(self->node->dim)) {
         a->found.figure = e->residual;
         a->found.goal = p2pi_residual_goal(self->problem);
-        a->found.measure = P2P_MEASURE_RESIDUAL;
+        a->found.measure = P2P_MEASURE_GRADIENT;
     }
     if (isnan(a->found.figure))
         a->found.measure = P2P_MEASURE_NONE;
-    a->found.is_stationary = e->kind == P2PI_IS_STATIONARY;
     a->is_met = e->kind != P2PI_UNSOLVED && !(a->found.figure > self->node->values->tolerance);
     a->figure = a->found.figure;
     if (!a->is_met && a->figure <= self->node->values->tolerance) /* it is not yet trusted */
@@ -267,6 +266,7 @@ judge(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
     if (!a.is_met && gives_up(self, j->delay))
         j->result.flags = P2PI_IS_LAST;
     j->result.findings = a.found;
+    j->result.findings.has_stalled = !a.is_met && p2pi_check_has_stalled(&s->history);
     j->result.nodes = (uint32_t)s->terms;
     j->result.bound = a.figure;
     if (!isnan(a.figure))

@@ -207,7 +207,7 @@ is_in_range(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi
         return false;
     if (has_vector(m) && !has_valid_sums(self, m, packet))
         return false;
-    return !(f->figure < 0) && f->measure <= P2P_MEASURE_NEWTON && f->block < p2pi_residual_blocks(self->problem) &&
+    return !(f->figure < 0) && f->measure <= P2P_MEASURE_GRADIENT && f->block < p2pi_residual_blocks(self->problem) &&
            f->unsolved <= self->node->dim;
 }
 

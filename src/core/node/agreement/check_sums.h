@@ -47,7 +47,7 @@ typedef struct {
     double duality_gap; /* NaN: there is none */
     uint32_t measure;   /* a p2p_measure */
     uint32_t block;     /* with the largest residual */
-    uint32_t is_stationary; /* the figure shows only that the gradient has vanished */
+    uint32_t has_stalled; /* as in p2p_verdict */
     uint64_t unsolved;  /* 1 + the entry whose residual has given the figure; 0: none */
 } p2pi_findings;
 

@@ -354,7 +354,7 @@ outcome_of(const p2pi_machine *self)
         self->optimality != NULL || (self->engine != NULL && p2pi_engine_traits_of(self->engine)->concludes);
 
     if (self->end.reason == P2P_END_TOLERANCE)
-        return p2pi_verdict_of(self).found.is_stationary ? P2P_STATIONARY : P2P_CONVERGED;
+        return p2p_outcome_at_tolerance((p2p_measure)p2pi_verdict_of(self).found.measure);
     if (is_left_behind(self))
         return P2P_NOT_CONVERGED;
     if ((self->end.reason != P2P_END_NONE && self->node.values->tolerance > 0) ||
@@ -383,10 +383,11 @@ p2pi_machine_verdict(const p2pi_machine *self)
     if (v.measure == P2P_MEASURE_NONE)
         return v;
     v.figure = found.figure;
+    v.has_stalled = found.has_stalled != 0;
     v.duality_gap = found.duality_gap;
     if (isnan(tolerance))
         v.tolerance = found.goal;
-    if (v.measure == P2P_MEASURE_RESIDUAL && p2pi_optimality_metric(self->optimality) == NULL && p2pi_residual_blocks(problem) > 1 && p2p_local_table(problem) == NULL)
+    if (v.measure == P2P_MEASURE_RESIDUAL && p2pi_residual_blocks(problem) > 1 && p2p_local_table(problem) == NULL)
         snprintf(v.layer, sizeof v.layer, "%s", problem->layers[found.block].name);
     return v;
 }
