@@ -169,17 +169,20 @@ find_step(space *s)
     return false;
 }
 
+/* An entry that tends to 0 has no relative error. The step itself is wrong by up to a thousandth of its length. */
 static double
 error_of(const space *s, double noise, double margin)
 {
+    const double error_of_step = 4 * noise + 1e-3 * length_of(s->z, s->face.rank);
     double error = 0;
 
     for (size_t k = 0; k < s->dim; k++) {
         const double blur = noise * s->face.reach[k];
-        const double size = fabs(s->m->x[k]);
+        const double x_k = s->m->x[k];
 
-        if (!(size + fabs(s->step[k]) <= margin * blur))
-            error = fmax(error, isfinite(s->step[k]) ? (fabs(s->step[k]) + blur) / size : INFINITY);
+        if (fabs(x_k) <= margin * blur && fabs(x_k + s->step[k]) <= error_of_step * s->face.reach[k])
+            continue;
+        error = fmax(error, isfinite(s->step[k]) ? (fabs(s->step[k]) + blur) / fabs(x_k) : INFINITY);
     }
     return error;
 }
@@ -265,13 +268,15 @@ judge_step(space *s, p2pi_demand demand, double size, p2pi_estimate *out)
     double curvature;
 
     out->error = error_of(s, noise, margin_of(m, demand));
-    out->progress = ratio(decrement, size);
+    out->progress = fmax(ratio(decrement, size), p2pi_epsilon_of(m->problem));
     out->is_at_noise = decrement <= margin_of(m, demand) * noise;
     curvature = settled_curvature(s);
     out->is_settled = !isnan(curvature);
+    if (demand.has_stalled && out->residual <= fmin(goal, p2pi_residual_goal(m->problem)))
+        out->kind = P2PI_IS_STATIONARY;
     if (!has_face || !(curvature > -0.05))
         return;
-    if (curvature > 1 / AGREEMENT && (margin_of(m, demand) * noise <= sqrt(goal) * size || size == 0) &&
+    if (curvature > 1 / AGREEMENT && (noise <= sqrt(goal) * size || size == 0) &&
         out->error <= (is_automatic && out->is_at_noise ? sqrt(goal) : goal))
         out->kind = P2PI_IS_MINIMUM;
     else if (is_automatic && out->is_at_noise && out->residual <= sqrt(goal))

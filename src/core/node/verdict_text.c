@@ -74,6 +74,8 @@ p2p_verdict_text(const p2p_verdict *self)
         APPEND(text, ", largest in layer \"%.*s\"", (int)sizeof self->layer, self->layer);
     if (self->outcome == P2P_NOT_CONVERGED && self->tolerance > 0)
         APPEND(text, ", tolerance %.3g", self->tolerance);
+    if (self->outcome == P2P_NOT_CONVERGED && self->measure == P2P_MEASURE_NEWTON && self->figure <= self->tolerance)
+        APPEND(text, ", but the curvature has not confirmed it");
     if (self->measure != P2P_MEASURE_NONE && !isnan(self->duality_gap))
         APPEND(text, ", duality gap %.3g", self->duality_gap);
     if (self->outcome == P2P_NOT_CONVERGED && self->has_stalled)

@@ -159,6 +159,14 @@ assess_bound_or_residual(p2pi_optimality *self, assessment *a)
     return st;
 }
 
+/* Rounding can keep the residual above its goal, although the error is small. */
+static bool
+has_stalled_close(const p2pi_optimality *self, const assessment *a)
+{
+    return self->sums.probes != NULL && !has_bound(self) && p2pi_check_has_stalled(&self->s->history) &&
+           a->figure <= sqrt(p2pi_residual_goal(self->problem));
+}
+
 /* A small residual does not show a small error. The next checks estimate it, if the problem is small enough. */
 static void
 doubt_residual(p2pi_optimality *self, assessment *a)
@@ -229,7 +237,7 @@ assess(p2pi_optimality *self, assessment *a)
 
     if (st != P2P_OK || (a->is_met && has_bound(self)))
         return st;
-    if (a->is_met && p2pi_has_limits(self->problem))
+    if ((a->is_met || has_stalled_close(self, a)) && p2pi_has_limits(self->problem))
         doubt_residual(self, a);
     if (!self->s->measures)
         return P2P_OK;
