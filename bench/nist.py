@@ -32,7 +32,8 @@ MODELS = {
     "Misra1d": lambda b, x: b[0] * b[1] * x / (1 + b[1] * x),
     "Rat42": lambda b, x: b[0] / (1 + exp(b[1] - b[2] * x)),
     "Rat43": lambda b, x: b[0] / (1 + exp(b[1] - b[2] * x)) ** (1 / b[3]),
-    "Thurber": lambda b, x: (b[0] + b[1] * x + b[2] * x**2 + b[3] * x**3) / (1 + b[4] * x + b[5] * x**2 + b[6] * x**3),
+    "Thurber": lambda b, x: (b[0] + b[1] * x + b[2] * x**2 + b[3] * x**3)
+    / (1 + b[4] * x + b[5] * x**2 + b[6] * x**3),
 }
 
 
@@ -51,7 +52,13 @@ def longley():
     table = source.load_pandas()
     a, y = np.c_[np.ones(16), table.exog.to_numpy()], table.endog.to_numpy()
     size = np.linalg.norm(a, axis=0)
-    return lambda b, x: sum(b[k] * x[:, k] for k in range(7)), np.zeros(7), np.linalg.lstsq(a / size, y, None)[0] / size, y, a
+    return (
+        lambda b, x: sum(b[k] * x[:, k] for k in range(7)),
+        np.zeros(7),
+        np.linalg.lstsq(a / size, y, None)[0] / size,
+        y,
+        a,
+    )
 
 
 def linearise(model, b, x):
@@ -88,7 +95,9 @@ def solve(name, method, model, start, certified, y, x):
     error = np.abs(result.x / certified - 1).max()
     print(f"{name:9} {method:10} {result.nit:6} rounds, error {error:7.1e}, {result.message}", flush=True)
     is_converged = result.verdict.outcome == "converged"
-    is_false = is_converged and error > 1e-4 and not np.allclose(polish(model, result.x, y, x), result.x, rtol=1e-4, atol=0)
+    is_false = (
+        is_converged and error > 1e-4 and not np.allclose(polish(model, result.x, y, x), result.x, rtol=1e-4, atol=0)
+    )
     return is_converged and error <= 1e-4, is_false
 
 
@@ -98,7 +107,9 @@ def main(folder, *methods):
     for method in methods or ["acold", "cold", "dyna-cold", "tree-lbfgs"]:
         solved, false = np.sum([solve(name, method, *problem) for name, problem in problems.items()], axis=0)
         linear = solve("Longley", method, *longley())
-        print(f"{method}: {solved} of {len(problems)} solved, Longley {'too' if linear[0] else 'not'}; {false + linear[1]} false")
+        print(
+            f"{method}: {solved} of {len(problems)} solved, Longley {'too' if linear[0] else 'not'}; {false + linear[1]} false"
+        )
         any_false |= false + linear[1] > 0
     return int(any_false)
 

@@ -22,10 +22,10 @@ typedef enum {
 
 /** The meaning of the figure of a check. From P2P_MEASURE_RESIDUAL on, it is relative, and proves no bound. */
 typedef enum {
-    P2P_MEASURE_NONE,    /* no check has given a figure */
-    P2P_MEASURE_BOUND,   /* an upper bound on f(x) - f* */
+    P2P_MEASURE_NONE,     /* no check has given a figure */
+    P2P_MEASURE_BOUND,    /* an upper bound on f(x) - f* */
     P2P_MEASURE_RESIDUAL, /* a relative residual. It has no units, and is no bound on the error */
-    P2P_MEASURE_NEWTON, /* the largest relative error of an entry of x, as a Newton step estimates it */
+    P2P_MEASURE_NEWTON,   /* the largest relative error of an entry of x, as a Newton step estimates it */
     P2P_MEASURE_GRADIENT /* the relative residual of a minimisation. It can only show that the result is stationary */
 } p2p_measure;
 
@@ -38,7 +38,7 @@ typedef struct {
     double duality_gap;     /* of a game on a bounded set */
     uint32_t limit;         /* maximum number of rounds, also if the swarm key is auto */
     int no_better;          /* 1: the result is no better than the start */
-    int has_stalled; /* 1: the checks have shown no progress in the last third of the run */
+    int has_stalled;        /* 1: the checks have shown no progress in the last third of the run */
     char layer[32];         /* name of the layer with the largest residual; "": the vector was measured as a whole */
     uint32_t sites;         /* of the swarm */
     uint32_t missing_count; /* sites that the result does not include. It is 0 until the run has ended */

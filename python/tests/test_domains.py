@@ -80,7 +80,7 @@ def test_no_gradient_is_asked_outside_the_bounds(method, constants):
 
 
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
-def test_a_closed_road_gives_no_false_success():
+def test_a_closed_road_does_no_harm():
     """The flows are from Sheffi, Urban Transportation Networks, 1985, times 1000."""
     free, capacity = np.array([10, 20, 25.0]), np.array([2e3, 4e3, 3e3])
 
@@ -89,7 +89,7 @@ def test_a_closed_road_gives_no_false_success():
 
     limit = {"rounds": 1000, "tolerance": "auto"}
     x, verdict = solve(2, "cold", times, [0] * 4, swarm=limit, set="simplex:total=10000")
-    assert (verdict.outcome == "converged") == (abs(x - [3583.3, 4645.1, 1771.6, 0]).max() < 5)
+    assert verdict.outcome == "converged" and abs(x - [3583.3, 4645.1, 1771.6, 0]).max() < 0.1
 
 
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")

@@ -67,6 +67,20 @@ def controller():
     return Problem(lambda i, u: plants[i].T @ (plants[i] @ u - goal), np.zeros(12), found.x, -1, 1)
 
 
+def houses():
+    """The price in euros, from the area in square metres, the rooms and the year of construction."""
+    random = np.random.default_rng(5)
+    area = random.uniform(40, 250, 150)
+    rooms, year = np.round(area / 30 + random.uniform(-1, 1, 150)), random.integers(1900, 2020, 150)
+    table = np.c_[area, rooms, year, np.ones(150)]
+    price = table @ [3000, 8000, 900, -1.7e6] + random.normal(0, 2e4, 150)
+
+    def gradient(rank, x):
+        return table[rank::NODES].T @ (table[rank::NODES] @ x - price[rank::NODES]) / 50
+
+    return Problem(gradient, np.zeros(4), optimize.lsq_linear(table, price).x)
+
+
 def cournot():
     """The price is 100 minus the total output. One firm is at its capacity, and one makes nothing."""
     cost = np.array([10, 30, 80])
@@ -131,7 +145,7 @@ def assert_solved(problem, x, success):
     assert_allclose(x, problem.solution, rtol=1e-4, atol=1e-6)
 
 
-PROBLEMS = [rosenbrock, portfolio, controller, cournot]
+PROBLEMS = [rosenbrock, portfolio, controller, houses, cournot]
 
 
 @pytest.mark.parametrize("call", [in_c, in_python])

@@ -1,4 +1,4 @@
-"""The verdicts of own loops and of solve. The residual is computed again from the formulas of p2popt-verdict(7)."""
+"""The verdicts of own loops and of solve. The residual is computed again from the formulas of src/core/problem/residual.h."""
 
 import numpy as np
 import pytest
@@ -53,19 +53,29 @@ def test_a_minimisation_without_mu_converges_in_any_units(size, force):
     gradient = affine(HESSIANS * force / size, OFFSETS * force)
     points, node, _ = run(gradient, node={"smoothness": 4 * force / size})
     verdict = node.verdict
+    best = size * np.linalg.solve(HESSIANS.sum(0), -OFFSETS.sum(0))
     assert (verdict.outcome, verdict.measure, verdict.tolerance, node.end) == (
         "converged",
-        "residual",
-        1e-9,
+        "error",
+        1e-7,
         "tolerance",
     )
-    assert verdict.figure == pytest.approx(residual(gradient, points[0]), rel=1e-3, abs=0) and verdict.figure <= 1e-9
-    assert "no bound on the error" in str(verdict)
-    assert_allclose(points, [size * np.linalg.solve(HESSIANS.sum(0), -OFFSETS.sum(0))] * NODES, atol=1e-7 * size)
+    assert abs(points[0] / best - 1).max() <= 1.01 * verdict.figure <= 1e-7
+    assert "estimated relative error" in str(verdict)
+    assert_allclose(points, [best] * NODES, rtol=1e-7)
+
+
+def test_a_ball_keeps_the_residual():
+    gradient, project = affine(HESSIANS), lambda x: x * min(1, 0.1 / np.linalg.norm(x))
+    points, node, _ = run(gradient, node={"set": "ball:r=0.1"}, tolerance=1e-6)
+    assert (node.verdict.outcome, node.verdict.measure) == ("converged", "residual")
+    assert node.verdict.figure == pytest.approx(residual(gradient, points[0], project=project), rel=1e-3, abs=1e-15)
+    assert "no bound on the error" in str(node.verdict)
 
 
 def test_the_prox_has_the_step_size_of_each_layer():
-    points, node, _ = run(affine(HESSIANS), node={"set": "l1:lambda=0.1", "layers": HALVES}, tolerance=1e-4)
+    game = {"set": "l1:lambda=0.1", "layers": HALVES, "game": True}
+    points, node, _ = run(affine(HESSIANS), node=game, method="cold-vi", tolerance=1e-4)
     shrink = lambda y, step: np.sign(y) * np.maximum(abs(y) - 0.1 * step, 0)
     assert node.verdict.outcome == "converged"
     assert node.verdict.figure == pytest.approx(
@@ -109,11 +119,15 @@ def test_a_far_start_does_not_loosen_the_verdict(method, dtype, start):
 
 def test_a_start_that_costs_too_many_digits_is_not_converged():
     with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
-        points, node, _ = run(
-            affine(HESSIANS), np.full(DIM, 1e12), {"smoothness": 0}, method="acold", rounds=1000, tolerance="auto"
-        )
+        points, node, _ = run(affine(HESSIANS), np.full(DIM, 1e12), method="acold", rounds=1000, tolerance="auto")
     assert residual(affine(HESSIANS), points[0]) > node.verdict.tolerance
     assert_allclose(points[0], np.linalg.solve(HESSIANS.sum(0), -OFFSETS.sum(0)), atol=1e-3)
+
+
+def test_a_metric_regains_the_digits_of_a_far_start():
+    points, node, _ = run(affine(HESSIANS), np.full(DIM, 1e12), {"smoothness": 0}, method="acold")
+    assert node.verdict.outcome == "converged"
+    assert_allclose(points[0], np.linalg.solve(HESSIANS.sum(0), -OFFSETS.sum(0)), rtol=1e-7)
 
 
 def test_a_bound_reaches_machine_precision_at_zero():
@@ -228,13 +242,14 @@ def test_the_default_tolerance_of_solve_is_relative(unit):
 def test_a_tolerance_in_large_units_does_not_loosen_the_residual_of_a_flat_problem(method):
     rows, settings = np.c_[ROWS, ROWS[:, 0]], {"tolerance": 100} if method == "cold" else {"topology": "complete"}
     fit = p2popt.solve(rows, LABELS, "lasso:lambda=0.1", 4, method=method, **settings)
-    assert fit.verdict.outcome == "converged" and fit.verdict.measure != "bound" and abs(fit.gap) < 1e-12
+    assert fit.verdict.outcome == ("stationary" if method == "cold" else "converged")
+    assert fit.verdict.measure != "bound" and abs(fit.gap) < 1e-12
 
 
-def test_an_intercept_that_is_rounding_noise_has_converged():
+def test_an_intercept_that_is_rounding_noise_ends_the_run():
     rows = np.c_[ROWS, ROWS[:, 0]]
     fit = p2popt.solve(rows - rows.mean(0), LABELS - LABELS.mean(), "lasso:lambda=0.1", 1, method="gd")
-    assert (fit.verdict.outcome, fit.verdict.measure) == ("converged", "residual") and fit.rounds < 1000
+    assert (fit.verdict.outcome, fit.verdict.measure) == ("stationary", "gradient") and fit.rounds < 1000
 
 
 def test_a_hopeless_run_ends_early_with_the_figure_of_its_result():

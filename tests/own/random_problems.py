@@ -1,7 +1,7 @@
 """random_problems.py [FIRST COUNT]: random problems of a user, one for each seed, with default settings. It prints TAP.
 
 The problems are smooth, or have a prox, or are monotone games. Their units, graphs and shards are random, and the
-library gets no constant. Each has a planted solution. numpy computes the residual of each result again. A run may end
+library gets no constant. Each has a planted solution. numpy computes the residual or the error of each result. A run may end
 without a solution, but it may not fail, and its verdict must be true.
 """
 
@@ -20,8 +20,9 @@ SLOPES = {
     "quartic": lambda u: u**3,
 }
 TOPOLOGIES = ["ring", "ring", "path", "star", "complete", "exponential"]
-OUTCOMES = ["unchecked", "approximate", "converged", "not converged"]
-LARGE_ERROR = 1e-3
+OUTCOMES = ["unchecked", "approximate", "converged", "stationary", "not converged", "partial"]
+RESIDUAL = 2  # P2P_MEASURE_RESIDUAL
+SMALL_ERROR, LARGE_ERROR = 1e-5, 1e-3
 
 
 class Block:
@@ -132,7 +133,7 @@ class Problem:
         return np.split(v, len(self.blocks), axis=-1)
 
     def residual(self, z, tolerance):
-        """The relative residual of p2popt-verdict(7). No block of a planted solution is 0."""
+        """The relative residual of src/core/problem/residual.h. No block of a planted solution is 0."""
 
         def sizes(v):
             return np.array([np.sqrt(np.mean(layer**2)) for layer in self.layers(v)])
@@ -172,13 +173,15 @@ def judge(problem, ends):
         return "! failed", ends
     if len(ends) != problem.nodes or not all(np.array_equal(ends[0], end, equal_nan=True) for end in ends):
         return "! the nodes have different results", ""
-    (rounds, outcome, _, figure, tolerance), z = ends[0, :5], ends[0, 5:] / problem.x_unit
+    (rounds, outcome, measure, figure, tolerance), z = ends[0, :5], ends[0, 5:] / problem.x_unit
     residual, outcome = problem.residual(z, tolerance), OUTCOMES[int(outcome)]
     error = np.linalg.norm(z - problem.solution) / np.linalg.norm(problem.solution)
     figures = f"{rounds:.0f} rounds, residual {figure:.3g}, by numpy {residual:.3g}, error {error:.3g}"
-    if outcome not in OUTCOMES[2:] or (outcome == "converged") != (figure <= tolerance):
+    if outcome not in OUTCOMES[2:5] or (outcome != "not converged" and not figure <= tolerance):
         return f"! {outcome}", figures
-    if not abs(residual - figure) <= 0.01 * figure + 1e-13:
+    if measure != RESIDUAL:
+        return ("! falsely converged" if outcome == "converged" and error > SMALL_ERROR else outcome), figures
+    if not abs(residual - figure) <= 0.01 * figure + 1e-13 or (outcome == "converged") != (figure <= tolerance):
         return "! the residual is wrong", figures
     return outcome + (" with a large error" if outcome == "converged" and error > LARGE_ERROR else ""), figures
 
@@ -196,7 +199,7 @@ def main(first=1, count=24):
         title = f"{problem.name}, set {problem.blocks[0].kind}, {problem.nodes} nodes, {driver}, {' '.join(settings)}"
         print(f"{'not ok' if outcome[0] == '!' else 'ok'} {number} - seed {seed}, {outcome}: {title}; {figures}")
         sys.stdout.flush()
-    solved = sum(n for outcome, n in outcomes.items() if outcome.startswith("converged"))
+    solved = sum(n for outcome, n in outcomes.items() if outcome.startswith(("converged", "stationary")))
     print("#", dict(outcomes))
     return int(any(outcome[0] == "!" for outcome in outcomes) or solved < 0.8 * count)
 

@@ -134,12 +134,16 @@ def judge(problem, run):
     outcome = ends[0][0]
     rounds, sent, gradients, _, figure, *x = map(float, ends[0][1:])
     error = problem.error(np.array(x), outcome == "converged")
-    text = f"{rounds:.0f} rounds, {gradients:.0f} gradients, {sent / 1e3:.0f} kB, figure {figure:.2g}, error {error:.2g}"
+    text = (
+        f"{rounds:.0f} rounds, {gradients:.0f} gradients, {sent / 1e3:.0f} kB, figure {figure:.2g}, error {error:.2g}"
+    )
     if int(ends[-1][4]) > 0:
         outcome = "! a point outside the bounds"
     elif outcome in ("converged", "stationary") and any(end[0] == outcome and end[5:] != ends[0][5:] for end in ends):
         outcome = "! the nodes have different results"
-    elif outcome == "converged" and (problem.kind == "singular" or not error <= (1e-2 if problem.has_floats else 1e-4)):
+    elif outcome == "converged" and (
+        problem.kind == "singular" or not error <= (1e-2 if problem.has_floats else 1e-4)
+    ):
         outcome = "! falsely converged"
     return Result(outcome, rounds, error, text)
 
@@ -148,7 +152,9 @@ def summarise(name, results):
     if results:
         worst = {r.outcome: max(s.error for s in results if s.outcome == r.outcome) for r in results}
         counts = collections.Counter(r.outcome for r in results)
-        text = "; ".join(f"{count} {outcome}, largest error {worst[outcome]:.2g}" for outcome, count in counts.items())
+        text = "; ".join(
+            f"{count} {outcome}, largest error {worst[outcome]:.2g}" for outcome, count in counts.items()
+        )
         print(f"# {name}: median of {np.median([r.rounds for r in results]):.0f} rounds; {text}")
 
 
@@ -167,7 +173,10 @@ def main(first=1, count=35, *keys):
         groups[f"{size} 128 entries{'' if transport == 'sim' else ', with faults'}"].append(result)
         title = f"{problem.kind} {LOSSES[problem.loss]}, {problem.dim} entries, {problem.nodes} nodes"
         status = "not ok" if result.outcome[0] == "!" else "ok"
-        print(f"{status} {number} - seed {seed}, {result.outcome}: {title}, {' '.join(settings)}; {result.text}", flush=True)
+        print(
+            f"{status} {number} - seed {seed}, {result.outcome}: {title}, {' '.join(settings)}; {result.text}",
+            flush=True,
+        )
     for name, results in sorted(groups.items()):
         summarise(name, results)
     outcomes = [result.outcome for results in groups.values() for result in results]

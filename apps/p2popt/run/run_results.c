@@ -79,8 +79,8 @@ run_verdict_json(const p2p_verdict *v, const failed_sites *failed)
 {
 
     return json_pack("{s:s, s:s?, s:o, s:o, s:o, s:o, s:b, s:o}", "outcome", p2p_outcome_name(v->outcome), "measure",
-                     p2p_measure_name(v->measure), "figure", json_number(v->figure), "tolerance", json_number(v->tolerance),
-                     "duality_gap", json_number(v->duality_gap), "layer",
+                     p2p_measure_name(v->measure), "figure", json_number(v->figure), "tolerance",
+                     json_number(v->tolerance), "duality_gap", json_number(v->duality_gap), "layer",
                      v->layer[0] != '\0' ? json_text(v->layer) : json_null(), "no_better", v->no_better, "missing",
                      failed_sites_lacked_json(failed));
 }
@@ -311,8 +311,7 @@ print_verdict(const run_outcome *o)
         terminal_line(stdout,
                       "the nodes have stopped at the relative %s %.3g, which is too large for this problem. "
                       "Try a smaller --tolerance, with --dtype f64",
-                      p2p_measure_name(verdict.measure),
-                      verdict.figure);
+                      p2p_measure_name(verdict.measure), verdict.figure);
     else if (verdict.measure >= P2P_MEASURE_RESIDUAL)
         terminal_line(stdout, "%s", p2p_verdict_text(&verdict).s);
     else if (tolerance_of(o) > 0)

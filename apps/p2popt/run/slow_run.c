@@ -167,8 +167,9 @@ slow_run_explain(const slow_run *run, FILE *out)
     gap = spectral_gap(run->swarm);
     by_floor = explain_floor(run, out);
     if (run->has_stalled && !by_floor) {
-        terminal_line(out, "stalled: the last third of the rounds has made no progress. Try --dtype f64, less compression, "
-                           "a larger lambda, or --method auto");
+        terminal_line(
+            out, "stalled: the last third of the rounds has made no progress. Try --dtype f64, less compression, "
+                 "a larger lambda, or --method auto");
         return;
     }
     /* With an error floor, the rate matters only if the rounds were too few for one digit. */

@@ -48,13 +48,13 @@ typedef struct {
     size_t lower; /* number of neighbours below rank */
     p2pi_group_member *member;
     p2pi_edge_epochs *epochs; /* of each member; NULL: the method never restarts */
-    double *weight; /* w_ij of each member in this round */
-    uint8_t *sends; /* neighbours that this round sends to; NULL: the topology is the same in all rounds */
-    int tracked;    /* both ends of an edge have state that every message changes, so each round uses all edges */
-    int changed;    /* some edge of the swarm has failed */
-    int down;       /* some edge of the swarm is down now */
-    int cut;        /* a ring lacked an edge at the start of this round */
-    int abstains;   /* this node is the root of a star, and has no more data */
+    double *weight;           /* w_ij of each member in this round */
+    uint8_t *sends;           /* neighbours that this round sends to; NULL: the topology is the same in all rounds */
+    int tracked;  /* both ends of an edge have state that every message changes, so each round uses all edges */
+    int changed;  /* some edge of the swarm has failed */
+    int down;     /* some edge of the swarm is down now */
+    int cut;      /* a ring lacked an edge at the start of this round */
+    int abstains; /* this node is the root of a star, and has no more data */
     p2pi_direction direction;
     const uint8_t *chosen; /* for each node: 1 if it sends in this hop; NULL: all do */
 } p2pi_group;

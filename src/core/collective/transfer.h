@@ -36,7 +36,7 @@ enum {
     P2PI_ECHOED = 32,      /* encoding or checking a message leaves an echo, which costs a byte for each entry */
     P2PI_RECEIVED = 64,    /* this node never has a message of its own: it is a worker in a broadcast */
     P2PI_RANGED = 128,     /* each message has its own range */
-    P2PI_EPOCHS = 512, /* each message has the epoch of its sender (epochs.h) */
+    P2PI_EPOCHS = 512,     /* each message has the epoch of its sender (epochs.h) */
     P2PI_DATED = 256       /* a message may be used in another round, so it has the gain and the range of its round */
 };
 

@@ -41,7 +41,7 @@ typedef struct {
     int concludes;     /* the method tests its iterate itself (p2pi_engine_conclusion) */
     int holds;         /* a failed edge keeps its dual vectors (core/collective/held_duals.h) */
     int exact;         /* with these settings and full gradients, it converges to the solution of the problem */
-    int restarts; /* the method accepts a metric (p2pi_engine_adopt) */
+    int restarts;      /* the method accepts a metric (p2pi_engine_adopt) */
     int divided;       /* the vectors have several parts (part.h) */
     size_t messages;   /* maximum number of messages in a hop */
     size_t longest;    /* maximum bytes of a message */

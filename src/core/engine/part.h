@@ -77,7 +77,8 @@ p2pi_part_of(const p2p_context *m)
 static inline p2pi_coordinates *
 p2pi_part_coordinates(const p2pi_part *self)
 {
-    return self->coordinates != NULL && p2pi_coordinates_epoch(self->coordinates).number != 0 ? self->coordinates : NULL;
+    return self->coordinates != NULL && p2pi_coordinates_epoch(self->coordinates).number != 0 ? self->coordinates
+                                                                                              : NULL;
 }
 
 /** Returns the status of a function of the method, or P2P_EINVAL if it has made a mistake. */

@@ -100,7 +100,8 @@ map_by_face(p2pi_coordinates *self, p2p_view z, p2p_vec x)
     p2pi_face_push(face, self->in.data, move);
     for (size_t k = 0; k < x.dim; k++)
         p2p_vec_set(
-            x, k, p2pi_limits_snap(p2pi_limits_of(self->problem, k), face->origin[k] + move[k], error * face->reach[k]));
+            x, k,
+            p2pi_limits_snap(p2pi_limits_of(self->problem, k), face->origin[k] + move[k], error * face->reach[k]));
     if (error > 0)
         p2pi_limits_settle(self->problem, x);
 }

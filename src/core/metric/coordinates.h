@@ -17,7 +17,8 @@
 typedef struct p2pi_coordinates p2pi_coordinates;
 
 typedef struct {
-    uint32_t number;   /* of the metric; 0: z is x. Only then may the functions after p2pi_coordinates_adopt not be called */
+    uint32_t
+        number; /* of the metric; 0: z is x. Only then may the functions after p2pi_coordinates_adopt not be called */
     uint32_t round;    /* in which it has begun */
     double step_limit; /* the longest step size that is safe */
 } p2pi_epoch;

@@ -14,7 +14,8 @@ p2pi_curvature_has_hessian(const p2pi_curvature_sums *self)
 size_t
 p2pi_curvature_bytes(size_t dim, bool has_hessian)
 {
-    return sizeof(p2pi_curvature_head) + (has_hessian ? p2pi_triangle(dim) * sizeof(float) : dim * sizeof(p2pi_scale));
+    return sizeof(p2pi_curvature_head) +
+           (has_hessian ? p2pi_triangle(dim) * sizeof(float) : dim * sizeof(p2pi_scale));
 }
 
 static bool

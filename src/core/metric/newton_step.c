@@ -106,7 +106,8 @@ factor_hessian(const space *s)
     p2pi_eigenvectors(s->dim, s->a, s->values, s->b, s->work);
     largest = fmax(fabs(s->values[0]), fabs(s->values[s->dim - 1]));
     for (size_t i = 0; i < s->dim; i++)
-        p2p_vec_scale((p2p_vec){ s->b + i * s->dim, s->dim, P2P_F64 }, sqrt(fmax(fabs(s->values[i]), 1e-7 * largest)));
+        p2p_vec_scale((p2p_vec){ s->b + i * s->dim, s->dim, P2P_F64 },
+                      sqrt(fmax(fabs(s->values[i]), 1e-7 * largest)));
     unpack_factor(s->last, s->a);
     multiply(s, s->dim, s->dim, plain(s->b, s->dim), plain(s->a, s->dim), s->c);
 }
@@ -265,18 +266,21 @@ judge_step(space *s, p2pi_demand demand, double size, p2pi_estimate *out)
     const double noise = m->sums->head.noise / m->weight;
     const bool has_face = find_step(s);
     const double decrement = length_of(s->z, s->face.rank);
+    const bool is_zero = fmax(size, decrement) <= margin_of(m, demand) * noise; /* x and the solution */
     double curvature;
 
     out->error = error_of(s, noise, margin_of(m, demand));
     out->progress = fmax(ratio(decrement, size), p2pi_epsilon_of(m->problem));
     out->is_at_noise = decrement <= margin_of(m, demand) * noise;
+    if (is_zero)
+        out->residual = 0;
     curvature = settled_curvature(s);
     out->is_settled = !isnan(curvature);
     if (demand.has_stalled && out->residual <= fmin(goal, p2pi_residual_goal(m->problem)))
         out->kind = P2PI_IS_STATIONARY;
     if (!has_face || !(curvature > -0.05))
         return;
-    if (curvature > 1 / AGREEMENT && (noise <= sqrt(goal) * size || size == 0) &&
+    if (curvature > 1 / AGREEMENT && (noise <= sqrt(goal) * size || is_zero) &&
         out->error <= (is_automatic && out->is_at_noise ? sqrt(goal) : goal))
         out->kind = P2PI_IS_MINIMUM;
     else if (is_automatic && out->is_at_noise && out->residual <= sqrt(goal))
@@ -323,13 +327,16 @@ estimate_with_scales(const space *s, p2pi_demand demand, p2pi_estimate *out)
 {
     const p2pi_measurement *m = s->m;
     const double goal = p2pi_residual_goal(m->problem);
+    const double noise = 64 * m->sums->head.noise / m->weight;
     p2pi_scaled_residual r;
 
     p2pi_scaling_find(m, s->next->scales);
     find_residual(s, &r, out);
     out->spread = p2pi_scaling_spread(m, s->last->head->epoch != 0 ? s->last->scales : NULL);
     out->is_settled = true;
-    out->is_at_noise = demand.has_stalled && r.slope <= 64 * m->sums->head.noise / m->weight;
+    out->is_at_noise = demand.has_stalled && r.slope <= noise;
+    if (out->is_at_noise && r.size <= noise)
+        out->residual = 0;
     if (!isnan(demand.tolerance) && out->residual <= demand.tolerance)
         out->kind = P2PI_IS_STATIONARY;
     if (isnan(demand.tolerance) && out->residual <= (out->is_at_noise ? sqrt(goal) : goal))

@@ -30,9 +30,9 @@ typedef struct {
     double residual; /* in the variables x / t */
     double progress; /* the length of the Newton step against that of x, in the metric; else the residual */
     bool is_settled;
-    bool is_at_noise;  /* the gradient is within its rounding errors */
-    bool overshoots;   /* f rises on the second half of the line from the origin of the last metric */
-    double spread;     /* without a matrix: of the scales, against those of the last metric (p2pi_scaling_spread) */
+    bool is_at_noise; /* the gradient is within its rounding errors */
+    bool overshoots;  /* f rises on the second half of the line from the origin of the last metric */
+    double spread;    /* without a matrix: of the scales, against those of the last metric (p2pi_scaling_spread) */
 } p2pi_estimate;
 
 typedef struct {

@@ -14,6 +14,7 @@ typedef enum { GRAIN, SCALES, NOISE, LINE, HESSIAN, DONE } stage;
 struct p2pi_probes {
     const p2p_problem *problem;
     size_t dim;
+    bool is_in_step;
     p2pi_curvature_sums sums;
     p2p_view x, g;
     stage stage;
@@ -32,7 +33,7 @@ struct p2pi_probes {
 };
 
 p2pi_probes *
-p2pi_probes_new(const p2p_problem *problem, p2pi_arena *arena)
+p2pi_probes_new(const p2p_problem *problem, bool is_in_step, p2pi_arena *arena)
 {
     const size_t dim = problem->dim;
     const bool is_full = p2pi_metric_is_full(dim);
@@ -42,6 +43,7 @@ p2pi_probes_new(const p2p_problem *problem, p2pi_arena *arena)
     if (self == NULL || doubles == NULL)
         return NULL;
     *self = (p2pi_probes){ .problem = problem, .dim = dim, .sums.dim = dim, .t = doubles, .base = doubles + dim };
+    self->is_in_step = is_in_step;
     self->at_base = doubles + 2 * dim;
     self->change = doubles + 3 * dim;
     self->is_flat = p2pi_arena_take(arena, dim);
@@ -111,7 +113,7 @@ static void
 begin_at_base(p2pi_probes *self, stage next)
 {
     self->stage = next;
-    self->probe = 1;
+    self->probe = self->is_in_step ? 0 : 1;
     for (size_t k = 0; k < self->dim; k++) {
         self->at_base[k] = g_at(self, k);
         if (self->base[k] != x_at(self, k))
@@ -184,7 +186,10 @@ update_scales(p2pi_probes *self)
 static void
 end_pass(p2pi_probes *self)
 {
-    if (update_scales(self) > 3 && ++self->passes < PASSES_MOST) {
+    const bool has_settled = update_scales(self) <= 3;
+
+    self->passes++;
+    if (self->passes < PASSES_MOST && (!has_settled || self->is_in_step)) {
         begin_pass(self);
         return;
     }

@@ -20,8 +20,12 @@
 
 typedef struct p2pi_probes p2pi_probes;
 
-/** The problem is borrowed, and p2pi_has_limits is true for it. Returns NULL without memory. */
-p2pi_probes *p2pi_probes_new(const p2p_problem *problem, p2pi_arena *arena);
+/**
+ * The problem is borrowed, and p2pi_has_limits is true for it. Returns NULL without memory.
+ *
+ * @param is_in_step true: all nodes make the same number of probes, also if they need fewer.
+ */
+p2pi_probes *p2pi_probes_new(const p2p_problem *problem, bool is_in_step, p2pi_arena *arena);
 /** The result. Other nodes may add to it from p2pi_probes_begin on. */
 p2pi_curvature_sums *p2pi_probes_sums(p2pi_probes *self);
 

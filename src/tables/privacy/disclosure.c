@@ -103,7 +103,8 @@ write_other_run(FILE *out, const p2pi_site *site)
             "The run is no study, and has no masks. They can therefore also read these numbers of this site:\n"
             "  the smoothness and the convexity of its loss\n"
             "  in each of at most %lld rounds: the vectors of the method %s, such as models, gradients or Hessians\n"
-            "  its loss, its gradient in checks of the tolerance, and its loss and accuracy in the status\n",
+            "  its loss, its gradient and its curvature in checks of the tolerance\n"
+            "  its loss and accuracy in the status\n",
             rounds, v->method.s);
     fputs("A neighbour may compute rows of this site from these numbers.\n", out);
 }

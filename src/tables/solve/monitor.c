@@ -321,7 +321,8 @@ verdict_of_result(const p2p_monitor *self, const p2p_report *speaker)
     p2p_verdict verdict = speaker->verdict;
 
     if (verdict.outcome == P2P_PARTIAL)
-        verdict.outcome = speaker->end == P2P_END_TOLERANCE ? p2p_outcome_at_tolerance(verdict.measure) : P2P_APPROXIMATE;
+        verdict.outcome =
+            speaker->end == P2P_END_TOLERANCE ? p2p_outcome_at_tolerance(verdict.measure) : P2P_APPROXIMATE;
     verdict.missing_count = 0;
     for (uint32_t rank = 0; rank < self->config.nodes; rank++)
         if (p2p_monitor_lacks(self, rank))

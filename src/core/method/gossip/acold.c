@@ -273,7 +273,8 @@ start_measuring(acold *self, p2p_context *m, p2p_collective_config *e)
     if (p2pi_step_is_measured(&self->step) && (self->mu == 0 || self->mu == m->setting->convexity))
         e->flags |= P2P_RESTARTS;
     e->tags = p2pi_step_is_measured(&self->step) ? TAGS : TAG_STEP;
-    if ((self->mu == 0 || (e->flags & P2P_RESTARTS)) && (st = p2pi_measured_mu_start(&self->measured_mu, m)) != P2P_OK)
+    if ((self->mu == 0 || (e->flags & P2P_RESTARTS)) &&
+        (st = p2pi_measured_mu_start(&self->measured_mu, m)) != P2P_OK)
         return st;
     return has_prox ? p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->spare) : P2P_OK;
 }

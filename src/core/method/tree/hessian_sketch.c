@@ -1,7 +1,7 @@
 #include "core/method/tree/hessian_sketch.h"
 
-#include "core/method/method_steps.h"
 #include "core/base/numeric/eigenvectors.h"
+#include "core/method/method_steps.h"
 
 #include <math.h>
 #include <sys/param.h>

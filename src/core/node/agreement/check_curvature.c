@@ -79,7 +79,8 @@ p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_estimate *ou
     const size_t dim = self->node->dim;
     const size_t bytes = 2 * dim * sizeof(double) + p2pi_metric_bytes(dim);
     double *memory = malloc(bytes);
-    p2pi_measurement m = { self->problem, p2pi_probes_sums(self->sums.probes), self->s->evidence.weight, memory, NULL };
+    p2pi_measurement m = { self->problem, p2pi_probes_sums(self->sums.probes), self->s->evidence.weight, memory,
+                           NULL };
     p2pi_metric next;
     p2p_status st;
 
@@ -90,7 +91,8 @@ p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_estimate *ou
     p2p_vec_convert((p2p_vec){ m.x, dim, P2P_F64 }, p2p_view_of(self->point));
     p2p_vec_convert((p2p_vec){ m.g, dim, P2P_F64 }, p2p_view_of(self->sum));
     st = p2pi_newton_estimate(&m, &self->metric, demand, &next, out);
-    out->overshoots = out->overshoots && out->kind == P2PI_UNSOLVED && !out->is_at_noise && p2pi_check_can_retreat(self);
+    out->overshoots =
+        out->overshoots && out->kind == P2PI_UNSOLVED && !out->is_at_noise && p2pi_check_can_retreat(self);
     if (st == P2P_OK && !out->overshoots && renews(self, out))
         renew(self, &next);
     free(memory);

@@ -22,7 +22,9 @@ p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits)
 {
     const double hops = (double)self->s->hops, batch = (double)self->node->values->batch;
     const double bytes = 1.5 * (double)(P2PI_HEADER_BYTES + P2PI_CHECK_MESSAGE_MAX + p2pi_check_vector_bytes(self));
-    const double of_matrix = p2pi_check_measures(self) && !(self->flags & P2PI_CHECKS_EPOCHS) ? (double)p2pi_metric_bytes(self->node->dim) : 0;
+    const double of_matrix = p2pi_check_measures(self) && !(self->flags & P2PI_CHECKS_EPOCHS)
+                                 ? (double)p2pi_metric_bytes(self->node->dim)
+                                 : 0;
     const double sending = (bytes + of_matrix) / (P2PI_HEADER_BYTES + (double)bits / 8 / hops);
     const double gradients = isnormal(self->s->evidence.radius) && sending > 1 ? (double)self->node->dim / 8 : 0;
     const double computing =
@@ -186,7 +188,8 @@ newton_tolerance(const p2pi_optimality *self)
 {
     const double tolerance = self->node->values->tolerance;
 
-    return p2pi_problem_is_built_in(self->problem) && tolerance >= p2pi_residual_goal(self->problem) ? NAN : tolerance;
+    return p2pi_problem_is_built_in(self->problem) && tolerance >= p2pi_residual_goal(self->problem) ? NAN
+                                                                                                     : tolerance;
 }
 
 static void
@@ -214,8 +217,8 @@ assess_curvature(p2pi_optimality *self, assessment *a)
 {
     const double tolerance = has_bound(self) ? NAN : newton_tolerance(self);
     const p2pi_estimate *e = &a->estimate;
-    const p2p_status st =
-        p2pi_check_estimate(self, (p2pi_demand){ tolerance, p2pi_check_has_stalled(&self->s->history) }, &a->estimate);
+    const p2p_status st = p2pi_check_estimate(
+        self, (p2pi_demand){ tolerance, p2pi_check_has_stalled(&self->s->history) }, &a->estimate);
 
     if (st != P2P_OK || e->overshoots)
         return st;

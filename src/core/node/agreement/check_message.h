@@ -29,9 +29,9 @@ enum {
 
 /** Flags of a message. */
 enum {
-    P2PI_IS_TRIAL = 1, /* POINT: the root has set its small entries to 0 */
-    P2PI_HAS_POINT = 2, /* END */
-    P2PI_MEASURES = 4, /* POINT, GRADIENTS: the check measures the curvature */
+    P2PI_IS_TRIAL = 1,   /* POINT: the root has set its small entries to 0 */
+    P2PI_HAS_POINT = 2,  /* END */
+    P2PI_MEASURES = 4,   /* POINT, GRADIENTS: the check measures the curvature */
     P2PI_HAS_HESSIAN = 8 /* GRADIENTS */
 };
 

@@ -149,7 +149,8 @@ has_valid_sums(const p2pi_optimality *self, const p2pi_check_message *m, const p
     for (size_t b = 0; m->wave == P2PI_WAVE_GRADIENTS && b < p2pi_residual_blocks(self->problem); b++)
         if (!(block_in(self, m, packet, b).gradient >= 0 && block_in(self, m, packet, b).change >= 0))
             return false;
-    if (has_curvature(m) && !p2pi_curvature_is_valid(packet->bytes + packet->len - bytes_after_blocks(self, m), self->node->dim, (m->flags & P2PI_HAS_HESSIAN) != 0))
+    if (has_curvature(m) && !p2pi_curvature_is_valid(packet->bytes + packet->len - bytes_after_blocks(self, m),
+                                                     self->node->dim, (m->flags & P2PI_HAS_HESSIAN) != 0))
         return false;
     return e->weight >= 0 && isfinite(e->weight) && e->smoothness >= 0 && e->convexity >= 0 &&
            isfinite(e->convexity) && e->radius >= 0 && e->rounding >= 0 && e->spread >= 0 &&
@@ -261,7 +262,9 @@ p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
         return P2PI_NO_CHANGE;
     }
     if (m.wave == P2PI_WAVE_METRIC)
-        return p2pi_check_take_metric(self, message, m.sent) ? P2PI_NO_CHANGE : p2pi_because(P2PI_INVALID, "metric with a number that is out of range");
+        return p2pi_check_take_metric(self, message, m.sent)
+                   ? P2PI_NO_CHANGE
+                   : p2pi_because(P2PI_INVALID, "metric with a number that is out of range");
     if (m.wave != P2PI_WAVE_END && m.check.tree != self->node->tree.digest)
         self->of[message->from].doubts_tree = true;
     if (kept[0] != NULL) {

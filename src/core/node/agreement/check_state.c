@@ -72,7 +72,8 @@ divide_memory(p2pi_optimality *self)
     const size_t blocks = p2pi_residual_blocks(self->problem);
     p2pi_check_sums *sums = &self->sums;
 
-    self->metric = allows_metric(self) ? p2pi_metric_in(self->s + 1, self->node->dim) : (p2pi_metric){ .head = (void *)(self->s + 1) };
+    self->metric = allows_metric(self) ? p2pi_metric_in(self->s + 1, self->node->dim)
+                                       : (p2pi_metric){ .head = (void *)(self->s + 1) };
     self->largest = (void *)((uint8_t *)(self->s + 1) + metric_bytes(self));
     sums->blocks = (void *)(self->largest + blocks);
     self->point.data = sums->blocks + blocks;
@@ -94,6 +95,7 @@ p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_proble
         p2pi_optimality, node, .outbox = outbox, .problem = problem, .point = shape, .sum = shape, .work = shape,
         .gradient = shape, .sums.own = shape, .sums.problem = problem, .flags = flags, .met_for = NAN);
     const p2p_local_vt *local = p2p_local_table(problem);
+    const bool is_in_step = (flags & P2PI_CHECKS_ASK) && !(flags & P2PI_CHECKS_EPOCHS); /* epochs have own probes */
     size_t bytes;
 
     if (self == NULL)
@@ -113,7 +115,7 @@ p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_proble
         return NULL;
     divide_memory(self);
     if (allows_metric(self) && (p2pi_metric_is_full(node->dim) || (flags & P2PI_CHECKS_EPOCHS)) &&
-        (self->sums.probes = p2pi_probes_new(problem, node->arena)) == NULL)
+        (self->sums.probes = p2pi_probes_new(problem, is_in_step, node->arena)) == NULL)
         return NULL;
     self->sums.must_repeat = !p2pi_problem_is_built_in(problem) && !(problem->flags & P2P_PROBLEM_ZERO);
     self->s->bound = NAN;

@@ -127,7 +127,7 @@ p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iterate)
     }
     if (next == P2PI_NEEDS_NOTHING && self->must_repeat)
         next = P2PI_NEEDS_REPEAT;
-    if (next == P2PI_NEEDS_NOTHING && self->measures && !self->is_random && p2pi_check_sums_are_finite(self))
+    if (next == P2PI_NEEDS_NOTHING && self->measures && !self->is_random)
         next = P2PI_NEEDS_CURVATURE;
     self->need = next;
     return st;

@@ -33,7 +33,7 @@ typedef struct {
     p2pi_evidence *evidence;
     p2pi_block_sums *blocks;
     p2pi_entry_scale *scales;
-    p2p_vec own, work; /* the gradient of this node; scratch within one call */
+    p2p_vec own, work;   /* the gradient of this node; scratch within one call */
     p2pi_probes *probes; /* NULL: no check measures the curvature */
     p2pi_check_need need;
     bool measures;
@@ -43,12 +43,12 @@ typedef struct {
 /** The result of a check, as the root sends it. */
 typedef struct {
     double figure;
-    double goal;        /* that the tolerance auto stands for */
-    double duality_gap; /* NaN: there is none */
-    uint32_t measure;   /* a p2p_measure */
-    uint32_t block;     /* with the largest residual */
+    double goal;          /* that the tolerance auto stands for */
+    double duality_gap;   /* NaN: there is none */
+    uint32_t measure;     /* a p2p_measure */
+    uint32_t block;       /* with the largest residual */
     uint32_t has_stalled; /* as in p2p_verdict */
-    uint64_t unsolved;  /* 1 + the entry whose residual has given the figure; 0: none */
+    uint64_t unsolved;    /* 1 + the entry whose residual has given the figure; 0: none */
 } p2pi_findings;
 
 /** Returns the number of scales that belong to sums with this evidence. Sums with a bound or with probes have none. */

@@ -261,7 +261,8 @@ conclude_gradients(p2pi_optimality *self, uint64_t now, p2p_view x, uint64_t bit
 
     if (st == P2P_OK && j.retreats) {
         p2pi_check_retreat(self);
-        return evaluate(self, (p2pi_check_name){ self->s->check.tree, now, p2pi_check_digest(p2p_view_of(self->sum)) },
+        return evaluate(self,
+                        (p2pi_check_name){ self->s->check.tree, now, p2pi_check_digest(p2p_view_of(self->sum)) },
                         p2p_view_of(self->sum), x);
     }
     if (p2pi_check_meets_tolerance(self, &j.result) || (j.result.flags & P2PI_IS_LAST))

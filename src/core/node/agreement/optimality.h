@@ -38,7 +38,8 @@ typedef struct p2pi_optimality p2pi_optimality;
 
 enum {
     P2PI_CHECKS_ASK = 1, /* the driver computes the gradients (p2pi_optimality_need) */
-    P2PI_CHECKS_GIVE_UP = 2, /* the last check before the limit of the rounds ends the run, and so does a hopeless one */
+    P2PI_CHECKS_GIVE_UP =
+        2, /* the last check before the limit of the rounds ends the run, and so does a hopeless one */
     P2PI_CHECKS_EPOCHS = 4 /* the method continues in each new metric */
 };
 

@@ -1,0 +1,175 @@
+"""Problems of a program in raw units: the common metric, and the verdict from a Newton step. The reference is numpy."""
+
+import numpy as np
+import pytest
+from numpy.testing import assert_allclose
+
+import p2popt
+
+pytestmark = pytest.mark.filterwarnings("error")
+
+METHODS = ["cold", "acold", "dyna-cold"]
+NODES = 4
+RANDOM = np.random.default_rng(0)
+HOUSES = np.c_[np.ones(200), RANDOM.integers(1, 7, 200), RANDOM.uniform(0.4, 2.5, 200)]
+PRICES = HOUSES @ [50, 10, 200] + RANDOM.normal(0, 10, 200)
+YEARS = np.arange(2001.0, 2025)
+PARABOLA = np.c_[np.ones(24), YEARS, YEARS**2], 3 + 0.1 * (YEARS - 2012) ** 2 + RANDOM.normal(0, 0.3, 24)
+
+
+def least_squares(a, y):
+    """Returns the gradient of each node, and the solution."""
+    size = np.linalg.norm(a, axis=0)
+    gradients = [lambda x, i=i: a[i::NODES].T @ (a[i::NODES] @ x - y[i::NODES]) for i in range(NODES)]
+    return gradients, np.linalg.lstsq(a / size, y, None)[0] / size
+
+
+def loop(gradients, start, **node):
+    """Returns an own loop. It gives the result, the node, and its state in the round `saves_in`."""
+
+    def work(swarm, rank, state=None, saves_in=None):
+        x, g, saved = np.array(start), np.zeros_like(start), None
+        with p2popt.Node(swarm, x, g, state=state, **node) as member:
+            while member.next():
+                saved = member.state() if saved is None and member.round == saves_in else saved
+                g[:] = gradients[rank](x)
+        return x, member, saved
+
+    return work
+
+
+def run(gradients, start, node={}, **settings):
+    return p2popt.simulate(len(gradients), **settings).run(loop(gradients, start, **node))[0][:2]
+
+
+@pytest.mark.parametrize("method", METHODS)
+@pytest.mark.parametrize("unit", [1e-6, 100, 1e6])
+def test_the_unit_of_a_column_does_not_matter(method, unit):
+    gradients, best = least_squares(HOUSES * [1, 1, unit], PRICES)
+    layers = {"intercept": (1,), "rooms": (1,), "area": (1,)}
+    x, node = run(gradients, np.zeros(3), {"layers": layers}, method=method, rounds=600, tolerance="auto")
+    assert (node.verdict.outcome, node.verdict.measure) == ("converged", "error")
+    assert_allclose(x, best, rtol=2 * node.verdict.figure)
+
+
+@pytest.mark.parametrize("method", [*METHODS, "tree-lbfgs"])
+def test_a_parabola_over_years_is_solved(method):
+    gradients, best = least_squares(*PARABOLA)
+    x, node = run(gradients, np.zeros(3), method=method, rounds=5000, tolerance="auto")
+    assert node.verdict.outcome == "converged"
+    assert_allclose(x, best, rtol=1e-6)
+
+
+def test_a_small_residual_is_no_success():
+    """With a given L there is no metric, and the parabola stays almost a straight line."""
+    gradients, _ = least_squares(*PARABOLA)
+    with pytest.warns(p2popt.ToleranceWarning, match="estimated relative error"):
+        run(gradients, np.zeros(3), {"smoothness": 1e14}, method="acold", rounds=1500, tolerance=1e-6)
+
+
+@pytest.mark.parametrize("inside", [False, True])
+def test_floats_are_solved_as_far_as_they_allow(inside):
+    """A program may compute with floats although its vectors have doubles."""
+    a = (HOUSES * [1, 1, 100]).astype(np.float32)
+    gradients, _ = least_squares(a, PRICES.astype(np.float32))
+    rounded = [lambda x, of=of: of(x.astype(np.float32)) for of in gradients]
+    x, node = run(rounded, np.zeros(3, np.float64 if inside else np.float32))
+    assert node.verdict.outcome == "converged" and node.round < 500
+    assert_allclose(x, least_squares(a.astype(float), PRICES)[1], rtol=1e-3)
+
+
+def test_a_known_mu_keeps_its_bound():
+    gradients, best = least_squares(HOUSES * [1, 1, 1e4], PRICES)
+    x, node = run(gradients, np.zeros(3), {"convexity": 1}, tolerance=1e-6)
+    assert (node.verdict.outcome, node.verdict.measure) == ("converged", "bound") and node.round < 300
+    assert_allclose(x, best, rtol=1e-4)
+
+
+def test_collinear_columns_are_stationary():
+    a = np.c_[HOUSES, 1000 * HOUSES[:, 1]]
+    gradients, best = least_squares(a, PRICES)
+    result = p2popt.minimize(gradients, np.zeros(4))
+    assert (
+        result.success
+        and result.verdict.outcome == "stationary"
+        and "error of the solution is unknown" in result.message
+    )
+    assert_allclose(a @ result.x, a @ best, rtol=1e-6)
+
+
+def test_an_unused_entry_keeps_its_value():
+    gradients, best = least_squares(HOUSES, PRICES)
+    result = p2popt.minimize([lambda x, of=of: np.r_[of(x[:3]), 0] for of in gradients], [0, 0, 0, 7])
+    assert result.verdict.outcome == "stationary" and result.nit < 300
+    assert_allclose(result.x, [*best, 7], rtol=1e-2)
+
+
+def test_a_saddle_point_is_no_minimum():
+    result = p2popt.minimize([lambda x: np.array([x[0] ** 3 - x[0], x[1] - 2])] * 3, [0, 0])
+    assert result.verdict.outcome != "converged" or abs(result.x[0]) == pytest.approx(1)
+
+
+def test_a_huge_entry_hides_no_error_of_a_small_one():
+    gradients = [lambda x, i=i: np.array([x[0] - 1e13 + i, x[1] - 2 + (x[1] - 2) ** 3 / 10]) for i in (-1, 0, 1)]
+    result = p2popt.minimize(gradients, [1e13, 0])
+    assert result.verdict.outcome != "converged" or result.x[1] == pytest.approx(2, rel=1e-3)
+
+
+def test_a_problem_without_a_solution_has_stalled():
+    with pytest.warns(p2popt.ToleranceWarning, match="the run has stalled"):
+        run([lambda x: np.array([1e-9, x[1] - 2])] * 2, np.zeros(2), rounds=600, tolerance="auto")
+
+
+def test_the_check_halves_a_move_that_overshoots():
+    """Far from the solution, the curvature of this loss nearly vanishes."""
+    gradients = [lambda x, i=i: np.tanh((x - [300, -0.02]) / [10, 1e-3] + i) / [10, 1e-3] for i in (-1, 0, 1)]
+    result = p2popt.minimize(gradients, [0, 0])
+    assert result.verdict.outcome == "converged"
+    assert_allclose(result.x, [300, -0.02], rtol=1e-6)
+
+
+def test_a_portfolio_keeps_its_caps():
+    """The solution is planted: two assets are at their caps, and one is not bought."""
+    best, risk = np.array([0.3, 0.3, 0.25, 0.15, 0]), np.diag(10.0 ** np.arange(-2, 3)) + 0.5
+    offset, seen = 1 + np.array([-1, -0.1, 0, 0, 1e6]), []
+
+    def gradient(x):
+        seen.append(x.copy())
+        return risk @ (x - best) + offset
+
+    result = p2popt.minimize([gradient] * 3, np.full(5, 0.2), bounds=[(0, 0.3)] * 5, set="simplex")
+    assert result.verdict.outcome == "converged" and np.min(seen) >= 0 and np.max(seen) <= 0.3
+    assert_allclose(result.x, best, rtol=1e-6)
+    assert_allclose(np.sum(seen, axis=1), 1, atol=1e-6)
+
+
+def test_an_entry_may_have_equal_bounds():
+    a = HOUSES * [1, 1, 100]
+    gradients, _ = least_squares(a, PRICES)
+    result = p2popt.minimize(gradients, np.zeros(3), bounds=[(40, 40), (None, None), (None, None)])
+    assert result.verdict.outcome == "converged"
+    assert_allclose(result.x, [40, *least_squares(a[:, 1:], PRICES - 40)[1]], rtol=1e-6)
+
+
+@pytest.mark.parametrize("method", METHODS)
+def test_a_large_problem_gets_a_diagonal(method):
+    random = np.random.default_rng(1)
+    gradients, best = least_squares(
+        random.normal(size=(1600, 200)) * np.geomspace(1e-5, 1e5, 200), random.normal(size=1600)
+    )
+    result = p2popt.minimize(gradients, np.zeros(200), method=method, rounds=1500)
+    assert (result.verdict.outcome, result.verdict.measure) == ("stationary", "gradient")
+    assert_allclose(result.x, best, rtol=1e-4)
+
+
+@pytest.mark.parametrize("dim", [3, 200])
+def test_a_saved_state_has_the_metric(dim):
+    random = np.random.default_rng(2)
+    gradients, _ = least_squares(
+        random.normal(size=(8 * dim, dim)) * np.geomspace(1, 1e6, dim), random.normal(size=8 * dim)
+    )
+    simulation, work = p2popt.simulate(NODES, method="cold"), loop(gradients, np.zeros(dim))
+    first = simulation.run(lambda swarm, rank: work(swarm, rank, saves_in=40))
+    x, node, _ = simulation.run(lambda swarm, rank: work(swarm, rank, first[rank][2]))[0]
+    assert node.round == first[0][1].round > 40 and node.verdict.outcome == first[0][1].verdict.outcome
+    assert_allclose(x, first[0][0], rtol=1e-6)
