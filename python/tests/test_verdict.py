@@ -117,13 +117,6 @@ def test_a_far_start_does_not_loosen_the_verdict(method, dtype, start):
     assert_allclose(points[0], np.linalg.solve(HESSIANS.sum(0), -OFFSETS.sum(0)), atol=1e-3)
 
 
-def test_a_start_that_costs_too_many_digits_is_not_converged():
-    with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
-        points, node, _ = run(affine(HESSIANS), np.full(DIM, 1e12), method="acold", rounds=1000, tolerance="auto")
-    assert residual(affine(HESSIANS), points[0]) > node.verdict.tolerance
-    assert_allclose(points[0], np.linalg.solve(HESSIANS.sum(0), -OFFSETS.sum(0)), atol=1e-3)
-
-
 def test_a_metric_regains_the_digits_of_a_far_start():
     points, node, _ = run(affine(HESSIANS), np.full(DIM, 1e12), {"smoothness": 0}, method="acold")
     assert node.verdict.outcome == "converged"

@@ -112,13 +112,14 @@ factor_hessian(const space *s)
     multiply(s, s->dim, s->dim, plain(s->b, s->dim), plain(s->a, s->dim), s->c);
 }
 
-/* The scale of a flat entry grows slowly, and only while its gradient moves it. */
+/* The scale of a flat entry grows only while its gradient moves it. It keeps up with x_k, which may grow without limit. */
 static p2pi_scale
 next_scale(const space *s, size_t k)
 {
-    const bool moves = s->m->g[k] != 0 && !s->next->held[k];
-    const double most = p2pi_scale_value(s->last->scales[k]) * (moves ? 4 : 1);
+    double most = p2pi_scale_value(s->last->scales[k]);
 
+    if (s->m->g[k] != 0 && !s->next->held[k])
+        most = fmax(4 * most, sqrt(fabs(s->m->x[k] / s->m->g[k])));
     for (size_t i = 0; i < s->dim; i++)
         s->work[i] = s->c[i * s->dim + k];
     return p2pi_scale_of(fmin(1 / length_of(s->work, s->dim), most));
@@ -258,7 +259,7 @@ margin_of(const p2pi_measurement *m, p2pi_demand demand)
 }
 
 static void
-judge_step(space *s, p2pi_demand demand, double size, p2pi_estimate *out)
+judge_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *out)
 {
     const p2pi_measurement *m = s->m;
     const bool is_automatic = isnan(demand.tolerance);
@@ -290,7 +291,7 @@ judge_step(space *s, p2pi_demand demand, double size, p2pi_estimate *out)
 }
 
 static void
-find_residual(const space *s, p2pi_scaled_residual *r, p2pi_estimate *out)
+find_residual(const space *s, p2pi_scaled_residual *r, p2pi_newton_result *out)
 {
     *r = p2pi_scaling_residual(s->m, s->next->scales, s->work);
     out->residual = ratio(r->slope, r->size);
@@ -298,7 +299,7 @@ find_residual(const space *s, p2pi_scaled_residual *r, p2pi_estimate *out)
 }
 
 static void
-estimate_with_matrix(space *s, p2pi_demand demand, p2pi_estimate *out)
+estimate_with_matrix(space *s, p2pi_demand demand, p2pi_newton_result *out)
 {
     const bool has_hessian = p2pi_curvature_has_hessian(s->m->sums);
     const bool is_measured = has_hessian && read_hessian(s);
@@ -323,7 +324,7 @@ estimate_with_matrix(space *s, p2pi_demand demand, p2pi_estimate *out)
 
 /* Each node has measured the noise in its own scales, which can make it far too large. So it only explains a stall. */
 static void
-estimate_with_scales(const space *s, p2pi_demand demand, p2pi_estimate *out)
+estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out)
 {
     const p2pi_measurement *m = s->m;
     const double goal = p2pi_residual_goal(m->problem);
@@ -345,14 +346,14 @@ estimate_with_scales(const space *s, p2pi_demand demand, p2pi_estimate *out)
 
 p2p_status
 p2pi_newton_estimate(const p2pi_measurement *m, const p2pi_metric *last, p2pi_demand demand, const p2pi_metric *next,
-                     p2pi_estimate *out)
+                     p2pi_newton_result *out)
 {
     const size_t dim = m->problem->dim;
     const bool is_full = p2pi_metric_is_full(dim);
     const size_t count = 2 * dim + (is_full ? 3 * dim + 4 * dim * dim + p2pi_face_doubles(dim) : 0);
     space s = { m, last, next, dim, .work = calloc(count, sizeof(double)) };
 
-    *out = (p2pi_estimate){ .error = NAN };
+    *out = (p2pi_newton_result){ .error = NAN };
     if (s.work == NULL)
         return p2pi_fail_memory("Newton step", count * sizeof(double));
     memset(next->head, 0, p2pi_metric_bytes(dim));

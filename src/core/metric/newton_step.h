@@ -33,7 +33,7 @@ typedef struct {
     bool is_at_noise; /* the gradient is within its rounding errors */
     bool overshoots;  /* f rises on the second half of the line from the origin of the last metric */
     double spread;    /* without a matrix: of the scales, against those of the last metric (p2pi_scaling_spread) */
-} p2pi_estimate;
+} p2pi_newton_result;
 
 typedef struct {
     double tolerance; /* NaN: auto */
@@ -44,6 +44,6 @@ typedef struct {
 double p2pi_newton_goal(const p2p_problem *problem);
 /** Fill `next` except for its name. `last` is the metric of the sums. P2P_ENOMEM. */
 p2p_status p2pi_newton_estimate(const p2pi_measurement *m, const p2pi_metric *last, p2pi_demand demand,
-                                const p2pi_metric *next, p2pi_estimate *out);
+                                const p2pi_metric *next, p2pi_newton_result *out);
 
 #endif

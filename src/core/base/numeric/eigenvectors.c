@@ -1,7 +1,7 @@
 /* Source: Golub, Van Loan, Matrix Computations, 4th edition, algorithms 8.3.1 to 8.3.3. */
 #include "core/base/numeric/eigenvectors.h"
 
-#include "core/base/numeric/doubles.h"
+#include "core/base/numeric/vector_shorthand.h"
 
 #include <float.h>
 #include <math.h>

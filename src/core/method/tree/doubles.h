@@ -2,7 +2,7 @@
 #ifndef P2PI_DOUBLES_H
 #define P2PI_DOUBLES_H
 
-#include "core/base/numeric/doubles.h"
+#include "core/base/numeric/vector_shorthand.h"
 
 #include <p2popt/method.h>
 

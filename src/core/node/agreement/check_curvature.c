@@ -29,7 +29,7 @@ p2pi_check_measures(const p2pi_optimality *self)
 
 /* Scales restart the method without its dual vectors. So the run must have doubled its rounds since the last time. */
 static bool
-renews(const p2pi_optimality *self, const p2pi_estimate *e)
+renews(const p2pi_optimality *self, const p2pi_newton_result *e)
 {
     if (self->s->is_trial)
         return false;
@@ -74,7 +74,7 @@ p2pi_check_has_curvature(const p2pi_optimality *self)
 }
 
 p2p_status
-p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_estimate *out)
+p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_result *out)
 {
     const size_t dim = self->node->dim;
     const size_t bytes = 2 * dim * sizeof(double) + p2pi_metric_bytes(dim);
@@ -104,7 +104,7 @@ p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_estimate *ou
  * because they only refine the matrix.
  */
 double
-p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_estimate *e, double usual)
+p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_result *e, double usual)
 {
     const double shortest = 16 + (double)self->node->dim;
 

@@ -126,7 +126,7 @@ typedef struct {
     p2pi_findings found;
     double figure; /* to which the tolerance applies; NaN: none */
     bool is_met;
-    p2pi_estimate estimate; /* if the check has measured the curvature */
+    p2pi_newton_result estimate; /* if the check has measured the curvature */
 } assessment;
 
 static bool
@@ -195,7 +195,7 @@ newton_tolerance(const p2pi_optimality *self)
 static void
 use_estimate(const p2pi_optimality *self, assessment *a)
 {
-    const p2pi_estimate *e = &a->estimate;
+    const p2pi_newton_result *e = &a->estimate;
 
     a->found = (p2pi_findings){ e->error, p2pi_newton_goal(self->problem), NAN, .measure = P2P_MEASURE_NEWTON };
     if (e->kind == P2PI_IS_STATIONARY || !p2pi_metric_is_full(self->node->dim)) {
@@ -216,7 +216,7 @@ static p2p_status
 assess_curvature(p2pi_optimality *self, assessment *a)
 {
     const double tolerance = has_bound(self) ? NAN : newton_tolerance(self);
-    const p2pi_estimate *e = &a->estimate;
+    const p2pi_newton_result *e = &a->estimate;
     const p2p_status st = p2pi_check_estimate(
         self, (p2pi_demand){ tolerance, p2pi_check_has_stalled(&self->s->history) }, &a->estimate);
 

@@ -23,25 +23,6 @@ head_in(const p2pi_optimality *self, const p2pi_packet *packet)
 }
 
 void
-p2pi_check_send_metric(p2pi_optimality *self, size_t i, size_t hop)
-{
-    const p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_METRIC, hop);
-
-    if (self->sums.probes != NULL && self->metric.head->epoch != 0)
-        p2pi_check_send(self, i, &m);
-}
-
-/* A node that has restarted should have the metric before it sends its references. */
-void
-p2pi_optimality_greet(p2pi_optimality *self, size_t i)
-{
-    if (self == NULL || self->of[i].greeted == self->node->sessions[i].number || p2pi_takes_part(self->node, i))
-        return;
-    self->of[i].greeted = self->node->sessions[i].number;
-    p2pi_check_send_metric(self, i, 0);
-}
-
-void
 p2pi_check_adopt_metric(p2pi_optimality *self, const void *bytes, size_t from)
 {
     const p2pi_common_tree *tree = &self->node->tree;

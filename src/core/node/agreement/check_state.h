@@ -6,6 +6,7 @@
  *     check_judge.c      the result of complete sums, and the time of the next check
  *     check_curvature.c  the part of this result that needs the curvature
  *     check_packets.c    makes, checks and keeps the packets
+ *     check_metric.c     takes the metric, and passes it on
  *     check_state.c      the memory, and checkpoints
  */
 #ifndef P2PI_CHECK_STATE_H
@@ -119,6 +120,8 @@ uint32_t p2pi_check_digest(p2p_view v);
 p2pi_check_message p2pi_check_message_of(const p2pi_optimality *self, uint32_t wave, size_t hop);
 /** Send the message with the arrays of its wave. */
 void p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m);
+/** Send the metric, if there is one. */
+void p2pi_check_send_metric(p2pi_optimality *self, size_t i, size_t hop);
 /** Copies the vector of the message to self->work. Returns false if the message is invalid or has a wrong length. */
 bool p2pi_check_unpack(p2pi_optimality *self, const p2pi_packet *packet, p2pi_check_message *m);
 /** Add the sums of a packet that was just unpacked. */
@@ -126,7 +129,6 @@ void p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_messa
 
 /* ---- check_metric.c */
 
-void p2pi_check_send_metric(p2pi_optimality *self, size_t i, size_t hop);
 /** Returns false if the metric of an unpacked message is invalid. */
 bool p2pi_check_take_metric(p2pi_optimality *self, p2pi_node_message *message, uint64_t sent);
 /** A hop was closed. */
@@ -141,9 +143,9 @@ bool p2pi_check_measures(const p2pi_optimality *self);
 /** Returns true if all nodes have measured it with the metric of the root. */
 bool p2pi_check_has_curvature(const p2pi_optimality *self);
 /** Estimate the error from the mean gradient in self->sum. Renew the metric, unless out->overshoots. P2P_ENOMEM. */
-p2p_status p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_estimate *out);
+p2p_status p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_result *out);
 /** Returns the hops until the next check. */
-double p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_estimate *e, double usual);
+double p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_result *e, double usual);
 bool p2pi_check_can_retreat(const p2pi_optimality *self);
 /** Set self->sum to the middle between the point and the origin of the metric. */
 void p2pi_check_retreat(p2pi_optimality *self);

@@ -1,6 +1,6 @@
 /* Short names for the vector kernels on doubles. */
-#ifndef P2PI_NUMERIC_DOUBLES_H
-#define P2PI_NUMERIC_DOUBLES_H
+#ifndef P2PI_VECTOR_SHORTHAND_H
+#define P2PI_VECTOR_SHORTHAND_H
 
 #include <p2popt/vector.h>
 
