@@ -267,7 +267,7 @@ judge_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *out)
     const double noise = m->sums->head.noise / m->weight;
     const bool has_face = find_step(s);
     const double decrement = length_of(s->z, s->face.rank);
-    const bool is_zero = fmax(size, decrement) <= margin_of(m, demand) * noise; /* x and the solution */
+    const bool is_zero = fmax(size, decrement) <= 16 * noise; /* x and the solution */
     double curvature;
 
     out->error = error_of(s, noise, margin_of(m, demand));
@@ -336,8 +336,10 @@ estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out
     out->spread = p2pi_scaling_spread(m, s->last->head->epoch != 0 ? s->last->scales : NULL);
     out->is_settled = true;
     out->is_at_noise = demand.has_stalled && r.slope <= noise;
-    if (out->is_at_noise && r.size <= noise)
+    if (r.size == 0 && r.slope <= noise)
         out->residual = 0;
+    else if (demand.residual > sqrt(fmax(goal, demand.tolerance)))
+        return;
     if (!isnan(demand.tolerance) && out->residual <= demand.tolerance)
         out->kind = P2PI_IS_STATIONARY;
     if (isnan(demand.tolerance) && out->residual <= (out->is_at_noise ? sqrt(goal) : goal))
@@ -369,6 +371,9 @@ p2pi_newton_estimate(const p2pi_measurement *m, const p2pi_metric *last, p2pi_de
         estimate_with_matrix(&s, demand, out);
     } else
         estimate_with_scales(&s, demand, out);
+    for (size_t k = 0; k < dim; k++)
+        if (abs(next->scales[k]) == P2PI_SCALE_MOST) /* x_k may have grown without limit */
+            out->kind = P2PI_UNSOLVED;
     free(s.work);
     return P2P_OK;
 }

@@ -37,6 +37,7 @@ typedef struct {
 
 typedef struct {
     double tolerance; /* NaN: auto */
+    double residual;  /* in the variables x (core/problem/residual.h). It refutes scales that are far too small */
     bool has_stalled; /* the method comes no closer, so its own rounding errors count as noise */
 } p2pi_demand;
 

@@ -145,13 +145,29 @@ begin_pass(p2pi_probes *self)
     begin_at_base(self, SCALES);
 }
 
+/* The first scales have the right units, so no probe is long against x. */
+static void
+guess_scales(p2pi_probes *self)
+{
+    double size = 0;
+
+    for (size_t k = 0; k < self->dim; k++)
+        size = fmax(size, sqrt(fabs(x_at(self, k))) * sqrt(fabs(g_at(self, k))));
+    size = size > 0 ? size : 1;
+    for (size_t k = 0; k < self->dim; k++) {
+        const double x_k = fabs(x_at(self, k));
+        const double g_k = fabs(g_at(self, k));
+
+        self->t[k] = x_k > 0 && g_k > 0 ? sqrt(x_k / g_k) : p2pi_flat_scale(size, x_k, g_k);
+        self->is_flat[k] = false;
+    }
+}
+
 static void
 begin_scales(p2pi_probes *self)
 {
-    for (size_t k = 0; !self->has_scales && k < self->dim; k++) {
-        self->t[k] = x_at(self, k) != 0 ? fabs(x_at(self, k)) : 1;
-        self->is_flat[k] = false;
-    }
+    if (!self->has_scales)
+        guess_scales(self);
     self->passes = self->has_scales ? PASSES_MOST - 1 : 0;
     begin_pass(self);
 }
@@ -174,7 +190,7 @@ update_scales(p2pi_probes *self)
 
         self->is_flat[k] = change <= 16 * self->grain * fabs(g_at(self, k));
         if (self->is_flat[k])
-            t = p2pi_flat_scale(old, size, x_at(self, k), g_at(self, k));
+            t = g_at(self, k) != 0 ? p2pi_flat_scale(size, x_at(self, k), g_at(self, k)) : old;
         else
             t = sqrt(old * self->length / change);
         self->t[k] = p2pi_scale_value(p2pi_scale_of(t));

@@ -9,9 +9,11 @@ p2pi_size_of_entry(double t, double x_k, double g_k)
 }
 
 double
-p2pi_flat_scale(double t, double size, double x_k, double g_k)
+p2pi_flat_scale(double size, double x_k, double g_k)
 {
-    return g_k != 0 ? fmax(size / fabs(g_k), sqrt(fabs(x_k / g_k))) : t;
+    if (g_k != 0)
+        return fmax(size / fabs(g_k), sqrt(fabs(x_k / g_k)));
+    return (x_k != 0 ? fabs(x_k) : 1) / size;
 }
 
 /* A linear objective has only the products x_k g_k. */
@@ -37,11 +39,9 @@ p2pi_scaling_find(const p2pi_measurement *m, p2pi_scale *scales)
     const double size = size_of_point(m);
 
     for (size_t k = 0; k < m->problem->dim; k++) {
-        const double unused = m->x[k] != 0 ? fabs(m->x[k]) / size : 1 / size;
-
         scales[k] = m->sums->scales[k];
         if (scales[k] == P2PI_FLAT)
-            scales[k] = p2pi_scale_of(p2pi_flat_scale(unused, size, m->x[k], m->g[k]));
+            scales[k] = p2pi_scale_of(p2pi_flat_scale(size, m->x[k], m->g[k]));
     }
 }
 

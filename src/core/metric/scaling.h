@@ -21,7 +21,7 @@ typedef struct {
 /** Returns the larger of the entry and its gradient, in the variables x / t. */
 double p2pi_size_of_entry(double t, double x_k, double g_k);
 /** Returns the scale of an entry without curvature. A step of 1 then moves it as far as an entry of this size. */
-double p2pi_flat_scale(double t, double size, double x_k, double g_k);
+double p2pi_flat_scale(double size, double x_k, double g_k);
 
 /** Get the scales from sums without a Hessian. */
 void p2pi_scaling_find(const p2pi_measurement *m, p2pi_scale *scales);

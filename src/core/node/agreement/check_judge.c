@@ -213,12 +213,12 @@ use_estimate(const p2pi_optimality *self, assessment *a)
 
 /* A bound decides, unless rounding keeps it above the tolerance auto. */
 static p2p_status
-assess_curvature(p2pi_optimality *self, assessment *a)
+assess_curvature(p2pi_optimality *self, double residual, assessment *a)
 {
     const double tolerance = has_bound(self) ? NAN : newton_tolerance(self);
     const p2pi_newton_result *e = &a->estimate;
     const p2p_status st = p2pi_check_estimate(
-        self, (p2pi_demand){ tolerance, p2pi_check_has_stalled(&self->s->history) }, &a->estimate);
+        self, (p2pi_demand){ tolerance, residual, p2pi_check_has_stalled(&self->s->history) }, &a->estimate);
 
     if (st != P2P_OK || e->overshoots)
         return st;
@@ -237,6 +237,7 @@ static p2p_status
 assess(p2pi_optimality *self, assessment *a)
 {
     const p2p_status st = assess_bound_or_residual(self, a);
+    const double residual = a->found.figure;
 
     if (st != P2P_OK || (a->is_met && has_bound(self)))
         return st;
@@ -246,7 +247,7 @@ assess(p2pi_optimality *self, assessment *a)
         return P2P_OK;
     if (!has_bound(self))
         a->found = (p2pi_findings){ 0 };
-    return p2pi_check_has_curvature(self) ? assess_curvature(self, a) : P2P_OK;
+    return p2pi_check_has_curvature(self) ? assess_curvature(self, residual, a) : P2P_OK;
 }
 
 /* ---- the result */
