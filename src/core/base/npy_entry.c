@@ -10,7 +10,13 @@ load(const uint8_t *at, size_t size, int big_endian)
 {
     uint64_t bits = 0;
 
-    memcpy(&bits, at, size); /* configure accepts only little-endian processors */
+    /* configure accepts only little-endian processors. A copy of a constant size needs no call. */
+    if (size == 8)
+        memcpy(&bits, at, 8);
+    else if (size == 4)
+        memcpy(&bits, at, 4);
+    else
+        memcpy(&bits, at, size);
     return big_endian ? __builtin_bswap64(bits) >> (64 - 8 * size) : bits;
 }
 

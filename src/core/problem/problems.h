@@ -11,11 +11,12 @@
 struct p2pi_predictor;
 
 enum {
-    P2PI_PROBLEM_DATA = 1,       /* needs a data set; the others draw their own */
-    P2PI_PROBLEM_VALUES = 2,     /* takes a data set if there is one, as values instead of samples */
-    P2PI_PROBLEM_APART = 4,      /* start is the node's own, for methods that average it; the others begin at 0 */
-    P2PI_PROBLEM_WHOLE = 8,      /* depends on the rows of the whole set: not for nodes with data of their own */
-    P2PI_PROBLEM_SMOOTH = 32,    /* f is convex, and its Hessian is continuous and bounded */
+    P2PI_PROBLEM_DATA = 1,    /* needs a data set; the others draw their own */
+    P2PI_PROBLEM_VALUES = 2,  /* takes a data set if there is one, as values instead of samples */
+    P2PI_PROBLEM_APART = 4,   /* start is the node's own, for methods that average it; the others begin at 0 */
+    P2PI_PROBLEM_WHOLE = 8,   /* depends on the rows of the whole set: not for nodes with data of their own */
+    P2PI_PROBLEM_LINEAR = 16, /* the scores are products of x with the rows, so zeros of sparse rows cost nothing */
+    P2PI_PROBLEM_SMOOTH = 32, /* f is convex, and its Hessian is continuous and bounded */
     P2PI_PROBLEM_PIECEWISE = 64, /* f is convex, and its Hessian is bounded but jumps */
 };
 

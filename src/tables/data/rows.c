@@ -15,57 +15,63 @@
 /* Eight sums run side by side, entry i in lane i mod 8, at any width that the processor has; what is left over is a
  * ninth. */
 enum { LANES = 8 };
-typedef double row_lanes __attribute__((vector_size(LANES * sizeof(double))));
-
-static inline double
-fold(const double v[LANES])
-{
-    return ((v[0] + v[4]) + (v[2] + v[6])) + ((v[1] + v[5]) + (v[3] + v[7]));
-}
+/* gcc would keep a longer vector on the stack, if the processor has only AVX2. */
+typedef double row_quad __attribute__((vector_size(4 * sizeof(double)), aligned(8), may_alias));
 
 /* u[k] = row k times x, for four rows at a time: they share the loads of x. */
 P2PI_CLONES static void
 rows_dot4(size_t n, const double *const row[4], const double *x, double *u)
 {
-    const double *a0 = row[0], *a1 = row[1], *a2 = row[2], *a3 = row[3];
-    row_lanes s0 = { 0 }, s1 = { 0 }, s2 = { 0 }, s3 = { 0 };
-    double sum[4][LANES], rest[4] = { 0 };
+    row_quad low[4] = { { 0 } }, high[4] = { { 0 } };
+    double rest[4] = { 0 };
     size_t i;
 
-    for (i = 0; i + LANES <= n; i += LANES) {
-        row_lanes at, v0, v1, v2, v3;
+    for (i = 0; i + LANES <= n; i += LANES)
+        for (size_t k = 0; k < 4; k++) {
+            low[k] += *(const row_quad *)(row[k] + i) * *(const row_quad *)(x + i);
+            high[k] += *(const row_quad *)(row[k] + i + 4) * *(const row_quad *)(x + i + 4);
+        }
+    for (; i < n; i++)
+        for (size_t k = 0; k < 4; k++)
+            rest[k] += row[k][i] * x[i];
+    for (size_t k = 0; k < 4; k++) {
+        const row_quad v = low[k] + high[k];
 
-        memcpy(&at, x + i, sizeof at);
-        memcpy(&v0, a0 + i, sizeof v0);
-        memcpy(&v1, a1 + i, sizeof v1);
-        memcpy(&v2, a2 + i, sizeof v2);
-        memcpy(&v3, a3 + i, sizeof v3);
-        s0 += v0 * at;
-        s1 += v1 * at;
-        s2 += v2 * at;
-        s3 += v3 * at;
+        u[k] = ((v[0] + v[2]) + (v[1] + v[3])) + rest[k];
     }
-    for (; i < n; i++) {
-        rest[0] += a0[i] * x[i];
-        rest[1] += a1[i] * x[i];
-        rest[2] += a2[i] * x[i];
-        rest[3] += a3[i] * x[i];
-    }
-    memcpy(sum[0], &s0, sizeof s0);
-    memcpy(sum[1], &s1, sizeof s1);
-    memcpy(sum[2], &s2, sizeof s2);
-    memcpy(sum[3], &s3, sizeof s3);
-    for (size_t k = 0; k < 4; k++)
-        u[k] = fold(sum[k]) + rest[k];
 }
 
-static double
-sparse_dot(size_t n, const double *a, const uint32_t *columns, const double *x)
+/* Add the products of the entries from i on, at most four and up to n. A sum does not change by the zeros. */
+static inline __attribute__((always_inline)) void
+add_products(row_quad *sum, const p2pi_rows *a, size_t i, size_t n, const double *x)
 {
-    double sum;
+    const double *v = a->values;
+    const uint32_t *c = a->columns;
 
-    P2PI_SUM(sum, n, i, a[i] * x[columns[i]]);
-    return sum;
+    if (i + 4 <= n)
+        *sum += *(const row_quad *)(v + i) * (row_quad){ x[c[i]], x[c[i + 1]], x[c[i + 2]], x[c[i + 3]] };
+    else if (i < n)
+        *sum += (row_quad){ v[i] * x[c[i]], i + 1 < n ? v[i + 1] * x[c[i + 1]] : 0,
+                            i + 2 < n ? v[i + 2] * x[c[i + 2]] : 0, 0 };
+}
+
+/* These are the sums of core/base/numeric/sum.h. They stay in registers, which matters for short rows. */
+P2PI_CLONES static void
+rows_sparse_times(const p2pi_rows *a, p2pi_pick pick, const double *x, double *u)
+{
+    for (size_t k = 0; k < pick.count; k++) {
+        const size_t j = p2pi_pick_at(&pick, k), end = a->starts[j + 1];
+        row_quad s0 = { 0 }, s1 = { 0 }, s2 = { 0 }, s3 = { 0 }, v;
+
+        for (size_t i = a->starts[j]; i < end; i += P2PI_ROWS_SUMS) {
+            add_products(&s0, a, i, end, x);
+            add_products(&s1, a, i + 4, end, x);
+            add_products(&s2, a, i + 8, end, x);
+            add_products(&s3, a, i + 12, end, x);
+        }
+        v = (s0 + s2) + (s1 + s3);
+        u[k] = (v[0] + v[2]) + (v[1] + v[3]);
+    }
 }
 
 /* The last group repeats a row to be four. */
@@ -84,23 +90,13 @@ dense_times(const p2pi_rows *a, p2pi_pick pick, const double *x, double *u)
     }
 }
 
-static void
-sparse_times(const p2pi_rows *a, p2pi_pick pick, const double *x, double *u)
-{
-    for (size_t i = 0; i < pick.count; i++) {
-        size_t j = p2pi_pick_at(&pick, i);
-
-        u[i] = sparse_dot(a->starts[j + 1] - a->starts[j], a->values + a->starts[j], a->columns + a->starts[j], x);
-    }
-}
-
 void
 p2pi_rows_times(const p2pi_rows *a, p2pi_pick pick, const double *x, double *u)
 {
     if (a->columns == NULL)
         dense_times(a, pick, x, u);
     else
-        sparse_times(a, pick, x, u);
+        rows_sparse_times(a, pick, x, u);
     for (size_t i = 0; a->ones && i < pick.count; i++)
         u[i] += x[a->cols];
 }
@@ -115,7 +111,7 @@ rows_add4(size_t n, const double *const a[4], const double s[4], double *restric
         g[i] = (((g[i] + s[0] * a0[i]) + s[1] * a1[i]) + s[2] * a2[i]) + s[3] * a3[i];
 }
 
-static void
+static inline void
 dense_add(size_t n, const double *restrict a, double s, double *restrict g)
 {
     for (size_t i = 0; i < n; i++)
@@ -167,6 +163,59 @@ p2pi_rows_add(const p2pi_rows *a, p2pi_pick pick, const double *s, double *g)
         add_sparse_rows(a, pick, s, g);
     for (size_t i = 0; a->ones && i < pick.count; i++)
         g[a->cols] += s[i];
+}
+
+P2PI_CLONES static void
+rows_mean(size_t n, double rows, double lambda, const double *restrict x, double *restrict g)
+{
+    for (size_t i = 0; i < n; i++)
+        g[i] = g[i] / rows + lambda * x[i];
+}
+
+void
+p2pi_rows_mean(size_t n, size_t rows, double lambda, const double *x, double *g)
+{
+    rows_mean(n, (double)rows, lambda, x, g);
+}
+
+P2PI_CLONES static void
+rows_times_many(const p2pi_rows *a, size_t row, size_t k, const double *restrict x, double *restrict sums)
+{
+    const size_t first = a->starts[row], n = a->starts[row + 1] - first;
+
+    memset(sums, 0, P2PI_ROWS_SUMS * k * sizeof *sums);
+    for (size_t i = 0; i < n; i++)
+        dense_add(k, x + a->columns[first + i] * k, a->values[first + i], sums + i % P2PI_ROWS_SUMS * k);
+    for (size_t half = P2PI_ROWS_SUMS / 2; half > 0; half /= 2)
+        dense_add(half * k, sums + half * k, 1, sums);
+}
+
+void
+p2pi_rows_times_many(const p2pi_rows *a, p2pi_pick pick, size_t k, const double *x, double *u, size_t ld,
+                     double *work)
+{
+    for (size_t i = 0; i < pick.count; i++) {
+        rows_times_many(a, p2pi_pick_at(&pick, i), k, x, work);
+        for (size_t c = 0; c < k; c++)
+            u[c * ld + i] = work[c];
+    }
+}
+
+P2PI_CLONES static void
+rows_add_many(const p2pi_rows *a, size_t row, size_t k, const double *restrict s, double *restrict g)
+{
+    for (size_t i = a->starts[row]; i < a->starts[row + 1]; i++)
+        dense_add(k, s, a->values[i], g + a->columns[i] * k);
+}
+
+void
+p2pi_rows_add_many(const p2pi_rows *a, p2pi_pick pick, size_t k, const double *u, size_t ld, double *g, double *work)
+{
+    for (size_t i = 0; i < pick.count; i++) {
+        for (size_t c = 0; c < k; c++)
+            work[c] = u[c * ld + i];
+        rows_add_many(a, p2pi_pick_at(&pick, i), k, work, g);
+    }
 }
 
 void

@@ -56,6 +56,20 @@ void p2pi_rows_times(const p2pi_rows *a, p2pi_pick pick, const double *x, double
 /** g += sum_i s[i] a of the pick's rows, row after row. */
 void p2pi_rows_add(const p2pi_rows *a, p2pi_pick pick, const double *s, double *g);
 
+/** g = g / rows + lambda x, with n entries: the sum of a gradient becomes its mean, with a penalty. */
+void p2pi_rows_mean(size_t n, size_t rows, double lambda, const double *x, double *g);
+
+/*
+ * The same two products of sparse rows with k vectors at once, and with the same bits. The vectors are interleaved:
+ * entry j of vector c is x[j * k + c]. The number of the pick's row i for vector c is u[c * ld + i]. The column of ones
+ * is left out. work: scratch of P2PI_ROWS_SUMS * k doubles.
+ */
+enum { P2PI_ROWS_SUMS = 16 };
+void p2pi_rows_times_many(const p2pi_rows *a, p2pi_pick pick, size_t k, const double *x, double *u, size_t ld,
+                          double *work);
+void p2pi_rows_add_many(const p2pi_rows *a, p2pi_pick pick, size_t k, const double *u, size_t ld, double *g,
+                        double *work);
+
 /** How many rows to visit at a time so that they stay in the cache between times and add; at most P2PI_BLOCK. */
 enum { P2PI_BLOCK = 64 };
 size_t p2pi_rows_block(const p2pi_rows *a);

@@ -45,6 +45,9 @@ enum { P2PI_WEIGHTS_AUTO, P2PI_WEIGHTS_NODES, P2PI_WEIGHTS_SAMPLES };
             "add a constant term, not regularised; auto: yes for a table", offsetof(type, field)                     \
     }
 
+/** Returns the mean number of entries of x that the gradient of one sample uses. It is below dim only for sparse rows. */
+double p2pi_problem_row_entries(const p2p_problem *self);
+
 /** n numbers in the arena, uniform in [low, high), from a round of the node's data stream. P2P_ENOMEM. */
 p2p_status p2pi_problem_draw(p2p_problem *self, uint32_t round, size_t n, double low, double high, double **out);
 /** 0.1 times normal numbers of the seed, the same at all nodes. */

@@ -144,3 +144,13 @@ p2pi_longest_row(const p2pi_rows *a)
         square = fmax(square, p2pi_rows_square(a, j));
     return sqrt(square);
 }
+
+double
+p2pi_problem_row_entries(const p2p_problem *self)
+{
+    const p2pi_rows *a = self->data != NULL ? &self->data->rows : NULL;
+
+    if (a == NULL || a->columns == NULL || !(self->vt->traits & P2PI_PROBLEM_LINEAR))
+        return (double)self->dim;
+    return (double)self->dim * (double)a->starts[a->rows] / ((double)a->rows * (double)a->cols);
+}

@@ -66,18 +66,11 @@ regular_value(const p2p_problem *self, const double *x)
 }
 
 static double
-regular_slope(regular kind, double lambda, double x)
+nonconvex_slope(double lambda, double x)
 {
-    double q = 1 + x * x;
+    const double q = 1 + x * x;
 
-    switch (kind) {
-    case REGULAR_L2:
-        return lambda * x;
-    case REGULAR_NONCONVEX:
-        return 2 * lambda * x / (q * q);
-    default:
-        return 0;
-    }
+    return 2 * lambda * x / (q * q);
 }
 
 /* The second derivative has its maximum at x = 0. */
@@ -158,6 +151,7 @@ static void
 linear_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g)
 {
     const linear *s = self->state;
+    const regular kind = model_of(self)->regular;
     row_block k = { .pick = { idx, 0, 0 } };
 
     memset(g, 0, self->dim * sizeof *g);
@@ -167,10 +161,11 @@ linear_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, dou
         apply(s, s->loss->slope, &k, k.u, slope);
         p2pi_rows_add(&s->a, k.pick, slope, g);
     }
-    for (size_t i = 0; i < self->dim; i++)
-        g[i] /= (double)m;
-    for (size_t i = 0; i < s->a.cols; i++)
-        g[i] += regular_slope(model_of(self)->regular, s->param.lambda, x[i]);
+    p2pi_rows_mean(s->a.cols, m, kind == REGULAR_L2 ? s->param.lambda : 0, x, g);
+    if (s->param.intercept)
+        g[s->a.cols] /= (double)m;
+    for (size_t i = 0; kind == REGULAR_NONCONVEX && i < s->a.cols; i++)
+        g[i] += nonconvex_slope(s->param.lambda, x[i]);
 }
 
 static void
@@ -565,7 +560,7 @@ static const p2p_option svm_options[] = { { "gamma", P2P_OPT_REAL, "0.5", "(0", 
     static const model model_##id = { loss_, regular_ };                                                             \
     const p2pi_problem_vt p2pi_problem_##id = {                                                                      \
         .entry = { name_, help_, source_, options_, sizeof(linear_param) },                                          \
-        .traits = P2PI_PROBLEM_DATA | (traits_),                                                                     \
+        .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_LINEAR | (traits_),                                               \
         .link = link_,                                                                                               \
         .auxiliaries = 1 << P2PI_WEIGHTS | 1 << P2PI_OFFSETS | (more_),                                              \
         .state_size = sizeof(linear),                                                                                \
@@ -610,7 +605,7 @@ static const model model_poisson = { &p2pi_loss_poisson, REGULAR_L2 };
 const p2pi_problem_vt p2pi_problem_poisson = {
     .entry = { "poisson", "Poisson regression of counts + lambda/2 |x|^2", "Nelder, Wedderburn, JRSS A 1972",
                poisson_options, sizeof(linear_param) },
-    .traits = P2PI_PROBLEM_DATA,
+    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_LINEAR,
     .link = P2PI_LOG_LINK,
     .auxiliaries = 1 << P2PI_WEIGHTS | 1 << P2PI_OFFSETS,
     .state_size = sizeof(linear),

@@ -7,6 +7,9 @@
  *
  * Rows are visited in blocks. Scores of a block are stored class by class, so that every step is a loop over rows.
  *
+ * With sparse rows, a value or a gradient works on the transpose of W. An entry of a row then needs one place in memory
+ * instead of K places.
+ *
  * Source: Boehning, "Multinomial logistic regression algorithm", AISM 1992 (the Hessian's bound).
  */
 #include "tables/problems/built_in.h"
@@ -17,7 +20,9 @@
 #include "tables/problems/column_scales.h"
 
 #include <math.h>
+#include <stdbool.h>
 #include <string.h>
+#include <sys/param.h>
 
 typedef struct {
     int64_t classes;
@@ -32,11 +37,13 @@ typedef struct {
     const uint32_t *labels; /* 0 .. k - 1 */
     size_t most;            /* rows of a block */
     double *z, *u;          /* k x most each: scores, and for Hessians their change */
+    double *w, *sum, *work; /* W and the sum of a gradient by features, and scratch; NULL: no pass interleaves */
 } softmax;
 
 /* A block of rows, and what is known of each: the largest score, then log-sum-exp. */
 typedef struct {
     p2pi_pick pick;
+    bool interleaves; /* the pass uses the transposes */
     double largest[P2PI_BLOCK], sum[P2PI_BLOCK];
 } score_block;
 
@@ -46,12 +53,39 @@ label_of(const softmax *s, const score_block *b, size_t i)
     return s->labels[p2pi_pick_at(&b->pick, i)];
 }
 
+/* `to` becomes the transpose of `from`. The tiles keep both in the cache. */
+static void
+transpose(size_t rows, size_t cols, const double *from, double *to)
+{
+    enum { TILE = 32 };
+
+    for (size_t top = 0; top < rows; top += TILE)
+        for (size_t left = 0; left < cols; left += TILE)
+            for (size_t i = top; i < MIN(top + TILE, rows); i++)
+                for (size_t j = left; j < MIN(left + TILE, cols); j++)
+                    to[j * rows + i] = from[i * cols + j];
+}
+
+/* The transposes pay if the m rows have more entries than W has columns. */
+static score_block
+begin_pass(const softmax *s, const double *x, const size_t *idx, size_t m)
+{
+    const bool interleaves = s->w != NULL && m * (s->a->starts[s->a->rows] / s->a->rows) > s->p;
+
+    if (interleaves)
+        transpose(s->k, s->p, x, s->w);
+    return (score_block){ .pick = { idx, 0, 0 }, .interleaves = interleaves };
+}
+
 /* Scores of every class, z[c * most + i] for row i of the block. */
 static void
 scores(const softmax *s, const score_block *b, const double *x, double *z)
 {
+    if (b->interleaves)
+        p2pi_rows_times_many(s->a, b->pick, s->k, s->w, z, s->most, s->work);
     for (size_t c = 0; c < s->k; c++) {
-        p2pi_rows_times(s->a, b->pick, x + c * s->p, z + c * s->most);
+        if (!b->interleaves)
+            p2pi_rows_times(s->a, b->pick, x + c * s->p, z + c * s->most);
         for (size_t i = 0; s->param.intercept && i < b->pick.count; i++)
             z[c * s->most + i] += x[s->k * s->p + c];
     }
@@ -102,7 +136,7 @@ static double
 softmax_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
 {
     const softmax *s = self->state;
-    score_block b = { .pick = { idx, 0, 0 } };
+    score_block b = begin_pass(s, x, idx, m);
     double sum = 0, squares;
 
     while (p2pi_pick_next(&b.pick, m, s->most)) {
@@ -127,8 +161,7 @@ finish(const p2p_problem *self, size_t m, const double *x, double *g)
     const softmax *s = self->state;
     const double centring = mean_intercept(s, x) / 2;
 
-    for (size_t i = 0; i < s->k * s->p; i++)
-        g[i] = g[i] / (double)m + s->param.lambda * x[i];
+    p2pi_rows_mean(s->k * s->p, m, s->param.lambda, x, g);
     for (size_t i = s->k * s->p; i < self->dim; i++)
         g[i] = g[i] / (double)m + centring;
 }
@@ -136,8 +169,11 @@ finish(const p2p_problem *self, size_t m, const double *x, double *g)
 static void
 add_classes(const softmax *s, const score_block *b, const double *z, double *g)
 {
+    if (b->interleaves)
+        p2pi_rows_add_many(s->a, b->pick, s->k, z, s->most, s->sum, s->work);
     for (size_t c = 0; c < s->k; c++) {
-        p2pi_rows_add(s->a, b->pick, z + c * s->most, g + c * s->p);
+        if (!b->interleaves)
+            p2pi_rows_add(s->a, b->pick, z + c * s->most, g + c * s->p);
         for (size_t i = 0; s->param.intercept && i < b->pick.count; i++)
             g[s->k * s->p + c] += z[c * s->most + i];
     }
@@ -147,15 +183,19 @@ static void
 softmax_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g)
 {
     const softmax *s = self->state;
-    score_block b = { .pick = { idx, 0, 0 } };
+    score_block b = begin_pass(s, x, idx, m);
 
     memset(g, 0, self->dim * sizeof *g);
+    if (b.interleaves)
+        memset(s->sum, 0, s->k * s->p * sizeof *s->sum);
     while (p2pi_pick_next(&b.pick, m, s->most)) {
         probabilities(s, &b, x);
         for (size_t i = 0; i < b.pick.count; i++)
             s->z[label_of(s, &b, i) * s->most + i] -= 1;
         add_classes(s, &b, s->z, g);
     }
+    if (b.interleaves)
+        transpose(s->p, s->k, s->sum, g);
     finish(self, m, x, g);
 }
 
@@ -324,6 +364,20 @@ softmax_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
 }
 
 static p2p_status
+make_transposes(p2p_problem *self)
+{
+    enum { CLASSES_MIN = 4 };
+    softmax *s = self->state;
+
+    if (s->a->columns == NULL || s->k < CLASSES_MIN)
+        return P2P_OK;
+    s->w = p2pi_arena_array(self->arena, s->k * s->p, sizeof *s->w);
+    s->sum = p2pi_arena_array(self->arena, s->k * s->p, sizeof *s->sum);
+    s->work = p2pi_arena_array(self->arena, P2PI_ROWS_SUMS * s->k, sizeof *s->work);
+    return p2pi_arena_status(self->arena);
+}
+
+static p2p_status
 softmax_open(p2p_problem *self)
 {
     enum { SCORES = 2048 }; /* of a block: they stay in the first-level cache */
@@ -344,7 +398,7 @@ softmax_open(p2p_problem *self)
         s->most = SCORES / s->k < 4 ? 4 : SCORES / s->k;
     s->z = p2pi_arena_array(self->arena, 2 * s->k * s->most, sizeof *s->z);
     s->u = s->z + s->k * s->most;
-    if (s->z == NULL)
+    if (s->z == NULL || make_transposes(self) != P2P_OK)
         return P2P_ENOMEM;
     shape = shape_of(s);
     if ((st = p2pi_column_scales_choose(self, &shape)) != P2P_OK)
@@ -363,7 +417,7 @@ static const p2p_option softmax_options[] = {
 const p2pi_problem_vt p2pi_problem_softmax = {
     .entry = { "softmax", "softmax regression of K classes + lambda/2 |W|^2", "Boehning, AISM 1992", softmax_options,
                sizeof(softmax_param) },
-    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_SMOOTH,
+    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_LINEAR | P2PI_PROBLEM_SMOOTH,
     .state_size = sizeof(softmax),
     .open = softmax_open,
     .describe = softmax_describe,

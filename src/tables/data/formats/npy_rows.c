@@ -3,6 +3,9 @@
 #include "tables/data/formats/npy_arrays.h"
 #include "tables/data/passes.h"
 
+#include <stdbool.h>
+#include <string.h>
+
 typedef struct {
     const p2pi_npy_field *field;
     const uint8_t *first; /* the cell of row 0 */
@@ -96,21 +99,43 @@ npz_open(p2pi_grid *grid)
     return open_arrays(grid, p2pi_arrays_of_npz);
 }
 
+/* The usual array is one matrix of doubles in row-major order, so its rows need no conversion. */
+static bool
+has_plain_rows(const p2pi_stored_array *a)
+{
+    const p2pi_npy_field *field = a->layout.fields;
+
+    return a->next == NULL && a->layout.field_count == 1 && field->kind == 'f' && field->size == sizeof(double) &&
+           !field->big_endian && a->layout.col_stride == sizeof(double);
+}
+
+static void
+convert_row(const p2pi_grid *grid, size_t j)
+{
+    const array_table *self = grid->state;
+
+    for (size_t k = 0; k < grid->width; k++) {
+        const array_column *c = &self->columns[k];
+
+        if (c->text != NULL)
+            p2pi_npy_text(c->field, c->first + j * c->stride, c->text);
+        else
+            self->numbers[k] = p2pi_npy_number(c->field, c->first + j * c->stride);
+    }
+}
+
 static p2p_status
 read_arrays(const p2pi_grid *grid, p2pi_visit_cells *visit, void *user)
 {
     const array_table *self = grid->state;
+    const bool is_plain = grid->width > 0 && has_plain_rows(self->arrays);
     p2p_status st = P2P_OK;
 
     for (size_t j = 0; j < self->arrays->shape.rows && st == P2P_OK; j++) {
-        for (size_t k = 0; k < grid->width; k++) {
-            const array_column *c = &self->columns[k];
-
-            if (c->text != NULL)
-                p2pi_npy_text(c->field, c->first + j * c->stride, c->text);
-            else
-                self->numbers[k] = p2pi_npy_number(c->field, c->first + j * c->stride);
-        }
+        if (is_plain)
+            memcpy(self->numbers, self->columns->first + j * self->columns->stride, grid->width * sizeof(double));
+        else
+            convert_row(grid, j);
         if (j % 1024 == 0)
             p2pi_pass_advance((double)j / (double)self->arrays->shape.rows);
         st = visit(user, &(p2pi_cells){ grid->width, self->texts, self->numbers });

@@ -186,10 +186,16 @@ read_value(p2pi_table *self, const p2pi_cells *row, size_t k, double *value)
 
 /* Returns 1 for the most common cell: a number that changes none of the findings. */
 static inline int
-read_usual(const p2pi_table *self, const char *text, size_t k, double *value)
+read_usual(const p2pi_table *self, const p2pi_cells *row, size_t k, double *value)
 {
-    return text != NULL && self->roles.types[k] == P2PI_NUMBERS && self->grid.input->param.na.s[0] == '\0' &&
-           p2pi_token_real(text, value) && (self->counts.point > 0 || strchr(text, '.') == NULL);
+    const char *text = row->texts[k];
+
+    if (self->roles.types[k] != P2PI_NUMBERS || self->grid.input->param.na.s[0] != '\0')
+        return 0;
+    if (text != NULL)
+        return p2pi_token_real(text, value) && (self->counts.point > 0 || strchr(text, '.') == NULL);
+    *value = row->numbers[k];
+    return isfinite(*value);
 }
 
 /* Where semicolons are usual, 1.200 often means 1200. One number such as 1.25 or 0.125 excludes that for its column. */
@@ -255,7 +261,7 @@ read_row(void *user, const p2pi_cells *row)
     }
     values[0] = NAN;
     for (size_t i = roles->used[0] == P2PI_NO_COLUMN; i < roles->count; i++)
-        if (!read_usual(self, row->texts[roles->used[i]], roles->used[i], &values[i]) &&
+        if (!read_usual(self, row, roles->used[i], &values[i]) &&
             (st = read_value(self, row, roles->used[i], &values[i])) != P2P_OK)
             return st;
     if (roles->site != P2PI_NO_COLUMN && (st = read_site(self, row, &site)) != P2P_OK)
