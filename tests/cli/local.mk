@@ -1,7 +1,7 @@
 # A case is a folder of tests/cli/cases; cli.sh says what it may hold.
 dist_check_SCRIPTS += %D%/cli.sh %D%/cli-runs.sh
 TESTS += %D%/cli.sh %D%/cli-runs.sh
-EXTRA_DIST += %D%/cases
+EXTRA_DIST += %D%/cases %D%/words.awk
 
 check_PROGRAMS += json_value
 json_value_SOURCES = %D%/json_value.c

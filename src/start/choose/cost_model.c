@@ -40,7 +40,7 @@ typedef struct {
 static work
 plain_round(const terms *t, double rounds)
 {
-    const double gradient = 4 * t->is->samples * t->is->dim;
+    const double gradient = 4 * t->is->samples * t->is->row_entries;
 
     return (work){ rounds, 1, 1, t->is->dim, 0, t->local_steps * gradient };
 }
@@ -101,7 +101,7 @@ newton(const terms *t)
                    .messages = mix,
                    .entries = d * (d + 1) / 2,
                    .vectors = 2 * mix,
-                   .operations = (t->is->samples + d) * d * d };
+                   .operations = t->is->samples * t->is->row_entries * t->is->row_entries + d * d * d };
 }
 
 /*

@@ -99,6 +99,7 @@ add_problem(p2pi_situation *self, p2p_problem *problem, size_t nodes)
     self->flags |= flags_of_problem(problem) | (needs_summed_hessian(self, problem) ? P2PI_IF_HARD_TABLE : 0);
     self->dim = (double)p2p_problem_dim(problem);
     self->samples = fmax(1, (double)p2p_problem_samples(problem) / (double)nodes);
+    self->row_entries = p2pi_problem_row_entries(problem);
     self->assumed.dim = 0;
     self->has_scales = problem->scales != NULL;
     add_condition(self, problem);
@@ -294,6 +295,7 @@ p2pi_situation_find(p2pi_situation *out, const p2p_swarm *swarm, const p2p_choic
 
     *out = (p2pi_situation){ .dim = ASSUMED_DIM,
                              .samples = ASSUMED_SAMPLES,
+                             .row_entries = ASSUMED_DIM,
                              .condition = P2PI_ASSUMED_CONDITION,
                              .has_own_tables = (swarm->values.shard.traits & P2P_SPEC_OWN_TABLES) != 0,
                              .assumed = { .dim = 1, .condition = 1 } };

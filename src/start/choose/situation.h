@@ -51,6 +51,7 @@ typedef struct {
     p2p_choice choice; /* of the caller, with all members of this version */
     unsigned flags;
     double dim, samples; /* samples: of one gradient */
+    double row_entries;  /* of x that the gradient of one sample uses */
     double condition;    /* L / mu */
     double every;        /* seconds of the local steps of a round; 0: their number is fixed */
     double entry;        /* bytes of an uncompressed entry */
