@@ -236,6 +236,7 @@ typedef char *p2p_ask_fn(void *user);
 
 struct p2p_health;
 struct p2p_neighbour;
+struct p2p_data;
 struct p2p_model;
 
 /**
@@ -294,6 +295,12 @@ typedef struct {
      * has precedence. The run fails with P2P_EINVAL if the model does not fit the problem.
      */
     const struct p2p_model *start;
+    /**
+     * The result of p2p_data_split for the data and the shard rule of the swarm; borrowed until the node is destroyed.
+     * The node uses the entry of its rank instead of reading the file. If the array or this entry is NULL, or with the
+     * rule own, it reads the file.
+     */
+    const struct p2p_data *const *shards;
 } p2p_node_config;
 
 /**

@@ -57,7 +57,7 @@ const command_option compare_options[] = {
     { "as", OPTION_AS, "TEXT", "name of the method before it in the tables and figures [its specs]" },
     { "json", OPTION_JSON, NULL, "print one JSON object, and nothing else, on standard output" },
     { "quiet", OPTION_QUIET, NULL, "print no progress" },
-    { "optimum", OPTION_OPTIMUM, "auto|none|FILE", "source of the known optimum [auto]" },
+    { "optimum", OPTION_OPTIMUM, "auto|solve|none|FILE", "source of the known optimum [auto]" },
     SWARM_KEY("report-every", NULL, "rounds between reports [1% of the rounds; 0.1% for a measure with when]"),
     { NULL, 0, NULL, NULL },
 };

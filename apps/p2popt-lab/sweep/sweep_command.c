@@ -48,7 +48,7 @@ static const command_option options[] = {
     { "byzantine", OPTION_BYZANTINE, "ATTACK@NODES", "run an attack at some nodes, as for p2popt run" },
     OPTION_GROUP(GROUP_OUTPUT),
     { "quiet", OPTION_QUIET, NULL, "print neither the rows nor the progress" },
-    { "optimum", OPTION_OPTIMUM, "auto|none|FILE", "source of the known optimum [auto]" },
+    { "optimum", OPTION_OPTIMUM, "auto|solve|none|FILE", "source of the known optimum [auto]" },
     { NULL, 0, NULL, NULL },
 };
 

@@ -3,11 +3,13 @@
 #include "common/local_objective.h"
 
 #include <math.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { SOLVER_MOST = 4096 }; /* beyond, the reference solver may take longer than the run */
+enum { SOLVER_MOST = 4096 }; /* entries, unless the user asks for the solver */
+enum { SHORT_RUN = 100 };    /* rounds */
 
 static p2p_status
 check_entries(const char *path, const p2p_array *x)
@@ -105,39 +107,98 @@ has_one_solution(const p2p_objective *f)
     return 1;
 }
 
-/* If the solver fails, the run continues without a solution. */
-static void
+/* Sample data and generated problems serve to measure methods, so their optimum may take longer. */
+static double
+free_seconds(const p2p_swarm *swarm)
+{
+    const char *data = p2p_swarm_get(swarm, "data");
+
+    return *data == '\0' || strncmp(data, "sample:", 7) == 0 ? 2 : 0.1;
+}
+
+/* The solver may add a quarter to the gradients of the run. A run that ends at its tolerance may be short. */
+static bool
+is_cheap(const p2p_swarm *swarm, const p2p_objective *f)
+{
+    const p2p_objective_cost cost = p2p_objective_cost_of(f);
+    const double rounds = fmax(SHORT_RUN, strtod(p2p_swarm_get(swarm, "rounds"), NULL));
+
+    return cost.solver <= free_seconds(swarm) + rounds * cost.gradient / 4;
+}
+
+static p2p_status
 solve(p2p_objective *f)
 {
     const size_t dim = p2p_objective_dim(f);
-    const int is_plain = p2p_problem_is_plain_fit(local_objective_first(f));
-    double *x;
+    double *x = calloc(dim, sizeof *x);
+    p2p_status st;
 
-    if (dim > SOLVER_MOST || !(is_plain || has_one_solution(f)) || (x = calloc(dim, sizeof *x)) == NULL)
-        return;
-    if (local_objective_solve(f, (p2p_solver_config){ 0 }, x, NULL) == P2P_OK)
-        p2p_objective_set_solution(f, x);
+    if (x == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory for an optimum of %zu entries", dim);
+    if ((st = local_objective_solve(f, (p2p_solver_config){ 0 }, x, NULL)) == P2P_OK)
+        st = p2p_objective_set_solution(f, x);
     free(x);
+    return st;
 }
 
-p2p_status
-known_optimum(const char *wish, const p2p_swarm *swarm, p2p_objective *f)
+/* A convex problem has one f*, also if it has many minimisers. */
+static p2p_status
+solve_on_request(p2p_objective *f)
+{
+    const p2p_problem *first = local_objective_first(f);
+    const unsigned unsuitable = P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_NETWORK;
+
+    if (local_objective_is_game(f) ? !has_one_solution(f) : (p2p_problem_flags(first) & unsuitable) != 0)
+        return p2p_fail(P2P_EINVAL,
+                        "--optimum solve: problem \"%s\" may have several solutions: expected auto, none or a file",
+                        p2p_problem_spec(first));
+    return solve(f);
+}
+
+/* If the solver fails, the run continues without a solution. */
+static void
+solve_if_unique(p2p_objective *f)
+{
+    if (p2p_objective_dim(f) <= SOLVER_MOST &&
+        (p2p_problem_is_plain_fit(local_objective_first(f)) || has_one_solution(f)))
+        solve(f);
+}
+
+static p2p_status
+find(const char *wish, const p2p_swarm *swarm, p2p_objective *f, bool may_solve)
 {
     char path[4096];
 
     if (strcmp(wish, "none") == 0)
         return P2P_OK;
+    if (strcmp(wish, "solve") == 0)
+        return solve_on_request(f);
     if (strcmp(wish, "auto") != 0)
         return read_solution(wish, f);
     if (find_shipped(swarm, p2p_problem_spec(local_objective_first(f)), path, sizeof path))
         return read_solution(path, f);
-    solve(f);
+    if (may_solve)
+        solve_if_unique(f);
     return P2P_OK;
 }
 
-void
-known_optimum_renew(const char *wish, p2p_objective *f)
+p2p_status
+known_optimum(const char *wish, const p2p_swarm *swarm, p2p_objective *f)
 {
-    if (strcmp(wish, "auto") == 0)
+    return find(wish, swarm, f, is_cheap(swarm, f));
+}
+
+p2p_status
+known_optimum_for_trials(const char *wish, const p2p_swarm *swarm, p2p_objective *f)
+{
+    return find(wish, swarm, f, true);
+}
+
+void
+known_optimum_renew(const char *wish, const p2p_swarm *swarm, p2p_objective *f)
+{
+    if (strcmp(wish, "solve") == 0)
         solve(f);
+    else if (strcmp(wish, "auto") == 0 && is_cheap(swarm, f))
+        solve_if_unique(f);
 }

@@ -40,6 +40,8 @@ typedef struct {
     node_request *request;
     p2p_swarm *swarm;
     p2p_study_node *study; /* NULL: the swarm has none. Otherwise it owns the node */
+    p2p_data *shard;       /* from p2popt run; NULL: the node reads its file */
+    const p2p_data **shards;
     failed_sites failed;
     control_socket *socket;
     metrics_server *server;
@@ -451,6 +453,23 @@ prepare_files(node_run *run, p2p_node_config *config)
     return st;
 }
 
+static p2p_status
+import_shard(node_run *run, p2p_node_config *config)
+{
+    const size_t nodes = p2p_swarm_size(run->swarm);
+    p2p_status st;
+
+    if (run->request->shard_fd == 0 || config->rank >= nodes)
+        return P2P_OK;
+    if ((run->shards = calloc(nodes, sizeof *run->shards)) == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", nodes);
+    st = p2p_data_import(&run->shard, run->request->shard_fd);
+    close(run->request->shard_fd);
+    run->shards[config->rank] = run->shard;
+    config->shards = run->shards;
+    return st;
+}
+
 /* The node has closed its socket, so the withdrawal binds the endpoint again. */
 static void
 withdraw_node(p2p_node_config config, p2p_status status)
@@ -539,6 +558,8 @@ run_node(node_run *run)
     if (st == P2P_OK)
         st = prepare_files(run, &config);
     config.validation = run->validation.problem;
+    if (st == P2P_OK)
+        st = import_shard(run, &config);
     if (st == P2P_OK)
         st = make_node(run, &config, &node);
     running = node;
@@ -637,6 +658,8 @@ close_node(node_run *run)
         p2p_study_node_destroy(&run->study);
     else
         p2p_node_destroy(&node);
+    p2p_data_destroy(&run->shard);
+    free(run->shards);
     saving_clear(&run->request->saving);
     node_validation_clear(&run->validation);
     p2p_swarm_destroy(&run->swarm);

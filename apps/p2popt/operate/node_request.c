@@ -35,6 +35,7 @@ const command_option node_options[] = {
       "least important messages in the log [notice]" },
     /* p2popt run gives these to its nodes. */
     { "listen-fd", OPTION_NODE_LISTEN_FD, "N", NULL },
+    { "shard-fd", OPTION_NODE_SHARD_FD, "N", NULL },
     { "report-fd", OPTION_NODE_REPORT_FD, "N", NULL },
     { "report-health", OPTION_NODE_REPORT_HEALTH, NULL, NULL },
     { "kill-after", OPTION_NODE_KILL_AFTER, "ROUND", NULL },
@@ -110,6 +111,9 @@ node_request_take(node_request *self, const command *cmd, int opt, const char *a
         return 1;
     case OPTION_NODE_LISTEN_FD:
         self->listen_fd = (int)command_integer(cmd, "listen-fd", argument, 3, 1 << 20);
+        return 1;
+    case OPTION_NODE_SHARD_FD:
+        self->shard_fd = (int)command_integer(cmd, "shard-fd", argument, 3, 1 << 20);
         return 1;
     case OPTION_NODE_REPORT_FD:
         self->report_fd = (int)command_integer(cmd, "report-fd", argument, 3, 1 << 20);

@@ -25,6 +25,7 @@ enum {
     OPTION_NODE_KILL_AFTER,
     OPTION_NODE_REPORT_HEALTH,
     OPTION_NODE_LISTEN_FD,
+    OPTION_NODE_SHARD_FD,
     OPTION_NODE_REPORT_FD
 };
 
@@ -45,6 +46,7 @@ typedef struct {
 
     /* p2popt run sets these. */
     int report_fd; /* -1: the node runs alone */
+    int shard_fd;  /* 0: the node reads the file of the description */
     int listen_fd, report_health;
     uint32_t kill_after;
 

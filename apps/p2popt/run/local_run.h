@@ -21,6 +21,7 @@ typedef struct {
     p2p_waiting *waits;          /* of each node */
     run_profile times;
     p2p_objective *objective;
+    const p2p_data **shards; /* of the objective, by rank */
     site_weights weights;
     p2p_monitor *monitor;
     progress_line progress;

@@ -44,7 +44,8 @@ struct local_swarm {
     size_t nodes, running;
     int secured;
     char *description_text;
-    const char *byzantine; /* NULL: none */
+    const char *byzantine;         /* NULL: none */
+    const p2p_data *const *shards; /* NULL: none */
     temporary_folder folder;
     p2p_identity *identities;
     child *children;
@@ -123,6 +124,12 @@ local_swarm_new(local_swarm **out, p2p_swarm *swarm, size_t nodes, const char *t
 }
 
 void
+local_swarm_share(local_swarm *self, const p2p_data *const *shards)
+{
+    self->shards = shards;
+}
+
+void
 local_swarm_kill(local_swarm *self, size_t rank, uint32_t round)
 {
     self->children[rank].kill_after = round;
@@ -162,12 +169,26 @@ write_key(child *c, int *fd)
     return st;
 }
 
-enum { REPORT_FD, DESCRIPTION_FD, KEY_FD, LISTEN_FD, NODE_FDS };
+/* Returns a descriptor, or -1. The node then reads the file itself, so a limit on the size of files does no harm. */
+static int
+write_shard(const child *c)
+{
+    const p2p_data *shard = c->swarm->shards != NULL ? c->swarm->shards[c->rank] : NULL;
+    const int fd = shard != NULL ? p2pi_os_memory_file("shard") : -1;
+
+    if (fd < 0 || (p2p_data_export(shard, fd) == P2P_OK && lseek(fd, 0, SEEK_SET) == 0))
+        return fd;
+    close(fd);
+    return -1;
+}
+
+enum { REPORT_FD, DESCRIPTION_FD, KEY_FD, LISTEN_FD, SHARD_FD, NODE_FDS };
 
 /* The command line of a node, and the texts in it. */
 typedef struct {
-    char *argv[20 + PLUGIN_WORDS + SAVING_WORDS];
+    char *argv[22 + PLUGIN_WORDS + SAVING_WORDS];
     char description[32], certificate[32], rank[24], listen_fd[24], report_fd[24], kill_after[24], every[SAVING_TEXT];
+    char shard_fd[24];
 } node_words;
 
 static void
@@ -195,6 +216,11 @@ write_words(node_words *w, const child *c, const int *fds)
         w->argv[n++] = "--listen-fd";
         w->argv[n++] = w->listen_fd;
     }
+    if (fds[SHARD_FD] >= 0) {
+        snprintf(w->shard_fd, sizeof w->shard_fd, "%d", fds[SHARD_FD]);
+        w->argv[n++] = "--shard-fd";
+        w->argv[n++] = w->shard_fd;
+    }
     if (self->handlers->health != NULL)
         w->argv[n++] = "--report-health";
     if (c->kill_after > 0) {
@@ -215,6 +241,7 @@ open_descriptors(child *c, int *fds)
     int pipe_fd[2];
 
     fds[REPORT_FD] = fds[DESCRIPTION_FD] = fds[KEY_FD] = -1;
+    fds[SHARD_FD] = write_shard(c);
     fds[LISTEN_FD] = c->listen_fd;
     c->listen_fd = c->kill_after > 0 && c->listen_fd >= 0 ? fcntl(c->listen_fd, F_DUPFD_CLOEXEC, 0) : -1;
     if (p2pi_os_pipe(pipe_fd) != 0)

@@ -31,6 +31,9 @@ typedef struct {
 p2p_status local_swarm_new(local_swarm **out, p2p_swarm *swarm, size_t nodes, const char *transport,
                            const char *byzantine);
 
+/** Give each node its rows, so that it need not read the file. The array is borrowed, and an entry may be NULL. */
+void local_swarm_share(local_swarm *self, const p2p_data *const *shards);
+
 /** Plan a test: the process of a node gets SIGKILL after a round, and is then started again. Round 0: never. */
 void local_swarm_kill(local_swarm *self, size_t rank, uint32_t round);
 

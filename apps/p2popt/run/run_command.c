@@ -107,7 +107,7 @@ on_lost(void *user, size_t rank, const char *why)
         failed_sites_add(&run->lost,
                          (p2p_absence){ (uint32_t)rank, p2p_monitor_last(run->monitor)->round, P2P_STILL_ABSENT, 1 });
         p2p_objective_exclude(run->objective, rank);
-        known_optimum_renew(run->request.optimum, run->objective);
+        known_optimum_renew(run->request.optimum, run->swarm, run->objective);
     }
     p2p_monitor_report(run->monitor,
                        &(p2p_report){ .size = sizeof(p2p_report), .rank = rank, .end = P2P_END_FAILED });
@@ -214,6 +214,7 @@ open_monitor(local_run *run)
     p2p_status st;
 
     if ((run->work = calloc(run->nodes, sizeof *run->work)) == NULL ||
+        (run->shards = calloc(run->nodes, sizeof *run->shards)) == NULL ||
         (run->waits = calloc(run->nodes, sizeof *run->waits)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", run->nodes);
     if ((st = local_objective_new(&run->objective, run->swarm, run->nodes, run->is_byzantine)) != P2P_OK ||
@@ -221,6 +222,8 @@ open_monitor(local_run *run)
             P2P_OK ||
         (st = known_optimum(run->request.optimum, run->swarm, run->objective)) != P2P_OK)
         return st;
+    for (size_t rank = 0; rank < run->nodes; rank++)
+        run->shards[rank] = p2p_objective_shard(run->objective, rank);
     config.dim = p2p_objective_dim(run->objective);
     config.objective = run->objective;
     config.quality = !run->request.quiet || run->request.output != NULL || run->page.wanted;
@@ -233,12 +236,13 @@ spare_reports(const local_run *run)
 {
     const uint32_t rounds = swarm_arguments_rounds(run->swarm),
                    every = (uint32_t)strtoul(p2p_swarm_get(run->swarm, "report-every"), NULL, 10);
-    double *x = calloc(p2p_objective_dim(run->objective), sizeof *x), value;
+    const size_t dim = p2p_objective_dim(run->objective);
+    double *x = calloc(dim, sizeof *x), value;
     const double begun = monotonic_seconds();
     char text[32];
 
     if (x != NULL && p2p_objective_value(run->objective, x, &value) == P2P_OK) {
-        snprintf(text, sizeof text, "%u", (unsigned)report_interval(rounds, every, monotonic_seconds() - begun));
+        snprintf(text, sizeof text, "%u", (unsigned)report_interval(rounds, every, dim, monotonic_seconds() - begun));
         p2p_swarm_set(run->swarm, "report-every", text);
     }
     free(x);
@@ -275,6 +279,7 @@ run_processes(local_run *run)
     if ((st = local_swarm_new(&processes, run->swarm, run->nodes, run->request.transport, run->request.byzantine)) !=
         P2P_OK)
         return st;
+    local_swarm_share(processes, run->shards);
     local_swarm_kill(processes, run->request.kill.rank, run->request.kill.round);
     if ((st = p2p_swarm_topology(run->swarm, &topology)) == P2P_OK && (st = open_page(run)) == P2P_OK)
         st = local_swarm_run(processes, log_level, &run->request.saving, &handlers, &interrupts);
@@ -291,7 +296,7 @@ shared_problem(void *user, size_t rank, p2p_problem **out)
 
 /*
  * The simulator has one thread, so its nodes can use the problems of the objective. These are in the order of rank if
- * no node is excluded. Nodes with data read them.
+ * no node is excluded. Nodes with data make their own problems from the shards.
  */
 static int
 shares_problems(const local_run *run)
@@ -310,7 +315,8 @@ run_here(local_run *run)
                                .on_log = on_log,
                                .on_health = run->page.wanted ? on_health : NULL,
                                .user = run,
-                               .byzantine = run->request.byzantine };
+                               .byzantine = run->request.byzantine,
+                               .shards = run->shards };
     p2p_status st = P2P_OK;
 
     for (size_t rank = 0; rank < run->nodes && st == P2P_OK; rank++)
@@ -382,6 +388,7 @@ run(int argc, char **argv)
     p2p_objective_destroy(&run.objective);
     p2p_swarm_destroy(&run.swarm);
     free(run.is_byzantine);
+    free(run.shards);
     free(run.work);
     free(run.waits);
     if (st != P2P_OK)

@@ -226,7 +226,7 @@ exclude_absent_nodes(local_run *run)
             p2p_objective_exclude(run->objective, rank);
     p2p_objective_problems(run->objective, &after);
     if (after < before)
-        known_optimum_renew(run->request.optimum, run->objective);
+        known_optimum_renew(run->request.optimum, run->swarm, run->objective);
     for (size_t rank = 0; rank < run->nodes; rank++)
         if (is_absent(run, rank) || p2p_monitor_result(run->monitor, NULL, NULL) > 0)
             p2p_monitor_report(run->monitor,

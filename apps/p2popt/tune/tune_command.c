@@ -48,7 +48,7 @@ static const command_option options[] = {
     { "minimise", OPTION_MINIMISE, "seconds|bits", "cost of a trial [seconds]" },
     { "seconds", OPTION_SECONDS, "TIME", "CPU time for all trials on one network [45s]" },
     { "trials", OPTION_TRIALS, "N", "maximum number of trials on one network [1000]" },
-    { "optimum", OPTION_OPTIMUM, "auto|none|FILE", "source of the minimiser [auto]" },
+    { "optimum", OPTION_OPTIMUM, "auto|solve|none|FILE", "source of the minimiser [auto]" },
     OPTION_GROUP(GROUP_BYZANTINE),
     { "byzantine", OPTION_BYZANTINE, "ATTACK@NODES", "attack in all trials, such as alie@3" },
     OPTION_GROUP(GROUP_NETWORK),

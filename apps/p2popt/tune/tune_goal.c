@@ -89,7 +89,7 @@ find_constants(tune_goal *self)
 static p2p_status
 prepare_gap(tune_goal *self, const tune_request *request)
 {
-    const p2p_status st = known_optimum(request->optimum, request->swarm, self->objective);
+    const p2p_status st = known_optimum_for_trials(request->optimum, request->swarm, self->objective);
     const int known =
         !isnan(p2p_objective_optimum(self->objective)) || self->average || local_objective_is_game(self->objective);
 

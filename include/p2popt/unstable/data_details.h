@@ -32,6 +32,11 @@ P2P_API p2p_status p2p_data_read_as(p2p_data **out, const char *path, const p2p_
  */
 P2P_API p2p_status p2p_data_buffer(const char *path, p2p_text *out, int *fd);
 
+/** Write a shard to a descriptor, for another process of the same program. P2P_EIO. */
+P2P_API p2p_status p2p_data_export(const p2p_data *self, int fd);
+/** Read such a shard. The writer must be trusted. *out is owned by the caller, and NULL on error. P2P_EIO, P2P_ENOMEM. */
+P2P_API p2p_status p2p_data_import(p2p_data **out, int fd);
+
 /**
  * The rows that the rule's option validation holds out.
  *

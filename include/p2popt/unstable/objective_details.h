@@ -28,6 +28,15 @@ P2P_API double p2p_objective_accuracy(p2p_objective *self, const double *x);
 /** The value and the accuracy on the rows that the shard rule holds out. Each is NaN if it does not exist. */
 P2P_API void p2p_objective_validate(p2p_objective *self, const double *x, double *value, double *accuracy);
 
+/** Rough CPU seconds, from counts of operations. They are the same on each machine. */
+typedef struct {
+    double gradient; /* of f */
+    double solver;   /* of p2p_objective_solve */
+} p2p_objective_cost;
+
+/** Estimate the work for the nodes that are not excluded. */
+P2P_API p2p_objective_cost p2p_objective_cost_of(const p2p_objective *self);
+
 /** f*, the value at this solution. NaN: no solution is set, or the problem is a game. */
 P2P_API double p2p_objective_optimum(const p2p_objective *self);
 

@@ -74,6 +74,18 @@ p2pi_data_inherit(p2p_data *self, const p2p_data *from)
 }
 
 p2p_status
+p2pi_data_borrow(p2p_data **out, const p2p_data *from)
+{
+    if ((*out = malloc(sizeof **out)) == NULL)
+        return p2pi_fail_memory("data", sizeof **out);
+    **out = *from;
+    p2pi_data_inherit(*out, from);
+    if (p2pi_arena_new(&(*out)->arena) != P2P_OK)
+        p2p_data_destroy(out);
+    return *out != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+p2p_status
 p2pi_data_keep_sites(p2p_data *self, const p2pi_sites *sites, size_t rows)
 {
     p2pi_arena *arena = self->whole->arena;

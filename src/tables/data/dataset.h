@@ -75,6 +75,8 @@ p2p_status p2pi_data_add_auxiliary(p2p_data *self, size_t kind);
 p2p_status p2pi_data_describe(p2p_data *self, const p2p_schema *schema);
 /** Share the schema and these facts with another set. */
 void p2pi_data_inherit(p2p_data *self, const p2p_data *from);
+/** Make a set that uses the rows of another one, which must outlive it. */
+p2p_status p2pi_data_borrow(p2p_data **out, const p2p_data *from);
 
 /** Copy the sites of a file with this number of rows. */
 p2p_status p2pi_data_keep_sites(p2p_data *self, const p2pi_sites *sites, size_t rows);

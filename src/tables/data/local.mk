@@ -21,6 +21,7 @@ libinternal_la_SOURCES += \
 	%D%/reference_levels.c %D%/reference_levels.h \
 	%D%/scan.c %D%/scan.h \
 	%D%/schemas.c %D%/schemas.h \
+	%D%/shard_file.c \
 	%D%/site_comparison.c %D%/site_comparison.h \
 	%D%/sites_in_file.c %D%/sites_in_file.h \
 	%D%/split.c \

@@ -62,6 +62,17 @@ can_use_own_table(const p2pi_problem_vt *problem)
 }
 
 static p2p_status
+borrow_shard(p2pi_tables *self, const p2p_data *shard)
+{
+    const size_t nodes = p2p_swarm_size(self->node->swarm);
+
+    if (shard->schema.site_count != nodes)
+        return p2p_fail(P2P_EINVAL, "config.shards: the rows are split for %zu nodes: expected %zu",
+                        shard->schema.site_count, nodes);
+    return p2pi_data_borrow(&self->provider->data, shard);
+}
+
+static p2p_status
 read_data(p2pi_tables *self, const p2p_node_config *config)
 {
     const p2pi_node_state *node = self->node;
@@ -75,6 +86,8 @@ read_data(p2pi_tables *self, const p2p_node_config *config)
         return st;
     if (!rule.own && (st = p2pi_site_limits_refuse_idle(config)) != P2P_OK)
         return st;
+    if (!rule.own && config->shards != NULL && config->shards[node->rank] != NULL)
+        return borrow_shard(self, config->shards[node->rank]);
     if (!rule.own || !can_use_own_table(problem))
         return p2p_data_read(&self->provider->data, v->data.s, &shard);
     if ((st = p2pi_own_table_scan(&self->scan, node->swarm, node->rank, &rule)) != P2P_OK)

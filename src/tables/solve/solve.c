@@ -1,6 +1,7 @@
 /* Selects the solver for an objective, and describes its result. */
 #include "core/base/host.h"
 #include "core/base/sized.h"
+#include "tables/problems/built_in.h"
 #include "tables/solve/double_vectors.h"
 #include "tables/solve/equilibrium_solver.h"
 #include "tables/solve/objective_state.h"
@@ -8,6 +9,7 @@
 #include "tables/solve/smooth_solver.h"
 
 #include <math.h>
+#include <p2popt/unstable/objective_details.h>
 #include <p2popt/unstable/statistics.h>
 
 static p2p_status
@@ -49,6 +51,29 @@ describe(p2p_objective *self, const p2pi_solver_progress *progress, const double
     else
         result.converged = config->iterations == 0 || progress->done < config->iterations;
     return p2pi_sized_write("p2p_solver_result", out, &result, sizeof result);
+}
+
+/*
+ * A Newton step has three passes over the rows, a Hessian of each node, and a factorisation. Products of dense matrices
+ * are faster than other operations. The proximal solver needs only gradients, but many of them.
+ */
+p2p_objective_cost
+p2p_objective_cost_of(const p2p_objective *self)
+{
+    enum { NEWTON_STEPS = 10, PROXIMAL_STEPS = 500 };
+    const double operation = 1e-9, matrix_operation = 1e-10, dim = (double)self->mean.dim;
+    double gradient = 0, matrices = dim * dim * dim / 6 * matrix_operation;
+
+    for (size_t i = 0; i < self->mean.count; i++) {
+        const double rows = fmax(1, (double)p2p_problem_samples(self->mean.parts[i]));
+        const double entries = p2pi_problem_row_entries(self->mean.parts[i]);
+
+        gradient += (2 * rows * entries + dim) * operation;
+        matrices += rows * entries * entries * (entries < dim ? operation : matrix_operation) + dim * dim * operation;
+    }
+    if ((p2p_problem_flags(self->problems[0]) & (P2P_PROBLEM_PROX | P2P_PROBLEM_GAME)) == P2P_PROBLEM_PROX)
+        return (p2p_objective_cost){ gradient, PROXIMAL_STEPS * gradient };
+    return (p2p_objective_cost){ gradient, NEWTON_STEPS * (3 * gradient + matrices) };
 }
 
 p2p_status

@@ -1,7 +1,9 @@
 /* Unit tests of src/tables/data. */
 #include "runner.h"
 
+Suite *shard_file_suite(void);
 Suite *readers_suite(void);
+Suite *row_products_suite(void);
 Suite *shards_suite(void);
 Suite *site_comparison_suite(void);
 Suite *tables_suite(void);
@@ -9,7 +11,8 @@ Suite *tables_suite(void);
 int
 main(void)
 {
-    Suite *suites[] = { readers_suite(), shards_suite(), site_comparison_suite(), tables_suite() };
+    Suite *suites[] = { shard_file_suite(), readers_suite(),         row_products_suite(),
+                        shards_suite(),     site_comparison_suite(), tables_suite() };
 
     return run_suites(sizeof suites / sizeof *suites, suites);
 }

@@ -3,6 +3,8 @@ TESTS += check_data
 check_data_SOURCES = \
 	%D%/check_data.c \
 	%D%/check_readers.c \
+	%D%/check_row_products.c \
+	%D%/check_shard_file.c \
 	%D%/check_shards.c \
 	%D%/check_site_comparison.c \
 	%D%/check_table_reading.c \

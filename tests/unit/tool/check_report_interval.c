@@ -3,10 +3,19 @@
 
 START_TEST(reports_are_fewer_where_each_takes_long)
 {
-    ck_assert_uint_eq(report_interval(100000, 100, 1e-3), 100);
-    ck_assert_uint_eq(report_interval(100000, 100, 0.1), 1000);
-    ck_assert_uint_eq(report_interval(100000, 100, 60), 10000);
-    ck_assert_uint_eq(report_interval(5, 1, 60), 1);
+    ck_assert_uint_eq(report_interval(100000, 100, 10, 1e-3), 100);
+    ck_assert_uint_eq(report_interval(100000, 100, 10, 0.1), 1000);
+    ck_assert_uint_eq(report_interval(100000, 100, 10, 60), 10000);
+    ck_assert_uint_eq(report_interval(5, 1, 10, 60), 1);
+}
+END_TEST
+
+START_TEST(a_long_iterate_has_few_reports)
+{
+    ck_assert_uint_eq(report_interval(1000, 1, 10000, 0), 1);
+    ck_assert_uint_eq(report_interval(1000, 1, 10001, 0), 10);
+    ck_assert_uint_eq(report_interval(30, 1, 10001, 0), 3);
+    ck_assert_uint_eq(report_interval(1000, 50, 10001, 0), 50);
 }
 END_TEST
 
@@ -17,6 +26,7 @@ report_interval_suite(void)
     TCase *t = tcase_create("interval");
 
     tcase_add_test(t, reports_are_fewer_where_each_takes_long);
+    tcase_add_test(t, a_long_iterate_has_few_reports);
     suite_add_tcase(s, t);
     return s;
 }

@@ -1,0 +1,119 @@
+/* The fast products of rows have the bits of their definitions. */
+#include "core/base/numeric/sum.h"
+#include "data_entries.h"
+
+#include <math.h>
+
+enum { ROWS = 50, COLS = 60, VECTORS = 7, DIM = (COLS + 1) * VECTORS };
+
+static size_t starts[ROWS + 1];
+static uint32_t columns[ROWS * COLS];
+static double values[ROWS * COLS], labels[ROWS], x[DIM];
+static const p2pi_rows sparse = { ROWS, COLS, values, columns, starts, 0 };
+static const p2pi_pick all = { NULL, 0, ROWS };
+
+/* Row j has j entries, so each length of a last group occurs. */
+static void
+fill_arrays(void)
+{
+    for (size_t j = 0; j < ROWS; j++) {
+        starts[j + 1] = starts[j] + j;
+        labels[j] = (double)(j % VECTORS);
+        for (size_t i = 0; i < j; i++)
+            columns[starts[j] + i] = (uint32_t)(i + j % 11);
+    }
+    for (size_t i = 0; i < ROWS * COLS; i++)
+        values[i] = sin((double)(i * i));
+    for (size_t i = 0; i < DIM; i++)
+        x[i] = cos((double)(i * i));
+}
+
+START_TEST(sparse_products_are_canonical_sums)
+{
+    double u[ROWS], sum;
+
+    p2pi_rows_times(&sparse, all, x, u);
+    for (size_t j = 0; j < ROWS; j++) {
+        P2PI_SUM(sum, j, i, values[starts[j] + i] * x[columns[starts[j] + i]]);
+        ck_assert_mem_eq(&u[j], &sum, sizeof sum);
+    }
+}
+END_TEST
+
+START_TEST(dense_products_have_eight_lanes)
+{
+    const size_t cols = (size_t)_i;
+    double u[ROWS];
+
+    p2pi_rows_times(&(p2pi_rows){ .rows = ROWS, .cols = cols, .values = values }, all, x, u);
+    for (size_t j = 0; j < ROWS; j++) {
+        double v[9] = { 0 };
+
+        for (size_t i = 0; i < cols; i++)
+            v[i < cols / 8 * 8 ? i % 8 : 8] += values[j * cols + i] * x[i];
+        ck_assert(u[j] == (((v[0] + v[4]) + (v[2] + v[6])) + ((v[1] + v[5]) + (v[3] + v[7]))) + v[8]);
+    }
+}
+END_TEST
+
+START_TEST(interleaved_vectors_give_the_same_bits)
+{
+    double u[VECTORS * ROWS], sums[COLS * VECTORS] = { 0 }, work[P2PI_ROWS_SUMS * VECTORS];
+
+    p2pi_rows_times_many(&sparse, all, VECTORS, x, u, ROWS, work);
+    p2pi_rows_add_many(&sparse, all, VECTORS, u, ROWS, sums, work);
+    for (size_t c = 0; c < VECTORS; c++) {
+        double vector[COLS], products[ROWS], sum[COLS] = { 0 };
+
+        for (size_t k = 0; k < COLS; k++)
+            vector[k] = x[k * VECTORS + c];
+        p2pi_rows_times(&sparse, all, vector, products);
+        ck_assert_mem_eq(products, u + c * ROWS, sizeof products);
+        p2pi_rows_add(&sparse, all, products, sum);
+        for (size_t k = 0; k < COLS; k++)
+            ck_assert(sum[k] == sums[k * VECTORS + c]);
+    }
+}
+END_TEST
+
+/* The pass over all rows interleaves the classes. A pass over one row does not. */
+START_TEST(softmax_is_the_mean_over_its_rows)
+{
+    const p2p_view at = { x, DIM, P2P_F64 };
+    double whole[DIM], one[DIM], value, of_row;
+    p2p_problem *problem;
+    p2p_data *data;
+
+    ck_ok(p2p_data_from_sparse(&data, ROWS, COLS, starts, columns, values, labels));
+    ck_ok(p2p_problem_new(&problem, "softmax:intercept=yes", data, P2P_F64, 0, 1, 0));
+    for (int pass = 0; pass < 2; pass++)
+        ck_ok(p2p_problem_grad(problem, at, NULL, 0, (p2p_vec){ whole, DIM, P2P_F64 }));
+    ck_ok(p2p_problem_value(problem, at, NULL, 0, &value));
+    for (size_t j = 0; j < ROWS; j++) {
+        ck_ok(p2p_problem_grad(problem, at, &j, 1, (p2p_vec){ one, DIM, P2P_F64 }));
+        ck_ok(p2p_problem_value(problem, at, &j, 1, &of_row));
+        value -= of_row / ROWS;
+        for (size_t i = 0; i < DIM; i++)
+            whole[i] -= one[i] / ROWS;
+    }
+    ck_assert_double_le(fabs(value), 1e-13);
+    ck_assert_double_le(p2p_vec_norm2((p2p_view){ whole, DIM, P2P_F64 }), 1e-13);
+    p2p_problem_destroy(&problem);
+    p2p_data_destroy(&data);
+}
+END_TEST
+
+Suite *
+row_products_suite(void)
+{
+    Suite *suite = suite_create("row_products");
+    TCase *tc = tcase_create("products");
+
+    tcase_add_checked_fixture(tc, fill_arrays, NULL);
+    tcase_add_test(tc, sparse_products_are_canonical_sums);
+    tcase_add_loop_test(tc, dense_products_have_eight_lanes, 1, 26);
+    tcase_add_test(tc, interleaved_vectors_give_the_same_bits);
+    tcase_add_test(tc, softmax_is_the_mean_over_its_rows);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
