@@ -122,6 +122,47 @@ START_TEST(few_checks_find_the_end)
 }
 END_TEST
 
+/* Watch an iterate whose distance to the solution falls by e in 10 hops. Returns the time of the next early check. */
+static double
+watch_until_hurry(p2pi_check_history *history, double now, double end)
+{
+    for (; now < end; now++) {
+        const double x[] = { exp(-now / 10), 1 };
+
+        p2pi_check_watch(history, (p2p_view){ x, 2, P2P_F64 }, now, 4);
+        if (p2pi_check_hurry(history, true))
+            break;
+    }
+    return now;
+}
+
+/* The bound meets its goal after 150 hops. */
+START_TEST(the_speed_shows_the_first_and_the_last_check)
+{
+    p2pi_check_history history = { 0 };
+    double now = watch_until_hurry(&history, 1, 1000);
+
+    ck_assert(now > 30 && now < 50);
+    ck_assert(!p2pi_check_hurry(&history, true));
+    p2pi_check_record(&history, now, exp(30 - now / 5), 1);
+    now = watch_until_hurry(&history, now + 1, 1000);
+    ck_assert(now >= 150 && now < 165);
+}
+END_TEST
+
+/* The figure stays just above its goal, as with an error floor. Without a growing margin, each speed would cause a check. */
+START_TEST(a_misleading_speed_causes_few_checks)
+{
+    p2pi_check_history history = { 0 };
+    double now = 0;
+    int checks = 0;
+
+    for (; (now = watch_until_hurry(&history, now + 1, 300)) < 300; checks++)
+        p2pi_check_record(&history, now, 1.1, 1);
+    ck_assert_int_le(checks, 14);
+}
+END_TEST
+
 Suite *
 optimality_suite(void)
 {
@@ -134,6 +175,8 @@ optimality_suite(void)
     tcase_add_test(tc, a_robust_swarm_logs_that_it_cannot_check);
     tcase_add_loop_test(tc, invalid_messages_are_refused, 0, 12);
     tcase_add_test(tc, few_checks_find_the_end);
+    tcase_add_test(tc, the_speed_shows_the_first_and_the_last_check);
+    tcase_add_test(tc, a_misleading_speed_causes_few_checks);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -2,9 +2,15 @@
 
 #include <math.h>
 
+/* The first check is due when the speed has fallen to this fraction. A bound has then gained about three digits. */
+static const double first_slowdown = 1.0 / 32;
+
 void
 p2pi_check_record(p2pi_check_history *self, double at, double bound, double goal)
 {
+    self->motion.misses += self->motion.has_hurried && self->at[0] > 0;
+    self->motion.has_hurried = false;
+    self->motion.checked = self->motion.speed;
     self->at[1] = self->at[0];
     self->at[0] = at;
     self->excess[1] = self->excess[0];
@@ -46,4 +52,52 @@ p2pi_check_delay(const p2pi_check_history *self, double now, double cost)
         delay = fmin(delay, self->at[0] + log(1.1 * excess) / rate - now);
     }
     return fmax(delay, fmax(cost, sqrt(2 * cost * now)));
+}
+
+/* ---- the speed of the iterate */
+
+/* The distance of two sketches is about that of their vectors. Source: Alon, Matias, Szegedy, STOC 1996. */
+void
+p2pi_check_watch(p2pi_check_history *self, p2p_view x, double now, double shortest)
+{
+    p2pi_check_motion *m = &self->motion;
+    double sketch[P2PI_SKETCH_SUMS] = { 0 }, squares = 0;
+
+    if (m->at > 0 && now - m->at < fmax(shortest, now / 32))
+        return;
+    for (size_t i = 0; i < x.dim; i++) {
+        const uint64_t hash = (uint64_t)i * i * 0x9e3779b97f4a7c15;
+
+        sketch[i % P2PI_SKETCH_SUMS] += (1 - 2 * (double)(hash >> 63)) * p2p_vec_get(x, i);
+    }
+    for (size_t k = 0; k < P2PI_SKETCH_SUMS; k++) {
+        squares += (sketch[k] - m->sketch[k]) * (sketch[k] - m->sketch[k]);
+        m->sketch[k] = sketch[k];
+    }
+    if (m->at > 0)
+        m->speed = sqrt(squares) / (now - m->at);
+    m->fastest = fmax(m->fastest, m->speed);
+    m->at = now;
+}
+
+/* Each miss widens the margin, so an iterate that slows down for another reason causes few checks. */
+static bool
+expects_goal(const p2pi_check_history *self, bool is_bound)
+{
+    const p2pi_check_motion *m = &self->motion;
+    const double slowdown = m->speed / m->checked;
+    const double excess = self->excess[0] * (is_bound ? slowdown * slowdown : slowdown);
+
+    return self->excess[0] > 1 && excess * exp2(1 + m->misses) <= 1;
+}
+
+bool
+p2pi_check_hurry(p2pi_check_history *self, bool is_bound)
+{
+    p2pi_check_motion *m = &self->motion;
+
+    if (m->has_hurried)
+        return false;
+    m->has_hurried = self->at[0] > 0 ? expects_goal(self, is_bound) : m->speed < first_slowdown * m->fastest;
+    return m->has_hurried;
 }

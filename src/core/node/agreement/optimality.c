@@ -442,6 +442,19 @@ lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
         lead_without_result(self, now, p2pi_check_next_delay(self, bits));
 }
 
+/* A new check replaces one whose countdown is still long. */
+static void
+hurry_if_due(p2pi_optimality *self, uint64_t now)
+{
+    p2pi_check_progress *s = self->s;
+    const p2pi_check_result previous = s->result;
+
+    if (is_root(self) && is_in_progress(self) && s->wave == START &&
+        s->countdown > p2pi_check_longest(self) + s->hops / 8 &&
+        p2pi_check_hurry(&s->history, s->found.measure == P2P_MEASURE_BOUND))
+        lead(self, now, &previous, 0);
+}
+
 p2p_status
 p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits)
 {
@@ -464,6 +477,7 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
         return s->wave == ITERATES ? conclude_iterates(self, now, x) : conclude_gradients(self, now, x, bits);
     repeat_if_overdue(self);
     lead_if_needed(self, now, bits);
+    hurry_if_due(self, now);
     return P2P_OK;
 }
 
@@ -483,6 +497,8 @@ p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double re
 {
     p2pi_check_progress *s = self->s;
 
+    if (is_root(self))
+        p2pi_check_watch(&s->history, x, (double)s->hops, 2 * (double)self->node->graph.diameter + 2);
     self->local.residual = fmax(self->local.residual, residual);
     if (s->wave != START || s->countdown > 0)
         return;
