@@ -2,7 +2,7 @@
 # Runs the bench programs of a build folder, prints a table and writes results.json beside them.
 # Usage: run-bench.sh [--quick] [PART...], in the build folder. With --quick, the sizes are tiny and the numbers useless.
 usual='engine sim overlap compressors alternatives memory aggregators gradients kernels'
-others='convergence faults gossip language link masks networks overhead peers regression robust strangers torch'
+others='convergence faults gossip language large link masks networks overhead peers regression robust strangers torch'
 quick=
 [ "${1-}" != --quick ] || { quick=$1 && shift; }
 rows=bench/rows.tsv
@@ -36,6 +36,7 @@ measure() {
     gradients) bench/gradient_bench ${quick:+20 5} && { [ -z "$quick" ] || bench/gradient_bench 2; } ;;
     kernels) bench/kernel_bench ${quick:+10000} ;;
     language) python_bench language_model.py $quick ;;
+    large) python_bench large.py ./p2popt ${quick:+100} ;;
     link) "$(dirname "$0")/peers-on-a-link.sh" ${quick:+10000} ;;
     masks) bench/mask_bench ;;
     memory) "$(dirname "$0")/memory.sh" ${quick:+1000} ;;

@@ -1,0 +1,136 @@
+"""The six problems of large.py: generated data with the shapes of well-known sets, and their objectives."""
+from dataclasses import dataclass
+from pathlib import Path
+
+import numpy as np
+import scipy.sparse as sp
+from scipy.special import expit, logsumexp, softmax
+from sklearn.datasets import load_svmlight_file
+
+CATEGORIES = 2, 3, 4, 7, 10, 24, 30, 100, 300, 1000, 3000, 10000, 30000, 50000
+
+
+def words(random, rows: int, features: int, length: int):
+    """Return rows of tf-idf with a power law and 20 topics, the topics, and the scores of a sparse linear model."""
+    law = (np.arange(features) + 30.0) ** -1.1
+    lengths = np.maximum(5, random.lognormal(np.log(length) - 0.18, 0.6, rows).astype(int))
+    row = np.repeat(np.arange(rows), lengths)
+    column = np.searchsorted(np.cumsum(law / law.sum()), random.random(len(row))).clip(0, features - 1)
+    topics = random.integers(0, 20, rows)
+    is_shifted = (random.random(len(row)) < 0.3) & (column > 20)
+    column = np.where(is_shifted, (column + 37 * (topics[row] + 1)) % features, column)
+    A = sp.csr_matrix((np.ones(len(row)), (row, column)), shape=(rows, features))
+    documents = np.bincount(A.indices, minlength=features)
+    A.data = (1 + np.log(A.data)) * np.log(rows / np.maximum(documents, 1))[A.indices]
+    A = (sp.diags(1 / np.sqrt(A.multiply(A).sum(1).A1)) @ A).tocsr()
+    A.sort_indices()
+    A.data = A.data.round(5)
+    scores = A @ (random.normal(size=features) * (random.random(features) < 0.2))
+    return A, topics, (scores - np.median(scores)) / scores.std()
+
+
+def signs(random, logits):
+    return np.where(random.random(len(logits)) < expit(logits), 1, -1)
+
+
+def text(random, rows, features, length):
+    A, topics, scores = words(random, rows, features, length)
+    return A, signs(random, 4 * scores + 2 * (topics % 2 * 2 - 1))
+
+
+def classes(random, rows, features, length):
+    A, topics, _ = words(random, rows, features, length)
+    return A, np.where(random.random(rows) < 0.9, topics, random.integers(0, 20, rows))
+
+
+def regression(random, rows, features, length):
+    A, _, scores = words(random, rows, features, length)
+    return A, (scores + 0.3 * random.normal(size=rows)).round(4)
+
+
+def clicks(random, rows, features, length):
+    columns, first, scores = [], 0, np.zeros(rows)
+    for count in CATEGORIES[:length]:
+        count = min(count, features - first)
+        law = (np.arange(count) + 1.0) ** -1.2
+        level = np.searchsorted(np.cumsum(law / law.sum()), random.random(rows)).clip(0, count - 1)
+        scores += 0.35 * random.normal(size=count)[level]
+        columns.append(first + level)
+        first += count
+        if first == features:
+            break
+    indices = np.array(columns).T.ravel()
+    A = sp.csr_matrix((np.ones(len(indices)), indices, np.arange(rows + 1) * len(columns)), shape=(rows, first))
+    return A, signs(random, scores - scores.mean() - 3)
+
+
+def correlated(random, rows, features, factors):
+    common = random.standard_normal((rows, factors), "f4") @ random.standard_normal((factors, features), "f4")
+    A = 0.4 * common + random.standard_normal((rows, features), "f4")
+    A /= A.std(0)
+    scores = A @ random.normal(size=features)
+    return A.astype("f8"), signs(random, 2 * scores / scores.std())
+
+
+@dataclass
+class Problem:
+    model: str
+    generate: callable
+    seed: int
+    rows: int
+    features: int
+    length: int  # words or categories of a row, or factors of the dense columns
+
+    @property
+    def penalty(self) -> float:
+        return (2 if self.model == "lasso" else 1) / self.rows
+
+    def shrink(self, factor: int) -> None:
+        self.rows //= factor
+        self.features = max(self.features // factor, 20)
+
+    def write(self, folder: Path) -> Path:
+        A, labels = self.generate(np.random.default_rng(self.seed), self.rows, self.features, self.length)
+        if not sp.issparse(A):
+            np.save(folder / "rows.npy", np.column_stack([labels, A]))
+            return folder / "rows.npy"
+        cells = ["%d:%g" % cell for cell in zip((A.indices + 1).tolist(), A.data.tolist())]
+        with open(folder / "rows.svm", "w") as file:
+            for label, begin, end in zip(labels, A.indptr, A.indptr[1:]):
+                print("%g" % label, *cells[begin:end], file=file)
+        return folder / "rows.svm"
+
+    def smooth_part(self, A, labels, x):
+        """Return the value and the gradient of f without the 1-norm."""
+        if self.model == "lasso":
+            residuals = A @ x - labels
+            return residuals @ residuals / 2 / self.rows, A.T @ residuals / self.rows
+        if self.model == "logistic":
+            margins = labels * (A @ x)
+            loss, gradient = np.logaddexp(0, -margins).mean(), A.T @ (-labels * expit(-margins))
+        else:
+            scores, right = A @ x.reshape(-1, A.shape[1]).T, (np.arange(self.rows), labels.astype(int))
+            slopes = softmax(scores, axis=1)
+            slopes[right] -= 1
+            loss, gradient = (logsumexp(scores, axis=1) - scores[right]).mean(), (A.T @ slopes).T.ravel()
+        return loss + self.penalty / 2 * x @ x, gradient / self.rows + self.penalty * x
+
+    def value(self, A, labels, x) -> float:
+        return self.smooth_part(A, labels, x)[0] + (self.penalty * abs(x).sum() if self.model == "lasso" else 0)
+
+
+def read(path: Path):
+    if path.suffix == ".svm":
+        return load_svmlight_file(str(path), zero_based=False)
+    table = np.load(path)
+    return np.ascontiguousarray(table[:, 1:]), table[:, 0].copy()
+
+
+PROBLEMS = {
+    "text": Problem("logistic", text, 1, 20000, 47236, 80),
+    "wide": Problem("logistic", text, 2, 20000, 1000000, 120),
+    "dense": Problem("logistic", correlated, 5, 200000, 200, 20),
+    "softmax": Problem("softmax", classes, 3, 10000, 20000, 80),
+    "lasso": Problem("lasso", regression, 1, 20000, 47236, 80),
+    "clicks": Problem("logistic", clicks, 4, 100000, sum(CATEGORIES), len(CATEGORIES)),
+}
