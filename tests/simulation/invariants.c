@@ -54,12 +54,22 @@ are_opposite(size_t dim, const double *a, const double *b)
     return 1;
 }
 
+/* An edge rests while its ends have different epochs, and each end learns a new epoch with the next message. */
+static int
+knows_epoch(edge_end a, edge_end b)
+{
+    const p2pi_group *own = &p2pi_first_part(a.machine->engine)->comm.group;
+    const uint32_t other = p2pi_group_epoch(&p2pi_first_part(b.machine->engine)->comm.group);
+
+    return own->epochs == NULL || (own->epochs[a.i].theirs == other && p2pi_group_epoch(own) == other);
+}
+
 static p2p_status
 check_edge(edge_end a, edge_end b)
 {
     const p2pi_node_state *node = &a.machine->node;
 
-    if (!claims(a, b) || !claims(b, a))
+    if (!claims(a, b) || !claims(b, a) || !knows_epoch(a, b) || !knows_epoch(b, a))
         return P2P_OK;
     for (const p2pi_state *s = states_of(a.machine), *t = states_of(b.machine); s && t; s = s->next, t = t->next) {
         /* With a root, only the root stores the references of other nodes. */
@@ -126,8 +136,9 @@ invariants_check(world *w, size_t site)
 
     if (m == NULL || site >= w->honest)
         return P2P_OK;
-    if (m->node.graph.changed_at == m->node.now)
+    if (m->node.graph.changed_at == m->node.now || m->node.graph.down != w->edges_down[site])
         w->changed_in[site] = m->node.round;
+    w->edges_down[site] = m->node.graph.down;
     if (w->recipe.keys == NULL && (m->end.reason == P2P_END_FAILED || (m->end.reason != P2P_END_NONE && !w->stop)))
         return p2p_fail(P2P_EPROTO, "site %zu has ended in round %u: %s", site, m->node.round,
                         p2pi_machine_look(m).message);

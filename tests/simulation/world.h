@@ -56,6 +56,7 @@ typedef struct {
         p2p_data *rows;
     } data[SITES];
     site_report reports[SITES];
+    size_t edges_down[SITES];   /* invariants.c: as the site has last seen them */
     uint32_t changed_in[SITES]; /* invariants.c: round of the site at its last link-state update */
     volatile int stop;
 } world;

@@ -68,8 +68,12 @@ settle(p2pi_engine *self)
 void
 p2pi_engine_round(p2pi_engine *self, uint32_t round)
 {
+    const p2pi_coordinates *coordinates = p2pi_part_coordinates(p2pi_first_part(self));
+
     self->at.round = round;
     self->at.action = self->initialised ? P2PI_BEGIN_ROUND : P2PI_ASK_INITIAL;
+    if (coordinates != NULL && p2pi_coordinates_origin(coordinates).data != NULL)
+        self->at.action = P2PI_ASK_ORIGIN;
 }
 
 /* The search for a first step size is needless in the new variables. */
@@ -81,9 +85,20 @@ p2pi_engine_adopt(p2pi_engine *self, const p2pi_metric *metric, uint32_t round)
     P2PI_ASSERT(self->traits.restarts && round > 0);
     if (metric->head->epoch == p2pi_group_epoch(&part->comm.group))
         return;
-    p2pi_coordinates_adopt(part->coordinates, metric, round, p2pi_engine_iterate(self), self->x);
+    if (self->at.has_run || p2pi_group_epoch(&part->comm.group) != 0)
+        p2pi_coordinates_adopt(part->coordinates, metric, round, p2pi_engine_iterate(self), self->x);
+    else
+        p2pi_coordinates_join(part->coordinates, metric, round, p2pi_engine_iterate(self), self->x);
     p2pi_epochs_begin(&part->comm, metric->head->epoch);
     self->initialised = 1;
+    self->at.stage = 0;
+}
+
+static p2p_view
+origin_of(void *method, p2p_context *m)
+{
+    (void)method;
+    return p2pi_coordinates_origin(p2pi_part_of(m)->coordinates);
 }
 
 static p2p_status
@@ -404,6 +419,13 @@ act(p2pi_engine *self, p2pi_task *task)
         return ask_initial(self, task);
     case P2PI_RUN_INITIAL:
         p2pi_engine_run_initial(self);
+        p2pi_engine_round(self, self->at.round);
+        return P2P_OK;
+    case P2PI_ASK_ORIGIN:
+        self->at.action = P2PI_TAKE_ORIGIN;
+        return ask_gradient(self, origin_of, task);
+    case P2PI_TAKE_ORIGIN:
+        p2pi_coordinates_tilt(p2pi_first_part(self)->coordinates, p2p_view_of(self->gradients.g));
         p2pi_engine_round(self, self->at.round);
         return P2P_OK;
     case P2PI_BEGIN_ROUND:

@@ -12,6 +12,8 @@ typedef enum {
     P2PI_BEGIN_ROUND,
     P2PI_ASK_INITIAL,
     P2PI_RUN_INITIAL,
+    P2PI_ASK_ORIGIN, /* the gradient at the origin of a new metric */
+    P2PI_TAKE_ORIGIN,
     P2PI_BEGIN_STAGE,
     P2PI_LOCAL_STEP, /* the driver decides whether this pass is the last one */
     P2PI_ENCODE,     /* run `send` of the parts whose gradient is final, or make the messages of a later hop */

@@ -17,7 +17,7 @@ typedef struct {
 struct p2pi_coordinates {
     const p2p_problem *problem;
     progress *s;
-    p2p_vec iterate, point;
+    p2p_vec iterate, point, zero;
     double *own; /* with a matrix: w_i g, and then w_i g - grad f_i(c). Else t */
     p2pi_face face;
     p2p_vec in, out; /* scratch of doubles */
@@ -45,7 +45,7 @@ p2pi_coordinates_new(const p2p_problem *problem, p2pi_arena *arena)
     const size_t dim = problem->dim;
     const size_t of_face = p2pi_metric_is_full(dim) ? p2pi_face_doubles(dim) : 0;
     p2pi_coordinates *self = p2pi_arena_take(arena, sizeof *self);
-    progress *s = p2pi_arena_take(arena, sizeof *s + (5 * dim + of_face) * sizeof(double));
+    progress *s = p2pi_arena_take(arena, sizeof *s + (5 * dim + of_face + (of_face > 0 ? dim : 0)) * sizeof(double));
     double *doubles;
 
     if (self == NULL || s == NULL)
@@ -58,6 +58,7 @@ p2pi_coordinates_new(const p2p_problem *problem, p2pi_arena *arena)
     self->point = (p2p_vec){ doubles, dim, problem->type };
     self->in = (p2p_vec){ doubles + dim, dim, P2P_F64 };
     self->out = (p2p_vec){ doubles + 2 * dim, dim, P2P_F64 };
+    self->zero = (p2p_vec){ doubles + 3 * dim, is_full(self) ? dim : 0, problem->type };
     return self;
 }
 
@@ -88,6 +89,23 @@ begin_at_origin(p2pi_coordinates *self, const p2pi_metric *metric, p2p_vec z)
     p2p_vec_zero(z);
 }
 
+p2p_view
+p2pi_coordinates_origin(const p2pi_coordinates *self)
+{
+    return is_full(self) && !self->s->has_tilt ? p2p_view_of(self->zero) : (p2p_view){ 0 };
+}
+
+/* Other data may have no gradient at c. The next epoch then has the right terms. */
+void
+p2pi_coordinates_tilt(p2pi_coordinates *self, p2p_view g)
+{
+    const bool is_finite = p2p_vec_first_nonfinite(g) == g.dim;
+
+    for (size_t k = 0; k < g.dim; k++)
+        self->own[k] = is_finite ? self->own[k] - p2p_vec_get(g, k) : 0;
+    self->s->has_tilt = true;
+}
+
 /* The prox puts an entry on its bound only up to the errors of z. */
 static void
 map_by_face(p2pi_coordinates *self, p2p_view z, p2p_vec x)
@@ -114,10 +132,6 @@ pull_by_face(p2pi_coordinates *self, p2p_vec g)
     double *pulled = self->out.data;
 
     p2p_vec_convert(self->in, p2p_view_of(g));
-    if (!self->s->has_tilt && p2p_vec_first_nonfinite(p2p_view_of(g)) == g.dim) {
-        p2p_vec_axpy(tilt, -1, p2p_view_of(self->in));
-        self->s->has_tilt = true;
-    }
     p2p_vec_axpy(self->in, 1, p2p_view_of(tilt));
     p2pi_face_pull(face_of(self), self->in.data, pulled);
     for (size_t k = self->s->rank; k < g.dim; k++)
@@ -170,6 +184,20 @@ p2pi_coordinates_adopt(p2pi_coordinates *self, const p2pi_metric *metric, uint32
         rescale(self, metric, x, z);
     self->s->epoch = (p2pi_epoch){ metric->head->epoch, metric->head->round < round ? metric->head->round : round,
                                    is_full(self) ? STEP_LIMIT : INFINITY };
+    p2pi_coordinates_note(self, p2p_view_of(z));
+}
+
+void
+p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_metric *metric, uint32_t round, p2p_view x, p2p_vec z)
+{
+    p2p_vec_convert(self->point, x);
+    p2pi_coordinates_adopt(self, metric, round, x, z);
+    if (!is_full(self))
+        return;
+    p2p_vec_convert(self->in, p2p_view_of(self->point));
+    p2pi_face_locate(face_of(self), metric, self->in.data, self->out.data);
+    p2pi_face_prox(face_of(self), 0, self->out.data);
+    p2p_vec_convert(z, p2p_view_of(self->out));
     p2pi_coordinates_note(self, p2p_view_of(z));
 }
 

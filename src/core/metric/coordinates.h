@@ -31,10 +31,16 @@ p2pi_epoch p2pi_coordinates_epoch(const p2pi_coordinates *self);
 
 /** Begin the epoch of the metric, at the latest in this round. x: the iterate. z is set to the start. It may be x. */
 void p2pi_coordinates_adopt(p2pi_coordinates *self, const p2pi_metric *metric, uint32_t round, p2p_view x, p2p_vec z);
+/** Instead, for a node that has got x from a neighbour: the others may have come far in this epoch, so it begins at x. */
+void p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_metric *metric, uint32_t round, p2p_view x, p2p_vec z);
+/** Returns the z whose gradient an epoch needs first, or a view without data. */
+p2p_view p2pi_coordinates_origin(const p2pi_coordinates *self);
+/** Take that gradient. */
+void p2pi_coordinates_tilt(p2pi_coordinates *self, p2p_view g);
 
 /** Returns the x at which the gradient for z is needed. z must not change until p2pi_coordinates_pull. */
 p2p_view p2pi_coordinates_point(p2pi_coordinates *self, p2p_view z);
-/** Turn that gradient into the one for z. The first point of an epoch must be its start. */
+/** Turn that gradient into the one for z. */
 void p2pi_coordinates_pull(p2pi_coordinates *self, p2p_vec g);
 void p2pi_coordinates_prox(p2pi_coordinates *self, double step, p2p_vec z);
 

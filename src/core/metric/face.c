@@ -147,6 +147,22 @@ p2pi_face_push(const p2pi_face *self, const double *z, double *move)
         move[k] = p2p_vec_dot(row_of(self, k), (p2p_view){ z, self->rank, P2P_F64 });
 }
 
+/* The rows of these entries form an upper triangle. */
+void
+p2pi_face_locate(const p2pi_face *self, const p2pi_metric *metric, const double *x, double *z)
+{
+    size_t column = self->rank;
+
+    memset(z, 0, metric->dim * sizeof *z);
+    for (size_t k = metric->dim; k-- > 0;)
+        if (!metric->held[k] && partner_of(self, metric, metric->held, k) != k) {
+            const double known = p2p_vec_dot(row_of(self, k), (p2p_view){ z, self->rank, P2P_F64 });
+
+            column--;
+            z[column] = (x[k] - self->origin[k] - known) / self->basis[k * metric->dim + column];
+        }
+}
+
 void
 p2pi_face_pull(const p2pi_face *self, const double *g, double *h)
 {

@@ -26,6 +26,8 @@ p2pi_face p2pi_face_in(double *memory, const p2p_problem *problem);
 void p2pi_face_build(p2pi_face *self, const p2pi_metric *metric, const uint8_t *held, double damping);
 /** move = T z */
 void p2pi_face_push(const p2pi_face *self, const double *z, double *move);
+/** Find the z whose point agrees with x in the entries that the face leaves free. metric: that of the face. */
+void p2pi_face_locate(const p2pi_face *self, const p2pi_metric *metric, const double *x, double *z);
 /** h = T'g, with dim entries. */
 void p2pi_face_pull(const p2pi_face *self, const double *g, double *h);
 /** z = argmin step r(c + T y) + |y - z|^2 / 2, with r the set and the 1-norm of the problem. */

@@ -215,6 +215,22 @@ START_TEST(restarts_do_not_keep_the_dual_vectors_of_a_lost_site)
 }
 END_TEST
 
+/* Node 3 restarts more often than a grace lasts. */
+START_TEST(restarts_do_not_renew_the_grace_of_a_lost_site)
+{
+    begin_with_loss(6, 0, KEYS("method=acold", "topology=complete", "tolerance=1e-10", "rounds=100000"));
+    run_to(2, 20);
+    p2pi_sim_run_kill(run, 2);
+    while (now() < 3000 && out.ended == 0) {
+        restart(3, 3);
+        run_for(200);
+    }
+    ck_assert_double_lt(now(), 3000);
+    ck_assert_int_eq(out.end[0], P2P_END_TOLERANCE);
+    ck_assert_uint_eq(verdicts[0].missing_count, 1);
+}
+END_TEST
+
 START_TEST(a_node_that_leaves_for_good_costs_no_grace)
 {
     begin_ring();
@@ -586,6 +602,7 @@ grace_suite(void)
     tcase_add_loop_test(tc, a_short_absence_concerns_only_the_neighbours, 4, 24);
     tcase_add_test(tc, a_node_that_stays_away_costs_the_grace);
     tcase_add_test(tc, restarts_do_not_keep_the_dual_vectors_of_a_lost_site);
+    tcase_add_test(tc, restarts_do_not_renew_the_grace_of_a_lost_site);
     tcase_add_test(tc, a_node_that_leaves_for_good_costs_no_grace);
     tcase_add_loop_test(tc, the_end_carries_the_model, 0, 2);
     tcase_add_loop_test(tc, a_check_starts_again_if_a_node_returns_with_other_data, 0, 4);

@@ -408,12 +408,24 @@ is_reported_up(const p2pi_link_state *self, size_t i)
     return p2pi_link_state_is_up(self, self->node->rank, self->node->near.peers[i]);
 }
 
+/* A node that restarts often would otherwise give a lost neighbour a new grace each time. */
+static bool
+is_known_to_be_lost(const p2pi_link_state *self, size_t i)
+{
+    const uint32_t peer = self->node->near.peers[i];
+
+    for (size_t k = 0; k < self->count && !self->node->sessions[i].greeted; k++)
+        if (!self->edges[k].last.up && (self->edges[k].last.low == peer || self->edges[k].last.high == peer))
+            return true;
+    return false;
+}
+
 double
 p2pi_link_state_grace(const p2pi_link_state *self, size_t i)
 {
     const double left = p2pi_grace_left(self->grace, i);
 
-    return left > 0 && is_reported_up(self, i) ? left : 0;
+    return left > 0 && is_reported_up(self, i) && !is_known_to_be_lost(self, i) ? left : 0;
 }
 
 uint32_t
