@@ -126,6 +126,8 @@ p2pi_prox_of_entry(const p2pi_prox *self, double *lower, double *upper, double *
         *l1 = self->a;
     if (self->kind == ORTHANT || self->kind == SIMPLEX)
         *lower = 0;
+    if (self->kind == SIMPLEX)
+        *upper = self->a;
     if (self->kind == BOX) {
         *lower = self->a;
         *upper = self->b;
