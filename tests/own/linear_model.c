@@ -99,7 +99,7 @@ static void
 print_end(void *user, const p2p_report *r)
 {
     (void)user;
-    if (r->end != P2P_END_TOLERANCE && r->end != P2P_END_ROUNDS)
+    if (r->end == P2P_END_NONE || r->end == P2P_END_FAILED)
         return;
     printf("%s,%u,%llu,%lu,%lu,%.17g", p2p_outcome_name(r->verdict.outcome), (unsigned)r->round,
            (unsigned long long)r->bytes_out, given.gradients / given.nodes, given.outside, r->verdict.figure);

@@ -6,6 +6,20 @@
 static const float LARGEST = 1e30F; /* of an entry of the Hessian, so that no sum overflows */
 
 bool
+p2pi_curvature_has_scale(const p2pi_curvature_sums *self, size_t k)
+{
+    return self->scales[k] <= P2PI_SCALE_MOST;
+}
+
+p2pi_scale
+p2pi_curvature_scale(const p2pi_curvature_sums *self, size_t k)
+{
+    const int scale = (self->scales[k] + P2PI_SCALE_MOST) % P2PI_FLAT - P2PI_SCALE_MOST;
+
+    return (p2pi_scale)(scale < P2PI_SCALE_MOST ? scale : P2PI_SCALE_MOST);
+}
+
+bool
 p2pi_curvature_has_hessian(const p2pi_curvature_sums *self)
 {
     return self->head.epoch != 0 && p2pi_metric_is_full(self->dim);
@@ -72,8 +86,7 @@ p2pi_curvature_is_valid(const uint8_t *bytes, size_t dim, bool has_hessian)
         if (!(fabsf(float_at(bytes, i)) <= LARGEST))
             return false;
     for (size_t k = 0; !has_hessian && k < dim; k++)
-        if (scale_at(bytes, k) < -P2PI_SCALE_MOST ||
-            (scale_at(bytes, k) > P2PI_SCALE_MOST && scale_at(bytes, k) != P2PI_FLAT))
+        if (scale_at(bytes, k) < -P2PI_SCALE_MOST)
             return false;
     return sums.head.grain >= 0 && sums.head.grain < 1 && sums.head.noise >= 0;
 }

@@ -12,6 +12,9 @@ enum {
     P2PI_NO_HESSIAN = 2    /* some probe had no finite gradient */
 };
 
+/** A node adds one of these to a scale that is only a guess, so the minimum prefers the better ones. */
+enum { P2PI_FLAT = 4 * P2PI_SCALE_MOST /* no curvature */, P2PI_UNUSED = 2 * P2PI_FLAT /* no gradient either */ };
+
 typedef struct {
     uint32_t epoch; /* of the metric of the probes */
     uint32_t flags;
@@ -27,6 +30,10 @@ typedef struct {
     float *hessian;     /* sum: the upper triangle of R^-T H R^-1 */
 } p2pi_curvature_sums;
 
+/** Returns true if some node has found a curvature for the entry. */
+bool p2pi_curvature_has_scale(const p2pi_curvature_sums *self, size_t k);
+/** Returns its best scale. */
+p2pi_scale p2pi_curvature_scale(const p2pi_curvature_sums *self, size_t k);
 bool p2pi_curvature_has_hessian(const p2pi_curvature_sums *self);
 /** Returns the bytes of sums in a message. */
 size_t p2pi_curvature_bytes(size_t dim, bool has_hessian);

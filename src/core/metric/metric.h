@@ -31,7 +31,7 @@ enum { P2PI_FULL_MOST = 128 };
 
 /** t = 2^(scale / 4). */
 typedef int16_t p2pi_scale;
-enum { P2PI_SCALE_MOST = 4 * 250, P2PI_FLAT = INT16_MAX /* the node has found no curvature */ };
+enum { P2PI_SCALE_MOST = 4 * 250 };
 
 typedef struct {
     uint64_t made;  /* time of its check. The later metric replaces the earlier one */

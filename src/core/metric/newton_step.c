@@ -338,12 +338,22 @@ estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out
     out->is_at_noise = demand.has_stalled && r.slope <= noise;
     if (r.size == 0 && r.slope <= noise)
         out->residual = 0;
-    else if (demand.residual > sqrt(fmax(goal, demand.tolerance)))
-        return;
     if (!isnan(demand.tolerance) && out->residual <= demand.tolerance)
         out->kind = P2PI_IS_STATIONARY;
     if (isnan(demand.tolerance) && out->residual <= (out->is_at_noise ? sqrt(goal) : goal))
         out->kind = P2PI_IS_STATIONARY;
+}
+
+/* Scales that are far too small make any gradient look small. A scale at its limit suggests that x_k has no limit. */
+static bool
+is_refuted(const p2pi_measurement *m, p2pi_demand demand, const p2pi_metric *next, const p2pi_newton_result *r)
+{
+    const double largest = sqrt(fmax(p2pi_residual_goal(m->problem), demand.tolerance));
+
+    for (size_t k = 0; k < next->dim; k++)
+        if (abs(next->scales[k]) == P2PI_SCALE_MOST)
+            return true;
+    return r->kind == P2PI_IS_STATIONARY && r->residual > 0 && demand.residual > largest;
 }
 
 p2p_status
@@ -371,9 +381,8 @@ p2pi_newton_estimate(const p2pi_measurement *m, const p2pi_metric *last, p2pi_de
         estimate_with_matrix(&s, demand, out);
     } else
         estimate_with_scales(&s, demand, out);
-    for (size_t k = 0; k < dim; k++)
-        if (abs(next->scales[k]) == P2PI_SCALE_MOST) /* x_k may have grown without limit */
-            out->kind = P2PI_UNSOLVED;
+    if (is_refuted(m, demand, next, out))
+        out->kind = P2PI_UNSOLVED;
     free(s.work);
     return P2P_OK;
 }

@@ -1,7 +1,6 @@
 #include "core/metric/probes.h"
 
 #include "core/metric/face.h"
-#include "core/metric/scaling.h"
 
 #include <float.h>
 #include <math.h>
@@ -130,6 +129,26 @@ begin_stage(p2pi_probes *self, stage next)
 
 /* ---- scales */
 
+/* A step of 1 then moves an entry without curvature as far as an entry of this size. */
+static double
+flat_scale(double size, double x_k, double g_k)
+{
+    if (g_k != 0)
+        return fmax(size / fabs(g_k), sqrt(fabs(x_k / g_k)));
+    return (x_k != 0 ? fabs(x_k) : 1) / size;
+}
+
+/* The products x_k g_k have the units of f. */
+static double
+size_without_scales(const p2pi_probes *self)
+{
+    double size = 0;
+
+    for (size_t k = 0; k < self->dim; k++)
+        size = fmax(size, sqrt(fabs(x_at(self, k))) * sqrt(fabs(g_at(self, k))));
+    return size > 0 ? size : 1;
+}
+
 static void
 begin_pass(p2pi_probes *self)
 {
@@ -137,8 +156,8 @@ begin_pass(p2pi_probes *self)
 
     for (size_t k = 0; k < self->dim; k++)
         if (!self->is_flat[k])
-            size = fmax(size, p2pi_size_of_entry(self->t[k], x_at(self, k), g_at(self, k)));
-    self->length = pow(self->grain, 0.625) * (size > 0 ? size : 1);
+            size = fmax(size, fmax(self->t[k] * fabs(g_at(self, k)), fabs(x_at(self, k)) / self->t[k]));
+    self->length = pow(self->grain, 0.625) * (size > 0 ? size : size_without_scales(self));
     for (size_t k = 0; k < self->dim; k++)
         set_base(self, k, 1.5 * self->length * self->t[k]);
     p2p_vec_zero(vector(self, self->change));
@@ -149,16 +168,13 @@ begin_pass(p2pi_probes *self)
 static void
 guess_scales(p2pi_probes *self)
 {
-    double size = 0;
+    const double size = size_without_scales(self);
 
-    for (size_t k = 0; k < self->dim; k++)
-        size = fmax(size, sqrt(fabs(x_at(self, k))) * sqrt(fabs(g_at(self, k))));
-    size = size > 0 ? size : 1;
     for (size_t k = 0; k < self->dim; k++) {
         const double x_k = fabs(x_at(self, k));
         const double g_k = fabs(g_at(self, k));
 
-        self->t[k] = x_k > 0 && g_k > 0 ? sqrt(x_k / g_k) : p2pi_flat_scale(size, x_k, g_k);
+        self->t[k] = x_k > 0 && g_k > 0 ? sqrt(x_k / g_k) : flat_scale(size, x_k, g_k);
         self->is_flat[k] = false;
     }
 }
@@ -190,7 +206,7 @@ update_scales(p2pi_probes *self)
 
         self->is_flat[k] = change <= 16 * self->grain * fabs(g_at(self, k));
         if (self->is_flat[k])
-            t = g_at(self, k) != 0 ? p2pi_flat_scale(size, x_at(self, k), g_at(self, k)) : old;
+            t = g_at(self, k) != 0 ? flat_scale(size, x_at(self, k), g_at(self, k)) : old;
         else
             t = sqrt(old * self->length / change);
         self->t[k] = p2pi_scale_value(p2pi_scale_of(t));
@@ -210,9 +226,13 @@ end_pass(p2pi_probes *self)
         return;
     }
     self->has_scales = !p2pi_metric_is_full(self->dim);
-    for (size_t k = 0; k < self->dim; k++)
-        if (!self->is_flat[k] && p2pi_scale_of(self->t[k]) < self->sums.scales[k])
-            self->sums.scales[k] = p2pi_scale_of(self->t[k]);
+    for (size_t k = 0; k < self->dim; k++) {
+        const int guess = g_at(self, k) != 0 ? P2PI_FLAT : P2PI_UNUSED;
+        const int scale = p2pi_scale_of(self->t[k]) + (self->is_flat[k] ? guess : 0);
+
+        if (scale < self->sums.scales[k])
+            self->sums.scales[k] = (p2pi_scale)scale;
+    }
     begin_stage(self, NOISE);
 }
 
@@ -239,6 +259,23 @@ end_grain(p2pi_probes *self)
         begin_scales(self);
 }
 
+/* Short numbers such as 2.5 are floats by chance. */
+static bool
+has_only_floats(const p2pi_probes *self)
+{
+    bool is_long = false;
+
+    for (size_t k = 0; k < self->dim; k++) {
+        int exponent;
+        const double fraction = frexp(g_at(self, k), &exponent);
+
+        if (fmod(ldexp(fraction, FLT_MANT_DIG), 1) != 0)
+            return false;
+        is_long = is_long || fmod(ldexp(fraction, FLT_MANT_DIG - 4), 1) != 0;
+    }
+    return is_long;
+}
+
 /* With floats, the two long probes agree, and the short one does not, although a double could show its change. */
 static void
 take_for_grain(p2pi_probes *self, p2p_view g)
@@ -259,7 +296,7 @@ take_for_grain(p2pi_probes *self, p2p_view g)
         coarse += fabs(slopes[2][k] - slopes[1][k]) < 0.1 * slope &&
                   fabs(slopes[0][k] - slopes[1][k]) > 0.3 * slope + rounding;
     }
-    if (2 * coarse > moved)
+    if (2 * coarse > moved || has_only_floats(self))
         self->grain = FLT_EPSILON;
     end_grain(self);
 }
@@ -388,7 +425,7 @@ p2pi_probes_begin(p2pi_probes *self, const p2pi_metric *metric, p2p_view x, p2p_
     self->sums.head = (p2pi_curvature_head){ .epoch = is_full ? metric->head->epoch : 0 };
     begin_stage(self, GRAIN);
     for (size_t k = 0; k < self->dim; k++)
-        self->sums.scales[k] = P2PI_FLAT;
+        self->sums.scales[k] = P2PI_UNUSED + P2PI_SCALE_MOST;
     if (!p2pi_curvature_has_hessian(&self->sums))
         return;
     memset(self->sums.hessian, 0, p2pi_triangle(self->dim) * sizeof(float));

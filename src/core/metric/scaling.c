@@ -2,47 +2,11 @@
 
 #include <math.h>
 
-double
-p2pi_size_of_entry(double t, double x_k, double g_k)
-{
-    return fmax(t * fabs(g_k), fabs(x_k) / t);
-}
-
-double
-p2pi_flat_scale(double size, double x_k, double g_k)
-{
-    if (g_k != 0)
-        return fmax(size / fabs(g_k), sqrt(fabs(x_k / g_k)));
-    return (x_k != 0 ? fabs(x_k) : 1) / size;
-}
-
-/* A linear objective has only the products x_k g_k. */
-static double
-size_of_point(const p2pi_measurement *m)
-{
-    double curved = 0;
-    double flat = 0;
-
-    for (size_t k = 0; k < m->problem->dim; k++)
-        if (m->sums->scales[k] != P2PI_FLAT)
-            curved = fmax(curved, p2pi_size_of_entry(p2pi_scale_value(m->sums->scales[k]), m->x[k], m->g[k]));
-        else
-            flat = fmax(flat, sqrt(fabs(m->x[k] * m->g[k])));
-    if (curved > 0)
-        return curved;
-    return flat > 0 ? flat : 1;
-}
-
 void
 p2pi_scaling_find(const p2pi_measurement *m, p2pi_scale *scales)
 {
-    const double size = size_of_point(m);
-
-    for (size_t k = 0; k < m->problem->dim; k++) {
-        scales[k] = m->sums->scales[k];
-        if (scales[k] == P2PI_FLAT)
-            scales[k] = p2pi_scale_of(p2pi_flat_scale(size, m->x[k], m->g[k]));
-    }
+    for (size_t k = 0; k < m->problem->dim; k++)
+        scales[k] = p2pi_curvature_scale(m->sums, k);
 }
 
 double
@@ -52,7 +16,7 @@ p2pi_scaling_spread(const p2pi_measurement *m, const p2pi_scale *old)
     double largest = -INFINITY;
 
     for (size_t k = 0; k < m->problem->dim; k++)
-        if (m->sums->scales[k] != P2PI_FLAT) {
+        if (p2pi_curvature_has_scale(m->sums, k)) {
             const double change = m->sums->scales[k] - (old != NULL ? old[k] : 0);
 
             least = fmin(least, change);

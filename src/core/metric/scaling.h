@@ -18,11 +18,6 @@ typedef struct {
     double slope; /* |(prox(x - t^2 g) - x) / t| */
 } p2pi_scaled_residual;
 
-/** Returns the larger of the entry and its gradient, in the variables x / t. */
-double p2pi_size_of_entry(double t, double x_k, double g_k);
-/** Returns the scale of an entry without curvature. A step of 1 then moves it as far as an entry of this size. */
-double p2pi_flat_scale(double size, double x_k, double g_k);
-
 /** Get the scales from sums without a Hessian. */
 void p2pi_scaling_find(const p2pi_measurement *m, p2pi_scale *scales);
 /** Returns the ratio of the largest t_k / old t_k to the least one. old NULL: all are 1. Flat entries do not count. */
