@@ -78,7 +78,7 @@ p2pi_engine_round(p2pi_engine *self, uint32_t round)
 
 /* The search for a first step size is needless in the new variables. */
 void
-p2pi_engine_adopt(p2pi_engine *self, const p2pi_metric *metric, uint32_t round)
+p2pi_engine_adopt(p2pi_engine *self, const p2pi_metric *metric, p2p_view origin, uint32_t round)
 {
     p2pi_part *part = p2pi_first_part(self);
 
@@ -86,7 +86,8 @@ p2pi_engine_adopt(p2pi_engine *self, const p2pi_metric *metric, uint32_t round)
     if (metric->head->epoch == p2pi_group_epoch(&part->comm.group))
         return;
     if (self->at.has_run || p2pi_group_epoch(&part->comm.group) != 0)
-        p2pi_coordinates_adopt(part->coordinates, metric, round, p2pi_engine_iterate(self), self->x);
+        p2pi_coordinates_adopt(part->coordinates, metric, round,
+                               origin.data != NULL ? origin : p2pi_engine_iterate(self), self->x);
     else
         p2pi_coordinates_join(part->coordinates, metric, round, p2pi_engine_iterate(self), self->x);
     p2pi_epochs_begin(&part->comm, metric->head->epoch);

@@ -2,7 +2,7 @@
  * The variables z in which a method works during an epoch (metric.h). The method knows nothing of them.
  *
  *     with a matrix:   x = c + T z,   gradient = T'(grad f_i(x) - grad f_i(c) + w_i g),   z begins at 0
- *     else:            x = t z,       gradient = t grad f_i(x),                           x keeps its value
+ *     else:            x = t z,       gradient = t grad f_i(x),                           x begins at c
  *
  * c is the checked point, g the mean gradient there, and w_i the weight of the node. The added terms have the sum 0, and
  * are the right dual vector at c. So an epoch needs no state of the last one. If a node is absent, the others solve a
@@ -29,7 +29,7 @@ p2pi_coordinates *p2pi_coordinates_new(const p2p_problem *problem, p2pi_arena *a
 void *p2pi_coordinates_memory(p2pi_coordinates *self, size_t *bytes);
 p2pi_epoch p2pi_coordinates_epoch(const p2pi_coordinates *self);
 
-/** Begin the epoch of the metric, at the latest in this round. x: the iterate. z is set to the start. It may be x. */
+/** Begin the epoch of the metric, at the latest in this round. Without a matrix, x stands for c. z is set to the start. It may be x. */
 void p2pi_coordinates_adopt(p2pi_coordinates *self, const p2pi_metric *metric, uint32_t round, p2p_view x, p2p_vec z);
 /** Instead, for a node that has got x from a neighbour: the others may have come far in this epoch, so it begins at x. */
 void p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_metric *metric, uint32_t round, p2p_view x, p2p_vec z);

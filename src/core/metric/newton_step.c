@@ -340,7 +340,7 @@ estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out
         out->residual = 0;
     if (!isnan(demand.tolerance) && out->residual <= demand.tolerance)
         out->kind = P2PI_IS_STATIONARY;
-    if (isnan(demand.tolerance) && out->residual <= (out->is_at_noise ? sqrt(goal) : goal))
+    if (isnan(demand.tolerance) && out->residual <= (out->is_at_noise ? sqrt(goal) : fmax(goal, m->sums->head.grain)))
         out->kind = P2PI_IS_STATIONARY;
 }
 

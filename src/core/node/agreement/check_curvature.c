@@ -100,19 +100,20 @@ p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_resul
 }
 
 /*
- * An epoch with a matrix is short until the curvature has settled. Without epochs, a few checks follow each other at once,
+ * An epoch with a matrix is short until the curvature has settled, and can then double. Without epochs, a few checks follow each other at once,
  * because they only refine the matrix.
  */
 double
 p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_result *e, double usual)
 {
     const double shortest = 16 + (double)self->node->dim;
+    const double last = self->s->history.at[0] - self->s->history.at[1];
 
     if (!p2pi_metric_is_full(self->node->dim))
         return usual;
     if (isnan(e->error) && self->s->history.since == 0)
         return 0;
     if (has_epochs(self))
-        return e->is_settled ? fmax(usual, shortest) : shortest;
+        return e->is_settled ? fmax(fmin(usual, 2 * last), shortest) : shortest;
     return !e->is_settled && self->s->history.since < 3 ? 0 : usual;
 }

@@ -85,3 +85,11 @@ p2pi_optimality_metric(const p2pi_optimality *self)
 {
     return self != NULL && (self->flags & P2PI_CHECKS_EPOCHS) && self->metric.head->epoch != 0 ? &self->metric : NULL;
 }
+
+p2p_view
+p2pi_optimality_origin(const p2pi_optimality *self)
+{
+    const bool has_it = self->s->evaluated.point != 0 && self->s->evaluated.made == self->metric.head->made;
+
+    return has_it ? p2p_view_of(self->point) : (p2p_view){ 0 };
+}

@@ -496,7 +496,8 @@ prepare_round(p2pi_machine *self)
         return false;
     }
     if (p2pi_optimality_metric(self->optimality) != NULL && !p2pi_returning_waits(self))
-        p2pi_engine_adopt(self->engine, p2pi_optimality_metric(self->optimality), self->node.round);
+        p2pi_engine_adopt(self->engine, p2pi_optimality_metric(self->optimality),
+                          p2pi_optimality_origin(self->optimality), self->node.round);
     p2pi_sitting_out_round(self);
     p2pi_returning_round(self);
     if (p2pi_returning_waits(self)) {
