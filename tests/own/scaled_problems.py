@@ -17,6 +17,14 @@ MEANS = [lambda u: u, lambda u: (1 + np.tanh(u / 2)) / 2, np.exp]
 VARIANCES = [np.ones_like, lambda u: 0.25 / np.cosh(u / 2) ** 2, np.exp]
 KINDS = ["free", "free", "free", "bounds", "1-norm", "simplex", "singular", "f32", "f32-inside"]
 TOPOLOGIES = ["complete", "path", "ring", "ring", "star", "exponential"]
+SAMPLE = [
+    *range(8, 43),
+    91,  # the noise at a node with few rows looks large
+    105,  # the start nearly overflows, which made the scales far too small
+    1232,  # the first check must find the floats, although its probes are too short
+    1365,  # faults hit both nodes at once
+    1394,  # the scales of a matrix are far too small for a while
+]
 FAULTS = [
     ("sim:compute=1s,latency=30ms,churn=4,churn-every=60s,churn-for=20s", []),
     ("sim:compute=1s,latency=30ms,churn=12,churn-every=20s,churn-for=10s", []),
@@ -158,10 +166,11 @@ def summarise(name, results):
         print(f"# {name}: median of {np.median([r.rounds for r in results]):.0f} rounds; {text}")
 
 
-def main(first=1, count=35, *keys):
+def main(first=None, count=1, *keys):
     groups = collections.defaultdict(list)
-    print(f"1..{count}")
-    for number, seed in enumerate(range(int(first), int(first) + int(count)), 1):
+    seeds = SAMPLE if first is None else range(int(first), int(first) + int(count))
+    print(f"1..{len(seeds)}")
+    for number, seed in enumerate(seeds, 1):
         rng = np.random.default_rng(seed)
         problem = Problem(rng, seed % 7 == 0)
         transport, settings = FAULTS[rng.integers(len(FAULTS))] if seed % 5 == 0 else ("sim", [])

@@ -335,7 +335,7 @@ p2pi_sim_run_revive(p2pi_sim_run *self, size_t rank)
     return P2P_OK;
 }
 
-/* Faults begin when every node is in its rounds. */
+/* Faults begin when every node is in its rounds. The last node is not killed, because the run would end without a result. */
 static void
 disturb(p2pi_sim_run *self)
 {
@@ -349,7 +349,7 @@ disturb(p2pi_sim_run *self)
     if (self->churn == NULL)
         note(self, p2pi_churn_new(&self->churn, self->network, &self->links, seed, self->count));
     while (self->churn != NULL && (fault = p2pi_churn_next(self->churn, &rank)) != P2PI_FAULT_NONE)
-        if (fault == P2PI_FAULT_KILL && !self->actors[rank].ended)
+        if (fault == P2PI_FAULT_KILL && !self->actors[rank].ended && self->running > 1)
             p2pi_sim_run_kill(self, rank);
         else if (fault == P2PI_FAULT_START && self->actors[rank].machine == NULL && self->running > 0)
             note(self, p2pi_sim_run_revive(self, rank));
