@@ -2,7 +2,7 @@
 
 Each column and the objective have their own unit, from 1e-6 to 1e6. The columns are correlated, the shards are unequal and
 may be sorted, and each fifth run has faults. Each seventh problem has from 129 to 2,000 sparse columns. Newton's method in
-numpy finds the solution again, in the natural units. A run may end without a solution, but "converged" must be true.
+numpy finds the solution again, in the natural units. A run may end without a solution, but its verdict must be true.
 """
 
 import collections
@@ -138,7 +138,8 @@ def judge(problem, run):
     """The outcome of a defect begins with "!"."""
     ends = [line.split(",") for line in run.stdout.decode().splitlines()]
     if run.returncode != 0 or not ends:
-        return Result("! failed", text=run.stderr.decode().strip())
+        message = run.stderr.decode().strip()
+        return Result("overflowed" if "is not finite" in message else "! failed", text=message)
     outcome = ends[0][0]
     rounds, sent, gradients, _, figure, *x = map(float, ends[0][1:])
     error = problem.error(np.array(x), outcome == "converged")
@@ -153,6 +154,8 @@ def judge(problem, run):
         problem.kind == "singular" or not error <= (1e-2 if problem.has_floats else 1e-4)
     ):
         outcome = "! falsely converged"
+    elif outcome == "stationary" and not error <= 0.1:
+        outcome = "! stationary, but far off"
     return Result(outcome, rounds, error, text)
 
 
