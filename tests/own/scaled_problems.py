@@ -23,6 +23,7 @@ SAMPLE = [
     105,  # the start nearly overflows, which made the scales far too small
     1232,  # the first check must find the floats, although its probes are too short
     1365,  # faults hit both nodes at once
+    1481,  # the gradient at the start is above 1e150
     1394,  # the scales of a matrix are far too small for a while
 ]
 FAULTS = [

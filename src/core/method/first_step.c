@@ -14,10 +14,11 @@ p2pi_resolved_distance(p2p_view x, p2p_view y, double roundings)
     return distance > roundings * epsilon * p2p_vec_norm2(x) ? distance : 0;
 }
 
+/* A huge gradient needs a shorter trial. The product of two step sizes must not underflow. */
 void
 p2pi_first_step_begin(p2pi_first_step *self, p2p_view g_0)
 {
-    *self = (p2pi_first_step){ .step = shortest / fmax(1, 1e-10 * p2p_vec_norm2(g_0)) };
+    *self = (p2pi_first_step){ .step = shortest / fmin(fmax(1, 1e-10 * p2p_vec_norm2(g_0)), 1e100) };
 }
 
 static int
