@@ -4,6 +4,7 @@
 #include <math.h>
 
 static const double shortest = 1e-30, longest = 1e30;
+static const double steepest = 1e100; /* a longer gradient moves x_0 even in the first trial */
 
 double
 p2pi_resolved_distance(p2p_view x, p2p_view y, double roundings)
@@ -18,7 +19,7 @@ p2pi_resolved_distance(p2p_view x, p2p_view y, double roundings)
 void
 p2pi_first_step_begin(p2pi_first_step *self, p2p_view g_0)
 {
-    *self = (p2pi_first_step){ .step = shortest / fmin(fmax(1, 1e-10 * p2p_vec_norm2(g_0)), 1e100) };
+    *self = (p2pi_first_step){ .step = shortest / fmin(fmax(1, 1e-10 * p2p_vec_norm2(g_0)), steepest) };
 }
 
 static int
@@ -68,7 +69,7 @@ p2pi_first_step_next(p2pi_first_step *self, p2p_view x_0, p2p_view g_0, p2p_view
 
     if (p2p_vec_first_nonfinite(g) < g.dim)
         return shorten(self);
-    if (self->trials++ == 0 && (self->random = p2p_vec_distance(g_0, g) > 1e-3 * slope))
+    if (self->trials++ == 0 && slope < steepest && (self->random = p2p_vec_distance(g_0, g) > 1e-3 * slope))
         return end_with(self, 0);
     self->speed = fmax(self->speed, moved / self->step);
     self->curvature = moved > 0 ? changed / moved : 0;
