@@ -257,10 +257,10 @@ make_move(programme *p)
 
     find_move(p);
     for (size_t i = 0; i < p->active_count; i++) {
-        const double room = (p->move[i] > 0 ? p->active[i]->high : p->active[i]->low) - p->active[i]->dual;
+        const double distance = (p->move[i] > 0 ? p->active[i]->high : p->active[i]->low) - p->active[i]->dual;
 
-        if (p->move[i] != 0 && room / p->move[i] < length) {
-            length = room / p->move[i];
+        if (p->move[i] != 0 && distance / p->move[i] < length) {
+            length = distance / p->move[i];
             blocking = i;
         }
     }

@@ -110,11 +110,11 @@ restore_total(const p2p_problem *problem, p2pi_simplex simplex, p2p_vec x)
     for (size_t k = simplex.from; k < simplex.end; k++) {
         const p2pi_limits limits = p2pi_limits_of(problem, k);
         const double x_k = p2p_vec_get(p2p_view_of(x), k);
-        const double room = fmin(x_k - limits.lower, limits.upper - x_k);
+        const double distance = fmin(x_k - limits.lower, limits.upper - x_k);
 
         excess += x_k;
-        if (room > most) {
-            most = room;
+        if (distance > most) {
+            most = distance;
             best = k;
         }
     }

@@ -91,7 +91,7 @@ direction(size_t k, size_t number)
 }
 
 static double
-room_of(const p2pi_probes *self, size_t k)
+half_width(const p2pi_probes *self, size_t k)
 {
     const p2pi_limits limits = p2pi_limits_of(self->problem, k);
 
@@ -103,7 +103,7 @@ set_base(p2pi_probes *self, size_t k, double reach)
 {
     const p2pi_limits limits = p2pi_limits_of(self->problem, k);
 
-    reach = fmin(reach, room_of(self, k));
+    reach = fmin(reach, half_width(self, k));
     self->base[k] = fmin(fmax(x_at(self, k), limits.lower + reach), limits.upper - reach);
 }
 
@@ -359,15 +359,15 @@ take_for_noise(p2pi_probes *self, p2p_view g)
 
 /* ---- the Hessian */
 
-/* A narrow interval shortens the probes that move its entry. An entry without any room does not count. */
+/* A narrow interval shortens the probes that move its entry. An entry with equal bounds does not count. */
 static double
 length_of_column(const p2pi_probes *self, size_t j)
 {
     double length = self->length;
 
     for (size_t k = 0; k < self->dim; k++)
-        if (room_of(self, k) > 0)
-            length = fmin(length, room_of(self, k) / fabs(self->face.basis[k * self->dim + j]));
+        if (half_width(self, k) > 0)
+            length = fmin(length, half_width(self, k) / fabs(self->face.basis[k * self->dim + j]));
     return length;
 }
 
@@ -398,7 +398,7 @@ take_for_hessian(p2pi_probes *self, p2p_view g)
     const double length = length_of_column(self, j);
 
     for (size_t k = 0; k < self->dim; k++)
-        self->change[k] = room_of(self, k) > 0 ? (p2p_vec_get(g, k) - self->at_base[k]) / length : 0;
+        self->change[k] = half_width(self, k) > 0 ? (p2p_vec_get(g, k) - self->at_base[k]) / length : 0;
     p2pi_face_pull(&self->face, self->change, self->pulled);
     for (size_t i = 0; i < self->dim; i++) {
         const size_t at = i < j ? p2pi_triangle_at(self->dim, i, j) : p2pi_triangle_at(self->dim, j, i);
