@@ -173,3 +173,22 @@ def test_a_saved_state_has_the_metric(dim):
     x, node, _ = simulation.run(lambda swarm, rank: work(swarm, rank, first[rank][2]))[0]
     assert 40 < node.round < first[0][1].round + 5 and node.verdict.outcome == first[0][1].verdict.outcome
     assert_allclose(x, first[0][0], rtol=1e-6)
+
+
+def test_shorter_steps_hold_nodes_together_whose_functions_are_not_convex():
+    """A growth curve. Each node has five noisy points, so its own sum of squares is far from convex."""
+    times = np.arange(1.0, 16)
+
+    def curve(b, t):
+        return b[0] / (1 + np.exp(b[1] - b[2] * t)) ** (1 / b[3])
+
+    def gradient(b, own):
+        values = curve((b[:, None] + 1e-100j * np.eye(4))[:, :, None], times[own])
+        return values.imag / 1e-100 @ (values[0].real - sizes[own])
+
+    sizes = curve([700, 5.3, 0.76, 1.3], times) + np.random.default_rng(1).normal(0, 30, 15)
+    with np.errstate(all="ignore"):
+        gradients = [lambda b, i=i: gradient(b, slice(i, None, 3)) for i in range(3)]
+        results = [p2popt.minimize(gradients, [700, 5, 0.75, 1.3], method=m, rounds=3000) for m in METHODS[1:]]
+    assert [result.verdict.outcome for result in results] == ["converged"] * 2
+    assert_allclose(results[0].x, results[1].x, rtol=1e-6)

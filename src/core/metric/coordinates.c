@@ -4,9 +4,6 @@
 
 #include <math.h>
 
-/* The damping is a trust region only if the steps are limited. The curvature is about 1. */
-static const double STEP_LIMIT = 4;
-
 /* This part has no pointers. The iterate, the own vector and the face follow it. */
 typedef struct {
     p2pi_epoch epoch;
@@ -183,7 +180,7 @@ p2pi_coordinates_adopt(p2pi_coordinates *self, const p2pi_metric *metric, uint32
     else
         rescale(self, metric, x, z);
     self->s->epoch = (p2pi_epoch){ metric->head->epoch, metric->head->round < round ? metric->head->round : round,
-                                   is_full(self) ? STEP_LIMIT : INFINITY };
+                                   is_full(self) ? metric->head->step_limit : INFINITY };
     p2pi_coordinates_note(self, p2p_view_of(z));
 }
 

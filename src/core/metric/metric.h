@@ -34,10 +34,11 @@ typedef int16_t p2pi_scale;
 enum { P2PI_SCALE_MOST = 4 * 250 };
 
 typedef struct {
-    uint64_t made;  /* time of its check. The later metric replaces the earlier one */
-    uint32_t round; /* in which the epoch begins at the root */
-    uint32_t epoch; /* a digest of 23 bits; 0: there is no metric */
-    double damping; /* rho: the method uses R'R + rho diag(t)^-2, which works as a trust region */
+    uint64_t made;     /* time of its check. The later metric replaces the earlier one */
+    uint32_t round;    /* in which the epoch begins at the root */
+    uint32_t epoch;    /* a digest of 23 bits; 0: there is no metric */
+    double step_limit; /* with a matrix: the longest step size of the method */
+    double damping;    /* rho: the method uses R'R + rho diag(t)^-2, which works as a trust region */
 } p2pi_metric_head;
 
 /** A view of bytes that have no pointers. Without a matrix, only head and scales exist. */

@@ -13,6 +13,8 @@
 
 static const double EVEN = 16; /* scales within this ratio do not repay a restart of the method */
 
+static const double STEP_MOST = 4;
+
 enum { HALVINGS_MOST = 60 };
 
 static bool
@@ -38,11 +40,24 @@ renews(const p2pi_optimality *self, const p2pi_newton_result *e)
     return e->spread > EVEN && self->node->round >= 2 * (uint64_t)self->metric.head->round;
 }
 
+/*
+ * The damping is a trust region only if the steps are limited. The curvature is about 1. Shorter steps also keep the nodes
+ * together if their own functions are not convex.
+ */
+static double
+step_limit(const p2pi_optimality *self)
+{
+    const double last = self->metric.head->epoch != 0 ? self->metric.head->step_limit : STEP_MOST;
+
+    return fmin(fmax(self->s->halvings > 0 ? last / 4 : 2 * last, 1 / (64 * STEP_MOST)), STEP_MOST);
+}
+
 static void
 renew(p2pi_optimality *self, const p2pi_metric *next)
 {
     const uint64_t after_last = self->metric.head->made + 1;
 
+    next->head->step_limit = step_limit(self);
     p2pi_metric_seal(next, self->s->check.made > after_last ? self->s->check.made : after_last, self->node->round);
     if (p2pi_metric_is_valid((const void *)next->head, next->dim))
         p2pi_check_adopt_metric(self, next->head, P2PI_NOBODY);
