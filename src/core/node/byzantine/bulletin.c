@@ -12,7 +12,7 @@ enum { HEAD = 12 };
 enum { BURST = 100 }; /* messages to a neighbour in one second; its rate limit allows more */
 
 static const char context[] = "p2popt post";
-enum { SIGNED = sizeof context + 16 + P2PI_DIGEST };
+enum { SIGNED = sizeof context + 17 + P2PI_DIGEST };
 
 typedef struct post_entry {
     p2pi_post post;
@@ -67,6 +67,7 @@ write_signed(const p2pi_bulletin *self, const post_entry *e, uint8_t out[SIGNED]
 
     p2pi_write_bytes(&w, context, sizeof context);
     p2pi_write_uint(&w, self->node->fingerprint, 8);
+    p2pi_write_uint(&w, self->config.tag, 1);
     p2pi_write_uint(&w, e->author, 4);
     p2pi_write_uint(&w, e->index, 4);
     p2pi_write_bytes(&w, e->post.digest, P2PI_DIGEST);

@@ -3,7 +3,8 @@
  * stays. Receivers know the author, but a Byzantine author can send different versions to different receivers.
  *
  * On a complete graph and on a star, a post crosses only the edges of its author. On other graphs the nodes forward it.
- * The author then signs it, unless the swarm has no keys. The signature covers the settings, but not the run.
+ * The author then signs it, unless the swarm has no keys. The signature covers the settings and the tag. It cannot cover
+ * the run, because the nodes have no common number for it yet (doc/SECURITY.md).
  *
  * A message is a byte of the caller, and then one or more posts:
  *
