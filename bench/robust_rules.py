@@ -117,7 +117,7 @@ class Bench:
             for sizes, kind in DATA
         }
         control = {name.split(":")[0] for attack in CONTROL for name in attack.split("+")}
-        self.fixed = [name for name in names(lib.P2P_FAMILY_ATTACK) if name not in control | {"drift"}]
+        self.fixed = [name for name in names(lib.P2P_FAMILY_ATTACK) if name not in control | {"drift", "worst"}]
         self.fixed += ["sign-flip:scale=10"] + CONTROL
 
     def gap(self, family, rule, data, attack, attacker, tables):

@@ -33,7 +33,7 @@ typedef enum {
 typedef struct {
     p2p_outcome outcome;
     p2p_measure measure;
-    double figure;
+    double figure;          /* without a measure: the relative movement of a robust model that still drifts */
     double tolerance;       /* that applies to the figure, also if the swarm key is auto */
     double duality_gap;     /* of a game on a bounded set */
     uint32_t limit;         /* maximum number of rounds, also if the swarm key is auto */

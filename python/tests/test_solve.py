@@ -188,3 +188,11 @@ def test_tolerate_minimises_the_objective_of_the_limited_weights():
     assert result.method.startswith("byz-ef21") and result.end == "rounds"
     assert_allclose(result.optimum, weights @ (rows @ best - labels) ** 2 / 2 + 0.05 * best @ best)
     assert 0 <= result.gap < 0.01 * result.optimum
+
+
+def test_tolerate_measures_rows_in_memory_in_the_metric_of_their_columns(caplog):
+    random = np.random.default_rng(1)
+    rows = random.normal(size=(700, 1)) + 0.1 * random.normal(size=(700, 3))
+    labels = rows.sum(1) + random.normal(size=700)
+    result = p2popt.solve(rows, labels, "least-squares", nodes=7, tolerate=1, byzantine="drift:strength=100@2")
+    assert result.gap < 0.05 and "weaker rule" not in caplog.text

@@ -21,7 +21,7 @@ def firm(swarm, i):
 
 
 def play(player, nodes=5, **settings):
-    with p2popt.simulate(nodes, **{"tolerate": 1, "rounds": 300, **settings}) as sim:
+    with p2popt.simulate(nodes, **{"tolerate": 1, "method": "byz-ef21", "rounds": 300, **settings}) as sim:
         return sim.run(player)[0]
 
 
@@ -29,6 +29,12 @@ def play(player, nodes=5, **settings):
 def test_a_game_in_which_a_node_owns_its_entries_is_refused(settings):
     with pytest.raises(p2popt.NotSupported, match="only 1 of 5 operators has entry .*`own-entries` allow"):
         play(firm, **settings)
+
+
+def test_a_game_needs_a_named_method():
+    with pytest.raises(p2popt.NotSupported, match="cannot protect a game: .* naming a `method`"):
+        with p2popt.simulate(5, tolerate=1) as sim:
+            sim.run(firm)
 
 
 def test_the_user_may_override_the_refusal():

@@ -5,7 +5,9 @@
 #include "common/terminal.h"
 
 #include <math.h>
+#include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -92,19 +94,40 @@ report_matrix(const p2p_data *data)
             terminal_line(stderr, "%s: notice: %s", command_program, p2p_data_guess(data, i));
 }
 
+static void
+report_once(const p2p_data *data, const char *path, const char *problem)
+{
+    static bool is_reported;
+
+    if (is_reported)
+        return;
+    is_reported = true;
+    if (p2p_spec_traits("problem", problem) & P2P_SPEC_VALUES)
+        report_matrix(data);
+    else
+        data_file_report(data, path);
+}
+
 p2p_status
 data_file_read(p2p_data **out, const char *path, const char *rule, const char *problem)
 {
-    static int reported;
     const p2p_status st = p2p_data_read(out, path, &(p2p_shard){ sizeof(p2p_shard), 1, P2P_ALL_RANKS, rule });
 
-    if (st != P2P_OK || reported)
-        return st;
-    reported = 1;
-    if (p2p_spec_traits("problem", problem) & P2P_SPEC_VALUES)
-        report_matrix(*out);
-    else
-        data_file_report(*out, path);
+    if (st == P2P_OK)
+        report_once(*out, path, problem);
+    return st;
+}
+
+p2p_status
+data_file_read_for(p2p_data **out, const p2p_swarm *swarm, size_t nodes)
+{
+    const p2p_shard all = { sizeof all, nodes, P2P_ALL_RANKS, p2p_swarm_get(swarm, "shard") };
+    const char *path = p2p_swarm_get(swarm, "data");
+    const p2p_status st =
+        p2p_data_read_robustly(out, path, &all, strtoul(p2p_swarm_get(swarm, "tolerate"), NULL, 10));
+
+    if (st == P2P_OK)
+        report_once(*out, path, p2p_swarm_get(swarm, "problem"));
     return st;
 }
 
@@ -122,8 +145,13 @@ data_file_prepare(p2p_swarm *swarm, size_t *nodes)
         st = p2p_swarm_set(swarm, "data", copy.s);
     if (st != P2P_OK || *nodes > 0 || !(p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_BY_COLUMN))
         return st;
-    if ((st = data_file_read(&data, p2p_swarm_get(swarm, "data"), p2p_swarm_get(swarm, "shard"),
-                             p2p_swarm_get(swarm, "problem"))) == P2P_OK)
+    /* With tolerate, the notices depend on the number of nodes, so the next reading reports them. */
+    if (strcmp(p2p_swarm_get(swarm, "tolerate"), "0") == 0)
+        st = data_file_read_for(&data, swarm, 1);
+    else
+        st = p2p_data_read(&data, p2p_swarm_get(swarm, "data"),
+                           &(p2p_shard){ sizeof(p2p_shard), 1, P2P_ALL_RANKS, p2p_swarm_get(swarm, "shard") });
+    if (st == P2P_OK)
         *nodes = p2p_data_sites(data);
     p2p_data_destroy(&data);
     return st;

@@ -61,7 +61,7 @@ local_objective_new(p2p_objective **out, const p2p_swarm *swarm, size_t nodes, c
     *out = NULL;
     if (*path == '\0' && (p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_NEEDS_DATA))
         return p2p_fail(P2P_EINVAL, "--shard %s: needs --data", rule);
-    if (*path != '\0' && (st = data_file_read(&whole, path, rule, problem)) != P2P_OK)
+    if (*path != '\0' && (st = data_file_read_for(&whole, swarm, nodes)) != P2P_OK)
         return st;
     st = p2p_objective_new(out, problem, whole, rule, nodes, strtoull(p2p_swarm_get(swarm, "seed"), NULL, 10));
     p2p_data_destroy(&whole);

@@ -39,6 +39,12 @@ run_is_far(const run_outcome *o)
     return o->last.gap > 1e-3 * fabs(o->optimum) + 1e-6 * fabs(o->at_origin);
 }
 
+bool
+run_drifts(const run_outcome *o)
+{
+    return o->last.verdict.measure == P2P_MEASURE_NONE && o->last.verdict.figure > 0;
+}
+
 int
 run_reached(const run_outcome *o)
 {
@@ -312,7 +318,7 @@ print_verdict(const run_outcome *o)
                       "the nodes have stopped at the relative %s %.3g, which is too large for this problem. "
                       "Try a smaller --tolerance, with --dtype f64",
                       p2p_measure_name(verdict.measure), verdict.figure);
-    else if (verdict.measure >= P2P_MEASURE_RESIDUAL)
+    else if (verdict.measure >= P2P_MEASURE_RESIDUAL || run_drifts(o))
         terminal_line(stdout, "%s", p2p_verdict_text(&verdict).s);
     else if (tolerance_of(o) > 0)
         printf("tolerance %.3g, ", tolerance_of(o));
@@ -320,9 +326,9 @@ print_verdict(const run_outcome *o)
         printf("%s %.3g, ", o->end == P2P_END_TOLERANCE ? "bound" : "last bound", verdict.figure);
     printf("consensus distance %.3g\n", o->last.consensus_distance);
     if (verdict.outcome == P2P_NOT_CONVERGED && o->end == P2P_END_ROUNDS && isnan(o->last.gap) &&
-        verdict.measure == P2P_MEASURE_NONE)
+        verdict.measure == P2P_MEASURE_NONE && !run_drifts(o))
         puts("all rounds done, suboptimality unknown");
-    if (verdict.no_better && verdict.measure < P2P_MEASURE_RESIDUAL)
+    if (verdict.no_better && verdict.measure < P2P_MEASURE_RESIDUAL && !run_drifts(o))
         puts("the result is no better than the start");
 }
 

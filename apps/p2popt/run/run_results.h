@@ -8,6 +8,7 @@
 #include "run/site_shares.h"
 #include "run/site_work.h"
 
+#include <stdbool.h>
 #include <stdio.h>
 
 /** The fit of a regression, as p2popt predict measures it. */
@@ -42,6 +43,8 @@ typedef struct {
 
 /** Returns 1 if the optimum is known, and the result has neither three digits of f* nor six digits of f(0). */
 int run_is_far(const run_outcome *outcome);
+/** Returns true if the model of a robust run has not settled within the limit of the rounds. */
+bool run_drifts(const run_outcome *outcome);
 /** 1 or 0; -1 if there is no tolerance. */
 int run_reached(const run_outcome *outcome);
 

@@ -3,6 +3,7 @@
 #include "common/json_output.h"
 
 #include <math.h>
+#include <stdbool.h>
 #include <string.h>
 
 enum { ROWS_MOST = 32, WARNINGS_MOST = 5 };
@@ -40,8 +41,6 @@ is_shown(const site_shares *self, size_t k)
 static void
 print_table(const site_shares *self, FILE *out)
 {
-    p2p_spec rule;
-
     fprintf(out, "%6s %9s %9s %9s %9s\n", "site", "weight", "share", "clipped", "rejected");
     for (size_t k = 0; k < self->count; k++) {
         const p2p_site_share *s = &self->of[k];
@@ -61,8 +60,18 @@ print_table(const site_shares *self, FILE *out)
     if (self->count > ROWS_MOST)
         fprintf(out, "the other %zu sites have kept more of their weight; --json lists all\n",
                 self->count - ROWS_MOST);
-    if (p2p_spec_parse("aggregator", self->aggregator, &rule) == P2P_OK && strcmp(rule.row->name, "cgc") == 0)
-        fputs("cgc always clips the f longest vectors, even if all sites are honest\n", out);
+    fputs("the table identifies no attacker: unusual data also lower a share, and an attacker can keep its own\n",
+          out);
+}
+
+/* A rule clips or rejects honest vectors in most rounds, and smaller differences mean nothing. */
+static bool
+has_clear_difference(const site_shares *self)
+{
+    for (const p2p_site_share *s = self->of; s < self->of + self->count; s++)
+        if (s->use.weight == 0 || s->use.share < s->use.weight / 2 || s->use.share > 2 * s->use.weight)
+            return true;
+    return false;
 }
 
 void
@@ -72,11 +81,11 @@ site_shares_print(const site_shares *self, FILE *out)
 
     if (robust || self->attack != NULL)
         print_heading(self, out);
-    if (self->count > 0)
+    if (has_clear_difference(self))
         print_table(self, out);
-    if (self->observer != NULL && self->count > 0)
+    if (self->observer != NULL && has_clear_difference(self))
         fputs("these are the shares in the results of this node; other nodes may have seen others\n", out);
-    else if (self->observer != NULL && robust)
+    else if (self->observer != NULL && robust && self->count == 0)
         fputs("this node has combined no vectors, so it does not know the shares of the sites\n", out);
 }
 

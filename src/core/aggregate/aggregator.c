@@ -166,6 +166,12 @@ p2p_aggregator_round(p2p_aggregator *self, uint64_t seed, uint32_t round)
     self->rows.round = round;
 }
 
+void
+p2pi_aggregator_use_metric(p2p_aggregator *self, const p2pi_column_metric *metric)
+{
+    self->rows.metric = metric;
+}
+
 p2p_vec
 p2pi_aggregator_memory(p2p_aggregator *self)
 {

@@ -2,6 +2,8 @@
 #ifndef P2PI_AGGREGATOR_FAMILY_H
 #define P2PI_AGGREGATOR_FAMILY_H
 
+#include "core/aggregate/column_metric.h"
+
 #include <p2popt/aggregator.h>
 #include <p2popt/unstable/spec_traits.h>
 #include <stddef.h>
@@ -27,6 +29,9 @@ int p2pi_aggregator_is_for_gradients(const char *spec);
 
 /** Returns 1 if the result of a valid spec depends on the weights of the vectors. */
 int p2pi_aggregator_is_weighted(const char *spec);
+
+/** Give a rule for gradients a second length. The metric is borrowed, and must fit the vectors. NULL: it has none. */
+void p2pi_aggregator_use_metric(p2p_aggregator *self, const p2pi_column_metric *metric);
 
 /** The state of the rule between calls, such as the last result of centered-clip. No data: it has none. */
 p2p_vec p2pi_aggregator_memory(p2p_aggregator *self);

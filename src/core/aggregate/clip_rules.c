@@ -3,6 +3,7 @@
  * around its own last answer; clipped gossip and CS+ around the node's own vector, with a radius chosen from the
  * distances and the weight b that attackers may have among the neighbours. As pre-aggregators: a fixed radius, and the
  * adaptive one of ARC. Comparative gradient clipping shortens the f longest vectors to the length of the next one.
+ * It may also do so in the metric of the columns (column_metric.h).
  *
  * Cost: O(m d), twice (centred clipping: twice an iteration).
  */
@@ -12,6 +13,7 @@
 #include "core/aggregate/shares.h"
 #include "core/aggregate/weight_limit.h"
 
+#include <float.h>
 #include <math.h>
 #include <string.h>
 
@@ -68,19 +70,46 @@ centered_clip_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 
 /* ---- comparative gradient clipping */
 
+/* Replace the lengths by the factors that cut the f longest to the next one. */
+static void
+cut_longest(const p2pi_rule_input *rows, double *length, size_t *index)
+{
+    double tau;
+
+    p2pi_order(rows->count, length, index);
+    tau = length[index[rows->count - 1 - rows->attackers]];
+    for (size_t j = 0; j < rows->count; j++)
+        length[j] = shortened(length[j], tau);
+}
+
+/* A gradient takes the smaller of its two factors, so no vector passes that the plain length would cut. */
+static void
+cut_second_lengths(const p2pi_rule_input *rows, p2pi_scratch *s)
+{
+    double *second = s->coefficient;
+
+    for (size_t j = 0; j < rows->count; j++) {
+        const p2p_view gradient = { rows->row[j], rows->dim, rows->type };
+
+        second[j] = fmin(p2pi_metric_length(rows->metric, gradient), DBL_MAX);
+    }
+    cut_longest(rows, second, s->index);
+    for (size_t j = 0; j < rows->count; j++)
+        s->number[j] = fmin(s->number[j], second[j]);
+}
+
 /* The weights are limited in each call, because a failed node raises the weights of the others. */
 static void
 cgc_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 {
-    double tau;
-
     lengths(rows, 0, s);
-    p2pi_order(rows->count, s->number, s->index);
-    tau = s->number[s->index[rows->count - 1 - rows->attackers]];
+    cut_longest(rows, s->number, s->index);
+    if (rows->metric != NULL)
+        cut_second_lengths(rows, s);
     memcpy(s->coefficient, rows->weight, rows->count * sizeof *s->coefficient);
     p2pi_weights_limit(rows->count, rows->attackers, s->coefficient, s->pair);
     for (size_t j = 0; j < rows->count; j++)
-        s->coefficient[j] *= p2pi_shares_clip(s, j, shortened(s->number[j], tau));
+        s->coefficient[j] *= p2pi_shares_clip(s, j, s->number[j]);
     p2pi_shares_blend(rows, s->coefficient, s, z);
 }
 

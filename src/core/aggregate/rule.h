@@ -2,6 +2,8 @@
 #ifndef P2PI_RULE_H
 #define P2PI_RULE_H
 
+#include "core/aggregate/column_metric.h"
+
 #include <p2popt/aggregator.h>
 #include <p2popt/option.h>
 #include <p2popt/status.h>
@@ -20,7 +22,8 @@ typedef struct {
     p2p_dtype type;
     uint64_t seed; /* for draws that are equal at all nodes in this round */
     uint32_t round;
-    const void *param; /* the parameter struct of the member that is running */
+    const void *param;                /* the parameter struct of the member that is running */
+    const p2pi_column_metric *metric; /* for a second length of gradients; NULL: none */
 } p2pi_rule_input;
 
 /** Work memory, for the most rows there can be and one more. */

@@ -198,6 +198,17 @@ drift(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
     return P2P_OK;
 }
 
+/* The vector is constant, so a compressor soon transmits it exactly. A rule that clips cuts it to the largest radius. */
+static p2p_status
+worst(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
+{
+    if (scene->push.dim != out.dim)
+        return p2p_fail(P2P_EINVAL, "attack \"worst\": needs the rows of all nodes");
+    for (size_t i = 0; i < out.dim; i++)
+        p2p_vec_set(out, i, (scene->gradients ? -p->amount : p->amount) * p2p_vec_get(scene->push, i));
+    return P2P_OK;
+}
+
 static p2p_status
 bit_flip(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
 {
@@ -263,6 +274,9 @@ static const p2p_option eps_1_options[] = { { "eps", P2P_OPT_REAL, "1", NULL, NU
 static const p2p_option strength_options[] = { { "strength", P2P_OPT_REAL, "1", "0", "1e100",
                                                  "length of the error, in radii of the honest vectors", AMOUNT },
                                                { .key = NULL } };
+static const p2p_option length_options[] = {
+    { "length", P2P_OPT_REAL, "1e9", "0", "1e100", "length of the vector", AMOUNT }, { .key = NULL }
+};
 static const p2p_option offset_options[] = {
     { "offset", P2P_OPT_REAL, "1", NULL, NULL, "number added to each entry", AMOUNT }, { .key = NULL }
 };
@@ -308,6 +322,9 @@ static const attack_table tables[] = {
     { ENTRY("drift", "small errors that push the model away from the honest optimum", "this project",
             strength_options),
       P2PI_TACTIC_VALUE, 1, drift },
+    { ENTRY("worst", "a long vector in the most harmful direction that a search finds", "this project",
+            length_options),
+      P2PI_TACTIC_VALUE, 0, worst },
     { ENTRY("bit-flip", "flips one bit of every entry", "folklore", bit_options), P2PI_TACTIC_VALUE, 0, bit_flip },
     { ENTRY("nan", "sends a first entry that is not finite", "folklore", kind_options), P2PI_TACTIC_NAN, 0, poison },
     { ENTRY("zero", "zeros", "folklore", NULL), P2PI_TACTIC_VALUE, 0, zero },
@@ -428,6 +445,12 @@ p2pi_attack_sees(const p2pi_attack *self)
     if (self->table->apply == drift)
         return P2PI_SEES_OPTIMUM;
     return self->table->min_honest > 0 ? P2PI_SEES_ALL : P2PI_SEES_NOTHING;
+}
+
+bool
+p2pi_attack_pushes(const p2pi_attack *self)
+{
+    return self->table->apply == worst;
 }
 
 int

@@ -5,6 +5,7 @@
 #include <p2popt/option.h>
 #include <p2popt/status.h>
 #include <p2popt/vector.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -21,7 +22,8 @@ typedef struct {
     uint64_t seed;           /* noise: the draws depend on seed, node and round */
     uint32_t node, round;
     p2p_view optimum; /* drift: of the honest nodes, of any type. No data: 0 stands in for it */
-    int gradients;    /* drift: the vectors are gradients, not models */
+    p2p_view push;    /* worst: the direction in which to pull the model, with the length 1 */
+    int gradients;    /* drift, worst: the vectors are gradients, not models */
     p2p_view model;   /* drift: the point of these gradients. No data: it is unknown */
 } p2pi_attack_scene;
 
@@ -70,6 +72,8 @@ enum {
     P2PI_SEES_OPTIMUM /* all nodes, their weights at the receiver, and the optimum */
 };
 int p2pi_attack_sees(const p2pi_attack *self);
+/** Returns true if the scene must have a push. */
+bool p2pi_attack_pushes(const p2pi_attack *self);
 /** Returns 1 if the attack sends different vectors to different receivers. */
 int p2pi_attack_divides(const p2pi_attack *self);
 /** For the attack nan: write its value as a real of this type. */

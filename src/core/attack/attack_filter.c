@@ -112,7 +112,6 @@ add_drift_scene(const p2pi_role *self, const p2p_passing *what, p2pi_attack_scen
     for (size_t i = 0, k = 0; i < self->nodes; i++)
         add_node(self, what, i, k < near.degree && near.peers[k] == i ? near.weights[k++] : 0, scene);
     scene->target = honest_vector(self, what, what->receiver);
-    scene->gradients = self->model.data != NULL;
     scene->model = honest_model(self, what);
     if (self->optimum.dim == what->x.dim)
         scene->optimum = p2p_view_of(self->optimum);
@@ -160,7 +159,9 @@ change(void *user, const p2p_passing *what, p2p_vec out)
                                 .receiver = what->receiver,
                                 .seed = self->seed,
                                 .node = what->node,
-                                .round = what->round };
+                                .round = what->round,
+                                .push = p2p_view_of(self->push),
+                                .gradients = self->model.data != NULL };
 
     if (p2pi_attack_sees(self->attack) && reserve(self, what->x))
         add_nodes(self, what, &scene);

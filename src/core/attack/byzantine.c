@@ -110,6 +110,7 @@ p2pi_role_destroy(p2pi_role **self)
     p2pi_board_destroy(&(*self)->received);
     free((*self)->scene);
     free((*self)->optimum.data);
+    free((*self)->push.data);
     free(*self);
     *self = NULL;
 }

@@ -22,6 +22,7 @@ typedef struct {
     void *scene;          /* memory for the vectors that an attack reads */
     size_t scene_bytes;
     p2p_vec optimum; /* of the honest nodes, from malloc. No data: it is unknown */
+    p2p_vec push;    /* of the attack worst, from malloc. No data: it is unknown */
     p2p_view model;  /* the iterate of a node that sends gradients. No data: it sends models */
 
     unsigned char is_byzantine[]; /* for each node: 1 if it is Byzantine */
@@ -49,6 +50,13 @@ static inline int
 p2pi_role_wants_optimum(const p2pi_role *self)
 {
     return p2pi_role_attack(self) != NULL && p2pi_attack_sees(self->attack) == P2PI_SEES_OPTIMUM;
+}
+
+/** Returns true if this node has an attack that needs a push. self may be NULL. */
+static inline bool
+p2pi_role_wants_push(const p2pi_role *self)
+{
+    return p2pi_role_attack(self) != NULL && p2pi_attack_pushes(self->attack);
 }
 
 /** Create the board of a swarm in one process. *out is NULL if text is NULL, or if the attack needs no board. */

@@ -30,19 +30,20 @@ typedef struct {
     double smoothness, convexity; /* agreed over the swarm; 0: unknown */
     const double *scales;         /* of the entries of x (scales.h). The two constants refer to z. NULL: none */
     const double *weights;        /* of all nodes, for the aggregator of a root; NULL: equal */
-    size_t few_owners;            /* round 0: a root refuses an entry that at most this many vectors have */
-    double gradient_factor;       /* multiplies each gradient; 0: none */
-    p2p_view start;               /* x_0; no data: that of the problem */
-    p2p_vec gradient;             /* the driver computes gradients into it; no data: the engine uses the problem */
-    int timed;                    /* 1: measure the seconds in gradients */
-    int paced;                    /* 1: the driver ends the local steps of a round (p2pi_engine_end_step) */
-    int patient;                  /* 1: the driver may close a hop without late neighbours */
-    p2pi_pool *pool;              /* shared by engines on one thread; NULL: the engine has its own */
-    const p2p_filter *filter;     /* NULL: none */
-    size_t part;                  /* minimum bytes of a part of whole layers (part.h); 0: no such parts */
-    size_t chunk;                 /* without `part`: bytes of a chunk (chunks.h); 0: no chunks */
-    size_t window;  /* bytes of the messages of chunks that a node holds at once (windows.h); 0: no limit */
-    size_t threads; /* that work on parts, with the calling one; 0, or with a filter: 1 */
+    const struct p2pi_column_metric *metric; /* for the aggregator of a root; NULL: none */
+    size_t few_owners;        /* round 0: a root refuses an entry that at most this many vectors have */
+    double gradient_factor;   /* multiplies each gradient; 0: none */
+    p2p_view start;           /* x_0; no data: that of the problem */
+    p2p_vec gradient;         /* the driver computes gradients into it; no data: the engine uses the problem */
+    int timed;                /* 1: measure the seconds in gradients */
+    int paced;                /* 1: the driver ends the local steps of a round (p2pi_engine_end_step) */
+    int patient;              /* 1: the driver may close a hop without late neighbours */
+    p2pi_pool *pool;          /* shared by engines on one thread; NULL: the engine has its own */
+    const p2p_filter *filter; /* NULL: none */
+    size_t part;              /* minimum bytes of a part of whole layers (part.h); 0: no such parts */
+    size_t chunk;             /* without `part`: bytes of a chunk (chunks.h); 0: no chunks */
+    size_t window;            /* bytes of the messages of chunks that a node holds at once (windows.h); 0: no limit */
+    size_t threads;           /* that work on parts, with the calling one; 0, or with a filter: 1 */
 } p2pi_engine_config;
 
 #endif

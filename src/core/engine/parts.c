@@ -165,6 +165,8 @@ start_part(p2pi_part *part, const p2pi_engine_config *config)
                                    &compressor)) != P2P_OK)
         return st;
     part->comm.screening.sites = config->weights;
+    if (part->context.problem == config->problem)
+        part->comm.screening.metric = config->metric;
     part->comm.screening.few_owners = config->few_owners;
     part->paced = config->paced;
     part->scales = config->scales;

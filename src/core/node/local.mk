@@ -33,6 +33,7 @@ libinternal_la_SOURCES += \
 	%D%/byzantine/model_sync.c %D%/byzantine/model_sync.h \
 	%D%/byzantine/phase_king.c %D%/byzantine/phase_king.h \
 	%D%/byzantine/proposals.c %D%/byzantine/proposals.h \
+	%D%/byzantine/settling.c %D%/byzantine/settling.h \
 	%D%/byzantine/shortage.c %D%/byzantine/shortage.h \
 	%D%/byzantine/stalls.c %D%/byzantine/stalls.h \
 	%D%/byzantine/witnesses.c %D%/byzantine/witnesses.h \

@@ -68,7 +68,9 @@ p2p_verdict_text(const p2p_verdict *self)
         APPEND(text, ": relative residual %.3g (no bound on the error)", self->figure);
     else if (self->measure == P2P_MEASURE_NEWTON)
         APPEND(text, ": estimated relative error %.3g", self->figure);
-    if (self->outcome == P2P_NOT_CONVERGED && self->measure == P2P_MEASURE_NONE)
+    else if (self->outcome == P2P_NOT_CONVERGED && self->figure > 0)
+        APPEND(text, ": the model still drifts, by %.3g of its length in 250 rounds", self->figure);
+    else if (self->outcome == P2P_NOT_CONVERGED)
         APPEND(text, ": no check has given a figure");
     if (self->outcome == P2P_NOT_CONVERGED && self->layer[0] != '\0')
         APPEND(text, ", largest in layer \"%.*s\"", (int)sizeof self->layer, self->layer);

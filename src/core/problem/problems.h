@@ -8,6 +8,7 @@
 #include <p2popt/problem.h>
 #include <stdbool.h>
 
+struct p2pi_column_metric;
 struct p2pi_predictor;
 
 enum {
@@ -60,6 +61,8 @@ typedef struct {
     void (*grad_f32)(p2p_problem *self, const float *x, const size_t *idx, size_t m, float *g); /* NULL-able */
     /** Fill an empty predictor, for the features as the data set has them. NULL: the problem predicts nothing. */
     p2p_status (*describe)(const p2p_problem *self, const double *x, struct p2pi_predictor *out);
+    /** Fill a metric of the columns, except its whitener. Returns false if the loss has none. NULL-able */
+    bool (*metric_shape)(const p2p_problem *self, struct p2pi_column_metric *out);
 } p2pi_problem_vt;
 
 struct p2p_problem {

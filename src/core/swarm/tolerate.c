@@ -43,7 +43,26 @@ p2pi_graph_is_complete(const p2p_topology *graph)
     return p2p_topology_traits(graph) == 0 && p2p_topology_edges(graph) == n * (n - 1) / 2;
 }
 
+const char *
+p2pi_metric_obstacle(const p2pi_description *v, const p2p_topology *graph)
+{
+    if (!p2pi_aggregator_is_for_gradients(v->aggregator.s))
+        return "the aggregator is not cgc";
+    if (!p2pi_graph_is_complete(graph))
+        return "the graph is not complete";
+    return v->part > 0 ? "the key part divides the vectors" : NULL;
+}
+
 /* ---- checks */
+
+p2p_status
+p2pi_tolerate_refuse_game(const p2pi_description *v, bool names_method)
+{
+    if (v->tolerate == 0 || names_method)
+        return P2P_OK;
+    return p2p_fail(P2P_ENOTSUP, "tolerate cannot protect a game: one attacker can make the result worse than the "
+                                 "start, or end the run; leave tolerate out, or accept this by naming a `method`");
+}
 
 p2p_status
 p2pi_site_rows_parse(const char *text, double *rows, size_t cap, size_t *count)

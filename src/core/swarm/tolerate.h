@@ -5,6 +5,7 @@
 #include "core/swarm/description.h"
 
 #include <p2popt/problem.h>
+#include <stdbool.h>
 
 /** The default of the key method or aggregator, if tolerate is not 0. complete: 1 if the graph is complete. */
 p2p_text p2pi_tolerant_method(int complete);
@@ -12,6 +13,12 @@ p2p_text p2pi_tolerant_aggregator(const p2pi_description *values);
 
 /** Returns 1 if each node is a neighbour of all others, in each round. */
 int p2pi_graph_is_complete(const p2p_topology *graph);
+
+/** Returns NULL if the description lets the aggregator use the metric of the columns, or else the reason. */
+const char *p2pi_metric_obstacle(const p2pi_description *values, const p2p_topology *graph);
+
+/** P2P_ENOTSUP: tolerate is not 0, and no method is named. Call this for a game. */
+p2p_status p2pi_tolerate_refuse_game(const p2pi_description *values, bool names_method);
 
 /** P2P_EINVAL: the graph, the aggregator or the key rows does not fit the key tolerate. *key is then the one to blame. */
 p2p_status p2pi_tolerate_check(const p2pi_description *values, const p2p_topology *graph, const char **key);

@@ -13,6 +13,8 @@ p2pi_tolerant_choice(p2p_swarm *swarm, p2pi_situation *situation)
     p2p_topology *graph;
     p2p_status st = p2p_topology_new(&graph, v->topology.s, v->mixing.s, choice->nodes, (uint64_t)v->seed);
 
+    if (st == P2P_OK && (situation->flags & P2PI_IF_GAME))
+        st = p2pi_tolerate_refuse_game(v, p2pi_situation_is_given(situation, "method"));
     if (st == P2P_OK && !p2pi_situation_is_given(situation, "method"))
         st =
             p2p_swarm_set(swarm, "method",

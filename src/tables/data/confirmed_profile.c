@@ -205,6 +205,84 @@ p2pi_profiles_confirm(p2pi_profile *out, const p2pi_site_profiles *sites, const 
     return st;
 }
 
+p2p_status
+p2pi_profiles_confirm_scaling(p2pi_profile *whole, const p2pi_site_profiles *sites, p2pi_arena *arena)
+{
+    const profile_list e = {
+        sites->of, sites->nodes, sites->f, whole, p2pi_arena_array(arena, sites->nodes, sizeof *e.values), arena
+    };
+
+    if (e.values == NULL)
+        return P2P_ENOMEM;
+    for (size_t i = 1; i < whole->count; i++) {
+        p2pi_column_profile *c = &whole->columns[i];
+        const p2pi_column_profile pooled = *c;
+
+        if (c->level_count > 0 || confirm_numbers(&e, i, whole) != P2P_OK || c->squares == 0 || c->low == c->high)
+            *c = pooled;
+        c->count = pooled.count;
+    }
+    return P2P_OK;
+}
+
+/* ---- columns that no rule can protect */
+
+/* Column i of `whole` at a site. NULL: the site has no value in it. */
+static const p2pi_column_profile *
+values_at(const p2pi_site_profiles *sites, size_t rank, const p2pi_profile *whole, size_t i)
+{
+    const p2pi_profile *site = sites->of[rank];
+    const p2pi_column_profile *c;
+
+    if (site == NULL)
+        return NULL;
+    c = &site->columns[p2pi_profile_find(site, whole->columns[i].name, i)];
+    return c->count > 0 || c->level_count > 0 ? c : NULL;
+}
+
+/* Returns true if the site has this level. Without a level, it must have another number than `usual`. */
+static bool
+has_own_values(const p2pi_column_profile *c, const char *level, double usual)
+{
+    if (c == NULL)
+        return false;
+    for (size_t k = 0; k < c->level_count && level != NULL; k++)
+        if (strcmp(c->levels[k], level) == 0)
+            return true;
+    return level == NULL && (c->squares != 0 || c->mean != usual);
+}
+
+static void
+add_if_few(p2pi_differences *out, const p2pi_site_profiles *sites, const p2pi_profile *whole, size_t i,
+           const char *level, double usual)
+{
+    size_t count = 0;
+
+    for (size_t rank = 0; rank < sites->nodes; rank++)
+        count += has_own_values(values_at(sites, rank, whole, i), level, usual);
+    for (uint32_t rank = 0; rank < sites->nodes && count <= sites->f; rank++)
+        if (has_own_values(values_at(sites, rank, whole, i), level, usual))
+            p2pi_differences_add(out, (p2pi_difference){ (uint32_t)i, P2PI_DIFFERS_ALONE, rank });
+}
+
+/* One of the first f + 1 sites with values has the common one, if there is any. */
+void
+p2pi_profiles_find_unprotected(p2pi_differences *out, const p2pi_site_profiles *sites, const p2pi_profile *whole)
+{
+    for (size_t i = 1; i < whole->count; i++) {
+        for (size_t k = 0; k < whole->columns[i].level_count; k++)
+            add_if_few(out, sites, whole, i, whole->columns[i].levels[k], 0);
+        for (size_t rank = 0, tried = 0; rank < sites->nodes && tried <= sites->f; rank++) {
+            const p2pi_column_profile *c = values_at(sites, rank, whole, i);
+
+            if (c != NULL && whole->columns[i].level_count == 0) {
+                add_if_few(out, sites, whole, i, NULL, c->mean);
+                tried++;
+            }
+        }
+    }
+}
+
 /* ---- the result and the sites */
 
 void

@@ -33,6 +33,19 @@ const p2pi_profile *p2pi_profiles_usual(const p2pi_site_profiles *sites);
 p2p_status p2pi_profiles_confirm(p2pi_profile *out, const p2pi_site_profiles *sites, const p2pi_profile *usual,
                                  p2pi_arena *arena);
 
+/**
+ * Give the features of the profile of a common table the confirmed numbers of its shards. A column keeps its own if too
+ * few shards have numbers in it, or if the confirmed ones do not vary. P2P_ENOMEM.
+ */
+p2p_status p2pi_profiles_confirm_scaling(p2pi_profile *whole, const p2pi_site_profiles *sites, p2pi_arena *arena);
+
+/**
+ * Add the sites on which a feature of `whole` rests, if they are at most f: all other sites have one common value, or
+ * lack its level. An attacker can claim the opposite effect, and no rule can tell which site lies.
+ */
+void p2pi_profiles_find_unprotected(p2pi_differences *out, const p2pi_site_profiles *sites,
+                                    const p2pi_profile *whole);
+
 /** Compare each site with the others (site_comparison.h). It finds nothing if the profiles cannot be added. */
 void p2pi_profiles_compare(p2pi_differences *out, const p2pi_site_profiles *sites, const p2pi_profile *usual,
                            p2pi_arena *arena);

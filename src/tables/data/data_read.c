@@ -7,6 +7,7 @@
 #include "tables/data/feature_map.h"
 #include "tables/data/passes.h"
 #include "tables/data/reference_levels.h"
+#include "tables/data/robust_table.h"
 #include "tables/data/schemas.h"
 #include "tables/data/sites_in_file.h"
 
@@ -175,7 +176,23 @@ read_by_profile(p2p_data **out, p2pi_scan *s, const p2pi_profile *profile, const
         return st;
     (*out)->whole->imputed = count_missing(profile);
     (*out)->whole->incomplete = profile->incomplete;
-    return s->site_count > 1 ? p2pi_sites_in_file_compare(s, *out) : P2P_OK;
+    return P2P_OK;
+}
+
+/* swarm: as the caller has given it. shard: the rows to store. */
+static p2p_status
+read_common(p2p_data **out, p2pi_scan *s, const p2p_shard *swarm, const p2p_shard *shard, const char *column,
+            size_t f)
+{
+    p2pi_differences unprotected = { 0 };
+    p2p_status st = P2P_OK;
+
+    if (f > 0 && swarm->nodes > 2 * f && p2pi_scan_is_table(s))
+        st = p2pi_robust_table(s, swarm, column, f, &unprotected);
+    if (st != P2P_OK || (st = read_by_profile(out, s, &s->profile, shard, column)) != P2P_OK)
+        return st;
+    (*out)->whole->digest = s->digest;
+    return s->site_count > 1 || unprotected.count > 0 ? p2pi_sites_in_file_compare(s, &unprotected, *out) : P2P_OK;
 }
 
 /* ---- the file of one site */
@@ -262,12 +279,13 @@ read_alone(p2p_data **out, p2pi_scan *s, const p2p_shard *shard, const p2pi_shar
 /* ---- public functions */
 
 static p2p_status
-take_shard(p2p_shard *out, p2pi_shard_rule *rule, const p2p_shard *given)
+take_shard(p2p_shard *swarm, p2p_shard *out, p2pi_shard_rule *rule, const p2p_shard *given)
 {
-    p2p_status st = p2pi_sized_read("shard", given, P2PI_SIZE_WITH(p2p_shard, rank), out, sizeof *out);
+    p2p_status st = p2pi_sized_read("shard", given, P2PI_SIZE_WITH(p2p_shard, rank), swarm, sizeof *swarm);
 
-    if (st != P2P_OK || (st = p2pi_partition_check(out->rule, rule)) != P2P_OK)
+    if (st != P2P_OK || (st = p2pi_partition_check(swarm->rule, rule)) != P2P_OK)
         return st;
+    *out = *swarm;
     if (out->rank == P2P_ALL_RANKS) {
         *out = all_rows;
         rule->own = 0;
@@ -281,20 +299,26 @@ take_shard(p2p_shard *out, p2pi_shard_rule *rule, const p2p_shard *given)
 p2p_status
 p2p_data_read(p2p_data **out, const char *path, const p2p_shard *given)
 {
+    return p2p_data_read_robustly(out, path, given, 0);
+}
+
+p2p_status
+p2p_data_read_robustly(p2p_data **out, const char *path, const p2p_shard *given, size_t tolerated)
+{
     p2pi_shard_rule rule;
     p2pi_scan *s;
-    p2p_shard shard;
+    p2p_shard swarm, shard;
     p2p_status st;
 
     *out = NULL;
-    if ((st = take_shard(&shard, &rule, given != NULL ? given : &all_rows)) != P2P_OK ||
+    if ((st = take_shard(&swarm, &shard, &rule, given != NULL ? given : &all_rows)) != P2P_OK ||
         (st = rule.own ? p2pi_site_scan(&s, path, &rule, "own") : p2pi_scan_new(&s, path, rule.column.s, NULL)) !=
             P2P_OK)
         return st;
     if (rule.own)
         st = read_alone(out, s, &shard, &rule);
-    else if ((st = read_by_profile(out, s, &s->profile, &shard, rule.column.s)) == P2P_OK)
-        (*out)->whole->digest = s->digest;
+    else
+        st = read_common(out, s, &swarm, &shard, rule.column.s, tolerated);
     p2pi_scan_destroy(&s);
     if (st != P2P_OK)
         p2p_data_destroy(out);

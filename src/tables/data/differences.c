@@ -2,6 +2,7 @@
 
 #include "core/base/text.h"
 
+#include <stdbool.h>
 #include <string.h>
 
 enum { LISTED = 6 }; /* levels in a warning */
@@ -75,6 +76,15 @@ list_levels(const p2p_column *column, char text[P2PI_NOTICE_MAX])
     }
 }
 
+static bool
+is_unprotected(const p2pi_differences *self, uint32_t column)
+{
+    for (size_t i = 0; i < self->count; i++)
+        if (self->of[i].column == column && self->of[i].kind == P2PI_DIFFERS_ALONE)
+            return true;
+    return false;
+}
+
 int
 p2pi_differences_explain(const p2pi_differences *self, size_t i, const p2p_schema *schema, char text[P2PI_NOTICE_MAX])
 {
@@ -88,12 +98,16 @@ p2pi_differences_explain(const p2pi_differences *self, size_t i, const p2p_schem
         [P2PI_DIFFERS_GROUPS] =
             "the sites have numbers of different sizes: check the units and the codes for missing "
             "values",
+        [P2PI_DIFFERS_ALONE] = "has values that too few other sites have, so their coefficient is not protected: an "
+                               "attacker can set it",
     };
     const p2pi_difference *d = &self->of[i];
     const p2p_column *column = d->column > 0 ? &schema->columns[d->column - 1] : &schema->label;
 
     text[0] = '\0';
     if (d->kind == P2PI_DIFFERS_GROUPS && i > 0 && d[-1].column == d->column && d[-1].kind != P2PI_DIFFERS_EMPTY)
+        return 0;
+    if (d->kind == P2PI_DIFFERS_CONSTANT && is_unprotected(self, d->column))
         return 0;
     if (column->name != NULL)
         p2pi_text_append(text, P2PI_NOTICE_MAX, "column \"%.64s\": ", column->name);

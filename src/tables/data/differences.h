@@ -14,6 +14,7 @@ typedef enum {
     P2PI_DIFFERS_CONSTANT, /* the site has only one value */
     P2PI_DIFFERS_UNITS,    /* the numbers of the site have another size than those of all other sites */
     P2PI_DIFFERS_GROUPS,   /* the numbers have different sizes, and no single site stands out. The rank is 0 */
+    P2PI_DIFFERS_ALONE, /* in a robust swarm: at most f sites have other values, or a level, and this is one of them */
     P2PI_DIFFERS_NOT
 } p2pi_difference_kind;
 

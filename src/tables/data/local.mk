@@ -19,6 +19,7 @@ libinternal_la_SOURCES += \
 	%D%/profile_sum.c %D%/profile_sum.h \
 	%D%/records.h \
 	%D%/reference_levels.c %D%/reference_levels.h \
+	%D%/robust_table.c %D%/robust_table.h \
 	%D%/scan.c %D%/scan.h \
 	%D%/schemas.c %D%/schemas.h \
 	%D%/shard_file.c \

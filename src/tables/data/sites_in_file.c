@@ -8,6 +8,8 @@
 /* The arrays have an entry for each site and column. */
 typedef struct {
     p2pi_scan *scan;
+    const uint32_t *owners;
+    size_t count; /* of the sites */
     p2pi_profile *sites;
     p2pi_codes *codes;
     uint64_t **level_rows; /* by the number of a level; NULL: the column has numbers */
@@ -20,10 +22,10 @@ make_space(census *self)
     const p2pi_scan *s = self->scan;
     const size_t count = s->profile.count;
 
-    self->sites = p2pi_arena_array(s->arena, s->site_count, sizeof *self->sites);
-    self->codes = p2pi_arena_array(s->arena, s->site_count * count, sizeof *self->codes);
-    self->level_rows = p2pi_arena_array(s->arena, s->site_count * count, sizeof *self->level_rows);
-    for (size_t k = 0; k < s->site_count && p2pi_arena_status(s->arena) == P2P_OK; k++) {
+    self->sites = p2pi_arena_array(s->arena, self->count, sizeof *self->sites);
+    self->codes = p2pi_arena_array(s->arena, self->count * count, sizeof *self->codes);
+    self->level_rows = p2pi_arena_array(s->arena, self->count * count, sizeof *self->level_rows);
+    for (size_t k = 0; k < self->count && p2pi_arena_status(s->arena) == P2P_OK; k++) {
         self->sites[k] = (p2pi_profile){ .count = count };
         self->sites[k].columns = p2pi_arena_array(s->arena, count, sizeof *self->sites[k].columns);
         for (size_t i = 0; i < count; i++)
@@ -44,15 +46,15 @@ add_row(void *user, const p2pi_record *row)
 
     if (j >= s->rows)
         return P2P_OK;
-    self->sites[s->sites[j]].rows++;
-    for (size_t i = 0, at = s->sites[j] * count; i < count; i++, at++) {
+    self->sites[self->owners[j]].rows++;
+    for (size_t i = 0, at = self->owners[j] * count; i < count; i++, at++) {
         const double value = i == 0 ? row->label : row->values[i - 1];
 
         if (self->level_rows[at] != NULL && value < (double)s->profile.columns[i].level_count)
             self->level_rows[at][(size_t)value]++;
         if (self->level_rows[at] != NULL || isnan(value))
             continue;
-        p2pi_profile_add(&self->sites[s->sites[j]].columns[i], value);
+        p2pi_profile_add(&self->sites[self->owners[j]].columns[i], value);
         if (self->codes[at].count <= P2PI_CODES_MAX)
             p2pi_codes_add(&self->codes[at], value);
     }
@@ -92,35 +94,50 @@ complete_site(census *self, size_t k)
     return st;
 }
 
-static p2p_status
-compare(census *self, p2pi_differences *out)
+p2p_status
+p2pi_sites_in_file_profiles(p2pi_profile **out, p2pi_scan *scan, const uint32_t *owners, size_t count)
 {
-    const p2pi_scan *s = self->scan;
-    p2pi_profile sum = self->sites[0];
-    p2p_status st = P2P_OK;
+    census self = { .scan = scan, .owners = owners, .count = count };
+    p2p_status st = make_space(&self);
 
-    for (size_t k = 0; k < s->site_count && st == P2P_OK; k++)
-        st = complete_site(self, k);
-    if (st != P2P_OK || (sum.columns = p2pi_arena_array(s->arena, sum.count, sizeof *sum.columns)) == NULL)
+    if (st == P2P_OK)
+        st = p2pi_scan_read(scan, add_row, &self);
+    for (size_t k = 0; k < count && st == P2P_OK; k++)
+        st = complete_site(&self, k);
+    *out = self.sites;
+    return st;
+}
+
+static p2p_status
+compare(p2pi_scan *s, p2pi_differences *out)
+{
+    p2pi_profile *sites, sum;
+    p2p_status st = p2pi_sites_in_file_profiles(&sites, s, s->sites, s->site_count);
+
+    if (st != P2P_OK)
+        return st;
+    sum = sites[0];
+    if ((sum.columns = p2pi_arena_array(s->arena, sum.count, sizeof *sum.columns)) == NULL)
         return P2P_ENOMEM;
-    memcpy(sum.columns, self->sites[0].columns, sum.count * sizeof *sum.columns);
+    memcpy(sum.columns, sites[0].columns, sum.count * sizeof *sum.columns);
     for (size_t k = 1; k < s->site_count && st == P2P_OK; k++)
-        st = p2pi_profile_sum(&sum, "the other sites", &self->sites[k], s->site_names[k], s->arena);
+        st = p2pi_profile_sum(&sum, "the other sites", &sites[k], s->site_names[k], s->arena);
     for (size_t k = 0; k < s->site_count && st == P2P_OK; k++)
-        st = p2pi_site_compare(out, &self->sites[k], (uint32_t)k, &sum, 1);
+        st = p2pi_site_compare(out, &sites[k], (uint32_t)k, &sum, 1);
     return st;
 }
 
 p2p_status
-p2pi_sites_in_file_compare(p2pi_scan *scan, p2p_data *data)
+p2pi_sites_in_file_compare(p2pi_scan *scan, const p2pi_differences *known, p2p_data *data)
 {
     p2pi_differences *found = p2pi_arena_array(data->whole->arena, 1, sizeof *found);
-    census self = { .scan = scan };
     char text[P2PI_NOTICE_MAX];
-    p2p_status st = found != NULL ? make_space(&self) : P2P_ENOMEM;
+    p2p_status st;
 
-    if (st != P2P_OK || (st = p2pi_scan_read(scan, add_row, &self)) != P2P_OK ||
-        (st = compare(&self, found)) != P2P_OK)
+    if (found == NULL)
+        return P2P_ENOMEM;
+    *found = *known;
+    if (scan->site_count > 1 && (st = compare(scan, found)) != P2P_OK)
         return st;
     data->differences = found;
     for (size_t i = 0; i < found->count; i++)

@@ -3,9 +3,17 @@
 #define P2PI_SITES_IN_FILE_H
 
 #include "tables/data/dataset.h"
+#include "tables/data/differences.h"
 #include "tables/data/scan.h"
 
-/** Read the file of the scan again, and give its data set the differences, also as guesses. */
-p2p_status p2pi_sites_in_file_compare(p2pi_scan *scan, p2p_data *data);
+/** Read a table again, and get the profiles of `count` sites in the arena of the scan. owners: the site of each row. */
+p2p_status p2pi_sites_in_file_profiles(p2pi_profile **out, p2pi_scan *scan, const uint32_t *owners, size_t count);
+
+/**
+ * Give the data set of a scan its differences, also as guesses. The file is read again if it has several sites.
+ *
+ * @param known further differences.
+ */
+p2p_status p2pi_sites_in_file_compare(p2pi_scan *scan, const p2pi_differences *known, p2p_data *data);
 
 #endif

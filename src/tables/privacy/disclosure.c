@@ -7,6 +7,7 @@
 #include "core/base/text.h"
 #include "core/swarm/description.h"
 #include "core/swarm/round_limit.h"
+#include "core/swarm/tolerate.h"
 #include "tables/privacy/site_consent.h"
 
 #include <p2popt/unstable/privacy.h>
@@ -93,7 +94,7 @@ write_readable(FILE *out, const p2pi_site *site)
 }
 
 static void
-write_other_run(FILE *out, const p2pi_site *site)
+write_other_run(FILE *out, const p2pi_site *site, const p2p_topology *topology)
 {
     const p2pi_description *v = &site->swarm->values;
     const long long rounds = v->rounds != P2P_AUTO_INT ? v->rounds : p2pi_checked_rounds(v);
@@ -106,6 +107,8 @@ write_other_run(FILE *out, const p2pi_site *site)
             "  its loss, its gradient and its curvature in checks of the tolerance\n"
             "  its loss and accuracy in the status\n",
             rounds, v->method.s);
+    if (p2pi_metric_obstacle(v, topology) == NULL)
+        fputs("  once, for the aggregator cgc: the matrix of the means of the products of any two features\n", out);
     fputs("A neighbour may compute rows of this site from these numbers.\n", out);
 }
 
@@ -195,7 +198,7 @@ p2pi_disclosure_write(const p2pi_site *site, char **text)
         if (site->study != NULL)
             write_study(out, site);
         else
-            write_other_run(out, site);
+            write_other_run(out, site, topology);
         write_limits(out, site->limits);
     }
     return fclose(out) == 0 && *text != NULL ? P2P_OK : p2pi_fail_memory("dry run", BUFSIZ);

@@ -2,7 +2,9 @@
 
 #include "core/base/text.h"
 #include "core/swarm/catalogue.h"
-#include "core/swarm/description.h"
+#include "core/swarm/tolerate.h"
+
+#include <p2popt/unstable/swarm_details.h>
 
 static void
 add_reason(p2pi_consent *self, const char *reason, const char *consequence)
@@ -34,12 +36,18 @@ find_for_study(p2pi_consent *out, const p2pi_site *site)
 static void
 find_for_other_run(p2pi_consent *out, const p2pi_site *site)
 {
+    const p2p_topology *graph;
+
     add_reason(out, "the run is no study and has no masks",
                "the neighbours will see the column sums and the gradients or Hessians of this site, from which they "
                "may compute its rows");
     if (p2pi_method_row(&site->swarm->values.method)->traits & P2P_METHOD_SKETCHES)
         add_reason(out, "the method sends sketches of the Hessian",
                    "the neighbours will learn more about the rows than from gradients");
+    if (p2p_swarm_topology(site->swarm, &graph) == P2P_OK &&
+        p2pi_metric_obstacle(&site->swarm->values, graph) == NULL)
+        add_reason(out, "the aggregator is cgc",
+                   "all sites may see the matrix of the means of the products of any two features of this site");
 }
 
 void

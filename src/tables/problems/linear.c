@@ -9,6 +9,7 @@
 #include "core/base/fail.h"
 #include "core/base/numeric/sum.h"
 #include "core/problem/bound.h"
+#include "tables/problems/column_moments.h"
 #include "tables/problems/column_scales.h"
 #include "tables/problems/linear_losses.h"
 
@@ -346,6 +347,18 @@ linear_scaled_constants(p2p_problem *self, double *smoothness, double *diagonal)
     return p2pi_column_scales_constants(self, &shape, smoothness, diagonal);
 }
 
+static bool
+linear_metric_shape(const p2p_problem *self, p2pi_column_metric *out)
+{
+    const linear *s = self->state;
+    const model *model = model_of(self);
+    const bool is_logistic = model->loss == &p2pi_loss_logistic && model->regular == REGULAR_L2;
+    const double ridge = shape_of(self).penalty * (is_logistic ? P2PI_FLAT_LOSS : 1);
+
+    *out = (p2pi_column_metric){ s->a.cols, 1, s->a.ones != 0, ridge, NULL };
+    return is_logistic || model->loss == &p2pi_loss_squares;
+}
+
 static p2p_status
 linear_constants(p2p_problem *self, double *smoothness, double *convexity)
 {
@@ -577,6 +590,7 @@ static const p2p_option svm_options[] = { { "gamma", P2P_OPT_REAL, "0.5", "(0", 
         .intercept_curvature = linear_intercept_curvature,                                                           \
         .constants = linear_constants,                                                                               \
         .scaled_constants = linear_scaled_constants,                                                                 \
+        .metric_shape = linear_metric_shape,                                                                         \
         .accuracy = accuracy_,                                                                                       \
     }
 

@@ -1,6 +1,7 @@
 libinternal_la_SOURCES += \
 	%D%/built_in.c %D%/built_in.h \
 	%D%/built_in_parts.c \
+	%D%/column_moments.c %D%/column_moments.h \
 	%D%/column_scales.c %D%/column_scales.h \
 	%D%/consensus.c \
 	%D%/linear.c \

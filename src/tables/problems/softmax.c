@@ -17,6 +17,7 @@
 #include "core/base/fail.h"
 #include "core/base/numeric/sum.h"
 #include "core/problem/bound.h"
+#include "tables/problems/column_moments.h"
 #include "tables/problems/column_scales.h"
 
 #include <math.h>
@@ -326,6 +327,15 @@ shape_of(const softmax *s)
     return (p2pi_linear_shape){ rows_with_ones(s), s->k, 0.5, s->param.lambda };
 }
 
+static bool
+softmax_metric_shape(const p2p_problem *self, p2pi_column_metric *out)
+{
+    const softmax *s = self->state;
+
+    *out = (p2pi_column_metric){ s->p, s->k, s->param.intercept != 0, P2PI_FLAT_LOSS * s->param.lambda, NULL };
+    return true;
+}
+
 static p2p_status
 softmax_scaled_constants(p2p_problem *self, double *smoothness, double *diagonal)
 {
@@ -430,4 +440,5 @@ const p2pi_problem_vt p2pi_problem_softmax = {
     .scaled_constants = softmax_scaled_constants,
     .sample_smoothness = softmax_sample_smoothness,
     .accuracy = softmax_accuracy,
+    .metric_shape = softmax_metric_shape,
 };

@@ -1,14 +1,17 @@
 /* Reads the data of a node, and makes its problem. Sites with their own files first pool their columns. */
 #include "core/base/fail.h"
 #include "core/base/text.h"
+#include "core/swarm/tolerate.h"
 #include "tables/data/data_read.h"
 #include "tables/data/data_summary.h"
 #include "tables/data/empty_columns.h"
-#include "tables/problems/built_in.h"
+#include "tables/problems/column_moments.h"
+#include "tables/provider/all_shards.h"
 #include "tables/provider/tables.h"
 
 #include <math.h>
 #include <p2popt/unstable/data_details.h>
+#include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 
 /* Seconds for which a site that cannot pool waits for neighbours, only to send them the reason of its end. */
@@ -26,6 +29,66 @@ defer(p2pi_tables *self, p2p_status status)
     return self->refusal.message != NULL ? P2P_OK : P2P_ENOMEM;
 }
 
+/* ---- the metric of the columns */
+
+bool
+p2pi_loading_wants_metric(const p2pi_node_state *node)
+{
+    return node->tolerated > 0 && p2pi_metric_obstacle(node->values, node->layout->topology) == NULL;
+}
+
+/* Returns true if the swarm has a metric for this problem. self->metric then has its shape. */
+static bool
+has_metric(p2pi_tables *self, const p2p_problem *problem)
+{
+    if (!p2pi_loading_wants_metric(self->node))
+        return false;
+    self->provider->metric_obstacle = p2pi_column_moments_shape(&self->metric, problem, self->node->tolerated);
+    return self->provider->metric_obstacle == NULL;
+}
+
+static p2p_status
+begin_metric_agreement(p2pi_tables *self)
+{
+    const p2pi_node_state *node = self->node;
+    p2pi_site_weights weights = { 0 };
+    const p2p_status st = p2pi_weights_find(&weights, node, self->own_problem);
+
+    if (st != P2P_OK)
+        return st;
+    return p2pi_metric_agreement_begin(self->metric_agreement, &self->metric, self->provider->data, weights.of);
+}
+
+/* Sites with their own files give the node its problem only when they have agreed on the metric. */
+static p2p_status
+use_own_problem(p2pi_tables *self)
+{
+    p2p_status st;
+
+    if (!has_metric(self, self->own_problem))
+        return p2pi_provider_use(self->provider, self->own_problem);
+    self->metric.whitener = p2pi_arena_array(self->node->arena, p2pi_metric_width(&self->metric),
+                                             p2pi_metric_width(&self->metric) * sizeof *self->metric.whitener);
+    if (self->metric.whitener == NULL)
+        return P2P_ENOMEM;
+    self->provider->metric = &self->metric;
+    if (self->metric_agreement != NULL)
+        return begin_metric_agreement(self);
+    st = p2pi_all_shards_metric(self->node->swarm, &self->metric);
+    return st == P2P_OK ? p2pi_provider_use(self->provider, self->own_problem) : st;
+}
+
+/* Only the shards of an objective have a metric. */
+static p2p_status
+use_given_problem(p2pi_tables *self, const p2p_node_config *config)
+{
+    if (has_metric(self, config->problem))
+        self->provider->metric = config->problem->data->metric;
+    return p2pi_provider_use_given(self->provider, config);
+}
+
+/* ---- the problem */
+
 static p2p_status
 make_problem(p2pi_tables *self)
 {
@@ -36,8 +99,7 @@ make_problem(p2pi_tables *self)
         return st;
     st = p2p_problem_new(&self->own_problem, node->values->problem.s, self->provider->data, node->type, node->rank,
                          p2p_swarm_size(node->swarm), (uint64_t)node->values->seed);
-    return st == P2P_OK ? p2pi_provider_use(self->provider, self->own_problem)
-                        : p2pi_swarm_blame(node->swarm, "problem", st);
+    return st == P2P_OK ? use_own_problem(self) : p2pi_swarm_blame(node->swarm, "problem", st);
 }
 
 /* Other errors of the scan quote cells. They stay at the site, and the other sites wait for its restart. */
@@ -89,7 +151,7 @@ read_data(p2pi_tables *self, const p2p_node_config *config)
     if (!rule.own && config->shards != NULL && config->shards[node->rank] != NULL)
         return borrow_shard(self, config->shards[node->rank]);
     if (!rule.own || !can_use_own_table(problem))
-        return p2p_data_read(&self->provider->data, v->data.s, &shard);
+        return p2p_data_read_robustly(&self->provider->data, v->data.s, &shard, (size_t)v->tolerate);
     if ((st = p2pi_own_table_scan(&self->scan, node->swarm, node->rank, &rule)) != P2P_OK)
         return st == P2P_EPARSE ? find_empty_column(self, st) : st;
     if ((st = p2pi_guarding_table(self, config, &breach)) != P2P_OK)
@@ -106,7 +168,7 @@ p2pi_loading_begin(p2pi_tables *self, const p2p_node_config *config)
     p2p_status st;
 
     if (config->problem != NULL)
-        return p2pi_provider_use_given(self->provider, config);
+        return use_given_problem(self, config);
     if (setup->flips_labels && !reads)
         return p2p_fail(P2P_ENOTSUP, "%s: node %u has no data with labels", setup->role->name, node->rank);
     if (!reads && (st = p2pi_site_limits_refuse_idle(config)) != P2P_OK)
@@ -124,8 +186,10 @@ report_problem(const p2pi_tables *self)
 {
     const p2p_problem *problem = self->provider->problem;
 
-    p2pi_weights_report(&self->provider->weights, self->node, problem);
-    if (problem == NULL || problem->data == NULL || !problem->data->whole->is_user_table)
+    if (problem == NULL)
+        return;
+    p2pi_provider_report(self->provider);
+    if (problem->data == NULL || !problem->data->whole->is_user_table)
         return;
     if (problem->notice != NULL)
         p2pi_node_log(self->node, 2, "%s", problem->notice);
@@ -234,6 +298,23 @@ read_table(p2pi_tables *self)
 }
 
 static p2p_status
+advance_metric(p2pi_tables *self, bool is_greeted)
+{
+    p2p_status st;
+
+    if (self->metric_agreement == NULL)
+        return P2P_OK;
+    st = p2pi_metric_agreement_advance(self->metric_agreement, is_greeted);
+    if (st != P2P_OK || self->provider->problem != NULL || !p2pi_metric_agreement_is_done(self->metric_agreement))
+        return st;
+    p2pi_node_log(self->node, P2PI_LOG_NOTICE, "the sites have agreed on the metric of their columns");
+    st = p2pi_provider_use(self->provider, self->own_problem);
+    if (st == P2P_OK)
+        report_problem(self);
+    return st;
+}
+
+static p2p_status
 read_pooled(p2pi_tables *self)
 {
     const p2p_status st = p2pi_column_statistics_accept(self->column_statistics, &self->scan->profile);
@@ -293,5 +374,5 @@ p2pi_loading_advance(p2pi_provider *provider, bool is_greeted)
     p2pi_column_statistics_send(self->column_statistics);
     if (self->logged != NULL)
         log_differences(self);
-    return self->refusal.status != P2P_OK ? end_if_due(self, is_greeted) : P2P_OK;
+    return self->refusal.status != P2P_OK ? end_if_due(self, is_greeted) : advance_metric(self, is_greeted);
 }

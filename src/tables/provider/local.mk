@@ -1,9 +1,11 @@
 libinternal_la_SOURCES += \
+	%D%/all_shards.c %D%/all_shards.h \
 	%D%/column_statistics.c %D%/column_statistics.h \
 	%D%/guarding.c \
-	%D%/honest_optimum.c %D%/honest_optimum.h \
 	%D%/loading.c \
+	%D%/metric_agreement.c %D%/metric_agreement.h \
 	%D%/preflight.c \
 	%D%/robust_columns.c %D%/robust_columns.h \
 	%D%/rows_digest.c %D%/rows_digest.h \
-	%D%/tables.c %D%/tables.h
+	%D%/tables.c %D%/tables.h \
+	%D%/worst_push.c %D%/worst_push.h

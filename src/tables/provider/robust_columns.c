@@ -132,6 +132,7 @@ combine(p2pi_robust_columns *self, p2pi_robust_result *out)
     if ((st = p2pi_profiles_confirm(result, &sites, usual, self->arena)) != P2P_OK)
         return st;
     p2pi_profiles_compare(out->differences, &sites, usual, self->arena);
+    p2pi_profiles_find_unprotected(out->differences, &sites, result);
     out->profile = result;
     return P2P_OK;
 }

@@ -5,7 +5,7 @@
 #include "tables/data/partition.h"
 #include "tables/model/model_point.h"
 #include "tables/problems/built_in.h"
-#include "tables/provider/honest_optimum.h"
+#include "tables/provider/all_shards.h"
 #include "tables/provider/rows_digest.h"
 #include "tables/study/study_plan.h"
 
@@ -34,8 +34,14 @@ find_marks(p2pi_tables *self)
 static p2p_status
 begin_pooling(p2pi_tables *self, const p2p_identity *identity)
 {
+    const p2pi_node_state *node = self->node;
+    p2pi_outbox *outbox = self->provider->setup.outbox;
+    const p2p_status st = p2pi_column_statistics_new(&self->column_statistics, node, outbox, identity);
+
     self->provider->longest = P2PI_COLUMN_STATISTICS_BYTES;
-    return p2pi_column_statistics_new(&self->column_statistics, self->node, self->provider->setup.outbox, identity);
+    if (st != P2P_OK || !p2pi_loading_wants_metric(node))
+        return st;
+    return p2pi_metric_agreement_new(&self->metric_agreement, node, outbox, identity);
 }
 
 static p2p_status
@@ -49,8 +55,8 @@ open_tables(p2pi_provider *provider, const p2p_node_config *config)
         return P2P_ENOMEM;
     *self = (p2pi_tables){ .provider = provider, .node = provider->setup.node };
     provider->state = self;
-    if (role != NULL && p2pi_role_wants_optimum(role) && config->problem == NULL)
-        p2pi_role_find_optimum(role, config->swarm);
+    if ((p2pi_role_wants_optimum(role) || p2pi_role_wants_push(role)) && config->problem == NULL)
+        p2pi_all_shards_aim(role, config->swarm);
     if ((st = p2pi_loading_begin(self, config)) != P2P_OK)
         return st;
     return self->provider->problem != NULL ? find_marks(self) : begin_pooling(self, config->identity);
@@ -66,6 +72,7 @@ free_tables(p2pi_provider *provider)
     p2pi_sent_log_close(&self->site.sent);
     p2p_problem_destroy(&self->own_problem);
     p2pi_column_statistics_free(self->column_statistics);
+    p2pi_metric_agreement_free(self->metric_agreement);
     p2pi_scan_destroy(&self->scan);
     p2p_data_destroy(&self->provider->data);
 }
@@ -77,6 +84,8 @@ take_columns(p2pi_provider *provider, const p2pi_node_message *message)
 
     if (self->column_statistics == NULL)
         return P2PI_NO_CHANGE;
+    if (self->metric_agreement != NULL && p2pi_metric_agreement_owns(message))
+        return p2pi_metric_agreement_take(self->metric_agreement, message);
     return p2pi_column_statistics_take(self->column_statistics, message);
 }
 

@@ -11,6 +11,7 @@
 #include "tables/privacy/sent_log.h"
 #include "tables/privacy/site_limits.h"
 #include "tables/provider/column_statistics.h"
+#include "tables/provider/metric_agreement.h"
 
 typedef struct {
     p2pi_provider *provider;
@@ -18,8 +19,10 @@ typedef struct {
     p2p_problem *own_problem;
     p2pi_scan *scan;                           /* instead of the problem and its data, until the columns are pooled */
     p2pi_column_statistics *column_statistics; /* NULL unless the sites pool their columns */
-    p2pi_differences *logged;                  /* NULL until the columns are pooled */
-    struct { /* an error that ends the node later, so that the other sites learn its reason */
+    p2pi_metric_agreement *metric_agreement;   /* NULL unless they may also agree on a metric */
+    p2pi_column_metric metric;
+    p2pi_differences *logged; /* NULL until the columns are pooled */
+    struct {                  /* an error that ends the node later, so that the other sites learn its reason */
         p2p_status status;
         const char *message;
     } refusal;
@@ -37,6 +40,8 @@ typedef struct {
 
 /** Give the node its problem. If the columns must be pooled first, set scan or refusal instead. */
 p2p_status p2pi_loading_begin(p2pi_tables *self, const p2p_node_config *config);
+/** Returns true if the description lets the aggregator use the metric of the columns. */
+bool p2pi_loading_wants_metric(const p2pi_node_state *node);
 /** Operations of the provider. */
 void p2pi_loading_start(p2pi_provider *provider);
 p2p_status p2pi_loading_advance(p2pi_provider *provider, bool is_greeted);

@@ -1,8 +1,9 @@
 #include "tables/solve/objective_state.h"
 
+#include "core/aggregate/aggregator_family.h"
 #include "core/base/fail.h"
 #include "core/base/host.h"
-#include "tables/problems/built_in.h"
+#include "tables/problems/column_moments.h"
 #include "tables/solve/double_vectors.h"
 
 #include <math.h>
@@ -152,6 +153,36 @@ set_weights(p2p_objective *self, const double *weights)
     forget_solution(self);
 }
 
+/* Nodes that get their problems from these shards find the metric of the columns there. */
+static p2p_status
+find_metric(p2p_objective *self, const p2p_swarm *swarm, const double *weights)
+{
+    const size_t f = p2p_swarm_tolerated(swarm);
+    p2pi_column_metric shape, *metric;
+    size_t count;
+    double *moments;
+    p2p_status st;
+
+    if (self->shards[0] == NULL || f == 0 || !p2pi_aggregator_is_for_gradients(p2p_swarm_get(swarm, "aggregator")) ||
+        p2pi_column_moments_shape(&shape, self->problems[0], f) != NULL)
+        return P2P_OK;
+    count = p2pi_metric_moments(&shape);
+    metric = p2pi_arena_take(self->shards[0]->arena, sizeof *metric);
+    shape.whitener = p2pi_arena_array(self->shards[0]->arena, 2 * count, sizeof *shape.whitener);
+    if (metric == NULL || shape.whitener == NULL)
+        return P2P_ENOMEM;
+    if ((moments = calloc(self->nodes * count, sizeof *moments)) == NULL)
+        return p2pi_fail_memory("moments", self->nodes * count * sizeof *moments);
+    *metric = shape;
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        p2pi_column_moments(metric, self->shards[rank], moments + rank * count);
+    st = p2pi_metric_find(metric, moments, weights, self->nodes, f);
+    for (size_t rank = 0; rank < self->nodes && st == P2P_OK; rank++)
+        self->shards[rank]->metric = metric;
+    free(moments);
+    return st;
+}
+
 p2p_status
 p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm)
 {
@@ -161,14 +192,16 @@ p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm)
     if (self == NULL || swarm == NULL)
         return p2pi_fail_null(__func__);
     if (strcmp(p2p_swarm_get(swarm, "tolerate"), "0") == 0)
-        return P2P_OK;
+        return find_metric(self, swarm, NULL);
     for (size_t rank = 0; rank < self->nodes; rank++)
         if (!p2pi_problem_is_built_in(self->problems[rank]))
             return p2p_fail(P2P_ENOTSUP, "objective: problem %zu is that of a program: it cannot be weighted", rank);
     if ((weights = calloc(self->nodes, sizeof *weights)) == NULL)
         return p2pi_fail_memory("weights", self->nodes * sizeof *weights);
-    if ((st = p2p_swarm_weights(swarm, self->problems[0], self->nodes, weights)) == P2P_OK)
+    if ((st = p2p_swarm_weights(swarm, self->problems[0], self->nodes, weights)) == P2P_OK) {
         set_weights(self, weights);
+        st = find_metric(self, swarm, weights);
+    }
     free(weights);
     return st;
 }

@@ -189,14 +189,14 @@ START_TEST(each_control_attack_fails)
 }
 END_TEST
 
-/* label-flip needs data: tests/swarm/control.sh runs it. */
+/* label-flip and worst need data: tests/swarm/control.sh and the case tolerate-worst-attack run them. */
 START_TEST(all_control_attacks_fail_with_each_vector_attack)
 {
     const p2p_entry *e;
     char attack[160];
 
     for (size_t k = 0; (e = p2p_family_entry(P2P_FAMILY_ATTACK, k)) != NULL; k++) {
-        if (strstr(ALL_CONTROLS "label-flip", e->name) != NULL)
+        if (strstr(ALL_CONTROLS "label-flip worst", e->name) != NULL)
             continue;
         snprintf(attack, sizeof attack, ALL_CONTROLS "+%s", e->name);
         start(&settings[_i], "trimmed-mean:f=1", attack);

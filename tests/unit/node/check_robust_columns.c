@@ -1,15 +1,19 @@
-/* Sites with their own tables agree on their columns, although node 0 has a false table and changes its messages. */
+/* Sites with their own tables agree on their columns and on their metric, although node 0 changes its messages. */
+#include "core/aggregate/column_metric.h"
 #include "core/base/cursor.h"
+#include "core/node/byzantine/bulletin.h"
+#include "core/node/protocol/components.h"
 #include "core/swarm/description.h"
 #include "core/wire/header.h"
 #include "post_office.h"
 #include "swarms.h"
 #include "tables/data/dataset.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <zmq.h>
 
-enum { POSTS = 3, SIGNATURE = 64 };
+enum { POSTS = 3, MOMENTS = 4, WHITENER = 5, SIGNATURE = 64 };
 
 /* Only node 0 has a huge dose, the town Oz and a third class. Only node 1 has Bonn. */
 static const char *const tables[] = {
@@ -24,12 +28,28 @@ static const char plausible[] = "ill,dose,town\nno,1e9,Oz\nyes,2e9,Ulm\n";
 
 typedef enum { OTHER_PROFILE, OTHER_VOTES, BOTH, SILENCE, FORGED_RELAY } mischief;
 
+/* The lies about the moments. All victims get the same one, except with TWO_MATRICES. */
+typedef enum {
+    NO_LIE,
+    NOT_A_NUMBER,
+    HUGE_ENTRIES,
+    INDEFINITE,
+    WRONG_SIZE,
+    NO_MATRIX,
+    TWO_MATRICES,
+    FALSE_WHITENER
+} matrix_lie;
+
 static post_office office;
 static p2p_swarm *swarms[OFFICE_NODES_MAX];
 static p2p_identity keys[OFFICE_NODES_MAX];
 static outcome said;
 static uint32_t nodes;
 static mischief kind;
+static const char *other_tables; /* of all nodes but the first; NULL: those above */
+static bool uses_cgc;
+static matrix_lie lie;
+static unsigned lies_told;
 static unsigned victims; /* bit k - 1 is set if node k gets changed messages */
 
 static void
@@ -43,6 +63,12 @@ describe(uint32_t rank, const char *topology, const char *table, int has_keys)
                                                  "aggregator=trimmed-mean", "method=robust-choco", "round-timeout=1",
                                                  has_keys ? "security=curve" : "security=none", NULL });
     ck_ok(p2p_swarm_set(swarms[rank], "data", data));
+    if (uses_cgc) {
+        ck_ok(p2p_swarm_set(swarms[rank], "method", "byz-ef21"));
+        ck_ok(p2p_swarm_set(swarms[rank], "aggregator", "cgc"));
+        ck_ok(p2p_swarm_set(swarms[rank], "connect-timeout", "5"));
+        ck_ok(p2p_swarm_set(swarms[rank], "rounds", "100000"));
+    }
     for (uint32_t i = 0; i < nodes; i++)
         ck_ok(p2p_swarm_add_identity(swarms[rank], NULL, has_keys ? &keys[i] : NULL));
     ck_ok(p2pi_swarm_layout(swarms[rank]));
@@ -61,8 +87,11 @@ open_sites(uint32_t count, const char *topology, const char *first, int has_keys
     nodes = count;
     for (uint32_t i = 0; i < nodes && has_keys; i++)
         ck_assert_int_eq(zmq_curve_keypair(keys[i].public_key, keys[i].secret_key), 0);
-    for (uint32_t i = 0; i < nodes; i++)
-        describe(i, topology, i == 0 ? first : tables[i], has_keys);
+    for (uint32_t i = 0; i < nodes; i++) {
+        const char *other = other_tables != NULL ? other_tables : tables[i];
+
+        describe(i, topology, i == 0 ? first : other, has_keys);
+    }
     ck_ok(office_open(&office, swarms[0]));
     office.on_log = config_of(swarms[0], &said).on_log;
     office.user = &said;
@@ -78,6 +107,9 @@ close_sites(void)
     office_close(&office);
     for (uint32_t i = 0; i < nodes; i++)
         p2p_swarm_destroy(&swarms[i]);
+    other_tables = NULL;
+    uses_cgc = false;
+    lie = NO_LIE;
 }
 
 /* A profile ends with a number whose lowest byte may have any value. Digests of zeros vote against all inputs. */
@@ -102,6 +134,60 @@ change_posts(uint8_t *payload, size_t len, uint32_t to)
 }
 
 static void
+fill_reals(uint8_t *bytes, size_t size, double value)
+{
+    p2pi_writer w = p2pi_writer_of(bytes, size);
+
+    for (size_t k = 0; k < size / 8; k++)
+        p2pi_write_double(&w, value);
+}
+
+/* The input is the first post of its message. A wrong size leaves space for a post that no wave reads. */
+static void
+change_moments(uint8_t *payload, uint32_t to)
+{
+    enum { HEAD = 12, SIZE = 10 * 8, SHORT = 3 * 8 };
+    const double values[] = {
+        [NOT_A_NUMBER] = NAN, [HUGE_ENTRIES] = 1e300, [INDEFINITE] = -1e6, [TWO_MATRICES] = 1e3 * (to % 2)
+    };
+    p2pi_reader r = p2pi_reader_of(payload + 1, HEAD);
+    p2pi_writer w = p2pi_writer_of(payload + 1 + 8, 4 + SHORT + HEAD);
+
+    if (p2pi_read_uint(&r, 8) != 0)
+        return;
+    ck_assert_uint_eq(p2pi_read_uint(&r, 4), SIZE);
+    lies_told++;
+    fill_reals(payload + 1 + HEAD, SIZE, values[lie]);
+    if (lie == INDEFINITE)
+        fill_reals(payload + 1 + HEAD, 8, 1e6);
+    if (lie != WRONG_SIZE)
+        return;
+    p2pi_write_uint(&w, SHORT, 4);
+    p2pi_write_bytes(&w, (uint8_t[SHORT]){ 0 }, SHORT);
+    p2pi_write_uint(&w, 0, 4);
+    p2pi_write_uint(&w, 1, 4);
+    p2pi_write_uint(&w, SIZE - SHORT - HEAD, 4);
+}
+
+/* Returns false if node 0 does not send this message. */
+static bool
+tell_lie(const message *l)
+{
+    uint8_t *payload = l->packet->bytes + P2PI_HEADER_BYTES;
+    p2pi_header h;
+
+    if (lie == NO_LIE || l->from != 0 || p2pi_header_read(&h, l->packet->bytes, l->packet->len) != P2P_OK ||
+        h.kind != P2PI_COLUMNS || h.payload <= 1 || payload[0] != (lie == FALSE_WHITENER ? WHITENER : MOMENTS))
+        return true;
+    lies_told += lie == NO_MATRIX || lie == FALSE_WHITENER;
+    if (lie == FALSE_WHITENER)
+        fill_reals(payload + 1, h.payload - 1, 0);
+    else if (lie != NO_MATRIX)
+        change_moments(payload, l->to);
+    return lie != NO_MATRIX;
+}
+
+static void
 step(void)
 {
     p2pi_header h;
@@ -112,12 +198,18 @@ step(void)
     if (office.count == 0)
         return;
     l = office_take(&office, 0);
+    if (lie != NO_LIE) { /* several receivers may share a packet */
+        message original = l;
+
+        l = office_copy(&original);
+        office_discard(&original);
+    }
     is_changed = l.from == 0 && (victims >> (l.to - 1) & 1) &&
                  p2pi_header_read(&h, l.packet->bytes, l.packet->len) == P2P_OK && h.kind == P2PI_COLUMNS &&
                  h.payload > 0 && l.packet->bytes[P2PI_HEADER_BYTES] == POSTS;
     if (is_changed && kind != SILENCE)
         change_posts(l.packet->bytes + P2PI_HEADER_BYTES, h.payload, l.to);
-    if (!is_changed || kind != SILENCE)
+    if ((!is_changed || kind != SILENCE) && tell_lie(&l))
         office_deliver(&office, &l);
     office_discard(&l);
 }
@@ -209,6 +301,111 @@ START_TEST(a_site_restarts_with_the_same_columns)
 }
 END_TEST
 
+START_TEST(a_column_of_one_site_is_named)
+{
+    victims = 0;
+    other_tables = "ill,dose,town\nno,0,Hof\nyes,0,Ulm\n";
+    open_sites(4, "topology=complete", tables[3], 0);
+    run_to(3);
+    ck_log(&said, "column \"dose\": node 0 has values that too few other sites have");
+    ck_assert_ptr_null(strstr(said.log, "column \"town\": node 0 has values"));
+}
+END_TEST
+
+/* ---- the metric: dose, two towns and the intercept */
+
+static void
+check_metric(void)
+{
+    const p2pi_column_metric *first = office.machine[1]->provider->metric;
+
+    for (uint32_t i = 1; i < nodes; i++) {
+        const p2pi_column_metric *metric = office.machine[i]->provider->metric;
+
+        ck_assert_uint_eq(p2pi_metric_width(metric), 4);
+        ck_assert_mem_eq(metric->whitener, first->whitener, 16 * sizeof(double));
+    }
+    /* The ridge is 6.4, and no honest trace reaches 5. */
+    for (size_t k = 0; k < 4; k++) {
+        double unit[4] = { 0 }, length;
+
+        unit[k] = 1;
+        length = p2pi_metric_length(first, (p2p_view){ unit, 4, P2P_F64 });
+        ck_assert_msg(length > 1 / sqrt(11.4) && length < 1 / sqrt(6.4), "column %zu has the length %g", k, length);
+    }
+}
+
+static void
+open_sites_with_lie(matrix_lie chosen)
+{
+    victims = 0;
+    uses_cgc = true;
+    lie = chosen;
+    lies_told = 0;
+    open_sites(4, "topology=complete", tables[3], 0);
+    run_to(3);
+}
+
+START_TEST(a_false_matrix_stops_no_node_and_splits_none)
+{
+    open_sites_with_lie((matrix_lie)_i);
+    check_metric();
+    ck_assert(lie == NO_LIE || lies_told >= 3);
+    ck_assert_ptr_null(strstr(said.log, "weaker rule"));
+    if (lie == WRONG_SIZE || lie == NO_MATRIX)
+        ck_log(&said, "the table of node 0 has no part in the metric");
+}
+END_TEST
+
+START_TEST(a_site_restarts_with_the_same_metric)
+{
+    open_sites_with_lie(FALSE_WHITENER);
+    office_kill(&office, 2);
+    start(2);
+    while (office.machine[2]->provider->problem == NULL && office.now < 300)
+        step();
+    ck_assert_uint_ge(lies_told, 1);
+    ck_assert_ptr_nonnull(office.machine[2]->provider->problem);
+    check_metric();
+}
+END_TEST
+
+/* ---- signatures */
+
+static p2pi_bulletin *
+bulletin_at(uint32_t rank, uint8_t tag)
+{
+    const p2pi_bulletin_config config = { 1, 1000, tag, 1, &keys[rank] };
+    p2pi_bulletin *bulletin;
+
+    ck_ok(p2pi_bulletin_new(&bulletin, &office.machine[rank]->node, office.machine[rank]->outbox, &config));
+    return bulletin;
+}
+
+START_TEST(a_signed_post_is_valid_only_for_its_tag)
+{
+    p2pi_bulletin *author, *reader;
+    p2pi_node_message received = { 0 };
+    message l;
+
+    victims = 0;
+    open_sites(6, "topology=torus:rows=2,cols=3", plausible, 1);
+    run_to(1);
+    author = bulletin_at(1, 9);
+    reader = bulletin_at(0, (uint8_t)(9 + _i));
+    ck_ok(p2pi_bulletin_post(author, 0, "post", 4));
+    p2pi_bulletin_send(author, 0, 1);
+    l = office_take(&office, office.count - 1);
+    ck_ok(p2pi_header_read(&received.header, l.packet->bytes, l.packet->len));
+    received.payload = l.packet->bytes + P2PI_HEADER_BYTES;
+    ck_assert_int_eq(p2pi_bulletin_take(reader, &received), _i == 0 ? P2PI_NO_CHANGE : P2PI_INVALID);
+    ck_assert((p2pi_bulletin_get(reader, 1, 0) != NULL) == (_i == 0));
+    office_discard(&l);
+    p2pi_bulletin_destroy(&author);
+    p2pi_bulletin_destroy(&reader);
+}
+END_TEST
+
 Suite *
 robust_columns_suite(void)
 {
@@ -222,6 +419,10 @@ robust_columns_suite(void)
     tcase_add_test(tc, a_site_cannot_add_a_class);
     tcase_add_test(tc, a_site_with_other_columns_ends_alone);
     tcase_add_test(tc, a_site_restarts_with_the_same_columns);
+    tcase_add_loop_test(tc, a_false_matrix_stops_no_node_and_splits_none, NO_LIE, FALSE_WHITENER);
+    tcase_add_test(tc, a_column_of_one_site_is_named);
+    tcase_add_test(tc, a_site_restarts_with_the_same_metric);
+    tcase_add_loop_test(tc, a_signed_post_is_valid_only_for_its_tag, 0, 2);
     suite_add_tcase(suite, tc);
     return suite;
 }

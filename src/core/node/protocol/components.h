@@ -36,6 +36,7 @@
 #include "core/node/agreement/termination.h"
 #include "core/node/agreement/tree_reduce.h"
 #include "core/node/byzantine/model_sync.h"
+#include "core/node/byzantine/settling.h"
 #include "core/node/byzantine/shortage.h"
 #include "core/node/byzantine/stalls.h"
 #include "core/node/common/inbox.h"
@@ -111,6 +112,7 @@ struct p2pi_machine {
     p2pi_patience *patience;
     p2pi_gauges *gauges;         /* of the health record; NULL: there is none */
     p2pi_optimality *optimality; /* NULL: the run has no checks */
+    p2pi_settling *settling;     /* NULL unless a robust run ends when its model has settled */
     p2pi_received_conclusion conclusion;
     p2pi_model_transfer *model_transfer;
     p2pi_model_sync *model_sync; /* NULL unless every node is a root with a robust aggregator */
@@ -133,6 +135,7 @@ struct p2pi_machine {
         double start_value;       /* with a robust aggregator: f_i(x_0), or NaN */
         uint32_t start_digest;    /* of x_0; 0: none */
         int no_better;
+        bool is_decided; /* the votes on a settled model have set the limit */
     } rule;
     struct { /* ticks.c */
         double started, due;

@@ -284,9 +284,13 @@ trusts_one_neighbour(const p2pi_machine *self)
 void
 p2pi_ending_merge_votes(p2pi_machine *self, size_t i, const p2pi_queued *vector)
 {
+    const uint32_t end_count = vector->end_count < P2PI_SETTLED_COUNTS ? vector->end_count : 0;
+
+    if (self->settling != NULL)
+        p2pi_settling_hear(self->settling, i, vector->end_count);
     if (vector->stop != P2PI_NEVER && !trusts_one_neighbour(self))
         p2pi_quorum_ignore(&self->node, i, P2PI_DATA, "the end of the run after round %u", vector->stop);
-    p2pi_termination_merge_votes(&self->termination, vector->end_count,
+    p2pi_termination_merge_votes(&self->termination, end_count,
                                  trusts_one_neighbour(self) ? vector->stop : P2PI_NEVER);
 }
 
@@ -305,6 +309,15 @@ p2pi_ending_vote(p2pi_machine *self)
 
     p2pi_termination_close(&self->termination, self->node.round, exchanged, robust && stop_requested,
                            decides || p2pi_verdict_asks_to_stop(self), graph->diameter);
+    p2pi_verdict_round(self);
+}
+
+uint32_t
+p2pi_ending_count(const p2pi_machine *self)
+{
+    if (self->settling == NULL || self->termination.end_count > 0)
+        return self->termination.end_count;
+    return p2pi_settling_count(self->settling);
 }
 
 p2p_end

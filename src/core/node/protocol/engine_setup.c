@@ -98,6 +98,7 @@ configure(const p2pi_machine *self, const p2pi_description *v, const double *con
         .convexity = -constants[P2PI_AGREED_MU],
         .scales = p2pi_run_scales(v, self->provider->problem),
         .weights = self->provider->weights.by_rule ? self->provider->weights.of : NULL,
+        .metric = self->provider->metric,
         .few_owners = few_owners(self, v),
         .gradient_factor = self->provider->weights.factor,
         .start = p2pi_start_model_get(self),
@@ -168,6 +169,10 @@ p2pi_engine_setup_make(p2pi_machine *self, const double *constants)
     p2p_status st;
 
     p2pi_engine_setup_discard(self);
+    if ((p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_GAME) &&
+        (st = p2pi_tolerate_refuse_game(self->node.values, p2pi_swarm_is_given(self->node.swarm, "method"))) !=
+            P2P_OK)
+        return st;
     if ((st = make_engine(self, self->node.values, constants, &self->engine)) != P2P_OK)
         return st == P2P_ENOTSUP ? refuse_method(self, constants) : st;
     if (self->given.role != NULL && p2pi_engine_traits_of(self->engine)->common)

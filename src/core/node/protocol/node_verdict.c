@@ -100,6 +100,18 @@ grace_of(const p2pi_machine *self)
     return isnan(given) ? P2PI_GRACE_MOST : fmin(given, P2PI_GRACE_MOST);
 }
 
+/* The program of an own loop has its own end, and an average has no gradients. */
+static p2p_status
+prepare_settling(p2pi_machine *self)
+{
+    if (self->settling != NULL || self->node.tolerated == 0 || !has_own_limit(self) || p2pi_has_own_loop(self) ||
+        p2pi_has_noisy_gradients(self) || (problem_flags(self) & P2P_PROBLEM_ZERO))
+        return P2P_OK;
+    set_limit(self, P2PI_SETTLING_ROUNDS);
+    self->settling = p2pi_settling_new(&self->node, p2pi_engine_iterate(self->engine).dim);
+    return self->settling != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
 p2p_status
 p2pi_verdict_prepare(p2pi_machine *self)
 {
@@ -110,6 +122,8 @@ p2pi_verdict_prepare(p2pi_machine *self)
     if (self->optimality != NULL)
         return P2P_OK;
     self->rule.is_exact = is_exact(self);
+    if (prepare_settling(self) != P2P_OK)
+        return P2P_ENOMEM;
     if (concludes || !has_tolerance(self))
         return P2P_OK;
     if (why != NULL) {
@@ -311,6 +325,28 @@ p2pi_verdict_start(p2pi_machine *self)
     self->rule.start_digest = digest_of(p2pi_engine_iterate(self->engine));
 }
 
+void
+p2pi_verdict_round(p2pi_machine *self)
+{
+    uint32_t rounds;
+
+    if (self->settling == NULL)
+        return;
+    rounds = p2pi_settling_round(self->settling, p2pi_engine_iterate(self->engine));
+    if (rounds >= self->node.values->rounds)
+        return;
+    set_limit(self, rounds);
+    self->rule.is_decided = true;
+}
+
+/* At the limit, only the own model counts. */
+static bool
+still_drifts(const p2pi_machine *self)
+{
+    return self->settling != NULL && self->end.reason == P2P_END_ROUNDS && !self->rule.is_decided &&
+           !p2pi_settling_has_settled(self->settling);
+}
+
 static void
 log_unsolved_entry(const p2pi_machine *self)
 {
@@ -355,7 +391,7 @@ outcome_of(const p2pi_machine *self)
 
     if (self->end.reason == P2P_END_TOLERANCE)
         return p2p_outcome_at_tolerance((p2p_measure)p2pi_verdict_of(self).found.measure);
-    if (is_left_behind(self))
+    if (is_left_behind(self) || still_drifts(self))
         return P2P_NOT_CONVERGED;
     if ((self->end.reason != P2P_END_NONE && self->node.values->tolerance > 0) ||
         (self->end.reason == P2P_END_ROUNDS && is_checked && has_tolerance(self)))
@@ -380,6 +416,10 @@ p2pi_machine_verdict(const p2pi_machine *self)
 
     for (size_t k = 0; k < self->missing.count; k++)
         p2p_verdict_add_missing(&v, self->missing.ranks[k]);
+    if (self->settling != NULL)
+        v.limit = P2PI_SETTLING_ROUNDS;
+    if (still_drifts(self))
+        v.figure = p2pi_settling_movement(self->settling);
     if (v.measure == P2P_MEASURE_NONE)
         return v;
     v.figure = found.figure;

@@ -508,7 +508,7 @@ prepare_round(p2pi_machine *self)
         p2pi_ending_finish(self, P2P_END_LEFT);
         return false;
     }
-    p2pi_outbox_vote(self->outbox, self->termination.end_count, self->termination.stop);
+    p2pi_outbox_vote(self->outbox, p2pi_ending_count(self), self->termination.stop);
     if (p2pi_changes_alone(self))
         return false;
     p2pi_holding_round(self);

@@ -1,6 +1,8 @@
 #include "core/node/provider/provider.h"
 
+#include "core/aggregate/aggregator_family.h"
 #include "core/problem/problems.h"
+#include "core/swarm/tolerate.h"
 
 #define P2P_PROVIDER(name) extern const p2pi_provider_vt p2pi_provider_##name;
 #include "providers.def"
@@ -42,13 +44,33 @@ p2pi_provider_use_given(p2pi_provider *self, const p2p_node_config *config)
     return p2pi_provider_use(self, config->problem);
 }
 
-static void
-report_weights(p2pi_provider *self)
+/* One node warns for all, unless each site has its own operator. */
+void
+p2pi_provider_report(p2pi_provider *self)
 {
-    p2pi_weights_report(&self->weights, self->setup.node, self->problem);
+    const p2pi_node_state *node = self->setup.node;
+    const p2pi_description *v = node->values;
+    const bool warns = node->rank == 0 || (v->shard.traits & P2P_SPEC_OWN_TABLES);
+    const int level = warns ? P2PI_LOG_WARNING : P2PI_LOG_NOTICE;
+    const char *obstacle = p2pi_metric_obstacle(v, node->layout->topology);
+
+    p2pi_weights_report(&self->weights, node, self->problem);
+    if (v->tolerate > 0 && !p2pi_graph_is_complete(node->layout->topology))
+        p2pi_node_log(node, level,
+                      "topology %s is not complete, so tolerate has a weaker rule: the error is larger even without "
+                      "an attack, and an attacker can move the model far; use topology complete",
+                      v->topology.s);
+    if (self->metric != NULL || node->tolerated == 0 || !p2pi_aggregator_is_for_gradients(v->aggregator.s))
+        return;
+    if (obstacle == NULL)
+        obstacle = self->metric_obstacle != NULL ? self->metric_obstacle : "the problem is that of a program";
+    p2pi_node_log(node, level,
+                  "cgc has the weaker rule with one length, because %s: an attacker can move the model far in flat "
+                  "directions",
+                  obstacle);
 }
 
-static const p2pi_provider_vt program = { .open = p2pi_provider_use_given, .start = report_weights };
+static const p2pi_provider_vt program = { .open = p2pi_provider_use_given, .start = p2pi_provider_report };
 
 /* ---- all providers */
 
@@ -64,6 +86,7 @@ p2pi_provider_new(p2pi_provider **out, const p2p_node_config *config, p2pi_provi
 {
     const bool has_callbacks = config->problem != NULL && !p2pi_problem_is_built_in(config->problem);
     p2pi_provider *self = p2pi_arena_take(setup.node->arena, sizeof *self);
+    p2p_status st;
 
     *out = self;
     if (self == NULL)
@@ -72,7 +95,13 @@ p2pi_provider_new(p2pi_provider **out, const p2p_node_config *config, p2pi_provi
         (p2pi_provider){ has_callbacks ? &program : providers[0], .setup = setup, .validation = config->validation };
     if (config->swarm->study != NULL)
         return p2p_fail(P2P_EINVAL, "the swarm has a study: expected p2p_study_node_new, or a site of the tool");
-    return self->vt->open(self, config);
+    st = self->vt->open(self, config);
+    if (st == P2P_OK && p2pi_role_wants_push(setup.role) && setup.role->push.data == NULL)
+        return p2p_fail(P2P_ENOTSUP,
+                        "%s: the search needs a built-in convex problem with a minimum and at most 1000 entries, and "
+                        "a common file: use the attack drift",
+                        setup.role->name);
+    return st;
 }
 
 void

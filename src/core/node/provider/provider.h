@@ -53,7 +53,9 @@ struct p2pi_provider {
     p2pi_data_marks marks;
     size_t longest; /* bytes of a COLUMNS packet; 0: the sites do not pool */
     p2pi_site_weights weights;
-    p2pi_cause cause; /* of an error whose message must stay at the site */
+    const struct p2pi_column_metric *metric; /* for the aggregator; NULL: none */
+    const char *metric_obstacle;             /* the reason why the problem has none; NULL: it is that of a program */
+    p2pi_cause cause;                        /* of an error whose message must stay at the site */
 };
 
 /** The caller frees *out after an error too. */
@@ -91,6 +93,8 @@ void p2pi_provider_list(p2pi_provider *self, p2pi_checkpoints *checkpoints, uint
 
 /** Give the node this problem. P2P_EINVAL: it has another type. Errors of p2p_swarm_weights. */
 p2p_status p2pi_provider_use(p2pi_provider *self, p2p_problem *problem);
+/** The node has its problem. Log the weights of the sites, and warn of a weak protection. */
+void p2pi_provider_report(p2pi_provider *self);
 /** Use config->problem. P2P_EINVAL, P2P_ENOTSUP: a setting needs a table that the node reads itself. */
 p2p_status p2pi_provider_use_given(p2pi_provider *self, const p2p_node_config *config);
 

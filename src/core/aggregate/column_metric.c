@@ -1,0 +1,224 @@
+#include "core/aggregate/column_metric.h"
+
+#include "core/base/arena.h"
+#include "core/base/numeric/ascending.h"
+#include "core/base/numeric/eigenvectors.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+static const double largest_entry = 1e100;
+static const double largest_trace = 1e4;   /* times t. Larger moments would round the others away */
+static const double least_variance = 0.01; /* of each direction, as a part of the usual one */
+static const double least_ratio = 1e-12;   /* of two metrics in a direction. A smaller one is a rounding error */
+
+/* All matrices have n x n entries. */
+typedef struct {
+    size_t n, nodes, f;
+    const double *weights;
+    double *sites;  /* the checked moments of each node */
+    double *traces; /* of these, and a copy */
+    size_t *set;    /* T, in ascending order */
+    double *a, *b, *vectors, *values, *work;
+} metric_search;
+
+static double
+dot(size_t n, const double *a, const double *b)
+{
+    return p2p_vec_dot((p2p_view){ a, n, P2P_F64 }, (p2p_view){ b, n, P2P_F64 });
+}
+
+static void
+add(size_t n, double *sum, double factor, const double *term)
+{
+    p2p_vec_axpy((p2p_vec){ sum, n, P2P_F64 }, factor, (p2p_view){ term, n, P2P_F64 });
+}
+
+bool
+p2pi_metric_has_too_many_sets(size_t nodes, size_t f)
+{
+    size_t sets = 1;
+
+    for (size_t k = 1; k <= f && sets <= P2PI_METRIC_SETS; k++)
+        sets = sets * (nodes - f + k) / k;
+    return sets > P2PI_METRIC_SETS;
+}
+
+/* ---- the moments of the sites */
+
+/* `out` stays 0 if an entry is invalid. Negative eigenvalues become 0. Returns the trace. */
+static double
+take_moments(const metric_search *s, const double *packed, double *out)
+{
+    const size_t n = s->n;
+    double trace = 0;
+
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = 0; k <= i; k++, packed++) {
+            if (!(fabs(*packed) <= largest_entry))
+                return 0;
+            s->a[i * n + k] = fabs(*packed) < 1 / largest_entry ? 0 : *packed;
+            s->a[k * n + i] = s->a[i * n + k];
+        }
+    p2pi_eigenvectors(n, s->a, s->values, s->vectors, s->work);
+    for (size_t e = 0; e < n && s->values[e] > 0; e++) {
+        const double *v = s->vectors + e * n;
+
+        trace += s->values[e];
+        for (size_t i = 0; i < n; i++)
+            add(n, out + i * n, s->values[e] * v[i], v);
+    }
+    return trace;
+}
+
+/* Returns t. */
+static double
+take_sites(const metric_search *s, const double *moments)
+{
+    const size_t square = s->n * s->n;
+    double *sorted = s->traces + s->nodes;
+    double usual;
+
+    for (size_t i = 0; i < s->nodes; i++)
+        s->traces[i] = take_moments(s, moments + i * (square + s->n) / 2, s->sites + i * square);
+    memcpy(sorted, s->traces, s->nodes * sizeof *sorted);
+    qsort(sorted, s->nodes, sizeof *sorted, p2pi_ascending);
+    usual = sorted[s->nodes - 1 - s->f];
+    for (size_t i = 0; i < s->nodes; i++)
+        if (s->traces[i] > largest_trace * usual)
+            p2p_vec_scale((p2p_vec){ s->sites + i * square, square, P2P_F64 }, largest_trace * usual / s->traces[i]);
+    return usual;
+}
+
+/* ---- the least of all M_T */
+
+/* Returns false after the last set. */
+static bool
+next_set(const metric_search *s)
+{
+    size_t k = s->f;
+
+    while (k > 0 && s->set[k - 1] == s->nodes - s->f + k - 1)
+        k--;
+    if (k == 0)
+        return false;
+    s->set[k - 1]++;
+    for (; k < s->f; k++)
+        s->set[k] = s->set[k - 1] + 1;
+    return true;
+}
+
+/* a = M_T. */
+static void
+mean_outside(const metric_search *s, double diagonal)
+{
+    const size_t square = s->n * s->n;
+    double total = 0;
+
+    memset(s->a, 0, square * sizeof *s->a);
+    for (size_t i = 0, k = 0; i < s->nodes; i++) {
+        const double weight = s->weights != NULL ? s->weights[i] : 1;
+
+        if (k < s->f && s->set[k] == i) {
+            k++;
+            continue;
+        }
+        add(square, s->a, weight, s->sites + i * square);
+        total += weight;
+    }
+    p2p_vec_scale((p2p_vec){ s->a, square, P2P_F64 }, 1 / total);
+    for (size_t i = 0; i < s->n; i++)
+        s->a[i * s->n + i] += diagonal;
+}
+
+/* In the basis W the present M is I. Turn it so that M_T is diagonal too, and keep the entries of M_T up to `most`. */
+static void
+lower(const metric_search *s, double *w, double most)
+{
+    const size_t n = s->n;
+
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = 0; k < n; k++)
+            s->b[i * n + k] = dot(n, w + i * n, s->a + k * n);
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = 0; k <= i; k++) {
+            s->a[i * n + k] = dot(n, s->b + i * n, w + k * n);
+            s->a[k * n + i] = s->a[i * n + k];
+        }
+    p2pi_eigenvectors(n, s->a, s->values, s->vectors, s->work);
+    memset(s->b, 0, n * n * sizeof *s->b);
+    for (size_t e = 0; e < n; e++) {
+        const double factor = 1 / sqrt(fmin(fmax(s->values[e], least_ratio), most));
+
+        for (size_t k = 0; k < n; k++)
+            add(n, s->b + e * n, factor * s->vectors[e * n + k], w + k * n);
+    }
+    memcpy(w, s->b, n * n * sizeof *w);
+}
+
+static void
+find_least(const metric_search *s, double diagonal, double *w)
+{
+    double most = INFINITY; /* the first M_T replaces the metric of the diagonal */
+
+    memset(w, 0, s->n * s->n * sizeof *w);
+    for (size_t i = 0; i < s->n; i++)
+        w[i * s->n + i] = 1 / sqrt(diagonal);
+    for (size_t k = 0; k < s->f; k++)
+        s->set[k] = k;
+    do {
+        mean_outside(s, diagonal);
+        lower(s, w, most);
+        most = 1;
+    } while (next_set(s));
+}
+
+p2p_status
+p2pi_metric_find(p2pi_column_metric *self, const double *moments, const double *weights, size_t nodes, size_t f)
+{
+    const size_t n = p2pi_metric_width(self);
+    metric_search s = { .n = n, .nodes = nodes, .f = f, .weights = weights };
+    p2pi_arena *arena;
+    p2p_status st = p2pi_arena_new(&arena);
+
+    if (st != P2P_OK)
+        return st;
+    s.sites = p2pi_arena_array(arena, nodes, n * n * sizeof *s.sites);
+    s.traces = p2pi_arena_array(arena, 2 * nodes, sizeof *s.traces);
+    s.set = p2pi_arena_array(arena, f + 1, sizeof *s.set);
+    s.a = p2pi_arena_array(arena, n * n, sizeof *s.a);
+    s.b = p2pi_arena_array(arena, n * n, sizeof *s.b);
+    s.vectors = p2pi_arena_array(arena, n * n, sizeof *s.vectors);
+    s.values = p2pi_arena_array(arena, n, sizeof *s.values);
+    s.work = p2pi_arena_array(arena, 2 * n, sizeof *s.work);
+    st = p2pi_arena_status(arena);
+    if (st == P2P_OK) {
+        const double diagonal = least_variance * take_sites(&s, moments) / (double)n + self->ridge;
+
+        find_least(&s, fmax(diagonal, 1 / largest_entry), self->whitener);
+    }
+    p2pi_arena_destroy(&arena);
+    return st;
+}
+
+/* ---- lengths */
+
+double
+p2pi_metric_length(const p2pi_column_metric *self, p2p_view gradient)
+{
+    const size_t n = p2pi_metric_width(self);
+    double piece[P2PI_METRIC_WIDTH];
+    double squares = 0;
+
+    for (size_t class = 0; class < self->classes; class ++) {
+        for (size_t k = 0; k < n; k++)
+            piece[k] = p2p_vec_get(gradient, p2pi_metric_entry(self, class, k));
+        for (size_t i = 0; i < n; i++) {
+            const double entry = dot(n, self->whitener + i * n, piece);
+
+            squares += entry * entry;
+        }
+    }
+    return sqrt(squares);
+}

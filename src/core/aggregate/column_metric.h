@@ -1,0 +1,66 @@
+/*
+ * The metric M of the columns, in which cgc measures the second length sqrt(g' M^-1 g) of a gradient of a linear model.
+ * Correlated columns leave flat directions, in which a short vector moves the model far. There the second length is large.
+ *
+ * Site i has the moments C_i, the mean of a a' over its rows a. For each set T of f sites:
+ *
+ *     M_T = weighted mean of the C_i outside T + (0.01 t / width + ridge) I
+ *
+ * t is the (f + 1)-th largest trace. M is below all M_T. One T is the set of the attackers, so false moments make no
+ * direction cheaper than the honest rows make it. All roots need the same bits, so this file uses no BLAS.
+ */
+#ifndef P2PI_COLUMN_METRIC_H
+#define P2PI_COLUMN_METRIC_H
+
+#include <p2popt/status.h>
+#include <p2popt/vector.h>
+#include <stdbool.h>
+
+/** The limits of the width, and of the number of sets T. */
+enum { P2PI_METRIC_WIDTH = 256, P2PI_METRIC_SETS = 200 };
+
+/** A gradient has the features of each class, and then the intercepts. */
+typedef struct p2pi_column_metric {
+    size_t features, classes;
+    bool has_intercept;
+    double ridge;     /* the penalty, divided by the usual curvature of the loss */
+    double *whitener; /* W of width x width entries, with W'W = M^-1 */
+} p2pi_column_metric;
+
+static inline size_t
+p2pi_metric_width(const p2pi_column_metric *self)
+{
+    return self->features + self->has_intercept;
+}
+
+/** The place of column k of a class in a gradient. The intercept is the last column. */
+static inline size_t
+p2pi_metric_entry(const p2pi_column_metric *self, size_t class, size_t k)
+{
+    return k < self->features ? class * self->features + k : self->classes * self->features + class;
+}
+
+/** Entries of the moments of a site. They are the lower triangle, row by row. */
+static inline size_t
+p2pi_metric_moments(const p2pi_column_metric *self)
+{
+    return p2pi_metric_width(self) * (p2pi_metric_width(self) + 1) / 2;
+}
+
+/** Returns true if there are more than P2PI_METRIC_SETS sets of f nodes. */
+bool p2pi_metric_has_too_many_sets(size_t nodes, size_t f);
+
+/**
+ * Fill self->whitener. Any moments give a valid metric. P2P_ENOMEM.
+ *
+ * @param moments those of all nodes, one after another. Missing ones are 0.
+ * @param weights positive numbers for all nodes. NULL: they are equal.
+ * @param f       less than nodes.
+ */
+p2p_status p2pi_metric_find(p2pi_column_metric *self, const double *moments, const double *weights, size_t nodes,
+                            size_t f);
+
+/** The second length of a gradient. */
+double p2pi_metric_length(const p2pi_column_metric *self, p2p_view gradient);
+
+#endif

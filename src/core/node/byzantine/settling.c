@@ -1,0 +1,173 @@
+#include "core/node/byzantine/settling.h"
+
+#include "core/base/numeric/ascending.h"
+#include "core/wire/header.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+enum { WINDOW = 250, FIRST_SPAN = 500, LONGEST_SPAN = 4000, BLOCKS = 20, END_MULTIPLE = 50 };
+static const double resting = 1e-4;
+
+/* One entry of the model. */
+typedef struct {
+    double anchor;   /* its value at the beginning of the window */
+    double sum;      /* over the rounds of this block */
+    double previous; /* mean of the previous block */
+    double steps;    /* sum of the squared differences of successive blocks */
+    double mean;     /* over the span */
+    double shift;    /* mean of the second half of the span, minus that of the first half */
+} entry_history;
+
+struct p2pi_settling {
+    const p2pi_node_state *node;
+    entry_history *entries;
+    double *counts;   /* scratch: one for each neighbour */
+    uint32_t watched; /* successive rounds that the node has seen. A restart or a skip begins them again */
+    uint32_t round;   /* the last of them */
+    double movement;
+    bool has_fixed_mean;
+    uint32_t count; /* 0: no vote */
+    uint32_t of[];  /* the last count of each neighbour */
+};
+
+p2pi_settling *
+p2pi_settling_new(const p2pi_node_state *node, size_t dim)
+{
+    entry_history *entries = p2pi_arena_array(node->arena, dim, sizeof *entries);
+    double *counts = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *counts);
+
+    if (entries == NULL || counts == NULL)
+        return NULL;
+    return P2PI_COMPONENT(p2pi_settling, node, .entries = entries, .counts = counts, .movement = NAN);
+}
+
+/* ---- the own model */
+
+static void
+close_window(p2pi_settling *self, p2p_view x)
+{
+    double squares = 0;
+
+    for (size_t k = 0; k < x.dim; k++) {
+        const double step = p2p_vec_get(x, k) - self->entries[k].anchor;
+
+        squares += step * step;
+        self->entries[k].anchor = p2p_vec_get(x, k);
+    }
+    if (self->watched > WINDOW)
+        self->movement = squares > 0 ? sqrt(squares) / p2p_vec_norm2(x) : 0;
+}
+
+static void
+close_block(p2pi_settling *self, size_t dim, uint32_t block, uint32_t rounds)
+{
+    const double share = (block < BLOCKS / 2 ? -2.0 : 2.0) / BLOCKS;
+
+    for (entry_history *e = self->entries; e < self->entries + dim; e++) {
+        const double mean = e->sum / rounds;
+
+        e->steps = block == 0 ? 0 : e->steps + (mean - e->previous) * (mean - e->previous);
+        e->shift = (block == 0 ? 0 : e->shift) + share * mean;
+        e->mean = (block == 0 ? 0 : e->mean) + mean / BLOCKS;
+        e->previous = mean;
+        e->sum = 0;
+    }
+}
+
+/*
+ * The square of the t statistic of each shift is compared with a limit that noise rarely exceeds in any entry. A steady
+ * drift has 1000. Noise in one entry cannot hide the drift of another one. Shifts count only if the model would not rest.
+ */
+static bool
+has_fixed_mean(const p2pi_settling *self, size_t dim)
+{
+    const double limit = 9 + 4 * log((double)dim);
+    double unexplained = 0, squares = 0;
+
+    for (const entry_history *e = self->entries; e < self->entries + dim; e++) {
+        const double variance = e->steps / (2 * (BLOCKS - 1)) * 4 / BLOCKS;
+
+        if (e->shift * e->shift > limit * variance)
+            unexplained += e->shift * e->shift;
+        squares += e->mean * e->mean;
+    }
+    return sqrt(unexplained) <= resting * sqrt(squares);
+}
+
+/* Each span is as long as the run before it, up to a limit. `index` counts the rounds from 0. */
+static void
+watch_span(p2pi_settling *self, p2p_view x, uint32_t index)
+{
+    uint32_t span = FIRST_SPAN, done;
+
+    while (span < LONGEST_SPAN && 2 * span <= index)
+        span *= 2;
+    done = index % span + 1;
+    for (size_t k = 0; k < x.dim; k++)
+        self->entries[k].sum += p2p_vec_get(x, k);
+    if (done % (span / BLOCKS) == 0)
+        close_block(self, x.dim, done / (span / BLOCKS) - 1, span / BLOCKS);
+    if (done == span && index >= FIRST_SPAN && self->watched >= span + span / BLOCKS)
+        self->has_fixed_mean = has_fixed_mean(self, x.dim);
+}
+
+bool
+p2pi_settling_has_settled(const p2pi_settling *self)
+{
+    return self->movement <= resting || self->has_fixed_mean;
+}
+
+double
+p2pi_settling_movement(const p2pi_settling *self)
+{
+    return self->movement;
+}
+
+/* ---- votes */
+
+void
+p2pi_settling_hear(p2pi_settling *self, size_t i, uint32_t end_count)
+{
+    self->of[i] = end_count > P2PI_SETTLED_COUNTS ? end_count - P2PI_SETTLED_COUNTS : 0;
+}
+
+uint32_t
+p2pi_settling_count(const p2pi_settling *self)
+{
+    return self->count > 0 ? P2PI_SETTLED_COUNTS + self->count : 0;
+}
+
+/* A node with at most f neighbours has no vote, because its aggregator no longer works. */
+static uint32_t
+next_count(const p2pi_settling *self, uint32_t reach)
+{
+    const size_t f = p2pi_doubted(self->node);
+    size_t live = 0;
+
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (p2pi_takes_part(self->node, i))
+            self->counts[live++] = self->of[i];
+    if (live <= f)
+        return 0;
+    qsort(self->counts, live, sizeof *self->counts, p2pi_ascending);
+    if (!p2pi_settling_has_settled(self) && self->counts[live - 1 - f] < reach)
+        return 0;
+    return 1 + (uint32_t)fmin(self->count, self->counts[f]);
+}
+
+uint32_t
+p2pi_settling_round(p2pi_settling *self, p2p_view x)
+{
+    const uint32_t round = self->node->round;
+    const uint32_t reach = (uint32_t)self->node->layout->figures.diameter;
+    const uint32_t multiple = END_MULTIPLE * (1 + 4 * reach / END_MULTIPLE);
+
+    self->watched = round == self->round + 1 ? self->watched + 1 : 1;
+    self->round = round;
+    if (round % WINDOW == 0)
+        close_window(self, x);
+    watch_span(self, x, round - 1);
+    self->count = next_count(self, reach);
+    return self->count > reach ? ((round + reach) / multiple + 1) * multiple : P2PI_NEVER;
+}

@@ -1,0 +1,40 @@
+/*
+ * The end of a robust run, which has no checks. Each node watches its own model. The model has *settled* in two cases:
+ *
+ *   - It rests: it has moved by at most 1e-4 of its length in the last 250 rounds.
+ *   - It moves around a fixed mean. A span of rounds has 20 blocks. For each entry, the means of the two halves of the
+ *     span differ by no more than the steps between the means of the blocks explain. The first span ends with round 1000,
+ *     and the spans grow.
+ *
+ * A node with such a model votes for the end, with an end count as in agreement/termination.h. It ignores the f lowest
+ * counts of its neighbours, so f members can neither end the run nor prolong it. It also votes if f + 1 neighbours are
+ * about to decide. The last round is a round number, so nodes that decide a little later still choose the same one.
+ */
+#ifndef P2PI_SETTLING_H
+#define P2PI_SETTLING_H
+
+#include "core/node/common/node_state.h"
+
+#include <stdbool.h>
+
+typedef struct p2pi_settling p2pi_settling;
+
+/** In a header, these counts are added to this number. Lower ones belong to requests to stop. */
+enum { P2PI_SETTLED_COUNTS = 1 << 20 };
+
+/** The result is in the arena of the node. NULL: P2P_ENOMEM. */
+p2pi_settling *p2pi_settling_new(const p2pi_node_state *node, size_t dim);
+
+/** Note the end count in a vector of a neighbour. */
+void p2pi_settling_hear(p2pi_settling *self, size_t i, uint32_t end_count);
+/** A round is complete. Returns the number of rounds of the run if the node decides on the end, else P2PI_NEVER. */
+uint32_t p2pi_settling_round(p2pi_settling *self, p2p_view x);
+/** The end count for the headers of the next round. */
+uint32_t p2pi_settling_count(const p2pi_settling *self);
+
+/** Returns true if the model of this node has settled. The votes do not count. */
+bool p2pi_settling_has_settled(const p2pi_settling *self);
+/** The movement of the model in the last 250 rounds that were measured, divided by its length. NaN: there are none. */
+double p2pi_settling_movement(const p2pi_settling *self);
+
+#endif

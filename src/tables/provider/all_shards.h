@@ -1,0 +1,20 @@
+/* The things for which a node reads the shards of all nodes. Sites with their own files cannot do this. */
+#ifndef P2PI_ALL_SHARDS_H
+#define P2PI_ALL_SHARDS_H
+
+#include "core/aggregate/column_metric.h"
+#include "core/attack/byzantine.h"
+
+#include <p2popt/swarm.h>
+
+/** Fill the whitener of the metric of a common file. Errors of the file and of the problem. */
+p2p_status p2pi_all_shards_metric(const p2p_swarm *swarm, p2pi_column_metric *metric);
+
+/**
+ * Solve the problem without the Byzantine nodes, for an attack that wants role->optimum or role->push.
+ *
+ * They stay without data if the sites have their own files, if the problem is not convex, or if the solver fails.
+ */
+void p2pi_all_shards_aim(p2pi_role *role, const p2p_swarm *swarm);
+
+#endif

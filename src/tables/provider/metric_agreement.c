@@ -1,0 +1,254 @@
+#include "tables/provider/metric_agreement.h"
+
+#include "core/base/cursor.h"
+#include "core/base/fail.h"
+#include "core/node/byzantine/common_inputs.h"
+#include "tables/problems/column_moments.h"
+
+#include <math.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { POSTS = 4, WHITENER, REAL_BYTES = 8, LONGEST = 1 << 20 };
+static const double first_pause = 1, longest_pause = 16; /* seconds until a message is repeated */
+
+typedef struct {
+    uint32_t session; /* that has got the last message of this node; 0: none */
+    double sent_at, pause;
+    bool waits;                  /* it has asked for the whitener */
+    uint8_t digest[P2PI_DIGEST]; /* of the last whitener that it has sent */
+} metric_peer;
+
+struct p2pi_metric_agreement {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    p2pi_common_inputs *inputs; /* NULL: the rounds have begun */
+    p2pi_column_metric *metric; /* NULL: the agreement has not begun */
+    const p2p_data *data;
+    const double *weights;
+    uint8_t *message; /* with the whitener */
+    bool is_done;
+    metric_peer of[];
+};
+
+p2p_status
+p2pi_metric_agreement_new(p2pi_metric_agreement **out, const p2pi_node_state *node, p2pi_outbox *outbox,
+                          const p2p_identity *identity)
+{
+    const p2pi_bulletin_config posts = { .longest = LONGEST, .tag = POSTS, .identity = identity };
+
+    *out = P2PI_COMPONENT(p2pi_metric_agreement, node, .outbox = outbox);
+    return *out != NULL ? p2pi_common_inputs_new(&(*out)->inputs, node, outbox, posts) : P2P_ENOMEM;
+}
+
+void
+p2pi_metric_agreement_free(p2pi_metric_agreement *self)
+{
+    if (self != NULL)
+        p2pi_common_inputs_destroy(&self->inputs);
+}
+
+bool
+p2pi_metric_agreement_is_done(const p2pi_metric_agreement *self)
+{
+    return self->is_done;
+}
+
+/* ---- bytes */
+
+static size_t
+whitener_entries(const p2pi_metric_agreement *self)
+{
+    return p2pi_metric_width(self->metric) * p2pi_metric_width(self->metric);
+}
+
+static size_t
+message_bytes(const p2pi_metric_agreement *self)
+{
+    return 1 + REAL_BYTES * whitener_entries(self);
+}
+
+/* `bytes` may be the memory of the reals. */
+static void
+write_reals(uint8_t *bytes, const double *reals, size_t count)
+{
+    p2pi_writer w = p2pi_writer_of(bytes, REAL_BYTES * count);
+
+    for (size_t k = 0; k < count; k++)
+        p2pi_write_double(&w, reals[k]);
+}
+
+static void
+read_reals(double *reals, const uint8_t *bytes, size_t count)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, REAL_BYTES * count);
+
+    for (size_t k = 0; k < count; k++)
+        reals[k] = p2pi_read_double(&r);
+}
+
+/* ---- the agreement */
+
+p2p_status
+p2pi_metric_agreement_begin(p2pi_metric_agreement *self, p2pi_column_metric *metric, const p2p_data *data,
+                            const double *weights)
+{
+    self->metric = metric;
+    self->data = data;
+    self->weights = weights;
+    self->message = p2pi_arena_take(self->node->arena, message_bytes(self));
+    if (self->message == NULL)
+        return P2P_ENOMEM;
+    self->message[0] = WHITENER;
+    return P2P_OK;
+}
+
+static p2p_status
+post_moments(p2pi_metric_agreement *self)
+{
+    const size_t count = p2pi_metric_moments(self->metric);
+    double *moments = calloc(count, sizeof *moments);
+    p2p_status st;
+
+    if (moments == NULL)
+        return p2pi_fail_memory("moments", count * sizeof *moments);
+    p2pi_column_moments(self->metric, self->data, moments);
+    write_reals((uint8_t *)moments, moments, count);
+    st = p2pi_common_inputs_begin(self->inputs, moments, REAL_BYTES * count);
+    free(moments);
+    return st;
+}
+
+/* Earlier requests come from nodes that take part in the agreement. They ask again if they do not finish it. */
+static void
+finish(p2pi_metric_agreement *self)
+{
+    write_reals(self->message + 1, self->metric->whitener, whitener_entries(self));
+    self->is_done = true;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->of[i].waits = false;
+}
+
+static p2p_status
+combine(p2pi_metric_agreement *self)
+{
+    const size_t nodes = p2p_swarm_size(self->node->swarm), count = p2pi_metric_moments(self->metric);
+    double *moments = calloc(nodes * count, sizeof *moments);
+    p2p_status st;
+
+    if (moments == NULL)
+        return p2pi_fail_memory("moments", nodes * count * sizeof *moments);
+    for (size_t rank = 0; rank < nodes; rank++) {
+        const p2pi_post *input = p2pi_common_inputs_get(self->inputs, rank);
+
+        if (input != NULL && input->len == REAL_BYTES * count)
+            read_reals(moments + rank * count, input->bytes, count);
+        else
+            p2pi_node_log(self->node, P2PI_LOG_WARNING,
+                          "the table of node %zu has no part in the metric of the columns: the nodes have not "
+                          "received one matrix of %zu columns from it",
+                          rank, p2pi_metric_width(self->metric));
+    }
+    st = p2pi_metric_find(self->metric, moments, self->weights, nodes, self->node->tolerated);
+    if (st == P2P_OK)
+        finish(self);
+    free(moments);
+    return st;
+}
+
+/* ---- messages */
+
+/* Returns true if a request or the whitener was due and sent. */
+static bool
+send_to(p2pi_metric_agreement *self, size_t i)
+{
+    const p2pi_node_state *node = self->node;
+    metric_peer *n = &self->of[i];
+    const bool repeats = n->session == node->sessions[i].number;
+
+    if ((repeats && node->now < n->sent_at + n->pause) || (self->is_done && !n->waits))
+        return false;
+    if (!p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, self->message,
+                             self->is_done ? message_bytes(self) : 1))
+        return false;
+    n->session = node->sessions[i].number;
+    n->sent_at = node->now;
+    n->pause = repeats ? fmin(2 * n->pause, longest_pause) : first_pause;
+    n->waits = false;
+    return true;
+}
+
+/* Each message repeats the posts. */
+static void
+send_to_all(p2pi_metric_agreement *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (node->sessions[i].greeted && node->sessions[i].welcomed) {
+            const bool is_sent = send_to(self, i);
+
+            if (self->inputs != NULL)
+                p2pi_bulletin_send(p2pi_common_inputs_bulletin(self->inputs), i, is_sent);
+        }
+}
+
+/* The other nodes need the last posts of this one, even if it fails. */
+p2p_status
+p2pi_metric_agreement_advance(p2pi_metric_agreement *self, bool is_greeted)
+{
+    const bool takes_part = is_greeted && !self->is_done;
+    int is_complete = 0;
+    p2p_status st = P2P_OK;
+
+    if (self->metric == NULL)
+        return P2P_OK;
+    if (self->node->phase >= P2PI_JOINING)
+        p2pi_common_inputs_destroy(&self->inputs);
+    if (takes_part && !p2pi_common_inputs_has_begun(self->inputs))
+        st = post_moments(self);
+    if (takes_part && st == P2P_OK)
+        st = p2pi_common_inputs_advance(self->inputs, &is_complete);
+    send_to_all(self);
+    return st == P2P_OK && is_complete ? combine(self) : st;
+}
+
+/* One of f + 1 senders is honest, so the numbers need no check. */
+static p2pi_change
+take_whitener(p2pi_metric_agreement *self, size_t i, const uint8_t *bytes, size_t len)
+{
+    size_t count = 0;
+
+    if (self->metric == NULL || self->is_done)
+        return P2PI_NO_CHANGE;
+    if (len != message_bytes(self))
+        return p2pi_because(P2PI_INVALID, "metric of the columns: %zu bytes: expected %zu", len, message_bytes(self));
+    crypto_generichash(self->of[i].digest, P2PI_DIGEST, bytes, len, NULL, 0);
+    for (size_t k = 0; k < self->node->near.degree; k++)
+        count += memcmp(self->of[k].digest, self->of[i].digest, P2PI_DIGEST) == 0;
+    if (count <= p2pi_doubted(self->node))
+        return P2PI_NO_CHANGE;
+    read_reals(self->metric->whitener, bytes + 1, whitener_entries(self));
+    finish(self);
+    return P2PI_ACCEPTED;
+}
+
+bool
+p2pi_metric_agreement_owns(const p2pi_node_message *message)
+{
+    return message->header.payload > 0 && (message->payload[0] == POSTS || message->payload[0] == WHITENER);
+}
+
+p2pi_change
+p2pi_metric_agreement_take(p2pi_metric_agreement *self, const p2pi_node_message *message)
+{
+    if (message->payload[0] == POSTS && self->inputs == NULL)
+        return P2PI_NO_CHANGE;
+    if (message->payload[0] == POSTS)
+        return p2pi_bulletin_take(p2pi_common_inputs_bulletin(self->inputs), message);
+    if (message->header.payload > 1)
+        return take_whitener(self, message->from, message->payload, message->header.payload);
+    self->of[message->from].waits = true;
+    return P2PI_NO_CHANGE;
+}

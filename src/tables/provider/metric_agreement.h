@@ -1,0 +1,46 @@
+/*
+ * The metric of the columns (core/aggregate/column_metric.h), if each site has its own file.
+ *
+ * After the columns are scaled, the nodes agree on the list of their moments (common_inputs.h). Each node then computes
+ * the same metric. A node that restarts or joins late takes a whitener that f + 1 neighbours have sent.
+ *
+ * The messages have the kind COLUMNS, and follow those of column_statistics.h:
+ *
+ *     4 (1 byte); posts (byzantine/bulletin.h). The input of a node is its moments, 8 bytes each
+ *     5 (1 byte); the whitener, 8 bytes for each entry. Without them, the message is a request for it
+ */
+#ifndef P2PI_METRIC_AGREEMENT_H
+#define P2PI_METRIC_AGREEMENT_H
+
+#include "core/aggregate/column_metric.h"
+#include "core/node/common/outbox.h"
+
+#include <p2popt/data.h>
+
+typedef struct p2pi_metric_agreement p2pi_metric_agreement;
+
+/** It keeps the posts of faster sites from now on. Errors of p2pi_common_inputs_new. */
+p2p_status p2pi_metric_agreement_new(p2pi_metric_agreement **out, const p2pi_node_state *node, p2pi_outbox *outbox,
+                                     const p2p_identity *identity);
+/** self may be NULL. */
+void p2pi_metric_agreement_free(p2pi_metric_agreement *self);
+
+/** Returns true if a COLUMNS message belongs to this agreement. */
+bool p2pi_metric_agreement_owns(const p2pi_node_message *message);
+/** Process such a message. Returns P2PI_INVALID, P2PI_ACCEPTED or no change. */
+p2pi_change p2pi_metric_agreement_take(p2pi_metric_agreement *self, const p2pi_node_message *message);
+
+/**
+ * Begin with the rows of this site. P2P_ENOMEM.
+ *
+ * @param metric  gets its whitener. It is borrowed, as are the other arguments.
+ * @param weights as for p2pi_metric_find.
+ */
+p2p_status p2pi_metric_agreement_begin(p2pi_metric_agreement *self, p2pi_column_metric *metric, const p2p_data *data,
+                                       const double *weights);
+/** Call this until the node ends. is_greeted: the handshakes are complete. Errors of p2pi_common_inputs_advance. */
+p2p_status p2pi_metric_agreement_advance(p2pi_metric_agreement *self, bool is_greeted);
+/** Returns true if the metric has its whitener. */
+bool p2pi_metric_agreement_is_done(const p2pi_metric_agreement *self);
+
+#endif

@@ -1,0 +1,294 @@
+#include "tables/provider/worst_push.h"
+
+#include "core/base/dense/dense.h"
+#include "core/base/numeric/eigenvectors.h"
+#include "core/problem/problems.h"
+
+#include <math.h>
+#include <p2popt/unstable/objective_details.h>
+#include <string.h>
+
+enum { MIXES = 10, NEWTON_STEPS = 40, HALVINGS = 30, INVERSE_STEPS = 20, SMALL_DIM = 100 };
+static const double damping = 1e-9; /* of a Hessian, relative to its mean diagonal entry */
+
+/* F is the sum of the honest f_i, divided by the number of all nodes. */
+typedef struct {
+    p2p_problem *const *parts;
+    size_t count, nodes, dim;
+    double share; /* the weight of the attackers */
+    const p2pi_column_metric *metric;
+    double *axes, *costs; /* eigenvectors and eigenvalues of M^-1 */
+    double *x, *trial, *g, *part, *step, *wish, *push, *candidate;
+    double *hessian, *factor;
+    double plain, second; /* the radii: the largest lengths of the honest gradients at x */
+    double worst;         /* the largest F so far */
+    p2p_status status;
+} push_search;
+
+static p2p_vec
+vec(const push_search *s, double *entries)
+{
+    return (p2p_vec){ entries, s->dim, P2P_F64 };
+}
+
+static p2p_view
+view(const push_search *s, const double *entries)
+{
+    return (p2p_view){ entries, s->dim, P2P_F64 };
+}
+
+static void
+note(push_search *s, p2p_status status)
+{
+    if (s->status == P2P_OK)
+        s->status = status;
+}
+
+static double
+second_length(const push_search *s, const double *g)
+{
+    return s->metric != NULL ? p2pi_metric_length(s->metric, view(s, g)) : p2p_vec_norm2(view(s, g));
+}
+
+/* ---- the honest sites */
+
+static double
+value_at(push_search *s, const double *x)
+{
+    double sum = 0;
+
+    for (size_t i = 0; i < s->count; i++) {
+        double value = 0;
+
+        note(s, p2p_problem_value(s->parts[i], view(s, x), NULL, 0, &value));
+        sum += value;
+    }
+    return sum / (double)s->nodes;
+}
+
+/* part = the gradient that a site sends at x. It has no weight. */
+static void
+site_gradient(push_search *s, size_t i)
+{
+    note(s, p2p_problem_grad(s->parts[i], view(s, s->x), NULL, 0, vec(s, s->part)));
+    p2p_vec_scale(vec(s, s->part), 1 / s->parts[i]->weight);
+}
+
+/* Set the gradient and the Hessian of F at x, and the radii. */
+static void
+measure(push_search *s)
+{
+    const p2p_vec hessian = { s->hessian, s->dim * s->dim, P2P_F64 };
+
+    p2p_vec_zero(vec(s, s->g));
+    p2p_vec_zero(hessian);
+    s->plain = 0;
+    s->second = 0;
+    for (size_t i = 0; i < s->count; i++) {
+        site_gradient(s, i);
+        s->plain = fmax(s->plain, p2p_vec_norm2(view(s, s->part)));
+        s->second = fmax(s->second, second_length(s, s->part));
+        p2p_vec_axpy(vec(s, s->g), s->parts[i]->weight / (double)s->nodes, view(s, s->part));
+        note(s, p2p_problem_hessian(s->parts[i], view(s, s->x), s->factor));
+        p2p_vec_axpy(hessian, 1 / (double)s->nodes, (p2p_view){ s->factor, hessian.dim, P2P_F64 });
+    }
+}
+
+/* v = H^-1 v. Returns false if the Hessian has vanished. */
+static bool
+divide(const push_search *s, double *v)
+{
+    double trace = 0;
+
+    memcpy(s->factor, s->hessian, s->dim * s->dim * sizeof *s->factor);
+    for (size_t k = 0; k < s->dim; k++)
+        trace += s->hessian[k * s->dim + k];
+    for (size_t k = 0; k < s->dim; k++)
+        s->factor[k * s->dim + k] += damping * trace / (double)s->dim;
+    return p2pi_dense_solve_positive(s->dim, s->factor, v) && isfinite(p2p_vec_norm2(view(s, v)));
+}
+
+static double
+pushed_value(push_search *s, const double *x)
+{
+    return value_at(s, x) - s->share * p2p_vec_dot(view(s, s->push), view(s, x));
+}
+
+/* One damped Newton step towards the point that balances the push. Returns false if x is there. */
+static bool
+approach_balance(push_search *s)
+{
+    const double before = pushed_value(s, s->x);
+    const double margin = 1e-6 * fabs(value_at(s, s->x));
+
+    p2p_vec_combine(vec(s, s->step), s->share, view(s, s->push), -1, view(s, s->g));
+    if (!divide(s, s->step))
+        return false;
+    for (int k = 0; k < HALVINGS; k++) {
+        p2p_vec_combine(vec(s, s->trial), 1, view(s, s->x), ldexp(1, -k), view(s, s->step));
+        if (pushed_value(s, s->trial) < before - margin) {
+            p2p_vec_copy(vec(s, s->x), view(s, s->trial));
+            measure(s);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- the push */
+
+/* candidate = (mix / plain^2 I + (1 - mix) / second^2 M^-1)^-1 wish, up to a factor. */
+static void
+mix_lengths(const push_search *s, double mix)
+{
+    const size_t n = p2pi_metric_width(s->metric);
+    const double ratio = s->plain / s->second;
+
+    p2p_vec_zero(vec(s, s->candidate));
+    for (size_t class = 0; class < s->metric->classes; class ++)
+        for (size_t e = 0; e < n; e++) {
+            const double *axis = s->axes + e * n;
+            double along = 0;
+
+            for (size_t k = 0; k < n; k++)
+                along += axis[k] * s->wish[p2pi_metric_entry(s->metric, class, k)];
+            along /= mix + (1 - mix) * ratio * ratio * s->costs[e];
+            for (size_t k = 0; k < n; k++)
+                s->candidate[p2pi_metric_entry(s->metric, class, k)] += along * axis[k];
+        }
+}
+
+/* push = the vector that passes both lengths, and has the largest product with the wish. */
+static void
+choose_push(const push_search *s)
+{
+    double best = 0;
+
+    p2p_vec_zero(vec(s, s->push));
+    p2p_vec_copy(vec(s, s->candidate), view(s, s->wish));
+    for (int k = 0; k <= MIXES; k++) {
+        double factor, gain;
+
+        if (s->metric != NULL)
+            mix_lengths(s, (double)k / MIXES);
+        factor = fmin(s->plain / p2p_vec_norm2(view(s, s->candidate)), s->second / second_length(s, s->candidate));
+        gain = factor * p2p_vec_dot(view(s, s->candidate), view(s, s->wish));
+        if (gain > best) {
+            best = gain;
+            p2p_vec_copy(vec(s, s->push), view(s, s->candidate));
+            p2p_vec_scale(vec(s, s->push), factor);
+        }
+    }
+}
+
+/* Begin at x with the wish. `out` gets a push that does more harm than all earlier ones. */
+static void
+climb(push_search *s, double *out)
+{
+    for (int turn = 0; turn < (s->dim > SMALL_DIM ? 8 : 25) && s->status == P2P_OK; turn++) {
+        double length;
+
+        choose_push(s);
+        length = p2p_vec_norm2(view(s, s->push));
+        for (int k = 0; k < NEWTON_STEPS && approach_balance(s); k++)
+            continue;
+        if (length > 0 && value_at(s, s->x) > s->worst) {
+            s->worst = value_at(s, s->x);
+            p2p_vec_copy(vec(s, out), view(s, s->push));
+            p2p_vec_scale(vec(s, out), 1 / length);
+        }
+        p2p_vec_copy(vec(s, s->wish), view(s, s->g));
+        if (!divide(s, s->wish))
+            return;
+    }
+}
+
+/* ---- the starts */
+
+/* A push against the site with the longest gradient makes that gradient, and thus the radius, grow fastest. */
+static void
+wish_against_site(push_search *s, size_t place)
+{
+    double limit = INFINITY;
+
+    for (size_t k = 0; k <= place; k++) {
+        double longest = -1;
+
+        for (size_t i = 0; i < s->count; i++) {
+            site_gradient(s, i);
+            if (second_length(s, s->part) > longest && second_length(s, s->part) < limit) {
+                longest = second_length(s, s->part);
+                p2p_vec_copy(vec(s, s->wish), view(s, s->part));
+            }
+        }
+        limit = longest;
+    }
+    divide(s, s->wish);
+}
+
+/* Inverse iteration finds the flattest direction. */
+static void
+wish_flat(const push_search *s, double sign)
+{
+    for (size_t k = 0; k < s->dim; k++)
+        s->wish[k] = sign * cos((double)(k * k));
+    for (int k = 0; k < INVERSE_STEPS && divide(s, s->wish); k++)
+        p2p_vec_scale(vec(s, s->wish), 1 / p2p_vec_norm2(view(s, s->wish)));
+}
+
+static void
+search(push_search *s, const double *optimum, double *out)
+{
+    for (size_t start = 0; start < (s->dim > SMALL_DIM ? 1 : 4); start++) {
+        p2p_vec_copy(vec(s, s->x), view(s, optimum));
+        measure(s);
+        if (start < 2)
+            wish_against_site(s, start);
+        else
+            wish_flat(s, start == 2 ? 1 : -1);
+        climb(s, out);
+    }
+}
+
+/* The Hessian is still free, and serves as scratch. */
+static void
+find_axes(const push_search *s, double *work)
+{
+    const size_t n = p2pi_metric_width(s->metric);
+    const double *w = s->metric->whitener;
+
+    p2pi_dense_multiply(P2P_F64, n, n, n, (p2pi_dense_factor){ w, n, 1 }, (p2pi_dense_factor){ w, n, 0 },
+                        (p2pi_dense_product){ s->hessian, n, 0 });
+    p2pi_eigenvectors(n, s->hessian, s->costs, s->axes, work);
+}
+
+p2p_status
+p2pi_worst_push(const p2p_objective *honest, size_t nodes, const p2pi_column_metric *metric, const double *optimum,
+                double *push)
+{
+    push_search s = {
+        .nodes = nodes, .dim = p2p_objective_dim(honest), .share = 1, .metric = metric, .worst = -INFINITY
+    };
+    double **const vectors[] = { &s.costs, &s.x, &s.trial, &s.g, &s.part, &s.step, &s.wish, &s.push, &s.candidate };
+    double *work;
+    p2pi_arena *arena;
+
+    if (p2pi_arena_new(&arena) != P2P_OK)
+        return P2P_ENOMEM;
+    s.parts = p2p_objective_problems(honest, &s.count);
+    for (size_t i = 0; i < s.count; i++)
+        s.share -= s.parts[i]->weight / (double)nodes;
+    for (size_t k = 0; k < sizeof vectors / sizeof *vectors; k++)
+        *vectors[k] = p2pi_arena_array(arena, s.dim, sizeof(double));
+    s.axes = p2pi_arena_array(arena, s.dim * s.dim, sizeof *s.axes);
+    s.hessian = p2pi_arena_array(arena, s.dim * s.dim, sizeof *s.hessian);
+    s.factor = p2pi_arena_array(arena, s.dim * s.dim, sizeof *s.factor);
+    work = p2pi_arena_array(arena, 2 * s.dim, sizeof *work);
+    s.status = p2pi_arena_status(arena);
+    if (s.status == P2P_OK && metric != NULL)
+        find_axes(&s, work);
+    if (s.status == P2P_OK)
+        search(&s, optimum, push);
+    p2pi_arena_destroy(&arena);
+    return s.status;
+}

@@ -1,0 +1,87 @@
+/* The end of a robust run: one node of four, with given models and given votes of its neighbours. */
+#include "core/node/byzantine/settling.h"
+#include "core/node/protocol/components.h"
+#include "post_office.h"
+#include "swarms.h"
+
+#include <math.h>
+#include <p2popt/random.h>
+
+Suite *settling_suite(void);
+
+enum { DIM = 3, LIMIT = 20000 };
+
+typedef struct {
+    double drift;     /* of entry 0 in each round */
+    double noise;     /* of entry 1 */
+    double swing;     /* amplitude of a slow oscillation of entry 2 */
+    unsigned honest;  /* neighbours that vote together with this node */
+    unsigned forging; /* neighbours that always vote. The others never do */
+    uint32_t rounds;  /* of the run */
+    bool has_settled;
+} scenario;
+
+static const scenario scenarios[] = {
+    { 0, 0, 0, 3, 0, 550, true },           { 0, 0, 0, 2, 0, 550, true }, /* one member cannot prolong the run */
+    { 0, 0, 0, 1, 0, LIMIT, true },                                       /* two can, but the model has settled */
+    { 0, 10, 0, 3, 0, 1050, true },                                       /* noise around a fixed mean */
+    { 1e-4, 0, 0, 3, 0, LIMIT, false },                                   /* a slow drift */
+    { 1e-4, 0, 0, 2, 1, LIMIT, false },     /* one member cannot end the run by its vote, */
+    { 1e-4, 1e3, 1e3, 2, 1, LIMIT, false }, /* nor by movements that are far larger than the drift */
+    { 1e-4, 0, 0, 1, 2, 50, false },        /* f + 1 votes include an honest one */
+};
+
+static uint32_t
+play(const scenario *s, p2pi_node_state *node, p2pi_settling *settling)
+{
+    p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_DATA);
+    uint32_t rounds = LIMIT;
+
+    for (node->round = 1; node->round <= rounds; node->round++) {
+        double x[DIM];
+        uint32_t decided;
+
+        p2p_random_normal(&random, DIM, x);
+        x[0] = 10 + s->drift * node->round;
+        x[1] *= s->noise;
+        x[2] = s->swing * sin(node->round / 20.0);
+        for (size_t i = 0; i < s->honest + s->forging; i++)
+            p2pi_settling_hear(settling, i, i < s->honest ? p2pi_settling_count(settling) : UINT32_MAX);
+        decided = p2pi_settling_round(settling, (p2p_view){ x, DIM, P2P_F64 });
+        rounds = decided < rounds ? decided : rounds;
+    }
+    return rounds;
+}
+
+START_TEST(a_run_ends_only_if_an_honest_model_has_settled)
+{
+    static post_office office;
+    const p2pi_edge_state edges[] = { { .standing = P2PI_LIVE },
+                                      { .standing = P2PI_LIVE },
+                                      { .standing = P2PI_LIVE } };
+    p2p_swarm *swarm = swarm_of(4, (const char *[]){ "tolerate=1", "problem=quadratic", NULL });
+    p2pi_settling *settling;
+    p2pi_node_state node;
+
+    ck_ok(office_open(&office, swarm));
+    ck_ok(office_start(&office, 0));
+    node = office.machine[0]->node;
+    node.edges = edges;
+    settling = p2pi_settling_new(&node, DIM);
+    ck_assert_uint_eq(play(&scenarios[_i], &node, settling), scenarios[_i].rounds);
+    ck_assert(p2pi_settling_has_settled(settling) == scenarios[_i].has_settled);
+    office_close(&office);
+    p2p_swarm_destroy(&swarm);
+}
+END_TEST
+
+Suite *
+settling_suite(void)
+{
+    Suite *suite = suite_create("settling");
+    TCase *tc = tcase_create("settling");
+
+    tcase_add_loop_test(tc, a_run_ends_only_if_an_honest_model_has_settled, 0, sizeof scenarios / sizeof *scenarios);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
