@@ -2,7 +2,7 @@
 # Runs the bench programs of a build folder, prints a table and writes results.json beside them.
 # Usage: run-bench.sh [--quick] [PART...], in the build folder. With --quick, the sizes are tiny and the numbers useless.
 usual='engine sim overlap compressors alternatives memory aggregators gradients kernels'
-others='convergence faults gossip language large link masks networks overhead peers regression robust strangers torch'
+others='convergence faults gossip language large link masks networks overhead peers regression robust strangers torch worst'
 quick=
 [ "${1-}" != --quick ] || { quick=$1 && shift; }
 rows=bench/rows.tsv
@@ -49,6 +49,7 @@ measure() {
     sim) bench/sim_bench ./p2popt ${quick:+20 10 5} ;;
     strangers) python_bench strangers.py ./p2popt ${quick:+2} ;;
     torch) python_bench torch_bench.py ${quick:+--quick link size slow-node modem costs compressors} ;;
+    worst) python_bench worst_attack.py $quick ;;
     *)
         echo "run-bench.sh: no part $1, expected one of: $usual $others" >&2
         exit 2
