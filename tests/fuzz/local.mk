@@ -9,6 +9,7 @@ fuzz_programs = \
 	fuzz_edges \
 	fuzz_graphml \
 	fuzz_libsvm \
+	fuzz_metric \
 	fuzz_model \
 	fuzz_npy \
 	fuzz_offer \
@@ -85,6 +86,11 @@ fuzz_libsvm_SOURCES = %D%/fuzz_libsvm.c %D%/fuzz_data.c %D%/fuzz_data.h $(fuzz_d
 fuzz_libsvm_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"libsvm\"
 fuzz_libsvm_LDFLAGS = $(fuzz_ldflags)
 fuzz_libsvm_LDADD = $(internal_ldadd)
+
+fuzz_metric_SOURCES = %D%/fuzz_metric.c $(fuzz_driver)
+fuzz_metric_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"metric\"
+fuzz_metric_LDFLAGS = $(fuzz_ldflags)
+fuzz_metric_LDADD = $(internal_ldadd)
 
 fuzz_model_SOURCES = %D%/fuzz_model.c $(fuzz_driver)
 fuzz_model_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"model\"

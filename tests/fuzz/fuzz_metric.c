@@ -1,0 +1,144 @@
+/*
+ * The metric and the sums of the curvature, as they come from a neighbour. What passes their tests goes through a node:
+ * it begins an epoch, measures its own curvature, adds the sums, and takes the Newton step.
+ *
+ *     shape (1 byte)   the row of `shapes`
+ *     metric           p2pi_metric_bytes
+ *     sums             p2pi_curvature_bytes
+ */
+#include "core/metric/coordinates.h"
+#include "core/metric/newton_step.h"
+#include "core/metric/probes.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { SMALL = 4, LARGE = P2PI_FULL_MOST + 1, PROBES_MOST = 100 };
+
+static const struct {
+    size_t dim;
+    const char *set;
+} shapes[] = { { SMALL, NULL }, { SMALL, "simplex" }, { SMALL, "box:lo=0,hi=1" }, { LARGE, "simplex" } };
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
+
+static void
+require(bool condition)
+{
+    if (!condition)
+        abort();
+}
+
+static p2p_status
+gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
+{
+    (void)user, (void)idx, (void)count;
+    for (size_t k = 0; k < g.dim; k++)
+        p2p_vec_set(g, k, (double)(k + 1) * p2p_vec_get(x, k) - 0.5);
+    return P2P_OK;
+}
+
+static p2pi_metric
+new_metric(size_t dim, p2pi_arena *arena)
+{
+    void *memory = p2pi_arena_take(arena, p2pi_metric_bytes(dim));
+
+    require(memory != NULL);
+    return p2pi_metric_in(memory, dim);
+}
+
+static void
+begin_epoch(const p2pi_measurement *m, const p2pi_metric *metric, p2pi_arena *arena)
+{
+    p2pi_coordinates *coordinates = p2pi_coordinates_new(m->problem, arena);
+    double data[2][LARGE];
+    const p2p_vec z = { data[0], metric->dim, P2P_F64 };
+    const p2p_vec g = { data[1], metric->dim, P2P_F64 };
+
+    require(coordinates != NULL);
+    p2pi_coordinates_join(coordinates, metric, 1, (p2p_view){ m->x, metric->dim, P2P_F64 }, z);
+    gradient(NULL, p2pi_coordinates_point(coordinates, p2p_view_of(z)), NULL, 0, g);
+    p2pi_coordinates_pull(coordinates, g);
+    p2p_vec_axpy(z, -1, p2p_view_of(g));
+    p2pi_coordinates_prox(coordinates, 1, z);
+    p2pi_coordinates_note(coordinates, p2p_view_of(z));
+}
+
+/* No metric may lead to a probe that is not finite or beyond a bound, or to probes without an end. */
+static p2pi_curvature_sums *
+measure(const p2pi_measurement *m, const p2pi_metric *metric, p2pi_arena *arena)
+{
+    p2pi_probes *probes = p2pi_probes_new(m->problem, false, arena);
+    double data[2][LARGE];
+    const p2p_vec x = { data[0], metric->dim, P2P_F64 };
+    const p2p_vec g = { data[1], metric->dim, P2P_F64 };
+    size_t count = 0;
+
+    require(probes != NULL);
+    p2pi_probes_begin(probes, metric, (p2p_view){ m->x, x.dim, P2P_F64 }, (p2p_view){ m->g, x.dim, P2P_F64 });
+    do {
+        p2pi_probes_point(probes, x);
+        for (size_t k = 0; k < x.dim; k++) {
+            const p2pi_limits limits = p2pi_limits_of(m->problem, k);
+
+            require(isfinite(data[0][k]) && data[0][k] >= limits.lower && data[0][k] <= limits.upper);
+        }
+        gradient(NULL, p2p_view_of(x), NULL, 0, g);
+        require(++count <= PROBES_MOST);
+    } while (p2pi_probes_take(probes, p2p_view_of(g)));
+    return p2pi_probes_sums(probes);
+}
+
+static void
+run_check(const p2p_problem *problem, const uint8_t *of_metric, const uint8_t *of_sums, p2pi_arena *arena)
+{
+    const size_t dim = problem->dim;
+    const p2pi_metric metric = new_metric(dim, arena);
+    const p2pi_metric next = new_metric(dim, arena);
+    double x[LARGE];
+    double g[LARGE];
+    p2pi_measurement m = { problem, NULL, 1, x, g };
+    p2pi_curvature_sums *sums;
+    p2pi_newton_result result;
+
+    memcpy(metric.head, of_metric, p2pi_metric_bytes(dim));
+    for (size_t k = 0; k < dim; k++)
+        x[k] = 1 / (double)dim;
+    gradient(NULL, (p2p_view){ x, dim, P2P_F64 }, NULL, 0, (p2p_vec){ g, dim, P2P_F64 });
+    begin_epoch(&m, &metric, arena);
+    sums = measure(&m, &metric, arena);
+    if (p2pi_curvature_is_valid(of_sums, dim, p2pi_metric_is_full(dim)))
+        p2pi_curvature_add(sums, of_sums);
+    m.sums = sums;
+    require(p2pi_newton_estimate(&m, &metric, (p2pi_demand){ .tolerance = NAN }, &next, &result) == P2P_OK);
+}
+
+static void
+run_shape(size_t dim, const char *set, const uint8_t *bytes)
+{
+    const p2p_layer whole = { "x", dim, 1, 0, 0 };
+    const p2p_problem_vt table = {
+        .size = sizeof table, .layers = &whole, .layer_count = 1, .grad = gradient, .set = set
+    };
+    p2pi_arena *arena;
+    p2p_problem *problem;
+
+    require(p2pi_arena_new(&arena) == P2P_OK);
+    require(p2p_problem_callback(&problem, &table, NULL, P2P_F64) == P2P_OK);
+    run_check(problem, bytes, bytes + p2pi_metric_bytes(dim), arena);
+    p2pi_arena_destroy(&arena);
+    p2p_problem_destroy(&problem);
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
+{
+    const size_t shape = len > 0 ? bytes[0] % (sizeof shapes / sizeof *shapes) : 0;
+    const size_t dim = shapes[shape].dim;
+
+    if (len == 1 + p2pi_metric_bytes(dim) + p2pi_curvature_bytes(dim, p2pi_metric_is_full(dim)) &&
+        p2pi_metric_is_valid(bytes + 1, dim))
+        run_shape(dim, shapes[shape].set, bytes + 1);
+    return 0;
+}
