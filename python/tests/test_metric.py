@@ -192,3 +192,21 @@ def test_shorter_steps_hold_nodes_together_whose_functions_are_not_convex():
         results = [p2popt.minimize(gradients, [700, 5, 0.75, 1.3], method=m, rounds=3000) for m in METHODS[1:]]
     assert [result.verdict.outcome for result in results] == ["converged"] * 2
     assert_allclose(results[0].x, results[1].x, rtol=1e-6)
+
+
+@pytest.mark.parametrize("saves_in", range(14, 20))
+def test_a_run_resumes_while_the_metric_travels(saves_in):
+    gradients, best = least_squares(HOUSES * [1, 1, 100], PRICES)
+    simulation, work = p2popt.simulate(NODES, topology="path"), loop(gradients, np.zeros(3))
+    first = simulation.run(lambda swarm, rank: work(swarm, rank, saves_in=saves_in))
+    for x, node, _ in simulation.run(lambda swarm, rank: work(swarm, rank, first[rank][2])):
+        assert node.verdict.outcome == "converged"
+        assert_allclose(x, best, rtol=1e-6)
+
+
+def test_a_state_with_a_metric_needs_a_tolerance():
+    """Without checks, nodes in different epochs would never meet again, and no entry could leave its bound."""
+    work = loop(least_squares(HOUSES, PRICES)[0], np.zeros(3))
+    first = p2popt.simulate(NODES).run(lambda swarm, rank: work(swarm, rank, saves_in=30))
+    with pytest.raises(p2popt.Refused, match="round 30 has a metric.*tolerance"):
+        p2popt.simulate(NODES, rounds=400).run(lambda swarm, rank: work(swarm, rank, first[rank][2]))

@@ -50,7 +50,7 @@ metric_bytes(const p2pi_optimality *self)
     return allows_metric(self) ? p2pi_metric_bytes(self->node->dim) : sizeof(p2pi_metric_head);
 }
 
-/* The sums of the gradients have a vector of doubles at most. */
+/* Only a matrix can be longer than the model that a joining node gets. The Hessian is shorter than the metric. */
 size_t
 p2pi_optimality_longest(const p2pi_node_state *node)
 {

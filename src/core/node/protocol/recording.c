@@ -262,17 +262,12 @@ list_state(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 
 static const char kept_name[] = "kept data", check_name[] = "optimality check", missed_name[] = "missed rounds";
 
-/* A run without a tolerance can resume one with a tolerance. It reads the state of the check, and does not use it. */
 static p2p_status
-list_check(p2pi_machine *self, p2pi_checkpoints *list)
+list_check(p2pi_optimality *check, p2pi_checkpoints *list)
 {
-    p2pi_optimality *check = self->optimality;
     size_t bytes;
-    void *state;
+    void *state = p2pi_optimality_memory(check, &bytes);
 
-    if (check == NULL && (check = p2pi_optimality_new(&self->node, self->outbox, self->provider->problem, 0)) == NULL)
-        return P2P_ENOMEM;
-    state = p2pi_optimality_memory(check, &bytes);
     return p2pi_checkpoints_add(list, check_name, state, bytes);
 }
 
@@ -311,7 +306,7 @@ list_all(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
     list_kept(self, list);
     list_missed(self, list, p2pi_round_count_totals(&self->round_count, &self->node));
     if (self->optimality != NULL)
-        list_check(self, list);
+        list_check(self->optimality, list);
     p2pi_provider_list(self->provider, list, 0);
 }
 
@@ -344,6 +339,34 @@ p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
     return p2pi_checkpoints_write(self->exports, path);
 }
 
+/*
+ * A run without a tolerance can resume one with a tolerance. It reads the state of the check, and does not use it.
+ * But only checks pass a metric on, and release the entries that it holds.
+ */
+static p2p_status
+load_with_check(p2pi_machine *self, uint32_t round)
+{
+    const unsigned flags = p2pi_engine_traits_of(self->engine)->restarts ? P2PI_CHECKS_EPOCHS : 0;
+    p2pi_optimality *check = self->optimality;
+    p2p_status st;
+
+    if (p2pi_checkpoints_measure(self->checkpoints, round, check_name) == 0)
+        return p2pi_checkpoints_load(self->checkpoints, round);
+    if (check == NULL)
+        check = p2pi_optimality_new(&self->node, self->outbox, self->provider->problem, flags);
+    if (check == NULL)
+        return P2P_ENOMEM;
+    st = list_check(check, self->checkpoints);
+    if (st == P2P_OK)
+        st = p2pi_checkpoints_load(self->checkpoints, round);
+    if (st == P2P_OK && self->optimality == NULL && p2pi_optimality_metric(check) != NULL)
+        return p2p_fail(P2P_EREFUSED,
+                        "node %u: the checkpoint of round %u has a metric, which needs checks: expected a "
+                        "`tolerance`, such as auto",
+                        self->node.rank, round);
+    return st;
+}
+
 p2p_status
 p2pi_recording_load(p2pi_machine *self, uint32_t round)
 {
@@ -362,9 +385,7 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
     list_kept(self, self->checkpoints);
     list_missed(self, self->checkpoints, missed);
     p2pi_provider_list(self->provider, self->checkpoints, round);
-    if (p2pi_checkpoints_measure(self->checkpoints, round, check_name) > 0)
-        st = list_check(self, self->checkpoints);
-    if (st != P2P_OK || (st = p2pi_checkpoints_load(self->checkpoints, round)) != P2P_OK) {
+    if ((st = load_with_check(self, round)) != P2P_OK) {
         p2pi_model_transfer_keep(self->model_transfer, NULL, 0);
         return st;
     }
