@@ -210,3 +210,20 @@ def test_a_state_with_a_metric_needs_a_tolerance():
     first = p2popt.simulate(NODES).run(lambda swarm, rank: work(swarm, rank, saves_in=30))
     with pytest.raises(p2popt.Refused, match="round 30 has a metric.*tolerance"):
         p2popt.simulate(NODES, rounds=400).run(lambda swarm, rank: work(swarm, rank, first[rank][2]))
+
+
+@pytest.mark.parametrize("leaves_in", range(14, 20))
+def test_the_metric_passes_a_node_that_has_left(leaves_in):
+    """In some of these rounds, node 1 has the only copy for the nodes 2 and 3."""
+    units = np.geomspace(1e-3, 1e3, 130)
+
+    def work(swarm, rank):
+        x, g = np.zeros(130), np.zeros(130)
+        with p2popt.Node(swarm, x, g) as node:
+            while node.next() and not (rank == 1 and node.round >= leaves_in):
+                g[:] = units * (units * x - rank)
+        return x, node
+
+    x, node = p2popt.simulate(6, rounds=300, tolerance="auto", return_timeout=0).run(work)[3]
+    assert node.verdict.outcome == "partial"
+    assert_allclose(x, np.mean([0, 2, 3, 4, 5]) / units, rtol=1e-6)

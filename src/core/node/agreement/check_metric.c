@@ -1,7 +1,7 @@
 /*
- * The metric (core/metric/metric.h) travels over the edges of the tree, and over each edge that is restored. A node takes
+ * The metric (core/metric/metric.h) travels over the edges of each tree, and over each edge that is restored. A node takes
  * any metric that is newer than its own, and answers an older one with its own. Nothing waits for it: a check in which
- * some node has measured with another metric has no result, and its parent sends the metric again.
+ * some node has measured with another matrix has no result, and its parent sends the metric again.
  */
 #include "core/node/agreement/check_state.h"
 
@@ -22,15 +22,30 @@ head_in(const p2pi_optimality *self, const p2pi_packet *packet)
     return head;
 }
 
-void
-p2pi_check_adopt_metric(p2pi_optimality *self, const void *bytes, size_t from)
+static void
+pass_on(p2pi_optimality *self, size_t from)
 {
     const p2pi_common_tree *tree = &self->node->tree;
 
-    memcpy(self->metric.head, bytes, p2pi_metric_bytes(self->node->dim));
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (i != from && (tree->is_child[i] || tree->parent == i))
             self->duties[i] |= P2PI_SENDS_METRIC;
+}
+
+void
+p2pi_check_adopt_metric(p2pi_optimality *self, const void *bytes, size_t from)
+{
+    memcpy(self->metric.head, bytes, p2pi_metric_bytes(self->node->dim));
+    pass_on(self, from);
+}
+
+/* A node may have failed before it has passed the metric on. */
+void
+p2pi_check_review_tree(p2pi_optimality *self)
+{
+    if (self->last_tree != self->node->tree.digest)
+        pass_on(self, P2PI_NOBODY);
+    self->last_tree = self->node->tree.digest;
 }
 
 void

@@ -64,9 +64,10 @@ struct p2pi_optimality {
         uint64_t sent;
         size_t from;
     } offer;
-    double *largest;   /* size of each block, for p2pi_residual_try_zero */
-    p2p_vec gradient;  /* that the node computes itself */
-    uint32_t asked_in; /* round after which the driver has computed the gradient at the point */
+    uint64_t last_tree; /* the digest of the tree over which the node has passed its metric on */
+    double *largest;    /* size of each block, for p2pi_residual_try_zero */
+    p2p_vec gradient;   /* that the node computes itself */
+    uint32_t asked_in;  /* round after which the driver has computed the gradient at the point */
     struct {
         p2p_vec x;       /* from the round in which the iterates were copied; no entries: the variables are common */
         double residual; /* the largest one since that round */
@@ -133,6 +134,8 @@ void p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_messa
 bool p2pi_check_take_metric(p2pi_optimality *self, p2pi_node_message *message, uint64_t sent);
 /** A hop was closed. */
 void p2pi_check_review_offer(p2pi_optimality *self, uint64_t now);
+/** Pass the metric on again if the tree has changed. */
+void p2pi_check_review_tree(p2pi_optimality *self);
 /** Copy a metric, and pass it on. from: a neighbour, or P2PI_NOBODY. */
 void p2pi_check_adopt_metric(p2pi_optimality *self, const void *bytes, size_t from);
 

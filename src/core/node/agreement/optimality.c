@@ -57,6 +57,7 @@ next_wave(p2pi_optimality *self, size_t i)
 void
 p2pi_optimality_send(p2pi_optimality *self, size_t hop)
 {
+    p2pi_check_review_tree(self);
     for (size_t i = 0; i < self->node->near.degree; i++) {
         uint32_t wave;
 
