@@ -17,8 +17,7 @@
 typedef struct p2pi_coordinates p2pi_coordinates;
 
 typedef struct {
-    uint32_t
-        number; /* of the metric; 0: z is x. Only then may the functions after p2pi_coordinates_adopt not be called */
+    uint32_t number;   /* of the metric; 0: there is none, and z is x */
     uint32_t round;    /* in which it has begun */
     double step_limit; /* the longest step size that is safe */
 } p2pi_epoch;
@@ -29,10 +28,16 @@ p2pi_coordinates *p2pi_coordinates_new(const p2p_problem *problem, p2pi_arena *a
 void *p2pi_coordinates_memory(p2pi_coordinates *self, size_t *bytes);
 p2pi_epoch p2pi_coordinates_epoch(const p2pi_coordinates *self);
 
-/** Begin the epoch of the metric, at the latest in this round. Without a matrix, x stands for c. z is set to the start. It may be x. */
+/**
+ * Begin the epoch of the metric, at the latest in this round. Without a matrix, x stands for c. z is set to the start, and
+ * may have the memory of x.
+ */
 void p2pi_coordinates_adopt(p2pi_coordinates *self, const p2pi_metric *metric, uint32_t round, p2p_view x, p2p_vec z);
 /** Instead, for a node that has got x from a neighbour: the others may have come far in this epoch, so it begins at x. */
 void p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_metric *metric, uint32_t round, p2p_view x, p2p_vec z);
+
+/* ---- within an epoch */
+
 /** Returns the z whose gradient an epoch needs first, or a view without data. */
 p2p_view p2pi_coordinates_origin(const p2pi_coordinates *self);
 /** Take that gradient. */

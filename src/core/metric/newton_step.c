@@ -146,8 +146,9 @@ refine_matrix(const space *s)
         p2pi_triangle_add_row(s->dim, s->next->factor, s->c + i * s->dim);
 }
 
-/* ---- the Newton step. Returns false if it has not found the held entries */
+/* ---- the Newton step */
 
+/* Returns false if the step would still release held entries. */
 static bool
 find_step(space *s)
 {
@@ -334,7 +335,6 @@ estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out
     p2pi_scaling_find(m, s->next->scales);
     find_residual(s, &r, out);
     out->spread = p2pi_scaling_spread(m, s->last->head->epoch != 0 ? s->last->scales : NULL);
-    out->is_settled = true;
     out->is_at_noise = demand.has_stalled && r.slope <= noise;
     if (r.size == 0 && r.slope <= noise)
         out->residual = 0;

@@ -7,7 +7,7 @@
  *     r = largest |x - P(x - (X / G) F(x))| / X        of the blocks
  *
  * G is the change of F if x changes by its own size. The irregular s lies in no null space that a problem is likely to
- * have. The blocks are the layers, unless the prox joins them. p2popt-verdict(7) has the cases in which X or G vanishes.
+ * have. The blocks are the layers, unless the prox joins them. residual.c has the cases in which X or G vanishes.
  *
  * Large entries of a block can hide an entry with other units, and so can an x that grows without limit. A second probe
  * therefore moves each entry by its own size, and gives each entry k a residual that depends on the units of no entry:

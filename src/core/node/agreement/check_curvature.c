@@ -115,8 +115,8 @@ p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_resul
 }
 
 /*
- * An epoch with a matrix is short until the curvature has settled, and can then double. Without epochs, a few checks follow each other at once,
- * because they only refine the matrix.
+ * An epoch with a matrix is short until the curvature has settled, and can then double. Without epochs, a few checks
+ * follow each other at once, because they only refine the matrix.
  */
 double
 p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_result *e, double usual)

@@ -37,10 +37,9 @@
 typedef struct p2pi_optimality p2pi_optimality;
 
 enum {
-    P2PI_CHECKS_ASK = 1, /* the driver computes the gradients (p2pi_optimality_need) */
-    P2PI_CHECKS_GIVE_UP =
-        2, /* the last check before the limit of the rounds ends the run, and so does a hopeless one */
-    P2PI_CHECKS_EPOCHS = 4 /* the method continues in each new metric */
+    P2PI_CHECKS_ASK = 1,     /* the driver computes the gradients (p2pi_optimality_need) */
+    P2PI_CHECKS_GIVE_UP = 2, /* a hopeless check ends the run, and so does the last one before the limit */
+    P2PI_CHECKS_EPOCHS = 4   /* the method continues in each new metric */
 };
 
 p2pi_optimality *p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
@@ -75,7 +74,7 @@ void p2pi_optimality_greet(p2pi_optimality *self, size_t i);
 const p2pi_metric *p2pi_optimality_metric(const p2pi_optimality *self);
 /** Returns the point at which the metric was measured, or a view without data if the node lacks it. */
 p2p_view p2pi_optimality_origin(const p2pi_optimality *self);
-/** Returns the most bytes of the arrays of a message. */
+/** Returns the most bytes of a payload that may be longer than a model, or 0. */
 size_t p2pi_optimality_longest(const p2pi_node_state *node);
 /** Returns true once if the neighbour may have another tree. It should then get the link states again. */
 bool p2pi_optimality_doubts_tree(p2pi_optimality *self, size_t i);
