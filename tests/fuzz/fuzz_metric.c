@@ -21,6 +21,9 @@ static const struct {
     const char *set;
 } shapes[] = { { SMALL, NULL }, { SMALL, "simplex" }, { SMALL, "box:lo=0,hi=1" }, { LARGE, "simplex" } };
 
+_Static_assert(sizeof(p2pi_metric_head) == 32 && sizeof(p2pi_curvature_head) == 40,
+               "the files in corpus/metric must follow a change of these structs, or they test nothing");
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
 static void
