@@ -35,5 +35,6 @@ masks 962644 the same, and the live session sends only short headers
 links 963883 a link of proximal-newton fails in the last rounds, and its ends lack the last sums
 links 623596 an edge of a ring flaps until the end, and no site is out of reach
 links 1568101967 dyna-cold gets a metric while links fail
+tables 7100754 a site returns with other rows while the others stay after their end
 END
 echo "1..$count"

@@ -401,6 +401,8 @@ take_result(p2pi_column_statistics *self, size_t i, const uint8_t *bytes, size_t
         return store(self, &self->result, bytes, len) == P2P_OK ? P2PI_ACCEPTED : P2PI_INVALID;
     if (len != self->result.len || memcmp(bytes + start, self->result.bytes + start, len - start) != 0)
         return p2pi_because(P2PI_EXPELLED, "it uses other columns or other sums than this node");
+    if (self->node->stays) /* the model belongs to the rows that the sites had until the end */
+        return P2PI_NO_CHANGE;
     /* The result of a robust swarm never changes, because a node that joins needs equal copies. */
     for (size_t rank = 0; rank < self->nodes && self->robust == NULL; rank++)
         learn_rows(self, rank, rows_in(bytes, rank), revision_in(bytes, rank));

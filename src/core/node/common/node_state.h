@@ -113,6 +113,7 @@ typedef struct {
     /* written by node/protocol */
     double now;
     p2pi_phase phase;
+    bool stays;         /* the node has its result, and stays for neighbours that may return (last_service.h) */
     uint32_t round;     /* number of complete rounds, and of the current round */
     double mean_weight; /* of the f_i of the nodes in reach (tables/weights.c) */
     double grace;       /* seconds for which only the ends of an edge know of its failure (membership/grace.h) */

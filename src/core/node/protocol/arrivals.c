@@ -115,7 +115,7 @@ dispatch(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, const 
         change = check_session(self, message);
     if (change != P2PI_ACCEPTED)
         return change;
-    if (self->end.stays && !(rules->phases >> P2PI_ENDED & 1))
+    if (self->node.stays && !(rules->phases >> P2PI_ENDED & 1))
         return P2PI_NO_CHANGE;
     if (!(rules->phases >> self->node.phase & 1))
         return rules->limit == P2PI_UNLIMITED ? P2PI_UNNEEDED : P2PI_NO_CHANGE; /* the others have been counted */

@@ -193,7 +193,6 @@ struct p2pi_machine {
         int leaves;
         p2pi_finality finality;   /* if it leaves */
         int serves;               /* the node is the centre of a star, and stays only for its neighbours */
-        bool stays;               /* last_service.c */
         p2p_end reason;           /* P2P_END_NONE until the node ends */
         const uint32_t *finisher; /* rank of a neighbour that has completed the run; NULL: none */
         bool others_converged;    /* a neighbour has ended at the tolerance */

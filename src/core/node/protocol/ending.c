@@ -208,7 +208,7 @@ stop_staying(p2pi_machine *self)
     for (size_t i = 0; i < self->node.near.degree; i++)
         if (self->node.sessions[i].greeted && !p2pi_takes_part(&self->node, i))
             p2pi_ending_answer(self, i);
-    self->end.stays = false;
+    self->node.stays = false;
     close_down(self);
 }
 
@@ -217,7 +217,7 @@ p2pi_ending_finish(p2pi_machine *self, p2p_end reason)
 {
     if (self->node.phase == P2PI_ENDED)
         return;
-    if (self->end.stays) {
+    if (self->node.stays) {
         stop_staying(self);
         return;
     }
@@ -225,7 +225,7 @@ p2pi_ending_finish(p2pi_machine *self, p2p_end reason)
     if (p2pi_ending_requested(self) == P2P_END_NONE)
         p2pi_last_service_begin(self);
     send_bye(self);
-    if (!self->end.stays)
+    if (!self->node.stays)
         close_down(self);
 }
 
@@ -240,7 +240,7 @@ p2pi_machine_abandon(p2pi_machine *self, p2p_status status)
         self->end.message = status == P2P_OK ? NULL : strdup(p2p_last_error());
     }
     self->node.on_log = NULL;
-    if (self->end.stays) {
+    if (self->node.stays) {
         stop_staying(self);
         return;
     }
@@ -389,7 +389,7 @@ p2pi_ending_review(p2pi_machine *self)
 {
     const p2p_end requested = p2pi_ending_requested(self);
 
-    if (self->end.stays) {
+    if (self->node.stays) {
         if (requested != P2P_END_NONE || lacks_record(self) || p2pi_last_service_is_over(self))
             stop_staying(self);
         return;
@@ -500,7 +500,7 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
     if (p2pi_last_service_awaits(self, message->from))
         send_bye_to(self, message->from);
     confirmed = p2pi_members_bye(self->members, message->from, &bye, message->header.round);
-    if (self->end.stays) {
+    if (self->node.stays) {
         p2pi_ending_review(self);
         return P2PI_NO_CHANGE;
     }

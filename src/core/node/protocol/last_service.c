@@ -24,10 +24,10 @@ p2pi_last_service_begin(p2pi_machine *self)
         return;
     self->run.waits_since = node->now;
     for (size_t i = 0; i < node->near.degree; i++) {
-        self->end.stays |= owes_bye(self, i);
+        self->node.stays |= owes_bye(self, i);
         if (!may_return(self, i))
             continue;
-        self->end.stays = true;
+        self->node.stays = true;
         p2pi_members_set(self->members, i, node->edges[i].standing); /* the edge needs no restore round */
         p2pi_node_log(node, P2PI_LOG_NOTICE, "the run has ended; waiting for up to %s to give node %u the result",
                       p2p_quantity_format(P2P_TIME, ceil(p2pi_link_state_grace(self->link_state, i))).s,
@@ -38,7 +38,7 @@ p2pi_last_service_begin(p2pi_machine *self)
 bool
 p2pi_last_service_awaits(const p2pi_machine *self, size_t i)
 {
-    return self->end.stays && may_return(self, i);
+    return self->node.stays && may_return(self, i);
 }
 
 bool

@@ -10,7 +10,7 @@
 
 #include "core/node/protocol/components.h"
 
-/** The node has its result. Set self->end.stays if a neighbour may return. */
+/** The node has its result. Set self->node.stays if a neighbour may return. */
 void p2pi_last_service_begin(p2pi_machine *self);
 /** Returns true if the node stays for this neighbour, which is absent. */
 bool p2pi_last_service_awaits(const p2pi_machine *self, size_t i);

@@ -256,7 +256,7 @@ take_edge_message(p2pi_machine *self, p2pi_node_message *message)
 
     if (p2pi_edge_message_read(message->payload, message->header.payload, &notice) != P2P_OK)
         return P2PI_INVALID;
-    if (self->end.stays) {
+    if (self->node.stays) {
         p2pi_ending_answer(self, message->from);
         return P2PI_NO_CHANGE;
     }

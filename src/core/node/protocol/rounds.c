@@ -553,7 +553,7 @@ p2pi_machine_ready(const p2pi_machine *self)
 {
     if (self->node.phase != P2PI_RUNNING)
         return p2pi_estimating_is_ready(self);
-    if (self->end.stays || self->rule.reported < self->rule.awaited)
+    if (self->node.stays || self->rule.reported < self->rule.awaited)
         return 0;
     switch (self->run.activity) {
     case P2PI_LISTENING:

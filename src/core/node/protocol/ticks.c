@@ -107,7 +107,7 @@ void
 p2pi_machine_tick(p2pi_machine *self, double now)
 {
     self->node.now = now;
-    if (self->node.phase == P2PI_RUNNING && !self->end.stays) {
+    if (self->node.phase == P2PI_RUNNING && !self->node.stays) {
         p2pi_requests_tick(self, now >= self->clock.due);
         p2pi_rounds_review_patience(self);
     }
@@ -126,12 +126,12 @@ p2pi_machine_tick(p2pi_machine *self, double now)
     p2pi_changes_release(self);
     if (self->node.phase < P2PI_RUNNING)
         tick_before_rounds(self);
-    else if (self->end.stays)
+    else if (self->node.stays)
         tick_while_staying(self);
     else
         p2pi_round_tick(self);
     p2pi_ending_review(self);
-    if (!self->end.stays)
+    if (!self->node.stays)
         p2pi_waits_log(self);
     p2pi_recording_health(self);
 }
