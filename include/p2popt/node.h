@@ -285,9 +285,10 @@ typedef struct {
     p2p_health_fn *on_health; /* also used by p2p_swarm_run */
     p2p_problem *validation;  /* held-out samples for reports with `values`; borrowed. Refused by p2p_swarm_run */
 
-    /* The next three members protect the own table of a site (shard=own). See p2popt-privacy(7). */
+    /* The next four members protect the own table of a site (shard=own). See p2popt-privacy(7). */
     const char *limits;   /* such as "rows=50,sites=4", or "none"; NULL: the defaults */
     int allow_unmasked;   /* 1: the operator agrees to a run in which other sites may compute rows of this site */
+    int accept_findings;  /* 1: the operator accepts the findings about the rows of this site in a study */
     const char *sent_log; /* file to which the node appends what it has sent, to whom and when; NULL: none */
     /**
      * A trained model (model.h) that gives x_0 of a built-in problem; borrowed. NULL: none. Its features and classes

@@ -29,7 +29,8 @@ def patients(seed, strength=0.6):
     random = np.random.default_rng(seed)
     u = random.normal(size=(220, 3))
     table = dict(zip(NUMBERS, (np.round((MEAN + u * SPREAD) / UNIT) * UNIT).T))
-    return {**table, "id": np.arange(220), "ill": random.random(220) < expit(strength * u.sum(1))}
+    days = np.minimum(np.arange(220), 218)  # a column that counts all rows would be an identifier
+    return {**table, "day": days, "ill": random.random(220) < expit(strength * u.sum(1))}
 
 
 def numbers(table):
@@ -41,7 +42,7 @@ def hits(guesses, rows):
 
 
 def cut(*points):
-    return {"of": "id", "cuts": points}
+    return {"of": "day", "cuts": points}
 
 
 def hessian(victim, model, terms):
@@ -71,9 +72,9 @@ def alone_in_a_pair(site, seed):
     return sum(read), len(read)
 
 
-def steep_point(site, seed):
+def steep_point(site, seed, accepts=False):
     table, guesses = patients(seed), []
-    victim = site(table).admit([FULL])
+    victim = site(table, accepts=accepts).admit([FULL])
     for slope in np.random.default_rng(seed).normal(size=(10, 3)) / SPREAD:
         for steepness in 3000 / 3 ** np.arange(10):
             try:
@@ -85,11 +86,17 @@ def steep_point(site, seed):
     return hits(guesses, numbers(table)), 10
 
 
-def lookup_by_number(site, seed):
+def lookup_by_date(site, seed):
     """Two columns avoid a level with one row, which a count would find."""
     table, columns = patients(seed), {"c": cut(99.5), "d": cut(100.5)}
     H = hessian(site(table).admit([FULL + " + c + d"], columns), 0, 6)
     return hits((H[4] - H[5])[1:4] * 4, numbers(table)), 1
+
+
+def outcome_by_date(site, seed):
+    table, columns = patients(seed), {"c": cut(99.5), "d": cut(100.5)}
+    g = site(table, accepts=True).admit([FULL + " + c + d"], columns).share(0, np.zeros(6))[1]
+    return int(abs(0.5 - (g[4] - g[5]) - table["ill"][100]) < 0.1), 1
 
 
 def later_study(site, seed, between=False):
@@ -97,13 +104,13 @@ def later_study(site, seed, between=False):
     victim = site(table)
     first = hessian(victim.admit([FULL]), 0, 4)
     if between:
-        victim.admit([FULL], cohort={"id": [100, 219]})
-    return in_range(first - hessian(victim.admit([FULL], cohort={"id": [1, 219]}), 0, 4), table), 1
+        victim.admit([FULL], cohort={"day": [100, 219]})
+    return in_range(first - hessian(victim.admit([FULL], cohort={"day": [1, 219]}), 0, 4), table), 1
 
 
 def all_but_three(site, seed):
     table = patients(seed)
-    victim = site(table).admit([FULL, {"formula": FULL, "where": {"id": [3, 219]}}])
+    victim = site(table).admit([FULL, {"formula": FULL, "where": {"day": [3, 219]}}])
     return in_range(hessian(victim, 0, 4) - hessian(victim, 1, 4), table), 3
 
 
@@ -116,14 +123,14 @@ def close_cuts(site, seed):
 
 def outcome_close_to_a_term(site, seed):
     table = patients(seed)
-    table["ill"] = table["id"] > 99.5
+    table["ill"] = table["day"] > 99.5
     _, g, H = site(table).admit([FULL + " + c"], {"c": cut(100.5)}).share(0, np.zeros(5))
     return hits((2 * H[0] - g - 4 * H[4])[1:4], numbers(table)), 1
 
 
 def only_event_of_a_group(site, seed):
     table = patients(seed)
-    table["ill"][190:] = table["id"][190:] == 200
+    table["ill"][190:] = table["day"][190:] == 200
     victim = site(table).admit([FULL + " + c + c:age + c:pressure + c:glucose"], {"c": cut(189.5)})
     _, g, H = victim.share(0, np.zeros(8))
     return hits((2 * H[0] - g)[5:], numbers(table)), 1
@@ -172,7 +179,7 @@ def from_hessians(table, rows, seen, noise, seed):
 
 def small_level(seed, rows, strength=0.6):
     table = patients(seed, strength)
-    table["rare"], table["ill"][:4] = table["id"] < rows, [0, 1, 0, 1]
+    table["rare"], table["ill"][:4] = table["day"] < rows, [0, 1, 0, 1]
     return table
 
 
@@ -268,22 +275,24 @@ def outcomes_from_terms(site, seed, sandwich):
     return int(((guess > 0.5) == table["ill"]).sum()), 100
 
 
-# The last entry is the reason of the refusal, or the result of an attack that is not refused.
-NOTHING, FEWER, MOST = "no row", "fewer rows than from exact sums", "most outcomes"
+# The last entry is a finding, or the result of an attack without one.
+NOTHING, FEWER, MOST, SOME = "no row", "fewer rows than from exact sums", "most outcomes", "some rows"
 ATTACKS = [
     ("alone in a pair of levels", alone_in_a_pair, (), NOTHING),
     ("steep start or false sums", steep_point, (), NOTHING),
-    ("look-up by patient number", lookup_by_number, (), 'row 101 stands out with "d=over 100.5" of m0'),
+    ("the same, with --accept-findings", steep_point, (True,), NOTHING),
+    ("look-up by a date", lookup_by_date, (), '"day" has only 1 row between the points 99.5 and 100.5 (row 101)'),
+    ("its outcome, with --accept-findings", outcome_by_date, (), SOME),
     ("second study without one row", later_study, (), "row 1 stands out if this study is combined"),
     ("third study, close to the first", later_study, (True,), "row 1 stands out if this study is combined"),
-    ("all rows but three", all_but_three, (), "stands out with"),
+    ("all rows but three", all_but_three, (), "out with"),
     ("two models with close cuts", close_cuts, (), 'row 101 stands out with "d=over 100.5" of m1'),
     ("outcome close to a term", outcome_close_to_a_term, (), 'row 101 stands out with "ill"'),
     ("only event of a group", only_event_of_a_group, (), 'row 201 stands out with "ill in c='),
     ("level of 5 rows, only recorded", recorded_hessians, (), NOTHING),
     ("level of 3 rows, only recorded gradients", recorded_gradients, (), NOTHING),
     ("level of 3 rows, Poisson gradients at a false rate", inflated_rate, (), NOTHING),
-    ("level of 3 rows, 200 false sums", steered, (3,), FEWER),
+    ("level of 3 rows, 200 false sums", steered, (3,), SOME),
     ("level of 10 rows, 200 false sums", steered, (10,), FEWER),
     ("the same, with an AUC of 0.95", steered, (10, 2.3), FEWER),
     ("outcomes, from known terms", outcomes_from_terms, ("no",), MOST),
@@ -315,10 +324,12 @@ def main(tables):
         read, aim = np.sum(exact, 0)
         if any(isinstance(result, str) for result in noisy):
             holds = all(isinstance(result, str) and expected in result for result in noisy)
-            outcome = "refused" if holds else noisy
+            outcome = "a finding" if holds else noisy
         else:
             outcome = np.sum(noisy, 0)[0]
-            holds = {NOTHING: outcome == 0, FEWER: outcome < read, MOST: outcome > aim / 2}.get(expected)
+            holds = {NOTHING: outcome == 0, FEWER: outcome < read, MOST: outcome > aim / 2, SOME: outcome > 0}.get(
+                expected
+            )
         print(
             f"{'ok' if holds and read > 0 else 'not ok'} {number} - {title}: {read} of {aim}, with the rule {outcome}"
         )

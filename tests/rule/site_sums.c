@@ -2,11 +2,13 @@
  * site_sums TABLE SECRET SUMS: one site of a study, without the masks. An attacker that holds all other seats sees this.
  * Each line of the input gets one line of the output. It is "refused MESSAGE", or "ok" with the numbers of the share.
  *
- *     study FILE
+ *     study FILE      a finding counts as a refusal
+ *     accept FILE     the operator accepts the findings
  *     share MODEL X...
  *     variances MODEL X... INVERSE...
  */
 #include "core/base/file.h"
+#include "core/base/text.h"
 #include "tables/rule/study_rule.h"
 
 #include <stdio.h>
@@ -21,6 +23,8 @@ static struct {
     p2pi_study *study;
     p2pi_study_site *site;
     p2pi_table_record *record;
+    p2pi_rule_findings findings;
+    bool accepts;
 } self;
 
 static double in[NUMBERS_MAX], out[NUMBERS_MAX];
@@ -28,9 +32,26 @@ static double in[NUMBERS_MAX], out[NUMBERS_MAX];
 static void
 forget(void)
 {
+    p2pi_rule_findings_clear(&self.findings);
     p2pi_table_record_destroy(&self.record);
     p2pi_study_site_destroy(&self.site);
     p2pi_study_destroy(&self.study);
+}
+
+/* The reason has as many findings as fit. */
+static p2p_status
+examine(void)
+{
+    char reason[900] = "";
+    const p2p_status st =
+        p2pi_rule_examine(&self.findings, self.site, self.record, (p2pi_minimum){ P2PI_SITE_ROWS_MIN, false },
+                          (p2pi_minimum){ P2PI_LEVEL_ROWS_MIN, false });
+
+    if (st != P2P_OK || self.findings.count == 0 || (self.accepts && self.findings.refusal.status == P2P_OK))
+        return st;
+    for (size_t i = 0; i < self.findings.count; i++)
+        p2pi_text_append(reason, sizeof reason, "%s; ", self.findings.lines[i].s);
+    return p2p_fail(P2P_EREFUSED, "%s", reason);
 }
 
 static p2p_status
@@ -44,8 +65,7 @@ admit(const char *path)
     if ((st = p2pi_file_read(path, P2PI_STUDY_BYTES, &text, &len)) == P2P_OK &&
         (st = p2pi_study_parse(&self.study, path, (char *)text)) == P2P_OK &&
         (st = p2pi_study_site_new(&self.site, self.study, self.table, "victim")) == P2P_OK &&
-        (st = p2pi_table_record_open(&self.record, self.table, self.sums)) == P2P_OK &&
-        (st = p2pi_rule_admit(self.site, self.record, 3)) == P2P_OK &&
+        (st = p2pi_table_record_open(&self.record, self.table, self.sums)) == P2P_OK && (st = examine()) == P2P_OK &&
         (st = p2pi_table_record_add(self.record, (char *)text)) == P2P_OK)
         memset(self.record->secret, self.secret, sizeof self.record->secret);
     free(text);
@@ -55,7 +75,8 @@ admit(const char *path)
 static p2p_status
 sum(const p2pi_design *d, const double *x, const double *inverse)
 {
-    const p2pi_study_guard guard = p2pi_rule_guard(self.record);
+    p2pi_guarded_table table = { self.record, self.accepts ? self.findings.covers : NULL };
+    const p2pi_study_guard guard = p2pi_rule_guard(&table);
     double *work;
 
     if (!self.study->is_exact)
@@ -75,8 +96,10 @@ answer(const char *command, char *rest, size_t *count)
 {
     const p2pi_design *d;
 
-    if (strcmp(command, "study") == 0)
+    if (strcmp(command, "study") == 0 || strcmp(command, "accept") == 0) {
+        self.accepts = strcmp(command, "accept") == 0;
         return admit(rest);
+    }
     for (size_t i = 0; *rest != '\0' && i < NUMBERS_MAX; i++)
         in[i] = strtod(rest, &rest);
     d = &self.site->designs[(size_t)in[0]];

@@ -21,12 +21,14 @@ from victim import Victim, unpack, write_table
 TOOL = os.environ["P2POPT"]
 SHORT = ["t.csv", "--label", "ill"]
 CONSENT = ["--allow-unmasked"]
+ACCEPT = ["--accept-findings"]
+NEEDS_ACCEPT = "--accept-findings agrees to this, but --yes does not"
 
 
 def make_sites(change=lambda table: None):
     for seed, site in enumerate("abc", 1):
         table = patients(seed)
-        del table["id"]
+        del table["day"]
         if site == "b":
             change(table)
         os.mkdir(site)
@@ -76,6 +78,13 @@ def refuses(reason, *arguments, **options):
     status, log = run(*arguments, **options)
     assert status != 0 and re.search(reason, log.splitlines()[-1]), log
     assert not re.search(r"row \d+ stands", Path("a/log").read_text()) and record() == before
+
+
+def finds(findings, *arguments, **options):
+    """Site b lists all findings at once, and --yes does not accept them."""
+    refuses(NEEDS_ACCEPT, *arguments, **options)
+    log = Path("b/log").read_text()
+    assert all(finding in log and finding not in Path("a/log").read_text() for finding in findings), log
 
 
 def record():
@@ -176,21 +185,143 @@ def test_exact_sums_need_the_consent():
 # ---- the rows of a site
 
 
-def test_a_refusal_names_the_row_the_term_and_the_remedy():
+def plan(columns, model, **keys):
+    columns = {"ill": {"codes": [0, 1]}, **columns}
+    Path("a/study.yaml").write_text(json.dumps({"columns": columns, "models": {"main": model}, **keys}))
+    return ["t.csv", "--study", "study.yaml"]
+
+
+def add_column(name, values_of_rank):
+    for rank, site in enumerate("abc"):
+        table = np.genfromtxt(f"{site}/t.csv", delimiter=",", names=True)
+        write_table(f"{site}/t.csv", {**{key: table[key] for key in table.dtype.names}, name: values_of_rank(rank)})
+
+
+def test_a_site_lists_all_findings_and_its_operator_can_accept_them():
+    make_sites(lambda table: (table["glucose"].put(7, 999), table["age"].put(30, 9999)))
+    finds(['row 8 stands out with "glucose" of main', 'row 31 stands out with "age" of main'], SHORT, CONSENT)
+    assert runs(SHORT, ACCEPT)["sums"] == "noisy"
+
+
+def test_a_ticket_outlasts_the_findings():
     make_sites(lambda table: table["glucose"].put(7, 999))
-    refuses('row 8 stands out with "glucose" of main.*ask for a study without this term', SHORT, CONSENT)
-    runs(study("sums: exact"), CONSENT, others=CONSENT)
+    a = start("a", ["invite", "--nodes", "3", *SHORT])
+    tickets = [a.stdout.readline().strip() for _ in "bc"]
+    running = [a, start("c", ["join", tickets[1], "t.csv"])]
+    try:
+        running.append(start("b", ["join", tickets[0], "t.csv"]))
+        assert running[-1].wait(100) == 2
+        running[-1] = start("b", ["join", tickets[0], "t.csv", *ACCEPT])
+        assert [process.wait(100) for process in running] == [0, 0, 0]
+    finally:
+        for process in running:
+            process.kill()
+            process.wait()
+
+
+def test_accepted_findings_are_no_consent_to_exact_sums_or_to_a_run_without_masks():
+    make_sites()
+    refuses("asks for exact sums.*--allow-unmasked agrees", study("sums: exact"), ACCEPT, others=CONSENT)
+    imputing = ["csv:missing=mean:t.csv", "--label", "ill"]
+    refuses("no study and has no masks.*--allow-unmasked agrees", imputing, ACCEPT, others=CONSENT)
 
 
 def test_a_rare_value_is_a_level_also_in_a_column_of_numbers():
     make_sites(lambda table: table.update(glucose=np.arange(220) < 2))
-    refuses('"glucose" differs from 0 in 2 rows', SHORT)
+    finds(['"glucose" differs from 0 in 2 rows (rows 1, 2)'], SHORT)
+
+
+def test_a_rare_outcome_is_a_finding_or_breaks_a_given_limit():
+    make_sites(lambda table: table.update(ill=np.isin(np.arange(220), (17, 90))))
+    finds(['"ill=1" has 2 rows (rows 18, 91)'], study(""))
+    refuses('"ill=1" has 2 rows.*at least 10', study(""), ["--limits", "level-rows=10", *ACCEPT])
+
+
+def test_a_site_of_three_rows_without_events_can_take_part():
+    make_sites(lambda table: table.update({name: values[:3] for name, values in table.items()}, ill=np.zeros(3)))
+    settings = plan({"age": {}}, "logistic(ill) ~ age + site", table1="site")
+    finds(["has 3 complete rows"], settings)
+    found = runs(settings, ACCEPT)
+    assert (
+        '"site=b" is infinite' in found["models"][0]["statistics"]["caveats"][0]
+        and "1 to 4" in found["table1_caveat"]
+    )
+
+
+def test_close_points_of_a_date_are_a_finding():
+    make_sites()
+    add_column("day", lambda rank: 19000 + 3 * (220 * rank + np.random.default_rng(rank).permutation(220)))
+    knots = [19893.1, 19896.55, 19900, 19903.45, 19906.9]
+    finds(
+        ['"day" has only 2 rows between the points 19896.55 and 19900'],
+        plan({"day": {"knots": knots}}, "logistic(ill) ~ spline(day)"),
+    )
+    waves = {f"w{s}": {"of": "day", "cuts": [19719 + 6 * s, 19839 + 6 * s, 19959 + 6 * s]} for s in range(20)}
+    finds(
+        ['"day" has only 2 rows between the points 19719 and 19725'],
+        plan({"age": {}, **waves}, "logistic(ill) ~ age", table1="ill"),
+    )
+    ends = {"formula": "logistic(ill) ~ age", "where": {"day": [0, 19909]}}
+    columns = {"age": {}, "day": {}, "late": {"of": "day", "cuts": [19900]}}
+    finds(['"day" has only 3 rows between the points 19900 and 19909'], plan(columns, ends))
+
+
+def test_no_operator_can_accept_an_identifier():
+    make_sites()
+    add_column("patient", lambda rank: 220 * rank + np.arange(220) if rank == 1 else np.arange(220) % 2)
+    for columns, keys in (
+        ({"wave": {"of": "patient", "cuts": [300]}}, {"table1": "ill"}),
+        ({"patient": {}}, {"cohort": {"patient": [0, 400]}}),
+        ({"patient": {"codes": "any"}}, {}),
+    ):
+        refuses('"patient" identifies people', plan({"age": {}, **columns}, "logistic(ill) ~ age", **keys), ACCEPT)
+
+
+def test_the_consent_says_when_the_sums_of_one_site_can_be_read():
+    make_sites()
+    for model, by, count in ("logistic(ill) ~ age", "all", 0), ("logistic(ill) ~ age + site", "site", 1):
+        runs(plan({"age": {}}, model, table1=by))
+        readable = Path("b/log").read_text().split("These numbers leave with masks")[0]
+        assert readable.count("Table 1 of this site alone") == readable.count("alone in the model main") == count
+
+
+def test_sites_may_have_very_different_effects():
+    make_sites()
+    for rank, site in enumerate("abc"):
+        random = np.random.default_rng(rank)
+        x = random.normal(size=1000)
+        write_table(
+            f"{site}/t.csv", {"x": x, "ill": random.random(1000) < 1 / (1 + (1 if site == "b" else 3.7) ** -x)}
+        )
+    assert 0.6 < runs(SHORT)["models"][0]["statistics"]["terms"][1]["estimate"] < 1
+
+
+def test_an_operator_can_accept_a_row_that_dominates_a_robust_variance():
+    make_sites()
+    for rank, site in enumerate("abc"):
+        x, y = np.random.default_rng(rank).normal(size=(2, 5000))
+        if site == "b":
+            x[9] = y[9] = 20
+        write_table(f"{site}/t.csv", {"x": x, "y": y, "ill": np.arange(5000) % 2})
+    settings = plan({"x": {}, "y": {}}, {"formula": "linear(y) ~ x", "errors": "robust"})
+    status, log = run(settings)
+    assert status == 1 and 'row 10 stands out with "x" in the robust errors' in log, log
+    runs(settings, ACCEPT)
+
+
+def test_a_site_warns_of_other_units():
+    make_sites(lambda table: table.update(glucose=table["glucose"] * 18))
+    models = "logistic(ill) ~ log(glucose)", "cox(age, ill) ~ glucose", "linear(glucose) ~ age"
+    for model, keys in [(FULL, {}), ("logistic(ill) ~ age", {"table1": "all"}), *((model, {}) for model in models)]:
+        runs(plan({"age": {}, "pressure": {}, "glucose": {}}, model, **keys))
+        assert re.findall(r'column "(.*)" is about .. times larger', Path("b/log").read_text()) == ["glucose"], model
+        assert "times larger" not in Path("c/log").read_text()
 
 
 def test_the_operator_can_raise_the_limits():
     make_sites()
     refuses("220 complete rows.*at least 221", SHORT, ["--limits", "rows=221"])
-    refuses('"ill=.* rows: expected none, or at least 200', study("table1: all"), ["--limits", "level-rows=200"])
+    refuses('"ill=.* rows.*: expected none, or at least 200', study("table1: all"), ["--limits", "level-rows=200"])
 
 
 # ---- the record
@@ -200,10 +331,11 @@ def test_a_second_study_meets_the_record_in_each_folder():
     make_sites(lambda table: table["pressure"].put(40, 203))
     runs(SHORT)
     second = ["csv:na=203:t.csv", "--label", "ill"]
-    refuses("row 41 stands out if this study is combined", second, ["--output", "second", *CONSENT])
+    finds(["row 41 stands out if this study is combined"], second, ["--output", "second", *CONSENT])
     header, *rows = Path("b/t.csv").read_text().splitlines(True)
     Path("b/copy.csv").write_text(header + "".join(reversed(rows)))
-    refuses("row 180 stands out if this study is combined", second, table="copy.csv")
+    finds(["row 180 stands out if this study is combined"], second, table="copy.csv")
+    runs(second, ACCEPT)
 
 
 def test_a_changed_table_needs_the_consent_once():

@@ -25,9 +25,10 @@ def unpack(share, terms):
 
 
 class Victim:
-    """It has a new record. With exact=True, its operator has agreed to exact sums."""
+    """It has a new record. With exact=True, its operator has agreed to exact sums. With accepts=True, to findings."""
 
-    def __init__(self, table, secret, exact=False, sums=200):
+    def __init__(self, table, secret, exact=False, sums=200, accepts=False):
+        self.command = "accept" if accepts else "study"
         self.table, self.exact, self.folder = table, exact, tempfile.TemporaryDirectory()
         write_table(self.path("t.csv"), table)
         self.process = subprocess.Popen(
@@ -62,7 +63,7 @@ class Victim:
         study["sums"] = "exact" if self.exact else "noisy"
         with open(self.path("study.yaml"), "w") as file:
             json.dump(study, file)
-        self.ask("study", self.path("study.yaml"))
+        self.ask(self.command, self.path("study.yaml"))
         return self
 
     def share(self, model, x):

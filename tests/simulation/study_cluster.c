@@ -144,7 +144,8 @@ study_cluster_start(study_cluster *self, size_t rank)
                                      .on_log = on_log,
                                      .user = self,
                                      .limits = "rows=1",
-                                     .allow_unmasked = 1 };
+                                     .allow_unmasked = 1,
+                                     .accept_findings = 1 };
     const p2p_status st = p2p_study_node_new(&s->node, &config, self->cluster.simulator);
 
     forget_start(s);

@@ -1,7 +1,7 @@
 """Runs studies on real nodes, with exact and with noisy sums, and compares the results with R. Prints TAP.
 
-Usage: compare.py [--may-refuse] FOLDER...    references.R writes such folders. The variable P2POPT names the tool.
-With --may-refuse, a refusal by the rule is no failure, and the first model of the study then runs alone.
+Usage: compare.py FOLDER...    references.R writes such folders. The variable P2POPT names the tool.
+Each site accepts its findings.
 The noise is the same in each run if the variable BUILDDIR names the folder of the program fix_noise.
 """
 
@@ -22,10 +22,6 @@ LIMITS = {
     "exact": {"estimate": 1e-8, "error": 1e-8, "mean": 1e-8, "deviation": 1e-8, "statistic": 1e-8, "p-value": 1e-8},
     "noisy": {"estimate": 0.1, "error": 0.03, "mean": 0.1, "deviation": 0.04, "statistic": 0.3},
 }
-
-
-class Refusal(Exception):
-    pass
 
 
 def read_rows(path: Path) -> list[dict]:
@@ -80,7 +76,7 @@ def run_nodes(nodes: int, work: Path, options: list[str]) -> list[tuple[int, str
 
 def run_study(rows: list[dict], study: str, sums: str) -> dict:
     """Return study.json, which all sites must have. Exact sums need the consent, which replaces the rule."""
-    consent = ["--allow-unmasked", "--limits", "none"] if sums == "exact" else []
+    consent = ["--allow-unmasked", "--limits", "none"] if sums == "exact" else ["--accept-findings"]
     with tempfile.TemporaryDirectory() as name:
         work = Path(name)
         nodes = write_sites(rows, work)
@@ -89,8 +85,6 @@ def run_study(rows: list[dict], study: str, sums: str) -> dict:
             fix_noise(nodes, work)
         for options in ["--dry-run"], ["--output", "out"]:
             for status, log in run_nodes(nodes, work, consent + options):
-                if status != 0 and re.search("stands out|expected none, or at least|a site refuses", log):
-                    raise Refusal(log.splitlines()[-1])
                 assert status == 0, log
         assert len(list(work.glob("*/state/p2popt/records/*"))) == nodes, "a site has not used its prepared record"
         texts = {(work / str(rank) / "out/study.json").read_text() for rank in range(nodes)}
@@ -108,17 +102,17 @@ def differences(found: dict, expected: list[dict]):
         kind, name, value, error = row["kind"], row["name"], float(row["value"]), float(row["error"] or "nan")
         if kind == "left_out":
             assert found["left_out"] == value, "rows with a missing value"
-        elif kind == "coefficient" and name in terms:
+        elif kind == "coefficient":
             term = terms[name].pop(0)
             yield "estimate", (term["estimate"] - value) / (value if is_exact else error)
             yield "error", term["standard_error"] / error - 1
-        elif kind == "count" and found["table1"]:
+        elif kind == "count":
             assert cells.pop(0)["rows"] == value, f"a count of {name}"
-        elif kind == "mean" and found["table1"]:
+        elif kind == "mean":
             cell = cells.pop(0)
             yield "mean", (cell["mean"] - value) / (error if is_exact else error / math.sqrt(cell["rows"]))
             yield "deviation", cell["standard_deviation"] / error - 1
-        elif kind == "test" and len(terms) > 1:
+        elif kind == "test":
             yield "statistic", (tests[name]["statistic"] - value) / max(1, value if is_exact else math.sqrt(value))
             if is_exact and error > 1e-300:
                 yield "p-value", math.log(tests[name]["p_value"] / error) / max(1, -math.log(error))
@@ -135,27 +129,13 @@ def compare(folder: Path, study: str, sums: str) -> str:
     return f"{len(found['sites'])} sites of at least {min(site['rows'] for site in found['sites'])} rows; {text}"
 
 
-def judge(folder: Path, sums: str, may_refuse: bool) -> str:
-    paper = (folder / "study.yaml").read_text()
-    alone = re.sub(r"table1:.*\n(models:\n.*\n)(.*\n)*", r"\1", paper)
-    notes = []
-    for title, study in ("the paper", paper), ("one model", alone):
-        try:
-            return "; ".join([*notes, f"{title} on {compare(folder, study, sums)}"])
-        except Refusal as refusal:
-            assert may_refuse and sums == "noisy", refusal
-            notes.append(f"{title} is refused ({str(refusal)[:110]})")
-    return "; ".join(notes)
-
-
 def main() -> int:
-    folders = [Path(word) for word in sys.argv[1:] if word != "--may-refuse"]
+    folders = [Path(word) for word in sys.argv[1:]]
     cases, failures = [(folder, sums) for folder in folders for sums in LIMITS], 0
     for number, (folder, sums) in enumerate(cases, 1):
         try:
-            print(
-                f"ok {number} - {folder.name}, {sums}: {judge(folder, sums, '--may-refuse' in sys.argv)}", flush=True
-            )
+            result = compare(folder, (folder / "study.yaml").read_text(), sums)
+            print(f"ok {number} - {folder.name}, {sums}: {result}", flush=True)
         except AssertionError as error:
             print(f"not ok {number} - {folder.name}, {sums}\n{textwrap.indent(str(error), '# ')}", flush=True)
             failures += 1

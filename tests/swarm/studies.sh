@@ -22,7 +22,7 @@ agrees() {
 
 rehearsal() {
     p2popt run --study "$features" [012]/mine.csv --output paper >out && agrees paper 1e-8 1e-8 &&
-        said out "exact sums" "13 with a missing value" "the event is status=dead" "site=1/mine.csv" "old=50 to 70" \
+        said out "exact sums" "13 with a missing value: 13 in age" "the event is status=dead" "site=1/mine.csv" "old=50 to 70" \
             "ward=east:treated=1:age" ", where ward=east" "none: robust errors" &&
         said paper/tests.csv "plain,rate,,2,," && said paper/table1.csv "ward,west,0/mine.csv," &&
         is "$(json left_out <paper/study.json)" 13 "incomplete rows" && cmp "$features" paper/study.yaml &&
@@ -48,22 +48,57 @@ predictions() {
 }
 check "a model predicts as an ordinary fit does" predictions
 
+estimates() { awk -F, '$NF == 0 { printf "%s %.6g %.6g\n", $1, $2, $3 }' "$1/coefficients.csv"; }
+empty_level() {
+    study 'a: {formula: "logistic(status) ~ old", where: {old: [50 to 70, over 70]}}' "b: logistic(status) ~ 1" \
+        "c: poisson(visits) ~ offset(log(days))" "d: cox(days, status) ~ 1" "e: cox(days, status) ~ age" &&
+        p2popt run --study study.yaml [01]/mine.csv --output empty >out &&
+        said out 'the level "old=up to 50" has no rows' "does not adjust for the site" && said empty/tests.csv d,e,chi-square,1, &&
+        grep '^old=50 to 70,.*,1$' empty/models/a/coefficients.csv && said empty/models/b/coefficients.csv "(intercept)" &&
+        grep -v NA 0/mine.csv >new.csv && ! p2popt predict --model empty/models/a new.csv 2>err && said err "an interval that had rows"
+}
+check "a level without rows is dropped, also the reference, and a model may have no terms" empty_level
+
+no_events() {
+    sed s/dead/alive/ 2/mine.csv >healthy.csv && study "m: logistic(status) ~ treated + site" &&
+        p2popt run --study study.yaml [01]/mine.csv --output without >out && ! grep caveat out &&
+        p2popt run --study study.yaml healthy.csv [01]/mine.csv --output with >out &&
+        said out 'the estimate of "site=healthy.csv" is infinite' && is "$(estimates with)" "$(estimates without)" estimates
+}
+check "a site without events leaves the other terms as they are without it" no_events
+
+# The predictions for the rows of the fit must give its deviance.
+derived_terms() {
+    study "m: logistic(status) ~ old*treated + spline(age) + log(days)*ward" &&
+        sed -i 's/range: \[18, 110\]/knots: [40, 55, 65, 75]/' study.yaml && grep -v NA 0/mine.csv >new.csv &&
+        p2popt run --study study.yaml new.csv --output derived >out && p2popt predict --model derived new.csv >scores.csv || return 1
+    deviance=$(paste -d, new.csv scores.csv | awk -F, 'NR > 1 { sum -= 2 * log($6 == "dead" ? $NF : 1 - $NF) } END { printf "%.6g", sum }')
+    said out "deviance $deviance,"
+}
+check "predict applies cuts, splines, logarithms and interactions to raw rows" derived_terms
+
+overflow() {
+    awk -F, 'NR == 1 { print "dose,status" } NR > 1 { print $3 / -10000 "," $6 }' 0/mine.csv >small.csv &&
+        p2popt solve small.csv --label status --problem logistic:positive=dead >out && grep '^dose .* - ' out && ! grep -w inf out
+}
+check "an odds ratio that overflows is missing, as in the files" overflow
+
 no_result() {
     sed '/west/s/alive/dead/' 0/mine.csv >separated.csv &&
         study "a: logistic(status) ~ age" "b: logistic(status) ~ age + ward" \
-            'c: {formula: "logistic(status) ~ ward", where: {ward: east}}' "d: cox(days, status) ~ age" || return 1
+            'c: {formula: "logistic(status) ~ visits", where: {visits: [1, 1]}}' "d: cox(days, status) ~ age" || return 1
     p2popt solve --study study.yaml separated.csv --output partial >out 2>err
-    is $? 1 status && said out 'the estimate of "ward=east" is infinite' '"ward=east" has no rows, is constant' &&
+    is $? 1 status && said out 'the estimate of "ward=east" is infinite' '"visits" has no rows, is constant' &&
         said err "model b has no result" && is "$(cd partial/models && echo */model.json)" "a/model.json d/model.json" files
 }
 check "a model without estimates gives its reason, and the others keep their results" no_result
 
 warning() {
     sed '5s/^[0-9]*/9999/' 0/mine.csv >outlier.csv && study "m: linear(days) ~ age" && sed -i 's/18, 110/0, .inf/' study.yaml &&
-        p2popt run --study study.yaml 1/mine.csv outlier.csv >out 2>err && said err "outlier.csv would refuse" "row 4" &&
-        ! grep mine.csv err && [ ! -e records ]
+        p2popt run --study study.yaml 1/mine.csv outlier.csv >out 2>err && said err 'outlier.csv: finding: row 4 stands out with "age"' &&
+        ! grep "mine.csv: finding" err && [ ! -e records ]
 }
-check "a rehearsal warns of a table that the rule would refuse, and writes no record" warning
+check "a rehearsal prints the findings, goes on, and writes no record" warning
 
 # refused TEXT [TABLE]
 refused() {
@@ -122,7 +157,6 @@ refusal() {
         ! grep -F "$3" 0.log 1.log
 }
 check "the invitation ends if a guest writes 1 and 2 for 0 and 1" refusal codes '$3++' "treated is 2"
-check "and if a row of a guest stands out" refusal outlier 'if (NR == 5) $4 = 99999' "row 4 stands out"
 check "and if it has too few rows for its limits" refusal limits "" "expected at least 200" --limits=rows=200
 
 other_run() {

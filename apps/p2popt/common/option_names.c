@@ -46,6 +46,7 @@ option_names_of(const char *name)
 
 /* The settings that are members of structs. A key of the swarm description needs no row: its option has its name. */
 static const char *const settings[][2] = {
+    { "`accept_findings`", "--accept-findings" },
     { "`allow_unmasked`", "--allow-unmasked" },
     { "`host`", "--host" },
     { "`latency` and `bandwidth`", "--links" },

@@ -18,7 +18,7 @@ static const command_option options[] = {
     { "follow", OPTION_FOLLOW, NULL, "while the node runs, agree to further sites without a question" },
     PLUGIN_OPTION,
     MEETING_OPTIONS("stay a member of the swarm in this folder when node 0 invites a further site",
-                    "agree to the settings and the members, but not to what needs --allow-unmasked",
+                    "agree to the settings and the members, but not to findings or unmasked runs",
                     "print one JSON object at the end, and nothing else, on standard output"),
     OPTION_GROUP(GROUP_NETWORK),
     { "relay", OPTION_RELAY, "HOST:PORT", "with --into: the relay that the inviter has given [that of the swarm]" },

@@ -77,6 +77,8 @@ disclose(offer_review *self, p2p_swarm *offer, size_t rank)
                         disclosure.refusal.text);
     if (!self->site->allow_unmasked)
         snprintf(self->reason, sizeof self->reason, "%s", disclosure.consent);
+    if (!self->site->accept_findings)
+        self->findings = disclosure.findings;
     return check_node(offer, rank);
 }
 
@@ -88,7 +90,10 @@ present(offer_review *self, p2p_swarm *offer, size_t rank)
     const p2p_status st = p2p_swarm_new(&defaults);
 
     self->site->allow_unmasked &= !self->was_allowed;
+    self->site->accept_findings &= !self->was_accepted;
     self->was_allowed = 0;
+    self->was_accepted = 0;
+    self->findings = 0;
     self->reason[0] = '\0';
     if (st != P2P_OK)
         return st;
@@ -107,18 +112,36 @@ explain_refusal(p2p_status st)
     return st == P2P_EREFUSED ? p2p_fail(st, "this site does not take part, and no data have left it") : st;
 }
 
+static const char *
+question_of(const offer_review *self)
+{
+    if (self->reason[0] != '\0' && self->findings > 0)
+        return "Accept the findings, and take part, although other sites may compute rows of this site?";
+    if (self->reason[0] != '\0')
+        return "Take part, although other sites may compute rows of this site?";
+    return self->findings > 0 ? "Accept the findings, and take part?" : "Take part?";
+}
+
 p2p_status
 offer_review_ask(offer_review *self, p2p_swarm *offer, size_t rank, int again)
 {
     p2p_status st = again ? P2P_OK : present(self, offer, rank);
     const int needs_consent = self->reason[0] != '\0';
 
-    if (st != P2P_OK || self->site->dry_run || (!self->asks && !needs_consent))
+    if (st != P2P_OK || self->site->dry_run || (!self->asks && !needs_consent && self->findings == 0))
         return st;
+    if (!self->has_terminal && self->findings > 0)
+        return p2p_fail(P2P_EINVAL,
+                        "the study has %zu finding%s about rows of this site; --accept-findings agrees to this, but "
+                        "--yes does not",
+                        self->findings, self->findings == 1 ? "" : "s");
     if (!self->has_terminal)
         return p2p_fail(P2P_EINVAL, "%s; --allow-unmasked agrees to this, but --yes does not", self->reason);
-    st = dialogue_ask(
-        again, "%s", needs_consent ? "Take part, although other sites may compute rows of this site?" : "Take part?");
+    st = dialogue_ask(again, "%s", question_of(self));
+    if (st == P2P_OK && self->findings > 0) {
+        self->site->accept_findings = 1;
+        self->was_accepted = 1;
+    }
     if (st == P2P_OK && needs_consent)
         self->site->allow_unmasked = self->was_allowed = 1;
     return explain_refusal(st);

@@ -6,13 +6,15 @@
 
 typedef struct {
     const command *cmd;
-    site_arguments *site; /* a yes to a run that needs the consent sets its allow_unmasked */
+    site_arguments *site; /* a yes sets its allow_unmasked and accept_findings, if the run needs them */
     const char *folder;   /* of the site, for the sent log; or NULL */
     int asks;             /* 1: ask in any case. 0: ask only for the consent of p2popt-privacy(7) */
     int has_terminal;
 
     /* private */
     int was_allowed;  /* by the dialogue */
+    int was_accepted; /* by the dialogue */
+    size_t findings;  /* that the operator has not accepted */
     char reason[512]; /* why the run needs that consent */
 } offer_review;
 

@@ -90,11 +90,11 @@ p2p_status
 site_folder_record(const site_folder *self, const p2p_swarm *swarm, const site_run *run, json_t *options)
 {
     char directory[4096];
-    json_t *record = json_pack("{s:o?, s:o?, s:o, s:s, s:s, s:s, s:b, s:i}", "directory",
+    json_t *record = json_pack("{s:o?, s:o?, s:o, s:s, s:s, s:s, s:b, s:b, s:i}", "directory",
                                json_string(getcwd(directory, sizeof directory)), "folder", json_string(self->path),
                                "options", options, "command", run->command, "code", p2p_swarm_code(swarm).s,
                                "earlier_model", stamp_of(self, swarm).s, "allow_unmasked", run->allow_unmasked,
-                               "earlier_sites", run->earlier_sites);
+                               "accept_findings", run->accept_findings, "earlier_sites", run->earlier_sites);
     char *text = json_dumps(record, JSON_INDENT(2));
     const p2p_status st = text != NULL ? output_write(self->record, text, strlen(text))
                                        : p2p_fail(P2P_ENOMEM, "%s: no memory", self->record);
@@ -129,8 +129,9 @@ site_folder_is_interrupted(const site_folder *self, site_run *run)
     p2p_swarm *swarm = NULL;
     site_run saved = *run;
     const int is_interrupted =
-        json_unpack(record, "{s:s, s:s, s:s, s:b, s:i}", "command", &hash, "code", &code, "earlier_model", &earlier,
-                    "allow_unmasked", &saved.allow_unmasked, "earlier_sites", &saved.earlier_sites) == 0 &&
+        json_unpack(record, "{s:s, s:s, s:s, s:b, s?b, s:i}", "command", &hash, "code", &code, "earlier_model",
+                    &earlier, "allow_unmasked", &saved.allow_unmasked, "accept_findings", &saved.accept_findings,
+                    "earlier_sites", &saved.earlier_sites) == 0 &&
         strcmp(hash, run->command) == 0 && p2p_swarm_read(&swarm, self->description) == P2P_OK &&
         strcmp(code, p2p_swarm_code(swarm).s) == 0 && *p2p_swarm_get(swarm, "data") != '\0' &&
         !has_result(self, swarm, earlier) && !folder_is_locked(self->path);

@@ -24,7 +24,8 @@ p2p_status site_folder_claim(const site_folder *self);
 typedef struct {
     char command[33];   /* a hash of its words */
     int allow_unmasked; /* the consent of the operator */
-    int earlier_sites;  /* of the previous generation, or 0 */
+    int accept_findings;
+    int earlier_sites; /* of the previous generation, or 0 */
 } site_run;
 
 /** Record the run, the working directory and the options of the node. It takes `options`. P2P_EIO. */

@@ -78,7 +78,8 @@ site_meeting_take(site_meeting *self, int opt, int argc, char **argv)
 static int
 is_lasting(int opt)
 {
-    return opt != OPTION_ALLOW_UNMASKED && opt != OPTION_DRY_RUN && opt != OPTION_START && opt != OPTION_NODE_JSON;
+    return opt != OPTION_ALLOW_UNMASKED && opt != OPTION_ACCEPT_FINDINGS && opt != OPTION_DRY_RUN &&
+           opt != OPTION_START && opt != OPTION_NODE_JSON;
 }
 
 void
@@ -185,6 +186,7 @@ resume(site_meeting *self)
     if (!(self->resumes = site_folder_is_interrupted(&self->folder, &self->run)))
         return;
     self->node.site.allow_unmasked |= self->run.allow_unmasked;
+    self->node.site.accept_findings |= self->run.accept_findings;
     terminal_line(stderr, "p2popt %s: the meeting of %s has ended, so this command continues its run",
                   self->cmd->name, self->folder.path);
 }
@@ -260,6 +262,7 @@ write_folder(site_meeting *self, const p2p_swarm *swarm)
     p2p_status st;
 
     self->run.allow_unmasked = self->node.site.allow_unmasked;
+    self->run.accept_findings = self->node.site.accept_findings;
     self->run.earlier_sites = (int)p2p_swarm_size(self->previous);
     if ((st = site_folder_record(&self->folder, swarm, &self->run, lasting_options(self))) != P2P_OK)
         return st;

@@ -61,6 +61,7 @@ member_of(node_request *self, int opt)
         { OPTION_START, .text = &self->saving.start },
         { OPTION_DRY_RUN, .flag = &self->site.dry_run },
         { OPTION_LIMITS, .text = &self->site.limits },
+        { OPTION_ACCEPT_FINDINGS, .flag = &self->site.accept_findings },
         { OPTION_ALLOW_UNMASKED, .flag = &self->site.allow_unmasked },
         { OPTION_NODE_LISTEN, .text = &self->listen },
         { OPTION_NODE_CONTROL, .text = &self->control },

@@ -10,6 +10,7 @@ site_prepare(site_arguments *self, const char *output, p2p_node_config *config)
 {
     config->limits = self->limits;
     config->allow_unmasked = self->allow_unmasked;
+    config->accept_findings = self->accept_findings;
     if (output != NULL && has_own_tables(config->swarm)) {
         snprintf(self->sent_log, sizeof self->sent_log, "%s/sent.jsonl", output);
         config->sent_log = self->sent_log;
@@ -26,6 +27,8 @@ site_dry_run(const p2p_node_config *config)
         return st;
     fputs(found.text, stdout);
     free(found.text);
+    if (found.findings > 0 && found.refusal.status == P2P_OK)
+        puts("The node needs --accept-findings.");
     if (found.consent[0] != '\0')
         printf("The node needs --allow-unmasked: %s.\n", found.consent);
     puts("This was a dry run. Nothing has left the site.");

@@ -4,20 +4,21 @@
 
 #include "common/command.h"
 
-enum { OPTION_LIMITS = 650, OPTION_ALLOW_UNMASKED, OPTION_DRY_RUN };
+enum { OPTION_LIMITS = 650, OPTION_ALLOW_UNMASKED, OPTION_DRY_RUN, OPTION_ACCEPT_FINDINGS };
 
 /* clang-format off */
 #define SITE_OPTIONS                                                                                                 \
     OPTION_GROUP("Privacy of the own table"),                                                                        \
     { "dry-run", OPTION_DRY_RUN, NULL, "print everything that would leave this site, and send nothing" },            \
     { "limits", OPTION_LIMITS, "LIMITS", "limits of this site [rows=11,sites=1,level-rows=3,sums=200]" },            \
+    { "accept-findings", OPTION_ACCEPT_FINDINGS, NULL, "accept the findings of a study about rows of this site" },   \
     { "allow-unmasked", OPTION_ALLOW_UNMASKED, NULL, "agree to a run in which others may compute rows of this site" }
 /* clang-format on */
 
 /** Zero it first. */
 typedef struct {
     const char *limits;
-    int allow_unmasked, dry_run;
+    int allow_unmasked, accept_findings, dry_run;
     char sent_log[4200];
 } site_arguments;
 

@@ -45,7 +45,7 @@ typedef struct p2p_study p2p_study;
  *
  * @param origin, text as for p2p_swarm_set_study.
  * @param tables       one for each site, as for p2p_data_read. count >= 1.
- * @param warn         gets a line for each site whose rows the rule of p2popt-privacy(7) would refuse. It may be NULL.
+ * @param warn         gets each finding, refusal and warning of a site. See p2popt-privacy(7). It may be NULL.
  * @return P2P_OK, also if a model has no result; the errors of p2p_swarm_set_study and p2p_data_read.
  */
 P2P_API p2p_status p2p_study_solve(p2p_study **out, const char *origin, const char *text, const char *const *tables,
@@ -82,7 +82,7 @@ typedef enum {
  * @param config    as for p2p_node_new. A study has no reports and no checkpoints. Callbacks may run on a thread of
  *                  the library, and a round is one exchange of messages.
  * @param simulator NULL: the site uses the network.
- * @return as p2p_node_new; P2P_EREFUSED: the rule refuses the table, or it has changed since the study began.
+ * @return as p2p_node_new; P2P_EREFUSED: the site refuses the study, or its table has changed since it began.
  */
 P2P_API p2p_status p2p_study_node_new(p2p_study_node **out, const p2p_node_config *config, p2p_simulator *simulator);
 /** A site that has not ended may return to the study with a new node. */

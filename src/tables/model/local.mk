@@ -9,6 +9,7 @@ libinternal_la_SOURCES += \
 	%D%/model.c %D%/model_state.h \
 	%D%/model_decode.c %D%/model_decode.h \
 	%D%/model_encode.c %D%/model_encode.h \
+	%D%/model_factors.c %D%/model_factors.h \
 	%D%/model_json.c %D%/model_json.h \
 	%D%/model_npz.c %D%/model_npz.h \
 	%D%/model_point.c \

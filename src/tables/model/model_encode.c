@@ -19,8 +19,8 @@ static const char *const kinds[] = { P2PI_MODEL_KINDS }, *const scales[] = { P2P
 
 /* ---- columns and classes */
 
-static json_t *
-column_json(const p2p_column *column)
+json_t *
+p2pi_column_encode(const p2p_column *column)
 {
     json_t *levels;
 
@@ -39,7 +39,7 @@ schema_json(const p2p_schema *schema)
     json_t *columns = json_array();
 
     for (size_t c = 0; c < schema->column_count; c++)
-        json_array_append_new(columns, column_json(&schema->columns[c]));
+        json_array_append_new(columns, p2pi_column_encode(&schema->columns[c]));
     return json_pack("{s:s, s:s, s:I, s:o}", "scale", scales[schema->scale], "missing", missing[schema->missing],
                      "feature_count", (json_int_t)schema->features, "columns", columns);
 }

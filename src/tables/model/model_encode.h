@@ -14,4 +14,7 @@
 json_t *p2pi_model_encode(const p2pi_predictor *predictor, const p2p_schema *schema,
                           const p2pi_differences *differences, const p2p_training *training);
 
+/** One entry of the member "columns". */
+json_t *p2pi_column_encode(const p2p_column *column);
+
 #endif

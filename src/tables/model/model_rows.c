@@ -1,7 +1,7 @@
 /* Reads new rows for a model, with the options of the training data that they need. */
 #include "core/base/host.h"
 #include "core/base/text.h"
-#include "tables/model/model_state.h"
+#include "tables/model/model_factors.h"
 
 #include <fnmatch.h>
 #include <p2popt/unstable/data_details.h>
@@ -74,6 +74,8 @@ read_as(const p2p_model *self, const char *spec, p2p_data **out)
 
     if (self->predictor.response == P2PI_RESPONSE_RISK)
         schema.label.name = NULL;
+    if (json_object_get(self->document, "factors") != NULL)
+        return p2pi_factors_read(out, self, spec, schema);
     return p2p_data_read_as(out, spec, &schema);
 }
 

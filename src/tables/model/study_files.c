@@ -63,6 +63,24 @@ place_of(const p2p_study *self, size_t model)
     return place;
 }
 
+/* A model without terms has nothing to predict from. */
+static bool
+has_model_file(const p2p_study *self, size_t model)
+{
+    return self->fits[model].stage == P2PI_FIT_DONE && self->fits[model].design->terms > 1;
+}
+
+static json_t *
+gaps_json(const p2p_study *self)
+{
+    json_t *gaps = json_object();
+
+    for (size_t i = 0; i < self->plan->column_count; i++)
+        if (self->gaps[i] > 0)
+            json_object_set_new(gaps, self->plan->columns[i].name, json_integer((json_int_t)self->gaps[i]));
+    return gaps;
+}
+
 static json_t *
 models_json(const p2p_study *self)
 {
@@ -76,8 +94,8 @@ models_json(const p2p_study *self)
             list, json_pack("{s:s, s:s, s:o, s:o, s:o, s:o}", "name", m->name, "formula", m->formula, "where",
                             json_text(m->where != NULL ? m->subgroup : NULL), "failure",
                             json_text(is_done ? NULL : self->fits[i].failure), "file",
-                            is_done ? json_sprintf("%smodel.json", place_of(self, i).s) : json_null(), "statistics",
-                            is_done ? p2pi_term_table_json(&self->tables[i]) : json_null()));
+                            has_model_file(self, i) ? json_sprintf("%smodel.json", place_of(self, i).s) : json_null(),
+                            "statistics", is_done ? p2pi_term_table_json(&self->tables[i]) : json_null()));
     }
     return list;
 }
@@ -90,10 +108,11 @@ make_document(const p2p_study *self, json_t **out)
     for (size_t rank = 0; rank < self->setup.sites; rank++)
         json_array_append_new(sites, json_pack("{s:o, s:I}", "name", json_text(self->setup.names[rank]), "rows",
                                                (json_int_t)self->site_rows[rank]));
-    *out = json_pack("{s:s, s:s, s:o, s:I, s:I, s:I, s:o, s:o, s:o}", "format", "p2popt study 1", "sums",
+    *out = json_pack("{s:s, s:s, s:o, s:I, s:I, s:I, s:o, s:o, s:s?, s:o, s:o}", "format", "p2popt study 1", "sums",
                      self->is_exact ? "exact" : "noisy", "sites", sites, "rows", (json_int_t)self->rows, "outside",
-                     (json_int_t)self->outside, "left_out", (json_int_t)self->incomplete, "table1",
-                     table1_json(&self->table1), "models", models_json(self), "tests", tests_json(self));
+                     (json_int_t)self->outside, "left_out", (json_int_t)self->incomplete, "left_out_by_column",
+                     gaps_json(self), "table1", table1_json(&self->table1), "table1_caveat",
+                     p2pi_table1_caveat(&self->table1), "models", models_json(self), "tests", tests_json(self));
     return *out != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "no memory for the results of the study");
 }
 
@@ -193,13 +212,14 @@ write_model(const p2p_study *self, size_t model, const char *folder)
     json_t *document;
     p2p_status st;
 
-    if (self->fits[model].stage != P2PI_FIT_DONE) {
+    if (!has_model_file(self, model))
         unlink(json.s);
+    if (self->fits[model].stage != P2PI_FIT_DONE) {
         unlink(csv.s);
         return P2P_OK;
     }
     if ((st = make_folder(path_in(folder, place.s, "").s)) != P2P_OK ||
-        (st = p2p_statistics_write(&self->tables[model], csv.s)) != P2P_OK ||
+        (st = p2p_statistics_write(&self->tables[model], csv.s)) != P2P_OK || !has_model_file(self, model) ||
         (st = p2pi_study_model_json(self, model, &document)) != P2P_OK)
         return st;
     st = p2pi_json_write(document, json.s);

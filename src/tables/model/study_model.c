@@ -1,6 +1,7 @@
-/* A logarithm, a spline or an interaction becomes a column of numbers with the name of its term. */
+/* A model with cuts, logarithms, splines or interactions has the raw columns, and the factors of each feature. */
 #include "tables/model/study_model.h"
 
+#include "core/base/json/json_values.h"
 #include "core/base/text.h"
 #include "tables/data/origin.h"
 #include "tables/data/table/cells.h"
@@ -16,6 +17,7 @@ typedef struct {
     const p2p_study *study;
     const p2pi_study_model *model;
     const p2p_statistics *table;
+    p2pi_study_site site; /* the view of the model */
     p2pi_arena *arena;
     p2pi_predictor predictor;
     p2p_schema schema;
@@ -46,7 +48,7 @@ mean_of(const model_parts *p, size_t term)
 static p2p_status
 list_columns(model_parts *p)
 {
-    const p2pi_study_site *site = p->study->site;
+    const p2pi_study_site *site = &p->site;
     const p2pi_study_model *m = p->model;
     const p2p_term *first = p->table->terms + p->table->has_intercept, *next = first;
     const size_t features = p->table->term_count - (size_t)p->table->has_intercept;
@@ -141,6 +143,114 @@ describe_data(model_parts *p)
     return P2P_OK;
 }
 
+/* ---- factors */
+
+static const char *
+source_of(const p2pi_study_column *c)
+{
+    return c->kind == P2PI_DECLARED_SITE ? c->name : c->source;
+}
+
+static json_t *
+interval_json(const p2pi_study_column *c, size_t level)
+{
+    return json_pack("[o, o]", json_number(level > 0 ? c->points[level - 1] : NAN),
+                     json_number(level < c->point_count ? c->points[level] : NAN));
+}
+
+static json_t *
+dropped_json(const p2pi_study_column *c, p2pi_level_names kept)
+{
+    json_t *list = json_array();
+
+    for (size_t k = 0; k < c->level_count; k++)
+        if (p2pi_level_index(kept.names, kept.count, c->levels[k]) == P2PI_NO_INDEX)
+            json_array_append_new(list, interval_json(c, k));
+    return list;
+}
+
+/* k counts the kept levels with the reference, or the pieces of a spline from 1. */
+static json_t *
+factor_json(const model_parts *p, p2pi_variable v, size_t k)
+{
+    const p2pi_study_column *c = &p->study->plan->columns[v.column];
+    const p2pi_level_names kept = p->site.levels[v.column];
+    json_t *knots;
+
+    if (c->kind == P2PI_DECLARED_CUTS)
+        return json_pack("{s:s, s:o, s:o}", "column", c->source, "interval", interval_json(c, kept.numbers[k]),
+                         "dropped", dropped_json(c, kept));
+    if (c->kind != P2PI_DECLARED_NUMBER)
+        return json_pack("{s:s, s:o}", "column", source_of(c), "level", json_text(kept.names[k]));
+    if (v.transform != P2PI_SPLINE)
+        return json_pack("{s:s, s:b}", "column", c->source, "log", v.transform == P2PI_LOGARITHM);
+    knots = json_array();
+    for (size_t i = 0; i < c->point_count; i++)
+        json_array_append_new(knots, json_real(c->points[i]));
+    return json_pack("{s:s, s:o, s:I}", "column", c->source, "knots", knots, "piece", (json_int_t)k);
+}
+
+static void
+add_factors(const model_parts *p, const p2pi_formula_term *term, json_t *lists)
+{
+    if (p2pi_term_has_reference(&p->site, term))
+        json_array_append_new(lists, json_pack("[o]", factor_json(p, term->of[0], 0)));
+    for (size_t k = 0; k < p2pi_term_width(&p->site, term); k++) {
+        json_t *list = json_array();
+
+        for (size_t i = 0, rest = k; i < term->count; i++) {
+            const size_t width = p2pi_variable_width(&p->site, term->of[i]);
+
+            json_array_append_new(list, factor_json(p, term->of[i], 1 + rest % width));
+            rest /= width;
+        }
+        json_array_append_new(lists, list);
+    }
+}
+
+/* Several columns of the study may have one source. */
+static void
+add_raw_column(const model_parts *p, size_t column, json_t *list)
+{
+    const p2pi_study_column *c = &p->study->plan->columns[column];
+    const p2pi_level_names kept = p->site.levels[column];
+    const bool has_levels = p2pi_has_codes(c) || c->kind == P2PI_DECLARED_SITE;
+
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *name = json_string_value(json_object_get(json_array_get(list, i), "name"));
+
+        if (name != NULL && strcmp(name, source_of(c)) == 0)
+            return;
+    }
+    json_array_append_new(list, p2pi_column_encode(&(p2p_column){ source_of(c), has_levels ? kept.count : 0,
+                                                                  kept.names, .mean = NAN, .spread = 1 }));
+}
+
+/* Returns false without memory. */
+static bool
+describe_factors(const model_parts *p, json_t *document)
+{
+    const p2pi_formula_term *first = p->model->terms, *end = first + p->model->term_count;
+    json_t *columns = json_object_get(document, "columns"), *lists;
+    bool is_derived = false;
+
+    for (const p2pi_formula_term *term = first; term < end; term++)
+        is_derived |= term->count > 1 || term->of[0].transform != P2PI_AS_IT_IS ||
+                      p->study->plan->columns[term->of[0].column].kind == P2PI_DECLARED_CUTS;
+    if (!is_derived)
+        return true;
+    json_array_clear(columns);
+    lists = json_array();
+    for (const p2pi_formula_term *term = first; term < end; term++) {
+        add_raw_column(p, term->of[0].column, columns);
+        add_factors(p, term, lists);
+    }
+    return json_object_set_new(document, "factors", lists) == 0 &&
+           json_object_set_new(document, "missing", json_string("error")) == 0;
+}
+
+/* ---- the document */
+
 static json_t *
 encode(const model_parts *p)
 {
@@ -154,7 +264,8 @@ encode(const model_parts *p)
                                     .end = P2P_END_TOLERANCE };
     json_t *document = p2pi_model_encode(&p->predictor, &p->schema, NULL, &training);
 
-    if (json_object_set_new(document, "statistics", p2pi_term_table_json(p->table)) == 0)
+    if (json_object_set_new(document, "statistics", p2pi_term_table_json(p->table)) == 0 &&
+        describe_factors(p, document))
         return document;
     json_decref(document);
     return NULL;
@@ -163,7 +274,10 @@ encode(const model_parts *p)
 p2p_status
 p2pi_study_model_json(const p2p_study *study, size_t model, json_t **out)
 {
-    model_parts p = { study, &study->plan->models[model], &study->tables[model],
+    model_parts p = { study,
+                      &study->plan->models[model],
+                      &study->tables[model],
+                      p2pi_site_of_model(study->site, model),
                       .predictor = { .kind = P2P_MODEL_LINEAR },
                       .schema = { .size = sizeof p.schema,
                                   .missing = has_means(study) ? P2P_MISSING_DROP : P2P_MISSING_ERROR,

@@ -137,6 +137,34 @@ write_smallest_level(FILE *out, const p2pi_study_site *site)
                 site->levels[column].names[level], least);
 }
 
+/* The masks hide nothing in a sum to which only this site adds. */
+static void
+write_own_sums(FILE *out, const p2pi_study *study)
+{
+    if (study->has_table1 && study->groups != P2PI_NO_INDEX &&
+        study->columns[study->groups].kind == P2PI_DECLARED_SITE)
+        fputs("  Table 1 of this site alone, with its exact counts, its means and its spreads\n", out);
+    for (const p2pi_study_model *m = study->models; m < study->models + study->model_count; m++)
+        if (p2pi_model_has_site(study, m))
+            fprintf(out, "  sums of this site alone in the model %s, such as its events and the means of its terms\n",
+                    m->name);
+    fputs("  the sums of each level or subgroup that only this site has\n", out);
+}
+
+static void
+write_findings(FILE *out, const p2pi_rule_findings *findings)
+{
+    if (findings == NULL || findings->count == 0)
+        return;
+    fputs("Findings, which only this site sees. The other sites may learn the values of these rows:\n", out);
+    for (size_t i = 0; i < findings->count; i++)
+        fprintf(out, "  %s\n", findings->lines[i].s);
+    if (findings->refusal.status == P2P_OK)
+        fputs("If you accept them, the study runs with masks and noise. The site then no longer tests these rows,\n"
+              "others with a leverage of 0.2, and robust errors. Or ask for fewer terms or wider levels.\n",
+              out);
+}
+
 static void
 write_study(FILE *out, const p2pi_site *site)
 {
@@ -152,11 +180,13 @@ write_study(FILE *out, const p2pi_site *site)
             fprintf(out, "%s \"%s\"", k > 0 ? "," : "", rows->levels[i].names[k]);
         fputc('\n', out);
     }
+    write_own_sums(out, rows->study);
     fprintf(
         out,
         "  the settings and the address of the node, the times and sizes of its messages, and why it ends\n"
-        "These numbers leave with masks, so that only their sums over all %zu sites can be read:\n"
-        "  exact counts: rows outside the cohort (%zu), incomplete rows (%zu), levels, events and refused points\n"
+        "These numbers leave with masks, so that only their sums over all %zu sites can be read, except as above:\n"
+        "  exact counts: rows outside the cohort (%zu), incomplete rows (%zu) and their columns, levels, events and "
+        "refused points\n"
         "  %s: means and spreads for Table 1, and the losses, gradients, Hessians and robust variances\n"
         "Each member can subtract its own share, and all other members together can compute that of this site.\n",
         p2p_swarm_size(site->swarm), rows->outside, rows->incomplete,
@@ -200,6 +230,7 @@ p2pi_disclosure_write(const p2pi_site *site, char **text)
         else
             write_other_run(out, site, topology);
         write_limits(out, site->limits);
+        write_findings(out, site->findings);
     }
     return fclose(out) == 0 && *text != NULL ? P2P_OK : p2pi_fail_memory("dry run", BUFSIZ);
 }
@@ -225,6 +256,7 @@ disclose_study(p2pi_site site, p2p_disclosure *out)
     const char *data = site.swarm->values.data.s;
     p2pi_table_record *record = NULL;
     p2pi_study_site *rows = NULL;
+    p2pi_rule_findings findings = { 0 };
     p2pi_study *study;
     p2p_status st;
 
@@ -233,9 +265,12 @@ disclose_study(p2pi_site site, p2p_disclosure *out)
         (st = p2pi_table_record_open(&record, data, site.limits->sums)) == P2P_OK) {
         site.study = rows;
         site.record = record;
+        site.findings = &findings;
         st = p2pi_site_limits_admit(&site);
         st = disclose(&site, st, p2p_last_error(), out);
+        out->findings = findings.count;
     }
+    p2pi_rule_findings_clear(&findings);
     p2pi_table_record_destroy(&record);
     p2pi_study_site_destroy(&rows);
     p2pi_study_destroy(&study);

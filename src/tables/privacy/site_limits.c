@@ -23,6 +23,15 @@ static const p2p_option options[] = {
 };
 static const p2p_entry entry = { "limits", "the limits of a site", "", options, sizeof(limits_param) };
 
+static bool
+has_key(const char *text, const char *key)
+{
+    for (p2pi_span rest = p2pi_span_of(text), option, name; p2pi_span_next(&rest, ',', &option);)
+        if (p2pi_span_next(&option, '=', &name) && p2pi_span_is(name, key))
+            return true;
+    return false;
+}
+
 /* A single node sends nothing. Two sites always need the consent, so the default allows any number. */
 p2p_status
 p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int is_site)
@@ -31,7 +40,7 @@ p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int 
     limits_param given;
     p2p_status st;
 
-    *out = (p2pi_site_limits){ 1, 1, 1, SIZE_MAX };
+    *out = (p2pi_site_limits){ 1, 1, 1, .sums = SIZE_MAX };
     if (strcmp(text, "none") == 0)
         return P2P_OK;
     if ((st = p2pi_spec_parse("site", &entry, p2pi_span_of(text), &given)) != P2P_OK ||
@@ -41,6 +50,8 @@ p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int 
     out->level_rows = (size_t)given.level_rows;
     out->sums = (size_t)given.sums;
     out->sites = (size_t)given.sites;
+    out->gives_rows = has_key(text, "rows");
+    out->gives_level_rows = has_key(text, "level-rows");
     return P2P_OK;
 }
 
@@ -152,15 +163,14 @@ p2pi_site_limits_apply(const p2pi_site_limits *self, const p2p_swarm *swarm, p2p
 p2p_status
 p2pi_site_limits_admit(const p2pi_site *site)
 {
-    const size_t rows = site->study->rows;
-    const p2p_status st = check_sites(site->limits, site->swarm);
+    const p2pi_site_limits *limits = site->limits;
+    const p2p_error *refusal = &site->findings->refusal;
+    p2p_status st = check_sites(limits, site->swarm);
 
     if (st != P2P_OK || p2p_swarm_size(site->swarm) == 1)
         return st;
-    if (rows < site->limits->rows)
-        return p2p_fail(
-            P2P_EREFUSED,
-            "the study has %zu complete row%s of this table: expected at least %zu, which is `limits` rows", rows,
-            p2pi_plural(rows), site->limits->rows);
-    return p2pi_rule_admit(site->study, site->record, site->limits->level_rows);
+    st = p2pi_rule_examine(site->findings, site->study, site->record,
+                           (p2pi_minimum){ limits->rows, limits->gives_rows },
+                           (p2pi_minimum){ limits->level_rows, limits->gives_level_rows });
+    return st == P2P_OK && refusal->status != P2P_OK ? p2p_fail(refusal->status, "%s", refusal->text) : st;
 }

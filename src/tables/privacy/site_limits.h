@@ -10,7 +10,8 @@
 
 typedef struct {
     size_t rows, sites, level_rows;
-    size_t sums; /* of all studies of the table */
+    size_t sums;                       /* of all studies of the table */
+    bool gives_rows, gives_level_rows; /* the operator has given this limit */
 } p2pi_site_limits;
 
 /** A node with an own table. It has a scan, or a study and a record, or a problem of its program. */
@@ -21,6 +22,7 @@ typedef struct {
     const p2pi_scan *scan; /* after p2pi_site_limits_apply, and before the second pass */
     const p2pi_study_site *study;
     const p2pi_table_record *record;
+    p2pi_rule_findings *findings; /* of the study */
 } p2pi_site;
 
 /**
@@ -46,7 +48,7 @@ typedef struct {
 void p2pi_site_limits_apply(const p2pi_site_limits *self, const p2p_swarm *swarm, p2pi_scan *scan,
                             p2pi_breach *breach);
 
-/** Check the limits and step 1 of the rule of a study. P2P_EREFUSED, P2P_EINVAL. The error must stay at the site. */
+/** Check the limits of a study, and fill its zeroed findings. P2P_EREFUSED, P2P_EINVAL. Errors must stay at the site. */
 p2p_status p2pi_site_limits_admit(const p2pi_site *site);
 
 #endif

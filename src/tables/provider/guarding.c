@@ -45,7 +45,7 @@ p2p_status
 p2pi_guarding_begin(p2pi_provider *provider, const p2p_node_config *config)
 {
     p2pi_tables *self = provider->state;
-    p2pi_site site = { config->swarm, config->rank, &self->site.limits, self->scan, NULL, NULL };
+    p2pi_site site = { config->swarm, config->rank, &self->site.limits, .scan = self->scan };
     p2pi_consent consent;
     p2p_status st;
 

@@ -72,12 +72,11 @@ keep_remainder(p2pi_leverages *self, double norm)
 }
 
 p2p_status
-p2pi_leverages_add(p2pi_leverages *self, const double *column, double *factor, size_t *row)
+p2pi_leverages_add(p2pi_leverages *self, const double *column, double *factor)
 {
     double *coefficients = factor != NULL ? factor + p2pi_triangle(self->columns) : NULL;
     double scale, least, rest;
 
-    *row = SIZE_MAX;
     if (self->of_rows == NULL)
         self->of_rows = p2pi_arena_array(self->arena, self->rows, sizeof(double));
     if (self->remainder == NULL)
@@ -94,8 +93,5 @@ p2pi_leverages_add(p2pi_leverages *self, const double *column, double *factor, s
     if (!(rest <= least) && keep_remainder(self, rest) != P2P_OK)
         return P2P_ENOMEM;
     self->columns++;
-    for (size_t j = self->rows; j-- > 0;)
-        if (!(self->of_rows[j] < P2PI_DOMINANT))
-            *row = j;
     return P2P_OK;
 }

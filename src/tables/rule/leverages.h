@@ -8,7 +8,7 @@
 
 #include "core/base/arena.h"
 
-#include <stdint.h>
+#include <stdbool.h>
 
 /** A row stands out if it has this fraction of a sum. A fraction of exactly 0.9 counts, also after rounding. */
 #define P2PI_DOMINANT (0.9 - 1e-9)
@@ -27,8 +27,14 @@ typedef struct {
  *
  * @param factor NULL, or the zeroed factor R of the columns A, with R'R = A'A, packed as in
  *               tables/statistics/triangular.h. It gets one more column.
- * @param row    set to the first row that stands out, or to SIZE_MAX.
  */
-p2p_status p2pi_leverages_add(p2pi_leverages *self, const double *column, double *factor, size_t *row);
+p2p_status p2pi_leverages_add(p2pi_leverages *self, const double *column, double *factor);
+
+/** Call it after a column was added. */
+static inline bool
+p2pi_stands_out(const p2pi_leverages *self, size_t row)
+{
+    return !(self->of_rows[row] < P2PI_DOMINANT);
+}
 
 #endif

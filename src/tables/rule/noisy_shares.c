@@ -20,6 +20,7 @@ static const double noise_level = 0.01;
 
 typedef struct {
     const p2pi_design *design;
+    const p2pi_guarded_table *table;
     p2pi_arena *arena;
     double *scores, *residuals, *weights; /* the work of tables/study/design.h */
     double *column;                       /* an entry for each row */
@@ -91,6 +92,29 @@ question_of(const p2pi_design *d, const double *x, const double *inverse)
 
 /* ---- the test of a point */
 
+static bool
+is_accepted(const tested_point *self, size_t row)
+{
+    return self->table->is_accepted != NULL && self->table->is_accepted[self->design->places[row]];
+}
+
+/* Give each accepted row the mean score of the other rows, so that it cannot make a point fit badly. */
+static void
+level_accepted_scores(const tested_point *self)
+{
+    const p2pi_design *d = self->design;
+    double sum = 0, others = 0;
+
+    for (size_t j = 0; j < d->rows; j++)
+        if (!is_accepted(self, j)) {
+            sum += self->scores[j] - d->offsets[j];
+            others++;
+        }
+    for (size_t j = 0; j < d->rows; j++)
+        if (is_accepted(self, j))
+            self->scores[j] = d->offsets[j] + sum / fmax(others, 1);
+}
+
 static double
 shift_column(const tested_point *self, double shift)
 {
@@ -123,29 +147,33 @@ least_loss(const tested_point *self, const double *scores)
 }
 
 /*
- * A steep point fits badly. The allowance is for chance, and for a site whose patients differ from the others. Only the
- * exposure of counts may fit worse than no score.
+ * A steep point fits badly. A score without an effect at this site costs about half its variance for each unit of
+ * weight. The allowance is for a standard deviation of about 3, which a strong effect at the other sites can give. Only
+ * the exposure of counts may fit worse than no score.
  */
-static int
-fits_badly(const tested_point *self)
+static bool
+fits_badly(const tested_point *self, const double *x)
 {
     const p2pi_design *d = self->design;
     double allowed;
 
     if (d->family == P2PI_LINEAR || (d->family != P2PI_LOGISTIC && total(self, d->y) == 0))
-        return 0;
+        return false;
     allowed = least_loss(self, d->family == P2PI_POISSON ? d->offsets : NULL);
-    allowed += 3 + total(self, self->weights) / 8;
+    allowed += 10 + 4 * total(self, self->weights);
+    p2pi_design_scores(d, x, self->scores);
+    level_accepted_scores(self);
     return !(least_loss(self, self->scores) <= allowed);
 }
 
 static p2p_status
 refuse_row(const p2pi_design *d, size_t row, size_t term, const char *sum)
 {
-    return p2p_fail(P2P_EREFUSED,
-                    "row %zu stands out with \"%.100s\" in the %s of %.40s: if the model gets no result, ask for one "
-                    "without this term, or with log() or cuts for extreme values",
-                    d->places[row] + 1, d->names[term], sum, d->name);
+    return p2p_fail(
+        P2P_EREFUSED,
+        "row %zu stands out with \"%.100s\" in the %s of %.40s: if the model gets no result, try "
+        "`accept_findings`, or ask for a model without this term, or with log() or cuts for extreme values",
+        d->places[row] + 1, d->names[term], sum, d->name);
 }
 
 /*
@@ -162,14 +190,14 @@ factorise(const tested_point *self, int tests_rows)
     memset(self->factor, 0, p2pi_triangle(d->terms) * sizeof *self->factor);
     for (size_t k = 0; k < d->terms; k++) {
         const double origin = is_cox && k > 0 ? d->z[k] : 0;
-        size_t row;
 
         for (size_t j = 0; j < d->rows; j++)
             self->column[j] = sqrt(fmax(self->weights[j], 0)) * (d->z[j * d->terms + k] - origin);
-        if (p2pi_leverages_add(&leverages, self->column, self->factor, &row) != P2P_OK)
+        if (p2pi_leverages_add(&leverages, self->column, self->factor) != P2P_OK)
             return P2P_ENOMEM;
-        if (tests_rows && row != SIZE_MAX)
-            return refuse_row(d, row, k, "Hessian");
+        for (size_t j = 0; j < d->rows && tests_rows; j++)
+            if (p2pi_stands_out(&leverages, j) && !is_accepted(self, j))
+                return refuse_row(d, j, k, "Hessian");
         if (is_cox)
             self->factor[p2pi_triangle(k)] = 0;
     }
@@ -198,20 +226,23 @@ allocate(tested_point *self)
 
 /* A refused point counts too, because the refusal answers a question. The caller destroys the arena. */
 static p2p_status
-test_point(tested_point *self, p2pi_table_record *record, const double *x, const double *inverse)
+test_point(tested_point *self, const double *x, const double *inverse)
 {
+    p2pi_table_record *record = self->table->record;
     const p2pi_design *d = self->design;
     const p2pi_question question = question_of(d, x, inverse);
+    bool is_steep;
     p2p_status st;
 
     if ((st = p2pi_table_record_count(record, &question)) != P2P_OK || (st = allocate(self)) != P2P_OK)
         return st;
     draw_noise(record, &question, d->terms * d->terms + d->terms + 1, self->noise);
     make_symmetric(d->terms, self->noise);
+    is_steep = fits_badly(self, x);
     p2pi_design_scores(d, x, self->scores);
-    if (fits_badly(self) || !isfinite(p2pi_design_loss(d, self->scores, self->residuals, self->weights)))
+    if (is_steep || !isfinite(p2pi_design_loss(d, self->scores, self->residuals, self->weights)))
         return p2p_fail(P2P_EREFUSED,
-                        "a point of %.40s fits the rows of this site clearly worse than no score: if the model gets "
+                        "a point of %.40s fits the rows of this site far worse than no score: if the model gets "
                         "no result, check the units and the codes of this site",
                         d->name);
     return factorise(self, 1);
@@ -261,10 +292,10 @@ blur_share(const tested_point *self, double *share)
 }
 
 static p2p_status
-guard_share(void *record, const p2pi_design *d, const double *x, double *share)
+guard_share(void *table, const p2pi_design *d, const double *x, double *share)
 {
-    tested_point self = { .design = d };
-    const p2p_status st = d->rows > 0 ? test_point(&self, record, x, NULL) : P2P_OK;
+    tested_point self = { .design = d, .table = table };
+    const p2p_status st = d->rows > 0 ? test_point(&self, x, NULL) : P2P_OK;
 
     memset(share, 0, p2pi_share_count(d->terms) * sizeof *share);
     if (st == P2P_OK && d->rows > 0) {
@@ -275,12 +306,16 @@ guard_share(void *record, const p2pi_design *d, const double *x, double *share)
     return st;
 }
 
-/* Only the diagonal of a sandwich leaves the site, so the test concerns its entries, and not all their combinations. */
+/*
+ * Only the diagonal of a sandwich leaves the site, so the test concerns its entries, and not all their combinations. No
+ * finding can foresee the residuals, so an operator who accepts findings accepts each row here.
+ */
 static p2p_status
 sum_variances(const tested_point *self, const double *inverse, double *variances)
 {
     const p2pi_design *d = self->design;
     const size_t n = d->terms;
+    const bool tests_rows = self->table->is_accepted == NULL;
 
     for (size_t j = 0; j < d->rows; j++)
         self->weights[j] = self->residuals[j] * self->residuals[j];
@@ -294,7 +329,7 @@ sum_variances(const tested_point *self, const double *inverse, double *variances
             top = self->column[j] > self->column[top] ? j : top;
         }
         variances[k] = total(self, self->column);
-        if (!isfinite(variances[k]) || self->column[top] > P2PI_DOMINANT * variances[k])
+        if (!isfinite(variances[k]) || (self->column[top] > P2PI_DOMINANT * variances[k] && tests_rows))
             return refuse_row(d, top, k, "robust errors");
         p2pi_triangle_times(n, self->factor, inverse + k * n, self->left);
         times_noise(self, self->left, n);
@@ -304,12 +339,12 @@ sum_variances(const tested_point *self, const double *inverse, double *variances
 }
 
 static p2p_status
-guard_variances(void *record, const p2pi_design *d, const double *x, const double *inverse, double *variances)
+guard_variances(void *table, const p2pi_design *d, const double *x, const double *inverse, double *variances)
 {
-    tested_point self = { .design = d };
+    tested_point self = { .design = d, .table = table };
     p2p_status st = P2P_OK;
 
-    if (d->rows > 0 && (st = test_point(&self, record, x, inverse)) == P2P_OK)
+    if (d->rows > 0 && (st = test_point(&self, x, inverse)) == P2P_OK)
         st = sum_variances(&self, inverse, variances);
     if (st != P2P_OK || d->rows == 0)
         memset(variances, 0, d->terms * sizeof *variances);
@@ -329,8 +364,9 @@ question_of_moments(const p2pi_moments *moments, size_t count)
 
 /* The noise of a cell depends only on that cell. Copies of a column thus cannot average the noise out. */
 static p2p_status
-guard_moments(void *record, p2pi_moments *moments, size_t count)
+guard_moments(void *table, p2pi_moments *moments, size_t count)
 {
+    p2pi_table_record *record = ((p2pi_guarded_table *)table)->record;
     p2pi_question question = question_of_moments(moments, count);
     const p2p_status st = p2pi_table_record_count(record, &question);
 
@@ -346,7 +382,7 @@ guard_moments(void *record, p2pi_moments *moments, size_t count)
 }
 
 p2pi_study_guard
-p2pi_rule_guard(p2pi_table_record *record)
+p2pi_rule_guard(p2pi_guarded_table *table)
 {
-    return (p2pi_study_guard){ guard_share, guard_variances, guard_moments, record };
+    return (p2pi_study_guard){ guard_share, guard_variances, guard_moments, table };
 }

@@ -1,6 +1,7 @@
 #include "tables/site/study_admission.h"
 
 #include "core/base/fail.h"
+#include "core/node/common/node_state.h"
 #include "tables/privacy/disclosure.h"
 
 #include <p2popt/unstable/swarm_details.h>
@@ -71,6 +72,19 @@ blame(p2pi_study_admission *self, p2pi_cause cause, p2p_status status)
     return status;
 }
 
+static p2p_status
+check_findings(const p2pi_rule_findings *findings, const p2p_node_config *config)
+{
+    if (findings->count == 0 || config->accept_findings)
+        return P2P_OK;
+    for (size_t i = 0; i < findings->count && config->on_log != NULL; i++)
+        config->on_log(config->user, P2PI_LOG_WARNING, config->rank, findings->lines[i].s);
+    return p2p_fail(P2P_EINVAL,
+                    "node %zu: the study has %zu finding%s about the rows of this site: read the dry run, and agree "
+                    "with `accept_findings`; see p2popt-privacy(7)",
+                    config->rank, findings->count, p2pi_plural(findings->count));
+}
+
 /* The counts of a study already answer questions, so it enters the record before anything leaves the site. */
 static p2p_status
 admit(p2pi_study_admission *self, const p2p_node_config *config, const p2pi_site *site)
@@ -82,12 +96,14 @@ admit(p2pi_study_admission *self, const p2p_node_config *config, const p2pi_site
     if ((st = p2pi_table_pin_check(&self->pin)) != P2P_OK)
         return blame(self, P2PI_CAUSE_CHANGED_TABLE, st);
     p2pi_consent_find(&self->consent, site);
-    if ((st = p2pi_site_limits_admit(site)) != P2P_OK || (st = p2pi_consent_check(&self->consent, config)) != P2P_OK)
+    if ((st = p2pi_site_limits_admit(site)) != P2P_OK || (st = check_findings(&self->findings, config)) != P2P_OK ||
+        (st = p2pi_consent_check(&self->consent, config)) != P2P_OK)
         return blame(self, P2PI_CAUSE_CONSENT, st);
     if (config->sent_log != NULL && (st = p2pi_disclosure_open_log(&self->sent, site, config->sent_log)) != P2P_OK)
         return st;
+    self->table = (p2pi_guarded_table){ self->record, config->accept_findings ? self->findings.covers : NULL };
     if (!site->study->study->is_exact)
-        self->guard = p2pi_rule_guard(self->record);
+        self->guard = p2pi_rule_guard(&self->table);
     return p2pi_table_record_add(self->record, self->setup.text);
 }
 
@@ -114,15 +130,16 @@ p2pi_study_admission_open(p2pi_study_admission *self, const p2p_node_config *con
     if ((st = p2pi_study_new(&self->unused, &self->setup)) != P2P_OK ||
         (st = p2pi_table_record_open(&self->record, self->setup.data, limits.sums)) != P2P_OK)
         return st;
-    return admit(
-        self, config,
-        &(p2pi_site){ config->swarm, config->rank, &limits, .study = self->unused->site, .record = self->record });
+    return admit(self, config,
+                 &(p2pi_site){ config->swarm, config->rank, &limits, .study = self->unused->site,
+                               .record = self->record, .findings = &self->findings });
 }
 
 void
 p2pi_study_admission_clear(p2pi_study_admission *self)
 {
     p2p_study_destroy(&self->unused);
+    p2pi_rule_findings_clear(&self->findings);
     p2pi_sent_log_close(&self->sent);
     p2pi_table_record_destroy(&self->record);
     p2pi_arena_destroy(&self->arena);

@@ -1,8 +1,8 @@
 /* Runs all sites of a study in one process, with exact sums. */
 #include "core/base/fail.h"
 #include "core/base/host.h"
+#include "core/base/text.h"
 #include "tables/data/origin.h"
-#include "tables/data/profile.h"
 #include "tables/rule/study_rule.h"
 #include "tables/study/study_run.h"
 
@@ -13,7 +13,24 @@ typedef struct {
     p2p_study **sites;
     p2pi_arena *arena;
     char *text;
+    void (*warn)(const char *line);
 } rehearsal;
+
+typedef struct {
+    const rehearsal *all;
+    const char *name;
+} site_operator;
+
+static void
+warn_operator(void *user, const char *line)
+{
+    const site_operator *self = user;
+    char text[1024] = "";
+
+    p2pi_text_append(text, sizeof text, "%s: %s", self->name, line);
+    if (self->all->warn != NULL)
+        self->all->warn(text);
+}
 
 /* A site has the name of its file. */
 static p2p_status
@@ -38,27 +55,38 @@ static p2p_status
 open_sites(rehearsal *self, const char *origin, const char *const *tables)
 {
     const char **names = p2pi_arena_array(self->arena, self->count, sizeof *names);
+    site_operator *operators = p2pi_arena_array(self->arena, self->count, sizeof *operators);
     p2p_status st;
 
-    if (names == NULL || (self->sites = p2pi_arena_array(self->arena, self->count, sizeof(p2p_study *))) == NULL)
+    if (names == NULL || operators == NULL ||
+        (self->sites = p2pi_arena_array(self->arena, self->count, sizeof(p2p_study *))) == NULL)
         return P2P_ENOMEM;
     st = name_sites(self, tables, names);
-    for (size_t rank = 0; rank < self->count && st == P2P_OK; rank++)
-        st = p2pi_study_new(&self->sites[rank], &(p2pi_study_setup){ origin, self->text, tables[rank], self->count,
-                                                                     rank, .names = names });
+    for (size_t rank = 0; rank < self->count && st == P2P_OK; rank++) {
+        operators[rank] = (site_operator){ self, names[rank] };
+        st = p2pi_study_new(&self->sites[rank],
+                            &(p2pi_study_setup){ origin, self->text, tables[rank], self->count, rank, names,
+                                                 .warn = warn_operator, .user = &operators[rank] });
+    }
     return st;
 }
 
 static p2p_status
-test_rows(const p2p_study *site, void (*warn)(const char *line))
+list_findings(const p2p_study *site)
 {
-    const p2p_status st = p2pi_rule_admit(site->site, NULL, P2PI_LEVEL_ROWS_MIN);
+    p2pi_rule_findings findings;
+    const p2p_status st = p2pi_rule_examine(&findings, site->site, NULL, (p2pi_minimum){ P2PI_SITE_ROWS_MIN, false },
+                                            (p2pi_minimum){ P2PI_LEVEL_ROWS_MIN, false });
 
-    if (st != P2P_EREFUSED)
-        return st;
-    p2pi_fail_context(st, "a site with %s would refuse this study", site->site->name);
-    warn(p2p_last_error());
-    return P2P_OK;
+    for (size_t i = 0; i < findings.count && st == P2P_OK; i++) {
+        char line[sizeof *findings.lines + 32] = "";
+
+        p2pi_text_append(line, sizeof line, "%s: %s",
+                         findings.refusal.status == P2P_OK ? "finding" : "a site would refuse", findings.lines[i].s);
+        site->setup.warn(site->setup.user, line);
+    }
+    p2pi_rule_findings_clear(&findings);
+    return st;
 }
 
 static p2p_status
@@ -86,7 +114,7 @@ p2p_status
 p2p_study_solve(p2p_study **out, const char *origin, const char *text, const char *const *tables, size_t count,
                 void (*warn)(const char *line))
 {
-    rehearsal self = { .count = count };
+    rehearsal self = { .count = count, .warn = warn };
     p2p_status st;
 
     if (out != NULL)
@@ -96,7 +124,7 @@ p2p_study_solve(p2p_study **out, const char *origin, const char *text, const cha
     if ((st = p2pi_arena_new(&self.arena)) == P2P_OK && (st = p2pi_study_source(&self.text, origin, text)) == P2P_OK)
         st = open_sites(&self, origin, tables);
     for (size_t rank = 0; rank < count && st == P2P_OK && warn != NULL; rank++)
-        st = test_rows(self.sites[rank], warn);
+        st = list_findings(self.sites[rank]);
     while (st == P2P_OK && p2pi_study_count(self.sites[0]) > 0)
         st = add_shares(&self, p2pi_study_count(self.sites[0]));
     if (st == P2P_OK)

@@ -116,14 +116,14 @@ add_name(const page *self, const char *name)
     ADD(self, "%.*s%*s", bytes, name, self->name_width - characters, "");
 }
 
-/* A ratio near 1 needs more digits, because its distance from 1 is of interest. */
+/* A ratio near 1 needs more digits, because its distance from 1 is of interest. The files have no infinity either. */
 static p2p_text
 number_text(double value, int is_ratio)
 {
     const double zeros = is_ratio && value != 1 ? floor(-log10(fabs(value - 1))) : 0;
     p2p_text out = { "-" };
 
-    if (!isnan(value))
+    if (isfinite(value))
         p2pi_print(out.s, sizeof out.s, "%.*g", 4 + (int)fmin(fmax(zeros - 1, 0), 4), value);
     return out;
 }

@@ -1,6 +1,6 @@
 /*
  *     formula   = family "(" variable ["," variable] ")" "~" summand {"+" summand}
- *     summand   = "offset(" variable ")" | product {"*" product}
+ *     summand   = "1" | "offset(" variable ")" | product {"*" product}
  *     product   = variable {":" variable}
  *     variable  = name | "log(" name ")" | "spline(" name ")"
  */
@@ -185,6 +185,14 @@ read_factor(formula_reader *r, p2pi_formula_term *all)
     return P2P_OK;
 }
 
+/* Each model has its intercept, so "1" adds no term. */
+static int
+accept_intercept(formula_reader *r)
+{
+    r->at += strspn(r->at, " ");
+    return strcspn(r->at, P2PI_FORMULA_SIGNS) == 1 && accept(r, '1');
+}
+
 /* Each set of the products between the stars gives a term. */
 static p2p_status
 read_summand(formula_reader *r)
@@ -193,6 +201,8 @@ read_summand(formula_reader *r)
     unsigned product_of[P2PI_TERM_FACTORS], products = 0;
     p2p_status st = P2P_OK;
 
+    if (accept_intercept(r))
+        return P2P_OK;
     if (r->model->offset.column == P2PI_NO_INDEX && accept_call(r, "offset"))
         return read_number(r, &r->model->offset, "the offset") == P2P_OK ? expect(r, ')') : P2P_EPARSE;
     do {
@@ -275,7 +285,7 @@ read_formula(formula_reader *r)
     do
         st = read_summand(r);
     while (st == P2P_OK && accept(r, '+'));
-    if (st == P2P_OK && (!accept(r, '\0') || r->model->term_count == 0))
+    if (st == P2P_OK && !accept(r, '\0'))
         return refuse(r, "+ and a term");
     for (size_t t = 0; t < r->model->term_count && st == P2P_OK; t++)
         st = check_parts(r, &r->terms[t]);

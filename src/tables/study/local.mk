@@ -1,5 +1,6 @@
 libinternal_la_SOURCES += \
 	%D%/design.c %D%/design.h \
+	%D%/empty_levels.c %D%/empty_levels.h \
 	%D%/formula.c %D%/formula.h \
 	%D%/study_plan.h \
 	%D%/study_fit.c %D%/study_fit.h \
@@ -12,7 +13,8 @@ libinternal_la_SOURCES += \
 	%D%/study_terms.c %D%/study_terms.h \
 	%D%/study_text.c \
 	%D%/study_vectors.c \
-	%D%/table1.c %D%/table1.h
+	%D%/table1.c %D%/table1.h \
+	%D%/unit_check.c %D%/unit_check.h
 
 if WITH_YAML
 libinternal_la_SOURCES += %D%/study_yaml.c

@@ -257,7 +257,9 @@ use_derivatives(p2pi_study_fit *self, const double *sums)
 {
     const double *gradient = sums + 1, *hessian = gradient + self->design->terms;
 
-    if (sums[0] > self->loss + p2pi_study_fit_dispersion(self))
+    if (self->points == 0 && self->design->family != P2PI_COX && !(hessian[0] > 0))
+        give_up(self, "the outcomes within each site are equal: leave the term site out");
+    else if (sums[0] > self->loss + p2pi_study_fit_dispersion(self))
         halve_step(self);
     else if (!match_total_count(self, gradient[0], hessian[0]))
         accept(self, sums[0], gradient, hessian);

@@ -21,12 +21,14 @@ typedef struct {
     double *x, *variances; /* the estimates, and the squares of their standard errors */
     double loss;           /* of the last accepted point, and at the end of x */
 
+    unsigned points; /* whose sums were used */
+
     /* private */
     double *step, *hessian, *earlier_variances; /* of the last accepted point */
     double *factor, *root, *work;               /* R'R is the Hessian, and `root` is the inverse of R */
     double *inverse;                            /* of the Hessian, for the sandwich */
     double decrement;                           /* the square of the step, in standard errors */
-    unsigned points, refusals, near;            /* near: consecutive points with a short step */
+    unsigned refusals, near;                    /* near: consecutive points with a short step */
 } p2pi_study_fit;
 
 /** P2P_ENOMEM. */

@@ -100,7 +100,7 @@ unite(p2p_study *self, const char **next, const char *end, p2pi_level_names *out
             names[count++] = *at;
         }
     qsort(names, count, sizeof *names, by_name);
-    *out = (p2pi_level_names){ count, names };
+    *out = (p2pi_level_names){ count, .names = names };
     *differs = total < count * self->setup.sites;
     return P2P_OK;
 }
@@ -125,6 +125,6 @@ p2pi_levels_use_names(p2p_study *self, const double *sums)
         if (is_pooled(self, i))
             st = unite(self, next, (const char *)bytes + len, &levels[i], &self->differs[i]);
         else if (self->plan->columns[i].kind == P2PI_DECLARED_SITE)
-            levels[i] = (p2pi_level_names){ self->setup.sites, self->setup.names };
+            levels[i] = (p2pi_level_names){ self->setup.sites, .names = self->setup.names };
     return st == P2P_OK ? p2pi_study_site_pool(self->site, levels) : st;
 }

@@ -97,6 +97,17 @@ typedef struct {
     int is_robust;
 } p2pi_study_model;
 
+/** Returns 1 if the column is the outcome of the model, or part of a term. */
+static inline int
+p2pi_model_has_column(const p2pi_study_model *m, size_t column)
+{
+    for (const p2pi_formula_term *term = m->terms; term < m->terms + m->term_count; term++)
+        for (size_t k = 0; k < term->count; k++)
+            if (term->of[k].column == column)
+                return 1;
+    return m->outcome.column == column;
+}
+
 typedef struct {
     p2pi_arena *arena;
     size_t column_count, model_count;
@@ -107,6 +118,15 @@ typedef struct {
     size_t groups; /* the column by which Table 1 is divided, or P2PI_NO_INDEX */
     int is_exact;  /* sums: exact */
 } p2pi_study;
+
+/** Returns 1 if `site` is a term of the model. It is the last column of a study that uses it. */
+static inline int
+p2pi_model_has_site(const p2pi_study *study, const p2pi_study_model *m)
+{
+    const size_t last = study->column_count - 1;
+
+    return study->columns[last].kind == P2PI_DECLARED_SITE && p2pi_model_has_column(m, last);
+}
 
 /** Parse a text, which is untrusted. Errors begin with "ORIGIN:LINE". P2P_EPARSE, P2P_ENOTSUP, P2P_ENOMEM. */
 p2p_status p2pi_study_parse(p2pi_study **out, const char *origin, const char *text);

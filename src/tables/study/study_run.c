@@ -1,8 +1,10 @@
 #include "tables/study/study_run.h"
 
 #include "core/base/fail.h"
+#include "tables/study/empty_levels.h"
 #include "tables/study/study_levels.h"
 #include "tables/study/study_tables.h"
+#include "tables/study/unit_check.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -33,6 +35,8 @@ open_run(p2p_study *self, const p2pi_study_setup *setup)
     self->site_rows = p2pi_arena_array(self->arena, setup->sites, sizeof *self->site_rows);
     self->level_bytes = p2pi_arena_array(self->arena, setup->sites, sizeof *self->level_bytes);
     self->differs = p2pi_arena_array(self->arena, self->plan->column_count, sizeof *self->differs);
+    self->gaps = p2pi_arena_array(self->arena, self->plan->column_count, sizeof *self->gaps);
+    self->has_other_size = p2pi_arena_array(self->arena, self->plan->column_count, sizeof *self->has_other_size);
     self->fits = p2pi_arena_array(self->arena, models, sizeof *self->fits);
     self->tables = p2pi_arena_array(self->arena, models, sizeof *self->tables);
     self->shares = p2pi_arena_array(self->arena, models, sizeof *self->shares);
@@ -72,14 +76,23 @@ fail_for_lost_refusal(void)
     return p2p_fail(P2P_EPROTO, "a sum lacks the refusal of this site: start all sites again");
 }
 
-/* ---- counts: those below, the rows of each site, the rows and events of each model, and the codings of each column */
+/*
+ * ---- counts: those below, the rows of each site, the rows and events of each model, the codings and the gaps of each
+ * column, and the levels with rows
+ */
 
 enum { OUTSIDE, INCOMPLETE, TABLE1_REFUSALS, SITE_ROWS };
 
 static size_t
+counts_before_levels(const p2p_study *self)
+{
+    return SITE_ROWS + self->setup.sites + 2 * self->plan->model_count + 3 * self->plan->column_count;
+}
+
+static size_t
 count_counts(const p2p_study *self)
 {
-    return SITE_ROWS + self->setup.sites + 2 * self->plan->model_count + 2 * self->plan->column_count;
+    return counts_before_levels(self) + p2pi_empty_levels_count(self->site);
 }
 
 /* Returns 1 if a column of numbers without a range has just the two values low and low + 1. */
@@ -119,10 +132,12 @@ fill_counts(p2p_study *self, double *share)
         for (size_t j = 0; j < d->rows && (d->family == P2PI_LOGISTIC || d->family == P2PI_COX); j++)
             next[1] += d->y[j];
     }
-    for (size_t i = 0; i < self->plan->column_count; i++, next += 2) {
+    for (size_t i = 0; i < self->plan->column_count; i++, next += 3) {
         next[0] = has_coding(self->site, i, 0);
         next[1] = has_coding(self->site, i, 1);
+        next[2] = (double)self->site->gaps[i];
     }
+    p2pi_empty_levels_fill(self->site, next);
     return self->lacks_table1 ? P2P_OK : st;
 }
 
@@ -140,6 +155,8 @@ use_counts(p2p_study *self, const double *sums)
 
     if (self->lacks_table1 && sums[TABLE1_REFUSALS] == 0)
         return fail_for_lost_refusal();
+    if (p2pi_empty_levels_use(self->site, sums + counts_before_levels(self)) != P2P_OK)
+        return P2P_ENOMEM;
     self->outside = as_count(sums[OUTSIDE]);
     self->incomplete = as_count(sums[INCOMPLETE]);
     self->lacks_table1 = sums[TABLE1_REFUSALS] != 0;
@@ -159,8 +176,10 @@ use_counts(p2p_study *self, const double *sums)
         if (p2pi_study_fit_begin(&self->fits[i], self->arena) != P2P_OK)
             return P2P_ENOMEM;
     }
-    for (size_t i = 0; i < self->plan->column_count; i++, next += 2)
+    for (size_t i = 0; i < self->plan->column_count; i++, next += 3) {
         self->differs[i] |= next[0] > 0 && next[1] > 0;
+        self->gaps[i] = as_count(next[2]);
+    }
     return P2P_OK;
 }
 
@@ -203,6 +222,7 @@ static p2p_status
 use_squares(p2p_study *self, const double *sums)
 {
     p2pi_table1_use_squares(&self->table1, sums);
+    p2pi_units_check_table1(self);
     return P2P_OK;
 }
 
@@ -278,9 +298,15 @@ fill_shares(p2p_study *self, double *share)
 static p2p_status
 use_shares(p2p_study *self, const double *sums)
 {
-    for (size_t i = 0, count; i < self->plan->model_count; i++, sums += count)
-        if ((count = entries_of(self, i)) > 0)
+    for (size_t i = 0; i < self->plan->model_count; i++) {
+        const size_t count = entries_of(self, i);
+
+        if (count > 0 && self->fits[i].points == 0)
+            p2pi_units_check_model(self, i, sums);
+        if (count > 0)
             p2pi_study_fit_use(&self->fits[i], sums);
+        sums += count;
+    }
     return P2P_OK;
 }
 

@@ -22,7 +22,7 @@ typedef struct {
     size_t sites, rank;
     const char *const *names;      /* of the sites */
     const p2pi_study_guard *guard; /* borrowed. NULL: a rehearsal with exact sums */
-    /** Gets the reason why this site refuses a sum. It may be NULL. */
+    /** Gets the reason why this site refuses a sum, and its other warnings. It may be NULL. */
     void (*warn)(void *user, const char *line);
     void *user;
 } p2pi_study_setup;
@@ -37,6 +37,7 @@ struct p2p_study {
     /* of all sites */
     size_t *site_rows;
     size_t rows, outside, incomplete;
+    size_t *gaps; /* of each column: the incomplete rows that lack it */
     int *differs; /* of each column: the sites have other levels or codes */
     p2pi_table1 table1;
     int lacks_table1;       /* a site has refused it */
@@ -45,9 +46,10 @@ struct p2p_study {
 
     /* private */
     size_t step;
-    size_t *level_bytes; /* of each site */
-    double **shares;     /* of each model */
-    int *is_refused;     /* the next sum of each model */
+    bool *has_other_size; /* of each column: the operator has got this warning */
+    size_t *level_bytes;  /* of each site */
+    double **shares;      /* of each model */
+    int *is_refused;      /* the next sum of each model */
 };
 
 /** Parse the study, and read the table. An error may quote a cell. */

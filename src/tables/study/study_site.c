@@ -15,7 +15,7 @@ typedef struct {
     p2pi_origin origin;
     p2pi_table table;
     p2pi_guesses guesses;
-    size_t value_capacity, place_capacity;
+    size_t value_capacity, place_capacity, cell_capacity;
 } site_reader;
 
 /* ---- the table */
@@ -138,9 +138,12 @@ take_row(void *user, const p2pi_record *record)
     int is_complete = 1;
     double *row;
 
-    if (p2pi_grow("study", &self->values, &r->value_capacity, self->rows + 1, width * sizeof *row) != P2P_OK ||
+    if (p2pi_grow("study", &self->cells, &r->cell_capacity, place + 1, width * sizeof *row) != P2P_OK ||
+        p2pi_grow("study", &self->values, &r->value_capacity, self->rows + 1, width * sizeof *row) != P2P_OK ||
         p2pi_grow("study", &self->places, &r->place_capacity, self->rows + 1, sizeof *self->places) != P2P_OK)
         return P2P_ENOMEM;
+    self->cells[place * width + width - 1] = NAN;
+    memcpy(self->cells + place * width, record->values, record->count * sizeof *row);
     row = self->values + self->rows * width;
     row[width - 1] = 0;
     for (size_t i = 0; i < record->count; i++)
@@ -150,9 +153,11 @@ take_row(void *user, const p2pi_record *record)
             return p2pi_fail_context(P2P_EPARSE, "row %zu", place + 1);
     if (!p2pi_conditions_hold(self->study->cohort, row))
         self->outside++;
-    else if (!is_complete)
+    else if (!is_complete) {
         self->incomplete++;
-    else
+        for (size_t i = 0; i < record->count; i++)
+            self->gaps[i] += isnan(row[i]) != 0;
+    } else
         self->places[self->rows++] = place;
     return P2P_OK;
 }
@@ -186,7 +191,7 @@ list_own_words(p2pi_study_site *self, size_t column, const p2pi_levels *words)
             names[count++] = p2pi_arena_text(self->arena, level->word);
         }
     renumber(self, column, numbers);
-    self->levels[column] = (p2pi_level_names){ count, names };
+    self->levels[column] = (p2pi_level_names){ count, .names = names };
     return p2pi_arena_status(self->arena);
 }
 
@@ -204,9 +209,9 @@ list_levels(const site_reader *r, const char *name)
         if (c->kind == P2PI_DECLARED_POOLED)
             st = list_own_words(self, i, words_of(r, i));
         else if (c->kind == P2PI_DECLARED_SITE)
-            self->levels[i] = (p2pi_level_names){ 1, &self->name };
+            self->levels[i] = (p2pi_level_names){ 1, .names = &self->name };
         else
-            self->levels[i] = (p2pi_level_names){ c->level_count, c->levels };
+            self->levels[i] = (p2pi_level_names){ c->level_count, .names = c->levels };
     }
     return st;
 }
@@ -220,6 +225,7 @@ read_site(site_reader *r, const char *data, const char *name)
     p2p_status st;
 
     self->levels = p2pi_arena_array(self->arena, self->study->column_count, sizeof *self->levels);
+    self->gaps = p2pi_arena_array(self->arena, self->study->column_count, sizeof *self->gaps);
     self->designs = p2pi_arena_array(self->arena, self->study->model_count, sizeof *self->designs);
     if ((st = p2pi_arena_status(self->arena)) != P2P_OK || (st = open_table(r, data)) != P2P_OK ||
         (st = p2pi_table_read(&r->table, take_row, r)) != P2P_OK)
@@ -259,6 +265,7 @@ p2pi_study_site_destroy(p2pi_study_site **self)
     p2pi_arena_destroy(&(*self)->arena);
     p2pi_arena_destroy(&(*self)->design_arena);
     free((*self)->values);
+    free((*self)->cells);
     free((*self)->places);
     free(*self);
     *self = NULL;

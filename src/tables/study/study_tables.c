@@ -13,12 +13,26 @@
 
 /* ---- coefficients */
 
+/* A site with an infinite estimate counts as a coefficient, as in R. */
+static size_t
+count_coefficients(const p2p_study *study, size_t model)
+{
+    const size_t last = study->plan->column_count - 1;
+    const bool *is_infinite = p2pi_site_of_model(study->site, model).levels[last].is_infinite;
+    size_t count = study->fits[model].design->terms;
+
+    for (size_t k = 0; is_infinite != NULL && k < study->site->levels[last].count; k++)
+        count += is_infinite[k];
+    return count;
+}
+
 /* The likelihood of counts has a sum of log(y!), which no site sends. */
 static p2p_fit
-figures_of(const p2pi_study_fit *fit)
+figures_of(const p2p_study *study, size_t model)
 {
+    const p2pi_study_fit *fit = &study->fits[model];
     const p2pi_regression_family family = fit->design->family;
-    const double coefficients = (double)fit->design->terms - (family == P2PI_COX), two_pi = 8 * atan(1);
+    const double coefficients = (double)count_coefficients(study, model) - (family == P2PI_COX), two_pi = 8 * atan(1);
     p2p_fit f = { fit->rows, NAN, 2 * fit->loss, NAN, NAN, NAN, NAN };
 
     if (family == P2PI_LINEAR) {
@@ -59,6 +73,7 @@ static size_t
 list_terms(const p2p_study *study, size_t model, const p2p_statistics *table, p2p_term *out)
 {
     const p2pi_study_model *m = &study->plan->models[model];
+    const p2pi_study_site site = p2pi_site_of_model(study->site, model);
     size_t count = 0, k = 1;
 
     if (table->has_intercept)
@@ -66,31 +81,58 @@ list_terms(const p2p_study *study, size_t model, const p2p_statistics *table, p2
     for (const p2pi_formula_term *term = m->terms; term < m->terms + m->term_count; term++) {
         const size_t column = term->of[0].column;
 
-        if (p2pi_term_has_reference(study->site, term)) {
-            out[count] = p2pi_term_make(level_name(study, column, study->site->levels[column].names[0]), 0, NAN, NAN,
+        if (p2pi_term_has_reference(&site, term)) {
+            out[count] = p2pi_term_make(level_name(study, column, site.levels[column].names[0]), 0, NAN, NAN,
                                         table->ratio != NULL);
             out[count++].is_reference = 1;
         }
-        for (size_t width = p2pi_term_width(study->site, term); width > 0; width--)
+        for (size_t width = p2pi_term_width(&site, term); width > 0; width--)
             out[count++] = coefficient_of(&study->fits[model], table, k++);
     }
     return count;
 }
 
-static int
-has_column(const p2pi_study_model *m, size_t column)
+static const char *
+caveat_of_level(const p2p_study *study, size_t column, size_t level, bool is_infinite)
 {
-    for (const p2pi_formula_term *term = m->terms; term < m->terms + m->term_count; term++)
-        for (size_t k = 0; k < term->count; k++)
-            if (term->of[k].column == column)
-                return 1;
-    return m->outcome.column == column;
+    const char *name = level_name(study, column, study->site->levels[column].names[level]);
+    char text[256] = "";
+
+    if (name == NULL)
+        return NULL;
+    if (is_infinite)
+        p2pi_text_append(text, sizeof text,
+                         "the estimate of \"%.70s\" is infinite, because all its rows have one outcome: the other "
+                         "terms come from the other sites",
+                         name);
+    else
+        p2pi_text_append(text, sizeof text, "the level \"%.100s\" has no rows in the fit, and is dropped", name);
+    return p2pi_arena_text(study->arena, text);
 }
 
-static void
-add_caveats(const p2p_study *study, const p2pi_study_model *m, p2p_statistics *table)
+/* Returns the number of caveats. */
+static size_t
+list_dropped_levels(const p2p_study *study, size_t model, const char **caveats)
 {
-    const char **caveats = p2pi_arena_array(study->arena, 1 + study->plan->column_count, sizeof *caveats);
+    const p2pi_level_names *kept = p2pi_site_of_model(study->site, model).levels;
+    size_t count = 0;
+
+    for (size_t i = 0; i < study->plan->column_count; i++)
+        for (size_t k = 0, next = 0; kept[i].numbers != NULL && k < study->site->levels[i].count; k++)
+            if (next < kept[i].count && kept[i].numbers[next] == k)
+                next++;
+            else
+                caveats[count++] = caveat_of_level(study, i, k, kept[i].is_infinite[k]);
+    return count;
+}
+
+/* A model has at most P2PI_TERMS_MAX coefficients before it drops levels. */
+static void
+add_caveats(const p2p_study *study, size_t model, p2p_statistics *table)
+{
+    const p2pi_study_model *m = &study->plan->models[model];
+    const char **caveats =
+        p2pi_arena_array(study->arena, 2 + 2 * study->plan->column_count + P2PI_TERMS_MAX, sizeof *caveats);
 
     if ((table->caveats = caveats) == NULL)
         return;
@@ -100,10 +142,13 @@ add_caveats(const p2p_study *study, const p2pi_study_model *m, p2p_statistics *t
         caveats[table->caveat_count++] = "the standard errors are too small if the counts are overdispersed";
     else if (m->family == P2PI_COX && study->setup.sites > 1)
         caveats[table->caveat_count++] = "each site is a stratum with its own baseline hazard";
+    if (m->family != P2PI_COX && study->setup.sites > 1 && !p2pi_model_has_site(study->plan, m))
+        caveats[table->caveat_count++] = "the model does not adjust for the site, which the term site would do";
+    table->caveat_count += list_dropped_levels(study, model, caveats + table->caveat_count);
     for (size_t i = 0; i < study->plan->column_count; i++) {
         char text[256] = "";
 
-        if (!study->differs[i] || !has_column(m, i))
+        if (!study->differs[i] || !p2pi_model_has_column(m, i))
             continue;
         p2pi_text_append(
             text, sizeof text,
@@ -127,10 +172,10 @@ make_table(p2p_study *study, size_t model)
                                .ratio = family->ratio,
                                .terms = terms,
                                .has_intercept = m->family != P2PI_COX,
-                               .fit = figures_of(&study->fits[model]),
+                               .fit = figures_of(study, model),
                                .event = event != NULL ? level_name(study, m->outcome.column, event) : NULL,
                                .left_out = study->incomplete };
-    add_caveats(study, m, table);
+    add_caveats(study, model, table);
     if (terms != NULL)
         table->term_count = list_terms(study, model, table, terms);
 }
@@ -156,17 +201,25 @@ p2p_study_check(const p2p_study *self)
     return self->lacks_table1 ? p2p_fail(P2P_EDIVERGED, "a site refuses Table 1, and has logged the reason") : P2P_OK;
 }
 
+const char *
+p2pi_table1_caveat(const p2pi_table1 *table)
+{
+    for (size_t i = 0; i < p2pi_table1_cells(table); i++)
+        if (table->all[i].rows >= 1 && table->all[i].rows <= 4)
+            return "a cell of Table 1 has 1 to 4 rows, which can identify people: merge or hide such cells before "
+                   "you publish";
+    return NULL;
+}
+
 /* ---- tests */
 
 /* The F test is the exact form of the likelihood-ratio test of linear models. */
 static p2pi_nested_test
-test_of(const p2pi_study_fit *small, const p2pi_study_fit *large)
+test_of(const p2pi_study_fit *small, const p2pi_study_fit *large, size_t degrees)
 {
     const double gain = fmax(2 * (small->loss - large->loss), 0);
     const int is_linear = large->design->family == P2PI_LINEAR;
-    p2pi_nested_test t = {
-        small->design->name, large->design->name, NULL, large->design->terms - small->design->terms, NAN, NAN
-    };
+    p2pi_nested_test t = { small->design->name, large->design->name, NULL, degrees, NAN, NAN };
 
     if (small->is_robust || large->is_robust)
         return t;
@@ -187,9 +240,9 @@ p2pi_study_next_test(const p2p_study *study, size_t *cursor, p2pi_nested_test *o
         const p2pi_study_fit *small = &study->fits[i], *large = &study->fits[k];
 
         if (small->stage == P2PI_FIT_DONE && large->stage == P2PI_FIT_DONE &&
-            small->design->terms < large->design->terms &&
+            count_coefficients(study, i) < count_coefficients(study, k) &&
             p2pi_formula_is_within(&study->plan->models[i], &study->plan->models[k])) {
-            *out = test_of(small, large);
+            *out = test_of(small, large, count_coefficients(study, k) - count_coefficients(study, i));
             return 1;
         }
     }

@@ -20,4 +20,7 @@ typedef struct {
 /** Get the next test. *cursor begins at 0. Returns 0 after the last one. */
 int p2pi_study_next_test(const p2p_study *study, size_t *cursor, p2pi_nested_test *out);
 
+/** Returns the caveat of Table 1, or NULL. */
+const char *p2pi_table1_caveat(const p2pi_table1 *table);
+
 #endif

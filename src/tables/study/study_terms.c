@@ -24,20 +24,30 @@ p2pi_conditions_hold(const p2pi_condition *list, const double *row)
 
 /* ---- variables */
 
-static size_t
-width_of(const p2pi_study_site *site, p2pi_variable v)
+size_t
+p2pi_variable_width(const p2pi_study_site *site, p2pi_variable v)
 {
     if (v.transform == P2PI_SPLINE)
         return site->study->columns[v.column].point_count - 1;
-    return site->levels[v.column].count > 0 ? site->levels[v.column].count - 1 : 1;
+    if (site->study->columns[v.column].kind == P2PI_DECLARED_NUMBER)
+        return 1;
+    return site->levels[v.column].count > 0 ? site->levels[v.column].count - 1 : 0;
 }
 
 static double
-cubic_after(const p2pi_study_column *c, size_t knot, double x)
+cubic_after(double knot, double last, double x)
 {
-    const double last = c->points[c->point_count - 1];
+    return (pow(fmax(x - knot, 0), 3) - pow(fmax(x - last, 0), 3)) / (last - knot);
+}
 
-    return (pow(fmax(x - c->points[knot], 0), 3) - pow(fmax(x - last, 0), 3)) / (last - c->points[knot]);
+double
+p2pi_spline_value(const double *knots, size_t count, size_t k, double x)
+{
+    const double last = knots[count - 1];
+
+    if (k == 0)
+        return x;
+    return (cubic_after(knots[k - 1], last, x) - cubic_after(knots[count - 2], last, x)) / (last - knots[0]);
 }
 
 /* The value of column k of a variable. */
@@ -45,13 +55,13 @@ static double
 value_of(const p2pi_study_site *site, p2pi_variable v, size_t k, const double *row)
 {
     const p2pi_study_column *c = &site->study->columns[v.column];
+    const size_t *numbers = site->levels[v.column].numbers;
     const double x = row[v.column];
 
     if (c->kind != P2PI_DECLARED_NUMBER)
-        return x == (double)(k + 1);
-    if (v.transform == P2PI_SPLINE && k > 0)
-        return (cubic_after(c, k - 1, x) - cubic_after(c, c->point_count - 2, x)) /
-               (c->points[c->point_count - 1] - c->points[0]);
+        return x == (double)(numbers != NULL ? numbers[k + 1] : k + 1);
+    if (v.transform == P2PI_SPLINE)
+        return p2pi_spline_value(c->points, c->point_count, k, x);
     return v.transform == P2PI_LOGARITHM ? log(x) : x;
 }
 
@@ -76,7 +86,7 @@ p2pi_term_width(const p2pi_study_site *site, const p2pi_formula_term *term)
     size_t width = 1;
 
     for (size_t i = 0; i < term->count; i++)
-        width *= width_of(site, term->of[i]);
+        width *= p2pi_variable_width(site, term->of[i]);
     return width;
 }
 
@@ -85,8 +95,8 @@ term_value(const p2pi_study_site *site, const p2pi_formula_term *term, size_t k,
 {
     double product = 1;
 
-    for (size_t i = 0; i < term->count; k /= width_of(site, term->of[i++]))
-        product *= value_of(site, term->of[i], k % width_of(site, term->of[i]), row);
+    for (size_t i = 0; i < term->count; k /= p2pi_variable_width(site, term->of[i++]))
+        product *= value_of(site, term->of[i], k % p2pi_variable_width(site, term->of[i]), row);
     return product;
 }
 
@@ -95,9 +105,9 @@ term_name(const p2pi_study_site *site, const p2pi_formula_term *term, size_t k)
 {
     char name[NAME_BYTES] = "";
 
-    for (size_t i = 0; i < term->count; k /= width_of(site, term->of[i++])) {
+    for (size_t i = 0; i < term->count; k /= p2pi_variable_width(site, term->of[i++])) {
         p2pi_text_append(name, sizeof name, "%s", i > 0 ? ":" : "");
-        append_name(site, term->of[i], k % width_of(site, term->of[i]), name);
+        append_name(site, term->of[i], k % p2pi_variable_width(site, term->of[i]), name);
     }
     return p2pi_arena_text(site->design_arena, name);
 }
@@ -122,8 +132,12 @@ by_descending_time(const void *left, const void *right)
 static size_t
 choose_rows(const p2pi_study_site *site, const p2pi_study_model *m, chosen_row *rows)
 {
+    const size_t last = site->study->column_count - 1;
+    const bool *is_infinite = site->levels[last].is_infinite;
     size_t count = 0;
 
+    if (p2pi_model_has_site(site->study, m) && is_infinite != NULL && is_infinite[(size_t)site->values[last]])
+        return 0;
     for (size_t j = 0; j < site->rows; j++) {
         const double *row = site->values + j * site->study->column_count;
 
@@ -238,8 +252,11 @@ p2pi_study_terms_make(p2pi_study_site *site)
         return st;
     if ((rows = p2pi_arena_array(site->design_arena, site->rows, sizeof *rows)) == NULL)
         return P2P_ENOMEM;
-    for (size_t i = 0; i < study->model_count; i++)
-        if ((st = make_design(site, &study->models[i], rows, &site->designs[i])) != P2P_OK)
+    for (size_t i = 0; i < study->model_count; i++) {
+        const p2pi_study_site view = p2pi_site_of_model(site, i);
+
+        if ((st = make_design(&view, &study->models[i], rows, &site->designs[i])) != P2P_OK)
             return p2pi_fail_context(st, "model %s", study->models[i].name);
+    }
     return p2pi_arena_status(site->design_arena);
 }

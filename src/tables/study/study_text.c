@@ -85,13 +85,17 @@ static p2p_status
 put_table1(FILE *out, const p2p_study *self)
 {
     const p2pi_table1 *t = &self->table1;
+    p2p_status st;
 
     if (self->lacks_table1)
         fputs("\nTable 1 has no result: a site refuses it, and has logged the reason\n", out);
     if (t->line_count == 0)
         return P2P_OK;
     fputs("\nTable 1: mean (standard deviation), or rows (percent)\n", out);
-    return put_grid(out, table1_cell, t, 1 + t->line_count, 1 + p2pi_table1_width(t), 1);
+    st = put_grid(out, table1_cell, t, 1 + t->line_count, 1 + p2pi_table1_width(t), 1);
+    if (p2pi_table1_caveat(t) != NULL)
+        fprintf(out, "caveat: %s\n", p2pi_table1_caveat(t));
+    return st;
 }
 
 /* ---- models and tests */
@@ -153,6 +157,17 @@ put_tests(FILE *out, const p2p_study *self)
     return st;
 }
 
+static void
+put_gaps(FILE *out, const p2p_study *self)
+{
+    size_t named = 0;
+
+    for (size_t i = 0; i < self->plan->column_count; i++)
+        if (self->gaps[i] > 0)
+            fprintf(out, "%s%zu in %s", named++ == 0 ? ": " : ", ", self->gaps[i], self->plan->columns[i].name);
+    fputc('\n', out);
+}
+
 static p2p_status
 put_study(FILE *out, const p2p_study *self)
 {
@@ -161,8 +176,9 @@ put_study(FILE *out, const p2p_study *self)
     fprintf(out, "A study with %s sums, of %zu complete rows: ", self->is_exact ? "exact" : "noisy", self->rows);
     for (size_t rank = 0; rank < self->setup.sites; rank++)
         fprintf(out, "%s%zu of %s", rank > 0 ? ", " : "", self->site_rows[rank], self->setup.names[rank]);
-    fprintf(out, "\nRows left out: %zu outside the cohort, %zu with a missing value\n", self->outside,
+    fprintf(out, "\nRows left out: %zu outside the cohort, %zu with a missing value", self->outside,
             self->incomplete);
+    put_gaps(out, self);
     st = put_table1(out, self);
     for (size_t i = 0; i < self->plan->model_count && st == P2P_OK; i++)
         st = put_model(out, self, i);

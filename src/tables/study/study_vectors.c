@@ -85,6 +85,7 @@ list_model(vector_lister *self, const p2pi_study_model *m, const p2pi_design *d)
         emit(self, P2PI_VECTOR_LEVEL, m->subgroup, self->inside);
     spread(self, self->outcome, d->places, d->rows, d->y, 1);
     emit(self, P2PI_VECTOR_OUTCOME, outcome, self->outcome);
+    emit_levels(self, m->outcome.column, P2PI_VECTOR_LEVEL);
     for (const p2pi_formula_term *term = m->terms; term < m->terms + m->term_count; term++)
         for (size_t i = 0; i < term->count; i++) {
             if (term->count == 1)

@@ -1,0 +1,12 @@
+/* Warns the own operator of a column whose size differs greatly from that at the other sites. It needs no further sum. */
+#ifndef P2PI_UNIT_CHECK_H
+#define P2PI_UNIT_CHECK_H
+
+#include "tables/study/study_run.h"
+
+/** Call it when Table 1 is complete. */
+void p2pi_units_check_table1(p2p_study *self);
+/** Call it with the first sum of a model. All its slopes are 0, so the weights do not depend on the terms. */
+void p2pi_units_check_model(p2p_study *self, size_t model, const double *sums);
+
+#endif
