@@ -108,6 +108,13 @@ explain_floor(const slow_run *run, FILE *out)
     return 1;
 }
 
+/* More rounds hardly help a run that has stalled. */
+static const char *
+first_remedy(const slow_run *run, const char *other)
+{
+    return run->has_stalled ? other : "more --rounds";
+}
+
 static void
 explain_condition(const slow_run *run, double condition, FILE *out)
 {
@@ -119,7 +126,8 @@ explain_condition(const slow_run *run, double condition, FILE *out)
 
     if (!isinf(condition))
         snprintf(cause, sizeof cause, "the condition number is about %.3g", condition);
-    terminal_line(out, "slow: %s. Try more --rounds%s%s%s", cause, unscaled ? ", or scale=standard in --data" : "",
+    terminal_line(out, "slow: %s. Try %s%s%s%s", cause, first_remedy(run, "another method"),
+                  unscaled ? ", or scale=standard in --data" : "",
                   p2p_problem_samples(run->parts[0]) > 0 ? ", or a larger lambda" : "", method);
 }
 
@@ -132,21 +140,21 @@ explain_graph(const slow_run *run, double gap, FILE *out)
         out,
         "slow: the spectral gap of the topology is only %.2g, which slows gossip down. Try %s, or more edges, as "
         "in --topology exponential",
-        gap, own_weights ? "--mixing metropolis" : "more --rounds");
+        gap, own_weights ? "--mixing metropolis" : first_remedy(run, "--method acold"));
 }
 
 static void
-explain_method(double condition, FILE *out)
+explain_method(const slow_run *run, double condition, FILE *out)
 {
     if (isnan(condition))
-        terminal_line(out,
-                      "slow: the condition number is unknown. Try more --rounds, or p2popt tune for the step size");
+        terminal_line(out, "slow: the condition number is unknown. Try %s, or p2popt tune for the step size",
+                      first_remedy(run, "another method"));
     else
         terminal_line(
             out,
             "slow: the condition number, about %.3g, and the spectral gap are not the reason. The step size "
-            "may be too large. Try p2popt tune, more --rounds, less compression, or --method auto",
-            condition);
+            "may be too large. Try p2popt tune, %s, less compression, or --method auto",
+            condition, first_remedy(run, "--dtype f64"));
 }
 
 int
@@ -166,24 +174,18 @@ slow_run_explain(const slow_run *run, FILE *out)
     condition = condition_number(run);
     gap = spectral_gap(run->swarm);
     by_floor = explain_floor(run, out);
-    if (run->has_stalled && !by_floor) {
-        terminal_line(
-            out, "stalled: the last third of the rounds has made no progress. Try --dtype f64, less compression, "
-                 "a larger lambda, or --method auto");
-        return;
-    }
     /* With an error floor, the rate matters only if the rounds were too few for one digit. */
     digits = by_floor ? 1 : DIGITS;
     /* A robust aggregator stays inexact, however well the problem is conditioned. */
     by_condition =
         p2p_swarm_tolerated(run->swarm) == 0 && condition >= LARGE_CONDITION && digits * condition >= run->rounds;
     by_graph = 1 / gap >= SLOW_MIXING && digits / gap >= run->rounds;
-    if (run->no_better || run->has_stalled) /* more rounds would not help */
+    if (run->no_better) /* more rounds would not help */
         by_condition = by_graph = 0;
     if (by_condition)
         explain_condition(run, condition, out);
     if (by_graph)
         explain_graph(run, gap, out);
     if (!by_floor && !by_condition && !by_graph)
-        explain_method(condition, out);
+        explain_method(run, condition, out);
 }
