@@ -40,7 +40,7 @@ differ_much(const p2p_problem *self, const p2pi_linear_shape *shape)
         if (size.of_rows > largest.of_rows)
             largest = size;
         if (size.of_values != P2PI_NO_SIZE && size.of_values < smallest)
-            smallest = size.of_values;
+            smallest = (int)size.of_values;
     }
     return largest.of_values - smallest > SIMILAR_EXPONENTS;
 }
@@ -53,7 +53,7 @@ find_scales(const p2p_problem *self, const p2pi_linear_shape *shape, double *sca
     double least = INFINITY;
 
     for (size_t k = 0; k < width; k++) {
-        const int size = size_of(self, shape, k).of_rows;
+        const int size = (int)size_of(self, shape, k).of_rows;
         const double entry = (size == P2PI_NO_SIZE ? 0 : ldexp(shape->curvature, 2 * size)) + penalty_of(shape, k);
 
         scales[k] = entry > 0 ? ldexp(1, -p2pi_column_size_of(entry, 1, 1).of_rows) : INFINITY;

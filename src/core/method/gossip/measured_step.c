@@ -57,7 +57,7 @@ aim_power_step(p2pi_measured_step *self, p2p_context *m, p2p_view x)
     p2p_vec_combine(self->trial, 1, p2p_view_of(self->direction), 0.1 / changed, trial);
     p2p_vec_combine(self->trial, 1, x, length / p2p_vec_norm2(trial), trial);
     (void)p2p_prox(m, 0, self->trial); /* a prox that fails here fails again in this round, which reports it */
-    if (!is_finite(self->trial)) /* the change of the gradient has overflowed */
+    if (!is_finite(self->trial))       /* the change of the gradient has overflowed */
         p2p_vec_copy(self->trial, x);
     self->due = self->rounds * 9 / 8;
 }
