@@ -1,7 +1,7 @@
 /*
  * A sensor that runs without an end. It prints the average temperature of all sensors, and follows its changes.
  *
- *     p2popt init --nodes 3 --rounds 4000000000 --output swarm
+ *     p2popt init --nodes 3 --rounds never --output swarm
  *     thermometer swarm/swarm.yaml 0 swarm/node-0.cert_secret /sys/class/thermal/thermal_zone0/temp
  *
  * SIGTERM ends one sensor, and the others continue. A sensor that starts again begins at the value of its neighbours.

@@ -24,6 +24,7 @@ dist_man_MANS += \
 	%D%/p2popt-lab-sweep.1 \
 	%D%/p2popt-lab.1 \
 	%D%/p2popt-launch.7 \
+	%D%/p2popt-seats.7 \
 	%D%/p2popt-list.1 \
 	%D%/p2popt-local.7 \
 	%D%/p2popt-methods.7 \

@@ -83,7 +83,7 @@ shows() { # RANK AVERAGE
     return 1
 }
 thermometers() {
-    local_swarm sensors --nodes 3 --rounds 4000000000 || return
+    local_swarm sensors --nodes 3 --rounds never || return
     thermometer 0 18 && first=$! && thermometer 1 20 && second=$! && thermometer 2 25 &&
         shows 0 21.00 && echo 21 >temperature-0 && shows 1 22.00 &&
         kill $! && wait $! && shows 0 20.50 &&

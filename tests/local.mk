@@ -128,7 +128,7 @@ once = \
 	%D%/swarm/mixed_units.sh \
 	%D%/swarm/admit.sh \
 	%D%/swarm/names.sh \
-	%D%/swarm/generations.sh \
+	%D%/swarm/seats.sh \
 	%D%/swarm/start.sh \
 	%D%/swarm/digits.sh \
 	%D%/swarm/three_sites.sh \

@@ -23,10 +23,9 @@ p2popt_SOURCES = \
 	%D%/meet/offer_review.c %D%/meet/offer_review.h \
 	%D%/meet/site_checks.c %D%/meet/site_checks.h \
 	%D%/meet/site_folder.c %D%/meet/site_folder.h \
-	%D%/meet/site_follower.c %D%/meet/site_follower.h \
-	%D%/meet/site_generation.c %D%/meet/site_generation.h \
 	%D%/meet/site_meeting.c %D%/meet/site_meeting.h \
 	%D%/operate/admit_command.c \
+	%D%/operate/admitting_site.c %D%/operate/admitting_site.h \
 	%D%/operate/control_socket.c %D%/operate/control_socket.h \
 	%D%/operate/doctor_command.c \
 	%D%/operate/earlier_result.c %D%/operate/earlier_result.h \

@@ -17,7 +17,8 @@ typedef enum {
     P2P_NEIGHBOUR_LIVE,       /* takes part in the rounds */
     P2P_NEIGHBOUR_ABSENT,     /* has failed, and may rejoin */
     P2P_NEIGHBOUR_REFUSED,    /* one end refuses the key, the description or the messages of the other */
-    P2P_NEIGHBOUR_GONE        /* has ended its run */
+    P2P_NEIGHBOUR_GONE,       /* has ended its run */
+    P2P_NEIGHBOUR_EMPTY       /* its seat has no member */
 } p2p_neighbour_state;
 
 enum { P2P_WHY_MAX = 200 };

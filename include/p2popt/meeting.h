@@ -54,7 +54,7 @@ typedef struct {
     /* only for p2p_swarm_join */
     const char *data; /* the table of this site, as for p2p_data_read. The inviter adds options. NULL: it has none */
 
-    /* only for p2p_swarm_invite */
+    /* only for p2p_swarm_invite and p2p_swarm_invite_into */
     const char *relay; /* "HOST:PORT" of a transit relay. NULL: none */
     double lifetime;   /* seconds after which an unused ticket expires. 0: one day */
     /** Gets the ticket for each rank, and a new one if the place is free again. It is a secret. Required. */
@@ -67,12 +67,6 @@ typedef struct {
      * to star. May be NULL.
      */
     p2p_status (*choose)(void *user, p2p_swarm *swarm);
-
-    /* only for a new generation of a swarm */
-    const p2p_swarm *previous; /* the description of this site so far. `name` and `host` are then not used */
-    int (*is_running)(
-        void *user);          /* returns 1 while the node of this site runs that description. NULL: it does not */
-    void (*stop)(void *user); /* all sites have agreed: ask this node to stop, as by p2p_node_stop */
 
     /* result */
     int listen_fd; /* the socket of the own endpoint, for p2p_node_config. The caller owns it. 0: the site has none */
@@ -87,9 +81,7 @@ typedef struct {
  * The sites test the edges of the topology. If one does not work, the topology becomes a star, unless it is given or the
  * run is a study. Otherwise the log names the remedy, and the meeting waits for it.
  *
- * With meeting->previous, node 0 of that swarm invites to its next generation. The old members keep their ranks, and
- * call p2p_swarm_follow. They all must agree, or the result is P2P_EREFUSED. The earlier run then stops. While it
- * lasts, a meeting without a relay has the port of the node plus 100.
+ * With the key seats, the sites are the founders of a swarm with further seats, and this site gets the admitting key.
  *
  * @param out      the description with all nodes. The caller destroys it.
  * @param settings its nodes are ignored. This site is node 0, and the guests get the next ranks.
@@ -114,15 +106,16 @@ P2P_API p2p_status p2p_swarm_invite(p2p_swarm **out, const p2p_swarm *settings, 
 P2P_API p2p_status p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_meeting *meeting);
 
 /**
- * Wait for an invitation of node 0 to the next generation of meeting->previous, and then until that is complete. The key
- * of this site replaces a ticket. `relay` is needed only if the inviter has
- * given it, and no member has it as its endpoint.
+ * Invite one guest into the lowest empty seat of a swarm, which may run meanwhile. The guest calls p2p_swarm_join.
  *
- * @param out the description. It has the old members unchanged, and the data of meeting->previous. Start its node from
- *            the last model, by p2p_node_config.start. The caller destroys it.
- * @return as p2p_swarm_join; P2P_ETIMEDOUT: no invitation has come within connect-timeout after the earlier run.
+ * The description gets the signed card of the guest. Then pass it to p2p_node_admit, also after an error. The meeting has no
+ * journal, and does not call `choose`, `agree` and `confirm`. It is at `relay`, at `host`, at the relay of this site, or
+ * else at the port of its node plus 100.
+ *
+ * @param meeting its identity is that of node 0, which has the admitting key.
+ * @return as p2p_swarm_invite and p2p_swarm_fill_seat.
  */
-P2P_API p2p_status p2p_swarm_follow(p2p_swarm **out, p2p_meeting *meeting);
+P2P_API p2p_status p2p_swarm_invite_into(p2p_swarm *swarm, p2p_meeting *meeting);
 
 /** The text of p2p_swarm_code. */
 typedef struct {
@@ -131,7 +124,7 @@ typedef struct {
 
 /**
  * The swarm code: 120 bits of a hash of the nodes and of all keys except data, in six groups of four characters.
- * Sites with equal codes have the same members and settings. It is "" if swarm is NULL.
+ * Sites with equal codes have the same members and settings. With seats, it covers only the founders. It is "" if swarm is NULL.
  */
 P2P_API p2p_code p2p_swarm_code(const p2p_swarm *swarm);
 

@@ -51,6 +51,8 @@ typedef struct {
     const char *attack;       /* of a test, see p2p_node_config; NULL: none */
     const uint32_t *missing;  /* the sites that have not contributed, as in the last p2p_report */
     size_t missing_count;
+    const p2p_verdict *verdict; /* for the members of a swarm with seats, and the figure of a service; may be NULL */
+    double time;                /* of the check of a service, in seconds since 1970; 0: none */
 } p2p_training;
 
 /**

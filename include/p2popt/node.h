@@ -302,6 +302,11 @@ typedef struct {
      * rule own, it reads the file.
      */
     const struct p2p_data *const *shards;
+    /**
+     * With the swarm key rounds = never: gets the result of each optimality check. x is the checked point, and the verdict
+     * has its figure and its members.
+     */
+    p2p_report_fn *on_check;
 } p2p_node_config;
 
 /**
@@ -516,7 +521,10 @@ P2P_API int p2p_node_mean_has(p2p_node *self, size_t rank);
  * A neighbour whose key was removed or changed counts as failed. A node with a new key can join. Call this function
  * at each neighbour of the changed node, from any thread. The description may be destroyed afterwards.
  *
- * @return P2P_OK; P2P_EINVAL (other topology or endpoints, another key for the node itself, the run has ended);
+ * In a swarm with seats, the node takes only the cards that the admitting key has signed (p2p_swarm_fill_seat). It passes
+ * them on, so a call at one node is enough.
+ *
+ * @return P2P_OK; P2P_EIO: the cards cannot be saved; P2P_EINVAL (other topology or endpoints, another key for the node itself, the run has ended);
  *         P2P_ENOTSUP (security is not curve); P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_node_admit(p2p_node *self, p2p_swarm *swarm);

@@ -29,6 +29,9 @@ typedef enum {
     P2P_MEASURE_GRADIENT /* the relative residual of a minimisation. It can only show that the result is stationary */
 } p2p_measure;
 
+/** Maximum of the swarm key seats. */
+enum { P2P_SEATS_MAX = 256 };
+
 /** The outcome of a run, and the figures of its last check. A number is NaN if it is unknown. */
 typedef struct {
     p2p_outcome outcome;
@@ -40,9 +43,11 @@ typedef struct {
     int no_better;          /* 1: the result is no better than the start */
     int has_stalled;        /* 1: the checks have shown no progress in the last third of the run */
     char layer[32];         /* name of the layer with the largest residual; "": the vector was measured as a whole */
-    uint32_t sites;         /* of the swarm */
+    uint32_t sites;         /* of the swarm. Empty seats do not count */
     uint32_t missing_count; /* sites that the result does not include. It is 0 until the run has ended */
     uint32_t missing[16];   /* their ranks in ascending order, as far as they fit. The last p2p_report has all */
+    /** With seats: the members that the result includes. Rank r has bit r % 8 of byte r / 8. Without seats: all 0. */
+    uint8_t members[P2P_SEATS_MAX / 8];
 } p2p_verdict;
 
 /** Returns "unchecked", "approximate", "converged", "stationary", "not converged" or "partial". */

@@ -37,6 +37,8 @@ def _ask_to_agree(settings: dict[str, str]) -> bool:
     shown = (f"{key}={value}" for key, value in settings.items() if key not in ("code", "keys"))
     _say("the settings, without the defaults: " + ", ".join(shown))
     _say("other sites receive the models or updates of your program, which can reveal its training data")
+    if "seats" in settings:
+        _say("the swarm has seats: node 0 has the admitting key, and can add members later without a question")
     return _confirm(f"Take part? Each other operator must see the swarm code {settings['code']}.")
 
 
@@ -51,7 +53,7 @@ def _decider(name: str, given: Any, ask: Callable[..., bool]) -> Callable[..., b
 def _settings(offer: Any) -> dict[str, str]:
     defaults = new("p2p_swarm", lib.p2p_swarm_new)
     nodes, code = lib.p2p_swarm_size(offer), lib.p2p_swarm_code(offer)
-    keys = " ".join(text(lib.p2p_swarm_public_key(offer, rank)) for rank in range(nodes))
+    keys = " ".join(text(key) for rank in range(nodes) if (key := lib.p2p_swarm_public_key(offer, rank)))
     settings = {"nodes": str(nodes), "code": text(code.s), "keys": keys}
     option = lib.p2p_swarm_options()
     while option.key:
@@ -64,11 +66,12 @@ def _settings(offer: Any) -> dict[str, str]:
 
 
 class Meeting:
-    """A p2p_meeting with a new key pair. Functions of the program run on the thread that calls `invite` or `join`."""
+    """A p2p_meeting with a new or a borrowed key pair. Functions of the program run on the thread that calls `invite` or `join`."""
 
-    def __init__(self, **names: str | None) -> None:
-        self._identity = ffi.new("p2p_identity *")
-        check(lib.p2p_identity_new(self._identity))
+    def __init__(self, identity: Any = None, **names: str | None) -> None:
+        self._identity = identity or ffi.new("p2p_identity *")
+        if not identity:
+            check(lib.p2p_identity_new(self._identity))
         self._config = sized("p2p_meeting", identity=self._identity)
         self._kept: list[Any] = []
         self._calls: queue.SimpleQueue[Callable[[], Any] | None] = queue.SimpleQueue()
@@ -84,6 +87,18 @@ class Meeting:
     def invite(
         self, settings: Any, guests: int, seconds: float, approve: Approve | bool | None, send: Callable[[str], None]
     ) -> tuple[int, Seat]:
+        self._receive(seconds, approve, send)
+        if approve is None:
+            self._confirm_by(_ask_to_agree)
+        return self._run(self._meet, lib.p2p_swarm_invite, settings, guests)
+
+    def invite_into(
+        self, swarm: Any, seconds: float, approve: Approve | bool | None, send: Callable[[str], None]
+    ) -> None:
+        self._receive(seconds, approve, send)
+        self._run(lambda: check(lib.p2p_swarm_invite_into(swarm, self._config)))
+
+    def _receive(self, seconds: float, approve: Approve | bool | None, send: Callable[[str], None]) -> None:
         decide = _decider("approve", approve, _ask_to_approve)
 
         def on_ticket(_user: Any, rank: int, ticket: Any) -> None:
@@ -96,13 +111,10 @@ class Meeting:
         self._config.lifetime = seconds
         self._set("on_ticket", on_ticket)
         self._set("approve", on_guest)
-        if approve is None:
-            self._confirm_by(_ask_to_agree)
-        return self._run(lib.p2p_swarm_invite, settings, guests)
 
     def join(self, ticket: str, agree: Agree | bool | None) -> tuple[int, Seat]:
         self._confirm_by(_decider("agree", agree, _ask_to_agree))
-        return self._run(lib.p2p_swarm_join, ticket.encode())
+        return self._run(self._meet, lib.p2p_swarm_join, ticket.encode())
 
     def _confirm_by(self, decide: Agree) -> None:
         self._set("confirm", lambda _user, swarm, _rank, again: self._ask(again, decide, _settings(swarm)))
@@ -122,11 +134,11 @@ class Meeting:
             return lib.P2P_ETIMEDOUT
         return lib.P2P_OK if self._answers[0] else lib.p2p_fail(lib.P2P_EREFUSED, b"this site has declined")
 
-    def _run(self, function: Any, *arguments: Any) -> tuple[int, Seat]:
+    def _run(self, function: Any, *arguments: Any) -> Any:
         _say("Ctrl-C ends the wait for the other sites")
         with concurrent.futures.ThreadPoolExecutor(1) as thread:
             try:
-                result = thread.submit(self._meet, function, *arguments)
+                result = thread.submit(function, *arguments)
                 result.add_done_callback(lambda _: self._calls.put(None))
                 while (call := self._calls.get()) is not None:
                     call()

@@ -16,6 +16,7 @@ from typing import Any, Callable, Iterator, Mapping, Sequence
 import numpy as np
 from numpy.typing import ArrayLike
 
+from . import _meeting, _units
 from ._launch import interruptible
 from ._library import array_of, ffi, lib, sized, text, vector
 from ._member import delayed_interrupt, is_in_callback, node_callback
@@ -164,7 +165,8 @@ def report_of(node: Any, nodes: int) -> Report:
     health = sized("p2p_health")
     neighbours = ffi.new("p2p_neighbour[]", [{"size": ffi.sizeof("p2p_neighbour")}] * nodes)
     check(lib.p2p_node_health(node, health, neighbours, len(neighbours)))
-    absent = tuple(n.rank for n in neighbours[0 : health.neighbours] if n.state != lib.P2P_NEIGHBOUR_LIVE)
+    present = lib.P2P_NEIGHBOUR_LIVE, lib.P2P_NEIGHBOUR_EMPTY
+    absent = tuple(n.rank for n in neighbours[0 : health.neighbours] if n.state not in present)
     figures = {field.name: getattr(health, field.name) for field in dataclasses.fields(Report)[:-3]}
     slowest = health.waiting.slowest if health.waiting.for_slowest > 0 else None
     return Report(**figures, absent=absent, waited=health.waiting.share, slowest=slowest)
@@ -328,7 +330,7 @@ class Node:
         if self._verdict is not None:
             return self._verdict
         verdict = lib.p2p_node_verdict(self._node)
-        return verdict_of(verdict, (rank for rank in range(verdict.sites) if lib.p2p_node_lacks(self._node, rank)))
+        return verdict_of(verdict, (rank for rank in range(len(self.swarm)) if lib.p2p_node_lacks(self._node, rank)))
 
     @property
     def report(self) -> Report:
@@ -386,6 +388,39 @@ class Node:
         if status != lib.P2P_ENOTSUP:
             check(status)
         return status == lib.P2P_OK
+
+    def invite(
+        self,
+        *,
+        approve: _meeting.Approve | bool | None = None,
+        send: Callable[[str], None] = _meeting.print_ticket,
+        expires: float | str = "1d",
+        relay: str | None = None,
+        host: str | None = None,
+        listen: str | None = None,
+    ) -> None:
+        """At node 0 of a swarm with seats: print a ticket, and wait until its holder has joined; see p2popt-seats(7).
+
+        Another thread may call this method while the loop goes on. The arguments are those of `Swarm.invite`. By
+        default, the meeting has the port of this node plus 100.
+
+        Raises:
+            Refused: this node does not have the admitting key.
+        """
+        lifetime = _units.parse(_units.TIME, "expires", expires)
+        with self.swarm.identity() as identity:
+            meeting = _meeting.Meeting(identity, host=host, listen=listen, relay=relay)
+            try:
+                meeting.invite_into(self.swarm.handle, lifetime, approve, send)
+            finally:
+                status = lib.p2p_node_admit(self._node, self.swarm.handle)
+        check(status)
+
+    def remove(self, rank: int) -> None:
+        """At node 0 of a swarm with seats: empty the seat of a member. Errors are those of `invite`."""
+        with self.swarm.identity() as identity:
+            check(lib.p2p_swarm_empty_seat(self.swarm.handle, identity, rank))
+        check(lib.p2p_node_admit(self._node, self.swarm.handle))
 
     def disconnect(self) -> None:
         """Leave the swarm without a change of x. The other nodes continue. `report` and `state` remain available."""

@@ -25,6 +25,7 @@ class Verdict:
     no_better: bool  #: the result is no better than the start
     included: int  #: number of sites that the result includes
     missing: tuple[int, ...]  #: ranks of the other sites
+    members: tuple[int, ...]  #: with seats, the ranks that the result includes
     _text: str = dataclasses.field(repr=False)
 
     def __str__(self) -> str:
@@ -37,7 +38,9 @@ def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
     words = text(lib.p2p_outcome_name(v.outcome)), (None, "bound", "residual", "error", "gradient")[v.measure]
     layer = ffi.string(v.layer).decode(errors="ignore") or None
     sites = v.sites - v.missing_count, tuple(missing) if v.missing_count else ()
-    return Verdict(*words, v.figure, v.tolerance, v.duality_gap, layer, bool(v.no_better), *sites, text(line.s))
+    members = tuple(seat for seat in range(lib.P2P_SEATS_MAX) if v.members[seat // 8] >> seat % 8 & 1)
+    figures = v.figure, v.tolerance, v.duality_gap
+    return Verdict(*words, *figures, layer, bool(v.no_better), *sites, members, text(line.s))
 
 
 def warn_unless_converged(verdict: Verdict, rounds: int, stacklevel: int) -> None:

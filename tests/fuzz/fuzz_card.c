@@ -1,5 +1,6 @@
 /* Cards, and the messages of a meeting that carry them. What is read is printable, and is written as the same bytes. */
 #include "core/base/text.h"
+#include "core/swarm/seats.h"
 #include "start/meeting/meeting_message.h"
 
 #include <stdlib.h>
@@ -28,6 +29,27 @@ try_card(const uint8_t *bytes, size_t len)
     require_same(text, strlen(text), bytes, len);
     if (!p2pi_text_is_printable(text) || strncmp(card.endpoint, "ipc", 3) == 0)
         abort();
+}
+
+/* The seed `signed` has the only cards that this key has signed for this swarm. No other line may change a seat. */
+static void
+try_signed_cards(const uint8_t *bytes, size_t len)
+{
+    p2p_swarm *swarm;
+
+    if (p2p_swarm_new(&swarm) != P2P_OK || p2p_swarm_set(swarm, "seats", "4") != P2P_OK ||
+        p2p_swarm_set(swarm, "admitter", "KM=T)%8&IY==Y]:J<%t$kt8XVdUeyP{+)kdos()< 82db68ac9bcf3634ba0a76d2") !=
+            P2P_OK)
+        abort();
+    p2pi_seats_take(swarm, (p2pi_span){ (const char *)bytes, len });
+    for (size_t seat = 0; seat < NODES; seat++) {
+        const uint32_t serial = p2pi_seats_serial(swarm, seat);
+
+        if (serial > (seat == 2 ? 2 : 0) || (serial == 1 && strcmp(swarm->cards[seat].card.name, "bonn") != 0) ||
+            (serial == 2 && !p2pi_seats_is_empty(swarm, seat)))
+            abort();
+    }
+    p2p_swarm_destroy(&swarm);
 }
 
 static void
@@ -62,6 +84,7 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     try_card(bytes, len);
+    try_signed_cards(bytes, len);
     try_knock(bytes, len);
     try_reply(bytes, len);
     if (!p2pi_text_is_printable(p2p_last_error()))

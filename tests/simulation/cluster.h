@@ -6,6 +6,7 @@
  *     program_study.c   programs with their own loops, which train several models in turn, leave early and crash
  *     fleet_study.c     one site is late, absent, or has a gradient that is not finite
  *     masked_study.c    a study with masks over a faulty network, with sites that fail and return
+ *     seat_study.c      a service with seats, whose sites join, are removed, crash and change their tables
  */
 #ifndef CLUSTER_H
 #define CLUSTER_H
@@ -52,5 +53,6 @@ p2p_status table_study(uint64_t seed, int verbose);
 p2p_status program_study(uint64_t seed, int verbose);
 p2p_status fleet_study(uint64_t seed, int verbose);
 p2p_status masked_study(uint64_t seed, int verbose);
+p2p_status seat_study(uint64_t seed, int verbose);
 
 #endif

@@ -29,7 +29,7 @@ check_study_cuts_LDADD = $(unit_ldadd)
 simulation_SOURCES = %D%/simulate.c $(world_sources) $(study_sources) \
 	%D%/fleet_study.c %D%/link_study.c %D%/link_study.h \
 	%D%/model_check.c %D%/model_check.h %D%/program_study.c \
-	%D%/masked_study.c %D%/table_study.c \
+	%D%/masked_study.c %D%/seat_study.c %D%/table_study.c \
 	apps/p2popt/operate/node_model.c apps/p2popt/run/failed_sites.c apps/p2popt/run/model_output.c \
 	apps/p2popt/run/game_output.c apps/p2popt/common/option_names.c apps/p2popt/run/coefficient_table.c \
 	apps/p2popt/run/last_model.c apps/p2popt/run/site_shares.c apps/p2popt/common/terminal.c apps/p2popt/run/slow_run.c

@@ -75,11 +75,4 @@ stays_away() {
 }
 check "without it, they end without results" stays_away
 
-new_site() {
-    describe && sed -i 's/^previous:.*/previous: "1:0"/' swarm.yaml && start 1 && ends "$pid1" 60 && is "$status" 2 status &&
-        said 1.err "new in this generation" --allow-unmasked && sed -i 's/"1:0"/"2:0"/' swarm.yaml &&
-        start 1 --dry-run && ends "$pid1" 60 && said 1.out "with masks" && ! grep "new in this" 1.out
-}
-check "the new sites of a generation learn that their sums can be computed" new_site
-
 plan

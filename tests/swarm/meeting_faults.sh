@@ -10,8 +10,7 @@ check "a guest that reboots continues with the same command" meeting reboot retu
 check "another site replaces a guest that never returns" meeting reboot replaced
 check "after the meeting, the same command restarts the node" meeting restart
 check "the guests find the node of an inviter that has failed after its decision" meeting lost_decision
-check "if a guest fails for good after its promise, the advice leads to a swarm" meeting lost_for_good first
-check "the advice also leads to a new generation" meeting lost_for_good next
+check "if a guest fails for good after its promise, the advice leads to a swarm" meeting lost_for_good
 check "a restart without the table or the log withdraws the site" meeting failed_restart
 check "a full disk at the end of the meeting withdraws the site" meeting full_folder
 check "ranks that wait for long say how to end it" meeting missing_rank
@@ -26,7 +25,5 @@ if [ "${FAULTS-}" = long ]; then
 else
     check "faults at some steps of a meeting and its run" meeting steps inviter,kill,meeting:3 \
         inviter,kill,model.json:1 guest,full,meeting:2 guest,cut,meeting:2 guest,kill,message:40 guest,full,model.json:1
-    check "so in a new generation" meeting steps into-inviter,kill,swarm.yaml:1 into-member,full,meeting:1 \
-        into-guest,cut,message:20
 fi
 plan

@@ -35,11 +35,17 @@ three_commands() {
 }
 check "three commands give the pooled fit, although the relay restarts" three_commands
 
-fourth_site() {
-    at 0 invite --into mine-model && ticket 1 0.log && at 1 join --into mine-model && at 2 join --into mine-model &&
-        at 3 join "$(ticket 1 0.log)" mine.csv --name kiel --allow-unmasked && all_have_the_fit 4
+# The later site meets the inviter at the relay, and its edges also pass the relay.
+has_members() { grep -q '"reached": true' "$1/open/model.json" && is "$(grep -c '"rank"' "$1/open/model.json")" "$2" members; }
+later_site() {
+    set -- --allow-unmasked --output open
+    at 0 invite --seats 3 --rounds never mine.csv --label outcome --relay $relay --name ulm "$@" && ticket 1 0.log &&
+        at 1 join "$(ticket 1 0.log)" mine.csv --name bonn "$@" && wait_for 120 has_members 1 2 &&
+        start into 0 ip netns exec "$space-0" p2popt invite --into open --yes && ticket 1 into.log &&
+        at 3 join "$(ticket 1 into.log)" mine.csv --name kiel "$@" && exits into 0 && wait_for 120 has_members 3 3 &&
+        p2popt stop 0/open/control && exits 0 0 && exits 1 0 && exits 3 0 || show_logs
 }
-check "a fourth site joins later, and the fit is that of all four" fourth_site
+check "a site behind NAT joins a running swarm" later_site
 
 unreadable() { grep -qa 'please relay' capture && grep -qa INITIATE capture && ! grep -a 'outcome\|former\|logistic' capture; }
 check "a capture at the relay has no name of a column" unreadable

@@ -170,23 +170,11 @@ check "a y that was typed before a question approves nobody" typed_ahead
 hangup() {
     set -- --allow-unmasked --allow-missing
     scene hangup && via='nohup' && invite --nodes 3 $here --method cold --problem logistic:lambda=0.1 --rounds 4000000000 \
-        --report-every 50 "$@" && join 1 1 "$@" && join 2 2 --follow "$@" && together &&
+        --report-every 50 "$@" && join 1 1 "$@" && join 2 2 "$@" && together &&
         kill -HUP $pid1 $pid2 && together 3 && p2popt stop 0/mine-model/control && exits 0 0 && exits 1 0 && exits 2 0 &&
         is "$(grep -h '^stopped after round' tickets 1.log 2.log | cut -d: -f1 | uniq -c | awk '{ print $1 }')" 3 "equal ends"
 }
 check "after nohup, a site outlasts a hangup" hangup
-via=
-
-# With --follow, the node is a child of fork. It reads the table again, but only its parent shows progress.
-leaving_follower() {
-    set -- --allow-unmasked --allow-missing
-    scene follower && invite --nodes 3 $here --method cold --problem logistic:lambda=0.1 --rounds 4000000000 \
-        --report-every 50 "$@" && join 1 1 "$@" && via='env P2POPT_PROGRESS=0' && join 2 2 --follow "$@" && together &&
-        kill $pid2 && exits 2 0 && p2popt stop 0/mine-model/control && exits 0 0 && exits 1 0 &&
-        said 2.log "left the swarm after round" "reading mine.csv" "swarm code" &&
-        ! sed '1,/swarm code/d' 2.log | grep "reading mine.csv"
-}
-check "the node of join --follow shows no progress, and leaves after a signal to the command" leaving_follower
 via=
 
 late_start() {

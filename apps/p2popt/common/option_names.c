@@ -54,9 +54,7 @@ static const char *const settings[][2] = {
     { "`listen`", "--listen" },
     { "`relay`", "--relay" },
     { "`resume`", "--resume" },
-    { "a join with `previous`", "p2popt join --into" },
     { "a join with the member `data`", "p2popt join TICKET FILE" },
-    { "an invitation with `previous`", "p2popt invite --into" },
 };
 
 /* An option is never longer than its setting. */

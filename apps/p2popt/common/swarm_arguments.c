@@ -147,7 +147,7 @@ swarm_arguments_join(const command *own, const p2p_swarm *defaults)
             joined[n++] = completed(*row);
     joined[n++] = (command_option)OPTION_GROUP("Other keys of the swarm");
     for (size_t i = 0; names[i][0] != '\0'; i++)
-        if (!has_row(joined, names[i]) && strcmp(names[i], "previous") != 0) /* only invite --into sets it */
+        if (!has_row(joined, names[i]) && strcmp(names[i], "seats") != 0 && strcmp(names[i], "admitter") != 0)
             joined[n++] = completed((command_option)SWARM_KEY(names[i], NULL, NULL));
     assert(n < MAX_ROWS);
     self.options = joined;
@@ -171,6 +171,9 @@ swarm_arguments_take(const command *self, p2p_swarm *swarm, int opt, const char 
 {
     const char *name = swarm_arguments_key(opt), *shown = strlen(argument) < P2P_TEXT_MAX ? argument : "...";
 
+    if (strcmp(name, "rounds") == 0 && strcmp(argument, "never") == 0 && !has_row(self->options, "seats"))
+        exit(command_usage_error(self,
+                                 "--rounds never: expected a number or auto; p2popt init and invite make a service"));
     if (p2p_swarm_set(swarm, name, argument) != P2P_OK)
         exit(command_usage_error(self, "--%s %s: %s", name, shown, p2p_last_error()));
     given[opt - FIRST_KEY] = strcmp(argument, "auto") != 0;

@@ -38,5 +38,22 @@ int swarm_arguments_given(const char *key);
 const char *const *swarm_arguments_all_given(const char *further);
 /** Returns the key rounds as a number. For auto, it is that of a run without checks. */
 uint32_t swarm_arguments_rounds(const p2p_swarm *swarm);
+/** Only the commands with this option can make an open swarm or a service. */
+#define SEATS_OPTION                                                                                                 \
+    SWARM_KEY("seats", "N", "members that the swarm can have; further sites can then join while it runs")
+
+/** Returns 1 if the swarm has seats. */
+static inline int
+swarm_has_seats(const p2p_swarm *swarm)
+{
+    return swarm != NULL && *p2p_swarm_get(swarm, "seats") != '0';
+}
+
+/** Returns 1 if the key rounds is never. */
+static inline int
+swarm_is_service(const p2p_swarm *swarm)
+{
+    return swarm != NULL && *p2p_swarm_get(swarm, "rounds") == 'n';
+}
 
 #endif

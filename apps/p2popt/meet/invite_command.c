@@ -6,7 +6,8 @@
 #include "common/study_command.h"
 #include "common/terminal.h"
 #include "meet/dialogue.h"
-#include "meet/site_generation.h"
+#include "meet/site_meeting.h"
+#include "operate/admitting_site.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -14,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { OPTION_NODES = 256, OPTION_RELAY, OPTION_EXPIRES };
+enum { OPTION_NODES = 256, OPTION_RELAY, OPTION_EXPIRES, OPTION_INTO };
 enum { MAX_NODES = 1000, DAY = 86400 };
 
 typedef struct {
@@ -24,6 +25,7 @@ typedef struct {
     int has_table;
     short_form table;
     const char *study; /* the argument of --study */
+    const char *into;  /* the argument of --into */
     method_choice choice;
     json_t *keys;                                    /* the keys of the swarm that are given, with their texts */
     char announced[sizeof((p2p_choice *)0)->reason]; /* the last choice that was printed */
@@ -31,14 +33,15 @@ typedef struct {
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "nodes", OPTION_NODES, "N", "number of sites, with this one (required; with --into: one more than before)" },
+    { "nodes", OPTION_NODES, "N", "number of sites, with this one (required; with --seats: 2)" },
+    SEATS_OPTION,
+    { "into", OPTION_INTO, "DIR", "invite one further site into the running swarm of this folder, which has seats" },
     LABEL_OPTION,
     STUDY_OPTION("file with the columns and the models for FILE, instead of --label"),
     PROBLEM_KEYS,
     { "relay", OPTION_RELAY, "HOST:PORT", "transit relay, for sites that accept no connections" },
     { "expires", OPTION_EXPIRES, "TIME", "time after which an unused ticket is replaced [1d]" },
-    MEETING_OPTIONS("invite further sites into the swarm of this folder, and go on from its model",
-                    "approve each holder of a ticket without a question, also a thief",
+    MEETING_OPTIONS("approve each holder of a ticket without a question, also a thief",
                     "print one JSON object at the end on standard output, and the tickets on standard error"),
     OPTION_GROUP(GROUP_COMMON),
     METHOD_CHOICE_OPTIONS(LINK_DEFAULT),
@@ -84,9 +87,8 @@ choose(void *user, p2p_swarm *swarm)
 
     dialogue_interrupt();
     /* The meeting sets the topology if two guests cannot reach each other. */
-    p->choice.keeps = p2p_swarm_is_given(swarm, "topology") && p->site.into == NULL ? "topology" : NULL;
-    if (p2p_swarm_study(swarm) != NULL || (!p->has_table && p->choice.method == NULL) ||
-        (p->site.into != NULL && !command_is_given(OPTION_METHOD)))
+    p->choice.keeps = p2p_swarm_is_given(swarm, "topology") ? "topology" : NULL;
+    if (p2p_swarm_study(swarm) != NULL || (!p->has_table && p->choice.method == NULL))
         return P2P_OK;
     st = method_choice_apply(&p->choice, swarm, p2p_swarm_size(swarm), NULL);
     if (st == P2P_OK && strcmp(p->announced, p->choice.rules.reason) != 0)
@@ -109,6 +111,9 @@ take_option(invite_request *p, p2p_swarm *swarm, int opt)
         break;
     case OPTION_STUDY:
         p->study = optarg;
+        break;
+    case OPTION_INTO:
+        p->into = optarg;
         break;
     case OPTION_RELAY:
         p->site.meeting.relay = optarg;
@@ -156,6 +161,10 @@ check_study_options(const invite_request *p)
 {
     const char *option = p->table.label != NULL ? "label" : option_beyond_study(p, 0);
 
+    if (option != NULL && strcmp(option, "seats") == 0)
+        exit(command_usage_error(
+            &p->cmd,
+            "--seats: a study expects none, because the difference of two sums would reveal the sums of a new site"));
     if (option != NULL)
         exit(command_usage_error(&p->cmd, "--%s does nothing in a study", option));
 }
@@ -227,6 +236,26 @@ take_table(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
 }
 
 static void
+check_into_options(const invite_request *p, int operands)
+{
+    static const int useful[] = { OPTION_INTO,        OPTION_RELAY,       OPTION_EXPIRES,
+                                  OPTION_SITE_YES,    OPTION_SITE_KEY,    OPTION_SITE_HOST,
+                                  OPTION_SITE_EXPECT, OPTION_NODE_LISTEN, OPTION_NODE_CONTROL };
+
+    if (operands > 0)
+        exit(command_usage_error(&p->cmd, "--into keeps the table of this site: expected no FILE"));
+    for (const command_option *row = p->cmd.options; row->name != NULL; row++) {
+        bool is_useful = command_row_is_group(row);
+
+        for (size_t i = 0; i < sizeof useful / sizeof *useful; i++)
+            is_useful |= row->code == useful[i];
+        if (!is_useful && command_is_given(row->code))
+            exit(command_usage_error(&p->cmd, "--%s does nothing with --into, because the swarm goes on as it is",
+                                     row->name));
+    }
+}
+
+static void
 read_arguments(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
 {
     int opt;
@@ -237,8 +266,12 @@ read_arguments(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
     while ((opt = command_next_option(&p->cmd, argc, argv)) != -1)
         if (!site_meeting_take(&p->site, opt, argc, argv))
             take_option(p, swarm, opt);
-    if (p->site.into != NULL)
+    if (p->into != NULL) {
+        check_into_options(p, argc - optind);
         return;
+    }
+    if (p->nodes == 0 && swarm_has_seats(swarm))
+        p->nodes = 2;
     if (p->nodes == 0)
         exit(command_usage_error(&p->cmd, "--nodes is missing"));
     p->has_table =
@@ -265,74 +298,47 @@ dry_run(invite_request *p, p2p_swarm *swarm)
     return st == P2P_OK ? command_flush(&p->cmd) : command_failure(&p->cmd, st);
 }
 
-/* The keys that are given replace the keys of the earlier generation. */
-static p2p_status
-continue_settings(const invite_request *p, p2p_swarm **settings)
+/* The node gets the cards also after a failure, because the guest may have its card by then. */
+static int
+invite_into(invite_request *p)
 {
-    const char *key;
-    json_t *value;
-    p2p_status st;
+    p2p_meeting *meeting = &p->site.meeting;
+    admitting_site own;
+    p2p_status st = admitting_site_open(&own, p->into, p->site.key, p->site.node.control);
+    int status;
 
-    p2p_swarm_destroy(settings);
-    st = p2p_swarm_copy_settings(settings, p->site.previous);
-    if (st == P2P_OK && p->choice.method != NULL)
-        st = p2p_swarm_set(*settings, "method", p->choice.method);
-    json_object_foreach(p->keys, key, value)
-    {
-        if (st == P2P_OK)
-            st = p2p_swarm_set(*settings, key, json_string_value(value));
+    if (st != P2P_OK || (st = admitting_site_ask(&own, "status")) != P2P_OK) {
+        admitting_site_close(&own);
+        return command_failure(&p->cmd, st);
     }
-    return st;
-}
-
-static void
-begin_generation(invite_request *p, p2p_swarm **settings, int operands)
-{
-    size_t members;
-    p2p_status st;
-
-    if (operands > 0 || p->table.label != NULL || p->study != NULL || swarm_arguments_given("data") ||
-        swarm_arguments_given("shard"))
-        exit(command_usage_error(&p->cmd,
-                                 "--into keeps the tables: expected no FILE, --label, --study, --data or --shard"));
-    if (!command_is_given(OPTION_METHOD) && (p->choice.step != NULL || p->choice.links_given))
-        exit(command_usage_error(&p->cmd, "--into keeps the method: --lr and --links need --method"));
-    site_generation_begin(&p->site);
-    p->has_table = p->site.resumes;
-    if (p->site.resumes)
-        return;
-    if (p2p_swarm_study(p->site.previous) != NULL)
-        check_study_options(p);
-    members = p2p_swarm_size(p->site.previous);
-    if ((p->nodes = p->nodes > 0 ? p->nodes : members + 1) <= members)
-        exit(command_usage_error(&p->cmd, "--nodes %zu: expected more than the %zu members", p->nodes, members));
-    if ((st = continue_settings(p, settings)) != P2P_OK)
-        exit(command_failure(&p->cmd, st));
-    p->has_table = *p2p_swarm_get(*settings, "data") != '\0';
-    if (members > 1)
-        terminal_line(stderr,
-                      "p2popt invite: each other member without --follow runs: p2popt join --into ITS-FOLDER%s%s",
-                      p->site.meeting.relay != NULL ? " --relay " : "",
-                      p->site.meeting.relay != NULL ? p->site.meeting.relay : "");
+    site_meeting_open(&p->site, 0);
+    p->has_table = *p2p_swarm_get(own.swarm, "data") != '\0';
+    meeting->identity = &own.identity;
+    meeting->on_ticket = print_ticket;
+    meeting->approve = approve;
+    st = p2p_swarm_invite_into(own.swarm, meeting);
+    dialogue_interrupt();
+    status = st == P2P_OK ? EXIT_OK : command_failure(&p->cmd, st);
+    if ((st = admitting_site_ask(&own, "admit")) != P2P_OK)
+        status = command_failure(&p->cmd, st);
+    admitting_site_close(&own);
+    return status;
 }
 
 static int
 meet(invite_request *p, const p2p_swarm *settings)
 {
-    const size_t members = p->site.into != NULL ? p2p_swarm_size(p->site.previous) : 1;
     p2p_meeting *meeting = &p->site.meeting;
     p2p_swarm *swarm = NULL;
 
-    if (p->site.into == NULL) {
-        site_meeting_begin(&p->site, p->has_table ? p->table.output : "site", 0);
-        short_form_print(&p->cmd, &p->table);
-    }
+    site_meeting_begin(&p->site, p->has_table ? p->table.output : "site", 0);
+    short_form_print(&p->cmd, &p->table);
     if (p->site.resumes)
         return site_meeting_end(&p->site, &swarm, P2P_OK);
     meeting->on_ticket = print_ticket;
     meeting->approve = approve;
     meeting->choose = choose;
-    return site_meeting_end(&p->site, &swarm, p2p_swarm_invite(&swarm, settings, p->nodes - members, meeting));
+    return site_meeting_end(&p->site, &swarm, p2p_swarm_invite(&swarm, settings, p->nodes - 1, meeting));
 }
 
 static int
@@ -349,15 +355,17 @@ run(int argc, char **argv)
         return command_failure(&invite_command, st);
     p.cmd = swarm_arguments_join(&invite_command, settings);
     read_arguments(&p, settings, argc, argv);
-    if (p.site.into != NULL)
-        begin_generation(&p, &settings, argc - optind);
+    if (p.into != NULL) {
+        p2p_swarm_destroy(&settings);
+        return invite_into(&p);
+    }
     status = p.site.node.site.dry_run ? dry_run(&p, settings) : meet(&p, settings);
     p2p_swarm_destroy(&settings);
     if (status != EXIT_OK || p.site.node.site.dry_run)
         return status;
     if (!p.has_table)
         return site_meeting_print_use(&p.site);
-    return site_generation_run(&p.site);
+    return site_meeting_run_node(&p.site);
 }
 
 const command invite_command = {

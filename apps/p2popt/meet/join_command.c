@@ -2,26 +2,20 @@
 #include "commands.h"
 #include "common/plugin_arguments.h"
 #include "common/short_form.h"
-#include "meet/site_follower.h"
-#include "meet/site_generation.h"
+#include "meet/site_meeting.h"
 
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { OPTION_FOLLOW = 256, OPTION_RELAY };
 enum { TICKET_SIZE = 1024 };
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "follow", OPTION_FOLLOW, NULL, "while the node runs, agree to further sites without a question" },
     PLUGIN_OPTION,
-    MEETING_OPTIONS("stay a member of the swarm in this folder when node 0 invites a further site",
-                    "agree to the settings and the members, but not to findings or unmasked runs",
+    MEETING_OPTIONS("agree to the settings and the members, but not to findings or unmasked runs",
                     "print one JSON object at the end, and nothing else, on standard output"),
-    OPTION_GROUP(GROUP_NETWORK),
-    { "relay", OPTION_RELAY, "HOST:PORT", "with --into: the relay that the inviter has given [that of the swarm]" },
     { NULL, 0, NULL, NULL },
 };
 
@@ -56,8 +50,6 @@ join_with_ticket(site_meeting *site, int argc, char **argv)
     p2p_swarm *swarm = NULL;
     int from_stdin, status;
 
-    if (site->meeting.relay != NULL)
-        return command_usage_error(&join_command, "--relay: needs --into, because a ticket names its relay");
     if (optind == argc)
         return command_usage_error(&join_command, "the ticket is missing: expected a line of p2popt invite, or -");
     if ((from_stdin = strcmp(argv[optind], "-") == 0))
@@ -81,58 +73,27 @@ join_with_ticket(site_meeting *site, int argc, char **argv)
 }
 
 static int
-stay_member(site_meeting *site, int argc)
-{
-    p2p_swarm *swarm = NULL;
-
-    if (optind < argc)
-        return command_usage_error(
-            &join_command,
-            "--into: expected no ticket and no file, because the folder has the key and names the table");
-    site_generation_begin(site);
-    site->meeting.agree = site_generation_agree;
-    site->meeting.confirm = site_generation_confirm;
-    return site_meeting_end(site, &swarm, site->resumes ? P2P_OK : p2p_swarm_follow(&swarm, &site->meeting));
-}
-
-static int
-has_table(const site_meeting *site)
-{
-    return site->previous != NULL ? *p2p_swarm_get(site->previous, "data") != '\0' : site->meeting.data != NULL;
-}
-
-static int
 run(int argc, char **argv)
 {
     static site_meeting site;
-    int opt, follows = 0, status;
+    int opt, status;
 
     site_meeting_init(&site, &join_command, argc, argv);
     while ((opt = command_next_option(&join_command, argc, argv)) != -1)
-        if (opt == OPTION_FOLLOW)
-            follows = 1;
-        else if (opt == OPTION_RELAY)
-            site.meeting.relay = optarg;
-        else
-            site_meeting_take(&site, opt, argc, argv);
-    if (follows && (site.node.site.dry_run || (site.into == NULL && optind + 1 == argc)))
-        return command_usage_error(&join_command,
-                                   "--follow needs a running node: expected a table, and no --dry-run");
+        site_meeting_take(&site, opt, argc, argv);
     site.review.asks = !site.yes;
-    status = site.into != NULL ? stay_member(&site, argc) : join_with_ticket(&site, argc, argv);
+    status = join_with_ticket(&site, argc, argv);
     if (status != EXIT_OK)
         return status;
-    if (!has_table(&site))
+    if (site.meeting.data == NULL)
         return site_meeting_print_use(&site);
-    if (follows)
-        return site_follower_run(&site);
-    return site_generation_run(&site);
+    return site_meeting_run_node(&site);
 }
 
 const command join_command = {
     .name = "join",
     .summary = "Take part in a swarm with a ticket",
-    .usage = "TICKET|- [FILE] [OPTION]...\n--into DIR [OPTION]...",
+    .usage = "TICKET|- [FILE] [OPTION]...",
     .options = options,
     .run = run,
     .examples = { { "Join with the own table, and answer the question", "p2popt join \"$TICKET\" mine.csv" },

@@ -1,5 +1,6 @@
 #include "meet/offer_review.h"
 
+#include "common/swarm_arguments.h"
 #include "meet/dialogue.h"
 
 #include <stdio.h>
@@ -100,6 +101,9 @@ present(offer_review *self, p2p_swarm *offer, size_t rank)
     dialogue_interrupt();
     print_settings(self, offer, defaults, rank);
     p2p_swarm_destroy(&defaults);
+    if (swarm_has_seats(offer))
+        fputs("The swarm has seats: node 0 has the admitting key, and can add members later without a question.\n",
+              stderr);
     if (*p2p_swarm_get(offer, "data") != '\0')
         return disclose(self, offer, rank);
     fputs("Other sites receive the models or updates of your program, which can reveal its training data.\n", stderr);

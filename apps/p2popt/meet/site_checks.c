@@ -10,15 +10,14 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* The node of an earlier generation has the port until it ends. */
 static p2p_status
-check_port(const char *option, const char *text, int is_running)
+check_port(const char *option, const char *text)
 {
     http_address address;
     p2p_status st = http_address_parse(&address, option, text);
     int fd;
 
-    if (st != P2P_OK || is_running || (fd = socket(address.socket.any.sa_family, SOCK_STREAM, 0)) < 0)
+    if (st != P2P_OK || (fd = socket(address.socket.any.sa_family, SOCK_STREAM, 0)) < 0)
         return st;
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int));
     if (bind(fd, &address.socket.any,
@@ -40,17 +39,17 @@ check_log(const char *path)
 }
 
 p2p_status
-site_check_node(const node_request *node, int is_running)
+site_check_node(const node_request *node)
 {
     p2p_status st = P2P_OK;
 
     if (node->metrics_listen != NULL)
-        st = check_port("metrics-listen", node->metrics_listen, is_running);
+        st = check_port("metrics-listen", node->metrics_listen);
     if (st == P2P_OK && node->page.wanted)
-        st = check_port("web", node->page.address, is_running);
+        st = check_port("web", node->page.address);
     if (st == P2P_OK && node->saving.folder != NULL)
         st = output_folder(node->saving.folder);
-    if (st == P2P_OK && node->control != NULL && !is_running && !control_socket_is_possible(node->control))
+    if (st == P2P_OK && node->control != NULL && !control_socket_is_possible(node->control))
         st = p2p_fail(P2P_EIO, "--control %s: expected a short path that is free, in a folder that exists",
                       node->control);
     return st == P2P_OK && node->log != NULL ? check_log(node->log) : st;
@@ -66,10 +65,11 @@ site_is_expected(const site_list *expected, const char *key)
 }
 
 p2p_status
-site_check_members(const site_list *expected, const p2p_swarm *swarm, size_t first, size_t own_rank)
+site_check_members(const site_list *expected, const p2p_swarm *swarm, size_t own_rank)
 {
-    for (size_t rank = first; rank < p2p_swarm_size(swarm); rank++)
-        if (rank != own_rank && !site_is_expected(expected, p2p_swarm_public_key(swarm, rank)))
+    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++)
+        if (rank != own_rank && p2p_swarm_public_key(swarm, rank) != NULL &&
+            !site_is_expected(expected, p2p_swarm_public_key(swarm, rank)))
             return p2p_fail(P2P_EREFUSED,
                             "%s has the key %s, which --expect does not name: no data have left this site",
                             p2p_swarm_label(swarm, rank).s, p2p_swarm_public_key(swarm, rank));

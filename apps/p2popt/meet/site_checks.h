@@ -6,15 +6,15 @@
 #include "operate/site_list.h"
 
 /** Try the ports and the files of the node, so that a mistake shows before the meeting. P2P_EINVAL, P2P_EIO. */
-p2p_status site_check_node(const node_request *node, int is_running);
+p2p_status site_check_node(const node_request *node);
 
 /** Returns 1 if the list is empty, or has the key. */
 int site_is_expected(const site_list *expected, const char *key);
 /**
- * Check the option --expect: it names only members, and all other sites from the rank `first` on. An empty list passes.
+ * Check the option --expect: it names only members, and all other sites. An empty list passes.
  *
  * @return P2P_OK; P2P_EREFUSED.
  */
-p2p_status site_check_members(const site_list *expected, const p2p_swarm *swarm, size_t first, size_t own_rank);
+p2p_status site_check_members(const site_list *expected, const p2p_swarm *swarm, size_t own_rank);
 
 #endif

@@ -1,6 +1,7 @@
 #include "meet/site_folder.h"
 
 #include "common/output_file.h"
+#include "common/swarm_arguments.h"
 #include "os_file.h"
 #include "run/folder_lock.h"
 
@@ -69,7 +70,7 @@ site_folder_claim(const site_folder *self)
     return P2P_OK;
 }
 
-/* ---- restarts and later generations */
+/* ---- restarts */
 
 /* A new model replaces the file of an earlier run, so it has another stamp. */
 static p2p_text
@@ -85,16 +86,12 @@ stamp_of(const site_folder *self, const p2p_swarm *swarm)
     return stamp;
 }
 
-/* A name that is no UTF-8 becomes null. The next command must then run in the same directory. */
 p2p_status
-site_folder_record(const site_folder *self, const p2p_swarm *swarm, const site_run *run, json_t *options)
+site_folder_record(const site_folder *self, const p2p_swarm *swarm, const site_run *run)
 {
-    char directory[4096];
-    json_t *record = json_pack("{s:o?, s:o?, s:o, s:s, s:s, s:s, s:b, s:b, s:i}", "directory",
-                               json_string(getcwd(directory, sizeof directory)), "folder", json_string(self->path),
-                               "options", options, "command", run->command, "code", p2p_swarm_code(swarm).s,
+    json_t *record = json_pack("{s:s, s:s, s:s, s:b, s:b}", "command", run->command, "code", p2p_swarm_code(swarm).s,
                                "earlier_model", stamp_of(self, swarm).s, "allow_unmasked", run->allow_unmasked,
-                               "accept_findings", run->accept_findings, "earlier_sites", run->earlier_sites);
+                               "accept_findings", run->accept_findings);
     char *text = json_dumps(record, JSON_INDENT(2));
     const p2p_status st = text != NULL ? output_write(self->record, text, strlen(text))
                                        : p2p_fail(P2P_ENOMEM, "%s: no memory", self->record);
@@ -110,7 +107,7 @@ has_result(const site_folder *self, const p2p_swarm *swarm, const char *earlier)
     p2p_model *model;
     p2p_end end;
 
-    if (strcmp(stamp_of(self, swarm).s, earlier) == 0)
+    if (strcmp(stamp_of(self, swarm).s, earlier) == 0 || swarm_is_service(swarm))
         return 0;
     if (p2p_swarm_study(swarm) != NULL)
         return has_file(self, "study.json");
@@ -129,9 +126,8 @@ site_folder_is_interrupted(const site_folder *self, site_run *run)
     p2p_swarm *swarm = NULL;
     site_run saved = *run;
     const int is_interrupted =
-        json_unpack(record, "{s:s, s:s, s:s, s:b, s?b, s:i}", "command", &hash, "code", &code, "earlier_model",
-                    &earlier, "allow_unmasked", &saved.allow_unmasked, "accept_findings", &saved.accept_findings,
-                    "earlier_sites", &saved.earlier_sites) == 0 &&
+        json_unpack(record, "{s:s, s:s, s:s, s:b, s?b}", "command", &hash, "code", &code, "earlier_model", &earlier,
+                    "allow_unmasked", &saved.allow_unmasked, "accept_findings", &saved.accept_findings) == 0 &&
         strcmp(hash, run->command) == 0 && p2p_swarm_read(&swarm, self->description) == P2P_OK &&
         strcmp(code, p2p_swarm_code(swarm).s) == 0 && *p2p_swarm_get(swarm, "data") != '\0' &&
         !has_result(self, swarm, earlier) && !folder_is_locked(self->path);
@@ -141,42 +137,4 @@ site_folder_is_interrupted(const site_folder *self, site_run *run)
     p2p_swarm_destroy(&swarm);
     json_decref(record);
     return is_interrupted;
-}
-
-p2p_status
-site_folder_archive(const site_folder *self, const p2p_swarm *earlier)
-{
-    char path[sizeof self->description];
-
-    snprintf(path, sizeof path, "%s/swarm-%zu.yaml", self->path, p2p_swarm_size(earlier));
-    return p2p_swarm_write(earlier, path);
-}
-
-static int
-is_same_folder(const char *path, const char *directory, const char *folder)
-{
-    char recorded[8200];
-    struct stat a, b;
-
-    snprintf(recorded, sizeof recorded, "%s/%s", folder[0] == '/' ? "" : directory, folder);
-    return stat(path, &a) == 0 && stat(recorded, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
-}
-
-p2p_status
-site_folder_enter(site_folder *self, const char *path, json_t **options)
-{
-    static json_t *record;
-    char file[sizeof self->description];
-    const char *directory, *folder;
-    json_error_t error;
-
-    snprintf(file, sizeof file, "%.4000s/" RECORD, path);
-    if ((record = json_load_file(file, 0, &error)) == NULL)
-        return p2p_fail(P2P_EIO, "--into %s: expected the folder of an earlier p2popt invite or join: %s", path,
-                        error.text);
-    *options = json_object_get(record, "options");
-    if (json_unpack(record, "{s:s, s:s}", "directory", &directory, "folder", &folder) == 0 &&
-        is_same_folder(path, directory, folder) && chdir(directory) == 0)
-        path = folder;
-    return site_folder_name(self, path);
 }

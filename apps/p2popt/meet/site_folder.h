@@ -25,22 +25,11 @@ typedef struct {
     char command[33];   /* a hash of its words */
     int allow_unmasked; /* the consent of the operator */
     int accept_findings;
-    int earlier_sites; /* of the previous generation, or 0 */
 } site_run;
 
-/** Record the run, the working directory and the options of the node. It takes `options`. P2P_EIO. */
-p2p_status site_folder_record(const site_folder *self, const p2p_swarm *swarm, const site_run *run, json_t *options);
+/** Record the run. P2P_EIO. */
+p2p_status site_folder_record(const site_folder *self, const p2p_swarm *swarm, const site_run *run);
 /** Returns 1 and completes *run if run->command has started a run here that has not ended, and that has no node now. */
 int site_folder_is_interrupted(const site_folder *self, site_run *run);
-/** Keep the description of an earlier generation as swarm-NODES.yaml. P2P_EIO. */
-p2p_status site_folder_archive(const site_folder *self, const p2p_swarm *earlier);
-
-/**
- * Name the files of a recorded folder. Move to the recorded directory, unless the folder is no longer there.
- *
- * @param options set to the recorded options, which last until the process ends.
- * @return P2P_OK; P2P_EIO; P2P_EINVAL.
- */
-p2p_status site_folder_enter(site_folder *self, const char *path, json_t **options);
 
 #endif

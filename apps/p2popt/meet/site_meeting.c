@@ -55,9 +55,6 @@ site_meeting_take(site_meeting *self, int opt, int argc, char **argv)
     case OPTION_SITE_OUTPUT:
         self->output = optarg;
         return 1;
-    case OPTION_SITE_INTO:
-        self->into = optarg;
-        return 1;
     case OPTION_SITE_KEY:
         self->key = optarg;
         return 1;
@@ -72,37 +69,6 @@ site_meeting_take(site_meeting *self, int opt, int argc, char **argv)
     default:
         return node_request_take(&self->node, self->cmd, opt, optarg);
     }
-}
-
-/* A consent holds only for the run for which it was given. */
-static int
-is_lasting(int opt)
-{
-    return opt != OPTION_ALLOW_UNMASKED && opt != OPTION_ACCEPT_FINDINGS && opt != OPTION_DRY_RUN &&
-           opt != OPTION_START && opt != OPTION_NODE_JSON;
-}
-
-void
-site_meeting_inherit(site_meeting *self, const json_t *options)
-{
-    for (const command_option *row = self->cmd->options; row->name != NULL; row++) {
-        const json_t *earlier = json_object_get(options, row->name);
-
-        if (json_is_string(earlier) && is_lasting(row->code) && node_request_argument(&self->node, row->code) == NULL)
-            node_request_take(&self->node, self->cmd, row->code, json_string_value(earlier));
-    }
-}
-
-static json_t *
-lasting_options(site_meeting *self)
-{
-    json_t *options = json_object();
-    const char *argument;
-
-    for (const command_option *row = node_options; row->name != NULL; row++)
-        if (is_lasting(row->code) && (argument = node_request_argument(&self->node, row->code)) != NULL)
-            json_object_set_new(options, row->name, json_text(argument));
-    return options;
 }
 
 void
@@ -125,7 +91,7 @@ on_wait(void *user)
     const int invites = self->meeting.on_ticket != NULL;
 
     progress_postpone();
-    if (!has_explained && (has_explained = self->previous != NULL || access(self->folder.journal, F_OK) == 0)) {
+    if (!has_explained && (has_explained = access(self->folder.journal, F_OK) == 0)) {
         dialogue_interrupt();
         terminal_line(stderr, "p2popt %s: Ctrl-C ends %s. After a crash, the same command continues", self->cmd->name,
                       invites ? "the invitation" : "the wait");
@@ -153,11 +119,11 @@ agree(void *user, p2p_swarm *offer, size_t rank, int again)
     return offer_review_ask(&self->review, offer, rank, again);
 }
 
-p2p_status
-site_meeting_confirm(void *user, p2p_swarm *swarm, size_t rank, int again)
+static p2p_status
+confirm(void *user, p2p_swarm *swarm, size_t rank, int again)
 {
     site_meeting *self = user;
-    const p2p_status st = site_check_members(&self->expected, swarm, p2p_swarm_size(self->previous), rank);
+    const p2p_status st = site_check_members(&self->expected, swarm, rank);
 
     if (st != P2P_OK || self->yes || !self->review.has_terminal || self->node.site.dry_run)
         return st;
@@ -203,7 +169,6 @@ site_meeting_open(site_meeting *self, int stdin_is_used)
     self->review.has_terminal = !self->yes && dialogue_open(stdin_is_used);
     if (!self->yes && !self->review.has_terminal)
         exit(command_usage_error(self->cmd, "there is no terminal for the questions: expected one, or --yes"));
-    resume(self);
     st = self->resumes ? P2P_OK : saving_prepare(&self->node.saving, &(p2p_node_config){ 0 });
     saving_clear(&self->node.saving);
     signals_watch_once();
@@ -215,7 +180,7 @@ site_meeting_open(site_meeting *self, int stdin_is_used)
     m->listen = self->node.listen;
     m->identity = &self->identity;
     m->agree = agree;
-    m->confirm = site_meeting_confirm;
+    m->confirm = confirm;
     m->journal = self->folder.journal;
     m->on_wait = on_wait;
     m->on_log = on_log;
@@ -248,10 +213,11 @@ site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used)
 
     if (st != P2P_OK)
         exit(command_failure(self->cmd, st));
+    resume(self);
     site_meeting_open(self, stdin_is_used);
     if ((!self->resumes && (st = site_folder_check_unused(&self->folder)) != P2P_OK) ||
         (st = site_folder_claim(&self->folder)) != P2P_OK ||
-        (!self->resumes && ((st = site_check_node(&self->node, 0)) != P2P_OK || (st = save_key(self)) != P2P_OK)))
+        (!self->resumes && ((st = site_check_node(&self->node)) != P2P_OK || (st = save_key(self)) != P2P_OK)))
         exit(command_failure(self->cmd, st));
 }
 
@@ -263,11 +229,9 @@ write_folder(site_meeting *self, const p2p_swarm *swarm)
 
     self->run.allow_unmasked = self->node.site.allow_unmasked;
     self->run.accept_findings = self->node.site.accept_findings;
-    self->run.earlier_sites = (int)p2p_swarm_size(self->previous);
-    if ((st = site_folder_record(&self->folder, swarm, &self->run, lasting_options(self))) != P2P_OK)
+    if ((st = site_folder_record(&self->folder, swarm, &self->run)) != P2P_OK)
         return st;
-    st = self->previous != NULL ? site_folder_archive(&self->folder, self->previous)
-                                : certificate_write(self->folder.certificate, name_of(self), &self->identity, 1);
+    st = certificate_write(self->folder.certificate, name_of(self), &self->identity, 1);
     return st == P2P_OK ? p2p_swarm_write(swarm, self->folder.description) : st;
 }
 
@@ -332,17 +296,10 @@ remedy_of(const site_meeting *self)
     static char text[2 * sizeof self->folder.description + 256];
     const site_folder *folder = &self->folder;
 
-    if (self->run.earlier_sites > 0)
-        snprintf(text, sizeof text,
-                 "if a new site never returns, return to the earlier generation: end this command, and rename "
-                 "%s/swarm-%d.yaml to %s. Then --into works again",
-                 folder->path, self->run.earlier_sites, folder->description);
-    else
-        snprintf(text, sizeof text,
-                 "if a site never returns, the others meet again: end this command, delete %s, and %s",
-                 folder->description,
-                 strcmp(self->cmd->name, "invite") == 0 ? "repeat the command with --force for new tickets"
-                                                        : "join with --force and a new ticket");
+    snprintf(text, sizeof text, "if a site never returns, the others meet again: end this command, delete %s, and %s",
+             folder->description,
+             strcmp(self->cmd->name, "invite") == 0 ? "repeat the command with --force for new tickets"
+                                                    : "join with --force and a new ticket");
     return text;
 }
 

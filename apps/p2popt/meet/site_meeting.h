@@ -14,17 +14,15 @@ enum {
     OPTION_SITE_HOST,
     OPTION_SITE_YES,
     OPTION_SITE_OUTPUT,
-    OPTION_SITE_INTO,
     OPTION_SITE_KEY,
     OPTION_SITE_EXPECT
 };
 
 /* clang-format off */
-#define MEETING_OPTIONS(into, yes, json) \
+#define MEETING_OPTIONS(yes, json) \
     { "name", OPTION_SITE_NAME, "NAME", "name of this site, in logs and in the model [the name of the machine]" }, \
     { "yes", OPTION_SITE_YES, NULL, yes }, \
     { "output", OPTION_SITE_OUTPUT, "DIR", "folder for the description, the key and the model [FILE-model, or site]" }, \
-    { "into", OPTION_SITE_INTO, "DIR", into }, \
     { "certificate", OPTION_SITE_KEY, "FILE", "key pair of this site, from p2popt keygen [a new one]" }, \
     { "expect", OPTION_SITE_EXPECT, "KEY|FILE", "public key of another site; repeat it to name all of them" }, \
     FORCE_OPTION, \
@@ -49,9 +47,7 @@ enum {
 typedef struct {
     const command *cmd;
     const char *output;
-    const char *into;    /* the folder of a site that continues; NULL: the site is new */
-    p2p_swarm *previous; /* the description that the meeting continues, or NULL */
-    const char *key;     /* the argument of --certificate, or NULL */
+    const char *key; /* the argument of --certificate, or NULL */
     int yes;
     int resumes; /* the meeting has ended earlier, so only the node starts */
     site_run run;
@@ -72,12 +68,6 @@ int site_meeting_take(site_meeting *self, int opt, int argc, char **argv);
 /** Call this if the site has no table. An option for the node then ends the process. */
 void site_meeting_expect_no_node(site_meeting *self);
 
-/** Take the options of an earlier command for the node, unless they are given again. The texts are borrowed. */
-void site_meeting_inherit(site_meeting *self, const json_t *options);
-
-/** The question `confirm` of p2p_meeting. */
-p2p_status site_meeting_confirm(void *self, p2p_swarm *swarm, size_t rank, int again);
-
 /**
  * Returns 1 if the command only restarts its node. It must then leave the table to the node, which withdraws if it fails.
  *
@@ -85,11 +75,11 @@ p2p_status site_meeting_confirm(void *self, p2p_swarm *swarm, size_t rank, int a
  */
 int site_meeting_is_restart(site_meeting *self, short_form *table, const char *file);
 
-/** Check the options, and set the common callbacks and `resumes`. An error ends the process. */
+/** Check the options, and set the common callbacks. An error ends the process. */
 void site_meeting_open(site_meeting *self, int stdin_is_used);
 
 /**
- * Check the options, claim the folder, save the key pair, and call site_meeting_open. An error ends the process.
+ * Check the options, set `resumes`, claim the folder, save the key pair, and call site_meeting_open. An error ends the process.
  *
  * @param folder        the default of --output.
  * @param stdin_is_used as for dialogue_open.

@@ -1,8 +1,21 @@
-/* p2popt admit: have running nodes go by the keys that their swarm description has now. */
+/* p2popt admit: have running nodes go by the keys that their swarm description has now, or remove a member. */
 #include "commands.h"
+#include "operate/admitting_site.h"
 #include "operate/control_socket.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { OPTION_REMOVE = 256, OPTION_CERTIFICATE, OPTION_CONTROL };
+
+static const command_option options[] = {
+    OPTION_GROUP(GROUP_COMMON),
+    { "remove", OPTION_REMOVE, "NAME|RANK", "empty the seat of this member of the swarm in DIR" },
+    { "certificate", OPTION_CERTIFICATE, "FILE", "with --remove: the admitting key [that of DIR]" },
+    { "control", OPTION_CONTROL, "FILE", "with --remove: the socket of the node of this site [DIR/control]" },
+    { NULL, 0, NULL, NULL },
+};
 
 static long long
 count(const json_t *answer, const char *key)
@@ -10,15 +23,59 @@ count(const json_t *answer, const char *key)
     return (long long)json_integer_value(json_object_get(answer, key));
 }
 
+/* A name is never only digits. */
+static p2p_status
+find_member(const p2p_swarm *swarm, const char *word, size_t *rank)
+{
+    char *end;
+
+    *rank = strtoul(word, &end, 10);
+    if (end != word && *end == '\0')
+        return P2P_OK;
+    for (*rank = 0; *rank < p2p_swarm_size(swarm); ++*rank)
+        if (p2p_swarm_node_name(swarm, *rank) != NULL && strcmp(p2p_swarm_node_name(swarm, *rank), word) == 0)
+            return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "--remove %s: expected the name or the rank of a member", word);
+}
+
+static int
+remove_member(const char *folder, const char *member, const char *certificate, const char *control)
+{
+    admitting_site site;
+    size_t rank = 0;
+    p2p_status st = admitting_site_open(&site, folder, certificate, control);
+
+    if (st == P2P_OK && (st = find_member(site.swarm, member, &rank)) == P2P_OK &&
+        (st = admitting_site_ask(&site, "status")) == P2P_OK &&
+        (st = p2p_swarm_empty_seat(site.swarm, &site.identity, rank)) == P2P_OK &&
+        (st = admitting_site_ask(&site, "admit")) == P2P_OK)
+        printf("seat %zu is empty: the node of this site passes the card on\n", rank);
+    admitting_site_close(&site);
+    return st == P2P_OK ? command_flush(&admit_command) : command_failure(&admit_command, st);
+}
+
 static int
 run(int argc, char **argv)
 {
     const command *self = &admit_command;
     json_t *answer;
+    const char *member = NULL, *certificate = NULL, *control = NULL;
     p2p_status st = P2P_OK;
 
-    while (command_next_option(self, argc, argv) != -1)
-        ;
+    for (int opt; (opt = command_next_option(self, argc, argv)) != -1;)
+        if (opt == OPTION_REMOVE)
+            member = optarg;
+        else if (opt == OPTION_CERTIFICATE)
+            certificate = optarg;
+        else
+            control = optarg;
+    if (member != NULL && optind + 1 != argc)
+        return command_usage_error(self, "--remove: expected one DIR, the folder of the site that has invited");
+    if (member != NULL)
+        return remove_member(argv[optind], member, certificate, control);
+    if (certificate != NULL || control != NULL)
+        return command_usage_error(self, "--%s does nothing without --remove",
+                                   control != NULL ? "control" : "certificate");
     if (optind == argc)
         return command_usage_error(self, "expected an ENDPOINT for each node to update, found none");
     for (int i = optind; i < argc && (st = control_socket_ask(argv[i], "admit", &answer)) == P2P_OK; i++) {
@@ -31,9 +88,10 @@ run(int argc, char **argv)
 const command admit_command = {
     .name = "admit",
     .summary = "Load new keys of the swarm into running nodes",
-    .usage = "ENDPOINT...",
+    .usage = "ENDPOINT...\nDIR --remove NAME|RANK [OPTION]...",
+    .options = options,
     .run = run,
     .examples = { { "Let the node with --control node.control read the keys again", "p2popt admit node.control" },
-                  { "Update two nodes", "p2popt admit node-0.control node-1.control" } },
+                  { "Remove a member from a swarm with seats", "p2popt admit mine-model --remove bonn" } },
     .operands = "FILE",
 };

@@ -93,6 +93,8 @@ private_network(const char *endpoint)
 {
     unsigned a, b, c, d, port;
 
+    if (endpoint == NULL) /* an empty seat */
+        return PUBLIC;
     if (sscanf(endpoint, "tcp://%3u.%3u.%3u.%3u:%5u", &a, &b, &c, &d, &port) != 5)
         return host_list_is_outbound(endpoint) ? UNKNOWN_NETWORK : PUBLIC;
     if (a == 10 || (a == 172 && b / 16 == 1) || (a == 192 && b == 168) || (a == 100 && b / 64 == 1))

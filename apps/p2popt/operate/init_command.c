@@ -93,6 +93,20 @@ add_nodes(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
     return st;
 }
 
+/* Node 0 admits the members. */
+static p2p_status
+name_admitter(p2p_swarm *swarm)
+{
+    const char *key = p2p_swarm_signing_key(swarm, 0);
+
+    if (!swarm_has_seats(swarm) || !secured(swarm))
+        return P2P_OK;
+    if (key == NULL)
+        return p2p_fail(P2P_EINVAL,
+                        "--seats: site 0 has no signing key: expected its public file from p2popt keygen");
+    return p2p_swarm_set_admitter(swarm, key);
+}
+
 /* The sites keep their secret keys, so the nodes are checked with other keys. */
 static p2p_status
 add_sites(const init_request *p, const p2p_swarm *checked, p2p_swarm **out)
@@ -101,6 +115,8 @@ add_sites(const init_request *p, const p2p_swarm *checked, p2p_swarm **out)
 
     for (size_t rank = 0; rank < p->sites.count && st == P2P_OK; rank++)
         st = site_list_enter(&p->sites, *out, p2p_swarm_endpoint(checked, rank));
+    if (st == P2P_OK)
+        st = name_admitter(*out);
     return st == P2P_OK ? p2p_swarm_topology(*out, &(const p2p_topology *){ NULL }) : st;
 }
 
@@ -133,9 +149,9 @@ print_warning(void *user, int level, size_t rank, const char *line)
 
 /* Only the role of a node depends on its rank. The first and the last node cover a root and a worker. */
 static p2p_status
-check_nodes(p2p_swarm *swarm, const p2p_identity *identities)
+check_nodes(p2p_swarm *swarm, const p2p_identity *identities, size_t nodes)
 {
-    const size_t ranks[] = { 0, p2p_swarm_size(swarm) - 1 };
+    const size_t ranks[] = { 0, nodes - 1 };
     p2p_node_config config = { .size = sizeof config, .swarm = swarm };
     p2p_status st = P2P_OK;
 
@@ -165,8 +181,9 @@ check_all(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
     const p2p_topology *topology;
     p2p_status st;
 
-    if ((st = add_nodes(p, swarm, identities)) != P2P_OK || (st = p2p_swarm_topology(swarm, &topology)) != P2P_OK ||
-        (p->has_problem && (st = check_nodes(swarm, identities)) != P2P_OK))
+    if ((st = add_nodes(p, swarm, identities)) != P2P_OK || (st = name_admitter(swarm)) != P2P_OK ||
+        (st = p2p_swarm_topology(swarm, &topology)) != P2P_OK ||
+        (p->has_problem && (st = check_nodes(swarm, identities, p->nodes)) != P2P_OK))
         return st;
     warn_of_topology(swarm, topology);
     host_list_warn_of_nat(swarm, topology);
@@ -320,6 +337,10 @@ print_hints(const init_request *p, const p2p_swarm *swarm)
         method_choice_print(&self, &p->choice);
     print_weights(swarm);
     print_consent_hint(swarm);
+    if (swarm_has_seats(swarm))
+        terminal_line(stderr,
+                      "p2popt init: node 0 has the admitting key, and can add members by p2popt invite --into %s",
+                      p->output);
     if (!p->has_problem)
         fputs("p2popt init: without --problem or --data, only programs with their own problem can run this swarm\n",
               stderr);
@@ -334,7 +355,9 @@ print_hints(const init_request *p, const p2p_swarm *swarm)
             printf(" --rank %zu", rank);
         if (has_own_tables(swarm))
             fputs(" --output .", stdout);
-        if (is_behind_nat(swarm, rank))
+        if (rank == 0 && swarm_has_seats(swarm))
+            printf(" --control %s/control", p->output);
+        else if (is_behind_nat(swarm, rank))
             printf(" --control node-%zu.control", rank);
         printf("    # %s%s%s\n", name != NULL ? name : "", name != NULL ? ", " : "", p2p_swarm_endpoint(swarm, rank));
     }
@@ -347,6 +370,7 @@ static const command_option options[] = {
     LABEL_OPTION,
     PROBLEM_KEYS,
     { "nodes", OPTION_NODES, "N", "number of nodes (required without --site)" },
+    SEATS_OPTION,
     { "site", OPTION_SITE, "[NAME=]FILE", "public file or key from p2popt keygen, once for each site [new keys]" },
     { "output", OPTION_OUTPUT, "DIR", "folder for the files (required; created if necessary)" },
     { "host", OPTION_HOST, "HOST", "name, address, nat or relay://HOST:PORT; repeat it or use commas [127.0.0.1]" },

@@ -28,13 +28,14 @@ take_over(void)
 }
 
 /* If it cannot be opened, what there is goes on. */
-static void
-on_hangup(int number)
+void
+log_file_reopen(int number)
 {
     const int error = errno;
 
     (void)number;
-    take_over();
+    if (file != NULL)
+        take_over();
     errno = error;
 }
 
@@ -50,7 +51,7 @@ log_file_open(const char *path)
         file = NULL;
         return p2p_fail(P2P_EIO, "log %s: %s", path, strerror(errno));
     }
-    signals_take_hangup(on_hangup);
+    signals_take_hangup(log_file_reopen);
     return P2P_OK;
 }
 

@@ -14,5 +14,7 @@ void log_file_failure(const char *name, const char *message);
 
 /** What a line begins with: the time in a log file, and nothing without one, where others note it. */
 const char *log_file_time(char text[LOG_TIME]);
+/** The handler of SIGHUP. Without a file, it does nothing. */
+void log_file_reopen(int number);
 
 #endif

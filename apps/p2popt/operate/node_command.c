@@ -10,6 +10,7 @@
 #include "common/progress.h"
 #include "common/signals.h"
 #include "common/study_command.h"
+#include "common/swarm_arguments.h"
 #include "common/terminal.h"
 #include "operate/control_socket.h"
 #include "operate/earlier_result.h"
@@ -32,6 +33,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { LONG_WAIT = 120 /* seconds */ };
@@ -55,6 +57,9 @@ typedef struct {
     node_outcome outcome;   /* from keep_results */
     uint32_t rank;
     int has_kept, written; /* the exit status of keep_results */
+    p2p_verdict checked;   /* of the last check of a service */
+    int has_checked;       /* the model file is from such a check */
+    int has_locks;         /* from before a reload */
     int advised, gives_up;
     int replaces; /* an earlier result need not be kept */
     int missed;   /* a tolerance was set and not met, or a launched run is incomplete */
@@ -62,6 +67,7 @@ typedef struct {
 
 static p2p_node *volatile running;
 static const node_run *volatile reading; /* set while the node is made, which reads its data */
+static volatile sig_atomic_t reloads;    /* the node leaves only to read its table again */
 static volatile sig_atomic_t has_rounds; /* the rounds have begun, so there is a model to lose */
 
 /* Reading data can take long and cannot be interrupted. No result exists yet, so the process ends at once. */
@@ -98,6 +104,15 @@ on_signal(int number)
     if (signalled && !has_rounds)
         signals_die(number);
     signalled = 1;
+    reloads = 0;
+    p2p_node_suspend(running);
+}
+
+static void
+on_hangup_of_service(int number)
+{
+    log_file_reopen(number);
+    reloads = 1;
     p2p_node_suspend(running);
 }
 
@@ -194,6 +209,20 @@ report_failure(const node_run *run, p2p_status st)
     return command_failure(&node_command, st);
 }
 
+/* Members may have changed since the description was read. The node has saved their cards. */
+static p2p_status
+write_model(const node_run *run, node_outcome outcome)
+{
+    p2p_swarm *present = NULL;
+    p2p_status st;
+
+    if (swarm_has_seats(run->swarm) && p2p_swarm_read(&present, run->request->description) == P2P_OK)
+        outcome.swarm = present;
+    st = node_model_write(&outcome, run->request->output);
+    p2p_swarm_destroy(&present);
+    return st;
+}
+
 /* Returns an exit status. A node that was stopped before the first round has no results. */
 static int
 write_results(node_run *run, const node_outcome *outcome)
@@ -210,7 +239,7 @@ write_results(node_run *run, const node_outcome *outcome)
     snprintf(path, sizeof path, "%s/node-%zu.npy", run->request->output, run->request->rank);
     if ((st = output_commit_with(&run->metrics, &(p2p_array){ (void *)x.data, x.dim, 1, 1, x.type }, path)) != P2P_OK)
         status = report_failure(run, st);
-    if ((st = node_model_write(outcome, run->request->output)) != P2P_OK)
+    if (!run->has_checked && (st = write_model(run, *outcome)) != P2P_OK)
         status = report_failure(run, st);
     return status;
 }
@@ -293,6 +322,39 @@ on_log(void *user, int level, size_t rank, const char *line)
                 log_level_name(level), with_options(line).s);
 }
 
+/* A service goes on if the file cannot be written, because the other nodes need this one. */
+static void
+on_check(void *user, const p2p_report *r)
+{
+    node_run *run = user;
+    const p2p_verdict *verdict = &r->verdict;
+    const node_outcome outcome = { running,
+                                   run->swarm,
+                                   r,
+                                   &run->failed,
+                                   verdict->outcome != P2P_NOT_CONVERGED,
+                                   .estimate.value = NAN,
+                                   .x = r->x,
+                                   .round = r->round,
+                                   .checked_at = (double)time(NULL) };
+    p2p_status st = P2P_OK;
+
+    if (verdict->outcome != run->checked.outcome ||
+        memcmp(verdict->members, run->checked.members, sizeof verdict->members) != 0)
+        on_log(run, 2, r->rank, p2p_verdict_text(verdict).s);
+    run->checked = *verdict;
+    if (run->request->output == NULL)
+        return;
+    failed_sites_take(&run->failed, r);
+    if (!run->replaces)
+        st = earlier_result_keep(run->request->output, run->request->rank);
+    run->replaces = st == P2P_OK;
+    if (st == P2P_OK && (st = write_model(run, outcome)) == P2P_OK)
+        run->has_checked = 1;
+    else
+        on_log(run, 1, r->rank, p2p_last_error());
+}
+
 /* For p2popt status at another machine. */
 static char *
 on_ask(void *user)
@@ -308,6 +370,8 @@ on_ask(void *user)
 static void
 log_remedy(node_run *run)
 {
+    if (run->request->remedy != NULL && swarm_has_seats(run->swarm) && has_rounds)
+        run->request->remedy = "if a site never returns, node 0 can empty its seat: p2popt admit DIR --remove NAME";
     if (run->request->remedy != NULL)
         on_log(run, 1, run->request->rank, run->request->remedy);
     run->request->remedy = NULL;
@@ -348,9 +412,9 @@ on_button(void *node)
 static p2p_status
 open_folders(node_run *run)
 {
+    const char *checkpoints = run->request->report_fd < 0 ? run->request->saving.folder : NULL;
     const p2p_status st =
-        folders_lock(run->request->output, run->request->report_fd < 0 ? run->request->saving.folder : NULL,
-                     (long long)run->request->rank);
+        run->has_locks ? P2P_OK : folders_lock(run->request->output, checkpoints, (long long)run->request->rank);
     char name[64];
 
     if (st != P2P_OK || run->request->output == NULL)
@@ -536,6 +600,7 @@ run_node(node_run *run)
                                .listen_fd = run->request->listen_fd,
                                .report_every = run->request->report_every,
                                .on_report = on_report,
+                               .on_check = on_check,
                                .on_log = on_log,
                                .on_ask = on_ask,
                                .on_round = on_round,
@@ -557,6 +622,8 @@ run_node(node_run *run)
     signals_ignore_broken_pipes();
     if (st == P2P_OK)
         st = prepare_files(run, &config);
+    if (swarm_is_service(run->swarm) && !run->request->is_launched)
+        signals_take_hangup(on_hangup_of_service);
     config.validation = run->validation.problem;
     if (st == P2P_OK)
         st = import_shard(run, &config);
@@ -685,6 +752,26 @@ dry_run(node_run *run)
     return st == P2P_OK ? command_flush(&node_command) : command_failure(&node_command, st);
 }
 
+/* The node starts again, and rejoins the swarm. Its checkpoints would belong to the old rows. */
+static void
+prepare_reload(node_run *run)
+{
+    node_request *request = run->request;
+    const node_run next = { request,
+                            .estimate.value = NAN,
+                            .last = { .value = NAN, .residual = NAN },
+                            .has_checked = run->has_checked,
+                            .replaces = run->replaces,
+                            .has_locks = 1 };
+
+    on_log(run, 2, request->rank, "SIGHUP: the node reads its table again");
+    close_node(run);
+    *run = next;
+    reloads = 0;
+    request->listen_fd = 0;
+    request->saving = (saving_arguments)SAVING_DEFAULT;
+}
+
 static int
 real_run(node_run *run)
 {
@@ -693,7 +780,8 @@ real_run(node_run *run)
     if (run->request->report_fd >= 0 || run->request->is_quiet)
         progress_quiet();
     log_file_open(run->request->log); /* after an error, prepare_files tries again and withdraws the node */
-    st = run_node(run);
+    while ((st = run_node(run)) == P2P_OK && reloads)
+        prepare_reload(run);
     return p2p_swarm_study(run->swarm) != NULL ? conclude_study(run, st) : conclude(run, st);
 }
 

@@ -137,7 +137,7 @@ parse_neighbour(json_t *object, p2p_neighbour *n)
     *n = (p2p_neighbour){ .size = sizeof *n, .bytes_out = (uint64_t)out, .bytes_in = (uint64_t)in };
     snprintf(n->why, sizeof n->why, "%s", why);
     n->use = parse_share(object);
-    for (n->state = P2P_NEIGHBOUR_CONNECTING; n->state <= P2P_NEIGHBOUR_GONE; n->state++)
+    for (n->state = P2P_NEIGHBOUR_CONNECTING; n->state <= P2P_NEIGHBOUR_EMPTY; n->state++)
         if (strcmp(state, p2p_neighbour_state_name(n->state)) == 0)
             return 1;
     return 0;
@@ -237,7 +237,7 @@ print_neighbours(FILE *out, const p2p_neighbour *n, size_t count)
 {
     family(out, "neighbour_state", "gauge", "1 for the state that a neighbour is in.");
     for (size_t i = 0; i < count; i++)
-        for (p2p_neighbour_state s = P2P_NEIGHBOUR_CONNECTING; s <= P2P_NEIGHBOUR_GONE; s++)
+        for (p2p_neighbour_state s = P2P_NEIGHBOUR_CONNECTING; s <= P2P_NEIGHBOUR_EMPTY; s++)
             fprintf(out, "p2popt_neighbour_state{neighbour=\"%u\",state=\"%s\"} %d\n", (unsigned)n[i].rank,
                     p2p_neighbour_state_name(s), n[i].state == s);
     family(out, "bytes_total", "counter", "Bytes on the wire, headers included.");

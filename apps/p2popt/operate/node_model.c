@@ -74,8 +74,12 @@ model_of(const node_outcome *o, const solved *s)
                               .reached = model_output_reached(o->reached),
                               .rounds = o->round,
                               .tolerated = p2p_swarm_tolerated(o->swarm),
-                              .end = p2p_node_end(o->node) };
+                              .end = p2p_node_end(o->node),
+                              .verdict = &o->last->verdict,
+                              .time = o->checked_at };
 
+    if (o->checked_at > 0)
+        training.bound = model_output_bound(P2P_END_TOLERANCE, &o->last->verdict);
     site_shares_describe(&o->shares, &training);
     return (model_output){ s->problem, s->x, training, o->failed };
 }

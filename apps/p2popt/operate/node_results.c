@@ -1,6 +1,7 @@
 #include "operate/node_results.h"
 
 #include "common/json_output.h"
+#include "common/swarm_arguments.h"
 #include "run/run_results.h"
 #include "run/site_waits.h"
 
@@ -17,7 +18,20 @@ node_reached(p2p_node *node, const p2p_swarm *swarm)
 {
     if (p2p_node_end(node) == P2P_END_TOLERANCE)
         return 1;
+    if (swarm_is_service(swarm))
+        return -1;
     return node_has_tolerance(swarm) || p2p_node_verdict(node).outcome == P2P_NOT_CONVERGED ? 0 : -1;
+}
+
+static json_t *
+members_json(const p2p_verdict *verdict)
+{
+    json_t *members = json_array();
+
+    for (int seat = 0; seat < P2P_SEATS_MAX; seat++)
+        if (verdict->members[seat / 8] >> seat % 8 & 1)
+            json_array_append_new(members, json_integer(seat));
+    return members;
 }
 
 void
@@ -34,6 +48,8 @@ node_print_json(const node_outcome *o, uint32_t rank)
 
     json_object_set_new(object, "bytes_out", json_integer((json_int_t)r->bytes_out));
     json_object_set_new(object, "verdict", run_verdict_json(&verdict, o->failed));
+    if (swarm_has_seats(o->swarm))
+        json_object_set_new(json_object_get(object, "verdict"), "members", members_json(&verdict));
     site_shares_add_json(&o->shares, object);
     site_work_add_json(site_work_of(r), object);
     site_waits_add_json(r->waiting, object);
@@ -55,7 +71,7 @@ node_print_summary(const node_outcome *o)
            p2p_quantity_format(P2P_TIME, o->last->seconds).s);
     if (verdict.measure == P2P_MEASURE_BOUND)
         printf("; bound %.3g for the data of %zu nodes", verdict.figure, o->last->checked);
-    if (!is_proven)
+    if (!is_proven || swarm_has_seats(o->swarm))
         printf("%s%s", verdict.measure == P2P_MEASURE_NONE ? "; " : "\n", p2p_verdict_text(&verdict).s);
     putchar('\n');
     site_work_print(site_work_of(o->last), o->swarm, o->last->rank);

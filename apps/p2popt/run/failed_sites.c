@@ -18,6 +18,7 @@ failed_sites_open(failed_sites *out, size_t nodes)
         return p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", nodes);
     }
     out->nodes = nodes;
+    out->members = nodes;
     return P2P_OK;
 }
 
@@ -110,6 +111,8 @@ failed_sites_notice(failed_sites *self, size_t rank)
 void
 failed_sites_take(failed_sites *self, const p2p_report *report)
 {
+    if (report->verdict.sites > 0)
+        self->members = report->verdict.sites;
     memset(self->of, 0, self->nodes * sizeof *self->of);
     for (size_t i = 0; i < report->absence_count; i++)
         failed_sites_add(self, report->absences[i]);
@@ -178,7 +181,7 @@ print_lacked(const failed_sites *self, const p2p_swarm *swarm, FILE *out)
 
     if (lacked == 0)
         return;
-    fprintf(out, "the result includes %zu of %zu sites, and", self->nodes - lacked, self->nodes);
+    fprintf(out, "the result includes %zu of %zu sites, and", self->members - lacked, self->members);
     for (size_t rank = 0; rank < self->nodes; rank++)
         if (self->lacked[rank])
             print_site(count++ == 0 ? " lacks" : ",", swarm, rank, out);
@@ -265,5 +268,5 @@ failed_sites_status(const failed_sites *self, const p2p_swarm *swarm, int allow_
         return EXIT_RUN;
     if (lacked == 0 || lacked <= p2p_swarm_tolerated(swarm))
         return EXIT_OK;
-    return allow_missing && 2 * lacked < self->nodes ? EXIT_OK : EXIT_RUN;
+    return allow_missing && 2 * lacked < self->members ? EXIT_OK : EXIT_RUN;
 }

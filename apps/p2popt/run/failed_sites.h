@@ -12,6 +12,7 @@
 
 typedef struct {
     size_t nodes;
+    size_t members;            /* the nodes without the empty seats */
     p2p_absence *of;           /* by rank; reachable is 0 if the node was never absent */
     int majority;              /* the absences were reported by nodes that reached at least half of the swarm */
     unsigned char *noticed;    /* by rank; 1: an unconfirmed notice has named the node */

@@ -78,8 +78,11 @@ ask(asker *a, size_t rank)
     swarm_poll *self = a->poll;
     asked_node *node = &self->nodes[rank];
     const double begun = monotonic_seconds();
-    const int replies = enquire(self, rank) == P2P_OK;
+    int replies;
 
+    if (p2p_swarm_endpoint(self->swarm, rank) == NULL) /* its seat was empty when the description was read */
+        return;
+    replies = enquire(self, rank) == P2P_OK;
     a->pause = replies ? 5 * (monotonic_seconds() - begun) : 0; /* a slow link is asked less often */
     if (!side_thread_pause(&a->thread, 0))                      /* after the end of the run, silence is no failure */
         return;

@@ -241,11 +241,10 @@ swarm_view_nodes(const swarm_view *self)
 static int
 severity(const edge_end *end)
 {
-    static const int order[] = { [P2P_NEIGHBOUR_LIVE] = 1,
-                                 [P2P_NEIGHBOUR_CONNECTING] = 2,
-                                 [P2P_NEIGHBOUR_GONE] = 3,
-                                 [P2P_NEIGHBOUR_ABSENT] = 4,
-                                 [P2P_NEIGHBOUR_REFUSED] = 5 };
+    static const int order[] = {
+        [P2P_NEIGHBOUR_LIVE] = 1,   [P2P_NEIGHBOUR_CONNECTING] = 2, [P2P_NEIGHBOUR_GONE] = 3,
+        [P2P_NEIGHBOUR_ABSENT] = 4, [P2P_NEIGHBOUR_REFUSED] = 5,    [P2P_NEIGHBOUR_EMPTY] = 0
+    };
 
     return end != NULL ? order[end->last.state] : 0;
 }

@@ -53,7 +53,7 @@ p2p_node_misses(p2p_node *self, size_t rank)
 
 /* ---- functions that wait for a turn */
 
-/* Only the keys of other nodes may change. */
+/* Only the keys of other nodes may change. With seats, only signed cards have an effect. */
 static p2p_status
 check_successor(const p2p_node *self, p2p_swarm *next)
 {
@@ -61,6 +61,8 @@ check_successor(const p2p_node *self, p2p_swarm *next)
     const char *own = p2p_swarm_public_key(next, self->rank);
     p2p_status st;
 
+    if (now->values.seats > 0)
+        return P2P_OK;
     if (now->values.security != P2PI_SECURITY_CURVE || next->values.security != P2PI_SECURITY_CURVE)
         return p2p_fail(P2P_ENOTSUP, "members change by their keys, which needs security curve");
     if ((st = p2pi_swarm_layout(next)) != P2P_OK)
@@ -89,7 +91,9 @@ p2p_node_admit(p2p_node *self, p2p_swarm *swarm)
     P2PI_TURN(self->turns);
     if (self->ended)
         return p2p_fail(P2P_EINVAL, "the run has ended");
-    return self->driver.link != NULL ? p2pi_drive_admit(self->driver.link, swarm) : P2P_OK;
+    if (self->swarm->values.seats > 0)
+        return p2pi_machine_admit(self->driver.machine, swarm);
+    return self->driver.link != NULL ? p2pi_drive_admit(self->driver.link, swarm, self->rank) : P2P_OK;
 }
 
 p2p_view

@@ -38,24 +38,26 @@ p2pi_config_take(p2p_node_config *out, const p2p_node_config *config)
     return out->swarm != NULL ? P2P_OK : p2p_fail(P2P_EINVAL, "node: config.swarm is NULL");
 }
 
-/* List the nodes that have a key. The result is from malloc, or NULL. */
+/* List the nodes that have a key, as node `own` reaches them. The result is from malloc, or NULL. */
 static p2pi_zmq_member *
-list_members(const p2p_swarm *swarm, size_t *count)
+list_members(const p2p_swarm *swarm, size_t own, size_t *count)
 {
-    p2pi_zmq_member *members = calloc(swarm->count + 1, sizeof *members);
+    p2pi_zmq_member *members = calloc(p2p_swarm_size(swarm) + 1, sizeof *members);
 
     *count = 0;
-    for (size_t i = 0; members != NULL && i < swarm->count; i++)
+    for (size_t i = 0; members != NULL && i < p2p_swarm_size(swarm); i++)
         if (p2p_swarm_public_key(swarm, i) != NULL)
-            members[(*count)++] = (p2pi_zmq_member){ (uint32_t)i, p2p_swarm_public_key(swarm, i) };
+            members[(*count)++] =
+                (p2pi_zmq_member){ (uint32_t)i, p2p_swarm_public_key(swarm, i), p2p_swarm_endpoint(swarm, i),
+                                   p2pi_swarm_relay_between(swarm, own, i) };
     return members;
 }
 
 p2p_status
-p2pi_drive_admit(p2pi_link *link, const p2p_swarm *swarm)
+p2pi_drive_admit(p2pi_link *link, const p2p_swarm *swarm, size_t rank)
 {
     size_t count;
-    p2pi_zmq_member *members = list_members(swarm, &count);
+    p2pi_zmq_member *members = list_members(swarm, rank, &count);
     const p2p_status st = members != NULL ? p2pi_zmq_admit(link, count, members)
                                           : p2pi_fail_memory("node", swarm->count * sizeof *members);
 
@@ -96,7 +98,7 @@ p2pi_drive_link(p2pi_link **out, const p2p_node_config *config, void *context, p
     const p2pi_zmq_peer_config own = peer_of(config->swarm, (uint32_t)config->rank, context != NULL);
     p2pi_zmq_peer_config *peers = calloc(near.degree + 1, sizeof *peers);
     size_t count;
-    p2pi_zmq_member *members = list_members(config->swarm, &count);
+    p2pi_zmq_member *members = list_members(config->swarm, config->rank, &count);
     const p2pi_zmq_config zmq = {
         .context = context,
         .listen = context == NULL && config->listen != NULL ? config->listen : own.endpoint,
@@ -132,9 +134,11 @@ p2pi_drive_link(p2pi_link **out, const p2p_node_config *config, void *context, p
 p2p_status
 p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context)
 {
-    const p2p_status st =
-        p2pi_drive_link(&self->link, config, context, self->limits, p2pi_machine_client(self->machine));
+    p2p_node_config present = *config;
+    p2p_status st;
 
+    present.swarm = (p2p_swarm *)p2pi_machine_swarm(self->machine);
+    st = p2pi_drive_link(&self->link, &present, context, self->limits, p2pi_machine_client(self->machine));
     if (st == P2P_OK)
         p2pi_machine_attach(self->machine, self->link);
     return st;
@@ -225,12 +229,15 @@ static void
 attend(p2pi_driver *self, int got)
 {
     const double now = p2pi_clock();
+    const p2p_swarm *members = p2pi_machine_new_members(self->machine);
     const p2p_status bound = p2pi_zmq_bind(self->link);
 
+    if (members != NULL && p2pi_drive_admit(self->link, members, p2pi_machine_look(self->machine).rank) != P2P_OK)
+        p2pi_machine_abandon(self->machine, P2P_ENOMEM);
     if (bound != P2P_OK)
         p2pi_machine_unbound(self->machine, bound, now);
     p2pi_machine_tick(self->machine, now);
-    if (got && now - self->attended < WAIT_RUNNING * 1e-3)
+    if (got && members == NULL && now - self->attended < WAIT_RUNNING * 1e-3)
         return;
     self->attended = now;
     p2pi_zmq_attend(self->link);

@@ -9,7 +9,7 @@
 p2p_status p2pi_config_take(p2p_node_config *out, const p2p_node_config *config);
 
 /** Accept only the keys of this description. P2P_EINVAL, P2P_ENOMEM. */
-p2p_status p2pi_drive_admit(p2pi_link *link, const p2p_swarm *swarm);
+p2p_status p2pi_drive_admit(p2pi_link *link, const p2p_swarm *swarm, size_t rank);
 
 /** Requests to leave. */
 enum { P2PI_LEAVE = 1, P2PI_SUSPEND = 2 };

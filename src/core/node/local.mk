@@ -44,6 +44,7 @@ libinternal_la_SOURCES += \
 	%D%/membership/absences.c %D%/membership/absences.h \
 	%D%/membership/round_count.c %D%/membership/round_count.h \
 	%D%/membership/broken_edges.c %D%/membership/broken_edges.h \
+	%D%/membership/card_exchange.c %D%/membership/card_exchange.h \
 	%D%/membership/common_tree.c %D%/membership/common_tree.h \
 	%D%/membership/deadline.c %D%/membership/deadline.h \
 	%D%/membership/failure_detector.c %D%/membership/failure_detector.h \
@@ -74,6 +75,7 @@ libinternal_la_SOURCES += \
 	%D%/protocol/returning.c %D%/protocol/returning.h \
 	%D%/protocol/round_ticks.c %D%/protocol/round_ticks.h \
 	%D%/protocol/rounds.c %D%/protocol/rounds.h \
+	%D%/protocol/seating.c %D%/protocol/seating.h \
 	%D%/protocol/sitting_out.c %D%/protocol/sitting_out.h \
 	%D%/protocol/start_model.c %D%/protocol/start_model.h \
 	%D%/protocol/starting.c %D%/protocol/starting.h \

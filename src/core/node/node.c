@@ -4,7 +4,7 @@
 #include "core/node/failed_start.h"
 #include "core/node/run_count.h"
 #include "core/node/stepping.h"
-#include "core/swarm/description.h"
+#include "core/swarm/seats.h"
 #include "core/transport/endpoint.h"
 #include "core/transport/zmq/zmq_link.h"
 
@@ -53,7 +53,8 @@ p2pi_node_check_link(const p2p_node_config *config)
     p2p_status st;
 
     for (size_t i = 0; i < near.degree; i++)
-        if (p2p_swarm_endpoint(config->swarm, near.peers[i]) == NULL)
+        if (p2p_swarm_endpoint(config->swarm, near.peers[i]) == NULL &&
+            !p2pi_seats_is_empty(config->swarm, near.peers[i]))
             return p2p_fail(P2P_EINVAL, "node %u has no endpoint", near.peers[i]);
     if (listen == NULL)
         return p2p_fail(P2P_EINVAL, "node %zu has no endpoint", config->rank);

@@ -52,6 +52,32 @@ append_missing(p2p_text *text, const p2p_verdict *self)
         APPEND(*text, " and %zu more", self->missing_count - named);
 }
 
+static int
+is_member(const p2p_verdict *self, unsigned seat)
+{
+    return seat < P2P_SEATS_MAX && (self->members[seat / 8] >> seat % 8 & 1);
+}
+
+/* As in "; members: 0-2, 5". */
+static void
+append_members(p2p_text *text, const p2p_verdict *self)
+{
+    const char *separator = "; members: ";
+
+    for (unsigned seat = 0; seat < P2P_SEATS_MAX; seat++) {
+        const unsigned first = seat;
+
+        if (!is_member(self, seat))
+            continue;
+        while (is_member(self, seat + 1))
+            seat++;
+        APPEND(*text, "%s%u", separator, first);
+        if (seat > first)
+            APPEND(*text, "-%u", seat);
+        separator = ", ";
+    }
+}
+
 p2p_text
 p2p_verdict_text(const p2p_verdict *self)
 {
@@ -86,5 +112,6 @@ p2p_verdict_text(const p2p_verdict *self)
         APPEND(text, "; the result is no better than the start");
     if (self->missing_count > 0)
         append_missing(&text, self);
+    append_members(&text, self);
     return text;
 }

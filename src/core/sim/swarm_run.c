@@ -234,6 +234,15 @@ take_links(p2p_sim_links *out, const p2p_sim_links *given)
 
 /* All nodes get the same config, so these members would have no effect. */
 static p2p_status
+refuse_open_swarm(const p2p_swarm *swarm)
+{
+    if (swarm->values.seats == 0 && !swarm->values.is_service)
+        return P2P_OK;
+    return p2p_fail(P2P_ENOTSUP, "%s: expected nodes that are started one by one, by p2p_node_new",
+                    swarm->values.seats > 0 ? "`seats`" : "`rounds` never");
+}
+
+static p2p_status
 refuse_members_of_one_node(const p2p_node_config *config)
 {
     const struct {
@@ -250,6 +259,7 @@ refuse_members_of_one_node(const p2p_node_config *config)
         { "listen_fd", config->listen_fd != 0 },
         { "on_ask", config->on_ask != NULL },
         { "on_round", config->on_round != NULL },
+        { "on_check", config->on_check != NULL },
         { "sent_log", config->sent_log != NULL },
     };
 
@@ -272,6 +282,7 @@ p2p_swarm_run(const p2p_node_config *given, const char *transport, const p2p_sim
     if (transport == NULL)
         return p2pi_fail_null(__func__);
     if ((st = p2pi_config_take(&config, given)) != P2P_OK || (st = refuse_members_of_one_node(&config)) != P2P_OK ||
+        (st = refuse_open_swarm(config.swarm)) != P2P_OK ||
         (st = parse_transport(transport, &spec, &parsed)) != P2P_OK ||
         (links != NULL && (st = take_links(&parsed, links)) != P2P_OK))
         return st;

@@ -2,6 +2,7 @@
 
 #include "core/base/fail.h"
 #include "core/base/span.h"
+#include "core/swarm/description.h"
 
 #include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
@@ -13,7 +14,7 @@
 p2p_status
 p2pi_swarm_add_card(p2p_swarm *swarm, const p2p_card *card)
 {
-    const size_t rank = p2p_swarm_size(swarm);
+    const size_t rank = swarm->count;
     p2p_status st;
 
     if ((st = p2p_swarm_add(swarm, card->endpoint, card->public_key)) != P2P_OK ||
@@ -36,6 +37,17 @@ p2pi_swarm_card(const p2p_swarm *swarm, size_t rank, p2p_card *out)
     copy(out->endpoint, sizeof out->endpoint, p2p_swarm_endpoint(swarm, rank));
     copy(out->public_key, sizeof out->public_key, p2p_swarm_public_key(swarm, rank));
     copy(out->signing_key, sizeof out->signing_key, p2p_swarm_signing_key(swarm, rank));
+}
+
+void
+p2pi_swarm_founder(const p2p_swarm *swarm, size_t rank, p2p_card *out)
+{
+    const p2pi_member *founder = &swarm->members[rank];
+
+    copy(out->name, sizeof out->name, founder->name);
+    copy(out->endpoint, sizeof out->endpoint, founder->endpoint);
+    copy(out->public_key, sizeof out->public_key, founder->public_key);
+    copy(out->signing_key, sizeof out->signing_key, founder->signing_key);
 }
 
 /* Returns 1 if only these characters occur. */

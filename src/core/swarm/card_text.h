@@ -23,5 +23,7 @@ p2p_status p2pi_card_parse(p2p_card *out, const char *text, size_t len);
 p2p_status p2pi_swarm_add_card(p2p_swarm *swarm, const p2p_card *card);
 /** Get the card of a node. Facts that the description lacks are "". */
 void p2pi_swarm_card(const p2p_swarm *swarm, size_t rank, p2p_card *out);
+/** As p2pi_swarm_card for a node of the description itself, even if a card has replaced it. */
+void p2pi_swarm_founder(const p2p_swarm *swarm, size_t rank, p2p_card *out);
 
 #endif

@@ -7,14 +7,17 @@
 
 #include "core/swarm/layout.h"
 
+#include <stdbool.h>
+
 /** The values of p2p_swarm_options(). The specs are first. */
 typedef struct {
     p2p_spec topology, mixing, method, compressor, aggregator, channel, problem, shard;
-    p2p_text name, granularity, layer, data, rows, previous, patience;
+    p2p_text name, granularity, layer, data, rows, admitter, patience;
     int64_t part, threads, batch, shuffle, search, dtype, seed, rounds, security, report_every, min_nodes, tolerate,
-        allows_own_entries;
+        allows_own_entries, seats;
     double every, tolerance, round_timeout, round_timeout_most, connect_timeout, return_timeout;
     double patience_seconds;  /* INFINITY: never; NaN: auto */
+    bool is_service;          /* the key rounds is never */
     int compresses_by_itself; /* the options of the method already select this compressor */
 } p2pi_description;
 
@@ -41,8 +44,10 @@ struct p2p_swarm {
     char *study;                        /* the text of the key study; NULL: none */
     p2pi_member *members;
     size_t count, capacity;
-    int is_launched;     /* a launcher has started the nodes, so they connect without a proxy */
-    p2pi_layout *layout; /* once built, the description is fixed */
+    struct p2pi_seat *cards; /* by seat (seats.h); NULL: the founders are the only members */
+    char *cards_file;        /* in which the cards are saved; NULL: none */
+    int is_launched;         /* a launcher has started the nodes, so they connect without a proxy */
+    p2pi_layout *layout;     /* once built, the description is fixed */
 };
 
 /** Return P2P_EPARSE for an unknown key. The error suggests a key, or a name of the list `further`. */
@@ -53,8 +58,6 @@ p2p_status p2pi_swarm_parse(p2p_swarm **out, const char *path, const uint8_t *te
 
 /** Returns 1 if the key was set, and 0 if it has its default. */
 int p2pi_swarm_is_given(const p2p_swarm *self, const char *key);
-/** Returns the size of the previous generation, whose nodes have the first ranks. 0: there is none. */
-size_t p2pi_swarm_old_members(const p2p_swarm *self);
 
 /** Build the layout, unless it exists. */
 p2p_status p2pi_swarm_layout(p2p_swarm *self);

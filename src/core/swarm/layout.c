@@ -77,10 +77,11 @@ p2pi_swarm_relay_between(const p2p_swarm *swarm, size_t i, size_t j)
     return p2pi_endpoint_is_relay(higher) ? higher : NULL;
 }
 
+/* Two members that have joined later may be behind NAT. Their edge then stays down. */
 static p2p_status
 check_nat(const p2p_topology *topology, const p2p_swarm *swarm)
 {
-    for (size_t i = 0; i < swarm->count; i++) {
+    for (size_t i = 0; i < swarm->count && swarm->cards == NULL; i++) {
         const p2p_neighbourhood near = p2p_topology_at(topology, i);
 
         if (!p2pi_endpoint_is_outbound(p2p_swarm_endpoint(swarm, i)))
@@ -167,15 +168,15 @@ p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm, const char **key)
         return st;
     if ((self = calloc(1, sizeof *self)) == NULL)
         return p2pi_fail_memory("swarm", sizeof *self);
-    if ((st = p2p_topology_new(&self->topology, v->topology.s, v->mixing.s, swarm->count, (uint64_t)v->seed)) !=
-        P2P_OK)
+    if ((st = p2p_topology_new(&self->topology, v->topology.s, v->mixing.s, p2p_swarm_size(swarm),
+                               (uint64_t)v->seed)) != P2P_OK)
         *key = "topology";
     if (st != P2P_OK || (st = p2p_topology_measure(self->topology, &self->figures)) != P2P_OK ||
         (st = check_nat(self->topology, swarm)) != P2P_OK || (st = grow_tree(self)) != P2P_OK) {
         p2pi_layout_destroy(&self);
         return st;
     }
-    self->removed = find_removed(swarm);
+    self->removed = v->seats == 0 ? find_removed(swarm) : SIZE_MAX;
     self->hash = p2p_topology_hash(self->topology);
     p2pi_draws_text(self->draws);
     *out = self;

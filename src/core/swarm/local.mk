@@ -10,6 +10,7 @@ libinternal_la_SOURCES += \
 	%D%/plugins.c %D%/plugins.h \
 	%D%/round_limit.h \
 	%D%/scaled_runs.c %D%/scaled_runs.h \
+	%D%/seats.c %D%/seats.h \
 	%D%/swarm.c \
 	%D%/swarm_file.c %D%/swarm_yaml.h \
 	%D%/thread_count.c %D%/thread_count.h \

@@ -1,28 +1,92 @@
-/* The endpoints and keys of the nodes of a description. */
+/* The endpoints, keys and names of the present members of a description. */
 #include "core/base/host.h"
-#include "core/swarm/description.h"
+#include "core/swarm/seats.h"
 
 #include <p2popt/unstable/swarm_details.h>
 #include <string.h>
 
+size_t
+p2p_swarm_size(const p2p_swarm *self)
+{
+    if (self == NULL)
+        return 0;
+    if (self->count > 0 && (size_t)self->values.seats > self->count)
+        return (size_t)self->values.seats;
+    return self->count == 0 && self->layout != NULL ? p2p_topology_size(self->layout->topology) : self->count;
+}
+
+uint32_t
+p2pi_seats_serial(const p2p_swarm *swarm, size_t seat)
+{
+    return swarm->cards != NULL && seat < P2P_SEATS_MAX ? swarm->cards[seat].serial : 0;
+}
+
+bool
+p2pi_seats_is_empty(const p2p_swarm *swarm, size_t seat)
+{
+    if (p2pi_seats_serial(swarm, seat) > 0)
+        return swarm->cards[seat].card.public_key[0] == '\0';
+    return swarm->values.seats > 0 && seat >= swarm->count;
+}
+
+size_t
+p2pi_seats_members(const p2p_swarm *swarm)
+{
+    size_t members = p2p_swarm_size(swarm);
+
+    for (size_t seat = 0; seat < (size_t)swarm->values.seats; seat++)
+        members -= p2pi_seats_is_empty(swarm, seat);
+    return members;
+}
+
+typedef struct {
+    const char *name, *endpoint, *public_key, *signing_key;
+} member_texts;
+
+static member_texts
+member_at(const p2p_swarm *self, size_t rank)
+{
+    const p2pi_member *founder;
+
+    if (self != NULL && p2pi_seats_serial(self, rank) > 0) {
+        const p2p_card *card = &self->cards[rank].card;
+
+        return (member_texts){ card->name, card->endpoint, card->public_key, card->signing_key };
+    }
+    if (self == NULL || rank >= self->count)
+        return (member_texts){ 0 };
+    founder = &self->members[rank];
+    return (member_texts){ founder->name, founder->endpoint, founder->public_key, founder->signing_key };
+}
+
+static const char *
+unless_empty(const char *text)
+{
+    return text != NULL && text[0] != '\0' ? text : NULL;
+}
+
+const char *
+p2p_swarm_node_name(const p2p_swarm *self, size_t rank)
+{
+    return unless_empty(member_at(self, rank).name);
+}
+
 const char *
 p2p_swarm_endpoint(const p2p_swarm *self, size_t rank)
 {
-    return self != NULL && rank < self->count ? self->members[rank].endpoint : NULL;
+    return unless_empty(member_at(self, rank).endpoint);
 }
 
 const char *
 p2p_swarm_public_key(const p2p_swarm *self, size_t rank)
 {
-    return self != NULL && rank < self->count && self->members[rank].public_key[0] ? self->members[rank].public_key
-                                                                                   : NULL;
+    return unless_empty(member_at(self, rank).public_key);
 }
 
 const char *
 p2p_swarm_signing_key(const p2p_swarm *self, size_t rank)
 {
-    return self != NULL && rank < self->count && self->members[rank].signing_key[0] ? self->members[rank].signing_key
-                                                                                    : NULL;
+    return unless_empty(member_at(self, rank).signing_key);
 }
 
 p2p_status
@@ -30,8 +94,8 @@ p2p_swarm_rank_of(const p2p_swarm *self, const char *key, size_t *rank)
 {
     if (self == NULL || key == NULL || rank == NULL)
         return p2pi_fail_null(__func__);
-    for (size_t i = 0; i < self->count && key[0] != '\0'; i++)
-        if (strcmp(self->members[i].public_key, key) == 0) {
+    for (size_t i = 0; i < p2p_swarm_size(self); i++)
+        if (p2p_swarm_public_key(self, i) != NULL && strcmp(p2p_swarm_public_key(self, i), key) == 0) {
             *rank = i;
             return P2P_OK;
         }

@@ -13,6 +13,9 @@ enum {
     P2PI_HOPELESS_ROUNDS = 10000  /* from here on, such a run also ends if its figure no longer falls */
 };
 
+/** The largest value of the key rounds. The value never also stands for it. */
+#define P2PI_ENDLESS_ROUNDS INT64_C(4000000000)
+
 /** With patience, the fastest nodes count the rounds. They may do hundreds of them for each exchange with a slow node. */
 static inline int
 p2pi_checked_rounds(const p2pi_description *v)

@@ -28,6 +28,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { COMPLETE_SEATS_MAX = 16 };
+
 /* The order is that of the file and of the man page. */
 static const p2p_option keys[] = {
     { "name", P2P_OPT_TEXT, "swarm", NULL, NULL, "name of the swarm, in logs and in the handshake",
@@ -82,7 +84,8 @@ static const p2p_option keys[] = {
     { "seed", P2P_OPT_INT, "1", "0", "9223372036854775807",
       "seed of all random numbers. The same seed repeats the run", offsetof(p2pi_description, seed) },
     { "rounds", P2P_OPT_INT, "auto", "1", "4000000000",
-      "maximum number of rounds; auto: 100000 if checks end the run, else 1000", offsetof(p2pi_description, rounds) },
+      "maximum number of rounds; auto: 100000 if checks end the run, else 1000; never: a service",
+      offsetof(p2pi_description, rounds) },
     { "tolerance", P2P_OPT_REAL, "auto", "0", NULL,
       "end at this bound on f - f*, or this relative residual; 0: never, the default if rounds is a number",
       offsetof(p2pi_description, tolerance) },
@@ -106,9 +109,12 @@ static const p2p_option keys[] = {
     { "report-every", P2P_OPT_INT, "10", "0", "4000000000",
       "rounds between reports, by default a hundredth of all, at most 100; 0: only the last",
       offsetof(p2pi_description, report_every) },
-    { "previous", P2P_OPT_TEXT, "", NULL, NULL,
-      "NODES:HASH of the description that this one continues; an invitation of further sites sets it",
-      offsetof(p2pi_description, previous) },
+    { "seats", P2P_OPT_INT, "0", "0", "256",
+      "members that the swarm can have, so that nodes can join while it runs; 0: the members are fixed",
+      offsetof(p2pi_description, seats) },
+    { "admitter", P2P_OPT_TEXT, "", NULL, NULL,
+      "with seats: the signing key that admits members, and a random name of the swarm; invite and init set it",
+      offsetof(p2pi_description, admitter) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 }
 };
 
@@ -140,16 +146,21 @@ store(p2p_swarm *self, size_t i, const char *value)
 {
     const int is_spec = spec_of(&self->values, &keys[i]) != NULL;
     const p2p_option key = keys[i];
+    const bool is_rounds = strcmp(key.key, "rounds") == 0, is_never = is_rounds && strcmp(value, "never") == 0;
     double patience;
     p2p_spec spec;
     p2p_status st = is_spec ? p2p_spec_parse(key.key, value, &spec) : P2P_OK;
 
     if (strcmp(key.key, "patience") == 0 && (st = read_patience(value, &patience)) == P2P_OK)
         self->values.patience_seconds = patience;
-    if (st != P2P_OK ||
-        (st = p2pi_option_set("description", "swarm", &key, p2pi_span_of(value), &self->values)) != P2P_OK)
+    if (st != P2P_OK || (st = p2pi_option_set("description", "swarm", &key, p2pi_span_of(is_never ? key.max : value),
+                                              &self->values)) != P2P_OK)
         return st;
     p2pi_option_format(&keys[i], &self->values, self->text[i], sizeof self->text[i]);
+    if (is_rounds)
+        self->values.is_service = is_never;
+    if (is_never)
+        strcpy(self->text[i], "never");
     if (is_spec)
         memcpy((char *)&self->values + key.offset, &spec, sizeof spec);
     self->line[i] = 0;
@@ -210,6 +221,8 @@ p2p_swarm_destroy(p2p_swarm **self)
     for (size_t i = 0; i < (*self)->count; i++)
         free((*self)->members[i].endpoint);
     free((*self)->members);
+    free((*self)->cards);
+    free((*self)->cards_file);
     free((*self)->path);
     free((*self)->study);
     p2pi_layout_destroy(&(*self)->layout);
@@ -228,16 +241,6 @@ fixed(const p2p_swarm *self)
 }
 
 static p2p_status
-check_previous(const char *value)
-{
-    const size_t digits = strspn(value, "0123456789");
-
-    if (value[0] == '\0' || (digits > 0 && digits < 6 && value[digits] == ':' && value[digits + 1] != '\0'))
-        return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "description \"swarm\": previous=%.80s: expected NODES:HASH", value);
-}
-
-static p2p_status
 check_value(const p2p_option *key, const char *value)
 {
     if (!p2pi_text_is_printable(value)) /* it could forge lines of a log, or control a terminal */
@@ -246,8 +249,6 @@ check_value(const p2p_option *key, const char *value)
         return p2pi_granularity_check(value);
     if (strcmp(key->key, "rows") == 0)
         return p2pi_site_rows_parse(value, NULL, 0, &(size_t){ 0 });
-    if (strcmp(key->key, "previous") == 0)
-        return check_previous(value);
     if (strcmp(key->key, "layer") == 0)
         return p2pi_layer_overrides_check(value);
     return P2P_OK;
@@ -275,7 +276,18 @@ usual_method(const p2pi_description *v, int complete)
 {
     if (v->tolerate > 0)
         return p2pi_tolerant_method(complete);
+    if (v->seats > 0)
+        return (p2p_text){ "acold" };
     return v->every > 0 ? (p2p_text){ "local-sgd" } : (p2p_text){ "" };
+}
+
+/* In both graphs for seats, each seat has edges to lower ones. */
+static const char *
+usual_topology(const p2pi_description *v)
+{
+    if (v->seats > COMPLETE_SEATS_MAX)
+        return "barabasi-albert:m=3";
+    return v->tolerate > 0 || v->every > 0 || v->seats > 0 ? "complete" : "";
 }
 
 /* usual: the compressor of the method. The method reports a wrong one, if the swarm has another. */
@@ -292,13 +304,13 @@ compare_compressors(p2pi_description *v, const char *usual)
     return st == P2P_ENOMEM ? st : P2P_OK;
 }
 
-/* The keys tolerate and every change other defaults. The default compressor follows from the method. */
+/* The keys tolerate, every and seats change other defaults. The default compressor follows from the method. */
 static p2p_status
 follow_defaults(p2p_swarm *self)
 {
     p2pi_description *v = &self->values;
     const int tolerates = v->tolerate > 0;
-    p2p_status st = follow(self, "topology", tolerates || v->every > 0 ? "complete" : "");
+    p2p_status st = follow(self, "topology", usual_topology(v));
     const int complete = self->layout != NULL ? p2pi_graph_is_complete(self->layout->topology)
                                               : (v->topology.traits & P2P_SPEC_COMPLETE) != 0;
     p2p_text usual;
@@ -316,7 +328,7 @@ static p2p_status
 follow_rounds(p2p_swarm *self)
 {
     const int64_t rounds = self->values.rounds, every = rounds / 100;
-    const p2p_status st = follow(self, "tolerance", rounds == P2P_AUTO_INT ? "" : "0");
+    const p2p_status st = follow(self, "tolerance", rounds == P2P_AUTO_INT || self->values.is_service ? "" : "0");
     char text[32] = "";
 
     if (rounds != P2P_AUTO_INT)
@@ -447,12 +459,6 @@ p2pi_swarm_is_given(const p2p_swarm *self, const char *key)
     return self->given[find(key) - keys];
 }
 
-size_t
-p2pi_swarm_old_members(const p2p_swarm *self)
-{
-    return strtoul(self->values.previous.s, NULL, 10);
-}
-
 p2p_status
 p2pi_swarm_blame(const p2p_swarm *self, const char *key, p2p_status status)
 {
@@ -550,12 +556,6 @@ p2p_swarm_set_node_name(p2p_swarm *self, size_t rank, const char *name)
     return P2P_OK;
 }
 
-const char *
-p2p_swarm_node_name(const p2p_swarm *self, size_t rank)
-{
-    return self != NULL && rank < self->count && self->members[rank].name[0] ? self->members[rank].name : NULL;
-}
-
 p2p_node_label
 p2p_swarm_label(const p2p_swarm *self, size_t rank)
 {
@@ -581,14 +581,6 @@ p2p_swarm_add_identity(p2p_swarm *self, const char *endpoint, const p2p_identity
         (st = p2p_swarm_add(self, endpoint, identity->public_key)) != P2P_OK)
         return st;
     return p2p_swarm_set_signing_key(self, self->count - 1, signing_key);
-}
-
-size_t
-p2p_swarm_size(const p2p_swarm *self)
-{
-    if (self == NULL)
-        return 0;
-    return self->count == 0 && self->layout != NULL ? p2p_topology_size(self->layout->topology) : self->count;
 }
 
 /* A node with one neighbour, such as a worker of a star, confirms nothing and does not count. */
@@ -635,7 +627,8 @@ p2pi_swarm_check_key_pair(const p2p_swarm *self, int given)
 static p2p_status
 check_min_nodes(const p2p_swarm *self)
 {
-    const size_t nodes = p2p_swarm_size(self), given = (size_t)self->values.min_nodes, f = p2p_swarm_tolerated(self);
+    const size_t nodes = self->values.seats > 0 ? self->count : p2p_swarm_size(self);
+    const size_t given = (size_t)self->values.min_nodes, f = p2p_swarm_tolerated(self);
     const size_t diameter = self->layout->figures.diameter;
     const size_t least = f > 0 && 2 * f < nodes ? nodes - f : nodes / 2 + 1;
 
@@ -673,6 +666,43 @@ check_study(const p2p_swarm *self)
     return P2P_OK;
 }
 
+/* New members get the lowest empty seat, so the graph stays connected if each seat has an edge to a lower one. */
+static p2p_status
+check_seats(const p2p_swarm *swarm)
+{
+    const p2pi_description *v = &swarm->values;
+    const size_t seats = (size_t)v->seats;
+
+    if (swarm->study != NULL)
+        return p2p_fail(P2P_EINVAL,
+                        "seats %zu: a study expects none, because the difference of two sums would reveal "
+                        "the sums of a new site",
+                        seats);
+    if (v->tolerate > 0 || (v->aggregator.traits & P2P_SPEC_ROBUST))
+        return p2p_fail(P2P_EINVAL,
+                        "seats %zu: `tolerate` and robust aggregators expect none, because the admitting key could "
+                        "invent more members than the swarm tolerates",
+                        seats);
+    if (swarm->count < 2 || swarm->count > seats)
+        return p2p_fail(P2P_EINVAL, "seats %zu with %zu nodes: expected at least 2 nodes, and a seat for each", seats,
+                        swarm->count);
+    if (v->security != P2PI_SECURITY_CURVE)
+        return p2p_fail(P2P_EINVAL, "seats %zu: expected security curve, because members are known by their keys",
+                        seats);
+    if (v->data.s[0] != '\0' && !(v->shard.traits & P2P_SPEC_OWN_TABLES))
+        return p2p_fail(P2P_EINVAL, "seats %zu with shard %s: expected own, because a new member brings its own rows",
+                        seats, v->shard.s);
+    for (size_t seat = 1; seat < seats; seat++) {
+        const p2p_neighbourhood near = p2p_topology_at(swarm->layout->topology, seat);
+
+        if (near.degree == 0 || near.peers[0] > seat)
+            return p2p_fail(P2P_EINVAL,
+                            "topology %s: seat %zu has no edge to a lower seat: expected one for each seat",
+                            v->topology.s, seat);
+    }
+    return P2P_OK;
+}
+
 /* Only the graph shows whether a topology with another name is complete. */
 static p2p_status
 check_layout(p2p_swarm *self)
@@ -680,6 +710,8 @@ check_layout(p2p_swarm *self)
     p2p_status st = self->values.tolerate > 0 ? follow_defaults(self) : P2P_OK;
     const char *key = "tolerate";
 
+    if (self->values.seats > 0 && check_seats(self) != P2P_OK)
+        return p2pi_swarm_blame(self, "seats", P2P_EINVAL);
     if (st != P2P_OK || (st = p2pi_tolerate_check(&self->values, self->layout->topology, &key)) != P2P_OK)
         return p2pi_swarm_blame(self, key, st);
     if (check_min_nodes(self) != P2P_OK)

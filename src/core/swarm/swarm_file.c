@@ -7,7 +7,7 @@
 #include "core/base/file.h"
 #include "core/base/host.h"
 #include "core/base/units_text.h"
-#include "core/swarm/description.h"
+#include "core/swarm/seats.h"
 
 #include <math.h>
 #include <stdbool.h>
@@ -35,6 +35,19 @@ look_beside(void *description, p2p_text *path)
     return P2P_OK;
 }
 
+static p2p_status
+load_cards(p2p_swarm *self, const char *path)
+{
+    const size_t size = strlen(path) + sizeof ".cards";
+
+    if (self->values.seats == 0)
+        return P2P_OK;
+    if ((self->cards_file = malloc(size)) == NULL)
+        return p2pi_fail_memory(path, size);
+    snprintf(self->cards_file, size, "%s.cards", path);
+    return p2pi_seats_load(self);
+}
+
 p2p_status
 p2p_swarm_read(p2p_swarm **out, const char *path)
 {
@@ -49,7 +62,8 @@ p2p_swarm_read(p2p_swarm **out, const char *path)
     if ((st = p2pi_file_read(path, FILE_LIMIT, &text, &len)) != P2P_OK)
         return st;
     if ((st = p2pi_swarm_parse(out, path, text, len)) == P2P_OK &&
-        (st = p2p_swarm_map_paths(*out, look_beside, (void *)path)) != P2P_OK)
+        ((st = p2p_swarm_map_paths(*out, look_beside, (void *)path)) != P2P_OK ||
+         (st = load_cards(*out, path)) != P2P_OK))
         p2p_swarm_destroy(out);
     free(text);
     return st;
@@ -163,6 +177,11 @@ write_description(FILE *out, const p2p_swarm *self)
     fputs(self->count > 0 ? "nodes:\n" : "nodes: []\n", out);
     for (size_t i = 0; i < self->count; i++)
         write_member(out, &self->members[i]);
+    if (self->cards != NULL)
+        fputs("\n# The signed cards that have filled or emptied seats. See p2popt-seats(7).\ncards: |\n", out);
+    for (size_t seat = 0; seat < (size_t)self->values.seats; seat++)
+        if (p2pi_seats_serial(self, seat) > 0)
+            fprintf(out, "  %s\n", self->cards[seat].line);
 }
 
 static p2p_status

@@ -6,7 +6,7 @@
 
 #include "core/base/fail.h"
 #include "core/base/option_value.h"
-#include "core/swarm/description.h"
+#include "core/swarm/seats.h"
 
 #include <p2popt/unstable/study.h>
 #include <p2popt/unstable/suggestion.h>
@@ -148,6 +148,20 @@ read_nodes(reading *r)
     return st;
 }
 
+/* The signatures refer to the keys seats and admitter, which must precede the cards. */
+static p2p_status
+read_cards(reading *r)
+{
+    p2p_status st = next(r);
+
+    if (st != P2P_OK)
+        return st;
+    if (scalar(r) == NULL)
+        return wrong(r, "signed cards, after \"cards: |\"");
+    st = p2pi_seats_take(r->swarm, p2pi_span_of(scalar(r)));
+    return st == P2P_EPROTO ? here(r, line_of(r), P2P_EPARSE) : st;
+}
+
 static p2p_status
 read_study(reading *r)
 {
@@ -178,6 +192,8 @@ read_pair(reading *r)
         return read_nodes(r);
     if (strcmp(scalar(r), "study") == 0)
         return read_study(r);
+    if (strcmp(scalar(r), "cards") == 0)
+        return read_cards(r);
     snprintf(name, sizeof name, "%s", scalar(r));
     if ((option = p2pi_option_find(all, p2pi_span_of(name))) == NULL)
         return here(r, line, p2pi_swarm_unknown(name, "nodes|study"));

@@ -31,6 +31,7 @@ static const char *const names[P2PI_KIND_END] = {
     [P2PI_COLUMNS] = "columns",
     [P2PI_NOTICE] = "notice",
     [P2PI_ROSTER] = "roster",
+    [P2PI_CARDS] = "cards",
 };
 
 const char *

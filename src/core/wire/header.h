@@ -45,6 +45,7 @@ typedef enum {
     P2PI_COLUMNS,    /* names, levels and sums of the columns (tables/provider/column_statistics.h) */
     P2PI_NOTICE,     /* flooded: a stop, a missing node or a withdrawal (core/node/membership/notices.h) */
     P2PI_ROSTER,     /* the nodes that begin the run (core/node/agreement/roster.h) */
+    P2PI_CARDS,      /* the signed cards of a swarm with seats (core/node/membership/card_exchange.h) */
     P2PI_KIND_END
 } p2pi_kind;
 

@@ -262,8 +262,19 @@ choose_admm(decision *self)
 }
 
 static p2p_status
+choose_for_seats(decision *self)
+{
+    self->situation.choice.reason[0] = '\0';
+    set(self, "method", "acold");
+    EXPLAIN(self, ", because the swarm has seats");
+    return self->status;
+}
+
+static p2p_status
 choose(decision *self)
 {
+    if (self->swarm->values.seats > 0)
+        return choose_for_seats(self);
     if (p2p_local_table(self->situation.choice.problem) != NULL)
         return choose_admm(self);
     if (has(self, P2PI_IF_TOLERATE))

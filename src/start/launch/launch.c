@@ -6,7 +6,7 @@
 #include "core/base/host.h"
 #include "core/base/sized.h"
 #include "core/base/text.h"
-#include "core/swarm/card_text.h"
+#include "core/swarm/seats.h"
 #include "core/transport/endpoint.h"
 #include "core/transport/listener.h"
 #include "start/launch/gather.h"
@@ -210,10 +210,11 @@ p2p_swarm_copy_nodes(p2p_swarm *swarm, const p2p_swarm *from)
     for (size_t rank = 0; st == P2P_OK && rank < from->count; rank++) {
         p2p_card card;
 
-        p2pi_swarm_card(from, rank, &card);
+        p2pi_swarm_founder(from, rank, &card);
         st = p2pi_swarm_add_card(swarm, &card);
     }
-    if (st == P2P_OK)
-        swarm->is_launched = from->is_launched;
-    return st;
+    if (st != P2P_OK)
+        return st;
+    swarm->is_launched = from->is_launched;
+    return p2pi_seats_copy(swarm, from);
 }

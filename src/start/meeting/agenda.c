@@ -2,7 +2,6 @@
 
 #include "core/base/fail.h"
 #include "core/swarm/description.h"
-#include "start/meeting/generation.h"
 #include "start/meeting/meeting_log.h"
 #include "start/meeting/offer.h"
 
@@ -86,7 +85,7 @@ find_broken_edge(const p2pi_agenda *self, const p2pi_guest_list *list, const p2p
         for (size_t k = 0; k < near.degree; k++) {
             const size_t b = near.peers[k];
 
-            if (!p2pi_rank_set_has(a == 0 ? own : &list->places[a].knock.reached, b) &&
+            if (b < list->nodes && !p2pi_rank_set_has(a == 0 ? own : &list->places[a].knock.reached, b) &&
                 !p2pi_rank_set_has(b == 0 ? own : &list->places[b].knock.reached, a)) {
                 ends[0] = a;
                 ends[1] = b;
@@ -97,26 +96,25 @@ find_broken_edge(const p2pi_agenda *self, const p2pi_guest_list *list, const p2p
     return 0;
 }
 
-/* A star needs no edge between guests, but a study needs all edges. */
+/* A star needs no edge between guests, but a study needs all edges. With seats, each later member would depend on node 0. */
 static p2p_status
 avoid_edge(p2pi_agenda *self, p2pi_guest_list *list, const size_t ends[2])
 {
-    const bool is_study = self->settings->study != NULL;
+    const bool allows_star = ends[0] > 0 && self->settings->study == NULL && self->settings->values.seats == 0;
 
     if (self->has_tried_star) {
         p2pi_guest_list_report_edge(list, ends[0], ends[1]);
         return P2P_OK;
     }
     self->has_tried_star = 1;
-    if (ends[0] > 0 && !is_study && !p2pi_swarm_is_given(self->settings, "topology") &&
-        make_draft(self, list, "star") == P2P_OK) {
+    if (allows_star && !p2pi_swarm_is_given(self->settings, "topology") && make_draft(self, list, "star") == P2P_OK) {
         p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE,
                          "%s and %s cannot reach each other, so the topology is star",
                          p2pi_guest_list_label(list, ends[0]).s, p2pi_guest_list_label(list, ends[1]).s);
         return review_draft(self, list);
     }
     p2pi_guest_list_report_edge(list, ends[0], ends[1]);
-    if (ends[0] > 0 && !is_study)
+    if (allows_star)
         p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE,
                          "the topology star needs no such edge. For it, the tickets stay valid: end this command by "
                          "SIGTERM, and repeat it with that topology");
@@ -159,14 +157,12 @@ await_settings(p2pi_agenda *self, p2pi_guest_list *list)
     return begin(self, list, P2PI_STEP_EDGES);
 }
 
-/* A node of the earlier run would refuse a node of the new one. */
 static p2p_status
 await_members(p2pi_agenda *self, p2pi_guest_list *list)
 {
     const p2p_status st = p2pi_proposal_confirm(&self->proposal);
 
-    if (st != P2P_OK || !p2pi_guest_list_all_agree(list) ||
-        !p2pi_generation_stop(self->meeting, &self->has_asked_own_node))
+    if (st != P2P_OK || !p2pi_guest_list_all_agree(list))
         return st;
     return begin(self, list, P2PI_STEP_PROMISE);
 }
@@ -215,10 +211,6 @@ p2pi_agenda_lead(void *agenda, p2pi_guest_list *list, int *is_done)
     p2pi_agenda *self = agenda;
     p2p_status st;
 
-    for (size_t rank = 1; rank < list->first; rank++)
-        if (list->places[rank].knock.trouble == P2PI_TROUBLE_DECLINED)
-            return p2p_fail(P2P_EREFUSED, "%s has not agreed, so the swarm stays as it is",
-                            p2pi_guest_list_label(list, rank).s);
     for (size_t rank = 1; rank < list->nodes && self->settings->study != NULL; rank++)
         if (list->places[rank].is_approved && list->places[rank].knock.trouble == P2PI_TROUBLE_ROWS)
             return p2p_fail(P2P_EREFUSED,

@@ -19,7 +19,7 @@ typedef struct {
     p2pi_step step;  /* 0: this site has not agreed to the draft */
     uint64_t roster; /* of the guest list, for which the step has begun */
     int is_complete; /* the draft knows all sites */
-    int has_tried_star, has_asked_own_node;
+    int has_tried_star;
 } p2pi_agenda;
 
 /** The function `lead` of a reception. When it is done, the journal has the proposal as its promise. */

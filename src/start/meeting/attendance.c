@@ -2,7 +2,6 @@
 
 #include "core/base/fail.h"
 #include "core/transport/endpoint.h"
-#include "start/meeting/generation.h"
 #include "start/meeting/meeting_log.h"
 #include "start/meeting/own_card.h"
 
@@ -25,12 +24,13 @@ check_members(const p2pi_attendance *self)
     if (p->swarm == NULL)
         return p2p_fail(P2P_EPROTO, "the proposal of the inviter has no members");
     p2pi_swarm_card(p->swarm, p->rank, &card);
-    if (!p2pi_card_is_same_site(&card, &self->card))
+    if ((!p->is_late || self->step == P2PI_STEP_PROMISE) && !p2pi_card_is_same_site(&card, &self->card))
         return p2p_fail(P2P_EPROTO, "the members from %s do not include this site as node %zu", self->ticket.address,
                         p->rank);
-    if (strcmp(p2p_swarm_public_key(p->swarm, 0), self->ticket.key) != 0)
+    p2pi_swarm_card(p->swarm, 0, &card);
+    if (strcmp(card.public_key, self->ticket.key) != 0)
         return p2p_fail(P2P_EPROTO, "the members from %s do not include the inviter", self->ticket.address);
-    return self->meeting.previous != NULL ? p2pi_generation_check(&self->meeting, p->swarm) : P2P_OK;
+    return P2P_OK;
 }
 
 static p2p_status
@@ -38,7 +38,6 @@ light_beacon(p2pi_attendance *self)
 {
     p2p_meeting *m = &self->meeting;
 
-    p2pi_generation_listen(m, &self->card);
     if (self->edges.beacon != NULL || m->listen_fd <= 0)
         return P2P_OK;
     return p2pi_beacon_start(&self->edges.beacon, m->listen_fd, m->identity->public_key);
@@ -60,6 +59,8 @@ begin_step(p2pi_attendance *self, const char *offer, size_t rank, size_t nodes)
         (st = light_beacon(self)) != P2P_OK || self->step == P2PI_STEP_SETTINGS ||
         (st = check_members(self)) != P2P_OK || self->step != P2PI_STEP_EDGES)
         return st;
+    if (self->proposal.is_late)
+        return p2p_fail(P2P_EPROTO, "the inviter asks for a test of the edges: expected none in a swarm that runs");
     return p2pi_edge_test_begin(&self->edges, &self->proposal, self->ticket.address);
 }
 
@@ -77,35 +78,30 @@ consider(void *user, const char *offer, size_t rank, size_t nodes, int again)
         return p2pi_edge_test_result(&self->edges, &(p2pi_rank_set){ { 0 } }) ? P2P_OK : P2P_ETIMEDOUT;
     if ((st = p2pi_proposal_confirm(&self->proposal)) != P2P_OK || self->step == P2PI_STEP_MEMBERS)
         return st;
-    if (!p2pi_generation_stop(&self->meeting, &self->has_asked_own_node))
-        return P2P_ETIMEDOUT;
+    if (self->proposal.is_late) /* no other site depends on it, and the nodes that run prove no decision */
+        return P2P_OK;
     return p2pi_journal_promise(&self->journal, self->proposal.text);
 }
 
 /* ---- the visits */
 
-/* An old member visits two ports in turn, and the door may be at the first one. */
 static p2p_status
 watch_if_in_doubt(p2pi_attendance *self)
 {
-    const p2p_swarm *previous = self->meeting.previous;
-    const char *door = self->ticket.address;
     p2p_status st;
 
-    if (self->journal.promise == NULL || self->edges.is_watch || p2pi_generation_is_running(&self->meeting))
+    if (self->journal.promise == NULL || self->edges.is_watch)
         return P2P_OK;
-    if (previous != NULL && !p2pi_endpoint_is_relay(door))
-        door = p2p_swarm_endpoint(previous, 0);
     if ((st = p2pi_proposal_recall(&self->proposal, self->journal.promise)) != P2P_OK ||
         (st = light_beacon(self)) != P2P_OK)
         return st;
-    return p2pi_edge_test_watch(&self->edges, &self->proposal, door);
+    return p2pi_edge_test_watch(&self->edges, &self->proposal, self->ticket.address);
 }
 
 static int
 has_missed_start(const p2pi_attendance *self)
 {
-    return p2pi_edge_test_found_node(&self->edges) || (self->last.found_node && self->edges.trusts_any_node);
+    return p2pi_edge_test_found_node(&self->edges) || (self->last.found_node && self->edges.is_watch);
 }
 
 /* After a restart, this site may have found another port than that of its promise. */
@@ -133,17 +129,17 @@ conclude_visit(p2pi_attendance *self, p2p_status st, p2p_swarm **out)
     }
     if (self->last.found_node && self->journal.promise != NULL) /* the next visit begins the watch */
         return P2P_OK;
-    if (self->last.found_node && self->meeting.previous == NULL) {
+    if (self->last.found_node) {
         p2pi_journal_remove(&self->journal);
         return p2p_fail(P2P_EREFUSED, "the ticket has been used or is void: the swarm at %s runs already",
                         self->ticket.address);
     }
-    if (self->last.was_heard || (!self->misses_inviter && self->meeting.previous == NULL))
+    if (self->last.was_heard || !self->misses_inviter)
         p2pi_meeting_log(&self->meeting, P2PI_MEETING_WARNING,
                          "the inviter at %s does not answer: waiting until it is back. If it has begun another "
                          "invitation, this site needs a new ticket",
                          self->ticket.address);
-    self->misses_inviter |= self->last.was_heard || self->meeting.previous == NULL;
+    self->misses_inviter = 1;
     return P2P_OK;
 }
 

@@ -1,5 +1,5 @@
 /*
- * The side of a guest or an old member in the steps of a proposal (proposal.h). It lasts for several visits, because the
+ * The side of a guest in the steps of a proposal (proposal.h). It lasts for several visits, because the
  * site visits again whenever the inviter has become silent.
  */
 #ifndef P2PI_ATTENDANCE_H
@@ -19,7 +19,7 @@ typedef struct {
     p2pi_edge_test edges;
     p2pi_visit_log last; /* of the last visit */
     p2pi_step step;
-    int has_asked_own_node, misses_inviter;
+    int misses_inviter;
 } p2pi_attendance;
 
 /**

@@ -23,6 +23,8 @@ prepare(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, p2p_neighbo
     if (st != P2P_OK)
         return st;
     *near = p2p_topology_at(graph, proposal->rank);
+    while (near->degree > 0 && near->peers[near->degree - 1] >= proposal->nodes) /* an empty seat */
+        near->degree--;
     self->probes = calloc(proposal->nodes, sizeof *self->probes);
     return self->probes != NULL ? P2P_OK : p2pi_fail_memory("meeting", proposal->nodes * sizeof *self->probes);
 }
@@ -59,7 +61,6 @@ needs_no_probe(const p2pi_meeting_proposal *proposal, size_t rank, const char *d
 p2p_status
 p2pi_edge_test_begin(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, const char *door)
 {
-    const size_t old_members = p2pi_swarm_old_members(proposal->swarm);
     p2p_neighbourhood near;
     p2p_status st = prepare(self, proposal, &near);
 
@@ -69,27 +70,9 @@ p2pi_edge_test_begin(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal
         if (needs_no_probe(proposal, rank, door))
             p2pi_rank_set_add(&self->known, rank);
         else
-            st = add_probe(self, proposal, rank, P2PI_FOUND_BEACON | (rank < old_members ? P2PI_FOUND_NODE : 0));
+            st = add_probe(self, proposal, rank, P2PI_FOUND_BEACON);
     }
     return st == P2P_OK ? p2pi_prober_start(&self->prober, self->probes, self->count) : st;
-}
-
-/* The node of an old member may be that of the earlier generation, so an old member prefers to watch the new sites. */
-static p2p_status
-watch_new_sites(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, p2p_neighbourhood near)
-{
-    const size_t first = p2pi_swarm_old_members(proposal->swarm);
-    p2p_status st = P2P_OK;
-
-    for (size_t rank = first; rank < proposal->nodes && proposal->rank < first && st == P2P_OK; rank++) {
-        int is_in_reach = !p2pi_endpoint_is_outbound(p2p_swarm_endpoint(proposal->swarm, rank));
-
-        for (size_t k = 0; k < near.degree; k++)
-            is_in_reach |= near.peers[k] == rank;
-        if (is_in_reach)
-            st = add_probe(self, proposal, rank, P2PI_FOUND_NODE);
-    }
-    return st;
 }
 
 /* Only a knock can distinguish the door from a node (visit.h). */
@@ -99,12 +82,11 @@ p2pi_edge_test_watch(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal
     p2p_neighbourhood near;
     p2p_status st = prepare(self, proposal, &near);
 
-    if (st != P2P_OK || (st = watch_new_sites(self, proposal, near)) != P2P_OK)
+    if (st != P2P_OK)
         return st;
     self->is_watch = 1;
-    self->trusts_any_node = self->count == 0;
     self->visits = p2pi_beacon_visits(self->beacon);
-    for (size_t k = 0; k < near.degree && self->trusts_any_node && st == P2P_OK; k++)
+    for (size_t k = 0; k < near.degree && st == P2P_OK; k++)
         if (p2pi_endpoint_is_relay(door) || strcmp(p2p_swarm_endpoint(proposal->swarm, near.peers[k]), door) != 0)
             st = add_probe(self, proposal, near.peers[k], P2PI_FOUND_NODE);
     return st == P2P_OK ? p2pi_prober_start(&self->prober, self->probes, self->count) : st;
@@ -148,5 +130,5 @@ p2pi_edge_test_found_node(const p2pi_edge_test *self)
     for (size_t i = 0; i < self->count && self->is_watch; i++)
         if (self->probes[i].has_found)
             return 1;
-    return self->trusts_any_node && p2pi_beacon_visits(self->beacon) > self->visits;
+    return self->is_watch && p2pi_beacon_visits(self->beacon) > self->visits;
 }

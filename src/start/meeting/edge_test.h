@@ -21,7 +21,7 @@ typedef struct {
     size_t count;
     p2pi_rank_set known; /* the neighbours that need no probe */
     int is_watch;
-    int trusts_any_node, visits; /* the visits of the beacon before the watch */
+    int visits; /* of the beacon before the watch */
 } p2pi_edge_test;
 
 /**

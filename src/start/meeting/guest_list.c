@@ -2,7 +2,6 @@
 
 #include "core/base/fail.h"
 #include "core/transport/endpoint.h"
-#include "start/meeting/generation.h"
 #include "start/meeting/meeting_log.h"
 
 #include <sodium.h>
@@ -16,7 +15,7 @@ enum { CONTEST = 2 * P2PI_MEETING_SILENCE, IN_TRANSIT = 1 };
 size_t
 p2pi_guest_list_capacity(const p2pi_guest_list *self)
 {
-    return self->nodes - self->first + P2PI_SPARE_TICKETS;
+    return self->nodes - 1 + P2PI_SPARE_TICKETS;
 }
 
 p2p_status
@@ -26,14 +25,6 @@ p2pi_guest_list_open(p2pi_guest_list *self)
     self->tickets = calloc(p2pi_guest_list_capacity(self), sizeof *self->tickets);
     if (self->places == NULL || self->tickets == NULL)
         return p2pi_fail_memory("meeting", self->nodes * sizeof *self->places);
-    for (size_t rank = 1; rank < self->first; rank++) {
-        p2pi_place *place = &self->places[rank];
-        p2p_status st;
-
-        *place = (p2pi_place){ .serial = ++self->arrivals, .is_approved = 1, .is_absent = 1 };
-        if ((st = p2pi_generation_secret(self->meeting, rank, place->knock.secret)) != P2P_OK)
-            return st;
-    }
     return P2P_OK;
 }
 
@@ -49,15 +40,21 @@ p2pi_guest_list_close(p2pi_guest_list *self)
     free(self->offer);
 }
 
+size_t
+p2pi_guest_list_rank(const p2pi_guest_list *self, size_t place)
+{
+    return self->members != NULL && place > 0 ? self->seat : place;
+}
+
 p2p_node_label
 p2pi_guest_list_label(const p2pi_guest_list *self, size_t rank)
 {
     p2p_node_label label;
 
     if (self->cards[rank].name[0] != '\0')
-        snprintf(label.s, sizeof label.s, "node %zu (%s)", rank, self->cards[rank].name);
+        snprintf(label.s, sizeof label.s, "node %zu (%s)", p2pi_guest_list_rank(self, rank), self->cards[rank].name);
     else
-        snprintf(label.s, sizeof label.s, "node %zu", rank);
+        snprintf(label.s, sizeof label.s, "node %zu", p2pi_guest_list_rank(self, rank));
     return label;
 }
 
@@ -90,7 +87,7 @@ p2p_status
 p2pi_guest_list_issue(p2pi_guest_list *self, double now, const p2pi_issued_ticket **out)
 {
     *out = NULL;
-    for (size_t rank = self->first; rank < self->nodes && self->secret == NULL; rank++) {
+    for (size_t rank = 1; rank < self->nodes && self->secret == NULL; rank++) {
         p2pi_place *place = &self->places[rank];
 
         if (!is_available(place) || (place->open != NULL && place->open->was_shown))
@@ -179,7 +176,7 @@ p2pi_guest_list_report_edge(p2pi_guest_list *self, size_t a, size_t b)
 static void
 miss(p2pi_guest_list *self, size_t rank, p2pi_trouble trouble)
 {
-    const int has_ticket = self->secret == NULL && rank >= self->first;
+    const int has_ticket = self->secret == NULL;
 
     self->places[rank].is_absent = 1;
     if (self->places[rank].open != NULL)
@@ -214,7 +211,8 @@ p2pi_guest_list_review(p2pi_guest_list *self, double now)
             miss(self, rank, P2PI_TROUBLE_SILENT);
         if (is_available(place) && place->open != NULL && now >= place->open->expiry) {
             cancel(&place->open, P2PI_REFUSED_EXPIRED);
-            p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "the ticket for node %zu has expired", rank);
+            p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "the ticket for node %zu has expired",
+                             p2pi_guest_list_rank(self, rank));
         }
     }
 }
@@ -230,10 +228,17 @@ conflict(const p2p_card *a, const p2p_card *b)
 static int
 claim(p2pi_guest_list *self, size_t rank, const p2p_card *card)
 {
+    for (size_t seat = 0; seat < p2p_swarm_size(self->members); seat++) {
+        p2p_card member;
+
+        p2pi_swarm_card(self->members, seat, &member);
+        if (conflict(&member, card))
+            return 0;
+    }
     for (size_t i = 0; i < self->nodes; i++) {
         if (i == rank || !conflict(&self->cards[i], card))
             continue;
-        if (i < self->first || !self->places[i].is_absent)
+        if (i == 0 || !self->places[i].is_absent)
             return 0;
         if (self->secret != NULL || strcmp(self->cards[i].public_key, card->public_key) == 0)
             p2pi_guest_list_remove(self, i, P2PI_REFUSED_WITHDRAWN);
@@ -302,17 +307,11 @@ readmit(p2pi_guest_list *self, size_t rank, const p2p_card *card)
     return P2PI_ADMITTED;
 }
 
-/* The secret of an old member shows that it has the same description. */
 static p2pi_admission
 admit_by_ticket(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank)
 {
     const p2pi_issued_ticket *ticket = find_ticket(self, knock->secret);
 
-    for (*rank = 1; *rank < self->first; ++*rank)
-        if (holds(self, *rank, knock))
-            return sodium_memcmp(self->places[*rank].knock.secret, knock->secret, P2PI_SECRET_BYTES) == 0
-                       ? P2PI_ADMITTED
-                       : P2PI_REFUSED_GENERATION;
     if (ticket == NULL)
         return P2PI_REFUSED_UNKNOWN;
     *rank = ticket->rank;
@@ -343,7 +342,7 @@ admit_by_secret(p2pi_guest_list *self, const p2pi_knock *knock, double now, size
         return P2PI_REFUSED_UNKNOWN;
     if (knock->nodes != self->nodes)
         return P2PI_REFUSED_NODES;
-    if ((*rank = knock->rank) < self->first || *rank >= self->nodes)
+    if ((*rank = knock->rank) == 0 || *rank >= self->nodes)
         return P2PI_REFUSED_RANK;
     if (holds(self, *rank, knock))
         return P2PI_ADMITTED;

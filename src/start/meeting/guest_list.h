@@ -3,7 +3,7 @@
  *
  * The first valid knock with a ticket binds its place to the key of the guest. A place that is free again gets a new
  * ticket. So does the place of a guest that is absent: it is silent, or has left. That guest keeps the place if it returns
- * before the new ticket is used. An old member (generation.h) has its place from the start, and cannot lose it.
+ * before the new ticket is used.
  */
 #ifndef P2PI_GUEST_LIST_H
 #define P2PI_GUEST_LIST_H
@@ -34,12 +34,14 @@ typedef struct {
     p2pi_issued_ticket *used, *open; /* each may be NULL */
 } p2pi_place;
 
-/** Set the first five members, and zero the others. */
+/** Set the first six members, and zero the others. */
 typedef struct {
     const p2p_meeting *meeting; /* for its log and its lifetime */
     p2p_card *cards;            /* of all nodes. A rank without a guest has a zeroed card */
-    size_t first, nodes;        /* the guests have the ranks from `first` on */
-    const uint8_t *secret;      /* that all guests share, and with which they state their ranks. NULL: tickets */
+    size_t nodes;
+    const p2p_swarm *members; /* of a swarm with seats that the only guest joins; NULL: the swarm is new */
+    size_t seat;              /* of that guest */
+    const uint8_t *secret;    /* that all guests share, and with which they state their ranks. NULL: tickets */
 
     p2pi_place *places; /* by rank */
     p2pi_issued_ticket *tickets;
@@ -54,7 +56,7 @@ typedef struct {
     uint64_t offered; /* the roster of the offer */
 } p2pi_guest_list;
 
-/** P2P_EINVAL: the key of an old member is invalid; P2P_ENOMEM. Close the list also after an error. */
+/** P2P_ENOMEM. Close the list also after an error. */
 p2p_status p2pi_guest_list_open(p2pi_guest_list *self);
 void p2pi_guest_list_close(p2pi_guest_list *self);
 /** Returns the maximum number of tickets. */
@@ -85,6 +87,8 @@ uint8_t *p2pi_guest_list_encode(const p2pi_guest_list *self, double epoch, size_
 /** Restore them in a new list. The guests count as present. Returns 0 if the bytes are invalid. */
 int p2pi_guest_list_decode(p2pi_guest_list *self, const uint8_t *bytes, size_t len, double epoch, double now);
 
+/** Returns the rank that the site of a place has in the swarm. */
+size_t p2pi_guest_list_rank(const p2pi_guest_list *self, size_t place);
 /** The words for a guest in the log, such as "node 2 (bonn)". */
 p2p_node_label p2pi_guest_list_label(const p2pi_guest_list *self, size_t rank);
 

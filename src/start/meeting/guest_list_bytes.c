@@ -28,7 +28,7 @@ p2pi_guest_list_encode(const p2pi_guest_list *self, double epoch, size_t *len)
         p2pi_write_uint(&w, ticket->fate, 1);
         p2pi_write_double(&w, epoch + ticket->expiry);
     }
-    for (size_t rank = self->first; rank < self->nodes; rank++) {
+    for (size_t rank = 1; rank < self->nodes; rank++) {
         const p2pi_place *place = &self->places[rank];
         char card[P2PI_CARD_TEXT];
 
@@ -52,7 +52,7 @@ read_ticket(p2pi_guest_list *self, p2pi_reader *r, double epoch)
     const uint64_t rank = p2pi_read_uint(r, 4), fate = p2pi_read_uint(r, 1);
 
     ticket->expiry = p2pi_read_double(r) - epoch;
-    if (r->failed || rank < self->first || rank >= self->nodes || fate >= P2PI_REFUSALS)
+    if (r->failed || rank == 0 || rank >= self->nodes || fate >= P2PI_REFUSALS)
         return 0;
     memcpy(ticket->secret, secret, sizeof ticket->secret);
     ticket->rank = (size_t)rank;
@@ -90,7 +90,7 @@ p2pi_guest_list_decode(p2pi_guest_list *self, const uint8_t *bytes, size_t len, 
 
     while (is_valid && self->issued < issued)
         is_valid = read_ticket(self, &r, epoch);
-    for (size_t rank = self->first; is_valid && rank < self->nodes; rank++)
+    for (size_t rank = 1; is_valid && rank < self->nodes; rank++)
         is_valid = read_place(self, &r, rank, now);
     return is_valid && !r.failed;
 }

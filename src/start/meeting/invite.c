@@ -5,7 +5,6 @@
 #include "core/transport/endpoint.h"
 #include "core/transport/listener.h"
 #include "start/meeting/agenda.h"
-#include "start/meeting/generation.h"
 #include "start/meeting/meeting_log.h"
 #include "start/meeting/offer.h"
 #include "start/meeting/own_card.h"
@@ -16,32 +15,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { DAY = 86400, LIFETIME_MAX = 365 * DAY };
-
 typedef struct {
     p2p_meeting meeting;
     p2pi_reception reception;
     p2pi_agenda agenda;
     p2pi_journal journal;
     p2p_swarm *settings;
-    int has_second_port; /* listen_fd serves only the meeting */
 } invitation;
 
 static p2p_status
-check_arguments(p2p_meeting *m, size_t members, size_t guests)
+name_admitter(invitation *self)
 {
-    if (m->on_ticket == NULL)
-        return p2p_fail(P2P_EINVAL, "p2p_meeting: on_ticket is NULL: expected a function that passes tickets on");
-    if (guests == 0 || guests >= P2PI_OFFER_NODES_MAX || members + guests >= P2PI_OFFER_NODES_MAX)
-        return p2p_fail(P2P_EINVAL, "%zu guests: expected at least 1, and at most %d nodes in all", guests,
-                        P2PI_OFFER_NODES_MAX);
-    if (!(m->lifetime >= 0 && m->lifetime <= LIFETIME_MAX))
-        return p2p_fail(P2P_EINVAL, "the lifetime of a ticket is invalid: expected up to 365 days");
-    if (m->relay == NULL && m->host != NULL && strcmp(m->host, "nat") == 0)
-        return p2p_fail(P2P_EINVAL, "host nat: no guest can reach this site: expected a relay");
-    if (m->lifetime == 0)
-        m->lifetime = DAY;
-    return P2P_OK;
+    char key[sizeof((p2p_card *)0)->signing_key];
+    const p2p_status st = p2p_identity_signing_key(self->meeting.identity, key);
+
+    return st == P2P_OK ? p2p_swarm_set_admitter(self->settings, key) : st;
 }
 
 static p2p_status
@@ -54,6 +42,8 @@ take_settings(invitation *self, const p2p_swarm *settings)
     snprintf(seconds, sizeof seconds, "%d", P2PI_INVITATION_SECONDS);
     if (st == P2P_OK && !p2pi_swarm_is_given(settings, "connect-timeout"))
         st = p2p_swarm_set(self->settings, "connect-timeout", seconds);
+    if (st == P2P_OK && settings->values.seats > 0)
+        st = name_admitter(self);
     if (st != P2P_OK)
         return st;
     self->agenda = (p2pi_agenda){ .meeting = &self->meeting,
@@ -74,9 +64,8 @@ open_journal(invitation *self)
     char subject[sizeof self->journal.subject];
     p2p_status st;
 
-    snprintf(subject, sizeof subject, "%s %zu %d %.40s %.240s", m->identity->public_key, self->reception.nodes,
-             self->reception.ticket.needs_table, m->previous != NULL ? p2pi_generation_link(m->previous).s : "",
-             m->relay != NULL ? m->relay : "");
+    snprintf(subject, sizeof subject, "%s %zu %d %.240s", m->identity->public_key, self->reception.nodes,
+             self->reception.ticket.needs_table, m->relay != NULL ? m->relay : "");
     st = p2pi_journal_open(&self->journal, m->journal, subject);
     if (self->journal.is_continued)
         p2pi_meeting_log(m, P2PI_MEETING_NOTICE, "continuing the invitation of %s: its tickets stay valid",
@@ -89,7 +78,7 @@ open_journal(invitation *self)
 }
 
 static p2p_status
-open_first(invitation *self)
+open_door(invitation *self)
 {
     p2p_meeting *m = &self->meeting;
     p2pi_reception *r = &self->reception;
@@ -108,41 +97,6 @@ open_first(invitation *self)
     return P2P_OK;
 }
 
-/* The members keep their cards. A meeting that has begun at the second port stays there. */
-static p2p_status
-open_next(invitation *self)
-{
-    p2p_meeting *m = &self->meeting;
-    p2pi_reception *r = &self->reception;
-    char listen[sizeof r->ticket.address + 8];
-    size_t rank;
-    p2p_status st = p2pi_generation_rank(m, &rank);
-    int is_beside_node;
-
-    if (st != P2P_OK)
-        return st;
-    if (rank > 0)
-        return p2p_fail(P2P_EINVAL, "this site is %s, but only %s invites: expected a join with `previous`",
-                        p2p_swarm_label(m->previous, rank).s, p2p_swarm_label(m->previous, 0).s);
-    for (rank = 0; rank < r->first; rank++)
-        p2pi_swarm_card(m->previous, rank, &r->cards[rank]);
-    is_beside_node = self->journal.is_continued ? strcmp(self->journal.endpoint, r->cards[0].endpoint) != 0
-                                                : p2pi_generation_is_running(m);
-    if ((st = p2pi_generation_address(m, is_beside_node, &r->ticket)) != P2P_OK ||
-        (st = p2p_swarm_set(self->settings, "previous", p2pi_generation_link(m->previous).s)) != P2P_OK)
-        return st;
-    if (p2pi_endpoint_is_relay(r->ticket.address)) {
-        p2pi_generation_listen(m, &r->cards[0]);
-        return P2P_OK;
-    }
-    snprintf(listen, sizeof listen, "%s", m->listen != NULL ? m->listen : r->cards[0].endpoint);
-    if (!p2pi_ticket_is_address(listen))
-        return p2p_fail(P2P_EINVAL, "`listen` \"%.80s\": expected tcp://ADDRESS:PORT", listen);
-    if ((self->has_second_port = is_beside_node))
-        p2pi_generation_second_port(listen, sizeof listen);
-    return p2pi_listener_bind(&m->listen_fd, listen, 1);
-}
-
 static p2p_status
 take_place(invitation *self, size_t guests)
 {
@@ -151,11 +105,10 @@ take_place(invitation *self, size_t guests)
     const char *address = r->ticket.address;
     p2p_status st;
 
-    r->first = m->previous != NULL ? p2p_swarm_size(m->previous) : 1;
-    r->nodes = r->first + guests;
+    r->nodes = 1 + guests;
     if ((r->cards = calloc(r->nodes, sizeof *r->cards)) == NULL)
         return p2pi_fail_memory("meeting", r->nodes * sizeof *r->cards);
-    if ((st = open_journal(self)) != P2P_OK || (st = m->previous != NULL ? open_next(self) : open_first(self)))
+    if ((st = open_journal(self)) != P2P_OK || (st = open_door(self)) != P2P_OK)
         return st;
     if (self->journal.is_continued && !p2pi_endpoint_is_relay(address) &&
         strcmp(self->journal.endpoint, address) != 0)
@@ -164,8 +117,6 @@ take_place(invitation *self, size_t guests)
                         "delete %s to start over",
                         self->journal.endpoint, address, m->journal);
     strcpy(self->journal.endpoint, r->cards[0].endpoint);
-    if (self->has_second_port)
-        strcpy(self->journal.endpoint, address);
     if (!p2pi_endpoint_is_relay(address) || m->listen_fd <= 0)
         return P2P_OK;
     return p2pi_beacon_start(&self->agenda.edges.beacon, m->listen_fd, m->identity->public_key);
@@ -184,7 +135,7 @@ decide(invitation *self, p2p_swarm **out)
     if (p2pi_reception_is_over(st))
         p2pi_journal_remove(&self->journal);
     if (st == P2P_OK && strcmp(p2p_swarm_endpoint(*out, 0), self->reception.cards[0].endpoint) != 0)
-        self->has_second_port = 1;
+        p2pi_meeting_close_port(&self->meeting);
     return st;
 }
 
@@ -204,12 +155,10 @@ p2p_swarm_invite(p2p_swarm **out, const p2p_swarm *settings, size_t guests, p2p_
         return p2pi_fail_null(__func__);
     if ((st = p2pi_meeting_read(&self.meeting, meeting)) != P2P_OK)
         return st;
-    if ((st = check_arguments(&self.meeting, p2p_swarm_size(self.meeting.previous), guests)) == P2P_OK &&
+    if ((st = p2pi_reception_check(&self.meeting, guests)) == P2P_OK &&
         (st = take_settings(&self, settings)) == P2P_OK && (st = take_place(&self, guests)) == P2P_OK)
         st = decide(&self, out);
     p2pi_agenda_close(&self.agenda);
-    if (self.has_second_port)
-        p2pi_meeting_close_port(&self.meeting);
     p2pi_journal_close(&self.journal);
     p2p_swarm_destroy(&self.settings);
     free(self.reception.cards);

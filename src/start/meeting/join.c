@@ -30,7 +30,7 @@ check_ticket(const p2pi_attendance *self)
     return self->meeting.data != NULL ? p2pi_offer_check_table(self->meeting.data) : P2P_OK;
 }
 
-/* An old member on the same machine has a port that looks free, because its node has ended. */
+/* A member on the same machine has a port that looks free, because its node has ended. */
 static p2p_status
 visit_with_free_port(p2pi_attendance *self, int is_patient, p2p_swarm **out)
 {
@@ -106,8 +106,6 @@ p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_meeting *meeting)
         return p2pi_fail_null(__func__);
     if ((st = p2pi_meeting_read(&self.meeting, meeting)) != P2P_OK)
         return st;
-    self.meeting.previous = NULL;
-    self.meeting.is_running = NULL;
     if ((st = p2pi_ticket_parse(&self.ticket, ticket)) == P2P_OK)
         st = join(&self, out);
     p2pi_attendance_close(&self);

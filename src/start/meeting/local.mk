@@ -4,10 +4,8 @@ libinternal_la_SOURCES += \
 	%D%/base32.c %D%/base32.h \
 	%D%/door.c %D%/door.h \
 	%D%/edge_test.c %D%/edge_test.h \
-	%D%/follow.c \
-	%D%/generation.c %D%/generation.h \
 	%D%/guest_list.c %D%/guest_list.h %D%/guest_list_bytes.c \
-	%D%/invite.c \
+	%D%/invite.c %D%/invite_into.c \
 	%D%/join.c \
 	%D%/journal.c %D%/journal.h \
 	%D%/meeting_code.c %D%/meeting_code.h \

@@ -70,11 +70,11 @@ p2p_swarm_code(const p2p_swarm *swarm)
         add(&hash, swarm->study);
     }
     add(&hash, "nodes");
-    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++) {
+    for (size_t rank = 0; rank < swarm->count; rank++) {
         char line[P2PI_CARD_TEXT];
         p2p_card card;
 
-        p2pi_swarm_card(swarm, rank, &card);
+        p2pi_swarm_founder(swarm, rank, &card);
         p2pi_card_format(&card, line);
         add(&hash, line);
     }

@@ -27,9 +27,10 @@ void
 p2pi_meeting_log_swarm(const p2p_meeting *meeting, const p2p_swarm *swarm)
 {
     for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++)
-        p2pi_meeting_log(meeting, P2PI_MEETING_NOTICE, "member: %s at %s, with the key %s",
-                         p2p_swarm_label(swarm, rank).s, p2p_swarm_endpoint(swarm, rank),
-                         p2p_swarm_public_key(swarm, rank));
+        if (p2p_swarm_endpoint(swarm, rank) != NULL)
+            p2pi_meeting_log(meeting, P2PI_MEETING_NOTICE, "member: %s at %s, with the key %s",
+                             p2p_swarm_label(swarm, rank).s, p2p_swarm_endpoint(swarm, rank),
+                             p2p_swarm_public_key(swarm, rank));
     p2pi_meeting_log(meeting, P2PI_MEETING_NOTICE, "swarm code %s: all sites must see this code",
                      p2p_swarm_code(swarm).s);
 }

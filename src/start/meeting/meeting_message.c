@@ -26,8 +26,6 @@ static const struct {
     [P2PI_REFUSED_NODES] = { "the numbers of ranks differ", "give all ranks the same number" },
     [P2PI_REFUSED_RANK] = { "another process has the same rank", "give each process its own rank" },
     [P2PI_REFUSED_ENDED] = { "the meeting has ended without a swarm", "the log of node 0 has the reason" },
-    [P2PI_REFUSED_GENERATION] = { "the member and the inviter have different descriptions",
-                                  "compare swarm.yaml at both sites" },
 };
 
 const char *

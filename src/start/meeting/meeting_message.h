@@ -111,7 +111,6 @@ typedef enum {
     P2PI_REFUSED_NODES,
     P2PI_REFUSED_RANK,
     P2PI_REFUSED_ENDED,
-    P2PI_REFUSED_GENERATION,
     P2PI_REFUSALS,
     P2PI_UNDECIDED /* the guest gets no reply, and knocks again */
 } p2pi_admission;

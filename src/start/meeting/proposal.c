@@ -1,6 +1,8 @@
 #include "start/meeting/proposal.h"
 
 #include "core/base/fail.h"
+#include "core/base/text.h"
+#include "core/swarm/seats.h"
 #include "start/meeting/meeting_log.h"
 #include "start/meeting/meeting_message.h"
 #include "start/meeting/offer.h"
@@ -10,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SEPARATOR = '\f', TICK = 50 /* milliseconds */ };
+enum { SEPARATOR = '\f', SEAT_MARK = '\v', TICK = 50 /* milliseconds */ };
 
 /* ---- the text */
 
@@ -27,6 +29,45 @@ p2pi_proposal_format(const char *settings, const p2p_card *cards, size_t nodes)
     return text;
 }
 
+char *
+p2pi_proposal_format_late(const char *settings, const p2p_swarm *swarm, size_t seat)
+{
+    char *cards = p2pi_seats_text(swarm);
+    const size_t size = cards != NULL ? swarm->count * P2PI_CARD_TEXT + strlen(cards) + strlen(settings) + 32 : 0;
+    char *text = cards != NULL ? calloc(size, 1) : NULL;
+
+    for (size_t rank = 0; text != NULL && rank < swarm->count; rank++) {
+        char line[P2PI_CARD_TEXT];
+        p2p_card founder;
+
+        p2pi_swarm_founder(swarm, rank, &founder);
+        p2pi_card_format(&founder, line);
+        p2pi_text_append(text, size, "%s\n", line);
+    }
+    if (text != NULL)
+        p2pi_text_append(text, size, "%c%zu\n%s%c%s", SEAT_MARK, seat, cards, SEPARATOR, settings);
+    free(cards);
+    return text;
+}
+
+/* Returns the end of the cards of the founders. */
+static const char *
+end_of_founders(const char *text)
+{
+    return text + strcspn(text, (const char[]){ SEAT_MARK, SEPARATOR, '\0' });
+}
+
+static p2p_status
+take_signed_cards(const p2pi_meeting_proposal *self, p2p_swarm **swarm)
+{
+    const char *mark = end_of_founders(self->text), *cards = mark + strcspn(mark, "\n\f");
+    const p2p_status st = p2pi_seats_take(*swarm, (p2pi_span){ cards, strcspn(cards, "\f") });
+
+    if (st != P2P_OK)
+        p2p_swarm_destroy(swarm);
+    return st;
+}
+
 static p2p_status
 open_swarm(const p2pi_meeting_proposal *self, p2p_swarm **out)
 {
@@ -36,24 +77,32 @@ open_swarm(const p2pi_meeting_proposal *self, p2p_swarm **out)
 
     if (cards == NULL)
         return p2pi_fail_memory("meeting", self->nodes * sizeof *cards);
-    if ((st = p2pi_cards_parse(cards, self->nodes, (p2pi_span){ self->text, (size_t)(separator - self->text) })))
+    if ((st = p2pi_cards_parse(cards, self->nodes,
+                               (p2pi_span){ self->text, (size_t)(end_of_founders(self->text) - self->text) })))
         p2pi_fail_context(st, "the members from the inviter");
     else
         st = p2pi_offer_open(out, separator + 1, self->data, cards, self->nodes);
     free(cards);
-    return st;
+    return st == P2P_OK && self->is_late ? take_signed_cards(self, out) : st;
 }
 
 p2p_status
 p2pi_proposal_take(p2pi_meeting_proposal *self, const char *text, size_t rank, size_t nodes)
 {
-    const char *separator = strchr(text, SEPARATOR);
+    const char *separator = strchr(text, SEPARATOR), *mark = end_of_founders(text);
     char *copy;
     p2p_status st = P2P_OK;
 
     self->was_asked = 0;
     if (separator == NULL)
         return p2p_fail(P2P_EPROTO, "the proposal of the inviter has no settings");
+    self->is_late = *mark == SEAT_MARK;
+    if (self->is_late) {
+        rank = strtoul(mark + 1, NULL, 10);
+        nodes = 0;
+        for (const char *at = text; at < mark; at++)
+            nodes += *at == '\n';
+    }
     if (self->text == NULL || strcmp(strchr(self->text, SEPARATOR), separator) != 0 || rank != self->rank ||
         nodes != self->nodes) {
         if (self->text != NULL && rank > 0)
@@ -65,6 +114,8 @@ p2pi_proposal_take(p2pi_meeting_proposal *self, const char *text, size_t rank, s
     }
     if (st != P2P_OK)
         return st;
+    if (self->is_late && (nodes == 0 || self->preview == NULL || rank >= (size_t)self->preview->values.seats))
+        return p2p_fail(P2P_EPROTO, "the inviter offers seat %zu: expected a seat of its swarm", rank);
     if ((copy = strdup(text)) == NULL)
         return p2pi_fail_memory("meeting", strlen(text));
     free(self->text);

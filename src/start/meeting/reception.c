@@ -22,6 +22,7 @@ enum {
 };
 /* In a period of SWEEP seconds, the log gets REFUSALS lines, and FLOOD connections of strangers are a flood. */
 enum { SWEEP = 4, REFUSALS = 5, FLOOD = 50 };
+enum { DAY = 86400, LIFETIME_MAX = 365 * DAY };
 
 typedef struct {
     const p2pi_reception *config;
@@ -34,7 +35,7 @@ typedef struct {
     char *cards;     /* their text, after all have agreed */
     double swept;
     unsigned refusals;
-    int expects_members, is_flooded, has_trouble;
+    int is_flooded, has_trouble;
     p2pi_news farewell; /* of the inviter, after its failure */
     int is_over;
 } reception;
@@ -123,8 +124,8 @@ log_agreement(const reception *self, size_t rank)
     const int step = (unsigned char)self->list.offer[0];
 
     if (step == P2PI_STEP_SETTINGS || step == P2PI_STEP_MEMBERS)
-        p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%s%s has %s: %zu of %zu sites are ready",
-                         rank < self->list.first ? "the member " : "", p2pi_guest_list_label(&self->list, rank).s,
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%s has %s: %zu of %zu sites are ready",
+                         p2pi_guest_list_label(&self->list, rank).s,
                          step == P2PI_STEP_SETTINGS ? "agreed" : "confirmed the members", count_ready(self),
                          self->list.nodes);
 }
@@ -231,7 +232,7 @@ hand_out(const reception *self, const p2pi_issued_ticket *issued)
     memcpy(ticket.secret, issued->secret, sizeof ticket.secret);
     ticket.expiry = (uint64_t)ceil((double)time(NULL) + issued->expiry - p2pi_clock());
     p2pi_ticket_format(&ticket, text);
-    self->meeting->on_ticket(self->meeting->user, issued->rank, text);
+    self->meeting->on_ticket(self->meeting->user, p2pi_guest_list_rank(&self->list, issued->rank), text);
     sodium_memzero(&ticket, sizeof ticket);
     sodium_memzero(text, sizeof text);
 }
@@ -251,7 +252,6 @@ save(reception *self)
     return journal->guests != NULL ? p2pi_journal_save(journal) : p2pi_fail_memory("meeting", journal->guests_len);
 }
 
-/* The tickets come first: the door tests the relay with its first connection, which a member could take at once. */
 static p2p_status
 expect_callers(reception *self)
 {
@@ -259,9 +259,6 @@ expect_callers(reception *self)
 
     while (st == P2P_OK && self->expected < self->list.issued)
         st = p2pi_door_expect(self->door, self->list.tickets[self->expected++].secret);
-    for (size_t rank = 1; st == P2P_OK && rank < self->list.first && !self->expects_members; rank++)
-        st = p2pi_door_expect(self->door, self->list.places[rank].knock.secret);
-    self->expects_members = 1;
     return st;
 }
 
@@ -284,7 +281,7 @@ next_to_approve(const reception *self)
     const p2pi_place *places = self->list.places;
     size_t next = 0;
 
-    for (size_t rank = self->list.first; rank < self->list.nodes; rank++)
+    for (size_t rank = 1; rank < self->list.nodes; rank++)
         if (places[rank].serial != 0 && !places[rank].is_approved && !places[rank].is_absent &&
             (next == 0 || places[rank].serial < places[next].serial))
             next = rank;
@@ -390,6 +387,23 @@ await_receipts(reception *self)
             receive(self);
 }
 
+p2p_status
+p2pi_reception_check(p2p_meeting *m, size_t guests)
+{
+    if (m->on_ticket == NULL)
+        return p2p_fail(P2P_EINVAL, "p2p_meeting: on_ticket is NULL: expected a function that passes tickets on");
+    if (guests == 0 || guests >= P2PI_OFFER_NODES_MAX)
+        return p2p_fail(P2P_EINVAL, "%zu guests: expected at least 1, and at most %d nodes in all", guests,
+                        P2PI_OFFER_NODES_MAX);
+    if (!(m->lifetime >= 0 && m->lifetime <= LIFETIME_MAX))
+        return p2p_fail(P2P_EINVAL, "the lifetime of a ticket is invalid: expected up to 365 days");
+    if (m->relay == NULL && m->host != NULL && strcmp(m->host, "nat") == 0)
+        return p2p_fail(P2P_EINVAL, "host nat: no guest can reach this site: expected a relay");
+    if (m->lifetime == 0)
+        m->lifetime = DAY;
+    return P2P_OK;
+}
+
 int
 p2pi_reception_is_over(p2p_status status)
 {
@@ -440,7 +454,8 @@ p2pi_reception_run(const p2pi_reception *c)
                        .meeting = c->meeting,
                        .list = { .meeting = c->meeting,
                                  .cards = c->cards,
-                                 .first = c->first,
+                                 .members = c->members,
+                                 .seat = c->seat,
                                  .nodes = c->nodes,
                                  .secret = c->shares_secret ? c->ticket.secret : NULL },
                        .swept = p2pi_clock() };

@@ -15,13 +15,18 @@ typedef struct {
     p2pi_ticket ticket;         /* the parts that all tickets have in common */
     int shares_secret;          /* all guests have the secret of `ticket`, and state their ranks */
     p2p_card *cards;            /* of all nodes. Those of the guests are zeroed, and are the result */
-    size_t first, nodes;        /* the guests have the ranks from `first` on */
-    double seconds;             /* maximum duration */
-    p2pi_journal *journal;      /* NULL: none */
+    size_t nodes;
+    const p2p_swarm *members; /* as in p2pi_guest_list */
+    size_t seat;
+    double seconds;        /* maximum duration */
+    p2pi_journal *journal; /* NULL: none */
     /** Called repeatedly. It publishes the offers, and sets *is_done. The tickets follow the first offer. */
     p2p_status (*lead)(void *user, p2pi_guest_list *list, int *is_done);
     void *user;
 } p2pi_reception;
+
+/** Check the arguments of an inviter, and set the default lifetime. P2P_EINVAL. */
+p2p_status p2pi_reception_check(p2p_meeting *meeting, size_t guests);
 
 /** Returns 1 if this failure ends an invitation with a journal. Other failures only interrupt it. */
 int p2pi_reception_is_over(p2p_status status);

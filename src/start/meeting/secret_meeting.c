@@ -63,7 +63,6 @@ receive_ranks(p2pi_secret_meeting *c, p2p_meeting *meeting, const p2pi_ticket *t
                                  .ticket = *ticket,
                                  .shares_secret = 1,
                                  .cards = all,
-                                 .first = 1,
                                  .nodes = c->nodes,
                                  .seconds = c->seconds,
                                  .lead = give_note,

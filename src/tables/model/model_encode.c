@@ -2,6 +2,7 @@
 
 #include "core/base/json/json_values.h"
 #include "core/swarm/node_names.h"
+#include "core/swarm/seats.h"
 
 #include <math.h>
 #include <p2popt/unstable/node_details.h>
@@ -10,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 /* A larger linear model without names goes into the .npz file, like a network. */
 enum { UNNAMED_MAX = 100000 };
@@ -179,6 +181,45 @@ site_json(const p2p_training *t, const p2p_schema *schema, size_t rank)
                      contributed_json(t, rank, NULL));
 }
 
+static bool
+is_member(const p2p_training *t, size_t rank)
+{
+    return t->verdict != NULL && rank < P2P_SEATS_MAX && (t->verdict->members[rank / 8] >> rank % 8 & 1);
+}
+
+static bool
+is_empty_seat(const p2p_training *t, size_t rank)
+{
+    return t->swarm != NULL && p2pi_seats_is_empty(t->swarm, rank) && !is_member(t, rank);
+}
+
+/* The members of a swarm with seats, and the check of a service. */
+static json_t *
+check_json(const p2p_training *t)
+{
+    const time_t seconds = (time_t)t->time;
+    json_t *all = json_object();
+    char text[32];
+    struct tm utc;
+
+    if (t->verdict != NULL && t->swarm != NULL && t->swarm->values.seats > 0) {
+        json_t *members = json_array();
+
+        for (size_t rank = 0; rank < t->nodes; rank++)
+            if (is_member(t, rank))
+                json_array_append_new(members, json_integer((json_int_t)rank));
+        json_object_set_new(all, "members", members);
+    }
+    if (t->verdict == NULL || t->time <= 0 || gmtime_r(&seconds, &utc) == NULL)
+        return all;
+    strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &utc);
+    json_object_set_new(all, "check",
+                        json_pack("{s:s, s:s, s:s?, s:o}", "time", text, "outcome",
+                                  p2p_outcome_name(t->verdict->outcome), "measure",
+                                  p2p_measure_name(t->verdict->measure), "figure", json_number(t->verdict->figure)));
+    return all;
+}
+
 static json_t *
 sites_json(const p2p_training *t, const p2p_schema *schema)
 {
@@ -202,6 +243,9 @@ sites_json(const p2p_training *t, const p2p_schema *schema)
     }
     for (size_t i = 0; i < t->missing_count; i++)
         json_object_set_new(json_array_get(sites, t->missing[i]), "contributed", json_false());
+    for (size_t rank = t->nodes; rank-- > 0;)
+        if (is_empty_seat(t, rank))
+            json_array_remove(sites, rank);
     return json_pack("{s:o, s:o, s:o}", "sites", sites, "failed_sites", failed, "unconfirmed_sites", unconfirmed);
 }
 
@@ -288,6 +332,7 @@ p2pi_model_encode(const p2pi_predictor *model, const p2p_schema *schema, const p
     failed |= json_object_update_new(all, sites_json(training, schema));
     failed |= json_object_set_new(all, "warnings", warnings_json(differences, schema, training));
     failed |= json_object_update_new(all, end_json(training));
+    failed |= json_object_update_new(all, check_json(training));
     if (!failed)
         return all;
     json_decref(all);

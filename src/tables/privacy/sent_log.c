@@ -115,7 +115,7 @@ static int
 may_depend_on_rows(p2pi_kind kind)
 {
     return kind != P2PI_HELLO && kind != P2PI_WELCOME && kind != P2PI_REFUSE && kind != P2PI_BYE &&
-           kind != P2PI_HEARTBEAT && kind != P2PI_HEALTH && kind != P2PI_NOTICE;
+           kind != P2PI_HEARTBEAT && kind != P2PI_HEALTH && kind != P2PI_NOTICE && kind != P2PI_CARDS;
 }
 
 /* rest: the last members of the object. Returns 0 after an error. */

@@ -16,8 +16,6 @@ add_reason(p2pi_consent *self, const char *reason, const char *consequence)
 static void
 find_for_study(p2pi_consent *out, const p2pi_site *site)
 {
-    const size_t old_members = p2pi_swarm_old_members(site->swarm);
-
     if (site->study->study->is_exact)
         add_reason(out, "the study asks for exact sums",
                    "this site neither tests nor blurs them, and the other sites may compute its rows");
@@ -28,9 +26,6 @@ find_for_study(p2pi_consent *out, const p2pi_site *site)
     if (p2p_swarm_size(site->swarm) == 2)
         add_reason(out, "there are only two sites",
                    "the other site can compute the counts and the sums of this site alone");
-    else if (old_members > 0 && site->rank >= old_members)
-        add_reason(out, "this site is new in this generation",
-                   "the earlier members can compute sums of the new sites as the difference of the two generations");
 }
 
 static void
@@ -41,6 +36,8 @@ find_for_other_run(p2pi_consent *out, const p2pi_site *site)
     add_reason(out, "the run is no study and has no masks",
                "the neighbours will see the column sums and the gradients or Hessians of this site, from which they "
                "may compute its rows");
+    if (site->swarm->values.seats > 0)
+        add_reason(out, "the swarm has seats", "the holder of the admitting key can add members without a question");
     if (p2pi_method_row(&site->swarm->values.method)->traits & P2P_METHOD_SKETCHES)
         add_reason(out, "the method sends sketches of the Hessian",
                    "the neighbours will learn more about the rows than from gradients");

@@ -1,8 +1,8 @@
 #include "tables/privacy/site_limits.h"
 
 #include "core/base/spec.h"
-#include "core/swarm/description.h"
 #include "core/swarm/scaled_runs.h"
+#include "core/swarm/seats.h"
 #include "tables/data/data_read.h"
 #include "tables/problems/built_in.h"
 
@@ -86,7 +86,7 @@ p2pi_own_table_scan(p2pi_scan **out, const p2p_swarm *swarm, size_t rank, const 
 static p2p_status
 check_sites(const p2pi_site_limits *self, const p2p_swarm *swarm)
 {
-    const size_t sites = swarm->values.min_nodes > 0 ? (size_t)swarm->values.min_nodes : p2p_swarm_size(swarm);
+    const size_t sites = swarm->values.min_nodes > 0 ? (size_t)swarm->values.min_nodes : p2pi_seats_members(swarm);
 
     if (sites >= self->sites)
         return P2P_OK;

@@ -435,12 +435,13 @@ compare_site(p2pi_column_statistics *self, const p2pi_profile *own)
     const int contained = self->rows[self->node->rank] == own->rows &&
                           revision_in(self->result.bytes, self->node->rank) == 0 &&
                           p2pi_profile_may_contain(result, own);
+    const bool is_open = self->node->values->seats > 0 || self->node->values->is_service;
     uint64_t total = 0;
 
     for (size_t rank = 0; rank < self->nodes; rank++)
         total += self->rows[rank];
     if (!contained)
-        p2pi_node_log(self->node, 1,
+        p2pi_node_log(self->node, is_open ? P2PI_LOG_NOTICE : P2PI_LOG_WARNING,
                       "the sums of the swarm do not contain the present rows of this node; its means and its scaling "
                       "stay as they are");
     return p2pi_site_compare(&self->differences, own, self->node->rank, result, contained && total == result->rows);

@@ -89,7 +89,6 @@ take_columns(p2pi_provider *provider, const p2pi_node_message *message)
     return p2pi_column_statistics_take(self->column_statistics, message);
 }
 
-/* A new generation must not fail because its new site has changed the problem, such as the columns of rvfl. */
 static p2p_status
 trained_point(p2pi_provider *provider, p2p_vec x)
 {
@@ -101,10 +100,7 @@ trained_point(p2pi_provider *provider, p2p_vec x)
     if (st == P2P_OK)
         p2pi_node_log(node, 2, "the model to start from has %zu of the %zu features", matched,
                       p2p_data_schema(problem->data)->features);
-    if (st != P2P_EINVAL || node->values->previous.s[0] == '\0')
-        return st;
-    p2pi_node_log(node, 1, "%s; the node starts without it", p2p_last_error());
-    return p2p_problem_start(problem, x);
+    return st;
 }
 
 /* ---- checkpoints */

@@ -72,8 +72,8 @@ patience_of(const p2p_swarm *swarm)
 static p2p_status
 describe_node(p2p_study_node *self, const p2p_swarm *given)
 {
-    static const char *const keys[] = { "name",     "shard",           "round-timeout", "round-timeout-most",
-                                        "security", "connect-timeout", "previous" };
+    static const char *const keys[] = { "name",     "shard",          "round-timeout", "round-timeout-most",
+                                        "security", "connect-timeout" };
     uint8_t hash[crypto_generichash_BYTES_MIN];
     char hex[2 * sizeof hash + 1], purpose[64];
     p2p_status st = p2p_swarm_new(&self->swarm);

@@ -153,26 +153,19 @@ class Trial:
     ASK = ("ask one of them for the model", "has finished the run without this node")
 
     def __init__(self, sites, party, fault, step):
-        a, b, c, d = sites
-        self.is_into, self.fault, self.has_repeated = party.startswith("into"), fault, False
-        self.victim = {"inviter": a, "guest": b, "into-inviter": a, "into-member": b, "into-guest": d}[party]
-        self.sites, self.guests = (sites, [d]) if self.is_into else (sites[:3], [b, c])
-        if self.is_into:
-            meet(a, b, c)
-        self.earlier = self.victim.read("t-model/swarm.yaml")
+        a, b, c = sites
+        self.fault, self.has_repeated = fault, False
+        self.victim = {"inviter": a, "guest": b}[party]
+        self.sites, self.guests = sites, [b, c]
         self.victim.env = dict(FAULT=fault, FAULT_STEP=step)
-        if self.is_into:
-            for site in (a, b, c):
-                site.start("invite" if site is a else "join", "--into", "t-model", "--yes")
-        else:
-            a.invite()
+        a.invite()
 
     def has_model(self, site):
         model = site.read("t-model/model.json")
         return '"end": "tolerance"' in model and f'"{self.sites[-1].name}"' in model
 
     def pass_tickets(self):
-        for guest, ticket in zip(self.guests, self.sites[0].tickets()[2 * self.is_into :]):
+        for guest, ticket in zip(self.guests, self.sites[0].tickets()):
             if guest.process is None:
                 guest.join(ticket, "--yes", "--allow-unmasked")
             else:
@@ -185,9 +178,6 @@ class Trial:
             time.sleep(10)  # the length of the outage: longer than a site may be silent
         elif victim.status() is None:
             return
-        if self.is_into and victim not in self.guests and not self.has_model(victim):
-            assert '"c"' in victim.read("t-model/model.json") + victim.read("t-model/earlier-1/model.json")
-            assert self.earlier in (victim.read("t-model/swarm.yaml"), victim.read("t-model/swarm-3.yaml"))
         if not self.has_model(victim):
             victim.start()
         self.has_repeated = True
@@ -224,7 +214,7 @@ class Trial:
 def try_step(party, fault, step):
     """Returns "ok", "failed", or "absent" if the party has fewer steps."""
     try:
-        with Sites("abcd") as sites:
+        with Sites() as sites:
             advised = Trial(sites, party, fault, step).run()
         outcome, details = ("absent", "") if advised is None else ("ok", f"{advised} sites have only an advice")
     except AssertionError:
@@ -243,9 +233,7 @@ def steps(*trials):
     assert set(in_parallel(try_step, (trial.split(",") for trial in trials))) == {"ok"}
 
 
-def all_steps(
-    parties="inviter,guest,into-inviter,into-member,into-guest", faults="cut,kill,full", kinds="message,file"
-):
+def all_steps(parties="inviter,guest", faults="cut,kill,full", kinds="message,file"):
     """A trial mostly waits, so each series of steps has several lanes. Each lane takes every third step."""
     lanes = 3
 
@@ -300,36 +288,23 @@ def restart():
         assert b.ends() == 1 and "swarm.yaml exists" in b.log
 
 
-def lost_for_good(generation):
+def lost_for_good():
     """A guest fails for good after its promise. The other sites follow the advice in their logs."""
-    with Sites("abcde") as (a, b, c, d, e):
-        lost, others = (d, (a, b, c)) if generation == "next" else (c, (a, b))
+    with Sites("abcd") as (a, b, lost, d):
         lost.env = dict(FAULT="kill", FAULT_STEP="swarm.yaml:1")
-        if lost is d:
-            meet(a, b, c)
-            for site in others:
-                site.start("invite" if site is a else "join", "--into", "t-model", "--yes")
-        else:
-            a.invite()
-            b.join(a.ticket(0), "--yes")
-        lost.join(a.ticket(2 if lost is d else 1), "--yes", "--allow-unmasked")
-        for site in others:
+        a.invite()
+        b.join(a.ticket(0), "--yes")
+        lost.join(a.ticket(1), "--yes", "--allow-unmasked")
+        for site in (a, b):
             site.says("waiting for node")
             until(lambda: site.skip(10) or "never returns" in site.log)
             site.kill()
-            if found := re.search(r"rename (\S+) to (\S+)\. ", site.log):
-                (site.folder / found[1]).rename(site.folder / found[2])
-            else:
-                (site.folder / re.search(r"delete (\S+), and .*--force", site.log)[1]).unlink()
+            (site.folder / re.search(r"delete (\S+), and .*--force", site.log)[1]).unlink()
         used = len(a.tickets())
-        if lost is d:
-            for site in others:
-                site.start()
-        else:
-            a.start(*a.words, "--force")
-            b.join(a.ticket(used + 1), "--yes", "--force")
-        e.join(a.ticket(used), "--yes", "--allow-unmasked")
-        have_model(*others, e)
+        a.start(*a.words, "--force")
+        b.join(a.ticket(used + 1), "--yes", "--force")
+        d.join(a.ticket(used), "--yes", "--allow-unmasked")
+        have_model(a, b, d)
 
 
 def failed_restart():

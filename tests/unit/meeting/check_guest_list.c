@@ -13,7 +13,7 @@ open_list(void)
 {
     memset(cards, 0, sizeof cards);
     cards[0] = (p2p_card){ "site", "tcp://inviter:1", "inviter", "" };
-    list = (p2pi_guest_list){ .meeting = &meeting, .cards = cards, .first = 1, .nodes = 3 };
+    list = (p2pi_guest_list){ .meeting = &meeting, .cards = cards, .nodes = 3 };
     ck_ok(p2pi_guest_list_open(&list));
 }
 

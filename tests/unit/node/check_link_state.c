@@ -32,6 +32,7 @@ setup(void)
     ck_ok(p2pi_arena_new(&arena));
     for (uint32_t i = 0; i < NODES; i++) {
         nodes[i] = (p2pi_node_state){ .swarm = swarm,
+                                      .values = &swarm->values,
                                       .layout = swarm->layout,
                                       .near = p2p_topology_at(swarm->layout->topology, i),
                                       .rank = i,

@@ -8,7 +8,7 @@ static const char *const messages[][2] = {
     { "`mixing` metropolis (`mixing` file keeps them)", "--mixing metropolis (--mixing file keeps them)" },
     { "too slow for `round-timeout`", "too slow for --round-timeout" },
     { "(assumed, see `latency` and `bandwidth`)", "(assumed, see --links)" },
-    { "expected a join with `previous`", "expected p2popt join --into" },
+    { "expected a join with the member `data`", "expected p2popt join TICKET FILE" },
     { "only `send` of a stage may call it", "only `send` of a stage may call it" },
     { "--resume, or limits", "--resume, or limits" },
 };

@@ -191,3 +191,19 @@ p2pi_optimality_verdict(const p2pi_optimality *self)
     }
     return v;
 }
+
+/* A start only passes between nodes with equal trees, so the present tree is that of its result. */
+p2pi_verdict
+p2pi_optimality_interim(const p2pi_optimality *self)
+{
+    const p2pi_check_progress *s = self->s;
+    p2pi_verdict v = p2pi_optimality_verdict(self);
+
+    if (s->wave != P2PI_WAVE_START || !s->has_point || s->evaluated.tree != self->node->tree.digest ||
+        p2pi_check_is_outdated(self, s->result.made))
+        v.check = 0;
+    v.missing = self->node->tree.missing;
+    v.end = p2pi_check_meets_tolerance(self, &s->result) ? P2P_END_TOLERANCE : P2P_END_ROUNDS;
+    v.value = isnan(s->result.bound) ? NAN : s->result.value;
+    return v;
+}

@@ -4,6 +4,8 @@
 
 #include <math.h>
 
+enum { SETTLED_HOPS = 16 }; /* between two checks of a service that has met its tolerance */
+
 /* A driver computes its gradients after two rounds. */
 uint64_t
 p2pi_check_longest(const p2pi_optimality *self)
@@ -30,7 +32,7 @@ p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits)
     const double computing =
         batch > 0 ? (1 + gradients) * (double)p2p_problem_samples(self->problem) / batch : gradients;
 
-    return p2pi_check_delay(&self->s->history, hops, fmax(sending, computing));
+    return p2pi_check_delay(&self->s->history, hops - self->origin, fmax(sending, computing));
 }
 
 /* The time that a check has waited for absent nodes counts as a delay. With patience, slow checks are usual. */
@@ -48,7 +50,7 @@ static double
 seconds_to_wait(const p2pi_node_state *node)
 {
     for (uint32_t rank = 0; rank < p2p_swarm_size(node->swarm); rank++)
-        if (p2pi_rank_set_has(node->tree.missing, rank) && p2pi_is_late(node, rank))
+        if (p2pi_rank_set_has(node->tree.missing, rank) && p2pi_is_late(node, rank) && !p2pi_is_empty(node, rank))
             return p2pi_return_timeout(node);
     return p2pi_return_timeout(node) - node->grace;
 }
@@ -65,14 +67,14 @@ includes_enough(const p2pi_node_state *node, size_t nodes)
 {
     if (nodes != node->tree.size)
         return false;
-    return nodes == p2p_swarm_size(node->swarm) || (nodes == node->graph.reached && has_waited(node));
+    return nodes == p2pi_seats_members(node->swarm) || (nodes == node->graph.reached && has_waited(node));
 }
 
 int
 p2pi_optimality_awaits_return(const p2pi_optimality *self)
 {
     return self != NULL && self->met_for == self->node->graph.changed_at &&
-           self->node->graph.reached < p2p_swarm_size(self->node->swarm) && !has_waited(self->node);
+           self->node->graph.reached < p2pi_seats_members(self->node->swarm) && !has_waited(self->node);
 }
 
 /* Nodes that are absent may return with their shares, so only all nodes together can fail. */
@@ -139,7 +141,7 @@ static void
 record(p2pi_optimality *self, double figure, double goal)
 {
     if (!self->s->is_trial)
-        p2pi_check_record(&self->s->history, (double)self->s->copied, figure, goal);
+        p2pi_check_record(&self->s->history, fmax(1, (double)self->s->copied - self->origin), figure, goal);
 }
 
 static p2p_status
@@ -252,6 +254,20 @@ assess(p2pi_optimality *self, assessment *a)
 
 /* ---- the result */
 
+void
+p2pi_check_start_over(p2pi_optimality *self)
+{
+    self->origin = (double)self->s->hops - 1;
+    self->s->history = (p2pi_check_history){ 0 };
+    self->is_settled = false;
+}
+
+bool
+p2pi_optimality_is_settled(const p2pi_optimality *self)
+{
+    return self != NULL && self->is_settled && self->node->tree.parent == P2PI_NOBODY;
+}
+
 static p2p_status
 judge(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
 {
@@ -262,9 +278,14 @@ judge(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
 
     self->met_for = a.is_met && !is_complete ? self->node->graph.changed_at : NAN;
     j->retreats = a.estimate.overshoots;
+    if (self->is_settled && !a.is_met)
+        p2pi_check_start_over(self);
+    self->is_settled = a.is_met && is_complete && self->node->values->is_service;
     j->delay = delay_after_check(self, bits);
     if (p2pi_check_measures(self) && !a.is_met)
         j->delay = p2pi_check_delay_with_matrix(self, &a.estimate, j->delay);
+    if (self->is_settled)
+        j->delay = SETTLED_HOPS;
     if (st != P2P_OK || !is_complete || j->retreats)
         return st;
     if (!a.is_met && (s->is_trial || (p2pi_check_measures(self) && a.found.measure == P2P_MEASURE_NONE))) {

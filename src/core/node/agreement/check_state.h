@@ -79,6 +79,8 @@ struct p2pi_optimality {
     p2pi_check_stamp stamp;
     uint64_t outdated; /* as in p2pi_check_message */
     double met_for; /* graph.changed_at at the last check, if it has met the tolerance without some nodes; else NaN */
+    double origin;  /* hops before the members or the data have changed. The times of the history count from there */
+    bool is_settled;  /* at the root of a service: the last check has met the tolerance */
     bool is_deferred; /* the root does not begin a first check */
     bool repeats;     /* the point is the solution of the run that resumes */
     struct {
@@ -165,6 +167,8 @@ typedef struct {
 uint64_t p2pi_check_longest(const p2pi_optimality *self);
 /** Returns the hops until the next check. bits: sent by the method so far. */
 double p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits);
+/** The problem has changed, so the earlier figures say nothing about the next ones. */
+void p2pi_check_start_over(p2pi_optimality *self);
 /** At the root, with complete sums. Errors of the problem. */
 p2p_status p2pi_check_judge(p2pi_optimality *self, uint64_t bits, p2pi_judgement *out);
 bool p2pi_check_meets_tolerance(const p2pi_optimality *self, const p2pi_check_result *result);

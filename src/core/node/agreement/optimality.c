@@ -266,7 +266,8 @@ conclude_gradients(p2pi_optimality *self, uint64_t now, p2p_view x, uint64_t bit
                         (p2pi_check_name){ self->s->check.tree, now, p2pi_check_digest(p2p_view_of(self->sum)) },
                         p2p_view_of(self->sum), x);
     }
-    if (p2pi_check_meets_tolerance(self, &j.result) || (j.result.flags & P2PI_IS_LAST))
+    if (!self->node->values->is_service &&
+        (p2pi_check_meets_tolerance(self, &j.result) || (j.result.flags & P2PI_IS_LAST)))
         p2pi_check_begin_end(self, &j.result);
     else
         lead(self, now, &j.result, j.delay);
@@ -408,8 +409,11 @@ repeat_if_overdue(p2pi_optimality *self)
 void
 p2pi_optimality_edge_up(p2pi_optimality *self, size_t i)
 {
-    if (self != NULL)
-        repeat_for(self, i);
+    if (self == NULL)
+        return;
+    if (self->is_settled)
+        p2pi_check_start_over(self);
+    repeat_for(self, i);
 }
 
 bool
@@ -429,13 +433,16 @@ p2pi_optimality_defer(p2pi_optimality *self, int defers)
     self->is_deferred = defers;
 }
 
-/* The check of a new tree keeps the time that was chosen for the old one. */
+/* The check of a new tree keeps the time that was chosen for the old one, unless the swarm follows its members. */
 static void
 lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
 {
     if (!is_root(self) || is_in_progress(self) || self->s->wave == END)
         return;
-    if (self->s->wave != NO_WAVE)
+    if (self->node->values->seats > 0 || self->node->values->is_service) {
+        p2pi_check_start_over(self);
+        lead_without_result(self, now, 0);
+    } else if (self->s->wave != NO_WAVE)
         lead_without_result(self, now, self->s->countdown);
     else if (self->repeats || (self->flags & P2PI_CHECKS_EPOCHS))
         lead_without_result(self, now, 0);
@@ -499,7 +506,7 @@ p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double re
     p2pi_check_progress *s = self->s;
 
     if (is_root(self))
-        p2pi_check_watch(&s->history, x, (double)s->hops, 2 * (double)self->node->graph.diameter + 2);
+        p2pi_check_watch(&s->history, x, (double)s->hops - self->origin, 2 * (double)self->node->graph.diameter + 2);
     self->local.residual = fmax(self->local.residual, residual);
     if (s->wave != START || s->countdown > 0)
         return;

@@ -16,7 +16,7 @@
  * A check of a minimisation may also measure the curvature. The root then sends a new METRIC (core/metric/metric.h). If the
  * method has gone too far with the last one, the root halves its move, and sends that POINT at once.
  *
- * If the result ends the run, END replaces the next START (check_end.c).
+ * If the result ends the run, END replaces the next START (check_end.c). No result ends a service (swarm key rounds = never).
  *
  * Only another tree, or a node that returns with other data, makes a check start again. If an edge of the tree returns, or
  * if a sum is overdue, the parent repeats its wave and the child its sum. A parent adds the sum of a child once. Any node
@@ -95,6 +95,8 @@ p2p_status p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view 
 int p2pi_optimality_is_random(const p2pi_optimality *self);
 /** Returns 1 at the root if only return-timeout keeps the run from ending. self may be NULL. */
 int p2pi_optimality_awaits_return(const p2pi_optimality *self);
+/** Returns true at the root of a service whose last check has met the tolerance. self may be NULL. */
+bool p2pi_optimality_is_settled(const p2pi_optimality *self);
 
 typedef struct {
     double bound; /* figure of the last check to which the tolerance applies, or NaN */
@@ -110,5 +112,7 @@ typedef struct {
 
 /** self may be NULL. */
 p2pi_verdict p2pi_optimality_verdict(const p2pi_optimality *self);
+/** The verdict of the last check of a service, as if it had ended the run. Its `check` is 0 if the node lacks its point. */
+p2pi_verdict p2pi_optimality_interim(const p2pi_optimality *self);
 
 #endif

@@ -87,6 +87,28 @@ count_present(const p2pi_roster *self, const uint8_t *missing)
     return count;
 }
 
+/*
+ * The founders fix the columns, so the first run waits for all of them. After cards, a run needs more than half of the
+ * members, and of the founders among them. New members that cannot reach the others thus begin no second run.
+ */
+static bool
+suffices(const p2pi_roster *self, const uint8_t *missing)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t count = count_present(self, missing), least = (size_t)node->values->min_nodes;
+    const size_t members = p2pi_seats_members(node->swarm);
+    size_t founders = 0, present = 0;
+
+    if (node->swarm->cards == NULL)
+        return count >= (least > 0 ? least : members);
+    for (uint32_t rank = 0; rank < node->swarm->count; rank++)
+        if (p2pi_seats_serial(node->swarm, rank) == 0) {
+            founders++;
+            present += !missing[rank];
+        }
+    return 2 * count > members && 2 * present > founders;
+}
+
 /* Returns 0 if the nodes are too few, or not connected. */
 static int
 close_with(p2pi_roster *self, const uint8_t *missing)
@@ -94,15 +116,15 @@ close_with(p2pi_roster *self, const uint8_t *missing)
     const p2pi_node_state *node = self->node;
     const size_t count = count_present(self, missing);
 
-    if (count < (size_t)node->values->min_nodes)
+    if (node->values->seats > 0 ? count < 2 : !suffices(self, missing)) /* the leader may have other cards */
         return 0;
     if (p2pi_layout_tree(node->layout->topology, missing, self->tree, self->queue) < count) {
         memset(self->tree, 0xff, self->nodes * sizeof *self->tree);
         return 0;
     }
     set_message(self, (route){ .next = P2PI_NEVER }, missing);
-    if (count < self->nodes)
-        p2pi_node_log(node, 2, "the swarm begins with %zu of %zu nodes; %s", count, self->nodes,
+    if (count < p2pi_seats_members(node->swarm))
+        p2pi_node_log(node, 2, "the swarm begins with %zu of %zu nodes; %s", count, p2pi_seats_members(node->swarm),
                       missing[node->rank] ? "this node will join it" : "the others can join later");
     return 1;
 }
@@ -171,8 +193,8 @@ collect(p2pi_roster *self)
             for (size_t rank = 0; rank < self->nodes; rank++)
                 missing[rank] &= self->flags[i * self->nodes + rank];
     set_message(self, own, missing);
-    if (own.leader == node->rank &&
-        (memchr(missing, 1, self->nodes) == NULL || node->now - self->changed_at >= settling))
+    if (own.leader == node->rank && suffices(self, missing) &&
+        (count_present(self, missing) == p2pi_seats_members(node->swarm) || node->now - self->changed_at >= settling))
         close_with(self, missing);
 }
 

@@ -16,7 +16,7 @@
 #include <p2popt/unstable/swarm_details.h>
 
 #include "core/base/arena.h"
-#include "core/swarm/description.h"
+#include "core/swarm/seats.h"
 #include "core/transport/transport.h"
 #include "core/wire/control.h"
 #include "core/wire/header.h"
@@ -94,7 +94,7 @@ typedef struct {
 
 typedef struct {
     /* constant */
-    const p2p_swarm *swarm;
+    const p2p_swarm *swarm; /* with seats, card_exchange.c changes its members */
     const p2pi_description *values;
     const struct p2p_model *start; /* of the config */
     const p2pi_layout *layout;
@@ -179,10 +179,19 @@ p2pi_has_left(const p2pi_node_state *node, size_t i)
     return i != P2PI_NOBODY && node->edges[i].leaving == P2PI_LEAVES;
 }
 
-/** Returns 1 if the key of the neighbour was deleted before this node started. */
+/** Returns true if the rank is a seat without a member. */
+static inline bool
+p2pi_is_empty(const p2pi_node_state *node, uint32_t rank)
+{
+    return node->values->seats > 0 && p2pi_seats_is_empty(node->swarm, rank);
+}
+
+/** Returns 1 if the seat of the neighbour is empty, or if its key was deleted before this node started. */
 static inline int
 p2pi_is_removed(const p2pi_node_state *node, size_t i)
 {
+    if (p2pi_is_empty(node, node->near.peers[i]))
+        return 1;
     return node->layout->removed != SIZE_MAX && p2p_swarm_public_key(node->swarm, node->near.peers[i]) == NULL;
 }
 

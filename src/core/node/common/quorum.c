@@ -51,6 +51,8 @@ p2pi_quorum_ignore(const p2pi_node_state *node, size_t i, p2pi_kind kind, const 
 int
 p2pi_quorum_allows_late(const p2pi_node_state *node)
 {
+    if (node->values->seats > 0)
+        return 1;
     return node->values->min_nodes > 0 && (size_t)node->values->min_nodes < p2p_swarm_size(node->swarm);
 }
 
@@ -86,7 +88,8 @@ p2pi_quorum_waits(const p2pi_node_state *node, size_t missing, double *since)
 int
 p2pi_quorum_excuses(const p2pi_node_state *node, size_t i)
 {
-    return p2pi_joins_later(node, i) || (p2pi_doubted(node) > 0 && node->edges[i].standing >= P2PI_DEPARTED);
+    return p2pi_joins_later(node, i) || p2pi_is_empty(node, node->near.peers[i]) ||
+           (p2pi_doubted(node) > 0 && node->edges[i].standing >= P2PI_DEPARTED);
 }
 
 int

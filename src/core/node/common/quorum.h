@@ -27,7 +27,7 @@ void p2pi_quorum_ignore(const p2pi_node_state *node, size_t i, p2pi_kind kind, c
 /** Log once that a neighbour has held up a hop for `seconds`. */
 void p2pi_quorum_delayed(const p2pi_node_state *node, size_t i, double seconds);
 
-/** Returns 1 if min-nodes lets the swarm begin without some nodes. */
+/** Returns 1 if min-nodes or seats let the swarm begin without some nodes. */
 int p2pi_quorum_allows_late(const p2pi_node_state *node);
 /** Number of handshakes that a node can do without: at most f, and as many as min-nodes allows. */
 size_t p2pi_quorum_dispensable(const p2pi_node_state *node);

@@ -45,8 +45,19 @@ p2pi_absences_update(p2pi_absences *self, const p2pi_node_state *node, const uin
         if (reached[self->list[i].rank] && self->list[i].until == P2P_STILL_ABSENT)
             self->list[i].until = node->round;
     for (uint32_t rank = 0; rank < nodes; rank++)
-        if (!reached[rank])
+        if (!reached[rank] && !p2pi_is_empty(node, rank))
             add(self, (p2p_absence){ rank, node->round, P2P_STILL_ABSENT, (uint32_t)node->graph.reached });
+}
+
+void
+p2pi_absences_forget(p2pi_absences *self, uint32_t rank)
+{
+    size_t count = 0;
+
+    for (size_t k = 0; k < self->count; k++)
+        if (self->list[k].rank != rank)
+            self->list[count++] = self->list[k];
+    self->count = count;
 }
 
 static const p2p_absence *
@@ -138,6 +149,6 @@ p2pi_absences_settle(p2pi_absences *self, const p2pi_node_state *node, const p2p
     for (uint32_t rank = 0; missing != NULL && rank < nodes; rank++)
         included -= p2pi_rank_set_has(missing, rank);
     for (uint32_t rank = 0; missing != NULL && rank < nodes; rank++)
-        if (p2pi_rank_set_has(missing, rank))
+        if (p2pi_rank_set_has(missing, rank) && !p2pi_is_empty(node, rank))
             add(self, (p2p_absence){ rank, node->round, P2P_STILL_ABSENT, included });
 }

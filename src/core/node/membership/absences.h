@@ -33,5 +33,7 @@ void p2pi_absences_add_own(p2pi_absences *self, const p2pi_node_state *node, uin
  */
 void p2pi_absences_settle(p2pi_absences *self, const p2pi_node_state *node, const p2pi_absences *earlier,
                           const uint8_t *missing);
+/** The seat has another member, or none. */
+void p2pi_absences_forget(p2pi_absences *self, uint32_t rank);
 
 #endif

@@ -165,7 +165,7 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
     if (v->tolerate > 0 && (st = p2pi_hello_add(hello, "tolerate", "%lld, rows %s", (long long)v->tolerate,
                                                 v->rows.s[0] != '\0' ? v->rows.s : "not given")) != P2P_OK)
         return st;
-    if (v->previous.s[0] != '\0' && (st = p2pi_hello_add(hello, "previous", "%s", v->previous.s)) != P2P_OK)
+    if (v->seats > 0 && (st = p2pi_hello_add(hello, "admitter", "%s", v->admitter.s)) != P2P_OK)
         return st;
     if (v->every > 0 && (st = p2pi_hello_add(hello, "local steps", "for a fixed time")) != P2P_OK)
         return st;

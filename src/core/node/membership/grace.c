@@ -7,7 +7,7 @@ struct p2pi_grace {
     struct {
         bool is_down;
         uint32_t round; /* of the failure */
-        double until;
+        double since, until;
     } of[];
 };
 
@@ -27,9 +27,24 @@ p2pi_grace_note(p2pi_grace *self, size_t i, bool is_up)
 
     if (!is_up && !self->of[i].is_down) {
         self->of[i].round = node->round;
+        self->of[i].since = node->now;
         self->of[i].until = is_late ? node->now : node->now + node->grace;
     }
     self->of[i].is_down = !is_up;
+}
+
+void
+p2pi_grace_expect(p2pi_grace *self, size_t i)
+{
+    self->of[i].is_down = false;
+    p2pi_grace_note(self, i, false);
+    self->of[i].until = self->node->now + self->node->grace;
+}
+
+double
+p2pi_grace_seconds_down(const p2pi_grace *self, size_t i)
+{
+    return self->of[i].is_down ? self->node->now - self->of[i].since : 0;
 }
 
 void

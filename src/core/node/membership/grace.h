@@ -21,5 +21,9 @@ void p2pi_grace_end(p2pi_grace *self);
 double p2pi_grace_left(const p2pi_grace *self, size_t i);
 /** Returns the round in which the edge has failed, or the current round if it is up. */
 uint32_t p2pi_grace_failed_in(const p2pi_grace *self, size_t i);
+/** Begin a grace for the new member of a seat. */
+void p2pi_grace_expect(p2pi_grace *self, size_t i);
+/** Returns the seconds for which the edge has been down, or 0. */
+double p2pi_grace_seconds_down(const p2pi_grace *self, size_t i);
 
 #endif

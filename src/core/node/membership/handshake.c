@@ -118,6 +118,7 @@ p2pi_handshake_greet(p2pi_handshake *self, size_t i)
     const p2pi_session *h = &self->of[i];
 
     if (needs_hello(self, h) && !h->refused && !self->node->edges[i].finished &&
+        !p2pi_is_empty(self->node, self->node->near.peers[i]) &&
         self->node->now - h->hello_at >= fmax(pause_of(self, h), retry))
         send_hello(self, i, true);
 }
@@ -309,7 +310,7 @@ list_missing(const p2pi_handshake *self, char text[P2PI_WHY_ALL])
     for (size_t i = 0; i < node->near.degree; i++) {
         const char *endpoint = p2p_swarm_endpoint(node->swarm, node->near.peers[i]), *why = node->edges[i].why;
 
-        if (!p2pi_handshake_is_done(self, i))
+        if (!p2pi_handshake_is_done(self, i) && !p2pi_is_empty(node, node->near.peers[i]))
             p2pi_text_append(text, P2PI_WHY_ALL, "%snode %u%s%s: %s", text[0] ? "; " : "", node->near.peers[i],
                              endpoint ? " at " : "", endpoint ? endpoint : "", why[0] ? why : "no answer");
     }

@@ -38,6 +38,7 @@ struct p2pi_link_state {
     size_t failed;     /* nodes that are out of reach and have not left */
     double second;     /* start of the current second */
     double refresh_at; /* 0: not yet set */
+    double *new_until; /* by seat; NULL: the swarm has none */
     p2pi_link_state_quorum claims;
     p2pi_absences absences;
     p2pi_broken_edges broken;
@@ -49,11 +50,14 @@ p2pi_link_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_conne
 {
     p2pi_link_state *self = p2pi_arena_take(node->arena, sizeof *self);
 
-    *graph = (p2pi_connectivity){ 0, p2p_swarm_size(node->swarm), (uint32_t)node->layout->figures.diameter, NAN };
+    *graph = (p2pi_connectivity){ 0, p2pi_seats_members(node->swarm), (uint32_t)node->layout->figures.diameter, NAN };
     if (self == NULL || !p2pi_common_tree_init(tree, node))
         return NULL;
     *self =
         (p2pi_link_state){ .node = node, .outbox = outbox, .graph = graph, .tree = tree, .logged = graph->reached };
+    if (node->values->seats > 0 &&
+        (self->new_until = p2pi_arena_array(node->arena, (size_t)node->values->seats, sizeof(double))) == NULL)
+        return NULL;
     self->grace = p2pi_grace_new(node);
     return self->grace != NULL ? self : NULL;
 }
@@ -103,12 +107,18 @@ exists(const p2p_topology *topology, uint32_t low, uint32_t high)
     return 0;
 }
 
+static bool
+joins_members(const p2pi_link_state *self, uint32_t a, uint32_t b)
+{
+    return !p2pi_is_empty(self->node, a) && !p2pi_is_empty(self->node, b);
+}
+
 int
 p2pi_link_state_is_up(const p2pi_link_state *self, uint32_t a, uint32_t b)
 {
     const edge_record *edge = find(self, a, b);
 
-    return edge == NULL || edge->last.up;
+    return (edge == NULL || edge->last.up) && joins_members(self, a, b);
 }
 
 static bool
@@ -122,7 +132,7 @@ may_be_in_tree(const void *self, uint32_t a, uint32_t b)
 {
     const edge_record *edge = find(self, a, b);
 
-    return edge == NULL || !edge->is_left_out;
+    return (edge == NULL || !edge->is_left_out) && joins_members(self, a, b);
 }
 
 bool
@@ -151,7 +161,7 @@ bound_diameter(const p2pi_link_state *self)
     const uint32_t whole = (uint32_t)node->layout->figures.diameter;
     uint32_t bound;
 
-    if (self->graph->down == 0)
+    if (self->graph->down == 0 && node->values->seats == 0)
         return whole;
     if (node->tolerated > 0)
         return (uint32_t)p2p_swarm_size(node->swarm) - 1;
@@ -242,6 +252,17 @@ leaver_of(const p2pi_edge *edge)
     return edge->left == 1 ? edge->low : edge->high;
 }
 
+static bool
+borders_reach(const p2pi_node_state *node, const uint32_t *marks, uint32_t rank)
+{
+    const p2p_neighbourhood near = p2p_topology_at(node->layout->topology, rank);
+
+    for (size_t i = 0; i < near.degree; i++)
+        if (marks[near.peers[i]] == REACHED)
+            return true;
+    return false;
+}
+
 /* With f > 0, only the bye of a node proves that it has left. */
 static void
 mark_leavers(const p2pi_link_state *self, uint32_t *marks)
@@ -254,6 +275,10 @@ mark_leavers(const p2pi_link_state *self, uint32_t *marks)
     for (size_t i = 0; i < node->near.degree; i++)
         if (p2pi_has_left(node, i) && !marks[node->near.peers[i]])
             marks[node->near.peers[i]] = LEFT;
+    for (uint32_t seat = 0; seat < node->values->seats; seat++)
+        if (!marks[seat] &&
+            (p2pi_is_empty(node, seat) || (p2pi_link_state_is_new(self, seat) && borders_reach(node, marks, seat))))
+            marks[seat] = LEFT;
 }
 
 /* Returns the number of nodes without a mark, or 0 if nodes that have left cut all of them off. */
@@ -264,13 +289,29 @@ count_failed(const p2pi_node_state *node, const uint32_t *marks)
     int known = 0;
 
     for (uint32_t rank = 0; rank < p2p_swarm_size(node->swarm); rank++) {
-        const p2p_neighbourhood near = p2p_topology_at(node->layout->topology, rank);
-
         count += !marks[rank];
-        for (size_t i = 0; i < near.degree && !marks[rank] && !known; i++)
-            known = marks[near.peers[i]] == REACHED;
+        known = known || (!marks[rank] && borders_reach(node, marks, rank));
     }
     return known ? count : 0;
+}
+
+static void
+log_members(const p2pi_link_state *self, const char *unreached)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t members = p2pi_seats_members(node->swarm), reached = self->graph->reached;
+
+    if (unreached[0] == '\0')
+        p2pi_node_log(node, P2PI_LOG_NOTICE, "%zu of %zu members are in reach", reached, members);
+    else if (self->failed > 0)
+        p2pi_node_log(node, P2PI_LOG_WARNING, "%zu of %zu members are in reach; failed: %s", reached, members,
+                      unreached);
+    else
+        p2pi_node_log(
+            node, P2PI_LOG_WARNING,
+            "this node is cut off from the members %s, because the nodes between them have left: ask the site "
+            "that has invited to fill the empty seats, or to remove this node and give it a new ticket",
+            unreached);
 }
 
 static void
@@ -284,7 +325,9 @@ log_reach(p2pi_link_state *self, uint32_t *marks)
     mark_leavers(self, marks);
     self->failed = count_failed(node, marks);
     list_failed(marks, n, failed, sizeof failed);
-    if (reached == n)
+    if (node->values->seats > 0)
+        log_members(self, failed);
+    else if (reached == n)
         p2pi_node_log(node, 2, "all %zu nodes are in reach again", n);
     else if (self->failed == 0)
         p2pi_node_log(node, 2, "%zu of %zu nodes are in reach, because nodes have left", reached, n);
@@ -312,6 +355,26 @@ update_graph(p2pi_link_state *self)
     if (reached != self->logged && marks != NULL && !self->absences.joining)
         log_reach(self, marks);
     free(marks);
+}
+
+bool
+p2pi_link_state_is_new(const p2pi_link_state *self, uint32_t seat)
+{
+    return self->node->now < self->new_until[seat];
+}
+
+void
+p2pi_link_state_seat(p2pi_link_state *self, uint32_t seat)
+{
+    const size_t i = p2pi_neighbour_of(self->node, seat);
+
+    self->new_until[seat] = self->node->now + P2PI_GRACE_MOST;
+    self->has_tree = false;
+    self->logged = p2pi_is_empty(self->node, seat) ? 0 : self->graph->reached + 1; /* it has not arrived yet */
+    if (i != P2PI_NOBODY)
+        p2pi_grace_expect(self->grace, i);
+    p2pi_absences_forget(&self->absences, seat);
+    update_graph(self);
 }
 
 /* Returns NULL without memory. */
@@ -353,8 +416,8 @@ void
 p2pi_link_state_finish(p2pi_link_state *self)
 {
     for (const edge_record *r = self->edges; r < self->edges + self->count; r++)
-        if (!r->last.up && can_judge(self, &r->last) && !p2pi_absences_lacks(&self->absences, r->last.low) &&
-            !p2pi_absences_lacks(&self->absences, r->last.high))
+        if (!r->last.up && can_judge(self, &r->last) && joins_members(self, r->last.low, r->last.high) &&
+            !p2pi_absences_lacks(&self->absences, r->last.low) && !p2pi_absences_lacks(&self->absences, r->last.high))
             p2pi_broken_edges_note(&self->broken, &r->last, r->round);
 }
 
@@ -428,6 +491,12 @@ p2pi_link_state_grace(const p2pi_link_state *self, size_t i)
     return left > 0 && is_reported_up(self, i) && !is_known_to_be_lost(self, i) ? left : 0;
 }
 
+double
+p2pi_link_state_seconds_down(const p2pi_link_state *self, size_t i)
+{
+    return p2pi_grace_seconds_down(self->grace, i);
+}
+
 uint32_t
 p2pi_link_state_failed_in(const p2pi_link_state *self, size_t i)
 {
@@ -439,6 +508,8 @@ void
 p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up)
 {
     p2pi_grace_note(self->grace, i, up);
+    if (p2pi_is_empty(self->node, self->node->near.peers[i]))
+        return;
     if (up && self->node->grace > 0 && is_reported_up(self, i)) {
         if (self->absences.joining)
             update_graph(self);
@@ -528,6 +599,8 @@ correct_own_edges(p2pi_link_state *self, int refreshes)
         const int live = p2pi_takes_part(node, i);
 
         if (node->edges[i].standing == P2PI_AWAITED) /* the attempt to restore the edge may fail */
+            continue;
+        if (p2pi_is_empty(node, node->near.peers[i]))
             continue;
         p2pi_grace_note(self->grace, i, live);
         if (p2pi_link_state_grace(self, i) > 0)

@@ -22,7 +22,7 @@ p2pi_absences *p2pi_link_state_absences(p2pi_link_state *self);
 const p2pi_broken_edges *p2pi_link_state_broken(const p2pi_link_state *self);
 /** At the end of the run: also record the edges that have stayed down since one of their ends has returned. */
 void p2pi_link_state_finish(p2pi_link_state *self);
-/** Returns 0 if the last update of the edge between these ranks has reported its failure. */
+/** Returns 0 if the last update of the edge between these ranks has reported its failure, or if a seat is empty. */
 int p2pi_link_state_is_up(const p2pi_link_state *self, uint32_t a, uint32_t b);
 
 /** Before each hop of a run with checks: compute the tree again if its edges have changed. false: no memory. */
@@ -34,6 +34,14 @@ double p2pi_link_state_grace(const p2pi_link_state *self, size_t i);
 uint32_t p2pi_link_state_failed_in(const p2pi_link_state *self, size_t i);
 /** Report the edges that are down now, whatever their grace. Returns true if the graph has changed. */
 bool p2pi_link_state_end_grace(p2pi_link_state *self);
+
+/** Returns the seconds for which the edge to a neighbour has been down, or 0. */
+double p2pi_link_state_seconds_down(const p2pi_link_state *self, size_t i);
+
+/** A seat has got a new card. The edges of an empty seat are down without any update. */
+void p2pi_link_state_seat(p2pi_link_state *self, uint32_t seat);
+/** Returns true if the seat has got its card so recently that its member may not have joined yet. */
+bool p2pi_link_state_is_new(const p2pi_link_state *self, uint32_t seat);
 
 /** The edge to a neighbour is up or down. */
 void p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up);

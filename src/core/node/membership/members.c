@@ -135,6 +135,8 @@ p2pi_members_drop(p2pi_members *self, size_t i, bool notify, const char *why)
     p2pi_members_set(self, i, departed ? P2PI_DEPARTED : P2PI_ABSENT);
     const int level = p2pi_has_left(node, i) || self->sits_out ? P2PI_LOG_NOTICE : P2PI_LOG_WARNING;
 
+    if (p2pi_is_empty(node, node->near.peers[i]))
+        return true;
     if (cancelled)
         p2pi_node_log(node, P2PI_LOG_NOTICE, "the link to node %u has not come up in round %u", node->near.peers[i],
                       node->round);
@@ -433,9 +435,13 @@ p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *igno
         return P2P_OK;
     for (size_t i = 0; i < node->near.degree; i++) {
         can_rejoin |= may_return(self, i) && !(ignored != NULL && ignored[node->near.peers[i]]);
-        p2pi_text_append(failed, sizeof failed, "%snode %u: %s", i ? "; " : "", node->near.peers[i],
-                         self->edges[i].why);
+        if (!p2pi_is_empty(node, node->near.peers[i]))
+            p2pi_text_append(failed, sizeof failed, "%snode %u: %s", failed[0] ? "; " : "", node->near.peers[i],
+                             self->edges[i].why);
     }
+    if (failed[0] == '\0')
+        p2pi_text_append(failed, sizeof failed,
+                         "their seats are empty, and only the site that has invited can fill them");
     if (p2pi_members_paused(self))
         return p2p_fail(P2P_ETIMEDOUT,
                         "node %u: no neighbour is left after round %u, and none has rejoined in %s: %s", node->rank,

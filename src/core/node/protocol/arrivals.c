@@ -39,6 +39,8 @@ check_sender(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, p2
 {
     const p2pi_header *h = &message->header;
 
+    if (message->from != P2PI_NOBODY && p2pi_is_empty(&self->node, h->sender)) /* the link may still have its key */
+        return P2PI_NO_CHANGE;
     if (rule >= P2PI_FROM_NEIGHBOUR && message->from == P2PI_NOBODY) {
         p2p_fail(P2P_EPROTO, "%s from a node that is not a neighbour", p2pi_kind_name(h->kind));
         return blame(self, h->sender, message);
@@ -202,6 +204,19 @@ replace(p2pi_machine *self, size_t i)
     p2pi_quarantine_pardon(self->quarantine, i);
 }
 
+/* The card of a new member may still be on its way to the neighbours. */
+static void
+note_refusal(p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (self->cards == NULL)
+        p2pi_starting_refused(self, i, 0, "its swarm description does not have this node's key");
+    else if (node->now - self->clock.started > node->values->round_timeout_most &&
+             !p2pi_link_state_is_new(self->link_state, node->near.peers[i]))
+        p2pi_starting_refused(self, i, 0, "it has no card with this node's key; a removed node needs a new ticket");
+}
+
 static void
 changed(void *user, size_t i, p2pi_link_event event)
 {
@@ -209,12 +224,14 @@ changed(void *user, size_t i, p2pi_link_event event)
 
     if (self->node.phase == P2PI_ENDED || self->node.phase == P2PI_WITHDRAWING)
         return;
+    if (self->cards != NULL && (event == P2PI_LINK_REMOVED || event == P2PI_LINK_REPLACED)) /* seating.c has acted */
+        return;
     p2pi_handshake_connection(self->handshake, i, event);
     if (event == P2PI_LINK_UP || event == P2PI_LINK_DOWN)
         p2pi_failure_detector_note(self->failure_detector, i,
                                    event == P2PI_LINK_UP ? P2PI_SIGN_CONNECTED : P2PI_SIGN_DISCONNECTED);
     else if (event == P2PI_LINK_REFUSED)
-        p2pi_starting_refused(self, i, 0, "its swarm description does not have this node's key");
+        note_refusal(self, i);
     else if (event == P2PI_LINK_NO_HANDSHAKE)
         p2pi_members_explain_failure(
             self->members, i, "its endpoint accepts connections, but they end before the handshake is complete");

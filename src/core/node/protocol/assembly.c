@@ -54,9 +54,12 @@ static p2p_status
 make_provider(p2pi_machine *self, const p2p_node_config *config)
 {
     p2pi_node_state *node = &self->node;
+    p2p_status st;
 
     if ((self->outbox = p2pi_outbox_new(node)) == NULL)
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
+    if (node->values->seats > 0 && (st = p2pi_card_exchange_new(&self->cards, node, self->outbox)) != P2P_OK)
+        return st;
     return p2pi_provider_new(&self->provider, config,
                              (p2pi_provider_setup){ .node = node,
                                                     .outbox = self->outbox,
@@ -218,6 +221,7 @@ p2pi_machine_destroy(p2pi_machine **out)
     p2pi_provider_free(self->provider);
     p2pi_role_destroy(&self->given.role);
     p2pi_hostile_link_clear(&self->given.hostile);
+    p2pi_card_exchange_free(self->cards);
     p2pi_arena_destroy(&self->node.arena);
     free(self->end.message);
     free(self);
@@ -275,6 +279,12 @@ p2pi_machine_solution(const p2pi_machine *self)
     const p2p_view none = { NULL, local != NULL ? local->dim : self->node.dim, self->node.type };
 
     return isnan(self->run.began) ? none : p2pi_recording_point(self);
+}
+
+const p2p_swarm *
+p2pi_machine_swarm(const p2pi_machine *self)
+{
+    return self->node.swarm;
 }
 
 const p2p_data *

@@ -20,7 +20,8 @@ void
 p2pi_changes_graph(p2pi_machine *self)
 {
     if (self->node.phase == P2PI_RUNNING)
-        p2pi_engine_changed(self->engine, self->node.graph.down > 0);
+        p2pi_engine_changed(self->engine,
+                            self->node.graph.down > 0 || self->node.graph.reached < p2p_swarm_size(self->node.swarm));
     self->edges_changed = 1;
     p2pi_changes_weights(self);
     p2pi_notices_review(self->notices);
@@ -37,6 +38,8 @@ record_own_absence(p2pi_machine *self)
     if (node->near.degree < 2 || absences->joining)
         return;
     for (size_t i = 0; i < node->near.degree; i++) {
+        if (p2pi_is_empty(node, node->near.peers[i]))
+            continue;
         if (p2pi_link_state_grace(self->link_state, i) == 0)
             return;
         if (p2pi_link_state_failed_in(self->link_state, i) > from)

@@ -5,6 +5,7 @@
  *     assembly.c          makes and destroys the components
  *     arrivals.c          checks each received packet by the rules of its kind
  *     message_kinds.c     has these rules, and passes each message to its component
+ *     seating.c           applies the cards that fill and empty seats
  *     ticks.c             retries and timeouts
  *     waits.c             measures the waits, and logs long ones
  *     round_ticks.c       heartbeats and timeouts during the rounds
@@ -41,6 +42,7 @@
 #include "core/node/byzantine/stalls.h"
 #include "core/node/common/inbox.h"
 #include "core/node/common/quorum.h"
+#include "core/node/membership/card_exchange.h"
 #include "core/node/membership/failure_detector.h"
 #include "core/node/membership/handshake.h"
 #include "core/node/membership/link_state.h"
@@ -99,6 +101,7 @@ struct p2pi_machine {
     p2pi_stalls *stalls; /* NULL: the aggregator is the mean */
     p2pi_shortage shortage;
     p2pi_members *members;
+    p2pi_card_exchange *cards; /* NULL: the swarm has no seats */
     p2pi_link_state *link_state;
     p2pi_notices *notices;
     p2pi_roster *roster; /* NULL unless the nodes agree on those that begin */
@@ -155,10 +158,12 @@ struct p2pi_machine {
         size_t awaited;          /* layers of the gradient */
         double smoothness, convexity;
     } estimate;
-    size_t join_from;     /* starting.c: neighbour whose running swarm this node will join, or P2PI_NOBODY */
-    uint32_t absent_from; /* starting.c: round from which that neighbour has missed this node */
-    int missed_start;     /* starting.c: the swarm has begun its rounds without this node */
-    struct {              /* rounds.c */
+    bool has_new_cards;      /* seating.c: the link lacks them */
+    uint64_t reported_check; /* recording.c: the last check of a service that the program has got */
+    size_t join_from;        /* starting.c: neighbour whose running swarm this node will join, or P2PI_NOBODY */
+    uint32_t absent_from;    /* starting.c: round from which that neighbour has missed this node */
+    int missed_start;        /* starting.c: the swarm has begun its rounds without this node */
+    struct {                 /* rounds.c */
         p2pi_activity activity;
         size_t hops;     /* closed in this round */
         size_t expected; /* messages of each neighbour in the last hop that began to listen */

@@ -268,7 +268,7 @@ p2pi_ending_awaits_return(const p2pi_machine *self)
 
     if (self->optimality == NULL && p2pi_has_noisy_gradients(self))
         return 0;
-    return node->tolerated == 0 && node->graph.reached < p2p_swarm_size(node->swarm) &&
+    return node->tolerated == 0 && node->graph.reached < p2pi_seats_members(node->swarm) &&
            node->now - node->graph.changed_at < p2pi_return_timeout(node) - node->grace;
 }
 

@@ -18,7 +18,8 @@ p2pi_machine_longest(const p2pi_machine *self)
 {
     const size_t model = self->node.dim * p2p_dtype_size(self->node.type) + p2pi_model_transfer_kept_max(&self->node);
     const size_t welcome = P2PI_CONTROL_MAX + p2p_swarm_size(self->node.swarm) * sizeof(uint32_t);
-    const size_t of_node = MAX(MAX(model, welcome), p2pi_optimality_longest(&self->node));
+    const size_t control = MAX(welcome, p2pi_card_exchange_longest(&self->node));
+    const size_t of_node = MAX(MAX(model, control), p2pi_optimality_longest(&self->node));
     const p2pi_engine_traits *t;
 
     if (self->engine == NULL)
@@ -27,12 +28,18 @@ p2pi_machine_longest(const p2pi_machine *self)
     return P2PI_STATE_AT + MAX(MAX(t->longest, t->shared), MAX(of_node, self->provider->longest));
 }
 
-/* Refuse the keys of the description that have no effect with this method. */
+/* Refuse the keys of the description that have no effect with this method, or that it cannot follow. */
 static p2p_status
 check_idle_keys(const p2pi_description *v, const p2pi_engine_traits *traits)
 {
     if ((v->mixing.traits & P2P_SPEC_SETS_WEIGHTS) && !traits->gossips)
         return p2p_fail(P2P_ENOTSUP, "mixing=%s does nothing with method=%s: expected mixing auto", v->mixing.s,
+                        v->method.s);
+    if (v->seats > 0 && (!traits->holds || traits->needs_edges))
+        return p2p_fail(P2P_ENOTSUP, "seats=%lld with method=%s: expected gossip that stays exact without some edges",
+                        (long long)v->seats, v->method.s);
+    if (v->is_service && traits->concludes)
+        return p2p_fail(P2P_ENOTSUP, "rounds=never with method=%s: expected a method that does not end by itself",
                         v->method.s);
     if (v->batch > 0 && (p2pi_method_row(&v->method)->traits & P2P_METHOD_CONSENSUS))
         return p2p_fail(P2P_ENOTSUP, "batch=%lld does nothing with method=%s: expected a method that uses gradients",

@@ -1,6 +1,8 @@
 #include "core/node/protocol/holding.h"
 
+#include "core/node/membership/grace.h"
 #include "core/node/protocol/ending.h"
+#include "core/swarm/round_limit.h"
 
 #include <math.h>
 
@@ -60,6 +62,17 @@ is_given_up(const p2pi_machine *self, size_t i)
            p2pi_absences_lacks(p2pi_link_state_absences(self->link_state), node->near.peers[i]);
 }
 
+/* A run without an end must follow the nodes that are present, however long it has lasted. */
+static bool
+has_expired(const p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+    const double given = node->values->return_timeout;
+
+    return node->values->rounds == P2PI_ENDLESS_ROUNDS &&
+           p2pi_link_state_seconds_down(self->link_state, i) > (isnan(given) ? P2PI_GRACE_MOST : given);
+}
+
 /* During a grace, the engine only learns when the new holds end. For round 0, none of them is over. */
 void
 p2pi_holding_round(p2pi_machine *self)
@@ -69,7 +82,8 @@ p2pi_holding_round(p2pi_machine *self)
     if (!p2pi_engine_traits_of(self->engine)->holds)
         return;
     for (size_t i = 0; i < node->near.degree; i++)
-        if (node->edges[i].finished || is_given_up(self, i))
+        if (node->edges[i].finished || p2pi_is_empty(node, node->near.peers[i]) || is_given_up(self, i) ||
+            has_expired(self, i))
             p2pi_holding_end(self, i);
     if (is_in_grace(self))
         p2pi_engine_hold(self->engine, 0, node->round + rounds_to_hold(self) + 1);

@@ -45,7 +45,7 @@ settle_absences(p2pi_machine *self)
     const p2pi_verdict verdict = p2pi_verdict_of(self);
     const bool is_checked = verdict.missing != NULL && verdict.end == self->end.reason;
     const bool includes_all =
-        self->end.reason == P2P_END_TOLERANCE && verdict.nodes == p2p_swarm_size(self->node.swarm);
+        self->end.reason == P2P_END_TOLERANCE && verdict.nodes == p2pi_seats_members(self->node.swarm);
     const bool others_continue = self->end.reason == P2P_END_LEFT && p2pi_members_live(self->members) > 0;
 
     if (is_checked || includes_all)
@@ -61,7 +61,7 @@ static bool
 has_late_return(const p2pi_machine *self, const p2pi_absences *absences)
 {
     return self->end.reason == P2P_END_TOLERANCE &&
-           p2pi_verdict_of(self).nodes + p2pi_absences_lacking(absences) < p2p_swarm_size(self->node.swarm);
+           p2pi_verdict_of(self).nodes + p2pi_absences_lacking(absences) < p2pi_seats_members(self->node.swarm);
 }
 
 /* A run with checks may end between two of them. Its next check would include the nodes in reach. */
@@ -87,16 +87,10 @@ p2pi_inclusion_finish(p2pi_machine *self)
     if (isnan(self->run.began))
         return;
     checked = settle_absences(self);
-    for (uint32_t rank = 0; rank < nodes; rank++)
-        if (checked != NULL ? p2pi_rank_set_has(checked, rank) : lacks(self, absences, rank))
-            self->missing.ranks[self->missing.count++] = rank;
-}
+    for (uint32_t rank = 0; rank < nodes; rank++) {
+        const bool is_lacking = checked != NULL ? p2pi_rank_set_has(checked, rank) : lacks(self, absences, rank);
 
-bool
-p2pi_machine_lacks(const p2pi_machine *self, size_t rank)
-{
-    for (size_t k = 0; k < self->missing.count; k++)
-        if (self->missing.ranks[k] == rank)
-            return true;
-    return false;
+        if (is_lacking && !p2pi_is_empty(&self->node, rank))
+            self->missing.ranks[self->missing.count++] = rank;
+    }
 }

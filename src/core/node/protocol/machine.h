@@ -112,6 +112,13 @@ p2p_status p2pi_machine_serve(p2pi_machine *self);
 /** End at once, without callback and checkpoint. P2P_OK: the node leaves. Else it fails with the last message. */
 void p2pi_machine_abandon(p2pi_machine *self, p2p_status status);
 
+/** With seats: take the signed cards of a description. P2P_EPROTO, P2P_EIO, P2P_ENOMEM. */
+p2p_status p2pi_machine_admit(p2pi_machine *self, const p2p_swarm *swarm);
+/** Returns the description of the node once after its members have changed, else NULL. The link needs their keys. */
+const p2p_swarm *p2pi_machine_new_members(p2pi_machine *self);
+/** Returns the description with the present members. */
+const p2p_swarm *p2pi_machine_swarm(const p2pi_machine *self);
+
 /** As the public functions p2p_node_mean, p2p_node_keep and p2p_node_kept. Callbacks may call them. */
 p2p_status p2pi_machine_mean(p2pi_machine *self, double *values, size_t count);
 int p2pi_machine_mean_has(const p2pi_machine *self, size_t rank);

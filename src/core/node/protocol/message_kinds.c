@@ -7,6 +7,7 @@
 #include "core/node/protocol/requests.h"
 #include "core/node/protocol/returning.h"
 #include "core/node/protocol/rounds.h"
+#include "core/node/protocol/seating.h"
 #include "core/node/protocol/start_model.h"
 #include "core/node/protocol/starting.h"
 
@@ -18,6 +19,7 @@ after_greeting(p2pi_machine *self, size_t i)
     const int was_running = self->node.phase == P2PI_RUNNING;
 
     p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_MESSAGE);
+    p2pi_card_exchange_send(self->cards);
     p2pi_starting_advance(self, 0);
     if (was_running && p2pi_handshake_is_done(self->handshake, i))
         p2pi_members_invite(self->members, i);
@@ -373,6 +375,7 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING | RUNNING, take_state },
     [P2PI_SKIP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_skip },
     [P2PI_LINK_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_link_state },
+    [P2PI_CARDS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, p2pi_seating_take },
     [P2PI_NOTICE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS | WITHDRAWING | STAYING, take_notice },
     [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS | STAYING, p2pi_ending_bye },
 

@@ -8,6 +8,7 @@
 #include <p2popt/local.h>
 #include <p2popt/unstable/node_details.h>
 #include <stdio.h>
+#include <string.h>
 
 /* ---- the rule */
 
@@ -391,12 +392,51 @@ outcome_of(const p2pi_machine *self)
 
     if (self->end.reason == P2P_END_TOLERANCE)
         return p2p_outcome_at_tolerance((p2p_measure)p2pi_verdict_of(self).found.measure);
+    if (self->node.values->is_service && self->optimality != NULL) /* its verdicts belong to its checks */
+        return P2P_UNCHECKED;
     if (is_left_behind(self) || still_drifts(self))
         return P2P_NOT_CONVERGED;
     if ((self->end.reason != P2P_END_NONE && self->node.values->tolerance > 0) ||
         (self->end.reason == P2P_END_ROUNDS && is_checked && has_tolerance(self)))
         return P2P_NOT_CONVERGED;
     return self->rule.is_exact || self->engine == NULL ? P2P_UNCHECKED : P2P_APPROXIMATE;
+}
+
+bool
+p2pi_machine_lacks(const p2pi_machine *self, size_t rank)
+{
+    for (size_t k = 0; k < self->missing.count; k++)
+        if (self->missing.ranks[k] == rank)
+            return true;
+    return false;
+}
+
+/* A member that was removed after the check is still a part of its result. */
+static void
+list_members(const p2pi_machine *self, const uint8_t *missing, p2p_verdict *v)
+{
+    for (uint32_t seat = 0; seat < self->node.values->seats; seat++) {
+        const bool is_present = !p2pi_is_empty(&self->node, seat) && !p2pi_machine_lacks(self, seat);
+
+        if (missing != NULL ? !p2pi_rank_set_has(missing, seat) : is_present)
+            p2pi_rank_set_add(v->members, seat);
+    }
+}
+
+p2p_verdict
+p2pi_verdict_of_check(const p2pi_machine *self, const p2pi_verdict *checked, uint32_t *missing)
+{
+    p2p_verdict v = p2pi_machine_verdict(self);
+
+    v.outcome = checked->end == P2P_END_TOLERANCE ? p2p_outcome_at_tolerance(v.measure) : P2P_NOT_CONVERGED;
+    memset(v.members, 0, sizeof v.members);
+    list_members(self, checked->missing, &v);
+    for (uint32_t rank = 0; rank < p2p_swarm_size(self->node.swarm); rank++)
+        if (p2pi_rank_set_has(checked->missing, rank) && !p2pi_is_empty(&self->node, rank)) {
+            missing[v.missing_count] = rank;
+            p2p_verdict_add_missing(&v, rank);
+        }
+    return v;
 }
 
 p2p_verdict
@@ -412,8 +452,9 @@ p2pi_machine_verdict(const p2pi_machine *self)
                       .duality_gap = NAN,
                       .limit = (uint32_t)self->node.values->rounds,
                       .no_better = self->rule.no_better,
-                      .sites = (uint32_t)p2p_swarm_size(self->node.swarm) };
+                      .sites = (uint32_t)p2pi_seats_members(self->node.swarm) };
 
+    list_members(self, p2pi_verdict_of(self).missing, &v);
     for (size_t k = 0; k < self->missing.count; k++)
         p2p_verdict_add_missing(&v, self->missing.ranks[k]);
     if (self->settling != NULL)

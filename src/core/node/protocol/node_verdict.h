@@ -28,5 +28,7 @@ void p2pi_verdict_gradient(p2pi_machine *self, size_t layer);
 p2pi_verdict p2pi_verdict_of(const p2pi_machine *self);
 /** Returns 1 if the method has met the tolerance without some nodes, and return-timeout has passed. */
 int p2pi_verdict_asks_to_stop(const p2pi_machine *self);
+/** The verdict of p2pi_optimality_interim. `missing` has space for all nodes, and gets the ranks that it lacks. */
+p2p_verdict p2pi_verdict_of_check(const p2pi_machine *self, const p2pi_verdict *checked, uint32_t *missing);
 
 #endif

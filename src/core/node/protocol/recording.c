@@ -70,13 +70,24 @@ p2pi_recording_waiting(const p2pi_machine *self)
                                 p2pi_processor_time(self->setup.processor, self->node.now) - self->run.began);
 }
 
-void
-p2pi_recording_report(p2pi_machine *self)
+static size_t
+count_neighbours(const p2pi_node_state *node)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        count += !p2pi_is_empty(node, node->near.peers[i]);
+    return count;
+}
+
+static p2p_report
+report_of(p2pi_machine *self)
 {
     const p2pi_traffic traffic = traffic_of(self);
     const p2pi_counts counts = p2pi_engine_counts(self->engine);
-    p2p_report report = {
-        .size = sizeof report,
+
+    return (p2p_report){
+        .size = sizeof(p2p_report),
         .rank = self->node.rank,
         .round = self->node.round,
         .x = p2pi_recording_point(self),
@@ -89,8 +100,8 @@ p2pi_recording_report(p2pi_machine *self)
         .absence_count = p2pi_link_state_absences(self->link_state)->count,
         .bytes_out = traffic.bytes_out,
         .bytes_in = traffic.bytes_in,
-        .neighbours = self->node.near.degree,
-        .absent = self->node.near.degree - p2pi_members_live(self->members),
+        .neighbours = count_neighbours(&self->node),
+        .absent = count_neighbours(&self->node) - p2pi_members_live(self->members),
         .residual = p2pi_verdict_of(self).bound,
         .seconds = p2pi_processor_time(self->setup.processor, self->node.now) - self->run.began,
         .end = self->end.reason,
@@ -107,6 +118,29 @@ p2pi_recording_report(p2pi_machine *self)
         .missing = self->missing.ranks,
         .missing_count = self->missing.count,
     };
+}
+
+void
+p2pi_recording_check(p2pi_machine *self)
+{
+    const p2pi_verdict checked = p2pi_optimality_interim(self->optimality);
+    p2p_report report;
+
+    if (checked.check == 0 || checked.check == self->reported_check)
+        return;
+    self->reported_check = checked.check;
+    report = report_of(self);
+    report.x = checked.point;
+    report.objective = checked.value;
+    report.verdict = p2pi_verdict_of_check(self, &checked, self->missing.ranks);
+    report.missing_count = report.verdict.missing_count;
+    p2pi_health_record_check(self->health_record, &report);
+}
+
+void
+p2pi_recording_report(p2pi_machine *self)
+{
+    p2p_report report = report_of(self);
     const int working = p2pi_processor_work(self->setup.processor, 0, 0);
 
     report.unconfirmed = p2pi_notices_unconfirmed(self->notices, depends_on_edges(self), &report.unconfirmed_count);
@@ -126,6 +160,8 @@ state_of(const p2pi_machine *self, size_t i)
 {
     const p2pi_edge_state *edge = &self->node.edges[i];
 
+    if (p2pi_is_empty(&self->node, self->node.near.peers[i]))
+        return P2P_NEIGHBOUR_EMPTY;
     if (self->node.sessions[i].refused || edge->standing == P2PI_QUARANTINED)
         return P2P_NEIGHBOUR_REFUSED;
     if (edge->standing == P2PI_DEPARTED)
@@ -185,6 +221,8 @@ describe_check(const p2pi_machine *self, p2pi_gauges *g)
 static bool
 misses_neighbour(const p2pi_machine *self, size_t i)
 {
+    if (p2pi_is_empty(&self->node, self->node.near.peers[i]))
+        return false;
     if (self->node.phase < P2PI_RUNNING)
         return !p2pi_handshake_is_done(self->handshake, i);
     return !p2pi_takes_part(&self->node, i) && p2pi_link_state_grace(self->link_state, i) > 0;
@@ -293,8 +331,8 @@ list_missed(p2pi_machine *self, p2pi_checkpoints *list, uint32_t *missed)
 static int
 is_whole(const p2pi_machine *self)
 {
-    return p2pi_members_live(self->members) == self->node.near.degree &&
-           self->node.graph.reached == p2p_swarm_size(self->node.swarm);
+    return p2pi_members_live(self->members) == count_neighbours(&self->node) &&
+           self->node.graph.reached == p2pi_seats_members(self->node.swarm);
 }
 
 /* The list borrows *traffic until it is written. */

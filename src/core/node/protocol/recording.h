@@ -14,5 +14,7 @@ p2p_status p2pi_recording_load(p2pi_machine *self, uint32_t round);
 p2p_view p2pi_recording_point(const p2pi_machine *self);
 /** The waits since the first round. */
 p2p_waiting p2pi_recording_waiting(const p2pi_machine *self);
+/** Pass a new result of a check to the program of a service. */
+void p2pi_recording_check(p2pi_machine *self);
 
 #endif

@@ -327,6 +327,8 @@ close_hop(p2pi_machine *self)
     }
     if (!p2pi_ending_ok(self, st) || !p2pi_ending_ok(self, advance_check(self)))
         return;
+    if (self->node.values->is_service && self->optimality != NULL)
+        p2pi_recording_check(self);
     self->run.activity = P2PI_COMPUTING;
     self->run.hops++;
     p2pi_inbox_close(self->inbox);
@@ -362,11 +364,11 @@ saves_rounds(const p2pi_machine *self)
     for (size_t i = 0; i < self->node.near.degree; i++)
         if (holds_up_checks(self, i))
             return true;
-    return p2pi_optimality_awaits_return(self->optimality);
+    return p2pi_optimality_awaits_return(self->optimality) || p2pi_optimality_is_settled(self->optimality);
 }
 
 /*
- * Further rounds only let failed nodes rejoin. One round in each tick is enough, and slows the whole swarm down. Without
+ * Further rounds only let failed nodes rejoin, or let a service notice a change. One round in each tick is enough, and slows the whole swarm down. Without
  * optimality checks, the limit of the rounds ends the run, so the nodes save their rounds from the failure on.
  */
 static void

@@ -25,6 +25,20 @@ typedef struct {
     double smoothness, convexity, diagonal;
 } curvature;
 
+/* A new member or a new table may have any curvature. Only a service takes the L of a program, whose objective may drift. */
+static bool
+measures_step(const p2pi_machine *self)
+{
+    const p2pi_description *v = self->node.values;
+
+    if (v->seats == 0 && !v->is_service)
+        return false;
+    if (v->is_service && !p2pi_problem_is_built_in(self->provider->problem))
+        return false;
+    return p2pi_method_takes_scales(v->method.s) && v->batch == 0 && !(v->aggregator.traits & P2P_SPEC_ROBUST) &&
+           !(p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_UPDATES);
+}
+
 /*
  * The steps follow the gradients of minibatches, which are steeper than that of all samples. With scales, the mu that
  * follows from the penalty is far too small, so it counts as unknown.
@@ -36,6 +50,8 @@ curvature_of(const p2pi_machine *self, curvature *out)
     p2p_status st;
 
     *out = (curvature){ 0 };
+    if (measures_step(self))
+        return P2P_OK;
     if (p2pi_run_scales(self->node.values, problem) != NULL)
         st = p2pi_problem_scaled_constants(problem, &out->smoothness, &out->diagonal);
     else if ((st = p2p_problem_constants(problem, &out->smoothness, &out->convexity)) == P2P_OK) {
@@ -336,7 +352,7 @@ check_members(const p2pi_machine *self)
             return P2P_OK;
     return p2p_fail(P2P_EINVAL,
                     "node %zu has no key, and a run cannot begin without it: delete its entry, or set min-nodes. "
-                    "A site can join later by an invitation with `previous`",
+                    "With `seats`, a site can join later",
                     node->layout->removed);
 }
 
@@ -360,7 +376,7 @@ awaits_handshakes(const p2pi_machine *self)
     if (!p2pi_has_own_loop(self) || node->layout->figures.diameter > 1 || node->now - self->clock.started > 1)
         return 0;
     for (size_t i = 0; i < node->near.degree; i++)
-        if (!p2pi_handshake_is_done(self->handshake, i))
+        if (!p2pi_handshake_is_done(self->handshake, i) && !p2pi_is_empty(node, node->near.peers[i]))
             return 1;
     return 0;
 }

@@ -123,6 +123,7 @@ p2pi_machine_tick(p2pi_machine *self, double now)
     }
     p2pi_failure_detector_tick(self->failure_detector);
     p2pi_redial_tick(self->redial);
+    p2pi_card_exchange_send(self->cards);
     p2pi_changes_release(self);
     if (self->node.phase < P2PI_RUNNING)
         tick_before_rounds(self);

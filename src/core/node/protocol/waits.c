@@ -136,7 +136,7 @@ log_round(const p2pi_machine *self)
 static int
 is_away(const p2pi_machine *self, size_t i)
 {
-    return !p2pi_takes_part(&self->node, i);
+    return !p2pi_takes_part(&self->node, i) && !p2pi_is_empty(&self->node, self->node.near.peers[i]);
 }
 
 static int
@@ -156,7 +156,7 @@ log_pause(const p2pi_machine *self)
                       node->near.peers[self->sitting_out.missing]);
     else
         p2pi_node_log(node, 2, "waiting without a neighbour for %s, for up to %s",
-                      list_neighbours(self, is_away, who),
+                      awaits_any(self, is_away) ? list_neighbours(self, is_away, who) : "a new member",
                       rest_of(node, p2pi_members_pause_ends(self->members) - node->now, node->now).s);
 }
 
@@ -287,8 +287,9 @@ name_slowest(p2pi_machine *self)
     const p2pi_node_state *node = &self->node;
     const p2p_waiting waiting = p2pi_recording_waiting(self);
 
-    if (self->waits.has_named_slowest || waiting.for_slowest <= 0.5 || node->near.degree < 2 ||
-        node->round < self->resumed.round + 20 || node->now - self->run.began < 10 || node->graph.down > 0)
+    if (self->waits.has_named_slowest || node->values->is_service || waiting.for_slowest <= 0.5 ||
+        node->near.degree < 2 || node->round < self->resumed.round + 20 || node->now - self->run.began < 10 ||
+        node->graph.down > 0)
         return;
     self->waits.has_named_slowest = 1;
     p2pi_node_log(node, 2, "this node has waited only for node %zu in %.0f %% of its time%s", waiting.slowest,

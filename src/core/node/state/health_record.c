@@ -14,7 +14,7 @@ static const double window = 1;     /* minimum seconds over which a rate is meas
 struct p2pi_health_record {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
-    p2p_report_fn *on_report;
+    p2p_report_fn *on_report, *on_check;
     p2p_round_fn *on_round;
     p2p_ask_fn *on_ask;
     p2p_health_fn *on_health;
@@ -40,9 +40,9 @@ p2pi_health_record_new(const p2pi_node_state *node, p2pi_outbox *outbox, const p
     const uint32_t every = config->report_every ? config->report_every : (uint32_t)node->values->report_every;
 
     return P2PI_COMPONENT(p2pi_health_record, node, .outbox = outbox, .on_report = config->on_report,
-                          .on_round = config->on_round, .on_ask = config->on_ask, .on_health = config->on_health,
-                          .validation = validation, .report_every = every, .problem = problem,
-                          .values = config->values, .lock = PTHREAD_MUTEX_INITIALIZER);
+                          .on_check = config->on_check, .on_round = config->on_round, .on_ask = config->on_ask,
+                          .on_health = config->on_health, .validation = validation, .report_every = every,
+                          .problem = problem, .values = config->values, .lock = PTHREAD_MUTEX_INITIALIZER);
 }
 
 /* ---- health */
@@ -162,7 +162,7 @@ p2pi_health_record_misses(p2pi_health_record *self, size_t rank)
 const char *
 p2p_neighbour_state_name(p2p_neighbour_state state)
 {
-    static const char *const names[] = { "connecting", "live", "absent", "refused", "gone" };
+    static const char *const names[] = { "connecting", "live", "absent", "refused", "gone", "empty" };
 
     return (size_t)state < sizeof names / sizeof *names ? names[state] : "unknown";
 }
@@ -242,10 +242,10 @@ add_values(p2pi_health_record *self, p2p_report *report)
     self->gauges->node.validation_accuracy = report->validation_accuracy;
 }
 
-void
-p2pi_health_record_report(p2pi_health_record *self, p2p_report *report)
+static void
+pass_on(p2pi_health_record *self, p2p_report_fn *callback, p2p_report *report)
 {
-    if (self->on_report == NULL)
+    if (callback == NULL)
         return;
     report->compute = self->gauges != NULL ? report->compute : NAN;
     report->encode = self->gauges != NULL ? self->gauges->node.encode : NAN;
@@ -254,5 +254,17 @@ p2pi_health_record_report(p2pi_health_record *self, p2p_report *report)
     report->personal_value = report->personal.data != NULL ? value_at(self, report->personal) : NAN;
     if (self->values)
         add_values(self, report);
-    self->on_report(self->node->user, report);
+    callback(self->node->user, report);
+}
+
+void
+p2pi_health_record_report(p2pi_health_record *self, p2p_report *report)
+{
+    pass_on(self, self->on_report, report);
+}
+
+void
+p2pi_health_record_check(p2pi_health_record *self, p2p_report *report)
+{
+    pass_on(self, self->on_check, report);
 }

@@ -48,5 +48,7 @@ void p2pi_health_record_refusal(p2pi_health_record *self, uint32_t sender, const
  * Returns 1 if the node must stop: the enquiry has P2PI_FLAG_STOP, and comes from the key of this node.
  */
 int p2pi_health_record_enquiry(p2pi_health_record *self, const p2pi_header *header);
+/** As p2pi_health_record_report, for the result of a check of a service. */
+void p2pi_health_record_check(p2pi_health_record *self, p2p_report *report);
 
 #endif

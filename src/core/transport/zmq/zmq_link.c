@@ -262,7 +262,7 @@ p2pi_zmq_admit(p2pi_link *link, size_t count, const p2pi_zmq_member *members)
         peer->next[0] = '\0';
         for (size_t i = 0; i < count; i++)
             if (members[i].rank == peer->rank)
-                memcpy(peer->next, members[i].public_key, sizeof peer->next);
+                p2pi_zmq_peer_plan(peer, &members[i]);
     }
     self->has_new_keys |= st == P2P_OK;
     return st;
@@ -416,6 +416,7 @@ set_own(zmq_link *self, const p2pi_zmq_config *config)
 
     self->own = (p2pi_zmq_own){ self->server.router, self->listen, .timeout = config->timeout,
                                 .linger = config->linger, .direct = config->direct };
+    self->own.rank = config->rank;
     self->own.is_outbound = p2pi_endpoint_is_outbound(config->listen);
     if (config->identity != NULL)
         self->own.identity = *config->identity;

@@ -15,7 +15,8 @@
 /** A node whose key is accepted. */
 typedef struct {
     uint32_t rank;
-    const char *public_key; /* Z85 */
+    const char *public_key;       /* Z85 */
+    const char *endpoint, *relay; /* for p2pi_zmq_admit, as in p2pi_zmq_peer_config; endpoint NULL: it stays */
 } p2pi_zmq_member;
 
 typedef struct {

@@ -3,6 +3,7 @@
 #include "core/base/clock.h"
 #include "core/base/fail.h"
 #include "core/transport/endpoint.h"
+#include "core/transport/host_name.h"
 #include "core/transport/pair_secret.h"
 #include "core/transport/zmq/zmq_socket.h"
 
@@ -222,6 +223,10 @@ connect_again(p2pi_zmq_peer *self)
     p2pi_zmq_disconnect(&self->outgoing, self->dealer, self->endpoint);
     if (self->incoming != NULL)
         p2pi_zmq_disconnect(&self->incoming, self->own->router, self->endpoint);
+    if (strcmp(self->endpoint, self->next_endpoint) != 0 && strcmp(self->key, self->next) == 0) {
+        memcpy(self->endpoint, self->next_endpoint, sizeof self->endpoint);
+        p2pi_zmq_set(self->dealer, ZMQ_IPV6, p2pi_host_needs_ipv6(self->endpoint));
+    }
     connect_peer(self);
 }
 
@@ -245,7 +250,7 @@ p2pi_zmq_peer_reconnect(p2pi_zmq_peer *self)
 int
 p2pi_zmq_peer_rekey(p2pi_zmq_peer *self, p2pi_link_event *event)
 {
-    if (strcmp(self->next, self->key) == 0)
+    if (strcmp(self->next, self->key) == 0 && strcmp(self->next_endpoint, self->endpoint) == 0)
         return 0;
     memcpy(self->key, self->next, sizeof self->key);
     self->inbound.fd = -1;
@@ -267,7 +272,6 @@ set_keys(p2pi_zmq_peer *self, const p2p_identity *own, const char *key)
 {
     if (own == NULL)
         return 1;
-    self->secure = 1;
     if (key != NULL) {
         snprintf(self->key, sizeof self->key, "%s", key);
         memcpy(self->last, self->key, sizeof self->last);
@@ -277,19 +281,26 @@ set_keys(p2pi_zmq_peer *self, const p2p_identity *own, const char *key)
 
 /* An address has one handshake at a time (zmq_guard.h). On loopback, each node can have its own source address. */
 static void
-set_endpoint(p2pi_zmq_peer *self, const p2pi_zmq_peer_config *peer, const p2pi_zmq_config *config)
+plan_endpoint(p2pi_zmq_peer *self, const char *endpoint, const char *relay)
 {
-    const char *endpoint = peer->endpoint;
-    const unsigned rank = config->rank;
+    const unsigned rank = self->own->rank;
+    const size_t size = sizeof self->next_endpoint;
 
     if (p2pi_endpoint_is_outbound(endpoint))
-        snprintf(self->endpoint, sizeof self->endpoint, "%s", peer->relay != NULL ? peer->relay : "");
-    else if (config->identity != NULL && !self->own->is_outbound && strncmp(endpoint, "tcp://127.", 10) == 0 &&
+        snprintf(self->next_endpoint, size, "%s", relay != NULL ? relay : "");
+    else if (self->secure && !self->own->is_outbound && strncmp(endpoint, "tcp://127.", 10) == 0 &&
              strspn(endpoint + 6, "0123456789.:") == strlen(endpoint + 6))
-        snprintf(self->endpoint, sizeof self->endpoint, "tcp://127.1.%u.%u:0;%.32s", rank / 256 % 256, rank % 256,
-                 endpoint + 6);
+        snprintf(self->next_endpoint, size, "tcp://127.1.%u.%u:0;%.32s", rank / 256 % 256, rank % 256, endpoint + 6);
     else
-        snprintf(self->endpoint, sizeof self->endpoint, "%s", endpoint);
+        snprintf(self->next_endpoint, size, "%s", endpoint);
+}
+
+void
+p2pi_zmq_peer_plan(p2pi_zmq_peer *self, const p2pi_zmq_member *member)
+{
+    memcpy(self->next, member->public_key, sizeof self->next);
+    if (member->endpoint != NULL)
+        plan_endpoint(self, member->endpoint, member->relay);
 }
 
 static int
@@ -312,7 +323,9 @@ p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_own *own, 
     self->inbound.fd = -1;
     self->rank = config->peers[i].rank;
     self->own = own;
-    set_endpoint(self, &config->peers[i], config);
+    self->secure = config->identity != NULL;
+    plan_endpoint(self, endpoint, config->peers[i].relay);
+    memcpy(self->endpoint, self->next_endpoint, sizeof self->endpoint);
     if (s != NULL && p2pi_zmq_limit(s, config->burst, config->timeout) && p2pi_zmq_set(s, ZMQ_IMMEDIATE, 1) &&
         p2pi_zmq_set(s, ZMQ_RECONNECT_IVL, RECONNECT_FIRST) &&
         p2pi_zmq_set(s, ZMQ_RECONNECT_IVL_MAX, RECONNECT_MOST) &&

@@ -25,6 +25,7 @@ typedef struct {
     const char *listen; /* the endpoint to which it is bound */
     p2p_identity identity;
     char swarm[256]; /* its name */
+    uint32_t rank;
     double timeout, linger;
     int direct;
     int is_outbound; /* it accepts no connections, so its DEALERs receive */
@@ -34,10 +35,11 @@ typedef struct {
     const p2pi_zmq_own *own;
     uint32_t rank;
     int secure;
-    char endpoint[288]; /* for p2pi_zmq_connect; "": only the neighbour connects */
-    char key[41];       /* "": the neighbour has no key, and no connection */
-    char next[41];      /* the key after the next p2pi_zmq_peer_rekey */
-    char last[41];      /* the last key that was not empty */
+    char endpoint[288];      /* for p2pi_zmq_connect; "": only the neighbour connects */
+    char next_endpoint[288]; /* after the next p2pi_zmq_peer_rekey */
+    char key[41];            /* "": the neighbour has no key, and no connection */
+    char next[41];           /* the key after the next p2pi_zmq_peer_rekey */
+    char last[41];           /* the last key that was not empty */
     void *dealer, *monitor;
     p2pi_tunnel *outgoing, *incoming; /* of the DEALER and of the ROUTER; NULL: none */
     int is_hindered;                  /* the trouble of `outgoing` was reported */
@@ -78,6 +80,8 @@ int p2pi_zmq_peer_trouble(p2pi_zmq_peer *self, char *line, size_t cap);
 void p2pi_zmq_peer_retry(p2pi_zmq_peer *self);
 /** Replace connections that may be dead, although they have not ended. */
 void p2pi_zmq_peer_reconnect(p2pi_zmq_peer *self);
+/** Note the key and the endpoint for the next p2pi_zmq_peer_rekey. */
+void p2pi_zmq_peer_plan(p2pi_zmq_peer *self, const p2pi_zmq_member *member);
 /** Use the key `next`. Returns 1 if that is an event. */
 int p2pi_zmq_peer_rekey(p2pi_zmq_peer *self, p2pi_link_event *event);
 

@@ -108,9 +108,6 @@ security: curve
 # rounds between reports, by default a hundredth of all, at most 100; 0: only the last
 report-every: 10
 
-# NODES:HASH of the description that this one continues; an invitation of further sites sets it
-previous: ""
-
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"

@@ -1,0 +1,48 @@
+#include "operate/admitting_site.h"
+
+#include "common/certificate.h"
+#include "common/swarm_arguments.h"
+#include "operate/control_socket.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+p2p_status
+admitting_site_open(admitting_site *out, const char *folder, const char *certificate, const char *control)
+{
+    char path[4096];
+    p2p_status st;
+
+    *out = (admitting_site){ 0 };
+    if (control != NULL)
+        snprintf(out->control, sizeof out->control, "%s", control);
+    else
+        snprintf(out->control, sizeof out->control, "%s/control", folder);
+    snprintf(path, sizeof path, "%s/swarm.yaml", folder);
+    if ((st = p2p_swarm_read(&out->swarm, path)) != P2P_OK)
+        return st;
+    if (!swarm_has_seats(out->swarm))
+        return p2p_fail(P2P_EINVAL, "%s has no seats, so its members are fixed: other sites need a new invitation",
+                        path);
+    snprintf(path, sizeof path, "%s/site.cert", folder);
+    if (access(path, F_OK) != 0)
+        snprintf(path, sizeof path, "%s/node-0.cert", folder);
+    return certificate_read(certificate != NULL ? certificate : path, &out->identity);
+}
+
+p2p_status
+admitting_site_ask(const admitting_site *self, const char *what)
+{
+    json_t *answer;
+    const p2p_status st = control_socket_ask(self->control, what, &answer);
+
+    json_decref(answer);
+    return st;
+}
+
+void
+admitting_site_close(admitting_site *self)
+{
+    p2p_swarm_destroy(&self->swarm);
+    p2p_identity_clear(&self->identity);
+}

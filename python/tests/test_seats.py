@@ -1,0 +1,93 @@
+"""Swarms with seats, and services."""
+
+import concurrent.futures
+import queue
+import threading
+import time
+
+import numpy as np
+import pytest
+
+import p2popt
+from processes import PATIENCE, free_ports
+
+
+class Member:
+    """A loop that minimises curvature (x - target)^2 / 2 on its own thread."""
+
+    def __init__(self, pool, swarm, target, curvature=1):
+        self.x, g, self.shown = np.zeros(1), np.zeros(1), None
+        self.node, self.ends = p2popt.Node(swarm, self.x, g), threading.Event()
+
+        def loop():
+            with self.node:
+                while self.node.next() and not self.ends.is_set():
+                    g[:] = curvature * (self.x - target)
+                    self.shown = float(self.x[0])
+
+        self.result = pool.submit(loop)
+
+
+def await_value(members, value):
+    deadline = time.monotonic() + PATIENCE
+    while not all(member.shown == pytest.approx(value, abs=1e-6) for member in members):
+        assert time.monotonic() < deadline, [member.shown for member in members]
+        time.sleep(0.02)
+
+
+def test_a_program_fills_and_empties_a_seat():
+    tickets, members, seen = queue.Queue(), [], []
+    ticket = lambda: tickets.get(timeout=PATIENCE)
+    here = dict(host="127.0.0.1", approve=True, send=tickets.put)
+    with concurrent.futures.ThreadPoolExecutor(5) as pool:
+        try:
+            inviter = pool.submit(p2popt.Swarm.invite, 2, seats=4, rounds="never", round_timeout="1s", **here)
+            guest = p2popt.Swarm.join(ticket(), agree=lambda settings: seen.append(settings) or True)
+            members += Member(pool, inviter.result(), 0), Member(pool, guest, 6)
+            assert seen[0]["seats"] == "4"
+            await_value(members, 3)
+            with pytest.raises(p2popt.Refused, match="does not admit"):
+                members[1].node.remove(0)
+            here["host"] = f"127.0.0.1:{free_ports(1)[0]}"
+            invitation = pool.submit(members[0].node.invite, **here)
+            members.append(Member(pool, p2popt.Swarm.join(ticket(), agree=True), 9, curvature=4))
+            invitation.result()
+            await_value(members, 7)
+            members[0].node.remove(1)
+            await_value(members[::2], 7.2)
+            assert members[0].node.verdict.members == (0, 2)
+            with pytest.raises(p2popt.Refused, match="was removed"):
+                members[1].result.result(PATIENCE)
+        finally:
+            for member in members:
+                member.ends.set()
+            if members:
+                members[0].node.stop()
+
+
+@pytest.mark.parametrize("rounds", [4000000000, "never"])
+def test_a_dead_sensor_leaves_the_average(rounds):
+    def sensor(swarm, rank):
+        x, g = np.zeros(1), np.zeros(1)
+        with p2popt.Node(swarm, x, g, smoothness=1, convexity=1) as node:
+            while node.next():
+                if rank == 3 and node.round >= 1000:
+                    return node.suspend()
+                if node.round >= 1900:
+                    return float(x[0])
+                g[:] = x - (60 if rank == 3 else 20)
+
+    with p2popt.simulate(4, rounds=rounds, compute="1s") as sim:
+        assert sim.run(sensor)[0] == pytest.approx(20, abs=1e-3)
+
+
+def test_a_service_follows_an_objective_that_changes_in_each_round():
+    def sensor(swarm, rank):
+        x, g = np.zeros(1), np.zeros(1)
+        with p2popt.Node(swarm, x, g, smoothness=1, convexity=1) as node:
+            while node.next() and node.round < 500:
+                g[:] = x - (rank + node.round / 100)
+            return float(x[0]), node.verdict.measure
+
+    with p2popt.simulate(4, rounds="never", compute="1s") as sim:
+        assert sim.run(sensor)[0] == (pytest.approx(6.5, abs=0.05), None)

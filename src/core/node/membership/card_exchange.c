@@ -1,0 +1,154 @@
+#include "core/node/membership/card_exchange.h"
+
+#include "core/base/cursor.h"
+#include "core/base/fail.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { DIGEST = 8 };
+
+struct p2pi_card_exchange {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    p2p_swarm *swarm;  /* it borrows all but its cards */
+    uint32_t *serials; /* by seat, as far as p2pi_card_exchange_next has returned them */
+    struct {
+        uint32_t session;
+        uint64_t named, sent; /* digests of the neighbour, and of the last cards that it was sent */
+        double sent_at;
+    } of[];
+};
+
+p2p_status
+p2pi_card_exchange_new(p2pi_card_exchange **out, p2pi_node_state *node, p2pi_outbox *outbox)
+{
+    const size_t seats = (size_t)node->values->seats;
+    p2p_swarm *swarm = p2pi_arena_take(node->arena, sizeof *swarm);
+    uint32_t *serials = p2pi_arena_array(node->arena, seats, sizeof *serials);
+    p2p_status st;
+
+    if (swarm == NULL || serials == NULL)
+        return P2P_ENOMEM;
+    *swarm = *node->swarm;
+    swarm->cards = NULL;
+    *out = P2PI_COMPONENT(p2pi_card_exchange, node, .outbox = outbox, .swarm = swarm, .serials = serials);
+    if (*out == NULL)
+        return P2P_ENOMEM;
+    if ((st = p2pi_seats_copy(swarm, node->swarm)) != P2P_OK || (st = p2pi_seats_load(swarm)) != P2P_OK)
+        return st;
+    for (size_t seat = 0; seat < seats; seat++)
+        serials[seat] = p2pi_seats_serial(swarm, seat);
+    if (serials[node->rank] != p2pi_seats_serial(node->swarm, node->rank) || p2pi_seats_is_empty(swarm, node->rank))
+        return p2p_fail(P2P_EREFUSED, "node %u has no seat: ask the site that has invited for a ticket", node->rank);
+    node->swarm = swarm;
+    return p2pi_seats_save(swarm);
+}
+
+void
+p2pi_card_exchange_free(p2pi_card_exchange *self)
+{
+    if (self != NULL)
+        free(self->swarm->cards);
+}
+
+size_t
+p2pi_card_exchange_longest(const p2pi_node_state *node)
+{
+    return DIGEST + (size_t)node->values->seats * P2PI_SIGNED_CARD_TEXT;
+}
+
+/* It is 0 without cards, so the founders exchange nothing. */
+static uint64_t
+digest_of(const p2pi_card_exchange *self)
+{
+    uint64_t digest = 0;
+
+    for (size_t seat = 0; seat < (size_t)self->node->values->seats; seat++)
+        digest = digest * UINT64_C(0x100000001b3) + p2pi_seats_serial(self->swarm, seat);
+    return digest;
+}
+
+/* Without memory, the message counts as lost. */
+static void
+send_to(p2pi_card_exchange *self, size_t i, const char *cards)
+{
+    const size_t len = DIGEST + strlen(cards);
+    uint8_t *bytes = malloc(len);
+    p2pi_writer w;
+
+    if (bytes == NULL)
+        return;
+    w = p2pi_writer_of(bytes, len);
+    p2pi_write_uint(&w, digest_of(self), DIGEST);
+    p2pi_write_bytes(&w, cards, len - DIGEST);
+    p2pi_outbox_control(self->outbox, i, P2PI_CARDS, 0, bytes, len);
+    free(bytes);
+}
+
+static void
+follow_session(p2pi_card_exchange *self, size_t i)
+{
+    if (self->of[i].session == self->node->sessions[i].number)
+        return;
+    memset(&self->of[i], 0, sizeof self->of[i]);
+    self->of[i].session = self->node->sessions[i].number;
+}
+
+void
+p2pi_card_exchange_send(p2pi_card_exchange *self)
+{
+    const uint64_t digest = self != NULL ? digest_of(self) : 0;
+    char *cards = NULL;
+
+    for (size_t i = 0; digest != 0 && i < self->node->near.degree; i++) {
+        const p2pi_node_state *node = self->node;
+
+        follow_session(self, i);
+        if (!node->sessions[i].greeted || self->of[i].named == digest ||
+            (self->of[i].sent == digest && node->now - self->of[i].sent_at < node->values->round_timeout / 4))
+            continue;
+        if (cards == NULL && (cards = p2pi_seats_text(self->swarm)) == NULL)
+            return;
+        send_to(self, i, cards);
+        self->of[i].sent = digest;
+        self->of[i].sent_at = node->now;
+    }
+    free(cards);
+}
+
+p2pi_change
+p2pi_card_exchange_take(p2pi_card_exchange *self, const p2pi_node_message *message)
+{
+    const size_t i = message->from, len = message->header.payload;
+    p2pi_reader r = p2pi_reader_of(message->payload, len);
+
+    if (len < DIGEST || len > p2pi_card_exchange_longest(self->node))
+        return p2pi_because(P2PI_INVALID, "cards of %zu bytes: expected a digest, and at most one card for each seat",
+                            len);
+    follow_session(self, i);
+    self->of[i].named = p2pi_read_uint(&r, DIGEST);
+    if (p2pi_seats_take(self->swarm, (p2pi_span){ (const char *)message->payload + DIGEST, len - DIGEST }) ==
+        P2P_EPROTO)
+        return P2PI_INVALID;
+    if (len > DIGEST && self->of[i].named == digest_of(self))
+        send_to(self, i, "");
+    return P2PI_NO_CHANGE;
+}
+
+p2p_status
+p2pi_card_exchange_admit(p2pi_card_exchange *self, const p2p_swarm *swarm)
+{
+    return p2pi_seats_copy(self->swarm, swarm);
+}
+
+uint32_t
+p2pi_card_exchange_next(p2pi_card_exchange *self)
+{
+    for (uint32_t seat = 0; seat < self->node->values->seats; seat++)
+        if (self->serials[seat] != p2pi_seats_serial(self->swarm, seat)) {
+            self->serials[seat] = p2pi_seats_serial(self->swarm, seat);
+            return seat;
+        }
+    return P2PI_NEVER;
+}

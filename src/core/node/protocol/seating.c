@@ -1,0 +1,89 @@
+#include "core/node/protocol/seating.h"
+
+#include "core/node/protocol/changes.h"
+#include "core/node/protocol/ending.h"
+#include "core/node/protocol/holding.h"
+
+/* The next member of the seat inherits nothing: no session, no dual vector, no final bye and no quarantine. */
+static void
+clear_edge(p2pi_machine *self, size_t i)
+{
+    const bool is_empty = p2pi_is_empty(&self->node, self->node.near.peers[i]);
+
+    p2pi_members_greeted(self->members, i, true);
+    p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, is_empty ? "its seat is empty" : "it has not joined yet"));
+    p2pi_holding_end(self, i);
+    p2pi_members_set(self->members, i, P2PI_ABSENT);
+    p2pi_handshake_forget(self->handshake, i);
+    p2pi_quarantine_pardon(self->quarantine, i);
+}
+
+static void
+apply_card(p2pi_machine *self, uint32_t seat)
+{
+    const p2pi_node_state *node = &self->node;
+    const size_t i = p2pi_neighbour_of(node, seat);
+
+    if (p2pi_is_empty(node, seat))
+        p2pi_node_log(node, P2PI_LOG_NOTICE, "seat %u is empty: its member was removed", seat);
+    else
+        p2pi_node_log(node, P2PI_LOG_NOTICE, "node %u is a new member, with the key %s", seat,
+                      p2p_swarm_public_key(node->swarm, seat));
+    if (i != P2PI_NOBODY)
+        clear_edge(self, i);
+    p2pi_link_state_seat(self->link_state, seat);
+    p2pi_changes_graph(self);
+}
+
+/* A card is saved before it leaves. It leaves before it is applied, so that a removed neighbour learns the reason. */
+static p2p_status
+apply_cards(p2pi_machine *self)
+{
+    uint32_t seat = p2pi_card_exchange_next(self->cards);
+    p2p_status st;
+
+    if (seat == P2PI_NEVER)
+        return P2P_OK;
+    if ((st = p2pi_seats_save(self->node.swarm)) != P2P_OK)
+        return st;
+    p2pi_card_exchange_send(self->cards);
+    self->has_new_cards = true;
+    for (; seat != P2PI_NEVER; seat = p2pi_card_exchange_next(self->cards)) {
+        if (seat == self->node.rank)
+            return p2p_fail(P2P_EREFUSED, "node %u was removed from the swarm: it needs a new ticket to join again",
+                            seat);
+        apply_card(self, seat);
+    }
+    return P2P_OK;
+}
+
+p2pi_change
+p2pi_seating_take(p2pi_machine *self, p2pi_node_message *message)
+{
+    p2pi_change change;
+
+    if (self->cards == NULL)
+        return p2pi_because(P2PI_INVALID, "cards in a swarm without seats");
+    change = p2pi_card_exchange_take(self->cards, message);
+    p2pi_changes_apply(self, message->from, change);
+    p2pi_ending_ok(self, apply_cards(self));
+    return P2PI_NO_CHANGE;
+}
+
+p2p_status
+p2pi_machine_admit(p2pi_machine *self, const p2p_swarm *swarm)
+{
+    const p2p_status taken = p2pi_card_exchange_admit(self->cards, swarm);
+    const p2p_status applied = apply_cards(self);
+
+    return p2pi_ending_ok(self, applied) ? taken : applied;
+}
+
+const p2p_swarm *
+p2pi_machine_new_members(p2pi_machine *self)
+{
+    const bool has_new_cards = self->has_new_cards;
+
+    self->has_new_cards = false;
+    return has_new_cards ? self->node.swarm : NULL;
+}

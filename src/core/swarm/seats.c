@@ -1,0 +1,288 @@
+#include "core/swarm/seats.h"
+
+#include "core/base/fail.h"
+#include "core/base/file.h"
+#include "core/base/host.h"
+#include "core/transport/endpoint.h"
+#include "core/wire/signing_keys.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <zmq.h>
+
+enum { KEY_TEXT = 40, SIGNATURE_TEXT = 2 * P2PI_SIGNATURE, BODY_AT = SIGNATURE_TEXT + 1, FILE_LIMIT = 64 << 20 };
+enum { SIGNED_MAX = 16 + P2P_TEXT_MAX + P2PI_SIGNED_CARD_TEXT };
+
+/* ---- reading cards */
+
+static size_t
+signed_bytes(const p2p_swarm *swarm, const char *body, char bytes[SIGNED_MAX])
+{
+    return (size_t)snprintf(bytes, SIGNED_MAX, "p2popt card\n%s\n%s", swarm->values.admitter.s, body);
+}
+
+static bool
+is_signed(const p2p_swarm *swarm, const char *line)
+{
+    uint8_t key[P2PI_SIGNING_PUBLIC], signature[P2PI_SIGNATURE];
+    char bytes[SIGNED_MAX], key_text[KEY_TEXT + 1];
+    const size_t len = signed_bytes(swarm, line + BODY_AT, bytes);
+
+    snprintf(key_text, sizeof key_text, "%.40s", swarm->values.admitter.s);
+    return sodium_init() >= 0 && strlen(key_text) == KEY_TEXT && zmq_z85_decode(key, key_text) != NULL &&
+           sodium_hex2bin(signature, sizeof signature, line, SIGNATURE_TEXT, NULL, NULL, NULL) == 0 &&
+           crypto_sign_verify_detached(signature, (const uint8_t *)bytes, len, key) == 0;
+}
+
+static p2p_status
+take_line(p2p_swarm *swarm, p2pi_span line)
+{
+    p2pi_seat next = { 0 };
+    unsigned long long seat, serial;
+    p2p_status st;
+    char *rest;
+
+    if (line.len <= BODY_AT || line.len >= sizeof next.line || line.at[SIGNATURE_TEXT] != ' ' ||
+        memchr(line.at, '\0', line.len) != NULL)
+        return p2p_fail(P2P_EPROTO, "a card of %zu bytes: expected a signature, a seat and a serial number",
+                        line.len);
+    memcpy(next.line, line.at, line.len);
+    seat = strtoull(next.line + BODY_AT, &rest, 10);
+    serial = strtoull(rest, &rest, 10);
+    if (seat >= (size_t)swarm->values.seats || serial >= UINT32_MAX)
+        return p2p_fail(P2P_EPROTO, "card %llu of seat %llu: expected one of %lld seats, and 32 bits", serial, seat,
+                        (long long)swarm->values.seats);
+    if (serial <= p2pi_seats_serial(swarm, (size_t)seat))
+        return P2P_OK;
+    if (!is_signed(swarm, next.line))
+        return p2p_fail(P2P_EPROTO, "a card of seat %llu: expected the signature of the admitting key", seat);
+    if (*rest != '\0' && (st = p2pi_card_parse(&next.card, rest + 1, strlen(rest + 1))) != P2P_OK)
+        return st;
+    if (swarm->cards == NULL && (swarm->cards = calloc(P2P_SEATS_MAX, sizeof next)) == NULL)
+        return p2pi_fail_memory("swarm", P2P_SEATS_MAX * sizeof next);
+    next.serial = (uint32_t)serial;
+    swarm->cards[seat] = next;
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_seats_take(p2p_swarm *swarm, p2pi_span text)
+{
+    p2p_status result = P2P_OK;
+
+    for (size_t at = 0; at < text.len && result != P2P_ENOMEM; at++) {
+        const char *end = memchr(text.at + at, '\n', text.len - at);
+        const p2pi_span line = { text.at + at, end != NULL ? (size_t)(end - text.at) - at : text.len - at };
+        const p2p_status st = line.len > 0 ? take_line(swarm, line) : P2P_OK;
+
+        if (st != P2P_OK)
+            result = st;
+        at += line.len;
+    }
+    return result;
+}
+
+p2p_status
+p2pi_seats_copy(p2p_swarm *swarm, const p2p_swarm *from)
+{
+    p2p_status st = P2P_OK;
+
+    for (size_t seat = 0; seat < P2P_SEATS_MAX && st == P2P_OK; seat++)
+        if (p2pi_seats_serial(from, seat) > 0)
+            st = take_line(swarm, p2pi_span_of(from->cards[seat].line));
+    return st;
+}
+
+char *
+p2pi_seats_text(const p2p_swarm *swarm)
+{
+    char *text = calloc((size_t)swarm->values.seats + 1, P2PI_SIGNED_CARD_TEXT);
+    size_t used = 0;
+
+    for (size_t seat = 0; text != NULL && seat < (size_t)swarm->values.seats; seat++)
+        if (p2pi_seats_serial(swarm, seat) > 0)
+            used += (size_t)snprintf(text + used, P2PI_SIGNED_CARD_TEXT + 1, "%s\n", swarm->cards[seat].line);
+    return text;
+}
+
+/* ---- the file. It may have the cards of an earlier swarm, and a line that a crash has cut */
+
+p2p_status
+p2pi_seats_load(p2p_swarm *swarm)
+{
+    uint8_t *text;
+    size_t len;
+    p2p_status st;
+
+    if (swarm->cards_file == NULL || (access(swarm->cards_file, F_OK) != 0 && errno == ENOENT))
+        return P2P_OK;
+    if ((st = p2pi_file_read(swarm->cards_file, FILE_LIMIT, &text, &len)) != P2P_OK)
+        return st;
+    st = p2pi_seats_take(swarm, (p2pi_span){ (const char *)text, len });
+    free(text);
+    return st == P2P_EPROTO ? P2P_OK : st;
+}
+
+static bool
+append_new(const p2p_swarm *swarm, int fd, const char *known)
+{
+    for (size_t seat = 0; seat < P2P_SEATS_MAX; seat++) {
+        char line[P2PI_SIGNED_CARD_TEXT + 2];
+
+        if (p2pi_seats_serial(swarm, seat) == 0)
+            continue;
+        snprintf(line, sizeof line, "\n%s\n", swarm->cards[seat].line);
+        if (strstr(known, line) == NULL && (!p2pi_file_put(fd, line, strlen(line)) || fsync(fd) != 0))
+            return false;
+    }
+    return true;
+}
+
+p2p_status
+p2pi_seats_save(const p2p_swarm *swarm)
+{
+    const char *path = swarm->cards_file;
+    uint8_t *known = NULL;
+    p2p_status st = P2P_OK;
+    size_t len;
+    int fd;
+
+    if (path == NULL)
+        return P2P_OK;
+    fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666);
+    if (fd < 0 || ((st = p2pi_file_read(path, FILE_LIMIT, &known, &len)) == P2P_OK &&
+                   !append_new(swarm, fd, (const char *)known)))
+        st = p2p_fail(P2P_EIO, "%s: the cards of the members cannot be saved: %s", path, strerror(errno));
+    if (fd >= 0)
+        close(fd);
+    free(known);
+    return st;
+}
+
+/* ---- signing cards */
+
+p2p_status
+p2p_swarm_set_admitter(p2p_swarm *self, const char *signing_key)
+{
+    uint32_t name[3];
+    p2p_text value;
+
+    if (self == NULL || signing_key == NULL)
+        return p2pi_fail_null(__func__);
+    if (strlen(signing_key) != KEY_TEXT || sodium_init() < 0)
+        return p2p_fail(P2P_EINVAL, "admitter \"%.80s\": expected a signing key, 40 characters of Z85", signing_key);
+    randombytes_buf(name, sizeof name);
+    snprintf(value.s, sizeof value.s, "%s %08x%08x%08x", signing_key, name[0], name[1], name[2]);
+    return p2p_swarm_set(self, "admitter", value.s);
+}
+
+/* Another process may have signed cards since the description was read. */
+static p2p_status
+prepare_signing(p2p_swarm *swarm, const p2p_identity *admitter)
+{
+    char key[KEY_TEXT + 1];
+    p2p_status st;
+
+    if (swarm == NULL || admitter == NULL)
+        return p2pi_fail_null("seats");
+    if (swarm->values.seats == 0)
+        return p2p_fail(P2P_EINVAL,
+                        "the swarm has no `seats`, so its members are fixed: a new site needs a new swarm");
+    if ((st = p2p_identity_signing_key(admitter, key)) != P2P_OK)
+        return st;
+    if (strncmp(key, swarm->values.admitter.s, KEY_TEXT) != 0)
+        return p2p_fail(P2P_EREFUSED,
+                        "key %.40s does not admit members: expected the key of the site that has invited",
+                        admitter->public_key);
+    return p2pi_seats_load(swarm);
+}
+
+/* card NULL empties the seat. */
+static p2p_status
+sign(p2p_swarm *swarm, const p2p_identity *admitter, size_t seat, const p2p_card *card)
+{
+    uint8_t secret[P2PI_SIGNING_SECRET], key[P2PI_SIGNING_PUBLIC], signature[P2PI_SIGNATURE];
+    char line[P2PI_SIGNED_CARD_TEXT], text[P2PI_CARD_TEXT] = "", bytes[SIGNED_MAX];
+    p2p_status st = p2pi_signing_keys(admitter, secret, key);
+
+    if (st != P2P_OK)
+        return st;
+    if (card != NULL)
+        p2pi_card_format(card, text);
+    snprintf(line + BODY_AT, sizeof line - BODY_AT, "%u %u%s%s", (unsigned)seat, p2pi_seats_serial(swarm, seat) + 1,
+             card != NULL ? " " : "", text);
+    crypto_sign_detached(signature, NULL, (const uint8_t *)bytes, signed_bytes(swarm, line + BODY_AT, bytes), secret);
+    sodium_memzero(secret, sizeof secret);
+    sodium_bin2hex(line, BODY_AT, signature, sizeof signature);
+    line[SIGNATURE_TEXT] = ' ';
+    st = take_line(swarm, p2pi_span_of(line));
+    if (st == P2P_EPROTO)
+        return p2pi_fail_context(P2P_EINVAL, "seat %zu", seat);
+    return st == P2P_OK ? p2pi_seats_save(swarm) : st;
+}
+
+p2p_status
+p2pi_seats_find(p2p_swarm *swarm, const p2p_identity *admitter, size_t *seat)
+{
+    const p2p_status st = prepare_signing(swarm, admitter);
+
+    if (st != P2P_OK)
+        return st;
+    for (*seat = 0; *seat < (size_t)swarm->values.seats; ++*seat)
+        if (p2pi_seats_is_empty(swarm, *seat))
+            return P2P_OK;
+    return p2p_fail(P2P_ENOSPC, "all %zu seats are taken: remove a member first", *seat);
+}
+
+p2p_status
+p2pi_seats_check_unique(const p2p_swarm *swarm, const p2p_card *card)
+{
+    for (size_t seat = 0; seat < (size_t)swarm->values.seats; seat++) {
+        p2p_card other;
+
+        p2pi_swarm_card(swarm, seat, &other);
+        if (p2pi_seats_is_empty(swarm, seat))
+            continue;
+        if (strcmp(card->public_key, other.public_key) == 0 ||
+            (card->name[0] != '\0' && strcmp(card->name, other.name) == 0) ||
+            (strcmp(card->endpoint, other.endpoint) == 0 && !p2pi_endpoint_is_outbound(card->endpoint)))
+            return p2p_fail(P2P_EINVAL,
+                            "%s has the key, the name or the endpoint of the new member: expected other ones",
+                            p2p_swarm_label(swarm, seat).s);
+    }
+    return P2P_OK;
+}
+
+p2p_status
+p2p_swarm_fill_seat(p2p_swarm *self, const p2p_identity *admitter, const p2p_card *card, size_t *seat)
+{
+    P2PI_NO_CANCEL;
+    p2p_status st = card != NULL && seat != NULL ? p2pi_seats_find(self, admitter, seat) : p2pi_fail_null(__func__);
+
+    if (st == P2P_OK)
+        st = p2pi_seats_check_unique(self, card);
+    return st == P2P_OK ? sign(self, admitter, *seat, card) : st;
+}
+
+p2p_status
+p2p_swarm_empty_seat(p2p_swarm *self, const p2p_identity *admitter, size_t seat)
+{
+    P2PI_NO_CANCEL;
+    const p2p_status st = prepare_signing(self, admitter);
+    const char *key = p2p_swarm_public_key(self, seat);
+
+    if (st != P2P_OK)
+        return st;
+    if (seat >= (size_t)self->values.seats || p2pi_seats_is_empty(self, seat))
+        return p2p_fail(P2P_EINVAL, "seat %zu has no member: expected the rank of a member", seat);
+    if (key != NULL && strcmp(key, admitter->public_key) == 0)
+        return p2p_fail(P2P_EINVAL, "%s has the admitting key: expected another member",
+                        p2p_swarm_label(self, seat).s);
+    return sign(self, admitter, seat, NULL);
+}

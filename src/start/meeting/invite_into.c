@@ -1,0 +1,162 @@
+/*
+ * p2p_swarm_invite_into: a reception for one guest, beside a swarm that runs. The guest first confirms the members. The
+ * inviter then signs its card, and proposes the members with this card.
+ */
+#include "core/base/fail.h"
+#include "core/base/host.h"
+#include "core/swarm/seats.h"
+#include "core/transport/endpoint.h"
+#include "start/meeting/meeting_log.h"
+#include "start/meeting/offer.h"
+#include "start/meeting/own_card.h"
+#include "start/meeting/proposal.h"
+#include "start/meeting/reception.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Sites on one machine take consecutive ports, so the port of the meeting is not the next one. */
+enum { PORT_DISTANCE = 100, PORT_MAX = 65535 };
+
+typedef struct {
+    p2p_meeting meeting;
+    p2p_swarm *swarm;
+    char *settings;
+    size_t seat;
+    bool is_signed;
+    uint64_t roster; /* of the guest list, when the card was signed */
+    p2p_card cards[2];
+    p2pi_reception reception;
+} late_invitation;
+
+static p2p_status
+publish(late_invitation *self, p2pi_guest_list *list, p2pi_step step)
+{
+    char *text = p2pi_proposal_format_late(self->settings, self->swarm, self->seat);
+    const p2p_status st = text != NULL ? p2pi_guest_list_publish(list, (char)step, text)
+                                       : p2pi_fail_memory("meeting", strlen(self->settings));
+
+    free(text);
+    return st;
+}
+
+/* Sites on one machine have the same default name. The seat is appended if it fits. */
+static p2p_status
+sign_card(late_invitation *self, p2p_card card)
+{
+    char longer[2 * sizeof card.name];
+
+    snprintf(longer, sizeof longer, "%s-%zu", card.name, self->seat);
+    if (p2pi_seats_check_unique(self->swarm, &card) != P2P_OK && strlen(longer) < sizeof card.name)
+        strcpy(card.name, longer);
+    if (p2pi_seats_check_unique(self->swarm, &card) != P2P_OK)
+        card.name[0] = '\0';
+    return p2p_swarm_fill_seat(self->swarm, self->meeting.identity, &card, &self->seat);
+}
+
+static p2p_status
+lead(void *user, p2pi_guest_list *list, int *is_done)
+{
+    late_invitation *self = user;
+    p2p_status st;
+
+    if (self->is_signed && (self->roster != list->roster || list->places[1].is_absent))
+        return p2p_fail(P2P_EREFUSED,
+                        "%s has left the meeting after it has got its seat: if it does not start, remove it",
+                        p2p_swarm_label(self->swarm, self->seat).s);
+    if (list->offer == NULL || list->offered != list->roster)
+        return publish(self, list, P2PI_STEP_MEMBERS);
+    if (!p2pi_guest_list_all_agree(list))
+        return P2P_OK;
+    *is_done = self->is_signed;
+    if (self->is_signed)
+        return P2P_OK;
+    if ((st = sign_card(self, self->cards[1])) != P2P_OK)
+        return st;
+    self->is_signed = true;
+    self->roster = list->roster;
+    return publish(self, list, P2PI_STEP_PROMISE);
+}
+
+static void
+move_port(char *endpoint, size_t cap)
+{
+    char *colon = strrchr(endpoint, ':');
+    const long port = strtol(colon + 1, NULL, 10);
+
+    snprintf(colon, cap - (size_t)(colon - endpoint), ":%ld",
+             port + PORT_DISTANCE <= PORT_MAX ? port + PORT_DISTANCE : port - PORT_DISTANCE);
+}
+
+static p2p_status
+open_door(late_invitation *self)
+{
+    p2p_meeting *m = &self->meeting;
+    p2pi_ticket *ticket = &self->reception.ticket;
+    p2p_card door;
+    p2p_status st;
+
+    p2pi_swarm_card(self->swarm, 0, &self->cards[0]);
+    if (strcmp(self->cards[0].public_key, m->identity->public_key) != 0)
+        return p2p_fail(P2P_EINVAL, "key %.40s: expected the key of node 0", m->identity->public_key);
+    strcpy(ticket->key, m->identity->public_key);
+    if (m->relay != NULL)
+        snprintf(ticket->address, sizeof ticket->address, "relay://%s", m->relay);
+    else
+        snprintf(ticket->address, sizeof ticket->address, "%s", self->cards[0].endpoint);
+    if (m->host == NULL && !p2pi_ticket_is_address(ticket->address))
+        return p2p_fail(P2P_EINVAL, "no guest can reach %.80s: expected a `relay` as HOST:PORT, or a `host`",
+                        ticket->address);
+    if (m->relay != NULL || (m->host == NULL && p2pi_endpoint_is_relay(ticket->address)))
+        return P2P_OK;
+    if (m->host == NULL) {
+        move_port(ticket->address, sizeof ticket->address);
+        m->host = ticket->address + strlen("tcp://");
+    }
+    if ((st = p2pi_own_card(&door, m, NULL, "")) == P2P_OK)
+        strcpy(ticket->address, door.endpoint);
+    return st;
+}
+
+static p2p_status
+invite(late_invitation *self)
+{
+    p2pi_reception *r = &self->reception;
+    p2p_status st;
+
+    if ((st = p2pi_reception_check(&self->meeting, 1)) != P2P_OK ||
+        (st = p2pi_seats_find(self->swarm, self->meeting.identity, &self->seat)) != P2P_OK ||
+        (st = p2pi_offer_make(&self->settings, self->swarm)) != P2P_OK || (st = open_door(self)) != P2P_OK)
+        return st;
+    r->ticket.needs_table = self->swarm->values.data.s[0] != '\0';
+    r->members = self->swarm;
+    r->seat = self->seat;
+    if ((st = p2pi_reception_run(r)) == P2P_OK)
+        p2pi_meeting_log(&self->meeting, P2PI_MEETING_NOTICE, "%s has got its card; the swarm code is %s",
+                         p2p_swarm_label(self->swarm, self->seat).s, p2p_swarm_code(self->swarm).s);
+    return st;
+}
+
+p2p_status
+p2p_swarm_invite_into(p2p_swarm *swarm, p2p_meeting *meeting)
+{
+    P2PI_NO_CANCEL;
+    late_invitation self = { .swarm = swarm,
+                             .reception = { .meeting = &self.meeting,
+                                            .cards = self.cards,
+                                            .nodes = 2,
+                                            .seconds = P2PI_INVITATION_SECONDS,
+                                            .lead = lead,
+                                            .user = &self } };
+    p2p_status st;
+
+    if (swarm == NULL || meeting == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = p2pi_meeting_read(&self.meeting, meeting)) != P2P_OK)
+        return st;
+    st = invite(&self);
+    p2pi_meeting_close_port(&self.meeting);
+    free(self.settings);
+    return st;
+}

@@ -1,0 +1,236 @@
+"""Swarms with seats on real sockets. Usage: seats.py TEST. The reference is a ridge regression by normal equations."""
+
+import csv
+import json
+import os
+import pathlib
+import random
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+PATIENCE, PENALTY = 180, 0.1
+HOST = f"127.253.{os.getpid() // 256 % 256}.{os.getpid() % 256}"
+PROBLEM = ["--problem", f"ridge:lambda={PENALTY},intercept=no", "--data", "csv:label=y,scale=none:t.csv"]
+SERVICE = ["--rounds", "never", "--round-timeout", "1s"]
+CONSENT = ["--yes", "--allow-unmasked"]
+ROOT, SITES = pathlib.Path(tempfile.mkdtemp(dir=".")).resolve(), []
+
+
+def until(test):
+    end = time.monotonic() + PATIENCE
+    while not (result := test()):
+        assert time.monotonic() < end, "the wait has no end"
+        time.sleep(0.1)
+    return result
+
+
+class Site:
+    def __init__(self, name, rows=60, size=1):
+        self.name, self.folder, self.processes = name, ROOT / name, {}
+        self.folder.mkdir()
+        self.write(rows, size)
+        SITES.append(self)
+
+    def write(self, count, size=1):
+        draw = random.Random(f"{self.name} {count}")
+        slopes = [draw.gauss(1, 1) for _ in range(3)]
+        points = [[round(draw.gauss(0, size), 4) for _ in slopes] for _ in range(count)]
+        self.rows = [[*a, round(sum(map(float.__mul__, a, slopes)) + draw.gauss(0, 1), 4)] for a in points]
+        with open(self.folder / "t.csv", "w", newline="") as file:
+            csv.writer(file).writerows([["a", "b", "c", "y"], *self.rows])
+
+    def start(self, *words, role="node"):
+        with open(self.folder / f"{role}.log", "w") as log:
+            self.processes[role] = subprocess.Popen(
+                [os.environ["P2POPT"], *words], cwd=self.folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log
+            )
+
+    def log(self, role="node"):
+        return (self.folder / f"{role}.log").read_text()
+
+    def says(self, text, role="node"):
+        until(lambda: text in self.log(role))
+
+    def ends(self, role="node"):
+        return self.processes[role].wait(PATIENCE)
+
+    def run(self, *words):
+        self.start(*words, role="command")
+        return self.ends("command"), self.log("command")
+
+    def ticket(self, number=0, role="node"):
+        return until(lambda: re.findall(r"^p2popt1\w+$", self.log(role), re.M)[number:])[0]
+
+    def join(self, ticket, host=HOST):
+        self.start("join", ticket, "t.csv", "--name", self.name, "--host", host, "--output", "m", *CONSENT)
+
+    def admit(self, guest, host=HOST):
+        self.start("invite", "--into", "m", "--yes", role="into")
+        guest.join(self.ticket(role="into"), host)
+        assert self.ends("into") == 0
+
+    def restart(self):
+        self.processes["node"].kill()
+        self.ends()
+        self.start(*"node --swarm m/swarm.yaml --certificate m/site.cert --output m --allow-unmasked".split())
+
+    def model(self):
+        path = self.folder / "m/model.json"
+        return json.loads(path.read_text()) if path.exists() else {}
+
+
+def found(count, *options):
+    first, *others = sites = [Site(f"s{rank}", 60 + 20 * rank) for rank in range(count)]
+    words = "--nodes", str(count), "--name", "s0", "--host", HOST, "--output", "m"
+    first.start("invite", *words, *PROBLEM, *CONSENT, *options)
+    for number, site in enumerate(others):
+        site.join(first.ticket(number))
+    return sites
+
+
+def optimum(sites):
+    rows = [row for site in sites for row in site.rows]
+    system = [[sum(r[i] * r[j] for r in rows) / len(rows) + PENALTY * (i == j) for j in range(4)] for i in range(3)]
+    for i in range(3):
+        system[i] = [entry / system[i][i] for entry in system[i]]
+        for k in set(range(3)) - {i}:
+            system[k] = [entry - system[k][i] * pivot for entry, pivot in zip(system[k], system[i])]
+    return [equation[3] for equation in system]
+
+
+def has_optimum(site, sites):
+    model = site.model()
+    names = {entry["rank"]: entry["name"] for entry in model.get("sites", [])}
+    if not model.get("reached") or {names[rank] for rank in model["members"]} != {other.name for other in sites}:
+        return False
+    return all(abs(model["coefficients"][name] - value) < 1e-6 for name, value in zip("abc", optimum(sites)))
+
+
+def reach_optimum(sites):
+    began = time.monotonic()
+    until(lambda: all(has_optimum(site, sites) for site in sites))
+    print(f"{len(sites)} sites: round {sites[0].model()['rounds']}, {time.monotonic() - began:.1f} s", flush=True)
+
+
+def growth():
+    """Site 4 is behind NAT, site 5 has 25 times the curvature, and site 6 has 30 times the rows."""
+    sites = found(3, "--seats", "16", *SERVICE)
+    founders = [site.processes["node"] for site in sites]
+    reach_optimum(sites)
+    assert sites[0].model()["check"]["outcome"] == "converged" and sites[0].model()["check"]["time"]
+    for rank in range(3, 12):
+        sites.append(Site(f"s{rank}", 2000 if rank == 6 else 70, 5 if rank == 5 else 1))
+        sites[0].admit(sites[-1], "nat" if rank == 4 else HOST)
+        reach_optimum(sites)
+    assert all(process.poll() is None for process in founders)
+    assert sites[0].run("admit", "m", "--remove", "s1")[0] == 0
+    assert sites.pop(1).ends() == 1
+    reach_optimum(sites)
+    (sites[6].folder / "m/model.json").unlink()
+    sites[6].restart()
+    reach_optimum(sites)
+    sites[7].write(150)
+    sites[7].processes["node"].send_signal(signal.SIGHUP)
+    reach_optimum(sites)
+    assert sites[0].run("stop", "m/control")[0] == 0
+    assert [site.ends() for site in sites] == [0] * len(sites) and has_optimum(sites[0], sites)
+
+
+def founders():
+    sites = found(3, "--seats", "40")
+    assert [site.ends() for site in sites] == [0, 0, 0]
+    for site in sites:
+        assert has_optimum(site, sites) and len(site.model()["sites"]) == 3 and "members: 0-2" in site.log()
+        assert not re.search("warning: (?!column)|partial|waiting for the return", site.log())
+        assert site.log().index("can add members") < site.log().index("swarm code")
+
+
+def other_columns():
+    def write(site, column="ward", level="west"):
+        rows = [f"{a},{['east', level][b > 0]},{y}\n" for a, b, _, y in site.rows]
+        (site.folder / "t.csv").write_text("".join([f"a,{column},y\n", *rows]))
+        return site
+
+    first, second = write(Site("s0")), write(Site("s1"))
+    first.start("invite", "--seats", "3", "--host", HOST, "--output", "m", *PROBLEM, *CONSENT, *SERVICE)
+    second.join(first.ticket())
+    until(first.model)
+    for guest, reason in (write(Site("column"), column="room"), "ward"), (
+        write(Site("level"), level="north"),
+        "north",
+    ):
+        first.admit(guest)
+        assert guest.ends() != 0 and not guest.model() and reason in guest.log().splitlines()[-1]
+        assert "all 3 seats are taken" in first.run("invite", "--into", "m", "--yes")[1]
+        assert first.run("admit", "m", "--remove", guest.name)[0] == 0
+    first.admit(write(Site("s2")))
+    until(lambda: second.model()["reached"] and second.model()["members"] == [0, 1, 2])
+
+
+def removal():
+    """The removed site forgets its card, and meets a member that has restarted and has no other neighbour."""
+    first, member, removed = sites = found(3, "--seats", "4", *SERVICE)
+    reach_optimum(sites)
+    assert "does not admit" in member.run("admit", "m", "--remove", "s2")[1]
+    assert "does not admit" in member.run("invite", "--into", "m", "--yes")[1]
+    assert first.run("admit", "m", "--remove", "s2")[0] == 0
+    assert removed.ends() == 1 and "was removed from the swarm" in removed.log()
+    reach_optimum([first, member])
+    first.processes["node"].kill()
+    member.restart()
+    (removed.folder / "m/swarm.yaml.cards").unlink()
+    removed.restart()
+    member.says("refused")
+    (member.folder / "m/model.json").unlink()
+    first.restart()
+    reach_optimum([first, member])
+    assert "the rounds begin" not in removed.log() and "joining a swarm" not in removed.log()
+
+
+def cut_off():
+    sites = found(2, "--seats", "4", "--topology", "path", *SERVICE)
+    for rank in 2, 3:
+        reach_optimum(sites)
+        sites.append(Site(f"s{rank}"))
+        sites[0].admit(sites[-1])
+    reach_optimum(sites)
+    assert sites[0].run("admit", "m", "--remove", "s2")[0] == 0
+    sites[0].says("cut off from the members 3")
+    sites[3].says("cut off from the members 0-1")
+    assert "new ticket" in sites[3].log()
+
+
+def refusals():
+    site = Site("s0")
+    (site.folder / "study.yaml").write_text("")
+    for words, reason in [
+        (["invite", "t.csv", "--study", "study.yaml"], "the difference of two sums"),
+        (["init", "--nodes", "4", "--output", "i", "--tolerate", "1"], "invent more members"),
+        (["init", "--nodes", "9", "--output", "i"], "a seat for each"),
+        (["init", "--nodes", "2", "--output", "i", "--data", "t.csv"], "its own rows"),
+        (["init", "--nodes", "2", "--output", "i", "--method", "gd", "--problem", "quadratic"], "stays exact"),
+    ]:
+        status, log = site.run(*words, "--seats", "8")
+        assert status == 2 and reason in log, log
+    assert site.run("run", "--problem", "quadratic", "--rounds", "never")[0] == 2
+    status, log = site.run("invite", "t.csv", "--label", "y", "--seats", "8", "--dry-run")
+    assert status == 0 and "no masks" in log and "p-values" in log, log
+
+
+try:
+    globals()[sys.argv[1]]()
+except BaseException:
+    for site in SITES:
+        for role in site.processes:
+            lines = [line for line in site.log(role).splitlines() if not line.startswith(("round", " "))]
+            print("\n".join(f"{site.name} {role}: {line}" for line in lines[-4:]))
+    raise
+finally:
+    for site in SITES:
+        for process in site.processes.values():
+            process.kill()
+            process.wait()

@@ -1,0 +1,13 @@
+#!/bin/sh
+# Nodes join a running swarm, and the swarm is a service.
+. "$SRCDIR/tests/swarm_lib.sh"
+
+seats() { python3 "$SRCDIR/tests/swarm/meeting/seats.py" "$@"; }
+
+check "a swarm grows from 3 to 12, loses a member, and follows a restart and a new table" seats growth
+check "a run with empty seats ends without a warning, and lists its members" seats founders
+check "a new column or level is refused, and the swarm goes on" seats other_columns
+check "a removed key stays removed after a restart" seats removal
+check "a member that is cut off names the remedy" seats cut_off
+check "studies, tolerate and other keys refuse seats" seats refusals
+plan
