@@ -92,6 +92,6 @@ const command admit_command = {
     .options = options,
     .run = run,
     .examples = { { "Let the node with --control node.control read the keys again", "p2popt admit node.control" },
-                  { "Remove a member from a swarm with seats", "p2popt admit mine-model --remove bonn" } },
+                  { "Update two nodes", "p2popt admit node-0.control node-1.control" } },
     .operands = "FILE",
 };
