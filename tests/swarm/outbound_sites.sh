@@ -36,7 +36,7 @@ three_commands() {
 check "three commands give the pooled fit, although the relay restarts" three_commands
 
 # The later site meets the inviter at the relay, and its edges also pass the relay.
-has_members() { grep -q '"reached": true' "$1/open/model.json" && is "$(grep -c '"rank"' "$1/open/model.json")" "$2" members; }
+has_members() { grep -q '"reached": true' "$1/open/model.json" && is "$(grep -c '"contributed": true' "$1/open/model.json")" "$2" members; }
 later_site() {
     set -- --allow-unmasked --output open
     at 0 invite --seats 3 --rounds never mine.csv --label outcome --relay $relay --name ulm "$@" && ticket 1 0.log &&
