@@ -330,7 +330,7 @@ enum {
     /**
      * P2P_WEIGHTED with references, as the only collective of a method that measures its step size. The node may then
      * change the variables between two rounds, so that the problem is well scaled (p2popt-methods(7)). It sets all other
-     * state of the method to 0, and sets m->restarted. The first gradient must then be at x. Each message has 32 more bits.
+     * state of the method to 0, and sets m->restarted. Each message has 32 more bits.
      */
     P2P_RESTARTS = 1 << 17
 };
