@@ -73,7 +73,7 @@ dtype: f64
 # seed of all random numbers. The same seed repeats the run
 seed: 1
 
-# maximum number of rounds; auto: 100000 if checks end the run, else 1000
+# maximum number of rounds; auto: 100000 if checks end the run, else 1000; never: a service
 rounds: auto
 
 # end at this bound on f - f*, or this relative residual; 0: never, the default if rounds is a number
@@ -108,14 +108,20 @@ security: curve
 # rounds between reports, by default a hundredth of all, at most 100; 0: only the last
 report-every: 10
 
+# members that the swarm can have, so that nodes can join while it runs; 0: the members are fixed
+seats: 0
+
+# with seats: the signing key that admits members, and a random name of the swarm; invite and init set it
+admitter: ""
+
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "mscIKFUneq*H2J:mqzfRQ(a?N(q5ZCEP(iWSr3ir"
-    signing-key: "3N&K7}s3S>gDj!7RdYR[CHDab?TygC6l2!AVIgOj"
+    key: "X:O5t>E/dm3]KpB9fuUWO]wojnP)u)EZLKk+}k!f"
+    signing-key: "niFMKGRw&HE>e8t4?ugfs*9>w&qYFw?Py+VN7IAJ"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "EUI]^6uv>Xje<mBbkl8TYZ6(wTZ&iKika3>IYuR7"
-    signing-key: "/t<QrFbpyG1X0}o1)qokmC/zIoquO^)*M]dJ6YuL"
+    key: "]I5feHALfP%d+a>IK{6e)*O%VUucZGpdVWSAY#(N"
+    signing-key: "Pq@3gYUK@}I&yfzg8p-VA+spm0gp]VA8f[y>O@pF"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "[IJ?(9y${BI=Il9m!VrHihXT2[eo%mPOngHC>9[e"
-    signing-key: "[UuklLtt&X[T)+{g487YBe05erv>f<t1&qR!Y*Kv"
+    key: "14t@rxTfrYjxRI(+*QiklT2Tr+?dwgV[R=gY39br"
+    signing-key: "zJN6b4g*HnIeDxqm8M9i7}Mq[8phlQ(Plg@Pxcjs"

@@ -73,7 +73,7 @@ dtype: f64
 # seed of all random numbers. The same seed repeats the run
 seed: 7
 
-# maximum number of rounds; auto: 100000 if checks end the run, else 1000
+# maximum number of rounds; auto: 100000 if checks end the run, else 1000; never: a service
 rounds: auto
 
 # end at this bound on f - f*, or this relative residual; 0: never, the default if rounds is a number
@@ -108,11 +108,17 @@ security: curve
 # rounds between reports, by default a hundredth of all, at most 100; 0: only the last
 report-every: 10
 
+# members that the swarm can have, so that nodes can join while it runs; 0: the members are fixed
+seats: 0
+
+# with seats: the signing key that admits members, and a random name of the swarm; invite and init set it
+admitter: ""
+
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "]58tEc@2J)Da[rvY9O)Em8aa@+)d}.s6P6CZS]!&"
-    signing-key: "yC0cBrU*5?o4AJu7ct=]iX81=}-LJV{E}50I7)S!"
+    key: "-{V%B?#-OSkz-Cf(?xEX{W8QdrI!h?.Uv0<(#5pN"
+    signing-key: "x<3-w7]iViXr<=4zi9s5b@+F!(@rmb3G^Q}cw2L2"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "TnozP?%Q>sEr3FWfV{Vo8<{F+47UHmI&3H]0ie<J"
-    signing-key: "?VKOF.!x>eQO)8@gf{2!@]4.XpJehk2Id[^i#BDR"
+    key: "t6!^Vp4-%VwA(l&(9UQW&qJbp0+%6<dvR7D9gwul"
+    signing-key: "71:TFh2AsA&u30e2u<qMZp%9l9ipgOVZ6)l]=eSX"

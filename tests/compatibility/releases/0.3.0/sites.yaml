@@ -73,7 +73,7 @@ dtype: f64
 # seed of all random numbers. The same seed repeats the run
 seed: 1
 
-# maximum number of rounds; auto: 100000 if checks end the run, else 1000
+# maximum number of rounds; auto: 100000 if checks end the run, else 1000; never: a service
 rounds: auto
 
 # end at this bound on f - f*, or this relative residual; 0: never, the default if rounds is a number
@@ -108,14 +108,20 @@ security: curve
 # rounds between reports, by default a hundredth of all, at most 100; 0: only the last
 report-every: 1
 
+# members that the swarm can have, so that nodes can join while it runs; 0: the members are fixed
+seats: 0
+
+# with seats: the signing key that admits members, and a random name of the swarm; invite and init set it
+admitter: ""
+
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "Iw)2kPf?IJaXspikES-GS=[yRG=m?DW8Yg9+!Glf"
-    signing-key: "BF@c%](.Zkk[v%?hY%^^&rcGH.$.Cs=Y^u/RbSNB"
+    key: ">EOt:b(=v7H&4?6lD$SOtZ>@oS:-T)f[tY22x.!8"
+    signing-key: "9By3OWcP(S1cL%C@FrP1lF&*^)JqGv6HrXOmTw+a"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "<{?y!+I>P$iEAvscALTvLWNXE/D<zJpLG>A9?T/n"
-    signing-key: "NffTJI<8AobAa9F9DLz.>08084(#T(0-uOLEGRnC"
+    key: "hvq)%eZsn#6N&]#:eFvGp/#G^ASI!DoqpHUkFW$T"
+    signing-key: "sNRn.L3{4U=9l30yOW28yufK<=N{}^XY0T}q$.4%"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "Q5&/AKGzy$kRhFzCd.I[bDEnkvo>xE0(XPyXGDe9"
-    signing-key: "^>?%%B7BBm0Grp&SFNK3bg:YvomwqZ!NKGpQOhH3"
+    key: "hPu?e}vEyPBin4FenYhs9Mq20>[z]{a]cX5?RK]B"
+    signing-key: "w>jFnxo&&%UQtD]5/LN{k4$4tT*r!Sr4S0yf:mvJ"
