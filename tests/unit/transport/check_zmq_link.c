@@ -650,7 +650,8 @@ END_TEST
 /* The stranger at the address of a renews its handshake before it is old. a is a member, and enters nevertheless. */
 START_TEST(a_stranger_does_not_block_its_address)
 {
-    const p2pi_zmq_member members[] = { { 7, a.identity.public_key }, { 9, b.identity.public_key } };
+    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
+                                        { .rank = 9, .public_key = b.identity.public_key } };
 
     listen_on(&a);
     listen_on(&b);
@@ -713,7 +714,8 @@ END_TEST
 /* a is a member, but no neighbour of b, as a program that asks for the status. _i: it has a message in transit. */
 START_TEST(the_connection_of_a_removed_member_is_closed)
 {
-    const p2pi_zmq_member members[] = { { 7, a.identity.public_key }, { 9, b.identity.public_key } };
+    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
+                                        { .rank = 9, .public_key = b.identity.public_key } };
 
     listen_on(&a);
     listen_on(&b);
@@ -731,7 +733,8 @@ END_TEST
 static void
 open_with_a_behind_nat(void)
 {
-    const p2pi_zmq_member members[] = { { 7, a.identity.public_key }, { 9, b.identity.public_key } };
+    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
+                                        { .rank = 9, .public_key = b.identity.public_key } };
 
     listen_on(&a);
     listen_on(&b);
@@ -781,7 +784,8 @@ hang_up(int listener)
 START_TEST(a_failed_handshake_does_not_end_the_wait_for_the_last_messages)
 {
     static party sender;
-    const p2pi_zmq_member members[] = { { 7, a.identity.public_key }, { 9, b.identity.public_key } };
+    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
+                                        { .rank = 9, .public_key = b.identity.public_key } };
     int port, attempts = 0;
 
     listen_on(&a);
@@ -808,7 +812,7 @@ END_TEST
 
 START_TEST(an_address_in_use_is_reported)
 {
-    p2pi_zmq_member members[2] = { { 7, NULL }, { 9, NULL } };
+    p2pi_zmq_member members[2] = { { .rank = 7, .public_key = NULL }, { .rank = 9, .public_key = NULL } };
     party twin;
 
     open_both(0);
