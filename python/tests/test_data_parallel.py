@@ -453,6 +453,20 @@ def test_all_nodes_take_the_weights_of_the_first_one_and_say_so(caplog):
     assert [message[:28] for message in caplog.messages] == ["node 2 discards its weights,"]
 
 
+@pytest.mark.parametrize("nodes", [2, 3, 4])
+@pytest.mark.parametrize("rounds", [0, 5])
+def test_one_node_with_trained_weights_wins_against_equal_random_ones(nodes, rounds):
+    def node(swarm, rank):
+        has_loaded = rank == (nodes - 1 if rounds else 0)
+        model, sync = hooked(network(seed=7 * has_loaded), swarm)
+        sync.load_state_dict({"round": rounds * has_loaded, "epoch": 0})
+        sync.connect()
+        sync.leave()
+        return flat(model)
+
+    assert np.array_equal(simulated(node, nodes), [flat(network(seed=7))] * nodes)
+
+
 def test_equal_batches_get_a_message(caplog):
     simulated(lambda swarm, _: train(model := hooked(network(), swarm)[0], momentum(model), 0, range(3)))
     assert ["same batches" in message for message in caplog.messages] == [True] * NODES

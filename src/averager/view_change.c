@@ -37,6 +37,8 @@ is_better(const p2pi_averager_message *messages, size_t nodes, const p2pi_averag
         return a->priority < b->priority;
     if (a->version.steps != b->version.steps)
         return a->version.steps > b->version.steps;
+    if (a->version.steps == 0) /* equal random weights must not outvote the weights that node 0 has loaded */
+        return 0;
     return a->version.history != b->version.history &&
            count_equal(messages, nodes, a->version.history) > count_equal(messages, nodes, b->version.history);
 }

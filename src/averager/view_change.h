@@ -3,6 +3,7 @@
  * all others, so all decide the same.
  *
  * The leader has the highest priority, then the most steps, then the most nodes with its history, then the lowest rank.
+ * Before the first step, the number of nodes does not count.
  * A node with its history is current. The first rule that applies decides which nodes act. The others repeat the view change.
  *
  * 1. A current node that settles or leaves gives its state to the outdated nodes that do so.
