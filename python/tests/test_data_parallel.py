@@ -515,6 +515,34 @@ def test_drifting_replicas_are_an_error():
         simulated(node, 2)
 
 
+@pytest.mark.parametrize("odd, finishing", [({0}, {1, 2, 3}), ({2}, {0, 1, 3}), ({1, 2}, {0, 3}), ({0, 3}, {0, 3})])
+def test_the_largest_group_of_equal_replicas_continues(odd, finishing):
+    def node(swarm, rank):
+        model, sync = hooked(network(), swarm)
+        optimizer = momentum(model)
+        with contextlib.suppress(p2popt.Refused):
+            while sync.round < 22:
+                optimizer.zero_grad()
+                loss_of(model, rank, sync.round).backward()
+                if rank not in odd or sync.round not in range(5, 10):
+                    optimizer.step()
+            sync.leave()
+            return rank
+
+    assert set(simulated(node, 4)) - {None} == finishing
+
+
+def test_the_largest_group_of_equal_replicas_wins_at_the_end():
+    def node(swarm, rank):
+        model, sync = hooked(network(), swarm)
+        loss_of(model, rank, 0).backward()
+        model[0].bias.data += rank == 0
+        sync.leave()
+        return flat(model)
+
+    assert np.array_equal(simulated(node), [flat(network())] * NODES)
+
+
 def resumable(swarm, rank, saved=None):
     (model, sync), file = hooked(network(0, nn.BatchNorm1d), swarm), io.BytesIO()
     parts = [model, optimizer := torch.optim.AdamW(model.parameters(), lr=0.01), sync]

@@ -164,6 +164,17 @@ def test_a_node_that_returns_without_its_optimizer_is_told_to_register_it(caplog
     assert "give all optimizers and schedulers to register" in caplog.text
 
 
+@pytest.mark.parametrize("nodes", [2, 3])
+def test_nodes_that_return_without_their_optimizers_do_not_end_the_last_one(nodes, caplog):
+    def node(swarm, rank):
+        if rank < nodes - 1:
+            Training(swarm, registers=False).until(8).sync.close()
+        return Training(swarm, registers=False).until(40).result()
+
+    simulated(node, nodes)
+    assert "give all optimizers and schedulers to register" in caplog.text
+
+
 def test_the_mean_is_that_of_the_remaining_nodes():
     def node(swarm, rank):
         model, sync = hooked(nn.Linear(1, 1, bias=False), swarm)

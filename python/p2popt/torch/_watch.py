@@ -1,7 +1,8 @@
 """Compares samples of the weights, to find mistakes of the script."""
 
+import collections
 import math
-from typing import Any
+from typing import Any, Hashable
 
 import torch
 
@@ -32,9 +33,13 @@ class LoneSteps:
             raise NotSupported(_LONE)
 
 
-def _reference_of(notes: dict[int, list[Any]]) -> int:
-    """Return the node that has kept its own state for the longest time."""
-    return min(notes, key=lambda rank: (notes[rank][0], rank))
+def _reference_of(notes: dict[int, list[Any]], weights: dict[int, Hashable]) -> int:
+    """Return a node of the largest group with equal weights.
+
+    A node that has returned may lack the state of its optimizer, so it loses a tie. Then the lowest rank wins.
+    """
+    sizes = collections.Counter(weights.values())
+    return min(notes, key=lambda rank: (-sizes[weights[rank]], notes[rank][0], rank))
 
 
 class Watch:
@@ -64,12 +69,12 @@ class Watch:
     def needs_repair(self, notes: dict[int, list[Any]]) -> bool:
         """Processors round differently, so the weights need not be equal to those of the reference, but close."""
         self._compare_norms([norm for _, norm, _ in notes.values()])
-        reference = _reference_of(notes)
+        reference = _reference_of(notes, {rank: note[2].numpy().tobytes() for rank, note in notes.items()})
         own, other = notes[self._rank][2], notes[reference][2]
         if not (own - other).norm() > _DRIFT * (other - self._origin).norm() + 4 * self._epsilon * other.norm():
             return False
         drift = f"the weights of node {self._rank} have drifted from those of node {reference}"
-        if self._since == 0:
+        if self._since == 0 and notes[reference][0] == 0:
             raise Refused(f"{drift}: all nodes need the same optimizers, options, clipping and steps")
         logger.warning("%s, so it takes them again: give all optimizers and schedulers to register", drift)
         return True
@@ -78,7 +83,7 @@ class Watch:
         return [self._since, self._state.digest().hex()]
 
     def ends_differently(self, notes: dict[int, list[Any]]) -> bool:
-        reference = _reference_of(notes)
+        reference = _reference_of(notes, {rank: note[1] for rank, note in notes.items()})
         if notes[reference][1] == notes[self._rank][1]:
             return False
         logger.warning("node %d ends with another model than node %d, and takes that one", self._rank, reference)
