@@ -472,6 +472,18 @@ def test_equal_batches_get_a_message(caplog):
     assert ["same batches" in message for message in caplog.messages] == [True] * NODES
 
 
+def test_gradients_that_a_hook_has_clipped_show_no_equal_batches(caplog):
+    def node(swarm, rank):
+        model, _ = hooked(nn.Linear(3, 1, bias=False), swarm)
+        model.weight.register_hook(lambda gradient: gradient.clamp(-1, 1))
+        for _ in range(3):
+            model.zero_grad()
+            model(10 * torch.eye(3)[rank] - 5).backward()
+
+    simulated(node)
+    assert "same batches" not in caplog.text
+
+
 def test_a_frozen_critic_has_no_equal_batches(caplog):
     def node(swarm, rank):
         model, _ = hooked(network(), swarm)

@@ -686,6 +686,21 @@ def test_a_mistake_gets_its_message(mistake, caplog):
     assert all(mistake in message for message in caplog.messages) and bool(caplog.messages) == bool(mistake)
 
 
+@pytest.mark.parametrize("same_batches", [False, True])
+def test_clipped_gradients_are_equal_only_for_equal_batches(same_batches, caplog):
+    def node(swarm, rank, seed):
+        model = network(seed)
+        optimizer = Optimizer(momentum(model), model, swarm)
+        loss_of(model, 0 if same_batches else rank, seed).backward()
+        nn.utils.clip_grad_norm_(model.parameters(), 0.01)
+        optimizer.step()
+        optimizer.leave()
+
+    for seed in range(10):
+        p2popt.simulate(3, method="local-sgd", topology="complete").run(lambda *given: node(*given, seed))
+    assert caplog.text.count("same batches") == 30 * same_batches
+
+
 def test_misuse():
     model, swarm = network(), exact_swarm(1, rank=0, rounds=2)
     for wrong in {"every": 0}, {"buffers": "sum"}:

@@ -5,7 +5,6 @@ The library chooses the route, detects nodes with an old state, and chooses the 
 
 import contextlib
 import functools
-import math
 from typing import Any
 
 import torch
@@ -19,7 +18,7 @@ from ._buffers import Buffers
 from ._encoding import decode, encode
 from ._mistakes import OTHER_WEIGHTS, logger
 from ._state import State
-from ._vector import real
+from ._vector import checksum, real
 from ._watch import Watch
 
 _PARTIAL = "node %d: the mean after round %d is without the nodes %s, which are absent or have not asked for it"
@@ -58,7 +57,7 @@ class Exchange:
         self._state, self._rank, self._nodes = state, swarm.rank, len(swarm)
         self._parameters = list(state.trained.values())
         self._buffers, self._watch = Buffers(state.buffers), Watch(state, self._rank)
-        self._norms: list[float] = []
+        self._checksum = 0  # of the gradients of this round, if the watch is due
         self._starts = True
         for name, parameter in state.trained.items():
             if parameter.layout != torch.strided:
@@ -110,7 +109,7 @@ class Exchange:
         """Send the final gradient of a parameter."""
         values = self._put(self._first + index, gradient)
         if self._watch.is_due():
-            self._norms.append(float(torch.linalg.vector_norm(values)))
+            self._checksum += checksum(values)
 
     def get(self, index: int, gradient: torch.Tensor) -> bool:
         """After `step`, write the mean gradient of a parameter. Return False if no node has sent one."""
@@ -124,7 +123,8 @@ class Exchange:
                 self._put(layer, changes[index])
         note: dict[str, Any] = {"buffers": values} if values else {}
         if self._watch.is_due():
-            note["watch"], self._norms = self._watch.note(math.hypot(*self._norms)), []
+            note["watch"] = self._watch.note(self._checksum)
+            self._checksum = 0
         outcome = self._averager.step(encode(note) if note else b"", flag=is_finished)
         if outcome is None:
             return None

@@ -16,7 +16,7 @@ from ..swarm import Swarm, canonical_spec
 from ._mistakes import OTHER_WEIGHTS, SAME_BATCHES, logger
 from ._selection import Selection
 from ._untrained import Constants, Statistics, classify_buffers
-from ._vector import Vector, real
+from ._vector import Vector, checksum, real
 
 ENDLESS = 4_000_000_000  # the maximum of the swarm key `rounds`
 _SLOW_LINK = 1_250_000  # bytes a second
@@ -145,15 +145,14 @@ class Replica:
         return self.node.local_step(size)
 
     def _compare_gradients(self) -> None:
-        """Warn if the norms of the gradients have no variance, although the ranks have."""
+        """Warn if the checksums of the gradients have no variance, although the ranks have."""
         swarm = self.node.swarm
         if lib.p2p_swarm_tolerated(swarm.handle) > 0:
             return
         gradients = [p.grad for p in self._vector.parameters if p.grad is not None and not p.grad.is_sparse]
-        norm = math.hypot(*map(torch.linalg.vector_norm, gradients))
-        norm = norm if norm < 1e75 else 0
-        mean, square, rank, rank_square = self.node.mean([norm, norm**2, swarm.rank, swarm.rank**2], quiet=True)
-        if norm > 0 and math.isclose(mean**2, square, rel_tol=1e-14) and rank ** 2 < rank_square:
+        own = float(sum(map(checksum, gradients)) % 2**32)
+        mean, square, rank, rank_square = self.node.mean([own, own**2, swarm.rank, swarm.rank**2], quiet=True)
+        if own > 0 and math.isclose(mean**2, square, rel_tol=1e-14) and rank ** 2 < rank_square:
             logger.warning(SAME_BATCHES, swarm.rank)
 
     def exchange(self) -> bool:

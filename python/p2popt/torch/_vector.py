@@ -1,5 +1,6 @@
 """The trained parameters of a model as one vector of the node."""
 
+import zlib
 from typing import Mapping
 
 import numpy as np
@@ -17,6 +18,13 @@ def real(tensor: torch.Tensor) -> torch.Tensor:
 
 def bytes_of(tensor: torch.Tensor) -> np.ndarray:
     return tensor.data.cpu().contiguous().reshape(-1).view(torch.uint8).numpy()
+
+
+def checksum(gradient: torch.Tensor) -> int:
+    """Return 0 for zeros and after an overflow, because different batches can give such a gradient."""
+    if not gradient.any() or not gradient.isfinite().all():
+        return 0
+    return zlib.crc32(bytes_of(gradient))
 
 
 class Vector:

@@ -1,7 +1,6 @@
 """Compares samples of the weights, to find mistakes of the script."""
 
 import collections
-import math
 from typing import Any, Hashable
 
 import torch
@@ -57,18 +56,18 @@ class Watch:
     def is_due(self) -> bool:
         return self._state.steps % _EVERY == 2
 
-    def note(self, norm: float) -> list[Any]:
-        """`norm` is that of the gradient of this node."""
-        return [self._since, norm, self._state.sample()]
+    def note(self, checksum: int) -> list[Any]:
+        """`checksum` is that of the gradient of this node."""
+        return [self._since, checksum, self._state.sample()]
 
-    def _compare_norms(self, norms: list[float]) -> None:
-        if len(norms) > 1 and len(set(norms)) == 1 and 0 < norms[0] < math.inf and not self._has_warned:
+    def _compare_gradients(self, checksums: list[int]) -> None:
+        if len(checksums) > 1 and len(set(checksums)) == 1 and checksums[0] > 0 and not self._has_warned:
             self._has_warned = True
             logger.warning(SAME_BATCHES, self._rank)
 
     def needs_repair(self, notes: dict[int, list[Any]]) -> bool:
         """Processors round differently, so the weights need not be equal to those of the reference, but close."""
-        self._compare_norms([norm for _, norm, _ in notes.values()])
+        self._compare_gradients([checksum for _, checksum, _ in notes.values()])
         reference = _reference_of(notes, {rank: note[2].numpy().tobytes() for rank, note in notes.items()})
         own, other = notes[self._rank][2], notes[reference][2]
         if not (own - other).norm() > _DRIFT * (other - self._origin).norm() + 4 * self._epsilon * other.norm():
