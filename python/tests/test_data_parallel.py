@@ -8,8 +8,10 @@ import gc
 import io
 import os
 import pickle
+import pickletools
 import subprocess
 import types
+import zipfile
 
 import numpy as np
 import pytest
@@ -659,6 +661,41 @@ def test_a_copy_trains_alone():
         return sync.round
 
     assert simulated(node) == [2] * NODES
+
+
+def saved_names(model):
+    """Return the classes and functions in the file of a model. The safe torch.load needs a permission for each."""
+    torch.save(model, file := io.BytesIO())
+    archive = zipfile.ZipFile(file)
+    (data,) = [archive.read(name) for name in archive.namelist() if name.endswith("data.pkl")]
+    return {name for code, name, _ in pickletools.genops(data) if code.name == "GLOBAL"}
+
+
+def test_a_saved_model_names_only_its_own_classes():
+    def node(swarm, rank):
+        model, sync = hooked(network(), swarm)
+        for step in range(2):
+            loss_of(model, rank, step).backward()
+            assert saved_names(model) == saved_names(copy.deepcopy(model)) == plain
+        assert vars(pickle.loads(pickle.dumps(model))).keys() == vars(network()).keys()
+        return sync.round
+
+    plain = saved_names(network())
+    assert simulated(node, 2) == [2, 2]
+
+
+@pytest.mark.parametrize("has_deepcopy", [False, True])
+def test_a_copy_keeps_the_hooks_of_the_script(has_deepcopy):
+    class Copying(nn.Linear):
+        def __deepcopy__(self, memo):
+            other = nn.Linear(1, 1)
+            vars(other).update(copy.deepcopy(vars(self), memo))
+            return other
+
+    model = (Copying if has_deepcopy else nn.Linear)(1, 1)
+    DataParallel(model, p2popt.Swarm(2, rank=0))
+    model.register_forward_hook(lambda *_: "own hook")
+    assert copy.deepcopy(copy.deepcopy(model))(torch.ones(1)) == "own hook"
 
 
 @pytest.mark.skipif(not hasattr(torch, "compile"), reason="this torch cannot compile")
