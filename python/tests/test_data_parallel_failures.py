@@ -175,6 +175,28 @@ def test_nodes_that_return_without_their_optimizers_do_not_end_the_last_one(node
     assert "give all optimizers and schedulers to register" in caplog.text
 
 
+@pytest.mark.parametrize("counts_itself", [False, True])
+def test_a_restarted_script_with_its_own_counter_is_warned(counts_itself, caplog):
+    def script(swarm, steps):
+        model, sync = hooked(network(), swarm)
+        sync.register(optimizer := momentum(model))
+        for step in range(steps):
+            train(model, optimizer, swarm.rank, [step])
+            if not counts_itself and sync.round == steps:
+                break
+        return sync
+
+    def node(swarm, rank):
+        if rank == 1:
+            script(swarm, 8).close()
+        script(swarm, 30).leave()
+
+    simulated(node)
+    advice = [message for message in caplog.messages if "sync.round" in message]
+    expected = ["node 1 has jumped from round 0 to round", "node 1 trains alone from round 31,"] * counts_itself
+    assert len(advice) == len(expected) and all(map(str.startswith, advice, expected))
+
+
 def test_the_mean_is_that_of_the_remaining_nodes():
     def node(swarm, rank):
         model, sync = hooked(nn.Linear(1, 1, bias=False), swarm)

@@ -22,6 +22,10 @@ from ._vector import checksum, real
 from ._watch import Watch
 
 _PARTIAL = "node %d: the mean after round %d is without the nodes %s, which are absent or have not asked for it"
+_ALONE = (
+    "node %d trains alone from round %d, because all other nodes have left: "
+    "let sync.round or sync.epoch end the loop, and give uneven data to sync.join"
+)
 
 
 def check_swarm(swarm: Swarm) -> None:
@@ -59,6 +63,7 @@ class Exchange:
         self._buffers, self._watch = Buffers(state.buffers), Watch(state, self._rank)
         self._checksum = 0  # of the gradients of this round, if the watch is due
         self._starts = True
+        self._is_alone = self._nodes == 1
         for name, parameter in state.trained.items():
             if parameter.layout != torch.strided:
                 raise InvalidArgument(f"parameter {name} has layout {parameter.layout}: expected a dense tensor")
@@ -133,6 +138,9 @@ class Exchange:
             self._buffers.merge({}, [])
             return None
         self._state.steps += 1
+        if len(outcome.notes) == 1 and not self._is_alone:
+            self._is_alone = True
+            logger.warning(_ALONE, self._rank, self._state.steps)
         self._buffers.merge(self._mean_changes(), _parts(outcome, "buffers").values())
         if "watch" in note and self._watch.needs_repair(_parts(outcome, "watch")):
             self._averager.renounce()

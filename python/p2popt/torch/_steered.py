@@ -1,6 +1,6 @@
 """DataParallel under a framework, whose loop decides when a node evaluates, accumulates and stops."""
 
-from typing import Callable
+from typing import Any, Callable
 
 import torch
 
@@ -12,6 +12,10 @@ class Steered(DataParallel):
     """`averages` tells whether the present batch ends an accumulation."""
 
     averages: Callable[[], bool]
+
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        super().__init__(*arguments, **options)
+        self._own_counter.is_possible = False  # the callback registers the counters of the framework
 
     def _after_forward(self, model: torch.nn.Module, inputs: object, outputs: object) -> object:
         self.require_backward_grad_sync = self.averages()

@@ -17,7 +17,7 @@ from ._hooks import add_forward_hooks, add_switches, remove_switches
 from ._mistakes import check_buffers, check_model, check_no_outer_ddp, check_type, logger
 from ._site import Site, leads
 from ._state import State
-from ._watch import LoneSteps
+from ._watch import LoneSteps, OwnCounter
 
 T = TypeVar("T")
 
@@ -97,7 +97,8 @@ class DataParallel:
         plain = model.module if self._is_site else model
         check_model(plain)
         check_buffers(buffers)
-        if not self._is_site or leads(model):
+        is_node = not self._is_site or leads(model)
+        if is_node:
             check_type(swarm, Swarm)
             check_swarm(swarm)
         if self._is_site and model.static_graph:
@@ -110,6 +111,7 @@ class DataParallel:
         self._state = State(plain, buffers == "mean")
         self._trained = set(self._state.trained.values())
         self._backward, self._lone_steps = Backward(self._state.trained), LoneSteps(self._state)
+        self._own_counter = OwnCounter(self._state, swarm if is_node else None)
         self._hooks, self._is_closed = contextlib.ExitStack(), False
         self._install(model)
         _handles[model] = weakref.ref(self)
@@ -152,9 +154,11 @@ class DataParallel:
             if (model := self._model()) is None:
                 raise NotSupported(f"the model no longer exists. {_NEW_FORM}")
             check_no_outer_ddp(model)
+            earlier = self._state.steps
             with torch.inference_mode(False):
                 self._backward.link = Site(model, self._state, connect) if self._is_site else connect()
             self._settle()
+            self._own_counter.note_start(earlier)
         return self._backward.link
 
     def _settle(self) -> None:
@@ -186,6 +190,7 @@ class DataParallel:
         self._link()
         self._settle()
         self._lone_steps.check()
+        self._own_counter.check()
 
     def _after_forward(self, _model: torch.nn.Module, _inputs: Any, outputs: Any) -> Any:
         return self._backward.tie(outputs, self.require_backward_grad_sync) if torch.is_grad_enabled() else None
@@ -235,6 +240,7 @@ class DataParallel:
             backward.is_finished = True
 
     def _progress(self) -> State:
+        self._own_counter.is_possible = False
         if self._backward.link is None and not self._is_closed:
             self._link()
         return self._state
