@@ -197,6 +197,25 @@ def test_a_restarted_script_with_its_own_counter_is_warned(counts_itself, caplog
     assert len(advice) == len(expected) and all(map(str.startswith, advice, expected))
 
 
+@pytest.mark.parametrize("uses_optimizer", [False, True])
+@pytest.mark.parametrize("steps, pause", [(0, 150), (3, 150), (3, 100)])
+def test_a_node_that_has_waited_for_minutes_names_the_late_node(uses_optimizer, steps, pause, caplog):
+    def node(swarm, rank):
+        model = network()
+        optimizer = Optimizer(momentum(model), model, swarm) if uses_optimizer else momentum(model)
+        handle = optimizer if uses_optimizer else hooked(model, swarm)[1]
+        train(model, optimizer, rank, range(steps))
+        if rank == 1:
+            sim.sleep(pause)
+        train(model, optimizer, rank, range(steps, 6))
+        handle.leave()
+
+    sim = p2popt.simulate(3, latency=0.01, connect_timeout="1h", topology="complete")
+    sim.run(node)
+    expected = [f"node {rank}: this node has waited for 2 min for node 1" for rank in (0, 2) if pause > 120]
+    assert sorted(message.partition(": Ctrl-C")[0] for message in caplog.messages) == expected
+
+
 def test_the_mean_is_that_of_the_remaining_nodes():
     def node(swarm, rank):
         model, sync = hooked(nn.Linear(1, 1, bias=False), swarm)

@@ -238,6 +238,34 @@ waits_for_others(const p2pi_machine *self)
     return p2pi_round_waits(self) || is_delayed(self) || is_alone(self) || awaits_return(self);
 }
 
+static int
+is_awaited(const p2pi_machine *self, size_t i)
+{
+    if (self->node.phase == P2PI_OPENING)
+        return !is_greeted(self, i);
+    if (agrees(self))
+        return is_included(self, i);
+    if (joins(self))
+        return is_greeted(self, i);
+    if (is_alone(self) || awaits_return(self))
+        return is_away(self, i);
+    return delays_round(self, i);
+}
+
+/* A program with its own loop stands still, and usually shows only warnings. */
+static void
+log_advice(const p2pi_machine *self, double waited)
+{
+    const bool has_own_loop = self->setup.start.data != NULL;
+    char who[P2PI_WHY_ALL];
+
+    list_neighbours(self, is_awaited, who);
+    p2pi_node_log(
+        &self->node, has_own_loop ? P2PI_LOG_WARNING : P2PI_LOG_NOTICE,
+        "this node has waited for %s%s%s: Ctrl-C or SIGTERM ends it, and it can start again; " P2PI_ASK_FOR_MODEL,
+        p2p_quantity_format(P2P_TIME, floor(waited)).s, who[0] ? " for " : "", who);
+}
+
 /* The rounds continue while the swarm waits for the return of a node. */
 static void
 advise(p2pi_machine *self)
@@ -253,10 +281,7 @@ advise(p2pi_machine *self)
     else if (waited >= wait->log_after && node->now >= self->waits.advise_at) {
         self->waits.advise_at = node->now + ADVISE_EVERY;
         wait->log_after = 2 * waited;
-        p2pi_node_log(
-            node, 2,
-            "this node has waited for %s: Ctrl-C or SIGTERM ends it, and it can start again; " P2PI_ASK_FOR_MODEL,
-            p2p_quantity_format(P2P_TIME, floor(waited)).s);
+        log_advice(self, waited);
     }
 }
 
