@@ -19,7 +19,6 @@ BATCH, RATE, EVERY = 16, 0.01, 8
 
 # Eight nodes: the steps in a round, and the swarm. Without steps, the class is DataParallel.
 SYSTEMS = {
-    "diloco, complete": (EVERY, dict(method="diloco", topology="complete", compressor="qinf:bits=4")),
     "choco, ring": (EVERY, dict(method="choco", topology="ring")),
     "tolerate=1, complete": (EVERY, dict(tolerate=1)),
     "tolerate=1, hypercube": (EVERY, dict(tolerate=1, topology="hypercube")),
