@@ -138,8 +138,8 @@ open_both(int secure)
 
     listen_on(&a);
     listen_on(&b);
-    members[0] = (p2pi_zmq_member){ 7, a.identity.public_key };
-    members[1] = (p2pi_zmq_member){ 9, b.identity.public_key };
+    members[0] = (p2pi_zmq_member){ .rank = 7, .public_key = a.identity.public_key };
+    members[1] = (p2pi_zmq_member){ .rank = 9, .public_key = b.identity.public_key };
     ck_ok(open_party(&a, &b, 9, secure, b.identity.public_key, members));
     ck_ok(open_party(&b, &a, 7, secure, a.identity.public_key, members));
 }
@@ -259,8 +259,8 @@ START_TEST(strangers_are_refused)
     listen_on(&a);
     listen_on(&b);
     ck_ok(p2p_identity_new(&other));
-    members[0] = (p2pi_zmq_member){ 7, a.identity.public_key };
-    members[1] = (p2pi_zmq_member){ 9, other.public_key };
+    members[0] = (p2pi_zmq_member){ .rank = 7, .public_key = a.identity.public_key };
+    members[1] = (p2pi_zmq_member){ .rank = 9, .public_key = other.public_key };
     ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
     ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
     wait_for(b.refused && a.noticed);
@@ -279,8 +279,8 @@ START_TEST(members_change)
     p2p_identity other;
 
     open_both(1);
-    members[0] = (p2pi_zmq_member){ 7, a.identity.public_key };
-    members[1] = (p2pi_zmq_member){ 9, b.identity.public_key };
+    members[0] = (p2pi_zmq_member){ .rank = 7, .public_key = a.identity.public_key };
+    members[1] = (p2pi_zmq_member){ .rank = 9, .public_key = b.identity.public_key };
     wait_for(a.up && b.up);
     ck_ok(p2pi_zmq_admit(a.link, 1, members));
     wait_for(a.removed == 1);
@@ -311,8 +311,8 @@ START_TEST(impostors_are_noticed)
     listen_on(&a);
     listen_on(&b);
     ck_ok(p2p_identity_new(&other));
-    members[0] = (p2pi_zmq_member){ 7, a.identity.public_key };
-    members[1] = (p2pi_zmq_member){ 9, other.public_key };
+    members[0] = (p2pi_zmq_member){ .rank = 7, .public_key = a.identity.public_key };
+    members[1] = (p2pi_zmq_member){ .rank = 9, .public_key = other.public_key };
     ck_ok(open_party(&a, &b, 9, 1, other.public_key, members));
     ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
     wait_for(a.impostor);
@@ -327,8 +327,8 @@ START_TEST(plain_clients_are_not_let_in)
 
     listen_on(&a);
     listen_on(&b);
-    members[0] = (p2pi_zmq_member){ 7, a.identity.public_key };
-    members[1] = (p2pi_zmq_member){ 9, b.identity.public_key };
+    members[0] = (p2pi_zmq_member){ .rank = 7, .public_key = a.identity.public_key };
+    members[1] = (p2pi_zmq_member){ .rank = 9, .public_key = b.identity.public_key };
     ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
     ck_ok(open_party(&b, &a, 7, 0, NULL, members));
     wait_for(b.impostor);
@@ -347,8 +347,8 @@ START_TEST(refused_nodes_try_again)
     listen_on(&a);
     listen_on(&b);
     ck_ok(p2p_identity_new(&other));
-    members[0] = (p2pi_zmq_member){ 7, a.identity.public_key };
-    members[1] = (p2pi_zmq_member){ 9, other.public_key };
+    members[0] = (p2pi_zmq_member){ .rank = 7, .public_key = a.identity.public_key };
+    members[1] = (p2pi_zmq_member){ .rank = 9, .public_key = other.public_key };
     ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
     ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
     wait_for(b.refused);
