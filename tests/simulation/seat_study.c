@@ -37,6 +37,7 @@ struct study {
     p2p_swarm *signer; /* the description with all cards */
     const char *method;
     size_t founders;
+    uint32_t stalled_in; /* round of a verdict that says so; 0: none. All these problems converge */
     char folder[FOLDER_MAX];
     site sites[SEATS];
 };
@@ -54,6 +55,8 @@ on_check(void *user, const p2p_report *report)
 
     s->verdict = report->verdict;
     s->round = report->round;
+    if (report->verdict.has_stalled)
+        s->study->stalled_in = report->round;
     memcpy(s->x, report->x.data, sizeof s->x);
 }
 
@@ -288,6 +291,8 @@ seat_study(uint64_t seed, int verbose)
             st = run_for(&self, between(&self.random, 0.2, 100));
     if (st == P2P_OK && (st = reach_optimum(&self)) == P2P_OK)
         st = check_rest(&self);
+    if (st == P2P_OK && self.stalled_in > 0)
+        st = p2p_fail(P2P_EPROTO, "the verdict of round %u says that the run has stalled", self.stalled_in);
     cluster_close(&self.cluster);
     for (size_t rank = 0; rank < SEATS; rank++)
         p2p_swarm_destroy(&self.sites[rank].swarm);

@@ -272,12 +272,15 @@ static p2p_status
 judge(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
 {
     p2pi_check_progress *s = self->s;
+    const p2pi_check_history before = s->history;
     assessment a = { .figure = NAN, .estimate.error = NAN };
     const p2p_status st = assess(self, &a);
     const bool is_complete = includes_enough(self->node, (size_t)s->terms);
 
     self->met_for = a.is_met && !is_complete ? self->node->graph.changed_at : NAN;
     j->retreats = a.estimate.overshoots;
+    if (j->retreats && self->node->values->is_service) /* after a change, a check retreats dozens of times */
+        s->history = before;
     if (self->is_settled && !a.is_met)
         p2pi_check_start_over(self);
     self->is_settled = a.is_met && is_complete && self->node->values->is_service;
