@@ -6,6 +6,8 @@ seats() { python3 "$SRCDIR/tests/swarm/meeting/seats.py" "$@"; }
 
 check "a swarm grows from 3 to 12, loses a member, and follows a restart and a new table" seats growth
 check "a run with empty seats ends without a warning, and lists its members" seats founders
+check "the status counts and names the present members" seats status
+check "a member that joins late is no failed site" seats failed_sites
 check "a new column or level is refused, and the swarm goes on" seats other_columns
 check "a removed key stays removed after a restart" seats removal
 check "a member that is cut off names the remedy" seats cut_off

@@ -38,6 +38,23 @@ find_member(const p2p_swarm *swarm, const char *word, size_t *rank)
     return p2p_fail(P2P_EINVAL, "--remove %s: expected the name or the rank of a member", word);
 }
 
+/* The node reads its own description, which may be another file than that of the folder. */
+static p2p_status
+pass_removal(const admitting_site *site, const char *folder)
+{
+    long long members = 0;
+    json_t *answer;
+    p2p_status st = control_socket_ask(site->control, "admit", &answer);
+
+    for (size_t rank = 0; rank < p2p_swarm_size(site->swarm); rank++)
+        members += p2p_swarm_public_key(site->swarm, rank) != NULL;
+    if (st == P2P_OK && count(answer, "members") != members)
+        st = p2p_fail(P2P_EREFUSED, "the node at %s has not got the card: expected a node that runs %s/swarm.yaml",
+                      site->control, folder);
+    json_decref(answer);
+    return st;
+}
+
 static int
 remove_member(const char *folder, const char *member, const char *certificate, const char *control)
 {
@@ -48,7 +65,7 @@ remove_member(const char *folder, const char *member, const char *certificate, c
     if (st == P2P_OK && (st = find_member(site.swarm, member, &rank)) == P2P_OK &&
         (st = admitting_site_ask(&site, "status")) == P2P_OK &&
         (st = p2p_swarm_empty_seat(site.swarm, &site.identity, rank)) == P2P_OK &&
-        (st = admitting_site_ask(&site, "admit")) == P2P_OK)
+        (st = pass_removal(&site, folder)) == P2P_OK)
         printf("seat %zu is empty: the node of this site passes the card on\n", rank);
     admitting_site_close(&site);
     return st == P2P_OK ? command_flush(&admit_command) : command_failure(&admit_command, st);

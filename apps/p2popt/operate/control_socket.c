@@ -79,7 +79,7 @@ admit(const control_socket *self)
 static json_t *
 stop(const control_socket *self)
 {
-    json_t *answer = node_health_json(self->subject.node, self->subject.swarm);
+    json_t *answer = node_health_json(self->subject.node, self->subject.swarm, self->subject.description);
 
     p2p_node_stop(self->subject.node);
     json_object_set_new(answer, "robust", json_boolean(self->subject.robust));
@@ -92,7 +92,7 @@ respond(const control_socket *self, const json_t *request)
     const char *what = json_string_value(json_object_get(request, "ask"));
 
     if (what != NULL && strcmp(what, "status") == 0)
-        return node_health_json(self->subject.node, self->subject.swarm);
+        return node_health_json(self->subject.node, self->subject.swarm, self->subject.description);
     if (what != NULL && strcmp(what, "admit") == 0)
         return admit(self);
     if (what != NULL && strcmp(what, "stop") == 0)

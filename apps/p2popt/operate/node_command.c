@@ -360,7 +360,7 @@ static char *
 on_ask(void *user)
 {
     const node_run *run = user;
-    json_t *health = node_health_json(running, run->swarm);
+    json_t *health = node_health_json(running, run->swarm, run->request->description);
     char *text = json_dumps(health, JSON_COMPACT);
 
     json_decref(health);

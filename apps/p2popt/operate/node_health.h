@@ -5,8 +5,8 @@
 #include <jansson.h>
 #include <p2popt/unstable/all.h>
 
-/** The object that `p2popt status --json` prints; NULL without memory. */
-json_t *node_health_json(p2p_node *node, const p2p_swarm *swarm);
+/** The object that `p2popt status --json` prints; NULL without memory. description: the file of the swarm, or NULL. */
+json_t *node_health_json(p2p_node *node, const p2p_swarm *swarm, const char *description);
 
 /** Parse the result of p2p_swarm_ask. No string of the object has a control character. NULL: it is no JSON. */
 json_t *node_health_loads(const char *text);

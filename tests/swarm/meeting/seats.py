@@ -6,6 +6,7 @@ import os
 import pathlib
 import random
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -149,6 +150,41 @@ def founders():
         assert site.log().index("can add members") < site.log().index("swarm code")
 
 
+def status():
+    first, second = sites = found(2, "--seats", "8", "--rounds", "never")
+    reach_optimum(sites)
+    until(lambda: "swarm: 2 of 2 nodes in reach" in first.run("status", "m/control")[1])
+    first.admit(Site("s2"))
+    until(lambda: "swarm: 3 of 3 nodes in reach" in second.run("status", "m/control")[1])
+    assert "s2" in second.log("command")
+
+
+def failed_sites():
+    """The first arrival of a member is no return. A restart is one, also of the only neighbour."""
+
+    def failed(site):
+        return [entry["rank"] for entry in site.model()["failed_sites"]]
+
+    def restart(site):
+        site.restart()
+        site.says("joining a swarm")
+        for other in sites:
+            (other.folder / "m/model.json").unlink()
+        reach_optimum(sites)
+
+    first, second = sites = found(2, "--seats", "8", "--rounds", "never")
+    reach_optimum(sites)
+    sites.append(late := Site("s2"))
+    first.admit(late)
+    reach_optimum(sites)
+    assert [failed(site) for site in sites] == [[], [], []]
+    assert first.run("admit", "m", "--remove", "s1")[0] == 0
+    sites.remove(second)
+    reach_optimum(sites)
+    restart(late)
+    assert 0 not in failed(first) and 2 in failed(late)
+
+
 def other_columns():
     def write(site, column="ward", level="west"):
         rows = [f"{a},{['east', level][b > 0]},{y}\n" for a, b, _, y in site.rows]
@@ -177,6 +213,9 @@ def removal():
     reach_optimum(sites)
     assert "does not admit" in member.run("admit", "m", "--remove", "s2")[1]
     assert "does not admit" in member.run("invite", "--into", "m", "--yes")[1]
+    shutil.copytree(first.folder / "m", first.folder / "copy", ignore=shutil.ignore_patterns("control"))
+    code, log = first.run("admit", "copy", "--remove", "s2", "--control", "m/control")
+    assert code == 1 and "has not got the card" in log, log
     assert first.run("admit", "m", "--remove", "s2")[0] == 0
     assert removed.ends() == 1 and "was removed from the swarm" in removed.log()
     reach_optimum([first, member])

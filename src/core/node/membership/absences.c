@@ -32,6 +32,29 @@ p2pi_absences_join(p2pi_absences *self, const p2pi_node_state *node, uint32_t fr
     add(self, (p2p_absence){ node->rank, from, P2P_STILL_ABSENT, 1 });
 }
 
+static void
+forget(p2pi_absences *self, uint32_t rank)
+{
+    size_t count = 0;
+
+    for (size_t k = 0; k < self->count; k++)
+        if (self->list[k].rank != rank)
+            self->list[count++] = self->list[k];
+    self->count = count;
+}
+
+/* A member with a card that has been absent since round 0 is new. Its arrival is no return. */
+static void
+end_if_reached(p2pi_absences *self, const p2pi_node_state *node, p2p_absence *absence, const uint32_t *reached)
+{
+    if (!reached[absence->rank] || absence->until != P2P_STILL_ABSENT)
+        return;
+    if (absence->from == 0 && p2pi_seats_serial(node->swarm, absence->rank) > 0)
+        forget(self, absence->rank);
+    else
+        absence->until = node->round;
+}
+
 void
 p2pi_absences_update(p2pi_absences *self, const p2pi_node_state *node, const uint32_t *reached)
 {
@@ -41,23 +64,19 @@ p2pi_absences_update(p2pi_absences *self, const p2pi_node_state *node, const uin
         self->joining = node->edges[i].standing != P2PI_LIVE || node->graph.reached == 1;
     if (self->joining)
         return;
-    for (size_t i = 0; i < self->count; i++)
-        if (reached[self->list[i].rank] && self->list[i].until == P2P_STILL_ABSENT)
-            self->list[i].until = node->round;
+    for (size_t i = self->count; i-- > 0;)
+        end_if_reached(self, node, &self->list[i], reached);
     for (uint32_t rank = 0; rank < nodes; rank++)
         if (!reached[rank] && !p2pi_is_empty(node, rank))
             add(self, (p2p_absence){ rank, node->round, P2P_STILL_ABSENT, (uint32_t)node->graph.reached });
 }
 
 void
-p2pi_absences_forget(p2pi_absences *self, uint32_t rank)
+p2pi_absences_seat(p2pi_absences *self, const p2pi_node_state *node, uint32_t seat)
 {
-    size_t count = 0;
-
-    for (size_t k = 0; k < self->count; k++)
-        if (self->list[k].rank != rank)
-            self->list[count++] = self->list[k];
-    self->count = count;
+    forget(self, seat);
+    if (!self->joining && !p2pi_is_empty(node, seat))
+        add(self, (p2p_absence){ seat, 0, P2P_STILL_ABSENT, (uint32_t)node->graph.reached });
 }
 
 static const p2p_absence *

@@ -33,7 +33,7 @@ void p2pi_absences_add_own(p2pi_absences *self, const p2pi_node_state *node, uin
  */
 void p2pi_absences_settle(p2pi_absences *self, const p2pi_node_state *node, const p2pi_absences *earlier,
                           const uint8_t *missing);
-/** The seat has another member, or none. */
-void p2pi_absences_forget(p2pi_absences *self, uint32_t rank);
+/** The seat has a new card. Its member counts as absent from round 0, and has no entry after its arrival. */
+void p2pi_absences_seat(p2pi_absences *self, const p2pi_node_state *node, uint32_t seat);
 
 #endif

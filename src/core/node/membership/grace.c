@@ -6,6 +6,7 @@ struct p2pi_grace {
     const p2pi_node_state *node;
     struct {
         bool is_down;
+        bool is_new;
         uint32_t round; /* of the failure */
         double since, until;
     } of[];
@@ -31,14 +32,23 @@ p2pi_grace_note(p2pi_grace *self, size_t i, bool is_up)
         self->of[i].until = is_late ? node->now : node->now + node->grace;
     }
     self->of[i].is_down = !is_up;
+    if (is_up)
+        self->of[i].is_new = false;
 }
 
 void
 p2pi_grace_expect(p2pi_grace *self, size_t i)
 {
     self->of[i].is_down = false;
+    self->of[i].is_new = true;
     p2pi_grace_note(self, i, false);
     self->of[i].until = self->node->now + self->node->grace;
+}
+
+bool
+p2pi_grace_is_new(const p2pi_grace *self, size_t i)
+{
+    return self->of[i].is_new;
 }
 
 double

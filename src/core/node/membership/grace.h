@@ -19,6 +19,8 @@ void p2pi_grace_note(p2pi_grace *self, size_t i, bool is_up);
 void p2pi_grace_end(p2pi_grace *self);
 /** Returns the seconds of grace that the edge has left. It has none if it is up, or if the neighbour cannot return. */
 double p2pi_grace_left(const p2pi_grace *self, size_t i);
+/** Returns true if the edge has not been up since p2pi_grace_expect. */
+bool p2pi_grace_is_new(const p2pi_grace *self, size_t i);
 /** Returns the round in which the edge has failed, or the current round if it is up. */
 uint32_t p2pi_grace_failed_in(const p2pi_grace *self, size_t i);
 /** Begin a grace for the new member of a seat. */

@@ -373,7 +373,7 @@ p2pi_link_state_seat(p2pi_link_state *self, uint32_t seat)
     self->logged = p2pi_is_empty(self->node, seat) ? 0 : self->graph->reached + 1; /* it has not arrived yet */
     if (i != P2PI_NOBODY)
         p2pi_grace_expect(self->grace, i);
-    p2pi_absences_forget(&self->absences, seat);
+    p2pi_absences_seat(&self->absences, self->node, seat);
     update_graph(self);
 }
 
@@ -501,6 +501,18 @@ uint32_t
 p2pi_link_state_failed_in(const p2pi_link_state *self, size_t i)
 {
     return p2pi_grace_failed_in(self->grace, i);
+}
+
+uint32_t
+p2pi_link_state_absent_from(const p2pi_link_state *self, size_t i)
+{
+    const uint32_t since = p2pi_absences_since(&self->absences, self->node, self->node->near.peers[i]);
+
+    if (p2pi_grace_is_new(self->grace, i))
+        return 0;
+    if (p2pi_link_state_grace(self, i) > 0 && since == self->node->round)
+        return p2pi_grace_failed_in(self->grace, i);
+    return since;
 }
 
 /* An edge that returns within its grace needs no update. It may still be the first edge of a node that joins. */

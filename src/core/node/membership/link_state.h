@@ -32,6 +32,8 @@ bool p2pi_link_state_renew_tree(p2pi_link_state *self);
 double p2pi_link_state_grace(const p2pi_link_state *self, size_t i);
 /** Returns the round in which the edge to a neighbour has failed, or the current round if it is up. */
 uint32_t p2pi_link_state_failed_in(const p2pi_link_state *self, size_t i);
+/** Returns the round from which this node has missed a neighbour that greets it. It is 0 for a new member. */
+uint32_t p2pi_link_state_absent_from(const p2pi_link_state *self, size_t i);
 /** Report the edges that are down now, whatever their grace. Returns true if the graph has changed. */
 bool p2pi_link_state_end_grace(p2pi_link_state *self);
 

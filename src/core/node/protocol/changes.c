@@ -33,19 +33,22 @@ record_own_absence(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
     p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+    size_t neighbours = 0;
     uint32_t from = 0;
 
-    if (node->near.degree < 2 || absences->joining)
+    if (absences->joining)
         return;
     for (size_t i = 0; i < node->near.degree; i++) {
         if (p2pi_is_empty(node, node->near.peers[i]))
             continue;
+        neighbours++;
         if (p2pi_link_state_grace(self->link_state, i) == 0)
             return;
         if (p2pi_link_state_failed_in(self->link_state, i) > from)
             from = p2pi_link_state_failed_in(self->link_state, i);
     }
-    p2pi_absences_add_own(absences, node, from);
+    if (neighbours > 1)
+        p2pi_absences_add_own(absences, node, from);
 }
 
 void

@@ -39,10 +39,7 @@ accept_hello(p2pi_machine *self, const p2pi_node_message *message)
         p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_STARTED);
     }
     p2pi_members_greeted(self->members, i, restarted);
-    welcome.absent_from =
-        p2pi_absences_since(p2pi_link_state_absences(self->link_state), &self->node, message->header.sender);
-    if (p2pi_link_state_grace(self->link_state, i) > 0 && welcome.absent_from == self->node.round)
-        welcome.absent_from = p2pi_link_state_failed_in(self->link_state, i);
+    welcome.absent_from = p2pi_link_state_absent_from(self->link_state, i);
     p2pi_inclusion_describe(self, &welcome);
     p2pi_handshake_accept(self->handshake, message, &welcome);
     after_greeting(self, i);
