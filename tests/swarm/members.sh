@@ -89,7 +89,7 @@ sees_its_neighbours() {
     done
     cmp first.json second.json && is "$(json shares_seen_by <first.json)" 1 observer &&
         is "$(json sites <first.json | json contributed | xargs)" "true true true null" contributed &&
-        grep -q '^ *2  *33.3 %  *33.3 %' site1/log && grep -q 'shares in the results of this node' site1/log
+        ! grep -q '33.3 %\|shares in the results of this node' site1/log # equal shares need no table
 }
 check "a node reports only the shares that it has seen" sees_its_neighbours
 
