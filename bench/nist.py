@@ -102,7 +102,10 @@ def solve(name, method, model, start, certified, y, x):
 
 
 def main(folder, *methods):
-    problems = {name: (model, *read(pathlib.Path(folder, name + ".dat"))) for name, model in MODELS.items()}
+    paths = {name: pathlib.Path(folder, name + ".dat") for name in MODELS}
+    problems = {name: (MODELS[name], *read(path)) for name, path in paths.items() if path.exists()}
+    if not problems:
+        return f"{folder}: expected files of NIST, such as Misra1a.dat"
     any_false = False
     for method in methods or ["acold", "cold", "dyna-cold", "tree-lbfgs"]:
         solved, false = np.sum([solve(name, method, *problem) for name, problem in problems.items()], axis=0)

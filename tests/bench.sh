@@ -16,10 +16,20 @@ prints() { pattern=$1 && shift && "$@" >out && grep -E "$pattern" out; }
 # without_goal COMMAND...: the status 1 means that a goal is missed, unless the command also prints an error.
 without_goal() { "$@" 2>errors || { [ $? = 1 ] && ! grep . errors >&2; }; }
 
+# Exact data in the format of NIST.
+like_nist() {
+    printf 'b1 = 500 250 200 0\nb2 = 0.001 0.004 0.005 0\nData: y x\n'
+    awk 'BEGIN { for (x = 50; x <= 600; x += 50) printf "%.15g %d\n", 200 * (1 - exp(-0.005 * x)), x }'
+}
+
 script() {
     case $1 in
     auto_situations) prints "^median $number" env BUDGET=0.2 "$PYTHON" "$bench/auto_situations.py" 1 13 ;;
     footprint) prints "^/.*$number\$" env WAIT=0.5 "$bench/footprint.sh" ;;
+    nist)
+        like_nist >Misra1a.dat && prints "^acold: 1 of 1 solved" env P2POPT_LIBRARY=.libs/libp2popt.so \
+            PYTHONPATH="$SRCDIR/python:python" "$PYTHON" "$bench/nist.py" . acold
+        ;;
     plan-on-a-link) prints "^sign( +$number){3}\$" without_goal "$bench/plan-on-a-link.sh" sign ;;
     read_speed) prints "^sparse.svm .* scikit-learn $number" env ROWS=100 "$PYTHON" "$bench/read_speed.py" "$P2POPT" ;;
     search_grid) prints "^cold .*$number" "$BUILDDIR/bench/search_grid" logistic:lambda=0.1 sample:heart cold ;;
@@ -32,7 +42,7 @@ script() {
 }
 
 parts=$(sed -n "s/^\(usual\|others\)='\(.*\)'\$/\2/p" "$bench/run-bench.sh")
-scripts='auto_situations footprint plan-on-a-link read_speed search_grid train-digits tune-situations'
+scripts='auto_situations footprint nist plan-on-a-link read_speed search_grid train-digits tune-situations'
 [ $# -gt 0 ] || set -- $parts $scripts
 for name; do
     case $name in
