@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import itertools
+import os
 from functools import partial
 
 import numpy as np
@@ -123,6 +124,11 @@ def in_python(problem, files=None):
     keywords = dict(swarm=swarm, bounds=optimize.Bounds(problem.lower, problem.upper), set=problem.set)
     result = solve(gradients[swarm.rank] if files else gradients, problem.start, **keywords)
     return result.x, result.success
+
+
+@pytest.fixture(autouse=True)
+def command_of_the_build(monkeypatch):
+    monkeypatch.setenv("PATH", os.environ["BUILDDIR"], prepend=":")
 
 
 @contextlib.contextmanager
