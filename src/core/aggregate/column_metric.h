@@ -12,6 +12,8 @@
 #ifndef P2PI_COLUMN_METRIC_H
 #define P2PI_COLUMN_METRIC_H
 
+#include "core/base/numeric/triangle.h"
+
 #include <p2popt/status.h>
 #include <p2popt/vector.h>
 #include <stdbool.h>
@@ -44,7 +46,7 @@ p2pi_metric_entry(const p2pi_column_metric *self, size_t class, size_t k)
 static inline size_t
 p2pi_metric_moments(const p2pi_column_metric *self)
 {
-    return p2pi_metric_width(self) * (p2pi_metric_width(self) + 1) / 2;
+    return p2pi_triangle(p2pi_metric_width(self));
 }
 
 /** Returns true if there are more than P2PI_METRIC_SETS sets of f nodes. */

@@ -23,6 +23,8 @@
 #ifndef P2PI_METRIC_H
 #define P2PI_METRIC_H
 
+#include "core/base/numeric/triangle.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -55,12 +57,6 @@ static inline bool
 p2pi_metric_is_full(size_t dim)
 {
     return dim <= P2PI_FULL_MOST;
-}
-
-static inline size_t
-p2pi_triangle(size_t dim)
-{
-    return dim * (dim + 1) / 2;
 }
 
 /** Returns the place of the entry (i, k) in a triangle, for i <= k. */

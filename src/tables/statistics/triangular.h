@@ -5,15 +5,9 @@
 #ifndef P2PI_TRIANGULAR_H
 #define P2PI_TRIANGULAR_H
 
-#include <stddef.h>
+#include "core/base/numeric/triangle.h"
 
-/** Entries of a matrix with n columns. This is also the index at which column n begins. */
-static inline size_t
-p2pi_triangle(size_t n)
-{
-    return n * (n + 1) / 2;
-}
-
+/** Column k begins at the index p2pi_triangle(k). */
 static inline double
 p2pi_triangle_diagonal(const double *t, size_t k)
 {
