@@ -1,6 +1,6 @@
 /*
- * The metric and the sums of the curvature, as they come from a neighbour. What passes their tests goes through a node:
- * it begins an epoch, measures its own curvature, adds the sums, and takes the Newton step.
+ * The input is a metric and the sums of the curvature, as a neighbour sends them. If they are valid, a node uses them.
+ * The node begins an epoch, measures its own curvature, adds the sums, and takes the Newton step.
  *
  *     shape (1 byte)   the row of `shapes`
  *     metric           p2pi_metric_bytes

@@ -1,6 +1,6 @@
 /*
- * What the nodes of a subtree have measured (probes.h). A check with a matrix of an earlier check has a Hessian. The other
- * checks have scales instead.
+ * These sums hold the curvature that the nodes of a subtree have measured (probes.h). If an earlier check has found a
+ * matrix, the sums hold a Hessian. Otherwise, they hold scales.
  */
 #ifndef P2PI_CURVATURE_SUMS_H
 #define P2PI_CURVATURE_SUMS_H

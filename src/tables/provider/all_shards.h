@@ -1,4 +1,4 @@
-/* The things for which a node reads the shards of all nodes. Sites with their own files cannot do this. */
+/* These functions read the shards of all nodes. Sites with their own files cannot use them. */
 #ifndef P2PI_ALL_SHARDS_H
 #define P2PI_ALL_SHARDS_H
 

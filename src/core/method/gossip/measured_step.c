@@ -5,8 +5,8 @@
 
 enum { STEPS_BACK_MAX = 20 }; /* in a row. The step size has then fallen by a factor of 1e12 */
 
-static const double FIRST_STEP =
-    0.1; /* after a restart. The curvature of one node may be far above the mean, which is 1 */
+/* The first step after a restart is short, because the curvature of one node may be far above the mean of 1. */
+static const double FIRST_STEP = 0.1;
 
 enum { PASS_POINT, PASS_PROBE, PASS_POINT_AGAIN };
 

@@ -3,8 +3,8 @@
  * least half of the rounds.
  *
  * A node counts its own rounds, and the rounds in which other sites were out of reach. After a restart, it gets the earlier
- * counts from its checkpoint, and from the welcomes of its neighbours. Of these, it takes the largest number that f + 1
- * neighbours support. A site that leaves out rounds with patience sends a notice (notices.h).
+ * counts from its checkpoint, and from the welcomes of its neighbours. It takes the largest count that f + 1 neighbours
+ * support. A site that leaves out rounds with patience sends a notice (notices.h).
  */
 #ifndef P2PI_ROUND_COUNT_H
 #define P2PI_ROUND_COUNT_H

@@ -368,8 +368,9 @@ saves_rounds(const p2pi_machine *self)
 }
 
 /*
- * Further rounds only let failed nodes rejoin, or let a service notice a change. One round in each tick is enough, and slows the whole swarm down. Without
- * optimality checks, the limit of the rounds ends the run, so the nodes save their rounds from the failure on.
+ * Further rounds only let failed nodes rejoin, or let a service notice a change. One round in each tick is enough, and
+ * slows the whole swarm down. Without optimality checks, the limit of the rounds ends the run, so the nodes save their
+ * rounds from the failure on.
  */
 static void
 choose_pace(p2pi_machine *self)
