@@ -55,10 +55,8 @@ form() { # FAMILY START...
     result $? "the entries of the $family have all parts"
 }
 form methods ".It Messages" ".It Compressor" ".It Topology" ".It Convergence" Source:
-p2popt list methods | sed -n 's/ .*\[checked \(.*\)\]$/ \1./p' | sort >evidence
-awk '/^\.Ss / { name = $2 } sub(/^Checked /, "") { print name, $0 }' methods | sort | diff evidence - >out &&
-    [ "$(wc -l <evidence)" -eq "$(p2popt list methods | wc -l)" ]
-result $? "each method says how it was checked, as in the registry"
+! p2popt list methods | grep -v '\[checked .*\]$' >out && ! grep '^Checked ' methods >out
+result $? "the list says how each method was checked, and the pages do not repeat it"
 form compressors ".It Class" ".It Bits"
 form aggregators ".It Needs" ".It Guarantee" ".It Cost" Source:
 form problems ".It Constants" Source:
