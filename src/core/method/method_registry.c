@@ -41,13 +41,17 @@ p2pi_method_is_built_in(const p2p_method *table)
     return 0;
 }
 
+/* The labels of methods.def. A repository must belong to an author of the paper. */
+#define RUN(repository) "against the code of its authors, which we have run: github.com/" repository
+#define READ(repository) "against the code of its authors, which we have only read: github.com/" repository
+#define EQUATIONS "against its published equations"
+#define RECONSTRUCTION "as a reconstruction from the abstract"
+#define OWN "as our own design"
+
 const char *
 p2p_method_evidence(const p2p_entry *entry)
 {
-    enum { CODE, EQUATIONS, RECONSTRUCTION, OWN };
-    static const char *const texts[] = { "against the code of its authors", "against its published equations",
-                                         "as a reconstruction from the abstract", "as our own design" };
-    static const unsigned char kinds[] = {
+    static const char *const labels[] = {
 #define P2P_METHOD(name, evidence) evidence,
 #include "methods.def"
 #undef P2P_METHOD
@@ -55,7 +59,7 @@ p2p_method_evidence(const p2p_entry *entry)
 
     for (size_t i = 0; i < BUILT_IN; i++)
         if (&built_in[i]->entry == entry)
-            return texts[kinds[i]];
+            return labels[i];
     return NULL;
 }
 
