@@ -1,5 +1,5 @@
 #!/bin/sh
-# The help of every command: its form, its colour and its defaults. The two examples at its beginning are run.
+# The help of every command: its form, its colour and its defaults. The examples at its beginning are run.
 work=$(mktemp -d "${TMPDIR:-/tmp}/p2popt-help-XXXXXX") || exit 99
 trap 'rm -rf "$work"' EXIT
 cd "$work" || exit 99
@@ -26,7 +26,8 @@ has_form() { # PROGRAM [COMMAND]
     "$@" --help >help
     "$@" -h | cmp - help
     "$1" help ${2:-} | cmp - help
-    [ "$(sed '/^Usage:/q' help | grep -c '^    \$ p2popt')" = 2 ]
+    [ "$*" = p2popt ] && examples=3 || examples=2
+    [ "$(sed '/^Usage:/q' help | grep -c '^    \$ p2popt')" = $examples ]
     [ -z "$(awk 'length > 80' help)" ]
     [ -z "$(COLUMNS=60 "$@" --help | awk 'length > 60')" ]
     [ -z "$(grep '^Other keys' help)" ]
@@ -43,7 +44,7 @@ start_node() { # CONTROL
 }
 prepare() {
     case $1 in
-    '' | run) cp "$SRCDIR/examples/hospitals/ulm/patients.csv" . ;;
+    run) cp "$SRCDIR/examples/hospitals/ulm/patients.csv" . ;;
     admit | status | stop) for name in node node-0 node-1; do start_node $name.control; done ;;
     node) p2popt init --nodes 1 --port-base 28738 --data sample:heart --rounds 20 --output . ;;
     probe)
@@ -60,24 +61,39 @@ prepare() {
         ;;
     esac
 }
+examples_of() { "$@" --help | sed -n '/^Usage:/q; s/^    \$ //p; s/^          //p'; }
 run_examples() { # PROGRAM [COMMAND]
     nodes=
     trap 'kill $nodes 2>/dev/null || :; wait' EXIT
     mkdir "$*" && cd "$*"
     prepare "${2:-}"
-    "$@" --help | sed -n '/^Usage:/q; s/^    \$ //p; s/^          //p' >examples
+    examples_of "$@" >examples
     sh -ex examples
 }
 
 for program in p2popt p2popt-lab; do
     for command in '' $($program --help | sed -n 's/^  \([a-z][a-z]*\)  .*/\1/p'); do
         check "$program $command: the help has its form" has_form $program $command
-        case $command in
+        case ${command:-$program} in
         demo | invite | join) ;; # demo.sh and swarm/tickets.sh run these examples
+        p2popt) ;;               # begins_with_gossip runs these
         *) check "$program $command: the examples run" run_examples $program $command ;;
         esac
     done
 done
+
+begins_with_gossip() {
+    [ "$(examples_of p2popt | sed -n 's/^p2popt \([a-z]*\).*/\1/p' | xargs)" = 'demo init node' ]
+    p2popt --help | sed '1,/^Usage:/d' >commands
+    [ "$(sed -n '2,6s/^ *\([A-Za-z]*\).*/\1/p' commands | xargs)" = 'Start demo init node' ]
+    [ "$(grep -c '^[A-Z].*:$' commands)" = 5 ]
+    examples_of p2popt | sed -n '2s/$/ --port-base 28736/p' | sh -ex
+    examples_of p2popt | sed '1,2d; s/node-0/node-1/' >second
+    timeout 300 sh -ex second &
+    examples_of p2popt | sed 1,2d | timeout 300 sh -ex
+    wait $!
+}
+check "p2popt --help begins with demo, init and node, whose examples run, and groups its commands" begins_with_gossip
 
 hides_internal_options() { p2popt node --help >node.help && ! grep -e '-fd' -e kill-after -e report-health node.help; }
 check "node --help shows no internal option" hides_internal_options

@@ -5,6 +5,8 @@
 static const command *const commands[] = { &claim_command, &compare_command, &gof_command,
                                            &plan_command,  &sweep_command,   NULL };
 
+static const command_group groups[] = { { "Commands", &claim_command }, { NULL, NULL } };
+
 static const char *const tool_commands[] = {
 #define P2P_COMMAND(name) #name,
 #include "commands.def"
@@ -18,6 +20,7 @@ static const program lab = {
     .examples = { { "List the claims of papers", "p2popt-lab claim" },
                   { "Test one claim quickly", "p2popt-lab claim --short cafe-s" } },
     .commands = commands,
+    .groups = groups,
     .other = "p2popt",
     .other_commands = tool_commands,
 };

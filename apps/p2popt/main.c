@@ -9,14 +9,26 @@ static const command *const commands[] = {
     NULL
 };
 
+static const command_group groups[] = {
+    { "Start a swarm", &demo_command },
+    { "Meet other sites", &invite_command },
+    { "Watch and repair a swarm", &status_command },
+    { "Work on one machine", &run_command },
+    { "Choose a method, a compressor and a topology", &list_command },
+    { NULL, NULL },
+};
+
 static const char *const lab_commands[] = { "claim", "compare", "gof", "plan", "sweep", NULL };
 
 static const program p2popt = {
     .name = "p2popt",
     .summary = "Decentralised optimisation by compressed gossip",
-    .examples = { { "Learn to predict a column of your table", "p2popt run patients.csv --label outcome" },
-                  { "Apply the model to rows", "p2popt predict --model patients-model patients.csv" } },
+    .examples = { { "See compressed gossip, a failure and an attack", "p2popt demo" },
+                  { "Describe a swarm of two nodes", "p2popt init --nodes 2 --data sample:heart --output pair" },
+                  { "Run node 0, and node 1 in the same way",
+                    "p2popt node --swarm pair/swarm.yaml --certificate pair/node-0.cert_secret" } },
     .commands = commands,
+    .groups = groups,
     .other = "p2popt-lab",
     .other_commands = lab_commands,
 };

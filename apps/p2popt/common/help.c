@@ -15,14 +15,14 @@ print_heading(FILE *out, const char *title)
 }
 
 static void
-print_opening(FILE *out, const char *summary, const command_example examples[2])
+print_opening(FILE *out, const char *summary, const command_example *examples, size_t count)
 {
     char line[LINE_SIZE];
 
     snprintf(line, sizeof line, "%s.", summary);
     terminal_wrap(out, 0, 0, line);
     print_heading(out, "Examples");
-    for (size_t i = 0; i < 2 && examples[i].line != NULL; i++) {
+    for (size_t i = 0; i < count && examples[i].line != NULL; i++) {
         snprintf(line, sizeof line, "%s:", examples[i].purpose);
         terminal_wrap(out, 0, 2, line);
         terminal_command(out, 4, examples[i].line);
@@ -140,7 +140,7 @@ print_notes(const command *self)
 void
 help_of_command(const command *self)
 {
-    print_opening(stdout, self->summary, self->examples);
+    print_opening(stdout, self->summary, self->examples, sizeof self->examples / sizeof *self->examples);
     print_usage(self);
     for (size_t i = 0; command_row(self, i) != NULL; i++)
         if (begins_group(self, i))
@@ -151,16 +151,21 @@ help_of_command(const command *self)
 }
 
 void
-help_of_program(FILE *out, const char *summary, const command_example examples[2], const command *const *commands)
+help_of_program(FILE *out, const program *self)
 {
+    const command_group *group = self->groups;
     char line[LINE_SIZE];
 
-    print_opening(out, summary, examples);
+    print_opening(out, self->summary, self->examples, PROGRAM_EXAMPLES);
     fprintf(out, "%sUsage:%s %s COMMAND [OPTION]...\n", terminal_colour(out, STYLE_HEADING),
             terminal_colour(out, STYLE_PLAIN), command_program);
-    print_heading(out, "Commands");
-    for (; *commands != NULL; commands++)
-        print_entry(out, (*commands)->name, NULL, COMMAND_COLUMN, (*commands)->summary);
+    for (const command *const *c = self->commands; *c != NULL; c++) {
+        if (*c == group->first) {
+            print_heading(out, group->title);
+            group++;
+        }
+        print_entry(out, (*c)->name, NULL, COMMAND_COLUMN, (*c)->summary);
+    }
     snprintf(line, sizeof line, "%s help COMMAND shows the examples and options of a command.", command_program);
     fputc('\n', out);
     terminal_wrap(out, 0, 0, line);

@@ -141,13 +141,13 @@ program_main(const program *self, int argc, char **argv)
     child_follow_parent();
     prepare_process();
     if (argc < 2) {
-        help_of_program(stderr, self->summary, self->examples, self->commands);
+        help_of_program(stderr, self);
         return EXIT_USAGE;
     }
     if (is_help(argv[1]) && argc > 2 && !is_help(argv[2]))
         return run_named(self, 2, (char *[]){ argv[2], (char[]){ "--help" }, NULL });
     if (is_help(argv[1])) {
-        help_of_program(stdout, self->summary, self->examples, self->commands);
+        help_of_program(stdout, self);
         return command_flush(NULL);
     }
     if (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-V") == 0) {
