@@ -34,6 +34,10 @@ done
 (cd "$SRCDIR" && ! grep -rIniwE 'liars?|bears?|borne|rooms?|anew|alike|owes?|owed|whoever|dealt' man include src apps doc) >out
 result $? "the pages and the sources use no retired word"
 
+(cd "$man" && printf '%s\n' *.[1357]) | grep -vx p2popt.1 | sort >pages
+sed -n '/^\.Sh PAGES BY TASK/,/^\.Sh / s/^\.It Xr \(.*\) /\1./p' "$man/p2popt.1" | sort | diff pages - >out
+result $? "the map of p2popt(1) has each page once"
+
 for program in p2popt p2popt-lab; do
     for command in $($program --help | sed -n 's/^  \([a-z]*\) .*/\1/p'); do
         $program "$command" --help | "$helpers/check-options" "$man/$program-$command.1" >out 2>&1
@@ -59,7 +63,7 @@ form methods ".It Messages" ".It Compressor" ".It Topology" ".It Convergence" So
 result $? "the list says how each method was checked, and the pages do not repeat it"
 form compressors ".It Class" ".It Bits"
 form aggregators ".It Needs" ".It Guarantee" ".It Cost" Source:
-form problems ".It Constants" Source:
+form problems Constants: Source:
 form topologies
 p2popt list --long compressors | "$helpers/check-classes" compressors COMPRESSORS >out 2>&1
 result $? "each compressor has the classes and the source of the registry"
