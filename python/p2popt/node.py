@@ -100,7 +100,7 @@ def disconnect_node(node: Any, then: Callable[[int], None]) -> None:
     if _is_interrupted():
         lib.p2p_node_suspend(node)
     error = sys.exception() or getattr(sys, "last_value", None)
-    linger, patience = (0.3, 5) if isinstance(error, KeyboardInterrupt) else (60, None)
+    linger, patience = (0.3, 5) if isinstance(error, KeyboardInterrupt) else (86400, None)
     if is_in_callback():  # another thread would wait for ever until the callback returns
         then(lib.p2p_node_disconnect(node, linger))
     else:

@@ -366,3 +366,24 @@ def test_a_program_that_has_caught_an_interrupt_can_be_started_again():
         subprocess.run([sys.executable, "-c", INTERRUPTED, *endpoints], check=True, timeout=5 * PATIENCE)
         with Process(node, 1) as restarted:
             assert restarted.result() >= 10
+
+
+@pytest.mark.parametrize(
+    "keys", [{}, dict(method="sparseloco", topology="complete")], ids=["DataParallel", "Optimizer"]
+)
+def test_a_model_that_travels_for_minutes_ends_no_node(keys):
+    def node(swarm, rank):
+        torch.manual_seed(rank)
+        model = nn.Linear(1000, 200, bias=False)  # 114 s on the line
+        optimizer = torch.optim.SGD(model.parameters(), 0.01)
+        if keys:
+            optimizer = Optimizer(optimizer, model, swarm)
+        sync = optimizer if keys else p2popt.torch.DataParallel(model, swarm, bandwidth="56kbit", latency="30ms")
+        while sync.round < 2:
+            optimizer.zero_grad()
+            model(torch.randn(2, 1000)).square().mean().backward()
+            optimizer.step()
+        sync.leave()
+        return model.weight.sum().item()
+
+    assert len(set(p2popt.simulate(4, bandwidth="56kbit", latency="30ms", **keys).run(node))) == 1

@@ -9,7 +9,6 @@
 
 /* Adam amplifies small entries, such as those of rare words. With one norm for a whole tensor, they would be lost. */
 static const char default_compressor[] = "qinf:bits=5,bucket=512";
-static const double slow_link = 1.25e6; /* bytes per second */
 
 static p2p_status
 refuse(const p2p_swarm *swarm, const char *key, const char *why)
@@ -58,40 +57,15 @@ p2pi_averager_swarm_new(p2p_swarm **out, const p2p_swarm *given)
     return st;
 }
 
-/* No sign of life arrives while a message travels. */
-static p2p_status
-extend_timeouts(p2p_swarm *self, double bytes)
-{
-    const struct {
-        const char *key;
-        double seconds;
-    } timeouts[] = { { "round-timeout-most", self->values.round_timeout_most },
-                     { "round-timeout", self->values.round_timeout },
-                     { "connect-timeout", self->values.connect_timeout } };
-    p2p_status st = P2P_OK;
-
-    for (size_t i = 0; i < sizeof timeouts / sizeof *timeouts && st == P2P_OK; i++) {
-        char text[32];
-
-        snprintf(text, sizeof text, "%.0f", fmin(timeouts[i].seconds + floor(bytes / slow_link), 86400));
-        if (!p2pi_swarm_is_given(self, timeouts[i].key))
-            st = p2p_swarm_set(self, timeouts[i].key, text);
-    }
-    return st;
-}
-
 p2p_status
 p2pi_averager_swarm_finish(p2p_swarm *self, const p2pi_slicing *slicing, int hops, size_t longest)
 {
-    const double bytes = slicing->bytes * (hops == 1 ? (double)slicing->nodes - 1 : 1);
     char purpose[P2PI_SPEC_MAX];
-    p2p_status st;
 
     snprintf(purpose, sizeof purpose, "averager:compressor=(%s),entries=%zu,hops=%d,layers=%u",
              self->values.compressor.s, slicing->entries, hops, slicing->checksum);
     /* The steps continue at full speed without a failed node. Only a node that is alone waits for return-timeout. */
     self->values.connect_timeout = fmax(self->values.connect_timeout, self->values.return_timeout);
     self->values.return_timeout = 0;
-    st = p2pi_channel_swarm_describe(self, purpose, longest);
-    return st == P2P_OK ? extend_timeouts(self, bytes) : st;
+    return p2pi_channel_swarm_describe(self, purpose, longest);
 }

@@ -19,8 +19,6 @@ from ._untrained import Constants, Statistics, classify_buffers
 from ._vector import Vector, checksum, real
 
 ENDLESS = 4_000_000_000  # the maximum of the swarm key `rounds`
-_SLOW_LINK = 1_250_000  # bytes a second
-_TIMEOUTS = ("round_timeout", "round_timeout_most", "connect_timeout")
 _HEAD = struct.Struct("<Q")  # begins the kept data: the rounds of earlier runs
 
 
@@ -36,14 +34,11 @@ def _size_of_step(optimizer: torch.optim.Optimizer) -> float:
     return sum(1.0 if rate is None else float(rate) for rate in rates)
 
 
-def adapt(swarm: Swarm, vector: Vector) -> Swarm:
+def adapt(swarm: Swarm) -> Swarm:
     if len(swarm) == 2 and canonical_spec(swarm, "topology") in ("ring", "path"):
         swarm = swarm.replace(topology="complete")  # the same graph, but neither node depends on the other
-    # A node that joins gets the whole model from each neighbour. No sign of life arrives during this transfer.
-    transfer = min(len(swarm), 8) * vector.x.nbytes // _SLOW_LINK
-    timeouts = {name: min(float(swarm[name]) + transfer, 86400) for name in _TIMEOUTS}
     rounds = ENDLESS if swarm["rounds"] == "auto" else swarm["rounds"]
-    return swarm.with_defaults(search=False, **timeouts).replace(rounds=rounds, tolerance=0)  # training has no checks
+    return swarm.with_defaults(search=False).replace(rounds=rounds, tolerance=0)  # training has no checks
 
 
 class Replica:
@@ -82,7 +77,7 @@ class Replica:
         own = zlib.crc32(vector.x)
         kept = _HEAD.pack(earlier or 0) + self._constants.pack()
         self.node = Node(
-            adapt(swarm, vector), vector.x, layers=vector.shapes, formats=vector.formats, kept=kept, state=state
+            adapt(swarm), vector.x, layers=vector.shapes, formats=vector.formats, kept=kept, state=state
         )
         try:
             self._rounds = int(self.node.swarm["rounds"])

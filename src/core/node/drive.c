@@ -113,7 +113,8 @@ p2pi_drive_link(p2pi_link **out, const p2p_node_config *config, void *context, p
         .message_bound = limits.longest,
         .burst = limits.burst,
         .helpers = count_helpers(limits, config, near.degree),
-        .linger = fmin(v->round_timeout, 60),
+        .linger = fmin(v->round_timeout, P2PI_LINGER_MOST),
+        .drains = !(v->aggregator.traits & P2P_SPEC_ROBUST), /* a Byzantine node could read slowly */
         .timeout = v->round_timeout,
         .direct = config->swarm->is_launched,
         .client = client,

@@ -21,6 +21,7 @@ libinternal_la_SOURCES += \
 	%D%/zmq/zmq_link.c %D%/zmq/zmq_link.h \
 	%D%/zmq/zmq_memory.c %D%/zmq/zmq_memory.h \
 	%D%/zmq/zmq_packet.c %D%/zmq/zmq_packet.h \
+	%D%/zmq/zmq_pieces.c %D%/zmq/zmq_pieces.h \
 	%D%/zmq/zmq_peer.c %D%/zmq/zmq_peer.h \
 	%D%/zmq/zmq_server.c %D%/zmq/zmq_server.h \
 	%D%/zmq/zmq_socket.c %D%/zmq/zmq_socket.h \

@@ -22,12 +22,13 @@ framed(size_t len, int is_encrypted)
 size_t
 p2pi_stream_bytes(size_t len, int is_encrypted)
 {
-    const size_t piece = is_encrypted ? P2PI_CURVE_FRAME_BYTES : P2PI_PLAIN_FRAME_BYTES;
+    const size_t rest = len % P2PI_PIECE_BYTES;
 
-    if (len <= piece)
+    if (p2pi_pieces(len) == 0)
         return framed(len, is_encrypted);
-    return framed(sizeof(uint64_t), is_encrypted) + len / piece * framed(piece, is_encrypted) +
-           (len % piece > 0 ? framed(len % piece, is_encrypted) : 0);
+    return framed(P2PI_ANNOUNCEMENT_BYTES, is_encrypted) + framed(0, is_encrypted) +
+           (rest > 0 ? framed(rest, is_encrypted) : 0) +
+           len / P2PI_PIECE_BYTES * framed(P2PI_PIECE_BYTES, is_encrypted);
 }
 
 size_t

@@ -8,15 +8,24 @@
 #include <stddef.h>
 
 /*
- * A message above these bytes travels in several frames, which the receiver copies into one packet. The first frame has
- * the length of the message in 8 bytes, little-endian, and the others have its pieces.
+ * A message of at least P2PI_PIECE_BYTES travels in pieces, after an announcement (zmq/zmq_pieces.h). A piece has the
+ * size of a record of TLS. Three neighbours that share a line of 56 kbit/s each get one within the default timeout.
  */
-enum {
-    /* A chunk fits into one frame. For much longer frames, malloc would take new pages each time. */
-    P2PI_PLAIN_FRAME_BYTES = (1 << 22) + (1 << 12),
-    /* ZeroMQ has one limit for all frames of a socket, so a stranger can fill a frame of this size in its handshake. */
-    P2PI_CURVE_FRAME_BYTES = 1 << 18
-};
+enum { P2PI_PIECE_BYTES = 1 << 14, P2PI_ANNOUNCEMENT_BYTES = 12 };
+
+/** Returns the number of pieces of a message. 0: it travels whole. */
+static inline size_t
+p2pi_pieces(size_t len)
+{
+    return len < P2PI_PIECE_BYTES ? 0 : (len - 1) / P2PI_PIECE_BYTES + 1;
+}
+
+/** Returns the bytes of the next piece, if `left` > 0 bytes are missing. Only the first piece may be short. */
+static inline size_t
+p2pi_next_piece_bytes(size_t left)
+{
+    return (left - 1) % P2PI_PIECE_BYTES + 1;
+}
 
 enum { P2PI_SEGMENT_BYTES = 1448 }; /* of the stream in a packet, with an MTU of 1500 */
 

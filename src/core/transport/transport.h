@@ -42,6 +42,8 @@ typedef struct {
     /** The proxy or the relay on the way to a neighbour has begun to fail. The link tries again. */
     void (*hindered)(void *user, size_t neighbour, const char *why);
     int is_encrypted; /* the simulator charges the bytes of CURVE */
+    /** A long message of a neighbour begins, or a piece of it has arrived. sender: its rank. This function may be NULL. */
+    void (*arriving)(void *user, uint32_t sender, size_t received, size_t len);
 } p2pi_link_client;
 
 typedef struct p2pi_link p2pi_link;

@@ -51,8 +51,9 @@ typedef enum {
 
 /** The meaning of the one flag depends on the kind. */
 enum {
-    P2PI_FLAG_STOP = 1, /* ENQUIRY: a request to stop */
-    P2PI_FLAG_GREET = 1 /* HELLO: a request for the hello of the receiver */
+    P2PI_FLAG_STOP = 1,  /* ENQUIRY: a request to stop */
+    P2PI_FLAG_GREET = 1, /* HELLO: a request for the hello of the receiver */
+    P2PI_FLAG_WAIT = 1   /* MODEL_REQUEST: a model is arriving at the sender, which needs no other one now */
 };
 
 /** No stop round. */

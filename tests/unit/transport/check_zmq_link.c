@@ -36,8 +36,9 @@ typedef struct {
     char text[64]; /* last message */
     size_t len;
     char notice[256];
-    int origin;  /* descriptor of the connection of the last message */
-    int replies; /* reply to each message */
+    size_t pieces, received; /* of long messages; bytes of the last one */
+    int origin;              /* descriptor of the connection of the last message */
+    int replies;             /* reply to each message */
 } party;
 
 static party a, b;
@@ -69,6 +70,17 @@ arrived(void *user, uint32_t sender, p2pi_packet *packet)
     if (p->replies)
         p->replies = p->link->vt->reply(p->link, packet) + 1;
     p->link->vt->release(p->link, packet);
+}
+
+static void
+arriving(void *user, uint32_t sender, size_t received, size_t len)
+{
+    party *p = user;
+
+    ck_assert_uint_eq(sender, p == &a ? 9 : 7);
+    ck_assert_uint_le(received, len);
+    p->pieces++;
+    p->received = received;
 }
 
 static void
@@ -124,7 +136,9 @@ open_party(party *p, const party *other, uint32_t rank, int secure, const char *
         .members = members,
         .message_bound = bound,
         .linger = linger,
-        .client = { p, arrived, changed, noticed, NULL, secure },
+        .drains = 1,
+        .rank = rank == 7 ? 9 : 7,
+        .client = { p, arrived, changed, noticed, NULL, secure, arriving },
     };
 
     snprintf(peer.endpoint, sizeof peer.endpoint, "%s", other->endpoint);
@@ -265,7 +279,7 @@ START_TEST(strangers_are_refused)
     ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
     wait_for(b.refused && a.noticed);
     ck_assert_ptr_nonnull(strstr(a.notice, b.identity.public_key));
-    ck_assert_ptr_nonnull(strstr(a.notice, "a stranger at 127.1.0.0 was refused"));
+    ck_assert_ptr_nonnull(strstr(a.notice, "a stranger at 127.1.0.9 was refused"));
     ck_assert_int_eq(send_text(&b, "let me in", 100), 0);
     ck_assert_uint_eq(b.up, 0);
     ck_assert_uint_eq(a.got, 0);
@@ -378,10 +392,10 @@ START_TEST(long_messages_do_not_pass)
 }
 END_TEST
 
-START_TEST(messages_of_several_frames_pass_up_to_the_bound)
+START_TEST(long_messages_arrive_in_pieces_up_to_the_bound)
 {
-    const size_t frame = _i ? P2PI_CURVE_FRAME_BYTES : P2PI_PLAIN_FRAME_BYTES;
-    const size_t lengths[] = { frame, frame + 1, 2 * frame, 9000000 };
+    const size_t lengths[] = { P2PI_PIECE_BYTES - 1, P2PI_PIECE_BYTES, P2PI_PIECE_BYTES + 1, 9000000 };
+    size_t pieces = 0;
 
     bound = 9000000;
     open_both(_i);
@@ -397,8 +411,10 @@ START_TEST(messages_of_several_frames_pass_up_to_the_bound)
         a.link->vt->release(a.link, packet);
         wait_for(b.got == k + 1);
         ck_assert(b.len == lengths[k] && b.digest == digest && b.sender == (_i ? 7 : P2PI_SENDER_UNKNOWN));
+        pieces += p2pi_pieces(lengths[k]) + (k > 0); /* with the announcement */
+        ck_assert_uint_eq(b.pieces, pieces);
     }
-    ck_assert_int_eq(send_text(&a, "too long", bound + 1), 1);
+    send_text(&a, "too long", 550 * P2PI_PIECE_BYTES); /* its connection may end before the last piece */
     wait_for(a.down);
     ck_assert_uint_eq(b.got, 4);
     close_both();
@@ -419,29 +435,46 @@ START_TEST(a_huge_buffer_is_kept_from_its_third_use)
 }
 END_TEST
 
-/* The first model would keep a frame of 4 MiB for the whole run. */
-START_TEST(a_message_of_a_new_length_leaves_no_anchor)
+static void
+send_frame(void *socket, const void *bytes, size_t len, int flags)
 {
-    void *context = zmq_ctx_new(), *in = zmq_socket(context, ZMQ_PAIR), *out = zmq_socket(context, ZMQ_PAIR);
-    p2pi_zmq_spares sender = { 0 }, receiver = { 0 };
+    ck_assert_int_eq(zmq_send(socket, bytes, len, flags), (int)len);
+}
 
-    ck_assert(zmq_bind(in, "inproc://pieces") == 0 && zmq_connect(out, "inproc://pieces") == 0);
-    for (size_t k = 0; k < 2; k++) {
-        p2pi_zmq_packet *packet = p2pi_zmq_packet_new(&sender, 300000);
+static void
+send_first_piece(void *socket, uint64_t len, const uint8_t *bytes, size_t first)
+{
+    uint8_t announcement[P2PI_ANNOUNCEMENT_BYTES] = { [8] = 7 };
 
-        ck_assert(p2pi_zmq_packet_share_pieces(out, packet, 100000));
-        p2pi_zmq_packet_release(&sender, packet);
-        ck_assert_int_eq(zmq_poll(&(zmq_pollitem_t){ in, 0, ZMQ_POLLIN, 0 }, 1, -1), 1);
-        packet = p2pi_zmq_packet_receive(&receiver, in);
-        ck_assert(p2pi_zmq_packet_complete(&receiver, packet, in, 300000));
-        p2pi_zmq_packet_release(&receiver, packet);
-        ck_assert_int_eq(receiver.memory.anchors > 0, k > 0);
-    }
-    p2pi_zmq_spares_clear(&sender);
-    p2pi_zmq_spares_clear(&receiver);
-    zmq_close(in);
-    zmq_close(out);
+    memcpy(announcement, &len, sizeof len);
+    send_frame(socket, announcement, sizeof announcement, ZMQ_SNDMORE);
+    send_frame(socket, "", 0, 0);
+    send_frame(socket, bytes, first, 0);
+}
+
+/* A connection can lose the beginning or the end of a long message. */
+START_TEST(incomplete_messages_are_discarded)
+{
+    static const uint8_t piece[P2PI_PIECE_BYTES];
+    void *context = zmq_ctx_new();
+    void *dealer = zmq_socket(context, ZMQ_DEALER);
+
+    bound = 100000;
+    open_both(0);
+    ck_assert_int_eq(zmq_connect(dealer, b.endpoint), 0);
+    send_frame(dealer, piece, sizeof piece, 0);
+    send_first_piece(dealer, 2 * sizeof piece + 5, piece, 5);
+    send_frame(dealer, piece, sizeof piece, 0);
+    send_frame(dealer, "whole", 5, 0);
+    send_frame(dealer, piece, sizeof piece, 0);
+    send_first_piece(dealer, 2 * sizeof piece + 5, piece, 5);
+    send_first_piece(dealer, sizeof piece + 9, piece, 9);
+    send_frame(dealer, piece, sizeof piece, 0);
+    wait_for(b.got == 2);
+    ck_assert(b.len == sizeof piece + 9 && b.pieces == 8);
+    zmq_close(dealer);
     zmq_ctx_term(context);
+    close_both();
 }
 END_TEST
 
@@ -465,10 +498,10 @@ START_TEST(a_buffer_is_reused_after_its_last_frame)
 }
 END_TEST
 
-/* A greeting of ZMTP 3.0, and the header of a command of 320 KiB. The connection ends before the handshake times out. */
+/* A greeting of ZMTP 3.0, and the header of a command of 20 KiB. The connection ends before the handshake times out. */
 START_TEST(strangers_cannot_announce_long_frames)
 {
-    static const uint8_t hello[73] = { 0xff, [9] = 0x7f, 3, 0, 'C', 'U', 'R', 'V', 'E', [64] = 6, [70] = 0x05 };
+    static const uint8_t hello[73] = { 0xff, [9] = 0x7f, 3, 0, 'C', 'U', 'R', 'V', 'E', [64] = 6, [71] = 0x50 };
     struct sockaddr_in at = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
     const struct timeval timeout = { 10, 0 };
     const int fd = socket(AF_INET, SOCK_STREAM, 0);
@@ -748,7 +781,7 @@ open_with_a_behind_nat(void)
 
 START_TEST(a_node_behind_nat_receives_over_its_own_connection)
 {
-    bound = P2PI_CURVE_FRAME_BYTES + 1000;
+    bound = 3 * P2PI_PIECE_BYTES + 1000;
     open_with_a_behind_nat();
     ck_assert(!send_text(&b, "early", 5) && send_text(&a, "hello", 5));
     wait_for(b.up == 1);
@@ -904,10 +937,10 @@ zmq_link_suite(void)
     tcase_add_loop_test(tc, long_messages_do_not_pass, 0, 2);
     tcase_add_loop_test(tc, bytes_that_are_no_zeromq_do_no_harm, 0, 2);
     tcase_add_test(tc, connections_without_acknowledgements_are_made_again);
-    tcase_add_loop_test(tc, messages_of_several_frames_pass_up_to_the_bound, 0, 2);
+    tcase_add_loop_test(tc, long_messages_arrive_in_pieces_up_to_the_bound, 0, 2);
     tcase_add_test(tc, a_buffer_is_reused_after_its_last_frame);
     tcase_add_test(tc, a_huge_buffer_is_kept_from_its_third_use);
-    tcase_add_test(tc, a_message_of_a_new_length_leaves_no_anchor);
+    tcase_add_test(tc, incomplete_messages_are_discarded);
     tcase_add_test(tc, strangers_cannot_announce_long_frames);
     tcase_add_test(tc, odd_messages_arrive_as_bytes);
     tcase_add_test(tc, an_address_keeps_one_half_open_connection);

@@ -330,9 +330,22 @@ p2pi_means_send(p2pi_means *self, double pause)
     p2pi_outbox_flood(self->outbox, P2PI_NOBODY, P2PI_MEAN, bytes, (size_t)(w.at - bytes));
 }
 
+static size_t
+count_arriving(const p2pi_node_state *node)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        count += p2pi_is_arriving(node, i);
+    return count;
+}
+
+/* A contribution may wait behind a long message. Its repetition would only fill the line further. */
 void
 p2pi_means_tick(p2pi_means *self)
 {
+    if (count_arriving(self->node) > p2pi_doubted(self->node))
+        self->stale = 0;
     if (self->open && self->stale && !is_complete(self))
         p2pi_outbox_flood(self->outbox, P2PI_NOBODY, P2PI_MEAN, NULL, 0);
     self->overdue = self->stale;

@@ -31,6 +31,7 @@ struct p2pi_model_transfer {
     size_t first, received;
     uint32_t round;            /* of the newest model that was received */
     double since, deferred_at; /* when the node began to ask; when a neighbour last deferred its reply */
+    double looked_at;          /* time of the last p2pi_model_transfer_choose */
     void *kept;
     size_t kept_len;
     int common_kept;
@@ -208,25 +209,48 @@ p2pi_model_transfer_fetch(p2pi_model_transfer *self, size_t first, int keeps_own
         return p2pi_fail_memory("node", model_bytes(self->node));
     self->state = FETCHING;
     self->first = first;
-    self->since = self->deferred_at = self->node->now;
+    self->since = self->node->now;
+    self->deferred_at = self->node->now;
+    self->looked_at = self->node->now;
     return P2P_OK;
 }
 
+static size_t
+count_arriving(const p2pi_model_transfer *self)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        count += is_needed(self, i) && p2pi_is_arriving(self->node, i);
+    return count;
+}
+
+/* A node that joins has no other sign of life. */
 void
 p2pi_model_transfer_request(p2pi_model_transfer *self, size_t i)
 {
-    if (is_needed(self, i))
+    p2pi_header h = p2pi_outbox_header(self->outbox, P2PI_MODEL_REQUEST, 0, 0);
+
+    h.flags = P2PI_FLAG_WAIT;
+    if (is_needed(self, i) && !p2pi_is_arriving(self->node, i))
         p2pi_outbox_control(self->outbox, i, P2PI_MODEL_REQUEST, 0, NULL, 0);
+    else if (self->first != P2PI_NOBODY && count_arriving(self) > 0)
+        p2pi_outbox_send(self->outbox, i, p2pi_outbox_packet(self->outbox, &h, NULL));
 }
 
-/* A session gets at most one model in a round-timeout, because requests are repeated while it travels. */
+/*
+ * A session gets at most one model in a round-timeout, because requests are repeated until its first piece arrives.
+ * Such a request may also have waited behind a long message.
+ */
 void
 p2pi_model_transfer_note_request(p2pi_model_transfer *self, const p2pi_node_message *message)
 {
+    const p2pi_node_state *node = self->node;
     source *s = &self->of[message->from];
+    const double asked_at = node->now - node->values->round_timeout;
+    const bool was_served = s->session == message->header.session && s->served_at > -INFINITY;
 
-    s->wants |=
-        s->session != message->header.session || self->node->now - s->served_at > self->node->values->round_timeout;
+    s->wants |= !was_served || asked_at > fmax(s->served_at, node->incoming[message->from].piece_at);
     s->session = message->header.session;
 }
 
@@ -397,6 +421,19 @@ must_wait(p2pi_model_transfer *self, size_t doubted)
     return self->first != P2PI_NOBODY ? missing > 0 : p2pi_quorum_waits(self->node, missing, &self->since);
 }
 
+/* The timeouts stand still while a model of an honest neighbour arrives. */
+static void
+hold_timeouts(p2pi_model_transfer *self, size_t doubted)
+{
+    const double passed = self->node->now - self->looked_at;
+
+    self->looked_at = self->node->now;
+    if (count_arriving(self) <= doubted)
+        return;
+    self->since = fmin(self->since + passed, self->node->now);
+    self->deferred_at = self->node->now;
+}
+
 /* A node that joins counts its own x_0 only if it has too few other models. */
 int
 p2pi_model_transfer_choose(p2pi_model_transfer *self)
@@ -404,8 +441,11 @@ p2pi_model_transfer_choose(p2pi_model_transfer *self)
     const size_t doubted = p2pi_doubted(self->node);
     const int joins = self->first != P2PI_NOBODY;
 
-    if (self->state != FETCHING || must_wait(self, doubted))
-        return self->state != FETCHING;
+    if (self->state != FETCHING)
+        return 1;
+    hold_timeouts(self, doubted);
+    if (must_wait(self, doubted))
+        return 0;
     self->state = FETCHED;
     if (self->received == 0 || self->received < 2 * doubted) {
         free(self->chosen);

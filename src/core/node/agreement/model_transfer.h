@@ -4,7 +4,8 @@
  * If the nodes have different x_0, each node copies the model of its parent in the spanning tree. A node that joins
  * copies the iterate of one neighbour. It sends MODEL_REQUEST messages until it gets a MODEL: the vector, then the
  * kept data. Within a round, the parts of an iterate can be from two rounds. The neighbour then replies with an empty
- * MODEL, which keeps the node waiting, and sends the iterate after its round.
+ * MODEL, which keeps the node waiting, and sends the iterate after its round. While the pieces of a model arrive, the
+ * timeouts stand still, and the requests only tell the neighbours to wait.
  *
  * If the aggregator tolerates f > 0 Byzantine nodes, a node takes the median of each entry over at least 2 f + 1
  * models, so that f + 1 of them bound it from each side. Kept data must be equal at f + 1 neighbours. A node with only

@@ -5,6 +5,8 @@
 #include <math.h>
 #include <p2popt/unstable/units.h>
 
+enum { SLOWDOWN = 10 }; /* of a site or a line that still takes part */
+
 /* All times are in timeouts. */
 static const double drop_debt = 1.5, max_debt = 4;
 static const double repaid = 0.02; /* debt that expires in one timeout */
@@ -13,9 +15,10 @@ typedef struct {
     double lag, lagged_at; /* in this hop; time of the last tick that counted */
     double work;           /* seconds, as the neighbour has reported */
     double debt;
-    int excused;      /* in this hop */
-    int catches_up;   /* in this hop */
-    uint32_t reached; /* largest earlier round that it has reported */
+    double transfer, last_transfer; /* seconds in which its pieces have arrived, in this hop and in the one before */
+    int excused;                    /* in this hop */
+    int catches_up;                 /* in this hop */
+    uint32_t reached;               /* largest earlier round that it has reported */
 } account;
 
 struct p2pi_stalls {
@@ -60,7 +63,6 @@ measure_work(p2pi_stalls *self, int new_hop)
 static double
 slow_site_seconds(const p2pi_stalls *self)
 {
-    enum { SLOWDOWN = 10 };
     const p2pi_node_state *node = self->node;
     size_t count = 0;
 
@@ -74,6 +76,16 @@ slow_site_seconds(const p2pi_stalls *self)
                 node->values->round_timeout_most);
 }
 
+static double
+slow_line_seconds(const p2pi_stalls *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        self->column[i] = fmax(self->of[i].transfer, self->of[i].last_transfer);
+    return SLOWDOWN * p2pi_quorum_value(node, self->column, node->near.degree);
+}
+
 /* A long pause between two ticks is the fault of this node. */
 void
 p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout)
@@ -85,7 +97,7 @@ p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout)
         measure_work(self, new_hop);
     self->previous = self->ticked_at;
     self->ticked_at = node->now;
-    self->timeout = waits ? fmax(timeout, slow_site_seconds(self)) : timeout;
+    self->timeout = waits ? fmax(timeout, fmax(slow_site_seconds(self), slow_line_seconds(self))) : timeout;
     self->passed = fmin((node->now - self->previous) / self->timeout, 0.25);
     for (size_t i = 0; i < node->near.degree; i++) {
         account *a = &self->of[i];
@@ -93,7 +105,9 @@ p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout)
         if (p2pi_takes_part(node, i))
             a->debt = fmax(a->debt - repaid * self->passed, 0);
         if (new_hop)
-            *a = (account){ 0, NAN, a->work, a->debt, .reached = a->reached };
+            *a = (account){ 0, NAN, a->work, a->debt, .last_transfer = a->transfer, .reached = a->reached };
+        if (p2pi_is_arriving(node, i) && p2pi_takes_part(node, i))
+            a->transfer += self->passed * self->timeout;
     }
     self->round = node->round;
     self->hop = hop;
@@ -147,8 +161,9 @@ p2pi_stalls_lags(p2pi_stalls *self, size_t i)
     a->debt += self->passed * (1 + (double)node->tolerated * fmin(node->waiting, 3));
     if (a->debt <= max_debt && a->lag <= 1 + a->excused / (1.0 + node->waiting))
         return P2PI_NO_CHANGE;
-    return p2pi_because(P2PI_LOST, "it has held up the round for %s",
-                        p2p_quantity_format(P2P_TIME, a->lag * self->timeout).s);
+    return p2pi_because(P2PI_LOST, "it has held up the round for %s%s",
+                        p2p_quantity_format(P2P_TIME, a->lag * self->timeout).s,
+                        a->transfer > 0 ? " with a long message; if its line is slow, raise round-timeout" : "");
 }
 
 int

@@ -14,7 +14,8 @@
  * reached a new round, so a Byzantine node gains at most half a timeout for each round of the run.
  *
  * The timeout grows to ten times the median work of the nodes, so that a site with a tenth of the speed takes part.
- * The work of a node is the time between two of its waits. Heartbeats report it.
+ * The work of a node is the time between two of its waits. Heartbeats report it. The timeout also grows to ten times the
+ * time for which the pieces of f + 1 neighbours arrive in a hop. The pieces of f neighbours alone gain nothing.
  *
  * All times are measured at ticks, so a round costs nothing.
  */

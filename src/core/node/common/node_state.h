@@ -75,6 +75,12 @@ typedef struct {
     unsigned char unanswered; /* hellos that this node has sent since the last welcome or connection */
 } p2pi_session;
 
+/** The last long message of a neighbour. */
+typedef struct {
+    size_t received, len; /* bytes. They are equal unless some pieces are missing */
+    double piece_at;      /* time of its last piece */
+} p2pi_incoming;
+
 typedef struct {
     size_t down;       /* edges of the swarm that are down */
     size_t reached;    /* nodes that this node can reach, itself included */
@@ -119,12 +125,13 @@ typedef struct {
     double grace;       /* seconds for which only the ends of an edge know of its failure (membership/grace.h) */
 
     /* written by one component each */
-    const p2pi_edge_state *edges; /* members.c */
-    const p2pi_session *sessions; /* handshake.c */
-    const uint32_t *roster;       /* roster.c: replaces layout->parent; NULL: the swarm begins with all nodes */
-    p2pi_run run;                 /* readmission.c */
-    p2pi_connectivity graph;      /* link_state.c */
-    p2pi_common_tree tree;        /* link_state.c */
+    const p2pi_edge_state *edges;  /* members.c */
+    const p2pi_session *sessions;  /* handshake.c */
+    const uint32_t *roster;        /* roster.c: replaces layout->parent; NULL: the swarm begins with all nodes */
+    p2pi_run run;                  /* readmission.c */
+    p2pi_connectivity graph;       /* link_state.c */
+    p2pi_common_tree tree;         /* link_state.c */
+    const p2pi_incoming *incoming; /* failure_detector.c: by neighbour */
     unsigned waiting;  /* failure_detector.c: length of the queue of nodes whose rounds wait for this node */
     uint64_t *ignored; /* quorum.c: by neighbour, a bit for each kind of claim that was logged */
 } p2pi_node_state;
@@ -170,6 +177,17 @@ static inline int
 p2pi_takes_part(const p2pi_node_state *node, size_t i)
 {
     return node->edges[i].standing == P2PI_LIVE || node->edges[i].standing == P2PI_AWAITED;
+}
+
+/** Returns true while the pieces of a long message of the neighbour arrive. */
+static inline bool
+p2pi_is_arriving(const p2pi_node_state *node, size_t i)
+{
+    const p2pi_incoming *m = &node->incoming[i];
+    const double silence = node->now - m->piece_at;
+
+    return m->received < m->len &&
+           (silence <= node->values->round_timeout || silence <= node->values->round_timeout_most);
 }
 
 /** Returns 1 if the neighbour has left the run in order, which is no failure. i may be P2PI_NOBODY. */

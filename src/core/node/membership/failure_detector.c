@@ -22,15 +22,20 @@ struct p2pi_failure_detector {
     const p2pi_node_state *node;
     int ticked;     /* in this round */
     double *column; /* scratch: a number for each neighbour */
+    p2pi_incoming *incoming;
     timer of[];
 };
 
 p2pi_failure_detector *
-p2pi_failure_detector_new(const p2pi_node_state *node)
+p2pi_failure_detector_new(p2pi_node_state *node)
 {
     double *column = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *column);
+    p2pi_incoming *incoming = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *incoming);
 
-    return column != NULL ? P2PI_COMPONENT(p2pi_failure_detector, node, .column = column) : NULL;
+    if (column == NULL || incoming == NULL)
+        return NULL;
+    node->incoming = incoming;
+    return P2PI_COMPONENT(p2pi_failure_detector, node, .column = column, .incoming = incoming);
 }
 
 void
@@ -39,6 +44,8 @@ p2pi_failure_detector_note(p2pi_failure_detector *self, size_t i, p2pi_sign sign
     timer *t = &self->of[i];
 
     t->received |= sign == P2PI_SIGN_MESSAGE;
+    if (sign == P2PI_SIGN_MESSAGE || sign == P2PI_SIGN_DISCONNECTED) /* a long message has arrived, or is lost */
+        self->incoming[i].len = self->incoming[i].received;
     if (sign == P2PI_SIGN_EXPECTED || sign == P2PI_SIGN_REJOINED) {
         t->received_at = self->node->now;
         t->unreachable = 0;
@@ -55,6 +62,13 @@ p2pi_failure_detector_note(p2pi_failure_detector *self, size_t i, p2pi_sign sign
         t->down = sign == P2PI_SIGN_DISCONNECTED;
         t->down_at = self->node->now;
     }
+}
+
+void
+p2pi_failure_detector_piece(p2pi_failure_detector *self, size_t i, size_t received, size_t len)
+{
+    self->of[i].received = 1;
+    self->incoming[i] = (p2pi_incoming){ received, len, self->node->now };
 }
 
 void
@@ -111,6 +125,18 @@ p2pi_failure_detector_confirmed(const p2pi_failure_detector *self)
                                       : fmax(node->values->round_timeout, node->values->round_timeout_most);
 }
 
+static int
+explain_silence(const p2pi_incoming *message, double seconds)
+{
+    const p2p_quantity_text time = p2p_quantity_format(P2P_TIME, seconds);
+
+    if (message->received == message->len)
+        return p2pi_because(1, "silent for %s", time.s);
+    return p2pi_because(
+        1, "silent for %s after %zu of the %zu bytes of a message; if its line is slow, raise round-timeout", time.s,
+        message->received, message->len);
+}
+
 /*
  * A lost connection and a failed send count after a delay. The last messages of the neighbour travel on another
  * connection and may still be unread. One of them may be its bye.
@@ -124,7 +150,7 @@ p2pi_failure_detector_expired(p2pi_failure_detector *self, size_t i, double sinc
 
     if (silence > self->node->values->round_timeout && silence > p2pi_failure_detector_seconds(self, i)) {
         t->overrun = p2pi_failure_detector_seconds(self, i);
-        return p2pi_because(1, "silent for %s", p2p_quantity_format(P2P_TIME, t->overrun).s);
+        return explain_silence(&self->incoming[i], t->overrun);
     }
     if (t->down && now - t->down_at > delay && now - t->received_at > delay)
         return p2pi_because(1, "the connection is lost");

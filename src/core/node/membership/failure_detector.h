@@ -6,7 +6,7 @@
 
 typedef struct p2pi_failure_detector p2pi_failure_detector;
 
-p2pi_failure_detector *p2pi_failure_detector_new(const p2pi_node_state *node);
+p2pi_failure_detector *p2pi_failure_detector_new(p2pi_node_state *node);
 
 typedef enum {
     P2PI_SIGN_MESSAGE,     /* a message has arrived; the next tick counts as its time */
@@ -19,6 +19,8 @@ typedef enum {
 } p2pi_sign;
 
 void p2pi_failure_detector_note(p2pi_failure_detector *self, size_t i, p2pi_sign sign);
+/** A piece of a long message has arrived. It is a sign of life, like a message. */
+void p2pi_failure_detector_piece(p2pi_failure_detector *self, size_t i, size_t received, size_t len);
 void p2pi_failure_detector_tick(p2pi_failure_detector *self);
 /** A round is complete. */
 void p2pi_failure_detector_round(p2pi_failure_detector *self);

@@ -407,6 +407,13 @@ p2pi_members_paused(const p2pi_members *self)
     return !isnan(self->paused_at) || self->sits_out;
 }
 
+void
+p2pi_members_prolong_pause(p2pi_members *self)
+{
+    if (!isnan(self->paused_at) && p2pi_doubted(self->node) == 0)
+        self->paused_at = self->node->now;
+}
+
 double
 p2pi_members_pause_ends(const p2pi_members *self)
 {

@@ -174,6 +174,12 @@ p2pi_quarantine_slept(p2pi_quarantine *self, double seconds)
         self->of[i].backlog = fmax(self->of[i].backlog, LEAK * seconds);
 }
 
+void
+p2pi_quarantine_held_back(p2pi_quarantine *self, size_t i, double seconds)
+{
+    self->of[i].backlog += LEAK * seconds;
+}
+
 /* Replies to a whole backlog would exceed the rate limit of the neighbour. It repeats the messages that still matter. */
 static int
 skips_backlog(record *r, double now)

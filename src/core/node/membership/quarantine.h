@@ -63,6 +63,8 @@ p2pi_change p2pi_quarantine_unneeded(p2pi_quarantine *self, size_t i);
 int p2pi_quarantine_accompanies(p2pi_quarantine *self, size_t i);
 /** This node has not run for some time. The messages of that time now arrive together, and exceed no rate limit. */
 void p2pi_quarantine_slept(p2pi_quarantine *self, double seconds);
+/** The same holds for the messages that have waited behind a long message of a neighbour, for this further time. */
+void p2pi_quarantine_held_back(p2pi_quarantine *self, size_t i, double seconds);
 
 /* ---- start and end of a quarantine. The start is logged */
 

@@ -193,6 +193,22 @@ arrived(void *user, uint32_t sender, p2pi_packet *packet)
     p2pi_packet_release(&self->node, &packet);
 }
 
+/* A robust swarm limits each wait in other ways (quorum.h), so pieces cannot hold it. */
+static void
+arriving(void *user, uint32_t sender, size_t received, size_t len)
+{
+    p2pi_machine *self = user;
+    const p2pi_node_state *node = &self->node;
+    const size_t i = p2pi_neighbour_of(node, sender);
+
+    if (i == P2PI_NOBODY || node->phase == P2PI_ENDED || node->edges[i].standing == P2PI_QUARANTINED)
+        return;
+    if (p2pi_is_arriving(node, i))
+        p2pi_quarantine_held_back(self->quarantine, i, node->now - node->incoming[i].piece_at);
+    p2pi_failure_detector_piece(self->failure_detector, i, received, len);
+    p2pi_redial_answered(self->redial, i);
+}
+
 /* ---- connections */
 
 static void
@@ -265,5 +281,5 @@ hindered(void *user, size_t i, const char *why)
 p2pi_link_client
 p2pi_machine_client(p2pi_machine *self)
 {
-    return (p2pi_link_client){ self, arrived, changed, noticed, hindered, p2pi_is_encrypted(&self->node) };
+    return (p2pi_link_client){ self, arrived, changed, noticed, hindered, p2pi_is_encrypted(&self->node), arriving };
 }

@@ -153,6 +153,10 @@ take_numbers(p2pi_machine *self, p2pi_node_message *message)
 static p2pi_change
 serve_model(p2pi_machine *self, p2pi_node_message *message)
 {
+    if (message->header.flags & P2PI_FLAG_WAIT) {
+        p2pi_members_prolong_pause(self->members);
+        return P2PI_NO_CHANGE;
+    }
     p2pi_model_transfer_note_request(self->model_transfer, message);
     p2pi_start_model_reply(self, message->from);
     return P2PI_NO_CHANGE;

@@ -23,14 +23,33 @@ typedef struct {
     uint8_t bytes[];
 } sim_packet;
 
+/* The bytes of the packet of a PIECE event. The event repeats until the last piece but one has arrived. */
+typedef struct {
+    double seconds; /* for a byte */
+    size_t received, len;
+} flight;
+
+enum { PIECE = -1 }; /* the reason of such an event */
+
+/* One direction of the line of a node. The connections share it, so a short packet does not wait for a long one. */
+typedef struct {
+    double free_at, short_free_at; /* end of the last transmission, and of the last short one */
+} line_queue;
+
+/* To a neighbour. */
+typedef struct {
+    double free_at; /* end of the last transmission at the bandwidth of the connection */
+    double done_at; /* end of the last transmission, also on the lines */
+} connection;
+
 typedef struct {
     p2pi_link base;
     p2pi_sim *network;
     uint32_t node;
     size_t count;
     const uint32_t *peers;
-    double *free_at;                /* by neighbour: end of the last transmission */
-    double out_free_at, in_free_at; /* end of the last transmission in each direction of the line */
+    connection *connections; /* by neighbour */
+    line_queue out, in;
     p2pi_processor processor;
     double frozen_until;
     p2pi_link_client client;
@@ -191,19 +210,35 @@ is_cut(const p2pi_sim *self, uint32_t from, uint32_t to)
     return links->cut_for == 0 || (links->cut_every > 0 ? fmod(since, links->cut_every) : since) < links->cut_for;
 }
 
-/* A packet passes its connection and the lines of both nodes at the same time. The slowest of them decides. */
 static double
-arrival(sim_link *from, size_t neighbour, size_t len)
+pass_line(line_queue *line, double start, size_t len, size_t bytes, double rate)
+{
+    const double end = transmit(&line->free_at, start, bytes, rate);
+
+    return p2pi_pieces(len) > 0 ? end : transmit(&line->short_free_at, start, bytes, rate);
+}
+
+/* The times at which the first and the last byte of a packet arrive. */
+typedef struct {
+    double first, last;
+} arrival;
+
+/* A packet passes its connection and the lines of both nodes at the same time. The slowest of them decides. */
+static arrival
+arrival_of(sim_link *from, size_t neighbour, size_t len)
 {
     p2pi_sim *self = from->network;
+    connection *c = &from->connections[neighbour];
     const double start = p2pi_processor_time(&from->processor, self->now);
     const size_t bytes = p2pi_line_bytes(len, from->client.is_encrypted);
     const double slow = slowdown(self, from->node, from->peers[neighbour]);
-    const double carried = transmit(&from->free_at[neighbour], start, bytes, self->links.bandwidth / slow);
-    const double sent = transmit(&from->out_free_at, start, bytes, self->links.line);
-    const double received = transmit(&self->link[from->peers[neighbour]].in_free_at, start, bytes, self->links.line);
+    const double carried = transmit(&c->free_at, start, bytes, self->links.bandwidth / slow);
+    const double sent = pass_line(&from->out, start, len, bytes, self->links.line);
+    const double received = pass_line(&self->link[from->peers[neighbour]].in, start, len, bytes, self->links.line);
+    const double begun = fmax(start, c->done_at);
 
-    return fmax(carried, fmax(sent, received)) + slow * self->links.latency;
+    c->done_at = fmax(fmax(begun, carried), fmax(sent, received));
+    return (arrival){ begun + slow * self->links.latency, c->done_at + slow * self->links.latency };
 }
 
 static int
@@ -219,10 +254,49 @@ is_lost(p2pi_sim *self, uint32_t from, uint32_t to)
     return u < self->links.loss;
 }
 
-static int
-carry(p2pi_sim *self, uint32_t from, uint32_t to, double time, p2pi_packet *packet)
+static void
+plan_pieces(p2pi_sim *self, event e, arrival at, size_t len)
 {
-    event e = { .time = time, .packet = packet, .node = to, .sender = from, .reason = P2PI_SIM_ARRIVAL };
+    const flight p = { (at.last - at.first) / (double)len, 0, len };
+
+    if (p2pi_pieces(len) == 0 || at.first == at.last)
+        return;
+    if ((e.packet = make_packet(NULL, sizeof p)) == NULL) {
+        self->failed = 1;
+        return;
+    }
+    memcpy(e.packet->bytes, &p, sizeof p);
+    e.time = at.first;
+    e.reason = PIECE;
+    push(self, e);
+}
+
+static void
+deliver_piece(p2pi_sim *self, event e)
+{
+    const sim_link *link = &self->link[e.node];
+    const int is_heard = link->present && link->client.arrived != NULL && link->client.arriving != NULL;
+    flight p;
+    size_t next;
+
+    memcpy(&p, e.packet->bytes, sizeof p);
+    if (is_heard)
+        link->client.arriving(link->client.user, e.sender, p.received, p.len);
+    next = p2pi_next_piece_bytes(p.len - p.received);
+    p.received += next;
+    if (!is_heard || p.received == p.len) {
+        release_packet(NULL, e.packet);
+        return;
+    }
+    memcpy(e.packet->bytes, &p, sizeof p);
+    e.time += p.seconds * (double)next;
+    push(self, e);
+}
+
+static int
+carry(p2pi_sim *self, uint32_t from, uint32_t to, arrival at, p2pi_packet *packet)
+{
+    event e = { .time = at.last, .packet = packet, .node = to, .sender = from, .reason = P2PI_SIM_ARRIVAL };
     double delay = 0;
     int times = 1;
 
@@ -242,6 +316,8 @@ carry(p2pi_sim *self, uint32_t from, uint32_t to, double time, p2pi_packet *pack
         if (times == 0)
             free(e.packet);
     }
+    if (times > 0)
+        plan_pieces(self, e, at, packet->len);
     for (int i = 0; i < times; i++)
         push(self, e);
     return 1;
@@ -255,7 +331,7 @@ send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
 
     if (!from->network->link[to].present)
         return 0;
-    return carry(from->network, from->node, to, arrival(from, neighbour, packet->len), packet);
+    return carry(from->network, from->node, to, arrival_of(from, neighbour, packet->len), packet);
 }
 
 static int
@@ -263,11 +339,11 @@ send_reply(p2pi_link *link, p2pi_packet *packet)
 {
     sim_link *from = (sim_link *)link;
     p2pi_sim *self = from->network;
+    const double time = self->now + slowdown(self, from->node, self->reply_to) * self->links.latency;
 
     if (!self->link[self->reply_to].present)
         return 0;
-    return carry(self, from->node, self->reply_to,
-                 self->now + slowdown(self, from->node, self->reply_to) * self->links.latency, packet);
+    return carry(self, from->node, self->reply_to, (arrival){ time, time }, packet);
 }
 
 /* There are no connections. */
@@ -320,7 +396,7 @@ p2pi_sim_destroy(p2pi_sim **out)
     while (pop(self, &e))
         release_packet(NULL, e.packet);
     for (size_t i = 0; i < self->nodes; i++)
-        free(self->link[i].free_at);
+        free(self->link[i].connections);
     free(self->heap);
     free(self->line);
     free(self);
@@ -345,8 +421,8 @@ p2pi_sim_join(p2pi_sim *self, uint32_t node, size_t count, const uint32_t *peers
 {
     sim_link *link = &self->link[node];
 
-    if (link->free_at == NULL && (link->free_at = calloc(count + 1, sizeof *link->free_at)) == NULL) {
-        p2pi_fail_memory("sim", count * sizeof *link->free_at);
+    if (link->connections == NULL && (link->connections = calloc(count + 1, sizeof *link->connections)) == NULL) {
+        p2pi_fail_memory("sim", count * sizeof *link->connections);
         return NULL;
     }
     link->base.vt = &link_vt;
@@ -432,6 +508,10 @@ p2pi_sim_next(p2pi_sim *self, uint32_t *node)
         if (e.time > self->now)
             self->now = e.time;
         link = &self->link[e.node];
+        if (e.reason == PIECE) {
+            deliver_piece(self, e);
+            continue;
+        }
         if (e.time >= link->frozen_until)
             break;
         e.time = link->frozen_until; /* the events of a frozen node wait, and keep their order */

@@ -12,16 +12,26 @@
 #include "core/transport/zmq/zmq_server.h"
 #include "core/transport/zmq/zmq_socket.h"
 
+#include <math.h>
+#include <poll.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+enum {
+    PIECES_AT_ONCE = 256,
+    /* ZeroMQ has one limit for all frames of a socket, so a stranger can fill such a frame in its handshake. */
+    CURVE_FRAME_LIMIT = P2PI_PIECE_BYTES + 64
+};
 
 typedef struct {
     p2pi_link base;
     p2pi_zmq_server server;
     p2pi_zmq_own own;
     double linger;
+    double drain_most;    /* seconds */
+    atomic_size_t unsent; /* pieces */
     char listen[256];     /* the endpoint it is bound to */
     ino_t file;           /* of the local socket that it has made there; 0: none */
     int wait;             /* the router's receive timeout, as set */
@@ -32,8 +42,9 @@ typedef struct {
         double retry_at;
     } unbound;
     size_t degree;
-    size_t bound; /* bytes of the longest message */
-    int secure;   /* the link uses CURVE */
+    size_t bound;   /* bytes of the longest message */
+    int secure;     /* the link uses CURVE */
+    int has_pieces; /* its messages cross a network */
     int has_new_keys;
     int polls;             /* messages also arrive at the DEALERs, as they do behind NAT */
     zmq_pollitem_t *items; /* the DEALERs, then the ROUTER */
@@ -142,12 +153,112 @@ read_sender(zmq_link *self, p2pi_zmq_packet *packet, uint32_t *sender)
     return p2pi_zap_rank(self->server.zap, key + 1) == *sender;
 }
 
-static int
-receive_at_router(zmq_link *self, int milliseconds)
-{
-    p2pi_link *link = &self->base;
-    p2pi_zmq_packet *packet = NULL;
+/* What one message of ZeroMQ has brought. */
+typedef enum { GOT_NOTHING, GOT_PIECE, GOT_LAST_PIECE, GOT_MESSAGE, GOT_INVALID } receipt;
+
+/* The first frame of a message, and where it comes from. */
+typedef struct {
+    void *socket;
+    p2pi_zmq_packet *frame;
     uint32_t sender;
+    p2pi_zmq_peer *peer;         /* whose pieces it may belong to; NULL: none */
+    p2pi_zmq_assembly *assembly; /* of that peer */
+} delivery;
+
+static receipt
+report_piece(zmq_link *self, const delivery *d)
+{
+    const p2pi_link_client *c = &self->client;
+    p2pi_zmq_packet *packet = d->assembly->packet;
+
+    p2pi_zmq_peer_progressed(d->peer);
+    if (c->arriving != NULL)
+        c->arriving(c->user, d->peer->rank, d->assembly->received, packet->base.len);
+    if (d->assembly->received < packet->base.len)
+        return GOT_PIECE;
+    d->assembly->packet = NULL;
+    p2pi_zmq_memory_trim(&self->spares.memory, packet->base.len);
+    c->arrived(c->user, d->sender, &packet->base);
+    return GOT_LAST_PIECE;
+}
+
+/* Only neighbours send long messages. */
+static receipt
+take_announcement(zmq_link *self, const delivery *d, uint64_t len)
+{
+    if (d->peer == NULL || len > self->bound || !p2pi_zmq_assembly_begin(d->assembly, &self->spares, (size_t)len))
+        return GOT_INVALID;
+    return report_piece(self, d);
+}
+
+/* Returns GOT_MESSAGE if the frame is no piece. The rest of a long message is then lost. */
+static receipt
+take_piece(zmq_link *self, const delivery *d)
+{
+    if (d->peer != NULL && p2pi_zmq_assembly_add(d->assembly, &d->frame->base))
+        return report_piece(self, d);
+    if (d->peer != NULL)
+        p2pi_zmq_assembly_clear(d->assembly, &self->spares);
+    return self->has_pieces && d->frame->base.len == P2PI_PIECE_BYTES ? GOT_PIECE : GOT_MESSAGE;
+}
+
+/* Passes on or releases the frame. */
+static receipt
+deliver(zmq_link *self, const delivery *d)
+{
+    p2pi_announcement announcement;
+    const bool announces = p2pi_zmq_pieces_announced(d->frame, &announcement);
+    receipt got;
+
+    if (zmq_msg_more(&d->frame->message))
+        p2pi_zmq_skip(d->socket);
+    got = announces ? take_announcement(self, d, announcement.len) : take_piece(self, d);
+    if (got == GOT_MESSAGE)
+        self->client.arrived(self->client.user, d->sender, &d->frame->base);
+    else
+        p2pi_zmq_packet_release(&self->spares, d->frame);
+    return got;
+}
+
+/* An announcement assigns the current connection to a neighbour. Returns NULL if the connection has none. */
+static p2pi_zmq_peer *
+peer_of_pieces(zmq_link *self, const delivery *d)
+{
+    p2pi_announcement announcement;
+    const bool announces = p2pi_zmq_pieces_announced(d->frame, &announcement);
+
+    for (p2pi_zmq_peer *peer = self->peers; peer < self->peers + self->degree; peer++) {
+        if (announces && peer->rank == (self->secure ? d->sender : announcement.rank)) {
+            zmq_msg_copy(&peer->pieces_id, &self->origin);
+            return peer;
+        }
+        if (!announces && peer->at_router.packet != NULL && p2pi_zmq_equal(&peer->pieces_id, &self->origin))
+            return peer;
+    }
+    return NULL;
+}
+
+static receipt
+deliver_from_router(zmq_link *self, p2pi_zmq_packet *frame)
+{
+    delivery d = { self->server.router, frame, 0, NULL, NULL };
+
+    if (!read_sender(self, frame, &d.sender)) {
+        if (zmq_msg_more(&frame->message))
+            p2pi_zmq_skip(d.socket);
+        p2pi_zmq_packet_release(&self->spares, frame);
+        return GOT_INVALID;
+    }
+    d.peer = peer_of_pieces(self, &d);
+    d.assembly = d.peer != NULL ? &d.peer->at_router : NULL;
+    return deliver(self, &d);
+}
+
+static receipt
+next_at_router(zmq_link *self, int milliseconds)
+{
+    p2pi_zmq_packet *frame = NULL;
+    receipt got = GOT_NOTHING;
 
     if (milliseconds > 0 && milliseconds != self->wait) {
         zmq_setsockopt(self->server.router, ZMQ_RCVTIMEO, &milliseconds, sizeof milliseconds);
@@ -156,39 +267,46 @@ receive_at_router(zmq_link *self, int milliseconds)
     zmq_msg_init(&self->origin);
     if ((milliseconds > 0 ? p2pi_zmq_await : p2pi_zmq_take)(self->server.router, &self->origin) &&
         zmq_msg_more(&self->origin))
-        packet = p2pi_zmq_packet_receive(&self->spares, self->server.router);
-    if (packet != NULL) {
-        const int accepted = read_sender(self, packet, &sender);
-
-        self->has_origin = 1;
-        if (p2pi_zmq_packet_complete(&self->spares, packet, self->server.router, self->bound) && accepted)
-            self->client.arrived(self->client.user, sender, &packet->base);
-        else {
-            disconnect_origin(link);
-            release_packet(link, &packet->base);
-        }
-        self->has_origin = 0;
-    }
+        frame = p2pi_zmq_packet_receive(&self->spares, self->server.router);
+    self->has_origin = 1;
+    if (frame != NULL)
+        got = deliver_from_router(self, frame);
+    if (got == GOT_INVALID)
+        disconnect_origin(&self->base);
+    self->has_origin = 0;
     zmq_msg_close(&self->origin);
-    return packet != NULL;
+    return got;
 }
 
 /* With CURVE, the sender is the holder of the key of the neighbour. */
-static int
-receive_at_dealer(zmq_link *self, p2pi_zmq_peer *peer)
+static receipt
+next_at_dealer(zmq_link *self, p2pi_zmq_peer *peer)
 {
-    p2pi_zmq_packet *packet = p2pi_zmq_packet_receive(&self->spares, peer->dealer);
+    p2pi_zmq_packet *frame = p2pi_zmq_packet_receive(&self->spares, peer->dealer);
+    receipt got;
 
-    if (packet == NULL)
-        return 0;
+    if (frame == NULL)
+        return GOT_NOTHING;
     self->polls = 1;
     self->origin_peer = peer;
-    if (p2pi_zmq_packet_complete(&self->spares, packet, peer->dealer, self->bound))
-        self->client.arrived(self->client.user, peer->rank, &packet->base);
-    else
-        p2pi_zmq_packet_release(&self->spares, packet);
+    got = deliver(self, &(delivery){ peer->dealer, frame, peer->rank, peer, &peer->at_dealer });
     self->origin_peer = NULL;
-    return 1;
+    return got;
+}
+
+/* Receive at the DEALER of a peer, or at the ROUTER if peer is NULL. Pieces that have arrived are read together. */
+static int
+receive_at(zmq_link *self, p2pi_zmq_peer *peer, int milliseconds)
+{
+    int count = 0;
+    receipt got;
+
+    do {
+        got = peer != NULL ? next_at_dealer(self, peer) : next_at_router(self, milliseconds);
+        milliseconds = 0;
+        count += got != GOT_NOTHING;
+    } while (got == GOT_PIECE && count < PIECES_AT_ONCE);
+    return count > 0;
 }
 
 /* Waiting for one socket is faster than polling all of them. */
@@ -199,14 +317,14 @@ p2pi_zmq_receive(p2pi_link *link, int milliseconds)
     int got = 0;
 
     if (!self->polls)
-        return receive_at_router(self, milliseconds);
+        return receive_at(self, NULL, milliseconds);
     for (size_t i = 0; i <= self->degree; i++)
         self->items[i] =
             (zmq_pollitem_t){ i < self->degree ? self->peers[i].dealer : self->server.router, .events = ZMQ_POLLIN };
     p2pi_zmq_poll(self->items, (int)self->degree + 1, milliseconds);
     for (size_t i = 0; i <= self->degree; i++)
         if (self->items[i].revents != 0)
-            got |= i < self->degree ? receive_at_dealer(self, &self->peers[i]) : receive_at_router(self, 0);
+            got |= receive_at(self, i < self->degree ? &self->peers[i] : NULL, 0);
     return got;
 }
 
@@ -278,7 +396,7 @@ p2pi_zmq_attend(p2pi_link *link)
         take_keys(self);
     for (size_t i = 0; i < self->degree; i++) {
         attend_peer(self, i);
-        receive_at_dealer(self, &self->peers[i]);
+        receive_at(self, &self->peers[i], 0);
     }
     while (self->server.zap != NULL && p2pi_zap_next_refusal(self->server.zap, line, sizeof line))
         self->client.noticed(self->client.user, line);
@@ -380,11 +498,11 @@ p2pi_zmq_bind(p2pi_link *link)
 static p2p_status
 open_router(zmq_link *self, const p2pi_zmq_config *config)
 {
-    const size_t frame = self->secure && self->bound > P2PI_CURVE_FRAME_LIMIT ? P2PI_CURVE_FRAME_LIMIT : self->bound;
+    const size_t frame = self->secure && self->bound > CURVE_FRAME_LIMIT ? CURVE_FRAME_LIMIT : self->bound;
     void *s = self->server.router =
         p2pi_zmq_socket(self->server.context, ZMQ_ROUTER, config->listen, frame, config->linger);
-    int ok =
-        s != NULL && p2pi_zmq_set(s, ZMQ_ROUTER_MANDATORY, 1) && p2pi_zmq_limit(s, config->burst, config->timeout);
+    int ok = s != NULL && p2pi_zmq_set(s, ZMQ_ROUTER_MANDATORY, 1) &&
+             p2pi_zmq_limit(s, config->burst, self->has_pieces ? self->bound : 0, config->timeout);
     const int listens = !p2pi_endpoint_is_outbound(config->listen);
     p2p_status st;
 
@@ -417,6 +535,7 @@ set_own(zmq_link *self, const p2pi_zmq_config *config)
     self->own = (p2pi_zmq_own){ self->server.router, self->listen, .timeout = config->timeout,
                                 .linger = config->linger, .direct = config->direct };
     self->own.rank = config->rank;
+    self->own.unsent = &self->unsent;
     self->own.is_outbound = p2pi_endpoint_is_outbound(config->listen);
     if (config->identity != NULL)
         self->own.identity = *config->identity;
@@ -450,6 +569,8 @@ p2pi_zmq_open(p2pi_link **out, const p2pi_zmq_config *config)
     self->bound = config->message_bound;
     self->degree = config->degree;
     self->linger = config->linger;
+    self->drain_most = config->drains ? INFINITY : 0;
+    self->has_pieces = strncmp(config->listen, "inproc://", 9) != 0;
     self->secure = config->identity != NULL;
     self->items = (zmq_pollitem_t *)(self->peers + self->degree);
     self->server = (p2pi_zmq_server){ config->context, .shares_context = config->context != NULL };
@@ -473,10 +594,29 @@ p2pi_zmq_linger(p2pi_link *link, double seconds)
 
     if (self == NULL)
         return;
-    self->linger = seconds;
+    self->linger = fmin(seconds, P2PI_LINGER_MOST);
+    self->drain_most = fmin(seconds, self->drain_most);
     for (size_t i = 0; i <= self->degree; i++)
         p2pi_zmq_set(i < self->degree ? self->peers[i].dealer : self->server.router, ZMQ_LINGER,
-                     (int)(seconds * 1000));
+                     (int)(self->linger * 1000));
+}
+
+/* Wait while pieces leave. If they stop, the time for all messages is used up. */
+static void
+drain(zmq_link *self)
+{
+    size_t unsent = atomic_load(&self->unsent);
+    double left_at = p2pi_clock();
+    const double deadline = left_at + self->drain_most;
+
+    while (unsent > 0 && p2pi_clock() < fmin(left_at + self->linger, deadline)) {
+        poll(NULL, 0, 1);
+        if (atomic_load(&self->unsent) < unsent)
+            left_at = p2pi_clock();
+        unsent = atomic_load(&self->unsent);
+    }
+    if (unsent > 0)
+        p2pi_zmq_linger(&self->base, 0);
 }
 
 void
@@ -487,10 +627,15 @@ p2pi_zmq_close(p2pi_link **link)
 
     if (self == NULL)
         return;
+    if (self->drain_most > 0)
+        drain(self);
     deadline = p2pi_clock() + self->linger;
     p2pi_os_watch_destroy(&self->watch);
-    for (size_t i = 0; i < self->degree; i++)
+    for (size_t i = 0; i < self->degree; i++) {
+        p2pi_zmq_assembly_clear(&self->peers[i].at_dealer, &self->spares);
+        p2pi_zmq_assembly_clear(&self->peers[i].at_router, &self->spares);
         p2pi_zmq_peer_close(&self->peers[i]);
+    }
     p2pi_socket_file_remove(self->listen, self->file);
     p2pi_zmq_server_close(&self->server);
     for (size_t i = 0; i < self->degree; i++)

@@ -12,6 +12,8 @@
 
 #include "core/transport/transport.h"
 
+enum { P2PI_LINGER_MOST = 60 /* seconds */ };
+
 /** A node whose key is accepted. */
 typedef struct {
     uint32_t rank;
@@ -42,6 +44,7 @@ typedef struct {
     size_t burst;         /* maximum number of messages to a neighbour in one hop */
     size_t helpers;       /* I/O threads of its own context, in addition to the first one */
     double linger;        /* seconds for queued messages to leave after the link is closed */
+    int drains;           /* this time begins again with each piece that leaves */
     double timeout;       /* seconds without an acknowledgement by TCP until a connection is made again; 0: 2 */
     p2pi_link_client client;
 } p2pi_zmq_config;
@@ -55,16 +58,16 @@ p2p_status p2pi_zmq_open(p2pi_link **out, const p2pi_zmq_config *config);
  * @return P2P_OK: the link is bound; P2P_ETIMEDOUT: not yet; P2P_EIO.
  */
 p2p_status p2pi_zmq_bind(p2pi_link *self);
-/** Change `linger`. self may be NULL. */
+/** Limit the whole time of p2pi_zmq_close. `linger` becomes this time, or P2PI_LINGER_MOST. self may be NULL. */
 void p2pi_zmq_linger(p2pi_link *self, double seconds);
-/** Waits at most `linger` seconds for queued messages to leave. */
+/** Waits for queued messages to leave, as `linger` and `drains` allow. */
 void p2pi_zmq_close(p2pi_link **self);
 
 /**
  * Wait for a message and hand it to the client.
  *
  * @param milliseconds maximum time to wait.
- * @return 1 if a message has arrived. A signal also ends the wait.
+ * @return 1 if a message or a piece has arrived. A signal also ends the wait.
  */
 int p2pi_zmq_receive(p2pi_link *self, int milliseconds);
 

@@ -6,11 +6,9 @@
 #include <stdatomic.h>
 
 enum {
-    LONG = 1 << 15,        /* bytes from which the memory of a frame is reused */
-    ANCHOR_MOST = 1 << 23, /* bytes; a longer frame would waste too much memory as an anchor */
-    RARE = 1 << 23,        /* bytes from which a buffer is kept only if its length has occurred before */
+    LONG = 1 << 15,   /* bytes from which the memory of a frame is reused */
+    RARE = 1 << 23,   /* bytes from which a buffer is kept only if its length has occurred before */
     RARE_USES = 2,    /* these uses of such a length do not count: a node receives the first model and forwards it */
-    HEAP_BITS = 26,   /* the heaps of a thread in glibc have 64 MiB, and are aligned to this size */
     IDLE_DEMANDS = 32 /* demands for each buffer of the list, after which an unused one is freed */
 };
 
@@ -113,40 +111,16 @@ p2pi_zmq_memory_frame(p2pi_zmq_memory *self, zmq_msg_t *frame, size_t len)
     return 1;
 }
 
-static uintptr_t
-address(zmq_msg_t *frame)
-{
-    return (uintptr_t)zmq_msg_data(frame);
-}
-
 void
-p2pi_zmq_memory_anchor(p2pi_zmq_memory *self, zmq_msg_t *frame)
+p2pi_zmq_memory_trim(const p2pi_zmq_memory *self, size_t len)
 {
-    size_t i = 0;
-
-    if (zmq_msg_size(frame) < LONG || zmq_msg_size(frame) > ANCHOR_MOST)
-        return;
-    while (i < self->anchors && address(&self->anchor[i]) >> HEAP_BITS != address(frame) >> HEAP_BITS)
-        i++;
-    if (i == P2PI_ANCHORS || (i < self->anchors && address(&self->anchor[i]) >= address(frame)))
-        return;
-    if (i == self->anchors)
-        zmq_msg_init(&self->anchor[self->anchors++]);
-    zmq_msg_copy(&self->anchor[i], frame);
-}
-
-void
-p2pi_zmq_memory_trim(size_t len)
-{
-    if (len >= RARE)
+    if (len >= RARE && self->longest_uses <= RARE_USES)
         p2pi_os_trim_heap();
 }
 
 void
 p2pi_zmq_memory_clear(p2pi_zmq_memory *self)
 {
-    while (self->anchors > 0)
-        zmq_msg_close(&self->anchor[--self->anchors]);
     while (self->buffers != NULL)
         remove_buffer(self, &self->buffers);
 }

@@ -18,21 +18,11 @@ typedef struct {
     p2pi_zmq_memory memory;
 } p2pi_zmq_spares;
 
-enum { P2PI_CURVE_FRAME_LIMIT = P2PI_CURVE_FRAME_BYTES + 64 /* after the encryption */ };
-
 /** Make a packet of len bytes. Returns NULL without memory. */
 p2pi_zmq_packet *p2pi_zmq_packet_new(p2pi_zmq_spares *spares, size_t len);
-/** Returns the first frame of the next message, or NULL. p2pi_zmq_packet_complete must follow. */
+/** Returns the first frame of the next message, or NULL. The caller reads or skips the other frames. */
 p2pi_zmq_packet *p2pi_zmq_packet_receive(p2pi_zmq_spares *spares, void *socket);
-/**
- * Read the other frames of the message, and join them if they are pieces.
- *
- * @return 0 if the pieces do not have the announced length, if it is above `bound`, or if there is no memory.
- */
-int p2pi_zmq_packet_complete(p2pi_zmq_spares *spares, p2pi_zmq_packet *packet, void *socket, size_t bound);
 void p2pi_zmq_packet_release(p2pi_zmq_spares *spares, p2pi_zmq_packet *packet);
-/** As p2pi_zmq_share, in frames of at most `most` bytes. */
-int p2pi_zmq_packet_share_pieces(void *socket, p2pi_zmq_packet *packet, size_t most);
 void p2pi_zmq_spares_clear(p2pi_zmq_spares *spares);
 
 #endif

@@ -7,6 +7,7 @@
 #include "core/transport/pair_secret.h"
 #include "core/transport/zmq/zmq_socket.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -27,25 +28,21 @@ is_in_process(const p2pi_zmq_peer *self)
 
 /* ---- messages */
 
-static size_t
-frame_bytes(const p2pi_zmq_peer *self)
-{
-    if (is_in_process(self))
-        return SIZE_MAX;
-    return self->secure ? P2PI_CURVE_FRAME_BYTES : P2PI_PLAIN_FRAME_BYTES;
-}
-
 int
 p2pi_zmq_peer_send(p2pi_zmq_peer *self, p2pi_zmq_packet *packet)
 {
-    void *router = self->own->router;
+    p2pi_zmq_way_out way = { self->dealer, NULL, self->own->rank, self->own->unsent };
 
     /* After the removal of a key, ZeroMQ keeps the connection for a moment. */
     if (self->secure && self->key[0] == '\0')
         return 0;
-    if (self->inbound.sends && !p2pi_zmq_share(router, &self->inbound.id, ZMQ_SNDMORE))
-        return 0;
-    return p2pi_zmq_packet_share_pieces(self->inbound.sends ? router : self->dealer, packet, frame_bytes(self));
+    if (is_in_process(self))
+        return p2pi_zmq_share(self->dealer, &packet->message, 0);
+    if (self->inbound.sends) {
+        way.socket = self->own->router;
+        way.id = &self->inbound.id;
+    }
+    return p2pi_zmq_pieces_send(&way, packet);
 }
 
 static void
@@ -67,9 +64,7 @@ note_inbound(p2pi_zmq_peer *self, zmq_msg_t *id)
 int
 p2pi_zmq_peer_received(p2pi_zmq_peer *self, zmq_msg_t *id, const p2pi_zmq_packet *first_frame)
 {
-    const size_t len = zmq_msg_size(id);
-
-    if (len != zmq_msg_size(&self->inbound.id) || memcmp(zmq_msg_data(id), zmq_msg_data(&self->inbound.id), len) != 0)
+    if (!p2pi_zmq_equal(id, &self->inbound.id))
         note_inbound(self, id);
     self->inbound.has_short = first_frame->base.len < P2PI_SEGMENT_BYTES && !zmq_msg_more(&first_frame->message);
     if (self->connected || self->inbound.sends)
@@ -81,6 +76,13 @@ p2pi_zmq_peer_received(p2pi_zmq_peer *self, zmq_msg_t *id, const p2pi_zmq_packet
     self->inbound.sends = self->endpoint[0] == '\0' || (p2pi_clock() - self->inbound.alone_since > UNREACHABLE &&
                                                         !p2pi_zmq_has(self->dealer, ZMQ_POLLOUT));
     return self->inbound.sends;
+}
+
+void
+p2pi_zmq_peer_progressed(p2pi_zmq_peer *self)
+{
+    if (self->lost_at > 0)
+        self->piece_at = p2pi_clock();
 }
 
 void
@@ -155,7 +157,7 @@ is_lost(p2pi_zmq_peer *self)
 
     if (inbound->socket == 0 || p2pi_accepted_look(inbound) == P2PI_ACCEPTED_CLOSED || is_answered_again(self))
         return 1;
-    if (p2pi_clock() - self->lost_at < self->own->linger)
+    if (p2pi_clock() - fmax(self->lost_at, self->piece_at) < self->own->linger)
         return 0;
     if (self->incoming != NULL && self->inbound.alone_since == 0)
         p2pi_accepted_close(inbound);
@@ -320,14 +322,16 @@ p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_own *own, 
     void *s = self->dealer = p2pi_zmq_socket(context, ZMQ_DEALER, endpoint, config->message_bound, config->linger);
 
     zmq_msg_init(&self->inbound.id);
+    zmq_msg_init(&self->pieces_id);
     self->inbound.fd = -1;
     self->rank = config->peers[i].rank;
     self->own = own;
     self->secure = config->identity != NULL;
     plan_endpoint(self, endpoint, config->peers[i].relay);
     memcpy(self->endpoint, self->next_endpoint, sizeof self->endpoint);
-    if (s != NULL && p2pi_zmq_limit(s, config->burst, config->timeout) && p2pi_zmq_set(s, ZMQ_IMMEDIATE, 1) &&
-        p2pi_zmq_set(s, ZMQ_RECONNECT_IVL, RECONNECT_FIRST) &&
+    if (s != NULL &&
+        p2pi_zmq_limit(s, config->burst, is_in_process(self) ? 0 : config->message_bound, config->timeout) &&
+        p2pi_zmq_set(s, ZMQ_IMMEDIATE, 1) && p2pi_zmq_set(s, ZMQ_RECONNECT_IVL, RECONNECT_FIRST) &&
         p2pi_zmq_set(s, ZMQ_RECONNECT_IVL_MAX, RECONNECT_MOST) &&
         set_keys(self, config->identity, config->peers[i].key) && watch(self, context))
         return connect_peer(self);
@@ -337,8 +341,10 @@ p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_own *own, 
 void
 p2pi_zmq_peer_close(p2pi_zmq_peer *self)
 {
-    if (self->dealer != NULL)
+    if (self->dealer != NULL) {
         zmq_msg_close(&self->inbound.id);
+        zmq_msg_close(&self->pieces_id);
+    }
     p2pi_zmq_socket_close(self->dealer, self->monitor);
 }
 

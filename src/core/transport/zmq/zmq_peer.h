@@ -9,14 +9,14 @@
  * compute the tokens of these connections.
  *
  * A neighbour that ends closes its ROUTER while its last messages are still on their way. The loss of the DEALER therefore
- * becomes an event only when the connection of the neighbour ends too, or after `linger` seconds.
+ * becomes an event only when the connection of the neighbour ends too, or after `linger` seconds without a piece.
  */
 #ifndef P2PI_ZMQ_PEER_H
 #define P2PI_ZMQ_PEER_H
 
 #include "core/transport/zmq/accepted.h"
 #include "core/transport/zmq/zmq_link.h"
-#include "core/transport/zmq/zmq_packet.h"
+#include "core/transport/zmq/zmq_pieces.h"
 #include "core/transport/zmq/zmq_tunnel.h"
 
 /** What all peers of a link need to connect. */
@@ -28,7 +28,8 @@ typedef struct {
     uint32_t rank;
     double timeout, linger;
     int direct;
-    int is_outbound; /* it accepts no connections, so its DEALERs receive */
+    int is_outbound;       /* it accepts no connections, so its DEALERs receive */
+    atomic_size_t *unsent; /* pieces that ZeroMQ holds */
 } p2pi_zmq_own;
 
 typedef struct {
@@ -48,6 +49,7 @@ typedef struct {
     double retry_at;  /* 0: ZeroMQ retries by itself */
     int connected;    /* the DEALER has a connection */
     double lost_at;   /* time at which it has lost its connection, until that is reported; else 0 */
+    double piece_at;  /* time of the last piece after such a loss */
     int held;         /* event of ZeroMQ that waits until that loss is reported; 0: none */
     struct {          /* the connection on which the last message of the neighbour has arrived */
         zmq_msg_t id; /* routing id; empty: none */
@@ -57,6 +59,8 @@ typedef struct {
         int sends;                /* it replaces the DEALER */
         int has_short;            /* its last message was short, and has come after p2pi_zmq_peer_save_packets */
     } inbound;
+    p2pi_zmq_assembly at_dealer, at_router; /* long messages that are arriving */
+    zmq_msg_t pieces_id;                    /* routing id of the connection of at_router */
 } p2pi_zmq_peer;
 
 /** Connect to neighbour i of config. Close it also after an error. `own` must outlive it. */
@@ -70,6 +74,8 @@ void p2pi_zmq_peer_close_tunnels(p2pi_zmq_peer *self, double deadline);
 int p2pi_zmq_peer_send(p2pi_zmq_peer *self, p2pi_zmq_packet *packet);
 /** The ROUTER has received a message of the neighbour. Returns 1 if its connection replaces the DEALER from now on. */
 int p2pi_zmq_peer_received(p2pi_zmq_peer *self, zmq_msg_t *id, const p2pi_zmq_packet *first_frame);
+/** A piece of a long message of the neighbour has arrived. */
+void p2pi_zmq_peer_progressed(p2pi_zmq_peer *self);
 /** Call this regularly. An acknowledgement of TCP is nearly as long as a short message, so two of them share one. */
 void p2pi_zmq_peer_save_packets(p2pi_zmq_peer *self);
 /** Get the next event of the DEALER. Returns 0 if there is none. */

@@ -3,9 +3,11 @@
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/transport/host_name.h"
+#include "core/transport/traffic.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <math.h>
 #include <sodium.h>
 #include <stdint.h>
@@ -129,18 +131,31 @@ p2pi_zmq_apply(int (*call)(void *, const char *), void *socket, const char *endp
  * resolves the name again, and finds a neighbour that has another address. Heartbeats would wait behind long messages.
  * TCP doubles the pause between its attempts to connect, so a long attempt would miss the end of a partition.
  */
+/* ZeroMQ counts each piece as a message. It adds the limits of two queues in an int. */
+static int
+in_pieces(size_t messages, size_t longest)
+{
+    return (int)fmin((double)messages * (double)(1 + p2pi_pieces(longest)), INT_MAX / 4);
+}
+
 int
-p2pi_zmq_limit(void *socket, size_t burst, double timeout)
+p2pi_zmq_limit(void *socket, size_t burst, size_t longest, double timeout)
 {
     const int milliseconds = (int)fmin(fmax(1000 * timeout, TIMEOUT_LEAST), TIMEOUT_MOST);
     /* Two hops can be in transit, and ZeroMQ reports free space only after half of the queue. */
-    const int queue = P2PI_HIGH_WATER + 4 * (int)burst;
+    const int queue = in_pieces(P2PI_HIGH_WATER + 4 * burst, longest);
     /* Two hops can arrive while the node computes. If they had to wait, TCP would end the connection. */
-    const int inbound = P2PI_HIGH_WATER + 2 * (int)(burst < HOP_MOST ? burst : HOP_MOST);
+    const int inbound = in_pieces(P2PI_HIGH_WATER + 2 * (burst < HOP_MOST ? burst : HOP_MOST), longest);
 
     return p2pi_zmq_set(socket, ZMQ_SNDHWM, queue) && p2pi_zmq_set(socket, ZMQ_RCVHWM, inbound) &&
            p2pi_zmq_set(socket, ZMQ_TCP_MAXRT, milliseconds) &&
            p2pi_zmq_set(socket, ZMQ_CONNECT_TIMEOUT, milliseconds < CONNECT_MOST ? milliseconds : CONNECT_MOST);
+}
+
+int
+p2pi_zmq_equal(zmq_msg_t *a, zmq_msg_t *b)
+{
+    return zmq_msg_size(a) == zmq_msg_size(b) && memcmp(zmq_msg_data(a), zmq_msg_data(b), zmq_msg_size(a)) == 0;
 }
 
 int

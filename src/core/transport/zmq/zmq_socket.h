@@ -47,9 +47,13 @@ int p2pi_zmq_apply(int (*call)(void *, const char *), void *socket, const char *
  * Set the limits of a socket that sends to neighbours. Returns 0 after an error.
  *
  * @param burst   maximum number of messages in one hop.
+ * @param longest bytes of a message that travels in pieces.
  * @param timeout seconds without an acknowledgement by TCP after which a connection is closed.
  */
-int p2pi_zmq_limit(void *socket, size_t burst, double timeout);
+int p2pi_zmq_limit(void *socket, size_t burst, size_t longest, double timeout);
+
+/** Returns 1 if two frames have the same bytes. */
+int p2pi_zmq_equal(zmq_msg_t *a, zmq_msg_t *b);
 
 /** Open a socket that receives these events of another one. Returns 0 after an error. Close *out unless it is NULL. */
 int p2pi_zmq_monitor(void **out, void *context, void *socket, int events);

@@ -1,0 +1,142 @@
+#include "core/transport/zmq/zmq_pieces.h"
+
+#include "core/base/assertion.h"
+#include "core/base/cursor.h"
+#include "core/transport/zmq/zmq_socket.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- sending */
+
+/* Keeps the bytes of a packet alive for its pieces, which an I/O thread of ZeroMQ releases. */
+typedef struct {
+    zmq_msg_t message;
+    atomic_size_t owners;
+    atomic_size_t *unsent;
+} whole;
+
+static void
+own(whole *self)
+{
+    atomic_fetch_add(&self->owners, 1);
+    atomic_fetch_add(self->unsent, 1);
+}
+
+static void
+disown(void *bytes, void *hint)
+{
+    whole *self = hint;
+
+    (void)bytes;
+    atomic_fetch_sub(self->unsent, 1);
+    if (atomic_fetch_sub(&self->owners, 1) > 1)
+        return;
+    zmq_msg_close(&self->message);
+    free(self);
+}
+
+static bool
+send_id(const p2pi_zmq_way_out *way)
+{
+    return way->id == NULL || p2pi_zmq_share(way->socket, way->id, ZMQ_SNDMORE);
+}
+
+static bool
+send_announcement(const p2pi_zmq_way_out *way, size_t len)
+{
+    zmq_msg_t frame;
+    p2pi_writer w;
+
+    zmq_msg_init_size(&frame, P2PI_ANNOUNCEMENT_BYTES); /* so short a frame needs no memory */
+    w = p2pi_writer_of(zmq_msg_data(&frame), P2PI_ANNOUNCEMENT_BYTES);
+    p2pi_write_uint(&w, len, 8);
+    p2pi_write_uint(&w, way->rank, 4);
+    if (!p2pi_zmq_send(way->socket, &frame, ZMQ_SNDMORE))
+        return false;
+    zmq_msg_init(&frame);
+    return p2pi_zmq_send(way->socket, &frame, 0);
+}
+
+static bool
+send_piece(const p2pi_zmq_way_out *way, whole *of, size_t at, size_t len)
+{
+    zmq_msg_t frame;
+
+    own(of);
+    if (zmq_msg_init_data(&frame, (uint8_t *)zmq_msg_data(&of->message) + at, len, disown, of) != 0) {
+        disown(NULL, of);
+        return false;
+    }
+    if (send_id(way))
+        return p2pi_zmq_send(way->socket, &frame, 0);
+    zmq_msg_close(&frame);
+    return false;
+}
+
+bool
+p2pi_zmq_pieces_send(const p2pi_zmq_way_out *way, p2pi_zmq_packet *packet)
+{
+    const size_t len = packet->base.len;
+    whole *shared;
+    bool is_sent;
+
+    if (p2pi_pieces(len) == 0)
+        return send_id(way) && p2pi_zmq_share(way->socket, &packet->message, 0);
+    if ((shared = malloc(sizeof *shared)) == NULL)
+        return false;
+    zmq_msg_init(&shared->message);
+    zmq_msg_copy(&shared->message, &packet->message);
+    atomic_init(&shared->owners, 0);
+    shared->unsent = way->unsent;
+    own(shared);
+    is_sent = send_id(way) && send_announcement(way, len);
+    for (size_t at = 0; is_sent && at < len; at += p2pi_next_piece_bytes(len - at))
+        is_sent = send_piece(way, shared, at, p2pi_next_piece_bytes(len - at));
+    disown(NULL, shared);
+    return is_sent;
+}
+
+/* ---- receiving */
+
+bool
+p2pi_zmq_pieces_announced(const p2pi_zmq_packet *first_frame, p2pi_announcement *out)
+{
+    p2pi_reader r = p2pi_reader_of(first_frame->base.bytes, first_frame->base.len);
+
+    if (!zmq_msg_more(&first_frame->message) || first_frame->base.len != P2PI_ANNOUNCEMENT_BYTES)
+        return false;
+    out->len = p2pi_read_uint(&r, 8);
+    out->rank = (uint32_t)p2pi_read_uint(&r, 4);
+    return true;
+}
+
+bool
+p2pi_zmq_assembly_begin(p2pi_zmq_assembly *self, p2pi_zmq_spares *spares, size_t len)
+{
+    p2pi_zmq_assembly_clear(self, spares);
+    if (p2pi_pieces(len) > 0)
+        self->packet = p2pi_zmq_packet_new(spares, len);
+    return self->packet != NULL;
+}
+
+bool
+p2pi_zmq_assembly_add(p2pi_zmq_assembly *self, const p2pi_packet *piece)
+{
+    const p2pi_packet *message = self->packet != NULL ? &self->packet->base : NULL;
+
+    if (message == NULL || piece->len != p2pi_next_piece_bytes(message->len - self->received))
+        return false;
+    P2PI_ASSERT(self->received < message->len);
+    memcpy(message->bytes + self->received, piece->bytes, piece->len);
+    self->received += piece->len;
+    return true;
+}
+
+void
+p2pi_zmq_assembly_clear(p2pi_zmq_assembly *self, p2pi_zmq_spares *spares)
+{
+    if (self->packet != NULL)
+        p2pi_zmq_packet_release(spares, self->packet);
+    *self = (p2pi_zmq_assembly){ NULL, 0 };
+}

@@ -1,0 +1,48 @@
+/*
+ * A long message travels in pieces. Each piece is a message of ZeroMQ, so the receiver sees that bytes arrive.
+ *
+ * An announcement comes first, so a receiver on a very slow line knows why it waits. Its first frame has the length of
+ * the message in 8 bytes and the rank of the sender in 4, little-endian. Its second frame is empty. The first piece has 1
+ * to P2PI_PIECE_BYTES bytes. All other pieces have exactly P2PI_PIECE_BYTES, which no whole message has. So the receiver
+ * also recognises pieces whose announcement was lost with a connection.
+ */
+#ifndef P2PI_ZMQ_PIECES_H
+#define P2PI_ZMQ_PIECES_H
+
+#include "core/transport/zmq/zmq_packet.h"
+
+#include <stdatomic.h>
+#include <stdbool.h>
+
+typedef struct {
+    void *socket;
+    zmq_msg_t *id;         /* routing id for a ROUTER, else NULL */
+    uint32_t rank;         /* of this node */
+    atomic_size_t *unsent; /* counts the pieces that ZeroMQ holds. It must outlive the context */
+} p2pi_zmq_way_out;
+
+/** Send without waiting, and without a copy. Returns false if the socket has refused a piece. */
+bool p2pi_zmq_pieces_send(const p2pi_zmq_way_out *way, p2pi_zmq_packet *packet);
+
+typedef struct {
+    uint64_t len;
+    uint32_t rank; /* only CURVE proves it */
+} p2pi_announcement;
+
+/** Returns true if the first frame of a message announces pieces. */
+bool p2pi_zmq_pieces_announced(const p2pi_zmq_packet *first_frame, p2pi_announcement *out);
+
+/** The message whose pieces arrive on a connection. It is zeroed at first. */
+typedef struct {
+    p2pi_zmq_packet *packet; /* NULL: none */
+    size_t received;
+} p2pi_zmq_assembly;
+
+/** Begin a message of len bytes. Returns false if it is too short for pieces, or without memory. */
+bool p2pi_zmq_assembly_begin(p2pi_zmq_assembly *self, p2pi_zmq_spares *spares, size_t len);
+/** Add the next piece. Returns false if no message has begun, or if it needs a piece of another length. */
+bool p2pi_zmq_assembly_add(p2pi_zmq_assembly *self, const p2pi_packet *piece);
+/** Discard the message, if there is one. */
+void p2pi_zmq_assembly_clear(p2pi_zmq_assembly *self, p2pi_zmq_spares *spares);
+
+#endif
