@@ -1,7 +1,7 @@
 /*
  * Means of gradients, for a program that keeps its model and its optimiser to itself, as p2popt.torch.DataParallel does.
  * The traffic of a node does not grow with the swarm, and all nodes apply the same means. p2popt-averager(7) has the
- * protocol, its failures and an example.
+ * traffic, the failures and an example.
  *
  * The program begins a task, and then waits until it is done. One thread at a time may use an averager. A function that
  * returns a status returns P2P_EINVAL if a required pointer is NULL.

@@ -1,4 +1,4 @@
-/* Compares the columns of one site with those of all other sites together. p2popt-data(7) lists the rules. */
+/* Compares the columns of one site with those of all other sites together. See "Sites that disagree" in p2popt-data(7). */
 #ifndef P2PI_SITE_COMPARISON_H
 #define P2PI_SITE_COMPARISON_H
 

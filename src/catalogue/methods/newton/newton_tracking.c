@@ -8,7 +8,7 @@
  * Each mix has `hops` hops, and t and H travel together. A node stores the flows of t and H over each edge, so both
  * track the means of the remaining nodes after a failure. Hessians are in the units of common_scale.h.
  *
- * Source: Liu, Zhang, So, Ling, IEEE TSIPN 9, 2023, arXiv:2210.00184. p2popt-gossip(7) lists the differences.
+ * Source: Liu, Zhang, So, Ling, IEEE TSIPN 9, 2023, arXiv:2210.00184. p2popt-gossip(7) names our additions.
  */
 #include "catalogue/methods/gossip/chebyshev.h"
 #include "catalogue/methods/matrices.h"

@@ -1,4 +1,4 @@
-/* Decides from a survey how a column is used. SHORT FORM in p2popt-data(7) lists the rules. */
+/* Decides from a survey how a column is used. See SHORT FORM in p2popt-data(7). */
 #ifndef P2PI_COLUMN_VERDICT_H
 #define P2PI_COLUMN_VERDICT_H
 
