@@ -1,5 +1,5 @@
 #!/bin/sh
-# The short form of all claims. Three of them also run in full.
+# The short form of all claims. Two of them also run in full.
 . "$SRCDIR/tests/swarm_lib.sh"
 
 claims=$SRCDIR/share/claims
@@ -12,6 +12,7 @@ is_complete() {
     said "$SRCDIR/share/local.mk" "claims/$1.claim" || return
     has "$1" '^verdict ' || { echo "no verdict"; return 1; }
     has "$1" '^verdict (reproduced|only modelled)' || has "$1" '^reason ' || { echo "no reason"; return 1; }
+    ! has "$1" '^verdict reproduced' || ! has "$1" '^seed |--seed' || { echo "depends on the seeds"; return 1; }
     has "$1" '^verdict reproduced' || grep -qwF -e "$1" "$SRCDIR/man/p2popt-claims.7" || { echo "not in the manual"; return 1; }
 }
 
@@ -66,12 +67,12 @@ step_of() {
 steps_are_fair() { "$P2POPT_LAB" claim --short cold >report; awk "BEGIN { exit !($(step_of cold) < 1.1 * $(step_of nids)) }"; }
 check "cold has no larger step size than nids" steps_are_fair
 
-# verdicts SEED: the verdicts of three claims with small margins
-verdicts() {
-    "$P2POPT_LAB" claim --seed "$1" --jobs 2 a2sgd gof scalecom >report &&
-        grep -E '^[a-z0-9]+: (reproduced|NOT reproduced|undecided)$' report >"verdicts$1"
+# as_recorded NAME: the full experiment gives the verdict of the file
+as_recorded() {
+    "$P2POPT_LAB" claim --jobs 2 "$1" >report && said report "$1: $(sed -n 's/^verdict *//p' "$claims/$1.claim")"
 }
-seeds_agree() { verdicts 1 && verdicts 4 && [ "$(wc -l <verdicts1)" -eq 3 ] && diff verdicts1 verdicts4; }
-check "other seeds give the same verdicts" seeds_agree
+check "gof has its recorded verdict" as_recorded gof
+check "three sets of seeds agree on gof" said report "Sets of seeds: 1 reproduced, 2 reproduced, 3 reproduced"
+check "dasha has its recorded verdict, which depends on the seeds" as_recorded dasha
 check "no temporary file is left" rmdir tmp
 plan

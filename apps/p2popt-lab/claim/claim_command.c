@@ -9,6 +9,7 @@
 #include "common/terminal.h"
 #include "lab_commands.h"
 
+#include <stdbool.h>
 #include <stdlib.h>
 
 enum { OPTION_ALL = 256, OPTION_SHORT, OPTION_SEED, OPTION_JOBS, OPTION_OUTPUT };
@@ -18,7 +19,7 @@ static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     { "all", OPTION_ALL, NULL, "test all installed claims, and print one line for each" },
     { "short", OPTION_SHORT, NULL, "do not tune, and use three seeds" },
-    { "seed", OPTION_SEED, "N", "number of the set of seeds [1]" },
+    { "seed", OPTION_SEED, "N", "use only this set of seeds [three sets must agree]" },
     { "jobs", OPTION_JOBS, "N", "runs at a time [1]" },
     { "output", OPTION_OUTPUT, "DIR", "folder for table.md and the plots [claims with --all, else none]" },
     PLUGIN_OPTION,
@@ -28,6 +29,7 @@ static const command_option options[] = {
 
 typedef struct {
     int all;
+    bool one_set; /* of seeds. Otherwise the experiments are full */
     p2p_comparison_config config;
     trial_pool pool;
     const char *output; /* NULL: no files */
@@ -59,19 +61,21 @@ write_plot(testing *t, const claim_experiment *e)
 }
 
 static int
-is_unexpected(const claim_experiment *e)
+is_unexpected(const testing *t, const claim_experiment *e)
 {
     const claim *c = e->claim;
 
     if (e->verdict == CLAIM_NOT_REPRODUCED)
         return c->recorded == CLAIM_REPRODUCED || c->reason == NULL;
+    if (e->verdict == CLAIM_UNDECIDED)
+        return c->recorded == CLAIM_REPRODUCED && !t->one_set;
     return e->verdict == CLAIM_REPRODUCED && c->recorded == CLAIM_NOT_REPRODUCED;
 }
 
 static void
 report(testing *t, const claim_experiment *e)
 {
-    t->unexpected += is_unexpected(e);
+    t->unexpected += is_unexpected(t, e);
     if (t->all)
         claim_print_line(stdout, e);
     else
@@ -84,12 +88,25 @@ report(testing *t, const claim_experiment *e)
         write_plot(t, e);
 }
 
+static p2p_status
+run_experiment(testing *t, claim_experiment *e, const claim *c)
+{
+    p2p_comparison_config config = t->config;
+
+    if (t->one_set)
+        return claim_experiment_run(e, c, &config, &t->pool);
+    config.seed = c->seed;
+    const p2p_status st = claim_experiment_run(e, c, &config, &t->pool);
+
+    return st == P2P_OK ? claim_experiment_confirm(e, &t->pool) : st;
+}
+
 static void
 test_claim(testing *t, const claim *c)
 {
     claim_experiment e;
 
-    if (succeeds(t, claim_experiment_run(&e, c, &t->config, &t->pool)))
+    if (succeeds(t, run_experiment(t, &e, c)))
         report(t, &e);
     else if (t->output != NULL)
         claim_print_failed_row(t->table.stream, c, p2p_last_error());
@@ -151,17 +168,19 @@ read_arguments(testing *t, int argc, char **argv)
 {
     int opt, short_form = 0;
 
-    while ((opt = command_next_option(&claim_command, argc, argv)) != -1)
+    while ((opt = command_next_option(&claim_command, argc, argv)) != -1) {
+        t->one_set |= opt == OPTION_SHORT || opt == OPTION_SEED;
         if (opt == OPTION_ALL)
             t->all = 1;
         else if (opt == OPTION_SHORT)
             short_form = 1;
         else if (opt == OPTION_SEED)
-            t->config.seed = (uint64_t)command_integer(&claim_command, "seed", optarg, 0, 999999);
+            t->config.seed = (uint64_t)command_integer(&claim_command, "seed", optarg, 0, CLAIM_LAST_SET);
         else if (opt == OPTION_JOBS)
             t->pool.jobs.size = (size_t)command_integer(&claim_command, "jobs", optarg, 1, JOBS_MOST);
         else
             t->output = optarg;
+    }
     if (argc > 1 && t->all == (optind < argc))
         exit(command_usage_error(&claim_command, "expected either names of claims or --all"));
     if (short_form)

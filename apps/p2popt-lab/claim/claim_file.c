@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #define KEYWORDS                                                                                                     \
-    "paper, claim, command, case, control, measure, best, minimum, tuning-seeds, part, expect, plot, modelled, "     \
-    "verdict, note or reason"
+    "paper, claim, command, case, control, measure, best, minimum, tuning-seeds, seed, part, expect, plot, "         \
+    "modelled, verdict, note or reason"
 #define PARTS "expected an entry \"expect\" in each part, and none before the first part"
 #define SUFFIX ".claim"
 
@@ -187,6 +187,18 @@ read_tuning_seeds(claim *c, const char *words)
     return P2P_OK;
 }
 
+static p2p_status
+read_seed(claim *c, const char *words)
+{
+    const unsigned most = CLAIM_LAST_SET - (CLAIM_SETS - 1);
+    char *end;
+
+    c->seed = strtoull(words, &end, 10);
+    if (*end != '\0' || c->seed > most)
+        return p2p_fail(P2P_EPARSE, "seed %s: expected an integer from 0 to %u", words, most);
+    return P2P_OK;
+}
+
 static size_t
 last_part(const claim *c)
 {
@@ -276,6 +288,8 @@ read_entry(claim_reader *r, char *words)
         return read_minimum(r->claim, words);
     if (strcmp(keyword, "tuning-seeds") == 0)
         return read_tuning_seeds(r->claim, words);
+    if (strcmp(keyword, "seed") == 0)
+        return read_seed(r->claim, words);
     if (strcmp(keyword, "part") == 0)
         return read_part(r->claim, words);
     if (strcmp(keyword, "expect") == 0)
@@ -389,6 +403,7 @@ claim_read(claim *out, const char *name)
 
     memset(out, 0, sizeof *out);
     out->recorded = CLAIM_NO_VERDICT;
+    out->seed = 1;
     if ((st = locate(out, name)) != P2P_OK || (st = load(out)) != P2P_OK)
         return st;
     return parse(out);
