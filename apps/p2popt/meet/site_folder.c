@@ -5,7 +5,6 @@
 #include "os_file.h"
 #include "run/folder_lock.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

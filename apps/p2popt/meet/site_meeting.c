@@ -1,7 +1,6 @@
 #include "meet/site_meeting.h"
 
 #include "common/certificate.h"
-#include "common/json_output.h"
 #include "common/plugin_arguments.h"
 #include "common/progress.h"
 #include "common/shell_word.h"

@@ -6,7 +6,6 @@
  */
 #include "core/base/decimal.h"
 
-#include <limits.h>
 #include <locale.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -3,8 +3,6 @@
 #include "core/base/grow.h"
 #include "core/base/text.h"
 
-#include "core/base/fail.h"
-
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -8,7 +8,6 @@
 #include "core/base/npy.h"
 
 #include "core/base/cursor.h"
-#include "core/base/fail.h"
 #include "core/base/file.h"
 
 #include <errno.h>

@@ -2,7 +2,6 @@
 #include "core/base/option_value.h"
 
 #include "core/base/decimal.h"
-#include "core/base/fail.h"
 #include "core/base/text.h"
 #include "core/base/units_text.h"
 

@@ -1,6 +1,5 @@
 #include "core/collective/radio.h"
 
-#include "core/base/fail.h"
 #include "core/base/spec.h"
 #include "core/base/spec_reader.h"
 

@@ -4,7 +4,6 @@
 #include "core/collective/epochs.h"
 #include "core/collective/gossip_kernels.h"
 #include "core/collective/held_duals.h"
-#include "core/collective/route.h"
 
 #include <string.h>
 

@@ -13,7 +13,6 @@
 #include "core/compress/compressor_registry.h"
 #include "core/compress/pipeline/pipeline.h"
 
-#include "core/base/fail.h"
 #include "core/base/idle_options.h"
 #include "core/base/option_value.h"
 #include "core/base/text.h"

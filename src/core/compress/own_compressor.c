@@ -6,7 +6,6 @@
 #include "core/compress/operand.h"
 
 #include <math.h>
-#include <string.h>
 
 /* The frames of all registered compressors have one number, because the order of the registrations is arbitrary. */
 enum { OWN_FAMILY = 255 };

@@ -1,12 +1,10 @@
 /* Functions of a node that callbacks and other threads may call while it runs. */
 #include "core/base/host.h"
-#include "core/node/protocol/node_verdict.h"
 #include "core/node/stepping.h"
 #include "core/swarm/description.h"
 
 #include <math.h>
 #include <p2popt/unstable/node_details.h>
-#include <p2popt/unstable/statistics.h>
 #include <p2popt/unstable/swarm_details.h>
 #include <string.h>
 

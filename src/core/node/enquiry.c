@@ -2,7 +2,6 @@
 #include <p2popt/health.h>
 #include <p2popt/unstable/swarm_details.h>
 
-#include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/base/text.h"
 #include "core/swarm/description.h"

@@ -4,7 +4,6 @@
 #include "core/problem/call_checks.h"
 
 #include <math.h>
-#include <string.h>
 
 p2p_status
 p2pi_problem_unchecked_grad(p2p_problem *self, p2p_view x, const size_t *idx, size_t count, p2p_vec g)

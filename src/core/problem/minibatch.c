@@ -1,8 +1,6 @@
 /* Minibatch rules: which local samples step t looks at. */
 #include "core/problem/problems.h"
 
-#include "core/base/fail.h"
-
 #include <p2popt/random.h>
 
 #include <string.h>

@@ -1,8 +1,6 @@
 /* The layers and the set of a problem. */
 #include "core/problem/problems.h"
 
-#include "core/base/fail.h"
-
 #include <string.h>
 
 /* Reserve one more layer. The few smaller arrays stay in the arena. */

@@ -1,6 +1,5 @@
 /* The one call of a program. It makes a description and a problem of callbacks, and runs one node or all nodes. */
 #include <p2popt/solve.h>
-#include <p2popt/unstable/topology_details.h>
 
 #include "core/base/fail.h"
 #include "core/base/host.h"

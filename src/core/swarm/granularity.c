@@ -1,6 +1,5 @@
 #include "core/swarm/granularity.h"
 
-#include "core/base/fail.h"
 #include "core/base/text.h"
 #include "core/base/units_text.h"
 #include "core/compress/compressor_traits.h"

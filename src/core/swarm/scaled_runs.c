@@ -1,7 +1,6 @@
 #include "core/swarm/scaled_runs.h"
 
 #include "core/base/option_value.h"
-#include "core/base/spec.h"
 #include "core/swarm/catalogue.h"
 
 #include <string.h>

@@ -1,8 +1,6 @@
 /* Preferential attachment: nodes come one by one and join m others, chosen in proportion to their degrees. */
 #include "core/topology/generator.h"
 
-#include "core/base/fail.h"
-
 typedef struct {
     int64_t m;
 } barabasi_albert_param;

@@ -1,7 +1,6 @@
 /* Options of generators and mixing rules. */
 #include "core/topology/generator.h"
 
-#include "core/base/fail.h"
 #include "core/base/option_value.h"
 #include "core/base/text.h"
 

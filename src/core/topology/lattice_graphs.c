@@ -1,8 +1,6 @@
 /* Graphs with coordinates: grid, torus, hypercube. */
 #include "core/topology/generator.h"
 
-#include "core/base/fail.h"
-
 #include <inttypes.h>
 
 typedef struct {

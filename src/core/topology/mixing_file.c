@@ -2,8 +2,6 @@
 #include "core/topology/files/graph_files.h"
 #include "core/topology/graph.h"
 
-#include "core/base/fail.h"
-
 #include <string.h>
 
 /* First edge of a that b lacks; 0 if there is none. */

@@ -6,8 +6,6 @@
 #include "core/topology/generator.h"
 #include "core/topology/schedule.h"
 
-#include "core/base/fail.h"
-
 #include <math.h>
 #include <stdio.h>
 

@@ -2,8 +2,6 @@
 #include "core/topology/graph.h"
 #include "core/topology/schedule.h"
 
-#include "core/base/fail.h"
-
 #include <p2popt/unstable/topology_details.h>
 #include <stdlib.h>
 #include <string.h>

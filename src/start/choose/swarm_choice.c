@@ -3,7 +3,6 @@
 #include "core/base/sized.h"
 #include "core/base/text.h"
 #include "core/swarm/round_limit.h"
-#include "core/swarm/tolerate.h"
 #include "start/choose/ranking.h"
 #include "start/choose/tolerant_choice.h"
 

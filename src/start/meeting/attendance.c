@@ -1,6 +1,5 @@
 #include "start/meeting/attendance.h"
 
-#include "core/base/fail.h"
 #include "core/transport/endpoint.h"
 #include "start/meeting/meeting_log.h"
 #include "start/meeting/own_card.h"

@@ -1,7 +1,6 @@
 #include "start/meeting/edge_test.h"
 
 #include "core/base/fail.h"
-#include "core/swarm/description.h"
 #include "core/swarm/layout.h"
 #include "core/transport/endpoint.h"
 #include "core/transport/pair_secret.h"

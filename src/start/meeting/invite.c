@@ -3,10 +3,8 @@
 #include "core/base/host.h"
 #include "core/swarm/description.h"
 #include "core/transport/endpoint.h"
-#include "core/transport/listener.h"
 #include "start/meeting/agenda.h"
 #include "start/meeting/meeting_log.h"
-#include "start/meeting/offer.h"
 #include "start/meeting/own_card.h"
 #include "start/meeting/reception.h"
 

@@ -1,6 +1,5 @@
 /* p2p_swarm_join: the attendance of a guest. */
 #include "core/base/clock.h"
-#include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/swarm/description.h"
 #include "start/meeting/attendance.h"

@@ -1,6 +1,5 @@
 #include "tables/data/origin.h"
 
-#include "core/base/fail.h"
 #include "core/base/file.h"
 #include "core/base/os/os_file.h"
 #include "core/base/text.h"
@@ -8,7 +7,6 @@
 #include "tables/data/formats/lines.h"
 
 #include <errno.h>
-#include <p2popt/data.h>
 #include <p2popt/unstable/data_details.h>
 #include <p2popt/unstable/suggestion.h>
 #include <stdio.h>

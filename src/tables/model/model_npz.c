@@ -1,7 +1,6 @@
 /* A .npz file is a ZIP archive of .npy files. */
 #include "tables/model/model_npz.h"
 
-#include "core/base/fail.h"
 #include "core/base/file.h"
 #include "tables/data/formats/npy_arrays.h"
 

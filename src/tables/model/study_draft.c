@@ -1,5 +1,4 @@
 /* The study that the short form stands for. It has no other range, because that would show the rows of the inviter. */
-#include "core/base/decimal.h"
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/base/spec.h"

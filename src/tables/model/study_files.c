@@ -1,6 +1,4 @@
 /* Writes the results of a study as JSON and CSV. See FILES in p2popt-study(5). */
-#include "core/base/decimal.h"
-#include "core/base/fail.h"
 #include "core/base/file.h"
 #include "core/base/host.h"
 #include "core/base/json/json_values.h"

@@ -4,7 +4,6 @@
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/base/sized.h"
-#include "core/base/text.h"
 #include "core/swarm/description.h"
 #include "core/swarm/round_limit.h"
 #include "core/swarm/tolerate.h"

@@ -4,8 +4,6 @@
 #include "core/swarm/catalogue.h"
 #include "core/swarm/tolerate.h"
 
-#include <p2popt/unstable/swarm_details.h>
-
 static void
 add_reason(p2pi_consent *self, const char *reason, const char *consequence)
 {

@@ -4,8 +4,6 @@
  */
 #include "tables/problems/built_in.h"
 
-#include "core/base/fail.h"
-
 #include <p2popt/random.h>
 
 #include <inttypes.h>

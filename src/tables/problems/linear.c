@@ -6,7 +6,6 @@
 #include "tables/problems/built_in.h"
 
 #include "core/base/decimal.h"
-#include "core/base/fail.h"
 #include "core/base/numeric/sum.h"
 #include "core/problem/bound.h"
 #include "tables/problems/column_moments.h"
@@ -14,7 +13,6 @@
 #include "tables/problems/linear_losses.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 typedef struct {

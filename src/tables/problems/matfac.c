@@ -10,11 +10,9 @@
  */
 #include "tables/problems/built_in.h"
 
-#include "core/base/fail.h"
 #include "core/base/numeric/sum.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 typedef struct {
     int64_t rows, cols, rank;

@@ -7,7 +7,6 @@
  */
 #include "tables/problems/built_in.h"
 
-#include "core/base/fail.h"
 #include "core/base/token.h"
 #include "tables/problems/dense_net.h"
 

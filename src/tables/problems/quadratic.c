@@ -1,7 +1,6 @@
 /* f_i(x) = 1/2 (x - c_i)' D_i (x - c_i), D_i diagonal: the theory's test case. x* = sum D_i c_i / sum D_i. */
 #include "tables/problems/built_in.h"
 
-#include "core/base/fail.h"
 #include "core/base/numeric/clones.h"
 #include "core/base/numeric/sum.h"
 

@@ -9,7 +9,6 @@
  */
 #include "tables/problems/built_in.h"
 
-#include "core/base/fail.h"
 #include "core/base/numeric/lanczos.h"
 #include "core/base/numeric/sum.h"
 

@@ -14,9 +14,7 @@
  */
 #include "tables/problems/built_in.h"
 
-#include "core/base/fail.h"
 #include "core/base/numeric/sum.h"
-#include "core/problem/bound.h"
 #include "tables/problems/column_moments.h"
 #include "tables/problems/column_scales.h"
 

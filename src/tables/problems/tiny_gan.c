@@ -11,12 +11,9 @@
  */
 #include "tables/problems/built_in.h"
 
-#include "core/base/fail.h"
-
 #include <p2popt/random.h>
 
 #include <math.h>
-#include <string.h>
 
 typedef struct {
     int64_t p, samples;

@@ -1,5 +1,4 @@
 /* Reads the data of a node, and makes its problem. Sites with their own files first pool their columns. */
-#include "core/base/fail.h"
 #include "core/base/text.h"
 #include "core/swarm/tolerate.h"
 #include "tables/data/data_read.h"
@@ -11,7 +10,6 @@
 
 #include <math.h>
 #include <p2popt/unstable/data_details.h>
-#include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 
 /* Seconds for which a site that cannot pool waits for neighbours, only to send them the reason of its end. */

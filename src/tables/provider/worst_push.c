@@ -5,7 +5,6 @@
 #include "core/problem/problems.h"
 
 #include <math.h>
-#include <p2popt/unstable/objective_details.h>
 #include <string.h>
 
 enum { MIXES = 10, NEWTON_STEPS = 40, HALVINGS = 30, INVERSE_STEPS = 20, SMALL_DIM = 100 };

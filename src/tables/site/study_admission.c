@@ -1,12 +1,10 @@
 #include "tables/site/study_admission.h"
 
-#include "core/base/fail.h"
 #include "core/node/common/node_state.h"
 #include "tables/privacy/disclosure.h"
 
 #include <p2popt/unstable/swarm_details.h>
 #include <sodium.h>
-#include <stdlib.h>
 
 static const char *const *
 name_sites(const p2p_swarm *swarm, p2pi_arena *arena)

@@ -7,7 +7,6 @@
 #include "tables/study/formula.h"
 
 #include <p2popt/unstable/suggestion.h>
-#include <stdlib.h>
 #include <string.h>
 
 typedef struct {

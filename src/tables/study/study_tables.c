@@ -1,6 +1,5 @@
 #include "tables/study/study_tables.h"
 
-#include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/base/text.h"
 #include "tables/statistics/distributions.h"

@@ -4,7 +4,6 @@
 #include "core/compress/kernels/compress_kernels.h"
 
 #include <math.h>
-#include <string.h>
 
 /* Reals of a stage of collective execution. */
 static p2p_vec

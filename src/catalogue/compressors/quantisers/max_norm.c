@@ -20,7 +20,6 @@
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { LEVELS_MOST = 1 << 20, COMP_COORDINATES = 2 };
 enum { NORM_2, NORM_INF };

@@ -13,7 +13,6 @@
  */
 #include "catalogue/compressors/sparsifiers/gap_classes.h"
 #include "core/base/cursor.h"
-#include "core/base/fail.h"
 #include "core/base/numeric/vector_entry.h"
 #include "core/compress/coding/bits.h"
 #include "core/compress/frames/reals_frame.h"

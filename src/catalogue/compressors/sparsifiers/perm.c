@@ -10,8 +10,6 @@
 #include "core/compress/compress_draws.h"
 #include "core/compress/pipeline/pipeline_parts.h"
 
-#include <math.h>
-
 typedef struct {
     int64_t s, vt;
 } perm_param;

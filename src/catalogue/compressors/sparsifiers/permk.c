@@ -12,8 +12,6 @@
 #include "core/compress/compress_draws.h"
 #include "core/compress/pipeline/pipeline_parts.h"
 
-#include <math.h>
-
 enum { SIGMA = 8 /* added to comp for the stream of sigma */ };
 
 typedef struct {

@@ -18,7 +18,6 @@
  */
 #include "catalogue/compressors/wrappers/lhc_collective.h"
 
-#include "core/base/fail.h"
 #include "core/compress/coding/bits.h"
 #include "core/compress/coding/index_section.h"
 #include "core/compress/coding/varint.h"

@@ -5,8 +5,6 @@
 #include "core/compress/frames/stage_fields.h"
 #include "core/compress/kernels/compress_kernels.h"
 
-#include "core/base/fail.h"
-
 #include <math.h>
 
 enum { LIMBS = 3, LIMB_BITS = 22, LIMB_MOST = (1 << LIMB_BITS) - 1 };

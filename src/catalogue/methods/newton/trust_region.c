@@ -1,7 +1,6 @@
 #include "catalogue/methods/newton/trust_region.h"
 #include "catalogue/methods/matrices.h"
 
-#include <float.h>
 #include <math.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 
 #include "core/base/crc32.h"
 #include "core/base/cursor.h"
-#include "core/base/fail.h"
 #include "core/compress/coding/varint.h"
 
 #include <math.h>

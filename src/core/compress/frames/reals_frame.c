@@ -3,8 +3,6 @@
 #include "core/compress/coding/varint.h"
 #include "core/compress/kernels/compress_kernels.h"
 
-#include <string.h>
-
 enum { HEAD_MOST = P2PI_FRAME_HEAD + (P2PI_FRAME_PARAMS + 3) * P2PI_VARINT_MAX };
 
 /* Write the bytes before the reals. Returns the place of the reals. */

@@ -5,7 +5,6 @@
 #include "core/compress/coding/varint.h"
 
 #include <math.h>
-#include <string.h>
 
 /* ---- opening */
 

@@ -7,8 +7,6 @@
 #include "core/compress/frames/stage_fields.h"
 #include "core/compress/kernels/compress_kernels.h"
 
-#include <string.h>
-
 void
 p2pi_pipeline_set_stages(p2pi_codec *c)
 {

@@ -1,6 +1,5 @@
 #include "core/compress/wrappers/layer_choices.h"
 
-#include "core/base/fail.h"
 #include "core/base/spec.h"
 
 #include <fnmatch.h>

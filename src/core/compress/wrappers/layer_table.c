@@ -1,7 +1,5 @@
 #include "core/compress/wrappers/layer_table.h"
 
-#include "core/base/fail.h"
-
 #include <stdlib.h>
 
 /* A positive number of at most `most`, *at behind it; else 0. */

@@ -12,7 +12,6 @@
 #include "core/method/gossip/gossiping.h"
 
 #include <math.h>
-#include <stdio.h>
 
 typedef struct {
     p2p_method_options common;

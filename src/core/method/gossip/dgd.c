@@ -22,8 +22,6 @@
  */
 #include "core/method/automatic.h"
 
-#include <string.h>
-
 typedef struct {
     p2p_method_options common;
     int64_t order, local, delay;

@@ -1,7 +1,6 @@
 #include "core/method/tree/tree_root.h"
 
 #include <math.h>
-#include <p2popt/kernels.h>
 
 enum { PROBES = 4 };       /* of the trace of H */
 enum { FRAMING = 2 * 25 }; /* bytes around the two messages of an edge in a wave */

@@ -1,7 +1,6 @@
 #include "core/node/agreement/check_state.h"
 
 #include "core/base/crc32.h"
-#include "core/problem/evaluation.h"
 #include "core/problem/local_evidence.h"
 
 #include <math.h>

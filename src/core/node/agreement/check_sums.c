@@ -1,7 +1,5 @@
 #include "core/node/agreement/check_sums.h"
 
-#include "core/problem/evaluation.h"
-
 #include <float.h>
 #include <math.h>
 #include <p2popt/local.h>

@@ -6,7 +6,6 @@
 
 #include <float.h>
 #include <math.h>
-#include <string.h>
 
 enum {
     NO_WAVE = P2PI_NO_WAVE,

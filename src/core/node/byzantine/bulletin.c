@@ -1,11 +1,9 @@
 #include "core/node/byzantine/bulletin.h"
 
 #include "core/base/cursor.h"
-#include "core/base/fail.h"
 
 #include <p2popt/unstable/swarm_details.h>
 #include <sodium.h>
-#include <string.h>
 #include <zmq.h>
 
 enum { HEAD = 12 };

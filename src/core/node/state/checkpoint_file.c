@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { HEAD = 40, PART_HEAD = 12, SUM = 32 };
 enum { AT_VERSION = 8, AT_NODE = 12, AT_FINGERPRINT = 16, AT_ROUND = 24, AT_PARTS = 28, AT_LENGTH = 32 };

@@ -3,12 +3,10 @@
 #include "core/topology/files/graph_formats.h"
 #include "core/topology/generator.h"
 
-#include "core/base/fail.h"
 #include "core/base/file.h"
 #include "core/base/text.h"
 
 #include <math.h>
-#include <p2popt/data.h>
 #include <p2popt/unstable/array.h>
 #include <p2popt/unstable/data_details.h>
 #include <p2popt/unstable/suggestion.h>

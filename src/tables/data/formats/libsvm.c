@@ -4,7 +4,6 @@
  *
  * Source: Chang, Lin, "LIBSVM: a library for support vector machines", ACM TIST 2011; SVMlight's qid.
  */
-#include "core/base/fail.h"
 #include "core/base/grow.h"
 #include "core/base/token.h"
 #include "tables/data/formats/lines.h"
