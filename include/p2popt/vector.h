@@ -37,6 +37,9 @@ typedef struct {
 /** Bytes of one entry: 4 or 8. */
 P2P_API size_t p2p_dtype_size(p2p_dtype type);
 
+/** Returns the distance from 1 to the next number of a type: FLT_EPSILON or DBL_EPSILON. */
+P2P_API double p2p_dtype_epsilon(p2p_dtype type);
+
 /** Returns the name of a type: "f32" or "f64". */
 P2P_API const char *p2p_dtype_name(p2p_dtype type);
 

@@ -2,7 +2,6 @@
 
 #include "core/base/decimal.h"
 
-#include <float.h>
 #include <math.h>
 
 enum { LOOK = 64 };
@@ -23,7 +22,7 @@ void
 p2pi_shared_range_apply(p2pi_shared_range *self, p2pi_transfer *transfer)
 {
     const double first = !self->local && *self->first > 0 ? *self->first : 1;
-    const double epsilon = transfer->shape.type == P2P_F64 ? DBL_EPSILON : (double)FLT_EPSILON;
+    const double epsilon = p2p_dtype_epsilon(transfer->shape.type);
     const int starting = self->s == 0;
 
     if (starting)

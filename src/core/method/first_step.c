@@ -1,6 +1,5 @@
 #include "core/method/first_step.h"
 
-#include <float.h>
 #include <math.h>
 
 static const double shortest = 1e-30, longest = 1e30;
@@ -9,7 +8,7 @@ static const double steepest = 1e100; /* a longer gradient moves x_0 even in the
 double
 p2pi_resolved_distance(p2p_view x, p2p_view y, double roundings)
 {
-    const double epsilon = x.type == P2P_F32 ? (double)FLT_EPSILON : DBL_EPSILON;
+    const double epsilon = p2p_dtype_epsilon(x.type);
     const double distance = p2p_vec_distance(x, y);
 
     return distance > roundings * epsilon * p2p_vec_norm2(x) ? distance : 0;

@@ -108,7 +108,7 @@ static void
 map_by_face(p2pi_coordinates *self, p2p_view z, p2p_vec x)
 {
     const p2pi_face *face = face_of(self);
-    const double error = fmax(1e-9, 4 * p2pi_epsilon_of(self->problem)) * p2p_vec_norm2(z);
+    const double error = fmax(1e-9, 4 * p2p_dtype_epsilon(self->problem->type)) * p2p_vec_norm2(z);
     double *move = self->out.data;
 
     p2p_vec_convert(self->in, z);

@@ -1,6 +1,5 @@
 #include "core/metric/limits.h"
 
-#include <float.h>
 #include <math.h>
 
 bool
@@ -15,12 +14,6 @@ p2pi_has_limits(const p2p_problem *problem)
             return false;
     }
     return true;
-}
-
-double
-p2pi_epsilon_of(const p2p_problem *problem)
-{
-    return problem->type == P2P_F32 ? (double)FLT_EPSILON : DBL_EPSILON;
 }
 
 static const p2pi_prox *
@@ -131,8 +124,9 @@ p2pi_limits_settle(const p2p_problem *problem, p2p_vec x)
         const double x_k = p2p_vec_get(p2p_view_of(x), k);
 
         if (isfinite(x_k))
-            p2p_vec_set(x, k,
-                        p2pi_limits_snap(p2pi_limits_of(problem, k), x_k, 16 * p2pi_epsilon_of(problem) * fabs(x_k)));
+            p2p_vec_set(
+                x, k,
+                p2pi_limits_snap(p2pi_limits_of(problem, k), x_k, 16 * p2p_dtype_epsilon(problem->type) * fabs(x_k)));
     }
     for (size_t part = 0; p2pi_next_simplex(problem, &part, &simplex);)
         restore_total(problem, simplex, x);

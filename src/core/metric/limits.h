@@ -37,7 +37,4 @@ void p2pi_limits_prox(const p2p_problem *problem, double step, const double *t, 
 /** Clear held[k] unless x_k lies on a bound or kink, and the gradient g keeps it there. Returns true after a change. */
 bool p2pi_limits_release(const p2p_problem *problem, const double *x, const double *g, uint8_t *held);
 
-/** Returns the distance from 1 to the next number of the type of the problem. */
-double p2pi_epsilon_of(const p2p_problem *problem);
-
 #endif

@@ -256,7 +256,7 @@ overshoots(const space *s)
 static double
 margin_of(const p2pi_measurement *m, p2pi_demand demand)
 {
-    return demand.has_stalled ? 1 / cbrt(p2pi_epsilon_of(m->problem)) : 4;
+    return demand.has_stalled ? 1 / cbrt(p2p_dtype_epsilon(m->problem->type)) : 4;
 }
 
 static void
@@ -272,7 +272,7 @@ judge_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *out)
     double curvature;
 
     out->error = error_of(s, noise, margin_of(m, demand));
-    out->progress = fmax(ratio(decrement, size), p2pi_epsilon_of(m->problem));
+    out->progress = fmax(ratio(decrement, size), p2p_dtype_epsilon(m->problem->type));
     out->is_at_noise = decrement <= margin_of(m, demand) * noise;
     if (is_zero)
         out->residual = 0;

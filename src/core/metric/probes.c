@@ -350,7 +350,7 @@ take_for_noise(p2pi_probes *self, p2p_view g)
         if (!isfinite(self->change[k]) || p2pi_is_at_limit(p2pi_limits_of(self->problem, k), x_at(self, k)))
             self->change[k] = 0;
     }
-    noise = length_of(self, self->change, false) + p2pi_epsilon_of(self->problem) * terms;
+    noise = length_of(self, self->change, false) + p2p_dtype_epsilon(self->problem->type) * terms;
     self->sums.head.noise += isnan(noise) ? INFINITY : noise;
     noise = fmax(noise, self->grain * (terms > 0 ? terms : size_of_terms(self, false)));
     self->length = pow(self->grain, -0.25) * fmax(noise, 1e-150);
@@ -421,7 +421,7 @@ p2pi_probes_begin(p2pi_probes *self, const p2pi_metric *metric, p2p_view x, p2p_
 
     self->x = x;
     self->g = g;
-    self->grain = p2pi_epsilon_of(self->problem);
+    self->grain = p2p_dtype_epsilon(self->problem->type);
     self->sums.head = (p2pi_curvature_head){ .epoch = is_full ? metric->head->epoch : 0 };
     begin_stage(self, GRAIN);
     for (size_t k = 0; k < self->dim; k++)

@@ -55,7 +55,7 @@ p2pi_convexity_near(p2p_problem *problem, const p2p_view *x, double smoothness, 
 static double
 unit_roundoff(p2p_dtype type)
 {
-    return (type == P2P_F64 ? DBL_EPSILON : FLT_EPSILON) / 2;
+    return p2p_dtype_epsilon(type) / 2;
 }
 
 static double

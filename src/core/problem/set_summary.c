@@ -3,7 +3,6 @@
 #include "core/base/text.h"
 #include "core/problem/call_checks.h"
 
-#include <float.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +29,7 @@ pattern(size_t i)
 static long long
 probe(p2p_problem *self, double scale, p2p_vec x)
 {
-    const double epsilon = x.type == P2P_F32 ? FLT_EPSILON : DBL_EPSILON;
+    const double epsilon = p2p_dtype_epsilon(x.type);
     const double unit = fabs(scale) * sqrt(epsilon * (double)x.dim);
     double sum = 0;
 

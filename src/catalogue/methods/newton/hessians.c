@@ -1,8 +1,6 @@
 #include "catalogue/methods/newton/hessians.h"
 #include "catalogue/methods/matrices.h"
 
-#include <float.h>
-
 enum { DIM_MAX = 4096 };
 
 /* ---- workers */
@@ -83,7 +81,7 @@ p2pi_hessians_send_with_distance(p2pi_newton *self, p2p_context *m)
 p2p_status
 p2pi_hessians_track(const p2pi_newton *self, p2p_context *m, p2p_collective *c, p2p_vec mean, p2p_vec scratch)
 {
-    const double rounding = 256 * (mean.type == P2P_F32 ? FLT_EPSILON : DBL_EPSILON);
+    const double rounding = 256 * p2p_dtype_epsilon(mean.type);
     const p2p_status st = p2p_receive(m, c, scratch);
     const p2p_view z = p2p_view_of(scratch);
     size_t nodes = m->setting->nodes;

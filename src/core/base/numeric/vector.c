@@ -8,6 +8,7 @@
 #include "core/base/numeric/sum.h"
 #include "core/base/numeric/vector_entry.h"
 
+#include <float.h>
 #include <math.h>
 #include <string.h>
 
@@ -50,6 +51,12 @@ size_t
 p2p_dtype_size(p2p_dtype type)
 {
     return type == P2P_F32 ? sizeof(float) : sizeof(double);
+}
+
+double
+p2p_dtype_epsilon(p2p_dtype type)
+{
+    return type == P2P_F32 ? (double)FLT_EPSILON : DBL_EPSILON;
 }
 
 const char *

@@ -48,7 +48,7 @@ rms(const p2pi_weights *self, p2p_view v, size_t b)
 static double
 without_rounding(double change, double size, p2p_dtype type)
 {
-    return fmax(0, change - 8 * (type == P2P_F32 ? (double)FLT_EPSILON : DBL_EPSILON) * size);
+    return fmax(0, change - 8 * p2p_dtype_epsilon(type) * size);
 }
 
 /* ---- entries that the set holds */

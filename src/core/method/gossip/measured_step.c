@@ -1,6 +1,5 @@
 #include "core/method/gossip/measured_step.h"
 
-#include <float.h>
 #include <math.h>
 
 enum { STEPS_BACK_MAX = 20 }; /* in a row. The step size has then fallen by a factor of 1e12 */
@@ -50,7 +49,7 @@ aim_power_step(p2pi_measured_step *self, p2p_context *m, p2p_view x)
     const p2p_view trial = p2p_view_of(self->trial);
     const double moved = p2p_vec_distance(x, p2p_view_of(self->x));
     const double changed = self->slope * moved;
-    const double clear = cbrt(x.type == P2P_F32 ? (double)FLT_EPSILON : DBL_EPSILON) * p2p_vec_norm2(x);
+    const double clear = cbrt(p2p_dtype_epsilon(x.type)) * p2p_vec_norm2(x);
     const double length = fmin(moved, fmax(self->least * changed, clear));
 
     p2p_vec_sub(self->trial, p2p_view_of(m->g), p2p_view_of(self->g));

@@ -1,6 +1,5 @@
 #include "core/method/gossip/safeguard.h"
 
-#include <float.h>
 #include <math.h>
 
 /* A failure removes a dual vector. The force then jumps to a few times its first value, and is below MARGIN times it. */
@@ -66,7 +65,7 @@ oscillates(p2pi_safeguard *self, int reversed, double force)
 static int
 is_rounding_error(p2p_view x, double distance)
 {
-    return distance <= ROUNDING * (x.type == P2P_F32 ? (double)FLT_EPSILON : DBL_EPSILON) * p2p_vec_norm2(x);
+    return distance <= ROUNDING * p2p_dtype_epsilon(x.type) * p2p_vec_norm2(x);
 }
 
 void

@@ -6,8 +6,6 @@
 
 #include <p2popt/method.h>
 
-#include <float.h>
-
 /** Returns vector i of an array that begins with `first`. */
 static inline p2p_vec
 p2pi_nth(p2p_vec first, size_t i)
@@ -37,12 +35,6 @@ static inline int
 p2pi_is_moderate(p2p_vec x)
 {
     return p2pi_length(x) < 1e140;
-}
-
-static inline double
-p2pi_roundoff(p2p_dtype type)
-{
-    return (type == P2P_F64 ? DBL_EPSILON : (double)FLT_EPSILON) / 2;
 }
 
 #endif

@@ -129,7 +129,7 @@ finish(const p2pi_nystrom *self)
 {
     p2pi_hessian_sketch *sketch = self->sketch;
     const size_t n = self->width;
-    const double noise = fmax(project(self), p2pi_roundoff(self->type) * self->slope / self->h);
+    const double noise = fmax(project(self), p2p_dtype_epsilon(self->type) / 2 * self->slope / self->h);
     double least;
 
     p2pi_sketch_decompose(sketch, n);

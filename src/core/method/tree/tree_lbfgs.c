@@ -20,6 +20,7 @@
 #include "core/method/tree/nystrom.h"
 #include "core/method/tree/tree_root.h"
 
+#include <float.h>
 #include <math.h>
 #include <p2popt/kernels.h>
 #include <stdbool.h>
@@ -381,7 +382,7 @@ assess(tree_lbfgs *self, double *bound)
 {
     const tree_numbers *s = self->s;
     p2pi_root_head *h = self->root.head;
-    const double roundoff = p2pi_roundoff(self->x.type), nodes = (double)s->tree.nodes;
+    const double roundoff = p2p_dtype_epsilon(self->x.type) / 2, nodes = (double)s->tree.nodes;
     const double rounding =
         MARGIN * roundoff * (s->sums.size + self->root.inverse.head->trace * p2pi_length(self->x));
     const double length = p2pi_length(self->root.gradient), norm = length + s->sums.error + rounding;

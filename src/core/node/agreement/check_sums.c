@@ -1,6 +1,5 @@
 #include "core/node/agreement/check_sums.h"
 
-#include <float.h>
 #include <math.h>
 #include <p2popt/local.h>
 #include <string.h>
@@ -98,7 +97,7 @@ take_own(p2pi_check_sums *self, p2p_view g, p2p_view iterate, p2pi_check_need *n
 static int
 differs(p2p_view a, p2p_view b)
 {
-    return !(p2p_vec_distance(a, b) <= sqrt(a.type == P2P_F32 ? FLT_EPSILON : DBL_EPSILON) * p2p_vec_norm2(a));
+    return !(p2p_vec_distance(a, b) <= sqrt(p2p_dtype_epsilon(a.type)) * p2p_vec_norm2(a));
 }
 
 p2p_status
