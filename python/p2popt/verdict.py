@@ -35,10 +35,10 @@ class Verdict:
 def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
     """Copy a p2p_verdict. It has only the first of the missing ranks."""
     line = lib.p2p_verdict_text(ffi.addressof(v))
-    words = text(lib.p2p_outcome_name(v.outcome)), (None, "bound", "residual", "error", "gradient")[v.measure]
+    words = text(lib.p2p_outcome_name(v.outcome)), text(lib.p2p_measure_name(v.measure)) if v.measure else None
     layer = ffi.string(v.layer).decode(errors="ignore") or None
     sites = v.sites - v.missing_count, tuple(missing) if v.missing_count else ()
-    members = tuple(seat for seat in range(lib.P2P_SEATS_MAX) if v.members[seat // 8] >> seat % 8 & 1)
+    members = tuple(seat for seat in range(lib.P2P_SEATS_MAX) if lib.p2p_verdict_has_member(ffi.addressof(v), seat))
     figures = v.figure, v.tolerance, v.duality_gap
     return Verdict(*words, *figures, layer, bool(v.no_better), *sites, members, text(line.s))
 

@@ -29,7 +29,7 @@ members_json(const p2p_verdict *verdict)
     json_t *members = json_array();
 
     for (int seat = 0; seat < P2P_SEATS_MAX; seat++)
-        if (verdict->members[seat / 8] >> seat % 8 & 1)
+        if (p2p_verdict_has_member(verdict, (size_t)seat))
             json_array_append_new(members, json_integer(seat));
     return members;
 }

@@ -69,6 +69,8 @@ P2P_API p2p_outcome p2p_outcome_at_tolerance(p2p_measure measure);
 /** Returns "bound", "residual", "error" or "gradient", or NULL for no measure. */
 P2P_API const char *p2p_measure_name(p2p_measure measure);
 
+/** With seats: returns 1 if the result includes the member with this rank. */
+P2P_API int p2p_verdict_has_member(const p2p_verdict *self, size_t rank);
 /** Add a site that the result lacks, after all lower ranks. The outcome becomes partial, unless it is "not converged". */
 P2P_API void p2p_verdict_add_missing(p2p_verdict *self, uint32_t rank);
 

@@ -52,10 +52,10 @@ append_missing(p2p_text *text, const p2p_verdict *self)
         APPEND(*text, " and %zu more", self->missing_count - named);
 }
 
-static int
-is_member(const p2p_verdict *self, unsigned seat)
+int
+p2p_verdict_has_member(const p2p_verdict *self, size_t rank)
 {
-    return seat < P2P_SEATS_MAX && (self->members[seat / 8] >> seat % 8 & 1);
+    return rank < P2P_SEATS_MAX && (self->members[rank / 8] >> rank % 8 & 1);
 }
 
 /* As in "; members: 0-2, 5". */
@@ -67,9 +67,9 @@ append_members(p2p_text *text, const p2p_verdict *self)
     for (unsigned seat = 0; seat < P2P_SEATS_MAX; seat++) {
         const unsigned first = seat;
 
-        if (!is_member(self, seat))
+        if (!p2p_verdict_has_member(self, seat))
             continue;
-        while (is_member(self, seat + 1))
+        while (p2p_verdict_has_member(self, seat + 1))
             seat++;
         APPEND(*text, "%s%u", separator, first);
         if (seat > first)

@@ -184,7 +184,7 @@ site_json(const p2p_training *t, const p2p_schema *schema, size_t rank)
 static bool
 is_member(const p2p_training *t, size_t rank)
 {
-    return t->verdict != NULL && rank < P2P_SEATS_MAX && (t->verdict->members[rank / 8] >> rank % 8 & 1);
+    return t->verdict != NULL && p2p_verdict_has_member(t->verdict, rank);
 }
 
 static bool
