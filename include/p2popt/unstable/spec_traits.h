@@ -22,6 +22,7 @@ enum {
     P2P_SPEC_SIMILAR = 1 << 9,       /* shard: the rule ignores the cells, so the shards are probably similar */
     P2P_SPEC_DRAWS = 1 << 10,        /* shard: the option seed changes the shards */
     P2P_SPEC_HOLDS_OUT = 1 << 11,    /* shard: some rows are for validation */
+    P2P_SPEC_SCALES = 1 << 12,       /* method: it measures its step size, and works with the scales of columns */
     P2P_SPEC_VALUES = 1 << 13,       /* problem: its rows are a matrix of values, and no samples with labels */
     P2P_SPEC_NO_INTERCEPT = 1 << 14, /* problem: an option switches the intercept off */
     P2P_SPEC_PROCESSES = 1 << 15,    /* transport: each node is a process */

@@ -4,6 +4,9 @@
 
 #include <p2popt/method.h>
 
+/** A trait of the COLD family only: it measures its step size, and works with the scales of its problem. */
+enum { P2PI_METHOD_SCALES = 1 << 30 };
+
 /** Define the table of a method with the instance `type`, whose first `bytes` hold the options. */
 #define P2PI_TABLE(id, type, bytes, name, help, paper, options, ...)                                                 \
     const p2p_method p2pi_method_##id = {                                                                            \

@@ -50,6 +50,7 @@ p2pi_catalogue_keys(void)
     static const p2pi_provider_keys none = { no_entry, keep_text, keep_text, refuse_study };
     static const p2pi_provider_keys *const keys[] = {
 #define P2P_PROVIDER(name) &p2pi_keys_##name,
+#include "core/method/method_tables.h"
 #include "providers.def"
 #undef P2P_PROVIDER
         &none
@@ -89,6 +90,8 @@ method_spec(const char *text, p2p_spec *out)
         out->traits |= P2P_SPEC_EXACT;
     if (p2pi_method_row(out)->traits & P2P_METHOD_EXACT_IF_LOSSLESS)
         out->traits |= P2P_SPEC_EXACT_IF_LOSSLESS;
+    if (p2pi_method_row(out)->traits & P2PI_METHOD_SCALES)
+        out->traits |= P2P_SPEC_SCALES;
     return P2P_OK;
 }
 

@@ -5,17 +5,6 @@
 
 #include <string.h>
 
-bool
-p2pi_method_takes_scales(const char *spec)
-{
-    static const char *const names[] = { "cold", "acold", "dyna-cold" };
-
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (strcspn(spec, ":") == strlen(names[i]) && strncmp(spec, names[i], strlen(names[i])) == 0)
-            return true;
-    return false;
-}
-
 /* A positive number for one of these options refers to the units of x. */
 static bool
 has_units(const p2p_entry *method, const void *values)
@@ -55,7 +44,7 @@ p2pi_run_allows_scales(const p2pi_description *v)
 
     if (v->batch > 0 || (v->aggregator.traits & P2P_SPEC_ROBUST))
         return false;
-    return p2pi_method_takes_scales(method->entry.name) && options_allow_scales(&method->entry, v->method.s);
+    return (v->method.traits & P2P_SPEC_SCALES) && options_allow_scales(&method->entry, v->method.s);
 }
 
 const double *

@@ -5,9 +5,6 @@
 #include "core/problem/problems.h"
 #include "core/swarm/description.h"
 
-/** Returns true for the COLD family. */
-bool p2pi_method_takes_scales(const char *spec);
-
 /** The result is equal at all nodes, because the handshake compares the keys on which it depends. */
 bool p2pi_run_allows_scales(const p2pi_description *v);
 

@@ -1,7 +1,5 @@
 #include "start/choose/ranking.h"
 
-#include "core/swarm/scaled_runs.h"
-
 #include <p2popt/unstable/spec_traits.h>
 #include <p2popt/unstable/topology_details.h>
 #include <string.h>
@@ -99,7 +97,7 @@ estimate(void *user, const p2pi_candidate *c, const char *topology)
     const char *compressor = is->compressor != NULL ? is->compressor : c->compressor;
     p2pi_plan plan = { c->law,     c->local_steps,
                        compressor, (p2p_spec_traits("compressor", compressor) & P2P_SPEC_COMPRESSES) != 0,
-                       is->graph,  p2pi_method_takes_scales(c->method) };
+                       is->graph,  (p2p_spec_traits("method", c->method) & P2P_SPEC_SCALES) != 0 };
     p2pi_estimate e = { c, plan.compressor, topology, .is_preferred = is_compressed_gossip(&plan) };
     p2p_status st;
 

@@ -320,5 +320,6 @@ static const p2p_option options[] = { P2PI_OPTION_STEP("step size, below 4/(3L)"
 
 P2PI_METHOD(acold, acold, e, "acold", "COLD with momentum: exact and compressed, for ill-conditioned problems",
             "arXiv:2105.06697; arXiv:2006.11773", options,
-            .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_PATIENT, .start = acold_start,
-            .initial_point = initial_point, .initial = initial, .compressor = "qinf:bits=4", P2PI_STAGES(stages));
+            .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_PATIENT | P2PI_METHOD_SCALES,
+            .start = acold_start, .initial_point = initial_point, .initial = initial, .compressor = "qinf:bits=4",
+            P2PI_STAGES(stages));

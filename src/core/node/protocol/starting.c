@@ -35,7 +35,7 @@ measures_step(const p2pi_machine *self)
         return false;
     if (v->is_service && !p2pi_problem_is_built_in(self->provider->problem))
         return false;
-    return p2pi_method_takes_scales(v->method.s) && v->batch == 0 && !(v->aggregator.traits & P2P_SPEC_ROBUST) &&
+    return (v->method.traits & P2P_SPEC_SCALES) && v->batch == 0 && !(v->aggregator.traits & P2P_SPEC_ROBUST) &&
            !(p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_UPDATES);
 }
 
