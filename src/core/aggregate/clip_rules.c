@@ -91,7 +91,7 @@ cut_second_lengths(const p2pi_rule_input *rows, p2pi_scratch *s)
     for (size_t j = 0; j < rows->count; j++) {
         const p2p_view gradient = { rows->row[j], rows->dim, rows->type };
 
-        second[j] = fmin(p2pi_metric_length(rows->metric, gradient), DBL_MAX);
+        second[j] = fmin(p2pi_column_metric_length(rows->metric, gradient), DBL_MAX);
     }
     cut_longest(rows, second, s->index);
     for (size_t j = 0; j < rows->count; j++)

@@ -3,6 +3,7 @@
 #include "core/base/arena.h"
 #include "core/base/numeric/ascending.h"
 #include "core/base/numeric/eigenvectors.h"
+#include "core/base/numeric/vector_shorthand.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -23,26 +24,14 @@ typedef struct {
     double *a, *b, *vectors, *values, *work;
 } metric_search;
 
-static double
-dot(size_t n, const double *a, const double *b)
-{
-    return p2p_vec_dot((p2p_view){ a, n, P2P_F64 }, (p2p_view){ b, n, P2P_F64 });
-}
-
-static void
-add(size_t n, double *sum, double factor, const double *term)
-{
-    p2p_vec_axpy((p2p_vec){ sum, n, P2P_F64 }, factor, (p2p_view){ term, n, P2P_F64 });
-}
-
 bool
-p2pi_metric_has_too_many_sets(size_t nodes, size_t f)
+p2pi_column_metric_has_too_many_sets(size_t nodes, size_t f)
 {
     size_t sets = 1;
 
-    for (size_t k = 1; k <= f && sets <= P2PI_METRIC_SETS; k++)
+    for (size_t k = 1; k <= f && sets <= P2PI_COLUMN_METRIC_SETS; k++)
         sets = sets * (nodes - f + k) / k;
-    return sets > P2PI_METRIC_SETS;
+    return sets > P2PI_COLUMN_METRIC_SETS;
 }
 
 /* ---- the moments of the sites */
@@ -63,11 +52,11 @@ take_moments(const metric_search *s, const double *packed, double *out)
         }
     p2pi_eigenvectors(n, s->a, s->values, s->vectors, s->work);
     for (size_t e = 0; e < n && s->values[e] > 0; e++) {
-        const double *v = s->vectors + e * n;
+        double *v = s->vectors + e * n;
 
         trace += s->values[e];
         for (size_t i = 0; i < n; i++)
-            add(n, out + i * n, s->values[e] * v[i], v);
+            p2pi_add(p2pi_doubles(out + i * n, n), s->values[e] * v[i], p2pi_doubles(v, n));
     }
     return trace;
 }
@@ -124,7 +113,7 @@ mean_outside(const metric_search *s, double diagonal)
             k++;
             continue;
         }
-        add(square, s->a, weight, s->sites + i * square);
+        p2pi_add(p2pi_doubles(s->a, square), weight, p2pi_doubles(s->sites + i * square, square));
         total += weight;
     }
     p2p_vec_scale((p2p_vec){ s->a, square, P2P_F64 }, 1 / total);
@@ -140,10 +129,10 @@ lower(const metric_search *s, double *w, double most)
 
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; k < n; k++)
-            s->b[i * n + k] = dot(n, w + i * n, s->a + k * n);
+            s->b[i * n + k] = p2pi_inner(p2pi_doubles(w + i * n, n), p2pi_doubles(s->a + k * n, n));
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; k <= i; k++) {
-            s->a[i * n + k] = dot(n, s->b + i * n, w + k * n);
+            s->a[i * n + k] = p2pi_inner(p2pi_doubles(s->b + i * n, n), p2pi_doubles(w + k * n, n));
             s->a[k * n + i] = s->a[i * n + k];
         }
     p2pi_eigenvectors(n, s->a, s->values, s->vectors, s->work);
@@ -152,7 +141,7 @@ lower(const metric_search *s, double *w, double most)
         const double factor = 1 / sqrt(fmin(fmax(s->values[e], least_ratio), most));
 
         for (size_t k = 0; k < n; k++)
-            add(n, s->b + e * n, factor * s->vectors[e * n + k], w + k * n);
+            p2pi_add(p2pi_doubles(s->b + e * n, n), factor * s->vectors[e * n + k], p2pi_doubles(w + k * n, n));
     }
     memcpy(w, s->b, n * n * sizeof *w);
 }
@@ -175,9 +164,10 @@ find_least(const metric_search *s, double diagonal, double *w)
 }
 
 p2p_status
-p2pi_metric_find(p2pi_column_metric *self, const double *moments, const double *weights, size_t nodes, size_t f)
+p2pi_column_metric_find(p2pi_column_metric *self, const double *moments, const double *weights, size_t nodes,
+                        size_t f)
 {
-    const size_t n = p2pi_metric_width(self);
+    const size_t n = p2pi_column_metric_width(self);
     metric_search s = { .n = n, .nodes = nodes, .f = f, .weights = weights };
     p2pi_arena *arena;
     p2p_status st = p2pi_arena_new(&arena);
@@ -205,17 +195,17 @@ p2pi_metric_find(p2pi_column_metric *self, const double *moments, const double *
 /* ---- lengths */
 
 double
-p2pi_metric_length(const p2pi_column_metric *self, p2p_view gradient)
+p2pi_column_metric_length(const p2pi_column_metric *self, p2p_view gradient)
 {
-    const size_t n = p2pi_metric_width(self);
-    double piece[P2PI_METRIC_WIDTH];
+    const size_t n = p2pi_column_metric_width(self);
+    double piece[P2PI_COLUMN_METRIC_WIDTH];
     double squares = 0;
 
     for (size_t class = 0; class < self->classes; class ++) {
         for (size_t k = 0; k < n; k++)
-            piece[k] = p2p_vec_get(gradient, p2pi_metric_entry(self, class, k));
+            piece[k] = p2p_vec_get(gradient, p2pi_column_metric_entry(self, class, k));
         for (size_t i = 0; i < n; i++) {
-            const double entry = dot(n, self->whitener + i * n, piece);
+            const double entry = p2pi_inner(p2pi_doubles(self->whitener + i * n, n), p2pi_doubles(piece, n));
 
             squares += entry * entry;
         }

@@ -19,7 +19,7 @@
 #include <stdbool.h>
 
 /** The limits of the width, and of the number of sets T. */
-enum { P2PI_METRIC_WIDTH = 256, P2PI_METRIC_SETS = 200 };
+enum { P2PI_COLUMN_METRIC_WIDTH = 256, P2PI_COLUMN_METRIC_SETS = 200 };
 
 /** A gradient has the features of each class, and then the intercepts. */
 typedef struct p2pi_column_metric {
@@ -30,27 +30,27 @@ typedef struct p2pi_column_metric {
 } p2pi_column_metric;
 
 static inline size_t
-p2pi_metric_width(const p2pi_column_metric *self)
+p2pi_column_metric_width(const p2pi_column_metric *self)
 {
     return self->features + self->has_intercept;
 }
 
 /** The place of column k of a class in a gradient. The intercept is the last column. */
 static inline size_t
-p2pi_metric_entry(const p2pi_column_metric *self, size_t class, size_t k)
+p2pi_column_metric_entry(const p2pi_column_metric *self, size_t class, size_t k)
 {
     return k < self->features ? class * self->features + k : self->classes * self->features + class;
 }
 
 /** Entries of the moments of a site. They are the lower triangle, row by row. */
 static inline size_t
-p2pi_metric_moments(const p2pi_column_metric *self)
+p2pi_column_metric_moments(const p2pi_column_metric *self)
 {
-    return p2pi_triangle(p2pi_metric_width(self));
+    return p2pi_triangle(p2pi_column_metric_width(self));
 }
 
-/** Returns true if there are more than P2PI_METRIC_SETS sets of f nodes. */
-bool p2pi_metric_has_too_many_sets(size_t nodes, size_t f);
+/** Returns true if there are more than P2PI_COLUMN_METRIC_SETS sets of f nodes. */
+bool p2pi_column_metric_has_too_many_sets(size_t nodes, size_t f);
 
 /**
  * Fill self->whitener. Any moments give a valid metric. P2P_ENOMEM.
@@ -59,10 +59,10 @@ bool p2pi_metric_has_too_many_sets(size_t nodes, size_t f);
  * @param weights positive numbers for all nodes. NULL: they are equal.
  * @param f       less than nodes.
  */
-p2p_status p2pi_metric_find(p2pi_column_metric *self, const double *moments, const double *weights, size_t nodes,
-                            size_t f);
+p2p_status p2pi_column_metric_find(p2pi_column_metric *self, const double *moments, const double *weights,
+                                   size_t nodes, size_t f);
 
 /** The second length of a gradient. */
-double p2pi_metric_length(const p2pi_column_metric *self, p2p_view gradient);
+double p2pi_column_metric_length(const p2pi_column_metric *self, p2p_view gradient);
 
 #endif

@@ -15,7 +15,7 @@ p2p_text p2pi_tolerant_aggregator(const p2pi_description *values);
 int p2pi_graph_is_complete(const p2p_topology *graph);
 
 /** Returns NULL if the description lets the aggregator use the metric of the columns, or else the reason. */
-const char *p2pi_metric_obstacle(const p2pi_description *values, const p2p_topology *graph);
+const char *p2pi_column_metric_obstacle(const p2pi_description *values, const p2p_topology *graph);
 
 /** P2P_ENOTSUP: tolerate is not 0, and no method is named. Call this for a game. */
 p2p_status p2pi_tolerate_refuse_game(const p2pi_description *values, bool names_method);

@@ -106,7 +106,7 @@ write_other_run(FILE *out, const p2pi_site *site, const p2p_topology *topology)
             "  its loss, its gradient and its curvature in checks of the tolerance\n"
             "  its loss and accuracy in the status\n",
             rounds, v->method.s);
-    if (p2pi_metric_obstacle(v, topology) == NULL)
+    if (p2pi_column_metric_obstacle(v, topology) == NULL)
         fputs("  once, for the aggregator cgc: the matrix of the means of the products of any two features\n", out);
     fputs("A neighbour may compute rows of this site from these numbers.\n", out);
 }

@@ -11,7 +11,7 @@ enum { P2PI_FLAT_LOSS = 64 };
 /** Fill *out, except its whitener. Returns NULL, or the reason why a swarm with this problem can have no metric. */
 const char *p2pi_column_moments_shape(p2pi_column_metric *out, const p2p_problem *problem, size_t f);
 
-/** Compute the p2pi_metric_moments numbers of these rows. Equal rows give equal bits on all machines. */
+/** Compute the p2pi_column_metric_moments numbers of these rows. Equal rows give equal bits on all machines. */
 void p2pi_column_moments(const p2pi_column_metric *shape, const p2p_data *data, double *out);
 
 #endif

@@ -30,12 +30,12 @@ make_objective(p2p_objective **out, const p2p_swarm *swarm)
 p2p_status
 p2pi_all_shards_metric(const p2p_swarm *swarm, p2pi_column_metric *metric)
 {
-    const size_t width = p2pi_metric_width(metric);
+    const size_t width = p2pi_column_metric_width(metric);
     p2p_objective *objective = NULL;
     p2p_status st = make_objective(&objective, swarm);
     const p2pi_column_metric *found = st == P2P_OK ? p2p_objective_shard(objective, 0)->metric : NULL;
 
-    if (found != NULL && p2pi_metric_width(found) == width)
+    if (found != NULL && p2pi_column_metric_width(found) == width)
         memcpy(metric->whitener, found->whitener, width * width * sizeof *metric->whitener);
     else if (st == P2P_OK)
         st = p2p_fail(P2P_EIO, "%s: changed while it was read", swarm->values.data.s);
@@ -62,7 +62,8 @@ static p2p_vec
 find_push(const p2p_objective *honest, const p2p_swarm *swarm, p2p_vec optimum)
 {
     const p2p_data *shard = p2p_objective_shard(honest, 0);
-    const bool has_metric = shard != NULL && p2pi_metric_obstacle(&swarm->values, swarm->layout->topology) == NULL;
+    const bool has_metric =
+        shard != NULL && p2pi_column_metric_obstacle(&swarm->values, swarm->layout->topology) == NULL;
     double *push = optimum.data != NULL && optimum.dim <= P2PI_WORST_DIM ? calloc(optimum.dim, sizeof *push) : NULL;
 
     if (push != NULL && p2pi_worst_push(honest, p2p_swarm_size(swarm), has_metric ? shard->metric : NULL,

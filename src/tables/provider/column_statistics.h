@@ -15,7 +15,7 @@
  *        a profile (tables/data/profile_bytes.h)
  *     2 (1 byte); all differences that the sender knows (tables/data/differences.h). This message follows each result
  *     3 (1 byte); posts (byzantine/bulletin.h)
- *     4, 5: see metric_agreement.h
+ *     4, 5: see moment_agreement.h
  *
  * No node can verify the sums of another one. A swarm that tolerates Byzantine nodes therefore finds its result by
  * tables/robust_columns.h. It sends posts instead of sums, and each node finds all differences itself.

@@ -32,7 +32,7 @@ defer(p2pi_tables *self, p2p_status status)
 bool
 p2pi_loading_wants_metric(const p2pi_node_state *node)
 {
-    return node->tolerated > 0 && p2pi_metric_obstacle(node->values, node->layout->topology) == NULL;
+    return node->tolerated > 0 && p2pi_column_metric_obstacle(node->values, node->layout->topology) == NULL;
 }
 
 /* Returns true if the swarm has a metric for this problem. self->metric then has its shape. */
@@ -54,7 +54,7 @@ begin_metric_agreement(p2pi_tables *self)
 
     if (st != P2P_OK)
         return st;
-    return p2pi_metric_agreement_begin(self->metric_agreement, &self->metric, self->provider->data, weights.of);
+    return p2pi_moment_agreement_begin(self->metric_agreement, &self->metric, self->provider->data, weights.of);
 }
 
 /* Sites with their own files give the node its problem only when they have agreed on the metric. */
@@ -65,8 +65,8 @@ use_own_problem(p2pi_tables *self)
 
     if (!has_metric(self, self->own_problem))
         return p2pi_provider_use(self->provider, self->own_problem);
-    self->metric.whitener = p2pi_arena_array(self->node->arena, p2pi_metric_width(&self->metric),
-                                             p2pi_metric_width(&self->metric) * sizeof *self->metric.whitener);
+    self->metric.whitener = p2pi_arena_array(self->node->arena, p2pi_column_metric_width(&self->metric),
+                                             p2pi_column_metric_width(&self->metric) * sizeof *self->metric.whitener);
     if (self->metric.whitener == NULL)
         return P2P_ENOMEM;
     self->provider->metric = &self->metric;
@@ -302,8 +302,8 @@ advance_metric(p2pi_tables *self, bool is_greeted)
 
     if (self->metric_agreement == NULL)
         return P2P_OK;
-    st = p2pi_metric_agreement_advance(self->metric_agreement, is_greeted);
-    if (st != P2P_OK || self->provider->problem != NULL || !p2pi_metric_agreement_is_done(self->metric_agreement))
+    st = p2pi_moment_agreement_advance(self->metric_agreement, is_greeted);
+    if (st != P2P_OK || self->provider->problem != NULL || !p2pi_moment_agreement_is_done(self->metric_agreement))
         return st;
     p2pi_node_log(self->node, P2PI_LOG_NOTICE, "the sites have agreed on the metric of their columns");
     st = p2pi_provider_use(self->provider, self->own_problem);

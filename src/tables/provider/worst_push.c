@@ -46,7 +46,7 @@ note(push_search *s, p2p_status status)
 static double
 second_length(const push_search *s, const double *g)
 {
-    return s->metric != NULL ? p2pi_metric_length(s->metric, view(s, g)) : p2p_vec_norm2(view(s, g));
+    return s->metric != NULL ? p2pi_column_metric_length(s->metric, view(s, g)) : p2p_vec_norm2(view(s, g));
 }
 
 /* ---- the honest sites */
@@ -140,7 +140,7 @@ approach_balance(push_search *s)
 static void
 mix_lengths(const push_search *s, double mix)
 {
-    const size_t n = p2pi_metric_width(s->metric);
+    const size_t n = p2pi_column_metric_width(s->metric);
     const double ratio = s->plain / s->second;
 
     p2p_vec_zero(vec(s, s->candidate));
@@ -150,10 +150,10 @@ mix_lengths(const push_search *s, double mix)
             double along = 0;
 
             for (size_t k = 0; k < n; k++)
-                along += axis[k] * s->wish[p2pi_metric_entry(s->metric, class, k)];
+                along += axis[k] * s->wish[p2pi_column_metric_entry(s->metric, class, k)];
             along /= mix + (1 - mix) * ratio * ratio * s->costs[e];
             for (size_t k = 0; k < n; k++)
-                s->candidate[p2pi_metric_entry(s->metric, class, k)] += along * axis[k];
+                s->candidate[p2pi_column_metric_entry(s->metric, class, k)] += along * axis[k];
         }
 }
 
@@ -253,7 +253,7 @@ search(push_search *s, const double *optimum, double *out)
 static void
 find_axes(const push_search *s, double *work)
 {
-    const size_t n = p2pi_metric_width(s->metric);
+    const size_t n = p2pi_column_metric_width(s->metric);
     const double *w = s->metric->whitener;
 
     p2pi_dense_multiply(P2P_F64, n, n, n, (p2pi_dense_factor){ w, n, 1 }, (p2pi_dense_factor){ w, n, 0 },

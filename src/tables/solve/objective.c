@@ -166,7 +166,7 @@ find_metric(p2p_objective *self, const p2p_swarm *swarm, const double *weights)
     if (self->shards[0] == NULL || f == 0 || !p2pi_aggregator_is_for_gradients(p2p_swarm_get(swarm, "aggregator")) ||
         p2pi_column_moments_shape(&shape, self->problems[0], f) != NULL)
         return P2P_OK;
-    count = p2pi_metric_moments(&shape);
+    count = p2pi_column_metric_moments(&shape);
     metric = p2pi_arena_take(self->shards[0]->arena, sizeof *metric);
     shape.whitener = p2pi_arena_array(self->shards[0]->arena, 2 * count, sizeof *shape.whitener);
     if (metric == NULL || shape.whitener == NULL)
@@ -176,7 +176,7 @@ find_metric(p2p_objective *self, const p2p_swarm *swarm, const double *weights)
     *metric = shape;
     for (size_t rank = 0; rank < self->nodes; rank++)
         p2pi_column_moments(metric, self->shards[rank], moments + rank * count);
-    st = p2pi_metric_find(metric, moments, weights, self->nodes, f);
+    st = p2pi_column_metric_find(metric, moments, weights, self->nodes, f);
     for (size_t rank = 0; rank < self->nodes && st == P2P_OK; rank++)
         self->shards[rank]->metric = metric;
     free(moments);

@@ -27,13 +27,13 @@ find_with(const double *lie, size_t first, size_t f)
 
     for (size_t i = 0; i < SITES; i++)
         memcpy(moments[i], i >= first && i < first + f ? lie : honest, sizeof honest);
-    ck_ok(p2pi_metric_find(&metric, moments[0], NULL, SITES, f));
+    ck_ok(p2pi_column_metric_find(&metric, moments[0], NULL, SITES, f));
 }
 
 static double
 length_of(const double *g)
 {
-    return p2pi_metric_length(&metric, (p2p_view){ g, WIDTH, P2P_F64 });
+    return p2pi_column_metric_length(&metric, (p2p_view){ g, WIDTH, P2P_F64 });
 }
 
 START_TEST(honest_sites_get_their_own_metric)
@@ -93,9 +93,9 @@ END_TEST
 
 START_TEST(the_number_of_sets_has_a_limit)
 {
-    ck_assert(!p2pi_metric_has_too_many_sets(200, 1) && p2pi_metric_has_too_many_sets(201, 1));
-    ck_assert(!p2pi_metric_has_too_many_sets(20, 2) && p2pi_metric_has_too_many_sets(21, 2));
-    ck_assert(p2pi_metric_has_too_many_sets(3001, 1000));
+    ck_assert(!p2pi_column_metric_has_too_many_sets(200, 1) && p2pi_column_metric_has_too_many_sets(201, 1));
+    ck_assert(!p2pi_column_metric_has_too_many_sets(20, 2) && p2pi_column_metric_has_too_many_sets(21, 2));
+    ck_assert(p2pi_column_metric_has_too_many_sets(3001, 1000));
 }
 END_TEST
 
@@ -126,7 +126,8 @@ START_TEST(the_classes_add_their_squares)
 
     find_with(honest, 0, 1);
     two.classes = 2;
-    ck_assert_double_eq_tol(p2pi_metric_length(&two, (p2p_view){ g, 6, P2P_F64 }), sqrt(1 + 100 + 1 / 1.01), 1e-9);
+    ck_assert_double_eq_tol(p2pi_column_metric_length(&two, (p2p_view){ g, 6, P2P_F64 }), sqrt(1 + 100 + 1 / 1.01),
+                            1e-9);
 }
 END_TEST
 

@@ -322,7 +322,7 @@ check_metric(void)
     for (uint32_t i = 1; i < nodes; i++) {
         const p2pi_column_metric *metric = office.machine[i]->provider->metric;
 
-        ck_assert_uint_eq(p2pi_metric_width(metric), 4);
+        ck_assert_uint_eq(p2pi_column_metric_width(metric), 4);
         ck_assert_mem_eq(metric->whitener, first->whitener, 16 * sizeof(double));
     }
     /* The ridge is 6.4, and no honest trace reaches 5. */
@@ -330,7 +330,7 @@ check_metric(void)
         double unit[4] = { 0 }, length;
 
         unit[k] = 1;
-        length = p2pi_metric_length(first, (p2p_view){ unit, 4, P2P_F64 });
+        length = p2pi_column_metric_length(first, (p2p_view){ unit, 4, P2P_F64 });
         ck_assert_msg(length > 1 / sqrt(11.4) && length < 1 / sqrt(6.4), "column %zu has the length %g", k, length);
     }
 }

@@ -9,38 +9,38 @@
  *     4 (1 byte); posts (byzantine/bulletin.h). The input of a node is its moments, 8 bytes each
  *     5 (1 byte); the whitener, 8 bytes for each entry. Without them, the message is a request for it
  */
-#ifndef P2PI_METRIC_AGREEMENT_H
-#define P2PI_METRIC_AGREEMENT_H
+#ifndef P2PI_MOMENT_AGREEMENT_H
+#define P2PI_MOMENT_AGREEMENT_H
 
 #include "core/aggregate/column_metric.h"
 #include "core/node/common/outbox.h"
 
 #include <p2popt/data.h>
 
-typedef struct p2pi_metric_agreement p2pi_metric_agreement;
+typedef struct p2pi_moment_agreement p2pi_moment_agreement;
 
 /** It keeps the posts of faster sites from now on. Errors of p2pi_common_inputs_new. */
-p2p_status p2pi_metric_agreement_new(p2pi_metric_agreement **out, const p2pi_node_state *node, p2pi_outbox *outbox,
+p2p_status p2pi_moment_agreement_new(p2pi_moment_agreement **out, const p2pi_node_state *node, p2pi_outbox *outbox,
                                      const p2p_identity *identity);
 /** self may be NULL. */
-void p2pi_metric_agreement_free(p2pi_metric_agreement *self);
+void p2pi_moment_agreement_free(p2pi_moment_agreement *self);
 
 /** Returns true if a COLUMNS message belongs to this agreement. */
-bool p2pi_metric_agreement_owns(const p2pi_node_message *message);
+bool p2pi_moment_agreement_owns(const p2pi_node_message *message);
 /** Process such a message. Returns P2PI_INVALID, P2PI_ACCEPTED or no change. */
-p2pi_change p2pi_metric_agreement_take(p2pi_metric_agreement *self, const p2pi_node_message *message);
+p2pi_change p2pi_moment_agreement_take(p2pi_moment_agreement *self, const p2pi_node_message *message);
 
 /**
  * Begin with the rows of this site. P2P_ENOMEM.
  *
  * @param metric  gets its whitener. It is borrowed, as are the other arguments.
- * @param weights as for p2pi_metric_find.
+ * @param weights as for p2pi_column_metric_find.
  */
-p2p_status p2pi_metric_agreement_begin(p2pi_metric_agreement *self, p2pi_column_metric *metric, const p2p_data *data,
+p2p_status p2pi_moment_agreement_begin(p2pi_moment_agreement *self, p2pi_column_metric *metric, const p2p_data *data,
                                        const double *weights);
 /** Call this until the node ends. is_greeted: the handshakes are complete. Errors of p2pi_common_inputs_advance. */
-p2p_status p2pi_metric_agreement_advance(p2pi_metric_agreement *self, bool is_greeted);
+p2p_status p2pi_moment_agreement_advance(p2pi_moment_agreement *self, bool is_greeted);
 /** Returns true if the metric has its whitener. */
-bool p2pi_metric_agreement_is_done(const p2pi_metric_agreement *self);
+bool p2pi_moment_agreement_is_done(const p2pi_moment_agreement *self);
 
 #endif

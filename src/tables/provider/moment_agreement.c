@@ -1,4 +1,4 @@
-#include "tables/provider/metric_agreement.h"
+#include "tables/provider/moment_agreement.h"
 
 #include "core/base/cursor.h"
 #include "core/base/fail.h"
@@ -20,7 +20,7 @@ typedef struct {
     uint8_t digest[P2PI_DIGEST]; /* of the last whitener that it has sent */
 } metric_peer;
 
-struct p2pi_metric_agreement {
+struct p2pi_moment_agreement {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     p2pi_common_inputs *inputs; /* NULL: the rounds have begun */
@@ -33,24 +33,24 @@ struct p2pi_metric_agreement {
 };
 
 p2p_status
-p2pi_metric_agreement_new(p2pi_metric_agreement **out, const p2pi_node_state *node, p2pi_outbox *outbox,
+p2pi_moment_agreement_new(p2pi_moment_agreement **out, const p2pi_node_state *node, p2pi_outbox *outbox,
                           const p2p_identity *identity)
 {
     const p2pi_bulletin_config posts = { .longest = LONGEST, .tag = POSTS, .identity = identity };
 
-    *out = P2PI_COMPONENT(p2pi_metric_agreement, node, .outbox = outbox);
+    *out = P2PI_COMPONENT(p2pi_moment_agreement, node, .outbox = outbox);
     return *out != NULL ? p2pi_common_inputs_new(&(*out)->inputs, node, outbox, posts) : P2P_ENOMEM;
 }
 
 void
-p2pi_metric_agreement_free(p2pi_metric_agreement *self)
+p2pi_moment_agreement_free(p2pi_moment_agreement *self)
 {
     if (self != NULL)
         p2pi_common_inputs_destroy(&self->inputs);
 }
 
 bool
-p2pi_metric_agreement_is_done(const p2pi_metric_agreement *self)
+p2pi_moment_agreement_is_done(const p2pi_moment_agreement *self)
 {
     return self->is_done;
 }
@@ -58,13 +58,13 @@ p2pi_metric_agreement_is_done(const p2pi_metric_agreement *self)
 /* ---- bytes */
 
 static size_t
-whitener_entries(const p2pi_metric_agreement *self)
+whitener_entries(const p2pi_moment_agreement *self)
 {
-    return p2pi_metric_width(self->metric) * p2pi_metric_width(self->metric);
+    return p2pi_column_metric_width(self->metric) * p2pi_column_metric_width(self->metric);
 }
 
 static size_t
-message_bytes(const p2pi_metric_agreement *self)
+message_bytes(const p2pi_moment_agreement *self)
 {
     return 1 + REAL_BYTES * whitener_entries(self);
 }
@@ -91,7 +91,7 @@ read_reals(double *reals, const uint8_t *bytes, size_t count)
 /* ---- the agreement */
 
 p2p_status
-p2pi_metric_agreement_begin(p2pi_metric_agreement *self, p2pi_column_metric *metric, const p2p_data *data,
+p2pi_moment_agreement_begin(p2pi_moment_agreement *self, p2pi_column_metric *metric, const p2p_data *data,
                             const double *weights)
 {
     self->metric = metric;
@@ -105,9 +105,9 @@ p2pi_metric_agreement_begin(p2pi_metric_agreement *self, p2pi_column_metric *met
 }
 
 static p2p_status
-post_moments(p2pi_metric_agreement *self)
+post_moments(p2pi_moment_agreement *self)
 {
-    const size_t count = p2pi_metric_moments(self->metric);
+    const size_t count = p2pi_column_metric_moments(self->metric);
     double *moments = calloc(count, sizeof *moments);
     p2p_status st;
 
@@ -122,7 +122,7 @@ post_moments(p2pi_metric_agreement *self)
 
 /* Earlier requests come from nodes that take part in the agreement. They ask again if they do not finish it. */
 static void
-finish(p2pi_metric_agreement *self)
+finish(p2pi_moment_agreement *self)
 {
     write_reals(self->message + 1, self->metric->whitener, whitener_entries(self));
     self->is_done = true;
@@ -131,9 +131,9 @@ finish(p2pi_metric_agreement *self)
 }
 
 static p2p_status
-combine(p2pi_metric_agreement *self)
+combine(p2pi_moment_agreement *self)
 {
-    const size_t nodes = p2p_swarm_size(self->node->swarm), count = p2pi_metric_moments(self->metric);
+    const size_t nodes = p2p_swarm_size(self->node->swarm), count = p2pi_column_metric_moments(self->metric);
     double *moments = calloc(nodes * count, sizeof *moments);
     p2p_status st;
 
@@ -148,9 +148,9 @@ combine(p2pi_metric_agreement *self)
             p2pi_node_log(self->node, P2PI_LOG_WARNING,
                           "the table of node %zu has no part in the metric of the columns: the nodes have not "
                           "received one matrix of %zu columns from it",
-                          rank, p2pi_metric_width(self->metric));
+                          rank, p2pi_column_metric_width(self->metric));
     }
-    st = p2pi_metric_find(self->metric, moments, self->weights, nodes, self->node->tolerated);
+    st = p2pi_column_metric_find(self->metric, moments, self->weights, nodes, self->node->tolerated);
     if (st == P2P_OK)
         finish(self);
     free(moments);
@@ -161,7 +161,7 @@ combine(p2pi_metric_agreement *self)
 
 /* Returns true if a request or the whitener was due and sent. */
 static bool
-send_to(p2pi_metric_agreement *self, size_t i)
+send_to(p2pi_moment_agreement *self, size_t i)
 {
     const p2pi_node_state *node = self->node;
     metric_peer *n = &self->of[i];
@@ -181,7 +181,7 @@ send_to(p2pi_metric_agreement *self, size_t i)
 
 /* Each message repeats the posts. */
 static void
-send_to_all(p2pi_metric_agreement *self)
+send_to_all(p2pi_moment_agreement *self)
 {
     const p2pi_node_state *node = self->node;
 
@@ -196,7 +196,7 @@ send_to_all(p2pi_metric_agreement *self)
 
 /* The other nodes need the last posts of this one, even if it fails. */
 p2p_status
-p2pi_metric_agreement_advance(p2pi_metric_agreement *self, bool is_greeted)
+p2pi_moment_agreement_advance(p2pi_moment_agreement *self, bool is_greeted)
 {
     const bool takes_part = is_greeted && !self->is_done;
     int is_complete = 0;
@@ -216,7 +216,7 @@ p2pi_metric_agreement_advance(p2pi_metric_agreement *self, bool is_greeted)
 
 /* One of f + 1 senders is honest, so the numbers need no check. */
 static p2pi_change
-take_whitener(p2pi_metric_agreement *self, size_t i, const uint8_t *bytes, size_t len)
+take_whitener(p2pi_moment_agreement *self, size_t i, const uint8_t *bytes, size_t len)
 {
     size_t count = 0;
 
@@ -235,13 +235,13 @@ take_whitener(p2pi_metric_agreement *self, size_t i, const uint8_t *bytes, size_
 }
 
 bool
-p2pi_metric_agreement_owns(const p2pi_node_message *message)
+p2pi_moment_agreement_owns(const p2pi_node_message *message)
 {
     return message->header.payload > 0 && (message->payload[0] == POSTS || message->payload[0] == WHITENER);
 }
 
 p2pi_change
-p2pi_metric_agreement_take(p2pi_metric_agreement *self, const p2pi_node_message *message)
+p2pi_moment_agreement_take(p2pi_moment_agreement *self, const p2pi_node_message *message)
 {
     if (message->payload[0] == POSTS && self->inputs == NULL)
         return P2PI_NO_CHANGE;
