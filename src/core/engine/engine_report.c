@@ -6,8 +6,8 @@
 #include "core/base/spec.h"
 #include "core/base/text.h"
 #include "core/collective/gossip/gossip_route.h"
-#include "core/engine/scales.h"
 #include "core/problem/evaluation.h"
+#include "core/problem/scales.h"
 
 #include <math.h>
 #include <string.h>

@@ -5,9 +5,9 @@
 #include "core/base/fail.h"
 #include "core/collective/held_duals.h"
 #include "core/collective/resync.h"
-#include "core/engine/scales.h"
 #include "core/engine/windows.h"
 #include "core/problem/problems.h"
+#include "core/problem/scales.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -38,7 +38,7 @@ take_start(p2pi_engine *self, const p2pi_engine_config *config)
         return p2p_fail(P2P_EINVAL, "starting point: entry %zu is not finite", bad);
     if (st != P2P_OK || config->scales == NULL)
         return st;
-    p2pi_scales_divide(config->scales, self->x);
+    p2pi_scales_divide(config->scales, p2p_view_of(self->x), self->x);
     return new_vector(self, &self->unscaled);
 }
 

@@ -2,8 +2,8 @@
 
 #include "core/base/clock.h"
 #include "core/engine/chunks.h"
-#include "core/engine/scales.h"
 #include "core/problem/evaluation.h"
+#include "core/problem/scales.h"
 
 #include <string.h>
 

@@ -17,7 +17,6 @@ libinternal_la_SOURCES += \
 	%D%/movement.c %D%/movement.h \
 	%D%/part.h \
 	%D%/parts.c %D%/parts.h \
-	%D%/scales.c %D%/scales.h \
 	%D%/stages.c %D%/stages.h \
 	%D%/step_schedule.c %D%/step_schedule.h \
 	%D%/windows.c %D%/windows.h \

@@ -1,6 +1,5 @@
 #include "core/engine/method_options.h"
 
-#include "core/engine/scales.h"
 #include "core/engine/step_schedule.h"
 #include "core/problem/problems.h"
 
@@ -87,16 +86,20 @@ make_prox(p2pi_part *self)
     return st;
 }
 
-/* Either the problem or the method has a regulariser. A problem with scales has no bounds. */
+/* Either the problem or the method has a regulariser. A problem with scales has no bounds and no simplex. */
 static void
 prox_with_scales(const p2pi_part *self, double step, p2p_vec z)
 {
     const p2pi_domain *domain = &self->context.problem->domain;
 
-    p2pi_scales_prox(self->scales, &self->prox, step, z, 0, z.dim);
-    for (size_t i = 0; i < domain->count; i++)
-        p2pi_scales_prox(self->scales, &domain->parts[i].prox, step, z, domain->parts[i].offset,
-                         domain->parts[i].dim);
+    for (size_t k = 0; k < z.dim && (domain->active || !p2pi_prox_is_free(&self->prox)); k++) {
+        const double scale = self->scales[k];
+        double x = scale * p2p_vec_get(p2p_view_of(z), k);
+
+        p2pi_prox_apply(domain->active ? p2pi_domain_prox_at(domain, k) : &self->prox, step * scale * scale,
+                        (p2p_vec){ &x, 1, P2P_F64 });
+        p2p_vec_set(z, k, x / scale);
+    }
 }
 
 p2p_status

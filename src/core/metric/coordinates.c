@@ -1,6 +1,7 @@
 #include "core/metric/coordinates.h"
 
 #include "core/base/assertion.h"
+#include "core/problem/scales.h"
 
 #include <math.h>
 
@@ -139,25 +140,11 @@ pull_by_face(p2pi_coordinates *self, p2p_vec g)
 /* ---- with scales. They are powers of 2, so a bound is met exactly */
 
 static void
-multiply(const p2pi_coordinates *self, p2p_view from, p2p_vec to)
-{
-    for (size_t k = 0; k < to.dim; k++)
-        p2p_vec_set(to, k, self->own[k] * p2p_vec_get(from, k));
-}
-
-static void
-divide(const p2pi_coordinates *self, p2p_view from, p2p_vec to)
-{
-    for (size_t k = 0; k < to.dim; k++)
-        p2p_vec_set(to, k, p2p_vec_get(from, k) / self->own[k]);
-}
-
-static void
 rescale(p2pi_coordinates *self, const p2pi_metric *metric, p2p_view x, p2p_vec z)
 {
     for (size_t k = 0; k < z.dim; k++)
         self->own[k] = exp2(floor(metric->scales[k] / 4.0 + 0.5));
-    divide(self, x, z);
+    p2pi_scales_divide(self->own, x, z);
 }
 
 /* ---- both forms */
@@ -169,7 +156,7 @@ map(p2pi_coordinates *self, p2p_view z, p2p_vec x)
     if (is_full(self))
         map_by_face(self, z, x);
     else
-        multiply(self, z, x);
+        p2pi_scales_multiply(self->own, z, x);
 }
 
 void
@@ -212,7 +199,7 @@ p2pi_coordinates_pull(p2pi_coordinates *self, p2p_vec g)
     if (is_full(self))
         pull_by_face(self, g);
     else
-        multiply(self, p2p_view_of(g), g);
+        p2pi_scales_multiply(self->own, p2p_view_of(g), g);
 }
 
 void
@@ -226,9 +213,12 @@ p2pi_coordinates_prox(p2pi_coordinates *self, double step, p2p_vec z)
         p2p_vec_convert(z, p2p_view_of(self->in));
         return;
     }
-    multiply(self, p2p_view_of(z), self->in);
-    p2pi_limits_prox(self->problem, step, self->own, self->in.data);
-    divide(self, p2p_view_of(self->in), z);
+    p2p_vec_convert(self->in, p2p_view_of(z));
+    p2pi_scales_multiply(self->own, p2p_view_of(self->in), self->in);
+    for (size_t k = 0; k < z.dim; k++)
+        p2p_vec_set(self->out, k, step * self->own[k] * self->own[k]);
+    p2pi_limits_prox(self->problem, self->out.data, self->in.data);
+    p2pi_scales_divide(self->own, p2p_view_of(self->in), z);
 }
 
 void

@@ -5,8 +5,8 @@
 #ifndef P2PI_FACE_H
 #define P2PI_FACE_H
 
-#include "core/metric/limits.h"
 #include "core/metric/metric.h"
+#include "core/problem/limits.h"
 
 typedef struct {
     const p2p_problem *problem;

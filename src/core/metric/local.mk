@@ -2,7 +2,6 @@ libinternal_la_SOURCES += \
 	%D%/coordinates.c %D%/coordinates.h \
 	%D%/curvature_sums.c %D%/curvature_sums.h \
 	%D%/face.c %D%/face.h \
-	%D%/limits.c %D%/limits.h \
 	%D%/metric.c %D%/metric.h \
 	%D%/newton_step.c %D%/newton_step.h \
 	%D%/probes.c %D%/probes.h \

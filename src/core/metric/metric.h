@@ -18,7 +18,7 @@
  *     metric.c           the result, as it travels
  *     coordinates.c      the change of variables for the method
  *
- * limits.c and face.c treat the set of the problem.
+ * core/problem/limits.c and face.c treat the set of the problem.
  */
 #ifndef P2PI_METRIC_H
 #define P2PI_METRIC_H

@@ -16,7 +16,7 @@
 
 #include "core/base/arena.h"
 #include "core/metric/curvature_sums.h"
-#include "core/metric/limits.h"
+#include "core/problem/limits.h"
 
 typedef struct p2pi_probes p2pi_probes;
 

@@ -30,15 +30,16 @@ p2pi_scaled_residual
 p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_scale *scales, double *work)
 {
     const size_t dim = m->problem->dim;
-    double *t = work;
+    double *t = work; /* first the squares of the scales, and at last x / t */
     double *y = work + dim;
 
     for (size_t k = 0; k < dim; k++) {
-        t[k] = p2pi_scale_value(scales[k]);
-        y[k] = m->x[k] - t[k] * t[k] * m->g[k];
+        t[k] = p2pi_scale_value(scales[k]) * p2pi_scale_value(scales[k]);
+        y[k] = m->x[k] - t[k] * m->g[k];
     }
-    p2pi_limits_prox(m->problem, 1, t, y);
+    p2pi_limits_prox(m->problem, t, y);
     for (size_t k = 0; k < dim; k++) {
+        t[k] = p2pi_scale_value(scales[k]);
         y[k] = m->problem->domain.active ? (y[k] - m->x[k]) / t[k] : t[k] * m->g[k];
         t[k] = m->x[k] / t[k];
     }

@@ -3,7 +3,7 @@
 #define P2PI_SCALING_H
 
 #include "core/metric/curvature_sums.h"
-#include "core/metric/limits.h"
+#include "core/problem/limits.h"
 
 /** The results of a check. The arrays have doubles. */
 typedef struct {

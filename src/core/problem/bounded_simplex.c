@@ -43,52 +43,68 @@ p2pi_bounded_simplex_lowest(const p2pi_bounded_simplex *self, p2p_view g)
     return sum;
 }
 
-/* NaN stays NaN, so that a divergence is noticed. */
-static double
-clip(double value, double lower, double upper)
+typedef struct {
+    double y, step, lower, upper;
+} simplex_entry;
+
+static simplex_entry
+entry_of(const p2pi_bounded_simplex *self, const double *steps, p2p_vec y, size_t k)
 {
-    if (value < lower)
-        return lower;
-    return value > upper ? upper : value;
+    return (simplex_entry){ p2p_vec_get(p2p_view_of(y), k), steps != NULL ? steps[k] : 1,
+                            self->lower != NULL ? self->lower[k] : 0,
+                            self->lower != NULL ? self->upper[k] : self->total };
 }
 
 /*
- * Returns the tau for which the entries clip(u[k] - tau) sum to total. Each pass solves for the entries that are not yet
- * known to be at a bound. The sign of its error shows which of the entries beyond their bounds stay there.
- * Source: Kiwiel, "Variable fixing algorithms for the continuous quadratic knapsack problem", JOTA 2008.
+ * The shift theta lies between low and high, which decides about some entries. The other ones count as free, and each pass
+ * decides about more of them.
+ * Source: Kiwiel, "Variable fixing algorithms for the continuous quadratic knapsack problem", JOTA 136, 2008.
  */
-static double
-threshold(const p2pi_bounded_simplex *self, p2p_view x, double origin)
+void
+p2pi_bounded_simplex_shift(const p2pi_bounded_simplex *self, const double *steps, p2p_vec y)
 {
-    double tau = 0, too_low = -INFINITY, too_high = INFINITY;
+    double low = -INFINITY;
+    double high = INFINITY;
+    double theta = 0;
 
-    for (size_t before = x.dim + 1;;) {
-        double sum = 0, clipped = 0;
-        size_t count = 0;
+    for (size_t pass = 0; pass <= y.dim; pass++) {
+        double excess = -self->total;
+        double weight = 0;
+        double clipped = 0;
 
-        for (size_t k = 0; k < x.dim; k++) {
-            const double u = clip(p2p_vec_get(x, k) - origin, -self->total, self->total);
+        for (size_t k = 0; k < y.dim; k++) {
+            const simplex_entry e = entry_of(self, steps, y, k);
 
-            if (u - self->lower[k] <= too_low)
-                sum += self->lower[k];
-            else if (u - self->upper[k] >= too_high)
-                sum += self->upper[k];
+            if (e.y - low * e.step <= e.lower)
+                excess += e.lower;
+            else if (e.y - high * e.step >= e.upper)
+                excess += e.upper;
             else {
-                sum += u;
-                count++;
+                excess += e.y;
+                weight += e.step;
             }
         }
-        if (count == 0 || count >= before)
-            return tau;
-        before = count;
-        tau = (sum - self->total) / (double)count;
-        for (size_t k = 0; k < x.dim; k++)
-            clipped += clip(clip(p2p_vec_get(x, k) - origin, -self->total, self->total) - tau, self->lower[k],
-                            self->upper[k]);
-        if (clipped > self->total)
-            too_low = tau;
+        if (weight == 0)
+            break;
+        theta = excess / weight;
+        for (size_t k = 0; k < y.dim; k++) {
+            const simplex_entry e = entry_of(self, steps, y, k);
+            const double moved = e.y - theta * e.step;
+
+            if (e.y - low * e.step > e.lower && e.y - high * e.step < e.upper)
+                clipped += p2pi_clip(moved, e.lower, e.upper) - moved;
+        }
+        if (clipped == 0 || theta == low || theta == high)
+            break;
+        if (clipped > 0)
+            low = theta;
         else
-            too_high = tau;
+            high = theta;
+    }
+    for (size_t k = 0; k < y.dim; k++) {
+        const simplex_entry e = entry_of(self, steps, y, k);
+
+        p2p_vec_set(y, k, p2pi_clip(e.y - theta * e.step, e.lower, e.upper));
     }
 }
 
@@ -101,11 +117,8 @@ p2pi_bounded_simplex_project(const p2pi_bounded_simplex *self, p2p_vec x)
 {
     const p2p_view given = p2p_view_of(x);
     const double origin = p2p_vec_get(given, p2pi_bounded_simplex_marginal(self, -1, given));
-    const double tau = threshold(self, given, origin);
 
-    for (size_t k = 0; k < x.dim; k++) {
-        const double u = clip(p2p_vec_get(given, k) - origin, -self->total, self->total);
-
-        p2p_vec_set(x, k, clip(u - tau, self->lower[k], self->upper[k]));
-    }
+    for (size_t k = 0; k < x.dim; k++)
+        p2p_vec_set(x, k, p2pi_clip(p2p_vec_get(given, k) - origin, -self->total, self->total));
+    p2pi_bounded_simplex_shift(self, NULL, x);
 }

@@ -4,6 +4,15 @@
 
 #include <p2popt/vector.h>
 
+/** NaN stays NaN, so that a divergence is noticed. */
+static inline double
+p2pi_clip(double value, double lower, double upper)
+{
+    if (value < lower)
+        return lower;
+    return value > upper ? upper : value;
+}
+
 /** The set is not empty, and all bounds lie between 0 and total. The arrays are borrowed. */
 typedef struct {
     const double *lower, *upper;
@@ -17,6 +26,11 @@ typedef struct {
 size_t p2pi_bounded_simplex_marginal(const p2pi_bounded_simplex *self, double sign, p2p_view g);
 /** The least g'w over the points w of the set. */
 double p2pi_bounded_simplex_lowest(const p2pi_bounded_simplex *self, p2p_view g);
+/**
+ * Move y to the point z of the set with the least sum of (z_k - y_k)^2 / steps[k]. steps NULL: they are 1. Only here may
+ * the bounds be NULL, and are then 0 and total.
+ */
+void p2pi_bounded_simplex_shift(const p2pi_bounded_simplex *self, const double *steps, p2p_vec y);
 /** Move x to the nearest point of the set. */
 void p2pi_bounded_simplex_project(const p2pi_bounded_simplex *self, p2p_vec x);
 

@@ -61,6 +61,23 @@ p2pi_domain_parse(p2pi_domain *out, p2pi_arena *arena, const char *text, size_t 
     return P2P_OK;
 }
 
+const p2pi_prox *
+p2pi_domain_prox_at(const p2pi_domain *domain, size_t k)
+{
+    size_t first = 0;
+    size_t end = domain->count;
+
+    while (end - first > 1) {
+        const size_t middle = (first + end) / 2;
+
+        if (domain->parts[middle].offset <= k)
+            first = middle;
+        else
+            end = middle;
+    }
+    return &domain->parts[first].prox;
+}
+
 /* ---- the bounds of single entries */
 
 static p2p_status

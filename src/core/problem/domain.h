@@ -35,6 +35,8 @@ typedef struct {
  */
 p2p_status p2pi_domain_parse(p2pi_domain *out, p2pi_arena *arena, const char *text, size_t count,
                              const p2p_layer *layers);
+/** The map of the part that has entry k. The domain has parts. */
+const p2pi_prox *p2pi_domain_prox_at(const p2pi_domain *domain, size_t k);
 /** Add the bounds of p2p_problem_vt to a parsed domain. P2P_EINVAL, P2P_ENOMEM. */
 p2p_status p2pi_domain_set_bounds(p2pi_domain *self, p2pi_arena *arena, const double *lower, const double *upper);
 

@@ -1,6 +1,6 @@
 #include "core/problem/entry_prox.h"
 
-#include "core/problem/problems.h"
+#include "core/problem/limits.h"
 
 int
 p2pi_entry_prox_is_separable(const p2p_problem *problem)
@@ -14,18 +14,8 @@ p2pi_entry_prox_is_separable(const p2p_problem *problem)
 p2p_status
 p2pi_entry_prox(p2p_problem *problem, const double *steps, p2p_vec x)
 {
-    const p2pi_domain *domain = &problem->domain;
-    const size_t width = p2p_dtype_size(x.type);
-
     if (!p2pi_entry_prox_is_separable(problem))
         return p2p_problem_prox(problem, steps[0], x);
-    for (size_t i = 0; i < domain->count; i++) {
-        const p2pi_domain_part *part = &domain->parts[i];
-
-        for (size_t k = part->offset; k < part->offset + part->dim; k++)
-            p2pi_prox_apply(&part->prox, steps[k], (p2p_vec){ (char *)x.data + k * width, 1, x.type });
-    }
-    if (domain->lower != NULL)
-        p2pi_prox_clip(domain->lower, domain->upper, x);
+    p2pi_limits_prox(problem, steps, x.data);
     return P2P_OK;
 }

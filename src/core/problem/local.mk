@@ -7,10 +7,12 @@ libinternal_la_SOURCES += \
 	%D%/entry_prox.c %D%/entry_prox.h \
 	%D%/evaluation.c %D%/evaluation.h \
 	%D%/gradient_check.c \
+	%D%/limits.c %D%/limits.h \
 	%D%/local_evidence.c %D%/local_evidence.h \
 	%D%/local_problem.c \
 	%D%/minibatch.c \
 	%D%/problem.c %D%/problem_parts.c %D%/problems.h \
 	%D%/prox.c %D%/prox.h %D%/prox_kernels.inc \
 	%D%/residual.c %D%/residual.h \
+	%D%/scales.c %D%/scales.h \
 	%D%/set_summary.c %D%/set_summary.h

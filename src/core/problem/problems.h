@@ -105,7 +105,7 @@ struct p2p_problem {
     int have_constants;
     double smoothness, convexity;
     double diagonal_share; /* p2pi_problem_diagonal / L; 0: unknown */
-    const double *scales;  /* of the entries of x, equal at all nodes (core/engine/scales.h); NULL: it needs none */
+    const double *scales;  /* of the entries of x, equal at all nodes (core/problem/scales.h); NULL: it needs none */
     size_t *permutation;   /* of the epoch below, for minibatches by shuffle */
     uint64_t epoch_seed;
     uint32_t epoch_node, epoch;

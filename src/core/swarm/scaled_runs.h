@@ -1,4 +1,4 @@
-/* Decides whether the method of a run works with the scales of its problem (core/engine/scales.h). */
+/* Decides whether the method of a run works with the scales of its problem (core/problem/scales.h). */
 #ifndef P2PI_SCALED_RUNS_H
 #define P2PI_SCALED_RUNS_H
 

@@ -32,8 +32,8 @@ double p2pi_limits_snap(p2pi_limits limits, double x_k, double distance);
 /** Remove the rounding errors by which x misses its set. Unlike a projection, this keeps the digits of small entries. */
 void p2pi_limits_settle(const p2p_problem *problem, p2p_vec x);
 
-/** y = argmin r(z) + sum_k (z_k - y_k)^2 / (2 step t_k^2). */
-void p2pi_limits_prox(const p2p_problem *problem, double step, const double *t, double *y);
+/** y = argmin r(z) + sum_k (z_k - y_k)^2 / (2 steps[k]). */
+void p2pi_limits_prox(const p2p_problem *problem, const double *steps, double *y);
 /** Clear held[k] unless x_k lies on a bound or kink, and the gradient g keeps it there. Returns true after a change. */
 bool p2pi_limits_release(const p2p_problem *problem, const double *x, const double *g, uint8_t *held);
 

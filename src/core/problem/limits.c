@@ -1,4 +1,4 @@
-#include "core/metric/limits.h"
+#include "core/problem/limits.h"
 
 #include <math.h>
 
@@ -16,23 +16,6 @@ p2pi_has_limits(const p2p_problem *problem)
     return true;
 }
 
-static const p2pi_prox *
-prox_at(const p2pi_domain *domain, size_t k)
-{
-    size_t first = 0;
-    size_t end = domain->count;
-
-    while (end - first > 1) {
-        const size_t middle = (first + end) / 2;
-
-        if (domain->parts[middle].offset <= k)
-            first = middle;
-        else
-            end = middle;
-    }
-    return &domain->parts[first].prox;
-}
-
 p2pi_limits
 p2pi_limits_of(const p2p_problem *problem, size_t k)
 {
@@ -40,7 +23,7 @@ p2pi_limits_of(const p2p_problem *problem, size_t k)
     p2pi_limits limits = { -INFINITY, INFINITY, 0 };
 
     if (domain->count > 0)
-        p2pi_prox_of_entry(prox_at(domain, k), &limits.lower, &limits.upper, &limits.l1);
+        p2pi_prox_of_entry(p2pi_domain_prox_at(domain, k), &limits.lower, &limits.upper, &limits.l1);
     if (domain->lower != NULL) {
         limits.lower = fmax(limits.lower, domain->lower[k]);
         limits.upper = fmin(limits.upper, domain->upper[k]);
@@ -64,14 +47,6 @@ p2pi_next_simplex(const p2p_problem *problem, size_t *part, p2pi_simplex *out)
         }
     }
     return false;
-}
-
-static double
-clip(p2pi_limits limits, double x_k)
-{
-    if (x_k < limits.lower)
-        return limits.lower;
-    return x_k > limits.upper ? limits.upper : x_k;
 }
 
 /* ---- rounding errors */
@@ -134,71 +109,22 @@ p2pi_limits_settle(const p2p_problem *problem, p2p_vec x)
 
 /* ---- the prox */
 
-/*
- * Returns the theta for which the clipped y_k - theta t_k^2 have the total. It lies between low and high, which decides
- * about some entries. The other ones count as free, and each pass decides about more of them.
- * Source: Kiwiel, "Variable fixing algorithms for the continuous quadratic knapsack problem", JOTA 136, 2008.
- */
-static double
-find_shift(const p2p_problem *problem, p2pi_simplex simplex, const double *t, const double *y)
-{
-    double low = -INFINITY;
-    double high = INFINITY;
-    double theta = 0;
-
-    for (size_t pass = simplex.from; pass <= simplex.end; pass++) {
-        double excess = -simplex.total;
-        double weight = 0;
-        double clipped = 0;
-
-        for (size_t k = simplex.from; k < simplex.end; k++) {
-            const p2pi_limits limits = p2pi_limits_of(problem, k);
-
-            if (y[k] - low * t[k] * t[k] <= limits.lower)
-                excess += limits.lower;
-            else if (y[k] - high * t[k] * t[k] >= limits.upper)
-                excess += limits.upper;
-            else {
-                excess += y[k];
-                weight += t[k] * t[k];
-            }
-        }
-        if (weight == 0)
-            break;
-        theta = excess / weight;
-        for (size_t k = simplex.from; k < simplex.end; k++) {
-            const p2pi_limits limits = p2pi_limits_of(problem, k);
-            const double moved = y[k] - theta * t[k] * t[k];
-
-            if (y[k] - low * t[k] * t[k] > limits.lower && y[k] - high * t[k] * t[k] < limits.upper)
-                clipped += clip(limits, moved) - moved;
-        }
-        if (clipped == 0 || theta == low || theta == high)
-            break;
-        if (clipped > 0)
-            low = theta;
-        else
-            high = theta;
-    }
-    return theta;
-}
-
 void
-p2pi_limits_prox(const p2p_problem *problem, double step, const double *t, double *y)
+p2pi_limits_prox(const p2p_problem *problem, const double *steps, double *y)
 {
-    p2pi_simplex simplex;
+    for (size_t i = 0; i < problem->domain.count; i++) {
+        const p2pi_domain_part *part = &problem->domain.parts[i];
+        const p2pi_bounded_simplex simplex = { part->simplex.lower, part->simplex.upper, part->prox.a };
 
-    for (size_t part = 0; p2pi_next_simplex(problem, &part, &simplex);) {
-        const double theta = find_shift(problem, simplex, t, y);
-
-        for (size_t k = simplex.from; k < simplex.end; k++)
-            y[k] -= theta * t[k] * t[k];
+        if (p2pi_prox_is_simplex(&part->prox))
+            p2pi_bounded_simplex_shift(&simplex, steps + part->offset,
+                                       (p2p_vec){ y + part->offset, part->dim, P2P_F64 });
     }
     for (size_t k = 0; problem->domain.active && k < problem->dim; k++) {
         const p2pi_limits limits = p2pi_limits_of(problem, k);
-        const double shrunk = fabs(y[k]) - step * t[k] * t[k] * limits.l1;
+        const double shrunk = fabs(y[k]) - steps[k] * limits.l1;
 
-        y[k] = clip(limits, shrunk <= 0 ? 0 : copysign(shrunk, y[k]));
+        y[k] = p2pi_clip(shrunk <= 0 ? 0 : copysign(shrunk, y[k]), limits.lower, limits.upper);
     }
 }
 
