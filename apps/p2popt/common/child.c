@@ -107,39 +107,17 @@ child_start(child_process *self, const child_request *request)
 }
 
 /* The parent may have ended before the child can ask to end with it. */
-static void
-follow(pid_t parent)
-{
-    p2pi_os_end_with_parent();
-    if (getppid() != parent)
-        _exit(EXIT_RUN);
-}
-
 void
 child_follow_parent(void)
 {
     const char *parent = getenv(PARENT);
 
-    if (parent != NULL)
-        follow((pid_t)strtol(parent, NULL, 10));
+    if (parent == NULL)
+        return;
+    p2pi_os_end_with_parent();
+    if (getppid() != (pid_t)strtol(parent, NULL, 10))
+        _exit(EXIT_RUN);
     unsetenv(PARENT);
-}
-
-p2p_status
-child_fork(child_process *self, int (*work)(void *user), void *user)
-{
-    const pid_t parent = getpid();
-    pid_t pid;
-
-    fflush(NULL);
-    if ((pid = fork()) < 0)
-        return p2p_fail(P2P_EIO, "a new process cannot be started: %s", strerror(errno));
-    if (pid == 0) {
-        follow(parent);
-        exit(work(user));
-    }
-    self->pid = pid;
-    return P2P_OK;
 }
 
 p2p_status
@@ -175,11 +153,11 @@ children_seconds(void)
 
 /* Call waitpid once, and note the end of one of the children. Returns its index, or count. */
 static size_t
-reap(child_process *children, size_t count, pid_t which, int options)
+reap(child_process *children, size_t count, pid_t which)
 {
     const double before = children_seconds();
     int status;
-    const pid_t pid = waitpid(which, &status, options);
+    const pid_t pid = waitpid(which, &status, 0);
 
     for (size_t i = 0; i < count && pid > 0; i++)
         if (children[i].pid == pid) {
@@ -201,23 +179,17 @@ child_signal(const child_process *self, int number)
         kill(pid, number);
 }
 
-int
-child_is_running(child_process *self)
-{
-    return self->pid != 0 && reap(self, 1, self->pid, WNOHANG) == 1;
-}
-
 void
 child_wait(child_process *self)
 {
     while (self->pid != 0)
-        reap(self, 1, self->pid, 0);
+        reap(self, 1, self->pid);
 }
 
 size_t
 child_wait_any(child_process *children, size_t count)
 {
-    return reap(children, count, -1, 0);
+    return reap(children, count, -1);
 }
 
 void

@@ -27,8 +27,6 @@ typedef struct {
 
 /** Start a program. P2P_EIO, or P2P_ENOTSUP if there is no such program. */
 p2p_status child_start(child_process *self, const child_request *request);
-/** Call a function in a copy of this process, which must have one thread. It returns the exit status. P2P_EIO. */
-p2p_status child_fork(child_process *self, int (*work)(void *user), void *user);
 /** Call this at the start of a program. If child_start has started it, it ends with its parent. */
 void child_follow_parent(void);
 
@@ -39,7 +37,6 @@ p2p_status child_filter(char *const argv[], FILE *in, FILE *out);
 
 /** A signal handler may call this. */
 void child_signal(const child_process *self, int number);
-int child_is_running(child_process *self);
 void child_wait(child_process *self);
 /** Wait once. Returns the index of a child that has ended, or count after a signal or the end of another process. */
 size_t child_wait_any(child_process *children, size_t count);

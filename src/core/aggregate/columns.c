@@ -63,19 +63,19 @@ p2pi_columns_at(const p2pi_rule_input *rows, size_t j, size_t at, void *spare)
 }
 
 static void
-load_row(const p2pi_rule_input *rows, size_t j, size_t at, const double *centre, double *block)
+load_row(const p2pi_rule_input *rows, size_t j, size_t at, double *block)
 {
     double spare[P2PI_COLUMNS];
     const void *v = p2pi_columns_at(rows, j, at, spare);
 
-    BOTH(rows->type, columns_load_f32(v, centre, block), columns_load_f64(v, centre, block));
+    BOTH(rows->type, columns_load_f32(v, block), columns_load_f64(v, block));
 }
 
 void
-p2pi_columns_load(const p2pi_rule_input *rows, size_t at, const double *centre, double *block)
+p2pi_columns_load(const p2pi_rule_input *rows, size_t at, double *block)
 {
     for (size_t j = 0; j < rows->count; j++)
-        load_row(rows, j, at, centre, block + j * P2PI_STRIDE);
+        load_row(rows, j, at, block + j * P2PI_STRIDE);
 }
 
 void
@@ -147,7 +147,7 @@ p2pi_columns_pull(const p2pi_rule_input *rows, const double *c, p2p_vec z)
     double x[P2PI_COLUMNS], sum[P2PI_COLUMNS], spare[P2PI_COLUMNS];
 
     for (size_t at = 0; at < rows->dim; at += P2PI_COLUMNS) {
-        load_row(rows, 0, at, NULL, x);
+        load_row(rows, 0, at, x);
         memcpy(sum, x, sizeof sum);
         for (size_t j = 1; j < rows->count; j++)
             if (c[j] != 0) {
@@ -204,7 +204,7 @@ p2pi_columns_transform(const p2pi_rule_input *rows, const double *matrix, size_t
     double sum[P2PI_COLUMNS];
 
     for (size_t at = 0; at < rows->dim; at += P2PI_COLUMNS) {
-        p2pi_columns_load(rows, at, NULL, block);
+        p2pi_columns_load(rows, at, block);
         for (size_t i = 0; i < count; i++) {
             p2p_vec z = { out[i], rows->dim, rows->type };
 

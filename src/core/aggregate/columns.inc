@@ -4,14 +4,10 @@
  */
 
 P2PI_CLONES static void
-FN(columns_load)(const REAL *v, const double *centre, double *block)
+FN(columns_load)(const REAL *v, double *block)
 {
-    if (centre == NULL)
-        for (size_t i = 0; i < P2PI_COLUMNS; i++)
-            block[i] = (double)v[i];
-    else
-        for (size_t i = 0; i < P2PI_COLUMNS; i++)
-            block[i] = (double)v[i] - centre[i];
+    for (size_t i = 0; i < P2PI_COLUMNS; i++)
+        block[i] = (double)v[i];
 }
 
 P2PI_CLONES static void

@@ -93,7 +93,7 @@ p2pi_sorted_near_median(const p2pi_rule_input *rows, size_t cut, double *block, 
 
     for (size_t at = 0; at < rows->dim; at += P2PI_COLUMNS) {
         p2pi_sorted_median(rows, at, distance, centre);
-        p2pi_columns_load(rows, at, NULL, block);
+        p2pi_columns_load(rows, at, block);
         sorted_distances_to(centre, count, block, distance);
         for (size_t gone = 0; gone < cut; gone++)
             sorted_drop_farthest(count - gone, distance, block);

@@ -11,7 +11,7 @@
 
 #include <stdatomic.h>
 
-typedef enum { P2PI_FOUND_BEACON = 1, P2PI_FOUND_NODE = 2 } p2pi_finding;
+enum { P2PI_FOUND_BEACON = 1, P2PI_FOUND_NODE = 2 };
 
 typedef struct {
     size_t rank;

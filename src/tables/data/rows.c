@@ -372,5 +372,5 @@ p2pi_rows_largest(const p2pi_rows *a, double *value)
 {
     p2pi_rows copy = *a;
 
-    return p2pi_lanczos_largest(p2pi_rows_width(a), apply_gram, &copy, 0, value);
+    return p2pi_lanczos_largest(p2pi_rows_width(a), apply_gram, &copy, value);
 }

@@ -144,7 +144,7 @@ p2pi_column_scales_constants(const p2p_problem *self, const p2pi_linear_shape *s
 
     if (bound.x == NULL)
         return p2pi_fail_memory("problem", (shape->a.cols + 1) * sizeof *bound.x);
-    st = p2pi_lanczos_largest(p2pi_rows_width(&shape->a), apply_bound, &bound, 0, smoothness);
+    st = p2pi_lanczos_largest(p2pi_rows_width(&shape->a), apply_bound, &bound, smoothness);
     *diagonal = largest_diagonal_entry(&bound);
     free(bound.x);
     return st;

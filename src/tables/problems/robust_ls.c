@@ -172,7 +172,7 @@ static p2p_status
 robust_constants(p2p_problem *self, double *smoothness, double *convexity)
 {
     double largest;
-    p2p_status st = p2pi_lanczos_largest(features_of(self) + self->samples, square, self, 0, &largest);
+    p2p_status st = p2pi_lanczos_largest(features_of(self) + self->samples, square, self, &largest);
 
     *smoothness = sqrt(largest);
     *convexity = 0;

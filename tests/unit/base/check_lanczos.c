@@ -42,7 +42,7 @@ START_TEST(lies_above_and_close)
     for (size_t k = 0; k < sizeof sizes / sizeof *sizes; k++) {
         double expected = fill(_i, sizes[k]), value;
 
-        ck_ok(p2pi_lanczos_largest(sizes[k], apply_diagonal, &sizes[k], 0, &value));
+        ck_ok(p2pi_lanczos_largest(sizes[k], apply_diagonal, &sizes[k], &value));
         ck_assert_msg(value >= expected, "n = %zu: %.17g below %.17g", sizes[k], value, expected);
         ck_assert_msg(value - expected <= 1e-9 * fabs(expected) + 1e-300, "n = %zu: %.17g, expected %.17g", sizes[k],
                       value, expected);

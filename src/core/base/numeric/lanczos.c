@@ -207,13 +207,12 @@ p2pi_lanczos(size_t n, p2pi_apply *apply, void *user, size_t most, double relati
 }
 
 p2p_status
-p2pi_lanczos_largest(size_t n, p2pi_apply *apply, void *user, size_t most, double *value)
+p2pi_lanczos_largest(size_t n, p2pi_apply *apply, void *user, double *value)
 {
+    const size_t most = n < MOST / 4 ? 4 * n : MOST;
     p2pi_ritz high;
     p2p_status st;
 
-    if (most == 0)
-        most = n < MOST / 4 ? 4 * n : MOST;
     /*
      * Where the residual is small because the top of the spectrum is a narrow cluster, the Ritz value is a mean over it,
      * and the residual its deviation: the top lies a few deviations above, 16 if a 1/256 of the Ritz vector points there.

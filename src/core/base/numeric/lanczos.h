@@ -34,11 +34,10 @@ double p2pi_lanczos_rounding(double scale);
 /**
  * The largest eigenvalue from above.
  *
- * @param most  maximum number of products; 0: a default that suffices for all tested spectra.
  * @param value set to the largest Ritz value plus 16 times its residual: not below the eigenvalue, and relative 1e-9
- *        above it at most, unless `most` was reached.
+ *        above it at most. The limit on the products suffices for this with all tested spectra.
  * @return P2P_OK; P2P_ENOMEM.
  */
-p2p_status p2pi_lanczos_largest(size_t n, p2pi_apply *apply, void *user, size_t most, double *value);
+p2p_status p2pi_lanczos_largest(size_t n, p2pi_apply *apply, void *user, double *value);
 
 #endif
