@@ -27,7 +27,7 @@ size_t p2pi_columns_unsound(p2p_view x);
  */
 const void *p2pi_columns_at(const p2pi_rule_input *rows, size_t j, size_t at, void *spare);
 
-/** The same entries of every row as doubles, P2PI_STRIDE apart; less those of centre, unless it is NULL. */
+/** The same entries of every row as doubles, P2PI_STRIDE apart. */
 void p2pi_columns_load(const p2pi_rule_input *rows, size_t at, double *block);
 
 /** z's entries from at on become those of the block. */

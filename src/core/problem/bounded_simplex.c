@@ -1,5 +1,7 @@
 #include "core/problem/bounded_simplex.h"
 
+#include "core/problem/prox.h"
+
 #include <math.h>
 #include <stdint.h>
 
@@ -104,7 +106,7 @@ p2pi_bounded_simplex_shift(const p2pi_bounded_simplex *self, const double *steps
     for (size_t k = 0; k < y.dim; k++) {
         const simplex_entry e = entry_of(self, steps, y, k);
 
-        p2p_vec_set(y, k, p2pi_clip(e.y - theta * e.step, e.lower, e.upper));
+        p2p_vec_set(y, k, e.y - theta * e.step);
     }
 }
 
@@ -121,4 +123,5 @@ p2pi_bounded_simplex_project(const p2pi_bounded_simplex *self, p2p_vec x)
     for (size_t k = 0; k < x.dim; k++)
         p2p_vec_set(x, k, p2pi_clip(p2p_vec_get(given, k) - origin, -self->total, self->total));
     p2pi_bounded_simplex_shift(self, NULL, x);
+    p2pi_prox_clip(self->lower, self->upper, x);
 }
