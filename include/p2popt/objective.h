@@ -27,12 +27,6 @@ typedef struct p2p_objective p2p_objective;
  */
 P2P_API p2p_status p2p_objective_new(p2p_objective **out, const char *problem, const p2p_data *data,
                                      const char *shard, size_t nodes, uint64_t seed);
-/**
- * Make the objective of the problems of a program, one for each node. It shares them, as by p2p_problem_share.
- *
- * @return P2P_OK; P2P_EINVAL: nodes is 0, a type is not P2P_F64, or the dimensions differ; P2P_ENOMEM.
- */
-P2P_API p2p_status p2p_objective_from_problems(p2p_objective **out, p2p_problem *const *problems, size_t nodes);
 /** Free the objective, and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_objective_destroy(p2p_objective **self);
 

@@ -12,7 +12,7 @@ extern "C" {
  * Give the nodes the weights of p2p_swarm_weights, instead of those of the problem. The objective forgets its solution.
  * A swarm without the key tolerate changes nothing.
  *
- * @return P2P_OK; P2P_ENOTSUP: a problem is not built in; errors of p2p_swarm_weights.
+ * @return P2P_OK; errors of p2p_swarm_weights.
  */
 P2P_API p2p_status p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm);
 

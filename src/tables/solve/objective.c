@@ -80,37 +80,6 @@ p2p_objective_new(p2p_objective **out, const char *problem, const p2p_data *data
     return st;
 }
 
-static p2p_status
-share_problems(p2p_objective *self, p2p_problem *const *problems)
-{
-    const size_t dim = problems[0] != NULL ? p2p_problem_dim(problems[0]) : 0;
-
-    for (size_t rank = 0; rank < self->nodes; rank++) {
-        if (problems[rank] == NULL)
-            return p2p_fail(P2P_EINVAL, "objective: problem %zu is NULL: expected one for each node", rank);
-        if (p2p_problem_type(problems[rank]) != P2P_F64 || p2p_problem_dim(problems[rank]) != dim)
-            return p2p_fail(P2P_EINVAL, "objective: problem %zu has %zu entries of %s: expected %zu of f64", rank,
-                            p2p_problem_dim(problems[rank]), p2p_dtype_name(p2p_problem_type(problems[rank])), dim);
-        self->problems[rank] = p2p_problem_share(problems[rank]);
-    }
-    return P2P_OK;
-}
-
-p2p_status
-p2p_objective_from_problems(p2p_objective **out, p2p_problem *const *problems, size_t nodes)
-{
-    p2p_status st;
-
-    if (out != NULL)
-        *out = NULL;
-    if (out == NULL || problems == NULL)
-        return p2pi_fail_null(__func__);
-    if ((st = allocate(out, nodes)) != P2P_OK || (st = share_problems(*out, problems)) != P2P_OK ||
-        (st = form_mean(*out)) != P2P_OK)
-        p2p_objective_destroy(out);
-    return st;
-}
-
 void
 p2p_objective_destroy(p2p_objective **self)
 {
@@ -193,9 +162,6 @@ p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm)
         return p2pi_fail_null(__func__);
     if (strcmp(p2p_swarm_get(swarm, "tolerate"), "0") == 0)
         return find_metric(self, swarm, NULL);
-    for (size_t rank = 0; rank < self->nodes; rank++)
-        if (!p2pi_problem_is_built_in(self->problems[rank]))
-            return p2p_fail(P2P_ENOTSUP, "objective: problem %zu is that of a program: it cannot be weighted", rank);
     if ((weights = calloc(self->nodes, sizeof *weights)) == NULL)
         return p2pi_fail_memory("weights", self->nodes * sizeof *weights);
     if ((st = p2p_swarm_weights(swarm, self->problems[0], self->nodes, weights)) == P2P_OK) {

@@ -73,8 +73,6 @@ START_TEST(objectives_and_monitors_refuse_null)
 
     ck_null(p2p_objective_new(NULL, "quadratic", NULL, NULL, 1, 1));
     ck_null(p2p_objective_new(&f, NULL, NULL, NULL, 1, 1));
-    ck_null(p2p_objective_from_problems(&f, NULL, 1));
-    ck_null(p2p_objective_from_problems(&f, (p2p_problem *[]){ NULL }, 1));
     ck_assert_ptr_null(f);
     ck_ok(p2p_objective_new(&f, "quadratic", NULL, NULL, 1, 1));
     ck_null(p2p_objective_value(f, NULL, &value));

@@ -182,56 +182,18 @@ START_TEST(every_problem_has_its_stationary_point)
 }
 END_TEST
 
-/* f(x) = x falls for ever. */
-static p2p_status
-slope(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
-{
-    (void)user, (void)x, (void)idx, (void)count;
-    p2p_vec_fill(g, 1);
-    return P2P_OK;
-}
-
-static p2p_status
-line(void *user, p2p_view x, const size_t *idx, size_t count, double *value)
-{
-    (void)user, (void)idx, (void)count;
-    *value = p2p_vec_get(x, 0);
-    return P2P_OK;
-}
-
-START_TEST(what_cannot_be_solved)
-{
-    static const p2p_layer layer = { "x", 1, 1, 0, 0 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = slope, .value = line
-    };
-    p2p_problem *problem;
-    p2p_objective *f;
-    double x = 0;
-
-    ck_ok(p2p_problem_callback(&problem, &table, NULL, P2P_F64));
-    ck_ok(p2p_objective_from_problems(&f, &problem, 1));
-    ck_fails(p2p_objective_solve(f, NULL, &x, NULL), P2P_ENOTSUP, "problem \"callback\" offers no Hessian");
-    p2p_problem_destroy(&problem);
-    p2p_objective_destroy(&f);
-}
-END_TEST
-
 START_TEST(separable_data_have_no_minimum)
 {
     const double a[4] = { 1, 2, -1, -2 }, labels[4] = { 1, 1, -1, -1 };
     p2p_data *data;
-    p2p_problem *problem;
     p2p_objective *f;
     p2p_solver_result result = { .size = sizeof result };
     double x = 0;
 
     ck_ok(p2p_data_from_dense(&data, 4, 1, a, labels));
-    ck_ok(p2p_problem_new(&problem, "logistic:lambda=0", data, P2P_F64, 0, 1, 1));
-    ck_ok(p2p_objective_from_problems(&f, &problem, 1));
+    ck_ok(p2p_objective_new(&f, "logistic:lambda=0", data, NULL, 1, 1));
     ck_ok(p2p_objective_solve(f, NULL, &x, &result));
     ck_assert(result.warning != NULL && strstr(result.warning, "the fit may not exist") != NULL);
-    p2p_problem_destroy(&problem);
     p2p_objective_destroy(&f);
     p2p_data_destroy(&data);
 }
@@ -290,7 +252,7 @@ START_TEST(an_excluded_node_leaves_the_mean)
     const double optimum = solve(f, NULL, x).value;
     size_t count;
 
-    ck_ok(p2p_objective_from_problems(&second, p2p_objective_problems(f, NULL) + 1, 1));
+    ck_ok(p2p_objective_new(&second, "logistic", p2p_objective_shard(f, 1), NULL, 1, 1));
     ck_ok(p2p_objective_set_solution(f, x));
     ck_assert_double_eq(p2p_objective_optimum(f), optimum);
     p2p_objective_exclude(f, 0);
@@ -304,19 +266,16 @@ START_TEST(an_excluded_node_leaves_the_mean)
 }
 END_TEST
 
-START_TEST(nodes_with_the_same_problem_are_excluded_one_by_one)
+START_TEST(a_node_is_excluded_only_once)
 {
-    p2p_objective *one = open_objective("sample:heart", NULL, "logistic", 1), *f;
-    p2p_problem *problem = p2p_objective_problems(one, NULL)[0];
+    p2p_objective *f = open_objective("sample:heart", NULL, "logistic", 3);
     size_t count;
 
-    ck_ok(p2p_objective_from_problems(&f, (p2p_problem *[]){ problem, problem, problem }, 3));
     p2p_objective_exclude(f, 1);
     p2p_objective_exclude(f, 1);
     p2p_objective_problems(f, &count);
     ck_assert_uint_eq(count, 2);
     p2p_objective_destroy(&f);
-    p2p_objective_destroy(&one);
 }
 END_TEST
 
@@ -333,12 +292,11 @@ main(void)
     tcase_add_test(tc, large_problems_are_solved);
     tcase_add_loop_test(tc, one_norms_have_their_subgradient, 0, 4);
     tcase_add_loop_test(tc, every_problem_has_its_stationary_point, 0, 9);
-    tcase_add_test(tc, what_cannot_be_solved);
     tcase_add_test(tc, separable_data_have_no_minimum);
     tcase_add_loop_test(tc, the_callback_can_end_the_solver, 0, 4);
     tcase_add_test(tc, a_limit_is_no_failure);
     tcase_add_test(tc, an_excluded_node_leaves_the_mean);
-    tcase_add_test(tc, nodes_with_the_same_problem_are_excluded_one_by_one);
+    tcase_add_test(tc, a_node_is_excluded_only_once);
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);
 }
