@@ -32,6 +32,9 @@ typedef enum {
 /** Maximum of the swarm key seats. */
 enum { P2P_SEATS_MAX = 256 };
 
+/** The result is no better than the start, or than the best constant prediction of a linear model. */
+enum { P2P_LIKE_START = 1, P2P_LIKE_CONSTANT = 2 };
+
 /** The outcome of a run, and the figures of its last check. A number is NaN if it is unknown. */
 typedef struct {
     p2p_outcome outcome;
@@ -40,7 +43,7 @@ typedef struct {
     double tolerance;       /* that applies to the figure, also if the swarm key is auto */
     double duality_gap;     /* of a game on a bounded set */
     uint32_t limit;         /* maximum number of rounds, also if the swarm key is auto */
-    int no_better;          /* 1: the result is no better than the start */
+    int no_better;          /* 0, P2P_LIKE_START or P2P_LIKE_CONSTANT */
     int has_stalled;        /* 1: the checks have shown no progress in the last third of the run */
     char layer[32];         /* name of the layer with the largest residual; "": the vector was measured as a whole */
     uint32_t sites;         /* of the swarm. Empty seats do not count */

@@ -321,5 +321,5 @@ def solve(
     _warn_of_separation(objective, result)
     warn_unless_converged(result.verdict, result.rounds, stacklevel=2)
     if result.verdict.no_better and result._tolerated:
-        warnings.warn("the result is no better than the start", RuntimeWarning, stacklevel=2)
+        warnings.warn(str(result.verdict), RuntimeWarning, stacklevel=2)
     return result

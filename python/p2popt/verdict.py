@@ -22,7 +22,7 @@ class Verdict:
     tolerance: float  #: that applies to the figure
     duality_gap: float  #: of a game on a bounded set
     layer: str | None  #: with the largest residual
-    no_better: bool  #: the result is no better than the start
+    no_better: bool  #: the result is no better than the start, or than a constant prediction
     included: int  #: number of sites that the result includes
     missing: tuple[int, ...]  #: ranks of the other sites
     members: tuple[int, ...]  #: with seats, the ranks that the result includes

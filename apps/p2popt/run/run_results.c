@@ -329,7 +329,8 @@ print_verdict(const run_outcome *o)
         verdict.measure == P2P_MEASURE_NONE && !run_drifts(o))
         puts("all rounds done, suboptimality unknown");
     if (verdict.no_better && verdict.measure < P2P_MEASURE_RESIDUAL && !run_drifts(o))
-        puts("the result is no better than the start");
+        printf("the result is no better than %s\n",
+               verdict.no_better == P2P_LIKE_CONSTANT ? "a constant prediction" : "the start");
 }
 
 static void

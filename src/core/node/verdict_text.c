@@ -109,7 +109,8 @@ p2p_verdict_text(const p2p_verdict *self)
     if (self->outcome == P2P_NOT_CONVERGED && self->has_stalled)
         APPEND(text, "; the run has stalled");
     if (self->no_better)
-        APPEND(text, "; the result is no better than the start");
+        APPEND(text, "; the result is no better than %s",
+               self->no_better == P2P_LIKE_CONSTANT ? "a constant prediction" : "the start");
     if (self->missing_count > 0)
         append_missing(&text, self);
     append_members(&text, self);

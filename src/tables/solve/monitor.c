@@ -353,7 +353,7 @@ conclude(p2p_monitor *self, const p2p_report *speaker)
     self->last.verdict = verdict_of_result(self, speaker);
     if (self->config.objective != NULL && speaker->end == P2P_END_ROUNDS)
         self->last.verdict.no_better =
-            p2pi_objective_is_like_start(self->config.objective, self->last.value, self->last.gap);
+            p2pi_objective_no_better(self->config.objective, self->last.value, self->last.gap);
 }
 
 static p2p_status

@@ -160,6 +160,7 @@ p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm)
 
     if (self == NULL || swarm == NULL)
         return p2pi_fail_null(__func__);
+    self->is_robust = p2p_swarm_tolerated(swarm) > 0;
     if (strcmp(p2p_swarm_get(swarm, "tolerate"), "0") == 0)
         return find_metric(self, swarm, NULL);
     if ((weights = calloc(self->nodes, sizeof *weights)) == NULL)
@@ -320,20 +321,49 @@ p2pi_objective_gap(p2p_objective *self, const double *x, double value)
     }
 }
 
+/* Descend along the intercepts of a linear model, whose other entries stay as in x. Returns the least value. */
+static double
+best_constant(p2p_objective *self, double *x, double value)
+{
+    const p2p_problem *first = self->mean.parts[0];
+    const p2p_layer *last = &first->layers[first->layer_count - 1];
+    const p2p_vec intercepts = vec(last->rows, x + last->offset);
+    const p2p_view slopes = view(last->rows, self->g + last->offset);
+    double step = 1;
+
+    for (int trial = 0; trial < 30 && strcmp(last->name, "intercept") == 0; trial++) {
+        double next;
+
+        if (p2pi_mean_evaluate(&self->mean, x, NULL, self->g, self->work) != P2P_OK)
+            break;
+        p2p_vec_axpy(intercepts, -step, slopes);
+        if (p2pi_mean_value(&self->mean, x, &next) == P2P_OK && next < value) {
+            value = next;
+            step *= 2;
+        } else {
+            p2p_vec_axpy(intercepts, step, slopes);
+            step /= 4;
+        }
+    }
+    return value;
+}
+
 int
-p2pi_objective_is_like_start(p2p_objective *self, double value, double gap)
+p2pi_objective_no_better(p2p_objective *self, double value, double gap)
 {
     p2p_problem *first = self->mean.count > 0 ? self->mean.parts[0] : NULL;
     double *x = first != NULL && !p2pi_problem_starts_apart(first) ? calloc(self->mean.dim, sizeof *x) : NULL;
     double before = NAN;
-    int is_like = 0;
+    int no_better = 0;
 
     if (x != NULL && p2p_problem_start(first, (p2p_vec){ x, self->mean.dim, P2P_F64 }) == P2P_OK) {
         if (p2p_problem_flags(first) & P2P_PROBLEM_GAME)
-            is_like = gap >= p2pi_objective_gap(self, x, NAN);
-        else
-            is_like = p2p_objective_value(self, x, &before) == P2P_OK && value >= before;
+            no_better = gap >= p2pi_objective_gap(self, x, NAN);
+        else if (p2p_objective_value(self, x, &before) == P2P_OK && value >= before)
+            no_better = P2P_LIKE_START;
+        else if (self->is_robust && value >= best_constant(self, x, before))
+            no_better = P2P_LIKE_CONSTANT;
     }
     free(x);
-    return is_like;
+    return no_better;
 }

@@ -5,6 +5,8 @@
 #include "tables/solve/mean_problem.h"
 
 #include <p2popt/objective.h>
+#include <p2popt/verdict.h>
+#include <stdbool.h>
 
 struct p2p_objective {
     size_t nodes;
@@ -16,12 +18,13 @@ struct p2p_objective {
     p2p_problem *validation; /* on these rows */
     double optimum;          /* of a minimisation; NaN: unknown */
     double *solution;        /* of a game; NULL: unknown */
+    bool is_robust;          /* p2p_objective_weigh has seen a swarm that tolerates attackers */
     double *g, *work;        /* scratch vectors */
 };
 
 /** The measure of p2p_objective_gap_kind at x, or NaN. value: p2p_objective_value at x. */
 double p2pi_objective_gap(p2p_objective *self, const double *x, double value);
-/** Returns 1 if a point with this value and this measure is no better than x_0 of the problem. 0 if that is unknown. */
-int p2pi_objective_is_like_start(p2p_objective *self, double value, double gap);
+/** Returns no_better of the verdict for a point with this value and this measure. 0 if that is unknown. */
+int p2pi_objective_no_better(p2p_objective *self, double value, double gap);
 
 #endif
