@@ -12,9 +12,9 @@
 
 enum { DENSE_MAX = 256, DIGITS = 20, LARGE_CONDITION = 100, SLOW_MIXING = 20 };
 
-/* Smallest eigenvalue of the mean Hessian at the solution, or 0. */
+/* Smallest eigenvalue of the mean Hessian at the solution, or 0. scales may be NULL. */
 static double
-curvature_at_solution(const slow_run *run, size_t d)
+curvature_at_solution(const slow_run *run, size_t d, const double *scales)
 {
     double *sum = calloc(2 * d * d, sizeof *sum), least = 0;
     int ok = sum != NULL;
@@ -23,27 +23,32 @@ curvature_at_solution(const slow_run *run, size_t d)
         ok = p2p_problem_hessian(run->parts[i], (p2p_view){ run->x, d, P2P_F64 }, sum + d * d) == P2P_OK;
         p2p_vec_axpy((p2p_vec){ sum, d * d, P2P_F64 }, 1, (p2p_view){ sum + d * d, d * d, P2P_F64 });
     }
+    for (size_t k = 0; ok && scales != NULL && k < d * d; k++)
+        sum[k] *= scales[k / d] * scales[k % d];
     if (ok && p2pi_dense_eigenvalues(d, sum, sum + d * d, NULL))
         least = sum[d * d] / (double)run->count;
     free(sum);
     return least;
 }
 
-/* NaN: the problem has no L. */
+/* In the variables of the method. With scales, only the Hessian shows mu. NaN: the problem has no L. */
 static double
 condition_number(const slow_run *run)
 {
     const size_t dim = p2p_problem_dim(run->parts[0]);
+    const double *scales = NULL;
     double largest = 0, least = 0, smoothness, convexity;
 
     for (size_t i = 0; i < run->count; i++) {
         if (p2p_problem_constants(run->parts[i], &smoothness, &convexity) != P2P_OK || smoothness == 0)
             return NAN;
+        scales = p2p_problem_scales(run->parts[i], run->swarm, &smoothness);
         largest = fmax(largest, smoothness);
-        least += convexity / (double)run->count;
+        if (scales == NULL)
+            least += convexity / (double)run->count;
     }
     if (dim <= DENSE_MAX && !(p2p_problem_flags(run->parts[0]) & P2P_PROBLEM_GAME))
-        least = fmax(least, curvature_at_solution(run, dim));
+        least = fmax(least, curvature_at_solution(run, dim, scales));
     return least > 0 ? largest / least : INFINITY;
 }
 

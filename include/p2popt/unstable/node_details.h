@@ -42,6 +42,12 @@ P2P_API const char *p2p_neighbour_state_name(p2p_neighbour_state state);
 
 /** One line on how a classifier reads the labels, such as its positive class. "": it takes them as they are. */
 P2P_API const char *p2p_problem_notice(const p2p_problem *self);
+/**
+ * Returns the scales s if the method of the swarm works on x_k / s_k, or else NULL. They belong to the problem.
+ *
+ * @param smoothness with scales, set to L in these variables.
+ */
+P2P_API const double *p2p_problem_scales(p2p_problem *self, const p2p_swarm *swarm, double *smoothness);
 /** Returns 1 for a game whose matrix comes from a data set. */
 P2P_API int p2p_problem_is_matrix(const p2p_problem *self);
 /** Returns the name that the header of such a matrix gives to entry k of x, or NULL. */

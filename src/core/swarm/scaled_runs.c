@@ -3,6 +3,7 @@
 #include "core/base/option_value.h"
 #include "core/swarm/catalogue.h"
 
+#include <p2popt/unstable/node_details.h>
 #include <string.h>
 
 /* A positive number for one of these options refers to the units of x. */
@@ -51,4 +52,13 @@ const double *
 p2pi_run_scales(const p2pi_description *v, const p2p_problem *problem)
 {
     return problem != NULL && problem->scales != NULL && p2pi_run_allows_scales(v) ? problem->scales : NULL;
+}
+
+const double *
+p2p_problem_scales(p2p_problem *self, const p2p_swarm *swarm, double *smoothness)
+{
+    const double *scales = p2pi_run_scales(&swarm->values, self);
+    double diagonal;
+
+    return scales != NULL && p2pi_problem_scaled_constants(self, smoothness, &diagonal) == P2P_OK ? scales : NULL;
 }
