@@ -24,6 +24,7 @@ typedef struct {
     p2p_swarm *swarm;
     char *settings;
     size_t seat;
+    uint32_t columns; /* their digest */
     bool is_signed;
     uint64_t roster; /* of the guest list, when the card was signed */
     p2p_card cards[2];
@@ -33,7 +34,7 @@ typedef struct {
 static p2p_status
 publish(late_invitation *self, p2pi_guest_list *list, p2pi_step step)
 {
-    char *text = p2pi_proposal_format_late(self->settings, self->swarm, self->seat);
+    char *text = p2pi_proposal_format_late(self->settings, self->swarm, self->seat, self->columns);
     const p2p_status st = text != NULL ? p2pi_guest_list_publish(list, (char)step, text)
                                        : p2pi_fail_memory("meeting", strlen(self->settings));
 
@@ -130,6 +131,7 @@ invite(late_invitation *self)
         (st = p2pi_offer_make(&self->settings, self->swarm)) != P2P_OK || (st = open_door(self)) != P2P_OK)
         return st;
     r->ticket.needs_table = self->swarm->values.data.s[0] != '\0';
+    self->columns = p2pi_offer_columns(self->swarm);
     r->members = self->swarm;
     r->seat = self->seat;
     if ((st = p2pi_reception_run(r)) == P2P_OK)

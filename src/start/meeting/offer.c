@@ -1,11 +1,13 @@
 #include "start/meeting/offer.h"
 
+#include "core/base/crc32.h"
 #include "core/base/fail.h"
 #include "core/base/spec.h"
 #include "core/base/text.h"
 #include "core/swarm/card_text.h"
 #include "tables/data/formats/lines.h"
 #include "tables/data/origin.h"
+#include "tables/data/scan.h"
 
 #include <errno.h>
 #include <p2popt/unstable/spec_traits.h>
@@ -72,6 +74,25 @@ p2pi_offer_check_table(const char *data)
         return st;
     p2p_fail(P2P_EIO, "%s: cannot be read: %s", origin.input.path, strerror(errno));
     return p2pi_lines_has_parts(origin.input.path, origin.format->suffixes) ? P2P_OK : P2P_EIO;
+}
+
+/* The order of the features does not matter, so the digests of their names are added. */
+uint32_t
+p2pi_offer_columns(const p2p_swarm *swarm)
+{
+    const char *data = p2p_swarm_get(swarm, "data");
+    uint32_t digest = 0;
+    p2pi_scan *scan;
+
+    if (*data == '\0' || p2pi_scan_of_site(&scan, data, "site") != P2P_OK)
+        return 0;
+    for (size_t i = 0; i < scan->profile.count; i++) {
+        const char *name = scan->profile.columns[i].name;
+
+        digest += name != NULL ? p2pi_crc32(i == 0, name, strlen(name)) : 1;
+    }
+    p2pi_scan_destroy(&scan);
+    return digest;
 }
 
 /* The options of the site take precedence. Crafted options could become a path, so the result is parsed again. */

@@ -12,6 +12,9 @@ enum { P2PI_OFFER_NODES_MAX = 1000 };
 /** Check that the table of a site exists, without reading it. P2P_EIO, P2P_EINVAL, P2P_EPARSE. */
 p2p_status p2pi_offer_check_table(const char *data);
 
+/** Read the table of this site, and return a digest of the names of its columns. 0: there is no readable table. */
+uint32_t p2pi_offer_columns(const p2p_swarm *swarm);
+
 /** *text is from malloc. P2P_ENOTSUP: a file cannot travel; errors of the data and the topology. */
 p2p_status p2pi_offer_make(char **text, const p2p_swarm *swarm);
 

@@ -30,10 +30,10 @@ p2pi_proposal_format(const char *settings, const p2p_card *cards, size_t nodes)
 }
 
 char *
-p2pi_proposal_format_late(const char *settings, const p2p_swarm *swarm, size_t seat)
+p2pi_proposal_format_late(const char *settings, const p2p_swarm *swarm, size_t seat, uint32_t columns)
 {
     char *cards = p2pi_seats_text(swarm);
-    const size_t size = cards != NULL ? swarm->count * P2PI_CARD_TEXT + strlen(cards) + strlen(settings) + 32 : 0;
+    const size_t size = cards != NULL ? swarm->count * P2PI_CARD_TEXT + strlen(cards) + strlen(settings) + 48 : 0;
     char *text = cards != NULL ? calloc(size, 1) : NULL;
 
     for (size_t rank = 0; text != NULL && rank < swarm->count; rank++) {
@@ -45,7 +45,8 @@ p2pi_proposal_format_late(const char *settings, const p2p_swarm *swarm, size_t s
         p2pi_text_append(text, size, "%s\n", line);
     }
     if (text != NULL)
-        p2pi_text_append(text, size, "%c%zu\n%s%c%s", SEAT_MARK, seat, cards, SEPARATOR, settings);
+        p2pi_text_append(text, size, "%c%zu %lu\n%s%c%s", SEAT_MARK, seat, (unsigned long)columns, cards, SEPARATOR,
+                         settings);
     free(cards);
     return text;
 }
@@ -86,10 +87,23 @@ open_swarm(const p2pi_meeting_proposal *self, p2p_swarm **out)
     return st == P2P_OK && self->is_late ? take_signed_cards(self, out) : st;
 }
 
+/* The swarm would refuse other columns only after the guest has got its seat. */
+static p2p_status
+check_columns(const p2pi_meeting_proposal *self, unsigned long of_inviter)
+{
+    const uint32_t own = of_inviter != 0 ? p2pi_offer_columns(self->preview) : 0;
+
+    if (own == 0 || own == of_inviter)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "%s has other columns than the table of the inviter: expected the same names",
+                    self->data);
+}
+
 p2p_status
 p2pi_proposal_take(p2pi_meeting_proposal *self, const char *text, size_t rank, size_t nodes)
 {
     const char *separator = strchr(text, SEPARATOR), *mark = end_of_founders(text);
+    unsigned long columns = 0;
     char *copy;
     p2p_status st = P2P_OK;
 
@@ -98,7 +112,10 @@ p2pi_proposal_take(p2pi_meeting_proposal *self, const char *text, size_t rank, s
         return p2p_fail(P2P_EPROTO, "the proposal of the inviter has no settings");
     self->is_late = *mark == SEAT_MARK;
     if (self->is_late) {
-        rank = strtoul(mark + 1, NULL, 10);
+        char *end;
+
+        rank = strtoul(mark + 1, &end, 10);
+        columns = *end == ' ' ? strtoul(end, NULL, 10) : 0;
         nodes = 0;
         for (const char *at = text; at < mark; at++)
             nodes += *at == '\n';
@@ -111,6 +128,8 @@ p2pi_proposal_take(p2pi_meeting_proposal *self, const char *text, size_t rank, s
         self->confirmed[0] = '\0';
         p2p_swarm_destroy(&self->preview);
         st = p2pi_offer_open(&self->preview, separator + 1, self->data, NULL, nodes);
+        if (st == P2P_OK)
+            st = check_columns(self, columns);
     }
     if (st != P2P_OK)
         return st;

@@ -8,7 +8,7 @@
  *
  * For a guest that joins a swarm with seats, the cards are those of the founders. They are followed by
  *
- *     "\v"   the seat of the guest   "\n"   the signed cards (core/swarm/seats.h)
+ *     "\v"   the seat of the guest   " "   p2pi_offer_columns of the inviter   "\n"   the signed cards (core/swarm/seats.h)
  */
 #ifndef P2PI_PROPOSAL_H
 #define P2PI_PROPOSAL_H
@@ -39,7 +39,7 @@ typedef struct {
 
 /** Returns a text from malloc, or NULL. cards may be NULL. */
 char *p2pi_proposal_format(const char *settings, const p2p_card *cards, size_t nodes);
-char *p2pi_proposal_format_late(const char *settings, const p2p_swarm *swarm, size_t seat);
+char *p2pi_proposal_format_late(const char *settings, const p2p_swarm *swarm, size_t seat, uint32_t columns);
 
 /** Take an untrusted text. Answers remain valid for the parts that are equal. Errors: as p2pi_offer_open. */
 p2p_status p2pi_proposal_take(p2pi_meeting_proposal *self, const char *text, size_t rank, size_t nodes);

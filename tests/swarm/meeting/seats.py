@@ -195,14 +195,17 @@ def other_columns():
     first.start("invite", "--seats", "3", "--host", HOST, "--output", "m", *PROBLEM, *CONSENT, *SERVICE)
     second.join(first.ticket())
     until(first.model)
-    for guest, reason in (write(Site("column"), column="room"), "ward"), (
-        write(Site("level"), level="north"),
-        "north",
-    ):
-        first.admit(guest)
-        assert guest.ends() != 0 and not guest.model() and reason in guest.log().splitlines()[-1]
-        assert "all 3 seats are taken" in first.run("invite", "--into", "m", "--yes")[1]
-        assert first.run("admit", "m", "--remove", guest.name)[0] == 0
+    first.start("invite", "--into", "m", "--yes", role="into")
+    ticket, guest = first.ticket(role="into"), write(Site("guest"), column="room")
+    guest.join(ticket)
+    assert guest.ends() != 0 and "other columns" in guest.log().splitlines()[-1]
+    first.says("do not fit its table", "into")
+    assert not (first.folder / "m/swarm.yaml.cards").exists()
+    write(guest, level="north").join(ticket)
+    assert first.ends("into") == 0
+    assert guest.ends() != 0 and not guest.model() and "north" in guest.log().splitlines()[-1]
+    assert "all 3 seats are taken" in first.run("invite", "--into", "m", "--yes")[1]
+    assert first.run("admit", "m", "--remove", guest.name)[0] == 0
     first.admit(write(Site("s2")))
     until(lambda: second.model()["reached"] and second.model()["members"] == [0, 1, 2])
 
