@@ -35,13 +35,26 @@ def make_sites(change=lambda table: None):
         write_table(f"{site}/t.csv", table)
 
 
-def start(site, arguments, **environment):
-    with open(f"{site}/log", "w") as log:
+def start(site, arguments, typed=None, **environment):
+    """typed: the answer of an operator, who then has a terminal."""
+    terminal = [sys.executable, os.environ["SRCDIR"] + "/tests/in_terminal.py", "200"] if typed else []
+    Path(f"{site}/typed").write_text(typed or "")
+    with open(f"{site}/log", "w") as log, open(f"{site}/typed") as keyboard:
         return subprocess.Popen(
-            [TOOL, *arguments, "--name", site, "--yes", "--force", "--host", f"127.253.{os.getpid() % 256}.1"],
+            [
+                *terminal,
+                TOOL,
+                *arguments,
+                "--name",
+                site,
+                "--yes",
+                "--force",
+                "--host",
+                f"127.253.{os.getpid() % 256}.1",
+            ],
             cwd=site,
             env={**os.environ, "XDG_STATE_HOME": os.path.abspath(f"state-{site}"), **environment},
-            stdin=subprocess.DEVNULL,
+            stdin=keyboard,
             stdout=subprocess.PIPE if site == "a" else log,
             stderr=log,
             text=True,
@@ -213,6 +226,25 @@ def test_a_ticket_outlasts_the_findings():
         assert running[-1].wait(100) == 2
         running[-1] = start("b", ["join", tickets[0], "t.csv", *ACCEPT])
         assert [process.wait(100) for process in running] == [0, 0, 0]
+    finally:
+        for process in running:
+            process.kill()
+            process.wait()
+
+
+def test_an_operator_accepts_the_findings_in_the_dialogue():
+    make_sites(lambda table: table["glucose"].put(7, 999))
+    a = start("a", ["invite", "--nodes", "3", *SHORT])
+    tickets = [a.stdout.readline().strip() for _ in "bc"]
+    running = [a, start("c", ["join", tickets[1], "t.csv"])]
+    try:
+        for answer, status in ("n\n", 1), ("y\n", 0):
+            assert not record()
+            running.append(start("b", ["join", tickets[0], "t.csv"], answer, PROMPT="[y/n]"))
+            assert running[-1].wait(100) == status
+            before, question, _ = Path("b/log").read_text().partition("Accept the findings, and take part?")
+            assert question and "row 8 stands out" in before
+        assert a.wait(100) == 0 and record()
     finally:
         for process in running:
             process.kill()
