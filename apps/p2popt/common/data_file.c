@@ -119,15 +119,21 @@ data_file_read(p2p_data **out, const char *path, const char *rule, const char *p
 }
 
 p2p_status
-data_file_read_for(p2p_data **out, const p2p_swarm *swarm, size_t nodes)
+data_file_read_quietly(p2p_data **out, const p2p_swarm *swarm, size_t nodes)
 {
     const p2p_shard all = { sizeof all, nodes, P2P_ALL_RANKS, p2p_swarm_get(swarm, "shard") };
-    const char *path = p2p_swarm_get(swarm, "data");
-    const p2p_status st =
-        p2p_data_read_robustly(out, path, &all, strtoul(p2p_swarm_get(swarm, "tolerate"), NULL, 10));
+
+    return p2p_data_read_robustly(out, p2p_swarm_get(swarm, "data"), &all,
+                                  strtoul(p2p_swarm_get(swarm, "tolerate"), NULL, 10));
+}
+
+p2p_status
+data_file_read_for(p2p_data **out, const p2p_swarm *swarm, size_t nodes)
+{
+    const p2p_status st = data_file_read_quietly(out, swarm, nodes);
 
     if (st == P2P_OK)
-        report_once(*out, path, p2p_swarm_get(swarm, "problem"));
+        report_once(*out, p2p_swarm_get(swarm, "data"), p2p_swarm_get(swarm, "problem"));
     return st;
 }
 

@@ -8,6 +8,8 @@
 p2p_status data_file_read(p2p_data **out, const char *path, const char *rule, const char *problem);
 /** The same for the file of a swarm with this number of nodes. The key tolerate changes its scaling. */
 p2p_status data_file_read_for(p2p_data **out, const p2p_swarm *swarm, size_t nodes);
+/** The same without the report. */
+p2p_status data_file_read_quietly(p2p_data **out, const p2p_swarm *swarm, size_t nodes);
 
 /** Print the summary and the guesses of a table to standard error. Installed samples need no report. */
 void data_file_report(const p2p_data *data, const char *path);

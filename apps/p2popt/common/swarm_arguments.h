@@ -49,6 +49,26 @@ swarm_has_seats(const p2p_swarm *swarm)
     return swarm != NULL && *p2p_swarm_get(swarm, "seats") != '0';
 }
 
+/** Returns the number of nodes that have a key. With seats, these are the members. */
+static inline size_t
+swarm_count_keys(const p2p_swarm *swarm)
+{
+    size_t count = 0;
+
+    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++)
+        count += p2p_swarm_public_key(swarm, rank) != NULL;
+    return count;
+}
+
+/** The members may have changed since the description was read. Returns it with the saved cards, or else NULL. */
+static inline p2p_swarm *
+swarm_read_members(const p2p_swarm *swarm, const char *description)
+{
+    p2p_swarm *present = NULL;
+
+    return swarm_has_seats(swarm) && p2p_swarm_read(&present, description) == P2P_OK ? present : NULL;
+}
+
 /** Returns 1 if the key rounds is never. */
 static inline int
 swarm_is_service(const p2p_swarm *swarm)

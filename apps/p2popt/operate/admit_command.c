@@ -1,5 +1,6 @@
 /* p2popt admit: have running nodes go by the keys that their swarm description has now, or remove a member. */
 #include "commands.h"
+#include "common/swarm_arguments.h"
 #include "operate/admitting_site.h"
 #include "operate/control_socket.h"
 
@@ -42,13 +43,10 @@ find_member(const p2p_swarm *swarm, const char *word, size_t *rank)
 static p2p_status
 pass_removal(const admitting_site *site, const char *folder)
 {
-    long long members = 0;
     json_t *answer;
     p2p_status st = control_socket_ask(site->control, "admit", &answer);
 
-    for (size_t rank = 0; rank < p2p_swarm_size(site->swarm); rank++)
-        members += p2p_swarm_public_key(site->swarm, rank) != NULL;
-    if (st == P2P_OK && count(answer, "members") != members)
+    if (st == P2P_OK && count(answer, "members") != (long long)swarm_count_keys(site->swarm))
         st = p2p_fail(P2P_EREFUSED, "the node at %s has not got the card: expected a node that runs %s/swarm.yaml",
                       site->control, folder);
     json_decref(answer);

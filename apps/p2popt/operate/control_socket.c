@@ -1,6 +1,7 @@
 #include "operate/control_socket.h"
 
 #include "common/side_thread.h"
+#include "common/swarm_arguments.h"
 #include "operate/node_health.h"
 #include "os_descriptor.h"
 
@@ -61,7 +62,7 @@ admit(const control_socket *self)
     p2p_swarm *swarm = NULL;
     p2p_status st = description != NULL ? p2p_swarm_read(&swarm, description)
                                         : p2p_fail(P2P_ENOTSUP, "the keys of a launched swarm cannot change");
-    json_int_t keys = 0, nodes;
+    json_int_t keys, nodes;
 
     if (st == P2P_OK)
         st = p2p_node_admit(self->subject.node, swarm);
@@ -70,8 +71,7 @@ admit(const control_socket *self)
         return json_pack("{s:s}", "error", p2p_last_error());
     }
     nodes = (json_int_t)p2p_swarm_size(swarm);
-    for (size_t i = 0; i < p2p_swarm_size(swarm); i++)
-        keys += p2p_swarm_public_key(swarm, i) != NULL;
+    keys = (json_int_t)swarm_count_keys(swarm);
     p2p_swarm_destroy(&swarm);
     return json_pack("{s:I, s:I}", "members", keys, "nodes", nodes);
 }

@@ -209,14 +209,13 @@ report_failure(const node_run *run, p2p_status st)
     return command_failure(&node_command, st);
 }
 
-/* Members may have changed since the description was read. The node has saved their cards. */
 static p2p_status
 write_model(const node_run *run, node_outcome outcome)
 {
-    p2p_swarm *present = NULL;
+    p2p_swarm *present = swarm_read_members(run->swarm, run->request->description);
     p2p_status st;
 
-    if (swarm_has_seats(run->swarm) && p2p_swarm_read(&present, run->request->description) == P2P_OK)
+    if (present != NULL)
         outcome.swarm = present;
     st = node_model_write(&outcome, run->request->output);
     p2p_swarm_destroy(&present);

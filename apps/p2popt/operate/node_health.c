@@ -79,16 +79,6 @@ out_of_reach(p2p_node *node, const p2p_swarm *swarm)
     return ranks;
 }
 
-static size_t
-count_members(const p2p_swarm *swarm)
-{
-    size_t count = 0;
-
-    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++)
-        count += !swarm_has_seats(swarm) || p2p_swarm_public_key(swarm, rank) != NULL;
-    return count;
-}
-
 static json_t *
 health_json(p2p_node *node, const p2p_swarm *swarm)
 {
@@ -108,7 +98,9 @@ health_json(p2p_node *node, const p2p_swarm *swarm)
         (json_int_t)h.value_round, "payload_bits", (json_int_t)h.bits_sent, "bytes_out", (json_int_t)h.bytes_out,
         "bytes_in", (json_int_t)h.bytes_in, "refusals", (json_int_t)h.refusals, "bad_messages", (json_int_t)h.bad,
         "resyncs", (json_int_t)h.resyncs, "resident_bytes", (json_int_t)p2pi_os_resident_bytes(), "neighbours", list);
-    json_object_set_new(object, "nodes", json_integer((json_int_t)count_members(swarm)));
+    json_object_set_new(
+        object, "nodes",
+        json_integer((json_int_t)(swarm_has_seats(swarm) ? swarm_count_keys(swarm) : p2p_swarm_size(swarm))));
     json_object_set_new(object, "nodes_in_reach", json_integer((json_int_t)h.reached));
     json_object_set_new(object, "out_of_reach", out_of_reach(node, swarm));
     json_object_set_new(object, "check_age_seconds", json_number(h.check_age));
@@ -121,16 +113,12 @@ health_json(p2p_node *node, const p2p_swarm *swarm)
     return object;
 }
 
-/* Members may have changed since the description was read. The node has saved their cards. */
 json_t *
 node_health_json(p2p_node *node, const p2p_swarm *swarm, const char *description)
 {
-    p2p_swarm *present = NULL;
-    json_t *object;
+    p2p_swarm *present = swarm_read_members(swarm, description);
+    json_t *object = health_json(node, present != NULL ? present : swarm);
 
-    if (swarm_has_seats(swarm) && p2p_swarm_read(&present, description) == P2P_OK)
-        swarm = present;
-    object = health_json(node, swarm);
     p2p_swarm_destroy(&present);
     return object;
 }

@@ -8,13 +8,11 @@
 static p2p_status
 read_rows(p2p_data **out, p2p_swarm *swarm)
 {
-    const p2p_shard all = { sizeof all, p2p_swarm_size(swarm), P2P_ALL_RANKS, p2p_swarm_get(swarm, "shard") };
     p2p_data *whole;
-    p2p_status st = p2p_data_read_robustly(&whole, p2p_swarm_get(swarm, "data"), &all,
-                                           strtoul(p2p_swarm_get(swarm, "tolerate"), NULL, 10));
+    p2p_status st = data_file_read_quietly(&whole, swarm, p2p_swarm_size(swarm));
 
     if (st == P2P_OK)
-        st = p2p_data_validation(whole, all.rule, p2p_swarm_size(swarm), out);
+        st = p2p_data_validation(whole, p2p_swarm_get(swarm, "shard"), p2p_swarm_size(swarm), out);
     p2p_data_destroy(&whole);
     return st;
 }
