@@ -261,17 +261,16 @@ def test_solve_says_that_an_attack_has_spoilt_the_model():
     assert fit.verdict.outcome == "approximate" and str(fit.verdict).endswith("no better than the start")
 
 
-@pytest.mark.filterwarnings("ignore")
-@pytest.mark.parametrize("rounds, is_useless", [(3, True), (300, False)])
-def test_a_robust_result_is_compared_with_the_mean_of_the_labels(rounds, is_useless):
-    """After a few rounds, the intercept is still far from the mean, but the model is better than 0."""
+@pytest.mark.parametrize("rounds, is_useless", [(1, True), (300, False)])
+def test_a_robust_result_is_compared_with_the_mean_of_the_labels(rounds, is_useless, recwarn):
+    """After one round, the intercept is still far from the mean, but the model is better than 0."""
     rows = np.random.default_rng(1).normal(size=(200, 2))
     labels = 20 + rows @ [1, -1]
     fit = p2popt.solve(rows, labels, "least-squares:intercept=yes", 4, tolerate=1, rounds=rounds, tolerance=0)
     error = np.mean((rows @ fit.x[:2] + fit.x[2] - labels) ** 2)
     assert error < np.mean(labels**2) and (error > labels.var()) == is_useless
     assert fit.verdict.no_better == is_useless
-    assert ("no better than a constant prediction" in str(fit.verdict)) == is_useless
+    assert any("no better than a constant prediction" in str(w.message) for w in recwarn) == is_useless
 
 
 @pytest.mark.parametrize("batch", [0, 4])

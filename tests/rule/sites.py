@@ -36,7 +36,7 @@ def make_sites(change=lambda table: None):
 
 
 def start(site, arguments, typed=None, **environment):
-    """typed: the answer of an operator, who then has a terminal."""
+    """typed: the answers of an operator, who then has a terminal."""
     terminal = [sys.executable, os.environ["SRCDIR"] + "/tests/in_terminal.py", "200"] if typed else []
     Path(f"{site}/typed").write_text(typed or "")
     with open(f"{site}/log", "w") as log, open(f"{site}/typed") as keyboard:
@@ -47,7 +47,7 @@ def start(site, arguments, typed=None, **environment):
                 *arguments,
                 "--name",
                 site,
-                "--yes",
+                *([] if typed else ["--yes"]),
                 "--force",
                 "--host",
                 f"127.253.{os.getpid() % 256}.1",
@@ -238,10 +238,10 @@ def test_an_operator_accepts_the_findings_in_the_dialogue():
     tickets = [a.stdout.readline().strip() for _ in "bc"]
     running = [a, start("c", ["join", tickets[1], "t.csv"])]
     try:
-        for answer, status in ("n\n", 1), ("y\n", 0):
+        for answer, status in ("n\n", 1), ("y\ny\n", 0):
             assert not record()
             running.append(start("b", ["join", tickets[0], "t.csv"], answer, PROMPT="[y/n]"))
-            assert running[-1].wait(100) == status
+            assert running[-1].wait(100) == status, Path("b/log").read_text()
             before, question, _ = Path("b/log").read_text().partition("Accept the findings, and take part?")
             assert question and "row 8 stands out" in before
         assert a.wait(100) == 0 and record()

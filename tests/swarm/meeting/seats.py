@@ -197,10 +197,11 @@ def other_columns():
     until(first.model)
     first.start("invite", "--into", "m", "--yes", role="into")
     ticket, guest = first.ticket(role="into"), write(Site("guest"), column="room")
+    cards = (first.folder / "m/swarm.yaml.cards").read_text()
     guest.join(ticket)
     assert guest.ends() != 0 and "other columns" in guest.log().splitlines()[-1]
     first.says("do not fit its table", "into")
-    assert not (first.folder / "m/swarm.yaml.cards").exists()
+    assert (first.folder / "m/swarm.yaml.cards").read_text() == cards
     write(guest, level="north").join(ticket)
     assert first.ends("into") == 0
     assert guest.ends() != 0 and not guest.model() and "north" in guest.log().splitlines()[-1]
