@@ -2,8 +2,8 @@
 
 #include "core/base/arena.h"
 #include "core/base/numeric/ascending.h"
+#include "core/base/numeric/double_vectors.h"
 #include "core/base/numeric/eigenvectors.h"
-#include "core/base/numeric/vector_shorthand.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -52,11 +52,11 @@ take_moments(const metric_search *s, const double *packed, double *out)
         }
     p2pi_eigenvectors(n, s->a, s->values, s->vectors, s->work);
     for (size_t e = 0; e < n && s->values[e] > 0; e++) {
-        double *v = s->vectors + e * n;
+        const double *v = s->vectors + e * n;
 
         trace += s->values[e];
         for (size_t i = 0; i < n; i++)
-            p2pi_add(p2pi_doubles(out + i * n, n), s->values[e] * v[i], p2pi_doubles(v, n));
+            p2p_vec_axpy(vec(n, out + i * n), s->values[e] * v[i], view(n, v));
     }
     return trace;
 }
@@ -113,7 +113,7 @@ mean_outside(const metric_search *s, double diagonal)
             k++;
             continue;
         }
-        p2pi_add(p2pi_doubles(s->a, square), weight, p2pi_doubles(s->sites + i * square, square));
+        p2p_vec_axpy(vec(square, s->a), weight, view(square, s->sites + i * square));
         total += weight;
     }
     p2p_vec_scale((p2p_vec){ s->a, square, P2P_F64 }, 1 / total);
@@ -129,10 +129,10 @@ lower(const metric_search *s, double *w, double most)
 
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; k < n; k++)
-            s->b[i * n + k] = p2pi_inner(p2pi_doubles(w + i * n, n), p2pi_doubles(s->a + k * n, n));
+            s->b[i * n + k] = dot(n, w + i * n, s->a + k * n);
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; k <= i; k++) {
-            s->a[i * n + k] = p2pi_inner(p2pi_doubles(s->b + i * n, n), p2pi_doubles(w + k * n, n));
+            s->a[i * n + k] = dot(n, s->b + i * n, w + k * n);
             s->a[k * n + i] = s->a[i * n + k];
         }
     p2pi_eigenvectors(n, s->a, s->values, s->vectors, s->work);
@@ -141,7 +141,7 @@ lower(const metric_search *s, double *w, double most)
         const double factor = 1 / sqrt(fmin(fmax(s->values[e], least_ratio), most));
 
         for (size_t k = 0; k < n; k++)
-            p2pi_add(p2pi_doubles(s->b + e * n, n), factor * s->vectors[e * n + k], p2pi_doubles(w + k * n, n));
+            p2p_vec_axpy(vec(n, s->b + e * n), factor * s->vectors[e * n + k], view(n, w + k * n));
     }
     memcpy(w, s->b, n * n * sizeof *w);
 }
@@ -205,7 +205,7 @@ p2pi_column_metric_length(const p2pi_column_metric *self, p2p_view gradient)
         for (size_t k = 0; k < n; k++)
             piece[k] = p2p_vec_get(gradient, p2pi_column_metric_entry(self, class, k));
         for (size_t i = 0; i < n; i++) {
-            const double entry = p2pi_inner(p2pi_doubles(self->whitener + i * n, n), p2pi_doubles(piece, n));
+            const double entry = dot(n, self->whitener + i * n, piece);
 
             squares += entry * entry;
         }

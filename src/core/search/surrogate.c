@@ -1,6 +1,7 @@
 #include "core/search/surrogate.h"
 
 #include "core/base/arena.h"
+#include "core/base/numeric/double_vectors.h"
 
 #include <p2popt/random.h>
 
@@ -45,12 +46,6 @@ reflect(const term *t, double *v)
     }
 }
 
-static p2p_view
-view(const p2pi_surrogate *self, const double *entries)
-{
-    return (p2p_view){ entries, self->is.dim, P2P_F64 };
-}
-
 static p2p_vec
 vector(const p2pi_surrogate *self, double *entries)
 {
@@ -64,7 +59,7 @@ coordinates(const term *t, p2p_view x)
     p2pi_surrogate *self = t->all;
 
     p2p_vec_convert(vector(self, self->work), x);
-    p2p_vec_axpy(vector(self, self->work), -1, view(self, self->optimum));
+    p2p_vec_axpy(vector(self, self->work), -1, view(self->is.dim, self->optimum));
     reflect(t, self->work);
     return self->work;
 }
@@ -97,8 +92,8 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
     for (size_t j = 0; j < x.dim && !self->is.game; j++)
         v[j] *= t->eigenvalue[j];
     reflect(t, v);
-    p2p_vec_axpy(vector(self, v), 1, view(self, t->shift));
-    p2p_vec_convert(g, view(self, v));
+    p2p_vec_axpy(vector(self, v), 1, view(self->is.dim, t->shift));
+    p2p_vec_convert(g, view(self->is.dim, v));
     self->gradients++;
     return P2P_OK;
 }
@@ -109,8 +104,8 @@ start_apart(void *user, p2p_vec x)
     const term *t = user;
     p2pi_surrogate *self = t->all;
 
-    p2p_vec_combine(vector(self, self->work), 1, view(self, self->optimum), 1, view(self, t->shift));
-    p2p_vec_convert(x, view(self, self->work));
+    p2p_vec_combine(vector(self, self->work), 1, view(self->is.dim, self->optimum), 1, view(self->is.dim, t->shift));
+    p2p_vec_convert(x, view(self->is.dim, self->work));
     return P2P_OK;
 }
 
@@ -205,12 +200,12 @@ draw_first_hessian(p2pi_surrogate *self)
 static void
 draw_other_hessian(p2pi_surrogate *self, term *t)
 {
-    p2p_vec_copy(vector(self, t->normal), view(self, self->of->normal));
-    p2p_vec_copy(vector(self, t->eigenvalue), view(self, self->of->eigenvalue));
+    p2p_vec_copy(vector(self, t->normal), view(self->is.dim, self->of->normal));
+    p2p_vec_copy(vector(self, t->eigenvalue), view(self->is.dim, self->of->eigenvalue));
     if (self->is.one_block) {
         draw_unit_vector(self, self->is.dim, self->work);
-        p2p_vec_axpy(vector(self, t->normal), 0.05, view(self, self->work));
-        p2p_vec_scale(vector(self, t->normal), sqrt(2) / p2p_vec_norm2(view(self, t->normal)));
+        p2p_vec_axpy(vector(self, t->normal), 0.05, view(self->is.dim, self->work));
+        p2p_vec_scale(vector(self, t->normal), sqrt(2) / p2p_vec_norm2(view(self->is.dim, t->normal)));
     }
     for (size_t first = self->block; first + self->block <= self->is.dim; first += 2 * self->block) {
         double u;
@@ -257,7 +252,7 @@ draw_scaled(p2pi_surrogate *self, double power, double *v)
     draw_unit_vector(self, self->is.dim, v);
     if (self->is.one_block) {
         v[0] *= sqrt((double)self->is.dim);
-        p2p_vec_scale(vector(self, v), 1 / p2p_vec_norm2(view(self, v)));
+        p2p_vec_scale(vector(self, v), 1 / p2p_vec_norm2(view(self->is.dim, v)));
     }
     for (size_t j = 0; j < self->is.dim; j++)
         v[j] *= pow(power < 0 ? curvature_at(self, j) : self->of->eigenvalue[j], power);
@@ -267,14 +262,14 @@ draw_scaled(p2pi_surrogate *self, double power, double *v)
 static void
 draw_optimum(p2pi_surrogate *self)
 {
-    const p2p_view zero = view(self, self->share);
+    const p2p_view zero = view(self->is.dim, self->share);
     double error = 0, total = 0;
 
     draw_scaled(self, -0.5, self->optimum);
     for (size_t i = 0; i < self->is.nodes; i++)
         error += p2pi_surrogate_error(self, i, zero) / (double)self->is.nodes;
     p2p_vec_scale(vector(self, self->optimum), 1 / sqrt(error));
-    p2p_vec_copy(vector(self, self->share), view(self, self->optimum));
+    p2p_vec_copy(vector(self, self->share), view(self->is.dim, self->optimum));
     reflect(self->of, self->share);
     for (size_t j = 0; j < self->is.dim; j++) {
         self->share[j] *= self->share[j] * self->of->eigenvalue[j];
@@ -292,7 +287,7 @@ draw_shifts(p2pi_surrogate *self)
     p2p_vec_zero(mean);
     for (size_t i = 0; i < self->is.nodes; i++) {
         draw_scaled(self, 0.5, self->of[i].shift);
-        p2p_vec_axpy(mean, 1 / (double)self->is.nodes, view(self, self->of[i].shift));
+        p2p_vec_axpy(mean, 1 / (double)self->is.nodes, view(self->is.dim, self->of[i].shift));
     }
     for (size_t i = 0; i < self->is.nodes; i++)
         p2p_vec_axpby(vector(self, self->of[i].shift), -size, p2p_view_of(mean), size);

@@ -1,6 +1,7 @@
 #include "tables/provider/worst_push.h"
 
 #include "core/base/dense/dense.h"
+#include "core/base/numeric/double_vectors.h"
 #include "core/base/numeric/eigenvectors.h"
 #include "core/problem/problems.h"
 
@@ -24,18 +25,6 @@ typedef struct {
     p2p_status status;
 } push_search;
 
-static p2p_vec
-vec(const push_search *s, double *entries)
-{
-    return (p2p_vec){ entries, s->dim, P2P_F64 };
-}
-
-static p2p_view
-view(const push_search *s, const double *entries)
-{
-    return (p2p_view){ entries, s->dim, P2P_F64 };
-}
-
 static void
 note(push_search *s, p2p_status status)
 {
@@ -46,7 +35,7 @@ note(push_search *s, p2p_status status)
 static double
 second_length(const push_search *s, const double *g)
 {
-    return s->metric != NULL ? p2pi_column_metric_length(s->metric, view(s, g)) : p2p_vec_norm2(view(s, g));
+    return s->metric != NULL ? p2pi_column_metric_length(s->metric, view(s->dim, g)) : p2p_vec_norm2(view(s->dim, g));
 }
 
 /* ---- the honest sites */
@@ -59,7 +48,7 @@ value_at(push_search *s, const double *x)
     for (size_t i = 0; i < s->count; i++) {
         double value = 0;
 
-        note(s, p2p_problem_value(s->parts[i], view(s, x), NULL, 0, &value));
+        note(s, p2p_problem_value(s->parts[i], view(s->dim, x), NULL, 0, &value));
         sum += value;
     }
     return sum / (double)s->nodes;
@@ -69,8 +58,8 @@ value_at(push_search *s, const double *x)
 static void
 site_gradient(push_search *s, size_t i)
 {
-    note(s, p2p_problem_grad(s->parts[i], view(s, s->x), NULL, 0, vec(s, s->part)));
-    p2p_vec_scale(vec(s, s->part), 1 / s->parts[i]->weight);
+    note(s, p2p_problem_grad(s->parts[i], view(s->dim, s->x), NULL, 0, vec(s->dim, s->part)));
+    p2p_vec_scale(vec(s->dim, s->part), 1 / s->parts[i]->weight);
 }
 
 /* Set the gradient and the Hessian of F at x, and the radii. */
@@ -79,16 +68,16 @@ measure(push_search *s)
 {
     const p2p_vec hessian = { s->hessian, s->dim * s->dim, P2P_F64 };
 
-    p2p_vec_zero(vec(s, s->g));
+    p2p_vec_zero(vec(s->dim, s->g));
     p2p_vec_zero(hessian);
     s->plain = 0;
     s->second = 0;
     for (size_t i = 0; i < s->count; i++) {
         site_gradient(s, i);
-        s->plain = fmax(s->plain, p2p_vec_norm2(view(s, s->part)));
+        s->plain = fmax(s->plain, p2p_vec_norm2(view(s->dim, s->part)));
         s->second = fmax(s->second, second_length(s, s->part));
-        p2p_vec_axpy(vec(s, s->g), s->parts[i]->weight / (double)s->nodes, view(s, s->part));
-        note(s, p2p_problem_hessian(s->parts[i], view(s, s->x), s->factor));
+        p2p_vec_axpy(vec(s->dim, s->g), s->parts[i]->weight / (double)s->nodes, view(s->dim, s->part));
+        note(s, p2p_problem_hessian(s->parts[i], view(s->dim, s->x), s->factor));
         p2p_vec_axpy(hessian, 1 / (double)s->nodes, (p2p_view){ s->factor, hessian.dim, P2P_F64 });
     }
 }
@@ -104,13 +93,13 @@ divide(const push_search *s, double *v)
         trace += s->hessian[k * s->dim + k];
     for (size_t k = 0; k < s->dim; k++)
         s->factor[k * s->dim + k] += damping * trace / (double)s->dim;
-    return p2pi_dense_solve_positive(s->dim, s->factor, v) && isfinite(p2p_vec_norm2(view(s, v)));
+    return p2pi_dense_solve_positive(s->dim, s->factor, v) && isfinite(p2p_vec_norm2(view(s->dim, v)));
 }
 
 static double
 pushed_value(push_search *s, const double *x)
 {
-    return value_at(s, x) - s->share * p2p_vec_dot(view(s, s->push), view(s, x));
+    return value_at(s, x) - s->share * p2p_vec_dot(view(s->dim, s->push), view(s->dim, x));
 }
 
 /* One damped Newton step towards the point that balances the push. Returns false if x is there. */
@@ -120,13 +109,13 @@ approach_balance(push_search *s)
     const double before = pushed_value(s, s->x);
     const double margin = 1e-6 * fabs(value_at(s, s->x));
 
-    p2p_vec_combine(vec(s, s->step), s->share, view(s, s->push), -1, view(s, s->g));
+    p2p_vec_combine(vec(s->dim, s->step), s->share, view(s->dim, s->push), -1, view(s->dim, s->g));
     if (!divide(s, s->step))
         return false;
     for (int k = 0; k < HALVINGS; k++) {
-        p2p_vec_combine(vec(s, s->trial), 1, view(s, s->x), ldexp(1, -k), view(s, s->step));
+        p2p_vec_combine(vec(s->dim, s->trial), 1, view(s->dim, s->x), ldexp(1, -k), view(s->dim, s->step));
         if (pushed_value(s, s->trial) < before - margin) {
-            p2p_vec_copy(vec(s, s->x), view(s, s->trial));
+            p2p_vec_copy(vec(s->dim, s->x), view(s->dim, s->trial));
             measure(s);
             return true;
         }
@@ -143,7 +132,7 @@ mix_lengths(const push_search *s, double mix)
     const size_t n = p2pi_column_metric_width(s->metric);
     const double ratio = s->plain / s->second;
 
-    p2p_vec_zero(vec(s, s->candidate));
+    p2p_vec_zero(vec(s->dim, s->candidate));
     for (size_t class = 0; class < s->metric->classes; class ++)
         for (size_t e = 0; e < n; e++) {
             const double *axis = s->axes + e * n;
@@ -163,19 +152,20 @@ choose_push(const push_search *s)
 {
     double best = 0;
 
-    p2p_vec_zero(vec(s, s->push));
-    p2p_vec_copy(vec(s, s->candidate), view(s, s->wish));
+    p2p_vec_zero(vec(s->dim, s->push));
+    p2p_vec_copy(vec(s->dim, s->candidate), view(s->dim, s->wish));
     for (int k = 0; k <= MIXES; k++) {
         double factor, gain;
 
         if (s->metric != NULL)
             mix_lengths(s, (double)k / MIXES);
-        factor = fmin(s->plain / p2p_vec_norm2(view(s, s->candidate)), s->second / second_length(s, s->candidate));
-        gain = factor * p2p_vec_dot(view(s, s->candidate), view(s, s->wish));
+        factor =
+            fmin(s->plain / p2p_vec_norm2(view(s->dim, s->candidate)), s->second / second_length(s, s->candidate));
+        gain = factor * p2p_vec_dot(view(s->dim, s->candidate), view(s->dim, s->wish));
         if (gain > best) {
             best = gain;
-            p2p_vec_copy(vec(s, s->push), view(s, s->candidate));
-            p2p_vec_scale(vec(s, s->push), factor);
+            p2p_vec_copy(vec(s->dim, s->push), view(s->dim, s->candidate));
+            p2p_vec_scale(vec(s->dim, s->push), factor);
         }
     }
 }
@@ -188,15 +178,15 @@ climb(push_search *s, double *out)
         double length;
 
         choose_push(s);
-        length = p2p_vec_norm2(view(s, s->push));
+        length = p2p_vec_norm2(view(s->dim, s->push));
         for (int k = 0; k < NEWTON_STEPS && approach_balance(s); k++)
             continue;
         if (length > 0 && value_at(s, s->x) > s->worst) {
             s->worst = value_at(s, s->x);
-            p2p_vec_copy(vec(s, out), view(s, s->push));
-            p2p_vec_scale(vec(s, out), 1 / length);
+            p2p_vec_copy(vec(s->dim, out), view(s->dim, s->push));
+            p2p_vec_scale(vec(s->dim, out), 1 / length);
         }
-        p2p_vec_copy(vec(s, s->wish), view(s, s->g));
+        p2p_vec_copy(vec(s->dim, s->wish), view(s->dim, s->g));
         if (!divide(s, s->wish))
             return;
     }
@@ -217,7 +207,7 @@ wish_against_site(push_search *s, size_t place)
             site_gradient(s, i);
             if (second_length(s, s->part) > longest && second_length(s, s->part) < limit) {
                 longest = second_length(s, s->part);
-                p2p_vec_copy(vec(s, s->wish), view(s, s->part));
+                p2p_vec_copy(vec(s->dim, s->wish), view(s->dim, s->part));
             }
         }
         limit = longest;
@@ -232,14 +222,14 @@ wish_flat(const push_search *s, double sign)
     for (size_t k = 0; k < s->dim; k++)
         s->wish[k] = sign * cos((double)(k * k));
     for (int k = 0; k < INVERSE_STEPS && divide(s, s->wish); k++)
-        p2p_vec_scale(vec(s, s->wish), 1 / p2p_vec_norm2(view(s, s->wish)));
+        p2p_vec_scale(vec(s->dim, s->wish), 1 / p2p_vec_norm2(view(s->dim, s->wish)));
 }
 
 static void
 search(push_search *s, const double *optimum, double *out)
 {
     for (size_t start = 0; start < (s->dim > SMALL_DIM ? 1 : 4); start++) {
-        p2p_vec_copy(vec(s, s->x), view(s, optimum));
+        p2p_vec_copy(vec(s->dim, s->x), view(s->dim, optimum));
         measure(s);
         if (start < 2)
             wish_against_site(s, start);

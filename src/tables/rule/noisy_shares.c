@@ -8,6 +8,7 @@
  * e and E have standard normal entries. s is the standard deviation of the residuals of a linear model, and else about 1.
  * Without this noise, a member that only records the sums can solve them for all rows of a small level.
  */
+#include "core/base/numeric/double_vectors.h"
 #include "tables/rule/leverages.h"
 #include "tables/rule/study_rule.h"
 #include "tables/statistics/triangular.h"
@@ -28,12 +29,6 @@ typedef struct {
     double *noise;                        /* the symmetric terms x terms matrix, then e */
     double *left, *right;                 /* an entry for each term */
 } tested_point;
-
-static double
-dot(size_t n, const double *a, const double *b)
-{
-    return p2p_vec_dot((p2p_view){ a, n, P2P_F64 }, (p2p_view){ b, n, P2P_F64 });
-}
 
 static double
 total(const tested_point *self, const double *values)

@@ -6,7 +6,7 @@
 #include "tables/solve/equilibrium_solver.h"
 
 #include "core/base/dense/dense.h"
-#include "tables/solve/double_vectors.h"
+#include "core/base/numeric/double_vectors.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -1,5 +1,4 @@
 libinternal_la_SOURCES += \
-	%D%/double_vectors.h \
 	%D%/equilibrium_solver.c %D%/equilibrium_solver.h \
 	%D%/mean_problem.c %D%/mean_problem.h \
 	%D%/objective.c %D%/objective_state.h \

@@ -1,6 +1,6 @@
 #include "tables/solve/mean_problem.h"
 
-#include "tables/solve/double_vectors.h"
+#include "core/base/numeric/double_vectors.h"
 
 p2p_status
 p2pi_mean_evaluate(const p2pi_mean_problem *self, const double *x, double *value, double *g, double *work)

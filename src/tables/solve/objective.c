@@ -3,8 +3,8 @@
 #include "core/aggregate/aggregator_family.h"
 #include "core/base/fail.h"
 #include "core/base/host.h"
+#include "core/base/numeric/double_vectors.h"
 #include "tables/problems/column_moments.h"
-#include "tables/solve/double_vectors.h"
 
 #include <math.h>
 #include <p2popt/unstable/data_details.h>

@@ -9,9 +9,9 @@
  */
 #include "tables/solve/proximal_solver.h"
 
+#include "core/base/numeric/double_vectors.h"
 #include "core/problem/entry_prox.h"
 #include "core/problem/problems.h"
-#include "tables/solve/double_vectors.h"
 
 #include <math.h>
 #include <stdlib.h>

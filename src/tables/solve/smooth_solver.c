@@ -8,7 +8,7 @@
 #include "tables/solve/smooth_solver.h"
 
 #include "core/base/dense/dense.h"
-#include "tables/solve/double_vectors.h"
+#include "core/base/numeric/double_vectors.h"
 
 #include <float.h>
 #include <math.h>

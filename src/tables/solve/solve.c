@@ -1,8 +1,8 @@
 /* Selects the solver for an objective, and describes its result. */
 #include "core/base/host.h"
+#include "core/base/numeric/double_vectors.h"
 #include "core/base/sized.h"
 #include "tables/problems/built_in.h"
-#include "tables/solve/double_vectors.h"
 #include "tables/solve/equilibrium_solver.h"
 #include "tables/solve/objective_state.h"
 #include "tables/solve/proximal_solver.h"

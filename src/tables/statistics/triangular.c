@@ -1,14 +1,10 @@
 #include "tables/statistics/triangular.h"
 
+#include "core/base/numeric/double_vectors.h"
+
 #include <math.h>
 #include <p2popt/vector.h>
 #include <string.h>
-
-static double
-dot(size_t n, const double *a, const double *b)
-{
-    return p2p_vec_dot((p2p_view){ a, n, P2P_F64 }, (p2p_view){ b, n, P2P_F64 });
-}
 
 static void
 add_column(double *z, double factor, const double *t, size_t k)

@@ -8,6 +8,7 @@
  */
 #include "tables/study/design.h"
 
+#include "core/base/numeric/double_vectors.h"
 #include "tables/statistics/triangular.h"
 
 #include <math.h>
@@ -17,12 +18,6 @@ static const double *
 row_of(const p2pi_design *self, size_t j)
 {
     return self->z + j * self->terms;
-}
-
-static double
-dot(size_t n, const double *a, const double *b)
-{
-    return p2p_vec_dot((p2p_view){ a, n, P2P_F64 }, (p2p_view){ b, n, P2P_F64 });
 }
 
 static void

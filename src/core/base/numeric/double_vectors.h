@@ -16,4 +16,10 @@ vec(size_t dim, double *x)
     return (p2p_vec){ x, dim, P2P_F64 };
 }
 
+static inline double
+dot(size_t dim, const double *x, const double *y)
+{
+    return p2p_vec_dot(view(dim, x), view(dim, y));
+}
+
 #endif
