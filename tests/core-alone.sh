@@ -3,7 +3,12 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 
 ar t "$BUILDDIR/.libs/libinternal.a" >members || exit 99
-find "$BUILDDIR/src/core" -path '*/.libs/*.o' | awk -F / 'NR == FNR { linked[$0]; next } $NF in linked' members - >objects
+# An old build folder may still have the object of a source that has moved.
+find "$BUILDDIR/src/core" -path '*/.libs/*.o' | awk -F / 'NR == FNR { linked[$0]; next } $NF in linked' members - |
+    while read -r object; do
+        folder=${object%/.libs/*} name=${object##*[/-]}
+        [ ! -e "$SRCDIR/${folder#"$BUILDDIR"/}/${name%.o}.c" ] || echo "$object"
+    done >objects
 nm -g --defined-only $(cat objects) | awk '{ print $3 }' >symbols
 
 # The line P2P_METHOD(cold, ...) stays if the core defines p2pi_method_cold.
