@@ -264,18 +264,26 @@ lockstep_dropped(const lockstep *self, size_t i, size_t neighbour)
     return !self->engines[i]->parts.at[0]->comm.group.member[neighbour].alive;
 }
 
+/* A worker copies the common state of its root. */
 static p2p_status
 take_state(lockstep *self, size_t from, size_t to)
 {
-    size_t bytes = p2pi_engine_traits_of(self->engines[from])->shared;
-    uint8_t *shared = malloc(bytes + 1);
+    const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engines[from]);
+    uint8_t *bytes = malloc(traits->shared + traits->common_bytes + 1);
+    size_t len;
     p2p_status st;
 
-    if (shared == NULL)
+    if (bytes == NULL)
         return P2P_ENOMEM;
-    p2pi_engine_shared_export(self->engines[from], index_of(self, from, to), shared);
-    st = p2pi_engine_restore(self->engines[to], index_of(self, to, from), shared, bytes);
-    free(shared);
+    len = p2pi_engine_shared_export(self->engines[from], index_of(self, from, to), bytes);
+    st = p2pi_engine_shared_check(self->engines[to], bytes, len);
+    if (st == P2P_OK)
+        p2pi_engine_restore(self->engines[to], index_of(self, to, from), bytes, len);
+    if (st == P2P_OK && from == 0 && traits->common_bytes > 0 && !traits->repeats) {
+        p2pi_engine_common_export(self->engines[from], bytes);
+        st = p2pi_engine_follow(self->engines[to], bytes, traits->common_bytes);
+    }
+    free(bytes);
     return st;
 }
 

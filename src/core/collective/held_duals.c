@@ -121,63 +121,45 @@ p2pi_hold_guess(p2pi_comm *comm, const p2pi_state *duals, double a, p2p_view g)
 
 /* ---- an edge is restored */
 
-/* A method that has made no guess in its first round will never make one. */
-static uint32_t
-offered_version(const p2pi_hold *hold)
+void
+p2pi_shared_vector_copy(p2p_vec to, p2pi_shared_vector from)
 {
+    if (from.entries != NULL)
+        memcpy(to.data, from.entries, p2pi_bytes_of(to));
+    else
+        p2p_vec_zero(to);
+}
+
+/* A method that has made no guess in its first round will never make one. */
+uint32_t
+p2pi_hold_version(const p2pi_comm *comm, size_t neighbour)
+{
+    const p2pi_hold *hold = &comm->group.member[neighbour].hold;
     const bool has_run = hold->until > 0;
     const bool may_learn = hold->version == SHARED_GUESS || (hold->version == RELEASED && !has_run);
 
     return hold->unknown && hold->delays > 0 && may_learn ? PENDING : hold->version;
 }
 
-static uint32_t
-version_in(const p2pi_state *duals, const uint8_t *offer)
-{
-    uint32_t version;
-
-    memcpy(&version, offer + p2pi_bytes_of(duals->first), sizeof version);
-    return version;
-}
-
-size_t
-p2pi_hold_bytes(const p2pi_state *duals)
-{
-    return p2pi_bytes_of(duals->first) + sizeof(uint32_t);
-}
-
-void
-p2pi_hold_offer(const p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, uint8_t *out)
-{
-    const size_t bytes = p2pi_bytes_of(duals->first);
-    const uint32_t version = offered_version(&comm->group.member[neighbour].hold);
-
-    memcpy(out, p2pi_state_at(duals, neighbour).data, bytes);
-    memcpy(out + bytes, &version, sizeof version);
-}
-
 bool
-p2pi_hold_postpone(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, const uint8_t *offer)
+p2pi_hold_postpone(p2pi_comm *comm, size_t neighbour, uint32_t theirs)
 {
-    p2pi_hold *hold = &comm->group.member[neighbour].hold;
-
-    if (offered_version(hold) != PENDING || version_in(duals, offer) != PENDING)
+    if (p2pi_hold_version(comm, neighbour) != PENDING || theirs != PENDING)
         return false;
-    hold->delays--;
+    comm->group.member[neighbour].hold.delays--;
     return true;
 }
 
 void
-p2pi_hold_agree(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, const uint8_t *offer)
+p2pi_hold_agree(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, p2pi_shared_vector offer)
 {
-    const p2pi_group_member *other = &comm->group.member[neighbour];
     const p2p_vec d = p2pi_state_at(duals, neighbour);
-    const uint32_t own = offered_version(&other->hold);
-    const uint32_t theirs = version_in(duals, offer);
+    const uint32_t own = p2pi_hold_version(comm, neighbour);
 
-    if (theirs < own || (theirs == own && comm->group.rank < other->node))
+    if (offer.version < own || (offer.version == own && comm->group.rank < comm->group.member[neighbour].node))
         return;
-    memcpy(d.data, offer, p2pi_bytes_of(d));
-    p2p_vec_scale(d, -1);
+    p2pi_shared_vector_copy(d, offer);
+    if (offer.entries != NULL)
+        p2p_vec_scale(d, -1);
     p2pi_duals_add_up(comm, duals);
 }

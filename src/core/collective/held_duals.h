@@ -39,12 +39,19 @@ void p2pi_hold_nothing(p2pi_comm *comm, uint8_t delays);
 /** See p2p_duals_guess. */
 void p2pi_hold_guess(p2pi_comm *comm, const p2pi_state *duals, double a, p2p_view g);
 
-/** Bytes of the offer of one state: the dual vector of an edge, and its age. */
-size_t p2pi_hold_bytes(const p2pi_state *duals);
-void p2pi_hold_offer(const p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, uint8_t *out);
+/** A vector in the shared state of a neighbour (resync.h). */
+typedef struct {
+    const uint8_t *entries; /* with any alignment; NULL: they are 0 */
+    uint32_t version;       /* of a dual vector */
+} p2pi_shared_vector;
+
+void p2pi_shared_vector_copy(p2p_vec to, p2pi_shared_vector from);
+
+/** The version with which this node offers the dual vectors of the edge. */
+uint32_t p2pi_hold_version(const p2pi_comm *comm, size_t neighbour);
 /** Returns true if neither end knows the dual vector yet, and counts the delay. Both ends get the same result. */
-bool p2pi_hold_postpone(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, const uint8_t *offer);
+bool p2pi_hold_postpone(p2pi_comm *comm, size_t neighbour, uint32_t theirs);
 /** Make the dual vector opposite to that of the neighbour, with the offer of the neighbour. */
-void p2pi_hold_agree(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, const uint8_t *offer);
+void p2pi_hold_agree(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, p2pi_shared_vector offer);
 
 #endif

@@ -32,6 +32,8 @@ typedef struct {
 
 /** Visitor of memory that is saved in a checkpoint, or loaded from it. */
 typedef p2p_status p2pi_memory_fn(void *user, const char *name, void *data, size_t bytes);
+/** Visitor of memory that is only read. */
+typedef void p2pi_bytes_fn(void *user, const void *data, size_t bytes);
 
 /** Add a vector that exists already. The name is copied. out may be NULL. P2P_EINVAL: the name is NULL or taken. */
 p2p_status p2pi_state_add(p2pi_states *list, const char *name, p2pi_state_kind kind, p2p_vec v, p2pi_state **out);

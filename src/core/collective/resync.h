@@ -1,10 +1,14 @@
 /*
- * Edges that fail and are restored. Both ends then send their shared state: their references and bases, the dual
- * vectors of the edge (held_duals.h), and the state that is equal at all nodes.
+ * Edges that fail and are restored. Both ends then send their shared state: their references and bases, and the dual
+ * vectors of the edge (held_duals.h). One byte before each vector says whether it follows. A vector that is left out is 0,
+ * as most of those of a node that has restarted.
+ *
+ * The common state, which is equal at all nodes, is not part of it. A node copies it from one neighbour.
  */
 #ifndef P2PI_RESYNC_H
 #define P2PI_RESYNC_H
 
+#include "core/base/cursor.h"
 #include "core/collective/communicator.h"
 
 #include <stdbool.h>
@@ -13,17 +17,24 @@ void p2pi_resync_drop(p2pi_comm *comm, size_t neighbour);
 /** The node joins a running swarm, and has no state but its iterate. delays: see p2pi_hold_nothing. */
 void p2pi_resync_join(p2pi_comm *comm, uint8_t delays);
 
-/** Returns 1 if a node may copy the common state from another node. */
-int p2pi_resync_has_common(const p2pi_comm *comm);
 /** Write the shared state for a neighbour, unless out is NULL. Returns its size in bytes. */
 size_t p2pi_resync_export(const p2pi_comm *comm, size_t neighbour, uint8_t *out);
-/** Check the shared state of a neighbour. P2P_EPROTO. */
-p2p_status p2pi_resync_check(const p2pi_comm *comm, const uint8_t *bytes);
-/** Returns true if the edge must stay down for now, according to the shared state of the neighbour (p2pi_hold_postpone). */
-bool p2pi_resync_postpone(p2pi_comm *comm, size_t neighbour, const uint8_t *bytes);
-/** Copy the common state from a checked shared state. */
-void p2pi_resync_follow(p2pi_comm *comm, const uint8_t *bytes);
-/** Use the edge again, with the checked shared state of the neighbour. */
-void p2pi_resync_restore(p2pi_comm *comm, size_t neighbour, const uint8_t *bytes);
+/** Returns the largest size of a shared state. */
+size_t p2pi_resync_longest(const p2pi_comm *comm);
+/** Read and check the shared state of a neighbour. P2P_EPROTO. */
+p2p_status p2pi_resync_check(const p2pi_comm *comm, p2pi_reader *shared);
+/** Read a checked shared state. Returns true if the edge must stay down for now (p2pi_hold_postpone). */
+bool p2pi_resync_postpone(p2pi_comm *comm, size_t neighbour, p2pi_reader *shared);
+/** Read a checked shared state, and use the edge again. */
+void p2pi_resync_restore(p2pi_comm *comm, size_t neighbour, p2pi_reader *shared);
+
+/** Returns true if a node may copy the common state from another node. */
+bool p2pi_resync_has_common(const p2pi_comm *comm);
+/** Visit the vectors of the common state, if a node may copy it. */
+void p2pi_resync_visit_common(const p2pi_comm *comm, p2pi_bytes_fn *visit, void *user);
+/** Read and check a common state, which has the right size. P2P_EPROTO. */
+p2p_status p2pi_resync_check_common(const p2pi_comm *comm, p2pi_reader *common);
+/** Read a checked common state, and copy it. */
+void p2pi_resync_follow(p2pi_comm *comm, p2pi_reader *common);
 
 #endif

@@ -45,7 +45,8 @@ typedef struct {
     int divided;       /* the vectors have several parts (part.h) */
     size_t messages;   /* maximum number of messages in a hop */
     size_t longest;    /* maximum bytes of a message */
-    size_t shared;     /* bytes of p2pi_engine_shared_export */
+    size_t shared;     /* maximum bytes of p2pi_engine_shared_export */
+    size_t common_bytes; /* of p2pi_engine_common_export; 0: no node copies the state of another one */
 } p2pi_engine_traits;
 const p2pi_engine_traits *p2pi_engine_traits_of(const p2pi_engine *self);
 
@@ -148,14 +149,19 @@ void p2pi_engine_changed(p2pi_engine *self, int down);
 void p2pi_engine_weigh_regulariser(p2pi_engine *self, double weight);
 /** With traits.centre: the means of the root leave out its own vectors from now on. */
 void p2pi_engine_abstain(p2pi_engine *self);
-/** Write the shared state for a neighbour (core/collective/resync.h): traits.shared bytes. */
-void p2pi_engine_shared_export(const p2pi_engine *self, size_t neighbour, uint8_t *out);
+/** Write the shared state for a neighbour (core/collective/resync.h), unless out is NULL. Returns its bytes. */
+size_t p2pi_engine_shared_export(const p2pi_engine *self, size_t neighbour, uint8_t *out);
+/** Check the export of a neighbour for the next two functions. P2P_EPROTO. */
+p2p_status p2pi_engine_shared_check(const p2pi_engine *self, const uint8_t *bytes, size_t len);
 /** Call this once before p2pi_engine_restore. Returns true at both ends if they must try again later (held_duals.h). */
 bool p2pi_engine_postpone(p2pi_engine *self, size_t neighbour, const uint8_t *bytes, size_t len);
-/** Restore an edge with the export of the neighbour. Both ends do so between the same two rounds. P2P_EPROTO. */
-p2p_status p2pi_engine_restore(p2pi_engine *self, size_t neighbour, const uint8_t *bytes, size_t len);
+/** Restore an edge with the export of the neighbour. Both ends do so between the same two rounds. */
+void p2pi_engine_restore(p2pi_engine *self, size_t neighbour, const uint8_t *bytes, size_t len);
+/** Visit the state that is equal at all nodes, or write it. It has traits.common_bytes bytes. */
+void p2pi_engine_visit_common(const p2pi_engine *self, p2pi_bytes_fn *visit, void *user);
+void p2pi_engine_common_export(const p2pi_engine *self, uint8_t *out);
 /**
- * Copy the state that is equal at all nodes from the export of a neighbour. Both calls come after the first
+ * Copy the common state from the export of a neighbour. Both calls come after the first
  * P2PI_TASK_SEND of the same hop and before p2pi_engine_close, or both come before the same round. P2P_EPROTO.
  */
 p2p_status p2pi_engine_follow(p2pi_engine *self, const uint8_t *bytes, size_t len);

@@ -74,60 +74,85 @@ p2pi_engine_abstain(p2pi_engine *self)
         comm_of(self, i)->group.abstains = 1;
 }
 
-void
+size_t
 p2pi_engine_shared_export(const p2pi_engine *self, size_t neighbour, uint8_t *out)
 {
+    size_t size = 0;
+
     for (size_t i = 0; i < self->parts.count; i++)
-        out += p2pi_resync_export(comm_of(self, i), neighbour, out);
+        size += p2pi_resync_export(comm_of(self, i), neighbour, out != NULL ? out + size : NULL);
+    return size;
 }
 
-static size_t
-shared_bytes(const p2pi_engine *self, size_t part)
+p2p_status
+p2pi_engine_shared_check(const p2pi_engine *self, const uint8_t *bytes, size_t len)
 {
-    return p2pi_resync_export(comm_of(self, part), 0, NULL);
-}
+    p2pi_reader shared = p2pi_reader_of(bytes, len);
 
-static p2p_status
-check_shared(const p2pi_engine *self, const uint8_t *bytes, size_t len)
-{
-    p2p_status st = P2P_OK;
-
-    if (len != self->traits.shared)
-        return p2p_fail(P2P_EPROTO, "shared state: %zu bytes, expected %zu", len, self->traits.shared);
-    for (size_t i = 0; i < self->parts.count && st == P2P_OK; bytes += shared_bytes(self, i++))
-        st = p2pi_resync_check(comm_of(self, i), bytes);
-    return st;
+    for (size_t i = 0; i < self->parts.count; i++)
+        if (p2pi_resync_check(comm_of(self, i), &shared) != P2P_OK)
+            return P2P_EPROTO;
+    if (shared.failed || p2pi_reader_left(&shared) > 0)
+        return p2p_fail(P2P_EPROTO, "shared state of %zu bytes: too %s", len, shared.failed ? "short" : "long");
+    return P2P_OK;
 }
 
 /* All parts have the same unknown edges, so they agree. */
 bool
 p2pi_engine_postpone(p2pi_engine *self, size_t neighbour, const uint8_t *bytes, size_t len)
 {
-    bool postpones = len == self->traits.shared;
+    p2pi_reader shared = p2pi_reader_of(bytes, len);
+    bool postpones = true;
 
-    for (size_t i = 0; i < self->parts.count && postpones; bytes += shared_bytes(self, i++))
-        postpones = p2pi_resync_postpone(comm_of(self, i), neighbour, bytes);
+    for (size_t i = 0; i < self->parts.count && postpones; i++)
+        postpones = p2pi_resync_postpone(comm_of(self, i), neighbour, &shared);
     return postpones;
 }
 
-p2p_status
+void
 p2pi_engine_restore(p2pi_engine *self, size_t neighbour, const uint8_t *bytes, size_t len)
 {
-    const p2p_status st = check_shared(self, bytes, len);
+    p2pi_reader shared = p2pi_reader_of(bytes, len);
 
-    for (size_t i = 0; i < self->parts.count && st == P2P_OK; bytes += shared_bytes(self, i++))
-        p2pi_resync_restore(comm_of(self, i), neighbour, bytes);
-    return st;
+    for (size_t i = 0; i < self->parts.count; i++)
+        p2pi_resync_restore(comm_of(self, i), neighbour, &shared);
+}
+
+void
+p2pi_engine_visit_common(const p2pi_engine *self, p2pi_bytes_fn *visit, void *user)
+{
+    for (size_t i = 0; i < self->parts.count; i++)
+        p2pi_resync_visit_common(comm_of(self, i), visit, user);
+}
+
+static void
+append_bytes(void *user, const void *data, size_t bytes)
+{
+    p2pi_write_bytes(user, data, bytes);
+}
+
+void
+p2pi_engine_common_export(const p2pi_engine *self, uint8_t *out)
+{
+    p2pi_writer w = p2pi_writer_of(out, self->traits.common_bytes);
+
+    p2pi_engine_visit_common(self, append_bytes, &w);
 }
 
 p2p_status
 p2pi_engine_follow(p2pi_engine *self, const uint8_t *bytes, size_t len)
 {
-    const p2p_status st = check_shared(self, bytes, len);
+    p2pi_reader common = p2pi_reader_of(bytes, len);
 
-    for (size_t i = 0; i < self->parts.count && st == P2P_OK; bytes += shared_bytes(self, i++))
-        p2pi_resync_follow(comm_of(self, i), bytes);
-    return st;
+    if (len != self->traits.common_bytes)
+        return p2p_fail(P2P_EPROTO, "common state: %zu bytes, expected %zu", len, self->traits.common_bytes);
+    for (size_t i = 0; i < self->parts.count; i++)
+        if (p2pi_resync_check_common(comm_of(self, i), &common) != P2P_OK)
+            return P2P_EPROTO;
+    common = p2pi_reader_of(bytes, len);
+    for (size_t i = 0; i < self->parts.count; i++)
+        p2pi_resync_follow(comm_of(self, i), &common);
+    return P2P_OK;
 }
 
 p2p_vec

@@ -110,6 +110,13 @@ watch_movement(p2pi_engine *self)
 
 /* ---- the start */
 
+static void
+count_bytes(void *user, const void *data, size_t bytes)
+{
+    (void)data;
+    *(size_t *)user += bytes;
+}
+
 static p2pi_engine_traits
 traits_of(const p2pi_parts *parts)
 {
@@ -138,7 +145,8 @@ traits_of(const p2pi_parts *parts)
 
         t.messages += comm->hop.transfers;
         t.longest = comm->hop.longest > t.longest ? comm->hop.longest : t.longest;
-        t.shared += p2pi_resync_export(comm, 0, NULL);
+        t.shared += p2pi_resync_longest(comm);
+        p2pi_resync_visit_common(comm, count_bytes, &t.common_bytes);
     }
     return t;
 }

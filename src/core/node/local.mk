@@ -19,6 +19,7 @@ libinternal_la_SOURCES += \
 	%D%/agreement/check_schedule.c %D%/agreement/check_schedule.h \
 	%D%/agreement/check_state.c %D%/agreement/check_state.h \
 	%D%/agreement/check_sums.c %D%/agreement/check_sums.h \
+	%D%/agreement/common_state.c %D%/agreement/common_state.h \
 	%D%/agreement/conclusion.c %D%/agreement/conclusion.h \
 	%D%/agreement/means.c %D%/agreement/means.h \
 	%D%/agreement/model_transfer.c %D%/agreement/model_transfer.h \

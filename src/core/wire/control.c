@@ -280,6 +280,7 @@ p2pi_state_prefix_write(uint8_t out[P2PI_STATE_PREFIX_BYTES], const p2pi_state_p
     p2pi_write_uint(&w, prefix->session, 4);
     p2pi_write_uint(&w, prefix->attempt, 2);
     p2pi_write_uint(&w, prefix->leads != 0, 2);
+    p2pi_write_uint(&w, prefix->digest, 8);
 }
 
 p2p_status
@@ -290,6 +291,7 @@ p2pi_state_prefix_read(const uint8_t *bytes, size_t len, p2pi_state_prefix *out)
     out->session = (uint32_t)p2pi_read_uint(&r, 4);
     out->attempt = (uint16_t)p2pi_read_uint(&r, 2);
     out->leads = p2pi_read_uint(&r, 2) != 0;
+    out->digest = p2pi_read_uint(&r, 8);
     return r.failed ? p2p_fail(P2P_EPROTO, "state of %zu bytes: too short", len) : P2P_OK;
 }
 

@@ -103,14 +103,15 @@ typedef struct {
 size_t p2pi_bye_write(uint8_t *out, const p2pi_bye *bye);
 p2p_status p2pi_bye_read(const uint8_t *bytes, size_t len, p2pi_bye *out);
 
-/** The start of a STATE. The state of the engine follows it. */
+/** The start of a STATE. The shared state of the engine follows it, unless the sender leads. */
 typedef struct {
     uint32_t session; /* of the receiver */
     uint16_t attempt; /* as in DROPPED */
     int leads;        /* 1: the state of a leader, over a live edge. 0: it restores the edge */
+    uint64_t digest;  /* of the common state of the sender; 0: it gives none */
 } p2pi_state_prefix;
 
-enum { P2PI_STATE_PREFIX_BYTES = 8 };
+enum { P2PI_STATE_PREFIX_BYTES = 16 };
 
 void p2pi_state_prefix_write(uint8_t out[P2PI_STATE_PREFIX_BYTES], const p2pi_state_prefix *prefix);
 /** len: of the whole payload. */

@@ -32,6 +32,8 @@ static const char *const names[P2PI_KIND_END] = {
     [P2PI_NOTICE] = "notice",
     [P2PI_ROSTER] = "roster",
     [P2PI_CARDS] = "cards",
+    [P2PI_COMMON_REQUEST] = "common-request",
+    [P2PI_COMMON] = "common",
 };
 
 const char *

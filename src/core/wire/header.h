@@ -29,7 +29,7 @@ typedef enum {
     P2PI_DATA,          /* one vector of a stage */
     P2PI_DROPPED,       /* the sender has dropped the edge, with the reason */
     P2PI_OFFER,         /* proposes to restore the edge in the round of the header */
-    P2PI_STATE,         /* references and common state. sequence: number of the next vector */
+    P2PI_STATE,         /* references, and the digest of the common state. sequence: number of the next vector */
     P2PI_LINK_STATE,    /* flooded: an edge of the swarm has failed or was restored */
     P2PI_HEARTBEAT,     /* the sender is running. sequence: as for STATE */
     P2PI_SKIP,          /* flooded: rounds that all nodes skip */
@@ -46,6 +46,8 @@ typedef enum {
     P2PI_NOTICE,     /* flooded: a stop, a missing node or a withdrawal (core/node/membership/notices.h) */
     P2PI_ROSTER,     /* the nodes that begin the run (core/node/agreement/roster.h) */
     P2PI_CARDS,      /* the signed cards of a swarm with seats (core/node/membership/card_exchange.h) */
+    P2PI_COMMON_REQUEST, /* request for the common state of the receiver (core/node/agreement/common_state.h) */
+    P2PI_COMMON,         /* its reply */
     P2PI_KIND_END
 } p2pi_kind;
 

@@ -244,19 +244,21 @@ END_TEST
 
 START_TEST(bad_shared_state_is_refused)
 {
-    double shared[41] = { 0 };
-    const size_t bytes = 40 * sizeof(double) + sizeof(uint32_t);
+    enum { VECTOR = 1 + 20 * sizeof(double), LONGEST = 2 * VECTOR + sizeof(uint32_t) };
+    uint8_t shared[LONGEST + 1] = { 0 };
+    const p2pi_engine *engine;
 
     ck_ok(trial_start(&t, "cold", "topk:k=2"));
-    ck_assert_uint_eq(p2pi_engine_traits_of(t.swarm.engines[0])->shared, bytes);
-    p2pi_engine_drop(t.swarm.engines[0], 0);
-    ck_fails(p2pi_engine_restore(t.swarm.engines[0], 0, (uint8_t *)shared, bytes - 1), P2P_EPROTO,
-             "323 bytes, expected 324");
-    shared[7] = NAN;
-    ck_fails(p2pi_engine_restore(t.swarm.engines[0], 0, (uint8_t *)shared, bytes), P2P_EPROTO, "\"e\" is not finite");
-    ck_assert_int_eq(lockstep_dropped(&t.swarm, 0, 0), 1);
-    shared[7] = 0;
-    ck_ok(p2pi_engine_restore(t.swarm.engines[0], 0, (uint8_t *)shared, bytes));
+    ck_ok(lockstep_rounds(&t.swarm, 0, 5));
+    engine = t.swarm.engines[0];
+    ck_assert_uint_eq(p2pi_engine_traits_of(engine)->shared, LONGEST);
+    ck_assert_uint_eq(p2pi_engine_shared_export(t.swarm.engines[1], 0, shared), LONGEST);
+    ck_ok(p2pi_engine_shared_check(engine, shared, LONGEST));
+    for (size_t cut = 0; cut < LONGEST; cut++)
+        ck_fails(p2pi_engine_shared_check(engine, shared, cut), P2P_EPROTO, "too short");
+    ck_fails(p2pi_engine_shared_check(engine, shared, LONGEST + 1), P2P_EPROTO, "327 bytes: too long");
+    memcpy(shared + 1 + 7 * sizeof(double), &(double){ NAN }, sizeof(double));
+    ck_fails(p2pi_engine_shared_check(engine, shared, LONGEST), P2P_EPROTO, "\"e\" is not finite");
 }
 END_TEST
 

@@ -56,8 +56,15 @@ write_payload(uint8_t *bytes, p2pi_kind kind, const p2pi_machine *receiver, cons
     case P2PI_OFFER:
         return p2pi_edge_message_write(bytes, &(p2pi_edge_message){ .session = session, .attempt = attempt });
     case P2PI_STATE:
-        p2pi_state_prefix_write(bytes, &(p2pi_state_prefix){ session, attempt, (int)below(2) });
+        p2pi_state_prefix_write(bytes, &(p2pi_state_prefix){ session, attempt, (int)below(2), below(2) });
+        memset(bytes + P2PI_STATE_PREFIX_BYTES, 1, p2pi_engine_traits_of(receiver->engine)->shared);
         return P2PI_STATE_PREFIX_BYTES + p2pi_engine_traits_of(receiver->engine)->shared;
+    case P2PI_COMMON_REQUEST:
+        bytes[sizeof(uint64_t)] = (uint8_t)below(2);
+        return sizeof(uint64_t) + below(2);
+    case P2PI_COMMON:
+        bytes[0] = (uint8_t)below(2);
+        return sizeof(uint64_t) + below(2) * p2pi_engine_traits_of(receiver->engine)->common_bytes;
     case P2PI_SKIP:
         return p2pi_skip_write(bytes, &(p2pi_skip){ near(round + 2), near(round + 8) });
     case P2PI_LINK_STATE:
@@ -74,8 +81,9 @@ write_payload(uint8_t *bytes, p2pi_kind kind, const p2pi_machine *receiver, cons
 static void
 forge(p2pi_sim_run *run, p2pi_machine *sender)
 {
-    static const p2pi_kind kinds[] = { P2PI_DROPPED, P2PI_OFFER, P2PI_OFFER,     P2PI_STATE, P2PI_STATE,
-                                       P2PI_DATA,    P2PI_DATA,  P2PI_HEARTBEAT, P2PI_SKIP,  P2PI_LINK_STATE };
+    static const p2pi_kind kinds[] = { P2PI_DROPPED, P2PI_OFFER,      P2PI_OFFER,          P2PI_STATE,
+                                       P2PI_STATE,   P2PI_DATA,       P2PI_DATA,           P2PI_HEARTBEAT,
+                                       P2PI_SKIP,    P2PI_LINK_STATE, P2PI_COMMON_REQUEST, P2PI_COMMON };
     const size_t i = below((uint32_t)sender->node.near.degree);
     const p2pi_machine *receiver = p2pi_sim_run_machine(run, sender->node.near.peers[i]);
     const p2pi_kind kind = below(60) == 0 ? P2PI_BYE : kinds[below(sizeof kinds / sizeof *kinds)];

@@ -258,9 +258,10 @@ START_TEST(a_state_prefix_reads_back_and_every_cut_is_refused)
     p2pi_state_prefix read;
     uint8_t bytes[P2PI_STATE_PREFIX_BYTES + 1] = { 0 };
 
-    p2pi_state_prefix_write(bytes, &(p2pi_state_prefix){ 77, 300, 1 });
+    p2pi_state_prefix_write(bytes, &(p2pi_state_prefix){ 77, 300, 1, UINT64_MAX - 1 });
     ck_ok(p2pi_state_prefix_read(bytes, sizeof bytes, &read));
     ck_assert(read.session == 77 && read.attempt == 300 && read.leads == 1);
+    ck_assert_uint_eq(read.digest, UINT64_MAX - 1);
     for (size_t cut = 0; cut < P2PI_STATE_PREFIX_BYTES; cut++)
         ck_fails(p2pi_state_prefix_read(bytes, cut, &read), P2P_EPROTO, "too short");
 }

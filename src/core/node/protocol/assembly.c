@@ -100,6 +100,7 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
             NULL ||
         (node->tolerated > 0 && (self->stalls = p2pi_stalls_new(node)) == NULL) ||
         (self->model_transfer = p2pi_model_transfer_new(node, outbox, self->setup.common_kept)) == NULL ||
+        (self->common_state = p2pi_common_state_new(node, outbox)) == NULL ||
         (needs_roster(self) && (self->roster = p2pi_roster_new(node, outbox, &node->roster)) == NULL) ||
         (self->start_values = p2pi_start_values_new(node, outbox)) == NULL)
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
@@ -214,6 +215,7 @@ p2pi_machine_destroy(p2pi_machine **out)
     free(self->complete.list);
     p2pi_start_values_free(self->start_values);
     p2pi_model_transfer_free(self->model_transfer);
+    p2pi_common_state_clear(self->common_state);
     p2pi_optimality_clear(self->optimality);
     p2pi_model_sync_clear(self->model_sync);
     p2pi_means_free(self->means);

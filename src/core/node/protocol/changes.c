@@ -65,6 +65,7 @@ static void
 drop(p2pi_machine *self, size_t i, int notify, const char *why)
 {
     p2pi_inbox_forget(self->inbox, i, false);
+    p2pi_common_state_cancel(self->common_state, i);
     if (!p2pi_members_drop(self->members, i, notify, why))
         return;
     p2pi_engine_drop(self->engine, i);

@@ -28,6 +28,7 @@
 
 #include "core/attack/byzantine.h"
 #include "core/attack/hostile_link.h"
+#include "core/node/agreement/common_state.h"
 #include "core/node/agreement/conclusion.h"
 #include "core/node/agreement/means.h"
 #include "core/node/agreement/model_transfer.h"
@@ -118,6 +119,7 @@ struct p2pi_machine {
     p2pi_settling *settling;     /* NULL unless a robust run ends when its model has settled */
     p2pi_received_conclusion conclusion;
     p2pi_model_transfer *model_transfer;
+    p2pi_common_state *common_state;
     p2pi_model_sync *model_sync; /* NULL unless every node is a root with a robust aggregator */
     p2pi_means *means;           /* NULL until the first mean */
     p2pi_engine *engine;         /* NULL until the swarm has agreed on the constants */
@@ -222,6 +224,13 @@ p2pi_has_noisy_gradients(const p2pi_machine *self)
 {
     return self->node.values->batch > 0 || self->rule.is_random ||
            (p2p_problem_flags(self->provider->problem) & (P2P_PROBLEM_UPDATES | P2P_PROBLEM_NETWORK));
+}
+
+/** Returns true if the round waits for the shared state or the common state of this neighbour. */
+static inline bool
+p2pi_awaits_state(const p2pi_machine *self, size_t i)
+{
+    return self->node.edges[i].standing == P2PI_AWAITED || p2pi_common_state_giver(self->common_state) == i;
 }
 
 /** Returns true if the round waits for a neighbour. */

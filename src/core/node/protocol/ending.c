@@ -144,6 +144,7 @@ close_down(p2pi_machine *self)
     p2pi_inbox_clear(self->inbox);
     p2pi_model_sync_clear(self->model_sync);
     p2pi_model_transfer_clear(self->model_transfer);
+    p2pi_common_state_clear(self->common_state);
     p2pi_optimality_clear(self->optimality);
     if (finality_of(self) != P2PI_NOT_FINAL)
         p2pi_readmission_finish(self->readmission);

@@ -25,7 +25,8 @@ p2pi_machine_longest(const p2pi_machine *self)
     if (self->engine == NULL)
         return SIZE_MAX;
     t = p2pi_engine_traits_of(self->engine);
-    return P2PI_STATE_AT + MAX(MAX(t->longest, t->shared), MAX(of_node, self->provider->longest));
+    return P2PI_STATE_AT +
+           MAX(MAX(t->longest, MAX(t->shared, t->common_bytes)), MAX(of_node, self->provider->longest));
 }
 
 /* Refuse the keys of the description that have no effect with this method, or that it cannot follow. */

@@ -238,6 +238,7 @@ take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
     p2pi_round_skip_note(self->round_skip, message);
     if (self->node.patient && restore != P2PI_NEVER && message->header.round == restore)
         hurry_to(self, restore);
+    p2pi_common_state_probe(self->common_state, message->from);
     if (self->stalls != NULL)
         p2pi_stalls_take(self->stalls, message, &heartbeat);
     return self->node.edges[message->from].standing == P2PI_AWAITED ? p2pi_members_overdue(self->members, message)
@@ -288,6 +289,37 @@ take_state(p2pi_machine *self, p2pi_node_message *message)
     if (change == P2PI_ACCEPTED)
         p2pi_returning_state(self, message->from);
     return change;
+}
+
+static p2pi_change
+serve_common(p2pi_machine *self, p2pi_node_message *message)
+{
+    return p2pi_common_state_serve(self->common_state, message);
+}
+
+static p2pi_change
+take_common(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_common_state_take(self->common_state, message);
+
+    if (change != P2PI_ACCEPTED)
+        return change;
+    if (p2pi_engine_follow(self->engine, message->payload, message->header.payload) != P2P_OK)
+        return P2PI_INVALID;
+    return p2pi_rounds_deliver(self, message->from);
+}
+
+/* A neighbour that has ended gives no state, but its last vectors still count. */
+static p2pi_change
+take_bye(p2pi_machine *self, p2pi_node_message *message)
+{
+    const size_t i = message->from;
+
+    if (p2pi_common_state_giver(self->common_state) == i) {
+        p2pi_common_state_cancel(self->common_state, i);
+        p2pi_changes_apply(self, i, p2pi_rounds_deliver(self, i));
+    }
+    return p2pi_ending_bye(self, message);
 }
 
 static p2pi_change
@@ -374,11 +406,13 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_DROPPED] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS | STAYING, take_edge_message },
     [P2PI_OFFER] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING | STAYING, take_edge_message },
     [P2PI_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING | RUNNING, take_state },
+    [P2PI_COMMON_REQUEST] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, serve_common },
+    [P2PI_COMMON] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, take_common },
     [P2PI_SKIP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_skip },
     [P2PI_LINK_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_link_state },
     [P2PI_CARDS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, p2pi_seating_take },
     [P2PI_NOTICE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS | WITHDRAWING | STAYING, take_notice },
-    [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS | STAYING, p2pi_ending_bye },
+    [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS | STAYING, take_bye },
 
     [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS | STAYING, take_enquiry },
     [P2PI_HEALTH] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, ignore },

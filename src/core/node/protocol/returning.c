@@ -1,15 +1,67 @@
 #include "core/node/protocol/returning.h"
 
+#include "core/base/cursor.h"
 #include "core/node/protocol/changes.h"
 #include "core/node/protocol/requests.h"
 
-static void
-send_state(p2pi_machine *self, size_t i)
-{
-    p2pi_packet *packet = p2pi_outbox_state(self->outbox, i, p2pi_engine_traits_of(self->engine)->shared);
+#include <sodium.h>
 
-    if (packet != NULL)
+/* ---- sending */
+
+static void
+hash_bytes(void *user, const void *data, size_t bytes)
+{
+    crypto_generichash_update(user, data, bytes);
+}
+
+static uint64_t
+common_digest(const p2pi_machine *self)
+{
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+    p2pi_reader r = p2pi_reader_of(hash, sizeof hash);
+    crypto_generichash_state state;
+
+    crypto_generichash_init(&state, NULL, 0, sizeof hash);
+    p2pi_engine_visit_common(self->engine, hash_bytes, &state);
+    crypto_generichash_final(&state, hash, sizeof hash);
+    return p2pi_read_uint(&r, sizeof(uint64_t));
+}
+
+static bool
+is_worker(const p2pi_machine *self)
+{
+    const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
+
+    return traits->common_bytes > 0 && !traits->repeats && self->node.rank > 0;
+}
+
+/* Returns the digest of the common state, or 0 if no neighbour may copy it. */
+static uint64_t
+store_common(p2pi_machine *self)
+{
+    const size_t len = p2pi_engine_traits_of(self->engine)->common_bytes;
+
+    if (len == 0 || is_worker(self))
+        return 0;
+    const uint64_t digest = common_digest(self);
+    uint8_t *copy = p2pi_common_state_store(self->common_state, digest, len);
+
+    if (copy != NULL)
+        p2pi_engine_common_export(self->engine, copy);
+    return digest;
+}
+
+/* A live edge needs only the digest. */
+static void
+send_state(p2pi_machine *self, size_t i, uint64_t digest)
+{
+    const bool restores = self->node.edges[i].standing == P2PI_AWAITED;
+    const size_t len = restores ? p2pi_engine_shared_export(self->engine, i, NULL) : 0;
+    p2pi_packet *packet = p2pi_outbox_state(self->outbox, i, digest, len);
+
+    if (packet != NULL && restores)
         p2pi_engine_shared_export(self->engine, i, packet->bytes + P2PI_STATE_AT);
+    p2pi_common_state_announce(self->common_state, i, digest);
     if (!p2pi_outbox_send(self->outbox, i, packet))
         p2pi_changes_apply(self, i, P2PI_UNREACHABLE);
 }
@@ -72,37 +124,61 @@ p2pi_returning_lead(p2pi_machine *self)
 
     if (!traits->repeats || !(traits->ring ? leads_on_ring(self) : leads_roots(self)))
         return;
+    const uint64_t digest = store_common(self);
+
     for (size_t i = 0; i < self->node.near.degree; i++)
         if (p2pi_takes_part(&self->node, i))
-            send_state(self, i);
+            send_state(self, i, digest);
     p2pi_outbox_count_state(self->outbox);
 }
 
-/* A root that was alone takes the model of its first neighbour, so that it computes no gradient at an old model. */
-static int
-catches_up(const p2pi_machine *self, size_t i)
-{
-    const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
+/* ---- receiving */
 
-    for (size_t k = 0; k < self->node.near.degree; k++)
-        if (self->node.edges[k].standing == P2PI_LIVE)
-            return 0;
-    return traits->repeats && !traits->ring &&
-           p2pi_inbox_seniority(self->inbox, i) > p2pi_outbox_totals(self->outbox).sequence;
+static void
+follow(p2pi_machine *self, size_t i, uint64_t digest)
+{
+    const bool is_free = p2pi_common_state_giver(self->common_state) == P2PI_NOBODY;
+
+    if (is_free && !self->node.edges[i].leaving && digest != common_digest(self))
+        p2pi_common_state_request(self->common_state, i, digest);
+}
+
+/* A node that gets an edge to its leader must compute no gradient at an old model. If that edge fails, the next one leads. */
+static void
+catch_up(p2pi_machine *self)
+{
+    uint64_t digest;
+    size_t i = P2PI_NOBODY;
+
+    if (p2pi_engine_traits_of(self->engine)->repeats)
+        i = leader(self, 0);
+    else if (is_worker(self) && p2pi_takes_part(&self->node, 0))
+        i = 0;
+    if (i != P2PI_NOBODY && p2pi_common_state_recall(self->common_state, i, &digest))
+        follow(self, i, digest);
 }
 
 static p2p_status
-use_state(p2pi_machine *self, size_t i, const uint8_t *state, size_t len)
+use_state(p2pi_machine *self, size_t i, const p2pi_packet *packet)
 {
-    if (self->node.edges[i].standing == P2PI_LIVE)
-        return follows(self, i) ? p2pi_engine_follow(self->engine, state, len) : P2P_OK;
-    if (p2pi_engine_postpone(self->engine, i, state, len)) {
+    const uint8_t *shared = packet->bytes + P2PI_STATE_AT;
+    const size_t len = packet->len - P2PI_STATE_AT;
+    p2pi_state_prefix prefix;
+
+    p2pi_state_prefix_read(packet->bytes + P2PI_HEADER_BYTES, P2PI_STATE_PREFIX_BYTES, &prefix);
+    if (self->node.edges[i].standing == P2PI_LIVE) {
+        if (follows(self, i) && p2pi_inbox_lacks(self->inbox, i))
+            follow(self, i, prefix.digest);
+        return P2P_OK;
+    }
+    if (p2pi_engine_shared_check(self->engine, shared, len) != P2P_OK)
+        return P2P_EPROTO;
+    if (p2pi_engine_postpone(self->engine, i, shared, len)) {
         p2pi_changes_try_again(self, i, "both ends have restarted, and first need their other edges");
         return P2P_OK;
     }
-    if (p2pi_engine_restore(self->engine, i, state, len) != P2P_OK ||
-        (catches_up(self, i) && p2pi_engine_follow(self->engine, state, len) != P2P_OK))
-        return P2P_EPROTO;
+    p2pi_engine_restore(self->engine, i, shared, len);
+    p2pi_common_state_note(self->common_state, i, prefix.digest);
     p2pi_changes_edge_up(self, i);
     p2pi_link_state_repeat(self->link_state, i);
     p2pi_round_skip_repeat(self->round_skip, i);
@@ -116,7 +192,7 @@ p2pi_returning_state(p2pi_machine *self, size_t i)
     const int listens = standing == P2PI_LIVE && self->run.activity == P2PI_LISTENING && self->run.hops == 0;
     p2pi_packet *packet = listens || standing == P2PI_AWAITED ? p2pi_inbox_state(self->inbox, i) : NULL;
 
-    if (packet != NULL && use_state(self, i, packet->bytes + P2PI_STATE_AT, packet->len - P2PI_STATE_AT) != P2P_OK)
+    if (packet != NULL && use_state(self, i, packet) != P2P_OK)
         p2pi_changes_apply(self, i, P2PI_INVALID);
     p2pi_packet_release(&self->node, &packet);
 }
@@ -125,7 +201,7 @@ int
 p2pi_returning_waits(const p2pi_machine *self)
 {
     for (size_t i = 0; i < self->node.near.degree; i++)
-        if (self->node.edges[i].standing == P2PI_AWAITED)
+        if (p2pi_awaits_state(self, i))
             return 1;
     return 0;
 }
@@ -156,7 +232,7 @@ restore_edge(p2pi_machine *self, size_t i)
     if (!self->node.edges[i].was_up)
         p2pi_link_state_repeat(self->link_state, i);
     p2pi_requests_repeat(self);
-    send_state(self, i);
+    send_state(self, i, store_common(self));
     p2pi_returning_state(self, i);
 }
 
@@ -165,7 +241,7 @@ p2pi_returning_resume(p2pi_machine *self, size_t i)
 {
     p2pi_engine_drop(self->engine, i);
     p2pi_members_set(self->members, i, P2PI_AWAITED);
-    send_state(self, i);
+    send_state(self, i, store_common(self));
     p2pi_returning_state(self, i);
 }
 
@@ -186,8 +262,8 @@ is_awaited_outside(const p2pi_machine *self, uint32_t round)
 }
 
 /* A node without neighbours skips to the next restore round as soon as that is confirmed, and again if that edge fails. */
-void
-p2pi_returning_round(p2pi_machine *self)
+static void
+restore_edges(p2pi_machine *self)
 {
     uint32_t next;
 
@@ -207,4 +283,12 @@ p2pi_returning_round(p2pi_machine *self)
         if (p2pi_members_live(self->members) > 0)
             return;
     }
+}
+
+void
+p2pi_returning_round(p2pi_machine *self)
+{
+    restore_edges(self);
+    if (!p2pi_returning_waits(self))
+        catch_up(self);
 }

@@ -1,13 +1,17 @@
 /*
- * Exchanges states with neighbours. Both ends of an edge send their state before the round in which it is restored.
+ * Exchanges states with neighbours. Both ends of an edge send their shared state before the round in which it is
+ * restored. Each such message has the digest of the common state, and a node requests that state only from one
+ * neighbour, and only if it has another digest (common_state.h). A worker requests it from its root.
  *
- * If every node is a root, the models differ after a failure or a return, because not all nodes notice it in the same
- * round. One node, the leader, then sends its state before its first vector of a round. No node can close that hop
- * without it, so all copy it at the same point. The leader is the node that has sent the most vectors. The lowest
- * rank breaks a tie.
+ * If every node is a root, the *leader* is the node that has sent the most vectors. The lowest rank breaks a tie. A node
+ * that restores its edge to the leader copies its state before the round.
  *
- * On a ring, each node copies the state of the node before it, for some rounds after each change. Node 0 leads a whole
- * ring, and the first node of a path leads that path.
+ * The models of roots may also differ after a failure or a return, because not all nodes notice it in the same round.
+ * The leader then sends its digest before its first vector of a round. No node can close that hop without it, so all
+ * compare and copy the state at the same point.
+ *
+ * On a ring, each node does so with the node before it, for some rounds after each change. Node 0 leads a whole ring,
+ * and the first node of a path leads that path.
  */
 #ifndef P2PI_RETURNING_H
 #define P2PI_RETURNING_H
@@ -16,13 +20,13 @@
 
 enum { P2PI_SETTLING = 4 }; /* rounds in which all nodes notice a failure, or an edge is restored */
 
-/** Before a round: skip rounds if that is due, and send the state over the edges that are restored. */
+/** Before a round: skip rounds if that is due, send the state over the edges that are restored, and catch up. */
 void p2pi_returning_round(p2pi_machine *self);
 /** Returns 1 if the round must wait for the state of a neighbour. */
 int p2pi_returning_waits(const p2pi_machine *self);
 /** Use the state of a neighbour, if the inbox has one and its time has come. */
 void p2pi_returning_state(p2pi_machine *self, size_t i);
-/** Before the first vector of a round is sent: send the state if this node is the leader. */
+/** Before the first vector of a round is sent: send the digest if this node is the leader. */
 void p2pi_returning_lead(p2pi_machine *self);
 /** Restore a live edge in this round. With patience, the checkpoints of its ends need not fit together. */
 void p2pi_returning_resume(p2pi_machine *self, size_t i);

@@ -9,7 +9,7 @@
 static int
 is_awaited(const p2pi_machine *self, size_t i)
 {
-    return self->node.edges[i].standing == P2PI_AWAITED || p2pi_inbox_waits(self->inbox, i);
+    return p2pi_awaits_state(self, i) || p2pi_inbox_waits(self->inbox, i);
 }
 
 /* The rounds continue without a late neighbour, so its last vector may have left long before this round. */

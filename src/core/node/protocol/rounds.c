@@ -208,6 +208,8 @@ p2pi_rounds_deliver(p2pi_machine *self, size_t i)
 {
     p2pi_change change;
 
+    if (p2pi_common_state_giver(self->common_state) == i) /* the hop stays open until the state has arrived */
+        return P2PI_NO_CHANGE;
     for (const p2pi_queued *vector; (vector = p2pi_inbox_next(self->inbox, i)) != NULL;) {
         if (pass_to_engine(self, i, vector) != P2P_OK)
             return P2PI_INVALID;
@@ -392,6 +394,7 @@ close_round(p2pi_machine *self, bool computed)
     self->run.activity = P2PI_BETWEEN;
     self->node.round++;
     self->run.rounds++;
+    p2pi_common_state_round(self->common_state);
     p2pi_inclusion_round(self, computed);
     if (!p2pi_ending_ok(self, p2pi_shortage_round(&self->shortage, &self->node, p2pi_has_own_loop(self))))
         return;

@@ -110,7 +110,7 @@ log_joining(const p2pi_machine *self)
 static int
 delays_round(const p2pi_machine *self, size_t i)
 {
-    return self->node.edges[i].standing == P2PI_AWAITED || p2pi_inbox_waits(self->inbox, i) ||
+    return p2pi_awaits_state(self, i) || p2pi_inbox_waits(self->inbox, i) ||
            (p2pi_requests_blocked(self) && p2pi_means_lacks(self->means, i));
 }
 

@@ -1,0 +1,205 @@
+#include "core/node/agreement/common_state.h"
+
+#include "core/base/cursor.h"
+
+/* A neighbour may still want the copy of the last round, while this node restores an edge and then leads. */
+enum { COPIES = 3 };
+
+/* A request is a digest and one byte, which is 1 for a probe. A reply is the digest, and then the state or nothing. */
+enum { DIGEST_BYTES = 8, REQUEST_BYTES = DIGEST_BYTES + 1 };
+
+typedef struct {
+    p2pi_packet *packet; /* a whole COMMON; NULL: none */
+    uint64_t digest;
+    bool is_old; /* it was last announced before the current round */
+} state_copy;
+
+struct p2pi_common_state {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    state_copy copies[COPIES];
+    size_t next; /* the place of the next copy */
+    size_t giver;
+    uint64_t wanted; /* the digest that the giver has announced */
+    struct {
+        bool may_request[COPIES];
+        bool has_restored;
+        uint32_t restored_in;
+        uint64_t digest;
+    } of[];
+};
+
+p2pi_common_state *
+p2pi_common_state_new(const p2pi_node_state *node, p2pi_outbox *outbox)
+{
+    return P2PI_COMPONENT(p2pi_common_state, node, .outbox = outbox, .giver = P2PI_NOBODY);
+}
+
+void
+p2pi_common_state_clear(p2pi_common_state *self)
+{
+    for (size_t k = 0; self != NULL && k < COPIES; k++)
+        p2pi_packet_release(self->node, &self->copies[k].packet);
+}
+
+static void
+write_digest(uint8_t *out, uint64_t digest)
+{
+    p2pi_writer w = p2pi_writer_of(out, DIGEST_BYTES);
+
+    p2pi_write_uint(&w, digest, DIGEST_BYTES);
+}
+
+/* ---- the giver */
+
+/* Returns COPIES if no copy has this digest. */
+static size_t
+place_of(const p2pi_common_state *self, uint64_t digest)
+{
+    size_t k = 0;
+
+    while (k < COPIES && (self->copies[k].packet == NULL || self->copies[k].digest != digest))
+        k++;
+    return k;
+}
+
+uint8_t *
+p2pi_common_state_store(p2pi_common_state *self, uint64_t digest, size_t len)
+{
+    const p2pi_header h = p2pi_outbox_header(self->outbox, P2PI_COMMON, self->node->round, DIGEST_BYTES + len);
+    state_copy *copy = &self->copies[self->next];
+
+    if (place_of(self, digest) < COPIES)
+        return NULL;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->of[i].may_request[self->next] = false;
+    self->next = (self->next + 1) % COPIES;
+    p2pi_packet_release(self->node, &copy->packet);
+    *copy = (state_copy){ .packet = p2pi_outbox_packet(self->outbox, &h, NULL), .digest = digest };
+    if (copy->packet == NULL)
+        return NULL;
+    write_digest(copy->packet->bytes + P2PI_HEADER_BYTES, digest);
+    return copy->packet->bytes + P2PI_HEADER_BYTES + DIGEST_BYTES;
+}
+
+void
+p2pi_common_state_announce(p2pi_common_state *self, size_t i, uint64_t digest)
+{
+    const size_t k = place_of(self, digest);
+
+    if (k == COPIES)
+        return;
+    self->copies[k].is_old = false;
+    self->of[i].may_request[k] = true;
+}
+
+p2pi_change
+p2pi_common_state_serve(p2pi_common_state *self, const p2pi_node_message *message)
+{
+    const size_t i = message->from;
+    p2pi_reader r = p2pi_reader_of(message->payload, message->header.payload);
+    const size_t k = place_of(self, p2pi_read_uint(&r, DIGEST_BYTES));
+    const bool is_probe = p2pi_read_uint(&r, 1) != 0;
+    bool is_sent;
+
+    if (message->header.payload != REQUEST_BYTES)
+        return p2pi_because(P2PI_INVALID, "common-request of %zu bytes: expected %d", message->header.payload,
+                            REQUEST_BYTES);
+    if (!p2pi_takes_part(self->node, i))
+        return P2PI_NO_CHANGE;
+    if (is_probe || k == COPIES || !self->of[i].may_request[k])
+        is_sent =
+            p2pi_outbox_control(self->outbox, i, P2PI_COMMON, self->node->round, message->payload, DIGEST_BYTES);
+    else {
+        self->of[i].may_request[k] = false;
+        is_sent = p2pi_outbox_share(self->outbox, i, self->copies[k].packet);
+    }
+    return is_sent ? P2PI_NO_CHANGE : P2PI_UNREACHABLE;
+}
+
+void
+p2pi_common_state_round(p2pi_common_state *self)
+{
+    for (state_copy *copy = self->copies; copy < self->copies + COPIES; copy++) {
+        if (copy->is_old)
+            p2pi_packet_release(self->node, &copy->packet);
+        copy->is_old = true;
+    }
+}
+
+/* ---- the taker */
+
+void
+p2pi_common_state_note(p2pi_common_state *self, size_t i, uint64_t digest)
+{
+    self->of[i].has_restored = true;
+    self->of[i].restored_in = self->node->round;
+    self->of[i].digest = digest;
+}
+
+bool
+p2pi_common_state_recall(p2pi_common_state *self, size_t i, uint64_t *digest)
+{
+    const bool is_new = self->of[i].has_restored && self->of[i].restored_in == self->node->round;
+
+    self->of[i].has_restored = false;
+    *digest = self->of[i].digest;
+    return is_new;
+}
+
+static void
+send_request(p2pi_common_state *self, bool is_probe)
+{
+    uint8_t bytes[REQUEST_BYTES];
+
+    write_digest(bytes, self->wanted);
+    bytes[DIGEST_BYTES] = is_probe;
+    p2pi_outbox_control(self->outbox, self->giver, P2PI_COMMON_REQUEST, self->node->round, bytes, sizeof bytes);
+}
+
+void
+p2pi_common_state_request(p2pi_common_state *self, size_t i, uint64_t digest)
+{
+    self->giver = i;
+    self->wanted = digest;
+    send_request(self, false);
+}
+
+size_t
+p2pi_common_state_giver(const p2pi_common_state *self)
+{
+    return self->giver;
+}
+
+void
+p2pi_common_state_probe(p2pi_common_state *self, size_t i)
+{
+    if (i == self->giver)
+        send_request(self, true);
+}
+
+void
+p2pi_common_state_cancel(p2pi_common_state *self, size_t i)
+{
+    if (i == self->giver)
+        self->giver = P2PI_NOBODY;
+}
+
+p2pi_change
+p2pi_common_state_take(p2pi_common_state *self, p2pi_node_message *message)
+{
+    p2pi_reader r = p2pi_reader_of(message->payload, message->header.payload);
+    const uint64_t digest = p2pi_read_uint(&r, DIGEST_BYTES);
+
+    if (r.failed)
+        return p2pi_because(P2PI_INVALID, "common of %zu bytes: expected at least %d", message->header.payload,
+                            DIGEST_BYTES);
+    if (message->from != self->giver || digest != self->wanted)
+        return P2PI_NO_CHANGE;
+    if (p2pi_reader_left(&r) == 0)
+        return p2pi_because(P2PI_LOST, "its state was lost in transit");
+    self->giver = P2PI_NOBODY;
+    message->payload += DIGEST_BYTES;
+    message->header.payload -= DIGEST_BYTES;
+    return P2PI_ACCEPTED;
+}
