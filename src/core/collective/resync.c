@@ -49,8 +49,8 @@ is_shared(const p2pi_comm *comm, const p2pi_state *s)
     return is_per_member(s) || p2pi_is_held(comm, s);
 }
 
-static bool
-is_zero(p2p_vec v)
+bool
+p2pi_is_zero(p2p_vec v)
 {
     const uint8_t *bytes = v.data;
 
@@ -67,7 +67,7 @@ vector_for(const p2pi_comm *comm, const p2pi_state *s, size_t neighbour)
 
     if (has_workers && s->kind == P2PI_STATE_REFERENCES)
         return NULL;
-    return is_zero(v) ? NULL : v.data;
+    return p2pi_is_zero(v) ? NULL : v.data;
 }
 
 /* Returns the size after the bytes. */
@@ -211,6 +211,16 @@ p2pi_resync_has_common(const p2pi_comm *comm)
 
     return comm->x->kind == P2PI_STATE_COMMON &&
            (graph == P2PI_STAR || (graph != P2PI_ANY_GRAPH && !comm->screening.robust));
+}
+
+bool
+p2pi_resync_has_only_common(const p2pi_comm *comm)
+{
+    for (const p2pi_state *s = comm->states.first; s != NULL; s = s->next)
+        for (size_t i = 0; i < s->count && s->kind != P2PI_STATE_COMMON; i++)
+            if (!p2pi_is_zero(p2pi_state_at(s, i)))
+                return false;
+    return true;
 }
 
 void

@@ -30,6 +30,10 @@ void p2pi_resync_restore(p2pi_comm *comm, size_t neighbour, p2pi_reader *shared)
 
 /** Returns true if a node may copy the common state from another node. */
 bool p2pi_resync_has_common(const p2pi_comm *comm);
+/** Returns true if all bytes of the vector are 0. */
+bool p2pi_is_zero(p2p_vec v);
+/** Returns true if all state except the common one is 0. */
+bool p2pi_resync_has_only_common(const p2pi_comm *comm);
 /** Visit the vectors of the common state, if a node may copy it. */
 void p2pi_resync_visit_common(const p2pi_comm *comm, p2pi_bytes_fn *visit, void *user);
 /** Read and check a common state, which has the right size. P2P_EPROTO. */

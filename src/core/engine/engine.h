@@ -43,6 +43,7 @@ typedef struct {
     int exact;         /* with these settings and full gradients, it converges to the solution of the problem */
     int restarts;      /* the method accepts a metric (p2pi_engine_adopt) */
     int divided;       /* the vectors have several parts (part.h) */
+    int ignores_start; /* a program has its own loop, and only the common state depends on x_0 */
     size_t messages;   /* maximum number of messages in a hop */
     size_t longest;    /* maximum bytes of a message */
     size_t shared;     /* maximum bytes of p2pi_engine_shared_export */

@@ -170,6 +170,18 @@ start_parts(p2pi_engine *self, p2pi_engine_config config)
     return self->threads > 1 ? p2pi_workers_new(&self->workers, self->threads - 1) : P2P_OK;
 }
 
+/* The vectors of a method begin at 0, or are derived from x_0. If x_0 is 0, the two cases look the same. */
+static bool
+ignores_start(const p2pi_engine *self)
+{
+    if (self->traits.common_bytes == 0 || self->gradients.final == NULL || p2pi_is_zero(self->x))
+        return false;
+    for (size_t i = 0; i < self->parts.count; i++)
+        if (!p2pi_resync_has_only_common(&self->parts.at[i]->comm))
+            return false;
+    return true;
+}
+
 static p2p_status
 set_up(p2pi_engine *self, const p2pi_engine_config *config)
 {
@@ -181,6 +193,7 @@ set_up(p2pi_engine *self, const p2pi_engine_config *config)
         (st = take_start(self, config)) != P2P_OK || (st = start_parts(self, *config)) != P2P_OK ||
         (st = initialise(self)) != P2P_OK)
         return st;
+    self->traits.ignores_start = ignores_start(self);
     if (config->patient &&
         (self->late = p2pi_arena_take(self->arena, p2pi_first_part(self)->comm.group.degree)) == NULL)
         return P2P_ENOMEM;

@@ -167,6 +167,15 @@ p2p_node_mean(p2p_node *self, double *values, size_t count)
 }
 
 int
+p2p_node_is_alone(p2p_node *self)
+{
+    if (self == NULL)
+        return 0;
+    P2PI_TURN(self->turns);
+    return p2pi_machine_is_alone(self->driver.machine);
+}
+
+int
 p2p_node_mean_has(p2p_node *self, size_t rank)
 {
     if (self == NULL)

@@ -14,6 +14,7 @@ Suite *settling_suite(void);
 Suite *control_suite(void);
 Suite *sim_suite(void);
 Suite *resync_suite(void);
+Suite *returns_suite(void);
 Suite *short_faults_suite(void);
 Suite *slow_lines_suite(void);
 Suite *broken_links_suite(void);
@@ -38,17 +39,18 @@ int
 main(void)
 {
     Suite *suites[] = {
-        optimality_suite(),  overhead_suite(),       column_statistics_suite(),
-        swarm_suite(),       spellings_suite(),      termination_suite(),
-        tree_suite(),        link_state_suite(),     byzantine_suite(),
-        sim_suite(),         resync_suite(),         short_faults_suite(),
-        slow_lines_suite(),  broken_links_suite(),   checkpoint_suite(),
-        granularity_suite(), churn_suite(),          deadline_suite(),
-        drive_suite(),       locale_suite(),         events_suite(),
-        recovery_suite(),    requests_suite(),       notices_suite(),
-        control_suite(),     endings_suite(),        members_suite(),
-        forgeries_suite(),   robust_columns_suite(), settling_suite(),
-        pace_suite(),        patience_suite(),       grace_suite(),
+        optimality_suite(),   overhead_suite(),    column_statistics_suite(),
+        swarm_suite(),        spellings_suite(),   termination_suite(),
+        tree_suite(),         link_state_suite(),  byzantine_suite(),
+        sim_suite(),          resync_suite(),      returns_suite(),
+        short_faults_suite(), slow_lines_suite(),  broken_links_suite(),
+        checkpoint_suite(),   granularity_suite(), churn_suite(),
+        deadline_suite(),     drive_suite(),       locale_suite(),
+        events_suite(),       recovery_suite(),    requests_suite(),
+        notices_suite(),      control_suite(),     endings_suite(),
+        members_suite(),      forgeries_suite(),   robust_columns_suite(),
+        settling_suite(),     pace_suite(),        patience_suite(),
+        grace_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

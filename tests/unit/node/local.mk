@@ -26,6 +26,7 @@ check_node_SOURCES = \
 	%D%/check_recovery.c \
 	%D%/check_requests.c \
 	%D%/check_resync.c \
+	%D%/check_returns.c \
 	%D%/check_robust_columns.c \
 	%D%/check_settling.c \
 	%D%/check_short_faults.c %D%/check_sim.c %D%/check_slow_lines.c \

@@ -14,6 +14,7 @@
 typedef struct {
     p2pi_packet *model; /* received */
     uint32_t session;   /* of its last request */
+    bool joins;         /* that request was for the model of a running swarm */
     int wants;
     double served_at;
 } source;
@@ -35,6 +36,7 @@ struct p2pi_model_transfer {
     void *kept;
     size_t kept_len;
     int common_kept;
+    bool is_left_out; /* the reply had no vector */
     source of[];
 };
 
@@ -73,6 +75,7 @@ p2pi_model_transfer_clear(p2pi_model_transfer *self)
     self->own = self->stored = self->chosen = NULL;
     self->received = 0;
     self->round = 0;
+    self->is_left_out = false;
     self->state = IDLE;
 }
 
@@ -125,6 +128,12 @@ uint32_t
 p2pi_model_transfer_round(const p2pi_model_transfer *self)
 {
     return self->round;
+}
+
+bool
+p2pi_model_transfer_is_left_out(const p2pi_model_transfer *self)
+{
+    return self->is_left_out;
 }
 
 size_t
@@ -225,16 +234,23 @@ count_arriving(const p2pi_model_transfer *self)
     return count;
 }
 
+void
+p2pi_model_transfer_ask_all(p2pi_model_transfer *self)
+{
+    self->since = -INFINITY;
+}
+
 /* A node that joins has no other sign of life. */
 void
 p2pi_model_transfer_request(p2pi_model_transfer *self, size_t i)
 {
     p2pi_header h = p2pi_outbox_header(self->outbox, P2PI_MODEL_REQUEST, 0, 0);
+    const uint8_t joins = self->first != P2PI_NOBODY;
 
     h.flags = P2PI_FLAG_WAIT;
     if (is_needed(self, i) && !p2pi_is_arriving(self->node, i))
-        p2pi_outbox_control(self->outbox, i, P2PI_MODEL_REQUEST, 0, NULL, 0);
-    else if (self->first != P2PI_NOBODY && count_arriving(self) > 0)
+        p2pi_outbox_control(self->outbox, i, P2PI_MODEL_REQUEST, 0, &joins, sizeof joins);
+    else if (joins && count_arriving(self) > 0)
         p2pi_outbox_send(self->outbox, i, p2pi_outbox_packet(self->outbox, &h, NULL));
 }
 
@@ -248,10 +264,12 @@ p2pi_model_transfer_note_request(p2pi_model_transfer *self, const p2pi_node_mess
     const p2pi_node_state *node = self->node;
     source *s = &self->of[message->from];
     const double asked_at = node->now - node->values->round_timeout;
-    const bool was_served = s->session == message->header.session && s->served_at > -INFINITY;
+    const bool joins = message->header.payload > 0 && message->payload[0] != 0;
+    const bool was_served = s->session == message->header.session && s->joins == joins && s->served_at > -INFINITY;
 
     s->wants |= !was_served || asked_at > fmax(s->served_at, node->incoming[message->from].piece_at);
     s->session = message->header.session;
+    s->joins = joins;
 }
 
 static p2pi_packet *
@@ -269,14 +287,20 @@ pack_model(p2pi_model_transfer *self, const void *model)
     return packet;
 }
 
+static void
+note_reply(p2pi_model_transfer *self, size_t i, bool is_sent)
+{
+    self->of[i].wants = 0;
+    self->of[i].served_at = is_sent ? self->node->now : -INFINITY;
+}
+
 /* *packet is made at its first use, so that several neighbours cost the memory of one model. */
 static void
 send_model(p2pi_model_transfer *self, size_t i, const void *model, p2pi_packet **packet)
 {
     if (model == NULL || (*packet == NULL && (*packet = pack_model(self, model)) == NULL))
         return;
-    self->of[i].wants = 0;
-    self->of[i].served_at = p2pi_outbox_share(self->outbox, i, *packet) ? self->node->now : -INFINITY;
+    note_reply(self, i, p2pi_outbox_share(self->outbox, i, *packet));
 }
 
 void
@@ -286,7 +310,7 @@ p2pi_model_transfer_serve(p2pi_model_transfer *self, p2p_view iterate)
     p2pi_packet *packet = NULL;
 
     for (size_t i = 0; i < node->near.degree; i++) {
-        if (!self->of[i].wants)
+        if (!self->of[i].wants || (self->of[i].joins && node->phase == P2PI_AGREEING))
             continue;
         if (node->phase != P2PI_AGREEING)
             send_model(self, i, iterate.data, &packet);
@@ -296,6 +320,17 @@ p2pi_model_transfer_serve(p2pi_model_transfer *self, p2p_view iterate)
             send_model(self, i, p2pi_model_transfer_start(self, 0).data, &self->common);
     }
     p2pi_packet_release(node, &packet);
+}
+
+void
+p2pi_model_transfer_serve_kept(p2pi_model_transfer *self)
+{
+    p2pi_header h = p2pi_outbox_header(self->outbox, P2PI_MODEL, self->node->round, self->kept_len);
+
+    h.flags = P2PI_FLAG_NO_MODEL;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (self->of[i].wants)
+            note_reply(self, i, p2pi_outbox_send(self->outbox, i, p2pi_outbox_packet(self->outbox, &h, self->kept)));
 }
 
 void
@@ -323,6 +358,23 @@ squared_norm(const p2pi_model_transfer *self, const uint8_t *model)
     return sum;
 }
 
+/* Only a node that joins, and that trusts one neighbour, can do without the vector. */
+static p2pi_change
+take_kept_alone(p2pi_model_transfer *self, const p2pi_node_message *message)
+{
+    if (self->first == P2PI_NOBODY || p2pi_doubted(self->node) > 0)
+        return p2pi_because(P2PI_INVALID, "a model without its vector");
+    if (message->header.payload > 0 &&
+        p2pi_model_transfer_keep(self, message->payload, message->header.payload) != P2P_OK)
+        return P2PI_INVALID;
+    free(self->chosen);
+    self->chosen = NULL;
+    self->round = message->header.round;
+    self->is_left_out = true;
+    self->state = FETCHED;
+    return P2PI_NO_CHANGE;
+}
+
 p2pi_change
 p2pi_model_transfer_take(p2pi_model_transfer *self, p2pi_node_message *message)
 {
@@ -330,6 +382,8 @@ p2pi_model_transfer_take(p2pi_model_transfer *self, p2pi_node_message *message)
 
     if (!is_needed(self, message->from))
         return P2PI_NO_CHANGE;
+    if (message->header.flags & P2PI_FLAG_NO_MODEL)
+        return take_kept_alone(self, message);
     if (message->header.payload == 0 && p2pi_doubted(self->node) == 0) {
         self->deferred_at = self->node->now;
         return P2PI_NO_CHANGE;

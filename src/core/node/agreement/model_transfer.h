@@ -5,7 +5,8 @@
  * copies the iterate of one neighbour. It sends MODEL_REQUEST messages until it gets a MODEL: the vector, then the
  * kept data. Within a round, the parts of an iterate can be from two rounds. The neighbour then replies with an empty
  * MODEL, which keeps the node waiting, and sends the iterate after its round. While the pieces of a model arrive, the
- * timeouts stand still, and the requests only tell the neighbours to wait.
+ * timeouts stand still, and the requests only tell the neighbours to wait. A neighbour leaves out the vector if the node
+ * will copy the common state anyway, and needs no model until then.
  *
  * If the aggregator tolerates f > 0 Byzantine nodes, a node takes the median of each entry over at least 2 f + 1
  * models, so that f + 1 of them bound it from each side. Kept data must be equal at f + 1 neighbours. A node with only
@@ -34,6 +35,10 @@ double p2pi_model_transfer_digest(const p2pi_model_transfer *self);
  * a valid model may overwrite x_0 of this node, which saves a vector. P2P_ENOMEM.
  */
 p2p_status p2pi_model_transfer_fetch(p2pi_model_transfer *self, size_t first, int keeps_own);
+/** The node does not know which neighbours have the model, so all get a request at once. */
+void p2pi_model_transfer_ask_all(p2pi_model_transfer *self);
+/** Returns true if the neighbour has sent only the kept data and its round. */
+bool p2pi_model_transfer_is_left_out(const p2pi_model_transfer *self);
 /** Send a MODEL_REQUEST to a neighbour, if its model is needed. */
 void p2pi_model_transfer_request(p2pi_model_transfer *self, size_t i);
 /** Record a MODEL_REQUEST, for p2pi_model_transfer_serve. */
@@ -48,6 +53,8 @@ p2p_view p2pi_model_transfer_start(const p2pi_model_transfer *self, int own);
 uint32_t p2pi_model_transfer_round(const p2pi_model_transfer *self);
 /** Reply to the requests for which the model is known. iterate has no data before the rounds. */
 void p2pi_model_transfer_serve(p2pi_model_transfer *self, p2p_view iterate);
+/** Send them only the kept data. */
+void p2pi_model_transfer_serve_kept(p2pi_model_transfer *self);
 /** Reply to a MODEL_REQUEST that the model will come later. */
 void p2pi_model_transfer_defer(p2pi_model_transfer *self, size_t i);
 /** Release all vectors and packets. The kept data remain. */

@@ -61,6 +61,7 @@ typedef struct {
     unsigned char was_up;   /* since both ends have started */
     unsigned char finished; /* its bye was final. 0: it may return to this run */
     unsigned char sits_out; /* according to its last notice (protocol/sitting_out.h) */
+    bool lacks_model;       /* the neighbour, according to its last notice */
     char why[P2PI_WHY];     /* reason why the edge is down */
 } p2pi_edge_state;
 
@@ -120,6 +121,7 @@ typedef struct {
     double now;
     p2pi_phase phase;
     bool stays;         /* the node has its result, and stays for neighbours that may return (last_service.h) */
+    bool lacks_model;   /* the node has joined without a model, and does no round until it has the common state */
     uint32_t round;     /* number of complete rounds, and of the current round */
     double mean_weight; /* of the f_i of the nodes in reach (tables/weights.c) */
     double grace;       /* seconds for which only the ends of an edge know of its failure (membership/grace.h) */

@@ -315,7 +315,11 @@ p2pi_outbox_edge_message(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t r
     uint8_t bytes[P2PI_CONTROL_MAX];
 
     snprintf(notice.reason, sizeof notice.reason, "%s", reason);
-    p2pi_outbox_control(self, i, kind, round, bytes, p2pi_edge_message_write(bytes, &notice));
+    p2pi_header h =
+        header_for(self, i, p2pi_outbox_header(self, kind, round, p2pi_edge_message_write(bytes, &notice)));
+
+    h.flags = self->node->lacks_model ? P2PI_FLAG_NO_MODEL : 0;
+    p2pi_outbox_send(self, i, p2pi_outbox_packet(self, &h, bytes));
 }
 
 p2pi_packet *

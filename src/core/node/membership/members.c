@@ -219,10 +219,25 @@ awaits_state(const p2pi_members *self)
     return false;
 }
 
+/* Returns the earliest round in which this node has an edge to a neighbour with the model, or P2PI_NEVER. */
+static uint32_t
+round_of_model(const p2pi_members *self)
+{
+    uint32_t first = P2PI_NEVER;
+
+    for (size_t i = 0; i < self->node->near.degree; i++) {
+        const uint32_t round = p2pi_takes_part(self->node, i) ? self->node->round : self->edges[i].restore;
+
+        if (!self->edges[i].lacks_model && round < first)
+            first = round;
+    }
+    return first;
+}
+
 /*
  * The margin is doubled if the neighbour had passed the round of the last offer. A late reply instead means that one
  * end has waited in vain. A large margin would then move it further ahead with each attempt. A node that is ahead and
- * is about to restore another edge needs no margin of its own.
+ * is about to restore another edge needs no margin of its own. Two nodes without the model have no use for their edge.
  */
 static void
 make_offer(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named, bool begun)
@@ -246,6 +261,10 @@ make_offer(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named, bool b
     edge->restore = later + m->margin;
     if (!begun && awaits_state(self) && theirs < later && later - theirs >= m->margin)
         edge->restore = later;
+    if (self->node->lacks_model && edge->lacks_model && round_of_model(self) > edge->restore)
+        edge->restore = round_of_model(self);
+    if (edge->restore == P2PI_NEVER)
+        return;
     P2PI_ASSERT(later <= edge->restore && edge->restore < last); /* both ends can reach it */
     edge->attempt++;
     self->paused_at = NAN;
@@ -320,6 +339,7 @@ p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, con
     edge->attempt = notice->attempt;
     edge->restore = P2PI_NEVER;
     edge->sits_out = h->round == P2PI_NEVER;
+    edge->lacks_model = (h->flags & P2PI_FLAG_NO_MODEL) != 0;
     if (edge->sits_out || (self->sits_out && h->kind == P2PI_DROPPED))
         return;
     if (leads(self, i))

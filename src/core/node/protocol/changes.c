@@ -152,7 +152,8 @@ p2pi_changes_apply(p2pi_machine *self, size_t i, p2pi_change change)
 static int
 is_last_program(const p2pi_machine *self)
 {
-    return p2pi_has_own_loop(self) && !self->run.needs_root && p2pi_members_all_left(self->members);
+    return p2pi_has_own_loop(self) && !self->run.needs_root && !self->node.lacks_model &&
+           p2pi_members_all_left(self->members);
 }
 
 /* A node may lose its neighbours while it counts down to the end of the run. It needs no further round. */

@@ -149,6 +149,8 @@ p2pi_machine_state p2pi_machine_look(const p2pi_machine *self);
 p2p_status p2pi_machine_health(p2pi_machine *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity);
 /** As p2p_node_misses, after p2pi_machine_health_record. Any thread may call this. */
 bool p2pi_machine_misses(p2pi_machine *self, size_t rank);
+/** As p2p_node_is_alone. */
+bool p2pi_machine_is_alone(const p2pi_machine *self);
 /** As p2p_node_lacks. */
 bool p2pi_machine_lacks(const p2pi_machine *self, size_t rank);
 /** The iterate. Its data is NULL until the rounds begin. */

@@ -168,7 +168,7 @@ take_model(p2pi_machine *self, p2pi_node_message *message)
 {
     const p2pi_change change = p2pi_model_transfer_take(self->model_transfer, message);
 
-    if (change != P2PI_INVALID && message->header.payload > 0)
+    if (change != P2PI_INVALID && (message->header.payload > 0 || (message->header.flags & P2PI_FLAG_NO_MODEL)))
         p2pi_starting_advance(self, 0);
     return change;
 }
@@ -273,9 +273,10 @@ take_edge_message(p2pi_machine *self, p2pi_node_message *message)
     if (message->header.kind == P2PI_DROPPED)
         p2pi_round_skip_note(self->round_skip, message);
     if (self->node.phase == P2PI_RUNNING &&
-        (message->header.kind == P2PI_OFFER || p2pi_round_skip_can_reach(self->round_skip, message->from)))
+        (message->header.kind == P2PI_OFFER || p2pi_round_skip_can_reach(self->round_skip, message->from))) {
         p2pi_members_negotiate(self->members, message, &notice, has_begun_round(self));
-    else if (self->node.phase < P2PI_JOINING)
+        p2pi_returning_negotiated(self, message->from);
+    } else if (self->node.phase < P2PI_JOINING)
         p2pi_starting_missed(self, message->from);
     return P2PI_NO_CHANGE;
 }
@@ -306,6 +307,7 @@ take_common(p2pi_machine *self, p2pi_node_message *message)
         return change;
     if (p2pi_engine_follow(self->engine, message->payload, message->header.payload) != P2P_OK)
         return P2PI_INVALID;
+    self->node.lacks_model = false;
     return p2pi_rounds_deliver(self, message->from);
 }
 

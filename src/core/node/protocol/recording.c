@@ -355,7 +355,7 @@ p2pi_recording_save(p2pi_machine *self)
     p2pi_traffic traffic;
 
     if (!p2pi_checkpoints_due(self->checkpoints, self->end.reason, p2pi_patience_lag(self->patience)) ||
-        self->run.activity > P2PI_RESTORING || p2pi_optimality_repeats(self->optimality))
+        self->run.activity > P2PI_RESTORING || self->node.lacks_model || p2pi_optimality_repeats(self->optimality))
         return;
     list_all(self, self->checkpoints, &traffic);
     p2pi_checkpoints_save(self->checkpoints, is_whole(self));
@@ -366,7 +366,7 @@ p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
 {
     p2pi_traffic traffic;
 
-    if (isnan(self->run.began) || self->node.round == 0)
+    if (isnan(self->run.began) || self->node.round == 0 || self->node.lacks_model)
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: no round is complete");
     if (self->run.activity > P2PI_RESTORING && !(untouched && p2pi_engine_can_repeat(self->engine)))
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: round %u is partly done", self->node.round);

@@ -41,7 +41,7 @@ store_common(p2pi_machine *self)
 {
     const size_t len = p2pi_engine_traits_of(self->engine)->common_bytes;
 
-    if (len == 0 || is_worker(self))
+    if (len == 0 || is_worker(self) || self->node.lacks_model)
         return 0;
     const uint64_t digest = common_digest(self);
     uint8_t *copy = p2pi_common_state_store(self->common_state, digest, len);
@@ -137,25 +137,51 @@ p2pi_returning_lead(p2pi_machine *self)
 static void
 follow(p2pi_machine *self, size_t i, uint64_t digest)
 {
-    const bool is_free = p2pi_common_state_giver(self->common_state) == P2PI_NOBODY;
-
-    if (is_free && !self->node.edges[i].leaving && digest != common_digest(self))
+    if (digest == 0 || self->node.edges[i].leaving || p2pi_common_state_giver(self->common_state) != P2PI_NOBODY)
+        return;
+    if (digest != common_digest(self))
         p2pi_common_state_request(self->common_state, i, digest);
+    else
+        self->node.lacks_model = false;
 }
 
-/* A node that gets an edge to its leader must compute no gradient at an old model. If that edge fails, the next one leads. */
 static void
-catch_up(p2pi_machine *self)
+follow_if_restored(p2pi_machine *self, size_t i)
 {
     uint64_t digest;
-    size_t i = P2PI_NOBODY;
 
-    if (p2pi_engine_traits_of(self->engine)->repeats)
-        i = leader(self, 0);
-    else if (is_worker(self) && p2pi_takes_part(&self->node, 0))
-        i = 0;
-    if (i != P2PI_NOBODY && p2pi_common_state_recall(self->common_state, i, &digest))
+    if (i != P2PI_NOBODY && p2pi_takes_part(&self->node, i) &&
+        p2pi_common_state_recall(self->common_state, i, &digest))
         follow(self, i, digest);
+}
+
+static bool
+needs_giver(const p2pi_machine *self)
+{
+    return self->node.lacks_model && !p2pi_returning_waits(self);
+}
+
+/*
+ * A node that gets an edge to its leader must compute no gradient at an old model. If that edge fails, the next one leads.
+ * Returns false if the node has dropped its edges again, because none of them has brought the model.
+ */
+static bool
+catch_up(p2pi_machine *self)
+{
+    if (p2pi_returning_waits(self) || p2pi_members_live(self->members) == 0)
+        return true;
+    if (p2pi_engine_traits_of(self->engine)->repeats)
+        follow_if_restored(self, leader(self, 0));
+    else if (is_worker(self))
+        follow_if_restored(self, 0);
+    for (size_t i = 0; i < self->node.near.degree && needs_giver(self); i++)
+        follow_if_restored(self, i);
+    if (!needs_giver(self))
+        return true;
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_takes_part(&self->node, i))
+            p2pi_changes_try_again(self, i, "the model of the swarm has not yet arrived");
+    return false;
 }
 
 static p2p_status
@@ -236,6 +262,14 @@ restore_edge(p2pi_machine *self, size_t i)
     p2pi_returning_state(self, i);
 }
 
+/* The neighbour would take the heartbeats of this node as a sign that its state was lost. */
+void
+p2pi_returning_negotiated(p2pi_machine *self, size_t i)
+{
+    if (self->run.activity == P2PI_RESTORING)
+        restore_edge(self, i);
+}
+
 void
 p2pi_returning_resume(p2pi_machine *self, size_t i)
 {
@@ -288,7 +322,7 @@ restore_edges(p2pi_machine *self)
 void
 p2pi_returning_round(p2pi_machine *self)
 {
-    restore_edges(self);
-    if (!p2pi_returning_waits(self))
-        catch_up(self);
+    do
+        restore_edges(self);
+    while (!catch_up(self));
 }

@@ -4,7 +4,8 @@
  * neighbour, and only if it has another digest (common_state.h). A worker requests it from its root.
  *
  * If every node is a root, the *leader* is the node that has sent the most vectors. The lowest rank breaks a tie. A node
- * that restores its edge to the leader copies its state before the round.
+ * that restores its edge to the leader copies its state before the round. A node that has joined without a model
+ * (model_transfer.h) copies it from any neighbour if it must.
  *
  * The models of roots may also differ after a failure or a return, because not all nodes notice it in the same round.
  * The leader then sends its digest before its first vector of a round. No node can close that hop without it, so all
@@ -22,6 +23,8 @@ enum { P2PI_SETTLING = 4 }; /* rounds in which all nodes notice a failure, or an
 
 /** Before a round: skip rounds if that is due, send the state over the edges that are restored, and catch up. */
 void p2pi_returning_round(p2pi_machine *self);
+/** An edge may have got the round before which this node already waits for another state: restore it at once. */
+void p2pi_returning_negotiated(p2pi_machine *self, size_t i);
 /** Returns 1 if the round must wait for the state of a neighbour. */
 int p2pi_returning_waits(const p2pi_machine *self);
 /** Use the state of a neighbour, if the inbox has one and its time has come. */

@@ -13,6 +13,7 @@
 #include "core/node/protocol/requests.h"
 #include "core/node/protocol/returning.h"
 #include "core/node/protocol/sitting_out.h"
+#include "core/node/protocol/start_model.h"
 #include "core/swarm/granularity.h"
 
 #include <math.h>
@@ -543,11 +544,11 @@ begin_round(p2pi_machine *self)
 
     if (!p2pi_ending_ok(self, st) || asks)
         return;
-    p2pi_model_transfer_serve(self->model_transfer, p2pi_engine_iterate(self->engine)); /* the deferred requests */
+    p2pi_start_model_serve(self); /* the deferred requests */
     if (!reach_round(self))
         return;
     self->run.activity = P2PI_COMPUTING;
-    P2PI_ASSERT(self->node.phase == P2PI_RUNNING);
+    P2PI_ASSERT(self->node.phase == P2PI_RUNNING && !self->node.lacks_model);
     P2PI_ASSERT(!p2pi_returning_waits(self)); /* each edge is live or down during a round */
     p2pi_work_clock_begin_round(&self->work, self->node.now);
     p2pi_engine_round(self->engine, self->node.round);
@@ -597,6 +598,13 @@ p2pi_machine_step(p2pi_machine *self, double now)
     }
     if (self->run.activity < P2PI_COMPUTING && self->node.phase == P2PI_RUNNING)
         begin_round(self);
+}
+
+bool
+p2pi_machine_is_alone(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_RUNNING && self->node.near.degree > 0 && p2pi_members_live(self->members) == 0 &&
+           p2pi_members_all_left(self->members);
 }
 
 p2p_view

@@ -67,11 +67,26 @@ p2pi_start_model_get(const p2pi_machine *self)
                                : p2p_view_of(self->setup.start);
 }
 
+/* The root of a star copies no common state, so it needs the model of a worker. */
+static bool
+gives_common_state(const p2pi_machine *self)
+{
+    const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
+
+    return traits->ignores_start && (traits->repeats || self->node.rank == 0);
+}
+
 void
 p2pi_start_model_serve(p2pi_machine *self)
 {
-    p2pi_model_transfer_serve(self->model_transfer,
-                              self->node.phase == P2PI_RUNNING ? p2pi_engine_iterate(self->engine) : (p2p_view){ 0 });
+    if (self->node.lacks_model)
+        return;
+    if (self->node.phase != P2PI_RUNNING)
+        p2pi_model_transfer_serve(self->model_transfer, (p2p_view){ 0 });
+    else if (gives_common_state(self))
+        p2pi_model_transfer_serve_kept(self->model_transfer);
+    else
+        p2pi_model_transfer_serve(self->model_transfer, p2pi_engine_iterate(self->engine));
 }
 
 /* Parts change one after the other. They are from one round between two rounds, and until a layer is reported. */
@@ -79,7 +94,7 @@ static int
 may_be_mixed(const p2pi_machine *self)
 {
     return self->node.phase == P2PI_RUNNING && p2pi_engine_traits_of(self->engine)->divided &&
-           self->run.activity >= P2PI_COMPUTING && self->run.point.data == NULL;
+           !gives_common_state(self) && self->run.activity >= P2PI_COMPUTING && self->run.point.data == NULL;
 }
 
 void

@@ -107,6 +107,13 @@ make_stable_engine(p2pi_machine *self)
     return p2pi_engine_setup_make(self, constants.values);
 }
 
+/* A program usually has only one state, so the nodes cannot go back to a common round. A robust swarm trusts no claim. */
+static bool
+prefers_newest(const p2pi_machine *self)
+{
+    return p2pi_has_own_loop(self) && self->node.tolerated == 0 && !self->node.patient;
+}
+
 /* Make the engine with the agreed constants, and get the numbers for the second phase. */
 static p2p_status
 own_numbers(p2pi_machine *self, p2pi_numbers *out)
@@ -127,7 +134,7 @@ own_numbers(p2pi_machine *self, p2pi_numbers *out)
         if (!isfinite(out->values[i] = *values[i]))
             return p2p_fail(P2P_EDIVERGED, "node %u: method %s: a number to agree on is not finite", self->node.rank,
                             method);
-    p2pi_checkpoints_propose(self->checkpoints, out);
+    p2pi_checkpoints_propose(self->checkpoints, prefers_newest(self), out);
     traits = p2pi_engine_traits_of(self->engine);
     return p2pi_inbox_reserve(self->inbox, traits->messages);
 }
@@ -189,32 +196,34 @@ first_round(const p2pi_machine *self, uint32_t model)
     return model + (p2pi_engine_traits_of(self->engine)->repeats != 0);
 }
 
+/* round: of the checkpoint to resume from, or 0. */
 static p2p_status
-begin(p2pi_machine *self, int joining)
+begin(p2pi_machine *self, int joining, uint32_t round)
 {
-    const p2pi_numbers *agreed = &p2pi_start_values_results(self->start_values)->agreed[1];
-    uint32_t round = p2pi_checkpoints_newest(self->checkpoints);
-    p2p_status st = joining ? P2P_OK : p2pi_checkpoints_choose(self->checkpoints, self->node.rank, agreed, &round);
     bool has_state = false;
+    p2p_status st;
 
     use_agreed_numbers(self);
     if (self->node.patient && round > 0) /* the rounds of the nodes need not be equal */
         round = p2pi_checkpoints_newest(self->checkpoints);
-    if (st == P2P_OK && round > 0 && !p2pi_checkpoints_has(self->checkpoints, round)) {
+    if (round > 0 && !p2pi_checkpoints_has(self->checkpoints, round)) {
         p2pi_node_log(&self->node, 1, "another node resumes from round %u, of which this node has no checkpoint",
                       round);
         round = p2pi_checkpoints_newest(self->checkpoints);
         joining = 1;
     }
-    if (st != P2P_OK || (round > 0 && (st = load_checkpoint(self, round, joining, &has_state)) != P2P_OK))
+    if (round > 0 && (st = load_checkpoint(self, round, joining, &has_state)) != P2P_OK)
         return st;
     if (joining) {
         self->node.round = first_round(self, p2pi_model_transfer_round(self->model_transfer));
         p2pi_termination_start(&self->termination);
         p2pi_optimality_reset(self->optimality);
     }
-    if (joining && !has_state)
+    if (joining && !has_state) {
         p2pi_holding_join(self);
+        self->node.lacks_model = p2pi_model_transfer_is_left_out(self->model_transfer) &&
+                                 p2pi_engine_traits_of(self->engine)->common_bytes > 0;
+    }
     p2pi_model_transfer_clear(self->model_transfer);
     p2pi_estimating_log(self, p2pi_start_values_results(self->start_values)->agreed[0].values,
                         p2pi_tree_is_root(&self->node) ? 1 : 2);
@@ -278,6 +287,29 @@ prepare_join(p2pi_machine *self, size_t i)
     return p2pi_model_transfer_fetch(self->model_transfer, i, p2pi_start_model_is_own(self));
 }
 
+/* A program whose state is older than that of another node joins like a node that returns. Its neighbours must not wait. */
+static p2p_status
+begin_or_join(p2pi_machine *self)
+{
+    const p2pi_numbers *agreed = &p2pi_start_values_results(self->start_values)->agreed[1];
+    const uint32_t own = p2pi_checkpoints_newest(self->checkpoints);
+    uint32_t round;
+    p2p_status st = p2pi_checkpoints_choose(self->checkpoints, self->node.rank, agreed, &round);
+
+    if (st != P2P_OK)
+        return st;
+    if (round <= own || !prefers_newest(self))
+        return begin(self, 0, round);
+    p2pi_node_log(&self->node, P2PI_LOG_WARNING,
+                  "the state of this node has %u rounds, so it takes the model of a node with %u", own, round);
+    if ((st = prepare_join(self, 0)) != P2P_OK)
+        return st;
+    p2pi_model_transfer_ask_all(self->model_transfer);
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        p2pi_members_invite(self->members, i);
+    return P2P_OK;
+}
+
 /* Sets *depends to 1 if the method has other parameters with this L than with the agreed one. */
 static p2p_status
 depends_on_smoothness(p2pi_machine *self, double smoothness, int *depends)
@@ -329,7 +361,7 @@ join(p2pi_machine *self)
         st = own_numbers(self, &own);
     if (st == P2P_OK)
         st = p2pi_start_values_join(self->start_values, 1, &own);
-    return st == P2P_OK ? begin(self, 1) : st;
+    return st == P2P_OK ? begin(self, 1, p2pi_checkpoints_newest(self->checkpoints)) : st;
 }
 
 /* The pooling of the columns makes the problem, and its constants may need an estimate. */
@@ -411,7 +443,7 @@ p2pi_starting_advance(p2pi_machine *self, int report)
         p2pi_start_model_is_known(self))
         p2pi_ending_ok(self, propose(self, own_numbers));
     if (self->node.phase == P2PI_AGREEING && results->phases == P2PI_AGREE_PHASES)
-        p2pi_ending_ok(self, begin(self, 0));
+        p2pi_ending_ok(self, begin_or_join(self));
     if (self->node.phase == P2PI_JOINING && !awaits_handshakes(self) && p2pi_start_model_is_known(self))
         p2pi_ending_ok(self, join(self));
 }

@@ -261,12 +261,19 @@ p2pi_checkpoints_newest(const p2pi_checkpoints *self)
     return newest;
 }
 
+/* The nodes agree on the maximum. So the largest positive round wins, and otherwise the smallest negated one. */
 void
-p2pi_checkpoints_propose(const p2pi_checkpoints *self, p2pi_numbers *own)
+p2pi_checkpoints_propose(const p2pi_checkpoints *self, bool prefers_newest, p2pi_numbers *own)
 {
     const uint32_t newest = p2pi_checkpoints_newest(self);
+    bool can_go_back = false;
 
-    own->values[own->count++] = newest > 0 ? -(double)newest : 0;
+    for (size_t i = 0; self != NULL && i < FILES; i++)
+        can_go_back |= self->found[i] > 0 && self->found[i] < newest;
+    if (newest == 0 || (prefers_newest && !can_go_back))
+        own->values[own->count++] = newest;
+    else
+        own->values[own->count++] = -(double)newest;
     own->values[own->count++] = newest > 0;
 }
 
@@ -286,13 +293,13 @@ p2pi_checkpoints_check_unused(const p2pi_checkpoints *self)
 p2p_status
 p2pi_checkpoints_choose(const p2pi_checkpoints *self, uint32_t rank, const p2pi_numbers *agreed, uint32_t *round)
 {
-    const double named = -agreed->values[agreed->count - 2];
+    const double named = fabs(agreed->values[agreed->count - 2]);
     const int resumes = p2pi_checkpoints_newest(self) > 0;
 
     *round = 0;
     if (agreed->values[agreed->count - 1] <= 0)
         return p2pi_checkpoints_check_unused(self);
-    if (named < 0 || named >= P2PI_NEVER)
+    if (named >= P2PI_NEVER)
         return p2p_fail(P2P_EPROTO, "node %u: the others resume from round %g: expected a whole number below %u",
                         rank, named, P2PI_NEVER);
     if ((*round = (uint32_t)ceil(named)) == 0 || !resumes)

@@ -51,8 +51,11 @@ void p2pi_checkpoints_save(p2pi_checkpoints *self, int whole);
 
 /** Round of the newest checkpoint from which the node can resume; 0: it does not resume. */
 uint32_t p2pi_checkpoints_newest(const p2pi_checkpoints *self);
-/** Append two numbers for the agreement. */
-void p2pi_checkpoints_propose(const p2pi_checkpoints *self, p2pi_numbers *own);
+/**
+ * Append two numbers for the agreement. The swarm resumes from the oldest round that a node proposes, because the other
+ * nodes have an earlier file too. prefers_newest: a node with only one file lets the newest round win instead.
+ */
+void p2pi_checkpoints_propose(const p2pi_checkpoints *self, bool prefers_newest, p2pi_numbers *own);
 /** Get the round at which the swarm begins from the agreed numbers. P2P_EREFUSED, P2P_EPROTO. */
 p2p_status p2pi_checkpoints_choose(const p2pi_checkpoints *self, uint32_t rank, const p2pi_numbers *agreed,
                                    uint32_t *round);
