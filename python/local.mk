@@ -45,6 +45,7 @@ python_torch_modules = \
 	%D%/p2popt/torch/_encoding.py \
 	%D%/p2popt/torch/_exchange.py \
 	%D%/p2popt/torch/_hooks.py \
+	%D%/p2popt/torch/_loop_end.py \
 	%D%/p2popt/torch/_mistakes.py \
 	%D%/p2popt/torch/_replica.py \
 	%D%/p2popt/torch/_selection.py \

@@ -307,6 +307,10 @@ class Node:
         """Return what `next` has written to x, if the node awaits its gradient. It is borrowed until `layer`."""
         return array_of(self._event.x) if self._event.kind == lib.P2P_EVENT_GRADIENT else None
 
+    def _is_alone(self) -> bool:
+        """Return True if the node continues without neighbours, because they have left."""
+        return bool(lib.p2p_node_is_alone(self._node))
+
     def _read(self, x: np.ndarray) -> bool:
         """Copy the iterate. Return False if no round is complete since the first call."""
         status = lib.p2p_node_read(self._node, vector(x, True), ffi.NULL)

@@ -8,10 +8,8 @@ import gc
 import io
 import os
 import pickle
-import pickletools
 import subprocess
 import types
-import zipfile
 
 import numpy as np
 import pytest
@@ -21,7 +19,7 @@ torch = pytest.importorskip("torch")
 from processes import free_ports, local_swarm, run, wait_until
 from torch import nn
 from torch.utils.checkpoint import checkpoint
-from training import digits, flat, hooked, loss_of, momentum, network, samples, train
+from training import digits, flat, hooked, loss_of, momentum, network, saved_names, samples, train
 
 import p2popt
 from p2popt.torch import DataParallel
@@ -661,14 +659,6 @@ def test_a_copy_trains_alone():
         return sync.round
 
     assert simulated(node) == [2] * NODES
-
-
-def saved_names(model):
-    """Return the classes and functions in the file of a model. The safe torch.load needs a permission for each."""
-    torch.save(model, file := io.BytesIO())
-    archive = zipfile.ZipFile(file)
-    (data,) = [archive.read(name) for name in archive.namelist() if name.endswith("data.pkl")]
-    return {name for code, name, _ in pickletools.genops(data) if code.name == "GLOBAL"}
 
 
 def test_a_saved_model_names_only_its_own_classes():

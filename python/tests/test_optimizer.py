@@ -16,7 +16,7 @@ torch = pytest.importorskip("torch")
 
 from processes import PATIENCE, context, local_swarm, run
 from torch import nn
-from training import accuracy, exact_swarm, flat, loss_of, momentum, network, train
+from training import accuracy, exact_swarm, flat, loss_of, momentum, network, saved_names, train
 
 import p2popt
 from p2popt.torch import Optimizer
@@ -665,6 +665,15 @@ def test_other_methods_are_those_of_the_wrapped_optimizers(count):
     torch.optim.lr_scheduler.ConstantLR(optimizer, 0.5)
     assert calls == ["now"] * count and [each.param_groups[0]["lr"] for each in inner] == [0.5] * count
     assert not hasattr(optimizer, "train")
+
+
+def test_a_saved_model_names_only_its_own_classes():
+    model = network()
+    optimizer = Optimizer(momentum(model), model, exact_swarm(1, rank=0))
+    train(model, optimizer, 0, range(2))
+    assert saved_names(model) == saved_names(network())
+    assert saved_names(optimizer.state_dict()) - saved_names(model) == {"torch ByteStorage"}
+    optimizer.leave()
 
 
 def test_a_copy_of_the_model_is_a_plain_module():

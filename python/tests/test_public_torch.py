@@ -12,7 +12,7 @@ FILES = sorted(Path(p2popt.__file__).parent.rglob("*.py"))
 HANDLE = Path(p2popt.__file__).parent / "torch/data_parallel.py"
 PRIVATE = re.compile(r"_[A-Za-z]\w*")
 FRAMES = {"inspect", "traceback", "f_back", "f_globals", "f_locals", "tb_frame"}
-OWN_OR_DOCUMENTED = {"_point", "_fields"}  # of Node, and of a named tuple
+OWN_OR_DOCUMENTED = {"_point", "_is_alone", "_fields"}  # of Node, and of a named tuple
 
 
 def definitions(source):

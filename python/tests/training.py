@@ -2,7 +2,10 @@
 
 import functools
 import gzip
+import io
 import os
+import pickletools
+import zipfile
 
 import torch
 from processes import local_swarm
@@ -72,3 +75,11 @@ def train(model, optimizer, rank, steps):
 def flat(model):
     tensors = [tensor for tensor in model.state_dict().values() if tensor.is_floating_point()]
     return torch.cat([tensor.reshape(-1).double().cpu() for tensor in tensors]).numpy()
+
+
+def saved_names(model):
+    """Return the classes and functions in the file of a model. The safe torch.load needs a permission for each."""
+    torch.save(model, file := io.BytesIO())
+    archive = zipfile.ZipFile(file)
+    (data,) = [archive.read(name) for name in archive.namelist() if name.endswith("data.pkl")]
+    return {name for code, name, _ in pickletools.genops(data) if code.name == "GLOBAL"}

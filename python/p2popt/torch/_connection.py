@@ -7,6 +7,7 @@ from typing import Any, Callable
 import torch
 
 from ..swarm import Swarm
+from ._loop_end import LoopEnd
 from ._mistakes import check_no_outer_ddp, logger
 from ._replica import Replica
 from ._selection import mask_of, parameters_of
@@ -40,6 +41,7 @@ class Connection:
             raise ValueError(f"patience={swarm['patience']}: the optimizer needs common rounds: expected never")
         self.optimizer, self.rank = optimizer, swarm.rank
         self.replica: Replica | None = None
+        self.loop_end = LoopEnd(swarm.rank, "optimizer.round")
         self.saved: dict[str, Any] = {}  # the state from which the next run resumes
         self._model, self._swarm, self._buffers = model, swarm, buffers
         self._earlier: int | None = None  # rounds before the present run
@@ -56,11 +58,23 @@ class Connection:
                 self.replica = Replica(
                     self.optimizer, self._model, self._swarm, self._buffers, self.saved, self._earlier
                 )
+            if self._earlier is None:
+                self.loop_end.note_start(self.saved.get("round", 0), self.replica.round)
             self.saved = {}
             self._remove_trigger()
         return self.replica
 
-    def reopen(self) -> None:
+    def after_step(self, every: int | None) -> None:
+        """Count a step, which may end a round, and the run."""
+        replica = self.open()
+        has_changed = replica.after_step(every)
+        if replica.steps == 0 and replica.running:
+            self.loop_end.note_round(replica.round, replica.node._is_alone())
+        del replica  # _reopen frees its vectors
+        if has_changed:
+            self._reopen()
+
+    def _reopen(self) -> None:
         """The first round of the new run combines the values that the nodes had. It repeats the last round number."""
         self._close()
         own = [(p, p.detach().clone()) for p in parameters_of(self.optimizer) if p.requires_grad]

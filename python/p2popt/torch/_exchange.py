@@ -16,16 +16,13 @@ from ..node import Report
 from ..swarm import Swarm, canonical_spec
 from ._buffers import Buffers
 from ._encoding import decode, encode
+from ._loop_end import LoopEnd
 from ._mistakes import OTHER_WEIGHTS, logger
 from ._state import State
 from ._vector import checksum, real
 from ._watch import Watch
 
 _PARTIAL = "node %d: the mean after round %d is without the nodes %s, which are absent or have not asked for it"
-_ALONE = (
-    "node %d trains alone from round %d, because all other nodes have left: "
-    "let sync.round or sync.epoch end the loop, and give uneven data to sync.join"
-)
 
 
 def check_swarm(swarm: Swarm) -> None:
@@ -55,7 +52,7 @@ def _parts(outcome: Outcome, subject: str) -> dict[int, Any]:
 class Exchange:
     """The layers of the averager are the trained parameters, after the buffers that have a mean."""
 
-    def __init__(self, swarm: Swarm, state: State, **links: float | str) -> None:
+    def __init__(self, swarm: Swarm, state: State, loop_end: LoopEnd, **links: float | str) -> None:
         self.is_open = True
         self.is_stopped = False  # the last round was the request of a node to stop, and had no result
         self._state, self._rank, self._nodes = state, swarm.rank, len(swarm)
@@ -63,7 +60,7 @@ class Exchange:
         self._buffers, self._watch = Buffers(state.buffers), Watch(state, self._rank)
         self._checksum = 0  # of the gradients of this round, if the watch is due
         self._starts = True
-        self._is_alone = self._nodes == 1
+        self._loop_end = loop_end
         for name, parameter in state.trained.items():
             if parameter.layout != torch.strided:
                 raise InvalidArgument(f"parameter {name} has layout {parameter.layout}: expected a dense tensor")
@@ -138,9 +135,7 @@ class Exchange:
             self._buffers.merge({}, [])
             return None
         self._state.steps += 1
-        if len(outcome.notes) == 1 and not self._is_alone:
-            self._is_alone = True
-            logger.warning(_ALONE, self._rank, self._state.steps)
+        self._loop_end.note_round(self._state.steps, len(outcome.notes) == 1 < self._nodes)
         self._buffers.merge(self._mean_changes(), _parts(outcome, "buffers").values())
         if "watch" in note and self._watch.needs_repair(_parts(outcome, "watch")):
             self._averager.renounce()

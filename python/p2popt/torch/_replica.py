@@ -76,9 +76,7 @@ class Replica:
             vector.load()
         own = zlib.crc32(vector.x)
         kept = _HEAD.pack(earlier or 0) + self._constants.pack()
-        self.node = Node(
-            adapt(swarm), vector.x, layers=vector.shapes, formats=vector.formats, kept=kept, state=state
-        )
+        self.node = Node(adapt(swarm), vector.x, layers=vector.shapes, formats=vector.formats, kept=kept, state=state)
         try:
             self._rounds = int(self.node.swarm["rounds"])
             self._advance()

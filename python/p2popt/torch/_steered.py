@@ -15,7 +15,7 @@ class Steered(DataParallel):
 
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
-        self._own_counter.is_possible = False  # the callback registers the counters of the framework
+        self._loop_end.note_read()  # the callback registers the counters of the framework
 
     def _after_forward(self, model: torch.nn.Module, inputs: object, outputs: object) -> object:
         self.require_backward_grad_sync = self.averages()

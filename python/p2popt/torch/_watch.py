@@ -6,7 +6,6 @@ from typing import Any, Hashable
 import torch
 
 from ..errors import NotSupported, Refused
-from ..swarm import Swarm
 from ._mistakes import SAME_BATCHES, logger
 from ._state import State
 
@@ -16,29 +15,6 @@ _LONE = (
     "the weights change although the nodes average no gradients, so the replicas drift apart: "
     "call backward(), outside no_sync. The results of torch.autograd.grad are not averaged"
 )
-_OWN_COUNTER = (
-    "node %d has jumped from round %d to round %d of the swarm, but the script does not read sync.round or "
-    "sync.epoch: let one of them end the loop, because an own step counter makes this node train alone at the end"
-)
-
-
-class OwnCounter:
-    """Finds a script that has not asked for the progress of the swarm two rounds after a jump."""
-
-    def __init__(self, state: State, swarm: Swarm | None) -> None:
-        self.is_possible = swarm is not None
-        self._state, self._swarm = state, swarm
-        self._jump: tuple[int, int] | None = None
-
-    def note_start(self, earlier: int) -> None:
-        """The node has connected. It had `earlier` rounds before."""
-        if self._state.steps > earlier:
-            self._jump = earlier, self._state.steps
-
-    def check(self) -> None:
-        if self.is_possible and self._jump and self._state.steps >= self._jump[1] + 2:
-            self.is_possible = False
-            logger.warning(_OWN_COUNTER, self._swarm.rank, *self._jump)
 
 
 class LoneSteps:

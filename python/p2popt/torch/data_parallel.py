@@ -14,16 +14,18 @@ from ..swarm import Swarm
 from ._backward import Backward
 from ._exchange import Exchange, check_swarm
 from ._hooks import add_forward_hooks, add_switches, remove_switches
+from ._loop_end import LoopEnd
 from ._mistakes import check_buffers, check_model, check_no_outer_ddp, check_type, logger
 from ._site import Site, leads
 from ._state import State
-from ._watch import LoneSteps, OwnCounter
+from ._watch import LoneSteps
 
 T = TypeVar("T")
 
 _NEW_FORM = (
     "DataParallel returns a handle, and no model: write sync = DataParallel(model, swarm), and use model itself"
 )
+_UNEVEN = ", and give uneven data to sync.join"
 _handles: "weakref.WeakKeyDictionary[torch.nn.Module, weakref.ref[DataParallel]]" = weakref.WeakKeyDictionary()
 
 
@@ -111,7 +113,7 @@ class DataParallel:
         self._state = State(plain, buffers == "mean")
         self._trained = set(self._state.trained.values())
         self._backward, self._lone_steps = Backward(self._state.trained), LoneSteps(self._state)
-        self._own_counter = OwnCounter(self._state, swarm if is_node else None)
+        self._loop_end = LoopEnd(swarm.rank if is_node else 0, "sync.round or sync.epoch", _UNEVEN)
         self._hooks, self._is_closed = contextlib.ExitStack(), False
         self._install(model)
         _handles[model] = weakref.ref(self)
@@ -145,7 +147,7 @@ class DataParallel:
         """Return an open link, over which this node has the state of the swarm."""
 
         def connect() -> Exchange:
-            return Exchange(self._swarm, self._state, **self._links)
+            return Exchange(self._swarm, self._state, self._loop_end, **self._links)
 
         if self._is_closed:
             raise RunEnded("the node has left the swarm, or was closed")
@@ -158,7 +160,7 @@ class DataParallel:
             with torch.inference_mode(False):
                 self._backward.link = Site(model, self._state, connect) if self._is_site else connect()
             self._settle()
-            self._own_counter.note_start(earlier)
+            self._loop_end.note_start(earlier, self._state.steps)
         return self._backward.link
 
     def _settle(self) -> None:
@@ -190,7 +192,6 @@ class DataParallel:
         self._link()
         self._settle()
         self._lone_steps.check()
-        self._own_counter.check()
 
     def _after_forward(self, _model: torch.nn.Module, _inputs: Any, outputs: Any) -> Any:
         return self._backward.tie(outputs, self.require_backward_grad_sync) if torch.is_grad_enabled() else None
@@ -240,7 +241,7 @@ class DataParallel:
             backward.is_finished = True
 
     def _progress(self) -> State:
-        self._own_counter.is_possible = False
+        self._loop_end.note_read()
         if self._backward.link is None and not self._is_closed:
             self._link()
         return self._state

@@ -128,8 +128,7 @@ class Optimizer(torch.optim.Optimizer):
         """
         self._connection.open().before_step()
         result = self.optimizer.step() if closure is None else self.optimizer.step(closure)
-        if self._connection.open().after_step(self._every):
-            self._connection.reopen()
+        self._connection.after_step(self._every)
         return result
 
     def add_param_group(self, param_group: dict[str, Any]) -> None:
@@ -167,6 +166,7 @@ class Optimizer(torch.optim.Optimizer):
     @property
     def round(self) -> int:
         """The number of complete rounds of the swarm. After a restart, it continues with that of the other nodes."""
+        self._connection.loop_end.note_read()
         return self._connection.open().round
 
     @property
