@@ -53,16 +53,19 @@ check "the study is masked, and its rehearsal has the tables of the guide" shows
 cd "$work" || exit 99
 
 check "the C program finds the mean" said output "3.000000 3.000000 5.000000"
+check "the Python program finds the mean" said output "[3. 3. 5.]"
+check "a third node has joined" said home/third/model.json '"rank": 2'
 cold_wins() { grep '^nids .* loses$' output && [ -s home/paper/table.tex ]; }
 check "the comparison has a verdict and a table" cold_wins
 
-quotes_its_files() {
-    awk '/^<!-- part of / { file = $4; getline; next } /^```$/ { file = "" } file { print file, $0 }' "$readme" >quoted
-    [ -s quoted ] || return 1
-    while read -r file line; do said "$SRCDIR/$file" "$line" || return 1; done <quoted
+# quotes_all_of FILE LANGUAGE: the README has the file, from its first line after the opening comment.
+quotes_all_of() {
+    awk -v fence="\`\`\`$2" '/^```$/ { inside = 0 } inside { print } $0 == fence { inside = 1 }' "$readme" >quoted
+    sed -n '/^#include\|^import/,$p' "$SRCDIR/$1" | diff - quoted
 }
-check "the code in the README is from its examples" quotes_its_files
+check "the README has the whole C example" quotes_all_of examples/embed.c c
+check "the README has the whole Python example" quotes_all_of examples/embed.py python
 links_exist() { grep -o ']([^)]*)' "$readme" | tr -d '])(' | (cd "$SRCDIR" && xargs ls); }
 check "the links of the README lead to files" links_exist
-check "the README has at most 150 lines" [ "$(wc -l <"$readme")" -le 150 ]
+check "the README has at most 180 lines" [ "$(wc -l <"$readme")" -le 180 ]
 plan
