@@ -431,7 +431,7 @@ P2P_API void p2p_node_suspend(p2p_node *self);
  * instead waits for its root, as after a failure.
  *
  * @param seconds maximum time for messages that are still queued, from 0 to 86400. The node waits for more than a
- * minute only while the pieces of a long message leave, and not with a robust aggregator.
+ * minute only while the pieces of a long message leave. p2p_node_suspend ends that wait.
  * @return P2P_OK, also after the end of the run; P2P_EINVAL.
  */
 P2P_API p2p_status p2p_node_disconnect(p2p_node *self, double seconds);

@@ -188,7 +188,7 @@ send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
 }
 
 static const p2pi_link_vt link_vt = { make_packet, release_packet, send_packet, answer_packet,
-                                      find_origin, cut_origin,     reconnect };
+                                      find_origin, cut_origin,     reconnect,   NULL };
 
 spoiler *
 spoiler_new(p2pi_link *link, spoil how, uint32_t from)

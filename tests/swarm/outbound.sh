@@ -75,8 +75,8 @@ slow_end() {
     where=$1 device=$2
     shift 2
     describe "slow-$where" --problem consensus:dim=55000 --method dgd:step=0.5 --compressor identity --search no \
-        --rounds 1 --round-timeout 60 "$@" &&
-        inside "$where" tc qdisc add dev "$device" root tbf rate 1mbit burst 16k limit 100k
+        --rounds 1 --round-timeout "$(scaled 2 10)" "$@" &&
+        inside "$where" tc qdisc replace dev "$device" root tbf rate 1mbit burst 16k limit 100k
 }
 all_hear_all() {
     for rank in 0 1 2; do
@@ -91,7 +91,22 @@ slow_sender() {
     slow_end r0 wan --host 198.51.100.10,198.51.100.12,198.51.100.13 && site 0 ip netns exec "$space-r0" &&
         site 1 ip netns exec "$space-r2" && site 2 ip netns exec "$space-r3" && all_hear_all
 }
+# The heartbeats of the other sites share the connections of its vector.
+slow_behind_nat() {
+    slow_end 3 eth --host nat,198.51.100.12,198.51.100.13 && site 0 ip netns exec "$space-3" &&
+        site 1 ip netns exec "$space-r2" && site 2 ip netns exec "$space-r3" && all_hear_all
+}
+# The vectors would need 12 minutes.
+interrupted() {
+    describe interrupted --problem consensus:dim=550000 --method dgd:step=0.5 --compressor identity --search no --rounds 1 \
+        --host 198.51.100.10,198.51.100.12,198.51.100.13 &&
+        inside r0 tc qdisc replace dev wan root tbf rate 100kbit burst 16k limit 30k && site 0 ip netns exec "$space-r0" &&
+        site 1 ip netns exec "$space-r2" && site 2 ip netns exec "$space-r3" && logs 1 "waiting in round 0" &&
+        kill -TERM $pid0 && ends $pid0 60 && [ "$status" != none ]
+}
 check "the last messages reach a slow site through the relay" slow_receiver
 check "the last messages leave a slow site" slow_sender
+check "the last messages leave a slow site behind NAT" slow_behind_nat
+check "a signal ends the wait for the last messages" interrupted
 
 plan

@@ -6,11 +6,13 @@
 #include "core/base/sized.h"
 #include "core/swarm/description.h"
 #include "core/swarm/thread_count.h"
+#include "core/transport/traffic.h"
 #include "core/transport/zmq/zmq_link.h"
 
 #include <limits.h>
 #include <math.h>
 #include <p2popt/unstable/swarm_details.h>
+#include <poll.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -114,8 +116,8 @@ p2pi_drive_link(p2pi_link **out, const p2p_node_config *config, void *context, p
         .burst = limits.burst,
         .helpers = count_helpers(limits, config, near.degree),
         .linger = fmin(v->round_timeout, P2PI_LINGER_MOST),
-        .drains = !(v->aggregator.traits & P2P_SPEC_ROBUST), /* a Byzantine node could read slowly */
-        .timeout = v->round_timeout,
+        /* Long messages fill the line, and a healthy connection may then stand still. */
+        .timeout = p2pi_pieces(limits.longest) > 0 ? fmax(v->round_timeout, v->round_timeout_most) : v->round_timeout,
         .direct = config->swarm->is_launched,
         .client = client,
     };
@@ -192,6 +194,24 @@ p2pi_drive_abandon(p2pi_driver *self, p2pi_finality finality)
     if (!(leave_requests(self) & P2PI_SUSPEND))
         p2pi_machine_for_good(self->machine, leave_requests(self) != 0 ? P2PI_FINAL : finality);
     p2pi_machine_abandon(self->machine, P2P_OK);
+}
+
+/* If the bytes stand still, the time for all messages is used up. */
+void
+p2pi_drive_drain(p2pi_driver *self, double seconds)
+{
+    const double deadline = p2pi_clock() + seconds;
+    p2pi_drain drain = { 0 };
+
+    if (self->link == NULL)
+        return;
+    while (!(leave_requests(self) & P2PI_SUSPEND) && p2pi_machine_drain(self->machine, &drain, p2pi_clock())) {
+        if (p2pi_clock() >= fmin(drain.until, deadline)) {
+            p2pi_zmq_linger(self->link, 0);
+            return;
+        }
+        poll(NULL, 0, 2);
+    }
 }
 
 /* The first step is the request to start. */

@@ -57,5 +57,7 @@ p2p_event_kind p2pi_drive_step(p2pi_driver *self, int max_wait, int *due);
 void p2pi_drive(p2pi_driver *self);
 /** Leave at once, without callback and checkpoint. finality: unless it was asked to leave or suspend. */
 void p2pi_drive_abandon(p2pi_driver *self, p2pi_finality finality);
+/** After the end: wait while long messages leave, for at most this time. A request to suspend ends the wait. */
+void p2pi_drive_drain(p2pi_driver *self, double seconds);
 
 #endif

@@ -8,6 +8,7 @@
 #include "core/transport/endpoint.h"
 #include "core/transport/zmq/zmq_link.h"
 
+#include <math.h>
 #include <p2popt/unstable/node_details.h>
 #include <p2popt/unstable/swarm_details.h>
 #include <pthread.h>
@@ -226,6 +227,7 @@ p2p_node_destroy(p2p_node **node)
         p2pi_sim_detach(self->driver.simulated.network, self->driver.simulated.rank);
         *self->listed = NULL;
     }
+    p2pi_drive_drain(&self->driver, INFINITY);
     p2pi_machine_destroy(&self->driver.machine);
     p2pi_zmq_close(&self->driver.link);
     p2pi_own_loop_clear(&self->own);

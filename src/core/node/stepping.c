@@ -227,6 +227,7 @@ p2p_node_run(p2p_node *self)
         return p2p_fail(P2P_EINVAL, "node: it has run already");
     st = advance_for(self, INFINITY, &event);
     P2PI_TURN(self->turns);
+    p2pi_drive_drain(&self->driver, INFINITY);
     p2pi_zmq_close(&self->driver.link);
     return st;
 }
@@ -359,6 +360,7 @@ p2p_node_disconnect(p2p_node *self, double seconds)
         self->pending = 1u << P2P_EVENT_END;
     self->ended = 1;
     p2pi_zmq_linger(self->driver.link, seconds);
+    p2pi_drive_drain(&self->driver, seconds);
     p2pi_zmq_close(&self->driver.link);
     return P2P_OK;
 }

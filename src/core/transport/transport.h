@@ -63,11 +63,20 @@ typedef struct {
     void (*disconnect)(p2pi_link *self);
     /** End the connections that this node has opened for a neighbour, and open new ones. Messages in transit are lost. */
     void (*reconnect)(p2pi_link *self, size_t neighbour);
+    /** As p2pi_link_unsent. This function may be NULL. */
+    size_t (*unsent)(p2pi_link *self, size_t neighbour);
 } p2pi_link_vt;
 
 struct p2pi_link {
     const p2pi_link_vt *vt;
 };
+
+/** Returns about the bytes that have not reached a neighbour yet, if a long message is among them. Else it returns 0. */
+static inline size_t
+p2pi_link_unsent(p2pi_link *self, size_t neighbour)
+{
+    return self->vt->unsent != NULL ? self->vt->unsent(self, neighbour) : 0;
+}
 
 /** Entry i of the list of transports; NULL past the last. */
 const p2p_entry *p2pi_transport_entry(size_t i);

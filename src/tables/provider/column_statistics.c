@@ -214,7 +214,7 @@ send_differences(p2pi_column_statistics *self, size_t i)
     return p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, bytes, (size_t)(w.at - bytes));
 }
 
-/* Returns 1 if the message was due and sent. The pause grows, so that long messages do not pile up on a slow link. */
+/* Returns 1 if the message was due and sent. The pause grows, and begins when no long message travels. */
 static int
 send_to(p2pi_column_statistics *self, size_t i)
 {
@@ -223,6 +223,8 @@ send_to(p2pi_column_statistics *self, size_t i)
     column_peer *n = &self->of[i];
     const int repeats = n->session == node->sessions[i].number;
 
+    if (repeats && (p2pi_is_sending(node, i) || p2pi_is_arriving(node, i)))
+        n->sent_at = node->now;
     if ((repeats && (node->now < n->sent_at + n->pause || (self->accepted && !n->waits))) ||
         !p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, m->bytes, m->len) || !send_differences(self, i))
         return 0;

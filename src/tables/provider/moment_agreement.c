@@ -167,6 +167,8 @@ send_to(p2pi_moment_agreement *self, size_t i)
     metric_peer *n = &self->of[i];
     const bool repeats = n->session == node->sessions[i].number;
 
+    if (repeats && (p2pi_is_sending(node, i) || p2pi_is_arriving(node, i)))
+        n->sent_at = node->now;
     if ((repeats && node->now < n->sent_at + n->pause) || (self->is_done && !n->waits))
         return false;
     if (!p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, self->message,

@@ -413,7 +413,7 @@ end_study(p2p_study_node *self, p2p_status status)
         p2pi_table_pin_remove(&self->admission.pin);
     else
         p2p_node_suspend(node);
-    p2p_node_disconnect(node, fmin(self->swarm->values.round_timeout, 60));
+    p2p_node_disconnect(node, is_done ? 86400 : fmin(self->swarm->values.round_timeout, 60));
     p2pi_masked_sums_destroy(&self->sums);
     p2pi_sent_log_sum_up(self->admission.sent);
     if (self->failure.status != P2P_OK)

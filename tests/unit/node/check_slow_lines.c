@@ -5,6 +5,7 @@
 #include "core/transport/traffic.h"
 
 #include <math.h>
+#include <stdio.h>
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
@@ -185,7 +186,147 @@ START_TEST(a_timeout_between_two_pieces_names_the_remedy)
           KEYS("method=cold", "topology=complete", "compressor=identity", "rounds=3", "round-timeout-most=10s"));
     while (strstr(out.log, "raise round-timeout") == NULL && p2pi_sim_run_step(run))
         continue;
-    ck_log(&out, "bytes of a message; if its line is slow, raise round-timeout");
+    ck_log(&out, "bytes of a message; if its line is slow, raise round-timeout-most");
+}
+END_TEST
+
+START_TEST(a_connection_may_stand_still_within_a_message)
+{
+    begin(3, (p2p_sim_links){ .bandwidth = 1000 },
+          KEYS("method=cold", "topology=complete", "compressor=identity", "rounds=2"));
+    finish();
+    ck_with_log(&out, strstr(out.log, "is absent") == NULL, "%s", "a node has failed");
+}
+END_TEST
+
+START_TEST(a_link_that_breaks_within_a_message_gets_the_longest_timeout)
+{
+    p2pi_link_client client;
+
+    begin(3, (p2p_sim_links){ .bandwidth = 1e8 },
+          KEYS("method=cold", "topology=complete", "compressor=identity", "rounds=9"));
+    run_to(1);
+    p2pi_sim_freeze(p2pi_sim_run_network(run), 2, INFINITY);
+    for (const double began = now(); now() < began + 2;)
+        ck_assert(p2pi_sim_run_step(run));
+    client = p2pi_machine_client(machine(0));
+    client.arriving(client.user, 2, 0, MODEL);
+    run_to(5);
+    ck_log(&out, "silent for 60 s after 0 of");
+}
+END_TEST
+
+/* A round needs 114 s. The next message of node 2 begins 25 s after that of node 1, as if its packets were lost. */
+START_TEST(a_connection_may_stand_still_while_others_fill_the_line)
+{
+    double began;
+
+    begin(3, (p2p_sim_links){ .bandwidth = MODEM },
+          KEYS("method=cold", "topology=complete", "compressor=identity", "rounds=6"));
+    run_to(3);
+    began = now();
+    while (now() < began + 100)
+        ck_assert(p2pi_sim_run_step(run));
+    p2pi_sim_freeze(p2pi_sim_run_network(run), 2, now() + 40);
+    finish();
+    ck_with_log(&out, strstr(out.log, "is absent") == NULL, "%s", "a node has failed");
+}
+END_TEST
+
+START_TEST(long_messages_on_a_fast_line_do_not_delay_the_timeout)
+{
+    double began;
+
+    begin(3, (p2p_sim_links){ .bandwidth = 1e8 },
+          KEYS("method=cold", "topology=complete", "compressor=identity", "rounds=20"));
+    run_to(3);
+    began = now();
+    p2pi_sim_freeze(p2pi_sim_run_network(run), 2, INFINITY);
+    run_to(8);
+    ck_assert_double_lt(now() - began, 13);
+}
+END_TEST
+
+START_TEST(a_stop_waits_for_a_slow_round)
+{
+    begin(3, (p2p_sim_links){ .line = MODEM },
+          KEYS("method=cold", "topology=complete", "compressor=identity", "rounds=20"));
+    run_to(2);
+    p2pi_machine_stop(machine(0), now());
+    while (p2pi_sim_run_step(run))
+        continue;
+    for (size_t rank = 0; rank < nodes; rank++)
+        ck_with_log(&out, out.end[rank] == P2P_END_STOPPED && out.round[rank] == out.round[0], "node %zu", rank);
+    ck_assert_uint_gt(out.round[0], 2);
+}
+END_TEST
+
+/* The sums of the columns need about a minute. They are repeated after a second, unless they are still on their way. */
+START_TEST(the_columns_cross_a_slow_line_once)
+{
+    enum { COLUMNS = 3000 };
+    FILE *table = fopen("wide.csv", "w");
+    p2p_node_config config;
+
+    for (int row = 0; row <= 12; row++)
+        for (int k = 0; k < COLUMNS; k++)
+            fprintf(table, "%s%d%c", row == 0 ? "c" : "", row == 0 ? k : row * (k + 1) % 101,
+                    k + 1 < COLUMNS ? ',' : '\n');
+    fclose(table);
+    nodes = 2;
+    swarm = swarm_of(nodes, KEYS("method=dgd:step=1e-8", "problem=ridge", "shard=own", "data=csv:label=c0:wide.csv",
+                                 "topology=complete", "compressor=identity", "rounds=2", "connect-timeout=1h"));
+    config = config_of(swarm, &out);
+    ck_ok(p2pi_sim_run_new(&run, &config, &(p2p_sim_links){ .bandwidth = MODEM / 4, .latency = 0.03 }, NULL, NULL));
+    finish();
+    /* The sums have 150 kB, and the rounds 50 kB. Node 1 also returns the result, so that node 0 can compare it. */
+    ck_assert_uint_lt(p2pi_outbox_totals(machine(0)->outbox).bytes, 250000);
+    ck_assert_uint_lt(p2pi_outbox_totals(machine(1)->outbox).bytes, 400000);
+}
+END_TEST
+
+static size_t unsent[3];
+
+static size_t
+count_unsent(p2pi_link *link, size_t neighbour)
+{
+    (void)link;
+    return unsent[neighbour];
+}
+
+/* Returns the seconds for which node 0 waits at its end. Some neighbours are slow, and lack 1000 bytes. */
+static double
+seconds_to_drain(size_t slow, size_t bytes_per_second)
+{
+    static const p2pi_link_vt vt = { .unsent = count_unsent };
+    p2pi_link *const real = machine(0)->node.link;
+    p2pi_link link = { &vt };
+    p2pi_drain drain = { 0 };
+    size_t seconds = 0;
+
+    machine(0)->node.link = &link;
+    for (;; seconds++) {
+        for (size_t i = 0; i < 3; i++)
+            unsent[i] = i < slow ? 1000 - seconds * bytes_per_second : 0;
+        if (!p2pi_machine_drain(machine(0), &drain, (double)seconds) || (double)seconds >= drain.until)
+            break;
+    }
+    machine(0)->node.link = real;
+    return (double)seconds;
+}
+
+START_TEST(the_end_waits_while_bytes_leave_but_not_for_f_neighbours_alone)
+{
+    const bool is_robust = _i == 1;
+
+    begin(4, (p2p_sim_links){ 0 },
+          KEYS("method=dgd", is_robust ? "aggregator=trimmed-mean:f=1" : "aggregator=mean", "topology=complete",
+               "compressor=identity", "rounds=5"));
+    run_to(1);
+    ck_assert_double_eq(seconds_to_drain(0, 1), 0);
+    ck_assert_double_eq(seconds_to_drain(1, 1), is_robust ? 60 : 1000);
+    ck_assert_double_eq(seconds_to_drain(2, 1), 1000);
+    ck_assert_double_eq(seconds_to_drain(2, 0), 60);
 }
 END_TEST
 
@@ -196,11 +337,19 @@ slow_lines_suite(void)
     TCase *tc = tcase_create("pieces");
 
     tcase_set_timeout(tc, 120);
+    tcase_add_checked_fixture(tc, enter_folder, leave_folder);
     tcase_add_checked_fixture(tc, NULL, end);
     tcase_add_loop_test(tc, slow_neighbours_are_not_dead, 0, 2 * (int)(sizeof swarms / sizeof *swarms));
     tcase_add_loop_test(tc, a_node_returns_over_a_slow_line, 0, (int)(sizeof returns / sizeof *returns));
     tcase_add_test(tc, pieces_do_not_hold_a_robust_swarm);
     tcase_add_test(tc, a_timeout_between_two_pieces_names_the_remedy);
+    tcase_add_test(tc, a_connection_may_stand_still_within_a_message);
+    tcase_add_test(tc, a_connection_may_stand_still_while_others_fill_the_line);
+    tcase_add_test(tc, long_messages_on_a_fast_line_do_not_delay_the_timeout);
+    tcase_add_test(tc, a_link_that_breaks_within_a_message_gets_the_longest_timeout);
+    tcase_add_test(tc, a_stop_waits_for_a_slow_round);
+    tcase_add_loop_test(tc, the_end_waits_while_bytes_leave_but_not_for_f_neighbours_alone, 0, 2);
+    tcase_add_test(tc, the_columns_cross_a_slow_line_once);
     suite_add_tcase(suite, tc);
     return suite;
 }

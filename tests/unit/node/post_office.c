@@ -69,8 +69,8 @@ no_reconnection(p2pi_link *link, size_t neighbour)
     (void)link, (void)neighbour;
 }
 
-static const p2pi_link_vt link_vt = { make_packet, release_packet, send_packet,    answer_packet,
-                                      no_origin,   no_cut,         no_reconnection };
+static const p2pi_link_vt link_vt = { make_packet, release_packet, send_packet,     answer_packet,
+                                      no_origin,   no_cut,         no_reconnection, NULL };
 
 /* ---- messages */
 

@@ -4,6 +4,7 @@
 #include "core/transport/zmq/zmq_call.h"
 #include "core/transport/zmq/zmq_link.h"
 #include "core/transport/zmq/zmq_packet.h"
+#include "core/transport/zmq/zmq_socket.h"
 #include "runner.h"
 
 #include <arpa/inet.h>
@@ -43,7 +44,7 @@ typedef struct {
 
 static party a, b;
 static size_t bound = BOUND;
-static double linger = 1;
+static double linger = 1, tcp_timeout;
 
 static uint32_t
 digest_of(const p2pi_packet *packet)
@@ -136,7 +137,7 @@ open_party(party *p, const party *other, uint32_t rank, int secure, const char *
         .members = members,
         .message_bound = bound,
         .linger = linger,
-        .drains = 1,
+        .timeout = tcp_timeout,
         .rank = rank == 7 ? 9 : 7,
         .client = { p, arrived, changed, noticed, NULL, secure, arriving },
     };
@@ -166,6 +167,7 @@ close_both(void)
     ck_assert_ptr_null(a.link);
     bound = BOUND;
     linger = 1;
+    tcp_timeout = 0;
 }
 
 static void
@@ -807,6 +809,91 @@ START_TEST(a_busy_node_behind_nat_gets_the_last_messages)
 }
 END_TEST
 
+/* 0: a direct connection. 1: the sender is behind NAT. 2: the receiver is. The kernel drops the packets for a time. */
+START_TEST(a_long_message_is_unsent_until_it_is_acknowledged)
+{
+    struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
+    const struct sock_fprog filter = { 1, &drop };
+    party *sender = _i == 2 ? &b : &a;
+    party *receiver = _i == 2 ? &a : &b;
+    unsigned got;
+
+    bound = 2 * P2PI_PIECE_BYTES;
+    tcp_timeout = 600;
+    if (_i == 0)
+        open_both(1);
+    else
+        open_with_a_behind_nat();
+    wait_for(a.up == 1);
+    ck_assert(send_text(&a, "hello", 5));
+    wait_for(b.up == 1 && b.got == 1);
+    got = receiver->got;
+    ck_assert_int_eq(setsockopt(b.origin, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter), 0);
+    ck_assert(send_text(sender, "short", 5));
+    ck_assert_uint_eq(p2pi_link_unsent(sender->link, 0), 0);
+    ck_assert(send_text(sender, "long", P2PI_PIECE_BYTES));
+    for (int i = 0; i < 10; i++)
+        turn();
+    wait_for(!HAS_BYTE_COUNTS || p2pi_link_unsent(sender->link, 0) > 0);
+    ck_assert_int_eq(setsockopt(b.origin, SOL_SOCKET, SO_DETACH_FILTER, &(int){ 0 }, sizeof(int)), 0);
+    wait_for(receiver->got == got + 2 && p2pi_link_unsent(sender->link, 0) == 0);
+    close_both();
+}
+END_TEST
+
+/* Returns a DEALER that has the key of b, and is connected to a. */
+static void *
+dealer_of_b(void *context)
+{
+    void *dealer = zmq_socket(context, ZMQ_DEALER);
+
+    ck_assert(p2pi_zmq_set_identity(dealer, &b.identity) && p2pi_zmq_set(dealer, ZMQ_LINGER, 0));
+    ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_CURVE_SERVERKEY, a.identity.public_key, 41), 0);
+    ck_assert_int_eq(zmq_connect(dealer, a.endpoint), 0);
+    return dealer;
+}
+
+/* Node b has ended, and only the connection with its last message remains. */
+START_TEST(a_neighbour_is_not_lost_in_the_middle_of_its_last_message)
+{
+    static const uint8_t piece[P2PI_PIECE_BYTES];
+    void *context = zmq_ctx_new();
+    void *dealer;
+
+    bound = 100000;
+    linger = 0;
+    tcp_timeout = 600;
+    open_both(1);
+    wait_for(a.up && b.up);
+    dealer = dealer_of_b(context);
+    send_first_piece(dealer, sizeof piece + 5, piece, 5);
+    wait_for(a.received == 5);
+    p2pi_zmq_close(&b.link);
+    for (int i = 0; i < 40; i++)
+        turn();
+    ck_assert_uint_eq(a.down, 0);
+    send_frame(dealer, piece, sizeof piece, 0);
+    wait_for(a.got == 1 && a.down > 0);
+    zmq_close(dealer);
+    zmq_ctx_term(context);
+    close_both();
+}
+END_TEST
+
+/* The queues have room for the pieces of many messages. As many whole messages would take far more memory. */
+START_TEST(a_long_message_in_one_frame_ends_its_connection)
+{
+    bound = 100000;
+    open_both(_i);
+    wait_for(a.up && b.up);
+    b.replies = 1; /* a reply is never divided */
+    ck_assert(send_text(&a, "long", bound));
+    wait_for(a.down);
+    ck_assert_uint_eq(a.got, 0);
+    close_both();
+}
+END_TEST
+
 static int
 hang_up(int listener)
 {
@@ -954,6 +1041,9 @@ zmq_link_suite(void)
     tcase_add_loop_test(tc, the_connection_of_a_removed_member_is_closed, 0, 2);
     tcase_add_test(tc, a_node_behind_nat_receives_over_its_own_connection);
     tcase_add_test(tc, a_busy_node_behind_nat_gets_the_last_messages);
+    tcase_add_loop_test(tc, a_long_message_is_unsent_until_it_is_acknowledged, 0, 3);
+    tcase_add_test(tc, a_neighbour_is_not_lost_in_the_middle_of_its_last_message);
+    tcase_add_loop_test(tc, a_long_message_in_one_frame_ends_its_connection, 0, 2);
     tcase_add_test(tc, a_failed_handshake_does_not_end_the_wait_for_the_last_messages);
     tcase_add_test(tc, an_address_in_use_is_reported);
     suite_add_tcase(suite, tc);

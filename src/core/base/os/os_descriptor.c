@@ -199,3 +199,16 @@ p2pi_os_byte_counts(int fd, uint64_t *received, uint64_t *acknowledged)
     errno = ENOTSUP;
     return -1;
 }
+
+unsigned long
+p2pi_os_unsent_bytes(int fd)
+{
+#ifdef HAVE_TCP_BYTE_COUNTS
+    int bytes = 0;
+
+    return ioctl(fd, TIOCOUTQ, &bytes) == 0 && bytes > 0 ? (unsigned long)bytes : 0;
+#else
+    (void)fd;
+    return 0;
+#endif
+}

@@ -32,5 +32,7 @@ uint64_t p2pi_os_connection_id(int fd);
 
 /** Get the bytes that a TCP connection has received, and the sent bytes that were acknowledged. Returns 0 or -1. */
 int p2pi_os_byte_counts(int fd, uint64_t *received, uint64_t *acknowledged);
+/** Returns the bytes of a connection that its other end has not taken yet. It returns 0 if the system cannot tell. */
+unsigned long p2pi_os_unsent_bytes(int fd);
 
 #endif

@@ -236,6 +236,12 @@ count_posts(const p2pi_common_inputs *self, size_t wave)
     return count;
 }
 
+static double
+wave_seconds(const p2pi_common_inputs *self)
+{
+    return (double)(self->wave + 1) * self->node->values->round_timeout + self->node->congestion;
+}
+
 /*
  * The last f inputs are awaited as long as handshakes, unless an honest node has begun to vote. A Byzantine node can
  * make an honest one wait for the whole time of a wave, so each wave has more time than the previous one.
@@ -252,7 +258,7 @@ must_wait(p2pi_common_inputs *self)
         return 0;
     if (isnan(self->grace_from) && missing <= self->f && (self->wave > 0 || count_posts(self, 1) > self->f))
         self->grace_from = node->now;
-    return !(node->now - self->grace_from >= (double)(self->wave + 1) * node->values->round_timeout);
+    return !(node->now - self->grace_from >= wave_seconds(self));
 }
 
 static p2p_status
@@ -260,8 +266,7 @@ note_wait(p2pi_common_inputs *self)
 {
     const p2pi_node_state *node = self->node;
     const double waited = node->now - self->began;
-    const int is_over =
-        waited > 2 * node->values->connect_timeout + (double)(self->wave + 1) * node->values->round_timeout;
+    const int is_over = waited > 2 * node->values->connect_timeout + wave_seconds(self);
     char who[P2PI_WHY] = "";
 
     if (!is_over && (self->is_logged || waited < node->values->round_timeout))

@@ -79,6 +79,7 @@ typedef struct {
 /** The last long message of a neighbour. */
 typedef struct {
     size_t received, len; /* bytes. They are equal unless some pieces are missing */
+    double began_at;      /* time of its announcement */
     double piece_at;      /* time of its last piece */
 } p2pi_incoming;
 
@@ -134,6 +135,7 @@ typedef struct {
     p2pi_connectivity graph;       /* link_state.c */
     p2pi_common_tree tree;         /* link_state.c */
     const p2pi_incoming *incoming; /* failure_detector.c: by neighbour */
+    double congestion;             /* failure_detector.c: seconds by which long messages may delay any other one */
     unsigned waiting;  /* failure_detector.c: length of the queue of nodes whose rounds wait for this node */
     uint64_t *ignored; /* quorum.c: by neighbour, a bit for each kind of claim that was logged */
 } p2pi_node_state;
@@ -181,15 +183,27 @@ p2pi_takes_part(const p2pi_node_state *node, size_t i)
     return node->edges[i].standing == P2PI_LIVE || node->edges[i].standing == P2PI_AWAITED;
 }
 
+/** Returns the upper limit of the timeout of a neighbour. */
+static inline double
+p2pi_longest_timeout(const p2pi_description *values)
+{
+    return values->round_timeout > values->round_timeout_most ? values->round_timeout : values->round_timeout_most;
+}
+
+/** Returns true while a long message to the neighbour is on its way. Its repetition would only fill the line. */
+static inline bool
+p2pi_is_sending(const p2pi_node_state *node, size_t i)
+{
+    return p2pi_link_unsent(node->link, i) > 0;
+}
+
 /** Returns true while the pieces of a long message of the neighbour arrive. */
 static inline bool
 p2pi_is_arriving(const p2pi_node_state *node, size_t i)
 {
     const p2pi_incoming *m = &node->incoming[i];
-    const double silence = node->now - m->piece_at;
 
-    return m->received < m->len &&
-           (silence <= node->values->round_timeout || silence <= node->values->round_timeout_most);
+    return m->received < m->len && node->now - m->piece_at <= p2pi_longest_timeout(node->values);
 }
 
 /** Returns 1 if the neighbour has left the run in order, which is no failure. i may be P2PI_NOBODY. */

@@ -74,7 +74,7 @@ wait_seconds(const p2pi_node_state *node)
         return 0;
     if (!p2pi_quorum_allows_late(node))
         return v->connect_timeout;
-    return fmin(2 * fmax(v->round_timeout, v->round_timeout_most), v->connect_timeout);
+    return fmin(2 * p2pi_longest_timeout(v), v->connect_timeout);
 }
 
 int

@@ -20,8 +20,9 @@ typedef struct {
 
 struct p2pi_failure_detector {
     const p2pi_node_state *node;
-    int ticked;     /* in this round */
-    double *column; /* scratch: a number for each neighbour */
+    double *congestion; /* of the node */
+    int ticked;         /* in this round */
+    double *column;     /* scratch: a number for each neighbour */
     p2pi_incoming *incoming;
     timer of[];
 };
@@ -35,7 +36,8 @@ p2pi_failure_detector_new(p2pi_node_state *node)
     if (column == NULL || incoming == NULL)
         return NULL;
     node->incoming = incoming;
-    return P2PI_COMPONENT(p2pi_failure_detector, node, .column = column, .incoming = incoming);
+    return P2PI_COMPONENT(p2pi_failure_detector, node, .congestion = &node->congestion, .column = column,
+                          .incoming = incoming);
 }
 
 void
@@ -67,14 +69,42 @@ p2pi_failure_detector_note(p2pi_failure_detector *self, size_t i, p2pi_sign sign
 void
 p2pi_failure_detector_piece(p2pi_failure_detector *self, size_t i, size_t received, size_t len)
 {
+    const double now = self->node->now;
+    const bool continues = received > 0 && self->incoming[i].received < self->incoming[i].len;
+
     self->of[i].received = 1;
-    self->incoming[i] = (p2pi_incoming){ received, len, self->node->now };
+    self->incoming[i] = (p2pi_incoming){ received, len, continues ? self->incoming[i].began_at : now, now };
+}
+
+/*
+ * TCP shares a full line unevenly, so one connection may stand still for as long as the others are busy. Returns the time
+ * for which the long message of a neighbour has travelled. After its end, this time runs down.
+ */
+static double
+congestion_by(const p2pi_node_state *node, size_t i)
+{
+    const p2pi_incoming *m = &node->incoming[i];
+
+    if (p2pi_is_arriving(node, i))
+        return node->now - m->began_at;
+    return fmax(m->piece_at - m->began_at - (node->now - m->piece_at), 0);
+}
+
+static void
+measure_congestion(p2pi_failure_detector *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        self->column[i] = congestion_by(node, i);
+    *self->congestion = fmax(p2pi_quorum_value(node, self->column, node->near.degree), 0);
 }
 
 void
 p2pi_failure_detector_tick(p2pi_failure_detector *self)
 {
     self->ticked = 1;
+    measure_congestion(self);
     for (size_t i = 0; i < self->node->near.degree; i++) {
         timer *t = &self->of[i];
 
@@ -102,14 +132,17 @@ p2pi_failure_detector_received_at(const p2pi_failure_detector *self, size_t i)
     return self->of[i].received_at;
 }
 
-/* Before the rounds, a node may have much to compute. */
+/* Before the rounds, a node may have much to compute. Within a long message, its connection may stand still. */
 double
 p2pi_failure_detector_seconds(const p2pi_failure_detector *self, size_t i)
 {
-    const double minimum = self->node->values->round_timeout, maximum = self->node->values->round_timeout_most;
+    const p2pi_node_state *node = self->node;
+    const double most = p2pi_longest_timeout(node->values);
 
-    return self->node->phase == P2PI_RUNNING ? p2pi_deadline_seconds(&self->of[i].deadline, minimum, maximum)
-                                             : fmax(minimum, maximum);
+    if (node->phase != P2PI_RUNNING || self->incoming[i].received < self->incoming[i].len)
+        return most;
+    return p2pi_deadline_seconds(&self->of[i].deadline, fmin(node->values->round_timeout + node->congestion, most),
+                                 most);
 }
 
 double
@@ -122,7 +155,7 @@ p2pi_failure_detector_confirmed(const p2pi_failure_detector *self)
         if (node->edges[i].standing == P2PI_LIVE)
             self->column[count++] = p2pi_failure_detector_seconds(self, i);
     return count > p2pi_doubted(node) ? p2pi_quorum_value(node, self->column, count)
-                                      : fmax(node->values->round_timeout, node->values->round_timeout_most);
+                                      : p2pi_longest_timeout(node->values);
 }
 
 static int
@@ -133,8 +166,8 @@ explain_silence(const p2pi_incoming *message, double seconds)
     if (message->received == message->len)
         return p2pi_because(1, "silent for %s", time.s);
     return p2pi_because(
-        1, "silent for %s after %zu of the %zu bytes of a message; if its line is slow, raise round-timeout", time.s,
-        message->received, message->len);
+        1, "silent for %s after %zu of the %zu bytes of a message; if its line is slow, raise round-timeout-most",
+        time.s, message->received, message->len);
 }
 
 /*

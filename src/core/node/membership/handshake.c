@@ -366,8 +366,9 @@ p2pi_handshake_wait(p2pi_handshake *self, double started)
         return P2P_OK;
     list_missing(self, missing);
     if (waited > timeout)
-        return p2p_fail(P2P_ETIMEDOUT, "node %u: the swarm is not complete after %s: %s", node->rank,
-                        p2p_quantity_format(P2P_TIME, timeout).s, missing);
+        return p2p_fail(P2P_ETIMEDOUT, "node %u: the swarm is not complete after %s: %s%s", node->rank,
+                        p2p_quantity_format(P2P_TIME, timeout).s, missing,
+                        count_missing(self) == 0 ? "; if the lines are slow, raise connect-timeout" : "");
     p2pi_node_log(node, 2, "waiting for %s (for up to %s)", missing,
                   p2p_quantity_format(P2P_TIME, ceil(fmax(node->values->connect_timeout - waited, 0))).s);
     if (self->log_after == warn_after)

@@ -38,9 +38,9 @@ is_wanted(const p2pi_node_state *node, size_t i)
 static double
 pause_of(const p2pi_node_state *node, int attempts)
 {
-    const p2pi_description *v = node->values;
+    const double most = p2pi_longest_timeout(node->values);
     const double timeout =
-        node->phase == P2PI_RUNNING ? v->round_timeout : fmax(v->round_timeout, v->round_timeout_most);
+        node->phase == P2PI_RUNNING ? fmin(node->values->round_timeout + node->congestion, most) : most;
 
     return ldexp(fmax(timeout, PAUSE_LEAST), attempts < DOUBLINGS_MAX ? attempts : DOUBLINGS_MAX);
 }

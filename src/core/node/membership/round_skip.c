@@ -60,7 +60,7 @@ is_far_ahead(const p2pi_round_skip *self, size_t i)
     const p2pi_node_state *node = self->node;
 
     return self->of[i].round > (uint64_t)node->round + FAR &&
-           node->now - self->of[i].received_at <= fmax(node->values->round_timeout, node->values->round_timeout_most);
+           node->now - self->of[i].received_at <= p2pi_longest_timeout(node->values);
 }
 
 int

@@ -249,6 +249,26 @@ p2pi_machine_abandon(p2pi_machine *self, p2p_status status)
     close_down(self);
 }
 
+/* Byzantine nodes could read slowly, so the last f neighbours get only one timeout. */
+bool
+p2pi_machine_drain(const p2pi_machine *self, p2pi_drain *drain, double now)
+{
+    const p2pi_node_state *node = &self->node;
+    size_t neighbours = 0;
+    size_t unsent = 0;
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const size_t bytes = p2pi_takes_part(node, i) ? p2pi_link_unsent(node->link, i) : 0;
+
+        neighbours += bytes > 0;
+        unsent += bytes;
+    }
+    if (drain->unsent == 0 || (unsent != drain->unsent && neighbours > p2pi_doubted(node)))
+        drain->until = now + p2pi_longest_timeout(node->values);
+    drain->unsent = unsent;
+    return unsent > 0;
+}
+
 int
 p2pi_ending_ok(p2pi_machine *self, p2p_status status)
 {
@@ -367,7 +387,7 @@ is_held_up(const p2pi_machine *self, double seconds)
 /*
  * Returns 1 if a stopped node no longer tries to end after the same round as the others. No node can be in its rounds
  * before this node has an engine, because the last agreement needs its numbers. A round waits long enough for a
- * neighbour that must itself wait for the timeout of a failed node.
+ * neighbour that must itself wait for the timeout of a failed node, and for the vectors that are arriving.
  */
 static int
 stops_alone(const p2pi_machine *self)
@@ -376,7 +396,7 @@ stops_alone(const p2pi_machine *self)
 
     if (self->node.phase < P2PI_RUNNING)
         return self->engine == NULL || self->node.now - self->end.requested_at > v->round_timeout;
-    return is_held_up(self, 2 * fmax(v->round_timeout, v->round_timeout_most));
+    return is_held_up(self, 2 * p2pi_longest_timeout(v) + self->node.congestion);
 }
 
 static int

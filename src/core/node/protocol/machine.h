@@ -112,6 +112,15 @@ p2p_status p2pi_machine_serve(p2pi_machine *self);
 /** End at once, without callback and checkpoint. P2P_OK: the node leaves. Else it fails with the last message. */
 void p2pi_machine_abandon(p2pi_machine *self, p2p_status status);
 
+/** The wait for the last long messages of a node that has ended. It is zeroed at first. */
+typedef struct {
+    size_t unsent; /* bytes at the last call */
+    double until;  /* end of the wait, unless more bytes leave */
+} p2pi_drain;
+
+/** Update the wait. Returns false if the neighbours that take part have all long messages. */
+bool p2pi_machine_drain(const p2pi_machine *self, p2pi_drain *drain, double now);
+
 /** With seats: take the signed cards of a description. P2P_EPROTO, P2P_EIO, P2P_ENOMEM. */
 p2p_status p2pi_machine_admit(p2pi_machine *self, const p2p_swarm *swarm);
 /** Returns the description of the node once after its members have changed, else NULL. The link needs their keys. */

@@ -199,6 +199,19 @@ p2pi_tunnel_redial(p2pi_tunnel *self)
     pthread_mutex_unlock(&self->lock);
 }
 
+size_t
+p2pi_tunnel_unsent(p2pi_tunnel *self)
+{
+    size_t bytes;
+
+    if (self == NULL)
+        return 0;
+    pthread_mutex_lock(&self->lock);
+    bytes = self->far >= 0 ? p2pi_os_unsent_bytes(self->far) : 0;
+    pthread_mutex_unlock(&self->lock);
+    return bytes;
+}
+
 int
 p2pi_tunnel_trouble(p2pi_tunnel *self, char *line, size_t cap)
 {

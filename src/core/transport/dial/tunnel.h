@@ -23,6 +23,8 @@ void p2pi_tunnel_close(p2pi_tunnel **self, double linger);
 
 /** End the connection, so that the thread dials again. One that is receiving bytes stays. self may be NULL. */
 void p2pi_tunnel_redial(p2pi_tunnel *self);
+/** Returns the bytes that the other end of its connection has not acknowledged. self may be NULL. */
+size_t p2pi_tunnel_unsent(p2pi_tunnel *self);
 /** Returns 1 and the reason, if the proxy or the relay has failed in the last attempt. self may be NULL. */
 int p2pi_tunnel_trouble(p2pi_tunnel *self, char *line, size_t cap);
 

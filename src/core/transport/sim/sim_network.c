@@ -38,8 +38,10 @@ typedef struct {
 
 /* To a neighbour. */
 typedef struct {
-    double free_at; /* end of the last transmission at the bandwidth of the connection */
-    double done_at; /* end of the last transmission, also on the lines */
+    double free_at;      /* end of the last transmission at the bandwidth of the connection */
+    double done_at;      /* end of the last transmission, also on the lines */
+    double long_done_at; /* the same for the last long message */
+    size_t long_len;
 } connection;
 
 typedef struct {
@@ -238,6 +240,10 @@ arrival_of(sim_link *from, size_t neighbour, size_t len)
     const double begun = fmax(start, c->done_at);
 
     c->done_at = fmax(fmax(begun, carried), fmax(sent, received));
+    if (p2pi_pieces(len) > 0) {
+        c->long_done_at = c->done_at;
+        c->long_len = len;
+    }
     return (arrival){ begun + slow * self->links.latency, c->done_at + slow * self->links.latency };
 }
 
@@ -346,6 +352,15 @@ send_reply(p2pi_link *link, p2pi_packet *packet)
     return carry(self, from->node, self->reply_to, (arrival){ time, time }, packet);
 }
 
+static size_t
+count_unsent(p2pi_link *link, size_t neighbour)
+{
+    const sim_link *from = (sim_link *)link;
+    const connection *c = &from->connections[neighbour];
+
+    return c->long_done_at > from->network->now ? c->long_len : 0;
+}
+
 /* There are no connections. */
 static int
 no_origin(p2pi_link *link)
@@ -366,8 +381,8 @@ reconnect_nothing(p2pi_link *link, size_t neighbour)
     (void)link, (void)neighbour;
 }
 
-static const p2pi_link_vt link_vt = { make_packet, release_packet,     send_packet,      send_reply,
-                                      no_origin,   disconnect_nothing, reconnect_nothing };
+static const p2pi_link_vt link_vt = { make_packet, release_packet,     send_packet,       send_reply,
+                                      no_origin,   disconnect_nothing, reconnect_nothing, count_unsent };
 
 /* ---- the network */
 

@@ -13,25 +13,18 @@
 #include "core/transport/zmq/zmq_socket.h"
 
 #include <math.h>
-#include <poll.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-    PIECES_AT_ONCE = 256,
-    /* ZeroMQ has one limit for all frames of a socket, so a stranger can fill such a frame in its handshake. */
-    CURVE_FRAME_LIMIT = P2PI_PIECE_BYTES + 64
-};
+enum { PIECES_AT_ONCE = 256 };
 
 typedef struct {
     p2pi_link base;
     p2pi_zmq_server server;
     p2pi_zmq_own own;
     double linger;
-    double drain_most;    /* seconds */
-    atomic_size_t unsent; /* pieces */
     char listen[256];     /* the endpoint it is bound to */
     ino_t file;           /* of the local socket that it has made there; 0: none */
     int wait;             /* the router's receive timeout, as set */
@@ -89,6 +82,12 @@ send_reply(p2pi_link *link, p2pi_packet *packet)
            p2pi_zmq_share(self->server.router, &((p2pi_zmq_packet *)packet)->message, 0);
 }
 
+static size_t
+count_unsent(p2pi_link *link, size_t neighbour)
+{
+    return p2pi_zmq_peer_unsent(&((zmq_link *)link)->peers[neighbour]);
+}
+
 /* ---- connections */
 
 static int
@@ -121,7 +120,7 @@ reconnect(p2pi_link *link, size_t neighbour)
 }
 
 static const p2pi_link_vt link_vt = { make_packet, release_packet,    send_packet, send_reply,
-                                      find_origin, disconnect_origin, reconnect };
+                                      find_origin, disconnect_origin, reconnect,   count_unsent };
 
 /* ---- receiving */
 
@@ -498,7 +497,7 @@ p2pi_zmq_bind(p2pi_link *link)
 static p2p_status
 open_router(zmq_link *self, const p2pi_zmq_config *config)
 {
-    const size_t frame = self->secure && self->bound > CURVE_FRAME_LIMIT ? CURVE_FRAME_LIMIT : self->bound;
+    const size_t frame = p2pi_zmq_frame_limit(config->listen, self->bound);
     void *s = self->server.router =
         p2pi_zmq_socket(self->server.context, ZMQ_ROUTER, config->listen, frame, config->linger);
     int ok = s != NULL && p2pi_zmq_set(s, ZMQ_ROUTER_MANDATORY, 1) &&
@@ -535,7 +534,6 @@ set_own(zmq_link *self, const p2pi_zmq_config *config)
     self->own = (p2pi_zmq_own){ self->server.router, self->listen, .timeout = config->timeout,
                                 .linger = config->linger, .direct = config->direct };
     self->own.rank = config->rank;
-    self->own.unsent = &self->unsent;
     self->own.is_outbound = p2pi_endpoint_is_outbound(config->listen);
     if (config->identity != NULL)
         self->own.identity = *config->identity;
@@ -569,7 +567,6 @@ p2pi_zmq_open(p2pi_link **out, const p2pi_zmq_config *config)
     self->bound = config->message_bound;
     self->degree = config->degree;
     self->linger = config->linger;
-    self->drain_most = config->drains ? INFINITY : 0;
     self->has_pieces = strncmp(config->listen, "inproc://", 9) != 0;
     self->secure = config->identity != NULL;
     self->items = (zmq_pollitem_t *)(self->peers + self->degree);
@@ -595,28 +592,9 @@ p2pi_zmq_linger(p2pi_link *link, double seconds)
     if (self == NULL)
         return;
     self->linger = fmin(seconds, P2PI_LINGER_MOST);
-    self->drain_most = fmin(seconds, self->drain_most);
     for (size_t i = 0; i <= self->degree; i++)
         p2pi_zmq_set(i < self->degree ? self->peers[i].dealer : self->server.router, ZMQ_LINGER,
                      (int)(self->linger * 1000));
-}
-
-/* Wait while pieces leave. If they stop, the time for all messages is used up. */
-static void
-drain(zmq_link *self)
-{
-    size_t unsent = atomic_load(&self->unsent);
-    double left_at = p2pi_clock();
-    const double deadline = left_at + self->drain_most;
-
-    while (unsent > 0 && p2pi_clock() < fmin(left_at + self->linger, deadline)) {
-        poll(NULL, 0, 1);
-        if (atomic_load(&self->unsent) < unsent)
-            left_at = p2pi_clock();
-        unsent = atomic_load(&self->unsent);
-    }
-    if (unsent > 0)
-        p2pi_zmq_linger(&self->base, 0);
 }
 
 void
@@ -627,8 +605,6 @@ p2pi_zmq_close(p2pi_link **link)
 
     if (self == NULL)
         return;
-    if (self->drain_most > 0)
-        drain(self);
     deadline = p2pi_clock() + self->linger;
     p2pi_os_watch_destroy(&self->watch);
     for (size_t i = 0; i < self->degree; i++) {

@@ -44,7 +44,6 @@ typedef struct {
     size_t burst;         /* maximum number of messages to a neighbour in one hop */
     size_t helpers;       /* I/O threads of its own context, in addition to the first one */
     double linger;        /* seconds for queued messages to leave after the link is closed */
-    int drains;           /* this time begins again with each piece that leaves */
     double timeout;       /* seconds without an acknowledgement by TCP until a connection is made again; 0: 2 */
     p2pi_link_client client;
 } p2pi_zmq_config;
@@ -58,9 +57,9 @@ p2p_status p2pi_zmq_open(p2pi_link **out, const p2pi_zmq_config *config);
  * @return P2P_OK: the link is bound; P2P_ETIMEDOUT: not yet; P2P_EIO.
  */
 p2p_status p2pi_zmq_bind(p2pi_link *self);
-/** Limit the whole time of p2pi_zmq_close. `linger` becomes this time, or P2PI_LINGER_MOST. self may be NULL. */
+/** Change `linger`, to at most P2PI_LINGER_MOST. self may be NULL. */
 void p2pi_zmq_linger(p2pi_link *self, double seconds);
-/** Waits for queued messages to leave, as `linger` and `drains` allow. */
+/** Waits at most `linger` seconds for queued messages to leave. A long message may need more; see p2pi_link_unsent. */
 void p2pi_zmq_close(p2pi_link **self);
 
 /**

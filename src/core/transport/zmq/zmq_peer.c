@@ -2,9 +2,11 @@
 
 #include "core/base/clock.h"
 #include "core/base/fail.h"
+#include "core/base/os/os_descriptor.h"
 #include "core/transport/endpoint.h"
 #include "core/transport/host_name.h"
 #include "core/transport/pair_secret.h"
+#include "core/transport/traffic.h"
 #include "core/transport/zmq/zmq_socket.h"
 
 #include <math.h>
@@ -20,6 +22,8 @@ enum {
     FAILURES_MIN = 3 /* consecutive handshakes that fail without a reason before this is reported */
 };
 
+enum { NEW_CONNECTION = ZMQ_EVENT_CONNECTED | ZMQ_EVENT_ACCEPTED }; /* a DEALER accepts that of its tunnel */
+
 static int
 is_in_process(const p2pi_zmq_peer *self)
 {
@@ -31,7 +35,7 @@ is_in_process(const p2pi_zmq_peer *self)
 int
 p2pi_zmq_peer_send(p2pi_zmq_peer *self, p2pi_zmq_packet *packet)
 {
-    p2pi_zmq_way_out way = { self->dealer, NULL, self->own->rank, self->own->unsent };
+    p2pi_zmq_way_out way = { self->dealer, NULL, self->own->rank, &self->pieces };
 
     /* After the removal of a key, ZeroMQ keeps the connection for a moment. */
     if (self->secure && self->key[0] == '\0')
@@ -42,7 +46,32 @@ p2pi_zmq_peer_send(p2pi_zmq_peer *self, p2pi_zmq_packet *packet)
         way.socket = self->own->router;
         way.id = &self->inbound.id;
     }
+    self->sends_pieces |= p2pi_pieces(packet->base.len) > 0;
     return p2pi_zmq_pieces_send(&way, packet);
+}
+
+/* ZeroMQ may still hold pieces for a connection that has ended. It never sends them. */
+static size_t
+unsent_at(const p2pi_zmq_peer *self, int fd, uint64_t socket, p2pi_tunnel *tunnel)
+{
+    if (socket == 0 || p2pi_os_connection_id(fd) != socket)
+        return 0;
+    return atomic_load(&self->pieces) * P2PI_PIECE_BYTES + p2pi_os_unsent_bytes(fd) + p2pi_tunnel_unsent(tunnel);
+}
+
+/* The bytes in the kernel count too. It discards them if a closed socket receives anything, such as a heartbeat. */
+size_t
+p2pi_zmq_peer_unsent(p2pi_zmq_peer *self)
+{
+    const p2pi_accepted *inbound = &self->inbound.connection;
+    size_t bytes;
+
+    if (!self->sends_pieces)
+        return 0;
+    bytes = self->inbound.sends ? unsent_at(self, inbound->fd, inbound->socket, self->incoming)
+                                : unsent_at(self, self->outbound.fd, self->outbound.socket, self->outgoing);
+    self->sends_pieces = bytes > 0;
+    return bytes;
 }
 
 static void
@@ -126,11 +155,17 @@ translate(p2pi_zmq_peer *self, int seen, p2pi_link_event *event)
 static int
 next_event(p2pi_zmq_peer *self)
 {
-    const int held = self->held;
-    int value;
+    int seen = self->held;
+    int fd;
 
     self->held = 0;
-    return held != 0 || self->monitor == NULL ? held : p2pi_zmq_event(self->monitor, &value);
+    if (seen != 0 || self->monitor == NULL)
+        return seen;
+    while ((seen = p2pi_zmq_event(self->monitor, &fd)) & NEW_CONNECTION) {
+        self->outbound.fd = fd;
+        self->outbound.socket = p2pi_os_connection_id(fd);
+    }
+    return seen;
 }
 
 /* A relay or a forwarded port also accepts connections for a neighbour that has ended, but nobody answers them. */
@@ -154,10 +189,11 @@ static int
 is_lost(p2pi_zmq_peer *self)
 {
     const p2pi_accepted *inbound = &self->inbound.connection;
+    const double patience = fmax(self->own->linger, self->at_router.packet != NULL ? self->own->timeout : 0);
 
     if (inbound->socket == 0 || p2pi_accepted_look(inbound) == P2PI_ACCEPTED_CLOSED || is_answered_again(self))
         return 1;
-    if (p2pi_clock() - fmax(self->lost_at, self->piece_at) < self->own->linger)
+    if (p2pi_clock() - fmax(self->lost_at, self->piece_at) < patience)
         return 0;
     if (self->incoming != NULL && self->inbound.alone_since == 0)
         p2pi_accepted_close(inbound);
@@ -308,10 +344,11 @@ p2pi_zmq_peer_plan(p2pi_zmq_peer *self, const p2pi_zmq_member *member)
 static int
 watch(p2pi_zmq_peer *self, void *context)
 {
-    return is_in_process(self) || p2pi_zmq_monitor(&self->monitor, context, self->dealer,
-                                                   ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |
-                                                       ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
-                                                       ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_DISCONNECTED);
+    return is_in_process(self) ||
+           p2pi_zmq_monitor(&self->monitor, context, self->dealer,
+                            NEW_CONNECTION | ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |
+                                ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL |
+                                ZMQ_EVENT_DISCONNECTED);
 }
 
 p2p_status
@@ -319,7 +356,8 @@ p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_own *own, 
                    size_t i)
 {
     const char *endpoint = config->peers[i].endpoint;
-    void *s = self->dealer = p2pi_zmq_socket(context, ZMQ_DEALER, endpoint, config->message_bound, config->linger);
+    const size_t frame = p2pi_zmq_frame_limit(endpoint, config->message_bound);
+    void *s = self->dealer = p2pi_zmq_socket(context, ZMQ_DEALER, endpoint, frame, config->linger);
 
     zmq_msg_init(&self->inbound.id);
     zmq_msg_init(&self->pieces_id);

@@ -9,7 +9,8 @@
  * compute the tokens of these connections.
  *
  * A neighbour that ends closes its ROUTER while its last messages are still on their way. The loss of the DEALER therefore
- * becomes an event only when the connection of the neighbour ends too, or after `linger` seconds without a piece.
+ * becomes an event only when the connection of the neighbour ends too, or after `linger` seconds without a piece. In the middle
+ * of a long message, this time is `timeout`.
  */
 #ifndef P2PI_ZMQ_PEER_H
 #define P2PI_ZMQ_PEER_H
@@ -28,8 +29,7 @@ typedef struct {
     uint32_t rank;
     double timeout, linger;
     int direct;
-    int is_outbound;       /* it accepts no connections, so its DEALERs receive */
-    atomic_size_t *unsent; /* pieces that ZeroMQ holds */
+    int is_outbound; /* it accepts no connections, so its DEALERs receive */
 } p2pi_zmq_own;
 
 typedef struct {
@@ -59,6 +59,12 @@ typedef struct {
         int sends;                /* it replaces the DEALER */
         int has_short;            /* its last message was short, and has come after p2pi_zmq_peer_save_packets */
     } inbound;
+    struct { /* the last connection of the DEALER */
+        int fd;
+        uint64_t socket; /* p2pi_os_connection_id; 0: none */
+    } outbound;
+    bool sends_pieces;                      /* a long message may not have arrived yet */
+    atomic_size_t pieces;                   /* that ZeroMQ holds */
     p2pi_zmq_assembly at_dealer, at_router; /* long messages that are arriving */
     zmq_msg_t pieces_id;                    /* routing id of the connection of at_router */
 } p2pi_zmq_peer;
@@ -72,6 +78,8 @@ void p2pi_zmq_peer_close_tunnels(p2pi_zmq_peer *self, double deadline);
 
 /** Send without waiting. Returns 0 if there is no connection, or if its queue is full. */
 int p2pi_zmq_peer_send(p2pi_zmq_peer *self, p2pi_zmq_packet *packet);
+/** As p2pi_link_unsent. */
+size_t p2pi_zmq_peer_unsent(p2pi_zmq_peer *self);
 /** The ROUTER has received a message of the neighbour. Returns 1 if its connection replaces the DEALER from now on. */
 int p2pi_zmq_peer_received(p2pi_zmq_peer *self, zmq_msg_t *id, const p2pi_zmq_packet *first_frame);
 /** A piece of a long message of the neighbour has arrived. */

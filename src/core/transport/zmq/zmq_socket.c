@@ -86,6 +86,15 @@ p2pi_zmq_set_identity(void *socket, const p2p_identity *identity)
            zmq_setsockopt(socket, ZMQ_CURVE_SECRETKEY, identity->secret_key, Z85_KEY + 1) == 0;
 }
 
+/* A queue has room for the pieces of many messages, so it must not take as many whole ones. CURVE adds some bytes. */
+size_t
+p2pi_zmq_frame_limit(const char *endpoint, size_t longest)
+{
+    enum { LIMIT = P2PI_PIECE_BYTES + 64 };
+
+    return longest < LIMIT || strncmp(endpoint, "inproc://", 9) == 0 ? longest : LIMIT;
+}
+
 /* Limits hold from the moment a socket is bound or connected, so they are set before. */
 void *
 p2pi_zmq_socket(void *context, int type, const char *endpoint, size_t bound, double linger)
@@ -126,11 +135,6 @@ p2pi_zmq_apply(int (*call)(void *, const char *), void *socket, const char *endp
     return call(socket, endpoint) == 0;
 }
 
-/*
- * Keepalive does not run while bytes are unacknowledged, and TCP repeats them for 15 minutes. Only a new connection
- * resolves the name again, and finds a neighbour that has another address. Heartbeats would wait behind long messages.
- * TCP doubles the pause between its attempts to connect, so a long attempt would miss the end of a partition.
- */
 /* ZeroMQ counts each piece as a message. It adds the limits of two queues in an int. */
 static int
 in_pieces(size_t messages, size_t longest)
@@ -138,6 +142,11 @@ in_pieces(size_t messages, size_t longest)
     return (int)fmin((double)messages * (double)(1 + p2pi_pieces(longest)), INT_MAX / 4);
 }
 
+/*
+ * Keepalive does not run while bytes are unacknowledged, and TCP repeats them for 15 minutes. Only a new connection
+ * resolves the name again, and finds a neighbour that has another address. Heartbeats would wait behind long messages.
+ * TCP doubles the pause between its attempts to connect, so a long attempt would miss the end of a partition.
+ */
 int
 p2pi_zmq_limit(void *socket, size_t burst, size_t longest, double timeout)
 {

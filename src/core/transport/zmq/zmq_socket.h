@@ -38,6 +38,8 @@ int p2pi_zmq_set_identity(void *socket, const p2p_identity *identity);
  * @return the socket, or NULL with the reason in zmq_errno().
  */
 void *p2pi_zmq_socket(void *context, int type, const char *endpoint, size_t bound, double linger);
+/** Returns the bytes of the longest frame. ZeroMQ has one limit for a socket, so it also holds for handshakes. */
+size_t p2pi_zmq_frame_limit(const char *endpoint, size_t longest);
 /** Close a socket and its monitor. Both may be NULL. */
 void p2pi_zmq_socket_close(void *socket, void *monitor);
 /** Call zmq_bind, zmq_connect, zmq_unbind or zmq_disconnect. Returns 0 after an error. */
