@@ -30,6 +30,15 @@ for page in "$man"/*.[1357]; do
     fi
 done
 
+# The man of Debian uses groff, which garbles a table that is too wide for a terminal.
+if command -v groff >/dev/null 2>&1; then
+    for page in "$man"/*.[1357]; do groff -mdoc -Tutf8 -rLL=78n -z "$page" 2>&1; done | grep "break line" >out
+    [ ! -s out ]
+    result $? "groff fits the pages into 80 columns"
+else
+    skip "groff fits the pages into 80 columns" "no groff"
+fi
+
 # doc/GLOSSARY.md has the standard terms for these words.
 (cd "$SRCDIR" && ! grep -rIniwE 'liars?|bears?|borne|rooms?|anew|alike|owes?|owed|whoever|dealt' man include src apps doc) >out
 result $? "the pages and the sources use no retired word"
