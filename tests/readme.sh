@@ -9,9 +9,12 @@ guide=$SRCDIR/man/p2popt-sites.7
 sed -n '/^\.Sh REAL NODES/,/^\.Ed/p' "$SRCDIR/man/p2popt-tutorial.7" | sed '1,/^\.Bd/d; $d; s/\\e/\\/; s/ node\$i/ tutorial$i/' >>script
 sed -n '/^\.Dl p2popt run --study/ s|^\.Dl \(.*\)|(cd examples/hospitals \&\& \1)|p; s|^\.Dl \(p2popt run\) |\1 examples/hospitals/ulm/|p' "$guide" >>script
 echo "sh examples/hospitals/three-sites.sh >again 2>&1" >>script
+cp -R home/examples/hospitals home/later && sed -i 's|--label outcome|--study ../study.yaml|' home/later/three-sites.sh || exit 99
+echo "sh later/three-sites.sh >later/output 2>&1" >>script
 (export XDG_STATE_HOME="$work/home/.local/state" && fix_noise home/examples/hospitals/*/patients.csv) || exit 99
 check "the examples run" runs
 check "the hospitals run a second time" said home/again "the study is complete"
+check "the hospitals run after another study of their tables" said home/later/output "the study is complete"
 nodes_converge() { for i in 0 1 2 3; do said "home/$1$i/model.json" '"reached": true' || return; done; }
 check "the nodes of the README converge" nodes_converge node
 check "the nodes of the tutorial converge" nodes_converge tutorial

@@ -1,10 +1,12 @@
 #!/bin/sh
 # Three folders stand for three machines. Ulm invites the others, and each site writes patients-model/model.json.
+# The patients are invented, so the sites accept the findings that an earlier study of these tables can cause.
 cd "$(dirname "$0")" || exit
-(cd ulm && p2popt invite --nodes 3 patients.csv --label outcome --name ulm --host 127.0.0.1 --yes --force) | {
+set -- --yes --accept-findings --force
+(cd ulm && p2popt invite --nodes 3 patients.csv --label outcome --name ulm --host 127.0.0.1 "$@") | {
     for site in bonn hof; do
         read -r ticket || exit
-        (cd $site && p2popt join "$ticket" patients.csv --name $site --yes --force >log 2>&1) &
+        (cd $site && p2popt join "$ticket" patients.csv --name $site "$@" >log 2>&1 || tail -n 1 log >&2) &
     done
     cat && wait
 }
