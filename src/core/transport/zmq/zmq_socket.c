@@ -86,7 +86,7 @@ p2pi_zmq_set_identity(void *socket, const p2p_identity *identity)
            zmq_setsockopt(socket, ZMQ_CURVE_SECRETKEY, identity->secret_key, Z85_KEY + 1) == 0;
 }
 
-/* A queue has room for the pieces of many messages, so it must not take as many whole ones. CURVE adds some bytes. */
+/* A queue can hold the pieces of many messages, so it must not take as many whole ones. CURVE adds some bytes. */
 size_t
 p2pi_zmq_frame_limit(const char *endpoint, size_t longest)
 {
