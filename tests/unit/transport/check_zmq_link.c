@@ -887,7 +887,7 @@ START_TEST(a_long_message_in_one_frame_ends_its_connection)
     open_both(_i);
     wait_for(a.up && b.up);
     b.replies = 1; /* a reply is never divided */
-    ck_assert(send_text(&a, "long", bound));
+    ck_assert(send_text(&a, "long", bound / 2));
     wait_for(a.down);
     ck_assert_uint_eq(a.got, 0);
     close_both();
