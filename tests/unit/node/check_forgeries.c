@@ -60,7 +60,6 @@ write_payload(uint8_t *bytes, p2pi_kind kind, const p2pi_machine *receiver, cons
         memset(bytes + P2PI_STATE_PREFIX_BYTES, 1, p2pi_engine_traits_of(receiver->engine)->shared);
         return P2PI_STATE_PREFIX_BYTES + p2pi_engine_traits_of(receiver->engine)->shared;
     case P2PI_COMMON_REQUEST:
-        bytes[sizeof(uint64_t)] = (uint8_t)below(2);
         return sizeof(uint64_t) + below(2);
     case P2PI_COMMON:
         bytes[0] = (uint8_t)below(2);

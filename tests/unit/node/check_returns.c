@@ -154,9 +154,9 @@ START_TEST(a_transfer_fails)
 
     restart(1 << LAST, _i % 2, what, KEYS(SLOW_SGD, graphs[is_star]));
     expect_one_model(what == GIVER_DIES);
-    if (what == STATE_IS_SLOW)
+    if (what == STATE_IS_SLOW || what == REQUEST_IS_LOST)
         ck_assert_uint_eq(seen.copies[LAST], 1);
-    else if (what != GIVER_DIES)
+    else if (what == STATE_IS_LOST)
         ck_log(&out, "its state was lost in transit");
 }
 END_TEST

@@ -5,8 +5,8 @@
 /* A neighbour may still want the copy of the last round, while this node restores an edge and then leads. */
 enum { COPIES = 3 };
 
-/* A request is a digest and one byte, which is 1 for a probe. A reply is the digest, and then the state or nothing. */
-enum { DIGEST_BYTES = 8, REQUEST_BYTES = DIGEST_BYTES + 1 };
+/* A request is a digest. A reply is the digest, and then the state or nothing. */
+enum { DIGEST_BYTES = 8 };
 
 typedef struct {
     p2pi_packet *packet; /* a whole COMMON; NULL: none */
@@ -22,7 +22,7 @@ struct p2pi_common_state {
     size_t giver;
     uint64_t wanted; /* the digest that the giver has announced */
     struct {
-        bool may_request[COPIES];
+        bool has_got[COPIES];
         bool has_restored;
         uint32_t restored_in;
         uint64_t digest;
@@ -72,7 +72,7 @@ p2pi_common_state_store(p2pi_common_state *self, uint64_t digest, size_t len)
     if (place_of(self, digest) < COPIES)
         return NULL;
     for (size_t i = 0; i < self->node->near.degree; i++)
-        self->of[i].may_request[self->next] = false;
+        self->of[i].has_got[self->next] = false;
     self->next = (self->next + 1) % COPIES;
     p2pi_packet_release(self->node, &copy->packet);
     *copy = (state_copy){ .packet = p2pi_outbox_packet(self->outbox, &h, NULL), .digest = digest };
@@ -90,7 +90,8 @@ p2pi_common_state_announce(p2pi_common_state *self, size_t i, uint64_t digest)
     if (k == COPIES)
         return;
     self->copies[k].is_old = false;
-    self->of[i].may_request[k] = true;
+    if (self->node->edges[i].standing == P2PI_AWAITED)
+        self->of[i].has_got[k] = false;
 }
 
 p2pi_change
@@ -99,19 +100,18 @@ p2pi_common_state_serve(p2pi_common_state *self, const p2pi_node_message *messag
     const size_t i = message->from;
     p2pi_reader r = p2pi_reader_of(message->payload, message->header.payload);
     const size_t k = place_of(self, p2pi_read_uint(&r, DIGEST_BYTES));
-    const bool is_probe = p2pi_read_uint(&r, 1) != 0;
     bool is_sent;
 
-    if (message->header.payload != REQUEST_BYTES)
+    if (message->header.payload != DIGEST_BYTES)
         return p2pi_because(P2PI_INVALID, "common-request of %zu bytes: expected %d", message->header.payload,
-                            REQUEST_BYTES);
+                            DIGEST_BYTES);
     if (!p2pi_takes_part(self->node, i))
         return P2PI_NO_CHANGE;
-    if (is_probe || k == COPIES || !self->of[i].may_request[k])
+    if (k == COPIES || self->of[i].has_got[k])
         is_sent =
             p2pi_outbox_control(self->outbox, i, P2PI_COMMON, self->node->round, message->payload, DIGEST_BYTES);
     else {
-        self->of[i].may_request[k] = false;
+        self->of[i].has_got[k] = true;
         is_sent = p2pi_outbox_share(self->outbox, i, self->copies[k].packet);
     }
     return is_sent ? P2PI_NO_CHANGE : P2PI_UNREACHABLE;
@@ -148,12 +148,11 @@ p2pi_common_state_recall(p2pi_common_state *self, size_t i, uint64_t *digest)
 }
 
 static void
-send_request(p2pi_common_state *self, bool is_probe)
+send_request(p2pi_common_state *self)
 {
-    uint8_t bytes[REQUEST_BYTES];
+    uint8_t bytes[DIGEST_BYTES];
 
     write_digest(bytes, self->wanted);
-    bytes[DIGEST_BYTES] = is_probe;
     p2pi_outbox_control(self->outbox, self->giver, P2PI_COMMON_REQUEST, self->node->round, bytes, sizeof bytes);
 }
 
@@ -162,7 +161,7 @@ p2pi_common_state_request(p2pi_common_state *self, size_t i, uint64_t digest)
 {
     self->giver = i;
     self->wanted = digest;
-    send_request(self, false);
+    send_request(self);
 }
 
 size_t
@@ -172,10 +171,10 @@ p2pi_common_state_giver(const p2pi_common_state *self)
 }
 
 void
-p2pi_common_state_probe(p2pi_common_state *self, size_t i)
+p2pi_common_state_repeat(p2pi_common_state *self)
 {
-    if (i == self->giver)
-        send_request(self, true);
+    if (self->giver != P2PI_NOBODY && !p2pi_is_arriving(self->node, self->giver))
+        send_request(self);
 }
 
 void

@@ -5,8 +5,8 @@
  * state, and has another digest, sends a COMMON_REQUEST, and waits for the COMMON. The giver does not wait. It is at
  * most one hop ahead of that neighbour, so it keeps a copy until the end of the next round.
  *
- * Each announcement allows one copy. While a node waits, it answers each heartbeat of the giver with a probe. The reply
- * to a probe has no state. It arrives after the state, unless the request or the state was lost.
+ * A neighbour gets each copy only once, unless its edge is restored again. It repeats its request while nothing arrives.
+ * The further replies have no state. They arrive after the state, unless it was lost.
  */
 #ifndef P2PI_COMMON_STATE_H
 #define P2PI_COMMON_STATE_H
@@ -23,7 +23,7 @@ void p2pi_common_state_clear(p2pi_common_state *self);
 
 /** Returns space for a new copy of len bytes, which the caller fills. NULL: the copy exists, or there is no memory. */
 uint8_t *p2pi_common_state_store(p2pi_common_state *self, uint64_t digest, size_t len);
-/** Neighbour i gets the digest, and may request the copy once. */
+/** Neighbour i gets the digest, and may then request the copy. */
 void p2pi_common_state_announce(p2pi_common_state *self, size_t i, uint64_t digest);
 /** Reply to a COMMON_REQUEST. */
 p2pi_change p2pi_common_state_serve(p2pi_common_state *self, const p2pi_node_message *message);
@@ -41,8 +41,8 @@ bool p2pi_common_state_recall(p2pi_common_state *self, size_t i, uint64_t *diges
 void p2pi_common_state_request(p2pi_common_state *self, size_t i, uint64_t digest);
 /** The neighbour for whose state this node waits, or P2PI_NOBODY. */
 size_t p2pi_common_state_giver(const p2pi_common_state *self);
-/** Neighbour i has sent a heartbeat: send a probe if it is the giver. */
-void p2pi_common_state_probe(p2pi_common_state *self, size_t i);
+/** At a tick: repeat the request, if there is one. */
+void p2pi_common_state_repeat(p2pi_common_state *self);
 /** Wait no longer for the state of neighbour i. */
 void p2pi_common_state_cancel(p2pi_common_state *self, size_t i);
 /** Process a COMMON. P2PI_ACCEPTED: the wait is over, and the payload of the message is now the state alone. */

@@ -238,7 +238,6 @@ take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
     p2pi_round_skip_note(self->round_skip, message);
     if (self->node.patient && restore != P2PI_NEVER && message->header.round == restore)
         hurry_to(self, restore);
-    p2pi_common_state_probe(self->common_state, message->from);
     if (self->stalls != NULL)
         p2pi_stalls_take(self->stalls, message, &heartbeat);
     return self->node.edges[message->from].standing == P2PI_AWAITED ? p2pi_members_overdue(self->members, message)

@@ -167,6 +167,8 @@ p2pi_round_tick(p2pi_machine *self)
             p2pi_members_invite(self->members, i);
         p2pi_handshake_greet(self->handshake, i);
     }
+    if (heartbeat_due)
+        p2pi_common_state_repeat(self->common_state);
     check_mean(self);
     if (p2pi_link_state_review(self->link_state))
         p2pi_changes_graph(self);
