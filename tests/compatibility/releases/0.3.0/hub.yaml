@@ -117,8 +117,8 @@ admitter: ""
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "-{V%B?#-OSkz-Cf(?xEX{W8QdrI!h?.Uv0<(#5pN"
-    signing-key: "x<3-w7]iViXr<=4zi9s5b@+F!(@rmb3G^Q}cw2L2"
+    key: "u:ucs9Wm0O@e7{n0IS)pR.%X{C^+h%57fFHnzAhJ"
+    signing-key: ".nY0lIug1Az-:6#2C7Yp}bJ+GgFQ3c5?wcqQ6S@m"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "t6!^Vp4-%VwA(l&(9UQW&qJbp0+%6<dvR7D9gwul"
-    signing-key: "71:TFh2AsA&u30e2u<qMZp%9l9ipgOVZ6)l]=eSX"
+    key: "z%swCW$t7G135K2*@I)7t/vJABQ+3sOF!+R7hov2"
+    signing-key: "<*?8USvR]lk.*({=]K7?5L^o[yQbz6*X9-(?C9dg"
