@@ -1,10 +1,9 @@
 """Prints the rows of `make bench BENCH=torch`. See README.md.
 
-Usage: torch_bench.py [--quick] [PART]...   Parts: link, size, slow-node, modem (default: these four), costs, compressors.
+Usage: torch_bench.py [--quick] [PART]...   Parts: link, size, slow-node (default: these three), costs, compressors.
 --quick takes a few steps of each training. It only shows that the benchmark runs.
 """
 
-import dataclasses
 import logging
 import statistics
 import sys
@@ -12,7 +11,6 @@ import sys
 import torch_compressors
 import torch_costs
 import torch_links
-import torch_modem
 import torch_slow_node
 import torch_training
 
@@ -115,33 +113,7 @@ def slow_node():
             row(f"slow node, {name}, computing", data, 100 * busy, "%")
 
 
-# ---- a language model over slow lines
-
-TIME_LIMIT = 1.25  # times that of DDP
-PAYLOAD_SHARE = 0.85  # of a line. Headers take 5 %, and the line is idle while the nodes encode and mix
-
-TINY_MODEL = {"steps": 10, "width": 8, "blocks": 1}
-
-
-def modem():
-    """The yardstick is DDP on loopback. The traffic on loopback gives the slowest line that can keep the time."""
-    text, results = torch_modem.read_text(), []
-
-    def run(setting, name):
-        result = torch_modem.measure(dataclasses.replace(setting, **TINY_MODEL) if QUICK else setting, *text)
-        results.append(result)
-        progress(name, setting.system, result)
-        row(f"language, {setting.system}, loss", name, result.loss, "nat/char", results[0].loss)
-        row(f"language, {setting.system}, time", name, result.seconds, "s", results[0].seconds)
-        return result
-
-    torch_links.unlimited()
-    limit = TIME_LIMIT * run(torch_modem.DDP, "loopback").seconds
-    run(torch_modem.POWERSGD, "loopback")
-    slowest = 8 * run(torch_modem.FREQUENT, "loopback").sent / PAYLOAD_SHARE / limit
-    for bits, setting in (slowest, torch_modem.FREQUENT), (56e3, torch_modem.RARE):
-        torch_links.lines(int(bits))
-        run(setting, f"{bits / 1000:.0f} kbit/s")
+# ---- costs, and compressors
 
 
 def costs():
@@ -176,16 +148,14 @@ PARTS = {
     "link": link,
     "size": size,
     "slow-node": slow_node,
-    "modem": modem,
     "costs": costs,
     "compressors": compressors,
 }
-SHAPED = "link", "modem"
 
 if __name__ == "__main__":
     logging.getLogger("p2popt").setLevel(logging.ERROR)
-    for part in [word for word in sys.argv[1:] if word != "--quick"] or ["link", "size", "slow-node", "modem"]:
-        if part in SHAPED and not torch_links.is_in_namespace():
+    for part in [word for word in sys.argv[1:] if word != "--quick"] or ["link", "size", "slow-node"]:
+        if part == "link" and not torch_links.is_in_namespace():
             torch_links.run_in_namespace(__file__, part, *["--quick"] * QUICK)
         else:
             PARTS[part]()

@@ -4,7 +4,6 @@ import os
 import subprocess
 import sys
 
-HOSTS = [f"127.0.0.{2 + rank}" for rank in range(4)]
 _MARK = "P2POPT_BENCH_NAMESPACE"
 
 
@@ -32,14 +31,3 @@ def unlimited():
 def shared(bits):
     """All packets of all processes share this many bits per second."""
     _configure(1500, f"tc qdisc add dev lo root tbf rate {bits} burst 16kb latency 2s")
-
-
-def lines(bits):
-    """Each of HOSTS receives this many bits per second, with the headers. Other addresses have no limit."""
-    commands = ["tc qdisc add dev lo root handle 1: htb"]
-    for number, host in enumerate(HOSTS, 1):
-        commands += [
-            f"tc class add dev lo parent 1: classid 1:{number} htb rate {bits} burst 3000 cburst 3000 quantum 1514",
-            f"tc filter add dev lo parent 1: protocol ip u32 match ip dst {host} flowid 1:{number}",
-        ]
-    _configure(1500, *commands)

@@ -48,7 +48,8 @@ class Optimizer(torch.optim.Optimizer):
     """Wraps torch optimizers for local steps or gossip. The nodes combine their updates by the method of the swarm.
 
     With different data at the nodes, the mean of the updates of Adam and similar optimizers is biased, and the
-    wrapper logs a warning. `DataParallel` averages gradients instead.
+    wrapper logs a warning. `DataParallel` averages gradients instead. For slow links, follow the recipe in
+    p2popt-python(7): other settings with rare rounds can be worse than one node alone.
 
     The node connects at the first forward pass, so `load_state_dict` can come before. All nodes then take one model.
     A node that joins later gets the current model. `param_groups`, `state`, hooks and all other public attributes
