@@ -337,6 +337,21 @@ log_reach(p2pi_link_state *self, uint32_t *marks)
                       reached, n, failed);
 }
 
+/* While a new member joins, it may report that its edges are still down. That is no failure. */
+static void
+await_new_members(p2pi_link_state *self, const uint32_t *reached)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (uint32_t seat = 0; seat < node->values->seats; seat++) {
+        const size_t i = p2pi_neighbour_of(node, seat);
+        const bool has_arrived = !p2pi_link_state_is_new(self, seat) || (i != P2PI_NOBODY && node->edges[i].was_up);
+
+        if (!reached[seat] && !has_arrived && !p2pi_absences_has(&self->absences, seat))
+            p2pi_absences_seat(&self->absences, node, seat);
+    }
+}
+
 static void
 update_graph(p2pi_link_state *self)
 {
@@ -349,6 +364,7 @@ update_graph(p2pi_link_state *self)
     self->graph->changed_at = node->now;
     self->graph->diameter = bound_diameter(self);
     if (marks != NULL) {
+        await_new_members(self, marks);
         p2pi_absences_update(&self->absences, node, marks);
         p2pi_broken_edges_update(&self->broken, marks);
     }
