@@ -69,11 +69,11 @@ check "an inexact method gets a smaller step size" tune --nodes 4 --problem quad
     --gap 1e-2 --rounds 1000
 patient() {
     for graph in complete star; do
-        best latency=0.1,line=1000 --nodes 3 --problem quadratic:dim=3000 --topology $graph --method gd --trials 2 >long.out &&
+        best latency=0.1,line=1000 --nodes 3 --problem quadratic:dim=2000 --topology $graph --method gd --trials 2 >long.out &&
             said long.out "--round-timeout 600" || return 1
     done
 }
-check "long messages get a longer timeout" patient
+check "a line that is too slow for one piece gets a longer timeout" patient
 attack() {
     tune --nodes 5 --problem ridge:lambda=0.1 --data sample:heart --byzantine sign-flip@3 --gap 1e-2 --trials 3 >attack.out &&
         said attack.out "--aggregator 'arc|trimmed-mean'" "--byzantine sign-flip@3"
