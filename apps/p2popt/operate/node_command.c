@@ -348,7 +348,7 @@ on_check(void *user, const p2p_report *r)
     if (!run->replaces)
         st = earlier_result_keep(run->request->output, run->request->rank);
     run->replaces = st == P2P_OK;
-    if (st == P2P_OK && (st = write_model(run, outcome)) == P2P_OK)
+    if (st == P2P_OK && write_model(run, outcome) == P2P_OK)
         run->has_checked = 1;
     else
         on_log(run, 1, r->rank, p2p_last_error());

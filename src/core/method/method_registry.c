@@ -42,8 +42,8 @@ p2pi_method_is_built_in(const p2p_method *table)
 }
 
 /* The labels of methods.def. A repository must belong to an author of the paper. */
-#define RUN(repository) "against the code of its authors, which we have run: github.com/" repository
-#define READ(repository) "against the code of its authors, which we have only read: github.com/" repository
+#define RUN(repository) ("against the code of its authors, which we have run: github.com/" repository)
+#define READ(repository) ("against the code of its authors, which we have only read: github.com/" repository)
 #define EQUATIONS "against its published equations"
 #define RECONSTRUCTION "as a reconstruction from the abstract"
 #define OWN "as our own design"
