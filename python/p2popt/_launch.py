@@ -5,6 +5,7 @@ import contextlib
 import dataclasses
 import datetime
 import logging
+import math
 import os
 import socket
 import threading
@@ -122,8 +123,10 @@ def interruptible(start: Callable[[], Any], seconds: float | None = None) -> Any
         thread.start()
     except RuntimeError:  # Python 3.12 starts no thread while the program ends
         return start()
-    if not concurrent.futures.wait([result], seconds).done:
-        return None
+    deadline = time.monotonic() + (math.inf if seconds is None else seconds)
+    while not concurrent.futures.wait([result], 0.1).done:  # a signal does not always end a wait
+        if time.monotonic() > deadline:
+            return None
     thread.join()
     return result.result()
 
