@@ -4,6 +4,7 @@
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/base/sized.h"
+#include "core/node/common/node_state.h"
 #include "core/swarm/description.h"
 #include "core/swarm/thread_count.h"
 #include "core/transport/traffic.h"
@@ -117,7 +118,7 @@ p2pi_drive_link(p2pi_link **out, const p2p_node_config *config, void *context, p
         .helpers = count_helpers(limits, config, near.degree),
         .linger = fmin(v->round_timeout, P2PI_LINGER_MOST),
         /* Long messages fill the line, and a healthy connection may then stand still. */
-        .timeout = p2pi_pieces(limits.longest) > 0 ? fmax(v->round_timeout, v->round_timeout_most) : v->round_timeout,
+        .timeout = p2pi_pieces(limits.longest) > 0 ? p2pi_longest_timeout(v) : v->round_timeout,
         .direct = config->swarm->is_launched,
         .client = client,
     };

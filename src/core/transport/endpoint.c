@@ -54,3 +54,9 @@ p2pi_endpoint_is_local(const char *endpoint)
         return 0;
     return rest[0] == ':' && p2pi_address_port(rest + 1) != 0;
 }
+
+int
+p2pi_endpoint_is_in_process(const char *endpoint)
+{
+    return strncmp(endpoint, "inproc://", 9) == 0;
+}

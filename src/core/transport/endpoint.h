@@ -14,4 +14,7 @@ int p2pi_endpoint_is_outbound(const char *endpoint);
 /** Returns 1 if only this machine can reach the endpoint. */
 int p2pi_endpoint_is_local(const char *endpoint);
 
+/** Returns 1 if the endpoint connects threads of one process. */
+int p2pi_endpoint_is_in_process(const char *endpoint);
+
 #endif

@@ -152,15 +152,15 @@ read_sender(zmq_link *self, p2pi_zmq_packet *packet, uint32_t *sender)
     return p2pi_zap_rank(self->server.zap, key + 1) == *sender;
 }
 
-/* What one message of ZeroMQ has brought. */
+/* The result of one receive call. */
 typedef enum { GOT_NOTHING, GOT_PIECE, GOT_LAST_PIECE, GOT_MESSAGE, GOT_INVALID } receipt;
 
-/* The first frame of a message, and where it comes from. */
+/* The first frame of a message, and its sender. */
 typedef struct {
     void *socket;
     p2pi_zmq_packet *frame;
     uint32_t sender;
-    p2pi_zmq_peer *peer;         /* whose pieces it may belong to; NULL: none */
+    p2pi_zmq_peer *peer;         /* the neighbour that sends pieces on this connection; NULL: none */
     p2pi_zmq_assembly *assembly; /* of that peer */
 } delivery;
 
@@ -567,7 +567,7 @@ p2pi_zmq_open(p2pi_link **out, const p2pi_zmq_config *config)
     self->bound = config->message_bound;
     self->degree = config->degree;
     self->linger = config->linger;
-    self->has_pieces = strncmp(config->listen, "inproc://", 9) != 0;
+    self->has_pieces = !p2pi_endpoint_is_in_process(config->listen);
     self->secure = config->identity != NULL;
     self->items = (zmq_pollitem_t *)(self->peers + self->degree);
     self->server = (p2pi_zmq_server){ config->context, .shares_context = config->context != NULL };

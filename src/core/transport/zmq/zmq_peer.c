@@ -24,12 +24,6 @@ enum {
 
 enum { NEW_CONNECTION = ZMQ_EVENT_CONNECTED | ZMQ_EVENT_ACCEPTED }; /* a DEALER accepts that of its tunnel */
 
-static int
-is_in_process(const p2pi_zmq_peer *self)
-{
-    return strncmp(self->endpoint, "inproc://", 9) == 0;
-}
-
 /* ---- messages */
 
 int
@@ -40,7 +34,7 @@ p2pi_zmq_peer_send(p2pi_zmq_peer *self, p2pi_zmq_packet *packet)
     /* After the removal of a key, ZeroMQ keeps the connection for a moment. */
     if (self->secure && self->key[0] == '\0')
         return 0;
-    if (is_in_process(self))
+    if (p2pi_endpoint_is_in_process(self->endpoint))
         return p2pi_zmq_share(self->dealer, &packet->message, 0);
     if (self->inbound.sends) {
         way.socket = self->own->router;
@@ -344,7 +338,7 @@ p2pi_zmq_peer_plan(p2pi_zmq_peer *self, const p2pi_zmq_member *member)
 static int
 watch(p2pi_zmq_peer *self, void *context)
 {
-    return is_in_process(self) ||
+    return p2pi_endpoint_is_in_process(self->endpoint) ||
            p2pi_zmq_monitor(&self->monitor, context, self->dealer,
                             NEW_CONNECTION | ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |
                                 ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL |
@@ -368,7 +362,8 @@ p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_own *own, 
     plan_endpoint(self, endpoint, config->peers[i].relay);
     memcpy(self->endpoint, self->next_endpoint, sizeof self->endpoint);
     if (s != NULL &&
-        p2pi_zmq_limit(s, config->burst, is_in_process(self) ? 0 : config->message_bound, config->timeout) &&
+        p2pi_zmq_limit(s, config->burst, p2pi_endpoint_is_in_process(self->endpoint) ? 0 : config->message_bound,
+                       config->timeout) &&
         p2pi_zmq_set(s, ZMQ_IMMEDIATE, 1) && p2pi_zmq_set(s, ZMQ_RECONNECT_IVL, RECONNECT_FIRST) &&
         p2pi_zmq_set(s, ZMQ_RECONNECT_IVL_MAX, RECONNECT_MOST) &&
         set_keys(self, config->identity, config->peers[i].key) && watch(self, context))

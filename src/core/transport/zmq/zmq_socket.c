@@ -2,6 +2,7 @@
 
 #include "core/base/fail.h"
 #include "core/base/host.h"
+#include "core/transport/endpoint.h"
 #include "core/transport/host_name.h"
 #include "core/transport/traffic.h"
 
@@ -92,7 +93,7 @@ p2pi_zmq_frame_limit(const char *endpoint, size_t longest)
 {
     enum { LIMIT = P2PI_PIECE_BYTES + 64 };
 
-    return longest < LIMIT || strncmp(endpoint, "inproc://", 9) == 0 ? longest : LIMIT;
+    return longest < LIMIT || p2pi_endpoint_is_in_process(endpoint) ? longest : LIMIT;
 }
 
 /* Limits hold from the moment a socket is bound or connected, so they are set before. */
