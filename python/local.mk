@@ -16,6 +16,7 @@ python_modules = \
 	%D%/p2popt/_study.py \
 	%D%/p2popt/_swarm_run.py \
 	%D%/p2popt/_units.py \
+	%D%/p2popt/_waiting.py \
 	%D%/p2popt/aggregator.py \
 	%D%/p2popt/averager.py \
 	%D%/p2popt/coefficients.py \

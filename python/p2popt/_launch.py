@@ -1,19 +1,17 @@
 """A start without files: the key and the port of this process, and the all-gather through the store of torchrun."""
 
-import concurrent.futures
 import contextlib
 import dataclasses
 import datetime
 import logging
-import math
 import os
 import socket
-import threading
 import time
 import weakref
 from typing import Any, Callable, Iterator, Sequence
 
 from ._library import ffi, lib, sized, text
+from ._waiting import interruptible
 from .errors import InvalidArgument, Refused, Timeout, check
 
 Gather = Callable[[bytes], Sequence[bytes]]
@@ -103,32 +101,6 @@ def gathered(handle: Any, gather: Gather, rank: int, nodes: int, **names: str | 
     if not 0 <= rank < nodes:
         raise InvalidArgument(f"rank {rank}: expected 0 to {nodes - 1}")
     return _start(handle, call, **names)
-
-
-def interruptible(start: Callable[[], Any], seconds: float | None = None) -> Any:
-    """Python handles Ctrl-C only between calls of the library, so another thread makes a long call.
-
-    If the call has not ended after `seconds`, it continues, and the result is None.
-    """
-    result: concurrent.futures.Future[Any] = concurrent.futures.Future()
-
-    def call() -> None:
-        try:
-            result.set_result(start())
-        except Exception as error:
-            result.set_exception(error)
-
-    thread = threading.Thread(target=call, daemon=True)
-    try:
-        thread.start()
-    except RuntimeError:  # Python 3.12 starts no thread while the program ends
-        return start()
-    deadline = time.monotonic() + (math.inf if seconds is None else seconds)
-    while not concurrent.futures.wait([result], 0.1).done:  # a signal does not always end a wait
-        if time.monotonic() > deadline:
-            return None
-    thread.join()
-    return result.result()
 
 
 def launched(handle: Any, interface: str | None) -> tuple[int, Seat]:

@@ -9,6 +9,7 @@ from typing import Any, Callable
 from . import _units
 from ._launch import Seat
 from ._library import ffi, lib, sized, text
+from ._waiting import next_of
 from .errors import InvalidArgument, check, new
 
 Approve = Callable[[str, str], bool]
@@ -140,7 +141,7 @@ class Meeting:
             try:
                 result = thread.submit(function, *arguments)
                 result.add_done_callback(lambda _: self._calls.put(None))
-                while (call := self._calls.get()) is not None:
+                while (call := next_of(self._calls)) is not None:
                     call()
             finally:
                 self._is_over = True

@@ -1,11 +1,11 @@
 """Runs a whole swarm in this process. The monitor of the library joins the reports of its nodes."""
 
-import concurrent.futures
 from typing import Any
 
 import numpy as np
 
 from ._library import ffi, lib, pointer, sized, text
+from ._waiting import stoppable
 from .errors import Diverged, check, kept, new
 from .node import end_name, log_callback
 from .swarm import Swarm
@@ -27,11 +27,7 @@ class SwarmRun:
         self._stop, self._error = ffi.new("int *"), None
         self.rows: list[dict[str, float]] = []
         self.x = np.zeros(lib.p2p_objective_dim(objective))
-        with concurrent.futures.ThreadPoolExecutor(1) as thread:  # only a waiting main thread can handle Ctrl-C
-            try:
-                thread.submit(self._run, transport, byzantine, start).result()
-            finally:
-                self._stop[0] = 1
+        stoppable(lambda: self._run(transport, byzantine, start), self._stop)
 
     def _run(self, transport: str, byzantine: str | None, start: Any) -> None:
         on_round = ffi.callback("void(void *, p2p_round_figures *)", self._add_row, onerror=self._fail)

@@ -1,6 +1,5 @@
 """Problems in which each node has its own variables; see p2popt-local(7)."""
 
-import concurrent.futures
 import contextlib
 import dataclasses
 import operator
@@ -11,6 +10,7 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from ._library import array_of, ffi, lib, pointer, reals, sized
+from ._waiting import stoppable
 from .errors import InvalidArgument, RunEnded, check, new
 from .node import end_name, log_callback, open_node
 from .swarm import Setting, Swarm
@@ -216,9 +216,5 @@ def solve_local(
         make = run.callback("p2p_status(void *, size_t, p2p_problem **)", problem_of, lib.P2P_EUSER)
         run.check(lib.p2p_swarm_run(config, transport.encode(), ffi.NULL, make, run.stop))
 
-    with concurrent.futures.ThreadPoolExecutor(1) as thread:  # only a waiting main thread can handle Ctrl-C
-        try:
-            thread.submit(work).result()
-        finally:
-            run.stop[0] = 1
+    stoppable(work, run.stop)
     return run.results(range(len(problems)))

@@ -17,9 +17,9 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from . import _meeting, _units
-from ._launch import interruptible
 from ._library import array_of, ffi, lib, sized, text, vector
 from ._member import delayed_interrupt, is_in_callback, node_callback
+from ._waiting import interruptible
 from .errors import InvalidArgument, RunEnded, check
 from .swarm import Swarm
 from .verdict import Verdict, verdict_of, warn_unless_converged

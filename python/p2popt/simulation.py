@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Callable, TypeVar
 
 from . import _units, results
 from ._library import ffi, lib
+from ._waiting import wait_for
 from .errors import InvalidArgument, check, new
 from .swarm import Host, Swarm
 
@@ -104,7 +105,7 @@ class _Scheduler(Host):
                 self._error = error
             self._pass_turn()
             try:
-                concurrent.futures.wait(calls)
+                wait_for(calls)
             except BaseException as interruption:
                 self._error = interruption
         if self._error is not None:

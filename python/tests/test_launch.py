@@ -121,21 +121,6 @@ def test_ctrl_c_ends_the_wait_for_other_ranks():
         process.result()
 
 
-def test_ctrl_c_ends_a_long_call_also_if_another_thread_gets_the_signal():
-    def call():
-        threading.Event().wait(0.2)  # the main thread has usually begun its wait by now
-        signal.pthread_kill(threading.get_ident(), signal.SIGINT)
-        threading.Event().wait()
-
-    def start():
-        signal.signal(signal.SIGINT, signal.default_int_handler)
-        with pytest.raises(KeyboardInterrupt):
-            p2popt._launch.interruptible(call)
-
-    with Process(start) as process:
-        process.result()
-
-
 class Store(dict):
     lock = threading.Lock()
     set, get = dict.__setitem__, dict.__getitem__

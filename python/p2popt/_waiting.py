@@ -1,0 +1,67 @@
+"""Long calls of the library that Ctrl-C can end.
+
+Python handles a signal only in the main thread, and only between calls of the library. So another thread makes the call.
+A signal that this thread gets does not end a wait of the main thread. So each wait has a timeout, and is repeated.
+"""
+
+import concurrent.futures
+import contextlib
+import math
+import queue
+import threading
+import time
+from typing import Any, Callable, Collection, TypeVar
+
+T = TypeVar("T")
+
+_SLICE = 0.1  # seconds of one wait
+
+
+def wait_for(calls: Collection[concurrent.futures.Future[Any]], seconds: float = math.inf) -> bool:
+    """Return whether all calls have ended within the seconds."""
+    deadline = time.monotonic() + seconds
+    while concurrent.futures.wait(calls, _SLICE).not_done:
+        if time.monotonic() > deadline:
+            return False
+    return True
+
+
+def next_of(items: queue.SimpleQueue[T]) -> T:
+    while True:
+        with contextlib.suppress(queue.Empty):
+            return items.get(timeout=_SLICE)
+
+
+def stoppable(work: Callable[[], None], stop: Any) -> None:
+    """Call `work`, which must end when the C flag `stop` is set. Ctrl-C sets the flag, and waits for this end."""
+    with concurrent.futures.ThreadPoolExecutor(1) as thread:
+        try:
+            call = thread.submit(work)
+            wait_for([call])
+        finally:
+            stop[0] = 1
+    call.result()
+
+
+def interruptible(start: Callable[[], Any], seconds: float | None = None) -> Any:
+    """Return the result of a call that cannot be stopped. After Ctrl-C, the call continues.
+
+    If the call has not ended after `seconds`, it also continues, and the result is None.
+    """
+    result: concurrent.futures.Future[Any] = concurrent.futures.Future()
+
+    def call() -> None:
+        try:
+            result.set_result(start())
+        except Exception as error:
+            result.set_exception(error)
+
+    thread = threading.Thread(target=call, daemon=True)
+    try:
+        thread.start()
+    except RuntimeError:  # Python 3.12 starts no thread while the program ends
+        return start()
+    if not wait_for([result], math.inf if seconds is None else seconds):
+        return None
+    thread.join()
+    return result.result()
