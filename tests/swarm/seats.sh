@@ -8,6 +8,8 @@ check "a swarm grows from 3 to 12, loses a member, and follows a restart and a n
 check "a run with empty seats ends without a warning, and lists its members" seats founders
 check "the status counts and names the present members" seats status
 check "a member that joins late is no failed site" seats failed_sites
+check "a SIGHUP is not lost while the node reads its table" seats hangup_while_reading
+check "a SIGHUP does not revive a node after SIGTERM" seats hangup_after_termination
 check "a new column or level is refused, and the swarm goes on" seats other_columns
 check "a removed key stays removed after a restart" seats removal
 check "a member that is cut off names the remedy" seats cut_off

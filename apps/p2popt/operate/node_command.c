@@ -67,7 +67,8 @@ typedef struct {
 
 static p2p_node *volatile running;
 static const node_run *volatile reading; /* set while the node is made, which reads its data */
-static volatile sig_atomic_t reloads;    /* the node leaves only to read its table again */
+static volatile sig_atomic_t reloads;    /* SIGHUP has asked a service to read its table again */
+static volatile sig_atomic_t signalled;  /* another signal has asked the site to leave */
 static volatile sig_atomic_t has_rounds; /* the rounds have begun, so there is a model to lose */
 
 /* Reading data can take long and cannot be interrupted. No result exists yet, so the process ends at once. */
@@ -97,14 +98,11 @@ on_signal_of_run(int number)
 static void
 on_signal(int number)
 {
-    static volatile sig_atomic_t signalled;
-
     if (reading != NULL)
         end_while_reading(reading);
     if (signalled && !has_rounds)
         signals_die(number);
     signalled = 1;
-    reloads = 0;
     p2p_node_suspend(running);
 }
 
@@ -630,6 +628,9 @@ run_node(node_run *run)
         st = make_node(run, &config, &node);
     running = node;
     reading = NULL;
+    /* A signal can come while no node exists. After SIGHUP, the table may have changed during the reading. */
+    if (reloads || signalled)
+        p2p_node_suspend(node);
     if (st == P2P_OK)
         st = open_services(run, node);
     if (st == P2P_OK && run->request->page.wanted)
@@ -751,6 +752,13 @@ dry_run(node_run *run)
     return st == P2P_OK ? command_flush(&node_command) : command_failure(&node_command, st);
 }
 
+/* SIGHUP does not undo another end. */
+static int
+must_reload(void)
+{
+    return reloads && !signalled && p2p_node_end(running) == P2P_END_LEFT;
+}
+
 /* The node starts again, and rejoins the swarm. Its checkpoints would belong to the old rows. */
 static void
 prepare_reload(node_run *run)
@@ -779,7 +787,7 @@ real_run(node_run *run)
     if (run->request->report_fd >= 0 || run->request->is_quiet)
         progress_quiet();
     log_file_open(run->request->log); /* after an error, prepare_files tries again and withdraws the node */
-    while ((st = run_node(run)) == P2P_OK && reloads)
+    while ((st = run_node(run)) == P2P_OK && must_reload())
         prepare_reload(run);
     return p2p_swarm_study(run->swarm) != NULL ? conclude_study(run, st) : conclude(run, st);
 }

@@ -185,6 +185,37 @@ def failed_sites():
     assert 0 not in failed(first) and 2 in failed(late)
 
 
+def hangup_while_reading():
+    """The node reads its old rows from a pipe, while the new table replaces this pipe."""
+    first, second = sites = found(2, "--seats", "4", *SERVICE)
+    node, table = second.processes["node"], second.folder / "t.csv"
+    reach_optimum(sites)
+    old_rows = table.read_text()
+    table.unlink()
+    os.mkfifo(table)
+    node.send_signal(signal.SIGHUP)
+    with open(table, "w") as pipe:
+        table.unlink()
+        second.write(150)
+        node.send_signal(signal.SIGHUP)
+        pipe.write(old_rows)
+    reach_optimum(sites)
+    assert first.run("stop", "m/control")[0] == 0
+    assert [site.ends() for site in sites] == [0, 0]
+
+
+def hangup_after_termination():
+    """Both signals are pending when the process continues. Linux then calls the handler of SIGTERM first."""
+    _, second = sites = found(2, "--seats", "4", *SERVICE)
+    reach_optimum(sites)
+    second.processes["node"].send_signal(signal.SIGSTOP)
+    os.waitpid(second.processes["node"].pid, os.WUNTRACED)
+    for number in signal.SIGTERM, signal.SIGHUP, signal.SIGCONT:
+        second.processes["node"].send_signal(number)
+    until(lambda: second.processes["node"].poll() is not None or "reads its table again" in second.log())
+    assert "reads its table again" not in second.log()
+
+
 def other_columns():
     def write(site, column="ward", level="west"):
         rows = [f"{a},{['east', level][b > 0]},{y}\n" for a, b, _, y in site.rows]
