@@ -66,12 +66,6 @@ typedef struct {
     double rejected; /* fraction of its coordinates that the rule has left out. 1 for a refused vector */
 } p2p_share;
 
-/**
- * Get the shares of the last apply that returned P2P_OK: count + 1 entries in the order of its weights, owned by self.
- * Rules that sort each coordinate examine up to 16 coordinates, which change with p2p_aggregator_round.
- */
-P2P_API const p2p_share *p2p_aggregator_shares(const p2p_aggregator *self);
-
 /** The means over the rounds of a run, for the vectors of one site. See "SHARES" in p2popt-aggregators(7). */
 typedef struct {
     uint32_t rank;

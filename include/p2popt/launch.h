@@ -70,9 +70,6 @@ typedef p2p_status p2p_gather_fn(void *user, const void *own, size_t length, voi
 P2P_API p2p_status p2p_swarm_gather(p2p_swarm *swarm, size_t rank, size_t nodes, p2p_gather_fn *gather,
                                     p2p_launch *launch);
 
-/** Give the nodes of a start to another description without nodes, for a run with other settings. P2P_EINVAL. */
-P2P_API p2p_status p2p_swarm_copy_nodes(p2p_swarm *swarm, const p2p_swarm *from);
-
 #ifdef __cplusplus
 }
 #endif

@@ -123,9 +123,7 @@ P2P_API p2p_status p2p_problem_new(p2p_problem **out, const char *spec, const p2
  * @return P2P_OK; P2P_EINVAL: a member of the table is missing or invalid; P2P_EPARSE: the set; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_problem_callback(p2p_problem **out, const p2p_problem_vt *table, void *user, p2p_dtype type);
-/** Return self for one more owner, in the same thread. Each owner calls p2p_problem_destroy, and the last one frees it. */
-P2P_API p2p_problem *p2p_problem_share(p2p_problem *self);
-/** Give up a problem, and set the pointer to NULL. The last owner frees the problem. *self may be NULL. */
+/** Free a problem, and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_problem_destroy(p2p_problem **self);
 
 /** Returns the number of entries of x, over all layers. */

@@ -40,6 +40,8 @@ P2P_API int p2p_share_warning(const p2p_site_share *site, char *text, size_t cap
 /** Returns the name of a state: "connecting", "live", "absent", "refused", "gone". */
 P2P_API const char *p2p_neighbour_state_name(p2p_neighbour_state state);
 
+/** Return self for one more owner, in the same thread. Each owner calls p2p_problem_destroy, and the last one frees it. */
+P2P_API p2p_problem *p2p_problem_share(p2p_problem *self);
 /** One line on how a classifier reads the labels, such as its positive class. "": it takes them as they are. */
 P2P_API const char *p2p_problem_notice(const p2p_problem *self);
 /**

@@ -18,6 +18,9 @@ P2P_API p2p_status p2p_swarm_to_text(const p2p_swarm *self, char **text);
 /** A new description with the keys of another one, and without nodes. It can be changed. P2P_ENOMEM. */
 P2P_API p2p_status p2p_swarm_copy_settings(p2p_swarm **out, const p2p_swarm *from);
 
+/** Give the nodes of a start to another description without nodes, for a run with other settings. P2P_EINVAL. */
+P2P_API p2p_status p2p_swarm_copy_nodes(p2p_swarm *swarm, const p2p_swarm *from);
+
 /** The keys of a description (method, compressor, topology, rounds, ...), with types, defaults, ranges, help. */
 P2P_API const p2p_option *p2p_swarm_options(void);
 

@@ -186,7 +186,7 @@ p2p_aggregator_refused(const p2p_aggregator *self, const size_t **senders)
 }
 
 const p2p_share *
-p2p_aggregator_shares(const p2p_aggregator *self)
+p2pi_aggregator_shares(const p2p_aggregator *self)
 {
     return self->shares;
 }

@@ -34,4 +34,10 @@ void p2pi_shares_near_median(const p2pi_rule_input *rows, size_t cut, p2pi_scrat
  */
 void p2pi_shares_unmix(const double *matrix, size_t outputs, const p2p_share *out, size_t inputs, p2p_share *in);
 
+/**
+ * Get the shares of the last apply that returned P2P_OK: count + 1 entries in the order of its weights, owned by self.
+ * Rules that sort each coordinate examine up to 16 coordinates, which change with p2p_aggregator_round.
+ */
+const p2p_share *p2pi_aggregator_shares(const p2p_aggregator *self);
+
 #endif

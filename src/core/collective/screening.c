@@ -2,6 +2,7 @@
 
 #include "core/aggregate/aggregator_family.h"
 #include "core/aggregate/columns.h"
+#include "core/aggregate/shares.h"
 #include "core/base/fail.h"
 
 #include <math.h>
@@ -88,7 +89,7 @@ apply(p2pi_screening *self, size_t count, p2p_vec z)
     p2p_aggregator_round(self->rule, self->group->seed, self->group->round);
     st = p2p_aggregator_apply(self->rule, self->vectors[0], count - 1, self->vectors + 1, self->weights, z);
     if (st == P2P_OK)
-        p2pi_share_tally_add(self->tally, count, self->members, p2p_aggregator_shares(self->rule));
+        p2pi_share_tally_add(self->tally, count, self->members, p2pi_aggregator_shares(self->rule));
     if (st != P2P_ENOTSUP)
         return st;
     p2p_vec_copy(z, self->vectors[0]);

@@ -3,6 +3,7 @@
 
 #include "cloud.h"
 #include "core/aggregate/aggregator_family.h"
+#include "core/aggregate/shares.h"
 
 #include <math.h>
 #include <string.h>
@@ -17,7 +18,7 @@ shares_of(const cloud *c, const char *spec, double *z, p2p_share *shares)
     ck_ok(p2p_aggregator_new(&rule, spec, c->count - 1, c->dim, P2P_F64));
     ck_ok(
         p2p_aggregator_apply(rule, c->row[0], c->count - 1, c->row + 1, c->weight, (p2p_vec){ z, c->dim, P2P_F64 }));
-    memcpy(shares, p2p_aggregator_shares(rule), c->count * sizeof *shares);
+    memcpy(shares, p2pi_aggregator_shares(rule), c->count * sizeof *shares);
     p2p_aggregator_destroy(&rule);
 }
 
@@ -86,10 +87,10 @@ START_TEST(equal_values_share_their_places_and_refused_vectors_keep_theirs)
     ck_ok(p2p_aggregator_new(&rule, "trimmed-mean:f=2", 5, 2, P2P_F64));
     ck_ok(p2p_aggregator_apply(rule, (p2p_view){ 0 }, 5, views, NULL, (p2p_vec){ z, 2, P2P_F64 }));
     for (size_t j = 1; j <= 5; j++) {
-        ck_assert_double_eq(p2p_aggregator_shares(rule)[j].share, kept[j] / 2);
-        ck_assert_double_eq(p2p_aggregator_shares(rule)[j].rejected, 1 - kept[j]);
+        ck_assert_double_eq(p2pi_aggregator_shares(rule)[j].share, kept[j] / 2);
+        ck_assert_double_eq(p2pi_aggregator_shares(rule)[j].rejected, 1 - kept[j]);
     }
-    ck_assert_double_eq(p2p_aggregator_shares(rule)[0].weight, 0);
+    ck_assert_double_eq(p2pi_aggregator_shares(rule)[0].weight, 0);
     p2p_aggregator_destroy(&rule);
 }
 END_TEST
@@ -111,7 +112,7 @@ START_TEST(the_rounds_examine_all_coordinates)
     for (uint32_t round = 0; round < 10; round++) {
         p2p_aggregator_round(rule, 0, round);
         ck_ok(p2p_aggregator_apply(rule, views[0], 2, views + 1, NULL, (p2p_vec){ z, DIM, P2P_F64 }));
-        sum += p2p_aggregator_shares(rule)[0].share;
+        sum += p2pi_aggregator_shares(rule)[0].share;
     }
     ck_assert_double_eq_tol(sum / 10, 0.1, 1e-12);
     p2p_aggregator_destroy(&rule);
@@ -165,7 +166,7 @@ START_TEST(cgc_clips_the_longest_vector_and_limits_the_weights)
     ck_assert_double_eq_tol(z[0], 3.0 / 3 + 2.0 / 9 * (1 + 0 - 3), 1e-12);
     ck_assert_double_eq_tol(z[1], 4.0 / 3 + 2.0 / 9 * (0 - 2 + 4), 1e-12);
     for (size_t j = 0; j < 4; j++)
-        ck_assert_double_eq(p2p_aggregator_shares(rule)[j].clipped, j == 3);
+        ck_assert_double_eq(p2pi_aggregator_shares(rule)[j].clipped, j == 3);
     p2p_aggregator_destroy(&rule);
 }
 END_TEST

@@ -3,6 +3,7 @@
 
 #include <math.h>
 #include <p2popt.h>
+#include <p2popt/unstable/node_details.h>
 #include <stdlib.h>
 
 enum { ROWS = 12, FEATURES = 3 };
