@@ -5,6 +5,7 @@
 #include "tables/data/profile_bytes.h"
 #include "tables/data/profile_sum.h"
 #include "tables/data/site_comparison.h"
+#include "tables/provider/repetition.h"
 #include "tables/provider/robust_columns.h"
 
 #include <math.h>
@@ -12,7 +13,6 @@
 #include <stdlib.h>
 
 enum { SUM, RESULT, DIFFERENCES, POSTS, ROW_BYTES = 4, REVISION_BYTES = 1, REVISION_MAX = 255 };
-static const double first_pause = 1, longest_pause = 16; /* seconds until a message is repeated */
 
 /* A checked copy of a payload. */
 typedef struct {
@@ -23,8 +23,7 @@ typedef struct {
 } profile_bytes;
 
 typedef struct {
-    uint32_t session; /* that has got the current message of this node; 0: none */
-    double sent_at, pause;
+    p2pi_repetition repetition;
     int waits; /* the neighbour has shown that it lacks the result */
 } column_peer;
 
@@ -186,7 +185,7 @@ static void
 send_again_to_all(p2pi_column_statistics *self)
 {
     for (size_t i = 0; i < self->node->near.degree; i++)
-        self->of[i].session = 0;
+        self->of[i].repetition.session = 0;
 }
 
 static const profile_bytes *
@@ -214,22 +213,22 @@ send_differences(p2pi_column_statistics *self, size_t i)
     return p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, bytes, (size_t)(w.at - bytes));
 }
 
-/* Returns 1 if the message was due and sent. The pause grows, and begins when no long message travels. */
+/* Returns 1 if the message was due and sent. */
 static int
 send_to(p2pi_column_statistics *self, size_t i)
 {
     const p2pi_node_state *node = self->node;
     const profile_bytes *m = message_for(self, i);
     column_peer *n = &self->of[i];
-    const int repeats = n->session == node->sessions[i].number;
 
-    if (repeats && (p2pi_is_sending(node, i) || p2pi_is_arriving(node, i)))
-        n->sent_at = node->now;
-    if ((repeats && (node->now < n->sent_at + n->pause || (self->accepted && !n->waits))) ||
-        !p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, m->bytes, m->len) || !send_differences(self, i))
+    if (!p2pi_repetition_is_due(&n->repetition, node, i))
         return 0;
-    *n = (column_peer){ node->sessions[i].number, node->now,
-                        repeats ? fmin(2 * n->pause, longest_pause) : first_pause, 0 };
+    if (p2pi_repetition_repeats(&n->repetition, node, i) && self->accepted && !n->waits)
+        return 0;
+    if (!p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, m->bytes, m->len) || !send_differences(self, i))
+        return 0;
+    p2pi_repetition_sent(&n->repetition, node, i);
+    n->waits = 0;
     return 1;
 }
 

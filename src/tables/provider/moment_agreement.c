@@ -4,6 +4,7 @@
 #include "core/base/fail.h"
 #include "core/node/byzantine/common_inputs.h"
 #include "tables/problems/column_moments.h"
+#include "tables/provider/repetition.h"
 
 #include <math.h>
 #include <sodium.h>
@@ -11,11 +12,9 @@
 #include <string.h>
 
 enum { POSTS = 4, WHITENER, REAL_BYTES = 8, LONGEST = 1 << 20 };
-static const double first_pause = 1, longest_pause = 16; /* seconds until a message is repeated */
 
 typedef struct {
-    uint32_t session; /* that has got the last message of this node; 0: none */
-    double sent_at, pause;
+    p2pi_repetition repetition;
     bool waits;                  /* it has asked for the whitener */
     uint8_t digest[P2PI_DIGEST]; /* of the last whitener that it has sent */
 } metric_peer;
@@ -165,18 +164,13 @@ send_to(p2pi_moment_agreement *self, size_t i)
 {
     const p2pi_node_state *node = self->node;
     metric_peer *n = &self->of[i];
-    const bool repeats = n->session == node->sessions[i].number;
 
-    if (repeats && (p2pi_is_sending(node, i) || p2pi_is_arriving(node, i)))
-        n->sent_at = node->now;
-    if ((repeats && node->now < n->sent_at + n->pause) || (self->is_done && !n->waits))
+    if (!p2pi_repetition_is_due(&n->repetition, node, i) || (self->is_done && !n->waits))
         return false;
     if (!p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, self->message,
                              self->is_done ? message_bytes(self) : 1))
         return false;
-    n->session = node->sessions[i].number;
-    n->sent_at = node->now;
-    n->pause = repeats ? fmin(2 * n->pause, longest_pause) : first_pause;
+    p2pi_repetition_sent(&n->repetition, node, i);
     n->waits = false;
     return true;
 }

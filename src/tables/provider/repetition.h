@@ -1,0 +1,45 @@
+/* When a message of the start is due at a neighbour: once for each session, and then after pauses that grow. */
+#ifndef P2PI_REPETITION_H
+#define P2PI_REPETITION_H
+
+#include "core/node/common/node_state.h"
+
+#include <math.h>
+
+enum { P2PI_FIRST_REPETITION = 1, P2PI_SLOWEST_REPETITION = 16 }; /* pauses, in seconds */
+
+typedef struct {
+    uint32_t session; /* that has got the current message of this node; 0: none */
+    double sent_at, pause;
+} p2pi_repetition;
+
+/** Returns true if the message has gone to the present session of neighbour i. */
+static inline bool
+p2pi_repetition_repeats(const p2pi_repetition *self, const p2pi_node_state *node, size_t i)
+{
+    return self->session == node->sessions[i].number;
+}
+
+/** Returns true if the message is due. A pause begins again while a long message travels on the edge. */
+static inline bool
+p2pi_repetition_is_due(p2pi_repetition *self, const p2pi_node_state *node, size_t i)
+{
+    if (!p2pi_repetition_repeats(self, node, i))
+        return true;
+    if (p2pi_is_sending(node, i) || p2pi_is_arriving(node, i))
+        self->sent_at = node->now;
+    return node->now >= self->sent_at + self->pause;
+}
+
+/** Record that the message was sent. */
+static inline void
+p2pi_repetition_sent(p2pi_repetition *self, const p2pi_node_state *node, size_t i)
+{
+    const bool repeats = p2pi_repetition_repeats(self, node, i);
+
+    self->pause = repeats ? fmin(2 * self->pause, P2PI_SLOWEST_REPETITION) : P2PI_FIRST_REPETITION;
+    self->session = node->sessions[i].number;
+    self->sent_at = node->now;
+}
+
+#endif
