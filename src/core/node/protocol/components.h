@@ -251,4 +251,11 @@ p2pi_must_show_life(const p2pi_machine *self)
     return self->clock.due - self->clock.alive_at > self->node.values->round_timeout / 3;
 }
 
+/** Returns 1 if neighbour i is absent, and its grace has not ended. */
+static inline int
+p2pi_may_return(const p2pi_machine *self, size_t i)
+{
+    return !p2pi_takes_part(&self->node, i) && p2pi_link_state_grace(self->link_state, i) > 0;
+}
+
 #endif

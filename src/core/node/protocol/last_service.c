@@ -4,12 +4,6 @@
 #include <p2popt/unstable/units.h>
 
 static bool
-may_return(const p2pi_machine *self, size_t i)
-{
-    return !p2pi_takes_part(&self->node, i) && p2pi_link_state_grace(self->link_state, i) > 0;
-}
-
-static bool
 owes_bye(const p2pi_machine *self, size_t i)
 {
     return self->node.grace > 0 && p2pi_takes_part(&self->node, i) && !self->node.edges[i].leaving;
@@ -25,7 +19,7 @@ p2pi_last_service_begin(p2pi_machine *self)
     self->run.waits_since = node->now;
     for (size_t i = 0; i < node->near.degree; i++) {
         self->node.stays |= owes_bye(self, i);
-        if (!may_return(self, i))
+        if (!p2pi_may_return(self, i))
             continue;
         self->node.stays = true;
         p2pi_members_set(self->members, i, node->edges[i].standing); /* the edge needs no restore round */
@@ -38,7 +32,7 @@ p2pi_last_service_begin(p2pi_machine *self)
 bool
 p2pi_last_service_awaits(const p2pi_machine *self, size_t i)
 {
-    return self->node.stays && may_return(self, i);
+    return self->node.stays && p2pi_may_return(self, i);
 }
 
 bool

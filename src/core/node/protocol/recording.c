@@ -225,7 +225,7 @@ misses_neighbour(const p2pi_machine *self, size_t i)
         return false;
     if (self->node.phase < P2PI_RUNNING)
         return !p2pi_handshake_is_done(self->handshake, i);
-    return !p2pi_takes_part(&self->node, i) && p2pi_link_state_grace(self->link_state, i) > 0;
+    return p2pi_may_return(self, i);
 }
 
 static void

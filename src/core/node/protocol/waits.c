@@ -161,15 +161,9 @@ log_pause(const p2pi_machine *self)
 }
 
 static int
-has_grace(const p2pi_machine *self, size_t i)
-{
-    return !p2pi_takes_part(&self->node, i) && p2pi_link_state_grace(self->link_state, i) > 0;
-}
-
-static int
 awaits_neighbour(const p2pi_machine *self)
 {
-    return self->node.phase == P2PI_RUNNING && !is_alone(self) && awaits_any(self, has_grace);
+    return self->node.phase == P2PI_RUNNING && !is_alone(self) && awaits_any(self, p2pi_may_return);
 }
 
 static void
@@ -182,7 +176,7 @@ log_grace(const p2pi_machine *self)
         left = fmax(left, p2pi_link_state_grace(self->link_state, i));
     p2pi_node_log(&self->node, P2PI_LOG_NOTICE,
                   "waiting for the return of %s before the tolerance can end the run, for up to %s",
-                  list_neighbours(self, has_grace, who), rest_of(&self->node, left, self->node.now).s);
+                  list_neighbours(self, p2pi_may_return, who), rest_of(&self->node, left, self->node.now).s);
 }
 
 /* Only the root of a check knows that the tolerance is met, so the line holds whether it is met or not. */
