@@ -73,7 +73,7 @@ begin(p2pi_agenda *self, p2pi_guest_list *list, p2pi_step step)
 
 /* Returns 1 and its ends if an edge does not work. */
 static int
-find_broken_edge(const p2pi_agenda *self, const p2pi_guest_list *list, const p2pi_rank_set *own, size_t ends[2])
+find_broken_edge(const p2pi_agenda *self, const p2pi_guest_list *list, const p2pi_place_set *own, size_t ends[2])
 {
     const p2p_topology *graph;
 
@@ -84,8 +84,8 @@ find_broken_edge(const p2pi_agenda *self, const p2pi_guest_list *list, const p2p
         for (size_t k = 0; k < near.degree; k++) {
             const size_t b = near.peers[k];
 
-            if (b < list->nodes && !p2pi_rank_set_has(a == 0 ? own : &list->places[a].knock.reached, b) &&
-                !p2pi_rank_set_has(b == 0 ? own : &list->places[b].knock.reached, a)) {
+            if (b < list->nodes && !p2pi_place_set_has(a == 0 ? own : &list->places[a].knock.reached, b) &&
+                !p2pi_place_set_has(b == 0 ? own : &list->places[b].knock.reached, a)) {
                 ends[0] = a;
                 ends[1] = b;
                 return 1;
@@ -124,7 +124,7 @@ avoid_edge(p2pi_agenda *self, p2pi_guest_list *list, const size_t ends[2])
 static p2p_status
 judge_edges(p2pi_agenda *self, p2pi_guest_list *list)
 {
-    p2pi_rank_set own;
+    p2pi_place_set own;
     const int is_complete = p2pi_edge_test_result(&self->edges, &own) && p2pi_guest_list_all_agree(list);
     size_t ends[2];
     p2p_status st;

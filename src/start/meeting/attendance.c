@@ -74,7 +74,7 @@ consider(void *user, const char *offer, size_t rank, size_t nodes, int again)
     if (self->step == P2PI_STEP_SETTINGS)
         return p2pi_proposal_agree(&self->proposal);
     if (self->step == P2PI_STEP_EDGES)
-        return p2pi_edge_test_result(&self->edges, &(p2pi_rank_set){ { 0 } }) ? P2P_OK : P2P_ETIMEDOUT;
+        return p2pi_edge_test_result(&self->edges, &(p2pi_place_set){ { 0 } }) ? P2P_OK : P2P_ETIMEDOUT;
     if ((st = p2pi_proposal_confirm(&self->proposal)) != P2P_OK || self->step == P2PI_STEP_MEMBERS)
         return st;
     if (self->proposal.is_late) /* no other site depends on it, and the nodes that run prove no decision */

@@ -67,7 +67,7 @@ p2pi_edge_test_begin(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal
         const size_t rank = near.peers[k];
 
         if (needs_no_probe(proposal, rank, door))
-            p2pi_rank_set_add(&self->known, rank);
+            p2pi_place_set_add(&self->known, rank);
         else
             st = add_probe(self, proposal, rank, P2PI_FOUND_BEACON);
     }
@@ -107,7 +107,7 @@ p2pi_edge_test_close(p2pi_edge_test *self)
 }
 
 int
-p2pi_edge_test_result(const p2pi_edge_test *self, p2pi_rank_set *reached)
+p2pi_edge_test_result(const p2pi_edge_test *self, p2pi_place_set *reached)
 {
     int is_complete = 1;
 
@@ -116,7 +116,7 @@ p2pi_edge_test_result(const p2pi_edge_test *self, p2pi_rank_set *reached)
         const int has_tried = probe->attempts >= ATTEMPTS;
 
         if (probe->has_found)
-            p2pi_rank_set_add(reached, probe->rank);
+            p2pi_place_set_add(reached, probe->rank);
         else
             is_complete &= has_tried;
     }

@@ -19,7 +19,7 @@ typedef struct {
     p2pi_prober *prober;
     p2pi_edge_probe *probes;
     size_t count;
-    p2pi_rank_set known; /* the neighbours that need no probe */
+    p2pi_place_set known; /* the neighbours that need no probe */
     int is_watch;
     int visits; /* of the beacon before the watch */
 } p2pi_edge_test;
@@ -38,7 +38,7 @@ void p2pi_edge_test_end(p2pi_edge_test *self);
 void p2pi_edge_test_close(p2pi_edge_test *self);
 
 /** Get the neighbours that the test has reached. Returns 1 if it has tried the others twice. It goes on trying. */
-int p2pi_edge_test_result(const p2pi_edge_test *self, p2pi_rank_set *reached);
+int p2pi_edge_test_result(const p2pi_edge_test *self, p2pi_place_set *reached);
 /** Returns 1 if the watch has found a node. */
 int p2pi_edge_test_found_node(const p2pi_edge_test *self);
 

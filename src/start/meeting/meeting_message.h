@@ -57,16 +57,16 @@ typedef struct {
 
 typedef struct {
     uint8_t bits[(P2PI_OFFER_NODES_MAX + 7) / 8];
-} p2pi_rank_set;
+} p2pi_place_set;
 
 static inline void
-p2pi_rank_set_add(p2pi_rank_set *self, size_t rank)
+p2pi_place_set_add(p2pi_place_set *self, size_t rank)
 {
     self->bits[rank / 8] |= (uint8_t)(1u << rank % 8);
 }
 
 static inline int
-p2pi_rank_set_has(const p2pi_rank_set *self, size_t rank)
+p2pi_place_set_has(const p2pi_place_set *self, size_t rank)
 {
     return self->bits[rank / 8] >> rank % 8 & 1;
 }
@@ -78,7 +78,7 @@ typedef struct {
     size_t rank, nodes; /* only with a secret that all guests share */
     uint8_t offer[P2PI_OFFER_DIGEST];
     uint8_t proof[P2PI_SECRET_BYTES];
-    p2pi_rank_set reached; /* see edge_test.h */
+    p2pi_place_set reached; /* see edge_test.h */
     p2p_card card;
 } p2pi_knock;
 

@@ -125,7 +125,7 @@ take_offer(visit *self, const p2pi_reply *reply)
     p2pi_offer_digest(reply->text, reply->nodes, digest);
     if (memcmp(digest, self->knock.offer, sizeof digest) == 0)
         return P2P_OK;
-    self->knock.reached = (p2pi_rank_set){ { 0 } };
+    self->knock.reached = (p2pi_place_set){ { 0 } };
     free(self->offer);
     if ((self->offer = strndup(reply->text.at, reply->text.len)) == NULL)
         return p2pi_fail_memory("meeting", reply->text.len);
@@ -251,7 +251,7 @@ consider(visit *self)
 static void
 report(visit *self)
 {
-    const p2pi_rank_set before = self->knock.reached;
+    const p2pi_place_set before = self->knock.reached;
 
     if (self->config->edges != NULL && self->was_asked)
         p2pi_edge_test_result(self->config->edges, &self->knock.reached);
