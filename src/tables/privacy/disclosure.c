@@ -209,8 +209,9 @@ write_limits(FILE *out, const p2pi_site_limits *limits)
                 limits->sites, limits->level_rows, limits->sums);
 }
 
-p2p_status
-p2pi_disclosure_write(const p2pi_site *site, char **text)
+/* The caller frees the text. */
+static p2p_status
+write_disclosure(const p2pi_site *site, char **text)
 {
     const p2p_topology *topology;
     const p2p_status st = p2p_swarm_topology(site->swarm, &topology);
@@ -246,7 +247,7 @@ disclose(const p2pi_site *site, p2p_status refusal, const char *reason, p2p_disc
              refusal != P2P_OK ? reason : "");
     p2pi_consent_find(&consent, site);
     snprintf(out->consent, sizeof out->consent, "%s", consent.why);
-    return p2pi_disclosure_write(site, &out->text);
+    return write_disclosure(site, &out->text);
 }
 
 static p2p_status
@@ -343,7 +344,7 @@ p2p_status
 p2pi_disclosure_open_log(p2pi_sent_log **out, const p2pi_site *site, const char *path)
 {
     char *text = NULL;
-    p2p_status st = p2pi_disclosure_write(site, &text);
+    p2p_status st = write_disclosure(site, &text);
 
     if (st == P2P_OK)
         st = p2pi_sent_log_open(out, path, site->swarm, site->rank, text);

@@ -5,9 +5,7 @@
 #include "tables/privacy/sent_log.h"
 #include "tables/privacy/site_limits.h"
 
-/** The caller frees the text. P2P_ENOMEM, and the errors of p2p_swarm_topology. */
-p2p_status p2pi_disclosure_write(const p2pi_site *site, char **text);
-/** Open the sent log of the site, which begins with this text. Errors of p2pi_sent_log_open. */
+/** Open the sent log of the site, which begins with this description. Errors of p2pi_sent_log_open. */
 p2p_status p2pi_disclosure_open_log(p2pi_sent_log **out, const p2pi_site *site, const char *path);
 
 #endif
