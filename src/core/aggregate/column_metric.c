@@ -70,7 +70,7 @@ take_sites(const metric_search *s, const double *moments)
     double usual;
 
     for (size_t i = 0; i < s->nodes; i++)
-        s->traces[i] = take_moments(s, moments + i * (square + s->n) / 2, s->sites + i * square);
+        s->traces[i] = take_moments(s, moments + i * p2pi_triangle(s->n), s->sites + i * square);
     memcpy(sorted, s->traces, s->nodes * sizeof *sorted);
     qsort(sorted, s->nodes, sizeof *sorted, p2pi_ascending);
     usual = sorted[s->nodes - 1 - s->f];

@@ -25,7 +25,7 @@ p2pi_column_moments(const p2pi_column_metric *shape, const p2p_data *data, doubl
         p2pi_rows_get(&rows, j, a);
         for (size_t i = 0; i < p2pi_column_metric_width(shape); i++)
             if (a[i] != 0)
-                p2p_vec_axpy((p2p_vec){ out + i * (i + 1) / 2, i + 1, P2P_F64 }, a[i],
+                p2p_vec_axpy((p2p_vec){ out + p2pi_triangle(i), i + 1, P2P_F64 }, a[i],
                              (p2p_view){ a, i + 1, P2P_F64 });
     }
     p2p_vec_scale(all, 1 / (double)rows.rows);
