@@ -76,7 +76,7 @@ take_sites(const metric_search *s, const double *moments)
     usual = sorted[s->nodes - 1 - s->f];
     for (size_t i = 0; i < s->nodes; i++)
         if (s->traces[i] > largest_trace * usual)
-            p2p_vec_scale((p2p_vec){ s->sites + i * square, square, P2P_F64 }, largest_trace * usual / s->traces[i]);
+            p2p_vec_scale(vec(square, s->sites + i * square), largest_trace * usual / s->traces[i]);
     return usual;
 }
 
@@ -116,7 +116,7 @@ mean_outside(const metric_search *s, double diagonal)
         p2p_vec_axpy(vec(square, s->a), weight, view(square, s->sites + i * square));
         total += weight;
     }
-    p2p_vec_scale((p2p_vec){ s->a, square, P2P_F64 }, 1 / total);
+    p2p_vec_scale(vec(square, s->a), 1 / total);
     for (size_t i = 0; i < s->n; i++)
         s->a[i * s->n + i] += diagonal;
 }

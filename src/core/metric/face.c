@@ -1,5 +1,7 @@
 #include "core/metric/face.h"
 
+#include "core/base/numeric/double_vectors.h"
+
 #include <math.h>
 #include <string.h>
 
@@ -45,7 +47,7 @@ p2pi_face_in(double *memory, const p2p_problem *problem)
 static p2p_view
 row_of(const p2pi_face *self, size_t k)
 {
-    return (p2p_view){ self->basis + k * self->problem->dim, self->rank, P2P_F64 };
+    return view(self->rank, self->basis + k * self->problem->dim);
 }
 
 /* ---- the basis */
@@ -117,7 +119,7 @@ p2pi_face_build(p2pi_face *self, const p2pi_metric *metric, const uint8_t *held,
 
     memcpy(self->origin, metric->origin, dim * sizeof *self->origin);
     list_directions(self, metric, held);
-    row = (p2p_vec){ factor + p2pi_triangle(dim), self->rank, P2P_F64 };
+    row = vec(self->rank, factor + p2pi_triangle(dim));
     memset(factor, 0, (p2pi_triangle(dim) + dim) * sizeof *factor);
     for (size_t i = 0; i < dim; i++) {
         for (size_t k = i; k < dim; k++)
@@ -144,7 +146,7 @@ void
 p2pi_face_push(const p2pi_face *self, const double *z, double *move)
 {
     for (size_t k = 0; k < self->problem->dim; k++)
-        move[k] = p2p_vec_dot(row_of(self, k), (p2p_view){ z, self->rank, P2P_F64 });
+        move[k] = p2p_vec_dot(row_of(self, k), view(self->rank, z));
 }
 
 /* The rows of these entries form an upper triangle. */
@@ -156,7 +158,7 @@ p2pi_face_locate(const p2pi_face *self, const p2pi_metric *metric, const double 
     memset(z, 0, metric->dim * sizeof *z);
     for (size_t k = metric->dim; k-- > 0;)
         if (!metric->held[k] && partner_of(self, metric, metric->held, k) != k) {
-            const double known = p2p_vec_dot(row_of(self, k), (p2p_view){ z, self->rank, P2P_F64 });
+            const double known = p2p_vec_dot(row_of(self, k), view(self->rank, z));
 
             column--;
             z[column] = (x[k] - self->origin[k] - known) / self->basis[k * metric->dim + column];
@@ -168,7 +170,7 @@ p2pi_face_pull(const p2pi_face *self, const double *g, double *h)
 {
     memset(h, 0, self->problem->dim * sizeof *h);
     for (size_t k = 0; k < self->problem->dim; k++)
-        p2p_vec_axpy((p2p_vec){ h, self->rank, P2P_F64 }, g[k], row_of(self, k));
+        p2p_vec_axpy(vec(self->rank, h), g[k], row_of(self, k));
 }
 
 /* ---- the prox: an active-set method for the dual programme. Source: Goldfarb, Idnani, Math. Program. 27, 1983 */
@@ -186,8 +188,7 @@ static void
 move_dual(const programme *p, kink *k, double change)
 {
     k->dual += change;
-    p2p_vec_axpy((p2p_vec){ p->z, p->face->rank, P2P_F64 }, -change / p->face->reach[k->entry],
-                 row_of(p->face, k->entry));
+    p2p_vec_axpy(vec(p->face->rank, p->z), -change / p->face->reach[k->entry], row_of(p->face, k->entry));
 }
 
 /* The dual variable begins with the value that it has at the origin. */
@@ -225,7 +226,7 @@ factor_from(const programme *p, size_t first)
             const size_t b = p->active[j]->entry;
             double rest = p2p_vec_dot(row_of(face, a), row_of(face, b)) / face->reach[a] / face->reach[b];
 
-            rest -= p2p_vec_dot((p2p_view){ row, j, P2P_F64 }, (p2p_view){ factor_row(p, j), j, P2P_F64 });
+            rest -= dot(j, row, factor_row(p, j));
             row[j] = j < i ? rest / factor_row(p, j)[j] : sqrt(fmax(rest, 1e-14));
         }
     }
@@ -237,13 +238,13 @@ find_move(const programme *p)
 {
     for (size_t i = 0; i < p->active_count; i++) {
         const double *row = factor_row(p, i);
-        const double known = p2p_vec_dot((p2p_view){ row, i, P2P_F64 }, (p2p_view){ p->move, i, P2P_F64 });
+        const double known = dot(i, row, p->move);
 
         p->move[i] = (excess_of(p, p->active[i]) - known) / row[i];
     }
     for (size_t i = p->active_count; i-- > 0;) {
         p->move[i] /= factor_row(p, i)[i];
-        p2p_vec_axpy((p2p_vec){ p->move, i, P2P_F64 }, -p->move[i], (p2p_view){ factor_row(p, i), i, P2P_F64 });
+        p2p_vec_axpy(vec(i, p->move), -p->move[i], view(i, factor_row(p, i)));
     }
 }
 
@@ -303,7 +304,7 @@ void
 p2pi_face_prox(const p2pi_face *self, double step, double *z)
 {
     const size_t dim = self->problem->dim;
-    const double slack = 1e-13 * p2p_vec_norm2((p2p_view){ z, self->rank, P2P_F64 });
+    const double slack = 1e-13 * p2p_vec_norm2(view(self->rank, z));
     programme p = { self, z, .lower_factor = self->work, .move = self->work + p2pi_triangle(dim + 1) };
 
     p.kinks = (void *)(p.move + dim + 1);

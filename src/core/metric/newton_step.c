@@ -2,6 +2,7 @@
 
 #include "core/base/dense/dense.h"
 #include "core/base/fail.h"
+#include "core/base/numeric/double_vectors.h"
 #include "core/base/numeric/eigenvectors.h"
 #include "core/metric/face.h"
 #include "core/problem/residual.h"
@@ -37,7 +38,7 @@ p2pi_newton_goal(const p2p_problem *problem)
 static double
 length_of(const double *v, size_t dim)
 {
-    return p2p_vec_norm2((p2p_view){ v, dim, P2P_F64 });
+    return p2p_vec_norm2(view(dim, v));
 }
 
 static double
@@ -106,8 +107,7 @@ factor_hessian(const space *s)
     p2pi_eigenvectors(s->dim, s->a, s->values, s->b, s->work);
     largest = fmax(fabs(s->values[0]), fabs(s->values[s->dim - 1]));
     for (size_t i = 0; i < s->dim; i++)
-        p2p_vec_scale((p2p_vec){ s->b + i * s->dim, s->dim, P2P_F64 },
-                      sqrt(fmax(fabs(s->values[i]), 1e-7 * largest)));
+        p2p_vec_scale(vec(s->dim, s->b + i * s->dim), sqrt(fmax(fabs(s->values[i]), 1e-7 * largest)));
     unpack_factor(s->last, s->a);
     multiply(s, s->dim, s->dim, plain(s->b, s->dim), plain(s->a, s->dim), s->c);
 }
@@ -159,13 +159,13 @@ find_step(space *s)
     for (size_t pass = 0; pass < RELEASES_MOST; pass++) {
         p2pi_face_build(&s->face, s->next, s->next->held, 0);
         p2pi_face_pull(&s->face, s->m->g, s->z);
-        p2p_vec_scale((p2p_vec){ s->z, dim, P2P_F64 }, -1);
+        p2p_vec_scale(vec(dim, s->z), -1);
         p2pi_face_prox(&s->face, 1, s->z);
         p2pi_face_push(&s->face, s->z, s->step);
         multiply(s, dim, 1, plain(s->a, dim), plain(s->step, 1), s->work);
         multiply(s, dim, 1, plain(s->hessian, dim), plain(s->work, 1), s->work + dim);
         multiply(s, dim, 1, transposed(s->a, dim), plain(s->work + dim, 1), gradient);
-        p2p_vec_axpy((p2p_vec){ gradient, dim, P2P_F64 }, 1, (p2p_view){ s->m->g, dim, P2P_F64 });
+        p2p_vec_axpy(vec(dim, gradient), 1, view(dim, s->m->g));
         if (!p2pi_limits_release(s->m->problem, s->m->x, gradient, s->next->held))
             return true;
     }

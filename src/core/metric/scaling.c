@@ -1,5 +1,7 @@
 #include "core/metric/scaling.h"
 
+#include "core/base/numeric/double_vectors.h"
+
 #include <math.h>
 
 void
@@ -43,6 +45,5 @@ p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_scale *scales, doubl
         y[k] = m->problem->domain.active ? (y[k] - m->x[k]) / t[k] : t[k] * m->g[k];
         t[k] = m->x[k] / t[k];
     }
-    return (p2pi_scaled_residual){ p2p_vec_norm2((p2p_view){ t, dim, P2P_F64 }),
-                                   p2p_vec_norm2((p2p_view){ y, dim, P2P_F64 }) };
+    return (p2pi_scaled_residual){ p2p_vec_norm2(view(dim, t)), p2p_vec_norm2(view(dim, y)) };
 }

@@ -78,7 +78,7 @@ measure(push_search *s)
         s->second = fmax(s->second, second_length(s, s->part));
         p2p_vec_axpy(vec(s->dim, s->g), s->parts[i]->weight / (double)s->nodes, view(s->dim, s->part));
         note(s, p2p_problem_hessian(s->parts[i], view(s->dim, s->x), s->factor));
-        p2p_vec_axpy(hessian, 1 / (double)s->nodes, (p2p_view){ s->factor, hessian.dim, P2P_F64 });
+        p2p_vec_axpy(hessian, 1 / (double)s->nodes, view(hessian.dim, s->factor));
     }
 }
 
