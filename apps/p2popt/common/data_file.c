@@ -155,8 +155,7 @@ data_file_prepare(p2p_swarm *swarm, size_t *nodes)
     if (strcmp(p2p_swarm_get(swarm, "tolerate"), "0") == 0)
         st = data_file_read_for(&data, swarm, 1);
     else
-        st = p2p_data_read(&data, p2p_swarm_get(swarm, "data"),
-                           &(p2p_shard){ sizeof(p2p_shard), 1, P2P_ALL_RANKS, p2p_swarm_get(swarm, "shard") });
+        st = data_file_read_quietly(&data, swarm, 1);
     if (st == P2P_OK)
         *nodes = p2p_data_sites(data);
     p2p_data_destroy(&data);
