@@ -232,7 +232,6 @@ take_links(p2p_sim_links *out, const p2p_sim_links *given)
     return P2P_OK;
 }
 
-/* All nodes get the same config, so these members would have no effect. */
 static p2p_status
 refuse_open_swarm(const p2p_swarm *swarm)
 {
@@ -242,6 +241,7 @@ refuse_open_swarm(const p2p_swarm *swarm)
                     swarm->values.seats > 0 ? "`seats`" : "`rounds` never");
 }
 
+/* All nodes get the same config, so these members would have no effect. */
 static p2p_status
 refuse_members_of_one_node(const p2p_node_config *config)
 {
