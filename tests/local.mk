@@ -182,7 +182,7 @@ TESTS += %D%/swarm/transports.sh
 .PHONY: check-sites
 check-sites:
 	FAULTS=long $(MAKE) check TESTS="%D%/swarm/site_faults.sh %D%/swarm/addresses.sh"
-# Each fault at each step of a meeting and its run, and 300 runs without a fault: about an hour.
+# Each fault at each step of a meeting and its run, and 300 runs without a fault: 10 minutes or more.
 .PHONY: check-meetings
 check-meetings:
 	FAULTS=long $(MAKE) check TESTS=%D%/swarm/meeting_faults.sh
