@@ -114,6 +114,13 @@ on_hangup_of_service(int number)
     p2p_node_suspend(running);
 }
 
+/* Returns 1 if the node has left only because of SIGHUP. */
+static int
+must_reload(p2p_end end)
+{
+    return reloads && !signalled && end == P2P_END_LEFT;
+}
+
 static void
 write_metrics(node_run *run, const p2p_report *r)
 {
@@ -143,10 +150,11 @@ write_metrics(node_run *run, const p2p_report *r)
 static void
 notify_manager(const p2p_report *r)
 {
+    const int continues = r->end == P2P_END_NONE || must_reload(r->end);
     char text[96];
 
     snprintf(text, sizeof text, "STATUS=round %u, %zu of %zu neighbours%s", (unsigned)r->round,
-             r->neighbours - r->absent, r->neighbours, r->end == P2P_END_NONE ? "" : "\nSTOPPING=1");
+             r->neighbours - r->absent, r->neighbours, continues ? "" : "\nSTOPPING=1");
     service_notify(text);
 }
 
@@ -752,13 +760,6 @@ dry_run(node_run *run)
     return st == P2P_OK ? command_flush(&node_command) : command_failure(&node_command, st);
 }
 
-/* SIGHUP does not undo another end. */
-static int
-must_reload(void)
-{
-    return reloads && !signalled && p2p_node_end(running) == P2P_END_LEFT;
-}
-
 /* The node starts again, and rejoins the swarm. Its checkpoints would belong to the old rows. */
 static void
 prepare_reload(node_run *run)
@@ -787,7 +788,7 @@ real_run(node_run *run)
     if (run->request->report_fd >= 0 || run->request->is_quiet)
         progress_quiet();
     log_file_open(run->request->log); /* after an error, prepare_files tries again and withdraws the node */
-    while ((st = run_node(run)) == P2P_OK && must_reload())
+    while ((st = run_node(run)) == P2P_OK && must_reload(p2p_node_end(running)))
         prepare_reload(run);
     return p2p_swarm_study(run->swarm) != NULL ? conclude_study(run, st) : conclude(run, st);
 }

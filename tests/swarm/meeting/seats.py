@@ -8,9 +8,11 @@ import random
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 
 PATIENCE, PENALTY = 180, 0.1
@@ -202,6 +204,23 @@ def hangup_while_reading():
     reach_optimum(sites)
     assert first.run("stop", "m/control")[0] == 0
     assert [site.ends() for site in sites] == [0, 0]
+
+
+def hangup_under_a_manager():
+    """systemd kills a process that continues after it has announced its end."""
+    manager, notices = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM), []
+    manager.bind(f"\0{HOST}")
+    os.environ["NOTIFY_SOCKET"] = f"@{HOST}"
+    listener = threading.Thread(target=lambda: notices.extend(iter(lambda: manager.recv(1024), b"")), daemon=True)
+    listener.start()
+    _, second = sites = found(2, "--seats", "4", *SERVICE)
+    reach_optimum(sites)
+    second.write(150)
+    second.processes["node"].send_signal(signal.SIGHUP)
+    reach_optimum(sites)
+    socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(b"", manager.getsockname())
+    listener.join()
+    assert notices and not any(b"STOPPING=1" in notice for notice in notices)
 
 
 def hangup_after_termination():
