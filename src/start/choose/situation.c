@@ -215,6 +215,7 @@ add_keys(p2pi_situation *self, const p2p_swarm *swarm)
     self->flags |= (of_compressor & ~(unsigned)P2PI_IF_HESSIAN) | (whole ? P2PI_IF_WHOLE : 0) |
                    (differs(swarm, "layer", "") ? P2PI_IF_COARSE : 0) | (batch > 0 ? P2PI_IF_NOISE : 0) |
                    (swarm->values.aggregator.traits & P2P_SPEC_ROBUST ? P2PI_IF_ROBUST : 0) |
+                   (swarm->values.is_service ? 0 : P2PI_IF_FINITE) |
                    (differs(swarm, "tolerate", "0") ? P2PI_IF_TOLERATE : 0) |
                    (swarm->values.channel.traits & P2P_SPEC_NOISY ? P2PI_IF_CHANNEL : 0) |
                    (swarm->values.shard.traits & P2P_SPEC_SIMILAR ? P2PI_IF_SIMILAR : 0);

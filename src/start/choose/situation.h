@@ -40,7 +40,8 @@ enum {
     P2PI_IF_TOLERATE = 1 << 24,   /* the key tolerate is not 0 */
     P2PI_IF_HARD_TABLE = 1 << 25, /* a regression that needs the summed Hessian */
     P2PI_IF_TREE = 1 << 26,       /* no tolerate and no given compressor exclude a spanning tree */
-    P2PI_IF_DOUBLE = 1 << 27      /* the key dtype is f64 */
+    P2PI_IF_DOUBLE = 1 << 27,     /* the key dtype is f64 */
+    P2PI_IF_FINITE = 1 << 28      /* the swarm is no service, so a method may end the run */
 };
 
 enum { P2PI_COMPLETE_NODES_MAX = 64 };

@@ -225,7 +225,7 @@ choose_tolerant(decision *self)
 static int
 suits_newton(const decision *self)
 {
-    const unsigned needs = P2PI_IF_HARD_TABLE | P2PI_IF_ROOT | P2PI_IF_WHOLE | P2PI_IF_DOUBLE;
+    const unsigned needs = P2PI_IF_HARD_TABLE | P2PI_IF_ROOT | P2PI_IF_WHOLE | P2PI_IF_DOUBLE | P2PI_IF_FINITE;
 
     return (self->situation.flags & needs) == needs && !has(self, P2PI_DEMANDS & ~P2PI_IF_PROX);
 }

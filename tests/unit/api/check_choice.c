@@ -49,6 +49,17 @@ START_TEST(one_vector_excludes_newton)
 }
 END_TEST
 
+START_TEST(a_service_gets_no_method_that_ends_by_itself)
+{
+    ck_ok(p2p_swarm_set(swarm, "problem", _i ? "lasso" : "logistic:lambda=0"));
+    ck_ok(p2p_swarm_set(swarm, "rounds", "never"));
+    ck_assert_ptr_null(strstr(candidates(NULL), "proximal-newton"));
+    ck_assert_ptr_null(strstr(listed, "tree-lbfgs"));
+    ck_ok(p2p_swarm_choose(swarm, &choice));
+    ck_assert_str_ne(p2p_swarm_get(swarm, "method"), "proximal-newton");
+}
+END_TEST
+
 START_TEST(candidates_suit_the_problem)
 {
     ck_assert_ptr_nonnull(strstr(candidates(NULL), "cold/qinf:bits=4/ring "));
@@ -98,6 +109,7 @@ choice_suite(void)
     tcase_set_tags(tc, "all-parts");
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_add_loop_test(tc, one_vector_excludes_newton, 0, 2);
+    tcase_add_loop_test(tc, a_service_gets_no_method_that_ends_by_itself, 0, 2);
     tcase_add_test(tc, candidates_suit_the_problem);
     tcase_add_test(tc, a_named_method_gets_each_suitable_topology);
     tcase_add_test(tc, tolerate_follows_the_graph_and_keeps_a_given_method);
