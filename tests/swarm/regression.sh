@@ -71,7 +71,7 @@ two_sites() {
 check "two sites get the table" two_sites
 unfinished() {
     describe 3 --problem logistic --method proximal-newton --topology complete --rounds 2 --tolerance auto && start &&
-        said 0.out "no standard errors: the fit has not converged"
+        said 0.out "no standard errors: the run has not ended by convergence"
 }
 check "a node says that it had too few rounds" unfinished
 penalty() {

@@ -76,7 +76,7 @@ note_of(const p2p_problem *problem, const p2p_training *t)
         return "a robust aggregator does not find the maximum of the likelihood, and its estimates can be far from "
                "it";
     if (t->reached == P2P_TOLERANCE_MISSED || t->end >= P2P_END_STOPPED)
-        return "the fit has not converged, so these numbers are not its estimates";
+        return "the run has not ended by convergence, so these numbers may not be its estimates";
     return "only a study has them, and p-values; see p2popt-regression(7)";
 }
 
