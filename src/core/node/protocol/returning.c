@@ -18,12 +18,13 @@ static uint64_t
 common_digest(const p2pi_machine *self)
 {
     uint8_t hash[crypto_generichash_BYTES_MIN];
-    p2pi_reader r = p2pi_reader_of(hash, sizeof hash);
     crypto_generichash_state state;
+    p2pi_reader r;
 
     crypto_generichash_init(&state, NULL, 0, sizeof hash);
     p2pi_engine_visit_common(self->engine, hash_bytes, &state);
     crypto_generichash_final(&state, hash, sizeof hash);
+    r = p2pi_reader_of(hash, sizeof hash);
     return p2pi_read_uint(&r, sizeof(uint64_t));
 }
 
