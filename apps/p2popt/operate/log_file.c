@@ -31,7 +31,7 @@ take_over(void)
 void
 log_file_reopen(int number)
 {
-    const bool error = errno;
+    const int error = errno;
 
     (void)number;
     if (file != NULL)
