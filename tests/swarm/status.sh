@@ -83,13 +83,13 @@ else
     check "any other page is not found" elsewhere
 fi
 
-lost() { kill -KILL $last && told "^2 absent .*/s [0-9]* [a-z]" && told "^0 live"; }
+lost() { kill -KILL $last && ends $last 60 && told "^2 absent .*/s [0-9]* [a-z]" && told "^0 live"; }
 check "one that was killed is absent, and why" lost
 back() { node 2 && last=$pid && told "^2 live .*/s [1-9][0-9]* $"; }
 check "started again, it is live after a resync" back
 
 taken() {
-    node 0 --control node-1 --listen "ipc://$work/other"
+    node 0 --output second --control node-1 --listen "ipc://$work/other"
     ends $pid 60
     is "$status" 1 status && said 0.err "control socket node-1: there is a file, or another node listens"
 }

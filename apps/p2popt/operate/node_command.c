@@ -672,6 +672,7 @@ run_node(node_run *run)
     config.swarm = run->swarm;
     run->missed = node_has_tolerance(run->swarm) || run->request->is_launched;
     st = find_place(run, &config, &identity);
+    node_request_place_output(run->request);
     site_prepare(&run->request->site, run->request->output, &config);
     reading = run;
     signals_catch(run->request->report_fd >= 0 || run->request->is_launched ? on_signal_of_run : on_signal);
@@ -872,7 +873,7 @@ node_command_run(node_request *request)
     run.state_folder = choose_state_folder(request, folder, sizeof folder);
     if (request->log_level < 0)
         request->log_level = request->is_quiet ? P2P_LOG_WARNING : P2P_LOG_NOTICE;
-    run.replaces = command_is_forced() || saving_resumes(&request->saving);
+    run.replaces = command_is_forced() || (request->output != NULL && saving_resumes(&request->saving));
     status = request->site.dry_run ? dry_run(&run) : real_run(&run);
     close_node(&run);
     return status;
@@ -895,7 +896,7 @@ const command node_command = {
     .run = run,
     .examples = { { "Run node 0 of a swarm that p2popt init has prepared",
                     "p2popt node --swarm swarm.yaml --certificate node-0.cert_secret" },
-                  { "Also keep the model, and continue after a restart",
+                  { "Name the folder of the model, and continue after a restart",
                     "p2popt node --swarm swarm.yaml --certificate node-0.cert_secret --output result "
                     "--checkpoint saved --resume-if-any" } },
     .operands = "FILE",

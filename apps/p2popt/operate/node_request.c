@@ -12,7 +12,8 @@ const command_option node_options[] = {
     { "swarm", OPTION_NODE_SWARM, "FILE", "the swarm description (required without a launcher)" },
     { "rank", OPTION_NODE_RANK, "I", "rank of this node, from 0 [the node that has the key of --certificate]" },
     { "certificate", OPTION_NODE_CERTIFICATE, "FILE", "the node's key pair (if and only if security is curve)" },
-    { "output", OPTION_NODE_OUTPUT, "DIR", "folder for model.json, node-I.npy and node-I.jsonl" },
+    { "output", OPTION_NODE_OUTPUT, "DIR",
+      "folder for model.json and the reports [result-RANK beside the certificate]" },
     FORCE_OPTION,
     WEB_OPTION(OPTION_NODE_WEB),
     START_OPTION,
@@ -205,4 +206,22 @@ node_request_place_attack(node_request *self)
         snprintf(self->attack, sizeof self->attack, "%s@%zu", self->byzantine, self->rank);
         self->byzantine = self->attack;
     }
+}
+
+/* The folder of the secret key is private to the site. That of the description may be shared. */
+void
+node_request_place_output(node_request *self)
+{
+    const char *file = self->certificate != NULL ? self->certificate : self->description;
+    const bool is_reported = self->report_fd >= 0 || (self->is_launched && self->rank != 0);
+
+    if (self->output != NULL || is_reported)
+        return;
+    if (self->is_launched)
+        file = "";
+    const char *slash = strrchr(file, '/');
+    const int length = slash != NULL ? (int)(slash + 1 - file) : 0;
+
+    snprintf(self->default_output, sizeof self->default_output, "%.*sresult-%zu", length, file, self->rank);
+    self->output = self->default_output;
 }

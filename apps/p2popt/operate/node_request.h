@@ -33,6 +33,7 @@ typedef struct {
     const char *description, *certificate, *listen, *output, *control, *metrics_listen, *log;
     const char *byzantine;          /* ATTACK@NODES; NULL: none */
     char attack[P2P_TEXT_MAX + 32]; /* holds `byzantine` if the user has named no nodes */
+    char default_output[4096];      /* holds `output` if the user has named no folder */
     size_t rank;
     uint32_t report_every;
     saving_arguments saving;
@@ -67,5 +68,7 @@ const char *node_request_argument(node_request *self, int opt);
 void node_request_read(node_request *self, const command *cmd, int argc, char **argv);
 /** Let an attack without nodes name this node. The rank must be known. */
 void node_request_place_attack(node_request *self);
+/** Set the default of --output, unless p2popt run or rank 0 of a launcher keeps the model. The rank must be known. */
+void node_request_place_output(node_request *self);
 
 #endif

@@ -41,8 +41,8 @@ keep_shared_folders(void)
 static p2p_status
 lock(const char *option, const char *folder, long first, long long rank)
 {
-    if (folder != NULL)
-        P2P_TRY(output_folder(folder));
+    if (folder != NULL && output_folder(folder) != P2P_OK)
+        return p2p_fail(P2P_EIO, "%s; %s names another folder", p2p_last_error(), option);
     if (folder == NULL || !is_taken(folder, first, rank))
         return P2P_OK;
     return p2p_fail(P2P_EIO, "%s %s: another run is using this folder: wait for its end, or name another folder",
