@@ -26,6 +26,13 @@ is_ipv6(const char *text)
     return inet_pton(AF_INET6, address, &unused) == 1 && (text[length] == '\0' || is_name(text + length + 1));
 }
 
+/* Each spelling of 0.0.0.0 and of :: has only these characters. */
+static bool
+is_wildcard(const char *name)
+{
+    return name[strspn(name, "0.:")] == '\0';
+}
+
 static p2p_status
 add_host(host_list *self, const char *text, size_t length)
 {
@@ -41,6 +48,11 @@ add_host(host_list *self, const char *text, size_t length)
     }
     if (length >= sizeof name || !(is_ipv6(name) || (is_name(name) && !brackets)))
         return p2p_fail(P2P_EINVAL, "expected a host name or address without a port; --port-base sets the ports");
+    if (is_wildcard(name))
+        return p2p_fail(P2P_EINVAL,
+                        "%s is no address to connect to: expected an address of the machine; "
+                        "p2popt node --listen sets the address to bind",
+                        name);
     snprintf(self->host[self->count++].name, HOST_SIZE, is_ipv6(name) ? "[%s]" : "%s", name);
     return P2P_OK;
 }
@@ -81,6 +93,25 @@ host_list_place(host_list *self, size_t rank, size_t nodes, char *endpoint, size
     else
         snprintf(endpoint, cap, "tcp://%s:%d", self->host[entry].name, port);
     return P2P_OK;
+}
+
+void
+host_list_warn_of_loopback(const host_list *self)
+{
+    const char *local = NULL, *remote = NULL;
+
+    for (size_t i = 0; i < self->count; i++) {
+        const char *name = self->host[i].name;
+
+        if (strcasecmp(name, "localhost") == 0 || strncmp(name, "127.", 4) == 0 || strcmp(name, "[::1]") == 0)
+            local = name;
+        else if (!host_list_is_outbound(name))
+            remote = name;
+    }
+    if (local != NULL && remote != NULL)
+        fprintf(stderr,
+                "p2popt init: warning: only its own machine reaches %s: give --host an address that %s can reach\n",
+                local, remote);
 }
 
 /* ---- NAT */

@@ -1,4 +1,4 @@
-/* p2popt init: a commented swarm description, a certificate for each node, and how to start them. */
+/* p2popt init: a swarm description, a certificate for each node, and how to start them. */
 #include "commands.h"
 #include "common/certificate.h"
 #include "common/link_list.h"
@@ -7,6 +7,7 @@
 #include "common/output_file.h"
 #include "common/own_tables.h"
 #include "common/plugin_arguments.h"
+#include "common/shell_word.h"
 #include "common/short_form.h"
 #include "common/site_weights.h"
 #include "common/swarm_arguments.h"
@@ -222,6 +223,7 @@ check_all(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
     else
         P2P_TRY(check_programs(swarm, identities));
     warn_of_topology(swarm, topology);
+    host_list_warn_of_loopback(&p->hosts);
     host_list_warn_of_nat(swarm, topology);
     swarm_part_notice(topology);
     return P2P_OK;
@@ -334,11 +336,12 @@ print_certificate(const init_request *p, size_t rank, FILE *out)
     const char *file = p->sites.count > 0 ? p->sites.of[rank].file : NULL;
 
     if (p->sites.count == 0)
-        fprintf(out, " --certificate %s/node-%zu.cert_secret", p->output, rank);
+        fprintf(out, " --certificate %s/node-%zu.cert_secret", shell_quoted(p->output).s, rank);
     else if (file == NULL)
         fputs(" --certificate FILE", out);
     else
-        fprintf(out, " --certificate %s_secret", strrchr(file, '/') != NULL ? strrchr(file, '/') + 1 : file);
+        fprintf(out, " --certificate %s_secret",
+                shell_quoted(strrchr(file, '/') != NULL ? strrchr(file, '/') + 1 : file).s);
 }
 
 static void
@@ -349,7 +352,7 @@ print_stop_hint(const init_request *p, const p2p_swarm *swarm)
     if (is_behind_nat(swarm, 0))
         fputs("node-0.control", stderr);
     else
-        fprintf(stderr, "--swarm %s/swarm.yaml", p->output);
+        fprintf(stderr, "--swarm %s/swarm.yaml", shell_quoted(p->output).s);
     if (!is_behind_nat(swarm, 0) && secured(swarm))
         print_certificate(p, 0, stderr);
     if (!is_behind_nat(swarm, 0))
@@ -357,13 +360,32 @@ print_stop_hint(const init_request *p, const p2p_swarm *swarm)
     fputc('\n', stderr);
 }
 
-/* The printed commands lack the option, because only the operator of each site may give it. */
-static void
-print_consent_hint(const p2p_swarm *swarm)
+static bool
+needs_consent(const p2p_swarm *swarm)
 {
-    if (p2p_swarm_size(swarm) > 1 && has_own_tables(swarm))
-        terminal_line(stderr, "p2popt init: the run is no study, and has no masks: each operator must agree with "
-                              "--allow-unmasked, and --dry-run shows what the other sites will see");
+    return p2p_swarm_size(swarm) > 1 && has_own_tables(swarm);
+}
+
+/* An operator may get only this line, so its comment explains the consent. */
+static void
+print_start(const init_request *p, const p2p_swarm *swarm, size_t rank)
+{
+    const char *name = p2p_swarm_node_name(swarm, rank);
+
+    printf("p2popt node --swarm %s/swarm.yaml", shell_quoted(p->output).s);
+    plugin_print_options(stdout);
+    if (secured(swarm))
+        print_certificate(p, rank, stdout);
+    else
+        printf(" --rank %zu", rank);
+    if (needs_consent(swarm))
+        fputs(" --allow-unmasked", stdout);
+    if (rank == 0 && swarm_has_seats(swarm))
+        printf(" --control %s/control", shell_quoted(p->output).s);
+    else if (is_behind_nat(swarm, rank))
+        printf(" --control node-%zu.control", rank);
+    printf("    # %s%s%s", name != NULL ? name : "", name != NULL ? ", " : "", p2p_swarm_endpoint(swarm, rank));
+    puts(needs_consent(swarm) ? " agrees that others may compute its rows" : "");
 }
 
 static void
@@ -373,31 +395,19 @@ print_hints(const init_request *p, const p2p_swarm *swarm)
     if (!p->keeps_defaults)
         method_choice_print(&self, &p->choice);
     print_weights(swarm);
-    print_consent_hint(swarm);
+    if (needs_consent(swarm))
+        terminal_line(stderr,
+                      "p2popt init: by --allow-unmasked, each site agrees that other sites see its column sums and "
+                      "its gradients or Hessians, from which they may compute its rows; --dry-run shows the details");
     if (swarm_has_seats(swarm))
         terminal_line(stderr,
                       "p2popt init: node 0 has the admitting key, and can add members by p2popt invite --into %s",
-                      p->output);
+                      shell_quoted(p->output).s);
     if (!p->has_problem)
         fputs("p2popt init: without --problem or --data, only programs with their own problem can run this swarm\n",
               stderr);
-    for (size_t rank = 0; rank < p->nodes && p->has_problem; rank++) {
-        const char *name = p2p_swarm_node_name(swarm, rank);
-
-        printf("p2popt node --swarm %s/swarm.yaml", p->output);
-        plugin_print_options(stdout);
-        if (secured(swarm))
-            print_certificate(p, rank, stdout);
-        else
-            printf(" --rank %zu", rank);
-        if (has_own_tables(swarm))
-            fputs(" --output .", stdout);
-        if (rank == 0 && swarm_has_seats(swarm))
-            printf(" --control %s/control", p->output);
-        else if (is_behind_nat(swarm, rank))
-            printf(" --control node-%zu.control", rank);
-        printf("    # %s%s%s\n", name != NULL ? name : "", name != NULL ? ", " : "", p2p_swarm_endpoint(swarm, rank));
-    }
+    for (size_t rank = 0; rank < p->nodes && p->has_problem; rank++)
+        print_start(p, swarm, rank);
     if (p->has_problem)
         print_stop_hint(p, swarm);
 }
@@ -409,7 +419,7 @@ static const command_option options[] = {
     { "nodes", OPTION_NODES, "N", "number of nodes (required without --site)" },
     SEATS_OPTION,
     { "site", OPTION_SITE, "[NAME=]FILE", "public file or key from p2popt keygen, once for each site [new keys]" },
-    { "output", OPTION_OUTPUT, "DIR", "folder for the files (required; created if necessary)" },
+    { "output", OPTION_OUTPUT, "DIR", "folder for the files [swarm]" },
     { "host", OPTION_HOST, "HOST", "name, address, nat or relay://HOST:PORT; repeat it or use commas [127.0.0.1]" },
     METHOD_CHOICE_OPTIONS(LINK_DEFAULT),
     OPTION_GROUP(GROUP_METHOD),
@@ -447,6 +457,7 @@ read_options(init_request *p, p2p_swarm *swarm, int argc, char **argv)
     const char *tuned_file = NULL;
     int opt;
 
+    p->output = "swarm";
     p->hosts.port_base = 5600;
     while ((opt = command_next_option(&self, argc, argv)) != -1)
         switch (opt) {
@@ -497,9 +508,8 @@ read_arguments(init_request *p, p2p_swarm *swarm, int argc, char **argv)
     tuned_swarm_take(&self, tuned_file, swarm, &p->nodes, &p->choice);
     if (p->nodes == 0)
         exit(command_usage_error(&self, "--nodes is missing"));
-    if (p->output == NULL || strlen(p->output) > PATH_SIZE - 64)
-        exit(
-            command_usage_error(&self, p->output == NULL ? "--output is missing" : "--output: the name is too long"));
+    if (strlen(p->output) > PATH_SIZE - 64)
+        exit(command_usage_error(&self, "--output: the name is too long"));
     if (p->hosts.count == 0)
         host_list_add(&p->hosts, "127.0.0.1");
     p->has_problem |= short_form_take(&self, &p->table, argc, argv, swarm, NULL);
@@ -580,7 +590,7 @@ run(int argc, char **argv)
 const command init_command = {
     .name = "init",
     .summary = "Write a swarm description and certificates",
-    .usage = "[FILE --label COLUMN] --nodes N --output DIR [OPTION]...",
+    .usage = "[FILE --label COLUMN] --nodes N [OPTION]...",
     .options = options,
     .run = run,
     .examples = { { "Prepare four nodes on this machine", "p2popt init --nodes 4 --data sample:heart --output four" },
