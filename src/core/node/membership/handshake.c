@@ -375,6 +375,9 @@ p2pi_handshake_wait(p2pi_handshake *self, double started)
                         count_missing(self) == 0 ? "; if the lines are slow, raise connect-timeout" : "");
     p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for %s (for up to %s)", missing,
                   p2p_quantity_format(P2P_TIME, ceil(fmax(node->values->connect_timeout - waited, 0))).s);
+    if (self->log_after == 1 && count_missing(self) > 0)
+        p2pi_node_log(node, P2P_LOG_NOTICE,
+                      "check that these nodes run, and that their addresses and ports are reachable");
     if (self->log_after == warn_after)
         warn_of_nat(self);
     self->log_after *= 2;
