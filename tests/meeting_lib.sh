@@ -20,12 +20,12 @@ scene() {
     mkdir "$work/$1" && cd "$work/$1" && cp -R ../[0-9] . && : >tickets && export XDG_STATE_HOME="$PWD/records" &&
         { [ ! -e 0/mine.csv ] || fix_noise [0-9]/mine.csv; }
 }
-# start NAME FOLDER COMMAND...: $pidNAME is its process, and NAME.log has its output.
+# start NAME FOLDER COMMAND...: $pidNAME is its process, and NAME.log has its output, with each report.
 start() {
     name=$1 folder=$2
     shift 2
     : >"$name.log"
-    (cd "$folder" && exec "$@") >>"$name.log" 2>&1 </dev/null &
+    (cd "$folder" && P2POPT_PROGRESS=0 && exec "$@") >>"$name.log" 2>&1 </dev/null &
     eval "pid$name=$!"
     started="$started $!"
 }

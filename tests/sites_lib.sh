@@ -15,12 +15,12 @@ describe() {
 }
 use_local_sockets() { sed -i 's|tcp://127.0.0.1:|ipc://|' swarm.yaml; }
 
-# site RANK [COMMAND]...: start a node, through the command if there is one. $pidRANK is its process.
+# site RANK [COMMAND]...: start a node, through the command if there is one. $pidRANK is its process. It logs each report.
 site() {
     rank=$1
     shift
     : >"$rank.log"
-    "$@" "$P2POPT" node --swarm swarm.yaml --rank "$rank" --certificate "node-$rank.cert" --control "control-$rank" \
+    P2POPT_PROGRESS=0 "$@" "$P2POPT" node --swarm swarm.yaml --rank "$rank" --certificate "node-$rank.cert" --control "control-$rank" \
         --checkpoint "saved-$rank" --checkpoint-every 100 --resume-if-any --output results ${listen:+--listen "$listen"} \
         --allow-missing >"$rank.out" 2>"$rank.log" &
     eval "pid$rank=$!"

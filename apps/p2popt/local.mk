@@ -75,7 +75,6 @@ p2popt_SOURCES = \
 	%D%/run/run_results.c %D%/run/run_results.h \
 	%D%/run/site_shares.c %D%/run/site_shares.h \
 	%D%/run/slow_run.c %D%/run/slow_run.h \
-	%D%/run/time_estimate.c %D%/run/time_estimate.h \
 	%D%/run/tolerated_nodes.c %D%/run/tolerated_nodes.h \
 	%D%/solve/predict_command.c \
 	%D%/solve/solve_command.c \

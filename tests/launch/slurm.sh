@@ -67,7 +67,7 @@ check "plain srun needs a meeting address, and works with one" plain
 
 reaches() { [ "$(rounds_in job.log "^round")" -gt "$1" ]; }
 requeued() {
-    enter requeued && submit $crawl $endless && logs '^round 40 ' && scontrol requeue "$job" &&
+    enter requeued && submit $crawl $endless && wait_for 120 reaches 39 && scontrol requeue "$job" &&
         logs 'stopped after round' && first=$(rounds_in job.log 'stopped after round') || return 1
     # Slurm holds a requeued job for two minutes.
     wait_for 120 sh -c "squeue -h -j $job -o %T | grep PENDING" && sleep 2 && scontrol update JobId="$job" StartTime=now &&

@@ -13,7 +13,7 @@
 
 enum { DEPTH_MOST = 4, LINE_SIZE = 512 };
 
-static const double redraw_seconds = 0.1;
+static const double redraw_seconds = 0.1, usual_seconds = 2;
 
 typedef struct {
     char name[128], state[128];
@@ -23,8 +23,8 @@ typedef struct {
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct {
     int prepared, quiet, terminal, drawn;
-    double interval;        /* seconds between two lines */
-    double due, single_due; /* times of the next line of operations, and of progress_show */
+    double interval;        /* seconds between two lines that are not redrawn */
+    double due, single_due; /* times of the next line of operations, and of the next line outside them */
     size_t depth;           /* operations beyond DEPTH_MOST are only counted */
     operation open[DEPTH_MOST];
     side_thread ticker;
@@ -36,7 +36,7 @@ read_delay(double *seconds)
 {
     const char *given = getenv("P2POPT_PROGRESS");
 
-    *seconds = 2;
+    *seconds = usual_seconds;
     if (given == NULL || given[0] == '\0')
         return P2P_OK;
     if (strcmp(given, "never") != 0)
@@ -73,7 +73,7 @@ prepare(void)
     read_delay(&seconds);
     display.prepared = 1;
     display.terminal = terminal_is_smart(stderr);
-    display.interval = display.terminal ? redraw_seconds : seconds;
+    display.interval = isfinite(seconds) ? seconds : usual_seconds;
     display.due = monotonic_seconds() + seconds;
     pthread_atfork(NULL, NULL, forget_after_fork);
 }
@@ -119,7 +119,7 @@ draw_operations(void)
     }
     fclose(out);
     draw(line);
-    display.due = now + display.interval;
+    display.due = now + (display.terminal ? redraw_seconds : display.interval);
 }
 
 /* ---- the interface */
@@ -217,16 +217,24 @@ progress_quiet(void)
     pthread_mutex_unlock(&lock);
 }
 
-void
-progress_show(const char *line)
+bool
+progress_is_due(bool redraws)
 {
     const double now = monotonic_seconds();
 
     pthread_mutex_lock(&lock);
     prepare();
-    if (!display.quiet && now >= display.single_due) {
-        draw(line);
-        display.single_due = now + fmin(display.interval, 2);
-    }
+    const bool is_due = !display.quiet && now >= display.single_due;
+    if (is_due)
+        display.single_due = now + (redraws && display.terminal ? redraw_seconds : display.interval);
+    pthread_mutex_unlock(&lock);
+    return is_due;
+}
+
+void
+progress_show(const char *line)
+{
+    pthread_mutex_lock(&lock);
+    draw(line);
     pthread_mutex_unlock(&lock);
 }

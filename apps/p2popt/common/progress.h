@@ -10,6 +10,8 @@
 
 #include <p2popt/status.h>
 
+#include <stdbool.h>
+
 /** Begin an operation with a name such as "sweep". */
 void progress_begin(const char *format, ...) P2P_PRINTF(1, 2);
 /** Describe the state of the innermost operation. fraction: of its work, from 0 to 1; NaN: unknown. */
@@ -23,7 +25,13 @@ void progress_postpone(void);
 /** Show nothing from now on, for --quiet. */
 void progress_quiet(void);
 
-/** Show a line outside an operation, unless the last such line is too recent. The first one appears at once. */
+/**
+ * Returns true if a line outside an operation is due, and then begins the next interval. The first one is due at once.
+ *
+ * @param redraws the caller uses progress_show, so a terminal can get more lines.
+ */
+bool progress_is_due(bool redraws);
+/** Show a line that is due. */
 void progress_show(const char *line);
 
 /** Check the variable P2POPT_PROGRESS. P2P_EPARSE. */

@@ -191,7 +191,7 @@ show_report(node_run *run, const p2p_report *r)
     }
     notify_manager(r);
     stop_if_incomplete(run, r);
-    if (run->request->is_quiet)
+    if (run->request->is_quiet || (r->end == P2P_END_NONE && !progress_is_due(false)))
         return;
     fprintf(stderr, "%sround %u", log_file_time(time), (unsigned)r->round);
     if (p2p_report_has_scores(r))

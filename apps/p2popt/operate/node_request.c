@@ -30,7 +30,7 @@ const command_option node_options[] = {
       "run an attack at this node or the named nodes, for tests" },
     OPTION_GROUP(GROUP_OUTPUT),
     { "json", OPTION_NODE_JSON, NULL, "print one JSON object at the end, and nothing else, on standard output" },
-    { "report-every", OPTION_NODE_REPORT_EVERY, "N", "rounds between progress lines [from the description]" },
+    { "report-every", OPTION_NODE_REPORT_EVERY, "N", "rounds between reports [from the description]" },
     { "log", OPTION_NODE_LOG, "FILE", "log file instead of standard error; SIGHUP reopens it" },
     { "log-level", OPTION_NODE_LOG_LEVEL, "error|warning|notice|debug",
       "least important messages in the log [notice]" },

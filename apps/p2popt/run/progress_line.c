@@ -3,25 +3,16 @@
 #include "common/monotonic.h"
 #include "common/progress.h"
 
-#include <float.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-static double
-tolerance_of(const p2p_swarm *swarm)
-{
-    const char *tolerance = p2p_swarm_get(swarm, "tolerance");
-
-    if (strcmp(tolerance, "auto") != 0)
-        return strtod(tolerance, NULL);
-    return strcmp(p2p_swarm_get(swarm, "dtype"), "f32") == 0 ? FLT_EPSILON : DBL_EPSILON;
-}
-
 void
 progress_line_begin(progress_line *self, const p2p_swarm *swarm)
 {
-    *self = (progress_line){ .estimate = time_estimate_of(0, tolerance_of(swarm)), .starting = 1 };
+    *self = (progress_line){ .starting = 1 };
+    if (strcmp(p2p_swarm_get(swarm, "tolerance"), "0") == 0)
+        self->last_round = (uint32_t)strtoul(p2p_swarm_get(swarm, "rounds"), NULL, 10);
     progress_begin("waiting for the first report");
 }
 
@@ -56,7 +47,9 @@ print_number(FILE *out, const char *name, double value)
 static void
 describe(FILE *out, const progress_line *self, const p2p_round_figures *f)
 {
-    const double left = self->estimate.left, round_time = self->estimate.round_time;
+    const double rounds = (double)f->round - self->first_round;
+    const double round_time = rounds > 0 ? (monotonic_seconds() - self->first_time) / rounds : NAN;
+    const double left = f->round < self->last_round ? (self->last_round - f->round) * round_time : NAN;
 
     fprintf(out, "round %u", (unsigned)f->round);
     print_number(out, isnan(f->gap) ? "value" : "gap", isnan(f->gap) ? f->value : f->gap);
@@ -78,13 +71,15 @@ progress_line_show(progress_line *self, const p2p_round_figures *f)
     char line[256] = "";
     FILE *out;
 
-    if (self->starting)
+    if (self->starting) {
         progress_line_end(self);
-    self->estimate.rounds = f->verdict.limit;
-    if (f->verdict.outcome == P2P_APPROXIMATE || f->verdict.tolerance > 0)
-        self->estimate.tolerance = fmax(f->verdict.tolerance, 0);
-    time_estimate_add(&self->estimate, f, monotonic_seconds());
-    if ((out = fmemopen(line, sizeof line - 1, "w")) == NULL)
+        self->first_round = f->round;
+        self->first_time = monotonic_seconds();
+    }
+    if (!progress_is_due(true))
+        return;
+    out = fmemopen(line, sizeof line - 1, "w");
+    if (out == NULL)
         return;
     describe(out, self, f);
     fclose(out);

@@ -2,13 +2,13 @@
 #ifndef PROGRESS_LINE_H
 #define PROGRESS_LINE_H
 
-#include "run/time_estimate.h"
-
 #include <p2popt/unstable/all.h>
 
 typedef struct {
-    time_estimate estimate;
-    int starting; /* no round is complete yet */
+    double first_time;    /* of the first report. The time before it is not that of rounds */
+    uint32_t first_round; /* of that report */
+    uint32_t last_round;  /* 0: unknown, because checks may end the run */
+    int starting;         /* no round is complete yet */
 } progress_line;
 
 void progress_line_begin(progress_line *self, const p2p_swarm *swarm);

@@ -9,14 +9,13 @@ Suite *option_names_suite(void);
 Suite *output_file_suite(void);
 Suite *plan_suite(void);
 Suite *report_pipe_suite(void);
-Suite *time_estimate_suite(void);
 
 int
 main(void)
 {
     Suite *suites[] = {
         dashboard_suite(),   gof_suite(),  failure_reasons_suite(), report_interval_suite(), option_names_suite(),
-        output_file_suite(), plan_suite(), report_pipe_suite(),     time_estimate_suite()
+        output_file_suite(), plan_suite(), report_pipe_suite()
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

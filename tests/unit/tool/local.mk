@@ -6,7 +6,7 @@ tool_progress_sources = apps/p2popt/common/command.c apps/p2popt/common/json_out
 check_PROGRAMS += check_tool
 TESTS += check_tool
 check_tool_SOURCES = %D%/check_tool.c %D%/check_dashboard.c %D%/check_gof.c %D%/check_failure_reasons.c %D%/check_output_file.c %D%/check_plan.c %D%/check_report_interval.c %D%/check_report_pipe.c \
-	%D%/check_option_names.c %D%/check_time_estimate.c apps/p2popt/run/time_estimate.c \
+	%D%/check_option_names.c \
 	$(tool_progress_sources) \
 	apps/p2popt/run/failure_reasons.c \
 	apps/p2popt-lab/gof/gof_domain.c apps/p2popt-lab/gof/gof_statistic.c apps/p2popt-lab/plan/plan_search.c apps/p2popt-lab/plan/step_model.c \
