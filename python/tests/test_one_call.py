@@ -140,7 +140,7 @@ def on_sockets(folder, calls, problems, **options):
     ports = processes.free_ports(NODES)
     p2popt.init(folder, nodes=NODES, host="127.0.0.1", port_base=5600, **options)
     text = (folder / "swarm.yaml").read_text()
-    assert '#method: "auto"' in text
+    assert "method:" not in text
     for rank, port in enumerate(ports):
         text = text.replace(f':{5600 + rank}"', f':{port}"')
     (folder / "swarm.yaml").write_text(text)

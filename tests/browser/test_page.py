@@ -334,7 +334,7 @@ def test_text_of_a_peer_is_no_markup(node, page):
     markup = "<img src=x onerror=alert(1)>"
     page.open(node(0, "--web"), "Starting")
     description = Path("swarm/swarm.yaml").read_text()
-    Path("hostile.yaml").write_text(re.sub(r"(?m)^name:.*", f'name: "{markup}"', description))
+    Path("hostile.yaml").write_text(f'name: "{markup}"\n{description}')
     node(1, "--swarm hostile.yaml")
     page.expect("#log .text", markup)
     assert page.texts("main img") == []

@@ -62,8 +62,7 @@ ended() {
     first=$pid
     ends $first 60
 }
-sed -e 's/^rounds:.*/rounds: 20/' -e 's/^tolerance:.*/tolerance: 1e-12/' swarm.yaml >short.yaml
-grep -q '^tolerance: 1e-12$' short.yaml || exit 99
+sed -e 's/^rounds:.*/rounds: 20/' -e '1a tolerance: 1e-12' swarm.yaml >short.yaml
 missed() {
     ended && is "$status" 1 status && said 0.out "all rounds done after round 20" "not converged"
 }
@@ -76,7 +75,7 @@ managed() {
 }
 check "under a service manager it is 1, too" managed
 unconfirmed() {
-    sed -e 's/^problem:.*/problem: logistic-nc/' -e 's/^tolerance:.*/tolerance: 0.1/' short.yaml >flat.yaml
+    sed -e '1a problem: logistic-nc' -e 's/^tolerance:.*/tolerance: 0.1/' short.yaml >flat.yaml
     node 1 --swarm flat.yaml
     node 0 --swarm flat.yaml
     ends $pid 60

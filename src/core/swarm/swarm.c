@@ -308,7 +308,7 @@ p2p_swarm_set(p2p_swarm *self, const char *key, const char *value)
     P2P_TRY(store(self, (size_t)(option - keys), value));
     self->given[option - keys] = strcmp(key, "compressor") != 0 || self->values.compressor.row != NULL;
     if (strcmp(key, "rounds") == 0)
-        return follow_rounds(self);
+        P2P_TRY(follow_rounds(self));
     return follow_defaults(self);
 }
 

@@ -110,16 +110,9 @@ write_quantity(FILE *out, p2p_quantity kind, const char *plain)
 }
 
 static void
-write_key(FILE *out, const p2p_option *option, const char *value, int is_comment)
+write_key(FILE *out, const p2p_option *option, const char *value)
 {
-    fprintf(out, "\n# %s\n", option->help);
-    if (option->type == P2P_OPT_CHOICE)
-        fprintf(out, "# One of %s.\n", option->min);
-    if (option->type == P2P_OPT_TIME)
-        fputs("# Seconds, or a time with a unit such as 500ms or 2h.\n", out);
-    if (option->type == P2P_OPT_SIZE)
-        fputs("# Bytes, or a size with a unit such as 64kB or 4MiB.\n", out);
-    fprintf(out, "%s%s: ", is_comment ? "#" : "", option->key);
+    fprintf(out, "%s: ", option->key);
     if (option->type == P2P_OPT_TEXT)
         write_quoted(out, "", value);
     else if (option->type == P2P_OPT_TIME || option->type == P2P_OPT_SIZE)
@@ -150,30 +143,16 @@ write_study(FILE *out, const char *text)
         fprintf(out, "  %.*s\n", (int)(end - text), text);
 }
 
-/* A program has defaults of its own. A file has another default of connect-timeout, so it must state this key. */
-static bool
-is_open(const p2p_swarm *self, const char *key)
-{
-    return !p2pi_swarm_is_given(self, "problem") && !p2pi_swarm_is_given(self, "data") &&
-           !p2pi_swarm_is_given(self, key) && strcmp(key, "connect-timeout") != 0;
-}
-
+/* A file has another default of connect-timeout, so it must state this key. */
 static void
 write_description(FILE *out, const p2p_swarm *self)
 {
     const p2p_option *all = p2p_swarm_options();
 
-    fputs("# A swarm of p2popt: the common settings and the addresses of its nodes. See p2popt-swarm(5).\n", out);
-    if (is_open(self, "problem"))
-        fputs("# The program may choose each key that has # before it. Remove the # to set the key.\n", out);
-    for (size_t i = 0; all[i].key != NULL; i++) {
-        const bool is_comment = is_open(self, all[i].key);
-        /* The problem of the program replaces the plain default of the method. */
-        const bool is_auto =
-            is_comment && strcmp(all[i].key, "method") == 0 && strcmp(self->text[i], all[i].value) == 0;
-
-        write_key(out, &all[i], is_auto ? "auto" : self->text[i], is_comment);
-    }
+    fputs("# A swarm of p2popt. p2popt-swarm(5) explains these keys, and has the defaults of the others.\n", out);
+    for (size_t i = 0; all[i].key != NULL; i++)
+        if (self->given[i] || strcmp(all[i].key, "connect-timeout") == 0)
+            write_key(out, &all[i], self->text[i]);
     if (self->study != NULL)
         write_study(out, self->study);
     fputs("\n# The nodes in the order of their numbers, from 0: where each listens, and its public key.\n", out);

@@ -375,7 +375,7 @@ def power_cut():
         site.kill()
         site.save([[a, b, c, round(a * b, 3), y] for a, b, c, y in site.rows], "abcdy")
         description = site.folder / "m/swarm.yaml"
-        description.write_text(re.sub(r"(?m)^name: .*", 'name: "second"', description.read_text()))
+        description.write_text("name: second\n" + description.read_text())
         site.restart()
         site.says("refuses this node" if site is first else "another name")
     until(lambda: all("d" in site.model()["coefficients"] for site in sites))
