@@ -94,6 +94,14 @@ begins_with_gossip() {
 }
 check "p2popt --help begins with demo, init and node, whose examples run, and groups its commands" begins_with_gossip
 
+common_options() { p2popt "$1" --help | sed -n '/^Common options:/,/^$/s/^  ... --\([a-z-]*\).*/\1/p' | xargs; }
+begin_with_ten() {
+    [ "$(common_options init)" = 'label data problem nodes output host method compressor topology rounds' ]
+    [ "$(common_options run)" = 'label data problem nodes output web method compressor topology rounds' ]
+    [ "$(common_options node)" = 'swarm certificate output web dry-run allow-unmasked listen control checkpoint resume-if-any' ]
+}
+check "init, run and node begin with ten common options" begin_with_ten
+
 hides_internal_options() { p2popt node --help >node.help && ! grep -e '-fd' -e kill-after -e report-health node.help; }
 check "node --help shows no internal option" hides_internal_options
 

@@ -17,6 +17,8 @@ enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
     SWARM_KEY("topology", "TOPOLOGY", "communication graph, or file:PATH [chosen by --method auto, else ring]"), \
     SWARM_KEY("rounds", "N|auto", "number of rounds, or their limit with --tolerance; auto: 100000 at most for an " \
                                   "exact method, else 1000 [auto]"), \
+    OPTION_GROUP(GROUP_METHOD), \
+    LR_OPTION, \
     SWARM_KEY("tolerance", "X|auto", "end at this bound on f - f*, or else at this relative residual; 0: never " \
                                      "[auto; 0 with --rounds]"), \
     OPTION_GROUP(GROUP_DATA), \
@@ -24,8 +26,6 @@ enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
     OPTION_GROUP(GROUP_FAILURES), \
     CHOSEN_TIMEOUT("round-timeout"), \
     CHOSEN_TIMEOUT("round-timeout-most"), \
-    OPTION_GROUP(GROUP_METHOD), \
-    LR_OPTION, \
     OPTION_GROUP(GROUP_NETWORK), \
     { "links", OPTION_LINKS, "RATE[,LATENCY]", "links that --method auto assumes [" links "]" }
 /* clang-format on */

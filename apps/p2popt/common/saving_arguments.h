@@ -6,19 +6,16 @@
 
 enum { OPTION_CHECKPOINT = 600, OPTION_CHECKPOINT_EVERY, OPTION_RESUME, OPTION_RESUME_IF_ANY, OPTION_START };
 
-#define SAVING_OPTIONS                                                                                               \
-    { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder for checkpoints, or for the state of a service" },             \
-        { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N",                                                          \
-          "rounds between checkpoints; 0: only at the end [1000]" },                                                 \
-        { "resume", OPTION_RESUME, NULL, "begin with the newest round of which every node has a checkpoint" },       \
-    {                                                                                                                \
-        "resume-if-any", OPTION_RESUME_IF_ANY, NULL, "resume if there are checkpoints, otherwise start at round 0"   \
-    }
-
-#define START_OPTION                                                                                                 \
-    {                                                                                                                \
-        "start", OPTION_START, "MODEL", "begin at this model.json; its columns and scaling may differ"               \
-    }
+/* clang-format off */
+/** The first two rows continue the current group. */
+#define SAVING_OPTIONS \
+    { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder for checkpoints, or for the state of a service" }, \
+    { "resume-if-any", OPTION_RESUME_IF_ANY, NULL, "resume if there are checkpoints, otherwise start at round 0" }, \
+    OPTION_GROUP(GROUP_FAILURES), \
+    { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0: only at the end [1000]" }, \
+    { "resume", OPTION_RESUME, NULL, "begin with the newest round of which every node has a checkpoint" }
+#define START_OPTION { "start", OPTION_START, "MODEL", "begin at this model.json; its columns and scaling may differ" }
+/* clang-format on */
 
 typedef struct {
     const char *folder;
