@@ -1,6 +1,7 @@
 /*
  * Edge lists: each line is "u v" or "u v w", unless a header names the columns. The comment "# node 3 Oslo" names a
- * node. A first comment with "u v w_uv" states that the weights are a mixing matrix.
+ * node. The first line may be the number of nodes. A first comment with "u v w_uv" states that the weights are a
+ * mixing matrix.
  */
 #include "config.h"
 
@@ -109,6 +110,34 @@ states_mixing(p2pi_span text)
     return p2pi_graph_next_line(&line) && memmem(line.comment.at, line.comment.len, mark, strlen(mark)) != NULL;
 }
 
+/* Returns the number of nodes if the next row has only this number, and then moves to that row. Otherwise returns 0. */
+static size_t
+take_count(p2pi_graph_line *line)
+{
+    p2pi_graph_line first = *line;
+    size_t count;
+
+    if (!p2pi_graph_next_row(&first) || p2pi_graph_width(first) != 1 ||
+        !p2pi_token_size(p2pi_graph_field_at(first, 0), 2, SIZE_MAX, &count))
+        return 0;
+    *line = first;
+    return count;
+}
+
+/* An adjacency list may also begin with a single number, but its other rows differ in length. */
+bool
+p2pi_is_counted_edge_list(p2pi_span text)
+{
+    p2pi_graph_line line = { .rest = text };
+
+    if (take_count(&line) == 0 || !p2pi_graph_next_row(&line))
+        return false;
+    for (const size_t width = p2pi_graph_width(line); p2pi_graph_next_row(&line);)
+        if (p2pi_graph_width(line) != width)
+            return false;
+    return true;
+}
+
 bool
 p2pi_is_edge_list(p2pi_span text)
 {
@@ -120,10 +149,8 @@ p2pi_is_edge_list(p2pi_span text)
 
 /* Returns the line of the header, or 0. A name among numbers is probably a typing error. */
 static size_t
-find_layout(p2pi_graph_reader *graph, p2pi_span text, edge_columns *out)
+find_layout(p2pi_graph_reader *graph, p2pi_graph_line line, edge_columns *out)
 {
-    p2pi_graph_line line = { .rest = text };
-
     *out = (edge_columns){ 0, 1, 2, 0 };
     if (!p2pi_graph_next_row(&line))
         return 0;
@@ -180,15 +207,21 @@ void
 p2pi_edge_list_parse(p2pi_graph_reader *graph, p2pi_span text)
 {
     p2pi_graph_line line = { .rest = text };
+    p2pi_graph_line start = line;
     edge_columns columns;
-    const size_t header = find_layout(graph, text, &columns);
+    const size_t count = take_count(&start), header = find_layout(graph, start, &columns);
 
     if (states_mixing(text))
         p2pi_graph_has_mixing(graph);
     while (graph->status == P2P_OK && p2pi_graph_next_line(&line))
         take_comment(graph, line.comment);
-    line = (p2pi_graph_line){ .rest = text };
+    line = start;
     while (graph->status == P2P_OK && p2pi_graph_next_row(&line))
         if ((graph->line = line.number) != header)
             take_edge(graph, &columns, line);
+    if (count > 0 && count != graph->count) {
+        graph->line = start.number;
+        p2pi_graph_fail(graph, "%zu is not a pair of nodes, and not their number: the edges have %zu nodes", count,
+                        graph->count);
+    }
 }

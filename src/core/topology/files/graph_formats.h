@@ -26,5 +26,7 @@ void p2pi_lgl_parse(p2pi_graph_reader *graph, p2pi_span text);
 
 /** Returns true if a header or a comment shows that the text is an edge list. */
 bool p2pi_is_edge_list(p2pi_span text);
+/** Returns true if the first row is a single number, and the other rows have equal lengths. */
+bool p2pi_is_counted_edge_list(p2pi_span text);
 
 #endif

@@ -120,7 +120,7 @@ parse_by_shape(p2pi_graph_reader *graph, p2pi_span text)
     else if (is_matrix(&s, first)) {
         p2pi_edges_note(graph->out, "read as an adjacency matrix (the ending .edges selects an edge list)");
         p2pi_adjacency_matrix_parse(graph, text);
-    } else if (has_ending(graph, ".adj") || is_adjacency_list(&s, first)) {
+    } else if (has_ending(graph, ".adj") || (is_adjacency_list(&s, first) && !p2pi_is_counted_edge_list(text))) {
         p2pi_edges_note(graph->out, "read as an adjacency list (the ending .edges selects an edge list)");
         p2pi_adjacency_list_parse(graph, text);
     } else {
