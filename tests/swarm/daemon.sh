@@ -49,7 +49,7 @@ twice() {
     wait_for 60 grep -q "Z round" 0.log && kill -STOP $pid || return 1
     kill -INT $first && kill -"$1" $first
     ends $first 30
-    kill -KILL $pid
+    kill -KILL $pid && wait $pid
     is "$status" 0 status && said 0.out "left the swarm after round" && test -s "twice-$1/model.json"
 }
 check "a second signal does not cost the model" twice INT
@@ -58,9 +58,10 @@ check "nor does another one" twice TERM
 # ended OPTION...: two nodes do 20 rounds, node 0 with the options; $status is its exit status.
 ended() {
     node 1 --swarm short.yaml
+    second=$pid
     node 0 --swarm short.yaml "$@"
-    first=$pid
-    ends $first 60
+    ends $second 60
+    ends $pid 60
 }
 sed -e 's/^rounds:.*/rounds: 20/' -e '1a tolerance: 1e-12' swarm.yaml >short.yaml
 missed() {
@@ -77,7 +78,9 @@ check "under a service manager it is 1, too" managed
 unconfirmed() {
     sed -e '1a problem: logistic-nc' -e 's/^tolerance:.*/tolerance: 0.1/' short.yaml >flat.yaml
     node 1 --swarm flat.yaml
+    second=$pid
     node 0 --swarm flat.yaml
+    ends $second 60
     ends $pid 60
     is "$status" 1 status && said 0.out "not converged: no check has given a figure" && said 0.log "cannot check the tolerance"
 }
@@ -94,7 +97,7 @@ occupied() {
     is "$status" 1 status && said 0.err "occupied/node-0.npy: cannot be written" && test -s occupied/node-0.jsonl
 }
 check "nor does the solution cost the progress file" occupied
-# One block: no checkpoint fits.
+# One block: no checkpoint fits. Nor does the model, which gives the status 1.
 limited() {
     (ulimit -f 1 && exec "$P2POPT" node --swarm short.yaml --rank 1 --certificate s/node-1.cert_secret \
         --checkpoint saved --checkpoint-every 5 >limited.out 2>limited.err) &
@@ -102,8 +105,9 @@ limited() {
     started="$started $pid"
     second=$pid
     node 0 --swarm short.yaml
+    ends $pid 60
     ends $second 60
-    is "$status" 0 status && said limited.err "File too large" && said limited.out "all rounds done"
+    is "$status" 1 status && grep "no checkpoint of round.*File too large" limited.err && said limited.out "all rounds done"
 }
 check "beyond the file size limit checkpoints fail, and the node goes on" limited
 
