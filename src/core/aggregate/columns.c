@@ -8,24 +8,9 @@
 
 enum { GROUP = 4 }; /* rows that columns_add takes at a time */
 
-#define REAL float
-#define ABS(x) fabsf(x)
-#define LARGEST ((float)P2PI_LARGEST(P2P_F32))
-#define FN(name) name##_f32
-#include "core/aggregate/columns.inc"
-#undef REAL
-#undef ABS
-#undef LARGEST
-#undef FN
-#define REAL double
-#define ABS(x) fabs(x)
-#define LARGEST P2PI_LARGEST(P2P_F64)
-#define FN(name) name##_f64
-#include "core/aggregate/columns.inc"
-#undef REAL
-#undef ABS
-#undef LARGEST
-#undef FN
+#define LARGEST ((REAL)P2PI_LARGEST(TYPE))
+#define KERNELS "core/aggregate/columns.inc"
+#include "core/base/numeric/both_types.inc"
 
 /* Call the kernel of the type. */
 #define BOTH(type, f32_call, f64_call) ((type) == P2P_F32 ? (f32_call) : (f64_call))

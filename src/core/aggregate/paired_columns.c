@@ -47,16 +47,8 @@ add_folded(size_t width, const eight *sum, double *pair)
             pair[t] += folded[t];
 }
 
-#define REAL float
-#define FN(name) name##_f32
-#include "core/aggregate/paired_columns.inc"
-#undef REAL
-#undef FN
-#define REAL double
-#define FN(name) name##_f64
-#include "core/aggregate/paired_columns.inc"
-#undef REAL
-#undef FN
+#define KERNELS "core/aggregate/paired_columns.inc"
+#include "core/base/numeric/both_types.inc"
 
 static void
 add_block(const p2pi_rule_input *rows, size_t at, const double *centre, double *block, double *pair)

@@ -9,16 +9,8 @@
 
 enum { GROUP = 16 }; /* rows sorted in registers */
 
-#define REAL float
-#define FN(name) name##_f32
-#include "core/aggregate/sorted_columns.inc"
-#undef REAL
-#undef FN
-#define REAL double
-#define FN(name) name##_f64
-#include "core/aggregate/sorted_columns.inc"
-#undef REAL
-#undef FN
+#define KERNELS "core/aggregate/sorted_columns.inc"
+#include "core/base/numeric/both_types.inc"
 
 /* The mean that sorted_middle's sum is one of. */
 static void

@@ -27,7 +27,7 @@ libinternal_la_SOURCES += \
 	%D%/utf8.c %D%/utf8.h \
 	%D%/version.c \
 	%D%/numeric/ascending.h %D%/numeric/clones.h %D%/numeric/triangle.h \
-	%D%/numeric/double_vectors.h \
+	%D%/numeric/both_types.inc %D%/numeric/double_vectors.h \
 	%D%/numeric/eigenvectors.c %D%/numeric/eigenvectors.h \
 	%D%/numeric/flush.c %D%/numeric/flush.h \
 	%D%/numeric/prefetch.h \

@@ -20,16 +20,8 @@ typedef struct {
     const double *weight;
 } operands;
 
-#define REAL float
-#define FN(name) name##_f32
-#include "core/collective/gossip_kernels.inc"
-#undef REAL
-#undef FN
-#define REAL double
-#define FN(name) name##_f64
-#include "core/collective/gossip_kernels.inc"
-#undef REAL
-#undef FN
+#define KERNELS "core/collective/gossip_kernels.inc"
+#include "core/base/numeric/both_types.inc"
 
 void
 p2pi_gossip_mix(double a, p2p_view y, double b, size_t count, const void *const *source, const double *weight,

@@ -4,16 +4,8 @@
 
 enum { NONE, L1, BOX, ORTHANT, BALL, L1_BALL, SIMPLEX };
 
-#define REAL float
-#define FN(name) name##_f32
-#include "core/problem/prox_kernels.inc"
-#undef REAL
-#undef FN
-#define REAL double
-#define FN(name) name##_f64
-#include "core/problem/prox_kernels.inc"
-#undef REAL
-#undef FN
+#define KERNELS "core/problem/prox_kernels.inc"
+#include "core/base/numeric/both_types.inc"
 
 static const p2p_option l1_options[] = { { "lambda", P2P_OPT_REAL, "0.01", "0", NULL, "weight of the 1-norm",
                                            offsetof(p2pi_prox, a) },

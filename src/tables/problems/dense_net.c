@@ -7,20 +7,8 @@
 #include <math.h>
 #include <string.h>
 
-#define REAL float
-#define FN(name) name##_f32
-#define TYPE P2P_F32
-#include "tables/problems/dense_net_passes.inc"
-#undef REAL
-#undef FN
-#undef TYPE
-#define REAL double
-#define FN(name) name##_f64
-#define TYPE P2P_F64
-#include "tables/problems/dense_net_passes.inc"
-#undef REAL
-#undef FN
-#undef TYPE
+#define KERNELS "tables/problems/dense_net_passes.inc"
+#include "core/base/numeric/both_types.inc"
 
 /* log sum exp(z) - z_c of row j's k scores, or half the square. */
 static double

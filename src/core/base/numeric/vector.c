@@ -16,20 +16,8 @@
 /* Independent maxima and tests run side by side in as many lanes. */
 enum { LANES = 64 };
 
-#define REAL float
-#define ABS(x) fabsf(x)
-#define FN(name) name##_f32
-#include "core/base/numeric/vector_kernels.inc"
-#undef REAL
-#undef ABS
-#undef FN
-#define REAL double
-#define ABS(x) fabs(x)
-#define FN(name) name##_f64
-#include "core/base/numeric/vector_kernels.inc"
-#undef REAL
-#undef ABS
-#undef FN
+#define KERNELS "core/base/numeric/vector_kernels.inc"
+#include "core/base/numeric/both_types.inc"
 
 P2PI_CLONES static void
 widen(size_t n, const float *x, double *y)

@@ -4,14 +4,8 @@
 
 enum { STRIP = 64 };
 
-#define REAL float
-#define FN(name) outer_##name##_f32
-#include "core/compress/kernels/outer_product.inc"
-#undef REAL
-#undef FN
-#define REAL double
-#define FN(name) outer_##name##_f64
-#include "core/compress/kernels/outer_product.inc"
+#define KERNELS "core/compress/kernels/outer_product.inc"
+#include "core/base/numeric/both_types.inc"
 
 void
 p2pi_outer_product(const p2pi_factor_pair *f, const p2pi_target *t)

@@ -21,7 +21,7 @@ FN(strip)(const p2pi_factor_pair *f, const REAL *p, const REAL *q, size_t n, con
 }
 
 P2PI_CLONES static void
-FN(product)(const p2pi_factor_pair *f, const p2pi_target *t)
+FN(outer_product)(const p2pi_factor_pair *f, const p2pi_target *t)
 {
     const REAL *p = f->p, *q = f->q;
     REAL *y = t->y.data;

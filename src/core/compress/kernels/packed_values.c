@@ -7,14 +7,8 @@
 static const uint32_t bit[32] = { FOUR_BITS(0),  FOUR_BITS(4),  FOUR_BITS(8),  FOUR_BITS(12),
                                   FOUR_BITS(16), FOUR_BITS(20), FOUR_BITS(24), FOUR_BITS(28) };
 
-#define REAL float
-#define FN(name) packed_##name##_f32
-#include "core/compress/kernels/packed_values.inc"
-#undef REAL
-#undef FN
-#define REAL double
-#define FN(name) packed_##name##_f64
-#include "core/compress/kernels/packed_values.inc"
+#define KERNELS "core/compress/kernels/packed_values.inc"
+#include "core/base/numeric/both_types.inc"
 
 void
 p2pi_give_bits(const uint8_t *bits, double magnitude, const p2pi_target *t)

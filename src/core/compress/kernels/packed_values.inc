@@ -1,7 +1,7 @@
 /* The loops for one element type. The includer sets REAL and FN(name). */
 
 P2PI_CLONES static void
-FN(bits)(size_t n, const uint8_t *bits, REAL magnitude, const p2pi_target *t, REAL *restrict y)
+FN(packed_bits)(size_t n, const uint8_t *bits, REAL magnitude, const p2pi_target *t, REAL *restrict y)
 {
     const int add = t->add;
     const REAL v = (add ? (REAL)t->a : 1) * ((REAL)t->factor * magnitude);
@@ -39,7 +39,7 @@ FN(some_codes)(size_t n, const uint8_t *symbol, REAL step, const p2pi_target *t,
 }
 
 P2PI_CLONES static void
-FN(codes)(size_t n, const uint8_t *symbol, REAL step, const p2pi_target *t, REAL *restrict y)
+FN(packed_codes)(size_t n, const uint8_t *symbol, REAL step, const p2pi_target *t, REAL *restrict y)
 {
     size_t i;
 
