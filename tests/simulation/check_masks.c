@@ -651,12 +651,12 @@ enum { LONG_SUM = 2 * P2PI_PIECE_ENTRIES + 7 };
 static bool
 make_hop(p2pi_masked_sums **of, bool forged, bool *is_complete)
 {
-    static uint8_t messages[SITES][P2PI_PIECE_BYTES];
+    static uint8_t messages[SITES][P2PI_MASKED_PIECE_BYTES];
     size_t lengths[SITES];
     bool all_fit = true, fits;
 
     for (size_t from = 0; from < SITES; from++) {
-        p2pi_writer out = p2pi_writer_of(messages[from], P2PI_PIECE_BYTES);
+        p2pi_writer out = p2pi_writer_of(messages[from], P2PI_MASKED_PIECE_BYTES);
 
         p2pi_masked_sums_write(of[from], &out);
         lengths[from] = (size_t)(out.at - messages[from]);

@@ -31,7 +31,7 @@ libinternal_la_SOURCES += \
 	%D%/numeric/eigenvectors.c %D%/numeric/eigenvectors.h \
 	%D%/numeric/flush.c %D%/numeric/flush.h \
 	%D%/numeric/prefetch.h \
-	%D%/numeric/sum.h \
+	%D%/numeric/subvector.h %D%/numeric/sum.h \
 	%D%/json/json_values.h \
 	%D%/numeric/symmetric.c %D%/numeric/symmetric.h
 

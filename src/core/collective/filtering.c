@@ -133,7 +133,7 @@ p2pi_filter_apply(p2p_collective *c)
     int changed = 0;
 
     for (size_t j = 0; c->filtered.waiting && j < g->degree && st == P2P_OK; j++) {
-        const p2p_vec out = p2pi_slice(c->filtered.x, c->shape.dim, c->shape.dim);
+        const p2p_vec out = p2pi_subvector(c->filtered.x, c->shape.dim, c->shape.dim);
 
         if (j == 0 || each)
             changed = change(c, each ? g->member[j].node : P2P_NODE_SHARED, p2p_view_of(c->filtered.x), out);

@@ -3,6 +3,7 @@
 #define P2PI_NAMED_STATE_H
 
 #include "core/base/arena.h"
+#include "core/base/numeric/subvector.h"
 
 #include <p2popt/vector.h>
 
@@ -50,13 +51,6 @@ static inline size_t
 p2pi_bytes_of(p2p_vec v)
 {
     return v.dim * p2p_dtype_size(v.type);
-}
-
-/** Entries from .. from + dim - 1 of v. */
-static inline p2p_vec
-p2pi_slice(p2p_vec v, size_t from, size_t dim)
-{
-    return (p2p_vec){ (char *)v.data + from * p2p_dtype_size(v.type), dim, v.type };
 }
 
 static inline p2p_vec

@@ -1,5 +1,6 @@
 #include "core/collective/radio.h"
 
+#include "core/base/numeric/subvector.h"
 #include "core/base/spec.h"
 #include "core/base/spec_reader.h"
 
@@ -124,7 +125,7 @@ p2pi_loudness_begin(p2pi_loudness *l, size_t count, size_t blocks)
 static p2p_view
 block_of(const p2pi_loudness *l, p2p_view x, size_t b)
 {
-    return (p2p_view){ (const char *)x.data + b * l->size * p2p_dtype_size(x.type), l->size, x.type };
+    return p2pi_subview(x, b * l->size, l->size);
 }
 
 void
@@ -195,8 +196,7 @@ p2pi_radio_disturb(const p2pi_radio *self, const p2pi_loudness *l, uint32_t rece
         const double deviation = p2pi_radio_deviation(self, l, b);
 
         if (deviation > 0)
-            add_noise(&r, deviation,
-                      (p2p_vec){ (char *)sum.data + b * l->size * p2p_dtype_size(sum.type), l->size, sum.type });
+            add_noise(&r, deviation, p2pi_subvector(sum, b * l->size, l->size));
     }
 }
 

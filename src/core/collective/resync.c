@@ -169,7 +169,7 @@ reset_downlink(const p2pi_comm *comm, const p2pi_state *s, size_t neighbour)
 {
     const bool root = p2pi_group_is_root(&comm->group);
     const size_t dim = s->first.dim / (root ? comm->group.nodes : 1);
-    const p2p_vec h = p2pi_slice(s->first, root ? (neighbour + 1) * dim : 0, dim);
+    const p2p_vec h = p2pi_subvector(s->first, root ? (neighbour + 1) * dim : 0, dim);
 
     if (dim == comm->x->first.dim)
         p2p_vec_copy(h, p2p_view_of(comm->x->first));

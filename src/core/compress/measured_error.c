@@ -37,7 +37,7 @@ draw_vector(const error_probe *t, uint32_t draw)
         uint32_t word;
 
         p2p_random_words(&random, 1, &word);
-        p2p_vec_convert(p2pi_subvector(t->v, at, n), p2pi_part_of(sample, word % (SAMPLE - P2PI_CHUNK), n));
+        p2p_vec_convert(p2pi_subvector(t->v, at, n), p2pi_subview(sample, word % (SAMPLE - P2PI_CHUNK), n));
     }
 }
 

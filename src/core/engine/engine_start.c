@@ -90,7 +90,7 @@ watch_movement(p2pi_engine *self)
     p2pi_part *first = p2pi_first_part(self);
     double scale = p2p_vec_norm2(p2p_view_of(self->x));
     const p2p_vec g = self->gradients.g;
-    p2p_vec v = p2pi_slice(g, 0, p2pi_movement_sample(g.dim, first->setting.nodes));
+    p2p_vec v = p2pi_subvector(g, 0, p2pi_movement_sample(g.dim, first->setting.nodes));
     p2p_status st = (v.data = p2pi_arena_take(self->arena, p2pi_bytes_of(v))) != NULL ? P2P_OK : P2P_ENOMEM;
 
     if (st == P2P_OK && first->context.step > 0 && self->gradients.final == NULL &&

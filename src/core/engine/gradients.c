@@ -75,7 +75,7 @@ join_points(const p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *
             whole = joined;
         }
         if (whole.data == joined.data)
-            p2p_vec_copy(p2pi_slice(whole, offset_of(self, part), x->dim), *x);
+            p2p_vec_copy(p2pi_subvector(whole, offset_of(self, part), x->dim), *x);
         *x = p2p_view_of(whole);
     }
     return P2P_OK;

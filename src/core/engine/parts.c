@@ -239,7 +239,7 @@ add_range(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v, 
 {
     const size_t number = self->count, dim = end - from;
 
-    P2P_TRY(new_part(self, config, p2pi_slice(v->x, from, dim), p2pi_slice(v->g, from, dim), out));
+    P2P_TRY(new_part(self, config, p2pi_subvector(v->x, from, dim), p2pi_subvector(v->g, from, dim), out));
     if (dim < v->x.dim)
         P2P_TRY(p2pi_problem_of_range(&(*out)->context.problem, config->problem, from, dim));
     if (number == 0)

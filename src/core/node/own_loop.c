@@ -1,6 +1,7 @@
 #include "core/node/own_loop.h"
 
 #include "core/base/fail.h"
+#include "core/base/numeric/subvector.h"
 #include "core/base/sized.h"
 
 #include <stdlib.h>
@@ -109,7 +110,7 @@ p2pi_own_loop_is_partial(const p2pi_own_loop *self)
 static p2p_vec
 layer_of(p2p_vec v, const p2p_layer *layer)
 {
-    return (p2p_vec){ (char *)v.data + layer->offset * p2p_dtype_size(v.type), layer->rows * layer->cols, v.type };
+    return p2pi_subvector(v, layer->offset, layer->rows * layer->cols);
 }
 
 static bool

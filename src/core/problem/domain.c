@@ -1,6 +1,7 @@
 #include "core/problem/domain.h"
 
 #include "core/base/fail.h"
+#include "core/base/numeric/subvector.h"
 
 #include <float.h>
 #include <math.h>
@@ -184,9 +185,7 @@ p2pi_domain_apply(const p2pi_domain *self, double step, p2p_vec x)
 static p2p_view
 part_of(const p2pi_domain *self, size_t i, p2p_view x)
 {
-    const size_t width = p2p_dtype_size(x.type);
-
-    return (p2p_view){ (const char *)x.data + self->parts[i].offset * width, self->parts[i].dim, x.type };
+    return p2pi_subview(x, self->parts[i].offset, self->parts[i].dim);
 }
 
 double

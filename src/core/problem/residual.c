@@ -1,5 +1,6 @@
 #include "core/problem/residual.h"
 
+#include "core/base/numeric/subvector.h"
 #include "core/problem/limits.h"
 
 #include <float.h>
@@ -107,8 +108,7 @@ block_of(const p2p_problem *problem, size_t block, p2p_view v)
 {
     const size_t from = offset_of(problem, block);
 
-    return (p2p_view){ (const char *)v.data + from * p2p_dtype_size(v.type), offset_of(problem, block + 1) - from,
-                       v.type };
+    return p2pi_subview(v, from, offset_of(problem, block + 1) - from);
 }
 
 static p2p_vec

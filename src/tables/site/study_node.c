@@ -25,7 +25,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { LONGEST = 1 + P2PI_PIECE_BYTES };
+enum { LONGEST = 1 + P2PI_MASKED_PIECE_BYTES };
 enum { ATTEMPTS_MAX = 100 }; /* sites with different sums hardly wait between two attempts */
 
 struct p2p_study_node {

@@ -81,7 +81,7 @@ hdc_project_entries(p2pi_projection *self, const p2p_env *env, p2p_view x, doubl
         const size_t length = p2pi_chunk_length(x.dim, at);
 
         p2p_random_words(&r, length, key);
-        p2p_vec_convert((p2p_vec){ entry, length, P2P_F64 }, p2pi_part_of(x, at, length));
+        p2p_vec_convert((p2p_vec){ entry, length, P2P_F64 }, p2pi_subview(x, at, length));
         for (size_t i = 0, n; i < length; i += n) {
             const size_t cell = cell_of(w, at + i);
 

@@ -45,7 +45,7 @@ cnat_open(p2pi_quantiser *self)
 static p2p_view
 chunk_of(p2p_view y, size_t at)
 {
-    return p2pi_part_of(y, at, p2pi_chunk_length(y.dim, at));
+    return p2pi_subview(y, at, p2pi_chunk_length(y.dim, at));
 }
 
 /* -0 is as good as 0 here. */

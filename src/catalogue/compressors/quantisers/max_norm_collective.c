@@ -60,7 +60,7 @@ emit_scales(const p2pi_max_norm *w, const p2pi_stage *stage, uint8_t *buf)
 
     for (size_t at = 0, n; at < w->y.dim; at += n) {
         n = p2pi_chunk_length(w->y.dim, at);
-        p2pi_max_norm_scales(w, w->norm, p2pi_part_of(w->y, at, n), scale);
+        p2pi_max_norm_scales(w, w->norm, p2pi_subview(w->y, at, n), scale);
         p2pi_fields_put(stage, at, n, scale, buf);
         store_scales(w, at, n, scale);
     }
@@ -72,7 +72,7 @@ own_fields(const p2pi_max_norm *w, const p2p_env *env, size_t at, size_t n, uint
 {
     uint32_t scale[P2PI_CHUNK];
 
-    p2pi_max_norm_quantise(w, env, w->norm, at, p2pi_part_of(w->y, at, n), load_scales(w, at, n, scale), field);
+    p2pi_max_norm_quantise(w, env, w->norm, at, p2pi_subview(w->y, at, n), load_scales(w, at, n, scale), field);
 }
 
 static void

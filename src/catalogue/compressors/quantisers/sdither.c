@@ -70,7 +70,7 @@ least_squares_scale(p2pi_quantiser *self, p2p_view y)
     double product[16] = { 0 }, square[16] = { 0 }, squares;
 
     for (size_t at = 0; at < y.dim; at += P2PI_CHUNK) {
-        p2p_view part = p2pi_part_of(y, at, p2pi_chunk_length(y.dim, at));
+        p2p_view part = p2pi_subview(y, at, p2pi_chunk_length(y.dim, at));
 
         sdither_quantise(self, at, part, symbol);
         for (size_t i = 0; i < part.dim; i++) {

@@ -254,7 +254,7 @@ block_of(const sphere *w, p2p_view y, size_t i)
 {
     size_t at = i * w->block;
 
-    return p2pi_part_of(y, at, y.dim - at < w->block ? y.dim - at : w->block);
+    return p2pi_subview(y, at, y.dim - at < w->block ? y.dim - at : w->block);
 }
 
 /* Symbol of a block of norm r; R or the block's own rounded norm is the scale. */

@@ -40,7 +40,7 @@ bins_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
     for (size_t b = 0; b < w->bins; b++) {
         size_t begin = b * bin, end = begin + bin < x.dim ? begin + bin : x.dim;
 
-        w->largest[b] = p2p_vec_norminf(p2pi_part_of(x, begin, end - begin));
+        w->largest[b] = p2p_vec_norminf(p2pi_subview(x, begin, end - begin));
         for (size_t i = begin; i < end && w->largest[b] > 0; i++)
             if (fabs(p2p_vec_get(x, i) + (w->o->factor - 1) * p2p_vec_get(w->x, i)) >= w->largest[b])
                 index[k++] = (uint32_t)i;

@@ -74,7 +74,7 @@ btopk_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
 
     for (size_t b = 0; b < w->blocks; b++) {
         size_t begin = b * w->block;
-        p2p_view part = p2pi_part_of(x, begin, x.dim - begin < w->block ? x.dim - begin : w->block);
+        p2p_view part = p2pi_subview(x, begin, x.dim - begin < w->block ? x.dim - begin : w->block);
 
         w->energy[b] = p2p_vec_dot(part, part);
     }

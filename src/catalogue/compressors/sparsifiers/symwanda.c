@@ -118,7 +118,7 @@ symwanda_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
     for (size_t at = 0; at < x.dim; at += w->cols) {
         const size_t len = x.dim - at < w->cols ? x.dim - at : w->cols, kept = kept_of_row(w, len);
 
-        score_row(w, o->score, p2pi_part_of(x, at, len), at / w->cols);
+        score_row(w, o->score, p2pi_subview(x, at, len), at / w->cols);
         p2pi_top_select(&w->top, (p2p_view){ w->score, len, P2P_F64 }, kept, index + count);
         for (size_t i = 0; i < kept; i++)
             index[count++] += (uint32_t)at;

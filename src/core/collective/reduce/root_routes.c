@@ -166,8 +166,8 @@ open_reference(p2p_collective *c, const p2p_collective_config *config)
 
     P2P_TRY(p2pi_comm_vector(c->comm, count * dim, &all));
     for (size_t i = 0; i < count && config->start.data != NULL; i++)
-        p2p_vec_copy(p2pi_slice(all, i * dim, dim), config->start);
-    c->stored = p2pi_slice(all, 0, dim);
+        p2p_vec_copy(p2pi_subvector(all, i * dim, dim), config->start);
+    c->stored = p2pi_subvector(all, 0, dim);
     return p2pi_state_add(&c->comm->states, config->name, each ? P2PI_STATE_DOWNLINKS : P2PI_STATE_COMMON, all, NULL);
 }
 
@@ -189,7 +189,7 @@ send_to_worker(p2p_collective *c, size_t neighbour, p2p_view x)
     p2pi_transfer *t = c->used;
     p2pi_counts *counts = &c->comm->hop.counts;
     const p2pi_message *q = &t->personal.message[neighbour];
-    const p2p_vec h = p2pi_slice(c->stored, (neighbour + 1) * x.dim, x.dim), v = p2pi_comm_scratch(c->comm, x);
+    const p2p_vec h = p2pi_subvector(c->stored, (neighbour + 1) * x.dim, x.dim), v = p2pi_comm_scratch(c->comm, x);
     p2p_env env = p2pi_transfer_env(t, 0, t->doublings);
 
     P2PI_ASSERT(is_star(c) && is_root(c));

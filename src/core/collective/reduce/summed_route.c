@@ -74,7 +74,7 @@ send_layers(p2p_collective *c, size_t hop, p2p_view x)
     p2pi_transfer *t = c->transfers;
 
     for (size_t at = 0; at < c->shape.dim; at += t->shape.dim, t = t->next)
-        P2P_TRY(p2pi_all_reduce_send(t, hop, hop == 0 ? p2pi_part_of(x, at, t->shape.dim) : t->shape));
+        P2P_TRY(p2pi_all_reduce_send(t, hop, hop == 0 ? p2pi_subview(x, at, t->shape.dim) : t->shape));
     return P2P_OK;
 }
 
@@ -114,7 +114,7 @@ summed_send(p2p_collective *c, p2p_view x, int change)
 static p2p_status
 finish_layer(p2p_collective *c, p2pi_transfer *t, p2p_vec mean, size_t at, p2p_vec errors)
 {
-    const p2p_vec error = errors.data != NULL ? p2pi_slice(errors, at, t->shape.dim) : errors;
+    const p2p_vec error = errors.data != NULL ? p2pi_subvector(errors, at, t->shape.dim) : errors;
 
     if (!p2pi_all_reduce_is_lost(t))
         return p2pi_all_reduce_finish(t, mean, error);
@@ -122,7 +122,7 @@ finish_layer(p2p_collective *c, p2pi_transfer *t, p2p_vec mean, size_t at, p2p_v
     if (error.data != NULL) {
         p2p_vec_zero(error);
         p2p_vec_copy(c->comm->x->kind == P2PI_STATE_COMMON ? error : mean,
-                     p2p_view_of(p2pi_slice(c->sent, at, t->shape.dim)));
+                     p2p_view_of(p2pi_subvector(c->sent, at, t->shape.dim)));
     }
     return P2P_OK;
 }
@@ -133,7 +133,7 @@ finish_layers(p2p_collective *c, p2p_vec means, p2p_vec errors)
     p2pi_transfer *t = c->transfers;
 
     for (size_t at = 0; at < c->shape.dim; at += t->shape.dim, t = t->next)
-        P2P_TRY(finish_layer(c, t, p2pi_slice(means, at, t->shape.dim), at, errors));
+        P2P_TRY(finish_layer(c, t, p2pi_subvector(means, at, t->shape.dim), at, errors));
     return P2P_OK;
 }
 

@@ -199,7 +199,7 @@ p2pi_huffman_read_bytes(const p2pi_huffman_decoder *d, p2pi_bit_reader *r, size_
         part = p2pi_chunk_length(n, at);
         if (!p2pi_huffman_read(d, r, part, wide))
             return false;
-        p2pi_bytes_of(wide, part, symbol + at);
+        p2pi_bytes_narrow(wide, part, symbol + at);
     }
     return true;
 }

@@ -26,7 +26,7 @@ put(unsigned width, size_t at, size_t n, const uint32_t *value, uint8_t *bytes)
     uint8_t packed[4 * P2PI_CHUNK + P2PI_BITS_SPARE];
 
     if (width == 8) {
-        p2pi_bytes_of(value, n, bytes + at);
+        p2pi_bytes_narrow(value, n, bytes + at);
         return;
     }
     p2pi_fixed_pack(packed, value, n, width);

@@ -240,7 +240,7 @@ low_bytes(const uint32_t *wide, size_t n, uint8_t *symbol)
 }
 
 void
-p2pi_bytes_of(const uint32_t *wide, size_t n, uint8_t *symbol)
+p2pi_bytes_narrow(const uint32_t *wide, size_t n, uint8_t *symbol)
 {
     low_bytes(wide, n, symbol);
 }

@@ -29,7 +29,7 @@ void p2pi_bytes_join(const uint8_t *symbol, size_t n, size_t base, size_t neighb
 
 /** The same symbols in 32 bits, and back. */
 void p2pi_bytes_widen(const uint8_t *symbol, size_t n, uint32_t *wide);
-void p2pi_bytes_of(const uint32_t *wide, size_t n, uint8_t *symbol);
+void p2pi_bytes_narrow(const uint32_t *wide, size_t n, uint8_t *symbol);
 /** As p2pi_bytes_widen, for any n. Both lists may begin at the same address. */
 void p2pi_bytes_widen_backwards(const uint8_t *symbol, size_t n, uint32_t *wide);
 

@@ -2,6 +2,8 @@
 #ifndef P2PI_COMPRESS_KERNELS_H
 #define P2PI_COMPRESS_KERNELS_H
 
+#include "core/base/numeric/subvector.h"
+
 #include <p2popt/vector.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -14,21 +16,6 @@ typedef union {
     float f32[P2PI_CHUNK];
     double f64[P2PI_CHUNK];
 } p2pi_chunk;
-
-/** n entries from entry `at` on. */
-static inline p2p_view
-p2pi_part_of(p2p_view x, size_t at, size_t n)
-{
-    p2p_view part = { (const char *)x.data + at * p2p_dtype_size(x.type), n, x.type };
-    return part;
-}
-
-/** The same part of a vector that is written. */
-static inline p2p_vec
-p2pi_subvector(p2p_vec y, size_t at, size_t n)
-{
-    return (p2p_vec){ (char *)y.data + at * p2p_dtype_size(y.type), n, y.type };
-}
 
 /** Length of the chunk that begins at entry `at` of n. */
 static inline size_t

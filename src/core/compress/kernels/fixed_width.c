@@ -130,7 +130,7 @@ pack_bytes(uint8_t *at, const uint32_t *symbol, size_t n, unsigned width)
     for (size_t i = 0; i < n; i += P2PI_CHUNK) {
         size_t part = n - i < P2PI_CHUNK ? n - i : P2PI_CHUNK;
 
-        p2pi_bytes_of(symbol + i, part, byte);
+        p2pi_bytes_narrow(symbol + i, part, byte);
         at = p2pi_bytes_pack(at, byte, part, width);
     }
     return at;

@@ -81,7 +81,7 @@ p2pi_reals_store(p2pi_real format, p2p_view x, uint8_t *bytes)
         return x.dim;
     }
     for (size_t at = 0, n; at < x.dim; at += n) {
-        p2p_view part = p2pi_part_of(x, at, n = x.dim - at < P2PI_CHUNK ? x.dim - at : P2PI_CHUNK);
+        p2p_view part = p2pi_subview(x, at, n = x.dim - at < P2PI_CHUNK ? x.dim - at : P2PI_CHUNK);
 
         if (type != x.type) {
             p2p_vec converted = p2pi_chunk_vec(&chunk, n, type);
@@ -131,9 +131,7 @@ p2pi_reals_load(p2pi_real format, const uint8_t *bytes, p2p_vec y)
         return;
     }
     for (size_t at = 0; at < y.dim; at += P2PI_CHUNK)
-        load_part(format, bytes + at * p2pi_real_bytes(format),
-                  (p2p_vec){ (char *)y.data + at * p2p_dtype_size(y.type),
-                             y.dim - at < P2PI_CHUNK ? y.dim - at : P2PI_CHUNK, y.type });
+        load_part(format, bytes + at * p2pi_real_bytes(format), p2pi_subvector(y, at, p2pi_chunk_length(y.dim, at)));
 }
 
 static size_t

@@ -106,7 +106,7 @@ collect(p2pi_top *self, p2p_view x, size_t k, uint64_t least)
     size_t m = 0;
 
     for (size_t at = 0; at < x.dim; at += BLOCK) {
-        const p2p_view b = p2pi_part_of(x, at, x.dim - at < BLOCK ? x.dim - at : BLOCK);
+        const p2p_view b = p2pi_subview(x, at, x.dim - at < BLOCK ? x.dim - at : BLOCK);
         size_t found = x.type == P2P_F32
                            ? self->collect->f32(b.dim, b.data, least, (uint32_t)at, self->candidate + m)
                            : self->collect->f64(b.dim, b.data, least, (uint32_t)at, self->candidate + m);

@@ -121,7 +121,7 @@ own_values(const p2pi_codec *c, size_t at, p2p_vec v)
     if (p->q != NULL)
         p->q->vt->dequantise(p->q, p->symbol + at, at, v);
     else
-        p2p_vec_copy(v, p2pi_part_of((p2p_view){ p->value, p->most, v.type }, at, v.dim));
+        p2p_vec_copy(v, p2pi_subview((p2p_view){ p->value, p->most, v.type }, at, v.dim));
 }
 
 void

@@ -122,7 +122,7 @@ p2pi_pipeline_symbols(const p2pi_pipeline_work *p, const p2pi_pipeline_content *
     p2p_view part = { NULL, n, m->values.type };
 
     if (p->q->vt->restore == NULL)
-        part = p2pi_part_of(m->values, at, n);
+        part = p2pi_subview(m->values, at, n);
     p->q->vt->quantise(p->q, at, part, symbol);
     return n;
 }

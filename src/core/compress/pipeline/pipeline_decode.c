@@ -241,7 +241,7 @@ give(const p2pi_pipeline_work *p, const message *m, const p2pi_target *t)
         if (give_packed(p, m, at, *t))
             continue;
         if (all.data != NULL)
-            p2p_vec_copy(v, p2pi_part_of(all, at, v.dim));
+            p2p_vec_copy(v, p2pi_subview(all, at, v.dim));
         else if (p->q != NULL)
             p->q->vt->dequantise(p->q, symbols_of(p, m, at, v.dim, unpacked), at, v);
         else

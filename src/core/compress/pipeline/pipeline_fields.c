@@ -102,7 +102,7 @@ pack_words(const p2pi_pipeline_work *p, const p2pi_pipeline_content *m, size_t f
     const size_t bytes = (n * width + 7) / 8;
     uint32_t symbol[P2PI_CHUNK];
 
-    if (p->q->vt->pack != NULL && p->q->vt->pack(p->q, p2pi_part_of(m->values, from, n), at))
+    if (p->q->vt->pack != NULL && p->q->vt->pack(p->q, p2pi_subview(m->values, from, n), at))
         p2pi_fixed_unpack(at, bytes, n, width, symbol);
     else
         p2pi_fixed_pack(at, symbol, p2pi_pipeline_symbols(p, m, from, symbol), width);
@@ -122,7 +122,7 @@ pack_part(const p2pi_pipeline_work *p, const p2pi_pipeline_content *m, size_t fr
 
     if (width > 8 || p->q->vt->quantise_bytes == NULL)
         return pack_words(p, m, from, n, t, at);
-    p->q->vt->quantise_bytes(p->q, from, p2pi_part_of(m->values, from, n), symbol);
+    p->q->vt->quantise_bytes(p->q, from, p2pi_subview(m->values, from, n), symbol);
     p2pi_symbols_add_bytes(&t->counts, symbol, n);
     return p2pi_bytes_pack(at, symbol, n, width);
 }
@@ -148,7 +148,7 @@ p2pi_pipeline_write_fields(const p2pi_pipeline_work *p, p2pi_pipeline_content *m
     at = fields = at + P2PI_FIELDS_HEAD;
     for (size_t from = 0, n; from < m->symbols; from += n) {
         n = p2pi_chunk_length(m->symbols, from);
-        if (inspection != NULL && p2pi_inspection_add(inspection, p2pi_part_of(m->values, from, n)) != 0)
+        if (inspection != NULL && p2pi_inspection_add(inspection, p2pi_subview(m->values, from, n)) != 0)
             return false;
         at = pack_part(p, m, from, n, &t, at);
     }

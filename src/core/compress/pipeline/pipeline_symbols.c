@@ -129,7 +129,7 @@ quantise_to_bytes(const p2pi_pipeline_work *p, const p2pi_pipeline_content *m, u
     p2pi_symbols_start(counts, p->q->code);
     for (size_t at = 0, counted = 0, n; at < m->symbols; at += n) {
         n = p2pi_chunk_length(m->symbols, at);
-        p->q->vt->quantise_bytes(p->q, at, p2pi_part_of(m->values, at, n), symbol + at);
+        p->q->vt->quantise_bytes(p->q, at, p2pi_subview(m->values, at, n), symbol + at);
         if (at + n == m->symbols || at + n == counted + P2PI_BYTES_COUNTED) {
             p2pi_symbols_add_bytes(counts, symbol + counted, at + n - counted);
             counted = at + n;

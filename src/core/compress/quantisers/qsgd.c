@@ -87,7 +87,7 @@ qsgd_measure(p2pi_quantiser *self, p2p_view y)
         return;
     }
     for (size_t at = 0, b = 0; at < y.dim; at += w->bucket, b++) {
-        p2p_view part = p2pi_part_of(y, at, y.dim - at < w->bucket ? y.dim - at : w->bucket);
+        p2p_view part = p2pi_subview(y, at, y.dim - at < w->bucket ? y.dim - at : w->bucket);
 
         self->scale[b] = p2pi_real_up(self->real, w->norm == NORM_2 ? p2p_vec_norm2(part) : p2p_vec_norminf(part));
     }
@@ -119,7 +119,7 @@ quantise(const p2pi_quantiser *self, size_t at, p2p_view y, uint32_t *symbol, ui
         p2p_view part;
 
         n = y.dim - done < left ? y.dim - done : left;
-        part = p2pi_part_of(y, done, n);
+        part = p2pi_subview(y, done, n);
         if (byte != NULL && r > 0)
             p2pi_quantise_bytes(part, r, self->levels, dither + done, byte + done);
         else if (byte != NULL)

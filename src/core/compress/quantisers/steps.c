@@ -124,7 +124,7 @@ measure(const p2pi_codec *c, p2p_view x, uint8_t *buf)
     for (size_t b = 0; b < blocks; b++) {
         const size_t begin = p2pi_steps_block(o, x.dim, b), end = p2pi_steps_block(o, x.dim, b + 1);
 
-        self->norm[b] = p2p_vec_norm2(p2pi_part_of(x, begin, end - begin));
+        self->norm[b] = p2p_vec_norm2(p2pi_subview(x, begin, end - begin));
     }
     if (p2pi_reals_store(c->real, (p2p_view){ self->norm, blocks, P2P_F64 }, buf) < blocks)
         return p2pi_real_overflow(c->real, "norm", INFINITY);

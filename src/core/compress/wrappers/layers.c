@@ -203,7 +203,7 @@ layers_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_
     for (size_t i = 0; i < w->table.count; i++) {
         const p2pi_layer_span *l = &w->table.layer[i];
         p2p_status st =
-            p2pi_container_encode(&w->parts, i, p2pi_part_of(x, l->begin, p2pi_layer_size(l)), env, at, &at);
+            p2pi_container_encode(&w->parts, i, p2pi_subview(x, l->begin, p2pi_layer_size(l)), env, at, &at);
 
         if (st != P2P_OK)
             return p2pi_fail_context(st, "layer %zu", i);
