@@ -27,6 +27,9 @@ extern "C" {
 #define P2P_ALL_SAMPLES UINT32_MAX
 #define P2P_TAGS_MAX 4
 
+/** The largest step_limit of a context. A lower one means that the checks have shortened the steps. */
+#define P2P_STEP_LIMIT_MAX 4
+
 /** In the place of a compressor: the swarm names none, and the method compresses as its own options say. */
 #define P2P_COMPRESSOR_AUTO "auto"
 

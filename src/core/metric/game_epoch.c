@@ -4,6 +4,7 @@
 
 #include <float.h>
 #include <math.h>
+#include <p2popt/method.h>
 
 static const double FLOOR = 0.3; /* each entry counts as if it had moved by this share of the mean move */
 static const double PULL = 0.35; /* the scales go this part of the way, on a logarithmic axis */
@@ -216,7 +217,7 @@ review_step_limit(const p2pi_game_epoch *self, p2p_view x, p2p_view f, p2p_vec w
     P2P_TRY(projected_step(self, view(x.dim, metric->origin), view(x.dim, metric->gradient), work, &before));
     P2P_TRY(projected_step(self, x, f, work, &now));
     metric->head->step_limit *= now > WORSE * before + noise ? 0.5 : 1.1;
-    metric->head->step_limit = p2pi_clip(metric->head->step_limit, P2PI_STEP_MOST / 256.0, P2PI_STEP_MOST);
+    metric->head->step_limit = p2pi_clip(metric->head->step_limit, P2P_STEP_LIMIT_MAX / 256.0, P2P_STEP_LIMIT_MAX);
     return P2P_OK;
 }
 
@@ -227,7 +228,7 @@ p2pi_game_epoch_renew(p2pi_game_epoch *self, p2p_view x, p2p_view f, p2p_vec wor
 
     if (metric->head->epoch == 0) {
         self->s->passes = FIRST_PASSES;
-        metric->head->step_limit = P2PI_STEP_MOST;
+        metric->head->step_limit = P2P_STEP_LIMIT_MAX;
     } else
         P2P_TRY(review_step_limit(self, x, f, work));
     if (self->s->passes > 0) {

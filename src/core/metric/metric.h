@@ -36,9 +36,6 @@ enum {
     P2PI_MATRIX_MOST = 512 /* entries up to which a hard problem gets one */
 };
 
-/** The largest step limit. The curvature is about 1. */
-enum { P2PI_STEP_MOST = 4 };
-
 /** t = 2^(scale / 4). */
 typedef int16_t p2pi_scale;
 enum { P2PI_SCALE_MOST = 4 * 250 };

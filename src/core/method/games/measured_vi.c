@@ -5,7 +5,6 @@
 static const double LIMIT = 0.35;      /* of the step size times L_i */
 static const double GROWTH = 1.05;     /* of the step size in a round */
 static const double FIRST_STEP = 0.2;  /* after a restart, when L is about 1 */
-static const double STEP_MOST = 4;     /* m->step_limit, unless the checks shorten the steps */
 static const double BLIND_STEP = 1e-6; /* if no node has found a first step size */
 static const double STEP_LEAST = 1e-30;
 
@@ -14,7 +13,7 @@ static const double STEP_LEAST = 1e-30;
 static double
 factor_of(const p2pi_measured_vi *self, const p2p_context *m)
 {
-    return self->step.factor * (m->restarted > 0 ? m->step_limit / STEP_MOST : 1);
+    return self->step.factor * (m->restarted > 0 ? m->step_limit / P2P_STEP_LIMIT_MAX : 1);
 }
 
 /* Returns 0 if the node waits for the step size of a neighbour. */

@@ -56,9 +56,10 @@ renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_r
 static double
 step_limit(const p2pi_optimality *self)
 {
-    const double last = self->metric.head->epoch != 0 ? self->metric.head->step_limit : P2PI_STEP_MOST;
+    const double last = self->metric.head->epoch != 0 ? self->metric.head->step_limit : P2P_STEP_LIMIT_MAX;
 
-    return fmin(fmax(self->s->retreats > 0 ? last / 4 : 2 * last, 1.0 / (64 * P2PI_STEP_MOST)), P2PI_STEP_MOST);
+    return fmin(fmax(self->s->retreats > 0 ? last / 4 : 2 * last, 1.0 / (64 * P2P_STEP_LIMIT_MAX)),
+                P2P_STEP_LIMIT_MAX);
 }
 
 static void
