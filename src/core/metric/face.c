@@ -180,9 +180,7 @@ p2pi_face_pull(const p2pi_face *self, const double *g, double *h)
 static double
 excess_of(const programme *p, const kink *k)
 {
-    const p2p_view z = { p->z, p->face->rank, P2P_F64 };
-
-    return p2p_vec_dot(row_of(p->face, k->entry), z) / p->face->reach[k->entry] - k->at;
+    return p2p_vec_dot(row_of(p->face, k->entry), view(p->face->rank, p->z)) / p->face->reach[k->entry] - k->at;
 }
 
 static void

@@ -14,8 +14,8 @@
  *     probes.c           a node measures its curvature by differences of gradients
  *     curvature_sums.c   the tree adds up the results
  *     descent.c          the root tests that f has fallen in the epoch
- *     scaling.c          the root finds the scales, and the residual in them
- *     newton_step.c      the root finds R and the Newton step
+ *     scaling.c          the root finds the residual in the scales
+ *     newton_step.c      the root finds the scales, R and the Newton step
  *     metric.c           the result, as it travels
  *     coordinates.c      the change of variables for the method
  *

@@ -380,7 +380,8 @@ estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out
     const double noise = 64 * m->sums->head.noise / m->weight;
     p2pi_scaled_residual r;
 
-    p2pi_scaling_find(m, s->next->scales);
+    for (size_t k = 0; k < s->dim; k++)
+        s->next->scales[k] = p2pi_curvature_scale(m->sums, k);
     find_residual(s, &r, out);
     out->is_at_noise = still_stalls(demand, out) && r.slope <= noise;
     if (r.size == 0 && r.slope <= noise)

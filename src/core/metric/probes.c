@@ -1,5 +1,6 @@
 #include "core/metric/probes.h"
 
+#include "core/base/numeric/double_vectors.h"
 #include "core/metric/face.h"
 
 #include <float.h>
@@ -79,12 +80,6 @@ static double
 g_at(const p2pi_probes *self, size_t k)
 {
     return p2p_vec_get(self->g, k);
-}
-
-static p2p_vec
-vector(const p2pi_probes *self, double *data)
-{
-    return (p2p_vec){ data, self->dim, P2P_F64 };
 }
 
 /* Returns a number with a random sign, and a size from 0.5 to 1.5. Equal sizes could cancel. */
@@ -197,7 +192,7 @@ begin_pass(p2pi_probes *self)
             self->t[k] = fmin(self->t[k], longest / self->length);
         set_base(self, k, 1.5 * self->length * self->t[k]);
     }
-    p2p_vec_zero(vector(self, self->change));
+    p2p_vec_zero(vec(self->dim, self->change));
     begin_at_base(self, SCALES);
 }
 
@@ -239,8 +234,8 @@ update_scales(p2pi_probes *self)
 {
     double largest = 1;
 
-    if (p2p_vec_first_nonfinite(p2p_view_of(vector(self, self->change))) < self->dim) {
-        p2p_vec_scale(vector(self, self->t), 1.0 / 16);
+    if (p2p_vec_first_nonfinite(view(self->dim, self->change)) < self->dim) {
+        p2p_vec_scale(vec(self->dim, self->t), 1.0 / 16);
         return 16;
     }
     for (size_t k = 0; k < self->dim; k++) {
@@ -366,15 +361,15 @@ length_of(p2pi_probes *self, double *v, bool absolute)
     if (!p2pi_curvature_has_hessian(&self->sums)) {
         for (size_t k = 0; k < self->dim; k++)
             v[k] *= self->t[k];
-        return p2p_vec_norm2(p2p_view_of(vector(self, v)));
+        return p2p_vec_norm2(view(self->dim, v));
     }
-    p2p_vec_zero(vector(self, self->pulled));
+    p2p_vec_zero(vec(self->dim, self->pulled));
     for (size_t i = 0; i < self->dim * self->dim; i++) {
         const double term = self->face.basis[i] * v[i / self->dim];
 
         self->pulled[i % self->dim] += absolute ? fabs(term) : term;
     }
-    return p2p_vec_norm2(p2p_view_of(vector(self, self->pulled)));
+    return p2p_vec_norm2(view(self->dim, self->pulled));
 }
 
 /* Returns the size of the terms of the gradient, in the metric. */
@@ -385,7 +380,7 @@ size_of_terms(p2pi_probes *self, bool skips_limits)
 
     for (size_t k = 0; k < self->dim; k++)
         self->change[k] = x_at(self, k) / self->t[k];
-    size = p2p_vec_norm2(p2p_view_of(vector(self, self->change)));
+    size = p2p_vec_norm2(view(self->dim, self->change));
     for (size_t k = 0; k < self->dim; k++) {
         const bool is_skipped = skips_limits && p2pi_is_at_limit(p2pi_limits_of(self->problem, k), x_at(self, k));
 
@@ -442,7 +437,7 @@ length_of_column(const p2pi_probes *self, size_t j)
 static void
 begin_hessian(p2pi_probes *self)
 {
-    p2p_vec_zero(vector(self, self->change));
+    p2p_vec_zero(vec(self->dim, self->change));
     for (size_t j = 0; j < self->dim; j++) {
         const double length = length_of_column(self, j);
 
@@ -559,7 +554,7 @@ p2pi_probes_take(p2pi_probes *self, p2p_view g)
     };
 
     if (self->probe == 0 && (self->stage == SCALES || self->stage == HESSIAN)) {
-        p2p_vec_convert(vector(self, self->at_base), g);
+        p2p_vec_convert(vec(self->dim, self->at_base), g);
         self->probe = 1;
     } else
         takers[self->stage](self, g);

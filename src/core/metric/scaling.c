@@ -4,13 +4,6 @@
 
 #include <math.h>
 
-void
-p2pi_scaling_find(const p2pi_measurement *m, p2pi_scale *scales)
-{
-    for (size_t k = 0; k < m->problem->dim; k++)
-        scales[k] = p2pi_curvature_scale(m->sums, k);
-}
-
 /* Without a prox, the difference would lose a small gradient. */
 p2pi_scaled_residual
 p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_scale *scales, double *work)

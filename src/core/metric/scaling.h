@@ -1,4 +1,4 @@
-/* The scales t of a metric (metric.h), and the residual in the variables x / t. It depends on the units of no entry. */
+/* The residual in the variables x / t, with the scales t of a metric (metric.h). It depends on the units of no entry. */
 #ifndef P2PI_SCALING_H
 #define P2PI_SCALING_H
 
@@ -18,8 +18,6 @@ typedef struct {
     double slope; /* |(prox(x - t^2 g) - x) / t| */
 } p2pi_scaled_residual;
 
-/** Get the scales from sums without a Hessian. */
-void p2pi_scaling_find(const p2pi_measurement *m, p2pi_scale *scales);
 /** work: 2 dim doubles. */
 p2pi_scaled_residual p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_scale *scales, double *work);
 

@@ -64,8 +64,8 @@ rounding_of(p2p_view v)
     return unit_roundoff(v.type) * p2p_vec_norm2(v);
 }
 
-static double
-value_at(p2p_problem *problem, p2p_view x)
+double
+p2pi_own_value(p2p_problem *problem, p2p_view x)
 {
     double f, psi;
 
@@ -100,7 +100,7 @@ p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_view g, p2p
         out->rounding = INFINITY;
         return P2P_OK;
     }
-    out->value = value_at(problem, x);
+    out->value = p2pi_own_value(problem, x);
     if (out->convexity == 0) {
         st = p2pi_convexity_near(problem, &x, out->smoothness / problem->weight, &out->convexity, &out->radius);
         out->convexity *= problem->weight;
@@ -296,7 +296,7 @@ p2pi_bound_forecasts_goal(p2p_problem *problem, p2p_view x, p2p_view g, double e
     if (!p2pi_bound_has_forecast(problem) ||
         p2p_problem_constants(problem, &own.smoothness, &own.convexity) != P2P_OK)
         return false;
-    own.value = value_at(problem, x);
+    own.value = p2pi_own_value(problem, x);
     own.intercept = intercept_curvature_at(problem, x);
     if (!p2pi_evidence_has_bound(problem, &own)) /* only a check can tell */
         return true;

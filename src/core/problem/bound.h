@@ -30,6 +30,9 @@ typedef struct {
     };
 } p2pi_evidence;
 
+/** Returns f_i(x) with its share of the regulariser, or NaN if the problem has no value. */
+double p2pi_own_value(p2p_problem *problem, p2p_view x);
+
 typedef struct {
     double error; /* NaN: unknown */
     double limit; /* `error` is a bound only if it is at most this */

@@ -1,15 +1,13 @@
 #include "core/node/checks/check_scores.h"
 
+#include "core/problem/bound.h"
+
 #include <math.h>
 
 static p2pi_score
 value_at(p2p_problem *problem, p2p_view x)
 {
-    double f, psi;
-
-    if (p2p_problem_value(problem, x, NULL, 0, &f) != P2P_OK || p2p_problem_regulariser(problem, x, &psi) != P2P_OK)
-        return (p2pi_score){ 0 };
-    return (p2pi_score){ f + problem->weight * psi, problem->weight };
+    return (p2pi_score){ p2pi_own_value(problem, x), problem->weight };
 }
 
 static p2pi_score

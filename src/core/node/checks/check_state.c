@@ -227,7 +227,7 @@ p2pi_optimality_reset(p2pi_optimality *self)
 static bool
 keeps_sums(const p2pi_optimality *self)
 {
-    return self->game != NULL && self->s->measures && !(self->flags & P2PI_CHECKS_ASK);
+    return p2pi_check_renews_game(self) && !(self->flags & P2PI_CHECKS_ASK);
 }
 
 /* A sum that lacks its terms gives no result, so no gradient of a checkpoint counts for a verdict. */

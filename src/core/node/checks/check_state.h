@@ -114,6 +114,13 @@ p2pi_check_is_last(const p2pi_optimality *self)
     return (self->flags & P2PI_CHECKS_LAST) != 0;
 }
 
+/** Returns true if the point becomes the origin of the next epoch of a game. */
+static inline bool
+p2pi_check_renews_game(const p2pi_optimality *self)
+{
+    return self->game != NULL && self->s->measures;
+}
+
 static inline bool
 p2pi_check_is_outdated(const p2pi_optimality *self, uint64_t made)
 {
@@ -133,8 +140,6 @@ size_t p2pi_check_block_bytes(const p2pi_optimality *self);
 size_t p2pi_check_scale_bytes(const p2pi_optimality *self, const p2pi_evidence *evidence);
 /** Take the memory for a Hessian, and for a metric with a matrix. P2P_ENOMEM. */
 p2p_status p2pi_check_reserve_matrix(p2pi_optimality *self);
-/** The digest of a point or a gradient. It is not 0. */
-uint32_t p2pi_check_digest(p2p_view v);
 /** Add this check to the history, from which the time of the next one follows. A trial point does not count. */
 void p2pi_check_note_progress(p2pi_optimality *self, double figure, double goal);
 /** Returns the tolerance, or `automatic` if it is auto. */

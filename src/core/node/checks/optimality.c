@@ -247,7 +247,7 @@ adjust_point(p2pi_optimality *self)
 {
     p2pi_check_progress *s = self->s;
 
-    if (self->game != NULL && s->measures) {
+    if (p2pi_check_renews_game(self)) {
         p2pi_limits_fix_rounding(self->problem, self->sum);
         return p2pi_set_has_limits(self->problem) ? P2P_OK : p2p_problem_prox(self->problem, FLT_MIN, self->sum);
     }
@@ -288,27 +288,24 @@ choose_point(p2pi_optimality *self)
     return adjust_point(self);
 }
 
+/* The point is in self->sum. A further point of the same check gets a later time. */
+static p2p_status
+evaluate_sum(p2pi_optimality *self, uint64_t made, p2p_view x)
+{
+    const p2pi_check_name check = { self->s->check.tree, made, p2pi_check_digest(p2p_view_of(self->sum)) };
+
+    return evaluate(self, check, p2p_view_of(self->sum), x);
+}
+
 static p2p_status
 conclude_iterates(p2pi_optimality *self, uint64_t now, p2p_view x)
 {
-    p2pi_check_name check = self->s->check;
-
     if (p2pi_check_is_local(self) && self->s->terms < self->node->tree.size) {
         lead_without_result(self, now, 0);
         return P2P_OK;
     }
     P2P_TRY(choose_point(self));
-    check.point = p2pi_check_digest(p2p_view_of(self->sum));
-    return evaluate(self, check, p2p_view_of(self->sum), x);
-}
-
-/* The check goes on at once, with the point in self->sum. */
-static p2p_status
-evaluate_next_point(p2pi_optimality *self, uint64_t now, p2p_view x)
-{
-    const p2pi_check_name check = { self->s->check.tree, now, p2pi_check_digest(p2p_view_of(self->sum)) };
-
-    return evaluate(self, check, p2p_view_of(self->sum), x);
+    return evaluate_sum(self, self->s->check.made, x);
 }
 
 static p2p_status
@@ -320,13 +317,13 @@ conclude_epoch(p2pi_optimality *self, uint64_t now, p2p_view x)
     }
     P2P_TRY(p2pi_check_restart_game(self));
     if (self->s->measures)
-        return evaluate_next_point(self, now, x);
+        return evaluate_sum(self, now, x);
     if (self->flags & P2PI_CHECKS_NO_VERDICT) {
         lead_without_result(self, now, p2pi_check_game_delay(self));
         return P2P_OK;
     }
     P2P_TRY(adjust_point(self));
-    return evaluate_next_point(self, now, x);
+    return evaluate_sum(self, now, x);
 }
 
 static p2p_status
@@ -334,13 +331,13 @@ conclude_gradients(p2pi_optimality *self, uint64_t now, p2p_view x, uint64_t bit
 {
     p2pi_judgement j;
 
-    if (self->game != NULL && self->s->measures)
+    if (p2pi_check_renews_game(self))
         return conclude_epoch(self, now, x);
     const p2p_status st = p2pi_check_judge(self, bits, &j);
 
     if (st == P2P_OK && j.retreats) {
         p2pi_check_retreat(self);
-        return evaluate_next_point(self, now, x);
+        return evaluate_sum(self, now, x);
     }
     if (!self->node->values->is_service &&
         (p2pi_check_meets_tolerance(self, &j.result) || (j.result.flags & P2PI_IS_LAST)))

@@ -134,4 +134,7 @@ p2pi_verdict p2pi_optimality_verdict(const p2pi_optimality *self);
 /** The verdict of the last check of a service, as if it had ended the run. Its `check` is 0 if the node lacks its point. */
 p2pi_verdict p2pi_optimality_interim(const p2pi_optimality *self);
 
+/** The digest of a point or a gradient. It is not 0. */
+uint32_t p2pi_check_digest(p2p_view v);
+
 #endif

@@ -1,6 +1,5 @@
 #include "core/node/protocol/node_verdict.h"
 
-#include "core/base/crc32.h"
 #include "core/node/membership/grace.h"
 #include "core/node/protocol/service.h"
 
@@ -201,23 +200,12 @@ p2pi_verdict_of(const p2pi_machine *self)
 
 /* ---- the verdict. A robust swarm has no checks, so each node compares the result with x_0 by itself */
 
-static uint32_t
-digest_of(p2p_view x)
-{
-    return p2pi_crc32(0, x.data, x.dim * p2p_dtype_size(x.type)) | 1;
-}
-
 static double
 own_value(const p2pi_machine *self)
 {
-    const p2p_view x = p2pi_engine_iterate(self->engine);
     p2p_problem *problem = self->provider->problem;
-    double f, psi;
 
-    if ((problem->flags & P2P_PROBLEM_GAME) || p2p_problem_value(problem, x, NULL, 0, &f) != P2P_OK ||
-        p2p_problem_regulariser(problem, x, &psi) != P2P_OK)
-        return NAN;
-    return f + problem->weight * psi;
+    return problem->flags & P2P_PROBLEM_GAME ? NAN : p2pi_own_value(problem, p2pi_engine_iterate(self->engine));
 }
 
 void
@@ -227,7 +215,7 @@ p2pi_verdict_start(p2pi_machine *self)
         (self->plan.facts & P2PI_RUN_AVERAGE))
         return;
     self->verdict.start_value = own_value(self);
-    self->verdict.start_digest = digest_of(p2pi_engine_iterate(self->engine));
+    self->verdict.start_digest = p2pi_check_digest(p2pi_engine_iterate(self->engine));
 }
 
 static void
@@ -302,7 +290,7 @@ p2pi_verdict_finish(p2pi_machine *self)
     judge_last_check(self);
     if (self->verdict.start_digest == 0 || self->end.reason != P2P_END_ROUNDS)
         return;
-    self->verdict.no_better = digest_of(p2pi_engine_iterate(self->engine)) == self->verdict.start_digest;
+    self->verdict.no_better = p2pi_check_digest(p2pi_engine_iterate(self->engine)) == self->verdict.start_digest;
     if (self->verdict.no_better)
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
                       "the result is no better than the start: the model has not moved");
