@@ -182,7 +182,6 @@ struct p2pi_machine {
         bool has_begun;
         bool is_found;    /* at this node. starting.c replaces it by the result of the swarm */
         uint8_t *vectors; /* NULL unless the test runs */
-        size_t awaited;   /* layers of the gradient */
         uint32_t taken;   /* gradients */
     } noise;
     uint64_t reported_check; /* recording.c: the last check of a service that the program has got */

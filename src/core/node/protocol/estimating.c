@@ -3,6 +3,7 @@
 #include "core/base/fail.h"
 #include "core/node/protocol/ending.h"
 #include "core/node/protocol/engine_setup.h"
+#include "core/node/protocol/noise_test.h"
 #include "core/node/protocol/start_model.h"
 #include "core/problem/problems.h"
 #include "core/swarm/spec_families.h"
@@ -138,14 +139,20 @@ has_variables(const p2pi_machine *self)
 static p2p_view
 next_point(const p2pi_machine *self, uint32_t *draw)
 {
+    if (p2pi_noise_test_runs(self))
+        return p2pi_noise_test_point(self, draw);
     if (self->estimate.running != NULL)
         return p2pi_estimator_point(self->estimate.running, draw);
     return self->variables != NULL ? p2pi_variables_point(self->variables, draw) : (p2p_view){ 0 };
 }
 
 static p2p_status
-use_gradient(const p2pi_machine *self, p2p_view g)
+use_gradient(p2pi_machine *self, p2p_view g)
 {
+    if (p2pi_noise_test_runs(self)) {
+        p2pi_noise_test_use(self, g);
+        return P2P_OK;
+    }
     if (self->estimate.running != NULL)
         return p2pi_estimator_use(self->estimate.running, g);
     return p2pi_variables_use(self->variables, g);
@@ -198,10 +205,8 @@ p2pi_estimating_is_ready(const p2pi_machine *self)
 void
 p2pi_estimating_ask(p2pi_machine *self)
 {
-    const p2p_layer *layers;
-
     self->run.point = next_point(self, &self->run.draw);
-    p2p_problem_layers(self->provider->problem, &self->estimate.awaited, &layers);
+    self->estimate.awaited = self->provider->problem->layer_count;
 }
 
 /* The points have overwritten x_0 of the own loop, and the last one has restored it. */

@@ -21,11 +21,11 @@ bool p2pi_estimating_rehearse_noise(p2pi_machine *self);
  */
 bool p2pi_estimating_advance(p2pi_machine *self);
 
-/** Returns true if the program must be asked for a gradient. */
+/** Returns true if the program must be asked for a gradient, also for the test of the noise (noise_test.h). */
 bool p2pi_estimating_is_ready(const p2pi_machine *self);
 /** Set run.point and run.draw. */
 void p2pi_estimating_ask(p2pi_machine *self);
-/** The program has computed one layer of the gradient, or P2P_ALL_LAYERS. Returns true if this completes the estimate. */
+/** The program has computed one layer of the gradient, or P2P_ALL_LAYERS. Returns true if it was the last gradient. */
 bool p2pi_estimating_gradient(p2pi_machine *self, size_t layer);
 
 /** Replace the missing constants by their estimates. Returns the value of this node for P2PI_AGREED_UNKNOWN. */

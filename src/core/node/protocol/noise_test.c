@@ -71,32 +71,19 @@ p2pi_noise_test_runs(const p2pi_machine *self)
     return self->node.phase == P2PI_OPENING && self->noise.vectors != NULL;
 }
 
-bool
-p2pi_noise_test_is_ready(const p2pi_machine *self)
+p2p_view
+p2pi_noise_test_point(const p2pi_machine *self, uint32_t *draw)
 {
-    return p2pi_noise_test_runs(self) && self->noise.awaited == 0;
+    *draw = self->noise.taken;
+    return p2p_view_of(vector_of(self, START));
 }
 
 void
-p2pi_noise_test_ask(p2pi_machine *self)
+p2pi_noise_test_use(p2pi_machine *self, p2p_view g)
 {
-    self->run.point = p2p_view_of(vector_of(self, START));
-    self->run.draw = self->noise.taken;
-    self->noise.awaited = self->provider->problem->layer_count;
-}
-
-bool
-p2pi_noise_test_gradient(p2pi_machine *self, size_t layer)
-{
-    if (!p2pi_noise_test_runs(self) || self->noise.awaited == 0)
-        return false;
-    self->noise.awaited = layer == P2P_ALL_LAYERS ? 0 : self->noise.awaited - 1;
-    if (self->noise.awaited > 0)
-        return false;
     self->noise.taken++;
     if (self->noise.taken == 1)
-        p2p_vec_copy(vector_of(self, FIRST), p2p_view_of(self->setup.gradient));
+        p2p_vec_copy(vector_of(self, FIRST), g);
     else
-        conclude(self, p2p_view_of(self->setup.gradient));
-    return !p2pi_noise_test_runs(self);
+        conclude(self, g);
 }

@@ -11,10 +11,8 @@
 bool p2pi_noise_test_advance(p2pi_machine *self);
 /** Returns true while the test needs gradients of an own loop. */
 bool p2pi_noise_test_runs(const p2pi_machine *self);
-/** Returns true if p2pi_noise_test_ask must give the driver the next point. */
-bool p2pi_noise_test_is_ready(const p2pi_machine *self);
-void p2pi_noise_test_ask(p2pi_machine *self);
-/** A layer of a gradient is final. Returns true if this ends the test. */
-bool p2pi_noise_test_gradient(p2pi_machine *self, size_t layer);
+/** In that time: the next point, and its gradient. estimating.h asks the program. */
+p2p_view p2pi_noise_test_point(const p2pi_machine *self, uint32_t *draw);
+void p2pi_noise_test_use(p2pi_machine *self, p2p_view g);
 
 #endif

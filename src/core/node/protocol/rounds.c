@@ -10,7 +10,6 @@
 #include "core/node/protocol/holding.h"
 #include "core/node/protocol/inclusion.h"
 #include "core/node/protocol/node_verdict.h"
-#include "core/node/protocol/noise_test.h"
 #include "core/node/protocol/recording.h"
 #include "core/node/protocol/requests.h"
 #include "core/node/protocol/returning.h"
@@ -615,7 +614,7 @@ bool
 p2pi_machine_ready(const p2pi_machine *self)
 {
     if (self->node.phase != P2PI_RUNNING)
-        return p2pi_estimating_is_ready(self) || p2pi_noise_test_is_ready(self);
+        return p2pi_estimating_is_ready(self);
     if (self->node.stays || self->verdict.reported < self->verdict.awaited)
         return false;
     switch (self->run.activity) {
@@ -637,8 +636,6 @@ p2pi_machine_step(p2pi_machine *self, double now)
     self->node.now = now;
     if (p2pi_estimating_is_ready(self))
         p2pi_estimating_ask(self);
-    if (p2pi_noise_test_is_ready(self))
-        p2pi_noise_test_ask(self);
     if (!p2pi_machine_ready(self))
         return;
     if (isnan(self->run.began))

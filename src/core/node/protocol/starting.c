@@ -484,7 +484,7 @@ void
 p2pi_machine_gradient(p2pi_machine *self, size_t layer)
 {
     self->run.point.data = NULL;
-    if (p2pi_estimating_gradient(self, layer) || p2pi_noise_test_gradient(self, layer))
+    if (p2pi_estimating_gradient(self, layer))
         p2pi_starting_advance(self, 0);
     if (p2pi_machine_checks(self))
         p2pi_verdict_gradient(self, layer);
