@@ -34,7 +34,7 @@ static const p2pi_candidate table[] = {
     { IF(HESSIAN), ANY_COMPRESSOR, GOSSIP, "newton-tracking", "qinf:bits=8", LAW(NEWTON), 1 },
     { PROXIMAL_NEWTON, 0, HUB, "proximal-newton", PLAIN, LAW(NEWTON), 1 },
     { 0, IF(PROX) | TRAINING | IF(PATIENT), GOSSIP, "cold", BITS, LAW(GOSSIP), 1 },
-    { IF(CONVEX) | IF(WHOLE) | IF(TREE) | IF(FINITE), 0, GOSSIP, "tree-lbfgs", "", LAW(TREE), 1 },
+    { IF(TREE), 0, GOSSIP, "tree-lbfgs", "", LAW(TREE), 1 },
     { IF(STRONG) | IF(WHOLE), 0, GOSSIP, "opapc", PLAIN, LAW(CHEBYSHEV), 1 },
     { IF(STRONG) | CENTRAL, 0, HUB, "nesterov", PLAIN, LAW(CENTRAL_MOMENTUM), 1 },
     { CENTRAL_NEWTON, 0, HUB, "newton-bag:p=1", "", TRIAL },

@@ -9,8 +9,6 @@
 /* The connections of a complete graph grow with the square of its nodes. */
 enum { COMPLETE_NODES_MAX = 16, GRAPHS_MAX = 3 };
 enum { LOCAL_STEPS_MAX = 16 };
-/* Each failure restarts a tree. In a larger or deeper one, rare failures cost its lead (doc/PERFORMANCE.md). */
-enum { TREE_NODES_MAX = 16, TREE_DIAMETER_MAX = 4 };
 
 /* Another method must be faster by this factor than compressed gossip, which needs few bytes and few edges. */
 static const double preference = 2;
@@ -33,18 +31,6 @@ is_eligible(const p2pi_situation *situation, const char *topology)
         return situation->choice.nodes <= COMPLETE_NODES_MAX ||
                (situation->flags & (P2PI_IF_ROBUST | P2PI_IF_CHANNEL | P2PI_IF_PACED));
     return strcmp(topology, "star") != 0 && strcmp(topology, "one-peer") != 0;
-}
-
-/* A tree has no scales and no step size, and its sketches are differences of gradients. */
-static bool
-suits_tree(const p2pi_situation *is, const p2p_topology_figures *graph)
-{
-    const unsigned needs = P2PI_IF_SMOOTH | P2PI_IF_DOUBLE | P2PI_IF_RELIABLE;
-    const bool is_known_table = is->is_table && !is->assumed.condition && !is->has_mixed_units;
-
-    if (graph->nodes > TREE_NODES_MAX || graph->diameter > TREE_DIAMETER_MAX || (is->facts & P2PI_RUN_STEP))
-        return false;
-    return is_known_table && (is->flags & needs) == needs;
 }
 
 static p2p_status
@@ -147,7 +133,7 @@ estimate(void *user, const p2pi_candidate *c, const char *topology)
         return P2P_OK;
     if (*topology != '\0')
         P2P_TRY(figures_of(self, topology, &plan.graph));
-    if (c->law == P2PI_LAW_TREE && !suits_tree(is, &plan.graph))
+    if (c->law == P2PI_LAW_TREE && !p2pi_situation_suits_tree(is, &plan.graph))
         return P2P_OK;
     if (trains(&e) && !(is->flags & P2PI_IF_PROGRAM))
         choose_local_steps(is, &plan);

@@ -32,12 +32,6 @@ p2pi_situation_is_given(const p2pi_situation *self, const char *key)
     return false;
 }
 
-static uint64_t
-seed_of(const p2p_swarm *swarm)
-{
-    return strtoull(p2p_swarm_get(swarm, "seed"), NULL, 10);
-}
-
 /* A mixing rule belongs to a graph, so it fixes the default topology. */
 bool
 p2pi_situation_topology_is_free(const p2pi_situation *self)
@@ -170,8 +164,8 @@ add_problem_of_keys(p2pi_situation *self, const p2p_swarm *swarm)
     if (*path == '\0')
         self->flags |= P2PI_IF_PROGRAM | P2PI_IF_NOISE;
     const bool is_readable = *path == '\0' || p2p_data_read(&data, path, NULL) == P2P_OK;
-    if (is_readable &&
-        p2p_problem_new(&problem, spec->s, data, P2P_F64, 0, data != NULL ? 1 : nodes, seed_of(swarm)) == P2P_OK)
+    if (is_readable && p2p_problem_new(&problem, spec->s, data, P2P_F64, 0, data != NULL ? 1 : nodes,
+                                       (uint64_t)swarm->values.seed) == P2P_OK)
         add_problem(self, swarm, problem, self->has_own_tables ? 1 : nodes);
     p2p_problem_destroy(&problem);
     p2p_data_destroy(&data);
@@ -220,15 +214,32 @@ differs(const p2p_swarm *swarm, const char *key, const char *usual)
 static bool
 allows_tree(const p2pi_situation *self, const p2p_swarm *swarm)
 {
+    const unsigned needs = P2PI_IF_CONVEX | P2PI_IF_WHOLE | P2PI_IF_FINITE;
     const bool is_trusted = swarm->values.tolerate == 0 && !self->choice.is_attacked;
 
-    return is_trusted && self->compressor == NULL && !differs(swarm, "mixing", "auto");
+    return (self->flags & needs) == needs && is_trusted && self->compressor == NULL &&
+           !differs(swarm, "mixing", "auto");
+}
+
+/* Each failure restarts a tree. In a larger or deeper one, rare failures cost its lead (doc/PERFORMANCE.md). */
+enum { TREE_NODES_MAX = 16, TREE_DIAMETER_MAX = 4 };
+
+/* A tree has no scales and no step size, and its sketches are differences of gradients. */
+bool
+p2pi_situation_suits_tree(const p2pi_situation *self, const p2p_topology_figures *graph)
+{
+    const unsigned needs = P2PI_IF_SMOOTH | P2PI_IF_DOUBLE | P2PI_IF_RELIABLE;
+    const bool is_known_table = self->is_table && !self->assumed.condition && !self->has_mixed_units;
+
+    if (graph->nodes > TREE_NODES_MAX || graph->diameter > TREE_DIAMETER_MAX || (self->facts & P2PI_RUN_STEP))
+        return false;
+    return is_known_table && (self->flags & needs) == needs;
 }
 
 static void
 add_keys(p2pi_situation *self, const p2p_swarm *swarm)
 {
-    const double batch = (double)strtoull(p2p_swarm_get(swarm, "batch"), NULL, 10);
+    const double batch = (double)swarm->values.batch;
     const bool whole =
         !differs(swarm, "granularity", "model") && !differs(swarm, "layer", "") && !differs(swarm, "part", "auto");
     unsigned of_compressor = P2PI_IF_HESSIAN;
@@ -245,7 +256,6 @@ add_keys(p2pi_situation *self, const p2p_swarm *swarm)
     self->flags |= batch > 0 ? P2PI_IF_NOISE : 0;
     self->flags |= swarm->values.aggregator.traits & P2P_SPEC_ROBUST ? P2PI_IF_ROBUST : 0;
     self->flags |= swarm->values.is_service ? 0 : P2PI_IF_FINITE;
-    self->flags |= differs(swarm, "tolerate", "0") ? P2PI_IF_TOLERATE : 0;
     self->flags |= allows_tree(self, swarm) ? P2PI_IF_TREE : 0;
     self->flags |= swarm->values.channel.traits & P2P_SPEC_NOISY ? P2PI_IF_CHANNEL : 0;
     if (batch > 0 || ((self->flags & P2PI_IF_NETWORK) && !p2pi_situation_is_given(self, "batch")))
@@ -303,12 +313,12 @@ add_graph(p2pi_situation *self, const p2p_swarm *swarm)
     p2p_topology *topology;
     p2p_status st;
 
-    if (p2pi_situation_topology_is_free(self) && !(self->flags & P2PI_IF_TOLERATE)) {
+    if (p2pi_situation_topology_is_free(self) && !(self->facts & P2PI_RUN_TOLERATE)) {
         self->flags |= P2PI_IF_ROOT;
         return P2P_OK;
     }
     st = p2p_topology_new(&topology, p2p_swarm_get(swarm, "topology"), p2p_swarm_get(swarm, "mixing"),
-                          self->choice.nodes, seed_of(swarm));
+                          self->choice.nodes, (uint64_t)swarm->values.seed);
     if (st == P2P_OK)
         st = p2p_topology_measure(topology, &self->graph);
     if (st == P2P_OK)

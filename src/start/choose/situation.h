@@ -37,9 +37,8 @@ enum {
     P2PI_IF_WHOLE = 1 << 21,      /* no setting divides the vectors */
     P2PI_IF_UNBIASED = 1 << 22,   /* the compressor is given, and is unbiased */
     P2PI_IF_PROGRAM = 1 << 23,    /* the description has no data */
-    P2PI_IF_TOLERATE = 1 << 24,   /* the key tolerate is not 0 */
     P2PI_IF_HARD_TABLE = 1 << 25, /* a regression that needs the summed Hessian */
-    P2PI_IF_TREE = 1 << 26,       /* no setting and no attack excludes a spanning tree */
+    P2PI_IF_TREE = 1 << 26,       /* a method on a spanning tree can run, so it is worth a trial */
     P2PI_IF_DOUBLE = 1 << 27,     /* the key dtype is f64 */
     P2PI_IF_FINITE = 1 << 28      /* the swarm is no service, so a method may end the run */
 };
@@ -78,5 +77,7 @@ p2p_status p2pi_situation_find(p2pi_situation *out, const p2p_swarm *swarm, cons
 /** Returns true if this key of the swarm must keep its value. */
 bool p2pi_situation_is_given(const p2pi_situation *self, const char *key);
 bool p2pi_situation_topology_is_free(const p2pi_situation *self);
+/** With P2PI_IF_TREE: returns true if the choice may take a tree without a trial. */
+bool p2pi_situation_suits_tree(const p2pi_situation *self, const p2p_topology_figures *graph);
 
 #endif

@@ -214,7 +214,6 @@ choose_fastest(decision *self)
     P2P_TRY(p2pi_rank(&self->situation, timeout, self->best));
     if (self->best->candidate == NULL)
         return refuse(self);
-    self->situation.choice.reason[0] = '\0';
     set_keys(self);
     explain(self);
     return self->status;
@@ -250,7 +249,6 @@ choose_newton(decision *self)
     const double nodes = (double)is->choice.nodes, dim = is->assumed.dim ? 0 : is->dim;
     const double bytes = is->entry * dim * (dim + 5) / 2;
 
-    self->situation.choice.reason[0] = '\0';
     set(self, "method", "proximal-newton");
     if (p2pi_situation_topology_is_free(is))
         set(self, "topology", nodes <= P2PI_COMPLETE_NODES_MAX ? "complete" : "star");
@@ -266,7 +264,6 @@ choose_newton(decision *self)
 static p2p_status
 choose_default(decision *self, const p2pi_default_method *method)
 {
-    self->situation.choice.reason[0] = '\0';
     set(self, "method", method->name);
     EXPLAIN(self, ", because %s", method->reason);
     return self->status;
@@ -277,9 +274,10 @@ choose(decision *self)
 {
     const p2pi_default_method *method = p2pi_plan_default_method(self->situation.facts);
 
+    self->situation.choice.reason[0] = '\0';
     if (method->reason != NULL)
         return choose_default(self, method);
-    if (has(self, P2PI_IF_TOLERATE))
+    if (self->situation.facts & P2PI_RUN_TOLERATE)
         return choose_tolerant(self);
     return suits_newton(self) ? choose_newton(self) : choose_fastest(self);
 }

@@ -24,7 +24,6 @@ p2pi_tolerant_choice(p2p_swarm *swarm, p2pi_situation *situation)
     if (st == P2P_OK)
         st = p2pi_tolerate_check(v, graph, names_method, &(const char *){ NULL });
     p2p_topology_destroy(&graph);
-    choice->reason[0] = '\0';
     p2pi_text_append(choice->reason, sizeof choice->reason, "`method` %s `aggregator` %s `topology` %s", v->method.s,
                      p2p_swarm_get(swarm, "aggregator"), v->topology.s);
     return st;
