@@ -22,6 +22,15 @@ p2pi_spec_split(p2pi_span spec, p2pi_span *name, p2pi_span *options)
         options->at = "";
 }
 
+bool
+p2pi_spec_has_key(p2pi_span options, const char *key)
+{
+    for (p2pi_span option, name; p2pi_span_next(&options, ',', &option);)
+        if (p2pi_span_next(&option, '=', &name) && p2pi_span_is(name, key))
+            return true;
+    return false;
+}
+
 static p2p_status
 unknown_name(const char *family, p2pi_span name, const p2p_entry *(*at)(size_t))
 {

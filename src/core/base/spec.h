@@ -11,6 +11,8 @@ enum { P2PI_SPEC_MAX = 1024 };
 
 /** The name of a spec (up to ':') and its options (after it, and possibly empty). */
 void p2pi_spec_split(p2pi_span spec, p2pi_span *name, p2pi_span *options);
+/** Returns true if the options have this key, in this spelling. */
+bool p2pi_spec_has_key(p2pi_span options, const char *key);
 
 /**
  * Find a member by name in a family.

@@ -188,11 +188,10 @@ add_noise(p2p_random *r, double deviation, p2p_vec to)
 
 /* Every block of a round has a number, and by it noise of its own. */
 void
-p2pi_radio_disturb(const p2pi_radio *self, const p2pi_loudness *l, uint32_t receiver, p2p_vec sum)
+p2pi_radio_disturb(const p2pi_radio *self, const p2pi_loudness *l, p2p_vec sum)
 {
     for (size_t b = 0; b < l->blocks; b++) {
-        const uint32_t node = (receiver << 16) + l->first + (uint32_t)b;
-        p2p_random r = p2p_random_open(self->seed, node, self->round, P2P_STREAM_CHANNEL);
+        p2p_random r = p2p_random_open(self->seed, l->first + (uint32_t)b, self->round, P2P_STREAM_CHANNEL);
         const double deviation = p2pi_radio_deviation(self, l, b);
 
         if (deviation > 0)

@@ -53,7 +53,7 @@ void p2pi_loudness_add(p2pi_loudness *l, p2p_view x);
 void p2pi_radio_hear(p2pi_radio *self, p2pi_loudness *l);
 /** Standard deviation of the noise in a block of the sum. */
 double p2pi_radio_deviation(const p2pi_radio *self, const p2pi_loudness *l, size_t block);
-void p2pi_radio_disturb(const p2pi_radio *self, const p2pi_loudness *l, uint32_t receiver, p2p_vec sum);
+void p2pi_radio_disturb(const p2pi_radio *self, const p2pi_loudness *l, p2p_vec sum);
 
 /**
  * Add noise to the sum of w_ij x_j over the neighbours. Each vector has all of the power.

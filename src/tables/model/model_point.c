@@ -3,12 +3,13 @@
 #include "core/base/fail.h"
 #include "tables/model/model_state.h"
 #include "tables/problems/built_in.h"
+#include "tables/study/study_plan.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define NONE SIZE_MAX
+#define NONE P2PI_NO_INDEX
 
 typedef struct {
     const p2p_model *model;
@@ -58,15 +59,6 @@ find_column(const p2p_schema *schema, const p2p_column *wanted, size_t position)
     return NONE;
 }
 
-static size_t
-find_level(const p2p_column *column, const char *level)
-{
-    for (size_t i = 0; i < column->level_count; i++)
-        if (strcmp(column->levels[i], level) == 0)
-            return i;
-    return NONE;
-}
-
 /* With the value offset + spread a, the term w value is (w spread) a + w offset. to NONE: a is always 0. */
 static void
 move_feature(transfer *self, size_t from, size_t to, double offset, double spread)
@@ -97,7 +89,7 @@ move_column(transfer *self, size_t c, size_t from, const size_t *starts)
     else if (old->level_count == 0)
         move_feature(self, from, NONE, isnan(old->mean) ? 0 : old->mean, 0);
     for (size_t i = 0; now != NULL && i < old->level_count; i++) {
-        const size_t level = find_level(now, old->levels[i]);
+        const size_t level = p2pi_level_index(now->levels, now->level_count, old->levels[i]);
 
         if (level != NONE)
             move_feature(self, from + i, starts[found] + level, 0, 1);
@@ -181,7 +173,7 @@ find_class(const transfer *self, size_t c)
 
     if (label->level_count > 0)
         return value >= 0 && value < (double)label->level_count
-                   ? find_level(&old->label, label->levels[(size_t)value])
+                   ? p2pi_level_index(old->label.levels, old->label.level_count, label->levels[(size_t)value])
                    : NONE;
     for (size_t i = 0; old->label.level_count == 0 && i < old->class_count; i++)
         if (old->classes[i] == value)

@@ -42,12 +42,7 @@ rvfl_fits(const p2pi_predictor *self, size_t features)
 static bool
 is_finite(const p2p_array *a)
 {
-    const double *entries = a->data;
-
-    for (size_t i = 0; i < a->rows * a->cols; i++)
-        if (!isfinite(entries[i]))
-            return false;
-    return true;
+    return p2p_vec_first_nonfinite((p2p_view){ a->data, a->rows * a->cols, P2P_F64 }) == a->rows * a->cols;
 }
 
 p2p_status

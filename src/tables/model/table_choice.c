@@ -2,6 +2,7 @@
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/base/sized.h"
+#include "core/base/spec.h"
 #include "core/base/text.h"
 #include "tables/data/partition.h"
 #include "tables/data/table/cells.h"
@@ -39,12 +40,7 @@ typedef struct {
 static bool
 is_given(const chooser *self, const char *key)
 {
-    p2pi_span options = self->origin.options, option, name;
-
-    while (p2pi_span_next(&options, ',', &option))
-        if (p2pi_span_next(&option, '=', &name) && p2pi_span_is(name, key))
-            return true;
-    return false;
+    return p2pi_spec_has_key(self->origin.options, key);
 }
 
 /* Scaling moves the origin, which only an intercept can undo. */

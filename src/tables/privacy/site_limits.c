@@ -23,15 +23,6 @@ static const p2p_option options[] = {
 };
 static const p2p_entry entry = { "limits", "the limits of a site", "", options, sizeof(limits_param) };
 
-static bool
-has_key(const char *text, const char *key)
-{
-    for (p2pi_span rest = p2pi_span_of(text), option, name; p2pi_span_next(&rest, ',', &option);)
-        if (p2pi_span_next(&option, '=', &name) && p2pi_span_is(name, key))
-            return true;
-    return false;
-}
-
 /* A single node sends nothing. Two sites always need the consent, so the default allows any number. */
 p2p_status
 p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int is_site)
@@ -49,8 +40,8 @@ p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int 
     out->level_rows = (size_t)given.level_rows;
     out->sums = (size_t)given.sums;
     out->sites = (size_t)given.sites;
-    out->gives_rows = has_key(text, "rows");
-    out->gives_level_rows = has_key(text, "level-rows");
+    out->gives_rows = p2pi_spec_has_key(p2pi_span_of(text), "rows");
+    out->gives_level_rows = p2pi_spec_has_key(p2pi_span_of(text), "level-rows");
     return P2P_OK;
 }
 

@@ -1,6 +1,7 @@
 /* Gram-Schmidt with a second pass. The leverage of a row is the sum of its squares in the orthonormal columns. */
 #include "tables/rule/leverages.h"
 
+#include "core/base/numeric/double_vectors.h"
 #include "tables/statistics/triangular.h"
 
 #include <math.h>
@@ -17,16 +18,10 @@ typedef struct p2pi_unit_column {
     struct p2pi_unit_column *next;
 } unit_column;
 
-static p2p_view
-view_of(const p2pi_leverages *self, const double *column)
-{
-    return (p2p_view){ column, self->rows, P2P_F64 };
-}
-
 static double
 norm_of_remainder(const p2pi_leverages *self)
 {
-    return sqrt(p2p_vec_dot(view_of(self, self->remainder), view_of(self, self->remainder)));
+    return sqrt(p2p_vec_dot(view(self->rows, self->remainder), view(self->rows, self->remainder)));
 }
 
 /* Returns the largest entry. The squares of the copy neither overflow nor vanish, whatever the unit of the column is. */
@@ -46,9 +41,9 @@ static void
 project(const p2pi_leverages *self, double scale, double *coefficients)
 {
     for (const unit_column *unit = self->units; unit != NULL; unit = unit->next) {
-        const double c = p2p_vec_dot(view_of(self, unit->values), view_of(self, self->remainder));
+        const double c = p2p_vec_dot(view(self->rows, unit->values), view(self->rows, self->remainder));
 
-        p2p_vec_axpy((p2p_vec){ self->remainder, self->rows, P2P_F64 }, -c, view_of(self, unit->values));
+        p2p_vec_axpy((p2p_vec){ self->remainder, self->rows, P2P_F64 }, -c, view(self->rows, unit->values));
         if (coefficients != NULL)
             coefficients[unit->index] += scale * c;
     }

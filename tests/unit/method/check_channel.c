@@ -77,7 +77,7 @@ START_TEST(noise_has_its_energy)
 
     speak(&l, storage, BIG, 3);
     p2pi_radio_hear(channel, &l);
-    p2pi_radio_disturb(channel, &l, 0, (p2p_vec){ sum, BIG, P2P_F64 });
+    p2pi_radio_disturb(channel, &l, (p2p_vec){ sum, BIG, P2P_F64 });
     ck_assert_double_eq_tol(pow(p2p_vec_norm2((p2p_view){ sum, BIG, P2P_F64 }), 2) / (BIG * 4 * 9 / 50.0), 1, 0.1);
     p2pi_arena_destroy(&arena);
 }

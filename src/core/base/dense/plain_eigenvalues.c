@@ -5,34 +5,23 @@
  * Golub, Van Loan, "Matrix Computations", 4th edition, sections 8.3.1 and 8.4.1.
  */
 #include "core/base/dense/dense.h"
+#include "core/base/numeric/double_vectors.h"
 
 #include <float.h>
 #include <math.h>
-
-static p2p_vec
-vec(double *x, size_t n)
-{
-    return (p2p_vec){ x, n, P2P_F64 };
-}
-
-static p2p_view
-view(const double *x, size_t n)
-{
-    return (p2p_view){ x, n, P2P_F64 };
-}
 
 /* B = H B H with H = I - 2 u u', for the leading m x m block B of A and a unit vector u. w is scratch. */
 static void
 reflect(size_t n, double *a, size_t m, const double *u, double *w)
 {
     for (size_t i = 0; i < m; i++) {
-        w[i] = p2p_vec_dot(view(a + i * n, i + 1), view(u, i + 1));
-        p2p_vec_axpy(vec(w, i), u[i], view(a + i * n, i));
+        w[i] = p2p_vec_dot(view(i + 1, a + i * n), view(i + 1, u));
+        p2p_vec_axpy(vec(i, w), u[i], view(i, a + i * n));
     }
-    p2p_vec_axpy(vec(w, m), -p2p_vec_dot(view(u, m), view(w, m)), view(u, m));
+    p2p_vec_axpy(vec(m, w), -p2p_vec_dot(view(m, u), view(m, w)), view(m, u));
     for (size_t i = 0; i < m; i++) {
-        p2p_vec_axpy(vec(a + i * n, i + 1), -2 * u[i], view(w, i + 1));
-        p2p_vec_axpy(vec(a + i * n, i + 1), -2 * w[i], view(u, i + 1));
+        p2p_vec_axpy(vec(i + 1, a + i * n), -2 * u[i], view(i + 1, w));
+        p2p_vec_axpy(vec(i + 1, a + i * n), -2 * w[i], view(i + 1, u));
     }
 }
 
@@ -42,12 +31,12 @@ make_tridiagonal(size_t n, double *a, double *scratch)
 {
     for (size_t i = n - 1; i > 1; i--) {
         double *u = a + i * n;
-        const double length = p2p_vec_norm2(view(u, i));
+        const double length = p2p_vec_norm2(view(i, u));
 
         if (length < DBL_EPSILON * DBL_EPSILON)
             continue;
         u[i - 1] += copysign(length, u[i - 1]);
-        p2p_vec_scale(vec(u, i), 1 / p2p_vec_norm2(view(u, i)));
+        p2p_vec_scale(vec(i, u), 1 / p2p_vec_norm2(view(i, u)));
         reflect(n, a, i, u, scratch);
         u[i - 1] = length;
     }
@@ -109,7 +98,7 @@ p2pi_dense_plain_eigenvalues(size_t n, double *a, double *values)
     if (!isfinite(bound))
         return false;
     if (n < 2 || bound == 0) {
-        p2p_vec_fill(vec(values, n), n == 1 ? a[0] : 0);
+        p2p_vec_fill(vec(n, values), n == 1 ? a[0] : 0);
         return true;
     }
     frexp(bound, &exponent);

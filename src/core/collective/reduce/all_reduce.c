@@ -295,7 +295,7 @@ add_noise(reduction *self)
         for (size_t i = 0; i < hop->count; i++)
             if (hop->sent[i]->accept == accept_segment)
                 measure_senders(hop->sent[i]->owner);
-    p2pi_radio_disturb(self->comm->radio, &self->loudness, 0, as_reals(self, self->total));
+    p2pi_radio_disturb(self->comm->radio, &self->loudness, as_reals(self, self->total));
 }
 
 /* ---- receiving */

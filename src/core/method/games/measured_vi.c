@@ -1,5 +1,7 @@
 #include "core/method/games/measured_vi.h"
 
+#include "core/method/method_steps.h"
+
 #include <math.h>
 
 static const double LIMIT = 0.35;      /* of the step size times L_i */
@@ -31,13 +33,6 @@ longest_step(const p2pi_measured_vi *self, const p2p_context *m)
     return s->slope > 0 ? GROWTH * s->least : fmin(GROWTH * s->least, s->largest);
 }
 
-static p2p_status
-take_step(const p2pi_measured_vi *self, p2p_context *m)
-{
-    p2p_vec_combine(self->next, 1, p2p_view_of(m->x), -m->step, p2p_view_of(self->force));
-    return p2p_prox(m, m->step, self->next);
-}
-
 /* Compare the step with the one that F_i(x') would give. */
 static p2p_status
 measure_slope(p2pi_measured_vi *self, p2p_context *m, double moved)
@@ -67,7 +62,7 @@ shorten_step(p2pi_measured_vi *self, p2p_context *m)
         if (m->step * self->step.slope <= limit)
             break;
         m->step = fmax(limit / self->step.slope, STEP_LEAST);
-        P2P_TRY(take_step(self, m));
+        P2P_TRY(p2pi_prox_step(m, m->step, self->force, self->next));
     }
     return P2P_OK;
 }
@@ -98,7 +93,7 @@ p2pi_measured_vi_send(p2pi_measured_vi *self, p2p_context *m)
     p2p_vec_axpy(self->force, self->gossip, p2p_view_of(self->s));
     m->step = fmin(longest_step(self, m), p2p_is_auto(m->step) ? INFINITY : m->step);
     m->dual_gain = self->dual;
-    P2P_TRY(take_step(self, m));
+    P2P_TRY(p2pi_prox_step(m, m->step, self->force, self->next));
     P2P_TRY(shorten_step(self, m));
     p2p_tag(m, self->e, &(float){ p2pi_step_tag(m, 1) });
     return p2p_send(m, self->e, p2p_view_of(self->next));

@@ -100,8 +100,6 @@ extern const p2pi_compose_link p2pi_down_model, p2pi_down_direction, p2pi_down_e
 
 /** Returns true if the uplink must be an all-reduce. */
 bool p2pi_is_summed(const p2pi_compose *self, const p2p_context *m);
-/** Get the memory of the row, with P2P_ERROR_IF_BIASED decided by the compressor and by option ef. */
-p2p_status p2pi_choose_feedback(const p2pi_compose *self, p2p_context *m, p2p_memory *memory);
 /** P2P_ENOTSUP: error feedback around this compressor diverges. */
 p2p_status p2pi_check_feedback(p2p_context *m, const char *spec, int by_layers);
 /** Complete `opening`, and open `up` with it. */

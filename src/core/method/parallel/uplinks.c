@@ -37,8 +37,9 @@ p2pi_open_up(p2pi_compose *self, p2p_context *m, const char *name, p2p_memory me
     return p2p_open(m, &self->up, config);
 }
 
-p2p_status
-p2pi_choose_feedback(const p2pi_compose *self, p2p_context *m, p2p_memory *memory)
+/* Get the memory of the row, with P2P_ERROR_IF_BIASED decided by the compressor and by option ef. */
+static p2p_status
+choose_feedback(const p2pi_compose *self, p2p_context *m, p2p_memory *memory)
 {
     int biased;
     p2p_status st;
@@ -73,7 +74,7 @@ mean_start(void *instance, p2p_context *m)
 {
     p2p_memory memory;
 
-    P2P_TRY(p2pi_choose_feedback(instance, m, &memory));
+    P2P_TRY(choose_feedback(instance, m, &memory));
     return start_both(instance, m, "e", memory);
 }
 
