@@ -11,8 +11,7 @@ p2pi_protocol_init(p2pi_averager_protocol *self, p2pi_arena *arena)
     self->is_chosen = p2pi_arena_take(arena, self->nodes);
     self->messages = p2pi_arena_array(arena, self->nodes, sizeof *self->messages);
     self->notes = p2pi_arena_array(arena, self->nodes, sizeof *self->notes);
-    if (p2pi_arena_status(arena) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_arena_status(arena));
     memset(self->is_heard, 1, self->nodes);
     for (size_t r = 0; r < self->nodes; r++)
         self->notes[r].bytes = p2pi_arena_take(arena, P2P_NOTE_MAX);

@@ -286,18 +286,17 @@ static p2p_status
 judge(claim_experiment *self)
 {
     const claim *c = self->claim;
-    p2p_status st = P2P_OK;
 
-    for (size_t f = 0; f < c->formula_count && st == P2P_OK; f++)
-        st = check_formula(self, &self->checks[f], &c->formulas[f], CLAIM_NONE);
-    for (size_t i = 0; i < c->case_count && st == P2P_OK; i++)
+    for (size_t f = 0; f < c->formula_count; f++)
+        P2P_TRY(check_formula(self, &self->checks[f], &c->formulas[f], CLAIM_NONE));
+    for (size_t i = 0; i < c->case_count; i++)
         if (c->cases[i].replaces != CLAIM_NONE)
-            st = check_control(self, i);
+            P2P_TRY(check_control(self, i));
     self->lacks_control = lacks_control(c);
     self->verdict = verdict_of(self, CLAIM_NONE);
     for (size_t part = 0; part < c->part_count; part++)
         self->parts[part] = verdict_of(self, part);
-    return st;
+    return P2P_OK;
 }
 
 p2p_status

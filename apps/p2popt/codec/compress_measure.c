@@ -150,12 +150,11 @@ measure_errors(session *s, compress_figures *f, const compress_setting *setting)
     const bool stateful = (f->constants.traits & P2P_STATEFUL) != 0;
     const bool repeats = stateful || (f->constants.traits & (P2P_RANDOM | P2P_SHARED)) != 0;
     double squares = 0, variance = 0, norm = size_of(p2p_vec_norm2(s->x));
-    p2p_status st = P2P_OK;
 
     f->draws = repeats ? setting->draws : 1;
     /* Tables that follow the seed alone are drawn again too, if no state of the compressor depends on the seed. */
-    for (size_t i = 0; i < f->draws && st == P2P_OK; i++, s->env.round++, s->env.seed += !stateful)
-        st = draw(s, f, &squares, &variance);
+    for (size_t i = 0; i < f->draws; i++, s->env.round++, s->env.seed += !stateful)
+        P2P_TRY(draw(s, f, &squares, &variance));
     f->error_allowed = allowed_error(s, &f->constants);
     /* One draw of several says nothing of their mean. */
     f->error_margin =
@@ -172,7 +171,7 @@ measure_errors(session *s, compress_figures *f, const compress_setting *setting)
                           : NAN;
     f->longest = p2p_compressor_bound(s->compressor);
     f->bits_bound = bits_bound(f, s->x.dim);
-    return st;
+    return P2P_OK;
 }
 
 int
@@ -214,15 +213,14 @@ time_it(session *s, int what, double seconds, double *speed)
 {
     double start = command_cpu_clock(), passed = 0;
     size_t runs = 0;
-    p2p_status st = P2P_OK;
 
-    while (st == P2P_OK && (runs < 3 || passed < seconds)) {
-        for (const size_t end = runs + runs / 4 + 1; runs < end && st == P2P_OK; runs++)
-            st = run_once(s, what);
+    while (runs < 3 || passed < seconds) {
+        for (const size_t end = runs + runs / 4 + 1; runs < end; runs++)
+            P2P_TRY(run_once(s, what));
         passed = command_cpu_clock() - start;
     }
     *speed = (double)runs * (double)(s->x.dim * p2p_dtype_size(s->x.type)) / passed * 1e-9;
-    return st;
+    return P2P_OK;
 }
 
 p2p_status

@@ -49,8 +49,7 @@ make_pages(p2pi_all_to_all *self)
             trays[r].in = p2pi_arena_take(self->arena, self->longest);
         }
     }
-    if (p2pi_arena_status(self->arena) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_arena_status(self->arena));
     clear_pages(self);
     return P2P_OK;
 }

@@ -195,8 +195,7 @@ read_stream(FILE *stream, const char *path, size_t limit, uint8_t **bytes, size_
     size_t used = 0, capacity = 0, got;
 
     do {
-        if (p2pi_grow(path, bytes, &capacity, used + 2, 1) != P2P_OK)
-            return P2P_ENOMEM;
+        P2P_TRY(p2pi_grow(path, bytes, &capacity, used + 2, 1));
         got = p2pi_file_get(stream, *bytes + used, capacity - used - 1);
         if ((used += got) > limit)
             return p2p_fail(P2P_EIO, "%s: larger than the %zu bytes that are allowed", path, limit);

@@ -125,16 +125,14 @@ p2p_status
 p2pi_basis_send(p2pi_comm *comm, p2pi_direction direction)
 {
     p2pi_basis *self = comm->basis;
-    p2p_status st;
 
     if (self->sent || comm->group.round > 0)
         return P2P_OK;
     self->sent = 1;
-    st = p2pi_hop_use(&comm->hop, self->transfer, direction);
-    if (st == P2P_OK)
-        st = p2pi_transfer_encode(self->transfer, p2p_view_of(self->packed), p2p_nothing);
+    P2P_TRY(p2pi_hop_use(&comm->hop, self->transfer, direction));
+    P2P_TRY(p2pi_transfer_encode(self->transfer, p2p_view_of(self->packed), p2p_nothing));
     self->transfer->nominal = 0; /* papers do not count it */
-    return st;
+    return P2P_OK;
 }
 
 static p2p_status

@@ -48,8 +48,7 @@ open_echoes(p2pi_transfer *self, p2pi_arena *arena)
     if ((self->echo = p2pi_arena_array(arena, own + 1, sizeof *self->echo)) == NULL)
         return P2P_ENOMEM;
     for (size_t j = 0; j <= own; j++)
-        if (p2pi_echo_open(&self->echo[j], self->compressor, arena) != P2P_OK)
-            return P2P_ENOMEM;
+        P2P_TRY(p2pi_echo_open(&self->echo[j], self->compressor, arena));
     return P2P_OK;
 }
 

@@ -38,8 +38,7 @@ open_codec(p2p_compressor *self, const char *spec, const p2p_shape *shape, p2pi_
         copy[i] = layers.at[i];
         copy[i].name = p2pi_arena_text(self->arena, copy[i].name != NULL ? copy[i].name : "");
     }
-    if (p2pi_arena_status(self->arena) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_arena_status(self->arena));
     return p2pi_codec_open_layered(&self->codec, spec, shape, (p2pi_layers){ copy, count }, self->arena);
 }
 

@@ -91,24 +91,24 @@ watch_movement(p2pi_engine *self)
     double scale = p2p_vec_norm2(p2p_view_of(self->x));
     const p2p_vec g = self->gradients.g;
     p2p_vec v = p2pi_subvector(g, 0, p2pi_movement_sample(g.dim, first->setting.nodes));
-    p2p_status st = (v.data = p2pi_arena_take(self->arena, p2pi_bytes_of(v))) != NULL ? P2P_OK : P2P_ENOMEM;
 
-    if (st == P2P_OK && first->context.step > 0 && self->gradients.final == NULL &&
+    v.data = p2pi_arena_take(self->arena, p2pi_bytes_of(v));
+    if (v.data == NULL)
+        return P2P_ENOMEM;
+    if (first->context.step > 0 && self->gradients.final == NULL &&
         p2pi_problem_is_built_in(self->gradients.problem)) {
-        st = p2p_problem_grad(self->gradients.problem, p2pi_engine_iterate(self), NULL, 0, g);
-        if (st == P2P_OK) {
-            if (self->gradients.scales != NULL)
-                p2pi_scales_multiply(self->gradients.scales, p2p_view_of(g), g);
-            if (self->variables != NULL)
-                p2pi_coordinates_pull(first->coordinates, g);
-            scale = fmax(scale, first->context.step * first->gradient_factor * p2p_vec_norm2(p2p_view_of(g)));
-        }
+        P2P_TRY(p2p_problem_grad(self->gradients.problem, p2pi_engine_iterate(self), NULL, 0, g));
+        if (self->gradients.scales != NULL)
+            p2pi_scales_multiply(self->gradients.scales, p2p_view_of(g), g);
+        if (self->variables != NULL)
+            p2pi_coordinates_pull(first->coordinates, g);
+        scale = fmax(scale, first->context.step * first->gradient_factor * p2p_vec_norm2(p2p_view_of(g)));
     }
     p2pi_movement_start(&self->movement, v, scale);
     if (program_computes(self) && !(first->method->traits & P2P_METHOD_AVERAGES))
         self->movement.learning = 2 * (first->setting.diameter + 4);
     first->agreed[first->agreed_count++] = &self->movement.scale;
-    return st;
+    return P2P_OK;
 }
 
 /* ---- the start */

@@ -85,14 +85,12 @@ join_points(const p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *
 static p2p_status
 gradient_at(p2pi_gradients *self, const p2p_context *m, p2p_view z, const size_t *samples, size_t count)
 {
-    p2p_status st;
-
     if (self->scales == NULL || p2pi_part_coordinates(p2pi_part_of(m)) != NULL)
         return p2pi_problem_unchecked_grad(self->problem, z, samples, count, self->g);
     p2pi_scales_multiply(self->scales, z, self->point);
-    st = p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->point), samples, count, self->g);
+    P2P_TRY(p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->point), samples, count, self->g));
     p2pi_scales_multiply(self->scales, p2p_view_of(self->g), self->g);
-    return st;
+    return P2P_OK;
 }
 
 static p2p_status

@@ -159,7 +159,6 @@ p2p_status
 p2pi_options_start(p2pi_part *self)
 {
     p2p_context *m = &self->context;
-    p2p_status st;
 
     self->chosen_step = m->step = self->options->step;
     m->clip = self->options->clip;
@@ -167,8 +166,8 @@ p2pi_options_start(p2pi_part *self)
     P2P_TRY(make_prox(self));
     if (!(self->options->clip_value > 0))
         return P2P_OK;
-    st = p2pi_prox_parse(&self->box, p2pi_span_of("box:lo=-1,hi=1"));
+    P2P_TRY(p2pi_prox_parse(&self->box, p2pi_span_of("box:lo=-1,hi=1")));
     self->box.a *= self->options->clip_value;
     self->box.b *= self->options->clip_value;
-    return st;
+    return P2P_OK;
 }

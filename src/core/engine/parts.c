@@ -115,8 +115,7 @@ new_part(p2pi_parts *self, const p2pi_engine_config *config, p2p_vec x, p2p_vec 
     p2pi_arena *arena;
     p2pi_part *part;
 
-    if (p2pi_arena_new(&arena) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_arena_new(&arena));
     if ((part = p2pi_arena_take(arena, sizeof *part)) == NULL ||
         (part->options = p2pi_arena_take(arena, config->table->instance_size)) == NULL) {
         p2pi_arena_destroy(&arena);
@@ -284,14 +283,12 @@ add_layers(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v)
 static p2p_status
 add_chunks(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v)
 {
-    p2p_status st = P2P_OK;
-
-    for (size_t end = v->x.dim, i = end / v->chunk; i-- > 0 && st == P2P_OK; end = i * v->chunk)
-        st = add_part(self, config, v, i * v->chunk, end);
-    if (st == P2P_OK && config->filter != NULL)
+    for (size_t end = v->x.dim, i = end / v->chunk; i-- > 0; end = i * v->chunk)
+        P2P_TRY(add_part(self, config, v, i * v->chunk, end));
+    if (config->filter != NULL)
         p2p_warn(&self->at[0]->context, "the filter sees each vector in %zu chunks: set part to 0 for whole vectors",
                  self->count);
-    return st;
+    return P2P_OK;
 }
 
 /* All parts get the automatic parameters that the method has chosen for the whole vector, and its warning. */

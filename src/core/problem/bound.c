@@ -85,8 +85,6 @@ intercept_curvature_at(p2p_problem *problem, p2p_view x)
 p2p_status
 p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_view g, p2pi_evidence *out)
 {
-    p2p_status st = P2P_OK;
-
     *out = (p2pi_evidence){ .weight = problem->weight, .radius = INFINITY };
     if (problem->flags & P2P_PROBLEM_ZERO) {
         out->spread = pow(p2p_vec_distance(own, x), 2);
@@ -102,14 +100,14 @@ p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_view g, p2p
     }
     out->value = p2pi_own_value(problem, x);
     if (out->convexity == 0) {
-        st = p2pi_convexity_near(problem, &x, out->smoothness / problem->weight, &out->convexity, &out->radius);
+        P2P_TRY(p2pi_convexity_near(problem, &x, out->smoothness / problem->weight, &out->convexity, &out->radius));
         out->convexity *= problem->weight;
     }
     if (out->convexity == 0)
         out->intercept = intercept_curvature_at(problem, x);
     if (out->smoothness == 0)
         out->smoothness = INFINITY;
-    return st;
+    return P2P_OK;
 }
 
 void
@@ -258,7 +256,6 @@ p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view
 {
     const double mu = mu_of(problem, e), floor = floor_at(problem, x, e);
     double norm = p2p_vec_norm2(g);
-    p2p_status st = P2P_OK;
 
     *out = (p2pi_bound){ .error = e->spread, .limit = INFINITY, .floor = floor, .goal = floor, .size = INFINITY };
     if (problem->flags & P2P_PROBLEM_ZERO)
@@ -268,13 +265,13 @@ p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view
     if (isfinite(e->value))
         out->goal = fmax(problem->precision, unit_roundoff(x.type)) * fabs(e->value) / e->weight;
     if (problem->flags & P2P_PROBLEM_PROX)
-        st = proximal_norm(problem, x, g, e, work, &norm);
+        P2P_TRY(proximal_norm(problem, x, g, e, work, &norm));
     norm += e->rounding / e->weight;
     out->error = norm * norm / (2 * mu);
     out->limit = mu * e->radius * e->radius / 8;
     if (relies_on_penalty(problem, e))
         bound_with_intercept(problem, e, g, norm, out);
-    return st;
+    return P2P_OK;
 }
 
 /* ---- the forecast */

@@ -87,14 +87,13 @@ p2p_status
 p2p_problem_smoothness_matrix(p2p_problem *self, double *matrix)
 {
     const size_t entries = self->dim * self->dim;
-    p2p_status st;
 
     if (self->vt == NULL || self->vt->smoothness_matrix == NULL)
         return p2pi_call_lacks(self, "smoothness matrix");
     memset(matrix, 0, entries * sizeof *matrix);
-    st = self->vt->smoothness_matrix(self, NULL, matrix);
+    P2P_TRY(self->vt->smoothness_matrix(self, NULL, matrix));
     p2p_vec_scale((p2p_vec){ matrix, entries, P2P_F64 }, self->weight);
-    return st;
+    return P2P_OK;
 }
 
 double

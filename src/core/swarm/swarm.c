@@ -423,8 +423,7 @@ p2p_swarm_add(p2p_swarm *self, const char *endpoint, const char *public_key)
     if (public_key != NULL && !is_z85(public_key))
         return p2p_fail(P2P_EINVAL, "node %zu: key \"%.80s\": expected a public key, 40 characters of Z85",
                         self->count, public_key);
-    if (p2pi_grow("swarm", &self->members, &self->capacity, self->count + 1, sizeof *member) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_grow("swarm", &self->members, &self->capacity, self->count + 1, sizeof *member));
     member = &self->members[self->count];
     memset(member, 0, sizeof *member);
     if (endpoint != NULL && (member->endpoint = strdup(endpoint)) == NULL)

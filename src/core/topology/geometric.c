@@ -44,8 +44,7 @@ add_position(positions *self, position p)
 {
     if (self->count == NODES_MAX)
         return p2p_fail(P2P_EINVAL, "too many nodes: expected at most %d", NODES_MAX);
-    if (p2pi_grow("topology", &self->of, &self->capacity, self->count + 1, sizeof p) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_grow("topology", &self->of, &self->capacity, self->count + 1, sizeof p));
     self->of[self->count++] = p;
     return P2P_OK;
 }

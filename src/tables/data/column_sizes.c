@@ -64,8 +64,7 @@ p2pi_column_sums_add(p2pi_column_sums *self, const p2pi_record *row)
     if (self->is_too_wide)
         return P2P_OK;
     if (width > self->count) {
-        if (p2pi_grow("data", &self->of, &self->capacity, width, sizeof *self->of) != P2P_OK)
-            return P2P_ENOMEM;
+        P2P_TRY(p2pi_grow("data", &self->of, &self->capacity, width, sizeof *self->of));
         memset(self->of + self->count, 0, (width - self->count) * sizeof *self->of);
         self->count = width;
     }

@@ -515,8 +515,7 @@ p2pi_partition_make(p2pi_partition *out, const char *rule, size_t nodes, const p
 p2p_status
 p2pi_partition_place(const p2pi_partition *self, size_t node, p2p_data *shard)
 {
-    if (p2pi_data_count_sites(shard, self->nodes) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_data_count_sites(shard, self->nodes));
     for (size_t i = 0; i < self->nodes; i++)
         shard->site_rows[i] = self->cut[i + 1] - self->cut[i];
     shard->schema.site_names = self->by_site ? shard->whole->site_names : NULL;

@@ -136,8 +136,7 @@ add_column(p2pi_profile *self, size_t i, const p2pi_column_profile *other, p2pi_
 
     if (other->count > 0)
         add_numbers(c, other);
-    if (add_tallies(c, other, arena) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(add_tallies(c, other, arena));
     if (c->level_count > P2PI_LEVELS_MAX)
         return p2p_fail(P2P_EREFUSED, "%s has %zu levels at the sites together: expected at most %d",
                         p2pi_profile_mention(self, i).s, c->level_count, P2PI_LEVELS_MAX);

@@ -80,8 +80,7 @@ add_row(void *user, const p2pi_record *row)
         p2pi_grow(path, &self->counts, &self->count_capacity, j + 1, sizeof *self->counts) != P2P_OK)
         return P2P_ENOMEM;
     if (p2pi_scan_is_table(self) && self->table.roles.site != P2PI_NO_COLUMN) {
-        if (p2pi_grow(path, &self->sites, &self->site_capacity, j + 1, sizeof *self->sites) != P2P_OK)
-            return P2P_ENOMEM;
+        P2P_TRY(p2pi_grow(path, &self->sites, &self->site_capacity, j + 1, sizeof *self->sites));
         self->sites[j] = row->site;
     }
     self->labels[j] = row->label;
@@ -174,8 +173,7 @@ complete(p2pi_scan *self)
     if ((p->rows = self->rows) == 0)
         return p2p_fail(P2P_EPARSE, "%s: holds no rows", self->origin.input.path);
     p->incomplete = self->table.counts.dropped;
-    if (p2pi_column_sums_sizes(&self->sums, self->arena, &p->sizes) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_column_sums_sizes(&self->sums, self->arena, &p->sizes));
     for (size_t i = 0; i < p->count; i++)
         if (complete_column(self, i) != P2P_OK)
             return P2P_ENOMEM;

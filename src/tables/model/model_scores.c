@@ -145,13 +145,12 @@ p2pi_predictor_scores(const p2pi_predictor *self, const p2p_data *data, p2p_arra
 {
     const p2pi_rows *rows = &data->rows;
     const bool rvfl = self->kind == P2P_MODEL_RVFL;
-    p2p_status st;
 
     *scores = (p2p_array){ NULL, rows->rows, self->arrays[self->count - 1].rows, 2, P2P_F64 };
     if ((scores->data = calloc(scores->rows, scores->cols * sizeof(double))) == NULL)
         return p2pi_fail_memory("scores", scores->rows * scores->cols * sizeof(double));
-    st = rvfl ? score_by_rvfl(self->arrays, rows, scores) : score_by_layers(self, rows, scores);
+    P2P_TRY(rvfl ? score_by_rvfl(self->arrays, rows, scores) : score_by_layers(self, rows, scores));
     if (scores->cols == 1)
         respond(self->response, data->auxiliary[P2PI_OFFSETS], scores->rows, scores->data);
-    return st;
+    return P2P_OK;
 }

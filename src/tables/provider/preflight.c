@@ -65,8 +65,7 @@ add_auxiliaries(p2p_data *data, const p2pi_table_param *param)
 
         if (p2pi_auxiliary_column(param, option)[0] == '\0')
             continue;
-        if (p2pi_data_add_auxiliary(data, kind) != P2P_OK)
-            return P2P_ENOMEM;
+        P2P_TRY(p2pi_data_add_auxiliary(data, kind));
         for (size_t j = 0; j < data->rows.rows; j++)
             data->auxiliary[kind][j] = 1;
     }

@@ -289,8 +289,7 @@ p2pi_worst_push(const p2p_objective *honest, size_t nodes, const p2pi_column_met
     double *work;
     p2pi_arena *arena;
 
-    if (p2pi_arena_new(&arena) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_arena_new(&arena));
     s.parts = p2p_objective_problems(honest, &s.count);
     for (size_t i = 0; i < s.count; i++)
         s.share -= s.parts[i]->weight / (double)nodes;

@@ -188,8 +188,7 @@ factorise(const tested_point *self, int tests_rows)
 
         for (size_t j = 0; j < d->rows; j++)
             self->column[j] = sqrt(fmax(self->weights[j], 0)) * (d->z[j * d->terms + k] - origin);
-        if (p2pi_leverages_add(&leverages, self->column, self->factor) != P2P_OK)
-            return P2P_ENOMEM;
+        P2P_TRY(p2pi_leverages_add(&leverages, self->column, self->factor));
         for (size_t j = 0; j < d->rows && tests_rows; j++)
             if (p2pi_stands_out(&leverages, j) && !is_accepted(self, j))
                 return refuse_row(d, j, k, "Hessian");
@@ -204,16 +203,14 @@ allocate(tested_point *self)
 {
     const size_t rows = self->design->rows, n = self->design->terms;
 
-    if (p2pi_arena_new(&self->arena) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_arena_new(&self->arena));
     self->scores = p2pi_arena_array(self->arena, p2pi_design_work(self->design), sizeof(double));
     self->column = p2pi_arena_array(self->arena, rows, sizeof(double));
     self->factor = p2pi_arena_array(self->arena, p2pi_triangle(n), sizeof(double));
     self->noise = p2pi_arena_array(self->arena, n * n + n + 1, sizeof(double));
     self->left = p2pi_arena_array(self->arena, n, sizeof(double));
     self->right = p2pi_arena_array(self->arena, n, sizeof(double));
-    if (p2pi_arena_status(self->arena) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_arena_status(self->arena));
     self->residuals = self->scores + rows;
     self->weights = self->residuals + rows;
     return P2P_OK;

@@ -79,8 +79,7 @@ report(row_test *self, bool refuses, const char *format, ...)
     for (size_t i = 0; i < out->count; i++)
         if (strcmp(out->lines[i].s, line.s) == 0)
             return P2P_OK;
-    if (p2pi_grow("findings", &out->lines, &out->capacity, out->count + 1, sizeof line) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_grow("findings", &out->lines, &out->capacity, out->count + 1, sizeof line));
     out->lines[out->count++] = line;
     return P2P_OK;
 }
@@ -244,9 +243,8 @@ test_points(row_test *self, size_t column)
     const p2pi_study_site *site = self->site;
     const char *source = site->study->columns[column].source;
     double low = next_point(site->study, source, -INFINITY), high = next_point(site->study, source, low);
-    p2p_status st = P2P_OK;
 
-    while (isfinite(high) && st == P2P_OK) {
+    while (isfinite(high)) {
         unmark(self);
         for (size_t j = 0; j < site->rows; j++) {
             const double cell = site->cells[site->places[j] * site->study->column_count + column];
@@ -254,12 +252,12 @@ test_points(row_test *self, size_t column)
             mark(self, site->places[j], cell > low && cell <= high);
         }
         if (self->marked > 0 && self->marked <= CLOSE_ROWS_MAX)
-            st = report(self, false, "\"%.100s\" has only %zu row%s between the points %.12g and %.12g (%s)", source,
-                        self->marked, p2pi_plural(self->marked), low, high, marked_rows(self).s);
+            P2P_TRY(report(self, false, "\"%.100s\" has only %zu row%s between the points %.12g and %.12g (%s)",
+                           source, self->marked, p2pi_plural(self->marked), low, high, marked_rows(self).s));
         low = high;
         high = next_point(site->study, source, low);
     }
-    return st;
+    return P2P_OK;
 }
 
 static p2p_status
@@ -290,8 +288,7 @@ add_vector(void *user, const p2pi_study_vector *vector)
 
     if (vector->role == P2PI_VECTOR_LEVEL)
         return P2P_OK;
-    if (p2pi_leverages_add(&self->leverages, vector->values, NULL) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_leverages_add(&self->leverages, vector->values, NULL));
     unmark(self);
     for (size_t j = 0; j < self->site->file_rows; j++) {
         mark(self, j, !self->stands_out[j] && p2pi_stands_out(&self->leverages, j));

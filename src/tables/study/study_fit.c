@@ -55,8 +55,7 @@ p2pi_study_fit_begin(p2pi_study_fit *self, p2pi_arena *arena)
     self->states = p2pi_arena_array(arena, n, sizeof *self->states);
     self->rank = n;
     self->loss = INFINITY;
-    if (p2pi_arena_status(arena) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_arena_status(arena));
     if (!(self->rows > (double)n))
         give_up(self, "it has %.0f rows: expected more than its %zu coefficients", self->rows, n);
     else if ((family == P2PI_COX || family == P2PI_LOGISTIC) && !(self->events > 0))

@@ -172,8 +172,7 @@ use_counts(p2p_study *self, const double *sums)
         self->fits[i] = (p2pi_study_fit){ d, self->plan->models[i].is_robust, self->is_exact, .rows = next[0],
                                           .events = next[1] };
         self->shares[i] = p2pi_arena_array(self->arena, p2pi_share_count(d->terms), sizeof **self->shares);
-        if (p2pi_study_fit_begin(&self->fits[i], self->arena) != P2P_OK)
-            return P2P_ENOMEM;
+        P2P_TRY(p2pi_study_fit_begin(&self->fits[i], self->arena));
     }
     for (size_t i = 0; i < self->plan->column_count; i++, next += 3) {
         self->differs[i] |= next[0] > 0 && next[1] > 0;

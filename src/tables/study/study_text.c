@@ -85,17 +85,16 @@ static p2p_status
 put_table1(FILE *out, const p2p_study *self)
 {
     const p2pi_table1 *t = &self->table1;
-    p2p_status st;
 
     if (self->lacks_table1)
         fputs("\nTable 1 has no result: a site refuses it, and has logged the reason\n", out);
     if (t->line_count == 0)
         return P2P_OK;
     fputs("\nTable 1: mean (standard deviation), or rows (percent)\n", out);
-    st = put_grid(out, table1_cell, t, 1 + t->line_count, 1 + p2pi_table1_width(t), 1);
+    P2P_TRY(put_grid(out, table1_cell, t, 1 + t->line_count, 1 + p2pi_table1_width(t), 1));
     if (p2pi_table1_caveat(t) != NULL)
         fprintf(out, "caveat: %s\n", p2pi_table1_caveat(t));
-    return st;
+    return P2P_OK;
 }
 
 /* ---- models and tests */

@@ -61,8 +61,7 @@ p2pi_table1_begin(p2pi_table1 *self, const p2pi_study_site *site, p2pi_arena *ar
     self->lines = p2pi_arena_array(arena, self->line_count, sizeof *self->lines);
     self->own = p2pi_arena_array(arena, p2pi_table1_cells(self), sizeof *self->own);
     self->all = p2pi_arena_array(arena, p2pi_table1_cells(self), sizeof *self->all);
-    if (p2pi_arena_status(arena) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_arena_status(arena));
     for (size_t i = 0, line = 1; i < study->column_count; i++)
         for (size_t k = 0; k < lines_of(site, i); k++)
             self->lines[line++] = (p2pi_table1_line){ study->columns[i].name,

@@ -51,8 +51,7 @@ rtopk_open(p2pi_sparsifier *self)
     self->sent = 1;
     set_constants(self, o->scale, (double)k, (double)r);
     p2pi_arena_scratch(self->arena, &w->largest, r, sizeof *w->largest);
-    if (p2pi_top_open(&w->top, d, self->arena) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_top_open(&w->top, d, self->arena));
     return p2pi_subset_open(&w->subset, r, k, self->arena);
 }
 

@@ -91,15 +91,13 @@ static p2p_status
 receive_snapshot(void *instance, p2p_context *m)
 {
     pillars *self = instance;
-    p2p_status st = P2P_OK;
 
     if (takes_snapshot(self, m) && m->root) {
-        st = p2pi_inner_receive(&self->inner, m, self->snapshot, self->first);
-        if (st == P2P_OK)
-            st = p2p_receive(m, self->snapshot, self->all);
+        P2P_TRY(p2pi_inner_receive(&self->inner, m, self->snapshot, self->first));
+        P2P_TRY(p2p_receive(m, self->snapshot, self->all));
     }
     p2p_vec_sub(self->inner.base, p2p_view_of(self->all), p2p_view_of(self->own));
-    return st;
+    return P2P_OK;
 }
 
 /* ---- after the inner problem */

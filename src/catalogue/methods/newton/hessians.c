@@ -43,19 +43,17 @@ send_map(p2pi_newton *self, p2p_context *m)
 p2p_status
 p2pi_hessians_send(p2pi_newton *self, p2p_context *m, double *distance)
 {
-    p2p_status st;
-
     P2P_TRY(p2p_problem_hessian(m->problem, p2pi_model(&self->base, m), self->work));
     if (self->base.row.variant != P2PI_NEWTON_COIN)
         p2p_vec_copy(self->own, p2p_remembered(m, self->change));
     p2p_symmetric_pack(m->setting->dim, self->work, self->X);
     *distance = distance_to(self, self->own);
-    st = send_map(self, m);
+    P2P_TRY(send_map(self, m));
     if (self->base.row.variant != P2PI_NEWTON_FEDNL || p2pi_hessians_are_dense(self, m))
         *distance = distance_to(self, self->own);
     if (self->base.row.variant == P2PI_NEWTON_LAZY)
         p2p_vec_copy(self->before, p2p_view_of(self->X));
-    return st;
+    return P2P_OK;
 }
 
 /* A coin needs no Hessian, and option 1 needs no distance. So their silent rounds cost only a gradient. */

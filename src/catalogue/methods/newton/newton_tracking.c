@@ -63,16 +63,13 @@ needs_hessian(const newton_tracking *self, uint32_t round)
 static p2p_status
 send_trackers(newton_tracking *self, p2p_context *m)
 {
-    p2p_status st = P2P_OK;
-
     if (m->pass == self->t_from) {
         p2pi_common_scale_update(&self->scale);
         if (needs_hessian(self, m->round))
-            st = p2pi_common_scale_hessian(&self->scale, m, self->region.matrix, self->X);
+            P2P_TRY(p2pi_common_scale_hessian(&self->scale, m, self->region.matrix, self->X));
         p2pi_flows_settle(m, self->H.flows, self->X, self->H.mean);
         p2pi_flows_settle(m, self->t.flows, m->g, self->t.mean);
     }
-    P2P_TRY(st);
     P2P_TRY(p2p_send(m, self->t.mixing.mix, p2p_view_of(self->t.mean)));
     return p2p_send(m, self->H.mixing.mix, p2p_view_of(self->H.mean));
 }

@@ -180,20 +180,19 @@ static p2p_status
 find_trial_point(proximal_newton *self, p2p_context *m, double smoothness)
 {
     const double limit = fmin(fmax(inner_products / (double)(self->dim * self->dim), INNER_LEAST), INNER_MAX);
-    p2p_status st = P2P_OK;
     double age = 0;
 
     if (!(p2p_problem_flags(m->problem) & P2P_PROBLEM_PROX) && solve_exactly(self, m))
         return P2P_OK;
     p2p_vec_copy(self->y, p2p_view_of(m->x));
     p2p_vec_copy(self->z, p2p_view_of(m->x));
-    for (int k = 0; k < limit && st == P2P_OK; k++) {
+    for (int k = 0; k < limit; k++) {
         model_gradient(self, m->x.data, self->z.data, self->next.data);
-        st = proximal_step(self, m, self->z.data, self->next.data, smoothness, self->next);
+        P2P_TRY(proximal_step(self, m, self->z.data, self->next.data, smoothness, self->next));
         if (extrapolate(self, &age) <= DBL_EPSILON / 4 * distance(self, self->y.data, NULL))
             break;
     }
-    return st;
+    return P2P_OK;
 }
 
 /* The slope of a quadratic between two points is that at their middle. */
@@ -285,18 +284,17 @@ static p2p_status
 judge_trial_point(proximal_newton *self, p2p_context *m, double *ratio)
 {
     double value = 0;
-    p2p_status st;
 
     if (self->damping == 0)
         p2p_vec_copy(self->y, p2p_view_of(m->x));
-    st = p2p_problem_regulariser(m->problem, p2p_view_of(self->y), &value);
+    P2P_TRY(p2p_problem_regulariser(m->problem, p2p_view_of(self->y), &value));
     value += p2p_vec_get(p2p_view_of(self->message), 0);
     *ratio = self->damping == 0 || is_at_rounding(self, m) ? 1 : (self->value - value) / self->predicted;
     if (self->damping > 0 && value > value_limit(self) / (2 * (double)m->setting->nodes))
         *ratio = -1;
     if (*ratio > 0)
         move(self, m, value);
-    return st;
+    return P2P_OK;
 }
 
 /* The Hessian of a loss with linear pieces can be 0. */

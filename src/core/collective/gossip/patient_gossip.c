@@ -97,30 +97,28 @@ patient_send(p2p_collective *c, p2p_view x, int change)
 {
     const size_t degree = c->comm->group.degree;
     const p2pi_message *open = c->own, *last = &c->used->message[degree];
-    p2p_status st = P2P_OK;
 
     if (change || x.data == NULL)
         return p2p_fail(P2P_EINVAL, "method \"%s\": P2P_METHOD_PATIENT needs p2p_send with a vector",
                         c->comm->method);
-    for (size_t j = 0, twin; j < degree && st == P2P_OK; j++) {
+    for (size_t j = 0, twin; j < degree; j++) {
         if (!opens_exchange(c, j))
             continue;
         p2pi_epochs_tell(c, j);
         if ((twin = first_twin(c, j)) < j) {
             keep(c, j, open[twin]);
         } else {
-            st = encode(c, x, mine(c, j));
-            if (st == P2P_OK)
-                keep(c, j, *last);
+            P2P_TRY(encode(c, x, mine(c, j)));
+            keep(c, j, *last);
         }
     }
-    if (st == P2P_OK && last->len == 0)
-        st = encode(c, x, c->stored);
-    for (size_t j = 0; j < degree && st == P2P_OK; j++)
+    if (last->len == 0)
+        P2P_TRY(encode(c, x, c->stored));
+    for (size_t j = 0; j < degree; j++)
         if (opens_exchange(c, j) && (open[j].len != last->len || memcmp(open[j].bytes, last->bytes, last->len) != 0))
             c->used->personal.message[j] = open[j];
     p2p_vec_copy(c->stored, x);
-    return st;
+    return P2P_OK;
 }
 
 /* ---- the Laplacian. c->result collects it */

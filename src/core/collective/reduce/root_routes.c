@@ -70,25 +70,24 @@ static p2p_status
 mean_of(const p2p_collective *c, summands which, p2p_vec z)
 {
     const p2pi_group *g = &c->comm->group;
-    p2p_status st = P2P_OK;
     size_t count = 0;
 
     P2PI_ASSERT(is_root(c));
     p2p_vec_zero(z);
-    for (size_t i = 0; i <= g->degree && st == P2P_OK; i++) {
+    for (size_t i = 0; i <= g->degree; i++) {
         const size_t j = p2pi_group_ordered(g, i);
 
         if (!p2pi_group_counts(g, j) || !(which == ALL_REFERENCES ? g->member[j].alive : g->member[j].heard))
             continue;
         if (which == MESSAGES)
-            st = p2pi_transfer_add(c->used, j, 1, z);
+            P2P_TRY(p2pi_transfer_add(c->used, j, 1, z));
         else
             p2p_vec_axpy(z, 1, p2p_view_of(p2pi_state_of(c->references, j)));
         count++;
     }
     if (count > 0)
         p2p_vec_scale(z, 1 / (double)count);
-    return st;
+    return P2P_OK;
 }
 
 static p2p_status

@@ -135,7 +135,6 @@ static p2p_status
 open_layers(layering *w, p2pi_codec *c, p2pi_arena *arena)
 {
     const layers_param *o = c->part[0].param;
-    p2p_status st = P2P_OK;
 
     if (uses_known_layers(c))
         P2P_TRY(p2pi_layer_table_of(&w->table, c->layers, arena));
@@ -149,12 +148,12 @@ open_layers(layering *w, p2pi_codec *c, p2pi_arena *arena)
     w->parts.codec = p2pi_arena_array(arena, w->table.count, sizeof *w->parts.codec);
     if (w->parts.codec == NULL)
         return P2P_ENOMEM;
-    for (size_t i = 0, first = p2pi_arena_free_slot(arena); i < w->table.count && st == P2P_OK; i++) {
+    for (size_t i = 0, first = p2pi_arena_free_slot(arena); i < w->table.count; i++) {
         p2pi_arena_seek_slot(arena, first);
-        st = open_layer(w, c, i, arena);
+        P2P_TRY(open_layer(w, c, i, arena));
     }
     p2pi_arena_seek_slot(arena, p2pi_arena_free_slot(arena));
-    return st;
+    return P2P_OK;
 }
 
 /* The constants are those of the worst layer. A guarantee must hold for all layers. */

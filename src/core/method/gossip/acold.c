@@ -145,7 +145,6 @@ send_ahead(void *instance, p2p_context *m)
 {
     acold *self = instance;
     p2p_vec move = self->v;
-    p2p_status st = P2P_OK;
 
     if (self->noisy != NULL)
         return p2pi_noisy_acold_send(self->noisy, m);
@@ -158,10 +157,9 @@ send_ahead(void *instance, p2p_context *m)
                      p2p_duals_sum(m, self->d));
     if (self->spare.data != NULL) {
         p2p_vec_copy(move = m->g, p2p_view_of(self->v));
-        st = advance(m, m->step, move, self->spare, self->work);
+        P2P_TRY(advance(m, m->step, move, self->spare, self->work));
     }
     p2p_vec_combine(m->g, 1, p2p_view_of(m->x), 1 / self->theta, p2p_view_of(move));
-    P2P_TRY(st);
     return p2p_send(m, self->e, p2p_view_of(m->g));
 }
 

@@ -78,13 +78,11 @@ update_d_and_x(void *instance, p2p_context *m)
     cold *self = instance;
     const p2p_view y = p2p_view_of(m->g);
     const double gossip = p2pi_step_is_measured(&self->step) ? self->gossip * m->step : self->gossip;
-    p2p_status st;
 
     if (p2pi_measured_step_probes(&self->step))
         return P2P_OK;
-    st = p2p_laplacian_into(m, self->e, m->dual_gain, self->d, y, -gossip, m->x);
+    P2P_TRY(p2p_laplacian_into(m, self->e, m->dual_gain, self->d, y, -gossip, m->x));
     p2pi_measured_step_hear(&self->step, m, self->e, 0);
-    P2P_TRY(st);
     return p2p_prox(m, m->step, m->x);
 }
 

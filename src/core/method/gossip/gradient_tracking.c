@@ -70,13 +70,12 @@ static p2p_status
 receive_t(void *instance, p2p_context *m)
 {
     gt *self = instance;
-    p2p_status st;
 
     if (self->flows == NULL)
         return p2p_receive_into(m, self->mix_t, self->order == DIGING ? 1 : 0, p2p_view_of(self->change), 1, self->t);
-    st = p2p_laplacian(m, self->mix_t, 1, self->flows, P2PI_UNWANTED(m));
+    P2P_TRY(p2p_laplacian(m, self->mix_t, 1, self->flows, P2PI_UNWANTED(m)));
     p2pi_flows_settle(m, self->flows, self->g, self->t);
-    return st;
+    return P2P_OK;
 }
 
 /* ---- automatic parameters */

@@ -132,17 +132,16 @@ p2pi_optimiser_parse(const char *key, p2p_text spec, p2pi_optimiser_param *p, p2
     const p2p_entry entry = { key, "", "", schedule != NULL ? all : plain, sizeof(parsed_spec) };
     char text[P2P_TEXT_MAX + 16], *colon;
     parsed_spec parsed;
-    p2p_status st;
 
     p2pi_unwrap(&spec);
     snprintf(text, sizeof text, "optimiser=%s", spec.s);
     if ((colon = strchr(text, ':')) != NULL)
         *colon = ',';
-    st = p2p_options_parse("option", &entry, text, &parsed);
+    P2P_TRY(p2p_options_parse("option", &entry, text, &parsed));
     *p = parsed.p;
     if (schedule != NULL)
         *schedule = parsed.common.schedule;
-    return st;
+    return P2P_OK;
 }
 
 static p2p_status

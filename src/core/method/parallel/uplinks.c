@@ -42,16 +42,15 @@ static p2p_status
 choose_feedback(const p2pi_compose *self, p2p_context *m, p2p_memory *memory)
 {
     int biased;
-    p2p_status st;
 
     if ((*memory = self->row.memory) != P2P_ERROR_IF_BIASED)
         return P2P_OK;
-    st = p2pi_is_biased(m, p2pi_up_spec(self, m), &biased);
+    P2P_TRY(p2pi_is_biased(m, p2pi_up_spec(self, m), &biased));
     if (self->ef == P2PI_EF_NO && biased)
         p2p_warn(m, "method \"%s\": ef=no with a biased compressor: its compression error is never corrected",
                  m->setting->method);
     *memory = self->ef == P2PI_EF_YES || (self->ef == P2PI_EF_AUTO && biased) ? P2P_ERROR : P2P_FORGET;
-    return st;
+    return P2P_OK;
 }
 
 static p2p_status

@@ -92,14 +92,12 @@ p2pi_check_send_stamps(p2pi_optimality *self, size_t i, size_t hop)
 static p2p_status
 compare_with_stamp(p2pi_optimality *self, const p2pi_check_result *result, bool *is_equal)
 {
-    p2p_status st;
-
     *is_equal = false;
     if (self->stamp.made != result->made)
         return P2P_OK;
-    st = p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->work), NULL, 0, self->gradient);
-    *is_equal = st == P2P_OK && p2pi_check_digest(p2p_view_of(self->gradient)) == self->stamp.gradient;
-    return st;
+    P2P_TRY(p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->work), NULL, 0, self->gradient));
+    *is_equal = p2pi_check_digest(p2p_view_of(self->gradient)) == self->stamp.gradient;
+    return P2P_OK;
 }
 
 /* ---- results */
@@ -159,14 +157,13 @@ take_point(p2pi_optimality *self)
 {
     p2pi_check_progress *s = self->s;
     bool fits = true;
-    p2p_status st = P2P_OK;
 
     if (p2pi_check_digest(p2p_view_of(self->work)) != s->result.point)
         return P2P_OK;
     if (!p2pi_rank_set_has(self->missing, self->node->rank))
-        st = compare_with_stamp(self, &s->result, &fits);
+        P2P_TRY(compare_with_stamp(self, &s->result, &fits));
     if (!fits)
-        return st;
+        return P2P_OK;
     p2p_vec_copy(self->point, p2p_view_of(self->work));
     s->has_point = true;
     show_result(s);

@@ -108,7 +108,6 @@ differs(p2p_view a, p2p_view b)
 p2p_status
 p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iterate)
 {
-    p2p_status st = P2P_OK;
     p2pi_check_need next = P2PI_NEEDS_NOTHING;
 
     if (self->need == P2PI_NEEDS_CURVATURE) {
@@ -117,7 +116,7 @@ p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iterate)
         return P2P_OK;
     }
     if (self->need == P2PI_NEEDS_POINT)
-        st = take_own(self, g, iterate, &next);
+        P2P_TRY(take_own(self, g, iterate, &next));
     else if (self->need == P2PI_NEEDS_GAME)
         next = p2pi_game_probes_take(self->game, p2p_view_of(self->own), g) ? P2PI_NEEDS_GAME : P2PI_NEEDS_NOTHING;
     else if (self->need == P2PI_NEEDS_PROBE) {
@@ -134,7 +133,7 @@ p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iterate)
     if (next == P2PI_NEEDS_NOTHING && self->measures && !self->is_random)
         next = P2PI_NEEDS_CURVATURE;
     self->need = next;
-    return st;
+    return P2P_OK;
 }
 
 p2p_status

@@ -142,18 +142,16 @@ lead_without_result(p2pi_optimality *self, uint64_t now, double delay)
 static p2p_status
 compute_gradients(p2pi_optimality *self, p2p_view x)
 {
-    p2p_status st = P2P_OK;
     p2p_view at;
 
-    while (st == P2P_OK && self->sums.need != P2PI_NEEDS_NOTHING) {
-        st = p2pi_check_sums_point(&self->sums, &at);
-        if (st == P2P_OK && !(self->problem->flags & P2P_PROBLEM_ZERO))
-            st = p2pi_problem_unchecked_grad(self->problem, at, NULL, 0, self->gradient);
-        if (st == P2P_OK)
-            st = p2pi_check_sums_take(&self->sums, p2p_view_of(self->gradient), x);
+    while (self->sums.need != P2PI_NEEDS_NOTHING) {
+        P2P_TRY(p2pi_check_sums_point(&self->sums, &at));
+        if (!(self->problem->flags & P2P_PROBLEM_ZERO))
+            P2P_TRY(p2pi_problem_unchecked_grad(self->problem, at, NULL, 0, self->gradient));
+        P2P_TRY(p2pi_check_sums_take(&self->sums, p2p_view_of(self->gradient), x));
     }
     p2pi_check_make_stamp(self);
-    return st;
+    return P2P_OK;
 }
 
 /* The copies of local variables must be from one round. A node without such a copy spoils the count of the terms. */

@@ -117,15 +117,12 @@ p2pi_start_model_reply(p2pi_machine *self, size_t i)
 static p2p_status
 fetch_common(p2pi_machine *self)
 {
-    p2p_status st = P2P_OK;
-
     if (p2pi_model_transfer_start(self->model_transfer, 1).data == NULL) {
-        st = p2pi_start_model_store(self);
+        P2P_TRY(p2pi_start_model_store(self));
         if (p2pi_tree_is_root(&self->node))
             p2pi_node_log(&self->node, P2P_LOG_WARNING,
                           "other nodes have a model to start from, but only the x_0 of this node counts");
     }
-    P2P_TRY(st);
     return p2pi_model_transfer_fetch(self->model_transfer, P2PI_NOBODY, p2pi_start_model_is_own(self));
 }
 

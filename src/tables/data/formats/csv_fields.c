@@ -97,8 +97,7 @@ split(splitter *self, char *at)
     size_t count = 0;
 
     for (int more = 1; more; *at++ = '\0') {
-        if (p2pi_grow("data row", &self->fields, &self->field_capacity, count + 1, sizeof *self->fields) != P2P_OK)
-            return P2P_ENOMEM;
+        P2P_TRY(p2pi_grow("data row", &self->fields, &self->field_capacity, count + 1, sizeof *self->fields));
         self->fields[count++] = at = skip_padding(at, delimiter);
         if ((at = *at == '"' ? cut_quoted(at, delimiter) : cut_plain(at, delimiter)) == NULL)
             return p2p_fail(P2P_EPARSE,
@@ -118,8 +117,7 @@ split_plain(splitter *self, char *line, size_t len)
     const char delimiter = self->delimiter, **fields;
     size_t count = 1;
 
-    if (p2pi_grow("data row", &self->fields, &self->field_capacity, len + 1, sizeof *self->fields) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_grow("data row", &self->fields, &self->field_capacity, len + 1, sizeof *self->fields));
     *(fields = self->fields) = line;
     for (char *at = line; at < line + len; at++) {
         fields[count] = at + 1;
@@ -153,8 +151,7 @@ append(splitter *self, const char *line)
 
     if (self->pending_lines == QUOTED_LINES_MAX)
         return unclosed(self);
-    if (p2pi_grow("data row", &self->pending, &self->pending_capacity, self->pending_len + len + 2, 1) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_grow("data row", &self->pending, &self->pending_capacity, self->pending_len + len + 2, 1));
     if (self->pending_lines++ > 0)
         self->pending[self->pending_len++] = ' ';
     memcpy(self->pending + self->pending_len, line, len + 1);

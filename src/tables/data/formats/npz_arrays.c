@@ -20,8 +20,7 @@ unpack(p2pi_stored_array *self, unzFile zip)
     if (unzGetCurrentFileInfo64(zip, NULL, self->name, sizeof self->name - 1, NULL, 0, NULL, 0) == UNZ_OK &&
         unzOpenCurrentFile(zip) == UNZ_OK)
         do {
-            if (p2pi_grow(self->name, &self->bytes, &capacity, self->len + CHUNK, 1) != P2P_OK)
-                return P2P_ENOMEM;
+            P2P_TRY(p2pi_grow(self->name, &self->bytes, &capacity, self->len + CHUNK, 1));
             got = unzReadCurrentFile(zip, self->bytes + self->len, CHUNK);
             self->len += got > 0 ? (size_t)got : 0;
         } while (got > 0);

@@ -38,8 +38,7 @@ p2pi_levels_add(p2pi_levels *self, const char *word, size_t *number)
     char *copy;
 
     if (!search(self, word, &place)) {
-        if (p2pi_grow("levels", &self->sorted, &self->capacity, self->count + 1, sizeof *self->sorted) != P2P_OK)
-            return P2P_ENOMEM;
+        P2P_TRY(p2pi_grow("levels", &self->sorted, &self->capacity, self->count + 1, sizeof *self->sorted));
         if ((copy = strdup(word)) == NULL)
             return p2pi_fail_memory("levels", strlen(word));
         memmove(self->sorted + place + 1, self->sorted + place, (self->count - place) * sizeof *self->sorted);

@@ -76,8 +76,7 @@ read_level(p2pi_table *self, const p2pi_cells *row, size_t k, double *value)
                         "\"%.40s...\": expected a category of at most 250 bytes; skip=COLUMN leaves the column out",
                         word);
     shorten_integer(word);
-    if (p2pi_levels_add(&self->levels[k], word, &number) != P2P_OK)
-        return P2P_ENOMEM;
+    P2P_TRY(p2pi_levels_add(&self->levels[k], word, &number));
     *value = (double)number;
     if (number >= P2PI_LEVELS_MAX && k != self->roles.site && !self->for_schema)
         return p2p_fail(P2P_EPARSE,
