@@ -7,7 +7,6 @@
 #include "core/swarm/granularity.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <sys/param.h>
 
 enum {

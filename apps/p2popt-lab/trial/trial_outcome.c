@@ -1,7 +1,6 @@
 #include "trial/trial_outcome.h"
 
 #include "common/command.h"
-#include "common/json_number.h"
 
 #include <limits.h>
 #include <math.h>

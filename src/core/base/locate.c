@@ -1,10 +1,8 @@
 /* Finds installed files. It searches the folders of $P2POPT_DATADIR, then beside the library, then the folder that configure chose. */
 #include "config.h"
 
-#include <p2popt/data.h>
 #include <p2popt/unstable/data_details.h>
 
-#include "core/base/fail.h"
 #include "core/base/os/os_process.h"
 #include "core/base/spec.h"
 

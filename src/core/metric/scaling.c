@@ -2,8 +2,6 @@
 
 #include "core/base/numeric/double_vectors.h"
 
-#include <math.h>
-
 /* Without a prox, the difference would lose a small gradient. */
 p2pi_scaled_residual
 p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_scale *scales, double *work)

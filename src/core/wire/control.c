@@ -1,7 +1,6 @@
 #include "core/wire/control.h"
 
 #include "core/base/cursor.h"
-#include "core/base/fail.h"
 
 #include <math.h>
 #include <p2popt/node.h>

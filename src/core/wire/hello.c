@@ -2,7 +2,6 @@
 
 #include "core/base/cursor.h"
 #include "core/base/decimal.h"
-#include "core/base/fail.h"
 #include "core/wire/short_hash.h"
 
 #include <p2popt/random.h>

@@ -1,7 +1,6 @@
 /* CURVE key pairs in the certificate files of czmq. The reader supports the part of ZPL that these files use. */
 #include <p2popt/node.h>
 
-#include "core/base/fail.h"
 #include "core/base/host.h"
 
 #include <errno.h>

@@ -1,6 +1,5 @@
 #include "core/wire/signing_keys.h"
 
-#include "core/base/fail.h"
 #include "core/base/host.h"
 
 #include <sodium.h>

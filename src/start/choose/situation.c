@@ -11,7 +11,6 @@
 
 #include <math.h>
 #include <p2popt/compressor.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* A node stores several Hessians for each edge. */

@@ -8,7 +8,6 @@
 #include "start/meeting/proposal.h"
 
 #include <math.h>
-#include <p2popt/unstable/swarm_details.h>
 #include <p2popt/unstable/units.h>
 #include <sodium.h>
 #include <stdio.h>

@@ -9,7 +9,6 @@
 #include <p2popt/unstable/spec_traits.h>
 #include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 

@@ -14,7 +14,6 @@
 #include "tables/statistics/triangular.h"
 
 #include <math.h>
-#include <p2popt/vector.h>
 #include <sodium.h>
 
 static const double noise_level = 0.01;

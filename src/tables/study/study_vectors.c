@@ -2,7 +2,6 @@
 #include "core/base/fail.h"
 #include "core/base/text.h"
 #include "tables/study/study_site.h"
-#include "tables/study/study_terms.h"
 
 #include <stdlib.h>
 

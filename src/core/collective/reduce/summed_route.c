@@ -5,7 +5,6 @@
 #include "core/collective/filtering.h"
 #include "core/collective/reduce/all_reduce.h"
 #include "core/compress/compressor_traits.h"
-#include "core/compress/kernels/compress_kernels.h"
 
 #include <stdio.h>
 #include <string.h>
