@@ -348,7 +348,8 @@ static void
 print_stop_hint(const init_request *p, const p2p_swarm *swarm)
 {
     fflush(stdout);
-    fputs("p2popt init: to end the run early: p2popt stop ", stderr);
+    fprintf(stderr, "p2popt init: to end the run early%s: p2popt stop ",
+            p2p_swarm_tolerated(swarm) > 0 ? ", stop each node like node 0" : "");
     if (is_behind_nat(swarm, 0))
         fputs("node-0.control", stderr);
     else
