@@ -1,10 +1,14 @@
 /*
  * Input never triggers an assertion. One node sends random messages that are well-formed and nearly fit the state of
- * their receiver, while nodes fail and return. A false assertion aborts the case. FORGERY_SEEDS=N runs more cases.
+ * their receiver, while nodes fail and return. Or it alters its messages of the checks. A false assertion aborts the
+ * case. FORGERY_SEEDS=N runs more cases.
  */
 #include "core/node/protocol/components.h"
+#include "core/wire/bundle.h"
+#include "core/wire/short_header.h"
 #include "swarms.h"
 
+#include <math.h>
 #include <p2popt/random.h>
 #include <stdlib.h>
 
@@ -142,15 +146,102 @@ START_TEST(forged_messages_trigger_no_assertion)
 }
 END_TEST
 
+/* ---- checks. Only a true message has the name of the current check, so the forger alters its own messages. */
+
+static const char *const checked[][4] = {
+    { "problem=quadratic:dim=6", "method=acold", "tolerance=1e-12" },
+    { "problem=quadratic:dim=6", "method=nids", "tolerance=1e-12" },
+    { "problem=quadratic-game:dim=6", "method=cold-vi", "tolerance=1e-12" },
+    { "problem=lagrangian:kind=atmost", "method=cold-vi", "tolerance=1e-12" },
+    { "problem=logistic:lambda=0", "method=acold", "tolerance=1e-12", "data=sample:heart" },
+    { "problem=logistic", "method=acold:local=1", "batch=4", "data=sample:heart" },
+};
+enum { CHECKED = sizeof checked / sizeof *checked, USUAL_CHECK_SEEDS = 8, FIELD_BYTES = 32 };
+
+typedef struct {
+    uint32_t rank;
+    size_t checks; /* messages that it has sent */
+} forger_of_checks;
+
+/* The fields are at the start of a payload, and the arrays are at its end. */
+static void
+alter(uint8_t *payload, uint32_t len)
+{
+    static const double numbers[] = { 0, -1, 1e-300, 1e30, 1e300, INFINITY, NAN };
+    const uint32_t entries = len / sizeof(double);
+
+    if (entries > 0 && below(2) == 0) {
+        uint8_t *entry = payload + len - sizeof(double) * (1 + below(entries));
+
+        memcpy(entry, &numbers[below(sizeof numbers / sizeof *numbers)], sizeof(double));
+    } else {
+        const uint32_t at = below(len > FIELD_BYTES && below(2) == 0 ? FIELD_BYTES : len);
+
+        payload[at] ^= (uint8_t)(1U << below(8));
+    }
+}
+
+static int
+alter_checks(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    forger_of_checks *forger = user;
+    p2pi_reader bundle = p2pi_reader_of(packet->bytes, packet->len);
+
+    (void)to;
+    *delay = 0;
+    while (from == forger->rank && p2pi_reader_left(&bundle) > 0) {
+        const p2pi_bundled message = p2pi_bundle_next(&bundle);
+        const size_t end = (size_t)(message.bytes - packet->bytes) + message.len;
+        p2pi_header h;
+
+        if (p2pi_any_header_read(&h, message.bytes, message.len) != P2P_OK || h.kind != P2PI_CHECK)
+            continue;
+        forger->checks++;
+        if (below(4) == 0)
+            alter(packet->bytes + end - h.payload, (uint32_t)h.payload);
+    }
+    return 1;
+}
+
+/* The run may end in any way: with the aggregator `mean`, a member can also spoil it by its vectors. */
+START_TEST(altered_checks_trigger_no_assertion)
+{
+    const char *const *keys = checked[_i % CHECKED];
+    const p2p_sim_links links = { .latency = 0.005, .compute = 0.002 };
+    p2p_swarm *swarm = swarm_of(NODES, KEYS("topology=ring", "rounds=300", "round-timeout=0.2", "return-timeout=2",
+                                            keys[0], keys[1], keys[2], keys[3]));
+    p2p_node_config config = config_of(swarm, &out);
+    p2pi_sim_run *run;
+
+    draws = p2p_random_open((uint64_t)_i, 0, 0, 0);
+    forger_of_checks forger = { .rank = below(NODES) };
+
+    ck_ok(p2pi_sim_run_new(&run, &config, &links, NULL, NULL));
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), alter_checks, &forger);
+    run_for(run, 20);
+    ck_with_log(&out, forger.checks > 0, "%s", "the run had no check");
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&swarm);
+}
+END_TEST
+
+static int
+seeds_or(int usual)
+{
+    const char *seeds = getenv("FORGERY_SEEDS");
+
+    return seeds != NULL ? (int)strtol(seeds, NULL, 10) : usual;
+}
+
 Suite *
 forgeries_suite(void)
 {
-    const char *seeds = getenv("FORGERY_SEEDS");
     Suite *suite = suite_create("forgeries");
-    TCase *tc = tcase_create("forgeries");
+    TCase *messages = tcase_create("forgeries"), *checks = tcase_create("altered-checks");
 
-    tcase_add_loop_test(tc, forged_messages_trigger_no_assertion, 0,
-                        SETTINGS * (seeds != NULL ? (int)strtol(seeds, NULL, 10) : USUAL_SEEDS));
-    suite_add_tcase(suite, tc);
+    tcase_add_loop_test(messages, forged_messages_trigger_no_assertion, 0, SETTINGS * seeds_or(USUAL_SEEDS));
+    tcase_add_loop_test(checks, altered_checks_trigger_no_assertion, 0, CHECKED * seeds_or(USUAL_CHECK_SEEDS));
+    suite_add_tcase(suite, messages);
+    suite_add_tcase(suite, checks);
     return suite;
 }
