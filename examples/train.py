@@ -1,4 +1,8 @@
-"""Two nodes learn whether a point lies inside a circle. Each node sees only one half of the plane."""
+"""Two nodes learn whether a point lies inside a circle. Each node sees only one half of the plane.
+
+    $ p2popt init --nodes 2
+    $ for i in 0 1; do P2POPT_KEY=swarm/node-$i.cert_secret python3 examples/train.py & done; wait
+"""
 
 import torch
 from torch import nn

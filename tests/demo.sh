@@ -19,6 +19,14 @@ check "the demo passes its own checks" is "$status" 0 status
 check "it fits 80 columns" is "$(awk 'length > 80' story)" "" "long lines"
 check "it says what is simulated, and what to do next" said story "is simulated" "are measured" "tools/setup install"
 row() { awk -v name="$1" -v column="$2" '$1 == name && $2 ~ /^-?[0-9]/ { print $column }' story; }
+# Rounding, and with it the number of rounds, depends on the processor.
+readme_has_the_table() {
+    sed -n '/f - f\*  accuracy/,/^defended/p' "$SRCDIR/README.md" | sed 1d >shown && is "$(wc -l <shown)" 8 rows || return 1
+    while read -r name _ _ _ rounds sent _; do
+        [ "$sent" = - ] || echo "$name $rounds $(row "$name" 5) $sent $(row "$name" 6)"
+    done <shown | awk 'NF != 5 || ($2 / $3 - 1) ^ 2 > 0.2 ^ 2 || ($4 / $5 - 1) ^ 2 > 0.2 ^ 2 { print; exit 1 }'
+}
+check "the README has its rounds and bytes within 20 %" readme_has_the_table
 
 # command_of STEP: the command that the demo has printed.
 command_of() { awk -v step="$1" '/^   \$ / { more = ++seen == step; sub(/\$/, "") } more { print; more = /\\$/ }' story; }

@@ -91,7 +91,7 @@ once = \
 	%D%/web.sh \
 	%D%/results.sh \
 	%D%/readme.sh \
-	%D%/readme-torch.sh \
+	%D%/train-example.sh \
 	%D%/release.sh \
 	%D%/demo.sh \
 	%D%/setup.sh \

@@ -1,10 +1,12 @@
 #!/bin/sh
 # Installs the project, and runs the examples of the README in order, in one shell, as a user who is not root.
-# The nodes of the tutorial and the rehearsals of p2popt-sites(7) follow. readme-torch.sh runs the example with PyTorch.
+# The nodes of the tutorial and the study of p2popt-sites(7) follow.
 . "$SRCDIR/tests/swarm_lib.sh"
 . "$SRCDIR/tests/readme_lib.sh"
 
-commands_of '/^## PyTorch$/,/^## /!p' >script
+readme=$SRCDIR/README.md
+"$SRCDIR/tests/page-checks/extract-readme" "$readme" >script
+echo "sh examples/hospitals/three-sites.sh" >>script
 guide=$SRCDIR/man/p2popt-sites.7
 sed -n '/^\.Sh REAL NODES/,/^\.Ed/p' "$SRCDIR/man/p2popt-tutorial.7" | sed '1,/^\.Bd/d; $d; s/\\e/\\/; s/ node\$i/ tutorial$i/' >>script
 sed -n '/^\.Dl p2popt run --study/ s|^\.Dl \(.*\)|(cd examples/hospitals \&\& \1)|p; s|^\.Dl \(p2popt run\) |\1 examples/hospitals/ulm/|p' "$guide" >>script
@@ -15,9 +17,13 @@ echo "sh later/three-sites.sh >later/output 2>&1" >>script
 check "the examples run" runs
 check "the hospitals run a second time" said home/again "the study is complete"
 check "the hospitals run after another study of their tables" said home/later/output "the study is complete"
-nodes_converge() { for i in 0 1 2 3; do said "home/$1$i/model.json" '"reached": true' || return; done; }
-check "the nodes of the README converge" nodes_converge node
-check "the nodes of the tutorial converge" nodes_converge tutorial
+# nodes_converge PREFIX LAST-RANK
+nodes_converge() { for i in $(seq 0 "$2"); do said "home/$1$i/model.json" '"reached": true' || return; done; }
+check "the nodes of the README converge" nodes_converge sites/swarm/result- 2
+check "each of them has read its own file" is "$(json sites <home/sites/swarm/result-0/model.json | json rows | xargs)" "277 207 131" rows
+check "the nodes of the tutorial converge" nodes_converge tutorial 3
+check "the network has its accuracy" grep -E '^validation: classifies 9[6-8]' output
+check "the attacked model has its accuracy" grep -E '^classifies 8[67]' output
 check "the short form ends with a model" said home/patients-model/model.json '"reached": true'
 
 cd home/examples/hospitals || exit 99
@@ -57,18 +63,16 @@ cd "$work" || exit 99
 
 check "the C program finds the mean" said output "3.000000 3.000000 5.000000"
 check "the Python program finds the mean" said output "[3. 3. 5.]"
-check "a third node has joined" said home/third/model.json '"rank": 2'
-cold_wins() { grep '^nids .* loses$' output && [ -s home/paper/table.tex ]; }
-check "the comparison has a verdict and a table" cold_wins
 
-# quotes_all_of FILE LANGUAGE: the README has the file, from its first line after the opening comment.
-quotes_all_of() {
-    awk -v fence="\`\`\`$2" '/^```$/ { inside = 0 } inside { print } $0 == fence { inside = 1 }' "$readme" >quoted
-    sed -n '/^#include\|^import/,$p' "$SRCDIR/$1" | diff - quoted
+# quotes FILE LANGUAGE: the file has each line of this block of the README.
+quotes() {
+    awk -v fence="\`\`\`$2" '/^```$/ { inside = 0 } inside && $0 != "..." { $1 = $1; print } $0 == fence { inside = 1 }' "$readme" >quoted
+    awk '{ $1 = $1; print }' "$SRCDIR/$1" >lines
+    [ -s quoted ] && ! grep -vxFf lines quoted
 }
-check "the README has the whole C example" quotes_all_of examples/embed.c c
-check "the README has the whole Python example" quotes_all_of examples/embed.py python
+check "the README quotes the C example" quotes examples/embed.c c
+check "the README quotes the Python example" quotes examples/embed.py python
 links_exist() { grep -o ']([^)]*)' "$readme" | tr -d '])(' | (cd "$SRCDIR" && xargs ls); }
 check "the links of the README lead to files" links_exist
-check "the README has at most 180 lines" [ "$(wc -l <"$readme")" -le 180 ]
+check "the README has at most 1000 words" [ "$(wc -w <"$readme")" -le 1000 ]
 plan

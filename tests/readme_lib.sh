@@ -1,6 +1,5 @@
 # A private installation, and a user who is not root, for the examples of the README. Sourced after swarm_lib.sh.
 # shellcheck shell=sh disable=SC2154 # It shares variables with the script that sources it.
-readme=$SRCDIR/README.md
 root=$work/root
 
 installs() { MAKEFLAGS='' make -s -C "$BUILDDIR" install DESTDIR="$root"; }
@@ -9,9 +8,6 @@ installed() { dirname "$(find "$root" -name "$1" ! -path '*/bash-completion/*' !
 
 mkdir home && cp -R "$SRCDIR/examples" home && chmod -R u+w home || exit 99
 [ "$PYTHON" = : ] || ln -s "$PYTHON" "$(installed p2popt)/python3"
-
-# commands_of SED-SCRIPT: prints the commands in the lines that the script prints.
-commands_of() { sed -n "$1" "$readme" | "$SRCDIR/tests/page-checks/extract-readme" -; }
 
 # A network of its own keeps the default ports free. Without namespaces, the examples use the loopback of the machine.
 as_user() {
