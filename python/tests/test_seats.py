@@ -118,3 +118,16 @@ def test_a_service_starts_again_from_its_state_folder(tmp_path):
             assert sim.run(lambda swarm, rank: site(swarm, rank, present))[0] == pytest.approx(
                 (first, last), abs=1e-5
             )
+
+
+def test_a_service_returns_to_its_first_point_after_a_divergence():
+    def site(swarm, rank):
+        x, g, spoils, last = np.full(1, 7.0), np.zeros(1), rank == 0, 0
+        with p2popt.Node(swarm, x, g, smoothness=1, convexity=1) as node:
+            while node.next() and last <= node.round < 300:
+                last = node.round
+                g[:] = x - (1e100 if spoils and last > 100 else rank)
+            return float(x[0])
+
+    with p2popt.simulate(2, rounds="never", compute="1s") as sim:
+        assert sim.run(site) == [7, 7]

@@ -1,7 +1,10 @@
 /* Chosen faults of a service on the virtual clock. seat_study.c has random ones. VERBOSE=1 prints the logs. */
 #include "core/node/checks/check_state.h"
 #include "core/node/protocol/components.h"
+#include "core/node/protocol/ending.h"
+#include "core/node/protocol/service.h"
 #include "core/node/stepping.h"
+#include "failing_memory.h"
 #include "random_choice.h"
 #include "runner.h"
 #include "service_sites.h"
@@ -181,10 +184,13 @@ START_TEST(sites_with_damaged_files_wait_for_the_state)
 {
     char path[SERVICE_PATH];
 
-    prepare(2, with_seats);
-    start_all();
-    ck_ok(service_add(&sites, &(size_t){ 0 }));
-    start_all();
+    if (_i == 0) {
+        found(2, with_seats);
+        ck_ok(service_add(&sites, &(size_t){ 0 }));
+        start_all();
+    } else {
+        found(3, (const char *const[]){ "min-nodes", "2", NULL });
+    }
     ck_ok(service_kill(&sites, ALL, 0));
     ck_assert_int_eq(truncate(service_state_path(&sites, 0, path), 100), 0);
     FILE *file = fopen(service_state_path(&sites, 1, path), "r+");
@@ -225,13 +231,59 @@ END_TEST
 
 START_TEST(a_service_without_checks_keeps_no_state)
 {
+    static const char *const keys[][5] = { { "min-nodes", "2", "tolerance", "0" },
+                                           { "min-nodes", "2", "problem", "logistic-nc" } };
     char path[SERVICE_PATH];
 
-    prepare(3, (const char *const[]){ "tolerance", "0", NULL });
-    ck_ok(service_start(&sites, ALL));
-    ck_ok(service_run(&sites, 10));
+    prepare(3, keys[_i]);
+    for (size_t row = 0; row < ROWS_MAX; row++)
+        sites.sites[0].table.y[row] = sites.sites[1].table.y[row] = (double)(row % 2);
+    ck_ok(service_start(&sites, 0x3));
+    ck_ok(service_run(&sites, 20));
     ck_assert_uint_gt(machine_of(0)->node.round, 0);
     ck_assert_int_ne(access(service_state_path(&sites, 0, path), F_OK), 0);
+}
+END_TEST
+
+/* The second case diverges after the request. */
+START_TEST(a_stop_between_two_sessions_reaches_all_nodes)
+{
+    size_t rank;
+
+    found(4, (const char *const[]){ "topology", "path", NULL });
+    const double until = cluster_now(&sites.cluster) + 30;
+
+    if (_i == 1)
+        p2pi_machine_stop(machine_of(0), cluster_now(&sites.cluster));
+    p2pi_ending_ok(machine_of(0), P2P_EDIVERGED);
+    p2p_node_stop(sites.cluster.node[0]);
+    while (cluster_now(&sites.cluster) < until && p2p_simulator_step(sites.cluster.simulator, &rank) == P2P_OK)
+        continue;
+    for (rank = 0; rank < 4; rank++)
+        ck_assert_int_eq(p2p_node_end(sites.cluster.node[rank]), P2P_END_STOPPED);
+}
+END_TEST
+
+START_TEST(a_new_session_without_memory_ends_the_node)
+{
+    found(2, with_seats);
+    for (long allocations = 0;; allocations++) {
+        p2pi_machine *machine = machine_of(1);
+        const double now = cluster_now(&sites.cluster);
+
+        ck_assert(p2pi_ending_restart(machine, P2P_OK, "a test"));
+        failing_memory_after(allocations);
+        p2pi_machine_restart(machine, 1, now);
+        failing_memory_after(-1);
+        if (!p2pi_machine_look(machine).has_ended)
+            break;
+        ck_assert_int_eq(p2pi_machine_look(machine).status, P2P_ENOMEM);
+        ck_assert(!p2pi_machine_drain(machine, &(p2pi_drain){ 0 }, now));
+        p2pi_machine_leave(machine, now);
+        p2pi_machine_mean(machine, &(double){ 0 }, 1);
+        p2pi_machine_verdict(machine);
+        restart(0x2);
+    }
 }
 END_TEST
 
@@ -263,8 +315,63 @@ try_table(size_t rank, const site_table *table)
     char path[SERVICE_PATH];
 
     ck_ok(table_write(table, service_table_path(&sites, rank, path)));
-    return p2p_node_check_successor(sites.cluster.node[rank], &config);
+    p2p_data_destroy(&sites.sites[rank].tested);
+    return p2p_node_check_successor(sites.cluster.node[rank], &config, &sites.sites[rank].tested);
 }
+
+static void
+spoil_file(size_t rank, const char *text)
+{
+    char path[SERVICE_PATH];
+    FILE *file = fopen(service_table_path(&sites, rank, path), "w");
+
+    ck_assert(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+    sites.sites[rank].keeps_file = true;
+}
+
+START_TEST(a_successor_uses_the_rows_that_were_tested)
+{
+    found(3, with_seats);
+    table_draw(&sites.sites[1].table, &sites.random);
+    ck_ok(try_table(1, &sites.sites[1].table));
+    spoil_file(1, "junk");
+    restart(0x2);
+    ck_ok(service_reach_optimum(&sites, SOON));
+}
+END_TEST
+
+START_TEST(tested_rows_follow_a_new_pooling)
+{
+    char path[SERVICE_PATH];
+
+    found(2, with_seats);
+    sites.sites[1].table.rows = 7;
+    ck_ok(try_table(1, &sites.sites[1].table));
+    for (size_t rank = 0; rank < 2; rank++)
+        ck_assert_int_eq(unlink(service_state_path(&sites, rank, path)), 0);
+    restart(ALL);
+    ck_ok(service_reach_optimum(&sites, SOON));
+}
+END_TEST
+
+/* The parent finds the other columns. Only the site itself finds the empty one, and ends. */
+START_TEST(a_founding_waits_for_a_corrected_table)
+{
+    static const char *const path[] = { "topology", "path", NULL };
+    const size_t culprit = (size_t)_i % 3;
+    const bool is_empty = _i >= 6;
+
+    prepare(3, _i % 6 < 3 ? with_seats : path);
+    spoil_file(culprit, is_empty ? "u,v,y\n1,,2\n3,,5\n" : "u,y\n1,2\n3,5\n");
+    ck_ok(service_start(&sites, ALL));
+    ck_assert_int_eq(service_run(&sites, 100), is_empty ? P2P_EPROTO : P2P_OK);
+    cluster_exit(&sites.cluster, culprit);
+    ck_ok(service_run(&sites, 100));
+    sites.sites[culprit].keeps_file = false;
+    change_table(culprit);
+    ck_ok(service_reach_optimum(&sites, SOON));
+}
+END_TEST
 
 /* Only the first method measures its step size. */
 START_TEST(a_table_that_is_too_steep_is_refused_before_the_node_leaves)
@@ -305,7 +412,17 @@ START_TEST(the_service_recovers_from_a_huge_cell)
         sites.sites[culprit].table.a[3][0] = 0.5;
         restart(1u << culprit);
     }
-    ck_ok(service_reach_optimum(&sites, SOON));
+    ck_ok(service_reach_optimum(&sites, _i < 12 ? SOON : 4 * SOON)); /* the figure may first fall from 1e294 */
+}
+END_TEST
+
+START_TEST(a_tolerance_out_of_reach_causes_few_restarts)
+{
+    prepare(2, (const char *const[]){ "tolerance", "1e-300", NULL });
+    ck_ok(service_start(&sites, ALL));
+    ck_ok(service_run(&sites, 250));
+    ck_assert_uint_ge(sites.restarts, 2);
+    ck_assert_uint_le(sites.restarts, 4);
 }
 END_TEST
 
@@ -386,15 +503,64 @@ START_TEST(a_removal_ends_the_harm)
 }
 END_TEST
 
-/* The member has forged a check, so the others have saved its model. */
+/* As after a forged check. */
+static void
+forge_model(size_t receivers, double size)
+{
+    const double x[FEATURES] = { size };
+
+    for (size_t rank = 0; rank < receivers; rank++)
+        ck_assert(
+            p2pi_service_publish(machine_of(rank), (p2p_view){ x, FEATURES, P2P_F64 }, &sites.sites[rank].verdict));
+}
+
 START_TEST(a_model_whose_bound_overflows_is_not_good)
 {
+    found(2, with_seats);
+    forge_model(2, 1e300);
+    restart(ALL);
+    ck_ok(service_reach_optimum(&sites, SOON));
+}
+END_TEST
+
+/* In the second case, a power cut follows the removal at once. */
+START_TEST(a_forged_model_ends_with_its_sender)
+{
     found(3, with_seats);
-    for (size_t rank = 0; rank < 2; rank++)
-        p2p_vec_set(machine_of(rank)->service.state.model, 0, 1e300);
+    forge_model(2, 1e160);
     ck_ok(service_remove(&sites, 2));
-    ck_ok(service_run(&sites, 20));
-    ck_assert_int_eq(machine_of(0)->service.verdict.outcome, P2P_NOT_CONVERGED);
+    if (_i == 1)
+        restart(ALL);
+    ck_ok(service_reach_optimum(&sites, SOON));
+}
+END_TEST
+
+/* Node 1 is no neighbour of the removed member. The operators of the others act one after the other. */
+START_TEST(a_removed_key_ends_the_harm_without_seats)
+{
+    found(4, (const char *const[]){ "topology", "ring", "return-timeout", "5", NULL });
+    p2pi_machine_client(machine_of(0)).changed(machine_of(0), 1, P2PI_LINK_REMOVED);
+    ck_ok(service_reach_optimum(&sites, SOON));
+    forge_round(3);
+    forge_metric(3);
+    forge_model(3, 1e160);
+    ck_ok(service_kill(&sites, 0x8, 0));
+    p2pi_machine_client(machine_of(2)).changed(machine_of(2), 1, P2PI_LINK_REMOVED);
+    ck_ok(service_reach_optimum(&sites, SOON));
+    ck_assert_uint_lt(sites.sites[1].round, 10000);
+    ck_assert_uint_lt(machine_of(1)->optimality->metric.head->made >> 32, 10000);
+}
+END_TEST
+
+START_TEST(the_last_member_makes_models)
+{
+    found(2, with_seats);
+    ck_ok(service_remove(&sites, 1));
+    ck_ok(service_reach_optimum(&sites, SOON));
+    change_table(0);
+    ck_ok(service_reach_optimum(&sites, SOON));
+    ck_ok(service_add(&sites, &(size_t){ 0 }));
+    start_all();
 }
 END_TEST
 
@@ -435,11 +601,20 @@ main(void)
     tcase_add_test(tc, a_start_waits_for_a_late_site_but_for_no_edge);
     tcase_add_test(tc, a_service_outlasts_its_round_numbers);
     tcase_add_loop_test(tc, only_a_majority_replaces_the_model, 0, 2);
-    tcase_add_test(tc, sites_with_damaged_files_wait_for_the_state);
+    tcase_add_loop_test(tc, sites_with_damaged_files_wait_for_the_state, 0, 2);
     tcase_add_loop_test(tc, other_methods_follow_tables_and_restarts, 0, COUNT(methods));
-    tcase_add_test(tc, a_service_without_checks_keeps_no_state);
+    tcase_add_loop_test(tc, a_service_without_checks_keeps_no_state, 0, 2);
     tcase_add_loop_test(tc, a_removal_ends_the_harm, 0, 4);
     tcase_add_test(tc, a_model_whose_bound_overflows_is_not_good);
+    tcase_add_loop_test(tc, a_forged_model_ends_with_its_sender, 0, 2);
+    tcase_add_test(tc, a_removed_key_ends_the_harm_without_seats);
+    tcase_add_test(tc, the_last_member_makes_models);
+    tcase_add_loop_test(tc, a_stop_between_two_sessions_reaches_all_nodes, 0, 2);
+    tcase_add_test(tc, a_new_session_without_memory_ends_the_node);
+    tcase_add_test(tc, a_successor_uses_the_rows_that_were_tested);
+    tcase_add_test(tc, tested_rows_follow_a_new_pooling);
+    tcase_add_loop_test(tc, a_founding_waits_for_a_corrected_table, 0, 12);
+    tcase_add_test(tc, a_tolerance_out_of_reach_causes_few_restarts);
     tcase_add_test(tc, a_callback_removes_a_member);
     tcase_add_loop_test(tc, a_table_that_is_too_steep_is_refused_before_the_node_leaves, 0, 3);
     tcase_add_test(tc, junk_of_a_member_leads_to_its_quarantine);

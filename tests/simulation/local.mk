@@ -22,11 +22,12 @@ check_masks_CFLAGS = $(unit_cflags)
 check_masks_LDADD = $(unit_ldadd)
 check_masks_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=crypto_stream_chacha20,--wrap=randombytes_uniform \
 	-Wl,--wrap=p2pi_study_use,--wrap=p2pi_masked_sums_take
-check_service_SOURCES = %D%/check_service.c %D%/cluster.c %D%/scratch_folder.c %D%/service_sites.c %D%/site_tables.c
+check_service_SOURCES = %D%/check_service.c %D%/cluster.c %D%/scratch_folder.c %D%/service_sites.c %D%/site_tables.c \
+	$(failing_memory_sources)
 check_service_CPPFLAGS = $(unit_cppflags)
 check_service_CFLAGS = $(unit_cflags)
 check_service_LDADD = $(unit_ldadd)
-check_service_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fsync
+check_service_LDFLAGS = $(failing_memory_ldflags) -Wl,--wrap=fsync
 check_study_cuts_SOURCES = %D%/check_study_cuts.c %D%/scratch_folder.c $(study_sources)
 check_study_cuts_CPPFLAGS = $(unit_cppflags)
 check_study_cuts_CFLAGS = $(unit_cflags)

@@ -42,7 +42,6 @@ check_calm_change(service *self)
     return self->has_stalled ? p2p_fail(P2P_EPROTO, "a verdict says that the run has stalled") : P2P_OK;
 }
 
-/* A lone member would compute nothing. */
 static p2p_status
 change_members(service *self, bool removes)
 {
@@ -51,7 +50,7 @@ change_members(service *self, bool removes)
 
     if (self->signer->values.seats == 0 || !service_has(self, 0))
         return P2P_OK;
-    if (removes && members > 2 && !p2pi_seats_is_empty(self->signer, seat))
+    if (removes && !p2pi_seats_is_empty(self->signer, seat))
         return service_remove(self, seat);
     if (members == SEATS)
         return P2P_OK;

@@ -194,6 +194,7 @@ static p2p_status
 start(service *self, size_t rank)
 {
     service_site *s = &self->sites[rank];
+    const p2p_data *shards[SEATS] = { NULL };
     const p2p_node_config config = { .size = sizeof config,
                                      .swarm = s->swarm,
                                      .rank = rank,
@@ -201,6 +202,7 @@ start(service *self, size_t rank)
                                      .on_check = on_check,
                                      .on_round = on_round,
                                      .user = s,
+                                     .shards = shards,
                                      .state_folder = self->folder,
                                      .allow_missing = self->allows_missing };
     char path[SERVICE_PATH];
@@ -208,8 +210,10 @@ start(service *self, size_t rank)
     if (memcmp((const void *)&s->table, s->read, sizeof s->table) != 0) {
         memmove(s->read + 1, s->read, sizeof s->read - sizeof *s->read);
         s->read[0] = s->table;
-        P2P_TRY(table_write(&s->table, service_table_path(self, rank, path)));
+        if (!s->keeps_file)
+            P2P_TRY(table_write(&s->table, service_table_path(self, rank, path)));
     }
+    shards[rank] = s->tested;
     cluster_log(&self->cluster, rank, "starts");
     P2P_TRY(p2p_simulator_node(self->cluster.simulator, &self->cluster.node[rank], &config));
     self->network = self->cluster.node[rank]->driver.simulated.network;
@@ -296,8 +300,10 @@ void
 service_close(service *self)
 {
     cluster_close(&self->cluster);
-    for (size_t rank = 0; rank < SEATS; rank++)
+    for (size_t rank = 0; rank < SEATS; rank++) {
         p2p_swarm_destroy(&self->sites[rank].swarm);
+        p2p_data_destroy(&self->sites[rank].tested);
+    }
     p2p_swarm_destroy(&self->signer);
     scratch_folder_remove(self->folder);
 }

@@ -21,6 +21,8 @@ typedef struct {
     site_table table;             /* for its next start */
     site_table read[TABLES_KEPT]; /* at its last starts, the newest first. A check may outlast a restart */
     p2p_swarm *swarm;
+    p2p_data *tested;    /* from p2p_node_check_successor, or NULL */
+    bool keeps_file;     /* the test writes the file itself */
     int side;            /* of a partition */
     size_t models;       /* that it has published */
     p2p_verdict verdict; /* of the last one, like the next two members */

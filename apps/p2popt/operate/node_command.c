@@ -43,8 +43,12 @@ typedef struct {
     node_request *request;
     p2p_swarm *swarm;
     p2p_study_node *study; /* NULL: the swarm has none. Otherwise it owns the node */
-    p2p_data *shard;       /* from p2popt run; NULL: the node reads its file */
+    p2p_data *shard;       /* from p2popt run or from SIGHUP; NULL: the node reads its file */
     const p2p_data **shards;
+    struct { /* as SIGHUP has read and tested them. With a swarm, the node leaves and starts again */
+        p2p_swarm *swarm;
+        p2p_data *shard;
+    } next;
     failed_sites failed;
     control_socket *socket;
     metrics_server *server;
@@ -68,7 +72,6 @@ typedef struct {
 static p2p_node *volatile running;
 static const node_run *volatile reading; /* set while the node is made, which reads its data */
 static volatile sig_atomic_t hangup;     /* SIGHUP has asked a service to read its table again */
-static bool reloads;                     /* the new table is good, so the node leaves and starts again */
 static volatile sig_atomic_t signalled;  /* another signal has asked the site to leave */
 static volatile sig_atomic_t has_rounds; /* the rounds have begun, so there is a model to lose */
 
@@ -116,9 +119,9 @@ on_hangup_of_service(int number)
 
 /* Returns true if the node has left only because of SIGHUP. */
 static bool
-must_reload(p2p_end end)
+must_reload(const node_run *run, p2p_end end)
 {
-    return reloads && !signalled && end == P2P_END_LEFT;
+    return run->next.swarm != NULL && !signalled && end == P2P_END_LEFT;
 }
 
 static void
@@ -148,9 +151,9 @@ write_metrics(node_run *run, const p2p_report *r)
 
 /* The status is a text for people. The last report also announces the end of the service. */
 static void
-notify_manager(const p2p_report *r)
+notify_manager(const node_run *run, const p2p_report *r)
 {
-    const bool continues = r->end == P2P_END_NONE || must_reload(r->end);
+    const bool continues = r->end == P2P_END_NONE || must_reload(run, r->end);
     char text[96];
 
     snprintf(text, sizeof text, "STATUS=round %u, %zu of %zu neighbours%s", (unsigned)r->round,
@@ -189,7 +192,7 @@ show_report(node_run *run, const p2p_report *r)
             p2p_node_stop(running); /* the parent process has ended */
         return;
     }
-    notify_manager(r);
+    notify_manager(run, r);
     stop_if_incomplete(run, r);
     if (run->request->is_quiet || (r->end == P2P_END_NONE && !progress_is_due(false)))
         return;
@@ -216,6 +219,17 @@ report_failure(const node_run *run, p2p_status st)
     dashboard_log(run->request->page.board, P2P_LOG_ERROR, NO_RANK, p2p_last_error());
     log_file_failure(node_command.name, p2p_last_error());
     return command_failure(&node_command, st);
+}
+
+/* metrics: a file to commit before it, or NULL. */
+static p2p_status
+write_vector(const node_run *run, p2p_view x, output_file *metrics)
+{
+    const p2p_array array = { (void *)x.data, x.dim, 1, 1, x.type };
+    char path[4200];
+
+    snprintf(path, sizeof path, "%s/node-%zu.npy", run->request->output, run->request->rank);
+    return metrics != NULL ? output_commit_with(metrics, &array, path) : p2p_array_write(&array, path);
 }
 
 static p2p_status
@@ -251,12 +265,10 @@ has_good_model(const node_run *run)
 static int
 write_results(node_run *run, const node_outcome *outcome)
 {
-    const p2p_view x = outcome->x;
-    char path[4200];
     int status = EXIT_OK;
     p2p_status st;
 
-    if (run->request->output == NULL || x.data == NULL)
+    if (run->request->output == NULL || outcome->x.data == NULL)
         return EXIT_OK;
     const bool keeps_model = has_good_model(run);
 
@@ -265,8 +277,7 @@ write_results(node_run *run, const node_outcome *outcome)
         if (st != P2P_OK)
             status = report_failure(run, st);
     }
-    snprintf(path, sizeof path, "%s/node-%zu.npy", run->request->output, run->request->rank);
-    st = output_commit_with(&run->metrics, &(p2p_array){ (void *)x.data, x.dim, 1, 1, x.type }, path);
+    st = keeps_model ? output_commit(&run->metrics) : write_vector(run, outcome->x, &run->metrics);
     if (st != P2P_OK)
         status = report_failure(run, st);
     if (!keeps_model) {
@@ -371,7 +382,7 @@ on_check(void *user, const p2p_report *r)
     if (!run->replaces && !has_good_model(run))
         st = earlier_result_keep(run->request->output, run->request->rank);
     run->replaces = st == P2P_OK;
-    if (st != P2P_OK || write_model(run, outcome) != P2P_OK)
+    if (st != P2P_OK || write_vector(run, r->x, NULL) != P2P_OK || write_model(run, outcome) != P2P_OK)
         on_log(run, P2P_LOG_WARNING, r->rank, p2p_last_error());
 }
 
@@ -423,14 +434,14 @@ try_new_table(node_run *run)
         config.identity = &identity;
     }
     if (st == P2P_OK)
-        st = p2p_node_check_successor(running, &config);
+        st = p2p_node_check_successor(running, &config, &run->next.shard);
     p2p_identity_clear(&identity);
-    p2p_swarm_destroy(&config.swarm);
     if (st == P2P_OK) {
-        reloads = true;
+        run->next.swarm = config.swarm;
         p2p_node_suspend(running);
         return;
     }
+    p2p_swarm_destroy(&config.swarm);
     snprintf(line, sizeof line, "SIGHUP: the node keeps its old table: %s", p2p_last_error());
     on_log(run, P2P_LOG_WARNING, run->request->rank, line);
 }
@@ -440,7 +451,7 @@ on_health(void *user, const p2p_health *health, const p2p_neighbour *neighbours)
 {
     node_run *run = user;
 
-    if (hangup && !reloads && !signalled && health->end == P2P_END_NONE) {
+    if (hangup && run->next.swarm == NULL && !signalled && health->end == P2P_END_NONE) {
         hangup = 0;
         try_new_table(run);
     }
@@ -521,7 +532,7 @@ open_swarm(node_run *run)
 
     if (request->is_launched)
         P2P_TRY(node_launch_start(&request->launch, &run->swarm, &request->output));
-    else
+    else if (run->swarm == NULL)
         P2P_TRY(p2p_swarm_read(&run->swarm, request->description));
     if ((run->shares = calloc(p2p_swarm_size(run->swarm) + 1, sizeof *run->shares)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", p2p_swarm_size(run->swarm));
@@ -572,14 +583,16 @@ static p2p_status
 import_shard(node_run *run, p2p_node_config *config)
 {
     const size_t nodes = p2p_swarm_size(run->swarm);
-    p2p_status st;
+    p2p_status st = P2P_OK;
 
-    if (run->request->shard_fd == 0 || config->rank >= nodes)
-        return P2P_OK;
+    if (run->request->shard_fd != 0) {
+        st = p2p_data_import(&run->shard, run->request->shard_fd);
+        close(run->request->shard_fd);
+    }
+    if (run->shard == NULL || config->rank >= nodes)
+        return st;
     if ((run->shards = calloc(nodes, sizeof *run->shards)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", nodes);
-    st = p2p_data_import(&run->shard, run->request->shard_fd);
-    close(run->request->shard_fd);
     run->shards[config->rank] = run->shard;
     config->shards = run->shards;
     return st;
@@ -823,6 +836,8 @@ prepare_reload(node_run *run)
 {
     node_request *request = run->request;
     const node_run next = { request,
+                            .swarm = run->next.swarm,
+                            .shard = run->next.shard,
                             .estimate.value = NAN,
                             .last = { .value = NAN, .residual = NAN },
                             .replaces = run->replaces,
@@ -832,7 +847,6 @@ prepare_reload(node_run *run)
     on_log(run, P2P_LOG_NOTICE, request->rank, "SIGHUP: the node reads its table again");
     close_node(run);
     *run = next;
-    reloads = false;
     request->listen_fd = 0;
     request->saving = (saving_arguments)SAVING_DEFAULT;
 }
@@ -846,7 +860,7 @@ real_run(node_run *run)
         progress_quiet();
     log_file_open(run->request->log); /* after an error, prepare_files tries again and withdraws the node */
     st = run_node(run);
-    while (st == P2P_OK && must_reload(p2p_node_end(running))) {
+    while (st == P2P_OK && must_reload(run, p2p_node_end(running))) {
         prepare_reload(run);
         st = run_node(run);
     }
@@ -876,6 +890,8 @@ node_command_run(node_request *request)
     run.replaces = command_is_forced() || (request->output != NULL && saving_resumes(&request->saving));
     status = request->site.dry_run ? dry_run(&run) : real_run(&run);
     close_node(&run);
+    p2p_swarm_destroy(&run.next.swarm);
+    p2p_data_destroy(&run.next.shard);
     return status;
 }
 

@@ -39,8 +39,11 @@ P2P_API int p2p_node_publishes(const p2p_node *self);
 /**
  * Read the data for a node that will replace this one, and test them against the columns and the step size of the swarm.
  * The running node does not change. Errors of p2p_node_new. P2P_EREFUSED: the data do not fit the swarm.
+ *
+ * @param rows set to the tested rows, or to NULL if the columns are not pooled yet. The next node that gets them in
+ *             config.shards does not read its file. The caller destroys them after that node.
  */
-P2P_API p2p_status p2p_node_check_successor(p2p_node *self, const p2p_node_config *config);
+P2P_API p2p_status p2p_node_check_successor(p2p_node *self, const p2p_node_config *config, p2p_data **rows);
 
 /** Returns 1 if an own loop is asked for the gradient at the point of a check. It may then add its value to the check. */
 P2P_API int p2p_node_wants_value(const p2p_node *self);

@@ -144,15 +144,16 @@ p2p_node_publishes(const p2p_node *self)
 }
 
 p2p_status
-p2p_node_check_successor(p2p_node *self, const p2p_node_config *given)
+p2p_node_check_successor(p2p_node *self, const p2p_node_config *given, p2p_data **rows)
 {
     p2p_node_config config;
 
-    if (self == NULL)
+    if (self == NULL || rows == NULL)
         return p2pi_fail_null(__func__);
+    *rows = NULL;
     P2P_TRY(p2pi_config_take(&config, given));
     P2PI_TURN(self->turns);
-    return p2pi_machine_check_successor(self->driver.machine, &config);
+    return p2pi_machine_check_successor(self->driver.machine, &config, rows);
 }
 
 p2p_end

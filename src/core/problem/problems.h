@@ -18,7 +18,9 @@ enum {
     P2PI_PROBLEM_WHOLE = 8,   /* depends on the rows of the whole set: not for nodes with data of their own */
     P2PI_PROBLEM_LINEAR = 16, /* the scores are products of x with the rows, so zeros of sparse rows cost nothing */
     P2PI_PROBLEM_SMOOTH = 32, /* f is convex, and its Hessian is continuous and bounded */
-    P2PI_PROBLEM_PIECEWISE = 64, /* f is convex, and its Hessian is bounded but jumps */
+    P2PI_PROBLEM_PIECEWISE = 64,  /* f is convex, and its Hessian is bounded but jumps */
+    P2PI_PROBLEM_NONCONVEX = 128, /* with its default options. The flag is known only with the data */
+    P2PI_PROBLEM_AVERAGE = 256,   /* it will have the flag P2P_PROBLEM_ZERO */
 };
 
 /** The link function of a regression. It decides how much weight an offset gives to its row. */

@@ -460,10 +460,21 @@ wants_checks(const p2pi_description *v, bool is_exact)
     return isnan(v->tolerance) ? is_exact : v->tolerance > 0;
 }
 
+/* Sites with their own tables have no problem until they have pooled their columns. */
+static unsigned
+expected_facts(const p2p_spec *problem)
+{
+    const p2pi_problem_vt *row = (const p2pi_problem_vt *)problem->row;
+
+    return fact(RUN(NONCONVEX), row->traits & P2PI_PROBLEM_NONCONVEX) |
+           fact(RUN(AVERAGE), row->traits & P2PI_PROBLEM_AVERAGE);
+}
+
 bool
 p2pi_plan_expects_state(const p2pi_description *v, const p2p_problem *problem, unsigned more_facts)
 {
-    const unsigned facts = facts_of(v, problem) | more_facts;
+    const unsigned expected = problem == NULL ? expected_facts(&v->problem) : 0;
+    const unsigned facts = facts_of(v, problem) | expected | more_facts;
     const bool is_exact = (v->method.traits & (P2P_SPEC_EXACT | P2P_SPEC_EXACT_IF_LOSSLESS)) && !(facts & RUN(NOISY));
 
     return allows_state(facts) && wants_checks(v, is_exact) && obstacle_to_checks(facts, "") == NULL;

@@ -2,6 +2,7 @@
 #include "tables/data/dataset.h"
 
 #include "core/base/fail.h"
+#include "tables/data/scan.h"
 #include "tables/data/schemas.h"
 
 #include <math.h>
@@ -244,6 +245,7 @@ release(p2pi_whole_set *whole)
 {
     if (whole == NULL || __atomic_sub_fetch(&whole->users, 1, __ATOMIC_ACQ_REL) > 0)
         return;
+    p2pi_scan_destroy(&whole->scan);
     p2pi_arena_destroy(&whole->arena);
     free(whole);
 }

@@ -33,6 +33,8 @@ typedef struct {
     uint64_t incomplete;      /* rows that are left out for a missing value, at all sites */
     char unequal[P2PI_NOTICE_MAX];
     p2pi_interpretation read;
+    struct p2pi_scan *scan; /* of an own table that was read for a later node, which takes it; else NULL */
+    uint64_t columns;       /* in this case, a digest of the pooled columns */
 } p2pi_whole_set;
 
 struct p2p_data {

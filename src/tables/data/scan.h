@@ -7,7 +7,7 @@
 #include "tables/data/profile.h"
 #include "tables/data/table/table_rows.h"
 
-typedef struct {
+typedef struct p2pi_scan {
     p2pi_origin origin;
     p2pi_table table; /* zero if the format is no table */
     p2pi_guesses guesses;

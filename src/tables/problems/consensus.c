@@ -85,7 +85,7 @@ static const p2p_option consensus_options[] = {
 const p2pi_problem_vt p2pi_problem_consensus = {
     .entry = { "consensus", "f = 0: agree on the mean of random starting points, or of the rows of a file",
                "DeGroot, JASA 1974", consensus_options, sizeof(consensus_param) },
-    .traits = P2PI_PROBLEM_VALUES,
+    .traits = P2PI_PROBLEM_VALUES | P2PI_PROBLEM_AVERAGE,
     .state_size = sizeof(consensus_param),
     .open = consensus_open,
     .value = consensus_value,

@@ -603,7 +603,7 @@ MEMBER(logistic, "logistic", "logistic regression of two classes + lambda/2 |x|^
        P2PI_PROBLEM_SMOOTH);
 MEMBER(logistic_nc, "logistic-nc", "logistic regression + nonconvex lambda sum x^2/(1+x^2)",
        "Antoniadis, Gijbels, Nikolova, AISM 2011", nonconvex_options, linear_accuracy, &p2pi_loss_logistic,
-       REGULAR_NONCONVEX, 0, P2PI_LOGIT_LINK, 0);
+       REGULAR_NONCONVEX, 0, P2PI_LOGIT_LINK, P2PI_PROBLEM_NONCONVEX);
 MEMBER(svm, "svm", "support vector machine with a smoothed hinge + lambda/2 |x|^2",
        "Shalev-Shwartz, Zhang, JMLR 2013", svm_options, linear_accuracy, &p2pi_loss_hinge, REGULAR_L2, 0,
        P2PI_IDENTITY_LINK, P2PI_PROBLEM_PIECEWISE);

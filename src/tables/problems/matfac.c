@@ -160,7 +160,7 @@ static const p2p_option options[] = {
 const p2pi_problem_vt p2pi_problem_matfac = {
     .entry = { "matfac", "matrix factorisation: U V' equals the cells that are known + lambda/2 (|U|^2 + |V|^2)",
                "Koren, Bell, Volinsky, IEEE Computer 2009", options, sizeof(matfac_param) },
-    .traits = P2PI_PROBLEM_DATA,
+    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_NONCONVEX,
     .state_size = sizeof(matfac),
     .open = matfac_open,
     .value = matfac_value,

@@ -195,7 +195,7 @@ static const p2p_option mlp_options[] = {
 const p2pi_problem_vt p2pi_problem_mlp = {
     .entry = { "mlp", "fully connected network of any depth + lambda/2 |W|^2", "Glorot, Bengio, AISTATS 2010",
                mlp_options, sizeof(mlp_param) },
-    .traits = P2PI_PROBLEM_DATA,
+    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_NONCONVEX,
     .state_size = sizeof(mlp),
     .open = mlp_open,
     .describe = mlp_describe,

@@ -227,7 +227,7 @@ static const p2p_option options[] = {
 const p2pi_problem_vt p2pi_problem_sensing = {
     .entry = { "sensing", "low-rank matrix X from inner products, as U V' or itself",
                "Burer, Monteiro, Math. Programming 2003", options, sizeof(sensing_param) },
-    .traits = P2PI_PROBLEM_DATA,
+    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_NONCONVEX,
     .state_size = sizeof(sensing),
     .open = sensing_open,
     .value = sensing_value,

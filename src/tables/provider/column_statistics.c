@@ -1,5 +1,6 @@
 #include "tables/provider/column_statistics.h"
 
+#include "core/base/crc32.h"
 #include "core/base/fail.h"
 #include "core/node/agreement/tree_reduce.h"
 #include "core/node/provider/repetition.h"
@@ -39,6 +40,7 @@ struct p2pi_column_statistics {
     profile_bytes sum, result;
     profile_bytes saved; /* the result of the run that resumes */
     int accepted;
+    bool has_conflict; /* the sum is incomplete, because a child has other columns */
     size_t *rows;
     p2pi_differences differences;
     column_peer of[];
@@ -204,7 +206,7 @@ message_for(const p2pi_column_statistics *self, size_t i)
 
     if (self->accepted)
         return &self->result;
-    return is_parent && self->sum.arena != NULL ? &self->sum : &request;
+    return is_parent && self->sum.arena != NULL && !self->has_conflict ? &self->sum : &request;
 }
 
 /* Returns false if the link has not taken the message. */
@@ -339,7 +341,16 @@ p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own
     self->rows[self->node->rank] = (size_t)own->rows;
     send_again_to_all(self);
     P2P_TRY(compose(self, &self->sum, SUM, own));
-    P2P_TRY(p2pi_tree_reduce_combine(self->children, add_child, self));
+    const p2p_status st = p2pi_tree_reduce_combine(self->children, add_child, self);
+
+    /* Either table may be the wrong one, so no site of a service ends. The next sum of a child repeats the attempt. */
+    self->has_conflict = st == P2P_EREFUSED && self->node->founds_once;
+    if (self->has_conflict) {
+        p2pi_node_log(self->node, P2P_LOG_WARNING, "%s; the service waits until a site starts with another table",
+                      p2p_last_error());
+        return P2P_OK;
+    }
+    P2P_TRY(st);
     return p2pi_tree_is_root(self->node) ? conclude(self, self->sum.profile)
                                          : compose(self, &self->sum, SUM, self->sum.profile);
 }
@@ -351,6 +362,14 @@ p2pi_column_statistics_memory(p2pi_column_statistics *self, size_t *len)
 {
     *len = self->result.len;
     return self->result.bytes;
+}
+
+uint64_t
+p2pi_column_statistics_digest(const p2pi_column_statistics *self)
+{
+    const size_t start = offset_of(self->nodes);
+
+    return p2pi_crc32(0, self->result.bytes + start, self->result.len - start);
 }
 
 static p2p_status

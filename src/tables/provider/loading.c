@@ -168,6 +168,18 @@ borrow_shard(p2pi_tables *self, const p2p_data *shard)
     return p2pi_data_borrow(&self->provider->data, shard);
 }
 
+/* The file may have changed since the rehearsal of this node. */
+static p2p_status
+scan_table(p2pi_tables *self, const p2p_data *given, const p2pi_shard_rule *rule)
+{
+    if (given == NULL || given->whole->scan == NULL)
+        return p2pi_own_table_scan(&self->scan, self->node->swarm, self->node->rank, rule);
+    self->tested = given;
+    self->scan = given->whole->scan;
+    given->whole->scan = NULL;
+    return P2P_OK;
+}
+
 static p2p_status
 read_data(p2pi_tables *self, const p2p_node_config *config)
 {
@@ -175,17 +187,18 @@ read_data(p2pi_tables *self, const p2p_node_config *config)
     const p2pi_description *v = node->values;
     const p2p_shard shard = { sizeof shard, p2p_swarm_size(node->swarm), node->rank, v->shard.s };
     const p2pi_problem_vt *problem = p2pi_problem_row(&v->problem);
+    const p2p_data *given = config->shards != NULL ? config->shards[node->rank] : NULL;
     p2pi_shard_rule rule;
     p2p_status st, breach;
 
     P2P_TRY(p2pi_partition_check(shard.rule, &rule));
     if (!rule.own)
         P2P_TRY(p2pi_site_limits_refuse_idle(config));
-    if (!rule.own && config->shards != NULL && config->shards[node->rank] != NULL)
-        return borrow_shard(self, config->shards[node->rank]);
+    if (!rule.own && given != NULL)
+        return borrow_shard(self, given);
     if (!rule.own || !can_use_own_table(problem))
         return p2p_data_read_robustly(&self->provider->data, v->data.s, &shard, (size_t)v->tolerate);
-    st = p2pi_own_table_scan(&self->scan, node->swarm, node->rank, &rule);
+    st = scan_table(self, given, &rule);
     if (st != P2P_OK)
         return st == P2P_EPARSE ? find_empty_column(self, st) : st;
     P2P_TRY(p2pi_guarding_table(self, config, &breach));
@@ -346,22 +359,44 @@ log_differences(p2pi_tables *self)
             p2pi_node_log(self->node, P2P_LOG_WARNING, "%s", text);
 }
 
+/* A rehearsal leaves the scan unchanged, and with the rows. The next node needs it again if all sites pool new columns. */
+static p2p_status
+read_rows(p2pi_tables *self, const p2pi_profile *pooled, p2p_data **out)
+{
+    const uint64_t columns = p2pi_column_statistics_digest(self->column_statistics);
+    p2pi_scan *scan = self->scan;
+    p2pi_shard_rule rule;
+    double *labels;
+
+    if (self->tested != NULL && self->tested->whole->columns == columns)
+        return p2pi_data_borrow(out, self->tested);
+    P2P_TRY(p2pi_partition_check(self->node->values->shard.s, &rule));
+    if (!self->is_rehearsal)
+        return p2pi_site_read(out, scan, pooled, &rule);
+    labels = p2pi_arena_array(self->node->arena, scan->rows, sizeof *labels);
+    if (labels == NULL)
+        return P2P_ENOMEM;
+    memcpy(labels, scan->labels, scan->rows * sizeof *labels);
+    P2P_TRY(p2pi_site_read(out, scan, pooled, &rule));
+    memcpy(scan->labels, labels, scan->rows * sizeof *labels);
+    (*out)->whole->columns = columns;
+    (*out)->whole->scan = scan;
+    self->scan = NULL;
+    return P2P_OK;
+}
+
 static p2p_status
 read_table(p2pi_tables *self)
 {
     const p2pi_node_state *node = self->node;
     const p2pi_profile *pooled = p2pi_column_statistics_result(self->column_statistics);
-    p2pi_shard_rule rule;
-    p2p_data *data;
-    p2p_status st;
+    p2p_status st = read_rows(self, pooled, &self->provider->data);
+    p2p_data *data = self->provider->data;
 
-    P2P_TRY(p2pi_partition_check(node->values->shard.s, &rule));
-    st = p2pi_site_read(&self->provider->data, self->scan, pooled, &rule);
     if (st != P2P_OK) {
         self->provider->cause = P2PI_CAUSE_CONTENT; /* the error quotes cells */
         return st;
     }
-    data = self->provider->data;
     if (node->tolerated > 0)
         p2pi_node_log(node, P2P_LOG_NOTICE,
                       "the sites have agreed on their columns: %zu features, with robust means and scaling",
@@ -464,6 +499,7 @@ p2pi_loading_rehearse(p2pi_provider *provider)
 {
     p2pi_tables *self = provider->state;
 
+    self->is_rehearsal = true;
     if (self->refusal.status == P2P_OK && self->scan != NULL &&
         p2pi_column_statistics_result(self->column_statistics) != NULL)
         P2P_TRY(read_pooled(self));

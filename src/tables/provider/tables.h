@@ -22,6 +22,8 @@ typedef struct {
     } split;
     p2pi_scan *scan;                           /* instead of the problem and its data, until the columns are pooled */
     p2pi_column_statistics *column_statistics; /* NULL unless the sites pool their columns */
+    const p2p_data *tested;                    /* the rows of this scan, as a rehearsal has read them; NULL: none */
+    bool is_rehearsal;
     p2pi_column_metric metric;
     p2pi_differences *logged; /* NULL until the columns are pooled */
     struct {                  /* an error that ends the node later, so that the other sites learn its reason */

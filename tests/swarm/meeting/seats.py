@@ -10,6 +10,7 @@ import re
 import shutil
 import signal
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
@@ -225,6 +226,26 @@ def hangup_while_reading():
     reach_optimum(sites)
     assert first.run("stop", "m/control")[0] == 0
     assert [site.ends() for site in sites] == [0, 0]
+
+
+def last_member():
+    """A pipe has the new table only once."""
+    first, _ = sites = found(2, "--seats", "4", *SERVICE)
+    reach_optimum(sites)
+    assert first.run("admit", "m", "--remove", "s1")[0] == 0
+    reach_optimum([first])
+    first.write(150)
+    table = first.folder / "t.csv"
+    rows = table.read_text()
+    table.unlink()
+    os.mkfifo(table)
+    first.signal(signal.SIGHUP)
+    table.write_text(rows)
+    reach_optimum([first])
+    assert (first.folder / "m/node-0.npy").exists()
+    assert first.run("stop", "m/control")[0] == 0 and first.ends() == 0
+    vector = struct.unpack("<3d", (first.folder / "m/node-0.npy").read_bytes()[-24:])
+    assert list(vector) == [first.model()["coefficients"][name] for name in "abc"]
 
 
 def hangup_under_a_manager():

@@ -101,10 +101,10 @@ suffices(const p2pi_roster *self, const uint8_t *missing)
     const size_t members = p2pi_seats_members(node->swarm);
     size_t founders = 0, present = 0;
 
-    if (node->swarm->cards == NULL)
-        return count >= (least > 0 ? least : members);
     if (node->founds_once) /* an absent member may have the state of an earlier founding */
         return count >= members;
+    if (node->swarm->cards == NULL)
+        return count >= (least > 0 ? least : members);
     for (uint32_t rank = 0; rank < node->swarm->count; rank++)
         if (p2pi_seats_serial(node->swarm, rank) == 0) {
             founders++;

@@ -1,5 +1,6 @@
 /* Dispatches the events of the link: received messages, and connections to neighbours that come up or fail. */
 #include "core/node/protocol/changes.h"
+#include "core/node/protocol/ending.h"
 #include "core/node/protocol/holding.h"
 #include "core/node/protocol/message_kinds.h"
 #include "core/node/protocol/starting.h"
@@ -240,10 +241,14 @@ static void
 changed(void *user, size_t i, p2pi_link_event event)
 {
     p2pi_machine *self = user;
+    const bool has_lost_key = event == P2PI_LINK_REMOVED || event == P2PI_LINK_REPLACED;
 
     if (self->node.phase == P2PI_ENDED || self->node.phase == P2PI_WITHDRAWING)
         return;
-    if (self->cards != NULL && (event == P2PI_LINK_REMOVED || event == P2PI_LINK_REPLACED)) /* seating.c has acted */
+    if (self->cards != NULL && has_lost_key) /* seating.c has acted */
+        return;
+    /* Without cards, the other nodes learn of a removal only from this restart. */
+    if (has_lost_key && p2pi_ending_restart(self, P2P_EDIVERGED, "a key was removed"))
         return;
     p2pi_handshake_connection(self->handshake, i, event);
     if (event == P2PI_LINK_UP || event == P2PI_LINK_DOWN)

@@ -309,13 +309,17 @@ rehearse_successor(const p2pi_machine *self, p2pi_machine *next)
 }
 
 p2p_status
-p2pi_machine_check_successor(const p2pi_machine *self, const p2p_node_config *config)
+p2pi_machine_check_successor(const p2pi_machine *self, const p2p_node_config *config, p2p_data **rows)
 {
     p2pi_machine *next;
     p2p_status st;
 
     P2P_TRY(p2pi_machine_new(&next, config, (p2pi_machine_setup){ .session = 1, .is_site = self->setup.is_site }));
     st = rehearse_successor(self, next);
+    if (st == P2P_OK) {
+        *rows = next->provider->data;
+        next->provider->data = NULL;
+    }
     p2pi_machine_destroy(&next);
     return st;
 }

@@ -2,6 +2,7 @@
 
 #include "core/node/protocol/ending.h"
 #include "core/node/protocol/holding.h"
+#include "core/node/protocol/service.h"
 
 #include <stdio.h>
 
@@ -187,9 +188,9 @@ p2pi_changes_alone(p2pi_machine *self)
 {
     const unsigned char *ignored = self->given.attack != NULL ? self->given.role->is_byzantine : NULL;
 
-    if (p2pi_members_live(self->members) > 0 || self->node.near.degree == 0)
+    if (p2pi_members_live(self->members) > 0 || self->node.near.degree == 0 || p2pi_service_has_one_member(self))
         return false;
-    if (p2pi_ending_requested(self) != P2P_END_NONE) {
+    if (p2pi_ending_requested(self) != P2P_END_NONE && !p2pi_ending_keeps_stop(self)) {
         p2pi_ending_finish(self, p2pi_ending_requested(self));
         return true;
     }

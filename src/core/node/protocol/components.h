@@ -127,8 +127,12 @@ struct p2pi_machine {
         uint64_t failures;      /* consecutive failures to write it */
         double published_after; /* seconds from the start to the last good model; NaN: there is none */
         p2p_verdict verdict;    /* the last one in the log */
+        p2p_vec start;          /* x_0 of an own loop, whose points overwrite the original */
+        uint64_t vain_hops;     /* since a check has last met the tolerance */
+        uint64_t stuck_after;   /* their number when the service was last stuck */
         bool allows_minority;
     } service;
+    double restart_at; /* ending.c: time of the last or the next restart of a service; 0: none */
 
     /* The other members belong to one session. A service that starts again clears them. */
     p2pi_inbox *inbox;
@@ -234,7 +238,6 @@ struct p2pi_machine {
         p2p_status status;
         char *message;
         bool restarts; /* only the session has ended */
-        double restart_at;
     } end;
 };
 

@@ -5,6 +5,7 @@
 #include "core/node/protocol/linger.h"
 #include "core/node/protocol/node_verdict.h"
 #include "core/node/protocol/recording.h"
+#include "core/node/protocol/service.h"
 
 #include <math.h>
 #include <string.h>
@@ -263,6 +264,8 @@ p2pi_machine_drain(const p2pi_machine *self, p2pi_drain *drain, double now)
     size_t neighbours = 0;
     size_t unsent = 0;
 
+    if (node->edges == NULL) /* a new session has had no memory */
+        return false;
     for (size_t i = 0; i < node->near.degree; i++) {
         const size_t bytes = p2pi_takes_part(node, i) ? p2pi_link_unsent(node->link, i) : 0;
 
@@ -283,7 +286,11 @@ p2pi_ending_restart(p2pi_machine *self, p2p_status cause, const char *why)
     const p2pi_bye bye = { has_diverged ? P2P_END_FAILED : P2P_END_LEFT, cause, .reason = "it starts again" };
     uint8_t bytes[P2PI_CONTROL_MAX];
 
-    if (!node->is_founded || node->phase != P2PI_RUNNING || p2pi_ending_requested(self) != P2P_END_NONE)
+    if (!node->is_founded || node->phase != P2PI_RUNNING)
+        return false;
+    if (has_diverged)
+        p2pi_service_doubt_model(self);
+    if (p2pi_ending_requested(self) != P2P_END_NONE)
         return false;
     p2pi_node_log(node, has_diverged ? P2P_LOG_WARNING : P2P_LOG_NOTICE, "the node starts again from its state: %s",
                   why);
@@ -295,14 +302,14 @@ p2pi_ending_restart(p2pi_machine *self, p2p_status cause, const char *why)
     p2pi_node_enter(&self->node, P2PI_ENDED);
     self->node.graph.reached = 1; /* a mean of the program then waits for no other node */
     self->end.restarts = true;
-    self->end.restart_at = node->now + (has_diverged ? divergence_pause : 0);
+    self->restart_at = node->now + (has_diverged ? divergence_pause : 0);
     return true;
 }
 
 bool
 p2pi_machine_must_restart(const p2pi_machine *self, double now)
 {
-    return self->end.restarts && now >= self->end.restart_at;
+    return self->end.restarts && now >= self->restart_at;
 }
 
 bool
@@ -312,6 +319,8 @@ p2pi_ending_ok(p2pi_machine *self, p2p_status status)
         return true;
     if (status == P2P_EDIVERGED && (self->end.restarts || p2pi_ending_restart(self, status, p2p_last_error())))
         return false;
+    if (status == P2P_EDIVERGED && self->node.is_founded && self->node.phase == P2PI_RUNNING)
+        p2pi_ending_finish(self, p2pi_ending_requested(self)); /* only this request has prevented the restart */
     if (self->end.restarts)
         p2pi_machine_abandon(self, status);
     if (self->end.reason == P2P_END_NONE) {
@@ -417,6 +426,12 @@ p2pi_ending_requested(const p2pi_machine *self)
     return self->end.leaves ? P2P_END_LEFT : P2P_END_NONE;
 }
 
+bool
+p2pi_ending_keeps_stop(const p2pi_machine *self)
+{
+    return !self->end.leaves && self->restart_at > 0 && self->node.now < self->restart_at + 2 * divergence_pause;
+}
+
 /* Returns true if the round has waited for a neighbour for longer than this. */
 static bool
 is_held_up(const p2pi_machine *self, double seconds)
@@ -465,7 +480,7 @@ p2pi_ending_review(p2pi_machine *self)
             self, p2p_fail(P2P_EIO,
                            "node %u: its sent log cannot be written: %s; free some space, and start the node again",
                            self->node.rank, strerror(p2pi_outbox_record_error(self->outbox))));
-    if (requested == P2P_END_NONE)
+    if (requested == P2P_END_NONE || p2pi_ending_keeps_stop(self))
         return;
     if (p2pi_members_paused(self->members) || leaves_at_once(self) ||
         (requested == P2P_END_STOPPED && stops_alone(self)))
@@ -487,6 +502,8 @@ void
 p2pi_machine_leave(p2pi_machine *self, double now)
 {
     self->node.now = now;
+    if (self->node.phase == P2PI_ENDED)
+        return;
     self->end.leaves = 1;
     p2pi_ending_review(self);
 }
@@ -563,7 +580,7 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
         send_bye_to(self, message->from);
     confirmed = p2pi_members_bye(self->members, message->from, &bye, message->header.round);
     if (bye.status == P2P_EDIVERGED && edge->was_up &&
-        p2pi_ending_restart(self, P2P_EDIVERGED, "a neighbour has diverged"))
+        p2pi_ending_restart(self, P2P_EDIVERGED, "a neighbour asks for it"))
         return P2PI_NO_CHANGE; /* its vectors have spoilt the state of this node too */
     if (self->node.stays) {
         p2pi_ending_review(self);
@@ -574,6 +591,11 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
     /* If no round has a message, a neighbour can finish all of them while this node still agrees. */
     if (self->node.phase == P2PI_AGREEING && bye.end == P2P_END_ROUNDS)
         return P2PI_NO_CHANGE;
+    if (self->node.phase < P2PI_RUNNING && bye.status != P2P_OK && self->node.founds_once) {
+        failure_of(&bye, message->header.sender);
+        p2pi_node_log(&self->node, P2P_LOG_WARNING, "%s; the service waits for its next start", p2p_last_error());
+        return P2PI_NO_CHANGE;
+    }
     if (self->node.phase < P2PI_RUNNING && bye.status != P2P_OK && p2pi_joins_later(&self->node, message->from))
         return P2PI_NO_CHANGE;
     if (self->node.phase < P2PI_RUNNING && bye.end == P2P_END_LEFT && !has_missed_all_programs(self))

@@ -10,7 +10,7 @@
 void p2pi_ending_finish(p2pi_machine *self, p2p_end reason);
 /**
  * In the rounds of a founded service: end the session, and ask for a new one. Otherwise it returns false.
- * cause: P2P_OK, or P2P_EDIVERGED, which also ends the sessions of the neighbours.
+ * cause: P2P_OK, or P2P_EDIVERGED, which spreads to all nodes in reach, and makes them start from x_0.
  */
 bool p2pi_ending_restart(p2pi_machine *self, p2p_status cause, const char *why);
 /** Returns true for P2P_OK. Any other status ends the run or the session, with the message in p2p_last_error(). */
@@ -26,6 +26,8 @@ uint32_t p2pi_ending_count(const p2pi_machine *self);
 p2p_end p2pi_ending_due(const p2pi_machine *self);
 /** Returns P2P_END_STOPPED or P2P_END_LEFT if the node was asked to end, else P2P_END_NONE. */
 p2p_end p2pi_ending_requested(const p2pi_machine *self);
+/** Returns true if a request to stop waits for the neighbours, which start their sessions again too. */
+bool p2pi_ending_keeps_stop(const p2pi_machine *self);
 /** End a node that was asked to end, if it cannot complete its rounds, or one without its record. Call this at each tick. */
 void p2pi_ending_review(p2pi_machine *self);
 /** The node stays, and the neighbour is in its rounds: send it the end and the bye. */

@@ -181,7 +181,7 @@ bool p2pi_machine_checks(const p2pi_machine *self);
 bool p2pi_machine_tests_gradient(const p2pi_machine *self);
 /** As p2p_node_publishes and p2p_node_check_successor. */
 bool p2pi_machine_publishes(const p2pi_machine *self);
-p2p_status p2pi_machine_check_successor(const p2pi_machine *self, const p2p_node_config *config);
+p2p_status p2pi_machine_check_successor(const p2pi_machine *self, const p2p_node_config *config, p2p_data **rows);
 /** As p2p_node_data. */
 const p2p_data *p2pi_machine_data(const p2pi_machine *self);
 

@@ -8,7 +8,7 @@ static const double mean_pause = 0.005;
 static p2p_status
 need_means(p2pi_machine *self)
 {
-    if (self->means == NULL)
+    if (self->means == NULL && self->start_values != NULL) /* else a new session has had no memory */
         self->means = p2pi_means_new(&self->node, self->outbox);
     return self->means != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
 }

@@ -13,6 +13,7 @@
 #include "core/node/protocol/recording.h"
 #include "core/node/protocol/requests.h"
 #include "core/node/protocol/returning.h"
+#include "core/node/protocol/service.h"
 #include "core/node/protocol/sitting_out.h"
 #include "core/node/protocol/start_model.h"
 #include "core/swarm/granularity.h"
@@ -136,7 +137,7 @@ p2pi_rounds_start(p2pi_machine *self, bool joining)
         p2pi_node_log(node, P2P_LOG_WARNING,
                       "a node that equivocates can drive %zu roots apart: use %zu nodes, or topology star",
                       node->near.degree + 1, 3 * node->tolerated + 1);
-    if (joining)
+    if (joining && !p2pi_service_has_one_member(self))
         p2pi_absences_join(p2pi_link_state_absences(self->link_state), node,
                            self->resumed.round > 0 ? node->round : self->absent_from);
     if (self->stalls != NULL)
@@ -319,6 +320,8 @@ serve(p2pi_machine *self)
         p2pi_changes_weights(self);
     if (self->optimality != NULL)
         p2pi_recording_check(self);
+    if (p2pi_service_is_stuck(self))
+        p2pi_ending_restart(self, P2P_EDIVERGED, "the checks show no progress");
 }
 
 static void
@@ -346,7 +349,7 @@ close_hop(p2pi_machine *self)
         return;
     if (self->node.values->is_service)
         serve(self);
-    if (self->end.restarts) /* on_check has removed a member, and the buffers of the engine are gone */
+    if (self->end.restarts) /* the buffers of the engine are gone */
         return;
     self->run.activity = P2PI_COMPUTING;
     self->run.hops++;

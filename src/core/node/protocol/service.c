@@ -10,18 +10,39 @@
 
 /* ---- the file */
 
+static void
+add_key(p2pi_short_hash *hash, const p2p_swarm *swarm, size_t rank)
+{
+    const char *key = p2p_swarm_public_key(swarm, rank);
+
+    if (key != NULL)
+        p2pi_short_hash_add(hash, key, strlen(key));
+}
+
 /* The key separates two swarms with equal settings. The tolerance may change, unless this removes the checks. */
 static uint64_t
 name_of(const p2pi_machine *self)
 {
-    const char *key = p2p_swarm_public_key(self->node.swarm, self->node.rank);
     const uint64_t numbers[] = { self->given.run_id, self->node.rank, self->node.founds_once };
     p2pi_short_hash hash;
 
     p2pi_short_hash_begin(&hash);
     p2pi_short_hash_add(&hash, numbers, sizeof numbers);
-    if (key != NULL)
-        p2pi_short_hash_add(&hash, key, strlen(key));
+    add_key(&hash, self->node.swarm, self->node.rank);
+    return p2pi_short_hash_end(&hash, 8);
+}
+
+/* Each removal changes this digest, also one that happens while the node does not run. */
+static uint64_t
+members_of(const p2pi_machine *self)
+{
+    const uint64_t removals = self->cards != NULL ? p2pi_card_exchange_removals(self->cards) : 0;
+    p2pi_short_hash hash;
+
+    p2pi_short_hash_begin(&hash);
+    p2pi_short_hash_add(&hash, &removals, sizeof removals);
+    for (size_t rank = 0; rank < self->node.swarm->count; rank++)
+        add_key(&hash, self->node.swarm, rank);
     return p2pi_short_hash_end(&hash, 8);
 }
 
@@ -41,13 +62,26 @@ read_state(p2pi_machine *self)
     return P2P_OK;
 }
 
+static p2p_status
+copy_model(p2pi_machine *self, p2p_vec *out, p2p_view x)
+{
+    *out = (p2p_vec){ p2pi_arena_array(self->arena, x.dim, sizeof(double)), x.dim, P2P_F64 };
+    P2P_TRY(p2pi_arena_status(self->arena));
+    p2p_vec_convert(*out, x);
+    return P2P_OK;
+}
+
 p2p_status
 p2pi_service_open(p2pi_machine *self, const p2p_node_config *config)
 {
     const char *folder = config->state_folder != NULL ? config->state_folder : config->checkpoint;
     p2pi_node_state *node = &self->node;
+    const bool expects_state =
+        p2pi_plan_expects_state(node->values, self->provider->problem, p2pi_config_facts(self));
     p2p_status st;
 
+    if (expects_state && p2pi_has_own_loop(self))
+        P2P_TRY(copy_model(self, &self->service.start, p2p_view_of(self->setup.start)));
     self->service.published_after = NAN;
     self->service.allows_minority = config->allow_missing != 0;
     if (!node->values->is_service || folder == NULL)
@@ -59,7 +93,7 @@ p2pi_service_open(p2pi_machine *self, const p2p_node_config *config)
     self->service.path = p2pi_arena_take(node->arena, size);
     P2P_TRY(p2pi_arena_status(node->arena));
     snprintf(self->service.path, size, "%s/node-%u.state", folder, node->rank);
-    node->founds_once = p2pi_plan_expects_state(node->values, self->provider->problem, p2pi_config_facts(self));
+    node->founds_once = expects_state;
     if (access(self->service.path, F_OK) != 0)
         return P2P_OK;
     st = read_state(self);
@@ -76,6 +110,10 @@ p2pi_service_report(const p2pi_machine *self)
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
                       "%s; the node takes the problem from a neighbour, or founds the service again with all members",
                       self->service.why_unused);
+    if (self->node.founds_once && self->node.values->min_nodes > 0)
+        p2pi_node_log(
+            &self->node, P2P_LOG_WARNING,
+            "min-nodes has no effect: the founding of a service needs all members, and a later start needs none");
 }
 
 /* The other nodes need this one, so it goes on after an error. */
@@ -101,11 +139,9 @@ p2pi_service_found(p2pi_machine *self)
         p2pi_service_forget(self);
     if (!self->plan.keeps_state || state->model.dim == node->dim)
         return P2P_OK;
-    *state = (p2pi_service_state){ .name = name_of(self) };
+    *state = (p2pi_service_state){ .name = name_of(self), .members = members_of(self) };
     memcpy(state->agreed, p2pi_start_values_results(self->start_values)->agreed, sizeof state->agreed);
-    state->model = (p2p_vec){ p2pi_arena_array(self->arena, node->dim, sizeof(double)), node->dim, P2P_F64 };
-    P2P_TRY(p2pi_arena_status(self->arena));
-    p2p_vec_convert(state->model, p2pi_engine_iterate(self->engine));
+    P2P_TRY(copy_model(self, &state->model, p2pi_engine_iterate(self->engine)));
     node->is_founded = true;
     save(self);
     return P2P_OK;
@@ -117,6 +153,13 @@ p2pi_service_forget(p2pi_machine *self)
     if (self->node.is_founded && self->service.path != NULL)
         unlink(self->service.path);
     self->node.is_founded = false;
+}
+
+void
+p2pi_service_doubt_model(p2pi_machine *self)
+{
+    self->service.state.members = 0;
+    save(self);
 }
 
 p2pi_welcome
@@ -143,15 +186,21 @@ p2pi_service_is_foreign(const p2pi_machine *self, const p2pi_welcome *welcome)
     return false;
 }
 
-/* The points of an own loop have overwritten its x_0. */
+/* A removed member may have forged a model from which no method returns. */
 p2p_view
 p2pi_service_model(const p2pi_machine *self)
 {
     const p2pi_service_state *state = &self->service.state;
 
-    if (state->model.dim != self->node.dim || (state->time == 0 && !p2pi_has_own_loop(self)))
+    if (state->model.dim != self->node.dim)
         return (p2p_view){ 0 };
-    return p2p_view_of(state->model);
+    return p2p_view_of(state->members == members_of(self) ? state->model : self->service.start);
+}
+
+bool
+p2pi_service_has_one_member(const p2pi_machine *self)
+{
+    return self->node.is_founded && p2pi_seats_members(self->node.swarm) == 1;
 }
 
 /* ---- good models */
@@ -184,14 +233,38 @@ p2pi_service_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
     const bool is_outvoted = 2 * verdict->missing_count >= verdict->sites && !self->service.allows_minority;
 
     log_if_changed(self, verdict, is_outvoted);
+    if (verdict->outcome != P2P_NOT_CONVERGED)
+        self->service.vain_hops = self->service.stuck_after = 0;
     if (verdict->outcome == P2P_NOT_CONVERGED || is_outvoted || awaits_sites(self, verdict))
         return false;
     self->service.published_after = self->node.now - self->clock.started;
     if (self->node.is_founded) {
         p2p_vec_convert(self->service.state.model, x);
         self->service.state.time = (uint64_t)time(NULL);
+        self->service.state.members = members_of(self);
         save(self);
     }
+    return true;
+}
+
+/*
+ * Huge vectors leave rounding errors in the dual vectors, even if their sender ends before a node diverges. Each attempt
+ * gets twice the hops of the last one, because the problem may only be slow. The objective of a program may drift, so
+ * its stall counts only after a divergence.
+ */
+bool
+p2pi_service_is_stuck(p2pi_machine *self)
+{
+    enum { FIRST_HOPS = 1000 };
+    const bool may_drift = (self->plan.facts & P2PI_RUN_PROGRAM) && self->service.state.members != 0;
+
+    self->service.vain_hops++;
+    if (may_drift || !self->plan.is_exact || self->node.tree.parent != P2PI_NOBODY)
+        return false;
+    if (self->service.vain_hops < FIRST_HOPS + 2 * self->service.stuck_after ||
+        !p2pi_optimality_verdict(self->optimality).found.has_stalled)
+        return false;
+    self->service.stuck_after = self->service.vain_hops;
     return true;
 }
 

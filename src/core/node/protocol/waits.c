@@ -170,6 +170,14 @@ awaits_neighbour(const p2pi_machine *self)
     return self->node.phase == P2PI_RUNNING && !is_alone(self) && awaits_any(self, p2pi_may_return);
 }
 
+static const char *
+effect_of_absence(const p2pi_machine *self)
+{
+    if (!self->plan.has_checks)
+        return "with slow rounds";
+    return self->node.values->is_service ? "before the next model" : "before the tolerance can end the run";
+}
+
 static void
 log_grace(const p2pi_machine *self)
 {
@@ -178,9 +186,9 @@ log_grace(const p2pi_machine *self)
 
     for (size_t i = 0; i < self->node.near.degree; i++)
         left = fmax(left, p2pi_link_state_grace(self->link_state, i));
-    p2pi_node_log(&self->node, P2P_LOG_NOTICE,
-                  "waiting for the return of %s before the tolerance can end the run, for up to %s",
-                  list_neighbours(self, p2pi_may_return, who), rest_of(&self->node, left, self->node.now).s);
+    p2pi_node_log(&self->node, P2P_LOG_NOTICE, "waiting for the return of %s %s, for up to %s",
+                  list_neighbours(self, p2pi_may_return, who), effect_of_absence(self),
+                  rest_of(&self->node, left, self->node.now).s);
 }
 
 /* Only the root of a check knows that the tolerance is met, so the line holds whether it is met or not. */
@@ -200,8 +208,7 @@ log_return(const p2pi_machine *self)
     for (size_t k = 0; k < absences->count; k++)
         if (absences->list[k].until == P2P_STILL_ABSENT)
             append_rank(who, absences->list[k].rank);
-    p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the return of %s %s, for up to %s", who,
-                  self->plan.has_checks ? "before the tolerance can end the run" : "with slow rounds",
+    p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the return of %s %s, for up to %s", who, effect_of_absence(self),
                   rest_of(node, p2pi_return_timeout(node) - node->grace, node->graph.changed_at).s);
 }
 

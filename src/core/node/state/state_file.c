@@ -45,6 +45,7 @@ p2pi_state_file_write(const p2pi_service_state *state, const char *path)
     put(&out, magic_and_version, sizeof magic_and_version);
     put_uint(&out, state->name, 8);
     put_uint(&out, state->time, 8);
+    put_uint(&out, state->members, 8);
     for (const p2pi_numbers *n = state->agreed; n < state->agreed + P2PI_AGREE_PHASES; n++) {
         put_uint(&out, n->count, 1);
         put(&out, n->values, n->count * sizeof(double));
@@ -82,6 +83,7 @@ read_body(p2pi_service_state *out, p2pi_reader r, p2pi_arena *arena)
 {
     out->name = p2pi_read_uint(&r, 8);
     out->time = p2pi_read_uint(&r, 8);
+    out->members = p2pi_read_uint(&r, 8);
     for (p2pi_numbers *n = out->agreed; n < out->agreed + P2PI_AGREE_PHASES; n++) {
         n->count = read_count(&r, 1, P2PI_AGREE_MAX);
         read_finite(&r, n->values, n->count);

@@ -1,7 +1,7 @@
 /*
  * The state of a node of a service. It has no round, no metric and no dual vector, so a file of any age is valid.
  *
- *     head           "p2pstate", version (4 bytes), name of the service (8), time of the model (8)
+ *     head           "p2pstate", version (4 bytes), name of the service (8), time of the model (8), its members (8)
  *     start values   for each phase: a count (1), and as many doubles
  *     columns        a length (8), and the payload of COLUMNS with the result
  *     model          a count (8), and as many doubles
@@ -19,8 +19,9 @@
 #include <p2popt/vector.h>
 
 typedef struct {
-    uint64_t name; /* a digest of the settings */
-    uint64_t time; /* of the check of the model, in seconds since 1970; 0: the model is only a start */
+    uint64_t name;    /* a digest of the settings */
+    uint64_t time;    /* of the check of the model, in seconds since 1970; 0: the model is only a start */
+    uint64_t members; /* a digest of those who could have forged the model; 0: the model is no start */
     p2pi_numbers agreed[P2PI_AGREE_PHASES];
     p2pi_span columns;
     p2p_vec model; /* of doubles */
