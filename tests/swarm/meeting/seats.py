@@ -402,6 +402,22 @@ def power_cut():
     until(lambda: all("d" in site.model()["coefficients"] for site in sites))
 
 
+def reboot_before_nat():
+    """Only the member behind NAT can connect, and all its neighbours have sent their byes."""
+    founders = found(2, "--seats", "4", *SERVICE)
+    reach_optimum(founders)
+    founders[0].admit(hidden := Site("s2"), "nat")
+    reach_optimum([*founders, hidden])
+    for site in founders:
+        site.signal(signal.SIGTERM)
+        site.ends()
+    hidden.says("no neighbour is left")
+    for site in founders:
+        site.write(99)
+        site.restart()
+    reach_optimum([*founders, hidden])
+
+
 def bad_site():
     first, second, third = sites = found(3, "--seats", "4", *SERVICE, each=UNIT[:2])
     reach_optimum(sites)

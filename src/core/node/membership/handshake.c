@@ -116,8 +116,9 @@ void
 p2pi_handshake_greet(p2pi_handshake *self, size_t i)
 {
     const p2pi_session *h = &self->of[i];
+    const bool never_returns = self->node->edges[i].finished && !self->node->is_founded;
 
-    if (!needs_hello(self, h) || h->refused || self->node->edges[i].finished)
+    if (!needs_hello(self, h) || h->refused || never_returns)
         return;
     if (!p2pi_is_empty(self->node, self->node->near.peers[i]) &&
         self->node->now - h->hello_at >= fmax(pause_of(self, h), retry))

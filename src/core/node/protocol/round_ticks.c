@@ -3,6 +3,7 @@
 #include "core/node/protocol/changes.h"
 #include "core/node/protocol/requests.h"
 #include "core/node/protocol/sitting_out.h"
+#include "core/transport/endpoint.h"
 
 #include <math.h>
 
@@ -136,6 +137,15 @@ check_mean(p2pi_machine *self)
             p2pi_changes_apply(self, i, P2PI_LOST);
 }
 
+/* A neighbour that starts again reaches a node behind NAT only after a message of that node. */
+static bool
+must_call_back(const p2pi_node_state *node, size_t i)
+{
+    if (node->edges[i].state != P2PI_DEPARTED)
+        return false;
+    return node->values->is_service || p2pi_endpoint_is_outbound(p2p_swarm_endpoint(node->swarm, node->rank));
+}
+
 /*
  * A node that sends no vectors, because it waits for a neighbour or for a gradient, sends heartbeats. stalls.h needs their
  * news at each tick.
@@ -165,6 +175,8 @@ p2pi_round_tick(p2pi_machine *self)
         else if (heartbeat_due && p2pi_handshake_is_done(self->handshake, i) &&
                  p2pi_round_skip_can_reach(self->round_skip, i))
             p2pi_members_invite(self->members, i);
+        if (must_call_back(node, i))
+            p2pi_handshake_greet_again(self->handshake, i);
         p2pi_handshake_greet(self->handshake, i);
     }
     if (heartbeat_due)
