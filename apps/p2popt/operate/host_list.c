@@ -28,9 +28,9 @@ is_ipv6(const char *text)
 
 /* Each spelling of 0.0.0.0 and of :: has only these characters. */
 static bool
-is_wildcard(const char *name)
+is_wildcard(const char *name, const char *end)
 {
-    return name[strspn(name, "0.:")] == '\0';
+    return end > name && name + strspn(name, "0.:[]") >= end;
 }
 
 static p2p_status
@@ -43,12 +43,14 @@ add_host(host_list *self, const char *text, size_t length)
     if (self->count == HOSTS_MAX)
         return p2p_fail(P2P_EINVAL, "expected at most %d hosts", HOSTS_MAX);
     if (length < sizeof name && strncmp(name, "relay://", 8) == 0) {
+        if (is_wildcard(name + 8, strrchr(name, ':')))
+            return p2p_fail(P2P_EINVAL, "%s is no address to connect to: expected an address of the relay", name);
         snprintf(self->host[self->count++].name, HOST_SIZE, "%s", name);
         return P2P_OK;
     }
     if (length >= sizeof name || !(is_ipv6(name) || (is_name(name) && !brackets)))
         return p2p_fail(P2P_EINVAL, "expected a host name or address without a port; --port-base sets the ports");
-    if (is_wildcard(name))
+    if (is_wildcard(name, name + strlen(name)))
         return p2p_fail(P2P_EINVAL,
                         "%s is no address to connect to: expected an address of the machine; "
                         "p2popt node --listen sets the address to bind",
