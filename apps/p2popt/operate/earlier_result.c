@@ -39,7 +39,7 @@ p2p_status
 earlier_result_keep(const char *folder, size_t rank)
 {
     char vector[NAME_SIZE], curve[NAME_SIZE], aside[FOLDER_SIZE];
-    const char *const of_run[] = { "model.json", COEFFICIENT_FILE, curve, vector, NULL };
+    const char *const of_run[] = { "model.json", "model.npz", COEFFICIENT_FILE, curve, vector, NULL };
     const char *const of_study[] = { "model.json", COEFFICIENT_FILE, "models",     "table1.csv",
                                      "tests.csv",  "study.yaml",     "study.json", NULL };
     const bool is_study = has_file(folder, "study.json");

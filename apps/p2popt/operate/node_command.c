@@ -261,6 +261,13 @@ has_good_model(const node_run *run)
     return is_checked;
 }
 
+/* Nobody has named this folder, so its model may be that of another service. */
+static bool
+has_default_folder(const node_run *run)
+{
+    return run->request->output == run->request->default_output;
+}
+
 /* Returns an exit status. A node that was stopped before the first round has no results. */
 static int
 write_results(node_run *run, const node_outcome *outcome)
@@ -272,6 +279,8 @@ write_results(node_run *run, const node_outcome *outcome)
         return EXIT_OK;
     const bool keeps_model = has_good_model(run);
 
+    if (!run->replaces && keeps_model && has_default_folder(run))
+        return EXIT_OK;
     if (!run->replaces && !keeps_model) {
         st = earlier_result_keep(run->request->output, run->request->rank);
         if (st != P2P_OK)
@@ -379,7 +388,7 @@ on_check(void *user, const p2p_report *r)
     if (run->request->output == NULL)
         return;
     failed_sites_take(&run->failed, r);
-    if (!run->replaces && !has_good_model(run))
+    if (!run->replaces && (has_default_folder(run) || !has_good_model(run)))
         st = earlier_result_keep(run->request->output, run->request->rank);
     run->replaces = st == P2P_OK;
     if (st != P2P_OK || write_vector(run, r->x, NULL) != P2P_OK || write_model(run, outcome) != P2P_OK)
