@@ -4,6 +4,7 @@
 #include "common/completion.h"
 #include "common/help.h"
 #include "common/json_output.h"
+#include "common/mistake.h"
 #include "common/option_names.h"
 #include "common/plugin_arguments.h"
 #include "common/progress.h"
@@ -225,7 +226,7 @@ command_failure(const command *self, p2p_status status)
     fprintf(stderr, "%s%s %s:%s %s\n", terminal_colour(stderr, STYLE_ERROR), command_program, self->name,
             terminal_colour(stderr, STYLE_PLAIN), with_options(p2p_last_error()).s);
     json_note_error(p2p_last_error());
-    return status == P2P_EINVAL || status == P2P_EPARSE || status == P2P_ENOTSUP ? EXIT_USAGE : EXIT_RUN;
+    return is_mistake(status) ? EXIT_USAGE : EXIT_RUN;
 }
 
 void

@@ -25,6 +25,7 @@ libtoolcommon_a_SOURCES = \
 	%D%/link_list.c %D%/link_list.h \
 	%D%/local_objective.c %D%/local_objective.h \
 	%D%/method_choice.c %D%/method_choice.h \
+	%D%/mistake.h \
 	%D%/monotonic.h \
 	%D%/option_names.c %D%/option_names.h \
 	%D%/output_file.c %D%/output_file.h \

@@ -5,6 +5,7 @@
 #include "common/certificate.h"
 #include "common/data_file.h"
 #include "common/json_output.h"
+#include "common/mistake.h"
 #include "common/option_names.h"
 #include "common/output_file.h"
 #include "common/progress.h"
@@ -64,15 +65,17 @@ typedef struct {
     int has_kept, written;    /* the exit status of keep_results */
     const char *state_folder; /* of a service; NULL: none */
     int has_locks;            /* from before a reload */
+    bool has_started;
     int advised, gives_up;
     int replaces; /* an earlier result need not be kept */
     int missed;   /* a tolerance was set and not met, or a launched run is incomplete */
 } node_run;
 
 static p2p_node *volatile running;
-static const node_run *volatile reading; /* set while the node is made, which reads its data */
+static const node_run *volatile reading; /* set while the node reads its data, or withdraws */
 static volatile sig_atomic_t hangup;     /* SIGHUP has asked a service to read its table again */
 static volatile sig_atomic_t signalled;  /* another signal has asked the site to leave */
+static volatile sig_atomic_t withdraws;  /* the start has failed, and its error is printed */
 static volatile sig_atomic_t has_rounds; /* the rounds have begun, so there is a model to lose */
 
 /* Reading data can take long and cannot be interrupted. No result exists yet, so the process ends at once. */
@@ -81,10 +84,15 @@ end_while_reading(const node_run *run)
 {
     static const char line[] = "p2popt node: stopped before the first round: there are no results\n";
     const p2p_report end = { .size = sizeof end, .rank = run->request->rank, .end = P2P_END_STOPPED };
+
+    unlink(run->metrics.part);
+    if (withdraws) {
+        json_print_stopped();
+        _exit(EXIT_RUN);
+    }
     const int told = run->request->report_fd >= 0 ? report_pipe_report(run->request->report_fd, &end)
                                                   : write(STDERR_FILENO, line, sizeof line - 1) > 0;
 
-    unlink(run->metrics.part);
     _exit(json_print_stopped() && told && !run->missed ? EXIT_OK : EXIT_RUN);
 }
 
@@ -210,15 +218,23 @@ show_report(node_run *run, const p2p_report *r)
 }
 
 static int
+print_failure(const node_run *run, p2p_status st)
+{
+    dashboard_log(run->request->page.board, P2P_LOG_ERROR, NO_RANK, p2p_last_error());
+    log_file_failure(node_command.name, p2p_last_error());
+    return command_failure(&node_command, st);
+}
+
+static int
 report_failure(const node_run *run, p2p_status st)
 {
     if (run->request->report_fd >= 0) {
         report_pipe_failure(run->request->report_fd, st, p2p_last_error());
         return EXIT_RUN;
     }
-    dashboard_log(run->request->page.board, P2P_LOG_ERROR, NO_RANK, p2p_last_error());
-    log_file_failure(node_command.name, p2p_last_error());
-    return command_failure(&node_command, st);
+    if (withdraws)
+        return is_mistake(st) ? EXIT_USAGE : EXIT_RUN;
+    return print_failure(run, st);
 }
 
 /* metrics: a file to commit before it, or NULL. */
@@ -354,6 +370,17 @@ on_round(void *user, uint32_t round)
     node_model_estimate(&run->estimate, running, run->swarm, round, &run->last);
 }
 
+/* The withdrawal waits for neighbours that may not run yet, so the error comes first. p2popt run prints it itself. */
+static void
+show_failed_start(const node_run *run, const char *error)
+{
+    if (run->request->report_fd >= 0 || withdraws)
+        return;
+    withdraws = 1;
+    print_failure(run, p2p_fail(P2P_EUSER, "%s", error));
+    progress_begin("telling the neighbours (Ctrl-C skips this)");
+}
+
 static void
 on_log(void *user, int level, size_t rank, const char *line)
 {
@@ -361,6 +388,10 @@ on_log(void *user, int level, size_t rank, const char *line)
     node_run *run = user;
     char time[LOG_TIME], shorter[1024];
 
+    if (level == P2P_LOG_ERROR && !run->has_started) {
+        show_failed_start(run, line);
+        return;
+    }
     if (level > run->request->log_level)
         return;
     if (run->request->log == NULL && !run->request->json && strncmp(line, parameters, strlen(parameters)) == 0) {
@@ -609,14 +640,16 @@ import_shard(node_run *run, p2p_node_config *config)
 
 /* The node has closed its socket, so the withdrawal binds the endpoint again. */
 static void
-withdraw_node(p2p_node_config config, p2p_status status)
+withdraw_node(const node_run *run, p2p_node_config config, p2p_status status)
 {
     char error[1024];
 
     snprintf(error, sizeof error, "%s", p2p_last_error());
     p2p_node_disconnect(running, 0);
     config.listen_fd = 0;
+    reading = run;
     p2p_node_withdraw(&config, p2p_fail(status, "%s", error));
+    reading = NULL;
 }
 
 static p2p_status
@@ -717,10 +750,13 @@ run_node(node_run *run)
     if (st == P2P_OK && run->request->page.wanted)
         st = open_page(run, node, config.identity);
     if (st != P2P_OK && node != NULL)
-        withdraw_node(config, st);
+        withdraw_node(run, config, st);
     p2p_identity_clear(&identity);
     p2p_identity_clear(&run->request->launch.place.identity);
+    if (withdraws)
+        progress_end();
     P2P_TRY(st);
+    run->has_started = true;
     st = run->study != NULL ? run_study(run) : p2p_node_run(node);
     if (st == P2P_ETIMEDOUT && (run->study != NULL || !has_rounds))
         log_remedy(run);

@@ -1,5 +1,6 @@
 #include "tune/tune_trial.h"
 
+#include "common/mistake.h"
 #include "common/option_names.h"
 #include "common/signals.h"
 
@@ -154,7 +155,7 @@ simulate(watch *self)
 static trial_end
 end_of_error(p2p_status st)
 {
-    if (st == P2P_EINVAL || st == P2P_EPARSE || st == P2P_ENOTSUP)
+    if (is_mistake(st))
         return TRIAL_REFUSED;
     if (st == P2P_EDIVERGED)
         return TRIAL_DIVERGED;

@@ -93,7 +93,7 @@ make_components(messenger *self)
 }
 
 void
-p2pi_failed_start_announce(const p2p_node_config *config, p2pi_cause cause)
+p2pi_failed_start_announce(const p2p_node_config *config, p2pi_cause cause, const char *error)
 {
     messenger self = { .node = { .swarm = config->swarm,
                                  .values = &config->swarm->values,
@@ -103,8 +103,11 @@ p2pi_failed_start_announce(const p2p_node_config *config, p2pi_cause cause)
                                  .phase = P2PI_WITHDRAWING,
                                  .session = 1 + randombytes_uniform(UINT32_MAX) } };
 
-    if (self.node.near.degree > 0 && make_components(&self) && open_link(&self, *config) == P2P_OK)
+    if (self.node.near.degree > 0 && make_components(&self) && open_link(&self, *config) == P2P_OK) {
+        if (config->on_log != NULL)
+            config->on_log(config->user, P2P_LOG_ERROR, config->rank, error);
         announce(&self, cause);
+    }
     p2pi_outbox_free(self.outbox);
     p2pi_zmq_close(&self.node.link);
     p2pi_arena_destroy(&self.node.arena);

@@ -82,7 +82,7 @@ p2pi_node_withdraw(const p2p_node_config *config, p2p_status status, p2pi_cause 
     snprintf(error, sizeof error, "%s", p2p_last_error());
     const bool is_member = p2pi_swarm_layout(config->swarm) == P2P_OK && config->rank < p2p_swarm_size(config->swarm);
     if (is_member && is_local_failure(config->swarm, status) && p2pi_node_check_link(config) == P2P_OK)
-        p2pi_failed_start_announce(config, cause != P2PI_NO_CAUSE ? cause : p2pi_cause_of(status));
+        p2pi_failed_start_announce(config, cause != P2PI_NO_CAUSE ? cause : p2pi_cause_of(status), error);
     return p2p_fail(status, "%s", error);
 }
 

@@ -1,0 +1,15 @@
+/* Separates the mistakes of the user, which have the exit status 2, from failures. */
+#ifndef MISTAKE_H
+#define MISTAKE_H
+
+#include <p2popt/status.h>
+
+#include <stdbool.h>
+
+static inline bool
+is_mistake(p2p_status status)
+{
+    return status == P2P_EINVAL || status == P2P_EPARSE || status == P2P_ENOTSUP;
+}
+
+#endif
