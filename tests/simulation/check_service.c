@@ -373,6 +373,33 @@ START_TEST(a_founding_waits_for_a_corrected_table)
 }
 END_TEST
 
+/* The problem, a table, and the same table with a wrong label. */
+static const char *const wrong_labels[][3] = {
+    { "logistic:lambda=1", "u,v,y\n1,2,0\n3,1,1\n", "u,v,y\n1,2,0\n3,1,11\n" },
+    { "logistic:lambda=1", "u,v,y\n1,2,no\n3,1,yes\n", "u,v,y\n1,2,no\n3,1,yse\n" },
+    { "softmax:lambda=1", "u,y\n1,0\n3,1\n2,2\n", "u,y\n1,0\n3,1\n2,2.2\n" },
+};
+
+START_TEST(a_founding_waits_for_a_corrected_label)
+{
+    const char *const *given = wrong_labels[_i / 3];
+    const size_t culprit = (size_t)_i % 3;
+
+    prepare(3, (const char *const[]){ "topology", "path", "problem", given[0], NULL });
+    sites.skips_solver = true;
+    for (size_t rank = 0; rank < 3; rank++)
+        spoil_file(rank, given[rank == culprit ? 2 : 1]);
+    ck_ok(service_start(&sites, ALL));
+    ck_ok(service_run(&sites, 30));
+    ck_assert_uint_eq(sites.sites[0].models, 0);
+    spoil_file(culprit, given[1]);
+    restart(1u << culprit);
+    ck_ok(service_run(&sites, 60));
+    for (size_t rank = 0; rank < 3; rank++)
+        ck_assert_int_eq(sites.sites[rank].verdict.outcome, P2P_CONVERGED);
+}
+END_TEST
+
 /* Only the first method measures its step size. */
 START_TEST(a_table_that_is_too_steep_is_refused_before_the_node_leaves)
 {
@@ -614,6 +641,7 @@ main(void)
     tcase_add_test(tc, a_successor_uses_the_rows_that_were_tested);
     tcase_add_test(tc, tested_rows_follow_a_new_pooling);
     tcase_add_loop_test(tc, a_founding_waits_for_a_corrected_table, 0, 12);
+    tcase_add_loop_test(tc, a_founding_waits_for_a_corrected_label, 0, 3 * COUNT(wrong_labels));
     tcase_add_test(tc, a_tolerance_out_of_reach_causes_few_restarts);
     tcase_add_test(tc, a_callback_removes_a_member);
     tcase_add_loop_test(tc, a_table_that_is_too_steep_is_refused_before_the_node_leaves, 0, 3);

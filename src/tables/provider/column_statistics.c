@@ -40,7 +40,7 @@ struct p2pi_column_statistics {
     profile_bytes sum, result;
     profile_bytes saved; /* the result of the run that resumes */
     int accepted;
-    bool has_conflict; /* the sum is incomplete, because a child has other columns */
+    bool has_conflict; /* the sum is useless, because the tables do not fit together */
     size_t *rows;
     p2pi_differences differences;
     column_peer of[];
@@ -331,7 +331,7 @@ add_robustly(p2pi_column_statistics *self, const p2pi_profile *own)
 }
 
 p2p_status
-p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own)
+p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own, p2pi_sum_test *test, void *user)
 {
     if (self->robust != NULL)
         return self->result.arena == NULL ? add_robustly(self, own) : P2P_OK;
@@ -341,8 +341,10 @@ p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own
     self->rows[self->node->rank] = (size_t)own->rows;
     send_again_to_all(self);
     P2P_TRY(compose(self, &self->sum, SUM, own));
-    const p2p_status st = p2pi_tree_reduce_combine(self->children, add_child, self);
+    p2p_status st = p2pi_tree_reduce_combine(self->children, add_child, self);
 
+    if (st == P2P_OK && p2pi_tree_is_root(self->node))
+        st = test(user, self->sum.profile);
     /* Either table may be the wrong one, so no site of a service ends. The next sum of a child repeats the attempt. */
     self->has_conflict = st == P2P_EREFUSED && self->node->founds_once;
     if (self->has_conflict) {

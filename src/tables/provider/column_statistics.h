@@ -41,8 +41,12 @@ void p2pi_column_statistics_free(p2pi_column_statistics *self);
 /** P2PI_ACCEPTED: the message is stored. P2PI_EXPELLED: the neighbour has another result than this node. */
 p2pi_change p2pi_column_statistics_take(p2pi_column_statistics *self, const p2pi_node_message *message);
 
+/** Tests the sum of all sites before it becomes the result. P2P_EREFUSED: a table must change. */
+typedef p2p_status p2pi_sum_test(void *user, const p2pi_profile *sum);
+
 /** Add the profile of this node to those of its children, if all are there. P2P_EREFUSED names a difference. */
-p2p_status p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own);
+p2p_status p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own, p2pi_sum_test *test,
+                                      void *user);
 
 /** The result as bytes for a checkpoint, after p2pi_column_statistics_accept. */
 void *p2pi_column_statistics_memory(p2pi_column_statistics *self, size_t *len);

@@ -1,4 +1,5 @@
 /* Reads the data of a node, and makes its problem. Sites with their own files first pool their columns. */
+#include "core/base/fail.h"
 #include "core/base/text.h"
 #include "core/swarm/run_plan.h"
 #include "core/swarm/tolerate.h"
@@ -12,6 +13,7 @@
 #include <math.h>
 #include <p2popt/unstable/data_details.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 /* Seconds for which a site that cannot pool waits for neighbours, only to send them the reason of its end. */
 static const double farewell = 10;
@@ -359,26 +361,62 @@ log_differences(p2pi_tables *self)
             p2pi_node_log(self->node, P2P_LOG_WARNING, "%s", text);
 }
 
-/* A rehearsal leaves the scan unchanged, and with the rows. The next node needs it again if all sites pool new columns. */
+/* As p2pi_site_read, but the scan stays unchanged. */
+static p2p_status
+read_on_trial(p2p_data **out, p2pi_scan *scan, const p2pi_profile *pooled, const p2pi_shard_rule *rule)
+{
+    const size_t bytes = scan->rows * sizeof *scan->labels;
+    double *labels = malloc(bytes);
+    p2p_status st;
+
+    if (labels == NULL)
+        return p2pi_fail_memory("labels", bytes);
+    memcpy(labels, scan->labels, bytes);
+    st = p2pi_site_read(out, scan, pooled, rule);
+    memcpy(scan->labels, labels, bytes);
+    free(labels);
+    return st;
+}
+
+/* One wrong label adds a class. After the result, the problem would refuse it at all sites of a service. */
+static p2p_status
+test_classes(void *user, const p2pi_profile *sum)
+{
+    const p2pi_tables *self = user;
+    const p2pi_node_state *node = self->node;
+    const size_t classes = sum->columns[0].level_count > 0 ? sum->columns[0].level_count : sum->classes.count;
+    p2p_problem *problem = NULL;
+    p2p_data *rows = NULL;
+    p2pi_shard_rule rule;
+    p2p_status st;
+
+    if (!node->founds_once || classes == 2 || !p2pi_problem_has_classes(p2pi_problem_row(&node->values->problem)))
+        return P2P_OK;
+    P2P_TRY(p2pi_partition_check(node->values->shard.s, &rule));
+    st = read_on_trial(&rows, self->scan, sum, &rule);
+    if (st == P2P_OK)
+        st = open_problem(node, rows, &problem);
+    p2p_problem_destroy(&problem);
+    p2p_data_destroy(&rows);
+    if (st != P2P_EINVAL) /* read_table reports other errors */
+        return P2P_OK;
+    return p2pi_fail_context(P2P_EREFUSED, "the pooled labels do not fit");
+}
+
+/* A rehearsal leaves the scan with the rows. The next node needs it again if all sites pool new columns. */
 static p2p_status
 read_rows(p2pi_tables *self, const p2pi_profile *pooled, p2p_data **out)
 {
     const uint64_t columns = p2pi_column_statistics_digest(self->column_statistics);
     p2pi_scan *scan = self->scan;
     p2pi_shard_rule rule;
-    double *labels;
 
     if (self->tested != NULL && self->tested->whole->columns == columns)
         return p2pi_data_borrow(out, self->tested);
     P2P_TRY(p2pi_partition_check(self->node->values->shard.s, &rule));
     if (!self->is_rehearsal)
         return p2pi_site_read(out, scan, pooled, &rule);
-    labels = p2pi_arena_array(self->node->arena, scan->rows, sizeof *labels);
-    if (labels == NULL)
-        return P2P_ENOMEM;
-    memcpy(labels, scan->labels, scan->rows * sizeof *labels);
-    P2P_TRY(p2pi_site_read(out, scan, pooled, &rule));
-    memcpy(scan->labels, labels, scan->rows * sizeof *labels);
+    P2P_TRY(read_on_trial(out, scan, pooled, &rule));
     (*out)->whole->columns = columns;
     (*out)->whole->scan = scan;
     self->scan = NULL;
@@ -485,7 +523,7 @@ p2pi_loading_advance(p2pi_provider *provider, bool is_greeted)
     if (self->refusal.status != P2P_OK && self->logged == NULL)
         return end_if_due(self, is_greeted);
     if (scan != NULL && is_greeted)
-        P2P_TRY(p2pi_column_statistics_add(self->column_statistics, &scan->profile));
+        P2P_TRY(p2pi_column_statistics_add(self->column_statistics, &scan->profile, test_classes, self));
     if (scan != NULL && p2pi_column_statistics_result(self->column_statistics) != NULL)
         return read_pooled(self);
     p2pi_column_statistics_send(self->column_statistics);
