@@ -10,6 +10,7 @@ check "the status counts and names the present members" seats status
 check "a member that joins late is no failed site" seats failed_sites
 check "a SIGHUP is not lost while the node reads its table" seats hangup_while_reading
 check "the last member makes models, and reads a new table once" seats last_member
+check "a SIGHUP does not undo the removal of a key" seats removal_during_hangup
 check "after SIGHUP, a node announces no end to systemd" seats hangup_under_a_manager
 check "a SIGHUP does not revive a node after SIGTERM" seats hangup_after_termination
 check "a new column or level is refused, and the swarm goes on" seats other_columns

@@ -702,9 +702,23 @@ run_study(node_run *run)
     return st;
 }
 
+/* p2popt admit may have removed a key since SIGHUP has read the description. A node reads its cards itself. */
+static void
+renew_keys(node_run *run, p2p_node *node)
+{
+    p2p_swarm *present = NULL;
+
+    if (swarm_has_seats(run->swarm) || swarm_count_keys(run->swarm) == 0)
+        return;
+    if (p2p_swarm_read(&present, run->request->description) != P2P_OK || p2p_node_admit(node, present) != P2P_OK)
+        on_log(run, P2P_LOG_WARNING, run->request->rank, p2p_last_error());
+    p2p_swarm_destroy(&present);
+}
+
 static p2p_status
 run_node(node_run *run)
 {
+    const bool follows_hangup = run->swarm != NULL;
     p2p_node_config config = { .size = sizeof config,
                                .listen = run->request->listen,
                                .listen_fd = run->request->listen_fd,
@@ -745,6 +759,8 @@ run_node(node_run *run)
     reading = NULL;
     if (signalled) /* a signal can come while no node exists */
         p2p_node_suspend(node);
+    if (st == P2P_OK && follows_hangup)
+        renew_keys(run, node);
     if (st == P2P_OK)
         st = open_services(run, node);
     if (st == P2P_OK && run->request->page.wanted)

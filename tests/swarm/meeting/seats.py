@@ -248,6 +248,24 @@ def last_member():
     assert list(vector) == [first.model()["coefficients"][name] for name in "abc"]
 
 
+def removal_during_hangup():
+    """The node reads its description before it opens the pipe. The service has no seats."""
+    first = found(3, *SERVICE)[0]
+    until(first.model)
+    table, description = first.folder / "t.csv", first.folder / "m/swarm.yaml"
+    rows = table.read_text()
+    table.unlink()
+    os.mkfifo(table)
+    first.signal(signal.SIGHUP)
+    with open(table, "w") as pipe:
+        text = description.read_text()
+        for line in re.findall(r"^ +(?:signing-)?key: .*\n", text, re.M)[-2:]:
+            text = text.replace(line, "")
+        description.write_text(text)
+        pipe.write(rows)
+    first.says("key was removed")
+
+
 def hangup_under_a_manager():
     """systemd kills a process that continues after it has announced its end."""
     manager, notices = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM), []
