@@ -131,3 +131,20 @@ def test_a_service_returns_to_its_first_point_after_a_divergence():
 
     with p2popt.simulate(2, rounds="never", compute="1s") as sim:
         assert sim.run(site) == [7, 7]
+
+
+def test_a_drifting_service_takes_only_one_stall_for_the_effect_of_a_divergence():
+    def site(swarm, rank):
+        x, g, last, rounds, restarts = np.zeros(1), np.zeros(1), 0, 0, 0
+        with p2popt.Node(swarm, x, g, smoothness=1, convexity=0.01) as node:
+            while node.next() and rounds < 3500:
+                restarts += node.round < last
+                rounds += node.round != last
+                last = node.round
+                spoils = rank == 0 and restarts == 0 and rounds > 100
+                g[:] = 0.01 * (x - (1e100 if spoils else rank + rounds // 7))
+            node.stop()
+        return restarts
+
+    with p2popt.simulate(2, rounds="never", compute="1s") as sim:
+        assert sim.run(site) == [2, 2]

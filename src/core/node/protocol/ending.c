@@ -567,6 +567,16 @@ follow_end(p2pi_machine *self, uint32_t round)
     p2pi_patience_catch_up(self->patience, round);
 }
 
+/* The logs lead the operators to a member that causes one restart after the other. */
+static bool
+follow_restart(p2pi_machine *self, uint32_t sender)
+{
+    char why[40] = "";
+
+    p2pi_text_append(why, sizeof why, "node %u asks for it", sender);
+    return p2pi_ending_restart(self, P2P_EDIVERGED, why);
+}
+
 p2pi_change
 p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -579,8 +589,7 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
     if (p2pi_linger_awaits(self, message->from))
         send_bye_to(self, message->from);
     confirmed = p2pi_members_bye(self->members, message->from, &bye, message->header.round);
-    if (bye.status == P2P_EDIVERGED && edge->was_up &&
-        p2pi_ending_restart(self, P2P_EDIVERGED, "a neighbour asks for it"))
+    if (bye.status == P2P_EDIVERGED && edge->was_up && follow_restart(self, message->header.sender))
         return P2PI_NO_CHANGE; /* its vectors have spoilt the state of this node too */
     if (self->node.stays) {
         p2pi_ending_review(self);

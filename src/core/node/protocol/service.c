@@ -158,6 +158,10 @@ p2pi_service_forget(p2pi_machine *self)
 void
 p2pi_service_doubt_model(p2pi_machine *self)
 {
+    const bool follows_stall = self->service.stuck_after == self->service.vain_hops;
+
+    if ((self->plan.facts & P2PI_RUN_PROGRAM) && !follows_stall)
+        self->service.vain_hops = self->service.stuck_after = 0;
     self->service.state.members = 0;
     save(self);
 }
@@ -250,13 +254,14 @@ p2pi_service_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
 /*
  * Huge vectors leave rounding errors in the dual vectors, even if their sender ends before a node diverges. Each attempt
  * gets twice the hops of the last one, because the problem may only be slow. The objective of a program may drift, so
- * its stall counts only after a divergence.
+ * only its first stall after a divergence counts.
  */
 bool
 p2pi_service_is_stuck(p2pi_machine *self)
 {
     enum { FIRST_HOPS = 1000 };
-    const bool may_drift = (self->plan.facts & P2PI_RUN_PROGRAM) && self->service.state.members != 0;
+    const bool follows_divergence = self->service.state.members == 0 && self->service.stuck_after == 0;
+    const bool may_drift = (self->plan.facts & P2PI_RUN_PROGRAM) && !follows_divergence;
 
     self->service.vain_hops++;
     if (may_drift || !self->plan.is_exact || self->node.tree.parent != P2PI_NOBODY)
