@@ -29,7 +29,7 @@ wire_swarm(void)
 {
     static const char *const values[][2] = {
         { "topology", "path" },  { "problem", "consensus:dim=2" }, { "compressor", "qinf:bits=2" },
-        { "rounds", "1000000" }, { "round-timeout", "0.5" },
+        { "rounds", "1000000" }, { "round-timeout", "0.5" },       { "method", "cold" },
     };
     p2p_swarm *swarm;
 

@@ -617,6 +617,72 @@ START_TEST(junk_of_a_member_leads_to_its_quarantine)
 }
 END_TEST
 
+/* ---- an average, which has no state folder */
+
+static double averages[4];
+
+static void
+keep_average(void *user, const p2p_report *report)
+{
+    (void)user;
+    averages[report->rank] = *(const double *)report->x.data;
+}
+
+static void
+start_averaging(cluster *nodes, p2p_swarm *swarm, size_t count)
+{
+    for (size_t rank = 0; rank < count; rank++) {
+        const p2p_node_config config = {
+            .size = sizeof config, .swarm = swarm, .rank = rank, .on_check = keep_average
+        };
+
+        ck_ok(p2p_simulator_node(nodes->simulator, &nodes->node[rank], &config));
+        p2pi_stepping_settle(nodes->node[rank]);
+    }
+}
+
+static void
+average_for(cluster *nodes, double seconds)
+{
+    const double until = cluster_wake(nodes, 0, cluster_now(nodes) + seconds);
+    size_t rank;
+
+    while (cluster_now(nodes) < until)
+        ck_ok(p2p_simulator_step(nodes->simulator, &rank));
+}
+
+/* Three nodes begin again with their inputs, while the fourth one has the old average. */
+START_TEST(an_average_survives_a_restart_during_a_partition)
+{
+    static const char *const keys[] = { "problem", "consensus:dim=1", "rounds", "never", "tolerance", "1e-12", NULL };
+    p2p_swarm *swarm;
+    cluster nodes;
+
+    ck_ok(cluster_open(&nodes, 4, 0));
+    ck_ok(cluster_describe(&swarm, 4, keys));
+    ck_ok(p2p_swarm_set(swarm, "min-nodes", "3"));
+    ck_ok(p2p_swarm_set(swarm, "return-timeout", "20"));
+    ck_ok(p2p_swarm_set(swarm, "connect-timeout", "300"));
+    start_averaging(&nodes, swarm, 4);
+    average_for(&nodes, SOON);
+    p2pi_sim *network = nodes.node[3]->driver.simulated.network;
+    const double of_all = averages[0];
+
+    p2pi_sim_side(network, 3, 1);
+    for (size_t rank = 0; rank < 3; rank++)
+        cluster_kill(&nodes, rank);
+    start_averaging(&nodes, swarm, 3);
+    average_for(&nodes, SOON);
+    ck_assert_double_ne_tol(averages[0], of_all, 0.01);
+    p2pi_sim_side(network, 3, 0);
+    average_for(&nodes, SOON);
+    for (size_t rank = 0; rank < 4; rank++)
+        ck_assert_double_eq_tol(averages[rank], of_all, 1e-5);
+    cluster_close(&nodes);
+    p2p_swarm_destroy(&swarm);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -647,6 +713,9 @@ main(void)
     tcase_add_loop_test(tc, a_table_that_is_too_steep_is_refused_before_the_node_leaves, 0, 3);
     tcase_add_test(tc, junk_of_a_member_leads_to_its_quarantine);
     tcase_add_loop_test(tc, the_service_recovers_from_a_huge_cell, 0, 18);
+    suite_add_tcase(suite, tc);
+    tc = tcase_create("average");
+    tcase_add_test(tc, an_average_survives_a_restart_during_a_partition);
     suite_add_tcase(suite, tc);
     tc = tcase_create("tables");
     tcase_set_tags(tc, "once");

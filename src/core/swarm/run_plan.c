@@ -123,6 +123,7 @@ static const p2pi_default_method default_methods[] = {
     { RUN(TOLERATE) | RUN(COMPLETE), 0, "byz-ef21", NULL },
     { RUN(TOLERATE), 0, "robust-choco", NULL },
     { RUN(PACED), 0, "local-sgd", NULL },
+    { RUN(AVERAGE), 0, "choco-gossip", NULL }, /* other methods lose a part of the sum with each failure */
     { RUN(GAME), 0, "cold-vi", NULL },
     { RUN(PROGRAM), RUN(NO_MOMENTUM), "acold", NULL },
     { RUN(BATCH), RUN(NO_MOMENTUM), "acold", NULL },
