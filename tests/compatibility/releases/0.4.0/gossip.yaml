@@ -1,130 +1,20 @@
-# A swarm of p2popt: the common settings and the addresses of its nodes. See p2popt-swarm(5).
-
-# name of the swarm, in logs and in the handshake
-name: "swarm"
-
-# communication graph: a spec, or file:PATH
+# A swarm of p2popt. p2popt-swarm(5) explains these keys, and has the defaults of the others.
 topology: "path"
-
-# rule of the mixing matrix, or file:PATH
-mixing: "auto"
-
-# the algorithm, as in cold:step=auto,gossip=auto
 method: "cold"
-
-# step size: the option step of the method
-step: auto
-
-# time of a round, which each node fills with local steps; 0: a fixed number of steps
-# Seconds, or a time with a unit such as 500ms or 2h.
-every: 0 s
-
-# improve the automatic parameters by a short search before round 0
 search: 0
-
-# compression of the messages; auto: the default of the method
 compressor: "qinf:bits=4"
-
-# input of the compressor: model, layer or bucket:SIZE
-granularity: "model"
-
-# layers with a compressor of their own, as in W1=topk:k=1%;b*=identity
-layer: ""
-
-# size of the layers in a message, such as 4MB; 0: whole vectors; auto: chunks
-# Bytes, or a size with a unit such as 64kB or 4MiB.
-part: auto
-
-# threads of a node that encode and mix parts; auto: up to 4
-threads: auto
-
-# rule that combines vectors; a robust one tolerates Byzantine nodes
-aggregator: "mean"
-
-# Byzantine nodes to tolerate; it chooses method, aggregator and topology
-tolerate: 0
-
-# rows of each site, as in 2000,600,300, for the weights of tolerate
-rows: ""
-
-# games in which a node owns its entries, which tolerate cannot protect
-# One of refuse|allow.
-own-entries: refuse
-
-# channel model for sums over nodes, as in awgn:power=50
-channel: "none"
-
-# objective function, as in logistic:lambda=1e-3
 problem: "logistic:lambda=0.1"
-
-# data file, or sample:NAME; each node reads it where it runs
 data: "csv:label=ill,missing=mean,scale=standard:table.csv"
-
-# distribution of the rows among the nodes; own: each node has its own file
-shard: "contiguous"
-
-# samples for each gradient; 0: all
-batch: 0
-
-# draw the samples without replacement, in a new order for each pass
-batch-shuffle: 0
-
-# element type of every vector
-# One of f32|f64.
-dtype: f64
-
-# seed of all random numbers. The same seed repeats the run
-seed: 1
-
-# maximum number of rounds; auto: 100000 if checks end the run, else 1000; never: a service
-rounds: auto
-
-# end at this bound on f - f*, or this relative residual; 0: never, the default if rounds is a number
-tolerance: auto
-
-# further time to wait for late neighbours, before a round continues without them
-patience: "never"
-
-# time without a message after which a neighbour has failed
-# Seconds, or a time with a unit such as 500ms or 2h.
-round-timeout: 10 s
-
-# upper limit of the timeout, which adapts to slow neighbours
-# Seconds, or a time with a unit such as 500ms or 2h.
-round-timeout-most: 60 s
-
-# time to wait for neighbours at the start, or if none is left
-# Seconds, or a time with a unit such as 500ms or 2h.
 connect-timeout: 14 d
-
-# time that the swarm waits for nodes that are absent
-# Seconds, or a time with a unit such as 500ms or 2h.
-return-timeout: auto
-
-# nodes that suffice to begin, more than half; the others join later. 0: all
-min-nodes: 0
-
-# curve: encrypted, members only; none: open, on this machine only; insecure: open anywhere
-# One of curve|none|insecure.
-security: curve
-
-# rounds between reports, by default a hundredth of all, at most 100; 0: only the last
-report-every: 10
-
-# members that the swarm can have, so that nodes can join while it runs; 0: the members are fixed
-seats: 0
-
-# with seats: the signing key that admits members, and a random name of the swarm; invite and init set it
-admitter: ""
 
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "NGq=ZlCUtMhB3$[<A^{CwpNV-Dr^G<UEL!7(E*d%"
-    signing-key: "}z=lm9/n&PlAG+G28M+a}ot0FcNR&?3WC3CE?M9F"
+    key: "]MDS]q[p7D/n)6TRJiF$&gxfEVX{]l5m<%!F3fXS"
+    signing-key: "}2KHJVot:j33l.e2jmtP2i7zm*zk+r<qK3x)]RB}"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "7L/=Be.k7H+Q{4.5azFI}sM2yMonb%rkt:n=}#/K"
-    signing-key: "{Ddxfj4tnU@o{r>-n27lum(&{zpfaC&]l!:bGpvO"
+    key: "-^^C{&)qCx{i6k5YlcD.-YieW:+?KFx&Sy)?l}#z"
+    signing-key: ":3Uw*B4jb2[vJIgWs5+st1opv]7D)Nus]Q69G2}$"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "BjzH^Ck6vc^%M041H6$ImB+]Y/Ao8oL9C<q?/2L5"
-    signing-key: "r{:[WC?8M[/1c(!Qk=Eb:s?+DLO^L)Em80=&B-@i"
+    key: "OS?zj(Oh][ZvjZL2kL%*YA}Z9]%>$ROArJ^>6OmP"
+    signing-key: "zukLPDAGwG0$^:$5=><^[X1nN5#+Iq9wQ@po.NvF"
