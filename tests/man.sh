@@ -100,11 +100,16 @@ for page in "$man"/*.[157]; do
     "$helpers/extract-examples" "$page" >script
     [ -s script ] || continue
     mkdir "$name"
-    (cd "$name" && "$helpers/with-free-ports" ../script) >log 2>&1 </dev/null
+    (cd "$name" && "$helpers/with-free-ports" ../script) >"$name.log" 2>&1 </dev/null
     status=$?
-    tail -n 15 log >out
+    tail -n 15 "$name.log" >out
     result $status "the examples of $name run"
 done
+
+grep '"rank": 2' p2popt-seats.7/third/model.json >out 2>&1
+result $? "a third node has joined the service of p2popt-seats(7)"
+grep '^NIDS .* loses$' p2popt-lab-compare.1.log >out 2>&1 && [ -s p2popt-lab-compare.1/paper/table.tex ]
+result $? "the comparison of p2popt-lab-compare(1) has a verdict and a table"
 
 # The numbers that the pages state. These checks read the results of the examples.
 rows() { sed -n "/^\.Ss $2/,/^\.El/ s/ Ta / /gp" "$man/$1" | sed '1d; s/^\.It //'; } # PAGE SUBSECTION
