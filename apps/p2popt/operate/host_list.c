@@ -26,7 +26,7 @@ is_ipv6(const char *text)
     return inet_pton(AF_INET6, address, &unused) == 1 && (text[length] == '\0' || is_name(text + length + 1));
 }
 
-/* Each spelling of 0.0.0.0 and of :: has only these characters. */
+/* The usual spellings of 0.0.0.0 and of :: have only these characters. */
 static bool
 is_wildcard(const char *name, const char *end)
 {
