@@ -73,7 +73,7 @@ typedef struct {
 } p2p_plugin;
 
 /** The number of the binary interface. It changes when the library no longer runs programs that were built earlier. */
-#define P2P_PLUGIN_ABI 4
+#define P2P_PLUGIN_ABI 5
 
 /** Define the entry point of a plug-in, once in its sources: P2P_PLUGIN(load, NULL); */
 #define P2P_PLUGIN(load, version)                                                                                    \
