@@ -29,21 +29,29 @@ libinternal_la_SOURCES += \
 	%D%/byzantine/witnesses.c %D%/byzantine/witnesses.h \
 	%D%/checks/check_curvature.c \
 	%D%/checks/check_end.c \
-	%D%/checks/check_game.c \
+	%D%/checks/check_gradients.c \
 	%D%/checks/check_judge.c \
+	%D%/checks/check_kinds.c %D%/checks/check_kind.h \
 	%D%/checks/check_message.c %D%/checks/check_message.h \
 	%D%/checks/check_metric.c \
 	%D%/checks/check_packets.c \
+	%D%/checks/check_point.c \
+	%D%/checks/check_repeats.c \
 	%D%/checks/check_schedule.c %D%/checks/check_schedule.h \
 	%D%/checks/check_state.c %D%/checks/check_state.h \
 	%D%/checks/check_sums.c %D%/checks/check_sums.h \
-	%D%/checks/evidence.c %D%/checks/evidence.h \
+	%D%/checks/evidence.h \
 	%D%/checks/evidence_backward.c \
 	%D%/checks/evidence_bound.c \
+	%D%/checks/evidence_gradient.c \
 	%D%/checks/evidence_local.c \
 	%D%/checks/evidence_newton.c \
 	%D%/checks/evidence_residual.c \
 	%D%/checks/check_scores.c %D%/checks/check_scores.h \
+	%D%/checks/kind_game.c \
+	%D%/checks/kind_last.c \
+	%D%/checks/kind_local.c \
+	%D%/checks/kind_minimisation.c \
 	%D%/checks/optimality.c %D%/checks/optimality.h \
 	%D%/common/inbox.c %D%/common/inbox.h \
 	%D%/common/node_state.c %D%/common/node_state.h \

@@ -147,11 +147,11 @@ p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_resu
 
 /* ---- retreats */
 
-/* The solution of a run that resumes has passed its test. A game has no f that could fall. */
+/* The solution of a run that resumes has passed its test. */
 static bool
 ends_epoch(const p2pi_optimality *self)
 {
-    return p2pi_optimality_metric(self) != NULL && !self->repeats && self->game == NULL;
+    return p2pi_optimality_metric(self) != NULL && !self->repeats;
 }
 
 bool

@@ -50,14 +50,20 @@ p2pi_optimality_awaits_return(const p2pi_optimality *self)
            self->node->graph.reached < p2pi_seats_members(self->node->swarm) && !has_waited(self->node);
 }
 
-bool
-p2pi_check_meets_tolerance(const p2pi_optimality *self, const p2pi_check_result *result)
+static bool
+meets_tolerance(const p2pi_optimality *self, const p2pi_check_result *result)
 {
     const double tolerance = self->node->values->tolerance;
 
     if (isnan(tolerance))
         return (result->flags & P2PI_IS_PRECISE) && !isnan(result->bound);
     return result->bound <= tolerance;
+}
+
+bool
+p2pi_check_ends_run(const p2pi_optimality *self, const p2pi_check_result *result)
+{
+    return !self->node->values->is_service && (meets_tolerance(self, result) || (result->flags & P2PI_IS_LAST));
 }
 
 /* ---- stamps */
@@ -230,7 +236,7 @@ p2pi_optimality_verdict(const p2pi_optimality *self)
         v.nodes = self->s->result.nodes;
     v.missing = self->missing;
     v.end = P2P_END_ROUNDS;
-    if (p2pi_check_meets_tolerance(self, &self->s->result)) {
+    if (meets_tolerance(self, &self->s->result)) {
         v.end = P2P_END_TOLERANCE;
         v.value = self->s->result.value;
     }
@@ -254,7 +260,7 @@ p2pi_optimality_interim(const p2pi_optimality *self)
         p2pi_check_is_outdated(self, s->result.made))
         v.check = 0;
     v.missing = self->node->tree.missing;
-    v.end = p2pi_check_meets_tolerance(self, &s->result) ? P2P_END_TOLERANCE : P2P_END_ROUNDS;
+    v.end = meets_tolerance(self, &s->result) ? P2P_END_TOLERANCE : P2P_END_ROUNDS;
     v.value = isnan(s->result.bound) ? NAN : s->result.value;
     return v;
 }

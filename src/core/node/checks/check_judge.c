@@ -36,24 +36,19 @@ p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits)
 }
 
 /* The time that a check has waited for absent nodes counts as a delay. With patience, slow checks are usual. */
-static double
-delay_after_check(const p2pi_optimality *self, uint64_t bits)
+double
+p2pi_check_delay_after(const p2pi_optimality *self, uint64_t bits)
 {
     const double waited = (double)(self->s->hops - self->s->copied) - (double)p2pi_check_longest(self);
     const double delay = p2pi_check_next_delay(self, bits);
 
-    if (self->game != NULL)
-        return p2pi_check_game_delay(self);
     return waited > 0 && !self->node->patient ? fmax(0, delay - waited) : delay;
 }
 
-/* A linear program can spend nine tenths of its rounds on the way to the right bounds, without a better figure. */
-static bool
-is_hopeless(const p2pi_optimality *self)
+bool
+p2pi_check_makes_no_progress(const p2pi_optimality *self)
 {
-    const bool has_plateaus = p2pi_check_probes_game(self, false) && self->problem->domain.active;
-
-    return !has_plateaus && p2pi_check_is_hopeless(&self->s->history);
+    return p2pi_check_is_hopeless(&self->s->history);
 }
 
 /* The next check must end within the limit, so that the run has a figure for the point that it returns. */
@@ -63,7 +58,8 @@ gives_up(const p2pi_optimality *self, double delay)
     const double round = self->node->round, hops = delay + 2 * (double)p2pi_check_longest(self);
 
     return (self->flags & P2PI_CHECKS_GIVE_UP) && round >= P2PI_HOPELESS_ROUNDS &&
-           (is_hopeless(self) || round * (1 + hops / (double)self->s->hops) >= (double)self->node->values->rounds);
+           (self->kind->is_hopeless(self) ||
+            round * (1 + hops / (double)self->s->hops) >= (double)self->node->values->rounds);
 }
 
 /* The point of this check says nothing about the run. */
@@ -72,6 +68,13 @@ discard(const p2pi_optimality *self, p2pi_judgement *j)
 {
     if (gives_up(self, j->delay))
         j->delay = 0;
+}
+
+void
+p2pi_check_discard(const p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
+{
+    j->delay = self->kind->delay(self, bits);
+    discard(self, j);
 }
 
 /* ---- the result */
@@ -88,7 +91,7 @@ p2pi_check_start_over(p2pi_optimality *self)
 bool
 p2pi_optimality_meets_tolerance(const p2pi_optimality *self)
 {
-    return self != NULL && self->meets_tolerance && self->node->tree.parent == P2PI_NOBODY;
+    return self != NULL && self->meets_tolerance && p2pi_check_is_root(self);
 }
 
 static void
@@ -113,18 +116,21 @@ write_result(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_judgeme
     }
 }
 
-static void
-judge(p2pi_optimality *self, const p2pi_assessment *a, uint64_t bits, p2pi_judgement *j)
+void
+p2pi_check_judge(p2pi_optimality *self, const p2pi_assessment *a, uint64_t bits, p2pi_judgement *j)
 {
     const bool is_met = p2pi_meets_goal(a);
     const bool is_complete = p2pi_check_includes_enough(self->node, (size_t)self->s->terms);
     const bool awaits_estimate = p2pi_check_measures(self) && a->found.measure == P2P_MEASURE_NONE;
 
+    P2PI_ASSERT(self->s->wave == P2PI_WAVE_GRADIENTS && self->sums.need == P2PI_NEEDS_NOTHING);
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        P2PI_ASSERT(!(self->duties[i] & P2PI_AWAITS_SUM));
     self->met_for = is_met && !is_complete ? self->node->graph.changed_at : NAN;
     if (self->meets_tolerance && !is_met)
         p2pi_check_start_over(self);
     self->meets_tolerance = is_met && is_complete && self->node->values->is_service;
-    j->delay = self->meets_tolerance ? IDLE_HOPS : delay_after_check(self, bits);
+    j->delay = self->meets_tolerance ? IDLE_HOPS : self->kind->delay(self, bits);
     if (p2pi_check_measures(self) && !is_met)
         j->delay = p2pi_check_delay_with_matrix(self, &a->estimate, j->delay);
     if (!is_complete)
@@ -133,30 +139,6 @@ judge(p2pi_optimality *self, const p2pi_assessment *a, uint64_t bits, p2pi_judge
         discard(self, j);
     else
         write_result(self, a, j);
-}
-
-p2p_status
-p2pi_check_judge(p2pi_optimality *self, uint64_t bits, p2pi_judgement *out)
-{
-    p2pi_check_progress *s = self->s;
-    p2pi_assessment a;
-
-    P2PI_ASSERT(s->wave == P2PI_WAVE_GRADIENTS && self->sums.need == P2PI_NEEDS_NOTHING);
-    for (size_t i = 0; i < self->node->near.degree; i++)
-        P2PI_ASSERT(!(self->duties[i] & P2PI_AWAITS_SUM));
-    *out = (p2pi_judgement){ .result = { .made = s->check.made, .point = s->check.point, .bound = NAN } };
-    if (p2pi_check_is_last(self)) {
-        out->result.nodes = (uint32_t)s->terms;
-        out->result.flags = P2PI_IS_LAST;
-        return P2P_OK;
-    }
-    if (!p2pi_can_assess(self) || p2pi_check_rises(self)) {
-        out->retreats = p2pi_check_reject_point(self);
-        out->delay = delay_after_check(self, bits);
-        discard(self, out);
-        return P2P_OK;
-    }
-    P2P_TRY(p2pi_assess(self, &a));
-    judge(self, &a, bits, out);
-    return P2P_OK;
+    if (p2pi_check_may_tend_to_zero(self, &j->result.findings))
+        j->delay = 0;
 }

@@ -168,7 +168,7 @@ divide_memory(p2pi_optimality *self)
 }
 
 p2pi_optimality *
-p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem, unsigned flags)
+p2pi_check_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem, unsigned flags)
 {
     const p2p_vec shape = { NULL, node->dim, node->type };
     p2pi_optimality *self = P2PI_COMPONENT(
@@ -185,17 +185,6 @@ p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_proble
     divide_memory(self);
     self->sums.must_repeat = !p2pi_problem_is_built_in(problem) && !(problem->flags & P2P_PROBLEM_ZERO);
     self->s->bound = NAN;
-    return self;
-}
-
-p2pi_optimality *
-p2pi_optimality_new_last(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
-                         p2p_problem *validation)
-{
-    p2pi_optimality *self = p2pi_optimality_new(node, outbox, problem, P2PI_CHECKS_LAST);
-
-    if (self != NULL)
-        self->scores.validation = validation;
     return self;
 }
 
@@ -227,7 +216,7 @@ p2pi_optimality_reset(p2pi_optimality *self)
 static bool
 keeps_sums(const p2pi_optimality *self)
 {
-    return p2pi_check_renews_game(self) && !(self->flags & P2PI_CHECKS_ASK);
+    return self->game != NULL && self->s->measures && !(self->flags & P2PI_CHECKS_ASK);
 }
 
 /* A sum that lacks its terms gives no result, so no gradient of a checkpoint counts for a verdict. */
@@ -253,6 +242,12 @@ p2pi_optimality_resume(p2pi_optimality *self)
     s->bound = NAN;
     s->nodes = 0;
     s->found = (p2pi_findings){ 0 };
+}
+
+void
+p2pi_optimality_defer(p2pi_optimality *self, int defers)
+{
+    self->is_deferred = defers;
 }
 
 bool

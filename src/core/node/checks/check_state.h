@@ -2,12 +2,16 @@
  * The state of the optimality checks (optimality.h). Each of its files calls only files further down in this list:
  *
  *     optimality.c       the waves
+ *     check_kinds.c      chooses the kind
+ *     kind_*.c           the operations of a kind (check_kind.h)
+ *     check_repeats.c    repeats a wave that may be lost
  *     check_judge.c      the result of complete sums, and the time of the next check
+ *     check_point.c      from the iterates to the point
+ *     check_gradients.c  computes the gradients, or asks for them
  *     check_end.c        the end of the run, and the verdict
- *     evidence*.c        the figure and its goal (evidence.h)
+ *     evidence_*.c       the figure and its goal (evidence.h)
  *     check_curvature.c  the estimate of the error, and the next metric
  *     check_packets.c    makes, checks and keeps the packets
- *     check_game.c       the epochs of a game
  *     check_metric.c     takes the metric, and passes it on
  *     check_state.c      the memory, and checkpoints
  */
@@ -17,9 +21,8 @@
 #include "core/base/assertion.h"
 #include "core/metric/game_epoch.h"
 #include "core/metric/newton_step.h"
-#include "core/node/checks/check_message.h"
+#include "core/node/checks/check_kind.h"
 #include "core/node/checks/check_schedule.h"
-#include "core/node/checks/optimality.h"
 
 /** Bits of the duties towards a neighbour. */
 enum {
@@ -27,7 +30,8 @@ enum {
     P2PI_SENDS_WAVE = 2, /* the start, the point or the end */
     P2PI_SENDS_SUM = 4,
     P2PI_SENDS_STAMPS = 8,
-    P2PI_SENDS_METRIC = 16
+    P2PI_SENDS_METRIC = 16,
+    P2PI_SENDS_NEWS = P2PI_SENDS_STAMPS | P2PI_SENDS_METRIC /* these duties outlast a wave */
 };
 
 /** This part has no pointers, so that a checkpoint can copy it. Its arrays follow it. */
@@ -57,6 +61,7 @@ typedef struct {
 
 struct p2pi_optimality {
     const p2pi_node_state *node;
+    const p2pi_check_kind *kind;
     p2pi_outbox *outbox;
     p2p_problem *problem;
     p2pi_check_progress *s;
@@ -114,11 +119,26 @@ p2pi_check_is_last(const p2pi_optimality *self)
     return (self->flags & P2PI_CHECKS_LAST) != 0;
 }
 
-/** Returns true if the point becomes the origin of the next epoch of a game. */
+/** Returns true if a point gets the probes of a game, instead of those of the residual. */
 static inline bool
-p2pi_check_renews_game(const p2pi_optimality *self)
+p2pi_check_probes_game(const p2pi_optimality *self, bool measures)
 {
-    return self->game != NULL && self->s->measures;
+    return self->game != NULL && (measures || p2pi_set_has_limits(self->problem));
+}
+
+static inline bool
+p2pi_check_is_root(const p2pi_optimality *self)
+{
+    return self->node->tree.parent == P2PI_NOBODY;
+}
+
+/** A check rests while the node has another tree. */
+static inline bool
+p2pi_check_is_in_progress(const p2pi_optimality *self)
+{
+    const uint32_t wave = self->s->wave;
+
+    return wave != P2PI_NO_WAVE && wave != P2PI_WAVE_END && self->s->check.tree == self->node->tree.digest;
 }
 
 static inline bool
@@ -135,6 +155,9 @@ p2pi_check_time(const p2pi_optimality *self, size_t hop)
 
 /* ---- check_state.c */
 
+/** As p2pi_optimality_new, but without a kind. */
+p2pi_optimality *p2pi_check_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
+                                      unsigned flags);
 size_t p2pi_check_vector_bytes(const p2pi_optimality *self);
 size_t p2pi_check_block_bytes(const p2pi_optimality *self);
 size_t p2pi_check_scale_bytes(const p2pi_optimality *self, const p2pi_evidence *evidence);
@@ -171,19 +194,6 @@ void p2pi_check_adopt_metric(p2pi_optimality *self, const void *bytes, size_t fr
 /** At the root: seal the metric of this check, and adopt it if it is valid. */
 void p2pi_check_publish_metric(p2pi_optimality *self, const p2pi_metric *next);
 
-/* ---- check_game.c */
-
-/** Returns true if a point gets the probes of a game, instead of those of the residual. */
-bool p2pi_check_probes_game(const p2pi_optimality *self, bool measures);
-/** Call this after p2pi_check_sums_begin. */
-void p2pi_check_begin_game_probes(p2pi_optimality *self);
-/** At the root: returns true if the complete sums of a point that measures give a metric. */
-bool p2pi_check_can_restart_game(const p2pi_optimality *self);
-/** Publish the metric. self->sum gets the point, and `measures` stays set if it needs another pass. Errors of the prox. */
-p2p_status p2pi_check_restart_game(p2pi_optimality *self);
-/** Returns the hops until the next check. */
-double p2pi_check_game_delay(const p2pi_optimality *self);
-
 /* ---- check_curvature.c. All functions are for the root */
 
 /** Returns true if the next point needs its curvature. */
@@ -203,24 +213,41 @@ void p2pi_check_retreat(p2pi_optimality *self);
 
 /* ---- check_judge.c */
 
-typedef struct {
-    p2pi_check_result result;
-    double delay;  /* hops until the next check */
-    bool retreats; /* the point is too far from the last one */
-} p2pi_judgement;
-
 /** Returns the hops that a check needs at most if no node is absent or late. */
 uint64_t p2pi_check_longest(const p2pi_optimality *self);
 /** Returns the hops until the next check. bits: sent by the method so far. */
 double p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits);
 /** The problem has changed, so the earlier figures say nothing about the next ones. */
 void p2pi_check_start_over(p2pi_optimality *self);
-/** At the root, with complete sums. Errors of the problem. */
-p2p_status p2pi_check_judge(p2pi_optimality *self, uint64_t bits, p2pi_judgement *out);
+/** The usual `delay` and `is_hopeless` of a kind. */
+double p2pi_check_delay_after(const p2pi_optimality *self, uint64_t bits);
+bool p2pi_check_makes_no_progress(const p2pi_optimality *self);
+/** At the root: the sums give no evidence, so the check has no result. Choose the time of the next one. */
+void p2pi_check_discard(const p2pi_optimality *self, uint64_t bits, p2pi_judgement *j);
+
+/* ---- check_point.c */
+
+/** The usual `note_round`, `copy_iterate` and `choose_point` of a kind. */
+void p2pi_check_watch_iterate(p2pi_optimality *self, const p2pi_round_outcome *round);
+void p2pi_check_copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round);
+p2p_status p2pi_check_project_mean(p2pi_optimality *self);
+/** Turn self->sum into the mean. Returns false if it becomes x_0 or a resumed solution instead, which must not change. */
+bool p2pi_check_take_mean(p2pi_optimality *self);
+/** Returns true if the next point should be 0. */
+bool p2pi_check_may_tend_to_zero(const p2pi_optimality *self, const p2pi_findings *found);
+/** Turn the mean in self->sum into the point. An entry that tends to 0 has no relative error, so a trial sets it to 0. */
+p2p_status p2pi_check_try_zeros(p2pi_optimality *self);
+
+/* ---- check_gradients.c and check_repeats.c */
+
+/** Compute the gradients that self->sums needs, unless the driver does. x: the iterate. Errors of the problem. */
+p2p_status p2pi_check_compute_gradients(p2pi_optimality *self, p2p_view x);
+/** A hop was closed. */
+void p2pi_check_repeat_if_overdue(p2pi_optimality *self);
 
 /* ---- check_end.c */
 
-bool p2pi_check_meets_tolerance(const p2pi_optimality *self, const p2pi_check_result *result);
+bool p2pi_check_ends_run(const p2pi_optimality *self, const p2pi_check_result *result);
 /** Returns true if sums of this number of nodes may end the run. */
 bool p2pi_check_includes_enough(const p2pi_node_state *node, size_t nodes);
 /** A START or an END has brought this result. */

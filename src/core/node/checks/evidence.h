@@ -1,12 +1,14 @@
 /*
  * The root of a check turns complete sums into a figure and its goal. Each kind of evidence is a file evidence_KIND.c with
  * one function p2pi_assess_KIND. It fills the assessment, and records the progress of the run (p2pi_check_note_progress).
- * evidence.c chooses the kind. check_judge.c sees only the assessment.
+ * The kind of the check chooses the evidence (check_kind.h). check_judge.c sees only the assessment.
  */
 #ifndef P2PI_EVIDENCE_H
 #define P2PI_EVIDENCE_H
 
 #include "core/node/checks/check_state.h"
+
+#include <math.h>
 
 typedef struct {
     double figure;               /* to which the tolerance applies; NaN: none */
@@ -15,24 +17,28 @@ typedef struct {
     p2pi_newton_result estimate; /* if the check has measured the curvature */
 } p2pi_assessment;
 
+#define P2PI_NO_ASSESSMENT ((p2pi_assessment){ .figure = NAN, .goal = NAN, .estimate.error = NAN })
+
 static inline bool
 p2pi_meets_goal(const p2pi_assessment *a)
 {
     return a->figure <= a->goal;
 }
 
-/** Returns false if the sums give no evidence of any kind. */
-bool p2pi_can_assess(const p2pi_optimality *self);
-/** A sum of gradients becomes their mean. Errors of the problem, and P2P_ENOMEM. */
-p2p_status p2pi_assess(p2pi_optimality *self, p2pi_assessment *out);
-
-/* ---- the kinds */
+/* ---- evidence_KIND.c. A sum of gradients must be their mean. Errors of the problem, and P2P_ENOMEM */
 
 p2p_status p2pi_assess_local(p2pi_optimality *self, p2pi_assessment *a);
+p2p_status p2pi_assess_backward(p2pi_optimality *self, p2pi_assessment *a);
 p2p_status p2pi_assess_bound(p2pi_optimality *self, p2pi_assessment *a);
 p2p_status p2pi_assess_residual(p2pi_optimality *self, p2pi_assessment *a);
-p2p_status p2pi_assess_backward(p2pi_optimality *self, p2pi_assessment *a);
 /** `a` comes with the findings of a bound or a residual. */
 p2p_status p2pi_assess_newton(p2pi_optimality *self, p2pi_assessment *a);
+/** Calls those of the last three that apply. */
+p2p_status p2pi_assess_gradient(p2pi_optimality *self, p2pi_assessment *a);
+
+/* ---- check_judge.c */
+
+/** At the root: give the check its result, and choose the time of the next one. */
+void p2pi_check_judge(p2pi_optimality *self, const p2pi_assessment *a, uint64_t bits, p2pi_judgement *j);
 
 #endif

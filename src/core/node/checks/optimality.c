@@ -1,10 +1,8 @@
+/* The waves of a check (optimality.h). What they carry, and what follows from it, belongs to the kind (check_kind.h). */
 #include "core/node/checks/optimality.h"
 
 #include "core/node/checks/check_state.h"
-#include "core/problem/evaluation.h"
-#include "core/problem/local_evidence.h"
 
-#include <float.h>
 #include <math.h>
 
 enum {
@@ -16,21 +14,6 @@ enum {
     END = P2PI_WAVE_END
 };
 
-enum { NEWS = P2PI_SENDS_STAMPS | P2PI_SENDS_METRIC }; /* these duties outlast a wave */
-
-static bool
-is_root(const p2pi_optimality *self)
-{
-    return self->node->tree.parent == P2PI_NOBODY;
-}
-
-/* A check rests while the node has another tree. */
-static bool
-is_in_progress(const p2pi_optimality *self)
-{
-    return self->s->wave != NO_WAVE && self->s->wave != END && self->s->check.tree == self->node->tree.digest;
-}
-
 /* ---- sending */
 
 /* Returns the wave that the neighbour gets in this hop, and clears that duty. */
@@ -39,7 +22,7 @@ next_wave(p2pi_optimality *self, size_t i)
 {
     const uint32_t wave = self->s->wave;
 
-    if (wave != END && !is_in_progress(self))
+    if (wave != END && !p2pi_check_is_in_progress(self))
         return NO_WAVE;
     if (self->duties[i] & P2PI_SENDS_WAVE) {
         self->duties[i] &= (uint8_t)~P2PI_SENDS_WAVE;
@@ -67,7 +50,7 @@ p2pi_optimality_send(p2pi_optimality *self, size_t hop)
             p2pi_check_send_stamps(self, i, hop);
         if (self->duties[i] & P2PI_SENDS_METRIC)
             p2pi_check_send_metric(self, i, hop);
-        self->duties[i] &= (uint8_t)~NEWS;
+        self->duties[i] &= (uint8_t)~P2PI_SENDS_NEWS;
         wave = next_wave(self, i);
         if (wave == END)
             p2pi_check_send_end(self, i, hop);
@@ -90,7 +73,7 @@ begin_wave(p2pi_optimality *self, uint32_t wave, unsigned towards_children)
     self->s->terms = 1;
     self->s->repeat_at = self->s->hops + p2pi_check_longest(self);
     for (size_t i = 0; i < self->node->near.degree; i++) {
-        self->duties[i] &= wave == ITERATES ? NEWS | P2PI_SENDS_WAVE : NEWS;
+        self->duties[i] &= wave == ITERATES ? P2PI_SENDS_NEWS | P2PI_SENDS_WAVE : P2PI_SENDS_NEWS;
         if (self->node->tree.is_child[i])
             self->duties[i] |= (uint8_t)towards_children;
     }
@@ -99,7 +82,7 @@ begin_wave(p2pi_optimality *self, uint32_t wave, unsigned towards_children)
 static void
 offer_sum(p2pi_optimality *self)
 {
-    if (!is_root(self) && self->s->wave != START && !self->s->adding)
+    if (!p2pi_check_is_root(self) && self->s->wave != START && !self->s->adding)
         self->duties[self->node->tree.parent] |= P2PI_SENDS_SUM;
 }
 
@@ -127,7 +110,7 @@ lead(p2pi_optimality *self, uint64_t now, const p2pi_check_result *previous, dou
 {
     const p2pi_check_name check = { self->node->tree.digest, now, 0 };
 
-    P2PI_ASSERT(is_root(self));
+    P2PI_ASSERT(p2pi_check_is_root(self));
     begin_check(self, check, previous, (uint32_t)fmin(fmax(delay, self->node->graph.diameter + 1), INT32_MAX));
 }
 
@@ -138,43 +121,6 @@ lead_without_result(p2pi_optimality *self, uint64_t now, double delay)
 }
 
 /* ---- sums */
-
-static p2p_status
-compute_gradients(p2pi_optimality *self, p2p_view x)
-{
-    p2p_view at;
-
-    while (self->sums.need != P2PI_NEEDS_NOTHING) {
-        P2P_TRY(p2pi_check_sums_point(&self->sums, &at));
-        if (!(self->problem->flags & P2P_PROBLEM_ZERO))
-            P2P_TRY(p2pi_problem_unchecked_grad(self->problem, at, NULL, 0, self->gradient));
-        P2P_TRY(p2pi_check_sums_take(&self->sums, p2p_view_of(self->gradient), x));
-    }
-    p2pi_check_make_stamp(self);
-    return P2P_OK;
-}
-
-/* The copies of local variables must be from one round. A node without such a copy spoils the count of the terms. */
-static void
-evaluate_local(p2pi_optimality *self, bool has_copy)
-{
-    if (has_copy) {
-        self->s->evidence = p2pi_local_evidence(self->problem, self->point.data, self->local.x.data,
-                                                self->local.residual, self->local.work, self->sum);
-        return;
-    }
-    self->s->terms = 0;
-    self->s->evidence = (p2pi_evidence){ 0 };
-    p2p_vec_zero(self->sum);
-}
-
-static void
-evaluate_scores(p2pi_optimality *self)
-{
-    const p2p_vec start = self->node->start == NULL ? self->work : (p2p_vec){ 0 };
-
-    self->scores.sums = p2pi_scores_at(self->problem, self->scores.validation, p2p_view_of(self->point), start);
-}
 
 static p2p_status
 evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view x)
@@ -190,18 +136,7 @@ evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view 
     s->check = check;
     s->evaluated = check;
     begin_wave(self, GRADIENTS, P2PI_SENDS_WAVE | P2PI_AWAITS_SUM);
-    if (p2pi_check_is_local(self)) {
-        evaluate_local(self, has_copy && s->is_on_time);
-        return P2P_OK;
-    }
-    if (p2pi_check_is_last(self)) {
-        evaluate_scores(self);
-        return P2P_OK;
-    }
-    p2pi_check_sums_begin(&self->sums, s->measures && self->game == NULL ? &self->metric : NULL);
-    if (p2pi_check_probes_game(self, s->measures))
-        p2pi_check_begin_game_probes(self);
-    return self->flags & P2PI_CHECKS_ASK ? P2P_OK : compute_gradients(self, x);
+    return self->kind->evaluate(self, x, has_copy && s->is_on_time);
 }
 
 /* Any point gives a true bound, so the sum of the iterates waits for no absent child. */
@@ -215,75 +150,17 @@ awaits_child(const p2pi_optimality *self, size_t i)
 static bool
 completes(p2pi_optimality *self)
 {
-    if (!is_in_progress(self) || !self->s->adding || self->sums.need != P2PI_NEEDS_NOTHING || self->sums.is_random)
+    if (!p2pi_check_is_in_progress(self) || !self->s->adding || self->sums.need != P2PI_NEEDS_NOTHING ||
+        self->sums.is_random)
         return false;
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (awaits_child(self, i))
             return false;
-    if (is_root(self))
+    if (p2pi_check_is_root(self))
         return true;
     self->s->adding = false;
     offer_sum(self);
     return false;
-}
-
-/* If x* and f* are 0, the goal falls with the bound. Only the point 0 tells this case from a start that was far away. */
-static bool
-may_tend_to_zero(const p2pi_optimality *self, const p2pi_findings *found)
-{
-    const p2pi_check_progress *s = self->s;
-
-    if (s->first == 0 || self->meets_tolerance || (self->problem->flags & P2P_PROBLEM_ZERO))
-        return false;
-    return isnan(self->node->values->tolerance) && found->measure == P2P_MEASURE_BOUND &&
-           found->figure <= p2pi_bound_floor_after(self->problem, s->first);
-}
-
-/* Turn a mean into the point. The smallest step size only projects it onto a set. */
-static p2p_status
-adjust_point(p2pi_optimality *self)
-{
-    p2pi_check_progress *s = self->s;
-
-    if (p2pi_check_renews_game(self)) {
-        p2pi_limits_fix_rounding(self->problem, self->sum);
-        return p2pi_set_has_limits(self->problem) ? P2P_OK : p2p_problem_prox(self->problem, FLT_MIN, self->sum);
-    }
-    if (p2pi_check_probes_game(self, false))
-        return p2pi_game_epoch_snap(self->game, self->sum);
-    if (may_tend_to_zero(self, &s->found)) {
-        s->first = 0;
-        s->is_trial = true;
-        p2p_vec_zero(self->sum);
-        return p2p_problem_prox(self->problem, 0, self->sum);
-    }
-    if (s->found.measure != P2P_MEASURE_BOUND && !p2pi_check_is_local(self) && !p2pi_check_is_last(self))
-        s->is_trial = p2pi_residual_try_zero(self->problem, self->sum, self->largest) && s->measures;
-    if (s->measures) {
-        p2pi_limits_fix_rounding(self->problem, self->sum);
-        return P2P_OK;
-    }
-    if (s->result.findings.unsolved > 0)
-        s->is_trial = (uint32_t)p2pi_residual_drop_small(
-            self->problem, self->sum, p2pi_check_sums_goal(&self->sums, self->node->values->tolerance));
-    return p2p_problem_prox(self->problem, FLT_MIN, self->sum);
-}
-
-static p2p_status
-choose_point(p2pi_optimality *self)
-{
-    const bool only_tests = self->repeats && !(self->flags & P2PI_CHECKS_NO_VERDICT);
-    p2pi_check_progress *s = self->s;
-
-    s->is_trial = false;
-    s->measures = self->game != NULL ? !only_tests : p2pi_check_measures(self);
-    s->retreats = 0;
-    if (self->repeats || (s->has_start && self->metric.head->epoch == 0)) {
-        p2p_vec_copy(self->sum, p2p_view_of(self->point));
-        return P2P_OK;
-    }
-    p2p_vec_scale(self->sum, 1 / (double)s->terms);
-    return adjust_point(self);
 }
 
 /* The point is in self->sum. A further point of the same check gets a later time. */
@@ -298,50 +175,28 @@ evaluate_sum(p2pi_optimality *self, uint64_t made, p2p_view x)
 static p2p_status
 conclude_iterates(p2pi_optimality *self, uint64_t now, p2p_view x)
 {
-    if (p2pi_check_is_local(self) && self->s->terms < self->node->tree.size) {
+    if (self->kind->needs_all_copies && self->s->terms < self->node->tree.size) {
         lead_without_result(self, now, 0);
         return P2P_OK;
     }
-    P2P_TRY(choose_point(self));
+    self->s->is_trial = false;
+    self->s->retreats = 0;
+    P2P_TRY(self->kind->choose_point(self));
     return evaluate_sum(self, self->s->check.made, x);
-}
-
-static p2p_status
-conclude_epoch(p2pi_optimality *self, uint64_t now, p2p_view x)
-{
-    if (!p2pi_check_can_restart_game(self)) {
-        lead_without_result(self, now, 0);
-        return P2P_OK;
-    }
-    P2P_TRY(p2pi_check_restart_game(self));
-    if (self->s->measures)
-        return evaluate_sum(self, now, x);
-    if (self->flags & P2PI_CHECKS_NO_VERDICT) {
-        lead_without_result(self, now, p2pi_check_game_delay(self));
-        return P2P_OK;
-    }
-    P2P_TRY(adjust_point(self));
-    return evaluate_sum(self, now, x);
 }
 
 static p2p_status
 conclude_gradients(p2pi_optimality *self, uint64_t now, p2p_view x, uint64_t bits)
 {
-    p2pi_judgement j;
+    p2pi_judgement j = { .result = { .made = self->s->check.made, .point = self->s->check.point, .bound = NAN } };
+    const p2p_status st = self->kind->conclude(self, bits, &j);
 
-    if (p2pi_check_renews_game(self))
-        return conclude_epoch(self, now, x);
-    const p2p_status st = p2pi_check_judge(self, bits, &j);
-
-    if (st == P2P_OK && j.retreats) {
-        p2pi_check_retreat(self);
+    if (st == P2P_OK && j.has_next_point)
         return evaluate_sum(self, now, x);
-    }
-    if (!self->node->values->is_service &&
-        (p2pi_check_meets_tolerance(self, &j.result) || (j.result.flags & P2PI_IS_LAST)))
+    if (p2pi_check_ends_run(self, &j.result))
         p2pi_check_begin_end(self, &j.result);
     else
-        lead(self, now, &j.result, may_tend_to_zero(self, &j.result.findings) ? 0 : j.delay);
+        lead(self, now, &j.result, j.delay);
     return st;
 }
 
@@ -350,7 +205,7 @@ conclude_gradients(p2pi_optimality *self, uint64_t now, p2p_view x, uint64_t bit
 static bool
 is_of_this_check(const p2pi_optimality *self, const p2pi_check_message *m)
 {
-    return is_in_progress(self) && m->check.made == self->s->check.made;
+    return p2pi_check_is_in_progress(self) && m->check.made == self->s->check.made;
 }
 
 /* The check of the parent replaces any other one. A parent that repeats its wave lacks the sum. */
@@ -376,8 +231,8 @@ follow(p2pi_optimality *self, const p2pi_check_message *m, uint64_t now, p2p_vie
 static bool
 follows(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 {
-    if (is_root(self))
-        return m->wave == POINT && self->s->wave == NO_WAVE && !p2pi_check_is_local(self);
+    if (p2pi_check_is_root(self))
+        return m->wave == POINT && self->s->wave == NO_WAVE && !self->kind->needs_all_copies;
     return i == self->node->tree.parent;
 }
 
@@ -433,91 +288,13 @@ apply_all(p2pi_optimality *self, uint64_t now, p2p_view x)
     return st;
 }
 
-/* ---- repetitions. No message does harm if it arrives twice */
-
-/* The neighbour may have restarted, or have missed a message. A child gets the point again, to test its data. */
-static void
-repeat_for(p2pi_optimality *self, size_t i)
-{
-    const p2pi_common_tree *tree = &self->node->tree;
-    const uint32_t wave = self->s->wave;
-
-    self->duties[i] |= NEWS;
-    if (wave == END) {
-        self->duties[i] |= P2PI_SENDS_WAVE;
-        return;
-    }
-    if (!is_in_progress(self))
-        return;
-    if (tree->is_child[i] && (wave == START || (self->s->adding && (self->duties[i] & P2PI_AWAITS_SUM))))
-        self->duties[i] |= P2PI_SENDS_WAVE;
-    if (tree->is_child[i] && wave == GRADIENTS && self->node->grace > 0)
-        self->duties[i] |= P2PI_SENDS_WAVE;
-    if (i == tree->parent && wave == GRADIENTS && self->node->near.peers[i] == tree->root)
-        self->duties[i] |= P2PI_SENDS_WAVE;
-}
-
-/* Messages and link-state updates can be lost. The pauses grow, because a check may wait for minutes. */
-static void
-repeat_if_overdue(p2pi_optimality *self)
-{
-    p2pi_check_progress *s = self->s;
-    const double longest = (double)p2pi_check_longest(self);
-
-    if (!is_in_progress(self) || !s->adding || s->hops < s->repeat_at)
-        return;
-    s->repeat_at = s->hops + (uint64_t)fmin(fmax(longest, (double)(s->hops - s->copied) / 2), 16 * longest);
-    for (size_t i = 0; i < self->node->near.degree; i++)
-        if (self->duties[i] & P2PI_AWAITS_SUM) {
-            self->duties[i] |= P2PI_SENDS_WAVE;
-            self->of[i].doubts_tree = true;
-        }
-}
-
-/* This comes before the messages of a hop are sent, so a root that has restarted gets the point in its first hop. */
-void
-p2pi_optimality_edge_up(p2pi_optimality *self, size_t i)
-{
-    if (self == NULL)
-        return;
-    if (self->meets_tolerance)
-        p2pi_check_start_over(self);
-    repeat_for(self, i);
-}
-
-bool
-p2pi_optimality_doubts_tree(p2pi_optimality *self, size_t i)
-{
-    const bool doubts = self->of[i].doubts_tree;
-
-    self->of[i].doubts_tree = false;
-    return doubts && p2pi_takes_part(self->node, i);
-}
-
 /* ---- hops and rounds */
-
-/* Nothing tests the rounds before the first metric, so its origin is the start. */
-p2p_status
-p2pi_optimality_start(p2pi_optimality *self, p2p_view x)
-{
-    if (self == NULL || !(self->flags & P2PI_CHECKS_EPOCHS))
-        return P2P_OK;
-    p2p_vec_copy(self->point, x);
-    self->s->has_start = true;
-    return p2p_problem_prox(self->problem, 0, self->point);
-}
-
-void
-p2pi_optimality_defer(p2pi_optimality *self, int defers)
-{
-    self->is_deferred = defers;
-}
 
 /* The check of a new tree keeps the time that was chosen for the old one, unless the swarm follows its members. */
 static void
 lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
 {
-    if (!is_root(self) || is_in_progress(self) || self->s->wave == END)
+    if (!p2pi_check_is_root(self) || p2pi_check_is_in_progress(self) || self->s->wave == END)
         return;
     if (self->node->values->seats > 0 || self->node->values->is_service) {
         p2pi_check_start_over(self);
@@ -536,7 +313,7 @@ hurry_if_due(p2pi_optimality *self, uint64_t now)
 {
     p2pi_check_progress *s = self->s;
     const p2pi_check_result previous = s->result;
-    const bool leads_start = is_root(self) && is_in_progress(self) && s->wave == START;
+    const bool leads_start = p2pi_check_is_root(self) && p2pi_check_is_in_progress(self) && s->wave == START;
 
     if (leads_start && s->countdown > p2pi_check_longest(self) + s->hops / 8 &&
         p2pi_check_hurry(&s->history, s->found.measure == P2P_MEASURE_BOUND))
@@ -559,13 +336,13 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
         s->copied = s->hops;
     }
     P2P_TRY(st);
-    if (is_root(self) && s->wave == GRADIENTS && p2pi_check_is_outdated(self, s->check.made))
+    if (p2pi_check_is_root(self) && s->wave == GRADIENTS && p2pi_check_is_outdated(self, s->check.made))
         lead_without_result(self, now, 0);
     if (completes(self))
         return s->wave == ITERATES ? conclude_iterates(self, now, x) : conclude_gradients(self, now, x, bits);
-    repeat_if_overdue(self);
+    p2pi_check_repeat_if_overdue(self);
     lead_if_needed(self, now, bits);
-    if (self->game == NULL)
+    if (self->kind->can_hurry)
         hurry_if_due(self, now);
     return P2P_OK;
 }
@@ -580,66 +357,22 @@ p2pi_optimality_last_round(p2pi_optimality *self, p2p_view x)
     return st;
 }
 
-/* An edge that returns during a check could join two components with different prices. Its residual shows this. */
 void
 p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double residual)
 {
+    const p2pi_round_outcome round = { x, own, residual };
     p2pi_check_progress *s = self->s;
 
-    if (self->game != NULL)
-        p2pi_game_epoch_note(self->game, x);
-    else if (is_root(self))
-        p2pi_check_watch(&s->history, x, (double)s->hops - self->origin, 2 * (double)self->node->graph.diameter + 2);
-    self->local.residual = fmax(self->local.residual, residual);
+    self->kind->note_round(self, &round);
     if (s->wave != START || s->countdown > 0)
         return;
-    if (!is_in_progress(self)) {
+    if (!p2pi_check_is_in_progress(self)) {
         s->is_on_time = false;
         return;
     }
-    if (p2pi_check_is_local(self)) {
-        p2p_vec_copy(self->local.x, own);
-        s->evaluated = (p2pi_check_name){ 0 };
-    }
-    self->local.residual = residual;
     s->copied = s->hops;
     s->evidence = (p2pi_evidence){ 0 };
-    p2p_vec_copy(self->sum, x);
-    if (self->game != NULL)
-        p2pi_game_epoch_mean(self->game, self->sum);
+    self->kind->copy_iterate(self, &round);
     begin_wave(self, ITERATES, P2PI_AWAITS_SUM);
     completes(self);
-}
-
-/* The point reaches all nodes within two diameters. A repeat comes a round later, because the round may choose a minibatch. */
-p2pi_check_need
-p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p_status *status)
-{
-    const p2pi_check_need need = self->sums.need;
-    const uint64_t wait = self->game == NULL ? 2 * (uint64_t)self->node->graph.diameter : 0;
-
-    if (need == P2PI_NEEDS_NOTHING || self->s->hops - self->s->copied < wait ||
-        (need == P2PI_NEEDS_REPEAT && self->asked_in == self->node->round))
-        return P2PI_NEEDS_NOTHING;
-    self->asked_in = self->node->round;
-    *status = p2pi_check_sums_point(&self->sums, point);
-    return need;
-}
-
-double *
-p2pi_optimality_wanted_value(p2pi_optimality *self)
-{
-    return self->sums.need == P2PI_NEEDS_POINT ? &self->sums.given_value : NULL;
-}
-
-p2p_status
-p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x)
-{
-    return self->sums.need != P2PI_NEEDS_NOTHING ? p2pi_check_sums_take(&self->sums, g, x) : P2P_OK;
-}
-
-bool
-p2pi_optimality_is_random(const p2pi_optimality *self)
-{
-    return self->sums.is_random;
 }

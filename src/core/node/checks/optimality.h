@@ -13,9 +13,9 @@
  *     POINT      is their mean, and is sent down the tree.
  *     GRADIENTS  at the point are added up the tree. This sum waits for each child.
  *
- * A check of a minimisation may also measure the curvature. The root then sends a new METRIC (core/metric/metric.h). If f
- * has not fallen since the last one, the root shortens the move, and sends that POINT at once. The check of a game with
- * epochs has one POINT for its METRIC, and a second one for the verdict (check_game.c).
+ * The *kind* of a check decides what the waves carry (check_kind.h): it serves a minimisation, a game or local variables,
+ * or it is the last check. A check may also measure the curvature. The root then sends a new METRIC
+ * (core/metric/metric.h). If f has not fallen since the last one, it shortens the move, and sends that POINT at once.
  *
  * If the result ends the run, END replaces the next START (check_end.c). No result ends a service (swarm key rounds = never).
  *
@@ -25,12 +25,6 @@
  *
  * With patience, a message may take effect some rounds after it was sent. The bound holds for the mean of any copies,
  * from whatever rounds they are.
- *
- * With local variables, the last wave adds residuals instead (core/problem/local_evidence.h). The solution of a
- * node is then its own x from the round in which the iterates were copied.
- *
- * The *last check* follows the rounds of a run with noisy gradients (core/node/protocol/closing.h). It adds scores
- * instead of gradients (check_scores.h), and always ends the run.
  */
 #ifndef P2PI_OPTIMALITY_H
 #define P2PI_OPTIMALITY_H

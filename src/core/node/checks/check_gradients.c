@@ -1,0 +1,56 @@
+/*
+ * The gradients that the terms of a node need (check_sums.h). The node computes them at once if it has the problem. An own
+ * loop computes them itself, so the node asks for one after the other between two rounds.
+ */
+#include "core/node/checks/check_state.h"
+#include "core/problem/evaluation.h"
+
+p2p_status
+p2pi_check_compute_gradients(p2pi_optimality *self, p2p_view x)
+{
+    p2p_view at;
+
+    if (self->flags & P2PI_CHECKS_ASK)
+        return P2P_OK;
+    while (self->sums.need != P2PI_NEEDS_NOTHING) {
+        P2P_TRY(p2pi_check_sums_point(&self->sums, &at));
+        if (!(self->problem->flags & P2P_PROBLEM_ZERO))
+            P2P_TRY(p2pi_problem_unchecked_grad(self->problem, at, NULL, 0, self->gradient));
+        P2P_TRY(p2pi_check_sums_take(&self->sums, p2p_view_of(self->gradient), x));
+    }
+    p2pi_check_make_stamp(self);
+    return P2P_OK;
+}
+
+/* The point reaches all nodes within two diameters. A repeat comes a round later, because the round may choose a minibatch. */
+p2pi_check_need
+p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p_status *status)
+{
+    const p2pi_check_need need = self->sums.need;
+    const uint64_t wait = self->kind->asks_in_step ? 2 * (uint64_t)self->node->graph.diameter : 0;
+
+    if (need == P2PI_NEEDS_NOTHING || self->s->hops - self->s->copied < wait ||
+        (need == P2PI_NEEDS_REPEAT && self->asked_in == self->node->round))
+        return P2PI_NEEDS_NOTHING;
+    self->asked_in = self->node->round;
+    *status = p2pi_check_sums_point(&self->sums, point);
+    return need;
+}
+
+double *
+p2pi_optimality_wanted_value(p2pi_optimality *self)
+{
+    return self->sums.need == P2PI_NEEDS_POINT ? &self->sums.given_value : NULL;
+}
+
+p2p_status
+p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x)
+{
+    return self->sums.need != P2PI_NEEDS_NOTHING ? p2pi_check_sums_take(&self->sums, g, x) : P2P_OK;
+}
+
+bool
+p2pi_optimality_is_random(const p2pi_optimality *self)
+{
+    return self->sums.is_random;
+}

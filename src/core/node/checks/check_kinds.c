@@ -1,0 +1,33 @@
+/* The problem and the flags choose the kind of the checks (check_kind.h). */
+#include "core/node/checks/check_state.h"
+
+static const p2pi_check_kind *
+kind_of(const p2pi_optimality *self)
+{
+    if (p2pi_check_is_last(self))
+        return &p2pi_last_check;
+    if (p2pi_check_is_local(self))
+        return &p2pi_check_of_local_variables;
+    return self->game != NULL ? &p2pi_check_of_game : &p2pi_check_of_minimisation;
+}
+
+p2pi_optimality *
+p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem, unsigned flags)
+{
+    p2pi_optimality *self = p2pi_check_state_new(node, outbox, problem, flags);
+
+    if (self != NULL)
+        self->kind = kind_of(self);
+    return self;
+}
+
+p2pi_optimality *
+p2pi_optimality_new_last(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
+                         p2p_problem *validation)
+{
+    p2pi_optimality *self = p2pi_optimality_new(node, outbox, problem, P2PI_CHECKS_LAST);
+
+    if (self != NULL)
+        self->scores.validation = validation;
+    return self;
+}

@@ -1,0 +1,84 @@
+/* From the iterates of the nodes to the point of a check: the parts that several kinds share (check_kind.h). */
+#include "core/node/checks/check_state.h"
+
+#include <float.h>
+#include <math.h>
+
+/* Nothing tests the rounds before the first metric, so its origin is the start. */
+p2p_status
+p2pi_optimality_start(p2pi_optimality *self, p2p_view x)
+{
+    if (self == NULL || !(self->flags & P2PI_CHECKS_EPOCHS))
+        return P2P_OK;
+    p2p_vec_copy(self->point, x);
+    self->s->has_start = true;
+    return p2p_problem_prox(self->problem, 0, self->point);
+}
+
+void
+p2pi_check_watch_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
+{
+    const double hops = (double)self->s->hops - self->origin;
+
+    if (p2pi_check_is_root(self))
+        p2pi_check_watch(&self->s->history, round->x, hops, 2 * (double)self->node->graph.diameter + 2);
+}
+
+void
+p2pi_check_copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
+{
+    p2p_vec_copy(self->sum, round->x);
+}
+
+bool
+p2pi_check_take_mean(p2pi_optimality *self)
+{
+    if (self->repeats || (self->s->has_start && self->metric.head->epoch == 0)) {
+        p2p_vec_copy(self->sum, p2p_view_of(self->point));
+        return false;
+    }
+    p2p_vec_scale(self->sum, 1 / (double)self->s->terms);
+    return true;
+}
+
+/* The smallest step size only projects the mean onto a set. */
+p2p_status
+p2pi_check_project_mean(p2pi_optimality *self)
+{
+    return p2pi_check_take_mean(self) ? p2p_problem_prox(self->problem, FLT_MIN, self->sum) : P2P_OK;
+}
+
+/* If x* and f* are 0, the goal falls with the bound. Only the point 0 tells this case from a start that was far away. */
+bool
+p2pi_check_may_tend_to_zero(const p2pi_optimality *self, const p2pi_findings *found)
+{
+    const p2pi_check_progress *s = self->s;
+
+    if (s->first == 0 || self->meets_tolerance || (self->problem->flags & P2P_PROBLEM_ZERO))
+        return false;
+    return isnan(self->node->values->tolerance) && found->measure == P2P_MEASURE_BOUND &&
+           found->figure <= p2pi_bound_floor_after(self->problem, s->first);
+}
+
+p2p_status
+p2pi_check_try_zeros(p2pi_optimality *self)
+{
+    p2pi_check_progress *s = self->s;
+
+    if (p2pi_check_may_tend_to_zero(self, &s->found)) {
+        s->first = 0;
+        s->is_trial = true;
+        p2p_vec_zero(self->sum);
+        return p2p_problem_prox(self->problem, 0, self->sum);
+    }
+    if (s->found.measure != P2P_MEASURE_BOUND)
+        s->is_trial = p2pi_residual_try_zero(self->problem, self->sum, self->largest) && s->measures;
+    if (s->measures) {
+        p2pi_limits_fix_rounding(self->problem, self->sum);
+        return P2P_OK;
+    }
+    if (s->result.findings.unsolved > 0)
+        s->is_trial = (uint32_t)p2pi_residual_drop_small(
+            self->problem, self->sum, p2pi_check_sums_goal(&self->sums, self->node->values->tolerance));
+    return p2p_problem_prox(self->problem, FLT_MIN, self->sum);
+}

@@ -1,0 +1,141 @@
+/*
+ * The check of a game with epochs (core/metric/game_epoch.h) has two points. The first one measures, and becomes the
+ * origin of the next metric. The second one gives the verdict, while the new epoch already runs.
+ */
+#include "core/node/checks/evidence.h"
+
+#include <float.h>
+#include <math.h>
+
+enum { LEAST_HOPS = 40, SHARE = 12 }; /* of an epoch; it grows with the run */
+
+static void
+note_round(p2pi_optimality *self, const p2pi_round_outcome *round)
+{
+    p2pi_game_epoch_note(self->game, round->x);
+}
+
+static void
+copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
+{
+    p2p_vec_copy(self->sum, round->x);
+    p2pi_game_epoch_mean(self->game, self->sum);
+}
+
+/* The smallest step size only projects the origin onto a set. */
+static p2p_status
+adjust_origin(p2pi_optimality *self)
+{
+    p2pi_limits_fix_rounding(self->problem, self->sum);
+    return p2pi_set_has_limits(self->problem) ? P2P_OK : p2p_problem_prox(self->problem, FLT_MIN, self->sum);
+}
+
+static p2p_status
+adjust_point_of_verdict(p2pi_optimality *self)
+{
+    return p2pi_set_has_limits(self->problem) ? p2pi_game_epoch_snap(self->game, self->sum)
+                                              : p2pi_check_try_zeros(self);
+}
+
+static p2p_status
+choose_point(p2pi_optimality *self)
+{
+    const bool only_tests = self->repeats && !(self->flags & P2PI_CHECKS_NO_VERDICT);
+
+    self->s->measures = !only_tests;
+    if (!p2pi_check_take_mean(self))
+        return P2P_OK;
+    return self->s->measures ? adjust_origin(self) : adjust_point_of_verdict(self);
+}
+
+/* A run that resumes at its solution repeats the probes, and so gets the same figure. */
+static void
+begin_probes(p2pi_optimality *self)
+{
+    const p2p_random draw = p2p_random_open(self->s->check.point, self->node->rank, 0, P2P_STREAM_METHOD);
+
+    if (self->s->measures)
+        p2pi_game_epoch_probe(self->game, p2p_view_of(self->point), draw);
+    else
+        p2pi_game_probes_begin_sizes(&self->game->probes, p2p_view_of(self->point), draw);
+    self->sums.game = &self->game->probes;
+}
+
+static p2p_status
+evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
+{
+    (void)has_copy;
+    p2pi_check_sums_begin(&self->sums, NULL);
+    if (p2pi_check_probes_game(self, self->s->measures))
+        begin_probes(self);
+    return p2pi_check_compute_gradients(self, x);
+}
+
+static double
+delay(const p2pi_optimality *self, uint64_t bits)
+{
+    (void)bits;
+    return fmax(LEAST_HOPS, ((double)self->s->hops - self->origin) / SHARE);
+}
+
+/* A linear program can spend nine tenths of its rounds on the way to the right bounds, without a better figure. */
+static bool
+is_hopeless(const p2pi_optimality *self)
+{
+    const bool has_plateaus = p2pi_set_has_limits(self->problem) && self->problem->domain.active;
+
+    return !has_plateaus && p2pi_check_makes_no_progress(self);
+}
+
+static bool
+can_restart(const p2pi_optimality *self)
+{
+    const p2pi_game_changes *changes = self->game->probes.sums;
+    const bool has_one_metric = !changes->is_mixed && changes->epoch == self->metric.head->epoch;
+
+    return has_one_metric && self->s->terms == self->node->tree.size && p2pi_check_sums_are_finite(&self->sums);
+}
+
+/* The first point has no result. It gives the next metric, which may need another pass at the same point. */
+static p2p_status
+conclude_epoch(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
+{
+    j->result = (p2pi_check_result){ .bound = NAN };
+    if (!can_restart(self))
+        return P2P_OK;
+    p2p_vec_scale(self->sum, 1 / self->s->evidence.weight);
+    P2P_TRY(p2pi_game_epoch_renew(self->game, p2p_view_of(self->point), p2p_view_of(self->sum), self->work));
+    p2pi_check_publish_metric(self, &self->metric);
+    p2p_vec_copy(self->sum, p2p_view_of(self->point));
+    self->s->measures = self->game->s->passes > 0;
+    j->has_next_point = self->s->measures || !(self->flags & P2PI_CHECKS_NO_VERDICT);
+    j->delay = delay(self, bits);
+    return j->has_next_point && !self->s->measures ? adjust_point_of_verdict(self) : P2P_OK;
+}
+
+static p2p_status
+conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
+{
+    p2pi_assessment a = P2PI_NO_ASSESSMENT;
+
+    if (self->s->measures)
+        return conclude_epoch(self, bits, j);
+    if (!p2pi_check_sums_are_finite(&self->sums)) {
+        p2pi_check_discard(self, bits, j);
+        return P2P_OK;
+    }
+    p2p_vec_scale(self->sum, 1 / self->s->evidence.weight);
+    P2P_TRY(p2pi_set_has_limits(self->problem) ? p2pi_assess_backward(self, &a) : p2pi_assess_gradient(self, &a));
+    p2pi_check_judge(self, &a, bits, j);
+    return P2P_OK;
+}
+
+const p2pi_check_kind p2pi_check_of_game = {
+    .note_round = note_round,
+    .copy_iterate = copy_iterate,
+    .choose_point = choose_point,
+    .evaluate = evaluate,
+    .conclude = conclude,
+    .delay = delay,
+    .is_hopeless = is_hopeless,
+};

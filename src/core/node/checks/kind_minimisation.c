@@ -1,0 +1,50 @@
+/*
+ * The check of a minimisation adds the gradients at the mean iterate. A game without epochs has the same check, with its
+ * operator as the gradient.
+ */
+#include "core/node/checks/evidence.h"
+
+static p2p_status
+choose_point(p2pi_optimality *self)
+{
+    self->s->measures = p2pi_check_measures(self);
+    return p2pi_check_take_mean(self) ? p2pi_check_try_zeros(self) : P2P_OK;
+}
+
+static p2p_status
+evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
+{
+    (void)has_copy; /* any point gives a true figure */
+    p2pi_check_sums_begin(&self->sums, self->s->measures ? &self->metric : NULL);
+    return p2pi_check_compute_gradients(self, x);
+}
+
+static p2p_status
+conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
+{
+    p2pi_assessment a = P2PI_NO_ASSESSMENT;
+
+    if (!p2pi_check_sums_are_finite(&self->sums) || p2pi_check_rises(self)) {
+        j->has_next_point = p2pi_check_reject_point(self);
+        p2pi_check_discard(self, bits, j);
+        if (j->has_next_point)
+            p2pi_check_retreat(self);
+        return P2P_OK;
+    }
+    p2p_vec_scale(self->sum, 1 / self->s->evidence.weight);
+    P2P_TRY(p2pi_assess_gradient(self, &a));
+    p2pi_check_judge(self, &a, bits, j);
+    return P2P_OK;
+}
+
+const p2pi_check_kind p2pi_check_of_minimisation = {
+    .note_round = p2pi_check_watch_iterate,
+    .copy_iterate = p2pi_check_copy_iterate,
+    .choose_point = choose_point,
+    .evaluate = evaluate,
+    .conclude = conclude,
+    .delay = p2pi_check_delay_after,
+    .is_hopeless = p2pi_check_makes_no_progress,
+    .asks_in_step = true,
+    .can_hurry = true,
+};
