@@ -20,7 +20,7 @@ libinternal_la_SOURCES += \
 	%D%/gossip/admm_penalty.c %D%/gossip/admm_penalty.h \
 	%D%/gossip/couplings.c %D%/gossip/couplings.h \
 	%D%/gossip/choco.c \
-	%D%/gossip/cold.c \
+	%D%/gossip/cold.c %D%/gossip/cold_parameters.c %D%/gossip/cold_state.h %D%/gossip/measured_cold.c \
 	%D%/gossip/consensus_gossip.c \
 	%D%/gossip/dgd.c \
 	%D%/gossip/gossiping.c %D%/gossip/gossiping.h \

@@ -41,7 +41,7 @@ typedef struct {
     p2p_method_options common;
     double gossip, dual, mu;
     int64_t local;
-    p2pi_noisy_acold *noisy; /* NULL: the gradients are exact. Otherwise it replaces the members below */
+    p2pi_chosen_round round; /* only the exact round uses the members below */
     p2p_collective *e;
     p2p_duals *d;
     p2p_vec p, v;
@@ -110,8 +110,6 @@ at_v(void *instance, p2p_context *m)
 {
     const acold *self = instance;
 
-    if (self->noisy != NULL)
-        return p2pi_noisy_acold_point(self->noisy, m);
     if (self->work.data != NULL)
         (void)advance(m, 0, self->p, self->v, self->work);
     else
@@ -146,8 +144,6 @@ send_ahead(void *instance, p2p_context *m)
     acold *self = instance;
     p2p_vec move = self->v;
 
-    if (self->noisy != NULL)
-        return p2pi_noisy_acold_send(self->noisy, m);
     p2pi_measured_step_measure(&self->step, m, p2p_view_of(self->v));
     if (p2pi_measured_step_probes(&self->step))
         return P2P_OK;
@@ -185,8 +181,6 @@ update(void *instance, p2p_context *m)
     const double tau = fmax(self->tau, self->safeguard.friction);
     const p2p_view move = p2p_view_of(self->v);
 
-    if (self->noisy != NULL)
-        return p2pi_noisy_acold_receive(self->noisy, m);
     if (p2pi_measured_step_probes(&self->step))
         return P2P_OK;
     P2P_TRY(mix(self, m));
@@ -196,6 +190,8 @@ update(void *instance, p2p_context *m)
     p2p_vec_combine(self->p, momentum_of(tau), move, 0, move);
     return P2P_OK;
 }
+
+static const p2p_stage exact_round = { at_v, send_ahead, NULL, update };
 
 /* ---- automatic parameters */
 
@@ -246,22 +242,6 @@ describe_mixing(acold *self, const p2p_setting *at)
 
 /* ---- start */
 
-/* The momentum for exact gradients would add up the noise of 1 / tau minibatches. */
-static p2p_status
-check_setting(const acold *self, const p2p_context *m)
-{
-    if (m->setting->nodes > 1 && !(m->setting->gap > 0))
-        return p2p_fail(P2P_ENOTSUP, "method \"acold\" needs the spectral gap of W, which is unknown");
-    P2P_TRY(p2pi_need_gradients(m));
-    if (m->setting->noisy_rounds > 0)
-        return P2P_OK;
-    P2P_TRY(p2pi_need_all_samples(m));
-    if (self->local > 1 || !p2pi_schedule_is_constant(&self->common.schedule))
-        return p2p_fail(P2P_ENOTSUP, "method \"acold\" has local steps and a schedule only with noisy gradients: set "
-                                     "`batch`, or leave out these options");
-    return P2P_OK;
-}
-
 static bool
 has_prox(const acold *self, const p2p_context *m)
 {
@@ -281,7 +261,7 @@ start_with_noise(acold *self, p2p_context *m)
         self->local = USUAL_LOCAL_STEPS;
     p2pi_auto_schedule(m, &self->common);
     P2P_TRY(choose_gains(self, m, &rate));
-    return p2pi_noisy_acold_new(&self->noisy, m,
+    return p2pi_noisy_acold_new(&self->round, m,
                                 (p2pi_noisy_options){ self->common.step, self->gossip, self->dual, rate,
                                                       (size_t)self->local, has_prox(self, m) });
 }
@@ -305,15 +285,17 @@ start_measuring(acold *self, p2p_context *m, p2p_collective_config *e)
     return has_prox(self, m) ? p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->spare) : P2P_OK;
 }
 
+/* The momentum for exact gradients would add up the noise of 1 / tau minibatches. */
 static p2p_status
-acold_start(void *instance, p2p_context *m)
+start_exact(acold *self, p2p_context *m)
 {
-    acold *self = instance;
     p2p_collective_config e = { .size = sizeof e, .name = "e", .memory = P2P_REFERENCE, .gain = 1 };
 
-    P2P_TRY(check_setting(self, m));
-    if (m->setting->noisy_rounds > 0)
-        return start_with_noise(self, m);
+    P2P_TRY(p2pi_need_all_samples(m));
+    if (self->local > 1 || !p2pi_schedule_is_constant(&self->common.schedule))
+        return p2p_fail(P2P_ENOTSUP, "method \"acold\" has local steps and a schedule only with noisy gradients: set "
+                                     "`batch`, or leave out these options");
+    self->round = (p2pi_chosen_round){ &exact_round, self };
     p2pi_if_auto(&self->mu, m->setting->convexity);
     P2P_TRY(start_measuring(self, m, &e));
     P2P_TRY(choose_gains(self, m, &e.rate));
@@ -323,6 +305,15 @@ acold_start(void *instance, p2p_context *m)
     P2P_TRY(p2pi_safeguard_start(&self->safeguard, m));
     describe_mixing(self, m->setting);
     return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
+}
+
+static p2p_status
+acold_start(void *instance, p2p_context *m)
+{
+    if (m->setting->nodes > 1 && !(m->setting->gap > 0))
+        return p2p_fail(P2P_ENOTSUP, "method \"acold\" needs the spectral gap of W, which is unknown");
+    P2P_TRY(p2pi_need_gradients(m));
+    return m->setting->noisy_rounds > 0 ? start_with_noise(instance, m) : start_exact(instance, m);
 }
 
 static p2p_view
@@ -339,7 +330,7 @@ initial(void *self, p2p_context *m)
 
 /* ---- the tables */
 
-static const p2p_stage stages[] = { { at_v, send_ahead, NULL, update } };
+P2PI_FORWARD_STAGES(acold, stages);
 
 static const p2p_option options[] = {
     P2PI_OPTION_STEP("step size, below 4/(3L)"),
@@ -351,7 +342,7 @@ static const p2p_option options[] = {
     P2PI_END,
 };
 
-P2PI_METHOD(acold, acold, noisy, "acold",
+P2PI_METHOD(acold, acold, round, "acold",
             "COLD with momentum: for ill-conditioned problems, and for SGD without tuning",
             "arXiv:2105.06697; arXiv:2006.11773", options,
             .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_PATIENT | P2PI_METHOD_SCALES,

@@ -25,6 +25,25 @@ p2p_status p2pi_flows_new(p2p_context *m, p2p_duals **out);
 /** held = own - flows. If flows is NULL, held is unchanged. */
 void p2pi_flows_settle(const p2p_context *m, const p2p_duals *flows, p2p_vec own, p2p_vec held);
 
+/** A method with two forms of its round chooses one in `start`. The functions of `stage` get `state` as their instance. */
+typedef struct {
+    const p2p_stage *stage;
+    void *state;
+} p2pi_chosen_round;
+
+#define P2PI_FORWARD(type, result, function)                                                                         \
+    static result forward_##function(void *instance, p2p_context *m)                                                 \
+    {                                                                                                                \
+        const type *self = instance;                                                                                 \
+        return self->round.stage->function(self->round.state, m);                                                    \
+    }
+/** Define `list` for P2PI_STAGES. Its one stage calls the p2pi_chosen_round `round` of `type`, which has no receive_point. */
+#define P2PI_FORWARD_STAGES(type, list)                                                                              \
+    P2PI_FORWARD(type, p2p_view, send_point)                                                                         \
+    P2PI_FORWARD(type, p2p_status, send)                                                                             \
+    P2PI_FORWARD(type, p2p_status, receive)                                                                          \
+    static const p2p_stage list[] = { { forward_send_point, forward_send, NULL, forward_receive } }
+
 /** Result of p2p_laplacian that the method does not need. */
 #define P2PI_UNWANTED(m) ((p2p_vec){ NULL, (m)->x.dim, (m)->x.type })
 

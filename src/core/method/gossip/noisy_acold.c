@@ -9,7 +9,7 @@ static const double theta = 0.1;
 
 enum { TAG_ETA };
 
-struct p2pi_noisy_acold {
+typedef struct {
     p2pi_noisy_options options;
     p2p_collective *e;
     p2p_duals *d;
@@ -21,7 +21,7 @@ struct p2pi_noisy_acold {
     float eta; /* t times the size. 0: the node has joined, and rests */
     double *t;
     p2p_vec y;
-};
+} p2pi_noisy_acold;
 
 static bool
 is_automatic(const p2pi_noisy_acold *self)
@@ -41,9 +41,10 @@ add_to_entry(p2p_vec x, size_t k, double value)
 /* ---- the local steps */
 
 /* A prox that fails here fails again in this step, which reports it. */
-p2p_view
-p2pi_noisy_acold_point(p2pi_noisy_acold *self, p2p_context *m)
+static p2p_view
+at_y(void *instance, p2p_context *m)
 {
+    const p2pi_noisy_acold *self = instance;
     const size_t local = self->options.local;
 
     p2p_repeat(m, local);
@@ -110,9 +111,10 @@ automatic_descent(p2pi_noisy_acold *self, p2p_context *m)
 /* ---- the exchange */
 
 /* g keeps the sent vector for `receive`. */
-p2p_status
-p2pi_noisy_acold_send(p2pi_noisy_acold *self, p2p_context *m)
+static p2p_status
+descend_and_send(void *instance, p2p_context *m)
 {
+    p2pi_noisy_acold *self = instance;
     float tags[P2PI_NOISY_TAGS];
 
     if (m->pass == 0)
@@ -178,9 +180,10 @@ use_edge(p2pi_noisy_acold *self, p2p_context *m, const p2p_edge *edge, const p2p
         pull(self, edge, p2p_view_of(m->g));
 }
 
-p2p_status
-p2pi_noisy_acold_receive(p2pi_noisy_acold *self, p2p_context *m)
+static p2p_status
+receive(void *instance, p2p_context *m)
 {
+    p2pi_noisy_acold *self = instance;
     const double local = (double)self->options.local;
     const p2p_edge *edges, *levels = NULL;
     size_t count;
@@ -206,10 +209,12 @@ p2pi_noisy_acold_receive(p2pi_noisy_acold *self, p2p_context *m)
     return P2P_OK;
 }
 
+static const p2p_stage noisy_round = { at_y, descend_and_send, NULL, receive };
+
 /* ---- start */
 
 p2p_status
-p2pi_noisy_acold_new(p2pi_noisy_acold **out, p2p_context *m, p2pi_noisy_options options)
+p2pi_noisy_acold_new(p2pi_chosen_round *out, p2p_context *m, p2pi_noisy_options options)
 {
     const p2p_collective_config e = { .size = sizeof e,
                                       .name = "e",
@@ -220,7 +225,7 @@ p2pi_noisy_acold_new(p2pi_noisy_acold **out, p2p_context *m, p2pi_noisy_options 
                                       .tags = p2p_is_auto(options.step) ? P2PI_NOISY_TAGS : 1 };
     p2pi_noisy_acold *self = p2p_alloc(m, sizeof *self);
 
-    *out = self;
+    *out = (p2pi_chosen_round){ &noisy_round, self };
     if (self == NULL)
         return P2P_ENOMEM;
     self->options = options;

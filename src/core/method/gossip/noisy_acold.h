@@ -13,10 +13,7 @@
 #ifndef P2PI_NOISY_ACOLD_H
 #define P2PI_NOISY_ACOLD_H
 
-#include <p2popt/method.h>
-#include <stdbool.h>
-
-typedef struct p2pi_noisy_acold p2pi_noisy_acold;
+#include "core/method/gossip/gossiping.h"
 
 typedef struct {
     double step; /* may be auto */
@@ -25,11 +22,6 @@ typedef struct {
     bool has_prox;
 } p2pi_noisy_options;
 
-p2p_status p2pi_noisy_acold_new(p2pi_noisy_acold **out, p2p_context *m, p2pi_noisy_options options);
-
-/** The functions of the stage. */
-p2p_view p2pi_noisy_acold_point(p2pi_noisy_acold *self, p2p_context *m);
-p2p_status p2pi_noisy_acold_send(p2pi_noisy_acold *self, p2p_context *m);
-p2p_status p2pi_noisy_acold_receive(p2pi_noisy_acold *self, p2p_context *m);
+p2p_status p2pi_noisy_acold_new(p2pi_chosen_round *out, p2p_context *m, p2pi_noisy_options options);
 
 #endif

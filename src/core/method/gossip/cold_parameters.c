@@ -1,0 +1,139 @@
+/* The paper leaves the step size, the gains and the range to the user. These rules choose them for COLD and Dyna-COLD. */
+#include "core/method/gossip/cold_state.h"
+
+#include <math.h>
+
+static const double STEP_MAX = 1.9; /* in units of 1 / L. A step size of 2 / L is unstable */
+
+static bool
+is_biased(p2pi_compressor_class loss)
+{
+    return loss == P2PI_CONTRACTIVE || loss == P2PI_ONE_BIT;
+}
+
+/*
+ * The step size in units of 1 / L. With a biased compressor, coordinates of large curvature h contract at
+ * 1 - dual gap / (gossip gap + step h), and flat ones at 1 - step mu. The square root balances the two rates. Other
+ * compressors allow 2 / (L + mu) with a margin, but the noise of minibatches grows with the step size. With a
+ * robust aggregator, the L of a node can exceed the agreed one.
+ */
+static double
+step_factor(const p2pi_cold *self, const p2p_setting *at, p2pi_compressor_class loss)
+{
+    const double L = at->smoothness, mu = at->convexity;
+
+    if (is_biased(loss))
+        return mu > 0 ? fmin(1, fmax(0.1, sqrt(self->dual * at->gap * L / mu))) : 1;
+    const bool is_exact = at->batch == 0 && at->noisy_rounds == 0;
+
+    return is_exact && L > 0 && !at->robust ? fmin(STEP_MAX, 2 / (1 + mu / L)) : 1;
+}
+
+/*
+ * A dual below gossip damps the loop. With a biased compressor, the references lag by about 1 / delta rounds, and the
+ * dual variable integrates this lag. dual = gossip would then need gossip of order delta step mu.
+ *
+ * With one bit per entry, a single large entry lags by 1 / delta rounds. It oscillates more and more if dual / gossip
+ * exceeds about 2 delta, unless its curvature damps it. The search does not see this, so the ratio has a limit.
+ */
+static void
+choose_dual(p2pi_cold *self, const p2p_setting *at, const p2pi_tamed *c)
+{
+    const double limit = fmax(2 * c->delta, at->smoothness > 0 ? at->convexity / at->smoothness / 2 : 0);
+
+    if (c->loss == P2PI_CONTRACTIVE)
+        p2pi_if_auto(&self->dual, (p2pi_is_blind(c) ? c->delta * c->delta : fmax(c->delta, 0.02)) * self->gossip);
+    else if (c->loss == P2PI_ONE_BIT && p2p_is_auto(self->dual))
+        self->dual = fmin(p2p_auto_factor(self->dual) * fmin(0.04, 0.625 * limit), limit) * self->gossip;
+    p2pi_if_auto(&self->dual, self->gossip);
+}
+
+static p2p_status
+choose_gains(p2pi_cold *self, p2p_context *m, p2pi_tamed *c)
+{
+    const bool automatic = p2p_is_auto(self->gossip);
+
+    if (automatic)
+        P2P_TRY(p2pi_need_figures(m, "gossip"));
+    P2P_TRY(automatic ? p2pi_tame(m, c) : p2pi_compressor_class_of(m, c));
+    if (is_biased(c->loss))
+        p2pi_biased_gossip(m, c, &self->gossip);
+    p2pi_if_auto(&self->gossip, c->error > 1.0 / 3 ? 0.2 : 0.5);
+    choose_dual(self, m->setting, c);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags)
+{
+    p2pi_tamed c;
+
+    p2pi_auto_schedule(m, &self->common);
+    P2P_TRY(choose_gains(self, m, &c));
+    *flags = c.flags;
+    return p2pi_measured_step_start(&self->step, m, &self->common, step_factor(self, m->setting, c.loss), 2,
+                                    STEP_MAX);
+}
+
+static bool
+knows_rate(const p2pi_cold *self, const p2p_context *m)
+{
+    return m->setting->convexity > 0 && !p2pi_step_is_measured(&self->step);
+}
+
+/* With a robust aggregator, nodes may have different L and mu. They need the same decay, and adapt their ranges. */
+static p2p_status
+choose_decay(p2pi_cold *self, p2p_context *m)
+{
+    if (m->setting->robust || !knows_rate(self, m)) {
+        self->decay = 0.99;
+        return P2P_OK;
+    }
+    self->decay = 1 - 0.7 * fmin(0.1, fmin(m->step * m->setting->convexity, self->dual * m->setting->gap));
+    return p2pi_need_figures(m, "decay");
+}
+
+p2p_status
+p2pi_dyna_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags)
+{
+    const bool has_own_range = p2p_is_auto(self->decay) && p2p_is_auto(self->scale) && !m->setting->robust;
+
+    p2pi_auto_schedule(m, &self->common);
+    P2P_TRY(p2pi_measured_step_start(&self->step, m, &self->common, 1, 2, STEP_MAX));
+    p2pi_if_auto(&self->dual, p2p_is_auto(self->gossip) ? 0.1 : self->gossip);
+    p2pi_if_auto(&self->gossip, fmax(0.2, self->dual));
+    *flags = has_own_range ? P2P_OWN_RANGE : P2P_WIDENS;
+    if (has_own_range)
+        return P2P_OK;
+    self->measures_scale = p2p_is_auto(self->scale);
+    return p2p_is_auto(self->decay) ? choose_decay(self, m) : P2P_OK;
+}
+
+p2p_view
+p2pi_cold_initial_point(void *instance, p2p_context *m)
+{
+    p2pi_cold *self = instance;
+    const p2p_view point = p2pi_measured_step_point(&self->step, m);
+
+    if (p2pi_step_is_measured(&self->step) || !self->measures_scale)
+        return point;
+    m->draw = P2P_ALL_SAMPLES;
+    return p2p_view_of(m->x);
+}
+
+/* The first range is the maximum of `scale` over the nodes. */
+void
+p2pi_cold_initial(void *instance, p2p_context *m)
+{
+    p2pi_cold *self = instance;
+    p2p_view g = p2p_view_of(m->g);
+    double step = m->step;
+
+    if (p2pi_step_is_measured(&self->step)) {
+        p2pi_measured_step_initial(&self->step, m);
+        step = 10 * self->step.first.step;
+        g = p2p_view_of(self->step.g);
+    }
+    if (self->measures_scale)
+        self->scale = 2 * fmax(p2p_vec_norminf(p2p_view_of(m->x)), step * p2p_vec_norminf(g));
+}

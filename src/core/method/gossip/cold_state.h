@@ -1,0 +1,28 @@
+/* The instance of COLD and Dyna-COLD, which their two rounds and their automatic parameters share. */
+#ifndef P2PI_COLD_STATE_H
+#define P2PI_COLD_STATE_H
+
+#include "core/method/gossip/gossiping.h"
+#include "core/method/gossip/measured_step.h"
+
+typedef struct {
+    p2p_method_options common;
+    double gossip, dual;
+    double decay, scale; /* of the range */
+    p2p_collective *e;
+    p2p_duals *d;
+    p2pi_chosen_round round;
+    p2pi_measured_step step;
+    bool measures_scale; /* p2pi_cold_initial sets the scale */
+} p2pi_cold;
+
+extern const p2p_stage p2pi_measured_cold_round;
+
+/** Choose the gains and the step size, or prepare to measure it. *flags: the flags of e for this compressor or range. */
+p2p_status p2pi_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags);
+p2p_status p2pi_dyna_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags);
+/** The functions initial_point and initial. They project x_0, and find the first step size and the first range. */
+p2p_view p2pi_cold_initial_point(void *instance, p2p_context *m);
+void p2pi_cold_initial(void *instance, p2p_context *m);
+
+#endif

@@ -1,0 +1,48 @@
+/*
+ * The round of COLD if L is unknown. Each node measures its own step size (measured_step.h). It sends prox_{step r}(y_i)
+ * instead of y_i, as PDFP does (Chen, Huang, Zhang, Inverse Problems 29(2), 2013). An edge has the larger step size of its
+ * ends, and its weight is w_ij divided by this step size. The other equations are in cold.c.
+ */
+#include "core/method/gossip/cold_state.h"
+
+static p2p_view
+at_x_or_probe(void *instance, p2p_context *m)
+{
+    const p2pi_cold *self = instance;
+
+    return p2pi_measured_step_ask(&self->step, m, p2p_view_of(m->x));
+}
+
+static p2p_status
+send_prox_of_y(void *instance, p2p_context *m)
+{
+    p2pi_cold *self = instance;
+    const p2p_vec y = m->g, sent = self->step.trial;
+
+    p2pi_measured_step_measure(&self->step, m, p2p_view_of(m->x));
+    if (p2pi_measured_step_probes(&self->step))
+        return P2P_OK;
+    P2P_TRY(p2pi_measured_step_update(&self->step, m, p2p_view_of(m->x)));
+    p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
+    p2p_vec_combine3(y, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g), -m->step, p2p_duals_sum(m, self->d));
+    m->dual_gain = self->dual;
+    p2p_tag(m, self->e, (const float[]){ p2pi_step_tag(m, 1) });
+    p2p_vec_copy(sent, p2p_view_of(y));
+    P2P_TRY(p2p_prox(m, m->step, sent));
+    return p2p_send(m, self->e, p2p_view_of(sent));
+}
+
+static p2p_status
+update_with_weights(void *instance, p2p_context *m)
+{
+    p2pi_cold *self = instance;
+    const p2p_view y = p2p_view_of(m->g);
+
+    if (p2pi_measured_step_probes(&self->step))
+        return P2P_OK;
+    P2P_TRY(p2p_laplacian_into(m, self->e, m->dual_gain, self->d, y, -self->gossip * m->step, m->x));
+    p2pi_measured_step_hear(&self->step, m, self->e, 0);
+    return p2p_prox(m, m->step, m->x);
+}
+
+const p2p_stage p2pi_measured_cold_round = { at_x_or_probe, send_prox_of_y, NULL, update_with_weights };
