@@ -81,6 +81,8 @@ libinternal_la_SOURCES += \
 	%D%/protocol/changes.c %D%/protocol/changes.h \
 	%D%/protocol/components.h \
 	%D%/protocol/closing.c %D%/protocol/closing.h \
+	%D%/protocol/delivery.c %D%/protocol/delivery.h \
+	%D%/protocol/duties.c %D%/protocol/duties.h \
 	%D%/protocol/ending.c %D%/protocol/ending.h \
 	%D%/protocol/engine_setup.c %D%/protocol/engine_setup.h \
 	%D%/protocol/estimating.c %D%/protocol/estimating.h \
@@ -88,6 +90,8 @@ libinternal_la_SOURCES += \
 	%D%/protocol/machine.h \
 	%D%/protocol/message_kinds.c %D%/protocol/message_kinds.h \
 	%D%/protocol/noise_test.c %D%/protocol/noise_test.h \
+	%D%/protocol/opening.c %D%/protocol/opening.h \
+	%D%/protocol/pacing.c %D%/protocol/pacing.h \
 	%D%/protocol/recording.c %D%/protocol/recording.h \
 	%D%/protocol/requests.c %D%/protocol/requests.h \
 	%D%/protocol/returning.c %D%/protocol/returning.h \

@@ -203,3 +203,11 @@ p2pi_changes_alone(p2pi_machine *self)
                                             p2pi_outbox_totals(self->outbox).sequence > 0));
     return true;
 }
+
+void
+p2pi_changes_flush(p2pi_machine *self)
+{
+    p2pi_outbox_flush(self->outbox);
+    for (size_t i; (i = p2pi_outbox_unreachable(self->outbox)) != P2PI_NOBODY;)
+        p2pi_changes_apply(self, i, P2PI_UNREACHABLE);
+}

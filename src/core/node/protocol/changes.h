@@ -22,5 +22,7 @@ bool p2pi_changes_alone(p2pi_machine *self);
 void p2pi_changes_stalled(p2pi_machine *self, size_t i);
 /** Before a hop of a check: renew its tree, and repeat the link states for neighbours with another one. P2P_ENOMEM. */
 p2p_status p2pi_changes_tree(p2pi_machine *self, p2pi_optimality *check);
+/** Send what the outbox holds, and drop the edges that it cannot reach. */
+void p2pi_changes_flush(p2pi_machine *self);
 
 #endif

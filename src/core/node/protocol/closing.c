@@ -42,6 +42,7 @@ p2pi_closing_receive(p2pi_machine *self)
 {
     const p2p_view x = p2pi_engine_iterate(self->engine);
 
+    self->run.activity = P2PI_BETWEEN;
     if (p2pi_link_state_review(self->link_state))
         p2pi_changes_graph(self);
     P2P_TRY(p2pi_changes_tree(self, self->last_check));

@@ -13,7 +13,11 @@
  *     noise_test.c        finds out whether the gradients of a program are random
  *     start_model.c       the model at which the node starts
  *     engine_setup.c      makes the engine
+ *     opening.c           gives each edge its state for the first round
  *     rounds.c            does the tasks of the engine
+ *     delivery.c          passes the received vectors to the engine
+ *     duties.c            what a service adds to a round
+ *     pacing.c            how long a round lasts
  *     closing.c           the hops of the last check
  *     sitting_out.c       one end of a broken edge pauses, if the method needs that edge
  *     returning.c         restores edges, and makes the models equal again
@@ -214,7 +218,7 @@ struct p2pi_machine {
         uint32_t *ranks;          /* with space for all nodes */
         size_t count;
     } missing;
-    p2pi_work_clock work;   /* rounds.c */
+    p2pi_work_clock work;   /* rounds.c, pacing.c */
     p2pi_absences complete; /* rounds.c: the absences when all nodes were last in reach */
     int edges_changed;      /* changes.c, returning.c: an edge has changed since the models were made equal */
     uint32_t drifting;      /* returning.c: consecutive rounds in which the models may have differed */

@@ -627,3 +627,10 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
         return p2pi_ending_without(self, message->from);
     return P2PI_NO_CHANGE;
 }
+
+bool
+p2pi_machine_is_alone(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_RUNNING && self->node.near.degree > 0 && p2pi_members_live(self->members) == 0 &&
+           p2pi_members_all_left(self->members);
+}

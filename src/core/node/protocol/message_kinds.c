@@ -2,11 +2,11 @@
 
 #include "core/base/fail.h"
 #include "core/node/protocol/changes.h"
+#include "core/node/protocol/delivery.h"
 #include "core/node/protocol/ending.h"
 #include "core/node/protocol/inclusion.h"
 #include "core/node/protocol/requests.h"
 #include "core/node/protocol/returning.h"
-#include "core/node/protocol/rounds.h"
 #include "core/node/protocol/seating.h"
 #include "core/node/protocol/service.h"
 #include "core/node/protocol/start_model.h"
@@ -187,7 +187,7 @@ take_vector(p2pi_machine *self, p2pi_node_message *message)
         return change;
     p2pi_quarantine_good(self->quarantine, message->from);
     p2pi_inbox_push(self->inbox, message);
-    return p2pi_rounds_deliver(self, message->from);
+    return p2pi_delivery_from(self, message->from);
 }
 
 static p2pi_change
@@ -310,7 +310,7 @@ take_common(p2pi_machine *self, p2pi_node_message *message)
     if (p2pi_engine_follow(self->engine, message->payload, message->header.payload) != P2P_OK)
         return P2PI_INVALID;
     self->node.lacks_model = false;
-    return p2pi_rounds_deliver(self, message->from);
+    return p2pi_delivery_from(self, message->from);
 }
 
 /* A neighbour that has ended gives no state, but its last vectors still count. */
@@ -321,7 +321,7 @@ take_bye(p2pi_machine *self, p2pi_node_message *message)
 
     if (p2pi_common_state_giver(self->common_state) == i) {
         p2pi_common_state_cancel(self->common_state, i);
-        p2pi_changes_apply(self, i, p2pi_rounds_deliver(self, i));
+        p2pi_changes_apply(self, i, p2pi_delivery_from(self, i));
     }
     return p2pi_ending_bye(self, message);
 }

@@ -1,5 +1,6 @@
 #include "core/node/protocol/recording.h"
 
+#include "core/base/clock.h"
 #include "core/base/fail.h"
 #include "core/base/text.h"
 #include "core/node/protocol/node_verdict.h"
@@ -496,4 +497,42 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
     p2pi_round_count_resume(&self->round_count, &self->node, missed);
     p2pi_optimality_resume(self->optimality);
     return P2P_OK;
+}
+
+void
+p2pi_recording_warning(p2pi_machine *self, int level)
+{
+    const char *warning = p2pi_engine_warning(self->engine);
+
+    if (warning != NULL)
+        p2pi_node_log(&self->node, level, "%s", warning);
+}
+
+double
+p2pi_recording_stopwatch(const p2pi_machine *self)
+{
+    return self->gauges != NULL ? p2pi_clock() - p2pi_engine_counts(self->engine).computing : 0;
+}
+
+/* With long vectors, this costs a third of a round. It gets at most 1 % of the time, if it takes more than 10 ms. */
+void
+p2pi_recording_consensus(p2pi_machine *self)
+{
+    if (self->gauges == NULL || !self->gauges->ticked)
+        return;
+    const double begun = p2pi_clock();
+    double seconds;
+
+    if (begun < self->gauges->rests_until)
+        return;
+    self->gauges->node.consensus = p2pi_engine_disagreement(self->engine);
+    if ((seconds = p2pi_clock() - begun) > 0.01)
+        self->gauges->rests_until = begun + 100 * seconds;
+}
+
+void
+p2pi_recording_decoded(p2pi_machine *self, double begun)
+{
+    if (self->gauges != NULL)
+        self->gauges->node.decode += p2pi_recording_stopwatch(self) - begun;
 }

@@ -18,5 +18,13 @@ p2p_waiting p2pi_recording_waiting(const p2pi_machine *self);
 void p2pi_recording_check(p2pi_machine *self);
 /** Returns true if the newest checkpoint is from a program with random gradients. */
 bool p2pi_recording_has_noise(const p2pi_machine *self);
+/** Log the new warning of the method, if it has one. */
+void p2pi_recording_warning(p2pi_machine *self, int level);
+/** A clock that stands still during gradients. It is only read for a health record. */
+double p2pi_recording_stopwatch(const p2pi_machine *self);
+/** The engine has worked on received vectors since this time of the stopwatch. */
+void p2pi_recording_decoded(p2pi_machine *self, double begun);
+/** Before a hop closes: measure the distance to the neighbours, if this is due. */
+void p2pi_recording_consensus(p2pi_machine *self);
 
 #endif

@@ -8,8 +8,8 @@
 #include "core/node/protocol/holding.h"
 #include "core/node/protocol/node_verdict.h"
 #include "core/node/protocol/noise_test.h"
+#include "core/node/protocol/opening.h"
 #include "core/node/protocol/recording.h"
-#include "core/node/protocol/rounds.h"
 #include "core/node/protocol/service.h"
 #include "core/node/protocol/start_model.h"
 #include "core/problem/problems.h"
@@ -230,7 +230,7 @@ begin(p2pi_machine *self, int joining, uint32_t round)
     p2pi_model_transfer_clear(self->model_transfer);
     P2P_TRY(p2pi_service_found(self));
     log_plan(self);
-    p2pi_rounds_start(self, joining);
+    p2pi_opening_begin(self, joining);
     p2pi_start_model_serve(self);
     return P2P_OK;
 }

@@ -7,7 +7,6 @@
 #include "core/node/protocol/recording.h"
 #include "core/node/protocol/requests.h"
 #include "core/node/protocol/round_ticks.h"
-#include "core/node/protocol/rounds.h"
 #include "core/node/protocol/service.h"
 #include "core/node/protocol/starting.h"
 #include "core/node/protocol/waits.h"
@@ -110,7 +109,7 @@ p2pi_machine_tick(p2pi_machine *self, double now)
     if (self->node.phase <= P2PI_RUNNING && !self->node.stays)
         p2pi_requests_tick(self, now >= self->clock.due);
     if (self->node.phase == P2PI_RUNNING && !self->node.stays)
-        p2pi_rounds_review_patience(self);
+        p2pi_patience_review(self->patience, self->inbox);
     if (now < self->clock.due || p2pi_machine_look(self).has_ended)
         return;
     if (now - self->clock.due > 1)

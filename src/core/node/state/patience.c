@@ -19,7 +19,7 @@ struct p2pi_patience {
     struct {
         double opened_at;
         uint64_t exchanges;
-        int has_answered; /* since the last call of p2pi_patience_ends. The clock is not exact while packets arrive */
+        int has_answered; /* since the last call of p2pi_patience_review. The clock is not exact while packets arrive */
     } of[];
 };
 
@@ -32,16 +32,13 @@ p2pi_patience_new(const p2pi_node_state *node)
 /* ---- hops */
 
 void
-p2pi_patience_listen(p2pi_patience *self)
+p2pi_patience_listen(p2pi_patience *self, const p2pi_inbox *inbox)
 {
     self->answered = NAN;
     self->listens = self->node->patient;
-}
-
-void
-p2pi_patience_open(p2pi_patience *self, size_t i)
-{
-    self->of[i].opened_at = fmin(self->began, self->node->now);
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (!p2pi_inbox_is_late(inbox, i))
+            self->of[i].opened_at = fmin(self->began, self->node->now);
 }
 
 double
@@ -93,24 +90,25 @@ measure(p2pi_patience *self, double seconds)
     self->usual += (seconds - self->usual) / self->count;
 }
 
-bool
-p2pi_patience_ends(p2pi_patience *self, int waits)
+void
+p2pi_patience_review(p2pi_patience *self, p2pi_inbox *inbox)
 {
     const double now = self->node->now;
 
     if (!self->listens)
-        return false;
+        return;
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (self->of[i].has_answered) {
             self->of[i].has_answered = 0;
             self->answered = fmin(self->answered, now);
             measure(self, now - self->of[i].opened_at);
         }
-    if (waits && now < p2pi_patience_deadline(self))
-        return false;
+    if (p2pi_inbox_waits(inbox, P2PI_NOBODY) && now < p2pi_patience_deadline(self))
+        return;
     self->began = now;
     self->listens = 0;
-    return true;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        p2pi_inbox_give_up(inbox, i);
 }
 
 /* ---- rounds */
@@ -120,6 +118,15 @@ p2pi_patience_catch_up(p2pi_patience *self, uint32_t round)
 {
     if (self->node->patient && round > self->next)
         self->next = round;
+}
+
+void
+p2pi_patience_follow_beat(p2pi_patience *self, p2pi_inbox *inbox, size_t i)
+{
+    if (!self->node->patient || !p2pi_inbox_has_beat(inbox, i))
+        return;
+    p2pi_inbox_give_up(inbox, i);
+    p2pi_patience_catch_up(self, (uint32_t)self->node->values->rounds);
 }
 
 uint32_t

@@ -10,29 +10,29 @@
 #ifndef P2PI_PATIENCE_H
 #define P2PI_PATIENCE_H
 
-#include "core/node/common/node_state.h"
+#include "core/node/common/inbox.h"
 
 typedef struct p2pi_patience p2pi_patience;
 
 p2pi_patience *p2pi_patience_new(const p2pi_node_state *node);
 
-/** A hop begins to listen. */
-void p2pi_patience_listen(p2pi_patience *self);
-/** This hop has opened an exchange with the neighbour. */
-void p2pi_patience_open(p2pi_patience *self, size_t i);
+/** A hop begins to listen. It opens an exchange with each neighbour that is not late. */
+void p2pi_patience_listen(p2pi_patience *self, const p2pi_inbox *inbox);
 /** Returns the time at which the round began that has opened the last exchange with the neighbour. */
 double p2pi_patience_opened_at(const p2pi_patience *self, size_t i);
 /** The hop has read all messages of the neighbour, which are of this round. */
 void p2pi_patience_answered(p2pi_patience *self, size_t i, uint32_t round);
 /** Returns the number of these answers of the neighbour. */
 uint64_t p2pi_patience_exchanges(const p2pi_patience *self, size_t i);
-/** Call this after packets have arrived. Returns true once in each hop: when it waits for nobody, or must give up. */
-bool p2pi_patience_ends(p2pi_patience *self, int waits);
+/** Call this after packets have arrived. It gives up the missing neighbours, if the hop has waited long enough. */
+void p2pi_patience_review(p2pi_patience *self, p2pi_inbox *inbox);
 /** Returns the time at which the hop gives up, or infinity. */
 double p2pi_patience_deadline(const p2pi_patience *self);
 
 /** Leave out the rounds before this one. Without patience, do nothing. */
 void p2pi_patience_catch_up(p2pi_patience *self, uint32_t round);
+/** A beat shows that the neighbour has completed all rounds (protocol/closing.h). The node then leaves out its own. */
+void p2pi_patience_follow_beat(p2pi_patience *self, p2pi_inbox *inbox, size_t i);
 /** Returns the number of rounds that the node leaves out, from its current round on. */
 uint32_t p2pi_patience_lag(const p2pi_patience *self);
 

@@ -1,0 +1,31 @@
+#include "core/node/protocol/duties.h"
+
+#include "core/node/protocol/changes.h"
+#include "core/node/protocol/ending.h"
+#include "core/node/protocol/recording.h"
+#include "core/node/protocol/service.h"
+#include "core/swarm/round_limit.h"
+
+/* Edges cannot be restored near the limit, so a service counts its rounds from the start again before it. */
+#define LAST_ROUND_OF_SESSION (P2PI_ENDLESS_ROUNDS - (1 << 22))
+
+/* The rows of the sites travel on the tree, at the pace of the checks. */
+bool
+p2pi_duties_after_hop(p2pi_machine *self)
+{
+    if (!self->node.values->is_service)
+        return true;
+    if (p2pi_link_state_renew_tree(self->link_state) && p2pi_provider_follow(self->provider))
+        p2pi_changes_weights(self);
+    if (self->optimality != NULL)
+        p2pi_recording_check(self);
+    if (p2pi_service_is_stuck(self))
+        p2pi_ending_restart(self, P2P_EDIVERGED, "the checks show no progress");
+    return !self->end.restarts;
+}
+
+bool
+p2pi_duties_before_round(p2pi_machine *self)
+{
+    return self->node.round < LAST_ROUND_OF_SESSION || !p2pi_ending_restart(self, P2P_OK, "its rounds are used up");
+}
