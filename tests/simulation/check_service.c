@@ -271,7 +271,7 @@ START_TEST(a_new_session_without_memory_ends_the_node)
         p2pi_machine *machine = machine_of(1);
         const double now = cluster_now(&sites.cluster);
 
-        ck_assert(p2pi_ending_restart(machine, P2P_OK, "a test"));
+        ck_assert(p2pi_ending_restart(machine, P2PI_RESTART_LAST_ROUND, "a test"));
         failing_memory_after(allocations);
         p2pi_machine_restart(machine, 1, now);
         failing_memory_after(-1);

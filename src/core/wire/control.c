@@ -169,8 +169,8 @@ p2pi_welcome_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_welcome *
 
 /* ---- payloads that end with a reason */
 
-enum { RUNNING = 1, LATER = 2 }; /* flags of a refusal */
-enum { FINAL = 128 };            /* flag in the first byte of a bye, which also has the end */
+enum { RUNNING = 1, LATER = 2 };   /* flags of a refusal */
+enum { RESETS = 64, FINAL = 128 }; /* flags in the first byte of a bye, which also has the end */
 
 static size_t
 write_reason(p2pi_writer *w, const uint8_t *start, const char *reason)
@@ -244,7 +244,7 @@ p2pi_bye_write(uint8_t *out, const p2pi_bye *bye)
 {
     p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
 
-    p2pi_write_uint(&w, (uint64_t)bye->end | (bye->final ? FINAL : 0), 1);
+    p2pi_write_uint(&w, (uint64_t)bye->end | (bye->final ? FINAL : 0) | (bye->resets ? RESETS : 0), 1);
     p2pi_write_uint(&w, (uint64_t)-bye->status, 1);
     return write_reason(&w, out, bye->reason);
 }
@@ -255,7 +255,8 @@ p2pi_bye_read(const uint8_t *bytes, size_t len, p2pi_bye *out)
     p2pi_reader r = p2pi_reader_of(bytes, len);
     const int end = (int)p2pi_read_uint(&r, 1);
 
-    out->end = end & ~FINAL;
+    out->end = end & ~(FINAL | RESETS);
+    out->resets = (end & RESETS) != 0;
     out->final = (end & FINAL) != 0;
     out->status = -(int)p2pi_read_uint(&r, 1);
     if (out->end > P2P_END_LEFT || out->status < P2P_EUSER)

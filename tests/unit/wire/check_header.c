@@ -244,9 +244,13 @@ START_TEST(refusals_and_byes_read_back)
     ck_assert(refusal.session == 5 && refusal.running && refusal.later && strcmp(refusal.reason, "no") == 0);
     ck_assert_uint_eq(refusal.left, 7);
     ck_fails(p2pi_refusal_read(bytes, 4, &refusal), P2P_EPROTO, "too short");
-    len = p2pi_bye_write(bytes, &(p2pi_bye){ 3, P2P_EDIVERGED, "bye", 1 });
+    len = p2pi_bye_write(bytes, &(p2pi_bye){ 3, P2P_EDIVERGED, "bye", 1, 0 });
     ck_ok(p2pi_bye_read(bytes, len, &bye));
     ck_assert(bye.end == 3 && bye.final && bye.status == P2P_EDIVERGED && strcmp(bye.reason, "bye") == 0);
+    ck_assert(!bye.resets);
+    len = p2pi_bye_write(bytes, &(p2pi_bye){ .end = 3, .resets = 1 });
+    ck_ok(p2pi_bye_read(bytes, len, &bye));
+    ck_assert(bye.end == 3 && bye.resets && !bye.final && bye.status == P2P_OK && p2pi_bye_is_failure(&bye));
     ck_fails(p2pi_bye_read(bytes, 1, &bye), P2P_EPROTO, "too short");
     bytes[0] = 50;
     ck_fails(p2pi_bye_read(bytes, len, &bye), P2P_EPROTO, "end 50");

@@ -381,7 +381,7 @@ p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t rou
 
     self->edges[i].leaving = bye->end == P2P_END_LEFT ? P2PI_LEAVES : P2PI_ENDS;
     self->edges[i].finished = (unsigned char)bye->final;
-    self->of[i].bye = (end_report){ bye->end, bye->status, bye->status == P2P_OK ? round : 0 };
+    self->of[i].bye = (end_report){ bye->end, bye->status, p2pi_bye_is_failure(bye) ? 0 : round };
     self->paused_at = NAN;
     if (bye->reason[0] && p2pi_doubted(self->node) > 0)
         snprintf(self->edges[i].why, P2PI_WHY, "it has ended, and claims \"%.170s\"", bye->reason);
@@ -389,7 +389,7 @@ p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t rou
         p2pi_members_explain(self, i, bye->reason);
     else
         p2pi_members_explain(self, i, bye->end == P2P_END_LEFT ? "it has left" : "it has ended");
-    if (self->edges[i].state == P2PI_ABSENT && self->node->phase == P2PI_RUNNING && bye->status != P2P_OK)
+    if (self->edges[i].state == P2PI_ABSENT && self->node->phase == P2PI_RUNNING && p2pi_bye_is_failure(bye))
         p2pi_node_log(self->node, P2P_LOG_WARNING, "node %u has given up: %s", self->node->near.peers[i],
                       self->edges[i].why);
     if (self->edges[i].state == P2PI_ABSENT)

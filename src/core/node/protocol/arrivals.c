@@ -248,7 +248,7 @@ changed(void *user, size_t i, p2pi_link_event event)
     if (self->cards != NULL && has_lost_key) /* seating.c has acted */
         return;
     /* Without cards, the other nodes learn of a removal only from this restart. */
-    if (has_lost_key && p2pi_ending_restart(self, P2P_EDIVERGED, "a key was removed"))
+    if (has_lost_key && p2pi_ending_restart(self, P2PI_RESTART_LOST_KEY, "a key was removed"))
         return;
     p2pi_handshake_connection(self->handshake, i, event);
     if (event == P2PI_LINK_UP || event == P2PI_LINK_DOWN)

@@ -10,8 +10,8 @@
 #include <math.h>
 #include <string.h>
 
-/* Seconds between a divergence of a service and its next attempt. The other nodes end their sessions meanwhile. */
-static const double divergence_pause = 2;
+/* Seconds between a reset of a service and its next attempt. The other nodes end their sessions meanwhile. */
+static const double reset_pause = 2;
 
 p2pi_machine_state
 p2pi_machine_look(const p2pi_machine *self)
@@ -126,9 +126,11 @@ p2pi_ending_answer(p2pi_machine *self, size_t i)
 static p2p_status
 failure_of(const p2pi_bye *bye, uint32_t sender)
 {
+    const p2p_status status = bye->resets ? P2P_EREFUSED : (p2p_status)bye->status;
+
     if (strncmp(bye->reason, "node ", 5) == 0)
-        return p2p_fail((p2p_status)bye->status, "%s", bye->reason);
-    return p2p_fail((p2p_status)bye->status, "node %u has ended the run, and claims \"%s\"", sender, bye->reason);
+        return p2p_fail(status, "%s", bye->reason);
+    return p2p_fail(status, "node %u has ended the run, and claims \"%s\"", sender, bye->reason);
 }
 
 /* The node keeps no packet after its end, so that its link can be closed. */
@@ -279,21 +281,20 @@ p2pi_machine_drain(const p2pi_machine *self, p2pi_drain *drain, double now)
 }
 
 bool
-p2pi_ending_restart(p2pi_machine *self, p2p_status cause, const char *why)
+p2pi_ending_restart(p2pi_machine *self, p2pi_restart_cause cause, const char *why)
 {
     const p2pi_node_state *node = &self->node;
-    const bool has_diverged = cause == P2P_EDIVERGED;
-    const p2pi_bye bye = { has_diverged ? P2P_END_FAILED : P2P_END_LEFT, cause, .reason = "it starts again" };
+    const bool resets = cause != P2PI_RESTART_LAST_ROUND && cause != P2PI_RESTART_REMOVAL;
+    const p2pi_bye bye = { resets ? P2P_END_FAILED : P2P_END_LEFT, .reason = "it starts again", .resets = resets };
     uint8_t bytes[P2PI_CONTROL_MAX];
 
     if (!node->is_founded || node->phase != P2PI_RUNNING)
         return false;
-    if (has_diverged)
+    if (resets)
         p2pi_service_doubt_model(self);
     if (p2pi_ending_requested(self) != P2P_END_NONE)
         return false;
-    p2pi_node_log(node, has_diverged ? P2P_LOG_WARNING : P2P_LOG_NOTICE, "the node starts again from its state: %s",
-                  why);
+    p2pi_node_log(node, resets ? P2P_LOG_WARNING : P2P_LOG_NOTICE, "the node starts again from its state: %s", why);
     p2pi_outbox_flush(self->outbox);
     for (size_t i = 0; i < node->near.degree; i++)
         if (node->sessions[i].greeted)
@@ -302,7 +303,7 @@ p2pi_ending_restart(p2pi_machine *self, p2p_status cause, const char *why)
     p2pi_node_enter(&self->node, P2PI_ENDED);
     self->node.graph.reached = 1; /* a mean of the program then waits for no other node */
     self->end.restarts = true;
-    self->restart_at = node->now + (has_diverged ? divergence_pause : 0);
+    self->restart_at = node->now + (resets ? reset_pause : 0);
     return true;
 }
 
@@ -317,7 +318,9 @@ p2pi_ending_ok(p2pi_machine *self, p2p_status status)
 {
     if (status == P2P_OK)
         return true;
-    if (status == P2P_EDIVERGED && (self->end.restarts || p2pi_ending_restart(self, status, p2p_last_error())))
+    if (status == P2P_EDIVERGED && self->end.restarts)
+        return false;
+    if (status == P2P_EDIVERGED && p2pi_ending_restart(self, P2PI_RESTART_DIVERGENCE, p2p_last_error()))
         return false;
     if (status == P2P_EDIVERGED && self->node.is_founded && self->node.phase == P2PI_RUNNING)
         p2pi_ending_finish(self, p2pi_ending_requested(self)); /* only this request has prevented the restart */
@@ -429,7 +432,7 @@ p2pi_ending_requested(const p2pi_machine *self)
 bool
 p2pi_ending_keeps_stop(const p2pi_machine *self)
 {
-    return !self->end.leaves && self->restart_at > 0 && self->node.now < self->restart_at + 2 * divergence_pause;
+    return !self->end.leaves && self->restart_at > 0 && self->node.now < self->restart_at + 2 * reset_pause;
 }
 
 /* Returns true if the round has waited for a neighbour for longer than this. */
@@ -532,11 +535,18 @@ p2pi_ending_has_served(const p2pi_machine *self)
     return self->end.serves && p2pi_members_live(self->members) == 0;
 }
 
+/* Returns true if the vectors of the sender may have spoilt the state of this node too. */
+static bool
+spoils(const p2pi_bye *bye)
+{
+    return bye->resets || bye->status == P2P_EDIVERGED;
+}
+
 /* Returns true if the bye claims that the run of all nodes is over before its last round. */
 static bool
 claims_early_end(const p2pi_machine *self, const p2pi_bye *bye, uint32_t round)
 {
-    return bye->status == P2P_EDIVERGED || bye->end == P2P_END_TOLERANCE ||
+    return spoils(bye) || bye->end == P2P_END_TOLERANCE ||
            (bye->end == P2P_END_ROUNDS && round < self->node.values->rounds);
 }
 
@@ -574,7 +584,7 @@ follow_restart(p2pi_machine *self, uint32_t sender)
     char why[40] = "";
 
     p2pi_text_append(why, sizeof why, "node %u asks for it", sender);
-    return p2pi_ending_restart(self, P2P_EDIVERGED, why);
+    return p2pi_ending_restart(self, P2PI_RESTART_NEIGHBOUR, why);
 }
 
 p2pi_change
@@ -589,8 +599,8 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
     if (p2pi_linger_awaits(self, message->from))
         send_bye_to(self, message->from);
     confirmed = p2pi_members_bye(self->members, message->from, &bye, message->header.round);
-    if (bye.status == P2P_EDIVERGED && edge->was_up && follow_restart(self, message->header.sender))
-        return P2PI_NO_CHANGE; /* its vectors have spoilt the state of this node too */
+    if (spoils(&bye) && edge->was_up && follow_restart(self, message->header.sender))
+        return P2PI_NO_CHANGE;
     if (self->node.stays) {
         p2pi_ending_review(self);
         return P2PI_NO_CHANGE;
@@ -600,26 +610,27 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
     /* If no round has a message, a neighbour can finish all of them while this node still agrees. */
     if (self->node.phase == P2PI_AGREEING && bye.end == P2P_END_ROUNDS)
         return P2PI_NO_CHANGE;
-    if (self->node.phase < P2PI_RUNNING && bye.status != P2P_OK && self->node.founds_once) {
+    if (self->node.phase < P2PI_RUNNING && p2pi_bye_is_failure(&bye) && self->node.founds_once) {
         failure_of(&bye, message->header.sender);
         p2pi_node_log(&self->node, P2P_LOG_WARNING, "%s; the service waits for its next start", p2p_last_error());
         return P2PI_NO_CHANGE;
     }
-    if (self->node.phase < P2PI_RUNNING && bye.status != P2P_OK && p2pi_joins_later(&self->node, message->from))
+    if (self->node.phase < P2PI_RUNNING && p2pi_bye_is_failure(&bye) && p2pi_joins_later(&self->node, message->from))
         return P2PI_NO_CHANGE;
     if (self->node.phase < P2PI_RUNNING && bye.end == P2P_END_LEFT && !has_missed_all_programs(self))
         return P2PI_NO_CHANGE;
-    if ((self->node.phase < P2PI_RUNNING && !confirmed) || (self->node.phase == P2PI_JOINING && bye.status != P2P_OK))
+    if ((self->node.phase < P2PI_RUNNING && !confirmed) ||
+        (self->node.phase == P2PI_JOINING && p2pi_bye_is_failure(&bye)))
         return P2PI_NO_CHANGE;
     if (confirmed && (bye.end == P2P_END_TOLERANCE || bye.end == P2P_END_ROUNDS))
         self->end.finisher = &self->node.near.peers[message->from];
     if (confirmed && bye.end == P2P_END_TOLERANCE)
         self->end.others_converged = true;
-    if (self->node.phase < P2PI_RUNNING && bye.status == P2P_OK)
+    if (self->node.phase < P2PI_RUNNING && !p2pi_bye_is_failure(&bye))
         p2pi_ending_finish(self, P2P_END_STOPPED);
-    else if (self->node.phase < P2PI_RUNNING || (bye.status == P2P_EDIVERGED && confirmed && !self->node.is_founded))
+    else if (self->node.phase < P2PI_RUNNING || (spoils(&bye) && confirmed && !self->node.is_founded))
         p2pi_ending_ok(self, failure_of(&bye, message->header.sender));
-    else if (bye.status == P2P_OK && bye.end != P2P_END_LEFT && (confirmed || trusts_one_neighbour(self)))
+    else if (!p2pi_bye_is_failure(&bye) && bye.end != P2P_END_LEFT && (confirmed || trusts_one_neighbour(self)))
         follow_end(self, message->header.round);
     /* The neighbour takes part as long as its queued vectors last. */
     if (self->node.phase == P2PI_RUNNING &&

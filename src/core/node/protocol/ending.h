@@ -6,13 +6,21 @@
 
 #define P2PI_ASK_FOR_MODEL "if other nodes have finished, ask one of them for the model"
 
+/** Why a service begins a new session. */
+typedef enum {
+    P2PI_RESTART_LAST_ROUND,
+    P2PI_RESTART_REMOVAL, /* from a seat. The cards tell the other nodes */
+    /* The other causes *reset* the service: all nodes in reach restart too, and begin at x_0. */
+    P2PI_RESTART_DIVERGENCE,
+    P2PI_RESTART_STALL,
+    P2PI_RESTART_LOST_KEY, /* a removal without seats */
+    P2PI_RESTART_NEIGHBOUR /* its bye resets the service */
+} p2pi_restart_cause;
+
 /** Report the end, send the bye, and stop all work, unless the node stays (linger.h). */
 void p2pi_ending_finish(p2pi_machine *self, p2p_end reason);
-/**
- * In the rounds of a founded service: end the session, and ask for a new one. Otherwise it returns false.
- * cause: P2P_OK, or P2P_EDIVERGED, which spreads to all nodes in reach, and makes them start from x_0.
- */
-bool p2pi_ending_restart(p2pi_machine *self, p2p_status cause, const char *why);
+/** In the rounds of a founded service: end the session, and ask for a new one. Otherwise it returns false. */
+bool p2pi_ending_restart(p2pi_machine *self, p2pi_restart_cause cause, const char *why);
 /** Returns true for P2P_OK. Any other status ends the run or the session, with the message in p2p_last_error(). */
 bool p2pi_ending_ok(p2pi_machine *self, p2p_status status);
 

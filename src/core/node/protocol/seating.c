@@ -58,7 +58,7 @@ apply_cards(p2pi_machine *self)
             apply_card(self, seat);
     }
     if (p2pi_card_exchange_removals(self->cards) > removals)
-        p2pi_ending_restart(self, P2P_OK, "a member was removed");
+        p2pi_ending_restart(self, P2PI_RESTART_REMOVAL, "a member was removed");
     return P2P_OK;
 }
 

@@ -8,6 +8,9 @@
 #include <time.h>
 #include <unistd.h>
 
+/* Hops without a good model before the first restart for a stall. A guess, not a derived bound. */
+enum { STALL_HOPS = 1000 };
+
 /* ---- the file */
 
 static void
@@ -259,14 +262,13 @@ p2pi_service_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
 bool
 p2pi_service_is_stuck(p2pi_machine *self)
 {
-    enum { FIRST_HOPS = 1000 };
     const bool follows_divergence = self->service.state.members == 0 && self->service.stuck_after == 0;
     const bool may_drift = (self->plan.facts & P2PI_RUN_PROGRAM) && !follows_divergence;
 
     self->service.vain_hops++;
     if (may_drift || !self->plan.is_exact || self->node.tree.parent != P2PI_NOBODY)
         return false;
-    if (self->service.vain_hops < FIRST_HOPS + 2 * self->service.stuck_after ||
+    if (self->service.vain_hops < STALL_HOPS + 2 * self->service.stuck_after ||
         !p2pi_optimality_verdict(self->optimality).found.has_stalled)
         return false;
     self->service.stuck_after = self->service.vain_hops;
