@@ -641,16 +641,6 @@ start_averaging(cluster *nodes, p2p_swarm *swarm, size_t count)
     }
 }
 
-static void
-average_for(cluster *nodes, double seconds)
-{
-    const double until = cluster_wake(nodes, 0, cluster_now(nodes) + seconds);
-    size_t rank;
-
-    while (cluster_now(nodes) < until)
-        ck_ok(p2p_simulator_step(nodes->simulator, &rank));
-}
-
 /* Three nodes begin again with their inputs, while the fourth one has the old average. */
 START_TEST(an_average_survives_a_restart_during_a_partition)
 {
@@ -664,7 +654,7 @@ START_TEST(an_average_survives_a_restart_during_a_partition)
     ck_ok(p2p_swarm_set(swarm, "return-timeout", "20"));
     ck_ok(p2p_swarm_set(swarm, "connect-timeout", "300"));
     start_averaging(&nodes, swarm, 4);
-    average_for(&nodes, SOON);
+    ck_ok(cluster_run_for(&nodes, NULL, NULL, SOON));
     p2pi_sim *network = nodes.node[3]->driver.simulated.network;
     const double of_all = averages[0];
 
@@ -672,10 +662,10 @@ START_TEST(an_average_survives_a_restart_during_a_partition)
     for (size_t rank = 0; rank < 3; rank++)
         cluster_kill(&nodes, rank);
     start_averaging(&nodes, swarm, 3);
-    average_for(&nodes, SOON);
+    ck_ok(cluster_run_for(&nodes, NULL, NULL, SOON));
     ck_assert_double_ne_tol(averages[0], of_all, 0.01);
     p2pi_sim_side(network, 3, 0);
-    average_for(&nodes, SOON);
+    ck_ok(cluster_run_for(&nodes, NULL, NULL, SOON));
     for (size_t rank = 0; rank < 4; rank++)
         ck_assert_double_eq_tol(averages[rank], of_all, 1e-5);
     cluster_close(&nodes);

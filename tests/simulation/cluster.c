@@ -50,6 +50,23 @@ cluster_wake(cluster *self, size_t site, double time)
 }
 
 p2p_status
+cluster_run_for(cluster *self, cluster_program *program, void *user, double seconds)
+{
+    const double until = cluster_wake(self, 0, cluster_now(self) + seconds);
+    size_t site;
+
+    while (cluster_now(self) < until) {
+        const p2p_status st = p2p_simulator_step(self->simulator, &site);
+
+        if (st != P2P_OK) /* the clock stands still while no site runs */
+            return st == P2P_ETIMEDOUT ? P2P_OK : st;
+        if (program != NULL)
+            P2P_TRY(program(user, site));
+    }
+    return P2P_OK;
+}
+
+p2p_status
 cluster_run(cluster *self, cluster_program *program, void *user, double seconds)
 {
     const double deadline = cluster_now(self) + seconds;

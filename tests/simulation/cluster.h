@@ -36,6 +36,8 @@ p2p_status cluster_describe(p2p_swarm **out, size_t count, const char *const *ke
 double cluster_now(const cluster *self);
 /** Call the program of a site at this time, and return the time. INFINITY: never. */
 double cluster_wake(cluster *self, size_t site, double time);
+/** Let this time pass. The nodes may still run afterwards. program may be NULL. */
+p2p_status cluster_run_for(cluster *self, cluster_program *program, void *user, double seconds);
 /** Run the programs until no event is left. It fails if nodes are still running after `seconds`. */
 p2p_status cluster_run(cluster *self, cluster_program *program, void *user, double seconds);
 

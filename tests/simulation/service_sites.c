@@ -110,24 +110,23 @@ service_has_optimum(const service *self)
     return true;
 }
 
+static p2p_status
+watch_site(void *user, size_t rank)
+{
+    const service *self = user;
+
+    if (self->failure[0] != '\0')
+        return p2p_fail(P2P_EPROTO, "%s", self->failure);
+    if (service_has(self, rank) && p2p_node_end(self->cluster.node[rank]) != P2P_END_NONE)
+        return p2p_fail(P2P_EPROTO, "site %zu has ended: %s", rank,
+                        p2pi_machine_look(self->cluster.node[rank]->driver.machine).message);
+    return P2P_OK;
+}
+
 p2p_status
 service_run(service *self, double seconds)
 {
-    const double until = cluster_wake(&self->cluster, 0, cluster_now(&self->cluster) + seconds);
-    size_t rank;
-
-    while (cluster_now(&self->cluster) < until) {
-        const p2p_status st = p2p_simulator_step(self->cluster.simulator, &rank);
-
-        if (st != P2P_OK) /* the clock stands still while no site runs */
-            return st == P2P_ETIMEDOUT ? P2P_OK : st;
-        if (self->failure[0] != '\0')
-            return p2p_fail(P2P_EPROTO, "%s", self->failure);
-        if (service_has(self, rank) && p2p_node_end(self->cluster.node[rank]) != P2P_END_NONE)
-            return p2p_fail(P2P_EPROTO, "site %zu has ended: %s", rank,
-                            p2pi_machine_look(self->cluster.node[rank]->driver.machine).message);
-    }
-    return P2P_OK;
+    return cluster_run_for(&self->cluster, watch_site, self, seconds);
 }
 
 p2p_status
