@@ -18,9 +18,7 @@ enum {
     P2PI_PROBLEM_WHOLE = 8,   /* depends on the rows of the whole set: not for nodes with data of their own */
     P2PI_PROBLEM_LINEAR = 16, /* the scores are products of x with the rows, so zeros of sparse rows cost nothing */
     P2PI_PROBLEM_SMOOTH = 32, /* f is convex, and its Hessian is continuous and bounded */
-    P2PI_PROBLEM_PIECEWISE = 64,  /* f is convex, and its Hessian is bounded but jumps */
-    P2PI_PROBLEM_NONCONVEX = 128, /* with its default options. The flag is known only with the data */
-    P2PI_PROBLEM_AVERAGE = 256,   /* it will have the flag P2P_PROBLEM_ZERO */
+    P2PI_PROBLEM_PIECEWISE = 64, /* f is convex, and its Hessian is bounded but jumps */
 };
 
 /** The link function of a regression. It decides how much weight an offset gives to its row. */
@@ -35,6 +33,7 @@ typedef enum { P2PI_NO_LINK, P2PI_IDENTITY_LINK, P2PI_LOG_LINK, P2PI_LOGIT_LINK 
 typedef struct {
     p2p_entry entry;
     unsigned traits;
+    unsigned flags;          /* P2P_PROBLEM_* that are expected before the data are known. `open` begins with them */
     unsigned auxiliaries;    /* a bit for each kind of number that it takes from the rows (tables/data/records.h) */
     p2pi_link_function link; /* each problem that takes offsets has one */
     size_t state_size;       /* of the instance's own part; starts with the parameter struct (entry.param_size) */

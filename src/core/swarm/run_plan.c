@@ -35,6 +35,14 @@ fact(unsigned bit, bool holds)
 }
 
 static unsigned
+facts_of_flags(unsigned flags)
+{
+    return fact(RUN(GAME), flags & P2P_PROBLEM_GAME) | fact(RUN(AVERAGE), flags & P2P_PROBLEM_ZERO) |
+           fact(RUN(NETWORK), flags & P2P_PROBLEM_NETWORK) | fact(RUN(NONCONVEX), flags & P2P_PROBLEM_NONCONVEX) |
+           fact(RUN(UPDATES), flags & P2P_PROBLEM_UPDATES);
+}
+
+static unsigned
 facts_of(const p2pi_description *v, const p2p_problem *problem)
 {
     const unsigned keys = fact(RUN(TOLERATE), v->tolerate > 0) | fact(RUN(SEATS), v->seats > 0) |
@@ -45,11 +53,7 @@ facts_of(const p2pi_description *v, const p2p_problem *problem)
     if (problem == NULL)
         return keys;
     return keys | fact(RUN(PROGRAM), !p2pi_problem_is_built_in(problem)) |
-           fact(RUN(LOCAL), p2p_local_table(problem) != NULL) | fact(RUN(GAME), problem->flags & P2P_PROBLEM_GAME) |
-           fact(RUN(AVERAGE), problem->flags & P2P_PROBLEM_ZERO) |
-           fact(RUN(NETWORK), problem->flags & P2P_PROBLEM_NETWORK) |
-           fact(RUN(NONCONVEX), problem->flags & P2P_PROBLEM_NONCONVEX) |
-           fact(RUN(UPDATES), problem->flags & P2P_PROBLEM_UPDATES);
+           fact(RUN(LOCAL), p2p_local_table(problem) != NULL) | facts_of_flags(problem->flags);
 }
 
 bool
@@ -462,19 +466,11 @@ wants_checks(const p2pi_description *v, bool is_exact)
 }
 
 /* Sites with their own tables have no problem until they have pooled their columns. */
-static unsigned
-expected_facts(const p2p_spec *problem)
-{
-    const p2pi_problem_vt *row = (const p2pi_problem_vt *)problem->row;
-
-    return fact(RUN(NONCONVEX), row->traits & P2PI_PROBLEM_NONCONVEX) |
-           fact(RUN(AVERAGE), row->traits & P2PI_PROBLEM_AVERAGE);
-}
-
 bool
 p2pi_plan_expects_state(const p2pi_description *v, const p2p_problem *problem, unsigned more_facts)
 {
-    const unsigned expected = problem == NULL ? expected_facts(&v->problem) : 0;
+    const p2pi_problem_vt *row = (const p2pi_problem_vt *)v->problem.row;
+    const unsigned expected = problem == NULL ? facts_of_flags(row->flags) : 0;
     const unsigned facts = facts_of(v, problem) | expected | more_facts;
     const bool is_exact = (v->method.traits & (P2P_SPEC_EXACT | P2P_SPEC_EXACT_IF_LOSSLESS)) && !(facts & RUN(NOISY));
 

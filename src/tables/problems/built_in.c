@@ -172,6 +172,7 @@ open_built_in(p2p_problem *self)
     } else if (self->data != NULL && !(traits & P2PI_PROBLEM_VALUES)) {
         return p2p_fail(P2P_EINVAL, "draws its own data: expected no data set");
     }
+    self->flags |= self->vt->flags;
     P2P_TRY(self->vt->open(self));
     self->has_raw_columns = self->data != NULL && has_raw_columns(self);
     if (isinf(self->weight)) /* the total of rows is 0: not known */

@@ -41,7 +41,6 @@ consensus_open(p2p_problem *self)
     const consensus_param *s = self->state;
     size_t dim = s->dim == P2P_AUTO_INT ? DIM_DEFAULT : (size_t)s->dim;
 
-    self->flags |= P2P_PROBLEM_ZERO;
     if (self->data != NULL) {
         P2P_TRY(check_rows(self, s->dim));
         dim = row_width(self->data);
@@ -85,7 +84,8 @@ static const p2p_option consensus_options[] = {
 const p2pi_problem_vt p2pi_problem_consensus = {
     .entry = { "consensus", "f = 0: agree on the mean of random starting points, or of the rows of a file",
                "DeGroot, JASA 1974", consensus_options, sizeof(consensus_param) },
-    .traits = P2PI_PROBLEM_VALUES | P2PI_PROBLEM_AVERAGE,
+    .traits = P2PI_PROBLEM_VALUES,
+    .flags = P2P_PROBLEM_ZERO,
     .state_size = sizeof(consensus_param),
     .open = consensus_open,
     .value = consensus_value,

@@ -490,7 +490,8 @@ linear_open(p2p_problem *self)
     s->weights = self->data->auxiliary[P2PI_WEIGHTS];
     s->offsets = self->data->auxiliary[P2PI_OFFSETS];
     s->a.ones = (int)s->param.intercept;
-    self->flags |= model_of(self)->regular == REGULAR_NONCONVEX && s->param.lambda > 0 ? P2P_PROBLEM_NONCONVEX : 0;
+    if (s->param.lambda == 0)
+        self->flags &= ~(unsigned)P2P_PROBLEM_NONCONVEX;
     self->flags |= s->param.intercept && is_strict(self) ? P2P_PROBLEM_STRICT : 0;
     if ((self->flags & P2P_PROBLEM_STRICT) && self->vt->intercept_curvature != NULL) {
         self->intercept.count = 1;
@@ -568,6 +569,7 @@ static const p2p_option svm_options[] = { { "gamma", P2P_OPT_REAL, "0.5", "(0", 
     const p2pi_problem_vt p2pi_problem_##id = {                                                                      \
         .entry = { name_, help_, source_, options_, sizeof(linear_param) },                                          \
         .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_LINEAR | (traits_),                                               \
+        .flags = regular_ == REGULAR_NONCONVEX ? P2P_PROBLEM_NONCONVEX : 0,                                          \
         .link = link_,                                                                                               \
         .auxiliaries = 1 << P2PI_WEIGHTS | 1 << P2PI_OFFSETS | (more_),                                              \
         .state_size = sizeof(linear),                                                                                \
@@ -603,7 +605,7 @@ MEMBER(logistic, "logistic", "logistic regression of two classes + lambda/2 |x|^
        P2PI_PROBLEM_SMOOTH);
 MEMBER(logistic_nc, "logistic-nc", "logistic regression + nonconvex lambda sum x^2/(1+x^2)",
        "Antoniadis, Gijbels, Nikolova, AISM 2011", nonconvex_options, linear_accuracy, &p2pi_loss_logistic,
-       REGULAR_NONCONVEX, 0, P2PI_LOGIT_LINK, P2PI_PROBLEM_NONCONVEX);
+       REGULAR_NONCONVEX, 0, P2PI_LOGIT_LINK, 0);
 MEMBER(svm, "svm", "support vector machine with a smoothed hinge + lambda/2 |x|^2",
        "Shalev-Shwartz, Zhang, JMLR 2013", svm_options, linear_accuracy, &p2pi_loss_hinge, REGULAR_L2, 0,
        P2PI_IDENTITY_LINK, P2PI_PROBLEM_PIECEWISE);

@@ -135,7 +135,6 @@ matfac_open(p2p_problem *self)
     matfac *s = self->state;
 
     s->k = (size_t)s->param.rank;
-    self->flags |= P2P_PROBLEM_NONCONVEX;
     if (s->param.rows == 0 || s->param.cols == 0)
         return p2p_fail(P2P_EINVAL,
                         "rows=%" PRId64 ", cols=%" PRId64 ": expected the matrix's numbers of rows and columns",
@@ -160,7 +159,8 @@ static const p2p_option options[] = {
 const p2pi_problem_vt p2pi_problem_matfac = {
     .entry = { "matfac", "matrix factorisation: U V' equals the cells that are known + lambda/2 (|U|^2 + |V|^2)",
                "Koren, Bell, Volinsky, IEEE Computer 2009", options, sizeof(matfac_param) },
-    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_NONCONVEX,
+    .traits = P2PI_PROBLEM_DATA,
+    .flags = P2P_PROBLEM_NONCONVEX,
     .state_size = sizeof(matfac),
     .open = matfac_open,
     .value = matfac_value,

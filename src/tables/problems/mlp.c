@@ -163,7 +163,6 @@ mlp_open(p2p_problem *self)
 {
     mlp *s = self->state;
 
-    self->flags |= P2P_PROBLEM_NONCONVEX;
     self->flags |= s->param.squares ? 0 : P2P_PROBLEM_NETWORK; /* squares have the scale of the labels */
     s->net.rows = &self->data->rows;
     s->net.tanh = (int)s->param.tanh;
@@ -195,7 +194,8 @@ static const p2p_option mlp_options[] = {
 const p2pi_problem_vt p2pi_problem_mlp = {
     .entry = { "mlp", "fully connected network of any depth + lambda/2 |W|^2", "Glorot, Bengio, AISTATS 2010",
                mlp_options, sizeof(mlp_param) },
-    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_NONCONVEX,
+    .traits = P2PI_PROBLEM_DATA,
+    .flags = P2P_PROBLEM_NONCONVEX,
     .state_size = sizeof(mlp),
     .open = mlp_open,
     .describe = mlp_describe,

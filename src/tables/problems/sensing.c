@@ -194,7 +194,8 @@ sensing_open(p2p_problem *self)
 
     s->p = s->param.rows > 0 ? (size_t)s->param.rows : (size_t)sqrt((double)entries);
     s->k = (size_t)s->param.rank;
-    self->flags |= s->param.full ? 0 : P2P_PROBLEM_NONCONVEX;
+    if (s->param.full)
+        self->flags &= ~(unsigned)P2P_PROBLEM_NONCONVEX;
     if (s->p == 0 || entries % s->p != 0 || (s->param.rows == 0 && entries != s->p * s->p))
         return p2p_fail(P2P_EINVAL, "rows=%zu: samples of %zu entries are not matrices of %zu rows",
                         (size_t)s->param.rows, entries, s->p);
@@ -227,7 +228,8 @@ static const p2p_option options[] = {
 const p2pi_problem_vt p2pi_problem_sensing = {
     .entry = { "sensing", "low-rank matrix X from inner products, as U V' or itself",
                "Burer, Monteiro, Math. Programming 2003", options, sizeof(sensing_param) },
-    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_NONCONVEX,
+    .traits = P2PI_PROBLEM_DATA,
+    .flags = P2P_PROBLEM_NONCONVEX,
     .state_size = sizeof(sensing),
     .open = sensing_open,
     .value = sensing_value,
