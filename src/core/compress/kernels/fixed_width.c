@@ -128,7 +128,7 @@ pack_bytes(uint8_t *at, const uint32_t *symbol, size_t n, unsigned width)
     uint8_t byte[P2PI_CHUNK];
 
     for (size_t i = 0; i < n; i += P2PI_CHUNK) {
-        size_t part = n - i < P2PI_CHUNK ? n - i : P2PI_CHUNK;
+        size_t part = p2pi_chunk_length(n, i);
 
         p2pi_bytes_narrow(symbol + i, part, byte);
         at = p2pi_bytes_pack(at, byte, part, width);
@@ -143,7 +143,7 @@ unpack_bytes(const uint8_t *bytes, size_t len, size_t n, unsigned width, uint32_
     uint8_t byte[P2PI_CHUNK];
 
     for (size_t i = 0; i < n; i += P2PI_CHUNK) {
-        size_t part = n - i < P2PI_CHUNK ? n - i : P2PI_CHUNK, begin = i / 8 * width;
+        size_t part = p2pi_chunk_length(n, i), begin = i / 8 * width;
 
         if (width < 8)
             p2pi_bytes_unpack(bytes + begin, len - begin, part, width, byte);
@@ -179,7 +179,7 @@ p2pi_fixed_narrow(uint8_t *bytes, size_t n, unsigned from, unsigned to)
     uint8_t *end = bytes;
 
     for (size_t at = 0; at < n; at += P2PI_CHUNK) {
-        size_t part = n - at < P2PI_CHUNK ? n - at : P2PI_CHUNK, begin = at / 8 * from;
+        size_t part = p2pi_chunk_length(n, at), begin = at / 8 * from;
 
         p2pi_fixed_unpack(bytes + begin, all - begin, part, from, symbol);
         end = p2pi_fixed_pack(end, symbol, part, to);

@@ -65,7 +65,7 @@ p2pi_inspection_of(p2p_view x, p2pi_norm norm)
     p2pi_inspection s = { norm, 0, { 0 } };
 
     for (size_t at = 0; at < x.dim; at += P2PI_CHUNK)
-        p2pi_inspection_add(&s, p2pi_subview(x, at, x.dim - at < P2PI_CHUNK ? x.dim - at : P2PI_CHUNK));
+        p2pi_inspection_add(&s, p2pi_subview(x, at, p2pi_chunk_length(x.dim, at)));
     return s;
 }
 

@@ -80,8 +80,9 @@ p2pi_reals_store(p2pi_real format, p2p_view x, uint8_t *bytes)
         store_part(format, x, bytes);
         return x.dim;
     }
-    for (size_t at = 0, n; at < x.dim; at += n) {
-        p2p_view part = p2pi_subview(x, at, n = x.dim - at < P2PI_CHUNK ? x.dim - at : P2PI_CHUNK);
+    for (size_t at = 0; at < x.dim; at += P2PI_CHUNK) {
+        const size_t n = p2pi_chunk_length(x.dim, at);
+        p2p_view part = p2pi_subview(x, at, n);
 
         if (type != x.type) {
             p2p_vec converted = p2pi_chunk_vec(&chunk, n, type);
@@ -155,7 +156,7 @@ p2pi_reals_first_bad(p2pi_real format, const uint8_t *bytes, size_t count, p2p_d
     for (size_t at = 0, n; at < count; at += n) {
         size_t bad;
 
-        n = count - at < P2PI_CHUNK ? count - at : P2PI_CHUNK;
+        n = p2pi_chunk_length(count, at);
         bad = first_bad_of_part(format, bytes + at * p2pi_real_bytes(format), n, type);
         if (bad < n)
             return at + bad;

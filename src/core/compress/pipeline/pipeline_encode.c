@@ -63,7 +63,7 @@ encode_at_once(p2pi_pipeline_work *p, p2p_view x, uint8_t *buf, size_t *len)
     p2pi_pipeline_content m = { p->flags, x.dim, x.dim, p2pi_quantiser_scales(p->q, x.dim), x };
     p2pi_inspection inspection = { p->q->norm, 0, { 0 } };
 
-    if (p2pi_scan(p2pi_subview(x, 0, x.dim < P2PI_CHUNK ? x.dim : P2PI_CHUNK)) != 0 ||
+    if (p2pi_scan(p2pi_subview(x, 0, p2pi_chunk_length(x.dim, 0))) != 0 ||
         !p2pi_pipeline_write_fields(p, &m, x.dim, &inspection, buf, len))
         return false;
     p->q->norm_found = p2pi_inspection_result(&inspection, x);
