@@ -45,6 +45,7 @@ typedef struct {
     uint32_t limit;         /* maximum number of rounds, also if the swarm key is auto */
     int no_better;          /* 0, P2P_LIKE_START or P2P_LIKE_CONSTANT */
     int has_stalled;        /* 1: no progress in the last third of the run. 2: rounding is known to be the cause */
+    int is_too_short;       /* 1: a robust run has ended before it could measure the movement of its model */
     char layer[32];         /* name of the layer with the largest residual; "": the vector was measured as a whole */
     uint32_t sites;         /* of the swarm. Empty seats do not count */
     uint32_t missing_count; /* sites that the result does not include. It is 0 until the run has ended */

@@ -42,7 +42,9 @@ run_is_far(const run_outcome *o)
 bool
 run_drifts(const run_outcome *o)
 {
-    return o->last.verdict.measure == P2P_MEASURE_NONE && o->last.verdict.figure > 0;
+    const p2p_verdict *v = &o->last.verdict;
+
+    return v->measure == P2P_MEASURE_NONE && (v->is_too_short || v->figure > 0);
 }
 
 int

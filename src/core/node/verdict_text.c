@@ -105,7 +105,7 @@ p2p_verdict_text(const p2p_verdict *self)
         APPEND(text, ": relative residual %.3g (no bound on the error)", self->figure);
     else if (self->measure == P2P_MEASURE_NEWTON)
         APPEND(text, ": estimated relative error %.3g", self->figure);
-    else if (self->outcome == P2P_NOT_CONVERGED && isinf(self->figure))
+    else if (self->outcome == P2P_NOT_CONVERGED && self->is_too_short)
         APPEND(text, ": a robust run needs 500 rounds to show that its model has settled");
     else if (self->outcome == P2P_NOT_CONVERGED && self->figure > 0)
         APPEND(text,

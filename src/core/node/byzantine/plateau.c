@@ -34,6 +34,7 @@ struct p2pi_plateau {
     uint32_t round;   /* the last of them */
     double farthest;  /* distance from the anchor in this window */
     double movement;
+    bool has_movement;
     double squares[2]; /* the mean of |x|^2 in each half of the span */
     double gain;       /* at the beginning of the steady windows */
     uint32_t steady;   /* their number */
@@ -50,7 +51,7 @@ p2pi_plateau_new(const p2pi_node_state *node, size_t dim)
 
     if (entries == NULL || counts == NULL)
         return NULL;
-    return P2PI_COMPONENT(p2pi_plateau, node, .entries = entries, .counts = counts, .movement = INFINITY);
+    return P2PI_COMPONENT(p2pi_plateau, node, .entries = entries, .counts = counts);
 }
 
 /* ---- the own model */
@@ -69,8 +70,10 @@ watch_window(p2pi_plateau *self, p2p_view x)
     self->farthest = fmax(self->farthest, sqrt(squares));
     if (self->round % WINDOW != 0)
         return;
-    if (self->watched > WINDOW)
+    if (self->watched > WINDOW) {
         self->movement = self->farthest > 0 ? self->farthest / p2p_vec_norm2(x) : 0;
+        self->has_movement = true;
+    }
     self->farthest = 0;
     for (size_t k = 0; k < x.dim; k++)
         self->entries[k].anchor = p2p_vec_get(x, k);
@@ -171,13 +174,17 @@ p2pi_plateau_note_gain(p2pi_plateau *self, double gain)
 bool
 p2pi_plateau_is_reached(const p2pi_plateau *self)
 {
-    return self->movement <= resting || self->has_fixed_mean || self->steady >= STEADY_WINDOWS;
+    const bool rests = self->has_movement && self->movement <= resting;
+
+    return rests || self->has_fixed_mean || self->steady >= STEADY_WINDOWS;
 }
 
-double
-p2pi_plateau_movement(const p2pi_plateau *self)
+bool
+p2pi_plateau_movement(const p2pi_plateau *self, double *out)
 {
-    return self->movement;
+    if (self->has_movement)
+        *out = self->movement;
+    return self->has_movement;
 }
 
 /* ---- votes */

@@ -40,7 +40,7 @@ uint32_t p2pi_plateau_count(const p2pi_plateau *self);
 
 /** Returns true if the model of this node is on a plateau. The votes do not count. */
 bool p2pi_plateau_is_reached(const p2pi_plateau *self);
-/** The movement of the model in the last 250 rounds that were measured, divided by its length. INFINITY: none were. */
-double p2pi_plateau_movement(const p2pi_plateau *self);
+/** The movement of the model in the last 250 measured rounds, divided by its length. Returns false if there are none. */
+bool p2pi_plateau_movement(const p2pi_plateau *self, double *out);
 
 #endif

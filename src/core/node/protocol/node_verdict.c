@@ -381,7 +381,7 @@ p2pi_machine_verdict(const p2pi_machine *self)
     if (self->plateau != NULL)
         v.limit = (uint32_t)self->plan.rounds;
     if (still_drifts(self))
-        v.figure = p2pi_plateau_movement(self->plateau);
+        v.is_too_short = !p2pi_plateau_movement(self->plateau, &v.figure);
     if (v.measure == P2P_MEASURE_NONE)
         return v;
     v.figure = found.figure;
