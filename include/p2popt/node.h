@@ -228,6 +228,9 @@ enum { P2P_LOG_ERROR, P2P_LOG_WARNING, P2P_LOG_NOTICE, P2P_LOG_DEBUG };
 /** An event for the log: one line without a newline, and a level P2P_LOG_*. Called on the node's thread. */
 typedef void p2p_log_fn(void *user, int level, size_t rank, const char *line);
 
+/** The start of a node has failed with this error. The node will now try for up to 10 s to notify its neighbours. */
+typedef void p2p_withdraw_fn(void *user, const char *error);
+
 /**
  * Returns the reply to p2p_swarm_ask (health.h): text from malloc, or NULL for no reply.
  * Called on the node's thread, a few times a second at most.
@@ -312,14 +315,15 @@ typedef struct {
      * NULL: `checkpoint`. Without a folder, a restart of all nodes founds the service again. Other runs ignore it.
      */
     const char *state_folder;
-    int allow_missing; /* 1: in a service, the partial result of a minority is a good model too */
+    int allow_missing;            /* 1: in a service, the partial result of a minority is a good model too */
+    p2p_withdraw_fn *on_withdraw; /* NULL: on_log gets the error */
 } p2p_node_config;
 
 /**
  * Make a node: check everything, read its data, build the method, bind the socket.
  *
- * It calls no callback. If the host name of the endpoint has no address yet, the running node waits for one, for up to
- * connect-timeout. After an error, it tries for up to 10 s to notify the neighbours. See "Waits" in p2popt-node(1).
+ * If the host name of the endpoint has no address yet, the running node waits for one, for up to connect-timeout. It
+ * calls no callback, except on_withdraw after an error. See "Waits" in p2popt-node(1).
  * @return P2P_OK; P2P_EINVAL, P2P_EPARSE, P2P_ENOTSUP (the message names the value and what is allowed); P2P_EIO
  *         (data, address in use); P2P_ENOMEM.
  */

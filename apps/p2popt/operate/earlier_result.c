@@ -1,10 +1,10 @@
 #include "operate/earlier_result.h"
 
+#include "common/json_output.h"
 #include "common/output_file.h"
 #include "run/coefficient_table.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -38,8 +38,8 @@ move(const char *folder, const char *aside, const char *name)
 p2p_status
 earlier_result_keep(const char *folder, size_t rank)
 {
-    char vector[NAME_SIZE], curve[NAME_SIZE], aside[FOLDER_SIZE];
-    const char *const of_run[] = { "model.json", "model.npz", COEFFICIENT_FILE, curve, vector, NULL };
+    char vector[NAME_SIZE], curve[NAME_SIZE], owner[NAME_SIZE], aside[FOLDER_SIZE];
+    const char *const of_run[] = { "model.json", "model.npz", COEFFICIENT_FILE, curve, owner, vector, NULL };
     const char *const of_study[] = { "model.json", COEFFICIENT_FILE, "models",     "table1.csv",
                                      "tests.csv",  "study.yaml",     "study.json", NULL };
     const bool is_study = has_file(folder, "study.json");
@@ -47,6 +47,7 @@ earlier_result_keep(const char *folder, size_t rank)
 
     snprintf(vector, sizeof vector, "node-%zu.npy", rank);
     snprintf(curve, sizeof curve, "node-%zu.jsonl", rank);
+    snprintf(owner, sizeof owner, "node-%zu.owner", rank);
     if (!is_study && !has_file(folder, vector))
         return P2P_OK;
     do
@@ -57,4 +58,47 @@ earlier_result_keep(const char *folder, size_t rank)
         P2P_TRY(move(folder, aside, *name));
     fprintf(stderr, "p2popt node: the earlier result is now in %s\n", aside);
     return P2P_OK;
+}
+
+/* These settings say what the model is. Others, such as the members and their endpoints, change while a service runs. */
+static json_t *
+owner_json(size_t rank, const p2p_swarm *swarm)
+{
+    static const char *const keys[] = { "name", "problem", "data", "shard", "seed" };
+    json_t *owner = json_pack("{s:o}", "key", json_text(p2p_swarm_public_key(swarm, rank)));
+
+    for (size_t k = 0; k < sizeof keys / sizeof *keys; k++)
+        json_object_set_new(owner, keys[k], json_text(p2p_swarm_get(swarm, keys[k])));
+    return owner;
+}
+
+bool
+earlier_result_has_owner(const char *folder, size_t rank, const p2p_swarm *swarm)
+{
+    char path[PATH_SIZE];
+
+    snprintf(path, sizeof path, "%s/node-%zu.owner", folder, rank);
+    json_t *recorded = json_load_file(path, 0, NULL), *owner = owner_json(rank, swarm);
+    const bool is_equal = json_equal(recorded, owner);
+
+    json_decref(recorded);
+    json_decref(owner);
+    return is_equal;
+}
+
+/* A crash may leave a part of the record. It names no owner, so the next start keeps the result. */
+p2p_status
+earlier_result_set_owner(const char *folder, size_t rank, const p2p_swarm *swarm)
+{
+    char path[PATH_SIZE];
+
+    if (earlier_result_has_owner(folder, rank, swarm))
+        return P2P_OK;
+    snprintf(path, sizeof path, "%s/node-%zu.owner", folder, rank);
+    json_t *owner = owner_json(rank, swarm);
+    const p2p_status st =
+        json_dump_file(owner, path, 0) == 0 ? P2P_OK : p2p_fail(P2P_EIO, "%s: %s", path, strerror(errno));
+
+    json_decref(owner);
+    return st;
 }

@@ -3,8 +3,13 @@
 #define EARLIER_RESULT_H
 
 #include <p2popt/unstable/all.h>
+#include <stdbool.h>
 
 /** Move the result of a rank, if the folder has one, to the first free folder earlier-N in it. Prints a notice. P2P_EIO. */
 p2p_status earlier_result_keep(const char *folder, size_t rank);
+
+/** Record in node-RANK.owner that the result of a rank belongs to the service with this description. P2P_EIO. */
+p2p_status earlier_result_set_owner(const char *folder, size_t rank, const p2p_swarm *swarm);
+bool earlier_result_has_owner(const char *folder, size_t rank, const p2p_swarm *swarm);
 
 #endif

@@ -65,7 +65,6 @@ typedef struct {
     int has_kept, written;    /* the exit status of keep_results */
     const char *state_folder; /* of a service; NULL: none */
     int has_locks;            /* from before a reload */
-    bool has_started;
     int advised, gives_up;
     int replaces; /* an earlier result need not be kept */
     int missed;   /* a tolerance was set and not met, or a launched run is incomplete */
@@ -277,11 +276,22 @@ has_good_model(const node_run *run)
     return is_checked;
 }
 
-/* Nobody has named this folder, so its model may be that of another service. */
+/* A service continues its result of an earlier start. The model of another service may lie in the same folder. */
 static bool
-has_default_folder(const node_run *run)
+owns_result(const node_run *run)
 {
-    return run->request->output == run->request->default_output;
+    return run->replaces ||
+           (has_good_model(run) && earlier_result_has_owner(run->request->output, run->request->rank, run->swarm));
+}
+
+/* Call this before a result is written. */
+static p2p_status
+claim_result(node_run *run)
+{
+    if (!owns_result(run))
+        P2P_TRY(earlier_result_keep(run->request->output, run->request->rank));
+    run->replaces = 1;
+    return P2P_OK;
 }
 
 /* Returns an exit status. A node that was stopped before the first round has no results. */
@@ -295,13 +305,11 @@ write_results(node_run *run, const node_outcome *outcome)
         return EXIT_OK;
     const bool keeps_model = has_good_model(run);
 
-    if (!run->replaces && keeps_model && has_default_folder(run))
+    if (keeps_model && !owns_result(run))
         return EXIT_OK;
-    if (!run->replaces && !keeps_model) {
-        st = earlier_result_keep(run->request->output, run->request->rank);
-        if (st != P2P_OK)
-            status = report_failure(run, st);
-    }
+    st = claim_result(run);
+    if (st != P2P_OK)
+        status = report_failure(run, st);
     st = keeps_model ? output_commit(&run->metrics) : write_vector(run, outcome->x, &run->metrics);
     if (st != P2P_OK)
         status = report_failure(run, st);
@@ -372,8 +380,10 @@ on_round(void *user, uint32_t round)
 
 /* The withdrawal waits for neighbours that may not run yet, so the error comes first. p2popt run prints it itself. */
 static void
-show_failed_start(const node_run *run, const char *error)
+on_withdraw(void *user, const char *error)
 {
+    const node_run *run = user;
+
     if (run->request->report_fd >= 0 || withdraws)
         return;
     withdraws = 1;
@@ -388,10 +398,6 @@ on_log(void *user, int level, size_t rank, const char *line)
     node_run *run = user;
     char time[LOG_TIME], shorter[1024];
 
-    if (level == P2P_LOG_ERROR && !run->has_started) {
-        show_failed_start(run, line);
-        return;
-    }
     if (level > run->request->log_level)
         return;
     if (run->request->log == NULL && !run->request->json && strncmp(line, parameters, strlen(parameters)) == 0) {
@@ -414,14 +420,14 @@ on_check(void *user, const p2p_report *r)
     const node_outcome outcome = { running,      run->swarm,        r,
                                    &run->failed, .reached = 1,      .estimate.value = NAN,
                                    .x = r->x,    .round = r->round, .checked_at = (double)time(NULL) };
-    p2p_status st = P2P_OK;
+    p2p_status st;
 
     if (run->request->output == NULL)
         return;
     failed_sites_take(&run->failed, r);
-    if (!run->replaces && (has_default_folder(run) || !has_good_model(run)))
-        st = earlier_result_keep(run->request->output, run->request->rank);
-    run->replaces = st == P2P_OK;
+    st = claim_result(run);
+    if (st == P2P_OK)
+        st = earlier_result_set_owner(run->request->output, run->request->rank, run->swarm);
     if (st != P2P_OK || write_vector(run, r->x, NULL) != P2P_OK || write_model(run, outcome) != P2P_OK)
         on_log(run, P2P_LOG_WARNING, r->rank, p2p_last_error());
 }
@@ -674,11 +680,9 @@ write_study(node_run *run)
 
     if (folder == NULL)
         return EXIT_OK;
-    if (!run->replaces) {
-        st = earlier_result_keep(folder, run->request->rank);
-        if (st != P2P_OK)
-            status = report_failure(run, st);
-    }
+    st = claim_result(run);
+    if (st != P2P_OK)
+        status = report_failure(run, st);
     st = p2p_study_write(p2p_study_node_results(run->study), folder);
     if (st != P2P_OK)
         status = report_failure(run, st);
@@ -729,6 +733,7 @@ run_node(node_run *run)
                                .on_ask = on_ask,
                                .on_round = on_round,
                                .on_health = on_health,
+                               .on_withdraw = on_withdraw,
                                .user = run,
                                .state_folder = run->state_folder,
                                .allow_missing = run->request->allow_missing,
@@ -772,7 +777,6 @@ run_node(node_run *run)
     if (withdraws)
         progress_end();
     P2P_TRY(st);
-    run->has_started = true;
     st = run->study != NULL ? run_study(run) : p2p_node_run(node);
     if (st == P2P_ETIMEDOUT && (run->study != NULL || !has_rounds))
         log_remedy(run);

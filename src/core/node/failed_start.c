@@ -104,7 +104,9 @@ p2pi_failed_start_announce(const p2p_node_config *config, p2pi_cause cause, cons
                                  .session = 1 + randombytes_uniform(UINT32_MAX) } };
 
     if (self.node.near.degree > 0 && make_components(&self) && open_link(&self, *config) == P2P_OK) {
-        if (config->on_log != NULL)
+        if (config->on_withdraw != NULL)
+            config->on_withdraw(config->user, error);
+        else if (config->on_log != NULL)
             config->on_log(config->user, P2P_LOG_ERROR, config->rank, error);
         announce(&self, cause);
     }

@@ -8,7 +8,7 @@
  * Wait until the neighbours know the cause, for up to 10 s. The endpoints and keys of the config must be valid, and its
  * listen_fd stays open. Errors are ignored. If the endpoint is in use, the node may run already, and nothing is sent.
  *
- * @param error goes to the log before the wait, and does not leave the node.
+ * @param error goes to on_withdraw before the wait, and does not leave the node.
  */
 void p2pi_failed_start_announce(const p2p_node_config *config, p2pi_cause cause, const char *error);
 

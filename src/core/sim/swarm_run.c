@@ -249,6 +249,7 @@ refuse_members_of_one_node(const p2p_node_config *config)
         { "on_ask", config->on_ask != NULL },
         { "on_round", config->on_round != NULL },
         { "on_check", config->on_check != NULL },
+        { "on_withdraw", config->on_withdraw != NULL },
         { "sent_log", config->sent_log != NULL },
     };
 

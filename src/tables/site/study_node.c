@@ -101,6 +101,7 @@ open_all_to_all(p2p_study_node *self, const p2p_node_config *given, p2p_simulato
                                      .on_ask = given->on_ask,
                                      .on_round = given->on_round,
                                      .on_health = given->on_health,
+                                     .on_withdraw = given->on_withdraw,
                                      .user = given->user };
 
     P2P_TRY(p2pi_all_to_all_new(&self->all_to_all, config, simulator, 1, LONGEST));
