@@ -1,7 +1,7 @@
 #include "averager/slices.h"
 
 #include "core/base/fail.h"
-#include "core/compress/coding/varint.h"
+#include "core/base/varint.h"
 
 #include <math.h>
 #include <sys/param.h>
@@ -146,10 +146,7 @@ leave_error(p2p_compressor *compressor, const p2p_env *env, piece_record record,
 static void
 write_record(p2pi_writer *out, piece_record record)
 {
-    uint8_t code[P2PI_VARINT_MAX];
-    const size_t number = record.form < ENCODED ? record.form : CODE_NOT_FINITE + record.len;
-
-    p2pi_write_bytes(out, code, (size_t)(p2pi_varint_write(code, number) - code));
+    p2pi_write_varint(out, record.form < ENCODED ? record.form : CODE_NOT_FINITE + record.len);
     if (record.len > 0)
         p2pi_write_bytes(out, record.bytes, record.len);
 }
@@ -157,11 +154,9 @@ write_record(p2pi_writer *out, piece_record record)
 static piece_record
 read_record(p2pi_reader *in, const p2pi_piece *piece)
 {
-    uint64_t number = 0;
+    const uint64_t number = p2pi_read_varint(in, CODE_NOT_FINITE + p2p_compressor_bound(piece->compressor));
     const uint8_t *bytes;
 
-    in->failed |=
-        !p2pi_varint_read(&in->at, in->end, CODE_NOT_FINITE + p2p_compressor_bound(piece->compressor), &number);
     if (number <= CODE_NOT_FINITE)
         return (piece_record){ .form = number == CODE_NOT_FINITE ? NOT_FINITE : (record_form)number };
     bytes = p2pi_read_bytes(in, number - CODE_NOT_FINITE);

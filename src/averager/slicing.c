@@ -2,7 +2,7 @@
 
 #include "core/base/crc32.h"
 #include "core/base/fail.h"
-#include "core/compress/coding/varint.h"
+#include "core/base/varint.h"
 #include "core/compress/wrappers/layer_choices.h"
 #include "core/swarm/granularity.h"
 

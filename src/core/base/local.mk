@@ -25,6 +25,7 @@ libinternal_la_SOURCES += \
 	%D%/token.h \
 	%D%/units.c %D%/units_text.h \
 	%D%/utf8.c %D%/utf8.h \
+	%D%/varint.h \
 	%D%/version.c \
 	%D%/numeric/ascending.h %D%/numeric/clones.h %D%/numeric/triangle.h \
 	%D%/numeric/both_types.inc %D%/numeric/double_vectors.h \

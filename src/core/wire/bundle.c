@@ -1,8 +1,8 @@
 #include "core/wire/bundle.h"
 
-#include "core/wire/leb128.h"
+#include "core/base/varint.h"
 
-enum { PREFIX = 0x01, PREFIX_MAX = 11 };
+enum { PREFIX = 0x01, PREFIX_MAX = 1 + P2PI_VARINT64_MAX };
 
 static size_t
 write_prefix(uint8_t out[PREFIX_MAX], size_t len)
@@ -10,7 +10,7 @@ write_prefix(uint8_t out[PREFIX_MAX], size_t len)
     p2pi_writer w = p2pi_writer_of(out, PREFIX_MAX);
 
     p2pi_write_uint(&w, PREFIX, 1);
-    p2pi_write_leb128(&w, len);
+    p2pi_write_varint(&w, len);
     return (size_t)(w.at - out);
 }
 
@@ -43,7 +43,7 @@ p2pi_bundle_next(p2pi_reader *bundle)
     size_t len = p2pi_reader_left(bundle);
 
     if (len <= P2PI_BUNDLE_MAX && p2pi_read_uint(&r, 1) == PREFIX) {
-        const size_t announced = (size_t)p2pi_read_leb128(&r, P2PI_BUNDLE_MAX);
+        const size_t announced = (size_t)p2pi_read_varint(&r, P2PI_BUNDLE_MAX);
 
         if (announced > 0 && announced < p2pi_reader_left(&r)) {
             *bundle = r;

@@ -5,7 +5,6 @@ libinternal_la_SOURCES += \
 	%D%/hello.c %D%/hello.h \
 	%D%/identity.c \
 	%D%/kinds.def \
-	%D%/leb128.h \
 	%D%/short_hash.h \
 	%D%/short_header.c %D%/short_header.h \
 	%D%/signing_keys.c %D%/signing_keys.h

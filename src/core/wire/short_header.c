@@ -1,6 +1,6 @@
 #include "core/wire/short_header.h"
 
-#include "core/wire/leb128.h"
+#include "core/base/varint.h"
 
 enum { SHORT = 0x80, CONTROL = 0x40, RESERVED = 0x20, AT_HASH = 1 };
 enum { HOP, DOUBLINGS, NUMBER, END_COUNT, STOP, OPTIONAL };
@@ -60,15 +60,15 @@ p2pi_short_header_write(const p2pi_header *h, uint8_t bytes[P2PI_SHORT_HEADER_MA
         p2pi_write_uint(&w, h->sequence, 1);
         p2pi_write_uint(&w, h->round, 1);
     } else {
-        p2pi_write_leb128(&w, h->kind);
-        p2pi_write_leb128(&w, h->sequence);
-        p2pi_write_leb128(&w, h->round);
+        p2pi_write_varint(&w, h->kind);
+        p2pi_write_varint(&w, h->sequence);
+        p2pi_write_varint(&w, h->round);
     }
-    p2pi_write_leb128(&w, h->sender);
+    p2pi_write_varint(&w, h->sender);
     for (unsigned i = 0; i < OPTIONAL; i++)
         if (optional[i] != 0) {
             bytes[0] |= (uint8_t)(1 << i);
-            p2pi_write_leb128(&w, optional[i]);
+            p2pi_write_varint(&w, optional[i]);
         }
     return (size_t)(w.at - bytes);
 }
@@ -76,7 +76,7 @@ p2pi_short_header_write(const p2pi_header *h, uint8_t bytes[P2PI_SHORT_HEADER_MA
 static uint32_t
 read_optional(p2pi_reader *r, uint64_t first, unsigned field, uint32_t maximum)
 {
-    return first >> field & 1 ? (uint32_t)p2pi_read_leb128(r, maximum) : 0;
+    return first >> field & 1 ? (uint32_t)p2pi_read_varint(r, maximum) : 0;
 }
 
 p2p_status
@@ -88,15 +88,15 @@ p2pi_short_header_read(p2pi_header *out, const uint8_t *bytes, size_t len)
     p2pi_read_bytes(&r, sizeof(uint16_t));
     *out = (p2pi_header){ .kind = P2PI_DATA };
     if (first & CONTROL) {
-        out->kind = (p2pi_kind)p2pi_read_leb128(&r, P2PI_KIND_END - 1);
-        out->sequence = p2pi_read_leb128(&r, UINT64_MAX);
-        out->round = (uint32_t)p2pi_read_leb128(&r, UINT32_MAX);
+        out->kind = (p2pi_kind)p2pi_read_varint(&r, P2PI_KIND_END - 1);
+        out->sequence = p2pi_read_varint(&r, UINT64_MAX);
+        out->round = (uint32_t)p2pi_read_varint(&r, UINT32_MAX);
         r.failed |= !is_frequent_control(out->kind);
     } else {
         out->sequence = p2pi_read_uint(&r, 1);
         out->round = (uint32_t)p2pi_read_uint(&r, 1);
     }
-    out->sender = (uint32_t)p2pi_read_leb128(&r, UINT32_MAX);
+    out->sender = (uint32_t)p2pi_read_varint(&r, UINT32_MAX);
     out->hop = (uint8_t)read_optional(&r, first, HOP, UINT8_MAX);
     out->doublings = (uint8_t)read_optional(&r, first, DOUBLINGS, UINT8_MAX);
     out->number = (uint16_t)read_optional(&r, first, NUMBER, UINT16_MAX);

@@ -2,13 +2,13 @@
  */
 #include "runner.h"
 
+#include "core/base/varint.h"
 #include "core/compress/coding/index_section.h"
 #include "core/compress/coding/integer_codes.h"
 #include "core/compress/coding/range_coder.h"
 #include "core/compress/coding/rice_lists.h"
 #include "core/compress/coding/trits.h"
 #include "core/compress/coding/value_section.h"
-#include "core/compress/coding/varint.h"
 
 #include <p2popt/random.h>
 #include <stdlib.h>
@@ -167,7 +167,23 @@ START_TEST(varints_are_shortest)
     at = long_zero;
     ck_assert(!p2pi_varint_read(&at, long_zero + 2, 1000, &v));
     at = endless;
-    ck_assert(!p2pi_varint_read(&at, endless + 6, UINT64_MAX, &v));
+    ck_assert(!p2pi_varint_read(&at, endless + 6, UINT32_MAX, &v));
+}
+END_TEST
+
+START_TEST(a_varint_has_at_most_64_bits)
+{
+    p2pi_writer w = p2pi_writer_of(bytes, P2PI_VARINT64_MAX);
+    p2pi_reader r = p2pi_reader_of(bytes, P2PI_VARINT64_MAX + 1);
+
+    p2pi_write_varint(&w, UINT64_MAX);
+    ck_assert(!w.failed && w.at == w.end);
+    ck_assert(p2pi_read_varint(&r, UINT64_MAX) == UINT64_MAX && !r.failed);
+    for (unsigned last = 2; last < 256; last++) {
+        bytes[P2PI_VARINT64_MAX - 1] = (uint8_t)last;
+        r = p2pi_reader_of(bytes, P2PI_VARINT64_MAX + 1);
+        ck_assert(p2pi_read_varint(&r, UINT64_MAX) == 0 && r.failed);
+    }
 }
 END_TEST
 
@@ -413,6 +429,7 @@ coding_suite(void)
     tcase_add_loop_test(tc, lists_of_rice_codes_are_one_after_the_other, 0, 12);
     tcase_add_test(tc, codes_beyond_their_limits_are_refused);
     tcase_add_test(tc, varints_are_shortest);
+    tcase_add_test(tc, a_varint_has_at_most_64_bits);
     suite_add_tcase(suite, tc);
     tc = tcase_create("sections");
     tcase_set_timeout(tc, 60);

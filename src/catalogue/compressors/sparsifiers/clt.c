@@ -11,8 +11,8 @@
  *
  * Chen et al., NeurIPS 2020, arXiv:2104.11125.
  */
+#include "core/base/varint.h"
 #include "core/compress/coding/bits.h"
-#include "core/compress/coding/varint.h"
 #include "core/compress/error_memory.h"
 #include "core/compress/frames/reals_frame.h"
 #include "core/compress/kernels/compress_kernels.h"

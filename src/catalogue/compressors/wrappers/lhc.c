@@ -18,9 +18,9 @@
  */
 #include "catalogue/compressors/wrappers/lhc_collective.h"
 
+#include "core/base/varint.h"
 #include "core/compress/coding/bits.h"
 #include "core/compress/coding/index_section.h"
-#include "core/compress/coding/varint.h"
 #include "core/compress/frames/reals_frame.h"
 #include "core/compress/kernels/compress_kernels.h"
 #include "core/compress/pipeline/pipeline.h"

@@ -1,6 +1,6 @@
 #include "core/collective/reduce/relayed_mean.h"
 
-#include "core/compress/coding/varint.h"
+#include "core/base/varint.h"
 
 #include <p2popt/unstable/compressor_frames.h>
 #include <string.h>

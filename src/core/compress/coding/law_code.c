@@ -2,7 +2,7 @@
 
 #include "core/base/crc32.h"
 #include "core/base/cursor.h"
-#include "core/compress/coding/varint.h"
+#include "core/base/varint.h"
 
 #include <math.h>
 

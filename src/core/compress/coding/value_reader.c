@@ -1,13 +1,13 @@
 /* Reading value sections: every count and parameter is checked before it is used. */
 #include "core/compress/coding/value_section.h"
 
+#include "core/base/varint.h"
 #include "core/compress/coding/huffman_groups.h"
 #include "core/compress/coding/integer_codes.h"
 #include "core/compress/coding/law_code.h"
 #include "core/compress/coding/range_coder.h"
 #include "core/compress/coding/rice_lists.h"
 #include "core/compress/coding/trits.h"
-#include "core/compress/coding/varint.h"
 #include "core/compress/kernels/byte_symbols.h"
 #include "core/compress/kernels/fixed_width.h"
 

@@ -2,6 +2,7 @@
 #include "core/compress/coding/value_section.h"
 
 #include "core/base/assertion.h"
+#include "core/base/varint.h"
 #include "core/compress/coding/huffman_groups.h"
 #include "core/compress/coding/integer_codes.h"
 #include "core/compress/coding/law_code.h"
@@ -9,7 +10,6 @@
 #include "core/compress/coding/rice_lists.h"
 #include "core/compress/coding/rice_parameter.h"
 #include "core/compress/coding/trits.h"
-#include "core/compress/coding/varint.h"
 #include "core/compress/kernels/byte_symbols.h"
 #include "core/compress/kernels/compress_kernels.h"
 #include "core/compress/kernels/fixed_width.h"

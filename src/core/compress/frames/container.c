@@ -1,7 +1,7 @@
 #include "core/compress/frames/container.h"
 
+#include "core/base/varint.h"
 #include "core/compress/coding/bits.h"
-#include "core/compress/coding/varint.h"
 #include "core/compress/frames/frame_head.h"
 #include "core/compress/frames/reals_frame.h"
 #include "core/compress/operand.h"

@@ -1,6 +1,6 @@
 #include "core/compress/frames/reals_frame.h"
 
-#include "core/compress/coding/varint.h"
+#include "core/base/varint.h"
 #include "core/compress/kernels/compress_kernels.h"
 
 enum { HEAD_MOST = P2PI_FRAME_HEAD + (P2PI_FRAME_PARAMS + 3) * P2PI_VARINT_MAX };

@@ -1,8 +1,8 @@
 /* Opening a pipeline: its parts, sizes, and the constants of the two together. */
 #include "core/compress/pipeline/pipeline.h"
 
+#include "core/base/varint.h"
 #include "core/compress/coding/bits.h"
-#include "core/compress/coding/varint.h"
 
 #include <math.h>
 

@@ -1,7 +1,7 @@
 /* From a vector to the content of a message: clean, pick, measure, quantise. All writers of messages use these steps. */
 #include "core/compress/pipeline/pipeline.h"
 
-#include "core/compress/coding/varint.h"
+#include "core/base/varint.h"
 #include "core/compress/kernels/compress_kernels.h"
 
 #include <math.h>

@@ -1,7 +1,7 @@
 /* From a message to values: everything is read and checked into scratch first, then given to the target. */
 #include "core/compress/pipeline/pipeline.h"
 
-#include "core/compress/coding/varint.h"
+#include "core/base/varint.h"
 #include "core/compress/frames/reals_frame.h"
 #include "core/compress/kernels/compress_kernels.h"
 

@@ -5,7 +5,7 @@
  */
 #include "core/compress/pipeline/pipeline.h"
 
-#include "core/compress/coding/varint.h"
+#include "core/base/varint.h"
 #include "core/compress/frames/frame_head.h"
 
 static p2p_status

@@ -1,7 +1,7 @@
 /* Symbols to bytes by way of their list: in any code, or in the sparse form of a dense quantiser. */
 #include "core/compress/pipeline/pipeline.h"
 
-#include "core/compress/coding/varint.h"
+#include "core/base/varint.h"
 #include "core/compress/kernels/byte_symbols.h"
 #include "core/compress/kernels/compress_kernels.h"
 #include "core/compress/kernels/support.h"

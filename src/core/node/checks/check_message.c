@@ -1,20 +1,20 @@
 #include "core/node/checks/check_message.h"
 
-#include "core/wire/leb128.h"
+#include "core/base/varint.h"
 
 _Static_assert(sizeof(p2pi_evidence) == 7 * sizeof(double), "the evidence has no padding");
 
 static void
 write_time(p2pi_writer *w, uint64_t time)
 {
-    p2pi_write_leb128(w, time >> 32);
-    p2pi_write_leb128(w, time & UINT32_MAX);
+    p2pi_write_varint(w, time >> 32);
+    p2pi_write_varint(w, time & UINT32_MAX);
 }
 
 static uint32_t
 read_number(p2pi_reader *r)
 {
-    return (uint32_t)p2pi_read_leb128(r, UINT32_MAX);
+    return (uint32_t)p2pi_read_varint(r, UINT32_MAX);
 }
 
 static uint64_t
@@ -34,14 +34,14 @@ write_result(p2pi_writer *w, const p2pi_check_result *p)
     p2pi_write_uint(w, p->point, 4);
     p2pi_write_double(w, p->bound);
     p2pi_write_double(w, p->value);
-    p2pi_write_leb128(w, p->nodes);
-    p2pi_write_leb128(w, p->flags);
+    p2pi_write_varint(w, p->nodes);
+    p2pi_write_varint(w, p->flags);
     p2pi_write_double(w, f->figure);
     p2pi_write_double(w, f->goal);
     p2pi_write_double(w, f->duality_gap);
-    p2pi_write_leb128(w, P2PI_STALLS * (uint64_t)f->measure + f->has_stalled);
-    p2pi_write_leb128(w, f->block);
-    p2pi_write_leb128(w, f->unsolved);
+    p2pi_write_varint(w, P2PI_STALLS * (uint64_t)f->measure + f->has_stalled);
+    p2pi_write_varint(w, f->block);
+    p2pi_write_varint(w, f->unsolved);
 }
 
 static void
@@ -54,7 +54,7 @@ read_result(p2pi_reader *r, p2pi_check_result *p)
     p->bound = p2pi_read_double(r);
     p->value = p2pi_read_double(r);
     p->nodes = read_number(r);
-    p->flags = (uint32_t)p2pi_read_leb128(r, P2PI_IS_PRECISE | P2PI_IS_LAST);
+    p->flags = (uint32_t)p2pi_read_varint(r, P2PI_IS_PRECISE | P2PI_IS_LAST);
     f->figure = p2pi_read_double(r);
     f->goal = p2pi_read_double(r);
     f->duality_gap = p2pi_read_double(r);
@@ -62,7 +62,7 @@ read_result(p2pi_reader *r, p2pi_check_result *p)
     f->has_stalled = f->measure % P2PI_STALLS;
     f->measure /= P2PI_STALLS;
     f->block = read_number(r);
-    f->unsolved = p2pi_read_leb128(r, UINT64_MAX);
+    f->unsolved = p2pi_read_varint(r, UINT64_MAX);
 }
 
 static void
@@ -96,24 +96,24 @@ p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_m
 {
     p2pi_writer w = p2pi_writer_of(out, P2PI_CHECK_MESSAGE_MAX);
 
-    p2pi_write_leb128(&w, m->wave);
+    p2pi_write_varint(&w, m->wave);
     if (m->wave == P2PI_WAVE_STAMPS) {
         write_stamp(&w, m->of_sender);
         write_stamp(&w, m->of_receiver);
         write_time(&w, m->outdated);
         return (size_t)(w.at - out);
     }
-    p2pi_write_leb128(&w, m->flags);
+    p2pi_write_varint(&w, m->flags);
     write_time(&w, m->sent);
     p2pi_write_uint(&w, m->check.tree, 8);
     write_time(&w, m->check.made);
     p2pi_write_uint(&w, m->check.point, 4);
     if (has_result(m)) {
-        p2pi_write_leb128(&w, m->countdown);
+        p2pi_write_varint(&w, m->countdown);
         write_result(&w, &m->result);
     }
     if (has_sum(m))
-        p2pi_write_leb128(&w, m->nodes);
+        p2pi_write_varint(&w, m->nodes);
     if (m->wave == P2PI_WAVE_GRADIENTS)
         p2pi_write_bytes(&w, &m->evidence, sizeof m->evidence);
     return (size_t)(w.at - out);
@@ -124,7 +124,7 @@ read_wave(p2pi_reader *r, p2pi_check_message *out)
 {
     const uint8_t *evidence = NULL;
 
-    out->flags = (uint32_t)p2pi_read_leb128(r, P2PI_IS_TRIAL | P2PI_HAS_POINT | P2PI_MEASURES | P2PI_HAS_HESSIAN);
+    out->flags = (uint32_t)p2pi_read_varint(r, P2PI_IS_TRIAL | P2PI_HAS_POINT | P2PI_MEASURES | P2PI_HAS_HESSIAN);
     out->sent = read_time(r);
     out->check.tree = p2pi_read_uint(r, 8);
     out->check.made = read_time(r);
@@ -146,7 +146,7 @@ p2pi_check_message_read(const uint8_t *bytes, size_t len, p2pi_check_message *ou
 {
     p2pi_reader r = p2pi_reader_of(bytes, len);
 
-    *out = (p2pi_check_message){ .wave = (uint32_t)p2pi_read_leb128(&r, P2PI_WAVE_STAMPS) };
+    *out = (p2pi_check_message){ .wave = (uint32_t)p2pi_read_varint(&r, P2PI_WAVE_STAMPS) };
     if (out->wave == P2PI_WAVE_STAMPS) {
         read_stamp(&r, &out->of_sender);
         read_stamp(&r, &out->of_receiver);
