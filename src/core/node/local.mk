@@ -28,6 +28,7 @@ libinternal_la_SOURCES += \
 	%D%/byzantine/stalls.c %D%/byzantine/stalls.h \
 	%D%/byzantine/witnesses.c %D%/byzantine/witnesses.h \
 	%D%/checks/check_curvature.c \
+	%D%/checks/check_differences.c \
 	%D%/checks/check_end.c \
 	%D%/checks/check_gradients.c \
 	%D%/checks/check_judge.c \
@@ -37,6 +38,7 @@ libinternal_la_SOURCES += \
 	%D%/checks/check_packets.c \
 	%D%/checks/check_point.c \
 	%D%/checks/check_repeats.c \
+	%D%/checks/check_rounding.c \
 	%D%/checks/check_schedule.c %D%/checks/check_schedule.h \
 	%D%/checks/check_state.c %D%/checks/check_state.h \
 	%D%/checks/check_sums.c %D%/checks/check_sums.h \

@@ -8,6 +8,7 @@ Suite *link_state_suite(void);
 Suite *byzantine_suite(void);
 Suite *optimality_suite(void);
 Suite *overhead_suite(void);
+Suite *short_checks_suite(void);
 Suite *column_statistics_suite(void);
 Suite *robust_columns_suite(void);
 Suite *noise_suite(void);
@@ -40,18 +41,42 @@ int
 main(void)
 {
     Suite *suites[] = {
-        optimality_suite(),   overhead_suite(),    column_statistics_suite(),
-        swarm_suite(),        spellings_suite(),   termination_suite(),
-        tree_suite(),         link_state_suite(),  byzantine_suite(),
-        sim_suite(),          resync_suite(),      returns_suite(),
-        short_faults_suite(), slow_lines_suite(),  broken_links_suite(),
-        checkpoint_suite(),   granularity_suite(), churn_suite(),
-        deadline_suite(),     drive_suite(),       locale_suite(),
-        events_suite(),       recovery_suite(),    requests_suite(),
-        notices_suite(),      control_suite(),     endings_suite(),
-        members_suite(),      forgeries_suite(),   robust_columns_suite(),
-        noise_suite(),        plateau_suite(),     pace_suite(),
-        patience_suite(),     grace_suite(),
+        optimality_suite(),
+        overhead_suite(),
+        short_checks_suite(),
+        column_statistics_suite(),
+        swarm_suite(),
+        spellings_suite(),
+        termination_suite(),
+        tree_suite(),
+        link_state_suite(),
+        byzantine_suite(),
+        sim_suite(),
+        resync_suite(),
+        returns_suite(),
+        short_faults_suite(),
+        slow_lines_suite(),
+        broken_links_suite(),
+        checkpoint_suite(),
+        granularity_suite(),
+        churn_suite(),
+        deadline_suite(),
+        drive_suite(),
+        locale_suite(),
+        events_suite(),
+        recovery_suite(),
+        requests_suite(),
+        notices_suite(),
+        control_suite(),
+        endings_suite(),
+        members_suite(),
+        forgeries_suite(),
+        robust_columns_suite(),
+        noise_suite(),
+        plateau_suite(),
+        pace_suite(),
+        patience_suite(),
+        grace_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

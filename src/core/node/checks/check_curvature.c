@@ -66,6 +66,7 @@ static void
 renew(p2pi_optimality *self, const p2pi_metric *next)
 {
     next->head->step_limit = step_limit(self);
+    p2pi_check_round_gradient(self, next);
     p2pi_check_publish_metric(self, next);
 }
 

@@ -16,7 +16,7 @@ p2pi_check_longest(const p2pi_optimality *self)
 }
 
 /*
- * In a check, a node sends 1.5 uncompressed vectors to each neighbour in the tree, and reads all its samples. A mu with
+ * In a check, a node sends at most 1.5 whole vectors to each neighbour in the tree, and reads all its samples. A mu with
  * a radius needs a Hessian, which costs about dim / 8 gradients, unless the method itself sends Hessians.
  */
 double

@@ -1,6 +1,7 @@
 #include "core/node/checks/check_message.h"
 
 #include "core/base/varint.h"
+#include "core/compress/coding/difference_code.h"
 
 _Static_assert(sizeof(p2pi_evidence) == 7 * sizeof(double), "the evidence has no padding");
 
@@ -91,6 +92,14 @@ has_sum(const p2pi_check_message *m)
     return m->wave == P2PI_WAVE_ITERATES || m->wave == P2PI_WAVE_GRADIENTS;
 }
 
+bool
+p2pi_check_has_reference(const p2pi_check_message *m)
+{
+    const bool has_vector = m->wave == P2PI_WAVE_ITERATES || m->wave == P2PI_WAVE_POINT;
+
+    return (m->flags & P2PI_NAMES_POINT) && (has_vector || m->wave == P2PI_WAVE_METRIC);
+}
+
 size_t
 p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_message *m)
 {
@@ -108,6 +117,12 @@ p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_m
     p2pi_write_uint(&w, m->check.tree, 8);
     write_time(&w, m->check.made);
     p2pi_write_uint(&w, m->check.point, 4);
+    if (m->flags & P2PI_NAMES_POINT)
+        p2pi_write_uint(&w, m->point_of_sender, 4);
+    if (p2pi_check_has_reference(m)) {
+        p2pi_write_varint(&w, m->bits);
+        p2pi_write_uint(&w, m->reference, 4);
+    }
     if (has_result(m)) {
         p2pi_write_varint(&w, m->countdown);
         write_result(&w, &m->result);
@@ -124,11 +139,18 @@ read_wave(p2pi_reader *r, p2pi_check_message *out)
 {
     const uint8_t *evidence = NULL;
 
-    out->flags = (uint32_t)p2pi_read_varint(r, P2PI_IS_TRIAL | P2PI_HAS_POINT | P2PI_MEASURES | P2PI_HAS_HESSIAN);
+    out->flags = (uint32_t)p2pi_read_varint(r, P2PI_IS_TRIAL | P2PI_HAS_POINT | P2PI_MEASURES | P2PI_HAS_HESSIAN |
+                                                   P2PI_NAMES_POINT);
     out->sent = read_time(r);
     out->check.tree = p2pi_read_uint(r, 8);
     out->check.made = read_time(r);
     out->check.point = p2pi_read_uint(r, 4);
+    if (out->flags & P2PI_NAMES_POINT)
+        out->point_of_sender = (uint32_t)p2pi_read_uint(r, 4);
+    if (p2pi_check_has_reference(out)) {
+        out->bits = (uint32_t)p2pi_read_varint(r, P2PI_DIFFERENCE_BITS_MOST);
+        out->reference = (uint32_t)p2pi_read_uint(r, 4);
+    }
     if (has_result(out)) {
         out->countdown = read_number(r);
         read_result(r, &out->result);

@@ -11,6 +11,7 @@
  *     METRIC       nothing more. The metric follows
  *     STAMPS       two stamps and outdated
  *
+ * With P2PI_NAMES_POINT, point_of_sender follows the check. ITERATES, POINT and METRIC then also have bits and reference. *
  * The probes of a game replace all that follows the vector of GRADIENTS (core/metric/game_probes.h).
  * In the last check, the scores replace all arrays of GRADIENTS, and the point of END.
  */
@@ -32,10 +33,11 @@ enum {
 
 /** Flags of a message. */
 enum {
-    P2PI_IS_TRIAL = 1,   /* POINT: the root has set its small entries to 0 */
-    P2PI_HAS_POINT = 2,  /* END */
-    P2PI_MEASURES = 4,   /* POINT, GRADIENTS: the check measures for the next metric */
-    P2PI_HAS_HESSIAN = 8 /* GRADIENTS; METRIC: it has a matrix */
+    P2PI_IS_TRIAL = 1,    /* POINT: the root has set its small entries to 0 */
+    P2PI_HAS_POINT = 2,   /* END */
+    P2PI_MEASURES = 4,    /* POINT, GRADIENTS: the check measures for the next metric */
+    P2PI_HAS_HESSIAN = 8, /* GRADIENTS; METRIC: it has a matrix */
+    P2PI_NAMES_POINT = 64 /* all but END: the checks send differences (check_differences.c) */
 };
 
 /** Flags of a result: the bound meets the tolerance auto, or else the checks give up. */
@@ -67,6 +69,9 @@ typedef struct {
     uint32_t wave, flags;
     uint64_t sent; /* time */
     p2pi_check_name check;
+    uint32_t point_of_sender; /* its digest */
+    uint32_t reference; /* the digest of the point from which the vector is a difference; 0: the vector is whole */
+    uint32_t bits;      /* significant bits of the rounded difference; 0: the vector is not rounded */
     uint32_t countdown; /* hops until all nodes copy their iterates, or end */
     p2pi_check_result result;
     uint32_t nodes; /* number of terms of the sum */
@@ -77,6 +82,8 @@ typedef struct {
 
 enum { P2PI_CHECK_MESSAGE_MAX = 120 };
 
+/** Returns true if the message has the fields bits and reference. */
+bool p2pi_check_has_reference(const p2pi_check_message *message);
 /** Returns the number of bytes. */
 size_t p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_message *message);
 /** len: of the whole payload. Absent fields become 0. Returns the number of bytes that were read, or 0 if they are invalid. */

@@ -94,15 +94,21 @@ p2pi_check_message
 p2pi_check_message_of(const p2pi_optimality *self, uint32_t wave, size_t hop)
 {
     const p2pi_check_progress *s = self->s;
+    p2pi_check_message m = { .wave = wave,
+                             .flags = flags_of(self, wave),
+                             .sent = p2pi_check_time(self, hop),
+                             .check = s->check,
+                             .bits = s->bits,
+                             .countdown = s->countdown,
+                             .result = s->result,
+                             .nodes = (uint32_t)s->terms,
+                             .evidence = s->evidence };
 
-    return (p2pi_check_message){ .wave = wave,
-                                 .flags = flags_of(self, wave),
-                                 .sent = p2pi_check_time(self, hop),
-                                 .check = s->check,
-                                 .countdown = s->countdown,
-                                 .result = s->result,
-                                 .nodes = (uint32_t)s->terms,
-                                 .evidence = s->evidence };
+    if (p2pi_check_sends_differences(self) && wave != P2PI_WAVE_END && wave != P2PI_WAVE_STAMPS) {
+        m.flags |= P2PI_NAMES_POINT;
+        m.point_of_sender = p2pi_check_digest(p2p_view_of(self->point));
+    }
+    return m;
 }
 
 void
@@ -136,6 +142,7 @@ p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
         p2pi_write_bytes(&w, self->metric.head, bytes_of(self, m));
     if (has_missing_sites(self, m))
         p2pi_write_bytes(&w, self->missing, p2pi_rank_set_bytes(self->node));
+    p2pi_check_shorten(self, i, m, &packet);
     p2pi_outbox_send(self->outbox, i, packet);
 }
 
@@ -256,6 +263,8 @@ p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_message *m
     P2PI_ASSERT(self->duties[i] & P2PI_AWAITS_SUM); /* a sum includes each child once */
     self->duties[i] &= (uint8_t) ~(P2PI_AWAITS_SUM | P2PI_SENDS_WAVE);
     self->s->terms += m->nodes;
+    if (m->bits > self->s->bits)
+        self->s->bits = m->bits;
     if (has_scores(self, m)) {
         p2pi_scores_add(&self->scores.sums, &self->scores.unpacked);
         return;
@@ -323,8 +332,11 @@ p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
 {
     p2pi_packet **kept = self->of[message->from].kept;
     const bool overflows = kept[0] != NULL && kept[1] != NULL;
+    const p2pi_change change = p2pi_check_expand(self, message);
     p2pi_check_message m;
 
+    if (change != P2PI_NO_CHANGE)
+        return change;
     if (!p2pi_check_unpack(self, message->packet, &m))
         return p2pi_because(P2PI_INVALID, "check of %zu bytes: expected a wave and its numbers",
                             message->header.payload);

@@ -24,12 +24,6 @@ p2pi_check_watch_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
         p2pi_check_watch(&self->s->history, round->x, hops, 2 * (double)self->node->graph.diameter + 2);
 }
 
-void
-p2pi_check_copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
-{
-    p2p_vec_copy(self->sum, round->x);
-}
-
 bool
 p2pi_check_take_mean(p2pi_optimality *self)
 {
@@ -38,6 +32,7 @@ p2pi_check_take_mean(p2pi_optimality *self)
         return false;
     }
     p2p_vec_scale(self->sum, 1 / (double)self->s->terms);
+    p2pi_check_round_sum(self, 1);
     return true;
 }
 

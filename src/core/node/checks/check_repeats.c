@@ -13,6 +13,7 @@ repeat_for(p2pi_optimality *self, size_t i)
     const p2pi_common_tree *tree = &self->node->tree;
     const uint32_t wave = self->s->wave;
 
+    self->of[i].point = 0;
     self->duties[i] |= P2PI_SENDS_NEWS;
     if (wave == P2PI_WAVE_END) {
         self->duties[i] |= P2PI_SENDS_WAVE;
@@ -41,6 +42,7 @@ p2pi_check_repeat_if_overdue(p2pi_optimality *self)
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (self->duties[i] & P2PI_AWAITS_SUM) {
             self->duties[i] |= P2PI_SENDS_WAVE;
+            self->of[i].point = 0;
             self->of[i].doubts_tree = true;
         }
 }

@@ -145,6 +145,8 @@ take_memory(p2pi_optimality *self)
         return true;
     if (!take_vector(self, &self->sums.own))
         return false;
+    if (node->dim > P2PI_SMALL_MOST && !take_vector(self, &self->former_point))
+        return false;
     return (self->flags & P2PI_CHECKS_ASK) || take_vector(self, &self->gradient);
 }
 
@@ -171,9 +173,10 @@ p2pi_optimality *
 p2pi_check_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem, unsigned flags)
 {
     const p2p_vec shape = { NULL, node->dim, node->type };
-    p2pi_optimality *self = P2PI_COMPONENT(
-        p2pi_optimality, node, .outbox = outbox, .problem = problem, .point = shape, .sum = shape, .work = shape,
-        .gradient = shape, .sums.own = shape, .sums.problem = problem, .flags = flags, .met_for = NAN);
+    p2pi_optimality *self =
+        P2PI_COMPONENT(p2pi_optimality, node, .outbox = outbox, .problem = problem, .point = shape, .sum = shape,
+                       .work = shape, .former_point = shape, .gradient = shape, .sums.own = shape,
+                       .sums.problem = problem, .flags = flags, .met_for = NAN);
     const p2p_local_vt *local = p2p_local_table(problem);
 
     if (self == NULL)

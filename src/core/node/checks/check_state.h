@@ -7,11 +7,13 @@
  *     check_repeats.c    repeats a wave that may be lost
  *     check_judge.c      the result of complete sums, and the time of the next check
  *     check_point.c      from the iterates to the point
+ *     check_rounding.c   rounds the point and the metric, so that their differences are short
  *     check_gradients.c  computes the gradients, or asks for them
  *     check_end.c        the end of the run, and the verdict
  *     evidence_*.c       the figure and its goal (evidence.h)
  *     check_curvature.c  the estimate of the error, and the next metric
  *     check_packets.c    makes, checks and keeps the packets
+ *     check_differences.c  sends a packet as a difference
  *     check_metric.c     takes the metric, and passes it on
  *     check_state.c      the memory, and checkpoints
  */
@@ -47,7 +49,9 @@ typedef struct {
     uint32_t measures;         /* the nodes measure for the next metric at the point */
     uint32_t is_close;         /* at the root: the residual has met the tolerance */
     uint32_t has_start;        /* the point is x_0, and no check has tested it */
+    uint32_t has_last_iterate; /* in the wave START: the sum is the iterate of the last round */
     uint32_t retreats;         /* at the root: from the mean of the iterates towards the origin of the metric */
+    uint32_t bits;             /* to which the iterates and the point of this check are rounded; 0: they are exact */
     uint64_t hops, copied;     /* hops so far; hops before the iterate was copied */
     uint64_t repeat_at;        /* hop at which the children without a sum get the wave again */
     uint64_t terms;            /* nodes in the sum */
@@ -67,6 +71,7 @@ struct p2pi_optimality {
     p2pi_check_progress *s;
     unsigned flags;
     p2p_vec point, sum, work;
+    p2p_vec former_point; /* without data unless the checks send differences */
     p2pi_check_sums sums;
     p2pi_metric metric;    /* without entries if no check measures */
     p2pi_game_epoch *game; /* NULL, except for a game with epochs */
@@ -102,6 +107,7 @@ struct p2pi_optimality {
     struct {
         p2pi_packet *kept[2]; /* the newer one first. A neighbour is at most one hop ahead */
         p2pi_check_stamp stamp;
+        uint32_t point;   /* the digest of the point that the neighbour has; 0: unknown */
         uint32_t greeted; /* the session that has got the metric before its edge was restored */
         bool doubts_tree; /* the neighbour may have another tree */
     } of[];
@@ -124,6 +130,12 @@ static inline bool
 p2pi_check_probes_game(const p2pi_optimality *self, bool measures)
 {
     return self->game != NULL && (measures || p2pi_set_has_limits(self->problem));
+}
+
+static inline bool
+p2pi_check_sends_differences(const p2pi_optimality *self)
+{
+    return self->former_point.data != NULL;
 }
 
 static inline bool
@@ -181,6 +193,24 @@ bool p2pi_check_unpack(p2pi_optimality *self, const p2pi_packet *packet, p2pi_ch
 /** Add the sums of an awaited child, from a packet that was just unpacked. */
 void p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet);
 
+/* ---- check_differences.c */
+
+/** Replace the whole packet of this message by a shorter one, if the neighbour has a point of this node. */
+void p2pi_check_shorten(p2pi_optimality *self, size_t i, const p2pi_check_message *m, p2pi_packet **packet);
+/** Replace a received difference by its whole packet. Returns P2PI_NO_CHANGE if the message is whole now. */
+p2pi_change p2pi_check_expand(p2pi_optimality *self, p2pi_node_message *message);
+
+/* ---- check_rounding.c */
+
+/** After each round: keep x in self->sum while a check counts down. */
+void p2pi_check_remember_iterate(p2pi_optimality *self, p2p_view x);
+/** Before x is copied: choose the precision of this check. */
+void p2pi_check_choose_bits(p2pi_optimality *self, p2p_view x);
+/** Round self->sum, which is a sum of this number of iterates. */
+void p2pi_check_round_sum(p2pi_optimality *self, uint64_t terms);
+/** At the root: round the gradient of a new metric. */
+void p2pi_check_round_gradient(const p2pi_optimality *self, const p2pi_metric *next);
+
 /* ---- check_metric.c */
 
 /** Returns false if the metric of an unpacked message is invalid. */
@@ -227,9 +257,8 @@ void p2pi_check_discard(const p2pi_optimality *self, uint64_t bits, p2pi_judgeme
 
 /* ---- check_point.c */
 
-/** The usual `note_round`, `copy_iterate` and `choose_point` of a kind. */
+/** The usual `note_round` and `choose_point` of a kind. */
 void p2pi_check_watch_iterate(p2pi_optimality *self, const p2pi_round_outcome *round);
-void p2pi_check_copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round);
 p2p_status p2pi_check_project_mean(p2pi_optimality *self);
 /** Turn self->sum into the mean. Returns false if it becomes x_0 or a resumed solution instead, which must not change. */
 bool p2pi_check_take_mean(p2pi_optimality *self);

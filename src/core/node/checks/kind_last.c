@@ -4,6 +4,12 @@
  */
 #include "core/node/checks/check_state.h"
 
+static void
+copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
+{
+    p2p_vec_copy(self->sum, round->x);
+}
+
 static p2p_status
 evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
 {
@@ -26,7 +32,7 @@ conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
 
 const p2pi_check_kind p2pi_last_check = {
     .note_round = p2pi_check_watch_iterate,
-    .copy_iterate = p2pi_check_copy_iterate,
+    .copy_iterate = copy_iterate,
     .choose_point = p2pi_check_project_mean,
     .evaluate = evaluate,
     .conclude = conclude,

@@ -4,6 +4,20 @@
  */
 #include "core/node/checks/evidence.h"
 
+static void
+note_round(p2pi_optimality *self, const p2pi_round_outcome *round)
+{
+    p2pi_check_watch_iterate(self, round);
+    p2pi_check_remember_iterate(self, round->x);
+}
+
+static void
+copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
+{
+    p2pi_check_choose_bits(self, round->x);
+    p2p_vec_copy(self->sum, round->x);
+}
+
 static p2p_status
 choose_point(p2pi_optimality *self)
 {
@@ -38,8 +52,8 @@ conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
 }
 
 const p2pi_check_kind p2pi_check_of_minimisation = {
-    .note_round = p2pi_check_watch_iterate,
-    .copy_iterate = p2pi_check_copy_iterate,
+    .note_round = note_round,
+    .copy_iterate = copy_iterate,
     .choose_point = choose_point,
     .evaluate = evaluate,
     .conclude = conclude,

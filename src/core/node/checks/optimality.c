@@ -100,6 +100,7 @@ begin_check(p2pi_optimality *self, p2pi_check_name check, const p2pi_check_resul
     s->countdown = countdown;
     s->copied = s->hops;
     s->is_on_time = countdown > 0;
+    s->has_last_iterate = false;
     self->sums.need = P2PI_NEEDS_NOTHING;
     begin_wave(self, START, P2PI_SENDS_WAVE);
 }
@@ -128,6 +129,8 @@ evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view 
     p2pi_check_progress *s = self->s;
     const bool has_copy = s->wave == ITERATES && s->check.made == check.made && s->check.tree == check.tree;
 
+    if (p2pi_check_sends_differences(self))
+        p2p_vec_copy(self->former_point, p2p_view_of(self->point));
     p2p_vec_copy(self->point, point);
     s->has_start = false;
     if (!has_copy)
@@ -158,6 +161,8 @@ completes(p2pi_optimality *self)
             return false;
     if (p2pi_check_is_root(self))
         return true;
+    if (self->s->wave == ITERATES)
+        p2pi_check_round_sum(self, self->s->terms);
     self->s->adding = false;
     offer_sum(self);
     return false;
@@ -222,6 +227,7 @@ follow(p2pi_optimality *self, const p2pi_check_message *m, uint64_t now, p2p_vie
             self->s->is_on_time = false;
         return P2P_OK;
     }
+    self->s->bits = m->bits;
     self->s->is_trial = (m->flags & P2PI_IS_TRIAL) != 0;
     self->s->measures = (m->flags & P2PI_MEASURES) != 0;
     return evaluate(self, m->check, p2p_view_of(self->work), x);

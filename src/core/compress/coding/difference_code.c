@@ -1,0 +1,227 @@
+#include "core/compress/coding/difference_code.h"
+
+#include "core/compress/coding/bits.h"
+
+#include <float.h>
+#include <math.h>
+
+enum {
+    ORDER = 2,             /* of the Golomb code. The exponents of two normal numbers differ by 1.6 on average */
+    ZEROS_MOST = 11,       /* in a symbol. They allow any two exponents of a double */
+    BITS_OF_BITS = 6,      /* for a number up to P2PI_DIFFERENCE_BITS_MOST */
+    ENTRY_BYTES_MOST = 12, /* a symbol of 25 bits with 53 more, or a symbol of 3 bits with 65 more */
+    EXPONENT_MOST = DBL_MAX_EXP + DBL_MANT_DIG
+};
+
+/* The value is integer * 2^(exponent - bits). Unless it is 0, the integer has exactly `bits` bits. */
+typedef struct {
+    int64_t integer;
+    int exponent;
+} short_float;
+
+static double
+reference_at(p2pi_difference_reference from, size_t k)
+{
+    return from.vector.data != NULL ? from.factor * p2p_vec_get(from.vector, k) : 0;
+}
+
+static short_float
+shorten(double value, unsigned bits)
+{
+    short_float out = { 0 };
+
+    if (!isfinite(value))
+        return out;
+    out.integer = (int64_t)rint(ldexp(frexp(value, &out.exponent), (int)bits));
+    if (fabs((double)out.integer) == ldexp(1, (int)bits)) {
+        out.integer /= 2;
+        out.exponent++;
+    }
+    return out;
+}
+
+static double
+sum_of(double reference, short_float difference, unsigned bits)
+{
+    return reference + ldexp((double)difference.integer, difference.exponent - (int)bits);
+}
+
+double
+p2pi_difference_round(double x_k, p2pi_difference_reference from, size_t k, unsigned bits)
+{
+    const double reference = reference_at(from, k);
+    const short_float difference = shorten(x_k - reference, bits);
+
+    return difference.integer != 0 ? sum_of(reference, difference, bits) : x_k;
+}
+
+unsigned
+p2pi_significant_bits(p2p_view x)
+{
+    uint64_t all = UINT64_C(1) << (P2PI_DIFFERENCE_BITS_MOST - 1);
+
+    for (size_t k = 0; k < x.dim; k++)
+        all |= (uint64_t)shorten(fabs(p2p_vec_get(x, k)), P2PI_DIFFERENCE_BITS_MOST).integer;
+    return P2PI_DIFFERENCE_BITS_MOST - (unsigned)__builtin_ctzll(all);
+}
+
+/* The digest of a point tells -0 from 0, so the code must keep the sign. */
+static bool
+are_identical(double a, double b, p2p_dtype type)
+{
+    const double stored = type == P2P_F32 ? (double)(float)b : b;
+
+    return a == stored && signbit(a) == signbit(stored);
+}
+
+/* ---- writing */
+
+static void
+put_symbol(p2pi_bit_writer *w, unsigned symbol)
+{
+    const uint64_t shifted = symbol + (1U << ORDER);
+    const unsigned rest = p2pi_bit_length(shifted) - 1;
+
+    p2pi_put_zeros(w, rest - ORDER);
+    p2pi_put_bits(w, 1, 1);
+    p2pi_put_bits(w, shifted - (UINT64_C(1) << rest), rest);
+}
+
+static void
+put_difference(p2pi_bit_writer *w, short_float difference, unsigned bits, int last_exponent)
+{
+    const int change = difference.exponent - last_exponent;
+    const bool is_negative = difference.integer < 0;
+    const uint64_t magnitude = (uint64_t)(is_negative ? -difference.integer : difference.integer);
+
+    put_symbol(w, (unsigned)(change < 0 ? -2 * change : 2 * change + 1));
+    p2pi_put_bits(w, is_negative, 1);
+    p2pi_put_bits(w, magnitude - (UINT64_C(1) << (bits - 1)), bits - 1);
+}
+
+static void
+put_whole(p2pi_bit_writer *w, double value)
+{
+    uint64_t word;
+
+    memcpy(&word, &value, sizeof word);
+    p2pi_put_bits(w, word & UINT32_MAX, 32);
+    p2pi_put_bits(w, word >> 32, 32);
+}
+
+static bool
+equals_reference(p2p_view x, p2pi_difference_reference from)
+{
+    for (size_t k = 0; k < x.dim; k++)
+        if (!are_identical(p2p_vec_get(x, k), reference_at(from, k), x.type))
+            return false;
+    return true;
+}
+
+static bool
+has_room(const p2pi_bit_writer *w, const uint8_t *end)
+{
+    return end - w->at >= ENTRY_BYTES_MOST + P2PI_BITS_SPARE;
+}
+
+uint8_t *
+p2pi_difference_write(p2p_view x, p2pi_difference_reference from, unsigned bits, uint8_t *out, const uint8_t *end)
+{
+    const bool is_equal = equals_reference(x, from);
+    p2pi_bit_writer w = p2pi_bit_writer_of(out);
+    int last_exponent = 0;
+
+    if (!has_room(&w, end))
+        return NULL;
+    p2pi_put_bits(&w, is_equal, 1);
+    if (is_equal)
+        return p2pi_bits_end(&w);
+    p2pi_put_bits(&w, bits, BITS_OF_BITS);
+    for (size_t k = 0; k < x.dim; k++) {
+        const double x_k = p2p_vec_get(x, k);
+        const double reference = reference_at(from, k);
+        const short_float difference = shorten(x_k - reference, bits);
+        const bool differs = !are_identical(x_k, reference, x.type);
+
+        if (!has_room(&w, end))
+            return NULL;
+        if (differs && difference.integer != 0 && are_identical(x_k, sum_of(reference, difference, bits), x.type)) {
+            put_difference(&w, difference, bits, last_exponent);
+            last_exponent = difference.exponent;
+            continue;
+        }
+        put_symbol(&w, 0);
+        p2pi_put_bits(&w, differs, 1);
+        if (differs)
+            put_whole(&w, x_k);
+    }
+    return p2pi_bits_end(&w);
+}
+
+/* ---- reading */
+
+static double
+get_whole(p2pi_bit_reader *r)
+{
+    const uint64_t low = p2pi_get_bits(r, 32);
+    const uint64_t word = low | p2pi_get_bits(r, 32) << 32;
+    double value;
+
+    memcpy(&value, &word, sizeof value);
+    return value;
+}
+
+/* *value comes with the reference. Returns false if the code is invalid. */
+static bool
+get_entry(p2pi_bit_reader *r, unsigned bits, int *exponent, double *value)
+{
+    const uint64_t zeros = p2pi_get_zeros(r, ZEROS_MOST);
+
+    if (zeros > ZEROS_MOST)
+        return false;
+    const unsigned rest = (unsigned)zeros + ORDER;
+    const int symbol = (1 << rest) + (int)p2pi_get_bits(r, rest) - (1 << ORDER);
+    const bool flag = p2pi_get_bits(r, 1) != 0;
+
+    if (symbol == 0) {
+        *value = flag ? get_whole(r) : *value;
+        return true;
+    }
+    const int64_t magnitude = (int64_t)(p2pi_get_bits(r, bits - 1) | UINT64_C(1) << (bits - 1));
+
+    *exponent += symbol % 2 == 0 ? -symbol / 2 : symbol / 2;
+    *value = sum_of(*value, (short_float){ flag ? -magnitude : magnitude, *exponent }, bits);
+    return *exponent >= -EXPONENT_MOST && *exponent <= EXPONENT_MOST;
+}
+
+static void
+store(p2p_vec x, size_t k, double value)
+{
+    const float narrow = (float)value;
+
+    if (x.type == P2P_F32)
+        memcpy((uint8_t *)x.data + k * sizeof narrow, &narrow, sizeof narrow);
+    else
+        memcpy((uint8_t *)x.data + k * sizeof value, &value, sizeof value);
+}
+
+const uint8_t *
+p2pi_difference_read(const uint8_t *bytes, const uint8_t *end, p2pi_difference_reference from, p2p_vec x)
+{
+    p2pi_bit_reader r = p2pi_bit_reader_of(bytes, (size_t)(end - bytes));
+    const bool is_equal = p2pi_get_bits(&r, 1) != 0;
+    const unsigned bits = is_equal ? 1 : (unsigned)p2pi_get_bits(&r, BITS_OF_BITS);
+    const uint8_t *next;
+    int exponent = 0;
+
+    if (bits < 1 || bits > P2PI_DIFFERENCE_BITS_MOST)
+        return NULL;
+    for (size_t k = 0; k < x.dim; k++) {
+        double value = reference_at(from, k);
+
+        if (!is_equal && !get_entry(&r, bits, &exponent, &value))
+            return NULL;
+        store(x, k, value);
+    }
+    return p2pi_bits_close(&r, &next) ? next : NULL;
+}
