@@ -280,6 +280,15 @@ print_settings(const run_outcome *o)
     terminal_line(stdout, "%s with %s", method, p2p_swarm_get(o->swarm, "compressor"));
 }
 
+/* The nodes do not know the gap. If it meets the tolerance, it is not the reason for their verdict. */
+static bool
+is_unconfirmed(const run_outcome *o, const p2p_verdict *verdict)
+{
+    const bool is_small = o->last.gap >= -rounding_of(o) && o->last.gap <= verdict->tolerance;
+
+    return verdict->outcome == P2P_NOT_CONVERGED && o->end != P2P_END_TOLERANCE && is_small;
+}
+
 static void
 print_error(const run_outcome *o, const p2p_verdict *verdict)
 {
@@ -292,7 +301,9 @@ print_error(const run_outcome *o, const p2p_verdict *verdict)
         printf("%snot converged:%s ", terminal_colour(stdout, STYLE_ERROR), terminal_colour(stdout, STYLE_PLAIN));
     if (verdict->outcome == P2P_PARTIAL)
         printf("%spartial:%s ", terminal_colour(stdout, STYLE_ERROR), terminal_colour(stdout, STYLE_PLAIN));
-    if (!isnan(f->gap))
+    if (is_unconfirmed(o, verdict))
+        printf("the nodes have not confirmed their result");
+    else if (!isnan(f->gap))
         printf("%s = %.3g", measure_text(o->measure), f->gap < 0 && -f->gap <= rounding_of(o) ? 0 : f->gap);
     else if (!isnan(f->value))
         printf("f = %.3g, optimum unknown,", f->value);
@@ -324,7 +335,8 @@ print_verdict(const run_outcome *o)
         terminal_line(stdout, "%s", p2p_verdict_text(&verdict).s);
     else if (tolerance_of(o) > 0)
         printf("tolerance %.3g, ", tolerance_of(o));
-    if (verdict.measure == P2P_MEASURE_BOUND)
+    const bool is_no_reason = verdict.outcome == P2P_NOT_CONVERGED && verdict.figure <= verdict.tolerance;
+    if (verdict.measure == P2P_MEASURE_BOUND && !(is_no_reason && o->end != P2P_END_TOLERANCE))
         printf("%s %.3g, ", o->end == P2P_END_TOLERANCE ? "bound" : "last bound", verdict.figure);
     printf("consensus distance %.3g\n", o->last.consensus_distance);
     const bool has_no_measure = isnan(o->last.gap) && verdict.measure == P2P_MEASURE_NONE;

@@ -89,6 +89,23 @@ append_stall(p2p_text *text, const p2p_verdict *self)
                pow(10, ceil(log10(2 * self->figure))));
 }
 
+/* A figure that meets the tolerance is not the reason for a miss, so the text names the evidence that is missing. */
+static bool
+lacks_confirmation(const p2p_verdict *self)
+{
+    return self->outcome == P2P_NOT_CONVERGED && self->measure != P2P_MEASURE_NONE && self->figure <= self->tolerance;
+}
+
+static const char *
+missing_evidence(p2p_measure measure)
+{
+    if (measure == P2P_MEASURE_NEWTON)
+        return "the curvature has not confirmed the estimate of the error";
+    if (measure == P2P_MEASURE_BOUND)
+        return "the run has ended before the nodes agreed on its last check";
+    return "the residual is small, but no check has confirmed that the error is small";
+}
+
 p2p_text
 p2p_verdict_text(const p2p_verdict *self)
 {
@@ -99,6 +116,8 @@ p2p_verdict_text(const p2p_verdict *self)
     APPEND(text, "%s", p2p_outcome_name(self->outcome));
     if (self->outcome == P2P_STATIONARY)
         APPEND(text, ": the gradient has vanished, but the error of the solution is unknown");
+    else if (lacks_confirmation(self))
+        APPEND(text, ": %s", missing_evidence(self->measure));
     else if (self->measure == P2P_MEASURE_BOUND)
         APPEND(text, ": f - f* is at most %.3g", self->figure);
     else if (self->measure == P2P_MEASURE_RESIDUAL || self->measure == P2P_MEASURE_GRADIENT)
@@ -114,12 +133,10 @@ p2p_verdict_text(const p2p_verdict *self)
                self->figure);
     else if (self->outcome == P2P_NOT_CONVERGED && !self->no_better)
         APPEND(text, ": no check has given a figure");
-    if (self->outcome == P2P_NOT_CONVERGED && self->layer[0] != '\0')
+    if (self->outcome == P2P_NOT_CONVERGED && self->layer[0] != '\0' && !lacks_confirmation(self))
         APPEND(text, ", largest in layer \"%.*s\"", (int)sizeof self->layer, self->layer);
     if (self->outcome == P2P_NOT_CONVERGED && self->tolerance > 0)
         APPEND(text, ", tolerance %.3g", self->tolerance);
-    if (self->outcome == P2P_NOT_CONVERGED && self->measure == P2P_MEASURE_NEWTON && self->figure <= self->tolerance)
-        APPEND(text, ", but the curvature has not confirmed it");
     if (self->measure != P2P_MEASURE_NONE && !isnan(self->duality_gap))
         APPEND(text, ", duality gap %.3g", self->duality_gap);
     if (self->outcome == P2P_NOT_CONVERGED && self->has_stalled)

@@ -26,7 +26,11 @@ round_to_24_bits(double value)
     return ldexp(fraction, exponent);
 }
 
-/* The last digits of the eigenvalue depend on the processor and would reach the step size, so they are cut off. */
+/*
+ * The rounding error of the least eigenvalue grows with the largest one. L is no substitute for it, because a Poisson
+ * regression has none. A singular Hessian would then give a false mu (tests/cli/cases/run-newton-ends).
+ * The last digits of the eigenvalue depend on the processor and would reach the step size, so they are cut off.
+ */
 p2p_status
 p2pi_convexity_near(p2p_problem *problem, const p2p_view *x, double smoothness, double *convexity, double *radius)
 {
@@ -44,7 +48,7 @@ p2pi_convexity_near(p2p_problem *problem, const p2p_view *x, double smoothness, 
         p2p_vec_convert((p2p_vec){ point, d, P2P_F64 }, *x);
     st = problem->vt->least_hessian(problem, point, h, radius);
     if (st == P2P_OK && p2pi_dense_eigenvalues(d, h, point, NULL))
-        least = point[0] - 4 * (double)d * DBL_EPSILON * smoothness;
+        least = point[0] - 4 * (double)d * DBL_EPSILON * fmax(smoothness, point[d - 1]);
     free(h);
     *convexity = least > 0 ? round_to_24_bits(least * (1 - 1e-6)) : 0;
     return st;

@@ -35,15 +35,35 @@ use_estimate(const p2pi_optimality *self, p2pi_assessment *a)
         a->figure = NAN;
 }
 
+/*
+ * If a table separates its classes, an entry grows without limit. The Newton step then shrinks for ever, but the error
+ * stays. Only a method with epochs follows that entry until rounding stops it. For the others, the error is therefore the
+ * measure of progress, and its stall ends the run. Test: tests/cli/cases/run-newton-ends.
+ */
+static bool
+tracks_error(const p2pi_optimality *self)
+{
+    return !(self->flags & P2PI_CHECKS_EPOCHS) && p2pi_problem_is_built_in(self->problem);
+}
+
+/* A bound that does not hold yet counts until the root doubts it (evidence_bound.c). */
+static bool
+relies_on_bound(const p2pi_optimality *self, const p2pi_assessment *a)
+{
+    if (self->s->is_close)
+        return a->found.measure == P2P_MEASURE_BOUND;
+    return p2pi_evidence_has_bound(self->problem, &self->s->evidence);
+}
+
 /* A bound decides, unless rounding keeps it above the tolerance auto. */
 p2p_status
 p2pi_assess_newton(p2pi_optimality *self, p2pi_assessment *a)
 {
-    const bool has_bound = p2pi_evidence_has_bound(self->problem, &self->s->evidence);
+    const bool has_bound = relies_on_bound(self, a);
     const double tolerance = has_bound ? NAN : newton_tolerance(self);
     const p2pi_check_history *history = &self->s->history;
     const p2pi_demand demand = { tolerance, a->found.figure, p2pi_check_has_stalled(history),
-                                 has_bound ? 0 : history->least };
+                                 has_bound || tracks_error(self) ? 0 : history->least };
     const p2pi_newton_result *e = &a->estimate;
 
     if (!has_bound)
@@ -58,10 +78,11 @@ p2pi_assess_newton(p2pi_optimality *self, p2pi_assessment *a)
     }
     use_estimate(self, a);
     const double goal = isnan(tolerance) ? a->found.goal : tolerance;
+    const double progress = tracks_error(self) && isfinite(e->error) ? e->error : e->progress;
 
     if (e->kind == P2PI_IS_SADDLE && (self->flags & P2PI_CHECKS_EPOCHS)) /* the figures will rise */
         self->s->history = (p2pi_check_history){ 0 };
     else if (a->found.measure != P2P_MEASURE_NONE)
-        p2pi_check_note_progress(self, e->progress, e->progress * goal / a->found.figure);
+        p2pi_check_note_progress(self, progress, progress * goal / a->found.figure);
     return P2P_OK;
 }
