@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Usage: large.py P2POPT [DIVISOR [PROBLEM...]]
 
-The default run up to its verdict, on 4 nodes, beside acold, L-BFGS with an all-reduce, and scikit-learn. Each model has an
-intercept. DIVISOR reduces the rows and the generated features. The other solvers are stopped as soon as (f - f*) / f* has
+The default run up to its verdict, on 4 nodes, beside tree-lbfgs, L-BFGS with an all-reduce, and scikit-learn. The real
+sets also run as Python programs, which give the nodes only gradients. Each model has an intercept.
+DIVISOR reduces the rows and the generated features. The other solvers are stopped as soon as (f - f*) / f* has
 their accuracy. The times include the reading of the file, but not the imports of Python.
 
 Prints rows for run-bench.sh, and the tables of bench/README.md on standard error.
@@ -18,6 +19,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import numpy as np
+import p2popt
 from large_problems import PROBLEMS, read
 from scipy.optimize import minimize
 from sklearn.linear_model import Lasso, LogisticRegression
@@ -101,6 +103,24 @@ def lbfgs(problem, A, labels, goal: float):
     sys.exit("L-BFGS has not reached the goal")
 
 
+def program(problem, A, labels):
+    """Run the default on a simulated swarm. Each node has a share of the rows. Return the point and the verdict."""
+    dim = problem.parameters(A, labels)
+
+    def run(swarm, rank):
+        x, g = np.zeros(dim), np.zeros(dim)
+        own = A[rank::NODES], labels[rank::NODES]
+        share = NODES * len(own[1]) / len(labels)
+        with p2popt.Node(swarm, x, g) as node:
+            while node.next():
+                g[:] = share * problem.smooth_part(*own, x)[1]
+            return x, node.verdict.outcome, node.round, node.report.bytes_out
+
+    with p2popt.simulate(NODES) as simulation:
+        points, outcomes, rounds, sent = zip(*simulation.run(run))
+    return points[0], outcomes[0], max(rounds), np.mean(sent)
+
+
 def solve_here(solver: str, name: str, divisor: str, path: str, limit: str) -> None:
     warnings.simplefilter("ignore")
     PROBLEMS[name].shrink(int(divisor))
@@ -144,8 +164,8 @@ class Contest:
         cost.sent = cost.rounds * 2 * (NODES - 1) / NODES * 8 * (len(x) + 1)
         return cost
 
-    def swarm(self, *options) -> tuple[Cost, str]:
-        """Run up to the verdict, and return the cost and the method."""
+    def swarm(self, *options) -> Cost:
+        """Run up to the verdict."""
         data = f"npy:label=1:{self.path}" if self.path.suffix == ".npy" else self.path
         problem = f"{self.problem.model}:lambda={self.problem.penalty!r},intercept=yes,weights=samples"
         cost, out = measure(
@@ -153,27 +173,43 @@ class Contest:
         )
         result = json.loads(out)
         cost.rounds, cost.sent = result["rounds"], result["bytes_per_node"]
-        method, outcome, error = result["method"], result["verdict"]["outcome"], result["value"] / self.optimum - 1
+        self.judge(result["method"], result["verdict"]["outcome"], result["value"])
+        return cost
+
+    def as_program(self) -> Cost:
+        begun = time.process_time()
+        x, outcome, rounds, sent = program(self.problem, *self.rows)
+        self.judge("the program", outcome, self.problem.value(*self.rows, x))
+        return Cost(time.process_time() - begun, 0, rounds, sent)
+
+    def judge(self, method: str, outcome: str, value: float) -> None:
+        error = value / self.optimum - 1
         ending = f"{method} ends as {outcome}, and f differs by {error:.0e} from the library"
         if outcome not in ("converged", "stationary") or abs(error) > AGREEMENT:
             sys.exit(f"{self.name}: {ending}")
         print(f"note\t{self.name}\t{ending}")
-        return cost, method
 
     def report(self) -> tuple[list, list, list]:
         """Print the rows for run-bench.sh. Return a row for each table: MB, rounds and CPU seconds."""
-        default, method = self.swarm()
-        gossip, _ = self.swarm("--method", "acold")
+        default, tree = self.swarm(), self.swarm("--method", "tree-lbfgs")
+        own = self.as_program() if self.problem.is_real else None
         rough, equal, library = self.all_reduce(ACCURACY), self.all_reduce(PROVEN), self.one_machine()
-        costs = {"default": default, "acold": gossip, "L-BFGS to 1e-6": rough, "L-BFGS to 1e-8": equal}
+        costs = {
+            "default": default,
+            "program": own,
+            "tree-lbfgs": tree,
+            "L-BFGS to 1e-6": rough,
+            "L-BFGS to 1e-8": equal,
+        }
         for solver, cost in {**costs, "scikit-learn": library}.items():
-            print_rows(f"{self.name}, {solver}", "%d x %d" % self.rows[0].shape, cost, library, rough)
-        sent = [f"{cost.sent / 1e6:.3g}" for cost in costs.values()]
+            if cost:
+                print_rows(f"{self.name}, {solver}", "%d x %d" % self.rows[0].shape, cost, library, rough)
+        sent = [f"{cost.sent / 1e6:.3g}" if cost else "" for cost in costs.values()]
         parameters = f"{self.problem.parameters(*self.rows):,}"
         return (
-            [self.name, parameters, f"`{method}`", *sent, f"{rough.sent / default.sent:.1f}"],
-            [self.name, *(cost.rounds for cost in costs.values())],
-            [self.name, *(f"{cost.seconds:.1f}" for cost in [*costs.values(), library])],
+            [self.name, parameters, *sent, f"{rough.sent / default.sent:.1f}"],
+            [self.name, *(cost.rounds if cost else "" for cost in costs.values())],
+            [self.name, *(f"{cost.seconds:.1f}" if cost else "" for cost in [*costs.values(), library])],
         )
 
 
@@ -190,18 +226,19 @@ def print_rows(name: str, size: str, cost: Cost, library: Cost, all_reduce: Cost
         ("rounds", cost.rounds, "rounds", all_reduce.rounds),
         ("sent", cost.sent / 1e6, "MB", all_reduce.sent / 1e6),
     ]
-    for what, value, unit, yardstick in figures[: 4 if cost.rounds else 2]:
-        print(f"row\tlarge\t{name}: {what}\t{size}\t{value:.4g}\t{unit}\t{yardstick:.4g}\t0")
+    for what, value, unit, yardstick in figures:
+        if value > 0:
+            print(f"row\tlarge\t{name}: {what}\t{size}\t{value:.4g}\t{unit}\t{yardstick:.4g}\t0")
 
 
 def main(tool: str, divisor: str = "1", *names: str) -> None:
-    solvers = "default", "`acold`", "L-BFGS to 1e-6", "L-BFGS to 1e-8"
+    solvers = "default", "as a program", "`tree-lbfgs`", "L-BFGS to 1e-6", "L-BFGS to 1e-8"
     results = []
     for name in names or PROBLEMS:
         with tempfile.TemporaryDirectory() as folder:
             results.append(Contest(os.path.abspath(tool), name, int(divisor), Path(folder)).report())
     sent, rounds, seconds = zip(*results)
-    print_table("MB of a node", ["problem", "parameters", "`auto` chooses", *solvers, "fewer bytes"], sent)
+    print_table("MB of a node", ["problem", "parameters", *solvers, "fewer bytes"], sent)
     print_table("rounds", ["problem", *solvers], rounds)
     print_table("CPU seconds", ["problem", *solvers, "scikit-learn"], seconds)
 

@@ -94,6 +94,10 @@ class Problem:
     def penalty(self) -> float:
         return (2 if self.model == "lasso" else 1) / self.rows
 
+    @property
+    def is_real(self) -> bool:
+        return self.length == 0
+
     def shrink(self, factor: int) -> None:
         self.rows //= factor
         self.features = max(self.features // factor, 20)
@@ -123,10 +127,10 @@ class Problem:
             margins = labels * (A @ w + intercepts)
             losses, slopes = np.logaddexp(0, -margins), -labels * expit(-margins)
         else:
-            scores, right = A @ w.reshape(-1, A.shape[1]).T + intercepts, (np.arange(self.rows), labels.astype(int))
+            scores, right = A @ w.reshape(-1, A.shape[1]).T + intercepts, (np.arange(len(labels)), labels.astype(int))
             losses, slopes = logsumexp(scores, axis=1) - scores[right], softmax(scores, axis=1)
             slopes[right] -= 1
-        gradient = np.append((A.T @ slopes).T.ravel() / self.rows + ridge * w, slopes.mean(0))
+        gradient = np.append((A.T @ slopes).T.ravel() / len(labels) + ridge * w, slopes.mean(0))
         return losses.mean() + ridge / 2 * w @ w, gradient
 
     def value(self, A, labels, x) -> float:

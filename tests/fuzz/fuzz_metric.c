@@ -134,6 +134,16 @@ run_shape(size_t dim, const char *set, const uint8_t *bytes)
     p2p_problem_destroy(&problem);
 }
 
+/* check_sketches.c forges the sketches. */
+static bool
+has_sketch(const uint8_t *metric)
+{
+    p2pi_metric_head head;
+
+    memcpy(&head, metric, sizeof head);
+    return head.sketch_bytes > 0;
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
@@ -141,7 +151,7 @@ LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     const size_t dim = shapes[shape].dim;
 
     if (len == 1 + p2pi_metric_bytes(dim, dim == SMALL) + p2pi_curvature_bytes(dim, dim == SMALL) &&
-        p2pi_metric_is_valid(bytes + 1, dim, dim == SMALL))
+        p2pi_metric_is_valid(bytes + 1, dim, dim == SMALL) && !has_sketch(bytes + 1))
         run_shape(dim, shapes[shape].set, bytes + 1);
     return 0;
 }

@@ -1,7 +1,8 @@
 """scaled_problems.py [FIRST COUNT [KEY=VALUE]...]: badly scaled regressions of a program, one for each seed. It prints TAP.
 
 Each column and the objective have their own unit, from 1e-6 to 1e6. The columns are correlated, the shards are unequal and
-may be sorted, and each fifth run has faults. Each seventh problem has from 129 to 2,000 sparse columns. Newton's method in
+may be sorted, and each fifth run has faults. Each seventh problem has from 129 to 2,000 sparse columns. From seed
+10,000 on, each third one has up to 3,000, and half of these also have frequent columns, which need a sketch. Newton's method in
 numpy finds the solution again, in the natural units. A run may end without a solution, but its verdict must be true.
 """
 
@@ -26,6 +27,7 @@ SAMPLE = [
     1481,  # the gradient at the start is above 1e150
     1394,  # the scales of a matrix are far too small for a while
 ]
+FIRST_WIDE_SEED = 10000
 SLOW = {105: 200, 1481: 300}  # limits of the rounds. These runs need thousands to come down an exponential
 FAULTS = [
     ("sim:compute=1s,latency=30ms,churn=4,churn-every=60s,churn-for=20s", []),
@@ -51,14 +53,25 @@ def sparse_columns(rng, dim):
     return a
 
 
+def add_frequent_columns(rng, a):
+    """A few columns are in most rows, as words of a text are. They give the Hessian some steep directions."""
+    for _ in range(6):
+        a[np.arange(len(a)), (a.shape[1] ** rng.random(len(a))).astype(int) - 1] += rng.normal(2, 0.3, len(a))
+
+
 class Problem:
     """A linear term plants the solution z. The program sees x = z / unit, and the objective times `value`."""
 
-    def __init__(self, rng, is_large):
+    def __init__(self, rng, seed):
+        is_wide = seed >= FIRST_WIDE_SEED
+        is_large = seed % (3 if is_wide else 7) == 0
+        sizes = [129, 3001 if is_wide else 2001] if is_large else [2, 129]
         self.nodes, self.kind, self.loss = int(rng.integers(2, 11)), rng.choice(KINDS), int(rng.choice([0, 0, 1, 2]))
-        self.dim = dim = int(np.exp(rng.uniform(*np.log([129, 2001] if is_large else [2, 129]))))
+        self.dim = dim = int(np.exp(rng.uniform(*np.log(sizes))))
         self.has_floats = self.kind.startswith("f32")
         self.a = sparse_columns(rng, dim) if is_large else correlated_columns(rng, dim, 1.5 if self.has_floats else 4)
+        if is_large and is_wide and seed % 2 == 0:
+            add_frequent_columns(rng, self.a)
         if self.kind == "singular":
             self.a[:, -1] = self.a[:, 0] - 2 * self.a[:, (dim - 1) // 2]
         self.held = (rng.random(dim) < 0.4) & (np.arange(dim) > 0) & (self.kind in ("bounds", "1-norm", "simplex"))
@@ -177,7 +190,7 @@ def main(first=None, count=1, *keys):
     print(f"1..{len(seeds)}")
     for number, seed in enumerate(seeds, 1):
         rng = np.random.default_rng(seed)
-        problem = Problem(rng, seed % 7 == 0)
+        problem = Problem(rng, seed)
         transport, settings = FAULTS[rng.integers(len(FAULTS))] if seed % 5 == 0 else ("sim", [])
         topology = rng.choice(TOPOLOGIES[: 2 if problem.nodes < 3 else None])
         method = rng.choice(["acold", "acold", "cold", "dyna-cold"])

@@ -46,10 +46,7 @@ libinternal_la_SOURCES += \
 # L-BFGS on a spanning tree.
 libinternal_la_SOURCES += \
 	%D%/tree/doubles.h \
-	%D%/tree/hessian_sketch.c %D%/tree/hessian_sketch.h \
 	%D%/tree/inverse_hessian.c %D%/tree/inverse_hessian.h \
-	%D%/tree/nystrom.c %D%/tree/nystrom.h \
-	%D%/tree/tree_fields.c %D%/tree/tree_fields.h \
 	%D%/tree/tree_root.c %D%/tree/tree_root.h \
 	%D%/tree/tree_lbfgs.c
 

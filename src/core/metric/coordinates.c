@@ -2,6 +2,7 @@
 
 #include "core/base/assertion.h"
 #include "core/base/numeric/double_vectors.h"
+#include "core/metric/sketch_prox.h"
 #include "core/problem/scales.h"
 
 #include <math.h>
@@ -18,9 +19,12 @@ struct p2pi_coordinates {
     progress *s;
     p2p_vec iterate, point, zero;
     double *tilt;           /* w_i g, and then w_i g - grad f_i(c) */
-    p2pi_metric_head built; /* the metric of the next three members */
+    p2pi_metric_head built; /* the metric of the members up to has_sketch */
     double *t, *origin;
     p2pi_face face;
+    p2pi_sketch_map *map;
+    p2pi_sketch_prox *prox; /* NULL without a set */
+    bool has_sketch;
     p2p_vec in, out; /* scratch of doubles */
     p2p_view z;      /* of the gradient that is being computed */
 };
@@ -76,6 +80,21 @@ build_face(p2pi_coordinates *self, const p2pi_metric *metric)
     return P2P_OK;
 }
 
+static p2p_status
+build_sketch(p2pi_coordinates *self, const p2pi_metric *metric)
+{
+    if (self->map == NULL)
+        self->map = p2pi_sketch_map_new(self->problem, self->arena);
+    if (self->map != NULL && self->prox == NULL && self->problem->domain.active)
+        self->prox = p2pi_sketch_prox_new(self->map, self->arena);
+    if (self->map == NULL || p2pi_arena_status(self->arena) != P2P_OK)
+        return P2P_ENOMEM;
+    self->has_sketch = p2pi_sketch_map_build(self->map, metric);
+    if (self->has_sketch && self->prox != NULL)
+        p2pi_sketch_prox_build(self->prox, metric->origin);
+    return P2P_OK;
+}
+
 p2p_status
 p2pi_coordinates_build(p2pi_coordinates *self, const p2pi_metric *metric)
 {
@@ -83,6 +102,9 @@ p2pi_coordinates_build(p2pi_coordinates *self, const p2pi_metric *metric)
         return P2P_OK;
     if (metric->head->has_matrix)
         P2P_TRY(build_face(self, metric));
+    self->has_sketch = false;
+    if (metric->head->sketch_bytes > 0)
+        P2P_TRY(build_sketch(self, metric));
     for (size_t k = 0; k < metric->dim; k++) {
         self->t[k] = p2pi_scale_value(metric->scales[k]);
         self->origin[k] = metric->origin[k];
@@ -104,6 +126,13 @@ p2pi_coordinates_adopt(p2pi_coordinates *self, const p2pi_metric *metric, uint32
     p2pi_coordinates_note(self, p2p_view_of(z));
 }
 
+/* Returns the diagonal factor of T, if there is no matrix. */
+static const double *
+diagonal_of(const p2pi_coordinates *self)
+{
+    return self->has_sketch ? self->map->d : self->t;
+}
+
 void
 p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_metric *metric, uint32_t round, p2p_view x, p2p_vec z)
 {
@@ -114,8 +143,10 @@ p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_metric *metric, uint32_
         p2pi_face_locate(&self->face, metric, self->in.data, self->out.data);
     else {
         p2p_vec_axpy(self->in, -1, view(z.dim, self->origin));
-        p2pi_scales_divide(self->t, p2p_view_of(self->in), self->out);
+        p2pi_scales_divide(diagonal_of(self), p2p_view_of(self->in), self->out);
     }
+    if (self->has_sketch)
+        p2pi_sketch_map_expand(self->map, self->out);
     p2p_vec_convert(z, p2p_view_of(self->out));
     (void)p2pi_coordinates_prox(self, 0, z); /* the next round reports a prox that fails */
     p2pi_coordinates_note(self, p2p_view_of(z));
@@ -146,10 +177,12 @@ move_of(p2pi_coordinates *self, p2p_view z)
 {
     P2PI_ASSERT(self->built.epoch != 0 && self->built.epoch == self->s->epoch.number);
     p2p_vec_convert(self->in, z);
+    if (self->has_sketch)
+        p2pi_sketch_map_shrink(self->map, self->in);
     if (self->built.has_matrix)
         p2pi_face_push(&self->face, self->in.data, self->out.data);
     else
-        p2pi_scales_multiply(self->t, p2p_view_of(self->in), self->out);
+        p2pi_scales_multiply(diagonal_of(self), p2p_view_of(self->in), self->out);
     return self->out;
 }
 
@@ -160,9 +193,11 @@ map_into_set(p2pi_coordinates *self, p2p_view z, p2p_vec x)
     const double precision = fmax(1e-9, 4 * p2p_dtype_epsilon(self->problem->type));
     const double length = p2p_vec_norm2(z);
     const double *move = move_of(self, z).data;
+    const double *reach = self->has_sketch ? self->map->d : self->face.reach;
+    const bool is_coupled = self->has_sketch || self->built.has_matrix;
 
     for (size_t k = 0; k < x.dim; k++) {
-        const double blur = precision * (self->built.has_matrix ? length * self->face.reach[k] : fabs(move[k]));
+        const double blur = precision * (is_coupled ? length * reach[k] : fabs(move[k]));
 
         p2p_vec_set(x, k, p2pi_limits_snap(p2pi_limits_of(self->problem, k), self->origin[k] + move[k], blur));
     }
@@ -204,7 +239,9 @@ p2pi_coordinates_pull(p2pi_coordinates *self, p2p_vec g)
         for (size_t k = self->face.rank; k < g.dim; k++)
             p2p_vec_set(self->out, k, p2p_vec_get(self->z, k));
     } else
-        p2pi_scales_multiply(self->t, p2p_view_of(self->in), self->out);
+        p2pi_scales_multiply(diagonal_of(self), p2p_view_of(self->in), self->out);
+    if (self->has_sketch)
+        p2pi_sketch_map_shrink(self->map, self->out);
     p2p_vec_convert(g, p2p_view_of(self->out));
 }
 
@@ -229,7 +266,7 @@ prox_with_scales(const p2pi_coordinates *self, double step, double *z)
 static double
 distance_of(p2pi_coordinates *self, p2p_view z)
 {
-    if (!self->built.has_matrix)
+    if (!self->built.has_matrix && !self->has_sketch)
         return p2p_vec_norm2(z);
     p2pi_scales_divide(self->t, p2p_view_of(move_of(self, z)), self->in);
     return p2p_vec_norm2(p2p_view_of(self->in));
@@ -240,6 +277,9 @@ static void
 keep_within_radius(p2pi_coordinates *self, p2p_vec z)
 {
     const double radius = self->built.step_limit * self->built.size;
+
+    if (self->has_sketch && self->map->stretch * p2pi_length(z) <= radius)
+        return;
     const double distance = distance_of(self, p2p_view_of(z));
 
     if (radius > 0 && distance > radius)
@@ -253,6 +293,8 @@ p2pi_coordinates_prox(p2pi_coordinates *self, double step, p2p_vec z)
         p2p_vec_convert(self->in, p2p_view_of(z));
         if (self->built.has_matrix)
             p2pi_face_prox(&self->face, step, self->in.data);
+        else if (self->has_sketch)
+            p2pi_sketch_prox_apply(self->prox, step, self->in.data);
         else
             P2P_TRY(prox_with_scales(self, step, self->in.data));
         p2p_vec_convert(z, p2p_view_of(self->in));

@@ -3,7 +3,7 @@
  *
  *     x = c + T z,   gradient = T'(grad f_i(x) - grad f_i(c) + w_i g),   z begins at 0
  *
- * Without a matrix, T is diag(t). The prox keeps x within a radius around c, so a bad epoch stays finite until its check.
+ * Without a matrix or a sketch, T is diag(t). The prox keeps x within a radius around c, so a bad epoch stays finite until its check.
  *
  * c is the checked point, g the mean gradient there, and w_i the weight of the node. The added terms have the sum 0, and
  * are the right dual vector at c. So an epoch needs no state of the last one. If a node is absent, the others solve a
@@ -29,7 +29,7 @@ p2pi_coordinates *p2pi_coordinates_new(p2p_problem *problem, p2pi_arena *arena);
 void *p2pi_coordinates_memory(p2pi_coordinates *self, size_t *bytes);
 p2pi_epoch p2pi_coordinates_epoch(const p2pi_coordinates *self);
 
-/** Find c and T, unless they belong to this metric already. The first matrix takes memory. P2P_ENOMEM. */
+/** Find c and T, unless they belong to this metric already. The first matrix and the first sketch take memory. P2P_ENOMEM. */
 p2p_status p2pi_coordinates_build(p2pi_coordinates *self, const p2pi_metric *metric);
 /** Then begin the epoch of the metric, at the latest in this round. z is set to the start. */
 void p2pi_coordinates_adopt(p2pi_coordinates *self, const p2pi_metric *metric, uint32_t round, p2p_vec z);

@@ -6,7 +6,14 @@ libinternal_la_SOURCES += \
 	%D%/fixed_metric.c %D%/fixed_metric.h \
 	%D%/game_epoch.c %D%/game_epoch.h \
 	%D%/game_probes.c %D%/game_probes.h \
+	%D%/hessian_sketch.c %D%/hessian_sketch.h \
+	%D%/message_fields.c %D%/message_fields.h \
 	%D%/metric.c %D%/metric.h \
 	%D%/newton_step.c %D%/newton_step.h \
+	%D%/nystrom.c %D%/nystrom.h \
 	%D%/probes.c %D%/probes.h \
-	%D%/scaling.c %D%/scaling.h
+	%D%/scaling.c %D%/scaling.h \
+	%D%/sketch_map.c %D%/sketch_map.h \
+	%D%/sketch_prox.c %D%/sketch_prox.h \
+	%D%/sketch_sums.c %D%/sketch_sums.h \
+	%D%/sketch_units.c %D%/sketch_units.h

@@ -33,6 +33,12 @@ p2pi_metric_bytes(size_t dim, bool has_matrix)
     return has_matrix ? bytes + padded(dim) + p2pi_triangle(dim) * sizeof(double) : bytes;
 }
 
+size_t
+p2pi_metric_length(size_t dim, p2pi_metric_head head)
+{
+    return p2pi_metric_bytes(dim, head.has_matrix) + head.sketch_bytes;
+}
+
 p2pi_metric
 p2pi_metric_in(void *memory, size_t dim, bool fits_matrix)
 {
@@ -41,6 +47,7 @@ p2pi_metric_in(void *memory, size_t dim, bool fits_matrix)
     self.origin = (void *)(self.head + 1);
     self.gradient = self.origin + dim;
     self.scales = (void *)(self.gradient + dim);
+    self.sketch = (uint8_t *)memory + p2pi_metric_bytes(dim, false);
     if (fits_matrix) {
         self.held = (uint8_t *)memory + p2pi_metric_bytes(dim, false);
         self.factor = (void *)(self.held + padded(dim));
@@ -62,8 +69,7 @@ p2pi_metric_seal(const p2pi_metric *self, uint64_t made, uint32_t round)
     self->head->made = made;
     self->head->round = round;
     self->head->epoch = 0;
-    self->head->epoch =
-        1 + p2pi_crc32(0, self->head, p2pi_metric_bytes(self->dim, self->head->has_matrix)) % EPOCH_MOST;
+    self->head->epoch = 1 + p2pi_crc32(0, self->head, p2pi_metric_length(self->dim, *self->head)) % EPOCH_MOST;
 }
 
 bool
@@ -96,8 +102,9 @@ is_valid_head(p2pi_metric_head head, size_t dim)
     const bool has_name = head.epoch > 0 && head.epoch <= EPOCH_MOST;
     const bool has_limits = head.damping >= 0 && head.damping <= 1 && head.step_limit > 0 && head.size >= 0;
     const bool has_form = head.has_matrix <= head.asks_hessian && head.asks_hessian <= (dim <= P2PI_MATRIX_MOST);
+    const bool has_one_kind = head.sketch_bytes == 0 || !head.asks_hessian;
 
-    return has_name && has_limits && has_form;
+    return has_name && has_limits && has_form && has_one_kind;
 }
 
 static bool

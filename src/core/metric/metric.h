@@ -9,15 +9,18 @@
  * Each entry has a scale t_k, about H_kk^(-1/2). The metric may also have a matrix R'R, which is about the Hessian. Each
  * check measures the Hessian in the variables R x, so it sees flatter directions than the last one.
  *
+ * A larger problem may get a sketch V V' + c I instead. It only speeds up the method: the verdict never reads it.
+ *
  * The data flow through these files:
  *
  *     probes.c           a node measures its curvature by differences of gradients
  *     curvature_sums.c   the tree adds up the results
+ *     sketch_sums.c      the tree adds up the sketches of nystrom.c, in the units of sketch_units.c
  *     descent.c          the root tests that f has fallen in the epoch
  *     scaling.c          the root finds the residual in the scales
  *     newton_step.c      the root finds the scales, R and the Newton step
  *     metric.c           the result, as it travels
- *     coordinates.c      the change of variables for the method
+ *     coordinates.c      the change of variables for the method, with sketch_map.c and sketch_prox.c
  *
  * core/problem/limits.c and face.c treat the set of the problem. A game has no curvature, and gets its metric from
  * game_epoch.c.
@@ -47,18 +50,20 @@ typedef struct {
     double step_limit;     /* the longest step size of the method */
     double damping;        /* rho: the method uses R'R + rho diag(t)^-2 */
     double size;           /* |c / t| + |t g| at the origin c. The method keeps |(x - c) / t| <= step_limit size */
-    uint32_t asks_hessian; /* the checks of this epoch measure it, instead of the scales */
-    uint32_t has_matrix;   /* 0: R is diag(1 / t) */
+    uint16_t asks_hessian; /* the checks of this epoch measure it, instead of the scales */
+    uint16_t has_matrix;   /* 0: R is diag(1 / t) */
+    uint32_t sketch_bytes; /* 0: there is no sketch. A metric that asks for the Hessian has none */
 } p2pi_metric_head;
 
-/** A view of bytes that have no pointers. Without a matrix, they end before `held`. */
+/** A view of bytes that have no pointers. Without a matrix or a sketch, they end after the scales. */
 typedef struct {
     size_t dim;
     p2pi_metric_head *head;
     double *origin, *gradient; /* the checked point, and the mean gradient there */
     p2pi_scale *scales;
-    uint8_t *held;  /* 1 for each entry that keeps its value during the epoch */
-    double *factor; /* the upper triangle of R, row by row */
+    uint8_t *sketch; /* encoded (sketch_sums.h). It takes the place of the next two */
+    uint8_t *held;   /* 1 for each entry that keeps its value during the epoch */
+    double *factor;  /* the upper triangle of R, row by row */
 } p2pi_metric;
 
 /** Returns the place of the entry (i, k) in a triangle, for i <= k. */
@@ -74,6 +79,8 @@ p2pi_scale p2pi_scale_of(double t);
 
 /** Returns a multiple of 8. */
 size_t p2pi_metric_bytes(size_t dim, bool has_matrix);
+/** Returns the bytes of a metric with this head. */
+size_t p2pi_metric_length(size_t dim, p2pi_metric_head head);
 /** memory: aligned for doubles. fits_matrix: it is long enough for a matrix. */
 p2pi_metric p2pi_metric_in(void *memory, size_t dim, bool fits_matrix);
 /** Returns R_ik, for i <= k. */

@@ -9,7 +9,7 @@
 
 enum { GRAIN_PROBES = 3, SCALE_PROBES = 8, PASSES_MOST = 12 };
 
-typedef enum { GRAIN, SCALES, NOISE, LINE, HESSIAN, DONE } stage;
+typedef enum { GRAIN, SCALES, NOISE, LINE, HESSIAN, SKETCH, DONE } stage;
 
 struct p2pi_probes {
     const p2p_problem *problem;
@@ -19,7 +19,7 @@ struct p2pi_probes {
     p2p_view x, g;
     const double *origin; /* of the metric */
     stage stage;
-    size_t probe;     /* in this stage. With SCALES and HESSIAN, probe 0 is at the base */
+    size_t probe;     /* in this stage. With SCALES, HESSIAN and SKETCH, probe 0 is at the base */
     size_t passes;    /* of SCALES, in this check */
     double failed_at; /* max |x_k| when a probe of the Hessian last failed; 0: none has */
     bool has_scales;  /* of an earlier check */
@@ -33,7 +33,8 @@ struct p2pi_probes {
     double *at_base;  /* its gradient. With GRAIN: a slope */
     double *change;   /* of the gradient. With SCALES: the sum of its squares */
     double *pulled;
-    p2pi_face face; /* T is R^-1 */
+    p2pi_face face;           /* T is R^-1 */
+    p2pi_sketch_sums *sketch; /* NULL: this check has none */
 };
 
 p2pi_probes *
@@ -352,6 +353,41 @@ take_for_grain(p2pi_probes *self, p2p_view g)
     end_grain(self);
 }
 
+/* ---- the sketch */
+
+/*
+ * A direction may move most entries far less than their reach, so these probes are longer than those for the scales. An entry
+ * with a very narrow interval would shorten each probe down to the noise. It stays out of the sketch.
+ */
+static void
+begin_sketch_or_end(p2pi_probes *self)
+{
+    if (self->sketch == NULL) {
+        self->stage = DONE;
+        return;
+    }
+    const double length = fmax(cbrt(self->grain) * self->size, shortest_probe(self));
+    const double longest = short_share(self) * p2p_vec_norminf(self->x);
+
+    for (size_t k = 0; k < self->dim; k++) {
+        const double reach = fmin(length * self->t[k], longest > 0 ? longest : INFINITY);
+        const double room = half_width(self, k);
+
+        self->sketch->reach[k] = room > short_share(self) * reach ? fmin(reach, room) : 0;
+        set_base(self, k, self->sketch->reach[k]);
+    }
+    begin_at_base(self, SKETCH);
+}
+
+static void
+take_for_sketch(p2pi_probes *self, p2p_view g)
+{
+    p2p_vec_convert(vec(self->dim, self->change), g);
+    p2p_vec_axpy(vec(self->dim, self->change), -1, view(self->dim, self->at_base));
+    if (!p2pi_sketch_sums_take(self->sketch, self->change))
+        self->stage = DONE;
+}
+
 /* ---- the noise */
 
 /* Returns the length of a gradient in the metric. With `absolute`, its entries count as errors of any sign. */
@@ -405,7 +441,10 @@ take_for_noise(p2pi_probes *self, p2p_view g)
     self->sums.head.noise += isnan(noise) ? INFINITY : noise;
     noise = fmax(noise, self->grain * (terms > 0 ? terms : size_of_terms(self, false)));
     self->length = pow(self->grain, -0.25) * fmax(noise, 1e-150);
-    begin_stage(self, self->sums.head.epoch != 0 ? LINE : DONE);
+    if (self->sums.head.epoch != 0)
+        begin_stage(self, LINE);
+    else
+        begin_sketch_or_end(self);
 }
 
 /* ---- the Hessian */
@@ -485,7 +524,7 @@ take_for_line(p2pi_probes *self, p2p_view g)
     if (p2pi_curvature_has_hessian(&self->sums))
         begin_hessian(self);
     else
-        self->stage = DONE;
+        begin_sketch_or_end(self);
 }
 
 /* ---- the sequence */
@@ -494,6 +533,7 @@ void
 p2pi_probes_begin(p2pi_probes *self, const p2pi_metric *metric, p2p_view x, p2p_view g)
 {
     self->origin = metric->origin;
+    self->sketch = NULL;
     self->x = x;
     self->g = g;
     self->grain = p2p_dtype_epsilon(self->problem->type);
@@ -510,6 +550,12 @@ p2pi_probes_begin(p2pi_probes *self, const p2pi_metric *metric, p2p_view x, p2p_
         self->t[k] = p2pi_scale_value(metric->scales[k]);
 }
 
+void
+p2pi_probes_add_sketch(p2pi_probes *self, p2pi_sketch_sums *sketch)
+{
+    self->sketch = sketch;
+}
+
 static double
 entry_of_probe(const p2pi_probes *self, size_t k, double length)
 {
@@ -523,6 +569,8 @@ entry_of_probe(const p2pi_probes *self, size_t k, double length)
         return self->origin[k] + (x_k - self->origin[k]) * (double)self->probe / P2PI_LINE_PROBES;
     if (self->probe == 0)
         return self->base[k];
+    if (self->stage == SKETCH)
+        return self->base[k] + self->sketch->move[k];
     if (self->stage == SCALES)
         return self->base[k] + length * self->t[k] * direction(k, self->passes * SCALE_PROBES + self->probe);
     return self->base[k] + length * self->face.basis[k * self->dim + self->probe - 1];
@@ -536,6 +584,8 @@ p2pi_probes_point(p2pi_probes *self, p2p_vec out)
 
     if (self->stage == GRAIN && (self->problem->type == P2P_F32 || p2pi_problem_is_built_in(self->problem)))
         end_grain(self);
+    if (self->stage == SKETCH)
+        p2pi_sketch_sums_aim(self->sketch);
     length = self->stage == HESSIAN && self->probe > 0 ? length_of_column(self, self->probe - 1) : self->length;
     for (size_t k = 0; k < self->dim; k++) {
         const p2pi_limits limits = p2pi_limits_of(self->problem, k);
@@ -550,10 +600,10 @@ p2pi_probes_take(p2pi_probes *self, p2p_view g)
 {
     static void (*const takers[])(p2pi_probes *, p2p_view) = {
         [GRAIN] = take_for_grain, [SCALES] = take_for_scales,   [NOISE] = take_for_noise,
-        [LINE] = take_for_line,   [HESSIAN] = take_for_hessian,
+        [LINE] = take_for_line,   [HESSIAN] = take_for_hessian, [SKETCH] = take_for_sketch,
     };
 
-    if (self->probe == 0 && (self->stage == SCALES || self->stage == HESSIAN)) {
+    if (self->probe == 0 && (self->stage == SCALES || self->stage >= HESSIAN)) {
         p2p_vec_convert(vec(self->dim, self->at_base), g);
         self->probe = 1;
     } else

@@ -7,8 +7,9 @@
  *     noise      1 probe moves x by a few rounding errors
  *     line       4 probes lie between the origin of the metric and x
  *     Hessian    a probe along each column of R^-1, which is as short as the noise allows
+ *     sketch     two probes for each direction of nystrom.h
  *
- * A check measures either the scales or the Hessian. The first check has no line. All probes lie within the
+ * A check measures either the Hessian, or the scales and perhaps a sketch. The first check has no line. All probes lie within the
  * bounds. They may miss the total of a simplex by their length.
  */
 #ifndef P2PI_PROBES_H
@@ -16,6 +17,7 @@
 
 #include "core/base/arena.h"
 #include "core/metric/curvature_sums.h"
+#include "core/metric/sketch_sums.h"
 #include "core/problem/limits.h"
 
 typedef struct p2pi_probes p2pi_probes;
@@ -33,6 +35,8 @@ p2pi_curvature_sums *p2pi_probes_sums(p2pi_probes *self);
 
 /** Set the sums to 0. The metric, x and the gradient g there are borrowed. g must be set before the first probe. */
 void p2pi_probes_begin(p2pi_probes *self, const p2pi_metric *metric, p2p_view x, p2p_view g);
+/** Then let the probes also fill a sketch, which has begun. It is borrowed until the next p2pi_probes_begin. */
+void p2pi_probes_add_sketch(p2pi_probes *self, p2pi_sketch_sums *sketch);
 /** Get the point of the next probe. */
 void p2pi_probes_point(p2pi_probes *self, p2p_vec out);
 /** Take its gradient, which need not be finite. Returns true if another probe follows. */

@@ -40,6 +40,7 @@ libinternal_la_SOURCES += \
 	%D%/checks/check_repeats.c \
 	%D%/checks/check_rounding.c \
 	%D%/checks/check_schedule.c %D%/checks/check_schedule.h \
+	%D%/checks/check_sketch.c \
 	%D%/checks/check_state.c %D%/checks/check_state.h \
 	%D%/checks/check_sums.c %D%/checks/check_sums.h \
 	%D%/checks/evidence.h \

@@ -294,7 +294,7 @@ p2pi_plan_offers_metric(const p2pi_description *v, const p2p_problem *problem, u
 
     if ((facts & others) || (v->channel.traits & P2P_SPEC_NOISY) || v->part > 0)
         return false;
-    return has_checks && problem->dim <= P2PI_SMALL_MOST && p2pi_has_limits(problem);
+    return has_checks && p2pi_has_limits(problem);
 }
 
 /* A range with a given decay cannot restart. */
@@ -322,8 +322,10 @@ p2pi_plan_constants(const p2pi_description *v, const p2p_problem *problem, unsig
     const bool has_metric = can_measure && plan.allows_scales &&
                             options_allow_metric(v->method.row, &options.common) &&
                             p2pi_plan_offers_metric(v, problem, more_facts);
+    const bool is_large = problem->dim > P2PI_SMALL_MOST;
 
-    if (plan.allows_scales && !has_metric)
+    plan.delays_epochs = has_metric && is_large && !prefers_measuring(facts);
+    if (plan.allows_scales && (!has_metric || is_large))
         plan.scales = needs_no_constants ? problem->scales : p2pi_scales_with_constants(problem);
     plan.are_ignored = needs_no_constants || has_metric || (prefers_measuring(facts) && can_measure);
     return plan;

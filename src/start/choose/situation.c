@@ -122,7 +122,8 @@ add_problem(p2pi_situation *self, const p2p_swarm *swarm, p2p_problem *problem, 
     self->assumed.dim = 0;
     self->has_unrelated_operators = p2pi_has_unrelated_operators(problem);
     self->is_table = problem->data != NULL;
-    self->has_metric = p2pi_plan_offers_metric(&swarm->values, problem, 0);
+    self->has_metric =
+        p2p_problem_dim(problem) <= P2PI_SMALL_MOST && p2pi_plan_offers_metric(&swarm->values, problem, 0);
     add_condition(self, problem);
 }
 

@@ -103,7 +103,7 @@ write_other_run(FILE *out, const p2pi_site *site, const p2p_topology *topology)
             "The run is no study, and has no masks. They can therefore also read these numbers of this site:\n"
             "  the smoothness and the convexity of its loss\n"
             "  in each of at most %lld rounds: the vectors of the method %s, such as models, gradients or Hessians\n"
-            "  its loss, its gradient and its Hessian in checks of the tolerance\n"
+            "  its loss, its gradient, and its Hessian or a sketch of it in checks of the tolerance\n"
             "  its model, its loss and its accuracy at the end of a run with minibatches\n"
             "  its loss and accuracy in the status\n",
             rounds, v->method.s);

@@ -9,6 +9,7 @@ Suite *byzantine_suite(void);
 Suite *optimality_suite(void);
 Suite *overhead_suite(void);
 Suite *short_checks_suite(void);
+Suite *sketches_suite(void);
 Suite *column_statistics_suite(void);
 Suite *robust_columns_suite(void);
 Suite *noise_suite(void);
@@ -44,6 +45,7 @@ main(void)
         optimality_suite(),
         overhead_suite(),
         short_checks_suite(),
+        sketches_suite(),
         column_statistics_suite(),
         swarm_suite(),
         spellings_suite(),

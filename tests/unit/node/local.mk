@@ -31,6 +31,7 @@ check_node_SOURCES = \
 	%D%/check_robust_columns.c \
 	%D%/check_plateau.c \
 	%D%/check_short_checks.c \
+	%D%/check_sketches.c \
 	%D%/check_short_faults.c %D%/check_sim.c %D%/check_slow_lines.c \
 	%D%/check_termination.c %D%/check_tree.c \
 	%D%/check_spellings.c %D%/check_swarm.c \

@@ -3,6 +3,7 @@
 #define P2PI_DOUBLE_VECTORS_H
 
 #include <p2popt/vector.h>
+#include <stdbool.h>
 
 static inline p2p_view
 view(size_t dim, const double *x)
@@ -39,6 +40,27 @@ static inline void
 p2pi_add(p2p_vec y, double a, p2p_vec x)
 {
     p2p_vec_axpy(y, a, p2p_view_of(x));
+}
+
+/** Returns vector i of an array that begins with `first`. */
+static inline p2p_vec
+p2pi_nth(p2p_vec first, size_t i)
+{
+    return vec(first.dim, (double *)first.data + i * first.dim);
+}
+
+/** y = x. The types may differ. */
+static inline void
+p2pi_assign(p2p_vec y, p2p_vec x)
+{
+    p2p_vec_convert(y, p2p_view_of(x));
+}
+
+/** Returns true if x is finite, and so are sums of the squares of such vectors. */
+static inline bool
+p2pi_is_moderate(p2p_vec x)
+{
+    return p2pi_length(x) < 1e140;
 }
 
 #endif

@@ -17,8 +17,8 @@
  * stays the root of as many nodes also keeps H.
  */
 #include "core/method/automatic.h"
-#include "core/method/tree/nystrom.h"
 #include "core/method/tree/tree_root.h"
+#include "core/metric/nystrom.h"
 #include "core/problem/bound.h"
 
 #include <float.h>
@@ -36,9 +36,6 @@ enum {
     SHORT_TREE = 10,     /* a tree with fewer waves has spent much of its time on its start */
     SHORT_TREES_MAX = 10 /* in a row, before the method gives a warning */
 };
-
-/* Orthogonal columns cost dim rank^2 operations. Above this limit, they would take longer than the gradients. */
-enum { SKETCH_WORK = 1 << 21 };
 
 /* The first byte of a step of the root. The change of x, the gain and Dg follow. */
 enum {
@@ -147,6 +144,19 @@ restart(tree_lbfgs *self, uint64_t earlier_waves)
     begin_wave(self, earlier_waves == 0 ? SKETCHES : 0);
 }
 
+/* Returns the number of directions that a node measures for a sketch of this rank. */
+static size_t
+width_of(size_t rank, size_t dim)
+{
+    return rank > 0 ? MIN(rank * 5 / 4 + 4, dim) : 1;
+}
+
+static p2p_status
+end_of_message(const p2pi_field_reader *in)
+{
+    return in->has_failed || in->left > 0 ? p2p_fail(P2P_EPROTO, "tree-lbfgs: a message does not decode") : P2P_OK;
+}
+
 /* ---- the gradients of a wave. Pass 0 is at x, the next ones lie along the step, and the rest serve the sketch */
 
 /* If the nodes have different starts, the first wave chooses one of them. */
@@ -197,8 +207,10 @@ take_gradient(tree_lbfgs *self, p2p_context *m)
     if (is_wild(self) || !(self->s->flags & SKETCHES))
         return false;
     if (m->pass < along)
-        p2pi_nystrom_begin(&self->nystrom, &self->sketch, m, rank_of(self), p2pi_length(self->x),
-                           p2pi_length(self->at_x));
+        p2pi_nystrom_search(
+            &self->nystrom, &self->sketch,
+            p2p_random_open(m->setting->seed, (uint32_t)m->setting->rank, m->round, P2P_STREAM_METHOD),
+            width_of(rank_of(self), m->x.dim), p2p_view_of(self->x), self->at_x);
     else {
         p2pi_assign(self->vector, m->g);
         p2pi_add(self->vector, -1, self->at_x);
@@ -334,7 +346,7 @@ merge_point(tree_lbfgs *self, p2pi_field_reader in)
 {
     const point_numbers point = read_point(self, &in);
 
-    if (p2pi_field_end(&in) != P2P_OK)
+    if (end_of_message(&in) != P2P_OK)
         return P2P_EPROTO;
     self->s->first_gain = fmax(self->s->first_gain, point.first_gain);
     if (point.work > self->s->work) {
@@ -372,7 +384,7 @@ merge(void *instance, size_t neighbour, const uint8_t *bytes, size_t len)
     s->sums.sketch_bytes = fmax(s->sums.sketch_bytes, (double)in.left);
     if (s->flags & SKETCHES)
         p2pi_sketch_take(&self->sketch, &in);
-    return p2pi_field_end(&in);
+    return end_of_message(&in);
 }
 
 /* ---- the root */
@@ -490,7 +502,7 @@ take_point(tree_lbfgs *self, p2pi_field_reader in)
     const point_numbers point = read_point(self, &in);
     const uint64_t earlier_waves = p2pi_field_take(&in, 1);
 
-    if (p2pi_field_end(&in) != P2P_OK)
+    if (end_of_message(&in) != P2P_OK)
         return P2P_EPROTO;
     self->s->work = point.work;
     self->s->spacing = point.spacing;
@@ -528,7 +540,7 @@ take_down(void *instance, const uint8_t *bytes, size_t len)
     s->gain = p2pi_field_take_real(&in, P2PI_COARSE);
     s->spacing = p2pi_field_take_real(&in, P2PI_COARSE);
     bound = flags & PROVES ? p2pi_field_take_real(&in, P2PI_COARSE) : (double)NAN;
-    if (p2pi_field_end(&in) != P2P_OK)
+    if (end_of_message(&in) != P2P_OK)
         return P2P_EPROTO;
     if (s->waves == 0)
         s->first_gain = fmax(s->first_gain, s->gain);
@@ -558,18 +570,33 @@ conclude(const void *instance, p2p_conclusion *out)
 
 /* ---- start */
 
+static p2p_status
+make_sketch(tree_lbfgs *self, p2p_context *m, size_t rank)
+{
+    const size_t capacity = 2 * width_of(rank, m->x.dim);
+    p2pi_sketch_head *head = p2p_alloc_state(m, "sketch", sizeof *head);
+    double *scratch = p2p_alloc(m, p2pi_sketch_scratch(capacity) * sizeof *scratch);
+    p2p_vec columns;
+
+    if (head == NULL || scratch == NULL)
+        return P2P_ENOMEM;
+    P2P_TRY(p2pi_doubles_new(m, "sketch.columns", capacity, &columns));
+    self->sketch = p2pi_sketch_in(head, columns, rank, capacity, scratch);
+    return P2P_OK;
+}
+
 /* The pairs get at most half of the budget. A column of the rank needs four columns of memory, and two in messages. */
 static p2p_status
 make_model(tree_lbfgs *self, p2p_context *m)
 {
     const size_t dim = m->x.dim, vectors = (size_t)((uint64_t)self->memory / sizeof(double) / dim);
     const size_t pairs = MAX(MIN(vectors / 4, P2PI_PAIRS_MAX), 1);
-    const size_t affordable = (size_t)sqrt(SKETCH_WORK / (double)dim);
+    const size_t affordable = p2pi_sketch_affordable_rank(dim);
     size_t rank = MIN(MIN(dim, P2PI_RANK_MAX), affordable);
 
-    while (rank > 0 && 2 * pairs + 4 * p2pi_sketch_width(rank, dim) + 2 * rank > vectors)
+    while (rank > 0 && 2 * pairs + 4 * width_of(rank, dim) + 2 * rank > vectors)
         rank--;
-    P2P_TRY(p2pi_sketch_init(&self->sketch, m, rank));
+    P2P_TRY(make_sketch(self, m, rank));
     return p2pi_root_init(&self->root, m, MIN(self->sketch.capacity, dim), pairs);
 }
 

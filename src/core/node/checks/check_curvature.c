@@ -2,7 +2,7 @@
  * The root of a check that has measured the curvature: it gets the estimate of the error, and decides about the next
  * metric (core/metric/metric.h).
  *
- * If the method has epochs, each check measures. Otherwise the cheap residual comes first, and the checks measure only
+ * If the method has epochs, each check measures, except that a large table first waits for slow progress. Otherwise the cheap residual comes first, and the checks measure only
  * after it has met the tolerance.
  */
 #include "core/base/fail.h"
@@ -14,7 +14,8 @@
 
 enum {
     RETREATS_MOST = 3,
-    MATRIX_PRICE = 4 /* in rounds for each entry: a run needs a few Hessians, and each costs dim gradients */
+    EPOCHS_PRICE = 150, /* rounds that a run with sketches needs at least, on the tables of BENCH=large */
+    MATRIX_PRICE = 4    /* in rounds for each entry: a run needs a few Hessians, and each costs dim gradients */
 };
 
 static bool
@@ -26,7 +27,33 @@ has_epochs(const p2pi_optimality *self)
 bool
 p2pi_check_measures(const p2pi_optimality *self)
 {
-    return self->sums.probes != NULL && (has_epochs(self) || self->s->is_close || self->metric.head->epoch != 0);
+    const bool is_due = p2pi_check_begins_with_epoch(self) || self->s->is_slow || self->s->is_close;
+
+    return self->sums.probes != NULL && (is_due || self->metric.head->epoch != 0);
+}
+
+/* A slow run should lose only a part of the price of the epochs before it gets them. */
+double
+p2pi_check_first_delay_most(const p2pi_optimality *self)
+{
+    return self->flags & P2PI_CHECKS_WAIT ? EPOCHS_PRICE / 3.0 : INFINITY;
+}
+
+/*
+ * A large table knows good scales, and is often solved before a sketch could pay. So its first epoch waits. A relative
+ * figure begins near 1, which gives its mean rate so far. Test: tests/cli/cases/run-correlated-columns.
+ */
+bool
+p2pi_check_finds_slow(p2pi_optimality *self, const p2pi_findings *found)
+{
+    const double digits = -log(p2pi_residual_goal(self->problem));
+    const double missing = log(found->figure / found->goal);
+    const double spent = (double)self->s->copied - self->origin;
+
+    if (!(self->flags & P2PI_CHECKS_WAIT) || p2pi_check_measures(self))
+        return false;
+    self->s->is_slow = spent * missing > EPOCHS_PRICE * fmax(digits - missing, 0);
+    return self->s->is_slow;
 }
 
 bool
@@ -40,7 +67,7 @@ p2pi_check_has_curvature(const p2pi_optimality *self)
 
 /* ---- the next metric */
 
-/* A restart loses the momentum. So without a matrix, the rounds must have doubled, and the last ones gained few digits. */
+/* An epoch without a matrix goes on if its last rounds have gained many digits. */
 static bool
 renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_result *e)
 {
@@ -48,8 +75,11 @@ renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_r
         return e->kind == P2PI_IS_SADDLE;
     if (next->head->asks_hessian || self->s->retreats > 0 || e->is_at_radius)
         return true;
-    const bool does_well = e->kind == P2PI_IS_STATIONARY || e->residual < fmin(self->s->history.least, 1) / 100;
-    return !does_well && self->node->round >= 2 * (uint64_t)self->metric.head->round;
+    const bool does_well =
+        e->kind == P2PI_IS_STATIONARY || e->residual < fmin(self->s->history.least, 1) / P2PI_GOOD_GAIN;
+    const bool keeps_sketch = self->metric.head->sketch_bytes > 0 && self->s->order.rank == 0;
+
+    return !does_well && !keeps_sketch && p2pi_check_epoch_is_over(self);
 }
 
 /* The curvature is about 1. Shorter steps also keep the nodes together if their own functions are not convex. */
@@ -105,7 +135,7 @@ p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_resul
 {
     const size_t dim = self->node->dim;
     const bool has_hessian = p2pi_curvature_has_hessian(p2pi_probes_sums(self->sums.probes));
-    const size_t bytes = 2 * dim * sizeof(double) + p2pi_metric_bytes(dim, has_hessian);
+    const size_t bytes = 2 * dim * sizeof(double) + p2pi_metric_bytes(dim, has_hessian) + p2pi_sketch_bytes_most(dim);
     double *memory = malloc(bytes);
     p2pi_measurement m = { self->problem, p2pi_probes_sums(self->sums.probes), self->s->evidence.weight, memory,
                            NULL };
@@ -121,8 +151,13 @@ p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_resul
     st = p2pi_newton_estimate(&m, &self->metric, demand, &next, out);
     if (st == P2P_OK && !has_hessian && needs_matrix(self, demand, out))
         ask_for_hessian(self, &next, out);
-    if (st == P2P_OK && renews(self, &next, out))
+    if (st == P2P_OK && !has_hessian)
+        p2pi_sketch_units_learn(&self->s->units, &m, &self->metric);
+    if (st == P2P_OK && renews(self, &next, out)) {
+        if (!next.head->asks_hessian)
+            p2pi_check_attach_sketch(self, &next);
         renew(self, &next);
+    }
     free(memory);
     return st;
 }

@@ -133,6 +133,8 @@ p2pi_check_judge(p2pi_optimality *self, const p2pi_assessment *a, uint64_t bits,
     j->delay = self->meets_tolerance ? IDLE_HOPS : self->kind->delay(self, bits);
     if (p2pi_check_measures(self) && !is_met)
         j->delay = p2pi_check_delay_with_matrix(self, &a->estimate, j->delay);
+    if (!is_met && p2pi_check_finds_slow(self, &a->found))
+        j->delay = 0;
     if (!is_complete)
         return;
     if (!is_met && (self->s->is_trial || awaits_estimate))

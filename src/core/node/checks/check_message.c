@@ -100,6 +100,23 @@ p2pi_check_has_reference(const p2pi_check_message *m)
     return (m->flags & P2PI_NAMES_POINT) && (has_vector || m->wave == P2PI_WAVE_METRIC);
 }
 
+static void
+write_sketch_field(p2pi_writer *w, const p2pi_check_message *m)
+{
+    p2pi_write_varint(w, m->wave == P2PI_WAVE_POINT ? 2 * m->order.rank + m->order.is_plain : m->sketch_bytes);
+}
+
+static void
+read_sketch_field(p2pi_reader *r, p2pi_check_message *out)
+{
+    const uint32_t number = read_number(r);
+
+    if (out->wave == P2PI_WAVE_POINT)
+        out->order = (p2pi_sketch_order){ number / 2, number % 2 };
+    else
+        out->sketch_bytes = number;
+}
+
 size_t
 p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_message *m)
 {
@@ -131,6 +148,8 @@ p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_m
         p2pi_write_varint(&w, m->nodes);
     if (m->wave == P2PI_WAVE_GRADIENTS)
         p2pi_write_bytes(&w, &m->evidence, sizeof m->evidence);
+    if (m->flags & P2PI_SKETCHES)
+        write_sketch_field(&w, m);
     return (size_t)(w.at - out);
 }
 
@@ -140,7 +159,7 @@ read_wave(p2pi_reader *r, p2pi_check_message *out)
     const uint8_t *evidence = NULL;
 
     out->flags = (uint32_t)p2pi_read_varint(r, P2PI_IS_TRIAL | P2PI_HAS_POINT | P2PI_MEASURES | P2PI_HAS_HESSIAN |
-                                                   P2PI_NAMES_POINT);
+                                                   P2PI_SKETCHES | P2PI_NAMES_POINT);
     out->sent = read_time(r);
     out->check.tree = p2pi_read_uint(r, 8);
     out->check.made = read_time(r);
@@ -161,6 +180,8 @@ read_wave(p2pi_reader *r, p2pi_check_message *out)
         evidence = p2pi_read_bytes(r, sizeof out->evidence);
     if (evidence != NULL)
         memcpy(&out->evidence, evidence, sizeof out->evidence);
+    if (out->flags & P2PI_SKETCHES)
+        read_sketch_field(r, out);
 }
 
 size_t

@@ -11,7 +11,9 @@
  *     METRIC       nothing more. The metric follows
  *     STAMPS       two stamps and outdated
  *
- * With P2PI_NAMES_POINT, point_of_sender follows the check. ITERATES, POINT and METRIC then also have bits and reference. *
+ * With P2PI_NAMES_POINT, point_of_sender follows the check. ITERATES, POINT and METRIC then also have bits and reference.
+ * With P2PI_SKETCHES, the last field is the order in POINT, and else sketch_bytes.
+ *
  * The probes of a game replace all that follows the vector of GRADIENTS (core/metric/game_probes.h).
  * In the last check, the scores replace all arrays of GRADIENTS, and the point of END.
  */
@@ -37,6 +39,7 @@ enum {
     P2PI_HAS_POINT = 2,   /* END */
     P2PI_MEASURES = 4,    /* POINT, GRADIENTS: the check measures for the next metric */
     P2PI_HAS_HESSIAN = 8, /* GRADIENTS; METRIC: it has a matrix */
+    P2PI_SKETCHES = 32,   /* POINT: it orders a sketch. GRADIENTS, METRIC: the packet ends with one */
     P2PI_NAMES_POINT = 64 /* all but END: the checks send differences (check_differences.c) */
 };
 
@@ -76,6 +79,8 @@ typedef struct {
     p2pi_check_result result;
     uint32_t nodes; /* number of terms of the sum */
     p2pi_evidence evidence;
+    p2pi_sketch_order order;
+    uint32_t sketch_bytes;
     p2pi_check_stamp of_sender, of_receiver;
     uint64_t outdated; /* `made` of the newest check in which a node has returned with other data; 0: none */
 } p2pi_check_message;

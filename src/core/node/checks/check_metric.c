@@ -33,7 +33,9 @@ p2pi_check_adopt_metric(p2pi_optimality *self, const void *bytes, size_t from)
 
     if (head.asks_hessian && p2pi_check_reserve_matrix(self) != P2P_OK)
         return;
-    memmove(self->metric.head, bytes, p2pi_metric_bytes(self->node->dim, head.has_matrix));
+    if (p2pi_check_reserve_sketch(self, head.sketch_bytes) != P2P_OK)
+        return;
+    memmove(self->metric.head, bytes, p2pi_metric_length(self->node->dim, head));
     pass_on(self, from);
 }
 
@@ -85,9 +87,12 @@ p2pi_check_take_metric(p2pi_optimality *self, p2pi_node_message *message, const 
 {
     const bool has_matrix = (m->flags & P2PI_HAS_HESSIAN) != 0;
     const p2pi_packet *packet = message->packet;
-    const uint8_t *bytes = packet->bytes + packet->len - p2pi_metric_bytes(self->node->dim, has_matrix);
+    const uint8_t *bytes =
+        packet->bytes + packet->len - p2pi_metric_bytes(self->node->dim, has_matrix) - m->sketch_bytes;
     const p2pi_metric_head head = head_in(bytes);
 
+    if (head.sketch_bytes != m->sketch_bytes)
+        return false;
     if (!p2pi_metric_is_valid(bytes, self->node->dim, has_matrix) || (head.asks_hessian && self->game != NULL))
         return false;
     if (p2pi_metric_is_newer(*self->metric.head, head))

@@ -49,7 +49,7 @@ static size_t
 bytes_after_blocks(const p2pi_optimality *self, const p2pi_check_message *m)
 {
     if (has_curvature(self, m))
-        return p2pi_curvature_bytes(self->node->dim, (m->flags & P2PI_HAS_HESSIAN) != 0);
+        return p2pi_curvature_bytes(self->node->dim, (m->flags & P2PI_HAS_HESSIAN) != 0) + m->sketch_bytes;
     return p2pi_check_scale_bytes(self, &m->evidence);
 }
 
@@ -66,7 +66,7 @@ bytes_of(const p2pi_optimality *self, const p2pi_check_message *m)
     if (has_changes(self, m))
         bytes += p2pi_game_changes_bytes(self->node->dim);
     if (m->wave == P2PI_WAVE_METRIC)
-        bytes += p2pi_metric_bytes(self->node->dim, (m->flags & P2PI_HAS_HESSIAN) != 0);
+        bytes += p2pi_metric_bytes(self->node->dim, (m->flags & P2PI_HAS_HESSIAN) != 0) + m->sketch_bytes;
     if (has_missing_sites(self, m))
         bytes += p2pi_rank_set_bytes(self->node);
     return bytes;
@@ -111,6 +111,14 @@ p2pi_check_message_of(const p2pi_optimality *self, uint32_t wave, size_t hop)
     return m;
 }
 
+static void
+write_curvature(const p2pi_optimality *self, const p2pi_check_message *m, uint8_t *out)
+{
+    p2pi_curvature_write(p2pi_probes_sums(self->sums.probes), out);
+    if (m->sketch_bytes > 0)
+        memcpy(out + bytes_after_blocks(self, m) - m->sketch_bytes, self->sketches->bytes, m->sketch_bytes);
+}
+
 void
 p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 {
@@ -130,12 +138,12 @@ p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
         p2pi_write_bytes(&w, is_sum ? self->sum.data : self->point.data, p2pi_check_vector_bytes(self));
     if (has_scores(self, m))
         p2pi_write_bytes(&w, &self->scores.sums, sizeof self->scores.sums);
-    if (has_blocks(self, m)) {
+    if (has_blocks(self, m))
         p2pi_write_bytes(&w, self->sums.blocks, p2pi_check_block_bytes(self));
-        p2pi_write_bytes(&w, self->sums.scales, p2pi_check_scale_bytes(self, &m->evidence));
-    }
     if (has_curvature(self, m))
-        p2pi_curvature_write(p2pi_probes_sums(self->sums.probes), w.at);
+        write_curvature(self, m, w.at);
+    else if (has_blocks(self, m))
+        p2pi_write_bytes(&w, self->sums.scales, p2pi_check_scale_bytes(self, &m->evidence));
     if (has_changes(self, m))
         p2pi_write_bytes(&w, self->game->probes.sums, p2pi_game_changes_bytes(self->node->dim));
     if (m->wave == P2PI_WAVE_METRIC)
@@ -149,8 +157,9 @@ p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 void
 p2pi_check_send_metric(p2pi_optimality *self, size_t i, size_t hop)
 {
-    const p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_METRIC, hop);
+    p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_METRIC, hop);
 
+    p2pi_check_announce_sketch(self, &m);
     if (self->metric.dim > 0 && self->metric.head->epoch != 0)
         p2pi_check_send(self, i, &m);
 }
@@ -177,6 +186,8 @@ p2pi_check_unpack(p2pi_optimality *self, const p2pi_packet *packet, p2pi_check_m
     if (at == 0 || len - at != bytes_of(self, m))
         return false;
     if (self->metric.dim == 0 && (m->wave == P2PI_WAVE_METRIC || (m->flags & P2PI_MEASURES)))
+        return false;
+    if (!p2pi_check_allows_sketch(self, m))
         return false;
     if (has_vector(self, m))
         memcpy(self->work.data, bytes + at, p2pi_check_vector_bytes(self));
@@ -231,8 +242,9 @@ static void
 add_blocks(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
 {
     const uint8_t *scales = blocks_in(self, m, packet) + p2pi_check_block_bytes(self);
+    const size_t count = has_curvature(self, m) ? 0 : p2pi_check_sums_scales(&self->sums, &m->evidence);
 
-    for (size_t k = 0, count = p2pi_check_sums_scales(&self->sums, &m->evidence); k < count; k++) {
+    for (size_t k = 0; k < count; k++) {
         p2pi_entry_scale scale;
 
         memcpy(&scale, scales + k * sizeof scale, sizeof scale);
@@ -254,6 +266,8 @@ add_curvature(p2pi_optimality *self, size_t i, const p2pi_check_message *m, cons
         sums->head.flags |= P2PI_OTHER_METRIC;
     else if (!p2pi_curvature_add(sums, packet->bytes + packet->len - bytes_after_blocks(self, m)))
         self->duties[i] |= P2PI_SENDS_METRIC;
+    if (self->is_sketching)
+        p2pi_sketch_sums_add(self->sketches, packet->bytes + packet->len - m->sketch_bytes, m->sketch_bytes);
 }
 
 void

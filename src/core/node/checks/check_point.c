@@ -8,7 +8,7 @@
 p2p_status
 p2pi_optimality_start(p2pi_optimality *self, p2p_view x)
 {
-    if (self == NULL || !(self->flags & P2PI_CHECKS_EPOCHS))
+    if (self == NULL || !p2pi_check_begins_with_epoch(self))
         return P2P_OK;
     p2p_vec_copy(self->point, x);
     self->s->has_start = true;

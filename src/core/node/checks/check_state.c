@@ -5,6 +5,7 @@
 
 #include <math.h>
 #include <p2popt/local.h>
+#include <sys/param.h>
 
 uint32_t
 p2pi_check_digest(p2p_view v)
@@ -46,11 +47,12 @@ game_bytes(const p2pi_optimality *self)
     return is_game && (self->flags & P2PI_CHECKS_EPOCHS) ? p2pi_game_epoch_bytes(self->node->dim) : 0;
 }
 
-/* The Hessian is shorter than the metric. */
+/* The sums of the curvature are shorter than the metric. */
 size_t
 p2pi_optimality_longest(const p2pi_node_state *node)
 {
-    return P2PI_CHECK_MESSAGE_MAX + p2pi_metric_bytes(node->dim, node->dim <= P2PI_MATRIX_MOST);
+    return P2PI_CHECK_MESSAGE_MAX + p2pi_metric_bytes(node->dim, node->dim <= P2PI_MATRIX_MOST) +
+           p2pi_sketch_bytes_most(node->dim);
 }
 
 /* A method without epochs needs the curvature only for its verdict, which is not worth a large matrix. */
@@ -68,6 +70,8 @@ take_metric(p2pi_optimality *self)
     if (memory == NULL)
         return false;
     self->metric = p2pi_metric_in(memory, dim, false);
+    self->metric_capacity = p2pi_metric_bytes(dim, false);
+    self->sums.waits = (self->flags & P2PI_CHECKS_WAIT) != 0;
     if (measures)
         self->sums.probes = p2pi_probes_new(self->problem, is_in_step, node->arena);
     if (game_bytes(self) > 0)
@@ -75,36 +79,63 @@ take_metric(p2pi_optimality *self)
     return p2pi_arena_status(node->arena) == P2P_OK;
 }
 
+static p2p_status
+grow_metric(p2pi_optimality *self, size_t bytes, bool fits_matrix)
+{
+    const size_t capacity = MAX(bytes, self->metric_capacity);
+    void *memory = p2pi_arena_take(self->node->arena, capacity);
+
+    if (memory == NULL)
+        return P2P_ENOMEM;
+    memcpy(memory, self->metric.head, self->metric_capacity);
+    self->metric = p2pi_metric_in(memory, self->metric.dim, fits_matrix);
+    self->metric_capacity = capacity;
+    return P2P_OK;
+}
+
 p2p_status
 p2pi_check_reserve_matrix(p2pi_optimality *self)
 {
-    const size_t dim = self->metric.dim;
-    void *memory;
-
     if (self->metric.factor != NULL)
         return P2P_OK;
     P2P_TRY(p2pi_probes_reserve_hessian(self->sums.probes, self->node->arena));
-    memory = p2pi_arena_take(self->node->arena, p2pi_metric_bytes(dim, true));
-    if (memory == NULL)
-        return P2P_ENOMEM;
-    memcpy(memory, self->metric.head, p2pi_metric_bytes(dim, false));
-    self->metric = p2pi_metric_in(memory, dim, true);
-    return P2P_OK;
+    return grow_metric(self, p2pi_metric_bytes(self->metric.dim, true), true);
+}
+
+/* The arena frees nothing, so the memory grows only once. */
+p2p_status
+p2pi_check_reserve_sketch(p2pi_optimality *self, size_t sketch_bytes)
+{
+    const size_t plain = p2pi_metric_bytes(self->metric.dim, false);
+
+    P2PI_ASSERT(sketch_bytes <= p2pi_sketch_bytes_most(self->metric.dim));
+    if (plain + sketch_bytes <= self->metric_capacity)
+        return P2P_OK;
+    return grow_metric(self, plain + p2pi_sketch_bytes_most(self->metric.dim), self->metric.factor != NULL);
 }
 
 size_t
 p2pi_optimality_metric_bytes(const p2pi_optimality *self)
 {
-    return self->metric.head->epoch != 0 ? p2pi_metric_bytes(self->metric.dim, self->metric.head->asks_hessian) : 0;
+    const p2pi_metric_head *head = self->metric.head;
+
+    return head->epoch != 0 ? p2pi_metric_bytes(self->metric.dim, head->asks_hessian) + head->sketch_bytes : 0;
 }
 
+/* A metric with a sketch may happen to be as long as one with a matrix. The memory for a matrix then holds it. */
 p2p_status
 p2pi_optimality_metric_memory(p2pi_optimality *self, size_t *bytes, void **out)
 {
-    if (self->sums.probes != NULL && *bytes == p2pi_metric_bytes(self->metric.dim, true))
+    const size_t dim = self->metric.dim;
+    const size_t plain = p2pi_metric_bytes(dim, false);
+    const bool measures = self->sums.probes != NULL;
+
+    if (measures && *bytes == p2pi_metric_bytes(dim, true))
         P2P_TRY(p2pi_check_reserve_matrix(self));
+    else if (measures && *bytes > plain && *bytes - plain <= p2pi_sketch_bytes_most(dim))
+        P2P_TRY(p2pi_check_reserve_sketch(self, *bytes - plain));
     else
-        *bytes = p2pi_metric_bytes(self->metric.dim, false);
+        *bytes = plain;
     *out = self->metric.head;
     return P2P_OK;
 }

@@ -14,6 +14,7 @@
  *     check_curvature.c  the estimate of the error, and the next metric
  *     check_packets.c    makes, checks and keeps the packets
  *     check_differences.c  sends a packet as a difference
+ *     check_sketch.c     orders the sketches, and gives their sum to the next metric
  *     check_metric.c     takes the metric, and passes it on
  *     check_state.c      the memory, and checkpoints
  */
@@ -36,6 +37,8 @@ enum {
     P2PI_SENDS_NEWS = P2PI_SENDS_STAMPS | P2PI_SENDS_METRIC /* these duties outlast a wave */
 };
 
+enum { P2PI_GOOD_GAIN = 100 }; /* factor by which the figure falls between two checks of an epoch that does well */
+
 /** This part has no pointers, so that a checkpoint can copy it. Its arrays follow it. */
 typedef struct {
     p2pi_check_name check;
@@ -50,6 +53,7 @@ typedef struct {
     uint32_t is_close;         /* at the root: the residual has met the tolerance */
     uint32_t has_start;        /* the point is x_0, and no check has tested it */
     uint32_t has_last_iterate; /* in the wave START: the sum is the iterate of the last round */
+    uint32_t is_slow;          /* at the root, with P2PI_CHECKS_WAIT: the run needs epochs */
     uint32_t retreats;         /* at the root: from the mean of the iterates towards the origin of the metric */
     uint32_t bits;             /* to which the iterates and the point of this check are rounded; 0: they are exact */
     uint64_t hops, copied;     /* hops so far; hops before the iterate was copied */
@@ -61,6 +65,8 @@ typedef struct {
     p2pi_findings found;       /* the last ones that include this node */
     p2pi_evidence evidence;
     p2pi_check_history history;
+    p2pi_sketch_order order; /* of this check */
+    p2pi_sketch_units units; /* at the root */
 } p2pi_check_progress;
 
 struct p2pi_optimality {
@@ -73,9 +79,12 @@ struct p2pi_optimality {
     p2p_vec point, sum, work;
     p2p_vec former_point; /* without data unless the checks send differences */
     p2pi_check_sums sums;
-    p2pi_metric metric;    /* without entries if no check measures */
-    p2pi_game_epoch *game; /* NULL, except for a game with epochs */
-    struct {               /* a newer metric that takes effect when its hop is closed */
+    p2pi_metric metric;         /* without entries if no check measures */
+    size_t metric_capacity;     /* bytes of its memory */
+    p2pi_sketch_sums *sketches; /* NULL before the first order */
+    bool is_sketching;          /* they belong to the present point */
+    p2pi_game_epoch *game;      /* NULL, except for a game with epochs */
+    struct {                    /* a newer metric that takes effect when its hop is closed */
         p2pi_packet *packet;
         const uint8_t *bytes; /* of the metric in the packet */
         uint64_t sent;
@@ -123,6 +132,19 @@ static inline bool
 p2pi_check_is_last(const p2pi_optimality *self)
 {
     return (self->flags & P2PI_CHECKS_LAST) != 0;
+}
+
+static inline bool
+p2pi_check_begins_with_epoch(const p2pi_optimality *self)
+{
+    return (self->flags & P2PI_CHECKS_EPOCHS) && !(self->flags & P2PI_CHECKS_WAIT);
+}
+
+/** A restart loses the momentum. So an epoch without a matrix usually lasts until the rounds have doubled. */
+static inline bool
+p2pi_check_epoch_is_over(const p2pi_optimality *self)
+{
+    return self->node->round >= 2 * (uint64_t)self->metric.head->round;
 }
 
 /** Returns true if a point gets the probes of a game, instead of those of the residual. */
@@ -175,6 +197,8 @@ size_t p2pi_check_block_bytes(const p2pi_optimality *self);
 size_t p2pi_check_scale_bytes(const p2pi_optimality *self, const p2pi_evidence *evidence);
 /** Take the memory for a Hessian, and for a metric with a matrix. P2P_ENOMEM. */
 p2p_status p2pi_check_reserve_matrix(p2pi_optimality *self);
+/** Let the memory of the metric hold a sketch of this length. P2P_ENOMEM. */
+p2p_status p2pi_check_reserve_sketch(p2pi_optimality *self, size_t sketch_bytes);
 /** Add this check to the history, from which the time of the next one follows. A trial point does not count. */
 void p2pi_check_note_progress(p2pi_optimality *self, double figure, double goal);
 /** Returns the tolerance, or `automatic` if it is auto. */
@@ -211,6 +235,19 @@ void p2pi_check_round_sum(p2pi_optimality *self, uint64_t terms);
 /** At the root: round the gradient of a new metric. */
 void p2pi_check_round_gradient(const p2pi_optimality *self, const p2pi_metric *next);
 
+/* ---- check_sketch.c */
+
+/** At the root: returns the order for the next point, if its curvature is measured. */
+p2pi_sketch_order p2pi_check_order_sketch(const p2pi_optimality *self);
+/** After p2pi_check_sums_begin: follow the order. P2P_ENOMEM. */
+p2p_status p2pi_check_begin_sketch(p2pi_optimality *self);
+/** Give a message the order, or the length of the sketch that it carries. */
+void p2pi_check_announce_sketch(p2pi_optimality *self, p2pi_check_message *m);
+/** Returns false if these fields of a received message are invalid. */
+bool p2pi_check_allows_sketch(const p2pi_optimality *self, const p2pi_check_message *m);
+/** At the root: give the next metric the new sketch, or else the last one. It has room for p2pi_sketch_bytes_most. */
+void p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_metric *next);
+
 /* ---- check_metric.c */
 
 /** Returns false if the metric of an unpacked message is invalid. */
@@ -228,6 +265,10 @@ void p2pi_check_publish_metric(p2pi_optimality *self, const p2pi_metric *next);
 
 /** Returns true if the next point needs its curvature. */
 bool p2pi_check_measures(const p2pi_optimality *self);
+/** Returns the hops after which the first check is due at the latest. */
+double p2pi_check_first_delay_most(const p2pi_optimality *self);
+/** With P2PI_CHECKS_WAIT: a check has failed with these findings. Returns true if the epochs should now begin. */
+bool p2pi_check_finds_slow(p2pi_optimality *self, const p2pi_findings *found);
 /** Returns true if all nodes have measured it with the metric of the root. */
 bool p2pi_check_has_curvature(const p2pi_optimality *self);
 /** Estimate the error from the mean gradient in self->sum, and renew the metric. P2P_ENOMEM. */

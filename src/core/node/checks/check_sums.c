@@ -13,7 +13,7 @@ is_game(const p2pi_check_sums *self)
 size_t
 p2pi_check_sums_scales(const p2pi_check_sums *self, const p2pi_evidence *evidence)
 {
-    if (self->probes != NULL || p2p_local_table(self->problem) != NULL)
+    if (p2pi_check_sums_prefer_curvature(self) || p2p_local_table(self->problem) != NULL)
         return 0;
     return p2pi_evidence_has_bound(self->problem, evidence) ? 0 : p2pi_residual_scales(self->problem);
 }
@@ -92,7 +92,7 @@ take_own(p2pi_check_sums *self, p2p_view g, p2p_view iterate, p2pi_check_need *n
         p2p_vec_zero(self->own);
     p2pi_evidence_add(self->evidence, &own, p2p_view_of(self->sum));
     p2p_vec_axpy(self->sum, 1, p2p_view_of(self->own));
-    self->needs_scales = p2pi_check_sums_scales(self, &own) > 0;
+    self->needs_scales = !self->measures && p2pi_check_sums_scales(self, &own) > 0;
     if (needs_probe(self, &own))
         *next = self->game != NULL ? P2PI_NEEDS_GAME : P2PI_NEEDS_PROBE;
     return P2P_OK;
@@ -140,7 +140,8 @@ p2p_status
 p2pi_check_sums_residual(p2pi_check_sums *self, p2pi_residual *r, p2pi_findings *found)
 {
     const p2p_view x = p2p_view_of(self->point), g = p2p_view_of(self->sum);
-    const p2pi_entry_scale *scales = p2pi_check_sums_scales(self, self->evidence) > 0 ? self->scales : NULL;
+    const bool has_scales = !self->measures && p2pi_check_sums_scales(self, self->evidence) > 0;
+    const p2pi_entry_scale *scales = has_scales ? self->scales : NULL;
 
     P2P_TRY(p2pi_residual_at(self->problem, x, g, self->blocks, scales, self->evidence->weight, self->work, r));
     *found = (p2pi_findings){ r->of_blocks.value, p2pi_residual_goal(self->problem), NAN, P2P_MEASURE_RESIDUAL,

@@ -40,6 +40,7 @@ typedef struct {
     p2pi_game_probes *game; /* of this point, or NULL. The owner sets it after p2pi_check_sums_begin */
     double given_value;     /* at the point, by an own loop; NaN: none */
     p2pi_check_need need;
+    bool waits; /* the first checks do not measure, and their residual may end the run */
     bool measures, needs_scales, must_repeat, is_random;
 } p2pi_check_sums;
 
@@ -57,7 +58,14 @@ typedef struct {
     uint64_t unsolved;    /* 1 + the entry whose residual has given the figure; 0: none */
 } p2pi_findings;
 
-/** Returns the number of scales that belong to sums with this evidence. Sums with a bound or with probes have none. */
+/** Returns true if a small residual cannot end the run, because the curvature gives a better figure. */
+static inline bool
+p2pi_check_sums_prefer_curvature(const p2pi_check_sums *self)
+{
+    return self->probes != NULL && !self->waits;
+}
+
+/** Returns the number of scales that belong to sums with this evidence. Sums with a bound have none, and a check that measures ignores them. */
 size_t p2pi_check_sums_scales(const p2pi_check_sums *self, const p2pi_evidence *evidence);
 /** Returns the residual that ends a run with this tolerance. NaN: auto. */
 double p2pi_check_sums_goal(const p2pi_check_sums *self, double tolerance);

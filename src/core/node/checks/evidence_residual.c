@@ -18,7 +18,7 @@ find_unsolved(const p2pi_largest_residual *r, double goal, p2pi_findings *found)
 static bool
 has_stalled_close(const p2pi_optimality *self, const p2pi_assessment *a)
 {
-    return self->sums.probes != NULL && p2pi_check_has_stalled(&self->s->history) &&
+    return p2pi_check_sums_prefer_curvature(&self->sums) && p2pi_check_has_stalled(&self->s->history) &&
            a->figure <= sqrt(p2pi_residual_goal(self->problem));
 }
 
@@ -26,7 +26,7 @@ has_stalled_close(const p2pi_optimality *self, const p2pi_assessment *a)
 static void
 doubt_residual(p2pi_optimality *self, p2pi_assessment *a)
 {
-    if (self->sums.probes == NULL) {
+    if (!p2pi_check_sums_prefer_curvature(&self->sums)) {
         a->found.measure = P2P_MEASURE_GRADIENT;
         return;
     }

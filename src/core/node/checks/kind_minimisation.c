@@ -22,7 +22,10 @@ static p2p_status
 choose_point(p2pi_optimality *self)
 {
     self->s->measures = p2pi_check_measures(self);
-    return p2pi_check_take_mean(self) ? p2pi_check_try_zeros(self) : P2P_OK;
+    if (p2pi_check_take_mean(self))
+        P2P_TRY(p2pi_check_try_zeros(self));
+    self->s->order = self->s->measures ? p2pi_check_order_sketch(self) : (p2pi_sketch_order){ 0 };
+    return P2P_OK;
 }
 
 static p2p_status
@@ -30,6 +33,7 @@ evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
 {
     (void)has_copy; /* any point gives a true figure */
     p2pi_check_sums_begin(&self->sums, self->s->measures ? &self->metric : NULL);
+    P2P_TRY(p2pi_check_begin_sketch(self));
     return p2pi_check_compute_gradients(self, x);
 }
 

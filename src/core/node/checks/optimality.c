@@ -55,8 +55,9 @@ p2pi_optimality_send(p2pi_optimality *self, size_t hop)
         if (wave == END)
             p2pi_check_send_end(self, i, hop);
         else if (wave != NO_WAVE) {
-            const p2pi_check_message m = p2pi_check_message_of(self, wave, hop);
+            p2pi_check_message m = p2pi_check_message_of(self, wave, hop);
 
+            p2pi_check_announce_sketch(self, &m);
             p2pi_check_send(self, i, &m);
         }
     }
@@ -230,6 +231,7 @@ follow(p2pi_optimality *self, const p2pi_check_message *m, uint64_t now, p2p_vie
     self->s->bits = m->bits;
     self->s->is_trial = (m->flags & P2PI_IS_TRIAL) != 0;
     self->s->measures = (m->flags & P2PI_MEASURES) != 0;
+    self->s->order = m->order;
     return evaluate(self, m->check, p2p_view_of(self->work), x);
 }
 
@@ -307,10 +309,19 @@ lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
         lead_without_result(self, now, 0);
     } else if (self->s->wave != NO_WAVE)
         lead_without_result(self, now, self->s->countdown);
-    else if (self->repeats || (self->flags & (P2PI_CHECKS_EPOCHS | P2PI_CHECKS_LAST)))
+    else if (self->repeats || p2pi_check_begins_with_epoch(self) || p2pi_check_is_last(self))
         lead_without_result(self, now, 0);
     else if (!self->is_deferred)
-        lead_without_result(self, now, p2pi_check_next_delay(self, bits));
+        lead_without_result(self, now, fmin(p2pi_check_next_delay(self, bits), p2pi_check_first_delay_most(self)));
+}
+
+/* A large table reports its residual until its bound holds. A sketch may cross that whole range between two checks. */
+static bool
+records_bound(const p2pi_optimality *self)
+{
+    const bool has_bound = p2pi_evidence_has_bound(self->problem, &self->s->evidence);
+
+    return self->s->found.measure == P2P_MEASURE_BOUND || (has_bound && (self->flags & P2PI_CHECKS_WAIT));
 }
 
 /* A new check replaces one whose countdown is still long. */
@@ -322,7 +333,7 @@ hurry_if_due(p2pi_optimality *self, uint64_t now)
     const bool leads_start = p2pi_check_is_root(self) && p2pi_check_is_in_progress(self) && s->wave == START;
 
     if (leads_start && s->countdown > p2pi_check_longest(self) + s->hops / 8 &&
-        p2pi_check_hurry(&s->history, s->found.measure == P2P_MEASURE_BOUND))
+        p2pi_check_hurry(&s->history, records_bound(self)))
         lead(self, now, &previous, 0);
 }
 

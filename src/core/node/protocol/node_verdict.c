@@ -53,6 +53,8 @@ make_checks(p2pi_machine *self)
         flags |= P2PI_CHECKS_ASK;
     if (p2pi_engine_traits_of(self->engine)->restarts)
         flags |= P2PI_CHECKS_EPOCHS;
+    if (p2pi_plan_constants(self->values, self->provider->problem, p2pi_config_facts(self)).delays_epochs)
+        flags |= P2PI_CHECKS_WAIT;
     if (!self->plan.has_checks)
         flags |= P2PI_CHECKS_NO_VERDICT;
     self->provider->problem->precision = p2pi_plan_precision(self->values, self->provider->problem);

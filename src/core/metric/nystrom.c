@@ -1,4 +1,4 @@
-#include "core/method/tree/nystrom.h"
+#include "core/metric/nystrom.h"
 
 #include <math.h>
 #include <p2popt/kernels.h>
@@ -48,21 +48,24 @@ choose_directions(p2pi_nystrom *self)
         }
 }
 
+void
+p2pi_nystrom_begin(p2pi_nystrom *self, p2pi_hessian_sketch *sketch, p2p_random random, size_t width)
+{
+    *self = (p2pi_nystrom){ sketch, random, P2P_F64, .h = 1, .width = width };
+    self->needs_power_step = width < sketch->columns.dim;
+    choose_directions(self);
+}
+
 /* The trials of h have a normal direction, because a function may be flat along an axis or along signs. */
 void
-p2pi_nystrom_begin(p2pi_nystrom *self, p2pi_hessian_sketch *sketch, const p2p_context *m, size_t rank, double point,
-                   double slope)
+p2pi_nystrom_search(p2pi_nystrom *self, p2pi_hessian_sketch *sketch, p2p_random random, size_t width, p2p_view x,
+                    p2p_vec g)
 {
-    const p2p_setting *at = m->setting;
-
     *self =
-        (p2pi_nystrom){ sketch,          p2p_random_open(at->seed, (uint32_t)at->rank, m->round, P2P_STREAM_METHOD),
-                        at->type,        point,
-                        slope,           .width = p2pi_sketch_width(rank, at->dim),
-                        .trials = TRIALS };
-    self->h = share_of(self) * (point > 0 ? point : 1);
-    self->needs_power_step = self->width < at->dim;
-    p2p_random_normal(&self->random, at->dim, direction(self, 0).data);
+        (p2pi_nystrom){ sketch, random, x.type, p2p_vec_norm2(x), p2pi_length(g), .width = width, .trials = TRIALS };
+    self->h = share_of(self) * (self->point > 0 ? self->point : 1);
+    self->needs_power_step = width < x.dim;
+    p2p_random_normal(&self->random, x.dim, direction(self, 0).data);
     p2p_vec_scale(direction(self, 0), 1 / p2pi_length(direction(self, 0)));
 }
 
@@ -145,22 +148,26 @@ project(const p2pi_nystrom *self)
     return sqrt(squares / (double)n);
 }
 
-/* An eigenvalue below the errors of the differences would amplify them. */
+/* An eigenvalue below the errors of the differences would amplify them. A negative one counts by its size. */
 static void
 finish(const p2pi_nystrom *self)
 {
     p2pi_hessian_sketch *sketch = self->sketch;
     const size_t n = self->width;
     const double noise = fmax(project(self), p2p_dtype_epsilon(self->type) / 2 * self->slope / self->h);
-    double least;
+    double least = INFINITY, largest = 0;
 
     p2pi_sketch_decompose(sketch, n);
-    least = fmax(fmax(sketch->values[n - 1], 1e-9 * sketch->values[0]), fmax(noise, 1e-100));
+    for (size_t j = 0; j < n; j++) {
+        least = fmin(least, fabs(sketch->values[j]));
+        largest = fmax(largest, fabs(sketch->values[j]));
+    }
+    least = fmax(fmax(least, 1e-9 * largest), fmax(noise, 1e-100));
     sketch->head->level = 0.9 * least;
     for (size_t j = 0; j < n; j++) {
         p2pi_add(product(self, j), -sketch->head->level, direction(self, j));
         p2p_vec_scale(vec(n, sketch->vectors + j * n),
-                      sketch->values[j] < least ? 0 : 1 / sqrt(sketch->values[j] - sketch->head->level));
+                      fabs(sketch->values[j]) < least ? 0 : 1 / sqrt(fabs(sketch->values[j] - sketch->head->level)));
     }
     p2pi_sketch_combine(sketch, n, n, n);
 }

@@ -1,31 +1,50 @@
-#include "core/method/tree/hessian_sketch.h"
+#include "core/metric/hessian_sketch.h"
 
 #include "core/base/numeric/eigenvectors.h"
-#include "core/method/method_steps.h"
+#include "core/base/numeric/subvector.h"
 
 #include <math.h>
 #include <sys/param.h>
 
 enum { BLOCK = 128 }; /* entries of each column that are combined at once */
 
+/* Orthogonal columns cost dim rank^2 operations. Above this limit, they would take longer than the gradients. */
+enum { SKETCH_WORK = 1 << 21 };
+
 size_t
-p2pi_sketch_width(size_t rank, size_t dim)
+p2pi_sketch_affordable_rank(size_t dim)
 {
-    return rank > 0 ? MIN(rank * 5 / 4 + 4, dim) : 1;
+    return (size_t)sqrt(SKETCH_WORK / (double)dim);
+}
+
+size_t
+p2pi_sketch_scratch(size_t capacity)
+{
+    return capacity * (2 * capacity + 1 + BLOCK);
+}
+
+p2pi_hessian_sketch
+p2pi_sketch_in(p2pi_sketch_head *head, p2p_vec columns, size_t rank, size_t capacity, double *scratch)
+{
+    p2pi_hessian_sketch self = { head, columns, .rank = rank, .capacity = capacity };
+
+    self.matrix = scratch;
+    self.vectors = self.matrix + capacity * capacity;
+    self.values = self.vectors + capacity * capacity;
+    self.work = self.values + capacity;
+    return self;
 }
 
 p2p_status
-p2pi_sketch_init(p2pi_hessian_sketch *self, p2p_context *m, size_t rank)
+p2pi_sketch_init(p2pi_hessian_sketch *self, size_t dim, size_t rank, size_t capacity, p2pi_arena *arena)
 {
-    const size_t n = 2 * p2pi_sketch_width(rank, m->x.dim);
+    p2pi_sketch_head *head = p2pi_arena_take(arena, sizeof *head);
+    double *columns = p2pi_arena_array(arena, capacity * dim, sizeof *columns);
+    double *scratch = p2pi_arena_array(arena, p2pi_sketch_scratch(capacity), sizeof *scratch);
 
-    *self = (p2pi_hessian_sketch){ p2p_alloc_state(m, "sketch", sizeof *self->head), .rank = rank, .capacity = n };
-    if (self->head == NULL || (self->matrix = p2p_alloc(m, n * (2 * n + 1 + BLOCK) * sizeof(double))) == NULL)
-        return P2P_ENOMEM;
-    self->vectors = self->matrix + n * n;
-    self->values = self->vectors + n * n;
-    self->work = self->values + n;
-    return p2pi_doubles_new(m, "sketch.columns", n, &self->columns);
+    P2P_TRY(p2pi_arena_status(arena));
+    *self = p2pi_sketch_in(head, vec(dim, columns), rank, capacity, scratch);
+    return P2P_OK;
 }
 
 void
@@ -41,9 +60,9 @@ p2pi_sketch_combine(p2pi_hessian_sketch *self, size_t first, size_t n, size_t co
         const p2p_vec old = vec(MIN(BLOCK, self->columns.dim - at), self->work);
 
         for (size_t i = 0; i < n; i++)
-            p2pi_assign(p2pi_nth(old, i), p2pi_slice(p2pi_nth(self->columns, first + i), at, old.dim));
+            p2pi_assign(p2pi_nth(old, i), p2pi_subvector(p2pi_nth(self->columns, first + i), at, old.dim));
         for (size_t j = 0; j < count; j++) {
-            const p2p_vec column = p2pi_slice(p2pi_nth(self->columns, j), at, old.dim);
+            const p2p_vec column = p2pi_subvector(p2pi_nth(self->columns, j), at, old.dim);
 
             p2p_vec_zero(column);
             for (size_t i = 0; i < n; i++)
@@ -83,6 +102,22 @@ p2pi_sketch_put(p2pi_hessian_sketch *self, uint8_t *out, size_t rank, int is_las
     return out;
 }
 
+static void
+make_room(p2pi_hessian_sketch *self, size_t count)
+{
+    if (self->head->count + count > self->capacity)
+        p2pi_sketch_reduce(self, self->capacity / 2);
+}
+
+void
+p2pi_sketch_add(p2pi_hessian_sketch *self, const p2pi_hessian_sketch *other)
+{
+    make_room(self, (size_t)other->head->count);
+    self->head->level += other->head->level;
+    for (size_t j = 0; j < other->head->count; j++)
+        p2pi_assign(p2pi_nth(self->columns, (size_t)self->head->count++), p2pi_nth(other->columns, j));
+}
+
 void
 p2pi_sketch_take(p2pi_hessian_sketch *self, p2pi_field_reader *in)
 {
@@ -91,8 +126,7 @@ p2pi_sketch_take(p2pi_hessian_sketch *self, p2pi_field_reader *in)
 
     if ((in->has_failed |= count > self->rank))
         return;
-    if (self->head->count + count > self->capacity)
-        p2pi_sketch_reduce(self, self->capacity / 2);
+    make_room(self, count);
     self->head->level += level;
     for (size_t j = 0; j < count; j++)
         p2pi_field_take_vector(in, p2pi_nth(self->columns, (size_t)self->head->count++));

@@ -1,4 +1,4 @@
-#include "core/method/tree/tree_fields.h"
+#include "core/metric/message_fields.h"
 
 #include <math.h>
 #include <p2popt/kernels.h>
@@ -67,10 +67,4 @@ p2pi_field_take_vector(p2pi_field_reader *in, p2p_vec v)
     in->left -= len;
     if ((in->has_failed |= len == 0 || !p2pi_is_moderate(v)))
         p2p_vec_zero(v);
-}
-
-p2p_status
-p2pi_field_end(const p2pi_field_reader *in)
-{
-    return in->has_failed || in->left > 0 ? p2p_fail(P2P_EPROTO, "tree-lbfgs: a message does not decode") : P2P_OK;
 }

@@ -1,8 +1,10 @@
-/* The fields of the messages of tree-lbfgs. After a wrong field, a reader returns only zeros. */
-#ifndef P2PI_TREE_FIELDS_H
-#define P2PI_TREE_FIELDS_H
+/* The fields of a sketch, and of the other messages of tree-lbfgs. After a wrong field, a reader returns only zeros. */
+#ifndef P2PI_MESSAGE_FIELDS_H
+#define P2PI_MESSAGE_FIELDS_H
 
-#include "core/method/tree/doubles.h"
+#include "core/base/numeric/double_vectors.h"
+
+#include <stdint.h>
 
 /** Bytes of a real. It is not negative, and has the exponent of a double. The rest is its fraction: 5 or 13 bits. */
 typedef enum { P2PI_COARSE = 2, P2PI_FINE = 3 } p2pi_precision;
@@ -28,7 +30,5 @@ uint8_t *p2pi_field_put_vector(uint8_t *out, p2p_vec v, double spacing);
 uint64_t p2pi_field_take(p2pi_field_reader *in, size_t bytes);
 double p2pi_field_take_real(p2pi_field_reader *in, p2pi_precision bytes);
 void p2pi_field_take_vector(p2pi_field_reader *in, p2p_vec v);
-/** P2P_EPROTO: a field was wrong, or bytes are left. */
-p2p_status p2pi_field_end(const p2pi_field_reader *in);
 
 #endif

@@ -1,0 +1,102 @@
+/*
+ * The sketches of a check (core/metric/sketch_sums.h). The root orders them with the point, and only if this check will
+ * probably begin an epoch. A node takes their memory at the first order. The verdict does not depend on them, so a sum that
+ * lacks a sketch only leaves the next metric with the last one.
+ */
+#include "core/metric/sketch_prox.h"
+#include "core/node/checks/check_state.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+static size_t
+rank_most(const p2pi_optimality *self)
+{
+    const bool has_epochs = (self->flags & P2PI_CHECKS_EPOCHS) && self->sums.probes != NULL;
+
+    return has_epochs && p2pi_sketch_suits_set(self->problem) ? p2pi_sketch_rank_most(self->node->dim) : 0;
+}
+
+/* The present sketch is good enough while the checks gain many digits, or come close to the goal. */
+static bool
+keeps_sketch(const p2pi_optimality *self)
+{
+    const p2pi_check_history *history = &self->s->history;
+
+    if (self->metric.head->sketch_bytes == 0 || history->since > 0 || !(history->excess[0] > 0))
+        return false;
+    return history->excess[0] < P2PI_GOOD_GAIN || history->excess[1] > P2PI_GOOD_GAIN * history->excess[0];
+}
+
+/*
+ * A column costs two gradients, so a sketch costs about as many as the last epoch. The first metric of a program has
+ * no sketch, because its scales are not yet known.
+ */
+p2pi_sketch_order
+p2pi_check_order_sketch(const p2pi_optimality *self)
+{
+    const p2pi_metric_head *head = self->metric.head;
+    const bool has_units = head->epoch != 0 || (self->flags & P2PI_CHECKS_WAIT);
+
+    if (!has_units || head->asks_hessian || self->s->is_trial)
+        return (p2pi_sketch_order){ 0 };
+    if (!p2pi_check_epoch_is_over(self) || keeps_sketch(self))
+        return (p2pi_sketch_order){ 0 };
+    return (p2pi_sketch_order){ (uint32_t)MIN((self->node->round - head->round) / 2, rank_most(self)),
+                                head->epoch == 0 || p2pi_sketch_units_are_plain(&self->s->units, self->problem) };
+}
+
+p2p_status
+p2pi_check_begin_sketch(p2pi_optimality *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    self->is_sketching = false;
+    if (!self->s->measures || self->s->order.rank == 0 || self->metric.head->asks_hessian)
+        return P2P_OK;
+    if (self->sketches == NULL)
+        self->sketches = p2pi_sketch_sums_new(self->problem, node->arena);
+    if (self->sketches == NULL)
+        return P2P_ENOMEM;
+    p2pi_sketch_sums_begin(self->sketches, self->s->order, &self->metric,
+                           p2p_random_open((uint64_t)node->values->seed, node->rank, node->round, P2P_STREAM_METHOD));
+    p2pi_probes_add_sketch(self->sums.probes, self->sketches);
+    self->is_sketching = true;
+    return P2P_OK;
+}
+
+void
+p2pi_check_announce_sketch(p2pi_optimality *self, p2pi_check_message *m)
+{
+    if (m->wave == P2PI_WAVE_POINT)
+        m->order = self->s->order;
+    else if (m->wave == P2PI_WAVE_METRIC)
+        m->sketch_bytes = self->metric.head->sketch_bytes;
+    else if (m->wave == P2PI_WAVE_GRADIENTS && self->is_sketching)
+        m->sketch_bytes = (uint32_t)p2pi_sketch_sums_encode(self->sketches);
+    if (m->order.rank > 0 || m->sketch_bytes > 0)
+        m->flags |= P2PI_SKETCHES;
+}
+
+bool
+p2pi_check_allows_sketch(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    const bool measures = m->wave == P2PI_WAVE_METRIC || (m->flags & P2PI_MEASURES);
+
+    if (!(m->flags & P2PI_SKETCHES))
+        return true;
+    if (!measures || (m->flags & P2PI_HAS_HESSIAN) || rank_most(self) == 0)
+        return false;
+    return m->order.rank <= rank_most(self) && m->sketch_bytes <= p2pi_sketch_bytes_most(self->node->dim);
+}
+
+void
+p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_metric *next)
+{
+    const size_t len = self->is_sketching ? p2pi_sketch_sums_conclude(self->sketches, self->s->evidence.weight) : 0;
+
+    if (len > 0)
+        self->s->units.level[self->s->order.is_plain] = self->sketches->sum.head->level;
+    next->head->sketch_bytes = len > 0 ? (uint32_t)len : self->metric.head->sketch_bytes;
+    memcpy(next->sketch, len > 0 ? self->sketches->bytes : self->metric.sketch, next->head->sketch_bytes);
+}
