@@ -147,6 +147,8 @@ void p2pi_engine_join(p2pi_engine *self, uint8_t delays);
 void p2pi_engine_changed(p2pi_engine *self, int down);
 /** Multiply the common regulariser by this factor from now on. At first it is 1. */
 void p2pi_engine_weigh_regulariser(p2pi_engine *self, double weight);
+/** Multiply the own gradients by this further factor from now on. */
+void p2pi_engine_weigh_gradients(p2pi_engine *self, double factor);
 /** With traits.centre: the means of the root leave out its own vectors from now on. */
 void p2pi_engine_abstain(p2pi_engine *self);
 /** Write the shared state for a neighbour (core/collective/resync.h), unless out is NULL. Returns its bytes. */
@@ -187,6 +189,8 @@ p2p_conclusion p2pi_engine_conclusion(const p2pi_engine *self);
 p2p_view p2pi_engine_personal(const p2pi_engine *self);
 /** Before p2pi_engine_close: root mean square distance to the neighbours' references or plain vectors, or NaN. */
 double p2pi_engine_disagreement(const p2pi_engine *self);
+/** With a robust aggregator: the length of the last own gradient, as the method has got it. Otherwise 0. */
+double p2pi_engine_gradient_length(const p2pi_engine *self);
 /** Spec of the method with its automatic values. It is valid until the next call. */
 const char *p2pi_engine_parameters(const p2pi_engine *self);
 /** The same values, in the struct of the method. */

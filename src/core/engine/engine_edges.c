@@ -66,6 +66,13 @@ p2pi_engine_weigh_regulariser(p2pi_engine *self, double weight)
         self->parts.at[i]->prox_weight = weight;
 }
 
+void
+p2pi_engine_weigh_gradients(p2pi_engine *self, double factor)
+{
+    for (size_t i = 0; i < self->parts.count; i++)
+        self->parts.at[i]->gradient_factor *= factor;
+}
+
 /* A robust aggregator needs the vector of the root, which is the only one that it can trust. */
 void
 p2pi_engine_abstain(p2pi_engine *self)

@@ -26,6 +26,7 @@ libinternal_la_SOURCES += \
 	%D%/byzantine/plateau.c %D%/byzantine/plateau.h \
 	%D%/byzantine/shortage.c %D%/byzantine/shortage.h \
 	%D%/byzantine/stalls.c %D%/byzantine/stalls.h \
+	%D%/byzantine/steepness.h \
 	%D%/byzantine/witnesses.c %D%/byzantine/witnesses.h \
 	%D%/checks/check_curvature.c \
 	%D%/checks/check_differences.c \

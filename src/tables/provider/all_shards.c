@@ -1,5 +1,6 @@
 #include "tables/provider/all_shards.h"
 
+#include "core/aggregate/aggregator_family.h"
 #include "core/swarm/run_plan.h"
 #include "core/swarm/tolerate.h"
 #include "tables/data/dataset.h"
@@ -106,8 +107,11 @@ static p2p_vec
 find_push(const p2p_objective *honest, const p2p_swarm *swarm, const p2pi_column_metric *metric, p2p_vec optimum)
 {
     double *push = optimum.data != NULL && optimum.dim <= P2PI_WORST_DIM ? calloc(optimum.dim, sizeof *push) : NULL;
+    const bool scales = p2pi_aggregator_is_for_gradients(swarm->values.aggregator.s);
+    const size_t tolerated = scales ? p2p_swarm_tolerated(swarm) : 0;
 
-    if (push != NULL && p2pi_worst_push(honest, p2p_swarm_size(swarm), metric, optimum.data, push) == P2P_OK)
+    if (push != NULL &&
+        p2pi_worst_push(honest, p2p_swarm_size(swarm), tolerated, metric, optimum.data, push) == P2P_OK)
         return (p2p_vec){ push, optimum.dim, P2P_F64 };
     free(push);
     return (p2p_vec){ 0 };

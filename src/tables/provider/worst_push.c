@@ -1,19 +1,23 @@
 #include "tables/provider/worst_push.h"
 
 #include "core/base/dense/dense.h"
+#include "core/base/numeric/ascending.h"
 #include "core/base/numeric/double_vectors.h"
 #include "core/base/numeric/eigenvectors.h"
+#include "core/node/byzantine/steepness.h"
 #include "core/problem/problems.h"
 
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
-enum { MIXES = 10, NEWTON_STEPS = 40, HALVINGS = 30, INVERSE_STEPS = 20, SMALL_DIM = 100 };
+enum { MIXES = 10, NEWTON_STEPS = 40, HALVINGS = 30, INVERSE_STEPS = 20, POWER_STEPS = 30, SMALL_DIM = 100 };
 static const double damping = 1e-9; /* of a Hessian, relative to its diagonal */
 
-/* F is the sum of the honest f_i, divided by the number of all nodes. */
+/* F is the sum of the honest f_i, divided by the number of all nodes. In G, each f_i has the factor of its site. */
 typedef struct {
-    p2p_problem *const *parts;
+    p2p_problem *const *parts; /* the honest ones come first */
+    double *scales;            /* the factors of their gradients (steepness.h) */
     size_t count, nodes, dim;
     double each;  /* the mean weight of an attacker */
     double share; /* the weight of the attackers */
@@ -21,9 +25,10 @@ typedef struct {
     double *inverse;      /* M^-1 */
     double *axes, *costs; /* eigenvectors and eigenvalues of M^-1 */
     double *x, *trial, *g, *part, *step, *wish, *push, *candidate;
-    double *hessian, *factor;
-    double plain, second; /* the radii: the longest gradient of an attacker that passes at x */
-    double worst;         /* the largest F so far */
+    double *slope;            /* the gradient of F, whereas g is that of G */
+    double *hessian, *factor; /* of G */
+    double plain, second;     /* the radii: the longest gradient of an attacker that passes at x */
+    double worst;             /* the largest F so far */
     p2p_status status;
 } push_search;
 
@@ -42,8 +47,9 @@ second_length(const push_search *s, const double *g)
 
 /* ---- the honest sites */
 
+/* Returns G if is_scaled, else F. */
 static double
-value_at(push_search *s, const double *x)
+value_at(push_search *s, const double *x, bool is_scaled)
 {
     double sum = 0;
 
@@ -51,7 +57,7 @@ value_at(push_search *s, const double *x)
         double value = 0;
 
         note(s, p2p_problem_value(s->parts[i], view(s->dim, x), NULL, 0, &value));
-        sum += value;
+        sum += is_scaled ? s->scales[i] * value : value;
     }
     return sum / (double)s->nodes;
 }
@@ -61,7 +67,7 @@ static void
 site_gradient(push_search *s, size_t i)
 {
     note(s, p2p_problem_grad(s->parts[i], view(s->dim, s->x), NULL, 0, vec(s->dim, s->part)));
-    p2p_vec_scale(vec(s->dim, s->part), 1 / s->parts[i]->weight);
+    p2p_vec_scale(vec(s->dim, s->part), s->scales[i] / s->parts[i]->weight);
 }
 
 /* The largest length of the honest gradients, and their largest product of weight and length. */
@@ -76,7 +82,7 @@ extend(honest_extent *e, double weight, double length)
     e->product = fmax(e->product, weight * length);
 }
 
-/* Set the gradient and the Hessian of F at x, and the radii. */
+/* Set the gradients and the Hessian at x, and the radii. */
 static void
 measure(push_search *s)
 {
@@ -84,6 +90,7 @@ measure(push_search *s)
     honest_extent plain = { 0 }, second = { 0 };
 
     p2p_vec_zero(vec(s->dim, s->g));
+    p2p_vec_zero(vec(s->dim, s->slope));
     p2p_vec_zero(hessian);
     for (size_t i = 0; i < s->count; i++) {
         const double weight = s->parts[i]->weight / (double)s->nodes;
@@ -92,8 +99,9 @@ measure(push_search *s)
         extend(&plain, weight, p2p_vec_norm2(view(s->dim, s->part)));
         extend(&second, weight, second_length(s, s->part));
         p2p_vec_axpy(vec(s->dim, s->g), weight, view(s->dim, s->part));
+        p2p_vec_axpy(vec(s->dim, s->slope), weight / s->scales[i], view(s->dim, s->part));
         note(s, p2p_problem_hessian(s->parts[i], view(s->dim, s->x), s->factor));
-        p2p_vec_axpy(hessian, 1 / (double)s->nodes, view(hessian.dim, s->factor));
+        p2p_vec_axpy(hessian, s->scales[i] / (double)s->nodes, view(hessian.dim, s->factor));
     }
     s->plain = fmin(plain.length, plain.product / s->each);
     s->second = fmin(second.length, second.product / s->each);
@@ -112,7 +120,7 @@ divide(const push_search *s, double *v)
 static double
 pushed_value(push_search *s, const double *x)
 {
-    return value_at(s, x) - s->share * p2p_vec_dot(view(s->dim, s->push), view(s->dim, x));
+    return value_at(s, x, true) - s->share * p2p_vec_dot(view(s->dim, s->push), view(s->dim, x));
 }
 
 /* One damped Newton step towards the point that balances the push. Returns false if x is there. */
@@ -120,7 +128,7 @@ static bool
 approach_balance(push_search *s)
 {
     const double before = pushed_value(s, s->x);
-    const double margin = 1e-6 * fabs(value_at(s, s->x));
+    const double margin = 1e-6 * fabs(value_at(s, s->x, true));
 
     p2p_vec_combine(vec(s->dim, s->step), s->share, view(s->dim, s->push), -1, view(s->dim, s->g));
     if (!divide(s, s->step))
@@ -134,6 +142,51 @@ approach_balance(push_search *s)
         }
     }
     return false;
+}
+
+/* ---- steep sites */
+
+/* out = matrix v */
+static void
+multiply(const push_search *s, const double *matrix, const double *v, double *out)
+{
+    for (size_t k = 0; k < s->dim; k++)
+        out[k] = p2p_vec_dot(view(s->dim, matrix + k * s->dim), view(s->dim, v));
+}
+
+/* Power iteration on the Hessian at x, in the variables of the run. */
+static double
+smoothness_of(push_search *s, size_t i)
+{
+    const bool has_variables = s->metric != NULL && s->metric->has_hessians;
+    double length = 1;
+
+    note(s, p2p_problem_hessian(s->parts[i], view(s->dim, s->x), s->hessian));
+    for (size_t k = 0; k < s->dim; k++)
+        s->step[k] = cos((double)(k * k));
+    for (int k = 0; k < POWER_STEPS && length > 0; k++) {
+        p2p_vec_scale(vec(s->dim, s->step), 1 / length);
+        multiply(s, s->hessian, s->step, s->trial);
+        if (has_variables)
+            multiply(s, s->inverse, s->trial, s->step);
+        else
+            p2p_vec_copy(vec(s->dim, s->step), view(s->dim, s->trial));
+        length = p2p_vec_norm2(view(s->dim, s->step));
+    }
+    return length / s->parts[i]->weight;
+}
+
+/* The search comes before the agreement, so it assumes the automatic step size 1 / L. x is still 0. */
+static void
+find_scales(push_search *s, size_t tolerated, double *sorted)
+{
+    for (size_t i = 0; i < s->nodes; i++)
+        sorted[i] = s->scales[i] = tolerated > 0 ? smoothness_of(s, i) : 1;
+    qsort(sorted, s->nodes, sizeof *sorted, p2pi_ascending);
+    const double confirmed = sorted[s->nodes - 1 - tolerated];
+
+    for (size_t i = 0; i < s->nodes; i++)
+        s->scales[i] = p2pi_steepness_factor(s->scales[i], confirmed, 1 / confirmed);
 }
 
 /* ---- the push */
@@ -207,12 +260,12 @@ climb(push_search *s, double *out)
         length = p2p_vec_norm2(view(s->dim, s->push));
         for (int k = 0; k < NEWTON_STEPS && approach_balance(s); k++)
             continue;
-        if (length > 0 && value_at(s, s->x) > s->worst) {
-            s->worst = value_at(s, s->x);
+        if (length > 0 && value_at(s, s->x, false) > s->worst) {
+            s->worst = value_at(s, s->x, false);
             p2p_vec_copy(vec(s->dim, out), view(s->dim, s->push));
             p2p_vec_scale(vec(s->dim, out), 1 / length);
         }
-        p2p_vec_copy(vec(s->dim, s->wish), view(s->dim, s->g));
+        p2p_vec_copy(vec(s->dim, s->wish), view(s->dim, s->slope));
         if (!divide(s, s->wish))
             return;
     }
@@ -279,13 +332,14 @@ find_axes(const push_search *s, double *work)
 }
 
 p2p_status
-p2pi_worst_push(const p2p_objective *honest, size_t nodes, const p2pi_column_metric *metric, const double *optimum,
-                double *push)
+p2pi_worst_push(const p2p_objective *honest, size_t nodes, size_t tolerated, const p2pi_column_metric *metric,
+                const double *optimum, double *push)
 {
     push_search s = {
         .nodes = nodes, .dim = p2p_objective_dim(honest), .share = 1, .metric = metric, .worst = -INFINITY
     };
-    double **const vectors[] = { &s.costs, &s.x, &s.trial, &s.g, &s.part, &s.step, &s.wish, &s.push, &s.candidate };
+    double **const vectors[] = { &s.costs, &s.x,    &s.trial, &s.g,    &s.slope,
+                                 &s.part,  &s.step, &s.wish,  &s.push, &s.candidate };
     double *work;
     p2pi_arena *arena;
 
@@ -300,10 +354,13 @@ p2pi_worst_push(const p2p_objective *honest, size_t nodes, const p2pi_column_met
     s.axes = p2pi_arena_array(arena, s.dim * s.dim, sizeof *s.axes);
     s.hessian = p2pi_arena_array(arena, s.dim * s.dim, sizeof *s.hessian);
     s.factor = p2pi_arena_array(arena, s.dim * s.dim, sizeof *s.factor);
-    work = p2pi_arena_array(arena, 2 * s.dim, sizeof *work);
+    s.scales = p2pi_arena_array(arena, nodes, sizeof *s.scales);
+    work = p2pi_arena_array(arena, 2 * s.dim + nodes, sizeof *work);
     s.status = p2pi_arena_status(arena);
     if (s.status == P2P_OK && metric != NULL)
         find_axes(&s, work);
+    if (s.status == P2P_OK)
+        find_scales(&s, tolerated, work);
     if (s.status == P2P_OK)
         search(&s, optimum, push);
     p2pi_arena_destroy(&arena);

@@ -17,12 +17,13 @@ enum { P2PI_WORST_DIM = 1000 };
 
 /**
  * @param honest  the objective without the attackers. Its weights have the mean 1 over all `nodes`.
+ * @param tolerated the f with which steep sites scale their gradients (steepness.h). 0: they do not.
  * @param metric  NULL: the aggregator has only the plain length.
  * @param optimum of that objective.
  * @param push    gets the direction in which the attackers pull the model, with the length 1.
  * @return P2P_OK; P2P_ENOMEM; errors of the problems.
  */
-p2p_status p2pi_worst_push(const p2p_objective *honest, size_t nodes, const p2pi_column_metric *metric,
-                           const double *optimum, double *push);
+p2p_status p2pi_worst_push(const p2p_objective *honest, size_t nodes, size_t tolerated,
+                           const p2pi_column_metric *metric, const double *optimum, double *push);
 
 #endif

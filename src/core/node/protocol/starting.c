@@ -1,7 +1,9 @@
 #include "core/node/protocol/starting.h"
 
+#include "core/aggregate/aggregator_family.h"
 #include "core/base/fail.h"
 #include "core/base/spec.h"
+#include "core/node/byzantine/steepness.h"
 #include "core/node/protocol/ending.h"
 #include "core/node/protocol/engine_setup.h"
 #include "core/node/protocol/estimating.h"
@@ -75,9 +77,33 @@ own_constants(p2pi_machine *self, p2pi_numbers *out)
     return p2pi_start_model_add_digest(self, out);
 }
 
+/* See steepness.h. The factor of one operator would change the solution of a game. */
+static p2p_status
+limit_steepness(p2pi_machine *self, double confirmed_smoothness)
+{
+    curvature c;
+
+    if (!p2pi_aggregator_is_for_gradients(self->node.values->aggregator.s) ||
+        (self->provider->problem->flags & P2P_PROBLEM_GAME))
+        return P2P_OK;
+    P2P_TRY(curvature_of(self, &c));
+    p2pi_estimating_fill(self, &c.smoothness, &c.convexity);
+    const double step = p2pi_engine_options(self->engine)->step;
+    const double factor = p2pi_steepness_factor(c.smoothness, confirmed_smoothness, step);
+
+    if (factor == 1)
+        return P2P_OK;
+    p2pi_engine_weigh_gradients(self->engine, factor);
+    p2pi_node_log(&self->node, factor < 0.5 ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+                  "this site is too steep for the common step size, so it scales its gradient, and keeps %.3g %% of "
+                  "its weight; check the units of its columns, or use a step size that is %.3g times smaller",
+                  100 * factor, 1 / factor);
+    return P2P_OK;
+}
+
 /*
  * With a robust aggregator, the agreed L can be smaller than that of this node. A node with its own model would then
- * diverge. A common model needs equal step sizes, and the aggregator limits the gradient of this node.
+ * diverge, so it takes shorter steps. A common model needs equal step sizes.
  */
 static p2p_status
 make_stable_engine(p2pi_machine *self)
@@ -86,8 +112,10 @@ make_stable_engine(p2pi_machine *self)
     curvature c;
 
     P2P_TRY(p2pi_engine_setup_make(self, constants.values));
-    if (self->node.tolerated == 0 || p2pi_engine_traits_of(self->engine)->common)
+    if (self->node.tolerated == 0)
         return P2P_OK;
+    if (p2pi_engine_traits_of(self->engine)->common)
+        return limit_steepness(self, constants.values[P2PI_AGREED_L]);
     P2P_TRY(curvature_of(self, &c));
     if (c.smoothness <= stable_excess * constants.values[P2PI_AGREED_L])
         return P2P_OK;
