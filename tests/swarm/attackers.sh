@@ -18,7 +18,9 @@ between() {
 
 # breaks_the_mean ATTACK
 breaks_the_mean() {
-    run_with nna:f=2 "$1" rule && between 0 1e-2 rule && run_with mean "$1" mean && between 0.1 1e9 mean
+    run_with nna:f=2 "$1" rule && between 0 1e-2 rule || return 1
+    run_with mean "$1" mean # its status is 1 if the model is worse than none
+    between 0.1 1e9 mean
 }
 for attack in sign-flip:scale=5 equivocate:offset=20 shift:offset=20; do
     check "$attack breaks the mean, and not nna" breaks_the_mean $attack

@@ -39,6 +39,18 @@ run_is_far(const run_outcome *o)
     return o->last.gap > 1e-3 * fabs(o->optimum) + 1e-6 * fabs(o->at_origin);
 }
 
+/*
+ * f leaves out only the named attackers. The rows of an unknown one can make a good model seem useless, so no other run
+ * fails for this reason. A constant can also be the optimum. Test: tolerate-false-comfort.
+ */
+static bool
+is_spoilt(const run_outcome *o)
+{
+    const bool is_near = o->last.gap <= 1e-3 * fabs(o->optimum);
+
+    return o->shares.attack != NULL && o->last.verdict.no_better && !is_near;
+}
+
 bool
 run_drifts(const run_outcome *o)
 {
@@ -59,7 +71,7 @@ run_reached(const run_outcome *o)
     if (o->end == P2P_END_TOLERANCE && tolerance <= 0)
         return 1;
     if (tolerance <= 0)
-        return verdict->outcome == P2P_NOT_CONVERGED ? 0 : -1;
+        return verdict->outcome == P2P_NOT_CONVERGED || is_spoilt(o) ? 0 : -1;
     if (o->measure != P2P_GAP_SUBOPTIMALITY && verdict->measure >= P2P_MEASURE_RESIDUAL)
         return 0;
     /* The rounding errors of a large f must not refute the bound of the nodes. */

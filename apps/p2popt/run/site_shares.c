@@ -60,7 +60,7 @@ print_table(const site_shares *self, FILE *out)
     if (self->count > ROWS_MOST)
         fprintf(out, "the other %zu sites have kept more of their weight; --json lists all\n",
                 self->count - ROWS_MOST);
-    fputs("the table identifies no attacker: unusual data also lower a share, and an attacker can keep its own\n",
+    fputs("the table identifies no attacker: unusual data also change a share, and a clipped vector still pulls\n",
           out);
 }
 

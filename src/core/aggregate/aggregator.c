@@ -349,7 +349,10 @@ trace_shares(p2p_aggregator *self)
     for (size_t j = 0; j < out->count && total == 0 && optional; j++)
         out->share[j] = (p2p_share){ NAN, NAN, NAN, NAN };
     for (; out > self->inputs; out--)
-        p2pi_shares_unmix(out[-1].matrix, out->count, out->share, out[-1].count, out[-1].share);
+        if (self->chain.member[out - 1 - self->inputs].vt->traits & P2PI_RULE_SHORTENS)
+            p2pi_shares_keep(out->count, out->share, out[-1].share);
+        else
+            p2pi_shares_unmix(out[-1].matrix, out->count, out->share, out[-1].count, out[-1].share);
 }
 
 /* Put the shares of the rows in the order of the caller, between those of the refused vectors. */

@@ -66,7 +66,8 @@ centered_clip_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
             s->coefficient[j] = p2pi_shares_clip(s, j - 1, shortened(s->number[j], p->tau)) / (double)rows->count;
         p2pi_columns_pull(&around, s->coefficient, s->memory);
     }
-    p2pi_shares_set(rows, s->coefficient + 1, s);
+    for (size_t j = 0; j < rows->count; j++)
+        s->share[j].share = 1;
     p2p_vec_copy(z, p2p_view_of(s->memory));
 }
 
@@ -125,7 +126,7 @@ add_second_squares(const p2pi_rule_input *rows, const double *centre, size_t cla
     }
 }
 
-/* s->number gets the smallest factor of all cuts. */
+/* s->number gets the smallest factor of all cuts, and each share gets the plain length of its row. */
 static void
 cut_around(const p2pi_rule_input *rows, const double *weight, const double *centre, p2pi_scratch *s)
 {
@@ -134,6 +135,8 @@ cut_around(const p2pi_rule_input *rows, const double *weight, const double *cent
     for (size_t j = 0; j < rows->count; j++)
         s->number[j] = 1;
     p2pi_columns_spread(rows, centre, squares);
+    for (size_t j = 0; j < rows->count; j++)
+        s->share[j].share = fmin(sqrt(squares[j]), DBL_MAX);
     cut_plain_and_weighted(rows, weight, squares, s);
     if (rows->metric == NULL)
         return;
@@ -154,6 +157,24 @@ move_centre(size_t count, const double *weight, const double *factor, double *ce
         centre[j] = kept * centre[j] + weight[j] * factor[j];
 }
 
+/*
+ * A huge vector has a tiny coefficient, but it still pulls as hard as any other. So the share is the length of the
+ * contribution. If all lengths are 0, the weights stand in. Test: a_shortened_vector_keeps_its_share.
+ */
+static void
+report_contributions(const p2pi_rule_input *rows, const double *weight, p2pi_scratch *s)
+{
+    double total = 0;
+
+    for (size_t j = 0; j < rows->count; j++) {
+        s->share[j].share *= weight[j] * p2pi_shares_clip(s, j, s->number[j]);
+        s->share[j].rejected = s->number[j] == 0;
+        total += s->share[j].share;
+    }
+    for (size_t j = 0; j < rows->count && total == 0; j++)
+        s->share[j].share = weight[j] * s->number[j];
+}
+
 /* The weights are limited in each call, because a failed node raises the weights of the others. */
 static void
 cgc_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
@@ -167,9 +188,8 @@ cgc_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
         cut_around(rows, weight, centre, s);
         move_centre(rows->count, weight, s->number, centre);
     }
-    for (size_t j = 0; j < rows->count; j++)
-        p2pi_shares_clip(s, j, s->number[j]);
-    p2pi_shares_blend(rows, centre, s, z);
+    report_contributions(rows, weight, s);
+    p2pi_columns_blend(rows, centre, z);
 }
 
 /* ---- around own: the radius */
@@ -231,7 +251,10 @@ pull_clipped(const p2pi_rule_input *rows, double tau, p2pi_scratch *s, p2p_vec z
 {
     for (size_t j = 1; j < rows->count; j++)
         s->coefficient[j] = rows->weight[j] * p2pi_shares_clip(s, j, shortened(s->number[j], tau));
-    p2pi_shares_pull(rows, s->coefficient, s, z);
+    p2pi_columns_pull(rows, s->coefficient, z);
+    for (size_t j = 1; j < rows->count; j++) /* the coefficients of the shortened vectors */
+        s->coefficient[j] = s->coefficient[j] > 0 ? rows->weight[j] : 0;
+    p2pi_shares_of_pull(rows, s->coefficient, s);
 }
 
 static void
@@ -359,6 +382,7 @@ const p2pi_aggregator_vt p2pi_aggregator_clip = {
                .source = "Karimireddy, He, Jaggi, ICML 2021, arXiv:2012.10333",
                .options = clip_options,
                .param_size = sizeof(clip_param) },
+    .traits = P2PI_RULE_SHORTENS,
     .least = 1,
     .breakdown = "0",
     .mix = clip_mix,
@@ -370,6 +394,7 @@ const p2pi_aggregator_vt p2pi_aggregator_arc = {
                .source = "Allouah et al., ICLR 2025, arXiv:2405.14432",
                .options = arc_options,
                .param_size = sizeof(p2pi_rule_attackers) },
+    .traits = P2PI_RULE_SHORTENS,
     .least_f = 2,
     .least = 1,
     .breakdown = "1/2",

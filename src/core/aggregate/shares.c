@@ -26,7 +26,7 @@ p2pi_shares_blend(const p2pi_rule_input *rows, const double *c, p2pi_scratch *sc
 }
 
 void
-p2pi_shares_pull(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch, p2p_vec z)
+p2pi_shares_of_pull(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch)
 {
     double rest = 1;
 
@@ -34,6 +34,12 @@ p2pi_shares_pull(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scr
     for (size_t j = 1; j < rows->count; j++)
         rest -= c[j];
     scratch->share[0] = (p2p_share){ .share = fmax(rest, 0) };
+}
+
+void
+p2pi_shares_pull(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch, p2p_vec z)
+{
+    p2pi_shares_of_pull(rows, c, scratch);
     p2pi_columns_pull(rows, c, z);
 }
 
@@ -146,14 +152,25 @@ p2pi_shares_unmix(const double *matrix, size_t outputs, const p2p_share *out, si
     }
 }
 
+void
+p2pi_shares_keep(size_t count, const p2p_share *out, p2p_share *in)
+{
+    for (size_t j = 0; j < count; j++) {
+        in[j].share = out[j].share;
+        in[j].clipped = fmax(in[j].clipped, out[j].clipped);
+        in[j].rejected = out[j].rejected;
+    }
+}
+
 /* ---- the warning */
 
+/* A short gradient has a small share too, and so has a distant vector in a geometric median. Neither is left out. */
 int
 p2p_share_warning(const p2p_site_share *site, char *text, size_t cap)
 {
     const p2p_share *s = &site->use;
 
-    if (!(s->share < s->weight / 10))
+    if (!(s->share < s->weight / 10 && s->rejected > 0.5))
         return 0;
     snprintf(text, cap,
              "the aggregator has left out site %u almost entirely: its share is %ld %% of its weight. "

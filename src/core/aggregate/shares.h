@@ -13,6 +13,9 @@ void p2pi_shares_blend(const p2pi_rule_input *rows, const double *c, p2pi_scratc
 /** z = v_0 + sum_{j >= 1} c_j (v_j - v_0), as p2pi_columns_pull. */
 void p2pi_shares_pull(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch, p2p_vec z);
 
+/** Only report these c_j. Row 0 gets the rest. */
+void p2pi_shares_of_pull(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch);
+
 /** Report the coefficients c of a result that the rule computes in another way. */
 void p2pi_shares_set(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch);
 
@@ -39,5 +42,8 @@ void p2pi_shares_unmix(const double *matrix, size_t outputs, const p2p_share *ou
  * Rules that sort each coordinate examine up to 16 coordinates, which change with p2p_aggregator_round.
  */
 const p2p_share *p2pi_aggregator_shares(const p2p_aggregator *self);
+
+/** The same for a pre-aggregator that only shortens. A shortened row keeps its share, because it still pulls. */
+void p2pi_shares_keep(size_t count, const p2p_share *out, p2p_share *in);
 
 #endif

@@ -22,7 +22,7 @@ shares_of(const cloud *c, const char *spec, double *z, p2p_share *shares)
     p2p_aggregator_destroy(&rule);
 }
 
-/* With one coordinate, this also holds for the rules that sort. centered-clip and cgc clip towards 0. */
+/* With one coordinate, this also holds for the rules that sort. A shortened row has no such coefficient. */
 START_TEST(the_shares_give_the_result)
 {
     cloud c = cloud_new(9, 1, P2P_F64, 5 + (unsigned)_i);
@@ -31,18 +31,19 @@ START_TEST(the_shares_give_the_result)
     cloud_attack(&c, 1, _i % 2 == 0 ? 0.2 : 0.02);
     for (size_t k = 0; (spec = cloud_spec(k, 1)) != NULL; k++) {
         p2p_share shares[9];
-        double z, sum = 0, total = 0;
+        double z, sum = 0, total = 0, clipped = 0;
 
         shares_of(&c, spec, &z, shares);
         for (size_t j = 0; j < c.count; j++) {
             sum += shares[j].share * p2p_vec_get(c.row[j], 0);
             total += shares[j].share;
+            clipped += shares[j].clipped;
             ck_assert_double_eq(shares[j].weight, c.weight[j]);
             ck_assert_msg((shares[j].rejected == 1) == (shares[j].share == 0), "%s: row %zu", spec, j);
         }
         ck_assert_msg(fabs(total - 1) < 1e-12, "%s: the sum is %g", spec, total);
-        ck_assert_msg(fabs(sum - z) < 1e-9 || strstr(spec, "centered-clip") != NULL || strstr(spec, "cgc") != NULL,
-                      "%s: %g, not %g", spec, sum, z);
+        ck_assert_msg(fabs(sum - z) < 1e-9 || clipped > 0 || strstr(spec, "cgc") != NULL, "%s: %g, not %g", spec, sum,
+                      z);
     }
     cloud_free(&c);
 }
@@ -69,8 +70,31 @@ START_TEST(an_outlier_is_clipped_or_rejected)
     shares_of(&c, outliers[_i].spec, z, shares);
     ck_assert_double_eq(shares[8].clipped, outliers[_i].clipped);
     ck_assert_double_eq(shares[8].rejected, outliers[_i].rejected);
-    ck_assert_int_eq(shares[8].share<0.01, _i> 0);
+    ck_assert_int_eq(shares[8].share < 0.01, outliers[_i].rejected == 1);
     cloud_free(&c);
+}
+END_TEST
+
+/* cgc cuts the last vector to the length 4. The lengths of the contributions are then 1 : 2 : 4 : 4. */
+START_TEST(a_shortened_vector_keeps_its_share)
+{
+    static const double v[4][2] = { { 1, 0 }, { 0, 2 }, { -4, 0 }, { 0, 1e9 } };
+    static const double lengths[] = { 1, 2, 4, 4 };
+    p2p_view views[4];
+    p2p_aggregator *rule;
+    double z[2];
+
+    for (size_t j = 0; j < 4; j++)
+        views[j] = (p2p_view){ v[j], 2, P2P_F64 };
+    ck_ok(p2p_aggregator_new(&rule, "cgc:f=1", 4, 2, P2P_F64));
+    ck_ok(p2p_aggregator_apply(rule, (p2p_view){ 0 }, 4, views, NULL, (p2p_vec){ z, 2, P2P_F64 }));
+    for (size_t j = 0; j < 4; j++) {
+        const p2p_share use = p2pi_aggregator_shares(rule)[1 + j];
+
+        ck_assert_double_eq_tol(use.share, lengths[j] / 11, 1e-12);
+        ck_assert(use.clipped == (j == 3) && use.rejected == 0);
+    }
+    p2p_aggregator_destroy(&rule);
 }
 END_TEST
 
@@ -212,6 +236,7 @@ shares_suite(void)
     TCase *tc = tcase_create("shares");
 
     tcase_add_loop_test(tc, the_shares_give_the_result, 0, 4);
+    tcase_add_test(tc, a_shortened_vector_keeps_its_share);
     tcase_add_loop_test(tc, an_outlier_is_clipped_or_rejected, 0, sizeof outliers / sizeof *outliers);
     tcase_add_test(tc, equal_values_share_their_places_and_refused_vectors_keep_theirs);
     tcase_add_test(tc, cgc_clips_the_longest_vector_and_limits_the_weights);
