@@ -97,9 +97,9 @@ def test_an_active_bound_does_not_help_an_attacker(method):
 @pytest.mark.parametrize(
     "settings, rounds, message",
     [
-        ({}, 550, "approximate"),
-        ({"rounds": 900}, 550, "approximate"),
-        ({"rounds": 20}, 20, "not converged: a robust run needs 500 rounds"),
+        ({}, 100, "approximate"),
+        ({"rounds": 900}, 100, "approximate"),
+        ({"rounds": 20}, 20, "not converged: a robust run needs 50 rounds"),
         ({"rounds": 500, "method": "byz-ef21:step=1e-6"}, 500, "it converges slowly, or an attacker moves it"),
     ],
 )

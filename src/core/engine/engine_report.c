@@ -136,6 +136,16 @@ p2pi_engine_parameters(const p2pi_engine *self)
     return self->parameters;
 }
 
+double
+p2pi_engine_gradient_length(const p2pi_engine *self)
+{
+    double length = 0;
+
+    for (size_t i = 0; i < self->parts.count; i++)
+        length = hypot(length, self->parts.at[i]->gradient_length);
+    return length;
+}
+
 const p2p_method_options *
 p2pi_engine_options(const p2pi_engine *self)
 {

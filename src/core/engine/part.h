@@ -41,6 +41,7 @@ typedef struct {
     p2pi_prox prox, box;                 /* of the options prox and clip-value */
     double prox_weight;                  /* factor of the common regulariser */
     double gradient_factor;              /* multiplies each gradient */
+    double gradient_length;              /* of the last gradient, in a robust run */
     int paced;                           /* as in p2pi_engine_config */
     int begins_window;                   /* it sends after the previous parts have completed the stage (windows.h) */
 

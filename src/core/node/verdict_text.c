@@ -125,10 +125,10 @@ p2p_verdict_text(const p2p_verdict *self)
     else if (self->measure == P2P_MEASURE_NEWTON)
         APPEND(text, ": estimated relative error %.3g", self->figure);
     else if (self->outcome == P2P_NOT_CONVERGED && self->is_too_short)
-        APPEND(text, ": a robust run needs 500 rounds to show that its model has settled");
+        APPEND(text, ": a robust run needs 50 rounds to show that its model has settled");
     else if (self->outcome == P2P_NOT_CONVERGED && self->figure > 0)
         APPEND(text,
-               ": the model still drifts, by %.3g of its length in 250 rounds; it converges slowly, or an attacker "
+               ": the model still drifts, by %.3g gradient steps in 25 rounds; it converges slowly, or an attacker "
                "moves it",
                self->figure);
     else if (self->outcome == P2P_NOT_CONVERGED && !self->no_better)

@@ -25,8 +25,8 @@ typedef struct {
 } scenario;
 
 static const scenario scenarios[] = {
-    { 0, 0, 0, 3, 0, 550, .has_settled = true },
-    { 0, 0, 0, 2, 0, 550, .has_settled = true },       /* one member cannot prolong the run */
+    { 0, 0, 0, 3, 0, 100, .has_settled = true },
+    { 0, 0, 0, 2, 0, 100, .has_settled = true },       /* one member cannot prolong the run */
     { 0, 0, 0, 1, 0, LIMIT, .has_settled = true },     /* two can, but the model has settled */
     { 0, 1, 0, 3, 0, 1050, .has_settled = true },      /* noise around a fixed mean */
     { 1e-4, 0, 0, 3, 0, LIMIT, .has_settled = false }, /* a slow drift */
@@ -41,8 +41,9 @@ static const scenario scenarios[] = {
     { 1e-4, 0, 0, 3, 0, LIMIT, false, .rate = 1e-3, .slope = 1e-4 }, /* the loss still falls */
 };
 
+/* The model jumps from its start to 10. A step along the own gradient has the length 1. */
 static uint32_t
-play(const scenario *s, p2pi_node_state *node, p2pi_plateau *plateau)
+play(const scenario *s, double offset, p2pi_node_state *node, p2pi_plateau *plateau)
 {
     p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_DATA);
     uint32_t rounds = LIMIT;
@@ -52,11 +53,14 @@ play(const scenario *s, p2pi_node_state *node, p2pi_plateau *plateau)
         uint32_t decided;
 
         p2p_random_normal(&random, DIM, x);
-        x[0] = 10 + s->drift * node->round;
+        x[0] = (node->round > 1 ? 10 : 0) + s->drift * node->round;
         x[1] *= s->noise;
         x[2] = s->swing * exp(s->growth * node->round) * sin(node->round / 20.0);
+        for (size_t k = 0; k < DIM; k++)
+            x[k] += offset;
+        p2pi_plateau_note_gradient(plateau, 1, 1);
         if (p2pi_plateau_wants_gain(plateau, s->rate))
-            p2pi_plateau_note_gain(plateau, 1 + s->slope * node->round);
+            p2pi_plateau_note_gain(plateau, 1 + s->slope * node->round, s->rate);
         for (size_t i = 0; i < s->honest + s->forging; i++)
             p2pi_plateau_hear(plateau, i, i < s->honest ? p2pi_plateau_count(plateau) : UINT32_MAX);
         decided = p2pi_plateau_round(plateau, (p2p_view){ x, DIM, P2P_F64 });
@@ -65,7 +69,8 @@ play(const scenario *s, p2pi_node_state *node, p2pi_plateau *plateau)
     return rounds;
 }
 
-START_TEST(a_run_ends_only_if_an_honest_model_has_settled)
+static void
+check_scenario(const scenario *s, double offset)
 {
     static post_office office;
     const p2pi_node_edge edges[] = { { .state = P2PI_LIVE }, { .state = P2PI_LIVE }, { .state = P2PI_LIVE } };
@@ -78,10 +83,22 @@ START_TEST(a_run_ends_only_if_an_honest_model_has_settled)
     node = office.machine[0]->node;
     node.edges = edges;
     plateau = p2pi_plateau_new(&node, DIM);
-    ck_assert_uint_eq(play(&scenarios[_i], &node, plateau), scenarios[_i].rounds);
-    ck_assert(p2pi_plateau_is_reached(plateau) == scenarios[_i].has_settled);
+    ck_assert_uint_eq(play(s, offset, &node, plateau), s->rounds);
+    ck_assert(p2pi_plateau_is_reached(plateau) == s->has_settled);
     office_close(&office);
     p2p_swarm_destroy(&swarm);
+}
+
+START_TEST(a_run_ends_only_if_an_honest_model_has_settled)
+{
+    check_scenario(&scenarios[_i], 0);
+}
+END_TEST
+
+START_TEST(an_offset_does_not_change_the_end)
+{
+    check_scenario(&scenarios[_i], 1e6);
+    check_scenario(&scenarios[_i], 1e9);
 }
 END_TEST
 
@@ -92,6 +109,7 @@ plateau_suite(void)
     TCase *tc = tcase_create("plateau");
 
     tcase_add_loop_test(tc, a_run_ends_only_if_an_honest_model_has_settled, 0, sizeof scenarios / sizeof *scenarios);
+    tcase_add_loop_test(tc, an_offset_does_not_change_the_end, 0, sizeof scenarios / sizeof *scenarios);
     suite_add_tcase(suite, tc);
     return suite;
 }

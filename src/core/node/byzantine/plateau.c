@@ -4,21 +4,27 @@
 #include "core/base/numeric/ascending.h"
 #include "core/wire/header.h"
 
+#include <float.h>
 #include <math.h>
 #include <stdlib.h>
 
-enum { WINDOW = 250, FIRST_SPAN = 500, LONGEST_SPAN = 4000, BLOCKS = 20, END_MULTIPLE = 50, STEADY_WINDOWS = 4 };
-static const double resting = 1e-4;
-static const double widest_orbit = 0.25; /* as a part of the length of the model */
+/* In rounds. */
+enum { WINDOW = 25, GAIN_WINDOW = 250, FIRST_SPAN = 500, LONGEST_SPAN = 4000, END_MULTIPLE = 50 };
+enum { BLOCKS = 20, STEADY_WINDOWS = 4 };
+/* Movement in a round, in units. It is about the ratio of the aggregate to the own gradient, far below any bias. */
+static const double resting = 4e-6;
+static const double rounding_errors = 64; /* that the model may collect in a window, each of one ulp */
+static const double widest_orbit = 0.25;  /* as a part of the distance from the start */
 static const double least_growth = 0.8,
                     largest_growth = 1.05; /* of the orbit, from one half of a span to the other */
 static const double steady_gain = 0.01;
 static const double time_constants = 3; /* after these, gradient descent has left 0.25 % of f - f* */
 
-/* One entry of the model. */
+/* One entry of the model. The sums of a span are relative to `base`, so that a large offset costs them no digits. */
 typedef struct {
     double first;    /* its value when the node began to watch */
     double anchor;   /* its value at the beginning of the window */
+    double base;     /* its value at the beginning of the span */
     double sum;      /* over the rounds of this block */
     double previous; /* mean of the previous block */
     double steps;    /* sum of the squared differences of successive blocks */
@@ -33,9 +39,13 @@ struct p2pi_plateau {
     uint32_t watched; /* successive rounds that the node has seen. A restart or a skip begins them again */
     uint32_t round;   /* the last of them */
     double farthest;  /* distance from the anchor in this window */
-    double movement;
-    bool has_movement;
-    double squares[2]; /* the mean of |x|^2 in each half of the span */
+    double gradient;  /* length of the own gradient */
+    double step;      /* size */
+    double travelled; /* the largest distance from the start, at the end of a window */
+    double precision; /* the movement in a window that rounding errors explain */
+    double movement;  /* in the last window */
+    bool has_movement, rests;
+    double squares[2]; /* the mean of |x - base|^2 in each half of the span */
     double gain;       /* at the beginning of the steady windows */
     uint32_t steady;   /* their number */
     bool has_fixed_mean;
@@ -56,6 +66,53 @@ p2pi_plateau_new(const p2pi_node_state *node, size_t dim)
 
 /* ---- the own model */
 
+void
+p2pi_plateau_note_gradient(p2pi_plateau *self, double length, double step)
+{
+    self->gradient = length;
+    self->step = step;
+}
+
+/*
+ * The length of x is no unit, and neither is the distance from the start alone: with labels near 1e6, both are as large
+ * as the intercept, and hide the other entries. The own gradient alone is none either, because it can be huge at a bound.
+ * Tests: an_offset_does_not_change_the_end, tolerate-shifted-labels.
+ */
+static double
+unit_of(const p2pi_plateau *self)
+{
+    return fmin(self->step * self->gradient, self->travelled);
+}
+
+/* Returns the movement in these rounds that counts as rest. Equal sites have no unit, because their gradients vanish. */
+static double
+resting_movement(const p2pi_plateau *self, uint32_t rounds)
+{
+    return fmax(resting * rounds * unit_of(self), self->precision);
+}
+
+static void
+close_window(p2pi_plateau *self, p2p_view x)
+{
+    const double ulp = x.type == P2P_F32 ? FLT_EPSILON : DBL_EPSILON;
+    double squares = 0;
+
+    for (size_t k = 0; k < x.dim; k++) {
+        entry_history *e = &self->entries[k];
+
+        e->anchor = p2p_vec_get(x, k);
+        squares += (e->anchor - e->first) * (e->anchor - e->first);
+    }
+    self->travelled = fmax(self->travelled, sqrt(squares));
+    self->precision = rounding_errors * ulp * fmax(p2p_vec_norm2(x), self->travelled);
+    if (self->watched > WINDOW) {
+        self->movement = self->farthest;
+        self->rests = self->movement <= resting_movement(self, WINDOW);
+        self->has_movement = true;
+    }
+    self->farthest = 0;
+}
+
 /* An orbit can return to its anchor just at the end of a window, so each round counts. */
 static void
 watch_window(p2pi_plateau *self, p2p_view x)
@@ -68,15 +125,8 @@ watch_window(p2pi_plateau *self, p2p_view x)
         squares += step * step;
     }
     self->farthest = fmax(self->farthest, sqrt(squares));
-    if (self->round % WINDOW != 0)
-        return;
-    if (self->watched > WINDOW) {
-        self->movement = self->farthest > 0 ? self->farthest / p2p_vec_norm2(x) : 0;
-        self->has_movement = true;
-    }
-    self->farthest = 0;
-    for (size_t k = 0; k < x.dim; k++)
-        self->entries[k].anchor = p2p_vec_get(x, k);
+    if (self->round % WINDOW == 0)
+        close_window(self, x);
 }
 
 static void
@@ -104,35 +154,34 @@ static bool
 has_fixed_mean(const p2pi_plateau *self, size_t dim)
 {
     const double limit = 9 + 4 * log((double)dim);
-    double unexplained = 0, squares = 0;
+    double unexplained = 0;
 
     for (const entry_history *e = self->entries; e < self->entries + dim; e++) {
         const double variance = e->steps / (2 * (BLOCKS - 1)) * 4 / BLOCKS;
 
         if (e->shift * e->shift > limit * variance)
             unexplained += e->shift * e->shift;
-        squares += e->mean * e->mean;
     }
-    return sqrt(unexplained) <= resting * sqrt(squares);
+    return sqrt(unexplained) <= resting_movement(self, FIRST_SPAN / 2);
 }
 
-/* The t statistic takes any rotation for noise. A solution may be 0, so the distance from the start also gives a size. */
+/* The t statistic takes any rotation for noise. A run may begin at its solution, so a gradient step also gives a size. */
 static bool
 has_steady_orbit(const p2pi_plateau *self, size_t dim)
 {
     double before = self->squares[0], after = self->squares[1];
-    double squares = 0, travelled = 0, size;
+    double travelled = 0;
 
     for (const entry_history *e = self->entries; e < self->entries + dim; e++) {
         before -= e->mean * (e->mean - e->shift);
         after -= e->mean * (e->mean + e->shift);
-        squares += e->mean * e->mean;
-        travelled += (e->mean - e->first) * (e->mean - e->first);
+        travelled += pow(e->base + e->mean - e->first, 2);
     }
     before = sqrt(fmax(before, 0));
     after = sqrt(fmax(after, 0));
-    size = sqrt(fmax(squares, travelled));
-    if (after <= resting * size)
+    const double size = fmax(sqrt(travelled), self->step * self->gradient);
+
+    if (after <= resting_movement(self, FIRST_SPAN / 2))
         return true;
     return after <= widest_orbit * size && after >= least_growth * before && after <= largest_growth * before;
 }
@@ -148,9 +197,16 @@ watch_span(p2pi_plateau *self, p2p_view x, uint32_t index)
     done = index % span + 1;
     if (done == 1)
         self->squares[0] = self->squares[1] = 0;
-    self->squares[2 * done > span] += 2 * pow(p2p_vec_norm2(x), 2) / span;
-    for (size_t k = 0; k < x.dim; k++)
-        self->entries[k].sum += p2p_vec_get(x, k);
+    for (size_t k = 0; k < x.dim; k++) {
+        entry_history *e = &self->entries[k];
+
+        if (done == 1)
+            e->base = p2p_vec_get(x, k);
+        const double offset = p2p_vec_get(x, k) - e->base;
+
+        e->sum += offset;
+        self->squares[2 * done > span] += 2 * offset * offset / span;
+    }
     if (done % (span / BLOCKS) == 0)
         close_block(self, x.dim, done / (span / BLOCKS) - 1, span / BLOCKS);
     if (done == span && index >= FIRST_SPAN && self->watched >= span + span / BLOCKS)
@@ -160,13 +216,16 @@ watch_span(p2pi_plateau *self, p2p_view x, uint32_t index)
 bool
 p2pi_plateau_wants_gain(const p2pi_plateau *self, double rate)
 {
-    return self->node->round % WINDOW == 0 && self->node->round * rate >= time_constants;
+    return self->node->round % GAIN_WINDOW == 0 && self->node->round * rate >= time_constants;
 }
 
+/* A distant start makes the gain huge. The own loss can fall by at most |g|^2 / 2 mu, which does not depend on the start. */
 void
-p2pi_plateau_note_gain(p2pi_plateau *self, double gain)
+p2pi_plateau_note_gain(p2pi_plateau *self, double gain, double convexity)
 {
-    self->steady = fabs(gain - self->gain) < steady_gain * gain ? self->steady + 1 : 0;
+    const double unit = fmin(gain, self->gradient * self->gradient / (2 * convexity));
+
+    self->steady = fabs(gain - self->gain) < steady_gain * unit ? self->steady + 1 : 0;
     if (self->steady == 0)
         self->gain = gain;
 }
@@ -174,16 +233,14 @@ p2pi_plateau_note_gain(p2pi_plateau *self, double gain)
 bool
 p2pi_plateau_is_reached(const p2pi_plateau *self)
 {
-    const bool rests = self->has_movement && self->movement <= resting;
-
-    return rests || self->has_fixed_mean || self->steady >= STEADY_WINDOWS;
+    return self->rests || self->has_fixed_mean || self->steady >= STEADY_WINDOWS;
 }
 
 bool
 p2pi_plateau_movement(const p2pi_plateau *self, double *out)
 {
     if (self->has_movement)
-        *out = self->movement;
+        *out = self->movement / fmax(unit_of(self), self->precision);
     return self->has_movement;
 }
 

@@ -1,10 +1,12 @@
 /*
  * The end of a robust run, which has no checks. Each node watches its own model. The model is on a *plateau* in three cases:
  *
- *   - It rests: it has moved by at most 1e-4 of its length in the last 250 rounds.
+ *   - It rests: it has moved by at most 1e-4 units in the last 25 rounds, or only by rounding errors. The *unit* is one step
+ *     along the own gradient, or the distance from the start if that is shorter. Neither depends on the origin of x.
  *   - It moves around a fixed mean. A span of rounds has 20 blocks. For each entry, the means of the two halves of the
  *     span differ by no more than the steps between the means of the blocks explain. The first span ends with round 1000,
- *     and the spans grow. The orbit must be small against the model, and have the same radius in both halves.
+ *     and the spans grow. The orbit must be small against the distance from the start, and have
+ *     the same radius in both halves.
  *   - It drifts, but the own loss has stayed within 1 % of its gain for 1000 rounds. Slow convergence along a flat
  *     direction looks the same. So this counts only after a run without attackers must have converged.
  *
@@ -29,10 +31,12 @@ p2pi_plateau *p2pi_plateau_new(const p2pi_node_state *node, size_t dim);
 
 /** Note the end count in a vector of a neighbour. */
 void p2pi_plateau_hear(p2pi_plateau *self, size_t i, uint32_t end_count);
+/** Note the length of the own gradient and the step size, before the next functions of each round. */
+void p2pi_plateau_note_gradient(p2pi_plateau *self, double length, double step);
 /** Returns true if the node must call the next function before p2pi_plateau_round. rate: the step size times mu. */
 bool p2pi_plateau_wants_gain(const p2pi_plateau *self, double rate);
 /** gain: the own loss at the start, minus the present one. NaN: it is unknown. */
-void p2pi_plateau_note_gain(p2pi_plateau *self, double gain);
+void p2pi_plateau_note_gain(p2pi_plateau *self, double gain, double convexity);
 /** A round is complete. Returns the number of rounds of the run if the node decides on the end, else P2PI_NEVER. */
 uint32_t p2pi_plateau_round(p2pi_plateau *self, p2p_view x);
 /** The end count for the headers of the next round. */
@@ -40,7 +44,7 @@ uint32_t p2pi_plateau_count(const p2pi_plateau *self);
 
 /** Returns true if the model of this node is on a plateau. The votes do not count. */
 bool p2pi_plateau_is_reached(const p2pi_plateau *self);
-/** The movement of the model in the last 250 measured rounds, divided by its length. Returns false if there are none. */
+/** The movement of the model in the last 25 measured rounds, in units. Returns false if there are none. */
 bool p2pi_plateau_movement(const p2pi_plateau *self, double *out);
 
 #endif

@@ -227,7 +227,7 @@ note_gain(const p2pi_machine *self)
     const double rate = p2pi_engine_options(self->engine)->step * convexity;
 
     if (self->verdict.start_digest != 0 && p2pi_plateau_wants_gain(self->plateau, rate))
-        p2pi_plateau_note_gain(self->plateau, self->verdict.start_value - own_value(self));
+        p2pi_plateau_note_gain(self->plateau, self->verdict.start_value - own_value(self), convexity);
 }
 
 void
@@ -237,6 +237,8 @@ p2pi_verdict_round(p2pi_machine *self)
 
     if (self->plateau == NULL)
         return;
+    p2pi_plateau_note_gradient(self->plateau, p2pi_engine_gradient_length(self->engine),
+                               p2pi_engine_options(self->engine)->step);
     note_gain(self);
     rounds = p2pi_plateau_round(self->plateau, p2pi_robust_model(self));
     if (rounds >= self->node.values->rounds)
@@ -284,7 +286,17 @@ has_not_learnt(const p2pi_machine *self)
     return self->last_check != NULL && self->verdict.no_better && self->plan.step != P2PI_STEP_GIVEN;
 }
 
-/* The rows of one site may prefer the start to a good model, so only a model that has not moved causes a warning. */
+/* The rows of one site may prefer the start to a good model, so the outcome stays. A simulation knows all rows. */
+static void
+compare_with_start(p2pi_machine *self)
+{
+    self->verdict.no_better = own_value(self) >= self->verdict.start_value;
+    if (self->verdict.no_better)
+        p2pi_node_log(&self->node, self->setup.is_site ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+                      "on the data of this site, the result is no better than the start: either this site differs "
+                      "from the others, or an attacker has biased the model");
+}
+
 void
 p2pi_verdict_finish(p2pi_machine *self)
 {
@@ -297,7 +309,7 @@ p2pi_verdict_finish(p2pi_machine *self)
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
                       "the result is no better than the start: the model has not moved");
     else
-        self->verdict.no_better = own_value(self) >= self->verdict.start_value;
+        compare_with_start(self);
 }
 
 /* The others have ended the run by its tolerance, and this node has not got their result. */
