@@ -2,7 +2,7 @@
 # Runs the bench programs of a build folder, prints a table and writes results.json beside them.
 # Usage: run-bench.sh [--quick] [PART...], in the build folder. With --quick, the sizes are tiny and the numbers useless.
 usual='engine sim overlap compressors alternatives memory aggregators gradients kernels'
-others='convergence faults gossip language large link masks networks overhead peers regression robust sgd strangers torch worst'
+others='convergence faults floods gossip language large link masks networks overhead peers regression robust sgd strangers torch worst'
 quick=
 [ "${1-}" != --quick ] || { quick=$1 && shift; }
 rows=bench/rows.tsv
@@ -32,6 +32,7 @@ measure() {
     convergence) bench/convergence_bench ${quick:+sample:heart} ;;
     engine) bench/engine_bench ${quick:+-s 0.02 -t 1} ./p2popt ${quick:+100} ;;
     faults) if [ -n "$quick" ]; then bench/fault_bench 6 1 12; else bench/fault_bench 64 3 1024 10000; fi ;;
+    floods) python_bench floods.py ./p2popt ${quick:+1} ;;
     gossip) python_bench gossip.py ./p2popt $quick ;;
     gradients) bench/gradient_bench ${quick:+20 5} && { [ -z "$quick" ] || bench/gradient_bench 2; } ;;
     kernels) bench/kernel_bench ${quick:+10000} ;;

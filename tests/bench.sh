@@ -49,6 +49,7 @@ for name; do
     link | overhead | plan-on-a-link | torch)
         unshare -rn ip link set lo up 2>/dev/null || { check "$name # SKIP needs network namespaces" true && continue; }
         ;;
+    floods) "$PYTHON" -c 'import zmq' 2>/dev/null || { check "$name # SKIP needs pyzmq" true && continue; } ;;
     esac
     check "$name" script "$name"
 done

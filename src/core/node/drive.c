@@ -115,6 +115,7 @@ p2pi_drive_link(p2pi_link **out, const p2p_node_config *config, void *context, p
         .members = members,
         .message_bound = limits.longest,
         .burst = limits.burst,
+        .transit = limits.transit,
         .helpers = count_helpers(limits, config, near.degree),
         .linger = fmin(v->round_timeout, P2PI_LINGER_MOST),
         /* Long messages fill the line, and a healthy connection may then stand still. */
@@ -258,6 +259,7 @@ attend(p2pi_driver *self, int got)
     if (bound != P2P_OK)
         p2pi_machine_unbound(self->machine, bound, now);
     p2pi_machine_tick(self->machine, now);
+    p2pi_zmq_expect(self->link, p2pi_machine_transit(self->machine));
     if (got && members == NULL && now - self->attended < WAIT_RUNNING * 1e-3)
         return;
     self->attended = now;

@@ -60,7 +60,8 @@ open_link(messenger *self, p2p_node_config config)
 
     if (config.listen_fd > 0 && (config.listen_fd = fcntl(config.listen_fd, F_DUPFD_CLOEXEC, 3)) < 0)
         return P2P_EIO;
-    return p2pi_drive_link(&self->node.link, &config, NULL, (p2pi_link_limits){ LONGEST, 1, 0 }, client);
+    return p2pi_drive_link(&self->node.link, &config, NULL, (p2pi_link_limits){ .longest = LONGEST, .burst = 1 },
+                           client);
 }
 
 static void

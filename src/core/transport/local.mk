@@ -16,6 +16,7 @@ libinternal_la_SOURCES += \
 	%D%/sim/sim_processor.c %D%/sim/sim_processor.h \
 	%D%/zmq/accepted.c %D%/zmq/accepted.h \
 	%D%/zmq/socket_file.c %D%/zmq/socket_file.h \
+	%D%/zmq/zmq_backlog.c %D%/zmq/zmq_backlog.h \
 	%D%/zmq/zmq_call.c %D%/zmq/zmq_call.h \
 	%D%/zmq/zmq_guard.c %D%/zmq/zmq_guard.h \
 	%D%/zmq/zmq_link.c %D%/zmq/zmq_link.h \

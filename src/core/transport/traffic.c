@@ -11,8 +11,8 @@ enum {
 };
 
 /* A frame begins with its flags, and its length in 1 or 8 bytes. */
-static size_t
-framed(size_t len, int is_encrypted)
+size_t
+p2pi_frame_bytes(size_t len, int is_encrypted)
 {
     const size_t body = len + (is_encrypted ? CURVE_BOX : 0);
 
@@ -25,10 +25,10 @@ p2pi_stream_bytes(size_t len, int is_encrypted)
     const size_t rest = len % P2PI_PIECE_BYTES;
 
     if (p2pi_pieces(len) == 0)
-        return framed(len, is_encrypted);
-    return framed(P2PI_ANNOUNCEMENT_BYTES, is_encrypted) + framed(0, is_encrypted) +
-           (rest > 0 ? framed(rest, is_encrypted) : 0) +
-           len / P2PI_PIECE_BYTES * framed(P2PI_PIECE_BYTES, is_encrypted);
+        return p2pi_frame_bytes(len, is_encrypted);
+    return p2pi_frame_bytes(P2PI_ANNOUNCEMENT_BYTES, is_encrypted) + p2pi_frame_bytes(0, is_encrypted) +
+           (rest > 0 ? p2pi_frame_bytes(rest, is_encrypted) : 0) +
+           len / P2PI_PIECE_BYTES * p2pi_frame_bytes(P2PI_PIECE_BYTES, is_encrypted);
 }
 
 size_t

@@ -29,6 +29,8 @@ p2pi_next_frame_bytes(size_t left, size_t most)
 
 enum { P2PI_SEGMENT_BYTES = 1448 }; /* of the stream in a packet, with an MTU of 1500 */
 
+/** Returns the bytes of one frame in the TCP stream. */
+size_t p2pi_frame_bytes(size_t len, int is_encrypted);
 /** Returns the bytes of a message in the TCP stream, with its framing and encryption. */
 size_t p2pi_stream_bytes(size_t len, int is_encrypted);
 /** Returns these bytes with the headers and acknowledgements of TCP/IP. They determine the time of a message. */

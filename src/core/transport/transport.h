@@ -27,6 +27,7 @@ typedef enum {
     P2PI_LINK_DOWN,         /* the connection has failed, and messages in transit may be lost */
     P2PI_LINK_REFUSED,      /* the neighbour does not accept the key of this node */
     P2PI_LINK_NO_HANDSHAKE, /* connections to its address end before their handshake is complete */
+    P2PI_LINK_OVERFLOW,     /* a connection was closed, because the neighbour had too many bytes in transit */
     P2PI_LINK_REMOVED,      /* the key of the neighbour is no longer accepted */
     P2PI_LINK_REPLACED      /* a new key of the neighbour replaces its last one */
 } p2pi_link_event;
@@ -37,7 +38,7 @@ typedef struct {
     /** sender: number of the node whose key came with the packet. The packet now belongs to the callee. */
     void (*arrived)(void *user, uint32_t sender, p2pi_packet *packet);
     void (*changed)(void *user, size_t neighbour, p2pi_link_event event);
-    /** A log line about a refused stranger. */
+    /** A log line about a refused stranger, or about a closed connection that belongs to no known neighbour. */
     void (*noticed)(void *user, const char *line);
     /** The proxy or the relay on the way to a neighbour has begun to fail. The link tries again. */
     void (*hindered)(void *user, size_t neighbour, const char *why);

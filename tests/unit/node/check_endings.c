@@ -257,6 +257,19 @@ START_TEST(trouble_with_a_connection_does_not_replace_a_bye)
 }
 END_TEST
 
+START_TEST(overflowing_connections_lead_to_a_quarantine)
+{
+    start(0);
+    pass_events(200);
+    for (int i = 0; i < P2PI_STRIKES; i++) {
+        ck_assert_int_ne(edge_to_first()->state, P2PI_QUARANTINED);
+        client_of(1).changed(client_of(1).user, 0, P2PI_LINK_OVERFLOW);
+    }
+    ck_assert_int_eq(edge_to_first()->state, P2PI_QUARANTINED);
+    finish();
+}
+END_TEST
+
 /* The link reports no lost connection, and the timeout is far away. Node 1 is slow, so its next step is a send. */
 START_TEST(a_failed_send_without_a_bye_is_a_failure)
 {
@@ -335,6 +348,7 @@ endings_suite(void)
     tcase_add_loop_test(tc, a_node_that_leaves_ends_no_other_and_can_return, 0, COUNT(swarms));
     tcase_add_loop_test(tc, all_nodes_follow_a_stop_and_name_its_sender, 0, COUNT(swarms) - 1);
     tcase_add_loop_test(tc, a_failed_send_does_not_turn_a_bye_into_a_failure, 0, COUNT(swarms));
+    tcase_add_test(tc, overflowing_connections_lead_to_a_quarantine);
     tcase_add_test(tc, trouble_with_a_connection_does_not_replace_a_bye);
     tcase_add_test(tc, a_failed_send_without_a_bye_is_a_failure);
     tcase_add_loop_test(tc, no_wait_for_a_failed_neighbour_is_silent, 0, 30);

@@ -33,7 +33,7 @@ typedef struct {
     char endpoint[64];
     int fd;
     p2p_identity identity;
-    unsigned up, down, refused, impostor, removed, replaced, noticed, got;
+    unsigned up, down, refused, impostor, removed, replaced, noticed, overflows, got;
     uint32_t sender, digest;
     char text[64]; /* last message */
     size_t len;
@@ -45,7 +45,7 @@ typedef struct {
 } party;
 
 static party a, b;
-static size_t bound = BOUND;
+static size_t bound = BOUND, transit;
 static double linger = 1, tcp_timeout;
 
 static uint32_t
@@ -99,6 +99,7 @@ changed(void *user, size_t neighbour, p2pi_link_event event)
     p->down += event == P2PI_LINK_DOWN;
     p->refused += event == P2PI_LINK_REFUSED;
     p->impostor += event == P2PI_LINK_NO_HANDSHAKE;
+    p->overflows += event == P2PI_LINK_OVERFLOW;
     p->removed += event == P2PI_LINK_REMOVED;
     p->replaced += event == P2PI_LINK_REPLACED;
 }
@@ -141,6 +142,7 @@ open_party(party *p, const party *other, uint32_t rank, int secure, const char *
         .member_count = 2,
         .members = members,
         .message_bound = bound,
+        .transit = transit,
         .linger = linger,
         .timeout = tcp_timeout,
         .rank = rank == 7 ? 9 : 7,
@@ -171,6 +173,7 @@ close_both(void)
     p2pi_zmq_close(&b.link);
     ck_assert_ptr_null(a.link);
     bound = BOUND;
+    transit = 0;
     linger = 1;
     tcp_timeout = 0;
 }
@@ -881,6 +884,127 @@ START_TEST(a_busy_node_behind_nat_gets_the_last_messages)
 }
 END_TEST
 
+/* ---- backlogs. The ways from b to a: */
+
+enum { BY_TUNNEL, BY_ACCEPTED, BY_OUTGOING };
+enum { FLOOD_FRAMES = 2000 }; /* of BOUND - 100 bytes. They are twice the limit of a link without long messages */
+
+/* Open only a. The test plays b with a socket of this type, which has the keys of b. */
+static void *
+open_with_raw_b(void *context, int type, bool is_behind_nat)
+{
+    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
+                                        { .rank = 9, .public_key = b.identity.public_key } };
+    void *socket = zmq_socket(context, type);
+
+    listen_on(&a);
+    listen_on(&b);
+    if (is_behind_nat) {
+        close(a.fd);
+        a.fd = 0;
+        strcpy(a.endpoint, "nat");
+    }
+    ck_assert(p2pi_zmq_set(socket, ZMQ_LINGER, 0) && p2pi_zmq_set_identity(socket, &b.identity));
+    if (type == ZMQ_ROUTER) {
+        ck_assert(p2pi_zmq_set(socket, ZMQ_CURVE_SERVER, 1) && p2pi_zmq_set(socket, ZMQ_USE_FD, b.fd));
+        ck_assert_int_eq(zmq_bind(socket, b.endpoint), 0);
+    }
+    ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
+    return socket;
+}
+
+static void
+connect_as_b(void *dealer)
+{
+    ck_assert(p2pi_zmq_set(dealer, ZMQ_LINGER, 0) && p2pi_zmq_set(dealer, ZMQ_IMMEDIATE, 1));
+    ck_assert(p2pi_zmq_set_identity(dealer, &b.identity));
+    ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_CURVE_SERVERKEY, a.identity.public_key, 41), 0);
+    ck_assert_int_eq(zmq_connect(dealer, a.endpoint), 0);
+    wait_for(p2pi_zmq_has(dealer, ZMQ_POLLOUT));
+}
+
+static void
+send_frames(void *socket, int count)
+{
+    static const char frame[BOUND - 100];
+
+    for (int i = 1; i <= count; i++)
+        ck_assert_int_eq(zmq_send(socket, frame, sizeof frame, i < count ? ZMQ_SNDMORE : 0), sizeof frame);
+}
+
+START_TEST(a_message_of_many_frames_ends_its_connection)
+{
+    void *context = zmq_ctx_new();
+    void *socket = open_with_raw_b(context, _i == BY_ACCEPTED ? ZMQ_DEALER : ZMQ_ROUTER, _i == BY_TUNNEL);
+    char id[16];
+
+    if (_i == BY_ACCEPTED) {
+        connect_as_b(socket);
+    } else {
+        wait_for(a.up == 1);
+        ck_assert(send_text(&a, "hello", 5));
+        const int len = zmq_recv(socket, id, sizeof id, 0);
+
+        ck_assert_int_eq(zmq_send(socket, id, (size_t)len, ZMQ_SNDMORE), len);
+    }
+    send_frames(socket, FLOOD_FRAMES);
+    wait_for(a.overflows == 1);
+    zmq_close(socket);
+    zmq_ctx_term(context);
+    close_both();
+}
+END_TEST
+
+/* Each connection keeps the limit, and the node does not read. Their sum proves nothing against a neighbour. */
+START_TEST(further_connections_share_one_limit)
+{
+    void *context = zmq_ctx_new();
+    void *dealers[] = { open_with_raw_b(context, ZMQ_DEALER, false), zmq_socket(context, ZMQ_DEALER) };
+
+    for (int i = 0; i < 2; i++)
+        connect_as_b(dealers[i]);
+    for (int i = 0; i < 2; i++)
+        send_frames(dealers[i], 2 * FLOOD_FRAMES / 5);
+    for (int waits = 0; a.noticed == 0 && waits < MAX_WAITS; waits++) {
+        poll(NULL, 0, 5);
+        p2pi_zmq_attend(a.link);
+    }
+    ck_assert(strstr(a.notice, "too many bytes in transit") != NULL && a.overflows == 0);
+    for (int i = 0; i < 2; i++)
+        zmq_close(dealers[i]);
+    zmq_ctx_term(context);
+    close_both();
+}
+END_TEST
+
+/* The reader stops with all bytes that may be in transit. Together, the messages have more than twice the limit. */
+START_TEST(an_honest_neighbour_keeps_its_connection)
+{
+    party *sender = _i == BY_TUNNEL ? &b : &a;
+    party *receiver = _i == BY_TUNNEL ? &a : &b;
+
+    bound = 3 << 20;
+    transit = 2 * bound;
+    tcp_timeout = 600;
+    if (_i == BY_TUNNEL)
+        open_with_a_behind_nat();
+    else
+        open_both(1);
+    wait_for(a.up == 1);
+    ck_assert(send_text(&a, "hello", 5));
+    wait_for(b.up == 1 && b.got == 1);
+    for (int pass = 0; pass < 4; pass++) {
+        const unsigned got = receiver->got;
+
+        ck_assert(send_text(sender, "first", bound) && send_text(sender, "second", bound));
+        poll(NULL, 0, 120);
+        wait_for(receiver->got == got + 2);
+    }
+    ck_assert_uint_eq(receiver->overflows + receiver->noticed + sender->down, 0);
+    close_both();
+}
+END_TEST
+
 /* 0: a direct connection. 1: the sender is behind NAT. 2: the receiver is. The kernel drops the packets for a time. */
 START_TEST(a_long_message_is_unsent_until_it_is_acknowledged)
 {
@@ -1136,7 +1260,10 @@ zmq_link_suite(void)
     tcase_add_loop_test(tc, a_stranger_cannot_use_the_place_of_a_missing_neighbour, 0, 2);
     tcase_add_test(tc, a_stranger_does_not_block_its_address);
     tcase_add_test(tc, many_addresses_do_not_keep_a_member_out);
+    tcase_add_loop_test(tc, a_message_of_many_frames_ends_its_connection, 0, HAS_BYTE_COUNTS ? 3 : 1);
+    tcase_add_loop_test(tc, an_honest_neighbour_keeps_its_connection, 0, 2);
     if (HAS_BYTE_COUNTS) {
+        tcase_add_test(tc, further_connections_share_one_limit);
         tcase_add_test(tc, a_second_connection_of_a_stranger_closes_the_first);
         tcase_add_test(tc, a_stranger_cannot_hold_more_than_a_handshake);
     }

@@ -212,3 +212,11 @@ p2pi_os_unsent_bytes(int fd)
     return 0;
 #endif
 }
+
+unsigned long
+p2pi_os_unread_bytes(int fd)
+{
+    int bytes = 0;
+
+    return ioctl(fd, FIONREAD, &bytes) == 0 && bytes > 0 ? (unsigned long)bytes : 0;
+}

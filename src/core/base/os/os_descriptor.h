@@ -35,5 +35,7 @@ uint64_t p2pi_os_connection_id(int fd);
 int p2pi_os_byte_counts(int fd, uint64_t *received, uint64_t *acknowledged);
 /** Returns the bytes of a connection that its other end has not taken yet. It returns 0 if the system cannot tell. */
 unsigned long p2pi_os_unsent_bytes(int fd);
+/** Returns the received bytes of a connection that wait in the kernel. It returns 0 if the system cannot tell. */
+unsigned long p2pi_os_unread_bytes(int fd);
 
 #endif

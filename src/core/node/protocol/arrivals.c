@@ -237,6 +237,18 @@ note_refusal(p2pi_machine *self, size_t i)
         p2pi_starting_refused(self, i, 0, "it has no card with this node's key; a removed node needs a new ticket");
 }
 
+/* The strike fails the edge only if it takes part, so the line is logged here. */
+static void
+note_overflow(p2pi_machine *self, size_t i)
+{
+    static const char why[] = "it had more bytes in transit than an honest node can have";
+
+    if (self->node.edges[i].state != P2PI_QUARANTINED)
+        p2pi_node_log(&self->node, P2P_LOG_WARNING, "a connection of node %u was closed: %s",
+                      self->node.near.peers[i], why);
+    p2pi_changes_apply(self, i, p2pi_because(P2PI_INVALID, "%s", why));
+}
+
 static void
 changed(void *user, size_t i, p2pi_link_event event)
 {
@@ -256,6 +268,8 @@ changed(void *user, size_t i, p2pi_link_event event)
                                    event == P2PI_LINK_UP ? P2PI_SIGN_CONNECTED : P2PI_SIGN_DISCONNECTED);
     else if (event == P2PI_LINK_REFUSED)
         note_refusal(self, i);
+    else if (event == P2PI_LINK_OVERFLOW)
+        note_overflow(self, i);
     else if (event == P2PI_LINK_NO_HANDSHAKE)
         p2pi_members_explain_failure(
             self->members, i, "its endpoint accepts connections, but they end before the handshake is complete");

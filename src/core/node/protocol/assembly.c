@@ -330,6 +330,7 @@ static void
 raise_limits(const p2pi_machine *self, p2pi_link_limits *limits)
 {
     limits->longest = MAX(limits->longest, p2pi_machine_longest(self));
+    limits->transit = MAX(limits->transit, p2pi_machine_transit(self));
     limits->burst = MAX(limits->burst, p2pi_engine_traits_of(self->engine)->messages);
 }
 
@@ -339,7 +340,7 @@ p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits)
 {
     p2p_status st;
 
-    *limits = (p2pi_link_limits){ P2PI_OPEN_LONGEST, P2PI_OPEN_BURST, 1 };
+    *limits = (p2pi_link_limits){ P2PI_OPEN_LONGEST, P2PI_OPEN_BURST, 1, p2pi_machine_transit(self) };
     if (self->provider->problem == NULL)
         return P2P_OK;
     const bool accepts_noise = p2pi_estimating_rehearse_noise(self);

@@ -12,13 +12,26 @@
 #include <string.h>
 #include <sys/param.h>
 
+/* ---- the sizes of messages */
+
+static size_t
+longest_model(const p2pi_machine *self)
+{
+    return self->node.dim * p2p_dtype_size(self->node.type) + p2pi_model_transfer_kept_max(&self->node);
+}
+
+static size_t
+longest_control(const p2pi_machine *self)
+{
+    const size_t welcome = P2PI_CONTROL_MAX + p2p_swarm_size(self->node.swarm) * sizeof(uint32_t);
+
+    return MAX(welcome, p2pi_card_exchange_longest(&self->node));
+}
+
 size_t
 p2pi_machine_longest(const p2pi_machine *self)
 {
-    const size_t model = self->node.dim * p2p_dtype_size(self->node.type) + p2pi_model_transfer_kept_max(&self->node);
-    const size_t welcome = P2PI_CONTROL_MAX + p2p_swarm_size(self->node.swarm) * sizeof(uint32_t);
-    const size_t control = MAX(welcome, p2pi_card_exchange_longest(&self->node));
-    const size_t of_node = MAX(MAX(model, control), p2pi_optimality_longest(&self->node));
+    const size_t of_node = MAX(MAX(longest_model(self), longest_control(self)), p2pi_optimality_longest(&self->node));
     const p2pi_engine_traits *t;
 
     if (self->engine == NULL)
@@ -27,6 +40,27 @@ p2pi_machine_longest(const p2pi_machine *self)
     return P2PI_STATE_AT +
            MAX(MAX(t->longest, MAX(t->shared, t->common_bytes)), MAX(of_node, self->provider->longest));
 }
+
+/*
+ * A neighbour is at most one hop ahead, also with patience (core/node/common/inbox.h). So the vectors of two hops can be
+ * in transit. Each other long message counts twice too, for a repetition. A model-sync is shorter than a model. In a
+ * robust swarm, a neighbour may forward the columns of all nodes at once.
+ */
+size_t
+p2pi_machine_transit(const p2pi_machine *self)
+{
+    const size_t authors = self->node.tolerated > 0 ? p2p_swarm_size(self->node.swarm) : 2;
+    size_t once = longest_model(self) + longest_control(self) + p2pi_optimality_longest(&self->node);
+
+    if (self->engine != NULL) {
+        const p2pi_engine_traits *t = p2pi_engine_traits_of(self->engine);
+
+        once += t->messages * (P2PI_STATE_AT + t->longest) + t->shared + t->common_bytes;
+    }
+    return 2 * once + authors * self->provider->longest;
+}
+
+/* ---- the method */
 
 p2p_status
 p2pi_engine_setup_method(p2pi_machine *self)

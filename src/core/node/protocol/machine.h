@@ -55,6 +55,7 @@ typedef struct {
     size_t longest;  /* bytes of a valid packet */
     size_t burst;    /* messages to a neighbour in one hop */
     int provisional; /* the dimension is not known yet. p2pi_machine_longest gives the limit later */
+    size_t transit;  /* as p2pi_machine_transit */
 } p2pi_link_limits;
 
 /** Make the method once with the constants of this node, to find errors early and to get the limits. */
@@ -67,6 +68,8 @@ p2p_status p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits);
 p2p_status p2pi_machine_guard(p2pi_machine *self, const p2p_node_config *config, p2pi_cause *cause);
 /** Maximum bytes of a valid packet. SIZE_MAX while the node has no engine. */
 size_t p2pi_machine_longest(const p2pi_machine *self);
+/** Bytes of the long messages that an honest neighbour can have in transit, as far as the node knows them yet. */
+size_t p2pi_machine_transit(const p2pi_machine *self);
 /** Keep a health record up to date. P2P_ENOMEM. */
 p2p_status p2pi_machine_health_record(p2pi_machine *self);
 /** The functions that the link calls. */

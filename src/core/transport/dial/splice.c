@@ -1,6 +1,7 @@
 #include "core/transport/dial/splice.h"
 
 #include "core/base/clock.h"
+#include "core/base/os/os_descriptor.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -13,6 +14,7 @@ typedef struct {
     int from, to;
     int has_ended;
     size_t start, end; /* of the bytes that wait */
+    uint64_t backlog;  /* bytes that were passed on, and are not known to be delivered */
     char bytes[BUFFER];
 } direction;
 
@@ -41,14 +43,29 @@ advance(direction *self)
         self->start = 0;
         self->end = (size_t)count;
     }
-    if ((count = send(self->to, self->bytes + self->start, self->end - self->start, MSG_NOSIGNAL)) >= 0)
+    if ((count = send(self->to, self->bytes + self->start, self->end - self->start, MSG_NOSIGNAL)) >= 0) {
         self->start += (size_t)count;
-    else if (errno != EAGAIN)
+        self->backlog += (uint64_t)count;
+    } else if (errno != EAGAIN) {
         self->start = self->end; /* the receiver has gone, which the other direction reports */
+    }
+}
+
+/* Deliveries of an earlier connection can only lower the backlog. Bytes in the kernel do not count. */
+static bool
+overflows(direction *self, p2pi_inflow *inflow)
+{
+    const uint64_t delivered = atomic_exchange(&inflow->delivered, 0);
+    const uint64_t limit = atomic_load(&inflow->limit);
+
+    self->backlog -= delivered < self->backlog ? delivered : self->backlog;
+    if (limit == 0 || self->backlog <= limit)
+        return false;
+    return self->backlog > limit + p2pi_os_unsent_bytes(self->to);
 }
 
 void
-p2pi_splice(int a, int b, int cancel, unsigned *received_at)
+p2pi_splice(int a, int b, int cancel, p2pi_inflow *inflow)
 {
     direction *both = calloc(2, sizeof *both);
 
@@ -62,10 +79,14 @@ p2pi_splice(int a, int b, int cancel, unsigned *received_at)
         if (poll(fds, 3, both[0].has_ended || both[1].has_ended ? LAST_BYTES : -1) <= 0 || fds[2].revents != 0)
             break;
         if (fds[1].revents & POLLIN)
-            __atomic_store_n(received_at, (unsigned)p2pi_clock(), __ATOMIC_RELAXED);
+            atomic_store(&inflow->received_at, (unsigned)p2pi_clock());
         for (int i = 0; i < 2; i++)
             if (fds[i].revents != 0)
                 advance(&both[i]);
+        if (overflows(&both[1], inflow)) {
+            atomic_store(&inflow->has_overflowed, true);
+            break;
+        }
     }
     free(both);
 }

@@ -31,7 +31,7 @@ struct p2pi_tunnel {
     p2pi_os_event idle;   /* set unless the thread copies */
     int has_thread;
     pthread_t thread;
-    unsigned received_at; /* atomic: whole seconds of p2pi_clock */
+    p2pi_inflow inflow;
     pthread_mutex_t lock; /* for the next members */
     int far;              /* the connection; -1: none */
     char trouble[400];
@@ -65,7 +65,7 @@ copy(p2pi_tunnel *self, int far)
     p2pi_os_event_clear(&self->idle);
     if (fcntl(near, F_SETFL, O_NONBLOCK) == 0 &&
         connect(near, (const struct sockaddr *)&self->local, sizeof self->local) == 0)
-        p2pi_splice(near, far, self->cancel.fd, &self->received_at);
+        p2pi_splice(near, far, self->cancel.fd, &self->inflow);
     p2pi_os_event_set(&self->idle);
     close(near);
 }
@@ -191,12 +191,31 @@ p2pi_tunnel_close(p2pi_tunnel **tunnel, double linger)
 void
 p2pi_tunnel_redial(p2pi_tunnel *self)
 {
-    if (self == NULL || (unsigned)p2pi_clock() - __atomic_load_n(&self->received_at, __ATOMIC_RELAXED) < IDLE)
+    if (self == NULL || (unsigned)p2pi_clock() - atomic_load(&self->inflow.received_at) < IDLE)
         return;
     pthread_mutex_lock(&self->lock);
     if (self->far >= 0)
         shutdown(self->far, SHUT_RDWR);
     pthread_mutex_unlock(&self->lock);
+}
+
+void
+p2pi_tunnel_limit(p2pi_tunnel *self, uint64_t bytes)
+{
+    if (self != NULL)
+        atomic_store(&self->inflow.limit, bytes);
+}
+
+void
+p2pi_tunnel_delivered(p2pi_tunnel *self, size_t bytes)
+{
+    atomic_fetch_add(&self->inflow.delivered, bytes);
+}
+
+bool
+p2pi_tunnel_has_overflowed(p2pi_tunnel *self)
+{
+    return self != NULL && atomic_exchange(&self->inflow.has_overflowed, false);
 }
 
 size_t

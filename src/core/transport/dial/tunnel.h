@@ -23,6 +23,12 @@ void p2pi_tunnel_close(p2pi_tunnel **self, double linger);
 
 /** End the connection, so that the thread dials again. One that is receiving bytes stays. self may be NULL. */
 void p2pi_tunnel_redial(p2pi_tunnel *self);
+/** End each connection of which the local socket holds more undelivered bytes. 0: no limit. self may be NULL. */
+void p2pi_tunnel_limit(p2pi_tunnel *self, uint64_t bytes);
+/** The local socket has delivered these bytes of the stream. */
+void p2pi_tunnel_delivered(p2pi_tunnel *self, size_t bytes);
+/** Returns true once after the limit has ended a connection. self may be NULL. */
+bool p2pi_tunnel_has_overflowed(p2pi_tunnel *self);
 /** Returns the bytes that the other end of its connection has not acknowledged. self may be NULL. */
 size_t p2pi_tunnel_unsent(p2pi_tunnel *self);
 /** Returns true and the reason, if the proxy or the relay has failed in the last attempt. self may be NULL. */

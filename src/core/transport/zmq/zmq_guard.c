@@ -15,7 +15,8 @@
 enum {
     IN_ALL = 64, /* half-open connections of all addresses, in addition to one for each neighbour */
     TURN = 3,    /* seconds for which a handshake can keep its place against newer ones */
-    PERIOD = 50, /* milliseconds between two checks while a connection is half-open */
+    PERIOD = 50, /* milliseconds between two checks */
+    CROWD = 64,  /* connections whose backlogs are checked in one period. More take longer, to limit the load */
     BATCH = 64   /* new connections between two checks */
 };
 
@@ -30,6 +31,8 @@ typedef struct {
 struct p2pi_guard {
     void *monitor;
     p2pi_zap *zap;
+    p2pi_backlogs *backlogs;
+    bool has_half_open;
     char listen[256];
     size_t neighbours;
     pthread_t thread;
@@ -53,6 +56,8 @@ add(p2pi_guard *self, int fd)
     for (size_t i = 0; i < self->count; i++)
         if (self->entries[i].connection.socket == e.connection.socket)
             return;
+    if (!e.connection.is_local)
+        p2pi_backlogs_watch(self->backlogs, &e.connection, P2PI_SENDER_UNKNOWN);
     if (p2pi_grow("guard", &self->entries, &self->capacity, self->count + 1, sizeof e) == P2P_OK)
         self->entries[self->count++] = e;
     else
@@ -179,17 +184,23 @@ enforce(p2pi_guard *self)
 
 /* ---- the thread */
 
-static bool
+/* Returns the milliseconds until the next check, or -1. The node can add an outgoing connection at any time. */
+static int
 check(p2pi_guard *self)
 {
-    int fd, half_open;
+    int fd, count = 0;
 
     pthread_mutex_lock(&self->lock);
-    for (int i = 0; i < BATCH && p2pi_zmq_event(self->monitor, &fd) != 0; i++, self->accepted++)
+    for (; count < BATCH && p2pi_zmq_event(self->monitor, &fd) != 0; count++, self->accepted++)
         add(self, fd);
-    half_open = enforce(self);
+    if (count > 0 || self->has_half_open)
+        self->has_half_open = enforce(self);
     pthread_mutex_unlock(&self->lock);
-    return half_open;
+    const size_t watched = p2pi_backlogs_check(self->backlogs);
+
+    if (self->has_half_open)
+        return PERIOD;
+    return self->backlogs != NULL ? PERIOD * (1 + (int)(watched / CROWD)) : -1;
 }
 
 static void *
@@ -198,7 +209,7 @@ run(void *argument)
     p2pi_guard *self = argument;
     zmq_pollitem_t item = { .socket = self->monitor, .events = ZMQ_POLLIN };
 
-    while (p2pi_zmq_poll(&item, 1, check(self) ? PERIOD : -1) >= 0)
+    while (p2pi_zmq_poll(&item, 1, check(self)) >= 0)
         continue;
     return NULL;
 }
@@ -225,7 +236,8 @@ p2pi_guard_accepted(p2pi_guard *self)
 }
 
 p2p_status
-p2pi_guard_start(p2pi_guard **out, void *context, p2pi_zap *zap, void *router, const char *listen, size_t neighbours)
+p2pi_guard_start(p2pi_guard **out, void *context, p2pi_zap *zap, p2pi_backlogs *backlogs, void *router,
+                 const char *listen, size_t neighbours)
 {
     p2pi_guard *self = *out = calloc(1, sizeof *self);
     int error;
@@ -236,6 +248,7 @@ p2pi_guard_start(p2pi_guard **out, void *context, p2pi_zap *zap, void *router, c
     snprintf(self->listen, sizeof self->listen, "%s", listen);
     self->neighbours = neighbours;
     self->zap = zap;
+    self->backlogs = backlogs;
     error = p2pi_zmq_monitor(&self->monitor, context, router, ZMQ_EVENT_ACCEPTED)
                 ? p2pi_start_thread(&self->thread, run, self)
                 : zmq_errno();

@@ -6,6 +6,7 @@
 #include "core/base/os/os_wait.h"
 #include "core/transport/endpoint.h"
 #include "core/transport/host_name.h"
+#include "core/transport/traffic.h"
 #include "core/transport/zmq/accepted.h"
 #include "core/transport/zmq/socket_file.h"
 #include "core/transport/zmq/zmq_peer.h"
@@ -19,6 +20,8 @@
 #include <string.h>
 
 enum { PIECES_AT_ONCE = 256 };
+/* Bytes of a backlog for short messages. The rate limit of a neighbour allows a burst of about 1000 with 1 KiB each. */
+enum { SHORT_BACKLOG = 4 << 20 };
 
 typedef struct {
     p2pi_link base;
@@ -235,6 +238,41 @@ take_piece(zmq_link *self, const delivery *d)
     return self->has_pieces && d->frame->base.len >= P2PI_PIECE_BYTES ? take_stray_piece(self, d) : GOT_MESSAGE;
 }
 
+/* Only the empty second frame of an announcement is honest, so further frames stay in the backlog of their sender. */
+static size_t
+stream_bytes_of(const zmq_link *self, p2pi_zmq_packet *frame)
+{
+    const size_t second = zmq_msg_more(&frame->message) ? p2pi_frame_bytes(0, self->secure) : 0;
+
+    return p2pi_frame_bytes(frame->base.len, self->secure) + second;
+}
+
+/* Returns the tunnel of the connection on which the ROUTER has received the last message of this sender, or NULL. */
+static p2pi_tunnel *
+tunnel_of(const zmq_link *self, uint32_t sender)
+{
+    for (const p2pi_zmq_peer *peer = self->peers; peer < self->peers + self->degree; peer++)
+        if (peer->rank == sender && peer->inbound.connection.socket != 0)
+            return peer->incoming;
+    return NULL;
+}
+
+static void
+lower_backlog(zmq_link *self, const delivery *d)
+{
+    const bool is_outgoing = d->socket != self->server.router;
+
+    if (!self->secure)
+        return;
+    p2pi_tunnel *tunnel = is_outgoing ? d->peer->outgoing : tunnel_of(self, d->sender);
+
+    if (tunnel != NULL)
+        p2pi_tunnel_delivered(tunnel, stream_bytes_of(self, d->frame));
+    else
+        p2pi_backlogs_delivered(self->server.backlogs, zmq_msg_get(&d->frame->message, ZMQ_SRCFD),
+                                is_outgoing ? P2PI_SENDER_UNKNOWN : d->sender, stream_bytes_of(self, d->frame));
+}
+
 /* Passes on or releases the frame. */
 static receipt
 deliver(zmq_link *self, const delivery *d)
@@ -243,6 +281,7 @@ deliver(zmq_link *self, const delivery *d)
     const bool announces = p2pi_zmq_pieces_announced(d->frame, &announcement);
     receipt got;
 
+    lower_backlog(self, d);
     if (zmq_msg_more(&d->frame->message))
         p2pi_zmq_skip(d->socket);
     got = announces ? take_announcement(self, d, announcement.len) : take_piece(self, d);
@@ -372,12 +411,32 @@ attend_peer(zmq_link *self, size_t neighbour)
     char why[400];
 
     follow_frame(self, &self->peers[neighbour]);
+    if (p2pi_tunnel_has_overflowed(self->peers[neighbour].outgoing) ||
+        p2pi_tunnel_has_overflowed(self->peers[neighbour].incoming))
+        c->changed(c->user, neighbour, P2PI_LINK_OVERFLOW);
     while (p2pi_zmq_peer_event(&self->peers[neighbour], &event))
         c->changed(c->user, neighbour, event);
     if (p2pi_zmq_peer_trouble(&self->peers[neighbour], why, sizeof why))
         c->hindered(c->user, neighbour, why);
     p2pi_zmq_peer_retry(&self->peers[neighbour]);
     p2pi_zmq_peer_save_packets(&self->peers[neighbour]);
+}
+
+/* ZeroMQ shows the key of an accepted connection only with a complete message, so its address must identify it. */
+static void
+report_overflow(zmq_link *self, const p2pi_overflow *overflow)
+{
+    const p2pi_link_client *c = &self->client;
+    uint32_t rank = overflow->peer;
+
+    if (rank == P2PI_SENDER_UNKNOWN && overflow->is_proven)
+        rank = p2pi_zap_only_member(self->server.zap, overflow->source);
+    for (size_t i = 0; i < self->degree; i++)
+        if (self->peers[i].rank == rank) {
+            c->changed(c->user, i, P2PI_LINK_OVERFLOW);
+            return;
+        }
+    c->noticed(c->user, "a connection of a member was closed, because it had too many bytes in transit");
 }
 
 static bool
@@ -425,10 +484,13 @@ void
 p2pi_zmq_attend(p2pi_link *link)
 {
     zmq_link *self = (zmq_link *)link;
+    p2pi_overflow overflow;
     char line[256];
 
     if (self->has_new_keys)
         take_keys(self);
+    while (p2pi_backlogs_next_overflow(self->server.backlogs, &overflow))
+        report_overflow(self, &overflow);
     for (size_t i = 0; i < self->degree; i++) {
         attend_peer(self, i);
         receive_at(self, &self->peers[i], 0);
@@ -443,6 +505,27 @@ p2pi_zmq_tighten(p2pi_link *link, size_t bound)
     zmq_link *self = (zmq_link *)link;
 
     self->bound = bound < self->bound ? bound : self->bound;
+}
+
+static uint64_t
+backlog_limit_of(size_t transit)
+{
+    return SHORT_BACKLOG + (uint64_t)p2pi_stream_bytes(transit, true);
+}
+
+/* Without CURVE, anybody can connect, so a limit for members would protect nothing. */
+void
+p2pi_zmq_expect(p2pi_link *link, size_t transit)
+{
+    zmq_link *self = (zmq_link *)link;
+    const uint64_t limit = backlog_limit_of(transit);
+
+    if (!self->secure || limit <= self->own.backlog_limit)
+        return;
+    self->own.backlog_limit = limit;
+    p2pi_backlogs_set_limit(self->server.backlogs, limit);
+    for (size_t i = 0; i < self->degree; i++)
+        p2pi_zmq_peer_limit_tunnels(&self->peers[i]);
 }
 
 /* ---- waiting in an event loop */
@@ -551,6 +634,9 @@ open_router(zmq_link *self, const p2pi_zmq_config *config)
         ok = p2pi_zmq_set(s, ZMQ_USE_FD, config->listen_fd);
     if (!ok)
         return p2p_fail(P2P_EIO, "%s cannot be bound: %s", config->listen, zmq_strerror(zmq_errno()));
+    if (self->secure && listens &&
+        (self->server.backlogs = p2pi_backlogs_new(backlog_limit_of(config->transit))) == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory for the link");
     if (self->secure) {
         P2P_TRY(p2pi_zmq_server_secure(&self->server, config->identity, 0, listens ? config->listen : NULL,
                                        self->degree));
@@ -573,6 +659,8 @@ set_own(zmq_link *self, const p2pi_zmq_config *config)
     self->own = (p2pi_zmq_own){ self->server.router, self->listen, .timeout = config->timeout,
                                 .linger = config->linger, .direct = config->direct };
     self->own.rank = config->rank;
+    self->own.backlogs = self->server.backlogs;
+    self->own.backlog_limit = self->secure ? backlog_limit_of(config->transit) : 0;
     self->own.is_outbound = p2pi_endpoint_is_outbound(config->listen);
     if (config->identity != NULL)
         self->own.identity = *config->identity;

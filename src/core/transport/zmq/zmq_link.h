@@ -3,7 +3,8 @@
  * message silently: a send fails if the neighbour is not connected, or if the queue is full.
  *
  * With CURVE, a DEALER knows the key of its neighbour, and the ROUTER accepts only the keys of members (zmq_zap.h). The
- * sender of a message is the node whose key opened its connection. zmq_guard.h limits the connections of strangers.
+ * sender of a message is the node whose key opened its connection. zmq_guard.h limits the connections of strangers,
+ * and zmq_backlog.h the memory that a member can hold.
  */
 #ifndef P2PI_ZMQ_LINK_H
 #define P2PI_ZMQ_LINK_H
@@ -44,6 +45,7 @@ typedef struct {
     const p2pi_zmq_member *members;
     size_t message_bound; /* longer messages end their connection */
     size_t burst;         /* maximum number of messages to a neighbour in one hop */
+    size_t transit;       /* bytes of the long messages that an honest neighbour can have in transit */
     size_t helpers;       /* I/O threads of its own context, in addition to the first one */
     double linger;        /* seconds for queued messages to leave after the link is closed */
     double timeout;       /* seconds without an acknowledgement by TCP until a connection is made again; 0: 2 */
@@ -81,6 +83,9 @@ int p2pi_zmq_fd(p2pi_link *self);
 
 /** Lower message_bound. Without encryption, ZeroMQ keeps the first value for the size of a frame. */
 void p2pi_zmq_tighten(p2pi_link *self, size_t bound);
+
+/** Raise `transit`. It never falls, because the messages of an earlier session may still arrive. */
+void p2pi_zmq_expect(p2pi_link *self, size_t transit);
 
 /** Accept only these keys. p2pi_zmq_attend informs the client. The link needs an identity. P2P_EINVAL, P2P_ENOMEM. */
 p2p_status p2pi_zmq_admit(p2pi_link *self, size_t count, const p2pi_zmq_member *members);

@@ -158,6 +158,18 @@ translate(p2pi_zmq_peer *self, int seen, p2pi_link_event *event)
     return true;
 }
 
+/* The event may be old, and its descriptor may now have an accepted connection. That one must not accuse this peer. */
+static void
+watch_backlog(const p2pi_zmq_peer *self)
+{
+    p2pi_accepted connection = { 0 };
+
+    if (self->own->backlogs == NULL || p2pi_accepted_find(&connection, self->outbound.fd, self->own->listen))
+        return;
+    if (connection.fd == self->outbound.fd && !connection.is_local)
+        p2pi_backlogs_watch(self->own->backlogs, &connection, self->rank);
+}
+
 static int
 next_event(p2pi_zmq_peer *self)
 {
@@ -170,6 +182,8 @@ next_event(p2pi_zmq_peer *self)
     while ((seen = p2pi_zmq_event(self->monitor, &fd)) & NEW_CONNECTION) {
         self->outbound.fd = fd;
         self->outbound.socket = p2pi_os_connection_id(fd);
+        if (self->outbound.socket != 0 && self->outgoing == NULL)
+            watch_backlog(self);
     }
     return seen;
 }
@@ -243,7 +257,7 @@ connect_at_relay(const p2pi_zmq_peer *self, p2pi_tunnel **tunnel, void *socket, 
 }
 
 static p2p_status
-connect_peer(p2pi_zmq_peer *self)
+connect_sockets(p2pi_zmq_peer *self)
 {
     const p2pi_way way = { self->endpoint, .timeout = self->own->timeout, .direct = self->own->direct,
                            .receives = self->own->is_outbound };
@@ -256,6 +270,22 @@ connect_peer(p2pi_zmq_peer *self)
         return p2pi_zmq_connect(&self->outgoing, self->dealer, &way);
     P2P_TRY(connect_at_relay(self, &self->outgoing, self->dealer, way));
     return connect_at_relay(self, &self->incoming, self->own->router, way);
+}
+
+void
+p2pi_zmq_peer_limit_tunnels(p2pi_zmq_peer *self)
+{
+    p2pi_tunnel_limit(self->outgoing, self->own->backlog_limit);
+    p2pi_tunnel_limit(self->incoming, self->own->backlog_limit);
+}
+
+static p2p_status
+connect_peer(p2pi_zmq_peer *self)
+{
+    const p2p_status st = connect_sockets(self);
+
+    p2pi_zmq_peer_limit_tunnels(self);
+    return st;
 }
 
 static void

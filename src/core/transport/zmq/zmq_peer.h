@@ -16,6 +16,7 @@
 #define P2PI_ZMQ_PEER_H
 
 #include "core/transport/zmq/accepted.h"
+#include "core/transport/zmq/zmq_backlog.h"
 #include "core/transport/zmq/zmq_link.h"
 #include "core/transport/zmq/zmq_pieces.h"
 #include "core/transport/zmq/zmq_tunnel.h"
@@ -29,7 +30,9 @@ typedef struct {
     uint32_t rank;
     double timeout, linger;
     int direct;
-    int is_outbound; /* it accepts no connections, so its DEALERs receive */
+    int is_outbound;         /* it accepts no connections, so its DEALERs receive */
+    p2pi_backlogs *backlogs; /* of the connections without a tunnel; NULL: none */
+    uint64_t backlog_limit;  /* bytes; 0: none */
 } p2pi_zmq_own;
 
 typedef struct {
@@ -84,6 +87,8 @@ bool p2pi_zmq_peer_send(p2pi_zmq_peer *self, p2pi_zmq_packet *packet);
 size_t p2pi_zmq_peer_unsent(p2pi_zmq_peer *self);
 /** The ROUTER has received a message of the neighbour. Returns 1 if its connection replaces the DEALER from now on. */
 int p2pi_zmq_peer_received(p2pi_zmq_peer *self, zmq_msg_t *id, const p2pi_zmq_packet *first_frame);
+/** Apply own->backlog_limit to the tunnels. */
+void p2pi_zmq_peer_limit_tunnels(p2pi_zmq_peer *self);
 /** A piece of a long message of the neighbour has arrived. */
 void p2pi_zmq_peer_progressed(p2pi_zmq_peer *self);
 /** Call this regularly. An acknowledgement of TCP is nearly as long as a short message, so two of them share one. */

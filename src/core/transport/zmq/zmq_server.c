@@ -11,7 +11,8 @@ p2pi_zmq_server_secure(p2pi_zmq_server *self, const p2p_identity *identity, int 
     if (!p2pi_zmq_set(self->router, ZMQ_CURVE_SERVER, 1) || !p2pi_zmq_set_identity(self->router, identity) ||
         zmq_setsockopt(self->router, ZMQ_ZAP_DOMAIN, "p2popt", 6) != 0)
         return p2p_fail(P2P_EIO, "ZeroMQ cannot be a CURVE server: %s", zmq_strerror(zmq_errno()));
-    return listen != NULL ? p2pi_guard_start(&self->guard, self->context, self->zap, self->router, listen, clients)
+    return listen != NULL ? p2pi_guard_start(&self->guard, self->context, self->zap, self->backlogs, self->router,
+                                             listen, clients)
                           : P2P_OK;
 }
 
@@ -24,6 +25,7 @@ p2pi_zmq_server_close(p2pi_zmq_server *self)
         return;
     zmq_ctx_shutdown(self->context);
     p2pi_guard_stop(&self->guard);
+    p2pi_backlogs_destroy(&self->backlogs);
     p2pi_zap_stop(&self->zap);
     p2pi_zmq_context_end(self->context);
 }

@@ -8,8 +8,9 @@ typedef struct {
     void *context;
     int shares_context; /* other servers use the context too, so their owner ends it */
     void *router;
-    p2pi_zap *zap;     /* NULL: no CURVE */
-    p2pi_guard *guard; /* NULL: no CURVE, or no port */
+    p2pi_zap *zap;           /* NULL: no CURVE */
+    p2pi_guard *guard;       /* NULL: no CURVE, or no port */
+    p2pi_backlogs *backlogs; /* for the guard. The server owns them; NULL: they have no limit */
 } p2pi_zmq_server;
 
 /**

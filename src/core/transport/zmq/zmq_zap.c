@@ -17,6 +17,12 @@ typedef struct {
     uint32_t rank;
 } admitted_key;
 
+/* An address from which a key was accepted. */
+typedef struct {
+    uint64_t source;
+    uint32_t rank; /* P2PI_SENDER_UNKNOWN: several members have used it */
+} known_source;
+
 struct p2pi_zap {
     void *socket;
     pthread_t thread;
@@ -28,7 +34,7 @@ struct p2pi_zap {
     size_t count;
     char notes[NOTES][LINE];
     unsigned noted;
-    uint64_t sources[SOURCES]; /* of accepted keys, as a ring */
+    known_source sources[SOURCES]; /* as a ring */
     size_t source_count;
 };
 
@@ -109,27 +115,52 @@ p2pi_zap_rank(p2pi_zap *self, const char *key)
     return wanted.rank;
 }
 
+/* The caller holds the lock. */
+static known_source *
+find_source(p2pi_zap *self, uint64_t source)
+{
+    for (size_t i = 0; i < self->source_count && i < SOURCES; i++)
+        if (self->sources[i].source == source)
+            return &self->sources[i];
+    return NULL;
+}
+
 bool
 p2pi_zap_has_accepted(p2pi_zap *self, uint64_t source)
 {
-    bool found = false;
-
     pthread_mutex_lock(&self->lock);
-    for (size_t i = 0; i < self->source_count && i < SOURCES; i++)
-        found |= self->sources[i] == source;
+    const bool found = find_source(self, source) != NULL;
+
     pthread_mutex_unlock(&self->lock);
     return found;
 }
 
+/* A ring that has overflowed may have forgotten another member at this address. */
+uint32_t
+p2pi_zap_only_member(p2pi_zap *self, uint64_t source)
+{
+    pthread_mutex_lock(&self->lock);
+    const known_source *known = find_source(self, source);
+    const uint32_t rank = known != NULL && self->source_count <= SOURCES ? known->rank : P2PI_SENDER_UNKNOWN;
+
+    pthread_mutex_unlock(&self->lock);
+    return rank;
+}
+
 static void
-note_source(p2pi_zap *self, const char *host)
+note_source(p2pi_zap *self, const char *host, uint32_t rank)
 {
     uint64_t source;
 
-    if (!p2pi_accepted_source(&source, host) || p2pi_zap_has_accepted(self, source))
+    if (!p2pi_accepted_source(&source, host))
         return;
     pthread_mutex_lock(&self->lock);
-    self->sources[self->source_count++ % SOURCES] = source;
+    known_source *known = find_source(self, source);
+
+    if (known == NULL)
+        self->sources[self->source_count++ % SOURCES] = (known_source){ source, rank };
+    else if (known->rank != rank)
+        known->rank = P2PI_SENDER_UNKNOWN;
     pthread_mutex_unlock(&self->lock);
 }
 
@@ -147,7 +178,7 @@ authenticate(p2pi_zap *self, const request *r)
                  r->part[ADDRESS], key);
     pthread_mutex_unlock(&self->lock);
     if (user[0] != '\0')
-        note_source(self, r->part[ADDRESS]);
+        note_source(self, r->part[ADDRESS], rank);
     reply(self->socket, r, user[0] ? "200" : "400", user[0] ? "OK" : "not a member", user);
 }
 
