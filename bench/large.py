@@ -191,7 +191,8 @@ class Contest:
 
     def report(self) -> tuple[list, list, list]:
         """Print the rows for run-bench.sh. Return a row for each table: MB, rounds and CPU seconds."""
-        default, tree = self.swarm(), self.swarm("--method", "tree-lbfgs")
+        default = self.swarm()
+        tree = self.swarm("--method", "tree-lbfgs") if self.problem.model != "lasso" else None  # it has no prox
         own = self.as_program() if self.problem.is_real else None
         rough, equal, library = self.all_reduce(ACCURACY), self.all_reduce(PROVEN), self.one_machine()
         costs = {
