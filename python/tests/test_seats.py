@@ -74,6 +74,49 @@ def test_a_program_fills_and_empties_a_seat():
                 member.node.close()
 
 
+def test_a_new_member_gets_the_sketch():
+    """Above 512 entries, only a sketch removes the steep direction. The scales alone need thousands of rounds."""
+    dim, tickets, rounds = 600, queue.Queue(), {}
+    here = dict(host="127.0.0.1", approve=True, send=tickets.put)
+    wave, nodes, shown = np.cos(np.arange(dim)), [], {}
+
+    def loop(node, x, g, target):
+        while node.next():
+            error = x - target * (1 + wave)
+            g[:] = error + 1e6 * error.mean()
+            shown[target], rounds[target] = x.copy(), node.round
+
+    def start(swarm, target):
+        x, g = np.zeros(dim), np.zeros(dim)
+        nodes.append(p2popt.Node(swarm, x, g))
+        return pool.submit(loop, nodes[-1], x, g, target)
+
+    def await_mean(count, mean):
+        deadline = time.monotonic() + PATIENCE
+        while len(shown) < count or max(abs(x - mean * (1 + wave)).max() for x in list(shown.values())) > 1e-2:
+            assert time.monotonic() < deadline and max(list(rounds.values()), default=0) < 2000
+            time.sleep(0.02)
+
+    with concurrent.futures.ThreadPoolExecutor(5) as pool:
+        loops = []
+        try:
+            inviter = pool.submit(p2popt.Swarm.invite, 2, seats=3, rounds="never", **here)
+            guest = p2popt.Swarm.join(tickets.get(timeout=PATIENCE), agree=True)
+            loops += start(inviter.result(), 1), start(guest, 3)
+            await_mean(2, 2)
+            here["host"] = f"127.0.0.1:{free_ports(1)[0]}"
+            invitation = pool.submit(nodes[0].invite, **here)
+            loops.append(start(p2popt.Swarm.join(tickets.get(timeout=PATIENCE), agree=True), 8))
+            invitation.result()
+            await_mean(3, 4)
+        finally:
+            for node in nodes:
+                node.stop()
+            concurrent.futures.wait(loops)
+            for node in nodes:
+                node.close()
+
+
 @pytest.mark.parametrize("rounds", [4000000000, "never"])
 def test_a_dead_sensor_leaves_the_average(rounds):
     def sensor(swarm, rank):

@@ -135,7 +135,8 @@ p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_resul
 {
     const size_t dim = self->node->dim;
     const bool has_hessian = p2pi_curvature_has_hessian(p2pi_probes_sums(self->sums.probes));
-    const size_t bytes = 2 * dim * sizeof(double) + p2pi_metric_bytes(dim, has_hessian) + p2pi_sketch_bytes_most(dim);
+    const size_t of_sketch = self->is_sketching ? p2pi_sketch_bytes_most(dim) : self->metric.head->sketch_bytes;
+    const size_t bytes = 2 * dim * sizeof(double) + p2pi_metric_bytes(dim, has_hessian) + of_sketch;
     double *memory = malloc(bytes);
     p2pi_measurement m = { self->problem, p2pi_probes_sums(self->sums.probes), self->s->evidence.weight, memory,
                            NULL };

@@ -30,7 +30,7 @@ keeps_sketch(const p2pi_optimality *self)
 
 /*
  * A column costs two gradients, so a sketch costs about as many as the last epoch. The first metric of a program has
- * no sketch, because its scales are not yet known.
+ * no sketch, because its scales are not yet known. A service that rests at its optimum begins no epoch.
  */
 p2pi_sketch_order
 p2pi_check_order_sketch(const p2pi_optimality *self)
@@ -40,7 +40,7 @@ p2pi_check_order_sketch(const p2pi_optimality *self)
 
     if (!has_units || head->asks_hessian || self->s->is_trial)
         return (p2pi_sketch_order){ 0 };
-    if (!p2pi_check_epoch_is_over(self) || keeps_sketch(self))
+    if (self->meets_tolerance || !p2pi_check_epoch_is_over(self) || keeps_sketch(self))
         return (p2pi_sketch_order){ 0 };
     return (p2pi_sketch_order){ (uint32_t)MIN((self->node->round - head->round) / 2, rank_most(self)),
                                 head->epoch == 0 || p2pi_sketch_units_are_plain(&self->s->units, self->problem) };

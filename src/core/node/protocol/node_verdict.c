@@ -47,13 +47,15 @@ log_no_checks(const p2pi_machine *self)
 static p2p_status
 make_checks(p2pi_machine *self)
 {
+    const p2pi_planned_constants planned =
+        p2pi_plan_constants(self->values, self->provider->problem, p2pi_config_facts(self));
     unsigned flags = self->plan.may_give_up ? P2PI_CHECKS_GIVE_UP : 0;
 
     if (p2pi_has_own_loop(self) && !(self->plan.facts & P2PI_RUN_AVERAGE))
         flags |= P2PI_CHECKS_ASK;
     if (p2pi_engine_traits_of(self->engine)->restarts)
         flags |= P2PI_CHECKS_EPOCHS;
-    if (p2pi_plan_constants(self->values, self->provider->problem, p2pi_config_facts(self)).delays_epochs)
+    if ((flags & P2PI_CHECKS_EPOCHS) && planned.delays_epochs)
         flags |= P2PI_CHECKS_WAIT;
     if (!self->plan.has_checks)
         flags |= P2PI_CHECKS_NO_VERDICT;
