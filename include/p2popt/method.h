@@ -541,6 +541,8 @@ typedef struct {
     float own_tags[P2P_TAGS_MAX], other_tags[P2P_TAGS_MAX];
     int is_late; /* with `patience`: this stage completes no exchange on the edge, so it has no tags and no gain */
     double dual_gain; /* m->dual_gain, on which both ends agree also with `patience` */
+    /* Factor of d_ij in d_i, also if the edge is down. It is 1, but with noisy gradients it falls while the edge is silent. */
+    double trust;
 } p2p_edge;
 
 /**
@@ -556,7 +558,7 @@ P2P_API p2p_view p2p_remembered(const p2p_context *m, const p2p_collective *c);
 /** Multiply the stored compression error by factor. Use this if the step size has changed since then. */
 P2P_API void p2p_rescale(p2p_context *m, p2p_collective *c, double factor);
 
-/** d_i = sum over edges of d_ij. */
+/** d_i = sum over edges of d_ij, each times its trust (p2p_edge). */
 P2P_API p2p_view p2p_duals_sum(const p2p_context *m, const p2p_duals *duals);
 /** d_ij for the neighbour j = node; no data: it is no neighbour. After a change of d_ij, call p2p_duals_add_up. */
 P2P_API p2p_vec p2p_duals_edge(p2p_context *m, p2p_duals *duals, uint32_t node);

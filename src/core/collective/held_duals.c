@@ -1,6 +1,7 @@
 #include "core/collective/held_duals.h"
 
 #include "core/base/assertion.h"
+#include "core/collective/fading.h"
 #include "core/collective/gossip_kernels.h"
 
 #include <string.h>
@@ -33,6 +34,22 @@ p2pi_duals_add_up(p2pi_comm *comm, const p2pi_state *duals)
     for (size_t j = 0; j < degree; j++)
         comm->target[j] = p2pi_state_at(duals, j).data;
     p2pi_gossip_sum(degree, comm->target, p2pi_state_at(duals, degree));
+    for (size_t j = 0; j < degree; j++) {
+        const double trust = p2pi_trust(&comm->group, j);
+
+        if (trust < 1)
+            p2p_vec_axpy(p2pi_state_at(duals, degree), trust - 1, p2p_view_of(p2pi_state_at(duals, j)));
+    }
+}
+
+void
+p2pi_duals_fade(p2pi_comm *comm)
+{
+    if (!p2pi_fading_round(&comm->group))
+        return;
+    for (const p2pi_state *s = comm->states.first; s != NULL; s = s->next)
+        if (p2pi_is_held(comm, s))
+            p2pi_duals_add_up(comm, s);
 }
 
 /* ---- an edge is down */

@@ -4,6 +4,7 @@ libinternal_la_SOURCES += \
 	%D%/communicator.c %D%/communicator.h \
 	%D%/encoding.c %D%/encoding.h \
 	%D%/epochs.c %D%/epochs.h \
+	%D%/fading.c %D%/fading.h \
 	%D%/filtering.c %D%/filtering.h \
 	%D%/group.c %D%/group.h \
 	%D%/held_duals.c %D%/held_duals.h \

@@ -33,6 +33,13 @@ p2pi_engine_hold(p2pi_engine *self, uint32_t round, uint32_t rounds)
 }
 
 void
+p2pi_engine_fade(p2pi_engine *self)
+{
+    for (size_t i = 0; i < self->parts.count; i++)
+        p2pi_duals_fade(comm_of(self, i));
+}
+
+void
 p2pi_engine_join(p2pi_engine *self, uint8_t delays)
 {
     P2PI_ASSERT(!self->at.has_run);

@@ -2,7 +2,9 @@
 
 #include "core/base/assertion.h"
 #include "core/collective/encoding.h"
+#include "core/collective/fading.h"
 #include "core/collective/gossip_kernels.h"
+#include "core/collective/held_duals.h"
 
 #include <math.h>
 
@@ -109,6 +111,8 @@ weighted_laplacian(p2p_collective *c, double gain, const p2pi_state *duals, p2pi
             comm->weight[j] *= p2pi_transfer_weight(c->used, c->used->message[degree], c->used->message[j]);
     }
     p2pi_gossip_laplacian(c->shape, degree, v, comm->weight, gain, duals != NULL ? comm->target : NULL, out);
+    if (duals != NULL && p2pi_has_faded(&comm->group))
+        p2pi_duals_add_up(c->comm, duals);
 }
 
 static p2p_status
@@ -130,7 +134,7 @@ p2pi_edge_of(const p2p_collective *c, size_t j, p2p_vec own, p2pi_message sent)
 {
     const p2pi_group *g = &c->comm->group;
     const p2pi_message received = c->used->message[j];
-    p2p_edge edge = { .node = g->member[j].node, .is_late = g->member[j].late };
+    p2p_edge edge = { .node = g->member[j].node, .is_late = g->member[j].late, .trust = p2pi_trust(g, j) };
 
     if (!g->member[j].alive || g->member[j].refused)
         return edge;

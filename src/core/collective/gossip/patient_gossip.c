@@ -7,7 +7,9 @@
 #include "core/base/assertion.h"
 #include "core/collective/encoding.h"
 #include "core/collective/epochs.h"
+#include "core/collective/fading.h"
 #include "core/collective/gossip/gossip_route.h"
+#include "core/collective/held_duals.h"
 
 #include <math.h>
 #include <string.h>
@@ -137,7 +139,7 @@ static void
 pull(const p2p_collective *c, size_t j)
 {
     const p2pi_message own = c->used->message[c->comm->group.degree];
-    const double weight = weight_of(c, j, own, own);
+    const double weight = p2pi_trust(&c->comm->group, j) * weight_of(c, j, own, own);
     const p2p_vec v = p2pi_comm_scratch(c->comm, c->shape);
 
     P2PI_ASSERT(c->comm->group.member[j].alive && !c->comm->group.member[j].heard);
@@ -218,12 +220,10 @@ patient_laplacian(p2p_collective *c, double gain, const p2pi_state *duals, p2pi_
     for (size_t j = 0; j < degree; j++)
         if (comm->group.member[j].late && p2pi_epochs_agree(comm, j))
             pull(c, j);
-    for (size_t j = 0; j < degree; j++) {
-        comm->target[j] = p2pi_state_at(duals, j).data;
+    for (size_t j = 0; j < degree; j++)
         if (comm->group.member[j].heard)
             P2P_TRY(exchange(c, j, duals));
-    }
-    p2pi_gossip_sum(degree, comm->target, p2pi_state_at(duals, degree));
+    p2pi_duals_add_up(c->comm, duals);
     p2pi_gossip_use(p2p_view_of(c->result), out);
     return P2P_OK;
 }

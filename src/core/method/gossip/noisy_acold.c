@@ -150,11 +150,11 @@ exchange(const p2pi_noisy_acold *self, const p2p_edge *edge, const p2p_edge *lev
     }
 }
 
-/* A late edge keeps its dual vector, and pulls the node towards the middle of its references, as in p2p_laplacian. */
+/* A late edge pulls the node towards the middle of its references, as in p2p_laplacian. This damps its dual vector. */
 static void
 pull(const p2pi_noisy_acold *self, const p2p_edge *edge, p2p_view sent)
 {
-    const double gossip = theta * edge->weight * self->options.gossip;
+    const double gossip = edge->trust * theta * edge->weight * self->options.gossip;
 
     p2p_vec_combine3(self->y, 1, p2p_view_of(self->y), gossip / 2, edge->own, gossip / 2, edge->other);
     p2p_vec_axpy(self->y, -gossip, sent);
@@ -204,8 +204,8 @@ receive(void *instance, p2p_context *m)
         return P2P_OK;
     p2pi_noisy_step_update(&self->length, m, local, edges, count);
     for (size_t j = 0; j < count; j++)
-        self->length.b +=
-            local * outwards_on_edge(self, &edges[j], p2p_view_of(p2p_duals_edge(m, self->d, edges[j].node)));
+        self->length.b += local * edges[j].trust *
+                          outwards_on_edge(self, &edges[j], p2p_view_of(p2p_duals_edge(m, self->d, edges[j].node)));
     return P2P_OK;
 }
 

@@ -6,7 +6,7 @@
 
 #include <math.h>
 
-/* With noisy gradients, a release costs little, and the old gradient of an absent node would drive the model away. */
+/* With noisy gradients, a release costs little, and an older dual vector is of no use to a node that returns. */
 enum { NOISY_ROUNDS = 100 };
 
 /* Each attempt to restore an edge takes a few rounds, and costs an uncompressed state. */
@@ -84,6 +84,8 @@ p2pi_holding_round(p2pi_machine *self)
 
     if (!p2pi_engine_traits_of(self->engine)->holds)
         return;
+    if (is_noisy(self))
+        p2pi_engine_fade(self->engine);
     for (size_t i = 0; i < node->near.degree; i++)
         if (node->edges[i].finished || p2pi_is_empty(node, node->near.peers[i]) || is_given_up(self, i) ||
             has_expired(self, i))

@@ -6,7 +6,10 @@
 
 /** The node joins in its current round, and has no state but its iterate. */
 void p2pi_holding_join(p2pi_machine *self);
-/** Before each round: release the dual vectors of edges that have been down for long, or that cannot return. */
+/**
+ * Before each round: release the dual vectors of edges that have been down for long, or that cannot return. With noisy
+ * gradients, they fade meanwhile.
+ */
 void p2pi_holding_round(p2pi_machine *self);
 /** The edge is down, and the neighbour will not return as it was: release its dual vectors now. */
 void p2pi_holding_end(p2pi_machine *self, size_t i);
