@@ -268,8 +268,9 @@ typedef struct {
     int listen_fd;                /* a listening socket for the node's endpoint, closed by the node; 0: bind it */
     uint32_t report_every;        /* rounds between reports; 0: the swarm's report-every */
     const char *checkpoint;       /* existing folder for checkpoints; NULL: none */
-    uint32_t checkpoint_every;    /* rounds between checkpoints; 0: only at the end */
-    int resume;                   /* P2P_RESUME, P2P_RESUME_IF_ANY; 0: begin at round 0 */
+    uint32_t
+        checkpoint_every; /* rounds between checkpoints; 0: a tenth of the run, at most 1000; UINT32_MAX: only at the end */
+    int resume;           /* P2P_RESUME, P2P_RESUME_IF_ANY; 0: begin at round 0 */
     p2p_report_fn *on_report;
     p2p_log_fn *on_log;
     void *user;               /* for all callbacks */

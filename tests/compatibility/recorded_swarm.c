@@ -66,9 +66,12 @@ print_report(void *user, const p2p_report *report)
 static p2p_status
 run(int resume, const char *description, const char *rounds, const char *folder)
 {
-    p2p_node_config config = {
-        .size = sizeof config, .report_every = 1, .checkpoint = folder, .resume = resume, .on_report = print_report
-    };
+    p2p_node_config config = { .size = sizeof config,
+                               .report_every = 1,
+                               .checkpoint = folder,
+                               .checkpoint_every = UINT32_MAX,
+                               .resume = resume,
+                               .on_report = print_report };
     p2p_status st = p2p_swarm_read(&config.swarm, description);
 
     if (st != P2P_OK)

@@ -53,7 +53,7 @@ check "all control attacks and sign-flip, in processes" run_withstands tcp sign-
 # Node 4 names round 30 as its newest checkpoint. The other nodes have only round 50.
 false_checkpoint() {
     for rounds in 30 50; do
-        "$P2POPT" run $swarm --transport sim --quiet --rounds $rounds --checkpoint at-$rounds || return 1
+        "$P2POPT" run $swarm --transport sim --quiet --rounds $rounds --checkpoint at-$rounds --checkpoint-every 0 || return 1
     done
     cp at-30/node-4.checkpoint at-50/ &&
         "$P2POPT" run $swarm --transport sim:latency=0.001 --json --checkpoint at-50 --resume --allow-missing >out.json &&

@@ -149,7 +149,7 @@ nothing() {
 check "a node without any cannot resume" nothing
 # One command line for the first start and for all that follow.
 if_any() {
-    set -- $common --checkpoint any --resume-if-any
+    set -- $common --checkpoint any --resume-if-any --checkpoint-every 0
     whole straight $common --transport sim && run "$@" --transport sim --rounds 17 >any.json &&
         run "$@" --transport ipc --rounds 40 --output any.resumed --force >any.json &&
         cmp any.resumed/solution.npy straight/solution.npy &&

@@ -14,8 +14,9 @@ saving_take(const command *self, saving_arguments *arguments, int opt, const cha
         arguments->folder = argument;
         return true;
     case OPTION_CHECKPOINT_EVERY:
-        arguments->every = command_integer(self, "checkpoint-every", argument, 0, UINT32_MAX);
-        arguments->has_every = 1;
+        arguments->every = (uint32_t)command_integer(self, "checkpoint-every", argument, 0, UINT32_MAX);
+        if (arguments->every == 0)
+            arguments->every = UINT32_MAX;
         return true;
     case OPTION_RESUME:
         arguments->resume = P2P_RESUME;
@@ -34,7 +35,7 @@ saving_take(const command *self, saving_arguments *arguments, int opt, const cha
 void
 saving_check(const command *self, const saving_arguments *arguments)
 {
-    if (arguments->folder == NULL && (arguments->resume || arguments->has_every))
+    if (arguments->folder == NULL && (arguments->resume || arguments->every > 0))
         exit(command_usage_error(self, "%s: needs --checkpoint DIR",
                                  arguments->resume ? resume_words[arguments->resume] : "--checkpoint-every"));
 }
@@ -61,7 +62,7 @@ saving_prepare(saving_arguments *arguments, p2p_node_config *config)
 
     config->start = arguments->model;
     config->checkpoint = arguments->folder;
-    config->checkpoint_every = (uint32_t)arguments->every;
+    config->checkpoint_every = arguments->every;
     config->resume = arguments->resume;
     return st;
 }
@@ -81,11 +82,13 @@ saving_words(const saving_arguments *arguments, char **argv, int n, char every[S
     }
     if (arguments->folder == NULL)
         return n;
-    snprintf(every, SAVING_TEXT, "%lld", arguments->every);
     argv[n++] = "--checkpoint";
     argv[n++] = (char *)arguments->folder;
-    argv[n++] = "--checkpoint-every";
-    argv[n++] = every;
+    if (arguments->every > 0) {
+        snprintf(every, SAVING_TEXT, "%u", arguments->every);
+        argv[n++] = "--checkpoint-every";
+        argv[n++] = every;
+    }
     if (arguments->resume)
         argv[n++] = (char *)resume_words[arguments->resume];
     return n;

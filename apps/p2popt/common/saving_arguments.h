@@ -12,25 +12,18 @@ enum { OPTION_CHECKPOINT = 600, OPTION_CHECKPOINT_EVERY, OPTION_RESUME, OPTION_R
     { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder for checkpoints, or for the state of a service" }, \
     { "resume-if-any", OPTION_RESUME_IF_ANY, NULL, "resume if there are checkpoints, otherwise start at round 0" }, \
     OPTION_GROUP(GROUP_FAILURES), \
-    { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0: only at the end [1000]" }, \
+    { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0: only at the end [a tenth of the rounds, at most 1000]" }, \
     { "resume", OPTION_RESUME, NULL, "begin with the newest round of which every node has a checkpoint" }
 #define START_OPTION { "start", OPTION_START, "MODEL", "begin at this model.json; its columns and scaling may differ" }
 /* clang-format on */
 
 typedef struct {
     const char *folder;
-    long long every;
+    uint32_t every;    /* as in p2p_node_config */
     int resume;        /* as in p2p_node_config */
-    int has_every;     /* --checkpoint-every is given */
     const char *start; /* file of a model; NULL: none */
     p2p_model *model;  /* its content, after saving_prepare */
 } saving_arguments;
-
-/** The values without these options. */
-#define SAVING_DEFAULT                                                                                               \
-    {                                                                                                                \
-        .every = 1000                                                                                                \
-    }
 
 /** Returns true if the option is one of these, and then takes its argument. */
 bool saving_take(const command *self, saving_arguments *arguments, int opt, const char *argument);

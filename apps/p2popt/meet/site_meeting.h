@@ -36,7 +36,7 @@ enum {
     { "metrics-listen", OPTION_NODE_METRICS_LISTEN, "[ADDRESS:]PORT", "serve metrics to Prometheus [127.0.0.1]" }, \
     OPTION_GROUP(GROUP_FAILURES), \
     { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder for checkpoints" }, \
-    { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0: only at the end [1000]" }, \
+    { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0: only at the end [a tenth of the rounds, at most 1000]" }, \
     ALLOW_MISSING_OPTION(OPTION_NODE_ALLOW_MISSING), \
     OPTION_GROUP(GROUP_OUTPUT), \
     { "json", OPTION_NODE_JSON, NULL, json }, \

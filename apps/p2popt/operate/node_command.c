@@ -913,7 +913,7 @@ prepare_reload(node_run *run)
     close_node(run);
     *run = next;
     request->listen_fd = 0;
-    request->saving = (saving_arguments)SAVING_DEFAULT;
+    request->saving = (saving_arguments){ 0 };
 }
 
 static int

@@ -87,7 +87,7 @@ member_of(node_request *self, int opt)
 void
 node_request_init(node_request *self)
 {
-    *self = (node_request){ .rank = NO_RANK, .saving = SAVING_DEFAULT, .log_level = -1, .report_fd = -1 };
+    *self = (node_request){ .rank = NO_RANK, .log_level = -1, .report_fd = -1 };
 }
 
 bool

@@ -166,12 +166,8 @@ run_request_read(run_request *self, const command *cmd, p2p_swarm *swarm, web_pa
     const char *study = NULL;
     int opt;
 
-    *self = (run_request){ cmd,
-                           .saving = SAVING_DEFAULT,
-                           .transport = "tcp",
-                           .optimum = "auto",
-                           .log_level = "warning",
-                           .level = P2P_LOG_WARNING };
+    *self =
+        (run_request){ cmd, .transport = "tcp", .optimum = "auto", .log_level = "warning", .level = P2P_LOG_WARNING };
     while ((opt = command_next_option(cmd, argc, argv)) != -1)
         if (opt == OPTION_WEB)
             web_page_take(page, cmd, argc, argv);

@@ -12,11 +12,14 @@
 /* Index of the newest file of each kind. The previous file follows it. */
 enum { WHOLE, PARTIAL = 2, FILES = 4 };
 
+/* By default, a failure costs at most a tenth of the run, and at most so many rounds. */
+enum { USUAL_COUNT = 10, USUAL_PERIOD_MAX = 1000 };
+
 static const char digest_name[] = "digest of the rows";
 
 struct p2pi_checkpoints {
     const p2pi_node_state *node;
-    uint32_t every;       /* rounds between checkpoints; 0: only at the end */
+    uint32_t every;       /* as checkpoint_every of the config */
     uint32_t last, whole; /* rounds of the last checkpoint and of the last whole one; 0: none */
     unsigned whole_ones;  /* whole checkpoints since the last partial one */
     uint64_t failures;    /* consecutive failures to write */
@@ -176,13 +179,23 @@ advise(const p2pi_checkpoints *self)
                   self->last, with_all);
 }
 
+static uint32_t
+period_of(const p2pi_checkpoints *self)
+{
+    const int64_t share = self->node->values->rounds / USUAL_COUNT;
+
+    return self->every > 0 ? self->every : (uint32_t)fmax(1, fmin((double)share, USUAL_PERIOD_MAX));
+}
+
 /* Launched nodes restart together. If one fails early, it must have a checkpoint too, or no node could resume. */
 static bool
 is_periodic(const p2pi_checkpoints *self)
 {
     const p2pi_node_state *node = self->node;
 
-    return self->every > 0 && (node->round % self->every == 0 || (node->round == 1 && node->swarm->is_launched));
+    if (self->every == UINT32_MAX)
+        return false;
+    return node->round % period_of(self) == 0 || (node->round == 1 && node->swarm->is_launched);
 }
 
 bool
@@ -192,7 +205,7 @@ p2pi_checkpoints_due(const p2pi_checkpoints *self, p2p_end end, uint32_t lag)
         advise(self);
     if (self == NULL || end == P2P_END_FAILED || self->node->round == self->last)
         return false;
-    return end != P2P_END_NONE || (is_periodic(self) && lag < self->every);
+    return end != P2P_END_NONE || (is_periodic(self) && lag < period_of(self));
 }
 
 static void
