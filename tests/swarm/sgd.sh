@@ -66,6 +66,19 @@ check "also with cold" ignores_units logistic:lambda=1e-3 --method cold
 has_notice() { run --data customers.csv --problem mlp:hidden=2 --rounds 2; said run.log "a network learns best"; }
 check "a network on raw columns gets a notice" has_notice
 
+# The noise of the labels gives a loss of 1.7e7, and the best linear model has 5e7.
+regresses() {
+    awk 'function u() { seed = seed * 16807 % 2147483647; return 2 * seed / 2147483647 - 1 }
+        BEGIN { seed = 1; print "a,b,c,label"
+            for (i = 0; i < 1000; i++) {
+                a = u(); b = u(); c = u()
+                print a "," b "," c "," 250000 + 60000 * a + 25000 * b * c + 10000 * u()
+            } }' >prices.csv
+    run --data prices.csv --problem mlp:hidden=16,loss=squares && said run.json acold:local= &&
+        holds "$(result value) < 3.4e7"
+}
+check "a network for a regression gets the default SGD" regresses
+
 warns_of_offset() {
     awk -F, -v OFS=, 'NR > 1 { $1 += 1900 } { print }' customers.csv >years.csv
     run --data years.csv --batch 8 --rounds 50

@@ -45,6 +45,7 @@ static unsigned
 flags_of_problem(p2p_problem *problem)
 {
     const unsigned traits = problem->vt != NULL ? problem->vt->traits : 0;
+    const unsigned of_row = problem->vt != NULL ? problem->vt->flags : 0;
     const unsigned has = p2p_problem_flags(problem);
     const unsigned flags = has & P2P_PROBLEM_PROX ? P2PI_IF_PROX : 0;
     const unsigned convex = P2PI_IF_CONVEX | (p2p_problem_dim(problem) <= HESSIAN_DIM_MAX ? P2PI_IF_HESSIAN : 0);
@@ -55,7 +56,7 @@ flags_of_problem(p2p_problem *problem)
         return flags | convex;
     if (traits & P2PI_PROBLEM_SMOOTH)
         return flags | convex | P2PI_IF_SMOOTH;
-    if (has & P2P_PROBLEM_NETWORK)
+    if ((has | of_row) & P2P_PROBLEM_NETWORK) /* also a network that allows no guess of its step size */
         return flags | P2PI_IF_NETWORK;
     return has & (P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_UPDATES) ? flags : flags | P2PI_IF_CONVEX;
 }

@@ -163,7 +163,8 @@ mlp_open(p2p_problem *self)
 {
     mlp *s = self->state;
 
-    self->flags |= s->param.squares ? 0 : P2P_PROBLEM_NETWORK; /* squares have the scale of the labels */
+    if (s->param.squares) /* they have the scale of the labels, so no method may guess a step size */
+        self->flags &= ~(unsigned)P2P_PROBLEM_NETWORK;
     s->net.rows = &self->data->rows;
     s->net.tanh = (int)s->param.tanh;
     s->net.numbers = self->data->labels;
@@ -195,7 +196,7 @@ const p2pi_problem_vt p2pi_problem_mlp = {
     .entry = { "mlp", "fully connected network of any depth + lambda/2 |W|^2", "Glorot, Bengio, AISTATS 2010",
                mlp_options, sizeof(mlp_param) },
     .traits = P2PI_PROBLEM_DATA,
-    .flags = P2P_PROBLEM_NONCONVEX,
+    .flags = P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_NETWORK,
     .state_size = sizeof(mlp),
     .open = mlp_open,
     .describe = mlp_describe,
