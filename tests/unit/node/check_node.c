@@ -13,6 +13,7 @@ Suite *sketches_suite(void);
 Suite *column_statistics_suite(void);
 Suite *robust_columns_suite(void);
 Suite *noise_suite(void);
+Suite *sgd_faults_suite(void);
 Suite *plateau_suite(void);
 Suite *control_suite(void);
 Suite *sim_suite(void);
@@ -75,6 +76,7 @@ main(void)
         forgeries_suite(),
         robust_columns_suite(),
         noise_suite(),
+        sgd_faults_suite(),
         plateau_suite(),
         pace_suite(),
         patience_suite(),

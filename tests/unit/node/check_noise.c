@@ -17,6 +17,7 @@ static struct {
     double unit;  /* of x */
     size_t exact; /* the nodes below this rank have no noise */
     const char *set;
+    size_t killed; /* nodes that the result may lack */
     uint32_t calls[NODES];
 } task;
 
@@ -99,7 +100,10 @@ ends_at(const double *expected)
 
     for (size_t rank = 0; rank < NODES; rank++)
         for (size_t k = 0; k < SWARM_DIM && p2pi_sim_run_machine(run, rank) != NULL; k++) {
-            ck_assert_int_eq(p2pi_machine_verdict(p2pi_sim_run_machine(run, rank)).outcome, P2P_APPROXIMATE);
+            const p2p_verdict verdict = p2pi_machine_verdict(p2pi_sim_run_machine(run, rank));
+
+            ck_assert_uint_le(verdict.missing_count, task.killed);
+            ck_assert_int_eq(verdict.outcome, verdict.missing_count > 0 ? P2P_PARTIAL : P2P_APPROXIMATE);
             ck_assert_uint_eq(out.round[rank], ROUNDS);
             ck_with_log(&out, out.x[rank][k] == model[k], "node %zu has another model", rank);
             ck_assert_double_eq_tol(model[k] / task.unit, expected != NULL ? expected[k] : mean_centre(k), 0.1);
@@ -172,6 +176,7 @@ START_TEST(the_last_check_survives_a_failure_in_any_hop)
     start(NULL);
     run_to(ROUNDS, (size_t)_i / 3);
     p2pi_sim_run_kill(run, (size_t)_i % 3); /* the root, an inner node, and a leaf */
+    task.killed = 1;
     ends_at(NULL);
 }
 END_TEST

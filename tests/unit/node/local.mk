@@ -30,6 +30,7 @@ check_node_SOURCES = \
 	%D%/check_returns.c \
 	%D%/check_robust_columns.c \
 	%D%/check_plateau.c \
+	%D%/check_sgd_faults.c \
 	%D%/check_short_checks.c \
 	%D%/check_sketches.c \
 	%D%/check_short_faults.c %D%/check_sim.c %D%/check_slow_lines.c \

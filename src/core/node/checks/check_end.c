@@ -153,7 +153,9 @@ void
 p2pi_check_begin_end(p2pi_optimality *self, const p2pi_check_result *result)
 {
     P2PI_ASSERT(self->s->wave == P2PI_WAVE_GRADIENTS && !self->node->values->is_service);
-    memcpy(self->missing, self->node->tree.missing, p2pi_rank_set_bytes(self->node));
+    if (!p2pi_check_is_last(self))
+        memset(self->missing, 0, p2pi_rank_set_bytes(self->node));
+    p2pi_rank_set_join(self->node, self->missing, self->node->tree.missing);
     adopt_end(self, result, self->node->graph.diameter);
 }
 
@@ -183,6 +185,7 @@ p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2
     const size_t bytes = p2pi_rank_set_bytes(self->node);
 
     if (self->s->wave != P2PI_WAVE_END) {
+        memset(self->missing, 0, bytes);
         if (m->result.nodes < p2p_swarm_size(self->node->swarm))
             memcpy(self->missing, packet->bytes + packet->len - bytes, bytes);
         self->scores.sums = self->scores.unpacked;

@@ -35,7 +35,9 @@ has_vector(const p2pi_optimality *self, const p2pi_check_message *m)
 static bool
 has_missing_sites(const p2pi_optimality *self, const p2pi_check_message *m)
 {
-    return m->wave == P2PI_WAVE_END && m->result.nodes < p2p_swarm_size(self->node->swarm);
+    if (m->wave == P2PI_WAVE_END)
+        return m->result.nodes < p2p_swarm_size(self->node->swarm);
+    return has_scores(self, m);
 }
 
 static bool
@@ -281,6 +283,7 @@ p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_message *m
         self->s->bits = m->bits;
     if (has_scores(self, m)) {
         p2pi_scores_add(&self->scores.sums, &self->scores.unpacked);
+        p2pi_rank_set_join(self->node, self->missing, packet->bytes + packet->len - p2pi_rank_set_bytes(self->node));
         return;
     }
     p2p_vec_axpy(self->sum, 1, p2p_view_of(self->work));

@@ -103,9 +103,10 @@ struct p2pi_optimality {
     struct { /* of the last check */
         p2p_problem *validation;
         p2pi_scores sums, unpacked;
+        p2pi_last_share share;
     } scores;
     uint8_t *duties;  /* by neighbour */
-    uint8_t *missing; /* at the end: a bit for each site that the result lacks */
+    uint8_t *missing; /* a bit for each site that the result lacks. The last check collects them in its sums */
     p2pi_check_stamp stamp;
     uint64_t outdated; /* as in p2pi_check_message */
     double met_for; /* graph.changed_at at the last check, if it has met the tolerance without some nodes; else NaN */
@@ -181,10 +182,13 @@ p2pi_check_is_outdated(const p2pi_optimality *self, uint64_t made)
     return self->outdated > 0 && self->outdated == made;
 }
 
+/** After a stop, the nodes may begin the last check in different rounds. So it counts only its hops. */
 static inline uint64_t
 p2pi_check_time(const p2pi_optimality *self, size_t hop)
 {
-    return (uint64_t)self->node->round << 32 | hop;
+    const uint64_t round = p2pi_check_is_last(self) ? (uint64_t)self->node->values->rounds : self->node->round;
+
+    return round << 32 | hop;
 }
 
 /* ---- check_state.c */

@@ -389,7 +389,7 @@ p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double re
     }
     s->copied = s->hops;
     s->evidence = (p2pi_evidence){ 0 };
-    self->kind->copy_iterate(self, &round);
     begin_wave(self, ITERATES, P2PI_AWAITS_SUM);
+    self->kind->copy_iterate(self, &round);
     completes(self);
 }

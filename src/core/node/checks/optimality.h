@@ -49,6 +49,14 @@ p2pi_optimality *p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *o
 /** Make the last check. validation may be NULL. */
 p2pi_optimality *p2pi_optimality_new_last(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
                                           p2p_problem *validation);
+/** What a node adds to the last check. In any case, it passes on the sums of the others, and gets the mean. */
+typedef struct {
+    bool has_model; /* its model is a term of the mean */
+    bool has_data;  /* the result includes its site, and the scores include its rows */
+} p2pi_last_share;
+
+/** Call this before the first hop of the last check. */
+void p2pi_optimality_share(p2pi_optimality *self, p2pi_last_share share);
 /** Returns the scores of a last check that has given this node the mean, or else NULL. self may be NULL. */
 const p2pi_scores *p2pi_optimality_scores(const p2pi_optimality *self);
 /** Release the packets. self may be NULL. */

@@ -12,6 +12,7 @@ typedef struct {
     p2pi_packet *state;
     uint32_t state_round;
     uint32_t round; /* of the last vector */
+    uint32_t stop;  /* in the last beat */
     size_t beats;
     bool wanted;  /* the current hop needs more vectors */
     bool late;    /* an earlier hop has given up these vectors */
@@ -125,7 +126,7 @@ gap(const p2pi_inbox *self, size_t i)
 static bool
 is_beat(const p2pi_inbox *self, const p2pi_header *h)
 {
-    return self->has_beats && h->round >= self->node->values->rounds;
+    return self->has_beats && p2pi_follows_rounds(self->node, h);
 }
 
 /* A beat has no content, so a lost one counts as soon as a later sequence number shows it. */
@@ -134,8 +135,10 @@ count_beats(p2pi_inbox *self, queue *q, const p2pi_header *h, uint64_t next)
 {
     if (next <= q->sequence)
         return;
-    if (is_beat(self, h))
+    if (is_beat(self, h)) {
         q->beats += (size_t)(next - q->sequence);
+        q->stop = h->stop;
+    }
     q->sequence = next;
     q->round = h->round;
     if (self->beat > 0 && q->beats >= self->beat)
@@ -354,7 +357,7 @@ p2pi_inbox_give_up(p2pi_inbox *self, size_t i)
 
     if (!q->wanted)
         return;
-    P2PI_ASSERT(self->node->patient || self->beat > 0);
+    P2PI_ASSERT(self->node->patient || self->beat > 0 || q->beats > 0);
     want(self, q, false);
     q->late = true;
 }
@@ -391,6 +394,12 @@ bool
 p2pi_inbox_has_beat(const p2pi_inbox *self, size_t i)
 {
     return self->of[i].beats > 0;
+}
+
+uint32_t
+p2pi_inbox_stop_of_beats(const p2pi_inbox *self, size_t i)
+{
+    return self->of[i].beats > 0 ? self->of[i].stop : P2PI_NEVER;
 }
 
 void

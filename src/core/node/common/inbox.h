@@ -70,9 +70,18 @@ bool p2pi_inbox_is_late(const p2pi_inbox *self, size_t i);
 
 /* ---- beats: the empty vectors of the hops after the last round (core/node/protocol/closing.h) */
 
+/** Returns true if the sender of this header has no further round. */
+static inline bool
+p2pi_follows_rounds(const p2pi_node_state *node, const p2pi_header *h)
+{
+    return h->round >= node->values->rounds || h->round >= h->stop;
+}
+
 void p2pi_inbox_accept_beats(p2pi_inbox *self);
 /** Returns true if the neighbour has completed its rounds. */
 bool p2pi_inbox_has_beat(const p2pi_inbox *self, size_t i);
+/** Returns the stop round in its beats, or P2PI_NEVER. */
+uint32_t p2pi_inbox_stop_of_beats(const p2pi_inbox *self, size_t i);
 /** Begin a hop that waits for the next beat of each neighbour. All other vectors are dropped from now on. */
 void p2pi_inbox_await_beat(p2pi_inbox *self);
 

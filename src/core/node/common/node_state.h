@@ -127,6 +127,7 @@ typedef struct {
     double now;
     p2pi_phase phase;
     bool stays;         /* the node has its result, and stays for neighbours that may return (linger.h) */
+    bool is_closing;    /* the rounds are over, and the last check has begun (closing.h) */
     bool lacks_model;   /* the node has joined without a model, and does no round until it has the common state */
     uint32_t round;     /* number of complete rounds, and of the current round */
     double mean_weight; /* of the f_i of the nodes in reach (tables/weights.c) */
@@ -282,6 +283,13 @@ static inline void
 p2pi_rank_set_add(uint8_t *set, uint32_t rank)
 {
     set[rank / 8] |= (uint8_t)(1 << rank % 8);
+}
+
+static inline void
+p2pi_rank_set_join(const p2pi_node_state *node, uint8_t *set, const uint8_t *others)
+{
+    for (size_t k = 0; k < p2pi_rank_set_bytes(node); k++)
+        set[k] |= others[k];
 }
 
 /** Returns the least number of seconds between two heartbeats. */

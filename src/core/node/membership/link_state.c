@@ -141,7 +141,8 @@ bool
 p2pi_link_state_renew_tree(p2pi_link_state *self)
 {
     const p2pi_node_state *node = self->node;
-    const bool is_final = node->grace > 0 || node->round >= node->values->rounds; /* a known failure will last */
+    const bool is_final =
+        node->grace > 0 || node->is_closing || node->round >= node->values->rounds; /* a known failure will last */
 
     for (size_t k = 0; k < self->count; k++) {
         edge_record *r = &self->edges[k];

@@ -1,16 +1,44 @@
 #include "core/node/protocol/closing.h"
 
 #include "core/node/protocol/changes.h"
+#include "core/node/protocol/inclusion.h"
+#include "core/node/protocol/recording.h"
 #include "core/node/protocol/requests.h"
 
 enum { CROSSINGS_MAX = 100 }; /* of the graph. A check without failures needs five */
+
+/* The checkpoint comes first, so that a failure during the check cannot cost it. */
+void
+p2pi_closing_begin(p2pi_machine *self)
+{
+    if (self->last_check == NULL || self->node.is_closing)
+        return;
+    self->node.is_closing = true;
+    p2pi_optimality_share(self->last_check, p2pi_inclusion_share(self));
+    p2pi_outbox_vote(self->outbox, 0, self->termination.stop);
+    p2pi_recording_save(self);
+}
+
+/*
+ * With patience, a slow node leaves out its other rounds. After a failure, any node may learn of a stop too late. It
+ * would wait in vain for the next vector, so it completes its round without it. Test: a_stop_gives_one_model.
+ */
+void
+p2pi_closing_follow(p2pi_machine *self, size_t i)
+{
+    if (self->node.is_closing || !p2pi_inbox_has_beat(self->inbox, i))
+        return;
+    p2pi_termination_merge_stop(&self->termination, p2pi_inbox_stop_of_beats(self->inbox, i));
+    p2pi_inbox_give_up(self->inbox, i);
+    p2pi_patience_catch_up(self->patience, (uint32_t)self->node.values->rounds);
+}
 
 bool
 p2pi_closing_is_due(const p2pi_machine *self)
 {
     const bool is_cut_off = self->node.near.degree > 0 && p2pi_members_live(self->members) == 0;
 
-    if (!p2pi_is_closing(self) || self->closing.is_over)
+    if (!self->node.is_closing || self->closing.is_over)
         return false;
     return !is_cut_off && p2pi_optimality_verdict(self->last_check).end == P2P_END_NONE;
 }

@@ -1,6 +1,7 @@
 /*
  * The hops after the last round of a run with noisy gradients. They carry the last check, which gives all nodes the mean
- * of their models (core/node/checks/optimality.h).
+ * of their models (core/node/checks/optimality.h). They also follow a stop. The method keeps its own model, so a run that
+ * resumes is not affected.
  *
  * The method rests. In each hop, a node sends a *beat*, which is an empty vector, and waits for the beats of its
  * neighbours. So it detects failures as in a round, and the check starts again on the new tree. No edge is restored.
@@ -10,6 +11,10 @@
 
 #include "core/node/protocol/components.h"
 
+/** The swarm has no further round, because of its limit or of a stop. Begin the last check, if the run has one. */
+void p2pi_closing_begin(p2pi_machine *self);
+/** A node that is still in its rounds follows a neighbour whose beats have begun. */
+void p2pi_closing_follow(p2pi_machine *self, size_t i);
 /** Returns true if the rounds are complete, and the last check needs another hop. */
 bool p2pi_closing_is_due(const p2pi_machine *self);
 /** Send the messages of a hop. The caller flushes the outbox. P2P_ENOMEM. */

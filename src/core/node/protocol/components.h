@@ -214,8 +214,12 @@ struct p2pi_machine {
         bool is_over;
     } closing;
     p2pi_round_count round_count; /* inclusion.c. A welcome or a checkpoint has the rounds before a restart */
-    struct {                      /* inclusion.c */
-        uint32_t *ranks;          /* with space for all nodes */
+    struct {                      /* inclusion.c: the age of the own model */
+        uint32_t computed_in;     /* the round after the last one that this process has computed */
+        uint32_t recovery;        /* rounds to compute until the model has caught up after a long gap */
+    } age;
+    struct {             /* inclusion.c */
+        uint32_t *ranks; /* with space for all nodes */
         size_t count;
     } missing;
     p2pi_work_clock work;   /* rounds.c, pacing.c */
@@ -262,13 +266,6 @@ p2pi_robust_model(const p2pi_machine *self)
     if (p2pi_variables_metric(self->variables) != NULL)
         return p2p_view_of(p2pi_engine_root_model(self->engine));
     return p2pi_engine_iterate(self->engine);
-}
-
-/** Returns true if the rounds are complete, and a last check follows them. */
-static inline bool
-p2pi_is_closing(const p2pi_machine *self)
-{
-    return self->last_check != NULL && self->node.round >= self->node.values->rounds;
 }
 
 /** Returns true if the round waits for the shared state or the common state of this neighbour. */

@@ -2,6 +2,7 @@
 
 #include "core/base/assertion.h"
 #include "core/node/protocol/changes.h"
+#include "core/node/protocol/closing.h"
 #include "core/node/protocol/ending.h"
 #include "core/node/protocol/recording.h"
 
@@ -47,8 +48,7 @@ p2pi_delivery_from(p2pi_machine *self, size_t i)
         if (p2pi_inbox_waits(self->inbox, i) && !p2pi_ending_ok(self, mix(self)))
             return P2PI_NO_CHANGE;
     }
-    if (!p2pi_is_closing(self))
-        p2pi_patience_follow_beat(self->patience, self->inbox, i);
+    p2pi_closing_follow(self, i);
     if (!p2pi_inbox_lacks(self->inbox, i))
         return P2PI_NO_CHANGE;
     change = p2pi_inbox_overtaken(self->inbox, i, p2pi_round_skip_target(self->round_skip, i));

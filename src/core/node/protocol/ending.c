@@ -562,7 +562,7 @@ p2pi_change
 p2pi_ending_without(p2pi_machine *self, size_t i)
 {
     const p2pi_node_edge *edge = &self->node.edges[i];
-    const bool may_lag = self->node.patient || p2pi_is_closing(self);
+    const bool may_lag = self->node.patient || self->node.is_closing;
 
     if (!may_lag || edge->state != P2PI_LIVE || edge->leaving != P2PI_ENDS || !edge->finished)
         return p2pi_because(P2PI_CLOSED, "%s", edge->why);

@@ -4,6 +4,43 @@
 
 #include <math.h>
 
+/* Both numbers are tuned on the faults of BENCH=sgd with sorted shards. */
+enum { GAP_MAX = 12 };                  /* rounds that a node may miss in a row without harm */
+static const double RECOVERY_MAX = 0.2; /* share of the rounds that suffices to learn the data of a site again */
+
+/* Returns the rounds that have passed since the model has last moved. */
+static uint32_t
+gap_before(const p2pi_machine *self, uint32_t round)
+{
+    const uint32_t since = self->age.computed_in > 0 ? self->age.computed_in : self->resumed.round;
+
+    return round > since ? round - since : 0;
+}
+
+static void
+note_computed(p2pi_machine *self)
+{
+    const uint32_t gap = gap_before(self, self->node.round - 1);
+    const double longest = RECOVERY_MAX * (double)self->node.values->rounds;
+
+    if (gap > GAP_MAX)
+        self->age.recovery = (uint32_t)fmax(self->age.recovery, fmin(gap, longest));
+    else if (self->age.recovery > 0)
+        self->age.recovery--;
+    self->age.computed_in = self->node.round;
+}
+
+/*
+ * A node that is very slow, or has just returned, has an old model, which would spoil the final mean. The others have
+ * also forgotten its data. So after a long gap, a node is behind until it has computed as many rounds as it has missed.
+ * Tests: the_mean_leaves_out_an_old_model, a_late_return_makes_the_result_partial.
+ */
+static bool
+is_behind(const p2pi_machine *self)
+{
+    return self->age.recovery > 0 || gap_before(self, self->node.round) > GAP_MAX;
+}
+
 /* The notice leaves as soon as the node can no longer compute half of the rounds. */
 void
 p2pi_inclusion_round(p2pi_machine *self, bool computed)
@@ -12,6 +49,8 @@ p2pi_inclusion_round(p2pi_machine *self, bool computed)
     const double rounds = fmin((double)node->values->rounds, self->termination.stop);
 
     p2pi_round_count_round(&self->round_count, node, p2pi_link_state_absences(self->link_state), computed);
+    if (computed)
+        note_computed(self);
     if (!computed && !self->plan.has_checks &&
         p2pi_round_count_missed(&self->round_count, node, node->rank) > rounds / 2)
         p2pi_notices_late(self->notices);
@@ -32,6 +71,15 @@ has_missed_most(const p2pi_machine *self, uint32_t rank)
     const uint64_t missed = p2pi_round_count_missed(&self->round_count, &self->node, rank);
 
     return 2 * missed > p2pi_round_count_rounds(&self->round_count, &self->node);
+}
+
+p2pi_last_share
+p2pi_inclusion_share(const p2pi_machine *self)
+{
+    const bool is_current = !is_behind(self);
+
+    return (p2pi_last_share){ .has_model = is_current,
+                              .has_data = is_current && !has_missed_most(self, self->node.rank) };
 }
 
 /*
@@ -64,10 +112,15 @@ has_late_return(const p2pi_machine *self, const p2pi_absences *absences)
            p2pi_verdict_of(self).nodes + p2pi_absences_lacking(absences) < p2pi_seats_members(self->node.swarm);
 }
 
-/* A run with checks may end between two of them. Its next check would include the nodes in reach. */
+/*
+ * A run with checks may end between two of them. Its next check would include the nodes in reach. A node that has got no
+ * result from a last check has only its own model. Test: a_node_without_the_mean_has_a_partial_result.
+ */
 static bool
 lacks(const p2pi_machine *self, const p2pi_absences *absences, uint32_t rank)
 {
+    if (self->last_check != NULL && (self->end.reason == P2P_END_ROUNDS || self->end.reason == P2P_END_STOPPED))
+        return rank != self->node.rank;
     if (has_late_return(self, absences))
         return p2pi_absences_has(absences, rank);
     if (self->end.reason == P2P_END_TOLERANCE || self->plan.has_checks)
@@ -87,6 +140,8 @@ p2pi_inclusion_finish(p2pi_machine *self)
     if (isnan(self->run.began))
         return;
     checked = settle_absences(self);
+    if (p2pi_optimality_scores(self->last_check) != NULL) /* SGD forgets the data of a site that is absent by then */
+        checked = p2pi_optimality_verdict(self->last_check).missing;
     for (uint32_t rank = 0; rank < nodes; rank++) {
         const bool is_lacking = checked != NULL ? p2pi_rank_set_has(checked, rank) : lacks(self, absences, rank);
 

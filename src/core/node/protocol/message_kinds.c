@@ -199,7 +199,7 @@ take_sync(p2pi_machine *self, p2pi_node_message *message)
 static p2pi_change
 take_check(p2pi_machine *self, p2pi_node_message *message)
 {
-    if (self->last_check != NULL && message->header.round >= self->node.values->rounds)
+    if (self->last_check != NULL && p2pi_follows_rounds(&self->node, &message->header))
         return p2pi_optimality_take(self->last_check, message);
     if (self->optimality != NULL)
         return p2pi_optimality_take(self->optimality, message);

@@ -276,7 +276,7 @@ judge_last_check(p2pi_machine *self)
 
     if (scores != NULL)
         self->verdict.no_better = p2pi_scores_show_no_fall(scores);
-    else if (p2pi_is_closing(self) && self->end.reason == P2P_END_ROUNDS)
+    else if (self->node.is_closing && self->end.reason != P2P_END_FAILED)
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
                       "the last check has given no mean, so this node keeps its own model");
 }

@@ -390,13 +390,15 @@ list_all(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 void
 p2pi_recording_save(p2pi_machine *self)
 {
-    const bool is_in_round = self->run.activity > P2PI_RESTORING && !p2pi_is_closing(self);
+    const bool is_in_round = self->run.activity > P2PI_RESTORING && !self->node.is_closing;
+    const bool is_last = self->node.is_closing && self->end.reason == P2P_END_NONE;
+    const p2p_end end = is_last ? P2P_END_ROUNDS : self->end.reason;
     p2pi_traffic traffic;
 
     if (self->node.is_founded)
         return;
-    if (!p2pi_checkpoints_due(self->checkpoints, self->end.reason, p2pi_patience_lag(self->patience)) ||
-        is_in_round || self->node.lacks_model || p2pi_optimality_repeats(self->optimality))
+    if (!p2pi_checkpoints_due(self->checkpoints, end, p2pi_patience_lag(self->patience)) || is_in_round ||
+        self->node.lacks_model || p2pi_optimality_repeats(self->optimality))
         return;
     list_all(self, self->checkpoints, &traffic);
     p2pi_checkpoints_save(self->checkpoints, is_whole(self));

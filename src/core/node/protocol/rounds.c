@@ -256,7 +256,9 @@ prepare_round(p2pi_machine *self)
     if (!p2pi_duties_before_round(self) || !p2pi_ending_ok(self, p2pi_ending_catch_up(self)))
         return false;
     end = p2pi_ending_due(self);
-    if (end == P2P_END_ROUNDS && p2pi_closing_is_due(self)) {
+    if (end == P2P_END_ROUNDS || end == P2P_END_STOPPED)
+        p2pi_closing_begin(self);
+    if (p2pi_closing_is_due(self)) {
         begin_closing_hop(self);
         return false;
     }
@@ -348,7 +350,7 @@ p2pi_machine_step(p2pi_machine *self, double now)
         self->run.began = now;
     self->run.point.data = NULL;
     p2pi_patience_review(self->patience, self->inbox);
-    if (self->run.activity == P2PI_LISTENING && p2pi_is_closing(self))
+    if (self->run.activity == P2PI_LISTENING && self->node.is_closing)
         p2pi_ending_ok(self, p2pi_closing_receive(self));
     if (self->run.activity == P2PI_LISTENING && p2pi_ending_has_served(self))
         abandon_round(self); /* the momentum of the method would move the model */

@@ -228,7 +228,7 @@ accuracy_at(p2p_problem *problem, p2p_view x)
 int
 p2p_report_has_scores(const p2p_report *report)
 {
-    return report->end == P2P_END_ROUNDS && !isnan(report->objective);
+    return (report->end == P2P_END_ROUNDS || report->end == P2P_END_STOPPED) && !isnan(report->objective);
 }
 
 static void

@@ -120,15 +120,6 @@ p2pi_patience_catch_up(p2pi_patience *self, uint32_t round)
         self->next = round;
 }
 
-void
-p2pi_patience_follow_beat(p2pi_patience *self, p2pi_inbox *inbox, size_t i)
-{
-    if (!self->node->patient || !p2pi_inbox_has_beat(inbox, i))
-        return;
-    p2pi_inbox_give_up(inbox, i);
-    p2pi_patience_catch_up(self, (uint32_t)self->node->values->rounds);
-}
-
 uint32_t
 p2pi_patience_lag(const p2pi_patience *self)
 {

@@ -31,8 +31,6 @@ double p2pi_patience_deadline(const p2pi_patience *self);
 
 /** Leave out the rounds before this one. Without patience, do nothing. */
 void p2pi_patience_catch_up(p2pi_patience *self, uint32_t round);
-/** A beat shows that the neighbour has completed all rounds (protocol/closing.h). The node then leaves out its own. */
-void p2pi_patience_follow_beat(p2pi_patience *self, p2pi_inbox *inbox, size_t i);
 /** Returns the number of rounds that the node leaves out, from its current round on. */
 uint32_t p2pi_patience_lag(const p2pi_patience *self);
 

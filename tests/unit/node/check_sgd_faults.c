@@ -1,0 +1,302 @@
+/* The default SGD trains a network while a node fails or is slow, or the swarm is stopped. See p2popt-sgd(7). */
+#include "core/node/protocol/components.h"
+#include "swarms.h"
+
+#include <math.h>
+#include <p2popt/unstable/node_details.h>
+#include <unistd.h>
+
+enum { NODES = 4, LAST = NODES - 1 };
+
+static p2p_swarm *swarm;
+static p2pi_sim_run *run;
+static p2p_node_config saving; /* the members for checkpoints */
+
+/* The last reports. */
+static struct {
+    p2p_end end;
+    uint32_t round, resumed, model; /* model: a digest */
+    size_t checked;
+    double objective;
+    p2p_verdict verdict;
+} ends[NODES];
+
+static void
+on_report(void *user, const p2p_report *r)
+{
+    (void)user;
+    if (r->end == P2P_END_NONE)
+        return;
+    ends[r->rank].end = r->end;
+    ends[r->rank].round = r->round;
+    ends[r->rank].resumed = r->resumed;
+    ends[r->rank].model = p2pi_check_digest(r->x);
+    ends[r->rank].checked = r->checked;
+    ends[r->rank].objective = p2p_report_has_scores(r) ? r->objective : NAN;
+    ends[r->rank].verdict = r->verdict;
+}
+
+static void
+close_run(void)
+{
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&swarm);
+}
+
+static void
+clean_up(void)
+{
+    close_run();
+    saving = (p2p_node_config){ 0 };
+}
+
+/* The keys may be NULL. */
+static void
+start(const char *shard, const char *key, const char *other_key)
+{
+    const p2p_sim_links links = { .size = sizeof links, .latency = 0.01, .compute = 0.01 };
+    const char *const keys[] = { "topology=ring",
+                                 "data=sample:digits",
+                                 "problem=mlp:hidden=12",
+                                 "batch=16",
+                                 "rounds=300",
+                                 shard,
+                                 key,
+                                 other_key,
+                                 NULL };
+    p2p_node_config config = saving;
+
+    close_run();
+    memset(ends, 0, sizeof ends);
+    swarm = swarm_of(NODES, keys);
+    config.size = sizeof config;
+    config.swarm = swarm;
+    config.on_report = on_report;
+    ck_ok(p2pi_sim_run_new(&run, &config, &links, NULL, NULL));
+}
+
+static p2pi_machine *
+node(size_t rank)
+{
+    return p2pi_sim_run_machine(run, rank);
+}
+
+static double
+now(void)
+{
+    return p2pi_sim_now(p2pi_sim_run_network(run));
+}
+
+static void
+run_to(uint32_t round)
+{
+    while (node(0)->node.round < round)
+        ck_assert(p2pi_sim_run_step(run));
+}
+
+/* All nodes end with one model, whose verdict and scores have the first `sites` sites. Returns its objective. */
+static double
+finish(size_t sites)
+{
+    while (p2pi_sim_run_step(run))
+        continue;
+    ck_ok(p2pi_sim_run_status(run));
+    for (size_t rank = 0; rank < NODES; rank++) {
+        if (node(rank) == NULL)
+            continue;
+        ck_assert_uint_eq(ends[rank].model, ends[0].model);
+        ck_assert_double_eq(ends[rank].objective, ends[0].objective);
+        ck_assert_uint_eq(ends[rank].checked, sites);
+        ck_assert_int_eq(ends[rank].verdict.outcome, sites < NODES ? P2P_PARTIAL : P2P_APPROXIMATE);
+        ck_assert_uint_eq(ends[rank].verdict.missing_count, NODES - sites);
+        ck_assert(sites == NODES || ends[rank].verdict.missing[0] == LAST);
+    }
+    return ends[0].objective;
+}
+
+static double
+without_fault(const char *shard, const char *key, const char *other_key)
+{
+    start(shard, key, other_key);
+    return finish(NODES);
+}
+
+/* ---- failures and slow nodes */
+
+START_TEST(the_survivors_of_a_failure_learn_their_own_rows)
+{
+    const double whole = without_fault("shard=by-label", NULL, NULL);
+
+    start("shard=by-label", NULL, NULL);
+    run_to(80);
+    p2pi_sim_run_kill(run, LAST);
+    ck_assert_double_lt(finish(NODES - 1), 1.25 * whole);
+}
+END_TEST
+
+START_TEST(a_late_failure_makes_the_result_partial)
+{
+    start("shard=by-label", NULL, NULL);
+    run_to(160);
+    p2pi_sim_run_kill(run, LAST);
+    finish(NODES - 1);
+}
+END_TEST
+
+START_TEST(a_late_return_makes_the_result_partial)
+{
+    start("shard=by-label", "rounds=100", NULL);
+    run_to(65);
+    p2pi_sim_run_kill(run, LAST);
+    run_to(90);
+    ck_ok(p2pi_sim_run_revive(run, LAST));
+    finish(NODES - 1);
+}
+END_TEST
+
+START_TEST(a_short_absence_costs_little)
+{
+    const double whole = without_fault("shard=by-label", NULL, NULL);
+
+    start("shard=by-label", NULL, NULL);
+    run_to(150);
+    p2pi_sim_run_kill(run, LAST);
+    run_to(190);
+    ck_ok(p2pi_sim_run_revive(run, LAST));
+    ck_assert_double_lt(finish(NODES), 1.5 * whole);
+}
+END_TEST
+
+START_TEST(a_very_slow_node_holds_no_other_back)
+{
+    const char *method = _i == 0 ? "method=acold" : "method=cold";
+    const double whole = without_fault("shard=shuffled", "patience=auto", method);
+
+    start("shard=shuffled", "patience=auto", method);
+    p2pi_sim_run_pace(run, LAST, 200, 0);
+    ck_assert_double_lt(finish(NODES - 1), 1.25 * whole);
+}
+END_TEST
+
+static uint32_t
+digest_of_mean(size_t nodes)
+{
+    const p2p_view first = p2pi_engine_iterate(node(0)->engine);
+    const p2p_view mean = p2pi_optimality_verdict(node(0)->last_check).point;
+
+    for (size_t k = 0; k < first.dim; k++) {
+        double sum = 0;
+
+        for (size_t rank = 0; rank < nodes; rank++)
+            sum += p2p_vec_get(p2pi_engine_iterate(node(rank)->engine), k);
+        ck_assert_double_eq_tol(p2p_vec_get(mean, k), sum / (double)nodes, 1e-12);
+    }
+    return p2pi_check_digest(mean);
+}
+
+/* The last node becomes slow only after most of the rounds, so it has computed more than half of them. */
+START_TEST(the_mean_leaves_out_an_old_model)
+{
+    const bool is_slow = _i == 1;
+
+    start("shard=shuffled", "patience=auto", "rounds=100");
+    run_to(70);
+    p2pi_sim_run_pace(run, LAST, is_slow ? 200 : 1, 0);
+    finish(is_slow ? NODES - 1 : NODES);
+    ck_assert_uint_eq(digest_of_mean(is_slow ? NODES - 1 : NODES), ends[0].model);
+}
+END_TEST
+
+/* ---- stops and checkpoints */
+
+enum { PLAIN, SLOW_NODE, ABSENT_NODE, UNINFORMED_NODE, STOPS };
+
+START_TEST(a_stop_gives_one_model)
+{
+    start("shard=shuffled", _i == SLOW_NODE ? "patience=1ms" : NULL, NULL);
+    p2pi_sim_run_pace(run, LAST, _i == SLOW_NODE ? 1.5 : 1, 0);
+    run_to(30);
+    if (_i == ABSENT_NODE)
+        p2pi_sim_run_kill(run, LAST);
+    run_to(40);
+    const double asked_at = now();
+
+    if (_i == UNINFORMED_NODE) /* as if a failure had delayed the news */
+        p2pi_termination_merge_stop(&node(0)->termination, node(0)->node.round + 1);
+    else
+        p2pi_machine_stop(node(0), asked_at);
+    finish(_i == ABSENT_NODE ? NODES - 1 : NODES);
+    ck_assert_int_eq(ends[0].end, P2P_END_STOPPED);
+    ck_assert_uint_lt(ends[LAST].round, 50);
+    ck_assert_double_lt(now() - asked_at, 2); /* a timeout has 10 s */
+}
+END_TEST
+
+START_TEST(a_node_without_the_mean_has_a_partial_result)
+{
+    start("shard=shuffled", NULL, NULL);
+    run_to(40);
+    p2pi_sim_side(p2pi_sim_run_network(run), 0, 1);
+    p2pi_machine_stop(node(0), now());
+    while (ends[0].end == P2P_END_NONE)
+        ck_assert(p2pi_sim_run_step(run));
+    ck_assert_int_eq(ends[0].verdict.outcome, P2P_PARTIAL);
+    ck_assert_uint_eq(ends[0].verdict.missing_count, NODES - 1);
+}
+END_TEST
+
+START_TEST(a_stopped_run_resumes_as_if_nothing_had_happened)
+{
+    without_fault("shard=by-label", "rounds=60", NULL);
+    const uint32_t whole = ends[0].model;
+
+    saving.checkpoint = ".";
+    start("shard=by-label", "rounds=60", NULL);
+    run_to(31);
+    p2pi_machine_stop(node(0), now());
+    finish(NODES);
+    const uint32_t stopped_in = ends[0].round;
+
+    saving.resume = P2P_RESUME;
+    start("shard=by-label", "rounds=60", NULL);
+    finish(NODES);
+    ck_assert_uint_eq(ends[0].resumed, stopped_in);
+    ck_assert_uint_eq(ends[0].model, whole);
+}
+END_TEST
+
+START_TEST(a_run_saves_ten_times_by_default)
+{
+    size_t count = 0;
+
+    saving.checkpoint = ".";
+    saving.checkpoint_every = _i == 0 ? 0 : UINT32_MAX;
+    start("shard=by-label", "rounds=50", NULL);
+    while (p2pi_sim_run_step(run))
+        count += unlink("node-0.checkpoint") == 0;
+    ck_assert_uint_eq(count, _i == 0 ? 10 : 1);
+}
+END_TEST
+
+Suite *
+sgd_faults_suite(void)
+{
+    Suite *suite = suite_create("sgd-faults");
+    TCase *tc = tcase_create("sgd-faults");
+
+    tcase_set_timeout(tc, 60);
+    tcase_add_checked_fixture(tc, enter_folder, leave_folder);
+    tcase_add_checked_fixture(tc, NULL, clean_up);
+    tcase_add_test(tc, the_survivors_of_a_failure_learn_their_own_rows);
+    tcase_add_test(tc, a_late_failure_makes_the_result_partial);
+    tcase_add_test(tc, a_late_return_makes_the_result_partial);
+    tcase_add_test(tc, a_short_absence_costs_little);
+    tcase_add_loop_test(tc, a_very_slow_node_holds_no_other_back, 0, 2);
+    tcase_add_loop_test(tc, the_mean_leaves_out_an_old_model, 0, 2);
+    tcase_add_loop_test(tc, a_stop_gives_one_model, 0, STOPS);
+    tcase_add_test(tc, a_node_without_the_mean_has_a_partial_result);
+    tcase_add_test(tc, a_stopped_run_resumes_as_if_nothing_had_happened);
+    tcase_add_loop_test(tc, a_run_saves_ten_times_by_default, 0, 2);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
