@@ -1,10 +1,13 @@
 """The default SGD on real data, against tuned Adam on the pooled rows, and against one node alone.
 
-Usage: sgd.py P2POPT [--quick] [--swarm-only] [PROBLEM...]
+Usage: sgd.py P2POPT [--quick] [--swarm-only] [PROBLEM...] [faults]
 
 A fifth of the rows is the test set. Each figure is the mean of three seeds. The swarm has minibatches of 16 rows at
 each node, and no further setting. Adam gets as many samples, and the step size with the best training objective.
 The node alone has a random shard, and the gradients of one node. --swarm-only suits the tool of another release.
+
+`faults` runs fashion-net on a ring of 4 nodes for 300 rounds, with one fault in each run. Its yardstick is the run
+without a fault. It needs bench/faulty_run beside P2POPT.
 """
 
 import json
@@ -42,6 +45,16 @@ PROBLEMS = {
     "spam-net": (lambda: sample("spam"), "mlp", (8,)),
     "digits-net": (lambda: sample("digits"), "mlp", (12, 12)),
     "fashion-net": (small_fashion, "mlp", (16,)),
+}
+
+
+# The arguments of faulty_run: the rounds of the kill and of the return, the share of lost messages, and the slowdown.
+FAULTS = {
+    "no fault": (0, 0, 0, 1),
+    **{f"kill in round {k}": (k, 0, 0, 1) for k in (15, 80, 150, 250)},
+    **{f"away in rounds {k} to {k + 40}": (k, k + 40, 0, 1) for k in (15, 80, 150, 250)},
+    "1 % of the messages lost": (0, 0, 0.01, 1),
+    **{f"patience, a node {k} times slower": (0, 0, 0, k) for k in (3, 10, 40, 400)},
 }
 
 
@@ -181,11 +194,37 @@ def compare(name, problem, nodes):
         row(f"{name}, {title}: accuracy", size, accuracy, "%", pooled[1])
 
 
+def run_with_fault(problem, data, shard, seed, fault):
+    """Return the number of sites that the result lacks, and the model."""
+    keys = dict(topology="ring", data=data, problem=problem.spec, shard=shard, batch=BATCH, seed=seed)
+    keys.update(rounds=30 if LIMIT else 300, patience="auto" if fault[-1] > 1 else "never")
+    words = [f"{os.path.dirname(P2POPT)}/bench/faulty_run", 4, *fault, *[w for pair in keys.items() for w in pair]]
+    numbers = np.array(subprocess.check_output([str(word) for word in words]).split(), float)
+    return numbers[0], numbers[1:]
+
+
+def measure_faults(problem, faults):
+    with tempfile.TemporaryDirectory() as folder:
+        np.savetxt(f"{folder}/rows.csv", np.c_[problem.y, problem.A][: problem.rows], "%.9g", ",")
+        for title, shard in ("shuffled", "shuffled"), ("sorted", "by-label"):
+            accuracy = {}
+            for name in faults:
+                runs = [
+                    run_with_fault(problem, f"csv:label=1:{folder}/rows.csv", shard, s, FAULTS[name]) for s in SEEDS
+                ]
+                accuracy[name] = problem.test([model for _, model in runs])[1]
+                row(f"{name}, {title}: accuracy", "ring of 4", accuracy[name], "%", accuracy["no fault"])
+                row(f"{name}, {title}: partial", "ring of 4", sum(lacks > 0 for lacks, _ in runs), "runs")
+
+
 if __name__ == "__main__":
     P2POPT = os.path.abspath(sys.argv[1]) if len(sys.argv) > 1 else sys.exit(__doc__)
     quick = "--quick" in sys.argv
     SEEDS, LIMIT = ([1], ["--rounds=30"]) if quick else ([1, 2, 3], [])
-    for name in [word for word in sys.argv[2:] if word[0] != "-"] or (["cancer-raw"] if quick else PROBLEMS):
+    names = [word for word in sys.argv[2:] if word[0] != "-"] or [*(["cancer-raw"] if quick else PROBLEMS), "faults"]
+    if "faults" in names and "--swarm-only" not in sys.argv:
+        measure_faults(Problem(*PROBLEMS["fashion-net"]), list(FAULTS)[:2] if quick else FAULTS)
+    for name in [name for name in names if name != "faults"]:
         problem = Problem(*PROBLEMS[name])
         for nodes in 4, 16:
             compare(name, problem, nodes)
