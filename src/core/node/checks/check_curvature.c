@@ -2,8 +2,8 @@
  * The root of a check that has measured the curvature: it gets the estimate of the error, and decides about the next
  * metric (core/metric/metric.h).
  *
- * If the method has epochs, each check measures, except that a large table first waits for slow progress. Otherwise the cheap residual comes first, and the checks measure only
- * after it has met the tolerance.
+ * If the method has epochs, each check measures, except that a large table first waits for slow progress. Otherwise the
+ * cheap residual comes first, and the checks measure only after it has met the tolerance.
  */
 #include "core/base/fail.h"
 #include "core/metric/descent.h"

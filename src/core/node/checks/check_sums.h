@@ -65,7 +65,7 @@ p2pi_check_sums_prefer_curvature(const p2pi_check_sums *self)
     return self->probes != NULL && !self->waits;
 }
 
-/** Returns the number of scales that belong to sums with this evidence. Sums with a bound have none, and a check that measures ignores them. */
+/** Returns the number of scales that belong to sums with this evidence. A check that measures ignores them. */
 size_t p2pi_check_sums_scales(const p2pi_check_sums *self, const p2pi_evidence *evidence);
 /** Returns the residual that ends a run with this tolerance. NaN: auto. */
 double p2pi_check_sums_goal(const p2pi_check_sums *self, double tolerance);
