@@ -39,6 +39,7 @@ libinternal_la_SOURCES += \
 	%D%/parallel/byz_ef21.c \
 	%D%/parallel/compose.c %D%/parallel/compose.h %D%/parallel/compose_parts.c \
 	%D%/parallel/downlinks.c \
+	%D%/parallel/limited_step.c %D%/parallel/limited_step.h \
 	%D%/parallel/step_guard.c %D%/parallel/step_guard.h \
 	%D%/parallel/training_rows.c \
 	%D%/parallel/uplinks.c

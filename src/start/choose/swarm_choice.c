@@ -219,14 +219,17 @@ choose_fastest(decision *self)
     return self->status;
 }
 
-/* Each tolerant method sends one vector in a round. */
+/* Each tolerant method sends one vector in a round. Only that of a complete graph needs no step size with minibatches. */
 static p2p_status
 choose_tolerant(decision *self)
 {
     const p2pi_plan plan = { P2PI_LAW_GOSSIP, 1, "identity", 0, self->situation.graph, false };
     const long long tolerated = self->swarm->values.tolerate;
+    const bool may_train = has(self, P2PI_IF_NETWORK) && !has(self, P2PI_IF_PROGRAM) && !is_given(self, "method");
 
     self->status = p2pi_tolerant_choice(self->swarm, &self->situation);
+    if (may_train && (self->situation.facts & P2PI_RUN_COMPLETE))
+        set_number(self, "batch", P2PI_NETWORK_BATCH);
     self->best->cost = p2pi_cost_of(&self->situation, &plan);
     set_timeouts(self);
     EXPLAIN(self, ", because the swarm must tolerate %lld Byzantine node%s", tolerated, tolerated > 1 ? "s" : "");

@@ -56,11 +56,17 @@ mix(p2pi_noisy_step *self, const p2p_edge *edges, size_t count)
     }
 }
 
+double
+p2pi_noisy_step_wish(double distance, double local, uint32_t round)
+{
+    return 4 * distance / sqrt(local * (round + 11.0));
+}
+
 void
 p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_context *m, double local, const p2p_edge *edges, size_t count)
 {
     const double distance = p2p_vec_distance(p2p_view_of(m->x), p2p_view_of(self->origin)) / sqrt((double)m->x.dim);
-    const double wish = fmax(0.8 * self->r, 4 * distance / sqrt(local * (m->round + 11.0)));
+    const double wish = fmax(0.8 * self->r, p2pi_noisy_step_wish(distance, local, m->round));
 
     mix(self, edges, count);
     self->b *= 0.99;

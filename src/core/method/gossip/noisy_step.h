@@ -28,6 +28,9 @@ typedef struct {
     p2p_vec origin;
 } p2pi_noisy_step;
 
+/** Returns the length that this distance from the start asks for. */
+double p2pi_noisy_step_wish(double distance, double local, uint32_t round);
+
 p2p_status p2pi_noisy_step_start(p2pi_noisy_step *self, p2p_context *m);
 /** In the first `send` of a round. */
 void p2pi_noisy_step_begin(p2pi_noisy_step *self, p2p_context *m);

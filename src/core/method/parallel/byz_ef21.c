@@ -22,6 +22,7 @@
  * games: Malitsky, Tam, arXiv:1808.04162.
  */
 #include "core/method/parallel/compose.h"
+#include "core/method/parallel/limited_step.h"
 #include "core/method/parallel/step_guard.h"
 
 enum { RESTART = 256 }; /* rounds */
@@ -36,6 +37,7 @@ typedef struct {
     p2p_vec lag;    /* x - a. No data: there is no anchor */
     p2p_vec y;      /* scratch */
     p2pi_step_guard guard;
+    p2pi_limited_step limited;
 } byz_ef21;
 
 /* ---- a round */
@@ -108,11 +110,19 @@ move_anchor(const byz_ef21 *self, const p2p_context *m)
         p2p_vec_zero(self->lag);
 }
 
+static double
+step_size(const byz_ef21 *self, const p2p_context *m)
+{
+    if (self->limited.origin.data != NULL)
+        return p2pi_limited_step_size(&self->limited, m, p2p_view_of(self->base.out));
+    return p2pi_step_guard_size(&self->guard, m);
+}
+
 static p2p_status
 descend(void *instance, p2p_context *m)
 {
     byz_ef21 *self = instance;
-    const double step = p2pi_step_guard_size(&self->guard, m);
+    const double step = step_size(self, m);
     const p2p_vec next = self->base.out;
     const bool corrected = m->setting->robust && is_corrected(self, m);
 
@@ -169,7 +179,12 @@ estimate_start(void *instance, p2p_context *m)
 
     p2pi_auto_schedule(m, &self->base.common);
     P2P_TRY(p2pi_tame(m, &c));
-    P2P_TRY(p2p_auto_step(m, choose(self, m, &c, game), game ? 0.5 : 2));
+    const double step_times_smoothness = choose(self, m, &c, game);
+
+    if (is_automatic && self->eta < 1 && p2pi_limited_step_fits(m))
+        P2P_TRY(p2pi_limited_step_start(&self->limited, m, self->base.common.step));
+    else
+        P2P_TRY(p2p_auto_step(m, step_times_smoothness, game ? 0.5 : 2));
     if (game)
         P2P_TRY(p2p_vector(m, "before", P2P_OWN, 0, &self->before));
     if (game && is_automatic && m->setting->robust && m->setting->batch == 0)

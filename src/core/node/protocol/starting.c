@@ -91,7 +91,7 @@ limit_steepness(p2pi_machine *self, double confirmed_smoothness)
     const double step = p2pi_engine_options(self->engine)->step;
     const double factor = p2pi_steepness_factor(c.smoothness, confirmed_smoothness, step);
 
-    if (factor == 1)
+    if (factor == 1 || p2p_is_auto(step)) /* a step size that is still automatic does not follow L */
         return P2P_OK;
     p2pi_engine_weigh_gradients(self->engine, factor);
     p2pi_node_log(&self->node, factor < 0.5 ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
