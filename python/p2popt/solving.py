@@ -110,7 +110,7 @@ def byzantine_flags(byzantine: str | None, nodes: int) -> Any:
 
 
 def _choose(swarm: Swarm, objective: Any, given: Iterable[str], transport: str, is_attacked: bool) -> None:
-    """Set the method, and other keys that are not given, by the cost model of the library."""
+    """Set the method, and other keys that are not given, as the library chooses them."""
     keys = [ffi.new("char[]", key.encode()) for key in given]
     borrowed = {"given": ffi.new("char *[]", [*keys, ffi.NULL]), "transport": ffi.new("char[]", transport.encode())}
     choice = sized("p2p_choice", nodes=len(swarm), problem=_first_problem(objective), **borrowed)

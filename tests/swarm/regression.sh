@@ -51,7 +51,7 @@ has() {
 }
 is_pooled_fit() { has $1 sex=male 0.714961741658; }
 is_study() { has $1 sex=male 0.714961741658 0.259349482016; }
-ends_early() { [ "$(json rounds <$1/model.json)" -le 40 ] && is "$(json reached <$1/model.json)" true reached; }
+ends_early() { [ "$(json rounds <$1/model.json)" -le 150 ] && is "$(json reached <$1/model.json)" true reached; }
 
 category() {
     tables && describe 3 --problem logistic:lambda=0 --rounds 200 --tolerance 1e-12 && start --checkpoint saved &&

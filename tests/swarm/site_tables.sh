@@ -111,10 +111,10 @@ rare_level() {
 }
 check "one rare level ends all sites, unless its operator allows it" rare_level
 
-# has MODEL GLUCOSE INTERCEPT, to 1e-6. sites/unequal.py computes the numbers with scikit-learn.
+# has MODEL GLUCOSE INTERCEPT, to the four digits of the tolerance auto. sites/unequal.py computes the numbers with scikit-learn.
 has() {
     echo $(json coefficients <$1 | json glucose) $2 $(json intercept <$1) $3 |
-        awk '{ print; exit NF != 4 || ($1 - $2) ^ 2 > 1e-12 || ($3 - $4) ^ 2 > 1e-12 }'
+        awk '{ print; exit NF != 4 || ($1 / $2 - 1) ^ 2 > 1e-8 || ($3 / $4 - 1) ^ 2 > 1e-8 }'
 }
 glucose=1.876001862 intercept=10.970348508
 unequal() {

@@ -1,7 +1,6 @@
 #include "common/method_choice.h"
 
 #include "common/link_list.h"
-#include "common/option_names.h"
 #include "common/swarm_arguments.h"
 #include "common/terminal.h"
 
@@ -54,11 +53,6 @@ method_choice_apply(method_choice *self, p2p_swarm *swarm, size_t nodes, p2p_pro
 void
 method_choice_print(const command *cmd, const method_choice *self)
 {
-    const char *reason = self->rules.reason, *estimates = reason + strcspn(reason, "\n");
-
-    if (self->method != NULL)
-        return;
-    terminal_line(stderr, "p2popt %s: auto chooses %.*s", cmd->name, (int)(estimates - reason), reason);
-    if (*estimates != '\0')
-        fprintf(stderr, "%s\n", with_options(estimates + 1).s);
+    if (self->method == NULL)
+        terminal_line(stderr, "p2popt %s: auto chooses %s", cmd->name, self->rules.reason);
 }

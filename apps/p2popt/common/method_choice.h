@@ -14,7 +14,7 @@ enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
 #define METHOD_CHOICE_OPTIONS(links) \
     { "method", OPTION_METHOD, "METHOD", "the algorithm; auto also chooses topology and compressor, unless given [auto]" }, \
     SWARM_KEY("compressor", "COMPRESSOR", "compression of the messages; auto: chosen with the method [auto]"), \
-    SWARM_KEY("topology", "TOPOLOGY", "communication graph, or file:PATH [chosen by --method auto, else ring]"), \
+    SWARM_KEY("topology", "TOPOLOGY", "communication graph, or file:PATH [ring; --method auto: exponential from 5 nodes]"), \
     SWARM_KEY("rounds", "N|auto", "number of rounds, or their limit with --tolerance; auto: 100000 at most for an " \
                                   "exact method, else 1000 [auto]"), \
     OPTION_GROUP(GROUP_METHOD), \
@@ -27,7 +27,7 @@ enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
     CHOSEN_TIMEOUT("round-timeout"), \
     CHOSEN_TIMEOUT("round-timeout-most"), \
     OPTION_GROUP(GROUP_NETWORK), \
-    { "links", OPTION_LINKS, "RATE[,LATENCY]", "links that --method auto assumes [" links "]" }
+    { "links", OPTION_LINKS, "RATE[,LATENCY]", "links for the timeouts and local steps of --method auto [" links "]" }
 /* clang-format on */
 
 /** It starts zeroed. */
@@ -49,7 +49,7 @@ bool method_choice_take(const command *cmd, method_choice *self, p2p_swarm *swar
  */
 p2p_status method_choice_apply(method_choice *self, p2p_swarm *swarm, size_t nodes, p2p_problem *problem);
 
-/** Print the choice and its estimates on stderr, unless the user has named a method. */
+/** Print the choice on stderr, unless the user has named a method. */
 void method_choice_print(const command *cmd, const method_choice *self);
 
 #endif

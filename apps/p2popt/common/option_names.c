@@ -50,7 +50,6 @@ static const char *const settings[][2] = {
     { "`allow_missing`", "--allow-missing" },
     { "`allow_unmasked`", "--allow-unmasked" },
     { "`host`", "--host" },
-    { "`latency` and `bandwidth`", "--links" },
     { "`limits`", "--limits" },
     { "`listen`", "--listen" },
     { "`p2p_swarm_empty_seat`", "p2popt admit --remove" },

@@ -517,6 +517,13 @@ read_arguments(init_request *p, p2p_swarm *swarm, int argc, char **argv)
     check_idle_options(p, swarm);
 }
 
+/* The description gets the chosen topology by itself, when it has its nodes. */
+static bool
+is_changed(const p2p_swarm *swarm, const p2p_swarm *chosen, const char *key)
+{
+    return strcmp(key, "topology") != 0 && strcmp(p2p_swarm_get(chosen, key), p2p_swarm_get(swarm, key)) != 0;
+}
+
 /* Without a problem, a default stays unset, so that a program can tell it from a wish of the user. */
 static p2p_status
 choose_for_program(init_request *p, p2p_swarm *swarm)
@@ -528,7 +535,7 @@ choose_for_program(init_request *p, p2p_swarm *swarm)
         st = method_choice_apply(&p->choice, chosen, p->nodes, NULL);
     p->keeps_defaults = !p->choice.links_given;
     for (const p2p_option *option = p2p_swarm_options(); st == P2P_OK && option->key != NULL; option++)
-        if (strcmp(p2p_swarm_get(chosen, option->key), p2p_swarm_get(swarm, option->key)) != 0) {
+        if (is_changed(swarm, chosen, option->key)) {
             st = p2p_swarm_set(swarm, option->key, p2p_swarm_get(chosen, option->key));
             p->keeps_defaults = 0;
         }

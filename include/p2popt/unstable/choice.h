@@ -1,4 +1,4 @@
-/* The automatic choice of a method. p2popt-methods(7) describes its cost model. */
+/* The automatic choice of a method. p2popt-methods(7) describes its rules. */
 #ifndef P2POPT_CHOICE_H
 #define P2POPT_CHOICE_H
 
@@ -18,14 +18,14 @@ typedef struct {
     const char *transport;     /* a spec of the simulator gives links and faults. Default: 10 Mbit/s and 30 ms */
     int one_vector;            /* 1: a node must send one vector in each round, as for a profile of the round */
     int is_attacked;           /* 1: some nodes run an attack, which needs plain vectors */
-    char reason[640];          /* result: the chosen keys with their values, and lines of estimates */
+    char reason[640];          /* result: the chosen keys with their values, and why it is not the usual method */
 } p2p_choice;
 
 /**
  * Set the method, topology, compressor, batch, timeouts and end of the run as `--method auto` does, unless they are given.
  *
  * The choice depends on the problem, so choose once and give the description to all nodes. If the data cannot be read,
- * their size and L/mu are assumed, and the reason says so.
+ * 1000 parameters and 1000 rows are assumed.
  *
  * @return P2P_OK; P2P_EINVAL: an argument is NULL, nodes is 0, or the swarm is fixed; errors of p2p_topology_new.
  *         P2P_ENOTSUP: no method suits the problem with the given aggregator, compressor and topology.

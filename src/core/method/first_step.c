@@ -14,11 +14,17 @@ p2pi_resolved_distance(p2p_view x, p2p_view y, double roundings)
     return distance > roundings * epsilon * p2p_vec_norm2(x) ? distance : 0;
 }
 
-/* A huge gradient needs a shorter trial. The product of two step sizes must not underflow. */
+/*
+ * A huge gradient needs a shorter trial. If a huge column causes it, the curvature is its square. A longer trial would
+ * then change the gradient, and look like noise (tests/cli/cases/figures-beyond-a-float).
+ * The product of two step sizes must not underflow.
+ */
 void
 p2pi_first_step_begin(p2pi_first_step *self, p2p_view g_0)
 {
-    *self = (p2pi_first_step){ .step = shortest / fmin(fmax(1, 1e-10 * p2p_vec_norm2(g_0)), steepest) };
+    const double size = fmax(1, 1e-10 * p2p_vec_norm2(g_0));
+
+    *self = (p2pi_first_step){ .step = shortest / fmin(size * size, steepest) };
 }
 
 static bool

@@ -38,6 +38,13 @@ typedef struct {
     unsigned line;           /* of the file; 0: none */
 } p2pi_member;
 
+/** The places of the keys in the arrays of a swarm. */
+enum {
+#define P2PI_KEY(name, member, ...) P2PI_KEY_##member,
+#include "core/swarm/keys.def"
+#undef P2PI_KEY
+};
+
 struct p2p_swarm {
     p2pi_description values;
     char text[P2PI_KEYS_MAX]

@@ -21,13 +21,6 @@
 
 #define RUN(name) P2PI_RUN_##name
 
-/* The places of the keys in the arrays of a swarm. */
-enum {
-#define P2PI_KEY(name, member, ...) KEY_##member,
-#include "core/swarm/keys.def"
-#undef P2PI_KEY
-};
-
 static unsigned
 fact(unsigned bit, bool holds)
 {
@@ -39,7 +32,7 @@ facts_of_flags(unsigned flags)
 {
     return fact(RUN(GAME), flags & P2P_PROBLEM_GAME) | fact(RUN(AVERAGE), flags & P2P_PROBLEM_ZERO) |
            fact(RUN(NETWORK), flags & P2P_PROBLEM_NETWORK) | fact(RUN(NONCONVEX), flags & P2P_PROBLEM_NONCONVEX) |
-           fact(RUN(UPDATES), flags & P2P_PROBLEM_UPDATES);
+           fact(RUN(UPDATES), flags & P2P_PROBLEM_UPDATES) | fact(RUN(PROX), flags & P2P_PROBLEM_PROX);
 }
 
 static unsigned
@@ -56,46 +49,47 @@ facts_of(const p2pi_description *v, const p2p_problem *problem)
            fact(RUN(LOCAL), p2p_local_table(problem) != NULL) | facts_of_flags(problem->flags);
 }
 
-bool
-p2pi_plan_suits_momentum(const p2p_spec *compressor, size_t dim)
-{
-    p2p_compressor *opened;
-
-    if (p2p_compressor_new(&opened, compressor->s, &(p2p_shape){ dim, P2P_F64, 1 }) != P2P_OK)
-        return false;
-    const p2p_compressor_constants c = *p2p_compressor_constants_of(opened);
-    const bool is_quantiser = (c.traits & (P2P_UNBIASED | P2P_SPARSE | P2P_STATEFUL | P2P_LINEAR)) == P2P_UNBIASED;
-
-    p2p_compressor_destroy(&opened);
-    return (c.traits & P2P_LOSSLESS) || (is_quantiser && c.bits_nominal >= 4 * (double)dim);
-}
-
-/* The handshake compares the method before the dimension may be known. */
-static bool
-is_coarse(const p2p_swarm *swarm)
-{
-    enum { USUAL_DIM = 1000 };
-
-    if (swarm->values.layer.s[0] != '\0')
-        return true;
-    return swarm->given[KEY_compressor] && !p2pi_plan_suits_momentum(&swarm->values.compressor, USUAL_DIM);
-}
-
 unsigned
 p2pi_plan_facts(const p2p_swarm *swarm, const p2p_problem *problem)
 {
-    const p2pi_description *v = &swarm->values;
-    const bool is_complete = swarm->layout != NULL ? p2pi_graph_is_complete(swarm->layout->topology)
-                                                   : (v->topology.traits & P2P_SPEC_COMPLETE) != 0;
-
-    return facts_of(v, problem) | fact(RUN(COMPLETE), is_complete) |
-           fact(RUN(AUTO_ROUNDS), v->rounds == P2P_AUTO_INT) | fact(RUN(COARSE), v->batch > 0 && is_coarse(swarm));
+    return facts_of(&swarm->values, problem) | fact(RUN(AUTO_ROUNDS), swarm->values.rounds == P2P_AUTO_INT);
 }
 
 static bool
-matches(unsigned facts, unsigned with, unsigned without)
+matches(uint64_t facts, uint64_t with, uint64_t without)
 {
     return (facts & with) == with && !(facts & without);
+}
+
+/* ---- the graph */
+
+/* All are numbers of nodes, and estimates. */
+enum {
+    RING_MOST = 4,     /* a ring has the fewest edges, but a longer one mixes slowly, and lost messages divide it */
+    FEW_SEATS = 16,    /* the connections of a complete graph grow with the square of its nodes */
+    COMPLETE_MOST = 64 /* the same limit, if the method needs many neighbours */
+};
+
+/* In both graphs for seats, each seat has edges to lower ones. */
+const char *
+p2pi_plan_required_graph(const p2pi_description *v)
+{
+    if (v->seats > FEW_SEATS)
+        return "barabasi-albert:m=3";
+    return v->tolerate > 0 || v->every > 0 || v->seats > 0 ? "complete" : NULL;
+}
+
+/* A robust aggregator needs many neighbours. A root cancels the noise of a channel. */
+const char *
+p2pi_plan_default_graph(const p2pi_description *v, size_t nodes)
+{
+    const char *required = p2pi_plan_required_graph(v);
+
+    if (required != NULL)
+        return required;
+    if ((v->aggregator.traits & P2P_SPEC_ROBUST) || (v->channel.traits & P2P_SPEC_NOISY))
+        return nodes <= COMPLETE_MOST ? "complete" : "exponential";
+    return nodes <= RING_MOST ? "ring" : "exponential";
 }
 
 /* ---- the method */
@@ -113,36 +107,120 @@ static bool
 allows_momentum(unsigned facts)
 {
     if (facts & RUN(BATCH))
-        return p2pi_plan_trains(facts) && !(facts & RUN(COARSE));
+        return p2pi_plan_trains(facts);
     return !(facts & RUN(UPDATES)) && !matches(facts, RUN(SERVICE) | RUN(STEP), 0);
 }
+
+/* The demands follow the facts in the bits of a row. */
+#define DEMANDS(bits) ((uint64_t)(bits) << 32)
+#define ON(name) DEMANDS(P2PI_ON_##name)
+
+static const char for_seats[] = "the swarm has seats";
+static const char for_pace[] = "the rounds have a fixed time";
+static const char for_channel[] = "other methods would accumulate the noise of the channel";
+static const char for_bias[] = "other methods would accumulate the bias of the aggregator";
+static const char for_changes[] = "the edges change, or are directed";
+static const char for_range[] = "the compressor needs a range";
+static const char no_robust_method[] =
+    "with this problem and compressor, every method would accumulate the bias of the "
+    "robust aggregator: expected compressor identity, or aggregator mean";
+static const char no_paced_method[] =
+    "every needs a minimisation without a set or a 1-norm, the aggregator mean, and "
+    "edges that do not change: leave out every";
 
 /* The first row that matches decides. */
 static const p2pi_default_method default_methods[] = {
     { RUN(LOCAL), 0, "admm", "the problem has local variables" },
-    { RUN(SEATS) | RUN(GAME), 0, "cold-vi", "the swarm has seats" },
-    { RUN(SEATS), RUN(NO_MOMENTUM), "acold", "the swarm has seats" },
-    { RUN(SEATS), 0, "cold", "the swarm has seats" },
+
+    { RUN(SEATS) | RUN(GAME), 0, "cold-vi", for_seats },
+    { RUN(SEATS), ON(NO_MOMENTUM), "acold", for_seats },
+    { RUN(SEATS), 0, "cold", for_seats },
+
     { RUN(TOLERATE) | RUN(AVERAGE) | RUN(CHOICE), 0, "choco-gossip", NULL },
-    { RUN(TOLERATE) | RUN(COMPLETE), 0, "byz-ef21", NULL },
+    { RUN(TOLERATE) | ON(COMPLETE), 0, "byz-ef21", NULL },
     { RUN(TOLERATE), 0, "robust-choco", NULL },
-    { RUN(PACED), 0, "local-sgd", NULL },
-    { RUN(AVERAGE), 0, "choco-gossip", NULL }, /* other methods lose a part of the sum with each failure */
+
+    { RUN(PACED) | RUN(PROGRAM), 0, "local-sgd", for_pace },
+    { RUN(PACED) | RUN(PROX), 0, NULL, no_paced_method },
+    { RUN(PACED) | RUN(GAME), 0, NULL, no_paced_method },
+    { RUN(PACED) | RUN(ROBUST), 0, NULL, no_paced_method },
+    { RUN(PACED) | ON(CHANGING), 0, NULL, no_paced_method },
+    { RUN(PACED) | RUN(NETWORK), 0, "diloco", for_pace },
+    { RUN(PACED), 0, "fedcomgate:up=identity", for_pace },
+
+    { ON(PUSH), 0, "sgp", for_changes },
+
+    { ON(CHANNEL) | RUN(GAME), 0, "d-eg", for_channel },
+    { ON(CHANNEL) | ON(ROOT), RUN(AVERAGE) | RUN(PROX), "allreduce", for_channel },
+    { ON(CHANNEL), 0, "dgd", for_channel },
+
+    /* On a star, only the root has enough vectors for the aggregator. */
+    { RUN(ROBUST) | RUN(GAME) | ON(ROOT), ON(LOSSY), "seg-ra", for_bias },
+    { RUN(ROBUST) | RUN(GAME), ON(LOSSY), "d-eg", for_bias },
+    { RUN(ROBUST) | RUN(GAME), 0, NULL, no_robust_method },
+    { RUN(ROBUST) | ON(RANGE), 0, NULL, no_robust_method },
+    { RUN(ROBUST) | RUN(PROX) | ON(LOSSY), 0, NULL, no_robust_method },
+    { RUN(ROBUST) | ON(CHANGING) | ON(LOSSY), 0, NULL, no_robust_method },
+    { RUN(ROBUST) | ON(ROOT), ON(COMPLETE) | RUN(AVERAGE) | ON(LOSSY), "gd", for_bias },
+    { RUN(ROBUST) | ON(ROOT) | ON(UNBIASED), ON(COMPLETE) | RUN(AVERAGE), "dqsgd", for_bias },
+    { RUN(ROBUST) | ON(ROOT), ON(COMPLETE) | RUN(AVERAGE), "ef-sgd", for_bias },
+    { RUN(ROBUST) | RUN(PROX), 0, "dgd", for_bias },
+    { RUN(ROBUST) | ON(CHANGING), 0, "robust-gossip", for_bias },
+    { RUN(ROBUST), 0, "robust-choco", for_bias },
+
+    /* Other methods lose a part of the sum with each failure. */
+    { RUN(AVERAGE) | ON(RANGE), 0, "dyna-gossip", for_range },
+    { RUN(AVERAGE), 0, "choco-gossip", NULL },
+
+    /* No exact method for these graphs has a proximal step. */
+    { ON(CHANGING) | RUN(GAME) | RUN(PROX), 0, "d-eg", for_changes },
+    { ON(CHANGING) | RUN(GAME), 0, "gt-ogda", for_changes },
+    { ON(CHANGING) | RUN(PROX), 0, "dgd", for_changes },
+    { ON(CHANGING) | RUN(NETWORK), 0, "choco:local=20", for_changes },
+    { ON(CHANGING), 0, "cgt", for_changes },
+
+    { ON(RANGE) | RUN(GAME), 0, "dyna-cold-vi", for_range },
+    { ON(RANGE), 0, "dyna-cold", for_range },
+
     { RUN(GAME), 0, "cold-vi", NULL },
-    { RUN(PROGRAM), RUN(NO_MOMENTUM), "acold", NULL },
-    { RUN(BATCH), RUN(NO_MOMENTUM), "acold", NULL },
-    { 0, 0, "cold", NULL },
+    { ON(NO_MOMENTUM), 0, "cold", NULL },
+    { 0, 0, "acold", NULL },
 };
 
 const p2pi_default_method *
-p2pi_plan_default_method(unsigned facts)
+p2pi_plan_default_method(unsigned facts, unsigned demands)
 {
     const p2pi_default_method *row = default_methods;
 
-    facts |= fact(RUN(NO_MOMENTUM), !allows_momentum(facts));
-    while (!matches(facts, row->with, row->without))
+    demands |= fact(P2PI_ON_NO_MOMENTUM, !allows_momentum(facts));
+    while (!matches(facts | DEMANDS(demands), row->with, row->without))
         row++;
     return row;
+}
+
+p2p_status
+p2pi_plan_accept(const p2pi_default_method *method)
+{
+    return method->name != NULL ? P2P_OK : p2p_fail(P2P_ENOTSUP, "method auto: %s", method->reason);
+}
+
+/* A description without data is for a program, until a node has its problem. */
+const p2pi_default_method *
+p2pi_plan_default_of(const p2p_swarm *swarm, const p2p_problem *problem)
+{
+    const p2p_topology *graph = swarm->layout != NULL ? swarm->layout->topology : NULL;
+    const unsigned expected = fact(RUN(PROGRAM), problem == NULL && swarm->values.data.s[0] == '\0');
+
+    return p2pi_plan_default_method(p2pi_plan_facts(swarm, problem) | expected, p2pi_demands_of(swarm, graph));
+}
+
+static p2p_status
+parse_default(const p2p_swarm *swarm, const p2p_problem *problem, p2p_spec *out)
+{
+    const p2pi_default_method *method = p2pi_plan_default_of(swarm, problem);
+
+    P2P_TRY(p2pi_plan_accept(method));
+    return p2p_spec_parse("method", method->name, out);
 }
 
 static p2p_status
@@ -155,8 +233,8 @@ choose_method(const p2p_swarm *swarm, const p2p_problem *problem, p2p_spec *out)
     char spec[2 * P2P_TEXT_MAX] = "";
 
     *out = *named;
-    if (!swarm->given[KEY_method])
-        return p2p_spec_parse("method", p2pi_plan_default_method(facts)->name, out);
+    if (!swarm->given[P2PI_KEY_method])
+        return parse_default(swarm, problem, out);
     if (!(facts & RUN(GAME)) || !has_game_form)
         return P2P_OK;
     p2pi_text_append(spec, sizeof spec, "%s-vi%s", name, named->s + strlen(name));
@@ -166,7 +244,7 @@ choose_method(const p2p_swarm *swarm, const p2p_problem *problem, p2p_spec *out)
 p2p_status
 p2pi_plan_method(const p2p_swarm *swarm, const p2p_problem *problem, p2p_spec *out)
 {
-    const char *step = swarm->text[KEY_step];
+    const char *step = swarm->text[P2PI_KEY_step];
     char spec[3 * P2P_TEXT_MAX] = "";
 
     P2P_TRY(choose_method(swarm, problem, out));
@@ -238,7 +316,7 @@ p2pi_plan_tests_noise(const p2p_swarm *swarm, const p2pi_description *v, const p
 
     if (!matches(facts, RUN(PROGRAM), RUN(BATCH)) || !p2pi_plan_trains(facts | RUN(RANDOM)))
         return false;
-    if (!swarm->given[KEY_method])
+    if (!swarm->given[P2PI_KEY_method])
         return true;
     if (!read_cold_options(&v->method, &options))
         return false;
@@ -374,7 +452,8 @@ p2pi_plan_changes_variables(const p2p_swarm *swarm, const p2p_problem *problem)
     if (p2pi_aggregator_tolerance(v->aggregator.s, nodes - 1, &f) != P2P_OK ||
         p2pi_column_metric_has_too_many_sets(nodes, f))
         return false;
-    return strcmp(v->method.row->name, p2pi_plan_default_method(facts)->name) == 0 && !has_given_step(&v->method);
+    return strcmp(v->method.row->name, p2pi_plan_default_of(swarm, problem)->name) == 0 &&
+           !has_given_step(&v->method);
 }
 
 /* A method replaces the value auto when it starts, unless it measures the step size. */

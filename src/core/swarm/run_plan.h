@@ -1,5 +1,5 @@
 /*
- * The plan of a run: its method, the source of its step size, and its end. Each decision follows from the facts of the
+ * The plan of a run: its graph, its method, the source of its step size, and its end. Each decision follows from the facts of the
  * run, and needs no node. The description, the method auto and the node all ask here.
  */
 #ifndef P2PI_RUN_PLAN_H
@@ -7,6 +7,7 @@
 
 #include "core/engine/engine.h"
 #include "core/problem/problems.h"
+#include "core/swarm/demands.h"
 #include "core/swarm/description.h"
 
 /** The facts of a run. */
@@ -18,7 +19,7 @@ enum {
     P2PI_RUN_SERVICE = 1 << 3,
     P2PI_RUN_PACED = 1 << 4, /* the key every */
     P2PI_RUN_BATCH = 1 << 5,
-    P2PI_RUN_COMPLETE = 1 << 6, /* the graph */
+    P2PI_RUN_STEP = 1 << 6, /* the key step is a number */
     P2PI_RUN_AUTO_ROUNDS = 1 << 7,
 
     /* Of the problem. */
@@ -29,6 +30,7 @@ enum {
     P2PI_RUN_NETWORK = 1 << 12,
     P2PI_RUN_NONCONVEX = 1 << 13,
     P2PI_RUN_UPDATES = 1 << 14,
+    P2PI_RUN_PROX = 1 << 24, /* it has a set or a 1-norm */
 
     /* The caller adds these. */
     P2PI_RUN_CHOICE = 1 << 15,    /* the method auto asks, so the aggregator will follow the method */
@@ -41,32 +43,35 @@ enum {
     P2PI_RUN_RANDOM = 1 << 22,      /* a test or a check has found that the gradients of the program are random */
     P2PI_RUN_PERSONAL = 1 << 23,    /* the method gives each node a personalised model */
 
-    /* Further facts of the description. */
-    P2PI_RUN_STEP = 1 << 24,        /* the key step is a number */
-    P2PI_RUN_COARSE = 1 << 25,      /* with minibatches: the given compressor is too coarse for momentum */
-    P2PI_RUN_NO_MOMENTUM = 1 << 26, /* p2pi_plan_default_method derives it from the others */
-
     P2PI_RUN_NOISY = P2PI_RUN_BATCH | P2PI_RUN_NETWORK | P2PI_RUN_UPDATES | P2PI_RUN_RANDOM
 };
 
 /** Returns the facts of the description and of the problem, which may be NULL. */
 unsigned p2pi_plan_facts(const p2p_swarm *swarm, const p2p_problem *problem);
 
+/* ---- the graph */
+
+/** Returns the topology that seats, tolerate and every choose for any method, or NULL. */
+const char *p2pi_plan_required_graph(const p2pi_description *values);
+/** Returns the topology for the default method. */
+const char *p2pi_plan_default_graph(const p2pi_description *values, size_t nodes);
+
 /* ---- the method */
 
 typedef struct {
-    unsigned with, without; /* the row needs all of the first facts, and none of the second */
-    const char *name;
-    const char *reason; /* why the method auto sets only this method; NULL: it decides more */
+    uint64_t with, without; /* the row needs all of the first facts and demands, and none of the second */
+    const char *name;       /* a spec. NULL: no method serves this situation */
+    const char *reason;     /* for this method or for none, as the user reads it. It may be NULL with a method */
 } p2pi_default_method;
 
-const p2pi_default_method *p2pi_plan_default_method(unsigned facts);
+const p2pi_default_method *p2pi_plan_default_method(unsigned facts, unsigned demands);
+/** The same for a description. problem may be NULL. */
+const p2pi_default_method *p2pi_plan_default_of(const p2p_swarm *swarm, const p2p_problem *problem);
+/** P2P_ENOTSUP: the row has no method. */
+p2p_status p2pi_plan_accept(const p2pi_default_method *method);
 
-/** The default method, the named one, or its form for games, with the key step. Errors of p2p_spec_parse. */
+/** The default method, the named one, or its form for games, with the key step. P2P_ENOTSUP; errors of its spec. */
 p2p_status p2pi_plan_method(const p2p_swarm *swarm, const p2p_problem *problem, p2p_spec *out);
-
-/** Momentum has no proof with compression, so it needs an unbiased quantiser with at least 4 bits for each entry. */
-bool p2pi_plan_suits_momentum(const p2p_spec *compressor, size_t dim);
 
 /* ---- noisy gradients (p2popt-sgd(7)) */
 

@@ -129,7 +129,7 @@ p2p_family_entry(p2p_family family, size_t index)
     return (unsigned)family < P2P_FAMILY_COUNT ? families[family].at(index) : NULL;
 }
 
-/* COLD and Dyna-COLD, the usual choices of the method auto, and the usual baselines. */
+/* COLD and Dyna-COLD, the defaults, their fastest rivals, and the usual baselines. */
 const char *
 p2p_family_recommended(p2p_family family, size_t index)
 {

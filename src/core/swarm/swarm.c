@@ -29,8 +29,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { COMPLETE_SEATS_MAX = 16 };
-
 /* A spec is set as a text, and then parsed. */
 #define P2P_OPT_SPEC P2P_OPT_TEXT
 
@@ -207,19 +205,34 @@ static p2p_status
 follow(p2p_swarm *self, const char *key, const char *value)
 {
     const size_t i = (size_t)(find(key) - keys);
+    const char *text = value[0] != '\0' ? value : keys[i].value;
 
-    if (self->given[i])
+    if (self->given[i] || strcmp(self->text[i], text) == 0)
         return P2P_OK;
-    return store(self, i, value[0] != '\0' ? value : keys[i].value);
+    return store(self, i, text);
 }
 
-/* In both graphs for seats, each seat has edges to lower ones. */
-static const char *
-usual_topology(const p2pi_description *v)
+/* A named method or mixing rule keeps the ring, because not all of them accept other graphs. */
+static p2p_status
+follow_graph(p2p_swarm *self)
 {
-    if (v->seats > COMPLETE_SEATS_MAX)
-        return "barabasi-albert:m=3";
-    return v->tolerate > 0 || v->every > 0 || v->seats > 0 ? "complete" : "";
+    const char *required = p2pi_plan_required_graph(&self->values);
+
+    if (self->given[P2PI_KEY_method] || self->given[P2PI_KEY_mixing])
+        return follow(self, "topology", required != NULL ? required : "");
+    return follow(self, "topology", p2pi_plan_default_graph(&self->values, self->count));
+}
+
+/* The node reports a situation without a method, because a later key may still change it. */
+static p2p_status
+follow_method(p2p_swarm *self)
+{
+    const char *name;
+
+    if (self->given[P2PI_KEY_method])
+        return P2P_OK;
+    name = p2pi_plan_default_of(self, NULL)->name;
+    return follow(self, "method", name != NULL ? name : "");
 }
 
 /* usual: the compressor of the method. The method reports a wrong one, if the swarm has another. */
@@ -238,7 +251,7 @@ compare_compressors(p2pi_description *v, const char *usual)
     return st == P2P_ENOMEM ? st : P2P_OK;
 }
 
-/* The keys tolerate, every and seats change other defaults. The default compressor follows from the method. */
+/* The plan gives the default graph and method. The default aggregator and compressor follow from the method. */
 static p2p_status
 follow_defaults(p2p_swarm *self)
 {
@@ -246,8 +259,8 @@ follow_defaults(p2p_swarm *self)
     const bool tolerates = v->tolerate > 0;
     p2p_text usual;
 
-    P2P_TRY(follow(self, "topology", usual_topology(v)));
-    P2P_TRY(follow(self, "method", p2pi_plan_default_method(p2pi_plan_facts(self, NULL))->name));
+    P2P_TRY(follow_graph(self));
+    P2P_TRY(follow_method(self));
     P2P_TRY(follow(self, "aggregator", tolerates ? p2pi_tolerant_aggregator(v).s : ""));
     P2P_TRY(p2pi_usual_compressor(&v->method, &usual));
     P2P_TRY(follow(self, "compressor", usual.s));
@@ -431,7 +444,7 @@ p2p_swarm_add(p2p_swarm *self, const char *endpoint, const char *public_key)
     if (public_key != NULL)
         strcpy(member->public_key, public_key);
     self->count++;
-    return P2P_OK;
+    return follow_graph(self);
 }
 
 p2p_status
@@ -625,11 +638,11 @@ check_seats(const p2p_swarm *swarm)
     return P2P_OK;
 }
 
-/* Only the graph shows whether a topology with another name is complete. */
+/* Only the graph shows whether a topology is complete, is a star, or changes. */
 static p2p_status
 check_layout(p2p_swarm *self)
 {
-    p2p_status st = self->values.tolerate > 0 ? follow_defaults(self) : P2P_OK;
+    p2p_status st = follow_defaults(self);
     const char *key = "tolerate";
 
     if (self->values.seats > 0 && check_seats(self) != P2P_OK)

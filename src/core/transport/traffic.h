@@ -1,5 +1,5 @@
 /*
- * The bytes that a message causes on a network. The counters of a node, the simulator and the cost model all use these
+ * The bytes that a message causes on a network. The counters of a node, the simulator and the choice of the timeouts all use these
  * functions. Sources: ZMTP 3.0 (ZeroMQ RFC 23) and CurveZMQ (RFC 26).
  */
 #ifndef P2PI_TRAFFIC_H

@@ -1,4 +1,4 @@
-/* The situation of a swarm: the properties and numbers that decide its method. */
+/* The situation of a swarm: the properties that select its candidates, and the numbers that give the time of a round. */
 #ifndef P2PI_SITUATION_H
 #define P2PI_SITUATION_H
 
@@ -28,47 +28,35 @@ enum {
 
     /* Properties. A candidate may need them. */
     P2PI_IF_CONVEX = 1 << 14,
-    P2PI_IF_STRONG = 1 << 15,     /* the nodes know mu */
-    P2PI_IF_HESSIAN = 1 << 16,    /* the problem has small Hessians, and the compressor suits them */
-    P2PI_IF_SMOOTH = 1 << 17,     /* they do not jump, so full Newton updates do not overshoot */
-    P2PI_IF_TRAINS = 1 << 18,     /* the run has minibatches, and p2pi_plan_trains */
-    P2PI_IF_ROOT = 1 << 19,       /* the graph is complete or a star, or it is not given */
-    P2PI_IF_RELIABLE = 1 << 20,   /* no failures are announced */
-    P2PI_IF_WHOLE = 1 << 21,      /* no setting divides the vectors */
-    P2PI_IF_UNBIASED = 1 << 22,   /* the compressor is given, and is unbiased */
-    P2PI_IF_PROGRAM = 1 << 23,    /* the description has no data */
-    P2PI_IF_HARD_TABLE = 1 << 25, /* a regression that needs the summed Hessian */
-    P2PI_IF_TREE = 1 << 26,       /* a method on a spanning tree can run, so it is worth a trial */
-    P2PI_IF_DOUBLE = 1 << 27,     /* the key dtype is f64 */
-    P2PI_IF_FINITE = 1 << 28      /* the swarm is no service, so a method may end the run */
+    P2PI_IF_STRONG = 1 << 15,   /* the nodes know mu */
+    P2PI_IF_HESSIAN = 1 << 16,  /* the problem has small Hessians, and the compressor suits them */
+    P2PI_IF_SMOOTH = 1 << 17,   /* they do not jump, so full Newton updates do not overshoot */
+    P2PI_IF_TRAINS = 1 << 18,   /* the run has minibatches, and p2pi_plan_trains */
+    P2PI_IF_ROOT = 1 << 19,     /* the graph is complete or a star, or it is not given */
+    P2PI_IF_RELIABLE = 1 << 20, /* no failures are announced */
+    P2PI_IF_WHOLE = 1 << 21,    /* no setting divides the vectors */
+    P2PI_IF_UNBIASED = 1 << 22, /* the compressor is given, and is unbiased */
+    P2PI_IF_PROGRAM = 1 << 23,  /* the description has no data */
+    P2PI_IF_TREE = 1 << 26,     /* a method on a spanning tree can run, so it is worth a trial */
+    P2PI_IF_DOUBLE = 1 << 27,   /* the key dtype is f64 */
+    P2PI_IF_FINITE = 1 << 28    /* the swarm is no service, so a method may end the run */
 };
 
 enum { P2PI_COMPLETE_NODES_MAX = 64 };
-enum { P2PI_ASSUMED_CONDITION = 1000 };
 enum { P2PI_NETWORK_BATCH = 16 /* rows, unless the batch is given */ };
 
 typedef struct {
     p2p_choice choice; /* of the caller, with all members of this version */
     unsigned flags;
-    unsigned facts;          /* for core/swarm/run_plan.h */
-    double dim, samples;     /* samples: of one gradient */
-    double row_entries;      /* of x that the gradient of one sample uses */
-    double condition;        /* L / mu */
-    double scaled_condition; /* an upper estimate of L / mu with the scales of the problem */
-    double every;            /* seconds of the local steps of a round; 0: their number is fixed */
-    double entry;            /* bytes of an uncompressed entry */
+    unsigned facts;      /* for core/swarm/run_plan.h */
+    double dim, samples; /* samples: of one gradient */
+    double row_entries;  /* of x that the gradient of one sample uses */
+    double entry;        /* bytes of an uncompressed entry */
     int is_encrypted;
     bool has_own_tables;
     bool has_unrelated_operators;
-    bool is_table;              /* the problem is built in, and has rows */
-    bool has_mixed_units;       /* the scales of its features differ so much that a method needs them */
-    bool has_metric;            /* a method that takes scales gets the metric instead */
-    p2p_sim_links links;        /* bandwidth and line are INFINITY if they have no limit */
-    p2p_topology_figures graph; /* if the topology is given, or follows from the key tolerate */
-    const char *compressor;     /* NULL: it is not given */
-    struct {
-        int dim, condition, links;
-    } assumed;
+    bool knows_dim;      /* the problem could be opened */
+    p2p_sim_links links; /* bandwidth and line are INFINITY if they have no limit */
 } p2pi_situation;
 
 /** Check the inputs of a caller, and describe the situation. It borrows from the swarm. Errors of p2p_swarm_choose. */
@@ -77,7 +65,7 @@ p2p_status p2pi_situation_find(p2pi_situation *out, const p2p_swarm *swarm, cons
 /** Returns true if this key of the swarm must keep its value. */
 bool p2pi_situation_is_given(const p2pi_situation *self, const char *key);
 bool p2pi_situation_topology_is_free(const p2pi_situation *self);
-/** With P2PI_IF_TREE: returns true if the choice may take a tree without a trial. */
-bool p2pi_situation_suits_tree(const p2pi_situation *self, const p2p_topology_figures *graph);
+/** Returns the size of the graph, which includes the empty seats. */
+size_t p2pi_situation_size(const p2pi_situation *self, const p2p_swarm *swarm);
 
 #endif

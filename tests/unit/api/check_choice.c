@@ -41,11 +41,11 @@ candidates(const char *method)
     return listed;
 }
 
-START_TEST(one_vector_excludes_newton)
+START_TEST(a_profile_has_no_momentum)
 {
     choice.one_vector = _i;
     ck_ok(p2p_swarm_choose(swarm, &choice));
-    ck_assert_str_eq(p2p_swarm_get(swarm, "method"), _i ? "cold" : "newton-tracking");
+    ck_assert_str_eq(p2p_swarm_get(swarm, "method"), _i ? "cold" : "acold");
 }
 END_TEST
 
@@ -57,6 +57,41 @@ START_TEST(a_service_gets_no_method_that_ends_by_itself)
     ck_assert_ptr_null(strstr(listed, "tree-lbfgs"));
     ck_ok(p2p_swarm_choose(swarm, &choice));
     ck_assert_str_ne(p2p_swarm_get(swarm, "method"), "proximal-newton");
+}
+END_TEST
+
+/* A program that never calls p2p_swarm_choose gets the same defaults. */
+START_TEST(a_description_has_the_defaults_of_the_choice)
+{
+    static const struct {
+        size_t nodes;
+        const char *key, *value, *method, *topology;
+    } rows[] = {
+        { 4, "seed", "1", "acold", "ring" },
+        { 5, "seed", "1", "acold", "exponential" },
+        { 4, "compressor", "topk:k=2", "cold", "ring" },
+        { 4, "compressor", "binary", "dyna-cold", "ring" },
+        { 4, "topology", "one-peer", "cgt", "one-peer" },
+        { 4, "channel", "awgn", "allreduce", "complete" },
+        { 5, "aggregator", "median", "robust-choco", "complete" },
+    };
+    const char *const given[] = { rows[_i].key, NULL };
+    const p2p_topology *graph;
+    p2p_swarm *chosen;
+
+    ck_ok(p2p_swarm_set(swarm, rows[_i].key, rows[_i].value));
+    ck_ok(p2p_swarm_copy_settings(&chosen, swarm));
+    choice.nodes = rows[_i].nodes;
+    choice.given = given;
+    ck_ok(p2p_swarm_choose(chosen, &choice));
+    for (size_t i = 0; i < choice.nodes; i++)
+        ck_ok(p2p_swarm_add(swarm, NULL, NULL));
+    ck_ok(p2p_swarm_topology(swarm, &graph));
+    ck_assert_str_eq(p2p_swarm_get(swarm, "method"), rows[_i].method);
+    ck_assert_str_eq(p2p_swarm_get(chosen, "method"), rows[_i].method);
+    ck_assert_str_eq(p2p_swarm_get(swarm, "topology"), rows[_i].topology);
+    ck_assert_str_eq(p2p_swarm_get(chosen, "topology"), rows[_i].topology);
+    p2p_swarm_destroy(&chosen);
 }
 END_TEST
 
@@ -108,8 +143,9 @@ choice_suite(void)
 
     tcase_set_tags(tc, "all-parts");
     tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_loop_test(tc, one_vector_excludes_newton, 0, 2);
+    tcase_add_loop_test(tc, a_profile_has_no_momentum, 0, 2);
     tcase_add_loop_test(tc, a_service_gets_no_method_that_ends_by_itself, 0, 2);
+    tcase_add_loop_test(tc, a_description_has_the_defaults_of_the_choice, 0, 7);
     tcase_add_test(tc, candidates_suit_the_problem);
     tcase_add_test(tc, a_named_method_gets_each_suitable_topology);
     tcase_add_test(tc, tolerate_follows_the_graph_and_keeps_a_given_method);

@@ -114,7 +114,7 @@ START_TEST(a_report_has_the_prices_and_a_warm_start)
 }
 END_TEST
 
-START_TEST(the_automatic_choice_is_admm_on_the_same_graph)
+START_TEST(the_automatic_choice_is_admm)
 {
     p2p_choice choice = { .size = sizeof choice, .nodes = 8 };
     p2p_swarm *swarm;
@@ -123,7 +123,7 @@ START_TEST(the_automatic_choice_is_admm_on_the_same_graph)
     ck_ok(p2p_problem_local(&choice.problem, &table, NULL));
     ck_ok(p2p_swarm_choose(swarm, &choice));
     ck_assert_str_eq(p2p_swarm_get(swarm, "method"), "admm");
-    ck_assert_str_eq(p2p_swarm_get(swarm, "topology"), "ring");
+    ck_assert_str_eq(p2p_swarm_get(swarm, "topology"), "exponential");
     p2p_problem_destroy(&choice.problem);
     p2p_swarm_destroy(&swarm);
 }
@@ -149,7 +149,7 @@ local_suite(void)
 
     tcase_add_test(tc, a_node_gives_its_own_variables);
     tcase_add_test(tc, a_report_has_the_prices_and_a_warm_start);
-    tcase_add_test(tc, the_automatic_choice_is_admm_on_the_same_graph);
+    tcase_add_test(tc, the_automatic_choice_is_admm);
     tcase_add_test(tc, there_is_no_common_gradient);
     suite_add_tcase(suite, tc);
     return suite;

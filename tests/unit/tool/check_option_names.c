@@ -7,7 +7,6 @@ static const char *const messages[][2] = {
     { "agree to this with `allow_unmasked`; see", "agree to this with --allow-unmasked; see" },
     { "`mixing` metropolis (`mixing` file keeps them)", "--mixing metropolis (--mixing file keeps them)" },
     { "too slow for `round-timeout`", "too slow for --round-timeout" },
-    { "(assumed, see `latency` and `bandwidth`)", "(assumed, see --links)" },
     { "expected a join with the member `data`", "expected p2popt join TICKET FILE" },
     { "only `send` of a stage may call it", "only `send` of a stage may call it" },
     { "--resume, or limits", "--resume, or limits" },

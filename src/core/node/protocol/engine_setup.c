@@ -62,13 +62,22 @@ p2pi_machine_transit(const p2pi_machine *self)
 
 /* ---- the method */
 
+/* The problem can call for another default method than the description has. The default compressor follows it. */
 p2p_status
 p2pi_engine_setup_method(p2pi_machine *self)
 {
-    P2P_TRY(p2pi_plan_method(self->node.swarm, self->provider->problem, &self->values->method));
-    if (self->values->method.row != self->node.swarm->values.method.row)
-        self->values->compresses_by_itself = 0;
-    return P2P_OK;
+    const p2p_swarm *swarm = self->node.swarm;
+    const char *general = p2p_swarm_options()[P2PI_KEY_compressor].value;
+    p2p_text usual;
+
+    P2P_TRY(p2pi_plan_method(swarm, self->provider->problem, &self->values->method));
+    if (self->values->method.row == swarm->values.method.row)
+        return P2P_OK;
+    self->values->compresses_by_itself = 0;
+    if (p2pi_swarm_is_given(swarm, "compressor"))
+        return P2P_OK;
+    P2P_TRY(p2pi_usual_compressor(&self->values->method, &usual));
+    return p2p_spec_parse("compressor", usual.s[0] != '\0' ? usual.s : general, &self->values->compressor);
 }
 
 /* Refuse the keys of the description that have no effect with this method, or that it cannot follow. */

@@ -1,0 +1,52 @@
+#include "start/choose/round_time.h"
+
+#include "core/transport/traffic.h"
+#include "core/wire/short_header.h"
+
+#include <math.h>
+#include <p2popt/compressor.h>
+
+enum {
+    GRADIENT_OPERATIONS = 4, /* for each entry of a row: two products with the matrix */
+    ENTRY_OPERATIONS = 10,   /* to encode or decode an entry, and to mix it; an estimate */
+    SAMPLE_ENTRIES = 65536   /* a longer vector has the same bytes for each entry */
+};
+
+static const double operations_per_second = 1e9; /* of one core; an estimate */
+
+/* A compressor that does not know its bytes counts as identity. */
+static double
+entry_bytes(const p2pi_situation *is, const char *spec)
+{
+    const p2p_shape shape = { (size_t)fmin(is->dim, SAMPLE_ENTRIES), is->entry < 8 ? P2P_F32 : P2P_F64, 1 };
+    p2p_compressor *compressor;
+    double bits = NAN;
+
+    if (p2p_compressor_new(&compressor, spec, &shape) == P2P_OK)
+        bits = p2p_compressor_constants_of(compressor)->bits_nominal;
+    p2p_compressor_destroy(&compressor);
+    return bits > 0 ? bits / 8 / (double)shape.dim : is->entry;
+}
+
+/* The connections of a node share its line. */
+static double
+message_seconds(const p2pi_situation *is, size_t neighbours, const char *compressor)
+{
+    const size_t payload = (size_t)ceil(is->dim * entry_bytes(is, compressor));
+    const size_t header = payload <= P2PI_SHORT_PAYLOAD_MAX ? P2PI_SHORT_HEADER_USUAL : P2PI_HEADER_BYTES;
+    const double bytes = (double)p2pi_line_bytes(header + payload, is->is_encrypted);
+
+    if (neighbours == 0)
+        return 0;
+    return is->links.latency + fmax(bytes / is->links.bandwidth, (double)neighbours * bytes / is->links.line);
+}
+
+double
+p2pi_round_seconds(const p2pi_situation *is, size_t neighbours, const char *compressor, unsigned local_steps)
+{
+    const double gradient = GRADIENT_OPERATIONS * is->samples * is->row_entries / operations_per_second;
+    const double coding = ENTRY_OPERATIONS * (double)(neighbours + 1) * is->dim / operations_per_second;
+    const double computing = local_steps * (gradient + is->links.compute) + coding;
+
+    return computing * fmax(1, is->links.slow) + message_seconds(is, neighbours, compressor);
+}
