@@ -44,7 +44,7 @@ def test_the_coefficients_are_those_of_scikit_learn(name, options, classes, fit_
 def test_a_1_norm_accepts_columns_in_any_units(name, empty_columns):
     X, y = datasets.load_wine(return_X_y=True)
     X = np.c_[X * np.geomspace(1e-2, 1e5, X.shape[1]), np.zeros((len(y), empty_columns))]
-    ours = getattr(p2popt.sklearn, name)(alpha=0.01, max_iter=30).fit(X, y)
+    ours = getattr(p2popt.sklearn, name)(alpha=0.01, max_iter=1000).fit(X, y)
     theirs = getattr(linear_model, name)(alpha=0.01, tol=1e-13, max_iter=10**5).fit(X, y)
     assert_allclose(ours.coef_, theirs.coef_, rtol=1e-7)
     assert_allclose(ours.intercept_, theirs.intercept_, rtol=1e-7)

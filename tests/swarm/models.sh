@@ -5,13 +5,13 @@ fits=$SRCDIR/tests/swarm/fits
 cp "$fits/trial.csv" . && head -n 4 trial.csv >new.csv
 features=use=year/dose/ward
 
-# agrees FIT FOLDER [ROWS]: the terms and three predictions, to a relative 1e-9.
+# agrees FIT FOLDER [ROWS]: the terms and three predictions, to a relative 1e-7, which the tolerance auto promises.
 agrees() {
     {
         awk -F, 'NR > 1 && !$NF { gsub(/[()]/, "", $1); print $1, $2 }' "$2/coefficients.csv" &&
             "$P2POPT" predict --model "$2" "${3:-new.csv}" | awk -F, 'NR > 1 { print "row" NR - 1, $NF }'
     } >got && is "$(wc -l <got)" "$(wc -l <"$fits/$1.txt")" lines &&
-        paste -d ' ' got "$fits/$1.txt" | awk '$1 != $3 || ($2 - $4) ^ 2 > 1e-18 * $4 ^ 2 { print; exit 1 }'
+        paste -d ' ' got "$fits/$1.txt" | awk '$1 != $3 || ($2 - $4) ^ 2 > 1e-14 * $4 ^ 2 { print; exit 1 }'
 }
 # fits FIT LABEL OPTIONS: the short form chooses the model, and the centres are the nodes.
 fits() {

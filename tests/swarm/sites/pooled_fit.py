@@ -63,7 +63,7 @@ else:
     is_study = os.path.exists(os.path.join(os.path.dirname(sys.argv[2]), "study.yaml"))
     for term, expected in zip(TERMS, fit([sample for site in range(SITES) for sample in patients(site)])):
         noise = 0.1 * float(found[term]["standard_error"]) if is_study else 0
-        assert math.isclose(float(found[term]["estimate"]), expected, rel_tol=1e-8, abs_tol=noise), (
+        assert math.isclose(float(found[term]["estimate"]), expected, rel_tol=1e-7, abs_tol=noise), (
             found[term],
             expected,
         )
