@@ -257,8 +257,8 @@ add_graph(p2pi_situation *self, const p2p_swarm *swarm)
 static void
 add_training(p2pi_situation *self)
 {
-    if ((self->flags & P2PI_IF_NETWORK) && !p2pi_situation_is_given(self, "batch"))
-        self->facts |= P2PI_RUN_BATCH;
+    if (self->flags & P2PI_IF_NETWORK)
+        self->facts |= P2PI_RUN_NETWORK | (p2pi_situation_is_given(self, "batch") ? 0 : P2PI_RUN_BATCH);
     self->flags |= p2pi_plan_trains(self->facts) ? P2PI_IF_TRAINS : 0;
 }
 
