@@ -125,7 +125,7 @@ def test_a_missing_neighbour_raises_timeout():
 
 def test_the_key_selects_the_rank(tmp_path):
     for name in "ab":
-        command = ["init", "--nodes", "2", "--problem", "quadratic", "--output", tmp_path / name]
+        command = ["init", "--nodes", "2", "--method", "cold", "--output", tmp_path / name]
         subprocess.run([os.environ["P2POPT"], *command], check=True)
     swarm = p2popt.Swarm.read(tmp_path / "a/swarm.yaml", tmp_path / "a/node-1.cert_secret", round_timeout=3)
     assert (len(swarm), swarm.rank, swarm["round-timeout"]) == (2, 1, "3")

@@ -438,7 +438,7 @@ START_TEST(settings_that_need_common_rounds_are_refused)
                                                 "topology=complete" },
                                               { "restart", "method=cold-vi:restart=100" } };
 
-    describe(4, KEYS("patience=10ms", refused[_i][1], refused[_i][2]));
+    describe(4, KEYS("patience=10ms", "method=cold", refused[_i][1], refused[_i][2]));
     ck_fails(p2pi_sim_run_new(&run, &config, &even, quadratic_of, NULL), P2P_ENOTSUP, refused[_i][0]);
     ck_assert_msg(strstr(p2p_last_error(), "patience") != NULL, "%s", p2p_last_error());
 }

@@ -460,7 +460,7 @@ END_TEST
 START_TEST(a_partition_is_logged)
 {
     const int left[8] = { 1, 1, 1, 0, 0, 0, 0, 1 }, right[8] = { 0, 0, 0, 0, 1, 1, 0, 0 };
-    p2p_swarm *s = swarm_of(8, KEYS("topology=ring", "rounds=600"));
+    p2p_swarm *s = swarm_of(8, KEYS("rounds=600"));
     p2pi_sim_run *run = start(s, &usual);
 
     run_until(run, 0, 20);

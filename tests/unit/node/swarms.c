@@ -21,6 +21,8 @@ swarm_of(size_t n, const char *const *keys)
         snprintf(key, sizeof key, "%.*s", (int)(equals - *keys), *keys);
         ck_ok(p2p_swarm_set(s, key, equals + 1));
     }
+    if (strcmp(p2p_swarm_get(s, "topology"), "ring") == 0) /* the tests of failures expect it at any size */
+        ck_ok(p2p_swarm_set(s, "topology", "ring"));
     for (size_t i = 0; i < n; i++)
         ck_ok(p2p_swarm_add(s, NULL, NULL));
     return s;
