@@ -4,7 +4,8 @@ Usage: worst_attack.py [--quick | --graphs | --random COUNT [FIRST_SEED]], in th
 
 Without an option, it prints f - f* of the honest sites after 1000 rounds for the samples, shuffled and sorted by label. "one length" is
 the same run with the key part, which leaves cgc only its plain length. --graphs compares sparse graphs.
---random draws scaled tables, raw tables, programs, programs with bounds, and shared games. It counts the runs that an
+--random draws scaled tables, raw tables, programs, programs with bounds, shared games, and networks with minibatches.
+In half of the tables, one site has columns that are up to 30 times wider. It counts the runs that an
 attacker ends, and the results that are worse than none: the best constant prediction, or the start of a game.
 It needs scipy, and the Python package for the programs.
 The tables go to standard error, and the rows for run-bench.sh to standard output.
@@ -24,6 +25,8 @@ from pathlib import Path
 import numpy as np
 
 TOOL = os.environ.get("P2POPT", "./p2popt")
+KINDS = 6  # of random problems
+NETWORK_ATTACKS = ["drift:strength=100", "drift", "shift", "sign-flip:scale=5", "alie", "label-flip", "ipm:eps=10"]
 SAMPLES = [
     ("heart", "logistic:lambda=0.01", "2"),
     ("breast-cancer", "logistic:lambda=0.01", "2"),
@@ -56,10 +59,10 @@ def samples(rows, limit):
 
 
 def draw_sites(random, seed):
-    """Return f, the number of sites, and the attackers. A quarter of the problems have none."""
+    """Return f, the number of sites, and the attackers. A quarter of the problems of each kind have none."""
     f = 2 if random.random() < 0.3 else 1
     sites = int(random.integers(3 * f + 1, 10))
-    return f, sites, sorted(random.permutation(sites)[: f if seed % 4 else 0].tolist())
+    return f, sites, sorted(random.permutation(sites)[: f if seed // KINDS % 4 else 0].tolist())
 
 
 def attack_options(name, attackers):
@@ -71,20 +74,23 @@ def outcome_of(status, result):
 
 
 class Table:
-    """4 to 9 sites with 10 to 3000 rows. The 3 to 8 columns have few common factors, and any units."""
+    """4 to 9 sites with 10 to 1000 rows. The 3 to 8 columns have few common factors, and any units."""
 
-    def __init__(self, seed):
+    def __init__(self, seed, needs_classes=False):
         random = np.random.default_rng(seed)
         self.f, sites, self.attackers = draw_sites(random, seed)
         columns = random.integers(3, 9)
-        self.is_logistic, self.difference = random.random() < 0.5, random.choice([0, 0.2, 0.5])
-        self.sizes = sizes = np.exp(random.uniform(np.log(10), np.log(3000), sites)).astype(int)
+        self.is_logistic, self.difference = random.random() < 0.5 or needs_classes, random.choice([0, 0.2, 0.5])
+        self.sizes = sizes = np.exp(random.uniform(np.log(10), np.log(1000), sites)).astype(int)
         self.site = np.repeat(np.arange(sites), sizes)
         factors = random.integers(1, columns)
         mixing = random.normal(size=(factors, columns)) / np.sqrt(factors)
         z = random.normal(size=(len(self.site), factors))
         z += self.difference * random.normal(size=(sites, factors))[self.site]
         x = z @ mixing + 10 ** random.uniform(-2, -0.3) * random.normal(size=(len(z), columns))
+        self.width = 30 ** random.random() if random.random() < 0.5 else 1
+        self.wide_site = random.integers(sites)
+        x[self.site == self.wide_site, : random.integers(1, 3)] *= self.width
         score = x @ random.normal(size=columns)
         score = (score - score.mean()) / score.std() * random.uniform(0.7, 2)
         score += self.difference * random.normal(size=sites)[self.site]
@@ -96,7 +102,8 @@ class Table:
         self.a = np.c_[self.x, np.ones(len(z))]
 
     def __str__(self):
-        return f"{'logistic' if self.is_logistic else 'linear'}, rows {self.sizes}, difference {self.difference}"
+        kind = "logistic" if self.is_logistic else "linear"
+        return f"{kind}, rows {self.sizes}, difference {self.difference}, width {self.width:.2g} at {self.wide_site}"
 
     def write(self, path):
         names = ",".join(f"x{k}" for k in range(self.x.shape[1])) + ",site,y"
@@ -125,13 +132,15 @@ class Table:
             x = lsq_linear(root[:, None] * a / unit, root * target, (-np.inf, upper * unit), "bvls").x / unit
         return x
 
+    def loss(self, u):
+        return self.row_weights() @ (np.logaddexp(0, u) - self.y * u if self.is_logistic else (u - self.y) ** 2)
+
+    def error_of_loss(self, loss, best):
+        least, constant = self.loss(self.a @ best), self.loss(self.fit(self.a[:, -1:]))
+        return (loss - least) / (constant - least)
+
     def error(self, x, best):
-        w = self.row_weights()
-        found, least, constant = (
-            w @ (np.logaddexp(0, u) - self.y * u if self.is_logistic else (u - self.y) ** 2)
-            for u in (self.a @ x, self.a @ best, self.fit(self.a[:, -1:]))
-        )
-        return (found - least) / (constant - least)
+        return self.error_of_loss(self.loss(self.a @ x), best)
 
 
 def run_table(seed, folder, scale):
@@ -145,6 +154,25 @@ def run_table(seed, folder, scale):
     model = json.loads((folder / "out/model.json").read_text())
     x = [*model["coefficients"].values(), model["intercept"]]
     return table, outcome_of(status, result), result["rounds"], table.error(x, table.fit(table.a))
+
+
+def run_network(seed, folder):
+    """The error 0 is the best logistic regression, so a network can have a negative one."""
+    table = Table(seed, needs_classes=True)
+    table.write(folder / "t.csv")
+    options = [
+        "--data",
+        f"csv:label=y,scale=standard:{folder}/t.csv",
+        "--shard",
+        "column:site",
+        "--tolerate",
+        table.f,
+    ]
+    options += ["--problem", "mlp:hidden=8,lambda=0", "--batch", 8, "--rounds", 300]
+    status, result = run(*options, *attack_options(NETWORK_ATTACKS[seed % len(NETWORK_ATTACKS)], table.attackers))
+    outcome = outcome_of(status, result)
+    error = np.inf if outcome == "ended" else table.error_of_loss(result["value"], table.fit(table.a))
+    return table, outcome, result["rounds"], error
 
 
 def run_program(seed, has_bounds):
@@ -217,10 +245,11 @@ def random_problems(folder, count, first=0):
         ("program", lambda seed: run_program(seed, False)),
         ("bounds", lambda seed: run_program(seed, True)),
         ("game", lambda seed: run_game(seed, folder)),
+        ("network", lambda seed: run_network(seed, folder)),
     ]
     groups = collections.defaultdict(list)
     for seed in range(first, first + count):
-        kind, solve = kinds[seed % len(kinds)]
+        kind, solve = kinds[seed % KINDS]
         problem, outcome, rounds, error = solve(seed)
         outcome = "worse than none" if outcome == "success" and error > 1 else outcome
         groups[kind, "attack" if problem.attackers else "no attack"].append((outcome, error))
@@ -233,6 +262,7 @@ def random_problems(folder, count, first=0):
         errors = [error for outcome, error in runs if outcome in ("success", "worse than none")] or [np.nan]
         print(
             f"{kind}, {attack}: {dict(collections.Counter(outcome for outcome, _ in runs))};",
+            f"error above 1 with any status: {sum(1 < error < np.inf for _, error in runs)};",
             f"errors with status 0: median {np.median(errors):.2g}, largest {max(errors):.2g}",
             file=sys.stderr,
         )
