@@ -79,10 +79,11 @@ def test_a_slow_run_gets_a_matrix_and_resumes_with_it():
     p2popt.simulate(2).run(lambda swarm, rank: work(swarm, rank, saved[rank][600]))
 
 
-def test_a_quartic_with_129_entries_is_solved():
-    best = np.arange(1.0, 130)
+@pytest.mark.parametrize("dim", [129, 200])
+def test_a_quartic_above_128_entries_is_solved(dim):
+    best = np.arange(1.0, dim + 1)
     gradients = [lambda x, own=best % 2 == i: 8 * own * (x - best) ** 3 for i in range(2)]
-    assert_allclose(p2popt.minimize(None, np.full(129, 2), jac=gradients, rounds=800).x, best, atol=0.5)
+    assert_allclose(p2popt.minimize(None, np.full(dim, 2), jac=gradients, rounds=2000).x, best, atol=0.2)
 
 
 def test_floats_give_no_success_far_from_the_solution():

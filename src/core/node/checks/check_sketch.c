@@ -90,13 +90,19 @@ p2pi_check_allows_sketch(const p2pi_optimality *self, const p2pi_check_message *
     return m->order.rank <= rank_most(self) && m->sketch_bytes <= p2pi_sketch_bytes_most(self->node->dim);
 }
 
+/*
+ * An epoch in which f has risen drops its sketch. Otherwise a quartic, whose curvature changes fast, fails in the next
+ * epoch again. Test: test_a_quartic_above_128_entries_is_solved.
+ */
 void
 p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_metric *next)
 {
     const size_t len = self->is_sketching ? p2pi_sketch_sums_conclude(self->sketches, self->s->evidence.weight) : 0;
 
+    const uint32_t kept = self->s->retreats == 0 ? self->metric.head->sketch_bytes : 0;
+
     if (len > 0)
         self->s->units.level[self->s->order.is_plain] = self->sketches->sum.head->level;
-    next->head->sketch_bytes = len > 0 ? (uint32_t)len : self->metric.head->sketch_bytes;
+    next->head->sketch_bytes = len > 0 ? (uint32_t)len : kept;
     memcpy(next->sketch, len > 0 ? self->sketches->bytes : self->metric.sketch, next->head->sketch_bytes);
 }
