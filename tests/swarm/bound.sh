@@ -54,7 +54,8 @@ check "the range of dyna-cold does not grow if 1 - decay is below the precision 
 echo "# $(wc -l <reached) of $count runs have reached their tolerance"
 check "at least a quarter of the runs reach their tolerance" test "$(wc -l <reached)" -ge $((count / 4))
 
-# The check is part of a checkpoint, so the interruptions fall into its waves.
+# The check is part of a checkpoint, so the interruptions fall into its waves. Only a run without a metric, as
+# with a given step size, can go on without checks.
 resumes() {
     set -- --nodes 6 --method cold --problem quadratic:dim=129 --transport sim --quiet --tolerance 1e-9
     "$P2POPT" run "$@" --rounds 2000 --output whole --force || return 1
@@ -63,7 +64,8 @@ resumes() {
     done
     cmp whole/solution.npy pieces/solution.npy &&
         "$P2POPT" run "$@" --tolerance 1e-13 --rounds 2000 --checkpoint saved --resume &&
-        "$P2POPT" run "$@" --tolerance 0 --rounds 2000 --checkpoint saved --resume
+        "$P2POPT" run "$@" --step 0.1 --rounds 2000 --checkpoint given &&
+        "$P2POPT" run "$@" --step 0.1 --tolerance 0 --rounds 2000 --checkpoint given --resume
 }
 check "a resumed run returns the same point, and can have another tolerance" resumes
 
