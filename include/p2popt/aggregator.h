@@ -61,7 +61,7 @@ P2P_API size_t p2p_aggregator_refused(const p2p_aggregator *self, const size_t *
 /** How a rule has used a vector. All members are from 0 to 1. NaN: the rule does not report its shares. */
 typedef struct {
     double weight;   /* the share that the plain mean would give to the vector */
-    double share;    /* its coefficient in the result, as a mean over the coordinates. All shares add up to 1 */
+    double share;    /* its mean coefficient in the result; with cgc, the length of its contribution. The sum is 1 */
     double clipped;  /* 1 if the rule has shortened it */
     double rejected; /* fraction of its coordinates that the rule has left out. 1 for a refused vector */
 } p2p_share;

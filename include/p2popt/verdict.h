@@ -52,6 +52,10 @@ typedef struct {
     uint32_t missing[16];   /* their ranks in ascending order, as far as they fit. The last p2p_report has all */
     /** With seats: the members that the result includes. Rank r has bit r % 8 of byte r / 8. Without seats: all 0. */
     uint8_t members[P2P_SEATS_MAX / 8];
+    int still_moves;        /* 1: an inexact run has done all its rounds, and x is still on its way */
+    int has_ray;            /* 1: x moves along a ray, so the game seems to have no solution */
+    uint32_t growing_count; /* entries of x that grow along this ray, as far as they fit */
+    uint32_t growing[8];    /* their indices, with the largest weight first */
 } p2p_verdict;
 
 /** Returns "unchecked", "approximate", "converged", "stationary", "not converged" or "partial". */
