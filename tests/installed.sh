@@ -31,7 +31,7 @@ shows() { # PAGE TEXT...
     MANWIDTH=400 man -M "$man3/.." "$1" | col -bx >page && shift && said page "$@"
 }
 needs man "man p2p_node_new has the prototype, the comment and the errors" shows p2p_node_new \
-    'p2p_node_new(p2p_node **out, const p2p_node_config *config);' 'It calls no callback.' 'P2P_EIO (data, address in use)'
+    'p2p_node_new(p2p_node **out, const p2p_node_config *config);' 'calls no callback' 'P2P_EIO (data, address in use)'
 needs man "the page of a struct explains its members" shows p2p_node_config 'uint32_t report_every' 'rounds between reports'
 needs man "the page of a header has its constants" shows p2popt-problem.h 'P2P_LAYER_DECAY = 1'
 omits_uncommented() {

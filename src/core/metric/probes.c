@@ -371,9 +371,9 @@ begin_sketch_or_end(p2pi_probes *self)
 
     for (size_t k = 0; k < self->dim; k++) {
         const double reach = fmin(length * self->t[k], longest > 0 ? longest : INFINITY);
-        const double room = half_width(self, k);
+        const double width = half_width(self, k);
 
-        self->sketch->reach[k] = room > short_share(self) * reach ? fmin(reach, room) : 0;
+        self->sketch->reach[k] = width > short_share(self) * reach ? fmin(reach, width) : 0;
         set_base(self, k, self->sketch->reach[k]);
     }
     begin_at_base(self, SKETCH);

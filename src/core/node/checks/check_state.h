@@ -249,7 +249,7 @@ p2p_status p2pi_check_begin_sketch(p2pi_optimality *self);
 void p2pi_check_announce_sketch(p2pi_optimality *self, p2pi_check_message *m);
 /** Returns false if these fields of a received message are invalid. */
 bool p2pi_check_allows_sketch(const p2pi_optimality *self, const p2pi_check_message *m);
-/** At the root: give the next metric the new sketch, or else the last one. It must have room for it. */
+/** At the root: give the next metric the new sketch, or else the last one. Its memory must suffice. */
 void p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_metric *next);
 
 /* ---- check_metric.c */
