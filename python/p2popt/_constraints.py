@@ -52,6 +52,14 @@ class Constraints:
     def multipliers(self, z: np.ndarray) -> np.ndarray:
         return np.bincount(self.rows, z[self.dim :], len(self.matrix))
 
+    def explain_ray(self, growing: tuple[int, ...]) -> str:
+        """A ray in v adds up rows to a contradiction. A ray in x is a direction without an end."""
+        if growing[0] < self.dim:
+            entries = [k for k in growing if k < self.dim]
+            return f"not converged: the problem seems unbounded; the entries {entries} of x grow without limit"
+        rows = list(dict.fromkeys(int(self.rows[k - self.dim]) for k in growing if k >= self.dim))
+        return f"not converged: the constraints seem infeasible; the rows {rows} have the largest weights in the conflict"
+
 
 class Lagrangian(Objective):
     """The function and the operator of one node, at a point z."""

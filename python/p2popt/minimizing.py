@@ -183,8 +183,13 @@ def _solve(
     z0 = np.r_[start, np.zeros(linear.rows.size)]
     saddle = _run_nodes(swarm, settings, objectives, z0, watch, game=True, **linear.bounds(**limits))
     is_feasible = saddle.verdict.outcome == "converged"  # only a check shows this
+    message = linear.explain_ray(saddle.verdict.growing) if saddle.verdict.growing else saddle.message
     return dataclasses.replace(
-        saddle, x=saddle.x[: start.size], success=is_feasible, multipliers=linear.multipliers(saddle.x)
+        saddle,
+        x=saddle.x[: start.size],
+        success=is_feasible,
+        message=message,
+        multipliers=linear.multipliers(saddle.x),
     )
 
 

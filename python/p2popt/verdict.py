@@ -26,6 +26,7 @@ class Verdict:
     included: int  #: number of sites that the result includes
     missing: tuple[int, ...]  #: ranks of the other sites
     members: tuple[int, ...]  #: with seats, the ranks that the result includes
+    growing: tuple[int, ...]  #: if a game seems to have no solution: up to 8 entries that grow, the fastest first
     _text: str = dataclasses.field(repr=False)
 
     def __str__(self) -> str:
@@ -40,7 +41,8 @@ def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
     sites = v.sites - v.missing_count, tuple(missing) if v.missing_count else ()
     members = tuple(seat for seat in range(lib.P2P_SEATS_MAX) if lib.p2p_verdict_has_member(ffi.addressof(v), seat))
     figures = v.figure, v.tolerance, v.duality_gap
-    return Verdict(*words, *figures, layer, bool(v.no_better), *sites, members, text(line.s))
+    growing = tuple(v.growing[0 : v.growing_count])
+    return Verdict(*words, *figures, layer, bool(v.no_better), *sites, members, growing, text(line.s))
 
 
 def warn_unless_converged(verdict: Verdict, rounds: int, stacklevel: int) -> None:

@@ -1,5 +1,7 @@
 """minimize with linear constraints."""
 
+import warnings
+
 import numpy as np
 import pytest
 from numpy.testing import assert_allclose
@@ -35,10 +37,59 @@ def test_a_node_of_a_swarm_meets_either_limit_of_a_row():
         assert_allclose([result.x, result.multipliers], [[1, -2, 0, 0], [-2, 4, 0, 0]], atol=1e-4)
 
 
+def test_players_share_a_constraint():
+    """Without row 0, they choose 4 and 2. Both pay one price for it, and the mean of their operators has half of it."""
+    players = [lambda x: np.array([2 * x[0] + x[1] - 10, 0]), lambda x: np.array([0, 3 * x[1] - x[0] / 2 - 4])]
+    shared = Linear([[1, 1], [1, 0]], -np.inf, [3.5, 9])
+    result = p2popt.solve_vi(players, [0, 0], bounds=[(0, None)], constraints=shared)
+    assert result.success and result.fun is None
+    assert_allclose([result.x, 2 * result.multipliers], [[26 / 9, 11 / 18], [65 / 18, 0]], atol=1e-4)
+
+
 def test_an_infeasible_problem_is_no_success():
     apart = Linear([[1, 1], [1, 1]], [1.01, -np.inf], [np.inf, 1])
     with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
         assert not p2popt.minimize(SQUARES, [0, 0], jac=True, constraints=apart, options={"maxiter": 2000}).success
+
+
+def test_an_infeasible_dispatch_ends_early_and_names_its_rows():
+    """Three generators have 300 MW, and must deliver 400. Row 0 has no part in the conflict."""
+    costs = [lambda x, i=i: np.eye(3)[i] * (10 * i + 10 + 0.1 * x[i]) for i in range(3)]
+    rows = Linear([[1, -1, 0], [1, 1, 1], [0, 0, 1]], [-50, 400, -np.inf], [50, 400, 100])
+    with pytest.warns(p2popt.ToleranceWarning, match="seems to have no solution"):
+        result = p2popt.minimize(
+            None, np.zeros(3), jac=costs, bounds=[(0, 100), (0, 100), (0, None)], constraints=rows, rounds=5000
+        )
+    assert not result.success and result.nit < 4000 and "infeasible" in result.message
+    assert "rows [1, 2] " in result.message or "rows [2, 1] " in result.message
+
+
+def test_an_unbounded_program_ends_early_and_names_its_entries():
+    costs = [lambda x: np.array([-1, 0, x[2] - 1])] * 2
+    with pytest.warns(p2popt.ToleranceWarning, match="seems to have no solution"):
+        result = p2popt.minimize(
+            None, np.zeros(3), jac=costs, constraints=Linear([1, -2, 0], -np.inf, 1), rounds=5000
+        )
+    assert result.nit < 4000 and "unbounded" in result.message and sorted(result.verdict.growing) == [0, 1]
+
+
+@pytest.mark.parametrize(
+    "gradient, rows, keywords",
+    [
+        (lambda x: 1e-12 * x - 1, Linear([1, -1], 0, 0), {}),
+        (lambda x: -np.ones(2), Linear([[1, -1], [1, 0]], [0, -np.inf], [0, 1e12]), {}),
+        (lambda x: -np.ones(2), Linear([1, -1], 0, 0), {"bounds": [(0, 1e12), (0, None)]}),
+        (lambda x: np.full(2, 1e12), Linear([1, 1], 1, np.inf), {"bounds": [(0, 1)]}),
+        (lambda x: x - 1e20, Linear([1, -1], 0, 0), {}),
+        (lambda x: x, Linear([[1, 0], [1, 0]], [0.3, 0.1 + 0.2], [0.3, 1]), {"tol": 1e-30}),
+    ],
+    ids=["weak curvature", "far row", "far bound", "large price", "hidden slope", "rounded limits"],
+)
+def test_a_problem_with_a_solution_shows_no_ray(gradient, rows, keywords):
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", p2popt.ToleranceWarning)
+        result = p2popt.minimize(None, [0, 0], jac=[gradient], constraints=rows, rounds=2000, **keywords)
+    assert "seem" not in result.message
 
 
 def test_a_smaller_tolerance_shows_a_small_conflict_of_large_entries():

@@ -214,12 +214,21 @@ def test_a_gradient_that_a_bound_holds_does_not_loosen_a_minimisation(dim):
     assert verdict(np.maximum(target, 0) * (1 - 1e-6)) not in ("converged", "stationary")
 
 
-def test_an_infeasible_linear_program_names_its_entry(caplog):
+def test_an_infeasible_linear_program_names_its_entry():
     """No x >= 0 has x_0 + x_1 <= -1, so the price x_2 grows without limit."""
     operator = affine([np.array([[0, 0, 1], [0, 0, 1], [-1, -1, 0]])] * NODES, [np.array([1, 1, -1])] * NODES)
     node = {"smoothness": 0, "game": True, "lower": 0}
-    with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
-        run(operator, np.zeros(3), node, method="cold-vi", rounds=3000, tolerance="auto")
+    with pytest.warns(p2popt.ToleranceWarning, match="seems to have no solution; x grows without limit in entry 2,"):
+        _, node, _ = run(operator, np.zeros(3), node, method="cold-vi", rounds=3000, tolerance="auto")
+    assert node.verdict.growing == (2,) and node.round < 2500
+
+
+def test_a_game_that_stalls_without_a_ray_names_its_entry(caplog):
+    """The price x_2 of the last test grows for the whole run, but its bound excludes a ray."""
+    operator = affine([np.array([[0, 0, 1], [0, 0, 1], [-1, -1, 0]])] * NODES, [np.array([1, 1, -1])] * NODES)
+    node = {"smoothness": 0, "game": True, "lower": 0, "upper": 1e300}
+    with pytest.warns(p2popt.ToleranceWarning, match="the run has stalled"):
+        run(operator, np.zeros(3), node, method="cold-vi", rounds=600, tolerance="auto")
     assert "entry 2 of x, counted from 0, is not solved" in caplog.text
 
 

@@ -73,7 +73,7 @@ explain_slowness(const local_run *run, const run_outcome *o, const double *x)
                       .inaccurate = run->missed || far };
 
     slow.parts = p2p_objective_problems(run->objective, &slow.count);
-    if (run->request.byzantine == NULL && !run_drifts(o))
+    if (run->request.byzantine == NULL && !run_drifts(o) && !o->last.verdict.has_ray)
         slow_run_explain(&slow, run->request.json ? stderr : stdout);
 }
 

@@ -6,6 +6,7 @@ libinternal_la_SOURCES += \
 	%D%/fixed_metric.c %D%/fixed_metric.h \
 	%D%/game_epoch.c %D%/game_epoch.h \
 	%D%/game_probes.c %D%/game_probes.h \
+	%D%/game_ray.c %D%/game_ray.h \
 	%D%/hessian_sketch.c %D%/hessian_sketch.h \
 	%D%/message_fields.c %D%/message_fields.h \
 	%D%/metric.c %D%/metric.h \

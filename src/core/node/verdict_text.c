@@ -106,6 +106,52 @@ missing_evidence(p2p_measure measure)
     return "the residual is small, but no check has confirmed that the error is small";
 }
 
+static void
+append_ray(p2p_text *text, const p2p_verdict *self)
+{
+    const size_t named = sizeof self->growing / sizeof *self->growing;
+
+    APPEND(*text, ": the game seems to have no solution");
+    if (self->growing_count > 0)
+        APPEND(*text, "; x grows without limit in %s", self->growing_count == 1 ? "entry" : "entries");
+    for (size_t k = 0; k < self->growing_count && k < named; k++)
+        APPEND(*text, "%s %u", k > 0 ? "," : "", self->growing[k]);
+    if (self->growing_count > 0)
+        APPEND(*text, ", counted from 0");
+}
+
+static void
+append_figures(p2p_text *text, const p2p_verdict *self)
+{
+    if (self->outcome == P2P_STATIONARY)
+        APPEND(*text, ": the gradient has vanished, but the error of the solution is unknown");
+    else if (lacks_confirmation(self))
+        APPEND(*text, ": %s", missing_evidence(self->measure));
+    else if (self->measure == P2P_MEASURE_BOUND)
+        APPEND(*text, ": f - f* is at most %.3g", self->figure);
+    else if (self->measure == P2P_MEASURE_RESIDUAL || self->measure == P2P_MEASURE_GRADIENT)
+        APPEND(*text, ": relative residual %.3g (no bound on the error)", self->figure);
+    else if (self->measure == P2P_MEASURE_NEWTON)
+        APPEND(*text, ": estimated relative error %.3g", self->figure);
+    else if (self->outcome == P2P_NOT_CONVERGED && self->is_too_short)
+        APPEND(*text, ": a robust run needs 50 rounds to show that its model has settled");
+    else if (self->outcome == P2P_NOT_CONVERGED && self->figure > 0)
+        APPEND(*text,
+               ": the model still drifts, by %.3g gradient steps in 25 rounds; it converges slowly, or an attacker "
+               "moves it",
+               self->figure);
+    else if (self->outcome == P2P_NOT_CONVERGED && !self->no_better)
+        APPEND(*text, ": no check has given a figure");
+    if (self->outcome == P2P_NOT_CONVERGED && self->layer[0] != '\0' && !lacks_confirmation(self))
+        APPEND(*text, ", largest in layer \"%.*s\"", (int)sizeof self->layer, self->layer);
+    if (self->outcome == P2P_NOT_CONVERGED && self->tolerance > 0)
+        APPEND(*text, ", tolerance %.3g", self->tolerance);
+    if (self->measure != P2P_MEASURE_NONE && !isnan(self->duality_gap))
+        APPEND(*text, ", duality gap %.3g", self->duality_gap);
+    if (self->outcome == P2P_NOT_CONVERGED && self->has_stalled)
+        append_stall(text, self);
+}
+
 p2p_text
 p2p_verdict_text(const p2p_verdict *self)
 {
@@ -114,33 +160,10 @@ p2p_verdict_text(const p2p_verdict *self)
     if (self == NULL)
         return text;
     APPEND(text, "%s", p2p_outcome_name(self->outcome));
-    if (self->outcome == P2P_STATIONARY)
-        APPEND(text, ": the gradient has vanished, but the error of the solution is unknown");
-    else if (lacks_confirmation(self))
-        APPEND(text, ": %s", missing_evidence(self->measure));
-    else if (self->measure == P2P_MEASURE_BOUND)
-        APPEND(text, ": f - f* is at most %.3g", self->figure);
-    else if (self->measure == P2P_MEASURE_RESIDUAL || self->measure == P2P_MEASURE_GRADIENT)
-        APPEND(text, ": relative residual %.3g (no bound on the error)", self->figure);
-    else if (self->measure == P2P_MEASURE_NEWTON)
-        APPEND(text, ": estimated relative error %.3g", self->figure);
-    else if (self->outcome == P2P_NOT_CONVERGED && self->is_too_short)
-        APPEND(text, ": a robust run needs 50 rounds to show that its model has settled");
-    else if (self->outcome == P2P_NOT_CONVERGED && self->figure > 0)
-        APPEND(text,
-               ": the model still drifts, by %.3g gradient steps in 25 rounds; it converges slowly, or an attacker "
-               "moves it",
-               self->figure);
-    else if (self->outcome == P2P_NOT_CONVERGED && !self->no_better)
-        APPEND(text, ": no check has given a figure");
-    if (self->outcome == P2P_NOT_CONVERGED && self->layer[0] != '\0' && !lacks_confirmation(self))
-        APPEND(text, ", largest in layer \"%.*s\"", (int)sizeof self->layer, self->layer);
-    if (self->outcome == P2P_NOT_CONVERGED && self->tolerance > 0)
-        APPEND(text, ", tolerance %.3g", self->tolerance);
-    if (self->measure != P2P_MEASURE_NONE && !isnan(self->duality_gap))
-        APPEND(text, ", duality gap %.3g", self->duality_gap);
-    if (self->outcome == P2P_NOT_CONVERGED && self->has_stalled)
-        append_stall(&text, self);
+    if (self->has_ray)
+        append_ray(&text, self);
+    else
+        append_figures(&text, self);
     if (self->no_better)
         APPEND(text, "; the result is no better than %s",
                self->no_better == P2P_LIKE_CONSTANT ? "a constant prediction" : "the start");

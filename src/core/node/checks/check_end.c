@@ -239,11 +239,25 @@ p2pi_optimality_verdict(const p2pi_optimality *self)
         v.nodes = self->s->result.nodes;
     v.missing = self->missing;
     v.end = P2P_END_ROUNDS;
+    v.has_ray = (self->s->result.flags & P2PI_HAS_RAY) != 0;
     if (meets_tolerance(self, &self->s->result)) {
         v.end = P2P_END_TOLERANCE;
         v.value = self->s->result.value;
     }
     return v;
+}
+
+/* A node that has just restarted may lack the metric. */
+void
+p2pi_optimality_describe_ray(const p2pi_optimality *self, p2p_verdict *out)
+{
+    const uint32_t most = sizeof out->growing / sizeof *out->growing;
+
+    if (self == NULL || !p2pi_optimality_verdict(self).has_ray)
+        return;
+    out->has_ray = 1;
+    if (self->game != NULL && self->metric.head->epoch != 0)
+        out->growing_count = p2pi_game_ray_entries(self->problem, &self->metric, out->growing, most);
 }
 
 const p2pi_scores *

@@ -43,8 +43,8 @@ enum {
     P2PI_NAMES_POINT = 64 /* all but END: the checks send differences (check_differences.c) */
 };
 
-/** Flags of a result: the bound meets the tolerance auto, or else the checks give up. */
-enum { P2PI_IS_PRECISE = 1, P2PI_IS_LAST = 2 };
+/** Flags of a result: the bound meets the tolerance auto, or else the checks give up, perhaps because of a ray. */
+enum { P2PI_IS_PRECISE = 1, P2PI_IS_LAST = 2, P2PI_HAS_RAY = 4 };
 
 /** The name of a check. A time is 2^32 round + hop. */
 typedef struct {

@@ -23,6 +23,7 @@
 
 #include "core/base/assertion.h"
 #include "core/metric/game_epoch.h"
+#include "core/metric/game_ray.h"
 #include "core/metric/newton_step.h"
 #include "core/node/checks/check_kind.h"
 #include "core/node/checks/check_schedule.h"
@@ -65,6 +66,7 @@ typedef struct {
     p2pi_findings found;       /* the last ones that include this node */
     p2pi_evidence evidence;
     p2pi_check_history history;
+    p2pi_game_ray ray;       /* at the root of a game */
     p2pi_sketch_order order; /* of this check */
     p2pi_sketch_units units; /* at the root */
 } p2pi_check_progress;

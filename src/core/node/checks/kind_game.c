@@ -104,6 +104,8 @@ conclude_epoch(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
     if (!can_restart(self))
         return P2P_OK;
     p2p_vec_scale(self->sum, 1 / self->s->evidence.weight);
+    p2pi_game_ray_follow(&self->s->ray, self->problem, &self->metric, p2p_view_of(self->point),
+                         p2p_view_of(self->sum));
     P2P_TRY(p2pi_game_epoch_renew(self->game, p2p_view_of(self->point), p2p_view_of(self->sum), self->work));
     p2pi_check_publish_metric(self, &self->metric);
     p2p_vec_copy(self->sum, p2p_view_of(self->point));
@@ -111,6 +113,17 @@ conclude_epoch(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
     j->has_next_point = self->s->measures || !(self->flags & P2PI_CHECKS_NO_VERDICT);
     j->delay = delay(self, bits);
     return j->has_next_point && !self->s->measures ? adjust_point_of_verdict(self) : P2P_OK;
+}
+
+/* A check without enough nodes has no findings. The operator may have changed for a resumed run, and may yet for a service. */
+static void
+end_on_ray(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_check_result *result)
+{
+    const bool has_missed = result->findings.measure != P2P_MEASURE_NONE && !p2pi_meets_goal(a);
+    const bool may_change = self->repeats || self->node->values->is_service;
+
+    if (has_missed && !may_change && self->s->ray.is_shown)
+        result->flags |= P2PI_IS_LAST | P2PI_HAS_RAY;
 }
 
 static p2p_status
@@ -127,6 +140,7 @@ conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
     p2p_vec_scale(self->sum, 1 / self->s->evidence.weight);
     P2P_TRY(p2pi_set_has_limits(self->problem) ? p2pi_assess_backward(self, &a) : p2pi_assess_gradient(self, &a));
     p2pi_check_judge(self, &a, bits, j);
+    end_on_ray(self, &a, &j->result);
     return P2P_OK;
 }
 

@@ -130,10 +130,13 @@ typedef struct {
     p2pi_findings found;
     const uint8_t *missing; /* with the first two ends: a bit for each site that the check lacks; else NULL */
     uint64_t check;         /* differs for each check; 0: the last one has given no figure */
+    bool has_ray;           /* with P2P_END_ROUNDS: the game seems to have no solution (core/metric/game_ray.h) */
 } p2pi_verdict;
 
 /** self may be NULL. */
 p2pi_verdict p2pi_optimality_verdict(const p2pi_optimality *self);
+/** If a ray has ended the run, set the members of `out` that describe it. self may be NULL. */
+void p2pi_optimality_describe_ray(const p2pi_optimality *self, p2p_verdict *out);
 /** The verdict of the last check of a service, as if it had ended the run. Its `check` is 0 if the node lacks its point. */
 p2pi_verdict p2pi_optimality_interim(const p2pi_optimality *self);
 

@@ -260,9 +260,10 @@ still_drifts(const p2pi_machine *self)
 static void
 log_unsolved_entry(const p2pi_machine *self)
 {
-    const uint64_t unsolved = p2pi_optimality_verdict(self->optimality).found.unsolved;
+    const p2pi_verdict checked = p2pi_optimality_verdict(self->optimality);
+    const uint64_t unsolved = checked.found.unsolved;
 
-    if (unsolved > 0)
+    if (unsolved > 0 && !checked.has_ray)
         p2pi_node_log(&self->node, p2pi_tree_is_root(&self->node) ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
                       "entry %zu of x, counted from 0, is not solved: the problem may have no solution, or its "
                       "entries need similar sizes",
@@ -400,6 +401,7 @@ p2pi_machine_verdict(const p2pi_machine *self)
         v.is_too_short = !p2pi_plateau_movement(self->plateau, &v.figure);
     if (v.measure == P2P_MEASURE_NONE)
         return v;
+    p2pi_optimality_describe_ray(self->optimality, &v);
     v.figure = found.figure;
     v.has_stalled = (int)found.has_stalled;
     v.duality_gap = found.duality_gap;
