@@ -1,4 +1,4 @@
-"""Linear constraints in `minimize`. They give the saddle problem of f(x) + v'(A x - b), whose variables are z = (x, v)."""
+"""Linear constraints in `minimize` and `solve_vi`. They give a game in z = (x, v), with the operator (F(x) + A'v, b - A x)."""
 
 import zlib
 from typing import Any
@@ -13,7 +13,8 @@ def _table(constraint: Any, dim: int) -> np.ndarray:
     """Return the columns lb, ub and A."""
     if not all(hasattr(constraint, name) for name in ("A", "lb", "ub")):
         raise InvalidArgument(
-            f"constraints has a {type(constraint).__name__}: expected a scipy.optimize.LinearConstraint"
+            f"constraints has a {type(constraint).__name__}: expected a scipy.optimize.LinearConstraint. "
+            "For nonlinear constraints of single nodes, use solve_local"
         )
     if np.any(getattr(constraint, "keep_feasible", False)):
         raise InvalidArgument("keep_feasible is a choice of scipy that p2popt lacks: only bounds hold at all points")

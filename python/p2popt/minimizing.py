@@ -10,7 +10,7 @@ from ._constraints import Constraints, Lagrangian
 from ._library import lib, reals
 from ._objective import Objective
 from ._travel import Travel
-from .errors import InvalidArgument
+from .errors import InvalidArgument, Refused
 from .node import Node
 from .simulation import simulate
 from .swarm import Swarm
@@ -18,6 +18,7 @@ from .verdict import Verdict
 
 Functions = Callable[..., Any] | Sequence[Callable[..., Any]]
 
+_NAME_OF_CONSTRAINTS = "with constraints"  # in the name of a swarm, before their digest
 _SCIPY_KEYWORDS = {
     "hess": "the nodes measure the curvature themselves",
     "hessp": "the nodes measure the curvature themselves",
@@ -173,15 +174,20 @@ def _solve(
     if not constraints:
         objectives = [Objective(*pair, args, **limits) for pair in functions]
         return _run_nodes(swarm, settings, objectives, start, callback, game=game, set=set, layers=layers, **limits)
-    if game or set is not None or layers is not None:
-        raise InvalidArgument("constraints do not work with solve_vi, set or layers: expected minimize with bounds")
+    if set is not None or layers is not None:
+        raise InvalidArgument("constraints do not work with set or layers: expected bounds")
     linear = Constraints(constraints, start.size)
     if swarm is not None:  # the handshake compares the names
-        settings["name"] = f"{settings.get('name', swarm['name'])} with constraints {linear.digest:08x}"
+        settings["name"] = f"{settings.get('name', swarm['name'])} {_NAME_OF_CONSTRAINTS} {linear.digest:08x}"
     objectives = [Lagrangian(linear, *pair, args, **limits) for pair in functions]
     watch = callback and (lambda z: callback(z[: start.size]))
     z0 = np.r_[start, np.zeros(linear.rows.size)]
-    saddle = _run_nodes(swarm, settings, objectives, z0, watch, game=True, **linear.bounds(**limits))
+    try:
+        saddle = _run_nodes(swarm, settings, objectives, z0, watch, game=True, **linear.bounds(**limits))
+    except Refused as error:
+        if _NAME_OF_CONSTRAINTS not in str(error):
+            raise
+        raise Refused(f"{error}. All nodes need the same constraints. For private ones, use solve_local") from None
     is_feasible = saddle.verdict.outcome == "converged"  # only a check shows this
     message = linear.explain_ray(saddle.verdict.growing) if saddle.verdict.growing else saddle.message
     return dataclasses.replace(
@@ -235,7 +241,7 @@ def minimize(
 def solve_vi(operator: Functions, x0: ArrayLike, args: Any = (), **keywords: Any) -> Solution:
     """Solve a variational inequality, such as a Nash game or a saddle problem; see p2popt-own-game(7).
 
-    operator(x, *args) returns F_i(x). The mean of these operators must be monotone. All else is as in `minimize`,
-    but there are no `constraints`.
+    operator(x, *args) returns F_i(x). The mean of these operators must be monotone. All else is as in `minimize`.
+    With `constraints`, the players share the rows A, and the solution has mean F_i(x) + A' multipliers = 0 within the bounds.
     """
     return _solve(None, operator, x0, args, True, **keywords)

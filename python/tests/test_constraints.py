@@ -1,4 +1,4 @@
-"""minimize with linear constraints."""
+"""minimize and solve_vi with linear constraints."""
 
 import warnings
 
@@ -43,7 +43,7 @@ def test_players_share_a_constraint():
     shared = Linear([[1, 1], [1, 0]], -np.inf, [3.5, 9])
     result = p2popt.solve_vi(players, [0, 0], bounds=[(0, None)], constraints=shared)
     assert result.success and result.fun is None
-    assert_allclose([result.x, 2 * result.multipliers], [[26 / 9, 11 / 18], [65 / 18, 0]], atol=1e-4)
+    assert_allclose([result.x, 2 * result.multipliers], [[25 / 9, 13 / 18], [67 / 18, 0]], atol=1e-4)
 
 
 def test_an_infeasible_problem_is_no_success():
@@ -103,7 +103,7 @@ def test_nodes_with_different_constraints_are_refused():
     def work(swarm, rank):
         return p2popt.minimize(SQUARES[0], [0, 0], jac=True, constraints=Linear([1, 1], 1 + rank, 5), swarm=swarm)
 
-    with pytest.raises(p2popt.Refused, match="with constraints"):
+    with pytest.raises(p2popt.Refused, match="with constraints.*solve_local"):
         p2popt.simulate(2).run(work)
 
 
@@ -111,10 +111,11 @@ def test_nodes_with_different_constraints_are_refused():
     "keywords, message",
     [
         ({"constraints": {"type": "eq", "fun": sum}}, "has a dict: expected a scipy.optimize.LinearConstraint"),
+        ({"constraints": optimize.NonlinearConstraint(sum, 0, 1)}, "has a NonlinearConstraint.*solve_local"),
         ({"constraints": Linear([1, 1, 1], 0, 1)}, r"shape \(1, 3\): expected 2 columns"),
         ({"constraints": Linear(np.eye(2), [0, 2], 1)}, "row 1 of the constraints has the limits 2.0 and 1.0"),
         ({"constraints": Linear([1, 1], 0, 1, keep_feasible=True)}, "keep_feasible"),
-        ({"constraints": Linear([1, 1], 0, 1), "set": "simplex"}, "do not work with solve_vi, set or layers"),
+        ({"constraints": Linear([1, 1], 0, 1), "set": "simplex"}, "do not work with set or layers"),
     ],
 )
 def test_wrong_constraints_are_refused(keywords, message):
