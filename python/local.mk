@@ -11,7 +11,6 @@ python_modules = \
 	%D%/p2popt/_meeting.py \
 	%D%/p2popt/_member.py \
 	%D%/p2popt/_objective.py \
-	%D%/p2popt/_travel.py \
 	%D%/p2popt/_own_aggregator.py \
 	%D%/p2popt/_own_compressor.py \
 	%D%/p2popt/_own_method.py \

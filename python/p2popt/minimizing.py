@@ -9,7 +9,6 @@ from numpy.typing import ArrayLike
 from ._constraints import Constraints, Lagrangian
 from ._library import lib, reals
 from ._objective import Objective
-from ._travel import Travel
 from .errors import InvalidArgument, Refused
 from .node import Node
 from .simulation import simulate
@@ -100,10 +99,9 @@ def _wants_to_stop(callback: Callable[[np.ndarray], Any], x: np.ndarray) -> bool
 
 def _run_node(swarm: Swarm, objective: Objective, x0: np.ndarray, callback: Any, **problem: Any) -> Solution:
     """A limit of the rounds does not switch off the checks, because the caller asks for a verdict."""
-    x, g, reported, travel = x0.copy(), np.zeros_like(x0), 0, Travel()
+    x, g, reported = x0.copy(), np.zeros_like(x0), 0
     with Node(swarm.with_defaults(tolerance="auto"), x, g, **problem) as node:
         while node.next():
-            travel.note(node.round, x)
             if callback is not None and node._read(iterate := np.empty_like(x)) and node.round > reported:
                 reported = node.round
                 if _wants_to_stop(callback, iterate):
@@ -115,13 +113,10 @@ def _run_node(swarm: Swarm, objective: Objective, x0: np.ndarray, callback: Any,
         value = lib.p2p_node_mean_value(node._node) if objective.has_value else None
     if callback is not None and node.round > reported:
         _wants_to_stop(callback, x.copy())
-    is_complete = node.verdict.outcome == "approximate" and node.end == "rounds"
-    message = str(node.verdict)
-    if is_complete and travel.goes_on():
-        is_complete = False
-        message += ", but x still moves away from the start: give more rounds, or a smaller step if you gave one"
-    success = is_complete or node.verdict.outcome in ("converged", "stationary")
-    return Solution(x, value, success, message, node.round, objective.nfev, objective.njev, node.verdict)
+    verdict = node.verdict
+    has_settled = verdict.outcome == "approximate" and node.end == "rounds" and not verdict.still_moves
+    success = has_settled or verdict.outcome in ("converged", "stationary")
+    return Solution(x, value, success, str(verdict), node.round, objective.nfev, objective.njev, verdict)
 
 
 def _run_nodes(

@@ -27,6 +27,7 @@ class Verdict:
     missing: tuple[int, ...]  #: ranks of the other sites
     members: tuple[int, ...]  #: with seats, the ranks that the result includes
     growing: tuple[int, ...]  #: if a game seems to have no solution: up to 8 entries that grow, the fastest first
+    still_moves: bool  #: an inexact run has done all its rounds, and x is still on its way
     _text: str = dataclasses.field(repr=False)
 
     def __str__(self) -> str:
@@ -42,7 +43,9 @@ def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
     members = tuple(seat for seat in range(lib.P2P_SEATS_MAX) if lib.p2p_verdict_has_member(ffi.addressof(v), seat))
     figures = v.figure, v.tolerance, v.duality_gap
     growing = tuple(v.growing[0 : v.growing_count])
-    return Verdict(*words, *figures, layer, bool(v.no_better), *sites, members, growing, text(line.s))
+    return Verdict(
+        *words, *figures, layer, bool(v.no_better), *sites, members, growing, bool(v.still_moves), text(line.s)
+    )
 
 
 def warn_unless_converged(verdict: Verdict, rounds: int, stacklevel: int) -> None:

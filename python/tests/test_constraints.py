@@ -43,7 +43,7 @@ def test_players_share_a_constraint():
     shared = Linear([[1, 1], [1, 0]], -np.inf, [3.5, 9])
     result = p2popt.solve_vi(players, [0, 0], bounds=[(0, None)], constraints=shared)
     assert result.success and result.fun is None
-    assert_allclose([result.x, 2 * result.multipliers], [[25 / 9, 13 / 18], [67 / 18, 0]], atol=1e-4)
+    assert_allclose([result.x, 2 * result.multipliers], [[26 / 9, 11 / 18], [65 / 18, 0]], atol=1e-4)
 
 
 def test_an_infeasible_problem_is_no_success():

@@ -35,6 +35,30 @@ def test_a_start_at_the_solution_has_success():
     assert p2popt.minimize(None, [2], jac=[noisy(1), noisy(3)], rounds=100).success
 
 
+def noisy_market(**settings):
+    """The Cournot market of p2popt-own-game(7). Returns the result and its relative error."""
+    cost, beta, noise = [10, 8, 6, 4, 2], [1.2, 1.1, 1, 0.9, 0.8], np.random.default_rng(0)
+
+    def margin(i, x):
+        revenue = (5000 / x.sum()) ** (1 / 1.1) * (1 - x[i] / (1.1 * x.sum()))
+        return np.eye(5)[i] * (cost[i] + 0.1 * noise.normal() + (x[i] / 5) ** (1 / beta[i]) - revenue)
+
+    firms = [lambda x, i=i: margin(i, x) for i in range(5)]
+    result = p2popt.solve_vi(firms, [10] * 5, bounds=[(1e-3, None)], **settings)
+    return result, np.abs(result.x / [36.93, 41.82, 43.71, 42.66, 39.18] - 1).max()
+
+
+def test_a_noisy_game_that_slows_down_on_its_way_has_no_success():
+    with pytest.warns(p2popt.ToleranceWarning, match="not converged: x still moves steadily; give more rounds"):
+        result, error = noisy_market(step=0.01)
+    assert not result.success and error > 0.3
+
+
+def test_a_game_at_its_noise_floor_has_success():
+    result, error = noisy_market(step=0.5)
+    assert result.success and result.verdict.outcome == "approximate" and error < 0.02
+
+
 def loop(swarm, rank, rounds=np.inf, **keywords):
     x, g, gradient = np.zeros(2), np.zeros(2), noisy(rank)
     with p2popt.Node(swarm, x, g, **keywords) as node:

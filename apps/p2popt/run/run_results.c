@@ -56,7 +56,7 @@ run_drifts(const run_outcome *o)
 {
     const p2p_verdict *v = &o->last.verdict;
 
-    return v->measure == P2P_MEASURE_NONE && (v->is_too_short || v->figure > 0);
+    return v->measure == P2P_MEASURE_NONE && (v->is_too_short || v->figure > 0 || v->still_moves);
 }
 
 int

@@ -44,6 +44,7 @@ libinternal_la_SOURCES += \
 	%D%/checks/check_sketch.c \
 	%D%/checks/check_state.c %D%/checks/check_state.h \
 	%D%/checks/check_sums.c %D%/checks/check_sums.h \
+	%D%/checks/drift.c %D%/checks/drift.h \
 	%D%/checks/evidence.h \
 	%D%/checks/evidence_backward.c \
 	%D%/checks/evidence_bound.c \

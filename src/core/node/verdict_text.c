@@ -162,6 +162,8 @@ p2p_verdict_text(const p2p_verdict *self)
     APPEND(text, "%s", p2p_outcome_name(self->outcome));
     if (self->has_ray)
         append_ray(&text, self);
+    else if (self->still_moves)
+        APPEND(text, ": x still moves steadily; give more rounds, or another step size if you gave one");
     else
         append_figures(&text, self);
     if (self->no_better)

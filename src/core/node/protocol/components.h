@@ -46,6 +46,7 @@
 #include "core/node/byzantine/plateau.h"
 #include "core/node/byzantine/shortage.h"
 #include "core/node/byzantine/stalls.h"
+#include "core/node/checks/drift.h"
 #include "core/node/checks/optimality.h"
 #include "core/node/common/inbox.h"
 #include "core/node/common/quorum.h"
@@ -159,6 +160,7 @@ struct p2pi_machine {
     p2pi_optimality *optimality; /* NULL: the run has no checks */
     p2pi_optimality *last_check; /* NULL: each node keeps its own model */
     p2pi_plateau *plateau;       /* NULL unless a robust run ends on a plateau */
+    p2pi_drift *drift;           /* NULL unless the run may end on its way without a check */
     p2pi_variables *variables;   /* NULL until a robust run looks for them */
     p2pi_common_state *common_state;
     p2pi_model_sync *model_sync; /* NULL unless every node is a root with a robust aggregator */

@@ -79,6 +79,26 @@ make_last_check(p2pi_machine *self)
     return P2P_OK;
 }
 
+static bool
+is_noisy_game(const p2pi_machine *self)
+{
+    return (self->plan.facts & P2PI_RUN_GAME) && (self->plan.facts & P2PI_RUN_NOISY);
+}
+
+/* The gradients of a program may turn out to be random later. A built-in minimisation has its loss instead. */
+static p2p_status
+make_drift(p2pi_machine *self)
+{
+    const unsigned never_rests = P2PI_RUN_NETWORK | P2PI_RUN_UPDATES | P2PI_RUN_SERVICE;
+    const unsigned facts = self->plan.facts;
+    const bool is_watched = (facts & P2PI_RUN_PROGRAM) || is_noisy_game(self);
+
+    if (self->drift != NULL || !is_watched || (facts & (never_rests | P2PI_RUN_AVERAGE | P2PI_RUN_LOCAL)))
+        return P2P_OK;
+    self->drift = p2pi_drift_new(self->node.arena, p2pi_engine_iterate(self->engine).dim);
+    return self->drift != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+}
+
 p2p_status
 p2pi_verdict_prepare(p2pi_machine *self)
 {
@@ -86,6 +106,7 @@ p2pi_verdict_prepare(p2pi_machine *self)
         return P2P_OK;
     plan_end(self, facts_of_node(self));
     P2P_TRY(p2pi_plan_step(&self->plan, &self->values->method, p2pi_engine_options(self->engine)));
+    P2P_TRY(make_drift(self));
     if (self->plan.has_last_check)
         P2P_TRY(make_last_check(self));
     if (self->plan.has_checks || self->plan.restarts_game)
@@ -237,6 +258,9 @@ p2pi_verdict_round(p2pi_machine *self)
 {
     uint32_t rounds;
 
+    if (self->drift != NULL && !self->plan.is_exact)
+        p2pi_drift_note(self->drift, p2pi_engine_iterate(self->engine), self->node.round,
+                        (uint32_t)self->node.values->rounds);
     if (self->plateau == NULL)
         return;
     p2pi_plateau_note_gradient(self->plateau, p2pi_engine_gradient_length(self->engine),
@@ -255,6 +279,24 @@ still_drifts(const p2pi_machine *self)
 {
     return self->plateau != NULL && self->end.reason == P2P_END_ROUNDS && !self->verdict.is_decided &&
            !p2pi_plateau_is_reached(self->plateau);
+}
+
+/* A check or a plateau is better evidence. */
+static bool
+still_moves(const p2pi_machine *self)
+{
+    const bool has_other_test = self->plan.is_exact || self->plan.wants_checks || self->plateau != NULL;
+
+    if (self->drift == NULL || has_other_test || self->end.reason != P2P_END_ROUNDS)
+        return false;
+    return is_noisy_game(self) ? p2pi_drift_exceeds_noise(self->drift) : p2pi_drift_travels(self->drift);
+}
+
+/* Given rounds without a tolerance ask for no verdict. */
+static bool
+game_ends_on_its_way(const p2pi_machine *self)
+{
+    return is_noisy_game(self) && isnan(self->node.values->tolerance) && still_moves(self);
 }
 
 static void
@@ -332,7 +374,7 @@ outcome_of(const p2pi_machine *self)
         return p2p_outcome_at_tolerance((p2p_measure)p2pi_verdict_of(self).found.measure);
     if (self->plan.end == P2PI_ENDS_NEVER && self->plan.has_checks) /* its verdicts belong to its checks */
         return P2P_UNCHECKED;
-    if (is_left_behind(self) || still_drifts(self) || has_not_learnt(self))
+    if (is_left_behind(self) || still_drifts(self) || has_not_learnt(self) || game_ends_on_its_way(self))
         return P2P_NOT_CONVERGED;
     if ((self->end.reason != P2P_END_NONE && self->node.values->tolerance > 0) ||
         (self->end.reason == P2P_END_ROUNDS && self->plan.has_checks))
@@ -390,7 +432,8 @@ p2pi_machine_verdict(const p2pi_machine *self)
                       .duality_gap = NAN,
                       .limit = (uint32_t)self->node.values->rounds,
                       .no_better = self->verdict.no_better,
-                      .sites = (uint32_t)p2pi_seats_members(self->node.swarm) };
+                      .sites = (uint32_t)p2pi_seats_members(self->node.swarm),
+                      .still_moves = still_moves(self) };
 
     list_members(self, p2pi_verdict_of(self).missing, &v);
     for (size_t k = 0; k < self->missing.count; k++)
