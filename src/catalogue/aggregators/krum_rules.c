@@ -5,10 +5,10 @@
  *
  * Cost: O(m^2 d) for the distances; Bulyan another O(m^3 log m).
  */
-#include "core/aggregate/ordering.h"
 #include "core/aggregate/paired_columns.h"
 #include "core/aggregate/shares.h"
 #include "core/aggregate/sorted_columns.h"
+#include "core/base/numeric/ordering.h"
 
 /*
  * Krum's score of row i among the rows listed in left: the sum of its squared distances to the nearest others, count

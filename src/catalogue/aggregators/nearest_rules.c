@@ -6,8 +6,8 @@
  */
 #include "core/aggregate/attacker_weight.h"
 #include "core/aggregate/columns.h"
-#include "core/aggregate/ordering.h"
 #include "core/aggregate/shares.h"
+#include "core/base/numeric/ordering.h"
 
 #include <math.h>
 

@@ -10,9 +10,9 @@
  */
 #include "core/aggregate/attacker_weight.h"
 #include "core/aggregate/columns.h"
-#include "core/aggregate/ordering.h"
 #include "core/aggregate/shares.h"
 #include "core/aggregate/weight_limit.h"
+#include "core/base/numeric/ordering.h"
 #include "core/base/numeric/vector_entry.h"
 
 #include <float.h>

@@ -7,7 +7,6 @@ libinternal_la_SOURCES += \
 	%D%/attacker_weight.h \
 	%D%/mean_rule.c \
 	%D%/mixing_rules.c \
-	%D%/ordering.c %D%/ordering.h \
 	%D%/rule.h \
 	%D%/shares.c %D%/shares.h \
 	%D%/trimmed_rules.c \

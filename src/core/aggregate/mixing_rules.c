@@ -5,8 +5,8 @@
  *
  * Cost: nearest-neighbour mixing O(m^2 d), bucketing O(m d).
  */
-#include "core/aggregate/ordering.h"
 #include "core/aggregate/paired_columns.h"
+#include "core/base/numeric/ordering.h"
 
 #include <p2popt/random.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "core/aggregate/shares.h"
 
 #include "core/aggregate/columns.h"
-#include "core/aggregate/ordering.h"
+#include "core/base/numeric/ordering.h"
 
 #include <math.h>
 #include <p2popt/unstable/node_details.h>

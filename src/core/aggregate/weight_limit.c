@@ -1,6 +1,6 @@
 #include "core/aggregate/weight_limit.h"
 
-#include "core/aggregate/ordering.h"
+#include "core/base/numeric/ordering.h"
 
 #include <math.h>
 #include <string.h>

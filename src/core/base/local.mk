@@ -31,6 +31,7 @@ libinternal_la_SOURCES += \
 	%D%/numeric/both_types.inc %D%/numeric/double_vectors.h \
 	%D%/numeric/eigenvectors.c %D%/numeric/eigenvectors.h \
 	%D%/numeric/flush.c %D%/numeric/flush.h \
+	%D%/numeric/ordering.c %D%/numeric/ordering.h \
 	%D%/numeric/prefetch.h \
 	%D%/numeric/subvector.h %D%/numeric/sum.h \
 	%D%/json/json_values.h \

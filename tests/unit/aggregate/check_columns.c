@@ -2,8 +2,8 @@
 #include "runner.h"
 
 #include "cloud.h"
-#include "core/aggregate/ordering.h"
 #include "core/aggregate/paired_columns.h"
+#include "core/base/numeric/ordering.h"
 
 #include <math.h>
 #include <stdlib.h>
