@@ -210,7 +210,7 @@ check_PROGRAMS += linear_model
 linear_model_SOURCES = %D%/own/linear_model.c
 linear_model_LDADD = $(internal_ldadd)
 %D%/own/scaled_problems.log: linear_model$(EXEEXT)
-EXTRA_DIST += %D%/own/random_problems.py %D%/own/random_trees.py %D%/own/scaled_problems.py
+EXTRA_DIST += %D%/own/random_problems.py %D%/own/random_trees.py %D%/own/scaled_problems.py %D%/own/shifted_problems.py
 
 # Problems with local variables over failing links. python-extras.sh compares the results with scipy.
 check_PROGRAMS += quadratic_swarm

@@ -40,6 +40,11 @@ def test_an_offset_of_all_payoffs_costs_no_rounds():
     assert raised.round < 1.3 * plain.round
 
 
+def test_a_restart_keeps_the_progress_of_the_easiest_game():
+    game = games.affine(games.deal(np.eye(4), 4), games.deal(-np.arange(1.0, 5), 4), (4,))
+    assert assert_solved(game).round <= 2 * assert_solved(game, method="cold-vi:restart=0").round
+
+
 def test_a_chain_of_stages_does_not_overflow():
     """Each of 12 stages passes on at most 90 %. The first one gets 100, and the last one is maximised."""
     unit, halves = np.eye(12), np.repeat(np.eye(2), 6, axis=1)

@@ -183,8 +183,8 @@ def test_a_slack_row_does_not_loosen_the_verdict(dtype, copies, factor, limit, s
 
 
 def test_a_slack_row_does_not_shrink_the_figure():
-    verdict = verdict_at(np.array([1 + 1e-7, 0]), lambda x: x - [1, -1e30], lower=0)
-    assert verdict.outcome == "converged" and 1e-8 < verdict.figure < 1e-6
+    verdict = verdict_at(np.array([1 + 1e-14, 0]), lambda x: x - [1, -1e30], lower=0)
+    assert verdict.outcome == "converged" and 1e-15 < verdict.figure < 1e-13
 
 
 def test_a_limit_that_stands_for_infinity_gives_no_false_success():

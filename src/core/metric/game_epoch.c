@@ -9,13 +9,14 @@
 static const double FLOOR = 0.3; /* each entry counts as if it had moved by this share of the mean move */
 static const double PULL = 0.35; /* the scales go this part of the way, on a logarithmic axis */
 static const double WORSE = 1.5;
+static const double STOPPED = 16; /* margin of the test for steps that have died out; chosen by experiment */
 
 enum { FIRST_PASSES = 4, SNAP = 10 /* mean moves */ };
 
 size_t
 p2pi_game_epoch_bytes(size_t dim)
 {
-    return sizeof(p2pi_game_progress) + 2 * dim * sizeof(double) + p2pi_game_changes_bytes(dim);
+    return sizeof(p2pi_game_progress) + 3 * dim * sizeof(double) + p2pi_game_changes_bytes(dim);
 }
 
 p2pi_game_epoch *
@@ -29,39 +30,11 @@ p2pi_game_epoch_new(p2p_problem *problem, const p2pi_metric *metric, void *state
         return NULL;
     *self = (p2pi_game_epoch){ metric, .s = state };
     self->total = (void *)(self->s + 1);
-    self->largest = self->total + dim;
+    self->last = self->total + dim;
+    self->largest = self->last + dim;
     self->probes =
         (p2pi_game_probes){ problem, (void *)(self->largest + dim), scratch, scratch + dim, .y = scratch + 2 * dim };
     return self;
-}
-
-/* ---- the mean */
-
-/* The round in which a metric arrives still belongs to the last epoch. */
-void
-p2pi_game_epoch_note(const p2pi_game_epoch *self, p2p_view x)
-{
-    const p2pi_metric *metric = self->metric;
-
-    if (self->s->epoch == metric->head->epoch) {
-        self->s->rounds++;
-        for (size_t k = 0; k < x.dim; k++)
-            self->total[k] += p2p_vec_get(x, k) - metric->origin[k];
-        return;
-    }
-    self->s->epoch = metric->head->epoch;
-    self->s->rounds = 0;
-    for (size_t k = 0; k < x.dim; k++) {
-        self->total[k] = 0;
-        self->largest[k] = fmax(self->largest[k], fabs(metric->origin[k]));
-    }
-}
-
-void
-p2pi_game_epoch_mean(const p2pi_game_epoch *self, p2p_vec x)
-{
-    for (size_t k = 0; self->s->rounds > 0 && k < x.dim; k++)
-        p2p_vec_set(x, k, self->metric->origin[k] + self->total[k] / self->s->rounds);
 }
 
 /* ---- lengths. Each is a root mean square in the variables x / t */
@@ -134,6 +107,61 @@ projected_step(const p2pi_game_epoch *self, p2p_view x, p2p_view f, p2p_vec work
         p->y[k] -= p2p_vec_get(x, k);
     *length = length_of(self, p->y);
     return P2P_OK;
+}
+
+/* ---- the point of the restart */
+
+/* The round in which a metric arrives still belongs to the last epoch. */
+void
+p2pi_game_epoch_note(const p2pi_game_epoch *self, p2p_view x)
+{
+    const p2pi_metric *metric = self->metric;
+    double *step = self->probes.y;
+
+    if (self->s->epoch == metric->head->epoch) {
+        self->s->rounds++;
+        for (size_t k = 0; k < x.dim; k++) {
+            const double move = p2p_vec_get(x, k) - metric->origin[k];
+
+            step[k] = move - self->last[k];
+            self->last[k] = move;
+            self->total[k] += move;
+        }
+        self->s->last_step = length_of(self, step);
+        return;
+    }
+    self->s->epoch = metric->head->epoch;
+    self->s->rounds = 0;
+    for (size_t k = 0; k < x.dim; k++) {
+        self->total[k] = 0;
+        self->last[k] = 0;
+        self->largest[k] = fmax(self->largest[k], fabs(metric->origin[k]));
+    }
+}
+
+/* Noise in F looks like a steep slope, so the measured steps die out within an epoch. A slow game keeps its speed. */
+static bool
+has_stopped(const p2pi_game_epoch *self, p2p_view x, double mean_step)
+{
+    return self->s->last_step <= fmin(mean_step / STOPPED, STOPPED * rounding_at(self, x, x.type));
+}
+
+/*
+ * The mean is near the centre of iterates that circle, but far behind iterates that approach the solution directly. So the
+ * point with the smaller residual wins. A step is the residual of its iterate times the step size. For an affine F, the mean
+ * step is that of the mean, so the comparison needs no operator. Test: python/tests/test_games.py, the easiest game.
+ */
+void
+p2pi_game_epoch_choose(const p2pi_game_epoch *self, p2p_vec x)
+{
+    const uint32_t rounds = self->s->rounds;
+    const double move = length_of(self, self->last);
+
+    self->s->has_stopped = rounds > 0 && has_stopped(self, p2p_view_of(x), move / rounds);
+    if (rounds == 0 || self->s->last_step <= move / rounds)
+        return;
+    for (size_t k = 0; k < x.dim; k++)
+        p2p_vec_set(x, k, self->metric->origin[k] + self->total[k] / rounds);
 }
 
 /* ---- the scales */

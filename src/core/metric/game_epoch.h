@@ -1,6 +1,7 @@
 /*
- * The epochs of a game. Its metric (metric.h) has an origin c and scales t, and no matrix. The iterates circle around the
- * solution, so the next origin x is their mean over the nodes and the rounds. The scales follow the move of each entry:
+ * The epochs of a game. Its metric (metric.h) has an origin c and scales t, and no matrix. Each node offers the better of
+ * its last iterate and its mean in the epoch. The next origin x is the mean of the offers. The scales follow the move of
+ * each entry:
  *
  *     m   = (x - c) / t
  *     X_k = 0.01 t_k hypot(m_k, 0.3 rms(m))
@@ -26,6 +27,8 @@
 typedef struct {
     uint32_t epoch, rounds; /* of the sum of the iterates */
     uint64_t passes;        /* at the root: that the first scales still need */
+    uint64_t has_stopped;   /* at the end of the last epoch, the steps had died out */
+    double last_step;       /* length of the move of this node in its last round */
 } p2pi_game_progress;
 
 typedef struct {
@@ -33,6 +36,7 @@ typedef struct {
     p2pi_game_probes probes;
     p2pi_game_progress *s;
     double *total;   /* sum of the iterates of this node, minus c */
+    double *last;    /* its last iterate, minus c */
     double *largest; /* |c_k| of all epochs */
     double move;     /* at the root: rms(m) of the last epoch, in the new scales */
 } p2pi_game_epoch;
@@ -44,8 +48,8 @@ p2pi_game_epoch *p2pi_game_epoch_new(p2p_problem *problem, const p2pi_metric *me
 
 /** Take the iterate of a round. */
 void p2pi_game_epoch_note(const p2pi_game_epoch *self, p2p_view x);
-/** Replace that iterate by the mean of the epoch, if it has one. */
-void p2pi_game_epoch_mean(const p2pi_game_epoch *self, p2p_vec x);
+/** Replace that iterate by the mean of the epoch, if that has the smaller residual. It sets `has_stopped`. */
+void p2pi_game_epoch_choose(const p2pi_game_epoch *self, p2p_vec x);
 /** Begin the probes for the scales at the next origin. */
 void p2pi_game_epoch_probe(p2pi_game_epoch *self, p2p_view x, p2p_random draw);
 

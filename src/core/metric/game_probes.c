@@ -23,12 +23,11 @@ p2pi_game_probes_begin(p2pi_game_probes *self, uint32_t epoch, p2p_random draw)
 
 /* The least change lets a rounding error of F_k meet the tolerance auto. */
 void
-p2pi_game_probes_begin_sizes(p2pi_game_probes *self, p2p_view x, p2p_random draw)
+p2pi_game_probes_begin_sizes(p2pi_game_probes *self, p2p_random draw)
 {
     p2pi_game_probes_begin(self, 0, draw);
     self->least *= OWN_SHARE / p2pi_residual_goal(self->problem);
-    for (size_t k = 0; k < x.dim; k++)
-        self->reach[k] = OWN_SHARE * fabs(p2p_vec_get(x, k));
+    p2p_vec_scale(vec(self->problem->dim, self->reach), OWN_SHARE);
 }
 
 const double *

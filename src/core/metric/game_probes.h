@@ -33,8 +33,8 @@ typedef struct {
 
 /** Set the sums to 0. The caller sets `reach`. */
 void p2pi_game_probes_begin(p2pi_game_probes *self, uint32_t epoch, p2p_random draw);
-/** Set the sums to 0, and begin the probes in which each entry moves by a share of its own size. */
-void p2pi_game_probes_begin_sizes(p2pi_game_probes *self, p2p_view x, p2p_random draw);
+/** Set the sums to 0, and begin the probes in which each entry moves by a share of its size. `reach` has the sizes. */
+void p2pi_game_probes_begin_sizes(p2pi_game_probes *self, p2p_random draw);
 /** Returns the S_k of core/problem/backward_error.h from their sums, in scratch memory. weight: of the nodes. */
 const double *p2pi_game_probes_sizes(const p2pi_game_probes *self, double weight);
 

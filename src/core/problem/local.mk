@@ -16,4 +16,5 @@ libinternal_la_SOURCES += \
 	%D%/prox.c %D%/prox.h %D%/prox_kernels.inc \
 	%D%/residual.c %D%/residual.h \
 	%D%/scales.c %D%/scales.h \
-	%D%/set_summary.c %D%/set_summary.h
+	%D%/set_summary.c %D%/set_summary.h \
+	%D%/spans.c %D%/spans.h

@@ -67,13 +67,22 @@ p2pi_check_has_curvature(const p2pi_optimality *self)
 
 /* ---- the next metric */
 
+/* The rounded gradient of a metric lets its epoch reach only the usual goal. An offset needs more (evidence_gradient.c). */
+static bool
+needs_more_digits(const p2pi_optimality *self, const p2pi_newton_result *e)
+{
+    if (e->kind != P2PI_IS_STATIONARY || self->meets_tolerance)
+        return false;
+    return p2pi_check_span_share(self, p2pi_residual_goal(self->problem)) < 1;
+}
+
 /* An epoch without a matrix goes on if its last rounds have gained many digits. */
 static bool
 renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_result *e)
 {
     if (self->s->is_trial)
         return e->kind == P2PI_IS_SADDLE;
-    if (next->head->asks_hessian || self->s->retreats > 0 || e->is_at_radius)
+    if (next->head->asks_hessian || self->s->retreats > 0 || e->is_at_radius || needs_more_digits(self, e))
         return true;
     const bool does_well =
         e->kind == P2PI_IS_STATIONARY || e->residual < fmin(self->s->history.least, 1) / P2PI_GOOD_GAIN;

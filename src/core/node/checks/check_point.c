@@ -8,7 +8,11 @@
 p2p_status
 p2pi_optimality_start(p2pi_optimality *self, p2p_view x)
 {
-    if (self == NULL || !p2pi_check_begins_with_epoch(self))
+    if (self == NULL)
+        return P2P_OK;
+    if (self->start.dim > 0)
+        p2p_vec_copy(self->start, x);
+    if (!p2pi_check_begins_with_epoch(self))
         return P2P_OK;
     p2p_vec_copy(self->point, x);
     self->s->has_start = true;

@@ -144,8 +144,9 @@ void *
 p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes)
 {
     *bytes = sizeof *self->s + game_bytes(self) + p2pi_residual_blocks(self->problem) * sizeof *self->largest +
-             p2pi_check_block_bytes(self) + 2 * p2pi_check_vector_bytes(self) + self->local.x.dim * sizeof(double) +
-             most_scale_bytes(self) + self->node->near.degree;
+             p2pi_check_block_bytes(self) + 2 * p2pi_check_vector_bytes(self) +
+             (self->local.x.dim + self->start.dim) * sizeof(double) + most_scale_bytes(self) +
+             self->node->near.degree;
     return self->s;
 }
 
@@ -187,7 +188,8 @@ divide_memory(p2pi_optimality *self)
     const size_t blocks = p2pi_residual_blocks(self->problem);
     p2pi_check_sums *sums = &self->sums;
 
-    self->largest = (void *)((uint8_t *)(self->s + 1) + game_bytes(self));
+    self->start.data = (uint8_t *)(self->s + 1) + game_bytes(self);
+    self->largest = (double *)self->start.data + self->start.dim;
     sums->blocks = (void *)(self->largest + blocks);
     self->point.data = sums->blocks + blocks;
     self->sum.data = (uint8_t *)self->point.data + p2pi_check_vector_bytes(self);
@@ -214,6 +216,8 @@ p2pi_check_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_probl
         return NULL;
     self->local.x = (p2p_vec){ NULL, local != NULL ? local->dim : 0, P2P_F64 };
     self->local.residual = INFINITY;
+    if (local == NULL && !p2pi_check_is_last(self) && p2pi_may_have_offset(problem))
+        self->start = shape;
     if (!take_memory(self) || !take_metric(self))
         return NULL;
     divide_memory(self);
@@ -301,4 +305,13 @@ double
 p2pi_check_tolerance_or(const p2pi_optimality *self, double automatic)
 {
     return isnan(self->node->values->tolerance) ? automatic : self->node->values->tolerance;
+}
+
+double
+p2pi_check_span_share(const p2pi_optimality *self, double goal)
+{
+    const p2pi_spans spans = { self->problem, self->point.data, self->start.data, self->work.data,
+                               p2pi_least_span(goal) };
+
+    return self->start.dim > 0 ? p2pi_spans_share(&spans) : 1;
 }

@@ -27,6 +27,7 @@
 #include "core/metric/newton_step.h"
 #include "core/node/checks/check_kind.h"
 #include "core/node/checks/check_schedule.h"
+#include "core/problem/spans.h"
 
 /** Bits of the duties towards a neighbour. */
 enum {
@@ -79,6 +80,7 @@ struct p2pi_optimality {
     p2pi_check_progress *s;
     unsigned flags;
     p2p_vec point, sum, work;
+    p2p_vec start;        /* x_0; no entries: the problem has no offset (core/problem/spans.h) */
     p2p_vec former_point; /* without data unless the checks send differences */
     p2pi_check_sums sums;
     p2pi_metric metric;         /* without entries if no check measures */
@@ -209,6 +211,8 @@ p2p_status p2pi_check_reserve_sketch(p2pi_optimality *self, size_t sketch_bytes)
 void p2pi_check_note_progress(p2pi_optimality *self, double figure, double goal);
 /** Returns the tolerance, or `automatic` if it is auto. */
 double p2pi_check_tolerance_or(const p2pi_optimality *self, double automatic);
+/** Returns the share of the point that is no offset, for a figure with this goal. It overwrites self->work. */
+double p2pi_check_span_share(const p2pi_optimality *self, double goal);
 
 /* ---- check_packets.c */
 

@@ -1,6 +1,37 @@
 /* A mean gradient gives a bound or a residual. If the check has measured the curvature, the Newton step follows. */
 #include "core/node/checks/evidence.h"
 
+#include <math.h>
+
+/* Returns true if noise keeps the run from coming closer. A game can also stall on its way. */
+static bool
+is_at_noise(const p2pi_optimality *self, const p2pi_assessment *a)
+{
+    if (a->estimate.is_at_noise) /* an offset can inflate the measured noise, so one check must confirm it */
+        return self->s->history.since > 0;
+    if (!p2pi_check_has_stalled(&self->s->history))
+        return false;
+    return self->game != NULL ? self->game->s->has_stopped : !(self->problem->flags & P2P_PROBLEM_GAME);
+}
+
+/*
+ * A residual and a Newton step are relative to x. If x is mostly an offset, a useless point meets the goal. The figure is
+ * then relative to the spans (core/problem/spans.h), until the run has reached its noise.
+ * Test: python/tests/test_offsets.py.
+ */
+static void
+discount_offset(p2pi_optimality *self, p2pi_assessment *a)
+{
+    const double goal = p2pi_check_tolerance_or(self, a->found.goal);
+    const double share = p2pi_check_span_share(self, fmin(goal, a->found.goal));
+
+    if (share == 1 || a->figure <= share * goal || is_at_noise(self, a))
+        return;
+    a->figure /= share;
+    a->found.figure = a->figure;
+    a->goal = goal;
+}
+
 p2p_status
 p2pi_assess_gradient(p2pi_optimality *self, p2pi_assessment *a)
 {
@@ -8,5 +39,9 @@ p2pi_assess_gradient(p2pi_optimality *self, p2pi_assessment *a)
         P2P_TRY(p2pi_assess_bound(self, a));
     else
         P2P_TRY(p2pi_assess_residual(self, a));
-    return self->s->measures && !p2pi_meets_goal(a) ? p2pi_assess_newton(self, a) : P2P_OK;
+    if (self->s->measures && !p2pi_meets_goal(a))
+        P2P_TRY(p2pi_assess_newton(self, a));
+    if (p2pi_meets_goal(a) && a->found.measure != P2P_MEASURE_BOUND)
+        discount_offset(self, a);
+    return P2P_OK;
 }

@@ -19,7 +19,7 @@ static void
 copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
 {
     p2p_vec_copy(self->sum, round->x);
-    p2pi_game_epoch_mean(self->game, self->sum);
+    p2pi_game_epoch_choose(self->game, self->sum);
 }
 
 /* The smallest step size only projects the origin onto a set. */
@@ -48,6 +48,27 @@ choose_point(p2pi_optimality *self)
     return self->s->measures ? adjust_origin(self) : adjust_point_of_verdict(self);
 }
 
+/*
+ * An offset must not loosen the verdict, so the entries move by their spans. A noisy operator, as with finite differences,
+ * may never reach that precision. A run that has stalled and no longer moves therefore takes the whole sizes.
+ * Test: python/tests/test_offsets.py.
+ */
+static void
+begin_sizes(p2pi_optimality *self, p2p_random draw)
+{
+    p2pi_game_probes *probes = &self->game->probes;
+    const double goal = fmin(self->node->values->tolerance, p2pi_residual_goal(self->problem));
+    const p2pi_spans spans = { self->problem, self->point.data, self->start.data, probes->y, p2pi_least_span(goal) };
+    const bool is_at_noise = self->s->found.has_stalled && self->game->s->has_stopped;
+
+    if (self->start.dim > 0 && !is_at_noise)
+        p2pi_spans_of_entries(&spans, probes->reach);
+    else
+        for (size_t k = 0; k < self->point.dim; k++)
+            probes->reach[k] = fabs(p2p_vec_get(p2p_view_of(self->point), k));
+    p2pi_game_probes_begin_sizes(probes, draw);
+}
+
 /* A run that resumes at its solution repeats the probes, and so gets the same figure. */
 static void
 begin_probes(p2pi_optimality *self)
@@ -57,7 +78,7 @@ begin_probes(p2pi_optimality *self)
     if (self->s->measures)
         p2pi_game_epoch_probe(self->game, p2p_view_of(self->point), draw);
     else
-        p2pi_game_probes_begin_sizes(&self->game->probes, p2p_view_of(self->point), draw);
+        begin_sizes(self, draw);
     self->sums.game = &self->game->probes;
 }
 

@@ -1,0 +1,111 @@
+#include "core/problem/spans.h"
+
+#include "core/base/numeric/ordering.h"
+#include "core/problem/limits.h"
+
+#include <float.h>
+#include <math.h>
+#include <string.h>
+
+/* Both numbers are shares of |x_k|, and are chosen by experiment. */
+static const double PRECISION = 256 * DBL_EPSILON; /* a method can reach this error in spite of rounding */
+static const double NARROW = 0.01;                 /* an offset that leaves a wider span costs at most two digits */
+
+bool
+p2pi_may_have_offset(const p2p_problem *problem)
+{
+    return problem->type == P2P_F64 && !p2pi_problem_is_built_in(problem) && !(problem->flags & P2P_PROBLEM_ZERO);
+}
+
+double
+p2pi_least_span(double goal)
+{
+    return fmin(1, PRECISION / goal);
+}
+
+static void
+sort_entries(const p2pi_spans *self)
+{
+    memcpy(self->sorted, self->x, self->problem->dim * sizeof *self->x);
+    p2pi_sort(self->problem->dim, self->sorted);
+}
+
+/* Returns the distance from this entry of x to the nearest other one. */
+static double
+gap_at(const p2pi_spans *self, double x_k)
+{
+    const size_t dim = self->problem->dim;
+    size_t at = 0;
+    size_t last = dim - 1;
+
+    while (at < last) {
+        const size_t middle = at + (last - at) / 2;
+
+        if (self->sorted[middle] < x_k)
+            at = middle + 1;
+        else
+            last = middle;
+    }
+    return fmin(at > 0 ? x_k - self->sorted[at - 1] : INFINITY, at + 1 < dim ? self->sorted[at + 1] - x_k : INFINITY);
+}
+
+static bool
+is_on_simplex(const p2p_problem *problem, size_t k)
+{
+    p2pi_simplex simplex;
+
+    for (size_t part = 0; p2pi_next_simplex(problem, &part, &simplex);)
+        if (k >= simplex.from && k < simplex.end)
+            return true;
+    return false;
+}
+
+static double
+width_at(const p2pi_spans *self, size_t k)
+{
+    const double gap = gap_at(self, self->x[k]);
+    const double width = (double)self->problem->dim * gap;
+
+    if (is_on_simplex(self->problem, k))
+        return INFINITY;
+    return width < NARROW * fabs(self->x[k]) ? gap : width;
+}
+
+static double
+span_of(const p2pi_spans *self, size_t k)
+{
+    const double x_k = self->x[k];
+    const double span = fmin(fabs(x_k - self->start[k]), width_at(self, k));
+
+    return fmin(fabs(x_k), fmax(span, self->least * fabs(x_k)));
+}
+
+void
+p2pi_spans_of_entries(const p2pi_spans *self, double *out)
+{
+    sort_entries(self);
+    for (size_t k = 0; k < self->problem->dim; k++)
+        out[k] = span_of(self, k);
+}
+
+double
+p2pi_spans_share(const p2pi_spans *self)
+{
+    const p2p_problem *problem = self->problem;
+    double share = 1;
+
+    sort_entries(self);
+    for (size_t layer = 0; layer < problem->layer_count; layer++) {
+        const size_t end = layer + 1 < problem->layer_count ? problem->layers[layer + 1].offset : problem->dim;
+        double spans = 0;
+        double sizes = 0;
+
+        for (size_t k = problem->layers[layer].offset; k < end; k++) {
+            spans = hypot(spans, span_of(self, k));
+            sizes = hypot(sizes, self->x[k]);
+        }
+        if (sizes > 0)
+            share = fmin(share, spans / sizes);
+    }
+    return share < NARROW ? fmax(share, self->least) : 1;
+}
