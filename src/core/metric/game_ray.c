@@ -64,9 +64,9 @@ largest_loss(const epoch_ends *e, double radius)
         const p2pi_limits limits = p2pi_limits_of(e->problem, k);
         const double x_k = p2p_vec_get(e->x, k);
         const double change = p2p_vec_get(e->f, k) - e->metric->gradient[k];
-        const double room = change > 0 ? x_k - limits.lower : limits.upper - x_k;
+        const double slack = change > 0 ? x_k - limits.lower : limits.upper - x_k;
 
-        loss += fabs(change) * fmin(room, radius * p2pi_scale_value(e->metric->scales[k]));
+        loss += fabs(change) * fmin(slack, radius * p2pi_scale_value(e->metric->scales[k]));
     }
     return loss;
 }
