@@ -10,7 +10,7 @@ export XDG_STATE_HOME="$work/state"
 # describe [OPTION]...
 describe() {
     rm -rf s ./?/out
-    "$P2POPT" init --nodes 3 --output s --shard own --topology complete --method cold --data csv:label=status:mine.csv \
+    "$P2POPT" init --nodes 3 --output s --shard own --topology complete --data csv:label=status:mine.csv \
         "$@" >init.out 2>&1 || { cat init.out; return 1; }
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|; s|^data: .*|data: mine.csv|" s/swarm.yaml >swarm.yaml
     { echo "study: |" && sed 's/^/  /' "$SRCDIR/tests/study/features.yaml"; } >>swarm.yaml
