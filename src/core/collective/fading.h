@@ -6,7 +6,7 @@
  *
  * So each edge has a *trust* from 0 to 1. It falls in silent rounds, and exchanges restore it much faster. The pull of
  * a late edge is multiplied by it, and d_i = sum_j trust_ij d_ij. The vectors d_ij do not change, so they stay opposite,
- * and a short fault costs little. With exact gradients, the trust stays 1.
+ * and a short fault costs little. With exact gradients, the trust stays 1. A node that resumes begins with full trust.
  *
  * Tests: tests/unit/node/check_sgd_faults.c.
  */

@@ -15,7 +15,7 @@
  * With P2PI_SKETCHES, the last field is the order in POINT, and else sketch_bytes.
  *
  * The probes of a game replace all that follows the vector of GRADIENTS (core/metric/game_probes.h).
- * In the last check, the scores replace all arrays of GRADIENTS, and the point of END.
+ * In the last check, the scores replace all arrays of GRADIENTS, and the point of END. The missing sites follow them.
  */
 #ifndef P2PI_CHECK_MESSAGE_H
 #define P2PI_CHECK_MESSAGE_H

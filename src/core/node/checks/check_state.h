@@ -7,11 +7,11 @@
  *     check_repeats.c    repeats a wave that may be lost
  *     check_judge.c      the result of complete sums, and the time of the next check
  *     check_point.c      from the iterates to the point
- *     check_rounding.c   rounds the point and the metric, so that their differences are short
  *     check_gradients.c  computes the gradients, or asks for them
  *     check_end.c        the end of the run, and the verdict
  *     evidence_*.c       the figure and its goal (evidence.h)
  *     check_curvature.c  the estimate of the error, and the next metric
+ *     check_rounding.c   rounds the point and the metric, so that their differences are short
  *     check_packets.c    makes, checks and keeps the packets
  *     check_differences.c  sends a packet as a difference
  *     check_sketch.c     orders the sketches, and gives their sum to the next metric
