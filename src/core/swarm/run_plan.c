@@ -363,8 +363,8 @@ prefers_measuring(unsigned facts)
 }
 
 /* A metric needs the whole vector, and checks that can pass. */
-bool
-p2pi_plan_offers_metric(const p2pi_description *v, const p2p_problem *problem, unsigned more_facts)
+static bool
+offers_metric(const p2pi_description *v, const p2p_problem *problem, unsigned more_facts)
 {
     const unsigned facts = facts_of(v, problem) | more_facts;
     const unsigned others = RUN(PROGRAM) | RUN(NOISY) | RUN(ATTACKED) | RUN(PACED);
@@ -399,7 +399,7 @@ p2pi_plan_constants(const p2pi_description *v, const p2p_problem *problem, unsig
     const bool can_measure = p2pi_step_is_measurable(&setting, problem, &options.common);
     const bool has_metric = can_measure && plan.allows_scales &&
                             options_allow_metric(v->method.row, &options.common) &&
-                            p2pi_plan_offers_metric(v, problem, more_facts);
+                            offers_metric(v, problem, more_facts);
     const bool is_large = problem->dim > P2PI_SMALL_MOST;
 
     plan.delays_epochs = has_metric && is_large && !prefers_measuring(facts);

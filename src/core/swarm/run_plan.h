@@ -92,9 +92,6 @@ typedef struct {
     const double *scales; /* of the problem; NULL: the run uses none */
 } p2pi_planned_constants;
 
-/** Returns true if the COLD family, with automatic options, uses the metric in the place of the L of a built-in problem. */
-bool p2pi_plan_offers_metric(const p2pi_description *values, const p2p_problem *problem, unsigned more_facts);
-
 /** problem may be NULL. more_facts: a filter or an attack. The handshake compares the other inputs. */
 p2pi_planned_constants p2pi_plan_constants(const p2pi_description *values, const p2p_problem *problem,
                                            unsigned more_facts);
