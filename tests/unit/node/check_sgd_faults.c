@@ -265,6 +265,22 @@ START_TEST(a_stopped_run_resumes_as_if_nothing_had_happened)
 }
 END_TEST
 
+START_TEST(a_partial_result_stays_partial_when_it_resumes)
+{
+    saving.checkpoint = ".";
+    start("shard=by-label", "rounds=100", NULL);
+    run_to(65);
+    p2pi_sim_run_kill(run, LAST);
+    run_to(90);
+    ck_ok(p2pi_sim_run_revive(run, LAST));
+    finish(NODES - 1);
+    saving.resume = P2P_RESUME;
+    start("shard=by-label", "rounds=100", NULL);
+    finish(NODES - 1);
+    ck_assert_uint_eq(ends[0].resumed, 100);
+}
+END_TEST
+
 START_TEST(a_run_saves_ten_times_by_default)
 {
     size_t count = 0;
@@ -296,6 +312,7 @@ sgd_faults_suite(void)
     tcase_add_loop_test(tc, a_stop_gives_one_model, 0, STOPS);
     tcase_add_test(tc, a_node_without_the_mean_has_a_partial_result);
     tcase_add_test(tc, a_stopped_run_resumes_as_if_nothing_had_happened);
+    tcase_add_test(tc, a_partial_result_stays_partial_when_it_resumes);
     tcase_add_loop_test(tc, a_run_saves_ten_times_by_default, 0, 2);
     suite_add_tcase(suite, tc);
     return suite;

@@ -1,6 +1,7 @@
 #include "core/node/checks/drift.h"
 
 #include <math.h>
+#include <string.h>
 #include <sys/param.h>
 
 enum {
@@ -19,10 +20,11 @@ typedef struct {
 
 struct p2pi_drift {
     size_t count, stride;
+    uint32_t limit;        /* of the rounds. A checkpoint has this member and all that follows */
     uint32_t first;        /* round that this node has seen; 0: none */
     uint32_t late, blocks; /* complete rounds and blocks of the second half */
-    bool is_whole;         /* the node has seen the first and the last round of the run */
-    bool has_turned;       /* in the second half, the distance has not grown in some round */
+    uint32_t is_whole;     /* the node has seen the first and the last round of the run */
+    uint32_t has_turned;   /* in the second half, the distance has not grown in some round */
     double half, distance; /* from the start: at the beginning of the second half, and now */
     watched_entry of[];
 };
@@ -39,6 +41,24 @@ p2pi_drift_new(p2pi_arena *arena, size_t dim)
     self->count = count;
     self->stride = stride;
     return self;
+}
+
+void *
+p2pi_drift_memory(p2pi_drift *self, size_t *bytes)
+{
+    *bytes = sizeof *self - offsetof(p2pi_drift, limit) + self->count * sizeof *self->of;
+    return (uint8_t *)self + offsetof(p2pi_drift, limit);
+}
+
+/* A run that resumes with another limit has another second half. */
+static void
+start_over(p2pi_drift *self, uint32_t limit)
+{
+    size_t bytes;
+    void *state = p2pi_drift_memory(self, &bytes);
+
+    memset(state, 0, bytes);
+    self->limit = limit;
 }
 
 static double
@@ -78,6 +98,8 @@ end_block(p2pi_drift *self, p2p_view x)
 void
 p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit)
 {
+    if (self->limit != limit)
+        start_over(self, limit);
     if (self->first == 0) {
         self->first = round;
         for (size_t k = 0; k < self->count; k++)

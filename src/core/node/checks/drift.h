@@ -20,10 +20,12 @@ typedef struct p2pi_drift p2pi_drift;
 
 /** The result is in the arena. NULL: P2P_ENOMEM. */
 p2pi_drift *p2pi_drift_new(p2pi_arena *arena, size_t dim);
+/** The state for a checkpoint. Without it, a finished run that resumes would pass both tests. */
+void *p2pi_drift_memory(p2pi_drift *self, size_t *bytes);
 /** Take the iterate after this number of complete rounds. limit: the rounds of the run. */
 void p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit);
 
-/** The two tests. A run that is too short for a test counts as moving, unless it has resumed or has ended early. */
+/** The two tests. A run that is too short for a test counts as moving, unless its limit has changed or it has ended early. */
 bool p2pi_drift_travels(const p2pi_drift *self);
 bool p2pi_drift_exceeds_noise(const p2pi_drift *self);
 

@@ -331,7 +331,7 @@ list_state(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 }
 
 static const char kept_name[] = "kept data", check_name[] = "optimality check", missed_name[] = "missed rounds";
-static const char metric_name[] = "metric";
+static const char metric_name[] = "metric", drift_name[] = "drift", recovery_name[] = "recovery";
 
 /* The length of a metric changes during a run. */
 static p2p_status
@@ -366,6 +366,21 @@ list_missed(p2pi_machine *self, p2pi_checkpoints *list, uint32_t *missed)
         p2pi_checkpoints_add(list, missed_name, missed, p2p_swarm_size(self->node.swarm) * sizeof *missed);
 }
 
+/* The verdict depends on these parts, so a finished run that resumes must have them. drift may be NULL. */
+static void
+list_for_verdict(p2pi_machine *self, p2pi_checkpoints *list, p2pi_drift *drift, bool is_recovering)
+{
+    size_t bytes;
+
+    if (is_recovering)
+        p2pi_checkpoints_add(list, recovery_name, &self->age.recovery, sizeof self->age.recovery);
+    if (drift == NULL)
+        return;
+    void *state = p2pi_drift_memory(drift, &bytes);
+
+    p2pi_checkpoints_add(list, drift_name, state, bytes);
+}
+
 static bool
 is_whole(const p2pi_machine *self)
 {
@@ -381,6 +396,7 @@ list_all(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
     list_state(self, list, traffic);
     list_kept(self, list);
     list_missed(self, list, p2pi_round_count_totals(&self->round_count, &self->node));
+    list_for_verdict(self, list, self->plan.is_exact ? NULL : self->drift, self->age.recovery > 0);
     if (self->optimality != NULL)
         list_check(self->optimality, p2pi_optimality_metric_bytes(self->optimality), list);
     p2pi_provider_list(self->provider, list, 0);
@@ -476,6 +492,7 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
 {
     p2p_status st;
     uint32_t *missed = NULL;
+    p2pi_drift *drift = NULL;
 
     P2P_TRY(check_kind_of_state(self, round));
     P2P_TRY(p2pi_model_transfer_keep(self->model_transfer, NULL,
@@ -485,9 +502,17 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
         if (missed == NULL)
             return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
     }
+    if (p2pi_checkpoints_measure(self->checkpoints, round, drift_name) > 0) { /* a service reads it, and ignores it */
+        drift = self->drift != NULL ? self->drift
+                                    : p2pi_drift_new(self->node.arena, p2pi_engine_iterate(self->engine).dim);
+        if (drift == NULL)
+            return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+    }
     list_state(self, self->checkpoints, &self->resumed.traffic);
     list_kept(self, self->checkpoints);
     list_missed(self, self->checkpoints, missed);
+    list_for_verdict(self, self->checkpoints, drift,
+                     p2pi_checkpoints_measure(self->checkpoints, round, recovery_name) > 0);
     p2pi_provider_list(self->provider, self->checkpoints, round);
     st = load_with_check(self, round);
     if (st != P2P_OK) {
