@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "GeGda@yC98&{rRVh{C@/cyZ:*Zwz!8T{q+>m8{@o"
-    signing-key: ">/twfZ#E9nd-eWbz:Z{$3G0R@OgyC}HZx5m-Neiy"
+    key: "<G74nsY%Pp8u!*JvuCX(v*Y9Cpubp{7RdQ=N0fu9"
+    signing-key: "}O6GQf7Ys6J8%UtK?4f=:a!}ETreFP<.ScHbGb&G"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "SP9({mb]W:fYA^)Tc16kszdN=^fBE(9&I:Ovy*#f"
-    signing-key: "^s+[W0RA?fstZ?n:DxHL+m9N4XPD>j.6aj5Rwwc}"
+    key: "Q-+t47*5BPwbHv))EK8j=MBJ[SX!42*LJY>1FnY%"
+    signing-key: "m>+H%iEfg{r<)oF<PLY<dJv+Ci*Q7zzLmdexi<gH"

@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "]MDS]q[p7D/n)6TRJiF$&gxfEVX{]l5m<%!F3fXS"
-    signing-key: "}2KHJVot:j33l.e2jmtP2i7zm*zk+r<qK3x)]RB}"
+    key: "UYuHQZKt06&L=<Xs}@NOSmY=wo$rB)3u1nzQqo.r"
+    signing-key: "amLf{2?8qDeCj$]I8Q@lyu{H)IyZ=5Q*/G<e#rwv"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "-^^C{&)qCx{i6k5YlcD.-YieW:+?KFx&Sy)?l}#z"
-    signing-key: ":3Uw*B4jb2[vJIgWs5+st1opv]7D)Nus]Q69G2}$"
+    key: "L-%pPhj*BxucdMz!Ed:J>[mCLln2tuC>IN-?(%*w"
+    signing-key: "MXed?3D{K6[a$1N=QZOwyFI<FcfkP%)wS3(l#s/1"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "OS?zj(Oh][ZvjZL2kL%*YA}Z9]%>$ROArJ^>6OmP"
-    signing-key: "zukLPDAGwG0$^:$5=><^[X1nN5#+Iq9wQ@po.NvF"
+    key: "FyK&+]e#GVPqt1OhNYW7N/%y[TnONH5UW9L+dbl2"
+    signing-key: "^A{X5aCap1k+TcN]N<PNvZ^M^.q:O+.rIFT.{?{x"
