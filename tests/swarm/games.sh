@@ -77,6 +77,17 @@ plateau() {
 }
 check "the checks do not give up on the plateau of a linear program" plateau
 
+# Four jobs need 600 s between them, and their times are Unix seconds. The run begins at 0.
+jobs_in_unix_seconds() {
+    printf '%s\n' 1,0,0,0,1,0,0,-1800000900 0,1,0,0,-1,1,0,-1800000300 0,0,1,0,0,-1,1,-1800001500 \
+        0,0,0,1,0,0,-1,-1800001200 -1,1,0,0,0,0,0,-600 0,-1,1,0,0,0,0,-600 0,0,-1,1,0,0,0,-600 >jobs.csv
+    "$P2POPT" run --quiet --transport sim --nodes 2 --optimum none --problem affine-game:set=orthant --data jobs.csv \
+        --output jobs >log || return 1
+    tail -c 56 jobs/solution.npy | od -A n -v -t f8 | xargs -n 1 |
+        awk 'NR <= 4 { print; if (($1 - 1800000075 - 600 * (NR - 1)) ^ 2 > 0.1 ^ 2) exit 1 } END { if (NR != 7) exit 1 }'
+}
+check "a game from a file has a true verdict far from 0" jobs_in_unix_seconds
+
 # The checkpoints are from before the first metric, from its passes, from an epoch, and from the waves of a check.
 resumes() {
     set -- --quiet --force --transport inproc --nodes 4 --topology ring --problem matrix-game --method cold-vi

@@ -19,6 +19,7 @@ enum {
     P2PI_PROBLEM_LINEAR = 16, /* the scores are products of x with the rows, so zeros of sparse rows cost nothing */
     P2PI_PROBLEM_SMOOTH = 32, /* f is convex, and its Hessian is continuous and bounded */
     P2PI_PROBLEM_PIECEWISE = 64, /* f is convex, and its Hessian is bounded but jumps */
+    P2PI_PROBLEM_OFFSET = 128,   /* the user chooses the origin of x, as in a program (spans.h) */
 };
 
 /** The link function of a regression. It decides how much weight an offset gives to its row. */

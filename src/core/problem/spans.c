@@ -14,7 +14,9 @@ static const double NARROW = 0.01;                 /* an offset that leaves a wi
 bool
 p2pi_may_have_offset(const p2p_problem *problem)
 {
-    return problem->type == P2P_F64 && !p2pi_problem_is_built_in(problem) && !(problem->flags & P2P_PROBLEM_ZERO);
+    const bool has_any_origin = !p2pi_problem_is_built_in(problem) || (problem->vt->traits & P2PI_PROBLEM_OFFSET);
+
+    return problem->type == P2P_F64 && has_any_origin && !(problem->flags & P2P_PROBLEM_ZERO);
 }
 
 double

@@ -352,7 +352,7 @@ const p2pi_problem_vt p2pi_problem_affine_game = {
     .entry = { "affine-game", "variational inequality with F(x) = M x + q from a file: LCP, LP, Nash game",
                "Facchinei, Pang, Finite-dimensional variational inequalities, 2003", affine_game_options,
                sizeof(matrix_param) },
-    .traits = P2PI_PROBLEM_VALUES,
+    .traits = P2PI_PROBLEM_VALUES | P2PI_PROBLEM_OFFSET,
     .state_size = sizeof(matrix_game),
     .open = affine_game_open,
     .grad = affine_grad,
