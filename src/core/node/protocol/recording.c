@@ -331,7 +331,7 @@ list_state(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 }
 
 static const char kept_name[] = "kept data", check_name[] = "optimality check", missed_name[] = "missed rounds";
-static const char metric_name[] = "metric", drift_name[] = "drift", recovery_name[] = "recovery";
+static const char metric_name[] = "metric", drift_name[] = "test of drift", recovery_name[] = "rounds of recovery";
 
 /* The length of a metric changes during a run. */
 static p2p_status
