@@ -24,14 +24,19 @@ BATCH = 16
 PENALTY = 1e-3
 
 
+def data_file(name):
+    """P2POPT_DATADIR is a list of folders, and the first one has the samples."""
+    return f"{os.environ['P2POPT_DATADIR'].split(':')[0]}/data/{name}"
+
+
 def sample(name):
-    A, y = sklearn.datasets.load_svmlight_file(f"{os.environ['P2POPT_DATADIR']}/data/{name}.svm.gz")
+    A, y = sklearn.datasets.load_svmlight_file(data_file(f"{name}.svm.gz"))
     return A.toarray()[:8000], np.maximum(y, 0)[:8000]
 
 
 def small_fashion():
     """The pictures are reduced to 7 x 7."""
-    rows = np.loadtxt(f"{os.environ['P2POPT_DATADIR']}/data/fashion10k.csv.gz", delimiter=",")
+    rows = np.loadtxt(data_file("fashion10k.csv.gz"), delimiter=",")
     return rows[:, 1:].reshape(-1, 7, 4, 7, 4).mean((2, 4)).reshape(-1, 49), rows[:, 0]
 
 
