@@ -100,8 +100,11 @@ class Site:
         self.start(*words.split(), *options)
 
     def model(self):
-        path = self.folder / "m/model.json"
-        return json.loads(path.read_text()) if path.exists() else {}
+        """The file is absent for a moment while the model of another service is moved aside."""
+        try:
+            return json.loads((self.folder / "m/model.json").read_text())
+        except FileNotFoundError:
+            return {}
 
 
 def found(count, *options, each=()):
@@ -417,7 +420,7 @@ def power_cut():
         description.write_text("name: second\n" + description.read_text())
         site.restart()
         site.says("refuses this node" if site is first else "another name")
-    until(lambda: all("d" in site.model()["coefficients"] for site in sites))
+    until(lambda: all("d" in site.model().get("coefficients", {}) for site in sites))
 
 
 def reboot_before_nat():
