@@ -440,7 +440,7 @@ act(p2pi_engine *self, p2pi_task *task)
         self->at.action = P2PI_TAKE_ORIGIN;
         return ask_gradient(self, origin_of, task);
     case P2PI_TAKE_ORIGIN:
-        p2pi_coordinates_tilt(p2pi_first_part(self)->coordinates, p2p_view_of(self->gradients.g));
+        p2pi_coordinates_set_correction(p2pi_first_part(self)->coordinates, p2p_view_of(self->gradients.g));
         p2pi_engine_round(self, self->at.round);
         return P2P_OK;
     case P2PI_BEGIN_ROUND:

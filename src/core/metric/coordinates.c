@@ -7,10 +7,10 @@
 
 #include <math.h>
 
-/* This part has no pointers. The iterate and the tilt follow it. */
+/* This part has no pointers. The iterate and the gradient correction follow it. */
 typedef struct {
     p2pi_epoch epoch;
-    uint64_t has_tilt; /* the first gradient of the epoch has come */
+    uint64_t has_correction; /* the first gradient of the epoch has come */
 } progress;
 
 struct p2pi_coordinates {
@@ -18,7 +18,7 @@ struct p2pi_coordinates {
     p2pi_arena *arena;
     progress *s;
     p2p_vec iterate, point, zero;
-    double *tilt;           /* w_i g, and then w_i g - grad f_i(c) */
+    double *correction;     /* w_i g, and then w_i g - grad f_i(c) */
     p2pi_metric_head built; /* the metric of the members up to has_sketch */
     double *t, *origin;
     p2pi_face face;
@@ -48,7 +48,7 @@ p2pi_coordinates_new(p2p_problem *problem, p2pi_arena *arena)
         return NULL;
     doubles = (void *)(s + 1);
     *self = (p2pi_coordinates){ problem, arena, s, .iterate = { doubles, dim, problem->type } };
-    self->tilt = doubles + dim;
+    self->correction = doubles + dim;
     self->t = doubles + 2 * dim;
     self->origin = doubles + 3 * dim;
     self->point = (p2p_vec){ doubles + 4 * dim, dim, problem->type };
@@ -119,9 +119,9 @@ p2pi_coordinates_adopt(p2pi_coordinates *self, const p2pi_metric *metric, uint32
     const p2pi_metric_head *head = metric->head;
 
     self->s->epoch = (p2pi_epoch){ head->epoch, head->round < round ? head->round : round, head->step_limit };
-    self->s->has_tilt = false;
+    self->s->has_correction = false;
     for (size_t k = 0; k < z.dim; k++)
-        self->tilt[k] = self->problem->weight * metric->gradient[k];
+        self->correction[k] = self->problem->weight * metric->gradient[k];
     p2p_vec_zero(z);
     p2pi_coordinates_note(self, p2p_view_of(z));
 }
@@ -155,18 +155,18 @@ p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_metric *metric, uint32_
 p2p_view
 p2pi_coordinates_origin(const p2pi_coordinates *self)
 {
-    return self->s->has_tilt ? (p2p_view){ 0 } : p2p_view_of(self->zero);
+    return self->s->has_correction ? (p2p_view){ 0 } : p2p_view_of(self->zero);
 }
 
 /* Other data may have no gradient at c. The next epoch then has the right terms. */
 void
-p2pi_coordinates_tilt(p2pi_coordinates *self, p2p_view g)
+p2pi_coordinates_set_correction(p2pi_coordinates *self, p2p_view g)
 {
     const bool is_finite = p2p_vec_first_nonfinite(g) == g.dim;
 
     for (size_t k = 0; k < g.dim; k++)
-        self->tilt[k] = is_finite ? self->tilt[k] - p2p_vec_get(g, k) : 0;
-    self->s->has_tilt = true;
+        self->correction[k] = is_finite ? self->correction[k] - p2p_vec_get(g, k) : 0;
+    self->s->has_correction = true;
 }
 
 /* ---- points and gradients */
@@ -233,7 +233,7 @@ void
 p2pi_coordinates_pull(p2pi_coordinates *self, p2p_vec g)
 {
     p2p_vec_convert(self->in, p2p_view_of(g));
-    p2p_vec_axpy(self->in, 1, view(g.dim, self->tilt));
+    p2p_vec_axpy(self->in, 1, view(g.dim, self->correction));
     if (self->built.has_matrix) {
         p2pi_face_pull(&self->face, self->in.data, self->out.data);
         for (size_t k = self->face.rank; k < g.dim; k++)

@@ -41,7 +41,7 @@ void p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_metric *metric, ui
 /** Returns the z whose gradient an epoch needs first, or a view without data. */
 p2p_view p2pi_coordinates_origin(const p2pi_coordinates *self);
 /** Take that gradient. */
-void p2pi_coordinates_tilt(p2pi_coordinates *self, p2p_view g);
+void p2pi_coordinates_set_correction(p2pi_coordinates *self, p2p_view g);
 
 /** Returns the x at which the gradient for z is needed. z must not change until p2pi_coordinates_pull. */
 p2p_view p2pi_coordinates_point(p2pi_coordinates *self, p2p_view z);

@@ -80,7 +80,7 @@ p2pi_curvature_is_valid(const uint8_t *bytes, size_t dim, bool has_hessian)
     for (size_t k = 0; !has_hessian && k < dim; k++)
         if (scale_at(bytes, k) < -P2PI_SCALE_MOST)
             return false;
-    return sums.head.grain >= 0 && sums.head.grain < 1 && sums.head.noise >= 0;
+    return sums.head.precision >= 0 && sums.head.precision < 1 && sums.head.noise >= 0;
 }
 
 bool
@@ -94,7 +94,7 @@ p2pi_curvature_add(p2pi_curvature_sums *self, const uint8_t *bytes)
         return false;
     }
     self->head.flags |= other.flags;
-    self->head.grain = fmax(self->head.grain, other.grain);
+    self->head.precision = fmax(self->head.precision, other.precision);
     self->head.noise += other.noise;
     for (size_t i = 0; i < P2PI_LINE_PROBES; i++)
         self->head.slopes[i] += other.slopes[i];

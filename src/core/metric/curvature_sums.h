@@ -23,7 +23,7 @@ enum { P2PI_FLAT = 4 * P2PI_SCALE_MOST /* no curvature */, P2PI_UNUSED = 2 * P2P
 typedef struct {
     uint32_t epoch; /* of the metric of the probes */
     uint32_t flags;
-    double grain;                    /* maximum: the relative precision of the gradients */
+    double precision;                /* maximum: the relative precision of the gradients */
     double noise;                    /* sum: the error of the gradient, in the metric */
     double slopes[P2PI_LINE_PROBES]; /* sums: of f along the line from the origin, at 0, 1/4, 1/2 and 3/4 */
 } p2pi_curvature_head;

@@ -28,5 +28,5 @@ p2pi_descends(const p2p_problem *problem, const p2pi_metric *metric, const p2pi_
         penalty += p2pi_limits_of(problem, k).l1 * (fabs(x_k) - fabs(c_k));
         terms += fabs(metric->gradient[k] * c_k);
     }
-    return largest_change(measured->slopes, slope) / weight + penalty <= measured->grain * terms;
+    return largest_change(measured->slopes, slope) / weight + penalty <= measured->precision * terms;
 }

@@ -42,6 +42,6 @@ p2pi_fixed_metric_enter(const p2pi_metric *self, p2pi_coordinates *coordinates, 
 
     p2pi_coordinates_join(coordinates, self, 0, x, z);
     zero = p2pi_coordinates_origin(coordinates);
-    p2pi_coordinates_tilt(coordinates, zero);
+    p2pi_coordinates_set_correction(coordinates, zero);
     p2pi_coordinates_point(coordinates, p2p_view_of(z));
 }

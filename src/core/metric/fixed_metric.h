@@ -1,4 +1,4 @@
-/* A metric (metric.h) that comes from no check. It has a matrix, and neither a tilt nor a limit of the steps. */
+/* A metric (metric.h) that comes from no check. It has a matrix, and neither a gradient correction nor a limit of the steps. */
 #ifndef P2PI_FIXED_METRIC_H
 #define P2PI_FIXED_METRIC_H
 

@@ -142,7 +142,7 @@ refine_matrix(const space *s)
     factor_hessian(s);
     for (size_t k = 0; k < s->dim; k++)
         s->next->scales[k] = next_scale(s, k);
-    add_diagonal(s, FLOOR * s->m->sums->head.grain);
+    add_diagonal(s, FLOOR * s->m->sums->head.precision);
     for (size_t i = 0; i < s->dim; i++)
         p2pi_triangle_add_row(s->dim, s->next->factor, s->c + i * s->dim);
 }
@@ -255,7 +255,7 @@ find_downhill(space *s, double size, double residual)
 {
     const double length = sqrt(p2pi_newton_goal(s->m->problem)) * (size > 0 ? size : 1);
 
-    p2pi_face_build(&s->face, s->last, s->next->held, sqrt(s->m->sums->head.grain) + 100 * residual);
+    p2pi_face_build(&s->face, s->last, s->next->held, sqrt(s->m->sums->head.precision) + 100 * residual);
     memcpy(s->face.origin, s->m->x, s->dim * sizeof *s->m->x);
     if (!(eigenvalues_on_face(s, s->last, s->hessian).least < NEGATIVE))
         return false;
@@ -265,9 +265,9 @@ find_downhill(space *s, double size, double residual)
     return true;
 }
 
-/* The false gradient -R'R step tilts f for one epoch, so the method rolls off. */
+/* The false gradient -R'R step perturbs f for one epoch, so the method rolls off. */
 static void
-tilt_along_step(const space *s)
+perturb_along_step(const space *s)
 {
     const size_t dim = s->dim;
 
@@ -367,7 +367,7 @@ estimate_with_matrix(space *s, p2pi_demand demand, p2pi_newton_result *out)
         judge_step(s, demand, r.size, out);
     const bool is_flat = out->kind == P2PI_IS_STATIONARY || out->kind == P2PI_IS_IMPRECISE;
     if (is_flat && find_downhill(s, r.size, out->residual)) {
-        tilt_along_step(s);
+        perturb_along_step(s);
         out->kind = P2PI_IS_SADDLE;
     }
 }

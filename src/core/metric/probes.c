@@ -7,9 +7,9 @@
 #include <math.h>
 #include <string.h>
 
-enum { GRAIN_PROBES = 3, SCALE_PROBES = 8, PASSES_MOST = 12 };
+enum { PRECISION_PROBES = 3, SCALE_PROBES = 8, PASSES_MOST = 12 };
 
-typedef enum { GRAIN, SCALES, NOISE, LINE, HESSIAN, SKETCH, DONE } stage;
+typedef enum { PRECISION, SCALES, NOISE, LINE, HESSIAN, SKETCH, DONE } stage;
 
 struct p2pi_probes {
     const p2p_problem *problem;
@@ -24,13 +24,13 @@ struct p2pi_probes {
     double failed_at; /* max |x_k| when a probe of the Hessian last failed; 0: none has */
     bool has_scales;  /* of an earlier check */
     bool lacks_unit;  /* x is 0, and no probe has changed the gradient */
-    double grain;     /* of this node */
+    double precision; /* of this node */
     double length;    /* of a probe, in the metric */
     double size;      /* with SCALES: of x and g, in the metric */
     double *t;        /* the scales of this node */
     uint8_t *is_flat; /* for each entry */
-    double *base;     /* a point near x, from which the probes stay within the bounds. With GRAIN: a slope */
-    double *at_base;  /* its gradient. With GRAIN: a slope */
+    double *base;     /* a point near x, from which the probes stay within the bounds. With PRECISION: a slope */
+    double *at_base;  /* its gradient. With PRECISION: a slope */
     double *change;   /* of the gradient. With SCALES: the sum of its squares */
     double *pulled;
     p2pi_face face;           /* T is R^-1 */
@@ -135,7 +135,7 @@ begin_stage(p2pi_probes *self, stage next)
 static double
 short_share(const p2pi_probes *self)
 {
-    return pow(self->grain, 0.25);
+    return pow(self->precision, 0.25);
 }
 
 /*
@@ -187,7 +187,7 @@ begin_pass(p2pi_probes *self)
         if (!self->is_flat[k])
             size = fmax(size, fmax(self->t[k] * fabs(g_at(self, k)), fabs(x_at(self, k)) / self->t[k]));
     self->size = size > 0 ? size : size_without_scales(self);
-    self->length = fmax(pow(self->grain, 0.625) * self->size, shortest_probe(self));
+    self->length = fmax(pow(self->precision, 0.625) * self->size, shortest_probe(self));
     for (size_t k = 0; k < self->dim; k++) {
         if (longest > 0)
             self->t[k] = fmin(self->t[k], longest / self->length);
@@ -226,7 +226,7 @@ begin_scales(p2pi_probes *self)
 static bool
 is_unchanged(const p2pi_probes *self, size_t k)
 {
-    return sqrt(self->change[k] / SCALE_PROBES) <= 16 * self->grain * fabs(g_at(self, k));
+    return sqrt(self->change[k] / SCALE_PROBES) <= 16 * self->precision * fabs(g_at(self, k));
 }
 
 /* Returns the largest factor by which a scale has changed. A flat entry gets longer probes. */
@@ -297,14 +297,14 @@ take_for_scales(p2pi_probes *self, p2p_view g)
         end_pass(self);
 }
 
-/* ---- the grain */
+/* ---- the precision */
 
-static const double GRAIN_LENGTHS[GRAIN_PROBES] = { 1e-11, 1e-5, 2e-5 };
+static const double PRECISION_LENGTHS[PRECISION_PROBES] = { 1e-11, 1e-5, 2e-5 };
 
 static void
-end_grain(p2pi_probes *self)
+end_precision(p2pi_probes *self)
 {
-    self->sums.head.grain = fmax(self->sums.head.grain, self->grain);
+    self->sums.head.precision = fmax(self->sums.head.precision, self->precision);
     if (p2pi_curvature_has_hessian(&self->sums))
         begin_stage(self, NOISE);
     else
@@ -330,27 +330,27 @@ has_only_floats(const p2pi_probes *self)
 
 /* With floats, the two long probes agree, and the short one does not, although a double could show its change. */
 static void
-take_for_grain(p2pi_probes *self, p2p_view g)
+take_for_precision(p2pi_probes *self, p2p_view g)
 {
-    double *const slopes[GRAIN_PROBES] = { self->base, self->at_base, self->change };
+    double *const slopes[PRECISION_PROBES] = { self->base, self->at_base, self->change };
     size_t moved = 0;
     size_t coarse = 0;
 
     for (size_t k = 0; k < self->dim; k++)
-        slopes[self->probe][k] = (p2p_vec_get(g, k) - g_at(self, k)) / GRAIN_LENGTHS[self->probe];
-    if (++self->probe < GRAIN_PROBES)
+        slopes[self->probe][k] = (p2p_vec_get(g, k) - g_at(self, k)) / PRECISION_LENGTHS[self->probe];
+    if (++self->probe < PRECISION_PROBES)
         return;
     for (size_t k = 0; k < self->dim; k++) {
         const double slope = fabs(slopes[1][k]);
-        const double rounding = 64 * DBL_EPSILON * fabs(g_at(self, k)) / GRAIN_LENGTHS[0];
+        const double rounding = 64 * DBL_EPSILON * fabs(g_at(self, k)) / PRECISION_LENGTHS[0];
 
         moved += slope > 0;
         coarse += fabs(slopes[2][k] - slopes[1][k]) < 0.1 * slope &&
                   fabs(slopes[0][k] - slopes[1][k]) > 0.3 * slope + rounding;
     }
     if (2 * coarse > moved || has_only_floats(self))
-        self->grain = FLT_EPSILON;
-    end_grain(self);
+        self->precision = FLT_EPSILON;
+    end_precision(self);
 }
 
 /* ---- the sketch */
@@ -366,7 +366,7 @@ begin_sketch_or_end(p2pi_probes *self)
         self->stage = DONE;
         return;
     }
-    const double length = fmax(cbrt(self->grain) * self->size, shortest_probe(self));
+    const double length = fmax(cbrt(self->precision) * self->size, shortest_probe(self));
     const double longest = short_share(self) * p2p_vec_norminf(self->x);
 
     for (size_t k = 0; k < self->dim; k++) {
@@ -439,8 +439,8 @@ take_for_noise(p2pi_probes *self, p2p_view g)
     }
     noise = length_of(self, self->change, false) + p2p_dtype_epsilon(self->problem->type) * terms;
     self->sums.head.noise += isnan(noise) ? INFINITY : noise;
-    noise = fmax(noise, self->grain * (terms > 0 ? terms : size_of_terms(self, false)));
-    self->length = pow(self->grain, -0.25) * fmax(noise, 1e-150);
+    noise = fmax(noise, self->precision * (terms > 0 ? terms : size_of_terms(self, false)));
+    self->length = pow(self->precision, -0.25) * fmax(noise, 1e-150);
     if (self->sums.head.epoch != 0)
         begin_stage(self, LINE);
     else
@@ -536,10 +536,10 @@ p2pi_probes_begin(p2pi_probes *self, const p2pi_metric *metric, p2p_view x, p2p_
     self->sketch = NULL;
     self->x = x;
     self->g = g;
-    self->grain = p2p_dtype_epsilon(self->problem->type);
+    self->precision = p2p_dtype_epsilon(self->problem->type);
     self->sums.head = (p2pi_curvature_head){ .epoch = metric->head->epoch };
     self->sums.head.flags = metric->head->asks_hessian ? P2PI_WITH_HESSIAN : 0;
-    begin_stage(self, GRAIN);
+    begin_stage(self, PRECISION);
     for (size_t k = 0; k < self->dim; k++)
         self->sums.scales[k] = P2PI_UNUSED + P2PI_SCALE_MOST;
     if (!p2pi_curvature_has_hessian(&self->sums))
@@ -561,10 +561,10 @@ entry_of_probe(const p2pi_probes *self, size_t k, double length)
 {
     const double x_k = x_at(self, k);
 
-    if (self->stage == GRAIN)
-        return x_k * (1 + GRAIN_LENGTHS[self->probe] * direction(k, 0));
+    if (self->stage == PRECISION)
+        return x_k * (1 + PRECISION_LENGTHS[self->probe] * direction(k, 0));
     if (self->stage == NOISE)
-        return x_k * (1 + 4 * self->grain * direction(k, 0));
+        return x_k * (1 + 4 * self->precision * direction(k, 0));
     if (self->stage == LINE)
         return self->origin[k] + (x_k - self->origin[k]) * (double)self->probe / P2PI_LINE_PROBES;
     if (self->probe == 0)
@@ -576,14 +576,14 @@ entry_of_probe(const p2pi_probes *self, size_t k, double length)
     return self->base[k] + length * self->face.basis[k * self->dim + self->probe - 1];
 }
 
-/* Only a program with doubles can have another grain than its type. */
+/* Only a program with doubles can have another precision than its type. */
 void
 p2pi_probes_point(p2pi_probes *self, p2p_vec out)
 {
     double length;
 
-    if (self->stage == GRAIN && (self->problem->type == P2P_F32 || p2pi_problem_is_built_in(self->problem)))
-        end_grain(self);
+    if (self->stage == PRECISION && (self->problem->type == P2P_F32 || p2pi_problem_is_built_in(self->problem)))
+        end_precision(self);
     if (self->stage == SKETCH)
         p2pi_sketch_sums_aim(self->sketch);
     length = self->stage == HESSIAN && self->probe > 0 ? length_of_column(self, self->probe - 1) : self->length;
@@ -599,8 +599,8 @@ bool
 p2pi_probes_take(p2pi_probes *self, p2p_view g)
 {
     static void (*const takers[])(p2pi_probes *, p2p_view) = {
-        [GRAIN] = take_for_grain, [SCALES] = take_for_scales,   [NOISE] = take_for_noise,
-        [LINE] = take_for_line,   [HESSIAN] = take_for_hessian, [SKETCH] = take_for_sketch,
+        [PRECISION] = take_for_precision, [SCALES] = take_for_scales,   [NOISE] = take_for_noise,
+        [LINE] = take_for_line,           [HESSIAN] = take_for_hessian, [SKETCH] = take_for_sketch,
     };
 
     if (self->probe == 0 && (self->stage == SCALES || self->stage >= HESSIAN)) {

@@ -1,7 +1,7 @@
 /*
  * A node measures the curvature of f_i at the point x of a check, by gradients at points nearby. They come in this order:
  *
- *     grain      3 probes show whether a program computes with floats although its vectors have doubles
+ *     precision  3 probes show whether a program computes with floats although its vectors have doubles
  *     scales     a pass has 8 probes in random directions. It scales the entries, so that each row of the Hessian has
  *                about the length 1 (Ruiz, RAL-TR-2001-034; Bradley, Murray, arXiv:1110.2805)
  *     noise      1 probe moves x by a few rounding errors

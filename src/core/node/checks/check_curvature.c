@@ -13,7 +13,7 @@
 #include <stdlib.h>
 
 enum {
-    RETREATS_MOST = 3,
+    BACKTRACKS_MOST = 3,
     EPOCHS_PRICE = 150, /* rounds that a run with sketches needs at least, on the tables of BENCH=large */
     MATRIX_PRICE = 4    /* in rounds for each entry: a run needs a few Hessians, and each costs dim gradients */
 };
@@ -82,7 +82,7 @@ renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_r
 {
     if (self->s->is_trial)
         return e->kind == P2PI_IS_SADDLE;
-    if (next->head->asks_hessian || self->s->retreats > 0 || e->is_at_radius || needs_more_digits(self, e))
+    if (next->head->asks_hessian || self->s->backtracks > 0 || e->is_at_radius || needs_more_digits(self, e))
         return true;
     const bool does_well =
         e->kind == P2PI_IS_STATIONARY || e->residual < fmin(self->s->history.least, 1) / P2PI_GOOD_GAIN;
@@ -97,7 +97,7 @@ step_limit(const p2pi_optimality *self)
 {
     const double last = self->metric.head->epoch != 0 ? self->metric.head->step_limit : P2P_STEP_LIMIT_MAX;
 
-    return fmin(fmax(self->s->retreats > 0 ? last / 4 : 2 * last, 1.0 / (64 * P2P_STEP_LIMIT_MAX)),
+    return fmin(fmax(self->s->backtracks > 0 ? last / 4 : 2 * last, 1.0 / (64 * P2P_STEP_LIMIT_MAX)),
                 P2P_STEP_LIMIT_MAX);
 }
 
@@ -191,7 +191,7 @@ p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_resu
     return !e->is_confirmed && self->s->history.since < 3 ? 0 : usual;
 }
 
-/* ---- retreats */
+/* ---- backtracking */
 
 /* The solution of a run that resumes has passed its test. */
 static bool
@@ -203,7 +203,7 @@ ends_epoch(const p2pi_optimality *self)
 bool
 p2pi_check_rises(const p2pi_optimality *self)
 {
-    if (!ends_epoch(self) || self->s->retreats == RETREATS_MOST || !p2pi_check_has_curvature(self))
+    if (!ends_epoch(self) || self->s->backtracks == BACKTRACKS_MOST || !p2pi_check_has_curvature(self))
         return false;
     return !p2pi_descends(self->problem, &self->metric, &p2pi_probes_sums(self->sums.probes)->head,
                           p2p_view_of(self->point), p2p_view_of(self->sum), self->s->evidence.weight);
@@ -215,16 +215,16 @@ p2pi_check_reject_point(p2pi_optimality *self)
 {
     if (!ends_epoch(self) || self->s->is_trial)
         return false;
-    if (self->s->retreats < RETREATS_MOST)
+    if (self->s->backtracks < BACKTRACKS_MOST)
         return true;
     renew(self, &self->metric);
     return false;
 }
 
 void
-p2pi_check_retreat(p2pi_optimality *self)
+p2pi_check_backtrack(p2pi_optimality *self)
 {
-    const double share = self->s->retreats + 1 < RETREATS_MOST ? 0.25 : 0;
+    const double share = self->s->backtracks + 1 < BACKTRACKS_MOST ? 0.25 : 0;
 
     for (size_t k = 0; k < self->node->dim; k++) {
         const double c_k = self->metric.origin[k];
@@ -232,5 +232,5 @@ p2pi_check_retreat(p2pi_optimality *self)
         p2p_vec_set(self->sum, k, c_k + share * (p2p_vec_get(p2p_view_of(self->point), k) - c_k));
     }
     p2pi_limits_fix_rounding(self->problem, self->sum);
-    self->s->retreats++;
+    self->s->backtracks++;
 }

@@ -3,10 +3,10 @@
  * gets the point.
  *
  * Such a node may have returned with other data, and the verdict is then not about its data. So each node leaves a
- * stamp with its neighbours: the digest of its gradient at the point. After a restart it gets the stamp back, and takes
+ * receipt with its neighbours: the digest of its gradient at the point. After a restart it gets the receipt back, and takes
  * the point only if it computes the same gradient there.
  *
- * A node that returns before the end gets the point from its parent, and makes a new stamp. If this differs from its old
+ * A node that returns before the end gets the point from its parent, and makes a new receipt. If this differs from its old
  * one, the news that the check is outdated is flooded, and the root begins another one. If the root has already ended the
  * run, the nodes with this news have no verdict.
  */
@@ -66,29 +66,29 @@ p2pi_check_ends_run(const p2pi_optimality *self, const p2pi_check_result *result
     return !self->node->values->is_service && (meets_tolerance(self, result) || (result->flags & P2PI_IS_LAST));
 }
 
-/* ---- stamps */
+/* ---- receipts */
 
 void
-p2pi_check_make_stamp(p2pi_optimality *self)
+p2pi_check_make_receipt(p2pi_optimality *self)
 {
-    const p2pi_check_stamp before = self->stamp;
+    const p2pi_check_receipt before = self->receipt;
 
     if (self->node->grace == 0)
         return;
-    self->stamp = (p2pi_check_stamp){ self->s->check.made, p2pi_check_digest(p2p_view_of(self->sums.own)) };
-    if (before.made == self->stamp.made && before.gradient != self->stamp.gradient)
+    self->receipt = (p2pi_check_receipt){ self->s->check.made, p2pi_check_digest(p2p_view_of(self->sums.own)) };
+    if (before.made == self->receipt.made && before.gradient != self->receipt.gradient)
         self->outdated = before.made;
     for (size_t i = 0; i < self->node->near.degree; i++)
-        self->duties[i] |= P2PI_SENDS_STAMPS;
+        self->duties[i] |= P2PI_SENDS_RECEIPTS;
 }
 
 void
-p2pi_check_send_stamps(p2pi_optimality *self, size_t i, size_t hop)
+p2pi_check_send_receipts(p2pi_optimality *self, size_t i, size_t hop)
 {
-    p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_STAMPS, hop);
+    p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_RECEIPTS, hop);
 
-    m.of_sender = self->stamp;
-    m.of_receiver = self->of[i].stamp;
+    m.of_sender = self->receipt;
+    m.of_receiver = self->of[i].receipt;
     m.outdated = self->outdated;
     if (m.of_sender.made > 0 || m.of_receiver.made > 0 || m.outdated > 0)
         p2pi_check_send(self, i, &m);
@@ -96,13 +96,13 @@ p2pi_check_send_stamps(p2pi_optimality *self, size_t i, size_t hop)
 
 /* The point is in self->work. */
 static p2p_status
-compare_with_stamp(p2pi_optimality *self, const p2pi_check_result *result, bool *is_equal)
+compare_with_receipt(p2pi_optimality *self, const p2pi_check_result *result, bool *is_equal)
 {
     *is_equal = false;
-    if (self->stamp.made != result->made)
+    if (self->receipt.made != result->made)
         return P2P_OK;
     P2P_TRY(p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->work), NULL, 0, self->gradient));
-    *is_equal = p2pi_check_digest(p2p_view_of(self->gradient)) == self->stamp.gradient;
+    *is_equal = p2pi_check_digest(p2p_view_of(self->gradient)) == self->receipt.gradient;
     return P2P_OK;
 }
 
@@ -169,7 +169,7 @@ take_point(p2pi_optimality *self)
     if (p2pi_check_digest(p2p_view_of(self->work)) != s->result.point)
         return P2P_OK;
     if (!p2pi_rank_set_has(self->missing, self->node->rank))
-        P2P_TRY(compare_with_stamp(self, &s->result, &fits));
+        P2P_TRY(compare_with_receipt(self, &s->result, &fits));
     if (!fits)
         return P2P_OK;
     p2p_vec_copy(self->point, p2p_view_of(self->work));
@@ -205,7 +205,7 @@ p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop)
 
     if (self->s->has_point && node->grace > 0 && (node->edges[i].restored > 0 || node->edges[i].state != P2PI_LIVE)) {
         m.flags = P2PI_HAS_POINT;
-        p2pi_check_send_stamps(self, i, hop);
+        p2pi_check_send_receipts(self, i, hop);
     }
     p2pi_check_send(self, i, &m);
 }

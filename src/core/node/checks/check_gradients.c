@@ -18,7 +18,7 @@ p2pi_check_compute_gradients(p2pi_optimality *self, p2p_view x)
             P2P_TRY(p2pi_problem_unchecked_grad(self->problem, at, NULL, 0, self->gradient));
         P2P_TRY(p2pi_check_sums_take(&self->sums, p2p_view_of(self->gradient), x));
     }
-    p2pi_check_make_stamp(self);
+    p2pi_check_make_receipt(self);
     return P2P_OK;
 }
 

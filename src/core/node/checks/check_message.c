@@ -67,17 +67,17 @@ read_result(p2pi_reader *r, p2pi_check_result *p)
 }
 
 static void
-write_stamp(p2pi_writer *w, p2pi_check_stamp stamp)
+write_receipt(p2pi_writer *w, p2pi_check_receipt receipt)
 {
-    write_time(w, stamp.made);
-    p2pi_write_uint(w, stamp.gradient, 4);
+    write_time(w, receipt.made);
+    p2pi_write_uint(w, receipt.gradient, 4);
 }
 
 static void
-read_stamp(p2pi_reader *r, p2pi_check_stamp *stamp)
+read_receipt(p2pi_reader *r, p2pi_check_receipt *receipt)
 {
-    stamp->made = read_time(r);
-    stamp->gradient = (uint32_t)p2pi_read_uint(r, 4);
+    receipt->made = read_time(r);
+    receipt->gradient = (uint32_t)p2pi_read_uint(r, 4);
 }
 
 static bool
@@ -123,9 +123,9 @@ p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_m
     p2pi_writer w = p2pi_writer_of(out, P2PI_CHECK_MESSAGE_MAX);
 
     p2pi_write_varint(&w, m->wave);
-    if (m->wave == P2PI_WAVE_STAMPS) {
-        write_stamp(&w, m->of_sender);
-        write_stamp(&w, m->of_receiver);
+    if (m->wave == P2PI_WAVE_RECEIPTS) {
+        write_receipt(&w, m->of_sender);
+        write_receipt(&w, m->of_receiver);
         write_time(&w, m->outdated);
         return (size_t)(w.at - out);
     }
@@ -189,10 +189,10 @@ p2pi_check_message_read(const uint8_t *bytes, size_t len, p2pi_check_message *ou
 {
     p2pi_reader r = p2pi_reader_of(bytes, len);
 
-    *out = (p2pi_check_message){ .wave = (uint32_t)p2pi_read_varint(&r, P2PI_WAVE_STAMPS) };
-    if (out->wave == P2PI_WAVE_STAMPS) {
-        read_stamp(&r, &out->of_sender);
-        read_stamp(&r, &out->of_receiver);
+    *out = (p2pi_check_message){ .wave = (uint32_t)p2pi_read_varint(&r, P2PI_WAVE_RECEIPTS) };
+    if (out->wave == P2PI_WAVE_RECEIPTS) {
+        read_receipt(&r, &out->of_sender);
+        read_receipt(&r, &out->of_receiver);
         out->outdated = read_time(&r);
     } else
         read_wave(&r, out);

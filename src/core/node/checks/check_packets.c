@@ -106,7 +106,7 @@ p2pi_check_message_of(const p2pi_optimality *self, uint32_t wave, size_t hop)
                              .nodes = (uint32_t)s->terms,
                              .evidence = s->evidence };
 
-    if (p2pi_check_sends_differences(self) && wave != P2PI_WAVE_END && wave != P2PI_WAVE_STAMPS) {
+    if (p2pi_check_sends_differences(self) && wave != P2PI_WAVE_END && wave != P2PI_WAVE_RECEIPTS) {
         m.flags |= P2PI_NAMES_POINT;
         m.point_of_sender = p2pi_check_digest(p2p_view_of(self->point));
     }
@@ -312,10 +312,10 @@ is_in_range(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi
 }
 
 static void
-spread_stamps(p2pi_optimality *self)
+spread_receipts(p2pi_optimality *self)
 {
     for (size_t k = 0; k < self->node->near.degree; k++)
-        self->duties[k] |= P2PI_SENDS_STAMPS;
+        self->duties[k] |= P2PI_SENDS_RECEIPTS;
 }
 
 static void
@@ -324,24 +324,24 @@ note_outdated(p2pi_optimality *self, uint64_t made)
     if (made <= self->outdated)
         return;
     self->outdated = made;
-    spread_stamps(self);
+    spread_receipts(self);
 }
 
-/* A node that has restarted gets its own stamp back. */
+/* A node that has restarted gets its own receipt back. */
 static void
-take_stamps(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+take_receipts(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 {
-    const p2pi_check_stamp *kept = &self->of[i].stamp;
+    const p2pi_check_receipt *kept = &self->of[i].receipt;
 
     note_outdated(self, m->outdated);
     if (m->of_sender.made == kept->made && m->of_sender.gradient != kept->gradient)
         note_outdated(self, kept->made);
     if (m->of_sender.made > 0)
-        self->of[i].stamp = m->of_sender;
-    if (self->s->evaluated.point != 0 || m->of_receiver.made <= self->stamp.made)
+        self->of[i].receipt = m->of_sender;
+    if (self->s->evaluated.point != 0 || m->of_receiver.made <= self->receipt.made)
         return;
-    self->stamp = m->of_receiver;
-    spread_stamps(self);
+    self->receipt = m->of_receiver;
+    spread_receipts(self);
 }
 
 p2pi_change
@@ -359,8 +359,8 @@ p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
                             message->header.payload);
     if (!is_in_range(self, &m, message->packet))
         return p2pi_because(P2PI_INVALID, "check with a number that is out of range");
-    if (m.wave == P2PI_WAVE_STAMPS) {
-        take_stamps(self, message->from, &m);
+    if (m.wave == P2PI_WAVE_RECEIPTS) {
+        take_receipts(self, message->from, &m);
         return P2PI_NO_CHANGE;
     }
     if (m.wave == P2PI_WAVE_METRIC)

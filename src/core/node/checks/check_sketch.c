@@ -99,7 +99,7 @@ p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_metric *next)
 {
     const size_t len = self->is_sketching ? p2pi_sketch_sums_conclude(self->sketches, self->s->evidence.weight) : 0;
 
-    const uint32_t kept = self->s->retreats == 0 ? self->metric.head->sketch_bytes : 0;
+    const uint32_t kept = self->s->backtracks == 0 ? self->metric.head->sketch_bytes : 0;
 
     if (len > 0)
         self->s->units.level[self->s->order.is_plain] = self->sketches->sum.head->level;

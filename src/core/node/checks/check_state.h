@@ -34,9 +34,9 @@ enum {
     P2PI_AWAITS_SUM = 1, /* of this child */
     P2PI_SENDS_WAVE = 2, /* the start, the point or the end */
     P2PI_SENDS_SUM = 4,
-    P2PI_SENDS_STAMPS = 8,
+    P2PI_SENDS_RECEIPTS = 8,
     P2PI_SENDS_METRIC = 16,
-    P2PI_SENDS_NEWS = P2PI_SENDS_STAMPS | P2PI_SENDS_METRIC /* these duties outlast a wave */
+    P2PI_SENDS_NEWS = P2PI_SENDS_RECEIPTS | P2PI_SENDS_METRIC /* these duties outlast a wave */
 };
 
 enum { P2PI_GOOD_GAIN = 100 }; /* factor by which the figure falls between two checks of an epoch that does well */
@@ -56,7 +56,7 @@ typedef struct {
     uint32_t has_start;        /* the point is x_0, and no check has tested it */
     uint32_t has_last_iterate; /* in the wave START: the sum is the iterate of the last round */
     uint32_t is_slow;          /* at the root, with P2PI_CHECKS_WAIT: the run needs epochs */
-    uint32_t retreats;         /* at the root: from the mean of the iterates towards the origin of the metric */
+    uint32_t backtracks;       /* at the root: from the mean of the iterates towards the origin of the metric */
     uint32_t bits;             /* to which the iterates and the point of this check are rounded; 0: they are exact */
     uint64_t hops, copied;     /* hops so far; hops before the iterate was copied */
     uint64_t repeat_at;        /* hop at which the children without a sum get the wave again */
@@ -111,7 +111,7 @@ struct p2pi_optimality {
     } scores;
     uint8_t *duties;  /* by neighbour */
     uint8_t *missing; /* a bit for each site that the result lacks. The last check collects them in its sums */
-    p2pi_check_stamp stamp;
+    p2pi_check_receipt receipt;
     uint64_t outdated; /* as in p2pi_check_message */
     double met_for; /* graph.changed_at at the last check, if it has met the tolerance without some nodes; else NaN */
     double origin;  /* hops before the members or the data have changed. The times of the history count from there */
@@ -120,7 +120,7 @@ struct p2pi_optimality {
     bool repeats;         /* the point is the solution of the run that resumes */
     struct {
         p2pi_packet *kept[2]; /* the newer one first. A neighbour is at most one hop ahead */
-        p2pi_check_stamp stamp;
+        p2pi_check_receipt receipt;
         uint32_t point;   /* the digest of the point that the neighbour has; 0: unknown */
         uint32_t greeted; /* the session that has got the metric before its edge was restored */
         bool doubts_tree; /* the neighbour may have another tree */
@@ -287,10 +287,10 @@ p2p_status p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_n
 double p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_result *e, double usual);
 /** Returns true if the point fails the test of descent (core/metric/descent.h). */
 bool p2pi_check_rises(const p2pi_optimality *self);
-/** The point rises, or has no finite gradient. Returns true if the check goes on with p2pi_check_retreat. */
+/** The point rises, or has no finite gradient. Returns true if the check goes on with p2pi_check_backtrack. */
 bool p2pi_check_reject_point(p2pi_optimality *self);
 /** Set self->sum to a point nearer to the origin of the metric, and at last to the origin. */
-void p2pi_check_retreat(p2pi_optimality *self);
+void p2pi_check_backtrack(p2pi_optimality *self);
 
 /* ---- check_judge.c */
 
@@ -338,7 +338,7 @@ void p2pi_check_begin_end(p2pi_optimality *self, const p2pi_check_result *result
 p2p_status p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet);
 void p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop);
 /** The node has computed its gradient at the point. */
-void p2pi_check_make_stamp(p2pi_optimality *self);
-void p2pi_check_send_stamps(p2pi_optimality *self, size_t i, size_t hop);
+void p2pi_check_make_receipt(p2pi_optimality *self);
+void p2pi_check_send_receipts(p2pi_optimality *self, size_t i, size_t hop);
 
 #endif

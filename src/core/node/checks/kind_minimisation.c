@@ -46,7 +46,7 @@ conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
         j->has_next_point = p2pi_check_reject_point(self);
         p2pi_check_discard(self, bits, j);
         if (j->has_next_point)
-            p2pi_check_retreat(self);
+            p2pi_check_backtrack(self);
         return P2P_OK;
     }
     p2p_vec_scale(self->sum, 1 / self->s->evidence.weight);

@@ -46,8 +46,8 @@ p2pi_optimality_send(p2pi_optimality *self, size_t hop)
 
         if (!p2pi_takes_part(self->node, i))
             continue;
-        if (self->duties[i] & P2PI_SENDS_STAMPS)
-            p2pi_check_send_stamps(self, i, hop);
+        if (self->duties[i] & P2PI_SENDS_RECEIPTS)
+            p2pi_check_send_receipts(self, i, hop);
         if (self->duties[i] & P2PI_SENDS_METRIC)
             p2pi_check_send_metric(self, i, hop);
         self->duties[i] &= (uint8_t)~P2PI_SENDS_NEWS;
@@ -186,7 +186,7 @@ conclude_iterates(p2pi_optimality *self, uint64_t now, p2p_view x)
         return P2P_OK;
     }
     self->s->is_trial = false;
-    self->s->retreats = 0;
+    self->s->backtracks = 0;
     P2P_TRY(self->kind->choose_point(self));
     return evaluate_sum(self, self->s->check.made, x);
 }
