@@ -1,3 +1,7 @@
+/*
+ * Maps points and gradients between x and z (coordinates.h). T has three forms: the scales alone, a matrix (face.h),
+ * or a sketch (sketch_map.h).
+ */
 #include "core/metric/coordinates.h"
 
 #include "core/base/assertion.h"
@@ -6,6 +10,13 @@
 #include "core/problem/scales.h"
 
 #include <math.h>
+
+/* ---- These numbers are tuned; the benchmark is not recorded */
+
+/* An entry this near to a bound is put on it. The unit is the length of its move, or of its largest possible move. */
+static const double SNAP_SHARE = 1e-9;
+/* The same distance in rounding errors of the type. The larger one counts. */
+enum { SNAP_ROUNDINGS = 4 };
 
 /* This part has no pointers. The iterate and the gradient correction follow it. */
 typedef struct {
@@ -158,7 +169,10 @@ p2pi_coordinates_origin(const p2pi_coordinates *self)
     return self->s->has_correction ? (p2p_view){ 0 } : p2p_view_of(self->zero);
 }
 
-/* Other data may have no gradient at c. The next epoch then has the right terms. */
+/*
+ * If the data of this node have changed, its gradient at c may not be finite. It then works without a correction
+ * until the next epoch.
+ */
 void
 p2pi_coordinates_set_correction(p2pi_coordinates *self, p2p_view g)
 {
@@ -186,11 +200,14 @@ move_of(p2pi_coordinates *self, p2p_view z)
     return self->out;
 }
 
-/* The prox puts an entry on its bound only up to the errors of z. */
+/*
+ * The prox works on z, so x = c + T z misses an active bound by the errors of z. An entry within these errors is put
+ * on its bound, so that the checks see it there.
+ */
 static void
 map_into_set(p2pi_coordinates *self, p2p_view z, p2p_vec x)
 {
-    const double precision = fmax(1e-9, 4 * p2p_dtype_epsilon(self->problem->type));
+    const double precision = fmax(SNAP_SHARE, SNAP_ROUNDINGS * p2p_dtype_epsilon(self->problem->type));
     const double length = p2p_vec_norm2(z);
     const double *move = move_of(self, z).data;
     const double *reach = self->has_sketch ? self->map->d : self->face.reach;

@@ -1,13 +1,17 @@
 /*
+ * A gradient method is slow if its variables have different units or are correlated. This module preconditions any
+ * method by a change of variables.
+ *
  * The variables z in which a method works during an epoch (metric.h). The method knows nothing of them.
  *
  *     x = c + T z,   gradient = T'(grad f_i(x) - grad f_i(c) + w_i g),   z begins at 0
  *
  * Without a matrix or a sketch, T is diag(t). The prox keeps x within a radius around c, so a bad epoch stays finite until its check.
  *
- * c is the checked point, g the mean gradient there, and w_i the weight of the node. The added terms have the sum 0, and
- * are the right dual vector at c. So an epoch needs no state of the last one. If a node is absent, the others solve a
- * problem with the right gradient at c and their own curvature, and the next epoch corrects the rest.
+ * c is the checked point, g the mean gradient there, and w_i the weight of the node. The added terms are the gradient
+ * correction. They have the sum 0, and are the right dual vector at c. So an epoch needs no state of the last one. If
+ * a node is absent, the others solve a problem with the right gradient at c and their own curvature, and the next
+ * epoch corrects the rest.
  */
 #ifndef P2PI_COORDINATES_H
 #define P2PI_COORDINATES_H
@@ -40,7 +44,7 @@ void p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_metric *metric, ui
 
 /** Returns the z whose gradient an epoch needs first, or a view without data. */
 p2p_view p2pi_coordinates_origin(const p2pi_coordinates *self);
-/** Take that gradient. */
+/** Take that gradient. It completes the gradient correction. */
 void p2pi_coordinates_set_correction(p2pi_coordinates *self, p2p_view g);
 
 /** Returns the x at which the gradient for z is needed. z must not change until p2pi_coordinates_pull. */

@@ -1,8 +1,13 @@
+/*
+ * Adds, writes and tests the sums of curvature_sums.h. The bytes of a message may have any alignment, so each number
+ * is copied out.
+ */
 #include "core/metric/curvature_sums.h"
 
 #include <math.h>
 #include <string.h>
 
+/* The remainder removes the mark P2PI_FLAT or P2PI_UNUSED of a guessed scale. */
 p2pi_scale
 p2pi_curvature_scale(const p2pi_curvature_sums *self, size_t k)
 {

@@ -1,4 +1,6 @@
 /*
+ * The root needs the curvature of f, but each node can measure only its own function.
+ *
  * These sums hold the curvature that the nodes of a subtree have measured (probes.h). They hold a Hessian if the metric
  * asks for it, and otherwise scales.
  */

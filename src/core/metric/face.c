@@ -1,9 +1,23 @@
+/*
+ * The basis of a face (face.h), and its prox. The prox is a quadratic programme, which an active-set method solves.
+ */
 #include "core/metric/face.h"
 
 #include "core/base/numeric/double_vectors.h"
 
 #include <math.h>
 #include <string.h>
+
+/* ---- These numbers are tuned; the benchmark is not recorded */
+
+/* Least squared pivot of the Gram matrix, whose diagonal is 1. */
+static const double PIVOT_LEAST = 1e-14;
+/* A violation of a kink below this share of |z| counts as a rounding error. */
+static const double SLACK_SHARE = 1e-13;
+/* Passes of the active-set method, in addition to those for the kinks. The limit ends a cycle. */
+enum { PASSES_BASE = 10 };
+/* Passes for each kink. */
+enum { PASSES_PER_KINK = 5 };
 
 /* A bound of one entry, or the kink of its 1-norm. Its dual variable lies between low and high. */
 typedef struct {
@@ -226,7 +240,7 @@ factor_from(const programme *p, size_t first)
             double rest = p2p_vec_dot(row_of(face, a), row_of(face, b)) / face->reach[a] / face->reach[b];
 
             rest -= dot(j, row, factor_row(p, j));
-            row[j] = j < i ? rest / factor_row(p, j)[j] : sqrt(fmax(rest, 1e-14));
+            row[j] = j < i ? rest / factor_row(p, j)[j] : sqrt(fmax(rest, PIVOT_LEAST));
         }
     }
 }
@@ -303,7 +317,7 @@ void
 p2pi_face_prox(const p2pi_face *self, double step, double *z)
 {
     const size_t dim = self->problem->dim;
-    const double slack = 1e-13 * p2p_vec_norm2(view(self->rank, z));
+    const double slack = SLACK_SHARE * p2p_vec_norm2(view(self->rank, z));
     programme p = { self, z, .lower_factor = self->work, .move = self->work + p2pi_triangle(dim + 1) };
 
     p.kinks = (void *)(p.move + dim + 1);
@@ -315,7 +329,7 @@ p2pi_face_prox(const p2pi_face *self, double step, double *z)
         add_kink(&p, k, limits.upper, 0, INFINITY);
         add_kink(&p, k, 0, -step * limits.l1, step * limits.l1);
     }
-    for (size_t pass = 0; pass < 10 + 5 * p.count; pass++)
+    for (size_t pass = 0; pass < PASSES_BASE + PASSES_PER_KINK * p.count; pass++)
         if (make_move(&p) && !activate_worst(&p, slack))
             return;
 }

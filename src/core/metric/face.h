@@ -1,4 +1,7 @@
 /*
+ * A matrix couples the entries. A step could then move an entry off its active bound, and the prox is no longer
+ * separable. So the method and the Newton step work on a face of the set.
+ *
  * The points x = c + T z that move no held entry, and keep the total of each simplex. c is the origin of a metric,
  * and T makes that metric the identity. The first `rank` entries of z count.
  */

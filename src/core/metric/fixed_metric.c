@@ -1,3 +1,4 @@
+/* Fills the parts of a fixed metric (fixed_metric.h) that a check would otherwise give. */
 #include "core/metric/fixed_metric.h"
 
 #include "core/base/numeric/double_vectors.h"

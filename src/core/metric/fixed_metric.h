@@ -1,4 +1,8 @@
-/* A metric (metric.h) that comes from no check. It has a matrix, and neither a gradient correction nor a limit of the steps. */
+/*
+ * A robust run has no checks, because any node could falsify their sums. It still needs a preconditioner, so its
+ * nodes agree on one metric (metric.h) before the rounds. This metric has a matrix, and neither a gradient correction
+ * nor a limit of the steps.
+ */
 #ifndef P2PI_FIXED_METRIC_H
 #define P2PI_FIXED_METRIC_H
 

@@ -1,3 +1,4 @@
+/* The restart point, the scales and the step limit of game_epoch.h, and the point for the verdict. */
 #include "core/metric/game_epoch.h"
 
 #include "core/base/numeric/double_vectors.h"
@@ -6,12 +7,38 @@
 #include <math.h>
 #include <p2popt/method.h>
 
-static const double FLOOR = 0.3; /* each entry counts as if it had moved by this share of the mean move */
-static const double PULL = 0.35; /* the scales go this part of the way, on a logarithmic axis */
-static const double WORSE = 1.5;
-static const double STOPPED = 16; /* margin of the test for steps that have died out; chosen by experiment */
+/* ---- These numbers are tuned; the benchmark is not recorded */
 
-enum { FIRST_PASSES = 4, SNAP = 10 /* mean moves */ };
+/* Each entry counts as if it had moved by this share of the mean move. */
+static const double FLOOR = 0.3;
+/* The scales go this part of the way to their target, on a logarithmic axis. */
+static const double PULL = 0.35;
+/* Measurements at x_0, in which the scales go the whole way. */
+enum { FIRST_PASSES = 4 };
+/* Length of a probe, as a share of the move of the last epoch. */
+static const double PROBE_SHARE = 0.01;
+/* Without a move: the largest entry of a probe, as a share of rms(x), or of 1 if x is 0. */
+static const double FIRST_PROBE_SHARE = 1e-3;
+/* An epoch has failed if the projected step has grown by this factor. */
+static const double WORSE = 1.5;
+/* Factor of the step limit after such an epoch. */
+static const double LIMIT_SHRINK = 0.5;
+/* Factor of the step limit after any other epoch. */
+static const double LIMIT_GROWTH = 1.1;
+/* Ratio of the largest step limit to the smallest one. */
+static const double LIMIT_RANGE = 256.0;
+/* The steps have died out if the last one is this factor below their mean, and within this factor of rounding. */
+static const double STOPPED = 16;
+/* Rounding errors of x that a move can have without any progress. */
+enum { MOVE_ROUNDINGS = 16 };
+/* Rounding errors of an entry that count as its least move. */
+enum { ENTRY_ROUNDINGS = 64 };
+/* For the verdict, an entry within this number of mean moves goes to 0 or to its bound. */
+enum { SNAP = 10 };
+/* Limit of that distance, as a share of the size of the largest entries of all origins. */
+static const double SNAP_SHARE_MOST = 1e-3;
+/* After the projection, a smaller entry counts as 0. */
+static const double UNUSED_BELOW = 1e-100;
 
 size_t
 p2pi_game_epoch_bytes(size_t dim)
@@ -60,7 +87,7 @@ length_of(const p2pi_game_epoch *self, const double *v)
     return rms(view(self->metric->dim, self->probes.y));
 }
 
-/* An entry that a bound holds can have any scale. */
+/* Returns x_k, or 0 on a bound. An entry that a bound holds can have any scale, so it must not count in a length. */
 static double
 free_entry(const p2pi_game_epoch *self, p2p_view x, size_t k)
 {
@@ -81,7 +108,7 @@ free_size(const p2pi_game_epoch *self, p2p_view x)
 static double
 rounding_at(const p2pi_game_epoch *self, p2p_view x, p2p_dtype type)
 {
-    return 16 * p2p_dtype_epsilon(type) * free_size(self, x);
+    return MOVE_ROUNDINGS * p2p_dtype_epsilon(type) * free_size(self, x);
 }
 
 /* The scratch y gets m. */
@@ -180,7 +207,10 @@ pool(const p2p_problem *problem, double *v)
     }
 }
 
-/* Rounding can stop an entry. If that counted as no move, its scale would fall for ever, and x would lose its digits. */
+/*
+ * Rounding can stop an entry. If that counted as no move, its scale would fall for ever, and x would lose its digits.
+ * So each entry counts as moved by some rounding errors. Test: test_a_service_keeps_its_digits_and_follows_a_change.
+ */
 static double
 move_with_rounding(const p2pi_game_epoch *self, p2p_view x)
 {
@@ -189,7 +219,7 @@ move_with_rounding(const p2pi_game_epoch *self, p2p_view x)
     if (move_to(self, x) == 0)
         return 0;
     for (size_t k = 0; k < x.dim; k++)
-        m[k] = hypot(m[k], 64 * p2p_dtype_epsilon(x.type) * free_entry(self, x, k) / scale_at(self, k));
+        m[k] = hypot(m[k], ENTRY_ROUNDINGS * p2p_dtype_epsilon(x.type) * free_entry(self, x, k) / scale_at(self, k));
     return rms(view(x.dim, m));
 }
 
@@ -204,9 +234,9 @@ set_reach(const p2pi_game_epoch *self, p2p_view x)
     for (size_t k = 0; k < x.dim; k++)
         self->probes.reach[k] = scale_at(self, k) * (move > 0 ? hypot(self->probes.y[k] / move, FLOOR) : 1);
     if (move > 0)
-        p2p_vec_scale(reach, fmax(0.01 * move, shortest));
+        p2p_vec_scale(reach, fmax(PROBE_SHARE * move, shortest));
     else
-        p2p_vec_scale(reach, 1e-3 * (rms(x) > 0 ? rms(x) : 1) / p2p_vec_norminf(p2p_view_of(reach)));
+        p2p_vec_scale(reach, FIRST_PROBE_SHARE * (rms(x) > 0 ? rms(x) : 1) / p2p_vec_norminf(p2p_view_of(reach)));
     pool(self->probes.problem, self->probes.reach);
 }
 
@@ -217,7 +247,11 @@ p2pi_game_epoch_probe(p2pi_game_epoch *self, p2p_view x, p2p_random draw)
     set_reach(self, x);
 }
 
-/* A checkpoint lacks X. Without a solution, an entry and its scale would raise each other until they overflow. */
+/*
+ * Move each scale towards sqrt(X_k / G_k). X is computed again, because a checkpoint lacks it. If the game has no
+ * solution, an entry and its scale raise each other until they overflow. So the scale of a huge entry may only fall.
+ * Test: test_an_unbounded_program_does_not_overflow.
+ */
 static void
 rescale(const p2pi_game_epoch *self, p2p_view x, double pull)
 {
@@ -235,6 +269,10 @@ rescale(const p2pi_game_epoch *self, p2p_view x, double pull)
     }
 }
 
+/*
+ * The step limit shrinks if the epoch has lengthened the projected step, and otherwise recovers slowly. Test:
+ * test_the_steps_shrink_if_single_operators_are_not_monotone.
+ */
 static p2p_status
 review_step_limit(const p2pi_game_epoch *self, p2p_view x, p2p_view f, p2p_vec work)
 {
@@ -244,8 +282,9 @@ review_step_limit(const p2pi_game_epoch *self, p2p_view x, p2p_view f, p2p_vec w
 
     P2P_TRY(projected_step(self, view(x.dim, metric->origin), view(x.dim, metric->gradient), work, &before));
     P2P_TRY(projected_step(self, x, f, work, &now));
-    metric->head->step_limit *= now > WORSE * before + noise ? 0.5 : 1.1;
-    metric->head->step_limit = p2pi_clip(metric->head->step_limit, P2P_STEP_LIMIT_MAX / 256.0, P2P_STEP_LIMIT_MAX);
+    metric->head->step_limit *= now > WORSE * before + noise ? LIMIT_SHRINK : LIMIT_GROWTH;
+    metric->head->step_limit =
+        p2pi_clip(metric->head->step_limit, P2P_STEP_LIMIT_MAX / LIMIT_RANGE, P2P_STEP_LIMIT_MAX);
     return P2P_OK;
 }
 
@@ -273,8 +312,10 @@ p2pi_game_epoch_renew(p2pi_game_epoch *self, p2p_view x, p2p_view f, p2p_vec wor
 /* ---- the point for the verdict */
 
 /*
- * An entry that tends to 0 or to a bound never arrives. A wrong guess only fails the test. But F may not exist at 0, and a
- * run may return this point, so the long moves of the first epochs do not count.
+ * An entry that tends to 0 or to a bound never arrives, so its relative error stays large. The point for the verdict
+ * therefore has such entries at their limit. A wrong guess only fails the check. But F may not exist at 0, and a run
+ * may return this point. The first epochs have long moves, so the distance is also limited to a small share of the
+ * size of x.
  */
 p2p_status
 p2pi_game_epoch_snap(const p2pi_game_epoch *self, p2p_vec out)
@@ -282,7 +323,7 @@ p2pi_game_epoch_snap(const p2pi_game_epoch *self, p2p_vec out)
     const p2pi_game_probes *p = &self->probes;
     const double *c = self->metric->origin;
     const double noise = rounding_at(self, view(out.dim, c), out.type);
-    const double near = fmin(SNAP * self->move + noise, 1e-3 * length_of(self, self->largest));
+    const double near = fmin(SNAP * self->move + noise, SNAP_SHARE_MOST * length_of(self, self->largest));
 
     for (size_t k = 0; k < out.dim; k++) {
         const p2pi_limits limits = p2pi_limits_of(p->problem, k);
@@ -295,7 +336,7 @@ p2pi_game_epoch_snap(const p2pi_game_epoch *self, p2p_vec out)
     }
     P2P_TRY(p2pi_game_probes_project(p, out));
     for (size_t k = 0; k < out.dim; k++) /* the projection leaves traces in the unused entries of a simplex */
-        if (fabs(p->y[k]) < 1e-100)
+        if (fabs(p->y[k]) < UNUSED_BELOW)
             p2p_vec_set(out, k, p2pi_limits_snap(p2pi_limits_of(p->problem, k), 0, 0));
     return P2P_OK;
 }

@@ -1,4 +1,8 @@
 /*
+ * A game such as a linear program mixes quantities and prices of any size, and its iterates may circle the solution.
+ * One step size then fails or is very slow. Scales and restarts solve both problems. Test:
+ * test_a_random_program_is_solved_in_raw_units.
+ *
  * The epochs of a game. Its metric (metric.h) has an origin c and scales t, and no matrix. Each node offers the better of
  * its last iterate and its mean in the epoch. The next origin x is the mean of the offers. The scales follow the move of
  * each entry:

@@ -1,3 +1,4 @@
+/* The probes of game_probes.h, and the sums of their changes. */
 #include "core/metric/game_probes.h"
 
 #include "core/base/numeric/double_vectors.h"
@@ -7,8 +8,16 @@
 #include <math.h>
 #include <string.h>
 
-enum { PROBES = 8, ROUNDINGS = 8 };
+/* Least ratio of two entries of X in a projection. FLT_MIN times its square is still a normal double. */
+static const double RATIO_LEAST = 1e-100;
 
+/* ---- These numbers are tuned; the benchmark is not recorded */
+
+/* Probes at one point. They come in opposite pairs. */
+enum { PROBES = 8 };
+/* Rounding errors of F_ik that count as its least change. */
+enum { ROUNDINGS = 8 };
+/* In the probes for the verdict, each entry moves by this share of its size. */
 static const double OWN_SHARE = 1e-3;
 
 void
@@ -21,7 +30,10 @@ p2pi_game_probes_begin(p2pi_game_probes *self, uint32_t epoch, p2p_random draw)
     self->done = 0;
 }
 
-/* The least change lets a rounding error of F_k meet the tolerance auto. */
+/*
+ * The sizes are the denominators of the backward error. The least change is raised, so that an F_k of a few rounding
+ * errors meets the tolerance auto.
+ */
 void
 p2pi_game_probes_begin_sizes(p2pi_game_probes *self, p2p_random draw)
 {
@@ -47,7 +59,7 @@ set_steps(const p2pi_game_probes *self)
     const double longest = fmax(p2p_vec_norminf(view(self->problem->dim, self->reach)), DBL_MIN);
 
     for (size_t k = 0; k < self->problem->dim; k++)
-        self->steps[k] = (double)FLT_MIN * pow(fmax(self->reach[k] / longest, 1e-100), 2);
+        self->steps[k] = (double)FLT_MIN * pow(fmax(self->reach[k] / longest, RATIO_LEAST), 2);
 }
 
 p2p_status
@@ -75,6 +87,10 @@ p2pi_game_probes_point(const p2pi_game_probes *self, p2p_view x, p2p_vec out)
     return p2pi_game_probes_project(self, out);
 }
 
+/*
+ * The projection on a simplex ignores a constant that is added to all its entries of F. So such a change must not
+ * shrink the scales. Test: test_an_offset_of_all_payoffs_costs_no_rounds.
+ */
 static void
 remove_constants(const p2pi_game_probes *self, double *change)
 {

@@ -1,4 +1,6 @@
 /*
+ * The scales of a game and its backward error need the size of each row of the Jacobian, but a program gives only F.
+ *
  * A node measures how its operator changes if each entry of x moves by about X_k. The tree adds up the squares:
  *
  *     G_k^2 = sum_i mean_s (F_ik(P(x + X s)) - F_ik(x))^2

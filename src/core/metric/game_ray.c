@@ -1,3 +1,4 @@
+/* The test of game_ray.h for the move of one epoch, and the list of the entries that grow. */
 #include "core/metric/game_ray.h"
 
 #include "core/problem/residual.h"

@@ -1,3 +1,4 @@
+/* The arithmetic and the encoding of a sketch (hessian_sketch.h). */
 #include "core/metric/hessian_sketch.h"
 
 #include "core/base/numeric/eigenvectors.h"
@@ -86,7 +87,11 @@ p2pi_sketch_reduce(p2pi_hessian_sketch *self, size_t rank)
     return rank < n ? fmax(self->values[rank], 0) : 0;
 }
 
-/* The squared rounding error of a column is a quarter of the level. A column below half of the level is not sent. */
+/*
+ * A sketch is only a preconditioner, so a coarse grid is enough. A grid with the spacing s has the squared error s^2
+ * / 12 in each entry. With s^2 = 3 level / dim, the squared error of a column is a quarter of the level. A column
+ * whose squared norm is below half of the level is not sent.
+ */
 uint8_t *
 p2pi_sketch_put(p2pi_hessian_sketch *self, uint8_t *out, size_t rank, int is_last)
 {

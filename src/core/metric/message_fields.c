@@ -1,3 +1,4 @@
+/* The fields of message_fields.h. A real is the leading bits of its double, without the sign. */
 #include "core/metric/message_fields.h"
 
 #include <math.h>

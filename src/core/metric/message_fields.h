@@ -1,4 +1,8 @@
-/* The fields of a sketch, and of the other messages of tree-lbfgs. After a wrong field, a reader returns only zeros. */
+/*
+ * Sketches are long, so their numbers travel with few bits. A peer may send any bytes, so each field is tested.
+ *
+ * The fields of a sketch, and of the other messages of tree-lbfgs. After a wrong field, a reader returns only zeros.
+ */
 #ifndef P2PI_MESSAGE_FIELDS_H
 #define P2PI_MESSAGE_FIELDS_H
 

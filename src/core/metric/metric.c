@@ -1,3 +1,4 @@
+/* The layout of a metric (metric.h) in one block of bytes, its name, and the tests for a metric from a peer. */
 #include "core/metric/metric.h"
 
 #include "core/base/crc32.h"
@@ -5,18 +6,21 @@
 #include <math.h>
 #include <string.h>
 
+/* Scales for each factor of 2, as p2pi_scale defines it. */
+enum { STEPS_PER_OCTAVE = 4 };
+
 enum { EPOCH_MOST = (1 << 23) - 1 }; /* a float holds it exactly */
 
 double
 p2pi_scale_value(p2pi_scale scale)
 {
-    return exp2(scale / 4.0);
+    return exp2(scale / (double)STEPS_PER_OCTAVE);
 }
 
 p2pi_scale
 p2pi_scale_of(double t)
 {
-    return (p2pi_scale)fmin(fmax(round(4 * log2(t)), -P2PI_SCALE_MOST), P2PI_SCALE_MOST);
+    return (p2pi_scale)fmin(fmax(round(STEPS_PER_OCTAVE * log2(t)), -P2PI_SCALE_MOST), P2PI_SCALE_MOST);
 }
 
 static size_t

@@ -1,3 +1,10 @@
+/*
+ * The next metric and the verdict of newton_step.h. With a Hessian, the root refines the matrix, finds the Newton
+ * step on the face, and looks for a saddle. Without one, it has only the scales and the scaled residual.
+ *
+ * The noise is the measured error of the gradient, in the metric (probes.h). The decrement is the length of the
+ * Newton step in the metric.
+ */
 #include "core/metric/newton_step.h"
 
 #include "core/base/dense/dense.h"
@@ -11,12 +18,43 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { RELEASES_MOST = 8 };
+/* Least eigenvalue of A, as a share of the largest one. It is about FLT_EPSILON, because A travels as floats. */
+static const double FLOAT_RESOLUTION = 1e-7;
 
-static const double FLOOR = 50;       /* the least curvature in the variables x / t, in rounding errors */
-static const double DAMPING = 0.01;   /* at a large gradient */
-static const double AGREEMENT = 4;    /* of the curvatures of two checks */
-static const double NEGATIVE = -0.05; /* a lower curvature, against the metric, is no error of the measurement */
+/* ---- These numbers are tuned; the benchmark is not recorded */
+
+/* Relative error of an entry that the tolerance auto stands for, with floats. */
+static const double GOAL_OF_FLOATS = 1e-4;
+/* The same error with doubles. */
+static const double GOAL_OF_DOUBLES = 1e-7;
+/* Passes in which the Newton step may release entries from their bounds. */
+enum { RELEASES_MOST = 8 };
+/* Least curvature in the variables x / t, in multiples of the precision of the gradients. */
+static const double FLOOR = 50;
+/* Curvature in the variables x / t that the method adds at a large gradient. It vanishes with the gradient. */
+static const double DAMPING = 0.01;
+/* Factor within which the curvatures of two checks must agree. */
+static const double AGREEMENT = 4;
+/* A lower curvature, relative to the metric, is no error of the measurement. */
+static const double NEGATIVE = -0.05;
+/* Curvature, relative to the last metric, that replaces a Hessian whose probes have failed. */
+static const double UNKNOWN_CURVATURE = 256.0;
+/* Factor by which the scale of a flat entry may always grow in one check, if its gradient moves it. */
+enum { FLAT_GROWTH = 4 };
+/* Error of the Newton step, as a share of its length. */
+static const double STEP_ERROR = 1e-3;
+/* A length within this multiple of the noise cannot be told from 0. */
+enum { NOISE_MARGIN = 4 };
+/* If x and the decrement are within this multiple of the noise, the solution is 0. */
+enum { ZERO_MARGIN = 16 };
+/* Without a Hessian: a gradient within this multiple of the noise explains a stall. */
+enum { SCALES_NOISE_MARGIN = 64 };
+/* Multiple of the residual that damps the search for a negative curvature. */
+enum { VALLEY_DAMPING = 100 };
+/* A point that is better by this factor ends a stall. */
+enum { STALL_GAIN = 10 };
+/* A point beyond this share of the radius counts as stopped by it. */
+static const double RADIUS_SHARE = 0.9;
 
 /* The matrices have dim x dim entries. */
 typedef struct {
@@ -33,7 +71,7 @@ typedef struct {
 double
 p2pi_newton_goal(const p2p_problem *problem)
 {
-    return problem->type == P2P_F32 ? 1e-4 : 1e-7;
+    return problem->type == P2P_F32 ? GOAL_OF_FLOATS : GOAL_OF_DOUBLES;
 }
 
 static double
@@ -78,7 +116,10 @@ unpack_factor(const p2pi_metric *metric, double *out)
 
 /* ---- the next matrix */
 
-/* If a probe has left the domain of f, a large curvature shortens the next ones. */
+/*
+ * Returns false if the Hessian is unknown, because a probe has left the domain of f. A large curvature then takes its
+ * place, which shortens the next probes and steps.
+ */
 static bool
 read_hessian(const space *s)
 {
@@ -90,7 +131,7 @@ read_hessian(const space *s)
     for (size_t i = 0; i < s->dim; i++)
         for (size_t k = i; k < s->dim; k++) {
             const double measured = (double)sums->hessian[p2pi_triangle_at(s->dim, i, k)] / s->m->weight;
-            const double entry = is_known ? measured : 256.0 * (i == k);
+            const double entry = is_known ? measured : UNKNOWN_CURVATURE * (i == k);
 
             s->hessian[i * s->dim + k] = entry;
             s->hessian[k * s->dim + i] = entry;
@@ -108,19 +149,22 @@ factor_hessian(const space *s)
     p2pi_eigenvectors(s->dim, s->a, s->values, s->b, s->work);
     largest = fmax(fabs(s->values[0]), fabs(s->values[s->dim - 1]));
     for (size_t i = 0; i < s->dim; i++)
-        p2p_vec_scale(vec(s->dim, s->b + i * s->dim), sqrt(fmax(fabs(s->values[i]), 1e-7 * largest)));
+        p2p_vec_scale(vec(s->dim, s->b + i * s->dim), sqrt(fmax(fabs(s->values[i]), FLOAT_RESOLUTION * largest)));
     unpack_factor(s->last, s->a);
     multiply(s, s->dim, s->dim, plain(s->b, s->dim), plain(s->a, s->dim), s->c);
 }
 
-/* The scale of a flat entry grows only while its gradient moves it. It keeps up with x_k, which may grow without limit. */
+/*
+ * Returns H_kk^(-1/2), with a limit. An entry without curvature would get an infinite scale. So a scale grows only
+ * while the gradient moves its entry, and then fast enough to keep up with an x_k that has no limit.
+ */
 static p2pi_scale
 next_scale(const space *s, size_t k)
 {
     double most = p2pi_scale_value(s->last->scales[k]);
 
     if (s->m->g[k] != 0 && !s->next->held[k])
-        most = fmax(4 * most, sqrt(fabs(s->m->x[k] / s->m->g[k])));
+        most = fmax(FLAT_GROWTH * most, sqrt(fabs(s->m->x[k] / s->m->g[k])));
     for (size_t i = 0; i < s->dim; i++)
         s->work[i] = s->c[i * s->dim + k];
     return p2pi_scale_of(fmin(1 / length_of(s->work, s->dim), most));
@@ -149,7 +193,10 @@ refine_matrix(const space *s)
 
 /* ---- the Newton step */
 
-/* Returns false if the step would still release held entries. */
+/*
+ * Find the Newton step on the face. If the gradient of the quadratic model then pulls a held entry off its bound,
+ * release it and repeat. Returns false if the last pass has still released entries.
+ */
 static bool
 find_step(space *s)
 {
@@ -173,11 +220,14 @@ find_step(space *s)
     return false;
 }
 
-/* An entry that tends to 0 has no relative error. The step itself is wrong by up to a thousandth of its length. */
+/*
+ * Returns the largest relative error of an entry (newton_step.h). An entry that tends to 0 has no relative error. It
+ * is skipped if it is within the noise of 0, and the Newton step leads to 0 within its own error.
+ */
 static double
 error_of(const space *s, double noise, double margin)
 {
-    const double error_of_step = 4 * noise + 1e-3 * length_of(s->z, s->face.rank);
+    const double error_of_step = NOISE_MARGIN * noise + STEP_ERROR * length_of(s->z, s->face.rank);
     double error = 0;
 
     for (size_t k = 0; k < s->dim; k++) {
@@ -255,7 +305,7 @@ find_downhill(space *s, double size, double residual)
 {
     const double length = sqrt(p2pi_newton_goal(s->m->problem)) * (size > 0 ? size : 1);
 
-    p2pi_face_build(&s->face, s->last, s->next->held, sqrt(s->m->sums->head.precision) + 100 * residual);
+    p2pi_face_build(&s->face, s->last, s->next->held, sqrt(s->m->sums->head.precision) + VALLEY_DAMPING * residual);
     memcpy(s->face.origin, s->m->x, s->dim * sizeof *s->m->x);
     if (!(eigenvalues_on_face(s, s->last, s->hessian).least < NEGATIVE))
         return false;
@@ -265,7 +315,10 @@ find_downhill(space *s, double size, double residual)
     return true;
 }
 
-/* The false gradient -R'R step perturbs f for one epoch, so the method rolls off. */
+/*
+ * The gradient vanishes at a saddle, so the method would stay there. The next metric therefore gets the false
+ * gradient g - R'R step, which pushes the iterate downhill for one epoch. Test: test_a_run_leaves_a_saddle.
+ */
 static void
 perturb_along_step(const space *s)
 {
@@ -279,17 +332,20 @@ perturb_along_step(const space *s)
 
 /* ---- the verdict */
 
-/* A method without epochs may stall with a third of its digits above the noise. */
+/*
+ * Returns the multiple of the noise within which a length counts as noise. A method without epochs has its own
+ * rounding errors, and may stall with a third of its digits above the noise.
+ */
 static double
 margin_of(const p2pi_measurement *m, p2pi_demand demand)
 {
-    return demand.has_stalled ? 1 / cbrt(p2p_dtype_epsilon(m->problem->type)) : 4;
+    return demand.has_stalled ? 1 / cbrt(p2p_dtype_epsilon(m->problem->type)) : NOISE_MARGIN;
 }
 
 static bool
 still_stalls(p2pi_demand demand, const p2pi_newton_result *r)
 {
-    return demand.has_stalled && r->progress >= demand.stalled_at / 10;
+    return demand.has_stalled && r->progress >= demand.stalled_at / STALL_GAIN;
 }
 
 static double
@@ -309,6 +365,14 @@ judge_residual(const p2pi_measurement *m, p2pi_demand demand, const p2pi_newton_
     return P2PI_UNSOLVED;
 }
 
+/*
+ * The verdict with a Hessian. The point is a minimum if the curvature is confirmed and positive, the noise is small
+ * against x, and the error meets the goal. At the noise, the tolerance auto accepts half of the digits.
+ *
+ * If the curvature is nearly 0 in some direction, as with collinear columns, the error is unknown. The point is then
+ * at best stationary. The same holds for a stalled run whose gradient and step have vanished. Tests:
+ * test_floats_are_solved_as_far_as_they_allow, test_collinear_columns_are_stationary.
+ */
 static void
 judge_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *out)
 {
@@ -318,7 +382,7 @@ judge_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *out)
     const double noise = m->sums->head.noise / m->weight;
     const bool has_face = find_step(s);
     const double decrement = length_of(s->z, s->face.rank);
-    const bool is_zero = fmax(size, decrement) <= 16 * noise; /* x and the solution */
+    const bool is_zero = fmax(size, decrement) <= ZERO_MARGIN * noise; /* x and the solution */
     double curvature;
 
     out->progress = fmax(ratio(decrement, size), p2p_dtype_epsilon(m->problem->type));
@@ -377,7 +441,7 @@ static void
 estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out)
 {
     const p2pi_measurement *m = s->m;
-    const double noise = 64 * m->sums->head.noise / m->weight;
+    const double noise = SCALES_NOISE_MARGIN * m->sums->head.noise / m->weight;
     p2pi_scaled_residual r;
 
     for (size_t k = 0; k < s->dim; k++)
@@ -389,7 +453,11 @@ estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out
     out->kind = judge_residual(m, demand, out);
 }
 
-/* Scales that are far too small make any gradient look small. A scale at its limit suggests that x_k has no limit. */
+/*
+ * Returns true if the verdict rests on scales that cannot be trusted. Scales that are far too small make any gradient
+ * look small, so the residual in the variables x must also have half of the digits. A scale at the end of its range
+ * suggests that x_k grows without limit.
+ */
 static bool
 is_refuted(const p2pi_measurement *m, p2pi_demand demand, const p2pi_metric *next, const p2pi_newton_result *r)
 {
@@ -409,7 +477,7 @@ is_at_radius(const space *s)
 
     for (size_t k = 0; k < s->dim; k++)
         s->work[k] = (s->m->x[k] - s->last->origin[k]) / p2pi_scale_value(s->last->scales[k]);
-    return radius > 0 && length_of(s->work, s->dim) > 0.9 * radius;
+    return radius > 0 && length_of(s->work, s->dim) > RADIUS_SHARE * radius;
 }
 
 p2p_status

@@ -1,9 +1,11 @@
 /*
+ * On an ill-conditioned problem, a small gradient does not show a small error. The Newton step does.
+ *
  * The root turns the sums of a check into the next metric (metric.h), and estimates the error of the point.
  *
  * A is the mean Hessian in the variables R x of the last metric, and |A| has its absolute eigenvalues. The new matrix is
  *
- *     R'|A|R + 50 precision diag(t)^-2
+ *     R'|A|R + FLOOR precision diag(t)^-2
  *
  * The second term replaces curvatures that rounding hides. With the Newton step p within the set, and with b_k the part
  * of entry k that the noise of the gradient leaves open,

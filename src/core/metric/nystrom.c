@@ -1,14 +1,37 @@
+/*
+ * The sketch of nystrom.h, one gradient at a time. The first probes may search the length h. The next ones multiply H
+ * with random signs (the power step), and the last ones with the basis Q.
+ */
 #include "core/metric/nystrom.h"
 
 #include <math.h>
 #include <p2popt/kernels.h>
 
-enum {
-    TRIALS = 8,
-    SLACK = 32,
-    LEAP = 1000
-};                  /* of h: their number, the accepted error, and the factor of a blind one */
-enum { NEAR = 16 }; /* h is at most max(|x|, 1) divided by this */
+/* ---- These numbers are tuned; the benchmark is not recorded */
+
+/* Most probes that search h. */
+enum { TRIALS = 8 };
+/* Factor by which h may miss its target. */
+enum { SLACK = 32 };
+/*
+ * A trial multiplies h by at most this, and divides it by at most its square. A change that overflows divides h by
+ * it.
+ */
+enum { H_FACTOR = 1000 };
+/* h is at most max(|x|, 1) divided by this. */
+enum { NEAR = 16 };
+/* Relative size of a difference, with doubles. */
+static const double SHARE_OF_DOUBLES = 1e-6;
+/* The same size with floats. */
+static const double SHARE_OF_FLOATS = 1e-3;
+/* A unit vector is independent of the others if a second orthogonalisation leaves more than this length. */
+static const double INDEPENDENT = 0.5;
+/* Least eigenvalue that counts, as a share of the largest one. */
+static const double EIGENVALUE_SHARE = 1e-9;
+/* Least eigenvalue of a function without any curvature. It keeps the level positive. */
+static const double EIGENVALUE_LEAST = 1e-100;
+/* The level, as a share of the least eigenvalue. It is below 1, because V divides by their difference. */
+static const double LEVEL_SHARE = 0.9;
 
 static p2p_vec
 direction(const p2pi_nystrom *self, size_t i)
@@ -26,7 +49,7 @@ product(const p2pi_nystrom *self, size_t i)
 static double
 share_of(const p2pi_nystrom *self)
 {
-    return self->type == P2P_F64 ? 1e-6 : 1e-3;
+    return self->type == P2P_F64 ? SHARE_OF_DOUBLES : SHARE_OF_FLOATS;
 }
 
 static void
@@ -86,14 +109,14 @@ correction_of(const p2pi_nystrom *self, double largest_change)
 
     if (self->slope == 0 || (factor < SLACK && (self->point > 0 || factor * SLACK > 1)))
         return 1;
-    return fmin(fmax(factor, 1.0 / (LEAP * LEAP)), LEAP);
+    return fmin(fmax(factor, 1.0 / (H_FACTOR * H_FACTOR)), H_FACTOR);
 }
 
-/* A linear function would ask for ever longer probes. */
+/* One trial of h. A linear function would ask for ever longer probes, so h has a limit. */
 static void
 fit_length(p2pi_nystrom *self, p2p_vec change)
 {
-    const double correction = p2pi_is_moderate(change) ? correction_of(self, p2pi_length(change)) : 1.0 / LEAP;
+    const double correction = p2pi_is_moderate(change) ? correction_of(self, p2pi_length(change)) : 1.0 / H_FACTOR;
     const double h = fmin(correction * self->h, fmax(self->point, 1) / NEAR);
 
     self->trials = h == self->h ? 0 : self->trials - 1;
@@ -116,7 +139,7 @@ orthonormalise(const p2pi_nystrom *self, size_t i)
             return false;
         p2p_vec_scale(q, 1 / length);
     }
-    return length > 0.5;
+    return length > INDEPENDENT;
 }
 
 static void
@@ -162,8 +185,8 @@ finish(const p2pi_nystrom *self)
         least = fmin(least, fabs(sketch->values[j]));
         largest = fmax(largest, fabs(sketch->values[j]));
     }
-    least = fmax(fmax(least, 1e-9 * largest), fmax(noise, 1e-100));
-    sketch->head->level = 0.9 * least;
+    least = fmax(fmax(least, EIGENVALUE_SHARE * largest), fmax(noise, EIGENVALUE_LEAST));
+    sketch->head->level = LEVEL_SHARE * least;
     for (size_t j = 0; j < n; j++) {
         p2pi_add(product(self, j), -sketch->head->level, direction(self, j));
         p2p_vec_scale(vec(n, sketch->vectors + j * n),

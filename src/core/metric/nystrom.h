@@ -1,4 +1,7 @@
 /*
+ * A program gives only gradients, and a whole Hessian would cost one for each entry. A few products H q are enough
+ * for its steepest directions.
+ *
  * A node finds the sketch of its own Hessian H at x from differences of gradients: H q = (g(x + h q) - g(x)) / h.
  *
  *     Q = orthonormal basis of H (random signs), or I if it has as many columns as x has entries

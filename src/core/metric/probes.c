@@ -1,3 +1,8 @@
+/*
+ * The stages of probes.h, as a state machine: p2pi_probes_point gives the next point, and take_for_STAGE takes its
+ * gradient. The precision is the relative error of a gradient: DBL_EPSILON or FLT_EPSILON. The lengths of the probes
+ * are powers of it.
+ */
 #include "core/metric/probes.h"
 
 #include "core/base/numeric/double_vectors.h"
@@ -7,7 +12,45 @@
 #include <math.h>
 #include <string.h>
 
-enum { PRECISION_PROBES = 3, SCALE_PROBES = 8, PASSES_MOST = 12 };
+/* The largest size that direction() returns. */
+static const double DIRECTION_MOST = 1.5;
+
+/* ---- These numbers are tuned; the benchmark is not recorded */
+
+/* Random directions in one pass for the scales. */
+enum { SCALE_PROBES = 8 };
+/* Passes for the scales in one check. */
+enum { PASSES_MOST = 12 };
+/* The passes end when no scale changes by more than this factor. */
+enum { STEADY = 3 };
+/* Power of the precision that gives short_share(). */
+static const double SHORT_POWER = 0.25;
+/* Power of the precision that gives the relative length of a probe for the scales. */
+static const double SCALE_POWER = 0.625;
+/* Power of the precision that gives the length of a probe for the Hessian, in multiples of the noise. */
+static const double HESSIAN_POWER = -0.25;
+/* Least noise in that length, which keeps it positive. */
+static const double NOISE_LEAST = 1e-150;
+/* Rounding errors by which the probe for the noise moves each entry. */
+enum { NOISE_ROUNDINGS = 4 };
+/* An entry is flat if its gradient changes by at most this number of rounding errors. */
+enum { FLAT_ROUNDINGS = 16 };
+/* Divisor of all scales after a pass with a gradient that is not finite. */
+enum { OVERFLOW_SHRINK = 16 };
+/* At the point 0: factor of the size after a pass that has not changed the gradient. */
+enum { UNIT_GROWTH = 100 };
+/* Rounding errors of a double that the shortest probe for the precision may have. */
+enum { SLOPE_ROUNDINGS = 64 };
+/* Two slopes agree if their relative difference is below this. */
+static const double SLOPES_AGREE = 0.1;
+/* Two slopes differ if their relative difference is above this. */
+static const double SLOPES_DIFFER = 0.3;
+/* A float is short, and may be one by chance, if this number of its last bits are 0. */
+enum { LAST_BITS = 4 };
+
+enum { PRECISION_PROBES = 3 };
+/* Their relative lengths. The first one is below the resolution of a float, and the others are far above it. */
+static const double PRECISION_LENGTHS[PRECISION_PROBES] = { 1e-11, 1e-5, 2e-5 };
 
 typedef enum { PRECISION, SCALES, NOISE, LINE, HESSIAN, SKETCH, DONE } stage;
 
@@ -83,7 +126,10 @@ g_at(const p2pi_probes *self, size_t k)
     return p2p_vec_get(self->g, k);
 }
 
-/* Returns a number with a random sign, and a size from 0.5 to 1.5. Equal sizes could cancel. */
+/*
+ * Returns a number with a random sign, and a size from 0.5 to 1.5. Equal sizes could cancel. The hash follows the
+ * finaliser of SplitMix64.
+ */
 static double
 direction(size_t k, size_t number)
 {
@@ -135,12 +181,13 @@ begin_stage(p2pi_probes *self, stage next)
 static double
 short_share(const p2pi_probes *self)
 {
-    return pow(self->precision, 0.25);
+    return pow(self->precision, SHORT_POWER);
 }
 
 /*
- * Returns the least length of a probe in the variables x / t, which is a share of the last move. Errors that the probe for
- * the noise has missed, as with finite differences near 0, could otherwise look like a large curvature for ever.
+ * Returns the least length of a probe in the variables x / t, which is a share of the last move. Errors that the
+ * probe for the noise has missed, as with finite differences near 0, could otherwise look like a large curvature for
+ * ever. Test: test_forward_differences_from_0_converge.
  */
 static double
 shortest_probe(const p2pi_probes *self)
@@ -156,7 +203,10 @@ shortest_probe(const p2pi_probes *self)
 
 /* ---- scales */
 
-/* A step of 1 then moves an entry without curvature as far as an entry of this size. */
+/*
+ * Returns a guess for the scale of an entry without curvature. With the step size 1, its gradient then moves x_k /
+ * t_k by at least `size`, and x_k by at least its own size.
+ */
 static double
 flat_scale(double size, double x_k, double g_k)
 {
@@ -165,7 +215,10 @@ flat_scale(double size, double x_k, double g_k)
     return (x_k != 0 ? fabs(x_k) : 1) / size;
 }
 
-/* The products x_k g_k have the units of f. */
+/*
+ * Returns the size of x in the metric, before any scale is known. That size has the units of sqrt(f), and so has
+ * sqrt|x_k g_k|, whatever the units of x_k are.
+ */
 static double
 size_without_scales(const p2pi_probes *self)
 {
@@ -187,11 +240,11 @@ begin_pass(p2pi_probes *self)
         if (!self->is_flat[k])
             size = fmax(size, fmax(self->t[k] * fabs(g_at(self, k)), fabs(x_at(self, k)) / self->t[k]));
     self->size = size > 0 ? size : size_without_scales(self);
-    self->length = fmax(pow(self->precision, 0.625) * self->size, shortest_probe(self));
+    self->length = fmax(pow(self->precision, SCALE_POWER) * self->size, shortest_probe(self));
     for (size_t k = 0; k < self->dim; k++) {
         if (longest > 0)
             self->t[k] = fmin(self->t[k], longest / self->length);
-        set_base(self, k, 1.5 * self->length * self->t[k]);
+        set_base(self, k, DIRECTION_MOST * self->length * self->t[k]);
     }
     p2p_vec_zero(vec(self->dim, self->change));
     begin_at_base(self, SCALES);
@@ -226,7 +279,7 @@ begin_scales(p2pi_probes *self)
 static bool
 is_unchanged(const p2pi_probes *self, size_t k)
 {
-    return sqrt(self->change[k] / SCALE_PROBES) <= 16 * self->precision * fabs(g_at(self, k));
+    return sqrt(self->change[k] / SCALE_PROBES) <= FLAT_ROUNDINGS * self->precision * fabs(g_at(self, k));
 }
 
 /* Returns the largest factor by which a scale has changed. A flat entry gets longer probes. */
@@ -236,8 +289,8 @@ update_scales(p2pi_probes *self)
     double largest = 1;
 
     if (p2p_vec_first_nonfinite(view(self->dim, self->change)) < self->dim) {
-        p2p_vec_scale(vec(self->dim, self->t), 1.0 / 16);
-        return 16;
+        p2p_vec_scale(vec(self->dim, self->t), 1.0 / OVERFLOW_SHRINK);
+        return OVERFLOW_SHRINK;
     }
     for (size_t k = 0; k < self->dim; k++) {
         const double change = sqrt(self->change[k] / SCALE_PROBES);
@@ -263,14 +316,14 @@ search_unit(p2pi_probes *self)
         if (!is_unchanged(self, k))
             self->lacks_unit = false;
     if (self->lacks_unit)
-        self->size *= 100;
+        self->size *= UNIT_GROWTH;
 }
 
 static void
 end_pass(p2pi_probes *self)
 {
     search_unit(self);
-    const bool is_steady = update_scales(self) <= 3;
+    const bool is_steady = update_scales(self) <= STEADY;
 
     self->passes++;
     if (self->passes < PASSES_MOST && (!is_steady || self->is_in_step)) {
@@ -299,8 +352,6 @@ take_for_scales(p2pi_probes *self, p2p_view g)
 
 /* ---- the precision */
 
-static const double PRECISION_LENGTHS[PRECISION_PROBES] = { 1e-11, 1e-5, 2e-5 };
-
 static void
 end_precision(p2pi_probes *self)
 {
@@ -311,7 +362,10 @@ end_precision(p2pi_probes *self)
         begin_scales(self);
 }
 
-/* Short numbers such as 2.5 are floats by chance. */
+/*
+ * Returns true if each entry of the gradient fits a float. Short numbers such as 2.5 do so by chance, so one entry
+ * must also use the last bits of a float.
+ */
 static bool
 has_only_floats(const p2pi_probes *self)
 {
@@ -323,12 +377,16 @@ has_only_floats(const p2pi_probes *self)
 
         if (fmod(ldexp(fraction, FLT_MANT_DIG), 1) != 0)
             return false;
-        is_long = is_long || fmod(ldexp(fraction, FLT_MANT_DIG - 4), 1) != 0;
+        is_long = is_long || fmod(ldexp(fraction, FLT_MANT_DIG - LAST_BITS), 1) != 0;
     }
     return is_long;
 }
 
-/* With floats, the two long probes agree, and the short one does not, although a double could show its change. */
+/*
+ * A program may compute with floats although its vectors have doubles. Probes for doubles would then measure only its
+ * rounding errors. Such a program gives equal slopes for the two long probes, and another slope for the short one.
+ * The precision becomes that of floats if most entries show this.
+ */
 static void
 take_for_precision(p2pi_probes *self, p2p_view g)
 {
@@ -342,11 +400,11 @@ take_for_precision(p2pi_probes *self, p2p_view g)
         return;
     for (size_t k = 0; k < self->dim; k++) {
         const double slope = fabs(slopes[1][k]);
-        const double rounding = 64 * DBL_EPSILON * fabs(g_at(self, k)) / PRECISION_LENGTHS[0];
+        const double rounding = SLOPE_ROUNDINGS * DBL_EPSILON * fabs(g_at(self, k)) / PRECISION_LENGTHS[0];
 
         moved += slope > 0;
-        coarse += fabs(slopes[2][k] - slopes[1][k]) < 0.1 * slope &&
-                  fabs(slopes[0][k] - slopes[1][k]) > 0.3 * slope + rounding;
+        coarse += fabs(slopes[2][k] - slopes[1][k]) < SLOPES_AGREE * slope &&
+                  fabs(slopes[0][k] - slopes[1][k]) > SLOPES_DIFFER * slope + rounding;
     }
     if (2 * coarse > moved || has_only_floats(self))
         self->precision = FLT_EPSILON;
@@ -425,7 +483,10 @@ size_of_terms(p2pi_probes *self, bool skips_limits)
     return size + length_of(self, self->change, true);
 }
 
-/* The large gradient of an entry on a bound does not disturb the others. */
+/*
+ * The noise is the change of the gradient after a move of a few rounding errors, plus the rounding of its terms. An
+ * entry on a bound does not count, because its large gradient does not disturb the others.
+ */
 static void
 take_for_noise(p2pi_probes *self, p2p_view g)
 {
@@ -440,7 +501,7 @@ take_for_noise(p2pi_probes *self, p2p_view g)
     noise = length_of(self, self->change, false) + p2p_dtype_epsilon(self->problem->type) * terms;
     self->sums.head.noise += isnan(noise) ? INFINITY : noise;
     noise = fmax(noise, self->precision * (terms > 0 ? terms : size_of_terms(self, false)));
-    self->length = pow(self->precision, -0.25) * fmax(noise, 1e-150);
+    self->length = pow(self->precision, HESSIAN_POWER) * fmax(noise, NOISE_LEAST);
     if (self->sums.head.epoch != 0)
         begin_stage(self, LINE);
     else
@@ -564,7 +625,7 @@ entry_of_probe(const p2pi_probes *self, size_t k, double length)
     if (self->stage == PRECISION)
         return x_k * (1 + PRECISION_LENGTHS[self->probe] * direction(k, 0));
     if (self->stage == NOISE)
-        return x_k * (1 + 4 * self->precision * direction(k, 0));
+        return x_k * (1 + NOISE_ROUNDINGS * self->precision * direction(k, 0));
     if (self->stage == LINE)
         return self->origin[k] + (x_k - self->origin[k]) * (double)self->probe / P2PI_LINE_PROBES;
     if (self->probe == 0)

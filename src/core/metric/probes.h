@@ -1,4 +1,7 @@
 /*
+ * A program gives only gradients, in unknown units and with unknown errors. A difference that is too short shows only
+ * these errors, and one that is too long misses the local curvature.
+ *
  * A node measures the curvature of f_i at the point x of a check, by gradients at points nearby. They come in this order:
  *
  *     precision  3 probes show whether a program computes with floats although its vectors have doubles

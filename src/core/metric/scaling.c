@@ -1,8 +1,12 @@
+/* The scaled residual of scaling.h. */
 #include "core/metric/scaling.h"
 
 #include "core/base/numeric/double_vectors.h"
 
-/* Without a prox, the difference would lose a small gradient. */
+/*
+ * Without a set, the slope is computed as t g. The difference (x - t^2 g) - x would lose a small gradient by
+ * rounding.
+ */
 p2pi_scaled_residual
 p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_scale *scales, double *work)
 {

@@ -1,4 +1,7 @@
-/* The residual in the variables x / t, with the scales t of a metric (metric.h). It depends on the units of no entry. */
+/*
+ * A norm of the gradient depends on the units of the entries, so one entry can hide the errors of all others. The
+ * residual in the variables x / t, with the scales t of a metric (metric.h), depends on the units of no entry.
+ */
 #ifndef P2PI_SCALING_H
 #define P2PI_SCALING_H
 

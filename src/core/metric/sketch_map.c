@@ -1,3 +1,7 @@
+/*
+ * Decodes the sketch of a metric, and applies the map of sketch_map.h. The sketch comes from a peer, so it is tested
+ * first.
+ */
 #include "core/metric/sketch_map.h"
 
 #include <math.h>

@@ -1,9 +1,16 @@
+/* The Newton method of sketch_prox.h, with its line search. */
 #include "core/metric/sketch_prox.h"
 
 #include "core/problem/limits.h"
 
 #include <math.h>
 #include <string.h>
+
+/*
+ * A Newton step below this share of |y| counts as a rounding error. It is 4 DBL_EPSILON. Tuned; the benchmark is not
+ * recorded.
+ */
+static const double STEP_ROUNDING = 0x1p-50;
 
 /* Both limits only end a search that rounding keeps from its goal. */
 enum { NEWTON_STEPS_MOST = 50, TRIALS_MOST = 40 };
@@ -225,7 +232,7 @@ search_line(p2pi_sketch_prox *self, double first_slope)
 static bool
 take_newton_step(p2pi_sketch_prox *self)
 {
-    const double rounding = 0x1p-50 * p2pi_length(vec(self->dim, self->y));
+    const double rounding = STEP_ROUNDING * p2pi_length(vec(self->dim, self->y));
 
     find_direction(self);
     const double first_slope = slope_of(self);

@@ -1,3 +1,4 @@
+/* The sketch of one node, its sum with those of the children, and the mean at the root (sketch_sums.h). */
 #include "core/metric/sketch_sums.h"
 
 #include "core/base/assertion.h"
@@ -5,6 +6,11 @@
 #include <math.h>
 #include <p2popt/kernels.h>
 #include <sys/param.h>
+
+/* Memory for each column, in vectors of doubles: five vectors, and a margin for its code in up to three places. */
+enum { COLUMN_VECTORS = 10 };
+/* Memory for all the rest, in vectors of doubles. */
+enum { OTHER_VECTORS = 16 };
 
 enum {
     RANK_MOST = 32, /* columns. From a model of the epochs in NumPy, on three real tables */
@@ -18,12 +24,11 @@ static const double RANGE_MOST = 1e9;
 /* A lower level is that of a function without any curvature (nystrom.c). */
 static const double LEVEL_LEAST = 1e-90;
 
-/* A column takes five vectors of doubles, and is encoded in up to three places. The rest takes up to 16 vectors. */
 size_t
 p2pi_sketch_rank_most(size_t dim)
 {
     const double vectors = MEMORY_MOST / sizeof(double) / (double)dim;
-    const size_t fitting = (size_t)fmax((vectors - 16) / 10, 0);
+    const size_t fitting = (size_t)fmax((vectors - OTHER_VECTORS) / COLUMN_VECTORS, 0);
 
     return dim > P2PI_SMALL_MOST ? MIN(MIN(RANK_MOST, fitting), p2pi_sketch_affordable_rank(dim)) : 0;
 }

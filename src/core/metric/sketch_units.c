@@ -1,3 +1,4 @@
+/* Estimates the least curvature in both kinds of units, and compares them (sketch_units.h). */
 #include "core/metric/sketch_units.h"
 
 #include <math.h>
