@@ -1,4 +1,8 @@
 /*
+ * A small gradient does not show a small error, and a method is slow if its variables are badly scaled. The measured
+ * curvature solves both problems. But a Hessian is expensive, and each new metric restarts the method, so the root
+ * must choose when they pay. PROTOCOL.md: "A check".
+ *
  * The root of a check that has measured the curvature: it gets the estimate of the error, and decides about the next
  * metric (core/metric/metric.h).
  *
@@ -13,10 +17,28 @@
 #include <stdlib.h>
 
 enum {
-    BACKTRACKS_MOST = 3,
     EPOCHS_PRICE = 150, /* rounds that a run with sketches needs at least, on the tables of BENCH=large */
     MATRIX_PRICE = 4    /* in rounds for each entry: a run needs a few Hessians, and each costs dim gradients */
 };
+
+/* ---- These numbers are tuned; the benchmark is not recorded */
+
+/* Backtracking steps in one check. The last one returns to the origin of the metric. */
+enum { BACKTRACKS_MOST = 3 };
+/* Share of the move from the origin that each of the other backtracking steps keeps. */
+static const double BACKTRACK_SHARE = 0.25;
+/* Divisor of the step limit after an epoch that needed backtracking. */
+enum { LIMIT_SHRINK = 4 };
+/* Factor of the step limit after any other epoch. */
+enum { LIMIT_GROWTH = 2 };
+/* The step limit stays above 1 / (LIMIT_RANGE P2P_STEP_LIMIT_MAX). */
+enum { LIMIT_RANGE = 64 };
+/* The first check of a large table comes at the latest after EPOCHS_PRICE hops divided by this. */
+static const double FIRST_DELAY_DIVISOR = 3.0;
+/* Hops of the shortest epoch with a matrix, in addition to one hop for each entry. */
+enum { SHORTEST_EPOCH = 16 };
+/* Checks without progress that may follow each other at once, to confirm a matrix. */
+enum { REFINING_CHECKS = 3 };
 
 static bool
 has_epochs(const p2pi_optimality *self)
@@ -36,7 +58,7 @@ p2pi_check_measures(const p2pi_optimality *self)
 double
 p2pi_check_first_delay_most(const p2pi_optimality *self)
 {
-    return self->flags & P2PI_CHECKS_WAIT ? EPOCHS_PRICE / 3.0 : INFINITY;
+    return self->flags & P2PI_CHECKS_WAIT ? EPOCHS_PRICE / FIRST_DELAY_DIVISOR : INFINITY;
 }
 
 /*
@@ -76,7 +98,12 @@ needs_more_digits(const p2pi_optimality *self, const p2pi_newton_result *e)
     return p2pi_check_span_share(self, p2pi_residual_goal(self->problem)) < 1;
 }
 
-/* An epoch without a matrix goes on if its last rounds have gained many digits. */
+/*
+ * Returns true if this check begins a new epoch. A restart loses the momentum of the method, so it needs a reason: a
+ * Hessian, backtracking, an iterate at the radius, or a gradient that was rounded too much. Otherwise the epoch
+ * continues until it is over, and longer if it gains digits fast or keeps its sketch. A trial point is only a guess,
+ * so it begins an epoch only to leave a saddle.
+ */
 static bool
 renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_result *e)
 {
@@ -91,13 +118,18 @@ renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_r
     return !does_well && !keeps_sketch && p2pi_check_epoch_is_over(self);
 }
 
-/* The curvature is about 1. Shorter steps also keep the nodes together if their own functions are not convex. */
+/*
+ * Returns the longest step size of the next epoch, in variables whose curvature is about 1. If the functions of
+ * single nodes are not convex, such steps can make the nodes oscillate, and f rises. So the limit shrinks after
+ * backtracking, and otherwise recovers. Test: test_shorter_steps_hold_nodes_together_whose_functions_are_not_convex.
+ */
 static double
 step_limit(const p2pi_optimality *self)
 {
     const double last = self->metric.head->epoch != 0 ? self->metric.head->step_limit : P2P_STEP_LIMIT_MAX;
 
-    return fmin(fmax(self->s->backtracks > 0 ? last / 4 : 2 * last, 1.0 / (64 * P2P_STEP_LIMIT_MAX)),
+    return fmin(fmax(self->s->backtracks > 0 ? last / LIMIT_SHRINK : LIMIT_GROWTH * last,
+                     1.0 / (LIMIT_RANGE * P2P_STEP_LIMIT_MAX)),
                 P2P_STEP_LIMIT_MAX);
 }
 
@@ -109,7 +141,11 @@ renew(p2pi_optimality *self, const p2pi_metric *next)
     p2pi_check_publish_metric(self, next);
 }
 
-/* The residual begins near 1. At its mean rate so far, a slow run would cost more than a matrix. */
+/*
+ * Returns true if the run would need more hops than a matrix costs. The residual begins near 1. At a linear rate that
+ * reaches the goal within this price, it would now be goal^(spent / price). Test:
+ * test_a_slow_run_gets_a_matrix_and_resumes_with_it.
+ */
 static bool
 is_slow(const p2pi_optimality *self, p2pi_demand demand, double residual)
 {
@@ -120,6 +156,10 @@ is_slow(const p2pi_optimality *self, p2pi_demand demand, double residual)
     return spent >= dim && !self->meets_tolerance && residual > pow(goal, spent / (MATRIX_PRICE * dim));
 }
 
+/*
+ * A small problem always gets a matrix. One of medium size gets it only if the scales are not enough: the run is
+ * slow, or rounding keeps its residual above the tolerance. Test: test_rounding_brings_a_matrix.
+ */
 static bool
 needs_matrix(const p2pi_optimality *self, p2pi_demand demand, const p2pi_newton_result *e)
 {
@@ -173,13 +213,14 @@ p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_resul
 }
 
 /*
- * An epoch with a matrix is short until the curvature is confirmed, and can then double. Without epochs, a few checks
- * follow each other at once, because they only refine the matrix.
+ * A matrix is unreliable until two checks agree on it. So its epochs are short until then, and can afterwards double
+ * in length. Without epochs, a few checks follow each other at once, because they only refine the matrix. A check
+ * that has made progress but has no estimate of the error is also followed at once.
  */
 double
 p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_result *e, double usual)
 {
-    const double shortest = 16 + (double)self->node->dim;
+    const double shortest = SHORTEST_EPOCH + (double)self->node->dim;
     const double last = self->s->history.at[0] - self->s->history.at[1];
 
     if (self->node->dim > P2PI_SMALL_MOST && !self->metric.head->asks_hessian)
@@ -188,12 +229,15 @@ p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_resu
         return 0;
     if (has_epochs(self))
         return e->is_confirmed && !e->is_at_radius ? fmax(fmin(usual, 2 * last), shortest) : shortest;
-    return !e->is_confirmed && self->s->history.since < 3 ? 0 : usual;
+    return !e->is_confirmed && self->s->history.since < REFINING_CHECKS ? 0 : usual;
 }
 
 /* ---- backtracking */
 
-/* The solution of a run that resumes has passed its test. */
+/*
+ * Returns true if the point is the result of an epoch. The solution of a run that resumes is not: it has passed the
+ * test of descent before.
+ */
 static bool
 ends_epoch(const p2pi_optimality *self)
 {
@@ -209,7 +253,10 @@ p2pi_check_rises(const p2pi_optimality *self)
                           p2p_view_of(self->point), p2p_view_of(self->sum), self->s->evidence.weight);
 }
 
-/* A node whose gradient is no longer finite even at the origin would step back for ever. A new epoch lets it fail. */
+/*
+ * The gradient of a node may not be finite even at the origin. Each check would then backtrack in vain, for ever. So
+ * the root begins a new epoch after the last backtracking step, in which that node fails.
+ */
 bool
 p2pi_check_reject_point(p2pi_optimality *self)
 {
@@ -221,10 +268,14 @@ p2pi_check_reject_point(p2pi_optimality *self)
     return false;
 }
 
+/*
+ * The metric holds only near its origin, so an epoch can overshoot. As in a line search, the root then shortens the
+ * move. Tests: test_the_check_shortens_a_move_that_overshoots, test_the_first_rounds_step_back_from_a_wall.
+ */
 void
 p2pi_check_backtrack(p2pi_optimality *self)
 {
-    const double share = self->s->backtracks + 1 < BACKTRACKS_MOST ? 0.25 : 0;
+    const double share = self->s->backtracks + 1 < BACKTRACKS_MOST ? BACKTRACK_SHARE : 0;
 
     for (size_t k = 0; k < self->node->dim; k++) {
         const double c_k = self->metric.origin[k];

@@ -1,14 +1,18 @@
 /*
+ * All nodes must end after the same round, and only with a verdict that holds for their own data. PROTOCOL.md: "An
+ * end", and RECEIPTS in "A check". Tests: the_end_carries_the_model,
+ * a_check_starts_again_if_a_node_returns_with_other_data.
+ *
  * The end of a run travels over all edges, with the sites that the result lacks. A neighbour that may have restarted also
  * gets the point.
  *
  * Such a node may have returned with other data, and the verdict is then not about its data. So each node leaves a
- * receipt with its neighbours: the digest of its gradient at the point. After a restart it gets the receipt back, and takes
- * the point only if it computes the same gradient there.
+ * receipt with its neighbours: the digest of its gradient at the point. After a restart it gets the receipt back, and
+ * takes the point only if it computes the same gradient there.
  *
- * A node that returns before the end gets the point from its parent, and makes a new receipt. If this differs from its old
- * one, the news that the check is outdated is flooded, and the root begins another one. If the root has already ended the
- * run, the nodes with this news have no verdict.
+ * A node that returns before the end gets the point from its parent, and makes a new receipt. If this differs from
+ * its old one, the news that the check is outdated is flooded, and the root begins another one. If the root has
+ * already ended the run, the nodes with this news have no verdict.
  */
 #include "core/node/checks/check_state.h"
 #include "core/problem/evaluation.h"
@@ -18,7 +22,11 @@
 
 /* ---- the conditions of the end */
 
-/* The grace is a part of return-timeout. A node that the swarm has begun without has had none. */
+/*
+ * Returns the time from the last change of the graph until a result without the absent nodes counts. A failure
+ * changes the graph only after its grace, so that part of return-timeout has passed already. A node that was late for
+ * the start has had no grace, and gets the whole time.
+ */
 static double
 seconds_to_wait(const p2pi_node_state *node)
 {
@@ -159,7 +167,10 @@ p2pi_check_begin_end(p2pi_optimality *self, const p2pi_check_result *result)
     adopt_end(self, result, self->node->graph.diameter);
 }
 
-/* A result that lacks this site claims nothing about its data. */
+/*
+ * Take the point of an END, for a node that has restarted. The node accepts it only if its gradient there matches its
+ * receipt. A result that lacks this site claims nothing about its data, and needs no such test.
+ */
 static p2p_status
 take_point(p2pi_optimality *self)
 {

@@ -1,34 +1,54 @@
-/* The root compares the figure of a check with its goal, and decides when the next check is due. */
+/*
+ * A check that comes too early wastes messages, and one that comes too late wastes rounds. A run that cannot reach
+ * its goal should also end, with a figure for the point that it returns. The root therefore compares the figure of a
+ * check with its goal, writes the result, and decides when the next check is due. PROTOCOL.md: "A check".
+ */
 #include "core/node/checks/evidence.h"
 #include "core/swarm/round_limit.h"
 
 #include <math.h>
 
-enum { IDLE_HOPS = 16 }; /* between two checks of a service that has met its tolerance */
+/* Waves of a check: START, ITERATES, POINT and GRADIENTS. Each takes at most diameter + 1 hops. */
+enum { WAVES = 4 };
+/* Whole vectors in each direction of an edge of the tree, on average: two go up, and one goes down. */
+static const double VECTORS_OF_CHECK = 1.5;
 
-/* A driver computes its gradients after two rounds. */
+/* ---- These numbers are tuned; the benchmark is not recorded */
+
+/* Hops between two checks of a service that has met its tolerance. */
+enum { IDLE_HOPS = 16 };
+/* Rounds that a check allows for the gradients of an own loop. */
+enum { DRIVER_ROUNDS = 4 };
+/* Columns of the Hessian of a table that cost as much as one gradient. */
+enum { COLUMNS_PER_GRADIENT = 8 };
+
+/* An own loop computes the gradients of a check only between its rounds, so such a check takes longer. */
 uint64_t
 p2pi_check_longest(const p2pi_optimality *self)
 {
     const uint64_t round = self->s->hops / (self->node->round + 1) + 1;
 
-    return 4 * ((uint64_t)self->node->graph.diameter + 1) + (self->flags & P2PI_CHECKS_ASK ? 4 * round : 0);
+    return WAVES * ((uint64_t)self->node->graph.diameter + 1) +
+           (self->flags & P2PI_CHECKS_ASK ? DRIVER_ROUNDS * round : 0);
 }
 
 /*
- * In a check, a node sends at most 1.5 whole vectors to each neighbour in the tree, and reads all its samples. A mu with
- * a radius needs a Hessian, which costs about dim / 8 gradients, unless the method itself sends Hessians.
+ * The delay follows from the cost of a check, in hops of the method. This cost is the larger one of sending and
+ * computing. A node sends a few whole vectors, and reads all its samples. A mu that holds only within a radius also
+ * needs a Hessian. That cost is ignored if the method itself sends more in a hop than the check, as with Hessians.
  */
 double
 p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits)
 {
     const double hops = (double)self->s->hops, batch = (double)self->node->values->batch;
-    const double bytes = 1.5 * (double)(P2PI_HEADER_BYTES + P2PI_CHECK_MESSAGE_MAX + p2pi_check_vector_bytes(self));
+    const double bytes =
+        VECTORS_OF_CHECK * (double)(P2PI_HEADER_BYTES + P2PI_CHECK_MESSAGE_MAX + p2pi_check_vector_bytes(self));
     const double of_matrix = p2pi_check_measures(self) && !(self->flags & P2PI_CHECKS_EPOCHS)
                                  ? (double)p2pi_metric_bytes(self->node->dim, true)
                                  : 0;
     const double sending = (bytes + of_matrix) / (P2PI_HEADER_BYTES + (double)bits / 8 / hops);
-    const double gradients = isnormal(self->s->evidence.radius) && sending > 1 ? (double)self->node->dim / 8 : 0;
+    const double gradients =
+        isnormal(self->s->evidence.radius) && sending > 1 ? (double)self->node->dim / COLUMNS_PER_GRADIENT : 0;
     const double computing =
         batch > 0 ? (1 + gradients) * (double)p2p_problem_samples(self->problem) / batch : gradients;
 
@@ -51,7 +71,11 @@ p2pi_check_makes_no_progress(const p2pi_optimality *self)
     return p2pi_check_is_hopeless(&self->s->history);
 }
 
-/* The next check must end within the limit, so that the run has a figure for the point that it returns. */
+/*
+ * Returns true if this check must be the last one of a long run: the figure no longer falls, or the next check might
+ * not end within the limit of the rounds. The run would then return a point without a figure. Test:
+ * test_a_hopeless_run_ends_early_with_the_figure_of_its_result.
+ */
 static bool
 gives_up(const p2pi_optimality *self, double delay)
 {
@@ -62,7 +86,10 @@ gives_up(const p2pi_optimality *self, double delay)
             round * (1 + hops / (double)self->s->hops) >= (double)self->node->values->rounds);
 }
 
-/* The point of this check says nothing about the run. */
+/*
+ * This check has no result, for example because its trial point has failed. If the run is about to give up, the next
+ * check must give its figure, so it begins at once.
+ */
 static void
 discard(const p2pi_optimality *self, p2pi_judgement *j)
 {

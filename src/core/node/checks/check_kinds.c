@@ -1,4 +1,7 @@
-/* The problem and the flags choose the kind of the checks (check_kind.h). */
+/*
+ * The waves of optimality.c serve four kinds of checks, and know none of them. This file chooses the kind
+ * (check_kind.h) once, from the problem and the flags.
+ */
 #include "core/node/checks/check_state.h"
 
 static const p2pi_check_kind *

@@ -1,3 +1,7 @@
+/*
+ * Writes and reads the fields of check_message.h. The bytes come from a peer, so the reader tests each length, and
+ * refuses unknown waves and flags. PROTOCOL.md: "A check".
+ */
 #include "core/node/checks/check_message.h"
 
 #include "core/base/varint.h"

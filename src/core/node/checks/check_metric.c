@@ -1,4 +1,7 @@
 /*
+ * An edge rests while its ends work in different metrics. So each node must get the newest one, also after a failure
+ * or a restart. PROTOCOL.md: "A check". Test: test_the_metric_passes_a_node_that_has_left.
+ *
  * The metric (core/metric/metric.h) travels over the edges of each tree, and over each edge that is restored. A node takes
  * any metric that is newer than its own, and answers an older one with its own. Nothing waits for it: a check in which
  * some node has measured with another metric has no result, and its parent sends the metric again.
@@ -49,7 +52,7 @@ p2pi_check_publish_metric(p2pi_optimality *self, const p2pi_metric *next)
         p2pi_check_adopt_metric(self, next->head, P2PI_NOBODY);
 }
 
-/* A node may have failed before it has passed the metric on. */
+/* A node may have failed before it has passed the metric on. So each node repeats it on the edges of a new tree. */
 void
 p2pi_check_review_tree(p2pi_optimality *self)
 {
@@ -68,6 +71,10 @@ p2pi_check_review_offer(p2pi_optimality *self, uint64_t now)
     p2pi_packet_release(self->node, &self->offer.packet);
 }
 
+/*
+ * An offer is a received metric that waits for the end of its hop. The newest metric wins. Among equal ones, the
+ * earliest hop and then the first neighbour win, so the order of arrival has no effect.
+ */
 static bool
 replaces_offer(const p2pi_optimality *self, p2pi_metric_head head, uint64_t sent, size_t from)
 {
@@ -81,7 +88,10 @@ replaces_offer(const p2pi_optimality *self, p2pi_metric_head head, uint64_t sent
     return sent < self->offer.sent || (sent == self->offer.sent && from < self->offer.from);
 }
 
-/* A message over an edge that is down belongs to no hop. */
+/*
+ * A newer metric takes effect when its hop is closed, so that the run does not depend on timing. A message over an
+ * edge that is down belongs to no hop, and takes effect at once.
+ */
 bool
 p2pi_check_take_metric(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_message *m)
 {

@@ -1,3 +1,10 @@
+/*
+ * The arrays that follow the start of a CHECK message (check_message.h) depend on the wave, the flags and the kind of
+ * the check. Sender and receiver must agree on them, so both use the predicates has_* of this file.
+ *
+ * A received packet is tested for its length and its numbers, because one NaN would spoil all sums. It is then kept
+ * until its hop is closed, when optimality.c applies it. PROTOCOL.md: "A check".
+ */
 #include "core/base/cursor.h"
 #include "core/node/checks/check_state.h"
 
@@ -259,6 +266,9 @@ add_blocks(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet
     }
 }
 
+/*
+ * A child that has measured with another metric spoils the sum. It gets the metric of this node for the next check.
+ */
 static void
 add_curvature(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
 {
@@ -327,7 +337,10 @@ note_outdated(p2pi_optimality *self, uint64_t made)
     spread_receipts(self);
 }
 
-/* A node that has restarted gets its own receipt back. */
+/*
+ * Keep the receipt of the neighbour (check_end.c). Two different receipts for one check show that its data have
+ * changed. A node that has restarted gets its own receipt back.
+ */
 static void
 take_receipts(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 {

@@ -1,10 +1,17 @@
-/* From the iterates of the nodes to the point of a check: the parts that several kinds share (check_kind.h). */
+/*
+ * The mean of the iterates is not always a good point for a check. It may miss the set by rounding, and an entry that
+ * tends to 0 never gets a small relative error. This file turns the sum of the iterates into the point, for several
+ * kinds of checks (check_kind.h).
+ */
 #include "core/node/checks/check_state.h"
 
 #include <float.h>
 #include <math.h>
 
-/* Nothing tests the rounds before the first metric, so its origin is the start. */
+/*
+ * The first check of a run with epochs takes x_0 as its point. No test of descent covers the rounds before the first
+ * metric, so their iterates could be far worse than x_0.
+ */
 p2p_status
 p2pi_optimality_start(p2pi_optimality *self, p2p_view x)
 {
@@ -40,14 +47,18 @@ p2pi_check_take_mean(p2pi_optimality *self)
     return true;
 }
 
-/* The smallest step size only projects the mean onto a set. */
+/* The prox with the step size FLT_MIN projects the mean onto the set, and is too short for a regulariser to act. */
 p2p_status
 p2pi_check_project_mean(p2pi_optimality *self)
 {
     return p2pi_check_take_mean(self) ? p2p_problem_prox(self->problem, FLT_MIN, self->sum) : P2P_OK;
 }
 
-/* If x* and f* are 0, the goal falls with the bound. Only the point 0 tells this case from a start that was far away. */
+/*
+ * If x* and f* are 0, the goal of the tolerance auto falls with the bound, and is never met. A start far from the
+ * solution gives the same picture: a bound far below the first one. So the next check tries the point 0, which
+ * separates the two cases. Test: test_a_far_start_does_not_loosen_the_tolerance.
+ */
 bool
 p2pi_check_may_tend_to_zero(const p2pi_optimality *self, const p2pi_findings *found)
 {

@@ -6,7 +6,17 @@
 
 #include <math.h>
 
-/* The neighbour may have restarted, or have missed a message. A child gets the point again, to test its data. */
+/*
+ * Longest pause between two repeats of a wave, in multiples of the duration of a check. Tuned; the benchmark is not
+ * recorded.
+ */
+enum { PAUSE_MOST = 16 };
+
+/*
+ * The edge has returned. The neighbour may have restarted, or have missed a message, so it gets the wave again. With
+ * a grace, a child gets the point even if its sum has arrived, because its data may have changed (check_end.c). A
+ * root that has restarted gets the point back from its child. Test: a_restart_of_the_root_does_not_cancel_the_check.
+ */
 static void
 repeat_for(p2pi_optimality *self, size_t i)
 {
@@ -29,7 +39,10 @@ repeat_for(p2pi_optimality *self, size_t i)
         self->duties[i] |= P2PI_SENDS_WAVE;
 }
 
-/* Messages and link-state updates can be lost. The pauses grow, because a check may wait for minutes. */
+/*
+ * A child may be silent because a message or a link-state update was lost, so it gets both again. A check may wait
+ * for minutes, so the pause grows: it is half of the time that the check has taken so far, within limits.
+ */
 void
 p2pi_check_repeat_if_overdue(p2pi_optimality *self)
 {
@@ -38,7 +51,7 @@ p2pi_check_repeat_if_overdue(p2pi_optimality *self)
 
     if (!p2pi_check_is_in_progress(self) || !s->adding || s->hops < s->repeat_at)
         return;
-    s->repeat_at = s->hops + (uint64_t)fmin(fmax(longest, (double)(s->hops - s->copied) / 2), 16 * longest);
+    s->repeat_at = s->hops + (uint64_t)fmin(fmax(longest, (double)(s->hops - s->copied) / 2), PAUSE_MOST * longest);
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (self->duties[i] & P2PI_AWAITS_SUM) {
             self->duties[i] |= P2PI_SENDS_WAVE;

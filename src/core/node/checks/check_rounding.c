@@ -12,6 +12,9 @@
 
 #include <math.h>
 
+/* Rounding errors of an entry within which it counts as lying on its bound. Tuned; the benchmark is not recorded. */
+enum { LIMIT_ROUNDINGS = 16 };
+
 enum {
     SPARE_BITS =
         4, /* beyond those that resolve the last move. With 0, dna and text of BENCH=large need more rounds */
@@ -33,7 +36,7 @@ is_at_limit(const p2pi_optimality *self, size_t k, double x_k)
     if (!self->problem->domain.active)
         return x_k == 0;
     const p2pi_limits limits = p2pi_limits_of(self->problem, k);
-    const double rounding = 16 * p2p_dtype_epsilon(self->problem->type) * fabs(x_k);
+    const double rounding = LIMIT_ROUNDINGS * p2p_dtype_epsilon(self->problem->type) * fabs(x_k);
 
     return x_k == 0 || p2pi_is_at_limit(limits, p2pi_limits_snap(limits, x_k, rounding));
 }
@@ -47,7 +50,10 @@ p2pi_check_remember_iterate(p2pi_optimality *self, p2p_view x)
     self->s->has_last_iterate = true;
 }
 
-/* The mean of the logarithms does not depend on the units of the entries. */
+/*
+ * An entry needs log2(distance from the last point / last move) bits to resolve its last move. The vector gets the
+ * mean of these numbers, which does not depend on the units of the entries.
+ */
 void
 p2pi_check_choose_bits(p2pi_optimality *self, p2p_view x)
 {

@@ -1,3 +1,7 @@
+/*
+ * No site has all rows, so none can compute the scores of the mean model alone. Each site adds weighted terms instead
+ * (check_scores.h). PROTOCOL.md: "A check".
+ */
 #include "core/node/checks/check_scores.h"
 
 #include "core/problem/bound.h"

@@ -1,4 +1,7 @@
 /*
+ * Scales do not see that entries are correlated, and a large problem cannot afford a matrix. A sketch of the Hessian
+ * helps, but costs many gradients. Test: steep_directions_cost_few_rounds.
+ *
  * The sketches of a check (core/metric/sketch_sums.h). The root orders them with the point, and only if this check will
  * probably begin an epoch. A node takes their memory at the first order. The verdict does not depend on them, so a sum that
  * lacks a sketch only leaves the next metric with the last one.

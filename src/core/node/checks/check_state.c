@@ -1,3 +1,8 @@
+/*
+ * The memory of the checks (check_state.h). A run that resumes must continue its check, so all state of a checkpoint
+ * lies in one block without pointers: p2pi_check_progress, and then the arrays of divide_memory. A matrix or a sketch
+ * is large, so its memory is taken only when a metric needs it.
+ */
 #include "core/node/checks/check_state.h"
 
 #include "core/base/crc32.h"
@@ -250,14 +255,21 @@ p2pi_optimality_reset(p2pi_optimality *self)
     self->sums.need = P2PI_NEEDS_NOTHING;
 }
 
-/* The next epoch corrects a metric from other data. A driver may not yet have given its terms. */
+/*
+ * Returns true if the sums of a checkpoint stay valid. The sums for the next metric of a game give no verdict, and
+ * the next epoch corrects a metric from other data. But an own loop may not have given its terms before the
+ * checkpoint.
+ */
 static bool
 keeps_sums(const p2pi_optimality *self)
 {
     return self->game != NULL && self->s->measures && !(self->flags & P2PI_CHECKS_ASK);
 }
 
-/* A sum that lacks its terms gives no result, so no gradient of a checkpoint counts for a verdict. */
+/*
+ * The data may have changed since the checkpoint, so its gradients must not give a verdict. This node therefore sets
+ * the count of its terms to 0, and such an incomplete sum has no result.
+ */
 void
 p2pi_optimality_resume(p2pi_optimality *self)
 {

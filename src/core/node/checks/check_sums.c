@@ -1,3 +1,7 @@
+/*
+ * An own loop computes one gradient at a time, between its rounds. So the terms of a node (check_sums.h) are a state
+ * machine: `need` names the next gradient, and p2pi_check_sums_take advances it.
+ */
 #include "core/node/checks/check_sums.h"
 
 #include <math.h>
@@ -98,7 +102,10 @@ take_own(p2pi_check_sums *self, p2p_view g, p2p_view iterate, p2pi_check_need *n
     return P2P_OK;
 }
 
-/* Threads may add the same numbers in another order, which changes only the last digits. */
+/*
+ * Returns true if two gradients at one point show a random program. Threads may add the same numbers in another
+ * order, so only the first half of the digits must agree.
+ */
 static bool
 differs(p2p_view a, p2p_view b)
 {

@@ -1,8 +1,15 @@
+/* The two tests of drift.h, on every stride-th entry of the iterate. */
 #include "core/node/checks/drift.h"
 
 #include <math.h>
 #include <string.h>
 #include <sys/param.h>
+
+/*
+ * Factor by which the distance from the start grows in the second half of a run that travels. Tuned; the benchmark is
+ * not recorded.
+ */
+enum { TRAVEL = 2 };
 
 enum {
     SAMPLE = 1024,    /* entries at most; a limit for the memory */
@@ -122,7 +129,7 @@ p2pi_drift_travels(const p2pi_drift *self)
 {
     if (self->late < 2)
         return self->is_whole;
-    return !self->has_turned && self->distance > 2 * self->half;
+    return !self->has_turned && self->distance > TRAVEL * self->half;
 }
 
 bool

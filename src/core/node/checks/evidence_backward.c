@@ -1,4 +1,8 @@
-/* In the epochs of a game, the figure is the largest backward error of an entry (core/problem/backward_error.h). */
+/*
+ * The entries of a game have different units, so a norm of all residuals could hide an entry that is not solved.
+ *
+ * In the epochs of a game, the figure is the largest backward error of an entry (core/problem/backward_error.h).
+ */
 #include "core/node/checks/evidence.h"
 #include "core/problem/backward_error.h"
 #include "core/problem/call_checks.h"
@@ -11,7 +15,10 @@ block_with(const p2p_problem *problem, size_t entry)
     return p2pi_residual_blocks(problem) > 1 ? (uint32_t)p2pi_layer_of_entry(problem, entry) : 0;
 }
 
-/* One entry can keep the figure at 1 until the end, so the mean shows the progress. */
+/*
+ * One entry can keep the largest error at 1 until the end, which would look like a stall. So the history records the
+ * mean error of the entries.
+ */
 p2p_status
 p2pi_assess_backward(p2pi_optimality *self, p2pi_assessment *a)
 {

@@ -1,4 +1,8 @@
-/* If the sums prove a curvature, the figure is a bound on f(x) - f* (core/problem/bound.h). */
+/*
+ * A small gradient alone does not show that f is near its minimum. With a strong convexity mu, it does.
+ *
+ * If the sums prove a curvature, the figure is a bound on f(x) - f* (core/problem/bound.h).
+ */
 #include "core/node/checks/evidence.h"
 
 #include <math.h>

@@ -1,10 +1,16 @@
-/* With local variables, the figure is the norm of the residuals of all nodes. */
+/*
+ * With local variables, the nodes have no common x whose gradient could be tested. The figure is therefore the norm
+ * of the residuals of all nodes (core/problem/local_evidence.h).
+ */
 #include "core/node/checks/evidence.h"
 #include "core/problem/local_evidence.h"
 
 #include <math.h>
 
-/* Nodes that are absent may return with their shares, so only all nodes together can fail. */
+/*
+ * Budgets that cannot be met end the run with an error. But absent nodes may return with their shares, so a check
+ * without them only gives one warning.
+ */
 static p2p_status
 check_budgets(p2pi_optimality *self)
 {

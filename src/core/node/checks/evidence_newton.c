@@ -1,4 +1,9 @@
-/* If a check has measured the curvature, the figure is the length of a Newton step (core/metric/newton_step.h). */
+/*
+ * On an ill-conditioned problem, a point with a small residual can be far from the solution. Test:
+ * test_a_small_residual_is_no_success.
+ *
+ * If a check has measured the curvature, the figure is the length of a Newton step (core/metric/newton_step.h).
+ */
 #include "core/node/checks/evidence.h"
 
 #include <math.h>
@@ -13,6 +18,11 @@ newton_tolerance(const p2pi_optimality *self)
                                                                                                      : tolerance;
 }
 
+/*
+ * Turn the estimate into the figure. Without a usable Hessian, the figure is the scaled residual. newton_step.c has
+ * already decided whether the point is solved. If it is not, the goal is NaN, and a figure below the tolerance is
+ * withheld, because it would end the run.
+ */
 static void
 use_estimate(const p2pi_optimality *self, p2pi_assessment *a)
 {

@@ -1,4 +1,7 @@
-/* Without a bound, the figure is a relative residual (core/problem/residual.h). */
+/*
+ * A game, or a minimisation without a known mu, has no bound on its error. The figure is then a relative residual
+ * (core/problem/residual.h). If the checks can measure the curvature, a small residual only starts that measurement.
+ */
 #include "core/node/checks/evidence.h"
 
 #include <math.h>

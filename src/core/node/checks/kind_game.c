@@ -1,4 +1,7 @@
 /*
+ * The scales of a game are unknown at the start, and its iterates may circle the solution. So the checks measure
+ * scales and restart the method. PROTOCOL.md: "A check".
+ *
  * The check of a game with epochs (core/metric/game_epoch.h) has two points. The first one measures, and becomes the
  * origin of the next metric. The second one gives the verdict, while the new epoch already runs.
  */
@@ -7,7 +10,12 @@
 #include <float.h>
 #include <math.h>
 
-enum { LEAST_HOPS = 40, SHARE = 12 }; /* of an epoch; it grows with the run */
+/* ---- These numbers are tuned; the benchmark is not recorded */
+
+/* Hops of the shortest epoch. */
+enum { LEAST_HOPS = 40 };
+/* A later epoch lasts for the hops so far divided by this. */
+enum { EPOCH_DIVISOR = 12 };
 
 static void
 note_round(p2pi_optimality *self, const p2pi_round_outcome *round)
@@ -22,7 +30,7 @@ copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
     p2pi_game_epoch_choose(self->game, self->sum);
 }
 
-/* The smallest step size only projects the origin onto a set. */
+/* The mean may miss the set. The prox with the step size FLT_MIN projects it, and is too short for a regulariser. */
 static p2p_status
 adjust_origin(p2pi_optimality *self)
 {
@@ -96,10 +104,13 @@ static double
 delay(const p2pi_optimality *self, uint64_t bits)
 {
     (void)bits;
-    return fmax(LEAST_HOPS, ((double)self->s->hops - self->origin) / SHARE);
+    return fmax(LEAST_HOPS, ((double)self->s->hops - self->origin) / EPOCH_DIVISOR);
 }
 
-/* A linear program can spend nine tenths of its rounds on the way to the right bounds, without a better figure. */
+/*
+ * A linear program can spend nine tenths of its rounds on finding the active bounds, without a better figure. So a
+ * game with bounds never counts as hopeless. Test: tests/swarm/games.sh.
+ */
 static bool
 is_hopeless(const p2pi_optimality *self)
 {
@@ -136,7 +147,11 @@ conclude_epoch(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
     return j->has_next_point && !self->s->measures ? adjust_point_of_verdict(self) : P2P_OK;
 }
 
-/* A check without enough nodes has no findings. The operator may have changed for a resumed run, and may yet for a service. */
+/*
+ * End the run if the game seems to have no solution (core/metric/game_ray.h), and a complete check has missed its
+ * goal. The ray may belong to other data if the run has just resumed, and the data of a service may still change.
+ * Those runs continue. Test: test_an_infeasible_dispatch_ends_early_and_names_its_rows.
+ */
 static void
 end_on_ray(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_check_result *result)
 {

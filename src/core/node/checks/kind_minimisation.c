@@ -1,6 +1,7 @@
 /*
- * The check of a minimisation adds the gradients at the mean iterate. A game without epochs has the same check, with its
- * operator as the gradient.
+ * No node can tell from its own gradient that the sum of all functions is minimal. So the check of a minimisation
+ * adds the gradients of all nodes at the mean iterate. If f has risen in an epoch, the root backtracks instead of
+ * judging the point. A game without epochs has the same check, with its operator as the gradient.
  */
 #include "core/node/checks/evidence.h"
 

@@ -1,9 +1,17 @@
-/* The waves of a check (optimality.h). What they carry, and what follows from it, belongs to the kind (check_kind.h). */
+/*
+ * The nodes must compute sums at one common point, while the rounds continue and nodes fail. This file moves the
+ * waves of such a check (optimality.h). A wave sets duties towards the neighbours, and p2pi_optimality_send does them
+ * in the next hop. The kind (check_kind.h) decides on the content of the waves, and on their result. PROTOCOL.md: "A
+ * check".
+ */
 #include "core/node/checks/optimality.h"
 
 #include "core/node/checks/check_state.h"
 
 #include <math.h>
+
+/* An early check must save at least the hops so far divided by this. Tuned; the benchmark is not recorded. */
+enum { HURRY_DIVISOR = 8 };
 
 enum {
     NO_WAVE = P2PI_NO_WAVE,
@@ -235,7 +243,10 @@ follow(p2pi_optimality *self, const p2pi_check_message *m, uint64_t now, p2p_vie
     return evaluate(self, m->check, p2p_view_of(self->work), x);
 }
 
-/* A root that has restarted gets the point back from a child. */
+/*
+ * A node follows its parent. A root that has restarted takes the point back from a child instead, so the check is not
+ * lost. Test: a_restart_of_the_root_does_not_cancel_the_check.
+ */
 static bool
 follows(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 {
@@ -263,8 +274,9 @@ apply(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_p
 }
 
 /*
- * A neighbour may learn of a new tree first. With patience, a child may copy its iterate before its parent does. An end
- * that comes over an edge that is down belongs to no hop.
+ * Returns true if the message must wait. Its hop may still be open, or the neighbour may have learnt of a new tree
+ * first. With patience, a child may also copy its iterate before its parent does. An end that comes over an edge that
+ * is down belongs to no hop, and never waits.
  */
 static bool
 is_early(const p2pi_optimality *self, size_t i, const p2pi_check_message *m, uint64_t now)
@@ -315,7 +327,11 @@ lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
         lead_without_result(self, now, fmin(p2pi_check_next_delay(self, bits), p2pi_check_first_delay_most(self)));
 }
 
-/* A large table reports its residual until its bound holds. A sketch may cross that whole range between two checks. */
+/*
+ * Returns true if the history has bounds, which fall like the square of the speed. A large table reports its residual
+ * until its bound holds. With a sketch, the bound may begin to hold and meet its goal between two checks, so the
+ * reported measure is not enough.
+ */
 static bool
 records_bound(const p2pi_optimality *self)
 {
@@ -324,7 +340,10 @@ records_bound(const p2pi_optimality *self)
     return self->s->found.measure == P2P_MEASURE_BOUND || (has_bound && (self->flags & P2PI_CHECKS_WAIT));
 }
 
-/* A new check replaces one whose countdown is still long. */
+/*
+ * The speed of the iterate may show that the goal is reached long before the planned check (check_schedule.h). The
+ * root then replaces this check by one that begins at once.
+ */
 static void
 hurry_if_due(p2pi_optimality *self, uint64_t now)
 {
@@ -332,7 +351,7 @@ hurry_if_due(p2pi_optimality *self, uint64_t now)
     const p2pi_check_result previous = s->result;
     const bool leads_start = p2pi_check_is_root(self) && p2pi_check_is_in_progress(self) && s->wave == START;
 
-    if (leads_start && s->countdown > p2pi_check_longest(self) + s->hops / 8 &&
+    if (leads_start && s->countdown > p2pi_check_longest(self) + s->hops / HURRY_DIVISOR &&
         p2pi_check_hurry(&s->history, records_bound(self)))
         lead(self, now, &previous, 0);
 }
