@@ -1,4 +1,9 @@
-/* Dispatches the events of the link: received messages, and connections to neighbours that come up or fail. */
+/*
+ * A packet may be malformed, or come from a stranger, from another swarm or from an earlier start of a neighbour.
+ * Such a packet must not reach the components. This file tests the header, the sender, the rate limit, the session
+ * and the phase, in this order, and then calls the handler of the kind (message_kinds.h). It also receives the other
+ * events of the link: connections to neighbours come up or fail. PROTOCOL.md: "The kinds of messages".
+ */
 #include "core/node/protocol/changes.h"
 #include "core/node/protocol/ending.h"
 #include "core/node/protocol/holding.h"
@@ -55,7 +60,12 @@ check_sender(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, p2
     return blame(self, sender, message);
 }
 
-/* A delayed hello can replace the live session by an old one. Only a new handshake restores the edge. */
+/*
+ * A message from an unknown session has arrived. A delayed hello of an earlier start may have replaced the live
+ * session of the neighbour, and this node would then ignore the neighbour for ever. Only a new handshake repairs
+ * this. Returns true if there is a sign of it: in the rounds, a DROPPED for an edge that is down, and before them, no
+ * valid message for round-timeout.
+ */
 static bool
 may_have_old_session(const p2pi_machine *self, size_t i, bool drops_edge)
 {
@@ -81,7 +91,7 @@ check_session(p2pi_machine *self, p2pi_node_message *message)
             p2pi_handshake_greet_again(self->handshake, i);
         return !is_complete && message->header.kind == P2PI_DATA ? P2PI_UNNEEDED : P2PI_NO_CHANGE;
     }
-    /* A neighbour that has dropped the edge must time out, even if its notices count as outdated. */
+    /* A neighbour that has dropped the edge must time out, even if its edge messages count as outdated. */
     if (!drops_edge || !p2pi_takes_part(node, i))
         p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_MESSAGE);
     if (!drops_edge)
@@ -215,6 +225,7 @@ arriving(void *user, uint32_t sender, size_t received, size_t len)
 
 /* ---- connections */
 
+/* The neighbour has a new key, so another node has taken its place. That node inherits no bye and no quarantine. */
 static void
 replace(p2pi_machine *self, size_t i)
 {
@@ -224,7 +235,10 @@ replace(p2pi_machine *self, size_t i)
     p2pi_quarantine_pardon(self->quarantine, i);
 }
 
-/* The card of a new member may still be on its way to the neighbours. */
+/*
+ * The neighbour does not admit the key of this node. With seats, the card of a new member may still be on its way to
+ * that neighbour, so the refusal counts only after round-timeout-most.
+ */
 static void
 note_refusal(p2pi_machine *self, size_t i)
 {

@@ -1,4 +1,8 @@
-/* Makes and destroys the components of a node, and connects them with the driver. */
+/*
+ * The components of a node depend on each other, so they must be made and destroyed in a fixed order. This file does
+ * that, and connects them with the driver. A service that starts again keeps its link, its outbox, its handshakes and
+ * its provider. It replaces the components of the session (open_session).
+ */
 #include "core/attack/attack_filter.h"
 #include "core/base/assertion.h"
 #include "core/base/fail.h"

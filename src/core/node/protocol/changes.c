@@ -160,7 +160,11 @@ p2pi_changes_apply(p2pi_machine *self, size_t i, p2pi_change change)
     return change;
 }
 
-/* Programs leave when their data end. The one with the most data finishes its loop alone. */
+/*
+ * A node without neighbours normally pauses. But programs leave when their data end, and the one with the most data
+ * would then wait in vain. It finishes its loop alone, if it has the model and needs no root. Test:
+ * the_last_program_continues_alone.
+ */
 static bool
 is_last_program(const p2pi_machine *self)
 {
@@ -168,9 +172,13 @@ is_last_program(const p2pi_machine *self)
            p2pi_members_all_left(self->members);
 }
 
-/* A node may lose its neighbours while it counts down to the end of the run. It needs no further round. */
+/*
+ * A node may lose its neighbours while it counts down to the end that a check has announced. It has the result
+ * already, so it ends instead of pausing. Returns true if the run has ended. Test:
+ * a_node_that_is_alone_at_the_end_reports_its_result.
+ */
 static bool
-ends_with_last_check(p2pi_machine *self)
+ends_with_known_result(p2pi_machine *self)
 {
     if (self->node.grace == 0 || self->optimality == NULL)
         return false;
@@ -194,7 +202,7 @@ p2pi_changes_alone(p2pi_machine *self)
         p2pi_ending_finish(self, p2pi_ending_requested(self));
         return true;
     }
-    if (ends_with_last_check(self))
+    if (ends_with_known_result(self))
         return true;
     if (is_last_program(self) && !p2pi_members_sits_out(self->members))
         return false;

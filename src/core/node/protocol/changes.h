@@ -1,4 +1,9 @@
-/* Passes the change that one component has found on to the other components. */
+/*
+ * Components do not call each other, but one event concerns many of them. If an edge fails, the inbox, the members,
+ * the engine and the link state must all drop it. Otherwise a round would wait for a neighbour that is gone. A
+ * component therefore only returns a p2pi_change, and this module passes it to all others. PROTOCOL.md: "The states
+ * of an edge".
+ */
 #ifndef P2PI_CHANGES_H
 #define P2PI_CHANGES_H
 

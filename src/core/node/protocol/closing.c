@@ -5,7 +5,11 @@
 #include "core/node/protocol/recording.h"
 #include "core/node/protocol/requests.h"
 
-enum { CROSSINGS_MAX = 100 }; /* of the graph. A check without failures needs five */
+/*
+ * The last check gives up after this many times diameter + 1 hops. A check without failures needs five, and each
+ * failure starts it again. Tuned; the benchmark is not recorded.
+ */
+enum { CROSSINGS_MAX = 100 };
 
 /* The checkpoint comes first, so that a failure during the check cannot cost it. */
 void

@@ -1,4 +1,7 @@
 /*
+ * With noisy gradients, the nodes have different models after their last round, but the run must have one result.
+ * PROTOCOL.md: "A check".
+ *
  * The hops after the last round of a run with noisy gradients. They carry the last check, which gives all nodes the mean
  * of their models (core/node/checks/optimality.h). They also follow a stop. The method keeps its own model, so a run that
  * resumes is not affected.

@@ -133,7 +133,7 @@ struct p2pi_machine {
         double published_after; /* seconds from the start to the last good model; NaN: there is none */
         p2p_verdict verdict;    /* the last one in the log */
         p2p_vec start;          /* x_0 of an own loop, whose points overwrite the original */
-        uint64_t vain_hops;     /* since a check has last met the tolerance */
+        uint64_t unsolved_hops; /* since a check has last met the tolerance */
         uint64_t stuck_after;   /* their number when the service was last stuck */
         bool allows_minority;
     } service;
@@ -224,14 +224,14 @@ struct p2pi_machine {
         uint32_t *ranks; /* with space for all nodes */
         size_t count;
     } missing;
-    p2pi_work_clock work;   /* rounds.c, pacing.c */
-    p2pi_absences complete; /* rounds.c: the absences when all nodes were last in reach */
-    int edges_changed;      /* changes.c, returning.c: an edge has changed since the models were made equal */
-    uint32_t drifting;      /* returning.c: consecutive rounds in which the models may have differed */
-    struct {                /* sitting_out.c */
-        unsigned was_alone; /* since it has last had all its edges */
-        unsigned doublings; /* vain returns since then */
-        size_t missing;     /* the neighbour for which it waits */
+    p2pi_work_clock work;    /* rounds.c, pacing.c */
+    p2pi_absences complete;  /* rounds.c: the absences when all nodes were last in reach */
+    int edges_changed;       /* changes.c, returning.c: an edge has changed since the models were made equal */
+    uint32_t unequal_rounds; /* returning.c: consecutive rounds in which the models may have differed */
+    struct {                 /* sitting_out.c */
+        unsigned was_alone;  /* since it has last had all its edges */
+        unsigned doublings;  /* vain returns since then */
+        size_t missing;      /* the neighbour for which it waits */
     } sitting_out;
     struct { /* recording.c */
         uint32_t round;

@@ -1,4 +1,8 @@
-/* Vectors arrive in any order, and wait in the inbox. The engine gets them when its hop needs them. */
+/*
+ * The engine can use a vector only in the hop to which it belongs, but a neighbour may send it earlier. Vectors
+ * therefore wait in the inbox. This module passes them to the engine when a hop begins, and when one arrives during
+ * its hop. PROTOCOL.md: "A round".
+ */
 #ifndef P2PI_DELIVERY_H
 #define P2PI_DELIVERY_H
 

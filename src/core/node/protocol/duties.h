@@ -1,4 +1,8 @@
-/* A service never ends, so its rounds must also follow the data, publish models, and renew a spent session. */
+/*
+ * A service never ends, so it cannot report its result at the end. Its data may change, and its round numbers run
+ * out. The rounds therefore call this module, which follows the data, publishes the results of checks, and restarts
+ * the session if necessary (service.h). In other runs it does nothing.
+ */
 #ifndef P2PI_DUTIES_H
 #define P2PI_DUTIES_H
 

@@ -10,7 +10,20 @@
 #include <math.h>
 #include <string.h>
 
-/* Seconds between a reset of a service and its next attempt. The other nodes end their sessions meanwhile. */
+/*
+ * Seconds for which a robust node that was asked to stop waits for the votes of all others. Tuned; the benchmark is
+ * not recorded.
+ */
+enum { ROBUST_STOP_SECONDS = 1 };
+/* Seconds for which a node that leaves lets its round wait for a neighbour. Tuned; the benchmark is not recorded. */
+enum { LEAVE_SECONDS = 1 };
+/* A new session keeps a request to stop for this many times reset_pause. Tuned; the benchmark is not recorded. */
+enum { KEPT_STOP_PAUSES = 2 };
+
+/*
+ * Seconds between a reset of a service and its next attempt. The other nodes end their sessions meanwhile. Tuned; the
+ * benchmark is not recorded.
+ */
 static const double reset_pause = 2;
 
 p2pi_machine_state
@@ -370,7 +383,8 @@ p2pi_ending_merge_votes(p2pi_machine *self, size_t i, const p2pi_queued *vector)
 /*
  * A stop request to one node ends all nodes. If the aggregator tolerates Byzantine nodes, a request ends only the
  * nodes that received it. These nodes vote for the end, so that all nodes end after the same round if all received
- * it. After a second, a node no longer waits for the others, and ends with the nodes that received the request by then.
+ * it. After ROBUST_STOP_SECONDS, a node no longer waits for the others. It ends with the nodes that have received
+ * the request by then.
  */
 void
 p2pi_ending_vote(p2pi_machine *self)
@@ -378,7 +392,7 @@ p2pi_ending_vote(p2pi_machine *self)
     const p2pi_connectivity *graph = &self->node.graph;
     const bool exchanged = self->run.hops > 0 || self->node.near.degree == 0;
     const bool robust = self->node.tolerated > 0, stop_requested = !isnan(self->end.requested_at);
-    const bool decides = stop_requested && (!robust || self->node.now - self->end.requested_at > 1);
+    const bool decides = stop_requested && (!robust || self->node.now - self->end.requested_at > ROBUST_STOP_SECONDS);
 
     p2pi_termination_close(&self->termination, self->node.round, exchanged, robust && stop_requested, decides,
                            graph->diameter);
@@ -404,6 +418,11 @@ p2pi_ending_due(const p2pi_machine *self)
     return self->termination.stop >= rounds ? P2P_END_ROUNDS : P2P_END_STOPPED;
 }
 
+/*
+ * A check announces the end with a countdown of hops. A node may be unable to complete it: a neighbour has finished
+ * the run and takes no part, or the stop round has come first, because the node lags with patience or has got a bye.
+ * The node then applies the result of the check at once, so that it ends with the same model as the others.
+ */
 p2p_status
 p2pi_ending_catch_up(p2pi_machine *self)
 {
@@ -429,10 +448,16 @@ p2pi_ending_requested(const p2pi_machine *self)
     return self->end.leaves ? P2P_END_LEFT : P2P_END_NONE;
 }
 
+/*
+ * A request to stop may arrive while a service starts its sessions again. The node then has no neighbour, so it would
+ * end at once, and the other nodes would never learn of the request. It therefore keeps the request for a short time,
+ * in which its edges return. Test: a_stop_between_two_sessions_reaches_all_nodes.
+ */
 bool
 p2pi_ending_keeps_stop(const p2pi_machine *self)
 {
-    return !self->end.leaves && self->restart_at > 0 && self->node.now < self->restart_at + 2 * reset_pause;
+    return !self->end.leaves && self->restart_at > 0 &&
+           self->node.now < self->restart_at + KEPT_STOP_PAUSES * reset_pause;
 }
 
 /* Returns true if the round has waited for a neighbour for longer than this. */
@@ -460,7 +485,7 @@ stops_alone(const p2pi_machine *self)
 static bool
 leaves_at_once(const p2pi_machine *self)
 {
-    return self->end.leaves && (self->node.phase < P2PI_RUNNING || is_held_up(self, 1));
+    return self->end.leaves && (self->node.phase < P2PI_RUNNING || is_held_up(self, LEAVE_SECONDS));
 }
 
 void
@@ -537,7 +562,7 @@ p2pi_ending_has_served(const p2pi_machine *self)
 
 /* Returns true if the vectors of the sender may have spoilt the state of this node too. */
 static bool
-spoils(const p2pi_bye *bye)
+may_corrupt_state(const p2pi_bye *bye)
 {
     return bye->resets || bye->status == P2P_EDIVERGED;
 }
@@ -546,7 +571,7 @@ spoils(const p2pi_bye *bye)
 static bool
 claims_early_end(const p2pi_machine *self, const p2pi_bye *bye, uint32_t round)
 {
-    return spoils(bye) || bye->end == P2P_END_TOLERANCE ||
+    return may_corrupt_state(bye) || bye->end == P2P_END_TOLERANCE ||
            (bye->end == P2P_END_ROUNDS && round < self->node.values->rounds);
 }
 
@@ -587,6 +612,17 @@ follow_restart(p2pi_machine *self, uint32_t sender)
     return p2pi_ending_restart(self, P2PI_RESTART_NEIGHBOUR, why);
 }
 
+/*
+ * The effect of a bye depends on the phase of this node. It is *confirmed* if f + 1 neighbours have ended in the same
+ * way.
+ *
+ * Before the rounds, a confirmed bye ends this node too, because the swarm cannot begin, or has ended. The early
+ * returns are the exceptions, in which the start can still succeed: the sender may start again, or is no longer
+ * needed.
+ *
+ * In the rounds, a regular end of the sender sets the stop round of this node. A divergence restarts a founded
+ * service, and ends any other run if it is confirmed. After the other byes, only the edge is dropped.
+ */
 p2pi_change
 p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -599,7 +635,7 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
     if (p2pi_linger_awaits(self, message->from))
         send_bye_to(self, message->from);
     confirmed = p2pi_members_bye(self->members, message->from, &bye, message->header.round);
-    if (spoils(&bye) && edge->was_up && follow_restart(self, message->header.sender))
+    if (may_corrupt_state(&bye) && edge->was_up && follow_restart(self, message->header.sender))
         return P2PI_NO_CHANGE;
     if (self->node.stays) {
         p2pi_ending_review(self);
@@ -628,7 +664,7 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
         self->end.others_converged = true;
     if (self->node.phase < P2PI_RUNNING && !p2pi_bye_is_failure(&bye))
         p2pi_ending_finish(self, P2P_END_STOPPED);
-    else if (self->node.phase < P2PI_RUNNING || (spoils(&bye) && confirmed && !self->node.is_founded))
+    else if (self->node.phase < P2PI_RUNNING || (may_corrupt_state(&bye) && confirmed && !self->node.is_founded))
         p2pi_ending_ok(self, failure_of(&bye, message->header.sender));
     else if (!p2pi_bye_is_failure(&bye) && bye.end != P2P_END_LEFT && (confirmed || trusts_one_neighbour(self)))
         follow_end(self, message->header.round);

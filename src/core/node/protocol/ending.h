@@ -1,4 +1,9 @@
-/* The end of a run: requests to stop, votes on the last round, and the byes of this node and of its neighbours. */
+/*
+ * If a node ended in another round than its neighbours, they would take it for failed, and the results would differ.
+ * The nodes therefore agree on the last round, by a check or by votes in the headers of their vectors. Each node then
+ * sends a *bye* with its reason. This module has the requests to stop, the votes, and the byes of this node and of
+ * its neighbours. PROTOCOL.md: "An end".
+ */
 #ifndef P2PI_ENDING_H
 #define P2PI_ENDING_H
 

@@ -1,4 +1,9 @@
-/* Makes the engine of a node from the description and the constants of the problem. */
+/*
+ * The engine knows nothing about swarm descriptions, and its automatic parameters need L and mu. This module
+ * translates the description and these constants into the configuration of an engine. A node makes several engines:
+ * trial ones find errors and the sizes of messages early, and the last one has the agreed constants. PROTOCOL.md: "A
+ * start".
+ */
 #ifndef P2PI_ENGINE_SETUP_H
 #define P2PI_ENGINE_SETUP_H
 

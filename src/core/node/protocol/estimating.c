@@ -11,6 +11,11 @@
 #include <math.h>
 #include <stdlib.h>
 
+/* L / mu for the guesses of a rehearsal. Its engine is discarded, so the method only has to accept them. */
+static const double GUESSED_CONDITION = 1e3;
+/* Keeps the guess of mu positive if L is 0. */
+static const double GUESSED_L_MIN = 1e-30;
+
 /* ---- the constants that the method lacks */
 
 /* The rehearsal must not call the program. It uses x_0 = 0 instead of the start of a callback problem. */
@@ -41,7 +46,10 @@ lacking(const p2pi_machine *self, double smoothness, double convexity)
     return p2pi_plan_constants(self->node.values, self->provider->problem, 0).estimable & ~known;
 }
 
-/* The method gets no guess, then one for L, then one for mu, then both. */
+/*
+ * An estimate costs gradients, so a node estimates only the constants without which the method refuses to start. It
+ * finds them by trial: the method gets no guess, then one for L, then one for mu, then both.
+ */
 p2p_status
 p2pi_estimating_rehearse(p2pi_machine *self)
 {
@@ -52,12 +60,13 @@ p2pi_estimating_rehearse(p2pi_machine *self)
     if (st == P2P_OK)
         allowed = lacking(self, L, mu);
     for (unsigned guessed = 0; guessed <= allowed && st == (guessed == 0 ? P2P_OK : P2P_EINVAL); guessed++) {
-        const double smoothness = guessed & P2PI_SMOOTHNESS ? fmax(1, 1e3 * mu) : L;
+        const double smoothness = guessed & P2PI_SMOOTHNESS ? fmax(1, GUESSED_CONDITION * mu) : L;
 
         if ((guessed & ~allowed) != 0)
             continue;
-        st =
-            make_test_engine(self, smoothness, guessed & P2PI_CONVEXITY ? 1e-3 * fmax(smoothness, 1e-30) : mu, false);
+        st = make_test_engine(self, smoothness,
+                              guessed & P2PI_CONVEXITY ? 1 / GUESSED_CONDITION * fmax(smoothness, GUESSED_L_MIN) : mu,
+                              false);
         self->estimate.wanted = 0;
         if (st == P2P_OK)
             self->estimate.wanted = guessed;

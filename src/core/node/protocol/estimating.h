@@ -1,4 +1,6 @@
 /*
+ * Automatic step sizes need the constants L and mu, which a program often does not know.
+ *
  * If the method refuses to start only because the problem gives no L or no mu, the node estimates them before the nodes
  * agree on the constants (core/search/estimator.h). An own loop computes these gradients before its first round.
  * A robust run may first change its variables, which includes an estimate (core/node/provider/variables.h).

@@ -6,10 +6,17 @@
 
 #include <math.h>
 
-/* With noisy gradients, a release costs little, and an older dual vector is of no use to a node that returns. */
+/*
+ * Most rounds of a hold with noisy gradients. A release then costs little, and an older dual vector is of no use to a
+ * node that returns. Tuned; the benchmark is not recorded.
+ */
 enum { NOISY_ROUNDS = 100 };
 
-/* Each attempt to restore an edge takes a few rounds, and costs an uncompressed state. */
+/*
+ * A node that joins postpones an edge at most DELAYS_MAX times, because each attempt to restore it costs an
+ * uncompressed state. An attempt counts as ROUNDS_OF_DELAY rounds. These numbers are tuned; the benchmark is not
+ * recorded.
+ */
 enum { DELAYS_MAX = 32, ROUNDS_OF_DELAY = 4 };
 
 static bool
@@ -19,8 +26,10 @@ is_noisy(const p2pi_machine *self)
 }
 
 /*
- * A release costs about as many rounds as the run has taken, so a node waits that long. Half of the remaining rounds
- * are kept for the optimum of the nodes in reach.
+ * After a release, the method needs about as many rounds to converge again as the run has taken so far. A node
+ * therefore holds a vector for that long, but for at most half of the remaining rounds. The other half is kept for
+ * the optimum of the nodes in reach. Of 1000 rounds, a hold lasts 100 in round 100, and 200 in round 600. Test:
+ * a_long_absence_ends_the_hold.
  */
 static uint32_t
 rounds_to_hold(const p2pi_machine *self)
@@ -31,7 +40,12 @@ rounds_to_hold(const p2pi_machine *self)
     return (uint32_t)fmin(fmin(node->round, half), is_noisy(self) ? NOISY_ROUNDS : INFINITY);
 }
 
-/* A wrong guess costs as much as a release. A noisy gradient determines no dual vector, so a delay would not help. */
+/*
+ * Two neighbours that have both lost their state could only guess the dual vector of their edge. A wrong guess costs
+ * as much as a release. They therefore postpone the edge until the gradient of one end determines the vector, for
+ * about as long as a hold would last. A noisy gradient determines no dual vector, so a delay would not help. Test:
+ * neighbours_that_restart_together_leave_the_optimum.
+ */
 void
 p2pi_holding_join(p2pi_machine *self)
 {
@@ -50,8 +64,9 @@ is_in_grace(const p2pi_machine *self)
 }
 
 /*
- * A node that has restarted only guesses the vector of an edge that it has never had. If the swarm no longer waits for
- * that neighbour, the guess is wrong, and each restart would hold a new one.
+ * A node that has restarted only guesses the vector of an edge that it has never had. If the swarm no longer waits
+ * for that neighbour, the guess is wrong, and each restart would hold a new one. Returns true if such a vector must
+ * be released now. Test: restarts_do_not_keep_the_dual_vectors_of_a_lost_site.
  */
 static bool
 is_given_up(const p2pi_machine *self, size_t i)
@@ -65,7 +80,11 @@ is_given_up(const p2pi_machine *self, size_t i)
            p2pi_absences_lacks(p2pi_link_state_absences(self->link_state), node->near.peers[i]);
 }
 
-/* A run without an end must follow the nodes that are present, however long it has lasted. */
+/*
+ * In a run without a limit, rounds_to_hold grows with the age of the run. An old service would then follow the nodes
+ * that are present only after a very long time. Its holds therefore also end by the clock: after return-timeout, or
+ * after P2PI_GRACE_MOST seconds if that key is auto.
+ */
 static bool
 has_expired(const p2pi_machine *self, size_t i)
 {
@@ -76,7 +95,11 @@ has_expired(const p2pi_machine *self, size_t i)
            p2pi_link_state_seconds_down(self->link_state, i) > (isnan(given) ? P2PI_GRACE_MOST : given);
 }
 
-/* During a grace, the engine only learns when the new holds end. For round 0, none of them is over. */
+/*
+ * No hold may end while an edge of this node has a grace, because the checks still wait for that edge. The engine
+ * then gets round 0 as the current one, in which no hold is over. The length that it gets includes the true round, so
+ * that a new hold still ends at the right time.
+ */
 void
 p2pi_holding_round(p2pi_machine *self)
 {

@@ -1,4 +1,9 @@
-/* How long the nodes wait for each other after a failure. core/collective/held_duals.h says what they keep. */
+/*
+ * If a failure set the dual vector of an edge to 0, each short fault would move the fixed point of the method. Both
+ * ends therefore *hold* the vector (core/collective/held_duals.h). But a vector that is held for ever keeps the other
+ * nodes from the optimum of their own data. This module decides when a node *releases* it, which sets it to 0. It
+ * also decides how long a node without neighbours waits. PROTOCOL.md: "A failure and a return".
+ */
 #ifndef P2PI_HOLDING_H
 #define P2PI_HOLDING_H
 

@@ -1,4 +1,8 @@
-/* The sites that the result of a run includes (p2popt-verdict(7)). */
+/*
+ * A run continues if sites fail, so its result may lack their data. The verdict must name these sites
+ * (p2popt-verdict(7)). If a check has ended the run, that check lists them. Otherwise this module derives them from
+ * the absences, and from the rounds that each site has missed (membership/round_count.h).
+ */
 #ifndef P2PI_INCLUSION_H
 #define P2PI_INCLUSION_H
 

@@ -4,7 +4,7 @@
 #include <p2popt/unstable/units.h>
 
 static bool
-owes_bye(const p2pi_machine *self, size_t i)
+bye_is_missing(const p2pi_machine *self, size_t i)
 {
     return self->node.grace > 0 && p2pi_takes_part(&self->node, i) && !self->node.edges[i].leaving;
 }
@@ -18,7 +18,7 @@ p2pi_linger_begin(p2pi_machine *self)
         return;
     self->run.waits_since = node->now;
     for (size_t i = 0; i < node->near.degree; i++) {
-        self->node.stays |= owes_bye(self, i);
+        self->node.stays |= bye_is_missing(self, i);
         if (!p2pi_may_return(self, i))
             continue;
         self->node.stays = true;
@@ -39,7 +39,7 @@ bool
 p2pi_linger_is_over(const p2pi_machine *self)
 {
     for (size_t i = 0; i < self->node.near.degree; i++)
-        if (p2pi_linger_awaits(self, i) || owes_bye(self, i))
+        if (p2pi_linger_awaits(self, i) || bye_is_missing(self, i))
             return false;
     return true;
 }
@@ -48,7 +48,8 @@ size_t
 p2pi_linger_tick(p2pi_machine *self)
 {
     for (size_t i = 0; i < self->node.near.degree; i++) {
-        if (owes_bye(self, i) && p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
+        if (bye_is_missing(self, i) &&
+            p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
             return i;
         if (!p2pi_linger_awaits(self, i))
             continue;

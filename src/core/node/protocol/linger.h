@@ -1,4 +1,7 @@
 /*
+ * A node that is absent at the end of a run would find no neighbour when it returns, and would get no result.
+ * PROTOCOL.md: "An end".
+ *
  * After a check has ended the run, a node stays for the neighbours that are absent and still have a grace. It has
  * reported its result, and does no rounds. A neighbour that returns joins as usual, and then gets the end and the bye.
  *

@@ -206,7 +206,10 @@ take_check(p2pi_machine *self, p2pi_node_message *message)
     return P2PI_NO_CHANGE;
 }
 
-/* Means are unneeded unless they accompany a vector. */
+/*
+ * A MEAN may come in each round, so it is exempt from the rate limit as far as it accompanies a vector. Any further
+ * one is used too, but counts against that limit.
+ */
 static p2pi_change
 take_mean(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -218,8 +221,10 @@ take_mean(p2pi_machine *self, p2pi_node_message *message)
 /* ---- membership */
 
 /*
- * With patience, a neighbour may be at its restore round while this node waits in an earlier one. The nodes for which it
- * waits may in turn wait for that neighbour, so it gives up its hop.
+ * With patience, a neighbour may wait for the state of this node in its restore round, while this node waits for
+ * vectors in an earlier round. The senders of these vectors may in turn wait for that neighbour. All nodes of such a
+ * cycle send heartbeats, so none would time out. This node therefore gives up its hop, and leaves out the rounds up
+ * to the restore round.
  */
 static void
 hurry_to(p2pi_machine *self, uint32_t round)
@@ -257,16 +262,16 @@ has_begun_round(const p2pi_machine *self)
 static p2pi_change
 take_edge_message(p2pi_machine *self, p2pi_node_message *message)
 {
-    p2pi_edge_message notice;
+    p2pi_edge_message edge_message;
     p2pi_change change;
 
-    if (p2pi_edge_message_read(message->payload, message->header.payload, &notice) != P2P_OK)
+    if (p2pi_edge_message_read(message->payload, message->header.payload, &edge_message) != P2P_OK)
         return P2PI_INVALID;
     if (self->node.stays) {
         p2pi_ending_answer(self, message->from);
         return P2PI_NO_CHANGE;
     }
-    change = p2pi_members_check(self->members, message, &notice);
+    change = p2pi_members_check(self->members, message, &edge_message);
     if (change != P2PI_ACCEPTED && change != P2PI_CLOSED)
         return change;
     p2pi_changes_apply(self, message->from, change);
@@ -276,7 +281,7 @@ take_edge_message(p2pi_machine *self, p2pi_node_message *message)
         p2pi_round_skip_note(self->round_skip, message);
     if (self->node.phase == P2PI_RUNNING &&
         (message->header.kind == P2PI_RESTORE || p2pi_round_skip_can_reach(self->round_skip, message->from))) {
-        p2pi_members_negotiate(self->members, message, &notice, has_begun_round(self));
+        p2pi_members_negotiate(self->members, message, &edge_message, has_begun_round(self));
         p2pi_returning_negotiated(self, message->from);
     } else if (self->node.phase < P2PI_JOINING)
         p2pi_starting_missed(self, message->from);

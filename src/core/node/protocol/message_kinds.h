@@ -1,4 +1,8 @@
-/* The rules and the handlers for each kind of message (core/wire/header.h). */
+/*
+ * Each kind of message (core/wire/header.h) needs the same tests: who may send it, how often, and in which phase. A
+ * handler that forgot one would let a stranger or an old session change the node. One table therefore has these rules
+ * and the handler of each kind, and arrivals.c applies it. PROTOCOL.md: "The kinds of messages".
+ */
 #ifndef P2PI_MESSAGE_KINDS_H
 #define P2PI_MESSAGE_KINDS_H
 

@@ -131,7 +131,11 @@ end_checks(p2pi_machine *self)
     p2pi_service_forget(self);
 }
 
-/* Nodes with exact gradients still have the longer limit. */
+/*
+ * A check has found that the gradients of this node are random, and with `rounds: auto` this has lowered its limit.
+ * Nodes with exact gradients still have the longer limit, and would continue without it. The node therefore sends its
+ * limit as a stop round, early enough to cross the graph.
+ */
 static void
 announce_limit(p2pi_machine *self)
 {
@@ -196,7 +200,10 @@ p2pi_machine_mean_value(const p2pi_machine *self)
 
 /* ---- the evidence */
 
-/* The checks have the figure once they have begun. */
+/*
+ * A method that guides the checks has its own bound on the suboptimality. This bound ends the run if it meets the
+ * tolerance and includes all nodes. Otherwise it is only reported until a check has a figure.
+ */
 static p2pi_verdict
 guided_verdict(const p2pi_machine *self)
 {
@@ -273,7 +280,10 @@ p2pi_verdict_round(p2pi_machine *self)
     self->verdict.is_decided = true;
 }
 
-/* At the limit, only the own model counts. */
+/*
+ * A robust run has reached its limit of rounds, and the nodes have not voted for a plateau. Returns true if the model
+ * of this node is not on a plateau either.
+ */
 static bool
 still_drifts(const p2pi_machine *self)
 {
@@ -281,7 +291,10 @@ still_drifts(const p2pi_machine *self)
            !p2pi_plateau_is_reached(self->plateau);
 }
 
-/* A check or a plateau is better evidence. */
+/*
+ * Returns true if x still moves steadily at the limit of the rounds. A run with exact gradients, with checks or with
+ * a test for a plateau has better evidence, and does not use this test.
+ */
 static bool
 still_moves(const p2pi_machine *self)
 {
@@ -292,7 +305,10 @@ still_moves(const p2pi_machine *self)
     return is_noisy_game(self) ? p2pi_drift_exceeds_noise(self->drift) : p2pi_drift_travels(self->drift);
 }
 
-/* Given rounds without a tolerance ask for no verdict. */
+/*
+ * A noisy game with the tolerance auto has not converged if x still moves. If the user has given the rounds and no
+ * tolerance, the run asks for no verdict.
+ */
 static bool
 game_ends_on_its_way(const p2pi_machine *self)
 {
@@ -324,14 +340,20 @@ judge_last_check(p2pi_machine *self)
                       "the last check has given no mean, so this node keeps its own model");
 }
 
-/* The user answers for a given step size. */
+/*
+ * Returns true if the last check shows no fall of the loss although the library has chosen the step size. With a
+ * given step size, the verdict only mentions this finding, and the outcome stays.
+ */
 static bool
 has_not_learnt(const p2pi_machine *self)
 {
     return self->last_check != NULL && self->verdict.no_better && self->plan.step != P2PI_STEP_GIVEN;
 }
 
-/* The rows of one site may prefer the start to a good model, so the outcome stays. A simulation knows all rows. */
+/*
+ * Warn if the result is no better than x_0 on the rows of this node. The rows of one site may prefer x_0 to a good
+ * model, so the outcome stays. In a simulation, which knows all rows, the line is only a notice.
+ */
 static void
 compare_with_start(p2pi_machine *self)
 {

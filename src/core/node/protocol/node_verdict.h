@@ -1,6 +1,8 @@
 /*
- * The rule that ends a run, and its verdict (p2popt-verdict(7)). The evidence comes from the optimality checks, or
- * from the bound of a method that guides them.
+ * The last iterate alone does not tell the user whether the problem is solved. This module makes the components that
+ * test the end of a run, as the plan says, and turns their evidence into the verdict (p2popt-verdict(7)). The
+ * evidence comes from the optimality checks, from the bound of a method that guides them, from the last check, or
+ * from the tests for a plateau and for drift.
  */
 #ifndef P2PI_VERDICT_H
 #define P2PI_VERDICT_H

@@ -9,6 +9,12 @@
 #include <math.h>
 #include <stdlib.h>
 
+/*
+ * Relative distance up to which two gradients count as equal with any type of entries. Tuned; the benchmark is not
+ * recorded.
+ */
+static const double ROUNDING_MIN = 1e-5;
+
 enum { START, FIRST, SECOND, VECTORS };
 
 static p2p_vec
@@ -24,7 +30,7 @@ static void
 conclude(p2pi_machine *self, p2p_view second)
 {
     const p2p_view first = p2p_view_of(vector_of(self, FIRST));
-    const double rounding = fmax(1e-5, sqrt(p2p_dtype_epsilon(first.type)));
+    const double rounding = fmax(ROUNDING_MIN, sqrt(p2p_dtype_epsilon(first.type)));
 
     self->noise.is_found = p2p_vec_distance(first, second) > rounding * p2p_vec_norm2(first);
     free(self->noise.vectors);

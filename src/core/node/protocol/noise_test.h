@@ -1,4 +1,7 @@
 /*
+ * The rules for exact gradients do not suit a program that draws minibatches, and the program need not declare that
+ * it does. PROTOCOL.md: "A start".
+ *
  * Between the handshakes and the agreement, a node compares two gradients of its program at x_0. If they differ at any
  * node, the swarm agrees on the rules for noisy gradients (p2popt-sgd(7)). A node that joins or resumes needs no test.
  */

@@ -1,4 +1,9 @@
-/* The step from the start to the rounds: a node logs its settings, and gives each edge its first state. */
+/*
+ * The first round needs a state for each edge, and that state depends on how the node has started. At a common start,
+ * the edges to the nodes that begin are live at once. A node that joins has all edges down, and invites its
+ * neighbours to restore them. This module sets these states, and logs the settings of the run. PROTOCOL.md: "The
+ * states of an edge".
+ */
 #ifndef P2PI_OPENING_H
 #define P2PI_OPENING_H
 

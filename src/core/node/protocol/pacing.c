@@ -5,21 +5,35 @@
 #include <math.h>
 
 /*
- * The checks wait for an edge of the tree during its grace. After a third of the run, further rounds may be needless.
- * The rounds before a restore round must not be slow, because the neighbour may wait there.
+ * After a failure, the rounds keep their speed for the rounds before it, or those that were left, divided by these
+ * numbers. These numbers are tuned; the benchmark is not recorded.
+ */
+enum { PAST_ROUNDS_DIVISOR = 2, LEFT_ROUNDS_DIVISOR = 4 };
+
+/*
+ * A check cannot finish while an edge of its tree is down and has a grace, but the rounds go on. They could use up
+ * the limit of the run, or continue long after the solution is reached. So a node slows down once the failure has
+ * lasted for half as many rounds as came before it, or for a quarter of those that were left, whichever is less. It
+ * keeps its speed for at least one diameter of rounds. A failure in round 200 of 1000 allows 100 more. An edge with a
+ * restore round slows nothing down, because the neighbour may wait in that round. PROTOCOL.md: "A check".
  */
 static bool
 holds_up_checks(const p2pi_machine *self, size_t i)
 {
     const p2pi_node_state *node = &self->node;
     const double failed_in = p2pi_link_state_failed_in(self->link_state, i);
-    const double rounds = fmin(failed_in / 2, ((double)node->values->rounds - failed_in) / 4);
+    const double rounds =
+        fmin(failed_in / PAST_ROUNDS_DIVISOR, ((double)node->values->rounds - failed_in) / LEFT_ROUNDS_DIVISOR);
     const bool is_tree_edge = node->tree.is_child[i] || node->tree.parent == i;
 
     return is_tree_edge && p2pi_link_state_grace(self->link_state, i) > 0 && node->edges[i].restore == P2PI_NEVER &&
            node->round - failed_in > fmax(rounds, node->graph.diameter);
 }
 
+/*
+ * Returns true if further rounds only pass the time: until a failed node returns, or until the data of a service
+ * change.
+ */
 static bool
 saves_rounds(const p2pi_machine *self)
 {

@@ -1,4 +1,8 @@
-/* How long a round lasts. A swarm that waits must not use up its rounds, and local steps fill the time of `every`. */
+/*
+ * Rounds normally run as fast as possible. A swarm that waits for a failed node would thus use up its limit of rounds
+ * before that node returns. This module then slows it down to one round in each tick. With the key `every`, it also
+ * decides how many local steps fit into a round.
+ */
 #ifndef P2PI_PACING_H
 #define P2PI_PACING_H
 

@@ -13,6 +13,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+/*
+ * Seconds up to which a measurement of the consensus distance needs no pause after it. Tuned; the benchmark is not
+ * recorded.
+ */
+static const double CONSENSUS_CHEAP_SECONDS = 0.01;
+/* A longer measurement is repeated after this multiple of its time, so it takes at most 1 % of the time. */
+enum { CONSENSUS_PERIOD = 100 };
+
 static p2pi_traffic
 traffic_of(const p2pi_machine *self)
 {
@@ -58,7 +66,10 @@ log_broken_edges(const p2pi_machine *self)
         p2pi_node_log(&self->node, P2P_LOG_WARNING, "broken links may have changed the result: %s", links);
 }
 
-/* In other rounds, one step of the machine has the gradients and the messages, so the clock cannot separate them. */
+/*
+ * The share of the time in which the node computes gradients. It is known only with the key `every` or an own loop.
+ * Otherwise one step of the machine has both the gradients and the messages, so the clock cannot separate them.
+ */
 static double
 busy_share(const p2pi_machine *self)
 {
@@ -553,8 +564,8 @@ p2pi_recording_consensus(p2pi_machine *self)
     if (begun < self->gauges->rests_until)
         return;
     self->gauges->node.consensus = p2pi_engine_disagreement(self->engine);
-    if ((seconds = p2pi_clock() - begun) > 0.01)
-        self->gauges->rests_until = begun + 100 * seconds;
+    if ((seconds = p2pi_clock() - begun) > CONSENSUS_CHEAP_SECONDS)
+        self->gauges->rests_until = begun + CONSENSUS_PERIOD * seconds;
 }
 
 void

@@ -1,4 +1,7 @@
-/* Collects figures and state from all components, for reports, the health record and checkpoints. */
+/*
+ * Each component has private state, but a report, the health record and a checkpoint describe the whole node. This
+ * module collects the figures and the state from all components, and restores them from a checkpoint.
+ */
 #ifndef P2PI_RECORDING_H
 #define P2PI_RECORDING_H
 

@@ -13,7 +13,11 @@ need_means(p2pi_machine *self)
     return self->means != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
 }
 
-/* Of a blocking mean. Nodes that wait for the same gradient have the same position. Two are before the rounds. */
+/*
+ * A blocking mean must join the calls that the programs make at the same point of the run. This number names that
+ * point, and grows with the run. Nodes that wait for the same gradient have the same position. 1 and 2 are the points
+ * before the rounds. From 3 on, the high 32 bits have the round, and the low ones count its hops.
+ */
 static uint64_t
 position(const p2pi_machine *self)
 {

@@ -1,4 +1,8 @@
-/* Requests of the program: means and kept data. The component for means is made on first use. */
+/*
+ * A program may ask for the mean of some numbers over all nodes, or keep its own data with the model. Its calls come
+ * at any time, but the messages of a mean must fit into the rounds and the rate limit. This module connects these
+ * calls with the protocol. The component for means is made on first use.
+ */
 #ifndef P2PI_REQUESTS_H
 #define P2PI_REQUESTS_H
 

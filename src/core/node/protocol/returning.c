@@ -75,6 +75,10 @@ leader(const p2pi_machine *self, size_t in_hop)
     return p2pi_neighbour_of(&self->node, rank);
 }
 
+/*
+ * Returns true if this node copies the common state of neighbour i: the leader, or on a ring the node before it. Node
+ * 0 of a whole ring copies no state, because it leads.
+ */
 static bool
 follows(const p2pi_machine *self, size_t i)
 {
@@ -86,24 +90,31 @@ follows(const p2pi_machine *self, size_t i)
            (node->rank > 0 || node->graph.down > 0);
 }
 
-/* A state crosses one edge in each round. */
+/*
+ * After a change of the graph, each node of a ring sends its digest for some rounds. A state crosses one edge in each
+ * round, so this lasts for as many rounds as there are nodes, plus the rounds in which all notice the change.
+ */
 static bool
 leads_on_ring(p2pi_machine *self)
 {
-    self->drifting = self->edges_changed ? 1 : self->drifting + (self->drifting > 0);
+    self->unequal_rounds = self->edges_changed ? 1 : self->unequal_rounds + (self->unequal_rounds > 0);
     self->edges_changed = 0;
-    if (self->drifting > p2p_swarm_size(self->node.swarm) + P2PI_REPAIR_ROUNDS)
-        self->drifting = 0;
-    return self->drifting > 0;
+    if (self->unequal_rounds > p2p_swarm_size(self->node.swarm) + P2PI_REPAIR_ROUNDS)
+        self->unequal_rounds = 0;
+    return self->unequal_rounds > 0;
 }
 
+/*
+ * Returns true if this node is the leader, and the models may differ. This holds from a change of an edge until the
+ * nodes in reach form a complete graph again.
+ */
 static bool
 leads_roots(p2pi_machine *self)
 {
     if (!self->edges_changed)
         return false;
     self->edges_changed = !p2pi_link_state_is_clique(self->link_state);
-    self->drifting = self->edges_changed ? self->drifting + 1 : 0;
+    self->unequal_rounds = self->edges_changed ? self->unequal_rounds + 1 : 0;
     return leader(self, 0) == P2PI_NOBODY;
 }
 
@@ -252,7 +263,11 @@ restore_edge(p2pi_machine *self, size_t i)
     p2pi_returning_state(self, i);
 }
 
-/* The neighbour would take the heartbeats of this node as a sign that its state was lost. */
+/*
+ * This node waits at the start of a round for the state of one neighbour, and another edge has just got the same
+ * round. Its state must leave now. Otherwise that neighbour would take the heartbeats of this node as a sign that the
+ * state was lost (p2pi_members_overdue).
+ */
 void
 p2pi_returning_negotiated(p2pi_machine *self, size_t i)
 {
@@ -270,8 +285,10 @@ p2pi_returning_resume(p2pi_machine *self, size_t i)
 }
 
 /*
- * Returns true if a neighbour in another component may wait for this node at the round. A neighbour in reach would skip with
- * this node, and a slow edge would then deliver each RESTORE too late. With f > 0, the reach is not known for sure.
+ * Returns true if a neighbour in another component may wait for this node at the round. Only then may this node skip
+ * rounds. A neighbour in reach would skip with this node, so a slow edge would deliver each RESTORE too late, and the
+ * swarm would lose rounds with each attempt. With f > 0, the reach is not known for sure. Test:
+ * a_slow_edge_returns_without_lost_rounds.
  */
 static bool
 is_awaited_outside(const p2pi_machine *self, uint32_t round)

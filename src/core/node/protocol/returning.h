@@ -1,4 +1,7 @@
 /*
+ * While an edge is down, its ends lose track of the state that they must hold equally, such as references and dual
+ * vectors. The method would not converge if they simply continued. PROTOCOL.md: "A failure and a return".
+ *
  * Exchanges states with neighbours. Both ends of an edge send their shared state before the round in which it is
  * restored. Each such message has the digest of the common state, and a node requests that state only from one
  * neighbour, and only if it has another digest (common_state.h). A worker requests it from its root.

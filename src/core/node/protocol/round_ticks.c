@@ -7,6 +7,12 @@
 
 #include <math.h>
 
+/*
+ * A node sends heartbeats once it has waited for round-timeout divided by this number. Tuned; the benchmark is not
+ * recorded.
+ */
+enum { QUIET_DIVISOR = 8 };
+
 static bool
 is_awaited(const p2pi_machine *self, size_t i)
 {
@@ -69,7 +75,12 @@ send_heartbeat(p2pi_machine *self, size_t i)
                         p2pi_heartbeat_write(bytes, &heartbeat));
 }
 
-/* Nodes begin at different times, and the first rounds have no measured timeouts. A queue may be in later rounds. */
+/*
+ * The seconds on which stalls.h bases its limits for a neighbour that holds up a hop. Nodes begin at different times,
+ * and have no measured timeouts yet, so the first diameter of rounds gets the longest timeout. This exception ends if
+ * other nodes wait for this one, because they may be in later rounds. lags: at most f neighbours are missing. The
+ * timeout is then one that f + 1 neighbours have, so that f of them cannot stretch it.
+ */
 static double
 lag_timeout(const p2pi_machine *self, int lags)
 {
@@ -137,7 +148,11 @@ check_mean(p2pi_machine *self)
             p2pi_changes_apply(self, i, P2PI_LOST);
 }
 
-/* A neighbour that starts again reaches a node behind NAT only after a message of that node. */
+/*
+ * A node normally sends nothing to a neighbour after its bye. But the next start of that neighbour can reach a node
+ * behind NAT only over a connection on which that node sends, so it would stay cut off for ever. Such a node, and
+ * each node of a service, therefore repeats its hello. PROTOCOL.md: "A failure and a return".
+ */
 static bool
 must_call_back(const p2pi_node_state *node, size_t i)
 {
@@ -156,7 +171,7 @@ p2pi_round_tick(p2pi_machine *self)
     const p2pi_node_state *node = &self->node;
     const bool heartbeat_due = node->now - self->clock.heartbeat_at >= p2pi_heartbeat_period(node);
     const bool shows_life = heartbeat_due && (self->stalls != NULL || p2pi_must_show_life(self));
-    const double quiet = node->values->round_timeout / 8;
+    const double quiet = node->values->round_timeout / QUIET_DIVISOR;
     const bool idle = heartbeat_due && node->now - self->run.waits_since > quiet;
     const int reports_round = p2pi_doubted(node) > 0 ? heartbeat_due : idle; /* for stalls.h */
 

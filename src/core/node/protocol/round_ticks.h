@@ -1,4 +1,9 @@
-/* Heartbeats and timeouts during the rounds. */
+/*
+ * A node that waits for a failed neighbour would wait for ever. Meanwhile it sends no vectors, so its other
+ * neighbours would take it for failed too. At each tick of the rounds, this module therefore drops the neighbours
+ * that have timed out, sends heartbeats, and invites absent neighbours to restore their edges. PROTOCOL.md: "A
+ * failure and a return".
+ */
 #ifndef P2PI_ROUND_TICKS_H
 #define P2PI_ROUND_TICKS_H
 

@@ -1,4 +1,7 @@
 /*
+ * The engine knows no network. It only returns tasks, and the machine must do them without blocking. PROTOCOL.md: "A
+ * round".
+ *
  * Does the tasks of the engine. A step closes the hop whose messages are complete, and works until it must wait.
  *
  *     begin_round    duties before a round, the end, returning edges, the rounds that patience leaves out

@@ -1,4 +1,8 @@
-/* Applies the new cards of a swarm with seats: a member is removed, or a new one is expected. */
+/*
+ * In a swarm with seats, a signed card removes a member or announces a new one while the rounds run. Each component
+ * must then forget the earlier member of that seat, or its state would pass to the next one. This module applies the
+ * cards that membership/card_exchange.h has received. PROTOCOL.md: "A failure and a return".
+ */
 #ifndef P2PI_SEATING_H
 #define P2PI_SEATING_H
 

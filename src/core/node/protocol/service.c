@@ -158,13 +158,17 @@ p2pi_service_forget(p2pi_machine *self)
     self->node.is_founded = false;
 }
 
+/*
+ * No set of members has the digest 0, so p2pi_service_model ignores the saved model from now on. If the cause is no
+ * stall, the service of a program also counts its hops from 0, so that its next stall counts (p2pi_service_is_stuck).
+ */
 void
 p2pi_service_doubt_model(p2pi_machine *self)
 {
-    const bool follows_stall = self->service.stuck_after == self->service.vain_hops;
+    const bool follows_stall = self->service.stuck_after == self->service.unsolved_hops;
 
     if ((self->plan.facts & P2PI_RUN_PROGRAM) && !follows_stall)
-        self->service.vain_hops = self->service.stuck_after = 0;
+        self->service.unsolved_hops = self->service.stuck_after = 0;
     self->service.state.members = 0;
     save(self);
 }
@@ -241,7 +245,7 @@ p2pi_service_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
 
     log_if_changed(self, verdict, is_outvoted);
     if (verdict->outcome != P2P_NOT_CONVERGED)
-        self->service.vain_hops = self->service.stuck_after = 0;
+        self->service.unsolved_hops = self->service.stuck_after = 0;
     if (verdict->outcome == P2P_NOT_CONVERGED || is_outvoted || awaits_sites(self, verdict))
         return false;
     self->service.published_after = self->node.now - self->clock.started;
@@ -255,9 +259,10 @@ p2pi_service_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
 }
 
 /*
- * Huge vectors leave rounding errors in the dual vectors, even if their sender ends before a node diverges. Each attempt
- * gets twice the hops of the last one, because the problem may only be slow. The objective of a program may drift, so
- * only its first stall after a divergence counts.
+ * Huge vectors leave rounding errors in the dual vectors, even if their sender ends before a node diverges. The
+ * checks then stall, and only a new session helps. But the problem may also just be slow, so each attempt gets
+ * STALL_HOPS more than twice the hops of the last one. The objective of a program may drift, so only its first stall
+ * after a divergence counts. Test: a_tolerance_out_of_reach_causes_few_restarts.
  */
 bool
 p2pi_service_is_stuck(p2pi_machine *self)
@@ -265,13 +270,13 @@ p2pi_service_is_stuck(p2pi_machine *self)
     const bool follows_divergence = self->service.state.members == 0 && self->service.stuck_after == 0;
     const bool may_drift = (self->plan.facts & P2PI_RUN_PROGRAM) && !follows_divergence;
 
-    self->service.vain_hops++;
+    self->service.unsolved_hops++;
     if (may_drift || !self->plan.is_exact || self->node.tree.parent != P2PI_NOBODY)
         return false;
-    if (self->service.vain_hops < STALL_HOPS + 2 * self->service.stuck_after ||
+    if (self->service.unsolved_hops < STALL_HOPS + 2 * self->service.stuck_after ||
         !p2pi_optimality_verdict(self->optimality).found.has_stalled)
         return false;
-    self->service.stuck_after = self->service.vain_hops;
+    self->service.stuck_after = self->service.unsolved_hops;
     return true;
 }
 

@@ -6,6 +6,13 @@
 
 #include <stdio.h>
 
+/*
+ * Factors of the tolerated rounds (tolerated_rounds). Their order decides which end sits out first. These numbers are
+ * tuned; the benchmark is not recorded.
+ */
+enum { RETURNED_WORST_FACTOR = 2, RETURNED_FACTOR = 4, UNBROKEN_FACTOR = 8 };
+
+/* Most doublings of the rounds for which a node tolerates a missing edge. Tuned; the benchmark is not recorded. */
 enum { DOUBLINGS_MAX = 10 };
 
 /* ---- the start */
@@ -58,8 +65,11 @@ has_broken_edge(const p2pi_machine *self)
 }
 
 /*
- * The rounds for which this node tolerates a missing edge. A slow edge needs several attempts, so each vain return doubles
- * them. An edge that has not failed just now may lead to a node that returns, which must sit out first.
+ * The rounds for which this node tolerates a missing edge before it sits out. Only one end must sit out, so the ends
+ * wait for different times. If an edge breaks during the rounds, the worse end goes first (is_worst). If an edge has
+ * only not come up, one end has just returned. That end goes next, even if it is not the worse one, so that it evicts
+ * no node that took part. A slow edge needs several attempts, so each vain return doubles all these times. Tests:
+ * the_end_with_more_broken_links_sits_out, a_node_that_returns_sits_out_first.
  */
 static uint32_t
 tolerated_rounds(const p2pi_machine *self)
@@ -67,10 +77,10 @@ tolerated_rounds(const p2pi_machine *self)
     const uint32_t rounds = P2PI_REPAIR_ROUNDS << self->sitting_out.doublings;
 
     if (self->sitting_out.was_alone)
-        return is_worst(self) ? 2 * rounds : 4 * rounds;
+        return is_worst(self) ? RETURNED_WORST_FACTOR * rounds : RETURNED_FACTOR * rounds;
     if (!is_worst(self))
         return P2PI_NEVER;
-    return has_broken_edge(self) ? rounds : 8 * rounds;
+    return has_broken_edge(self) ? rounds : UNBROKEN_FACTOR * rounds;
 }
 
 static void
@@ -101,25 +111,25 @@ p2pi_sitting_out_round(p2pi_machine *self)
     if (!traits->repeats || traits->ring)
         return;
     /* After a return or a partition, the other edges must not wait for the next tick. */
-    for (size_t i = 0; self->drifting == 1 && !has_broken_edge(self) && i < self->node.near.degree; i++)
+    for (size_t i = 0; self->unequal_rounds == 1 && !has_broken_edge(self) && i < self->node.near.degree; i++)
         if (lacks(self, i) && p2pi_handshake_is_done(self->handshake, i))
             p2pi_members_invite(self->members, i);
-    for (size_t i = 0; self->drifting > P2PI_REPAIR_ROUNDS && i < self->node.near.degree; i++)
+    for (size_t i = 0; self->unequal_rounds > P2PI_REPAIR_ROUNDS && i < self->node.near.degree; i++)
         if (lacks(self, i)) {
-            if (self->drifting > tolerated_rounds(self))
+            if (self->unequal_rounds > tolerated_rounds(self))
                 sit_out(self, i);
             break;
         }
     if (p2pi_members_live(self->members) == 0) {
         self->sitting_out.was_alone = 1;
-        self->drifting = 0;
+        self->unequal_rounds = 0;
     } else if (!self->edges_changed)
         self->sitting_out.was_alone = self->sitting_out.doublings = 0;
 }
 
 /* ---- the return */
 
-/* A neighbour that waits for this node sends a notice at each tick. A welcome also counts as a message. */
+/* A neighbour that waits for this node repeats its DROPPED at its ticks. A welcome also counts as a message. */
 static bool
 is_connected(const p2pi_machine *self, size_t i)
 {

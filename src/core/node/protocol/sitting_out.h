@@ -1,4 +1,7 @@
 /*
+ * If one link of a complete graph breaks, its two ends average other vectors than the remaining nodes. The models
+ * would then differ without any sign of it. PROTOCOL.md: "A failure and a return".
+ *
  * If every node is a root, all nodes must average the same vectors. One end of an edge that stays down therefore *sits
  * out*: it drops all its edges. The other nodes then agree again, and report it like a failed node.
  *

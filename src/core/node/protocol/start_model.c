@@ -45,7 +45,11 @@ may_differ(const p2pi_machine *self)
     return self->provider->problem->vt == NULL || self->setup.start.data != NULL || self->node.start != NULL;
 }
 
-/* With Byzantine nodes, digests prove nothing. A node then asks for a median by a digest without its negative. */
+/*
+ * The agreement takes maxima. A node adds the digest d of its x_0 and also -d, so the results are opposite numbers
+ * only if all digests are equal. Otherwise the nodes fetch a common x_0 (p2pi_start_model_is_known). With Byzantine
+ * nodes, digests prove nothing. A node whose x_0 may differ then adds 1 and 0, which asks for a median.
+ */
 p2p_status
 p2pi_start_model_add_digest(p2pi_machine *self, p2pi_numbers *own)
 {
@@ -95,7 +99,11 @@ p2pi_start_model_serve(p2pi_machine *self)
         p2pi_model_transfer_serve(self->model_transfer, p2pi_engine_iterate(self->engine));
 }
 
-/* Parts change one after the other. They are from one round between two rounds, and until a layer is reported. */
+/*
+ * Some methods change each part of the iterate when they send it. A node that joins during a round would then get old
+ * and new layers. Returns true if the iterate may be such a mixture. It is not between two rounds, and not before the
+ * program has reported a layer. Test: a_node_that_joins_gets_the_model_of_one_round.
+ */
 static bool
 may_be_mixed(const p2pi_machine *self)
 {

@@ -1,4 +1,9 @@
-/* The model at which a node starts: its own x_0, the x_0 of another node, or the model of a running swarm. */
+/*
+ * Nodes that begin together need the same x_0, but programs may draw different ones. A node that joins with its x_0
+ * would set the swarm back. This module chooses the model at which a node starts: its own x_0, the x_0 of another
+ * node, or the model of the running swarm. It also serves the requests of neighbours for a model. PROTOCOL.md: "A
+ * start".
+ */
 #ifndef P2PI_START_MODEL_H
 #define P2PI_START_MODEL_H
 

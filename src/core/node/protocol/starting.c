@@ -20,7 +20,24 @@
 #include <stdio.h>
 #include <string.h>
 
-static const double stable_excess = 1.5; /* factor by which the L of a node may exceed that of its step size */
+/*
+ * A node that joins gives no warning if its L exceeds the agreed one by at most this factor. Tuned; the benchmark is
+ * not recorded.
+ */
+static const double EQUAL_L_FACTOR = 1.01;
+/* A site that keeps less than this share of its weight logs a warning instead of a notice. */
+static const double WARNED_WEIGHT = 0.5;
+/*
+ * Seconds after its start for which a program that joins waits for all handshakes. Tuned; the benchmark is not
+ * recorded.
+ */
+enum { HANDSHAKE_SECONDS = 1 };
+
+/*
+ * Factor by which the L of a node may exceed the L of its step size. Gradient descent with the step size 1/L is
+ * stable below the factor 2. The margin is tuned; the benchmark is not recorded.
+ */
+static const double stable_excess = 1.5;
 
 /* ---- the numbers of this node */
 
@@ -94,7 +111,7 @@ limit_steepness(p2pi_machine *self, double confirmed_smoothness)
     if (factor == 1 || p2p_is_auto(step)) /* a step size that is still automatic does not follow L */
         return P2P_OK;
     p2pi_engine_weigh_gradients(self->engine, factor);
-    p2pi_node_log(&self->node, factor < 0.5 ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+    p2pi_node_log(&self->node, factor < WARNED_WEIGHT ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
                   "this site is too steep for the common step size, so it scales its gradient, and keeps %.3g %% of "
                   "its weight; check the units of its columns, or use a step size that is %.3g times smaller",
                   100 * factor, 1 / factor);
@@ -263,7 +280,11 @@ begin(p2pi_machine *self, int joining, uint32_t round)
     return P2P_OK;
 }
 
-/* The search would use up the margin of an estimated L. */
+/*
+ * Pass the maxima of the subtree up the tree. The root gets the totals, and sends them down as the result. With the
+ * key `search`, it first searches the factors of the automatic parameters. It does not do so for an estimated L,
+ * because larger steps would use up the safety margin of the estimate.
+ */
 static p2p_status
 report_numbers(p2pi_machine *self)
 {
@@ -362,7 +383,8 @@ check_smoothness(p2pi_machine *self)
     int depends = 0;
 
     P2P_TRY(curvature_of(self, &c));
-    if (self->node.tolerated > 0 || agreed[P2PI_AGREED_UNKNOWN] > 0 || c.smoothness <= 1.01 * agreed[P2PI_AGREED_L])
+    if (self->node.tolerated > 0 || agreed[P2PI_AGREED_UNKNOWN] > 0 ||
+        c.smoothness <= EQUAL_L_FACTOR * agreed[P2PI_AGREED_L])
         return P2P_OK;
     P2P_TRY(depends_on_smoothness(self, c.smoothness, &depends));
     if (!depends)
@@ -458,13 +480,18 @@ leave_opening(p2pi_machine *self)
     return p2pi_noise_test_advance(self) ? open_agreement(self) : P2P_OK;
 }
 
-/* Neighbours reconnect at different times. A program waits a second for all of them (first_round). */
+/*
+ * The neighbours of a program that restarts reconnect at different times. On a complete graph, its edges would then
+ * be restored in different rounds, and the models would differ meanwhile. The node therefore waits a short time for
+ * all handshakes before it joins (see first_round).
+ */
 static bool
 awaits_handshakes(const p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
 
-    if (!p2pi_has_own_loop(self) || node->layout->figures.diameter > 1 || node->now - self->clock.started > 1)
+    if (!p2pi_has_own_loop(self) || node->layout->figures.diameter > 1 ||
+        node->now - self->clock.started > HANDSHAKE_SECONDS)
         return false;
     for (size_t i = 0; i < node->near.degree; i++)
         if (!p2pi_handshake_is_done(self->handshake, i) && !p2pi_is_empty(node, node->near.peers[i]))

@@ -1,4 +1,7 @@
 /*
+ * Each node knows only the constants of its own data, but the method needs equal parameters at all nodes. A node that
+ * finds the swarm in its rounds takes these values from a welcome instead, and *joins*. PROTOCOL.md: "A start".
+ *
  * From the handshakes to the first round. When all handshakes of a node are complete, the swarm agrees on L and mu.
  * Nodes with different x_0 choose one. Each node makes its engine with these values. The swarm then agrees on the
  * numbers of the method and on the checkpoint.

@@ -1,4 +1,8 @@
-/* Work that depends on the time: repeated messages and timeouts. */
+/*
+ * Messages can be lost and neighbours can fail, and no event announces either. The driver therefore calls the machine
+ * at regular times, which are its *ticks*. A tick repeats messages and tests timeouts, as the phase requires.
+ * round_ticks.h has the part for the rounds.
+ */
 #include "core/base/fail.h"
 #include "core/node/membership/fingerprint.h"
 #include "core/node/protocol/changes.h"
@@ -12,6 +16,25 @@
 #include "core/node/protocol/waits.h"
 
 #include <math.h>
+
+/*
+ * Ticks in one round-timeout. The limits of stalls.h differ by fractions of a timeout, so a robust swarm needs more.
+ * These numbers are tuned; the benchmark is not recorded.
+ */
+enum { TICKS_PER_TIMEOUT = 4, ROBUST_TICKS_PER_TIMEOUT = 10 };
+/*
+ * Seconds of round-timeout from which a robust swarm has these further ticks. Tuned; the benchmark is not recorded.
+ */
+static const double ROBUST_TIMEOUT_MIN = 0.2;
+/* Most seconds between two ticks while the node connects or withdraws. Tuned; the benchmark is not recorded. */
+static const double CONNECTING_TICK_SECONDS = 0.1;
+/* Most seconds between two ticks in the other phases. Tuned; the benchmark is not recorded. */
+enum { TICK_SECONDS_MAX = 1 };
+/*
+ * A tick that is later than this many seconds shows that the process has not run. Tuned; the benchmark is not
+ * recorded.
+ */
+enum { SLEEP_SECONDS = 1 };
 
 static void
 greet_all(p2pi_machine *self)
@@ -92,14 +115,16 @@ tick_while_staying(p2pi_machine *self)
         p2pi_changes_apply(self, i, P2PI_CLOSED);
 }
 
-/* The limits of stalls.h differ by fractions of a timeout, and need more ticks. */
+/* Returns the seconds until the next tick. */
 static double
 tick_seconds(const p2pi_node_state *node)
 {
     const double timeout = node->values->round_timeout;
     const bool connects = node->phase == P2PI_OPENING || node->phase == P2PI_WITHDRAWING;
 
-    return fmin(timeout / (node->tolerated > 0 && timeout >= 0.2 ? 10 : 4), connects ? 0.1 : 1);
+    return fmin(timeout / (node->tolerated > 0 && timeout >= ROBUST_TIMEOUT_MIN ? ROBUST_TICKS_PER_TIMEOUT
+                                                                                : TICKS_PER_TIMEOUT),
+                connects ? CONNECTING_TICK_SECONDS : TICK_SECONDS_MAX);
 }
 
 void
@@ -112,7 +137,7 @@ p2pi_machine_tick(p2pi_machine *self, double now)
         p2pi_patience_review(self->patience, self->inbox);
     if (now < self->clock.due || p2pi_machine_look(self).has_ended)
         return;
-    if (now - self->clock.due > 1)
+    if (now - self->clock.due > SLEEP_SECONDS)
         p2pi_quarantine_slept(self->quarantine, now - self->clock.due);
     self->clock.due = now + tick_seconds(&self->node);
     if (self->end.restarts)

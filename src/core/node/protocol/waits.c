@@ -9,6 +9,18 @@
 #include <math.h>
 #include <p2popt/unstable/units.h>
 
+/* Least seconds of a wait before its first line in the log. */
+enum { LOG_AFTER = 1 };
+/* Seconds without a neighbour until the warning of log_left_alone, whose text says "an hour". */
+enum { LEFT_ALONE_AFTER = 3600 };
+/*
+ * Rounds and seconds before a node names its slowest neighbour. These numbers are tuned; the benchmark is not
+ * recorded.
+ */
+enum { SLOWEST_ROUNDS_MIN = 20, SLOWEST_SECONDS_MIN = 10 };
+/* Share of the time spent waiting for that neighbour alone. Above it, the rounds could be twice as fast. */
+static const double SLOWEST_SHARE_MIN = 0.5;
+
 /* Returns 1 if the node waits for this neighbour. */
 typedef bool awaits_fn(const p2pi_machine *self, size_t i);
 
@@ -310,15 +322,19 @@ p2pi_machine_time_waits(p2pi_machine *self, double now)
                               p2pi_processor_time(self->setup.processor, now));
 }
 
-/* Without this neighbour, the rounds would be twice as fast. The first rounds and a single failure prove nothing. */
+/*
+ * Log once that one neighbour sets the pace of the rounds. The first rounds and the wait for a failed node prove
+ * nothing.
+ */
 static void
 name_slowest(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
     const p2p_waiting waiting = p2pi_recording_waiting(self);
-    const bool is_early = node->round < self->resumed.round + 20 || node->now - self->run.began < 10;
+    const bool is_early =
+        node->round < self->resumed.round + SLOWEST_ROUNDS_MIN || node->now - self->run.began < SLOWEST_SECONDS_MIN;
 
-    if (self->waits.has_named_slowest || node->values->is_service || waiting.for_slowest <= 0.5)
+    if (self->waits.has_named_slowest || node->values->is_service || waiting.for_slowest <= SLOWEST_SHARE_MIN)
         return;
     if (node->near.degree < 2 || is_early || node->graph.down > 0)
         return;
@@ -338,13 +354,13 @@ static const struct {
     int per_round; /* 1: each round is another wait */
     double least;  /* seconds before the first line */
 } waits[P2PI_WAITS] = {
-    { agrees, log_agreement, 0, 1 },
-    { joins, log_joining, 0, 1 },
-    { is_delayed, log_round, 1, 1 },
-    { is_alone, log_pause, 0, 1 },
-    { awaits_return, log_return, 0, 1 },
-    { awaits_neighbour, log_grace, 0, 1 },
-    { is_left_alone, log_left_alone, 0, 3600 },
+    { agrees, log_agreement, 0, LOG_AFTER },
+    { joins, log_joining, 0, LOG_AFTER },
+    { is_delayed, log_round, 1, LOG_AFTER },
+    { is_alone, log_pause, 0, LOG_AFTER },
+    { awaits_return, log_return, 0, LOG_AFTER },
+    { awaits_neighbour, log_grace, 0, LOG_AFTER },
+    { is_left_alone, log_left_alone, 0, LEFT_ALONE_AFTER },
 };
 
 /* Returns true if the line is due. */
@@ -391,7 +407,7 @@ p2pi_machine_unbound(p2pi_machine *self, p2p_status status, double now)
         return;
     }
     if (wait->log_after == 0)
-        *wait = (p2pi_wait){ started, 1, 0 };
+        *wait = (p2pi_wait){ started, LOG_AFTER, 0 };
     if (!is_due(wait, now) || node->phase == P2PI_ENDED)
         return;
     if (node->phase == P2PI_OPENING)

@@ -1,4 +1,7 @@
-/* Logs each long wait of a node after its handshakes: for whom it waits, and how much longer. Names a slow neighbour once. */
+/*
+ * A node that waits in silence looks as if it hung. This module logs each long wait after the handshakes: for which
+ * nodes it waits, and how much longer. It also measures the share of the waits, and names a slow neighbour once.
+ */
 #ifndef P2PI_WAITS_H
 #define P2PI_WAITS_H
 
