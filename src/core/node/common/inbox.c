@@ -5,6 +5,12 @@
 
 #include <string.h>
 
+/*
+ * Rounds by which a duplicate of the network may be late. An older vector counts as a replay. Tuned; the benchmark is
+ * not recorded.
+ */
+enum { DUPLICATE_ROUNDS = 2 };
+
 typedef struct {
     p2pi_queued *items;
     unsigned count, read; /* the first `read` items belong to the current hop */
@@ -113,6 +119,10 @@ p2pi_inbox_complete(const p2pi_inbox *self, p2pi_node_message *message)
                                       self->node->sessions[message->from].number, q->sequence, q->round);
 }
 
+/*
+ * The sequence numbers of a neighbour have a gap. Its references can no longer be equal to the copies of this node,
+ * so the edge fails, and is restored with a fresh state. After a replay of old vectors, the gap counts as a strike.
+ */
 static p2pi_change
 gap(const p2pi_inbox *self, size_t i)
 {
@@ -164,7 +174,7 @@ p2pi_inbox_check(p2pi_inbox *self, p2pi_node_message *message)
     const bool open = node->phase == P2PI_RUNNING ? live || q->state != NULL : self->capacity > 0;
 
     if (!open || h->sequence < q->sequence) {
-        q->repeats |= live && h->round + 2 < node->round;
+        q->repeats |= live && h->round + DUPLICATE_ROUNDS < node->round;
         return P2PI_UNNEEDED;
     }
     if (h->sequence > q->sequence && self->beat == 0)

@@ -1,4 +1,7 @@
 /*
+ * Neighbours do not run in lockstep, and a connection that breaks loses messages. A vector that is used in the wrong
+ * hop, or is left out, would make the references of an edge differ. PROTOCOL.md: "A round".
+ *
  * Keeps received vectors and states until their hop, and detects missing ones by their sequence numbers.
  *
  * A neighbour is at most one hop ahead, because it cannot close a hop without the messages of this node. A queue for

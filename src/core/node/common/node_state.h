@@ -23,6 +23,9 @@
 
 #include <stdbool.h>
 
+/* Most heartbeats to one neighbour in a round-timeout. Tuned; the benchmark is not recorded. */
+enum { P2PI_HEARTBEATS_PER_TIMEOUT = 16 };
+
 /** No neighbour. */
 #define P2PI_NOBODY SIZE_MAX
 
@@ -60,8 +63,8 @@ typedef struct {
     unsigned char leaving;  /* meaning of its bye; 0: none. The neighbour takes part while its vectors last */
     unsigned char was_up;   /* since both ends have started */
     unsigned char finished; /* its bye was final. 0: it may return to this run */
-    unsigned char sits_out; /* according to its last notice (protocol/sitting_out.h) */
-    bool lacks_model;       /* the neighbour, according to its last notice */
+    unsigned char sits_out; /* according to its last edge message (protocol/sitting_out.h) */
+    bool lacks_model;       /* the neighbour, according to its last edge message */
     char why[P2PI_WHY];     /* reason why the edge is down */
 } p2pi_node_edge;
 
@@ -170,7 +173,7 @@ typedef enum {
     P2PI_UNREACHABLE, /* a message could not be sent */
     P2PI_INVALID,     /* the message violates the protocol */
     P2PI_LOST,        /* the edge has failed, and the neighbour does not know it */
-    P2PI_CLOSED,      /* the edge is down, and the neighbour needs no notice */
+    P2PI_CLOSED,      /* the edge is down, and the neighbour needs no DROPPED */
     P2PI_POSTPONED,   /* the edge is restored in a later round; this counts as no failure */
     P2PI_EXPELLED     /* the neighbour must be quarantined */
 } p2pi_change;
@@ -296,7 +299,7 @@ p2pi_rank_set_join(const p2pi_node_state *node, uint8_t *set, const uint8_t *oth
 static inline double
 p2pi_heartbeat_period(const p2pi_node_state *node)
 {
-    return node->values->round_timeout / 16;
+    return node->values->round_timeout / P2PI_HEARTBEATS_PER_TIMEOUT;
 }
 
 /** Sort the values, and return their mean without the `left_out` lowest and highest ones. count > 2 left_out. */

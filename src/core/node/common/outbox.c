@@ -327,12 +327,13 @@ p2pi_outbox_reply(p2pi_outbox *self, p2pi_kind kind, const void *payload, size_t
 void
 p2pi_outbox_edge_message(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const char *reason)
 {
-    p2pi_edge_message notice = { .session = self->node->sessions[i].number, .attempt = self->node->edges[i].attempt };
+    p2pi_edge_message edge_message = { .session = self->node->sessions[i].number,
+                                       .attempt = self->node->edges[i].attempt };
     uint8_t bytes[P2PI_CONTROL_MAX];
 
-    snprintf(notice.reason, sizeof notice.reason, "%s", reason);
+    snprintf(edge_message.reason, sizeof edge_message.reason, "%s", reason);
     p2pi_header h =
-        header_for(self, i, p2pi_outbox_header(self, kind, round, p2pi_edge_message_write(bytes, &notice)));
+        header_for(self, i, p2pi_outbox_header(self, kind, round, p2pi_edge_message_write(bytes, &edge_message)));
 
     h.flags = self->node->lacks_model ? P2PI_FLAG_NO_MODEL : 0;
     p2pi_outbox_send(self, i, p2pi_outbox_packet(self, &h, bytes));

@@ -1,4 +1,9 @@
-/* Builds and sends the messages of a node. Functions that return an int return 0 if the message could not be sent. */
+/*
+ * Many components send messages, and each message needs the same header fields, the same count of bytes and an entry
+ * in the sent log. All messages therefore leave through the outbox. It also numbers the vectors, so that a receiver
+ * detects a loss, and joins short messages into bundles. A function that sends and returns a bool returns false if
+ * the message could not be sent. PROTOCOL.md: "The wire".
+ */
 #ifndef P2PI_OUTBOX_H
 #define P2PI_OUTBOX_H
 

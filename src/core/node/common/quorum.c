@@ -6,6 +6,12 @@
 #include <p2popt/unstable/units.h>
 #include <stdarg.h>
 
+/*
+ * If the swarm may begin without some nodes, it waits this many longest timeouts for the last f. Tuned; the benchmark
+ * is not recorded.
+ */
+enum { LATE_START_TIMEOUTS = 2 };
+
 _Static_assert(P2PI_KIND_END <= 64, "p2pi_node_state.ignored has one bit for each kind");
 
 double
@@ -75,7 +81,7 @@ wait_seconds(const p2pi_node_state *node)
         return 0;
     if (!p2pi_quorum_allows_late(node))
         return v->connect_timeout;
-    return fmin(2 * p2pi_longest_timeout(v), v->connect_timeout);
+    return fmin(LATE_START_TIMEOUTS * p2pi_longest_timeout(v), v->connect_timeout);
 }
 
 bool
@@ -86,7 +92,11 @@ p2pi_quorum_waits(const p2pi_node_state *node, size_t missing, double *since)
     return missing > p2pi_doubted(node) || (missing > 0 && node->now - *since < wait_seconds(node));
 }
 
-/* Two later members may have no connection. A service that is founded again needs only the edges of its tree. */
+/*
+ * Two members that have joined later may have no connection to each other. A service that is founded again would wait
+ * for their handshake in vain. It therefore needs only the edges of the tree of its roster. Returns true for any
+ * other edge without a hello.
+ */
 static bool
 is_spare(const p2pi_node_state *node, size_t i)
 {

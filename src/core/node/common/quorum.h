@@ -1,4 +1,7 @@
 /*
+ * A robust aggregator protects only the vectors. One Byzantine neighbour could still end or hold up a run with
+ * control messages. PROTOCOL.md: "Byzantine nodes".
+ *
  * Rules for all messages if the aggregator tolerates f Byzantine nodes (p2popt-swarm(5), CONTROL MESSAGES):
  *
  *   - A claim that concerns more than its sender counts only if f + 1 members make it.

@@ -1,4 +1,8 @@
-/* The record of all nodes that were unreachable at some time of a run. */
+/*
+ * A result may lack the data of a node that was unreachable, so the reports must name it. This record has one entry
+ * for each node that was out of reach at some time of the run, with the rounds of its absence. link_state.h keeps it
+ * up to date.
+ */
 #ifndef P2PI_ABSENCES_H
 #define P2PI_ABSENCES_H
 

@@ -6,6 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Most repetitions of the cards to one neighbour in a round-timeout. Tuned; the benchmark is not recorded. */
+enum { REPEATS_PER_TIMEOUT = 4 };
+
 enum { DIGEST = 8 };
 
 struct p2pi_card_exchange {
@@ -106,7 +109,8 @@ p2pi_card_exchange_send(p2pi_card_exchange *self)
 
         follow_session(self, i);
         if (!node->sessions[i].greeted || self->of[i].named == digest ||
-            (self->of[i].sent == digest && node->now - self->of[i].sent_at < node->values->round_timeout / 4))
+            (self->of[i].sent == digest &&
+             node->now - self->of[i].sent_at < node->values->round_timeout / REPEATS_PER_TIMEOUT))
             continue;
         if (cards == NULL && (cards = p2pi_seats_text(self->swarm)) == NULL)
             return;
@@ -153,7 +157,10 @@ p2pi_card_exchange_next(p2pi_card_exchange *self)
     return P2PI_NEVER;
 }
 
-/* The cards of a seat empty it and fill it in turn. */
+/*
+ * The cards of a seat empty it and fill it in turn, so every second serial number is a removal. The seat of a founder
+ * begins full, so its first card is one.
+ */
 uint64_t
 p2pi_card_exchange_removals(const p2pi_card_exchange *self)
 {

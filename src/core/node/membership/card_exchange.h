@@ -1,4 +1,7 @@
 /*
+ * A new card is given to one node, but all nodes must admit the new member, or exclude the removed one. PROTOCOL.md:
+ * "A failure and a return".
+ *
  * Keeps the signed cards of a swarm with seats (core/swarm/seats.h) equal at all nodes. The node has its own copy of the
  * description, so that a card changes no other node of its process.
  *

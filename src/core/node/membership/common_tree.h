@@ -1,4 +1,8 @@
-/* The spanning tree of the optimality checks. Each node computes it from the link states, so it needs no election. */
+/*
+ * An optimality check adds up vectors along a spanning tree, and failures cut that tree. Each node therefore computes
+ * a new one from the link states, by a fixed rule. Equal link states give equal trees, so the nodes need no election.
+ * A digest shows whether two nodes have the same tree. PROTOCOL.md: "A check".
+ */
 #ifndef P2PI_COMMON_TREE_H
 #define P2PI_COMMON_TREE_H
 

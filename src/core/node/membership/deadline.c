@@ -4,6 +4,12 @@
 
 #include <math.h>
 
+/*
+ * timeout = MEDIAN_FACTOR median + DEVIATION_FACTOR median absolute deviation. These numbers are tuned; the benchmark
+ * is not recorded.
+ */
+enum { MEDIAN_FACTOR = 2, DEVIATION_FACTOR = 8 };
+
 void
 p2pi_deadline_received(p2pi_deadline *self, double silence)
 {
@@ -18,15 +24,15 @@ p2pi_deadline_round(p2pi_deadline *self)
         return;
     self->silence[self->count++ % P2PI_SILENCES] = self->longest;
     self->longest = 0;
-    if (self->granted > 0 && ++self->proven == P2PI_SILENCES)
-        self->granted = 0;
+    if (self->backoff > 0 && ++self->backoff_rounds == P2PI_SILENCES)
+        self->backoff = 0;
 }
 
 void
 p2pi_deadline_returned(p2pi_deadline *self, double seconds)
 {
-    self->granted = 2 * seconds;
-    self->proven = 0;
+    self->backoff = 2 * seconds;
+    self->backoff_rounds = 0;
 }
 
 double
@@ -34,7 +40,7 @@ p2pi_deadline_seconds(const p2pi_deadline *self, double minimum, double maximum)
 {
     const size_t count = self->count < P2PI_SILENCES ? self->count : P2PI_SILENCES;
     double values[P2PI_SILENCES];
-    double middle, wanted = self->granted;
+    double middle, wanted = self->backoff;
 
     if (count > 0) {
         for (size_t i = 0; i < count; i++)
@@ -42,7 +48,8 @@ p2pi_deadline_seconds(const p2pi_deadline *self, double minimum, double maximum)
         middle = p2pi_mean_without_extremes(values, count, (count - 1) / 2); /* the median */
         for (size_t i = 0; i < count; i++)
             values[i] = (double)fabsf(self->silence[i] - (float)middle);
-        wanted = fmax(wanted, 2 * middle + 8 * p2pi_mean_without_extremes(values, count, (count - 1) / 2));
+        wanted = fmax(wanted, MEDIAN_FACTOR * middle +
+                                  DEVIATION_FACTOR * p2pi_mean_without_extremes(values, count, (count - 1) / 2));
     }
     return fmin(fmax(wanted, minimum), fmax(minimum, maximum));
 }

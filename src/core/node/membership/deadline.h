@@ -1,4 +1,6 @@
 /*
+ * A round may take milliseconds or minutes. A fixed timeout would drop slow neighbours, or notice a failure late.
+ *
  * Adaptive timeout of one neighbour. It uses the longest silence of each recent round: twice their median plus eight
  * times their median absolute deviation. If a neighbour exceeds its timeout and rejoins, the timeout is doubled for
  * the next P2PI_SILENCES rounds.
@@ -13,9 +15,9 @@ enum { P2PI_SILENCES = 15 };
 typedef struct {
     float silence[P2PI_SILENCES]; /* seconds, in a ring; the latest is at count - 1 */
     unsigned count;
-    float longest;   /* of the current round so far */
-    double granted;  /* doubled timeout after a rejoin; 0: none */
-    unsigned proven; /* rounds since then */
+    float longest;           /* of the current round so far */
+    double backoff;          /* doubled timeout after a rejoin; 0: none */
+    unsigned backoff_rounds; /* rounds since then */
 } p2pi_deadline;
 
 /** A message has arrived after this many seconds of silence. */

@@ -6,6 +6,14 @@
 #include <math.h>
 #include <p2popt/unstable/units.h>
 
+/*
+ * A lost connection or a failed send counts after round-timeout / DELAY_DIVISOR, or after DELAY_SECONDS_MAX if that
+ * is less. These numbers are tuned; the benchmark is not recorded.
+ */
+enum { DELAY_DIVISOR = 4, DELAY_SECONDS_MAX = 1 };
+/* Longest queue of waiting nodes that a node counts. Tuned; the benchmark is not recorded. */
+enum { QUEUE_MAX = 16 };
+
 typedef struct {
     int received; /* since the last tick */
     double received_at;
@@ -77,8 +85,10 @@ p2pi_failure_detector_piece(p2pi_failure_detector *self, size_t i, size_t receiv
 }
 
 /*
- * TCP shares a full line unevenly, so one connection may stand still for as long as the others are busy. Returns the time
- * for which the long message of a neighbour has travelled. After its end, this time runs down.
+ * TCP shares a full line unevenly, so a healthy connection may stand still for as long as the others are busy. Its
+ * neighbour would time out. The timeouts therefore grow by the time for which a long message has travelled, which
+ * this function returns for one neighbour. After the end of the message, that time runs down to 0. Test:
+ * a_connection_may_stand_still_while_others_fill_the_line.
  */
 static double
 congestion_by(const p2pi_node_state *node, size_t i)
@@ -132,7 +142,10 @@ p2pi_failure_detector_received_at(const p2pi_failure_detector *self, size_t i)
     return self->of[i].received_at;
 }
 
-/* Before the rounds, a node may have much to compute. Within a long message, its connection may stand still. */
+/*
+ * Two cases get the longest timeout. Before the rounds, a node may have much to compute. Within a long message, a
+ * healthy connection may stand still. Test: a_connection_may_stand_still_within_a_message.
+ */
 double
 p2pi_failure_detector_seconds(const p2pi_failure_detector *self, size_t i)
 {
@@ -178,7 +191,7 @@ bool
 p2pi_failure_detector_expired(p2pi_failure_detector *self, size_t i, double since)
 {
     const double now = self->node->now, silence = now - fmax(self->of[i].received_at, since);
-    const double delay = fmin(self->node->values->round_timeout / 4, 1);
+    const double delay = fmin(self->node->values->round_timeout / DELAY_DIVISOR, DELAY_SECONDS_MAX);
     timer *t = &self->of[i];
 
     if (silence > self->node->values->round_timeout && silence > p2pi_failure_detector_seconds(self, i)) {
@@ -205,11 +218,10 @@ count_deeper(const p2pi_failure_detector *self, unsigned depth)
 unsigned
 p2pi_failure_detector_waiter(p2pi_failure_detector *self, size_t i, unsigned depth)
 {
-    enum { DEEPEST = 16 };
     unsigned confirmed = 0;
 
     self->of[i].depth = depth;
-    while (confirmed < DEEPEST && count_deeper(self, confirmed) > p2pi_doubted(self->node))
+    while (confirmed < QUEUE_MAX && count_deeper(self, confirmed) > p2pi_doubted(self->node))
         confirmed++;
     return confirmed;
 }

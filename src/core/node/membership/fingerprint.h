@@ -1,4 +1,8 @@
-/* Settings that must be equal at all nodes. Neighbours compare them in the handshake. */
+/*
+ * Nodes with different methods, problems or graphs would exchange vectors, and compute a wrong result without an
+ * error. This module lists the settings that must be equal. The hello carries the list, so that a refusal can name
+ * the first difference. Later messages carry only its hash, the *fingerprint*. PROTOCOL.md: "A start".
+ */
 #ifndef P2PI_FINGERPRINT_H
 #define P2PI_FINGERPRINT_H
 

@@ -24,12 +24,12 @@ void
 p2pi_grace_note(p2pi_grace *self, size_t i, bool is_up)
 {
     const p2pi_node_state *node = self->node;
-    const bool is_late = p2pi_joins_later(node, i) && node->edges[i].restored == 0;
+    const bool is_off_roster = p2pi_joins_later(node, i) && node->edges[i].restored == 0;
 
     if (!is_up && !self->of[i].is_down) {
         self->of[i].round = node->round;
         self->of[i].since = node->now;
-        self->of[i].until = is_late ? node->now : node->now + node->grace;
+        self->of[i].until = is_off_roster ? node->now : node->now + node->grace;
     }
     self->of[i].is_down = !is_up;
     if (is_up)
@@ -64,14 +64,23 @@ p2pi_grace_end(p2pi_grace *self)
         self->of[i].until = -INFINITY;
 }
 
-/* Without a time from the user, half of the remaining rounds are kept for the optimum of the other nodes. */
+/*
+ * A grace could outlast the run, which would then end without a check. Unless the user has given return-timeout, a
+ * grace therefore ends after half of the rounds that were left at the failure. The other half is kept for the optimum
+ * of the other nodes. A failure in round 200 of 1000 has a grace until round 600 at most.
+ */
 static bool
 needs_rounds(const p2pi_node_state *node, uint32_t failed_in)
 {
     return isnan(node->values->return_timeout) && 2 * (int64_t)node->round > node->values->rounds + failed_in;
 }
 
-/* The edge may never come up, and must not keep the checks from another tree. protocol/service.c waits for the site. */
+/*
+ * A founded service starts with all edges down, and one of them may never come up. The checks would wait for it for
+ * the whole grace, although another tree may reach all sites. An edge without a hello therefore loses its grace after
+ * round-timeout, unless it leads to a new member. protocol/service.c waits for a missing site instead. Test:
+ * a_start_waits_for_a_late_site_but_for_no_edge.
+ */
 static bool
 is_unanswered(const p2pi_grace *self, size_t i)
 {

@@ -1,4 +1,8 @@
 /*
+ * Most failures are short. If each one changed the tree of the checks, it would cancel the current check, and a swarm
+ * with frequent restarts would get no verdict. PROTOCOL.md: "A check". Test:
+ * a_short_absence_concerns_only_the_neighbours.
+ *
  * The grace of the edges of a node. If an edge fails, only its two ends know it for node->grace seconds. Checks wait for
  * the edge meanwhile, and its dual vectors are held. link_state.h reports the edge to the swarm when its grace is over.
  */

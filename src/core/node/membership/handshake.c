@@ -12,6 +12,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+/*
+ * A node that waits for handshakes sends heartbeats after round-timeout / HEARTBEAT_DIVISOR, or after
+ * HEARTBEAT_SECONDS_MAX if that is less. These numbers are tuned; the benchmark is not recorded.
+ */
+enum { HEARTBEAT_DIVISOR = 4, HEARTBEAT_SECONDS_MAX = 1 };
+
+/* These numbers are tuned; the benchmark is not recorded. */
 static const double retry = 1;      /* seconds between two hellos, at first */
 static const double retry_most = 8; /* and at most */
 static const double warn_after = 4; /* seconds without a connection until a warning; a power of two */
@@ -86,7 +93,10 @@ pause_of(const p2pi_handshake *self, const p2pi_session *h)
                                              : least_pause(self->node);
 }
 
-/* If another session has sent the welcome, the known one may be from a delayed hello of an earlier start. */
+/*
+ * If the last welcome came from another session than the last hello, that hello may be a delayed one of an earlier
+ * start. With may_ask, a repeated hello then has the flag GREET, which asks the neighbour for its current hello.
+ */
 static void
 send_hello(p2pi_handshake *self, size_t i, bool may_ask)
 {
@@ -365,7 +375,8 @@ p2pi_handshake_wait(p2pi_handshake *self, double started)
             : INFINITY;
     char missing[P2PI_WHY_ALL] = "";
 
-    if (node->now - fmax(self->heartbeat_at, started) >= fmin(node->values->round_timeout / 4, 1))
+    if (node->now - fmax(self->heartbeat_at, started) >=
+        fmin(node->values->round_timeout / HEARTBEAT_DIVISOR, HEARTBEAT_SECONDS_MAX))
         send_heartbeats(self);
     if (waited <= timeout && waited < self->log_after)
         return P2P_OK;

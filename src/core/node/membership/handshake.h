@@ -1,4 +1,7 @@
 /*
+ * Nodes start at different times, may have different settings, and may restart while their old messages are in
+ * transit. PROTOCOL.md: "A start".
+ *
  * Handshakes. A node sends hellos to each neighbour until the neighbour replies with a welcome or a refusal. Each
  * start of a node has a session number, so that messages of earlier starts are recognised.
  */

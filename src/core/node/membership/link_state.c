@@ -9,13 +9,26 @@
 #include <math.h>
 #include <stdlib.h>
 
-/* With f > 0, updates of one edge that are sent in a second. More could get this node quarantined (quarantine.h). */
+/*
+ * Rounds after the last update until a node corrects a live edge that is recorded as down. Tuned; the benchmark is
+ * not recorded.
+ */
+enum { OVERDUE_ROUNDS = 2 };
+
+/*
+ * With f > 0, most updates of one edge that are sent in a second. More could get this node quarantined
+ * (quarantine.h). This number and the next ones are tuned; the benchmark is not recorded.
+ */
 enum { RATE = 4 };
 enum { REFRESH = 8 };       /* round timeouts between two repetitions of all updates */
 enum { REACHED = 1, LEFT }; /* marks of nodes */
 /* Rounds for which a failed edge without a grace stays in the tree. A lost message then cancels no check. */
 enum { SPREAD_ROUNDS = 8 };
-/* An edge changes less often than once a round. A service ignores higher versions, so that the ends can overtake each one. */
+/*
+ * A forged update with the highest version could never be replaced, and a service would keep it for ever. An edge
+ * changes less often than once a round, so a service ignores versions above its round plus this number. The ends of
+ * the edge can then overtake each accepted version.
+ */
 enum { VERSION_LEAD = 1024 };
 
 typedef struct {
@@ -157,7 +170,10 @@ p2pi_link_state_renew_tree(p2pi_link_state *self)
     return self->has_tree;
 }
 
-/* With f > 0, the failure of a distant edge may never be confirmed. */
+/*
+ * Returns an upper bound of the diameter of the nodes in reach. With f > 0, the failure of a distant edge may never
+ * be confirmed, so after any failure only the longest possible path is a safe bound.
+ */
 static uint32_t
 bound_diameter(const p2pi_link_state *self)
 {
@@ -225,8 +241,10 @@ is_within_two_edges(const p2pi_link_state *self, uint32_t rank)
 }
 
 /*
- * With f > 0, the failure of a distant edge may never be confirmed. A long path is thus no evidence that an absent
- * neighbour still takes part. Returns the number of nodes that stay marked.
+ * With f > 0, the failure of a distant edge may never be confirmed. The other edges of a failed neighbour would then
+ * look like a path to it, and no report would name it. So a neighbour that this node has dropped counts as in reach
+ * only if a path of at most two edges leads to it. Returns the number of nodes that stay marked. Test:
+ * the_neighbours_name_a_missing_site_of_a_sparse_robust_swarm.
  */
 static size_t
 search_with_evidence(const p2pi_link_state *self, uint32_t *reached, uint32_t *queue)
@@ -493,7 +511,11 @@ is_reported_up(const p2pi_link_state *self, size_t i)
     return p2pi_link_state_is_up(self, self->node->rank, self->node->near.peers[i]);
 }
 
-/* A node that restarts often would otherwise give a lost neighbour a new grace each time. */
+/*
+ * Returns true if the neighbour has not greeted this session, and the swarm has already reported one of its edges as
+ * down. Its edge then gets no grace. A node that restarts often would otherwise give a lost neighbour a new grace
+ * each time, and the checks might never finish. Test: restarts_do_not_renew_the_grace_of_a_lost_site.
+ */
 static bool
 is_known_to_be_lost(const p2pi_link_state *self, size_t i)
 {
@@ -644,7 +666,7 @@ correct_own_edges(p2pi_link_state *self, int refreshes)
         if ((r == NULL || r->last.up) == live)
             continue;
         const bool is_overdue =
-            live ? node->round > r->round + 2 : !node->sessions[i].greeted && !self->absences.joining;
+            live ? node->round > r->round + OVERDUE_ROUNDS : !node->sessions[i].greeted && !self->absences.joining;
         if (refreshes || (!live && node->grace > 0) || is_overdue) {
             p2pi_link_state_spread(self, i, live);
             corrected = true;

@@ -1,4 +1,8 @@
-/* Link-state updates that neighbours have forwarded, until f + 1 of them have forwarded the same one (quorum.h). */
+/*
+ * One Byzantine neighbour could report that distant edges have failed, and so make honest nodes count as absent. This
+ * module keeps each forwarded link-state update until f + 1 neighbours have forwarded the same one (quorum.h).
+ * PROTOCOL.md: "Byzantine nodes".
+ */
 #ifndef P2PI_LINK_STATE_QUORUM_H
 #define P2PI_LINK_STATE_QUORUM_H
 

@@ -7,6 +7,11 @@
 #include <p2popt/unstable/units.h>
 #include <stdio.h>
 
+/*
+ * First and largest number of rounds by which a RESTORE is ahead of both ends. The message must arrive before the
+ * neighbour reaches that round, so the margin doubles after each miss. These numbers are tuned; the benchmark is not
+ * recorded.
+ */
 enum { MARGIN = 2, MARGIN_MAX = 1 << 20 };
 
 typedef struct {
@@ -197,6 +202,7 @@ p2pi_members_invite(p2pi_members *self, size_t i)
         send_dropped(self, i);
 }
 
+/* Returns true if this end of the edge names the restore rounds. */
 static bool
 leads(const p2pi_members *self, size_t i)
 {
@@ -235,9 +241,17 @@ round_of_model(const p2pi_members *self)
 }
 
 /*
- * The margin is doubled if the neighbour had passed the round of the last RESTORE. A late reply instead means that one
- * end has waited in vain. A large margin would then move it further ahead with each attempt. A node that is ahead and
- * is about to restore another edge needs no margin of its own. Two nodes without the model have no use for their edge.
+ * Choose the round in which the edge is restored, and send it. It is `margin` rounds after the later round of the two
+ * ends. theirs: the round of the neighbour. named: the round of the last attempt, or P2PI_NEVER.
+ *
+ * The margin doubles if the neighbour had reached the named round before the RESTORE arrived. If it had not passed
+ * that round and its reply is late, one end has waited in vain instead. A large margin would then move the round
+ * further ahead with each attempt, so it is reset. It is also reset near the end of the run (test:
+ * an_edge_returns_near_the_end).
+ *
+ * A node that waits at the start of a round for another edge names that round, if the neighbour is at least the
+ * margin behind. Two nodes without the model have no use for their edge, so it waits until this node has an edge to a
+ * neighbour with the model (test: two_nodes_return_at_once).
  */
 static void
 name_restore_round(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named, bool begun)
@@ -271,21 +285,23 @@ name_restore_round(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named
     p2pi_outbox_edge_message(self->outbox, i, P2PI_RESTORE, edge->restore, "");
 }
 
+/* The numbers of the attempts wrap around, so they are compared by their signed difference. */
 static bool
-is_outdated(const p2pi_node_edge *edge, const p2pi_edge_message *notice)
+is_outdated(const p2pi_node_edge *edge, const p2pi_edge_message *edge_message)
 {
-    return (int16_t)(notice->attempt - edge->attempt) < 0;
+    return (int16_t)(edge_message->attempt - edge->attempt) < 0;
 }
 
 static p2pi_change
-check_dropped(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edge_message *notice)
+check_dropped(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edge_message *edge_message)
 {
     const uint32_t named = named_round(self, i);
 
     self->of[i].named = named;
-    if (self->node->phase != P2PI_RUNNING || !is_outdated(&self->edges[i], notice))
-        return p2pi_takes_part(self->node, i) ? p2pi_because(P2PI_CLOSED, "it dropped this node: %s", notice->reason)
-                                              : P2PI_ACCEPTED;
+    if (self->node->phase != P2PI_RUNNING || !is_outdated(&self->edges[i], edge_message))
+        return p2pi_takes_part(self->node, i)
+                   ? p2pi_because(P2PI_CLOSED, "it dropped this node: %s", edge_message->reason)
+                   : P2PI_ACCEPTED;
     if (!leads(self, i) || named == P2PI_NEVER)
         return P2PI_NO_CHANGE;
     /* The neighbour had not received the current RESTORE. */
@@ -297,18 +313,19 @@ check_dropped(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edg
 }
 
 static p2pi_change
-check_restore(const p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edge_message *notice)
+check_restore(const p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edge_message *edge_message)
 {
     const p2pi_node_edge *edge = &self->edges[i];
     const bool up = p2pi_takes_part(self->node, i);
 
-    if (is_outdated(edge, notice) || (notice->attempt == edge->attempt && (up || edge->restore == h->round)))
+    if (is_outdated(edge, edge_message) ||
+        (edge_message->attempt == edge->attempt && (up || edge->restore == h->round)))
         return P2PI_NO_CHANGE;
     return up ? p2pi_because(P2PI_CLOSED, "it restarts the edge") : P2PI_ACCEPTED;
 }
 
 p2pi_change
-p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p2pi_edge_message *notice)
+p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p2pi_edge_message *edge_message)
 {
     const uint32_t last = (uint32_t)self->node->values->rounds;
     const p2pi_header *h = &message->header;
@@ -318,14 +335,14 @@ p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p
         return p2pi_because(P2PI_INVALID,
                             "a restore in round %u by node %u: expected a round below %u and a rank below %u",
                             h->round, h->sender, last, self->node->rank);
-    if (notice->session != self->node->session)
+    if (edge_message->session != self->node->session)
         return P2PI_NO_CHANGE;
-    return h->kind == P2PI_DROPPED ? check_dropped(self, message->from, h, notice)
-                                   : check_restore(self, message->from, h, notice);
+    return h->kind == P2PI_DROPPED ? check_dropped(self, message->from, h, edge_message)
+                                   : check_restore(self, message->from, h, edge_message);
 }
 
 void
-p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, const p2pi_edge_message *notice,
+p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, const p2pi_edge_message *edge_message,
                        bool begun)
 {
     const size_t i = message->from;
@@ -336,7 +353,7 @@ p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, con
     P2PI_ASSERT(!p2pi_takes_part(self->node, i)); /* the caller has applied the change of p2pi_members_check */
     if (edge->state != P2PI_ABSENT) /* the neighbour has ended, or this message has caused its quarantine */
         return;
-    edge->attempt = notice->attempt;
+    edge->attempt = edge_message->attempt;
     edge->restore = P2PI_NEVER;
     edge->sits_out = h->round == P2PI_NEVER;
     edge->lacks_model = (h->flags & P2PI_FLAG_NO_MODEL) != 0;

@@ -1,4 +1,10 @@
-/* Membership: the state of the edges to the neighbours. doc/PROTOCOL.md shows how an edge is restored. */
+/*
+ * Both ends of a failed edge must take it into their rounds again in the same round, or one would wait for vectors
+ * that the other does not send. This module has the state of each edge, and negotiates that round. An end reports its
+ * current round with DROPPED. The end with the lower rank replies with RESTORE, which names a round that both have
+ * yet to reach. These two kinds are the *edge messages*. PROTOCOL.md: "The states of an edge" and "A failure and a
+ * return".
+ */
 #ifndef P2PI_MEMBERS_H
 #define P2PI_MEMBERS_H
 
@@ -22,7 +28,7 @@ void p2pi_members_explain(p2pi_members *self, size_t i, const char *why);
 void p2pi_members_explain_failure(p2pi_members *self, size_t i, const char *why);
 /** Make the edge live, and log it. The log says "is back" only if it has reported an absence. */
 void p2pi_members_restore(p2pi_members *self, size_t i);
-/** Take an edge down, and send a notice to the neighbour if `notify` is set. Returns false if it was down already. */
+/** Take an edge down, and send DROPPED to the neighbour if `notify` is set. Returns false if it was down already. */
 bool p2pi_members_drop(p2pi_members *self, size_t i, bool notify, const char *why);
 /** The neighbour repeats the handshake, so attempts are counted from 0. restarted: it has a new session. */
 void p2pi_members_greeted(p2pi_members *self, size_t i, bool restarted);
@@ -34,10 +40,11 @@ bool p2pi_members_sits_out(const p2pi_members *self);
 /** Send a DROPPED message if the edge is down and has no restore round. */
 void p2pi_members_invite(p2pi_members *self, size_t i);
 /** Check a DROPPED or a RESTORE. P2PI_ACCEPTED or P2PI_CLOSED: apply the change, then call p2pi_members_negotiate. */
-p2pi_change p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p2pi_edge_message *notice);
+p2pi_change p2pi_members_check(p2pi_members *self, const p2pi_node_message *message,
+                               const p2pi_edge_message *edge_message);
 /** Name, accept or decline a restore round. begun: the current round has begun. */
-void p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, const p2pi_edge_message *notice,
-                            bool begun);
+void p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message,
+                            const p2pi_edge_message *edge_message, bool begun);
 /** An awaited neighbour has sent a heartbeat instead of its state. P2PI_LOST: the state will not arrive. */
 p2pi_change p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *heartbeat);
 

@@ -1,5 +1,6 @@
 #include "core/node/membership/notice_queue.h"
 
+/* Seconds between two repetitions of a notice. Tuned; the benchmark is not recorded. */
 static const double pause_seconds = 0.5;
 
 /* Notices that are repeated at a time. All repetitions together then stay below the rate limit (quarantine.h). */

@@ -1,4 +1,6 @@
 /*
+ * A notice that is sent only once stays lost if its message is lost.
+ *
  * Delivers notices (notices.h) to the neighbours. A neighbour gets a notice at once, and again twice a second until it
  * acknowledges it. The repetitions end 10 seconds after the last new notice or acknowledgement.
  *

@@ -4,6 +4,14 @@
 
 #include <math.h>
 
+/*
+ * Rounds after the failure of a broken edge until its ends name each other (claim_other_ends). Tuned; the benchmark
+ * is not recorded.
+ */
+enum { BROKEN_ROUNDS = 2 };
+/* A withdrawal waits for at most connect-timeout divided by this number. Tuned; the benchmark is not recorded. */
+enum { WITHDRAWAL_DIVISOR = 30 };
+
 /* The notices about one node. Each of them enters the queue only once, so that its flood ends. */
 typedef struct {
     uint16_t causes; /* a bit for each cause of its withdrawals */
@@ -213,7 +221,10 @@ claim_absences(p2pi_notices *self)
     }
 }
 
-/* A node that wakes up loses its edges one after the other, and may complete two rounds meanwhile. */
+/*
+ * Each end of a broken edge reports the other end as missing, but not at once. A node that wakes up from a sleep
+ * loses its edges one after the other, and may complete two rounds meanwhile. It would name healthy neighbours.
+ */
 static void
 claim_other_ends(p2pi_notices *self)
 {
@@ -222,7 +233,7 @@ claim_other_ends(p2pi_notices *self)
     for (size_t k = 0; k < self->broken->count; k++) {
         const p2pi_broken_edge *edge = &self->broken->list[k];
 
-        if ((edge->low == node->rank || edge->high == node->rank) && node->round > edge->round + 2)
+        if ((edge->low == node->rank || edge->high == node->rank) && node->round > edge->round + BROKEN_ROUNDS)
             claim_missing(self, edge->low + edge->high - node->rank);
     }
 }
@@ -281,7 +292,10 @@ p2pi_notices_unconfirmed(p2pi_notices *self, bool with_ends, size_t *count)
 
 /* ---- the withdrawal of this node */
 
-/* The operator waits for the end. The longer the other nodes would wait, the more time their notice is worth. */
+/*
+ * The wait for the acknowledgements delays the end that the operator expects. It saves the other nodes a wait of up
+ * to connect-timeout without a reason, so its limit is a share of that time.
+ */
 void
 p2pi_notices_withdraw(p2pi_notices *self, p2pi_cause cause)
 {
@@ -289,7 +303,8 @@ p2pi_notices_withdraw(p2pi_notices *self, p2pi_cause cause)
 
     if (!withdraws(self)) {
         self->withdrawal = (p2pi_notice){ .topic = P2PI_TOPIC_WITHDRAWAL, .rank = node->rank, .cause = cause };
-        self->withdraws_until = node->now + fmin(node->values->connect_timeout / 30, P2PI_NOTICE_SECONDS);
+        self->withdraws_until =
+            node->now + fmin(node->values->connect_timeout / WITHDRAWAL_DIVISOR, P2PI_NOTICE_SECONDS);
         p2pi_notice_queue_add(self->queue, self->withdrawal);
     }
     p2pi_notice_queue_send(self->queue);

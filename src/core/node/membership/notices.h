@@ -1,4 +1,7 @@
 /*
+ * Some facts must reach all nodes, also when no vectors travel: before the rounds, or while a round waits.
+ * PROTOCOL.md: "A failure and a return".
+ *
  * A notice is a flooded fact about one node. Each edge repeats it until it is acknowledged (notice_queue.h).
  *
  *     topic        meaning                             effect                 if f > 0

@@ -7,18 +7,34 @@
 #include <p2popt/unstable/units.h>
 #include <stdio.h>
 
+/*
+ * Messages that may accompany one vector without counting against the rate limit. Tuned; the benchmark is not
+ * recorded.
+ */
+enum { PER_VECTOR = 4 };
+/*
+ * A backlog is discarded once it has filled the bucket to CAPACITY divided by this number. Tuned; the benchmark is
+ * not recorded.
+ */
+static const double BACKLOG_DIVISOR = 4.0;
+
+/* These numbers are tuned; the benchmark is not recorded. */
 enum {
     WORTH = 256,     /* valid vectors that cancel a strike */
     CAPACITY = 1024, /* of the leaky bucket for unneeded messages; see capacity_of */
     LEAK = 256       /* messages that leave the bucket in a second */
 };
 
+/*
+ * An edge is quarantined if its penalty, which counts recent failures, exceeds PENALTY_MAX. These numbers are tuned;
+ * the benchmark is not recorded.
+ */
 enum {
     PENALTY_MAX = 10,
     OUTLIER = 2 /* this limit grows by this multiple of the mean penalty of the other edges */
 };
 
-/* Times, in round timeouts. */
+/* Times, in round timeouts. These numbers are tuned; the benchmark is not recorded. */
 enum {
     HALF_LIFE = 30, /* of the penalty */
     FIRST_QUARANTINE = 30,
@@ -129,7 +145,7 @@ p2pi_quarantine_good(p2pi_quarantine *self, size_t i)
 {
     record *r = &self->of[i];
 
-    r->allowed = 4;
+    r->allowed = PER_VECTOR;
     if (r->strikes > 0 && ++r->good == WORTH) {
         r->strikes--;
         r->good = 0;
@@ -180,11 +196,15 @@ p2pi_quarantine_held_back(p2pi_quarantine *self, size_t i, double seconds)
     self->of[i].backlog += LEAK * seconds;
 }
 
-/* Replies to a whole backlog would exceed the rate limit of the neighbour. It repeats the messages that still matter. */
+/*
+ * After a sleep of this node, or behind a long message, the control messages of an honest neighbour arrive all at
+ * once. They would fill its bucket, and the replies to them would exceed the rate limit at that neighbour. Returns
+ * true if such a message is discarded without counting. The neighbour repeats the messages that still matter.
+ */
 static bool
 skips_backlog(record *r, double now)
 {
-    if (r->backlog < 1 || r->bucket - LEAK * (now - r->filled_at) < CAPACITY / 4.0)
+    if (r->backlog < 1 || r->bucket - LEAK * (now - r->filled_at) < CAPACITY / BACKLOG_DIVISOR)
         return false;
     r->backlog--;
     return true;

@@ -1,4 +1,7 @@
 /*
+ * An edge that is dropped is soon restored. A neighbour with invalid messages or a flapping link could thus disturb
+ * the rounds again and again. A quarantine keeps its edge down. PROTOCOL.md: "Byzantine nodes".
+ *
  * Decides which neighbours are quarantined. One record for each neighbour counts three kinds of misbehaviour:
  *
  *   - An invalid message is a strike, and so is an excess of unneeded messages. P2PI_STRIKES strikes lead to a permanent

@@ -1,4 +1,7 @@
 /*
+ * A program may train twice on one swarm. Its second node would join the first run again if a neighbour were still in
+ * it. PROTOCOL.md: "A failure and a return". Test: a_node_that_has_left_begins_a_new_run.
+ *
  * Keeps the runs of a swarm apart (p2popt-swarm(5), RUNS). Runs are numbered from 1, and each hello has a p2pi_run.
  *
  *   - A process counts the runs that it has finished. Its next node takes part only in a later run.

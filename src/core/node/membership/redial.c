@@ -2,7 +2,11 @@
 
 #include <math.h>
 
-enum { PAUSE_LEAST = 2 /* seconds for a handshake */, DOUBLINGS_MAX = 2 };
+/*
+ * The pause between two attempts is at least PAUSE_LEAST seconds, which leaves time for a handshake. It doubles at
+ * most DOUBLINGS_MAX times. These numbers are tuned; the benchmark is not recorded.
+ */
+enum { PAUSE_LEAST = 2, DOUBLINGS_MAX = 2 };
 
 struct p2pi_redial {
     const p2pi_node_state *node;

@@ -36,9 +36,9 @@ earlier(const p2pi_round_count *self, const p2pi_node_state *node, uint32_t row)
 static bool
 need_earlier(p2pi_round_count *self, const p2pi_node_state *node)
 {
-    if (self->has_told == NULL)
-        self->has_told = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *self->has_told);
-    if (self->earlier == NULL && self->has_told != NULL)
+    if (self->has_welcomed == NULL)
+        self->has_welcomed = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *self->has_welcomed);
+    if (self->earlier == NULL && self->has_welcomed != NULL)
         self->earlier =
             p2pi_arena_array(node->arena, (sites_of(node) + 1) * (p2pi_doubted(node) + 1), sizeof *self->earlier);
     return self->earlier != NULL;
@@ -93,9 +93,9 @@ p2pi_round_count_resume(p2pi_round_count *self, const p2pi_node_state *node, con
 void
 p2pi_round_count_welcome(p2pi_round_count *self, const p2pi_node_state *node, size_t i, const p2pi_welcome *welcome)
 {
-    if (!need_earlier(self, node) || self->has_told[i])
+    if (!need_earlier(self, node) || self->has_welcomed[i])
         return;
-    self->has_told[i] = true;
+    self->has_welcomed[i] = true;
     insert_all(self, node, welcome->rounds, welcome->missed_bytes > 0 ? welcome->missed : NULL);
 }
 
@@ -132,9 +132,9 @@ p2pi_round_count_round(p2pi_round_count *self, const p2pi_node_state *node, cons
 uint32_t
 p2pi_round_count_rounds(const p2pi_round_count *self, const p2pi_node_state *node)
 {
-    const uint32_t told = earlier(self, node, sites_of(node));
+    const uint32_t reported = earlier(self, node, sites_of(node));
 
-    return self->counted == 0 && told > node->round ? told : node->round;
+    return self->counted == 0 && reported > node->round ? reported : node->round;
 }
 
 uint32_t

@@ -1,4 +1,7 @@
 /*
+ * A run without checks has no check that lists its sites, but its verdict must still name the sites that the result
+ * lacks.
+ *
  * The rounds that each site has computed. The result of a run without checks includes the sites that have computed at
  * least half of the rounds.
  *
@@ -15,12 +18,12 @@
 
 /** Set all members to 0 at the start. The memory is from the arena of the node, and each array is NULL until its use. */
 typedef struct {
-    uint32_t counted;  /* rounds that this process has counted */
-    uint32_t computed; /* those that it has not left out */
-    uint32_t *missed;  /* by rank: those in which the site was out of reach */
-    uint32_t *earlier; /* for each rank and for the round: the f + 1 largest earlier numbers */
-    bool *has_told;    /* by neighbour */
-    uint32_t *totals;  /* for p2pi_round_count_totals */
+    uint32_t counted;   /* rounds that this process has counted */
+    uint32_t computed;  /* those that it has not left out */
+    uint32_t *missed;   /* by rank: those in which the site was out of reach */
+    uint32_t *earlier;  /* for each rank and for the round: the f + 1 largest earlier numbers */
+    bool *has_welcomed; /* by neighbour: `earlier` has the counts of its welcome */
+    uint32_t *totals;   /* for p2pi_round_count_totals */
 } p2pi_round_count;
 
 /** A round is complete. computed: this node has not left it out. */

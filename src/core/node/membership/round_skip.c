@@ -4,14 +4,17 @@
 
 #include <math.h>
 
-/* A component that lags by more than 2 diameters + FAR rounds skips them instead of computing them. */
+/*
+ * A component that lags by more than 2 diameters + FAR rounds skips them instead of computing them. Tuned; the
+ * benchmark is not recorded.
+ */
 enum { FAR = 8 };
 
 static const p2pi_skip no_skip = { P2PI_NEVER, P2PI_NEVER };
 
 typedef struct {
     uint32_t target;    /* round to which the neighbour will skip */
-    uint32_t round;     /* of its last notice or heartbeat */
+    uint32_t round;     /* of its last DROPPED or heartbeat */
     double received_at; /* time of this message */
 } skip_peer;
 

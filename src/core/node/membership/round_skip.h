@@ -1,4 +1,8 @@
 /*
+ * The components of a partition count their rounds at different speeds, but an edge is restored in one round at both
+ * ends. The faster component would have to wait until the slower one has computed all rounds between. PROTOCOL.md: "A
+ * failure and a return".
+ *
  * Skipped rounds. When a partition ends, the component with fewer rounds continues at the round at which the other one
  * waits for it. All nodes of the component must skip after the same round. The skip is flooded one graph diameter
  * ahead, so that every node has it by then. The earlier of two skips cancels the later one.
