@@ -1,4 +1,7 @@
-/* Functions of a node that callbacks and other threads may call while it runs. */
+/*
+ * A node is not thread-safe, but callbacks and other threads must be able to stop it or read its state while it runs.
+ * These functions therefore set an atomic flag, read a copy, or wait for their turn (turns.h).
+ */
 #include "core/base/host.h"
 #include "core/node/stepping.h"
 #include "core/swarm/description.h"

@@ -18,6 +18,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+/*
+ * Milliseconds by which WAIT_OPENING grows in each second. Waiting nodes would take the processor from starting ones.
+ * This number and the next ones are tuned; the benchmark is not recorded.
+ */
+enum { WAIT_OPENING_GROWTH = 500 };
+/* Milliseconds between two looks at a filter, and at the unsent bytes. No packet announces their progress. */
+enum { WAIT_FILTER = 1, WAIT_DRAIN = 2 };
+
 enum {
     WAIT_OPENING = 10,      /* milliseconds between looks at connections while they come up */
     WAIT_OPENING_MAX = 200, /* this time grows, because many nodes may start on one machine */
@@ -174,9 +182,9 @@ milliseconds_to_wait(const p2pi_machine *machine, double age)
     double left;
 
     if (!state.started)
-        return (int)fmin(WAIT_OPENING + 500 * age, WAIT_OPENING_MAX);
+        return (int)fmin(WAIT_OPENING + WAIT_OPENING_GROWTH * age, WAIT_OPENING_MAX);
     if (state.awaits_filter)
-        return 1;
+        return WAIT_FILTER;
     if (!state.patient)
         return WAIT_RUNNING;
     left = ceil((p2pi_machine_due(machine) - p2pi_clock()) * 1000);
@@ -211,7 +219,7 @@ p2pi_drive_drain(p2pi_driver *self, double seconds)
             p2pi_zmq_linger(self->link, 0);
             return;
         }
-        poll(NULL, 0, 2);
+        poll(NULL, 0, WAIT_DRAIN);
     }
 }
 

@@ -1,4 +1,8 @@
-/* Steps one machine: on real time over ZeroMQ, or on the virtual clock of a p2p_simulator. */
+/*
+ * The machine (protocol/machine.h) has no clock and no sockets, and never waits. The driver passes it the time, the
+ * packets and the requests of the program, and does the waiting. It runs on real time over ZeroMQ, or on the virtual
+ * clock of a p2p_simulator.
+ */
 #ifndef P2PI_DRIVE_H
 #define P2PI_DRIVE_H
 

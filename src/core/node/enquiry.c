@@ -1,4 +1,8 @@
-/* Asks a running node for its health, from any machine that has a key of the swarm. */
+/*
+ * An operator must be able to inspect or stop a node without being its neighbour. This file is the client: it sends
+ * one ENQUIRY, and reads the HEALTH that replies. With encryption, any key of the swarm may ask, but only the key of
+ * the node itself may stop it. PROTOCOL.md: "The kinds of messages".
+ */
 #include <p2popt/health.h>
 #include <p2popt/unstable/swarm_details.h>
 

@@ -8,6 +8,9 @@
 #include <fcntl.h>
 #include <sodium.h>
 
+/* Seconds in which the last replies may leave after the wait. Tuned; the benchmark is not recorded. */
+static const double LINGER_SECONDS = 0.1;
+
 enum { TICK = 20 /* milliseconds */, LONGEST = 2 * P2PI_HELLO_MAX /* bytes of a message that the link accepts */ };
 
 typedef struct {
@@ -75,7 +78,7 @@ announce(messenger *self, p2pi_cause cause)
         self->node.now = p2pi_clock();
         p2pi_notices_review(self->notices);
     }
-    p2pi_zmq_linger(self->node.link, 0.1); /* for the replies to neighbours that withdraw too */
+    p2pi_zmq_linger(self->node.link, LINGER_SECONDS); /* for the replies to neighbours that withdraw too */
 }
 
 /* The node has no handshakes, so its sessions and edges stay empty. */

@@ -1,4 +1,8 @@
-/* A node that cannot be made opens a link only to withdraw (core/node/membership/notices.h). */
+/*
+ * If a node cannot be made, for example because its table is invalid, the other sites would wait for it without
+ * knowing why. Such a node therefore opens a link only to withdraw (core/node/membership/notices.h). It has no
+ * machine, only an outbox and the notices.
+ */
 #ifndef P2PI_FAILED_START_H
 #define P2PI_FAILED_START_H
 

@@ -1,4 +1,8 @@
-/* Makes and destroys one node of a swarm of processes. */
+/*
+ * Makes and destroys the public p2p_node, which joins a machine, its driver and its link. A wrong endpoint or key
+ * would show only as a timeout later, so this file tests them first. If the node cannot be made for a local reason,
+ * it withdraws (failed_start.h).
+ */
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/node/failed_start.h"

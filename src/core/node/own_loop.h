@@ -1,4 +1,7 @@
 /*
+ * A program with its own training loop cannot be called for a gradient. It gets a point, and reports the gradient
+ * later, perhaps layer by layer, while a background thread runs the node.
+ *
  * The vectors of a program that computes its gradients itself. A point goes from the engine to `point` on any thread,
  * and from there to x on the thread of the program. If the program updates x in place, g shares the memory of `point`.
  */

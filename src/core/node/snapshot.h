@@ -1,4 +1,8 @@
-/* The iterate after the last complete round. Its readers do not wait for the work of the node. */
+/*
+ * A thread that reads the model during a round would get a half-updated vector, or would have to wait for the round.
+ * The snapshot gives it the iterate after the last complete round. Between two pieces of work, readers use the
+ * iterate itself. Before the node changes it, the snapshot takes a copy, but only if the program has ever read.
+ */
 #ifndef P2PI_SNAPSHOT_H
 #define P2PI_SNAPSHOT_H
 

@@ -13,7 +13,10 @@
 #include <p2popt/unstable/units.h>
 #include <stdio.h>
 
-/* A gradient of the program must not reach the next session. */
+/*
+ * A service begins its next session only when its program holds no point and has no pending event. Otherwise a
+ * gradient of the old session would reach the new one.
+ */
 static void
 restart_if_due(p2p_node *self)
 {
@@ -138,7 +141,6 @@ advance(p2p_node *self, int max_wait, p2p_event *event)
     self->pending &= ~(1u << event->kind);
 }
 
-/* Run until the node needs a gradient or ends. A thread can be cancelled only between two turns. */
 static p2p_status
 fail_with_names(const p2p_node *self, p2p_status status)
 {
@@ -149,6 +151,7 @@ fail_with_names(const p2p_node *self, p2p_status status)
     return p2p_fail(status, "%s", text);
 }
 
+/* Run until the node needs a gradient or ends. A thread can be cancelled only between two turns. */
 static p2p_status
 advance_for(p2p_node *self, double seconds, p2p_event *event)
 {

@@ -1,4 +1,7 @@
-/* Threads use a node in turns, in the order of their arrival. One of them may be a background thread of the library. */
+/*
+ * The program, its other threads and the background thread of the library may all call one node, which is not
+ * thread-safe. They use it in turns, in the order of their arrival. A turn is a recursive ticket lock.
+ */
 #ifndef P2PI_TURNS_H
 #define P2PI_TURNS_H
 

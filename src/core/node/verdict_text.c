@@ -1,9 +1,20 @@
+/*
+ * The tool, the logs and the programs must describe a verdict in the same words. This file turns a p2p_verdict into
+ * that line: the outcome, its figure or the missing evidence, and the sites that the result lacks
+ * (p2popt-verdict(7)).
+ */
 #include "core/base/text.h"
 #include "core/node/checks/check_sums.h"
 
 #include <math.h>
 #include <p2popt/unstable/node_details.h>
 #include <p2popt/verdict.h>
+
+/*
+ * The figure of a stalled run varies with the rounding errors, so the advised tolerance is at least this multiple of
+ * it. Tuned; the benchmark is not recorded.
+ */
+enum { STALL_MARGIN = 2 };
 
 #define APPEND(text, ...) p2pi_text_append((text).s, sizeof(text).s, __VA_ARGS__)
 
@@ -79,14 +90,14 @@ append_members(p2p_text *text, const p2p_verdict *self)
     }
 }
 
-/* The figure varies with the rounding errors, so the tolerance has a margin. */
+/* If rounding errors have stalled the run, name a power of ten that it has met as a tolerance. */
 static void
 append_stall(p2p_text *text, const p2p_verdict *self)
 {
     APPEND(*text, "; the run has stalled");
     if (self->has_stalled == P2PI_STALLED_BY_ROUNDING)
         APPEND(*text, " at the precision of its gradients, and has met the tolerance %g",
-               pow(10, ceil(log10(2 * self->figure))));
+               pow(10, ceil(log10(STALL_MARGIN * self->figure))));
 }
 
 /* A figure that meets the tolerance is not the reason for a miss, so the text names the evidence that is missing. */
