@@ -47,12 +47,12 @@ p2pi_reaches_worst_case(const p2p_compressor_constants *c)
 }
 
 p2p_status
-p2pi_compressor_class_of(p2p_context *m, p2pi_tamed *out)
+p2pi_compressor_class_of(p2p_context *m, p2pi_compression *out)
 {
     const double real = 8.0 * (double)p2p_dtype_size(m->setting->type);
     const p2p_compressor_constants *c;
 
-    *out = (p2pi_tamed){ .loss = P2PI_EXACT, .delta = 1 };
+    *out = (p2pi_compression){ .loss = P2PI_EXACT, .delta = 1 };
     P2P_TRY(p2p_constants(m, NULL, 0, &c, NULL));
     if (c->traits & P2P_LOSSLESS)
         return P2P_OK;
@@ -72,7 +72,7 @@ p2pi_compressor_class_of(p2p_context *m, p2pi_tamed *out)
 }
 
 p2p_status
-p2pi_tame(p2p_context *m, p2pi_tamed *out)
+p2pi_scaled_class_of(p2p_context *m, p2pi_compression *out)
 {
     P2P_TRY(p2pi_compressor_class_of(m, out));
     if (out->loss == P2PI_CONTRACTIVE && !(out->delta > 0))
@@ -85,7 +85,7 @@ p2pi_tame(p2p_context *m, p2pi_tamed *out)
 }
 
 bool
-p2pi_is_blind(const p2pi_tamed *c)
+p2pi_is_oblivious(const p2pi_compression *c)
 {
     return c->loss == P2PI_CONTRACTIVE && c->error > 0 && 1 - c->error < 1.25 * c->delta;
 }
@@ -105,15 +105,15 @@ p2pi_independent_senders(const p2p_compressor_constants *c, double senders)
 }
 
 /*
- * The largest product of gossip and beta for which the variance of the disagreement stays bounded. A blind compressor
+ * The largest product of gossip and beta for which the variance of the disagreement stays bounded. An oblivious compressor
  * updates the reference of an entry after T rounds, with E T = 1 / delta and E T^2 = (2 - delta) / delta^2. Meanwhile
  * the disagreement is multiplied by 1 - gossip beta T. Above the limit, a run can look good until a long delay ruins
  * it. A scaled compressor allows more if its variance is below its bound.
  */
 static double
-mean_square_limit(const p2pi_tamed *c)
+mean_square_limit(const p2pi_compression *c)
 {
-    if (!p2pi_is_blind(c))
+    if (!p2pi_is_oblivious(c))
         return INFINITY;
     return fmax(2 * c->delta / (2 - c->delta), c->flags & P2P_SCALED ? 2 / (1 + c->error) - c->delta : 0);
 }
@@ -130,7 +130,7 @@ fewest_entries_limit(const p2p_compressor_constants *c)
 }
 
 void
-p2pi_biased_gossip(p2p_context *m, const p2pi_tamed *c, double *gossip)
+p2pi_biased_gossip(p2p_context *m, const p2pi_compression *c, double *gossip)
 {
     const double beta = fmax(1, m->setting->beta);
     double chosen = c->loss == P2PI_CONTRACTIVE ? fmin(0.4, 2 * c->delta) : 0.4;
@@ -147,12 +147,12 @@ p2pi_biased_gossip(p2p_context *m, const p2pi_tamed *c, double *gossip)
 }
 
 p2p_status
-p2pi_auto_gossip(p2p_context *m, p2pi_tamed *c, double *gossip)
+p2pi_auto_gossip(p2p_context *m, p2pi_compression *c, double *gossip)
 {
     c->flags = 0;
     if (p2p_is_auto(*gossip)) {
         P2P_TRY(p2pi_need_figures(m, "gossip"));
-        P2P_TRY(p2pi_tame(m, c));
+        P2P_TRY(p2pi_scaled_class_of(m, c));
         p2pi_biased_gossip(m, c, gossip);
     }
     return p2pi_check_gossip(m, *gossip);

@@ -22,24 +22,24 @@ typedef struct {
     double delta;   /* contraction; 1 for a lossless one, NaN if it is unknown */
     double error;   /* measured relative squared error before scaling; 0 for a deterministic one */
     unsigned flags; /* for p2p_open: P2P_SCALED or 0 */
-} p2pi_tamed;
+} p2pi_compression;
 
 /** Describe the compressor as it is. */
-p2p_status p2pi_compressor_class_of(p2p_context *m, p2pi_tamed *out);
+p2p_status p2pi_compressor_class_of(p2p_context *m, p2pi_compression *out);
 /** The same, but a P2PI_HARSH compressor is described in its scaled form, which is contractive. P2P_EINVAL: no delta. */
-p2p_status p2pi_tame(p2p_context *m, p2pi_tamed *out);
+p2p_status p2pi_scaled_class_of(p2p_context *m, p2pi_compression *out);
 /** Returns true if the compressor does not prefer large entries, as randk. The lag of an entry then has no bound. */
-bool p2pi_is_blind(const p2pi_tamed *c);
+bool p2pi_is_oblivious(const p2pi_compression *c);
 /**
  * If *gossip is auto, set it to min(0.4, 2 delta) / max(1, beta). Only P2PI_CONTRACTIVE has the term with delta. Linear
- * maps get a quarter. The result is stable with a blind compressor and with fastsgd, also with a factor as in auto*2.
+ * maps get a quarter. The result is stable with an oblivious compressor and with fastsgd, also with a factor as in auto*2.
  */
-void p2pi_biased_gossip(p2p_context *m, const p2pi_tamed *c, double *gossip);
+void p2pi_biased_gossip(p2p_context *m, const p2pi_compression *c, double *gossip);
 /**
- * Consensus step size of the methods without dual variables. If it is automatic, choose it for the tamed compressor;
+ * Consensus step size of the methods without dual variables. If it is automatic, choose it for the scaled compressor;
  * else leave the compressor as it is. Then check it.
  */
-p2p_status p2pi_auto_gossip(p2p_context *m, p2pi_tamed *c, double *gossip);
+p2p_status p2pi_auto_gossip(p2p_context *m, p2pi_compression *c, double *gossip);
 /** P2P_EINVAL: spectral gap and beta of W are unknown, but an automatic parameter needs them. */
 p2p_status p2pi_need_figures(const p2p_context *m, const char *parameter);
 /** P2P_ENOTSUP: the swarm has minibatches. */

@@ -83,13 +83,13 @@ are_close(double a, double b)
     return a == b || fabs(a - b) <= 0.03 + 0.15 * (fmin(a, b) - 1);
 }
 
-/* If a sparsifier is blind to the size of the entries, its delay is only a noisy measurement of its lag. */
+/* If a sparsifier is oblivious to the size of the entries, its delay is only a noisy measurement of its lag. */
 bool
 p2pi_miniature_resembles(const p2pi_miniature *self, const p2pi_miniature *other)
 {
-    const bool blind = self->delay >= self->lag / 2 && other->delay >= other->lag / 2;
+    const bool oblivious = self->delay >= self->lag / 2 && other->delay >= other->lag / 2;
 
-    return (blind || are_close(self->delay, other->delay)) && are_close(self->lag, other->lag);
+    return (oblivious || are_close(self->delay, other->delay)) && are_close(self->lag, other->lag);
 }
 
 /* ---- opening */

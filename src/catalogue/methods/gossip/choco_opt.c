@@ -43,7 +43,7 @@ static p2p_status
 choco_opt_start(void *instance, p2p_context *m)
 {
     choco_opt *self = instance;
-    p2pi_tamed c;
+    p2pi_compression c;
 
     P2P_TRY(p2pi_auto_gossip(m, &c, &self->gossip));
     P2P_TRY(p2pi_optimiser_auto_step(&self->rule, m, 1));

@@ -96,7 +96,7 @@ static p2p_status
 start(void *instance, p2p_context *m)
 {
     tracking *self = instance;
-    p2pi_tamed c;
+    p2pi_compression c;
 
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
     if (self->alpha_x == 0) /* only cgt has these options */

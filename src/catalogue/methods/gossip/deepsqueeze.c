@@ -38,7 +38,7 @@ static p2p_status
 deepsqueeze_start(void *instance, p2p_context *m)
 {
     deepsqueeze *self = instance;
-    p2pi_tamed c;
+    p2pi_compression c;
 
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
     P2P_TRY(p2pi_auto_gossip(m, &c, &self->gossip));

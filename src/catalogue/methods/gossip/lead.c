@@ -65,7 +65,7 @@ lead_receive(void *instance, p2p_context *m)
 static p2p_status
 unbiased_gains(lead *self, p2p_context *m)
 {
-    p2pi_tamed c;
+    p2pi_compression c;
 
     P2P_TRY(p2pi_compressor_class_of(m, &c));
     p2pi_if_auto(&self->gossip, c.loss == P2PI_HARSH ? 0.5 * c.delta * c.delta : 1);

@@ -97,9 +97,9 @@ step_factor(const p2p_setting *at, p2pi_compressor_class loss)
 
 /* No curvature damps the noise of a compressor in a game, so the gains are smaller than those of cold. */
 static void
-choose_gains(cold_vi *self, p2p_context *m, const p2pi_tamed *c, double gentle)
+choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double gentle)
 {
-    if ((c->flags & P2P_SCALED) || p2pi_is_blind(c)) {
+    if ((c->flags & P2P_SCALED) || p2pi_is_oblivious(c)) {
         p2pi_if_auto(&self->gossip, 0.2 * c->delta / fmax(1, m->setting->beta));
         p2pi_if_auto(&self->dual, 0.1 * self->gossip);
     } else if (c->loss > P2PI_GENTLE) {
@@ -112,12 +112,12 @@ choose_gains(cold_vi *self, p2p_context *m, const p2pi_tamed *c, double gentle)
 }
 
 static p2p_status
-classify(const cold_vi *self, p2p_context *m, p2pi_tamed *c)
+classify(const cold_vi *self, p2p_context *m, p2pi_compression *c)
 {
     if (!p2p_is_auto(self->gossip))
         return p2pi_compressor_class_of(m, c);
     P2P_TRY(p2pi_need_figures(m, "gossip"));
-    return p2pi_tame(m, c);
+    return p2pi_scaled_class_of(m, c);
 }
 
 /* With a robust aggregator, nodes may have different L and mu. They need the same decay, and adapt their ranges. */
@@ -160,7 +160,7 @@ static p2p_status
 cold_vi_start(void *instance, p2p_context *m)
 {
     cold_vi *self = instance;
-    p2pi_tamed c;
+    p2pi_compression c;
 
     P2P_TRY(classify(self, m, &c));
     if (measures(self, m)) {

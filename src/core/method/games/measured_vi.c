@@ -4,10 +4,10 @@
 
 #include <math.h>
 
-static const double LIMIT = 0.35;      /* of the step size times L_i */
-static const double GROWTH = 1.05;     /* of the step size in a round */
-static const double FIRST_STEP = 0.2;  /* after a restart, when L is about 1 */
-static const double BLIND_STEP = 1e-6; /* if no node has found a first step size */
+static const double LIMIT = 0.35;         /* of the step size times L_i */
+static const double GROWTH = 1.05;        /* of the step size in a round */
+static const double FIRST_STEP = 0.2;     /* after a restart, when L is about 1 */
+static const double FALLBACK_STEP = 1e-6; /* if no node has found a first step size */
 static const double STEP_LEAST = 1e-30;
 
 /* ---- the step size */
@@ -27,7 +27,7 @@ longest_step(const p2pi_measured_vi *self, const p2p_context *m)
     if (s->rounds == 0)
         return factor_of(self, m) * (m->restarted > 0 ? FIRST_STEP : s->first.step);
     if (s->least == 0)
-        return s->rounds > (double)m->setting->diameter ? BLIND_STEP : 0;
+        return s->rounds > (double)m->setting->diameter ? FALLBACK_STEP : 0;
     if (m->restarted > 0)
         return fmin(GROWTH * s->least, s->factor * m->step_limit);
     return s->slope > 0 ? GROWTH * s->least : fmin(GROWTH * s->least, s->largest);

@@ -103,7 +103,7 @@ choco_receive(void *instance, p2p_context *m)
 
 /* Momentum multiplies the effect of a step by 1 / (1 - momentum). */
 static p2p_status
-choose(choco *self, p2p_context *m, p2pi_tamed *c)
+choose(choco *self, p2p_context *m, p2pi_compression *c)
 {
     double limit;
 
@@ -122,7 +122,7 @@ choose(choco *self, p2p_context *m, p2pi_tamed *c)
 static p2p_status
 start(choco *self, p2p_context *m, unsigned flags)
 {
-    p2pi_tamed c;
+    p2pi_compression c;
 
     P2P_TRY(choose(self, m, &c));
     m->separable = self->local == 1 ? P2P_SEPARABLE_BY_ENTRIES : P2P_INSEPARABLE;

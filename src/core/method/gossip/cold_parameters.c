@@ -37,25 +37,25 @@ step_factor(const p2pi_cold *self, const p2p_setting *at, p2pi_compressor_class 
  * exceeds about 2 delta, unless its curvature damps it. The search does not see this, so the ratio has a limit.
  */
 static void
-choose_dual(p2pi_cold *self, const p2p_setting *at, const p2pi_tamed *c)
+choose_dual(p2pi_cold *self, const p2p_setting *at, const p2pi_compression *c)
 {
     const double limit = fmax(2 * c->delta, at->smoothness > 0 ? at->convexity / at->smoothness / 2 : 0);
 
     if (c->loss == P2PI_CONTRACTIVE)
-        p2pi_if_auto(&self->dual, (p2pi_is_blind(c) ? c->delta * c->delta : fmax(c->delta, 0.02)) * self->gossip);
+        p2pi_if_auto(&self->dual, (p2pi_is_oblivious(c) ? c->delta * c->delta : fmax(c->delta, 0.02)) * self->gossip);
     else if (c->loss == P2PI_ONE_BIT && p2p_is_auto(self->dual))
         self->dual = fmin(p2p_auto_factor(self->dual) * fmin(0.04, 0.625 * limit), limit) * self->gossip;
     p2pi_if_auto(&self->dual, self->gossip);
 }
 
 static p2p_status
-choose_gains(p2pi_cold *self, p2p_context *m, p2pi_tamed *c)
+choose_gains(p2pi_cold *self, p2p_context *m, p2pi_compression *c)
 {
     const bool automatic = p2p_is_auto(self->gossip);
 
     if (automatic)
         P2P_TRY(p2pi_need_figures(m, "gossip"));
-    P2P_TRY(automatic ? p2pi_tame(m, c) : p2pi_compressor_class_of(m, c));
+    P2P_TRY(automatic ? p2pi_scaled_class_of(m, c) : p2pi_compressor_class_of(m, c));
     if (is_biased(c->loss))
         p2pi_biased_gossip(m, c, &self->gossip);
     p2pi_if_auto(&self->gossip, c->error > 1.0 / 3 ? 0.2 : 0.5);
@@ -66,7 +66,7 @@ choose_gains(p2pi_cold *self, p2p_context *m, p2pi_tamed *c)
 p2p_status
 p2pi_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags)
 {
-    p2pi_tamed c;
+    p2pi_compression c;
 
     p2pi_auto_schedule(m, &self->common);
     P2P_TRY(choose_gains(self, m, &c));

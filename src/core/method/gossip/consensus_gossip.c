@@ -48,9 +48,9 @@ consensus_receive(void *instance, p2p_context *m)
 
 /* A scaled compressor reports its own contraction. */
 static p2p_status
-choose_gossip(consensus *self, p2p_context *m, p2pi_tamed *c)
+choose_gossip(consensus *self, p2p_context *m, p2pi_compression *c)
 {
-    p2p_status st = p2pi_tame(m, c);
+    p2p_status st = p2pi_scaled_class_of(m, c);
 
     if (st != P2P_OK || c->loss == P2PI_EXACT || c->loss == P2PI_GENTLE) {
         p2pi_if_auto(&self->gossip,
@@ -76,7 +76,7 @@ static p2p_status
 choco_start(void *instance, p2p_context *m)
 {
     consensus *self = instance;
-    p2pi_tamed c = { .flags = 0 };
+    p2pi_compression c = { .flags = 0 };
 
     if (p2p_is_auto(self->gossip))
         P2P_TRY(choose_gossip(self, m, &c));

@@ -76,7 +76,7 @@ static p2p_status
 choco_start(void *instance, p2p_context *m)
 {
     robust *self = instance;
-    p2pi_tamed c;
+    p2pi_compression c;
 
     p2pi_auto_schedule(m, &self->common);
     P2P_TRY(p2pi_auto_gossip(m, &c, &self->gossip));

@@ -152,7 +152,7 @@ descend(void *instance, p2p_context *m)
  * own momentum. Returns the step size times L.
  */
 static double
-choose(byz_ef21 *self, const p2p_context *m, const p2pi_tamed *c, int game)
+choose(byz_ef21 *self, const p2p_context *m, const p2pi_compression *c, int game)
 {
     const p2p_setting *at = m->setting;
     const bool updates = p2pi_has_updates(m);
@@ -175,10 +175,10 @@ estimate_start(void *instance, p2p_context *m)
     byz_ef21 *self = instance;
     const bool game = (p2p_problem_flags(m->problem) & P2P_PROBLEM_GAME) != 0;
     const bool is_automatic = p2p_is_auto(self->base.common.step) && !p2pi_has_updates(m);
-    p2pi_tamed c;
+    p2pi_compression c;
 
     p2pi_auto_schedule(m, &self->base.common);
-    P2P_TRY(p2pi_tame(m, &c));
+    P2P_TRY(p2pi_scaled_class_of(m, &c));
     const double step_times_smoothness = choose(self, m, &c, game);
 
     if (is_automatic && self->eta < 1 && p2pi_limited_step_fits(m))
