@@ -290,22 +290,22 @@ p2pi_encoding_send(p2p_collective *c, p2pi_direction direction, p2p_view x, int 
 
 /* With a filter, this node also updates the copy that each neighbour has of its reference. */
 static p2p_status
-move_told(const p2p_collective *c, size_t neighbour, double a)
+move_at_neighbour(const p2p_collective *c, size_t neighbour, double a)
 {
-    p2pi_message told = p2pi_transfer_told(c->used, neighbour);
-    const p2p_vec h = p2pi_state_at(c->references->told, neighbour);
+    p2pi_message sent = p2pi_transfer_sent_to(c->used, neighbour);
+    const p2p_vec h = p2pi_state_at(c->references->at_neighbours, neighbour);
     const p2p_vec q = c->flags & P2P_REPLACES ? h : p2pi_comm_scratch(c->comm, c->shape);
     p2p_env env;
 
-    if (told.len == 0)
+    if (sent.len == 0)
         return P2P_OK;
-    if (told.bytes == c->used->out && q.data != h.data) /* with the rounding errors of the own reference */
+    if (sent.bytes == c->used->out && q.data != h.data) /* with the rounding errors of the own reference */
         return p2pi_transfer_add(c->used, c->comm->group.degree, a, h);
-    env = p2pi_transfer_unwrap(c->used, c->comm->group.rank, &told);
+    env = p2pi_transfer_unwrap(c->used, c->comm->group.rank, &sent);
     if (has_basis(c))
-        P2P_TRY(p2pi_basis_decode(c->used, &env, told, q));
+        P2P_TRY(p2pi_basis_decode(c->used, &env, sent, q));
     else
-        P2P_TRY(p2p_compressor_decode(c->used->compressor, &env, told.bytes, told.len, q));
+        P2P_TRY(p2p_compressor_decode(c->used->compressor, &env, sent.bytes, sent.len, q));
     if (q.data != h.data)
         p2p_vec_axpy(h, a, p2p_view_of(q));
     return P2P_OK;
@@ -328,8 +328,8 @@ p2pi_encoding_move(p2p_collective *c, double to)
             p2pi_epochs_hear(c, j);
             P2P_TRY(replaces ? p2pi_transfer_get(c->used, j, h) : p2pi_transfer_add(c->used, j, a, h));
         }
-        if (j < g->degree && c->references->told != NULL)
-            P2P_TRY(move_told(c, j, a));
+        if (j < g->degree && c->references->at_neighbours != NULL)
+            P2P_TRY(move_at_neighbour(c, j, a));
     }
     return P2P_OK;
 }

@@ -56,7 +56,7 @@ p2pi_epochs_tell(const p2p_collective *c, size_t neighbour)
 
     if (g->epochs == NULL || g->epochs[neighbour].mine == p2pi_group_epoch(g))
         return;
-    p2p_vec_zero(p2pi_state_at(c->references->told, neighbour));
+    p2p_vec_zero(p2pi_state_at(c->references->at_neighbours, neighbour));
     g->epochs[neighbour].mine = p2pi_group_epoch(g);
 }
 

@@ -43,9 +43,9 @@ p2pi_filter_open(p2p_collective *c)
     c->filtered.x.dim = c->shape.dim; /* F(x) follows x */
     for (p2pi_transfer *t = c->transfers; t != NULL; t = t->next)
         P2P_TRY(open_personal(c, t));
-    if (c->references == NULL || c->references->told != NULL || c->memory == P2P_STORED)
+    if (c->references == NULL || c->references->at_neighbours != NULL || c->memory == P2P_STORED)
         return P2P_OK;
-    return p2pi_state_add_told(&c->comm->states, c->references);
+    return p2pi_state_add_at_neighbours(&c->comm->states, c->references);
 }
 
 static p2p_passing
@@ -111,7 +111,7 @@ tell(p2p_collective *c, size_t neighbour, p2p_vec changed)
     const p2p_vec v = h != NULL ? p2pi_comm_scratch(c->comm, c->shape) : changed;
 
     if (h != NULL)
-        p2p_vec_sub(v, p2p_view_of(changed), p2p_view_of(p2pi_state_at(h->told, neighbour)));
+        p2p_vec_sub(v, p2p_view_of(changed), p2p_view_of(p2pi_state_at(h->at_neighbours, neighbour)));
     if (c->used->accept == p2pi_basis_accept)
         return p2pi_basis_encode_for(c->used, neighbour, &env, p2p_view_of(v));
     return p2pi_transfer_encode_for(c->used, neighbour, &env, p2p_view_of(v));
@@ -121,7 +121,8 @@ tell(p2p_collective *c, size_t neighbour, p2p_vec changed)
 static bool
 has_other_reference(const p2pi_state *h, size_t neighbour)
 {
-    return h != NULL && p2p_vec_distance(p2p_view_of(h->first), p2p_view_of(p2pi_state_at(h->told, neighbour))) > 0;
+    return h != NULL &&
+           p2p_vec_distance(p2p_view_of(h->first), p2p_view_of(p2pi_state_at(h->at_neighbours, neighbour))) > 0;
 }
 
 p2p_status

@@ -47,13 +47,13 @@ p2pi_state_bytes(p2pi_states *list, const char *name, size_t bytes, void **out)
 }
 
 p2p_status
-p2pi_state_add_told(p2pi_states *list, p2pi_state *h)
+p2pi_state_add_at_neighbours(p2pi_states *list, p2pi_state *h)
 {
     char name[P2P_TEXT_MAX];
 
     snprintf(name, sizeof name, "%s.told", h->name);
-    P2P_TRY(p2pi_state_array(list, name, P2PI_STATE_OWN, p2p_view_of(h->first), h->count - 1, &h->told));
+    P2P_TRY(p2pi_state_array(list, name, P2PI_STATE_OWN, p2p_view_of(h->first), h->count - 1, &h->at_neighbours));
     for (size_t j = 0; j + 1 < h->count; j++)
-        p2p_vec_copy(p2pi_state_at(h->told, j), p2p_view_of(h->first));
+        p2p_vec_copy(p2pi_state_at(h->at_neighbours, j), p2p_view_of(h->first));
     return P2P_OK;
 }

@@ -22,8 +22,9 @@ typedef struct p2pi_state {
     const char *name;
     p2pi_state_kind kind;
     p2p_vec first;
-    size_t stride, count;    /* bytes from one vector to the next; number of vectors */
-    struct p2pi_state *told; /* with a filter or patience: the reference of this node, as each neighbour stores it */
+    size_t stride, count; /* bytes from one vector to the next; number of vectors */
+    /* with a filter or patience: the reference of this node, as each neighbour stores it */
+    struct p2pi_state *at_neighbours;
 } p2pi_state;
 
 typedef struct {
@@ -44,8 +45,8 @@ p2p_status p2pi_state_array(p2pi_states *list, const char *name, p2pi_state_kind
 /** Add zeroed bytes of this node. Errors as above. */
 p2p_status p2pi_state_bytes(p2pi_states *list, const char *name, size_t bytes, void **out);
 
-/** Add h->told, with a copy of the first vector of the references h for each neighbour. Errors as above. */
-p2p_status p2pi_state_add_told(p2pi_states *list, p2pi_state *h);
+/** Add h->at_neighbours: a copy of the first vector of the references h for each neighbour. Errors as above. */
+p2p_status p2pi_state_add_at_neighbours(p2pi_states *list, p2pi_state *h);
 
 static inline size_t
 p2pi_bytes_of(p2p_vec v)

@@ -192,8 +192,8 @@ p2pi_resync_restore(p2pi_comm *comm, size_t neighbour, p2pi_reader *shared)
             p2pi_hold_agree(comm, s, neighbour, v);
         if (s->kind == P2PI_STATE_DOWNLINKS)
             reset_downlink(comm, s, neighbour);
-        if (s->told != NULL)
-            p2p_vec_copy(p2pi_state_at(s->told, neighbour), p2p_view_of(s->first));
+        if (s->at_neighbours != NULL)
+            p2p_vec_copy(p2pi_state_at(s->at_neighbours, neighbour), p2p_view_of(s->first));
     }
     p2pi_epochs_restore(comm, neighbour, read_epoch(comm, shared));
     other->hold.unknown = 0;

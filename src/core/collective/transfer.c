@@ -339,7 +339,7 @@ p2pi_transfer_recall(p2pi_transfer *self, p2pi_message message)
 }
 
 p2pi_message
-p2pi_transfer_told(const p2pi_transfer *self, size_t neighbour)
+p2pi_transfer_sent_to(const p2pi_transfer *self, size_t neighbour)
 {
     const p2pi_message *personal = self->personal.message;
 

@@ -114,7 +114,7 @@ p2p_status p2pi_transfer_encode_for(p2pi_transfer *self, size_t neighbour, const
 /** Let an earlier message of this node take the place of the current one. Its bytes are borrowed. */
 p2p_status p2pi_transfer_recall(p2pi_transfer *self, p2pi_message message);
 /** Returns the message of this node for a neighbour. */
-p2pi_message p2pi_transfer_told(const p2pi_transfer *self, size_t neighbour);
+p2pi_message p2pi_transfer_sent_to(const p2pi_transfer *self, size_t neighbour);
 
 /** Check the message of a neighbour by the compressor. P2P_EPROTO. */
 p2pi_accept_fn p2pi_transfer_accept;

@@ -242,7 +242,7 @@ describe_message(p2pi_engine *self, const p2pi_transfer *t, p2pi_task *task)
     task->message = t->message[g->degree];
     task->late = self->late;
     for (size_t j = 0; j < g->degree; j++) {
-        self->each[j] = p2pi_group_sends(g, j) ? p2pi_transfer_told(t, j) : (p2pi_message){ 0 };
+        self->each[j] = p2pi_group_sends(g, j) ? p2pi_transfer_sent_to(t, j) : (p2pi_message){ 0 };
         if (self->each[j].bytes != task->message.bytes)
             task->each = self->each;
         if (self->late != NULL)

@@ -439,7 +439,7 @@ START_TEST(entries_beyond_2_to_the_32_are_sent)
     ck_assert_uint_eq(parts.count, P2PI_PARTS_MAX);
     p2pi_stage_begin(parts.at[0], 0);
     ck_ok(p2pi_stage_send(parts.at[0]));
-    message = p2pi_transfer_told(parts.at[0]->comm.hop.sent[0], 0);
+    message = p2pi_transfer_sent_to(parts.at[0]->comm.hop.sent[0], 0);
     ck_assert_mem_eq(message.bytes + message.len - sizeof *data, &data[dim - 1], sizeof *data);
     p2pi_parts_clear(&parts);
     p2pi_arena_destroy(&arena);

@@ -1,5 +1,6 @@
 /*
- * references->told has the reference of this node on each edge. references->first is the vector that it has sent last.
+ * references->at_neighbours has the reference of this node on each edge. references->first is the vector that it
+ * has sent last.
  * It becomes the reference of an edge that is restored (resync.h). c->own has the message of each open exchange.
  */
 #include "core/collective/gossip/patient_gossip.h"
@@ -17,7 +18,7 @@
 static p2p_vec
 mine(const p2p_collective *c, size_t j)
 {
-    return p2pi_state_at(c->references->told, j);
+    return p2pi_state_at(c->references->at_neighbours, j);
 }
 
 static p2p_vec
@@ -39,7 +40,7 @@ patient_open(p2p_collective *c, const p2p_collective_config *config)
                         comm->method);
     P2P_TRY(p2pi_encoding_open(c, config, model));
     P2P_TRY(p2pi_encoding_open_memory(c, config));
-    P2P_TRY(p2pi_state_add_told(&comm->states, c->references));
+    P2P_TRY(p2pi_state_add_at_neighbours(&comm->states, c->references));
     P2P_TRY(p2pi_transfer_init_personal(c->transfers, NULL, comm->arena));
     P2P_TRY(p2pi_comm_vector(comm, c->shape.dim, &c->result));
     c->own = p2pi_arena_array(comm->arena, comm->group.degree, sizeof(p2pi_message));

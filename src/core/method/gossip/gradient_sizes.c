@@ -56,7 +56,7 @@ p2pi_gradient_sizes_send(p2pi_gradient_sizes *self, p2p_context *m)
         self->due = m->round - m->round % PERIOD + PERIOD;
     }
     m->dual_gain = 0;
-    return self->is_new || is_patient ? p2p_send(m, self->told, p2p_view_of(self->levels)) : P2P_OK;
+    return self->is_new || is_patient ? p2p_send(m, self->collective, p2p_view_of(self->levels)) : P2P_OK;
 }
 
 static double
@@ -79,7 +79,7 @@ p2pi_gradient_sizes_receive(p2pi_gradient_sizes *self, p2p_context *m, const p2p
 {
     size_t count;
 
-    P2P_TRY(p2p_edges(m, self->told, edges, &count));
+    P2P_TRY(p2p_edges(m, self->collective, edges, &count));
     for (size_t k = 0; self->is_new && k < self->levels.dim; k++)
         self->v[k] *= mixing_factor(self, *edges, count, k);
     return P2P_OK;
@@ -88,11 +88,11 @@ p2pi_gradient_sizes_receive(p2pi_gradient_sizes *self, p2p_context *m, const p2p
 p2p_status
 p2pi_gradient_sizes_start(p2pi_gradient_sizes *self, p2p_context *m)
 {
-    const p2p_collective_config told = { .name = "told-levels",
-                                         .compressor = "round:limit=400,code=range",
-                                         .memory = P2P_REFERENCE,
-                                         .rate = 1,
-                                         .gain = 1 };
+    const p2p_collective_config config = { .name = "told-levels",
+                                           .compressor = "round:limit=400,code=range",
+                                           .memory = P2P_REFERENCE,
+                                           .rate = 1,
+                                           .gain = 1 };
     double *sizes = p2p_alloc(m, (2 * P2PI_LEVEL_MAX + 1) * sizeof *sizes);
 
     self->is_uniform = !p2p_prox_is_separable(m);
@@ -106,5 +106,5 @@ p2pi_gradient_sizes_start(p2pi_gradient_sizes *self, p2p_context *m)
     P2P_TRY(p2p_number(m, "squared-gradients", P2P_OWN, &self->gradients));
     P2P_TRY(p2p_number(m, "level-exchanges", P2P_OWN, &self->exchanges));
     P2P_TRY(p2p_number(m, "levels-due", P2P_OWN, &self->due));
-    return p2p_open(m, &self->told, &told);
+    return p2p_open(m, &self->collective, &config);
 }

@@ -14,8 +14,8 @@
 enum { P2PI_LEVEL_MAX = 200 }; /* sizes range from 1e-30 to 1e30 */
 
 typedef struct {
-    p2p_collective *told;
-    bool is_uniform; /* all entries have one size, because the prox joins them */
+    p2p_collective *collective; /* sends the levels */
+    bool is_uniform;            /* all entries have one size, because the prox joins them */
     double *v;
     p2p_vec levels;   /* that were sent last */
     double gradients; /* in v, in units of rounds */
