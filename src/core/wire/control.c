@@ -87,7 +87,7 @@ p2pi_proposal_write(uint8_t *out, const p2pi_proposal *proposal)
     p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
 
     p2pi_write_uint(&w, proposal->phase, 1);
-    p2pi_write_uint(&w, proposal->wave, 4);
+    p2pi_write_uint(&w, proposal->exchange, 4);
     write_numbers(&w, &proposal->own);
     write_numbers(&w, &proposal->result);
     for (size_t k = 0; k < proposal->own.count; k++)
@@ -101,7 +101,7 @@ p2pi_proposal_read(const uint8_t *bytes, size_t len, p2pi_proposal *out)
     p2pi_reader r = p2pi_reader_of(bytes, len);
 
     out->phase = (unsigned)p2pi_read_uint(&r, 1);
-    out->wave = (uint32_t)p2pi_read_uint(&r, 4);
+    out->exchange = (uint32_t)p2pi_read_uint(&r, 4);
     if (out->phase >= P2PI_AGREE_PHASES)
         return p2p_fail(P2P_EPROTO, "proposal: phase %u: expected less than %d", out->phase, P2PI_AGREE_PHASES);
     P2P_TRY(read_numbers(&r, &out->own));

@@ -28,10 +28,10 @@ typedef struct {
     uint32_t witnesses[P2PI_WITNESSES_MAX];
 } p2pi_claim;
 
-/** PROPOSE: the numbers of the sender, and equally many results and claims after wave - 1 exchanges. */
+/** PROPOSE: the numbers of the sender, and equally many results and claims after exchange - 1 exchanges. */
 typedef struct {
     unsigned phase;
-    uint32_t wave;
+    uint32_t exchange;
     p2pi_numbers own, result;
     p2pi_claim claims[P2PI_AGREE_MAX];
 } p2pi_proposal;

@@ -686,26 +686,26 @@ START_TEST(agreed_numbers_stay_in_the_honest_range)
 }
 END_TEST
 
-/* The member equivocates, so all waves are needed. It sends each one 15 s after the previous one. */
+/* The member equivocates, so all exchanges are needed. It sends each one 15 s after the previous one. */
 static int
-delay_each_wave(size_t neighbour, p2pi_header *h, uint8_t *payload)
+delay_each_exchange(size_t neighbour, p2pi_header *h, uint8_t *payload)
 {
     p2pi_proposal p;
 
     scale_numbers(neighbour, h, payload);
     if (h->kind == P2PI_PROPOSE && p2pi_proposal_read(payload, h->payload, &p) == P2P_OK) {
-        p.wave = (uint32_t)fmin(p.wave, now() / 15);
+        p.exchange = (uint32_t)fmin(p.exchange, now() / 15);
         p2pi_proposal_write(payload, &p);
     }
     return 1;
 }
 
 /* The connect-timeout is 20 s on the virtual clock. */
-START_TEST(all_waves_share_one_time_limit)
+START_TEST(all_exchanges_share_one_time_limit)
 {
     const setting *s = &settings[0];
 
-    start_tampering(s, delay_each_wave);
+    start_tampering(s, delay_each_exchange);
     while (p2pi_start_values_results(machine(1)->start_values)->phases == 0 && step_until(1, 1))
         continue;
     ck_with_log(&out, now() > 15 && now() < 22, "the agreement on L took %g s", now());
@@ -882,7 +882,7 @@ control_suite(void)
     tcase_add_loop_test(tc, random_changes_of_all_messages_do_no_harm, 0, COUNT(settings));
     tcase_add_loop_test(tc, honest_nodes_agree_on_the_largest_confirmed_number, 0, 4);
     tcase_add_loop_test(tc, agreed_numbers_stay_in_the_honest_range, 0, COUNT(settings));
-    tcase_add_test(tc, all_waves_share_one_time_limit);
+    tcase_add_test(tc, all_exchanges_share_one_time_limit);
     tcase_add_loop_test(tc, an_equivocator_does_not_split_the_roots, 0, 3);
     tcase_add_test(tc, a_root_that_rejoins_gets_the_common_model);
     suite_add_tcase(suite, tc);

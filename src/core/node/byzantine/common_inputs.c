@@ -8,7 +8,7 @@
 #include <p2popt/unstable/topology_details.h>
 #include <string.h>
 
-enum { VOTE, ECHO, KING, WAVES_OF_PHASE };
+enum { VOTE, ECHO, KING, EXCHANGES_OF_PHASE };
 
 typedef struct {
     uint8_t bytes[P2PI_DIGEST];
@@ -20,16 +20,16 @@ static const digest abstention = { { 0xff } }; /* an echo without a digest */
 typedef struct {
     digest value, candidate;
     int is_sure;
-    int is_late; /* the node has missed a wave, and is not awaited again */
+    int is_late; /* the node has missed an exchange, and is not awaited again */
 } site;
 
-/* Post s of a node is the input of node s. Post nodes + w - 1 is its wave w, with a digest for each node. */
+/* Post s of a node is the input of node s. Post nodes + w - 1 is its exchange w, with a digest for each node. */
 struct p2pi_common_inputs {
     const p2pi_node_state *node;
     p2pi_bulletin *bulletin;
     size_t nodes, f;
     int is_star, has_begun;
-    size_t wave, last; /* the inputs are wave 0 */
+    size_t exchange, last; /* the inputs are exchange 0 */
     double began, since, grace_from;
     int is_logged;
     site *sites;
@@ -48,7 +48,7 @@ p2pi_common_inputs_new(p2pi_common_inputs **out, const p2pi_node_state *node, p2
     *self = (p2pi_common_inputs){ .node = node, .nodes = nodes, .grace_from = NAN };
     self->f = 2 * node->tolerated < self->nodes ? node->tolerated : (self->nodes - 1) / 2;
     self->is_star = diameter == 2 && p2p_topology_edges(node->layout->topology) < nodes;
-    self->last = self->is_star ? 0 : WAVES_OF_PHASE * (self->f + 2);
+    self->last = self->is_star ? 0 : EXCHANGES_OF_PHASE * (self->f + 2);
     if ((self->sites = p2pi_arena_array(node->arena, nodes, sizeof *self->sites)) == NULL ||
         (self->outgoing = p2pi_arena_array(node->arena, nodes, sizeof *self->outgoing)) == NULL)
         return P2P_ENOMEM;
@@ -92,7 +92,7 @@ p2pi_common_inputs_begin(p2pi_common_inputs *self, const void *bytes, size_t len
     return p2pi_bulletin_post(self->bulletin, self->node->rank, bytes, len);
 }
 
-/* ---- the posts of a wave */
+/* ---- the posts of an exchange */
 
 static bool
 same(const void *a, const void *b)
@@ -101,16 +101,16 @@ same(const void *a, const void *b)
 }
 
 static const p2pi_post *
-post_of(const p2pi_common_inputs *self, size_t author, size_t wave)
+post_of(const p2pi_common_inputs *self, size_t author, size_t exchange)
 {
-    return p2pi_bulletin_get(self->bulletin, author, wave == 0 ? author : self->nodes + wave - 1);
+    return p2pi_bulletin_get(self->bulletin, author, exchange == 0 ? author : self->nodes + exchange - 1);
 }
 
-/* The digest that an author names for node s in this wave, or NULL. */
+/* The digest that an author names for node s in this exchange, or NULL. */
 static const digest *
 named_by(const p2pi_common_inputs *self, size_t author, size_t s)
 {
-    const p2pi_post *post = post_of(self, author, self->wave);
+    const p2pi_post *post = post_of(self, author, self->exchange);
     const digest *all = post != NULL && post->len == self->nodes * sizeof *all ? (const digest *)post->bytes : NULL;
 
     return all != NULL && !same(&all[s], &abstention) ? &all[s] : NULL;
@@ -134,7 +134,7 @@ find_majority(const p2pi_common_inputs *self, size_t s, digest *out)
     return count;
 }
 
-/* ---- closing a wave. Each function returns the digest for the next one */
+/* ---- closing an exchange. Each function returns the digest for the next one */
 
 static digest
 close_inputs(p2pi_common_inputs *self, size_t s)
@@ -195,27 +195,27 @@ post_copy(p2pi_common_inputs *self, size_t s)
 }
 
 static p2p_status
-close_wave(p2pi_common_inputs *self)
+close_exchange(p2pi_common_inputs *self)
 {
-    const size_t phase = (self->wave - 1) / WAVES_OF_PHASE, kind = (self->wave - 1) % WAVES_OF_PHASE;
+    const size_t phase = (self->exchange - 1) / EXCHANGES_OF_PHASE, kind = (self->exchange - 1) % EXCHANGES_OF_PHASE;
     p2p_status st = P2P_OK;
 
-    P2PI_ASSERT(self->has_begun && self->wave <= self->last);
+    P2PI_ASSERT(self->has_begun && self->exchange <= self->last);
     for (size_t s = 0; s < self->nodes && st == P2P_OK; s++) {
-        self->sites[s].is_late |= self->wave > 0 && post_of(self, s, self->wave) == NULL;
-        if (self->wave == 0)
+        self->sites[s].is_late |= self->exchange > 0 && post_of(self, s, self->exchange) == NULL;
+        if (self->exchange == 0)
             self->outgoing[s] = close_inputs(self, s);
         else if (kind == VOTE)
             self->outgoing[s] = close_votes(self, s);
         else
             self->outgoing[s] = kind == ECHO ? close_echoes(self, s, phase) : close_king(self, s, phase);
-        st = self->wave == 1 ? post_copy(self, s) : P2P_OK;
+        st = self->exchange == 1 ? post_copy(self, s) : P2P_OK;
     }
     self->began = self->node->now;
     self->grace_from = NAN;
-    if (++self->wave > self->last || st != P2P_OK)
+    if (++self->exchange > self->last || st != P2P_OK)
         return st;
-    return p2pi_bulletin_post(self->bulletin, self->nodes + self->wave - 1, self->outgoing,
+    return p2pi_bulletin_post(self->bulletin, self->nodes + self->exchange - 1, self->outgoing,
                               self->nodes * sizeof *self->outgoing);
 }
 
@@ -226,29 +226,29 @@ awaits(const p2pi_common_inputs *self, uint32_t rank)
 {
     const size_t i = p2pi_neighbour_of(self->node, rank);
 
-    return post_of(self, rank, self->wave) == NULL && !self->sites[rank].is_late &&
+    return post_of(self, rank, self->exchange) == NULL && !self->sites[rank].is_late &&
            (i == P2PI_NOBODY || p2pi_quorum_includes(self->node, i));
 }
 
 static size_t
-count_posts(const p2pi_common_inputs *self, size_t wave)
+count_posts(const p2pi_common_inputs *self, size_t exchange)
 {
     size_t count = 0;
 
-    for (size_t rank = 0; rank < self->nodes && wave <= self->last; rank++)
-        count += post_of(self, rank, wave) != NULL;
+    for (size_t rank = 0; rank < self->nodes && exchange <= self->last; rank++)
+        count += post_of(self, rank, exchange) != NULL;
     return count;
 }
 
 static double
-wave_seconds(const p2pi_common_inputs *self)
+exchange_seconds(const p2pi_common_inputs *self)
 {
-    return (double)(self->wave + 1) * self->node->values->round_timeout + self->node->congestion;
+    return (double)(self->exchange + 1) * self->node->values->round_timeout + self->node->congestion;
 }
 
 /*
  * The last f inputs are awaited as long as handshakes, unless an honest node has begun to vote. A Byzantine node can
- * make an honest one wait for the whole time of a wave, so each wave has more time than the previous one.
+ * make an honest one wait for the whole time of an exchange, so each exchange has more time than the previous one.
  */
 static bool
 must_wait(p2pi_common_inputs *self)
@@ -258,11 +258,11 @@ must_wait(p2pi_common_inputs *self)
 
     for (uint32_t rank = 0; rank < self->nodes; rank++)
         missing += (size_t)awaits(self, rank);
-    if (missing == 0 || (self->wave == 0 && !p2pi_quorum_waits(node, missing, &self->since)))
+    if (missing == 0 || (self->exchange == 0 && !p2pi_quorum_waits(node, missing, &self->since)))
         return false;
-    if (isnan(self->grace_from) && missing <= self->f && (self->wave > 0 || count_posts(self, 1) > self->f))
+    if (isnan(self->grace_from) && missing <= self->f && (self->exchange > 0 || count_posts(self, 1) > self->f))
         self->grace_from = node->now;
-    return !(node->now - self->grace_from >= wave_seconds(self));
+    return !(node->now - self->grace_from >= exchange_seconds(self));
 }
 
 static p2p_status
@@ -270,12 +270,12 @@ note_wait(p2pi_common_inputs *self)
 {
     const p2pi_node_state *node = self->node;
     const double waited = node->now - self->began;
-    const bool is_over = waited > 2 * node->values->connect_timeout + wave_seconds(self);
+    const bool is_over = waited > 2 * node->values->connect_timeout + exchange_seconds(self);
     char who[P2PI_WHY] = "";
 
     if (!is_over && (self->is_logged || waited < node->values->round_timeout))
         return P2P_OK;
-    for (uint32_t rank = 0; rank < self->nodes && self->wave <= self->last; rank++)
+    for (uint32_t rank = 0; rank < self->nodes && self->exchange <= self->last; rank++)
         if (awaits(self, rank))
             p2pi_text_append(who, sizeof who, "%s node %u", who[0] != '\0' ? "," : " from", rank);
     if (is_over)
@@ -288,7 +288,7 @@ note_wait(p2pi_common_inputs *self)
 bool
 p2pi_common_inputs_is_ending(const p2pi_common_inputs *self)
 {
-    return self->wave > 0 && self->wave >= self->last &&
+    return self->exchange > 0 && self->exchange >= self->last &&
            self->node->now - self->began < self->node->values->round_timeout;
 }
 
@@ -312,9 +312,9 @@ p2pi_common_inputs_advance(p2pi_common_inputs *self, int *done)
     *done = 0;
     if (self->is_star && self->node->near.degree == 1)
         return P2P_OK;
-    while (st == P2P_OK && self->wave <= self->last && !must_wait(self))
-        st = close_wave(self);
-    *done = st == P2P_OK && self->wave > self->last;
+    while (st == P2P_OK && self->exchange <= self->last && !must_wait(self))
+        st = close_exchange(self);
+    *done = st == P2P_OK && self->exchange > self->last;
     for (size_t rank = 0; rank < self->nodes && *done; rank++)
         *done = same(&self->sites[rank].value, &none) || p2pi_common_inputs_get(self, rank) != NULL;
     if (st != P2P_OK || *done)

@@ -3,7 +3,7 @@
  * The list has the input of each honest node. For a Byzantine node it has one of the versions that it has sent, or none.
  * This holds with more than 3 f nodes, if the messages of honest nodes arrive within round-timeout.
  *
- * The nodes post their inputs (bulletin.h), and then agree on a digest for each node. A phase has three waves:
+ * The nodes post their inputs (bulletin.h), and then agree on a digest for each node. A phase has three exchanges:
  *
  *     vote    each node posts its digest
  *     echo    it posts the digest that has n - f votes. It takes one with f + 1 echoes, and is sure with n - f
@@ -11,7 +11,7 @@
  *
  * The first phase has no king, and leaves only one candidate besides "none". The kings of f + 1 further phases choose
  * between these two. A node posts a copy of an input if a vote shows that another node lacks it.
- * The workers of a star depend on their root, so only the root collects the inputs, and there are no waves.
+ * The workers of a star depend on their root, so only the root collects the inputs, and there are no exchanges.
  *
  * Sources: Turpin, Coan, Information Processing Letters 18(2), 1984; Berman, Garay, Perry, FOCS 1989.
  */
@@ -36,10 +36,10 @@ size_t p2pi_common_inputs_tolerated(const p2pi_common_inputs *self);
 bool p2pi_common_inputs_has_begun(const p2pi_common_inputs *self);
 /** Give the input, after the handshakes. Errors of p2pi_bulletin_post. */
 p2p_status p2pi_common_inputs_begin(p2pi_common_inputs *self, const void *bytes, size_t len);
-/** Close the waves that are due. *done: the list is complete. P2P_ETIMEDOUT: too many nodes are silent; P2P_ENOMEM. */
+/** Close the exchanges that are due. *done: the list is complete. P2P_ETIMEDOUT: too many nodes are silent; P2P_ENOMEM. */
 p2p_status p2pi_common_inputs_advance(p2pi_common_inputs *self, int *done);
 
-/** Returns true during the first round-timeout of the last wave. Other nodes may be done already. */
+/** Returns true during the first round-timeout of the last exchange. Other nodes may be done already. */
 bool p2pi_common_inputs_is_ending(const p2pi_common_inputs *self);
 
 /** The input of a node in the complete list, or NULL. */

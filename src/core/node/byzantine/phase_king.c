@@ -37,16 +37,16 @@ follow(const p2pi_phase_king *self, const p2pi_ballot *b, uint32_t rank)
 }
 
 bool
-p2pi_phase_king_wave(p2pi_phase_king *self, const p2pi_ballot *b)
+p2pi_phase_king_exchange(p2pi_phase_king *self, const p2pi_ballot *b)
 {
-    const uint32_t wave = b->own->wave, king = wave / 2 - 1;
+    const uint32_t exchange = b->own->exchange, king = exchange / 2 - 1;
     bool equal = true;
 
     P2PI_ASSERT(b->node->layout->figures.diameter == 1);
-    if (wave == 1)
+    if (exchange == 1)
         return false;
     P2PI_ASSERT(king <= b->node->tolerated); /* one of f + 1 kings is honest */
-    if (wave % 2 == 1) {
+    if (exchange % 2 == 1) {
         follow(self, b, king);
         return king == b->node->tolerated;
     }

@@ -9,17 +9,17 @@
 #include <p2popt/unstable/topology_details.h>
 #include <string.h>
 
-static const double retry = 0.5; /* seconds after which a wave is repeated */
+static const double retry = 0.5; /* seconds after which an exchange is repeated */
 
 typedef struct {
-    p2pi_proposal last[P2PI_AGREE_PHASES]; /* wave 0: none */
+    p2pi_proposal last[P2PI_AGREE_PHASES]; /* exchange 0: none */
     int running;                           /* the numbers are results from a welcome */
 } proposer;
 
 struct p2pi_proposals {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
-    p2pi_proposal sent[P2PI_AGREE_PHASES]; /* wave P2PI_NEVER: the phase is complete */
+    p2pi_proposal sent[P2PI_AGREE_PHASES]; /* exchange P2PI_NEVER: the phase is complete */
     double sent_at, advanced_at;
     double lag; /* seconds for which this phase has waited for the last f neighbours */
     int lags;   /* it did so at advanced_at */
@@ -98,7 +98,7 @@ is_adopted(const p2pi_proposals *self, size_t i, unsigned phase)
     const p2pi_numbers *a = &self->of[i].last[phase].result;
     size_t equal = 0;
 
-    if (self->node->near.degree == 1 && self->of[i].last[phase].wave > 1)
+    if (self->node->near.degree == 1 && self->of[i].last[phase].exchange > 1)
         return true;
     for (const proposer *p = self->of; p < self->of + self->node->near.degree; p++)
         equal += p->running && memcmp(a->values, p->last[phase].result.values, a->count * sizeof *a->values) == 0;
@@ -139,7 +139,7 @@ p2pi_proposals_result(p2pi_proposals *self, unsigned phase, const p2pi_numbers *
     return final_numbers(self, phase, own, confirmed_numbers(self, phase, own));
 }
 
-/* ---- waves */
+/* ---- exchanges */
 
 static void
 send_to(p2pi_proposals *self, size_t i, const p2pi_proposal *proposal)
@@ -155,7 +155,7 @@ count_missing(const p2pi_proposals *self, const p2pi_proposal *sent)
     size_t missing = 0;
 
     for (size_t i = 0; i < self->node->near.degree; i++)
-        missing += p2pi_quorum_includes(self->node, i) && self->of[i].last[sent->phase].wave < sent->wave;
+        missing += p2pi_quorum_includes(self->node, i) && self->of[i].last[sent->phase].exchange < sent->exchange;
     return missing;
 }
 
@@ -166,27 +166,27 @@ fill_ballot(p2pi_proposals *self, p2pi_proposal *sent)
     for (size_t i = 0; i < self->node->near.degree; i++) {
         const p2pi_proposal *p = proposal_of(self, i, sent->phase, &sent->own);
 
-        self->ballot.received[i] = p != NULL && p->wave >= sent->wave ? p : NULL;
+        self->ballot.received[i] = p != NULL && p->exchange >= sent->exchange ? p : NULL;
     }
-    if (sent->wave == 1)
+    if (sent->exchange == 1)
         sent->result = self->ballot.confirmed = confirmed_numbers(self, sent->phase, &sent->own);
 }
 
 /* Returns true if the result is final. late: the time of the phase is over. */
 static bool
-close_wave(p2pi_proposals *self, int late)
+close_exchange(p2pi_proposals *self, int late)
 {
     const p2pi_node_state *node = self->node;
     const size_t diameter = node->layout->figures.diameter;
     const p2pi_proposal *own = self->ballot.own;
 
     if (diameter <= 2 && p2p_topology_edges(node->layout->topology) < p2p_swarm_size(node->swarm)) /* a star */
-        return late || node->near.degree > 1 || own->wave >= diameter;
+        return late || node->near.degree > 1 || own->exchange >= diameter;
     if (diameter == 1)
-        return p2pi_phase_king_wave(&self->phase_king, &self->ballot) || late;
+        return p2pi_phase_king_exchange(&self->phase_king, &self->ballot) || late;
     if (late)
         p2pi_witnesses_object(&self->ballot);
-    else if (!p2pi_witnesses_wave(&self->ballot))
+    else if (!p2pi_witnesses_exchange(&self->ballot))
         return false;
     if (own->phase == 0 && own->claims[0].count == 0)
         p2pi_node_log(node, P2P_LOG_WARNING,
@@ -196,18 +196,18 @@ close_wave(p2pi_proposals *self, int late)
 }
 
 static void
-next_wave(p2pi_proposals *self, p2pi_proposal *sent)
+next_exchange(p2pi_proposals *self, p2pi_proposal *sent)
 {
-    P2PI_ASSERT(sent->wave > 0 && sent->wave != P2PI_NEVER);
+    P2PI_ASSERT(sent->exchange > 0 && sent->exchange != P2PI_NEVER);
     fill_ballot(self, sent);
-    if (close_wave(self, count_missing(self, sent) > 0)) {
+    if (close_exchange(self, count_missing(self, sent) > 0)) {
         sent->result = final_numbers(self, sent->phase, &sent->own, sent->result);
-        sent->wave = P2PI_NEVER;
+        sent->exchange = P2PI_NEVER;
     } else
-        sent->wave++;
+        sent->exchange++;
 }
 
-/* All waves share one time limit, so that a neighbour cannot delay each of them. */
+/* All exchanges share one time limit, so that a neighbour cannot delay each of them. */
 static bool
 must_wait(p2pi_proposals *self, const p2pi_proposal *sent)
 {
@@ -225,27 +225,27 @@ p2pi_proposals_advance(p2pi_proposals *self, unsigned phase, p2pi_numbers *numbe
 {
     const p2pi_node_state *node = self->node;
     p2pi_proposal *sent = &self->sent[phase];
-    const uint32_t before = sent->wave;
+    const uint32_t before = sent->exchange;
 
-    P2PI_ASSERT(phase == 0 || self->sent[phase - 1].wave == P2PI_NEVER); /* the earlier phase is complete */
-    if (sent->wave == 0) {
-        *sent = (p2pi_proposal){ .phase = phase, .wave = 1, .own = *numbers, .result = *numbers };
+    P2PI_ASSERT(phase == 0 || self->sent[phase - 1].exchange == P2PI_NEVER); /* the earlier phase is complete */
+    if (sent->exchange == 0) {
+        *sent = (p2pi_proposal){ .phase = phase, .exchange = 1, .own = *numbers, .result = *numbers };
         self->lag = self->lags = 0;
     }
-    while (sent->wave != P2PI_NEVER && !must_wait(self, sent))
-        next_wave(self, sent);
-    if (sent->wave == before && node->now - self->sent_at < retry)
+    while (sent->exchange != P2PI_NEVER && !must_wait(self, sent))
+        next_exchange(self, sent);
+    if (sent->exchange == before && node->now - self->sent_at < retry)
         return false;
     self->sent_at = node->now;
     for (size_t i = 0; i < node->near.degree; i++)
         if (p2pi_quorum_includes(node, i))
             send_to(self, i, sent);
-    if (sent->wave == P2PI_NEVER)
+    if (sent->exchange == P2PI_NEVER)
         *numbers = sent->result;
-    return sent->wave == P2PI_NEVER;
+    return sent->exchange == P2PI_NEVER;
 }
 
-/* A neighbour that repeats a wave of a complete phase has missed the result. */
+/* A neighbour that repeats an exchange of a complete phase has missed the result. */
 p2pi_change
 p2pi_proposals_take(p2pi_proposals *self, const p2pi_node_message *message)
 {
@@ -255,12 +255,12 @@ p2pi_proposals_take(p2pi_proposals *self, const p2pi_node_message *message)
     if (p2pi_proposal_read(message->payload, message->header.payload, &got) != P2P_OK)
         return P2PI_INVALID;
     last = &self->of[i].last[got.phase];
-    const bool repeats_wave = got.wave != P2PI_NEVER && got.wave <= last->wave;
-    if (self->sent[got.phase].wave == P2PI_NEVER && repeats_wave &&
+    const bool repeats_exchange = got.exchange != P2PI_NEVER && got.exchange <= last->exchange;
+    if (self->sent[got.phase].exchange == P2PI_NEVER && repeats_exchange &&
         (self->node->phase < P2PI_RUNNING || p2pi_takes_part(self->node, i)))
         send_to(self, i, &self->sent[got.phase]);
     *last = got;
-    self->of[i].running &= got.wave == P2PI_NEVER;
+    self->of[i].running &= got.exchange == P2PI_NEVER;
     return P2PI_ACCEPTED;
 }
 
@@ -272,7 +272,7 @@ p2pi_proposals_welcome(p2pi_proposals *self, size_t i, const p2pi_welcome *welco
     self->of[i].running = 1;
     for (unsigned phase = 0; phase < P2PI_AGREE_PHASES; phase++)
         self->of[i].last[phase] = (p2pi_proposal){
-            .phase = phase, .wave = P2PI_NEVER, .own = welcome->agreed[phase], .result = welcome->agreed[phase]
+            .phase = phase, .exchange = P2PI_NEVER, .own = welcome->agreed[phase], .result = welcome->agreed[phase]
         };
     for (size_t k = 0; k < self->node->near.degree; k++)
         running += (size_t)self->of[k].running;

@@ -1,8 +1,8 @@
 /*
  * The agreement (start_values.h) if the aggregator tolerates f > 0 Byzantine nodes. One of them could block a tree.
  *
- * The nodes exchange proposals in waves. After the first wave, a node has its confirmed numbers: the largest ones that
- * f + 1 nodes reach, among itself and its neighbours. They lie between the numbers of two honest nodes. Further waves
+ * The nodes exchange proposals in exchanges. After the first exchange, a node has its confirmed numbers: the largest ones that
+ * f + 1 nodes reach, among itself and its neighbours. They lie between the numbers of two honest nodes. Further exchanges
  * make the results equal: phase_king.h on a complete graph, and witnesses.h on other graphs. A node with only one neighbour
  * depends on it anyway, and copies its result, so a star needs neither.
  */
@@ -16,7 +16,7 @@ typedef struct p2pi_proposals p2pi_proposals;
 p2pi_proposals *p2pi_proposals_new(const p2pi_node_state *node, p2pi_outbox *outbox);
 
 /**
- * Send the next wave if it is due, or repeat the last one.
+ * Send the next exchange if it is due, or repeat the last one.
  *
  * @param numbers of this node. They are replaced by the result if the phase is complete.
  * @return true if the phase is complete.

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { OBJECTION_WAVES_MAX = 64 };
+enum { OBJECTION_EXCHANGES_MAX = 64 };
 
 static size_t
 needed(const p2pi_node_state *node)
@@ -15,18 +15,18 @@ needed(const p2pi_node_state *node)
 
 /* Absent nodes make paths longer. */
 static size_t
-claim_waves(const p2pi_node_state *node)
+claim_exchanges(const p2pi_node_state *node)
 {
     return 1 + 2 * node->layout->figures.diameter;
 }
 
 /* The honest nodes have f + 1 disjoint paths between them, which bounds the length of the shortest one. */
 static size_t
-objection_waves(const p2pi_node_state *node)
+objection_exchanges(const p2pi_node_state *node)
 {
     const size_t longest = (p2p_swarm_size(node->swarm) - 2) / (node->tolerated + 1) + 1;
 
-    return 1 + MAX(node->layout->figures.diameter, MIN(longest, OBJECTION_WAVES_MAX));
+    return 1 + MAX(node->layout->figures.diameter, MIN(longest, OBJECTION_EXCHANGES_MAX));
 }
 
 /* Returns false if the node with this rank is known not to reach the value with its number k. */
@@ -106,20 +106,20 @@ is_disputed(const p2pi_ballot *b, size_t k)
 }
 
 bool
-p2pi_witnesses_wave(const p2pi_ballot *b)
+p2pi_witnesses_exchange(const p2pi_ballot *b)
 {
-    const uint32_t wave = b->own->wave;
+    const uint32_t exchange = b->own->exchange;
 
-    P2PI_ASSERT(wave > 0 && wave <= claim_waves(b->node) + objection_waves(b->node));
+    P2PI_ASSERT(exchange > 0 && exchange <= claim_exchanges(b->node) + objection_exchanges(b->node));
     P2PI_ASSERT(b->confirmed.count == b->own->own.count);
     for (size_t k = 0; k < b->confirmed.count; k++)
-        if (wave == 1)
+        if (exchange == 1)
             b->own->claims[k] = own_claim(b, k);
-        else if (wave <= claim_waves(b->node))
+        else if (exchange <= claim_exchanges(b->node))
             take_largest(b, k);
         else
             conclude(b, k, is_disputed(b, k));
-    return wave >= claim_waves(b->node) + objection_waves(b->node);
+    return exchange >= claim_exchanges(b->node) + objection_exchanges(b->node);
 }
 
 void

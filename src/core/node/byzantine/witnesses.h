@@ -1,8 +1,8 @@
 /*
  * Makes the agreed numbers equal on a graph that is not complete.
  *
- * Each node claims its confirmed number, and names f + 1 nodes that reach it as witnesses. The first waves flood the
- * largest claim. The remaining waves flood objections. A node objects if a neighbour has another claim, if the claim
+ * Each node claims its confirmed number, and names f + 1 nodes that reach it as witnesses. The first exchanges flood the
+ * largest claim. The remaining exchanges flood objections. A node objects if a neighbour has another claim, if the claim
  * is an outlier here, or if it names this node or a neighbour without reason. A false claim names an honest node, whose
  * objection reaches all others along honest paths.
  *
@@ -13,9 +13,9 @@
 
 #include "core/node/byzantine/ballot.h"
 
-/** Close a wave. Returns true if the result is final. */
-bool p2pi_witnesses_wave(const p2pi_ballot *ballot);
-/** Object to all claims, because the node cannot complete its waves. */
+/** Close an exchange. Returns true if the result is final. */
+bool p2pi_witnesses_exchange(const p2pi_ballot *ballot);
+/** Object to all claims, because the node cannot complete its exchanges. */
 void p2pi_witnesses_object(const p2pi_ballot *ballot);
 
 #endif
