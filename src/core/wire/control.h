@@ -28,7 +28,7 @@ typedef struct {
     uint32_t witnesses[P2PI_WITNESSES_MAX];
 } p2pi_claim;
 
-/** PROPOSE: the numbers of the sender, and equally many results and claims after exchange - 1 exchanges. */
+/** PROPOSE: the numbers of the sender, and equally many results and claims before the exchange with this number. */
 typedef struct {
     unsigned phase;
     uint32_t exchange;

@@ -145,7 +145,7 @@ fill_reals(uint8_t *bytes, size_t size, double value)
         p2pi_write_double(&w, value);
 }
 
-/* The input is the first post of its message. A wrong size leaves space for a post that no wave reads. */
+/* The input is the first post of its message. A wrong size leaves space for a post that no exchange reads. */
 static void
 change_moments(uint8_t *payload, uint32_t to)
 {

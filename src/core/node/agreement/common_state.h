@@ -1,4 +1,7 @@
 /*
+ * After a failure or a return, nodes may differ in state that must be equal, such as a common model. This state can
+ * be large, and is often equal anyway. PROTOCOL.md: A failure and a return.
+ *
  * Copies the state that is equal at all nodes, only to a neighbour that lacks it.
  *
  * A node *announces* its common state by a digest in a STATE message, and stores a copy. A neighbour that wants this

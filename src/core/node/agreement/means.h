@@ -1,4 +1,7 @@
 /*
+ * A program may need a number that is equal at all nodes, such as a mean loss on which it decides to stop. Gossip
+ * would give each node a slightly different value.
+ *
  * Means of a few numbers over the swarm (p2p_node_mean). Each node floods its contribution, and adds up all
  * contributions in ascending order, so the results are bitwise identical. The means are numbered. A node begins a
  * mean only when it has the previous one, so two contributions of each node are stored. A node that has missed means

@@ -11,6 +11,10 @@
 #include <string.h>
 #include <sys/param.h>
 
+enum { DIGEST_BYTES = 6 }; /* the digest of x_0 travels as a double, which holds 48 bits exactly */
+/* Kept data may have KEPT_BASE bytes plus KEPT_MODELS models, up to KEPT_MOST bytes. The origin is not recorded. */
+enum { KEPT_BASE = 65536, KEPT_MODELS = 4, KEPT_MOST = 1 << 30 };
+
 typedef struct {
     p2pi_packet *model; /* received */
     uint32_t session;   /* of its last request */
@@ -113,7 +117,7 @@ p2pi_model_transfer_digest(const p2pi_model_transfer *self)
     p2pi_short_hash_add(&hash, self->own, model_bytes(self->node));
     if (self->common_kept && self->kept_len > 0)
         p2pi_short_hash_add(&hash, self->kept, self->kept_len);
-    return (double)p2pi_short_hash_end(&hash, 6);
+    return (double)p2pi_short_hash_end(&hash, DIGEST_BYTES);
 }
 
 p2p_view
@@ -139,9 +143,9 @@ p2pi_model_transfer_is_left_out(const p2pi_model_transfer *self)
 size_t
 p2pi_model_transfer_kept_max(const p2pi_node_state *node)
 {
-    const uint64_t maximum = 65536 + 4 * (uint64_t)model_bytes(node);
+    const uint64_t maximum = KEPT_BASE + KEPT_MODELS * (uint64_t)model_bytes(node);
 
-    return maximum < 1 << 30 ? (size_t)maximum : 1 << 30;
+    return maximum < KEPT_MOST ? (size_t)maximum : KEPT_MOST;
 }
 
 p2p_status

@@ -1,4 +1,7 @@
 /*
+ * Programs may draw different initial models, and a node that joins has none of the progress of the others.
+ * PROTOCOL.md: A start; A failure and a return.
+ *
  * The model at which a node starts, and the data that its program keeps with it (p2p_node_keep).
  *
  * If the nodes have different x_0, each node copies the model of its parent in the spanning tree. A node that joins

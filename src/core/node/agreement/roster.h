@@ -1,4 +1,6 @@
 /*
+ * The start needs a spanning tree, so one absent node would block all others. PROTOCOL.md: A start.
+ *
  * With the swarm key min-nodes, the nodes agree on a roster: the nodes that begin the run. The others join later.
  *
  * Each node follows the lowest rank that it knows, through the neighbour that is nearest to this leader. It reports

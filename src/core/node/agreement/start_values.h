@@ -1,4 +1,7 @@
 /*
+ * Each node knows only its own L, mu and checkpoints, but all nodes must choose the same parameters and the same
+ * first round. PROTOCOL.md: A start.
+ *
  * Numbers that become their maximum over the swarm. They are combined up a spanning tree (tree_reduce.h), and the
  * result is sent down. A robust aggregator uses proposals.h instead.
  *

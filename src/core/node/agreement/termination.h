@@ -1,4 +1,7 @@
 /*
+ * If a node just left when it was asked to stop, its neighbours would continue without it, and the results would be
+ * of different rounds. PROTOCOL.md: An end.
+ *
  * Requests to stop: all nodes end after the same round, without a coordinator.
  *
  * A node that decides to stop chooses a stop round that all nodes learn in time. The earliest stop round wins.

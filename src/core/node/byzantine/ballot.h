@@ -4,7 +4,7 @@
 
 #include "core/node/common/node_state.h"
 
-/** A number that exceeds the confirmed one by more than this factor is an outlier. */
+/** A number that exceeds the confirmed one by more than this factor is an outlier. Its origin is not recorded. */
 enum { P2PI_PLAUSIBLE = 4 };
 
 typedef struct {

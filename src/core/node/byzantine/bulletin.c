@@ -6,10 +6,11 @@
 #include <sodium.h>
 #include <zmq.h>
 
-enum { HEAD = 12 };
+enum { HEAD = 12 };   /* bytes of the author, the index and the length */
 enum { BURST = 100 }; /* messages to a neighbour in one second; its rate limit allows more */
 
 static const char context[] = "p2popt post";
+/* Bytes that a signature covers. 17 are the fingerprint, the tag, the author and the index (write_signed). */
 enum { SIGNED = sizeof context + 17 + P2PI_DIGEST };
 
 typedef struct post_entry {
@@ -126,7 +127,7 @@ p2pi_bulletin_get(const p2pi_bulletin *self, size_t author, size_t index)
     return e != NULL ? &e->post : NULL;
 }
 
-/* `head` points to the bytes. Returns NULL without memory. */
+/* Store a copy of a post, and queue it if this node must send it. `head` points to the bytes. NULL: no memory. */
 static post_entry *
 keep(p2pi_bulletin *self, const post_entry *head, const uint8_t *signature)
 {

@@ -1,4 +1,7 @@
 /*
+ * The agreement of common_inputs.h needs messages from each node to all nodes, and a Byzantine node must not forge
+ * those that it forwards.
+ *
  * Posts that each node sends to all others before the rounds. A post has an author and an index, and its first version
  * stays. Receivers know the author, but a Byzantine author can send different versions to different receivers.
  *

@@ -182,6 +182,10 @@ close_king(p2pi_common_inputs *self, size_t s, size_t phase)
     return it->value;
 }
 
+/*
+ * The nodes agree only on digests, so a node could accept an input that it has never received. If a vote names
+ * another digest for node s, this node therefore posts its copy of that input.
+ */
 static p2p_status
 post_copy(p2pi_common_inputs *self, size_t s)
 {
@@ -265,6 +269,7 @@ must_wait(p2pi_common_inputs *self)
     return !(node->now - self->grace_from >= exchange_seconds(self));
 }
 
+/* Log the missing nodes once after round-timeout. Fail if the exchange has lasted far longer than its time. */
 static p2p_status
 note_wait(p2pi_common_inputs *self)
 {

@@ -1,4 +1,8 @@
 /*
+ * Honest nodes must compute the same columns and the same metric from the reports of all sites. A Byzantine site
+ * could split them by sending different reports to different nodes. PROTOCOL.md: Byzantine nodes. Test:
+ * equivocation_cannot_split_the_sites.
+ *
  * Interactive consistency: each node has an input of bytes, and all honest nodes get the same list of all inputs.
  * The list has the input of each honest node. For a Byzantine node it has one of the versions that it has sent, or none.
  * This holds with more than 3 f nodes, if the messages of honest nodes arrive within round-timeout.
@@ -36,7 +40,10 @@ size_t p2pi_common_inputs_tolerated(const p2pi_common_inputs *self);
 bool p2pi_common_inputs_has_begun(const p2pi_common_inputs *self);
 /** Give the input, after the handshakes. Errors of p2pi_bulletin_post. */
 p2p_status p2pi_common_inputs_begin(p2pi_common_inputs *self, const void *bytes, size_t len);
-/** Close the exchanges that are due. *done: the list is complete. P2P_ETIMEDOUT: too many nodes are silent; P2P_ENOMEM. */
+/**
+ * Close the exchanges that are due. *done: the list is complete.
+ * P2P_ETIMEDOUT: too many nodes are silent; P2P_ENOMEM.
+ */
 p2p_status p2pi_common_inputs_advance(p2pi_common_inputs *self, int *done);
 
 /** Returns true during the first round-timeout of the last exchange. Other nodes may be done already. */

@@ -6,7 +6,7 @@
 #include <sodium.h>
 #include <string.h>
 
-enum { EVERY = 8 }; /* rounds between two comparisons of equal models */
+enum { EVERY = 8 }; /* rounds between two comparisons of equal models. Its origin is not recorded */
 enum { DIGEST = crypto_generichash_BYTES_MIN, MODEL_AT = P2PI_HEADER_BYTES + DIGEST };
 
 typedef struct {
@@ -113,6 +113,7 @@ model_of(p2pi_model_sync *self, root *r)
     return r->differs && packet->len > MODEL_AT ? packet->bytes + MODEL_AT : self->x.data;
 }
 
+/* If at most f models differ from the own one, they may all be Byzantine, so the model stays as it is. */
 void
 p2pi_model_sync_apply(p2pi_model_sync *self)
 {

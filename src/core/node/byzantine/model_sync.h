@@ -8,6 +8,8 @@
  * than 3 f nodes, this contracts the range of the honest models: Dolev, Lynch, Pinter, Stark, Weihl, JACM 33(3), 1986.
  *
  * A MODEL_SYNC message has the digest, and then the model or nothing. It precedes the first vector of its round.
+ * PROTOCOL.md: Byzantine nodes. Test: an_equivocator_does_not_split_the_roots.
+ *
  * Other nodes have NULL for this component, which all functions accept.
  */
 #ifndef P2PI_MODEL_SYNC_H

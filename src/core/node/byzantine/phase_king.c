@@ -5,7 +5,7 @@
 #include <math.h>
 #include <sys/param.h>
 
-/* Returns true if all nodes have the same number k. */
+/* Set the range of number k, and the claim that this node makes as king. Returns true if all results are equal. */
 static bool
 find_range(p2pi_phase_king *self, const p2pi_ballot *b, size_t k)
 {
@@ -26,6 +26,9 @@ find_range(p2pi_phase_king *self, const p2pi_ballot *b, size_t k)
     return column[0] == column[count - 1];
 }
 
+/*
+ * Take the claims of the king with this rank, limited to the ranges. The own claims replace those of a silent king.
+ */
 static void
 follow(const p2pi_phase_king *self, const p2pi_ballot *b, uint32_t rank)
 {

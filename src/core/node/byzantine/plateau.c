@@ -8,17 +8,23 @@
 #include <math.h>
 #include <stdlib.h>
 
-/* In rounds. */
+/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+
+/* In rounds: the windows of the movement and of the gain, the spans, and the divisor of the last round. */
 enum { WINDOW = 25, GAIN_WINDOW = 250, FIRST_SPAN = 500, LONGEST_SPAN = 4000, END_MULTIPLE = 50 };
-enum { BLOCKS = 20, STEADY_WINDOWS = 4 };
+enum { END_DIAMETERS = 4 };  /* that divisor is raised until it exceeds this number of diameters */
+enum { BLOCKS = 20 };        /* of a span */
+enum { STEADY_WINDOWS = 4 }; /* successive windows with a steady gain that make a plateau */
+/* The limit of t^2 is T_SQUARED + T_SQUARED_PER_LOG log(dim). For one entry, this is three standard deviations. */
+static const double T_SQUARED = 9, T_SQUARED_PER_LOG = 4;
 /* Movement in a round, in units. It is about the ratio of the aggregate to the own gradient, far below any bias. */
 static const double resting = 4e-6;
 static const double rounding_errors = 64; /* that the model may collect in a window, each of one ulp */
 static const double widest_orbit = 0.25;  /* as a part of the distance from the start */
 static const double least_growth = 0.8,
                     largest_growth = 1.05; /* of the orbit, from one half of a span to the other */
-static const double steady_gain = 0.01;
-static const double time_constants = 3; /* after these, gradient descent has left 0.25 % of f - f* */
+static const double steady_gain = 0.01;    /* change of the gain that counts as none, as a share of its unit */
+static const double time_constants = 3;    /* after these, gradient descent has left 0.25 % of f - f* */
 
 /* One entry of the model. The sums of a span are relative to `base`, so that a large offset costs them no digits. */
 typedef struct {
@@ -74,9 +80,12 @@ p2pi_plateau_note_gradient(p2pi_plateau *self, double length, double step)
 }
 
 /*
- * The length of x is no unit, and neither is the distance from the start alone: with labels near 1e6, both are as large
- * as the intercept, and hide the other entries. The own gradient alone is none either, because it can be huge at a bound.
- * Tests: an_offset_does_not_change_the_end, tolerate-shifted-labels.
+ * Returns the length with which movements are compared: one step along the own gradient, or the distance from the
+ * start if that is shorter.
+ *
+ * |x| would not do, and neither would the distance alone. With labels near 1e6, both are as large as the intercept,
+ * and hide the movement of the other entries. The gradient alone would not do either, because it can be huge at a
+ * bound. Tests: an_offset_does_not_change_the_end, tolerate-shifted-labels.
  */
 static double
 unit_of(const p2pi_plateau *self)
@@ -84,7 +93,10 @@ unit_of(const p2pi_plateau *self)
     return fmin(self->step * self->gradient, self->travelled);
 }
 
-/* Returns the movement in these rounds that counts as rest. Equal sites have no unit, because their gradients vanish. */
+/*
+ * Returns the movement in these rounds that counts as rest. If all sites have equal data, their gradients vanish at
+ * the solution, and so does the unit. The rounding errors are therefore a lower limit.
+ */
 static double
 resting_movement(const p2pi_plateau *self, uint32_t rounds)
 {
@@ -147,13 +159,18 @@ close_block(p2pi_plateau *self, size_t dim, uint32_t block, uint32_t rounds)
 }
 
 /*
- * The square of the t statistic of each shift is compared with a limit that noise rarely exceeds in any entry. A steady
- * drift has 1000. Noise in one entry cannot hide the drift of another one. Shifts count only if the model would not rest.
+ * Returns true if noise explains the shift of each entry between the two halves of the span. This is a t test. Half
+ * of the mean squared difference of successive blocks estimates the variance of a block. The shift is a difference of
+ * two means of BLOCKS / 2 blocks, so it has 4 / BLOCKS of this variance.
+ *
+ * A steady drift has t^2 = 1000. The limit grows with the dimension, so that noise rarely exceeds it in any entry.
+ * Each entry has its own test, so noise in one entry cannot hide the drift of another one. Shifts that fail the test
+ * are ignored if together they are small enough for a model at rest.
  */
 static bool
 has_fixed_mean(const p2pi_plateau *self, size_t dim)
 {
-    const double limit = 9 + 4 * log((double)dim);
+    const double limit = T_SQUARED + T_SQUARED_PER_LOG * log((double)dim);
     double unexplained = 0;
 
     for (const entry_history *e = self->entries; e < self->entries + dim; e++) {
@@ -165,7 +182,11 @@ has_fixed_mean(const p2pi_plateau *self, size_t dim)
     return sqrt(unexplained) <= resting_movement(self, FIRST_SPAN / 2);
 }
 
-/* The t statistic takes any rotation for noise. A run may begin at its solution, so a gradient step also gives a size. */
+/*
+ * The t test takes any rotation for noise, even a spiral that still converges or diverges. So the radius around the
+ * mean must be about equal in both halves of the span, and small against the distance from the start. A run may begin
+ * at its solution, so one gradient step replaces that distance if it is longer.
+ */
 static bool
 has_steady_orbit(const p2pi_plateau *self, size_t dim)
 {
@@ -219,7 +240,10 @@ p2pi_plateau_wants_gain(const p2pi_plateau *self, double rate)
     return self->node->round % GAIN_WINDOW == 0 && self->node->round * rate >= time_constants;
 }
 
-/* A distant start makes the gain huge. The own loss can fall by at most |g|^2 / 2 mu, which does not depend on the start. */
+/*
+ * Changes of the gain are compared with the gain itself. But a distant start makes the gain huge, and any change
+ * would look small. So the unit is at most |g|^2 / (2 mu), the most by which the own loss can still fall.
+ */
 void
 p2pi_plateau_note_gain(p2pi_plateau *self, double gain, double convexity)
 {
@@ -258,7 +282,11 @@ p2pi_plateau_count(const p2pi_plateau *self)
     return self->count > 0 ? P2PI_PLATEAU_COUNTS + self->count : 0;
 }
 
-/* A node with at most f neighbours has no vote, because its aggregator no longer works. */
+/*
+ * Returns the end count of this node, as in agreement/termination.h, without the f lowest counts of its neighbours. A
+ * node with at most f neighbours has no vote, because its aggregator no longer works. A node that is on no plateau
+ * votes only if f + 1 neighbours are about to decide.
+ */
 static uint32_t
 next_count(const p2pi_plateau *self, uint32_t reach)
 {
@@ -281,7 +309,7 @@ p2pi_plateau_round(p2pi_plateau *self, p2p_view x)
 {
     const uint32_t round = self->node->round;
     const uint32_t reach = (uint32_t)self->node->layout->figures.diameter;
-    const uint32_t multiple = END_MULTIPLE * (1 + 4 * reach / END_MULTIPLE);
+    const uint32_t multiple = END_MULTIPLE * (1 + END_DIAMETERS * reach / END_MULTIPLE);
 
     self->watched = round == self->round + 1 ? self->watched + 1 : 1;
     self->round = round;

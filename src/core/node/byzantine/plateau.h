@@ -13,6 +13,8 @@
  * A node with such a model votes for the end, with an end count as in agreement/termination.h. It ignores the f lowest
  * counts of its neighbours, so f members can neither end the run nor prolong it. It also votes if f + 1 neighbours are
  * about to decide. The last round is a round number, so nodes that decide a little later still choose the same one.
+ *
+ * PROTOCOL.md: An end. Test: a_run_ends_only_if_an_honest_model_has_settled.
  */
 #ifndef P2PI_PLATEAU_H
 #define P2PI_PLATEAU_H

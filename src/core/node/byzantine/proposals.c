@@ -72,7 +72,10 @@ log_outliers(const p2pi_proposals *self, unsigned phase, const p2pi_numbers *own
     }
 }
 
-/* A node keeps its own number if too few numbers bound the result from below. */
+/*
+ * Returns the largest value of number k that f + 1 nodes reach. With at most 2 f numbers, that value may come from a
+ * Byzantine node, and be far too low. The result is then at least the own number.
+ */
 static double
 confirmed_of(p2pi_proposals *self, unsigned phase, const p2pi_numbers *own, size_t k)
 {
@@ -207,7 +210,10 @@ next_exchange(p2pi_proposals *self, p2pi_proposal *sent)
         sent->exchange++;
 }
 
-/* All exchanges share one time limit, so that a neighbour cannot delay each of them. */
+/*
+ * A Byzantine neighbour could delay each exchange until just before its time limit. So all exchanges of a phase share
+ * one limit, and `lag` adds up the waits for the last f neighbours. Test: all_exchanges_share_one_time_limit.
+ */
 static bool
 must_wait(p2pi_proposals *self, const p2pi_proposal *sent)
 {

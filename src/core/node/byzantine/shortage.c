@@ -14,7 +14,7 @@ p2pi_shortage_init(p2pi_shortage *self, const p2pi_node_state *node)
     return p2pi_aggregator_minimum(node->values->aggregator.s, p2p_swarm_size(node->swarm), &self->needed);
 }
 
-/* The root of a star applies the rule for its workers. */
+/* A worker of a star gets its result from the root, so it counts the nodes in reach instead of its neighbours. */
 static size_t
 count_vectors(const p2pi_node_state *node)
 {

@@ -1,6 +1,7 @@
 /*
  * A robust aggregator needs a minimum number of vectors. With fewer, a node learns nothing from the other nodes. Such a
  * shortage is logged, and may end if a neighbour rejoins. Otherwise the run of the node fails.
+ * Tests: too_few_vectors_fail_the_run, too_few_vectors_wait_for_a_return.
  */
 #ifndef P2PI_SHORTAGE_H
 #define P2PI_SHORTAGE_H

@@ -5,11 +5,18 @@
 #include <math.h>
 #include <p2popt/unstable/units.h>
 
-enum { SLOWDOWN = 10 }; /* of a site or a line that still takes part */
+/* These numbers are tuned. The benchmark is not recorded. */
+enum { SLOWDOWN = 10 }; /* factor by which a site or a line may be slower than the others, and still take part */
+enum { QUEUE_MAX = 3 }; /* a longer queue of waiting nodes does not raise the debt faster */
 
 /* All times are in timeouts. */
-static const double drop_debt = 1.5, max_debt = 4;
-static const double repaid = 0.02; /* debt that expires in one timeout */
+static const double drop_debt = 1.5;        /* that a drop adds */
+static const double max_debt = 4;           /* that leads to a quarantine */
+static const double longest_tick = 0.25;    /* time that one tick can add to a lag */
+static const double queued_free_lag = 0.75; /* lag without debt, if nodes of a complete graph wait for this node */
+static const double catch_up_lag = 0.5;     /* wait for a neighbour that is catching up, in one attempt */
+static const double noted_lag = 0.5;        /* lag without an excuse from which the delay is logged */
+static const double repaid = 0.02;          /* debt that expires in one timeout */
 
 typedef struct {
     double lag, lagged_at; /* in this hop; time of the last tick that counted */
@@ -59,7 +66,10 @@ measure_work(p2pi_stalls *self, int new_hop)
     self->waited_in = node->round;
 }
 
-/* The median of more than 2 f values lies between two honest ones. */
+/*
+ * Returns the time that a slow honest site may need. It follows the median work of the nodes, which Byzantine reports
+ * cannot raise at will: the median of more than 2 f values lies between two honest ones.
+ */
 static double
 slow_site_seconds(const p2pi_stalls *self)
 {
@@ -76,6 +86,7 @@ slow_site_seconds(const p2pi_stalls *self)
                 node->values->round_timeout_most);
 }
 
+/* Returns the time that a long message may need on a slow line. It follows the time that f + 1 neighbours reach. */
 static double
 slow_line_seconds(const p2pi_stalls *self)
 {
@@ -86,7 +97,10 @@ slow_line_seconds(const p2pi_stalls *self)
     return SLOWDOWN * p2pi_quorum_value(node, self->column, node->near.degree);
 }
 
-/* A long pause between two ticks is the fault of this node. */
+/*
+ * A long pause between two ticks means that this node was busy or frozen. The neighbours must not be charged for it,
+ * so one tick counts as at most longest_tick.
+ */
 void
 p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout)
 {
@@ -98,7 +112,7 @@ p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout)
     self->previous = self->ticked_at;
     self->ticked_at = node->now;
     self->timeout = waits ? fmax(timeout, fmax(slow_site_seconds(self), slow_line_seconds(self))) : timeout;
-    self->passed = fmin((node->now - self->previous) / self->timeout, 0.25);
+    self->passed = fmin((node->now - self->previous) / self->timeout, longest_tick);
     for (size_t i = 0; i < node->near.degree; i++) {
         account *a = &self->of[i];
 
@@ -137,11 +151,14 @@ p2pi_stalls_take(p2pi_stalls *self, const p2pi_node_message *message, const p2pi
     a->excused = 1;
 }
 
-/* On a complete graph, a queue shows that a node delays only some of its neighbours. A slow site does not do that. */
+/*
+ * Returns the lag that adds no debt. On a complete graph, a slow site delays all nodes equally, so none waits for
+ * this node. A queue shows that the neighbour delays only some nodes, so its debt begins earlier.
+ */
 static double
 free_lag(const p2pi_node_state *node)
 {
-    return node->layout->figures.diameter == 1 && node->waiting > 0 ? 0.75 : 1;
+    return node->layout->figures.diameter == 1 && node->waiting > 0 ? queued_free_lag : 1;
 }
 
 p2pi_change
@@ -152,13 +169,13 @@ p2pi_stalls_lags(p2pi_stalls *self, size_t i)
 
     a->lag += a->lagged_at == self->previous ? self->passed : 0;
     a->lagged_at = self->ticked_at;
-    if (a->lag > 0.5 && a->catches_up && node->edges[i].state == P2PI_AWAITED)
+    if (a->lag > catch_up_lag && a->catches_up && node->edges[i].state == P2PI_AWAITED)
         return p2pi_because(P2PI_POSTPONED, "it is catching up, and has reached round %u", a->reached);
-    if (a->lag > (a->excused ? 1 : 0.5))
+    if (a->lag > (a->excused ? 1 : noted_lag))
         p2pi_quorum_delayed(node, i, a->lag * self->timeout);
     if (a->lag <= free_lag(node))
         return P2PI_NO_CHANGE;
-    a->debt += self->passed * (1 + (double)node->tolerated * fmin(node->waiting, 3));
+    a->debt += self->passed * (1 + (double)node->tolerated * fmin(node->waiting, QUEUE_MAX));
     if (a->debt <= max_debt && a->lag <= 1 + a->excused / (1.0 + node->waiting))
         return P2PI_NO_CHANGE;
     return p2pi_because(P2PI_LOST, "it has held up the round for %s%s",

@@ -18,6 +18,9 @@
  * time for which the pieces of f + 1 neighbours arrive in a hop. The pieces of f neighbours alone gain nothing.
  *
  * All times are measured at ticks, so a round costs nothing.
+ *
+ * PROTOCOL.md: Byzantine nodes. Tests: heartbeats_do_not_hold_up_the_swarm, a_member_that_stalls_stops_costing_time,
+ * a_node_that_is_held_up_keeps_its_other_edges.
  */
 #ifndef P2PI_STALLS_H
 #define P2PI_STALLS_H

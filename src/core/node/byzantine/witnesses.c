@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { OBJECTION_EXCHANGES_MAX = 64 };
+enum { OBJECTION_EXCHANGES_MAX = 64 }; /* limits the start of a large swarm. Its origin is not recorded */
 
 static size_t
 needed(const p2pi_node_state *node)
@@ -13,7 +13,9 @@ needed(const p2pi_node_state *node)
     return MIN(node->tolerated + 1, P2PI_WITNESSES_MAX);
 }
 
-/* Absent nodes make paths longer. */
+/*
+ * The first exchange makes the claims. Their flood gets twice the diameter, because absent nodes make paths longer.
+ */
 static size_t
 claim_exchanges(const p2pi_node_state *node)
 {
@@ -55,6 +57,7 @@ own_claim(const p2pi_ballot *b, size_t k)
     return claim;
 }
 
+/* A total order of claims, so that all nodes choose the same largest one. More witnesses go before a larger value. */
 static int
 compare(const p2pi_claim *a, const p2pi_claim *b)
 {

@@ -1,4 +1,7 @@
 /*
+ * The core must not depend on the code that reads tables, but a node needs its problem from either a table or a
+ * program.
+ *
  * A provider gives a node its problem. The core has the provider for programs, which only takes config->problem.
  * providers.def names the provider of the built-in problems. That one reads tables, and may exchange COLUMNS messages
  * with the other sites before it has a problem.

@@ -1,4 +1,9 @@
-/* When a message of the start is due at a neighbour: once for each session, and then after pauses that grow. */
+/*
+ * A message of the start can be lost, or its receiver can restart. It can also be long, so a repetition at each tick
+ * would fill a slow line.
+ *
+ * When a message of the start is due at a neighbour: once for each session, and then after pauses that grow.
+ */
 #ifndef P2PI_REPETITION_H
 #define P2PI_REPETITION_H
 

@@ -16,6 +16,7 @@
 #include <p2popt/unstable/swarm_details.h>
 
 static const double row_margin = 1.25; /* factor by which a table may differ from its stated rows without a warning */
+enum { LISTED_SITES = 24 };            /* weights that fit into one line of the log */
 
 /* ---- the key tolerate */
 
@@ -61,10 +62,10 @@ p2pi_weights_report(const p2pi_site_weights *self, const p2pi_node_state *node, 
 
     if (self->of == NULL)
         return;
-    for (size_t rank = 0; rank < p2p_swarm_size(node->swarm) && rank < 24; rank++)
+    for (size_t rank = 0; rank < p2p_swarm_size(node->swarm) && rank < LISTED_SITES; rank++)
         p2pi_text_append(list, sizeof list, " %.3g", self->of[rank]);
     p2pi_node_log(node, P2P_LOG_NOTICE, "weights of the sites:%s%s", list,
-                  p2p_swarm_size(node->swarm) > 24 ? " ..." : "");
+                  p2p_swarm_size(node->swarm) > LISTED_SITES ? " ..." : "");
     compare_rows(node, p2p_problem_samples(problem));
 }
 

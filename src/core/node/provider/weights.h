@@ -1,4 +1,9 @@
-/* The weights of the nodes in the objective. */
+/*
+ * Sites have different numbers of rows, and an absent site takes its weight with it. Without a correction, the
+ * regulariser would then have another strength relative to the data. weights.c has the formulas.
+ *
+ * The weights of the nodes in the objective.
+ */
 #ifndef P2PI_WEIGHTS_H
 #define P2PI_WEIGHTS_H
 

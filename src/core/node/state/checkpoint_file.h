@@ -1,4 +1,7 @@
 /*
+ * A node that resumes must not load a damaged file, or a file of another swarm or node. So the file names its owner,
+ * and has a checksum.
+ *
  * A node's state in a file.
  *
  *     head, 40 bytes    "p2pcheck", version (4), node (4), fingerprint (8), round (4), parts (4), length of the file (8)

@@ -1,4 +1,6 @@
 /*
+ * A swarm can resume only from a round for which all its nodes have a file, but a node can fail at any moment.
+ *
  * Decides when a node writes a checkpoint, and from which one it resumes.
  *
  * A checkpoint is whole if all nodes took part in its round, and partial otherwise. The last two of each kind are

@@ -1,4 +1,9 @@
-/* Informs the program about a node: reports, the health record, and replies to enquiries. */
+/*
+ * Other threads and operators ask how a node is doing, but must not read the state that its rounds change. They get a
+ * copy, the health record.
+ *
+ * Informs the program about a node: reports, the health record, and replies to enquiries.
+ */
 #ifndef P2PI_HEALTH_RECORD_H
 #define P2PI_HEALTH_RECORD_H
 

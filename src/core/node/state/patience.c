@@ -2,7 +2,8 @@
 
 #include <math.h>
 
-enum { MEMORY = 16 }; /* exchanges in the running mean */
+enum { MEMORY = 16 };                      /* exchanges in the running mean. Tuned; the benchmark is not recorded */
+static const double LEAST_PATIENCE = 1e-6; /* seconds. p2pi_patience_deadline has the reason */
 
 /*
  * A round begins when the hop before it stops waiting. An exchange lasts from then until its answer, also if that comes
@@ -76,7 +77,8 @@ p2pi_patience_deadline(const p2pi_patience *self)
 
     if (!self->listens || isnan(self->answered) || (isnan(given) && !knows_usual(self)))
         return INFINITY;
-    return fmax(self->answered, self->began + self->usual) + fmax(isnan(given) ? self->usual / 2 : given, 1e-6);
+    return fmax(self->answered, self->began + self->usual) +
+           fmax(isnan(given) ? self->usual / 2 : given, LEAST_PATIENCE);
 }
 
 /* A late exchange counts as at most two usual ones. */

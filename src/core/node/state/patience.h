@@ -1,4 +1,7 @@
 /*
+ * If each hop waits for all neighbours, the slowest node or link sets the pace of the whole swarm. Test:
+ * a_slow_node_or_link_does_not_set_the_pace.
+ *
  * The swarm key patience: when a hop stops waiting for late neighbours, and which rounds a late node leaves out.
  *
  * A hop waits for one neighbour in any case, and for as long as exchanges usually take. It then waits for the other ones

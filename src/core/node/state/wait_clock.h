@@ -1,4 +1,8 @@
-/* Measures how long the rounds wait for neighbours, and for which one. */
+/*
+ * Nodes that wait for each other have the same rate of rounds, so that rate does not show which node is slow.
+ *
+ * Measures how long the rounds wait for neighbours, and for which one.
+ */
 #ifndef P2PI_WAIT_CLOCK_H
 #define P2PI_WAIT_CLOCK_H
 

@@ -3,6 +3,8 @@
 #include <math.h>
 #include <string.h>
 
+static const double TIME_ROUNDING = 1e-9; /* relative. A step that fits exactly must not fail by a rounding error */
+
 static double
 seconds_until(const p2pi_work_clock *self, double now)
 {
@@ -42,7 +44,7 @@ count_step(p2pi_work_clock *self, double every, double now)
     self->steps++;
     self->round.steps++;
     self->round.step_began = now;
-    return passed <= 0 || passed + passed / (double)self->round.steps > every * (1 + 1e-9);
+    return passed <= 0 || passed + passed / (double)self->round.steps > every * (1 + TIME_ROUNDING);
 }
 
 bool
