@@ -26,6 +26,7 @@ note(p2pi_backward_error *error, size_t k, double r)
     error->entry = k;
 }
 
+/* Returns the size of the force -F_k, with the 1-norm, in a direction in which x_k can still move. Else returns 0. */
 static double
 free_force(p2pi_limits limits, double x_k, double f_k)
 {

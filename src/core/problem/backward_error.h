@@ -1,4 +1,7 @@
 /*
+ * A game has no value f whose error could be bounded, and a norm of F is dominated by the entries with the largest
+ * units.
+ *
  * The backward error of a point x of a game whose set has limits (limits.h). It depends on the unit of no entry.
  *
  *     r_k = min(1, |the part of F_k that no bound holds| / S_k)

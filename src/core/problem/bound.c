@@ -8,7 +8,14 @@
 #include <math.h>
 #include <stdlib.h>
 
-enum { DENSE_MOST = 1024 };
+enum { DENSE_MOST = 1024 }; /* rows of a Hessian whose eigenvalues are computed. That costs d^3 operations */
+/*
+ * Margin for the rounding error of an eigenvalue, in units of d epsilon times the largest one. Its origin is not
+ * recorded.
+ */
+enum { EIGENVALUE_ROUNDINGS = 4 };
+/* Relative. It exceeds the error 2^-24 of round_to_24_bits, so that mu stays a lower bound. */
+static const double MU_MARGIN = 1e-6;
 
 static bool
 has_local_convexity(const p2p_problem *problem)
@@ -16,7 +23,7 @@ has_local_convexity(const p2p_problem *problem)
     return problem->vt != NULL && problem->vt->least_hessian != NULL && problem->dim <= DENSE_MOST;
 }
 
-/* The value may be outside the range of a float. */
+/* Round to the precision of a float. A cast would not do, because the value may be outside the range of a float. */
 static double
 round_to_24_bits(double value)
 {
@@ -48,9 +55,9 @@ p2pi_convexity_near(p2p_problem *problem, const p2p_view *x, double smoothness, 
         p2p_vec_convert((p2p_vec){ point, d, P2P_F64 }, *x);
     st = problem->vt->least_hessian(problem, point, h, radius);
     if (st == P2P_OK && p2pi_dense_eigenvalues(d, h, point, NULL))
-        least = point[0] - 4 * (double)d * DBL_EPSILON * fmax(smoothness, point[d - 1]);
+        least = point[0] - EIGENVALUE_ROUNDINGS * (double)d * DBL_EPSILON * fmax(smoothness, point[d - 1]);
     free(h);
-    *convexity = least > 0 ? round_to_24_bits(least * (1 - 1e-6)) : 0;
+    *convexity = least > 0 ? round_to_24_bits(least * (1 - MU_MARGIN)) : 0;
     return st;
 }
 
@@ -175,6 +182,10 @@ proximal_norm(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_evidence 
     return st;
 }
 
+/*
+ * Returns the bound that rounding alone would give at the optimum. The gradient there consists of the rounding errors
+ * of its sum, and of L times the rounding error of x.
+ */
 static double
 floor_at(const p2p_problem *problem, p2p_view x, const p2pi_evidence *e)
 {
@@ -188,8 +199,9 @@ floor_at(const p2p_problem *problem, p2p_view x, const p2pi_evidence *e)
 }
 
 /*
- * f(0) - f* is about mu |x|^2 / 2 or more, and each f_i is |g_i|^2 / (2 L) or more above its own minimum. L |x|^2 is no
- * such measure: with columns in different units, it exceeds each value of f by many powers of 10.
+ * Returns a lower estimate of the terms of f, which also serves if f is unknown or 0. f(0) - f* is about mu |x|^2 / 2
+ * or more, and each f_i is |g_i|^2 / (2 L) or more above its own minimum. L |x|^2 would not do: with columns in
+ * different units, it exceeds each value of f by many powers of 10.
  */
 static double
 size_at(p2p_view x, const p2pi_evidence *e)
@@ -201,7 +213,10 @@ size_at(p2p_view x, const p2pi_evidence *e)
     return (terms + fmax(fabs(e->value), 0)) / e->weight;
 }
 
-/* The floor grows with the square of the condition number. A point at a higher floor than this is no solution. */
+/*
+ * The floor grows with the square of the condition number, so it could excuse any error. It counts only up to this
+ * value, at which the bound still proves half of the digits of f.
+ */
 static double
 highest_floor(p2p_dtype type, double size)
 {
@@ -224,7 +239,10 @@ p2pi_bound_raise_floor(const p2p_problem *problem, double first, p2pi_bound *bou
     bound->goal = fmax(bound->goal, floor);
 }
 
-/* The rounding errors of a method add up, so its gradient may stall with a third of its digits above the floor. */
+/*
+ * The rounding errors of a method add up over its rounds, so its gradient can stall above the floor. It may lose a
+ * third of its digits in this way. The bound is a square of the gradient, so the margin counts twice.
+ */
 bool
 p2pi_bound_is_near_floor(const p2p_problem *problem, const p2pi_bound *bound)
 {

@@ -1,4 +1,7 @@
 /*
+ * A run must decide that it has converged, but no node knows f*. Small steps prove nothing, because a slow method has
+ * them too.
+ *
  * Upper bounds on the error of a point x, from the weighted mean g of the full gradients of the nodes.
  *
  * If f is mu-strongly convex, f(y) + psi(y) >= f(x) + g'(y - x) + mu/2 |y - x|^2 + psi(y) for all y. The minimum of the

@@ -5,6 +5,9 @@
 #include <math.h>
 #include <stdint.h>
 
+/* The prime near 2^32 / golden ratio of multiplicative hashing: Knuth, TAOCP 3, 6.4. */
+static const unsigned SCATTER_PRIME = 2654435761u;
+
 /* A selection without a sort. The prime scatters the pivots, so that sorted entries need no more passes than others. */
 size_t
 p2pi_bounded_simplex_marginal(const p2pi_bounded_simplex *self, double sign, p2p_view g)
@@ -13,7 +16,7 @@ p2pi_bounded_simplex_marginal(const p2pi_bounded_simplex *self, double sign, p2p
     size_t marginal = 0;
 
     for (uint64_t i = 0; i < g.dim; i++) {
-        const size_t pivot = (size_t)(i * 2654435761u % g.dim);
+        const size_t pivot = (size_t)(i * SCATTER_PRIME % g.dim);
         const double level = sign * p2p_vec_get(g, pivot);
         double filled = 0;
 

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { HESSIAN_ROWS_MAX = 4096 }; /* such a matrix of doubles has 128 MiB */
+
 double *
 p2pi_problem_hessian_work(p2p_problem *self, size_t entries)
 {
@@ -61,7 +63,7 @@ hessian_of_program(p2p_problem *self, p2p_view x, double *hessian)
 p2p_status
 p2p_problem_hessian(p2p_problem *self, p2p_view x, double *hessian)
 {
-    const size_t most = 4096;
+    const size_t most = HESSIAN_ROWS_MAX;
 
     P2P_TRY(p2pi_call_shape(self, "x", x.dim, x.type));
     if (self->vt == NULL && self->user.hvp == NULL)
@@ -121,7 +123,11 @@ p2p_problem_sample_smoothness(p2p_problem *self, double *each)
     return P2P_OK;
 }
 
-/* The paper takes the largest constant of a sample. Their weighted mean depends less on a single outlier. */
+/*
+ * A minibatch can be steeper than the whole shard, so a step size of 1 / L could diverge. This function raises L to L
+ * + (L_sample - L) / batch. The theory takes the largest constant of a sample as L_sample. Their mean, weighted by
+ * themselves, depends less on a single outlier.
+ */
 p2p_status
 p2pi_problem_batch_smoothness(p2p_problem *self, size_t batch, const double *scales, double *smoothness)
 {

@@ -8,7 +8,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-enum { COORDINATES = 20 };
+enum { COORDINATES = 20 }; /* random entries that are compared. Each costs two values of f */
 
 /* (f(x + h e_i) - f(x - h e_i)) / 2h, with the h that the element type can represent around x_i. */
 static p2p_status

@@ -2,6 +2,9 @@
 
 #include <math.h>
 
+/* An entry within so many rounding errors of a bound lies on it. Tuned; the benchmark is not recorded. */
+enum { SNAP_ROUNDINGS = 16 };
+
 bool
 p2pi_prox_has_limits(const p2pi_prox *prox)
 {
@@ -80,7 +83,9 @@ p2pi_limits_snap(p2pi_limits limits, double x_k, double distance)
     return limits.l1 > 0 && fabs(x_k) <= distance ? 0 : x_k;
 }
 
-/* The entry that is farthest from its bounds takes the difference. */
+/*
+ * Give the entries of a simplex their exact total. The entry that is farthest from its bounds takes the difference.
+ */
 static void
 restore_total(const p2p_problem *problem, p2pi_simplex simplex, p2p_vec x)
 {
@@ -112,9 +117,9 @@ p2pi_limits_fix_rounding(const p2p_problem *problem, p2p_vec x)
         const double x_k = p2p_vec_get(p2p_view_of(x), k);
 
         if (isfinite(x_k))
-            p2p_vec_set(
-                x, k,
-                p2pi_limits_snap(p2pi_limits_of(problem, k), x_k, 16 * p2p_dtype_epsilon(problem->type) * fabs(x_k)));
+            p2p_vec_set(x, k,
+                        p2pi_limits_snap(p2pi_limits_of(problem, k), x_k,
+                                         SNAP_ROUNDINGS * p2p_dtype_epsilon(problem->type) * fabs(x_k)));
     }
     for (size_t part = 0; p2pi_next_simplex(problem, &part, &simplex);)
         restore_total(problem, simplex, x);

@@ -1,4 +1,7 @@
 /*
+ * A metric and a check treat each entry in its own units, so they must know which bound holds which entry. A prox
+ * alone does not show that.
+ *
  * The set of a problem, entry by entry: bounds, a 1-norm, and the totals of simplices. A ball and the prox of a program
  * have no such form. All arrays have one double for each entry of x.
  */

@@ -5,7 +5,10 @@
 
 /* The ratio of a number that counts as infinite to the usual ones. */
 static const double far = 1e6;
+/* The norm of the residuals that the tolerance auto stands for. The origin of both numbers is not recorded. */
+static const double RESIDUAL_GOAL = 1e-6;
 
+/* The price of a budget is its Lagrange multiplier. That of an inequality is not negative. */
 static double
 price_of(const p2p_local_vt *f, const double *mean, size_t k)
 {
@@ -79,7 +82,7 @@ p2pi_local_bound(const p2pi_evidence *evidence)
 {
     return (p2pi_bound){ .error = isfinite(evidence->spread) ? sqrt(evidence->spread) : NAN,
                          .limit = INFINITY,
-                         .goal = 1e-6 };
+                         .goal = RESIDUAL_GOAL };
 }
 
 p2p_status

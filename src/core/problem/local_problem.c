@@ -9,7 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { GRADIENT_STEPS = 30, DIM_MAX = 1 << 24 };
+/* Steps of a local solution if the program has no function `solve`. Tuned; the benchmark is not recorded. */
+enum { GRADIENT_STEPS = 30 };
+enum { DIM_MAX = 1 << 24 };
 
 typedef struct {
     p2p_local_vt table;

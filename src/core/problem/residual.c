@@ -7,8 +7,24 @@
 #include <math.h>
 #include <stdbool.h>
 
+/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+
+/* The move of a probe, as a share of the size of the block or of the entry. */
 static const double probe_length = 1e-3;
-static const double shrunk = 1e-3; /* a block below this share of its largest size may tend to 0 */
+/* A block below this share of its largest size may tend to 0. */
+static const double shrunk = 1e-3;
+/* It is added to the pattern s, whose entries are at least -1.5. The probe then lowers no entry. */
+static const double SIMPLEX_LIFT = 1.5;
+/* r_k is divided by this number times the dimension (margin_of). */
+enum { ENTRY_MARGIN = 30 };
+/* G is so large that this number of rounding errors of F stays within the goal. */
+enum { SLOPE_ROUNDINGS = 64 };
+/* An entry of x or F up to this number of rounding errors counts as 0. */
+enum { NOISE_ROUNDINGS = 8 };
+/* X of a block that is 0, if no other block has units. */
+static const double TINY_SIZE = 1e-15;
+/* The step X / G if G is 0. A float can hold it. */
+static const double HUGE_STEP = 1e30;
 
 typedef struct {
     double game,
@@ -79,11 +95,14 @@ has_bounds(const p2p_problem *problem)
     return problem->domain.lower != NULL;
 }
 
-/* By chance, the least S_k of d entries is d times below the others. */
+/*
+ * Returns the divisor of r_k. By chance, the least S_k of d entries is about d times below the others. Without the
+ * margin, that entry would delay the end even if all entries have the same units.
+ */
 static double
 margin_of(const p2p_problem *problem)
 {
-    return 30 * (double)problem->dim;
+    return ENTRY_MARGIN * (double)problem->dim;
 }
 
 size_t
@@ -181,7 +200,7 @@ p2pi_residual_probe(p2p_problem *problem, p2p_view x, int for_entries, p2p_vec y
 {
     for (size_t b = 0; b < p2pi_residual_blocks(problem); b++) {
         const double size = rms_of(problem, b, x);
-        const double lift = for_entries && is_simplex(problem, b) ? 1.5 : 0;
+        const double lift = for_entries && is_simplex(problem, b) ? SIMPLEX_LIFT : 0;
 
         for (size_t k = offset_of(problem, b), end = offset_of(problem, b + 1); k < end; k++) {
             const double s = lift + (k % 2 ? -1 : 1) * (1 + sin((double)k * (double)k) / 2), x_k = p2p_vec_get(x, k);
@@ -222,7 +241,7 @@ static double
 slope_of(const p2p_problem *problem, const p2pi_block_sums *sums, double terms, int is_origin)
 {
     const double gradient = sqrt(sums->gradient / terms), slope = sqrt(sums->change / terms) / probe_length;
-    const double least = 64 * precision_of(problem)->roundoff / p2pi_residual_goal(problem) * gradient;
+    const double least = SLOPE_ROUNDINGS * precision_of(problem)->roundoff / p2pi_residual_goal(problem) * gradient;
 
     return slope > 0 || is_origin ? fmax(slope, least) : gradient;
 }
@@ -236,10 +255,14 @@ size_of(double size, double slope, double product)
 {
     if (size > 0 || slope == 0)
         return size;
-    return product > 0 ? product / slope : 1e-15;
+    return product > 0 ? product / slope : TINY_SIZE;
 }
 
-/* Rounding noise never converges relative to its own size. The intercept of centred data is such noise. */
+/*
+ * Returns the size with which the residual of a block is compared. A block that is only rounding noise, as the
+ * intercept of centred data, never converges relative to its own size. It takes a size from the other blocks instead.
+ * reference: their size, in the units of this block.
+ */
 static double
 unless_vanished(const precision *p, double size, double reference)
 {
@@ -250,7 +273,7 @@ unless_vanished(const precision *p, double size, double reference)
 static double
 step_of(double size, double slope)
 {
-    return slope > 0 ? size / slope : 1e30;
+    return slope > 0 ? size / slope : HUGE_STEP;
 }
 
 static p2p_status
@@ -275,13 +298,17 @@ free_part(const precision *p, double x_k, double g_k, double y_k, double step)
     return step * fabs(g_k) <= p->roundoff * fabs(x_k) ? fabs(g_k) : fabs(x_k - y_k) / step;
 }
 
-/* If both x_k and F_k vanish beside their block, they may be rounding errors. */
+/*
+ * Raise *largest to the r_k of the entries of a block. An entry is left out if both x_k and F_k are tiny against
+ * their block, because they may then be rounding errors.
+ */
 static void
 test_entries(const p2p_problem *problem, size_t block, p2p_view x, p2p_view g, p2p_view y, double step, double slope,
              const p2pi_entry_scale *scales, p2pi_largest_residual *largest)
 {
     const precision *p = precision_of(problem);
-    const double small = p2pi_residual_goal(problem) * rms_of(problem, block, x), noise = 8 * p->roundoff * slope;
+    const double small = p2pi_residual_goal(problem) * rms_of(problem, block, x),
+                 noise = NOISE_ROUNDINGS * p->roundoff * slope;
 
     for (size_t k = offset_of(problem, block), end = offset_of(problem, block + 1); k < end; k++) {
         const double x_k = p2p_vec_get(x, k), f = free_part(p, x_k, p2p_vec_get(g, k), p2p_vec_get(y, k), step);
@@ -306,13 +333,17 @@ marginal_entry(const p2pi_bounded_simplex *bounds, p2p_view g)
     return best;
 }
 
-/* The projection leaves rounding errors in unused entries. */
+/*
+ * Raise *largest to the r_k of a simplex (residual.h). The projection leaves rounding errors in unused entries, so an
+ * entry counts as in use only above them.
+ */
 static void
 test_duality_gap(const p2p_problem *problem, size_t block, p2p_view x, p2p_view g, const p2pi_entry_scale *scales,
                  p2pi_largest_residual *largest)
 {
     const size_t from = offset_of(problem, block), end = offset_of(problem, block + 1);
-    const double unused = 8 * precision_of(problem)->roundoff * p2p_vec_norm1(block_of(problem, block, x));
+    const double unused =
+        NOISE_ROUNDINGS * precision_of(problem)->roundoff * p2p_vec_norm1(block_of(problem, block, x));
     const p2pi_bounded_simplex *bounds = &part_of(&problem->domain, block)->simplex;
     const size_t best = from + marginal_entry(bounds, block_of(problem, block, g));
     double gap = 0, payoffs = 0, r;

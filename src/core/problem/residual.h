@@ -1,4 +1,7 @@
 /*
+ * A check needs a figure also if bound.h has none, as for a game or a problem without mu. A plain norm of the
+ * gradient would depend on the units of x and f.
+ *
  * The relative residual of a point x. It needs no constant of the problem, has no units, and is no bound on the error.
  * F is the mean gradient or operator, and P the prox of the problem. With root mean squares in each block:
  *

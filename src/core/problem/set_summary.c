@@ -7,11 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+static const uint64_t FNV_PRIME = 0x100000001b3; /* of the 64-bit FNV hash */
+/* The sizes of the points at which a prox is probed, and the factor between two of them. Powers of 2 are exact. */
+static const double LEAST_SCALE = 0x1p-12, LARGEST_SCALE = 0x1p24, SCALE_FACTOR = 64;
+
 /* A step of the FNV hash, for a whole word. The shift lets the high bits of a word reach the low bits. */
 static uint64_t
 mix(uint64_t hash, uint64_t word)
 {
-    hash = (hash ^ word) * 0x100000001b3;
+    hash = (hash ^ word) * FNV_PRIME;
     return hash ^ hash >> 32;
 }
 
@@ -51,7 +55,7 @@ p2pi_problem_probe_prox(p2p_problem *self, unsigned long long *out)
 
     if (x.data == NULL)
         return p2pi_fail_memory("problem", self->dim * p2p_dtype_size(self->type));
-    for (double scale = 0x1p-12; scale <= 0x1p24; scale *= 64) {
+    for (double scale = LEAST_SCALE; scale <= LARGEST_SCALE; scale *= SCALE_FACTOR) {
         hash = mix(hash, (uint64_t)probe(self, scale, x));
         hash = mix(hash, (uint64_t)probe(self, -scale, x));
     }

@@ -1,4 +1,8 @@
-/* A text for the set or the regulariser of a problem, which nodes compare. */
+/*
+ * Nodes with different sets or regularisers would solve different problems without an error.
+ *
+ * A text for the set or the regulariser of a problem, which nodes compare.
+ */
 #ifndef P2PI_SET_SUMMARY_H
 #define P2PI_SET_SUMMARY_H
 
