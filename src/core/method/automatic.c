@@ -2,6 +2,29 @@
 
 #include <math.h>
 
+/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+
+/* Relative squared error from which an unbiased compressor must be scaled. */
+static const double GENTLE_ERROR_MAX = 0.5;
+/* On average, randk keeps the share delta of |x|^2. A compressor below this multiple of delta is no better. */
+static const double OBLIVIOUS_MARGIN = 1.25;
+/* gossip times beta for a biased compressor. */
+static const double BIASED_GOSSIP = 0.4;
+/* Limit of that product for a contractive compressor, in units of delta. */
+static const double GOSSIP_PER_DELTA = 2;
+/* Divisor of that product if the errors of the nodes are correlated. */
+static const double COMMON_ERRORS_DIVISOR = 4;
+/* The automatic gossip is at most this share of a limit of stability. */
+static const double STABILITY_SHARE = 0.7;
+/* Limit of gossip times beta for fastsgd, in units of delta. It is half of the measured limit. */
+static const double FEWEST_ENTRIES_GOSSIP = 8;
+/* Relative rounding error that 1 / beta may have. */
+static const double BETA_ROUNDING = 1e-9;
+/* Relative growth of the mean square in one mix that the noise of a channel may cause. */
+static const double HARMLESS_GROWTH = 1e-4;
+/* L / mu, if mu is unknown. */
+static const double USUAL_CONDITION = 25;
+
 void
 p2pi_if_auto(double *value, double chosen)
 {
@@ -59,7 +82,7 @@ p2pi_compressor_class_of(p2p_context *m, p2pi_compression *out)
     if (c->traits & (P2P_UNBIASED | P2P_RANDOM))
         P2P_TRY(p2p_constants(m, NULL, 0, &c, &out->error));
     if (c->traits & P2P_UNBIASED) {
-        out->loss = out->error < 0.5 && !p2pi_reaches_worst_case(c) ? P2PI_GENTLE : P2PI_HARSH;
+        out->loss = out->error < GENTLE_ERROR_MAX && !p2pi_reaches_worst_case(c) ? P2PI_GENTLE : P2PI_HARSH;
         out->delta = 1 / (1 + c->omega);
         return P2P_OK;
     }
@@ -87,7 +110,7 @@ p2pi_scaled_class_of(p2p_context *m, p2pi_compression *out)
 bool
 p2pi_is_oblivious(const p2pi_compression *c)
 {
-    return c->loss == P2PI_CONTRACTIVE && c->error > 0 && 1 - c->error < 1.25 * c->delta;
+    return c->loss == P2PI_CONTRACTIVE && c->error > 0 && 1 - c->error < OBLIVIOUS_MARGIN * c->delta;
 }
 
 /* The errors of a linear map or of a common random support are correlated between the nodes, and add up. */
@@ -105,10 +128,10 @@ p2pi_independent_senders(const p2p_compressor_constants *c, double senders)
 }
 
 /*
- * The largest product of gossip and beta for which the variance of the disagreement stays bounded. An oblivious compressor
- * updates the reference of an entry after T rounds, with E T = 1 / delta and E T^2 = (2 - delta) / delta^2. Meanwhile
- * the disagreement is multiplied by 1 - gossip beta T. Above the limit, a run can look good until a long delay ruins
- * it. A scaled compressor allows more if its variance is below its bound.
+ * The largest product of gossip and beta for which the variance of the disagreement stays bounded. An oblivious
+ * compressor updates the reference of an entry after T rounds, with E T = 1 / delta and E T^2 = (2 - delta) /
+ * delta^2. Meanwhile the disagreement is multiplied by 1 - gossip beta T. Above the limit, a run can look good until
+ * a long delay ruins it. A scaled compressor allows more if its variance is below its bound.
  */
 static double
 mean_square_limit(const p2pi_compression *c)
@@ -120,29 +143,30 @@ mean_square_limit(const p2pi_compression *c)
 
 /*
  * The same limit for a compressor whose number of entries depends on the data. fastsgd sends many entries, but only k
- * when the largest ones have just reached a power of its base. If the gossip is unstable with k entries, the error stays
- * at that power for ever. The short trials of the search do not see this. The measured limit is at least 16 delta.
+ * when the largest ones have just reached a power of its base. If the gossip is unstable with k entries, the error
+ * stays at that power for ever. The short trials of the search do not see this. The measured limit is at least 16
+ * delta. Test: fastsgd_does_not_stall_at_a_power_of_its_base.
  */
 static double
 fewest_entries_limit(const p2p_compressor_constants *c)
 {
-    return isnan(c->bits_nominal) && c->delta > 0 ? 8 * c->delta : INFINITY;
+    return isnan(c->bits_nominal) && c->delta > 0 ? FEWEST_ENTRIES_GOSSIP * c->delta : INFINITY;
 }
 
 void
 p2pi_biased_gossip(p2p_context *m, const p2pi_compression *c, double *gossip)
 {
     const double beta = fmax(1, m->setting->beta);
-    double chosen = c->loss == P2PI_CONTRACTIVE ? fmin(0.4, 2 * c->delta) : 0.4;
+    double chosen = c->loss == P2PI_CONTRACTIVE ? fmin(BIASED_GOSSIP, GOSSIP_PER_DELTA * c->delta) : BIASED_GOSSIP;
     const p2p_compressor_constants *all;
     double limit;
 
     if (!p2p_is_auto(*gossip) || p2p_constants(m, NULL, 0, &all, NULL) != P2P_OK)
         return;
     if (c->loss > P2PI_GENTLE && has_common_errors(all->traits))
-        chosen /= 4;
+        chosen /= COMMON_ERRORS_DIVISOR;
     limit = fmin(mean_square_limit(c), fewest_entries_limit(all));
-    p2pi_if_auto(gossip, fmin(chosen, 0.7 * limit) / beta);
+    p2pi_if_auto(gossip, fmin(chosen, STABILITY_SHARE * limit) / beta);
     *gossip = fmin(*gossip, limit / beta);
 }
 
@@ -182,7 +206,7 @@ p2pi_check_gossip(const p2p_context *m, double gossip)
     const double beta = m->setting->beta;
 
     /* 1/beta is a computed number. A value that is written as a fraction may differ from it by a rounding error. */
-    if (beta > 0 && gossip * beta > 1 + 1e-9)
+    if (beta > 0 && gossip * beta > 1 + BETA_ROUNDING)
         return p2p_fail(P2P_EINVAL,
                         "method \"%s\": gossip=%g: expected a number from 0 (excluded) to 1/beta = %.6g, "
                         "beta the largest eigenvalue of I - W",
@@ -193,18 +217,19 @@ p2pi_check_gossip(const p2p_context *m, double gossip)
 /*
  * Returns the largest noise of a channel for which gossip is stable in the mean square. The noise is proportional to x.
  * Only the gradient steps damp its share in the mean of the nodes, and the mixing also damps the rest. The second term is
- * the sum over the eigenvalues of a ring. A growth by less than 1e-4 per mix is tolerated.
+ * the sum over the eigenvalues of a ring. A growth by less than HARMLESS_GROWTH per mix is tolerated.
  */
 static double
 tolerable_noise(const p2p_context *m, double steps)
 {
     const p2p_setting *at = m->setting;
-    const double damping = 1e-4 + 1 - pow(1 - fmin(1, m->step * at->convexity), 2 * steps);
+    const double damping = HARMLESS_GROWTH + 1 - pow(1 - fmin(1, m->step * at->convexity), 2 * steps);
     const double rho = fmax(1 - at->gap, at->beta - 1);
 
     return 1 / (1 / ((double)at->nodes * damping) + 1 / sqrt(fmin(1, damping + 1 - rho * rho)));
 }
 
+/* Test of the refusal: gossip_refuses_a_weak_channel. */
 p2p_status
 p2pi_mixing_step(p2p_context *m, double factor, double limit, double steps)
 {
@@ -254,7 +279,7 @@ p2pi_normalises(p2p_context *m)
 double
 p2pi_averaging_probability(const p2p_setting *at)
 {
-    return fmin(1, 1 / sqrt(at->convexity > 0 ? at->smoothness / at->convexity : 25));
+    return fmin(1, 1 / sqrt(at->convexity > 0 ? at->smoothness / at->convexity : USUAL_CONDITION));
 }
 
 double

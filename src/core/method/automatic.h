@@ -1,4 +1,8 @@
-/* Automatic parameters that several methods share. */
+/*
+ * Automatic parameters that several methods share. A stable consensus step size depends on the compressor, and too
+ * large a value diverges. This module sorts compressors into classes, and derives the parameters from the class. It
+ * also refuses settings for which it knows no safe value.
+ */
 #ifndef P2PI_AUTOMATIC_H
 #define P2PI_AUTOMATIC_H
 
@@ -6,6 +10,16 @@
 #include "core/method/method_tables.h"
 
 #include <stdbool.h>
+
+/* The automatic parameters that cold and cold-vi share. They are tuned; the benchmark is not recorded. */
+#define P2PI_DUAL_RATIO_LEAST 0.02   /* dual / gossip is delta for a contractive compressor, but at least this */
+#define P2PI_ONE_BIT_DUAL_RATIO 0.04 /* the largest dual / gossip for one bit per entry */
+#define P2PI_DYNA_GOSSIP 0.2         /* gossip of the methods with a shrinking range */
+#define P2PI_DYNA_DUAL 0.1           /* their dual */
+#define P2PI_USUAL_DECAY 0.99        /* factor of the range per round, if the nodes have no common rate */
+#define P2PI_DECAY_RATE_SHARE 0.7    /* else the range shrinks at this share of the estimated rate of convergence */
+#define P2PI_DECAY_RATE_MAX 0.1      /* limit of that estimate, per round */
+#define P2PI_RANGE_MARGIN 2          /* the first range, in units of the largest entry of x_0 or of the first step */
 
 /** Classes of compressors. The class limits the consensus step size. */
 typedef enum {
@@ -26,13 +40,20 @@ typedef struct {
 
 /** Describe the compressor as it is. */
 p2p_status p2pi_compressor_class_of(p2p_context *m, p2pi_compression *out);
-/** The same, but a P2PI_HARSH compressor is described in its scaled form, which is contractive. P2P_EINVAL: no delta. */
+/**
+ * The same, but a P2PI_HARSH compressor is described in its scaled form C / (1 + omega), which is contractive. The
+ * method must then pass out->flags to p2p_open. P2P_EINVAL: delta is unknown. Test: harsh_compressors_are_scaled.
+ */
 p2p_status p2pi_scaled_class_of(p2p_context *m, p2pi_compression *out);
-/** Returns true if the compressor does not prefer large entries, as randk. The lag of an entry then has no bound. */
+/**
+ * Returns true if the compressor is oblivious: it does not prefer large entries, as randk. The time between two
+ * updates of an entry then has no bound.
+ */
 bool p2pi_is_oblivious(const p2pi_compression *c);
 /**
  * If *gossip is auto, set it to min(0.4, 2 delta) / max(1, beta). Only P2PI_CONTRACTIVE has the term with delta. Linear
- * maps get a quarter. The result is stable with an oblivious compressor and with fastsgd, also with a factor as in auto*2.
+ * maps get a quarter. The result is stable with an oblivious compressor and with fastsgd, also with a factor as in
+ * auto*2.
  */
 void p2pi_biased_gossip(p2p_context *m, const p2pi_compression *c, double *gossip);
 /**

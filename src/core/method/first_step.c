@@ -2,8 +2,27 @@
 
 #include <math.h>
 
-static const double shortest = 1e-30, longest = 1e30;
-static const double steepest = 1e100; /* a longer gradient moves x_0 even in the first trial */
+/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+
+/* The search looks for the step that changes the gradient by this share of its length. */
+static const double WANTED_CHANGE = 0.1;
+/* The first trial becomes shorter if |g_0| exceeds the inverse of this number. */
+static const double HUGE_GRADIENT_INVERSE = 1e-10;
+/* Two gradients at x_0 are random if they differ by more than this share of |g_0|. */
+static const double NOISE_SHARE = 1e-3;
+/* A change of the gradient up to this share of its length counts as none. */
+static const double NO_CHANGE = 1e-12;
+/* Factors from one trial to the next: the gradient is unchanged, it has changed, or the curvature rises. */
+enum { GROWTH_UNCHANGED_F32 = 30, GROWTH_UNCHANGED_F64 = 1000, GROWTH_USUAL = 10, GROWTH_CAUTIOUS = 2 };
+/* The curvature rises if it exceeds that of the previous trial by this factor. */
+static const double CURVATURE_RISE = 1.5;
+/* A set has stopped the point if a longer trial moves it by less than this factor of the previous move. */
+static const double LEAST_ADVANCE = 1.01;
+/* The bisection ends when its two ends differ by less than this factor. */
+static const double BRACKET_RATIO = 1.05;
+
+static const double shortest = 1e-30, longest = 1e30; /* the range of the trials */
+static const double steepest = 1e100;                 /* a longer gradient moves x_0 even in the first trial */
 
 double
 p2pi_resolved_distance(p2p_view x, p2p_view y, double roundings)
@@ -22,7 +41,7 @@ p2pi_resolved_distance(p2p_view x, p2p_view y, double roundings)
 void
 p2pi_first_step_begin(p2pi_first_step *self, p2p_view g_0)
 {
-    const double size = fmax(1, 1e-10 * p2p_vec_norm2(g_0));
+    const double size = fmax(1, HUGE_GRADIENT_INVERSE * p2p_vec_norm2(g_0));
 
     *self = (p2pi_first_step){ .step = shortest / fmin(size * size, steepest) };
 }
@@ -34,33 +53,41 @@ end_with(p2pi_first_step *self, double step)
     return false;
 }
 
-/* A gradient such as exp(x) overflows soon after its curvature begins to grow. With f32, rounding hides that for longer. */
+/*
+ * Returns the factor from this trial to the next one. A gradient such as exp(x) overflows soon after its curvature
+ * begins to grow, so the factor is then small. With f32, rounding hides the first changes of the gradient for longer,
+ * so the search also crosses an unchanged gradient in smaller steps.
+ */
 static double
 growth_of(const p2pi_first_step *self, p2p_dtype type, double changed, double before)
 {
-    if (changed <= 1e-12 * self->speed)
-        return type == P2P_F32 ? 30 : 1000;
-    return before > 0 && self->curvature > 1.5 * before ? 2 : 10;
+    if (changed <= NO_CHANGE * self->speed)
+        return type == P2P_F32 ? GROWTH_UNCHANGED_F32 : GROWTH_UNCHANGED_F64;
+    return before > 0 && self->curvature > CURVATURE_RISE * before ? GROWTH_CAUTIOUS : GROWTH_USUAL;
 }
 
-/* A set can stop the point before the gradient has changed enough. A linear f then gets the step that crosses the set. */
+/*
+ * The trial was too short, so try a longer one. But a set can stop the point before the gradient has changed enough,
+ * and longer trials would then show nothing new. The search ends with the curvature that it has seen. A linear f has
+ * none, and gets the step that crosses the set. Test: a_linear_objective_ends_in_a_corner.
+ */
 static bool
 lengthen(p2pi_first_step *self, double moved, double changed, double slope, double growth)
 {
-    if (moved > 0 && moved < 1.01 * self->moved)
-        return end_with(self, changed > 0 ? 0.1 / self->curvature : moved / self->speed);
+    if (moved > 0 && moved < LEAST_ADVANCE * self->moved)
+        return end_with(self, changed > 0 ? WANTED_CHANGE / self->curvature : moved / self->speed);
     self->low = self->step;
     self->moved = moved;
     self->step *= growth;
     return self->step * fmax(1, slope) < longest ? 1 : end_with(self, 0);
 }
 
-/* The trial has left the domain of f. */
+/* The gradient is not finite, so the trial has left the domain of f. Bisect between it and the last good trial. */
 static bool
 shorten(p2pi_first_step *self)
 {
     self->high = self->step;
-    if (self->high < 1.05 * self->low || self->low == 0)
+    if (self->high < BRACKET_RATIO * self->low || self->low == 0)
         return end_with(self, self->low / 2);
     self->step = sqrt(self->low * self->high);
     return true;
@@ -69,23 +96,24 @@ shorten(p2pi_first_step *self)
 bool
 p2pi_first_step_next(p2pi_first_step *self, p2p_view x_0, p2p_view g_0, p2p_view x, p2p_view g)
 {
-    const double moved = p2pi_resolved_distance(x_0, x, 256), slope = p2p_vec_norm2(g_0);
-    const double changed = moved > 0 ? p2pi_resolved_distance(g_0, g, 4) : 0, before = self->curvature;
+    const double moved = p2pi_resolved_distance(x_0, x, P2PI_POINT_ROUNDINGS), slope = p2p_vec_norm2(g_0);
+    const double changed = moved > 0 ? p2pi_resolved_distance(g_0, g, P2PI_GRADIENT_ROUNDINGS) : 0,
+                 before = self->curvature;
 
     if (p2p_vec_first_nonfinite(g) < g.dim)
         return shorten(self);
-    if (self->trials++ == 0 && slope < steepest && (self->random = p2p_vec_distance(g_0, g) > 1e-3 * slope))
+    if (self->trials++ == 0 && slope < steepest && (self->random = p2p_vec_distance(g_0, g) > NOISE_SHARE * slope))
         return end_with(self, 0);
     self->speed = fmax(self->speed, moved / self->step);
     self->curvature = moved > 0 ? changed / moved : 0;
-    if (changed > 0.1 * self->speed)
+    if (changed > WANTED_CHANGE * self->speed)
         self->high = self->step;
     else if (self->high == 0)
         return lengthen(self, moved, changed, slope, growth_of(self, x.type, changed, before));
     else
         self->low = self->step;
     /* If g_0 is a rounding error, the first move that x resolves is already too long. */
-    if (self->high < 1.05 * self->low || self->low == 0 || (self->moved == 0 && self->curvature > 0))
+    if (self->high < BRACKET_RATIO * self->low || self->low == 0 || (self->moved == 0 && self->curvature > 0))
         return end_with(self, fmin(self->step, 1 / self->curvature));
     self->step = sqrt(self->low * self->high);
     return true;

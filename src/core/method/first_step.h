@@ -1,4 +1,6 @@
 /*
+ * Without L, a method has no step size for its first round, and no fixed guess suits all units of x and f.
+ *
  * The search for a first step size t, in any units and without messages. The caller tries the points
  * x(t) = prox_{t r}(x_0 - t g_0), and the search finds the t that changes the gradient by a tenth. On a quadratic, this is
  * a tenth of the inverse curvature. A longer trial could overflow if the curvature grows, as that of exp(x).
@@ -9,6 +11,12 @@
 #include <p2popt/vector.h>
 
 #include <stdbool.h>
+
+/*
+ * A difference of two points, or of two gradients, counts only above this number of rounding errors. Both are tuned;
+ * the benchmark is not recorded.
+ */
+enum { P2PI_POINT_ROUNDINGS = 256, P2PI_GRADIENT_ROUNDINGS = 4 };
 
 typedef struct {
     double step;      /* the next trial, and then the result; 0: the gradient is constant, or x_0 is optimal */

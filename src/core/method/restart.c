@@ -1,6 +1,6 @@
 #include "core/method/restart.h"
 
-enum { USUAL = 500 };
+enum { USUAL = 500 }; /* rounds between two restarts. Tuned; the benchmark is not recorded */
 
 /* Without a set, or with strong monotonicity, the last iterate converges as fast by itself. */
 static bool

@@ -17,6 +17,26 @@
 
 #include <math.h>
 
+/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+
+/* In units of 1 / L. Malitsky and Tam prove convergence below this step size. */
+static const double STEP_UNSTABLE = 0.5;
+/*
+ * Fixed step sizes in units of 1 / L: the usual one, for an unbiased compressor if mu > 0, and for a coarse
+ * compressor.
+ */
+static const double USUAL_STEP = 0.4, MONOTONE_STEP = 0.2, COARSE_STEP = 0.1;
+/* gossip for a fixed step size. It is lower if the relative squared error of the compressor exceeds LARGE_ERROR. */
+static const double USUAL_GOSSIP = 0.5, LARGE_ERROR = 0.2, LARGE_ERROR_GOSSIP = 0.2;
+/* With measured step sizes, gossip is the lower of 0.3 and 0.4 / beta. LARGE_BETA is 0.4 / 0.3, rounded up. */
+static const double MEASURED_GOSSIP = 0.3, MEASURED_GOSSIP_BETA = 0.4, LARGE_BETA = 1.34;
+/* For a scaled or an oblivious compressor: gossip beta in units of delta, and dual / gossip. */
+static const double OBLIVIOUS_GOSSIP = 0.2, OBLIVIOUS_DUAL_RATIO = 0.1;
+/* Limit of dual / gossip for one bit per entry, in units of delta. cold has the same value if mu is 0. */
+static const double ONE_BIT_DUAL_PER_DELTA = 1.25;
+/* Factor of the range per round if mu is 0, so that no rate is known. */
+static const double SLOW_DECAY = 0.999;
+
 typedef struct {
     p2p_method_options common;
     double gossip, dual;
@@ -45,7 +65,7 @@ point_of_y(void *instance, p2p_context *m)
     return p2p_view_of(m->x);
 }
 
-/* y takes the place of the operator. */
+/* m->g is F_i(x_i) at first, and then holds y_i. */
 static p2p_status
 send_y(void *instance, p2p_context *m)
 {
@@ -78,7 +98,10 @@ update_d_and_x(void *instance, p2p_context *m)
 
 /* ---- automatic parameters */
 
-/* A number of rounds between restarts belongs to a fixed step size. */
+/*
+ * Returns true if the method measures its step size. Only the round with a fixed step size has the restarts of
+ * restart.h, so a given number of rounds between restarts selects that round.
+ */
 static bool
 measures(const cold_vi *self, const p2p_context *m)
 {
@@ -91,8 +114,8 @@ static double
 step_factor(const p2p_setting *at, p2pi_compressor_class loss)
 {
     if (loss == P2PI_GENTLE)
-        return at->convexity > 0 ? 0.2 : 0.4;
-    return loss == P2PI_EXACT ? 0.4 : 0.1;
+        return at->convexity > 0 ? MONOTONE_STEP : USUAL_STEP;
+    return loss == P2PI_EXACT ? USUAL_STEP : COARSE_STEP;
 }
 
 /* No curvature damps the noise of a compressor in a game, so the gains are smaller than those of cold. */
@@ -100,12 +123,14 @@ static void
 choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double gentle)
 {
     if ((c->flags & P2P_SCALED) || p2pi_is_oblivious(c)) {
-        p2pi_if_auto(&self->gossip, 0.2 * c->delta / fmax(1, m->setting->beta));
-        p2pi_if_auto(&self->dual, 0.1 * self->gossip);
+        p2pi_if_auto(&self->gossip, OBLIVIOUS_GOSSIP * c->delta / fmax(1, m->setting->beta));
+        p2pi_if_auto(&self->dual, OBLIVIOUS_DUAL_RATIO * self->gossip);
     } else if (c->loss > P2PI_GENTLE) {
         p2pi_biased_gossip(m, c, &self->gossip);
         p2pi_if_auto(&self->dual,
-                     (c->loss == P2PI_ONE_BIT ? fmin(0.04, 1.25 * c->delta) : fmax(c->delta, 0.02)) * self->gossip);
+                     (c->loss == P2PI_ONE_BIT ? fmin(P2PI_ONE_BIT_DUAL_RATIO, ONE_BIT_DUAL_PER_DELTA * c->delta)
+                                              : fmax(c->delta, P2PI_DUAL_RATIO_LEAST)) *
+                         self->gossip);
     }
     p2pi_if_auto(&self->gossip, gentle);
     p2pi_if_auto(&self->dual, self->gossip);
@@ -120,17 +145,25 @@ classify(const cold_vi *self, p2p_context *m, p2pi_compression *c)
     return p2pi_scaled_class_of(m, c);
 }
 
-/* With a robust aggregator, nodes may have different L and mu. They need the same decay, and adapt their ranges. */
+/*
+ * The range must not shrink faster than the error, or the messages no longer fit into it. The error falls at the
+ * lower of two rates: step mu for the optimisation, and dual times the spectral gap for the consensus.
+ *
+ * With a robust aggregator, nodes may have different L and mu, but they need the same decay. They take a fixed one,
+ * and widen their ranges if it is too fast.
+ */
 static p2p_status
 choose_decay(cold_vi *self, p2p_context *m)
 {
     const double mu = m->setting->convexity;
 
     if (m->setting->robust) {
-        self->decay = 0.99;
+        self->decay = P2PI_USUAL_DECAY;
         return P2P_OK;
     }
-    self->decay = mu > 0 ? 1 - 0.7 * fmin(0.1, fmin(m->step * mu, self->dual * m->setting->gap)) : 0.999;
+    self->decay = mu > 0 ? 1 - P2PI_DECAY_RATE_SHARE *
+                                   fmin(P2PI_DECAY_RATE_MAX, fmin(m->step * mu, self->dual * m->setting->gap))
+                         : SLOW_DECAY;
     return p2pi_need_figures(m, "decay");
 }
 
@@ -164,12 +197,13 @@ cold_vi_start(void *instance, p2p_context *m)
 
     P2P_TRY(classify(self, m, &c));
     if (measures(self, m)) {
-        choose_gains(self, m, &c, m->setting->beta > 1.34 ? 0.4 / m->setting->beta : 0.3);
+        choose_gains(self, m, &c,
+                     m->setting->beta > LARGE_BETA ? MEASURED_GOSSIP_BETA / m->setting->beta : MEASURED_GOSSIP);
         return start_measured(self, m, c.flags | (self->restart.every != 0 ? P2P_RESTARTS : 0));
     }
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    choose_gains(self, m, &c, c.error > 0.2 ? 0.2 : 0.5);
-    P2P_TRY(p2p_auto_step(m, step_factor(m->setting, c.loss), 0.5));
+    choose_gains(self, m, &c, c.error > LARGE_ERROR ? LARGE_ERROR_GOSSIP : USUAL_GOSSIP);
+    P2P_TRY(p2p_auto_step(m, step_factor(m->setting, c.loss), STEP_UNSTABLE));
     return start_fixed(self, m, c.flags);
 }
 
@@ -180,11 +214,11 @@ dyna_cold_vi_start(void *instance, p2p_context *m)
     cold_vi *self = instance;
     const unsigned flags = p2p_is_auto(self->decay) ? P2P_WIDENS : 0;
 
-    p2pi_if_auto(&self->dual, p2p_is_auto(self->gossip) ? 0.1 : self->gossip);
-    p2pi_if_auto(&self->gossip, fmax(0.2, self->dual));
+    p2pi_if_auto(&self->dual, p2p_is_auto(self->gossip) ? P2PI_DYNA_DUAL : self->gossip);
+    p2pi_if_auto(&self->gossip, fmax(P2PI_DYNA_GOSSIP, self->dual));
     if (measures(self, m) && p2p_is_auto(self->decay) && p2p_is_auto(self->scale))
         return start_measured(self, m, P2P_OWN_RANGE | P2P_RESTARTS);
-    P2P_TRY(p2p_auto_step(m, 0.1, 0.5));
+    P2P_TRY(p2p_auto_step(m, COARSE_STEP, STEP_UNSTABLE));
     if (p2p_is_auto(self->decay))
         P2P_TRY(choose_decay(self, m));
     P2P_TRY(start_fixed(self, m, flags));
@@ -216,7 +250,8 @@ initial(void *instance, p2p_context *m)
         return;
     }
     if (p2p_is_auto(self->scale))
-        self->scale = 2 * fmax(p2p_vec_norminf(p2p_view_of(m->x)), m->step * p2p_vec_norminf(p2p_view_of(m->g)));
+        self->scale = P2PI_RANGE_MARGIN *
+                      fmax(p2p_vec_norminf(p2p_view_of(m->x)), m->step * p2p_vec_norminf(p2p_view_of(m->g)));
     p2p_vec_copy(self->last, p2p_view_of(m->g));
 }
 

@@ -4,21 +4,28 @@
 
 #include <math.h>
 
-static const double LIMIT = 0.35;         /* of the step size times L_i */
+/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+static const double LIMIT = 0.35;         /* of the step size times L_i. The optimistic step needs less than 1/2 */
 static const double GROWTH = 1.05;        /* of the step size in a round */
 static const double FIRST_STEP = 0.2;     /* after a restart, when L is about 1 */
 static const double FALLBACK_STEP = 1e-6; /* if no node has found a first step size */
-static const double STEP_LEAST = 1e-30;
+static const double STEP_LEAST = 1e-30;   /* its inverse travels in a tag, which is a float */
+static const double MUCH_SHORTER = 0.75;  /* a step below this share of the tried one is measured again */
+enum { ROUNDINGS = 4 };                   /* a distance counts only above this number of rounding errors */
 
 /* ---- the step size */
 
+/* The factor of step=auto*F. After a restart, the checks can reduce it by their limit on the step size. */
 static double
 factor_of(const p2pi_measured_vi *self, const p2p_context *m)
 {
     return self->step.factor * (m->restarted > 0 ? m->step_limit / P2P_STEP_LIMIT_MAX : 1);
 }
 
-/* Returns 0 if the node waits for the step size of a neighbour. */
+/*
+ * Returns the step size that shorten_step tries first. A node whose search has found none returns 0, and waits for
+ * the step size of a neighbour. If none has arrived after as many rounds as the diameter, no node has one.
+ */
 static double
 longest_step(const p2pi_measured_vi *self, const p2p_context *m)
 {
@@ -33,7 +40,10 @@ longest_step(const p2pi_measured_vi *self, const p2p_context *m)
     return s->slope > 0 ? GROWTH * s->least : fmin(GROWTH * s->least, s->largest);
 }
 
-/* Compare the step with the one that F_i(x') would give. */
+/*
+ * Measure the part of L_i that passes the projection. `next` is the result of the step with 2 F_i(x) - F_i(x').
+ * `other` is the result with F_i(x') in its place. Before the projection, they differ by 2 step (F_i(x) - F_i(x')).
+ */
 static p2p_status
 measure_slope(p2pi_measured_vi *self, p2p_context *m, double moved)
 {
@@ -43,20 +53,24 @@ measure_slope(p2pi_measured_vi *self, p2p_context *m, double moved)
     p2p_vec_combine3(other, 1, p2p_view_of(m->x), -m->step, p2p_view_of(self->force), 2 * m->step,
                      p2p_view_of(other));
     P2P_TRY(p2p_prox(m, m->step, other));
-    self->step.slope = p2pi_resolved_distance(p2p_view_of(self->next), p2p_view_of(other), 4) / (2 * m->step * moved);
+    self->step.slope =
+        p2pi_resolved_distance(p2p_view_of(self->next), p2p_view_of(other), ROUNDINGS) / (2 * m->step * moved);
     return P2P_OK;
 }
 
-/* A bound can hide a part of the slope from a long step, so a much shorter step measures again. */
+/*
+ * Backtracking: reduce the step size until its product with L_i is within the limit. A long step can run into a
+ * bound, which hides a part of the slope. So a much shorter step measures again.
+ */
 static p2p_status
 shorten_step(p2pi_measured_vi *self, p2p_context *m)
 {
-    const double moved = p2pi_resolved_distance(p2p_view_of(m->x), p2p_view_of(self->step.x), 4);
+    const double moved = p2pi_resolved_distance(p2p_view_of(m->x), p2p_view_of(self->step.x), ROUNDINGS);
     const double limit = factor_of(self, m) * LIMIT;
     double tried = INFINITY;
 
     self->step.slope = 0;
-    while (moved > 0 && m->step > 0 && m->step < 0.75 * tried) {
+    while (moved > 0 && m->step > 0 && m->step < MUCH_SHORTER * tried) {
         tried = m->step;
         P2P_TRY(measure_slope(self, m, moved));
         if (m->step * self->step.slope <= limit)

@@ -1,4 +1,6 @@
 /*
+ * A game of a program seldom has a known L, and its players have different units.
+ *
  * cold-vi with measured step sizes. The projection comes before the message. The fixed point then depends on no step
  * size, so each node has its own step size a_i. x' is the previous iterate.
  *

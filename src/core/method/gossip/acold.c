@@ -35,6 +35,25 @@
 
 #include <math.h>
 
+/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+
+/* In units of 1 / L. From this step size on, Nesterov momentum near 1 diverges on a quadratic. */
+static const double STEP_UNSTABLE = 4.0 / 3;
+/* The friction uses this share of a measured mu, because the measurement is too large at first. */
+static const double MEASURED_MU_SHARE = 0.6;
+/* c in the friction c / k of the early rounds k. It gives the momentum (k - 2) / (k + 2). */
+static const double EARLY_FRICTION = 2;
+/* A biased quantiser has automatic gains only below this relative squared error. */
+static const double FINE_BIASED_ERROR = 0.15;
+/* For a fine quantiser, gossip beta = min(1, FINE_GOSSIP rate^FINE_GOSSIP_POWER). Origin: see choose_gains. */
+static const double FINE_GOSSIP = 1.1, FINE_GOSSIP_POWER = 4;
+/* For a sparsifier, gossip beta = min(SPARSE_GOSSIP, SPARSE_GOSSIP_PER_DELTA delta). */
+static const double SPARSE_GOSSIP = 0.4, SPARSE_GOSSIP_PER_DELTA = 4;
+/* `lead` is at most gossip times the spectral gap, divided by this number. */
+static const double LEAD_GAP_DIVISOR = 4;
+/* Local steps in a round with noisy gradients. */
+enum { USUAL_LOCAL_STEPS = 4 };
+
 enum { TAG_GAIN, TAG_MU, TAG_STEP, TAGS };
 
 typedef struct {
@@ -63,7 +82,9 @@ measures(const acold *self)
     return self->mu == 0 || p2pi_step_is_measured(&self->step);
 }
 
-/* The mu of the problem belongs to its own variables. */
+/*
+ * Returns 0 if mu must be measured. A restart changes the variables, and the mu of the problem does not hold in them.
+ */
 static double
 known_mu(const acold *self, const p2p_context *m)
 {
@@ -71,16 +92,17 @@ known_mu(const acold *self, const p2p_context *m)
 }
 
 /*
- * The least friction balances the rate of x, step mu / (2 tau), with the rate of d, theta pull. The measured curvature
- * approaches mu from above, and too much friction costs more than too little.
+ * The least friction balances the rate of x, step mu / (2 tau), with the rate of d, theta pull. The measured
+ * curvature approaches mu from above, and too much friction costs more than too little. Test: it_needs_no_mu.
  */
 static double
 friction(const acold *self, const p2p_context *m)
 {
-    const double q = known_mu(self, m) > 0 ? m->step * self->mu : 0.6 * self->measured_mu.q, lead = self->lead;
+    const double q = known_mu(self, m) > 0 ? m->step * self->mu : MEASURED_MU_SHARE * self->measured_mu.q,
+                 lead = self->lead;
     const double least = fmax(sqrt(q), (sqrt(lead * lead + 4 * q / self->pull) - lead) / 4);
 
-    return fmin(1, fmax(least, 2 / (m->round - m->restarted + 1.0)));
+    return fmin(1, fmax(least, EARLY_FRICTION / (m->round - m->restarted + 1.0)));
 }
 
 static double
@@ -104,7 +126,10 @@ advance(p2p_context *m, double step, p2p_vec move, p2p_vec end, p2p_vec work)
     return P2P_OK;
 }
 
-/* A prox that fails here fails again in this round, which reports it. */
+/*
+ * Returns the point v = x + p, projected on the set. This function cannot report an error of the prox. Such a prox
+ * fails again later in this round, which reports it.
+ */
 static p2p_view
 at_v(void *instance, p2p_context *m)
 {
@@ -117,6 +142,7 @@ at_v(void *instance, p2p_context *m)
     return p2pi_measured_step_ask(&self->step, m, p2p_view_of(self->v));
 }
 
+/* After a step back (measured_step.h), the momentum would lead to the bad point again, so it becomes 0. */
 static p2p_status
 choose_step_and_friction(acold *self, p2p_context *m)
 {
@@ -137,7 +163,10 @@ choose_step_and_friction(acold *self, p2p_context *m)
     return P2P_OK;
 }
 
-/* v holds y - x from here on. Floats would lose a small gradient step in y itself. */
+/*
+ * Send x + (y - x) / theta. From here on, v holds the move y - x instead of y. A float would lose a small gradient
+ * step if it were added to x first. Test: floats_keep_small_steps.
+ */
 static p2p_status
 send_ahead(void *instance, p2p_context *m)
 {
@@ -159,7 +188,10 @@ send_ahead(void *instance, p2p_context *m)
     return p2p_send(m, self->e, p2p_view_of(m->g));
 }
 
-/* The weights of a method that measures contain theta / step. */
+/*
+ * Update d, and add the consensus term to the move in v. If the method measures, the weights of the edges already
+ * contain theta / step. The factor of the consensus term is then step gossip instead of theta gossip.
+ */
 static p2p_status
 mix(acold *self, p2p_context *m)
 {
@@ -173,7 +205,10 @@ mix(acold *self, p2p_context *m)
     return p2p_laplacian_into(m, self->e, m->dual_gain, self->d, move, -gossip, self->v);
 }
 
-/* A measured step size falls if the iterates oscillate. The safeguard would reduce the momentum for ever. */
+/*
+ * The safeguard watches only a run with a fixed step size. A measured step size falls by itself if the iterates
+ * oscillate, and can grow again. The safeguard would reduce the momentum for the rest of the run.
+ */
 static p2p_status
 update(void *instance, p2p_context *m)
 {
@@ -195,10 +230,12 @@ static const p2p_stage exact_round = { at_v, send_ahead, NULL, update };
 
 /* ---- automatic parameters */
 
+/* Returns true for a lossless compressor, and for a quantiser with a small relative squared error. */
 static bool
 is_fine(const p2p_compressor_constants *c, double error)
 {
-    return (c->traits & P2P_LOSSLESS) || (!(c->traits & P2P_SPARSE) && error < (c->traits & P2P_UNBIASED ? 1 : 0.15));
+    return (c->traits & P2P_LOSSLESS) ||
+           (!(c->traits & P2P_SPARSE) && error < (c->traits & P2P_UNBIASED ? 1 : FINE_BIASED_ERROR));
 }
 
 /*
@@ -216,9 +253,9 @@ choose_gains(acold *self, p2p_context *m, double *rate)
     P2P_TRY(p2p_constants(m, NULL, 0, &c, &error));
     *rate = is_fine(c, error) || (c->traits & P2P_UNBIASED) ? 1 / (1 + error) : 1;
     if (is_fine(c, error)) {
-        p2pi_if_auto(&self->gossip, fmin(1, 1.1 * pow(*rate, 4)) / beta);
+        p2pi_if_auto(&self->gossip, fmin(1, FINE_GOSSIP * pow(*rate, FINE_GOSSIP_POWER)) / beta);
     } else if ((c->traits & P2P_SPARSE) && !(c->traits & P2P_RANDOM) && c->delta > 0) {
-        p2pi_if_auto(&self->gossip, fmin(0.4, 4 * c->delta) / beta);
+        p2pi_if_auto(&self->gossip, fmin(SPARSE_GOSSIP, SPARSE_GOSSIP_PER_DELTA * c->delta) / beta);
         p2pi_if_auto(&self->dual, c->delta * self->gossip);
     } else if (p2p_is_auto(self->gossip) || p2p_is_auto(self->dual)) {
         return p2p_fail(P2P_ENOTSUP,
@@ -230,13 +267,17 @@ choose_gains(acold *self, p2p_context *m, double *rate)
     return p2pi_check_gains(m, self->gossip, self->dual);
 }
 
-/* No connected part of the graph has a spectral gap below w sin^2(pi / n), with w the least weight. */
+/*
+ * The look-ahead must stay stable after any failure of edges, so `lead` uses the least spectral gap that can remain.
+ * No connected part of the graph has a spectral gap below w sin^2(pi / n), with w the least weight.
+ */
 static void
 describe_mixing(acold *self, const p2p_setting *at)
 {
     const double gap = at->nodes > 1 ? at->gap : 1;
 
-    self->lead = self->gossip * fmin(gap / 4, at->least_weight * pow(sin(acos(-1) / (double)at->nodes), 2));
+    self->lead =
+        self->gossip * fmin(gap / LEAD_GAP_DIVISOR, at->least_weight * pow(sin(acos(-1) / (double)at->nodes), 2));
     self->pull = self->dual * gap;
 }
 
@@ -251,7 +292,6 @@ has_prox(const acold *self, const p2p_context *m)
 static p2p_status
 start_with_noise(acold *self, p2p_context *m)
 {
-    enum { USUAL_LOCAL_STEPS = 4 };
     double rate;
 
     if (!p2p_is_auto(self->mu))
@@ -269,7 +309,7 @@ start_with_noise(acold *self, p2p_context *m)
 static p2p_status
 start_measuring(acold *self, p2p_context *m, p2p_collective_config *e)
 {
-    P2P_TRY(p2pi_measured_step_start(&self->step, m, &self->common, 1, 4.0 / 3, 1));
+    P2P_TRY(p2pi_measured_step_start(&self->step, m, &self->common, 1, STEP_UNSTABLE, 1));
     if (has_prox(self, m))
         P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->work));
     if (!measures(self)) {
@@ -285,7 +325,7 @@ start_measuring(acold *self, p2p_context *m, p2p_collective_config *e)
     return has_prox(self, m) ? p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->spare) : P2P_OK;
 }
 
-/* The momentum for exact gradients would add up the noise of 1 / tau minibatches. */
+/* This round refuses minibatches, because its momentum would add up the noise of 1 / tau of them. */
 static p2p_status
 start_exact(acold *self, p2p_context *m)
 {

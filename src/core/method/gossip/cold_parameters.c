@@ -3,7 +3,24 @@
 
 #include <math.h>
 
-static const double STEP_MAX = 1.9; /* in units of 1 / L. A step size of 2 / L is unstable */
+/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+
+/* In units of 1 / L. From this step size on, gradient descent diverges on a quadratic. */
+static const double STEP_UNSTABLE = 2;
+/* The largest automatic step size in units of 1 / L, with a margin to STEP_UNSTABLE. */
+static const double STEP_MAX = 1.9;
+/* The least automatic step size with a biased compressor, in units of 1 / L. */
+static const double BIASED_STEP_LEAST = 0.1;
+/* gossip for a lossless or an unbiased compressor. With dual = gossip and no compression, this gives NIDS. */
+static const double USUAL_GOSSIP = 0.5;
+/* An unbiased compressor above this relative squared error gets LARGE_ERROR_GOSSIP instead. */
+static const double LARGE_ERROR = 1.0 / 3;
+/* gossip for such a compressor. */
+static const double LARGE_ERROR_GOSSIP = 0.2;
+/* With one bit per entry, the automatic dual / gossip is at most this share of its limit (choose_dual). */
+static const double ONE_BIT_LIMIT_SHARE = 0.625;
+/* The search of first_step.h finds a tenth of the inverse curvature. The first range must hold the full step. */
+static const double FIRST_STEP_GROWTH = 10;
 
 static bool
 is_biased(p2pi_compressor_class loss)
@@ -23,7 +40,7 @@ step_factor(const p2pi_cold *self, const p2p_setting *at, p2pi_compressor_class 
     const double L = at->smoothness, mu = at->convexity;
 
     if (is_biased(loss))
-        return mu > 0 ? fmin(1, fmax(0.1, sqrt(self->dual * at->gap * L / mu))) : 1;
+        return mu > 0 ? fmin(1, fmax(BIASED_STEP_LEAST, sqrt(self->dual * at->gap * L / mu))) : 1;
     const bool is_exact = at->batch == 0 && at->noisy_rounds == 0;
 
     return is_exact && L > 0 && !at->robust ? fmin(STEP_MAX, 2 / (1 + mu / L)) : 1;
@@ -42,9 +59,13 @@ choose_dual(p2pi_cold *self, const p2p_setting *at, const p2pi_compression *c)
     const double limit = fmax(2 * c->delta, at->smoothness > 0 ? at->convexity / at->smoothness / 2 : 0);
 
     if (c->loss == P2PI_CONTRACTIVE)
-        p2pi_if_auto(&self->dual, (p2pi_is_oblivious(c) ? c->delta * c->delta : fmax(c->delta, 0.02)) * self->gossip);
+        p2pi_if_auto(&self->dual,
+                     (p2pi_is_oblivious(c) ? c->delta * c->delta : fmax(c->delta, P2PI_DUAL_RATIO_LEAST)) *
+                         self->gossip);
     else if (c->loss == P2PI_ONE_BIT && p2p_is_auto(self->dual))
-        self->dual = fmin(p2p_auto_factor(self->dual) * fmin(0.04, 0.625 * limit), limit) * self->gossip;
+        self->dual =
+            fmin(p2p_auto_factor(self->dual) * fmin(P2PI_ONE_BIT_DUAL_RATIO, ONE_BIT_LIMIT_SHARE * limit), limit) *
+            self->gossip;
     p2pi_if_auto(&self->dual, self->gossip);
 }
 
@@ -58,7 +79,7 @@ choose_gains(p2pi_cold *self, p2p_context *m, p2pi_compression *c)
     P2P_TRY(automatic ? p2pi_scaled_class_of(m, c) : p2pi_compressor_class_of(m, c));
     if (is_biased(c->loss))
         p2pi_biased_gossip(m, c, &self->gossip);
-    p2pi_if_auto(&self->gossip, c->error > 1.0 / 3 ? 0.2 : 0.5);
+    p2pi_if_auto(&self->gossip, c->error > LARGE_ERROR ? LARGE_ERROR_GOSSIP : USUAL_GOSSIP);
     choose_dual(self, m->setting, c);
     return P2P_OK;
 }
@@ -71,8 +92,8 @@ p2pi_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags)
     p2pi_auto_schedule(m, &self->common);
     P2P_TRY(choose_gains(self, m, &c));
     *flags = c.flags;
-    return p2pi_measured_step_start(&self->step, m, &self->common, step_factor(self, m->setting, c.loss), 2,
-                                    STEP_MAX);
+    return p2pi_measured_step_start(&self->step, m, &self->common, step_factor(self, m->setting, c.loss),
+                                    STEP_UNSTABLE, STEP_MAX);
 }
 
 static bool
@@ -81,15 +102,22 @@ knows_rate(const p2pi_cold *self, const p2p_context *m)
     return m->setting->convexity > 0 && !p2pi_step_is_measured(&self->step);
 }
 
-/* With a robust aggregator, nodes may have different L and mu. They need the same decay, and adapt their ranges. */
+/*
+ * The range must not shrink faster than the error, or the messages no longer fit into it. The error falls at the
+ * lower of two rates: step mu for the optimisation, and dual times the spectral gap for the consensus.
+ *
+ * With a robust aggregator, nodes may have different L and mu, but they need the same decay. They take a fixed one,
+ * and widen their ranges if it is too fast.
+ */
 static p2p_status
 choose_decay(p2pi_cold *self, p2p_context *m)
 {
     if (m->setting->robust || !knows_rate(self, m)) {
-        self->decay = 0.99;
+        self->decay = P2PI_USUAL_DECAY;
         return P2P_OK;
     }
-    self->decay = 1 - 0.7 * fmin(0.1, fmin(m->step * m->setting->convexity, self->dual * m->setting->gap));
+    self->decay = 1 - P2PI_DECAY_RATE_SHARE * fmin(P2PI_DECAY_RATE_MAX, fmin(m->step * m->setting->convexity,
+                                                                             self->dual * m->setting->gap));
     return p2pi_need_figures(m, "decay");
 }
 
@@ -99,9 +127,9 @@ p2pi_dyna_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags)
     const bool has_own_range = p2p_is_auto(self->decay) && p2p_is_auto(self->scale) && !m->setting->robust;
 
     p2pi_auto_schedule(m, &self->common);
-    P2P_TRY(p2pi_measured_step_start(&self->step, m, &self->common, 1, 2, STEP_MAX));
-    p2pi_if_auto(&self->dual, p2p_is_auto(self->gossip) ? 0.1 : self->gossip);
-    p2pi_if_auto(&self->gossip, fmax(0.2, self->dual));
+    P2P_TRY(p2pi_measured_step_start(&self->step, m, &self->common, 1, STEP_UNSTABLE, STEP_MAX));
+    p2pi_if_auto(&self->dual, p2p_is_auto(self->gossip) ? P2PI_DYNA_DUAL : self->gossip);
+    p2pi_if_auto(&self->gossip, fmax(P2PI_DYNA_GOSSIP, self->dual));
     *flags = has_own_range ? P2P_OWN_RANGE : P2P_WIDENS;
     if (has_own_range)
         return P2P_OK;
@@ -109,6 +137,7 @@ p2pi_dyna_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags)
     return p2p_is_auto(self->decay) ? choose_decay(self, m) : P2P_OK;
 }
 
+/* The first range needs the gradient at x_0 over all samples, even if the step size needs no search. */
 p2p_view
 p2pi_cold_initial_point(void *instance, p2p_context *m)
 {
@@ -131,9 +160,9 @@ p2pi_cold_initial(void *instance, p2p_context *m)
 
     if (p2pi_step_is_measured(&self->step)) {
         p2pi_measured_step_initial(&self->step, m);
-        step = 10 * self->step.first.step;
+        step = FIRST_STEP_GROWTH * self->step.first.step;
         g = p2p_view_of(self->step.g);
     }
     if (self->measures_scale)
-        self->scale = 2 * fmax(p2p_vec_norminf(p2p_view_of(m->x)), step * p2p_vec_norminf(g));
+        self->scale = P2PI_RANGE_MARGIN * fmax(p2p_vec_norminf(p2p_view_of(m->x)), step * p2p_vec_norminf(g));
 }

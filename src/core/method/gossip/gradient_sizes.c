@@ -2,11 +2,14 @@
 
 #include <math.h>
 
-enum { PERIOD = 8 }; /* rounds */
+/* Both numbers are tuned. The benchmark is not recorded. */
+enum { PERIOD = 8 };                   /* rounds between two exchanges of the levels */
+static const double least_rate = 0.03; /* the least weight of one round in v */
 
-static const double least_rate = 0.03; /* weight of one round in v */
-
-/* An entry that is always 0 must follow the neighbours, so v stays within the range of the levels. */
+/*
+ * An entry whose gradient is always 0 must take its size from the neighbours. Mixing multiplies v, and could not
+ * raise a v of 0. So v stays within the range of the levels.
+ */
 static void
 round_levels(p2pi_gradient_sizes *self)
 {

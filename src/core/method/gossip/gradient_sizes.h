@@ -1,4 +1,6 @@
 /*
+ * If the entries of x have different units, no single step size suits them all.
+ *
  * The size of each entry of a noisy gradient, as in RMSProp. v is a running mean of g^2. A node rounds its logarithm to a
  * *level*, and sends the levels in every eighth round. The size is 2^(level / 2), so both ends of an edge know it exactly.
  *

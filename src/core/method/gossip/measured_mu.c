@@ -13,12 +13,12 @@ p2pi_measured_mu_start(p2pi_measured_mu *self, p2p_context *m)
     return p2p_vector(m, "mean-gradient", P2P_OWN, 0, &self->g);
 }
 
-/* The means hold the differences for a moment, which saves two vectors. */
+/* To save two vectors, self->x and self->g hold x - X and g - G until the last lines make them means again. */
 void
 p2pi_measured_mu_update(p2pi_measured_mu *self, const p2p_context *m, p2p_view x, double friction, double mixing)
 {
     const p2p_view dx = p2p_view_of(self->x), dg = p2p_view_of(self->g);
-    const double moved = self->begun ? p2pi_resolved_distance(x, dx, 256) : 0;
+    const double moved = self->begun ? p2pi_resolved_distance(x, dx, P2PI_POINT_ROUNDINGS) : 0;
     const double kept = self->begun ? 1 - friction : 0;
 
     p2p_vec_sub(self->x, x, dx);

@@ -1,4 +1,6 @@
 /*
+ * The best momentum depends on mu, but tables with an intercept and most programs have none.
+ *
  * The product step mu for a method with momentum that does not know mu.
  *
  * A node measures the curvature of f_i along its slow movement: q_i = step (g - G)'(x - X) / |x - X|^2, where X and G are

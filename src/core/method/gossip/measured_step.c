@@ -4,12 +4,39 @@
 
 #include <math.h>
 
+/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+
+/* In round k, the step size grows by the factor 1 + GROWTH_POWER / (k + GROWTH_DELAY) at most. */
+static const double GROWTH_POWER = 6, GROWTH_DELAY = 20;
+/* The range of a step size. Its inverse travels in a tag, which is a float. */
+static const double STEP_LEAST = 1e-30, STEP_MOST = 1e30;
+/* The largest tag. It is just below FLT_MAX. */
+static const double TAG_MOST = 1e38;
+/* A move counts only above this number of rounding errors of x. Below, the slope would be noise. */
+enum { MOVE_ROUNDINGS = 16 };
+/* Weight of the last change of the gradient in the direction of a probe. The old direction has the weight 1. */
+static const double NEW_DIRECTION_WEIGHT = 0.1;
+/* After a probe in round k, the next one is due in round 9 k / 8. */
+enum { PROBE_SPACING_EIGHTHS = 9 };
+/* A slope above this multiple of C_i may come from a change of the data. */
+static const double SUSPECT_SLOPE = 2;
+/* A probe is valid if it changes the gradient this many times as much as a repetition at x does. */
+static const double PROBE_TO_NOISE = 4;
+/* A step back divides the step size by this number. */
+static const double STEP_BACK_DIVISOR = 4;
+
 enum { STEPS_BACK_MAX = 20 }; /* in a row. The step size has then fallen by a factor of 1e12 */
 
-/* The first step after a restart is short, because the curvature of one node may be far above the mean of 1. */
+/*
+ * The first step size after a restart. The new variables make the mean curvature 1, but the curvature of one node may
+ * be far above it.
+ */
 static const double FIRST_STEP = 0.1;
 
-/* A gradient counts as infinite if its slope is this much too steep for the last step. The next one could overflow. */
+/*
+ * If the slope times the step size reaches this number, the next gradient could overflow. The gradient then counts as
+ * infinite, so that the node steps back.
+ */
 static const double WALL = 1e16;
 
 enum { PASS_POINT, PASS_PROBE, PASS_POINT_AGAIN };
@@ -30,7 +57,7 @@ is_finite(p2p_vec g)
 static double
 grown_step(const p2pi_measured_step *self, const p2p_context *m)
 {
-    return self->least * (1 + 6 / (m->round - m->restarted + 20.0));
+    return self->least * (1 + GROWTH_POWER / (m->round - m->restarted + GROWTH_DELAY));
 }
 
 /* ---- the curvature */
@@ -39,14 +66,18 @@ grown_step(const p2pi_measured_step *self, const p2p_context *m)
 static double
 slope_to(const p2pi_measured_step *self, p2p_view x, p2p_view g)
 {
-    const double moved = p2pi_resolved_distance(x, p2p_view_of(self->x), 16);
+    const double moved = p2pi_resolved_distance(x, p2p_view_of(self->x), MOVE_ROUNDINGS);
 
-    return moved > 0 ? p2pi_resolved_distance(g, p2p_view_of(self->g), 4) / moved : 0;
+    return moved > 0 ? p2pi_resolved_distance(g, p2p_view_of(self->g), P2PI_GRADIENT_ROUNDINGS) / moved : 0;
 }
 
 /*
- * The last change of the gradient starts the iteration, and adds directions that have become steep since. The probe
- * changes the gradient about as much as the round has. It is longer if noise could hide that, but never longer than the move.
+ * Set `trial` to the point of the next probe of the power iteration. Its direction is that of the last probe, plus a
+ * little of the last change of the gradient. This term starts the iteration, and adds directions that have become
+ * steep since.
+ *
+ * The probe should change the gradient about as much as the round has. It is longer if rounding errors could hide
+ * that change, but never longer than the move of the round.
  */
 static void
 aim_power_step(p2pi_measured_step *self, p2p_context *m, p2p_view x)
@@ -58,14 +89,19 @@ aim_power_step(p2pi_measured_step *self, p2p_context *m, p2p_view x)
     const double length = fmin(moved, fmax(self->least * changed, clear));
 
     p2p_vec_sub(self->trial, p2p_view_of(m->g), p2p_view_of(self->g));
-    p2p_vec_combine(self->trial, 1, p2p_view_of(self->direction), 0.1 / changed, trial);
+    p2p_vec_combine(self->trial, 1, p2p_view_of(self->direction), NEW_DIRECTION_WEIGHT / changed, trial);
     p2p_vec_combine(self->trial, 1, x, length / p2p_vec_norm2(trial), trial);
     (void)p2p_prox(m, 0, self->trial); /* a prox that fails here fails again in this round, which reports it */
     if (!is_finite(self->trial))       /* the change of the gradient has overflowed */
         p2p_vec_copy(self->trial, x);
-    self->due = self->rounds * 9 / 8;
+    self->due = self->rounds * PROBE_SPACING_EIGHTHS / 8;
 }
 
+/*
+ * Measure the slope L_i, and decide whether this round has a probe. New data between two rounds look like a huge
+ * slope, which would shrink the step sizes of the whole swarm. So if a suspect slope would limit the step size, the
+ * node computes the gradient at its last point again. Otherwise it continues the power iteration, if that is due.
+ */
 static void
 begin_measurement(p2pi_measured_step *self, p2p_context *m, p2p_view x)
 {
@@ -79,7 +115,7 @@ begin_measurement(p2pi_measured_step *self, p2p_context *m, p2p_view x)
         p2p_vec_set(m->g, 0, INFINITY);
         return;
     }
-    if (self->slope > 2 * self->curvature && self->slope * grown_step(self, m) > self->factor) {
+    if (self->slope > SUSPECT_SLOPE * self->curvature && self->slope * grown_step(self, m) > self->factor) {
         self->probe = P2PI_PROBE_LAST_POINT;
         p2p_vec_copy(self->trial, p2p_view_of(self->x));
     } else if (self->rounds >= self->due) {
@@ -100,12 +136,15 @@ take_probe(p2pi_measured_step *self, const p2p_context *m)
     p2p_vec_sub(self->trial, g, p2p_view_of(self->g));
 }
 
+/*
+ * m->g is the second gradient at x. If it differs from the first one, the data have changed, and the probe is void.
+ */
 static void
 end_probe(p2pi_measured_step *self, const p2p_context *m)
 {
     const p2p_view change = p2p_view_of(self->trial);
     const double changed = p2p_vec_norm2(change);
-    const bool is_valid = p2p_vec_distance(p2p_view_of(m->g), p2p_view_of(self->g)) <= changed / 4;
+    const bool is_valid = p2p_vec_distance(p2p_view_of(m->g), p2p_view_of(self->g)) <= changed / PROBE_TO_NOISE;
 
     if (self->probe == P2PI_PROBE_LAST_POINT) {
         self->slope = is_valid ? self->probe_slope : 0;
@@ -141,8 +180,8 @@ p2pi_measured_step_measure(p2pi_measured_step *self, p2p_context *m, p2p_view x)
 /* ---- the step size */
 
 /*
- * A node that measures no curvature follows its neighbours. If it raised the step size itself, a linear f would raise it
- * for ever, and the gain of the duals would vanish.
+ * A node that measures no curvature follows its neighbours. If it raised the step size itself, a linear f would raise
+ * it for ever, and the gain of the duals would vanish. Test: a_linear_objective_ends_in_a_corner.
  */
 static double
 next_step(const p2pi_measured_step *self, const p2p_context *m)
@@ -151,10 +190,15 @@ next_step(const p2pi_measured_step *self, const p2p_context *m)
 
     if (self->slope == 0)
         return fmin(grown, self->largest);
-    return fmin(fmax(fmin(grown, self->factor / fmax(self->slope, self->curvature / self->cap)), 1e-30), 1e30);
+    return fmin(fmax(fmin(grown, self->factor / fmax(self->slope, self->curvature / self->cap)), STEP_LEAST),
+                STEP_MOST);
 }
 
-/* The cautious step of the search would slow down a swarm that this node joins. */
+/*
+ * Returns the step size for the first round of this node. In round 0 it is the result of the search, about a tenth of
+ * the inverse curvature. A node that joins later takes the whole inverse. Its neighbours follow the least step size,
+ * so a cautious one would slow down the swarm.
+ */
 static double
 first_step(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
 {
@@ -164,17 +208,20 @@ first_step(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
         return self->factor * FIRST_STEP;
     if (m->round == 0)
         return self->factor * self->first.step;
-    return self->first.curvature > 0 ? fmin(self->factor / self->first.curvature, 1e30) : 0;
+    return self->first.curvature > 0 ? fmin(self->factor / self->first.curvature, STEP_MOST) : 0;
 }
 
-/* x and g are private, so no other node needs to know. */
+/*
+ * The gradient is not finite, so return to the last point, with a smaller step size. No neighbour has a copy of x or
+ * g, so this needs no message.
+ */
 static double
 step_back(p2pi_measured_step *self, p2p_context *m)
 {
     self->steps_back++;
     p2p_vec_copy(m->x, p2p_view_of(self->x));
     p2p_vec_copy(m->g, p2p_view_of(self->g));
-    return fmax(self->least / 4, 1e-30);
+    return fmax(self->least / STEP_BACK_DIVISOR, STEP_LEAST);
 }
 
 static double
@@ -186,7 +233,11 @@ step_forward(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
     return self->least > 0 ? next_step(self, m) : 0;
 }
 
-/* A node that joins with very steep rows also sees two different gradients, but a sum over all rows has no noise. */
+/*
+ * Returns true if the gradients are noisy, so that no slope can be measured. The search concludes this from two
+ * different gradients at x_0. That test can also fire at a node that joins with very steep rows. A sum over all rows
+ * has no noise, so such a node continues. Test: random_gradients_need_a_step_size.
+ */
 static bool
 is_random(const p2pi_measured_step *self, const p2p_context *m)
 {
@@ -218,7 +269,7 @@ p2pi_measured_step_update(p2pi_measured_step *self, p2p_context *m, p2p_view x)
 float
 p2pi_step_tag(const p2p_context *m, double gain)
 {
-    return m->step > 0 ? (float)fmin(gain / m->step, 1e38) : 0;
+    return m->step > 0 ? (float)fmin(gain / m->step, TAG_MOST) : 0;
 }
 
 void
@@ -239,7 +290,7 @@ p2pi_measured_step_hear(p2pi_measured_step *self, p2p_context *m, const p2p_coll
 
 /* ---- start */
 
-/* Noise, or a Byzantine node, would drive the step size to 0. */
+/* The rule follows the steepest slope and the least step size. Noise, or a Byzantine node, would drive it to 0. */
 bool
 p2pi_step_is_measurable(const p2p_setting *setting, const p2p_problem *problem, const p2p_method_options *options)
 {
@@ -277,7 +328,10 @@ p2pi_measured_step_start(p2pi_measured_step *self, p2p_context *m, const p2p_met
     return p2p_number(m, "steps-back", P2P_OWN, &self->steps_back);
 }
 
-/* f may have no gradient outside its set. A prox that fails during the search fails again in the first round, which reports it. */
+/*
+ * x_0 is projected first, because f may have no gradient outside its set. This function cannot report an error of the
+ * prox. Such a prox fails again in the first round, which reports it.
+ */
 p2p_view
 p2pi_measured_step_point(p2pi_measured_step *self, p2p_context *m)
 {

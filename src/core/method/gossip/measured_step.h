@@ -1,4 +1,6 @@
 /*
+ * Programs rarely know L, and a bound on it can be far above the curvature near the iterates.
+ *
  * The step size of a gossip method that does not know L. Each node has its own, and measures it in each round:
  *
  *     L_i = |g_i - g_i'| / |x_i - x_i'|                    ' marks the previous round

@@ -5,7 +5,8 @@
 
 #include <math.h>
 
-static const double theta = 0.1;
+static const double theta = 0.1;     /* 1 - momentum. Tuned; the benchmark is not recorded */
+static const double ETA_MOST = 1e30; /* eta travels in a tag, which is a float */
 
 enum { TAG_ETA };
 
@@ -54,7 +55,10 @@ at_y(void *instance, p2p_context *m)
     return p2p_view_of(self->y);
 }
 
-/* The neighbours need the sizes of a node before its edges get a weight. */
+/*
+ * A node that has joined takes no step until it has sent the sizes of its gradient (gradient_sizes.h). Without them,
+ * the two ends of an edge could not compute the same weight.
+ */
 static double
 automatic_step(p2pi_noisy_acold *self, p2p_context *m)
 {
@@ -80,7 +84,10 @@ outwards(const p2pi_noisy_acold *self, p2p_view v, p2p_view x)
     return p2p_vec_dot(v, p2p_view_of(self->length.origin)) - p2p_vec_dot(v, x);
 }
 
-/* The move of the prox is a subgradient, which counts for b. Otherwise an active bound would always let r grow. */
+/*
+ * At an active bound, the gradient points away from the start for ever, and would always let r grow (noisy_step.h).
+ * The move of the prox divided by the step size is the subgradient that cancels it, so it is added to b too.
+ */
 static p2p_status
 apply_prox(p2pi_noisy_acold *self, p2p_context *m)
 {
@@ -118,7 +125,7 @@ descend_and_send(void *instance, p2p_context *m)
     float tags[P2PI_NOISY_TAGS];
 
     if (m->pass == 0)
-        self->eta = (float)fmin(theta * (is_automatic(self) ? automatic_step(self, m) : m->step), 1e30);
+        self->eta = (float)fmin(theta * (is_automatic(self) ? automatic_step(self, m) : m->step), ETA_MOST);
     P2P_TRY(is_automatic(self) ? automatic_descent(self, m) : given_descent(self, m));
     if (m->pass + 1 < self->options.local)
         return P2P_OK;

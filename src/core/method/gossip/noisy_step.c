@@ -3,9 +3,28 @@
 #include <math.h>
 #include <stdbool.h>
 
+/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+
+/* The first r is rms(x_0) divided by this number. */
+static const double FIRST_LENGTH_DIVISOR = 100;
+/* The least first r if x_0 shows no units, in the units of x. */
+static const double FALLBACK_LENGTH = 1e-4;
+/* Two points count as equal up to this relative distance. */
+static const double SAME_POINT = 1e-6;
+/* wish = WISH_FACTOR distance / sqrt(H (round + WISH_DELAY)), with rounds from 0. */
+static const double WISH_FACTOR = 4, WISH_DELAY = 11;
+/* The least and the largest factor of r in a round. */
+static const double LENGTH_FALL = 0.8, LENGTH_RISE = 2;
+/* Factor of b in each round, so that b forgets gradients after about 100 rounds. */
+static const double BRAKE_MEMORY = 0.99;
+
 static const double shortest = 1e-25, longest = 1e30; /* floats must hold r, and the end of its schedule */
 
-/* The feasible point next to 0 says little about the units, as with a bound of 1e-8. The step reports a failing prox. */
+/*
+ * The first r follows the size of x_0. But x_0 may be only the projection of 0 on the set, as with a lower bound of
+ * 1e-8. Its size then says nothing about the units, and r is at least FALLBACK_LENGTH. The first step reports an
+ * error of the prox.
+ */
 static double
 first_length(p2p_context *m, p2p_vec scratch)
 {
@@ -14,12 +33,15 @@ first_length(p2p_context *m, p2p_vec scratch)
 
     p2p_vec_zero(scratch);
     (void)p2p_prox(m, 0, scratch);
-    const bool shows_units = norm > 0 && p2p_vec_distance(x, p2p_view_of(scratch)) > 1e-6 * norm;
+    const bool shows_units = norm > 0 && p2p_vec_distance(x, p2p_view_of(scratch)) > SAME_POINT * norm;
 
-    return fmax(norm / sqrt((double)x.dim) / 100, shows_units ? shortest : 1e-4);
+    return fmax(norm / sqrt((double)x.dim) / FIRST_LENGTH_DIVISOR, shows_units ? shortest : FALLBACK_LENGTH);
 }
 
-/* If all nodes have joined, none has an r. Each then begins like a new run. */
+/*
+ * A node that joins waits for the r of a neighbour. If all nodes have joined, none has an r. So after as many rounds
+ * as there are nodes, a node without an r begins like a new run.
+ */
 void
 p2pi_noisy_step_begin(p2pi_noisy_step *self, p2p_context *m)
 {
@@ -59,19 +81,19 @@ mix(p2pi_noisy_step *self, const p2p_edge *edges, size_t count)
 double
 p2pi_noisy_step_wish(double distance, double local, uint32_t round)
 {
-    return 4 * distance / sqrt(local * (round + 11.0));
+    return WISH_FACTOR * distance / sqrt(local * (round + WISH_DELAY));
 }
 
 void
 p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_context *m, double local, const p2p_edge *edges, size_t count)
 {
     const double distance = p2p_vec_distance(p2p_view_of(m->x), p2p_view_of(self->origin)) / sqrt((double)m->x.dim);
-    const double wish = fmax(0.8 * self->r, p2pi_noisy_step_wish(distance, local, m->round));
+    const double wish = fmax(LENGTH_FALL * self->r, p2pi_noisy_step_wish(distance, local, m->round));
 
     mix(self, edges, count);
-    self->b *= 0.99;
+    self->b *= BRAKE_MEMORY;
     if (self->follows == 0)
-        self->r = fmax(fmin(wish, self->b > 0 ? 2 * self->r : self->r), shortest);
+        self->r = fmax(fmin(wish, self->b > 0 ? LENGTH_RISE * self->r : self->r), shortest);
 }
 
 p2p_status

@@ -3,8 +3,25 @@
 #include <math.h>
 #include <stdbool.h>
 
-/* A failure removes a dual vector. The force then jumps to a few times its first value, and is below MARGIN times it. */
-enum { MARGIN = 8, REVERSALS = 4, ROUNDING = 64 };
+/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+
+/*
+ * The limit of the force, in units of its early values. A failure removes a dual vector, and the force then jumps to
+ * a few times these values. Test: a_failure_is_no_instability.
+ */
+enum { MARGIN = 8 };
+/* The limit is learnt during 2 (diameter + EXTRA_HOPS) rounds. */
+enum { EXTRA_HOPS = 4 };
+/* Successive reversals of the move that make an oscillation. */
+enum { REVERSALS = 4 };
+/* A move is a reversal if its cosine with the push is below minus this number. */
+static const double REVERSAL_COSINE = 0.8;
+/* A reversal counts only if its force exceeds this share of the limit. */
+static const double LEAST_FORCE = 1e-4;
+/* An oscillation lasts if the force keeps this share of its size over these reversals. */
+static const double UNDAMPED = 0.9;
+/* Rounding errors of x that the distance between the move and the push must exceed. */
+enum { ROUNDING = 64 };
 
 p2p_status
 p2pi_safeguard_start(p2pi_safeguard *self, p2p_context *m)
@@ -25,7 +42,7 @@ grows(p2pi_safeguard *self, const p2p_context *m, double force, p2p_view dual)
 {
     const bool has_joined = self->rounds < m->round;
 
-    if (self->rounds++ < 2 * ((double)m->setting->diameter + 4))
+    if (self->rounds++ < 2 * ((double)m->setting->diameter + EXTRA_HOPS))
         self->limit = fmax(self->limit, MARGIN * fmax(force, has_joined ? p2p_vec_norm2(dual) : 0));
     if (!(force > self->limit))
         return false;
@@ -33,13 +50,13 @@ grows(p2pi_safeguard *self, const p2p_context *m, double force, p2p_view dual)
     return true;
 }
 
-/* Returns true if the cosine between the two vectors is below -0.8. */
+/* distance is |move - push|, so the law of cosines gives the angle without a further pass over the vectors. */
 static bool
 is_reversal(p2p_view move, p2p_view push, double distance)
 {
     const double a = p2p_vec_norm2(move), b = p2p_vec_norm2(push);
 
-    return a * b > 0 && distance * distance > a * a + b * b + 1.6 * a * b;
+    return a * b > 0 && distance * distance > a * a + b * b + 2 * REVERSAL_COSINE * a * b;
 }
 
 /*
@@ -50,16 +67,19 @@ static bool
 oscillates(p2pi_safeguard *self, int reversed, double force)
 {
     const double before = self->before;
-    const bool counts = reversed && force > 1e-4 * self->limit;
+    const bool counts = reversed && force > LEAST_FORCE * self->limit;
 
     if (counts && ++self->reversals < REVERSALS)
         return false;
     self->reversals = 0;
     self->before = force;
-    return counts && force > 0.9 * before;
+    return counts && force > UNDAMPED * before;
 }
 
-/* After a start at the optimum, the limit is itself a rounding error. So an alarm also needs a distance that x resolves. */
+/*
+ * After a start at the optimum, the limit is itself a rounding error. So an alarm also needs a distance that x
+ * resolves. Test: a_start_at_the_optimum_is_no_instability.
+ */
 static bool
 is_rounding_error(p2p_view x, double distance)
 {

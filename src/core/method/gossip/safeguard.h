@@ -1,4 +1,7 @@
 /*
+ * The momentum of acold has no proof, and a given step size or gain can make it unstable. Tests:
+ * an_unstable_run_diverges_without_the_safeguard, an_unstable_run_converges_with_the_safeguard.
+ *
  * The safeguard of a method with momentum. It watches the iterates of one node, and doubles the friction if they grow or
  * oscillate. The friction never decreases again. An unstable run therefore ends with friction 1, which is no momentum.
  *

@@ -25,9 +25,23 @@
 #include "core/method/parallel/limited_step.h"
 #include "core/method/parallel/step_guard.h"
 
-enum { RESTART = 256 }; /* rounds */
-/* In units of L. The anchor slows a straight movement by the factor 1 + pull / follow. */
+/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+
+/* Rounds between the regular restarts of all roots. */
+enum { RESTART = 256 };
+/*
+ * In units of L: the pull towards the anchor, and the rate at which the anchor follows x. The anchor slows a straight
+ * movement by the factor 1 + pull / follow.
+ */
 static const double pull = 1.0 / 8, follow = 1.0 / 16;
+/* The momentum for exact gradients and a fine compressor. Test: momentum_accelerates_it. */
+static const double USUAL_MOMENTUM = 0.95;
+/* Weight of a noisy gradient in the average u. */
+static const double NOISY_ETA = 0.1;
+/* The step size of a game, in units of 1 / L. */
+static const double GAME_STEP = 0.3;
+/* In units of 1 / L: the limits in the proofs for the optimistic step, and for gradient descent. */
+static const double GAME_STEP_UNSTABLE = 0.5, STEP_UNSTABLE = 2;
 
 typedef struct {
     p2pi_compose base;
@@ -42,7 +56,10 @@ typedef struct {
 
 /* ---- a round */
 
-/* The gradient may exist only within the set. The prox of the step reports a failure. */
+/*
+ * y = P(x + momentum v). The projection is needed because f may have no gradient outside the set. If the prox fails
+ * here, it fails again in `descend`, which reports it.
+ */
 static void
 extrapolate(const byz_ef21 *self, p2p_context *m, p2p_vec y)
 {
@@ -60,6 +77,7 @@ look_ahead(void *instance, p2p_context *m)
     return p2p_view_of(self->y);
 }
 
+/* Replace m->g by the optimistic operator 2 F_i(x) - F_i(previous x). Round 0 sends it without compression. */
 static void
 reflect(const byz_ef21 *self, p2p_context *m)
 {
@@ -85,7 +103,7 @@ average(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-/* Returns true if x has changed since y was computed. */
+/* Returns true if the other roots have changed x since y was computed (node/byzantine/model_sync.h). */
 static bool
 is_corrected(const byz_ef21 *self, p2p_context *m)
 {
@@ -99,7 +117,7 @@ restarts(const p2p_context *m)
     return m->round % RESTART == RESTART - 1;
 }
 
-/* v has the last step. */
+/* Update lag = x - a. v must hold the last move of x. The anchor then covers the share follow L step of the lag. */
 static void
 move_anchor(const byz_ef21 *self, const p2p_context *m)
 {
@@ -159,15 +177,18 @@ choose(byz_ef21 *self, const p2p_context *m, const p2pi_compression *c, int game
     const bool coarse = c->loss == P2PI_CONTRACTIVE || c->loss == P2PI_ONE_BIT;
     const bool noisy = at->batch > 0 || !(at->smoothness > 0);
 
-    p2pi_if_auto(&self->eta, noisy && !game && !updates ? 0.1 : 1);
+    p2pi_if_auto(&self->eta, noisy && !game && !updates ? NOISY_ETA : 1);
     const bool needs_plain_steps = game || updates || coarse || self->eta < 1;
-    p2pi_if_auto(&self->momentum, needs_plain_steps ? 0 : 0.95);
-    return (game ? 0.3 : 1) * fmin(self->eta, coarse ? c->delta : 1 - sqrt(c->error));
+    p2pi_if_auto(&self->momentum, needs_plain_steps ? 0 : USUAL_MOMENTUM);
+    return (game ? GAME_STEP : 1) * fmin(self->eta, coarse ? c->delta : 1 - sqrt(c->error));
 }
 
 /* ---- start */
 
-/* Noise also reverses the steps, so an average of gradients and the updates of a program have no guard. */
+/*
+ * The step guard takes reversed steps for a step size that is too large. Noise also reverses steps, so a run with an
+ * average of noisy gradients, or with the updates of a program, has no guard.
+ */
 static p2p_status
 estimate_start(void *instance, p2p_context *m)
 {
@@ -184,7 +205,7 @@ estimate_start(void *instance, p2p_context *m)
     if (is_automatic && self->eta < 1 && p2pi_limited_step_fits(m))
         P2P_TRY(p2pi_limited_step_start(&self->limited, m, self->base.common.step));
     else
-        P2P_TRY(p2p_auto_step(m, step_times_smoothness, game ? 0.5 : 2));
+        P2P_TRY(p2p_auto_step(m, step_times_smoothness, game ? GAME_STEP_UNSTABLE : STEP_UNSTABLE));
     if (game)
         P2P_TRY(p2p_vector(m, "before", P2P_OWN, 0, &self->before));
     if (game && is_automatic && m->setting->robust && m->setting->batch == 0)

@@ -2,7 +2,16 @@
 
 #include <math.h>
 
+/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+
+/* Successive reversals of the step that make an oscillation. */
 enum { REVERSALS = 4 };
+/* A step is a reversal if its cosine with the previous one is below minus this number. */
+static const double REVERSAL_COSINE = 0.7;
+/* An oscillation lasts if the step keeps this share of its length over these reversals. */
+static const double UNDAMPED = 0.9;
+/* A step counts only above this share of |x|, because rounding errors reverse tiny steps. */
+static const double LEAST_STEP = 1e-5;
 
 p2p_status
 p2pi_step_guard_start(p2pi_step_guard *self, p2p_context *m)
@@ -26,19 +35,21 @@ oscillates(p2pi_step_guard *self, p2p_view step, double least)
 {
     const p2p_view previous = p2p_view_of(self->previous);
     const double length = p2p_vec_norm2(step), before = self->before;
-    const bool reverses = length > least && p2p_vec_dot(step, previous) < -0.7 * length * p2p_vec_norm2(previous);
+    const bool reverses =
+        length > least && p2p_vec_dot(step, previous) < -REVERSAL_COSINE * length * p2p_vec_norm2(previous);
 
     p2p_vec_copy(self->previous, step);
     if (reverses && ++self->reversals < REVERSALS)
         return false;
     self->reversals = 0;
     self->before = length;
-    return reverses && length > 0.9 * before;
+    return reverses && length > UNDAMPED * before;
 }
 
 /*
- * Rounding errors reverse tiny steps. A corrected root has seen other steps than the others, so an equivocation could
- * give it its own step size. Only a root that has missed rounds, and perhaps halvings, must catch up alone.
+ * All roots must halve in the same round. A root that the others have corrected has seen other steps than they have.
+ * If these steps counted, a node could equivocate, and give this root its own step size. So they do not count. The
+ * exception is a root that has missed rounds: it may have missed halvings too, and must find them alone.
  */
 bool
 p2pi_step_guard_watch(p2pi_step_guard *self, p2p_context *m, p2p_view step, int corrected)
@@ -46,7 +57,7 @@ p2pi_step_guard_watch(p2pi_step_guard *self, p2p_context *m, p2p_view step, int 
     const bool is_late = self->rounds++ < m->round;
 
     if (self->previous.data == NULL ||
-        !oscillates(self, step, corrected && !is_late ? INFINITY : 1e-5 * p2p_vec_norm2(p2p_view_of(m->x))))
+        !oscillates(self, step, corrected && !is_late ? INFINITY : LEAST_STEP * p2p_vec_norm2(p2p_view_of(m->x))))
         return false;
     if (self->halvings++ == 0 && m->setting->rank == 0)
         p2p_warn(m, "method \"%s\": the model oscillates in round %u, so the nodes reduce the step size",
