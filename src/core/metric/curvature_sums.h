@@ -39,6 +39,7 @@ typedef struct {
 
 /** Returns the best scale of an entry. */
 p2pi_scale p2pi_curvature_scale(const p2pi_curvature_sums *self, size_t k);
+/** Returns true if the sums are those of a check that measures the Hessian instead of the scales. */
 bool p2pi_curvature_has_hessian(const p2pi_curvature_sums *self);
 /** Returns the bytes of sums in a message. */
 size_t p2pi_curvature_bytes(size_t dim, bool has_hessian);

@@ -14,7 +14,7 @@ p2pi_fixed_metric_new(p2pi_metric *out, const p2p_problem *problem, p2pi_arena *
         return P2P_ENOMEM;
     *out = p2pi_metric_in(memory, problem->dim, true);
     out->head->has_matrix = true;
-    out->head->asks_hessian = true;
+    out->head->asks_hessian = true; /* the probes of search/start_hessian.c then measure the Hessian */
     out->head->step_limit = INFINITY;
     out->head->size = INFINITY;
     p2pi_domain_apply(&problem->domain, 0, vec(out->dim, out->origin));

@@ -87,6 +87,7 @@ p2pi_metric p2pi_metric_in(void *memory, size_t dim, bool fits_matrix);
 double p2pi_metric_factor(const p2pi_metric *self, size_t i, size_t k);
 /** Give a new metric its name. */
 void p2pi_metric_seal(const p2pi_metric *self, uint64_t made, uint32_t round);
+/** Returns true if a must replace b. The member `made` decides, and then the epoch. */
 bool p2pi_metric_is_newer(p2pi_metric_head a, p2pi_metric_head b);
 /** Test a metric from a message. bytes: at any alignment. */
 bool p2pi_metric_is_valid(const uint8_t *bytes, size_t dim, bool has_matrix);

@@ -22,6 +22,7 @@ p2pi_sketch_map_new(const p2p_problem *problem, p2pi_arena *arena)
     return p2pi_sketch_init(&self->w, problem->dim, rank, rank, arena) == P2P_OK ? self : NULL;
 }
 
+/* Read D. Unless it has the plain units, each entry travels as a p2pi_scale, which means 2^(scale / 4). */
 static void
 take_units(const p2pi_sketch_map *self, p2pi_field_reader *in)
 {

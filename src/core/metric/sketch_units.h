@@ -26,6 +26,7 @@ p2pi_plain_unit(const p2p_problem *problem, size_t k)
 
 /** Learn from a check that has measured the scales. last: its metric, which need not have a name. */
 void p2pi_sketch_units_learn(p2pi_sketch_units *self, const p2pi_measurement *m, const p2pi_metric *last);
+/** Returns true if the next sketch should have the plain units instead of the measured scales. */
 bool p2pi_sketch_units_are_plain(const p2pi_sketch_units *self, const p2p_problem *problem);
 
 #endif

@@ -49,7 +49,10 @@ p2p_status p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_
 /** Add the evidence of other nodes. `sum` already includes their gradients. */
 void p2pi_evidence_add(p2pi_evidence *self, const p2pi_evidence *other, p2p_view sum);
 
-/** Returns true for an average, and for a minimisation whose evidence shows a curvature. */
+/**
+ * Returns true for an average, and for a minimisation whose evidence shows a curvature. Otherwise a check needs
+ * another figure, such as a residual.
+ */
 bool p2pi_evidence_has_bound(const p2p_problem *problem, const p2pi_evidence *evidence);
 /** Compute this bound at a feasible x, from the mean gradient g. Errors of the prox. */
 p2p_status p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *evidence, p2p_view g, p2p_vec work,

@@ -31,7 +31,10 @@ void p2pi_means_free(p2pi_means *self);
 p2p_status p2pi_means_get(p2pi_means *self, uint64_t position, double *values, size_t count);
 /** As p2p_node_mean_has. */
 bool p2pi_means_has(const p2pi_means *self, size_t rank);
-/** Returns true if the program is blocked at this position, and contributions are missing. */
+/**
+ * Returns true if the program is blocked at this position, and contributions are missing. A neighbour whose
+ * contribution is missing then counts as holding up the round. A node that is not blocked abstains instead.
+ */
 bool p2pi_means_blocks(const p2pi_means *self, uint64_t position);
 /** Returns true if a blocking mean of any node has lacked contributions for the time between two ticks. */
 bool p2pi_means_is_overdue(const p2pi_means *self);

@@ -85,7 +85,7 @@ p2pi_plateau_note_gradient(p2pi_plateau *self, double length, double step)
  *
  * |x| would not do, and neither would the distance alone. With labels near 1e6, both are as large as the intercept,
  * and hide the movement of the other entries. The gradient alone would not do either, because it can be huge at a
- * bound. Tests: an_offset_does_not_change_the_end, tolerate-shifted-labels.
+ * bound. Tests: an_offset_does_not_change_the_end, tests/cli/cases/tolerate-shifted-labels.
  */
 static double
 unit_of(const p2pi_plateau *self)

@@ -1,7 +1,7 @@
 /*
  * The agreement (start_values.h) if the aggregator tolerates f > 0 Byzantine nodes. One of them could block a tree.
  *
- * The nodes exchange proposals in exchanges. After the first exchange, a node has its confirmed numbers: the largest
+ * The nodes send proposals in exchanges. After the first exchange, a node has its confirmed numbers: the largest
  * ones that f + 1 nodes reach, among itself and its neighbours. They lie between the numbers of two honest nodes.
  * Further exchanges make the results equal: phase_king.h on a complete graph, and witnesses.h on other graphs. A node
  * with only one neighbour depends on it anyway, and copies its result, so a star needs neither.

@@ -327,6 +327,7 @@ void p2pi_check_repeat_if_overdue(p2pi_optimality *self);
 
 /* ---- check_end.c */
 
+/** Returns true if the result meets the tolerance, or is marked as the last one. No result ends a service. */
 bool p2pi_check_ends_run(const p2pi_optimality *self, const p2pi_check_result *result);
 /** Returns true if sums of this number of nodes may end the run. */
 bool p2pi_check_includes_enough(const p2pi_node_state *node, size_t nodes);

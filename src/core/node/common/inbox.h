@@ -7,6 +7,8 @@
  * A neighbour is at most one hop ahead, because it cannot close a hop without the messages of this node. A queue for
  * each neighbour therefore holds the messages of two hops.
  *
+ * After the last round, the hops of the last check have only empty vectors. These *beats* are counted, not queued.
+ *
  * With patience, a hop may give up a neighbour, which is then late. Later hops read its messages as soon as all of them
  * are there, whatever their round is, and wait for them only as long as no neighbour has answered. A late neighbour
  * gets no further message, so the queues need not be longer.

@@ -46,6 +46,7 @@ bool p2pi_outbox_share(p2pi_outbox *self, size_t i, p2pi_packet *packet);
 /** Send and release a packet, which may be NULL. */
 bool p2pi_outbox_send(p2pi_outbox *self, size_t i, p2pi_packet *packet);
 
+/** Make a message from its kind and its payload, and send it with p2pi_outbox_send. */
 bool p2pi_outbox_control(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const void *payload,
                          size_t len);
 /** Send to all neighbours that take part, except one or P2PI_NOBODY. */

@@ -33,7 +33,10 @@ void p2pi_failure_detector_round(p2pi_failure_detector *self);
 double p2pi_failure_detector_received_at(const p2pi_failure_detector *self, size_t i);
 /** Seconds of silence after which a neighbour has failed. */
 double p2pi_failure_detector_seconds(const p2pi_failure_detector *self, size_t i);
-/** The longest such timeout that f + 1 live neighbours have. With fewer neighbours, it is round-timeout-most. */
+/**
+ * The longest such timeout that f + 1 live neighbours have. With fewer neighbours, it is round-timeout-most. The wait
+ * for the last f neighbours of a hop follows it (protocol/round_ticks.c), because they cannot stretch it.
+ */
 double p2pi_failure_detector_confirmed(const p2pi_failure_detector *self);
 /** Returns true if a neighbour has failed, with the reason in p2p_last_error(). Silence before `since` does not count. */
 bool p2pi_failure_detector_expired(p2pi_failure_detector *self, size_t i, double since);

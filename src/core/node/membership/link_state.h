@@ -1,6 +1,6 @@
 /*
  * A node sees only its own edges. But it must know which nodes are in reach, and the diameter and the spanning tree
- * of their graph. PROTOCOL.md: "A failure and a return".
+ * of their graph. PROTOCOL.md: "The kinds of messages" and "A check".
  *
  * Floods link-state updates: a node that loses or restores an edge informs its neighbours, and each node forwards the
  * updates that are new to it. An update counts if it comes from an end of its edge, or from f + 1 neighbours.

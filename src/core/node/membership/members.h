@@ -62,6 +62,7 @@ bool p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_
 p2p_status p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *ignored, bool logs);
 /** A neighbour is about to rejoin, so a pause begins again. A node that tolerates Byzantine neighbours ignores this. */
 void p2pi_members_prolong_pause(p2pi_members *self);
+/** Returns true if the node begins no round, because it has no neighbour left or sits out. */
 bool p2pi_members_paused(const p2pi_members *self);
 /** The time at which the pause ends. */
 double p2pi_members_pause_ends(const p2pi_members *self);

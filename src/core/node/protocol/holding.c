@@ -28,8 +28,8 @@ is_noisy(const p2pi_machine *self)
 /*
  * After a release, the method needs about as many rounds to converge again as the run has taken so far. A node
  * therefore holds a vector for that long, but for at most half of the remaining rounds. The other half is kept for
- * the optimum of the nodes in reach. Of 1000 rounds, a hold lasts 100 in round 100, and 200 in round 600. Test:
- * a_long_absence_ends_the_hold.
+ * the optimum of the nodes in reach. Of 1000 rounds, a hold lasts 100 in round 100, and 200 in round 600. With noisy
+ * gradients, it lasts at most NOISY_ROUNDS. Test: a_long_absence_ends_the_hold.
  */
 static uint32_t
 rounds_to_hold(const p2pi_machine *self)

@@ -318,6 +318,11 @@ begin_round(p2pi_machine *self)
     compute(self);
 }
 
+/*
+ * The drivers step the machine only if this returns true, so each wait of the rounds must appear here. A node that
+ * lingers (linger.h) does no rounds. Neither does one whose program still has to report layers of the gradient for a
+ * check. A hop also waits for the end of a rest (pacing.h).
+ */
 bool
 p2pi_machine_ready(const p2pi_machine *self)
 {

@@ -286,6 +286,10 @@ p2pi_service_model_age(const p2pi_machine *self)
     return self->node.now - self->clock.started - self->service.published_after;
 }
 
+/*
+ * Returns true if checks give the models of this service. The command then does not replace a checked model by an
+ * unchecked one. A node with the state of a founding knows this without its plan.
+ */
 bool
 p2pi_machine_publishes(const p2pi_machine *self)
 {

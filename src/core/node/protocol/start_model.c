@@ -101,8 +101,8 @@ p2pi_start_model_serve(p2pi_machine *self)
 
 /*
  * Some methods change each part of the iterate when they send it. A node that joins during a round would then get old
- * and new layers. Returns true if the iterate may be such a mixture. It is not between two rounds, and not before the
- * program has reported a layer. Test: a_node_that_joins_gets_the_model_of_one_round.
+ * and new layers. Returns true if the iterate may be such a mixture. The iterate is whole between two rounds, and
+ * until the program has reported a layer. Test: a_node_that_joins_gets_the_model_of_one_round.
  */
 static bool
 may_be_mixed(const p2pi_machine *self)

@@ -245,7 +245,7 @@ log_plan(const p2pi_machine *self)
     p2pi_estimating_log(self, p2pi_start_values_results(self->start_values)->agreed[0].values, level);
 }
 
-/* round: of the checkpoint to resume from, or 0. */
+/* joining: 1 if the swarm may be in its rounds already. round: of the checkpoint to resume from, or 0. */
 static p2p_status
 begin(p2pi_machine *self, int joining, uint32_t round)
 {
@@ -400,6 +400,10 @@ check_smoothness(p2pi_machine *self)
     return P2P_OK;
 }
 
+/*
+ * The end of a join. prepare_join has taken phase 0 of the start values from the welcomes, and this function takes
+ * phase 1. The node has missed the agreement on a checkpoint, so it offers its own newest one to begin().
+ */
 static p2p_status
 join(p2pi_machine *self)
 {

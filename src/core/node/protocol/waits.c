@@ -120,6 +120,7 @@ log_joining(const p2pi_machine *self)
 
 /* ---- in the rounds */
 
+/* Returns true if the round lacks the state or a vector of neighbour i, or its contribution to a blocking mean. */
 static bool
 delays_round(const p2pi_machine *self, size_t i)
 {
@@ -127,6 +128,7 @@ delays_round(const p2pi_machine *self, size_t i)
            (p2pi_requests_blocked(self) && p2pi_means_lacks(self->means, i));
 }
 
+/* The condition of log_round: a neighbour holds up the present round. */
 static bool
 is_delayed(const p2pi_machine *self)
 {
@@ -153,6 +155,7 @@ is_away(const p2pi_machine *self, size_t i)
     return !p2pi_takes_part(&self->node, i) && !p2pi_is_empty(&self->node, self->node.near.peers[i]);
 }
 
+/* The condition of log_pause: the node has no neighbour left, or sits out (sitting_out.h). */
 static bool
 is_alone(const p2pi_machine *self)
 {
@@ -176,6 +179,7 @@ log_pause(const p2pi_machine *self)
                       rest_of(node, p2pi_members_pause_ends(self->members) - node->now, node->now).s);
 }
 
+/* The condition of log_grace: the rounds continue, but an absent neighbour may still return. */
 static bool
 awaits_neighbour(const p2pi_machine *self)
 {

@@ -44,6 +44,7 @@ p2p_status p2pi_variables_use(p2pi_variables *self, p2p_view g);
 /** Compute the gradients of the present step by the problem, and use them. Errors of the problem. */
 p2p_status p2pi_variables_run(p2pi_variables *self);
 
+/** Returns true if the variables are decided, changed or not. The estimates of the constants wait for this. */
 bool p2pi_variables_are_final(const p2pi_variables *self);
 /** NULL: self is NULL or not final, or too few nodes have measured a curvature. */
 const p2pi_metric *p2pi_variables_metric(const p2pi_variables *self);
