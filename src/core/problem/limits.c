@@ -108,6 +108,14 @@ restore_total(const p2p_problem *problem, p2pi_simplex simplex, p2p_vec x)
         p2p_vec_set(x, best, p2p_vec_get(p2p_view_of(x), best) - excess);
 }
 
+double
+p2pi_limits_fix_entry(const p2p_problem *problem, size_t k, double x_k)
+{
+    const double rounding = SNAP_ROUNDINGS * p2p_dtype_epsilon(problem->type) * fabs(x_k);
+
+    return p2pi_limits_snap(p2pi_limits_of(problem, k), x_k, rounding);
+}
+
 void
 p2pi_limits_fix_rounding(const p2p_problem *problem, p2p_vec x)
 {
@@ -117,9 +125,7 @@ p2pi_limits_fix_rounding(const p2p_problem *problem, p2p_vec x)
         const double x_k = p2p_vec_get(p2p_view_of(x), k);
 
         if (isfinite(x_k))
-            p2p_vec_set(x, k,
-                        p2pi_limits_snap(p2pi_limits_of(problem, k), x_k,
-                                         SNAP_ROUNDINGS * p2p_dtype_epsilon(problem->type) * fabs(x_k)));
+            p2p_vec_set(x, k, p2pi_limits_fix_entry(problem, k, x_k));
     }
     for (size_t part = 0; p2pi_next_simplex(problem, &part, &simplex);)
         restore_total(problem, simplex, x);

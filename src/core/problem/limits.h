@@ -37,6 +37,8 @@ bool p2pi_is_at_limit(p2pi_limits limits, double x_k);
 double p2pi_limits_slack(p2pi_limits limits, double x_k);
 /** Set x_k to a bound or kink that is at most this far away. */
 double p2pi_limits_snap(p2pi_limits limits, double x_k, double distance);
+/** Returns the limit of entry k if x_k misses it only by rounding errors, and otherwise x_k. */
+double p2pi_limits_fix_entry(const p2p_problem *problem, size_t k, double x_k);
 /** Remove the rounding errors by which x misses its set. Unlike a projection, this keeps the digits of small entries. */
 void p2pi_limits_fix_rounding(const p2p_problem *problem, p2p_vec x);
 

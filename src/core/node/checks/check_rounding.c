@@ -12,15 +12,12 @@
 
 #include <math.h>
 
-/* Rounding errors of an entry within which it counts as lying on its bound. Tuned; the benchmark is not recorded. */
-enum { LIMIT_ROUNDINGS = 16 };
-
-enum {
-    SPARE_BITS =
-        4, /* beyond those that resolve the last move. With 0, dna and text of BENCH=large need more rounds */
-    GRADIENT_SPARE_BITS = 2, /* the rounding of the gradient stays four times below the goal of the residual */
-    GRADIENT_BITS_LEAST = 12 /* an epoch can still gain four digits if the verdict needs more than that goal */
-};
+/* The point keeps this number of bits beyond the last move. With 0, dna and text of BENCH=large need more rounds. */
+enum { SPARE_BITS = 4 };
+/* These further bits keep the error of the gradient of a metric four times below the goal of the residual. */
+enum { GRADIENT_SPARE_BITS = 2 };
+/* The verdict may need more than that goal. With these bits, an epoch can still gain almost four digits. */
+enum { GRADIENT_BITS_LEAST = 12 };
 
 /* The Hessian of a check is far longer than its vectors. A problem that needs it also needs all their digits. */
 static bool
@@ -35,10 +32,9 @@ is_at_limit(const p2pi_optimality *self, size_t k, double x_k)
 {
     if (!self->problem->domain.active)
         return x_k == 0;
-    const p2pi_limits limits = p2pi_limits_of(self->problem, k);
-    const double rounding = LIMIT_ROUNDINGS * p2p_dtype_epsilon(self->problem->type) * fabs(x_k);
+    const double fixed = p2pi_limits_fix_entry(self->problem, k, x_k);
 
-    return x_k == 0 || p2pi_is_at_limit(limits, p2pi_limits_snap(limits, x_k, rounding));
+    return x_k == 0 || p2pi_is_at_limit(p2pi_limits_of(self->problem, k), fixed);
 }
 
 void
