@@ -31,7 +31,7 @@ p2pi_varint_write(uint8_t *at, uint64_t v)
     return at;
 }
 
-/** Whether a number of at most `limit` in shortest form stands at *at, which moves behind it. */
+/** Read a number, and move *at behind it. Returns false unless it is in its shortest form and at most `limit`. */
 static inline bool
 p2pi_varint_read(const uint8_t **at, const uint8_t *end, uint64_t limit, uint64_t *v)
 {

@@ -6,7 +6,7 @@
 
 #include <math.h>
 
-/* Of the squared norm of a column of W. An honest root stays far below it (sketch_sums.c). */
+/* A node refuses a sketch if the squared norm of W exceeds this. An honest root stays far below it (sketch_sums.c). */
 static const double SQUARE_MOST = 1e12;
 
 p2pi_sketch_map *

@@ -2,7 +2,10 @@
 
 #include <math.h>
 
-/* An entry within so many rounding errors of a bound lies on it. Tuned; the benchmark is not recorded. */
+/*
+ * An entry counts as lying on its bound if it misses the bound by at most this number of rounding errors.
+ * The number is tuned, and its benchmark is not recorded.
+ */
 enum { SNAP_ROUNDINGS = 16 };
 
 bool

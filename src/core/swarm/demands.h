@@ -10,14 +10,14 @@
 #include <stdbool.h>
 
 enum {
-    /* Of the graph. */
+    /* These bits describe the graph. */
     P2PI_ON_COMPLETE = 1 << 0,
     P2PI_ON_ROOT = 1 << 1,     /* it is complete or a star */
     P2PI_ON_CHANGING = 1 << 2, /* the edges change with the round, or are directed */
     P2PI_ON_PUSH = 1 << 3,     /* only the columns of W sum to 1 */
     P2PI_ON_CHANNEL = 1 << 4,  /* the edges add noise */
 
-    /* Of a compressor that the user has given. */
+    /* These bits describe a compressor that the user has given. */
     P2PI_ON_LOSSY = 1 << 5,
     P2PI_ON_UNBIASED = 1 << 6,
     P2PI_ON_RANGE = 1 << 7,      /* it needs a range from the method */

@@ -1,5 +1,5 @@
 /*
- * A packet of a check travels as a difference from a point that its receiver has (PROTOCOL.md, "Differences"). The code is
+ * A packet of a check travels as a difference from a point that its receiver has (PROTOCOL.md, "A check"). The code is
  * lossless, so the other files see only whole packets, and no result depends on which neighbour has which point.
  *
  * Each message names the point of its sender. This knowledge may be out of date, for example after a restart. The receiver

@@ -32,8 +32,9 @@ typedef struct {
     p2p_status (*evaluate)(p2pi_optimality *self, p2p_view x, bool has_copy);
     /** At the root, with complete sums. `j` comes with the name of the check. bits: sent by the method so far. */
     p2p_status (*conclude)(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j);
-    /** For check_judge.c: the hops until the next check, and whether more rounds are useless. NULL if it is not called. */
+    /** Returns the hops until the next check. Only check_judge.c calls these two, so the last check lacks them. */
     double (*delay)(const p2pi_optimality *self, uint64_t bits);
+    /** Returns true if more rounds are useless. */
     bool (*is_hopeless)(const p2pi_optimality *self);
 
     bool needs_all_copies; /* the sums mean nothing unless each node has copied its iterate for this check */

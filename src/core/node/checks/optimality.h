@@ -49,7 +49,7 @@ p2pi_optimality *p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *o
 /** Make the last check. validation may be NULL. */
 p2pi_optimality *p2pi_optimality_new_last(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
                                           p2p_problem *validation);
-/** What a node adds to the last check. In any case, it passes on the sums of the others, and gets the mean. */
+/** The terms of a node in the last check. A node without terms still passes the sums on, and gets the mean. */
 typedef struct {
     bool has_model; /* its model is a term of the mean */
     bool has_data;  /* the result includes its site, and the scores include its rows */

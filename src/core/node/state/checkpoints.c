@@ -12,7 +12,7 @@
 /* Index of the newest file of each kind. The previous file follows it. */
 enum { WHOLE, PARTIAL = 2, FILES = 4 };
 
-/* By default, a failure costs at most a tenth of the run, and at most so many rounds. */
+/* By default, a run saves at least USUAL_COUNT times, and at most USUAL_PERIOD_MAX rounds lie between two saves. */
 enum { USUAL_COUNT = 10, USUAL_PERIOD_MAX = 1000 };
 
 static const char digest_name[] = "digest of the rows";
