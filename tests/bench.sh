@@ -4,7 +4,7 @@
 bench=$SRCDIR/bench
 export OPENBLAS_NUM_THREADS=1 PYTHONDONTWRITEBYTECODE=1
 # The benchmarks run in a build folder, and write into it. This copy keeps the results of `make bench`.
-mkdir bench && ln -s "$BUILDDIR"/bench/*_bench "$BUILDDIR/bench/peers_ring" bench &&
+mkdir bench && ln -s "$BUILDDIR"/bench/*_bench "$BUILDDIR/bench/peers_ring" "$BUILDDIR/bench/faulty_run" bench &&
     ln -s "$P2POPT" "$BUILDDIR/.libs" "$BUILDDIR/python" "$BUILDDIR/Makefile" . || exit 99
 number='[0-9][0-9.e+-]*'
 
