@@ -134,7 +134,7 @@ typedef struct {
 #define P2P_STILL_ABSENT UINT32_MAX
 
 /**
- * A node that the reporting node could not reach on any path, or the reporting node itself if it has joined late.
+ * A node that the reporting node could not reach on any path, or the reporting node itself if it has joined later.
  * With a robust aggregator on a sparse graph, only paths of up to two edges count for a neighbour.
  */
 typedef struct {

@@ -85,7 +85,7 @@ def is_complete(outcome):
     return not outcome.missing
 
 
-def test_a_late_node_gets_the_state():
+def test_a_latecomer_gets_the_state():
     swarm = local_swarm(4)
     with started(killing([1], is_done=is_complete), swarm) as nodes:
         wait_until(lambda: not nodes[1].is_alive())

@@ -100,20 +100,20 @@ begins_without_one() {
     for rank in 0 2 3; do node $rank; done
     wait_for 60 grep -q 'the rounds begin' site0/log && node 1
 }
-late_site_joins() {
+latecomer_joins() {
     begins_without_one "$@" && finishes 0 1 2 3 && contributed 0 "true true true true"
 }
 table 0 60 || exit 99
-check "a late site joins a star" late_site_joins --topology star --method diana
-check "a late site joins a complete graph" late_site_joins --topology complete --method diana
+check "a latecomer joins a star" latecomer_joins --topology star --method diana
+check "a latecomer joins a complete graph" latecomer_joins --topology complete --method diana
 problem=logistic:lambda=0.5,weights=samples
-check "a late site joins a ring" late_site_joins --topology ring --method cold
+check "a latecomer joins a ring" latecomer_joins --topology ring --method cold
 
-# late_site_refuses TEXT [METHOD]: the others do not fail with it.
-late_site_refuses() {
+# latecomer_refuses TEXT [METHOD]: the others do not fail with it.
+latecomer_refuses() {
     begins_without_one --topology ring --method "${2:-cold}" && ends $pid1 60 && is "$status" 1 status && said site1/log "$1" &&
         ! has_ended $pid0 && table 1 30 && node 1 && finishes 0 1 2 3
 }
-table 1 30 10 && check "a late site with a much larger L does not join" late_site_refuses "node 1 cannot join" nids
-table 1 30 1 c && check "a late site with a new level does not join" late_site_refuses '"c"'
+table 1 30 10 && check "a latecomer with a much larger L does not join" latecomer_refuses "node 1 cannot join" nids
+table 1 30 1 c && check "a latecomer with a new level does not join" latecomer_refuses '"c"'
 plan

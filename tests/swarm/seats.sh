@@ -7,7 +7,7 @@ seats() { python3 "$SRCDIR/tests/swarm/meeting/seats.py" "$@"; }
 check "a swarm grows from 3 to 12, loses a member, and follows a restart and a new table" seats growth
 check "a run with empty seats ends without a warning, and lists its members" seats founders
 check "the status counts and names the present members" seats status
-check "a member that joins late is no failed site" seats failed_sites
+check "a member that joins later is no failed site" seats failed_sites
 check "a SIGHUP is not lost while the node reads its table" seats hangup_while_reading
 check "the last member makes models, and reads a new table once" seats last_member
 check "a SIGHUP does not undo the removal of a key" seats removal_during_hangup

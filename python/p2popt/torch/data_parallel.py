@@ -135,7 +135,7 @@ class DataParallel:
     def register(self, *objects: Any) -> None:
         """Name the optimizers, schedulers and loss scalers, in the same order at all nodes, before they connect.
 
-        A node that returns or joins late gets their state with the model. Each object needs `state_dict` and
+        A node that returns or joins later gets their state with the model. Each object needs `state_dict` and
         `load_state_dict`. Tensors, numbers and texts are sent, but no functions or other objects.
         """
         for target in objects:

@@ -30,7 +30,7 @@ typedef struct {
 
 /** Register the state. */
 p2p_status p2pi_shared_range_start(p2pi_shared_range *self, p2pi_comm *comm);
-/** Set the range of this round in the transfer. s_k is bitwise identical at a node that joined late. */
+/** Set the range of this round in the transfer. s_k is bitwise identical at a node that joined later. */
 void p2pi_shared_range_apply(p2pi_shared_range *self, p2pi_transfer *transfer);
 /**
  * Call this after the messages of each round. If the range is too small and does not adapt,

@@ -55,7 +55,10 @@ p2p_node_misses(p2p_node *self, size_t rank)
 
 /* ---- functions that wait for a turn */
 
-/* Only the keys of other nodes may change. With seats, only signed cards have an effect. */
+/*
+ * Check a description that the program passes to p2p_node_admit. Only the keys of other nodes may change. With seats,
+ * only signed cards have an effect.
+ */
 static p2p_status
 check_successor(const p2p_node *self, p2p_swarm *next)
 {
@@ -81,6 +84,7 @@ check_successor(const p2p_node *self, p2p_swarm *next)
     return P2P_OK;
 }
 
+/* Returns false if the keys of a seat were edited in the description. Such an edit would be ignored silently. */
 static bool
 has_same_founder(const p2p_swarm *a, const p2p_swarm *b, size_t seat)
 {
@@ -91,7 +95,10 @@ has_same_founder(const p2p_swarm *a, const p2p_swarm *b, size_t seat)
     return strcmp(x->public_key, y->public_key) == 0 && strcmp(x->signing_key, y->signing_key) == 0;
 }
 
-/* The cards come first, so that an edited key cannot hold up a removal. */
+/*
+ * Apply the cards of the new description, and refuse edited keys. The cards come first, so that an edited key cannot
+ * hold up a removal.
+ */
 static p2p_status
 admit_to_seats(p2p_node *self, const p2p_swarm *next)
 {

@@ -29,9 +29,9 @@ enum { WAIT_FILTER = 1, WAIT_DRAIN = 2 };
 enum {
     WAIT_OPENING = 10,      /* milliseconds between looks at connections while they come up */
     WAIT_OPENING_MAX = 200, /* this time grows, because many nodes may start on one machine */
-    WAIT_RUNNING = 50,
-    HELPED_MIN = 1 << 18, /* bytes of the longest message from which a link has several I/O threads */
-    AT_ONCE = 64          /* messages that a machine with work is handed between two steps */
+    WAIT_RUNNING = 50,      /* most milliseconds between two ticks in the rounds */
+    HELPED_MIN = 1 << 18,   /* bytes of the longest message from which a link has several I/O threads */
+    AT_ONCE = 64            /* messages that a machine with work is handed between two steps */
 };
 
 p2p_status
@@ -72,6 +72,7 @@ p2pi_drive_admit(p2pi_link *link, const p2p_swarm *swarm, size_t rank)
     return st;
 }
 
+/* Returns the address and the key of a node. in_process: all nodes share one ZeroMQ context, and need no network. */
 static p2pi_zmq_peer_config
 peer_of(const p2p_swarm *swarm, uint32_t rank, int in_process)
 {
@@ -85,7 +86,10 @@ peer_of(const p2p_swarm *swarm, uint32_t rank, int in_process)
     return peer;
 }
 
-/* An I/O thread copies and encrypts for whole connections, and each neighbour has two of them. */
+/*
+ * Returns the number of further I/O threads of the link. They pay only for long messages. A thread copies and
+ * encrypts for whole connections, so more threads than the two connections of each neighbour would be idle.
+ */
 static size_t
 count_helpers(p2pi_link_limits limits, const p2p_node_config *config, size_t degree)
 {
@@ -191,6 +195,7 @@ milliseconds_to_wait(const p2pi_machine *machine, double age)
     return (int)fmax(1, fmin(left, WAIT_RUNNING));
 }
 
+/* Returns the bits P2PI_LEAVE and P2PI_SUSPEND, which any thread may set. */
 static int
 leave_requests(const p2pi_driver *self)
 {
@@ -205,7 +210,7 @@ p2pi_drive_abandon(p2pi_driver *self, p2pi_finality finality)
     p2pi_machine_abandon(self->machine, P2P_OK);
 }
 
-/* If the bytes stand still, the time for all messages is used up. */
+/* If the wait ends with unsent bytes, the link loses its linger time, so that closing it does not wait again. */
 void
 p2pi_drive_drain(p2pi_driver *self, double seconds)
 {
@@ -223,7 +228,10 @@ p2pi_drive_drain(p2pi_driver *self, double seconds)
     }
 }
 
-/* The first step is the request to start. */
+/*
+ * Pass the requests of the program to the machine. Other threads only set flags, because the machine is not
+ * thread-safe. The first step counts as the request to start.
+ */
 static void
 obey_requests(p2pi_driver *self, double now)
 {
@@ -242,7 +250,10 @@ obey_requests(p2pi_driver *self, double now)
         p2pi_machine_leave(self->machine, now);
 }
 
-/* Pass on the received messages. A machine with patience must not miss those that have arrived. */
+/*
+ * Wait for a message, and pass it to the machine. With patience, also pass on those that are queued behind it. A hop
+ * would otherwise give up a neighbour whose vector has arrived.
+ */
 static bool
 receive(p2pi_driver *self, int max_wait)
 {
@@ -254,7 +265,10 @@ receive(p2pi_driver *self, int max_wait)
     return got;
 }
 
-/* Connections are examined when there is nothing else to do, and now and then in a swarm that never pauses. */
+/*
+ * Give the machine its tick, and the link its new members and limits. The connections are examined if no message has
+ * arrived (got is 0), and otherwise every WAIT_RUNNING milliseconds.
+ */
 static void
 attend(p2pi_driver *self, int got)
 {
@@ -276,7 +290,10 @@ attend(p2pi_driver *self, int got)
         p2pi_zmq_tighten(self->link, p2pi_machine_longest(self->machine));
 }
 
-/* A node that needs no messages, because it is alone or in local rounds, always has work. Others must still reach it. */
+/*
+ * Read the waiting messages, and give the machine a tick. A node that is alone or in local rounds always has work.
+ * Without this, it would never answer a node that wants to join.
+ */
 static void
 catch_up(p2pi_driver *self)
 {
@@ -297,6 +314,7 @@ compute(p2pi_driver *self, double now)
     return point.data != NULL;
 }
 
+/* Returns the event for the program after a step. P2P_EVENT_WAIT allows it to sleep, so no work may be pending. */
 static p2p_event_kind
 outcome(p2pi_driver *self, int busy)
 {
@@ -310,7 +328,10 @@ outcome(p2pi_driver *self, int busy)
     return busy ? P2P_EVENT_MORE : P2P_EVENT_WAIT;
 }
 
-/* The network delivers the packets itself, and remembers a lack of memory. */
+/*
+ * This is the step on a simulated network, which delivers the packets itself. The node only books its next tick. The
+ * network remembers a lack of memory, so that call needs no check.
+ */
 static p2p_event_kind
 step_simulated(p2pi_driver *self, double now)
 {

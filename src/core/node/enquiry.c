@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Get the rank of the node at this endpoint. The call needs the public key of that node. */
 static p2p_status
 find_endpoint(const p2p_swarm *swarm, const char *endpoint, size_t *rank)
 {
@@ -32,7 +33,7 @@ find_endpoint(const p2p_swarm *swarm, const char *endpoint, size_t *rank)
     return p2p_fail(P2P_EINVAL, "endpoint %s: no node of the swarm description has it", endpoint);
 }
 
-/* Move the text of the reply to the start of its buffer. */
+/* Check the reply, and move its text to the start of its buffer. The text is untrusted, so it is made printable. */
 static p2p_status
 read_health(const char *endpoint, uint8_t *reply, size_t len)
 {
@@ -46,6 +47,10 @@ read_health(const char *endpoint, uint8_t *reply, size_t len)
     return P2P_OK;
 }
 
+/*
+ * Set the sender in the header: the rank of the key, if the swarm has keys. A node obeys a stop only from its own
+ * rank, so another key gets its error here.
+ */
 static p2p_status
 name_sender(p2pi_header *h, const p2p_swarm *swarm, const p2p_identity *identity, size_t receiver)
 {

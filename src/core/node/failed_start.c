@@ -19,6 +19,7 @@ typedef struct {
     p2pi_notices *notices;
 } messenger;
 
+/* The node reads only the notices of its neighbours, because these acknowledge its withdrawal. */
 static void
 arrived(void *user, uint32_t sender, p2pi_packet *packet)
 {
@@ -36,6 +37,7 @@ arrived(void *user, uint32_t sender, p2pi_packet *packet)
     p2pi_packet_release(&self->node, &message.packet);
 }
 
+/* The link needs the next three callbacks, but a node that only withdraws has no use for their events. */
 static void
 ignore_change(void *user, size_t neighbour, p2pi_link_event event)
 {
@@ -54,6 +56,7 @@ ignore_trouble(void *user, size_t neighbour, const char *why)
     (void)user, (void)neighbour, (void)why;
 }
 
+/* The link closes its socket, but the one of the program must stay open. So the link gets a duplicate. */
 static p2p_status
 open_link(messenger *self, p2p_node_config config)
 {
@@ -67,6 +70,7 @@ open_link(messenger *self, p2p_node_config config)
                            client);
 }
 
+/* Repeat the withdrawal until the neighbours have acknowledged it, or its time is up. */
 static void
 announce(messenger *self, p2pi_cause cause)
 {

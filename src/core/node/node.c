@@ -31,6 +31,9 @@ check_local(const p2p_swarm *swarm, size_t rank, const char *endpoint)
                     rank, endpoint);
 }
 
+/*
+ * Check that the key pair is the one that the description has for this rank. The neighbours would refuse any other.
+ */
 static p2p_status
 check_keys(const p2p_node_config *config)
 {
@@ -71,7 +74,10 @@ p2pi_node_check_link(const p2p_node_config *config)
     return check_keys(config);
 }
 
-/* Without own tables, invalid settings are those of the description, and each node finds them itself. */
+/*
+ * Returns true if the other nodes need a withdrawal to learn of this error. Without own tables, invalid settings are
+ * those of the description, and each node finds them itself.
+ */
 static bool
 is_local_failure(const p2p_swarm *swarm, p2p_status status)
 {
@@ -106,6 +112,10 @@ open_link(p2p_node *self, const p2p_node_config *config)
     return p2pi_fail_context(st, "node %zu", config->rank);
 }
 
+/*
+ * With an own loop, the machine gets a problem that only describes the layers (own_loop.h). The rehearsal gives the
+ * sizes of the messages, which the link needs. has_sockets: the network is not simulated.
+ */
 static p2p_status
 make_machine(p2p_node *self, p2p_node_config config, int has_sockets)
 {

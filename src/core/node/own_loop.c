@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A problem needs a gradient function, but the program reports its gradients instead of being called. */
 static p2p_status
 refuse_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 {
@@ -29,6 +30,7 @@ check_vectors(p2p_vec x, p2p_vec g)
     return P2P_OK;
 }
 
+/* The engine needs a problem. This one has the layers, the constants and the set of the program. */
 static p2p_status
 make_problem(p2pi_own_loop *self, const p2p_own_loop *own)
 {
@@ -113,12 +115,14 @@ layer_of(p2p_vec v, const p2p_layer *layer)
     return p2pi_subvector(v, layer->offset, layer->rows * layer->cols);
 }
 
+/* Returns true if the program gives no g, and updates x itself. The gradient is then the point minus the new x. */
 static bool
 is_in_place(const p2pi_own_loop *self)
 {
     return self->g.data == self->point.data;
 }
 
+/* Refuse a gradient that is not finite before the method can send it to the neighbours. */
 static p2p_status
 check_layer(const p2pi_own_loop *self, const p2p_layer *layer)
 {

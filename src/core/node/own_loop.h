@@ -13,8 +13,8 @@
 typedef struct {
     p2p_problem *problem; /* describes the layers and the constants; NULL: the node has no own loop */
     p2p_vec x, g;
-    p2p_vec point; /* x_0, then the point of the last gradient that the engine has asked for */
-    int common_kept;
+    p2p_vec point;          /* x_0, then the point of the last gradient that the engine has asked for */
+    int common_kept;        /* the kept data belong to x_0 (p2p_own_loop) */
     unsigned char *awaited; /* for each layer: the program has got the point, and has not reported the layer */
     const p2p_layer *layers;
     size_t layer_count;

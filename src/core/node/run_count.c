@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { MEMBERS = 4096 };
+enum { MEMBERS = 4096 }; /* entries of the table. The origin of the number is not recorded */
 
 /* A hash table without locks, so that a forked process can use it. */
 static struct {
@@ -13,6 +13,7 @@ static struct {
     uint32_t count;
 } table[MEMBERS];
 
+/* Returns the key of a member in the table. It is never 0, which marks a free entry. */
 static uint64_t
 hash_member(const p2p_swarm *swarm, size_t rank)
 {

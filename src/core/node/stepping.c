@@ -13,6 +13,10 @@
 #include <p2popt/unstable/units.h>
 #include <stdio.h>
 
+/* Limits of the arguments of p2p_node_local_step and p2p_node_disconnect. */
+static const double LARGEST_LOCAL_STEP = 1e30;
+static const double LONGEST_DISCONNECT = 86400; /* seconds: one day */
+
 /*
  * A service begins its next session only when its program holds no point and has no pending event. Otherwise a
  * gradient of the old session would reach the new one.
@@ -52,6 +56,7 @@ work(p2p_node *self, int max_wait, int *due)
     return kind;
 }
 
+/* This is the p2pi_background_fn of a node. A new event makes the descriptor of p2p_node_fd readable. */
 static int
 work_in_background(void *node)
 {
@@ -86,6 +91,7 @@ p2pi_stepping_settle(p2p_node *self)
         continue;
 }
 
+/* A call must not wait on a simulated network, because only the simulator advances its time. */
 static bool
 is_simulated(const p2p_node *self)
 {
@@ -94,7 +100,10 @@ is_simulated(const p2p_node *self)
 
 /* ---- events, on the thread of the program */
 
-/* A node that leaves within a gradient may have applied some of its layers. The program then keeps its x. */
+/*
+ * Fill the last event, and give an own loop the solution in its x, once. A node that leaves within a gradient may
+ * have applied only some of its layers. The program then keeps its x, as it does after a failure.
+ */
 static void
 report_end(p2p_node *self, p2p_event *event)
 {
@@ -120,7 +129,10 @@ report_gradient(p2p_node *self, p2p_event *event)
     event->draw = self->driver.draw;
 }
 
-/* Events of the background thread and of p2p_node_layer come before new work. */
+/*
+ * Get the next event for the program. Pending events of the background thread and of p2p_node_layer come before new
+ * work. While a background thread runs, it may change the iterate, so the event does not point to it.
+ */
 static void
 advance(p2p_node *self, int max_wait, p2p_event *event)
 {
@@ -141,6 +153,7 @@ advance(p2p_node *self, int max_wait, p2p_event *event)
     self->pending &= ~(1u << event->kind);
 }
 
+/* Make the error of the run the last error of this thread, with the names of the nodes that it mentions. */
 static p2p_status
 fail_with_names(const p2p_node *self, p2p_status status)
 {
@@ -174,7 +187,10 @@ advance_for(p2p_node *self, double seconds, p2p_event *event)
 
 /* ---- the public functions */
 
-/* The size of an event is checked before any work, so that no event is lost. */
+/*
+ * Refuse a call from a callback of the node, which would step the machine within a step. The size of an event is
+ * checked before any work, so that no event is lost.
+ */
 static p2p_status
 check_call(p2p_node *self, p2p_event *event, const char *function)
 {
@@ -210,6 +226,7 @@ p2p_node_step(p2p_node *self, p2p_event *event)
     return p2pi_sized_write("p2p_event", event, &now, sizeof now);
 }
 
+/* Returns true if the program has got P2P_EVENT_END. A node that has ended may still have to deliver that event. */
 static bool
 has_reported_end(p2p_node *self)
 {
@@ -297,7 +314,7 @@ p2p_node_local_step(p2p_node *self, double size, int *due)
     if (due == NULL)
         return p2pi_fail_null(__func__);
     P2P_TRY(check_call(self, NULL, __func__));
-    if (!(size >= 0 && size <= 1e30))
+    if (!(size >= 0 && size <= LARGEST_LOCAL_STEP))
         return p2p_fail(P2P_EINVAL, "local step: size %g: expected 0 to 1e30", size);
     P2PI_TURN(self->turns);
     if (!p2pi_own_loop_awaits_all(&self->own) || !(p2p_problem_flags(self->own.problem) & P2P_PROBLEM_UPDATES))
@@ -305,6 +322,7 @@ p2p_node_local_step(p2p_node *self, double size, int *due)
     return p2pi_machine_local_step(self->driver.machine, size, p2pi_drive_now(&self->driver), due);
 }
 
+/* This is one attempt of p2p_node_wait_mean. The time of the wait does not count as computation. */
 static p2p_status
 try_mean(p2p_node *self, double *values, size_t count)
 {
@@ -364,7 +382,7 @@ p2p_status
 p2p_node_disconnect(p2p_node *self, double seconds)
 {
     P2P_TRY(check_call(self, NULL, __func__));
-    P2P_TRY(check_seconds(seconds, 86400, __func__));
+    P2P_TRY(check_seconds(seconds, LONGEST_DISCONNECT, __func__));
     P2PI_TURN(self->turns);
     p2pi_drive_abandon(&self->driver, P2PI_FINAL);
     if (!self->ended)

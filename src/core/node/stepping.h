@@ -13,9 +13,9 @@ struct p2p_node {
     p2p_swarm *own_swarm; /* read by p2p_node_open */
     p2p_node **listed;    /* entry in a simulator, cleared when the node is destroyed; NULL: none */
     size_t rank;
-    uint32_t *finished_runs; /* as in p2pi_machine_setup */
-    p2pi_os_event news;      /* the background thread announces events by it; closed: there is no such thread */
-    volatile int stop, leave;
+    uint32_t *finished_runs;  /* as in p2pi_machine_setup */
+    p2pi_os_event news;       /* the background thread announces events by it; closed: there is no such thread */
+    volatile int stop, leave; /* requests of any thread (p2pi_driver) */
     p2pi_snapshot snapshot;
 
     p2pi_turns *turns; /* protects the members below */
@@ -23,7 +23,7 @@ struct p2p_node {
     p2pi_own_loop own;
     unsigned pending; /* bit k: the program has not yet got an event of kind k */
     int working;      /* set during a step. It stays set if a callback does not return */
-    int ended;
+    int ended;        /* the machine has ended. The program may not have got this event yet */
 };
 
 /** Check the endpoints and the keys that a node needs for its link. The swarm has its layout. */

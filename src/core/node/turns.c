@@ -23,9 +23,10 @@ struct p2pi_turns {
     p2pi_background_fn *work; /* NULL: there is no background thread */
     void *user;
     pthread_t thread;
-    int fd;
-    p2pi_os_event wake;
-    atomic_int pauses, ending;
+    int fd;             /* the background thread has work if it is readable */
+    p2pi_os_event wake; /* interrupts the wait of that thread */
+    atomic_int pauses;  /* open P2PI_FOREGROUND blocks. The thread works only if there is none */
+    atomic_int ending;  /* the thread must return */
 };
 
 p2p_status
@@ -39,6 +40,7 @@ p2pi_turns_new(p2pi_turns **out)
     return P2P_OK;
 }
 
+/* Returns true if the calling thread has the turn, so it must not wait for another one. The caller has the lock. */
 static bool
 holds(const p2pi_turns *self)
 {
@@ -112,6 +114,10 @@ p2pi_turns_resume(p2pi_turns **self)
         wake(*self);
 }
 
+/*
+ * `wait` is in milliseconds. It is negative before the first work, in a pause and after the last work. The thread
+ * then watches only `wake`, because it would not read the messages that make `fd` readable.
+ */
 static void *
 run_background(void *argument)
 {

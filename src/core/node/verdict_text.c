@@ -117,6 +117,7 @@ missing_evidence(p2p_measure measure)
     return "the residual is small, but no check has confirmed that the error is small";
 }
 
+/* The iterates of a game move along a ray instead of converging. Name the entries that grow. */
 static void
 append_ray(p2p_text *text, const p2p_verdict *self)
 {

@@ -2,6 +2,7 @@
 
 #include <math.h>
 
+/* The arguments of p2pi_backward_error_at, and its result so far. */
 typedef struct {
     const p2p_problem *problem;
     p2p_view x, f;
@@ -9,6 +10,7 @@ typedef struct {
     p2pi_backward_error error;
 } judged_point;
 
+/* Returns min(1, force / size). A size that is not finite proves nothing, so the result is then 1. */
 static double
 ratio(double force, double size)
 {
@@ -38,6 +40,7 @@ free_force(p2pi_limits limits, double x_k, double f_k)
     return down > 0 && x_k > limits.lower ? down : 0;
 }
 
+/* Add the r_k of these entries to the result. level: the constant part of F on a simplex, and otherwise 0. */
 static void
 test_entries(judged_point *p, size_t from, size_t end, double level)
 {
@@ -50,7 +53,11 @@ test_entries(judged_point *p, size_t from, size_t end, double level)
     }
 }
 
-/* Returns the constant part of F. At a vertex, it is the largest F_k of the entries that can fall. */
+/*
+ * Returns the constant part of F on a simplex, which cannot move x, because the total is fixed. It is the mean of the
+ * F_k, weighted by the squared distances from the bounds. At a vertex, it is the largest F_k of the entries that can
+ * fall.
+ */
 static double
 level_of(const judged_point *p, p2pi_simplex simplex)
 {
@@ -70,7 +77,10 @@ level_of(const judged_point *p, p2pi_simplex simplex)
     return weight > 0 ? sum / weight : largest;
 }
 
-/* The best reply may be unable to take all of the total, so this gap is an upper bound. */
+/*
+ * Give the best reply the r_k of the duality gap (backward_error.h). Its upper bound may keep it from taking all of
+ * the total, so the gap may be too large, but never too small.
+ */
 static void
 test_gap(judged_point *p, p2pi_simplex simplex)
 {

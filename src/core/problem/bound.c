@@ -17,6 +17,7 @@ enum { EIGENVALUE_ROUNDINGS = 4 };
 /* Relative. It exceeds the error 2^-24 of round_to_24_bits, so that mu stays a lower bound. */
 static const double MU_MARGIN = 1e-6;
 
+/* Returns true if mu near a point can be computed, as the least eigenvalue of a dense matrix below the Hessians. */
 static bool
 has_local_convexity(const p2p_problem *problem)
 {
@@ -69,6 +70,7 @@ unit_roundoff(p2p_dtype type)
     return p2p_dtype_epsilon(type) / 2;
 }
 
+/* Returns the largest norm of the error with which the type of v stores such a vector. */
 static double
 rounding_of(p2p_view v)
 {
@@ -85,6 +87,7 @@ p2pi_own_value(p2p_problem *problem, p2p_view x)
     return f + problem->weight * psi;
 }
 
+/* Returns c of bound.h for this node, or 0 if the problem lacks the penalty that this bound needs. */
 static double
 intercept_curvature_at(p2p_problem *problem, p2p_view x)
 {
@@ -135,12 +138,14 @@ p2pi_evidence_add(p2pi_evidence *self, const p2pi_evidence *other, p2p_view sum)
 
 /* ---- bounds */
 
+/* Returns true if the nodes have found no mu, so the bound treats the intercepts separately (bound.h). */
 static bool
 relies_on_penalty(const p2p_problem *problem, const p2pi_evidence *e)
 {
     return e->convexity == 0 && problem->intercept.penalty > 0 && e->intercept > 0;
 }
 
+/* Returns the mu of the bound: that of the mean objective, or the penalty in its place. 0: there is no bound. */
 static double
 mu_of(const p2p_problem *problem, const p2pi_evidence *e)
 {
@@ -252,6 +257,7 @@ p2pi_bound_is_near_floor(const p2p_problem *problem, const p2pi_bound *bound)
            bound->error <= highest_floor(problem->type, bound->size);
 }
 
+/* Returns |g_b| of bound.h. */
 static double
 slope_of_intercepts(const p2p_problem *problem, p2p_view g)
 {
@@ -262,7 +268,10 @@ slope_of_intercepts(const p2p_problem *problem, p2p_view g)
     return norm;
 }
 
-/* norm: of the gradient, as in the bound with mu. */
+/*
+ * Replace the bound by the one for intercepts without a penalty (bound.h). norm: of the gradient, as in the bound
+ * with mu. The limit keeps the best intercepts within the radius in which c holds.
+ */
 static void
 bound_with_intercept(const p2p_problem *problem, const p2pi_evidence *e, p2p_view g, double norm, p2pi_bound *out)
 {

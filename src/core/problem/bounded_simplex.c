@@ -52,6 +52,7 @@ typedef struct {
     double y, step, lower, upper;
 } simplex_entry;
 
+/* Returns entry k for p2pi_bounded_simplex_shift, with the defaults for the arrays that are NULL. */
 static simplex_entry
 entry_of(const p2pi_bounded_simplex *self, const double *steps, p2p_vec y, size_t k)
 {

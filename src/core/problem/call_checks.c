@@ -1,4 +1,4 @@
-/* What every call of a problem goes through on its way in and out. */
+/* The checks and conversions around each call of a problem (call_checks.h). */
 #include "core/problem/call_checks.h"
 
 #include "core/base/fail.h"
@@ -31,7 +31,10 @@ p2pi_call_samples(const p2p_problem *self, const size_t *idx, size_t count)
     return P2P_OK;
 }
 
-/* A built-in problem has finite data, so only its point can be the cause. A point diverges if its square overflows. */
+/*
+ * Returns true if a result that is not finite is the error of a callback, and false if the iterates have diverged. A
+ * built-in problem has finite data, so only its point can be the cause. A point has diverged if its square overflows.
+ */
 static bool
 is_fault_of_program(const p2p_problem *self, p2p_view x)
 {

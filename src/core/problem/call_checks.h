@@ -1,5 +1,5 @@
 /**
- * What every call of a problem goes through on its way in and out: shapes, finite results, and the change of element
+ * Each call of a problem needs the same steps: checks of the shapes and of the result, and a change of the element
  * type. Built-in problems compute in double: a vector of doubles is used as it is, one of floats through scratch.
  */
 #ifndef P2PI_CALL_CHECKS_H
@@ -19,7 +19,7 @@ p2p_status p2pi_call_samples(const p2p_problem *self, const size_t *idx, size_t 
 p2p_status p2pi_call_finite(const p2p_problem *self, const char *what, p2p_view x, p2p_view g);
 /** P2P_ENOTSUP: the problem offers no "what". */
 p2p_status p2pi_call_lacks(const p2p_problem *self, const char *what);
-/** What a user's callback returned, named if it failed. */
+/** Returns the status of a callback of the program. An error message gets the name of the callback. */
 p2p_status p2pi_call_user(const char *what, p2p_status st);
 /** Call a member of the program's table. */
 #define P2PI_CALL_USER(self, member, ...)                                                                            \

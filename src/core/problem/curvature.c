@@ -16,7 +16,7 @@ p2pi_problem_hessian_work(p2p_problem *self, size_t entries)
     return self->hessian_work;
 }
 
-/* H e_k is column k. */
+/* Build the Hessian of a built-in problem that only has products: H e_k is column k. */
 static p2p_status
 hessian_by_columns(p2p_problem *self, const double *x, double *hessian)
 {
@@ -35,7 +35,10 @@ hessian_by_columns(p2p_problem *self, const double *x, double *hessian)
     return P2P_OK;
 }
 
-/* The products of a program have the element type of the node. */
+/*
+ * Build the Hessian of a program from its products, which have the element type of the node. A rehearsal must not
+ * call the program (`muted`), and gets the identity.
+ */
 static p2p_status
 hessian_of_program(p2p_problem *self, p2p_view x, double *hessian)
 {

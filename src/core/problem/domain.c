@@ -20,7 +20,9 @@ count_pieces(p2pi_span rest)
     return count;
 }
 
-/* A whole product may stand in parentheses. */
+/*
+ * Remove the parentheses around a whole product, as in "(simplex|ball)". Those of "(box)|(ball)" belong to the parts.
+ */
 static p2pi_span
 product_of(const char *text)
 {
@@ -81,6 +83,7 @@ p2pi_domain_prox_at(const p2pi_domain *domain, size_t k)
 
 /* ---- the bounds of single entries */
 
+/* Clipping after the prox is exact only for some sets, so the other sets allow no bounds. */
 static p2p_status
 check_bounds(const p2pi_domain_part *part, size_t k, double lower, double upper)
 {
@@ -97,7 +100,10 @@ check_bounds(const p2pi_domain_part *part, size_t k, double lower, double upper)
                     set.s);
 }
 
-/* The bounds of a simplex become those that its entries can reach. Ten caps of 0.1 must suffice despite rounding. */
+/*
+ * Narrow the bounds of a simplex to the range from 0 to its total, and refuse them if no point has that total. The
+ * test allows for rounding, so that ten upper bounds of 0.1 suffice for the total 1.
+ */
 static p2p_status
 bound_simplex(p2pi_domain_part *part, double *lower, double *upper)
 {
@@ -198,6 +204,7 @@ p2pi_domain_value(const p2pi_domain *self, p2p_view x)
     return sum;
 }
 
+/* Returns the least g'w for a part that has only the bounds of its entries. Each w_k is then at one of them. */
 static double
 lowest_in_bounds(const p2pi_domain *self, const p2pi_domain_part *part, p2p_view g)
 {

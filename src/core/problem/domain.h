@@ -26,7 +26,7 @@ typedef struct {
     double *lower, *upper; /* for each entry of the vector; NULL: no entry has a bound */
 } p2pi_domain;
 
-/** What the option's help says is allowed. */
+/** The help text of an option whose value is a set. */
 #define P2PI_DOMAIN_HELP "feasible set: one for all entries, or one per layer as in (simplex|ball:r=2)"
 
 /**

@@ -33,13 +33,14 @@ difference(p2p_problem *self, p2p_vec x, size_t i, double h, double *slope)
     return st;
 }
 
-/* -1 for the entries that a game maximises over. */
+/* The operator of a game has the negated derivative in the entries that it maximises over. Returns -1 for those. */
 static double
 sign_of(const p2p_problem *self, size_t i)
 {
     return self->layers[p2pi_layer_of_entry(self, i)].flags & P2P_LAYER_MAX ? -1 : 1;
 }
 
+/* *worst is the largest difference in a few random entries, relative to the largest entry of g if that exceeds 1. */
 static p2p_status
 check_at(p2p_problem *self, p2p_vec x, p2p_vec g, double h, double *worst)
 {

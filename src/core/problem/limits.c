@@ -176,7 +176,10 @@ p2pi_prox_with_steps(p2p_problem *problem, const double *steps, double *y, p2p_v
 
 /* ---- held entries */
 
-/* A rise of x_k gains at most `offered`, and a fall costs at least `asked`. Both are 0 outside a simplex. */
+/*
+ * Returns true if x_k lies on a limit, and no move away from it lowers f. On a simplex, another entry must move the
+ * other way. A rise of x_k gains at most `offered`, and a fall costs at least `asked`. Both are 0 outside a simplex.
+ */
 static bool
 is_held(p2pi_limits limits, double x_k, double g_k, double offered, double asked)
 {
@@ -186,6 +189,10 @@ is_held(p2pi_limits limits, double x_k, double g_k, double offered, double asked
     return p2pi_is_at_limit(limits, x_k) && !may_rise && !may_fall;
 }
 
+/*
+ * Do the work of p2pi_limits_release for one simplex. A range with the total 0 stands for entries outside all
+ * simplices.
+ */
 static bool
 release_in_part(const p2p_problem *problem, p2pi_simplex range, const double *x, const double *g, uint8_t *held)
 {

@@ -15,6 +15,7 @@ price_of(const p2p_local_vt *f, const double *mean, size_t k)
     return k < f->equalities ? mean[k] : fmax(mean[k], 0);
 }
 
+/* The probe scales the prices by this number. If it is 0, there is no direction to probe. */
 static double
 largest_price(const p2p_local_vt *f, const double *mean)
 {
@@ -25,7 +26,7 @@ largest_price(const p2p_local_vt *f, const double *mean)
     return largest;
 }
 
-/* Returns the largest entry of two arrays, or 1 if all are 0. */
+/* Returns the largest entry of two arrays, or 1 if all are 0. The probe takes its units from such sizes. */
 static double
 size_of(const double *a, const double *b, size_t count)
 {
@@ -37,8 +38,9 @@ size_of(const double *a, const double *b, size_t count)
 }
 
 /*
- * y is the projection of a distant point: the large weight makes the cost negligible. Returns the uncertainty of p'y for
- * a largest price of 1. It is infinite if y follows the distant point, because the set may then be unbounded.
+ * Find the point y of the own set with the least p'y (local_evidence.h), and set `excess` to y - share. y is the
+ * projection of a distant point: the large weight makes the cost negligible. Returns the uncertainty of p'y for a
+ * largest price of 1. It is infinite if y follows the distant point, because the set may then be unbounded.
  */
 static double
 probe(p2p_problem *problem, const double *mean, const double *x, double *work, double *excess)

@@ -11,12 +11,12 @@
 
 /* Steps of a local solution if the program has no function `solve`. Tuned; the benchmark is not recorded. */
 enum { GRADIENT_STEPS = 30 };
-enum { DIM_MAX = 1 << 24 };
+enum { DIM_MAX = 1 << 24 }; /* entries of x, and shared entries of a message. Its origin is not recorded */
 
 typedef struct {
     p2p_local_vt table;
     void *user;
-    double *g;
+    double *g;     /* scratch for a gradient */
     char spec[96]; /* neighbours compare it */
 } local_problem;
 
@@ -53,6 +53,7 @@ check_warm_start(const p2p_local_vt *f)
     return P2P_OK;
 }
 
+/* A copy ties a shared entry of this node to one of a neighbour. Both indices must lie in the message. */
 static p2p_status
 check_copies(const p2p_local_vt *f)
 {
@@ -83,6 +84,7 @@ upper_bound(const p2p_local_vt *f, size_t k)
     return f->hi != NULL ? f->hi[k] : INFINITY;
 }
 
+/* The program solves its local problem itself, or gives a gradient for `descend`, which also needs L. */
 static p2p_status
 check_solver(const p2p_local_vt *f)
 {
@@ -111,6 +113,7 @@ copy_of(p2pi_arena *arena, const void *from, size_t count, size_t size)
     return to != NULL && from != NULL ? memcpy(to, from, count * size) : to;
 }
 
+/* Copy the table and its arrays into the problem, so that the program need not keep them. */
 static p2p_status
 attach(p2p_problem *problem, p2p_local_vt f, void *user)
 {
@@ -133,7 +136,7 @@ attach(p2p_problem *problem, p2p_local_vt f, void *user)
     return p2pi_arena_status(arena);
 }
 
-/* This function also identifies the problems of this file. */
+/* A callback problem needs a gradient, but this one has none. p2p_local_table recognises it by this function. */
 static p2p_status
 refuse_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 {
@@ -182,6 +185,7 @@ p2p_local_table(const p2p_problem *problem)
 
 /* ---- the local solver */
 
+/* Turn a failed callback or a result that is not finite into an error that names the callback. */
 static p2p_status
 check_result(const char *function, p2p_status st, const double *result, size_t dim)
 {
@@ -199,7 +203,10 @@ project(const p2p_local_vt *f, size_t k, double value)
     return fmin(fmax(value, lower_bound(f, k)), upper_bound(f, k));
 }
 
-/* A step d leaves an error of at most L |d| in the optimality condition of the new point. */
+/*
+ * Do one projected gradient step on f(x) + sum_k w_k (x_k - t_k)^2 / 2. A step d leaves an error of at most L |d| in
+ * the optimality condition of the new point, which is the residual.
+ */
 static p2p_status
 descend(local_problem *self, const double *w, const double *t, double *x, double *residual)
 {

@@ -19,7 +19,7 @@ draw_with_replacement(size_t m, uint64_t seed, uint32_t node, uint32_t t, size_t
     }
 }
 
-/* The epoch's permutation, kept because an epoch's steps share it. */
+/* Returns the order of the samples in an epoch. All steps of the epoch need it, so the last one is kept. */
 static const size_t *
 permutation_of(p2p_problem *self, uint64_t seed, uint32_t node, uint32_t epoch)
 {

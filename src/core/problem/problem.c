@@ -21,6 +21,7 @@ p2pi_problem_make_scratch(p2p_problem *self)
     return self->x && self->g ? P2P_OK : P2P_ENOMEM;
 }
 
+/* Check the table of a program. Its layers must follow each other without a gap, and their size must not overflow. */
 static p2p_status
 check_table(const p2p_problem_vt *table)
 {
@@ -49,6 +50,7 @@ check_table(const p2p_problem_vt *table)
     return P2P_OK;
 }
 
+/* Bounds belong to a domain, so a table without a set gets the set "none". */
 static p2p_status
 open_set(p2p_problem *self, const p2p_problem_vt *table)
 {
@@ -118,6 +120,7 @@ p2p_problem_destroy(p2p_problem **self)
     *self = NULL;
 }
 
+/* A problem needs this function, but the gradient of a range depends on the entries outside it. */
 static p2p_status
 no_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 {

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-/* Reserve one more layer. The few smaller arrays stay in the arena. */
+/* Make space for one more layer. The arena cannot free the old array, but doubling keeps that waste small. */
 static p2p_status
-layer_capacity(p2p_problem *self)
+reserve_layer(p2p_problem *self)
 {
     const size_t capacity = self->layer_capacity > 0 ? 2 * self->layer_capacity : 1;
     p2p_layer *layers;
@@ -26,7 +26,7 @@ p2pi_problem_layer(p2p_problem *self, const char *name, size_t rows, size_t cols
 {
     size_t entries;
 
-    P2P_TRY(layer_capacity(self));
+    P2P_TRY(reserve_layer(self));
     if (__builtin_mul_overflow(rows, cols, &entries) || __builtin_add_overflow(self->dim, entries, &self->dim))
         return p2p_fail(P2P_EINVAL, "layer %s: %zu x %zu entries do not fit into memory", name, rows, cols);
     self->layers[self->layer_count++] = (p2p_layer){ name, rows, cols, self->dim - entries, flags };

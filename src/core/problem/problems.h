@@ -68,7 +68,7 @@ typedef struct {
 } p2pi_problem_vt;
 
 struct p2p_problem {
-    const p2pi_problem_vt *vt; /* NULL: a user's */
+    const p2pi_problem_vt *vt; /* NULL: the problem is that of a program, and `user` has its callbacks */
     p2p_problem_vt user;
     void *user_data;
     p2pi_arena *arena; /* holds everything pointed at, but the data */
@@ -80,10 +80,10 @@ struct p2p_problem {
     p2p_layer *layers;
     size_t layer_count, layer_capacity, dim, samples;
     unsigned flags;
-    unsigned other_owners;
-    bool has_raw_columns; /* it is a convex model of a table that is not scaled */
-    bool has_penalty;     /* it is a built-in model with a regulariser */
-    bool is_shared_game;  /* of a built-in game: each node has its own version of the whole operator */
+    unsigned other_owners; /* calls of p2p_problem_share that no p2p_problem_destroy has matched yet */
+    bool has_raw_columns;  /* it is a convex model of a table that is not scaled */
+    bool has_penalty;      /* it is a built-in model with a regulariser */
+    bool is_shared_game;   /* of a built-in game: each node has its own version of the whole operator */
     p2pi_domain domain;
     struct p2pi_regression *regression; /* NULL: the problem is no regression */
     int muted; /* a rehearsal must not call the program, so its Hessian and its prox count as the identity */
@@ -107,7 +107,7 @@ struct p2p_problem {
     int lacks_total;       /* the rows of a table have unequal weights, only because their total is not known */
     double *x, *g;         /* a float node's vectors as doubles */
     double *hessian_work;  /* from the first Hessian on */
-    int have_constants;
+    int have_constants;    /* `constants` of a built-in problem was called, so the next two members are set */
     double smoothness, convexity;
     double precision;      /* p2pi_plan_precision of the node that checks the problem */
     double diagonal_share; /* p2pi_problem_diagonal / L; 0: unknown */
@@ -118,7 +118,7 @@ struct p2p_problem {
     int have_epoch;
 };
 
-/** Whether the problem has the trait P2PI_PROBLEM_APART. */
+/** Returns true if each node has its own start (P2PI_PROBLEM_APART). Only a consensus method begins there. */
 bool p2pi_problem_starts_apart(const p2p_problem *self);
 
 /** Returns false if the functions of the problem are callbacks of a program. */

@@ -34,6 +34,7 @@ static const p2p_entry regularisers[] = {
     [SIMPLEX] = { "simplex", "x_i >= 0, sum x_i = total", "", simplex_options, sizeof(p2pi_prox) },
 };
 
+/* Enumerate the table for p2pi_spec_find. Returns NULL after the last entry. */
 static const p2p_entry *
 regulariser(size_t i)
 {
@@ -124,6 +125,7 @@ p2pi_prox_is_bounded(const p2pi_prox *self)
     return self->kind == BOX || self->kind == BALL || self->kind == L1_BALL || self->kind == SIMPLEX;
 }
 
+/* Returns the least g'w over the box. Each w_i is at the bound that the sign of g_i favours. */
 static double
 lowest_in_box(double lo, double hi, p2p_view g)
 {

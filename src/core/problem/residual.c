@@ -27,18 +27,23 @@ static const double TINY_SIZE = 1e-15;
 static const double HUGE_STEP = 1e30;
 
 typedef struct {
-    double game,
-        minimum;     /* goals. The error of a minimisation is often 1000 times its residual, and falls steadily */
+    double game;     /* the residual that the tolerance auto stands for in a game */
+    double minimum;  /* in a minimisation, whose error is often 1000 times its residual, and falls steadily */
     double vanished; /* a block below this share of the other blocks is rounding noise */
-    double roundoff;
+    double roundoff; /* the relative error of one rounding */
 } precision;
+
+static const precision F32_PRECISION = {
+    .game = 1e-5, .minimum = 1e-5, .vanished = 1e-5, .roundoff = FLT_EPSILON / 2
+};
+static const precision F64_PRECISION = {
+    .game = 1e-6, .minimum = 1e-9, .vanished = 1e-9, .roundoff = DBL_EPSILON / 2
+};
 
 static const precision *
 precision_of(const p2p_problem *problem)
 {
-    static const precision f32 = { 1e-5, 1e-5, 1e-5, FLT_EPSILON / 2 }, f64 = { 1e-6, 1e-9, 1e-9, DBL_EPSILON / 2 };
-
-    return problem->type == P2P_F32 ? &f32 : &f64;
+    return problem->type == P2P_F32 ? &F32_PRECISION : &F64_PRECISION;
 }
 
 double
@@ -66,6 +71,7 @@ part_of(const p2pi_domain *domain, size_t block)
     return &domain->parts[domain->count > 1 ? block : 0];
 }
 
+/* Returns true if the prox acts on each entry of the block by itself. Only then has each entry its own r_k. */
 static bool
 is_separable(const p2p_problem *problem, size_t block)
 {
@@ -75,6 +81,7 @@ is_separable(const p2p_problem *problem, size_t block)
            (domain->count == 0 || p2pi_prox_is_separable(&part_of(domain, block)->prox));
 }
 
+/* Returns true if the block gets the r_k of the duality gap instead. */
 static bool
 is_simplex(const p2p_problem *problem, size_t block)
 {
@@ -83,6 +90,7 @@ is_simplex(const p2p_problem *problem, size_t block)
     return problem->user.prox == NULL && domain->count > 0 && p2pi_prox_is_simplex(&part_of(domain, block)->prox);
 }
 
+/* Returns true if some entry has a bound. A slack row may then inflate G, so r is found once more (residual.h). */
 static bool
 has_bounds(const p2p_problem *problem)
 {
@@ -116,6 +124,7 @@ p2pi_residual_scales(const p2p_problem *problem)
     return 0;
 }
 
+/* Returns the first entry of a block. For the block after the last one, it returns the dimension. */
 static size_t
 offset_of(const p2p_problem *problem, size_t block)
 {
@@ -138,6 +147,7 @@ writable_block_of(const p2p_problem *problem, size_t block, p2p_vec v)
     return (p2p_vec){ (void *)part.data, part.dim, part.type };
 }
 
+/* Returns the root mean square in a block. That of x is X. */
 static double
 rms_of(const p2p_problem *problem, size_t block, p2p_view v)
 {
@@ -247,8 +257,8 @@ slope_of(const p2p_problem *problem, const p2pi_block_sums *sums, double terms, 
 }
 
 /*
- * A block that is 0 takes its units from the other blocks. product: their largest X G. If they have none, X is so small
- * that no bound limits the step.
+ * Returns X. A block that is 0 would give a step of 0, so it takes its units from the other blocks. product: their
+ * largest X G. If they have none, X is so small that no bound limits the step.
  */
 static double
 size_of(double size, double slope, double product)
@@ -269,13 +279,19 @@ unless_vanished(const precision *p, double size, double reference)
     return size > p->vanished * reference ? size : p->vanished / p->game * reference;
 }
 
-/* If F is 0 in a block, only a regulariser can move it. */
+/*
+ * Returns the step X / G. If F is 0 in a block, only a regulariser can move it, and a huge step shows whether it
+ * does.
+ */
 static double
 step_of(double size, double slope)
 {
     return slope > 0 ? size / slope : HUGE_STEP;
 }
 
+/*
+ * Apply P to one block. Each block has its own step, so the prox of the whole problem serves only for a single block.
+ */
 static p2p_status
 apply_prox(p2p_problem *problem, size_t block, double step, p2p_vec y)
 {
@@ -319,7 +335,10 @@ test_entries(const p2p_problem *problem, size_t block, p2p_view x, p2p_view g, p
     }
 }
 
-/* Returns the entry of a block that the best reply fills last. */
+/*
+ * Returns the entry of a block that the best reply fills last. Its F_k is the level with which the other entries of
+ * the simplex are compared.
+ */
 static size_t
 marginal_entry(const p2pi_bounded_simplex *bounds, p2p_view g)
 {
@@ -364,7 +383,10 @@ test_duality_gap(const p2p_problem *problem, size_t block, p2p_view x, p2p_view 
         *largest = (p2pi_largest_residual){ r, block, best };
 }
 
-/* Returns true if a step of this size takes x_k to a bound. */
+/*
+ * Returns true if a step of this size takes x_k to a bound. Such an entry may be a slack row, so free_scale leaves
+ * out its S_k.
+ */
 static bool
 is_held(p2pi_limits limits, double x_k, double g_k, double step)
 {
@@ -399,6 +421,7 @@ free_scale(const p2p_problem *problem, size_t block, p2p_view x, p2p_view g, con
     return fmax(largest, least);
 }
 
+/* Returns the entry of a block in which y is farthest from x. It is reported as the place of the residual. */
 static size_t
 most_moved(const p2p_problem *problem, size_t block, p2p_view x, p2p_view y)
 {

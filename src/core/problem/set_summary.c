@@ -64,6 +64,7 @@ p2pi_problem_probe_prox(p2p_problem *self, unsigned long long *out)
     return P2P_OK;
 }
 
+/* A text has no space for all parts and bounds, so the nodes compare this hash of them. */
 static uint64_t
 hash_domain(const p2pi_domain *domain, size_t dim)
 {

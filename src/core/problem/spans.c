@@ -25,6 +25,7 @@ p2pi_least_span(double goal)
     return fmin(1, PRECISION / goal);
 }
 
+/* gap_at needs the sorted entries, to find the nearest one by bisection. */
 static void
 sort_entries(const p2pi_spans *self)
 {
@@ -51,6 +52,7 @@ gap_at(const p2pi_spans *self, double x_k)
     return fmin(at > 0 ? x_k - self->sorted[at - 1] : INFINITY, at + 1 < dim ? self->sorted[at + 1] - x_k : INFINITY);
 }
 
+/* The entries of a simplex are often equal, so their gaps show no offset. */
 static bool
 is_on_simplex(const p2p_problem *problem, size_t k)
 {
@@ -62,6 +64,7 @@ is_on_simplex(const p2p_problem *problem, size_t k)
     return false;
 }
 
+/* Returns the last term of span_k (spans.h): about the width of the group of entries around x_k. */
 static double
 width_at(const p2pi_spans *self, size_t k)
 {
@@ -73,6 +76,7 @@ width_at(const p2pi_spans *self, size_t k)
     return width < NARROW * fabs(self->x[k]) ? gap : width;
 }
 
+/* Returns span_k. Its lower limit lets a run end that begins at its solution. */
 static double
 span_of(const p2pi_spans *self, size_t k)
 {

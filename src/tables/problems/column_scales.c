@@ -47,7 +47,7 @@ differ_much(const p2p_problem *self, const p2pi_linear_shape *shape, size_t colu
     return largest.of_values - smallest > SIMILAR_EXPONENTS;
 }
 
-/* An empty column without a penalty has no curvature. It gets the least scale, in case a late site has values there. */
+/* An empty column without a penalty has no curvature. It gets the least scale, because a latecomer may fill it. */
 static void
 find_scales(const p2p_problem *self, const p2pi_linear_shape *shape, double *scales)
 {

@@ -126,7 +126,7 @@ revision_in(const uint8_t *bytes, size_t rank)
     return bytes[offset_of(rank) + ROW_BYTES];
 }
 
-/* The profile of the result lacks the sites that have joined late, and has the first tables of the others. */
+/* The profile of the result lacks the sites that have joined later, and has the first tables of the others. */
 static p2p_status
 check_rows(const p2pi_column_statistics *self, const profile_bytes *m)
 {
@@ -267,7 +267,7 @@ p2pi_column_statistics_send(p2pi_column_statistics *self)
 
 /* ---- sums */
 
-/* A site that joins late may have another spanning tree. Its sum is then only a request. */
+/* A site that joins later may have another spanning tree. Its sum is then only a request. */
 static p2pi_change
 take_sum(p2pi_column_statistics *self, size_t i, const uint8_t *bytes, size_t len)
 {
@@ -404,7 +404,7 @@ write_rows(p2pi_column_statistics *self, size_t rank, size_t rows, unsigned revi
     send_again_to_all(self);
 }
 
-/* Correct the entry of this node, if it has joined late or with another table. */
+/* Correct the entry of this node, if it has joined later or with another table. */
 static void
 announce_rows(p2pi_column_statistics *self)
 {
@@ -500,7 +500,7 @@ take_differences(p2pi_column_statistics *self, const uint8_t *bytes, size_t len)
     return changed ? P2PI_ACCEPTED : P2PI_NO_CHANGE;
 }
 
-/* The result does not show which sites have joined late. If there are any, a site may thus be compared with itself. */
+/* The result does not show which sites have joined later. If any have, a site may thus be compared with itself. */
 static p2p_status
 compare_site(p2pi_column_statistics *self, const p2pi_profile *own)
 {

@@ -2,7 +2,7 @@
  * The agreement on the columns, if each site has its own file. It comes before the problem exists.
  *
  * The profiles of the sites are added up the spanning tree (tree_reduce.h). Every node sends the result to all
- * neighbours, which check that it equals their own. A node that restarts or joins late gets the result in the same
+ * neighbours, which check that it equals their own. A node that restarts or joins later gets the result in the same
  * way. The profile of the result never changes during a run. A site that rejoins with another number of rows floods
  * this number with the next revision. A service would use up the revisions. Its nodes instead copy each number from the
  * neighbour that leads to its site in the common tree, and the revision is 1 after any change.
@@ -75,7 +75,7 @@ p2p_status p2pi_column_statistics_accept(p2pi_column_statistics *self, const p2p
 /** The number of rows of each node. An entry is 0 until its node joins. */
 const size_t *p2pi_column_statistics_rows(const p2pi_column_statistics *self);
 
-/** The differences of all sites so far. A site that joins late can add to them. */
+/** The differences of all sites so far. A site that joins later can add to them. */
 const p2pi_differences *p2pi_column_statistics_differences(const p2pi_column_statistics *self);
 
 #endif

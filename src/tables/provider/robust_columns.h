@@ -2,7 +2,7 @@
  * The columns of all sites if the aggregator tolerates f > 0 Byzantine nodes. One of them could forge a sum.
  *
  * The nodes agree on the list of their profiles (common_inputs.h). Each node then computes the same confirmed profile
- * (tables/data/confirmed_profile.h), and the same differences of the sites. A node that restarts or joins late takes a
+ * (tables/data/confirmed_profile.h), and the same differences of the sites. A restarted node or a latecomer takes a
  * result that f + 1 neighbours have sent.
  */
 #ifndef P2PI_ROBUST_COLUMNS_H

@@ -328,7 +328,7 @@ static const scene restarts[] = {
     { .outage = 15, .cut_from = NOBODY, .latency = 0.01, .bandwidth = 1e6 }, /* one hop */
 };
 
-START_TEST(a_late_node_gets_the_state)
+START_TEST(a_latecomer_gets_the_state)
 {
     for (int message = 0; message < STEP_MESSAGES; message++) {
         open_swarm(restarts[_i]);
@@ -419,7 +419,7 @@ averager_suite(void)
     tcase_set_timeout(cuts, 120);
     tcase_add_loop_test(crashes, one_crash_needs_no_copy_of_the_state, 0, NODES * STEP_MESSAGES);
     tcase_add_loop_test(crashes, two_crashes_leave_equal_replicas, 0, STEP_MESSAGES);
-    tcase_add_loop_test(crashes, a_late_node_gets_the_state, 0, sizeof restarts / sizeof *restarts);
+    tcase_add_loop_test(crashes, a_latecomer_gets_the_state, 0, sizeof restarts / sizeof *restarts);
     tcase_add_test(crashes, a_node_that_comes_after_the_end_fails);
     tcase_add_loop_test(cuts, one_end_of_a_cut_link_fails_with_its_name, 0, STEP_MESSAGES);
     tcase_add_loop_test(cuts, all_nodes_continue_when_the_link_works_again, 0, 2 * STEP_MESSAGES);

@@ -209,7 +209,7 @@ START_TEST(without_shared_state_a_lost_message_is_forgotten)
 END_TEST
 
 /* A node that starts again in round 40 with nothing but its data. */
-START_TEST(a_node_may_join_late)
+START_TEST(a_node_may_join_later)
 {
     double *const *agreed, *const *mine;
     p2pi_engine *old;
@@ -278,7 +278,7 @@ edges_suite(void)
     tcase_add_loop_test(tc, a_restored_edge_is_used_again, 0, METHODS);
     tcase_add_loop_test(tc, a_lost_message_drops_the_edge, 0, METHODS);
     tcase_add_test(tc, without_shared_state_a_lost_message_is_forgotten);
-    tcase_add_loop_test(tc, a_node_may_join_late, 0, METHODS);
+    tcase_add_loop_test(tc, a_node_may_join_later, 0, METHODS);
     tcase_add_test(tc, bad_shared_state_is_refused);
     suite_add_tcase(suite, tc);
     return suite;

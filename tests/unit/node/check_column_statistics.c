@@ -199,7 +199,7 @@ START_TEST(all_sites_learn_the_rows_of_a_new_table)
 END_TEST
 
 static void
-start_site_late(void)
+start_latecomer(void)
 {
     for (int i = 0; i < OFFICE_NODES; i++)
         swarms[i]->values.min_nodes = 2;
@@ -209,25 +209,25 @@ start_site_late(void)
 }
 
 static void
-run_with_late_site(const char *table)
+run_with_latecomer(const char *table)
 {
     describe_sites("topology=path", "standard");
     write_text("2.csv", table);
-    start_site_late();
+    start_latecomer();
     run_to(UINT32_MAX);
 }
 
-START_TEST(a_late_site_takes_the_scaling_of_the_swarm)
+START_TEST(a_latecomer_takes_the_scaling_of_the_swarm)
 {
-    run_with_late_site(tables[2]);
+    run_with_latecomer(tables[2]);
     check_optimum(NULL);
     ck_log(&said, "the sums of the swarm do not contain the present rows of this node");
 }
 END_TEST
 
-START_TEST(a_late_site_cannot_add_a_level)
+START_TEST(a_latecomer_cannot_add_a_level)
 {
-    run_with_late_site("kind,time,town,dose\noak,1,Kiel,2\n");
+    run_with_latecomer("kind,time,town,dose\noak,1,Kiel,2\n");
     check_failure(2, "node 2 has the level \"Kiel\" in column \"town\", which the swarm lacks");
     ck_assert_uint_eq(p2pi_machine_look(office.machine[0]).round, 1000);
 }
@@ -347,7 +347,7 @@ START_TEST(a_site_with_a_rare_level_does_not_wait_long)
 }
 END_TEST
 
-/* The site at the end of the path starts with the others, or joins them late. */
+/* The site at the end of the path starts with the others, or joins them later. */
 START_TEST(all_sites_learn_of_other_units)
 {
     describe_sites("topology=path", "standard");
@@ -357,7 +357,7 @@ START_TEST(all_sites_learn_of_other_units)
     if (_i == 0)
         start(0, 2);
     else
-        start_site_late();
+        start_latecomer();
     run_to(_i == 0 ? 1 : 100);
     for (uint32_t rank = 0; rank < OFFICE_NODES; rank++) {
         const p2pi_differences *found = p2pi_machine_data(office.machine[rank])->differences;
@@ -440,8 +440,8 @@ column_statistics_suite(void)
     tcase_add_loop_test(tc, sites_reach_the_pooled_model, 0, 6);
     tcase_add_loop_test(tc, a_site_restarts, 0, 21);
     tcase_add_test(tc, all_sites_learn_the_rows_of_a_new_table);
-    tcase_add_test(tc, a_late_site_takes_the_scaling_of_the_swarm);
-    tcase_add_test(tc, a_late_site_cannot_add_a_level);
+    tcase_add_test(tc, a_latecomer_takes_the_scaling_of_the_swarm);
+    tcase_add_test(tc, a_latecomer_cannot_add_a_level);
     tcase_add_loop_test(tc, all_sites_learn_a_difference, 0, COUNT(different));
     tcase_add_test(tc, a_missing_site_ends_the_wait_for_its_columns);
     tcase_add_loop_test(tc, a_rare_level_stays_at_its_site, 0, OFFICE_NODES);

@@ -1,4 +1,4 @@
-/* Swarms in which nodes fail, leave or come late: the numbers must refer to the nodes that take part. */
+/* Swarms in which nodes fail, leave or join later: the numbers must refer to the nodes that take part. */
 #include "core/node/protocol/components.h"
 #include "swarms.h"
 
@@ -189,28 +189,28 @@ END_TEST
 
 static const struct {
     const char *topology, *method;
-    size_t late;
+    size_t latecomer;
 } starts[] = { { "topology=ring", "method=cold", 0 },      { "topology=ring", "method=cold", 2 },
                { "topology=star", "method=diana", 3 },     { "topology=complete", "method=cold", 0 },
                { "topology=complete", "method=diana", 0 }, { "topology=ring", "patience=auto", 1 } };
 
-START_TEST(a_late_node_joins)
+START_TEST(a_latecomer_joins)
 {
-    const size_t late = starts[_i].late, other = 4;
+    const size_t latecomer = starts[_i].latecomer, other = 4;
     int present[5] = { 1, 1, 1, 1, 1 };
 
     start(5, quadratic_of, KEYS(starts[_i].topology, starts[_i].method, "min-nodes=4", "rounds=1000000"));
-    p2pi_sim_run_kill(run, late);
+    p2pi_sim_run_kill(run, latecomer);
     run_until(6);
     ck_log(&out, "begins with 4 of 5 nodes");
     ck_assert_uint_eq(machine(other)->node.graph.reached, 4);
-    ck_ok(p2pi_sim_run_revive(run, late));
+    ck_ok(p2pi_sim_run_revive(run, latecomer));
     run_until(12);
     p2pi_machine_stop(machine(other), now());
     run_until(30);
     ck_ok(p2pi_sim_run_status(run));
-    ck_assert_uint_eq(out.absent[late], 0);
-    ck_assert_double_lt(distance_of(&out, late, 5, present), 1e-6);
+    ck_assert_uint_eq(out.absent[latecomer], 0);
+    ck_assert_double_lt(distance_of(&out, latecomer, 5, present), 1e-6);
 }
 END_TEST
 
@@ -301,7 +301,7 @@ members_suite(void)
     tcase_add_loop_test(tc, too_few_vectors_fail_the_run, 0, 2 * COUNT(robust));
     tcase_add_loop_test(tc, too_few_vectors_wait_for_a_return, 0, COUNT(robust));
     tcase_add_loop_test(tc, a_bad_gradient_fails_only_its_node, 0, 2);
-    tcase_add_loop_test(tc, a_late_node_joins, 0, COUNT(starts));
+    tcase_add_loop_test(tc, a_latecomer_joins, 0, COUNT(starts));
     tcase_add_test(tc, a_roster_has_enough_present_nodes);
     tcase_add_loop_test(tc, a_node_may_arrive_during_the_start, 0, 60);
     tcase_add_test(tc, all_nodes_begin_at_once);

@@ -239,7 +239,7 @@ initial_point(void *instance, p2p_context *m)
     return p2p_view_of(m->x);
 }
 
-/* The first range is the maximum of `scale` over the nodes. Only a node that joins late uses this value of `last`. */
+/* The first range is the maximum of `scale` over the nodes. Only a node that joins uses this value of `last`. */
 static void
 initial(void *instance, p2p_context *m)
 {

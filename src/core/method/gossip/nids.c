@@ -2,7 +2,7 @@
  * NIDS (also called exact diffusion) and D2: uncompressed methods whose step size does not depend on the graph.
  *
  *     h^k = x^k - step_k grad f(x^k),  r = step_k / step_{k-1}
- *     round 0:  x^1 = prox(h^0), nothing is sent       (mixed, or a node that joins late: u = h - p -> sent, as below)
+ *     round 0:  x^1 = prox(h^0), nothing is sent       (mixed, or a node that joins: u = h - p -> sent, as below)
  *     then:     u^k = h^k + r (x^k - h^{k-1})  -> sent
  *               p^{k+1} = r p^k + lazy sum_j w_ij (u_i - u_j);  x^{k+1} = prox(h^k - p^{k+1})
  *

@@ -19,14 +19,14 @@ struct p2pi_common_state {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     state_copy copies[COPIES];
-    size_t next; /* the place of the next copy */
-    size_t giver;
+    size_t next;     /* the place of the next copy */
+    size_t giver;    /* the neighbour whose state this node has requested; P2PI_NOBODY: none */
     uint64_t wanted; /* the digest that the giver has announced */
     struct {
-        bool has_got[COPIES];
-        bool has_restored;
-        uint32_t restored_in;
-        uint64_t digest;
+        bool has_got[COPIES]; /* the copy was sent to it, so a further request gets only the digest */
+        bool has_restored;    /* it has restored its edge, and p2pi_common_state_recall has not reported that */
+        uint32_t restored_in; /* the round of that event */
+        uint64_t digest;      /* of the common state that it had then */
     } of[];
 };
 
@@ -53,7 +53,7 @@ write_digest(uint8_t *out, uint64_t digest)
 
 /* ---- the giver */
 
-/* Returns COPIES if no copy has this digest. */
+/* Find the copy that a neighbour names by its digest. Returns COPIES if this node has no such copy. */
 static size_t
 place_of(const p2pi_common_state *self, uint64_t digest)
 {

@@ -12,11 +12,14 @@ enum { HEAD = 20, MESSAGE = 65536 }; /* bytes before the values of a contributio
 static const double largest = 1e150; /* magnitude of a value, so that no sum overflows */
 static const double burst = 1;       /* seconds of unused pauses that later messages may use */
 
+/* The position of a contribution that only releases other nodes (p2pi_means_abstain). No result includes it. */
+static const uint64_t ABSTAINED = UINT64_MAX;
+
 typedef struct {
-    uint32_t number; /* 0: none */
-    uint32_t count;
-    uint64_t position;
-    int unsent;
+    uint32_t number;   /* of its mean; 0: none */
+    uint32_t count;    /* of the values */
+    uint64_t position; /* of a blocking mean (means.h); 0: another mean */
+    int unsent;        /* the next message must include it */
     double *values;
     int done; /* a node that has sent the contribution had finished its mean */
 } contribution;
@@ -25,13 +28,14 @@ struct p2pi_means {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     size_t nodes;
-    uint32_t number;     /* of the last mean that this node has begun */
-    uint64_t position;   /* of this mean */
-    uint64_t called_at;  /* position of the last call of the program */
-    int open, stale;     /* the program waits for this mean; it did so at the last tick, too */
-    int overdue;         /* it did so at the last two ticks */
-    uint64_t shortfalls; /* means with too few contributions */
-    double begun_at, sent_at;
+    uint32_t number;       /* of the last mean that this node has begun */
+    uint64_t position;     /* of this mean */
+    uint64_t called_at;    /* position of the last call of the program */
+    int open, stale;       /* the program waits for this mean; it did so at the last tick, too */
+    int overdue;           /* it did so at the last two ticks */
+    uint64_t shortfalls;   /* means with too few contributions */
+    double begun_at;       /* time at which this node began the mean */
+    double sent_at;        /* time from which the pause before the next message counts */
     size_t unsent, cursor; /* contributions to send; the one at which the next message begins */
     double *column;        /* scratch: a number for each node */
     uint8_t *has;          /* for each node: 1 if the last result includes its values */
@@ -59,7 +63,10 @@ p2pi_means_free(p2pi_means *self)
         free(self->of[i].values);
 }
 
-/* A program may wait for a mean at a gradient before the rounds, when no edge is live yet. */
+/*
+ * Returns true if this node exchanges contributions with the neighbour. A program may wait for a mean at a gradient
+ * before the rounds, when no edge is live yet.
+ */
 static bool
 is_partner(const p2pi_node_state *node, size_t i)
 {
@@ -74,6 +81,10 @@ flood(p2pi_means *self, const void *payload, size_t len)
             p2pi_outbox_control(self->outbox, i, P2PI_MEAN, self->node->round, payload, len);
 }
 
+/*
+ * Returns the number of contributions that complete a mean: one from each node in reach. Before the rounds, these are
+ * the members that take part in the start.
+ */
 static size_t
 count_present(const p2pi_means *self)
 {
@@ -82,12 +93,16 @@ count_present(const p2pi_means *self)
     if (self->node->phase >= P2PI_RUNNING)
         return self->node->graph.reached;
     for (uint32_t rank = 0; rank < self->nodes; rank++)
-        count += !p2pi_is_late(self->node, rank) && !p2pi_is_empty(self->node, rank);
+        count += !p2pi_is_latecomer(self->node, rank) && !p2pi_is_empty(self->node, rank);
     return count > 0 ? count : self->nodes;
 }
 
 /* ---- contributions */
 
+/*
+ * Queue a contribution for the next message. A robust swarm accepts no forwarded one, so a node then queues only its
+ * own.
+ */
 static void
 mark_unsent(p2pi_means *self, contribution *c)
 {
@@ -99,7 +114,10 @@ mark_unsent(p2pi_means *self, contribution *c)
     }
 }
 
-/* On a complete graph, contributions are only forwarded on request. */
+/*
+ * Keep a contribution, unless a newer one has its place, and queue it for the neighbours. On a complete graph, its
+ * author reaches all nodes itself, so it is only forwarded on request.
+ */
 static p2p_status
 store(p2pi_means *self, uint32_t rank, uint32_t number, uint64_t position, const double *values, size_t count)
 {
@@ -138,12 +156,16 @@ p2pi_means_lacks(const p2pi_means *self, size_t i)
     return is_partner(self->node, i) && current(self, self->node->near.peers[i]) == NULL;
 }
 
-/* Byzantine nodes can forge link-state updates, so only the own edges count if the aggregator tolerates them. */
+/*
+ * Returns true if the current mean need not wait for further contributions. Byzantine nodes can forge link-state
+ * updates, so a robust node counts only its own edges. After round-timeout it does without f neighbours, if it has at
+ * least 2 f + 1 contributions.
+ */
 static bool
 is_complete(const p2pi_means *self)
 {
     const p2pi_node_state *node = self->node;
-    const bool late = node->now - self->begun_at > node->values->round_timeout;
+    const bool has_timed_out = node->now - self->begun_at > node->values->round_timeout;
     size_t count = 0, missing = 0;
 
     for (size_t rank = 0; rank < self->nodes; rank++)
@@ -153,13 +175,17 @@ is_complete(const p2pi_means *self)
     for (size_t i = 0; i < node->near.degree; i++)
         missing += (size_t)p2pi_means_lacks(self, i);
     if (count <= 2 * node->tolerated)
-        return late && missing == 0 && node->phase == P2PI_RUNNING;
-    return missing <= (late ? node->tolerated : 0);
+        return has_timed_out && missing == 0 && node->phase == P2PI_RUNNING;
+    return missing <= (has_timed_out ? node->tolerated : 0);
 }
 
 /* ---- the program */
 
-/* The next number, or the highest one that f + 1 nodes have reached, unless the others finished that mean alone. */
+/*
+ * Returns the number of the next mean of this node. A node that has missed means would wait in vain for their
+ * contributions. It therefore jumps to the highest number that f + 1 nodes have reached, or past it if they have
+ * finished that mean.
+ */
 static uint32_t
 next_number(p2pi_means *self)
 {
@@ -193,7 +219,10 @@ included(const p2pi_means *self, size_t rank)
     return c != NULL && c->position == self->position ? c : NULL;
 }
 
-/* An error would end the training of the remaining nodes, so too few contributions cause only a warning. */
+/*
+ * Returns true if a value remains without the f lowest and the f highest ones. An error would end the training of the
+ * remaining nodes, so too few contributions cause only a warning.
+ */
 static bool
 has_enough(p2pi_means *self)
 {
@@ -209,7 +238,10 @@ has_enough(p2pi_means *self)
     return count >= needed;
 }
 
-/* Up to f contributions of another length count as zeros, like any other Byzantine values. */
+/*
+ * Close the mean, and replace the values of the program by the result. Up to f contributions of another length count
+ * as zeros, like any other Byzantine values.
+ */
 static p2p_status
 finish(p2pi_means *self, double *values, size_t count)
 {
@@ -237,7 +269,10 @@ finish(p2pi_means *self, double *values, size_t count)
     return P2P_OK;
 }
 
-/* Returns true if more than f nodes have used this number, or a higher one, for a blocking mean before the position. */
+/*
+ * Returns true if more than f nodes have used this number, or a higher one, for a blocking mean before the position.
+ * These nodes may be blocked in that mean, which this node has passed. It must then abstain, or take a later number.
+ */
 static bool
 is_taken(const p2pi_means *self, uint32_t number, uint64_t position)
 {
@@ -278,10 +313,13 @@ p2pi_means_abstain(p2pi_means *self, uint64_t position)
         return;
     for (number = next_number(self); !is_taken(self, number, position);)
         number--;
-    begin(self, number, UINT64_MAX, &(double){ 0 }, 1);
+    begin(self, number, ABSTAINED, &(double){ 0 }, 1);
 }
 
-/* The open mean may belong to an earlier position, at this node or at others. */
+/*
+ * Returns true if a call of the program must begin a new mean, instead of continuing the open one. A complete open
+ * mean is of no use if it belongs to another position, at this node or at others.
+ */
 static bool
 needs_number(const p2pi_means *self, uint64_t position)
 {
@@ -361,7 +399,10 @@ count_arriving(const p2pi_node_state *node)
     return count;
 }
 
-/* A contribution may wait behind a long message. Its repetition would only fill the line further. */
+/*
+ * While long messages arrive, the node asks for no repetition. The missing contribution may be queued behind such a
+ * message, and a repetition would only fill the line further.
+ */
 void
 p2pi_means_tick(p2pi_means *self)
 {
@@ -371,7 +412,7 @@ p2pi_means_tick(p2pi_means *self)
         flood(self, NULL, 0);
     self->overdue = self->stale;
     self->stale = 1;
-    if (self->position == UINT64_MAX && p2pi_means_is_overdue(self))
+    if (self->position == ABSTAINED && p2pi_means_is_overdue(self))
         p2pi_means_repeat(self); /* the node that has asked may have failed before it reached all nodes */
 }
 

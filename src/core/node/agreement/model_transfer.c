@@ -11,6 +11,11 @@
 #include <string.h>
 #include <sys/param.h>
 
+/*
+ * Seconds after which a joining node may do without a neighbour that has sent no hello. Its origin is not recorded.
+ */
+static const double HELLO_SECONDS = 1;
+
 enum { DIGEST_BYTES = 6 }; /* the digest of x_0 travels as a double, which holds 48 bits exactly */
 /* Kept data may have KEPT_BASE bytes plus KEPT_MODELS models, up to KEPT_MOST bytes. The origin is not recorded. */
 enum { KEPT_BASE = 65536, KEPT_MODELS = 4, KEPT_MOST = 1 << 30 };
@@ -19,8 +24,8 @@ typedef struct {
     p2pi_packet *model; /* received */
     uint32_t session;   /* of its last request */
     bool joins;         /* that request was for the model of a running swarm */
-    int wants;
-    double served_at;
+    int wants;          /* it has asked for a model, and has not got the reply */
+    double served_at;   /* time of the last reply; -INFINITY: the link has not taken it */
 } source;
 
 struct p2pi_model_transfer {
@@ -31,15 +36,16 @@ struct p2pi_model_transfer {
     void *chosen;        /* a vector; NULL: a received model replaces `own` */
     p2pi_packet *common; /* the chosen x_0, which all children in the tree get */
     double *column;      /* scratch for a median */
-    const void **rows;
+    const void **rows;   /* scratch: the models of a median */
     enum { IDLE, FETCHING, FETCHED } state;
-    size_t first, received;
+    size_t first;              /* the neighbour that a joining node asks first; P2PI_NOBODY: the swarm starts */
+    size_t received;           /* number of the models that have arrived */
     uint32_t round;            /* of the newest model that was received */
     double since, deferred_at; /* when the node began to ask; when a neighbour last deferred its reply */
     double looked_at;          /* time of the last p2pi_model_transfer_choose */
-    void *kept;
+    void *kept;                /* the data of p2p_node_keep, which travel with each model */
     size_t kept_len;
-    int common_kept;
+    int common_kept;  /* they belong to x_0, so they count in its digest, and are copied at the start too */
     bool is_left_out; /* the reply had no vector */
     source of[];
 };
@@ -174,16 +180,19 @@ p2pi_model_transfer_kept(const p2pi_model_transfer *self, size_t *len)
 
 /* ---- requests */
 
-/* Returns true if a node copies one model, and false if it takes a median. */
+/*
+ * Returns true if a node copies one model, and false if it takes a median. At the start, a node that copies needs the
+ * model that its neighbour has chosen. A median needs the initial models of the neighbours instead.
+ */
 static bool
-copies(const p2pi_node_state *node, uint32_t rank)
+copies_one_model(const p2pi_node_state *node, uint32_t rank)
 {
     return node->tolerated == 0 || p2p_topology_at(node->layout->topology, rank).degree == 1;
 }
 
-/* Returns the number of neighbours that a joining node asks before this one. A neighbour that has left has no turn. */
+/* Returns the number of neighbours that a joining node asks before this one. Those that have left do not count. */
 static double
-turn_of(const p2pi_model_transfer *self, size_t i)
+asked_before(const p2pi_model_transfer *self, size_t i)
 {
     size_t before = 0;
 
@@ -192,7 +201,11 @@ turn_of(const p2pi_model_transfer *self, size_t i)
     return (double)before;
 }
 
-/* A node that joins asks one more neighbour after each round-timeout. */
+/*
+ * Returns true if this node asks the neighbour for its model, and accepts one from it. A node that joins asks one
+ * more neighbour after each round-timeout, or all at once for a median. At the start, a node asks its parent in the
+ * tree. In a robust swarm, it asks all neighbours that do not just copy a model.
+ */
 static bool
 is_needed(const p2pi_model_transfer *self, size_t i)
 {
@@ -202,10 +215,11 @@ is_needed(const p2pi_model_transfer *self, size_t i)
     if (self->state != FETCHING || self->of[i].model != NULL || node->edges[i].state != P2PI_ABSENT)
         return false;
     if (self->first != P2PI_NOBODY)
-        return !copies(node, node->rank) || turn_of(self, i) * node->values->round_timeout <= node->now - self->since;
+        return !copies_one_model(node, node->rank) ||
+               asked_before(self, i) * node->values->round_timeout <= node->now - self->since;
     if (node->tolerated == 0 || p2p_swarm_size(node->swarm) == 2)
         return i == p2pi_tree_parent(node);
-    return p2pi_quorum_includes(node, i) && !copies(node, rank);
+    return p2pi_quorum_includes(node, i) && !copies_one_model(node, rank);
 }
 
 p2p_status
@@ -228,6 +242,7 @@ p2pi_model_transfer_fetch(p2pi_model_transfer *self, size_t first, int keeps_own
     return P2P_OK;
 }
 
+/* Returns the number of requested models whose pieces are arriving. The node must not give up on those. */
 static size_t
 count_arriving(const p2pi_model_transfer *self)
 {
@@ -244,7 +259,10 @@ p2pi_model_transfer_ask_all(p2pi_model_transfer *self)
     self->since = -INFINITY;
 }
 
-/* A node that joins has no other sign of life. */
+/*
+ * While a model arrives, a joining node sends empty requests with P2PI_FLAG_WAIT. Its neighbours have no other sign
+ * of life from it, and would stop waiting.
+ */
 void
 p2pi_model_transfer_request(p2pi_model_transfer *self, size_t i)
 {
@@ -318,7 +336,7 @@ p2pi_model_transfer_serve(p2pi_model_transfer *self, p2p_view iterate)
             continue;
         if (node->phase != P2PI_AGREEING)
             send_model(self, i, iterate.data, &packet);
-        else if (!copies(node, node->near.peers[i]))
+        else if (!copies_one_model(node, node->near.peers[i]))
             send_model(self, i, self->own, &packet);
         else if (self->state == FETCHED)
             send_model(self, i, p2pi_model_transfer_start(self, 0).data, &self->common);
@@ -345,7 +363,7 @@ p2pi_model_transfer_defer(p2pi_model_transfer *self, size_t i)
 
 /* ---- received models */
 
-/* A packet may not be aligned, so its pieces are copied. */
+/* A model is refused unless this number is finite. The packet may not be aligned, so it is copied in pieces. */
 static double
 squared_norm(const p2pi_model_transfer *self, const uint8_t *model)
 {
@@ -362,7 +380,10 @@ squared_norm(const p2pi_model_transfer *self, const uint8_t *model)
     return sum;
 }
 
-/* Only a node that joins, and that trusts one neighbour, can do without the vector. */
+/*
+ * Process a reply without a vector (p2pi_model_transfer_serve_kept). Only a node that joins, and that trusts one
+ * neighbour, can do without the vector.
+ */
 static p2pi_change
 take_kept_alone(p2pi_model_transfer *self, const p2pi_node_message *message)
 {
@@ -405,6 +426,7 @@ p2pi_model_transfer_take(p2pi_model_transfer *self, p2pi_node_message *message)
     return P2PI_NO_CHANGE;
 }
 
+/* Choose the median of each entry, so that f Byzantine models cannot move it out of the honest range. */
 static void
 take_median(p2pi_model_transfer *self, int with_own)
 {
@@ -455,16 +477,23 @@ take_kept(p2pi_model_transfer *self, size_t doubted)
                       "trusts no single node: give all nodes the same values");
 }
 
-/* With 2 f models, the node can take a median. A neighbour that has not connected after a second has probably ended. */
+/*
+ * Returns true if the choice still waits for the model of this neighbour. With 2 f models and its own, a joining node
+ * can take a median. It then does not wait for a neighbour without a hello, which has probably ended.
+ */
 static bool
 is_expected(const p2pi_model_transfer *self, size_t i, size_t doubted)
 {
     const bool dispensable = self->first != P2PI_NOBODY && doubted > 0 && self->received >= 2 * doubted;
 
     return is_needed(self, i) &&
-           !(dispensable && !self->node->sessions[i].greeted && self->node->now - self->since > 1);
+           !(dispensable && !self->node->sessions[i].greeted && self->node->now - self->since > HELLO_SECONDS);
 }
 
+/*
+ * Returns true if it is too early to choose. A joining node waits until it has 2 f + 1 models or expects no more, but
+ * only for a limited time. At the start, quorum.h limits the wait.
+ */
 static bool
 must_wait(p2pi_model_transfer *self, size_t doubted)
 {
@@ -479,7 +508,10 @@ must_wait(p2pi_model_transfer *self, size_t doubted)
     return self->first != P2PI_NOBODY ? missing > 0 : p2pi_quorum_waits(self->node, missing, &self->since);
 }
 
-/* The timeouts stand still while a model of an honest neighbour arrives. */
+/*
+ * A large model may take longer than any timeout. The timeouts therefore stand still while more than f models arrive,
+ * of which one is honest.
+ */
 static void
 hold_timeouts(p2pi_model_transfer *self, size_t doubted)
 {

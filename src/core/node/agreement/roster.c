@@ -6,10 +6,20 @@
 #include <math.h>
 #include <string.h>
 
+/*
+ * A node repeats its report, or its neighbours would forget it after round-timeout. The origin of the numbers is not
+ * recorded.
+ */
+enum { REPORTS_PER_TIMEOUT = 4 };
+static const double LONGEST_PAUSE = 1; /* seconds between two reports */
+
 enum { HEAD = 12 }; /* bytes before the flags */
 
+/* The path of a node to the lowest rank that it knows. */
 typedef struct {
-    uint32_t leader, distance, next;
+    uint32_t leader;   /* that rank */
+    uint32_t distance; /* in edges */
+    uint32_t next;     /* rank of the next node on the path; P2PI_NEVER: the roster is closed */
 } route;
 
 typedef struct {
@@ -24,9 +34,10 @@ struct p2pi_roster {
     p2pi_outbox *outbox;
     size_t nodes;
     route route;
-    uint8_t *message; /* of this node */
-    uint8_t *flags;   /* those of each neighbour, and scratch for this node */
-    uint32_t *tree, *queue;
+    uint8_t *message;  /* of this node */
+    uint8_t *flags;    /* by neighbour, then by rank: 1 if its report lacks the node. The last row is scratch */
+    uint32_t *tree;    /* the result: the parent of each rank, or P2PI_CUT_OFF */
+    uint32_t *queue;   /* scratch for p2pi_layout_tree */
     double changed_at; /* of the message */
     neighbour of[];
 };
@@ -46,6 +57,7 @@ p2pi_roster_new(const p2pi_node_state *node, p2pi_outbox *outbox, const uint32_t
     return self;
 }
 
+/* Returns true if the roster is final. The node then only repeats it, and refuses any other result. */
 static bool
 is_closed(const p2pi_roster *self)
 {
@@ -58,7 +70,7 @@ p2pi_roster_is_silent(const p2pi_roster *self, size_t i)
     return self->node->now - self->of[i].received_at > self->node->values->round_timeout;
 }
 
-/* The neighbours get a new message at once. */
+/* Replace the report of this node. If it has changed, it is due at all neighbours at once. */
 static void
 set_message(p2pi_roster *self, route r, const uint8_t *missing)
 {
@@ -90,8 +102,9 @@ count_present(const p2pi_roster *self, const uint8_t *missing)
 }
 
 /*
- * The founders fix the columns, so the first run waits for all of them. After cards, a run needs more than half of the
- * members, and of the founders among them. New members that cannot reach the others thus begin no second run.
+ * Returns true if the nodes that are present may begin the run. The founders fix the columns, so the first run waits
+ * for all of them. After cards, a run needs more than half of the members, and of the founders among them. New
+ * members that cannot reach the others thus begin no second run.
  */
 static bool
 suffices(const p2pi_roster *self, const uint8_t *missing)
@@ -113,7 +126,7 @@ suffices(const p2pi_roster *self, const uint8_t *missing)
     return 2 * count > members && 2 * present > founders;
 }
 
-/* Returns false if the nodes are too few, or not connected. */
+/* Make these nodes the final roster, and build its tree. Returns false if they are too few, or not connected. */
 static bool
 close_with(p2pi_roster *self, const uint8_t *missing)
 {
@@ -134,6 +147,7 @@ close_with(p2pi_roster *self, const uint8_t *missing)
     return true;
 }
 
+/* Adopt the closed roster of a neighbour. Two nodes with different rosters would have different trees. */
 static p2pi_change
 take_result(p2pi_roster *self, const uint8_t *missing)
 {
@@ -167,7 +181,10 @@ p2pi_roster_take(p2pi_roster *self, const p2pi_node_message *message)
 
 /* ---- the nodes that are present */
 
-/* The routes to a leader that has failed grow until they are longer than any path. */
+/*
+ * Returns the shortest route to the lowest rank that a neighbour knows. After a failure of that leader, the old
+ * routes are passed around and grow. They are ignored once they are longer than any path.
+ */
 static route
 choose_route(const p2pi_roster *self)
 {
@@ -185,6 +202,10 @@ choose_route(const p2pi_roster *self)
     return best;
 }
 
+/*
+ * Report this node and those that follow through it. The leader closes the roster if it has all members, or if it has
+ * enough of them and its report has not changed for quiet_time.
+ */
 static void
 collect(p2pi_roster *self)
 {
@@ -223,7 +244,8 @@ p2pi_roster_advance(p2pi_roster *self)
         collect(self);
     for (size_t i = 0; i < node->near.degree; i++)
         if (node->sessions[i].greeted &&
-            node->now - self->of[i].sent_at >= fmin(node->values->round_timeout / 4, 1) &&
+            node->now - self->of[i].sent_at >=
+                fmin(node->values->round_timeout / REPORTS_PER_TIMEOUT, LONGEST_PAUSE) &&
             p2pi_outbox_control(self->outbox, i, P2PI_ROSTER, 0, self->message, HEAD + self->nodes))
             self->of[i].sent_at = node->now;
 }

@@ -10,7 +10,7 @@
 struct p2pi_start_values {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
-    uint32_t parent_session;                      /* that has sent the last result */
+    uint32_t parent_session;                      /* session of the parent that has sent the last result */
     p2pi_tree_reduce *reports[P2PI_AGREE_PHASES]; /* a p2pi_numbers of each child */
     p2pi_proposals *proposals;                    /* used instead of the tree; NULL: the aggregator is the mean */
     p2pi_welcome results;                         /* the current phase has the numbers of this node */
@@ -18,7 +18,7 @@ struct p2pi_start_values {
         size_t parent;
         uint32_t session; /* of the parent; 0: there is no report */
         unsigned phase;
-        double first_at, again_at;
+        double first_at, again_at; /* times of its first sending, and of its next repetition */
     } sent;
 };
 
@@ -92,6 +92,7 @@ repeat_results(p2pi_start_values *self)
         send_numbers(self, i, P2PI_AGREE, phase, &self->results.agreed[phase]);
 }
 
+/* A p2pi_combine_fn: raise the numbers in `user` to those of a child. */
 static p2p_status
 take_maxima(void *user, uint32_t child, const void *bytes, size_t len)
 {
@@ -126,6 +127,7 @@ is_report_due(p2pi_start_values *self, size_t parent, unsigned phase)
     return true;
 }
 
+/* This is p2pi_start_values_report in a swarm that uses the tree. */
 static p2p_status
 report_to_parent(p2pi_start_values *self, p2pi_numbers *total)
 {
@@ -159,8 +161,8 @@ p2pi_start_values_report(p2pi_start_values *self, p2pi_numbers *total)
 }
 
 /*
- * A child that reports for a complete phase has restarted or has missed the result. Otherwise its first report counts.
- * Without memory, a report counts as lost.
+ * Store the AGREE of a child. A child that reports for a complete phase has restarted or has missed the result.
+ * Otherwise its first report counts. Without memory, a report counts as lost.
  */
 static p2pi_change
 take_report(p2pi_start_values *self, size_t i, unsigned phase, const p2pi_numbers *numbers)
@@ -190,7 +192,7 @@ p2pi_start_values_take(p2pi_start_values *self, const p2pi_node_message *message
         return p2pi_proposals_take(self->proposals, message);
     if (p2pi_agree_read(message->payload, h->payload, &phase, &numbers) != P2P_OK)
         return P2PI_INVALID;
-    if (p2pi_joins_later(node, message->from) || p2pi_is_late(node, node->rank))
+    if (p2pi_joins_later(node, message->from) || p2pi_is_latecomer(node, node->rank))
         return P2PI_NO_CHANGE;
     if (h->kind == P2PI_AGREE ? !p2pi_tree_is_child(node, message->from) : message->from != p2pi_tree_parent(node))
         return p2pi_because(P2PI_INVALID, "%s from the wrong side of the tree", p2pi_kind_name(h->kind));

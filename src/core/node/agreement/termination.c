@@ -23,16 +23,22 @@ p2pi_termination_merge_votes(p2pi_termination *self, uint32_t end_count, uint32_
     p2pi_termination_merge_stop(self, stop);
 }
 
-/* Returns completed + reach, but less than P2PI_NEVER. */
+/*
+ * Returns the stop round of a node that decides now. The decision travels one edge in each round, so all nodes know
+ * it after `reach` rounds. The result stays below P2PI_NEVER, which means no stop.
+ */
 static uint32_t
-ahead(uint32_t completed, uint32_t reach)
+stop_round_after(uint32_t completed, uint32_t reach)
 {
     return reach < P2PI_NEVER - 1 - completed ? completed + reach : P2PI_NEVER - 1;
 }
 
-/* The count grows only in a round with vectors. */
+/*
+ * Returns the end count of a node that votes (termination.h). It grows only in a round with vectors, because only
+ * these bring the counts of the neighbours.
+ */
 static uint32_t
-count(const p2pi_termination *self, int exchanged)
+next_end_count(const p2pi_termination *self, int exchanged)
 {
     const uint32_t minimum = self->minimum < self->end_count ? self->minimum : self->end_count;
 
@@ -45,11 +51,11 @@ void
 p2pi_termination_close(p2pi_termination *self, uint32_t completed, int exchanged, int votes, int decides,
                        uint32_t reach)
 {
-    self->end_count = votes ? count(self, exchanged) : 0;
+    self->end_count = votes ? next_end_count(self, exchanged) : 0;
     self->minimum = UINT32_MAX;
     self->silence = exchanged ? 0 : self->silence + 1;
     if (!exchanged && self->silence <= P2PI_SILENCE_MOST && self->stop < P2PI_NEVER - 1)
         self->stop++;
     if (self->end_count > reach || decides || (votes && self->silence > P2PI_SILENCE_MOST))
-        p2pi_termination_merge_stop(self, ahead(completed, reach));
+        p2pi_termination_merge_stop(self, stop_round_after(completed, reach));
 }

@@ -8,6 +8,7 @@
 
 /* ---- the tree */
 
+/* Returns the parent of each rank. A swarm that begins without some nodes needs a tree that avoids them. */
 static const uint32_t *
 parents(const p2pi_node_state *node)
 {

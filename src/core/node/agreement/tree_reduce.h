@@ -16,7 +16,7 @@ bool p2pi_tree_is_root(const p2pi_node_state *node);
 /** The neighbour that is the parent. P2PI_NOBODY: this node is the root, or is cut off from the tree. */
 size_t p2pi_tree_parent(const p2pi_node_state *node);
 bool p2pi_tree_is_child(const p2pi_node_state *node, size_t i);
-/** Returns true if the node with this rank is in the subtree of child i. */
+/** Returns true if the node with this rank is in the subtree of child i. A child may report only for such nodes. */
 bool p2pi_tree_is_below(const p2pi_node_state *node, uint32_t rank, size_t i);
 
 /* ---- one reduction */

@@ -9,7 +9,7 @@
 enum { HEAD = 12 };   /* bytes of the author, the index and the length */
 enum { BURST = 100 }; /* messages to a neighbour in one second; its rate limit allows more */
 
-static const char context[] = "p2popt post";
+static const char context[] = "p2popt post"; /* begins the signed bytes, so that a signature fits no other message */
 /* Bytes that a signature covers. 17 are the fingerprint, the tag, the author and the index (write_signed). */
 enum { SIGNED = sizeof context + 17 + P2PI_DIGEST };
 
@@ -18,13 +18,13 @@ typedef struct post_entry {
     uint32_t author, index;
     size_t size;             /* of `wire` */
     struct post_entry *next; /* in the order of sending */
-    uint8_t wire[];
+    uint8_t wire[];          /* the post as it is sent */
 } post_entry;
 
 typedef struct {
     post_entry *const *unsent; /* link to the first post that the neighbour has not got */
-    double burst_at;
-    unsigned burst;
+    double burst_at;           /* start of the second in which `burst` counts */
+    unsigned burst;            /* messages in that second, at most BURST */
 } bulletin_peer;
 
 struct p2pi_bulletin {
@@ -35,12 +35,13 @@ struct p2pi_bulletin {
     size_t nodes, signature; /* bytes of a signature; 0: there are none */
     uint8_t secret[P2PI_SIGNING_SECRET];
     const post_entry **slots; /* by author, then by index */
-    post_entry *first, **end;
+    post_entry *first, **end; /* the list of the posts that this node sends */
     bulletin_peer *of;
 };
 
 /* ---- signatures */
 
+/* Switch the signatures on if posts are forwarded and the swarm has keys. All authors then need a signing key. */
 static p2p_status
 take_keys(p2pi_bulletin *self)
 {
@@ -59,6 +60,7 @@ take_keys(p2pi_bulletin *self)
     return p2pi_signing_keys(self->config.identity, self->secret, own);
 }
 
+/* Write the bytes that a signature covers. They bind the post to its swarm, its agreement and its index. */
 static void
 write_signed(const p2pi_bulletin *self, const post_entry *e, uint8_t out[SIGNED])
 {
@@ -72,6 +74,7 @@ write_signed(const p2pi_bulletin *self, const post_entry *e, uint8_t out[SIGNED]
     p2pi_write_bytes(&w, e->post.digest, P2PI_DIGEST);
 }
 
+/* Returns true if the author has signed the post. Otherwise a node that forwards it may have forged it. */
 static bool
 is_signed(const p2pi_bulletin *self, const post_entry *e, const uint8_t *signature)
 {
@@ -172,7 +175,7 @@ p2pi_bulletin_post(p2pi_bulletin *self, size_t index, const void *bytes, size_t 
 
 /* ---- messages */
 
-/* Without memory, a post counts as lost. */
+/* Read the next post of a message. Only the first version is kept. Without memory, a post counts as lost. */
 static p2pi_change
 take_post(p2pi_bulletin *self, p2pi_reader *r, uint32_t sender)
 {

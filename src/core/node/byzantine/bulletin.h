@@ -28,10 +28,10 @@ typedef struct {
 } p2pi_post;
 
 typedef struct {
-    size_t indices; /* number of the posts of one author */
-    size_t longest; /* bytes of a message */
-    uint8_t tag;    /* first byte of each message, whose kind is COLUMNS */
-    int forwards;
+    size_t indices;               /* number of the posts of one author */
+    size_t longest;               /* bytes of a message */
+    uint8_t tag;                  /* first byte of each message, whose kind is COLUMNS */
+    int forwards;                 /* the nodes pass on the posts of other authors */
     const p2p_identity *identity; /* NULL: the swarm has no keys */
 } p2pi_bulletin_config;
 

@@ -17,10 +17,12 @@ typedef struct {
 static const digest none = { { 0 } };          /* the node has no input */
 static const digest abstention = { { 0xff } }; /* an echo without a digest */
 
+/* The agreement on the input of one node. */
 typedef struct {
-    digest value, candidate;
-    int is_sure;
-    int is_late; /* the node has missed an exchange, and is not awaited again */
+    digest value;     /* the present choice, and at the end the result */
+    digest candidate; /* the only digest besides `none` that a king may choose */
+    int is_sure;      /* n - f nodes have echoed the value in this phase, so the king is ignored */
+    int has_missed;   /* the node has missed an exchange, and is not awaited again */
 } site;
 
 /* Post s of a node is the input of node s. Post nodes + w - 1 is its exchange w, with a digest for each node. */
@@ -30,10 +32,12 @@ struct p2pi_common_inputs {
     size_t nodes, f;
     int is_star, has_begun;
     size_t exchange, last; /* the inputs are exchange 0 */
-    double began, since, grace_from;
-    int is_logged;
+    double began;          /* time at which this exchange began */
+    double since;          /* for p2pi_quorum_waits, while inputs are missing */
+    double grace_from;     /* time from which only the last f nodes are awaited; NaN: not yet */
+    int is_logged;         /* the log has named the missing nodes */
     site *sites;
-    digest *outgoing;
+    digest *outgoing; /* the next post of this node: a digest for each node */
 };
 
 p2p_status
@@ -100,6 +104,7 @@ same(const void *a, const void *b)
     return memcmp(a, b, P2PI_DIGEST) == 0;
 }
 
+/* Returns the post of an author in this exchange, or NULL. In exchange 0, it is the input of the author. */
 static const p2pi_post *
 post_of(const p2pi_common_inputs *self, size_t author, size_t exchange)
 {
@@ -136,6 +141,7 @@ find_majority(const p2pi_common_inputs *self, size_t s, digest *out)
 
 /* ---- closing an exchange. Each function returns the digest for the next one */
 
+/* This node votes for the version of the input that it has received, or for `none`. */
 static digest
 close_inputs(p2pi_common_inputs *self, size_t s)
 {
@@ -146,6 +152,7 @@ close_inputs(p2pi_common_inputs *self, size_t s)
     return self->sites[s].value;
 }
 
+/* This node echoes only a digest with n - f votes. With more than 3 f nodes, only one digest can have as many. */
 static digest
 close_votes(const p2pi_common_inputs *self, size_t s)
 {
@@ -155,6 +162,7 @@ close_votes(const p2pi_common_inputs *self, size_t s)
     return find_majority(self, s, &majority) + self->f >= self->nodes ? majority : abstention;
 }
 
+/* One of f + 1 echoes is honest, so this node takes such a digest. The first phase also fixes the candidate. */
 static digest
 close_echoes(p2pi_common_inputs *self, size_t s, size_t phase)
 {
@@ -170,7 +178,10 @@ close_echoes(p2pi_common_inputs *self, size_t s, size_t phase)
     return it->value;
 }
 
-/* The king of phase p is node p - 1. */
+/*
+ * A node that is not sure follows the king, but only to the candidate or to `none`. A Byzantine king thus cannot
+ * bring in a digest of its own. The king of phase p is node p - 1.
+ */
 static digest
 close_king(p2pi_common_inputs *self, size_t s, size_t phase)
 {
@@ -198,6 +209,7 @@ post_copy(p2pi_common_inputs *self, size_t s)
     return P2P_OK;
 }
 
+/* Evaluate the posts of this exchange for the input of each node, and post the next exchange. */
 static p2p_status
 close_exchange(p2pi_common_inputs *self)
 {
@@ -206,7 +218,7 @@ close_exchange(p2pi_common_inputs *self)
 
     P2PI_ASSERT(self->has_begun && self->exchange <= self->last);
     for (size_t s = 0; s < self->nodes && st == P2P_OK; s++) {
-        self->sites[s].is_late |= self->exchange > 0 && post_of(self, s, self->exchange) == NULL;
+        self->sites[s].has_missed |= self->exchange > 0 && post_of(self, s, self->exchange) == NULL;
         if (self->exchange == 0)
             self->outgoing[s] = close_inputs(self, s);
         else if (kind == VOTE)
@@ -225,15 +237,17 @@ close_exchange(p2pi_common_inputs *self)
 
 /* ---- waiting */
 
+/* Returns true if this exchange still waits for the post of the node. */
 static bool
 awaits(const p2pi_common_inputs *self, uint32_t rank)
 {
     const size_t i = p2pi_neighbour_of(self->node, rank);
 
-    return post_of(self, rank, self->exchange) == NULL && !self->sites[rank].is_late &&
+    return post_of(self, rank, self->exchange) == NULL && !self->sites[rank].has_missed &&
            (i == P2PI_NOBODY || p2pi_quorum_includes(self->node, i));
 }
 
+/* Returns the number of nodes that have reached this exchange. More than f include an honest one. */
 static size_t
 count_posts(const p2pi_common_inputs *self, size_t exchange)
 {
@@ -244,6 +258,7 @@ count_posts(const p2pi_common_inputs *self, size_t exchange)
     return count;
 }
 
+/* Returns the time for which this exchange waits for the last f nodes. must_wait explains why it grows. */
 static double
 exchange_seconds(const p2pi_common_inputs *self)
 {

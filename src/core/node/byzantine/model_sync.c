@@ -12,7 +12,7 @@ enum { DIGEST = crypto_generichash_BYTES_MIN, MODEL_AT = P2PI_HEADER_BYTES + DIG
 typedef struct {
     p2pi_packet *packet[2]; /* at round % 2, because the neighbour may be one round ahead */
     uint32_t round[2];
-    int differs;
+    int differs; /* its model may differ from the own one, so it gets the whole model in each round */
 } root;
 
 struct p2pi_model_sync {
@@ -45,6 +45,7 @@ p2pi_model_sync_clear(p2pi_model_sync *self)
         p2pi_packet_release(self->node, &self->of[i / 2].packet[i % 2]);
 }
 
+/* Returns the digest of the own model. It is computed only once in a round. */
 static const uint8_t *
 own_digest(p2pi_model_sync *self)
 {

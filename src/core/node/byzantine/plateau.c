@@ -41,22 +41,23 @@ typedef struct {
 struct p2pi_plateau {
     const p2pi_node_state *node;
     entry_history *entries;
-    double *counts;   /* scratch: one for each neighbour */
-    uint32_t watched; /* successive rounds that the node has seen. A restart or a skip begins them again */
-    uint32_t round;   /* the last of them */
-    double farthest;  /* distance from the anchor in this window */
-    double gradient;  /* length of the own gradient */
-    double step;      /* size */
-    double travelled; /* the largest distance from the start, at the end of a window */
-    double precision; /* the movement in a window that rounding errors explain */
-    double movement;  /* in the last window */
-    bool has_movement, rests;
-    double squares[2]; /* the mean of |x - base|^2 in each half of the span */
-    double gain;       /* at the beginning of the steady windows */
-    uint32_t steady;   /* their number */
-    bool has_fixed_mean;
-    uint32_t count; /* 0: no vote */
-    uint32_t of[];  /* the last count of each neighbour */
+    double *counts;      /* scratch: one for each neighbour */
+    uint32_t watched;    /* successive rounds that the node has seen. A restart or a skip begins them again */
+    uint32_t round;      /* the last of them */
+    double farthest;     /* distance from the anchor in this window */
+    double gradient;     /* length of the own gradient */
+    double step;         /* the step size */
+    double travelled;    /* the largest distance from the start, at the end of a window */
+    double precision;    /* the movement in a window that rounding errors explain */
+    double movement;     /* in the last window */
+    bool has_movement;   /* a whole window was measured */
+    bool rests;          /* the first kind of plateau in plateau.h */
+    double squares[2];   /* the mean of |x - base|^2 in each half of the span */
+    double gain;         /* at the beginning of the steady windows */
+    uint32_t steady;     /* their number */
+    bool has_fixed_mean; /* the second kind, according to the last span */
+    uint32_t count;      /* the end count of this node; 0: no vote */
+    uint32_t of[];       /* the last count of each neighbour */
 };
 
 p2pi_plateau *
@@ -103,6 +104,7 @@ resting_movement(const p2pi_plateau *self, uint32_t rounds)
     return fmax(resting * rounds * unit_of(self), self->precision);
 }
 
+/* Decide whether the model has rested in this window, and make x the anchor of the next one. */
 static void
 close_window(p2pi_plateau *self, p2p_view x)
 {
@@ -125,7 +127,10 @@ close_window(p2pi_plateau *self, p2p_view x)
     self->farthest = 0;
 }
 
-/* An orbit can return to its anchor just at the end of a window, so each round counts. */
+/*
+ * Measure how far the model is from the anchor. An orbit can return to its anchor just at the end of a window, so
+ * each round counts.
+ */
 static void
 watch_window(p2pi_plateau *self, p2p_view x)
 {
@@ -141,6 +146,10 @@ watch_window(p2pi_plateau *self, p2p_view x)
         close_window(self, x);
 }
 
+/*
+ * Add the mean of a block to the sums that has_fixed_mean tests. The first half of the span counts negatively in the
+ * shift.
+ */
 static void
 close_block(p2pi_plateau *self, size_t dim, uint32_t block, uint32_t rounds)
 {
@@ -207,7 +216,10 @@ has_steady_orbit(const p2pi_plateau *self, size_t dim)
     return after <= widest_orbit * size && after >= least_growth * before && after <= largest_growth * before;
 }
 
-/* Each span is as long as the run before it, up to a limit. `index` counts the rounds from 0. */
+/*
+ * Add x to the sums of the span, and test for a fixed mean at its end. Each span is as long as the run before it, up
+ * to a limit. `index` counts the rounds from 0.
+ */
 static void
 watch_span(p2pi_plateau *self, p2p_view x, uint32_t index)
 {

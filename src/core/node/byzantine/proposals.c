@@ -13,7 +13,7 @@ static const double retry = 0.5; /* seconds after which an exchange is repeated 
 
 typedef struct {
     p2pi_proposal last[P2PI_AGREE_PHASES]; /* exchange 0: none */
-    int running;                           /* the numbers are results from a welcome */
+    int running;                           /* it is in its rounds, and the numbers are results from its welcome */
 } proposer;
 
 struct p2pi_proposals {
@@ -44,7 +44,10 @@ p2pi_proposals_new(const p2pi_node_state *node, p2pi_outbox *outbox)
 
 /* ---- the result */
 
-/* Returns NULL unless the neighbour has sent as many numbers as this node has. */
+/*
+ * Returns the last proposal of a neighbour in this phase. Returns NULL if it has sent none, or one with another count
+ * of numbers, which cannot be compared with the own ones.
+ */
 static const p2pi_proposal *
 proposal_of(const p2pi_proposals *self, size_t i, unsigned phase, const p2pi_numbers *own)
 {
@@ -53,12 +56,14 @@ proposal_of(const p2pi_proposals *self, size_t i, unsigned phase, const p2pi_num
     return p->own.count == own->count ? p : NULL;
 }
 
+/* Returns true if a number is far above the confirmed result. Its node is Byzantine, or has very different data. */
 static bool
 is_outlier(double number, double result)
 {
     return number > P2PI_PLAUSIBLE * fmax(result, 0);
 }
 
+/* Tell the operator which neighbours have a number that the result does not cover. */
 static void
 log_outliers(const p2pi_proposals *self, unsigned phase, const p2pi_numbers *own, size_t k, double result)
 {
@@ -152,6 +157,7 @@ send_to(p2pi_proposals *self, size_t i, const p2pi_proposal *proposal)
     p2pi_outbox_control(self->outbox, i, P2PI_PROPOSE, 0, bytes, p2pi_proposal_write(bytes, proposal));
 }
 
+/* Returns the number of neighbours for whose proposal the exchange of `sent` waits. */
 static size_t
 count_missing(const p2pi_proposals *self, const p2pi_proposal *sent)
 {
@@ -162,6 +168,9 @@ count_missing(const p2pi_proposals *self, const p2pi_proposal *sent)
     return missing;
 }
 
+/*
+ * Collect the proposals of this exchange for phase_king.h or witnesses.h. The first one gives the confirmed numbers.
+ */
 static void
 fill_ballot(p2pi_proposals *self, p2pi_proposal *sent)
 {
@@ -175,19 +184,19 @@ fill_ballot(p2pi_proposals *self, p2pi_proposal *sent)
         sent->result = self->ballot.confirmed = confirmed_numbers(self, sent->phase, &sent->own);
 }
 
-/* Returns true if the result is final. late: the time of the phase is over. */
+/* Apply the protocol that fits the graph. Returns true if the result is final. */
 static bool
-close_exchange(p2pi_proposals *self, int late)
+close_exchange(p2pi_proposals *self, int has_timed_out)
 {
     const p2pi_node_state *node = self->node;
     const size_t diameter = node->layout->figures.diameter;
     const p2pi_proposal *own = self->ballot.own;
 
     if (diameter <= 2 && p2p_topology_edges(node->layout->topology) < p2p_swarm_size(node->swarm)) /* a star */
-        return late || node->near.degree > 1 || own->exchange >= diameter;
+        return has_timed_out || node->near.degree > 1 || own->exchange >= diameter;
     if (diameter == 1)
-        return p2pi_phase_king_exchange(&self->phase_king, &self->ballot) || late;
-    if (late)
+        return p2pi_phase_king_exchange(&self->phase_king, &self->ballot) || has_timed_out;
+    if (has_timed_out)
         p2pi_witnesses_object(&self->ballot);
     else if (!p2pi_witnesses_exchange(&self->ballot))
         return false;
@@ -198,6 +207,7 @@ close_exchange(p2pi_proposals *self, int late)
     return true;
 }
 
+/* The wait is over. If a neighbour is still missing, the time of the whole phase is used up. */
 static void
 next_exchange(p2pi_proposals *self, p2pi_proposal *sent)
 {

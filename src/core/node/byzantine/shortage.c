@@ -14,7 +14,10 @@ p2pi_shortage_init(p2pi_shortage *self, const p2pi_node_state *node)
     return p2pi_aggregator_minimum(node->values->aggregator.s, p2p_swarm_size(node->swarm), &self->needed);
 }
 
-/* A worker of a star gets its result from the root, so it counts the nodes in reach instead of its neighbours. */
+/*
+ * Returns the number of vectors that the aggregator gets, the own one included. A worker of a star gets its result
+ * from the root, so it counts the nodes in reach instead of its neighbours.
+ */
 static size_t
 count_vectors(const p2pi_node_state *node)
 {
@@ -27,6 +30,7 @@ count_vectors(const p2pi_node_state *node)
     return count;
 }
 
+/* A node may finish with too few vectors if its neighbours have left in order, but not if one has failed. */
 static bool
 has_failed_neighbour(const p2pi_node_state *node)
 {
@@ -36,7 +40,10 @@ has_failed_neighbour(const p2pi_node_state *node)
     return false;
 }
 
-/* An edge to a slow neighbour is restored within round-timeout-most. */
+/*
+ * Returns the time after which a shortage fails the run. It is at least round-timeout-most, because an edge to a slow
+ * neighbour is restored within that time.
+ */
 static double
 wait_seconds(const p2pi_node_state *node)
 {

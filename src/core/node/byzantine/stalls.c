@@ -18,13 +18,14 @@ static const double catch_up_lag = 0.5;     /* wait for a neighbour that is catc
 static const double noted_lag = 0.5;        /* lag without an excuse from which the delay is logged */
 static const double repaid = 0.02;          /* debt that expires in one timeout */
 
+/* The delays of one neighbour. stalls.h defines lag, work and debt. */
 typedef struct {
-    double lag, lagged_at; /* in this hop; time of the last tick that counted */
-    double work;           /* seconds, as the neighbour has reported */
-    double debt;
+    double lag, lagged_at;          /* timeouts in this hop; time of the last tick that counted */
+    double work;                    /* seconds, as the neighbour has reported */
+    double debt;                    /* in timeouts */
     double transfer, last_transfer; /* seconds in which its pieces have arrived, in this hop and in the one before */
-    int excused;                    /* in this hop */
-    int catches_up;                 /* in this hop */
+    int excused;                    /* in this hop, it has reported that it waits for another node */
+    int catches_up;                 /* in this hop, it has reported progress in the rounds that it has missed */
     uint32_t reached;               /* largest earlier round that it has reported */
 } account;
 
@@ -55,6 +56,10 @@ p2pi_stalls_start(p2pi_stalls *self)
     self->waited_in = self->node->round;
 }
 
+/*
+ * Call this at a tick at which the node waits. If the wait is new, the time since the last wait was work. It is
+ * divided by the rounds in between.
+ */
 static void
 measure_work(p2pi_stalls *self, int new_hop)
 {

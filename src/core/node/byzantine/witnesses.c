@@ -7,6 +7,9 @@
 
 enum { OBJECTION_EXCHANGES_MAX = 64 }; /* limits the start of a large swarm. Its origin is not recorded */
 
+/*
+ * Returns the number of witnesses of a valid claim. One of f + 1 is honest, but a message has space only for a few.
+ */
 static size_t
 needed(const p2pi_node_state *node)
 {
@@ -22,7 +25,10 @@ claim_exchanges(const p2pi_node_state *node)
     return 1 + 2 * node->layout->figures.diameter;
 }
 
-/* The honest nodes have f + 1 disjoint paths between them, which bounds the length of the shortest one. */
+/*
+ * Returns the number of exchanges in which an objection reaches all honest nodes, although f nodes do not forward it.
+ * The honest nodes have f + 1 disjoint paths between them, which bounds the length of the shortest one.
+ */
 static size_t
 objection_exchanges(const p2pi_node_state *node)
 {
@@ -31,7 +37,10 @@ objection_exchanges(const p2pi_node_state *node)
     return 1 + MAX(node->layout->figures.diameter, MIN(longest, OBJECTION_EXCHANGES_MAX));
 }
 
-/* Returns false if the node with this rank is known not to reach the value with its number k. */
+/*
+ * Returns false if the node with this rank is known not to reach the value with its number k. Such a node is no
+ * witness. Only the numbers of this node and its neighbours are known here.
+ */
 static bool
 may_reach(const p2pi_ballot *b, uint32_t rank, size_t k, double value)
 {
@@ -42,6 +51,7 @@ may_reach(const p2pi_ballot *b, uint32_t rank, size_t k, double value)
     return rank == b->node->rank ? b->own->own.values[k] >= value : rank < p2p_swarm_size(b->node->swarm);
 }
 
+/* Claim the confirmed number k, with witnesses among the neighbours and this node. */
 static p2pi_claim
 own_claim(const p2pi_ballot *b, size_t k)
 {
@@ -68,6 +78,10 @@ compare(const p2pi_claim *a, const p2pi_claim *b)
     return memcmp(a->witnesses, b->witnesses, a->count * sizeof *a->witnesses);
 }
 
+/*
+ * Returns true if this node may adopt and forward a claim. The claim must be no outlier here, and needs enough
+ * different witnesses, none of which is known to be false.
+ */
 static bool
 is_credible(const p2pi_ballot *b, const p2pi_claim *claim, size_t k)
 {
@@ -82,6 +96,7 @@ is_credible(const p2pi_ballot *b, const p2pi_claim *claim, size_t k)
     return credible && claim->count == needed(b->node);
 }
 
+/* This is one step of the flood of the largest credible claim. */
 static void
 take_largest(const p2pi_ballot *b, size_t k)
 {
@@ -90,7 +105,10 @@ take_largest(const p2pi_ballot *b, size_t k)
             b->own->claims[k] = (*p)->claims[k];
 }
 
-/* An objection is a claim without witnesses. */
+/*
+ * Set result k to the claim, or after an objection to the confirmed number. An objection is sent as a claim without
+ * witnesses.
+ */
 static void
 conclude(const p2pi_ballot *b, size_t k, int objects)
 {
@@ -99,6 +117,9 @@ conclude(const p2pi_ballot *b, size_t k, int objects)
     b->own->result.values[k] = objects ? b->confirmed.values[k] : b->own->claims[k].value;
 }
 
+/*
+ * Returns true if this node must object. A neighbour has another claim or objects, or the own claim lacks witnesses.
+ */
 static bool
 is_disputed(const p2pi_ballot *b, size_t k)
 {

@@ -24,14 +24,15 @@
 
 /*
  * Returns the time from the last change of the graph until a result without the absent nodes counts. A failure
- * changes the graph only after its grace, so that part of return-timeout has passed already. A node that was late for
- * the start has had no grace, and gets the whole time.
+ * changes the graph only after its grace, so that part of return-timeout has passed already. A latecomer
+ * has had no grace, and gets the whole time.
  */
 static double
 seconds_to_wait(const p2pi_node_state *node)
 {
     for (uint32_t rank = 0; rank < p2p_swarm_size(node->swarm); rank++)
-        if (p2pi_rank_set_has(node->tree.missing, rank) && p2pi_is_late(node, rank) && !p2pi_is_empty(node, rank))
+        if (p2pi_rank_set_has(node->tree.missing, rank) && p2pi_is_latecomer(node, rank) &&
+            !p2pi_is_empty(node, rank))
             return p2pi_return_timeout(node);
     return p2pi_return_timeout(node) - node->grace;
 }

@@ -15,19 +15,19 @@ typedef struct {
     p2pi_queued *items;
     unsigned count, read; /* the first `read` items belong to the current hop */
     uint64_t sequence;    /* of the next vector */
-    p2pi_packet *state;
+    p2pi_packet *state;   /* a STATE message that waits for its round; NULL: none */
     uint32_t state_round;
     uint32_t round; /* of the last vector */
     uint32_t stop;  /* in the last beat */
-    size_t beats;
-    bool wanted;  /* the current hop needs more vectors */
-    bool late;    /* an earlier hop has given up these vectors */
-    bool repeats; /* the last vector was too old to be a duplicate of the network */
+    size_t beats;   /* number of its beats so far (inbox.h) */
+    bool wanted;    /* the current hop needs more vectors */
+    bool late;      /* an earlier hop has given up these vectors */
+    bool repeats;   /* the last vector was too old to be a duplicate of the network */
 } queue;
 
 struct p2pi_inbox {
     const p2pi_node_state *node;
-    size_t capacity;
+    size_t capacity; /* of each queue; 0: the queues are not sized yet */
     uint8_t hop;
     size_t expected, wanted; /* messages of each neighbour in this hop; neighbours that have not sent them all */
     size_t late, answered;   /* wanted neighbours that are late; neighbours that have sent all */
@@ -65,6 +65,7 @@ p2pi_inbox_reserve(p2pi_inbox *self, size_t messages)
     return P2P_OK;
 }
 
+/* Set whether the hop needs more vectors of a neighbour. The totals let p2pi_inbox_waits do without a loop. */
 static void
 want(p2pi_inbox *self, queue *q, bool wanted)
 {
@@ -124,7 +125,7 @@ p2pi_inbox_complete(const p2pi_inbox *self, p2pi_node_message *message)
  * so the edge fails, and is restored with a fresh state. After a replay of old vectors, the gap counts as a strike.
  */
 static p2pi_change
-gap(const p2pi_inbox *self, size_t i)
+judge_gap(const p2pi_inbox *self, size_t i)
 {
     if (!p2pi_takes_part(self->node, i))
         return P2PI_NO_CHANGE;
@@ -133,13 +134,17 @@ gap(const p2pi_inbox *self, size_t i)
     return p2pi_because(P2PI_LOST, "messages were lost in transit");
 }
 
+/* Returns true if a vector belongs to the last check. It is then counted instead of queued. */
 static bool
 is_beat(const p2pi_inbox *self, const p2pi_header *h)
 {
     return self->has_beats && p2pi_follows_rounds(self->node, h);
 }
 
-/* A beat has no content, so a lost one counts as soon as a later sequence number shows it. */
+/*
+ * Advance the sequence number of a neighbour to `next`, and count the beats up to it. A beat has no content, so a
+ * lost one counts as soon as a later sequence number shows it.
+ */
 static void
 count_beats(p2pi_inbox *self, queue *q, const p2pi_header *h, uint64_t next)
 {
@@ -160,7 +165,8 @@ p2pi_inbox_heartbeat(p2pi_inbox *self, const p2pi_node_message *message)
 {
     if (self->beat > 0)
         count_beats(self, &self->of[message->from], &message->header, message->header.sequence);
-    return message->header.sequence > self->of[message->from].sequence ? gap(self, message->from) : P2PI_NO_CHANGE;
+    return message->header.sequence > self->of[message->from].sequence ? judge_gap(self, message->from)
+                                                                       : P2PI_NO_CHANGE;
 }
 
 /* Neighbours may begin their rounds before this node, but not before it has sized its queues. */
@@ -178,7 +184,7 @@ p2pi_inbox_check(p2pi_inbox *self, p2pi_node_message *message)
         return P2PI_UNNEEDED;
     }
     if (h->sequence > q->sequence && self->beat == 0)
-        return gap(self, message->from);
+        return judge_gap(self, message->from);
     if (self->beat > 0 || is_beat(self, h))
         return P2PI_ACCEPTED;
     if (h->dim != node->dim || h->type != node->type)
@@ -219,7 +225,10 @@ p2pi_inbox_push(p2pi_inbox *self, p2pi_node_message *message)
     message->packet = NULL;
 }
 
-/* A swarm with patience resumes by restoring all edges without a RESTORE, each end in the round of its checkpoint. */
+/*
+ * Returns true if the state of the neighbour is valid in any round. A swarm with patience resumes by restoring all
+ * edges without a RESTORE. Each end does so in the round of its own checkpoint, and these rounds may differ.
+ */
 static bool
 resumes(const p2pi_node_state *node, size_t i)
 {
@@ -228,6 +237,7 @@ resumes(const p2pi_node_state *node, size_t i)
     return node->patient && edge->attempt == 0 && (node->phase == P2PI_AGREEING || edge->state == P2PI_AWAITED);
 }
 
+/* Returns true if the edge is restored in this round. A state of another round would give it wrong references. */
 static bool
 is_restore_round(const p2pi_node_state *node, size_t i, uint32_t round)
 {
@@ -237,7 +247,11 @@ is_restore_round(const p2pi_node_state *node, size_t i, uint32_t round)
            (round != P2PI_NEVER && round == (edge->state == P2PI_AWAITED ? node->round : edge->restore));
 }
 
-/* A state that restores an edge sets the sequence number. The state of a leader uses one up. */
+/*
+ * Decide whether a STATE is kept, and update the sequence number of its sender. A state that restores an edge sets
+ * this number. The state of a leader uses one up, so that its loss is noticed. leads: the sender is a leader.
+ * follows: this node copies the state of a leader.
+ */
 static p2pi_change
 sequence_state(p2pi_inbox *self, size_t i, const p2pi_header *h, bool leads, bool follows)
 {
@@ -248,7 +262,7 @@ sequence_state(p2pi_inbox *self, size_t i, const p2pi_header *h, bool leads, boo
         if (!follows || edge->state != P2PI_LIVE || h->sequence < q->sequence)
             return P2PI_NO_CHANGE;
         if (h->sequence > q->sequence)
-            return gap(self, i);
+            return judge_gap(self, i);
         q->sequence++;
         return P2PI_ACCEPTED;
     }
@@ -308,6 +322,10 @@ p2pi_inbox_listen(p2pi_inbox *self, size_t hop, size_t expected)
     }
 }
 
+/*
+ * Returns true if the hop may read the next vector of this queue. With patience its round does not matter, but all
+ * messages of the hop must be there.
+ */
 static bool
 is_due(const p2pi_inbox *self, const queue *q)
 {

@@ -51,7 +51,7 @@ typedef struct {
     size_t len; /* of the payload, which is the end of the packet */
     uint32_t round, end_count, stop;
     uint16_t number;
-    uint8_t hop, doublings;
+    uint8_t hop, doublings; /* doublings: of the range of the quantiser */
 } p2pi_queued;
 
 /** Begin a hop with `expected` messages from each neighbour that takes part. */

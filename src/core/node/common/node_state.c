@@ -10,6 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* An event that repeats is logged this many times, and then only when its count has doubled. */
+enum { ALWAYS_LOGGED = 3 };
+
 void
 p2pi_node_enter(p2pi_node_state *node, p2pi_phase phase)
 {
@@ -70,7 +73,7 @@ p2pi_node_log(const p2pi_node_state *node, int level, const char *format, ...)
 bool
 p2pi_worth_a_line(uint64_t count)
 {
-    return count <= 3 || (count & (count - 1)) == 0;
+    return count <= ALWAYS_LOGGED || (count & (count - 1)) == 0;
 }
 
 double
@@ -84,6 +87,7 @@ p2pi_mean_without_extremes(double *values, size_t count, size_t left_out)
     return sum / (double)(count - 2 * left_out);
 }
 
+/* A vector in a packet may not be aligned, so its entry is copied. */
 static double
 entry_at(const uint8_t *bytes, p2p_dtype type, size_t k)
 {

@@ -181,7 +181,7 @@ typedef enum {
 /** Set the reason of a change, and return the change. */
 #define p2pi_because(change, ...) (p2p_fail(P2P_EPROTO, __VA_ARGS__), (change))
 
-/** The description decides, so that all transports count the same bytes. */
+/** Returns true if the bytes of encryption count. The description decides, so all transports count the same bytes. */
 static inline bool
 p2pi_is_encrypted(const p2pi_node_state *node)
 {
@@ -241,18 +241,21 @@ p2pi_is_removed(const p2pi_node_state *node, size_t i)
     return node->layout->removed != SIZE_MAX && p2p_swarm_public_key(node->swarm, node->near.peers[i]) == NULL;
 }
 
-/** Returns true if a roster is needed, and the node with this rank is not on it, or not yet. */
+/**
+ * Returns true if the swarm begins with a roster (agreement/roster.h), and the node with this rank is not on it. The
+ * start does not wait for such a node. Until the roster is closed, this is true of all nodes.
+ */
 static inline bool
-p2pi_is_late(const p2pi_node_state *node, uint32_t rank)
+p2pi_is_latecomer(const p2pi_node_state *node, uint32_t rank)
 {
     return node->roster != NULL && node->roster[rank] == P2PI_CUT_OFF;
 }
 
-/** Returns true if the neighbour has no part in the start. It can join when the rounds have begun. */
+/** Returns true if the neighbour is a latecomer. It can join when the rounds have begun. */
 static inline bool
 p2pi_joins_later(const p2pi_node_state *node, size_t i)
 {
-    return p2pi_is_late(node, node->near.peers[i]);
+    return p2pi_is_latecomer(node, node->near.peers[i]);
 }
 
 /** Number of neighbours whose messages alone prove nothing. A node with one neighbour depends on it anyway (quorum.h). */

@@ -18,23 +18,23 @@ typedef struct {
 typedef struct {
     p2pi_packet *packet; /* NULL: none */
     size_t last;         /* bytes of the last one */
-    int has_vector;
+    int has_vector;      /* a failure to send the bundle must be reported, as that of any vector */
 } bundle;
 
 struct p2pi_outbox {
     const p2pi_node_state *node;
     p2pi_output totals;
-    uint32_t end_count, stop;
-    int full_headers; /* short headers and bundles are switched off */
-    int holds;
-    uint32_t previous;    /* round of the last vector; P2PI_NEVER: some neighbour does not have it */
-    p2pi_record_fn *note; /* NULL: there is no record */
+    uint32_t end_count, stop; /* the votes for all headers (p2pi_outbox_vote) */
+    int full_headers;         /* short headers and bundles are switched off */
+    int holds;                /* messages wait in bundles until p2pi_outbox_flush */
+    uint32_t previous;        /* round of the last vector; P2PI_NEVER: some neighbour does not have it */
+    p2pi_record_fn *note;     /* NULL: there is no record */
     void *record;
-    int record_errno; /* of the first message to a neighbour that the record has refused */
-    packet_slot *buffers;
+    int record_errno;     /* of the first message to a neighbour that the record has refused */
+    packet_slot *buffers; /* packets into which the engine encodes its vectors (p2pi_outbox_buffer) */
     size_t buffer_count;
     struct {
-        int unreachable;
+        int unreachable;  /* a vector could not be sent, and p2pi_outbox_unreachable has not reported that */
         int is_connected; /* the link has accepted the last packet */
         uint64_t bytes;
         uint64_t withheld; /* vectors that it has not got, because it was late. Its sequence numbers omit them */
@@ -85,7 +85,11 @@ p2pi_outbox_record_error(const p2pi_outbox *self)
     return self->record_errno;
 }
 
-/* The run needs no reply to a request. Without any other message, the node and its neighbours would wait in vain. */
+/*
+ * Enter a packet into the sent log. Returns false if that fails, and the packet must then not be sent. The error is
+ * kept for p2pi_outbox_record_error, because the node and its neighbours would wait for the message in vain. A lost
+ * reply to a request does not harm the run, so its error is not kept.
+ */
 static bool
 record_packet(p2pi_outbox *self, size_t receiver, const p2pi_packet *packet, size_t sent)
 {
@@ -139,6 +143,7 @@ p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size
                           .stop = self->stop };
 }
 
+/* A late neighbour has not got all vectors. Its sequence number omits these, or it would take them for lost. */
 static p2pi_header
 header_for(const p2pi_outbox *self, size_t i, p2pi_header h)
 {
@@ -161,6 +166,7 @@ p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *pay
     return packet;
 }
 
+/* Returns true if the message can have a short header. previous: the round of the last vector of its receiver. */
 static bool
 is_short(const p2pi_outbox *self, const p2pi_header *h, uint32_t previous)
 {
@@ -184,7 +190,7 @@ short_packet(p2pi_outbox *self, const p2pi_header *h, const uint8_t *payload)
 
 /* ---- sending */
 
-/* The last message of a bundle is charged with its frame. */
+/* Enter each message of a sent packet into the sent log. The last one is charged with the overhead of the packet. */
 static void
 record_bundle(p2pi_outbox *self, size_t i, const p2pi_packet *packet, size_t sent)
 {
@@ -197,6 +203,7 @@ record_bundle(p2pi_outbox *self, size_t i, const p2pi_packet *packet, size_t sen
     }
 }
 
+/* Pass a packet to the link, and count its bytes. The first packet of a connection also counts the setup of it. */
 static bool
 transmit(p2pi_outbox *self, size_t i, p2pi_packet *packet)
 {
@@ -258,7 +265,10 @@ p2pi_outbox_flush(p2pi_outbox *self)
     self->holds = 0;
 }
 
-/* is_last: the flush follows at once. A message that is alone then needs no copy. */
+/*
+ * Send a packet, or add it to the bundle of the neighbour. A bundle that has no space for it leaves first, so the
+ * order stays. is_last: the flush follows at once. A message that is alone then needs no copy.
+ */
 static bool
 submit(p2pi_outbox *self, size_t i, p2pi_packet *packet, int is_last)
 {
@@ -396,7 +406,7 @@ p2pi_outbox_clear(p2pi_outbox *self)
         p2pi_packet_release(self->node, &self->of[i].held.packet);
 }
 
-/* Returns the buffer that the message fills, or NULL. */
+/* Returns the buffer that the message fills, or NULL. Such a message can be sent without a copy. */
 static packet_slot *
 buffer_of(const p2pi_outbox *self, p2pi_message message)
 {
@@ -432,6 +442,10 @@ common_packet(p2pi_outbox *self, p2pi_header h, p2pi_message message, p2pi_packe
     return *made;
 }
 
+/*
+ * The neighbours are grouped by the packet that they get, so that equal packets are made only once. COMMON ones share
+ * the message of the task, and EMPTY ones a packet without payload. An INDIVIDUAL one gets its own, a LATE one none.
+ */
 typedef enum { COMMON, INDIVIDUAL, EMPTY, LATE } receivers;
 
 static p2pi_message
@@ -464,6 +478,7 @@ individual_packet(p2pi_outbox *self, size_t i, p2pi_header h, p2pi_message messa
     return vector_packet(self, &h, message.bytes, self->of[i].withheld > 0 ? self->of[i].previous : self->previous);
 }
 
+/* Send the vector of the task to the neighbours of one group. */
 static p2p_status
 send_to(p2pi_outbox *self, receivers group, const p2pi_task *task, p2pi_header h)
 {

@@ -10,7 +10,7 @@
  * If the swarm may begin without some nodes, it waits this many longest timeouts for the last f. Tuned; the benchmark
  * is not recorded.
  */
-enum { LATE_START_TIMEOUTS = 2 };
+enum { LATECOMER_TIMEOUTS = 2 };
 
 _Static_assert(P2PI_KIND_END <= 64, "p2pi_node_state.ignored has one bit for each kind");
 
@@ -23,6 +23,7 @@ p2pi_quorum_value(const p2pi_node_state *node, double *values, size_t count)
     return values[count - 1 - p2pi_doubted(node)];
 }
 
+/* Returns true only once for a neighbour and a kind of message, so that a Byzantine node cannot flood the log. */
 static bool
 is_first(const p2pi_node_state *node, size_t i, p2pi_kind kind)
 {
@@ -56,7 +57,7 @@ p2pi_quorum_ignore(const p2pi_node_state *node, size_t i, p2pi_kind kind, const 
 }
 
 bool
-p2pi_quorum_allows_late(const p2pi_node_state *node)
+p2pi_quorum_allows_latecomers(const p2pi_node_state *node)
 {
     if (node->values->seats > 0)
         return true;
@@ -71,7 +72,11 @@ p2pi_quorum_dispensable(const p2pi_node_state *node)
     return spare < p2pi_doubted(node) ? spare : p2pi_doubted(node);
 }
 
-/* The node at the head of a queue must give up first. Otherwise the nodes that wait for it would drop an honest node. */
+/*
+ * Returns the time for which the start waits for the last f neighbours. It is 0 if the rounds of other nodes wait for
+ * this one. The node at the head of a queue must give up first. Otherwise the nodes that wait for it would drop an
+ * honest node.
+ */
 static double
 wait_seconds(const p2pi_node_state *node)
 {
@@ -79,9 +84,9 @@ wait_seconds(const p2pi_node_state *node)
 
     if (node->waiting > 0)
         return 0;
-    if (!p2pi_quorum_allows_late(node))
+    if (!p2pi_quorum_allows_latecomers(node))
         return v->connect_timeout;
-    return fmin(LATE_START_TIMEOUTS * p2pi_longest_timeout(v), v->connect_timeout);
+    return fmin(LATECOMER_TIMEOUTS * p2pi_longest_timeout(v), v->connect_timeout);
 }
 
 bool

@@ -31,13 +31,13 @@ void p2pi_quorum_ignore(const p2pi_node_state *node, size_t i, p2pi_kind kind, c
 void p2pi_quorum_delayed(const p2pi_node_state *node, size_t i, double seconds);
 
 /** Returns true if min-nodes or seats let the swarm begin without some nodes. */
-bool p2pi_quorum_allows_late(const p2pi_node_state *node);
+bool p2pi_quorum_allows_latecomers(const p2pi_node_state *node);
 /** Number of handshakes that a node can do without: at most f, and as many as min-nodes allows. */
 size_t p2pi_quorum_dispensable(const p2pi_node_state *node);
 
 /**
  * Before the rounds: returns true if the node must continue to wait for `missing` neighbours. Call this at each tick.
- * The limit for the last f is connect-timeout, or twice round-timeout-most if min-nodes allows late nodes.
+ * The limit for the last f is connect-timeout, or twice round-timeout-most if min-nodes allows latecomers.
  *
  * @param since the start of the wait. The function moves it while none or more than f are missing.
  */

@@ -311,7 +311,7 @@ p2pi_handshake_complete(p2pi_handshake *self)
     if (isnan(self->waits_since))
         self->waits_since = node->now;
     return !p2pi_quorum_waits(node, missing, &self->waits_since) && missing <= p2pi_quorum_dispensable(node) &&
-           !p2pi_is_late(node, node->rank);
+           !p2pi_is_latecomer(node, node->rank);
 }
 
 static void
@@ -330,7 +330,7 @@ list_missing(const p2pi_handshake *self, char text[P2PI_WHY_ALL])
     }
     if (text[0] == '\0')
         p2pi_text_append(text, P2PI_WHY_ALL,
-                         p2pi_is_late(node, node->rank) ? "distant nodes" : "the columns of other sites");
+                         p2pi_is_latecomer(node, node->rank) ? "distant nodes" : "the columns of other sites");
 }
 
 /* A neighbour that has completed all its handshakes has begun the agreement, in which silence counts as a failure. */

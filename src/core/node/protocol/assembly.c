@@ -47,7 +47,7 @@ take_filter(p2pi_machine *self, const p2p_node_config *config)
 static bool
 needs_roster(const p2pi_machine *self)
 {
-    return p2pi_quorum_allows_late(&self->node) && self->node.tolerated == 0 && !self->node.is_founded;
+    return p2pi_quorum_allows_latecomers(&self->node) && self->node.tolerated == 0 && !self->node.is_founded;
 }
 
 static bool

@@ -127,7 +127,7 @@ take_columns(p2pi_machine *self, p2pi_node_message *message)
         return refuse_start(self, message);
     if (change < P2PI_INVALID)
         p2pi_starting_advance(self, 0);
-    p2pi_changes_weights(self); /* the message may have the rows of a late site */
+    p2pi_changes_weights(self); /* the message may have the rows of a latecomer */
     return change;
 }
 

@@ -429,7 +429,7 @@ check_members(const p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
 
-    if (node->layout->removed == SIZE_MAX || p2pi_quorum_allows_late(node))
+    if (node->layout->removed == SIZE_MAX || p2pi_quorum_allows_latecomers(node))
         return P2P_OK;
     for (size_t i = 0; i < node->near.degree; i++)
         if (!p2pi_is_removed(node, i) && !p2pi_handshake_is_done(self->handshake, i))
@@ -508,7 +508,7 @@ static void
 advance_roster(p2pi_machine *self)
 {
     p2pi_roster_advance(self->roster);
-    for (size_t i = 0; i < self->node.near.degree && p2pi_is_late(&self->node, self->node.rank); i++)
+    for (size_t i = 0; i < self->node.near.degree && p2pi_is_latecomer(&self->node, self->node.rank); i++)
         if (p2pi_handshake_is_done(self->handshake, i) && p2pi_roster_is_silent(self->roster, i))
             p2pi_handshake_greet_again(self->handshake, i);
 }

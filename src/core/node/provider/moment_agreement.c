@@ -10,7 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { POSTS = 4, WHITENER, REAL_BYTES = 8 };
+enum { POSTS = 4, WHITENER }; /* the first byte of a message (moment_agreement.h) */
+enum { REAL_BYTES = 8 };
 
 typedef struct {
     p2pi_repetition repetition;
@@ -23,9 +24,9 @@ struct p2pi_moment_agreement {
     p2pi_outbox *outbox;
     p2pi_common_inputs *inputs; /* NULL: the rounds have begun */
     p2pi_column_metric *metric; /* NULL: the agreement has not begun */
-    double *moments;
-    const double *weights;
-    uint8_t *message; /* with the whitener */
+    double *moments;            /* of this site */
+    const double *weights;      /* of the sites in the metric */
+    uint8_t *message;           /* with the whitener */
     bool is_done;
     metric_peer of[];
 };
@@ -107,6 +108,7 @@ p2pi_moment_agreement_begin(p2pi_moment_agreement *self, p2pi_column_metric *met
     return P2P_OK;
 }
 
+/* Give the moments of this site to the agreement. They are encoded in place. */
 static p2p_status
 post_moments(p2pi_moment_agreement *self)
 {
@@ -116,7 +118,10 @@ post_moments(p2pi_moment_agreement *self)
     return p2pi_common_inputs_begin(self->inputs, self->moments, REAL_BYTES * count);
 }
 
-/* Earlier requests come from nodes that take part in the agreement. They ask again if they do not finish it. */
+/*
+ * Keep the whitener as a message, for nodes that restart or join later. The requests so far are dropped, because
+ * their senders take part in the agreement. They ask again if they do not finish it.
+ */
 static void
 finish(p2pi_moment_agreement *self)
 {
@@ -126,6 +131,7 @@ finish(p2pi_moment_agreement *self)
         self->of[i].waits = false;
 }
 
+/* Compute the metric from the agreed list. A site without a valid input has zeros in it. */
 static p2p_status
 combine(p2pi_moment_agreement *self)
 {
@@ -155,7 +161,10 @@ combine(p2pi_moment_agreement *self)
 
 /* ---- messages */
 
-/* Returns true if a request or the whitener was due and sent. */
+/*
+ * Ask a neighbour for the whitener, or send it if this node is done and was asked. Returns true if a message has
+ * left.
+ */
 static bool
 send_to(p2pi_moment_agreement *self, size_t i)
 {
@@ -172,7 +181,7 @@ send_to(p2pi_moment_agreement *self, size_t i)
     return true;
 }
 
-/* Each message repeats the posts. */
+/* Posts may be lost. So a neighbour gets all posts again whenever it gets a request or the whitener. */
 static void
 send_to_all(p2pi_moment_agreement *self)
 {
@@ -209,7 +218,7 @@ p2pi_moment_agreement_advance(p2pi_moment_agreement *self, bool is_greeted)
     return combine(self);
 }
 
-/* One of f + 1 senders is honest, so the numbers need no check. */
+/* Adopt a whitener that f + 1 neighbours have sent. One of them is honest, so the numbers need no check. */
 static p2pi_change
 take_whitener(p2pi_moment_agreement *self, size_t i, const uint8_t *bytes, size_t len)
 {

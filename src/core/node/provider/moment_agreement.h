@@ -3,7 +3,7 @@
  * (variables.h). The graph is complete.
  *
  * The nodes agree on the list of their moments (common_inputs.h). Each node then computes
- * the same metric. A node that restarts or joins late takes a whitener that f + 1 neighbours have sent.
+ * the same metric. A node that restarts or joins later takes a whitener that f + 1 neighbours have sent.
  *
  * The messages have the kind COLUMNS, and follow those of column_statistics.h:
  *

@@ -29,8 +29,12 @@ p2pi_provider_use(p2pi_provider *self, p2p_problem *problem)
     return p2pi_weights_find(&self->weights, node, problem);
 }
 
+/*
+ * These settings protect a table that the node reads itself. If they were ignored, the operator would rely on them in
+ * vain.
+ */
 static p2p_status
-refuse_idle(const char *setting, const char *value)
+refuse_table_setting(const char *setting, const char *value)
 {
     return p2p_fail(P2P_EINVAL, "%s=%.40s does nothing with the problem of a program: expected an own table", setting,
                     value);
@@ -44,9 +48,9 @@ p2pi_provider_use_given(p2pi_provider *self, const p2p_node_config *config)
     if (self->setup.flips_labels)
         return p2p_fail(P2P_ENOTSUP, "%s: node %zu has no data with labels", self->setup.role->name, config->rank);
     if (config->limits != NULL)
-        return refuse_idle("limits", config->limits);
+        return refuse_table_setting("limits", config->limits);
     if (config->sent_log != NULL)
-        return refuse_idle("sent_log", config->sent_log);
+        return refuse_table_setting("sent_log", config->sent_log);
     return p2pi_provider_use(self, config->problem);
 }
 

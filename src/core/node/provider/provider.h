@@ -58,8 +58,8 @@ struct p2pi_provider {
     p2p_problem *problem;    /* NULL until the columns are pooled */
     p2p_problem *validation; /* NULL: none */
     p2p_data *data;          /* NULL: the node has read none */
-    p2pi_data_marks marks;
-    size_t longest; /* bytes of a COLUMNS packet; 0: there are none */
+    p2pi_data_marks marks;   /* of the data, for the fingerprint that neighbours compare */
+    size_t longest;          /* bytes of a COLUMNS packet; 0: there are none */
     p2pi_site_weights weights;
     p2pi_moment_agreement *agreement;        /* NULL unless the nodes may agree on a metric */
     bool wants_variables;                    /* variables.h */

@@ -11,7 +11,8 @@
 
 #include <math.h>
 
-enum { P2PI_FIRST_REPETITION = 1, P2PI_SLOWEST_REPETITION = 16 }; /* pauses, in seconds */
+/* The first and the longest pause, in seconds. Their origin is not recorded. */
+enum { P2PI_FIRST_REPETITION = 1, P2PI_SLOWEST_REPETITION = 16 };
 
 typedef struct {
     uint32_t session; /* that has got the current message of this node; 0: none */

@@ -6,18 +6,19 @@
 #include "core/search/estimator.h"
 #include "core/search/start_hessian.h"
 
+/* The three steps of variables.h, and the two results. The variables stay UNCHANGED if the whitener is 0. */
 typedef enum { MEASURING, AGREEING, ESTIMATING, CHANGED, UNCHANGED } variables_phase;
 
 struct p2pi_variables {
     p2pi_variables_setup setup;
     variables_phase phase;
-    p2p_vec start, g;
+    p2p_vec start, g; /* x_0, which becomes z_0; scratch for a gradient */
     double *hessian;
     p2pi_start_hessian *measurement; /* NULL: the Hessian is private */
-    p2pi_column_metric agreed;
+    p2pi_column_metric agreed;       /* has the whitener W on which the nodes agree */
     p2pi_metric metric;
     p2pi_coordinates *coordinates;
-    p2p_problem *in_z;
+    p2p_problem *in_z; /* the problem in the new variables, for the estimator */
     p2pi_estimator *estimator;
 };
 
@@ -57,7 +58,10 @@ p2pi_variables_free(p2pi_variables *self)
 
 /* ---- the new variables */
 
-/* With a triangle U and U'U = W'W, the squares of the columns of U^-1 add up to M. The Hessian and W serve as scratch. */
+/*
+ * The agreement gives the whitener W, but a metric needs a triangular factor of M = (W'W)^-1. With a triangle U and
+ * U'U = W'W, the squares of the columns of U^-1 add up to M. The Hessian and W serve as scratch.
+ */
 static void
 find_factor(const p2pi_variables *self)
 {
@@ -78,6 +82,10 @@ find_factor(const p2pi_variables *self)
     p2pi_fixed_metric_seal(&self->metric);
 }
 
+/*
+ * In a test with Byzantine nodes, an attack may know the optimum and a direction. The method works on z, so both must
+ * be converted.
+ */
 static void
 convert_attack(const p2pi_variables *self, const p2pi_role *role)
 {
@@ -109,6 +117,7 @@ prox_in_z(void *user, double step, p2p_vec z)
     return p2pi_coordinates_prox(self->coordinates, step, z);
 }
 
+/* Change to the variables of the agreed metric. The step size needs L in these variables, so its estimate begins. */
 static p2p_status
 begin_estimate(p2pi_variables *self)
 {
@@ -130,6 +139,7 @@ begin_estimate(p2pi_variables *self)
 
 /* ---- the steps */
 
+/* The Hessian gets the same factor as the gradients of this node. */
 static p2p_status
 begin_agreement(p2pi_variables *self)
 {

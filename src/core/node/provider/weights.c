@@ -38,6 +38,7 @@ p2pi_weights_find(p2pi_site_weights *self, const p2pi_node_state *node, const p2
     return P2P_OK;
 }
 
+/* The weight of a site follows the key rows, and not its table. Warn if the two are far apart. */
 static void
 compare_rows(const p2pi_node_state *node, size_t samples)
 {
@@ -71,6 +72,10 @@ p2pi_weights_report(const p2pi_site_weights *self, const p2pi_node_state *node, 
 
 /* ---- the nodes in reach */
 
+/*
+ * Returns c for the weights of the key tolerate. It is 1 if the aggregator applies them, because the gradients then
+ * have none.
+ */
 static double
 mean_of_tolerate(const p2pi_site_weights *self, const p2pi_node_state *node, const p2pi_absences *absences)
 {
@@ -85,7 +90,7 @@ mean_of_tolerate(const p2pi_site_weights *self, const p2pi_node_state *node, con
     return self->by_rule ? 1 : (double)nodes * sum / present;
 }
 
-/* Returns 1 if the rows of a node in reach are not known. */
+/* Returns c for weights=samples. Returns 1, which corrects nothing, if the rows of a node in reach are not known. */
 static double
 mean_of_rows(const p2pi_node_state *node, const p2p_problem *problem, const p2pi_absences *absences)
 {

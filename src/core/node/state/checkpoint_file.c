@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The sizes in bytes, and the offsets of the fields of the head. checkpoint_file.h shows the layout. */
 enum { HEAD = 40, PART_HEAD = 12, SUM = 32 };
 enum { AT_VERSION = 8, AT_NODE = 12, AT_FINGERPRINT = 16, AT_ROUND = 24, AT_PARTS = 28, AT_LENGTH = 32 };
 
@@ -27,7 +28,7 @@ p2pi_checkpoint_size(const p2pi_checkpoint *self)
 
 /* ---- writing */
 
-/* Errors stay in the stream, where the commit finds them. */
+/* Write bytes, and add them to the checksum. Errors stay in the stream, where the commit finds them. */
 static void
 put(FILE *stream, crypto_generichash_state *sum, const void *bytes, size_t len)
 {
@@ -164,7 +165,10 @@ is_named(const stored_part *part, const char *name)
     return part->name_len == strlen(name) && memcmp(part->name, name, part->name_len) == 0;
 }
 
-/* Set found[i] to the data of part i in the file. */
+/*
+ * Set found[i] to the data of part i in the file. The file must have exactly the expected parts, or the node would
+ * resume with a part of its state.
+ */
 static p2p_status
 match_parts(const p2pi_checkpoint *self, const char *path, p2pi_reader r, uint64_t parts, const uint8_t **found)
 {

@@ -26,7 +26,7 @@ struct p2pi_checkpoints {
     double written_at;    /* NaN: never */
     char *path[FILES];
     uint32_t found[FILES]; /* round of each file at the start; 0: not usable */
-    int has_digest;
+    int has_digest;        /* p2pi_checkpoints_bind was called, so each file has the digest of the rows */
     p2pi_rows_digest digest;
     p2pi_checkpoint file;
     p2pi_checkpoint_part *parts; /* of the file; the names are owned */
@@ -98,6 +98,9 @@ p2pi_checkpoints_open(p2pi_checkpoints **out, const p2pi_node_state *node, const
     return config->resume && !node->is_founded ? find_files(self, config) : P2P_OK;
 }
 
+/*
+ * Returns true if the file was written with the present data. The state of other data belongs to another objective.
+ */
 static bool
 has_same_rows(const p2pi_checkpoints *self, const char *path)
 {
@@ -145,7 +148,7 @@ p2pi_checkpoints_add(void *user, const char *name, void *data, size_t bytes)
     return self->incomplete ? p2pi_fail_memory("checkpoint", sizeof *parts) : P2P_OK;
 }
 
-/* p2pi_checkpoints_add also reports a lack of memory in earlier calls. */
+/* Add the arrays that each checkpoint has. p2pi_checkpoints_add also reports a lack of memory in earlier calls. */
 static p2p_status
 complete_list(p2pi_checkpoints *self)
 {
@@ -166,6 +169,7 @@ clear_list(p2pi_checkpoints *self)
 
 /* ---- writing */
 
+/* After a failure, tell the operator from which round the run can continue. */
 static void
 advise(const p2pi_checkpoints *self)
 {
@@ -179,6 +183,7 @@ advise(const p2pi_checkpoints *self)
                   self->last, with_all);
 }
 
+/* Returns the number of rounds between two periodic checkpoints. */
 static uint32_t
 period_of(const p2pi_checkpoints *self)
 {
@@ -187,7 +192,10 @@ period_of(const p2pi_checkpoints *self)
     return self->every > 0 ? self->every : (uint32_t)fmax(1, fmin((double)share, USUAL_PERIOD_MAX));
 }
 
-/* Launched nodes restart together. If one fails early, it must have a checkpoint too, or no node could resume. */
+/*
+ * Returns true if this round has a regular checkpoint. Launched nodes also save after round 1, because they restart
+ * together. If one fails early, it must have a checkpoint too, or no node could resume.
+ */
 static bool
 is_periodic(const p2pi_checkpoints *self)
 {
@@ -208,6 +216,10 @@ p2pi_checkpoints_due(const p2pi_checkpoints *self, p2p_end end, uint32_t lag)
     return end != P2P_END_NONE || (is_periodic(self) && lag < period_of(self));
 }
 
+/*
+ * Log when the checkpoints begin to lack nodes. After two whole ones, the partial files are older than both, and are
+ * deleted.
+ */
 static void
 note_saved(p2pi_checkpoints *self, int whole)
 {

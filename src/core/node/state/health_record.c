@@ -20,13 +20,15 @@ struct p2pi_health_record {
     p2p_health_fn *on_health;
     p2p_problem *const *validation;
     uint32_t report_every;
-    p2p_problem *const *problem; /* set before the first round */
-    int values;                  /* reports have the value at x */
-    p2pi_gauges *gauges, *record;
+    p2p_problem *const *problem;  /* set before the first round */
+    int values;                   /* reports have the value at x */
+    p2pi_gauges *gauges;          /* the node writes them without a lock; NULL: it keeps no record */
+    p2pi_gauges *record;          /* their published copy, which other threads read */
     uint8_t *missed;              /* of the record */
     pthread_mutex_t lock;         /* of the record */
     uint64_t hellos, connections; /* refused */
-    double replied_at, measured_at;
+    double replied_at;            /* time of the last reply to an enquiry */
+    double measured_at;           /* start of the window of the rates */
     struct {
         double begun;     /* time at which the state began */
         uint64_t out, in; /* bytes at measured_at */
@@ -77,6 +79,7 @@ p2pi_health_record_attach(p2pi_health_record *self)
     return self->gauges;
 }
 
+/* Add the figures that need the last record: the age of the state of the edge, and its rates in bits per second. */
 static void
 complete_neighbour(p2pi_health_record *self, size_t i, double seconds)
 {
@@ -206,6 +209,10 @@ p2pi_health_record_round(const p2pi_health_record *self)
     return self->on_report != NULL && self->report_every > 0 && self->node->round % self->report_every == 0;
 }
 
+/*
+ * Returns the objective of this node for a report, or NaN. The division by the mean weight corrects for absent nodes
+ * (provider/weights.c).
+ */
 static double
 value_at(p2pi_health_record *self, p2p_view x)
 {
@@ -231,6 +238,7 @@ p2p_report_has_scores(const p2p_report *report)
     return (report->end == P2P_END_ROUNDS || report->end == P2P_END_STOPPED) && !isnan(report->objective);
 }
 
+/* A report without the scores of the swarm gets those of the data of this node. */
 static void
 add_own_quality(p2pi_health_record *self, p2p_report *report)
 {
@@ -241,6 +249,7 @@ add_own_quality(p2pi_health_record *self, p2p_report *report)
         report->validation_value = NAN;
 }
 
+/* Evaluate the model for a report. The health record keeps the figures, because it evaluates nothing itself. */
 static void
 add_values(p2pi_health_record *self, p2p_report *report)
 {
@@ -256,6 +265,7 @@ add_values(p2pi_health_record *self, p2p_report *report)
     self->gauges->node.validation_accuracy = report->validation_accuracy;
 }
 
+/* Complete a report, and call the program. The value at x costs a pass over the data, so it needs config.values. */
 static void
 pass_on(p2pi_health_record *self, p2p_report_fn *callback, p2p_report *report)
 {

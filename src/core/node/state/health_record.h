@@ -21,7 +21,7 @@ p2pi_health_record *p2pi_health_record_new(const p2pi_node_state *node, p2pi_out
 typedef struct {
     p2p_health node;
     int ticked;         /* a tick has passed in this round, so the distance to the neighbours is measured */
-    double rests_until; /* time before which it is not measured again */
+    double rests_until; /* the distance is not measured again before this time, which limits its cost */
     double checked_at;  /* time of the last check; NaN: none */
     uint64_t check;     /* its name */
     uint8_t *missed;    /* a bit for each rank, as p2p_node_misses */
@@ -32,7 +32,7 @@ typedef struct {
 p2pi_gauges *p2pi_health_record_attach(p2pi_health_record *self);
 /** Complete the gauges, and copy them to the record. */
 void p2pi_health_record_publish(p2pi_health_record *self);
-/** Returns true if the program has on_health. */
+/** Returns true if the program has on_health. The node then updates the record before each report. */
 bool p2pi_health_record_is_followed(const p2pi_health_record *self);
 /** Pass the record to on_health. */
 void p2pi_health_record_announce(const p2pi_health_record *self);

@@ -4,6 +4,8 @@
 
 enum { MEMORY = 16 };                      /* exchanges in the running mean. Tuned; the benchmark is not recorded */
 static const double LEAST_PATIENCE = 1e-6; /* seconds. p2pi_patience_deadline has the reason */
+/* In usual exchanges: the patience auto, and the most that one exchange counts. Their origin is not recorded. */
+static const double AUTO_PATIENCE = 0.5, LONGEST_EXCHANGE = 2;
 
 /*
  * A round begins when the hop before it stops waiting. An exchange lasts from then until its answer, also if that comes
@@ -15,10 +17,10 @@ struct p2pi_patience {
     double answered; /* time of the first answer in this hop; NaN: there is none */
     double usual;    /* running mean of the seconds of an exchange */
     unsigned count;  /* of the exchanges in it */
-    int listens;
-    uint32_t next; /* the node leaves out the rounds before this one */
+    int listens;     /* the swarm has patience, and the hop still waits */
+    uint32_t next;   /* the node leaves out the rounds before this one */
     struct {
-        double opened_at;
+        double opened_at; /* start of the last exchange with the neighbour */
         uint64_t exchanges;
         int has_answered; /* since the last call of p2pi_patience_review. The clock is not exact while packets arrive */
     } of[];
@@ -62,7 +64,10 @@ p2pi_patience_exchanges(const p2pi_patience *self, size_t i)
     return self->of[i].exchanges;
 }
 
-/* Nodes begin at different times, so the first rounds are uneven without any fault. */
+/*
+ * Returns true if the patience auto may rely on the usual time. Nodes begin at different times, so the first rounds
+ * are uneven without any fault. Until then, a hop waits for all neighbours.
+ */
 static bool
 knows_usual(const p2pi_patience *self)
 {
@@ -78,17 +83,17 @@ p2pi_patience_deadline(const p2pi_patience *self)
     if (!self->listens || isnan(self->answered) || (isnan(given) && !knows_usual(self)))
         return INFINITY;
     return fmax(self->answered, self->began + self->usual) +
-           fmax(isnan(given) ? self->usual / 2 : given, LEAST_PATIENCE);
+           fmax(isnan(given) ? self->usual * AUTO_PATIENCE : given, LEAST_PATIENCE);
 }
 
-/* A late exchange counts as at most two usual ones. */
+/* Add an exchange to the running mean. Its time is limited, or one slow answer would make the next hops wait long. */
 static void
 measure(p2pi_patience *self, double seconds)
 {
     if (self->count < MEMORY)
         self->count++;
     else if (self->usual > 0)
-        seconds = fmin(seconds, 2 * self->usual);
+        seconds = fmin(seconds, LONGEST_EXCHANGE * self->usual);
     self->usual += (seconds - self->usual) / self->count;
 }
 

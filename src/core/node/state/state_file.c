@@ -8,7 +8,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-enum { SUM = 4 };
+enum { SUM = 4 }; /* bytes of the checksum */
 
 static const uint8_t magic_and_version[12] = { 'p', '2', 'p', 's', 't', 'a', 't', 'e', 1 };
 
@@ -19,7 +19,7 @@ typedef struct {
     uint32_t sum;
 } summed_file;
 
-/* Errors stay in the stream, where the commit finds them. */
+/* Write bytes, and add them to the checksum. Errors stay in the stream, where the commit finds them. */
 static void
 put(summed_file *out, const void *bytes, size_t len)
 {
@@ -29,7 +29,7 @@ put(summed_file *out, const void *bytes, size_t len)
     out->sum = p2pi_crc32(out->sum, bytes, len);
 }
 
-/* configure accepts only little-endian processors. */
+/* Write the low `width` bytes. They come first in memory, because configure accepts only little-endian processors. */
 static void
 put_uint(summed_file *out, uint64_t value, size_t width)
 {
@@ -60,6 +60,7 @@ p2pi_state_file_write(const p2pi_service_state *state, const char *path)
 
 /* ---- reading */
 
+/* The file is untrusted. A count above `most` fails the reader, before it can size an array. */
 static size_t
 read_count(p2pi_reader *r, size_t width, size_t most)
 {

@@ -4,10 +4,11 @@
 
 struct p2pi_wait_clock {
     const p2pi_node_state *node;
-    double since; /* NaN: the clock is stopped */
-    size_t missing, slowest;
-    double seconds;
-    double of[]; /* seconds in which only this neighbour was missing */
+    double since;   /* NaN: the clock is stopped */
+    size_t missing; /* the only neighbour that this wait lacks, or P2PI_NOBODY */
+    size_t slowest; /* the neighbour with the largest entry in `of`, or P2PI_NOBODY */
+    double seconds; /* of all waits */
+    double of[];    /* seconds in which only this neighbour was missing */
 };
 
 p2pi_wait_clock *

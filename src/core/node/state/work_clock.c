@@ -33,8 +33,8 @@ p2pi_work_clock_begin_round(p2pi_work_clock *self, double now)
 }
 
 /*
- * The next step is expected to take the mean time of those before. The margin keeps the rounding of a virtual clock
- * from deciding. If such a clock stands still, the round must end, too.
+ * Count a local step. Returns true if the round must end, because another step of the mean duration would not fit
+ * into `every` seconds. The round also ends if a virtual clock stands still, or it would never end.
  */
 static bool
 count_step(p2pi_work_clock *self, double every, double now)
