@@ -10,23 +10,24 @@
 #include <sys/param.h>
 
 enum {
-    GRAIN_MAX = 512,     /* a cut at a multiple of it leaves the usual buckets of quantisers whole */
+    ALIGNMENT_MAX = 512, /* a cut at a multiple of it leaves the usual buckets of quantisers whole */
     PAGE_LEAST = 8 << 10 /* bytes for each node, so that the header of a page costs less than 1 % */
 };
 
 /* Assigns the entries of some layers. Stripe k belongs to node k % nodes. */
 typedef struct {
-    size_t entries, stripes, grain;
+    size_t entries, stripes, alignment;
     size_t assigned, stripe;
 } striping;
 
 static striping
 striping_of(size_t entries, size_t nodes)
 {
-    striping self = { .entries = entries, .stripes = nodes * (entries / (nodes * (P2PI_PIECE_MAX - GRAIN_MAX)) + 1) };
+    striping self = { .entries = entries,
+                      .stripes = nodes * (entries / (nodes * (P2PI_PIECE_MAX - ALIGNMENT_MAX)) + 1) };
 
-    for (self.grain = GRAIN_MAX; self.grain > 1 && 32 * self.grain > entries / self.stripes;)
-        self.grain /= 2;
+    for (self.alignment = ALIGNMENT_MAX; self.alignment > 1 && 32 * self.alignment > entries / self.stripes;)
+        self.alignment /= 2;
     return self;
 }
 
@@ -38,7 +39,7 @@ next_piece(striping *self, size_t nodes, size_t offset, size_t dim)
         const size_t end = (size_t)((double)self->entries * (double)(self->stripe + 1) / (double)self->stripes);
         const size_t rest = end > self->assigned ? end - self->assigned : 0;
         const bool takes_all = dim - offset <= rest || self->stripe + 1 == self->stripes;
-        const size_t count = takes_all ? dim - offset : rest / self->grain * self->grain;
+        const size_t count = takes_all ? dim - offset : rest / self->alignment * self->alignment;
 
         if (count > 0) {
             self->assigned += count;

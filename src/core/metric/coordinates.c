@@ -28,16 +28,16 @@ struct p2pi_coordinates {
     p2p_problem *problem;
     p2pi_arena *arena;
     progress *s;
-    p2p_vec iterate, point, zero;
-    double *correction;     /* w_i g, and then w_i g - grad f_i(c) */
-    p2pi_metric_head built; /* the metric of the members up to has_sketch */
-    double *t, *origin;
-    p2pi_face face;
-    p2pi_sketch_map *map;
-    p2pi_sketch_prox *prox; /* NULL without a set */
-    bool has_sketch;
-    p2p_vec in, out; /* scratch of doubles */
-    p2p_view z;      /* of the gradient that is being computed */
+    p2p_vec iterate, point, zero; /* x at the end of the last round; x of the current gradient; the z of the origin */
+    double *correction;           /* w_i g, and then w_i g - grad f_i(c) */
+    p2pi_metric_head built;       /* the metric of the members up to has_sketch */
+    double *t, *origin;           /* the scales, and c */
+    p2pi_face face;               /* T, if the metric has a matrix */
+    p2pi_sketch_map *map;         /* T, if has_sketch. NULL before the first sketch */
+    p2pi_sketch_prox *prox;       /* NULL without a set */
+    bool has_sketch;              /* the metric has a sketch, and it is valid */
+    p2p_vec in, out;              /* scratch of doubles */
+    p2p_view z;                   /* of the gradient that is being computed */
 };
 
 void *
@@ -222,6 +222,7 @@ map_into_set(p2pi_coordinates *self, p2p_view z, p2p_vec x)
         p2pi_limits_fix_rounding(self->problem, x);
 }
 
+/* x = c + T z, within the set. */
 static void
 map(p2pi_coordinates *self, p2p_view z, p2p_vec x)
 {
@@ -245,7 +246,10 @@ p2pi_coordinates_point(p2pi_coordinates *self, p2p_view z)
     return p2p_view_of(self->point);
 }
 
-/* The entries of z that do not count get the curvature 1, so that the errors of a compressor vanish there. */
+/*
+ * A face has fewer directions than z has entries. The other entries get the gradient z_k, which takes them back to 0
+ * after an error of the compressor.
+ */
 void
 p2pi_coordinates_pull(p2pi_coordinates *self, p2p_vec g)
 {
@@ -264,6 +268,7 @@ p2pi_coordinates_pull(p2pi_coordinates *self, p2p_vec g)
 
 /* ---- the prox */
 
+/* With T = diag(t), the prox in z is the prox in x with the step size step t_k^2 for entry k. */
 static p2p_status
 prox_with_scales(const p2pi_coordinates *self, double step, double *z)
 {
@@ -289,7 +294,10 @@ distance_of(p2pi_coordinates *self, p2p_view z)
     return p2p_vec_norm2(p2p_view_of(self->in));
 }
 
-/* The set contains the origin, so a shorter z stays within it. An origin without a size gives no radius. */
+/*
+ * The metric holds only near c, so z is shortened to the radius of metric.h. The set contains c, so a shorter z stays
+ * within it. If `size` is 0, there is no radius.
+ */
 static void
 keep_within_radius(p2pi_coordinates *self, p2p_vec z)
 {

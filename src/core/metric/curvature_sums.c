@@ -29,6 +29,10 @@ p2pi_curvature_bytes(size_t dim, bool has_hessian)
            (has_hessian ? p2pi_triangle(dim) * sizeof(float) : dim * sizeof(p2pi_scale));
 }
 
+/*
+ * Returns false if the parent would refuse this Hessian (p2pi_curvature_is_valid). The node then sends zeros and
+ * P2PI_NO_HESSIAN instead.
+ */
 static bool
 is_moderate(const p2pi_curvature_sums *self)
 {

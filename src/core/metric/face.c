@@ -18,22 +18,25 @@ static const double SLACK_SHARE = 1e-13;
 enum { PASSES_BASE = 10 };
 /* Passes for each kink. */
 enum { PASSES_PER_KINK = 5 };
+/* Not tuned: an entry has a lower bound, an upper bound, and the kink of its 1-norm. */
+enum { KINKS_PER_ENTRY = 3 };
 
 /* A bound of one entry, or the kink of its 1-norm. Its dual variable lies between low and high. */
 typedef struct {
     size_t entry;
     double at; /* distance from the origin, in units of the reach */
     double low, high, dual;
-    bool is_active;
+    bool is_active; /* the method keeps z exactly on this kink */
 } kink;
 
-/* The active kinks have the Gram matrix L L'. */
+/* The state of one prox. */
 typedef struct {
     const p2pi_face *face;
     double *z;
     kink *kinks, **active;
     size_t count, active_count;
-    double *lower_factor, *move;
+    double *lower_factor,
+        *move; /* L, where L L' is the Gram matrix of the active kinks; the next move of their duals */
 } programme;
 
 /* The origin, the reach and the basis come before the scratch. */
@@ -46,7 +49,7 @@ kept_doubles(size_t dim)
 size_t
 p2pi_face_doubles(size_t dim)
 {
-    const size_t bytes = 3 * dim * sizeof(kink) + (dim + 1) * sizeof(kink *);
+    const size_t bytes = KINKS_PER_ENTRY * dim * sizeof(kink) + (dim + 1) * sizeof(kink *);
 
     return kept_doubles(dim) + p2pi_triangle(dim + 1) + (dim + 1) + bytes / sizeof(double) + 1;
 }
@@ -164,7 +167,7 @@ p2pi_face_push(const p2pi_face *self, const double *z, double *move)
         move[k] = p2p_vec_dot(row_of(self, k), view(self->rank, z));
 }
 
-/* The rows of these entries form an upper triangle. */
+/* The rows of T for the free entries form an upper triangle, so back substitution gives z. */
 void
 p2pi_face_locate(const p2pi_face *self, const p2pi_metric *metric, const double *x, double *z)
 {
@@ -197,6 +200,7 @@ excess_of(const programme *p, const kink *k)
     return p2p_vec_dot(row_of(p->face, k->entry), view(p->face->rank, p->z)) / p->face->reach[k->entry] - k->at;
 }
 
+/* Change the dual variable of a kink, and move z with it. */
 static void
 move_dual(const programme *p, kink *k, double change)
 {
@@ -204,7 +208,10 @@ move_dual(const programme *p, kink *k, double change)
     p2p_vec_axpy(vec(p->face->rank, p->z), -change / p->face->reach[k->entry], row_of(p->face, k->entry));
 }
 
-/* The dual variable begins with the value that it has at the origin. */
+/*
+ * Add a kink at the value x_k of an entry, unless it is infinite, has no force, or the face cannot move the entry.
+ * The dual variable of a 1-norm begins with the value that it has at the origin.
+ */
 static void
 add_kink(programme *p, size_t entry, double x_k, double low, double high)
 {
@@ -225,7 +232,10 @@ factor_row(const programme *p, size_t i)
     return p->lower_factor + p2pi_triangle(i);
 }
 
-/* A kink that depends on the others gets a tiny pivot. The long move that follows makes one of them inactive. */
+/*
+ * Compute the rows of L from `first` on, after the active kinks have changed. A kink that depends on the others gets
+ * a tiny pivot. The long move that follows makes one of them inactive.
+ */
 static void
 factor_from(const programme *p, size_t first)
 {
@@ -321,7 +331,7 @@ p2pi_face_prox(const p2pi_face *self, double step, double *z)
     programme p = { self, z, .lower_factor = self->work, .move = self->work + p2pi_triangle(dim + 1) };
 
     p.kinks = (void *)(p.move + dim + 1);
-    p.active = (void *)(p.kinks + 3 * dim);
+    p.active = (void *)(p.kinks + KINKS_PER_ENTRY * dim);
     for (size_t k = 0; k < dim; k++) {
         const p2pi_limits limits = p2pi_limits_of(self->problem, k);
 

@@ -17,7 +17,7 @@ typedef struct {
     double *origin;
     double *basis; /* T: dim x dim, row by row. Its columns from `rank` on are 0 */
     double *reach; /* the length of each row */
-    double *work;
+    double *work;  /* scratch of the build and of the prox */
 } p2pi_face;
 
 size_t p2pi_face_doubles(size_t dim);

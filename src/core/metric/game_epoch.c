@@ -111,7 +111,9 @@ rounding_at(const p2pi_game_epoch *self, p2p_view x, p2p_dtype type)
     return MOVE_ROUNDINGS * p2p_dtype_epsilon(type) * free_size(self, x);
 }
 
-/* The scratch y gets m. */
+/*
+ * Returns rms(m) for the move m = (x - c) / t of this epoch, and leaves m in the scratch y. Without a metric, m is 0.
+ */
 static double
 move_to(const p2pi_game_epoch *self, p2p_view x)
 {
@@ -120,6 +122,7 @@ move_to(const p2pi_game_epoch *self, p2p_view x)
     return length_of(self, self->probes.y);
 }
 
+/* *length = rms((P(x - t^2 f) - x) / t). It is 0 at a solution, so review_step_limit compares points by it. */
 static p2p_status
 projected_step(const p2pi_game_epoch *self, p2p_view x, p2p_view f, p2p_vec work, double *length)
 {
@@ -166,7 +169,10 @@ p2pi_game_epoch_note(const p2pi_game_epoch *self, p2p_view x)
     }
 }
 
-/* Noise in F looks like a steep slope, so the measured steps die out within an epoch. A slow game keeps its speed. */
+/*
+ * Returns true if the steps have died out in this epoch, which the checks take as a sign of noise. Noise in F looks
+ * like a steep slope, so it shrinks the measured step size. A game that is only slow keeps its speed.
+ */
 static bool
 has_stopped(const p2pi_game_epoch *self, p2p_view x, double mean_step)
 {
@@ -193,7 +199,10 @@ p2pi_game_epoch_choose(const p2pi_game_epoch *self, p2p_vec x)
 
 /* ---- the scales */
 
-/* Entries that need one step size get their root mean square. */
+/*
+ * The prox of a ball, or of a program, takes only one step size for all its entries. These entries of v therefore get
+ * their root mean square.
+ */
 static void
 pool(const p2p_problem *problem, double *v)
 {
@@ -223,7 +232,10 @@ move_with_rounding(const p2pi_game_epoch *self, p2p_view x)
     return rms(view(x.dim, m));
 }
 
-/* Only the ratios of X matter, so the probes grow if rounding would hide them. */
+/*
+ * Set X (game_epoch.h), the length by which the probes move each entry. Only the ratios of X matter, so the probes
+ * grow if rounding would hide them.
+ */
 static void
 set_reach(const p2pi_game_epoch *self, p2p_view x)
 {

@@ -30,7 +30,7 @@
 /** This part has no pointers. Its arrays follow it. */
 typedef struct {
     uint32_t epoch, rounds; /* of the sum of the iterates */
-    uint64_t passes;        /* at the root: that the first scales still need */
+    uint64_t passes;        /* at the root: measurements at x_0 that the first scales still need */
     uint64_t has_stopped;   /* at the end of the last epoch, the steps had died out */
     double last_step;       /* length of the move of this node in its last round */
 } p2pi_game_progress;

@@ -19,6 +19,8 @@ enum { PROBES = 8 };
 enum { ROUNDINGS = 8 };
 /* In the probes for the verdict, each entry moves by this share of its size. */
 static const double OWN_SHARE = 1e-3;
+/* Least size of an entry of a direction s. The sizes are uniform from this value to 1 more. */
+static const double DIRECTION_LEAST = 0.5;
 
 void
 p2pi_game_probes_begin(p2pi_game_probes *self, uint32_t epoch, p2p_random draw)
@@ -52,7 +54,10 @@ p2pi_game_probes_sizes(const p2pi_game_probes *self, double weight)
 
 /* ---- the probes */
 
-/* The step sizes are positive, and too short for a regulariser to act. */
+/*
+ * A prox with these step sizes is the projection in the variables x / X. They are positive, and too short for a
+ * regulariser to act.
+ */
 static void
 set_steps(const p2pi_game_probes *self)
 {
@@ -82,7 +87,7 @@ p2pi_game_probes_point(const p2pi_game_probes *self, p2p_view x, p2p_vec out)
     for (size_t k = 0; k < x.dim; k++) {
         const double u = 2 * self->y[k] - 1;
 
-        self->y[k] = p2p_vec_get(x, k) + sign * self->reach[k] * (u + copysign(0.5, u));
+        self->y[k] = p2p_vec_get(x, k) + sign * self->reach[k] * (u + copysign(DIRECTION_LEAST, u));
     }
     return p2pi_game_probes_project(self, out);
 }

@@ -28,9 +28,9 @@ typedef struct {
     p2pi_game_changes *sums;
     double *reach;     /* X */
     double *steps, *y; /* scratch within one call */
-    double least;      /* change, as a share of |F_ik| */
-    p2p_random draw;
-    unsigned done;
+    double least;      /* the least change that counts, as a share of |F_ik| */
+    p2p_random draw;   /* gives the directions */
+    unsigned done;     /* probes so far */
 } p2pi_game_probes;
 
 /** Set the sums to 0. The caller sets `reach`. */

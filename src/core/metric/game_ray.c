@@ -12,6 +12,7 @@ static const double MOST_STOPPED = 0.1;  /* share of a move that a bound will st
 static const double LAST_MARGIN = 10;    /* by which the last epoch must pass; the usual noise allows it */
 static const double LEAST_WEIGHT = 1e-3; /* of a listed entry, as a share of the largest one; a choice */
 
+/* The metric has c and F(c) at the start of an epoch. x and f = F(x) are at its end. */
 typedef struct {
     const p2p_problem *problem;
     const p2pi_metric *metric;
@@ -26,6 +27,7 @@ typedef struct {
     double curvature; /* d'D */
 } epoch_move;
 
+/* Returns true if no bound stops an entry that moves in this direction. Only such entries can be part of a ray. */
 static bool
 is_open(p2pi_limits limits, double direction)
 {
@@ -72,7 +74,10 @@ largest_loss(const epoch_ends *e, double radius)
     return loss;
 }
 
-/* Rounding can make redundant equations contradict each other. So the force must exceed the rounding errors of x. */
+/*
+ * The test of game_ray.h, with a radius of `margin` moves. Rounding can make redundant equations contradict each
+ * other. So the force must exceed the rounding errors of x.
+ */
 static bool
 passes(const epoch_ends *e, const epoch_move *move, double margin)
 {
@@ -116,6 +121,10 @@ p2pi_game_ray_follow(p2pi_game_ray *self, const p2p_problem *problem, const p2pi
 
 /* ---- the entries. On the ray, the speed of x_k / t_k is t_k F_k, so each node finds them in its metric */
 
+/*
+ * Returns the speed at which an entry grows along the ray. It is not positive if a bound or the 1-norm stops the
+ * entry.
+ */
 static double
 weight_of(const p2p_problem *problem, const p2pi_metric *metric, size_t k)
 {

@@ -11,6 +11,16 @@ enum { BLOCK = 128 }; /* entries of each column that are combined at once */
 
 /* Orthogonal columns cost dim rank^2 operations. Above this limit, they would take longer than the gradients. */
 enum { SKETCH_WORK = 1 << 21 };
+/*
+ * A column is sent only if its squared norm exceeds the level divided by this. The origin of this number is not
+ * recorded.
+ */
+enum { SENT_DIVISOR = 2 };
+/*
+ * s^2 dim / level, for the spacing s of the grid of a column. Rounding has the squared error s^2 / 12 in each entry,
+ * so the squared error of a column is a quarter of the level. The origin of this quarter is not recorded.
+ */
+enum { SQUARED_SPACING = 3 };
 
 size_t
 p2pi_sketch_affordable_rank(size_t dim)
@@ -87,28 +97,29 @@ p2pi_sketch_reduce(p2pi_hessian_sketch *self, size_t rank)
     return rank < n ? fmax(self->values[rank], 0) : 0;
 }
 
-/*
- * A sketch is only a preconditioner, so a coarse grid is enough. A grid with the spacing s has the squared error s^2
- * / 12 in each entry. With s^2 = 3 level / dim, the squared error of a column is a quarter of the level. A column
- * whose squared norm is below half of the level is not sent.
- */
+/* A sketch is only a preconditioner, so a coarse grid is enough, and short columns are left out. */
 uint8_t *
 p2pi_sketch_put(p2pi_hessian_sketch *self, uint8_t *out, size_t rank, int is_last)
 {
-    const double level = self->head->level + p2pi_sketch_reduce(self, rank) / 2;
+    const double level = self->head->level + p2pi_sketch_reduce(self, rank) / P2PI_DROPPED_DIVISOR;
     size_t count = 0;
 
-    while (count < self->head->count && self->values[count] > level / 2)
+    while (count < self->head->count && self->values[count] > level / SENT_DIVISOR)
         count++;
     out = p2pi_field_put_real(out, is_last ? level : self->head->level, P2PI_FINE);
     out = p2pi_field_put(out, count, 1);
     for (size_t j = 0; j < count; j++)
-        out = p2pi_field_put_vector(out, p2pi_nth(self->columns, j), sqrt(3 * level / (double)self->columns.dim));
+        out = p2pi_field_put_vector(out, p2pi_nth(self->columns, j),
+                                    sqrt(SQUARED_SPACING * level / (double)self->columns.dim));
     return out;
 }
 
+/*
+ * A sum of many sketches would outgrow its memory. If `count` more columns do not fit, V keeps only the leading
+ * columns that fill half of it.
+ */
 static void
-make_room(p2pi_hessian_sketch *self, size_t count)
+make_space(p2pi_hessian_sketch *self, size_t count)
 {
     if (self->head->count + count > self->capacity)
         p2pi_sketch_reduce(self, self->capacity / 2);
@@ -117,7 +128,7 @@ make_room(p2pi_hessian_sketch *self, size_t count)
 void
 p2pi_sketch_add(p2pi_hessian_sketch *self, const p2pi_hessian_sketch *other)
 {
-    make_room(self, (size_t)other->head->count);
+    make_space(self, (size_t)other->head->count);
     self->head->level += other->head->level;
     for (size_t j = 0; j < other->head->count; j++)
         p2pi_assign(p2pi_nth(self->columns, (size_t)self->head->count++), p2pi_nth(other->columns, j));
@@ -131,7 +142,7 @@ p2pi_sketch_take(p2pi_hessian_sketch *self, p2pi_field_reader *in)
 
     if ((in->has_failed |= count > self->rank))
         return;
-    make_room(self, count);
+    make_space(self, count);
     self->head->level += level;
     for (size_t j = 0; j < count; j++)
         p2pi_field_take_vector(in, p2pi_nth(self->columns, (size_t)self->head->count++));

@@ -8,7 +8,12 @@
 #include "core/base/arena.h"
 #include "core/metric/message_fields.h"
 
-enum { P2PI_RANK_MAX = 128 };
+enum { P2PI_RANK_MAX = 128 }; /* most columns of any sketch in a message */
+/**
+ * The level also stands for the dropped columns. It grows by the largest dropped eigenvalue divided by this. The
+ * origin of this number is not recorded.
+ */
+enum { P2PI_DROPPED_DIVISOR = 2 };
 
 typedef struct {
     uint64_t count; /* columns of V */
@@ -17,11 +22,11 @@ typedef struct {
 
 typedef struct {
     p2pi_sketch_head *head;
-    p2p_vec columns;
+    p2p_vec columns;       /* the first column of V. The others follow it in memory */
     size_t rank, capacity; /* most columns of a message, and of V */
     double *matrix, *vectors,
-        *values; /* scratch: a symmetric matrix of up to `capacity` rows, and its eigenvectors */
-    double *work;
+        *values;  /* scratch: a symmetric matrix of up to `capacity` rows, and its eigenvectors */
+    double *work; /* scratch */
 } p2pi_hessian_sketch;
 
 /** Returns the largest rank whose arithmetic is cheap. */

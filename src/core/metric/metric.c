@@ -6,21 +6,18 @@
 #include <math.h>
 #include <string.h>
 
-/* Scales for each factor of 2, as p2pi_scale defines it. */
-enum { STEPS_PER_OCTAVE = 4 };
-
-enum { EPOCH_MOST = (1 << 23) - 1 }; /* a float holds it exactly */
+enum { EPOCH_MOST = (1 << 23) - 1 }; /* the largest name of a metric. A float holds it exactly */
 
 double
 p2pi_scale_value(p2pi_scale scale)
 {
-    return exp2(scale / (double)STEPS_PER_OCTAVE);
+    return exp2(scale / (double)P2PI_SCALES_PER_OCTAVE);
 }
 
 p2pi_scale
 p2pi_scale_of(double t)
 {
-    return (p2pi_scale)fmin(fmax(round(STEPS_PER_OCTAVE * log2(t)), -P2PI_SCALE_MOST), P2PI_SCALE_MOST);
+    return (p2pi_scale)fmin(fmax(round(P2PI_SCALES_PER_OCTAVE * log2(t)), -P2PI_SCALE_MOST), P2PI_SCALE_MOST);
 }
 
 static size_t
@@ -111,6 +108,7 @@ is_valid_head(p2pi_metric_head head, size_t dim)
     return has_name && has_limits && has_form && has_one_kind;
 }
 
+/* The users of R divide by its diagonal, so that must be positive. */
 static bool
 is_valid_factor(const uint8_t *factor, size_t dim)
 {

@@ -41,12 +41,13 @@ enum {
 
 /** t = 2^(scale / 4). */
 typedef int16_t p2pi_scale;
-enum { P2PI_SCALE_MOST = 4 * 250 };
+enum { P2PI_SCALES_PER_OCTAVE = 4 };                     /* an octave is a factor of 2 */
+enum { P2PI_SCALE_MOST = P2PI_SCALES_PER_OCTAVE * 250 }; /* t lies between 2^-250 and 2^250 */
 
 typedef struct {
     uint64_t made;         /* time of its check. The later metric replaces the earlier one */
     uint32_t round;        /* in which the epoch begins at the root */
-    uint32_t epoch;        /* a digest of 23 bits; 0: there is no metric */
+    uint32_t epoch;        /* the name of the metric, a digest of 23 bits; 0: there is no metric */
     double step_limit;     /* the longest step size of the method */
     double damping;        /* rho: the method uses R'R + rho diag(t)^-2 */
     double size;           /* |c / t| + |t g| at the origin c. The method keeps |(x - c) / t| <= step_limit size */

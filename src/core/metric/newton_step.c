@@ -43,7 +43,7 @@ static const double UNKNOWN_CURVATURE = 256.0;
 enum { FLAT_GROWTH = 4 };
 /* Error of the Newton step, as a share of its length. */
 static const double STEP_ERROR = 1e-3;
-/* A length within this multiple of the noise cannot be told from 0. */
+/* A length within this multiple of the noise counts as 0. */
 enum { NOISE_MARGIN = 4 };
 /* If x and the decrement are within this multiple of the noise, the solution is 0. */
 enum { ZERO_MARGIN = 16 };
@@ -56,14 +56,14 @@ enum { STALL_GAIN = 10 };
 /* A point beyond this share of the radius counts as stopped by it. */
 static const double RADIUS_SHARE = 0.9;
 
-/* The matrices have dim x dim entries. */
+/* The inputs and the memory of one estimate. The matrices have dim x dim entries. */
 typedef struct {
     const p2pi_measurement *m;
     const p2pi_metric *last, *next;
     size_t dim;
-    double *hessian; /* A */
-    double *a, *b, *c;
-    double *values, *work; /* dim and 2 dim entries */
+    double *hessian;       /* A */
+    double *a, *b, *c;     /* scratch matrices */
+    double *values, *work; /* scratch of dim and of 2 dim entries */
     double *z, *step;      /* the Newton step, in the face and in x */
     p2pi_face face;
 } space;
@@ -170,6 +170,7 @@ next_scale(const space *s, size_t k)
     return p2pi_scale_of(fmin(1 / length_of(s->work, s->dim), most));
 }
 
+/* Add curvature diag(t)^-2 to R'R of the next metric. */
 static void
 add_diagonal(const space *s, double curvature)
 {
@@ -180,6 +181,7 @@ add_diagonal(const space *s, double curvature)
     }
 }
 
+/* Find the scales and the matrix of the next metric, by the formula of newton_step.h. */
 static void
 refine_matrix(const space *s)
 {
@@ -247,7 +249,10 @@ typedef struct {
     double least, largest;
 } range;
 
-/* Of W'BW, with W = R T, and T the basis of the face. B NULL: the identity. */
+/*
+ * Returns the least and the largest eigenvalue of W'BW. W = R T has the R of the metric, and the basis T of the face.
+ * B NULL: the identity.
+ */
 static range
 eigenvalues_on_face(const space *s, const p2pi_metric *metric, const double *b)
 {
@@ -266,7 +271,10 @@ eigenvalues_on_face(const space *s, const p2pi_metric *metric, const double *b)
     return (range){ s->values[rank - 1], s->values[0] };
 }
 
-/* Returns the least eigenvalue of A. It is NaN if the curvature is not confirmed. */
+/*
+ * Returns the least eigenvalue of A on the face. It is NaN if the new matrix and the last one differ there by more
+ * than the factor AGREEMENT.
+ */
 static double
 confirmed_curvature(space *s)
 {
@@ -342,6 +350,7 @@ margin_of(const p2pi_measurement *m, p2pi_demand demand)
     return demand.has_stalled ? 1 / cbrt(p2p_dtype_epsilon(m->problem->type)) : NOISE_MARGIN;
 }
 
+/* A stall loosens the verdict. It no longer counts if this point is far better than the points of the stall. */
 static bool
 still_stalls(p2pi_demand demand, const p2pi_newton_result *r)
 {
@@ -407,6 +416,7 @@ judge_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *out)
         out->kind = P2PI_IS_STATIONARY;
 }
 
+/* Get the scaled residual, and give the next metric the size from which its radius follows. */
 static void
 find_residual(const space *s, p2pi_scaled_residual *r, p2pi_newton_result *out)
 {
@@ -470,6 +480,10 @@ is_refuted(const p2pi_measurement *m, p2pi_demand demand, const p2pi_metric *nex
            demand.residual > largest;
 }
 
+/*
+ * Returns true if the radius of the last metric has stopped the iterate (coordinates.h). The root then begins a new
+ * epoch.
+ */
 static bool
 is_at_radius(const space *s)
 {

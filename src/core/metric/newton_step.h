@@ -38,6 +38,7 @@ typedef struct {
     bool is_at_radius; /* of the last metric, so a longer epoch would not have come further */
 } p2pi_newton_result;
 
+/** The tolerance of the verdict, and the findings of the checks that loosen or refute it. */
 typedef struct {
     double tolerance;  /* NaN: auto */
     double residual;   /* in the variables x (core/problem/residual.h). It refutes scales that are far too small */

@@ -33,6 +33,7 @@ static const double EIGENVALUE_LEAST = 1e-100;
 /* The level, as a share of the least eigenvalue. It is below 1, because V divides by their difference. */
 static const double LEVEL_SHARE = 0.9;
 
+/* The columns of the sketch hold Q, and then H Q. */
 static p2p_vec
 direction(const p2pi_nystrom *self, size_t i)
 {
@@ -59,6 +60,7 @@ draw_direction(p2pi_nystrom *self, p2p_vec q)
     p2p_random_signs(&self->random, 1 / sqrt((double)q.dim), q.dim, q.data);
 }
 
+/* Q begins with random signs, or as I if it has a column for each entry. */
 static void
 choose_directions(p2pi_nystrom *self)
 {
@@ -142,6 +144,7 @@ orthonormalise(const p2pi_nystrom *self, size_t i)
     return length > INDEPENDENT;
 }
 
+/* Replace Q by an orthonormal basis of H Q, which favours the steep directions. A dependent column is drawn again. */
 static void
 take_power_step(p2pi_nystrom *self)
 {
@@ -153,7 +156,10 @@ take_power_step(p2pi_nystrom *self)
     self->needs_power_step = 0;
 }
 
-/* Returns the norm of the errors of Q'H Q, as far as they make it unsymmetric. */
+/*
+ * Set the matrix of the sketch to the symmetric part of Q'H Q. Returns the size of the rest, which shows the errors
+ * of the differences.
+ */
 static double
 project(const p2pi_nystrom *self)
 {
@@ -171,7 +177,10 @@ project(const p2pi_nystrom *self)
     return sqrt(squares / (double)n);
 }
 
-/* An eigenvalue below the errors of the differences would amplify them. A negative one counts by its size. */
+/*
+ * Turn Q and H Q into V and c (nystrom.h). An eigenvalue below the errors of the differences would amplify them. A
+ * negative one counts by its size.
+ */
 static void
 finish(const p2pi_nystrom *self)
 {

@@ -20,12 +20,12 @@
 typedef struct {
     p2pi_hessian_sketch *sketch;
     p2p_random random;
-    p2p_dtype type;      /* of the gradients */
-    double point, slope; /* |x| and |g(x)| */
-    double h;
-    size_t width, done; /* columns of Q, and of H Q so far */
-    size_t trials;      /* of h that are left */
-    int needs_power_step;
+    p2p_dtype type;       /* of the gradients */
+    double point, slope;  /* |x| and |g(x)| */
+    double h;             /* length of a probe */
+    size_t width, done;   /* columns of Q, and of H Q so far */
+    size_t trials;        /* of h that are left */
+    int needs_power_step; /* Q still has random signs, and H Q will replace it */
 } p2pi_nystrom;
 
 /** Begin with h = 1, for a caller that chooses the length of each probe itself. The sketch has 2 `width` columns. */

@@ -57,26 +57,26 @@ typedef enum { PRECISION, SCALES, NOISE, LINE, HESSIAN, SKETCH, DONE } stage;
 struct p2pi_probes {
     const p2p_problem *problem;
     size_t dim;
-    bool is_in_step;
+    bool is_in_step; /* all nodes make the same number of probes */
     p2pi_curvature_sums sums;
-    p2p_view x, g;
+    p2p_view x, g;        /* the point of the check, and the gradient of this node there */
     const double *origin; /* of the metric */
     stage stage;
     size_t probe;     /* in this stage. With SCALES, HESSIAN and SKETCH, probe 0 is at the base */
     size_t passes;    /* of SCALES, in this check */
     double failed_at; /* max |x_k| when a probe of the Hessian last failed; 0: none has */
-    bool has_scales;  /* of an earlier check */
+    bool has_scales;  /* t is from an earlier check, so one pass is enough */
     bool lacks_unit;  /* x is 0, and no probe has changed the gradient */
     double precision; /* of this node */
     double length;    /* of a probe, in the metric */
     double size;      /* with SCALES: of x and g, in the metric */
     double *t;        /* the scales of this node */
-    uint8_t *is_flat; /* for each entry */
+    uint8_t *is_flat; /* for each entry: the probes have not changed its gradient */
     double *base;     /* a point near x, from which the probes stay within the bounds. With PRECISION: a slope */
     double *at_base;  /* its gradient. With PRECISION: a slope */
     double *change;   /* of the gradient. With SCALES: the sum of its squares */
-    double *pulled;
-    p2pi_face face;           /* T is R^-1 */
+    double *pulled;   /* scratch: a gradient times T' */
+    p2pi_face face;   /* T is R^-1 */
     p2pi_sketch_sums *sketch; /* NULL: this check has none */
 };
 
@@ -148,6 +148,10 @@ half_width(const p2pi_probes *self, size_t k)
     return limits.upper / 2 - limits.lower / 2;
 }
 
+/*
+ * A probe that a bound cuts short would give a wrong curvature. So the probes begin at a base that is `reach` away
+ * from the bounds of entry k, or in their middle.
+ */
 static void
 set_base(p2pi_probes *self, size_t k, double reach)
 {
@@ -157,7 +161,10 @@ set_base(p2pi_probes *self, size_t k, double reach)
     self->base[k] = fmin(fmax(x_at(self, k), limits.lower + reach), limits.upper - reach);
 }
 
-/* A base at x needs no probe. */
+/*
+ * Begin a stage whose probe 0 is at the base. If the base is x, its gradient is known, and the node skips that probe
+ * unless it must stay in step.
+ */
 static void
 begin_at_base(p2pi_probes *self, stage next)
 {
@@ -265,6 +272,7 @@ guess_scales(p2pi_probes *self)
     }
 }
 
+/* Begin the passes. With the scales of an earlier check, only the last pass is made. */
 static void
 begin_scales(p2pi_probes *self)
 {
@@ -276,6 +284,7 @@ begin_scales(p2pi_probes *self)
     begin_pass(self);
 }
 
+/* Returns true if this pass has changed the gradient of the entry only by rounding errors. The entry is then flat. */
 static bool
 is_unchanged(const p2pi_probes *self, size_t k)
 {
@@ -319,6 +328,10 @@ search_unit(p2pi_probes *self)
         self->size *= UNIT_GROWTH;
 }
 
+/*
+ * Begin another pass, or put the scales into the sums. The scale of a flat entry gets the mark of a guess
+ * (curvature_sums.h).
+ */
 static void
 end_pass(p2pi_probes *self)
 {
@@ -466,7 +479,10 @@ length_of(p2pi_probes *self, double *v, bool absolute)
     return p2p_vec_norm2(view(self->dim, self->pulled));
 }
 
-/* Returns the size of the terms of the gradient, in the metric. */
+/*
+ * Returns the size of the terms of the gradient in the metric, to which its rounding errors are proportional.
+ * skips_limits: the gradient of an entry on a bound does not count.
+ */
 static double
 size_of_terms(p2pi_probes *self, bool skips_limits)
 {
@@ -575,6 +591,7 @@ take_for_hessian(p2pi_probes *self, p2p_view g)
 
 /* ---- the line */
 
+/* Add the slope of f_i at one point of the line, for the test of descent (descent.h). */
 static void
 take_for_line(p2pi_probes *self, p2p_view g)
 {

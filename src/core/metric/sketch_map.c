@@ -31,7 +31,7 @@ take_units(const p2pi_sketch_map *self, p2pi_field_reader *in)
     if (!is_plain)
         p2pi_field_take_vector(in, vec(self->problem->dim, self->d));
     for (size_t k = 0; k < self->problem->dim; k++)
-        self->d[k] = is_plain ? p2pi_plain_unit(self->problem, k) : exp2(self->d[k] / 4);
+        self->d[k] = is_plain ? p2pi_plain_unit(self->problem, k) : exp2(self->d[k] / P2PI_SCALES_PER_OCTAVE);
 }
 
 bool

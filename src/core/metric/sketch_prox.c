@@ -20,7 +20,7 @@ static const double FLAT_SLOPE = 0.1;
 /* The pieces of P for one entry. Only the first two depend on its argument. */
 enum { ABOVE_KINK, BELOW_KINK, AT_KINK, AT_LOWER, AT_UPPER };
 
-/* In the variables u. */
+/* The bounds of an entry, the place of x_k = 0, and the weight of its 1-norm, in the variables u. */
 typedef struct {
     double lower, upper, kink, l1;
 } entry_limits;
@@ -30,8 +30,8 @@ struct p2pi_sketch_prox {
     size_t dim;
     entry_limits *limits;
     double step;
-    double *y, *u, *moved;
-    uint8_t *pieces;
+    double *y, *u, *moved; /* the argument of the prox, u(a), and u(a) - y */
+    uint8_t *pieces;       /* of each entry at the last a */
     double a[P2PI_RANK_MAX], residual[P2PI_RANK_MAX], direction[P2PI_RANK_MAX]; /* a, F(a), and the Newton step */
     double *jacobian; /* its lower triangle, and then its Cholesky factor */
 };
@@ -128,6 +128,7 @@ evaluate(p2pi_sketch_prox *self)
 
 /* ---- the Newton step */
 
+/* Returns true if P has the slope 1 in this entry. Only such entries add a row of W to the Jacobian. */
 static bool
 is_free(const p2pi_sketch_prox *self, size_t k)
 {
@@ -148,7 +149,10 @@ add_row(p2pi_sketch_prox *self, size_t k, double sign)
     }
 }
 
-/* It is I + W'W over the free rows. W'W over all rows is known, so the sum takes the smaller part of the rows. */
+/*
+ * The Jacobian of F is I + W'W over the free rows. W'W over all rows is known, so the sum takes the smaller part of
+ * the rows.
+ */
 static void
 find_jacobian(p2pi_sketch_prox *self)
 {
@@ -190,12 +194,14 @@ find_direction(p2pi_sketch_prox *self)
     }
 }
 
+/* Returns the slope along the Newton step of the function whose gradient is F. */
 static double
 slope_of(const p2pi_sketch_prox *self)
 {
     return dot(self->map->rank, self->residual, self->direction);
 }
 
+/* Move a by this share of the Newton step. Returns true if no entry has changed its piece. */
 static bool
 advance(p2pi_sketch_prox *self, double share)
 {

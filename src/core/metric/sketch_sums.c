@@ -116,6 +116,9 @@ p2pi_sketch_sums_add(p2pi_sketch_sums *self, const uint8_t *bytes, size_t len)
         self->is_broken = true;
 }
 
+/*
+ * Returns true if the sum has the sketches of this node and of all children. Any other sum is neither sent nor used.
+ */
 static bool
 is_complete(const p2pi_sketch_sums *self)
 {
@@ -153,7 +156,7 @@ p2pi_sketch_sums_conclude(p2pi_sketch_sums *self, double weight)
     p2p_vec_scale(vec((size_t)sum->head->count * sum->columns.dim, sum->columns.data), 1 / sqrt(weight));
     const double dropped = p2pi_sketch_reduce(sum, self->order.rank);
 
-    sum->head->level = fmax(sum->head->level / weight + dropped / 2, sum->values[0] / RANGE_MOST);
+    sum->head->level = fmax(sum->head->level / weight + dropped / P2PI_DROPPED_DIVISOR, sum->values[0] / RANGE_MOST);
     if (!(sum->head->level > LEVEL_LEAST && isfinite(sum->head->level)))
         return 0;
     return (size_t)(p2pi_sketch_put(sum, put_units(self, self->bytes), self->order.rank, false) - self->bytes);

@@ -17,23 +17,23 @@
 
 /** The request of the root for one check. */
 typedef struct {
-    uint32_t rank; /* 0: no sketch */
-    uint32_t is_plain;
+    uint32_t rank;     /* 0: no sketch */
+    uint32_t is_plain; /* 1: D has the plain units (sketch_units.h); 0: the scales of the metric */
 } p2pi_sketch_order;
 
 typedef struct {
     const p2p_problem *problem;
     p2pi_sketch_order order;
     p2pi_nystrom nystrom;
-    p2pi_hessian_sketch own, sum;
-    double *units;  /* D */
-    double *reach;  /* the longest move of each entry in a probe; 0: it stays. The caller sets it */
-    double *move;   /* of the next probe */
-    double length;  /* of that move, in the units */
-    bool has_own;   /* the sum includes this node */
-    bool is_broken; /* the sketch of a child is missing or invalid */
-    uint8_t *bytes; /* the encoded sum */
-    size_t len;     /* 0: it is not yet encoded */
+    p2pi_hessian_sketch own, sum; /* of this node, and of its subtree */
+    double *units;                /* D */
+    double *reach;                /* the longest move of each entry in a probe; 0: it stays. The caller sets it */
+    double *move;                 /* of the next probe */
+    double length;                /* of that move, in the units */
+    bool has_own;                 /* the sum includes this node */
+    bool is_broken;               /* the sketch of a child is missing or invalid */
+    uint8_t *bytes;               /* the encoded sum */
+    size_t len;                   /* 0: it is not yet encoded */
 } p2pi_sketch_sums;
 
 /** Returns the most columns of a sketch in a check. 0: this dimension has no sketches. */

@@ -13,6 +13,7 @@ lower(double *least, double curvature)
         *least = curvature;
 }
 
+/* The change of the gradient along the move of the last epoch gives one curvature, in both kinds of units. */
 static void
 learn_from_move(p2pi_sketch_units *self, const p2pi_measurement *m, const p2pi_metric *last)
 {

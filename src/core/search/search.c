@@ -73,15 +73,15 @@ improve_others(search *self)
     return moved;
 }
 
-/* The fastest values are near the limit of stability. The step size retreats until it also passes hard trials. */
+/* The fastest values are near the limit of stability. The step size shrinks until it also passes hard trials. */
 static bool
 confirm(search *self, double of_formulas)
 {
-    static const double retreats[] = { 1, 0.75, 0.75, 0.625, 0.625, 0.5, 0.5, 0.25 };
+    static const double reductions[] = { 1, 0.75, 0.75, 0.625, 0.625, 0.5, 0.5, 0.25 };
 
-    for (size_t k = 0; k < sizeof retreats / sizeof *retreats; k++) {
-        self->best.of[0] *= retreats[k];
-        self->speed *= retreats[k];
+    for (size_t k = 0; k < sizeof reductions / sizeof *reductions; k++) {
+        self->best.of[0] *= reductions[k];
+        self->speed *= reductions[k];
         if (!exceeds(self->speed, fmax(0, of_formulas), total_gain))
             break;
         if (p2pi_trials_confirm(&self->trials, &self->best, self->speed))

@@ -43,9 +43,9 @@ typedef struct {
     double decay, scale; /* of the range */
     p2pi_restart restart;
     p2pi_measured_vi measured; /* a fixed step size has the next members instead */
-    p2p_collective *e;
-    p2p_duals *d;
-    p2p_vec last, ahead; /* F_i(x_i'), and the optimistic operator */
+    p2p_collective *e;         /* the references e_j */
+    p2p_duals *d;              /* the dual variables d_i */
+    p2p_vec last, ahead;       /* F_i(x_i'), and the optimistic operator */
 } cold_vi;
 
 /* ---- a round */
@@ -118,7 +118,11 @@ step_factor(const p2p_setting *at, p2pi_compressor_class loss)
     return loss == P2PI_EXACT ? USUAL_STEP : COARSE_STEP;
 }
 
-/* No curvature damps the noise of a compressor in a game, so the gains are smaller than those of cold. */
+/*
+ * Set gossip and dual, unless they are given. gentle: gossip for a lossless or a gentle compressor
+ * (p2pi_compressor_class). No curvature damps the noise of a compressor in a game, so the gains are smaller than
+ * those of cold.
+ */
 static void
 choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double gentle)
 {
@@ -136,6 +140,7 @@ choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double ge
     p2pi_if_auto(&self->dual, self->gossip);
 }
 
+/* An automatic gossip also allows the method to scale the compressor (P2P_SCALED). A given one leaves it as it is. */
 static p2p_status
 classify(const cold_vi *self, p2p_context *m, p2pi_compression *c)
 {
@@ -169,6 +174,7 @@ choose_decay(cold_vi *self, p2p_context *m)
 
 /* ---- start */
 
+/* flags: of the references e, here and in start_fixed. */
 static p2p_status
 start_measured(cold_vi *self, p2p_context *m, unsigned flags)
 {

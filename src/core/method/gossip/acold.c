@@ -54,13 +54,17 @@ static const double LEAD_GAP_DIVISOR = 4;
 /* Local steps in a round with noisy gradients. */
 enum { USUAL_LOCAL_STEPS = 4 };
 
+/*
+ * The tags travel with a message if the method measures. They are theta / step, which weights the edges
+ * (P2P_WEIGHTED), the estimate of step times mu, and 1 / step.
+ */
 enum { TAG_GAIN, TAG_MU, TAG_STEP, TAGS };
 
 typedef struct {
     p2p_method_options common;
     double gossip, dual, mu;
-    int64_t local;
-    p2pi_chosen_round round; /* only the exact round uses the members below */
+    int64_t local;           /* local steps in a round with noisy gradients */
+    p2pi_chosen_round round; /* exact_round or noisy_acold.h. Only the first one uses the members below */
     p2p_collective *e;
     p2p_duals *d;
     p2p_vec p, v;
@@ -76,6 +80,7 @@ typedef struct {
 
 /* ---- a round */
 
+/* Returns true if the nodes measure mu or the step size. Each then has its own theta / step, which its tags carry. */
 static bool
 measures(const acold *self)
 {
@@ -283,6 +288,10 @@ describe_mixing(acold *self, const p2p_setting *at)
 
 /* ---- start */
 
+/*
+ * Returns true if the problem or the option `prox` has a set or a regulariser. Only then does a round need the move
+ * of the prox.
+ */
 static bool
 has_prox(const acold *self, const p2p_context *m)
 {
@@ -306,6 +315,10 @@ start_with_noise(acold *self, p2p_context *m)
                                                       (size_t)self->local, has_prox(self, m) });
 }
 
+/*
+ * Prepare the step size and mu, and give the references e the flags and tags that a measurement needs. A change of
+ * variables (P2P_RESTARTS) would void a mu that the user has given, so such a run has none.
+ */
 static p2p_status
 start_measuring(acold *self, p2p_context *m, p2p_collective_config *e)
 {

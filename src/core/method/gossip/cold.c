@@ -52,6 +52,7 @@ static const p2p_stage paper_round = { p2pi_at_x, send_y, NULL, update_d_and_x }
 
 /* ---- start */
 
+/* Choose the round, and open e and d. flags: those of e that the compressor or the range needs. */
 static p2p_status
 start(p2pi_cold *self, p2p_context *m, unsigned flags)
 {
@@ -60,8 +61,10 @@ start(p2pi_cold *self, p2p_context *m, unsigned flags)
     P2P_TRY(p2pi_check_gains(m, self->gossip, self->dual));
     if (p2pi_step_is_measured(&self->step)) {
         self->round = (p2pi_chosen_round){ &p2pi_measured_cold_round, self };
-        e.tags = 1;
-        e.flags = flags | P2P_WEIGHTED | (flags & P2P_WIDENS ? 0 : P2P_RESTARTS); /* a decay cannot restart */
+        e.tags = 1; /* 1 / step, which weights the edges */
+
+        /* P2P_WIDENS marks a range that follows `decay`. Such a run gets no change of variables. */
+        e.flags = flags | P2P_WEIGHTED | (flags & P2P_WIDENS ? 0 : P2P_RESTARTS);
     } else {
         self->round = (p2pi_chosen_round){ &paper_round, self };
         e.flags = flags | P2P_BY_RULE;

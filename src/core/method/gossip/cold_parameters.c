@@ -96,6 +96,7 @@ p2pi_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags)
                                     STEP_UNSTABLE, STEP_MAX);
 }
 
+/* Returns true if choose_decay can compute the rate step mu, which needs a known mu and a fixed step size. */
 static bool
 knows_rate(const p2pi_cold *self, const p2p_context *m)
 {

@@ -7,11 +7,11 @@
 
 typedef struct {
     p2p_method_options common;
-    double gossip, dual;
-    double decay, scale; /* of the range */
-    p2p_collective *e;
-    p2p_duals *d;
-    p2pi_chosen_round round;
+    double gossip, dual;     /* the gains in the equations of cold.c */
+    double decay, scale;     /* of the range of Dyna-COLD: its factor per round, and its first value */
+    p2p_collective *e;       /* the references e_j */
+    p2p_duals *d;            /* the dual variables d_i */
+    p2pi_chosen_round round; /* that of the paper, or that of measured_cold.c */
     p2pi_measured_step step;
     bool measures_scale; /* p2pi_cold_initial sets the scale */
 } p2pi_cold;

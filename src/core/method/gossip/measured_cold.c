@@ -5,6 +5,10 @@
  */
 #include "core/method/gossip/cold_state.h"
 
+/*
+ * The measurement of the step size may need the gradient at a probe near x. Such a pass sends nothing, and leaves x
+ * as it is.
+ */
 static p2p_view
 at_x_or_probe(void *instance, p2p_context *m)
 {

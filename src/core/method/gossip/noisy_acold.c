@@ -12,16 +12,16 @@ enum { TAG_ETA };
 
 typedef struct {
     p2pi_noisy_options options;
-    p2p_collective *e;
-    p2p_duals *d;
-    p2p_vec p;
-    p2pi_noisy_step length; /* these two only with an automatic step size */
+    p2p_collective *e;      /* the references e_j */
+    p2p_duals *d;           /* the dual variables d_ij */
+    p2p_vec p;              /* the momentum */
+    p2pi_noisy_step length; /* r and b of noisy_step.h. It and `sizes` serve only an automatic step size */
     p2pi_gradient_sizes sizes;
 
     /* This round. */
-    float eta; /* t times the size. 0: the node has joined, and rests */
-    double *t;
-    p2p_vec y;
+    float eta; /* the step size before its division by the size of an entry. 0: the node has joined, and rests */
+    double *t; /* the automatic step size of each entry */
+    p2p_vec y; /* the iterate of the local steps */
 } p2pi_noisy_acold;
 
 static bool
@@ -41,7 +41,10 @@ add_to_entry(p2p_vec x, size_t k, double value)
 
 /* ---- the local steps */
 
-/* A prox that fails here fails again in this step, which reports it. */
+/*
+ * Returns the point of the next local step, and chooses its minibatch. An error of the prox is ignored here, because
+ * the same prox fails again later in this step.
+ */
 static p2p_view
 at_y(void *instance, p2p_context *m)
 {
@@ -69,6 +72,7 @@ automatic_step(p2pi_noisy_acold *self, p2p_context *m)
            m->scheduled;
 }
 
+/* One local step with a given step size: y = prox(y - eta (g + d)). */
 static p2p_status
 given_descent(p2pi_noisy_acold *self, p2p_context *m)
 {
@@ -77,7 +81,10 @@ given_descent(p2pi_noisy_acold *self, p2p_context *m)
     return p2p_prox(m, self->eta, self->y);
 }
 
-/* Returns <v, x_0 - x>. */
+/*
+ * Returns <v, x_0 - x>, a term of b (noisy_step.h). For a gradient v, it is positive if the step leads away from the
+ * start.
+ */
 static double
 outwards(const p2pi_noisy_acold *self, p2p_view v, p2p_view x)
 {
@@ -101,6 +108,7 @@ apply_prox(p2pi_noisy_acold *self, p2p_context *m)
     return P2P_OK;
 }
 
+/* One local step with the step size t_k for entry k. It also adds the term of this gradient to b. */
 static p2p_status
 automatic_descent(p2pi_noisy_acold *self, p2p_context *m)
 {
@@ -139,7 +147,11 @@ descend_and_send(void *instance, p2p_context *m)
     return is_automatic(self) ? p2pi_gradient_sizes_send(&self->sizes, m) : P2P_OK;
 }
 
-/* Both ends get exactly opposite changes of d. levels NULL: all sizes are 1. */
+/*
+ * Add the term s_ij of one edge to its dual vector d and to y (noisy_acold.h). Both ends use the larger of their step
+ * sizes, so they get exactly opposite changes of d. levels: the rounded sizes of the gradients at both ends
+ * (gradient_sizes.h); NULL: all sizes are 1.
+ */
 static void
 exchange(const p2pi_noisy_acold *self, const p2p_edge *edge, const p2p_edge *levels, p2p_vec d)
 {
@@ -157,7 +169,10 @@ exchange(const p2pi_noisy_acold *self, const p2p_edge *edge, const p2p_edge *lev
     }
 }
 
-/* A late edge pulls the node towards the middle of its references, as in p2p_laplacian. This damps its dual vector. */
+/*
+ * With patience, an edge is late if its exchange is not complete in this round. It then pulls the node towards the
+ * middle of its references, as in p2p_laplacian. This damps its dual vector.
+ */
 static void
 pull(const p2pi_noisy_acold *self, const p2p_edge *edge, p2p_view sent)
 {
@@ -167,7 +182,10 @@ pull(const p2pi_noisy_acold *self, const p2p_edge *edge, p2p_view sent)
     p2p_vec_axpy(self->y, -gossip, sent);
 }
 
-/* The terms of the two ends cancel. They remove from each b the part by which its gradient differs from the mean. */
+/*
+ * Returns the term that the dual vector of an edge adds to b. The terms of the two ends cancel, so the sum of all b
+ * stays. They remove from each b the part by which the gradient of its node differs from the mean.
+ */
 static double
 outwards_on_edge(const p2pi_noisy_acold *self, const p2p_edge *edge, p2p_view d)
 {
@@ -176,6 +194,10 @@ outwards_on_edge(const p2pi_noisy_acold *self, const p2p_edge *edge, p2p_view d)
     return (outwards(self, d, edge->own) + outwards(self, d, edge->other)) / 2;
 }
 
+/*
+ * An edge has an exchange only if both ends have sent a step size. A late edge has no tags, and a node that rests
+ * sends 0.
+ */
 static void
 use_edge(p2pi_noisy_acold *self, p2p_context *m, const p2p_edge *edge, const p2p_edge *levels)
 {

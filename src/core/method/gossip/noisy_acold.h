@@ -18,8 +18,8 @@
 typedef struct {
     double step; /* may be auto */
     double gossip, dual, rate;
-    size_t local;
-    bool has_prox;
+    size_t local;  /* H */
+    bool has_prox; /* the run has a set or a regulariser */
 } p2pi_noisy_options;
 
 p2p_status p2pi_noisy_acold_new(p2pi_chosen_round *out, p2p_context *m, p2pi_noisy_options options);

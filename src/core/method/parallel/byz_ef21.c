@@ -46,12 +46,12 @@ static const double GAME_STEP_UNSTABLE = 0.5, STEP_UNSTABLE = 2;
 typedef struct {
     p2pi_compose base;
     double momentum, eta;
-    p2p_vec v, u;
-    p2p_vec before; /* of a game: F_i at the previous x */
-    p2p_vec lag;    /* x - a. No data: there is no anchor */
-    p2p_vec y;      /* scratch */
-    p2pi_step_guard guard;
-    p2pi_limited_step limited;
+    p2p_vec v, u;              /* the last move of x, and the average of the gradients. u has no data if eta is 1 */
+    p2p_vec before;            /* of a game: F_i at the previous x */
+    p2p_vec lag;               /* x - a. No data: there is no anchor */
+    p2p_vec y;                 /* scratch */
+    p2pi_step_guard guard;     /* shortens an automatic step size that is too large, if eta is 1 */
+    p2pi_limited_step limited; /* the automatic step size of a network; unused if its origin has no data */
 } byz_ef21;
 
 /* ---- a round */
@@ -89,6 +89,7 @@ reflect(const byz_ef21 *self, p2p_context *m)
     p2p_vec_axpy(m->g, 1, p2p_view_of(self->base.out));
 }
 
+/* Turn the gradient in m->g into the vector whose difference from h_i is sent. */
 static p2p_status
 average(void *instance, p2p_context *m)
 {
@@ -111,6 +112,7 @@ is_corrected(const byz_ef21 *self, p2p_context *m)
     return p2p_vec_distance(p2p_view_of(m->g), p2p_view_of(self->y)) > 0;
 }
 
+/* Returns true in the rounds in which all roots set v to 0, and a to x. */
 static bool
 restarts(const p2p_context *m)
 {
@@ -166,8 +168,9 @@ descend(void *instance, p2p_context *m)
 /* ---- automatic parameters */
 
 /*
- * Momentum amplifies the noise of minibatches and the lag of a coarse compressor. The optimiser of a program has its
- * own momentum. Returns the step size times L.
+ * Set eta and momentum, unless they are given, and return the automatic step size times L. Momentum amplifies the
+ * noise of minibatches and the lag of a coarse compressor, so such runs get none. Neither does a program that reports
+ * the updates of its optimiser instead of gradients, because that optimiser has its own momentum.
  */
 static double
 choose(byz_ef21 *self, const p2p_context *m, const p2pi_compression *c, int game)

@@ -37,6 +37,8 @@ enum { LIMIT_RANGE = 64 };
 static const double FIRST_DELAY_DIVISOR = 3.0;
 /* Hops of the shortest epoch with a matrix, in addition to one hop for each entry. */
 enum { SHORTEST_EPOCH = 16 };
+/* An epoch with a confirmed matrix is at most this multiple of the last one. */
+enum { EPOCH_GROWTH = 2 };
 /* Checks without progress that may follow each other at once, to confirm a matrix. */
 enum { REFINING_CHECKS = 3 };
 
@@ -54,7 +56,10 @@ p2pi_check_measures(const p2pi_optimality *self)
     return self->sums.probes != NULL && (is_due || self->metric.head->epoch != 0);
 }
 
-/* A slow run should lose only a part of the price of the epochs before it gets them. */
+/*
+ * With P2PI_CHECKS_WAIT, only a check can find that the run is slow and needs epochs. The first check therefore comes
+ * after a part of EPOCHS_PRICE at the latest.
+ */
 double
 p2pi_check_first_delay_most(const p2pi_optimality *self)
 {
@@ -89,7 +94,11 @@ p2pi_check_has_curvature(const p2pi_optimality *self)
 
 /* ---- the next metric */
 
-/* The rounded gradient of a metric lets its epoch reach only the usual goal. An offset needs more (evidence_gradient.c). */
+/*
+ * Returns true if a stationary point may still miss its goal, because x is mostly an offset (evidence_gradient.c).
+ * The gradient of the present metric was rounded for the usual goal (check_rounding.c), so only a new epoch can come
+ * closer.
+ */
 static bool
 needs_more_digits(const p2pi_optimality *self, const p2pi_newton_result *e)
 {
@@ -170,7 +179,10 @@ needs_matrix(const p2pi_optimality *self, p2pi_demand demand, const p2pi_newton_
     return e->kind == P2PI_IS_IMPRECISE || is_slow(self, demand, e->residual);
 }
 
-/* The verdict waits for the Hessian, whose figures are of another kind. */
+/*
+ * Let the next checks measure the Hessian. The verdict waits for it. Its figures cannot be compared with the
+ * residuals so far, so the history begins again.
+ */
 static void
 ask_for_hessian(p2pi_optimality *self, const p2pi_metric *next, p2pi_newton_result *e)
 {
@@ -228,7 +240,7 @@ p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_resu
     if (isnan(e->error) && self->s->history.since == 0)
         return 0;
     if (has_epochs(self))
-        return e->is_confirmed && !e->is_at_radius ? fmax(fmin(usual, 2 * last), shortest) : shortest;
+        return e->is_confirmed && !e->is_at_radius ? fmax(fmin(usual, EPOCH_GROWTH * last), shortest) : shortest;
     return !e->is_confirmed && self->s->history.since < REFINING_CHECKS ? 0 : usual;
 }
 

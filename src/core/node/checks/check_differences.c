@@ -23,6 +23,7 @@ part_of(const p2pi_optimality *self, const p2pi_check_message *m, size_t start)
     return (coded_part){ start, p2pi_check_vector_bytes(self) };
 }
 
+/* A sum of n iterates travels as its difference from n times the point. */
 static p2pi_difference_reference
 reference_of(const p2pi_check_message *m, p2p_vec point)
 {
@@ -81,7 +82,10 @@ short_packet(p2pi_optimality *self, const p2pi_check_message *m, p2p_vec point, 
     return packet;
 }
 
-/* A child has the former point until it gets the new one. */
+/*
+ * The reference is the point that the neighbour is known to have. For a child, that is the former point until it gets
+ * the new one.
+ */
 void
 p2pi_check_shorten(p2pi_optimality *self, size_t i, const p2pi_check_message *m, p2pi_packet **packet)
 {

@@ -103,7 +103,10 @@ p2pi_check_send_receipts(p2pi_optimality *self, size_t i, size_t hop)
         p2pi_check_send(self, i, &m);
 }
 
-/* The point is in self->work. */
+/*
+ * *is_equal: the gradient at the point in self->work has the digest of the receipt, so the result is about the
+ * present data.
+ */
 static p2p_status
 compare_with_receipt(p2pi_optimality *self, const p2pi_check_result *result, bool *is_equal)
 {
@@ -117,6 +120,7 @@ compare_with_receipt(p2pi_optimality *self, const p2pi_check_result *result, boo
 
 /* ---- results */
 
+/* Copy the result to the members that reports read. A result without a figure leaves the last figure there. */
 static void
 show_result(p2pi_check_progress *s)
 {
@@ -146,6 +150,7 @@ spread_end(p2pi_optimality *self)
     memset(self->duties, P2PI_SENDS_WAVE, self->node->near.degree);
 }
 
+/* Give up the current check, and pass the end to all neighbours. The node ends after `countdown` hops. */
 static void
 adopt_end(p2pi_optimality *self, const p2pi_check_result *result, uint32_t countdown)
 {

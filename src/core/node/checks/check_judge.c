@@ -55,7 +55,10 @@ p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits)
     return p2pi_check_delay(&self->s->history, hops - self->origin, fmax(sending, computing));
 }
 
-/* The time that a check has waited for absent nodes counts as a delay. With patience, slow checks are usual. */
+/*
+ * The hops for which this check has waited for absent nodes are taken off the next delay. With patience, slow checks
+ * are usual, so nothing is taken off.
+ */
 double
 p2pi_check_delay_after(const p2pi_optimality *self, uint64_t bits)
 {
@@ -121,6 +124,10 @@ p2pi_optimality_meets_tolerance(const p2pi_optimality *self)
     return self != NULL && self->meets_tolerance && p2pi_check_is_root(self);
 }
 
+/*
+ * Fill the result from the assessment. Its flags say whether it meets the tolerance auto, or ends the run without
+ * success.
+ */
 static void
 write_result(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_judgement *j)
 {

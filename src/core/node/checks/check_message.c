@@ -84,6 +84,7 @@ read_receipt(p2pi_reader *r, p2pi_check_receipt *receipt)
     receipt->gradient = (uint32_t)p2pi_read_uint(r, 4);
 }
 
+/* These predicates say which fields a message has (check_message.h). The writer and the reader share them. */
 static bool
 has_result(const p2pi_check_message *m)
 {

@@ -19,6 +19,7 @@ head_in(const void *bytes)
     return head;
 }
 
+/* Let the next hop send the metric over all edges of the tree, except the edge to `from`. */
 static void
 pass_on(p2pi_optimality *self, size_t from)
 {

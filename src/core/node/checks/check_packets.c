@@ -17,12 +17,14 @@ has_scores(const p2pi_optimality *self, const p2pi_check_message *m)
     return p2pi_check_is_last(self) && (m->wave == P2PI_WAVE_GRADIENTS || m->wave == P2PI_WAVE_END);
 }
 
+/* The changes are the sums of the probes of a game (core/metric/game_probes.h). */
 static bool
 has_changes(const p2pi_optimality *self, const p2pi_check_message *m)
 {
     return m->wave == P2PI_WAVE_GRADIENTS && p2pi_check_probes_game(self, (m->flags & P2PI_MEASURES) != 0);
 }
 
+/* The blocks are the sums for the residual, one p2pi_block_sums for each block of x (core/problem/residual.h). */
 static bool
 has_blocks(const p2pi_optimality *self, const p2pi_check_message *m)
 {
@@ -247,6 +249,7 @@ has_valid_sums(const p2pi_optimality *self, const p2pi_check_message *m, const p
            p2p_vec_first_nonfinite(p2p_view_of(self->work)) == self->work.dim;
 }
 
+/* Add the blocks of a child, and take the maxima of its scales of the entries. */
 static void
 add_blocks(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
 {
@@ -307,6 +310,7 @@ p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_message *m
         add_curvature(self, i, m, packet);
 }
 
+/* Returns false for a number that no honest node sends. Some of these numbers later serve as indices. */
 static bool
 is_in_range(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
 {
@@ -328,6 +332,10 @@ spread_receipts(p2pi_optimality *self)
         self->duties[k] |= P2PI_SENDS_RECEIPTS;
 }
 
+/*
+ * A node has returned with other data during the check `made`, so its result is void. The news is flooded with the
+ * receipts.
+ */
 static void
 note_outdated(p2pi_optimality *self, uint64_t made)
 {

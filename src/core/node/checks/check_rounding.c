@@ -19,7 +19,10 @@ enum { GRADIENT_SPARE_BITS = 2 };
 /* The verdict may need more than that goal. With these bits, an epoch can still gain almost four digits. */
 enum { GRADIENT_BITS_LEAST = 12 };
 
-/* The Hessian of a check is far longer than its vectors. A problem that needs it also needs all their digits. */
+/*
+ * Returns true if the checks round their vectors. Those with a Hessian do not: it is far longer than the vectors, and
+ * a problem that needs it also needs all their digits.
+ */
 static bool
 may_round(const p2pi_optimality *self, const p2pi_metric *metric)
 {

@@ -17,6 +17,8 @@ static const double STALLED_AFTER = 1.5;
 enum { HOPELESS_AFTER = 3 };
 /* Even with cheap checks, the cap of the delay is at least the time so far divided by this. */
 enum { DELAY_DIVISOR = 20 };
+/* Even with expensive checks, that cap is at most the time so far divided by this. */
+enum { LONGEST_DELAY_DIVISOR = 2 };
 /* A delay of this multiple of the cost of a check makes the checks 1 % of the run. */
 enum { HOPS_PER_COST = 100 };
 /* The next check aims at the goal divided by this, so that it does not just miss it. */
@@ -63,7 +65,8 @@ double
 p2pi_check_delay(const p2pi_check_history *self, double now, double cost)
 {
     const double excess = self->excess[0];
-    double delay = excess <= 1 ? 0 : fmin(now / 2, fmax(now / DELAY_DIVISOR, HOPS_PER_COST * cost));
+    double delay =
+        excess <= 1 ? 0 : fmin(now / LONGEST_DELAY_DIVISOR, fmax(now / DELAY_DIVISOR, HOPS_PER_COST * cost));
 
     if (excess > 1 && self->excess[1] > excess) {
         const double rate = log(self->excess[1] / excess) / (self->at[0] - self->at[1]);

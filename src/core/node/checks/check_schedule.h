@@ -20,7 +20,7 @@ typedef struct {
     double speed, fastest;           /* distance for each hop: the last one, and its maximum */
     double checked;                  /* the speed at the last figure */
     double misses;                   /* early checks that have not met the goal */
-    uint64_t has_hurried;            /* since the last figure */
+    uint64_t has_hurried;            /* a check has begun early since the last figure */
 } p2pi_check_motion;
 
 /** The last two checks, the newer one first. */

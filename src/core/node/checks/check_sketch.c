@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+/* Returns the most columns that the root may order. It is 0 if this run has no sketches. */
 static size_t
 rank_most(const p2pi_optimality *self)
 {

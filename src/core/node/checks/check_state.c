@@ -36,7 +36,10 @@ p2pi_check_scale_bytes(const p2pi_optimality *self, const p2pi_evidence *evidenc
     return p2pi_check_sums_scales(&self->sums, evidence) * sizeof(p2pi_entry_scale);
 }
 
-/* A checkpoint has the same size, whatever the flags are. */
+/*
+ * Returns the memory for the scales of the residual. It is taken even if no check uses them, so that the size of a
+ * checkpoint does not depend on the flags.
+ */
 static size_t
 most_scale_bytes(const p2pi_optimality *self)
 {
@@ -60,7 +63,10 @@ p2pi_optimality_longest(const p2pi_node_state *node)
            p2pi_sketch_bytes_most(node->dim);
 }
 
-/* A method without epochs needs the curvature only for its verdict, which is not worth a large matrix. */
+/*
+ * Decide whether the checks can measure, and take the memory for the metric and its probes. Returns false without
+ * memory. A method without epochs needs the curvature only for its verdict, which is not worth a large matrix.
+ */
 static bool
 take_metric(p2pi_optimality *self)
 {
@@ -187,6 +193,7 @@ take_memory(p2pi_optimality *self)
     return (self->flags & P2PI_CHECKS_ASK) || take_vector(self, &self->gradient);
 }
 
+/* Point the arrays into the block after self->s. p2pi_optimality_memory must count the same arrays. */
 static void
 divide_memory(p2pi_optimality *self)
 {

@@ -31,9 +31,9 @@
 
 /** Bits of the duties towards a neighbour. */
 enum {
-    P2PI_AWAITS_SUM = 1, /* of this child */
+    P2PI_AWAITS_SUM = 1, /* the sum of this child is still missing */
     P2PI_SENDS_WAVE = 2, /* the start, the point or the end */
-    P2PI_SENDS_SUM = 4,
+    P2PI_SENDS_SUM = 4,  /* the complete sum, to the parent */
     P2PI_SENDS_RECEIPTS = 8,
     P2PI_SENDS_METRIC = 16,
     P2PI_SENDS_NEWS = P2PI_SENDS_RECEIPTS | P2PI_SENDS_METRIC /* these duties outlast a wave */
@@ -52,7 +52,7 @@ typedef struct {
     uint32_t has_point;        /* the point is that of the result */
     uint32_t is_trial;         /* the root has set small entries of the point to 0 */
     uint32_t measures;         /* the nodes measure for the next metric at the point */
-    uint32_t is_close;         /* at the root: the residual has met the tolerance */
+    uint32_t is_close;         /* at the root: the residual is small, so the next checks measure the curvature */
     uint32_t has_start;        /* the point is x_0, and no check has tested it */
     uint32_t has_last_iterate; /* in the wave START: the sum is the iterate of the last round */
     uint32_t is_slow;          /* at the root, with P2PI_CHECKS_WAIT: the run needs epochs */
@@ -61,10 +61,10 @@ typedef struct {
     uint64_t hops, copied;     /* hops so far; hops before the iterate was copied */
     uint64_t repeat_at;        /* hop at which the children without a sum get the wave again */
     uint64_t terms;            /* nodes in the sum */
-    double bound, nodes;       /* for reports */
-    double first;              /* bound of the run; 0: none yet */
+    double bound, nodes;       /* for reports: the last figure, and the nodes that it includes */
+    double first;              /* from the first bound of the run, for the floor of the later ones; 0: none */
     p2pi_check_result result;  /* of the previous check, or of the last one */
-    p2pi_findings found;       /* the last ones that include this node */
+    p2pi_findings found;       /* of the last result whose point this node has */
     p2pi_evidence evidence;
     p2pi_check_history history;
     p2pi_game_ray ray;       /* at the root of a game */
@@ -78,10 +78,10 @@ struct p2pi_optimality {
     p2pi_outbox *outbox;
     p2p_problem *problem;
     p2pi_check_progress *s;
-    unsigned flags;
-    p2p_vec point, sum, work;
-    p2p_vec start;        /* x_0; no entries: the problem has no offset (core/problem/spans.h) */
-    p2p_vec former_point; /* without data unless the checks send differences */
+    unsigned flags;           /* P2PI_CHECKS_* */
+    p2p_vec point, sum, work; /* of the check; the sum of the current wave; scratch and the received vector */
+    p2p_vec start;            /* x_0; no entries: the problem has no offset (core/problem/spans.h) */
+    p2p_vec former_point;     /* without data unless the checks send differences */
     p2pi_check_sums sums;
     p2pi_metric metric;         /* without entries if no check measures */
     size_t metric_capacity;     /* bytes of its memory */
@@ -102,11 +102,11 @@ struct p2pi_optimality {
         p2p_vec x;       /* from the round in which the iterates were copied; no entries: the variables are common */
         double residual; /* the largest one since that round */
         double *work;
-        bool has_warned;
+        bool has_warned; /* of budgets that the nodes in reach cannot meet */
     } local;
     struct { /* of the last check */
         p2p_problem *validation;
-        p2pi_scores sums, unpacked;
+        p2pi_scores sums, unpacked; /* of the subtree, and of the packet that was read last */
         p2pi_last_share share;
     } scores;
     uint8_t *duties;  /* by neighbour */
@@ -127,18 +127,21 @@ struct p2pi_optimality {
     } of[];
 };
 
+/** Returns true for a problem with local variables (kind_local.c). */
 static inline bool
 p2pi_check_is_local(const p2pi_optimality *self)
 {
     return self->local.x.dim > 0;
 }
 
+/** Returns true for the check that follows the rounds of a run with noisy gradients (kind_last.c). */
 static inline bool
 p2pi_check_is_last(const p2pi_optimality *self)
 {
     return (self->flags & P2PI_CHECKS_LAST) != 0;
 }
 
+/** Returns true if the first check begins at once, and gives the method its first metric. */
 static inline bool
 p2pi_check_begins_with_epoch(const p2pi_optimality *self)
 {
@@ -159,6 +162,7 @@ p2pi_check_probes_game(const p2pi_optimality *self, bool measures)
     return self->game != NULL && (measures || p2pi_set_has_limits(self->problem));
 }
 
+/** Returns true above P2PI_SMALL_MOST entries, except in the last check (check_differences.c). */
 static inline bool
 p2pi_check_sends_differences(const p2pi_optimality *self)
 {
@@ -180,6 +184,7 @@ p2pi_check_is_in_progress(const p2pi_optimality *self)
     return wave != P2PI_NO_WAVE && wave != P2PI_WAVE_END && self->s->check.tree == self->node->tree.digest;
 }
 
+/** Returns true if a node has returned with other data during the check `made` (check_end.c). */
 static inline bool
 p2pi_check_is_outdated(const p2pi_optimality *self, uint64_t made)
 {

@@ -22,7 +22,10 @@ p2pi_check_sums_scales(const p2pi_check_sums *self, const p2pi_evidence *evidenc
     return p2pi_evidence_has_bound(self->problem, evidence) ? 0 : p2pi_residual_scales(self->problem);
 }
 
-/* The user of a table expects a bound, so a tolerance in the units of f must not loosen the residual. */
+/*
+ * Returns the largest residual that may end the run. The tolerance of a built-in minimisation has the units of f, so
+ * it must not loosen the residual.
+ */
 static double
 limit_of(const p2pi_check_sums *self)
 {
@@ -72,7 +75,10 @@ p2pi_check_sums_point(p2pi_check_sums *self, p2p_view *out)
     return p2pi_residual_probe(self->problem, p2p_view_of(self->point), self->need == P2PI_NEEDS_SCALES, self->work);
 }
 
-/* A curvature that holds everywhere always gives a bound, so the node saves the probe. */
+/*
+ * Returns true if the root may need the residual, and so the probe of this node. A convexity that holds everywhere
+ * always gives a bound instead.
+ */
 static bool
 needs_probe(const p2pi_check_sums *self, const p2pi_evidence *own)
 {

@@ -20,12 +20,12 @@
 
 typedef enum {
     P2PI_NEEDS_NOTHING,
-    P2PI_NEEDS_POINT,
-    P2PI_NEEDS_PROBE,
-    P2PI_NEEDS_SCALES,
-    P2PI_NEEDS_GAME,
-    P2PI_NEEDS_REPEAT,
-    P2PI_NEEDS_CURVATURE
+    P2PI_NEEDS_POINT,    /* the gradient at the point */
+    P2PI_NEEDS_PROBE,    /* at the probe for the blocks of the residual */
+    P2PI_NEEDS_SCALES,   /* at the probe for its entries */
+    P2PI_NEEDS_GAME,     /* at a probe of a game */
+    P2PI_NEEDS_REPEAT,   /* at the point again */
+    P2PI_NEEDS_CURVATURE /* at a probe for the curvature */
 } p2pi_check_need;
 
 /** The owner provides the memory. The vectors have the shape of the iterate. */
@@ -40,8 +40,11 @@ typedef struct {
     p2pi_game_probes *game; /* of this point, or NULL. The owner sets it after p2pi_check_sums_begin */
     double given_value;     /* at the point, by an own loop; NaN: none */
     p2pi_check_need need;
-    bool waits; /* the first checks do not measure, and their residual may end the run */
-    bool measures, needs_scales, must_repeat, is_random;
+    bool waits;        /* the first checks do not measure, and their residual may end the run */
+    bool measures;     /* this point gets the probes for the curvature */
+    bool needs_scales; /* it gets the probe for the entries */
+    bool must_repeat;  /* the program has not yet been tested for random gradients */
+    bool is_random;    /* that test has given two different gradients */
 } p2pi_check_sums;
 
 /** The values of has_stalled. */

@@ -74,6 +74,7 @@ entry_of(const p2pi_drift *self, p2p_view x, size_t k)
     return p2p_vec_get(x, k * self->stride);
 }
 
+/* For the test of travel: measure the distance from the start, and note if it has not grown. */
 static void
 note_distance(p2pi_drift *self, p2p_view x)
 {
@@ -88,6 +89,10 @@ note_distance(p2pi_drift *self, p2p_view x)
     self->distance = distance;
 }
 
+/*
+ * For the test against noise: add the move of each entry in this block. The first call only marks the start of a
+ * block.
+ */
 static void
 end_block(p2pi_drift *self, p2p_view x)
 {

@@ -31,7 +31,7 @@ doubt_bound(p2pi_optimality *self, double residual)
     s->history = (p2pi_check_history){ 0 };
 }
 
-/* Reports show the residual until the bound holds. */
+/* A bound holds only if it is within b.limit. Until then the check has no figure, and reports show the residual. */
 p2p_status
 p2pi_assess_bound(p2pi_optimality *self, p2pi_assessment *a)
 {

@@ -17,7 +17,10 @@ find_unsolved(const p2pi_largest_residual *r, double goal, p2pi_findings *found)
     found->unsolved = 1 + (uint64_t)r->entry;
 }
 
-/* Rounding can keep the residual above its goal, although the error is small. */
+/*
+ * Returns true if the run has stalled with half of the digits, so that a Newton step should decide. Rounding can keep
+ * the residual above its goal, although the error is small.
+ */
 static bool
 has_stalled_close(const p2pi_optimality *self, const p2pi_assessment *a)
 {

@@ -38,6 +38,7 @@ adjust_origin(p2pi_optimality *self)
     return p2pi_set_has_limits(self->problem) ? P2P_OK : p2p_problem_prox(self->problem, FLT_MIN, self->sum);
 }
 
+/* Put the entries that tend to 0 or to a bound there, because their relative error would never become small. */
 static p2p_status
 adjust_point_of_verdict(p2pi_optimality *self)
 {
@@ -77,7 +78,10 @@ begin_sizes(p2pi_optimality *self, p2p_random draw)
     p2pi_game_probes_begin_sizes(probes, draw);
 }
 
-/* A run that resumes at its solution repeats the probes, and so gets the same figure. */
+/*
+ * The directions follow from the digest of the point. A run that resumes at its solution thus repeats the probes, and
+ * gets the same figure.
+ */
 static void
 begin_probes(p2pi_optimality *self)
 {
@@ -119,6 +123,10 @@ is_hopeless(const p2pi_optimality *self)
     return !has_plateaus && p2pi_check_makes_no_progress(self);
 }
 
+/*
+ * Returns true if the sums can give the next metric: all nodes have measured with the present one, and got finite
+ * values.
+ */
 static bool
 can_restart(const p2pi_optimality *self)
 {

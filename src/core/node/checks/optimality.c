@@ -88,6 +88,7 @@ begin_wave(p2pi_optimality *self, uint32_t wave, unsigned towards_children)
     }
 }
 
+/* Let the next hop send the sum to the parent, if it is complete. */
 static void
 offer_sum(p2pi_optimality *self)
 {
@@ -97,6 +98,7 @@ offer_sum(p2pi_optimality *self)
 
 /* ---- the start */
 
+/* Enter the wave START. previous: the result of the last check, which this wave passes down the tree. */
 static void
 begin_check(p2pi_optimality *self, p2pi_check_name check, const p2pi_check_result *previous, uint32_t countdown)
 {
@@ -114,7 +116,10 @@ begin_check(p2pi_optimality *self, p2pi_check_name check, const p2pi_check_resul
     begin_wave(self, START, P2PI_SENDS_WAVE);
 }
 
-/* The start reaches all nodes before its countdown ends. */
+/*
+ * At the root: begin a check whose iterates are copied after `delay` hops. It waits at least diameter + 1 hops, so
+ * that the start reaches all nodes before.
+ */
 static void
 lead(p2pi_optimality *self, uint64_t now, const p2pi_check_result *previous, double delay)
 {
@@ -132,6 +137,9 @@ lead_without_result(p2pi_optimality *self, uint64_t now, double delay)
 
 /* ---- sums */
 
+/*
+ * Enter the wave GRADIENTS at this point: pass it to the children, and begin the terms of this node. x: the iterate.
+ */
 static p2p_status
 evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view x)
 {
@@ -186,6 +194,9 @@ evaluate_sum(p2pi_optimality *self, uint64_t made, p2p_view x)
     return evaluate(self, check, p2p_view_of(self->sum), x);
 }
 
+/*
+ * At the root: the sum of the iterates is complete. Turn it into the point, or start again if the kind lacks a copy.
+ */
 static p2p_status
 conclude_iterates(p2pi_optimality *self, uint64_t now, p2p_view x)
 {
@@ -199,6 +210,7 @@ conclude_iterates(p2pi_optimality *self, uint64_t now, p2p_view x)
     return evaluate_sum(self, self->s->check.made, x);
 }
 
+/* At the root: the sums at the point are complete. Go on with another point, end the run, or begin the next check. */
 static p2p_status
 conclude_gradients(p2pi_optimality *self, uint64_t now, p2p_view x, uint64_t bits)
 {
@@ -288,7 +300,10 @@ is_early(const p2pi_optimality *self, size_t i, const p2pi_check_message *m, uin
     return m->wave == ITERATES && self->s->wave == START && is_of_this_check(self, m);
 }
 
-/* A message that takes effect makes the older one useless. */
+/*
+ * Apply the kept packets that need not wait, the older one of each neighbour first. A newer one that takes effect
+ * makes the older one useless.
+ */
 static p2p_status
 apply_all(p2pi_optimality *self, uint64_t now, p2p_view x)
 {
@@ -310,7 +325,10 @@ apply_all(p2pi_optimality *self, uint64_t now, p2p_view x)
 
 /* ---- hops and rounds */
 
-/* The check of a new tree keeps the time that was chosen for the old one, unless the swarm follows its members. */
+/*
+ * A root without a check in progress begins one: at the start of the run, or after a change of the tree. The check of
+ * a new tree keeps the countdown of the old one. In a service or a swarm with seats, it begins at once.
+ */
 static void
 lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
 {

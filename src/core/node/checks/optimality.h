@@ -36,10 +36,10 @@
 typedef struct p2pi_optimality p2pi_optimality;
 
 enum {
-    P2PI_CHECKS_ASK = 1,     /* the driver computes the gradients (p2pi_optimality_need) */
-    P2PI_CHECKS_GIVE_UP = 2, /* a hopeless check ends the run, and so does the last one before the limit */
-    P2PI_CHECKS_EPOCHS = 4,  /* the method continues in each new metric */
-    P2PI_CHECKS_LAST = 8,
+    P2PI_CHECKS_ASK = 1,         /* the driver computes the gradients (p2pi_optimality_need) */
+    P2PI_CHECKS_GIVE_UP = 2,     /* a hopeless check ends the run, and so does the last one before the limit */
+    P2PI_CHECKS_EPOCHS = 4,      /* the method continues in each new metric */
+    P2PI_CHECKS_LAST = 8,        /* the check after the rounds of a run with noisy gradients */
     P2PI_CHECKS_NO_VERDICT = 16, /* the checks only begin the epochs of a game */
     P2PI_CHECKS_WAIT = 32        /* the first epoch waits for a check that shows slow progress */
 };

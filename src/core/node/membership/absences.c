@@ -138,7 +138,10 @@ p2pi_absences_add_own(p2pi_absences *self, const p2pi_node_state *node, uint32_t
     add(self, (p2p_absence){ node->rank, from, node->round, 1 });
 }
 
-/* Returns false if the entry is dropped. */
+/*
+ * The result includes this node, although it is absent now. Give it the entry that it had before. Returns false if it
+ * then has no finished absence, so that the entry is dropped.
+ */
 static bool
 end_absence(p2p_absence *absence, const p2pi_node_state *node, const p2pi_absences *earlier)
 {

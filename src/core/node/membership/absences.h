@@ -12,7 +12,7 @@
 typedef struct {
     p2p_absence *list; /* in ascending order of rank */
     size_t count, capacity;
-    int joining;
+    int joining; /* this node joins, and has no edge yet. It records no other node meanwhile */
 } p2pi_absences;
 
 /** The node joins a running swarm. It has been absent from round `from` until it has an edge. No other node has. */

@@ -9,7 +9,7 @@
 /* Most repetitions of the cards to one neighbour in a round-timeout. Tuned; the benchmark is not recorded. */
 enum { REPEATS_PER_TIMEOUT = 4 };
 
-enum { DIGEST = 8 };
+enum { DIGEST = 8 }; /* bytes */
 
 struct p2pi_card_exchange {
     const p2pi_node_state *node;
@@ -17,8 +17,8 @@ struct p2pi_card_exchange {
     p2p_swarm *swarm;  /* it borrows all but its cards */
     uint32_t *serials; /* by seat, as far as p2pi_card_exchange_next has returned them */
     struct {
-        uint32_t session;
-        uint64_t named, sent; /* digests of the neighbour, and of the last cards that it was sent */
+        uint32_t session;     /* of the neighbour, to which the other members refer */
+        uint64_t named, sent; /* digests of the cards: that the neighbour has reported, and that it was last sent */
         double sent_at;
         bool has_matched; /* this session has once had the cards of this node */
     } of[];
@@ -89,6 +89,7 @@ send_to(p2pi_card_exchange *self, size_t i, const char *cards)
     free(bytes);
 }
 
+/* A neighbour that has restarted may have other cards, so the node forgets what it knew about them. */
 static void
 follow_session(p2pi_card_exchange *self, size_t i)
 {

@@ -66,6 +66,7 @@ parent_of(const tree_search *s, uint32_t rank)
     return rank;
 }
 
+/* The digest of a tree is the sum of these hashes of its edges. */
 static uint64_t
 hash_of(uint32_t rank, uint32_t parent)
 {
@@ -85,7 +86,7 @@ p2pi_common_tree_init(p2pi_common_tree *self, const p2pi_node_state *node)
     return p2pi_arena_status(node->arena) == P2P_OK;
 }
 
-/* The queue has each parent before its children. */
+/* Fill `towards`. The queue has each parent before its children. */
 static void
 find_paths(p2pi_common_tree *self, const tree_search *s)
 {

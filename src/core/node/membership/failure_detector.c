@@ -15,21 +15,21 @@ enum { DELAY_DIVISOR = 4, DELAY_SECONDS_MAX = 1 };
 enum { QUEUE_MAX = 16 };
 
 typedef struct {
-    int received; /* since the last tick */
-    double received_at;
+    int received;          /* a message or a piece has arrived since the last tick */
+    double received_at;    /* its silence counts from this time */
     int down;              /* the connection is lost */
     double down_at;        /* since this time */
     int unreachable;       /* a send has failed */
     double unreachable_at; /* for the first time */
     double overrun;        /* timeout that the neighbour has exceeded; 0: none */
-    unsigned depth;        /* in its last heartbeat */
+    unsigned depth;        /* length of the queue of nodes that wait for this node, in its last heartbeat */
     p2pi_deadline deadline;
 } timer;
 
 struct p2pi_failure_detector {
     const p2pi_node_state *node;
     double *congestion; /* of the node */
-    int ticked;         /* in this round */
+    int ticked;         /* a tick has measured the silences in this round */
     double *column;     /* scratch: a number for each neighbour */
     p2pi_incoming *incoming;
     timer of[];
@@ -171,6 +171,7 @@ p2pi_failure_detector_confirmed(const p2pi_failure_detector *self)
                                       : p2pi_longest_timeout(node->values);
 }
 
+/* Set the reason of a timeout in p2p_last_error(). Returns true. */
 static bool
 explain_silence(const p2pi_incoming *message, double seconds)
 {
@@ -205,6 +206,7 @@ p2pi_failure_detector_expired(p2pi_failure_detector *self, size_t i, double sinc
     return false;
 }
 
+/* Returns the number of neighbours that report a longer queue than `depth`. */
 static size_t
 count_deeper(const p2pi_failure_detector *self, unsigned depth)
 {

@@ -19,7 +19,10 @@
 #include <p2popt/unstable/topology_details.h>
 #include <string.h>
 
-/* The layers are not known before the sites have pooled their columns. */
+/*
+ * Add the keys of the compressor as the user has written them. The layers are not known before the sites have pooled
+ * their columns.
+ */
 static p2p_status
 add_written_compressor(p2pi_hello *hello, const p2pi_description *v)
 {
@@ -131,6 +134,10 @@ leave_out(void *user, p2p_text *path)
     return P2P_OK;
 }
 
+/*
+ * How the hello treats a key of the description. FREE: it may differ. EQUAL: it must be equal, but may change when a
+ * run resumes. FIXED: it is also part of run_id. CUSTOM: a function of this file adds it.
+ */
 typedef enum { KEY_FREE, KEY_EQUAL, KEY_FIXED, KEY_CUSTOM } key_comparison;
 
 static const key_comparison comparisons[] = {
@@ -157,7 +164,7 @@ add_plain_keys(p2pi_hello *hello, const p2pi_node_state *node, key_comparison co
     return P2P_OK;
 }
 
-/* A refusal names the first of these settings that differs. */
+/* Add the settings that a run must keep when it resumes. A refusal names the first of these settings that differs. */
 static p2p_status
 add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
 {
@@ -240,7 +247,10 @@ add_changeable(p2pi_hello *hello, const p2pi_node_state *node, const p2pi_data_m
     return p2pi_hello_add(hello, "tolerance", "%s", isnan(v->tolerance) ? "auto" : tolerance);
 }
 
-/* A draft has the length of the final hello. */
+/*
+ * Two programs may have different functions prox, so the hello has a hash of their results. Before the start, the
+ * program must not be called. The hello is then a draft with the hash 0, which has the length of the final one.
+ */
 static p2p_status
 add_prox(p2pi_hello *hello, p2p_problem *problem, int has_started)
 {

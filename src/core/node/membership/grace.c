@@ -6,9 +6,9 @@ struct p2pi_grace {
     const p2pi_node_state *node;
     struct {
         bool is_down;
-        bool is_new;
-        uint32_t round; /* of the failure */
-        double since, until;
+        bool is_new;         /* the edge leads to the new member of a seat, and has not been up yet */
+        uint32_t round;      /* of the failure */
+        double since, until; /* times of the failure, and of the end of its grace */
     } of[];
 };
 

@@ -28,7 +28,7 @@ struct p2pi_handshake {
     p2pi_outbox *outbox;
     uint8_t *payload; /* of a hello: the run, then the settings */
     size_t hello_len; /* of the settings */
-    int is_draft;
+    int is_draft;     /* the hello still lacks the hash of the prox of the program (fingerprint.h) */
     const char *const *columns;
     double heartbeat_at;     /* time of the last heartbeat of this node */
     double log_after;        /* seconds after the start at which the missing neighbours are logged next */
@@ -78,7 +78,10 @@ p2pi_handshake_is_done(const p2pi_handshake *self, size_t i)
 
 /* ---- hellos of this node */
 
-/* A link may hold messages back, and deliver them at once. More hellos than heartbeats would then exceed the rate limit. */
+/*
+ * Returns the least seconds between two hellos to one neighbour. A link may hold messages back, and deliver them at
+ * once. More hellos than heartbeats would then exceed the rate limit.
+ */
 static double
 least_pause(const p2pi_node_state *node)
 {
@@ -112,7 +115,10 @@ send_hello(p2pi_handshake *self, size_t i, bool may_ask)
     }
 }
 
-/* After its welcome, a neighbour may have got a delayed hello of an earlier start of this node. It then sends no hello. */
+/*
+ * A node greets until it is welcomed. Before the rounds, it also greets a neighbour that has welcomed it but sends no
+ * hello. That neighbour may since have got a delayed hello of an earlier start of this node.
+ */
 static bool
 needs_hello(const p2pi_handshake *self, const p2pi_session *h)
 {
@@ -220,6 +226,7 @@ p2pi_handshake_refused(p2pi_handshake *self, size_t i, int running)
 
 /* ---- hellos of other nodes */
 
+/* Reply to the hello that is being received, with the reason in p2p_last_error(). session: of that hello. */
 static void
 refuse(p2pi_handshake *self, uint32_t session)
 {
@@ -292,6 +299,7 @@ p2pi_handshake_accept(p2pi_handshake *self, const p2pi_node_message *hello, cons
 
 /* ---- waiting */
 
+/* Returns the number of incomplete handshakes that the start still waits for. */
 static size_t
 count_missing(const p2pi_handshake *self)
 {

@@ -32,10 +32,10 @@ enum { SPREAD_ROUNDS = 8 };
 enum { VERSION_LEAD = 1024 };
 
 typedef struct {
-    p2pi_edge last;
+    p2pi_edge last;      /* the newest accepted update */
     unsigned updates;    /* in this second */
     uint32_t round;      /* of the last update */
-    int dropped;         /* by this node, not before its restart */
+    int dropped;         /* this node has reported the failure itself, in its present session */
     uint32_t changed_in; /* round in which `up` has last changed */
     bool is_left_out;    /* of the graph from which the tree was computed */
 } edge_record;
@@ -45,16 +45,16 @@ struct p2pi_link_state {
     p2pi_outbox *outbox;
     p2pi_connectivity *graph;
     p2pi_common_tree *tree;
-    bool has_tree; /* that fits the records */
+    bool has_tree; /* *tree fits the records */
     p2pi_grace *grace;
     edge_record *edges; /* each edge that has had an update */
     size_t count, capacity;
     size_t logged;     /* nodes in reach according to the log */
     size_t failed;     /* nodes that are out of reach and have not left */
     double second;     /* start of the current second */
-    double refresh_at; /* 0: not yet set */
-    double *new_until; /* by seat; NULL: the swarm has none */
-    p2pi_link_state_quorum claims;
+    double refresh_at; /* time at which all updates are repeated next; 0: not yet set */
+    double *new_until; /* by seat: time until which its member counts as new; NULL: the swarm has no seats */
+    p2pi_link_state_quorum claims; /* updates that still lack their confirmation */
     p2pi_absences absences;
     p2pi_broken_edges broken;
 };
@@ -142,6 +142,7 @@ is_up(const void *self, uint32_t a, uint32_t b)
     return p2pi_link_state_is_up(self, a, b);
 }
 
+/* Unlike is_up, this keeps a failed edge until p2pi_link_state_renew_tree leaves it out. */
 static bool
 may_be_in_tree(const void *self, uint32_t a, uint32_t b)
 {
@@ -274,6 +275,7 @@ leaver_of(const p2pi_edge *edge)
     return edge->left == 1 ? edge->low : edge->high;
 }
 
+/* Returns true if the topology has an edge from this rank to a node in reach. */
 static bool
 borders_reach(const p2pi_node_state *node, const uint32_t *marks, uint32_t rank)
 {
@@ -285,7 +287,10 @@ borders_reach(const p2pi_node_state *node, const uint32_t *marks, uint32_t rank)
     return false;
 }
 
-/* With f > 0, only the bye of a node proves that it has left. */
+/*
+ * Mark the unreached nodes that the log must not call failed: those that have left, empty seats, and new members.
+ * With f > 0, only the bye of a node proves that it has left.
+ */
 static void
 mark_leavers(const p2pi_link_state *self, uint32_t *marks)
 {
@@ -374,6 +379,7 @@ await_new_members(p2pi_link_state *self, const uint32_t *reached)
     }
 }
 
+/* An edge or a seat has changed: find the nodes in reach, and update the diameter, the absences and the log. */
 static void
 update_graph(p2pi_link_state *self)
 {
@@ -470,6 +476,7 @@ forget_leavers(p2pi_link_state *self, const p2pi_edge *restored)
             r->last.left = 0;
 }
 
+/* Accept an update: store it, flood it to all neighbours but `from`, and update the graph. left: as in p2pi_edge. */
 static void
 forward(p2pi_link_state *self, edge_record *r, uint32_t version, int up, int left, size_t from)
 {
@@ -492,6 +499,7 @@ forward(p2pi_link_state *self, edge_record *r, uint32_t version, int up, int lef
     update_graph(self);
 }
 
+/* Make a new update for the edge to neighbour i. */
 static void
 report(p2pi_link_state *self, size_t i, int up)
 {
@@ -505,6 +513,7 @@ report(p2pi_link_state *self, size_t i, int up)
     forward(self, r, r->last.version + (r->last.version < UINT32_MAX), up, left, P2PI_NOBODY);
 }
 
+/* Returns true if the swarm takes the edge to neighbour i for up, as it does during a grace. */
 static bool
 is_reported_up(const p2pi_link_state *self, size_t i)
 {
@@ -630,7 +639,7 @@ p2pi_link_state_take(p2pi_link_state *self, const p2pi_node_message *message)
     return P2PI_ACCEPTED;
 }
 
-/* Updates can be lost. */
+/* Updates can be lost, so the node repeats all of them from time to time. The first call only sets that time. */
 static void
 refresh(p2pi_link_state *self)
 {
@@ -681,6 +690,7 @@ p2pi_link_state_correct(p2pi_link_state *self)
     return correct_own_edges(self, 1);
 }
 
+/* Once a second, flood the edges whose last update RATE has held back. */
 static void
 send_delayed(p2pi_link_state *self)
 {
@@ -706,6 +716,7 @@ p2pi_link_state_review(p2pi_link_state *self)
     return correct_own_edges(self, due && !first);
 }
 
+/* Returns true for this node, and for the neighbours that take part. */
 static bool
 is_near(const p2pi_node_state *node, uint32_t rank)
 {

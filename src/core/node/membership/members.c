@@ -14,6 +14,7 @@
  */
 enum { MARGIN = 2, MARGIN_MAX = 1 << 20 };
 
+/* The content of a bye. Equal reports of f + 1 neighbours confirm an end. */
 typedef struct {
     int end, status;
     uint32_t round; /* 0 after a failure, which nodes notice in different rounds */
@@ -22,7 +23,7 @@ typedef struct {
 typedef struct {
     uint32_t margin; /* number of rounds by which the next RESTORE is ahead */
     uint32_t named;  /* round of the attempt that the last DROPPED message has ended */
-    double named_at;
+    double named_at; /* time at which this node has last chosen a restore round */
     end_report bye;
     unsigned char overdue; /* heartbeats that arrived instead of the state */
     bool missed;           /* this node has logged an absence of the neighbour */
@@ -31,8 +32,8 @@ typedef struct {
 struct p2pi_members {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
-    size_t live;
-    bool sits_out;
+    size_t live;      /* neighbours that take part */
+    bool sits_out;    /* this node restores no edge (protocol/sitting_out.h) */
     double paused_at; /* NaN: the node does not pause */
     double pause;     /* its length in seconds */
     p2pi_node_edge *edges;
@@ -292,6 +293,10 @@ is_outdated(const p2pi_node_edge *edge, const p2pi_edge_message *edge_message)
     return (int16_t)(edge_message->attempt - edge->attempt) < 0;
 }
 
+/*
+ * A DROPPED of the current attempt takes the edge down. An older one may show that the neighbour lacks the RESTORE,
+ * which the leading end then repeats or replaces.
+ */
 static p2pi_change
 check_dropped(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edge_message *edge_message)
 {
@@ -312,6 +317,10 @@ check_dropped(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edg
     return P2PI_NO_CHANGE;
 }
 
+/*
+ * An old or a repeated RESTORE has no effect. A new one for an edge that is up shows that the neighbour has dropped
+ * it.
+ */
 static p2pi_change
 check_restore(const p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edge_message *edge_message)
 {
@@ -380,7 +389,10 @@ p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *heartbeat)
 
 /* ---- neighbours that end */
 
-/* Before the first round, any bye shows that the swarm cannot begin. */
+/*
+ * Returns true if neighbour i has ended in the same way as `a` says. Before the first round, any bye shows that the
+ * swarm cannot begin.
+ */
 static bool
 confirms(const p2pi_members *self, size_t i, const end_report *a)
 {
@@ -457,7 +469,10 @@ p2pi_members_pause_ends(const p2pi_members *self)
     return self->paused_at + self->pause;
 }
 
-/* A site leaves when its machine reboots, and a program also leaves after an exception. */
+/*
+ * Returns true if a pause for this neighbour makes sense. That includes one that has left without a final bye: a site
+ * leaves when its machine reboots, and a program also leaves after an exception.
+ */
 static bool
 may_return(const p2pi_members *self, size_t i)
 {

@@ -13,9 +13,9 @@ typedef struct queued_notice {
 } queued_notice;
 
 typedef struct {
-    queued_notice *open; /* the first notice that is not settled; NULL: none */
-    uint32_t session;    /* of the neighbour, to which the deliveries refer */
-    double repeat_at, repeats_until;
+    queued_notice *open;             /* the first notice that is not settled; NULL: none */
+    uint32_t session;                /* of the neighbour, to which the deliveries refer */
+    double repeat_at, repeats_until; /* times of the next repetition, and of the end of all repetitions */
 } notice_receiver;
 
 struct p2pi_notice_queue {
@@ -63,6 +63,7 @@ transmit(p2pi_notice_queue *self, size_t i, const p2pi_notice *notice)
     return p2pi_outbox_control(self->outbox, i, P2PI_NOTICE, self->node->round, bytes, len);
 }
 
+/* A neighbour that has restarted has forgotten all notices, so their delivery begins again. */
 static void
 follow_session(p2pi_notice_queue *self, size_t i)
 {

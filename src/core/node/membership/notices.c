@@ -14,12 +14,12 @@ enum { WITHDRAWAL_DIVISOR = 30 };
 
 /* The notices about one node. Each of them enters the queue only once, so that its flood ends. */
 typedef struct {
-    uint16_t causes; /* a bit for each cause of its withdrawals */
-    uint8_t cause;   /* the newest of these causes */
-    bool is_queued;  /* the queue has the notice that it was missing */
-    bool is_claimed; /* this node makes that notice itself */
-    bool is_received;
-    bool is_late;
+    uint16_t causes;  /* a bit for each cause of its withdrawals */
+    uint8_t cause;    /* the newest of these causes */
+    bool is_queued;   /* the queue has the notice that it was missing */
+    bool is_claimed;  /* this node makes that notice itself */
+    bool is_received; /* a neighbour has sent that notice */
+    bool is_late;     /* it has left out more than half of the rounds */
     bool is_recorded; /* this node has recorded an absence */
     bool is_absent;   /* that absence had not ended at the last review */
 } notice_subject;
@@ -33,9 +33,10 @@ struct p2pi_notices {
     p2pi_notice_queue *queue;
     notice_subject *subjects; /* by rank; NULL until they are needed */
     uint32_t *unconfirmed;    /* for reports */
-    bool has_stop, is_ending;
-    p2pi_notice withdrawal; /* of this node; no cause: none */
-    double withdraws_until;
+    bool has_stop;            /* the queue has a notice of a stop */
+    bool is_ending;           /* this node is about to send its bye */
+    p2pi_notice withdrawal;   /* of this node; no cause: none */
+    double withdraws_until;   /* end of its wait for the acknowledgements */
     struct {
         uint32_t stopped;   /* session whose own stop was logged */
         uint32_t withdrawn; /* session whose withdrawal has arrived last */
@@ -56,6 +57,10 @@ has_started_again(const p2pi_notices *self, size_t i)
     return i != P2PI_NOBODY && self->node->sessions[i].number != self->of[i].hello;
 }
 
+/*
+ * Only nodes before their rounds need the withdrawal of another node, and only its newest one, until that node starts
+ * again.
+ */
 static bool
 forwards_withdrawal(const p2pi_notices *self, const p2pi_notice *notice, size_t i)
 {
@@ -67,6 +72,10 @@ forwards_withdrawal(const p2pi_notices *self, const p2pi_notice *notice, size_t 
     return notice->cause == self->subjects[notice->rank].cause && !has_started_again(self, origin);
 }
 
+/*
+ * The filter of the queue: returns true if neighbour i needs this notice now. A node that withdraws sends nothing
+ * else.
+ */
 static bool
 is_for(const void *user, const p2pi_notice *notice, size_t i)
 {
@@ -206,6 +215,7 @@ claim_missing(p2pi_notices *self, uint32_t rank)
     add_missing(self, rank);
 }
 
+/* Make a notice for each absence that has begun since the last review. */
 static void
 claim_absences(p2pi_notices *self)
 {
@@ -348,6 +358,7 @@ log_withdrawal(const p2pi_node_state *node, const p2pi_notice *notice)
                   "node %u has withdrawn until its next start: %s", notice->rank, p2pi_cause_text(notice->cause));
 }
 
+/* With a robust aggregator, a forwarded withdrawal could be forged. During the rounds, no node waits for a start. */
 static bool
 floods_withdrawals(const p2pi_node_state *node)
 {
@@ -411,6 +422,10 @@ take_withdrawal(p2pi_notices *self, const p2pi_node_message *message, const p2pi
 
 /* ---- all notices */
 
+/*
+ * arrivals.c does not test the session of a notice, because a withdrawal needs no handshake. The other topics need
+ * this test.
+ */
 static bool
 is_of_session(const p2pi_node_state *node, const p2pi_node_message *message)
 {

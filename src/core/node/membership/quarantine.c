@@ -48,11 +48,11 @@ typedef struct {
     unsigned strikes;
     unsigned good; /* vectors since the last strike was cancelled */
 
-    double bucket, filled_at;
-    unsigned allowed; /* messages that may still accompany the last vector */
-    double backlog;   /* messages that may have waited while this node did not run */
+    double bucket, filled_at; /* unneeded messages in the leaky bucket, and the time of the last one */
+    unsigned allowed;         /* messages that may still accompany the last vector */
+    double backlog;           /* messages that may have waited while this node did not run */
 
-    double penalty, failed_at;
+    double penalty, failed_at; /* the penalty at the last failure of the edge, and its time */
     double backoff; /* round timeouts of the last quarantine for stalls; 0: the neighbour has kept pace since */
     double until;   /* end of a temporary quarantine; 0: none */
 } record;
@@ -281,7 +281,10 @@ p2pi_quarantine_edge_failed(p2pi_quarantine *self, size_t i)
     return true;
 }
 
-/* If more than f neighbours stall, some of them are honest. f + 1 other neighbours must remain, live or absent. */
+/*
+ * Returns true if one more neighbour may be quarantined for stalls. If more than f neighbours stall, some of them are
+ * honest. f + 1 other neighbours must remain, live or absent.
+ */
 static bool
 can_spare_one(const p2pi_quarantine *self)
 {
@@ -314,7 +317,10 @@ p2pi_quarantine_kept_pace(p2pi_quarantine *self, size_t i)
     self->of[i].backoff = 0;
 }
 
-/* With f > 0, a node waits for its absent neighbours, because the quarantined one could hold it back. */
+/*
+ * Returns true if the node has no other neighbour left, so that a temporary quarantine ends early. With f > 0, a node
+ * waits for its absent neighbours, because the quarantined one could hold it back.
+ */
 static bool
 needs_all(const p2pi_node_state *node)
 {

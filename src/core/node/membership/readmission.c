@@ -13,15 +13,15 @@ typedef struct {
     p2pi_run run;     /* in its last hello */
     uint32_t running; /* run in its last welcome; 0: none */
     uint32_t left;    /* run in its last refusal; 0: none */
-    sighting seen;
+    sighting seen;    /* for bye_may_follow */
 } known_peer;
 
 struct p2pi_readmission {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     p2pi_run *run;
-    uint32_t *finished;
-    int overtakes;
+    uint32_t *finished; /* the last run that this process has finished, or NULL */
+    int overtakes;      /* the link may deliver a hello before the last messages of the previous session */
     known_peer of[];
 };
 
@@ -99,6 +99,7 @@ p2pi_readmission_refused(p2pi_readmission *self, size_t i, uint32_t left)
 
 /* ---- the runs of the neighbours */
 
+/* Returns true if a is surely an earlier run than b. The number of a run that has not begun may still rise. */
 static bool
 precedes(p2pi_run a, p2pi_run b)
 {
@@ -112,8 +113,9 @@ p2pi_readmission_order(const p2pi_readmission *self, size_t i)
 }
 
 /*
- * Each session has its own connection, and the link reads all connections in turn. The old one therefore has no bye left
- * if nothing has arrived between two hellos.
+ * Returns true if the hello of a new session must wait, because a final bye of the old session may still be unread.
+ * Each session has its own connection, and the link reads all connections in turn. The old one therefore has no bye
+ * left if nothing has arrived between two hellos.
  */
 static bool
 bye_may_follow(p2pi_readmission *self, size_t i, sighting now)
@@ -126,7 +128,10 @@ bye_may_follow(p2pi_readmission *self, size_t i, sighting now)
     return now.session != before.session || now.received != before.received;
 }
 
-/* A founded service has no next run. */
+/*
+ * Returns true if the neighbour has sent a final bye, so that its new session belongs to the next run. A founded
+ * service has no next run.
+ */
 static bool
 has_left_for_good(const p2pi_node_state *node, size_t i)
 {

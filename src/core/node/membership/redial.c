@@ -29,7 +29,9 @@ p2pi_redial_answered(p2pi_redial *self, size_t i)
     self->of[i].has_answered = 1;
 }
 
-/* The failure detector decides on a neighbour that takes part. */
+/*
+ * Returns true for an absent neighbour that may return. The failure detector decides on a neighbour that takes part.
+ */
 static bool
 is_wanted(const p2pi_node_state *node, size_t i)
 {

@@ -26,6 +26,7 @@ row_of(const p2pi_round_count *self, const p2pi_node_state *node, uint32_t row)
     return self->earlier + row * (p2pi_doubted(node) + 1);
 }
 
+/* Returns the largest number of a row that f + 1 sources support. */
 static uint32_t
 earlier(const p2pi_round_count *self, const p2pi_node_state *node, uint32_t row)
 {
@@ -44,6 +45,7 @@ need_earlier(p2pi_round_count *self, const p2pi_node_state *node)
     return self->earlier != NULL;
 }
 
+/* A row keeps only its f + 1 largest numbers. */
 static void
 insert(p2pi_round_count *self, const p2pi_node_state *node, uint32_t row, uint32_t number)
 {
@@ -82,7 +84,7 @@ insert_all(p2pi_round_count *self, const p2pi_node_state *node, uint32_t rounds,
     insert(self, node, sites_of(node), rounds);
 }
 
-/* A checkpoint needs no support. */
+/* The node trusts its own checkpoint, so it inserts these numbers f + 1 times. */
 void
 p2pi_round_count_resume(p2pi_round_count *self, const p2pi_node_state *node, const uint32_t *missed)
 {

@@ -57,6 +57,7 @@ p2pi_round_skip_note(p2pi_round_skip *self, const p2pi_node_message *message)
     self->of[message->from].received_at = self->node->now;
 }
 
+/* Returns true if the neighbour has recently reported a round that is more than FAR ahead of this node. */
 static bool
 is_far_ahead(const p2pi_round_skip *self, size_t i)
 {

@@ -32,7 +32,9 @@ blame(p2pi_machine *self, uint32_t sender, p2pi_node_message *message)
     return message->from != P2PI_NOBODY ? P2PI_INVALID : P2PI_NO_CHANGE;
 }
 
-/* A short header has no fingerprint. */
+/*
+ * Returns true if the message is from a swarm with other settings. A short header has no fingerprint, so it passes.
+ */
 static bool
 is_foreign(const p2pi_node_state *node, const p2pi_node_message *message)
 {
@@ -207,7 +209,10 @@ arrived(void *user, uint32_t sender, p2pi_packet *packet)
     p2pi_packet_release(&self->node, &packet);
 }
 
-/* A robust swarm limits each wait in other ways (quorum.h), so pieces cannot hold it. */
+/*
+ * A piece of a long message has arrived, which counts as a sign of life. An attacker could send pieces for ever, but
+ * a robust swarm limits each wait in other ways (quorum.h).
+ */
 static void
 arriving(void *user, uint32_t sender, size_t received, size_t len)
 {
@@ -294,13 +299,17 @@ changed(void *user, size_t i, p2pi_link_event event)
         replace(self, i);
 }
 
+/* The link has a line about a refused connection, for the health record. */
 static void
 noticed(void *user, const char *line)
 {
     p2pi_health_record_refusal(((p2pi_machine *)user)->health_record, P2PI_SENDER_UNKNOWN, line);
 }
 
-/* All edges fail with their relay, and one line says so. */
+/*
+ * The link reports why it cannot reach a neighbour. All edges fail with their relay, so each reason is logged only
+ * once.
+ */
 static void
 hindered(void *user, size_t i, const char *why)
 {

@@ -21,6 +21,10 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+/*
+ * The filter changes the vectors of this node before they leave. It is that of the program, or the attack of a
+ * Byzantine role.
+ */
 static p2p_status
 take_filter(p2pi_machine *self, const p2p_node_config *config)
 {
@@ -43,7 +47,10 @@ take_filter(p2pi_machine *self, const p2p_node_config *config)
     return st;
 }
 
-/* A Byzantine node could forge a roster. */
+/*
+ * Returns true if the swarm may begin without some nodes, and so must agree on those that begin. A robust swarm has
+ * no roster, because a Byzantine node could forge it.
+ */
 static bool
 needs_roster(const p2pi_machine *self)
 {
@@ -260,7 +267,10 @@ p2pi_machine_destroy(p2pi_machine **out)
 
 /* ---- a service that starts again */
 
-/* Other threads may read the members before these, so no assignment replaces a whole struct. */
+/*
+ * Set all state of a session to 0: the node state from `now` on, and the machine from `inbox` on. Other threads may
+ * read the members before these, so no assignment replaces a whole struct.
+ */
 static void
 forget_session(p2pi_machine *self)
 {
@@ -297,7 +307,10 @@ p2pi_machine_restart(p2pi_machine *self, uint32_t session, double now)
     p2pi_node_enter(&self->node, P2PI_ENDED);
 }
 
-/* Other settings found the service again, so its columns and its start values do not bind them. */
+/*
+ * Test whether `next` could take the place of this node. With equal settings, it must fit the columns and the start
+ * values of the service. With other settings, it would found the service again, and need not fit them.
+ */
 static p2p_status
 rehearse_successor(const p2pi_machine *self, p2pi_machine *next)
 {
@@ -330,6 +343,7 @@ p2pi_machine_check_successor(const p2pi_machine *self, const p2p_node_config *co
 
 /* ---- before the start */
 
+/* Let the limits of the link also cover the messages of the present trial engine. */
 static void
 raise_limits(const p2pi_machine *self, p2pi_link_limits *limits)
 {

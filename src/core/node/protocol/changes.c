@@ -73,6 +73,7 @@ p2pi_changes_edge_up(p2pi_machine *self, size_t i)
     p2pi_changes_graph(self);
 }
 
+/* Take the edge down in all components. notify: send DROPPED to the neighbour. */
 static void
 drop(p2pi_machine *self, size_t i, int notify, const char *why)
 {
@@ -99,6 +100,10 @@ suspend(p2pi_machine *self, size_t i, const char *why)
     p2pi_members_set(self->members, i, P2PI_QUARANTINED);
 }
 
+/*
+ * Drop the edge, and count this as a failure, unless it was down or the neighbour has sent its bye. Frequent failures
+ * lead to a quarantine.
+ */
 static void
 fail_edge(p2pi_machine *self, size_t i, int notify, const char *why)
 {

@@ -59,7 +59,10 @@ p2pi_closing_send(p2pi_machine *self)
     return p2pi_outbox_vector(self->outbox, &beat);
 }
 
-/* A neighbour that has ended sends no beat. Its result, if it has one, has preceded its bye. */
+/*
+ * Returns true if the last check can get no further hop: a beat is missing, or CROSSINGS_MAX is reached. A neighbour
+ * that has ended sends no beat. Its result, if it has one, has preceded its bye.
+ */
 static bool
 must_end(const p2pi_machine *self)
 {

@@ -92,10 +92,14 @@ typedef struct {
     uint32_t round;
 } p2pi_wait;
 
-enum { P2PI_WAITS = 7 };
+enum { P2PI_WAITS = 7 }; /* rows of the table in waits.c */
 
 /** The link of a site that pools its columns is opened before the dimension is known. It starts with these limits. */
 enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
+/**
+ * Least heartbeats of a waiting node in a round-timeout (p2pi_must_show_life). The origin of this number is not recorded.
+ */
+enum { P2PI_SIGNS_OF_LIFE = 3 };
 
 /* The comment of each group names the file that writes it. */
 struct p2pi_machine {
@@ -120,8 +124,8 @@ struct p2pi_machine {
         const p2pi_attack *attack; /* NULL: this node is honest */
         p2pi_hostile_link hostile;
     } given;
-    struct { /* ticks.c */
-        double started, due;
+    struct {                 /* ticks.c */
+        double started, due; /* times of the start of the node, and of its next tick */
         double heartbeat_at; /* time at which HEARTBEAT and RESTORE were last due */
         double alive_at;     /* time of the last heartbeats to the neighbours that take part */
     } clock;
@@ -135,7 +139,7 @@ struct p2pi_machine {
         p2p_vec start;          /* x_0 of an own loop, whose points overwrite the original */
         uint64_t unsolved_hops; /* since a check has last met the tolerance */
         uint64_t stuck_after;   /* their number when the service was last stuck */
-        bool allows_minority;
+        bool allows_minority;   /* a good model may lack half of the members or more (`allow_missing`) */
     } service;
     double restart_at; /* ending.c: time of the last or the next restart of a service; 0: none */
 
@@ -172,8 +176,8 @@ struct p2pi_machine {
         size_t awaited, reported; /* layers of the gradient that a check has asked for; those that are final */
         double start_value;       /* with a robust aggregator: f_i(x_0), or NaN */
         uint32_t start_digest;    /* of x_0; 0: none */
-        int no_better;
-        bool is_decided; /* the votes on a plateau have set the limit */
+        int no_better;            /* the result is no better than x_0 */
+        bool is_decided;          /* the votes on a plateau have set the limit */
     } verdict;
     struct { /* waits.c */
         p2pi_wait of[P2PI_WAITS], address;
@@ -181,8 +185,9 @@ struct p2pi_machine {
         double advise_at; /* earliest time of the next such line */
         int has_named_slowest;
     } waits;
-    struct { /* estimating.c */
-        int is_rehearsed, has_begun;
+    struct {                     /* estimating.c */
+        int is_rehearsed;        /* trial engines have set `wanted` */
+        int has_begun;           /* the estimate has begun, or is not needed */
         unsigned wanted;         /* the constants that need an estimate */
         p2pi_estimator *running; /* NULL unless it waits for gradients of the program */
         size_t awaited;          /* layers of the gradient */
@@ -201,19 +206,19 @@ struct p2pi_machine {
     int missed_start;        /* starting.c: the swarm has begun its rounds without this node */
     struct {                 /* rounds.c */
         p2pi_activity activity;
-        size_t hops;     /* closed in this round */
-        size_t expected; /* messages of each neighbour in the last hop that began to listen */
-        double began;    /* time of the first step; NaN: none yet */
-        uint32_t rounds; /* completed since then */
-        double waits_since;
+        size_t hops;        /* closed in this round */
+        size_t expected;    /* messages of each neighbour in the last hop that began to listen */
+        double began;       /* time of the first step; NaN: none yet */
+        uint32_t rounds;    /* completed since then */
+        double waits_since; /* time at which the node has begun to wait for its neighbours */
         double rests_until; /* the next hop is not closed before this time */
         p2p_view point;     /* of the gradient that the driver computes; no data: none */
-        uint32_t draw;
-        int needs_root; /* the node is a worker, and has once lost its root */
+        uint32_t draw;      /* names the minibatch of that gradient */
+        int needs_root;     /* the node is a worker, and has once lost its root */
     } run;
     struct { /* closing.c */
         size_t hops;
-        bool is_over;
+        bool is_over; /* the last check gets no further hop */
     } closing;
     p2pi_round_count round_count; /* inclusion.c. A welcome or a checkpoint has the rounds before a restart */
     struct {                      /* inclusion.c: the age of the own model */
@@ -229,17 +234,17 @@ struct p2pi_machine {
     int edges_changed;       /* changes.c, returning.c: an edge has changed since the models were made equal */
     uint32_t unequal_rounds; /* returning.c: consecutive rounds in which the models may have differed */
     struct {                 /* sitting_out.c */
-        unsigned was_alone;  /* since it has last had all its edges */
-        unsigned doublings;  /* vain returns since then */
+        unsigned was_alone;  /* the node has had no neighbour at some time since it last had all its edges */
+        unsigned doublings;  /* of its tolerated rounds: one for each return that has ended in sitting out again */
         size_t missing;      /* the neighbour for which it waits */
     } sitting_out;
     struct { /* recording.c */
         uint32_t round;
         p2pi_traffic traffic;
     } resumed;
-    struct {                 /* ending.c */
-        double requested_at; /* time of the request to stop; NaN: none */
-        int leaves;
+    struct {                      /* ending.c */
+        double requested_at;      /* time of the request to stop; NaN: none */
+        int leaves;               /* the node was asked to end alone, while the others continue */
         p2pi_finality finality;   /* if it leaves */
         int serves;               /* the node is the centre of a star, and stays only for its neighbours */
         p2p_end reason;           /* P2P_END_NONE until the node ends */
@@ -286,13 +291,13 @@ p2pi_round_waits(const p2pi_machine *self)
 }
 
 /**
- * Returns true if the heartbeats of a waiting node cannot wait for the next tick. Three in a timeout are enough. More can
- * fill a slow line, so that the node waits still longer.
+ * Returns true if the heartbeats of a waiting node cannot wait for the next tick. A few in a timeout are enough. More
+ * can fill a slow line, so that the node waits still longer.
  */
 static inline bool
 p2pi_must_show_life(const p2pi_machine *self)
 {
-    return self->clock.due - self->clock.alive_at > self->node.values->round_timeout / 3;
+    return self->clock.due - self->clock.alive_at > self->node.values->round_timeout / P2PI_SIGNS_OF_LIFE;
 }
 
 /** Returns true if neighbour i is absent, and its grace has not ended. */

@@ -58,12 +58,17 @@ finality_of(const p2pi_machine *self)
     return self->end.reason != P2P_END_LEFT || p2pi_ending_has_served(self) ? P2PI_FINAL : self->end.finality;
 }
 
+/* Returns true if the sent log of this site cannot be written. The node must then end. */
 static bool
 lacks_record(const p2pi_machine *self)
 {
     return p2pi_outbox_record_error(self->outbox) != 0;
 }
 
+/*
+ * Returns the text for the bye. If a failure has a known cause, the other sites get its fixed text instead of the
+ * local message.
+ */
 static const char *
 reason_to_send(const p2pi_machine *self)
 {
@@ -171,6 +176,7 @@ close_down(p2pi_machine *self)
     p2pi_role_leave(self->given.role);
 }
 
+/* After a regular end, the provider warns if the fit may not exist. */
 static void
 check_fit(p2pi_machine *self)
 {
@@ -182,7 +188,10 @@ check_fit(p2pi_machine *self)
     p2pi_provider_check_fit(self->provider, p2pi_recording_point(self), &verdict);
 }
 
-/* The grace has ended, so the absences include the neighbours. */
+/*
+ * Name the absent nodes, which may not have got the request to stop. The grace has ended, so the absences include the
+ * neighbours.
+ */
 static void
 log_unreached(const p2pi_machine *self)
 {
@@ -198,6 +207,10 @@ log_unreached(const p2pi_machine *self)
         p2pi_node_log(&self->node, P2P_LOG_NOTICE, "the request to stop may not have reached %s", who);
 }
 
+/*
+ * Fix the reason of the end, and give the program the verdict, the checkpoint and the last report. Only the first
+ * call counts.
+ */
 static void
 report_end(p2pi_machine *self, p2p_end reason)
 {
@@ -482,6 +495,9 @@ stops_alone(const p2pi_machine *self)
     return is_held_up(self, 2 * p2pi_longest_timeout(v) + self->node.congestion);
 }
 
+/*
+ * A node that leaves normally completes its round. It does not if it has none, or if a neighbour holds that round up.
+ */
 static bool
 leaves_at_once(const p2pi_machine *self)
 {
@@ -595,6 +611,10 @@ p2pi_ending_without(p2pi_machine *self, size_t i)
     return P2PI_NO_CHANGE;
 }
 
+/*
+ * A neighbour has ended the run in this round, so this node ends there too. With patience, it leaves out the rounds
+ * until then.
+ */
 static void
 follow_end(p2pi_machine *self, uint32_t round)
 {
@@ -602,7 +622,10 @@ follow_end(p2pi_machine *self, uint32_t round)
     p2pi_patience_catch_up(self->patience, round);
 }
 
-/* The logs lead the operators to a member that causes one restart after the other. */
+/*
+ * Restart a founded service because a neighbour asks for it. The log names that neighbour, so that the operators can
+ * find a member that causes one restart after the other.
+ */
 static bool
 follow_restart(p2pi_machine *self, uint32_t sender)
 {

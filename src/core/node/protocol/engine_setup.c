@@ -96,6 +96,10 @@ check_idle_keys(const p2pi_description *v, const p2pi_engine_traits *traits)
     return P2P_OK;
 }
 
+/*
+ * Refuse an engine whose messages exceed the limits of the link or of the header, and adapt the outbox and the
+ * model-sync to it.
+ */
 static p2p_status
 fit_components(p2pi_machine *self)
 {
@@ -206,6 +210,7 @@ typedef struct {
     double constants[P2PI_AGREED_DIGEST]; /* without the factors */
 } engine_trial;
 
+/* For p2pi_advise: returns true if an engine can be made from this description, which has another method. */
 static bool
 accepts(void *user, const p2pi_description *v)
 {
@@ -217,6 +222,9 @@ accepts(void *user, const p2pi_description *v)
     return st == P2P_OK;
 }
 
+/*
+ * The method does not support these settings. p2pi_advise tries other methods, so that the error can name a remedy.
+ */
 static p2p_status
 refuse_method(p2pi_machine *self, const double *constants)
 {

@@ -38,6 +38,7 @@ make_test_engine(p2pi_machine *self, double smoothness, double convexity, bool i
     return st;
 }
 
+/* Returns the bits of the constants that the problem does not give, and that the plan allows the node to estimate. */
 static unsigned
 lacking(const p2pi_machine *self, double smoothness, double convexity)
 {
@@ -85,7 +86,10 @@ p2pi_estimating_rehearse_noise(p2pi_machine *self)
     return make_test_engine(self, problem->user.smoothness, problem->user.convexity, true) == P2P_OK;
 }
 
-/* An error of the method returns when the node makes its real engine. */
+/*
+ * Returns the constants that need an estimate, after a rehearsal if there was none. An error of the method returns
+ * when the node makes its real engine.
+ */
 static unsigned
 find_wanted(p2pi_machine *self)
 {
@@ -137,6 +141,10 @@ advance_variables(p2pi_machine *self)
     return compute_variables(self);
 }
 
+/*
+ * Returns true if a robust run has found its change of variables. That includes an L, so the node needs no other
+ * estimate.
+ */
 static bool
 has_variables(const p2pi_machine *self)
 {
@@ -145,6 +153,10 @@ has_variables(const p2pi_machine *self)
 
 /* ---- the estimate */
 
+/*
+ * Returns the point of the next gradient that the noise test, the estimator or the variables need. No data: none.
+ * use_gradient has the same order.
+ */
 static p2p_view
 next_point(const p2pi_machine *self, uint32_t *draw)
 {

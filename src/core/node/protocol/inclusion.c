@@ -17,6 +17,7 @@ gap_before(const p2pi_machine *self, uint32_t round)
     return round > since ? round - since : 0;
 }
 
+/* Update the rounds that the node must still compute until is_behind is false. */
 static void
 note_computed(p2pi_machine *self)
 {
@@ -65,6 +66,7 @@ p2pi_inclusion_describe(p2pi_machine *self, p2pi_welcome *welcome)
     welcome->missed_bytes = welcome->missed != NULL ? p2p_swarm_size(self->node.swarm) * sizeof(uint32_t) : 0;
 }
 
+/* A result without a check does not include a site that has missed more than half of the rounds. */
 static bool
 has_missed_most(const p2pi_machine *self, uint32_t rank)
 {

@@ -3,6 +3,10 @@
 #include <math.h>
 #include <p2popt/unstable/units.h>
 
+/*
+ * Returns true if a neighbour that takes part has not sent its bye. It may have failed without notice, so the node
+ * stays.
+ */
 static bool
 bye_is_missing(const p2pi_machine *self, size_t i)
 {

@@ -14,6 +14,10 @@
 
 /* ---- handshakes */
 
+/*
+ * A hello or a welcome may have completed a handshake. The start can then go on, or a running node can invite the
+ * neighbour to restore its edge.
+ */
 static void
 after_greeting(p2pi_machine *self, size_t i)
 {
@@ -153,6 +157,7 @@ take_numbers(p2pi_machine *self, p2pi_node_message *message)
     return change;
 }
 
+/* With P2PI_FLAG_WAIT, the sender needs no model, because one is arriving there. It is thus about to rejoin. */
 static p2pi_change
 serve_model(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -252,7 +257,10 @@ take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
                                                                  : p2pi_inbox_heartbeat(self->inbox, message);
 }
 
-/* A program that waits for the state of one neighbour can restore more edges in that round, so the models stay equal. */
+/*
+ * Returns true if the current round can no longer be a restore round. A program that waits for the state of one
+ * neighbour can restore more edges in that round, so the models stay equal.
+ */
 static bool
 has_begun_round(const p2pi_machine *self)
 {

@@ -85,7 +85,10 @@ is_noisy_game(const p2pi_machine *self)
     return (self->plan.facts & P2PI_RUN_GAME) && (self->plan.facts & P2PI_RUN_NOISY);
 }
 
-/* The gradients of a program may turn out to be random later. A built-in minimisation has its loss instead. */
+/*
+ * Make the test of drift for a program or a noisy game, unless its iterate is not expected to rest. The gradients of
+ * a program may turn out to be random later. A built-in minimisation has its loss instead.
+ */
 static p2p_status
 make_drift(p2pi_machine *self)
 {
@@ -121,6 +124,7 @@ p2pi_verdict_prepare(p2pi_machine *self)
 
 /* ---- gradients for the checks */
 
+/* A check has found random gradients, which give no figure. The node makes a new plan, and goes on without checks. */
 static void
 end_checks(p2pi_machine *self)
 {
@@ -250,6 +254,7 @@ p2pi_verdict_start(p2pi_machine *self)
     self->verdict.start_digest = p2pi_check_digest(p2pi_engine_iterate(self->engine));
 }
 
+/* Tell the test for a plateau how far the own loss has fallen since x_0, if it asks for that. */
 static void
 note_gain(const p2pi_machine *self)
 {
@@ -328,6 +333,7 @@ log_unsolved_entry(const p2pi_machine *self)
                       (size_t)unsolved - 1);
 }
 
+/* Note whether the scores show a fall of the loss, or warn if the last check has given none. */
 static void
 judge_last_check(p2pi_machine *self)
 {

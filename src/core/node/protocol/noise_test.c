@@ -15,6 +15,7 @@
  */
 static const double ROUNDING_MIN = 1e-5;
 
+/* The vectors in noise.vectors: x_0, and the two gradients there. */
 enum { START, FIRST, SECOND, VECTORS };
 
 static p2p_vec

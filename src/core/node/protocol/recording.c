@@ -52,7 +52,7 @@ depends_on_edges(const p2pi_machine *self)
             (p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_ZERO));
 }
 
-/* A program may read only the log. */
+/* The report names the ends of the broken edges too, but a program may read only the log. */
 static void
 log_broken_edges(const p2pi_machine *self)
 {
@@ -219,7 +219,7 @@ describe(const p2pi_machine *self, size_t i, p2p_neighbour *out)
     snprintf(out->why, sizeof out->why, "%s", out->state != P2P_NEIGHBOUR_LIVE ? self->node.edges[i].why : "");
 }
 
-/* The node itself is in the list, between its neighbours. */
+/* The list of the engine has this node between its neighbours, in the order of the ranks. */
 static void
 describe_shares(const p2pi_machine *self, p2pi_gauges *g)
 {
@@ -250,6 +250,10 @@ describe_check(const p2pi_machine *self, p2pi_gauges *g)
     g->node.check_age = self->node.now - g->checked_at;
 }
 
+/*
+ * The absences do not list a neighbour before the rounds, or during its grace. The health record names it
+ * nevertheless.
+ */
 static bool
 misses_neighbour(const p2pi_machine *self, size_t i)
 {
@@ -392,6 +396,7 @@ list_for_verdict(p2pi_machine *self, p2pi_checkpoints *list, p2pi_drift *drift, 
     p2pi_checkpoints_add(list, drift_name, state, bytes);
 }
 
+/* Returns true if no member is absent, so that all of them can have a checkpoint of this round. */
 static bool
 is_whole(const p2pi_machine *self)
 {

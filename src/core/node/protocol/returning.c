@@ -17,6 +17,7 @@ common_digest(const p2pi_machine *self)
     return p2pi_short_hash_end(&hash, 8);
 }
 
+/* Returns true if this node gets the common model from node 0, instead of computing it. */
 static bool
 is_worker(const p2pi_machine *self)
 {
@@ -135,6 +136,9 @@ p2pi_returning_lead(p2pi_machine *self)
 
 /* ---- receiving */
 
+/*
+ * Request the common state of neighbour i, unless this node has the same digest, or already waits for such a state.
+ */
 static void
 follow(p2pi_machine *self, size_t i, uint64_t digest)
 {
@@ -146,6 +150,7 @@ follow(p2pi_machine *self, size_t i, uint64_t digest)
         self->node.lacks_model = false;
 }
 
+/* Follow neighbour i if the restoring of its edge has brought a digest. i may be P2PI_NOBODY. */
 static void
 follow_if_restored(p2pi_machine *self, size_t i)
 {
@@ -156,6 +161,7 @@ follow_if_restored(p2pi_machine *self, size_t i)
         follow(self, i, digest);
 }
 
+/* Returns true if the node has no model, and waits for no state that could bring one. */
 static bool
 needs_giver(const p2pi_machine *self)
 {
@@ -185,6 +191,10 @@ catch_up(p2pi_machine *self)
     return false;
 }
 
+/*
+ * On a live edge, a STATE has only the digest of a leader. On an awaited edge, it has the shared state, and restores
+ * the edge.
+ */
 static p2p_status
 use_state(p2pi_machine *self, size_t i, const p2pi_packet *packet)
 {

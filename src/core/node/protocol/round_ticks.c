@@ -26,7 +26,10 @@ waits_since(const p2pi_machine *self, size_t i)
     return p2pi_inbox_is_late(self->inbox, i) ? p2pi_patience_opened_at(self->patience, i) : self->run.waits_since;
 }
 
-/* With patience, a neighbour may complete the run while this node still computes a gradient. */
+/*
+ * Returns true if the rounds have gone on without this neighbour, so that it can time out. One that has completed the
+ * run meanwhile has not failed.
+ */
 static bool
 is_late(const p2pi_machine *self, size_t i)
 {
@@ -91,7 +94,11 @@ lag_timeout(const p2pi_machine *self, int lags)
     return lags ? p2pi_failure_detector_confirmed(self->failure_detector) : node->values->round_timeout;
 }
 
-/* At most f neighbours could keep a node that rejoins in old rounds, until the other nodes quarantine it. */
+/*
+ * Returns P2PI_LOST if the wait for a missing neighbour is over. A node that rejoins also gives up its last f
+ * neighbours if more wait for it in a later round. Those f could else keep it in old rounds, until the other nodes
+ * quarantine it.
+ */
 static p2pi_change
 judge_lag(p2pi_machine *self, size_t i)
 {
@@ -102,6 +109,10 @@ judge_lag(p2pi_machine *self, size_t i)
     return p2pi_stalls_lags(self->stalls, i);
 }
 
+/*
+ * A Byzantine neighbour could hold up each hop without ever timing out. If at most f neighbours are missing, stalls.h
+ * therefore limits the wait for them.
+ */
 static void
 limit_wait(p2pi_machine *self, size_t missing)
 {

@@ -47,6 +47,10 @@ send_vector(p2pi_machine *self, const p2pi_task *task)
     return P2P_OK;
 }
 
+/*
+ * The vectors of this hop are sent. Begin to wait for those of the neighbours, and use the ones that have arrived
+ * already.
+ */
 static void
 listen_to_all(p2pi_machine *self, const p2pi_task *task)
 {
@@ -81,6 +85,9 @@ close_in_engine(p2pi_machine *self)
     return st;
 }
 
+/*
+ * Let the check close its hop. While no node is absent, also save the absences, which inclusion.c needs at the end.
+ */
 static p2p_status
 advance_check(p2pi_machine *self)
 {
@@ -96,6 +103,7 @@ advance_check(p2pi_machine *self)
                                p2pi_engine_counts(self->engine).bits);
 }
 
+/* Give up the open hop. The node is then between two rounds again, and this round does not count. */
 static void
 abandon_round(p2pi_machine *self)
 {
@@ -207,7 +215,10 @@ compute(p2pi_machine *self)
     p2pi_work_clock_run(&self->work, task.kind == P2PI_TASK_GRADIENT || task.kind == P2PI_TASK_TIME, self->node.now);
 }
 
-/* The round only counts. Checks and means advance as in a round with one hop. */
+/*
+ * With patience, a node that lags counts a round without computing it. Checks and means advance as in a round with
+ * one hop.
+ */
 static void
 leave_out_round(p2pi_machine *self)
 {
@@ -221,6 +232,9 @@ leave_out_round(p2pi_machine *self)
     close_round(self, false);
 }
 
+/*
+ * Before a round: let the method continue in the newest metric of the checks. In round 0, the checks get x_0 instead.
+ */
 static p2p_status
 follow_metric(p2pi_machine *self)
 {
@@ -246,7 +260,10 @@ begin_closing_hop(p2pi_machine *self)
     p2pi_delivery_from_all(self);
 }
 
-/* This is called again when the states of rejoining neighbours have arrived. */
+/*
+ * Do all that comes between two rounds. Returns false if no round can begin now, because the run ends or the node
+ * must wait. This is called again when the states of rejoining neighbours have arrived.
+ */
 static bool
 prepare_round(p2pi_machine *self)
 {

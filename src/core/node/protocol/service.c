@@ -22,7 +22,10 @@ add_key(p2pi_short_hash *hash, const p2p_swarm *swarm, size_t rank)
         p2pi_short_hash_add(hash, key, strlen(key));
 }
 
-/* The key separates two swarms with equal settings. The tolerance may change, unless this removes the checks. */
+/*
+ * Returns the digest by which a state file belongs to this node. The key separates two swarms with equal settings.
+ * The tolerance may change, unless this removes the checks.
+ */
 static uint64_t
 name_of(const p2pi_machine *self)
 {
@@ -35,7 +38,10 @@ name_of(const p2pi_machine *self)
     return p2pi_short_hash_end(&hash, 8);
 }
 
-/* Each removal changes this digest, also one that happens while the node does not run. */
+/*
+ * Returns a digest of the members. A saved model counts only while it is unchanged (p2pi_service_model). Each removal
+ * changes this digest, also one that happens while the node does not run.
+ */
 static uint64_t
 members_of(const p2pi_machine *self)
 {
@@ -216,6 +222,10 @@ p2pi_service_has_one_member(const p2pi_machine *self)
 
 /* ---- good models */
 
+/*
+ * A service checks for ever, so it logs only a verdict that differs from the last one. is_outvoted: the check lacks
+ * at least half of the members, so its point is not published.
+ */
 static void
 log_if_changed(p2pi_machine *self, const p2p_verdict *verdict, bool is_outvoted)
 {

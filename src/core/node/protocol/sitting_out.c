@@ -129,7 +129,10 @@ p2pi_sitting_out_round(p2pi_machine *self)
 
 /* ---- the return */
 
-/* A neighbour that waits for this node repeats its DROPPED at its ticks. A welcome also counts as a message. */
+/*
+ * Returns true if the link to an absent neighbour works in both directions. A neighbour that waits for this node
+ * repeats its DROPPED at its ticks. A welcome also counts as a message.
+ */
 static bool
 is_connected(const p2pi_machine *self, size_t i)
 {
@@ -152,6 +155,10 @@ is_present(const p2pi_machine *self, size_t i)
     return false;
 }
 
+/*
+ * Returns true if a neighbour has sent a final bye and no other one is connected. The node would then sit out for
+ * ever.
+ */
 static bool
 has_missed_the_end(const p2pi_machine *self)
 {

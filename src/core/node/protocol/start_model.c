@@ -77,7 +77,10 @@ p2pi_start_model_get(const p2pi_machine *self)
                                : p2p_view_of(self->setup.start);
 }
 
-/* The root of a star copies no common state, so it needs the model of a worker. */
+/*
+ * Returns true if a node that joins needs no model from this one, because it will copy the common state. The root of
+ * a star copies no common state, so it needs the model of a worker.
+ */
 static bool
 gives_common_state(const p2pi_machine *self)
 {

@@ -38,6 +38,8 @@ enum { HANDSHAKE_SECONDS = 1 };
  * stable below the factor 2. The margin is tuned; the benchmark is not recorded.
  */
 static const double stable_excess = 1.5;
+/* Numbers that p2pi_checkpoints_propose adds to those of the method. */
+enum { CHECKPOINT_NUMBERS = 2 };
 
 /* ---- the numbers of this node */
 
@@ -94,7 +96,10 @@ own_constants(p2pi_machine *self, p2pi_numbers *out)
     return p2pi_start_model_add_digest(self, out);
 }
 
-/* See steepness.h. The factor of one operator would change the solution of a game. */
+/*
+ * A common model needs one step size, which may be too large for this site. The site then scales its gradient down
+ * (steepness.h). A game is left out, because a factor of one operator would change its solution.
+ */
 static p2p_status
 limit_steepness(p2pi_machine *self, double confirmed_smoothness)
 {
@@ -145,7 +150,10 @@ make_stable_engine(p2pi_machine *self)
     return p2pi_engine_setup_make(self, constants.values);
 }
 
-/* A program usually has only one state, so the nodes cannot go back to a common round. A robust swarm trusts no claim. */
+/*
+ * Returns true if the swarm resumes from the newest state of any node, instead of a round that all nodes have. A
+ * program usually has only one state, so the nodes cannot go back to a common round. A robust swarm trusts no claim.
+ */
 static bool
 prefers_newest(const p2pi_machine *self)
 {
@@ -164,9 +172,9 @@ own_numbers(p2pi_machine *self, p2pi_numbers *out)
         p2pi_start_values_results(self->start_values)->agreed[0].values[P2PI_AGREED_UNKNOWN] == P2PI_RANDOM;
     P2P_TRY(make_stable_engine(self));
     P2P_TRY(p2pi_verdict_prepare(self));
-    if ((out->count = p2pi_engine_agreement(self->engine, &values)) > P2PI_AGREE_MAX - 2)
+    if ((out->count = p2pi_engine_agreement(self->engine, &values)) > P2PI_AGREE_MAX - CHECKPOINT_NUMBERS)
         return p2p_fail(P2P_ENOTSUP, "method %s: agrees on %zu numbers: at most %d", method, out->count,
-                        P2PI_AGREE_MAX - 2);
+                        P2PI_AGREE_MAX - CHECKPOINT_NUMBERS);
     for (size_t i = 0; i < out->count; i++)
         if (!isfinite(out->values[i] = *values[i]))
             return p2p_fail(P2P_EDIVERGED, "node %u: method %s: a number to agree on is not finite", self->node.rank,
@@ -178,6 +186,7 @@ own_numbers(p2pi_machine *self, p2pi_numbers *out)
 
 /* ---- beginning */
 
+/* Replace the numbers that the method has proposed (p2p_agree_max) by the results of the swarm. */
 static void
 use_agreed_numbers(p2pi_machine *self)
 {
@@ -469,7 +478,10 @@ p2pi_starting_rehearse(p2pi_machine *self, const p2pi_welcome *welcome)
     return check_smoothness(self);
 }
 
-/* Joining and agreeing need the problem. */
+/*
+ * Go on from the handshakes: join from the state of a service, join a running swarm, or begin the agreement. Joining
+ * and agreeing need the problem.
+ */
 static p2p_status
 leave_opening(p2pi_machine *self)
 {

@@ -11,6 +11,8 @@
 
 /* Least seconds of a wait before its first line in the log. */
 enum { LOG_AFTER = 1 };
+/* A wait is also not logged before round-timeout divided by this. It is above 1, so the line precedes a timeout. */
+enum { LOG_TIMEOUT_DIVISOR = 2 };
 /* Seconds without a neighbour until the warning of log_left_alone, whose text says "an hour". */
 enum { LEFT_ALONE_AFTER = 3600 };
 /*
@@ -251,6 +253,7 @@ log_left_alone(const p2pi_machine *self)
 /* Seconds until a wait gets the advice, and at least between two such lines. */
 enum { ADVISE_AFTER = 120, ADVISE_EVERY = 3600 };
 
+/* The condition of the advice: any wait for other nodes, in any phase. */
 static bool
 waits_for_others(const p2pi_machine *self)
 {
@@ -259,6 +262,7 @@ waits_for_others(const p2pi_machine *self)
     return p2pi_round_waits(self) || is_delayed(self) || is_alone(self) || awaits_return(self);
 }
 
+/* Returns true if the advice should name this neighbour, in any phase. */
 static bool
 is_awaited(const p2pi_machine *self, size_t i)
 {
@@ -389,7 +393,8 @@ p2pi_waits_log(p2pi_machine *self)
         if (!waits[k].holds(self))
             wait->log_after = 0;
         else if (wait->log_after == 0 || (waits[k].per_round && wait->round != node->round))
-            *wait = (p2pi_wait){ node->now, fmax(node->values->round_timeout / 2, waits[k].least), node->round };
+            *wait = (p2pi_wait){ node->now, fmax(node->values->round_timeout / LOG_TIMEOUT_DIVISOR, waits[k].least),
+                                 node->round };
         else if (is_due(wait, node->now))
             waits[k].log(self);
     }
