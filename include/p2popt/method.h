@@ -273,14 +273,14 @@ typedef struct {
 /**
  * The messages of P2P_TREE. The method writes and checks their bytes, and sends p2p_nothing once in every round.
  *
- * A wave goes up the tree and down again, one hop in each round, so it takes 2 height rounds. The nodes choose a root
- * that makes the tree shallow. After a failure or a rejoin they build a new tree, and the current wave is lost.
+ * A trip goes up the tree and down again, one hop in each round, so it takes 2 height rounds. The nodes choose a root
+ * that makes the tree shallow. After a failure or a rejoin they build a new tree, and the current trip is lost.
  * If the new tree has the same nodes as the last one, and they are a majority, it also has the same root.
  */
 typedef struct {
     void *self;                      /* the first argument of the functions */
     size_t longest_up, longest_down; /* bytes of a message */
-    /** A new tree begins its first wave. p2p_open calls this for the first tree. */
+    /** A new tree begins its first trip. p2p_open calls this for the first tree. */
     void (*begin)(void *self, const p2p_tree *tree);
     /** Add the message of a child, which is neighbour number `neighbour`. An error counts as a failure of the child. */
     p2p_status (*merge)(void *self, size_t neighbour, const uint8_t *bytes, size_t len);

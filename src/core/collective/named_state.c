@@ -51,7 +51,7 @@ p2pi_state_add_at_neighbours(p2pi_states *list, p2pi_state *h)
 {
     char name[P2P_TEXT_MAX];
 
-    snprintf(name, sizeof name, "%s.told", h->name);
+    snprintf(name, sizeof name, "%s.at-neighbours", h->name);
     P2P_TRY(p2pi_state_array(list, name, P2PI_STATE_OWN, p2p_view_of(h->first), h->count - 1, &h->at_neighbours));
     for (size_t j = 0; j + 1 < h->count; j++)
         p2p_vec_copy(p2pi_state_at(h->at_neighbours, j), p2p_view_of(h->first));

@@ -1,4 +1,4 @@
-/* tree-lbfgs and its route in simulated swarms: waves, failures, verdicts and wrong messages. */
+/* tree-lbfgs and its route in simulated swarms: trips, failures, verdicts and wrong messages. */
 #include "swarms.h"
 
 #include "core/node/protocol/components.h"
@@ -177,7 +177,7 @@ expect_optimum(size_t nodes, double error)
 
 /* ---- without failures */
 
-START_TEST(a_wave_takes_twice_the_radius)
+START_TEST(a_trip_takes_twice_the_radius)
 {
     static const struct {
         const char *topology;
@@ -304,7 +304,7 @@ START_TEST(a_steep_start_does_not_throw_the_point_away)
 }
 END_TEST
 
-/* ---- failures, in each round of a wave */
+/* ---- failures, in each round of a trip */
 
 START_TEST(an_edge_fails_and_returns)
 {
@@ -318,7 +318,7 @@ START_TEST(an_edge_fails_and_returns)
 }
 END_TEST
 
-/* Without the edge 0-1, node 4 is the centre. A first wave without a sketch has one gradient at each node. */
+/* Without the edge 0-1, node 4 is the centre. A first trip without a sketch has one gradient at each node. */
 START_TEST(a_new_tree_keeps_the_point_and_the_curvature)
 {
     size_t gradients;
@@ -385,7 +385,7 @@ START_TEST(the_rest_finds_its_own_optimum)
 }
 END_TEST
 
-START_TEST(a_cut_in_the_last_wave_gives_no_wrong_verdict)
+START_TEST(a_cut_in_the_last_trip_gives_no_wrong_verdict)
 {
     const char *const *keys = KEYS("topology=path", "tolerance=1e-16", "rounds=2000", "return-timeout=10");
     uint32_t last;
@@ -422,7 +422,7 @@ tree_suite(void)
 
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, set_scene, end);
-    tcase_add_loop_test(tc, a_wave_takes_twice_the_radius, 0, 4);
+    tcase_add_loop_test(tc, a_trip_takes_twice_the_radius, 0, 4);
     tcase_add_loop_test(tc, it_needs_no_constant_and_no_unit, 0, 4);
     tcase_add_loop_test(tc, a_budget_limits_the_memory, 0, 2);
     tcase_add_test(tc, a_run_without_progress_names_acold);
@@ -433,7 +433,7 @@ tree_suite(void)
     tcase_add_test(tc, a_new_tree_keeps_the_goal_of_precision);
     tcase_add_loop_test(tc, a_node_fails_and_returns, 0, 12);
     tcase_add_test(tc, the_rest_finds_its_own_optimum);
-    tcase_add_loop_test(tc, a_cut_in_the_last_wave_gives_no_wrong_verdict, 0, 7);
+    tcase_add_loop_test(tc, a_cut_in_the_last_trip_gives_no_wrong_verdict, 0, 7);
     tcase_add_loop_test(tc, spoiled_messages_end_no_other_node, 0, 12);
     suite_add_tcase(suite, tc);
     return suite;

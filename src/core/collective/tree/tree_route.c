@@ -30,7 +30,7 @@ typedef struct {
     uint32_t is_stale;    /* DELIVERING: a discovery follows the delivery */
     uint32_t down_len;
     uint32_t members; /* digest of the nodes of the tree */
-    uint32_t claim;   /* the same for the last wave, if this node was its root and had a majority; else 0 */
+    uint32_t claim;   /* the same for the last trip, if this node was its root and had a majority; else 0 */
 } tree_state;
 
 typedef struct {
@@ -52,7 +52,7 @@ enter(tree_route *self, tree_phase phase)
 }
 
 static void
-begin_wave(tree_route *self)
+begin_trip(tree_route *self)
 {
     P2PI_ASSERT(self->s->phase == DISCOVERING || self->s->phase == DELIVERING);
     for (size_t j = 0; j < self->map.group->degree; j++)
@@ -65,7 +65,7 @@ begin_tree(tree_route *self)
 {
     P2PI_ASSERT(self->s->phase == DISCOVERING);
     self->s->tree = p2pi_tree_map_span(&self->map, self->relative, &self->s->members);
-    begin_wave(self);
+    begin_trip(self);
     self->call.begin(self->call.self, &self->s->tree);
 }
 
@@ -128,7 +128,7 @@ post(p2p_collective *c, const uint8_t *bytes, size_t len, p2pi_relative receiver
     p2pi_counts *counts = &c->comm->hop.counts;
     bool leaves = false;
 
-    P2PI_ASSERT(len > 0 && (bytes[0] == MAP) == (receivers == P2PI_NO_RELATIVE)); /* waves stay in the tree */
+    P2PI_ASSERT(len > 0 && (bytes[0] == MAP) == (receivers == P2PI_NO_RELATIVE)); /* trips stay in the tree */
     for (size_t j = 0; j < c->comm->group.degree; j++)
         if (receivers == P2PI_NO_RELATIVE || self->relative[j] == receivers) {
             c->used->personal.message[j] = (p2pi_message){ .bytes = bytes, .len = len };
@@ -237,9 +237,9 @@ take_map(tree_route *self, p2pi_message map)
         self->s->unsent = MAP;
 }
 
-/* Returns false if the message does not fit into the wave. */
+/* Returns false if the message does not fit into the trip. */
 static bool
-take_wave(p2p_collective *c, size_t j)
+take_trip(p2p_collective *c, size_t j)
 {
     tree_route *self = c->own;
     const tree_state *s = self->s;
@@ -272,7 +272,7 @@ count_down(tree_route *self)
         return;
     if (s->phase == DELIVERING && self->call.down(self->call.self, self->down + 1, s->down_len - 1) == P2P_OK &&
         !s->is_stale)
-        begin_wave(self);
+        begin_trip(self);
     else
         s->phase = BROKEN;
 }
@@ -288,7 +288,7 @@ tree_end_hop(p2p_collective *c, size_t hop)
         if (kind_from(c, j) == MAP)
             take_map(self, c->used->message[j]);
     for (size_t j = 0; j < c->comm->group.degree && s->phase != DISCOVERING; j++)
-        if (kind_from(c, j) > MAP && !take_wave(c, j))
+        if (kind_from(c, j) > MAP && !take_trip(c, j))
             s->phase = BROKEN;
     if (s->phase == DISCOVERING && p2pi_tree_map_is_complete(&self->map))
         begin_tree(self);

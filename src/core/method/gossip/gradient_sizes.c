@@ -91,7 +91,7 @@ p2pi_gradient_sizes_receive(p2pi_gradient_sizes *self, p2p_context *m, const p2p
 p2p_status
 p2pi_gradient_sizes_start(p2pi_gradient_sizes *self, p2p_context *m)
 {
-    const p2p_collective_config config = { .name = "told-levels",
+    const p2p_collective_config config = { .name = "size-levels",
                                            .compressor = "round:limit=400,code=range",
                                            .memory = P2P_REFERENCE,
                                            .rate = 1,

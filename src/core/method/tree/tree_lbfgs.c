@@ -2,17 +2,17 @@
  * L-BFGS on a spanning tree, with compressed innovations and sketches of the curvature.
  *
  * f is the sum of the f_i. All nodes have the best point b, which is the iterate, and a trial point x = b + s. Q(v, D)
- * rounds v to multiples of D. A wave goes up the tree, and down again:
+ * rounds v to multiples of D. A trip goes up the tree, and down again:
  *
  *     node i   q = Q(grad f_i(x) + sum of the children's e - e_i, Dg),  e_i += q
  *              rise += mean over t = 1/4 .. 1 of s'(grad f_i(b + t s) - grad f_i(b))
- *              in some waves: a sketch of its Hessian, merged with those of its children
+ *              in some trips: a sketch of its Hessian, merged with those of its children
  *     root     b = x if g's + rise <= 0, with g the gradient at b. By convexity, f has then not grown
  *              p = -H g, cut to a radius, with H from the sketches and L-BFGS;  gain = -g'p
  *              Dg = sqrt(12 gain / (n trace H)) / 16,  Dx = sqrt(12 min(gain / trace H^-1, |p|^2 / d)) / 16
  *     all      x += Q(b + p - x, Dx)
  *
- * The grids shrink with the gain, so the method is exact. There is no proof. In a new tree, the first wave finds the
+ * The grids shrink with the gain, so the method is exact. There is no proof. In a new tree, the first trip finds the
  * point with the most work behind it, and all nodes restart there. They keep Dg and the goal of precision. A root that
  * stays the root of as many nodes also keeps H.
  */
@@ -31,15 +31,15 @@ enum {
     FRACTIONS = 4,       /* gradients along a step */
     WILD = 100,          /* nothing is learnt from a step whose rise is this multiple of its gain */
     MARGIN = 16,         /* factor of the estimated rounding errors of a gradient */
-    RANK_STEP = 8,       /* growth of the rank with each wave */
-    PATIENCE = 100,      /* waves without progress, before the method gives a warning */
-    SHORT_TREE = 10,     /* a tree with fewer waves has spent much of its time on its start */
+    RANK_STEP = 8,       /* growth of the rank with each trip */
+    PATIENCE = 100,      /* trips without progress, before the method gives a warning */
+    SHORT_TREE = 10,     /* a tree with fewer trips has spent much of its time on its start */
     SHORT_TREES_MAX = 10 /* in a row, before the method gives a warning */
 };
 
 /* The first byte of a step of the root. The change of x, the gain and Dg follow. */
 enum {
-    SKETCHES = 1,   /* the next wave has sketches */
+    SKETCHES = 1,   /* the next trip has sketches */
     ACCEPTS = 2,    /* b = x */
     PROVES = 4,     /* a bound on f(b) - f* ends the message */
     ADVANCES = 8,   /* the gradient has fallen to half of its least norm */
@@ -49,21 +49,21 @@ enum {
 /* The numbers for checkpoints. */
 typedef struct {
     p2p_tree tree;
-    uint64_t waves;                          /* since the restart */
-    uint64_t earlier_waves;                  /* behind the H that the root has kept at the restart */
+    uint64_t trips;                          /* since the restart */
+    uint64_t earlier_trips;                  /* behind the H that the root has kept at the restart */
     uint64_t short_trees;                    /* in a row, until this one */
     uint64_t work;                           /* sum of the nodes of all rounds behind b */
     uint64_t advanced;                       /* round of the last progress */
     uint32_t flags;                          /* of the last message of the root */
     uint32_t is_precise, lacks_bound;        /* at b */
-    uint32_t chooses_point, needs_gradients; /* in this wave */
+    uint32_t chooses_point, needs_gradients; /* in this trip */
     double gain, spacing;                    /* |g's| and Dg */
     double first_gain;                       /* the largest one after a restart. It sets the goal of precision */
-    p2pi_wave_sums sums;                     /* of the subtree */
+    p2pi_trip_sums sums;                     /* of the subtree */
     double convexity;                        /* of the subtree */
 } tree_numbers;
 
-/* The numbers that travel with a point, in the first wave of a new tree. */
+/* The numbers that travel with a point, in the first trip of a new tree. */
 typedef struct {
     uint64_t work;
     double spacing, first_gain;
@@ -74,7 +74,7 @@ typedef struct {
     int64_t memory;
 
     p2p_context *m;
-    p2p_collective *waves;
+    p2p_collective *trips;
     tree_numbers *s;
     p2p_vec x, probe;             /* in the type of the node */
     p2p_vec at_x, at_b;           /* gradients of this node. While the nodes choose a point, at_x is the best one */
@@ -92,11 +92,11 @@ typedef struct {
 static size_t
 rank_of(const tree_lbfgs *self)
 {
-    return (size_t)MIN(RANK_STEP * (self->s->earlier_waves + self->s->waves + 2), self->sketch.rank);
+    return (size_t)MIN(RANK_STEP * (self->s->earlier_trips + self->s->trips + 2), self->sketch.rank);
 }
 
 static size_t
-rounds_of_wave(const tree_lbfgs *self)
+rounds_of_trip(const tree_lbfgs *self)
 {
     return MAX(2 * self->s->tree.height, 1);
 }
@@ -116,18 +116,18 @@ is_wild(const tree_lbfgs *self)
 }
 
 static void
-begin_wave(tree_lbfgs *self, unsigned flags)
+begin_trip(tree_lbfgs *self, unsigned flags)
 {
     self->s->flags = flags;
-    self->s->sums = (p2pi_wave_sums){ 0 };
+    self->s->sums = (p2pi_trip_sums){ 0 };
     self->s->chooses_point = 0;
     self->s->needs_gradients = 1;
     *self->sketch.head = (p2pi_sketch_head){ 0 };
 }
 
-/* All nodes have the same b. earlier_waves is 0 if the root needs a new H. */
+/* All nodes have the same b. earlier_trips is 0 if the root needs a new H. */
 static void
-restart(tree_lbfgs *self, uint64_t earlier_waves)
+restart(tree_lbfgs *self, uint64_t earlier_trips)
 {
     tree_numbers *s = self->s;
 
@@ -135,13 +135,13 @@ restart(tree_lbfgs *self, uint64_t earlier_waves)
     p2p_vec_zero(self->sent);
     for (size_t j = 0; j < s->tree.neighbours; j++)
         p2p_vec_zero(p2pi_nth(self->heard, j));
-    if (earlier_waves == 0 || s->tree.depth > 0)
+    if (earlier_trips == 0 || s->tree.depth > 0)
         p2pi_root_restart(&self->root, s->tree.nodes, p2pi_length(self->x));
-    s->earlier_waves = earlier_waves;
+    s->earlier_trips = earlier_trips;
     s->gain = 0;
     s->convexity = self->convexity;
     self->bound = NAN;
-    begin_wave(self, earlier_waves == 0 ? SKETCHES : 0);
+    begin_trip(self, earlier_trips == 0 ? SKETCHES : 0);
 }
 
 /* Returns the number of directions that a node measures for a sketch of this rank. */
@@ -157,9 +157,9 @@ end_of_message(const p2pi_field_reader *in)
     return in->has_failed || in->left > 0 ? p2p_fail(P2P_EPROTO, "tree-lbfgs: a message does not decode") : P2P_OK;
 }
 
-/* ---- the gradients of a wave. Pass 0 is at x, the next ones lie along the step, and the rest serve the sketch */
+/* ---- the gradients of a trip. Pass 0 is at x, the next ones lie along the step, and the rest serve the sketch */
 
-/* If the nodes have different starts, the first wave chooses one of them. */
+/* If the nodes have different starts, the first trip chooses one of them. */
 static p2p_view
 next_point(void *instance, p2p_context *m)
 {
@@ -194,15 +194,15 @@ take_for_rise(tree_lbfgs *self, size_t pass)
     return pass + 1 < FRACTIONS && !is_wild(self);
 }
 
-/* Returns true if the wave needs another gradient, at self->vector. */
+/* Returns true if the trip needs another gradient, at self->vector. */
 static bool
 take_gradient(tree_lbfgs *self, p2p_context *m)
 {
-    const size_t along = self->s->waves > 0 ? FRACTIONS : 1;
+    const size_t along = self->s->trips > 0 ? FRACTIONS : 1;
 
     if (m->pass == 0)
         take_first(self);
-    if (self->s->waves > 0 && m->pass < along && take_for_rise(self, m->pass))
+    if (self->s->trips > 0 && m->pass < along && take_for_rise(self, m->pass))
         return true;
     if (is_wild(self) || !(self->s->flags & SKETCHES))
         return false;
@@ -225,7 +225,7 @@ take_gradient(tree_lbfgs *self, p2p_context *m)
 static bool
 has_stalled(const tree_lbfgs *self)
 {
-    return self->m->round > 2 * self->s->advanced + PATIENCE * rounds_of_wave(self);
+    return self->m->round > 2 * self->s->advanced + PATIENCE * rounds_of_trip(self);
 }
 
 static void
@@ -238,7 +238,7 @@ advise(tree_lbfgs *self, p2p_context *m)
     if (is_unstable)
         p2p_warn(
             m,
-            "tree-lbfgs has rebuilt its tree %d times in a row after fewer than %d waves: it needs stable links; "
+            "tree-lbfgs has rebuilt its tree %d times in a row after fewer than %d trips: it needs stable links; "
             "use method acold",
             SHORT_TREES_MAX, SHORT_TREE);
     else
@@ -260,14 +260,14 @@ advance(void *instance, p2p_context *m)
         p2p_repeat(m, m->pass + 2);
         return P2P_OK;
     }
-    if (self->s->needs_gradients && self->s->waves == 0 && is_wild(self))
+    if (self->s->needs_gradients && self->s->trips == 0 && is_wild(self))
         return p2p_fail(P2P_EDIVERGED,
                         "tree-lbfgs: the gradient of round %u is not finite, or too large to be squared",
                         (unsigned)m->round);
     advise(self, m);
     self->s->needs_gradients = 0;
     p2p_repeat(m, m->pass + 1);
-    return p2p_send(m, self->waves, p2p_nothing);
+    return p2p_send(m, self->trips, p2p_nothing);
 }
 
 /* ---- up the tree */
@@ -300,7 +300,7 @@ spacing_of(const tree_lbfgs *self, p2p_vec q)
 {
     const tree_numbers *s = self->s;
 
-    if (s->waves > 0)
+    if (s->trips > 0)
         return s->spacing;
     return fmin(P2PI_TREE_NOISE * p2pi_length(q) / sqrt((double)q.dim),
                 s->spacing > 0 ? s->spacing : (double)INFINITY);
@@ -335,7 +335,7 @@ write_up(void *instance, uint8_t *first)
     p2pi_add(self->vector, -1, self->sent);
     out = p2pi_field_put_real(out, s->sums.error + p2pi_length(self->vector), P2PI_COARSE);
     out = p2pi_field_put_real(out, s->sums.size, P2PI_COARSE);
-    out = p2pi_field_put_real(out, s->waves > 0 ? s->sums.rise : 1 / fmax(s->convexity, DBL_MIN), P2PI_FINE);
+    out = p2pi_field_put_real(out, s->trips > 0 ? s->sums.rise : 1 / fmax(s->convexity, DBL_MIN), P2PI_FINE);
     if (s->flags & SKETCHES)
         out = p2pi_sketch_put(&self->sketch, out, rank_of(self), s->tree.depth == 1);
     return (size_t)(out - first);
@@ -367,7 +367,7 @@ merge(void *instance, size_t neighbour, const uint8_t *bytes, size_t len)
 
     if (s->chooses_point)
         return merge_point(self, in);
-    if (len == 0 && s->waves > 0) {
+    if (len == 0 && s->trips > 0) {
         s->sums.rise = INFINITY;
         return P2P_OK;
     }
@@ -376,7 +376,7 @@ merge(void *instance, size_t neighbour, const uint8_t *bytes, size_t len)
     s->sums.error += p2pi_field_take_real(&in, P2PI_COARSE);
     s->sums.size += p2pi_field_take_real(&in, P2PI_COARSE);
     number = p2pi_field_take_real(&in, P2PI_FINE);
-    if (s->waves > 0)
+    if (s->trips > 0)
         s->sums.rise += number;
     else if (number > 0 && number < P2PI_REAL_MAX)
         s->convexity += 1 / number;
@@ -415,8 +415,8 @@ assess(tree_lbfgs *self, double *bound)
     const double length = p2pi_length(self->root.gradient), norm = length + s->sums.error + rounding;
     unsigned flags = ACCEPTS | (length <= rounding || is_near_goal(self) ? IS_PRECISE : 0);
 
-    if (h->waves == 1 || norm <= h->least_norm / 2) {
-        flags |= h->waves > 1 ? ADVANCES : 0;
+    if (h->trips == 1 || norm <= h->least_norm / 2) {
+        flags |= h->trips > 1 ? ADVANCES : 0;
         h->least_norm = norm;
     }
     if (s->convexity == 0 || s->tree.nodes < self->m->setting->nodes || self->x.type != P2P_F64)
@@ -440,14 +440,14 @@ judge(tree_lbfgs *self, double *bound)
     return assess(self, bound);
 }
 
-/* The last byte has the waves behind the H that the root keeps. */
+/* The last byte has the trips behind the H that the root keeps. */
 static size_t
 write_chosen_point(tree_lbfgs *self, uint8_t *first)
 {
     const p2pi_root_head *h = self->root.head;
-    const uint64_t earlier_waves = h->nodes == self->s->tree.nodes ? MIN(h->waves, UINT8_MAX) : 0;
+    const uint64_t earlier_trips = h->nodes == self->s->tree.nodes ? MIN(h->trips, UINT8_MAX) : 0;
 
-    return (size_t)(p2pi_field_put(put_point(self, first), earlier_waves, 1) - first);
+    return (size_t)(p2pi_field_put(put_point(self, first), earlier_trips, 1) - first);
 }
 
 static size_t
@@ -488,8 +488,8 @@ begin_tree(void *instance, const p2p_tree *tree)
     tree_lbfgs *self = instance;
 
     if (self->s->tree.nodes > 0) /* this is not the first tree */
-        self->s->short_trees = self->s->waves < SHORT_TREE ? self->s->short_trees + 1 : 0;
-    self->s->waves = 0;
+        self->s->short_trees = self->s->trips < SHORT_TREE ? self->s->short_trees + 1 : 0;
+    self->s->trips = 0;
     self->s->tree = *tree;
     self->s->chooses_point = 1;
     self->s->needs_gradients = 0;
@@ -500,7 +500,7 @@ static p2p_status
 take_point(tree_lbfgs *self, p2pi_field_reader in)
 {
     const point_numbers point = read_point(self, &in);
-    const uint64_t earlier_waves = p2pi_field_take(&in, 1);
+    const uint64_t earlier_trips = p2pi_field_take(&in, 1);
 
     if (end_of_message(&in) != P2P_OK)
         return P2P_EPROTO;
@@ -508,7 +508,7 @@ take_point(tree_lbfgs *self, p2pi_field_reader in)
     self->s->spacing = point.spacing;
     self->s->first_gain = point.first_gain;
     p2pi_assign(self->m->x, self->vector);
-    restart(self, earlier_waves);
+    restart(self, earlier_trips);
     return P2P_OK;
 }
 
@@ -542,7 +542,7 @@ take_down(void *instance, const uint8_t *bytes, size_t len)
     bound = flags & PROVES ? p2pi_field_take_real(&in, P2PI_COARSE) : (double)NAN;
     if (end_of_message(&in) != P2P_OK)
         return P2P_EPROTO;
-    if (s->waves == 0)
+    if (s->trips == 0)
         s->first_gain = fmax(s->first_gain, s->gain);
     if (flags & ACCEPTS)
         accept_point(self, flags, bound);
@@ -551,13 +551,13 @@ take_down(void *instance, const uint8_t *bytes, size_t len)
     p2pi_assign(self->vector, self->x);
     p2pi_add(self->vector, 1, self->change);
     p2pi_assign(self->x, self->vector);
-    s->waves++;
-    s->work += s->tree.nodes * rounds_of_wave(self);
-    begin_wave(self, flags);
+    s->trips++;
+    s->work += s->tree.nodes * rounds_of_trip(self);
+    begin_trip(self, flags);
     return P2P_OK;
 }
 
-/* A check sends uncompressed vectors, and would cost as much as many waves. */
+/* A check sends uncompressed vectors, and would cost as much as many trips. */
 static void
 conclude(const void *instance, p2p_conclusion *out)
 {
@@ -625,7 +625,7 @@ open_tree(tree_lbfgs *self, p2p_context *m)
     };
     const p2p_collective_config config = { sizeof config, "tree", P2P_TREE, "identity", .tree = &tree };
 
-    P2P_TRY(p2p_open(m, &self->waves, &config));
+    P2P_TRY(p2p_open(m, &self->trips, &config));
     return p2pi_doubles_new(m, "heard", self->s->tree.neighbours, &self->heard);
 }
 

@@ -9,16 +9,16 @@
 /** The rounding errors of a vector, relative to the step that follows from it. */
 #define P2PI_TREE_NOISE (1.0 / 16)
 
-/** The sums of a wave, at the trial point x. */
+/** The sums of a trip, at the trial point x. */
 typedef struct {
     double rise;                      /* infinite: the step was far too long, and the other sums are missing */
     double error;                     /* bound on the norm of the error of the gradient */
     double size;                      /* sum of the norms of the gradients of the nodes */
     double plain_bytes, sketch_bytes; /* the longest parts in the messages of the children */
-} p2pi_wave_sums;
+} p2pi_trip_sums;
 
 typedef struct {
-    uint64_t waves, sketched; /* since the restart: all waves, and those up to the last sketch */
+    uint64_t trips, sketched; /* since the restart: all trips, and those up to the last sketch */
     double radius, gains[3];  /* the newest gain first */
     uint64_t nodes;           /* of the tree at the restart */
     double least_norm;        /* of the gradient at the last progress */
@@ -37,19 +37,19 @@ typedef struct {
 
 /** P2P_ENOMEM. */
 p2p_status p2pi_root_init(p2pi_tree_root *self, p2p_context *m, size_t columns, size_t pairs);
-/** The next wave is the first one. It must have a sketch, and a finite rise. point: |b|. */
+/** The next trip is the first one. It must have a sketch, and a finite rise. point: |b|. */
 void p2pi_root_restart(p2pi_tree_root *self, size_t nodes, double point);
 /**
- * Learn from a wave. Returns true if x becomes the best point.
+ * Learn from a trip. Returns true if x becomes the best point.
  *
- * @param sketch NULL: the wave has none.
+ * @param sketch NULL: the trip has none.
  * @param s, g   x - b, and the gradient at x. Both are overwritten.
  */
-bool p2pi_root_judge(p2pi_tree_root *self, const p2pi_wave_sums *sums, p2pi_hessian_sketch *sketch, p2p_vec s,
+bool p2pi_root_judge(p2pi_tree_root *self, const p2pi_trip_sums *sums, p2pi_hessian_sketch *sketch, p2p_vec s,
                      p2p_vec g);
 /** Choose the step p from b, and the grids of the next messages. work: scratch. */
 p2pi_spacings p2pi_root_step(p2pi_tree_root *self, size_t nodes, p2p_random random, p2p_vec p, p2p_vec work);
-/** Returns true if the next wave needs a sketch. bytes: of the message with the step. */
+/** Returns true if the next trip needs a sketch. bytes: of the message with the step. */
 bool p2pi_root_wants_sketch(p2pi_tree_root *self, size_t bytes);
 
 #endif
