@@ -100,8 +100,9 @@ END_TEST
 START_TEST(floats_keep_small_steps)
 {
     trial_open(&t, "complete", 4, "quadratic:dim=20", P2P_F32, 1);
-    ck_ok(trial_start(&t, "acold:step=0.001/L", "qinf:bits=4"));
-    trial_reach(&t, 2e-5, 3000);
+    ck_ok(trial_start(&t, "acold:step=1e-5", "qinf:bits=4"));
+    ck_ok(lockstep_rounds(&t.swarm, 0, 8000));
+    ck_assert_double_lt(lockstep_error(&t.swarm, t.optimum), 2e-5);
 }
 END_TEST
 

@@ -73,6 +73,39 @@ START_TEST(momentum_accelerates_it)
 }
 END_TEST
 
+/* A step size this small never points uphill. */
+static void
+start_slowly(void)
+{
+    trial_open(&t, "complete", N, "quadratic:dim=6", P2P_F64, 1);
+    t.aggregator = "trimmed-mean:f=1";
+    ck_ok(trial_start(&t, "byz-ef21:step=1e-6,momentum=0.9", "identity"));
+    ck_ok(lockstep_rounds(&t.swarm, 0, 10));
+}
+
+/* The other roots change the model of root 0 within a round. */
+static p2p_status
+correct_root(void *user, uint32_t round, size_t from, size_t to, p2pi_message *message)
+{
+    (void)user, (void)round, (void)from, (void)to, (void)message;
+    p2p_vec_set(p2pi_engine_root_model(t.swarm.engines[0]), 0, 1e-3);
+    return P2P_OK;
+}
+
+START_TEST(a_corrected_root_restarts_and_all_roots_do_later)
+{
+    start_slowly();
+    t.swarm.said = correct_root;
+    ck_ok(lockstep_round(&t.swarm, 10));
+    t.swarm.said = NULL;
+    ck_assert_double_eq(trial_state(&t, 0, "v", 0)[0], 0);
+    ck_assert_double_ne(trial_state(&t, 1, "v", 0)[0], 0);
+    ck_ok(lockstep_rounds(&t.swarm, 11, 256));
+    ck_assert_mem_eq(trial_state(&t, 0, "v", 0), trial_state(&t, 1, "v", 0), D * sizeof(double));
+    trial_close(&t);
+}
+END_TEST
+
 Suite *
 byz_ef21_suite(void)
 {
@@ -81,6 +114,7 @@ byz_ef21_suite(void)
 
     tcase_add_loop_test(tc, it_equals_the_reference, 0, 2);
     tcase_add_test(tc, momentum_accelerates_it);
+    tcase_add_test(tc, a_corrected_root_restarts_and_all_roots_do_later);
     suite_add_tcase(suite, tc);
     return suite;
 }

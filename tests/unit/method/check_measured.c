@@ -14,9 +14,9 @@ enum { DIM = 6, ROWS = 48, NODES = 8, LIMIT = 20000 };
 enum { SQUARES, LOGISTIC, POISSON, PSEUDO_HUBER, QUARTIC, LOSSES, LINEAR };
 enum { FREE, L1, ORTHANT, PROXES, BOX };
 
-static const char *const methods[][2] = { { "cold", "qinf:bits=4" },
-                                          { "acold", "qinf:bits=4" },
-                                          { "dyna-cold", "binary" } };
+static const char *const methods[][2] = {
+    { "cold", "qinf:bits=4" }, { "acold", "qinf:bits=4" }, { "dyna-cold", "binary" }, { "cold-vi", "qinf:bits=4" }
+};
 
 /* A regression with an intercept. A linear term at node 0 makes a chosen point the optimum. */
 static struct {
@@ -25,6 +25,7 @@ static struct {
     double a[ROWS][DIM], b[ROWS], linear[DIM], optimum[DIM], lambda;
     size_t first[NODES + 1]; /* rows of the nodes */
     double noise;            /* is added to the gradients, with changing signs */
+    size_t samples;          /* that the problems declare; 0: unknown */
 } model;
 
 static trial t;
@@ -142,6 +143,7 @@ open_swarm(const char *topology, size_t nodes, p2p_dtype type)
                                    .layers = &layer,
                                    .layer_count = 1,
                                    .grad = gradient,
+                                   .samples = model.samples,
                                    .set = sets[model.prox],
                                    .prox = model.prox == L1 ? shrink : NULL };
 
@@ -269,6 +271,97 @@ START_TEST(random_gradients_need_a_step_size)
 }
 END_TEST
 
+/* The first trial of the search already changes this gradient. The nodes begin in round 5, as if they had joined. */
+START_TEST(steep_rows_of_a_joining_node_are_no_noise)
+{
+    draw_model(5, SQUARES, FREE);
+    model.samples = ROWS;
+    open_swarm("ring", 3, P2P_F64);
+    start(0, 1e-30, 1e-30);
+    ck_ok(lockstep_rounds(&t.swarm, 5, 10));
+}
+END_TEST
+
+static void
+start_at(const char *method, const char *compressor, const void *points)
+{
+    const p2pi_engine_config config = {
+        .topology = t.topology, .figures = &t.figures, .method = method, .compressor = compressor
+    };
+
+    ck_ok(lockstep_new(&t.swarm, &config, t.problems, points));
+}
+
+START_TEST(the_start_is_projected_before_its_gradient)
+{
+    const double outside[3][DIM] = { { -1 }, { -1 }, { -1 } };
+
+    draw_model(7, SQUARES, ORTHANT);
+    open_swarm("ring", 3, P2P_F64);
+    start_at(methods[_i][0], methods[_i][1], outside);
+    ck_ok(lockstep_rounds(&t.swarm, 0, 5));
+}
+END_TEST
+
+START_TEST(the_momentum_of_byz_ef21_stays_in_the_set)
+{
+    const double inside[3][DIM] = { { 0, 0, 5 }, { 0, 0, 5 }, { 0, 0, 5 } };
+
+    draw_model(7, SQUARES, ORTHANT);
+    open_swarm("complete", 3, P2P_F64);
+    start_at("byz-ef21:step=0.1,momentum=0.95", "identity", inside);
+    ck_ok(lockstep_rounds(&t.swarm, 0, 200));
+}
+END_TEST
+
+/* Returns the largest entry of node 0 after some rounds of the rule for noisy gradients. */
+static double
+noisy_rounds_from(double entry, const char *method, uint32_t first_round, uint32_t rounds)
+{
+    double points[3 * DIM];
+
+    for (size_t k = 0; k < 3 * DIM; k++)
+        points[k] = entry;
+    draw_model(7, SQUARES, FREE);
+    open_swarm("ring", 3, P2P_F64);
+    const p2pi_engine_config config = {
+        .topology = t.topology, .figures = &t.figures, .method = method, .compressor = "identity", .noisy_rounds = 300
+    };
+
+    ck_ok(lockstep_new(&t.swarm, &config, t.problems, points));
+    ck_ok(lockstep_rounds(&t.swarm, first_round, first_round + rounds));
+    return p2p_vec_norminf(p2pi_engine_iterate(t.swarm.engines[0]));
+}
+
+START_TEST(a_tiny_bound_does_not_set_the_first_length)
+{
+    ck_assert_double_gt(noisy_rounds_from(1e-8, "acold:prox=(box:lo=1e-8,hi=100)", 0, 5), 1e-5);
+}
+END_TEST
+
+START_TEST(noisy_nodes_move_even_if_all_have_joined)
+{
+    ck_assert_double_gt(noisy_rounds_from(0, "acold", 5, 30), 1e-5);
+}
+END_TEST
+
+/* Node 0 has a constant operator, and those of the others are 0 at the start. So no search finds a step size. */
+START_TEST(a_game_without_any_first_step_is_solved)
+{
+    double g[DIM] = { 0 };
+
+    draw_model(8, SQUARES, FREE);
+    open_swarm("ring", 3, P2P_F64);
+    memset(model.a, 0, model.first[1] * sizeof *model.a);
+    memset(model.b, 0, sizeof model.b);
+    add_gradient(0, ROWS, model.optimum, g);
+    for (size_t k = 0; k < DIM; k++)
+        model.linear[k] = -g[k];
+    start(3, 1, 1);
+    trial_reach(&t, 1e-3, LIMIT);
+}
+END_TEST
+
 /* ---- known L */
 
 START_TEST(acold_is_about_as_fast_without_mu)
@@ -301,6 +394,43 @@ START_TEST(a_range_that_shrinks_too_fast_widens)
     config.convexity = t.convexity;
     ck_ok(lockstep_new(&t.swarm, &config, t.problems, start));
     trial_reach(&t, 1e-9, 5000);
+}
+END_TEST
+
+static double
+parameter_of(const char *method, const char *name)
+{
+    ck_ok(trial_start(&t, method, "binary"));
+    const char *text = strstr(p2pi_engine_parameters(t.swarm.engines[0]), name);
+
+    ck_assert_ptr_nonnull(text);
+    return strtod(text + strlen(name), NULL);
+}
+
+/* With a robust aggregator, the nodes of a sparse graph may end their agreement with different numbers. */
+START_TEST(robust_nodes_with_different_constants_have_one_decay)
+{
+    const char *method = _i ? "dyna-cold-vi" : "dyna-cold";
+
+    trial_open(&t, "ring", 4, "quadratic:dim=4", P2P_F64, 1);
+    t.aggregator = "clipped-gossip:tau=1000";
+    const double decay = parameter_of(method, "decay=");
+
+    ck_assert(decay > 0.5 && decay < 1);
+    t.convexity /= 100;
+    ck_assert_double_eq(parameter_of(method, "decay="), decay);
+}
+END_TEST
+
+START_TEST(the_first_range_does_not_depend_on_a_minibatch)
+{
+    static const char method[] = "dyna-cold:step=0.1,decay=0.99";
+
+    trial_open_logistic(&t, "ring", 4, "logistic", "sample:heart");
+    const double scale = parameter_of(method, "scale=");
+
+    t.batch.size = 1;
+    ck_assert_double_eq_tol(parameter_of(method, "scale="), scale, 1e-12);
 }
 END_TEST
 
@@ -348,6 +478,14 @@ measured_suite(void)
     tcase_add_loop_test(tc, a_linear_objective_ends_in_a_corner, 0, 3);
     tcase_add_loop_test(tc, duals_cancel_and_survive_a_fault, 0, 3);
     tcase_add_loop_test(tc, random_gradients_need_a_step_size, 0, 3);
+    tcase_add_test(tc, a_tiny_bound_does_not_set_the_first_length);
+    tcase_add_test(tc, noisy_nodes_move_even_if_all_have_joined);
+    tcase_add_test(tc, steep_rows_of_a_joining_node_are_no_noise);
+    tcase_add_loop_test(tc, the_start_is_projected_before_its_gradient, 0, 4);
+    tcase_add_test(tc, the_momentum_of_byz_ef21_stays_in_the_set);
+    tcase_add_test(tc, a_game_without_any_first_step_is_solved);
+    tcase_add_loop_test(tc, robust_nodes_with_different_constants_have_one_decay, 0, 2);
+    tcase_add_test(tc, the_first_range_does_not_depend_on_a_minibatch);
     tcase_add_loop_test(tc, acold_is_about_as_fast_without_mu, 0, 2);
     tcase_add_loop_test(tc, a_range_that_shrinks_too_fast_widens, 0, 3);
     tcase_add_loop_test(tc, invalid_tags_are_refused, 0, 5);

@@ -19,6 +19,7 @@ check_method_SOURCES = \
 	%D%/check_ef21_sgdm.c \
 	%D%/check_engine.c \
 	%D%/check_filters.c \
+	%D%/check_guards.c \
 	%D%/check_measured.c \
 	%D%/check_method.c \
 	%D%/check_movement.c \

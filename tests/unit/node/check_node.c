@@ -12,6 +12,7 @@ Suite *short_checks_suite(void);
 Suite *sketches_suite(void);
 Suite *column_statistics_suite(void);
 Suite *robust_columns_suite(void);
+Suite *robust_rules_suite(void);
 Suite *noise_suite(void);
 Suite *sgd_faults_suite(void);
 Suite *plateau_suite(void);
@@ -75,6 +76,7 @@ main(void)
         members_suite(),
         forgeries_suite(),
         robust_columns_suite(),
+        robust_rules_suite(),
         noise_suite(),
         sgd_faults_suite(),
         plateau_suite(),

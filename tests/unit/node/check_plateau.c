@@ -19,9 +19,13 @@ typedef struct {
     unsigned forging; /* neighbours that always vote. The others never do */
     uint32_t rounds;  /* of the run */
     bool has_settled;
-    double growth; /* of the amplitude, in each round */
-    double rate;   /* the step size times mu */
-    double slope;  /* of the gain in each round */
+    double growth;   /* of the amplitude, in each round */
+    double rate;     /* the step size times mu */
+    double slope;    /* of the gain in each round */
+    double gain;     /* is added to the gain */
+    double period;   /* of the oscillation, in rounds; 0: it is slow */
+    double gradient; /* length of the own gradient; 0: it is 1 */
+    bool starts_at_solution;
 } scenario;
 
 static const scenario scenarios[] = {
@@ -39,13 +43,23 @@ static const scenario scenarios[] = {
     { 1e-4, 0, 0, 3, 0, 4050, true, .rate = 1e-3 },    /* a drift at a constant loss */
     { 1e-4, 0, 0, 3, 0, LIMIT, false, .rate = 1e-4 },  /* it could be slow convergence */
     { 1e-4, 0, 0, 3, 0, LIMIT, false, .rate = 1e-3, .slope = 1e-4 }, /* the loss still falls */
+    { 1e-4, 0, 0, 3, 0, LIMIT, false, .rate = 1e-3, .slope = 0.1,
+      .gain = 1e6 },                                                /* so it does after a distant start */
+    { 1e-4, 0, 0, 3, 0, LIMIT, false, .gradient = 1e6 },            /* a bound holds a huge gradient */
+    { 0, 1e-15, 0, 3, 0, 100, true, .gradient = 1e-15 },            /* the sites have equal data */
+    { 0, 0, 10, 3, 0, LIMIT, false, .period = 25 },                 /* an orbit returns after each window */
+    { 1e-7, 1, 0, 3, 0, 1050, .has_settled = true },                /* noise, and a drift that counts as rest */
+    { 0, 0.1, 0, 3, 0, 1050, true, .starts_at_solution = true },    /* noise from the start on */
+    { 0, 0, 3e-4, 3, 0, 1050, true, .growth = 4e-4, .period = 10 }, /* a tiny orbit may change */
+    { 0, 0, 2, 3, 0, 9950, true, .growth = -1e-3, .period = 10 },   /* a spiral must first converge */
 };
 
-/* The model jumps from its start to 10. A step along the own gradient has the length 1. */
+/* The model jumps from its start to 10. A step along the own gradient has the length 1, unless a scenario differs. */
 static uint32_t
 play(const scenario *s, double offset, p2pi_node_state *node, p2pi_plateau *plateau)
 {
     p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_DATA);
+    const double frequency = s->period > 0 ? 2 * acos(-1) / s->period : 0.05;
     uint32_t rounds = LIMIT;
 
     for (node->round = 1; node->round <= rounds; node->round++) {
@@ -53,14 +67,14 @@ play(const scenario *s, double offset, p2pi_node_state *node, p2pi_plateau *plat
         uint32_t decided;
 
         p2p_random_normal(&random, DIM, x);
-        x[0] = (node->round > 1 ? 10 : 0) + s->drift * node->round;
+        x[0] = (node->round > 1 || s->starts_at_solution ? 10 : 0) + s->drift * node->round;
         x[1] *= s->noise;
-        x[2] = s->swing * exp(s->growth * node->round) * sin(node->round / 20.0);
+        x[2] = s->swing * exp(s->growth * node->round) * sin(node->round * frequency);
         for (size_t k = 0; k < DIM; k++)
             x[k] += offset;
-        p2pi_plateau_note_gradient(plateau, 1, 1);
+        p2pi_plateau_note_gradient(plateau, s->gradient > 0 ? s->gradient : 1, 1);
         if (p2pi_plateau_wants_gain(plateau, s->rate))
-            p2pi_plateau_note_gain(plateau, 1 + s->slope * node->round, s->rate);
+            p2pi_plateau_note_gain(plateau, 1 + s->gain + s->slope * node->round, s->rate);
         for (size_t i = 0; i < s->honest + s->forging; i++)
             p2pi_plateau_hear(plateau, i, i < s->honest ? p2pi_plateau_count(plateau) : UINT32_MAX);
         decided = p2pi_plateau_round(plateau, (p2p_view){ x, DIM, P2P_F64 });

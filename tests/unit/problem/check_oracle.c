@@ -2,6 +2,7 @@
 #include "runner.h"
 
 #include "core/problem/problems.h"
+#include "core/problem/residual.h"
 
 #include <math.h>
 #include <p2popt.h>
@@ -739,6 +740,33 @@ START_TEST(tables_of_other_versions_are_accepted)
 }
 END_TEST
 
+static p2p_status
+no_gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec g)
+{
+    (void)user, (void)x, (void)samples, (void)count;
+    p2p_vec_zero(g);
+    return P2P_OK;
+}
+
+/* f = (w - 1)^2 / 2 + b^2 / 2. A probe changes each gradient by a thousandth of its entry. */
+START_TEST(a_block_of_rounding_noise_has_converged)
+{
+    static const p2p_layer layers[] = { { "w", 1, 1, 0, 0 }, { "b", 1, 1, 1, 0 } };
+    const p2p_problem_vt table = { .size = sizeof table, .layers = layers, .layer_count = 2, .grad = no_gradient };
+    const double b = _i ? 1e-5 : 1e-17, x[] = { 1, b }, g[] = { 0, b };
+    const p2pi_block_sums sums[] = { { 0, 1e-6 }, { b * b, 1e-6 * b * b } };
+    double work[2];
+    p2p_problem *problem;
+    p2pi_residual r;
+
+    ck_ok(p2p_problem_callback(&problem, &table, NULL, P2P_F64));
+    ck_ok(p2pi_residual_at(problem, (p2p_view){ x, 2, P2P_F64 }, (p2p_view){ g, 2, P2P_F64 }, sums, NULL, 1,
+                           (p2p_vec){ work, 2, P2P_F64 }, &r));
+    ck_assert((r.of_blocks.value < p2pi_residual_goal(problem)) == (_i == 0));
+    p2p_problem_destroy(&problem);
+}
+END_TEST
+
 Suite *
 oracle_suite(void)
 {
@@ -757,6 +785,7 @@ oracle_suite(void)
     tcase_add_test(tc, softmax_knows_the_least_curvature_of_its_intercepts);
     tcase_add_test(tc, weights_by_samples_give_the_pooled_problem);
     tcase_add_test(tc, limits_of_losses);
+    tcase_add_loop_test(tc, a_block_of_rounding_noise_has_converged, 0, 2);
     tcase_add_test(tc, quadratics_have_their_closed_solution);
     tcase_add_test(tc, quadratics_are_the_documented_draws);
     tcase_add_test(tc, consensus_starts_apart);

@@ -1,0 +1,343 @@
+/* The rules of core/node/byzantine for rare situations. Each test drives one component of node 0, with f = 1. */
+#include "core/base/cursor.h"
+#include "core/node/byzantine/common_inputs.h"
+#include "core/node/byzantine/proposals.h"
+#include "core/node/byzantine/shortage.h"
+#include "core/node/byzantine/stalls.h"
+#include "core/node/byzantine/witnesses.h"
+#include "core/node/protocol/components.h"
+#include "post_office.h"
+#include "swarms.h"
+
+#include <sodium.h>
+
+Suite *robust_rules_suite(void);
+
+enum { NODES = 4, DEGREE = 3, TAG = 9, POST_HEAD = 12, EXCHANGES = 9 };
+
+static post_office office;
+static p2p_swarm *swarm;
+static p2pi_node_state node;
+static p2pi_node_edge edges[DEGREE];
+static p2pi_session sessions[DEGREE];
+static p2pi_outbox *outbox;
+static p2pi_common_inputs *inputs;
+
+static void
+open_node(size_t nodes, const char *topology)
+{
+    swarm = swarm_of(nodes, (const char *[]){ topology, "method=robust-gossip", "aggregator=trimmed-mean:f=1",
+                                              "problem=quadratic", "round-timeout=1", "round-timeout-most=10",
+                                              "connect-timeout=100", "return-timeout=0", "rounds=1000", NULL });
+    ck_ok(office_open(&office, swarm));
+    ck_ok(office_start(&office, 0));
+    outbox = office.machine[0]->outbox;
+    node = office.machine[0]->node;
+    node.edges = edges;
+    node.sessions = sessions;
+    node.now = 0;
+    for (size_t i = 0; i < DEGREE; i++) {
+        edges[i] = (p2pi_node_edge){ .state = P2PI_LIVE };
+        sessions[i] = (p2pi_session){ .greeted = 1, .welcomed = 1 };
+    }
+}
+
+static void
+open_complete(void)
+{
+    open_node(NODES, "topology=complete");
+}
+
+static void
+close_node(void)
+{
+    p2pi_common_inputs_destroy(&inputs);
+    office_close(&office);
+    p2p_swarm_destroy(&swarm);
+}
+
+/* ---- stalls */
+
+static p2pi_change
+lag_until(p2pi_stalls *stalls, double seconds)
+{
+    node.now = seconds;
+    p2pi_stalls_tick(stalls, 0, 1, 1);
+    return p2pi_stalls_lags(stalls, 0);
+}
+
+START_TEST(a_frozen_node_does_not_charge_its_neighbours)
+{
+    p2pi_stalls *stalls = p2pi_stalls_new(&node);
+
+    ck_assert_int_eq(lag_until(stalls, 0), P2PI_NO_CHANGE);
+    ck_assert_int_eq(lag_until(stalls, 60), P2PI_NO_CHANGE);
+}
+END_TEST
+
+START_TEST(the_last_neighbour_cannot_raise_the_timeout)
+{
+    p2pi_stalls *stalls = p2pi_stalls_new(&node);
+    p2pi_change change = P2PI_NO_CHANGE;
+
+    edges[1].state = edges[2].state = P2PI_QUARANTINED;
+    p2pi_stalls_take(stalls, &(p2pi_node_message){ .from = 0 }, &(p2pi_heartbeat){ .waits = 1, .work_ms = 100000 });
+    for (int tick = 0; tick < 25 && change == P2PI_NO_CHANGE; tick++)
+        change = lag_until(stalls, 0.1 * tick);
+    ck_assert_int_eq(change, P2PI_LOST);
+}
+END_TEST
+
+/* ---- too few vectors. The aggregator needs three, and the node waits for 10 s */
+
+static p2p_status
+round_at(p2pi_shortage *shortage, double seconds, int may_leave)
+{
+    node.now = seconds;
+    node.round++;
+    return p2pi_shortage_round(shortage, &node, may_leave);
+}
+
+START_TEST(each_restored_edge_renews_the_wait_for_vectors)
+{
+    p2pi_shortage shortage;
+
+    ck_ok(p2pi_shortage_init(&shortage, &node));
+    edges[0].state = edges[1].state = edges[2].state = P2PI_QUARANTINED;
+    ck_ok(round_at(&shortage, 0, 0));
+    edges[0].state = P2PI_LIVE;
+    ck_ok(round_at(&shortage, 8, 0));
+    ck_ok(round_at(&shortage, 16, 0));
+    ck_fails(round_at(&shortage, 19, 0), P2P_ETIMEDOUT, "too few vectors");
+}
+END_TEST
+
+START_TEST(a_node_may_finish_after_its_neighbours_have_left)
+{
+    p2pi_shortage shortage;
+
+    ck_ok(p2pi_shortage_init(&shortage, &node));
+    edges[0] = edges[1] = (p2pi_node_edge){ .state = P2PI_QUARANTINED, .leaving = P2PI_LEAVES };
+    ck_ok(round_at(&shortage, 0, 1));
+    ck_ok(round_at(&shortage, 60, 1));
+    edges[2].state = P2PI_QUARANTINED;
+    ck_fails(round_at(&shortage, 61, 1), P2P_ETIMEDOUT, "too few vectors");
+}
+END_TEST
+
+/* ---- proposals */
+
+static void
+welcome(p2pi_proposals *proposals, size_t i, double number)
+{
+    p2pi_proposals_welcome(proposals, i, &(p2pi_welcome){ .agreed = { { 2, { number, number } } } });
+}
+
+/* The node has 100 for L and for a second number. */
+START_TEST(the_result_suits_the_own_numbers)
+{
+    static const struct {
+        double of_neighbours[DEGREE]; /* 0: the neighbour is silent */
+        double smoothness, second;
+    } rows[] = {
+        { { 1e-9 }, 100, 100 },  /* a single neighbour cannot lower L */
+        { { 1, 2, 3 }, 3, 100 }, /* the node keeps an outlier, but the roots share L */
+        { { 2, 2 }, 2, 2 },      /* it copies the result of f + 1 neighbours that are in their rounds */
+    };
+    p2pi_proposals *proposals = p2pi_proposals_new(&node, outbox);
+
+    for (size_t i = 0; i < DEGREE && rows[_i].of_neighbours[i] > 0; i++)
+        welcome(proposals, i, rows[_i].of_neighbours[i]);
+    const p2pi_numbers result = p2pi_proposals_result(proposals, 0, &(p2pi_numbers){ 2, { 100, 100 } });
+
+    ck_assert_double_eq(result.values[0], rows[_i].smoothness);
+    ck_assert_double_eq(result.values[1], rows[_i].second);
+}
+END_TEST
+
+START_TEST(a_repeated_exchange_gets_the_result_again)
+{
+    p2pi_proposals *proposals = p2pi_proposals_new(&node, outbox);
+    p2pi_numbers own = { 2, { 1, 1 } };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+    p2pi_node_message repeated = { .from = 0, .payload = bytes };
+
+    repeated.header.payload =
+        p2pi_proposal_write(bytes, &(p2pi_proposal){ .exchange = 1, .own = own, .result = own });
+    for (size_t i = 0; i < DEGREE; i++)
+        welcome(proposals, i, 1);
+    ck_assert(p2pi_proposals_advance(proposals, 0, &own));
+    const size_t sent = office.count;
+
+    ck_assert_int_eq(p2pi_proposals_take(proposals, &repeated), P2PI_ACCEPTED);
+    ck_assert_uint_eq(office.count, sent + 1);
+}
+END_TEST
+
+/* Nodes 4 and 5 are no neighbours of node 0, so it cannot contradict them. Its confirmed number is 1. */
+START_TEST(a_node_forwards_only_a_credible_claim)
+{
+    static const p2pi_claim claims[] = { { 2, 2, { 4, 5 } }, { 100, 2, { 4, 5 } }, { 2, 3, { 4, 5, 1 } } };
+    p2pi_proposal own = { .exchange = 2, .own = { 1, { 1 } }, .claims = { { 1, 2, { 0, 1 } } } };
+    const p2pi_proposal other = { .exchange = 2, .own = { 1, { 2 } }, .claims = { claims[_i] } };
+    const p2pi_proposal *received[DEGREE] = { &other };
+
+    close_node();
+    open_node(6, "topology=torus:rows=2,cols=3");
+    p2pi_witnesses_exchange(&(p2pi_ballot){ .node = &node, .own = &own, .received = received, .confirmed = own.own });
+    ck_assert_double_eq(own.claims[0].value, _i == 0 ? 2 : 1);
+}
+END_TEST
+
+/* ---- posts. The input of each node is its rank, and exchange w is post NODES + w - 1 */
+
+static p2pi_bulletin *
+bulletin(void)
+{
+    return p2pi_common_inputs_bulletin(inputs);
+}
+
+static void
+begin_inputs(void)
+{
+    ck_ok(p2pi_common_inputs_new(&inputs, &node, outbox, (p2pi_bulletin_config){ .longest = 1000, .tag = TAG }));
+    ck_ok(p2pi_common_inputs_begin(inputs, &(uint8_t){ 0 }, 1));
+}
+
+static p2pi_change
+deliver(uint32_t sender, uint32_t author, size_t index, const void *bytes, size_t len)
+{
+    uint8_t payload[1 + POST_HEAD + NODES * P2PI_DIGEST];
+    p2pi_writer w = p2pi_writer_of(payload, sizeof payload);
+    p2pi_node_message received = { .from = sender - 1, .payload = payload };
+
+    p2pi_write_uint(&w, TAG, 1);
+    p2pi_write_uint(&w, author, 4);
+    p2pi_write_uint(&w, index, 4);
+    p2pi_write_uint(&w, len, 4);
+    p2pi_write_bytes(&w, bytes, len);
+    received.header.payload = 1 + POST_HEAD + len;
+    return p2pi_bulletin_take(bulletin(), &received);
+}
+
+static void
+deliver_inputs(uint8_t last_author)
+{
+    for (uint8_t author = 1; author <= last_author; author++)
+        ck_assert_int_eq(deliver(author, author, author, &author, 1), P2PI_NO_CHANGE);
+}
+
+/* Nodes 1 and 2 name the true digests in all exchanges. */
+static void
+deliver_honest_exchanges(void)
+{
+    uint8_t digests[NODES][P2PI_DIGEST];
+
+    for (uint8_t rank = 0; rank < NODES; rank++)
+        crypto_generichash(digests[rank], P2PI_DIGEST, &rank, 1, NULL, 0);
+    for (uint32_t author = 1; author <= 2; author++)
+        for (size_t index = NODES; index < NODES + EXCHANGES; index++)
+            ck_assert_int_eq(deliver(author, author, index, digests, sizeof digests), P2PI_NO_CHANGE);
+}
+
+static bool
+is_done_at(double seconds)
+{
+    int done;
+
+    node.now = seconds;
+    ck_ok(p2pi_common_inputs_advance(inputs, &done));
+    return done;
+}
+
+START_TEST(a_post_without_a_signature_must_come_from_its_author)
+{
+    begin_inputs();
+    ck_assert_int_eq(deliver(1, 2, 2, "x", 1), P2PI_INVALID);
+    ck_assert_ptr_null(p2pi_bulletin_get(bulletin(), 2, 2));
+}
+END_TEST
+
+/* Each post fills a message. */
+START_TEST(posts_are_sent_in_bursts_and_again_after_a_loss)
+{
+    enum { POSTS = 150 };
+    const p2pi_bulletin_config config = { .indices = POSTS, .longest = 1 + POST_HEAD + 1, .tag = TAG };
+    const size_t before = office.count;
+    p2pi_bulletin *many;
+
+    ck_ok(p2pi_bulletin_new(&many, &node, outbox, &config));
+    for (size_t index = 0; index < POSTS; index++)
+        ck_ok(p2pi_bulletin_post(many, index, "x", 1));
+    p2pi_bulletin_send(many, 0, 0);
+    ck_assert_uint_lt(office.count - before, POSTS);
+    node.now = 1;
+    p2pi_bulletin_send(many, 0, 0);
+    ck_assert_uint_eq(office.count - before, POSTS);
+    p2pi_bulletin_send(many, 0, 1);
+    ck_assert_uint_gt(office.count - before, POSTS);
+    p2pi_bulletin_destroy(&many);
+}
+END_TEST
+
+/* Node 3 votes for no input at all. */
+START_TEST(a_node_posts_an_input_that_another_one_lacks)
+{
+    const uint8_t none[NODES][P2PI_DIGEST] = { { 0 } };
+
+    begin_inputs();
+    deliver_inputs(3);
+    deliver_honest_exchanges();
+    deliver(3, 3, NODES, none, sizeof none);
+    is_done_at(0);
+    ck_assert_ptr_nonnull(p2pi_bulletin_get(bulletin(), 0, 1));
+}
+END_TEST
+
+/* Node 3 never votes. The votes get two timeouts. */
+START_TEST(a_silent_node_delays_only_one_exchange)
+{
+    begin_inputs();
+    deliver_inputs(3);
+    deliver_honest_exchanges();
+    ck_assert(!is_done_at(0));
+    ck_assert(!is_done_at(1.5));
+    ck_assert(is_done_at(2.5));
+}
+END_TEST
+
+/* Node 3 has sent its input only to the others. Node 0 must vote long before the connect-timeout. */
+START_TEST(the_votes_of_others_end_the_wait_for_an_input)
+{
+    begin_inputs();
+    deliver_inputs(2);
+    deliver_honest_exchanges();
+    is_done_at(0);
+    ck_assert_ptr_null(p2pi_bulletin_get(bulletin(), 0, NODES));
+    is_done_at(1.5);
+    ck_assert_ptr_nonnull(p2pi_bulletin_get(bulletin(), 0, NODES));
+}
+END_TEST
+
+Suite *
+robust_rules_suite(void)
+{
+    Suite *suite = suite_create("robust_rules");
+    TCase *tc = tcase_create("robust rules");
+
+    tcase_add_checked_fixture(tc, open_complete, close_node);
+    tcase_add_test(tc, a_frozen_node_does_not_charge_its_neighbours);
+    tcase_add_test(tc, the_last_neighbour_cannot_raise_the_timeout);
+    tcase_add_test(tc, each_restored_edge_renews_the_wait_for_vectors);
+    tcase_add_test(tc, a_node_may_finish_after_its_neighbours_have_left);
+    tcase_add_loop_test(tc, the_result_suits_the_own_numbers, 0, 3);
+    tcase_add_test(tc, a_repeated_exchange_gets_the_result_again);
+    tcase_add_loop_test(tc, a_node_forwards_only_a_credible_claim, 0, 3);
+    tcase_add_test(tc, a_post_without_a_signature_must_come_from_its_author);
+    tcase_add_test(tc, posts_are_sent_in_bursts_and_again_after_a_loss);
+    tcase_add_test(tc, a_node_posts_an_input_that_another_one_lacks);
+    tcase_add_test(tc, a_silent_node_delays_only_one_exchange);
+    tcase_add_test(tc, the_votes_of_others_end_the_wait_for_an_input);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
