@@ -12,8 +12,6 @@ static const double OBLIVIOUS_MARGIN = 1.25;
 static const double BIASED_GOSSIP = 0.4;
 /* Limit of that product for a contractive compressor, in units of delta. */
 static const double GOSSIP_PER_DELTA = 2;
-/* Divisor of that product if the errors of the nodes are correlated. */
-static const double COMMON_ERRORS_DIVISOR = 4;
 /* The automatic gossip is at most this share of a limit of stability. */
 static const double STABILITY_SHARE = 0.7;
 /* Limit of gossip times beta for fastsgd, in units of delta. It is half of the measured limit. */
@@ -132,6 +130,7 @@ p2pi_independent_senders(const p2p_compressor_constants *c, double senders)
  * compressor updates the reference of an entry after T rounds, with E T = 1 / delta and E T^2 = (2 - delta) /
  * delta^2. Meanwhile the disagreement is multiplied by 1 - gossip beta T. Above the limit, a run can look good until
  * a long delay ruins it. A scaled compressor allows more if its variance is below its bound.
+ * Test: tests/cli/cases/run-safe-parameters.
  */
 static double
 mean_square_limit(const p2pi_compression *c)
@@ -157,14 +156,13 @@ void
 p2pi_biased_gossip(p2p_context *m, const p2pi_compression *c, double *gossip)
 {
     const double beta = fmax(1, m->setting->beta);
-    double chosen = c->loss == P2PI_CONTRACTIVE ? fmin(BIASED_GOSSIP, GOSSIP_PER_DELTA * c->delta) : BIASED_GOSSIP;
+    const double chosen =
+        c->loss == P2PI_CONTRACTIVE ? fmin(BIASED_GOSSIP, GOSSIP_PER_DELTA * c->delta) : BIASED_GOSSIP;
     const p2p_compressor_constants *all;
     double limit;
 
     if (!p2p_is_auto(*gossip) || p2p_constants(m, NULL, 0, &all, NULL) != P2P_OK)
         return;
-    if (c->loss > P2PI_GENTLE && has_common_errors(all->traits))
-        chosen /= COMMON_ERRORS_DIVISOR;
     limit = fmin(mean_square_limit(c), fewest_entries_limit(all));
     p2pi_if_auto(gossip, fmin(chosen, STABILITY_SHARE * limit) / beta);
     *gossip = fmin(*gossip, limit / beta);

@@ -51,9 +51,8 @@ p2p_status p2pi_scaled_class_of(p2p_context *m, p2pi_compression *out);
  */
 bool p2pi_is_oblivious(const p2pi_compression *c);
 /**
- * If *gossip is auto, set it to min(0.4, 2 delta) / max(1, beta). Only P2PI_CONTRACTIVE has the term with delta. Linear
- * maps get a quarter. The result is stable with an oblivious compressor and with fastsgd, also with a factor as in
- * auto*2.
+ * If *gossip is auto, set it to min(0.4, 2 delta) / max(1, beta). Only P2PI_CONTRACTIVE has the term with delta.
+ * The result is stable with an oblivious compressor and with fastsgd, also with a factor as in auto*2.
  */
 void p2pi_biased_gossip(p2p_context *m, const p2pi_compression *c, double *gossip);
 /**
@@ -98,6 +97,7 @@ double p2pi_delta(const p2p_compressor_constants *c);
 /**
  * Returns true for a sparsifier with omega >= 1, whose measured variance may be misleading. In a feedback loop, an adaptive
  * sparsifier makes the entries of its input equal in size. It then has the variance omega.
+ * Test: an_adaptive_sparsifier_is_scaled.
  */
 bool p2pi_reaches_worst_case(const p2p_compressor_constants *c);
 /**
