@@ -57,6 +57,7 @@ end_with(p2pi_first_step *self, double step)
  * Returns the factor from this trial to the next one. A gradient such as exp(x) overflows soon after its curvature
  * begins to grow, so the factor is then small. With f32, rounding hides the first changes of the gradient for longer,
  * so the search also crosses an unchanged gradient in smaller steps.
+ * Test: the_trials_do_not_overflow_an_exponential.
  */
 static double
 growth_of(const p2pi_first_step *self, p2p_dtype type, double changed, double before)
@@ -82,7 +83,10 @@ lengthen(p2pi_first_step *self, double moved, double changed, double slope, doub
     return self->step * fmax(1, slope) < longest ? 1 : end_with(self, 0);
 }
 
-/* The gradient is not finite, so the trial has left the domain of f. Bisect between it and the last good trial. */
+/*
+ * The gradient is not finite, so the trial has left the domain of f. Bisect between it and the last good trial.
+ * Test: the_first_step_stays_in_the_domain.
+ */
 static bool
 shorten(p2pi_first_step *self)
 {
@@ -93,6 +97,11 @@ shorten(p2pi_first_step *self)
     return true;
 }
 
+/*
+ * A gradient above `steepest` moves x_0 even in the first trial, so its change is no sign of noise. At the optimum, a
+ * bisection would end with a trial that shows no curvature, and with a step that is far too long.
+ * Tests: a_gradient_near_overflow_is_not_random, a_start_at_the_optimum_gets_a_stable_step.
+ */
 bool
 p2pi_first_step_next(p2pi_first_step *self, p2p_view x_0, p2p_view g_0, p2p_view x, p2p_view g)
 {

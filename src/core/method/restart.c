@@ -2,7 +2,10 @@
 
 enum { USUAL = 500 }; /* rounds between two restarts. Tuned; the benchmark is not recorded */
 
-/* Without a set, or with strong monotonicity, the last iterate converges as fast by itself. */
+/*
+ * Without a set, or with strong monotonicity, the last iterate converges as fast by itself.
+ * Test: matrix_games_are_solved_on_their_simplices.
+ */
 static bool
 helps(const p2p_context *m)
 {

@@ -272,6 +272,7 @@ size_of(double size, double slope, double product)
  * Returns the size with which the residual of a block is compared. A block that is only rounding noise, as the
  * intercept of centred data, never converges relative to its own size. It takes a size from the other blocks instead.
  * reference: their size, in the units of this block.
+ * Test: a_block_of_rounding_noise_has_converged.
  */
 static double
 unless_vanished(const precision *p, double size, double reference)

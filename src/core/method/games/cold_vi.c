@@ -122,6 +122,7 @@ step_factor(const p2p_setting *at, p2pi_compressor_class loss)
  * Set gossip and dual, unless they are given. gentle: gossip for a lossless or a gentle compressor
  * (p2pi_compressor_class). No curvature damps the noise of a compressor in a game, so the gains are smaller than
  * those of cold.
+ * Test: tests/cli/cases/run-gains-suit-the-compressor.
  */
 static void
 choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double gentle)
@@ -156,6 +157,7 @@ classify(const cold_vi *self, p2p_context *m, p2pi_compression *c)
  *
  * With a robust aggregator, nodes may have different L and mu, but they need the same decay. They take a fixed one,
  * and widen their ranges if it is too fast.
+ * Test: robust_nodes_with_different_constants_have_one_decay.
  */
 static p2p_status
 choose_decay(cold_vi *self, p2p_context *m)
@@ -213,7 +215,10 @@ cold_vi_start(void *instance, p2p_context *m)
     return start_fixed(self, m, c.flags);
 }
 
-/* The rate of the automatic decay is an estimate, so the range may widen. */
+/*
+ * The rate of the automatic decay is an estimate, so the range may widen.
+ * Test: tests/cli/cases/run-gains-suit-the-compressor.
+ */
 static p2p_status
 dyna_cold_vi_start(void *instance, p2p_context *m)
 {

@@ -25,6 +25,7 @@ factor_of(const p2pi_measured_vi *self, const p2p_context *m)
 /*
  * Returns the step size that shorten_step tries first. A node whose search has found none returns 0, and waits for
  * the step size of a neighbour. If none has arrived after as many rounds as the diameter, no node has one.
+ * Test: a_game_without_any_first_step_is_solved.
  */
 static double
 longest_step(const p2pi_measured_vi *self, const p2p_context *m)
@@ -90,7 +91,10 @@ remember(const p2pi_measured_vi *self, const p2p_context *m)
     p2p_vec_copy(self->step.g, p2p_view_of(m->g));
 }
 
-/* A step size that the program sets during the run is a limit. */
+/*
+ * A step size that the program sets during the run is a limit. Noise would look like a huge slope, so it is refused.
+ * Test: test_noise_needs_a_step_size.
+ */
 p2p_status
 p2pi_measured_vi_send(p2pi_measured_vi *self, p2p_context *m)
 {

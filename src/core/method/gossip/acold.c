@@ -98,7 +98,8 @@ known_mu(const acold *self, const p2p_context *m)
 
 /*
  * The least friction balances the rate of x, step mu / (2 tau), with the rate of d, theta pull. The measured
- * curvature approaches mu from above, and too much friction costs more than too little. Test: it_needs_no_mu.
+ * curvature approaches mu from above, and too much friction costs more than too little.
+ * Test: chunks_reach_the_optimum.
  */
 static double
 friction(const acold *self, const p2p_context *m)
@@ -134,6 +135,7 @@ advance(p2p_context *m, double step, p2p_vec move, p2p_vec end, p2p_vec work)
 /*
  * Returns the point v = x + p, projected on the set. This function cannot report an error of the prox. Such a prox
  * fails again later in this round, which reports it.
+ * Test: random_problems_are_solved.
  */
 static p2p_view
 at_v(void *instance, p2p_context *m)
@@ -247,6 +249,7 @@ is_fine(const p2p_compressor_constants *c, double error)
  * The compression error returns into later messages. The gains of a quantiser are at least 10 % below the limit of
  * mean-square stability in the worst case: no curvature, and all eigenvalues equal to beta, as on a complete graph.
  * The references of a sparsifier lag, so its dual gain is smaller, as in cold.
+ * Test: tests/cli/cases/run-gains-suit-the-compressor.
  */
 static p2p_status
 choose_gains(acold *self, p2p_context *m, double *rate)

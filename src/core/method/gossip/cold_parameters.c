@@ -33,6 +33,7 @@ is_biased(p2pi_compressor_class loss)
  * 1 - dual gap / (gossip gap + step h), and flat ones at 1 - step mu. The square root balances the two rates. Other
  * compressors allow 2 / (L + mu) with a margin, but the noise of minibatches grows with the step size. With a
  * robust aggregator, the L of a node can exceed the agreed one.
+ * Tests: a_node_may_join_late, tests/cli/cases/run-safe-parameters.
  */
 static double
 step_factor(const p2pi_cold *self, const p2p_setting *at, p2pi_compressor_class loss)
@@ -52,6 +53,7 @@ step_factor(const p2pi_cold *self, const p2p_setting *at, p2pi_compressor_class 
  *
  * With one bit per entry, a single large entry lags by 1 / delta rounds. It oscillates more and more if dual / gossip
  * exceeds about 2 delta, unless its curvature damps it. The search does not see this, so the ratio has a limit.
+ * Tests: a_node_may_join_late, tests/cli/cases/run-gains-suit-the-compressor, tests/cli/cases/run-safe-parameters.
  */
 static void
 choose_dual(p2pi_cold *self, const p2p_setting *at, const p2pi_compression *c)
@@ -69,6 +71,10 @@ choose_dual(p2pi_cold *self, const p2p_setting *at, const p2pi_compression *c)
     p2pi_if_auto(&self->dual, self->gossip);
 }
 
+/*
+ * The error of a compressor returns into later messages, so a large one diverges with the usual gossip.
+ * Test: tests/cli/cases/run-gains-suit-the-compressor.
+ */
 static p2p_status
 choose_gains(p2pi_cold *self, p2p_context *m, p2pi_compression *c)
 {
@@ -109,6 +115,7 @@ knows_rate(const p2pi_cold *self, const p2p_context *m)
  *
  * With a robust aggregator, nodes may have different L and mu, but they need the same decay. They take a fixed one,
  * and widen their ranges if it is too fast.
+ * Test: robust_nodes_with_different_constants_have_one_decay.
  */
 static p2p_status
 choose_decay(p2pi_cold *self, p2p_context *m)
@@ -138,7 +145,10 @@ p2pi_dyna_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags)
     return p2p_is_auto(self->decay) ? choose_decay(self, m) : P2P_OK;
 }
 
-/* The first range needs the gradient at x_0 over all samples, even if the step size needs no search. */
+/*
+ * The first range needs the gradient at x_0 over all samples, even if the step size needs no search.
+ * Test: the_first_range_does_not_depend_on_a_minibatch.
+ */
 p2p_view
 p2pi_cold_initial_point(void *instance, p2p_context *m)
 {

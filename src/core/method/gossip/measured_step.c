@@ -35,7 +35,7 @@ static const double FIRST_STEP = 0.1;
 
 /*
  * If the slope times the step size reaches this number, the next gradient could overflow. The gradient then counts as
- * infinite, so that the node steps back.
+ * infinite, so that the node steps back. Test: tests/cli/cases/figures-beyond-a-float.
  */
 static const double WALL = 1e16;
 
@@ -78,6 +78,7 @@ slope_to(const p2pi_measured_step *self, p2p_view x, p2p_view g)
  *
  * The probe should change the gradient about as much as the round has. It is longer if rounding errors could hide
  * that change, but never longer than the move of the round.
+ * Tests: units_do_not_matter, random_problems_are_solved.
  */
 static void
 aim_power_step(p2pi_measured_step *self, p2p_context *m, p2p_view x)
@@ -101,6 +102,7 @@ aim_power_step(p2pi_measured_step *self, p2p_context *m, p2p_view x)
  * Measure the slope L_i, and decide whether this round has a probe. New data between two rounds look like a huge
  * slope, which would shrink the step sizes of the whole swarm. So if a suspect slope would limit the step size, the
  * node computes the gradient at its last point again. Otherwise it continues the power iteration, if that is due.
+ * Test: test_the_swarm_follows_a_change_of_the_data.
  */
 static void
 begin_measurement(p2pi_measured_step *self, p2p_context *m, p2p_view x)
@@ -138,6 +140,7 @@ take_probe(p2pi_measured_step *self, const p2p_context *m)
 
 /*
  * m->g is the second gradient at x. If it differs from the first one, the data have changed, and the probe is void.
+ * Test: test_the_data_may_change_within_a_round.
  */
 static void
 end_probe(p2pi_measured_step *self, const p2p_context *m)
@@ -214,6 +217,7 @@ first_step(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
 /*
  * The gradient is not finite, so return to the last point, with a smaller step size. No neighbour has a copy of x or
  * g, so this needs no message.
+ * Test: tests/cli/cases/figures-beyond-a-float.
  */
 static double
 step_back(p2pi_measured_step *self, p2p_context *m)
@@ -236,7 +240,8 @@ step_forward(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
 /*
  * Returns true if the gradients are noisy, so that no slope can be measured. The search concludes this from two
  * different gradients at x_0. That test can also fire at a node that joins with very steep rows. A sum over all rows
- * has no noise, so such a node continues. Test: random_gradients_need_a_step_size.
+ * has no noise, so such a node continues. Tests: random_gradients_need_a_step_size,
+ * steep_rows_of_a_joining_node_are_no_noise.
  */
 static bool
 is_random(const p2pi_measured_step *self, const p2p_context *m)
@@ -244,6 +249,10 @@ is_random(const p2pi_measured_step *self, const p2p_context *m)
     return self->first.random && (m->round == 0 || p2p_problem_samples(m->problem) == 0);
 }
 
+/*
+ * After a restart, the checks may limit the step size, because long steps can drive nodes with nonconvex functions
+ * apart. Test: test_shorter_steps_hold_nodes_together_whose_functions_are_not_convex.
+ */
 p2p_status
 p2pi_measured_step_update(p2pi_measured_step *self, p2p_context *m, p2p_view x)
 {
@@ -331,6 +340,7 @@ p2pi_measured_step_start(p2pi_measured_step *self, p2p_context *m, const p2p_met
 /*
  * x_0 is projected first, because f may have no gradient outside its set. This function cannot report an error of the
  * prox. Such a prox fails again in the first round, which reports it.
+ * Test: the_start_is_projected_before_its_gradient.
  */
 p2p_view
 p2pi_measured_step_point(p2pi_measured_step *self, p2p_context *m)

@@ -24,6 +24,7 @@ static const double shortest = 1e-25, longest = 1e30; /* floats must hold r, and
  * The first r follows the size of x_0. But x_0 may be only the projection of 0 on the set, as with a lower bound of
  * 1e-8. Its size then says nothing about the units, and r is at least FALLBACK_LENGTH. The first step reports an
  * error of the prox.
+ * Test: a_tiny_bound_does_not_set_the_first_length.
  */
 static double
 first_length(p2p_context *m, p2p_vec scratch)
@@ -41,6 +42,7 @@ first_length(p2p_context *m, p2p_vec scratch)
 /*
  * A node that joins waits for the r of a neighbour. If all nodes have joined, none has an r. So after as many rounds
  * as there are nodes, a node without an r begins like a new run.
+ * Tests: a_short_absence_costs_little, noisy_nodes_move_even_if_all_have_joined.
  */
 void
 p2pi_noisy_step_begin(p2pi_noisy_step *self, p2p_context *m)

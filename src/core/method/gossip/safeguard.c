@@ -7,7 +7,7 @@
 
 /*
  * The limit of the force, in units of its early values. A failure removes a dual vector, and the force then jumps to
- * a few times these values. Test: a_failure_is_no_instability.
+ * a few times these values. Without a margin, even floats_keep_small_steps has a false alarm.
  */
 enum { MARGIN = 8 };
 /* The limit is learnt during 2 (diameter + EXTRA_HOPS) rounds. */
@@ -36,6 +36,7 @@ p2pi_safeguard_start(p2pi_safeguard *self, p2p_context *m)
 /*
  * The limit is learnt in the rounds that the farthest gradient needs to arrive. Each alarm doubles it. A node that joins
  * near the optimum sees no force, because its dual vector balances its gradient. It learns from that vector instead.
+ * Tests: an_unstable_run_converges_with_the_safeguard, small_forces_keep_the_momentum.
  */
 static bool
 grows(p2pi_safeguard *self, const p2p_context *m, double force, p2p_view dual)
@@ -62,6 +63,7 @@ is_reversal(p2p_view move, p2p_view push, double distance)
 /*
  * A step size that is too large reverses the move in each round. If the gradient is bounded, as that of a classifier, such
  * an oscillation neither grows nor decays. Rounding errors also reverse the move, so tiny forces do not count.
+ * Tests: an_unstable_run_converges_with_the_safeguard, small_forces_keep_the_momentum.
  */
 static bool
 oscillates(p2pi_safeguard *self, int reversed, double force)

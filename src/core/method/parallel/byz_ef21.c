@@ -59,6 +59,7 @@ typedef struct {
 /*
  * y = P(x + momentum v). The projection is needed because f may have no gradient outside the set. If the prox fails
  * here, it fails again in `descend`, which reports it.
+ * Test: the_momentum_of_byz_ef21_stays_in_the_set.
  */
 static void
 extrapolate(const byz_ef21 *self, p2p_context *m, p2p_vec y)
@@ -77,7 +78,10 @@ look_ahead(void *instance, p2p_context *m)
     return p2p_view_of(self->y);
 }
 
-/* Replace m->g by the optimistic operator 2 F_i(x) - F_i(previous x). Round 0 sends it without compression. */
+/*
+ * Replace m->g by the optimistic operator 2 F_i(x) - F_i(previous x). Round 0 sends it without compression.
+ * Test: test_a_game_in_which_a_node_owns_its_entries_is_refused.
+ */
 static void
 reflect(const byz_ef21 *self, p2p_context *m)
 {
@@ -104,7 +108,10 @@ average(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-/* Returns true if the other roots have changed x since y was computed (node/byzantine/model_sync.h). */
+/*
+ * Returns true if the other roots have changed x since y was computed (node/byzantine/model_sync.h).
+ * Test: a_corrected_root_restarts_and_all_roots_do_later.
+ */
 static bool
 is_corrected(const byz_ef21 *self, p2p_context *m)
 {
@@ -112,14 +119,20 @@ is_corrected(const byz_ef21 *self, p2p_context *m)
     return p2p_vec_distance(p2p_view_of(m->g), p2p_view_of(self->y)) > 0;
 }
 
-/* Returns true in the rounds in which all roots set v to 0, and a to x. */
+/*
+ * Returns true in the rounds in which all roots set v to 0, and a to x.
+ * Test: a_corrected_root_restarts_and_all_roots_do_later.
+ */
 static bool
 restarts(const p2p_context *m)
 {
     return m->round % RESTART == RESTART - 1;
 }
 
-/* Update lag = x - a. v must hold the last move of x. The anchor then covers the share follow L step of the lag. */
+/*
+ * Update lag = x - a. v must hold the last move of x. The anchor then covers the share follow L step of the lag.
+ * Test: test_an_attacker_cannot_drive_a_bilinear_game_outwards.
+ */
 static void
 move_anchor(const byz_ef21 *self, const p2p_context *m)
 {
@@ -171,6 +184,7 @@ descend(void *instance, p2p_context *m)
  * Set eta and momentum, unless they are given, and return the automatic step size times L. Momentum amplifies the
  * noise of minibatches and the lag of a coarse compressor, so such runs get none. Neither does a program that reports
  * the updates of its optimiser instead of gradients, because that optimiser has its own momentum.
+ * Test: tests/cli/cases/run-gains-suit-the-compressor.
  */
 static double
 choose(byz_ef21 *self, const p2p_context *m, const p2pi_compression *c, int game)

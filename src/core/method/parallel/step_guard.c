@@ -29,7 +29,10 @@ p2pi_step_guard_size(const p2pi_step_guard *self, const p2p_context *m)
     return m->step * exp2(-self->halvings);
 }
 
-/* Returns true if the steps have reversed several times without a decay. Steps up to `least` do not count. */
+/*
+ * Returns true if the steps have reversed several times without a decay. Steps up to `least` do not count.
+ * Tests: tests/cli/cases/tolerate-steep-site, a_root_halves_only_with_the_other_roots.
+ */
 static bool
 oscillates(p2pi_step_guard *self, p2p_view step, double least)
 {
@@ -50,6 +53,7 @@ oscillates(p2pi_step_guard *self, p2p_view step, double least)
  * All roots must halve in the same round. A root that the others have corrected has seen other steps than they have.
  * If these steps counted, a node could equivocate, and give this root its own step size. So they do not count. The
  * exception is a root that has missed rounds: it may have missed halvings too, and must find them alone.
+ * Test: a_root_halves_only_with_the_other_roots.
  */
 bool
 p2pi_step_guard_watch(p2pi_step_guard *self, p2p_context *m, p2p_view step, int corrected)

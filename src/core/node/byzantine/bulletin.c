@@ -74,7 +74,10 @@ write_signed(const p2pi_bulletin *self, const post_entry *e, uint8_t out[SIGNED]
     p2pi_write_bytes(&w, e->post.digest, P2PI_DIGEST);
 }
 
-/* Returns true if the author has signed the post. Otherwise a node that forwards it may have forged it. */
+/*
+ * Returns true if the author has signed the post. Otherwise a node that forwards it may have forged it.
+ * Test: posts_cross_a_sparse_graph.
+ */
 static bool
 is_signed(const p2pi_bulletin *self, const post_entry *e, const uint8_t *signature)
 {
@@ -175,7 +178,11 @@ p2pi_bulletin_post(p2pi_bulletin *self, size_t index, const void *bytes, size_t 
 
 /* ---- messages */
 
-/* Read the next post of a message. Only the first version is kept. Without memory, a post counts as lost. */
+/*
+ * Read the next post of a message. Only the first version is kept. Without memory, a post counts as lost. Posts that
+ * are not forwarded have no signature, so only their author may send them.
+ * Test: a_post_without_a_signature_must_come_from_its_author.
+ */
 static p2pi_change
 take_post(p2pi_bulletin *self, p2pi_reader *r, uint32_t sender)
 {
@@ -238,6 +245,10 @@ send_some(p2pi_bulletin *self, size_t i)
     return true;
 }
 
+/*
+ * Many posts at once could exceed the rate limit of the neighbour, so they leave in bursts.
+ * Test: posts_are_sent_in_bursts_and_again_after_a_loss.
+ */
 void
 p2pi_bulletin_send(p2pi_bulletin *self, size_t i, int again)
 {

@@ -196,6 +196,7 @@ close_king(p2pi_common_inputs *self, size_t s, size_t phase)
 /*
  * The nodes agree only on digests, so a node could accept an input that it has never received. If a vote names
  * another digest for node s, this node therefore posts its copy of that input.
+ * Test: a_node_posts_an_input_that_another_one_lacks.
  */
 static p2p_status
 post_copy(p2pi_common_inputs *self, size_t s)
@@ -237,7 +238,10 @@ close_exchange(p2pi_common_inputs *self)
 
 /* ---- waiting */
 
-/* Returns true if this exchange still waits for the post of the node. */
+/*
+ * Returns true if this exchange still waits for the post of the node. A node that has missed an exchange could delay
+ * all the others too, so it is not awaited again. Test: a_silent_node_delays_only_one_exchange.
+ */
 static bool
 awaits(const p2pi_common_inputs *self, uint32_t rank)
 {
@@ -268,6 +272,7 @@ exchange_seconds(const p2pi_common_inputs *self)
 /*
  * The last f inputs are awaited as long as handshakes, unless an honest node has begun to vote. A Byzantine node can
  * make an honest one wait for the whole time of an exchange, so each exchange has more time than the previous one.
+ * Tests: the_votes_of_others_end_the_wait_for_an_input, a_silent_node_delays_only_one_exchange.
  */
 static bool
 must_wait(p2pi_common_inputs *self)

@@ -86,7 +86,7 @@ p2pi_plateau_note_gradient(p2pi_plateau *self, double length, double step)
  *
  * |x| would not do, and neither would the distance alone. With labels near 1e6, both are as large as the intercept,
  * and hide the movement of the other entries. The gradient alone would not do either, because it can be huge at a
- * bound. Tests: an_offset_does_not_change_the_end, tests/cli/cases/tolerate-shifted-labels.
+ * bound. Tests: tests/cli/cases/tolerate-shifted-labels, a_run_ends_only_if_an_honest_model_has_settled.
  */
 static double
 unit_of(const p2pi_plateau *self)
@@ -97,6 +97,7 @@ unit_of(const p2pi_plateau *self)
 /*
  * Returns the movement in these rounds that counts as rest. If all sites have equal data, their gradients vanish at
  * the solution, and so does the unit. The rounding errors are therefore a lower limit.
+ * Test: a_run_ends_only_if_an_honest_model_has_settled.
  */
 static double
 resting_movement(const p2pi_plateau *self, uint32_t rounds)
@@ -130,6 +131,7 @@ close_window(p2pi_plateau *self, p2p_view x)
 /*
  * Measure how far the model is from the anchor. An orbit can return to its anchor just at the end of a window, so
  * each round counts.
+ * Test: a_run_ends_only_if_an_honest_model_has_settled.
  */
 static void
 watch_window(p2pi_plateau *self, p2p_view x)
@@ -175,6 +177,7 @@ close_block(p2pi_plateau *self, size_t dim, uint32_t block, uint32_t rounds)
  * A steady drift has t^2 = 1000. The limit grows with the dimension, so that noise rarely exceeds it in any entry.
  * Each entry has its own test, so noise in one entry cannot hide the drift of another one. Shifts that fail the test
  * are ignored if together they are small enough for a model at rest.
+ * Test: a_run_ends_only_if_an_honest_model_has_settled.
  */
 static bool
 has_fixed_mean(const p2pi_plateau *self, size_t dim)
@@ -195,6 +198,7 @@ has_fixed_mean(const p2pi_plateau *self, size_t dim)
  * The t test takes any rotation for noise, even a spiral that still converges or diverges. So the radius around the
  * mean must be about equal in both halves of the span, and small against the distance from the start. A run may begin
  * at its solution, so one gradient step replaces that distance if it is longer.
+ * Test: a_run_ends_only_if_an_honest_model_has_settled.
  */
 static bool
 has_steady_orbit(const p2pi_plateau *self, size_t dim)
@@ -255,6 +259,7 @@ p2pi_plateau_wants_gain(const p2pi_plateau *self, double rate)
 /*
  * Changes of the gain are compared with the gain itself. But a distant start makes the gain huge, and any change
  * would look small. So the unit is at most |g|^2 / (2 mu), the most by which the own loss can still fall.
+ * Test: a_run_ends_only_if_an_honest_model_has_settled.
  */
 void
 p2pi_plateau_note_gain(p2pi_plateau *self, double gain, double convexity)

@@ -80,6 +80,7 @@ log_outliers(const p2pi_proposals *self, unsigned phase, const p2pi_numbers *own
 /*
  * Returns the largest value of number k that f + 1 nodes reach. With at most 2 f numbers, that value may come from a
  * Byzantine node, and be far too low. The result is then at least the own number.
+ * Test: the_result_suits_the_own_numbers.
  */
 static double
 confirmed_of(p2pi_proposals *self, unsigned phase, const p2pi_numbers *own, size_t k)
@@ -99,7 +100,10 @@ confirmed_of(p2pi_proposals *self, unsigned phase, const p2pi_numbers *own, size
     return result;
 }
 
-/* Returns true if this node copies the numbers of neighbour i, because f + 1 neighbours have them as their result. */
+/*
+ * Returns true if this node copies the numbers of neighbour i, because f + 1 neighbours have them as their result.
+ * Tests: the_result_suits_the_own_numbers, honest_nodes_agree_on_the_largest_confirmed_number.
+ */
 static bool
 is_adopted(const p2pi_proposals *self, size_t i, unsigned phase)
 {
@@ -126,6 +130,7 @@ confirmed_numbers(p2pi_proposals *self, unsigned phase, const p2pi_numbers *own)
 /*
  * A node keeps its own number if that is an outlier. L on a complete graph is the exception, because the roots of a common
  * model need equal step sizes. A node with its own model decides later (protocol/starting.c).
+ * Test: the_result_suits_the_own_numbers.
  */
 static p2pi_numbers
 final_numbers(const p2pi_proposals *self, unsigned phase, const p2pi_numbers *own, p2pi_numbers result)
@@ -261,7 +266,10 @@ p2pi_proposals_advance(p2pi_proposals *self, unsigned phase, p2pi_numbers *numbe
     return sent->exchange == P2PI_NEVER;
 }
 
-/* A neighbour that repeats an exchange of a complete phase has missed the result. */
+/*
+ * A neighbour that repeats an exchange of a complete phase has missed the result.
+ * Test: a_repeated_exchange_gets_the_result_again.
+ */
 p2pi_change
 p2pi_proposals_take(p2pi_proposals *self, const p2pi_node_message *message)
 {

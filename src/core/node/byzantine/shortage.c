@@ -17,6 +17,7 @@ p2pi_shortage_init(p2pi_shortage *self, const p2pi_node_state *node)
 /*
  * Returns the number of vectors that the aggregator gets, the own one included. A worker of a star gets its result
  * from the root, so it counts the nodes in reach instead of its neighbours.
+ * Test: each_control_attack_fails.
  */
 static size_t
 count_vectors(const p2pi_node_state *node)
@@ -30,7 +31,10 @@ count_vectors(const p2pi_node_state *node)
     return count;
 }
 
-/* A node may finish with too few vectors if its neighbours have left in order, but not if one has failed. */
+/*
+ * A node may finish with too few vectors if its neighbours have left in order, but not if one has failed.
+ * Test: a_node_may_finish_after_its_neighbours_have_left.
+ */
 static bool
 has_failed_neighbour(const p2pi_node_state *node)
 {
@@ -64,6 +68,10 @@ begin(p2pi_shortage *self, const p2pi_node_state *node, size_t vectors)
             p2p_quantity_format(P2P_TIME, wait_seconds(node)).s);
 }
 
+/*
+ * The edges of a node that rejoins are restored one after the other. The wait could end between them, so each further
+ * vector begins it again. Test: each_restored_edge_renews_the_wait_for_vectors.
+ */
 p2p_status
 p2pi_shortage_round(p2pi_shortage *self, const p2pi_node_state *node, int may_leave)
 {
@@ -75,7 +83,7 @@ p2pi_shortage_round(p2pi_shortage *self, const p2pi_node_state *node, int may_le
     }
     if (isnan(self->since))
         begin(self, node, vectors);
-    if (vectors > self->most) { /* the edges of a node that rejoins are restored one after the other */
+    if (vectors > self->most) {
         self->most = vectors;
         self->since = node->now;
     }

@@ -74,6 +74,7 @@ measure_work(p2pi_stalls *self, int new_hop)
 /*
  * Returns the time that a slow honest site may need. It follows the median work of the nodes, which Byzantine reports
  * cannot raise at will: the median of more than 2 f values lies between two honest ones.
+ * Tests: tests/cli/cases/run-robust-slow-site, the_last_neighbour_cannot_raise_the_timeout.
  */
 static double
 slow_site_seconds(const p2pi_stalls *self)
@@ -91,7 +92,10 @@ slow_site_seconds(const p2pi_stalls *self)
                 node->values->round_timeout_most);
 }
 
-/* Returns the time that a long message may need on a slow line. It follows the time that f + 1 neighbours reach. */
+/*
+ * Returns the time that a long message may need on a slow line. It follows the time that f + 1 neighbours reach.
+ * Test: slow_neighbours_are_not_dead.
+ */
 static double
 slow_line_seconds(const p2pi_stalls *self)
 {
@@ -105,6 +109,7 @@ slow_line_seconds(const p2pi_stalls *self)
 /*
  * A long pause between two ticks means that this node was busy or frozen. The neighbours must not be charged for it,
  * so one tick counts as at most longest_tick.
+ * Test: a_frozen_node_does_not_charge_its_neighbours.
  */
 void
 p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout)
@@ -159,6 +164,7 @@ p2pi_stalls_take(p2pi_stalls *self, const p2pi_node_message *message, const p2pi
 /*
  * Returns the lag that adds no debt. On a complete graph, a slow site delays all nodes equally, so none waits for
  * this node. A queue shows that the neighbour delays only some nodes, so its debt begins earlier.
+ * Test: a_member_that_stalls_stops_costing_time.
  */
 static double
 free_lag(const p2pi_node_state *node)
@@ -166,6 +172,11 @@ free_lag(const p2pi_node_state *node)
     return node->layout->figures.diameter == 1 && node->waiting > 0 ? queued_free_lag : 1;
 }
 
+/*
+ * A neighbour that computes the rounds that it has missed lags for long. If that added to its debt, honest nodes
+ * would be quarantined after a partition. So its edge is postponed instead.
+ * Test: a_sparse_robust_swarm_merges_after_a_partition.
+ */
 p2pi_change
 p2pi_stalls_lags(p2pi_stalls *self, size_t i)
 {

@@ -81,6 +81,7 @@ compare(const p2pi_claim *a, const p2pi_claim *b)
 /*
  * Returns true if this node may adopt and forward a claim. The claim must be no outlier here, and needs enough
  * different witnesses, none of which is known to be false.
+ * Tests: a_node_forwards_only_a_credible_claim, a_false_witness_confirms_nothing.
  */
 static bool
 is_credible(const p2pi_ballot *b, const p2pi_claim *claim, size_t k)
