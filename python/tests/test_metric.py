@@ -118,7 +118,7 @@ def test_a_problem_without_a_solution_has_stalled():
 def test_the_check_shortens_a_move_that_overshoots():
     """Far from the solution, the curvature of this loss nearly vanishes."""
     gradients = [lambda x, i=i: np.tanh((x - [300, -0.02]) / [10, 1e-3] + i) / [10, 1e-3] for i in (-1, 0, 1)]
-    result = p2popt.minimize(None, [0, 0], jac=gradients)
+    result = p2popt.minimize(None, [0, 0], jac=gradients, rounds=1000)
     assert result.verdict.outcome == "converged"
     assert_allclose(result.x, [300, -0.02], rtol=1e-6)
 

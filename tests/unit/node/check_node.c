@@ -10,6 +10,7 @@ Suite *optimality_suite(void);
 Suite *overhead_suite(void);
 Suite *short_checks_suite(void);
 Suite *sketches_suite(void);
+Suite *metric_guards_suite(void);
 Suite *column_statistics_suite(void);
 Suite *robust_columns_suite(void);
 Suite *robust_rules_suite(void);
@@ -48,6 +49,7 @@ main(void)
         overhead_suite(),
         short_checks_suite(),
         sketches_suite(),
+        metric_guards_suite(),
         column_statistics_suite(),
         swarm_suite(),
         spellings_suite(),

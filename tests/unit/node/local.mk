@@ -16,6 +16,7 @@ check_node_SOURCES = \
 	%D%/check_link_state.c \
 	%D%/check_locale.c \
 	%D%/check_members.c \
+	%D%/check_metric_guards.c \
 	%D%/check_node.c \
 	%D%/check_noise.c \
 	%D%/check_optimality.c \

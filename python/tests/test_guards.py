@@ -1,0 +1,181 @@
+"""Each test has a rare problem that needs one special rule of the checks or of the metric."""
+
+import numpy as np
+import pytest
+from numpy.testing import assert_allclose
+
+import p2popt
+
+pytestmark = pytest.mark.filterwarnings("ignore::RuntimeWarning", "ignore::p2popt.ToleranceWarning")
+
+
+def run(gradient, start, swarm={}, nodes=2, **options):
+    """`gradient` gets x, the rank and the node. Returns the result and the node of rank 0."""
+
+    def work(swarm, rank):
+        x = np.array(start)
+        g = np.zeros_like(x)
+        with p2popt.Node(swarm, x, g, **options) as node:
+            while node.next():
+                g[:] = gradient(x, rank, node)
+        return x, node
+
+    return p2popt.simulate(nodes, **swarm).run(work)[0]
+
+
+def test_a_goal_that_has_overflowed_is_not_met():
+    swarm = {"method": "cold:step=0.01", "rounds": 200, "tolerance": "auto"}
+    _, node = run(lambda x, rank, _: 1e-150 * (x - rank), [1e300], swarm, smoothness=1, convexity=1e-150)
+    assert node.verdict.outcome == "not converged"
+
+
+def test_another_order_of_a_sum_is_no_noise():
+    jitter = np.random.default_rng(0).uniform
+    _, node = run(lambda x, rank, _: (x - 1 - rank) * (1 + jitter(-1e-14, 1e-14, 3)), np.zeros(3))
+    assert node.verdict.outcome == "converged"
+
+
+@pytest.mark.parametrize("lost_in", [25, 40])
+def test_a_run_fails_if_its_origin_has_lost_its_gradient(lost_in):
+    def gradient(x, rank, node):
+        return (x - rank - 1) ** 3 + (np.nan if rank == 1 and node.round > lost_in else 0)
+
+    with pytest.raises(p2popt.Error, match="the gradient is not finite"):
+        run(gradient, [50.0], {"rounds": 500, "tolerance": "auto"})
+
+
+def test_a_run_leaves_a_saddle_as_soon_as_a_trial_point_shows_it():
+    def gradient(x, rank, _):
+        return [(1 + rank) * x[0] + x[2] / 2, x[1] ** 3 - x[1], x[0] / 2 + x[2]]
+
+    x, node = run(gradient, [3.0, 0, 1], {"method": "cold", "rounds": 170, "tolerance": "auto"})
+    assert node.verdict.outcome == "converged"
+    assert_allclose(abs(x), [0, 1, 0], atol=1e-6)
+
+
+CENTRES = np.random.default_rng(0).uniform(1, 2, (2, 5)).astype(np.float32)
+
+
+@pytest.mark.parametrize("constants", [{"smoothness": 2}, {"convexity": 0.5}])
+def test_floats_within_a_program_with_constants_converge(constants):
+    swarm = {"rounds": 1000, "tolerance": "auto"}
+    x, node = run(lambda x, rank, _: x.astype(np.float32) - CENTRES[rank], np.zeros(5), swarm, **constants)
+    assert node.verdict.outcome == "converged"
+    assert_allclose(x, CENTRES.mean(0), rtol=1e-6)
+
+
+def test_a_service_without_a_solution_does_not_overflow():
+    def operator(x, rank, node):
+        assert node.round == 0 or abs(x[0]) < 1e30
+        if node.round == 2000:
+            node.stop()
+        return 1
+
+    assert run(operator, np.zeros(1, np.float32), {"rounds": "never"}, game=True)[0] < -1e19
+
+
+def test_a_narrow_interval_does_not_spoil_the_sketch():
+    entries = np.arange(520)
+    steep = np.cos(np.outer(np.arange(1, 7), entries**2)) * np.sqrt(1e4 / 260)
+    best = 1.5 + np.cos(entries)
+    lower, upper = np.full(520, -np.inf), np.full(520, np.inf)
+    lower[0], upper[0] = best[0], best[0] + 1e-15
+    swarm = {"rounds": 400, "tolerance": "auto"}
+    x, node = run(
+        lambda x, *_: x - best + (steep @ (x - best)) @ steep, np.zeros(520), swarm, lower=lower, upper=upper
+    )
+    assert node.verdict.outcome == "stationary"
+    assert_allclose(x, best, rtol=1e-5)
+
+
+def play(operator, start, step, rounds, **options):
+    """A given step size keeps a game without epochs. Returns the outcome."""
+    swarm = {"method": f"cold-vi:step={step}", "rounds": rounds, "tolerance": "auto"}
+    return run(lambda x, *_: operator(x), start, swarm, game=True, **options)[1].verdict.outcome
+
+
+def test_a_weak_entry_that_is_not_solved_gives_no_success():
+    assert play(lambda x: [1, 1e-9] * (x - 1), np.zeros(2), 0.5, 300) == "not converged"
+
+
+def test_an_entry_that_is_rounding_noise_does_not_delay_a_game():
+    assert play(lambda x: [x[0] - 1, x[1] / 100 + 1e-30], np.zeros(2), 0.5, 400) == "converged"
+
+
+def test_a_check_tries_0_for_an_entry_that_tends_to_it():
+    assert play(lambda x: [x[0] - 1, x[1] / 10], [0.0, 1], 0.5, 520) == "converged"
+
+
+def test_a_huge_condition_number_excuses_no_error():
+    _, node = run(lambda x, *_: x - 1, [5.0], {"rounds": 200, "tolerance": "auto"}, smoothness=1e20, convexity=1)
+    assert node.verdict.outcome == "not converged"
+
+
+def test_a_large_problem_finds_a_solution_at_0():
+    a = np.random.default_rng(0).normal(size=520)
+    swarm = {"rounds": 300, "tolerance": "auto"}
+    x, node = run(lambda x, rank, _: x - a if rank else 3 * (x + a / 3), np.cos(np.arange(520)), swarm)
+    assert node.verdict.outcome == "stationary" and not x.any()
+
+
+def test_the_sums_of_a_checkpoint_give_no_verdict_on_other_data():
+    def work(swarm, rank, centre, state=None):
+        x, g, saved = np.zeros(1), np.zeros(1), {}
+        with p2popt.Node(swarm, x, g, state=state, smoothness=2, convexity=1) as node:
+            while node.next():
+                if state is None and node.round > 0 and node.round not in saved:
+                    saved[node.round] = node.state()
+                g[:] = x - centre - rank
+        return x, saved
+
+    simulation = p2popt.simulate(3, topology="path")
+    first = simulation.run(lambda swarm, rank: work(swarm, rank, 1))
+    for saved_in in sorted(first[0][1])[-10:]:
+        x, _ = simulation.run(lambda swarm, rank: work(swarm, rank, 5, first[rank][1][saved_in]))[0]
+        assert_allclose(x, [6], rtol=1e-6)
+
+
+def test_a_run_stays_in_a_corner_if_f_bends_down_only_outside():
+    x, node = run(lambda x, *_: x[::-1], np.zeros(2), {"rounds": 100, "tolerance": "auto"}, lower=0)
+    assert node.verdict.outcome == "stationary" and not x.any()
+
+
+def test_a_bound_that_stalls_near_its_floor_is_accepted():
+    def gradient(x, rank, _):
+        return [30, 1, 0.1] * (x - [0.5, -rank, 3 + rank])
+
+    swarm = {"method": "cold", "topology": "ring", "rounds": 3000, "tolerance": "auto"}
+    box = {"lower": np.array([0.3, 0.7, -9]), "upper": np.array([0.9, 4.1, 0.1])}
+    x, node = run(gradient, [-2.0, 8, -20], swarm, nodes=3, smoothness=30, convexity=0.1, **box)
+    assert node.verdict.outcome == "converged"
+    assert_allclose(x, [0.5, 0.7, 0.1], rtol=1e-6)
+
+
+def test_probes_that_have_left_the_domain_become_shorter():
+    def gradient(x, rank, _):
+        return np.array([x[0] - 1 - rank, 1e-24 * (x[1] - 1) + (0 if abs(x[1] - 1) < 1e-2 else np.nan)])
+
+    assert run(gradient, [0, 1.0], {"rounds": 300, "tolerance": "auto"})[1].verdict.outcome in (
+        "converged",
+        "stationary",
+    )
+
+
+def test_a_game_reaches_a_solution_with_an_entry_at_0():
+    swarm = {"rounds": 400, "tolerance": "auto"}
+    x, node = run(lambda x, rank, _: [x[1], 1 + rank - x[0]], [3.0, 1], swarm, game=True)
+    assert node.verdict.outcome == "converged" and x[1] == 0
+
+
+def test_a_loose_tolerance_does_not_loosen_the_residual_of_a_wide_table():
+    random = np.random.default_rng(0)
+    rows, labels = random.normal(size=(40, 130)), random.normal(size=40)
+    fit = p2popt.solve(rows, labels, "least-squares:intercept=no", 2, method="gd", tolerance=10, rounds=2000)
+    assert_allclose(rows @ fit.x, labels, atol=1e-6)
+
+
+def test_minibatches_that_have_learnt_nothing_give_no_success():
+    """Each row occurs with both labels, so the start is the solution."""
+    rows = np.repeat(np.random.default_rng(0).normal(size=(20, 2)), 2, axis=0)
+    fit = p2popt.solve(rows, np.tile([1.0, -1], 20), "least-squares", 2, batch=1, rounds=50)
+    assert fit.verdict.no_better and fit.verdict.outcome == "not converged"
