@@ -1,5 +1,6 @@
 """Each test has a rare problem that needs one special rule of the checks or of the metric."""
 
+import games
 import numpy as np
 import pytest
 from numpy.testing import assert_allclose
@@ -179,3 +180,24 @@ def test_minibatches_that_have_learnt_nothing_give_no_success():
     rows = np.repeat(np.random.default_rng(0).normal(size=(20, 2)), 2, axis=0)
     fit = p2popt.solve(rows, np.tile([1.0, -1], 20), "least-squares", 2, batch=1, rounds=50)
     assert fit.verdict.no_better and fit.verdict.outcome == "not converged"
+
+
+def test_traces_in_unused_strategies_do_not_delay_a_game():
+    payoffs = np.random.default_rng(1).normal(size=(6, 5))
+    node, _ = games.solve(games.zero_sum(games.deal(payoffs, 3)), rounds=1100, tolerance="auto")
+    assert node.verdict.outcome == "converged"
+
+
+def test_an_exact_fit_need_not_stall_before_it_ends():
+    rows = np.random.default_rng(0).normal(size=(40, 3))
+    fit = p2popt.solve(
+        rows, rows @ [1, 2, 3], "least-squares:intercept=no", 2, method="nids", rounds=3000, tolerance="auto"
+    )
+    assert fit.verdict.outcome == "converged" and fit.rounds < 160
+
+
+def test_the_way_down_from_a_saddle_is_no_stall():
+    swarm = {"method": "cold", "rounds": 400, "tolerance": "auto"}
+    x, node = run(lambda x, *_: [x[0] - 1, (x[1] / 1e3) ** 2 * x[1] - x[1]], [3.0, 0], swarm)
+    assert node.verdict.outcome == "converged"
+    assert_allclose(abs(x), [1, 1e3], rtol=1e-6)

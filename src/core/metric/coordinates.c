@@ -171,7 +171,7 @@ p2pi_coordinates_origin(const p2pi_coordinates *self)
 
 /*
  * If the data of this node have changed, its gradient at c may not be finite. It then works without a correction
- * until the next epoch.
+ * until the next epoch. Test: an_epoch_continues_without_a_gradient_at_its_origin.
  */
 void
 p2pi_coordinates_set_correction(p2pi_coordinates *self, p2p_view g)
@@ -202,7 +202,7 @@ move_of(p2pi_coordinates *self, p2p_view z)
 
 /*
  * The prox works on z, so x = c + T z misses an active bound by the errors of z. An entry within these errors is put
- * on its bound, so that the checks see it there.
+ * on its bound, so that the checks see it there. Test: test_a_closed_road_does_no_harm.
  */
 static void
 map_into_set(p2pi_coordinates *self, p2p_view z, p2p_vec x)
@@ -296,7 +296,7 @@ distance_of(p2pi_coordinates *self, p2p_view z)
 
 /*
  * The metric holds only near c, so z is shortened to the radius of metric.h. The set contains c, so a shorter z stays
- * within it. If `size` is 0, there is no radius.
+ * within it. If `size` is 0, there is no radius. Test: an_epoch_stays_within_its_radius.
  */
 static void
 keep_within_radius(p2pi_coordinates *self, p2p_vec z)

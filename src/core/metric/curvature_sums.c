@@ -31,7 +31,7 @@ p2pi_curvature_bytes(size_t dim, bool has_hessian)
 
 /*
  * Returns false if the parent would refuse this Hessian (p2pi_curvature_is_valid). The node then sends zeros and
- * P2PI_NO_HESSIAN instead.
+ * P2PI_NO_HESSIAN instead. Test: a_huge_sum_of_hessians_does_not_look_forged.
  */
 static bool
 is_moderate(const p2pi_curvature_sums *self)

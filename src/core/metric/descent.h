@@ -1,6 +1,6 @@
 /*
  * An epoch can leap to a distant plateau of f. The gradient vanishes there, so the point would pass as a solution.
- * Test: test_a_fit_of_peaks_does_not_run_away.
+ * Test: test_the_check_shortens_a_move_that_overshoots.
  *
  * The test of descent. A program gives no values, so the root integrates the slopes of f along the line from the origin
  * of the metric to the point. It applies Simpson's rule with one panel and with two. Twice their difference counts against

@@ -180,9 +180,10 @@ has_stopped(const p2pi_game_epoch *self, p2p_view x, double mean_step)
 }
 
 /*
- * The mean is near the centre of iterates that circle, but far behind iterates that approach the solution directly. So the
- * point with the smaller residual wins. A step is the residual of its iterate times the step size. For an affine F, the mean
- * step is that of the mean, so the comparison needs no operator. Test: python/tests/test_games.py, the easiest game.
+ * The mean is near the centre of iterates that circle, but far behind iterates that approach the solution directly.
+ * So the point with the smaller residual wins. A step is the residual of its iterate times the step size. For an
+ * affine F, the mean step is that of the mean, so the comparison needs no operator.
+ * Test: test_a_restart_keeps_the_progress_of_the_easiest_game.
  */
 void
 p2pi_game_epoch_choose(const p2pi_game_epoch *self, p2p_vec x)
@@ -262,7 +263,7 @@ p2pi_game_epoch_probe(p2pi_game_epoch *self, p2p_view x, p2p_random draw)
 /*
  * Move each scale towards sqrt(X_k / G_k). X is computed again, because a checkpoint lacks it. If the game has no
  * solution, an entry and its scale raise each other until they overflow. So the scale of a huge entry may only fall.
- * Test: test_an_unbounded_program_does_not_overflow.
+ * Test: test_a_service_without_a_solution_does_not_overflow.
  */
 static void
 rescale(const p2pi_game_epoch *self, p2p_view x, double pull)
@@ -327,7 +328,8 @@ p2pi_game_epoch_renew(p2pi_game_epoch *self, p2p_view x, p2p_view f, p2p_vec wor
  * An entry that tends to 0 or to a bound never arrives, so its relative error stays large. The point for the verdict
  * therefore has such entries at their limit. A wrong guess only fails the check. But F may not exist at 0, and a run
  * may return this point. The first epochs have long moves, so the distance is also limited to a small share of the
- * size of x.
+ * size of x. Tests: test_a_game_reaches_a_solution_with_an_entry_at_0,
+ * test_traces_in_unused_strategies_do_not_delay_a_game.
  */
 p2p_status
 p2pi_game_epoch_snap(const p2pi_game_epoch *self, p2p_vec out)

@@ -76,7 +76,7 @@ largest_loss(const epoch_ends *e, double radius)
 
 /*
  * The test of game_ray.h, with a radius of `margin` moves. Rounding can make redundant equations contradict each
- * other. So the force must exceed the rounding errors of x.
+ * other. So the force must exceed the rounding errors of x. Test: a_force_within_the_rounding_of_x_shows_no_ray.
  */
 static bool
 passes(const epoch_ends *e, const epoch_move *move, double margin)
@@ -88,8 +88,8 @@ passes(const epoch_ends *e, const epoch_move *move, double margin)
 }
 
 /*
- * A weak curvature changes F very little, but still stops the move. Noise hardly enters d'D, which is 0 for any move in a
- * linear program. So it must vanish in the last epoch. python/tests/test_constraints.py tests both rules.
+ * A weak curvature changes F very little, but still stops the move. Noise hardly enters d'D, which is 0 for any move
+ * in a linear program. So it must vanish in the last epoch. Test: test_a_problem_with_a_solution_shows_no_ray.
  */
 static bool
 is_flat(const epoch_ends *e, const epoch_move *move)

@@ -118,7 +118,7 @@ unpack_factor(const p2pi_metric *metric, double *out)
 
 /*
  * Returns false if the Hessian is unknown, because a probe has left the domain of f. A large curvature then takes its
- * place, which shortens the next probes and steps.
+ * place, which shortens the next probes and steps. Test: a_failed_hessian_shortens_the_next_steps.
  */
 static bool
 read_hessian(const space *s)
@@ -157,6 +157,7 @@ factor_hessian(const space *s)
 /*
  * Returns H_kk^(-1/2), with a limit. An entry without curvature would get an infinite scale. So a scale grows only
  * while the gradient moves its entry, and then fast enough to keep up with an x_k that has no limit.
+ * Test: test_a_problem_without_a_solution_has_stalled.
  */
 static p2pi_scale
 next_scale(const space *s, size_t k)
@@ -225,6 +226,7 @@ find_step(space *s)
 /*
  * Returns the largest relative error of an entry (newton_step.h). An entry that tends to 0 has no relative error. It
  * is skipped if it is within the noise of 0, and the Newton step leads to 0 within its own error.
+ * Test: test_a_solution_at_zero_is_found.
  */
 static double
 error_of(const space *s, double noise, double margin)
@@ -289,7 +291,11 @@ confirmed_curvature(space *s)
 
 /* ---- saddles */
 
-/* Set z to a move along the last eigenvector, as far as the set allows. Returns true if f bends down along it. */
+/*
+ * Set z to a move along the last eigenvector, as far as the set allows. Returns true if f bends down along it. A
+ * negative curvature that leads out of the set would push the iterate off a solution.
+ * Test: test_a_run_stays_in_a_corner_if_f_bends_down_only_outside.
+ */
 static bool
 bends_down(const space *s, double length)
 {
@@ -363,7 +369,10 @@ residual_tolerance(const p2pi_measurement *m, p2pi_demand demand)
     return isnan(demand.tolerance) ? p2pi_residual_goal(m->problem) : demand.tolerance;
 }
 
-/* The verdict if the error has no estimate. */
+/*
+ * The verdict if the error has no estimate. A run that rounding keeps above its tolerance would continue in vain, so
+ * it ends as imprecise. Test: test_rounding_without_an_estimate_names_a_tolerance_that_works.
+ */
 static p2pi_solution_kind
 judge_residual(const p2pi_measurement *m, p2pi_demand demand, const p2pi_newton_result *r)
 {
@@ -379,8 +388,9 @@ judge_residual(const p2pi_measurement *m, p2pi_demand demand, const p2pi_newton_
  * against x, and the error meets the goal. At the noise, the tolerance auto accepts half of the digits.
  *
  * If the curvature is nearly 0 in some direction, as with collinear columns, the error is unknown. The point is then
- * at best stationary. The same holds for a stalled run whose gradient and step have vanished. Tests:
- * test_floats_are_solved_as_far_as_they_allow, test_collinear_columns_are_stationary.
+ * at best stationary. The same holds for a stalled run whose gradient and step have vanished.
+ * Tests: test_floats_are_solved_as_far_as_they_allow, test_a_solution_at_zero_is_found, test_a_run_leaves_a_saddle,
+ * tests/cli/cases/run-newton-ends, seed 1232 of tests/own/scaled_problems.py.
  */
 static void
 judge_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *out)
@@ -446,7 +456,11 @@ estimate_with_matrix(space *s, p2pi_demand demand, p2pi_newton_result *out)
     }
 }
 
-/* Each node has measured the noise in its own scales, which can make it far too large. So it only explains a stall. */
+/*
+ * Each node has measured the noise in its own scales, which can make it far too large. So it only explains a stall.
+ * The point 0 has no relative residual, so it is solved if its gradient is within the noise.
+ * Test: test_a_large_problem_finds_a_solution_at_0.
+ */
 static void
 estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out)
 {
@@ -466,7 +480,8 @@ estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out
 /*
  * Returns true if the verdict rests on scales that cannot be trusted. Scales that are far too small make any gradient
  * look small, so the residual in the variables x must also have half of the digits. A scale at the end of its range
- * suggests that x_k grows without limit.
+ * suggests that x_k grows without limit. Tests: tiny_scales_do_not_hide_a_large_gradient,
+ * a_scale_at_the_end_of_its_range_gives_no_success.
  */
 static bool
 is_refuted(const p2pi_measurement *m, p2pi_demand demand, const p2pi_metric *next, const p2pi_newton_result *r)

@@ -194,7 +194,8 @@ short_share(const p2pi_probes *self)
 /*
  * Returns the least length of a probe in the variables x / t, which is a share of the last move. Errors that the
  * probe for the noise has missed, as with finite differences near 0, could otherwise look like a large curvature for
- * ever. Test: test_forward_differences_from_0_converge.
+ * ever. The move of a flat entry does not count, because it could make the probes too long for the other entries.
+ * Tests: test_forward_differences_from_0_converge, the_move_of_a_flat_entry_does_not_lengthen_the_probes.
  */
 static double
 shortest_probe(const p2pi_probes *self)
@@ -236,7 +237,10 @@ size_without_scales(const p2pi_probes *self)
     return size > 0 ? size : self->size;
 }
 
-/* An entry on which f_i hardly depends has a huge scale. A probe of that length would spoil the scales of the others. */
+/*
+ * An entry on which f_i hardly depends has a huge scale. A probe of that length would spoil the scales of the others.
+ * Test: the_probes_of_a_weak_entry_stay_near_the_point.
+ */
 static void
 begin_pass(p2pi_probes *self)
 {
@@ -291,7 +295,10 @@ is_unchanged(const p2pi_probes *self, size_t k)
     return sqrt(self->change[k] / SCALE_PROBES) <= FLAT_ROUNDINGS * self->precision * fabs(g_at(self, k));
 }
 
-/* Returns the largest factor by which a scale has changed. A flat entry gets longer probes. */
+/*
+ * Returns the largest factor by which a scale has changed. A flat entry gets longer probes. A gradient that is not
+ * finite gives no scale, so all probes become shorter. Test: test_the_first_rounds_step_back_from_a_wall.
+ */
 static double
 update_scales(p2pi_probes *self)
 {
@@ -317,7 +324,10 @@ update_scales(p2pi_probes *self)
     return largest;
 }
 
-/* The point 0 suggests no length, so the probes grow until they change the gradient. */
+/*
+ * The point 0 suggests no length, so the probes grow until they change the gradient. An entry with a weak curvature
+ * would otherwise count as flat. Test: probes_at_0_grow_until_they_find_the_curvature.
+ */
 static void
 search_unit(p2pi_probes *self)
 {
@@ -377,7 +387,8 @@ end_precision(p2pi_probes *self)
 
 /*
  * Returns true if each entry of the gradient fits a float. Short numbers such as 2.5 do so by chance, so one entry
- * must also use the last bits of a float.
+ * must also use the last bits of a float. This finds floats where the slopes cannot, as at the point 0.
+ * Test: the_bits_of_a_gradient_show_floats_at_0.
  */
 static bool
 has_only_floats(const p2pi_probes *self)
@@ -398,7 +409,7 @@ has_only_floats(const p2pi_probes *self)
 /*
  * A program may compute with floats although its vectors have doubles. Probes for doubles would then measure only its
  * rounding errors. Such a program gives equal slopes for the two long probes, and another slope for the short one.
- * The precision becomes that of floats if most entries show this.
+ * The precision becomes that of floats if most entries show this. Test: the_slopes_of_a_gradient_show_floats.
  */
 static void
 take_for_precision(p2pi_probes *self, p2p_view g)
@@ -427,8 +438,9 @@ take_for_precision(p2pi_probes *self, p2p_view g)
 /* ---- the sketch */
 
 /*
- * A direction may move most entries far less than their reach, so these probes are longer than those for the scales. An entry
- * with a very narrow interval would shorten each probe down to the noise. It stays out of the sketch.
+ * A direction may move most entries far less than their reach, so these probes are longer than those for the scales.
+ * An entry with a very narrow interval would shorten each probe down to the noise. It stays out of the sketch.
+ * Test: test_a_narrow_interval_does_not_spoil_the_sketch.
  */
 static void
 begin_sketch_or_end(p2pi_probes *self)
@@ -502,6 +514,7 @@ size_of_terms(p2pi_probes *self, bool skips_limits)
 /*
  * The noise is the change of the gradient after a move of a few rounding errors, plus the rounding of its terms. An
  * entry on a bound does not count, because its large gradient does not disturb the others.
+ * Test: test_a_closed_road_does_no_harm.
  */
 static void
 take_for_noise(p2pi_probes *self, p2p_view g)
@@ -526,7 +539,10 @@ take_for_noise(p2pi_probes *self, p2p_view g)
 
 /* ---- the Hessian */
 
-/* Returns the longest move of an entry. Once a probe has left the domain of f, all are as short as those for scales. */
+/*
+ * Returns the longest move of an entry. Once a probe has left the domain of f, all are as short as those for scales.
+ * The Hessian could otherwise fail in each check. Test: test_probes_that_have_left_the_domain_become_shorter.
+ */
 static double
 longest_move(const p2pi_probes *self)
 {

@@ -80,6 +80,7 @@ level_of(const judged_point *p, p2pi_simplex simplex)
 /*
  * Give the best reply the r_k of the duality gap (backward_error.h). Its upper bound may keep it from taking all of
  * the total, so the gap may be too large, but never too small.
+ * Test: large_terms_of_an_unused_entry_do_not_hide_a_better_reply.
  */
 static void
 test_gap(judged_point *p, p2pi_simplex simplex)

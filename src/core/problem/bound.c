@@ -36,8 +36,8 @@ round_to_24_bits(double value)
 
 /*
  * The rounding error of the least eigenvalue grows with the largest one. L is no substitute for it, because a Poisson
- * regression has none. A singular Hessian would then give a false mu (tests/cli/cases/run-newton-ends).
- * The last digits of the eigenvalue depend on the processor and would reach the step size, so they are cut off.
+ * regression has none. A singular Hessian would then give a false mu. The last digits of the eigenvalue depend on the
+ * processor and would reach the step size, so they are cut off. Test: tests/cli/cases/run-newton-ends.
  */
 p2p_status
 p2pi_convexity_near(p2p_problem *problem, const p2p_view *x, double smoothness, double *convexity, double *radius)
@@ -221,6 +221,7 @@ size_at(p2p_view x, const p2pi_evidence *e)
 /*
  * The floor grows with the square of the condition number, so it could excuse any error. It counts only up to this
  * value, at which the bound still proves half of the digits of f.
+ * Test: test_a_huge_condition_number_excuses_no_error.
  */
 static double
 highest_floor(p2p_dtype type, double size)
@@ -234,7 +235,10 @@ p2pi_bound_floor_after(const p2p_problem *problem, double first)
     return pow(unit_roundoff(problem->type), 2) * first;
 }
 
-/* A far start or other data can make the first bound as large as any number, so the size at the point limits it. */
+/*
+ * A far start or other data can make the first bound as large as any number, so the size at the point limits it.
+ * Tests: test_an_exact_fit_need_not_stall_before_it_ends, test_a_far_start_does_not_loosen_the_tolerance.
+ */
 void
 p2pi_bound_raise_floor(const p2p_problem *problem, double first, p2pi_bound *bound)
 {

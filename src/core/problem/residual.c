@@ -158,7 +158,10 @@ rms_of(const p2p_problem *problem, size_t block, p2p_view v)
 
 /* ---- the point */
 
-/* Blocks that tend to 0 together must be tried together, although they shrink at different times. */
+/*
+ * Blocks that tend to 0 together must be tried together, although they shrink at different times.
+ * Test: test_a_solution_at_zero_is_found.
+ */
 bool
 p2pi_residual_try_zero(const p2p_problem *problem, p2p_vec x, double *largest)
 {
@@ -271,8 +274,7 @@ size_of(double size, double slope, double product)
 /*
  * Returns the size with which the residual of a block is compared. A block that is only rounding noise, as the
  * intercept of centred data, never converges relative to its own size. It takes a size from the other blocks instead.
- * reference: their size, in the units of this block.
- * Test: a_block_of_rounding_noise_has_converged.
+ * reference: their size, in the units of this block. Test: test_an_intercept_that_is_rounding_noise_ends_the_run.
  */
 static double
 unless_vanished(const precision *p, double size, double reference)
@@ -318,6 +320,7 @@ free_part(const precision *p, double x_k, double g_k, double y_k, double step)
 /*
  * Raise *largest to the r_k of the entries of a block. An entry is left out if both x_k and F_k are tiny against
  * their block, because they may then be rounding errors.
+ * Test: test_an_entry_that_is_rounding_noise_does_not_delay_a_game.
  */
 static void
 test_entries(const p2p_problem *problem, size_t block, p2p_view x, p2p_view g, p2p_view y, double step, double slope,
@@ -355,7 +358,7 @@ marginal_entry(const p2pi_bounded_simplex *bounds, p2p_view g)
 
 /*
  * Raise *largest to the r_k of a simplex (residual.h). The projection leaves rounding errors in unused entries, so an
- * entry counts as in use only above them.
+ * entry counts as in use only above them. Test: a_steep_cost_does_not_hide_a_better_reply.
  */
 static void
 test_duality_gap(const p2p_problem *problem, size_t block, p2p_view x, p2p_view g, const p2pi_entry_scale *scales,
@@ -397,7 +400,10 @@ is_held(p2pi_limits limits, double x_k, double g_k, double step)
     return force != 0 && slack <= step * fabs(force);
 }
 
-/* Returns the limit of G: the largest S_k of the entries that no bound holds, or else the least S_k. */
+/*
+ * Returns the limit of G: the largest S_k of the entries that no bound holds, or else the least S_k. A slack row
+ * would otherwise make the residual too small. Test: test_a_slack_row_does_not_shrink_the_figure.
+ */
 static double
 free_scale(const p2p_problem *problem, size_t block, p2p_view x, p2p_view g, const p2pi_entry_scale *scales)
 {

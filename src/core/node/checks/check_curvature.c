@@ -97,7 +97,7 @@ p2pi_check_has_curvature(const p2pi_optimality *self)
 /*
  * Returns true if a stationary point may still miss its goal, because x is mostly an offset (evidence_gradient.c).
  * The gradient of the present metric was rounded for the usual goal (check_rounding.c), so only a new epoch can come
- * closer.
+ * closer. Test: test_a_minimisation_discounts_the_offset.
  */
 static bool
 needs_more_digits(const p2pi_optimality *self, const p2pi_newton_result *e)
@@ -111,7 +111,7 @@ needs_more_digits(const p2pi_optimality *self, const p2pi_newton_result *e)
  * Returns true if this check begins a new epoch. A restart loses the momentum of the method, so it needs a reason: a
  * Hessian, backtracking, an iterate at the radius, or a gradient that was rounded too much. Otherwise the epoch
  * continues until it is over, and longer if it gains digits fast or keeps its sketch. A trial point is only a guess,
- * so it begins an epoch only to leave a saddle.
+ * so it begins an epoch only to leave a saddle. Test: test_a_run_leaves_a_saddle_as_soon_as_a_trial_point_shows_it.
  */
 static bool
 renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_result *e)
@@ -268,6 +268,7 @@ p2pi_check_rises(const p2pi_optimality *self)
 /*
  * The gradient of a node may not be finite even at the origin. Each check would then backtrack in vain, for ever. So
  * the root begins a new epoch after the last backtracking step, in which that node fails.
+ * Test: test_a_run_fails_if_its_origin_has_lost_its_gradient.
  */
 bool
 p2pi_check_reject_point(p2pi_optimality *self)
@@ -282,7 +283,7 @@ p2pi_check_reject_point(p2pi_optimality *self)
 
 /*
  * The metric holds only near its origin, so an epoch can overshoot. As in a line search, the root then shortens the
- * move. Tests: test_the_check_shortens_a_move_that_overshoots, test_the_first_rounds_step_back_from_a_wall.
+ * move. Test: test_the_check_shortens_a_move_that_overshoots.
  */
 void
 p2pi_check_backtrack(p2pi_optimality *self)

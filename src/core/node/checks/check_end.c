@@ -24,8 +24,8 @@
 
 /*
  * Returns the time from the last change of the graph until a result without the absent nodes counts. A failure
- * changes the graph only after its grace, so that part of return-timeout has passed already. A latecomer
- * has had no grace, and gets the whole time.
+ * changes the graph only after its grace, so that part of return-timeout has passed already. A latecomer has had no
+ * grace, and gets the whole time. Test: a_result_without_a_node_waits_for_its_return.
  */
 static double
 seconds_to_wait(const p2pi_node_state *node)
@@ -43,7 +43,10 @@ has_waited(const p2pi_node_state *node)
     return node->now - node->graph.changed_at >= seconds_to_wait(node);
 }
 
-/* A bound without the data of some nodes counts only if they have been out of reach for return-timeout. */
+/*
+ * A bound without the data of some nodes counts only if they have been out of reach for return-timeout.
+ * Test: a_result_without_a_node_waits_for_its_return.
+ */
 bool
 p2pi_check_includes_enough(const p2pi_node_state *node, size_t nodes)
 {
@@ -176,6 +179,7 @@ p2pi_check_begin_end(p2pi_optimality *self, const p2pi_check_result *result)
 /*
  * Take the point of an END, for a node that has restarted. The node accepts it only if its gradient there matches its
  * receipt. A result that lacks this site claims nothing about its data, and needs no such test.
+ * Test: the_end_carries_the_model.
  */
 static p2p_status
 take_point(p2pi_optimality *self)
@@ -213,7 +217,10 @@ p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2
     return take_point(self);
 }
 
-/* A neighbour whose edge has never failed has the point from the check. */
+/*
+ * A neighbour whose edge has never failed has the point from the check. Any other one may have restarted, and would
+ * end without a model, so it gets the point. Test: the_end_carries_the_model.
+ */
 void
 p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop)
 {

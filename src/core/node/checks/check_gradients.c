@@ -22,7 +22,10 @@ p2pi_check_compute_gradients(p2pi_optimality *self, p2p_view x)
     return P2P_OK;
 }
 
-/* The point reaches all nodes within two diameters. A repeat comes a round later, because the round may choose a minibatch. */
+/*
+ * The point reaches all nodes within two diameters. A repeat comes a round later, because the round may choose a
+ * minibatch. Tests: test_programs_stay_in_step_during_the_checks, test_minibatches_at_one_node_end_the_checks.
+ */
 p2pi_check_need
 p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p_status *status)
 {

@@ -10,7 +10,7 @@
 
 /*
  * The first check of a run with epochs takes x_0 as its point. No test of descent covers the rounds before the first
- * metric, so their iterates could be far worse than x_0.
+ * metric, so their iterates could be far worse than x_0. Test: test_a_start_at_the_solution_ends_at_once.
  */
 p2p_status
 p2pi_optimality_start(p2pi_optimality *self, p2p_view x)
@@ -57,7 +57,7 @@ p2pi_check_project_mean(p2pi_optimality *self)
 /*
  * If x* and f* are 0, the goal of the tolerance auto falls with the bound, and is never met. A start far from the
  * solution gives the same picture: a bound far below the first one. So the next check tries the point 0, which
- * separates the two cases. Test: test_a_far_start_does_not_loosen_the_tolerance.
+ * separates the two cases. Test: test_a_bound_reaches_machine_precision_at_zero.
  */
 bool
 p2pi_check_may_tend_to_zero(const p2pi_optimality *self, const p2pi_findings *found)
@@ -70,6 +70,10 @@ p2pi_check_may_tend_to_zero(const p2pi_optimality *self, const p2pi_findings *fo
            found->figure <= p2pi_bound_floor_after(self->problem, s->first);
 }
 
+/*
+ * An entry that tends to 0 keeps a large relative residual, and would delay the end. So the point may have such
+ * entries at 0. Test: test_a_check_tries_0_for_an_entry_that_tends_to_it.
+ */
 p2p_status
 p2pi_check_try_zeros(p2pi_optimality *self)
 {

@@ -15,7 +15,8 @@ enum { PAUSE_MOST = 16 };
 /*
  * The edge has returned. The neighbour may have restarted, or have missed a message, so it gets the wave again. With
  * a grace, a child gets the point even if its sum has arrived, because its data may have changed (check_end.c). A
- * root that has restarted gets the point back from its child. Test: a_restart_of_the_root_does_not_cancel_the_check.
+ * root that has restarted gets the point back from its child.
+ * Tests: a_check_starts_again_if_a_node_returns_with_other_data, a_restart_of_the_root_does_not_cancel_the_check.
  */
 static void
 repeat_for(p2pi_optimality *self, size_t i)
@@ -42,6 +43,7 @@ repeat_for(p2pi_optimality *self, size_t i)
 /*
  * A child may be silent because a message or a link-state update was lost, so it gets both again. A check may wait
  * for minutes, so the pause grows: it is half of the time that the check has taken so far, within limits.
+ * Test: all_nodes_get_one_point_from_short_differences.
  */
 void
 p2pi_check_repeat_if_overdue(p2pi_optimality *self)

@@ -265,7 +265,8 @@ p2pi_optimality_reset(p2pi_optimality *self)
 /*
  * Returns true if the sums of a checkpoint stay valid. The sums for the next metric of a game give no verdict, and
  * the next epoch corrects a metric from other data. But an own loop may not have given its terms before the
- * checkpoint.
+ * checkpoint. Without these sums, a run that resumes would take another course. Test: "measured step sizes resume
+ * with the same bytes" in tests/swarm/games.sh.
  */
 static bool
 keeps_sums(const p2pi_optimality *self)
@@ -276,6 +277,7 @@ keeps_sums(const p2pi_optimality *self)
 /*
  * The data may have changed since the checkpoint, so its gradients must not give a verdict. This node therefore sets
  * the count of its terms to 0, and such an incomplete sum has no result.
+ * Test: test_the_sums_of_a_checkpoint_give_no_verdict_on_other_data.
  */
 void
 p2pi_optimality_resume(p2pi_optimality *self)

@@ -24,7 +24,7 @@ p2pi_check_sums_scales(const p2pi_check_sums *self, const p2pi_evidence *evidenc
 
 /*
  * Returns the largest residual that may end the run. The tolerance of a built-in minimisation has the units of f, so
- * it must not loosen the residual.
+ * it must not loosen the residual. Test: test_a_loose_tolerance_does_not_loosen_the_residual_of_a_wide_table.
  */
 static double
 limit_of(const p2pi_check_sums *self)
@@ -110,7 +110,7 @@ take_own(p2pi_check_sums *self, p2p_view g, p2p_view iterate, p2pi_check_need *n
 
 /*
  * Returns true if two gradients at one point show a random program. Threads may add the same numbers in another
- * order, so only the first half of the digits must agree.
+ * order, so only the first half of the digits must agree. Test: test_another_order_of_a_sum_is_no_noise.
  */
 static bool
 differs(p2p_view a, p2p_view b)

@@ -7,7 +7,10 @@
 
 #include <math.h>
 
-/* The tolerance auto accepts a bound that rounding keeps from falling. */
+/*
+ * The tolerance auto accepts a bound that rounding keeps from falling.
+ * Test: test_a_bound_that_stalls_near_its_floor_is_accepted.
+ */
 static bool
 is_at_floor(const p2pi_optimality *self, const p2pi_bound *b)
 {
@@ -31,7 +34,10 @@ doubt_bound(p2pi_optimality *self, double residual)
     s->history = (p2pi_check_history){ 0 };
 }
 
-/* A bound holds only if it is within b.limit. Until then the check has no figure, and reports show the residual. */
+/*
+ * A bound holds only if it is within b.limit. Until then the check has no figure, and reports show the residual. At a
+ * huge point the goal may overflow, which must not give a success. Test: test_a_goal_that_has_overflowed_is_not_met.
+ */
 p2p_status
 p2pi_assess_bound(p2pi_optimality *self, p2pi_assessment *a)
 {

@@ -3,7 +3,10 @@
 
 #include <math.h>
 
-/* Returns true if noise keeps the run from coming closer. A game can also stall on its way. */
+/*
+ * Returns true if noise keeps the run from coming closer. A game can also stall on its way.
+ * Test: test_a_minimisation_discounts_the_offset.
+ */
 static bool
 is_at_noise(const p2pi_optimality *self, const p2pi_assessment *a)
 {
@@ -15,9 +18,9 @@ is_at_noise(const p2pi_optimality *self, const p2pi_assessment *a)
 }
 
 /*
- * A residual and a Newton step are relative to x. If x is mostly an offset, a useless point meets the goal. The figure is
- * then relative to the spans (core/problem/spans.h), until the run has reached its noise.
- * Test: python/tests/test_offsets.py.
+ * A residual and a Newton step are relative to x. If x is mostly an offset, a useless point meets the goal. The
+ * figure is then relative to the spans (core/problem/spans.h), until the run has reached its noise.
+ * Test: test_a_minimisation_discounts_the_offset.
  */
 static void
 discount_offset(p2pi_optimality *self, p2pi_assessment *a)

@@ -9,7 +9,7 @@
 
 /*
  * Budgets that cannot be met end the run with an error. But absent nodes may return with their shares, so a check
- * without them only gives one warning.
+ * without them only gives one warning. Test: test_a_budget_that_needs_an_absent_node_gives_only_a_warning.
  */
 static p2p_status
 check_budgets(p2pi_optimality *self)

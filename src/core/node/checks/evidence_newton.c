@@ -8,7 +8,10 @@
 
 #include <math.h>
 
-/* The tolerance of a table has the units of f, so it must not loosen the Newton step. */
+/*
+ * The tolerance of a table has the units of f, so it must not loosen the Newton step.
+ * Test: test_a_tolerance_in_large_units_does_not_loosen_the_residual_of_a_flat_problem.
+ */
 static double
 newton_tolerance(const p2pi_optimality *self)
 {
@@ -22,6 +25,7 @@ newton_tolerance(const p2pi_optimality *self)
  * Turn the estimate into the figure. Without a usable Hessian, the figure is the scaled residual. newton_step.c has
  * already decided whether the point is solved. If it is not, the goal is NaN, and a figure below the tolerance is
  * withheld, because it would end the run.
+ * Test: test_a_tolerance_in_large_units_does_not_loosen_the_residual_of_a_flat_problem.
  */
 static void
 use_estimate(const p2pi_optimality *self, p2pi_assessment *a)
@@ -65,7 +69,11 @@ relies_on_bound(const p2pi_optimality *self, const p2pi_assessment *a)
     return p2pi_evidence_has_bound(self->problem, &self->s->evidence);
 }
 
-/* A bound decides, unless rounding keeps it above the tolerance auto. */
+/*
+ * A bound decides, unless rounding keeps it above the tolerance auto. After a saddle, the figures rise. That would
+ * look like a stall and loosen the verdict, so the history begins again.
+ * Tests: test_floats_within_a_program_with_constants_converge, test_the_way_down_from_a_saddle_is_no_stall.
+ */
 p2p_status
 p2pi_assess_newton(p2pi_optimality *self, p2pi_assessment *a)
 {

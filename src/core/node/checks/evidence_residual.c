@@ -6,7 +6,11 @@
 
 #include <math.h>
 
-/* The entries count only if the blocks meet the goal. An entry that tends to 0 would otherwise hide all progress. */
+/*
+ * The entries count only if the blocks meet the goal. An entry that tends to 0 would otherwise hide all progress. A
+ * weak entry that is not solved must still prevent a success.
+ * Test: test_a_weak_entry_that_is_not_solved_gives_no_success.
+ */
 static void
 find_unsolved(const p2pi_largest_residual *r, double goal, p2pi_findings *found)
 {
@@ -20,6 +24,7 @@ find_unsolved(const p2pi_largest_residual *r, double goal, p2pi_findings *found)
 /*
  * Returns true if the run has stalled with half of the digits, so that a Newton step should decide. Rounding can keep
  * the residual above its goal, although the error is small.
+ * Test: test_floats_within_a_program_with_constants_converge.
  */
 static bool
 has_stalled_close(const p2pi_optimality *self, const p2pi_assessment *a)
@@ -28,7 +33,10 @@ has_stalled_close(const p2pi_optimality *self, const p2pi_assessment *a)
            a->figure <= sqrt(p2pi_residual_goal(self->problem));
 }
 
-/* A small residual does not show a small error. The next checks estimate it, if the problem is small enough. */
+/*
+ * A small residual does not show a small error. The next checks estimate it, if the problem is small enough.
+ * Test: test_a_small_residual_is_no_success.
+ */
 static void
 doubt_residual(p2pi_optimality *self, p2pi_assessment *a)
 {

@@ -58,9 +58,9 @@ choose_point(p2pi_optimality *self)
 }
 
 /*
- * An offset must not loosen the verdict, so the entries move by their spans. A noisy operator, as with finite differences,
- * may never reach that precision. A run that has stalled and no longer moves therefore takes the whole sizes.
- * Test: python/tests/test_offsets.py.
+ * An offset must not loosen the verdict, so the entries move by their spans. A noisy operator, as with finite
+ * differences, may never reach that precision. A run that has stalled and no longer moves therefore takes the whole
+ * sizes. Tests: test_four_jobs_keep_their_gaps, test_finite_differences_reach_a_solution_with_equal_entries.
  */
 static void
 begin_sizes(p2pi_optimality *self, p2p_random draw)
@@ -113,7 +113,8 @@ delay(const p2pi_optimality *self, uint64_t bits)
 
 /*
  * A linear program can spend nine tenths of its rounds on finding the active bounds, without a better figure. So a
- * game with bounds never counts as hopeless. Test: tests/swarm/games.sh.
+ * game with bounds never counts as hopeless. Test: "the checks do not give up on the plateau of a linear program" in
+ * tests/swarm/games.sh.
  */
 static bool
 is_hopeless(const p2pi_optimality *self)

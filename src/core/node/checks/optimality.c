@@ -374,6 +374,10 @@ hurry_if_due(p2pi_optimality *self, uint64_t now)
         lead(self, now, &previous, 0);
 }
 
+/*
+ * If a node has returned with other data, the sums of the check are void, and the root begins another one.
+ * Test: a_check_starts_again_if_a_node_returns_with_other_data.
+ */
 p2p_status
 p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits)
 {

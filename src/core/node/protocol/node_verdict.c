@@ -138,7 +138,7 @@ end_checks(p2pi_machine *self)
 /*
  * A check has found that the gradients of this node are random, and with `rounds: auto` this has lowered its limit.
  * Nodes with exact gradients still have the longer limit, and would continue without it. The node therefore sends its
- * limit as a stop round, early enough to cross the graph.
+ * limit as a stop round, early enough to cross the graph. Test: test_minibatches_at_one_node_end_the_checks.
  */
 static void
 announce_limit(p2pi_machine *self)
@@ -287,7 +287,7 @@ p2pi_verdict_round(p2pi_machine *self)
 
 /*
  * A robust run has reached its limit of rounds, and the nodes have not voted for a plateau. Returns true if the model
- * of this node is not on a plateau either.
+ * of this node is not on a plateau either. Test: test_minimize_succeeds_when_its_model_has_settled.
  */
 static bool
 still_drifts(const p2pi_machine *self)
@@ -299,6 +299,7 @@ still_drifts(const p2pi_machine *self)
 /*
  * Returns true if x still moves steadily at the limit of the rounds. A run with exact gradients, with checks or with
  * a test for a plateau has better evidence, and does not use this test.
+ * Test: test_a_run_that_ends_on_its_way_has_no_success.
  */
 static bool
 still_moves(const p2pi_machine *self)
@@ -312,7 +313,7 @@ still_moves(const p2pi_machine *self)
 
 /*
  * A noisy game with the tolerance auto has not converged if x still moves. If the user has given the rounds and no
- * tolerance, the run asks for no verdict.
+ * tolerance, the run asks for no verdict. Test: test_a_noisy_game_that_slows_down_on_its_way_has_no_success.
  */
 static bool
 game_ends_on_its_way(const p2pi_machine *self)
@@ -349,6 +350,7 @@ judge_last_check(p2pi_machine *self)
 /*
  * Returns true if the last check shows no fall of the loss although the library has chosen the step size. With a
  * given step size, the verdict only mentions this finding, and the outcome stays.
+ * Test: test_minibatches_that_have_learnt_nothing_give_no_success.
  */
 static bool
 has_not_learnt(const p2pi_machine *self)
@@ -370,6 +372,10 @@ compare_with_start(p2pi_machine *self)
                       "from the others, or an attacker has biased the model");
 }
 
+/*
+ * A robust run has no checks, so a model that has not moved would pass unnoticed.
+ * Test: test_a_robust_model_that_has_not_moved_is_reported.
+ */
 void
 p2pi_verdict_finish(p2pi_machine *self)
 {
@@ -385,7 +391,10 @@ p2pi_verdict_finish(p2pi_machine *self)
         compare_with_start(self);
 }
 
-/* The others have ended the run by its tolerance, and this node has not got their result. */
+/*
+ * The others have ended the run by its tolerance, and this node has not got their result. Its own iterate has no
+ * verdict. Test: a_node_without_the_model_has_missed_the_tolerance_auto.
+ */
 static bool
 is_left_behind(const p2pi_machine *self)
 {

@@ -26,7 +26,10 @@ vector_of(const p2pi_machine *self, size_t which)
     return (p2p_vec){ self->noise.vectors + which * node->dim * p2p_dtype_size(node->type), node->dim, node->type };
 }
 
-/* Threads may add the same floats in another order, also in a program with doubles. That is no noise. */
+/*
+ * Threads may add the same floats in another order, also in a program with doubles. That is no noise.
+ * Test: test_another_order_of_a_sum_is_no_noise.
+ */
 static void
 conclude(p2pi_machine *self, p2p_view second)
 {
@@ -38,6 +41,10 @@ conclude(p2pi_machine *self, p2p_view second)
     self->noise.vectors = NULL;
 }
 
+/*
+ * A node that resumes takes the result from its checkpoint, because its method must stay the same.
+ * Test: test_an_own_loop_resumes_and_ends_with_one_model.
+ */
 static p2p_status
 begin(p2pi_machine *self)
 {
