@@ -24,6 +24,7 @@ static const double BRACKET_RATIO = 1.05;
 static const double shortest = 1e-30, longest = 1e30; /* the range of the trials */
 static const double steepest = 1e100;                 /* a longer gradient moves x_0 even in the first trial */
 
+/* Test: rounding_errors_are_no_curvature. */
 double
 p2pi_resolved_distance(p2p_view x, p2p_view y, double roundings)
 {

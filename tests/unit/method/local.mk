@@ -27,6 +27,7 @@ check_method_SOURCES = \
 	%D%/check_parameters.c \
 	%D%/check_parts.c \
 	%D%/check_prox.c \
+	%D%/check_rare_rules.c \
 	%D%/check_search.c \
 	%D%/check_storage.c \
 	$(trial_sources)

@@ -1,6 +1,7 @@
 /* The rules of core/node/byzantine for rare situations. Each test drives one component of node 0, with f = 1. */
 #include "core/base/cursor.h"
 #include "core/node/byzantine/common_inputs.h"
+#include "core/node/byzantine/model_sync.h"
 #include "core/node/byzantine/proposals.h"
 #include "core/node/byzantine/shortage.h"
 #include "core/node/byzantine/stalls.h"
@@ -9,6 +10,7 @@
 #include "post_office.h"
 #include "swarms.h"
 
+#include <math.h>
 #include <sodium.h>
 
 Suite *robust_rules_suite(void);
@@ -122,6 +124,50 @@ START_TEST(a_node_may_finish_after_its_neighbours_have_left)
     ck_ok(round_at(&shortage, 60, 1));
     edges[2].state = P2PI_QUARANTINED;
     ck_fails(round_at(&shortage, 61, 1), P2P_ETIMEDOUT, "too few vectors");
+}
+END_TEST
+
+/* ---- the models of the roots */
+
+START_TEST(a_root_that_returns_gets_the_model_at_once)
+{
+    double x = 1;
+    p2pi_model_sync *sync = p2pi_model_sync_new(&node, outbox, (p2p_vec){ &x, 1, P2P_F64 });
+    const size_t sent = office.count;
+
+    edges[0].state = P2PI_QUARANTINED;
+    node.round = 2;
+    p2pi_model_sync_send(sync);
+    edges[0].state = P2PI_LIVE;
+    node.round = 3;
+    p2pi_model_sync_send(sync);
+    ck_assert_uint_eq(office.count, sent + 1);
+    const p2pi_packet *packet = office.messages[sent].packet;
+
+    ck_assert_mem_eq(packet->bytes + packet->len - sizeof x, &x, sizeof x);
+}
+END_TEST
+
+/* The attacker sends a zero with the other sign. It compares as equal, but would change the digest. */
+START_TEST(f_other_models_change_no_bit)
+{
+    for (size_t attacker = 0; attacker < DEGREE; attacker++) {
+        double x = _i ? -0.0 : 0.0;
+        const double forged = -x;
+        const size_t bytes = crypto_generichash_BYTES_MIN + sizeof x;
+        p2pi_model_sync *sync = p2pi_model_sync_new(&node, outbox, (p2p_vec){ &x, 1, P2P_F64 });
+        p2pi_node_message m = { .from = attacker,
+                                .header = p2pi_outbox_header(outbox, P2PI_MODEL_SYNC, node.round, bytes) };
+
+        m.packet = p2pi_outbox_packet(outbox, &m.header, NULL);
+        m.payload = m.packet->bytes + P2PI_HEADER_BYTES;
+        memset(m.packet->bytes + P2PI_HEADER_BYTES, 0, bytes);
+        memcpy(m.packet->bytes + m.packet->len - sizeof x, &forged, sizeof x);
+        ck_assert_int_eq(p2pi_model_sync_take(sync, &m), P2PI_NO_CHANGE);
+        p2pi_model_sync_apply(sync);
+        p2pi_model_sync_clear(sync);
+        ck_assert(!signbit(x) != !signbit(forged));
+    }
 }
 END_TEST
 
@@ -330,6 +376,8 @@ robust_rules_suite(void)
     tcase_add_test(tc, the_last_neighbour_cannot_raise_the_timeout);
     tcase_add_test(tc, each_restored_edge_renews_the_wait_for_vectors);
     tcase_add_test(tc, a_node_may_finish_after_its_neighbours_have_left);
+    tcase_add_test(tc, a_root_that_returns_gets_the_model_at_once);
+    tcase_add_loop_test(tc, f_other_models_change_no_bit, 0, 2);
     tcase_add_loop_test(tc, the_result_suits_the_own_numbers, 0, 3);
     tcase_add_test(tc, a_repeated_exchange_gets_the_result_again);
     tcase_add_loop_test(tc, a_node_forwards_only_a_credible_claim, 0, 3);

@@ -26,6 +26,9 @@ factor_of(const p2pi_measured_vi *self, const p2p_context *m)
  * Returns the step size that shorten_step tries first. A node whose search has found none returns 0, and waits for
  * the step size of a neighbour. If none has arrived after as many rounds as the diameter, no node has one.
  * Test: a_game_without_any_first_step_is_solved.
+ *
+ * A node without a slope only follows its neighbours, because a constant operator would raise the step size for ever.
+ * Test: a_constant_operator_does_not_raise_the_step_size.
  */
 static double
 longest_step(const p2pi_measured_vi *self, const p2p_context *m)
@@ -62,6 +65,7 @@ measure_slope(p2pi_measured_vi *self, p2p_context *m, double moved)
 /*
  * Backtracking: reduce the step size until its product with L_i is within the limit. A long step can run into a
  * bound, which hides a part of the slope. So a much shorter step measures again.
+ * Test: a_bound_does_not_hide_the_slope_of_an_operator.
  */
 static p2p_status
 shorten_step(p2pi_measured_vi *self, p2p_context *m)

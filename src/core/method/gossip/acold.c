@@ -39,7 +39,10 @@
 
 /* In units of 1 / L. From this step size on, Nesterov momentum near 1 diverges on a quadratic. */
 static const double STEP_UNSTABLE = 4.0 / 3;
-/* The friction uses this share of a measured mu, because the measurement is too large at first. */
+/*
+ * The friction uses this share of a measured mu, because the measurement is too large at first. With the share 1, the
+ * 60 problems of MEASURED=60 in check_measured.c need 6 % more rounds in the geometric mean.
+ */
 static const double MEASURED_MU_SHARE = 0.6;
 /* c in the friction c / k of the early rounds k. It gives the momentum (k - 2) / (k + 2). */
 static const double EARLY_FRICTION = 2;
@@ -89,6 +92,7 @@ measures(const acold *self)
 
 /*
  * Returns 0 if mu must be measured. A restart changes the variables, and the mu of the problem does not hold in them.
+ * Test: a_restart_forgets_mu.
  */
 static double
 known_mu(const acold *self, const p2p_context *m)
@@ -99,7 +103,7 @@ known_mu(const acold *self, const p2p_context *m)
 /*
  * The least friction balances the rate of x, step mu / (2 tau), with the rate of d, theta pull. The measured
  * curvature approaches mu from above, and too much friction costs more than too little.
- * Test: chunks_reach_the_optimum.
+ * Tests: chunks_reach_the_optimum, a_measured_mu_gives_the_accelerated_rate.
  */
 static double
 friction(const acold *self, const p2p_context *m)
@@ -149,7 +153,10 @@ at_v(void *instance, p2p_context *m)
     return p2pi_measured_step_ask(&self->step, m, p2p_view_of(self->v));
 }
 
-/* After a step back (measured_step.h), the momentum would lead to the bad point again, so it becomes 0. */
+/*
+ * After a step back (measured_step.h), the momentum would lead to the bad point again, so it becomes 0.
+ * Test: a_step_back_ends_the_momentum.
+ */
 static p2p_status
 choose_step_and_friction(acold *self, p2p_context *m)
 {
@@ -215,6 +222,7 @@ mix(acold *self, p2p_context *m)
 /*
  * The safeguard watches only a run with a fixed step size. A measured step size falls by itself if the iterates
  * oscillate, and can grow again. The safeguard would reduce the momentum for the rest of the run.
+ * Test: a_measured_step_size_keeps_the_momentum.
  */
 static p2p_status
 update(void *instance, p2p_context *m)
@@ -278,6 +286,7 @@ choose_gains(acold *self, p2p_context *m, double *rate)
 /*
  * The look-ahead must stay stable after any failure of edges, so `lead` uses the least spectral gap that can remain.
  * No connected part of the graph has a spectral gap below w sin^2(pi / n), with w the least weight.
+ * Test: acold_is_stable_if_only_a_path_is_left.
  */
 static void
 describe_mixing(acold *self, const p2p_setting *at)

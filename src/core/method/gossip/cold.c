@@ -26,7 +26,10 @@ send_y(void *instance, p2p_context *m)
     const p2pi_cold *self = instance;
     const p2p_vec y = m->g;
 
-    /* Not in the paper: after a restart without a checkpoint, the node guesses d_i = -grad f_i(x_i). */
+    /*
+     * Not in the paper: after a restart without a checkpoint, d_i = 0 would lead the node to its own optimum. So it
+     * guesses d_i = -grad f_i(x_i). Test: a_node_without_its_duals_guesses_them.
+     */
     p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
     /* y_i = x_i - step (grad f_i(x_i) + d_i) */
     p2p_vec_combine3(y, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g), -m->step, p2p_duals_sum(m, self->d));
@@ -63,7 +66,10 @@ start(p2pi_cold *self, p2p_context *m, unsigned flags)
         self->round = (p2pi_chosen_round){ &p2pi_measured_cold_round, self };
         e.tags = 1; /* 1 / step, which weights the edges */
 
-        /* P2P_WIDENS marks a range that follows `decay`. Such a run gets no change of variables. */
+        /*
+         * P2P_WIDENS marks a range that follows `decay`. That range would not suit new variables, so the run gets
+         * none. Test: a_range_with_a_decay_refuses_restarts.
+         */
         e.flags = flags | P2P_WEIGHTED | (flags & P2P_WIDENS ? 0 : P2P_RESTARTS);
     } else {
         self->round = (p2pi_chosen_round){ &paper_round, self };

@@ -33,7 +33,7 @@ is_biased(p2pi_compressor_class loss)
  * 1 - dual gap / (gossip gap + step h), and flat ones at 1 - step mu. The square root balances the two rates. Other
  * compressors allow 2 / (L + mu) with a margin, but the noise of minibatches grows with the step size. With a
  * robust aggregator, the L of a node can exceed the agreed one.
- * Tests: a_node_may_join_late, tests/cli/cases/run-safe-parameters.
+ * Tests: a_node_may_join_late, cold_takes_shorter_steps_with_noise, tests/cli/cases/run-safe-parameters.
  */
 static double
 step_factor(const p2pi_cold *self, const p2p_setting *at, p2pi_compressor_class loss)

@@ -9,6 +9,7 @@ static const double least_rate = 0.03; /* the least weight of one round in v */
 /*
  * An entry whose gradient is always 0 must take its size from the neighbours. Mixing multiplies v, and could not
  * raise a v of 0. So v stays within the range of the levels.
+ * Test: a_node_without_gradients_takes_the_sizes_of_its_neighbours.
  */
 static void
 round_levels(p2pi_gradient_sizes *self)
@@ -62,6 +63,10 @@ p2pi_gradient_sizes_send(p2pi_gradient_sizes *self, p2p_context *m)
     return self->is_new || is_patient ? p2p_send(m, self->collective, p2p_view_of(self->levels)) : P2P_OK;
 }
 
+/*
+ * The own weight of a node may be negative. The mean could then make v negative, so v stays as it is.
+ * Test: a_negative_own_weight_keeps_the_sizes_positive.
+ */
 static double
 mixing_factor(const p2pi_gradient_sizes *self, const p2p_edge *edges, size_t count, size_t k)
 {
@@ -74,7 +79,7 @@ mixing_factor(const p2pi_gradient_sizes *self, const p2p_edge *edges, size_t cou
 
             factor += edge->weight * (ratio * ratio - 1);
         }
-    return factor > 0 ? factor : 1; /* the own weight of a node may be negative */
+    return factor > 0 ? factor : 1;
 }
 
 p2p_status

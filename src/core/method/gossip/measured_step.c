@@ -78,7 +78,10 @@ slope_to(const p2pi_measured_step *self, p2p_view x, p2p_view g)
  *
  * The probe should change the gradient about as much as the round has. It is longer if rounding errors could hide
  * that change, but never longer than the move of the round.
- * Tests: units_do_not_matter, random_problems_are_solved.
+ * Tests: units_do_not_matter, random_problems_are_solved, rounding_errors_are_no_curvature.
+ *
+ * The inverse of a subnormal change overflows. f must not get a point that is not finite, so the probe is then at x.
+ * Test: a_probe_is_finite_if_the_gradients_vanish.
  */
 static void
 aim_power_step(p2pi_measured_step *self, p2p_context *m, p2p_view x)
@@ -93,7 +96,7 @@ aim_power_step(p2pi_measured_step *self, p2p_context *m, p2p_view x)
     p2p_vec_combine(self->trial, 1, p2p_view_of(self->direction), NEW_DIRECTION_WEIGHT / changed, trial);
     p2p_vec_combine(self->trial, 1, x, length / p2p_vec_norm2(trial), trial);
     (void)p2p_prox(m, 0, self->trial); /* a prox that fails here fails again in this round, which reports it */
-    if (!is_finite(self->trial))       /* the change of the gradient has overflowed */
+    if (!is_finite(self->trial))
         p2p_vec_copy(self->trial, x);
     self->due = self->rounds * PROBE_SPACING_EIGHTHS / 8;
 }
@@ -128,7 +131,10 @@ begin_measurement(p2pi_measured_step *self, p2p_context *m, p2p_view x)
     p2p_vec_copy(self->g, p2p_view_of(m->g));
 }
 
-/* `trial` becomes the change of the gradient. */
+/*
+ * `trial` becomes the change of the gradient. A probe may leave the domain of f. Its gradient would put NaN into the
+ * direction of the power iteration, so it counts as unchanged. Test: an_infinite_probe_leaves_a_finite_state.
+ */
 static void
 take_probe(p2pi_measured_step *self, const p2p_context *m)
 {
@@ -159,10 +165,14 @@ end_probe(p2pi_measured_step *self, const p2p_context *m)
     self->probe = P2PI_NO_PROBE;
 }
 
+/*
+ * If many steps back do not help, f is at fault, and the run fails. After a restart the new variables may be at fault,
+ * so the node holds on until a check ends the epoch. Test: only_an_epoch_may_step_back_for_ever.
+ */
 p2p_view
 p2pi_measured_step_ask(const p2pi_measured_step *self, p2p_context *m, p2p_view x)
 {
-    const bool may_step_back = m->restarted > 0 || self->steps_back < STEPS_BACK_MAX; /* a check ends a bad epoch */
+    const bool may_step_back = m->restarted > 0 || self->steps_back < STEPS_BACK_MAX;
 
     m->explores = m->pass == PASS_PROBE || (measures_now(self) && self->rounds > 0 && may_step_back);
     return m->pass == PASS_PROBE ? p2p_view_of(self->trial) : x;
@@ -200,7 +210,7 @@ next_step(const p2pi_measured_step *self, const p2p_context *m)
 /*
  * Returns the step size for the first round of this node. In round 0 it is the result of the search, about a tenth of
  * the inverse curvature. A node that joins later takes the whole inverse. Its neighbours follow the least step size,
- * so a cautious one would slow down the swarm.
+ * so a cautious one would slow down the swarm. Test: a_joining_node_begins_with_the_inverse_curvature.
  */
 static double
 first_step(p2pi_measured_step *self, const p2p_context *m, p2p_view x)

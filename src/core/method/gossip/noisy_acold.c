@@ -61,6 +61,7 @@ at_y(void *instance, p2p_context *m)
 /*
  * A node that has joined takes no step until it has sent the sizes of its gradient (gradient_sizes.h). Without them,
  * the two ends of an edge could not compute the same weight.
+ * Test: joining_nodes_with_small_gradients_have_small_duals.
  */
 static double
 automatic_step(p2pi_noisy_acold *self, p2p_context *m)
@@ -94,6 +95,7 @@ outwards(const p2pi_noisy_acold *self, p2p_view v, p2p_view x)
 /*
  * At an active bound, the gradient points away from the start for ever, and would always let r grow (noisy_step.h).
  * The move of the prox divided by the step size is the subgradient that cancels it, so it is added to b too.
+ * Test: an_active_bound_does_not_release_the_brake.
  */
 static p2p_status
 apply_prox(p2pi_noisy_acold *self, p2p_context *m)
@@ -172,6 +174,7 @@ exchange(const p2pi_noisy_acold *self, const p2p_edge *edge, const p2p_edge *lev
 /*
  * With patience, an edge is late if its exchange is not complete in this round. It then pulls the node towards the
  * middle of its references, as in p2p_laplacian. This damps its dual vector.
+ * Test: a_late_edge_holds_a_node_near_its_references.
  */
 static void
 pull(const p2pi_noisy_acold *self, const p2p_edge *edge, p2p_view sent)

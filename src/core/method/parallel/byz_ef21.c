@@ -205,6 +205,7 @@ choose(byz_ef21 *self, const p2p_context *m, const p2pi_compression *c, int game
 /*
  * The step guard takes reversed steps for a step size that is too large. Noise also reverses steps, so a run with an
  * average of noisy gradients, or with the updates of a program, has no guard.
+ * Test: noise_does_not_halve_the_step_size_of_byz_ef21.
  */
 static p2p_status
 estimate_start(void *instance, p2p_context *m)

@@ -69,6 +69,10 @@ send_to(p2pi_model_sync *self, size_t i)
     p2pi_outbox_send(self->outbox, i, packet);
 }
 
+/*
+ * A root that was absent has missed steps. Its vectors would come from an old model until the next comparison, so it
+ * gets the model in its first round. Test: a_root_that_returns_gets_the_model_at_once.
+ */
 void
 p2pi_model_sync_send(p2pi_model_sync *self)
 {
@@ -114,7 +118,11 @@ model_of(p2pi_model_sync *self, root *r)
     return r->differs && packet->len > MODEL_AT ? packet->bytes + MODEL_AT : self->x.data;
 }
 
-/* If at most f models differ from the own one, they may all be Byzantine, so the model stays as it is. */
+/*
+ * If at most f models differ from the own one, they may all be Byzantine, so the model stays as it is. The trimmed mean
+ * would cost time, and could take the sign of a zero from them, which changes the digest.
+ * Test: f_other_models_change_no_bit.
+ */
 void
 p2pi_model_sync_apply(p2pi_model_sync *self)
 {
