@@ -109,6 +109,7 @@ def test_a_mean_does_not_wait_for_distant_nodes_that_have_left():
         node.next()
 
     simulation.run(work)
+    assert simulation.seconds < 5  # the timeout of a silent neighbour is longer
 
 
 @pytest.mark.parametrize("steps", [(6, 6, 6), (0, 6, 6), (2, 6, 4), (6, 2, 4)], ids=str)

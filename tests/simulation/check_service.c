@@ -673,6 +673,71 @@ START_TEST(an_average_survives_a_restart_during_a_partition)
 }
 END_TEST
 
+START_TEST(a_forged_version_does_not_last)
+{
+    found(4, with_seats);
+    forge_edges(3);
+    ck_ok(service_run(&sites, 30));
+    for (size_t rank = 0; rank < 4; rank++)
+        ck_assert_uint_eq(machine_of(rank)->node.graph.down, 0);
+}
+END_TEST
+
+START_TEST(a_site_of_another_founding_is_quarantined)
+{
+    found(2, with_seats);
+    restart(0x2);
+    machine_of(1)->service.state.agreed[0].values[P2PI_AGREED_L] += 1;
+    ck_ok(service_run(&sites, 5));
+    ck_assert_int_eq(machine_of(1)->node.edges[0].state, P2PI_QUARANTINED);
+}
+END_TEST
+
+/* ---- parts of different ages */
+
+/* The two sites restart in round 1, and meet the others before any edge has lost its grace. */
+START_TEST(parts_merge_within_the_grace)
+{
+    const unsigned young = _i == 0 ? 0x3 : 0xc;
+
+    found(4, with_seats);
+    skip_to(3, 2600000);
+    service_split(&sites, young);
+    restart(young);
+    ck_ok(service_run(&sites, 3));
+    service_split(&sites, 0);
+    ck_ok(service_run(&sites, 30));
+    for (size_t rank = 0; rank < 4; rank++)
+        ck_assert_uint_ge(machine_of(rank)->node.round, 2600000);
+}
+END_TEST
+
+/* ---- a second founding */
+
+static int
+lose_edge_of_new_members(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    (void)user, (void)packet, (void)delay;
+    return from < 2 || to < 2;
+}
+
+START_TEST(a_founding_needs_no_edge_between_new_members)
+{
+    char path[SERVICE_PATH];
+
+    found(2, with_seats);
+    for (int k = 0; k < 3; k++) {
+        ck_ok(service_add(&sites, &(size_t){ 0 }));
+        start_all();
+    }
+    ck_ok(service_kill(&sites, ALL, 0));
+    for (size_t rank = 0; rank < 5; rank++)
+        ck_assert_int_eq(unlink(service_state_path(&sites, rank, path)), 0);
+    p2pi_sim_set_fate(sites.network, lose_edge_of_new_members, NULL);
+    start_all();
+}
+END_TEST
+
 int
 main(void)
 {
@@ -703,6 +768,10 @@ main(void)
     tcase_add_loop_test(tc, a_table_that_is_too_steep_is_refused_before_the_node_leaves, 0, 3);
     tcase_add_test(tc, junk_of_a_member_leads_to_its_quarantine);
     tcase_add_loop_test(tc, the_service_recovers_from_a_huge_cell, 0, 18);
+    tcase_add_test(tc, a_forged_version_does_not_last);
+    tcase_add_test(tc, a_site_of_another_founding_is_quarantined);
+    tcase_add_loop_test(tc, parts_merge_within_the_grace, 0, 2);
+    tcase_add_test(tc, a_founding_needs_no_edge_between_new_members);
     suite_add_tcase(suite, tc);
     tc = tcase_create("average");
     tcase_add_test(tc, an_average_survives_a_restart_during_a_partition);

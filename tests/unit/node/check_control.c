@@ -24,6 +24,13 @@ static p2p_swarm *swarm;
 static p2pi_sim_run *run;
 static char title[300];
 static double stage_seconds;
+static size_t steep = SWARM_MOST; /* rank of a node whose objective has the factor 100 */
+
+static double
+factor_of(size_t rank)
+{
+    return rank == steep ? 100 : 1;
+}
 
 static double
 centre(size_t rank, size_t k)
@@ -37,7 +44,7 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
     (void)idx, (void)count;
     gradients[(size_t)user]++;
     for (size_t k = 0; k < x.dim; k++)
-        p2p_vec_set(g, k, p2p_vec_get(x, k) - centre((size_t)user, k));
+        p2p_vec_set(g, k, factor_of((size_t)user) * (p2p_vec_get(x, k) - centre((size_t)user, k)));
     return P2P_OK;
 }
 
@@ -50,7 +57,7 @@ problem_of(void *user, size_t rank, p2p_problem **problem)
                                    .layers = &layer,
                                    .layer_count = 1,
                                    .grad = gradient,
-                                   .smoothness = 1 + 0.01 * (double)rank,
+                                   .smoothness = factor_of(rank) + 0.01 * (double)rank,
                                    .convexity = 1 };
 
     (void)user;
@@ -397,6 +404,7 @@ END_TEST
 static struct {
     const setting *s;
     double seconds;
+    uint32_t first, last; /* delayed rounds */
     int victims, excuses; /* victims: 0 all neighbours, 1 the first one, 2 another one in each round */
     double arrival[SWARM_MOST];
     uint32_t round[SWARM_MOST];
@@ -415,7 +423,7 @@ delay_vectors(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, doubl
         h.kind == P2PI_HEARTBEAT)
         return 1;
     stall.arrival[to] = fmax(stall.arrival[to] + 1e-6, now());
-    if (h.kind == P2PI_DATA && h.round >= 10 && h.round != stall.round[to] &&
+    if (h.kind == P2PI_DATA && h.round >= stall.first && h.round <= stall.last && h.round != stall.round[to] &&
         (stall.victims == 0 || i == (stall.victims == 1 ? 0 : h.round % node->near.degree))) {
         stall.arrival[to] += stall.seconds;
         stall.round[to] = h.round;
@@ -447,6 +455,8 @@ START_TEST(a_member_that_stalls_stops_costing_time)
     char line[80];
 
     memset(stall.arrival, 0, sizeof stall.arrival);
+    stall.first = 10;
+    stall.last = ROUNDS;
     stall.seconds = _i % 2 ? 1.4 : 3;
     stall.excuses = _i / 2 % 2;
     stall.victims = _i / 4 % 3;
@@ -857,6 +867,48 @@ START_TEST(a_root_that_rejoins_gets_the_common_model)
 }
 END_TEST
 
+/* A distant failure may never be confirmed, so the known edges give no safe bound. */
+START_TEST(a_failure_gives_a_robust_swarm_the_longest_diameter)
+{
+    start_sparse();
+    ck_assert_uint_lt(machine(5)->node.graph.diameter, sparse.nodes / 2);
+    p2pi_sim_run_kill(run, machine(5)->node.near.peers[0]);
+    while (step_until(5, 20))
+        continue;
+    ck_assert_uint_eq(machine(5)->node.graph.diameter, sparse.nodes - 1);
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&swarm);
+}
+END_TEST
+
+/* The agreed L is that of the other nodes. */
+START_TEST(a_steep_node_takes_shorter_steps)
+{
+    const setting *s = &settings[0];
+
+    steep = 2;
+    start(s, "gts:f=1", NULL);
+    finish(s);
+    steep = SWARM_MOST;
+    expect_unharmed(s, ROUNDS, 1e-6);
+}
+END_TEST
+
+/* The delay lies between round-timeout and round-timeout-most. */
+START_TEST(a_slow_start_is_no_stall)
+{
+    memset(&stall, 0, sizeof stall);
+    stall.s = &settings[0];
+    stall.first = stall.last = 1;
+    stall.seconds = 1.6;
+    start_tampering(stall.s, feign_waiting);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), delay_vectors, NULL);
+    finish(stall.s);
+    expect_unharmed(stall.s, ROUNDS, 1e-6);
+    ck_with_log(&out, strstr(out.log, "absent") == NULL, "%s", "an edge has failed");
+}
+END_TEST
+
 Suite *
 control_suite(void)
 {
@@ -885,6 +937,9 @@ control_suite(void)
     tcase_add_test(tc, all_exchanges_share_one_time_limit);
     tcase_add_loop_test(tc, an_equivocator_does_not_split_the_roots, 0, 3);
     tcase_add_test(tc, a_root_that_rejoins_gets_the_common_model);
+    tcase_add_test(tc, a_failure_gives_a_robust_swarm_the_longest_diameter);
+    tcase_add_test(tc, a_steep_node_takes_shorter_steps);
+    tcase_add_test(tc, a_slow_start_is_no_stall);
     suite_add_tcase(suite, tc);
     tc = tcase_create("combinations");
     tcase_set_tags(tc, "once");

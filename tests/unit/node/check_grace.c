@@ -6,6 +6,7 @@
 #include <p2popt/random.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
@@ -590,6 +591,90 @@ START_TEST(no_verdict_under_random_faults_is_false)
 }
 END_TEST
 
+START_TEST(a_node_that_is_cut_off_records_its_absence)
+{
+    begin_ring();
+    run_to(2, 20);
+    p2pi_sim_side(p2pi_sim_run_network(run), 2, 1);
+    run_for(100);
+    p2pi_sim_side(p2pi_sim_run_network(run), 2, 0);
+    run_for(INFINITY);
+    expect_one_result();
+    ck_assert_uint_eq(out.failed[2], 1u << 2);
+}
+END_TEST
+
+START_TEST(a_node_that_has_missed_the_start_costs_no_grace)
+{
+    begin_with_loss(6, 0, KEYS("method=acold", "topology=ring", "tolerance=1e-10", "min-nodes=5"));
+    p2pi_sim_run_kill(run, 2);
+    run_to(5, 20);
+    ck_assert_uint_eq(p2pi_sim_run_machine(run, 5)->node.graph.reached, nodes - 1);
+}
+END_TEST
+
+/* The absence is longer than a hold, and shorter than the grace. */
+START_TEST(a_hold_lasts_as_long_as_the_grace)
+{
+    double before;
+
+    begin_with_loss(6, 0, KEYS("method=acold", "topology=ring", "tolerance=1e-10", "rounds=5000"));
+    run_to(2, 50);
+    p2pi_sim_run_kill(run, 2);
+    run_for(30);
+    before = p2p_vec_get(p2pi_machine_solution(p2pi_sim_run_machine(run, 1)), 0);
+    run_for(240);
+    ck_assert_double_eq_tol(p2p_vec_get(p2pi_machine_solution(p2pi_sim_run_machine(run, 1)), 0), before, 1e-3);
+}
+END_TEST
+
+/* Nodes 3 and 4 fail in the last rounds, and return together after the end. */
+START_TEST(two_nodes_that_return_after_the_end_get_the_model)
+{
+    const uint32_t last = undisturbed_rounds();
+
+    begin_ring();
+    run_to(3, last - (uint32_t)_i);
+    p2pi_sim_run_kill(run, 3);
+    p2pi_sim_run_kill(run, 4);
+    run_for(100);
+    ck_ok(p2pi_sim_run_revive(run, 3));
+    ck_ok(p2pi_sim_run_revive(run, 4));
+    run_for(INFINITY);
+    expect_one_result();
+}
+END_TEST
+
+START_TEST(a_launched_node_saves_its_first_round)
+{
+    enter_folder();
+    saving = (p2p_node_config){ .checkpoint = ".", .checkpoint_every = 400 };
+    begin_ring();
+    saving = (p2p_node_config){ 0 };
+    swarm->is_launched = _i;
+    run_to(2, 5);
+    ck_assert_int_eq(access("node-2.checkpoint", F_OK) == 0, _i);
+    leave_folder();
+}
+END_TEST
+
+/* The method has its own bound, which lacks node 3. The record of node 0 says that this node has returned. */
+START_TEST(a_return_after_the_last_bound_does_not_count)
+{
+    p2pi_absences *absences;
+
+    begin_with_loss(6, 0, KEYS("method=tree-lbfgs", "topology=ring", "tolerance=1e-10", "return-timeout=0"));
+    run_to(3, 1);
+    p2pi_sim_run_kill(run, 3);
+    absences = p2pi_link_state_absences(p2pi_sim_run_machine(run, 0)->link_state);
+    while (absences->count == 0)
+        ck_assert(p2pi_sim_run_step(run));
+    absences->list[0].until = absences->list[0].from + 1;
+    run_for(INFINITY);
+    ck_assert_int_eq(verdicts[0].outcome, P2P_PARTIAL);
+}
+END_TEST
+
 Suite *
 grace_suite(void)
 {
@@ -619,6 +704,12 @@ grace_suite(void)
     tcase_add_test(tc, all_nodes_name_a_site_that_patience_neglects);
     tcase_add_test(tc, a_stop_names_the_nodes_that_it_has_not_reached);
     tcase_add_test(tc, each_check_resets_the_age_of_the_last_check);
+    tcase_add_test(tc, a_node_that_is_cut_off_records_its_absence);
+    tcase_add_test(tc, a_node_that_has_missed_the_start_costs_no_grace);
+    tcase_add_test(tc, a_hold_lasts_as_long_as_the_grace);
+    tcase_add_loop_test(tc, two_nodes_that_return_after_the_end_get_the_model, 1, 6);
+    tcase_add_loop_test(tc, a_launched_node_saves_its_first_round, 0, 2);
+    tcase_add_test(tc, a_return_after_the_last_bound_does_not_count);
     suite_add_tcase(suite, tc);
     tcase_add_checked_fixture(random, NULL, end);
     tcase_add_loop_test(random, no_verdict_under_random_faults_is_false, 0, seeds != NULL ? atoi(seeds) : 60);

@@ -27,7 +27,7 @@ setup(void)
 {
     static const p2pi_node_edge absent[2];
 
-    swarm = swarm_of(NODES, (const char *const[]){ "topology=ring", NULL });
+    swarm = swarm_of(NODES, (const char *const[]){ "topology=ring", "rounds=1000", NULL });
     ck_ok(p2pi_swarm_layout(swarm));
     ck_ok(p2pi_arena_new(&arena));
     for (uint32_t i = 0; i < NODES; i++) {
@@ -55,16 +55,20 @@ teardown(void)
 
 /* All nodes receive the update. Returns the change at node 0. */
 static p2pi_change
-take(uint32_t low, uint32_t high, uint32_t version, int up)
+take_edge(p2pi_edge edge)
 {
     uint8_t bytes[P2PI_CONTROL_MAX];
-    const p2pi_node_message message = { .header.payload =
-                                            p2pi_edge_write(bytes, &(p2pi_edge){ low, high, version, up, 0 }),
-                                        .payload = bytes };
+    const p2pi_node_message message = { .header.payload = p2pi_edge_write(bytes, &edge), .payload = bytes };
 
     for (size_t i = 1; i < NODES; i++)
         p2pi_link_state_take(states[i], &message);
     return p2pi_link_state_take(states[0], &message);
+}
+
+static p2pi_change
+take(uint32_t low, uint32_t high, uint32_t version, int up)
+{
+    return take_edge((p2pi_edge){ low, high, version, up, 0 });
 }
 
 static void
@@ -123,6 +127,45 @@ START_TEST(edges_that_are_not_there_are_refused)
 }
 END_TEST
 
+/* The two ends of an edge have chosen the same version. */
+START_TEST(a_failure_wins_among_equal_versions)
+{
+    take(2, 3, 1, _i);
+    take(2, 3, 1, !_i);
+    ck_assert_uint_eq(nodes[0].graph.down, 1);
+}
+END_TEST
+
+/* Node 3 leaves. It returns with only one edge, and then fails. */
+START_TEST(a_node_that_has_left_and_returned_can_fail)
+{
+    take_edge((p2pi_edge){ .low = 2, .high = 3, .version = 1, .left = 2 });
+    take_edge((p2pi_edge){ .low = 3, .high = 4, .version = 1, .left = 1 });
+    expect_reach(0, 7, "");
+    take(2, 3, 2, 1);
+    take(2, 3, 3, 0);
+    expect_reach(0, 7, "3");
+}
+END_TEST
+
+static uint64_t
+tree_in_round(uint32_t round)
+{
+    nodes[0].round = round;
+    ck_assert(p2pi_link_state_renew_tree(states[0]));
+    return nodes[0].tree.digest;
+}
+
+START_TEST(a_short_failure_keeps_the_tree)
+{
+    const uint64_t whole = tree_in_round(0);
+
+    take(1, 2, 1, 0);
+    ck_assert_uint_eq(tree_in_round(3), whole);
+    ck_assert_uint_ne(tree_in_round(20), whole);
+}
+END_TEST
+
 Suite *
 link_state_suite(void)
 {
@@ -133,6 +176,9 @@ link_state_suite(void)
     tcase_add_test(tc, reach_follows_the_updates);
     tcase_add_test(tc, old_updates_are_ignored);
     tcase_add_test(tc, edges_that_are_not_there_are_refused);
+    tcase_add_loop_test(tc, a_failure_wins_among_equal_versions, 0, 2);
+    tcase_add_test(tc, a_node_that_has_left_and_returned_can_fail);
+    tcase_add_test(tc, a_short_failure_keeps_the_tree);
     suite_add_tcase(suite, tc);
     return suite;
 }

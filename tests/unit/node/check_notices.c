@@ -289,6 +289,33 @@ START_TEST(all_nodes_learn_of_a_missing_node)
 }
 END_TEST
 
+static bool
+is_for_all(const void *user, const p2pi_notice *notice, size_t i)
+{
+    (void)user, (void)notice, (void)i;
+    return true;
+}
+
+/* A large swarm can have hundreds of open notices. The rate limit allows 256 messages in a second. */
+START_TEST(many_notices_are_repeated_within_the_rate_limit)
+{
+    enum { NOTICES = 500 };
+    p2pi_notice_queue *queue;
+
+    set_fault(LOSE_NOTICES, UINT_MAX);
+    start(2, 0.1, KEYS("topology=path"));
+    run_to_round(0, 2);
+    queue = p2pi_notice_queue_new(&machine(0)->node, machine(0)->outbox, is_for_all, NULL);
+    for (int k = 0; k < NOTICES; k++)
+        p2pi_notice_queue_add(queue, (p2pi_notice){ .topic = P2PI_TOPIC_LATE });
+    p2pi_notice_queue_send(queue);
+    run_until(now() + 1);
+    p2pi_notice_queue_send(queue);
+    ck_assert_uint_gt(network.notices[0][1], NOTICES);
+    ck_assert_uint_lt(network.notices[0][1], NOTICES + 100);
+}
+END_TEST
+
 Suite *
 notices_suite(void)
 {
@@ -305,6 +332,7 @@ notices_suite(void)
     tcase_add_loop_test(tc, all_logs_name_the_node_that_was_asked_to_stop, LOSE_NOTICES, FALSIFY_SESSIONS + 1);
     tcase_add_test(tc, a_member_stops_and_withdraws_no_other_node);
     tcase_add_loop_test(tc, all_nodes_learn_of_a_missing_node, LOSE_NOTICES, FALSIFY_SESSIONS + 1);
+    tcase_add_test(tc, many_notices_are_repeated_within_the_rate_limit);
     suite_add_tcase(suite, tc);
     return suite;
 }

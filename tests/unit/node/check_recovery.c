@@ -2,6 +2,8 @@
 #include "core/node/protocol/changes.h"
 #include "swarms.h"
 
+#include <math.h>
+
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 
@@ -274,6 +276,291 @@ START_TEST(the_rounds_wait_for_a_failed_node)
 }
 END_TEST
 
+/* ---- timeouts and handshakes */
+
+static void
+run_for(double seconds)
+{
+    const double until = now() + seconds;
+
+    while (now() < until && step())
+        continue;
+}
+
+static void
+expect_no_line(const char *text)
+{
+    ck_with_log(&out, strstr(out.log, text) == NULL, "\"%s\" is in the log", text);
+}
+
+START_TEST(a_neighbour_that_was_only_slow_gets_more_time)
+{
+    start(KEYS("topology=path"));
+    run_rounds(10);
+    p2pi_sim_freeze(p2pi_sim_run_network(run), 0, now() + 0.35);
+    while (machine(1)->node.edges[0].restored == 0)
+        ck_assert(step());
+    ck_assert_double_ge(p2pi_failure_detector_seconds(machine(1)->failure_detector, 0), 0.4);
+}
+END_TEST
+
+static unsigned hellos;
+
+static int
+lose_hellos(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    (void)user, (void)delay;
+    hellos += from == 1 && to == 0 && carries(packet, P2PI_HELLO);
+    return from != 0 && to != 0;
+}
+
+START_TEST(unanswered_hellos_become_rare)
+{
+    start(KEYS("topology=path", "connect-timeout=100"));
+    hellos = 0;
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), lose_hellos, NULL);
+    run_for(60);
+    ck_assert_uint_gt(hellos, 5);
+    ck_assert_uint_lt(hellos, 15);
+}
+END_TEST
+
+/* The first hello and the first welcome of node 0. */
+static struct {
+    uint8_t bytes[2048];
+    size_t len;
+} recorded[2];
+
+static int
+record_handshake(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    const size_t k = (size_t)carries(packet, P2PI_WELCOME);
+
+    (void)user, (void)to, (void)delay;
+    if (from != 0 || recorded[k].len > 0 || (k == 0 && !carries(packet, P2PI_HELLO)))
+        return 1;
+    ck_assert_uint_le(packet->len, sizeof recorded[k].bytes);
+    memcpy(recorded[k].bytes, packet->bytes, packet->len);
+    recorded[k].len = packet->len;
+    return 1;
+}
+
+static void
+replay_handshake(void)
+{
+    const p2pi_link_client client = p2pi_machine_client(machine(1));
+    p2pi_link *link = machine(1)->node.link;
+
+    for (size_t k = 0; k < COUNT(recorded); k++) {
+        p2pi_packet *packet = link->vt->packet(link, recorded[k].len);
+
+        ck_assert_uint_gt(recorded[k].len, 0);
+        memcpy(packet->bytes, recorded[k].bytes, recorded[k].len);
+        client.arrived(client.user, 0, packet);
+    }
+}
+
+static void
+restart_node_0(void)
+{
+    p2pi_sim_run_kill(run, 0);
+    ck_ok(p2pi_sim_run_revive(run, 0));
+    run_for(0.5);
+    ck_assert_int_eq(machine(1)->node.edges[0].state, P2PI_LIVE);
+}
+
+START_TEST(a_delayed_handshake_of_an_earlier_start_is_repaired)
+{
+    start(KEYS("topology=path"));
+    run_rounds(10);
+    memset(recorded, 0, sizeof recorded);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), record_handshake, NULL);
+    restart_node_0();
+    restart_node_0();
+    replay_handshake();
+    ck_assert_int_eq(machine(1)->node.edges[0].state, P2PI_ABSENT);
+    run_for(4);
+    ck_assert_int_eq(machine(1)->node.edges[0].state, P2PI_LIVE);
+}
+END_TEST
+
+/* Node 2 names the round of its edge to node 3. Both have returned without the model. */
+START_TEST(two_nodes_without_the_model_wait_for_another_edge)
+{
+    const p2pi_node_message dropped = { .from = 1, .header = { .kind = P2PI_DROPPED, .flags = P2PI_FLAG_NO_MODEL } };
+    const p2pi_node_message restore = { .from = 0, .header = { .kind = P2PI_RESTORE, .round = 500 } };
+
+    start(KEYS("topology=path"));
+    run_rounds(10);
+    for (size_t i = 0; i < 2; i++)
+        p2pi_changes_apply(machine(2), i, p2pi_because(P2PI_CLOSED, "test"));
+    machine(2)->node.lacks_model = true;
+    p2pi_members_negotiate(machine(2)->members, &dropped, &(p2pi_edge_message){ 0 }, false);
+    ck_assert_uint_eq(machine(2)->node.edges[1].restore, P2PI_NEVER);
+    p2pi_members_negotiate(machine(2)->members, &restore, &(p2pi_edge_message){ 0 }, false);
+    p2pi_members_negotiate(machine(2)->members, &dropped, &(p2pi_edge_message){ 0 }, false);
+    ck_assert_uint_eq(machine(2)->node.edges[1].restore, 500);
+}
+END_TEST
+
+/* ---- quarantines */
+
+/* Node 1 drops its edge to neighbour i, as soon as that edge is up. */
+static void
+flap(size_t i)
+{
+    while (machine(1)->node.edges[i].state != P2PI_LIVE)
+        ck_assert(step());
+    p2pi_changes_apply(machine(1), i, p2pi_because(P2PI_LOST, "test"));
+}
+
+START_TEST(the_last_neighbour_is_not_quarantined)
+{
+    start(KEYS("topology=star"));
+    run_rounds(10);
+    for (int k = 0; k < 20; k++)
+        flap(0);
+    expect_no_line("node 1: node 0 is quarantined");
+}
+END_TEST
+
+START_TEST(edges_that_all_fail_are_not_quarantined)
+{
+    start(KEYS("topology=complete"));
+    run_rounds(10);
+    for (size_t k = 0; k < 15 * (NODES - 1); k++) {
+        flap(k % (NODES - 1));
+        run_rounds(10);
+        expect_no_line("node 1: node 0 is quarantined");
+    }
+}
+END_TEST
+
+START_TEST(a_quarantine_ends_if_no_other_neighbour_is_left)
+{
+    start(KEYS("topology=path"));
+    run_rounds(10);
+    while (machine(1)->node.edges[0].state != P2PI_QUARANTINED)
+        flap(0);
+    p2pi_sim_run_kill(run, 2);
+    run_for(1);
+    ck_assert_int_eq(machine(1)->node.edges[0].state, P2PI_LIVE);
+}
+END_TEST
+
+/* ---- robust swarms */
+
+#define ROBUST "topology=complete", "method=robust-gossip", "compressor=identity", "aggregator=trimmed-mean:f=1"
+
+START_TEST(at_most_f_slow_neighbours_are_quarantined)
+{
+    start(KEYS(ROBUST));
+    run_rounds(10);
+    p2pi_changes_apply(machine(1), 0, p2pi_because(P2PI_LOST, "test"));
+    ck_assert(p2pi_quarantine_stalled(machine(1)->quarantine, 0));
+    p2pi_members_set(machine(1)->members, 0, P2PI_QUARANTINED);
+    ck_assert(!p2pi_quarantine_stalled(machine(1)->quarantine, 1));
+}
+END_TEST
+
+static int
+slow_down(void *seconds, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    (void)to, (void)packet;
+    *delay = ((const double *)seconds)[from];
+    return 1;
+}
+
+START_TEST(the_heartbeats_of_a_short_timeout_exceed_no_rate_limit)
+{
+    static double delays[NODES] = { 0.007, 0.007, 0.007, 0.007, 0.007 };
+
+    start_with_timeout("0.02", KEYS(ROBUST));
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), slow_down, delays);
+    run_for(20);
+    ck_assert_uint_gt(machine(1)->node.round, 100);
+    ck_assert_uint_eq(p2pi_quarantine_intake(machine(1)->quarantine, P2PI_NOBODY).invalid, 0);
+}
+END_TEST
+
+/* Node 0 claims that its edge to node 1 is down. Other nodes would believe node 1 if it forwarded that. */
+START_TEST(a_robust_node_knows_its_own_edges)
+{
+    uint8_t bytes[P2PI_CONTROL_MAX];
+    const size_t len = p2pi_edge_write(bytes, &(p2pi_edge){ .low = 0, .high = 1, .version = 7 });
+
+    start(KEYS(ROBUST));
+    run_rounds(10);
+    p2pi_outbox_control(machine(0)->outbox, 0, P2PI_LINK_STATE, 10, bytes, len);
+    while (machine(1)->node.round < 20 && step())
+        ck_assert_uint_eq(machine(1)->node.graph.down + machine(2)->node.graph.down, 0);
+    ck_assert(!isnan(machine(1)->node.graph.changed_at));
+}
+END_TEST
+
+/* Three neighbours wait for node 4 in round 500. Node 0 announces a skip that would begin only in round 400. */
+START_TEST(a_distant_skip_blocks_no_other)
+{
+    uint8_t bytes[P2PI_CONTROL_MAX];
+    const p2pi_node_message forged = { .header.payload = p2pi_skip_write(bytes, &(p2pi_skip){ 400, 500 }),
+                                       .payload = bytes };
+    p2pi_node_message offer = { .header = { .kind = P2PI_RESTORE, .round = 500 } };
+
+    start(KEYS(ROBUST));
+    run_rounds(10);
+    for (offer.from = 1; offer.from < NODES - 1; offer.from++) {
+        p2pi_changes_apply(machine(4), offer.from, p2pi_because(P2PI_CLOSED, "test"));
+        p2pi_members_negotiate(machine(4)->members, &offer, &(p2pi_edge_message){ 0 }, true);
+    }
+    p2pi_round_skip_take(machine(4)->round_skip, &forged);
+    p2pi_round_skip_propose(machine(4)->round_skip, 500);
+    machine(4)->node.round += machine(4)->node.graph.diameter;
+    ck_assert_uint_eq(p2pi_round_skip_round(machine(4)->round_skip), 500);
+}
+END_TEST
+
+/* A heartbeat has 16 bits for this length plus 1. */
+START_TEST(the_queue_of_waiting_nodes_has_a_limit)
+{
+    start(KEYS("topology=ring"));
+    run_rounds(10);
+    ck_assert_uint_eq(p2pi_failure_detector_waiter(machine(1)->failure_detector, 0, 3), 3);
+    ck_assert_uint_lt(p2pi_failure_detector_waiter(machine(1)->failure_detector, 0, UINT16_MAX), UINT16_MAX);
+}
+END_TEST
+
+/* ---- messages of other runs */
+
+/* Node 0 still ends an earlier run with other settings. */
+START_TEST(the_bye_of_an_earlier_run_is_no_offence)
+{
+    start(KEYS("topology=path"));
+    const p2pi_link_client client = p2pi_machine_client(machine(1));
+    p2pi_header bye = p2pi_outbox_header(machine(0)->outbox, P2PI_BYE, 0, 0);
+
+    bye.fingerprint++;
+    client.arrived(client.user, 0, p2pi_outbox_packet(machine(0)->outbox, &bye, NULL));
+    run_rounds(10);
+    ck_assert_uint_eq(p2pi_quarantine_intake(machine(1)->quarantine, P2PI_NOBODY).invalid, 0);
+}
+END_TEST
+
+/* With sockets, the hello of a new session can overtake the bye of the old one. */
+START_TEST(a_new_session_waits_until_the_old_one_is_silent)
+{
+    const p2pi_node_message hello = { .from = 0, .header.session = 77 };
+
+    start(KEYS("topology=path"));
+    run_rounds(10);
+    const p2pi_run own = machine(1)->node.run;
+    p2pi_readmission *readmission = p2pi_readmission_new(&machine(1)->node, machine(1)->outbox, NULL, 1);
+
+    ck_assert(p2pi_readmission_defers(readmission, &hello, own, 1000));
+    ck_assert(p2pi_readmission_defers(readmission, &hello, own, 1200));
+    ck_assert(!p2pi_readmission_defers(readmission, &hello, own, 1200));
+}
+END_TEST
+
 Suite *
 recovery_suite(void)
 {
@@ -291,6 +578,20 @@ recovery_suite(void)
     tcase_add_loop_test(tc, the_wait_for_a_failed_node_costs_few_rounds, 0, 2);
     tcase_add_loop_test(tc, a_node_without_a_checkpoint_knows_when_it_has_failed, 0, 2);
     tcase_add_loop_test(tc, the_rounds_wait_for_a_failed_node, 0, 2);
+    tcase_add_test(tc, a_neighbour_that_was_only_slow_gets_more_time);
+    tcase_add_test(tc, unanswered_hellos_become_rare);
+    tcase_add_test(tc, a_delayed_handshake_of_an_earlier_start_is_repaired);
+    tcase_add_test(tc, two_nodes_without_the_model_wait_for_another_edge);
+    tcase_add_test(tc, the_last_neighbour_is_not_quarantined);
+    tcase_add_test(tc, edges_that_all_fail_are_not_quarantined);
+    tcase_add_test(tc, a_quarantine_ends_if_no_other_neighbour_is_left);
+    tcase_add_test(tc, at_most_f_slow_neighbours_are_quarantined);
+    tcase_add_test(tc, the_heartbeats_of_a_short_timeout_exceed_no_rate_limit);
+    tcase_add_test(tc, a_robust_node_knows_its_own_edges);
+    tcase_add_test(tc, a_distant_skip_blocks_no_other);
+    tcase_add_test(tc, the_queue_of_waiting_nodes_has_a_limit);
+    tcase_add_test(tc, the_bye_of_an_earlier_run_is_no_offence);
+    tcase_add_test(tc, a_new_session_waits_until_the_old_one_is_silent);
     suite_add_tcase(suite, tc);
     return suite;
 }
