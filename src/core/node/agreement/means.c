@@ -302,7 +302,8 @@ p2pi_means_is_overdue(const p2pi_means *self)
 
 /*
  * The mean stays open until it is complete. Otherwise a slow node would skip its number. It must have a number that a
- * program has used, because the other nodes would never complete it otherwise.
+ * program has used, because the other nodes would never complete it otherwise. Test:
+ * a_blocking_mean_includes_the_nodes_that_ask.
  */
 void
 p2pi_means_abstain(p2pi_means *self, uint64_t position)

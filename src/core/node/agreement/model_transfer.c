@@ -479,7 +479,8 @@ take_kept(p2pi_model_transfer *self, size_t doubted)
 
 /*
  * Returns true if the choice still waits for the model of this neighbour. With 2 f models and its own, a joining node
- * can take a median. It then does not wait for a neighbour without a hello, which has probably ended.
+ * can take a median. It then does not wait for a neighbour without a hello, which has probably ended. Test:
+ * a_robust_node_joins_soon_without_failed_neighbours.
  */
 static bool
 is_expected(const p2pi_model_transfer *self, size_t i, size_t doubted)
@@ -510,7 +511,7 @@ must_wait(p2pi_model_transfer *self, size_t doubted)
 
 /*
  * A large model may take longer than any timeout. The timeouts therefore stand still while more than f models arrive,
- * of which one is honest.
+ * of which one is honest. Test: a_node_returns_over_a_slow_line.
  */
 static void
 hold_timeouts(p2pi_model_transfer *self, size_t doubted)

@@ -79,7 +79,10 @@ p2pi_start_values_conclude(p2pi_start_values *self, const p2pi_numbers *result)
             send_numbers(self, i, P2PI_AGREED, phase, result);
 }
 
-/* A parent that has restarted needs reports for the complete phases too. Their results give it the same maxima. */
+/*
+ * A parent that has restarted needs reports for the complete phases too. Their results give it the same maxima. Test:
+ * "masks 962644" in regressions.sh.
+ */
 static void
 repeat_results(p2pi_start_values *self)
 {

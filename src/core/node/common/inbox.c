@@ -123,6 +123,7 @@ p2pi_inbox_complete(const p2pi_inbox *self, p2pi_node_message *message)
 /*
  * The sequence numbers of a neighbour have a gap. Its references can no longer be equal to the copies of this node,
  * so the edge fails, and is restored with a fresh state. After a replay of old vectors, the gap counts as a strike.
+ * Test: old_messages_do_not_hold_up_a_round.
  */
 static p2pi_change
 judge_gap(const p2pi_inbox *self, size_t i)

@@ -100,7 +100,7 @@ p2pi_quorum_waits(const p2pi_node_state *node, size_t missing, double *since)
 /*
  * Two members that have joined later may have no connection to each other. A service that is founded again would wait
  * for their handshake in vain. It therefore needs only the edges of the tree of its roster. Returns true for any
- * other edge without a hello.
+ * other edge without a hello. Test: a_founding_needs_no_edge_between_new_members.
  */
 static bool
 is_spare(const p2pi_node_state *node, size_t i)

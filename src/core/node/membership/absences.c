@@ -43,7 +43,10 @@ forget(p2pi_absences *self, uint32_t rank)
     self->count = count;
 }
 
-/* A member with a card that has been absent since round 0 is new. Its arrival is no return. */
+/*
+ * A member with a card that has been absent since round 0 is new. Its arrival is no return. The reports would
+ * otherwise list it as a failed site. Test: failed_sites in seats.py.
+ */
 static void
 end_if_reached(p2pi_absences *self, const p2pi_node_state *node, p2p_absence *absence, const uint32_t *reached)
 {

@@ -172,6 +172,10 @@ p2pi_card_exchange_removals(const p2pi_card_exchange *self)
     return removals;
 }
 
+/*
+ * A neighbour that has missed a removal may still have the rounds and records that the removed member has forged. It
+ * would spread them again, so its messages wait until it has the cards. Test: a_removal_ends_the_harm.
+ */
 bool
 p2pi_card_exchange_lags(p2pi_card_exchange *self, size_t i)
 {

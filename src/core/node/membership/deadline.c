@@ -28,6 +28,10 @@ p2pi_deadline_round(p2pi_deadline *self)
         self->backoff = 0;
 }
 
+/*
+ * A neighbour that returns in the same session was only slow. It would time out again, so it gets twice the time.
+ * Test: a_neighbour_that_was_only_slow_gets_more_time.
+ */
 void
 p2pi_deadline_returned(p2pi_deadline *self, double seconds)
 {

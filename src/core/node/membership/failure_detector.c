@@ -11,7 +11,11 @@
  * is less. These numbers are tuned; the benchmark is not recorded.
  */
 enum { DELAY_DIVISOR = 4, DELAY_SECONDS_MAX = 1 };
-/* Longest queue of waiting nodes that a node counts. Tuned; the benchmark is not recorded. */
+/*
+ * Longest queue of waiting nodes that a node counts. Each node reports 1 more than it has heard, so the number would
+ * grow for ever among nodes that wait in a cycle, and overflow its 16 bits. The origin of the value is not recorded.
+ * Test: the_queue_of_waiting_nodes_has_a_limit.
+ */
 enum { QUEUE_MAX = 16 };
 
 typedef struct {
@@ -144,7 +148,7 @@ p2pi_failure_detector_received_at(const p2pi_failure_detector *self, size_t i)
 
 /*
  * Two cases get the longest timeout. Before the rounds, a node may have much to compute. Within a long message, a
- * healthy connection may stand still. Test: a_connection_may_stand_still_within_a_message.
+ * healthy connection may stand still. Test: a_link_that_breaks_within_a_message_gets_the_longest_timeout.
  */
 double
 p2pi_failure_detector_seconds(const p2pi_failure_detector *self, size_t i)

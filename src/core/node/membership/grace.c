@@ -19,7 +19,10 @@ p2pi_grace_new(const p2pi_node_state *node)
                               sizeof((p2pi_grace *)0)->of[0]);
 }
 
-/* A node that the swarm has begun without is known to be absent. */
+/*
+ * A node that the swarm has begun without is known to be absent. Its edge gets no grace, which would only delay the
+ * checks. Test: a_node_that_has_missed_the_start_costs_no_grace.
+ */
 void
 p2pi_grace_note(p2pi_grace *self, size_t i, bool is_up)
 {
@@ -67,7 +70,8 @@ p2pi_grace_end(p2pi_grace *self)
 /*
  * A grace could outlast the run, which would then end without a check. Unless the user has given return-timeout, a
  * grace therefore ends after half of the rounds that were left at the failure. The other half is kept for the optimum
- * of the other nodes. A failure in round 200 of 1000 has a grace until round 600 at most.
+ * of the other nodes. A failure in round 200 of 1000 has a grace until round 600 at most. Test:
+ * the_result_of_the_last_check_passes_a_failure.
  */
 static bool
 needs_rounds(const p2pi_node_state *node, uint32_t failed_in)

@@ -80,7 +80,7 @@ p2pi_handshake_is_done(const p2pi_handshake *self, size_t i)
 
 /*
  * Returns the least seconds between two hellos to one neighbour. A link may hold messages back, and deliver them at
- * once. More hellos than heartbeats would then exceed the rate limit.
+ * once. More hellos than heartbeats would then exceed the rate limit. Test: "faults 10000641" in regressions.sh.
  */
 static double
 least_pause(const p2pi_node_state *node)
@@ -88,7 +88,10 @@ least_pause(const p2pi_node_state *node)
     return node->phase == P2PI_RUNNING ? p2pi_heartbeat_period(node) : 0;
 }
 
-/* At the start a node greets all its neighbours. Repetitions at a fixed rate would then congest a slow line. */
+/*
+ * At the start a node greets all its neighbours. Repetitions at a fixed rate would then congest a slow line. Test:
+ * unanswered_hellos_become_rare.
+ */
 static double
 pause_of(const p2pi_handshake *self, const p2pi_session *h)
 {
@@ -99,6 +102,7 @@ pause_of(const p2pi_handshake *self, const p2pi_session *h)
 /*
  * If the last welcome came from another session than the last hello, that hello may be a delayed one of an earlier
  * start. With may_ask, a repeated hello then has the flag GREET, which asks the neighbour for its current hello.
+ * Test: "masks 962644" in regressions.sh.
  */
 static void
 send_hello(p2pi_handshake *self, size_t i, bool may_ask)
@@ -117,7 +121,8 @@ send_hello(p2pi_handshake *self, size_t i, bool may_ask)
 
 /*
  * A node greets until it is welcomed. Before the rounds, it also greets a neighbour that has welcomed it but sends no
- * hello. That neighbour may since have got a delayed hello of an earlier start of this node.
+ * hello. That neighbour may since have got a delayed hello of an earlier start of this node. Test: "masks 13" in
+ * regressions.sh.
  */
 static bool
 needs_hello(const p2pi_handshake *self, const p2pi_session *h)
@@ -273,9 +278,9 @@ send_welcome(p2pi_handshake *self, size_t i, const p2pi_welcome *welcome)
 
 /*
  * A known session may repeat its hello during the rounds because it has received the hello of a second start of this
- * node, on another machine. The neighbour uses the last hello, so this node sends its own again. It never delays
- * this reply, because two nodes with delayed replies would greet each other for ever. Before the rounds, slow links also
- * cause repeated hellos, so only a hello with the flag gets this reply.
+ * node, on another machine. The neighbour uses the last hello, so this node sends its own again. It never delays this
+ * reply, because two nodes with delayed replies would greet each other for ever. Before the rounds, slow links also
+ * cause repeated hellos, so only a hello with the flag gets this reply. Test: a_node_outlives_other_starts_of_itself.
  */
 void
 p2pi_handshake_accept(p2pi_handshake *self, const p2pi_node_message *hello, const p2pi_welcome *agreed)
@@ -341,7 +346,10 @@ list_missing(const p2pi_handshake *self, char text[P2PI_WHY_ALL])
                          p2pi_is_latecomer(node, node->rank) ? "distant nodes" : "the columns of other sites");
 }
 
-/* A neighbour that has completed all its handshakes has begun the agreement, in which silence counts as a failure. */
+/*
+ * A neighbour that has completed all its handshakes has begun the agreement, in which silence counts as a failure.
+ * Test: one_welcome_or_refusal_decides_nothing.
+ */
 static void
 send_heartbeats(p2pi_handshake *self)
 {

@@ -17,17 +17,21 @@ enum { OVERDUE_ROUNDS = 2 };
 
 /*
  * With f > 0, most updates of one edge that are sent in a second. More could get this node quarantined
- * (quarantine.h). This number and the next ones are tuned; the benchmark is not recorded.
+ * (quarantine.h). Test: honest_nodes_do_not_forward_a_flood. This number and the next ones are tuned; the benchmark
+ * is not recorded.
  */
 enum { RATE = 4 };
 enum { REFRESH = 8 };       /* round timeouts between two repetitions of all updates */
 enum { REACHED = 1, LEFT }; /* marks of nodes */
-/* Rounds for which a failed edge without a grace stays in the tree. A lost message then cancels no check. */
+/*
+ * Rounds for which a failed edge without a grace stays in the tree. A lost message then cancels no check. Test:
+ * a_short_failure_keeps_the_tree.
+ */
 enum { SPREAD_ROUNDS = 8 };
 /*
  * A forged update with the highest version could never be replaced, and a service would keep it for ever. An edge
  * changes less often than once a round, so a service ignores versions above its round plus this number. The ends of
- * the edge can then overtake each accepted version.
+ * the edge can then overtake each accepted version. Test: a_forged_version_does_not_last.
  */
 enum { VERSION_LEAD = 1024 };
 
@@ -173,7 +177,8 @@ p2pi_link_state_renew_tree(p2pi_link_state *self)
 
 /*
  * Returns an upper bound of the diameter of the nodes in reach. With f > 0, the failure of a distant edge may never
- * be confirmed, so after any failure only the longest possible path is a safe bound.
+ * be confirmed, so after any failure only the longest possible path is a safe bound. Test:
+ * a_failure_gives_a_robust_swarm_the_longest_diameter.
  */
 static uint32_t
 bound_diameter(const p2pi_link_state *self)
@@ -467,7 +472,10 @@ p2pi_link_state_finish(p2pi_link_state *self)
     }
 }
 
-/* A node whose edge is up again has restarted, so it can fail later. */
+/*
+ * A node whose edge is up again has restarted, so it can fail later. The records of its other edges would hide that
+ * failure. Test: a_node_that_has_left_and_returned_can_fail.
+ */
 static void
 forget_leavers(p2pi_link_state *self, const p2pi_edge *restored)
 {
@@ -596,7 +604,10 @@ p2pi_link_state_end_grace(p2pi_link_state *self)
     return changed;
 }
 
-/* The two ends of an edge count its versions independently. If their updates contradict, the failure wins. */
+/*
+ * The two ends of an edge count its versions independently. If their updates contradict, the failure wins. The nodes
+ * would otherwise keep different graphs. Test: a_failure_wins_among_equal_versions.
+ */
 static bool
 is_new(const p2pi_node_state *node, const p2pi_edge *update, const edge_record *r)
 {
@@ -605,7 +616,10 @@ is_new(const p2pi_node_state *node, const p2pi_edge *update, const edge_record *
     return r->last.up && !update->up && p2pi_doubted(node) == 0;
 }
 
-/* With f > 0, a node believes only itself about its own edges. */
+/*
+ * With f > 0, a node believes only itself about its own edges. It would otherwise forward a forged update, and the
+ * others believe an end of the edge. Test: a_robust_node_knows_its_own_edges.
+ */
 static int
 state_of(const p2pi_node_state *node, const p2pi_edge *update)
 {
@@ -639,7 +653,10 @@ p2pi_link_state_take(p2pi_link_state *self, const p2pi_node_message *message)
     return P2PI_ACCEPTED;
 }
 
-/* Updates can be lost, so the node repeats all of them from time to time. The first call only sets that time. */
+/*
+ * Updates can be lost, so the node repeats all of them from time to time. The first call only sets that time. Test:
+ * lost_link_state_is_repeated.
+ */
 static void
 refresh(p2pi_link_state *self)
 {
@@ -652,8 +669,9 @@ refresh(p2pi_link_state *self)
 
 /*
  * A node that restarts has forgotten its versions, so an old update can win. Each end therefore corrects its edges:
- * at a refresh, at the end of a grace, as soon as a failed edge has carried two rounds, and at once if the neighbour has sent no hello.
- * A node that joins waits with the last rule, because it would count as alone. Returns true after a correction.
+ * at a refresh, at the end of a grace, as soon as a failed edge has carried two rounds, and at once if the neighbour
+ * has sent no hello. A node that joins waits with the last rule, because it would count as alone. Returns true after
+ * a correction. Test: an_edge_that_works_corrects_its_link_state.
  */
 static bool
 correct_own_edges(p2pi_link_state *self, int refreshes)
@@ -744,7 +762,10 @@ p2pi_link_state_repeat(p2pi_link_state *self, size_t i)
 {
     uint8_t bytes[P2PI_CONTROL_MAX];
 
-    /* The edges from a node that joins to silent neighbours have no update yet, and would count as up. */
+    /*
+     * The edges from a node that joins to silent neighbours have no update yet, and would count as up. Test:
+     * a_restarted_node_revives_no_other_node.
+     */
     for (size_t k = 0; k < self->node->near.degree; k++)
         if (k != i && !p2pi_takes_part(self->node, k) && !self->node->sessions[k].greeted &&
             find(self, self->node->rank, self->node->near.peers[k]) == NULL)

@@ -247,12 +247,13 @@ round_of_model(const p2pi_members *self)
  *
  * The margin doubles if the neighbour had reached the named round before the RESTORE arrived. If it had not passed
  * that round and its reply is late, one end has waited in vain instead. A large margin would then move the round
- * further ahead with each attempt, so it is reset. It is also reset near the end of the run (test:
- * an_edge_returns_near_the_end).
+ * further ahead with each attempt, so it is reset (test: a_sparse_robust_swarm_merges_after_a_partition). It is also
+ * reset near the end of the run (test: an_edge_returns_near_the_end).
  *
  * A node that waits at the start of a round for another edge names that round, if the neighbour is at least the
- * margin behind. Two nodes without the model have no use for their edge, so it waits until this node has an edge to a
- * neighbour with the model (test: two_nodes_return_at_once).
+ * margin behind (test: test_a_restarted_optimizer_connects_with_the_current_model). Two nodes without the model have
+ * no use for their edge, so it waits until this node has an edge to a neighbour with the model (test:
+ * two_nodes_without_the_model_wait_for_another_edge).
  */
 static void
 name_restore_round(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named, bool begun)
@@ -377,7 +378,11 @@ p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, con
         send_dropped(self, i);
 }
 
-/* The neighbour sends its state when it begins the round. At its first heartbeat, it may be about to do so. */
+/*
+ * The neighbour sends its state when it begins the round. At its first heartbeat, it may be about to do so. A second
+ * one shows that the state was lost. The heartbeats would keep this node waiting for ever. Test: "links 8000577" in
+ * regressions.sh.
+ */
 p2pi_change
 p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *heartbeat)
 {
@@ -456,6 +461,10 @@ p2pi_members_paused(const p2pi_members *self)
     return !isnan(self->paused_at) || self->sits_out;
 }
 
+/*
+ * The model of a returning neighbour may travel for longer than the pause lasts. Test:
+ * a_node_returns_over_a_slow_line.
+ */
 void
 p2pi_members_prolong_pause(p2pi_members *self)
 {

@@ -3,7 +3,10 @@
 /* Seconds between two repetitions of a notice. Tuned; the benchmark is not recorded. */
 static const double pause_seconds = 0.5;
 
-/* Notices that are repeated at a time. All repetitions together then stay below the rate limit (quarantine.h). */
+/*
+ * Notices that are repeated at a time. All repetitions together then stay below the rate limit (quarantine.h). Test:
+ * many_notices_are_repeated_within_the_rate_limit.
+ */
 enum { REPEATED_MAX = 16 };
 
 typedef struct queued_notice {

@@ -232,8 +232,9 @@ claim_absences(p2pi_notices *self)
 }
 
 /*
- * Each end of a broken edge reports the other end as missing, but not at once. A node that wakes up from a sleep
- * loses its edges one after the other, and may complete two rounds meanwhile. It would name healthy neighbours.
+ * Each end of a broken edge reports the other end as missing, because distant nodes may not learn of the failure
+ * (test: both_ends_stay_and_are_unconfirmed). It does not do so at once. A node that wakes up from a sleep loses its
+ * edges one after the other, and may complete two rounds meanwhile. It would name healthy neighbours.
  */
 static void
 claim_other_ends(p2pi_notices *self)
@@ -248,7 +249,10 @@ claim_other_ends(p2pi_notices *self)
     }
 }
 
-/* All others seem absent to a node that is cut off. It must not name them when it rejoins. */
+/*
+ * All others seem absent to a node that is cut off. It must not name them when it rejoins. Test:
+ * a_site_that_was_cut_off_names_no_other_site_as_missing.
+ */
 static void
 review_claims(p2pi_notices *self)
 {

@@ -199,7 +199,8 @@ p2pi_quarantine_held_back(p2pi_quarantine *self, size_t i, double seconds)
 /*
  * After a sleep of this node, or behind a long message, the control messages of an honest neighbour arrive all at
  * once. They would fill its bucket, and the replies to them would exceed the rate limit at that neighbour. Returns
- * true if such a message is discarded without counting. The neighbour repeats the messages that still matter.
+ * true if such a message is discarded without counting. The neighbour repeats the messages that still matter. Test:
+ * the_other_sites_continue_and_name_the_missing_one.
  */
 static bool
 skips_backlog(record *r, double now)
@@ -259,7 +260,10 @@ penalty_of(const p2pi_quarantine *self, size_t i)
     return self->of[i].penalty * exp2((self->of[i].failed_at - self->node->now) / half_life);
 }
 
-/* If all edges fail often, the cause is the network or this node. The last neighbour is never quarantined. */
+/*
+ * If all edges fail often, the cause is the network or this node. The last neighbour is never quarantined. Tests:
+ * edges_that_all_fail_are_not_quarantined, the_last_neighbour_is_not_quarantined.
+ */
 bool
 p2pi_quarantine_edge_failed(p2pi_quarantine *self, size_t i)
 {
@@ -283,7 +287,7 @@ p2pi_quarantine_edge_failed(p2pi_quarantine *self, size_t i)
 
 /*
  * Returns true if one more neighbour may be quarantined for stalls. If more than f neighbours stall, some of them are
- * honest. f + 1 other neighbours must remain, live or absent.
+ * honest. f + 1 other neighbours must remain, live or absent. Test: at_most_f_slow_neighbours_are_quarantined.
  */
 static bool
 can_spare_one(const p2pi_quarantine *self)
@@ -319,7 +323,8 @@ p2pi_quarantine_kept_pace(p2pi_quarantine *self, size_t i)
 
 /*
  * Returns true if the node has no other neighbour left, so that a temporary quarantine ends early. With f > 0, a node
- * waits for its absent neighbours, because the quarantined one could hold it back.
+ * waits for its absent neighbours, because the quarantined one could hold it back. Test:
+ * a_quarantine_ends_if_no_other_neighbour_is_left.
  */
 static bool
 needs_all(const p2pi_node_state *node)

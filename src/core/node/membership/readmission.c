@@ -115,7 +115,7 @@ p2pi_readmission_order(const p2pi_readmission *self, size_t i)
 /*
  * Returns true if the hello of a new session must wait, because a final bye of the old session may still be unread.
  * Each session has its own connection, and the link reads all connections in turn. The old one therefore has no bye
- * left if nothing has arrived between two hellos.
+ * left if nothing has arrived between two hellos. Test: a_new_session_waits_until_the_old_one_is_silent.
  */
 static bool
 bye_may_follow(p2pi_readmission *self, size_t i, sighting now)

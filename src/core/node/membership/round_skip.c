@@ -31,7 +31,10 @@ p2pi_round_skip_new(const p2pi_node_state *node, p2pi_outbox *outbox)
     return P2PI_COMPONENT(p2pi_round_skip, node, .outbox = outbox, .skip = no_skip);
 }
 
-/* Returns true if f + 1 neighbours wait for this node at the round or later, or if f = 0. */
+/*
+ * Returns true if f + 1 neighbours wait for this node at the round or later, or if f = 0. One neighbour could
+ * otherwise move this node to the end of the run. Test: one_offer_skips_no_rounds.
+ */
 static bool
 is_confirmed(const p2pi_node_state *node, uint32_t to)
 {
@@ -73,6 +76,7 @@ p2pi_round_skip_is_apart(const p2pi_round_skip *self, size_t i)
     return is_far_ahead(self, i) && self->of[i].round - self->node->round > p2p_swarm_size(self->node->swarm);
 }
 
+/* The header describes the danger. Test: a_site_that_cannot_rejoin_yet_is_not_quarantined. */
 bool
 p2pi_round_skip_can_reach(const p2pi_round_skip *self, size_t i)
 {
@@ -146,6 +150,10 @@ adopt(p2pi_round_skip *self, p2pi_skip skip, size_t from)
         announce(self, from);
 }
 
+/*
+ * A node has only one pending skip. A forged one that begins in a distant round would block its own until then, so
+ * with f > 0 a skip must begin soon. Test: a_distant_skip_blocks_no_other.
+ */
 p2pi_change
 p2pi_round_skip_take(p2pi_round_skip *self, const p2pi_node_message *message)
 {

@@ -55,7 +55,10 @@ check_sender(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, p2
     }
     if (rule < P2PI_FROM_SWARM || !is_foreign(&self->node, message))
         return P2PI_ACCEPTED;
-    /* Before its hello, a neighbour may still end an earlier run with other settings. */
+    /*
+     * Before its hello, a neighbour may still end an earlier run with other settings. Strikes would quarantine it.
+     * Test: the_bye_of_an_earlier_run_is_no_offence.
+     */
     if (!self->node.sessions[message->from].greeted)
         return P2PI_UNNEEDED;
     p2p_fail(P2P_EPROTO, "%s with the fingerprint of another swarm", p2pi_kind_name(h->kind));
@@ -66,7 +69,8 @@ check_sender(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, p2
  * A message from an unknown session has arrived. A delayed hello of an earlier start may have replaced the live
  * session of the neighbour, and this node would then ignore the neighbour for ever. Only a new handshake repairs
  * this. Returns true if there is a sign of it: in the rounds, a DROPPED for an edge that is down, and before them, no
- * valid message for round-timeout.
+ * valid message for round-timeout. Tests: a_delayed_handshake_of_an_earlier_start_is_repaired, and "masks 962644" in
+ * regressions.sh.
  */
 static bool
 may_have_old_session(const p2pi_machine *self, size_t i, bool drops_edge)
@@ -93,7 +97,10 @@ check_session(p2pi_machine *self, p2pi_node_message *message)
             p2pi_handshake_greet_again(self->handshake, i);
         return !is_complete && message->header.kind == P2PI_DATA ? P2PI_UNNEEDED : P2PI_NO_CHANGE;
     }
-    /* A neighbour that has dropped the edge must time out, even if its edge messages count as outdated. */
+    /*
+     * A neighbour that has dropped the edge must time out, even if its edge messages count as outdated. Test:
+     * outdated_notices_keep_no_dropped_edge_alive.
+     */
     if (!drops_edge || !p2pi_takes_part(node, i))
         p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_MESSAGE);
     if (!drops_edge)

@@ -39,7 +39,10 @@ p2pi_changes_tree(p2pi_machine *self, p2pi_optimality *check)
     return P2P_OK;
 }
 
-/* The swarm learns nothing of a node that is cut off within the grace, so that node records its absence itself. */
+/*
+ * The swarm learns nothing of a node that is cut off within the grace, so that node records its absence itself. Test:
+ * a_node_that_is_cut_off_records_its_absence.
+ */
 static void
 record_own_absence(p2pi_machine *self)
 {

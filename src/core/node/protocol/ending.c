@@ -432,21 +432,17 @@ p2pi_ending_due(const p2pi_machine *self)
 }
 
 /*
- * A check announces the end with a countdown of hops. A node may be unable to complete it: a neighbour has finished
- * the run and takes no part, or the stop round has come first, because the node lags with patience or has got a bye.
- * The node then applies the result of the check at once, so that it ends with the same model as the others.
+ * A check announces the end with a countdown of hops. The stop round may come first, because the node lags with
+ * patience or has got a bye. The node then applies the result of the check at once, so that it ends with the same
+ * model as the others. Test: the_result_of_the_last_check_passes_a_failure.
  */
 p2p_status
 p2pi_ending_catch_up(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
     const bool is_last_round = node->round >= self->termination.stop && self->termination.stop < node->values->rounds;
-    const bool has_returned_late = node->grace > 0 && self->end.finisher != NULL &&
-                                   !p2pi_takes_part(node, p2pi_neighbour_of(node, *self->end.finisher));
 
-    if (self->optimality == NULL)
-        return P2P_OK;
-    if (!has_returned_late && (!is_last_round || (!node->patient && self->end.finisher == NULL)))
+    if (self->optimality == NULL || !is_last_round || (!node->patient && self->end.finisher == NULL))
         return P2P_OK;
     return p2pi_optimality_last_round(self->optimality, p2pi_engine_iterate(self->engine));
 }
@@ -598,7 +594,10 @@ has_missed_all_programs(const p2pi_machine *self)
     return p2pi_has_own_loop(self) && p2pi_members_all_left(self->members);
 }
 
-/* With patience, the other nodes may complete the run before this one. It then ends after its current round. */
+/*
+ * With patience, the other nodes may complete the run before this one. It then ends after its current round. Test:
+ * a_request_stops_all_nodes.
+ */
 p2pi_change
 p2pi_ending_without(p2pi_machine *self, size_t i)
 {
@@ -666,7 +665,10 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
     }
     if (!confirmed && claims_early_end(self, &bye, message->header.round))
         p2pi_quorum_ignore(&self->node, message->from, P2PI_BYE, "the end of the swarm");
-    /* If no round has a message, a neighbour can finish all of them while this node still agrees. */
+    /*
+     * If no round has a message, a neighbour can finish all of them while this node still agrees. Test:
+     * run-without-messages.
+     */
     if (self->node.phase == P2PI_AGREEING && bye.end == P2P_END_ROUNDS)
         return P2PI_NO_CHANGE;
     if (self->node.phase < P2PI_RUNNING && p2pi_bye_is_failure(&bye) && self->node.founds_once) {

@@ -130,7 +130,8 @@ p2pi_engine_setup_discard(p2pi_machine *self)
  * In a Nash game, an entry of the operator may be nonzero only at the few nodes that own it. A robust aggregator
  * takes their values for outliers, and the game would return its start. A root therefore refuses an entry with at
  * most this many owners in round 0: 2 f honest nodes cannot outvote f others. Returns 0, for no test, if the user
- * allows such entries, or if a filter changes the own vector, which then shows nothing.
+ * allows such entries, or if a filter changes the own vector, which then shows nothing. Test:
+ * test_a_game_in_which_a_node_owns_its_entries_is_refused.
  */
 static size_t
 few_owners(const p2pi_machine *self, const p2pi_description *v)

@@ -44,7 +44,7 @@ rounds_to_hold(const p2pi_machine *self)
  * Two neighbours that have both lost their state could only guess the dual vector of their edge. A wrong guess costs
  * as much as a release. They therefore postpone the edge until the gradient of one end determines the vector, for
  * about as long as a hold would last. A noisy gradient determines no dual vector, so a delay would not help. Test:
- * neighbours_that_restart_together_leave_the_optimum.
+ * restarted_neighbours_wait_for_their_other_edges.
  */
 void
 p2pi_holding_join(p2pi_machine *self)
@@ -83,7 +83,7 @@ is_given_up(const p2pi_machine *self, size_t i)
 /*
  * In a run without a limit, rounds_to_hold grows with the age of the run. An old service would then follow the nodes
  * that are present only after a very long time. Its holds therefore also end by the clock: after return-timeout, or
- * after P2PI_GRACE_MOST seconds if that key is auto.
+ * after P2PI_GRACE_MOST seconds if that key is auto. Test: test_a_dead_sensor_leaves_the_average.
  */
 static bool
 has_expired(const p2pi_machine *self, size_t i)
@@ -98,7 +98,7 @@ has_expired(const p2pi_machine *self, size_t i)
 /*
  * No hold may end while an edge of this node has a grace, because the checks still wait for that edge. The engine
  * then gets round 0 as the current one, in which no hold is over. The length that it gets includes the true round, so
- * that a new hold still ends at the right time.
+ * that a new hold still ends at the right time. Test: a_hold_lasts_as_long_as_the_grace.
  */
 void
 p2pi_holding_round(p2pi_machine *self)

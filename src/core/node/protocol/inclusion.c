@@ -106,14 +106,6 @@ settle_absences(p2pi_machine *self)
     return is_checked ? verdict.missing : NULL;
 }
 
-/* A method with its own bound only counts its nodes. If too few are absent now, one of them has returned since. */
-static bool
-has_late_return(const p2pi_machine *self, const p2pi_absences *absences)
-{
-    return self->end.reason == P2P_END_TOLERANCE &&
-           p2pi_verdict_of(self).nodes + p2pi_absences_lacking(absences) < p2pi_seats_members(self->node.swarm);
-}
-
 /*
  * A run with checks may end between two of them. Its next check would include the nodes in reach. A node that has got no
  * result from a last check has only its own model. Test: a_node_without_the_mean_has_a_partial_result.
@@ -123,8 +115,6 @@ lacks(const p2pi_machine *self, const p2pi_absences *absences, uint32_t rank)
 {
     if (self->last_check != NULL && (self->end.reason == P2P_END_ROUNDS || self->end.reason == P2P_END_STOPPED))
         return rank != self->node.rank;
-    if (has_late_return(self, absences))
-        return p2pi_absences_has(absences, rank);
     if (self->end.reason == P2P_END_TOLERANCE || self->plan.has_checks)
         return p2pi_absences_lacks(absences, rank);
     if (self->round_count.counted == 0 && p2pi_absences_lacks(absences, rank))

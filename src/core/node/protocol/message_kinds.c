@@ -259,7 +259,8 @@ take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
 
 /*
  * Returns true if the current round can no longer be a restore round. A program that waits for the state of one
- * neighbour can restore more edges in that round, so the models stay equal.
+ * neighbour can restore more edges in that round, so the models stay equal. Test:
+ * test_a_restarted_optimizer_connects_with_the_current_model.
  */
 static bool
 has_begun_round(const p2pi_machine *self)
@@ -326,7 +327,10 @@ take_common(p2pi_machine *self, p2pi_node_message *message)
     return p2pi_delivery_from(self, message->from);
 }
 
-/* A neighbour that has ended gives no state, but its last vectors still count. */
+/*
+ * A neighbour that has ended gives no state, but its last vectors still count. Test:
+ * a_link_that_fails_at_the_end_is_named.
+ */
 static p2pi_change
 take_bye(p2pi_machine *self, p2pi_node_message *message)
 {

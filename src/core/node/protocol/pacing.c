@@ -15,7 +15,8 @@ enum { PAST_ROUNDS_DIVISOR = 2, LEFT_ROUNDS_DIVISOR = 4 };
  * the limit of the run, or continue long after the solution is reached. So a node slows down once the failure has
  * lasted for half as many rounds as came before it, or for a quarter of those that were left, whichever is less. It
  * keeps its speed for at least one diameter of rounds. A failure in round 200 of 1000 allows 100 more. An edge with a
- * restore round slows nothing down, because the neighbour may wait in that round. PROTOCOL.md: "A check".
+ * restore round slows nothing down, because the neighbour may wait in that round. PROTOCOL.md: "A check". Test:
+ * the_wait_for_a_failed_node_costs_few_rounds.
  */
 static bool
 holds_up_checks(const p2pi_machine *self, size_t i)

@@ -254,7 +254,10 @@ skip_to(p2pi_machine *self, uint32_t round)
     self->node.round = round;
 }
 
-/* A node that joins knows no failures. It would count failed nodes as reached, so the updates precede a new edge. */
+/*
+ * A node that joins knows no failures. It would count failed nodes as reached, so the updates precede a new edge.
+ * Test: a_restarted_node_revives_no_other_node.
+ */
 static void
 restore_edge(p2pi_machine *self, size_t i)
 {
@@ -299,6 +302,9 @@ p2pi_returning_resume(p2pi_machine *self, size_t i)
  * rounds. A neighbour in reach would skip with this node, so a slow edge would deliver each RESTORE too late, and the
  * swarm would lose rounds with each attempt. With f > 0, the reach is not known for sure. Test:
  * a_slow_edge_returns_without_lost_rounds.
+ *
+ * During a grace, a distant part of a service still counts as in reach. Only its round shows that it is another
+ * component. Test: parts_merge_within_the_grace.
  */
 static bool
 is_awaited_outside(const p2pi_machine *self, uint32_t round)

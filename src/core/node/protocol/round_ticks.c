@@ -41,7 +41,10 @@ is_late(const p2pi_machine *self, size_t i)
 static bool
 has_timed_out(p2pi_machine *self, size_t i)
 {
-    /* A neighbour that receives nothing from this node repeats its hello. It is not silent, but sends no state. */
+    /*
+     * A neighbour that receives nothing from this node repeats its hello. It is not silent, but sends no state. Test:
+     * a_neighbour_that_receives_nothing_times_out.
+     */
     if (self->node.edges[i].state == P2PI_AWAITED && !p2pi_handshake_is_done(self->handshake, i) &&
         self->node.now - self->run.waits_since > p2pi_failure_detector_seconds(self->failure_detector, i))
         return p2pi_because(1, "it receives nothing from this node");
@@ -80,9 +83,10 @@ send_heartbeat(p2pi_machine *self, size_t i)
 
 /*
  * The seconds on which stalls.h bases its limits for a neighbour that holds up a hop. Nodes begin at different times,
- * and have no measured timeouts yet, so the first diameter of rounds gets the longest timeout. This exception ends if
- * other nodes wait for this one, because they may be in later rounds. lags: at most f neighbours are missing. The
- * timeout is then one that f + 1 neighbours have, so that f of them cannot stretch it.
+ * and have no measured timeouts yet, so the first diameter of rounds gets the longest timeout (test:
+ * a_slow_start_is_no_stall). This exception ends if other nodes wait for this one, because they may be in later
+ * rounds. lags: at most f neighbours are missing. The timeout is then one that f + 1 neighbours have, so that f of
+ * them cannot stretch it.
  */
 static double
 lag_timeout(const p2pi_machine *self, int lags)
@@ -142,7 +146,7 @@ mean_is_overdue(const p2pi_machine *self)
 /*
  * A blocking mean waits for all nodes in reach, and stops the rounds of all nodes. No node then gets to the hop in
  * which it would miss a neighbour, or to the round in which it would restore an edge that the other nodes assume to
- * be up.
+ * be up. Test: test_a_mean_does_not_wait_for_distant_nodes_that_have_left.
  */
 static void
 check_mean(p2pi_machine *self)
@@ -162,7 +166,8 @@ check_mean(p2pi_machine *self)
 /*
  * A node normally sends nothing to a neighbour after its bye. But the next start of that neighbour can reach a node
  * behind NAT only over a connection on which that node sends, so it would stay cut off for ever. Such a node, and
- * each node of a service, therefore repeats its hello. PROTOCOL.md: "A failure and a return".
+ * each node of a service, therefore repeats its hello. PROTOCOL.md: "A failure and a return". Test: reboot_before_nat
+ * in seats.py.
  */
 static bool
 must_call_back(const p2pi_node_state *node, size_t i)

@@ -36,8 +36,9 @@ apply_card(p2pi_machine *self, uint32_t seat)
 }
 
 /*
- * A card is saved before it leaves. It leaves before it is applied, so that a removed neighbour learns the reason.
- * A removed member may have forged any record, round or metric. A service therefore forgets them all.
+ * A card is saved before it leaves. It leaves before it is applied, so that a removed neighbour learns the reason. A
+ * removed member may have forged any record, round or metric. A service therefore forgets them all. Test:
+ * a_callback_removes_a_member.
  */
 static p2p_status
 apply_cards(p2pi_machine *self)

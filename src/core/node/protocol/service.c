@@ -189,7 +189,9 @@ p2pi_service_welcome(const p2pi_machine *self)
     return welcome;
 }
 
-/* Two parts with different step sizes would agree on a wrong model. */
+/*
+ * Two parts with different step sizes would agree on a wrong model. Test: a_site_of_another_founding_is_quarantined.
+ */
 bool
 p2pi_service_is_foreign(const p2pi_machine *self, const p2pi_welcome *welcome)
 {
@@ -241,7 +243,10 @@ log_if_changed(p2pi_machine *self, const p2p_verdict *verdict, bool is_outvoted)
                       "the last good model stays: a new one needs more than half of the members, or `allow_missing`");
 }
 
-/* After a power cut, the sites boot one after the other. They get the grace that their edges lack (membership/grace.c). */
+/*
+ * After a power cut, the sites boot one after the other. They get the grace that their edges lack
+ * (membership/grace.c). Test: a_start_waits_for_a_late_site_but_for_no_edge.
+ */
 static bool
 awaits_sites(const p2pi_machine *self, const p2p_verdict *verdict)
 {

@@ -125,7 +125,7 @@ limit_steepness(p2pi_machine *self, double confirmed_smoothness)
 
 /*
  * With a robust aggregator, the agreed L can be smaller than that of this node. A node with its own model would then
- * diverge, so it takes shorter steps. A common model needs equal step sizes.
+ * diverge, so it takes shorter steps. A common model needs equal step sizes. Test: a_steep_node_takes_shorter_steps.
  */
 static p2p_status
 make_stable_engine(p2pi_machine *self)
@@ -222,10 +222,11 @@ load_checkpoint(p2pi_machine *self, uint32_t round, int joining, bool *has_state
 }
 
 /*
- * The models of roots differ until all their edges are restored. Each end names a round after the later one of the two
- * nodes. A program that joins therefore begins one round ahead of its neighbours, so that all edges get the same round.
- * With other methods it begins in the round of its model, so that the next node that joins sees the age of this model.
- * So does any node with dual vectors. Two such neighbours would else count from round 0, and soon release their vectors.
+ * The models of roots differ until all their edges are restored. Each end names a round after the later one of the
+ * two nodes. A program that joins therefore begins one round ahead of its neighbours, so that all edges get the same
+ * round. With other methods it begins in the round of its model, so that the next node that joins sees the age of
+ * this model. So does any node with dual vectors. Two such neighbours would else count from round 0, and soon release
+ * their vectors. Test: a_node_that_joins_begins_in_the_round_of_its_model.
  */
 static uint32_t
 first_round(const p2pi_machine *self, uint32_t model)
@@ -383,7 +384,10 @@ depends_on_smoothness(p2pi_machine *self, double smoothness, int *depends)
     return P2P_OK;
 }
 
-/* Automatic step sizes follow from the largest L of the nodes that began. A larger one could drive all nodes apart. */
+/*
+ * Automatic step sizes follow from the largest L of the nodes that began. A larger one could drive all nodes apart.
+ * Test: a_table_that_is_too_steep_is_refused_before_the_node_leaves.
+ */
 static p2p_status
 check_smoothness(p2pi_machine *self)
 {

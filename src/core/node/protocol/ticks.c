@@ -23,7 +23,9 @@
  */
 enum { TICKS_PER_TIMEOUT = 4, ROBUST_TICKS_PER_TIMEOUT = 10 };
 /*
- * Seconds of round-timeout from which a robust swarm has these further ticks. Tuned; the benchmark is not recorded.
+ * Seconds of round-timeout from which a robust swarm has these further ticks. Each tick can send a heartbeat, so they
+ * would exceed the rate limit (quarantine.h) below 0.04 s. The origin of the margin is not recorded. Test:
+ * the_heartbeats_of_a_short_timeout_exceed_no_rate_limit.
  */
 static const double ROBUST_TIMEOUT_MIN = 0.2;
 /* Most seconds between two ticks while the node connects or withdraws. Tuned; the benchmark is not recorded. */

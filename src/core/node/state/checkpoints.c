@@ -194,7 +194,8 @@ period_of(const p2pi_checkpoints *self)
 
 /*
  * Returns true if this round has a regular checkpoint. Launched nodes also save after round 1, because they restart
- * together. If one fails early, it must have a checkpoint too, or no node could resume.
+ * together. If one fails early, it must have a checkpoint too, or no node could resume. Test:
+ * a_launched_node_saves_its_first_round.
  */
 static bool
 is_periodic(const p2pi_checkpoints *self)
