@@ -26,7 +26,7 @@ bool p2pi_sketch_map_build(p2pi_sketch_map *self, const p2pi_metric *metric);
 
 /** v = (I + W W')^(-1/2) v, which is (x - c) / d for z. */
 void p2pi_sketch_map_shrink(const p2pi_sketch_map *self, p2p_vec v);
-/** The inverse. */
+/** v = (I + W W')^(1/2) v, the inverse. A node needs it to find z for a given x, such as the model of a neighbour. */
 void p2pi_sketch_map_expand(const p2pi_sketch_map *self, p2p_vec v);
 
 #endif

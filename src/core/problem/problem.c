@@ -1,4 +1,7 @@
-/* Problems as objects, and the problem of a program. */
+/*
+ * Problems as objects, and the problem of a program. The public headers p2popt/problem.h and
+ * p2popt/unstable/node_details.h describe the functions with the prefix p2p_.
+ */
 #include "core/problem/problems.h"
 
 #include "core/base/fail.h"
@@ -188,6 +191,7 @@ p2p_problem_spec(const p2p_problem *self)
     return self->spec;
 }
 
+/* A classifier may have guessed its positive class. The tool prints this text, so that a user can notice a wrong guess. */
 const char *
 p2p_problem_notice(const p2p_problem *self)
 {

@@ -12,7 +12,10 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* ---- the sizes of messages */
+/*
+ * ---- the sizes of messages. The link refuses what exceeds them, so that a member cannot fill the memory of a node. A
+ * size that is too small would make it refuse a valid message.
+ */
 
 static size_t
 longest_model(const p2pi_machine *self)

@@ -343,6 +343,7 @@ take_bye(p2pi_machine *self, p2pi_node_message *message)
     return p2pi_ending_bye(self, message);
 }
 
+/* After a partition, the side with fewer rounds skips ahead, so that the other side need not wait (round_skip.h). */
 static p2pi_change
 take_skip(p2pi_machine *self, p2pi_node_message *message)
 {

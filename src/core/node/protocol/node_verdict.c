@@ -176,6 +176,7 @@ p2pi_verdict_gradient(p2pi_machine *self, size_t layer)
     self->verdict.reported = layer == SIZE_MAX ? self->verdict.awaited : self->verdict.reported + 1;
 }
 
+/* The gradient that the driver computes now belongs to a check, and must not reach the method. */
 bool
 p2pi_machine_checks(const p2pi_machine *self)
 {
