@@ -1,9 +1,11 @@
 /* The rules of core/metric and core/problem for measurements that have failed, or that could mislead. */
 #include "core/metric/coordinates.h"
+#include "core/metric/game_epoch.h"
 #include "core/metric/game_ray.h"
 #include "core/metric/newton_step.h"
 #include "core/metric/probes.h"
 #include "core/problem/backward_error.h"
+#include "core/problem/bound.h"
 #include "core/problem/residual.h"
 #include "runner.h"
 
@@ -246,6 +248,39 @@ START_TEST(a_huge_sum_of_hessians_does_not_look_forged)
 }
 END_TEST
 
+/* The gradient is 10,000 times the noise that the probes have found. */
+START_TEST(a_stall_widens_the_margin_of_the_noise)
+{
+    float identity[] = { 1, 0, 1 };
+    const p2pi_curvature_sums sums = {
+        .dim = DIM,
+        .head = { .precision = DBL_EPSILON, .noise = 1e-9, .flags = P2PI_WITH_HESSIAN },
+        .hessian = identity
+    };
+    double x[DIM] = { 1, 1 };
+    double g[DIM] = { 1e-5, 0 };
+    const p2pi_measurement m = { problem, &sums, 1, x, g };
+    p2pi_newton_result result;
+
+    ck_ok(p2pi_newton_estimate(&m, &last, (p2pi_demand){ .tolerance = NAN }, &next, &result));
+    ck_assert_int_eq(result.kind, P2PI_UNSOLVED);
+    ck_ok(p2pi_newton_estimate(&m, &last, (p2pi_demand){ .tolerance = NAN, .has_stalled = true }, &next, &result));
+    ck_assert_int_eq(result.kind, P2PI_IS_MINIMUM);
+}
+END_TEST
+
+START_TEST(a_smoothness_that_has_overflowed_does_not_look_forged)
+{
+    double x[DIM] = { 1, 1 };
+    const p2p_view ones = p2p_view_of(vector(x));
+    p2pi_evidence evidence;
+
+    problem->smoothness = NAN;
+    ck_ok(p2pi_evidence_of(problem, ones, ones, ones, &evidence));
+    ck_assert(isinf(evidence.smoothness));
+}
+END_TEST
+
 /* ---- an epoch */
 
 START_TEST(an_epoch_continues_without_a_gradient_at_its_origin)
@@ -274,6 +309,58 @@ START_TEST(an_epoch_stays_within_its_radius)
     ck_ok(p2pi_coordinates_build(coordinates, &last));
     ck_ok(p2pi_coordinates_prox(coordinates, 1, vector(z)));
     ck_assert_double_eq_tol(hypot(z[0], z[1]), 10, 1e-12);
+}
+END_TEST
+
+/* ---- the epoch of a game */
+
+static p2pi_game_epoch *
+epoch_from(p2p_problem *game, double origin_0, double origin_1)
+{
+    p2pi_game_epoch *epoch =
+        p2pi_game_epoch_new(game, &last, p2pi_arena_take(arena, p2pi_game_epoch_bytes(DIM)), arena);
+
+    ck_assert_ptr_nonnull(epoch);
+    last.head->epoch = 1;
+    last.origin[0] = origin_0;
+    last.origin[1] = origin_1;
+    p2pi_game_epoch_note(epoch, p2p_view_of(vector(last.origin)));
+    return epoch;
+}
+
+/* Returns the length by which the probes at x move entry 1. */
+static double
+reach_at(p2pi_game_epoch *epoch, double *x)
+{
+    p2pi_game_epoch_probe(epoch, p2p_view_of(vector(x)), p2p_random_open(1, 0, 0, P2P_STREAM_METHOD));
+    return epoch->probes.reach[1];
+}
+
+START_TEST(the_probes_of_a_game_at_rest_stay_above_rounding)
+{
+    ck_assert_double_gt(reach_at(epoch_from(problem, 1, 1), (double[DIM]){ 1, 1 + 4 * DBL_EPSILON }), 1e-9);
+}
+END_TEST
+
+START_TEST(an_entry_on_its_bound_does_not_lengthen_the_probes_of_a_game)
+{
+    p2p_problem *game = new_problem("box:lo=1,hi=10");
+
+    last.scales[0] = p2pi_scale_of(1e-20);
+    ck_assert_double_lt(reach_at(epoch_from(game, 1, 2), (double[DIM]){ 1, 3 }), 0.1);
+    p2p_problem_destroy(&game);
+}
+END_TEST
+
+START_TEST(a_long_move_does_not_set_large_entries_to_0)
+{
+    p2pi_game_epoch *epoch = epoch_from(problem, 1, 1e-6);
+    double x[DIM];
+
+    epoch->move = 1;
+    ck_ok(p2pi_game_epoch_snap(epoch, vector(x)));
+    ck_assert_double_eq(x[0], 1);
+    ck_assert_double_eq(x[1], 0);
 }
 END_TEST
 
@@ -357,6 +444,11 @@ metric_guards_suite(void)
     tcase_add_test(tc, large_terms_of_an_unused_entry_do_not_hide_a_better_reply);
     tcase_add_test(tc, a_steep_cost_does_not_hide_a_better_reply);
     tcase_add_test(tc, a_force_within_the_rounding_of_x_shows_no_ray);
+    tcase_add_test(tc, a_stall_widens_the_margin_of_the_noise);
+    tcase_add_test(tc, a_smoothness_that_has_overflowed_does_not_look_forged);
+    tcase_add_test(tc, the_probes_of_a_game_at_rest_stay_above_rounding);
+    tcase_add_test(tc, an_entry_on_its_bound_does_not_lengthen_the_probes_of_a_game);
+    tcase_add_test(tc, a_long_move_does_not_set_large_entries_to_0);
     suite_add_tcase(suite, tc);
     return suite;
 }

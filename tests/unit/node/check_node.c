@@ -11,6 +11,8 @@ Suite *overhead_suite(void);
 Suite *short_checks_suite(void);
 Suite *sketches_suite(void);
 Suite *metric_guards_suite(void);
+Suite *rare_states_suite(void);
+Suite *sketch_guards_suite(void);
 Suite *column_statistics_suite(void);
 Suite *robust_columns_suite(void);
 Suite *robust_rules_suite(void);
@@ -58,7 +60,7 @@ main(void)
         members_suite(),      forgeries_suite(),     robust_columns_suite(),
         robust_rules_suite(), noise_suite(),         sgd_faults_suite(),
         plateau_suite(),      pace_suite(),          patience_suite(),
-        grace_suite(),
+        grace_suite(),        rare_states_suite(),   sketch_guards_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

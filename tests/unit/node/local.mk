@@ -25,6 +25,7 @@ check_node_SOURCES = \
 	%D%/check_notices.c \
 	%D%/check_patience.c \
 	%D%/check_column_statistics.c \
+	%D%/check_rare_states.c \
 	%D%/check_recovery.c \
 	%D%/check_requests.c \
 	%D%/check_resync.c \
@@ -34,6 +35,7 @@ check_node_SOURCES = \
 	%D%/check_plateau.c \
 	%D%/check_sgd_faults.c \
 	%D%/check_short_checks.c \
+	%D%/check_sketch_guards.c \
 	%D%/check_sketches.c \
 	%D%/check_short_faults.c %D%/check_sim.c %D%/check_slow_lines.c \
 	%D%/check_termination.c %D%/check_tree.c \
