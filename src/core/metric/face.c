@@ -93,7 +93,11 @@ p2pi_triangle_add_row(size_t dim, double *triangle, double *row)
     }
 }
 
-/* Returns the flattest free entry of the simplex of entry k, which balances the moves of the others. dim: there is none. */
+/*
+ * Returns the flattest free entry of the simplex of entry k, which balances the moves of the others. dim: there is
+ * none. A steep partner would make the directions almost parallel in the metric.
+ * Test: a_steep_entry_of_a_simplex_leaves_the_others_their_digits.
+ */
 static size_t
 partner_of(const p2pi_face *self, const p2pi_metric *metric, const uint8_t *held, size_t k)
 {
@@ -211,6 +215,7 @@ move_dual(const programme *p, kink *k, double change)
 /*
  * Add a kink at the value x_k of an entry, unless it is infinite, has no force, or the face cannot move the entry.
  * The dual variable of a 1-norm begins with the value that it has at the origin.
+ * Test: a_held_entry_does_not_disturb_the_prox_of_a_face.
  */
 static void
 add_kink(programme *p, size_t entry, double x_k, double low, double high)
@@ -235,6 +240,7 @@ factor_row(const programme *p, size_t i)
 /*
  * Compute the rows of L from `first` on, after the active kinks have changed. A kink that depends on the others gets
  * a tiny pivot. The long move that follows makes one of them inactive.
+ * Test: the_prox_of_a_face_projects_onto_a_simplex.
  */
 static void
 factor_from(const programme *p, size_t first)

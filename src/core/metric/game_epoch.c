@@ -87,7 +87,10 @@ length_of(const p2pi_game_epoch *self, const double *v)
     return rms(view(self->metric->dim, self->probes.y));
 }
 
-/* Returns x_k, or 0 on a bound. An entry that a bound holds can have any scale, so it must not count in a length. */
+/*
+ * Returns x_k, or 0 on a bound. An entry that a bound holds can have any scale, so it must not count in a length.
+ * Test: an_entry_on_its_bound_does_not_lengthen_the_probes_of_a_game.
+ */
 static double
 free_entry(const p2pi_game_epoch *self, p2p_view x, size_t k)
 {
@@ -235,7 +238,7 @@ move_with_rounding(const p2pi_game_epoch *self, p2p_view x)
 
 /*
  * Set X (game_epoch.h), the length by which the probes move each entry. Only the ratios of X matter, so the probes
- * grow if rounding would hide them.
+ * grow if rounding would hide them. Test: the_probes_of_a_game_at_rest_stay_above_rounding.
  */
 static void
 set_reach(const p2pi_game_epoch *self, p2p_view x)
@@ -329,7 +332,7 @@ p2pi_game_epoch_renew(p2pi_game_epoch *self, p2p_view x, p2p_view f, p2p_vec wor
  * therefore has such entries at their limit. A wrong guess only fails the check. But F may not exist at 0, and a run
  * may return this point. The first epochs have long moves, so the distance is also limited to a small share of the
  * size of x. Tests: test_a_game_reaches_a_solution_with_an_entry_at_0,
- * test_traces_in_unused_strategies_do_not_delay_a_game.
+ * test_traces_in_unused_strategies_do_not_delay_a_game, a_long_move_does_not_set_large_entries_to_0.
  */
 p2p_status
 p2pi_game_epoch_snap(const p2pi_game_epoch *self, p2p_vec out)

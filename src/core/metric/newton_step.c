@@ -349,6 +349,7 @@ perturb_along_step(const space *s)
 /*
  * Returns the multiple of the noise within which a length counts as noise. A method without epochs has its own
  * rounding errors, and may stall with a third of its digits above the noise.
+ * Test: a_stall_widens_the_margin_of_the_noise.
  */
 static double
 margin_of(const p2pi_measurement *m, p2pi_demand demand)

@@ -102,7 +102,7 @@ p2pi_nystrom_move(const p2pi_nystrom *self, p2p_vec y)
 
 /*
  * Returns the factor by which h must change. The size of x says little about its units before the first steps, so the
- * change of the gradient must also be a share of the gradient.
+ * change of the gradient must also be a share of the gradient. Test: the_probes_of_a_sketch_grow_with_the_gradient.
  */
 static double
 correction_of(const p2pi_nystrom *self, double largest_change)
@@ -114,7 +114,11 @@ correction_of(const p2pi_nystrom *self, double largest_change)
     return fmin(fmax(factor, 1.0 / (H_FACTOR * H_FACTOR)), H_FACTOR);
 }
 
-/* One trial of h. A linear function would ask for ever longer probes, so h has a limit. */
+/*
+ * One trial of h. A linear function would ask for ever longer probes, so h has a limit. A probe whose gradient
+ * overflows becomes shorter. Tests: the_probes_of_a_linear_function_stay_near_the_point,
+ * the_probes_of_a_sketch_step_back_from_a_wall.
+ */
 static void
 fit_length(p2pi_nystrom *self, p2p_vec change)
 {
@@ -144,7 +148,10 @@ orthonormalise(const p2pi_nystrom *self, size_t i)
     return length > INDEPENDENT;
 }
 
-/* Replace Q by an orthonormal basis of H Q, which favours the steep directions. A dependent column is drawn again. */
+/*
+ * Replace Q by an orthonormal basis of H Q, which favours the steep directions. A dependent column is drawn again.
+ * Test: a_hessian_of_low_rank_gets_an_orthonormal_basis.
+ */
 static void
 take_power_step(p2pi_nystrom *self)
 {
@@ -179,7 +186,8 @@ project(const p2pi_nystrom *self)
 
 /*
  * Turn Q and H Q into V and c (nystrom.h). An eigenvalue below the errors of the differences would amplify them. A
- * negative one counts by its size.
+ * negative one counts by its size. Tests: the_level_of_a_sketch_stays_above_the_errors,
+ * a_negative_curvature_counts_by_its_size.
  */
 static void
 finish(const p2pi_nystrom *self)
@@ -204,7 +212,7 @@ finish(const p2pi_nystrom *self)
     p2pi_sketch_combine(sketch, n, n, n);
 }
 
-/* A product that is not finite counts as 0. */
+/* A product that is not finite counts as 0. Test: probes_without_a_gradient_give_a_finite_sketch. */
 bool
 p2pi_nystrom_take(p2pi_nystrom *self, p2p_vec change)
 {

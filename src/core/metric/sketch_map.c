@@ -34,6 +34,10 @@ take_units(const p2pi_sketch_map *self, p2pi_field_reader *in)
         self->d[k] = is_plain ? p2pi_plain_unit(self->problem, k) : exp2(self->d[k] / P2PI_SCALES_PER_OCTAVE);
 }
 
+/*
+ * Extreme units or columns would overflow, or cost the map all its digits.
+ * Test: a_sketch_with_extreme_numbers_is_refused.
+ */
 bool
 p2pi_sketch_map_build(p2pi_sketch_map *self, const p2pi_metric *metric)
 {

@@ -36,6 +36,7 @@ struct p2pi_sketch_prox {
     double *jacobian; /* its lower triangle, and then its Cholesky factor */
 };
 
+/* This prox treats each entry alone, so it would leave a simplex. Test: a_simplex_gets_no_sketch. */
 bool
 p2pi_sketch_suits_set(const p2p_problem *problem)
 {
@@ -209,7 +210,10 @@ advance(p2pi_sketch_prox *self, double share)
     return evaluate(self);
 }
 
-/* The whole step has passed the minimum on its line. The slope rises, so the Illinois rule finds its root. */
+/*
+ * The whole step has passed the minimum on its line. The slope rises, so the Illinois rule finds its root. Without
+ * this search, the steps could cycle. Test: the_prox_of_a_steep_sketch_finds_its_minimum.
+ */
 static void
 search_line(p2pi_sketch_prox *self, double first_slope)
 {

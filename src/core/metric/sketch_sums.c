@@ -118,6 +118,7 @@ p2pi_sketch_sums_add(p2pi_sketch_sums *self, const uint8_t *bytes, size_t len)
 
 /*
  * Returns true if the sum has the sketches of this node and of all children. Any other sum is neither sent nor used.
+ * Test: a_sum_without_the_sketch_of_a_child_is_not_used.
  */
 static bool
 is_complete(const p2pi_sketch_sums *self)
@@ -145,7 +146,11 @@ put_units(const p2pi_sketch_sums *self, uint8_t *out)
     return p2pi_field_put_vector(out, vec(self->problem->dim, self->move), 1);
 }
 
-/* The level also stands for the columns that are dropped. */
+/*
+ * The level also stands for the columns that are dropped. It is raised if the nodes would refuse the range of the
+ * sketch. A function without curvature gets no sketch. Tests: the_root_raises_a_level_that_the_nodes_would_refuse,
+ * a_linear_function_gives_the_metric_no_sketch.
+ */
 size_t
 p2pi_sketch_sums_conclude(p2pi_sketch_sums *self, double weight)
 {

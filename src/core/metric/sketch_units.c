@@ -30,7 +30,10 @@ learn_from_move(p2pi_sketch_units *self, const p2pi_measurement *m, const p2pi_m
     lower(&self->flattest[1], fabs(bend) / plain);
 }
 
-/* In plain units, a very flat entry hardly moves, so the moves hide it. An entry with a guessed scale does not count. */
+/*
+ * In plain units, a very flat entry hardly moves, so the moves hide it. An entry with a guessed scale does not count.
+ * Test: a_guessed_scale_does_not_count_for_the_units.
+ */
 static void
 learn_from_entries(p2pi_sketch_units *self, const p2pi_measurement *m)
 {
@@ -62,7 +65,10 @@ known_or(double value, double guess)
     return value > 0 ? value : guess;
 }
 
-/* Before the first move, only a table knows that its plain units are good. */
+/*
+ * Before the first move, only a table knows that its plain units are good.
+ * Test: a_program_begins_with_a_sketch_in_its_scales.
+ */
 bool
 p2pi_sketch_units_are_plain(const p2pi_sketch_units *self, const p2p_problem *problem)
 {

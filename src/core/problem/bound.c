@@ -96,6 +96,10 @@ intercept_curvature_at(p2p_problem *problem, p2p_view x)
     return problem->weight * problem->vt->intercept_curvature(problem, p2pi_call_entries(x, problem->x));
 }
 
+/*
+ * A smoothness that has overflowed can be NaN, which a parent would take for a forgery. So it travels as infinity.
+ * Test: a_smoothness_that_has_overflowed_does_not_look_forged.
+ */
 p2p_status
 p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_view g, p2pi_evidence *out)
 {
@@ -105,7 +109,7 @@ p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_view g, p2p
         return P2P_OK;
     }
     P2P_TRY(p2p_problem_constants(problem, &out->smoothness, &out->convexity));
-    if (isnan(out->smoothness)) /* it has overflowed, and a parent would take NaN for a forgery */
+    if (isnan(out->smoothness))
         out->smoothness = INFINITY;
     out->rounding = rounding_of(g);
     if (!isfinite(out->rounding)) {

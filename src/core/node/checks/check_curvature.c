@@ -111,7 +111,8 @@ needs_more_digits(const p2pi_optimality *self, const p2pi_newton_result *e)
  * Returns true if this check begins a new epoch. A restart loses the momentum of the method, so it needs a reason: a
  * Hessian, backtracking, an iterate at the radius, or a gradient that was rounded too much. Otherwise the epoch
  * continues until it is over, and longer if it gains digits fast or keeps its sketch. A trial point is only a guess,
- * so it begins an epoch only to leave a saddle. Test: test_a_run_leaves_a_saddle_as_soon_as_a_trial_point_shows_it.
+ * so it begins an epoch only to leave a saddle. Tests: test_a_run_leaves_a_saddle_as_soon_as_a_trial_point_shows_it,
+ * an_epoch_ends_early_at_its_radius.
  */
 static bool
 renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_result *e)
@@ -248,7 +249,7 @@ p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_resu
 
 /*
  * Returns true if the point is the result of an epoch. The solution of a run that resumes is not: it has passed the
- * test of descent before.
+ * test of descent before. Test: a_resumed_solution_does_not_backtrack.
  */
 static bool
 ends_epoch(const p2pi_optimality *self)

@@ -157,7 +157,10 @@ expand(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_messa
     return P2PI_NO_CHANGE;
 }
 
-/* p2pi_check_unpack refuses a message that has no valid start. */
+/*
+ * p2pi_check_unpack refuses a message that has no valid start. A difference from another point would decode to a
+ * wrong vector, so it is ignored. Test: a_difference_from_another_point_is_ignored.
+ */
 p2pi_change
 p2pi_check_expand(p2pi_optimality *self, p2pi_node_message *message)
 {

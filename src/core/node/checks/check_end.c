@@ -240,6 +240,10 @@ p2pi_optimality_repeat_end(p2pi_optimality *self, size_t i)
     p2pi_check_send_end(self, i, 0);
 }
 
+/*
+ * A node may have returned with other data just before the end. The result is then not about the present data, so it
+ * gives no verdict. Test: an_end_gives_no_verdict_after_a_return_with_other_data.
+ */
 p2pi_verdict
 p2pi_optimality_verdict(const p2pi_optimality *self)
 {

@@ -57,7 +57,7 @@ p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits)
 
 /*
  * The hops for which this check has waited for absent nodes are taken off the next delay. With patience, slow checks
- * are usual, so nothing is taken off.
+ * are usual, so nothing is taken off. Test: the_wait_for_an_absent_node_shortens_the_next_delay.
  */
 double
 p2pi_check_delay_after(const p2pi_optimality *self, uint64_t bits)
@@ -76,8 +76,8 @@ p2pi_check_makes_no_progress(const p2pi_optimality *self)
 
 /*
  * Returns true if this check must be the last one of a long run: the figure no longer falls, or the next check might
- * not end within the limit of the rounds. The run would then return a point without a figure. Test:
- * test_a_hopeless_run_ends_early_with_the_figure_of_its_result.
+ * not end within the limit of the rounds. The run would then return a point without a figure.
+ * Tests: test_a_hopeless_run_ends_early_with_the_figure_of_its_result, the_last_check_before_the_limit_ends_the_run.
  */
 static bool
 gives_up(const p2pi_optimality *self, double delay)
@@ -91,7 +91,7 @@ gives_up(const p2pi_optimality *self, double delay)
 
 /*
  * This check has no result, for example because its trial point has failed. If the run is about to give up, the next
- * check must give its figure, so it begins at once.
+ * check must give its figure, so it begins at once. Test: a_check_without_a_result_is_repeated_before_the_limit.
  */
 static void
 discard(const p2pi_optimality *self, p2pi_judgement *j)
@@ -150,6 +150,10 @@ write_result(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_judgeme
     }
 }
 
+/*
+ * A service that no longer meets its tolerance has new data. Against its old figures, the new ones would look like a
+ * stall, so its history begins again. Test: a_service_that_follows_a_change_has_not_stalled.
+ */
 void
 p2pi_check_judge(p2pi_optimality *self, const p2pi_assessment *a, uint64_t bits, p2pi_judgement *j)
 {

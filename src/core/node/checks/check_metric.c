@@ -53,7 +53,10 @@ p2pi_check_publish_metric(p2pi_optimality *self, const p2pi_metric *next)
         p2pi_check_adopt_metric(self, next->head, P2PI_NOBODY);
 }
 
-/* A node may have failed before it has passed the metric on. So each node repeats it on the edges of a new tree. */
+/*
+ * A node may have failed before it has passed the metric on. So each node repeats it on the edges of a new tree.
+ * Otherwise an edge would rest until the next check. Test: a_new_tree_gets_the_metric_before_the_next_check.
+ */
 void
 p2pi_check_review_tree(p2pi_optimality *self)
 {
@@ -91,7 +94,8 @@ replaces_offer(const p2pi_optimality *self, p2pi_metric_head head, uint64_t sent
 
 /*
  * A newer metric takes effect when its hop is closed, so that the run does not depend on timing. A message over an
- * edge that is down belongs to no hop, and takes effect at once.
+ * edge that is down belongs to no hop, and takes effect at once. The sender of an older metric has missed the present
+ * one, so it gets that one. Test: an_old_metric_is_answered_with_the_new_one.
  */
 bool
 p2pi_check_take_metric(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_message *m)

@@ -175,7 +175,10 @@ p2pi_check_send_metric(p2pi_optimality *self, size_t i, size_t hop)
         p2pi_check_send(self, i, &m);
 }
 
-/* A node that has restarted should have the metric before it sends its references. */
+/*
+ * A node that has restarted should have the metric before it sends its references.
+ * Test: a_neighbour_gets_the_metric_before_its_edge_is_restored.
+ */
 void
 p2pi_optimality_greet(p2pi_optimality *self, size_t i)
 {

@@ -29,7 +29,7 @@ may_round(const p2pi_optimality *self, const p2pi_metric *metric)
     return p2pi_check_sends_differences(self) && !metric->head->asks_hessian;
 }
 
-/* Rounding would move an entry off its bound, or off the kink of a 1-norm. */
+/* Rounding would move an entry off its bound, or off the kink of a 1-norm. Test: rounding_leaves_an_entry_at_0. */
 static bool
 is_at_limit(const p2pi_optimality *self, size_t k, double x_k)
 {
@@ -88,8 +88,9 @@ p2pi_check_round_sum(p2pi_optimality *self, uint64_t terms)
 }
 
 /*
- * An epoch converges to the point whose gradient is the error of this rounding (core/metric/coordinates.h). With a prox,
- * the gradient does not tend to 0, so a relative error would never vanish.
+ * An epoch converges to the point whose gradient is the error of this rounding (core/metric/coordinates.h). With a
+ * prox, the gradient does not tend to 0, so a relative error would never vanish.
+ * Test: the_gradient_of_a_metric_is_exact_with_a_set.
  */
 void
 p2pi_check_round_gradient(const p2pi_optimality *self, const p2pi_metric *next)

@@ -21,7 +21,10 @@ rank_most(const p2pi_optimality *self)
     return has_epochs && p2pi_sketch_suits_set(self->problem) ? p2pi_sketch_rank_most(self->node->dim) : 0;
 }
 
-/* The present sketch is good enough while the checks gain many digits, or come close to the goal. */
+/*
+ * The present sketch is good enough while the checks gain many digits, or come close to the goal.
+ * Test: a_sketch_that_works_is_not_measured_again.
+ */
 static bool
 keeps_sketch(const p2pi_optimality *self)
 {

@@ -276,8 +276,9 @@ keeps_sums(const p2pi_optimality *self)
 
 /*
  * The data may have changed since the checkpoint, so its gradients must not give a verdict. This node therefore sets
- * the count of its terms to 0, and such an incomplete sum has no result.
- * Test: test_the_sums_of_a_checkpoint_give_no_verdict_on_other_data.
+ * the count of its terms to 0, and such an incomplete sum has no result. With patience, the checkpoints may be of
+ * different rounds, so a node forgets its check. Tests: test_the_sums_of_a_checkpoint_give_no_verdict_on_other_data,
+ * a_patient_node_forgets_the_check_of_its_checkpoint.
  */
 void
 p2pi_optimality_resume(p2pi_optimality *self)
@@ -293,7 +294,7 @@ p2pi_optimality_resume(p2pi_optimality *self)
         p2pi_optimality_reset(self);
         self->repeats = has_finished;
     }
-    if (self->node->patient && s->wave != P2PI_NO_WAVE) /* the checkpoints may be of different rounds */
+    if (self->node->patient && s->wave != P2PI_NO_WAVE)
         p2pi_optimality_reset(self);
     if (s->wave == P2PI_WAVE_GRADIENTS && !keeps_sums(self))
         s->terms = 0;

@@ -17,7 +17,7 @@ block_with(const p2p_problem *problem, size_t entry)
 
 /*
  * One entry can keep the largest error at 1 until the end, which would look like a stall. So the history records the
- * mean error of the entries.
+ * mean error of the entries. Test: one_unsolved_entry_of_a_game_is_no_stall.
  */
 p2p_status
 p2pi_assess_backward(p2pi_optimality *self, p2pi_assessment *a)

@@ -7,7 +7,10 @@
 
 #include <math.h>
 
-/* An edge that returns during a check could join two components with different prices. Its residual shows this. */
+/*
+ * An edge that returns during a check could join two components with different prices. Its residual shows this.
+ * Test: a_residual_after_the_copy_counts_for_local_variables.
+ */
 static void
 note_round(p2pi_optimality *self, const p2pi_round_outcome *round)
 {

@@ -348,7 +348,7 @@ lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
 /*
  * Returns true if the history has bounds, which fall like the square of the speed. A large table reports its residual
  * until its bound holds. With a sketch, the bound may begin to hold and meet its goal between two checks, so the
- * reported measure is not enough.
+ * reported measure is not enough. Test: a_large_table_hurries_for_a_bound_that_it_does_not_report_yet.
  */
 static bool
 records_bound(const p2pi_optimality *self)

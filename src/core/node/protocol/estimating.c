@@ -105,7 +105,10 @@ find_wanted(p2pi_machine *self)
 
 /* ---- the variables of a robust run */
 
-/* A Hessian would not pass the filter of a program. */
+/*
+ * A Hessian would not pass the filter of a program. So a node with a filter measures none.
+ * Test: a_node_with_a_filter_measures_no_hessian.
+ */
 static p2p_status
 begin_variables(p2pi_machine *self)
 {

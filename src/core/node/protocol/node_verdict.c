@@ -208,6 +208,7 @@ p2pi_machine_mean_value(const p2pi_machine *self)
 /*
  * A method that guides the checks has its own bound on the suboptimality. This bound ends the run if it meets the
  * tolerance and includes all nodes. Otherwise it is only reported until a check has a figure.
+ * Test: the_bound_of_a_method_needs_all_nodes_to_end_the_run.
  */
 static p2pi_verdict
 guided_verdict(const p2pi_machine *self)
