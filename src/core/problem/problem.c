@@ -191,7 +191,7 @@ p2p_problem_spec(const p2p_problem *self)
     return self->spec;
 }
 
-/* A classifier may have guessed its positive class. The tool prints this text, so that a user can notice a wrong guess. */
+/* A classifier may have guessed its positive class. The tool prints this text, so that a user can check it. */
 const char *
 p2p_problem_notice(const p2p_problem *self)
 {
