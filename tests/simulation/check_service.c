@@ -693,6 +693,31 @@ START_TEST(a_site_of_another_founding_is_quarantined)
 }
 END_TEST
 
+/* Node 3 is new to node 0. It has been in reach, and then reports that its edges are still down. */
+START_TEST(a_new_member_with_edges_that_are_down_has_not_failed)
+{
+    found(3, with_seats);
+    ck_ok(service_add(&sites, &(size_t){ 0 }));
+    start_all();
+    p2pi_machine *machine = machine_of(0);
+    const size_t i = p2pi_neighbour_of(&machine->node, 3);
+    const p2pi_absences *absences = p2pi_link_state_absences(machine->link_state);
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    ((p2pi_node_edge *)(uintptr_t)machine->node.edges)[i].was_up = 0;
+    p2pi_link_state_seat(machine->link_state, 3);
+    for (uint32_t rank = 0; rank < 3; rank++) {
+        const size_t len = p2pi_edge_write(bytes, &(p2pi_edge){ .low = rank, .high = 3, .version = 5 });
+
+        p2pi_link_state_take(machine->link_state, &(p2pi_node_message){ .header.payload = len, .payload = bytes });
+    }
+    ck_assert_uint_eq(machine->node.graph.reached, 3);
+    ck_assert_uint_gt(absences->count, 0);
+    ck_assert_uint_eq(absences->list[absences->count - 1].rank, 3);
+    ck_assert_uint_eq(absences->list[absences->count - 1].from, 0);
+}
+END_TEST
+
 /* ---- parts of different ages */
 
 /* The two sites restart in round 1, and meet the others before any edge has lost its grace. */
@@ -769,6 +794,7 @@ main(void)
     tcase_add_test(tc, junk_of_a_member_leads_to_its_quarantine);
     tcase_add_loop_test(tc, the_service_recovers_from_a_huge_cell, 0, 18);
     tcase_add_test(tc, a_forged_version_does_not_last);
+    tcase_add_test(tc, a_new_member_with_edges_that_are_down_has_not_failed);
     tcase_add_test(tc, a_site_of_another_founding_is_quarantined);
     tcase_add_loop_test(tc, parts_merge_within_the_grace, 0, 2);
     tcase_add_test(tc, a_founding_needs_no_edge_between_new_members);

@@ -1,5 +1,8 @@
 /* Single failures at chosen moments, and the state of the swarm during and after them. */
+#include "core/base/cursor.h"
 #include "core/node/protocol/changes.h"
+#include "core/node/protocol/message_kinds.h"
+#include "core/node/protocol/round_ticks.h"
 #include "swarms.h"
 
 #include <math.h>
@@ -473,9 +476,11 @@ slow_down(void *seconds, uint32_t from, uint32_t to, p2pi_packet *packet, double
 
 START_TEST(the_heartbeats_of_a_short_timeout_exceed_no_rate_limit)
 {
-    static double delays[NODES] = { 0.007, 0.007, 0.007, 0.007, 0.007 };
+    static double delays[NODES];
 
-    start_with_timeout("0.02", KEYS(ROBUST));
+    for (size_t rank = 0; rank < NODES; rank++)
+        delays[rank] = _i ? 0.004 : 0.007;
+    start_with_timeout(_i ? "0.01" : "0.02", KEYS(ROBUST));
     p2pi_sim_set_fate(p2pi_sim_run_network(run), slow_down, delays);
     run_for(20);
     ck_assert_uint_gt(machine(1)->node.round, 100);
@@ -561,6 +566,328 @@ START_TEST(a_new_session_waits_until_the_old_one_is_silent)
 }
 END_TEST
 
+/* ---- rare states of one node. These tests call its components, and move its clock by hand. */
+
+static unsigned sent[P2PI_KIND_END]; /* packets of node 1 */
+
+static int
+count_packets(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    (void)user, (void)to, (void)delay;
+    for (int kind = 0; kind < P2PI_KIND_END; kind++)
+        sent[kind] += from == 1 && carries(packet, (p2pi_kind)kind);
+    return 1;
+}
+
+static void
+begin_counting(void)
+{
+    memset(sent, 0, sizeof sent);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), count_packets, NULL);
+}
+
+/* Afterwards, the neighbours of node 0 wait for its vector, and for no other. */
+static void
+wait_for_node_0(const char *const *keys)
+{
+    start(keys);
+    run_rounds(10);
+    p2pi_sim_freeze(p2pi_sim_run_network(run), 0, now() + 50);
+    run_for(0.01);
+    ck_assert(p2pi_inbox_waits(machine(1)->inbox, 0));
+}
+
+/* The node behaves like one that a program drives. It gets no gradient meanwhile. */
+static void
+set_own_loop(size_t rank, bool has_own_loop)
+{
+    static double gradient[SWARM_DIM];
+
+    machine(rank)->setup.gradient.data = has_own_loop ? gradient : NULL;
+}
+
+/* The node drops the edge to neighbour i, which has a lower rank and offers round 500. */
+static void
+restore_in_round_500(size_t rank, size_t i)
+{
+    const p2pi_node_message offer = { .from = i, .header = { .kind = P2PI_RESTORE, .round = 500 } };
+
+    p2pi_changes_apply(machine(rank), i, p2pi_because(P2PI_CLOSED, "test"));
+    p2pi_members_negotiate(machine(rank)->members, &offer, &(p2pi_edge_message){ 0 }, true);
+    p2pi_round_skip_note(machine(rank)->round_skip, &offer);
+}
+
+static void
+receive_from(size_t i, p2pi_kind kind, uint32_t round, const uint8_t *bytes, size_t len)
+{
+    p2pi_machine *sender = machine(machine(1)->node.near.peers[i]);
+    p2pi_node_message message = { i, p2pi_outbox_header(sender->outbox, kind, round, len), bytes, NULL };
+
+    ck_assert_int_lt(p2pi_message_kinds[kind].take(machine(1), &message), P2PI_INVALID);
+}
+
+START_TEST(an_edge_that_has_just_broken_names_no_neighbour)
+{
+    static const p2pi_absences none;
+    p2pi_broken_edge edge = { .low = 0, .high = 1, .is_down = 1 };
+    const p2pi_broken_edges broken = { &edge, 1, 1 };
+
+    wait_for_node_0(KEYS(ROBUST));
+    p2pi_notices *notices = p2pi_notices_new(&machine(1)->node, machine(1)->outbox, &none, &broken);
+
+    begin_counting();
+    edge.round = machine(1)->node.round - 2;
+    p2pi_notices_review(notices);
+    ck_assert_uint_eq(sent[P2PI_NOTICE], 0);
+    edge.round--;
+    p2pi_notices_review(notices);
+    ck_assert_uint_gt(sent[P2PI_NOTICE], 0);
+}
+END_TEST
+
+/* The message travels for 20 s, and 100 heartbeats of each second queue behind it. */
+START_TEST(heartbeats_behind_a_long_message_exceed_no_rate_limit)
+{
+    wait_for_node_0(KEYS(ROBUST));
+    const p2pi_link_client client = p2pi_machine_client(machine(1));
+
+    for (size_t piece = 0; piece <= 200; piece++) {
+        machine(1)->node.now += 0.1;
+        client.arriving(client.user, 0, piece, 200);
+    }
+    for (int k = 0; k < 2000; k++)
+        ck_assert_int_ne(p2pi_quarantine_admit(machine(1)->quarantine, 0, P2PI_LIMITED_IF_ROBUST), P2PI_INVALID);
+}
+END_TEST
+
+START_TEST(a_start_ends_if_all_other_programs_have_left)
+{
+    uint8_t bytes[P2PI_CONTROL_MAX];
+    const size_t len = p2pi_bye_write(bytes, &(p2pi_bye){ .end = P2P_END_LEFT });
+
+    start(KEYS("topology=path"));
+    set_own_loop(1, _i);
+    receive_from(0, P2PI_BYE, 10, bytes, len);
+    ck_assert_int_eq(machine(1)->end.reason, P2P_END_NONE);
+    receive_from(1, P2PI_BYE, 10, bytes, len);
+    ck_assert_int_eq(machine(1)->end.reason, _i ? P2P_END_STOPPED : P2P_END_NONE);
+}
+END_TEST
+
+START_TEST(a_patient_node_hurries_to_a_neighbour_that_waits)
+{
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    start(KEYS("topology=path", "patience=0.1"));
+    run_rounds(10);
+    while (!p2pi_inbox_waits(machine(1)->inbox, 1))
+        ck_assert(step());
+    restore_in_round_500(1, 0);
+    receive_from(0, P2PI_HEARTBEAT, 500, bytes, p2pi_heartbeat_write(bytes, &(p2pi_heartbeat){ .queue = 1 }));
+    ck_assert(!p2pi_inbox_waits(machine(1)->inbox, 1));
+    run_rounds(2);
+    ck_assert_uint_ge(machine(1)->node.round, 500);
+}
+END_TEST
+
+START_TEST(a_round_that_waits_for_a_state_restores_another_edge_at_once)
+{
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    start(KEYS("topology=complete"));
+    run_rounds(10);
+    flap(1);
+    while (machine(1)->run.activity != P2PI_RESTORING)
+        ck_assert(step());
+    set_own_loop(1, true);
+    p2pi_changes_apply(machine(1), 0, p2pi_because(P2PI_CLOSED, "test"));
+    const p2pi_edge_message offer = { .session = machine(1)->node.session,
+                                      .attempt = (uint16_t)(machine(1)->node.edges[0].attempt + 1) };
+
+    receive_from(0, P2PI_RESTORE, machine(1)->node.round, bytes, p2pi_edge_message_write(bytes, &offer));
+    ck_assert_int_eq(machine(1)->node.edges[0].state, P2PI_AWAITED);
+}
+END_TEST
+
+/* Congestion triples the timeouts of all neighbours, and node 0 lags by twice the round-timeout. */
+START_TEST(a_lag_may_grow_with_the_timeouts_of_all_neighbours)
+{
+    wait_for_node_0(KEYS(ROBUST));
+    machine(1)->node.congestion = 0.4;
+    for (int tick = 0; tick < 20; tick++) {
+        machine(1)->node.now += 0.02;
+        p2pi_round_tick(machine(1));
+    }
+    ck_assert_int_eq(machine(1)->node.edges[0].state, P2PI_LIVE);
+}
+END_TEST
+
+START_TEST(one_neighbour_keeps_no_node_from_three_that_wait)
+{
+    wait_for_node_0(KEYS(ROBUST));
+    for (size_t i = 1; i < NODES - 1; i++)
+        restore_in_round_500(4, i);
+    ck_assert_int_eq(machine(4)->node.edges[0].state, P2PI_LIVE);
+    p2pi_round_tick(machine(4));
+    ck_assert_int_ne(machine(4)->node.edges[0].state, P2PI_LIVE);
+}
+END_TEST
+
+START_TEST(a_start_for_which_others_wait_gives_up_its_last_neighbour)
+{
+    wait_for_node_0(KEYS(ROBUST));
+    p2pi_node_state node = machine(1)->node;
+    double since = node.now;
+
+    node.waiting = 0;
+    ck_assert(p2pi_quorum_waits(&node, 1, &since));
+    node.waiting = 1;
+    ck_assert(!p2pi_quorum_waits(&node, 1, &since));
+    ck_assert(p2pi_quorum_waits(&node, 2, &since));
+}
+END_TEST
+
+START_TEST(a_service_greets_a_neighbour_that_has_left)
+{
+    wait_for_node_0(KEYS("topology=path"));
+    machine(1)->values->is_service = _i;
+    p2pi_changes_apply(machine(1), 0, p2pi_because(P2PI_CLOSED, "test"));
+    p2pi_members_set(machine(1)->members, 0, P2PI_DEPARTED);
+    begin_counting();
+    machine(1)->node.now += 5;
+    p2pi_round_tick(machine(1));
+    ck_assert_uint_eq(sent[P2PI_HELLO], (unsigned)_i);
+}
+END_TEST
+
+START_TEST(a_program_waits_for_all_handshakes_before_it_joins)
+{
+    start(KEYS("topology=complete"));
+    run_rounds(10);
+    p2pi_sim_run_kill(run, 1);
+    run_for(1);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), lose_hellos, NULL);
+    ck_ok(p2pi_sim_run_revive(run, 1));
+    set_own_loop(1, true);
+    run_for(0.5);
+    ck_assert_int_eq(machine(1)->node.phase, P2PI_JOINING);
+    set_own_loop(1, false);
+    run_for(0.2);
+    ck_assert_int_eq(machine(1)->node.phase, P2PI_RUNNING);
+}
+END_TEST
+
+static int
+lose_roster(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    const uint32_t *rank = user;
+
+    (void)delay;
+    return (from != *rank && to != *rank) || !carries(packet, P2PI_ROSTER);
+}
+
+/* The handshakes of one node are complete before the swarm begins without it. */
+START_TEST(a_node_that_has_missed_only_the_roster_joins)
+{
+    static uint32_t rank;
+
+    rank = _i / 2 ? 4 : 0;
+    start(_i % 2 ? KEYS(ROBUST, "min-nodes=4") : KEYS("topology=path", "min-nodes=4"));
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), lose_roster, &rank);
+    run_rounds(10);
+    run_for(2);
+    ck_assert_int_eq(machine(rank)->node.edges[0].state, P2PI_LIVE);
+}
+END_TEST
+
+/* ---- blocking means */
+
+/* Node 1 has asked for a mean two ticks ago, and has got no contribution. */
+static p2pi_means *
+block_in_mean(void)
+{
+    p2pi_means *means = machine(1)->means = p2pi_means_new(&machine(1)->node, machine(1)->outbox);
+
+    ck_assert_int_eq(p2pi_means_get(means, 1, &(double){ 1 }, 1), P2P_ETIMEDOUT);
+    p2pi_means_tick(means);
+    p2pi_means_tick(means);
+    return means;
+}
+
+START_TEST(an_overdue_mean_ends_the_grace)
+{
+    wait_for_node_0(KEYS("topology=path", "method=acold", "tolerance=1e-10"));
+    p2pi_changes_apply(machine(1), 0, p2pi_because(P2PI_LOST, "test"));
+    ck_assert_uint_eq(machine(1)->node.graph.reached, NODES);
+    block_in_mean();
+    p2pi_round_tick(machine(1));
+    ck_assert_uint_eq(machine(1)->node.graph.reached, NODES - 1);
+}
+END_TEST
+
+START_TEST(an_overdue_mean_corrects_the_link_state)
+{
+    wait_for_node_0(KEYS("topology=path"));
+    p2pi_link_state_spread(machine(1)->link_state, 1, 0);
+    ck_assert_uint_eq(machine(1)->node.graph.down, 1);
+    block_in_mean();
+    p2pi_round_tick(machine(1));
+    ck_assert_uint_eq(machine(1)->node.graph.down, 0);
+}
+END_TEST
+
+/* The hop already has the vector of node 2, which then falls silent. */
+START_TEST(a_neighbour_times_out_during_a_mean)
+{
+    wait_for_node_0(KEYS("topology=path"));
+    ck_assert(!p2pi_inbox_waits(machine(1)->inbox, 1));
+    block_in_mean();
+    machine(1)->node.now += 100;
+    p2pi_round_tick(machine(1));
+    ck_assert_int_eq(machine(1)->node.edges[1].state, P2PI_ABSENT);
+}
+END_TEST
+
+START_TEST(a_mean_asks_for_no_repetition_behind_a_long_message)
+{
+    wait_for_node_0(KEYS("topology=path"));
+    p2pi_failure_detector_piece(machine(1)->failure_detector, 0, 1, 2);
+    begin_counting();
+    p2pi_means *means = block_in_mean();
+
+    ck_assert_uint_eq(sent[P2PI_MEAN], 0);
+    p2pi_failure_detector_piece(machine(1)->failure_detector, 0, 2, 2);
+    p2pi_means_tick(means);
+    ck_assert_uint_gt(sent[P2PI_MEAN], 0);
+}
+END_TEST
+
+/* Node 0 asks for a mean, and fails after it has reached only node 1. */
+START_TEST(a_node_that_abstains_repeats_an_overdue_mean)
+{
+    uint8_t bytes[28];
+    p2pi_writer w = p2pi_writer_of(bytes, sizeof bytes);
+
+    wait_for_node_0(KEYS("topology=complete"));
+    p2pi_means *means = machine(1)->means = p2pi_means_new(&machine(1)->node, machine(1)->outbox);
+
+    p2pi_write_uint(&w, 0, 4); /* rank */
+    p2pi_write_uint(&w, 1, 4); /* number */
+    p2pi_write_uint(&w, 1, 8); /* position */
+    p2pi_write_uint(&w, 1, 2); /* count */
+    p2pi_write_uint(&w, 0, 2); /* not finished */
+    p2pi_write_double(&w, 1);
+    ck_ok(p2pi_means_take(means, &(p2pi_node_message){ .header.payload = sizeof bytes, .payload = bytes }));
+    p2pi_means_abstain(means, 2);
+    p2pi_means_send(means, 0);
+    p2pi_means_tick(means);
+    p2pi_means_tick(means);
+    begin_counting();
+    p2pi_means_send(means, 0);
+    ck_assert_uint_eq(sent[P2PI_MEAN], NODES - 1);
+}
+END_TEST
+
 Suite *
 recovery_suite(void)
 {
@@ -586,12 +913,31 @@ recovery_suite(void)
     tcase_add_test(tc, edges_that_all_fail_are_not_quarantined);
     tcase_add_test(tc, a_quarantine_ends_if_no_other_neighbour_is_left);
     tcase_add_test(tc, at_most_f_slow_neighbours_are_quarantined);
-    tcase_add_test(tc, the_heartbeats_of_a_short_timeout_exceed_no_rate_limit);
+    tcase_add_loop_test(tc, the_heartbeats_of_a_short_timeout_exceed_no_rate_limit, 0, 2);
     tcase_add_test(tc, a_robust_node_knows_its_own_edges);
     tcase_add_test(tc, a_distant_skip_blocks_no_other);
     tcase_add_test(tc, the_queue_of_waiting_nodes_has_a_limit);
     tcase_add_test(tc, the_bye_of_an_earlier_run_is_no_offence);
     tcase_add_test(tc, a_new_session_waits_until_the_old_one_is_silent);
+    suite_add_tcase(suite, tc);
+    tc = tcase_create("rare states");
+    tcase_add_checked_fixture(tc, NULL, teardown);
+    tcase_add_test(tc, an_edge_that_has_just_broken_names_no_neighbour);
+    tcase_add_test(tc, heartbeats_behind_a_long_message_exceed_no_rate_limit);
+    tcase_add_loop_test(tc, a_start_ends_if_all_other_programs_have_left, 0, 2);
+    tcase_add_test(tc, a_patient_node_hurries_to_a_neighbour_that_waits);
+    tcase_add_test(tc, a_round_that_waits_for_a_state_restores_another_edge_at_once);
+    tcase_add_test(tc, a_lag_may_grow_with_the_timeouts_of_all_neighbours);
+    tcase_add_test(tc, one_neighbour_keeps_no_node_from_three_that_wait);
+    tcase_add_test(tc, a_start_for_which_others_wait_gives_up_its_last_neighbour);
+    tcase_add_loop_test(tc, a_service_greets_a_neighbour_that_has_left, 0, 2);
+    tcase_add_test(tc, a_program_waits_for_all_handshakes_before_it_joins);
+    tcase_add_loop_test(tc, a_node_that_has_missed_only_the_roster_joins, 0, 4);
+    tcase_add_test(tc, an_overdue_mean_ends_the_grace);
+    tcase_add_test(tc, an_overdue_mean_corrects_the_link_state);
+    tcase_add_test(tc, a_neighbour_times_out_during_a_mean);
+    tcase_add_test(tc, a_mean_asks_for_no_repetition_behind_a_long_message);
+    tcase_add_test(tc, a_node_that_abstains_repeats_an_overdue_mean);
     suite_add_tcase(suite, tc);
     return suite;
 }

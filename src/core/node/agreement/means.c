@@ -402,7 +402,8 @@ count_arriving(const p2pi_node_state *node)
 
 /*
  * While long messages arrive, the node asks for no repetition. The missing contribution may be queued behind such a
- * message, and a repetition would only fill the line further.
+ * message, and a repetition would only fill the line further. Tests:
+ * a_mean_asks_for_no_repetition_behind_a_long_message, a_node_that_abstains_repeats_an_overdue_mean.
  */
 void
 p2pi_means_tick(p2pi_means *self)

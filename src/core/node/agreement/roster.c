@@ -64,8 +64,8 @@ is_closed(const p2pi_roster *self)
     return self->route.next == P2PI_NEVER;
 }
 
-bool
-p2pi_roster_is_silent(const p2pi_roster *self, size_t i)
+static bool
+is_silent(const p2pi_roster *self, size_t i)
 {
     return self->node->now - self->of[i].received_at > self->node->values->round_timeout;
 }
@@ -237,7 +237,7 @@ p2pi_roster_advance(p2pi_roster *self)
 
         if (n->session != session)
             *n = (neighbour){ { .leader = P2PI_NEVER }, session, node->now, -INFINITY };
-        if (session == 0 || p2pi_roster_is_silent(self, i))
+        if (session == 0 || is_silent(self, i))
             n->route.leader = P2PI_NEVER;
     }
     if (!is_closed(self))

@@ -25,7 +25,5 @@ p2pi_roster *p2pi_roster_new(const p2pi_node_state *node, p2pi_outbox *outbox, c
 p2pi_change p2pi_roster_take(p2pi_roster *self, const p2pi_node_message *message);
 /** Close the roster if it is due, and send the messages that are due. Call this at each tick before the rounds. */
 void p2pi_roster_advance(p2pi_roster *self);
-/** Returns true if a neighbour has sent no ROSTER message for round-timeout since its handshake. */
-bool p2pi_roster_is_silent(const p2pi_roster *self, size_t i);
 
 #endif

@@ -75,7 +75,7 @@ p2pi_quorum_dispensable(const p2pi_node_state *node)
 /*
  * Returns the time for which the start waits for the last f neighbours. It is 0 if the rounds of other nodes wait for
  * this one. The node at the head of a queue must give up first. Otherwise the nodes that wait for it would drop an
- * honest node.
+ * honest node. Test: a_start_for_which_others_wait_gives_up_its_last_neighbour.
  */
 static double
 wait_seconds(const p2pi_node_state *node)

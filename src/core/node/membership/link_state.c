@@ -369,7 +369,10 @@ log_reach(p2pi_link_state *self, uint32_t *marks)
                       reached, n, failed);
 }
 
-/* While a new member joins, it may report that its edges are still down. That is no failure. */
+/*
+ * While a new member joins, it may report that its edges are still down. That is no failure. Test:
+ * a_new_member_with_edges_that_are_down_has_not_failed.
+ */
 static void
 await_new_members(p2pi_link_state *self, const uint32_t *reached)
 {

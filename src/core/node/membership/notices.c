@@ -234,7 +234,8 @@ claim_absences(p2pi_notices *self)
 /*
  * Each end of a broken edge reports the other end as missing, because distant nodes may not learn of the failure
  * (test: both_ends_stay_and_are_unconfirmed). It does not do so at once. A node that wakes up from a sleep loses its
- * edges one after the other, and may complete two rounds meanwhile. It would name healthy neighbours.
+ * edges one after the other, and may complete two rounds meanwhile. It would name healthy neighbours. Test:
+ * an_edge_that_has_just_broken_names_no_neighbour.
  */
 static void
 claim_other_ends(p2pi_notices *self)

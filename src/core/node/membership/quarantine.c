@@ -190,6 +190,10 @@ p2pi_quarantine_slept(p2pi_quarantine *self, double seconds)
         self->of[i].backlog = fmax(self->of[i].backlog, LEAK * seconds);
 }
 
+/*
+ * The control messages that queue behind a long message form a backlog (skips_backlog). Test:
+ * heartbeats_behind_a_long_message_exceed_no_rate_limit.
+ */
 void
 p2pi_quarantine_held_back(p2pi_quarantine *self, size_t i, double seconds)
 {

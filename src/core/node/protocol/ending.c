@@ -587,7 +587,10 @@ claims_early_end(const p2pi_machine *self, const p2pi_bye *bye, uint32_t round)
            (bye->end == P2P_END_ROUNDS && round < self->node.values->rounds);
 }
 
-/* Programs leave when their data end, so the run is over if all have left. Other nodes that leave may return. */
+/*
+ * Programs leave when their data end, so the run is over if all have left. Other nodes that leave may return. Test:
+ * a_start_ends_if_all_other_programs_have_left.
+ */
 static bool
 has_missed_all_programs(const p2pi_machine *self)
 {

@@ -73,9 +73,6 @@ is_given_up(const p2pi_machine *self, size_t i)
 {
     const p2pi_node_state *node = &self->node;
 
-    if (node->is_founded && !node->edges[i].was_up && !node->sessions[i].greeted &&
-        p2pi_link_state_seconds_down(self->link_state, i) > node->values->round_timeout)
-        return true; /* the edge may never come up, and its other end has another guess */
     return node->grace > 0 && !node->edges[i].was_up && !p2pi_ending_awaits_return(self) &&
            p2pi_absences_lacks(p2pi_link_state_absences(self->link_state), node->near.peers[i]);
 }

@@ -229,7 +229,7 @@ take_mean(p2pi_machine *self, p2pi_node_message *message)
  * With patience, a neighbour may wait for the state of this node in its restore round, while this node waits for
  * vectors in an earlier round. The senders of these vectors may in turn wait for that neighbour. All nodes of such a
  * cycle send heartbeats, so none would time out. This node therefore gives up its hop, and leaves out the rounds up
- * to the restore round.
+ * to the restore round. Test: a_patient_node_hurries_to_a_neighbour_that_waits.
  */
 static void
 hurry_to(p2pi_machine *self, uint32_t round)

@@ -279,7 +279,7 @@ restore_edge(p2pi_machine *self, size_t i)
 /*
  * This node waits at the start of a round for the state of one neighbour, and another edge has just got the same
  * round. Its state must leave now. Otherwise that neighbour would take the heartbeats of this node as a sign that the
- * state was lost (p2pi_members_overdue).
+ * state was lost (p2pi_members_overdue). Test: a_round_that_waits_for_a_state_restores_another_edge_at_once.
  */
 void
 p2pi_returning_negotiated(p2pi_machine *self, size_t i)

@@ -86,7 +86,7 @@ send_heartbeat(p2pi_machine *self, size_t i)
  * and have no measured timeouts yet, so the first diameter of rounds gets the longest timeout (test:
  * a_slow_start_is_no_stall). This exception ends if other nodes wait for this one, because they may be in later
  * rounds. lags: at most f neighbours are missing. The timeout is then one that f + 1 neighbours have, so that f of
- * them cannot stretch it.
+ * them cannot stretch it. Test: a_lag_may_grow_with_the_timeouts_of_all_neighbours.
  */
 static double
 lag_timeout(const p2pi_machine *self, int lags)
@@ -101,7 +101,7 @@ lag_timeout(const p2pi_machine *self, int lags)
 /*
  * Returns P2PI_LOST if the wait for a missing neighbour is over. A node that rejoins also gives up its last f
  * neighbours if more wait for it in a later round. Those f could else keep it in old rounds, until the other nodes
- * quarantine it.
+ * quarantine it. Test: one_neighbour_keeps_no_node_from_three_that_wait.
  */
 static p2pi_change
 judge_lag(p2pi_machine *self, size_t i)
@@ -146,7 +146,8 @@ mean_is_overdue(const p2pi_machine *self)
 /*
  * A blocking mean waits for all nodes in reach, and stops the rounds of all nodes. No node then gets to the hop in
  * which it would miss a neighbour, or to the round in which it would restore an edge that the other nodes assume to
- * be up. Test: test_a_mean_does_not_wait_for_distant_nodes_that_have_left.
+ * be up. Tests: test_a_mean_does_not_wait_for_distant_nodes_that_have_left, an_overdue_mean_ends_the_grace,
+ * an_overdue_mean_corrects_the_link_state, a_neighbour_times_out_during_a_mean.
  */
 static void
 check_mean(p2pi_machine *self)
@@ -166,8 +167,8 @@ check_mean(p2pi_machine *self)
 /*
  * A node normally sends nothing to a neighbour after its bye. But the next start of that neighbour can reach a node
  * behind NAT only over a connection on which that node sends, so it would stay cut off for ever. Such a node, and
- * each node of a service, therefore repeats its hello. PROTOCOL.md: "A failure and a return". Test: reboot_before_nat
- * in seats.py.
+ * each node of a service, therefore repeats its hello. PROTOCOL.md: "A failure and a return". Tests:
+ * reboot_before_nat in seats.py, a_service_greets_a_neighbour_that_has_left.
  */
 static bool
 must_call_back(const p2pi_node_state *node, size_t i)

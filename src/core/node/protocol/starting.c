@@ -503,7 +503,7 @@ leave_opening(p2pi_machine *self)
 /*
  * The neighbours of a program that restarts reconnect at different times. On a complete graph, its edges would then
  * be restored in different rounds, and the models would differ meanwhile. The node therefore waits a short time for
- * all handshakes before it joins (see first_round).
+ * all handshakes before it joins (see first_round). Test: a_program_waits_for_all_handshakes_before_it_joins.
  */
 static bool
 awaits_handshakes(const p2pi_machine *self)
@@ -519,23 +519,13 @@ awaits_handshakes(const p2pi_machine *self)
     return false;
 }
 
-/* A neighbour that takes no part in the roster may have begun its rounds. Its next welcome then shows this. */
-static void
-advance_roster(p2pi_machine *self)
-{
-    p2pi_roster_advance(self->roster);
-    for (size_t i = 0; i < self->node.near.degree && p2pi_is_latecomer(&self->node, self->node.rank); i++)
-        if (p2pi_handshake_is_done(self->handshake, i) && p2pi_roster_is_silent(self->roster, i))
-            p2pi_handshake_greet_again(self->handshake, i);
-}
-
 void
 p2pi_starting_advance(p2pi_machine *self, int report)
 {
     const p2pi_welcome *results = p2pi_start_values_results(self->start_values);
 
     if (self->roster != NULL && self->node.phase < P2PI_JOINING && self->join_from == P2PI_NOBODY)
-        advance_roster(self);
+        p2pi_roster_advance(self->roster);
     /* The test of the handshakes starts their time limit, so it is made only if the tables need it. */
     p2pi_ending_ok(self, p2pi_provider_advance(self->provider, p2pi_provider_waits(self->provider) &&
                                                                    p2pi_handshake_complete(self->handshake)));

@@ -23,11 +23,11 @@
  */
 enum { TICKS_PER_TIMEOUT = 4, ROBUST_TICKS_PER_TIMEOUT = 10 };
 /*
- * Seconds of round-timeout from which a robust swarm has these further ticks. Each tick can send a heartbeat, so they
- * would exceed the rate limit (quarantine.h) below 0.04 s. The origin of the margin is not recorded. Test:
+ * Least seconds between two ticks of a robust swarm. Each tick can send a heartbeat, and the rate limit (quarantine.c)
+ * allows 256 messages in a second. With more ticks, honest nodes would quarantine each other. Test:
  * the_heartbeats_of_a_short_timeout_exceed_no_rate_limit.
  */
-static const double ROBUST_TIMEOUT_MIN = 0.2;
+static const double ROBUST_TICK_SECONDS_MIN = 0.005;
 /* Most seconds between two ticks while the node connects or withdraws. Tuned; the benchmark is not recorded. */
 static const double CONNECTING_TICK_SECONDS = 0.1;
 /* Most seconds between two ticks in the other phases. Tuned; the benchmark is not recorded. */
@@ -123,9 +123,9 @@ tick_seconds(const p2pi_node_state *node)
 {
     const double timeout = node->values->round_timeout;
     const bool connects = node->phase == P2PI_OPENING || node->phase == P2PI_WITHDRAWING;
+    const double robust = fmax(timeout / ROBUST_TICKS_PER_TIMEOUT, ROBUST_TICK_SECONDS_MIN);
 
-    return fmin(timeout / (node->tolerated > 0 && timeout >= ROBUST_TIMEOUT_MIN ? ROBUST_TICKS_PER_TIMEOUT
-                                                                                : TICKS_PER_TIMEOUT),
+    return fmin(node->tolerated > 0 ? robust : timeout / TICKS_PER_TIMEOUT,
                 connects ? CONNECTING_TICK_SECONDS : TICK_SECONDS_MAX);
 }
 
