@@ -39,9 +39,11 @@ else
     skip "groff fits the pages into 80 columns" "no groff"
 fi
 
-# doc/GLOSSARY.md has the standard terms for these words.
+# p2popt-glossary(7) and doc/GLOSSARY.md have the standard terms for these words.
 (cd "$SRCDIR" && ! grep -rIniwE 'liars?|bears?|borne|rooms?|anew|alike|owes?|owed|whoever|dealt' man include src apps doc) >out
 result $? "the pages and the sources use no retired word"
+"$helpers/check-words" "$man"/*.[1357] >out 2>&1
+result $? "each page explains the words of the project at their first use"
 
 (cd "$man" && printf '%s\n' *.[1357]) | grep -vx p2popt.1 | sort >pages
 sed -n '/^\.Sh PAGES BY TASK/,/^\.Sh / s/^\.It Xr \(.*\) /\1./p' "$man/p2popt.1" | sort | diff pages - >out
