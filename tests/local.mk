@@ -27,8 +27,9 @@ test:
 test-programs: all-am $(check_LTLIBRARIES) $(check_PROGRAMS) $(check_SCRIPTS)
 
 # `make check` has two parts. The quick suites are those of `tools/setup check`. They use only its packages, and need
-# five minutes on two cores, with their compilation. The slowest come first. All other suites are long.
-quick = python cli api method readme transports golden base aggregate compress data meeting model_file problems \
+# three minutes on two cores, with their compilation. The slowest come first. All other suites are long.
+# readme has real swarms with COLD, SGD, an attacker and a game.
+quick = api cli python method readme transports golden base aggregate compress data meeting model_file problems \
 	solve statistics tool topology transport wire three_sites examples linking symbols core-alone
 .PHONY: check-quick check-long
 check-quick: all-am

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The tests of the Python package that need no large package; see python/tests/conftest.py.
+# The quick tests of the Python package, which need no large package; see python/tests/conftest.py.
 # Arguments go to pytest, in python/tests. Its report goes to standard error.
 : "${PYTHON:=/usr/bin/python3}"
 if [ "$PYTHON" = : ] || ! "$PYTHON" -c 'import numpy, pytest' 2>/dev/null; then

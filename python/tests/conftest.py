@@ -1,6 +1,7 @@
-"""The option --extras selects the tests by their packages, whether these are installed or not.
+"""The option --extras separates the quick tests from the others, whichever packages are installed.
 
-A test is an extra if its function or the top level of its file calls importorskip for a large package.
+A test is an extra if its function or the top level of its file calls importorskip for a large package, or if its file
+is in SLOW.
 """
 
 import inspect
@@ -8,9 +9,13 @@ import re
 
 # tools/setup check installs the two small packages.
 NEEDS_EXTRA = r"""importorskip\((?!"(networkx|pandas)")"""
+# Each of these files solves many problems or waits for real timeouts. Together they take minutes.
+SLOW = "averager_failures compare epochs games guards measured metric seats tolerate tolerate_units verdict".split()
 
 
 def file_is_extra(path):
+    if path.stem.removeprefix("test_") in SLOW:
+        return True
     return re.search(rf"^\S.*{NEEDS_EXTRA}", path.read_text(), re.M) is not None
 
 
