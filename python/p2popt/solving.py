@@ -109,12 +109,11 @@ def byzantine_flags(byzantine: str | None, nodes: int) -> Any:
     return flags
 
 
-def _choose(swarm: Swarm, objective: Any, given: Iterable[str], transport: str, is_attacked: bool) -> None:
+def _choose(swarm: Swarm, objective: Any, given: Iterable[str], transport: str) -> None:
     """Set the method, and other keys that are not given, as the library chooses them."""
     keys = [ffi.new("char[]", key.encode()) for key in given]
     borrowed = {"given": ffi.new("char *[]", [*keys, ffi.NULL]), "transport": ffi.new("char[]", transport.encode())}
     choice = sized("p2p_choice", nodes=len(swarm), problem=_first_problem(objective), **borrowed)
-    choice.is_attacked = is_attacked
     check(lib.p2p_swarm_choose(swarm.handle, choice))
     _logger.info("auto chooses %s", text(choice.reason))
 
@@ -315,7 +314,7 @@ def solve(
     if notice := text(lib.p2p_problem_notice(_first_problem(objective))):
         _logger.info("%s", notice)
     if "method" not in settings:
-        _choose(swarm, objective, settings, transport, bool(byzantine))
+        _choose(swarm, objective, settings, transport)
     run = SwarmRun(swarm, objective, transport, byzantine, is_byzantine, start_model(start, X, objective))
     result = Result(run, objective, swarm, means)
     _warn_of_small_shares(result._shares, is_byzantine)

@@ -80,7 +80,6 @@ add_problem(p2pi_situation *self, const p2p_swarm *swarm, p2p_problem *problem, 
     self->dim = (double)p2p_problem_dim(problem);
     self->samples = fmax(1, (double)p2p_problem_samples(problem) / (double)nodes);
     self->row_entries = p2pi_problem_row_entries(problem);
-    self->knows_dim = true;
     self->has_unrelated_operators = p2pi_has_unrelated_operators(problem);
     add_convexity(self, problem);
 }
@@ -122,12 +121,13 @@ add_problem_of_keys(p2pi_situation *self, const p2p_swarm *swarm)
     if (*path == '\0')
         self->flags |= P2PI_IF_PROGRAM | P2PI_IF_NOISE;
     const bool is_readable = *path == '\0' || p2p_data_read(&data, path, NULL) == P2P_OK;
-    if (is_readable && p2p_problem_new(&problem, spec->s, data, P2P_F64, 0, data != NULL ? 1 : nodes,
-                                       (uint64_t)swarm->values.seed) == P2P_OK)
-        add_problem(self, swarm, problem, self->has_own_tables ? 1 : nodes);
+    const bool is_open = is_readable && p2p_problem_new(&problem, spec->s, data, P2P_F64, 0, data != NULL ? 1 : nodes,
+                                                        (uint64_t)swarm->values.seed) == P2P_OK;
+    if (is_open)
+        add_problem(self, swarm, problem, swarm->values.shard.traits & P2P_SPEC_OWN_TABLES ? 1 : nodes);
     p2p_problem_destroy(&problem);
     p2p_data_destroy(&data);
-    if (self->knows_dim)
+    if (is_open)
         return P2P_OK;
     if (*path != '\0')
         return assume_problem(self, swarm, path);
@@ -268,8 +268,7 @@ p2pi_situation_find(p2pi_situation *out, const p2p_swarm *swarm, const p2p_choic
     *out = (p2pi_situation){ .dim = ASSUMED_DIM,
                              .samples = ASSUMED_SAMPLES,
                              .row_entries = ASSUMED_DIM,
-                             .facts = p2pi_plan_facts(swarm, NULL) | P2PI_RUN_CHOICE,
-                             .has_own_tables = (swarm->values.shard.traits & P2P_SPEC_OWN_TABLES) != 0 };
+                             .facts = p2pi_plan_facts(swarm, NULL) | P2PI_RUN_CHOICE };
     P2P_TRY(
         p2pi_sized_read("p2p_choice", choice, P2PI_SIZE_WITH(p2p_choice, reason), &out->choice, sizeof out->choice));
     if (out->choice.nodes == 0)

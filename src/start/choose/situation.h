@@ -42,7 +42,6 @@ enum {
     P2PI_IF_FINITE = 1 << 28    /* the swarm is no service, so a method may end the run */
 };
 
-enum { P2PI_COMPLETE_NODES_MAX = 64 };
 enum { P2PI_NETWORK_BATCH = 16 /* rows, unless the batch is given */ };
 
 typedef struct {
@@ -53,9 +52,7 @@ typedef struct {
     double row_entries;  /* of x that the gradient of one sample uses */
     double entry;        /* bytes of an uncompressed entry */
     int is_encrypted;
-    bool has_own_tables;
     bool has_unrelated_operators;
-    bool knows_dim;      /* the problem could be opened */
     p2p_sim_links links; /* bandwidth and line are INFINITY if they have no limit */
 } p2pi_situation;
 
