@@ -9,8 +9,8 @@
 
 /* ---- rules that give each row one coefficient */
 
-void
-p2pi_shares_set(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch)
+static void
+set_shares(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch)
 {
     for (size_t j = 0; j < rows->count; j++) {
         scratch->share[j].share = c[j];
@@ -21,7 +21,7 @@ p2pi_shares_set(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scra
 void
 p2pi_shares_blend(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch, p2p_vec z)
 {
-    p2pi_shares_set(rows, c, scratch);
+    set_shares(rows, c, scratch);
     p2pi_columns_blend(rows, c, z);
 }
 
@@ -30,7 +30,7 @@ p2pi_shares_of_pull(const p2pi_rule_input *rows, const double *c, p2pi_scratch *
 {
     double rest = 1;
 
-    p2pi_shares_set(rows, c, scratch);
+    set_shares(rows, c, scratch);
     for (size_t j = 1; j < rows->count; j++)
         rest -= c[j];
     scratch->share[0] = (p2p_share){ .share = fmax(rest, 0) };

@@ -16,9 +16,6 @@ void p2pi_shares_pull(const p2pi_rule_input *rows, const double *c, p2pi_scratch
 /** Only report these c_j. Row 0 gets the rest. */
 void p2pi_shares_of_pull(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch);
 
-/** Report the coefficients c of a result that the rule computes in another way. */
-void p2pi_shares_set(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch);
-
 /** Report that row j was shortened by this factor, from 0 to 1. Returns the factor. */
 double p2pi_shares_clip(p2pi_scratch *scratch, size_t j, double factor);
 

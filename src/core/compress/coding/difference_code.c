@@ -119,7 +119,7 @@ equals_reference(p2p_view x, p2pi_difference_reference from)
 }
 
 static bool
-has_room(const p2pi_bit_writer *w, const uint8_t *end)
+has_space(const p2pi_bit_writer *w, const uint8_t *end)
 {
     return end - w->at >= ENTRY_BYTES_MOST + P2PI_BITS_SPARE;
 }
@@ -131,7 +131,7 @@ p2pi_difference_write(p2p_view x, p2pi_difference_reference from, unsigned bits,
     p2pi_bit_writer w = p2pi_bit_writer_of(out);
     int last_exponent = 0;
 
-    if (!has_room(&w, end))
+    if (!has_space(&w, end))
         return NULL;
     p2pi_put_bits(&w, is_equal, 1);
     if (is_equal)
@@ -143,7 +143,7 @@ p2pi_difference_write(p2p_view x, p2pi_difference_reference from, unsigned bits,
         const short_float difference = shorten(x_k - reference, bits);
         const bool differs = !are_identical(x_k, reference, x.type);
 
-        if (!has_room(&w, end))
+        if (!has_space(&w, end))
             return NULL;
         if (differs && difference.integer != 0 && are_identical(x_k, sum_of(reference, difference, bits), x.type)) {
             put_difference(&w, difference, bits, last_exponent);
