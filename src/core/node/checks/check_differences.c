@@ -63,19 +63,22 @@ write_code(const p2pi_optimality *self, const p2pi_check_message *m, p2p_vec poi
 static p2pi_packet *
 short_packet(p2pi_optimality *self, const p2pi_check_message *m, p2p_vec point, const p2pi_packet *whole)
 {
+    const uint8_t *given = whole->bytes + P2PI_HEADER_BYTES;
     const size_t len = whole->len - P2PI_HEADER_BYTES;
-    p2pi_packet *scratch = new_packet(self, len, whole->bytes + P2PI_HEADER_BYTES);
+    p2pi_packet *scratch = new_packet(self, len, NULL);
     p2pi_packet *packet = NULL;
 
     if (scratch == NULL)
         return NULL;
     uint8_t *payload = scratch->bytes + P2PI_HEADER_BYTES;
-    const coded_part part = part_of(self, m, p2pi_check_message_write(payload, m));
+    const size_t start = p2pi_check_message_write(payload, m);
+    const coded_part part = part_of(self, m, start);
     const size_t rest = len - part.at - part.bytes;
     uint8_t *end = write_code(self, m, point, payload + part.at, payload + part.at + part.bytes);
 
     if (end != NULL) {
-        memmove(end, payload + len - rest, rest);
+        memcpy(payload + start, given + start, part.at - start);
+        memcpy(end, given + len - rest, rest);
         packet = new_packet(self, (size_t)(end - payload) + rest, payload);
     }
     p2pi_packet_release(self->node, &scratch);

@@ -21,6 +21,8 @@ enum { IDLE_HOPS = 16 };
 enum { DRIVER_ROUNDS = 4 };
 /* Columns of the Hessian of a table that cost as much as one gradient. */
 enum { COLUMNS_PER_GRADIENT = 8 };
+/* An early check must save at least the hops so far divided by this. */
+enum { HURRY_DIVISOR = 8 };
 
 /* An own loop computes the gradients of a check only between its rounds, so such a check takes longer. */
 uint64_t
@@ -66,6 +68,32 @@ p2pi_check_delay_after(const p2pi_optimality *self, uint64_t bits)
     const double delay = p2pi_check_next_delay(self, bits);
 
     return waited > 0 && !self->node->patient ? fmax(0, delay - waited) : delay;
+}
+
+/*
+ * Returns true if the history has bounds, which fall like the square of the speed. A large table reports its residual
+ * until its bound holds. With a sketch, the bound may begin to hold and meet its goal between two checks, so the
+ * reported measure is not enough. Test: a_large_table_hurries_for_a_bound_that_it_does_not_report_yet.
+ */
+static bool
+records_bound(const p2pi_optimality *self)
+{
+    const bool has_bound = p2pi_evidence_has_bound(self->problem, &self->s->evidence);
+
+    return self->s->found.measure == P2P_MEASURE_BOUND || (has_bound && (self->flags & P2PI_CHECKS_WAIT));
+}
+
+/* The speed of the iterate may show that the goal is reached long before the planned check (check_schedule.h). */
+bool
+p2pi_check_is_due_early(p2pi_optimality *self)
+{
+    p2pi_check_progress *s = self->s;
+    const bool leads_start =
+        p2pi_check_is_root(self) && p2pi_check_is_in_progress(self) && s->wave == P2PI_WAVE_START;
+
+    return self->kind->can_hurry && leads_start &&
+           s->countdown > p2pi_check_longest(self) + s->hops / HURRY_DIVISOR &&
+           p2pi_check_hurry(&s->history, records_bound(self));
 }
 
 bool

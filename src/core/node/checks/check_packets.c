@@ -119,6 +119,7 @@ p2pi_check_message_of(const p2pi_optimality *self, uint32_t wave, size_t hop)
         m.flags |= P2PI_NAMES_POINT;
         m.point_of_sender = p2pi_check_digest(p2p_view_of(self->point));
     }
+    p2pi_check_announce_sketch(self, &m);
     return m;
 }
 
@@ -168,9 +169,8 @@ p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 void
 p2pi_check_send_metric(p2pi_optimality *self, size_t i, size_t hop)
 {
-    p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_METRIC, hop);
+    const p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_METRIC, hop);
 
-    p2pi_check_announce_sketch(self, &m);
     if (self->metric.dim > 0 && self->metric.head->epoch != 0)
         p2pi_check_send(self, i, &m);
 }

@@ -73,7 +73,7 @@ p2pi_check_begin_sketch(p2pi_optimality *self)
 }
 
 void
-p2pi_check_announce_sketch(p2pi_optimality *self, p2pi_check_message *m)
+p2pi_check_announce_sketch(const p2pi_optimality *self, p2pi_check_message *m)
 {
     if (m->wave == P2PI_WAVE_POINT)
         m->order = self->s->order;

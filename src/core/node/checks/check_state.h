@@ -257,7 +257,7 @@ p2pi_sketch_order p2pi_check_order_sketch(const p2pi_optimality *self);
 /** After p2pi_check_sums_begin: follow the order. P2P_ENOMEM. */
 p2p_status p2pi_check_begin_sketch(p2pi_optimality *self);
 /** Give a message the order, or the length of the sketch that it carries. */
-void p2pi_check_announce_sketch(p2pi_optimality *self, p2pi_check_message *m);
+void p2pi_check_announce_sketch(const p2pi_optimality *self, p2pi_check_message *m);
 /** Returns false if these fields of a received message are invalid. */
 bool p2pi_check_allows_sketch(const p2pi_optimality *self, const p2pi_check_message *m);
 /** At the root: give the next metric the new sketch, or else the last one. Its memory must suffice. */
@@ -303,6 +303,8 @@ void p2pi_check_backtrack(p2pi_optimality *self);
 uint64_t p2pi_check_longest(const p2pi_optimality *self);
 /** Returns the hops until the next check. bits: sent by the method so far. */
 double p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits);
+/** Returns true if this node is the root, and should replace its planned check by one that begins at once. */
+bool p2pi_check_is_due_early(p2pi_optimality *self);
 /** The problem has changed, so the earlier figures say nothing about the next ones. */
 void p2pi_check_start_over(p2pi_optimality *self);
 /** The usual `delay` and `is_hopeless` of a kind. */

@@ -10,9 +10,6 @@
 
 #include <math.h>
 
-/* An early check must save at least the hops so far divided by this. Tuned; the benchmark is not recorded. */
-enum { HURRY_DIVISOR = 8 };
-
 enum {
     NO_WAVE = P2PI_NO_WAVE,
     START = P2PI_WAVE_START,
@@ -63,9 +60,8 @@ p2pi_optimality_send(p2pi_optimality *self, size_t hop)
         if (wave == END)
             p2pi_check_send_end(self, i, hop);
         else if (wave != NO_WAVE) {
-            p2pi_check_message m = p2pi_check_message_of(self, wave, hop);
+            const p2pi_check_message m = p2pi_check_message_of(self, wave, hop);
 
-            p2pi_check_announce_sketch(self, &m);
             p2pi_check_send(self, i, &m);
         }
     }
@@ -159,13 +155,6 @@ evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view 
     return self->kind->evaluate(self, x, has_copy && s->is_on_time);
 }
 
-/* Any point gives a true bound, so the sum of the iterates waits for no absent child. */
-static bool
-awaits_child(const p2pi_optimality *self, size_t i)
-{
-    return (self->duties[i] & P2PI_AWAITS_SUM) && (self->s->wave == GRADIENTS || p2pi_takes_part(self->node, i));
-}
-
 /* Send a complete sum to the parent. Returns true instead if this node is the root. */
 static bool
 completes(p2pi_optimality *self)
@@ -173,8 +162,9 @@ completes(p2pi_optimality *self)
     if (!p2pi_check_is_in_progress(self) || !self->s->adding || self->sums.need != P2PI_NEEDS_NOTHING ||
         self->sums.is_random)
         return false;
+    /* Any point gives a true bound, so the sum of the iterates waits for no absent child. */
     for (size_t i = 0; i < self->node->near.degree; i++)
-        if (awaits_child(self, i))
+        if ((self->duties[i] & P2PI_AWAITS_SUM) && (self->s->wave == GRADIENTS || p2pi_takes_part(self->node, i)))
             return false;
     if (p2pi_check_is_root(self))
         return true;
@@ -346,35 +336,6 @@ lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
 }
 
 /*
- * Returns true if the history has bounds, which fall like the square of the speed. A large table reports its residual
- * until its bound holds. With a sketch, the bound may begin to hold and meet its goal between two checks, so the
- * reported measure is not enough. Test: a_large_table_hurries_for_a_bound_that_it_does_not_report_yet.
- */
-static bool
-records_bound(const p2pi_optimality *self)
-{
-    const bool has_bound = p2pi_evidence_has_bound(self->problem, &self->s->evidence);
-
-    return self->s->found.measure == P2P_MEASURE_BOUND || (has_bound && (self->flags & P2PI_CHECKS_WAIT));
-}
-
-/*
- * The speed of the iterate may show that the goal is reached long before the planned check (check_schedule.h). The
- * root then replaces this check by one that begins at once.
- */
-static void
-hurry_if_due(p2pi_optimality *self, uint64_t now)
-{
-    p2pi_check_progress *s = self->s;
-    const p2pi_check_result previous = s->result;
-    const bool leads_start = p2pi_check_is_root(self) && p2pi_check_is_in_progress(self) && s->wave == START;
-
-    if (leads_start && s->countdown > p2pi_check_longest(self) + s->hops / HURRY_DIVISOR &&
-        p2pi_check_hurry(&s->history, records_bound(self)))
-        lead(self, now, &previous, 0);
-}
-
-/*
  * If a node has returned with other data, the sums of the check are void, and the root begins another one.
  * Test: a_check_starts_again_if_a_node_returns_with_other_data.
  */
@@ -400,8 +361,8 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
         return s->wave == ITERATES ? conclude_iterates(self, now, x) : conclude_gradients(self, now, x, bits);
     p2pi_check_repeat_if_overdue(self);
     lead_if_needed(self, now, bits);
-    if (self->kind->can_hurry)
-        hurry_if_due(self, now);
+    if (p2pi_check_is_due_early(self))
+        lead(self, now, &s->result, 0);
     return P2P_OK;
 }
 
