@@ -208,7 +208,7 @@ function begin_page(title_, about, path) {
     file = folder "/" title ".3"
     split("", links)
     put(".\\\" Generated from the comments of " path ".")
-    put(date "\n.Dt " toupper(title) " 3\n.Os\n.Sh NAME\n.Nm " title "\n.Nd \"" escape(about) "\"")
+    put(date "\n.Dt " toupper(title) " 3\n.Os\n.Sh NAME\n.Nm " title "\n.Nd " escape(about))
     put(".Sh LIBRARY\n.Ql cc program.c $(pkg-config --cflags --libs p2popt)\n.Sh SYNOPSIS\n.In p2popt.h")
     link("libp2popt", 3)
     link(header_page(path), 3)

@@ -5,6 +5,7 @@ dist_man_MANS += \
 	%D%/p2popt-build.7 \
 	%D%/p2popt-checkpoint.5 \
 	%D%/p2popt-claims.7 \
+	%D%/p2popt-cold.7 \
 	%D%/p2popt-compress.1 \
 	%D%/p2popt-compressors.7 \
 	%D%/p2popt-data.7 \

@@ -44,6 +44,13 @@ fi
 result $? "the pages and the sources use no retired word"
 "$helpers/check-words" "$man"/*.[1357] >out 2>&1
 result $? "each page explains the words of the project at their first use"
+"$helpers/check-tables" "$man"/*.[1357] >out 2>&1
+result $? "no table joins two cells"
+
+# The index of man keeps the quotes around an argument of .Nd.
+mkdir man3 && awk -v folder=man3 -f "$man/header-pages.awk" "$man/libp2popt.3" "$SRCDIR"/include/p2popt/*.h >out 2>&1 &&
+    ! grep '^\.Nd.*"' "$man"/*.[1357] man3/*.3 >out
+result $? "the summaries for man -k have no quotes"
 
 (cd "$man" && printf '%s\n' *.[1357]) | grep -vx p2popt.1 | sort >pages
 sed -n '/^\.Sh PAGES BY TASK/,/^\.Sh / s/^\.It Xr \(.*\) /\1./p' "$man/p2popt.1" | sort | diff pages - >out
@@ -114,23 +121,40 @@ grep '^NIDS .* loses$' p2popt-lab-compare.1.log >out 2>&1 && [ -s p2popt-lab-com
 result $? "the comparison of p2popt-lab-compare(1) has a verdict and a table"
 
 # The numbers that the pages state. These checks read the results of the examples.
-rows() { sed -n "/^\.Ss $2/,/^\.El/ s/ Ta / /gp" "$man/$1" | sed '1d; s/^\.It //'; } # PAGE SUBSECTION
+rows() { sed -n "/^\.S[hs] $2/,/^\.El/ s/ Ta / /gp" "$man/$1" | sed '1d; s/^\.It //'; } # PAGE HEADING
 near() { awk "BEGIN { exit !($1 > $2 / $3 && $1 < $2 * $3) }" || echo "the page has $2 instead of $1"; } # FOUND STATED FACTOR
-measured() { awk -v row="$1 $2" '$1 " " $2 == row { print $4 }' p2popt-topologies.7/gap-cost.tsv; }
 final() { # TABLE SETTINGS FIELD: the field in the last line of a run of the tutorial
     tail -n 1 "p2popt-tutorial.7/$1.tsv.runs/$2"*/run.jsonl >measured && member "$3"
 }
 below() { awk "BEGIN { exit !($1 < $2) }" || echo "expected $1 below $2"; }
 member() { sed "s/.*\"$1\":\([^,}]*\).*/\1/" measured; }
+costs() { # RUN ROUNDS KB [SECONDS]: the run has converged at this cost
+    tail -n 1 "$1/run.jsonl" >measured
+    below "$(member gap)" "1e-8 * $(member value)"
+    near "$(member round)" "$2" 1.3
+    near "$(member bytes_per_node) / 1000" "$3" 1.3
+    [ $# = 3 ] || near "$(member seconds)" "$4" 1.3
+}
 
-rows p2popt-topologies.7 "What a spectral gap costs" >table
-while read -r topology _ gap cold acold; do
-    near "$(p2popt topology describe --nodes 32 "$topology" | sed -n 's/^[a-z ]*gap  *//p')" "$gap" 1.05
-    near "$(measured "$topology" cold)" "$cold" 1.3
-    near "$(measured "$topology" acold)" "$acold" 1.3
+rows p2popt-topologies.7 DESCRIPTION >table
+while read -r topology _ gap rounds kilobytes seconds; do
+    near "$(p2popt topology describe --nodes 20 "$topology" | sed -n 's/^[a-z ]*gap  *//p')" "$gap" 1.05
+    costs "p2popt-topologies.7/$topology" "$rounds" "$kilobytes" "$seconds"
 done <table >out 2>&1
 [ -s table ] && [ ! -s out ]
-result $? "p2popt-topologies(7) has the measured rounds"
+result $? "p2popt-topologies(7) has the measured costs"
+
+rows p2popt-compressors.7 DESCRIPTION >table
+while read -r spec _ rounds kilobytes seconds; do
+    costs "p2popt-compressors.7/$spec" "$rounds" "$kilobytes" "$seconds"
+done <table >out 2>&1
+[ -s table ] && [ ! -s out ]
+result $? "p2popt-compressors(7) has the measured costs"
+
+rows p2popt-cold.7 EXAMPLES >table
+while read -r run _ rounds kilobytes; do costs "p2popt-cold.7/$run" "$rounds" "$kilobytes"; done <table >out 2>&1
+[ -s table ] && [ ! -s out ]
+result $? "p2popt-cold(7) has the measured costs"
 
 rows p2popt-compressors.7 "How long a message can be" >table
 while read -r spec usual longest; do
