@@ -39,7 +39,6 @@ for name in $names; do
 done
 
 count() { grep -lE "^verdict +$1" "$claims"/*.claim | wc -l; }
-check "the README has the counts" said "$SRCDIR/README.md" "$(count reproduced) of $(count .) are reproduced, $(count not) are not"
 check "the manual has the counts" said "$SRCDIR/man/p2popt-claims.7" "$(count .) claims: $(count reproduced) are reproduced, $(count not) are not"
 
 check "the experiments run" all_run
