@@ -94,6 +94,7 @@ p2pi_differences_explain(const p2pi_differences *self, size_t i, const p2p_schem
         [P2PI_DIFFERS_CASE] = "has a level that differs from another one only in case or separators",
         [P2PI_DIFFERS_LEVELS] = "has other levels or codes than other sites: check their spelling and meaning",
         [P2PI_DIFFERS_CONSTANT] = "has the same value in all rows, unlike the other sites",
+        [P2PI_DIFFERS_CLASSES] = "has a class much more or less often than the other sites: check for swapped codes",
         [P2PI_DIFFERS_UNITS] = "has numbers of another size than the other sites: check the units and the codes for "
                                "missing values",
         [P2PI_DIFFERS_GROUPS] =

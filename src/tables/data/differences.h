@@ -14,6 +14,7 @@ typedef enum {
     P2PI_DIFFERS_CASE,     /* two levels differ only in case or in separators */
     P2PI_DIFFERS_LEVELS,   /* the site has a level or a code in place of another one */
     P2PI_DIFFERS_CONSTANT, /* the site has only one value */
+    P2PI_DIFFERS_CLASSES,  /* a class of the label is much more or less frequent than at the other sites */
     P2PI_DIFFERS_UNITS,    /* the numbers of the site have another size than those of all other sites */
     P2PI_DIFFERS_GROUPS,   /* the numbers have different sizes, and no single site stands out. The rank is 0 */
     P2PI_DIFFERS_ALONE, /* in a robust swarm: at most f sites have other values, or a level, and this is one of them */

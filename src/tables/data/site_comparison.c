@@ -15,6 +15,8 @@
 enum { ROWS_LIKELY = 3, ROWS_SURE = 5, ROWS_CERTAIN = 8 };
 enum { SPREAD_ROWS = 10 };              /* give a usable standard deviation */
 static const double common_share = 0.1; /* of the rows */
+/* Chance gives a site another share of a class with a probability below 2 exp(-12) = 1e-5. This limit is a choice. */
+enum { CHANCE_EXPONENT = 12 };
 
 /* The numbers of a column at some sites. */
 typedef struct {
@@ -209,6 +211,54 @@ is_constant(const comparison *c)
            share_of_other_values(c) * c->own_values >= ROWS_CERTAIN;
 }
 
+/* ---- the frequencies of the classes */
+
+/*
+ * The shares differ by a half, or a clear majority becomes a clear minority. Neither holds for an ordinary site while
+ * at most half of the other rows have swapped codes. The bound on chance is that of Hoeffding, JASA 58, 1963.
+ */
+static bool
+is_far_above(const comparison *c, double high, double low)
+{
+    const double apart = high - low, rows = c->own_values * c->other_values / (c->own_values + c->other_values);
+
+    return (apart >= 0.5 || (high > 2.0 / 3 && low < 1.0 / 3)) && 2 * rows * apart * apart >= CHANCE_EXPONENT;
+}
+
+/* The rows of the other sites that are in no tally, because a site keeps its rare codes to itself. */
+static double
+count_hidden_rows(const comparison *c)
+{
+    double hidden = c->other_values;
+
+    for (size_t k = 0; k < c->all->tally_count; k++)
+        hidden -= (double)c->all->tallies[k].rows;
+    for (size_t k = 0; k < c->own->tally_count; k++)
+        hidden += (double)c->own->tallies[k].rows;
+    return hidden;
+}
+
+/*
+ * Swapped codes leave the set of classes as it is, so only classes that other sites have too count. Each hidden row may
+ * have the class. Sites with one class each are sorted, and not swapped. See differences_of_sites and small_sites_show_no_swapped_codes.
+ */
+static bool
+has_other_frequencies(const comparison *c)
+{
+    const double hidden = count_hidden_rows(c);
+
+    for (size_t k = 0; k < c->own->tally_count; k++) {
+        const p2pi_tally *own = &c->own->tallies[k], *all = tally_of(c->all, own->word);
+        const double share = (double)own->rows / c->own_values;
+        const double elsewhere = all != NULL ? (double)all->rows - (double)own->rows : 0;
+
+        if (elsewhere > 0 && (is_far_above(c, share, (elsewhere + hidden) / c->other_values) ||
+                              is_far_above(c, elsewhere / c->other_values, share)))
+            return varies_within_sites(c->all);
+    }
+    return false;
+}
+
 /* ---- units */
 
 static double
@@ -295,7 +345,7 @@ compare_units(const comparison *c)
 /* ---- all rules */
 
 static p2pi_difference_kind
-compare_column(comparison *c)
+compare_column(comparison *c, bool is_label)
 {
     c->own_values = count_values(c->own);
     c->other_values = count_values(c->all) - c->own_values;
@@ -308,7 +358,9 @@ compare_column(comparison *c)
         return P2PI_DIFFERS_EMPTY;
     if (shares_no_level(c) || has_replacement(c))
         return P2PI_DIFFERS_LEVELS;
-    return is_constant(c) ? P2PI_DIFFERS_CONSTANT : compare_units(c);
+    if (is_constant(c))
+        return P2PI_DIFFERS_CONSTANT;
+    return is_label && has_other_frequencies(c) ? P2PI_DIFFERS_CLASSES : compare_units(c);
 }
 
 static void
@@ -318,7 +370,7 @@ compare_columns(p2pi_differences *out, const p2pi_profile *site, uint32_t rank, 
         const size_t k = i > 0 ? p2pi_profile_find(sum, site->columns[i].name, i) : 0;
         comparison c = { &site->columns[i], &sum->columns[k], (double)site->rows,
                          .other_rows = (double)sum->rows - (double)site->rows };
-        const p2pi_difference_kind kind = compare_column(&c);
+        const p2pi_difference_kind kind = compare_column(&c, i == 0);
 
         if (kind != P2PI_DIFFERS_NOT)
             p2pi_differences_add(out, (p2pi_difference){ (uint32_t)k, kind, kind == P2PI_DIFFERS_GROUPS ? 0 : rank });

@@ -34,14 +34,14 @@ write_cell(FILE *out, const char *column, size_t row, p2p_random *random)
 }
 
 static p2pi_scan *
-scan_site(const char *column, uint32_t rank, int is_label)
+scan_site(const char *column, uint32_t rank, int is_label, size_t rows)
 {
     p2p_random random = p2p_random_open(1, rank, 0, P2P_STREAM_DATA);
     FILE *out = fopen("site.csv", "w");
     p2pi_scan *scan;
 
     fputs("y,x\n", out);
-    for (size_t j = 0; j < ROWS; j++) {
+    for (size_t j = 0; j < rows; j++) {
         fprintf(out, "%zu,", j % 2);
         write_cell(out, column, j, &random);
         fputc('\n', out);
@@ -53,7 +53,6 @@ scan_site(const char *column, uint32_t rank, int is_label)
 
 /* The level has 4 rows at a site. Another site lacks it by chance too often, so the names must be similar too. */
 #define RARE(level) "no/yes/no/yes/no/yes/no/yes/no/yes/no/yes/no/yes/" level
-
 static const struct {
     const char *columns[SITES], *warning; /* the only warning begins with this text; "": there is none */
     int is_label;
@@ -85,7 +84,12 @@ static const struct {
     { { "normal 6 1", "0", "normal 6 1" }, "node 1 has the same value", FEATURE },
     { { "normal 6 1", "6.1", "normal 6 1" }, "node 1 has the same value", FEATURE },
     { { "no/yes", "no", "no/yes" }, "node 1 has the same value", FEATURE },
+    { { "0/0/0/0/0/1", "1/1/1/1/1/0", "0/0/0/0/0/1" }, "node 1 has a class much more or less often", LABEL },
+    { { "n/n/n/n/y", "n/n/n/n/y", "y/y/y/y/n" }, "node 2 has a class much more or less often", LABEL },
+    { { "a/a/a/a/b/c", "a/b/b/b/b/c", "a/a/a/a/b/c" }, "node 1 has a class much more or less often", LABEL },
 
+    { { "0/0/0/0/0/1", "1/1/1/1/1/0", "0/0/0/0/0/1" }, "", FEATURE },
+    { { "a", "a", "b", "b" }, "", LABEL },
     { { "normal 45 12", "normal 72 8", "normal 58 16" }, "", FEATURE },
     { { "skewed 3 0.8", "skewed 8 0.9", "skewed 4 0.7" }, "", FEATURE },
     { { "normal 0.01 1", "normal 0.5 1.5", "normal -0.4 0.8" }, "", FEATURE },
@@ -104,14 +108,14 @@ static const struct {
 
 START_TEST(differences_of_sites)
 {
-    p2pi_scan *all = scan_site(swarms[_i].columns[0], 0, swarms[_i].is_label), *sites[SITES] = { NULL };
+    p2pi_scan *all = scan_site(swarms[_i].columns[0], 0, swarms[_i].is_label, ROWS), *sites[SITES] = { NULL };
     p2pi_differences found = { 0 };
     char text[P2PI_NOTICE_MAX], warnings[2000] = "";
     size_t count = 0;
     p2p_schema schema;
 
     for (uint32_t i = 0; i < SITES && swarms[_i].columns[i] != NULL; i++) {
-        sites[i] = scan_site(swarms[_i].columns[i], i, swarms[_i].is_label);
+        sites[i] = scan_site(swarms[_i].columns[i], i, swarms[_i].is_label, ROWS);
         if (i > 0)
             ck_ok(p2pi_profile_sum(&all->profile, "a", &sites[i]->profile, "b", all->arena));
     }
@@ -129,6 +133,34 @@ START_TEST(differences_of_sites)
     for (size_t i = 0; i < SITES; i++)
         p2pi_scan_destroy(&sites[i]);
     p2pi_scan_destroy(&all);
+}
+END_TEST
+
+/* Site 0 differs from 20 small sites. It has too few rows, or they hide most of their classes. */
+static const struct {
+    const char *own, *second, *others;
+    size_t own_rows, other_rows;
+} small_sites[] = {
+    { "a/a/a/b", "b/b/b/a", "b/b/b/a", 12, 12 },
+    { "0/0/0/1", "0/0/0/1", "0/1", ROWS, 4 },
+};
+
+START_TEST(small_sites_show_no_swapped_codes)
+{
+    p2pi_scan *own = scan_site(small_sites[_i].own, 0, LABEL, small_sites[_i].own_rows), *others[20];
+    p2pi_differences found = { 0 };
+
+    for (uint32_t i = 0; i < COUNT(others); i++) {
+        others[i] = scan_site(i == 0 ? small_sites[_i].second : small_sites[_i].others, i + 1, LABEL,
+                              small_sites[_i].other_rows);
+        if (i > 0)
+            ck_ok(p2pi_profile_sum(&others[0]->profile, "a", &others[i]->profile, "b", others[0]->arena));
+    }
+    ck_ok(p2pi_site_compare(&found, &own->profile, 0, &others[0]->profile, 0));
+    ck_assert_uint_eq(found.count, 0);
+    for (int i = 0; i < COUNT(others); i++)
+        p2pi_scan_destroy(&others[i]);
+    p2pi_scan_destroy(&own);
 }
 END_TEST
 
@@ -165,6 +197,7 @@ site_comparison_suite(void)
 
     tcase_add_checked_fixture(tc, enter_folder, leave_folder);
     tcase_add_loop_test(tc, differences_of_sites, 0, COUNT(swarms));
+    tcase_add_loop_test(tc, small_sites_show_no_swapped_codes, 0, COUNT(small_sites));
     tcase_add_test(tc, a_full_list_does_not_depend_on_the_order);
     tcase_add_test(tc, rare_codes_have_no_tally);
     suite_add_tcase(suite, tc);
