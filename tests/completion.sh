@@ -66,7 +66,7 @@ done
 
 for program in p2popt p2popt-lab; do
     for command in $($program --help | sed -n 's/^  \([a-z][a-z]*\)  .*/\1/p'); do
-        $program "$command" --help | sed -n 's/^  \(-., \|    \)\(--[a-z-]*\).*/\2/p' | sort >listed
+        $program "$command" --help-all | sed -n 's/^  \(-., \|    \)\(--[a-z-]*\).*/\2/p' | sort >listed
         $program --complete "$command" -- | cut -f 1 | sort | diff listed - | sed "s/^/# $command: /"
     done
 done >difference

@@ -29,8 +29,12 @@ has_form() { # PROGRAM [COMMAND]
     [ "$*" = p2popt ] && examples=3 || examples=2
     [ "$(sed '/^Usage:/q' help | grep -c '^    \$ p2popt')" = $examples ]
     [ -z "$(awk 'length > 80' help)" ]
-    [ -z "$(COLUMNS=60 "$@" --help | awk 'length > 60')" ]
-    [ $# = 1 ] || sed -n '/^Usage:/,$p' help | grep -m 1 '^[A-Z][a-z ]*:$' | grep -x -e 'Common options:' -e Help:
+    [ -z "$("$@" --help-all | awk 'length > 80')" ]
+    [ -z "$(COLUMNS=60 "$@" --help-all | awk 'length > 60')" ]
+    [ $# = 2 ] || return 0
+    [ -z "$(sed -n '/^Usage:/,$p' help | grep '^[A-Z][A-Za-z ]*:$' | grep -vx -e 'Common options:' -e Help:)" ]
+    grep -e --help-all help
+    [ -z "$("$@" --help-all | grep -vFxf - help)" ]
 }
 
 # The files and the nodes that the examples of a command assume.
@@ -102,10 +106,10 @@ begin_with_ten() {
 }
 check "init, run and node begin with ten common options" begin_with_ten
 
-hides_internal_options() { p2popt node --help >node.help && ! grep -e '-fd' -e kill-after -e report-health node.help; }
-check "node --help shows no internal option" hides_internal_options
+hides_internal_options() { p2popt node --help-all >node.help && ! grep -e '-fd' -e kill-after -e report-health node.help; }
+check "node --help-all shows no internal option" hides_internal_options
 
-help_of() { COLUMNS=300 p2popt "$1" --help 2>/dev/null || COLUMNS=300 p2popt-lab "$1" --help; }
+help_of() { COLUMNS=300 p2popt "$1" --help-all 2>/dev/null || COLUMNS=300 p2popt-lab "$1" --help-all; }
 has_default() { help_of "$1" | tr -s ' \n' ' ' | grep -o -e "--$2 [A-Zy][^]]*]" | tail -n 1 | grep -F "[$3]"; }
 has_true_defaults() {
     has_default init connect-timeout '14 d'

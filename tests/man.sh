@@ -58,8 +58,8 @@ result $? "the map of p2popt(1) has each page once"
 
 for program in p2popt p2popt-lab; do
     for command in $($program --help | sed -n 's/^  \([a-z]*\) .*/\1/p'); do
-        $program "$command" --help | "$helpers/check-options" "$man/$program-$command.1" >out 2>&1
-        result $? "$program-$command(1) has the options of --help"
+        $program "$command" --help-all | "$helpers/check-options" "$man/$program-$command.1" >out 2>&1
+        result $? "$program-$command(1) has the options of --help-all"
     done
 done
 

@@ -37,6 +37,16 @@ same_model() {
 }
 check "nodes find their ranks, and all write the same model with the names" same_model
 
+neighbours() { tail -n 1 "$1"/node-*.jsonl | sed 's/.*"neighbours": *\([0-9]*\).*/\1/'; }
+named_graph() {
+    printf 'hof ulm\nhof Köln\n' >links.edges && describe --topology links.edges --rounds 20 && cp s/graph-0.edges . || return 1
+    pids=
+    for site in ulm bonn hof; do node $site --force && pids="$pids $pid"; done
+    for pid in $pids; do ends $pid 60; done
+    is "$(neighbours ulm) $(neighbours bonn) $(neighbours hof)" "1 1 2" neighbours && rm ulm/node-* bonn/node-* hof/node-* ./*/model.json
+}
+check "a name in a graph file means the site of that name" named_graph
+
 table() { "$P2POPT" status control | tr -s ' ' >table && grep -q "$1" table; }
 named_failure() {
     describe --rounds 4000000000 --report-every 0 --round-timeout 2 || return 1

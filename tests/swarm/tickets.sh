@@ -130,12 +130,12 @@ farewell() {
 }
 check "a guest learns that the inviter has stopped" farewell
 
-# The graph of the file is a path with site 0 in its middle. The run lasts until it is stopped.
+# The graph of the file is a path with site 0, ulm, in its middle. The run lasts until it is stopped.
 restart() {
-    scene restart && printf '1 0\n0 2\n' >0/net.edges &&
-        invite --nodes 3 $here --topology file:net.edges --method cold --problem logistic:lambda=0.1 --rounds 4000000000 \
+    scene restart && printf 'hof ulm\nulm bonn\n' >0/net.edges &&
+        invite --nodes 3 $here --topology net.edges --method cold --problem logistic:lambda=0.1 --rounds 4000000000 \
             --report-every 50 --round-timeout 2 --allow-unmasked --allow-missing --control control &&
-        join 1 1 --allow-unmasked --allow-missing && join 2 2 --allow-unmasked --allow-missing $here &&
+        join 1 1 --name bonn --allow-unmasked --allow-missing && join 2 2 --name hof --allow-unmasked --allow-missing $here &&
         together && said 1/mine-model/swarm.yaml edges:0-1/0-2 && refused 1 "runs already" "$(ticket 1)" 1/mine.csv || return 1
     kill -9 $pid2 && ends $pid2 60 && start 2 2 sh -c "exec $(sed -n 's/.*to restart this site: //p' 2.log)" && together &&
         p2popt stop 0/control && exits 0 0 && exits 1 0 && exits 2 0

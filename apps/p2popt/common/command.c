@@ -9,6 +9,7 @@
 #include "common/plugin_arguments.h"
 #include "common/progress.h"
 #include "common/terminal.h"
+#include "common/topology_word.h"
 #include "config.h"
 
 #include <assert.h>
@@ -91,26 +92,26 @@ wrong_option(const command *self, const struct option *longs, const char *word)
     return command_usage_error(self, "%s: no such option%s", word, best.text);
 }
 
-/* The help wins over every mistake in the other options. */
-static bool
-asks_for_help(const command *self, int argc, char **argv)
+/* The help wins over every mistake in the other options. Returns the code of its option, or 0. */
+static int
+find_help(const command *self, int argc, char **argv)
 {
     for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
         const command_option *row = command_row_named(self, argv[i]);
 
-        if (row != NULL && row->code == OPTION_HELP)
-            return true;
+        if (row != NULL && (row->code == OPTION_HELP || row->code == OPTION_HELP_ALL))
+            return row->code;
         i += row != NULL && command_row_needs_argument(row) && i + 2 < argc;
     }
-    return false;
+    return 0;
 }
 
 static _Noreturn void
 answer(const command *self, int opt)
 {
     json_promise(0);
-    if (opt == OPTION_HELP)
-        help_of_command(self);
+    if (opt != OPTION_VERSION)
+        help_of_command(self, opt == OPTION_HELP_ALL);
     else
         printf("%s " PACKAGE_VERSION "\n", command_program);
     exit(command_flush(self));
@@ -138,8 +139,8 @@ command_next_option(const command *self, int argc, char **argv)
         completion_of_command(self, argc - 2, argv + 2);
         exit(command_flush(self));
     }
-    if (optind == 1 && asks_for_help(self, argc, argv))
-        answer(self, OPTION_HELP);
+    if (optind == 1 && (opt = find_help(self, argc, argv)) != 0)
+        answer(self, opt);
     if (optind == 1)
         load_plugins(self, argc, argv);
     fill_tables(self, &tables);
@@ -153,11 +154,13 @@ command_next_option(const command *self, int argc, char **argv)
         exit(command_usage_error(self, "%s: the argument is missing", argv[optind - 1]));
     row = opt >= FIRST_ROW ? command_row(self, (size_t)(opt - FIRST_ROW))
                            : command_row_named(self, (char[]){ '-', (char)opt, '\0' });
-    if (row->code == OPTION_HELP || row->code == OPTION_VERSION)
+    if (row->code == OPTION_HELP || row->code == OPTION_HELP_ALL || row->code == OPTION_VERSION)
         answer(self, row->code);
     if (row->code == OPTION_PLUGIN && !plugin_is_loaded(optarg))
         exit(
             command_usage_error(self, "--plugin %s: this option has no abbreviation, because it loads code", optarg));
+    if (strcmp(row->name, "topology") == 0)
+        optarg = topology_word(optarg);
     assert(row->code < OPTION_CODES);
     given[row->code] = 1;
     return row->code == OPTION_FORCE || row->code == OPTION_PLUGIN ? command_next_option(self, argc, argv)

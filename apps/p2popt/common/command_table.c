@@ -7,8 +7,9 @@
 const char *command_program = "p2popt";
 
 static const command_option everywhere[] = {
-    OPTION_GROUP("Help"),
-    { "help", OPTION_HELP, NULL, "print this text" },
+    OPTION_GROUP(GROUP_HELP),
+    { "help", OPTION_HELP, NULL, "print the common options" },
+    { "help-all", OPTION_HELP_ALL, NULL, "print all options" },
     { "version", OPTION_VERSION, NULL, "print the version" },
 };
 

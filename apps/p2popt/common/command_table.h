@@ -23,7 +23,7 @@ typedef struct {
 #define OPTION_GROUP(title) { "", 0, NULL, title }
 /* clang-format on */
 
-/* The titles that several commands have. */
+/* The titles that several commands have. --help shows only GROUP_COMMON and GROUP_HELP. */
 #define GROUP_COMMON "Common options"
 #define GROUP_DATA "Data"
 #define GROUP_METHOD "Method"
@@ -32,6 +32,7 @@ typedef struct {
 #define GROUP_FAILURES "Failures and checkpoints"
 #define GROUP_BYZANTINE "Byzantine nodes"
 #define GROUP_OUTPUT "Output"
+#define GROUP_HELP "Help"
 
 /** tests/help.sh runs the line. */
 typedef struct {
@@ -53,7 +54,7 @@ typedef struct {
 extern const char *command_program;
 
 /** The options that every command has, with these codes. */
-enum { OPTION_HELP = 1000, OPTION_VERSION };
+enum { OPTION_HELP = 1000, OPTION_HELP_ALL, OPTION_VERSION };
 
 /** Returns row i of the options of a command, which include --help and --version. Returns NULL after the last. */
 const command_option *command_row(const command *self, size_t i);

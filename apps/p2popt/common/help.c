@@ -109,44 +109,54 @@ begins_group(const command *self, size_t i)
 }
 
 static bool
-has_argument(const command *self, const char *name)
+is_shown(const command_option *group, bool has_all)
+{
+    return has_all || strcmp(group->help, GROUP_COMMON) == 0 || strcmp(group->help, GROUP_HELP) == 0;
+}
+
+static bool
+has_argument(const command *self, const char *name, bool has_all)
 {
     const command_option *row;
+    bool inside = false;
 
-    for (size_t i = 0; (row = command_row(self, i)) != NULL; i++)
-        if (row->argument != NULL && strstr(row->argument, name) != NULL)
+    for (size_t i = 0; (row = command_row(self, i)) != NULL; i++) {
+        if (command_row_is_group(row))
+            inside = is_shown(row, has_all);
+        if (inside && row->argument != NULL && strstr(row->argument, name) != NULL)
             return true;
+    }
     return strstr(self->usage, name) != NULL;
 }
 
 static void
-print_notes(const command *self)
+print_notes(const command *self, bool has_all)
 {
     static const char *const notes[][2] = {
         { "PROBLEM", "A PROBLEM is a spec such as ridge:lambda=0.1. See p2popt list problems." },
         { "METHOD", "A METHOD is a spec such as cold:step=0.1. See p2popt list methods." },
         { "COMPRESSOR", "A COMPRESSOR is a spec such as topk:k=1%. See p2popt list compressors." },
-        { "TOPOLOGY", "A TOPOLOGY is a spec such as ring. See p2popt list topologies." },
+        { "TOPOLOGY", "A TOPOLOGY is a spec such as ring, or a file. See p2popt list topologies." },
         { "TIME", "A TIME is in seconds, or has a unit, as in 30ms, 5min or 2h." },
         { "SIZE", "A SIZE is in bytes, or has a unit, as in 64kB or 4MiB." },
         { "RATE", "A RATE is in bytes per second, or has a unit, as in 10Mbps, 64kbit or 1MB/s." },
     };
 
     for (size_t i = 0; i < sizeof notes / sizeof *notes; i++)
-        if (has_argument(self, notes[i][0]))
+        if (has_argument(self, notes[i][0], has_all))
             terminal_wrap(stdout, 0, 0, notes[i][1]);
 }
 
 void
-help_of_command(const command *self)
+help_of_command(const command *self, bool has_all)
 {
     print_opening(stdout, self->summary, self->examples, sizeof self->examples / sizeof *self->examples);
     print_usage(self);
     for (size_t i = 0; command_row(self, i) != NULL; i++)
-        if (begins_group(self, i))
+        if (begins_group(self, i) && is_shown(command_row(self, i), has_all))
             print_group(self, command_row(self, i)->help);
     putchar('\n');
-    print_notes(self);
+    print_notes(self, has_all);
     printf("Manual: man %s-%s\n", command_program, self->name);
 }
 
@@ -166,7 +176,9 @@ help_of_program(FILE *out, const program *self)
         }
         print_entry(out, (*c)->name, NULL, COMMAND_COLUMN, (*c)->summary);
     }
-    snprintf(line, sizeof line, "%s help COMMAND shows the examples and options of a command.", command_program);
+    snprintf(line, sizeof line,
+             "%s help COMMAND shows examples and the common options, and COMMAND --help-all shows all.",
+             command_program);
     fputc('\n', out);
     terminal_wrap(out, 0, 0, line);
     fprintf(out, "Manual: man %s\n", command_program);

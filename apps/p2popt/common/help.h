@@ -6,8 +6,8 @@
 
 #include <stdio.h>
 
-/** Print the help of a command on standard output. */
-void help_of_command(const command *self);
+/** Print the help of a command on standard output, with all options or with the common ones. */
+void help_of_command(const command *self, bool has_all);
 
 /** Print the help of the whole program. */
 void help_of_program(FILE *out, const program *self);

@@ -46,6 +46,7 @@ libtoolcommon_a_SOURCES = \
 	%D%/sweep_table.c %D%/sweep_table.h \
 	%D%/terminal.c %D%/terminal.h \
 	%D%/temporary_folder.c %D%/temporary_folder.h \
+	%D%/topology_word.c %D%/topology_word.h \
 	%D%/tuned_swarm.c %D%/tuned_swarm.h
 libtoolcommon_a_CPPFLAGS = $(tool_cppflags)
 libtoolcommon_a_CFLAGS = $(tool_cflags)

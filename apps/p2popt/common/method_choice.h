@@ -14,7 +14,7 @@ enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
 #define METHOD_CHOICE_OPTIONS(links) \
     { "method", OPTION_METHOD, "METHOD", "the algorithm; auto also chooses topology and compressor, unless given [auto]" }, \
     SWARM_KEY("compressor", "COMPRESSOR", "compression of the messages; auto: chosen with the method [auto]"), \
-    SWARM_KEY("topology", "TOPOLOGY", "communication graph, or file:PATH [ring; --method auto: exponential from 5 nodes]"), \
+    SWARM_KEY("topology", "TOPOLOGY", "communication graph, or its file [ring; --method auto: exponential from 5 nodes]"), \
     SWARM_KEY("rounds", "N|auto", "number of rounds, or their limit with --tolerance; auto: 100000 at most for an " \
                                   "exact method, else 1000 [auto]"), \
     OPTION_GROUP(GROUP_METHOD), \

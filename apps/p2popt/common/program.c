@@ -114,7 +114,8 @@ run_named(const program *self, int argc, char **argv)
 static bool
 is_help(const char *word)
 {
-    return strcmp(word, "help") == 0 || strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0;
+    return strcmp(word, "help") == 0 || strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0 ||
+           strcmp(word, "--help-all") == 0;
 }
 
 /* argv: COMPLETION_REQUEST and the words of the line. A command completes its own words. */
@@ -145,7 +146,7 @@ program_main(const program *self, int argc, char **argv)
         return EXIT_USAGE;
     }
     if (is_help(argv[1]) && argc > 2 && !is_help(argv[2]))
-        return run_named(self, 2, (char *[]){ argv[2], (char[]){ "--help" }, NULL });
+        return run_named(self, 2, (char *[]){ argv[2], argv[1][0] == '-' ? argv[1] : (char[]){ "--help" }, NULL });
     if (is_help(argv[1])) {
         help_of_program(stdout, self);
         return command_flush(NULL);

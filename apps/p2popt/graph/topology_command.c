@@ -4,6 +4,7 @@
 #include "common/json_output.h"
 #include "common/option_names.h"
 #include "common/terminal.h"
+#include "common/topology_word.h"
 #include "graph/topology_attackers.h"
 #include "graph/topology_draw.h"
 
@@ -459,7 +460,7 @@ run(int argc, char **argv)
                                    v->takes & TAKES_NODES ? "SPEC" : "FILE", argc - optind);
     command_protect(&topology_command, a.output);
     for (; optind < argc; optind++)
-        if ((result = v->action(&a, argv[optind])) != EXIT_OK)
+        if ((result = v->action(&a, v->takes & TAKES_NODES ? topology_word(argv[optind]) : argv[optind])) != EXIT_OK)
             status = result;
     return status;
 }

@@ -78,6 +78,14 @@ makes_keys(const init_request *p, const p2p_swarm *swarm)
 }
 
 static p2p_status
+name_node(const init_request *p, p2p_swarm *swarm, size_t rank)
+{
+    if (p->sites.count == 0 || p->sites.of[rank].name[0] == '\0')
+        return P2P_OK;
+    return p2p_swarm_set_node_name(swarm, rank, p->sites.of[rank].name);
+}
+
+static p2p_status
 add_nodes(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
 {
     for (size_t rank = 0; rank < p->nodes; rank++) {
@@ -87,6 +95,7 @@ add_nodes(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
         if (secured(swarm))
             P2P_TRY(certificate_new(&identities[rank]));
         P2P_TRY(p2p_swarm_add_identity(swarm, endpoint, secured(swarm) ? &identities[rank] : NULL));
+        P2P_TRY(name_node(p, swarm, rank));
     }
     return P2P_OK;
 }
@@ -111,7 +120,7 @@ add_sites(const init_request *p, const p2p_swarm *checked, p2p_swarm **out)
 {
     P2P_TRY(p2p_swarm_copy_settings(out, checked));
     for (size_t rank = 0; rank < p->sites.count; rank++)
-        P2P_TRY(site_list_enter(&p->sites, *out, p2p_swarm_endpoint(checked, rank)));
+        P2P_TRY(site_list_enter(&p->sites, rank, *out, p2p_swarm_endpoint(checked, rank)));
     P2P_TRY(name_admitter(*out));
     return p2p_swarm_topology(*out, &(const p2p_topology *){ NULL });
 }
@@ -210,12 +219,22 @@ warn_of_topology(const p2p_swarm *swarm, const p2p_topology *topology)
                 p2p_swarm_get(swarm, "topology"), f, p2p_last_error());
 }
 
+/* The graph of a file depends on the names of the sites, so the choice of the method needs them already. */
+static bool
+matches_names(const init_request *p, const p2p_swarm *swarm)
+{
+    const unsigned traits = p2p_swarm_spec(swarm, "topology")->traits | p2p_swarm_spec(swarm, "mixing")->traits;
+
+    return p->sites.count > 0 && (traits & P2P_SPEC_FILE) != 0;
+}
+
 static p2p_status
 check_all(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
 {
     const p2p_topology *topology;
 
-    P2P_TRY(add_nodes(p, swarm, identities));
+    if (!matches_names(p, swarm))
+        P2P_TRY(add_nodes(p, swarm, identities));
     P2P_TRY(name_admitter(swarm));
     P2P_TRY(p2p_swarm_topology(swarm, &topology));
     if (p->has_problem)
@@ -293,9 +312,12 @@ write_all(const init_request *p, p2p_swarm *swarm, const p2p_identity *identitie
     P2P_TRY(output_folder(p->output));
     snprintf(path, sizeof path, "%s/swarm.yaml", p->output);
     if (!command_is_forced() && access(path, F_OK) == 0)
-        return p2p_fail(P2P_EIO, "%s: %s; --force replaces it", path, strerror(EEXIST));
+        return p2p_fail(P2P_EIO, "%s: %s; --force replaces it%s", path, strerror(EEXIST),
+                        makes_keys(p, swarm) ? " and the keys of all nodes" : "");
     if (makes_keys(p, swarm))
         P2P_TRY(write_certificates(p, identities));
+    if (makes_keys(p, swarm) && access(path, F_OK) == 0)
+        fputs("p2popt init: --force replaces the keys of all nodes: give each site its new files\n", stderr);
     st = copy_graphs(swarm, p->output);
     if (st == P2P_OK)
         st = p2p_swarm_write(swarm, path);
@@ -429,7 +451,7 @@ static const command_option options[] = {
     { "placement", OPTION_PLACEMENT, "turns|blocks", "ranks go to the hosts in turn, or in blocks [turns]" },
     { "port-base", OPTION_PORT_BASE, "PORT", "the first port on each host [5600]" },
     OPTION_GROUP(GROUP_OUTPUT),
-    { "force", OPTION_FORCE, NULL, "replace files that exist" },
+    { "force", OPTION_FORCE, NULL, "replace files that exist, also the keys of all nodes" },
     { NULL, 0, NULL, NULL },
 };
 
@@ -531,6 +553,8 @@ choose_for_program(init_request *p, p2p_swarm *swarm)
     p2p_swarm *chosen;
     p2p_status st = p2p_swarm_copy_settings(&chosen, swarm);
 
+    for (size_t rank = 0; st == P2P_OK && matches_names(p, swarm) && rank < p->nodes; rank++)
+        st = site_list_enter(&p->sites, rank, chosen, p2p_swarm_endpoint(swarm, rank));
     if (st == P2P_OK)
         st = method_choice_apply(&p->choice, chosen, p->nodes, NULL);
     p->keeps_defaults = !p->choice.links_given;
@@ -547,9 +571,10 @@ static p2p_status
 prepare(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
 {
     p2p_swarm *of_sites = NULL;
-    p2p_status st =
-        p->has_problem ? method_choice_apply(&p->choice, swarm, p->nodes, NULL) : choose_for_program(p, swarm);
+    p2p_status st = matches_names(p, swarm) ? add_nodes(p, swarm, identities) : P2P_OK;
 
+    if (st == P2P_OK)
+        st = p->has_problem ? method_choice_apply(&p->choice, swarm, p->nodes, NULL) : choose_for_program(p, swarm);
     if (st == P2P_OK)
         st = check_all(p, swarm, identities);
     if (st == P2P_OK && p->sites.count > 0) {

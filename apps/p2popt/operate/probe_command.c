@@ -201,13 +201,12 @@ look_around(const probing *self)
 {
     const uint32_t half = (uint32_t)self->rounds;
     const size_t nodes = p2p_swarm_size(self->swarm);
-    p2p_topology *topology;
-    p2p_status st = swarm_part_topology(self->swarm, nodes, &topology);
+    const p2p_topology *topology;
+    p2p_status st = p2p_swarm_topology(self->swarm, &topology);
 
     for (size_t i = 0; i < nodes && st == P2P_OK; i++)
         if (self->part.rank < 0 || (size_t)self->part.rank == i)
             st = count_neighbours(topology, i, half, 2 * half, &self->watch[i].neighbours);
-    p2p_topology_destroy(&topology);
     return st;
 }
 

@@ -91,9 +91,8 @@ site_list_clear(site_list *self)
 }
 
 p2p_status
-site_list_enter(const site_list *self, p2p_swarm *swarm, const char *endpoint)
+site_list_enter(const site_list *self, size_t rank, p2p_swarm *swarm, const char *endpoint)
 {
-    const size_t rank = p2p_swarm_size(swarm);
     const listed_site *site = &self->of[rank];
 
     P2P_TRY(p2p_swarm_add(swarm, endpoint, site->key));

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
 enum { OPTION_JSON = 256, OPTION_SWARM, OPTION_CERTIFICATE, OPTION_WEB, PATIENCE = 10 /* seconds */ };
 
@@ -190,6 +191,7 @@ run(int argc, char **argv)
     const command *self = &status_command;
     const char *swarm = NULL, *certificate = NULL;
     web_page page = { 0 };
+    struct stat about;
     json_t *answer;
     int opt, json = 0;
     p2p_status st;
@@ -215,6 +217,11 @@ run(int argc, char **argv)
         return command_usage_error(
             self, "expected one ENDPOINT, such as %s, found %d",
             swarm != NULL ? "tcp://HOST:5600 of the description" : "the file of a node's --control", argc - optind);
+    if (swarm == NULL && stat(argv[optind], &about) == 0 && S_ISREG(about.st_mode))
+        return command_usage_error(self,
+                                   "%s is no socket of a node's --control. With a swarm description, give --web FILE "
+                                   "for all nodes, or --swarm FILE --certificate KEY ENDPOINT for one",
+                                   argv[optind]);
     if (certificate != NULL && swarm == NULL)
         return command_usage_error(self, "--certificate: needs --swarm FILE");
     st = swarm != NULL ? ask_there(swarm, certificate, argv[optind], &answer)

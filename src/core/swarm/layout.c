@@ -2,6 +2,7 @@
 
 #include "core/base/fail.h"
 #include "core/swarm/description.h"
+#include "core/swarm/site_graph.h"
 #include "core/transport/endpoint.h"
 #include "core/wire/hello.h"
 
@@ -167,7 +168,7 @@ p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm, const char **key)
     P2P_TRY(check_unique(swarm, "key", p2p_swarm_public_key));
     if ((self = calloc(1, sizeof *self)) == NULL)
         return p2pi_fail_memory("swarm", sizeof *self);
-    st = p2p_topology_new(&self->topology, v->topology.s, v->mixing.s, p2p_swarm_size(swarm), (uint64_t)v->seed);
+    st = p2pi_site_graph(&self->topology, swarm, v->topology.s, p2p_swarm_size(swarm));
     if (st != P2P_OK)
         *key = "topology";
     if (st == P2P_OK)

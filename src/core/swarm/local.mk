@@ -1,6 +1,7 @@
 libinternal_la_SOURCES += \
 	%D%/advice.c %D%/advice.h \
 	%D%/card_text.c %D%/card_text.h \
+	%D%/site_graph.c %D%/site_graph.h \
 	%D%/spec_families.c %D%/spec_families.h \
 	%D%/demands.c %D%/demands.h \
 	%D%/description.h \

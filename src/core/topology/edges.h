@@ -28,7 +28,8 @@ typedef struct {
     size_t left_out;                                 /* nodes of smaller components that were dropped */
     int partial; /* the file has only some nodes of the swarm, so its numbers are the ranks */
     p2pi_wanted_weights wanted;
-    char notice[256]; /* guesses of the reader */
+    const char *const *sites; /* the names of the swarm, as in site_names.h; or NULL */
+    char notice[256];         /* guesses of the reader */
 } p2pi_edges;
 
 /** Append a remark to the notice. */

@@ -19,6 +19,7 @@ struct p2p_topology {
     unsigned spec_traits; /* of its generator */
     double low, high; /* of the Laplacian, as in p2pi_topology_spectrum with unit weights; 0: not known beforehand */
     char **names;     /* nodes, each NULL or a text; or NULL */
+    const char *const *sites; /* as in p2pi_edges, only while W is made */
     size_t diameter;
     int diameter_exact;
     struct p2pi_schedule *schedule; /* NULL: W in every round */

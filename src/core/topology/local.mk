@@ -37,6 +37,7 @@ libinternal_la_SOURCES += \
 	%D%/random_regular.c \
 	%D%/schedule.c %D%/schedule.h \
 	%D%/simple_graphs.c \
+	%D%/site_names.c %D%/site_names.h \
 	%D%/small_world.c \
 	%D%/spectrum.c \
 	%D%/topologies.def \

@@ -13,6 +13,7 @@
 #include "core/topology/schedule.h"
 
 #include "core/base/fail.h"
+#include "core/topology/site_names.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -47,7 +48,7 @@ build_matchings(const p2pi_graph_request *r, p2pi_edges *out)
     p2p_status st;
 
     snprintf(spec, sizeof spec, "%.*s", (int)given.len, given.at);
-    P2P_TRY(p2p_topology_new(&graph, spec, NULL, r->nodes, r->draws->stream->seed));
+    P2P_TRY(p2pi_topology_of_sites(&graph, spec, NULL, r->nodes, r->draws->stream->seed, out->sites));
     if (graph->schedule != NULL)
         st = p2p_fail(P2P_EINVAL, "topology \"matchings\": graph=%s: expected one that is the same in every round",
                       spec);

@@ -1,6 +1,7 @@
 /* W from the weights of a second graph file. */
 #include "core/topology/files/graph_files.h"
 #include "core/topology/graph.h"
+#include "core/topology/site_names.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -39,13 +40,15 @@ check_same_edges(const p2p_topology *self, const p2p_topology *file, const char 
 p2p_status
 p2pi_topology_weights_from_file(p2p_topology *self, const char *path)
 {
-    p2pi_edges edges = { .wanted = P2PI_ANY_WEIGHTS };
+    p2pi_edges edges = { .wanted = P2PI_ANY_WEIGHTS, .sites = self->sites };
     p2p_topology *file = NULL;
     p2p_status st;
 
     if (path[0] == '\0')
         return p2p_fail(P2P_EINVAL, "mixing \"file\": the path is missing; expected file:PATH");
     st = p2pi_graph_read(&edges, path, 0);
+    if (st == P2P_OK && edges.nodes == self->nodes)
+        st = p2pi_edges_match_sites(&edges);
     if (st == P2P_OK)
         st = p2pi_topology_assemble(&file, &edges);
     if (st == P2P_OK)

@@ -4,6 +4,7 @@
 #include "core/topology/generator.h"
 #include "core/topology/graph.h"
 #include "core/topology/schedule.h"
+#include "core/topology/site_names.h"
 
 #include "core/base/fail.h"
 #include "core/base/text.h"
@@ -36,6 +37,7 @@ static p2p_status
 draw_edges(const p2pi_generator *g, const void *param, size_t nodes, uint64_t seed, p2pi_edges *edges)
 {
     const p2pi_wanted_weights wanted = edges->wanted;
+    const char *const *sites = edges->sites;
 
     if (nodes == 0 && !(g->traits & P2PI_OWN_SIZE))
         return p2p_fail(P2P_EINVAL, "topology \"%s\": the number of nodes is missing; expected at least 1",
@@ -48,6 +50,7 @@ draw_edges(const p2pi_generator *g, const void *param, size_t nodes, uint64_t se
 
         p2pi_edges_clear(edges);
         edges->wanted = wanted;
+        edges->sites = sites;
         edges->arcs = (g->traits & P2PI_ARCS) != 0;
         if (!(g->traits & P2PI_OWN_SIZE))
             P2P_TRY(p2pi_edges_set_nodes(edges, nodes));
@@ -110,8 +113,11 @@ make(p2p_topology **out, p2pi_edges *edges, const char *spec, const char *mixing
         st = p2pi_topology_note_weights(*out);
     if (st == P2P_OK && edges->arcs)
         st = p2pi_topology_direct(*out, edges);
-    if (st == P2P_OK)
+    if (st == P2P_OK) {
+        (*out)->sites = edges->sites;
         st = finish(*out, spec, mixing, g, param, seed);
+        (*out)->sites = NULL;
+    }
     if (st != P2P_OK)
         p2p_topology_destroy(out);
     return st;
@@ -151,8 +157,15 @@ p2pi_topology_spec(const char *text, p2p_spec *out)
 p2p_status
 p2p_topology_new(p2p_topology **out, const char *spec, const char *mixing, size_t nodes, uint64_t seed)
 {
+    return p2pi_topology_of_sites(out, spec, mixing, nodes, seed, NULL);
+}
+
+p2p_status
+p2pi_topology_of_sites(p2p_topology **out, const char *spec, const char *mixing, size_t nodes, uint64_t seed,
+                       const char *const *sites)
+{
     const p2pi_generator *g = NULL;
-    p2pi_edges edges = { .wanted = p2pi_mixing_wants(mixing) };
+    p2pi_edges edges = { .wanted = p2pi_mixing_wants(mixing), .sites = sites };
     char canonical[P2PI_SPEC_MAX];
     void *param;
     p2p_status st = parse(spec, &g, &param, canonical);

@@ -2,6 +2,7 @@
 
 #include "core/base/sized.h"
 #include "core/swarm/run_plan.h"
+#include "core/swarm/site_graph.h"
 #include "core/swarm/tolerate.h"
 #include "tables/data/origin.h"
 #include "tables/problems/built_in.h"
@@ -246,8 +247,7 @@ add_graph(p2pi_situation *self, const p2p_swarm *swarm)
         add_demands(self, p2pi_demands_of(swarm, NULL) | P2PI_ON_ROOT | P2PI_ON_COMPLETE);
         return P2P_OK;
     }
-    P2P_TRY(
-        p2p_topology_new(&topology, v->topology.s, v->mixing.s, p2pi_situation_size(self, swarm), (uint64_t)v->seed));
+    P2P_TRY(p2pi_site_graph(&topology, swarm, v->topology.s, p2pi_situation_size(self, swarm)));
     add_demands(self, p2pi_demands_of(swarm, topology));
     p2p_topology_destroy(&topology);
     return P2P_OK;

@@ -7,6 +7,7 @@
 #include "core/base/text.h"
 #include "core/swarm/round_limit.h"
 #include "core/swarm/run_plan.h"
+#include "core/swarm/site_graph.h"
 #include "core/swarm/tolerate.h"
 #include "start/choose/round_time.h"
 
@@ -144,10 +145,9 @@ set_rounds(decision *self)
 static p2p_status
 make_graph(decision *self, const char *topology)
 {
-    const p2pi_description *v = &self->swarm->values;
     const size_t size = p2pi_situation_size(&self->situation, self->swarm);
 
-    P2P_TRY(p2p_topology_new(&self->graph, topology, v->mixing.s, size, (uint64_t)v->seed));
+    P2P_TRY(p2pi_site_graph(&self->graph, self->swarm, topology, size));
     return p2p_topology_measure(self->graph, &self->figures);
 }
 

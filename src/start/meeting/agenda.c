@@ -10,14 +10,19 @@
 
 /* ---- the proposal */
 
+/* A graph file also names the guests that are still missing, so the names count only when all have come. */
 static p2p_status
 add_nodes(const p2pi_guest_list *list, p2p_swarm *swarm)
 {
-    for (size_t rank = 0; rank < list->nodes; rank++)
-        if (list->cards[rank].public_key[0] != '\0')
-            P2P_TRY(p2pi_swarm_add_card(swarm, &list->cards[rank]));
-        else
-            P2P_TRY(p2p_swarm_add(swarm, NULL, NULL));
+    const bool is_complete = p2pi_guest_list_all_approved(list);
+
+    for (size_t rank = 0; rank < list->nodes; rank++) {
+        p2p_card card = list->cards[rank];
+
+        if (!is_complete)
+            card.name[0] = '\0';
+        P2P_TRY(card.public_key[0] != '\0' ? p2pi_swarm_add_card(swarm, &card) : p2p_swarm_add(swarm, NULL, NULL));
+    }
     return P2P_OK;
 }
 

@@ -5,6 +5,7 @@
 #include "core/base/spec.h"
 #include "core/base/text.h"
 #include "core/swarm/card_text.h"
+#include "core/swarm/site_graph.h"
 #include "tables/data/formats/lines.h"
 #include "tables/data/origin.h"
 #include "tables/data/scan.h"
@@ -143,15 +144,16 @@ list_edges(const p2p_topology *graph, char spec[SPEC_SIZE])
 
 /* The hash covers the weights and the directions. */
 static p2p_status
-inline_graph(p2p_swarm *offer, size_t nodes)
+inline_graph(p2p_swarm *offer, const p2p_swarm *swarm)
 {
+    const size_t nodes = p2p_swarm_size(swarm);
     const char *given = p2p_swarm_get(offer, "topology"), *mixing = p2p_swarm_get(offer, "mixing");
     const uint64_t seed = strtoull(p2p_swarm_get(offer, "seed"), NULL, 10);
     p2p_topology *graph, *copy = NULL;
     char spec[SPEC_SIZE] = "";
     p2p_status st;
 
-    P2P_TRY(p2p_topology_new(&graph, given, mixing, nodes, seed));
+    P2P_TRY(p2pi_site_graph(&graph, swarm, given, nodes));
     list_edges(graph, spec);
     if (strlen(spec) < P2P_TEXT_MAX && p2p_topology_new(&copy, spec, mixing, nodes, seed) == P2P_OK &&
         p2p_topology_hash(copy) == p2p_topology_hash(graph))
@@ -199,7 +201,7 @@ p2pi_offer_make(char **text, const p2p_swarm *swarm)
     if (*p2p_swarm_get(offer, "data") != '\0')
         st = remove_path(offer);
     if (st == P2P_OK && names_file(p2p_swarm_get(offer, "topology")))
-        st = inline_graph(offer, p2p_swarm_size(swarm));
+        st = inline_graph(offer, swarm);
     if (st == P2P_OK)
         st = p2p_swarm_to_text(offer, text);
     p2p_swarm_destroy(&offer);

@@ -1,6 +1,7 @@
 #include "runner.h"
 #include "start/meeting/offer.h"
 
+#include <p2popt/unstable/topology_details.h>
 #include <stdlib.h>
 
 /* The offer of three nodes with these settings. */
@@ -37,6 +38,57 @@ START_TEST(the_guest_has_its_own_path_and_the_options_of_the_inviter)
     ck_assert_str_eq(p2p_swarm_get(swarm, "data"), tables[_i].result);
     p2p_swarm_destroy(&swarm);
     free(text);
+}
+END_TEST
+
+#define GRAPHML(a, b, c)                                                                                             \
+    "<graphml><graph><node id='" a "'/><node id='" b "'/><node id='" c "'/>"                                         \
+    "<edge source='" a "' target='" b "'/><edge source='" a "' target='" c "'/></graph></graphml>"
+
+/* The first node of each file is the hub. */
+static const struct {
+    const char *file, *sites[3], *result; /* the topology of the offer, or a part of the error */
+} named_graphs[] = {
+    { "c a\nc b\n", { "a", "b", "c" }, "edges:0-2/1-2" },
+    { GRAPHML("b", "c", "a"), { "a", "b", "c" }, "edges:0-1/1-2" },
+    { "graph { c -- b; c -- a }", { "a", "b", "c" }, "edges:0-2/1-2" },
+    { "2 b\n2 a\n", { "a", "b" }, "edges:0-2/1-2" },
+    { GRAPHML("n0", "n1", "n2"), { "n2", "n1", "n0" }, "edges:0-2/1-2" },
+    { GRAPHML("n0", "n1", "n2"), { "a", "b", "c" }, "edges:0-1/0-2" },
+    { "1 2\n1 3\n", { "a", "b", "c" }, "edges:0-1/0-2" },
+    { "c a\nc b\n", { NULL }, "edges:0-1/0-2" },
+    { "c a\nc b\n", { "host/0", "host/1", "host/2" }, "edges:0-1/0-2" },
+    { "c a\nc x\n", { "a", "b", "c" }, "\"x\" is no site of the swarm: expected a, b, c, or a rank" },
+    { "c a\nc 0\n", { "a", "b", "c" }, "two nodes mean the site of rank 0 (a)" },
+};
+
+START_TEST(the_names_of_a_file_mean_the_sites)
+{
+    const p2p_topology *own, *offered;
+    p2p_swarm *swarm, *guest;
+    char *text;
+
+    write_text("net", named_graphs[_i].file);
+    ck_ok(p2p_swarm_from_text(&swarm, "test", "topology: file:net"));
+    for (size_t rank = 0; rank < 3; rank++) {
+        ck_ok(p2p_swarm_add(swarm, NULL, NULL));
+        if (named_graphs[_i].sites[rank] != NULL)
+            ck_ok(p2p_swarm_set_node_name(swarm, rank, named_graphs[_i].sites[rank]));
+    }
+    if (strncmp(named_graphs[_i].result, "edges:", 6) != 0) {
+        ck_fails(p2pi_offer_make(&text, swarm), P2P_EINVAL, named_graphs[_i].result);
+        ck_fails(p2p_swarm_topology(swarm, &own), P2P_EINVAL, named_graphs[_i].result);
+    } else {
+        ck_ok(p2pi_offer_make(&text, swarm));
+        ck_ok(p2pi_offer_open(&guest, text, NULL, NULL, 3));
+        ck_assert_str_eq(p2p_swarm_get(guest, "topology"), named_graphs[_i].result);
+        ck_ok(p2p_swarm_topology(swarm, &own));
+        ck_ok(p2p_swarm_topology(guest, &offered));
+        ck_assert_uint_eq(p2p_topology_hash(own), p2p_topology_hash(offered));
+        p2p_swarm_destroy(&guest);
+        free(text);
+    }
+    p2p_swarm_destroy(&swarm);
 }
 END_TEST
 
@@ -102,6 +154,7 @@ offer_suite(void)
     tcase_add_loop_test(tc, the_guest_has_its_own_path_and_the_options_of_the_inviter, 0,
                         sizeof tables / sizeof *tables);
     tcase_add_test(tc, the_graph_of_a_file_travels_inline);
+    tcase_add_loop_test(tc, the_names_of_a_file_mean_the_sites, 0, sizeof named_graphs / sizeof *named_graphs);
     tcase_add_test(tc, an_offer_cannot_hide_a_setting);
     tcase_add_loop_test(tc, an_offer_cannot_name_a_file_or_switch_off_a_protection, 0,
                         sizeof attacks / sizeof *attacks);

@@ -2,6 +2,7 @@
 #include "core/topology/files/graph_files.h"
 #include "core/topology/files/graph_formats.h"
 #include "core/topology/generator.h"
+#include "core/topology/site_names.h"
 
 #include "core/base/file.h"
 #include "core/base/text.h"
@@ -204,7 +205,7 @@ build_from(const char *path, const file_param *p, size_t nodes, p2pi_edges *out)
                         "%s: weights of directed edges follow from the out-degrees; expected lines \"u v\"", path);
     out->arcs = (int)p->directed;
     out->directed = out->directed && !p->directed;
-    return P2P_OK;
+    return p2pi_edges_match_sites(out);
 }
 
 /* The path as it is, else an installed file of that name. */
@@ -217,8 +218,10 @@ build_file(const p2pi_graph_request *r, p2pi_edges *out)
 
     if (name[0] == '\0')
         return p2p_fail(P2P_EINVAL, "topology \"file\": the path is missing; expected file:PATH");
-    if (access(name, F_OK) != 0 && strchr(name, '/') == NULL && find_sample(name, path, sizeof path))
+    if (access(name, F_OK) != 0 && strchr(name, '/') == NULL && find_sample(name, path, sizeof path)) {
         name = path;
+        out->sites = NULL;
+    }
     return build_from(name, p, r->nodes, out);
 }
 
@@ -228,6 +231,7 @@ build_sample(const p2pi_graph_request *r, p2pi_edges *out)
     const file_param *p = r->param; /* directed is 0: no option of sample sets it */
     char path[4096];
 
+    out->sites = NULL; /* the names of a sample are those of another network */
     if (p->path.s[0] != '\0' && strchr(p->path.s, '/') == NULL && find_sample(p->path.s, path, sizeof path))
         return build_from(path, p, r->nodes, out);
     return unknown_sample(p->path.s);

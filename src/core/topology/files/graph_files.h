@@ -1,4 +1,4 @@
-/* Reads a graph in any format. All members of *out except `wanted` and `partial` must be 0. */
+/* Reads a graph in any format. All members of *out except `wanted`, `sites` and `partial` must be 0. */
 #ifndef P2PI_GRAPH_FILES_H
 #define P2PI_GRAPH_FILES_H
 

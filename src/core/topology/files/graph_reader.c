@@ -183,7 +183,8 @@ choose_keys(p2pi_graph_reader *self)
     if (numbers < self->count) {
         for (size_t i = 0; i < self->count; i++)
             self->nodes[i].key = i;
-        p2pi_edges_note(self->out, "named nodes numbered from 0 in the order of the file");
+        if (self->out->sites == NULL)
+            p2pi_edges_note(self->out, "named nodes numbered from 0 in the order of the file");
     } else if (highest >= self->count)
         p2pi_edges_note(self->out, "nodes renumbered from 0 in ascending order");
 }
