@@ -47,6 +47,12 @@ typedef struct {
      */
     const char *settings;
     p2p_log_fn *on_log; /* gets warnings, such as a failed neighbour. NULL: none */
+    /**
+     * A signal handler or another thread sets this flag to 1 to cancel the call, also while it waits for neighbours.
+     * The call returns P2P_EUSER, unless it has its result already. The other nodes of a real swarm wait for the return
+     * of this one, as after p2p_node_suspend. NULL: none.
+     */
+    const volatile int *cancel;
 } p2p_solve_config;
 
 /**
@@ -58,8 +64,8 @@ typedef struct {
  *                   the set. After a failure, x is unchanged.
  * @param verdict    set to what is known about the result. Test it: P2P_OK does not mean that x is a solution.
  * @return P2P_OK: the run has ended in order; P2P_EINVAL, P2P_EPARSE: a member of the problem or the start is invalid;
- *         P2P_EREFUSED: no node has this key, or a neighbour has another problem; other errors of p2p_swarm_read,
- *         p2p_identity_read, p2p_node_new and p2p_node_run.
+ *         P2P_EREFUSED: no node has this key, or a neighbour has another problem; P2P_EUSER: the call was
+ *         cancelled; other errors of p2p_swarm_read, p2p_identity_read, p2p_node_new and p2p_node_run.
  */
 P2P_API p2p_status p2p_solve(const p2p_solve_config *problem, const char *swarm_file, const char *key_file, double *x,
                              p2p_verdict *verdict);

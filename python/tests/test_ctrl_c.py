@@ -11,7 +11,7 @@ import pytest
 import p2popt
 from p2popt._swarm_run import SwarmRun
 from p2popt._waiting import interruptible
-from processes import Process
+from processes import Process, local_swarm
 
 ENDLESS = 4 * 10**9
 
@@ -52,7 +52,20 @@ def simulate():
     p2popt.simulate(2, method="sgd", rounds=ENDLESS).run(work)
 
 
-@pytest.mark.parametrize("call", [start, invite, solve, solve_local, simulate])
+def without_a_neighbour():
+    threading.Thread(target=interrupt_once).start()
+    return local_swarm(2, connect_timeout="14d").replace(rank=0)
+
+
+def minimize():
+    p2popt.minimize(None, [1.0], jac=lambda x: x, swarm=without_a_neighbour())
+
+
+def solve_vi():
+    p2popt.solve_vi(lambda x: x, [1.0], swarm=without_a_neighbour())
+
+
+@pytest.mark.parametrize("call", [start, invite, solve, solve_local, simulate, minimize, solve_vi])
 def test_a_signal_of_another_thread_ends_the_call(call):
     def in_child():
         signal.signal(signal.SIGINT, signal.default_int_handler)

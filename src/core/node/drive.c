@@ -199,6 +199,8 @@ milliseconds_to_wait(const p2pi_machine *machine, double age)
 static int
 leave_requests(const p2pi_driver *self)
 {
+    if (self->cancel != NULL && __atomic_load_n(self->cancel, __ATOMIC_RELAXED))
+        return P2PI_SUSPEND;
     return self->leave != NULL ? __atomic_load_n(self->leave, __ATOMIC_RELAXED) : 0;
 }
 

@@ -22,14 +22,15 @@ enum { P2PI_LEAVE = 1, P2PI_SUSPEND = 2 };
 typedef struct {
     p2pi_machine *machine;
     p2pi_link *link;
-    p2pi_link_limits limits;   /* from a rehearsal */
-    const volatile int *stop;  /* not 0: all nodes end after the same round; borrowed */
-    const volatile int *leave; /* not 0: this node ends after its round; borrowed, or NULL */
-    double attended;           /* when the connections were last examined */
-    uint32_t round;            /* complete rounds that were reported */
-    p2p_vec point;             /* with an own loop: receives the point of P2P_EVENT_GRADIENT; borrowed */
-    uint32_t draw;             /* minibatch of this gradient */
-    int running;               /* the machine has started */
+    p2pi_link_limits limits;    /* from a rehearsal */
+    const volatile int *stop;   /* not 0: all nodes end after the same round; borrowed */
+    const volatile int *leave;  /* not 0: this node ends after its round; borrowed, or NULL */
+    const volatile int *cancel; /* not 0: as P2PI_SUSPEND. This flag belongs to the program; NULL: none */
+    double attended;            /* when the connections were last examined */
+    uint32_t round;             /* complete rounds that were reported */
+    p2p_vec point;              /* with an own loop: receives the point of P2P_EVENT_GRADIENT; borrowed */
+    uint32_t draw;              /* minibatch of this gradient */
+    int running;                /* the machine has started */
     double started;
     struct {
         p2pi_sim *network; /* instead of `link`; borrowed, or NULL */

@@ -4,6 +4,7 @@
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/base/sized.h"
+#include "core/node/stepping.h"
 #include "core/swarm/description.h"
 
 #include <math.h>
@@ -29,6 +30,7 @@ struct solve_call {
     p2p_node *node;
     double *result;
     p2p_verdict verdict; /* sites is 0 until a node has reported the result */
+    bool has_finished;   /* the run has reached its tolerance or its last round */
     p2p_error error;     /* the first failure of the gradient */
     volatile int stop;
 };
@@ -45,9 +47,20 @@ clear_call(solve_call *self)
     free(self->result);
 }
 
+static p2p_status
+check_cancel(const solve_call *self)
+{
+    if (self->config.cancel == NULL || !__atomic_load_n(self->config.cancel, __ATOMIC_RELAXED))
+        return P2P_OK;
+    return p2p_fail(P2P_EUSER, "the program has cancelled the call");
+}
+
 /* ---- the callbacks of the nodes */
 
-/* A node survives the failure of a probe, but the program must learn of it. */
+/*
+ * A node survives the failure of a probe, but the program must learn of it. Nodes in one process never wait, so the
+ * next gradient cancels them. A real node instead leaves in order.
+ */
 static p2p_status
 gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 {
@@ -57,6 +70,8 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
     (void)idx, (void)count;
     if (self->error.status != P2P_OK)
         return p2p_fail(self->error.status, "%s", self->error.text);
+    if (self->node == NULL)
+        P2P_TRY(check_cancel(self));
     p2p_vec_zero(g);
     self->error.status = P2PI_CALLBACK(self->config.gradient(self->config.user, share->rank, x.data, g.data));
     if (self->error.status != P2P_OK)
@@ -111,6 +126,7 @@ on_report(void *user, const p2p_report *report)
     if (report->end == P2P_END_FAILED)
         self->stop = 1;
     else if (report->end != P2P_END_NONE && (self->node != NULL || report->rank == 0)) {
+        self->has_finished = report->end == P2P_END_TOLERANCE || report->end == P2P_END_ROUNDS;
         memcpy(self->result, report->x.data, self->config.dim * sizeof(double));
         self->verdict = report->verdict;
     }
@@ -190,8 +206,9 @@ give_result(const solve_call *self, p2p_status status, double *x, p2p_verdict *v
 {
     if (self->error.status != P2P_OK)
         return p2p_fail(self->error.status, "%s", self->error.text);
-    if (status != P2P_OK)
-        return status;
+    if (status != P2P_OK || !self->has_finished)
+        P2P_TRY(check_cancel(self));
+    P2P_TRY(status);
     if (self->verdict.sites == 0)
         return p2p_fail(P2P_EREFUSED, "the swarm was stopped before its first round, so there is no result");
     memcpy(x, self->result, self->config.dim * sizeof *x);
@@ -220,6 +237,7 @@ p2p_solve(const p2p_solve_config *problem, const char *swarm_file, const char *k
     P2P_TRY(problem_of(&self, config.rank, &self.problem));
     config.problem = self.problem;
     P2P_TRY(p2p_node_new(&self.node, &config));
+    self.node->driver.cancel = self.config.cancel;
     st = p2p_node_run(self.node);
     return give_result(&self, st, x, verdict);
 }

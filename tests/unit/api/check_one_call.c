@@ -1,6 +1,13 @@
 /* p2p_solve_in_process with wrong input, and the method that a program gets. test_one_call.py compares with scipy. */
 #include "programs.h"
 
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 static size_t calls, failing_call;
 
 static p2p_status
@@ -105,6 +112,104 @@ START_TEST(wrong_problems_are_refused)
 }
 END_TEST
 
+/* ---- cancelling */
+
+static volatile int cancel[2];
+
+static void
+set_cancel(int signal_number)
+{
+    (void)signal_number;
+    __atomic_store_n(&cancel[0], 1, __ATOMIC_RELAXED);
+}
+
+static p2p_status
+cancelling_bowl(void *user, size_t rank, const double *x, double *g)
+{
+    (void)user;
+    g[0] = x[0] - (double)rank;
+    if (rank == 0 && ++calls == 200)
+        raise(SIGUSR1);
+    return P2P_OK;
+}
+
+static void
+cancel_the_wait(void *user, int level, size_t rank, const char *line)
+{
+    (void)user, (void)level;
+    if (rank == 0 && strstr(line, "waiting for node 1") != NULL)
+        raise(SIGUSR1);
+}
+
+static const p2p_solve_config endless = { sizeof endless, 2, cancelling_bowl, .cancel = cancel,
+                                          .settings = "tolerance=0 rounds=4000000000 connect-timeout=14d" };
+
+static void
+write_swarm_files(void)
+{
+    p2p_swarm *pair;
+    p2p_identity keys;
+    char name[32];
+
+    ck_ok(p2p_swarm_new(&pair));
+    for (size_t rank = 0; rank < 2; rank++) {
+        ck_ok(p2p_identity_new(&keys));
+        snprintf(name, sizeof name, "ipc://socket-%zu", rank);
+        ck_ok(p2p_swarm_add_identity(pair, name, &keys));
+        FILE *file = fopen(rank == 0 ? "key-0" : "key-1", "w");
+
+        ck_assert(file != NULL && fchmod(fileno(file), 0600) == 0);
+        fprintf(file, "curve\n    public-key = \"%s\"\n    secret-key = \"%s\"\n", keys.public_key, keys.secret_key);
+        fclose(file);
+    }
+    ck_ok(p2p_swarm_write(pair, "swarm.yaml"));
+    p2p_swarm_destroy(&pair);
+}
+
+static void *
+solve_as_node_1(void *status)
+{
+    p2p_solve_config problem = endless;
+    p2p_verdict verdict;
+
+    problem.cancel = &cancel[1];
+    *(p2p_status *)status = p2p_solve(&problem, "swarm.yaml", "key-1", (double[]){ 9, 9 }, &verdict);
+    return NULL;
+}
+
+/* Node 0 is cancelled in one process, in its wait for node 1, and in its rounds. Node 1 then waits for its return. */
+START_TEST(a_signal_or_a_thread_cancels_the_call)
+{
+    static const char *const files[] = { "key-0", "key-1", "socket-0", "socket-1", "swarm.yaml" };
+    char folder[] = "/tmp/p2popt-cancel-XXXXXX", before[4096];
+    p2p_solve_config problem = endless;
+    double x[2] = { 9, 9 };
+    p2p_verdict verdict;
+    p2p_status other;
+    pthread_t thread;
+
+    ck_assert(getcwd(before, sizeof before) != NULL && mkdtemp(folder) != NULL && chdir(folder) == 0);
+    ck_assert(sigaction(SIGUSR1, &(struct sigaction){ .sa_handler = set_cancel }, NULL) == 0);
+    write_swarm_files();
+    calls = 0;
+    ck_fails(p2p_solve_in_process(&problem, 2, x, &verdict), P2P_EUSER, "has cancelled");
+    calls = 0;
+    cancel[0] = 0;
+    problem.on_log = cancel_the_wait;
+    ck_fails(p2p_solve(&problem, "swarm.yaml", "key-0", x, &verdict), P2P_EUSER, "has cancelled");
+    cancel[0] = 0;
+    ck_assert_int_eq(pthread_create(&thread, NULL, solve_as_node_1, &other), 0);
+    ck_fails(p2p_solve(&endless, "swarm.yaml", "key-0", x, &verdict), P2P_EUSER, "has cancelled");
+    __atomic_store_n(&cancel[1], 1, __ATOMIC_RELAXED);
+    pthread_join(thread, NULL);
+    ck_assert_int_eq(other, P2P_EUSER);
+    ck_assert(x[0] == 9 && x[1] == 9 && verdict.outcome == P2P_UNCHECKED);
+    for (size_t k = 0; k < sizeof files / sizeof *files; k++)
+        unlink(files[k]);
+    ck_assert(chdir(before) == 0 && rmdir(folder) == 0);
+}
+END_TEST
+
 /* ---- the default method */
 
 static const struct {
@@ -176,6 +281,7 @@ one_call_suite(void)
     tcase_add_test(all, a_limit_of_the_rounds_keeps_the_verdict);
     tcase_add_test(all, each_failure_of_the_gradient_ends_the_call);
     tcase_add_test(all, a_robust_call_settles_in_any_units);
+    tcase_add_test(all, a_signal_or_a_thread_cancels_the_call);
     tcase_add_test(all, wrong_problems_are_refused);
     tcase_add_loop_test(all, the_reports_name_the_default_method, 0, sizeof defaults / sizeof *defaults);
     suite_add_tcase(suite, all);
