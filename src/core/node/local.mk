@@ -63,6 +63,7 @@ libinternal_la_SOURCES += \
 	%D%/common/outbox.c %D%/common/outbox.h \
 	%D%/common/quorum.c %D%/common/quorum.h \
 	%D%/membership/absences.c %D%/membership/absences.h \
+	%D%/membership/awaited.c %D%/membership/awaited.h \
 	%D%/membership/round_count.c %D%/membership/round_count.h \
 	%D%/membership/broken_edges.c %D%/membership/broken_edges.h \
 	%D%/membership/card_exchange.c %D%/membership/card_exchange.h \

@@ -298,6 +298,10 @@ p2pi_heartbeat_write(uint8_t *out, const p2pi_heartbeat *heartbeat)
     p2pi_write_uint(&w, heartbeat->queue, 2);
     p2pi_write_uint(&w, heartbeat->waits != 0, 1);
     p2pi_write_uint(&w, heartbeat->work_ms, 4);
+    if (heartbeat->hops > 0) {
+        p2pi_write_uint(&w, heartbeat->awaited, 4);
+        p2pi_write_uint(&w, heartbeat->hops, 2);
+    }
     return (size_t)(w.at - out);
 }
 
@@ -312,6 +316,10 @@ p2pi_heartbeat_read(const uint8_t *bytes, size_t len, p2pi_heartbeat *out)
     out->queue = (uint16_t)p2pi_read_uint(&r, 2);
     out->waits = p2pi_read_uint(&r, 1) != 0;
     out->work_ms = (uint32_t)p2pi_read_uint(&r, 4);
+    if (r.at < bytes + len) {
+        out->awaited = (uint32_t)p2pi_read_uint(&r, 4);
+        out->hops = (uint16_t)p2pi_read_uint(&r, 2);
+    }
     return finished(&r, "heartbeat");
 }
 

@@ -14,6 +14,7 @@ typedef enum { LOSE_NOTICES, LOSE_ACKNOWLEDGEMENTS, FALSIFY_SESSIONS } notice_fa
 static p2p_swarm *swarm;
 static p2pi_sim_run *run;
 static outcome out;
+static const char *name_of_node_4; /* NULL: none */
 
 /* The fault hits the first messages in each direction of each edge. */
 static struct {
@@ -52,6 +53,8 @@ start(size_t nodes, double compute, const char *const *keys)
 
     swarm = swarm_of(nodes, keys);
     ck_ok(p2p_swarm_set(swarm, "connect-timeout", "14d"));
+    if (name_of_node_4 != NULL)
+        ck_ok(p2p_swarm_set_node_name(swarm, 4, name_of_node_4));
     config = config_of(swarm, &out);
     ck_ok(p2pi_sim_run_new(&run, &config, &links, quadratic_of, NULL));
     p2pi_sim_set_fate(p2pi_sim_run_network(run), fate, NULL);
@@ -70,6 +73,7 @@ clean_up(void)
 {
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&swarm);
+    name_of_node_4 = NULL;
 }
 
 static p2pi_machine *
@@ -120,6 +124,26 @@ start_without_node_3(void)
     p2pi_sim_run_kill(run, 3);
     run_until(2);
 }
+
+/* A site that has started is no longer named. */
+START_TEST(each_node_names_the_missing_site)
+{
+    set_fault(LOSE_NOTICES, 0);
+    name_of_node_4 = "hof";
+    start(6, 0.01, KEYS("topology=path", "method=cold", "rounds=20", "tolerance=0"));
+    p2pi_sim_run_kill(run, 4);
+    p2pi_sim_run_kill(run, 5);
+    run_until(130);
+    ck_log(&out, "node 2: waiting for node 4 (hof), as node 3 reports");
+    ck_log(&out, "node 0: waiting for node 4 (hof), as node 1 reports");
+    ck_log(&out, "node 0: this node has waited for 2 min for node 4 (hof), as node 1 reports");
+    ck_ok(p2pi_sim_run_revive(run, 4));
+    run_until(400);
+    ck_log(&out, "node 0: waiting for node 5, as node 1 reports");
+    ck_ok(p2pi_sim_run_revive(run, 5));
+    run_to_round(0, 20);
+}
+END_TEST
 
 /* Returns the seconds until the end of node 0. */
 static double
@@ -324,6 +348,7 @@ notices_suite(void)
 
     tcase_add_checked_fixture(tc, NULL, clean_up);
     tcase_add_loop_test(tc, a_withdrawal_is_repeated_until_it_is_acknowledged, LOSE_NOTICES, FALSIFY_SESSIONS + 1);
+    tcase_add_test(tc, each_node_names_the_missing_site);
     tcase_add_test(tc, the_repetitions_have_a_time_limit);
     tcase_add_test(tc, a_node_that_starts_later_gets_the_withdrawal);
     tcase_add_test(tc, a_node_that_withdraws_begins_no_round);

@@ -275,7 +275,7 @@ START_TEST(a_heartbeat_is_whole_or_empty)
 {
     p2pi_heartbeat read;
     uint8_t bytes[P2PI_CONTROL_MAX] = { 0 };
-    const size_t len = p2pi_heartbeat_write(bytes, &(p2pi_heartbeat){ 3, 1, 70000 });
+    const size_t len = p2pi_heartbeat_write(bytes, &(p2pi_heartbeat){ 3, 1, .work_ms = 70000 });
 
     ck_ok(p2pi_heartbeat_read(bytes, len, &read));
     ck_assert(read.queue == 3 && read.waits == 1 && read.work_ms == 70000);

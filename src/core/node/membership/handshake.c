@@ -328,7 +328,7 @@ p2pi_handshake_complete(p2pi_handshake *self)
 }
 
 static void
-list_missing(const p2pi_handshake *self, char text[P2PI_WHY_ALL])
+list_missing(const p2pi_handshake *self, const p2pi_awaited *awaited, char text[P2PI_WHY_ALL])
 {
     const p2pi_node_state *node = self->node;
 
@@ -341,7 +341,7 @@ list_missing(const p2pi_handshake *self, char text[P2PI_WHY_ALL])
         p2pi_text_append(text, P2PI_WHY_ALL, "%snode %u%s%s: %s", text[0] ? "; " : "", node->near.peers[i],
                          endpoint ? " at " : "", endpoint ? endpoint : "", reason);
     }
-    if (text[0] == '\0')
+    if (text[0] == '\0' && !p2pi_awaited_describe(awaited, text))
         p2pi_text_append(text, P2PI_WHY_ALL,
                          p2pi_is_latecomer(node, node->rank) ? "distant nodes" : "the columns of other sites");
 }
@@ -351,12 +351,12 @@ list_missing(const p2pi_handshake *self, char text[P2PI_WHY_ALL])
  * Test: one_welcome_or_refusal_decides_nothing.
  */
 static void
-send_heartbeats(p2pi_handshake *self)
+send_heartbeats(p2pi_handshake *self, const p2pi_awaited *awaited)
 {
     self->heartbeat_at = self->node->now;
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (p2pi_handshake_is_done(self, i))
-            p2pi_outbox_control(self->outbox, i, P2PI_HEARTBEAT, 0, NULL, 0);
+            p2pi_awaited_send(awaited, i);
 }
 
 /* A node cannot distinguish a neighbour that has not started from one that it cannot reach in either direction. */
@@ -381,7 +381,7 @@ warn_of_nat(const p2pi_handshake *self)
 }
 
 p2p_status
-p2pi_handshake_wait(p2pi_handshake *self, double started)
+p2pi_handshake_wait(p2pi_handshake *self, const p2pi_awaited *awaited, double started)
 {
     const p2pi_node_state *node = self->node;
     const double waited = node->now - started;
@@ -393,10 +393,10 @@ p2pi_handshake_wait(p2pi_handshake *self, double started)
 
     if (node->now - fmax(self->heartbeat_at, started) >=
         fmin(node->values->round_timeout / HEARTBEAT_DIVISOR, HEARTBEAT_SECONDS_MAX))
-        send_heartbeats(self);
+        send_heartbeats(self, awaited);
     if (waited <= timeout && waited < self->log_after)
         return P2P_OK;
-    list_missing(self, missing);
+    list_missing(self, awaited, missing);
     if (waited > timeout)
         return p2p_fail(P2P_ETIMEDOUT, "node %u: the swarm is not complete after %s: %s%s", node->rank,
                         p2p_quantity_format(P2P_TIME, timeout).s, missing,

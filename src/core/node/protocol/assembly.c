@@ -155,6 +155,8 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
     P2P_TRY(check_made(node, self->health_record));
     self->handshake = p2pi_handshake_new(node, outbox, &settings->hello, self->provider->marks.columns);
     P2P_TRY(check_made(node, self->handshake));
+    self->awaited = p2pi_awaited_new(node, outbox);
+    P2P_TRY(check_made(node, self->awaited));
     self->model_transfer = p2pi_model_transfer_new(node, outbox, self->setup.common_kept);
     P2P_TRY(check_made(node, self->model_transfer));
     if (self->given.attack != NULL)

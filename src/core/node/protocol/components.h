@@ -108,6 +108,7 @@ struct p2pi_machine {
     p2pi_arena *arena; /* node.arena of the first session. It also has the members that outlast a session */
     p2pi_provider *provider;
     p2pi_outbox *outbox;
+    p2pi_awaited *awaited;
     p2pi_handshake *handshake;
     p2pi_shortage shortage;
     p2pi_card_exchange *cards; /* NULL: the swarm has no seats */

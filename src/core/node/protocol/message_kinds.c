@@ -24,6 +24,7 @@ after_greeting(p2pi_machine *self, size_t i)
     const bool was_running = self->node.phase == P2PI_RUNNING;
 
     p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_MESSAGE);
+    p2pi_awaited_take(self->awaited, i, &(p2pi_heartbeat){ 0 });
     p2pi_card_exchange_send(self->cards);
     p2pi_starting_advance(self, 0);
     if (was_running && p2pi_handshake_is_done(self->handshake, i))
@@ -248,6 +249,7 @@ take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
     if (p2pi_heartbeat_read(message->payload, message->header.payload, &heartbeat) != P2P_OK)
         return P2PI_INVALID;
     self->node.waiting = p2pi_failure_detector_waiter(self->failure_detector, message->from, heartbeat.queue);
+    p2pi_awaited_take(self->awaited, message->from, &heartbeat);
     p2pi_round_skip_note(self->round_skip, message);
     if (self->node.patient && restore != P2PI_NEVER && message->header.round == restore)
         hurry_to(self, restore);

@@ -89,7 +89,7 @@ check_agreement(p2pi_machine *self)
         if (!p2pi_quorum_includes(node, i))
             continue;
         if (shows_life)
-            p2pi_outbox_control(self->outbox, i, P2PI_HEARTBEAT, 0, NULL, 0);
+            p2pi_awaited_send(self->awaited, i);
         if (node->now - p2pi_failure_detector_received_at(self->failure_detector, i) >
                 node->values->connect_timeout &&
             p2pi_failure_detector_expired(self->failure_detector, i, 0) && ++failed > p2pi_doubted(node))
@@ -104,7 +104,7 @@ tick_before_rounds(p2pi_machine *self)
 {
     greet_all(self);
     if (self->node.phase == P2PI_OPENING)
-        p2pi_ending_ok(self, p2pi_handshake_wait(self->handshake, self->clock.started));
+        p2pi_ending_ok(self, p2pi_handshake_wait(self->handshake, self->awaited, self->clock.started));
     else if (self->node.phase == P2PI_AGREEING)
         p2pi_ending_ok(self, check_agreement(self));
     p2pi_starting_advance(self, 1);

@@ -93,6 +93,8 @@ log_agreement(const p2pi_machine *self)
     if (since < node->now)
         p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the start values from %s, for up to %s",
                       list_neighbours(self, is_silent, who), rest_of(node, node->values->connect_timeout, since).s);
+    else if (p2pi_awaited_describe(self->awaited, who))
+        p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for %s", who);
     else
         p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the start values from %s, as long as these nodes respond",
                       list_neighbours(self, is_included, who));
@@ -216,17 +218,26 @@ awaits_return(const p2pi_machine *self)
     return self->node.phase == P2PI_RUNNING && !is_alone(self) && p2pi_ending_awaits_return(self);
 }
 
+static const char *
+list_absent(const p2pi_machine *self, char text[P2PI_WHY_ALL])
+{
+    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+
+    text[0] = '\0';
+    for (size_t k = 0; k < absences->count; k++)
+        if (absences->list[k].until == P2P_STILL_ABSENT)
+            append_rank(text, absences->list[k].rank);
+    return text;
+}
+
 static void
 log_return(const p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
-    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
-    char who[P2PI_WHY_ALL] = "";
+    char who[P2PI_WHY_ALL];
 
-    for (size_t k = 0; k < absences->count; k++)
-        if (absences->list[k].until == P2P_STILL_ABSENT)
-            append_rank(who, absences->list[k].rank);
-    p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the return of %s %s, for up to %s", who, effect_of_absence(self),
+    p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the return of %s %s, for up to %s", list_absent(self, who),
+                  effect_of_absence(self),
                   rest_of(node, p2pi_return_timeout(node) - node->grace, node->graph.changed_at).s);
 }
 
@@ -272,7 +283,7 @@ is_awaited(const p2pi_machine *self, size_t i)
         return is_included(self, i);
     if (joins(self))
         return is_greeted(self, i);
-    if (is_alone(self) || awaits_return(self))
+    if (is_alone(self))
         return is_away(self, i);
     return delays_round(self, i);
 }
@@ -285,6 +296,10 @@ log_advice(const p2pi_machine *self, double waited)
     char who[P2PI_WHY_ALL];
 
     list_neighbours(self, is_awaited, who);
+    if (awaits_return(self))
+        list_absent(self, who);
+    else if (agrees(self) || (self->node.phase == P2PI_OPENING && who[0] == '\0'))
+        p2pi_awaited_describe(self->awaited, who);
     p2pi_node_log(
         &self->node, has_own_loop ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
         "this node has waited for %s%s%s: Ctrl-C or SIGTERM ends it, and it can start again; " P2PI_ASK_FOR_MODEL,

@@ -1,0 +1,81 @@
+#include "core/node/membership/awaited.h"
+
+#include "core/node/common/quorum.h"
+
+#include <stdio.h>
+
+typedef struct {
+    uint32_t rank;
+    uint32_t hops; /* edges from this node to that one; 0: no node is awaited */
+    uint32_t via;  /* rank of the neighbour on the way */
+} awaited_node;
+
+struct p2pi_awaited {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    struct {
+        uint32_t rank, hops;
+        double at; /* time of this report */
+    } of[];
+};
+
+p2pi_awaited *
+p2pi_awaited_new(const p2pi_node_state *node, p2pi_outbox *outbox)
+{
+    return P2PI_COMPONENT(p2pi_awaited, node, .outbox = outbox);
+}
+
+/* The diameter limits the distance, so that an old report cannot circle for ever. */
+void
+p2pi_awaited_take(p2pi_awaited *self, size_t i, const p2pi_heartbeat *heartbeat)
+{
+    const p2pi_node_state *node = self->node;
+    const bool is_other = heartbeat->awaited < p2p_swarm_size(node->swarm) && heartbeat->awaited != node->rank;
+
+    self->of[i].rank = heartbeat->awaited;
+    self->of[i].hops = is_other && heartbeat->hops <= node->layout->figures.diameter ? heartbeat->hops : 0;
+    self->of[i].at = node->now;
+}
+
+static awaited_node
+find_nearest(const p2pi_awaited *self)
+{
+    const p2pi_node_state *node = self->node;
+    awaited_node nearest = { 0 };
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const uint32_t peer = node->near.peers[i];
+        const bool is_greeted = node->sessions[i].greeted && node->sessions[i].welcomed;
+
+        if (node->phase == P2PI_OPENING ? p2pi_quorum_excuses(node, i) : !p2pi_quorum_includes(node, i))
+            continue;
+        if (!is_greeted || node->now - self->of[i].at > node->values->round_timeout)
+            return (awaited_node){ peer, 1, peer };
+        if (self->of[i].hops > 0 && (nearest.hops == 0 || self->of[i].hops + 1 < nearest.hops))
+            nearest = (awaited_node){ self->of[i].rank, self->of[i].hops + 1, peer };
+    }
+    return nearest;
+}
+
+void
+p2pi_awaited_send(const p2pi_awaited *self, size_t i)
+{
+    const awaited_node nearest = find_nearest(self);
+    const p2pi_heartbeat heartbeat = { .awaited = nearest.rank, .hops = (uint16_t)nearest.hops };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+    const size_t len = nearest.hops > 0 ? p2pi_heartbeat_write(bytes, &heartbeat) : 0;
+
+    p2pi_outbox_control(self->outbox, i, P2PI_HEARTBEAT, 0, bytes, len);
+}
+
+bool
+p2pi_awaited_describe(const p2pi_awaited *self, char text[P2PI_WHY_ALL])
+{
+    const awaited_node nearest = find_nearest(self);
+
+    if (nearest.hops == 1)
+        snprintf(text, P2PI_WHY_ALL, "node %u, which is silent", nearest.rank);
+    else if (nearest.hops > 1)
+        snprintf(text, P2PI_WHY_ALL, "node %u, as node %u reports", nearest.rank, nearest.via);
+    return nearest.hops > 0;
+}

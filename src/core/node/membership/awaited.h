@@ -1,0 +1,25 @@
+/*
+ * One missing site holds up the start of all nodes, but only its neighbours notice it. The operators of the other
+ * nodes would look for the cause at a healthy neighbour.
+ *
+ * Before the rounds, each heartbeat therefore names the nearest node for which its sender waits, and the distance to
+ * it. This is distance-vector routing. A member can forge such a report, so only the log uses it, and names the sender.
+ * Test: each_node_names_the_missing_site.
+ */
+#ifndef P2PI_AWAITED_H
+#define P2PI_AWAITED_H
+
+#include "core/node/common/outbox.h"
+
+typedef struct p2pi_awaited p2pi_awaited;
+
+p2pi_awaited *p2pi_awaited_new(const p2pi_node_state *node, p2pi_outbox *outbox);
+
+/** Store the report of neighbour i. After a hello or a welcome, it is empty. */
+void p2pi_awaited_take(p2pi_awaited *self, size_t i, const p2pi_heartbeat *heartbeat);
+/** Send a heartbeat with the report of this node to neighbour i. */
+void p2pi_awaited_send(const p2pi_awaited *self, size_t i);
+/** Write a text such as "node 3, as node 1 reports". Returns false, and writes nothing, if no such node is known. */
+bool p2pi_awaited_describe(const p2pi_awaited *self, char text[P2PI_WHY_ALL]);
+
+#endif
