@@ -41,6 +41,7 @@ libtoolcommon_a_SOURCES = \
 	%D%/signals.c %D%/signals.h \
 	%D%/site_weights.c %D%/site_weights.h \
 	%D%/study_command.c %D%/study_command.h \
+	%D%/summary.c %D%/summary.h \
 	%D%/swarm_arguments.c %D%/swarm_arguments.h \
 	%D%/swarm_part.c %D%/swarm_part.h \
 	%D%/sweep_table.c %D%/sweep_table.h \

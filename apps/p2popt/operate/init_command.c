@@ -10,6 +10,7 @@
 #include "common/shell_word.h"
 #include "common/short_form.h"
 #include "common/site_weights.h"
+#include "common/summary.h"
 #include "common/swarm_arguments.h"
 #include "common/swarm_part.h"
 #include "common/terminal.h"
@@ -417,6 +418,8 @@ print_hints(const init_request *p, const p2p_swarm *swarm)
     short_form_print(&self, &p->table);
     if (!p->keeps_defaults)
         method_choice_print(&self, &p->choice);
+    if (p->has_problem || p->choice.method != NULL) /* else the problem of the program decides on the method */
+        summary_print_settings(stderr, "p2popt init: ", swarm, 0, NULL);
     print_weights(swarm);
     if (needs_consent(swarm))
         terminal_line(stderr,

@@ -11,6 +11,7 @@
 #include "common/progress.h"
 #include "common/signals.h"
 #include "common/study_command.h"
+#include "common/summary.h"
 #include "common/swarm_arguments.h"
 #include "common/terminal.h"
 #include "operate/control_socket.h"
@@ -57,6 +58,7 @@ typedef struct {
     node_validation validation;
     output_file metrics;
     p2p_report last;
+    char parameters[1024];  /* of the last report */
     p2p_site_share *shares; /* those of `last`, with space for all nodes */
     last_model model;
     node_estimate estimate; /* for the model file */
@@ -189,6 +191,8 @@ show_report(node_run *run, const p2p_report *r)
     char time[LOG_TIME];
 
     run->last = *r;
+    snprintf(run->parameters, sizeof run->parameters, "%s", r->parameters);
+    run->last.parameters = run->parameters;
     run->last.shares = run->shares;
     for (size_t k = 0; k < r->share_count; k++)
         run->shares[k] = r->shares[k];
@@ -401,7 +405,7 @@ on_log(void *user, int level, size_t rank, const char *line)
     if (level > run->request->log_level)
         return;
     if (run->request->log == NULL && !run->request->json && strncmp(line, parameters, strlen(parameters)) == 0) {
-        run_shorten_numbers(line, shorter, sizeof shorter);
+        summary_shorten_numbers(line, shorter, sizeof shorter);
         line = shorter;
     }
     dashboard_log(run->request->page.board, level, rank, line);

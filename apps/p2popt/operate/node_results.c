@@ -1,6 +1,7 @@
 #include "operate/node_results.h"
 
 #include "common/json_output.h"
+#include "common/summary.h"
 #include "common/swarm_arguments.h"
 #include "run/run_results.h"
 #include "run/site_waits.h"
@@ -68,15 +69,18 @@ node_print_summary(const node_outcome *o)
     const p2p_end end = p2p_node_end(o->node);
     const p2p_verdict verdict = p2p_node_verdict(o->node);
     const bool is_proven = verdict.outcome == P2P_CONVERGED && verdict.measure < P2P_MEASURE_RESIDUAL;
+    const summary_traffic sent = { (double)o->last->bytes_out, (double)o->last->bits_sent,
+                                   (double)o->last->vectors_sent, "from this node" };
 
-    printf("%s after round %u: %s sent, %s", ends[end], (unsigned)o->last->round,
-           p2p_quantity_format(P2P_SIZE, (double)o->last->bytes_out).s,
+    summary_print_settings(stdout, "", o->swarm, o->last->x.dim, o->last->parameters);
+    printf("%s after round %u: %s", ends[end], (unsigned)o->last->round,
            p2p_quantity_format(P2P_TIME, o->last->seconds).s);
     if (verdict.measure == P2P_MEASURE_BOUND)
         printf("; bound %.3g for the data of %zu nodes", verdict.figure, o->last->checked);
     if (!is_proven || swarm_has_seats(o->swarm))
         printf("%s%s", verdict.measure == P2P_MEASURE_NONE ? "; " : "\n", p2p_verdict_text(&verdict).s);
     putchar('\n');
+    summary_print_traffic(o->swarm, o->last->x.dim, sent);
     site_work_print(site_work_of(o->last), o->swarm, o->last->rank);
     site_waits_print(o->last->waiting, "this node", p2p_swarm_label(o->swarm, o->last->waiting.slowest).s);
     site_shares_print(&o->shares, stdout);

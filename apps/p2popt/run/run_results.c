@@ -3,6 +3,7 @@
 #include "common/digits.h"
 #include "common/json_output.h"
 #include "common/option_names.h"
+#include "common/summary.h"
 #include "common/terminal.h"
 #include "run/site_waits.h"
 
@@ -15,15 +16,6 @@ static double
 tolerance_of(const run_outcome *o)
 {
     return strtod(p2p_swarm_get(o->swarm, "tolerance"), NULL);
-}
-
-/* What a node would have sent without compression: the same vectors, every entry in full. */
-static double
-bits_uncompressed(const run_outcome *o)
-{
-    int wide = strcmp(p2p_swarm_get(o->swarm, "dtype"), "f64") == 0;
-
-    return o->last.vectors * (double)o->dim * (wide ? 64 : 32);
 }
 
 /* Differences of f below this size are rounding errors. It is 0 if the optimum is unknown. */
@@ -250,7 +242,8 @@ run_print_json(const run_outcome *o)
     json_object_set_new(object, "residual", json_number(f->residual));
     json_object_set_new(object, "bits_per_node", json_number(f->bits));
     json_object_set_new(object, "nominal_bits_per_node", json_number(f->nominal));
-    json_object_set_new(object, "bits_uncompressed", json_number(bits_uncompressed(o)));
+    json_object_set_new(object, "bits_uncompressed",
+                        json_number(o->last.vectors * summary_vector_bits(o->swarm, o->dim)));
     json_object_set_new(object, "bytes_per_node", json_number(f->bytes));
     json_object_set_new(object, "seconds", json_number(o->seconds));
     json_object_set_new(object, "virtual_seconds", is_simulated(o) ? json_number(f->seconds) : json_null());
@@ -260,36 +253,6 @@ run_print_json(const run_outcome *o)
     json_object_set_new(object, "reached", reached < 0 ? json_null() : json_boolean(reached));
     json_object_set_new(object, "verdict", run_verdict_json(&verdict, o->failed));
     json_print(object, JSON_INDENT(2));
-}
-
-void
-run_shorten_numbers(const char *spec, char *text, size_t size)
-{
-    size_t used = 0;
-
-    while (*spec != '\0' && used + 32 < size) {
-        char *end;
-
-        if ((text[used++] = *spec++) != '=')
-            continue;
-        const double value = strtod(spec, &end);
-        if (memchr(spec, '.', (size_t)(end - spec)) != NULL) {
-            used += (size_t)snprintf(text + used, size - used, "%.3g", value);
-            spec = end;
-        }
-    }
-    text[used] = '\0';
-}
-
-static void
-print_settings(const run_outcome *o)
-{
-    char method[1024];
-
-    run_shorten_numbers(*o->parameters ? o->parameters : p2p_swarm_get(o->swarm, "method"), method, sizeof method);
-    terminal_line(stdout, "%s, dimension %zu, %s of %zu nodes", p2p_swarm_get(o->swarm, "problem"), o->dim,
-                  p2p_swarm_get(o->swarm, "topology"), o->nodes);
-    terminal_line(stdout, "%s with %s", method, p2p_swarm_get(o->swarm, "compressor"));
 }
 
 /* The nodes do not know the gap. If it meets the tolerance, it is not the reason for their verdict. */
@@ -362,12 +325,9 @@ print_verdict(const run_outcome *o)
 static void
 print_cost(const run_outcome *o)
 {
-    const double dense = bits_uncompressed(o);
-
-    printf("sent %s per node", p2p_quantity_format(P2P_SIZE, o->last.bytes).s);
-    if (dense > 0)
-        printf("; the vectors had %.3g %% of their uncompressed size", 100 * o->last.bits / dense);
-    printf("\n%s over %s, %s a round\n", p2p_quantity_format(P2P_TIME, o->seconds).s, o->transport,
+    summary_print_traffic(o->swarm, o->dim,
+                          (summary_traffic){ o->last.bytes, o->last.bits, o->last.vectors, "per node" });
+    printf("%s over %s, %s a round\n", p2p_quantity_format(P2P_TIME, o->seconds).s, o->transport,
            p2p_quantity_format(P2P_TIME, 1 / rate(o)).s);
 }
 
@@ -383,7 +343,7 @@ print_fit(const run_fit *fit)
 void
 run_print_summary(const run_outcome *o)
 {
-    print_settings(o);
+    summary_print_settings(stdout, "", o->swarm, o->dim, o->parameters);
     print_verdict(o);
     site_weights_print(o->weights, stdout);
     if (!isnan(o->last.personal_value))

@@ -54,9 +54,6 @@ json_t *run_verdict_json(const p2p_verdict *verdict, const failed_sites *failed)
 /** "rounds", "tolerance", "stopped", "failed" or "left". */
 const char *run_end_name(p2p_end end);
 
-/** Copy a spec, and round each value with a decimal point to three digits. */
-void run_shorten_numbers(const char *spec, char *text, size_t size);
-
 /** The object of one line of run.jsonl. */
 json_t *run_round_json(const p2p_round_figures *f, const failed_sites *failed);
 void run_print_round(FILE *out, const p2p_round_figures *f, const failed_sites *failed);
