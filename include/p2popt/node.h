@@ -251,7 +251,7 @@ typedef void p2p_health_fn(void *user, const struct p2p_health *health, const st
 /** Whether a node resumes from a checkpoint. */
 enum {
     P2P_RESUME = 1,       /* use the newest round that all nodes have saved; P2P_EIO: this node has none */
-    P2P_RESUME_IF_ANY = 2 /* as P2P_RESUME, but begin at round 0 if there is no checkpoint */
+    P2P_RESUME_IF_ANY = 2 /* without a checkpoint, join the nodes that resume, or else begin at round 0 */
 };
 
 /**

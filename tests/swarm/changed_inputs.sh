@@ -104,11 +104,20 @@ changed_at() {
 }
 check "all sites learn that site 0 has other labels, and resume with its old table" changed_at 0 'NR > 1 { $3 = 1 - $3 } 1'
 check "all sites learn that site 2 has other numbers" changed_at 2 'NR == 2 { $1 += 1 } 1'
-only_one_begins_anew() {
-    edit 2/t.csv 'NR > 1 { $3 = 1 - $3 } 1' && rm -r 2/saved && sites 1 && [ ! -e 0/model.json ] &&
-        rm -r 0/saved 1/saved && sites 0 && is "$(model reached)" true reached && ! cmp 0/model.json second.json
+# The run ends with the model of a new run on the present tables.
+is_like_new_run() {
+    for rank in 1 2; do is "$(json coefficients <$rank/model.json)" "$(model coefficients)" "site $rank" || return 1; done
+    cp 0/model.json joined.json && rm -r ./?/saved && sites 0 || return 1
+    for name in a b z; do
+        echo "$(json coefficients <joined.json | json $name) $(model coefficients | json $name)"
+    done | awk 'NF != 2 || ($1 - $2) ^ 2 > 1e-8 { print; exit 1 }'
 }
-check "new rows at one site need a new run at all sites" only_one_begins_anew
+lost_at() {
+    edit "$1/t.csv" "$2" && rm -r "$1/saved" && sites 0 && said 1/log "resumes from round" &&
+        said "$1/log" "this node has no checkpoint" && is_like_new_run
+}
+check "site 0 has lost its checkpoint of a finished run, and gets the model" lost_at 0 1
+check "a site without a checkpoint may bring other labels" lost_at 2 'NR > 1 { $3 = 1 - $3 } 1'
 
 all_rounds() {
     new_sites --rounds 30 && mkdir first && for rank in 0 1 2; do cp $rank/model.json first/$rank.json; done
@@ -117,6 +126,14 @@ all_rounds() {
     done
 }
 check "a run that has done all its rounds writes the same files again" all_rounds
+no_round_is_left() {
+    mv 2/saved kept || return 1
+    (cd 2 && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --output . --allow-unmasked --checkpoint saved --resume-if-any \
+        --certificate ../swarm/node-2.cert_secret >log 2>&1) &
+    late=$! started="$started $!"
+    sites 0 "0 1" && ends $late 60 && is "$status" 1 status && test -s 0/model.json && rm -rf 2/saved && mv kept 2/saved
+}
+check "a site without a checkpoint has no success if no round is left" no_round_is_left
 
 # New sums would give another scaling and other weights.
 without_a_site() {

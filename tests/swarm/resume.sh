@@ -136,7 +136,7 @@ saved() {
     rm -rf saved && run $common --transport sim --rounds 30 --checkpoint saved --checkpoint-every 20 >saved.json &&
         [ "$(round_of saved/node-2.checkpoint)" = 30 ] && [ "$(round_of saved/node-2.checkpoint.previous)" = 20 ]
 }
-resumed() { run $common --transport sim --rounds 40 --checkpoint saved --resume --output resumed >resumed.json 2>resumed.err; }
+resumed() { run $common --transport sim --rounds 40 --checkpoint saved --resume --output resumed --force >resumed.json 2>resumed.err; }
 damaged() {
     saved && whole straight $common --transport sim && truncate -s 500 saved/node-2.checkpoint && resumed &&
         said resumed.err "saved/node-2.checkpoint: offset 500: the file ends here" &&
@@ -153,12 +153,21 @@ if_any() {
     whole straight $common --transport sim && run "$@" --transport sim --rounds 17 >any.json &&
         run "$@" --transport ipc --rounds 40 --output any.resumed --force >any.json &&
         cmp any.resumed/solution.npy straight/solution.npy &&
-        [ "$(round_of any/node-3.checkpoint.previous)" = 17 ] && rm any/node-1.checkpoint* || return 1
-    run "$@" --transport sim --rounds 50 >any.json 2>any.err
-    is $? 1 status && said any.err "some nodes of the swarm resume and others do not" &&
-        [ "$(round_of any/node-0.checkpoint)" = 40 ]
+        [ "$(round_of any/node-3.checkpoint.previous)" = 17 ]
 }
-check "where there are none a swarm begins again if it may, but not where some nodes have one" if_any
+check "where there are none a swarm begins again if it may" if_any
+# lost RANK OPTION...: the tool compares the result with the optimum.
+lost() {
+    rank=$1 && shift
+    set -- --problem logistic:lambda=1e-2 --data sample:heart --tolerance 1e-9 --checkpoint lost --resume-if-any "$@"
+    rm -rf lost && ! run "$@" --rounds 12 >lost.json && rm lost/node-$rank.checkpoint* &&
+        run "$@" --rounds 5000 --log-level notice >lost.json 2>lost.err || { cat lost.err; return 1; }
+    said lost.json '"outcome": "converged"' && is "$(grep -c "resumes from round 12" lost.err)" 3 "sites that resume" &&
+        is "$(round_of lost/node-$rank.checkpoint)" "$(json rounds <lost.json)" "new checkpoint"
+}
+check "a site without its checkpoint joins the sites that resume" lost 1 --transport ipc --topology ring --method cold
+check "so does the middle of a path" lost 1 --transport sim --topology path --method acold
+check "so does the root of a star" lost 0 --transport sim --topology star --method ef21 --compressor topk:k=50%
 foreign() {
     saved
     run $common --seed 4 --transport sim --rounds 40 --checkpoint saved --resume >foreign.out 2>foreign.err

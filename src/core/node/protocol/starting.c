@@ -349,7 +349,10 @@ prepare_join(p2pi_machine *self, size_t i)
     return p2pi_model_transfer_fetch(self->model_transfer, i, p2pi_start_model_is_own(self));
 }
 
-/* A program whose state is older than that of another node joins like a node that returns. Its neighbours must not wait. */
+/*
+ * A node without a checkpoint, or a program whose state is older than that of another node, joins like a node that
+ * returns. Its neighbours must not wait.
+ */
 static p2p_status
 begin_or_join(p2pi_machine *self)
 {
@@ -358,10 +361,14 @@ begin_or_join(p2pi_machine *self)
     uint32_t round;
 
     P2P_TRY(p2pi_checkpoints_choose(self->checkpoints, self->node.rank, agreed, &round));
-    if (round <= own || !prefers_newest(self))
+    if (round <= own || (own > 0 && !prefers_newest(self)))
         return begin(self, 0, round);
-    p2pi_node_log(&self->node, P2P_LOG_WARNING,
-                  "the state of this node has %u rounds, so it takes the model of a node with %u", own, round);
+    if (own == 0)
+        p2pi_node_log(&self->node, P2P_LOG_WARNING,
+                      "this node has no checkpoint, so it takes the model of round %u from the others", round);
+    else
+        p2pi_node_log(&self->node, P2P_LOG_WARNING,
+                      "the state of this node has %u rounds, so it takes the model of a node with %u", own, round);
     P2P_TRY(prepare_join(self, 0));
     p2pi_model_transfer_ask_all(self->model_transfer);
     for (size_t i = 0; i < self->node.near.degree; i++)

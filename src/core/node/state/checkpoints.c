@@ -20,6 +20,7 @@ static const char digest_name[] = "digest of the rows";
 struct p2pi_checkpoints {
     const p2pi_node_state *node;
     uint32_t every;       /* as checkpoint_every of the config */
+    bool may_join;        /* P2P_RESUME_IF_ANY: without a file, the node joins the nodes that resume */
     uint32_t last, whole; /* rounds of the last checkpoint and of the last whole one; 0: none */
     unsigned whole_ones;  /* whole checkpoints since the last partial one */
     uint64_t failures;    /* consecutive failures to write */
@@ -65,7 +66,7 @@ find_files(p2pi_checkpoints *self, const p2p_node_config *config)
         else if (st == P2P_EPARSE)
             p2pi_node_log(self->node, P2P_LOG_WARNING, "%s", p2p_last_error());
     }
-    if (p2pi_checkpoints_newest(self) > 0 || config->resume == P2P_RESUME_IF_ANY)
+    if (p2pi_checkpoints_newest(self) > 0 || self->may_join)
         return P2P_OK;
     return p2p_fail(
         P2P_EIO,
@@ -91,6 +92,7 @@ p2pi_checkpoints_open(p2pi_checkpoints **out, const p2pi_node_state *node, const
     if ((*out = self = p2pi_checkpoints_new(node, settings)) == NULL)
         return P2P_ENOMEM;
     self->every = config->checkpoint_every;
+    self->may_join = config->resume == P2P_RESUME_IF_ANY;
     P2P_TRY(name_files(self, config->checkpoint, WHOLE));
     P2P_TRY(name_files(self, config->checkpoint, PARTIAL));
     if (access(config->checkpoint, F_OK) != 0)
@@ -286,7 +288,18 @@ p2pi_checkpoints_newest(const p2pi_checkpoints *self)
     return newest;
 }
 
-/* The nodes agree on the maximum. So the largest positive round wins, and otherwise the smallest negated one. */
+/* Returns true if the node has no checkpoint, and accepts that other nodes resume. */
+static bool
+follows_others(const p2pi_checkpoints *self)
+{
+    return self != NULL && self->may_join && p2pi_checkpoints_newest(self) == 0;
+}
+
+/*
+ * The nodes agree on the maximum. So the largest positive round wins, and otherwise the smallest negated one. A site
+ * that has lost its files must not block the swarm, so its number never wins. Test: "a site without its checkpoint
+ * joins the sites that resume".
+ */
 void
 p2pi_checkpoints_propose(const p2pi_checkpoints *self, bool prefers_newest, p2pi_numbers *own)
 {
@@ -295,7 +308,9 @@ p2pi_checkpoints_propose(const p2pi_checkpoints *self, bool prefers_newest, p2pi
 
     for (size_t i = 0; self != NULL && i < FILES; i++)
         can_go_back |= self->found[i] > 0 && self->found[i] < newest;
-    if (newest == 0 || (prefers_newest && !can_go_back))
+    if (follows_others(self))
+        own->values[own->count++] = -(double)P2PI_NEVER;
+    else if (newest == 0 || (prefers_newest && !can_go_back))
         own->values[own->count++] = newest;
     else
         own->values[own->count++] = -(double)newest;
@@ -327,7 +342,7 @@ p2pi_checkpoints_choose(const p2pi_checkpoints *self, uint32_t rank, const p2pi_
     if (named >= P2PI_NEVER)
         return p2p_fail(P2P_EPROTO, "node %u: the others resume from round %g: expected a whole number below %u",
                         rank, named, P2PI_NEVER);
-    if ((*round = (uint32_t)ceil(named)) == 0 || !resumes)
+    if ((*round = (uint32_t)ceil(named)) == 0 || !(resumes || follows_others(self)))
         return p2p_fail(P2P_EREFUSED, "node %u: some nodes of the swarm resume and others do not: this one %s", rank,
                         resumes ? "does" : "does not");
     return P2P_OK;
