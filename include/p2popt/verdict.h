@@ -12,7 +12,7 @@ extern "C" {
 
 /** What is known about the result of a run. */
 typedef enum {
-    P2P_UNCHECKED,     /* the run had no tolerance, was stopped, or has not ended */
+    P2P_UNCHECKED,     /* the run had no tolerance or has not ended, or this node has left it */
     P2P_APPROXIMATE,   /* the method is inexact, or has minibatches, a neural network or a robust aggregator */
     P2P_CONVERGED,     /* the result has met the tolerance */
     P2P_STATIONARY,    /* the gradient has vanished, but the error of the solution is unknown */

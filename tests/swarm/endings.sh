@@ -39,6 +39,42 @@ check "a site that leaves ends although its last neighbours die" neighbours_die 
 stop_first() { "$P2POPT" stop control-0 && logs 0 "has asked the swarm to stop"; }
 check "so does a site that was stopped" neighbours_die stop_first
 
+# stopped STATUS VERDICT OPTION...: the steps are so short that the run is far from its end.
+stopped() {
+    expected=$1 verdict=$2
+    shift 2
+    local_swarm "stopped-$n" --method cold:step=1e-7 "$@" && all_sites && "$P2POPT" stop control-0 || return 1
+    for rank in 0 1 2; do
+        eval "ends \$pid$rank 60"
+        is "$status" "$expected" "status of site $rank" && said $rank.out "stopped after round" "$verdict" || return 1
+    done
+    is "$(json end <results/model.json)" stopped end
+}
+check "a stop before the tolerance auto keeps the model, and has status 1" stopped 1 "not converged" --tolerance auto
+check "so has a stop before a given tolerance" stopped 1 "not converged" --tolerance 1e-9
+check "a run without a tolerance misses none" stopped 0 unchecked
+check "nor does a run with minibatches" stopped 0 approximate --tolerance auto --data sample:heart --problem logistic --batch 4
+
+leaves() {
+    local_swarm leaves --method cold:step=1e-7 --tolerance auto && all_sites && kill -TERM $pid2 && ends $pid2 60 &&
+        is "$status" 0 status
+}
+check "a site that leaves before the tolerance auto has status 0" leaves
+
+# run_stopped SIGNAL OPTION...
+run_stopped() {
+    signal=$1 && shift
+    "$P2POPT" run --problem quadratic:dim=8 --rounds 4000000000 --tolerance auto --report-every 2 --quiet --json \
+        --output "run-$signal" "$@" >run.json &
+    pid=$! started="$started $!"
+    wait_for 60 test -s "run-$signal/run.jsonl.part" && kill -"$signal" $pid && ends $pid 60 && is "$status" 1 status &&
+        is "$(json end <"run-$signal/model.json")" stopped end &&
+        said run.json '"outcome": "not converged"' '"still_moves": false' '"has_ray": false' '"growing": []'
+}
+check "Ctrl-C ends p2popt run with status 1 before its tolerance" run_stopped INT --nodes 3 --method cold:step=1e-7 --transport ipc
+check "so does SIGTERM before a robust model has settled" run_stopped TERM --nodes 4 --topology complete --transport sim \
+    --method robust-gossip:step=1e-7 --aggregator trimmed-mean:f=1
+
 # ---- runs that fail
 
 heart="--data sample:heart --problem logistic:lambda=0.01"

@@ -46,7 +46,8 @@ check "a signal ends a node that reads its data, and no file stays" reading_node
 
 reading_run() {
     start $run --data endless.csv --transport "$1" --output "$1"
-    wait_for 60 test -d "$1" && stops INT $pid && said first.err "stopped before the first round"
+    wait_for 60 test -d "$1" && kill -INT $pid && ends $pid 60 && is "$status" 1 status &&
+        said first.err "stopped before the first round"
 }
 check "Ctrl-C ends a run of processes that reads its data" reading_run tcp
 check "Ctrl-C ends a simulated run that reads its data" reading_run sim

@@ -362,6 +362,15 @@ run_swarm(local_run *run)
     return P2P_OK;
 }
 
+/* A run without a first round has also missed the tolerance auto. */
+static bool
+has_tolerance(const p2p_swarm *swarm)
+{
+    const char *tolerance = p2p_swarm_get(swarm, "tolerance");
+
+    return strtod(tolerance, NULL) > 0 || (strcmp(tolerance, "auto") == 0 && !swarm_is_service(swarm));
+}
+
 static int
 run(int argc, char **argv)
 {
@@ -373,7 +382,7 @@ run(int argc, char **argv)
     self = swarm_arguments_join(&run_command, run.swarm);
     run_request_read(&run.request, &self, run.swarm, &run.page, argc, argv);
     run.nodes = run.request.nodes;
-    run.missed = strtod(p2p_swarm_get(run.swarm, "tolerance"), NULL) > 0;
+    run.missed = has_tolerance(run.swarm);
     unstarted = &run;
     signals_catch(on_signal);
     signals_ignore_broken_pipes();

@@ -89,12 +89,16 @@ verdict_of(const run_outcome *o)
 json_t *
 run_verdict_json(const p2p_verdict *v, const failed_sites *failed)
 {
+    json_t *growing = json_array();
 
-    return json_pack("{s:s, s:s?, s:o, s:o, s:o, s:o, s:b, s:o}", "outcome", p2p_outcome_name(v->outcome), "measure",
-                     p2p_measure_name(v->measure), "figure", json_number(v->figure), "tolerance",
-                     json_number(v->tolerance), "duality_gap", json_number(v->duality_gap), "layer",
-                     v->layer[0] != '\0' ? json_text(v->layer) : json_null(), "no_better", v->no_better, "missing",
-                     failed_sites_lacked_json(failed));
+    for (uint32_t k = 0; k < v->growing_count; k++)
+        json_array_append_new(growing, json_integer(v->growing[k]));
+    return json_pack("{s:s, s:s?, s:o, s:o, s:o, s:o, s:b, s:b, s:b, s:o, s:o}", "outcome",
+                     p2p_outcome_name(v->outcome), "measure", p2p_measure_name(v->measure), "figure",
+                     json_number(v->figure), "tolerance", json_number(v->tolerance), "duality_gap",
+                     json_number(v->duality_gap), "layer", v->layer[0] != '\0' ? json_text(v->layer) : json_null(),
+                     "no_better", v->no_better, "still_moves", v->still_moves, "has_ray", v->has_ray, "growing",
+                     growing, "missing", failed_sites_lacked_json(failed));
 }
 
 static void

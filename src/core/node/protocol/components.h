@@ -250,7 +250,6 @@ struct p2pi_machine {
         int serves;               /* the node is the centre of a star, and stays only for its neighbours */
         p2p_end reason;           /* P2P_END_NONE until the node ends */
         const uint32_t *finisher; /* rank of a neighbour that has completed the run; NULL: none */
-        bool others_converged;    /* a neighbour has ended at the tolerance */
         p2p_status status;
         char *message;
         bool restarts; /* only the session has ended */

@@ -688,8 +688,6 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
         return P2PI_NO_CHANGE;
     if (confirmed && (bye.end == P2P_END_TOLERANCE || bye.end == P2P_END_ROUNDS))
         self->end.finisher = &self->node.near.peers[message->from];
-    if (confirmed && bye.end == P2P_END_TOLERANCE)
-        self->end.others_converged = true;
     if (self->node.phase < P2PI_RUNNING && !p2pi_bye_is_failure(&bye))
         p2pi_ending_finish(self, P2P_END_STOPPED);
     else if (self->node.phase < P2PI_RUNNING || (may_corrupt_state(&bye) && confirmed && !self->node.is_founded))

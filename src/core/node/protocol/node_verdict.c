@@ -288,14 +288,15 @@ p2pi_verdict_round(p2pi_machine *self)
 }
 
 /*
- * A robust run has reached its limit of rounds, and the nodes have not voted for a plateau. Returns true if the model
- * of this node is not on a plateau either. Test: test_minimize_succeeds_when_its_model_has_settled.
+ * A robust run has reached its limit or was stopped, and the nodes have not voted for a plateau. Returns true if the
+ * model of this node is not on a plateau either. Test: test_minimize_succeeds_when_its_model_has_settled.
  */
 static bool
 still_drifts(const p2pi_machine *self)
 {
-    return self->plateau != NULL && self->end.reason == P2P_END_ROUNDS && !self->verdict.is_decided &&
-           !p2pi_plateau_is_reached(self->plateau);
+    const bool has_ended = self->end.reason == P2P_END_ROUNDS || self->end.reason == P2P_END_STOPPED;
+
+    return self->plateau != NULL && has_ended && !self->verdict.is_decided && !p2pi_plateau_is_reached(self->plateau);
 }
 
 /*
@@ -394,18 +395,22 @@ p2pi_verdict_finish(p2pi_machine *self)
 }
 
 /*
- * The others have ended the run by its tolerance, and this node has not got their result. Its own iterate has no
- * verdict. Test: a_node_without_the_model_has_missed_the_tolerance_auto.
+ * Only a check can confirm a tolerance. A run that is stopped before has therefore missed it. A node that has done no
+ * round when the others finish has no result, so it has no success either. Tests: "a stop before the tolerance
+ * auto keeps the model, and has status 1", a_node_without_the_model_has_missed_the_tolerance_auto.
  */
 static bool
-is_left_behind(const p2pi_machine *self)
+is_stopped_early(const p2pi_machine *self)
 {
-    if (self->end.reason != P2P_END_STOPPED || !isnan(self->end.requested_at))
+    const p2pi_description *v = self->node.values;
+
+    if (self->end.reason != P2P_END_STOPPED || v->is_service)
         return false;
-    return self->end.others_converged || p2pi_optimality_verdict(self->optimality).end == P2P_END_STOPPED;
+    if (self->engine == NULL)
+        return isnan(v->tolerance) || self->end.finisher != NULL;
+    return self->plan.has_checks;
 }
 
-/* A run that a user stops has not missed the tolerance auto. */
 static p2p_outcome
 outcome_of(const p2pi_machine *self)
 {
@@ -413,7 +418,7 @@ outcome_of(const p2pi_machine *self)
         return p2p_outcome_at_tolerance((p2p_measure)p2pi_verdict_of(self).found.measure);
     if (self->plan.end == P2PI_ENDS_NEVER && self->plan.has_checks) /* its verdicts belong to its checks */
         return P2P_UNCHECKED;
-    if (is_left_behind(self) || still_drifts(self) || has_not_learnt(self) || game_ends_on_its_way(self))
+    if (is_stopped_early(self) || still_drifts(self) || has_not_learnt(self) || game_ends_on_its_way(self))
         return P2P_NOT_CONVERGED;
     if ((self->end.reason != P2P_END_NONE && self->node.values->tolerance > 0) ||
         (self->end.reason == P2P_END_ROUNDS && self->plan.has_checks))
