@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 static const char *const resume_words[] = { [P2P_RESUME] = "--resume", [P2P_RESUME_IF_ANY] = "--resume-if-any" };
 
@@ -40,20 +41,82 @@ saving_check(const command *self, const saving_arguments *arguments)
                                  arguments->resume ? resume_words[arguments->resume] : "--checkpoint-every"));
 }
 
-bool
-saving_resumes(const saving_arguments *arguments)
+/* ---- the result that belongs to the checkpoints */
+
+enum { PATH_SIZE = 4300, DIGEST_SIZE = 24 };
+
+static bool
+has_checkpoints(const char *path)
 {
-    DIR *folder = arguments->resume ? opendir(arguments->folder) : NULL;
+    DIR *folder = opendir(path);
     const struct dirent *entry;
     bool found = false;
 
     if (folder == NULL)
         return false;
     while (!found && (entry = readdir(folder)) != NULL)
-        found = entry->d_name[0] != '.';
+        found = strstr(entry->d_name, ".checkpoint") != NULL;
     closedir(folder);
     return found;
 }
+
+/* The digest is FNV-1a of the file. Returns false if the file cannot be read. */
+static bool
+digest_of(const char *output, const char *name, char digest[DIGEST_SIZE])
+{
+    char path[PATH_SIZE];
+    uint64_t hash = 0xcbf29ce484222325;
+
+    snprintf(path, sizeof path, "%s/%s", output, name);
+    FILE *file = fopen(path, "re");
+
+    if (file == NULL)
+        return false;
+    for (int byte; (byte = getc_unlocked(file)) != EOF;)
+        hash = (hash ^ (uint64_t)byte) * 0x100000001b3;
+    fclose(file);
+    snprintf(digest, DIGEST_SIZE, "%016llx\n", (unsigned long long)hash);
+    return true;
+}
+
+/* A record that cannot be written only makes the next start keep the result. */
+void
+saving_record_result(const saving_arguments *arguments, const char *output, const char *name)
+{
+    char path[PATH_SIZE], digest[DIGEST_SIZE];
+
+    if (arguments->folder == NULL || !digest_of(output, name, digest))
+        return;
+    snprintf(path, sizeof path, "%s/%s.digest", arguments->folder, name);
+    FILE *record = fopen(path, "we");
+
+    if (record == NULL)
+        return;
+    fputs(digest, record);
+    fclose(record);
+}
+
+bool
+saving_claim_result(const saving_arguments *arguments, const char *output, const char *name)
+{
+    char path[PATH_SIZE], digest[DIGEST_SIZE], recorded[DIGEST_SIZE];
+
+    if (arguments->folder == NULL)
+        return false;
+    snprintf(path, sizeof path, "%s/%s.digest", arguments->folder, name);
+    if (!has_checkpoints(arguments->folder))
+        remove(path);
+    FILE *record = arguments->resume && output != NULL ? fopen(path, "re") : NULL;
+
+    if (record == NULL)
+        return false;
+    const bool is_read = fgets(recorded, sizeof recorded, record) != NULL;
+
+    fclose(record);
+    return is_read && digest_of(output, name, digest) && strcmp(digest, recorded) == 0;
+}
+
+/* ---- the node */
 
 p2p_status
 saving_prepare(saving_arguments *arguments, p2p_node_config *config)

@@ -10,7 +10,7 @@ enum { OPTION_CHECKPOINT = 600, OPTION_CHECKPOINT_EVERY, OPTION_RESUME, OPTION_R
 /** The first two rows continue the current group. */
 #define SAVING_OPTIONS \
     { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder for checkpoints, or for the state of a service" }, \
-    { "resume-if-any", OPTION_RESUME_IF_ANY, NULL, "resume if there are checkpoints, otherwise start at round 0" }, \
+    { "resume-if-any", OPTION_RESUME_IF_ANY, NULL, "resume if any node has checkpoints, otherwise start at round 0" }, \
     OPTION_GROUP(GROUP_FAILURES), \
     { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0: only at the end [a tenth of the rounds, at most 1000]" }, \
     { "resume", OPTION_RESUME, NULL, "begin with the newest round of which every node has a checkpoint" }
@@ -31,8 +31,10 @@ bool saving_take(const command *self, saving_arguments *arguments, int opt, cons
 /** Call this after the last option. Without --checkpoint, the other options are a usage error, which exits. */
 void saving_check(const command *self, const saving_arguments *arguments);
 
-/** Returns true if the run is asked to resume, and its folder has files. */
-bool saving_resumes(const saving_arguments *arguments);
+/** Record beside the checkpoints, as NAME.digest, that their run has written this file of the output folder. */
+void saving_record_result(const saving_arguments *arguments, const char *output, const char *name);
+/** Returns true if the run resumes, and this file is its own result. A record without checkpoints is deleted. */
+bool saving_claim_result(const saving_arguments *arguments, const char *output, const char *name);
 
 /** Copy the arguments to the config of a node, which borrows the model. It fails like p2p_model_read. */
 p2p_status saving_prepare(saving_arguments *arguments, p2p_node_config *config);

@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <string.h>
-#include <sys/stat.h>
 
 enum { FOLDER_SIZE = 4200, NAME_SIZE = 48, PATH_SIZE = FOLDER_SIZE + NAME_SIZE };
 
@@ -34,25 +33,49 @@ move(const char *folder, const char *aside, const char *name)
     return rename(from, to) == 0 || errno == ENOENT ? P2P_OK : p2p_fail(P2P_EIO, "%s: %s", to, strerror(errno));
 }
 
+earlier_model
+earlier_result_find_model(const char *folder)
+{
+    char path[PATH_SIZE];
+    earlier_model model = { 0 };
+
+    snprintf(path, sizeof path, "%s/model.json", folder);
+    model.exists = stat(path, &model.file) == 0 && S_ISREG(model.file.st_mode);
+    return model;
+}
+
+/* A new model is a new file, and a move keeps the file. */
+static bool
+has_model(const char *folder, const earlier_model *model)
+{
+    const earlier_model found = earlier_result_find_model(folder);
+
+    if (!model->exists || !found.exists)
+        return false;
+    return found.file.st_ino == model->file.st_ino && found.file.st_mtime == model->file.st_mtime;
+}
+
 /* The last file of a run shows that the folder has a result. */
 p2p_status
-earlier_result_keep(const char *folder, size_t rank)
+earlier_result_keep(const char *folder, size_t rank, const earlier_model *model)
 {
     char vector[NAME_SIZE], curve[NAME_SIZE], owner[NAME_SIZE], aside[FOLDER_SIZE];
     const char *const of_run[] = { "model.json", "model.npz", COEFFICIENT_FILE, curve, owner, vector, NULL };
     const char *const of_study[] = { "model.json", COEFFICIENT_FILE, "models",     "table1.csv",
                                      "tests.csv",  "study.yaml",     "study.json", NULL };
-    const bool is_study = has_file(folder, "study.json");
+    const bool is_study = has_file(folder, "study.json"), moves_model = has_model(folder, model);
+    bool is_taken;
     unsigned number = 0;
 
     snprintf(vector, sizeof vector, "node-%zu.npy", rank);
     snprintf(curve, sizeof curve, "node-%zu.jsonl", rank);
     snprintf(owner, sizeof owner, "node-%zu.owner", rank);
-    if (!is_study && !has_file(folder, vector))
+    if (!is_study && !moves_model && !has_file(folder, vector))
         return P2P_OK;
-    do
+    do {
         snprintf(aside, sizeof aside, "%s/earlier-%u", folder, ++number);
-    while (has_file(aside, vector) || has_file(aside, "study.json"));
+        is_taken = moves_model && has_file(aside, "model.json") && !has_model(aside, model);
+    } while (is_taken || has_file(aside, vector) || has_file(aside, "study.json"));
     P2P_TRY(output_folder(aside));
     for (const char *const *name = is_study ? of_study : of_run; *name != NULL; name++)
         P2P_TRY(move(folder, aside, *name));

@@ -63,6 +63,7 @@ typedef struct {
     last_model model;
     node_estimate estimate; /* for the model file */
     node_outcome outcome;   /* from keep_results */
+    earlier_model earlier;  /* in the output folder at the start */
     uint32_t rank;
     int has_kept, written;    /* the exit status of keep_results */
     const char *state_folder; /* of a service; NULL: none */
@@ -245,10 +246,14 @@ static p2p_status
 write_vector(const node_run *run, p2p_view x, output_file *metrics)
 {
     const p2p_array array = { (void *)x.data, x.dim, 1, 1, x.type };
-    char path[4200];
+    char name[64], path[4200];
 
-    snprintf(path, sizeof path, "%s/node-%zu.npy", run->request->output, run->request->rank);
-    return metrics != NULL ? output_commit_with(metrics, &array, path) : p2p_array_write(&array, path);
+    snprintf(name, sizeof name, "node-%zu.npy", run->request->rank);
+    snprintf(path, sizeof path, "%s/%s", run->request->output, name);
+    P2P_TRY(metrics != NULL ? output_commit_with(metrics, &array, path) : p2p_array_write(&array, path));
+    if (!p2p_node_publishes(running)) /* such a service records its owner instead */
+        saving_record_result(&run->request->saving, run->request->output, name);
+    return P2P_OK;
 }
 
 static p2p_status
@@ -293,7 +298,7 @@ static p2p_status
 claim_result(node_run *run)
 {
     if (!owns_result(run))
-        P2P_TRY(earlier_result_keep(run->request->output, run->request->rank));
+        P2P_TRY(earlier_result_keep(run->request->output, run->request->rank, &run->earlier));
     run->replaces = 1;
     return P2P_OK;
 }
@@ -532,6 +537,9 @@ open_folders(node_run *run)
         P2P_TRY(folders_lock(run->request->output, checkpoints, (long long)run->request->rank));
     if (run->request->output == NULL)
         return P2P_OK;
+    snprintf(name, sizeof name, "node-%zu.npy", run->request->rank);
+    run->replaces |= saving_claim_result(&run->request->saving, run->request->output, name);
+    run->earlier = earlier_result_find_model(run->request->output);
     snprintf(name, sizeof name, "node-%zu.jsonl", run->request->rank);
     return output_begin(&run->metrics, run->request->output, name);
 }
@@ -956,7 +964,7 @@ node_command_run(node_request *request)
     run.state_folder = choose_state_folder(request, folder, sizeof folder);
     if (request->log_level < 0)
         request->log_level = request->is_quiet ? P2P_LOG_WARNING : P2P_LOG_NOTICE;
-    run.replaces = command_is_forced() || (request->output != NULL && saving_resumes(&request->saving));
+    run.replaces = command_is_forced();
     status = request->site.dry_run ? dry_run(&run) : real_run(&run);
     close_node(&run);
     p2p_swarm_destroy(&run.next.swarm);

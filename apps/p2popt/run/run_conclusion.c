@@ -54,6 +54,8 @@ write_results(local_run *run, const run_outcome *o, double *x)
     snprintf(path, sizeof path, "%s/solution.npy", run->request.output);
     written = is_written(run, o->end != P2P_END_FAILED ? output_commit_with(&run->rounds, &solution, path)
                                                        : p2p_array_write(&solution, path));
+    if (written)
+        saving_record_result(&run->request.saving, run->request.output, "solution.npy");
     return is_written(run, model_output_write_in(&model, run->request.output)) && written;
 }
 
@@ -267,7 +269,7 @@ print_failure(local_run *run, p2p_status st, double seconds)
     outcome.end = was_stopped ? P2P_END_STOPPED : P2P_END_FAILED;
     outcome.accuracy = outcome.validation_value = outcome.validation_accuracy = NAN;
     outcome.last.value = outcome.last.gap = NAN;
-    run->missed = run_reached(&outcome) == 0;
+    run->missed |= run_reached(&outcome) == 0;
     for (size_t rank = 0; rank < run->nodes; rank++)
         run->failed.lacked[rank] = (unsigned char)is_absent(run, rank);
     if (!was_stopped && run->model.round > 0 && write_last_model(run, outcome))

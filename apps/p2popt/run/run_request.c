@@ -153,11 +153,12 @@ static void
 protect_results(const run_request *self)
 {
     command_protect(self->command, self->profile);
-    if (saving_resumes(&self->saving))
+    if (saving_claim_result(&self->saving, self->output, "solution.npy"))
         return;
     command_protect_in(self->command, self->output, "model.json");
     command_protect_in(self->command, self->output, "solution.npy");
     command_protect_in(self->command, self->output, "run.jsonl");
+    command_protect_in(self->command, self->output, "study.json");
 }
 
 void

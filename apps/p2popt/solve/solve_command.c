@@ -159,6 +159,7 @@ read_request(int argc, char **argv)
     command_protect(&solve_command, r.output);
     command_protect_in(&solve_command, r.output, "model.json");
     command_protect_in(&solve_command, r.output, "solution.npy");
+    command_protect_in(&solve_command, r.output, "study.json");
     short_form_print(&solve_command, &table);
     return r;
 }
