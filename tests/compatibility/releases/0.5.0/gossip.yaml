@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "UYuHQZKt06&L=<Xs}@NOSmY=wo$rB)3u1nzQqo.r"
-    signing-key: "amLf{2?8qDeCj$]I8Q@lyu{H)IyZ=5Q*/G<e#rwv"
+    key: "}LyWzs2t<>gsA/+2Zn?]?m$>8bX6FBAI>&#>j2e)"
+    signing-key: "(D[uL=Ed+aRkLC5F{*tHpP{EP?dhUMvkYwG}ZUO/"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "L-%pPhj*BxucdMz!Ed:J>[mCLln2tuC>IN-?(%*w"
-    signing-key: "MXed?3D{K6[a$1N=QZOwyFI<FcfkP%)wS3(l#s/1"
+    key: "KyQ9#H}bQ/&$}XA4yZ=*zy.:>OeD[@.-Chx&)7y5"
+    signing-key: "rr&^*C?*Ny1z]FXkOoPP+o[2=0.}CzQ{BH+3cUK["
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "FyK&+]e#GVPqt1OhNYW7N/%y[TnONH5UW9L+dbl2"
-    signing-key: "^A{X5aCap1k+TcN]N<PNvZ^M^.q:O+.rIFT.{?{x"
+    key: "T@C-BP/O!<=MvF}Qbss{P+O8YdWl}2h6z-i1fkcj"
+    signing-key: "S2o&v)qP]El%X^<]Z!7x7YoyrcURk#vNpDQb4wr%"

@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "<G74nsY%Pp8u!*JvuCX(v*Y9Cpubp{7RdQ=N0fu9"
-    signing-key: "}O6GQf7Ys6J8%UtK?4f=:a!}ETreFP<.ScHbGb&G"
+    key: "J{}(AqZJ6*<eQ8*G=d/L43>eK)28<K/#OcVlYoJv"
+    signing-key: "HLHFvcfsY]PDkZ5TrX/-Nj3vJhTG#4xDY.OId:-@"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "Q-+t47*5BPwbHv))EK8j=MBJ[SX!42*LJY>1FnY%"
-    signing-key: "m>+H%iEfg{r<)oF<PLY<dJv+Ci*Q7zzLmdexi<gH"
+    key: "FFVVVQrTgMXQ+nn!pCr?({uWrPxHRHpKBpwigz#u"
+    signing-key: "8lza9EgI0k=y(vQ[CqK8o)<{WC*.19SJm!]-VDKV"

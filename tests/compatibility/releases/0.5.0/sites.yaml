@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "Pmy@>(d1m+KR}S6{HurK7hHo)GQbTIl>*s]HE0a>"
-    signing-key: "nbtBM1{5Klfrxih2wPC<R.<es02Fsv<A&!<nlJOr"
+    key: "t79Gm[wisGg9BL:4L-{<sMkNgP3:FKBanH$ir.(/"
+    signing-key: "Eo%O5{Cz]6dnJ]%dm3sls<b9t@}JDapBywoh@G*3"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "bElh4l)BaNkvk6[U<[?BD<Af#9TymS(T.!iIf:j#"
-    signing-key: "JoqLV>4@&]KN@8OJial2qZzi@.+I]MOw^gjS^}1*"
+    key: "XglJ[6U:LL9!aro^iMoBHdAa!=r$}$L[zKG^.B{8"
+    signing-key: "!gc*xw]*gfRqWKviCg1N??NMc6jGjw(ylU]PndpV"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "s&aylS7.almQVGbOQMpn4mEfV.-PoiG*PDFO}7SR"
-    signing-key: "@+]$33y[)q.Yj09Q{GCnR1esQ/7fatm%dL.OZS}<"
+    key: "0+$DCDDM^&VFUOK/FOzF3QK*72*!r]FydsBp.:(M"
+    signing-key: "PXz#Xt&/P[M.J&N*YW^?tW#I(g7{I#[tIDf}B!.$"
