@@ -326,13 +326,23 @@ print_verdict(const run_outcome *o)
                verdict.no_better == P2P_LIKE_CONSTANT ? "a constant prediction" : "the start");
 }
 
+/* The user of a simulation asks how long the real links would need, and not how long the simulation has run. */
+static void
+print_time(const run_outcome *o)
+{
+    if (is_simulated(o))
+        printf("%s over %s, in simulated time\n", p2p_quantity_format(P2P_TIME, o->last.seconds).s, o->transport);
+    else
+        printf("%s over %s, %s a round\n", p2p_quantity_format(P2P_TIME, o->seconds).s, o->transport,
+               p2p_quantity_format(P2P_TIME, 1 / rate(o)).s);
+}
+
 static void
 print_cost(const run_outcome *o)
 {
     summary_print_traffic(o->swarm, o->dim,
                           (summary_traffic){ o->last.bytes, o->last.bits, o->last.vectors, "per node" });
-    printf("%s over %s, %s a round\n", p2p_quantity_format(P2P_TIME, o->seconds).s, o->transport,
-           p2p_quantity_format(P2P_TIME, 1 / rate(o)).s);
+    print_time(o);
 }
 
 static void
