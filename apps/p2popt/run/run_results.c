@@ -285,7 +285,7 @@ print_error(const run_outcome *o, const p2p_verdict *verdict)
     else if (!isnan(f->gap))
         printf("%s = %.3g", measure_text(o->measure), f->gap < 0 && -f->gap <= rounding_of(o) ? 0 : f->gap);
     else if (!isnan(f->value))
-        printf("f = %.3g, optimum unknown,", f->value);
+        printf("f = %.3g", f->value);
     else
         printf("value unknown");
     printf(" after %u rounds", (unsigned)f->round);
