@@ -17,6 +17,7 @@ enum { SPREAD_ROWS = 10 };              /* give a usable standard deviation */
 static const double common_share = 0.1; /* of the rows */
 /* Chance gives a site another share of a class with a probability below 2 exp(-12) = 1e-5. This limit is a choice. */
 enum { CHANCE_EXPONENT = 12 };
+static const double class_gap = 1.0 / 3; /* of the rows. Populations may differ by less. This limit is a choice */
 
 /* The numbers of a column at some sites. */
 typedef struct {
@@ -214,15 +215,16 @@ is_constant(const comparison *c)
 /* ---- the frequencies of the classes */
 
 /*
- * The shares differ by a half, or a clear majority becomes a clear minority. Neither holds for an ordinary site while
- * at most half of the other rows have swapped codes. The bound on chance is that of Hoeffding, JASA 58, 1963.
+ * A share is more than twice that of the other sites, by a margin of two standard errors of their difference. An
+ * ordinary site has no such share while at most half of the other rows have swapped codes, but it can have a large odds
+ * ratio. The bound on chance is that of Hoeffding, JASA 58, 1963. See large_sites_show_swapped_codes.
  */
 static bool
-is_far_above(const comparison *c, double high, double low)
+is_far_above(const comparison *c, double here, double elsewhere)
 {
-    const double apart = high - low, rows = c->own_values * c->other_values / (c->own_values + c->other_values);
+    const double apart = here - elsewhere, rows = c->own_values * c->other_values / (c->own_values + c->other_values);
 
-    return (apart >= 0.5 || (high > 2.0 / 3 && low < 1.0 / 3)) && 2 * rows * apart * apart >= CHANCE_EXPONENT;
+    return here > 2 * elsewhere + 1 / sqrt(rows) && apart >= class_gap && 2 * rows * apart * apart >= CHANCE_EXPONENT;
 }
 
 /* The rows of the other sites that are in no tally, because a site keeps its rare codes to itself. */
@@ -253,7 +255,7 @@ has_other_frequencies(const comparison *c)
         const double elsewhere = all != NULL ? (double)all->rows - (double)own->rows : 0;
 
         if (elsewhere > 0 && (is_far_above(c, share, (elsewhere + hidden) / c->other_values) ||
-                              is_far_above(c, elsewhere / c->other_values, share)))
+                              is_far_above(c, 1 - share, 1 - elsewhere / c->other_values)))
             return varies_within_sites(c->all);
     }
     return false;

@@ -164,6 +164,42 @@ START_TEST(small_sites_show_no_swapped_codes)
 }
 END_TEST
 
+/* Four sites have 400 rows each. If two of them have swapped codes, nothing shows which two are right. */
+#define TIMES_9(cell) cell "/" cell "/" cell "/" cell "/" cell "/" cell "/" cell "/" cell "/" cell
+static const struct {
+    const char *usual, *other;
+    uint32_t others, named; /* the number of sites with the other column, and of the first sites that are named */
+} large_sites[] = {
+    { "0/0/0/0/0/0/0/1/1/1/2/2", "2/2/2/2/2/2/2/1/1/1/0/0", 1, 1 },
+    { TIMES_9("a/b") "/a/c", TIMES_9("a/c") "/a/b", 1, 1 },
+    { "0/0/0/0/0/0/1", "1/1/1/1/1/1/0", 2, 4 },
+    { TIMES_9("0/0/0/0") "/1", TIMES_9("1/1/1/1") "/0", 1, 1 },
+    { "a/a/a/a/a/a/b/c/d/e", "a/b/b/b/c/c/d/d/e/e", 1, 1 },
+    { TIMES_9("0") "/1", "0/0/1", 1, 0 },
+};
+
+START_TEST(large_sites_show_swapped_codes)
+{
+    p2pi_scan *all = scan_site(large_sites[_i].other, 0, LABEL, 400), *sites[SITES];
+
+    for (uint32_t i = 0; i < SITES; i++) {
+        sites[i] =
+            scan_site(i < large_sites[_i].others ? large_sites[_i].other : large_sites[_i].usual, i, LABEL, 400);
+        if (i > 0)
+            ck_ok(p2pi_profile_sum(&all->profile, "a", &sites[i]->profile, "b", all->arena));
+    }
+    for (uint32_t i = 0; i < SITES; i++) {
+        p2pi_differences found = { 0 };
+
+        ck_ok(p2pi_site_compare(&found, &sites[i]->profile, i, &all->profile, 1));
+        ck_assert_uint_eq(found.count, i < large_sites[_i].named);
+    }
+    for (size_t i = 0; i < SITES; i++)
+        p2pi_scan_destroy(&sites[i]);
+    p2pi_scan_destroy(&all);
+}
+END_TEST
+
 START_TEST(a_full_list_does_not_depend_on_the_order)
 {
     p2pi_differences up = { 0 }, down = { 0 };
@@ -198,6 +234,7 @@ site_comparison_suite(void)
     tcase_add_checked_fixture(tc, enter_folder, leave_folder);
     tcase_add_loop_test(tc, differences_of_sites, 0, COUNT(swarms));
     tcase_add_loop_test(tc, small_sites_show_no_swapped_codes, 0, COUNT(small_sites));
+    tcase_add_loop_test(tc, large_sites_show_swapped_codes, 0, COUNT(large_sites));
     tcase_add_test(tc, a_full_list_does_not_depend_on_the_order);
     tcase_add_test(tc, rare_codes_have_no_tally);
     suite_add_tcase(suite, tc);
