@@ -96,8 +96,8 @@ saving_record_result(const saving_arguments *arguments, const char *output, cons
     fclose(record);
 }
 
-bool
-saving_claim_result(const saving_arguments *arguments, const char *output, const char *name)
+static bool
+is_recorded(const saving_arguments *arguments, const char *output, const char *name)
 {
     char path[PATH_SIZE], digest[DIGEST_SIZE], recorded[DIGEST_SIZE];
 
@@ -114,6 +114,15 @@ saving_claim_result(const saving_arguments *arguments, const char *output, const
 
     fclose(record);
     return is_read && digest_of(output, name, digest) && strcmp(digest, recorded) == 0;
+}
+
+/* Commands name their vectors differently, so another one may have replaced only the model. */
+bool
+saving_claim_result(const saving_arguments *arguments, const char *output, const char *name)
+{
+    const bool owns_model = is_recorded(arguments, output, "model.json");
+
+    return is_recorded(arguments, output, name) && owns_model;
 }
 
 /* ---- the node */

@@ -33,7 +33,7 @@ void saving_check(const command *self, const saving_arguments *arguments);
 
 /** Record beside the checkpoints, as NAME.digest, that their run has written this file of the output folder. */
 void saving_record_result(const saving_arguments *arguments, const char *output, const char *name);
-/** Returns true if the run resumes, and this file is its own result. A record without checkpoints is deleted. */
+/** Returns true if the run resumes, and has written this file and model.json. A stale record is deleted. */
 bool saving_claim_result(const saving_arguments *arguments, const char *output, const char *name);
 
 /** Copy the arguments to the config of a node, which borrows the model. It fails like p2p_model_read. */

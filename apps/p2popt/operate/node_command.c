@@ -265,6 +265,8 @@ write_model(const node_run *run, node_outcome outcome)
     if (present != NULL)
         outcome.swarm = present;
     st = node_model_write(&outcome, run->request->output);
+    if (st == P2P_OK && !p2p_node_publishes(running))
+        saving_record_result(&run->request->saving, run->request->output, "model.json");
     p2p_swarm_destroy(&present);
     return st;
 }

@@ -56,7 +56,10 @@ write_results(local_run *run, const run_outcome *o, double *x)
                                                        : p2p_array_write(&solution, path));
     if (written)
         saving_record_result(&run->request.saving, run->request.output, "solution.npy");
-    return is_written(run, model_output_write_in(&model, run->request.output)) && written;
+    if (!is_written(run, model_output_write_in(&model, run->request.output)))
+        return false;
+    saving_record_result(&run->request.saving, run->request.output, "model.json");
+    return written;
 }
 
 /* Without a tolerance, a run of 1000 rounds or more is slow if it has not found three digits of f*. */
