@@ -15,7 +15,7 @@ static struct kept_spec {
 char *
 topology_word(char *word)
 {
-    const size_t size = sizeof "file:" + strlen(word);
+    const size_t size = sizeof "file:()" + strlen(word);
     struct kept_spec *spec;
     struct stat about;
 
@@ -24,7 +24,7 @@ topology_word(char *word)
         return word;
     if ((spec = malloc(sizeof *spec + size)) == NULL)
         return word; /* the library then refuses it */
-    snprintf(spec->text, size, "file:%s", word);
+    snprintf(spec->text, size, strpbrk(word, ",(") != NULL ? "file:(%s)" : "file:%s", word);
     spec->earlier = kept;
     kept = spec;
     return spec->text;

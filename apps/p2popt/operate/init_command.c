@@ -126,21 +126,26 @@ add_sites(const init_request *p, const p2p_swarm *checked, p2p_swarm **out)
     return p2p_swarm_topology(*out, &(const p2p_topology *){ NULL });
 }
 
+/* had_keys: an earlier description is there, whose keys may be at the sites by now. */
 static p2p_status
-write_certificates(const init_request *p, const p2p_identity *identities)
+write_certificates(const init_request *p, const p2p_identity *identities, bool had_keys)
 {
     p2p_status st = P2P_OK;
     size_t rank;
 
     for (rank = 0; rank < p->nodes && st == P2P_OK; rank++) {
-        char path[PATH_SIZE], name[32];
+        char path[PATH_SIZE], secret[PATH_SIZE + sizeof "_secret"], name[32];
 
         certificate_path(path, p, rank);
+        snprintf(secret, sizeof secret, "%s_secret", path);
+        had_keys |= access(path, F_OK) == 0 || access(secret, F_OK) == 0;
         snprintf(name, sizeof name, "node-%zu", rank);
         st = certificate_write(path, name, &identities[rank], command_is_forced());
     }
     if (st != P2P_OK && !command_is_forced())
         remove_certificates(p, rank - 1); /* the last one has removed itself */
+    if (st == P2P_OK && had_keys)
+        fputs("p2popt init: --force replaces the keys of all nodes: give each site its new files\n", stderr);
     return st;
 }
 
@@ -316,9 +321,7 @@ write_all(const init_request *p, p2p_swarm *swarm, const p2p_identity *identitie
         return p2p_fail(P2P_EIO, "%s: %s; --force replaces it%s", path, strerror(EEXIST),
                         makes_keys(p, swarm) ? " and the keys of all nodes" : "");
     if (makes_keys(p, swarm))
-        P2P_TRY(write_certificates(p, identities));
-    if (makes_keys(p, swarm) && access(path, F_OK) == 0)
-        fputs("p2popt init: --force replaces the keys of all nodes: give each site its new files\n", stderr);
+        P2P_TRY(write_certificates(p, identities, access(path, F_OK) == 0));
     st = copy_graphs(swarm, p->output);
     if (st == P2P_OK)
         st = p2p_swarm_write(swarm, path);

@@ -19,12 +19,14 @@ typedef struct {
 static p2p_status
 map_list(mapping *self, p2pi_span list, char separator)
 {
-    for (p2pi_span old; list.len > 0 && p2pi_span_next(&list, separator, &old);) {
+    for (p2pi_span item; list.len > 0 && p2pi_span_next(&list, separator, &item);) {
+        const p2pi_span old = p2pi_span_unwrap(item);
         p2p_text path;
 
         snprintf(path.s, sizeof path.s, "%.*s", (int)old.len, old.at);
         P2P_TRY(self->map(self->user, &path));
-        if (strpbrk(path.s, (char[]){ ',', separator, 0 }) != NULL && !p2pi_span_is(old, path.s))
+        if (old.len == item.len && strpbrk(path.s, (char[]){ ',', separator, 0 }) != NULL &&
+            !p2pi_span_is(old, path.s))
             return p2p_fail(P2P_EINVAL, "%s: path %s: expected a folder without a comma, and in a list without +",
                             self->family, path.s);
         p2pi_text_append(self->spec, sizeof self->spec, "%.*s%s", (int)(old.at - self->rest), self->rest, path.s);

@@ -208,14 +208,17 @@ build_from(const char *path, const file_param *p, size_t nodes, p2pi_edges *out)
     return p2pi_edges_match_sites(out);
 }
 
-/* The path as it is, else an installed file of that name. */
+/* The path as it is, else an installed file of that name. Parentheses protect its commas. */
 static p2p_status
 build_file(const p2pi_graph_request *r, p2pi_edges *out)
 {
     const file_param *p = r->param;
+    const p2pi_span given = p2pi_span_unwrap(p2pi_span_of(p->path.s));
     char path[4096];
-    const char *name = p->path.s;
+    p2p_text bare;
+    const char *name = bare.s;
 
+    snprintf(bare.s, sizeof bare.s, "%.*s", (int)given.len, given.at);
     if (name[0] == '\0')
         return p2p_fail(P2P_EINVAL, "topology \"file\": the path is missing; expected file:PATH");
     if (access(name, F_OK) != 0 && strchr(name, '/') == NULL && find_sample(name, path, sizeof path)) {
