@@ -28,7 +28,6 @@ p2popt_SOURCES = \
 	%D%/operate/admitting_site.c %D%/operate/admitting_site.h \
 	%D%/operate/control_socket.c %D%/operate/control_socket.h \
 	%D%/operate/doctor_command.c \
-	%D%/operate/earlier_result.c %D%/operate/earlier_result.h \
 	%D%/operate/host_list.c %D%/operate/host_list.h \
 	%D%/operate/init_command.c \
 	%D%/operate/keygen_command.c \
@@ -54,6 +53,7 @@ p2popt_SOURCES = \
 	%D%/plot/plot_command.c \
 	%D%/plot/runs_page.c %D%/plot/runs_page.h \
 	%D%/run/coefficient_table.c %D%/run/coefficient_table.h \
+	%D%/run/earlier_result.c %D%/run/earlier_result.h \
 	%D%/run/failed_sites.c %D%/run/failed_sites.h \
 	%D%/run/failure_reasons.c %D%/run/failure_reasons.h \
 	%D%/run/folder_lock.c %D%/run/folder_lock.h \

@@ -142,4 +142,20 @@ without_a_site() {
         sites 0 "0 1" && said 1/log "resumes from round 30" && is "$(model columns)" "$scaling" columns
 }
 check "sites keep their pooled sums if the key of another site is removed" without_a_site
+
+keeps_complete_model() {
+    new_sites --batch 4 --rounds 30 && cp 0/model.json complete.json && rm -r 2/saved || return 1
+    for _ in 1 2; do
+        for rank in 0 1 2; do
+            (cd $rank && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --output . --allow-unmasked --checkpoint saved \
+                --resume-if-any --certificate ../swarm/node-$rank.cert_secret >log 2>&1) &
+            started="$started $!"
+        done
+        for pid in $started; do ends "$pid" 60 || return 1; done
+        started=
+    done
+    ! cmp complete.json 0/model.json && cmp complete.json 0/earlier-1/model.json &&
+        cmp complete.json 1/earlier-1/model.json && [ ! -e 0/earlier-2 ]
+}
+check "a partial result does not destroy a complete one" keeps_complete_model
 plan

@@ -168,6 +168,32 @@ lost() {
 check "a site without its checkpoint joins the sites that resume" lost 1 --transport ipc --topology ring --method cold
 check "so does the middle of a path" lost 1 --transport sim --topology path --method acold
 check "so does the root of a star" lost 0 --transport sim --topology star --method ef21 --compressor topk:k=50%
+# sgd ROUNDS OPTION...: a run without checks, whose verdict counts the rounds of each site.
+sgd() { run --transport sim --data sample:heart --batch 8 --checkpoint sgd --resume-if-any --rounds "$@" >sgd.json; }
+lost_late() {
+    rank=$1 && shift
+    rm -rf sgd && sgd 180 "$@" && rm sgd/node-$rank.checkpoint* || return 1
+    sgd 200 "$@" && said sgd.json '"unconfirmed_sites": []'
+}
+check "the rounds of a site count although it has lost its checkpoint" lost_late 1
+check "so do those of site 0" lost_late 0 --method choco-sgd
+check "the edges of a site that joins are not broken" lost_late 1 --method allreduce
+# was_absent FROM UNTIL END: site 1 misses the rounds up to UNTIL, because a run of one round ends before it has joined.
+was_absent() {
+    rm -rf sgd && sgd "$1" --topology star || return 1
+    for round in $(seq $(($1 + 1)) "$2") "$3"; do
+        rm -f sgd/node-1.checkpoint*
+        sgd "$round" --topology star 2>sgd.err
+    done
+    said sgd.json '"outcome": "partial"' && said sgd.err "lacks node 1" "failed sites: node 1 (rounds"
+}
+check "a site that has missed most rounds stays missing" was_absent 1 20 36
+check "so does a site that has missed many of the last ones" was_absent 100 114 125
+keeps_complete_result() {
+    rm -rf sgd && sgd 30 --output complete && cp -r complete first && rm sgd/node-1.checkpoint* || return 1
+    ! sgd 30 --output complete && diff -r first complete/earlier-1
+}
+check "a partial result does not destroy a complete one" keeps_complete_result
 foreign() {
     saved
     run $common --seed 4 --transport sim --rounds 40 --checkpoint saved --resume >foreign.out 2>foreign.err

@@ -15,7 +15,6 @@
 #include "common/swarm_arguments.h"
 #include "common/terminal.h"
 #include "operate/control_socket.h"
-#include "operate/earlier_result.h"
 #include "operate/log_file.h"
 #include "operate/log_level.h"
 #include "operate/metrics_server.h"
@@ -23,6 +22,7 @@
 #include "operate/node_results.h"
 #include "operate/node_validation.h"
 #include "operate/service_notify.h"
+#include "run/earlier_result.h"
 #include "run/failed_sites.h"
 #include "run/folder_lock.h"
 #include "run/last_model.h"
@@ -64,6 +64,7 @@ typedef struct {
     node_estimate estimate; /* for the model file */
     node_outcome outcome;   /* from keep_results */
     earlier_model earlier;  /* in the output folder at the start */
+    json_t *own_model;      /* of this run, from an earlier start; NULL: none */
     uint32_t rank;
     int has_kept, written;    /* the exit status of keep_results */
     const char *state_folder; /* of a service; NULL: none */
@@ -318,6 +319,8 @@ write_results(node_run *run, const node_outcome *outcome)
 
     if (keeps_model && !owns_result(run))
         return EXIT_OK;
+    if (failed_sites_lacks_part_of(&run->failed, run->own_model))
+        run->replaces = command_is_forced();
     st = claim_result(run);
     if (st != P2P_OK)
         status = report_failure(run, st);
@@ -542,6 +545,12 @@ open_folders(node_run *run)
     snprintf(name, sizeof name, "node-%zu.npy", run->request->rank);
     run->replaces |= saving_claim_result(&run->request->saving, run->request->output, name);
     run->earlier = earlier_result_find_model(run->request->output);
+    if (run->replaces) {
+        char path[4200];
+
+        snprintf(path, sizeof path, "%s/model.json", run->request->output);
+        run->own_model = json_load_file(path, 0, NULL);
+    }
     snprintf(name, sizeof name, "node-%zu.jsonl", run->request->rank);
     return output_begin(&run->metrics, run->request->output, name);
 }
@@ -865,6 +874,8 @@ conclude(node_run *run, p2p_status st)
 static void
 close_node(node_run *run)
 {
+    json_decref(run->own_model);
+    run->own_model = NULL;
     p2p_node *node = running;
     const p2p_end end = p2p_study_node_results(run->study) != NULL ? P2P_END_TOLERANCE : p2p_node_end(node);
 

@@ -124,6 +124,21 @@ failed_sites_take(failed_sites *self, const p2p_report *report)
         self->lacked[report->missing[i]] = 1;
 }
 
+bool
+failed_sites_lacks_part_of(const failed_sites *self, const json_t *model)
+{
+    const json_t *sites = json_object_get(model, "sites");
+
+    for (size_t k = 0; k < json_array_size(sites); k++) {
+        const json_t *site = json_array_get(sites, k);
+        const size_t rank = (size_t)json_integer_value(json_object_get(site, "rank"));
+
+        if (rank < self->nodes && self->lacked[rank] && json_is_true(json_object_get(site, "contributed")))
+            return true;
+    }
+    return false;
+}
+
 p2p_verdict
 failed_sites_verdict(const failed_sites *self, p2p_verdict verdict)
 {

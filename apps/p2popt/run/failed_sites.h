@@ -58,6 +58,8 @@ bool failed_sites_is_unconfirmed(const failed_sites *self, size_t rank);
 /** The number of sites that are absent in a round. */
 size_t failed_sites_missing(const failed_sites *self, uint32_t round);
 
+/** Returns true if the result lacks a site that has contributed to this model file, which may be NULL. */
+bool failed_sites_lacks_part_of(const failed_sites *self, const json_t *model);
 /** Returns the verdict with the sites that the result lacks. */
 p2p_verdict failed_sites_verdict(const failed_sites *self, p2p_verdict verdict);
 

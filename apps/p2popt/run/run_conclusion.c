@@ -3,6 +3,7 @@
 #include "common/known_optimum.h"
 #include "common/local_objective.h"
 #include "common/option_names.h"
+#include "run/earlier_result.h"
 #include "run/model_output.h"
 #include "run/run_results.h"
 #include "run/slow_run.h"
@@ -51,6 +52,8 @@ write_results(local_run *run, const run_outcome *o, double *x)
     char path[4200];
     int written;
 
+    if (!command_is_forced() && !is_written(run, earlier_result_keep_fuller(run->request.output, &run->failed)))
+        return false;
     snprintf(path, sizeof path, "%s/solution.npy", run->request.output);
     written = is_written(run, o->end != P2P_END_FAILED ? output_commit_with(&run->rounds, &solution, path)
                                                        : p2p_array_write(&solution, path));

@@ -204,6 +204,7 @@ struct p2pi_machine {
     size_t join_from;        /* starting.c: neighbour whose running swarm this node will join, or P2PI_NOBODY */
     uint32_t absent_from;    /* starting.c: round from which that neighbour has missed this node */
     bool is_from_state;      /* starting.c: the node has joined from the state of its service */
+    bool has_lost_state;     /* starting.c: the others resume, and this node has no checkpoint */
     int missed_start;        /* starting.c: the swarm has begun its rounds without this node */
     struct {                 /* rounds.c */
         p2pi_activity activity;

@@ -8,12 +8,17 @@
 enum { GAP_MAX = 12 };                  /* rounds that a node may miss in a row without harm */
 static const double RECOVERY_MAX = 0.2; /* share of the rounds that suffices to learn the data of a site again */
 
-/* Returns the rounds that have passed since the model has last moved. */
+/*
+ * Returns the rounds that have passed since the model has last moved. A site that has lost its checkpoint does not know
+ * its last round, so it takes all rounds that it has missed.
+ */
 static uint32_t
 gap_before(const p2pi_machine *self, uint32_t round)
 {
     const uint32_t since = self->age.computed_in > 0 ? self->age.computed_in : self->resumed.round;
 
+    if (self->has_lost_state && self->age.computed_in == 0)
+        return p2pi_round_count_missed(&self->round_count, &self->node, self->node.rank);
     return round > since ? round - since : 0;
 }
 

@@ -255,6 +255,18 @@ skip_to(p2pi_machine *self, uint32_t round)
 }
 
 /*
+ * Returns true if the edge has not worked since both ends have started. A swarm that resumes begins with live edges,
+ * also to a site without a checkpoint, which drops them at once. Test: "the edges of a site that joins are not broken".
+ */
+static bool
+is_new_edge(const p2pi_machine *self, size_t i)
+{
+    const uint32_t resumed = self->resumed.round;
+
+    return !self->node.edges[i].was_up || (resumed > 0 && p2pi_link_state_failed_in(self->link_state, i) == resumed);
+}
+
+/*
  * A node that joins knows no failures. It would count failed nodes as reached, so the updates precede a new edge.
  * Test: a_restarted_node_revives_no_other_node.
  */
@@ -269,7 +281,7 @@ restore_edge(p2pi_machine *self, size_t i)
         return;
     p2pi_members_set(self->members, i, P2PI_AWAITED);
     p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_REJOINED);
-    if (!self->node.edges[i].was_up)
+    if (is_new_edge(self, i))
         p2pi_link_state_repeat(self->link_state, i);
     p2pi_requests_repeat(self);
     send_state(self, i, store_common(self));

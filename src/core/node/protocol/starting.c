@@ -363,7 +363,8 @@ begin_or_join(p2pi_machine *self)
     P2P_TRY(p2pi_checkpoints_choose(self->checkpoints, self->node.rank, agreed, &round));
     if (round <= own || (own > 0 && !prefers_newest(self)))
         return begin(self, 0, round);
-    if (own == 0)
+    self->has_lost_state = own == 0;
+    if (self->has_lost_state)
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
                       "this node has no checkpoint, so it takes the model of round %u from the others", round);
     else
@@ -423,6 +424,10 @@ check_smoothness(p2pi_machine *self)
 /*
  * The end of a join. prepare_join has taken phase 0 of the start values from the welcomes, and this function takes
  * phase 1. The node has missed the agreement on a checkpoint, so it offers its own newest one to begin().
+ *
+ * Only the neighbours know the earlier rounds of a site that has lost its checkpoint, and their first welcomes have
+ * preceded the loading of these counts. The site would count as absent so far, so it asks for new welcomes. Test: "the
+ * rounds of a site count although it has lost its checkpoint".
  */
 static p2p_status
 join(p2pi_machine *self)
@@ -432,6 +437,8 @@ join(p2pi_machine *self)
     P2P_TRY(check_smoothness(self));
     P2P_TRY(own_numbers(self, &own));
     P2P_TRY(p2pi_start_values_join(self->start_values, 1, &own));
+    for (size_t i = 0; self->has_lost_state && i < self->node.near.degree; i++)
+        p2pi_handshake_probe(self->handshake, i);
     return begin(self, 1, p2pi_checkpoints_newest(self->checkpoints));
 }
 
@@ -591,7 +598,7 @@ p2pi_starting_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome)
 
     if (self->node.is_founded || welcome->phases < P2PI_AGREE_PHASES || welcome->run < self->node.run.number)
         return;
-    if (may_join || self->join_from != P2PI_NOBODY)
+    if (may_join || self->join_from != P2PI_NOBODY || self->has_lost_state)
         p2pi_round_count_welcome(&self->round_count, &self->node, i, welcome);
     if (!may_join)
         return;

@@ -1,4 +1,4 @@
-#include "operate/earlier_result.h"
+#include "run/earlier_result.h"
 
 #include "common/json_output.h"
 #include "common/output_file.h"
@@ -80,6 +80,30 @@ earlier_result_keep(const char *folder, size_t rank, const earlier_model *model)
     for (const char *const *name = is_study ? of_study : of_run; *name != NULL; name++)
         P2P_TRY(move(folder, aside, *name));
     fprintf(stderr, "p2popt node: the earlier result is now in %s\n", aside);
+    return P2P_OK;
+}
+
+p2p_status
+earlier_result_keep_fuller(const char *folder, const failed_sites *failed)
+{
+    static const char *const names[] = { "model.json", "model.npz", COEFFICIENT_FILE, "run.jsonl", "solution.npy" };
+    char path[FOLDER_SIZE];
+    unsigned number = 0;
+
+    snprintf(path, sizeof path, "%s/model.json", folder);
+    json_t *model = json_load_file(path, 0, NULL);
+    const bool is_fuller = failed_sites_lacks_part_of(failed, model);
+
+    json_decref(model);
+    if (!is_fuller)
+        return P2P_OK;
+    do
+        snprintf(path, sizeof path, "%s/earlier-%u", folder, ++number);
+    while (has_file(path, "model.json"));
+    P2P_TRY(output_folder(path));
+    for (size_t k = 0; k < sizeof names / sizeof *names; k++)
+        P2P_TRY(move(folder, path, names[k]));
+    fprintf(stderr, "p2popt run: the earlier result is now in %s\n", path);
     return P2P_OK;
 }
 
