@@ -177,32 +177,42 @@ solve_as_node_1(void *status)
     return NULL;
 }
 
-/* Node 0 is cancelled in one process, in its wait for node 1, and in its rounds. Node 1 then waits for its return. */
+/* Node 0 is cancelled in its wait for node 1, and in its rounds. Node 1 then waits for its return. */
+static void
+cancel_real_nodes(double *x, p2p_verdict *verdict)
+{
+    p2p_solve_config problem = endless;
+    p2p_status st, other;
+    pthread_t thread;
+
+    calls = 0;
+    cancel[0] = 0;
+    problem.on_log = cancel_the_wait;
+    st = p2p_solve(&problem, "swarm.yaml", "key-0", x, verdict);
+    if (st == P2P_ENOTSUP && strstr(p2p_last_error(), "--with-yaml") != NULL)
+        return; /* the small library reads no description */
+    ck_fails(st, P2P_EUSER, "has cancelled");
+    cancel[0] = 0;
+    ck_assert_int_eq(pthread_create(&thread, NULL, solve_as_node_1, &other), 0);
+    ck_fails(p2p_solve(&endless, "swarm.yaml", "key-0", x, verdict), P2P_EUSER, "has cancelled");
+    __atomic_store_n(&cancel[1], 1, __ATOMIC_RELAXED);
+    pthread_join(thread, NULL);
+    ck_assert_int_eq(other, P2P_EUSER);
+}
+
 START_TEST(a_signal_or_a_thread_cancels_the_call)
 {
     static const char *const files[] = { "key-0", "key-1", "socket-0", "socket-1", "swarm.yaml" };
     char folder[] = "/tmp/p2popt-cancel-XXXXXX", before[4096];
-    p2p_solve_config problem = endless;
     double x[2] = { 9, 9 };
     p2p_verdict verdict;
-    p2p_status other;
-    pthread_t thread;
 
     ck_assert(getcwd(before, sizeof before) != NULL && mkdtemp(folder) != NULL && chdir(folder) == 0);
     ck_assert(sigaction(SIGUSR1, &(struct sigaction){ .sa_handler = set_cancel }, NULL) == 0);
     write_swarm_files();
     calls = 0;
-    ck_fails(p2p_solve_in_process(&problem, 2, x, &verdict), P2P_EUSER, "has cancelled");
-    calls = 0;
-    cancel[0] = 0;
-    problem.on_log = cancel_the_wait;
-    ck_fails(p2p_solve(&problem, "swarm.yaml", "key-0", x, &verdict), P2P_EUSER, "has cancelled");
-    cancel[0] = 0;
-    ck_assert_int_eq(pthread_create(&thread, NULL, solve_as_node_1, &other), 0);
-    ck_fails(p2p_solve(&endless, "swarm.yaml", "key-0", x, &verdict), P2P_EUSER, "has cancelled");
-    __atomic_store_n(&cancel[1], 1, __ATOMIC_RELAXED);
-    pthread_join(thread, NULL);
-    ck_assert_int_eq(other, P2P_EUSER);
+    ck_fails(p2p_solve_in_process(&endless, 2, x, &verdict), P2P_EUSER, "has cancelled");
+    cancel_real_nodes(x, &verdict);
     ck_assert(x[0] == 9 && x[1] == 9 && verdict.outcome == P2P_UNCHECKED);
     for (size_t k = 0; k < sizeof files / sizeof *files; k++)
         unlink(files[k]);
