@@ -279,7 +279,7 @@ deliver_honest_exchanges(void)
 {
     uint8_t digests[NODES][P2PI_DIGEST];
 
-    for (uint8_t rank = 0; rank < NODES; rank++)
+    for (uint8_t rank = 0; rank < (uint8_t)NODES; rank++)
         crypto_generichash(digests[rank], P2PI_DIGEST, &rank, 1, NULL, 0);
     for (uint32_t author = 1; author <= 2; author++)
         for (size_t index = NODES; index < NODES + EXCHANGES; index++)
