@@ -20,7 +20,7 @@ cd "$work" || exit 99
 mkdir tmp && TMPDIR=$work/tmp && export TMPDIR
 
 n=0
-# check TITLE COMMAND...: one test; what the command prints is shown if it fails.
+# check TITLE COMMAND...: one test; if it fails, the first and last 20 lines of its output are shown.
 check() {
     n=$((n + 1))
     title=$1
@@ -29,7 +29,7 @@ check() {
         echo "ok $n - $title"
     else
         echo "not ok $n - $title"
-        sed 's/^/# /' "$work/.said" | head -40
+        awk '{ line[NR] = $0 } END { for (k = 1; k <= NR; k++) if (k <= 20 || k > NR - 20) print "# " line[k] }' "$work/.said"
     fi
 }
 plan() { echo "1..$n"; }

@@ -265,6 +265,52 @@ START_TEST(the_end_carries_the_model)
 }
 END_TEST
 
+/* A path is divided in one direction: the nodes below `border` hear the others, and are slower, so they end later. */
+static int
+divide_one_way(void *border, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    const size_t first_fast = (size_t)border;
+
+    (void)packet;
+    if (from < first_fast && to < first_fast)
+        *delay += 4;
+    return from >= first_fast || to < first_fast;
+}
+
+static void
+run_divided_at(size_t border)
+{
+    begin_with_loss(6, 0,
+                    KEYS("method=acold", "topology=path", "tolerance=1e-10", "rounds=5000", "return-timeout=20"));
+    run_to(0, 10);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), divide_one_way, (void *)border);
+    run_for(INFINITY);
+    for (size_t rank = 0; rank < nodes; rank++)
+        ck_with_log(&out, out.end[rank] == P2P_END_TOLERANCE, "node %zu has no result", rank);
+}
+
+/* Two or three of the six nodes end first. on_report compares each result with the optimum of its sites. */
+START_TEST(a_minority_does_not_end_the_other_nodes)
+{
+    const size_t border = (size_t)_i;
+
+    run_divided_at(border);
+    for (size_t rank = 0; rank < nodes; rank++)
+        ck_assert_uint_eq(verdicts[rank].missing_count, rank < border ? nodes - border : border);
+}
+END_TEST
+
+/* Node 0 has never lost an edge, and was not in the last check. */
+START_TEST(the_model_of_a_majority_reaches_all_sites_that_it_lacks)
+{
+    run_divided_at(2);
+    for (size_t rank = 0; rank < nodes; rank++) {
+        ck_assert_uint_eq(verdicts[rank].missing_count, 2);
+        ck_assert_mem_eq(out.x[rank], out.x[0], sizeof out.x[0]);
+    }
+}
+END_TEST
+
 /* The neighbours need no further message of node 3 for their last round. */
 START_TEST(a_node_that_fails_in_the_last_rounds_gets_the_model)
 {
@@ -690,6 +736,8 @@ grace_suite(void)
     tcase_add_test(tc, restarts_do_not_renew_the_grace_of_a_lost_site);
     tcase_add_test(tc, a_node_that_leaves_for_good_costs_no_grace);
     tcase_add_loop_test(tc, the_end_carries_the_model, 0, 2);
+    tcase_add_loop_test(tc, a_minority_does_not_end_the_other_nodes, 3, 5);
+    tcase_add_test(tc, the_model_of_a_majority_reaches_all_sites_that_it_lacks);
     tcase_add_loop_test(tc, a_check_starts_again_if_a_node_returns_with_other_data, 0, 4);
     tcase_add_loop_test(tc, a_node_without_the_model_has_missed_the_tolerance_auto, 0, 2);
     tcase_add_test(tc, a_node_that_is_alone_at_the_end_reports_its_result);

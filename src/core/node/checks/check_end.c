@@ -217,17 +217,45 @@ p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2
     return take_point(self);
 }
 
+static bool
+result_lacks(const p2pi_optimality *self, size_t i)
+{
+    return p2pi_rank_set_has(self->missing, self->node->near.peers[i]);
+}
+
 /*
- * A neighbour whose edge has never failed has the point from the check. Any other one may have restarted, and would
- * end without a model, so it gets the point. Test: the_end_carries_the_model.
+ * A link that divides the swarm may still work in one direction, or return in the last rounds. Two nodes could then
+ * end a hundred others with the optimum of their two sites. So only the result of a majority ends the sites that it
+ * lacks. Test: a_minority_does_not_end_the_other_nodes.
  */
+bool
+p2pi_optimality_ends_apart(const p2pi_optimality *self, size_t i)
+{
+    if (self == NULL || self->s->wave != P2PI_WAVE_END || p2pi_check_is_last(self))
+        return false;
+    return result_lacks(self, i) && 2 * (size_t)self->s->result.nodes <= p2pi_seats_members(self->node->swarm);
+}
+
+/*
+ * A neighbour has the point if it was in the check, and its edge has never failed. Any other one would end without a
+ * model. Tests: the_end_carries_the_model, the_model_of_a_majority_reaches_all_sites_that_it_lacks.
+ */
+static bool
+may_lack_point(const p2pi_optimality *self, size_t i)
+{
+    const p2pi_node_edge *edge = &self->node->edges[i];
+
+    return result_lacks(self, i) || edge->restored > 0 || edge->state != P2PI_LIVE;
+}
+
 void
 p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop)
 {
-    const p2pi_node_state *node = self->node;
     p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_END, hop);
 
-    if (self->s->has_point && node->grace > 0 && (node->edges[i].restored > 0 || node->edges[i].state != P2PI_LIVE)) {
+    if (p2pi_optimality_ends_apart(self, i))
+        return;
+    if (self->s->has_point && self->node->grace > 0 && may_lack_point(self, i)) {
         m.flags = P2PI_HAS_POINT;
         p2pi_check_send_receipts(self, i, hop);
     }

@@ -99,6 +99,8 @@ size_t p2pi_optimality_longest(const p2pi_node_state *node);
 bool p2pi_optimality_doubts_tree(p2pi_optimality *self, size_t i);
 /** Send the result that has ended the run again. A failure or a late round may have kept it from the neighbour. */
 void p2pi_optimality_repeat_end(p2pi_optimality *self, size_t i);
+/** Returns true if a check ends this node, but neighbour i continues with other nodes. self may be NULL. */
+bool p2pi_optimality_ends_apart(const p2pi_optimality *self, size_t i);
 /** Between two rounds: other nodes have ended. If their check is the reason, it ends this node, too. */
 p2p_status p2pi_optimality_last_round(p2pi_optimality *self, p2p_view x);
 /** A round is complete. own, residual: of a problem with local variables. */

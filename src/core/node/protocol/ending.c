@@ -95,7 +95,7 @@ withdraw(p2pi_machine *self)
     p2pi_notices_withdraw(self->notices, lacks_record(self) ? P2PI_CAUSE_FILE : P2PI_CAUSE_INTERRUPT);
 }
 
-/* The result of the last check precedes the bye. */
+/* The result of the last check precedes the bye. For a neighbour that this result does not end, the node only leaves. */
 static void
 send_bye_to(p2pi_machine *self, size_t i)
 {
@@ -105,6 +105,8 @@ send_bye_to(p2pi_machine *self, size_t i)
                      .final = finality_of(self) == P2PI_FINAL };
     uint8_t bytes[P2PI_CONTROL_MAX];
 
+    if (bye.status == P2P_OK && p2pi_optimality_ends_apart(self->optimality, i))
+        bye.end = P2P_END_LEFT;
     if (bye.status != P2P_OK && strncmp(message, "node ", 5) != 0)
         p2pi_text_append(bye.reason, sizeof bye.reason, "node %u: ", self->node.rank);
     p2pi_text_append(bye.reason, sizeof bye.reason, "%s", message);
