@@ -272,6 +272,18 @@ START_TEST(the_result_of_the_last_check_passes_a_failure)
 }
 END_TEST
 
+/* The nodes 2 and 3 are faster, and their bye still arrives. It must not make the others leave out their rounds. */
+START_TEST(a_divided_patient_swarm_keeps_its_rounds)
+{
+    start(4, KEYS("topology=path", "method=cold", "patience=auto"));
+    run_until(0, 3);
+    lateness = 0.4;
+    cut(1, 2, 1);
+    finish();
+    check_result(4, 1 | 2, 4 | 8);
+}
+END_TEST
+
 START_TEST(a_flapping_link_is_named)
 {
     start(NODES, KEYS("topology=complete", "method=gd"));
@@ -364,6 +376,7 @@ broken_links_suite(void)
     tcase_add_test(tc, an_edge_returns_near_the_end);
     tcase_add_test(tc, a_neighbour_that_receives_nothing_times_out);
     tcase_add_loop_test(tc, the_result_of_the_last_check_passes_a_failure, 0, 3 * NODES);
+    tcase_add_test(tc, a_divided_patient_swarm_keeps_its_rounds);
     tcase_add_loop_test(tc, a_flapping_link_is_named, 0, 3);
     tcase_add_loop_test(tc, exact_gossip_needs_no_single_edge, 0, 6);
     tcase_add_loop_test(tc, a_star_names_the_worker, 0, 3);

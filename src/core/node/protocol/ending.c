@@ -618,12 +618,18 @@ p2pi_ending_without(p2pi_machine *self, size_t i)
 /*
  * A neighbour has ended the run in this round, so this node ends there too. With patience, it leaves out the rounds
  * until then.
+ *
+ * The bye of a faster part of a divided swarm may still arrive. A node that goes on with other neighbours keeps its
+ * rounds, or its part would end with an untrained model. Test: a_divided_patient_swarm_keeps_its_rounds.
  */
 static void
-follow_end(p2pi_machine *self, uint32_t round)
+follow_end(p2pi_machine *self, size_t i, const p2pi_bye *bye, uint32_t round)
 {
+    const bool goes_on_apart = !p2pi_takes_part(&self->node, i) && p2pi_members_live(self->members) > 0;
+
     p2pi_termination_merge_stop(&self->termination, round);
-    p2pi_patience_catch_up(self->patience, round);
+    if (bye->end != P2P_END_ROUNDS || !goes_on_apart)
+        p2pi_patience_catch_up(self->patience, round);
 }
 
 /*
@@ -695,7 +701,7 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
     else if (self->node.phase < P2PI_RUNNING || (may_corrupt_state(&bye) && confirmed && !self->node.is_founded))
         p2pi_ending_ok(self, failure_of(&bye, message->header.sender));
     else if (!p2pi_bye_is_failure(&bye) && bye.end != P2P_END_LEFT && (confirmed || trusts_one_neighbour(self)))
-        follow_end(self, message->header.round);
+        follow_end(self, message->from, &bye, message->header.round);
     /* The neighbour takes part as long as its queued vectors last. */
     if (self->node.phase == P2PI_RUNNING &&
         (edge->state == P2PI_AWAITED || p2pi_inbox_lacks(self->inbox, message->from)))
