@@ -1,5 +1,7 @@
 #include "gof/gof_test.h"
 
+#include "common/byte_digest.h"
+
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -117,10 +119,10 @@ void
 gof_test_describe(const gof_test *self, char *text, size_t cap)
 {
     const gof_users *users = self->users;
-    uint64_t hash = UINT64_C(0xcbf29ce484222325); /* FNV-1a */
+    uint64_t hash = BYTE_DIGEST_START;
 
     for (size_t i = 0; i < users->symbols * sizeof *users->p; i++)
-        hash = (hash ^ ((const unsigned char *)users->p)[i]) * UINT64_C(0x100000001b3);
+        hash = byte_digest_add(hash, ((const uint8_t *)users->p)[i]);
     snprintf(text, cap, "%016llx/%zu/%u/%u/%u", (unsigned long long)hash, users->symbols, self->bits, self->shared,
              self->rounds);
 }

@@ -10,6 +10,7 @@ if WITH_TOOL
 noinst_LIBRARIES = libtoolcommon.a
 endif
 libtoolcommon_a_SOURCES = \
+	%D%/byte_digest.h \
 	%D%/certificate.c %D%/certificate.h \
 	%D%/child.c %D%/child.h \
 	%D%/command.c %D%/command.h \

@@ -1,5 +1,7 @@
 #include "common/saving_arguments.h"
 
+#include "common/byte_digest.h"
+
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -60,12 +62,12 @@ has_checkpoints(const char *path)
     return found;
 }
 
-/* The digest is FNV-1a of the file. Returns false if the file cannot be read. */
+/* Returns false if the file cannot be read. */
 static bool
 digest_of(const char *output, const char *name, char digest[DIGEST_SIZE])
 {
     char path[PATH_SIZE];
-    uint64_t hash = 0xcbf29ce484222325;
+    uint64_t hash = BYTE_DIGEST_START;
 
     snprintf(path, sizeof path, "%s/%s", output, name);
     FILE *file = fopen(path, "re");
@@ -73,7 +75,7 @@ digest_of(const char *output, const char *name, char digest[DIGEST_SIZE])
     if (file == NULL)
         return false;
     for (int byte; (byte = getc_unlocked(file)) != EOF;)
-        hash = (hash ^ (uint64_t)byte) * 0x100000001b3;
+        hash = byte_digest_add(hash, (uint8_t)byte);
     fclose(file);
     snprintf(digest, DIGEST_SIZE, "%016llx\n", (unsigned long long)hash);
     return true;

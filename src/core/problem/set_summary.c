@@ -1,5 +1,6 @@
 #include "core/problem/set_summary.h"
 
+#include "core/base/fnv.h"
 #include "core/base/text.h"
 #include "core/problem/call_checks.h"
 
@@ -7,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const uint64_t FNV_PRIME = 0x100000001b3; /* of the 64-bit FNV hash */
 /* The sizes of the points at which a prox is probed, and the factor between two of them. Powers of 2 are exact. */
 static const double LEAST_SCALE = 0x1p-12, LARGEST_SCALE = 0x1p24, SCALE_FACTOR = 64;
 
@@ -15,7 +15,7 @@ static const double LEAST_SCALE = 0x1p-12, LARGEST_SCALE = 0x1p24, SCALE_FACTOR 
 static uint64_t
 mix(uint64_t hash, uint64_t word)
 {
-    hash = (hash ^ word) * FNV_PRIME;
+    hash = p2pi_fnv64_step(hash, word);
     return hash ^ hash >> 32;
 }
 

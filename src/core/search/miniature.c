@@ -1,5 +1,6 @@
 #include "core/search/miniature.h"
 
+#include "core/base/fnv.h"
 #include "core/compress/compressor_traits.h"
 #include "core/engine/engine.h"
 
@@ -171,7 +172,7 @@ p2pi_miniature_parameters(const p2pi_miniature *self, const p2pi_factors *factor
     P2P_TRY(first_engine(self, factors, &engine));
     *out = (p2pi_parameters){ .warns = p2pi_engine_warning(engine) != NULL };
     for (const char *c = p2pi_engine_parameters(engine); *c != '\0'; c++)
-        out->hash = (out->hash ^ (unsigned char)*c) * 0x100000001b3; /* FNV */
+        out->hash = p2pi_fnv64_step(out->hash, (unsigned char)*c);
     st = p2pi_factors_values(&self->config, p2pi_engine_options(engine), out->value);
     p2pi_engine_destroy(&engine);
     return st;

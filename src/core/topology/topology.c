@@ -1,4 +1,5 @@
 /* What every user of a topology calls once it is made. */
+#include "core/base/fnv.h"
 #include "core/topology/graph.h"
 #include "core/topology/schedule.h"
 
@@ -82,7 +83,7 @@ static uint64_t
 mix_in(uint64_t hash, uint64_t v)
 {
     for (int shift = 0; shift < 64; shift += 8)
-        hash = (hash ^ (v >> shift & 0xff)) * UINT64_C(1099511628211);
+        hash = p2pi_fnv64_step(hash, v >> shift & 0xff);
     return hash;
 }
 
@@ -108,7 +109,7 @@ mix_in_schedule(uint64_t hash, const struct p2pi_schedule *s, size_t edges)
 uint64_t
 p2p_topology_hash(const p2p_topology *self)
 {
-    uint64_t hash = mix_in(UINT64_C(14695981039346656037), self->nodes);
+    uint64_t hash = mix_in(P2PI_FNV64_START, self->nodes);
 
     for (size_t i = 0; i < self->nodes; i++) {
         hash = mix_in(hash, bits_of(self->self[i]));

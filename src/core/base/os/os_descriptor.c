@@ -2,6 +2,8 @@
 
 #include "core/base/os/os_descriptor.h"
 
+#include "core/base/fnv.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <math.h>
@@ -166,7 +168,6 @@ p2pi_os_connection_id(int fd)
     return inode_of(fd);
 #else
     struct sockaddr_storage ends[2] = { 0 };
-    uint64_t hash = 0xcbf29ce484222325;
 
     if (getsockname(fd, (struct sockaddr *)&ends[0], &(socklen_t){ sizeof *ends }) != 0)
         return 0;
@@ -174,9 +175,7 @@ p2pi_os_connection_id(int fd)
         return inode_of(fd);
     if (getpeername(fd, (struct sockaddr *)&ends[1], &(socklen_t){ sizeof *ends }) != 0)
         return 0;
-    for (size_t i = 0; i < sizeof ends; i++)
-        hash = (hash ^ ((const uint8_t *)ends)[i]) * 0x100000001b3;
-    return hash | 1;
+    return p2pi_fnv64(P2PI_FNV64_START, ends, sizeof ends) | 1;
 #endif
 }
 

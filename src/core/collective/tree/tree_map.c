@@ -1,5 +1,7 @@
 #include "core/collective/tree/tree_map.h"
 
+#include "core/base/fnv.h"
+
 #include <string.h>
 #include <sys/param.h>
 
@@ -160,11 +162,11 @@ find_centre(p2pi_tree_map *self)
 static uint32_t
 digest_of_reached(const p2pi_tree_map *self)
 {
-    uint32_t digest = 2166136261u;
+    uint32_t digest = P2PI_FNV32_START;
 
     for (uint32_t node = 0; node < self->group->nodes; node++)
         if (self->depth[node] != FAR)
-            digest = (digest ^ node) * 16777619u;
+            digest = p2pi_fnv32_step(digest, node);
     return MAX(digest, 1);
 }
 

@@ -2,6 +2,7 @@
 
 #include "core/base/crc32.h"
 #include "core/base/fail.h"
+#include "core/base/fnv.h"
 #include "core/base/option_value.h"
 #include "core/base/spec.h"
 #include "core/base/text.h"
@@ -208,15 +209,15 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
 static p2p_status
 add_layers(p2pi_hello *hello, const p2p_problem *problem)
 {
-    const unsigned long long prime = 0x100000001b3; /* of the FNV hash */
     unsigned long long hash = 0;
 
     if (problem == NULL || p2pi_problem_is_built_in(problem))
         return P2P_OK;
-    for (size_t i = 0; i < problem->layer_count; i++)
-        hash = (((hash ^ problem->layers[i].rows) * prime ^ problem->layers[i].cols) * prime ^
-                problem->layers[i].flags) *
-               prime;
+    for (size_t i = 0; i < problem->layer_count; i++) {
+        hash = p2pi_fnv64_step(hash, problem->layers[i].rows);
+        hash = p2pi_fnv64_step(hash, problem->layers[i].cols);
+        hash = p2pi_fnv64_step(hash, problem->layers[i].flags);
+    }
     return p2pi_hello_add(hello, "model", "%zu layers%s, hash of their shapes and flags %016llx",
                           problem->layer_count,
                           p2p_problem_flags(problem) & P2P_PROBLEM_UPDATES ? " updated in place" : "", hash);

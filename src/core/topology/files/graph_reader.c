@@ -1,5 +1,6 @@
 #include "core/topology/files/graph_reader.h"
 
+#include "core/base/fnv.h"
 #include "core/base/grow.h"
 #include "core/base/text.h"
 #include "core/base/token.h"
@@ -63,10 +64,8 @@ p2pi_graph_word_is(p2pi_span text, const char *word)
 static uint32_t *
 slot_of(const p2pi_graph_reader *self, p2pi_span id)
 {
-    uint32_t hash = 2166136261u, *slot;
+    uint32_t hash = p2pi_fnv32(P2PI_FNV32_START, id.at, id.len), *slot;
 
-    for (size_t i = 0; i < id.len; i++)
-        hash = (hash ^ (unsigned char)id.at[i]) * 16777619u;
     while (*(slot = &self->slots[hash++ % (2 * self->capacity)]) != 0 && !p2pi_span_is(id, self->nodes[*slot - 1].id))
         continue;
     return slot;

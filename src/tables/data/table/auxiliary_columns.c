@@ -1,5 +1,7 @@
 #include "tables/data/table/auxiliary_columns.h"
 
+#include "core/base/fnv.h"
+
 #include <math.h>
 #include <string.h>
 
@@ -43,13 +45,11 @@ p2pi_auxiliary_take(size_t option, double value, double label, double numbers[P2
     return P2P_OK;
 }
 
-/* FNV-1a. */
+/* The final 0 separates the texts. */
 static uint32_t
 add_text(uint32_t digest, const char *text)
 {
-    for (size_t i = 0; i <= strlen(text); i++)
-        digest = (digest ^ (unsigned char)text[i]) * 16777619u;
-    return digest;
+    return p2pi_fnv32(digest, text, strlen(text) + 1);
 }
 
 /* An empty text leaves the digest at 0. */
