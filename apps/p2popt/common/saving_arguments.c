@@ -81,6 +81,12 @@ digest_of(const char *output, const char *name, char digest[DIGEST_SIZE])
     return true;
 }
 
+static void
+path_of_record(const saving_arguments *arguments, const char *name, char path[PATH_SIZE])
+{
+    snprintf(path, PATH_SIZE, "%s/%s.digest", arguments->folder, name);
+}
+
 /* A record that cannot be written only makes the next start keep the result. */
 void
 saving_record_result(const saving_arguments *arguments, const char *output, const char *name)
@@ -89,7 +95,7 @@ saving_record_result(const saving_arguments *arguments, const char *output, cons
 
     if (arguments->folder == NULL || !digest_of(output, name, digest))
         return;
-    snprintf(path, sizeof path, "%s/%s.digest", arguments->folder, name);
+    path_of_record(arguments, name, path);
     FILE *record = fopen(path, "we");
 
     if (record == NULL)
@@ -98,17 +104,22 @@ saving_record_result(const saving_arguments *arguments, const char *output, cons
     fclose(record);
 }
 
+static void
+delete_record(const saving_arguments *arguments, const char *name)
+{
+    char path[PATH_SIZE];
+
+    path_of_record(arguments, name, path);
+    remove(path);
+}
+
 static bool
 is_recorded(const saving_arguments *arguments, const char *output, const char *name)
 {
     char path[PATH_SIZE], digest[DIGEST_SIZE], recorded[DIGEST_SIZE];
 
-    if (arguments->folder == NULL)
-        return false;
-    snprintf(path, sizeof path, "%s/%s.digest", arguments->folder, name);
-    if (!has_checkpoints(arguments->folder))
-        remove(path);
-    FILE *record = arguments->resume && output != NULL ? fopen(path, "re") : NULL;
+    path_of_record(arguments, name, path);
+    FILE *record = fopen(path, "re");
 
     if (record == NULL)
         return false;
@@ -122,9 +133,15 @@ is_recorded(const saving_arguments *arguments, const char *output, const char *n
 bool
 saving_claim_result(const saving_arguments *arguments, const char *output, const char *name)
 {
-    const bool owns_model = is_recorded(arguments, output, "model.json");
-
-    return is_recorded(arguments, output, name) && owns_model;
+    if (arguments->folder == NULL)
+        return false;
+    if (!has_checkpoints(arguments->folder)) { /* the records are stale */
+        delete_record(arguments, "model.json");
+        delete_record(arguments, name);
+    }
+    if (!arguments->resume || output == NULL)
+        return false;
+    return is_recorded(arguments, output, "model.json") && is_recorded(arguments, output, name);
 }
 
 /* ---- the node */
