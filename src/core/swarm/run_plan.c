@@ -6,6 +6,7 @@
 #include "core/base/option_value.h"
 #include "core/base/text.h"
 #include "core/method/gossip/measured_step.h"
+#include "core/method/gossip/noisy_acold.h"
 #include "core/problem/limits.h"
 #include "core/problem/scales.h"
 #include "core/swarm/round_limit.h"
@@ -63,11 +64,10 @@ matches(uint64_t facts, uint64_t with, uint64_t without)
 
 /* ---- the graph */
 
-/* All are numbers of nodes, and estimates. */
+/* Both are numbers of nodes, and estimates. */
 enum {
-    RING_MOST = 4,     /* a ring has the fewest edges, but a longer one mixes slowly, and lost messages divide it */
-    FEW_SEATS = 16,    /* the connections of a complete graph grow with the square of its nodes */
-    COMPLETE_MOST = 64 /* the same limit, if the method needs many neighbours */
+    RING_MOST = 4, /* a ring has the fewest edges, but a longer one mixes slowly, and lost messages divide it */
+    FEW_SEATS = 16 /* the connections of a complete graph grow with the square of its nodes */
 };
 
 /* In both graphs for seats, each seat has edges to lower ones. */
@@ -88,7 +88,7 @@ p2pi_plan_default_graph(const p2pi_description *v, size_t nodes)
     if (required != NULL)
         return required;
     if ((v->aggregator.traits & P2P_SPEC_ROBUST) || (v->channel.traits & P2P_SPEC_NOISY))
-        return nodes <= COMPLETE_MOST ? "complete" : "exponential";
+        return nodes <= P2PI_COMPLETE_MOST ? "complete" : "exponential";
     return nodes <= RING_MOST ? "ring" : "exponential";
 }
 
@@ -100,6 +100,12 @@ p2pi_plan_trains(unsigned facts)
     const unsigned others = RUN(GAME) | RUN(AVERAGE) | RUN(LOCAL) | RUN(UPDATES) | RUN(PACED) | RUN(SERVICE);
 
     return (facts & (RUN(BATCH) | RUN(RANDOM))) && !(facts & others);
+}
+
+unsigned
+p2pi_plan_usual_local_steps(void)
+{
+    return P2PI_USUAL_LOCAL_STEPS;
 }
 
 /* An optimiser has its own momentum. A service has no rule for noise, and a given step size may be a sign of noise. */

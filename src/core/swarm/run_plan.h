@@ -51,6 +51,9 @@ unsigned p2pi_plan_facts(const p2p_swarm *swarm, const p2p_problem *problem);
 
 /* ---- the graph */
 
+/** Most nodes of a complete graph, if the method profits from many neighbours. It is an estimate. */
+enum { P2PI_COMPLETE_MOST = 64 };
+
 /** Returns the topology that seats, tolerate and every choose for any method, or NULL. */
 const char *p2pi_plan_required_graph(const p2pi_description *values);
 /** Returns the topology for the default method. */
@@ -77,6 +80,8 @@ p2p_status p2pi_plan_method(const p2p_swarm *swarm, const p2p_problem *problem, 
 
 /** Returns true if the run is a minimisation with noisy gradients and a last round. */
 bool p2pi_plan_trains(unsigned facts);
+/** Returns the local steps that acold takes in a round of such a run, unless its spec has a number. */
+unsigned p2pi_plan_usual_local_steps(void);
 /** Returns true if the nodes test before the rounds whether the gradients of the program are random. */
 bool p2pi_plan_tests_noise(const p2p_swarm *swarm, const p2pi_description *values, const p2p_problem *problem);
 

@@ -1,11 +1,9 @@
 /* The default method is not always the fastest. This is the list of the settings that p2popt tune tries first. */
 #include "core/base/host.h"
+#include "core/swarm/run_plan.h"
 #include "start/choose/situation.h"
 
 #include <p2popt/unstable/choice.h>
-
-/* Nodes of a complete graph, whose connections grow with their square. An estimate, as in run_plan.c. */
-enum { COMPLETE_MOST = 64 };
 
 enum { COMPLETE = 1, STAR = 2, EXPONENTIAL = 4, RING = 8, ONE_PEER = 16, GRAPHS = 5 };
 enum { HUB = COMPLETE | STAR, GOSSIP = COMPLETE | EXPONENTIAL | RING };
@@ -119,7 +117,7 @@ static unsigned
 suitable_graphs(const p2pi_situation *self)
 {
     const unsigned unsuitable =
-        (self->flags & P2PI_IF_RELIABLE ? 0u : STAR) | (self->choice.nodes > COMPLETE_MOST ? COMPLETE : 0u);
+        (self->flags & P2PI_IF_RELIABLE ? 0u : STAR) | (self->choice.nodes > P2PI_COMPLETE_MOST ? COMPLETE : 0u);
 
     if (self->flags & P2PI_IF_PACED)
         return COMPLETE;
@@ -134,7 +132,7 @@ static void
 visit_graphs(const p2pi_situation *situation, const tuning_candidate *c, p2p_candidate_fn *visit, void *user)
 {
     const unsigned suitable = c->graphs & suitable_graphs(situation);
-    const unsigned chosen = suitable != 0 || situation->choice.nodes > COMPLETE_MOST ? suitable : COMPLETE;
+    const unsigned chosen = suitable != 0 || situation->choice.nodes > P2PI_COMPLETE_MOST ? suitable : COMPLETE;
 
     if (!p2pi_situation_topology_is_free(situation)) {
         visit(user, c->method, c->compressor, "");

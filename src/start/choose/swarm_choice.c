@@ -23,7 +23,6 @@ enum { DAY = 86400 };
 enum {
     BUDGET_GRADIENTS = 4000,
     ROUNDS_TO_MIX = 20, /* for each unit of the condition number of the graph */
-    USUAL_LOCAL_STEPS = 4,
     LOCAL_STEPS_MAX = 16
 };
 static const double needed_saving = 0.6; /* of the time, with twice as many local steps */
@@ -122,7 +121,7 @@ budget_seconds(const decision *self, unsigned local_steps)
 static unsigned
 choose_local_steps(const decision *self)
 {
-    unsigned steps = USUAL_LOCAL_STEPS;
+    unsigned steps = p2pi_plan_usual_local_steps();
 
     while (steps < LOCAL_STEPS_MAX && budget_seconds(self, 2 * steps) <= needed_saving * budget_seconds(self, steps))
         steps *= 2;
@@ -171,7 +170,7 @@ set_method(decision *self)
     p2p_text method = { "" };
 
     p2pi_text_append(method.s, sizeof method.s, "%s", self->method->name);
-    if (self->local_steps > USUAL_LOCAL_STEPS)
+    if (self->local_steps > p2pi_plan_usual_local_steps())
         p2pi_text_append(method.s, sizeof method.s, ":local=%u", self->local_steps);
     set(self, "method", method.s);
 }

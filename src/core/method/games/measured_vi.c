@@ -9,7 +9,6 @@ static const double LIMIT = 0.35;         /* of the step size times L_i. The opt
 static const double GROWTH = 1.05;        /* of the step size in a round */
 static const double FIRST_STEP = 0.2;     /* after a restart, when L is about 1 */
 static const double FALLBACK_STEP = 1e-6; /* if no node has found a first step size */
-static const double STEP_LEAST = 1e-30;   /* its inverse travels in a tag, which is a float */
 static const double MUCH_SHORTER = 0.75;  /* a step below this share of the tried one is measured again */
 enum { ROUNDINGS = 4 };                   /* a distance counts only above this number of rounding errors */
 
@@ -80,7 +79,7 @@ shorten_step(p2pi_measured_vi *self, p2p_context *m)
         P2P_TRY(measure_slope(self, m, moved));
         if (m->step * self->step.slope <= limit)
             break;
-        m->step = fmax(limit / self->step.slope, STEP_LEAST);
+        m->step = fmax(limit / self->step.slope, P2PI_STEP_LEAST);
         P2P_TRY(p2pi_prox_step(m, m->step, self->force, self->next));
     }
     return P2P_OK;

@@ -54,8 +54,6 @@ static const double FINE_GOSSIP = 1.1, FINE_GOSSIP_POWER = 4;
 static const double SPARSE_GOSSIP = 0.4, SPARSE_GOSSIP_PER_DELTA = 4;
 /* `lead` is at most gossip times the spectral gap, divided by this number. */
 static const double LEAD_GAP_DIVISOR = 4;
-/* Local steps in a round with noisy gradients. */
-enum { USUAL_LOCAL_STEPS = 4 };
 
 /*
  * The tags travel with a message if the method measures. They are theta / step, which weights the edges
@@ -319,7 +317,7 @@ start_with_noise(acold *self, p2p_context *m)
         return p2p_fail(P2P_EINVAL, "method \"acold\": mu=%g does nothing with noisy gradients: expected auto",
                         self->mu);
     if (self->local == P2P_AUTO_INT)
-        self->local = USUAL_LOCAL_STEPS;
+        self->local = P2PI_USUAL_LOCAL_STEPS;
     p2pi_auto_schedule(m, &self->common);
     P2P_TRY(choose_gains(self, m, &rate));
     return p2pi_noisy_acold_new(&self->round, m,

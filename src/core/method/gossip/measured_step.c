@@ -8,8 +8,8 @@
 
 /* In round k, the step size grows by the factor 1 + GROWTH_POWER / (k + GROWTH_DELAY) at most. */
 static const double GROWTH_POWER = 6, GROWTH_DELAY = 20;
-/* The range of a step size. Its inverse travels in a tag, which is a float. */
-static const double STEP_LEAST = 1e-30, STEP_MOST = 1e30;
+/* The largest step size. It is the inverse of P2PI_STEP_LEAST, for the same reason. */
+static const double STEP_MOST = 1e30;
 /* The largest tag. It is just below FLT_MAX. */
 static const double TAG_MOST = 1e38;
 /* A move counts only above this number of rounding errors of x. Below, the slope would be noise. */
@@ -203,7 +203,7 @@ next_step(const p2pi_measured_step *self, const p2p_context *m)
 
     if (self->slope == 0)
         return fmin(grown, self->largest);
-    return fmin(fmax(fmin(grown, self->factor / fmax(self->slope, self->curvature / self->cap)), STEP_LEAST),
+    return fmin(fmax(fmin(grown, self->factor / fmax(self->slope, self->curvature / self->cap)), P2PI_STEP_LEAST),
                 STEP_MOST);
 }
 
@@ -235,7 +235,7 @@ step_back(p2pi_measured_step *self, p2p_context *m)
     self->steps_back++;
     p2p_vec_copy(m->x, p2p_view_of(self->x));
     p2p_vec_copy(m->g, p2p_view_of(self->g));
-    return fmax(self->least / STEP_BACK_DIVISOR, STEP_LEAST);
+    return fmax(self->least / STEP_BACK_DIVISOR, P2PI_STEP_LEAST);
 }
 
 static double

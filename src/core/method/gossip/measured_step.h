@@ -32,6 +32,9 @@
 #include <p2popt/method.h>
 #include <stdbool.h>
 
+/** The least step size. Its inverse travels in a tag, which is a float. */
+#define P2PI_STEP_LEAST 1e-30
+
 typedef enum { P2PI_NO_PROBE, P2PI_PROBE_POWER, P2PI_PROBE_LAST_POINT } p2pi_probe_kind;
 
 typedef struct {

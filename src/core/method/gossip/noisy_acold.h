@@ -15,6 +15,8 @@
 
 #include "core/method/gossip/gossiping.h"
 
+enum { P2PI_USUAL_LOCAL_STEPS = 4 }; /* H, if the option `local` is auto */
+
 typedef struct {
     double step; /* may be auto */
     double gossip, dual, rate;
