@@ -128,13 +128,7 @@ def _run_nodes(
     def run(swarm: Swarm, rank: int) -> Solution:
         return _run_node(swarm, objectives[rank], x0, callback if rank == 0 else None, **problem)
 
-    results = simulate(len(objectives), **settings).run(run)
-    result = results[0]
-    # Only a steep node of a robust run can see that the result does not fit its function.
-    for rank, other in enumerate(results):
-        if result.success and other.verdict.no_better and other.verdict.outcome == "not converged":
-            message = f"{other.message} for the function of node {rank}"
-            result = dataclasses.replace(result, success=False, message=message, verdict=other.verdict)
+    result = simulate(len(objectives), **settings).run(run)[0]
     if not objectives[0].has_value:
         return result
     value = float(np.mean([objective.value(result.x) for objective in objectives]))

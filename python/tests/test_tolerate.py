@@ -114,17 +114,3 @@ def test_the_advice_for_a_game_is_accepted():
         play(similar(), 7, method="cold-vi")
     for method in re.split(", | or ", re.search("use method (.*) with", str(refusal.value))[1]):
         play(similar(), 7, method=f"{method}:step=0.1", rounds=2)
-
-
-@pytest.mark.parametrize("optimum, start, fits", [(0, 0, False), (0.5, 0, True), (0, None, True)])
-def test_a_steep_program_objects_to_a_useless_result(optimum, start, fits):
-    """Node 3 loses its weight, so x[0] stays near the 0.5 of the others. A run may also start at its own result."""
-    jac = [lambda x, i=i: x - [0.5 + i / 100, 1 + i / 100] for i in (-1, 0, 1)]
-    jac.append(lambda x: [1000, 1] * (x - [optimum + 0.01, 1]))
-    x0 = [start] * 2 if start is not None else p2popt.minimize(None, [0, 0], jac=jac, tolerate=1).x
-    result = p2popt.minimize(None, x0, jac=jac, tolerate=1)
-    assert result.success == fits
-    assert ("no better than the start for the function of node 3" in result.message) != fits
-    if start is not None:
-        gain = np.dot(sum(g(np.zeros(2)) + g(result.x) for g in jac), -result.x)  # exact for quadratic functions
-        assert (gain > 0) == fits

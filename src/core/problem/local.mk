@@ -1,6 +1,5 @@
 libinternal_la_SOURCES += \
 	%D%/backward_error.c %D%/backward_error.h \
-	%D%/baseline.c %D%/baseline.h \
 	%D%/bound.c %D%/bound.h \
 	%D%/bounded_simplex.c %D%/bounded_simplex.h \
 	%D%/call_checks.c %D%/call_checks.h \

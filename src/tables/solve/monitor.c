@@ -308,39 +308,6 @@ p2p_monitor_lacks(const p2p_monitor *self, size_t rank)
     return p2pi_last_reports_lack(self->final, rank) && (self->config.ignored == NULL || !self->config.ignored[rank]);
 }
 
-/* Returns true if a steep site has failed only because the result does not fit its own rows (node_verdict.c). */
-static bool
-objects(const p2p_report *report)
-{
-    const p2p_verdict *v = &report->verdict;
-    const bool drifts = v->figure > 0 || v->is_too_short || v->still_moves;
-    const bool has_other_cause = drifts || v->tolerance > 0 || p2p_report_has_scores(report);
-
-    return v->outcome == P2P_NOT_CONVERGED && v->no_better && !has_other_cause;
-}
-
-/*
- * A good model can be bad for the rows of one site, and the rows of an unknown attacker can make it seem useless. So
- * the run fails only if a steep site objects, and the pooled rows, if known, confirm this.
- * Test: tolerate-steep-site-objects.
- */
-static void
-hear_objections(p2p_monitor *self)
-{
-    p2p_verdict *verdict = &self->last.verdict;
-
-    for (size_t rank = 0; rank < self->config.nodes; rank++) {
-        const p2p_report *report = p2pi_last_reports_member(self->final, rank);
-
-        if (report == NULL || !objects(report))
-            continue;
-        if (self->config.objective == NULL)
-            verdict->no_better = report->verdict.no_better;
-        if (verdict->no_better)
-            verdict->outcome = P2P_NOT_CONVERGED;
-    }
-}
-
 /* A run with ignored nodes is a test with attackers, so it is not exact. */
 static p2p_verdict
 verdict_of_result(const p2p_monitor *self, const p2p_report *speaker)
@@ -350,8 +317,6 @@ verdict_of_result(const p2p_monitor *self, const p2p_report *speaker)
     if (verdict.outcome == P2P_PARTIAL)
         verdict.outcome =
             speaker->end == P2P_END_TOLERANCE ? p2p_outcome_at_tolerance(verdict.measure) : P2P_APPROXIMATE;
-    if (objects(speaker)) /* hear_objections decides */
-        verdict.outcome = P2P_APPROXIMATE;
     verdict.missing_count = 0;
     for (uint32_t rank = 0; rank < self->config.nodes; rank++)
         if (p2p_monitor_lacks(self, rank))
@@ -384,7 +349,6 @@ conclude(p2p_monitor *self, const p2p_report *speaker)
     if (self->config.objective != NULL && speaker->end == P2P_END_ROUNDS && !is_judged)
         self->last.verdict.no_better =
             p2pi_objective_no_better(self->config.objective, self->last.value, self->last.gap);
-    hear_objections(self);
 }
 
 static p2p_status

@@ -4,7 +4,6 @@
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/base/numeric/double_vectors.h"
-#include "core/problem/baseline.h"
 #include "tables/problems/column_moments.h"
 
 #include <math.h>
@@ -328,26 +327,49 @@ p2pi_objective_gap(p2p_objective *self, const double *x, double value)
     }
 }
 
-static bool
-game_is_no_better(p2p_objective *self, double gap)
+/* Descend along the intercepts of a linear model, whose other entries stay as in x. Returns the least value. */
+static double
+best_constant(p2p_objective *self, double *x, double value)
 {
-    p2p_problem *first = self->mean.parts[0];
-    double *x = p2pi_problem_starts_apart(first) ? NULL : calloc(self->mean.dim, sizeof *x);
-    const bool has_start = x != NULL && p2p_problem_start(first, vec(self->mean.dim, x)) == P2P_OK;
-    const bool is_no_better = has_start && gap >= p2pi_objective_gap(self, x, NAN);
+    const p2p_problem *first = self->mean.parts[0];
+    const p2p_layer *last = &first->layers[first->layer_count - 1];
+    const p2p_vec intercepts = vec(last->rows, x + last->offset);
+    const p2p_view slopes = view(last->rows, self->g + last->offset);
+    double step = 1;
 
-    free(x);
-    return is_no_better;
+    for (int trial = 0; trial < 30 && strcmp(last->name, "intercept") == 0; trial++) {
+        double next;
+
+        if (p2pi_mean_evaluate(&self->mean, x, NULL, self->g, self->work) != P2P_OK)
+            break;
+        p2p_vec_axpy(intercepts, -step, slopes);
+        if (p2pi_mean_value(&self->mean, x, &next) == P2P_OK && next < value) {
+            value = next;
+            step *= 2;
+        } else {
+            p2p_vec_axpy(intercepts, step, slopes);
+            step /= 4;
+        }
+    }
+    return value;
 }
 
 int
 p2pi_objective_no_better(p2p_objective *self, double value, double gap)
 {
-    const p2pi_baseline baseline = { self->mean.parts, self->mean.count, self->mean.weight };
+    p2p_problem *first = self->mean.count > 0 ? self->mean.parts[0] : NULL;
+    double *x = first != NULL && !p2pi_problem_starts_apart(first) ? calloc(self->mean.dim, sizeof *x) : NULL;
+    double before = NAN;
+    int no_better = 0;
 
-    if (self->mean.count == 0)
-        return 0;
-    if (p2p_problem_flags(self->mean.parts[0]) & P2P_PROBLEM_GAME)
-        return game_is_no_better(self, gap) ? P2P_LIKE_START : 0;
-    return p2pi_baseline_no_better(&baseline, value, self->is_robust);
+    if (x != NULL && p2p_problem_start(first, (p2p_vec){ x, self->mean.dim, P2P_F64 }) == P2P_OK) {
+        if (p2p_problem_flags(first) & P2P_PROBLEM_GAME)
+            no_better = gap >= p2pi_objective_gap(self, x, NAN);
+        else if (p2p_objective_value(self, x, &before) == P2P_OK && value >= before)
+            no_better = P2P_LIKE_START;
+        else if (self->is_robust && value >= best_constant(self, x, before))
+            no_better = P2P_LIKE_CONSTANT;
+    }
+    free(x);
+    return no_better;
 }

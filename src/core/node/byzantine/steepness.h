@@ -5,8 +5,6 @@
  *
  * So a steep site scales its own gradient down. This needs no agreement, and costs the site weight. The confirmed L is
  * in the range of the honest ones, so attackers can get at most f honest sites scaled. Test: tolerate-attacks-steep-site.
- *
- * The result can then be useless for the steep site, which tests this at the end (node_verdict.c).
  */
 #ifndef P2PI_STEEPNESS_H
 #define P2PI_STEEPNESS_H
@@ -15,8 +13,6 @@
 
 /* Largest product of the step size and the L of one site. It lies between the automatic 1 and the unstable 2. */
 #define P2PI_STABLE_STEEPNESS 1.5
-/* A site that keeps less than this share of its weight logs a warning instead of a notice, and has a stricter test. */
-#define P2PI_WARNED_WEIGHT 0.5
 
 /** Returns the factor of the gradients of a site, at most 1. A step size that is too long for all sites stays so. */
 static inline double

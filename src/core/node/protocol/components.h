@@ -176,11 +176,8 @@ struct p2pi_machine {
     struct {                      /* node_verdict.c */
         size_t awaited, reported; /* layers of the gradient that a check has asked for; those that are final */
         double start_value;       /* with a robust aggregator: f_i(x_0), or NaN */
-        double start_gradient;    /* the length of the gradient at x_0; 0: unknown */
-        double lost_weight;       /* the share that a steep site has given up (steepness.h) */
         uint32_t start_digest;    /* of x_0; 0: none */
         int no_better;            /* the result is no better than x_0 */
-        bool objects;             /* this site is steep, and the result does not fit its data */
         bool is_decided;          /* the votes on a plateau have set the limit */
     } verdict;
     struct { /* waits.c */

@@ -1,21 +1,13 @@
 #include "core/node/protocol/node_verdict.h"
 
-#include "core/node/byzantine/steepness.h"
 #include "core/node/membership/grace.h"
 #include "core/node/protocol/service.h"
-#include "core/problem/baseline.h"
 
 #include <math.h>
 #include <p2popt/local.h>
 #include <p2popt/unstable/node_details.h>
 #include <stdio.h>
 #include <string.h>
-
-/*
- * A gradient has grown if its length exceeds that at x_0 by this factor. The margin is for a run that starts at its
- * result. It is a guess.
- */
-static const double GROWN_GRADIENT = 1.1;
 
 /* ---- the plan */
 
@@ -280,8 +272,6 @@ p2pi_verdict_round(p2pi_machine *self)
 {
     uint32_t rounds;
 
-    if (self->verdict.start_digest != 0 && self->node.round == 1)
-        self->verdict.start_gradient = p2pi_engine_gradient_length(self->engine);
     if (self->drift != NULL && !self->plan.is_exact)
         p2pi_drift_note(self->drift, p2pi_engine_iterate(self->engine), self->node.round,
                         (uint32_t)self->node.values->rounds);
@@ -372,102 +362,36 @@ has_not_learnt(const p2pi_machine *self)
 }
 
 /*
- * A program may have no values, so the length of its exact gradient stands in. The steepest directions dominate this
- * length. A built-in problem has its loss instead.
- */
-static bool
-gradient_has_grown(const p2pi_machine *self)
-{
-    const double at_start = self->verdict.start_gradient;
-
-    if (self->provider->problem->vt != NULL || (self->plan.facts & (P2PI_RUN_NOISY | P2PI_RUN_GAME)))
-        return false;
-    return at_start > 0 && p2pi_engine_gradient_length(self->engine) > GROWN_GRADIENT * at_start;
-}
-
-/* A simulation knows all rows, so the finding of one site is only a notice there. */
-static int
-level_of_own_finding(const p2pi_machine *self)
-{
-    return self->setup.is_site ? P2P_LOG_WARNING : P2P_LOG_NOTICE;
-}
-
-/*
  * Warn if the result is no better than x_0 on the rows of this node. The rows of one site may prefer x_0 to a good
- * model, so the outcome stays.
+ * model, so the outcome stays. In a simulation, which knows all rows, the line is only a notice.
  */
 static void
 compare_with_start(p2pi_machine *self)
 {
     self->verdict.no_better = own_value(self) >= self->verdict.start_value;
-    if (self->verdict.no_better || gradient_has_grown(self))
-        p2pi_node_log(&self->node, level_of_own_finding(self),
+    if (self->verdict.no_better)
+        p2pi_node_log(&self->node, self->setup.is_site ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
                       "on the data of this site, the result is no better than the start: either this site differs "
                       "from the others, or an attacker has biased the model");
-}
-
-/*
- * Returns no_better for the data of a steep site. A site with only one class beats any model by its own constant, so
- * the constant counts only if the site has lost most of its weight.
- */
-static int
-misfit_of_steep_site(const p2pi_machine *self)
-{
-    p2p_problem *problem = self->provider->problem;
-    const p2pi_baseline own = { &problem, 1, problem->weight };
-    const bool has_lost_most = 1 - self->verdict.lost_weight < P2PI_WARNED_WEIGHT;
-
-    if (problem->vt == NULL)
-        return gradient_has_grown(self) ? P2P_LIKE_START : 0;
-    return p2pi_baseline_no_better(&own, own_value(self) / problem->weight, has_lost_most);
-}
-
-/*
- * A steep site has scaled its gradient, so the swarm has solved another problem than the given one. A small error of a
- * coefficient causes a large loss on wide columns, which can make the model worse than none on the pooled rows. No
- * other node can see this. So the steep site has not converged if the result is no better than none on its data.
- * Tests: tolerate-steep-site-objects, test_a_steep_program_objects_to_a_useless_result.
- */
-static void
-judge_as_steep_site(p2pi_machine *self)
-{
-    const int no_better = misfit_of_steep_site(self);
-
-    if (no_better == 0)
-        return;
-    self->verdict.no_better = no_better;
-    self->verdict.objects = true;
-    p2pi_node_log(&self->node, level_of_own_finding(self),
-                  "this site has lost weight because it is steep, and the result does not fit its data: check the "
-                  "units of its columns, and tell the other sites, which cannot see this");
 }
 
 /*
  * A robust run has no checks, so a model that has not moved would pass unnoticed.
  * Test: test_a_robust_model_that_has_not_moved_is_reported.
  */
-static void
-judge_progress(p2pi_machine *self)
+void
+p2pi_verdict_finish(p2pi_machine *self)
 {
+    log_unsolved_entry(self);
+    judge_last_check(self);
+    if (self->verdict.start_digest == 0 || self->end.reason != P2P_END_ROUNDS)
+        return;
     self->verdict.no_better = p2pi_check_digest(p2pi_engine_iterate(self->engine)) == self->verdict.start_digest;
     if (self->verdict.no_better)
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
                       "the result is no better than the start: the model has not moved");
     else
         compare_with_start(self);
-}
-
-void
-p2pi_verdict_finish(p2pi_machine *self)
-{
-    log_unsolved_entry(self);
-    judge_last_check(self);
-    if (self->end.reason != P2P_END_ROUNDS)
-        return;
-    if (self->verdict.start_digest != 0)
-        judge_progress(self);
-    if (self->verdict.lost_weight > 0 && self->engine != NULL)
-        judge_as_steep_site(self);
 }
 
 /*
@@ -495,8 +419,6 @@ outcome_of(const p2pi_machine *self)
     if (self->plan.end == P2PI_ENDS_NEVER && self->plan.has_checks) /* its verdicts belong to its checks */
         return P2P_UNCHECKED;
     if (is_stopped_early(self) || still_drifts(self) || has_not_learnt(self) || game_ends_on_its_way(self))
-        return P2P_NOT_CONVERGED;
-    if (self->verdict.objects)
         return P2P_NOT_CONVERGED;
     if ((self->end.reason != P2P_END_NONE && self->node.values->tolerance > 0) ||
         (self->end.reason == P2P_END_ROUNDS && self->plan.has_checks))

@@ -25,6 +25,8 @@
  * not recorded.
  */
 static const double EQUAL_L_FACTOR = 1.01;
+/* A site that keeps less than this share of its weight logs a warning instead of a notice. */
+static const double WARNED_WEIGHT = 0.5;
 /*
  * Seconds after its start for which a program that joins waits for all handshakes. Tuned; the benchmark is not
  * recorded.
@@ -114,8 +116,7 @@ limit_steepness(p2pi_machine *self, double confirmed_smoothness)
     if (factor == 1 || p2p_is_auto(step)) /* a step size that is still automatic does not follow L */
         return P2P_OK;
     p2pi_engine_weigh_gradients(self->engine, factor);
-    self->verdict.lost_weight = 1 - factor;
-    p2pi_node_log(&self->node, factor < P2PI_WARNED_WEIGHT ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+    p2pi_node_log(&self->node, factor < WARNED_WEIGHT ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
                   "this site is too steep for the common step size, so it scales its gradient, and keeps %.3g %% of "
                   "its weight; check the units of its columns, or use a step size that is %.3g times smaller",
                   100 * factor, 1 / factor);
@@ -132,7 +133,6 @@ make_stable_engine(p2pi_machine *self)
     p2pi_numbers constants = p2pi_start_values_results(self->start_values)->agreed[0];
     curvature c;
 
-    self->verdict.lost_weight = 0;
     P2P_TRY(p2pi_engine_setup_make(self, constants.values));
     if (self->node.tolerated == 0)
         return P2P_OK;
