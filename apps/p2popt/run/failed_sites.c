@@ -160,18 +160,28 @@ count_lacked(const failed_sites *self)
     return count;
 }
 
+/*
+ * A node dates a failure by its own round, which can be earlier than that of the failed node. The node of --kill would
+ * then be missing in rounds that it has reported, so its absence begins at the planned round. Test:
+ * a_slow_witness_does_not_advance_a_kill.
+ */
+static bool
+is_missing(const failed_sites *self, size_t rank, uint32_t round)
+{
+    const p2p_absence *a = failed_sites_at(self, rank);
+
+    if (rank == self->killed && round < self->killed_until)
+        return round >= self->killed_from;
+    return a != NULL && a->from <= round && (a->until == P2P_STILL_ABSENT || round < a->until);
+}
+
 size_t
 failed_sites_missing(const failed_sites *self, uint32_t round)
 {
     size_t count = 0;
 
-    for (size_t rank = 0; rank < self->nodes; rank++) {
-        const p2p_absence *a = failed_sites_at(self, rank);
-        const bool is_absent = a != NULL && a->from <= round && (a->until == P2P_STILL_ABSENT || round < a->until);
-        const bool is_killed = rank == self->killed && self->killed_from <= round && round < self->killed_until;
-
-        count += is_absent || is_killed;
-    }
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        count += is_missing(self, rank, round);
     return count;
 }
 

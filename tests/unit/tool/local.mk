@@ -6,9 +6,9 @@ tool_progress_sources = apps/p2popt/common/command.c apps/p2popt/common/topology
 check_PROGRAMS += check_tool
 TESTS += check_tool
 check_tool_SOURCES = %D%/check_tool.c %D%/check_dashboard.c %D%/check_gof.c %D%/check_failure_reasons.c %D%/check_output_file.c %D%/check_plan.c %D%/check_report_interval.c %D%/check_report_pipe.c \
-	%D%/check_log_file.c %D%/check_option_names.c \
+	%D%/check_failed_sites.c %D%/check_log_file.c %D%/check_option_names.c \
 	$(tool_progress_sources) \
-	apps/p2popt/run/failure_reasons.c \
+	apps/p2popt/run/failed_sites.c apps/p2popt/run/failure_reasons.c \
 	apps/p2popt-lab/gof/gof_domain.c apps/p2popt-lab/gof/gof_statistic.c apps/p2popt-lab/plan/plan_search.c apps/p2popt-lab/plan/step_model.c \
 	apps/p2popt/operate/log_file.c apps/p2popt/operate/node_health.c apps/p2popt/run/site_waits.c apps/p2popt/run/site_work.c \
 	apps/p2popt/web/dashboard.c apps/p2popt/web/swarm_view.c \
