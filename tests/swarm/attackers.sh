@@ -1,12 +1,15 @@
 #!/bin/sh
-# Attackers among real processes: honest nodes end near their optimum by a rule, and by the mean they do not.
+# Attackers in a swarm: honest nodes end near their optimum by a rule, and by the mean they do not.
 . "$SRCDIR/tests/swarm_lib.sh"
+
+# A short timeout would also exclude an honest process that stands still for a moment.
+network="--transport tcp --round-timeout 10"
 
 # run_with RULE ATTACK OUT: ten nodes, two of them attackers.
 run_with() {
     "$P2POPT" run --nodes 10 --topology complete --method robust-choco:gossip=1,step=1 --compressor qinf:bits=4 \
         --aggregator "$1" --problem logistic:lambda=1e-2 --data sample:heart --shard shuffled --rounds 100 \
-        --round-timeout 1 --transport tcp --byzantine "$2@3,6" --json --quiet >"$3.json" 2>"$3.err"
+        $network --byzantine "$2@3,6" --json --quiet >"$3.json" 2>"$3.err"
 }
 
 # between LOW HIGH OUT: the gap that honest nodes are left with.
@@ -30,7 +33,12 @@ done
 tolerates() {
     run_with nna:f=2 "$1" rule && between 0 1e-2 rule && is "$(json nodes_lost <rule.json)" 0 "nodes lost"
 }
-for attack in alie dissensus nan silent replay garbage-bytes; do
+for attack in alie dissensus garbage-bytes; do
+    check "$attack leaves the honest nodes near their optimum" tolerates $attack
+done
+# The honest nodes wait for these attackers until a timeout, so they use the virtual clock.
+network="--transport sim --round-timeout 1"
+for attack in nan silent replay; do
     check "$attack leaves the honest nodes near their optimum" tolerates $attack
 done
 plan

@@ -2,7 +2,7 @@
 # A node as those who operate it see it: its log and how that is rotated, signals, exit status.
 . "$SRCDIR/tests/swarm_lib.sh"
 
-"$P2POPT" init --nodes 2 --method cold --output s --topology path --data sample:heart --rounds 4000000 --round-timeout 0.5 >hints ||
+"$P2POPT" init --nodes 2 --method cold --output s --topology path --data sample:heart --rounds 4000000 --round-timeout 60 >hints ||
     exit 99
 sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
 
@@ -23,8 +23,8 @@ node 1 --control control
 second=$pid
 
 rotated() {
-    runs && mv 0.log 0.log.1 && kill -HUP $first && wait_for 60 test -s 0.log &&
-        grep -q "^20[0-9-]*T[0-9:]*Z round [0-9]*0 .*of 1 neighbours" 0.log &&
+    runs && mv 0.log 0.log.1 && kill -HUP $first &&
+        wait_for 60 grep -q "^20[0-9-]*T[0-9:]*Z round [0-9]*0 .*of 1 neighbours" 0.log &&
         grep -q "^20[0-9-]*T[0-9:]*Z node 0: notice: the rounds begin$" 0.log.1 && is "$(cat 0.err)" "" "standard error"
 }
 check "SIGHUP opens the log again" rotated
@@ -41,7 +41,6 @@ check "p2popt stop at one node ends the swarm in order, and all logs name that n
 
 # The neighbour stands still, so the node cannot complete its round.
 twice() {
-    sed -i 's/^round-timeout:.*/round-timeout: 60/' swarm.yaml
     rm 0.log
     node 0 --output "twice-$1"
     first=$pid
@@ -98,15 +97,20 @@ occupied() {
 }
 check "nor does the solution cost the progress file" occupied
 # One block: no checkpoint fits. Nor does the model, which gives the status 1.
+# The log is a pipe, because the notices of a slow start would fill its block.
 limited() {
+    mkfifo pipe || return 1
+    cat pipe >limited.err &
+    reader=$! started="$started $!"
     (ulimit -f 1 && exec "$P2POPT" node --swarm short.yaml --rank 1 --certificate s/node-1.cert_secret \
-        --checkpoint saved --checkpoint-every 5 >limited.out 2>limited.err) &
+        --checkpoint saved --checkpoint-every 5 >limited.out 2>pipe) &
     pid=$!
     started="$started $pid"
     second=$pid
     node 0 --swarm short.yaml
     ends $pid 60
     ends $second 60
+    wait $reader
     is "$status" 1 status && grep "no checkpoint of round.*File too large" limited.err && said limited.out "all rounds done"
 }
 check "beyond the file size limit checkpoints fail, and the node goes on" limited

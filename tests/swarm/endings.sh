@@ -17,7 +17,7 @@ check "SIGTERM makes one site leave, and it resumes after its reboot" reboots TE
 check "so does Ctrl-C" reboots INT
 
 printed_stop() {
-    local_swarm printed 2>"$work/notes" && all_sites &&
+    local_swarm printed --round-timeout 60 2>"$work/notes" && all_sites &&
         "$P2POPT" $(sed -n 's/.*early: p2popt //p' "$work/notes") >stop.out && said stop.out "node 0 stops the swarm" &&
         ends $pid1 60 && is "$status" 0 status && logs 1 "node 0 has asked the swarm to stop"
 }
@@ -43,7 +43,8 @@ check "so does a site that was stopped" neighbours_die stop_first
 stopped() {
     expected=$1 verdict=$2
     shift 2
-    local_swarm "stopped-$n" --method cold:step=1e-7 "$@" && all_sites && "$P2POPT" stop control-0 || return 1
+    local_swarm "stopped-$n" --method cold:step=1e-7 --round-timeout 60 "$@" && all_sites &&
+        "$P2POPT" stop control-0 || return 1
     for rank in 0 1 2; do
         eval "ends \$pid$rank 60"
         is "$status" "$expected" "status of site $rank" && said $rank.out "stopped after round" "$verdict" || return 1

@@ -81,7 +81,8 @@ check "a site that a robust rule leaves out has not contributed" may_be_discarde
 
 # On a ring, node 1 does not see node 3. The checkpoint of the finished run keeps the shares.
 sees_its_neighbours() {
-    describe --topology ring --method dgd --aggregator nna:f=0 --rounds 30 --tolerance 0 || return
+    describe --topology ring --method dgd --aggregator nna:f=0 --rounds 30 --tolerance 0 \
+        --round-timeout 60 --round-timeout-most 60 || return
     for start in first second; do
         for rank in 0 1 2 3; do node $rank --checkpoint saved --resume-if-any; done
         for rank in 0 1 2 3; do eval "ends \$pid$rank 60"; done

@@ -49,15 +49,17 @@ check "a name in a graph file means the site of that name" named_graph
 
 table() { "$P2POPT" status control | tr -s ' ' >table && grep -q "$1" table; }
 named_failure() {
-    describe --rounds 4000000000 --report-every 0 --round-timeout 2 || return 1
+    describe --rounds 4000000000 --report-every 0 --round-timeout 60 || return 1
     node ulm --control control
     first=$pid
     node bonn
+    second=$pid
     node hof
     wait_for 60 table "^node 0 (ulm): running" && wait_for 60 table "^2 (hof) live" && kill -TERM $pid &&
         wait_for 60 grep -q "node 2 (hof) is .* from round" ulm.err && "$P2POPT" stop control || { cat table ulm.err; return 1; }
-    ends $first 60
-    said ulm.out "failed sites: node 2 (hof) at" && wait_for 60 grep -q "node 0 (ulm) has asked the swarm to stop" bonn.err
+    # The next test needs the sockets and the folders of all three.
+    for pid in $first $second $pid; do ends $pid 60; done
+    said ulm.out "failed sites: node 2 (hof) at" && said bonn.err "node 0 (ulm) has asked the swarm to stop"
 }
 check "status, logs and the summary name the other sites" named_failure
 

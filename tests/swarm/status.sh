@@ -3,7 +3,7 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 
 "$P2POPT" init --nodes 3 --output s --topology path --method cold --compressor qinf:bits=2 --data sample:heart \
-    --rounds 4000000 --round-timeout 0.5 >hints || exit 99
+    --rounds 4000000 --round-timeout 60 >hints || exit 99
 sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
 
 # node RANK [OPTION]...: start it; $pid is its process.
@@ -27,7 +27,8 @@ check "no node is there: connecting" told "^node 1: connecting, round 0"
 node 0
 node 2
 last=$pid
-everyone() { told "^node 1: running" && told "^0 live" && told "^2 live"; }
+# The figures below need some rounds.
+everyone() { told "^node 1: running, round [1-9][0-9][0-9]" && told "^0 live" && told "^2 live"; }
 check "the neighbours are live" everyone
 
 figures() {
