@@ -78,7 +78,7 @@ CLEANFILES += libp2popt.map
 libp2popt.map: $(unstableinclude_HEADERS) $(srcdir)/configure.ac
 	$(AM_V_GEN){ echo 'P2POPT_UNSTABLE_$(PACKAGE_VERSION) { global:' && \
 		(cd $(srcdir) && $(SED) -n 's/^P2P_API [^(]*\(p2p_[a-z0-9_]*\)(.*/\1;/p' $(unstableinclude_HEADERS)) && \
-		echo '}; P2POPT_4 { global: p2p_*; local: *; };'; } >$@.new && mv -f $@.new $@
+		echo '}; P2POPT_6 { global: p2p_*; local: *; };'; } >$@.new && mv -f $@.new $@
 
 # The lists say which members of each family the library has. The core includes nothing else from outside.
 EXTRA_DIST += src/aggregators.def src/compressors.def src/methods.def src/providers.def

@@ -11,7 +11,7 @@
 #include "bench.h"
 
 #include <math.h>
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>

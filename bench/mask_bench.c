@@ -4,7 +4,8 @@
 #include "tables/site/masked_sums.h"
 #include "tables/site/pair_masks.h"
 
-#include <p2popt/problem.h>
+#include <p2popt/data.h>
+#include <p2popt/oracle.h>
 #include <p2popt/random.h>
 #include <stdio.h>
 

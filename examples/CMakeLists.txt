@@ -4,7 +4,7 @@
 cmake_minimum_required(VERSION 3.16)
 project(p2popt-examples C)
 
-find_package(p2popt 0.5 REQUIRED)
+find_package(p2popt 0.6 REQUIRED)
 
 # A plug-in for the tool: p2popt list --plugin build/libplugin.so
 add_library(plugin MODULE plugin.c)

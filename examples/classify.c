@@ -1,8 +1,8 @@
 /*
- * Four simulated nodes train a classifier on the sample data. The program compares the result with the optimum,
- * and writes model.json. It then reads this file, as another program would, and predicts.
+ * Four simulated nodes train a classifier on the sample data, and the program writes model.json. It then reads this
+ * file, as another program would, and predicts.
  */
-#include <p2popt.h>
+#include <p2popt/tables.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -19,31 +19,45 @@ check(p2p_status st)
 }
 
 static void
-report(void *monitor, const p2p_report *r)
+report(void *x, const p2p_report *r)
 {
-    check(p2p_monitor_report(monitor, r));
+    if (r->end == P2P_END_NONE || r->rank != 0)
+        return;
+    p2p_vec_convert((p2p_vec){ x, DIM, P2P_F64 }, r->x);
+    puts(p2p_verdict_text(r->verdict).s);
 }
 
 static void
-train(p2p_objective *f, double x[DIM])
+train(double x[DIM])
 {
-    const p2p_monitor_config watch = { .size = sizeof watch, .nodes = NODES, .dim = DIM, .objective = f };
-    p2p_node_config config = { .size = sizeof config, .on_report = report };
-    p2p_monitor *monitor;
+    p2p_node_config config = { .size = sizeof config, .on_report = report, .user = x };
 
-    check(p2p_monitor_new(&monitor, &watch));
     check(p2p_swarm_new(&config.swarm));
     check(p2p_swarm_set(config.swarm, "problem", problem));
     check(p2p_swarm_set(config.swarm, "data", rows));
-    check(p2p_swarm_set(config.swarm, "method", "cold"));
     for (size_t i = 0; i < NODES; i++)
         check(p2p_swarm_add(config.swarm, NULL, NULL));
-    config.user = monitor;
     check(p2p_swarm_run(&config, "sim", NULL, NULL, NULL));
-    p2p_monitor_result(monitor, x, NULL);
-    printf("f - f* = %.1e\n", p2p_monitor_last(monitor)->gap);
-    p2p_monitor_destroy(&monitor);
     p2p_swarm_destroy(&config.swarm);
+}
+
+/* The problem says how x predicts, and the data give the columns. */
+static void
+save(const double x[DIM])
+{
+    p2p_data *data;
+    p2p_problem *f;
+    p2p_model *model;
+
+    check(p2p_data_read(&data, rows, NULL));
+    check(p2p_problem_new(&f, problem, data, P2P_F64, 0, 1, 0));
+    check(p2p_model_new(&model, f, x));
+    check(p2p_model_write(model, "model.json"));
+    printf("%zu rows, %zu features, %zu classes\n", p2p_data_rows(data), p2p_data_features(data),
+           p2p_model_describe(model)->schema->class_count);
+    p2p_model_destroy(&model);
+    p2p_problem_destroy(&f);
+    p2p_data_destroy(&data);
 }
 
 static void
@@ -67,20 +81,9 @@ int
 main(void)
 {
     double x[DIM] = { 0 };
-    p2p_data *data;
-    p2p_objective *f;
-    p2p_model *model;
 
-    check(p2p_data_read(&data, rows, NULL));
-    check(p2p_objective_new(&f, problem, data, NULL, NODES, 1));
-    check(p2p_objective_solve(f, NULL, x, NULL));
-    check(p2p_objective_set_solution(f, x));
-    train(f, x);
-    check(p2p_model_new(&model, p2p_objective_problems(f, NULL)[0], x, NULL));
-    check(p2p_model_write(model, "model.json"));
-    p2p_model_destroy(&model);
-    p2p_objective_destroy(&f);
-    p2p_data_destroy(&data);
+    train(x);
+    save(x);
     predict();
     return EXIT_SUCCESS;
 }

@@ -24,7 +24,7 @@ main(void)
         .size = sizeof problem, .dim = DIM, .gradient = saddle, .lower = lower, .upper = upper, .game = 1
     };
     double x[DIM] = { 0, 0, 0, 0 };
-    p2p_verdict verdict;
+    p2p_verdict verdict = { .size = sizeof verdict };
 
     if (p2p_solve_in_process(&problem, PLANTS, x, &verdict) != P2P_OK) {
         fprintf(stderr, "constraint: %s\n", p2p_last_error());

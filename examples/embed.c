@@ -22,7 +22,7 @@ main(int argc, char **argv)
 {
     const p2p_solve_config problem = { .size = sizeof problem, .dim = DIM, .gradient = gradient };
     double x[DIM] = { 0, 0, 0 };
-    p2p_verdict verdict;
+    p2p_verdict verdict = { .size = sizeof verdict };
     p2p_status status;
 
     if (argc == 3)

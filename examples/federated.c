@@ -2,7 +2,7 @@
  * Compressors and aggregators without nodes, for a program that has its own communication, such as MPI or a federated
  * server. Ten clients send compressed gradients. Three of them are Byzantine, and the server tolerates them.
  */
-#include <p2popt.h>
+#include <p2popt/extension.h>
 #include <stdio.h>
 #include <stdlib.h>
 

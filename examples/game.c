@@ -47,7 +47,7 @@ report(void *user, const p2p_report *r)
     (void)user;
     if (r->end != P2P_END_NONE && r->rank == 0)
         printf("rock %.4f, paper %.4f, scissors %.4f\n%s\n", p2p_vec_get(r->x, 0), p2p_vec_get(r->x, 1),
-               p2p_vec_get(r->x, 2), p2p_verdict_text(&r->verdict).s);
+               p2p_vec_get(r->x, 2), p2p_verdict_text(r->verdict).s);
 }
 
 int

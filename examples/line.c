@@ -44,7 +44,7 @@ perform(p2p_averager *averager, p2p_averager_task task)
                 check(p2p_fail(P2P_EPROTO, "a state of %zu bytes: expected %zu", length, sizeof state));
             memcpy(&state, bytes, length);
         }
-    } while (p2p_averager_look(averager).is_busy);
+    } while (p2p_averager_look(averager)->is_busy);
     return event;
 }
 
@@ -52,7 +52,7 @@ perform(p2p_averager *averager, p2p_averager_task task)
 static void
 train(p2p_averager *averager, double t)
 {
-    while (perform(averager, P2P_TASK_SETTLE) == P2P_AVERAGER_DONE && p2p_averager_look(averager).steps < STEPS) {
+    while (perform(averager, P2P_TASK_SETTLE) == P2P_AVERAGER_DONE && p2p_averager_look(averager)->steps < STEPS) {
         const double error = state.line[0] + state.line[1] * t - (1 + 2 * t);
         double g[2] = { error, error * t };
         int is_used;

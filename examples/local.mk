@@ -4,9 +4,9 @@ exampledir = $(docdir)
 nobase_dist_example_SCRIPTS = %D%/by-hand.sh %D%/cournot.py %D%/embed.py %D%/fashion.sh %D%/own-method.sh %D%/platoon.py
 nobase_dist_example_DATA = %D%/CMakeLists.txt %D%/train.py %D%/classify.c %D%/embed.c %D%/factorise.c \
 	%D%/factorise-alone.c %D%/federated.c %D%/game.c %D%/network.c %D%/rule.c %D%/sensors.c %D%/thermometer.c \
-	%D%/charge.c %D%/constraint.c %D%/localise.c %D%/plugin.c %D%/line.c
+	%D%/charge.c %D%/constraint.c %D%/localise.c %D%/plugin.c %D%/line.c %D%/listen.c
 example_programs = charge classify constraint embed factorise factorise-alone federated game localise network rule sensors line \
-	thermometer
+	listen thermometer
 check_PROGRAMS += $(example_programs)
 tests/examples.log: $(example_programs) $(check_SCRIPTS)
 embed_SOURCES = %D%/embed.c
@@ -61,6 +61,10 @@ line_SOURCES = %D%/line.c
 line_CPPFLAGS = $(embed_CPPFLAGS)
 line_CFLAGS = $(P2P_CFLAGS)
 line_LDADD = libp2popt.la
+listen_SOURCES = %D%/listen.c
+listen_CPPFLAGS = $(embed_CPPFLAGS)
+listen_CFLAGS = $(P2P_CFLAGS)
+listen_LDADD = libp2popt.la
 thermometer_SOURCES = %D%/thermometer.c
 thermometer_CPPFLAGS = $(embed_CPPFLAGS)
 thermometer_CFLAGS = $(P2P_CFLAGS)

@@ -6,7 +6,7 @@
  *         --method my-ef21 --compressor my-block-max
  */
 #include <math.h>
-#include <p2popt.h>
+#include <p2popt/extension.h>
 #include <string.h>
 
 /* ---- the method EF21: h_i = h_i + C(gradient of f_i - h_i), x = x - step (mean of all h_i) */

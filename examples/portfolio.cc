@@ -20,8 +20,9 @@ main()
             g[k] = risk[k] * w[k] - returns[analyst][k];
     };
     p2p_solve_config problem = {};
-    p2p_verdict verdict;
+    p2p_verdict verdict = {};
 
+    verdict.size = sizeof verdict;
     problem.size = sizeof problem;
     problem.dim = weights.size();
     problem.set = "simplex";

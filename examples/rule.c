@@ -1,17 +1,16 @@
 /*
  * A program with its own aggregator. For each entry, it takes the mean of the values within `width` of their median.
- * Nine weather stations compute the mean of their measurements. Two are Byzantine, and add 30 degrees to their
- * vectors. This aggregator tolerates them, and the plain mean does not.
+ * Nine weather stations compute the mean of their measurements. Two are broken, and measure 30 degrees too
+ * much. This aggregator tolerates them, and the plain mean does not.
  */
 #include <math.h>
-#include <p2popt.h>
+#include <p2popt/extension.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 enum { NODES = 9, DIM = 2 };
-static double measured[NODES][DIM] = { { 20.1, 11.9 }, { 20.4, 12.2 }, { 19.8, 12.0 }, { 20.0, 12.5 }, { 20.6, 11.7 },
-                                       { 19.9, 12.1 }, { 20.2, 12.3 }, { 20.3, 11.8 }, { 19.7, 12.4 } };
-static const char broken[] = "shift:offset=30@2,6";
+static double measured[NODES][DIM] = { { 20.1, 11.9 }, { 20.4, 12.2 }, { 49.8, 42.0 }, { 20.0, 12.5 }, { 20.6, 11.7 },
+                                       { 19.9, 12.1 }, { 50.2, 42.3 }, { 20.3, 11.8 }, { 19.7, 12.4 } };
 
 /* ---- the rule */
 
@@ -44,11 +43,6 @@ near_apply(const void *param, const p2p_aggregator_input *in, p2p_vec z)
                 sum += value[j];
                 count++;
             }
-        for (size_t j = 0; j < in->count; j++) /* the reports of the nodes then have the share of each station */
-            if (fabs(p2p_vec_get(in->vectors[j], i) - value[in->count / 2]) <= width)
-                in->shares[j].share += 1 / count;
-            else
-                in->shares[j].rejected += 1 / (double)z.dim;
         p2p_vec_set(z, i, sum / count);
     }
 }
@@ -97,9 +91,7 @@ report(void *rule, const p2p_report *r)
 static p2p_status
 measure_with(const char *rule)
 {
-    p2p_node_config config = {
-        .size = sizeof config, .on_report = report, .user = (void *)rule, .byzantine = broken
-    };
+    p2p_node_config config = { .size = sizeof config, .on_report = report, .user = (void *)rule };
     p2p_swarm *swarm = NULL;
     p2p_status st;
 

@@ -209,7 +209,8 @@ function begin_page(title_, about, path) {
     split("", links)
     put(".\\\" Generated from the comments of " path ".")
     put(date "\n.Dt " toupper(title) " 3\n.Os\n.Sh NAME\n.Nm " title "\n.Nd " escape(about))
-    put(".Sh LIBRARY\n.Ql cc program.c $(pkg-config --cflags --libs p2popt)\n.Sh SYNOPSIS\n.In p2popt.h")
+    put(".Sh LIBRARY\n.Ql cc program.c $(pkg-config --cflags --libs p2popt)\n.Sh SYNOPSIS")
+    put(".In " (path in included_by ? included_by[path] : "p2popt.h"))
     link("libp2popt", 3)
     link(header_page(path), 3)
 }
@@ -373,6 +374,9 @@ FNR == 1 {
     comment = group = ""
     next
 }
+# The header of an audience includes p2popt.h, and then its parts.
+/^#include <p2popt.h>/ { included_by[header] = header; next }
+/^#include <p2popt\// && header in included_by && included_by[header] == header { included_by[substr($2, 2, length($2) - 2)] = header; next }
 /^\/\*\*/ { comment = read_comment($0); next }
 /^\/\* ---- / { group = squeeze(substr(read_comment($0), 6)); next }
 /^\/\*/ { add("remark", "", read_comment($0)); next }

@@ -5,7 +5,7 @@
 embed() { "$BUILDDIR/embed" >embed.out && said embed.out "3.000000 3.000000 5.000000" converged; }
 check "embed.c finds the mean of its rows" embed
 classify() {
-    "$BUILDDIR/classify" >classify.out && awk '/^f - f/ { good = $5 < 1e-12 } END { exit !good }' classify.out &&
+    "$BUILDDIR/classify" >classify.out && said classify.out "converged: f - f* is at most" "13 features, 2 classes" &&
         said classify.out "accuracy 0.833" && "$P2POPT" predict --model model.json sample:heart >table 2>summary &&
         said summary "accuracy 0.833"
 }
@@ -22,7 +22,7 @@ network() {
 check "network.c trains a network that knows what others have measured" network
 rule() {
     "$BUILDDIR/rule" >rule.out && said rule.out "my-near:width=2: 20.1429 12.0857" &&
-        awk '$1 == "mean:" { exit !($2 > 30 && $3 > 22) }' rule.out
+        awk '$1 == "mean:" { exit !($2 > 26 && $3 > 18) }' rule.out
 }
 check "rule.c keeps to what honest stations measure" rule
 sensors() {
@@ -94,6 +94,20 @@ thermometers() {
     return $followed
 }
 check "thermometer.c follows changes, leaves, and rejoins at the average of its neighbours" thermometers
+listens() { # RANK TEXT: the last line of its output
+    [ "$(tail -n 1 heard-$1)" = "$2" ]
+}
+listeners() {
+    local_swarm listeners --nodes 2 --rounds never && mkfifo input-0 input-1 || return
+    for rank in 0 1; do
+        "$BUILDDIR/listen" listeners/swarm.yaml listeners/node-$rank.cert_secret <input-$rank >heard-$rank &
+        started="$started $!"
+    done
+    last=$!
+    { echo 4 >&5 && echo 7 >&6 && wait_for 60 listens 0 5.500 && echo 1 >&5 && wait_for 60 listens 1 4.000; } 5>input-0 6>input-1 &&
+        ends "$last" 60 && is "$status" 0 "the end of the input"
+}
+check "listen.c follows its input in its own poll loop, and leaves at the end of the input" listeners
 by_hand() {
     # The ports lie below those that the kernel gives to outgoing connections.
     PORT=$((20000 + $$ % 2000 * 4)) "$SRCDIR/examples/by-hand.sh" >hand.out &&

@@ -22,6 +22,12 @@ all_have_pages() {
     ! sed -n 's/^\.Fo //p' "$man3"/*.3 | grep -vxFf - functions | sed 's/$/ needs its own comment, in an installed header/' | grep .
 }
 check "each public function has a comment and a page" all_have_pages
+names_header() { grep -qx ".In $2" "$man3/$1.3"; } # FUNCTION HEADER
+audiences() {
+    names_header p2p_solve p2popt.h && names_header p2p_send p2popt/extension.h && names_header p2p_data_read p2popt/tables.h &&
+        ! cc -E -P -I"$SRCDIR/include" "$SRCDIR/include/p2popt.h" | grep -w 'p2p_send\|p2p_data_read'
+}
+check "programs, authors of methods and users of tables have their own headers" audiences
 needs mandoc "the pages lint" mandoc -Tlint -Wwarning "$man3"/*.3
 links_exist() {
     sed -n 's/^\.\(It \)\{0,1\}Xr \(p2p[^ ]*\) \([1357]\).*/man\3\/\2.\3/p' "$man3"/*.3 | sort -u | (cd "$man3/.." && xargs ls >/dev/null)

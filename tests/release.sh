@@ -16,13 +16,16 @@ has CITATION.cff "version: $version"
 has NEWS "p2popt $version ($date)"
 check "make record-release has recorded $version" test -d "$SRCDIR/tests/compatibility/releases/$version"
 
-has src/core/wire/header.h "P2PI_PROTOCOL = $number "
+protocol=$(sed -n 's/.*P2PI_PROTOCOL = \([0-9]*\).*/\1/p' "$SRCDIR/src/core/wire/header.h")
+has doc/PROTOCOL.md "The protocol number is $protocol."
+
 has debian/control "Package: libp2popt$number"
 has "debian/libp2popt$number.install" libp2popt.so
 has python/p2popt/_library.py "\"libp2popt.so.$number\""
 has setup.py "lib/libp2popt.so.$number\""
 has include/p2popt/plugin.h "define P2P_PLUGIN_ABI $number"
-has tests/abi/libp2popt.abi "soname='libp2popt.so.$number'"
+has tests/abi/recorded/p2popt/plugin.h "define P2P_PLUGIN_ABI $number"
+has Makefile.am "P2POPT_$number {"
 has CONTRIBUTING.md "libp2popt$number"
 
 has_soname() { readelf -d "$BUILDDIR/.libs/libp2popt.so" | grep "SONAME.*libp2popt\.so\.$number]"; }

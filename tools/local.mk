@@ -1,4 +1,4 @@
-EXTRA_DIST += %D%/abi %D%/padding.awk %D%/check-layers %D%/check-release %D%/code-structure.awk %D%/fuzz %D%/setup \
+EXTRA_DIST += %D%/abi %D%/additions.awk %D%/check-layers %D%/check-release %D%/code-structure.awk %D%/fuzz %D%/setup \
 	%D%/make-pictures %D%/make-wheel %D%/includes.awk %D%/portable-headers %D%/arm64-sysroot %D%/check-systems \
 	%D%/checks.mk %D%/run-suite %D%/select-suites %D%/summary %D%/lint %D%/changed-files %D%/c-code.awk \
 	%D%/nested-conditionals.awk %D%/statements.awk %D%/type-names.awk %D%/choose-python src/layers src/layer-exceptions \

@@ -32,13 +32,12 @@ P2P_API p2p_status p2p_aggregator_new(p2p_aggregator **out, const char *spec, si
 /** Free a rule and set the pointer to NULL; NULL is accepted. */
 P2P_API void p2p_aggregator_destroy(p2p_aggregator **self);
 
-/** Set the next round. Bucketing draws the same groups at every node from (seed, round). 0, 0 at first. */
-P2P_API void p2p_aggregator_round(p2p_aggregator *self, uint64_t seed, uint32_t round);
-
 /**
  * z = rule(own; vectors).
  *
- * A vector with an entry that is NaN, infinite or of magnitude above 1e150 (P2P_F32: 1e18) is refused before the rule. Its sender counts as absent: f decreases by one, the weight of the vector is added to the weight of `own`, and p2p_aggregator_refused lists the sender.
+ * A vector with an entry that is NaN, infinite or of magnitude above 1e150 (P2P_F32: 1e18) is refused before
+ * the rule. Its sender counts as absent: f decreases by one,
+ * and the weight of the vector is added to the weight of `own`.
  *
  * @param own     this node's vector; own.data NULL at a hub that has none.
  * @param count   number of vectors, at most the count given to p2p_aggregator_new; with 0, z = own.
@@ -53,25 +52,6 @@ P2P_API void p2p_aggregator_round(p2p_aggregator *self, uint64_t seed, uint32_t 
 P2P_API p2p_status p2p_aggregator_apply(p2p_aggregator *self, p2p_view own, size_t count, const p2p_view *vectors,
                                         const double *weights, p2p_vec z);
 
-/** How many vectors the last apply refused; *senders lists their indices in ascending order, owned by self. */
-P2P_API size_t p2p_aggregator_refused(const p2p_aggregator *self, const size_t **senders);
-
-/* ---- shares */
-
-/** How a rule has used a vector. All members are from 0 to 1. NaN: the rule does not report its shares. */
-typedef struct {
-    double weight;   /* the share that the plain mean would give to the vector */
-    double share;    /* its mean coefficient in the result; with cgc, the length of its contribution. The sum is 1 */
-    double clipped;  /* 1 if the rule has shortened it */
-    double rejected; /* fraction of its coordinates that the rule has left out. 1 for a refused vector */
-} p2p_share;
-
-/** The means over the rounds of a run, for the vectors of one site. See "SHARES" in p2popt-aggregators(7). */
-typedef struct {
-    uint32_t rank;
-    p2p_share use;
-} p2p_site_share;
-
 /* ---- a program's own rules */
 
 /** What a rule is given. */
@@ -85,11 +65,6 @@ typedef struct {
     uint64_t seed;           /* equal at all nodes */
     uint32_t round;          /* for draws that are equal at all nodes */
     void *work;              /* count times the table's work_size bytes, aligned for any type */
-    /**
-     * Output, one for each vector, all zero at first. Set `share` to any multiple of the coefficients, and `clipped`
-     * and `rejected` if they apply. If all shares stay 0, the library reports them as unknown.
-     */
-    p2p_share *shares;
 } p2p_aggregator_input;
 
 /**

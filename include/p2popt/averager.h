@@ -10,7 +10,6 @@
 #define P2POPT_AVERAGER_H
 
 #include <p2popt/node.h>
-#include <p2popt/simulator.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -22,19 +21,22 @@ typedef struct p2p_averager p2p_averager;
 /** Bytes of the longest note. */
 enum { P2P_NOTE_MAX = 1 << 20 };
 
-/** A layer of the gradient. */
+/** A layer of the gradient. This struct never changes. */
 typedef struct {
     const char *name; /* for the swarm key `layer` */
     size_t dim;       /* entries; may be 0 */
     int exact;        /* 1: it is sent without compression */
 } p2p_averager_layer;
 
+struct p2p_simulator;
+
 /** The settings of an averager, which are copied. Set all bytes to 0, then fill the members that you need. */
 typedef struct {
     size_t size; /* sizeof(p2p_averager_config) */
     /** The description, the rank, the identity, the socket and the log. It has no problem, own loop or checkpoint. */
     const p2p_node_config *node;
-    p2p_simulator *simulator; /* borrowed; NULL: the node has sockets, and a background thread */
+    struct p2p_simulator
+        *simulator; /* for tests (unstable/simulator.h). NULL: the node has sockets, and a background thread */
     const p2p_averager_layer *layers;
     size_t layer_count;
     /** The steps that the state of the program includes, and a hash of it. Nodes with equal pairs have equal states. */
@@ -54,7 +56,7 @@ P2P_API p2p_status p2p_averager_new(p2p_averager **out, const p2p_averager_confi
 /** Free the averager. Unless it has done P2P_TASK_LEAVE, the next averager of this rank rejoins the run. */
 P2P_API void p2p_averager_destroy(p2p_averager **self);
 
-/** The node, for p2p_node_health, p2p_node_stop and p2p_node_disconnect. It belongs to the averager. */
+/** The node, for p2p_node_health and p2p_node_stop. It belongs to the averager. */
 P2P_API p2p_node *p2p_averager_node(p2p_averager *self);
 
 /**
@@ -132,11 +134,9 @@ P2P_API p2p_status p2p_averager_get(p2p_averager *self, size_t layer, p2p_vec me
  */
 P2P_API const void *p2p_averager_note(const p2p_averager *self, size_t rank, size_t *length);
 
-/** Declare that the state of the program is wrong, between two tasks. The next settling takes that of another node. */
-P2P_API void p2p_averager_renounce(p2p_averager *self);
-
 /** The progress of an averager. */
 typedef struct {
+    size_t size;    /* sizeof(p2p_averager_progress) of the library */
     uint64_t steps; /* that the state includes */
     int hops;       /* of a step without its vote: 1 or 2 */
     int is_busy;    /* a task is not done */
@@ -144,8 +144,8 @@ typedef struct {
     int is_last;    /* all nodes of the last step have done it as P2P_TASK_LAST_STEP */
 } p2p_averager_progress;
 
-/** Returns the progress. All members are 0 if self is NULL. */
-P2P_API p2p_averager_progress p2p_averager_look(const p2p_averager *self);
+/** Returns the progress, which belongs to self, and is valid until the next call. It has zeros if self is NULL. */
+P2P_API const p2p_averager_progress *p2p_averager_look(p2p_averager *self);
 
 #ifdef __cplusplus
 }

@@ -9,7 +9,7 @@
 extern "C" {
 #endif
 
-/** The name, the endpoint and the public keys of a node. */
+/** The name, the endpoint and the public keys of a node. This struct never changes. */
 typedef struct {
     char name[P2P_NAME_MAX]; /* "": none */
     char endpoint[256];      /* as for p2p_swarm_add, but never ipc:// */
@@ -23,19 +23,6 @@ typedef struct {
  * because each node has its own copy of the cards. p2p_node_admit passes them to a node. If the description was read from
  * a file, they are also saved in FILE.cards. See p2popt-seats(7).
  */
-
-/** Set the key admitter from a result of p2p_identity_signing_key. p2p_swarm_invite does this itself. P2P_EINVAL. */
-P2P_API p2p_status p2p_swarm_set_admitter(p2p_swarm *self, const char *signing_key);
-
-/**
- * Give the lowest empty seat to a node. p2p_swarm_invite_into does this for the holder of a ticket.
- *
- * @param seat set to the rank of the node.
- * @return P2P_OK; P2P_EREFUSED: the identity does not have the admitting key; P2P_ENOSPC: no seat is empty;
- *         P2P_EINVAL: the card is invalid, or a member has its key, name or endpoint; P2P_EIO; P2P_ENOMEM.
- */
-P2P_API p2p_status p2p_swarm_fill_seat(p2p_swarm *self, const p2p_identity *admitter, const p2p_card *card,
-                                       size_t *seat);
 
 /**
  * Remove a member.

@@ -31,14 +31,14 @@ enum {
     P2P_MAX_NORM = 16384   /* it quantises relative to the largest magnitude, so no entry of its error exceeds that */
 };
 
-/** Shape of the vector a compressor is opened for. */
+/** Shape of the vector a compressor is opened for. This struct never changes. */
 typedef struct {
     size_t dim;
     p2p_dtype type;
     size_t nodes; /* of the swarm; 1 where it does not matter */
 } p2p_shape;
 
-/** What both ends of a message know beside its bytes. */
+/** What both ends of a message know beside its bytes. This struct never changes. */
 typedef struct {
     uint64_t seed;
     uint32_t node, round, slot;
@@ -73,8 +73,6 @@ P2P_API p2p_status p2p_compressor_new(p2p_compressor **out, const char *spec, co
 /** Free the compressor, and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_compressor_destroy(p2p_compressor **self);
 
-/** Canonical spec text with every option that is not its default; owned by self. */
-P2P_API const char *p2p_compressor_spec(const p2p_compressor *self);
 /** Get the traits and the error bounds of the compressor. The result belongs to self. */
 P2P_API const p2p_compressor_constants *p2p_compressor_constants_of(const p2p_compressor *self);
 
@@ -122,13 +120,21 @@ P2P_API p2p_status p2p_compressor_decode(p2p_compressor *self, const p2p_env *en
 
 /**
  * y += a C(x) straight from lean bytes; O(entries sent) for P2P_SPARSE. Equal to decode and add, bit for bit.
- * Bytes that p2p_compressor_check has accepted need no second check: then trusted is 1.
+ * trusted = 1 omits the test of the bytes. Use it only for bytes that encode has written or decode has accepted.
  */
 P2P_API p2p_status p2p_compressor_axpy(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len,
                                        int trusted, double a, p2p_vec y);
 
-/** Whether decode would accept the bytes; touches no output. */
-P2P_API p2p_status p2p_compressor_check(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len);
+/* ---- symmetric matrices */
+
+/**
+ * Pack a symmetric n x n matrix (row-major) into a vector of n (n + 1) / 2 entries: the upper triangle, row by row.
+ * Entries off the diagonal are multiplied by sqrt(2), so the vector has the Frobenius norm of the matrix. A shorter
+ * vector gets the first entries. The compressors for symmetric matrices expect this form.
+ */
+P2P_API void p2p_symmetric_pack(size_t n, const double *matrix, p2p_vec packed);
+/** The inverse of p2p_symmetric_pack. It sets both triangles. Entries after the end of a shorter vector are 0. */
+P2P_API void p2p_symmetric_unpack(size_t n, p2p_view packed, double *matrix);
 
 #ifdef __cplusplus
 }

@@ -2,10 +2,8 @@
 #ifndef P2POPT_DATA_H
 #define P2POPT_DATA_H
 
-#include <p2popt/option.h>
+#include <p2popt/problem.h>
 #include <p2popt/schema.h>
-#include <p2popt/status.h>
-#include <p2popt/vector.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -38,9 +36,6 @@ typedef struct {
     const char *rule; /* NULL: contiguous */
 } p2p_shard;
 
-/** As rank: read all rows, for p2p_data_split with the same rule. */
-#define P2P_ALL_RANKS SIZE_MAX
-
 /**
  * Read the rows of one shard; other rows are skipped as they pass, not kept.
  *
@@ -59,16 +54,6 @@ typedef struct {
  * With the rule own, this function knows no other site. It then refuses text, scale and missing=mean.
  */
 P2P_API p2p_status p2p_data_read(p2p_data **out, const char *path, const p2p_shard *shard);
-
-/**
- * All shards of a set in memory: parts[i] is what p2p_data_read with rank i gives, bit for bit.
- *
- * @param whole read with P2P_ALL_RANKS, or without a shard unless the rule is column. It may be destroyed afterwards.
- * @param rule  as in p2p_shard.
- * @param parts space for nodes pointers; each is owned by the caller. All NULL on error.
- * @return P2P_OK; P2P_EPARSE or P2P_EINVAL (the rule, or fewer rows than nodes); P2P_ENOMEM.
- */
-P2P_API p2p_status p2p_data_split(const p2p_data *whole, const char *rule, size_t nodes, p2p_data **parts);
 
 /**
  * From memory: rows x features row-major doubles, and one label for each row. Both are copied.
@@ -93,10 +78,44 @@ P2P_API void p2p_data_destroy(p2p_data **self);
 P2P_API size_t p2p_data_rows(const p2p_data *self);
 /** Returns the number of features of a row. */
 P2P_API size_t p2p_data_features(const p2p_data *self);
-/** The labels as they are in the file. Problems map them: two classes to -1 and +1, more to 0 .. K-1. */
-P2P_API const double *p2p_data_labels(const p2p_data *self);
-/** The columns of the set. The schema belongs to the set, as do the texts that other functions return. */
-P2P_API const p2p_schema *p2p_data_schema(const p2p_data *self);
+
+/* ---- built-in problems */
+
+/**
+ * Open a built-in problem on a shard: f_i of f(x) = (1/n) sum_i f_i(x). p2popt-problems(7) has the formulas.
+ *
+ * @param out  set to the new problem, owned by the caller; NULL on error.
+ * @param spec "logistic:lambda=1e-3,weights=samples", "softmax:classes=10", "quadratic:mu=1,L=10,dim=20", ...
+ * @param data borrowed until the problem is destroyed; NULL, and nothing else, for problems that draw their own;
+ * consensus takes either.
+ * @param type element type of the vectors that the oracles take and give. Everything is computed in double.
+ * @param node, nodes, seed for problems that draw their data; nodes also for weights=samples.
+ * @return P2P_OK; P2P_EPARSE (unknown problem or option); P2P_EINVAL (a value out of range, labels that do not fit,
+ *         data missing or not wanted); P2P_ENOMEM.
+ */
+P2P_API p2p_status p2p_problem_new(p2p_problem **out, const char *spec, const p2p_data *data, p2p_dtype type,
+                                   size_t node, size_t nodes, uint64_t seed);
+
+struct p2p_model;
+
+/**
+ * The settings of a node with a built-in problem or a study, for the member `table` of p2p_node_config. The first four
+ * protect the own table of a site (shard=own); see p2popt-privacy(7). Set all bytes to 0, then fill the members that
+ * you need.
+ */
+typedef struct p2p_table_config {
+    size_t size;          /* sizeof(p2p_table_config) */
+    const char *limits;   /* such as "rows=50,sites=4", or "none"; NULL: the defaults */
+    int allow_unmasked;   /* 1: the operator agrees to a run in which other sites may compute rows of this site */
+    int accept_findings;  /* 1: the operator accepts the findings about the rows of this site in a study */
+    const char *sent_log; /* file to which the node appends what it has sent, to whom and when; NULL: none */
+    /**
+     * A trained model (model.h) that gives x_0 of a built-in problem; borrowed. NULL: none. Its features and classes
+     * are matched by name, and others begin at 0. The nodes agree on one x_0; see p2popt-model(5). A checkpoint
+     * has precedence. The run fails with P2P_EINVAL if the model does not fit the problem.
+     */
+    const struct p2p_model *start;
+} p2p_table_config;
 
 #ifdef __cplusplus
 }

@@ -36,7 +36,6 @@ typedef struct p2p_neighbour {
     uint64_t resyncs;             /* number of resynchronisations */
     uint64_t bad;                 /* invalid messages from this neighbour */
     double deadline;              /* timeout in seconds */
-    p2p_share use;                /* of its vectors, as in p2p_report; NaN: there is none */
     uint64_t exchanges; /* hops in which all its messages were used. With patience, a slow neighbour has fewer */
 } p2p_neighbour;
 
@@ -62,11 +61,10 @@ typedef struct p2p_health {
     uint64_t bad;      /* invalid messages from all senders */
     uint64_t resyncs;
     double accuracy, validation_value, validation_accuracy; /* as in the report of `value` */
-    p2p_share use;         /* of its own vectors, as in p2p_report; NaN: there is none */
-    double busy;           /* as in p2p_report */
-    uint64_t local_steps;  /* as in p2p_report */
-    p2p_waiting waiting;   /* as in p2p_report */
-    size_t reached;        /* nodes in reach, with this one; 0 before the rounds */
+    double busy;                                            /* as in p2p_report */
+    uint64_t local_steps;                                   /* as in p2p_report */
+    p2p_waiting waiting;                                    /* as in p2p_report */
+    size_t reached;                                         /* nodes in reach, with this one; 0 before the rounds */
     double check_age;      /* seconds since the last optimality check that gave a figure; NaN: none has */
     double checkpoint_age; /* seconds since the node has written a checkpoint; NaN: it has written none */
     double model_age;      /* seconds since the last good model of a service, also from an earlier start; NaN: none */
@@ -80,28 +78,6 @@ typedef struct p2p_health {
  * @return P2P_OK; P2P_EINVAL: out->size or neighbours[0].size is not valid.
  */
 P2P_API p2p_status p2p_node_health(p2p_node *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity);
-
-/**
- * Request the health of a node over the network.
- *
- * @param identity key pair of any node of the swarm; NULL if security is not curve.
- * @param endpoint of the node that is asked, as the description has it.
- * @param seconds  how long to try.
- * @param text     set to the result of its on_ask, from malloc.
- * @return P2P_OK; P2P_EINVAL (no such endpoint, no identity); P2P_EREFUSED (the key is not in the description);
- *         P2P_ETIMEDOUT (no reply, or the node refuses this key); P2P_EIO; P2P_EPROTO; P2P_ENOMEM.
- */
-P2P_API p2p_status p2p_swarm_ask(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint,
-                                 double seconds, char **text);
-
-/**
- * Call p2p_node_stop at a node over the network. With security curve, a node accepts this only from its own key pair.
- *
- * @param text as in p2p_swarm_ask. It may be NULL.
- * @return as p2p_swarm_ask; P2P_EREFUSED if the identity belongs to another node. A node without on_ask does not stop.
- */
-P2P_API p2p_status p2p_swarm_stop(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint,
-                                  double seconds, char **text);
 
 #ifdef __cplusplus
 }

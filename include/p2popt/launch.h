@@ -29,20 +29,6 @@ typedef struct {
     int listen_fd;         /* belongs to the caller, until a node takes it */
 } p2p_launch;
 
-/** The program that has started this process. */
-typedef struct {
-    size_t size;        /* sizeof(p2p_launcher) */
-    const char *name;   /* "P2POPT_MEET", "torchrun" or "PMIx"; static. NULL: there is no launcher */
-    size_t rank, nodes; /* nodes is 0 with PMIx, whose variables do not have it */
-} p2p_launcher;
-
-/**
- * Find the launcher in the environment, without any communication.
- *
- * @return P2P_OK, also without a launcher; P2P_EINVAL: its variables are incomplete or invalid.
- */
-P2P_API p2p_status p2p_launcher_find(p2p_launcher *out);
-
 /**
  * Append one node for each rank of the launcher. All ranks must call this function within connect-timeout.
  *

@@ -10,17 +10,13 @@
 #ifndef P2POPT_LOCAL_H
 #define P2POPT_LOCAL_H
 
-#include <p2popt/method.h>
 #include <p2popt/problem.h>
-#include <p2popt/topology.h>
 
 #ifdef __cplusplus
 extern "C" {
 #endif
 
-/* ---- for programs */
-
-/** x[entry] of this node must equal x[source] of a neighbour. Both are shared entries. Only the holder declares it. */
+/** x[entry] of this node must equal x[source] of a neighbour. Both are shared entries. Only the holder declares it. This struct never changes. */
 typedef struct {
     size_t entry, node, source;
 } p2p_copy;
@@ -76,31 +72,6 @@ typedef struct {
  * @return P2P_OK; P2P_EINVAL: the message names the member; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_problem_local(p2p_problem **out, const p2p_local_vt *table, void *user);
-
-/* ---- for methods */
-
-/** Returns the table of a problem with local variables, else NULL. Its `width` and `share` are filled in. */
-P2P_API const p2p_local_vt *p2p_local_table(const p2p_problem *problem);
-
-/**
- * Call `solve` of the table, or do the gradient steps.
- *
- * @param residual set to the largest entry of the last gradient step, times the smoothness; 0 with `solve`.
- * @return P2P_OK; P2P_EINVAL: the problem has no local variables; P2P_EUSER: a result is not finite; a callback's status.
- */
-P2P_API p2p_status p2p_local_solve(p2p_problem *problem, const double *w, const double *t, double *x,
-                                   double *residual);
-
-/** Returns the communication graph. It is valid as long as the node exists. */
-P2P_API const p2p_topology *p2p_graph(const p2p_context *m);
-
-/**
- * Returns 1 if the edge to a neighbour has failed, and its hold is over. A method with P2P_METHOD_LOCAL should keep the
- * multipliers of the edge until then. "Failures" in p2popt-gossip(7) gives the length of a hold.
- *
- * @param neighbour index in the neighbourhood of this node.
- */
-P2P_API int p2p_is_released(const p2p_context *m, size_t neighbour);
 
 #ifdef __cplusplus
 }

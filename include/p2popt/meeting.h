@@ -113,20 +113,9 @@ P2P_API p2p_status p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_meeti
  * else at the port of its node plus 100.
  *
  * @param meeting its identity is that of node 0, which has the admitting key.
- * @return as p2p_swarm_invite and p2p_swarm_fill_seat.
+ * @return as p2p_swarm_invite; P2P_EREFUSED: the identity does not have the admitting key; P2P_ENOSPC: no seat is empty.
  */
 P2P_API p2p_status p2p_swarm_invite_into(p2p_swarm *swarm, p2p_meeting *meeting);
-
-/** The text of p2p_swarm_code. */
-typedef struct {
-    char s[32];
-} p2p_code;
-
-/**
- * The swarm code: 120 bits of a hash of the nodes and of all keys except data, in six groups of four characters.
- * Sites with equal codes have the same members and settings. With seats, it covers only the founders. It is "" if swarm is NULL.
- */
-P2P_API p2p_code p2p_swarm_code(const p2p_swarm *swarm);
 
 #ifdef __cplusplus
 }

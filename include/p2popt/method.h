@@ -1,20 +1,19 @@
 /*
- * Interface of distributed methods. Built-in methods and the methods of a program use only this header.
+ * Interface of distributed methods, for the built-in ones and for those of a program.
  *
  * A method is a list of stages. In each stage a node computes, sends vectors and receives vectors. Vectors travel in
  * collectives. A collective is a group operation that is opened once and used in every round, like a persistent
  * collective of MPI. All nodes must use the same collectives in the same order. A node that has no vector to send
  * sends p2p_nothing. The engine chooses the messages and the connections.
  *
- * A wrong call ends the run with P2P_EINVAL and a message. Structs without a member `size` have the layout that belongs
- * to the size of the method's table. p2popt-own-method(7) has an example.
+ * A wrong call ends the run with P2P_EINVAL and a message. p2popt-own-method(7) has an example.
  */
 #ifndef P2POPT_METHOD_H
 #define P2POPT_METHOD_H
 
 #include <p2popt/compressor.h>
 #include <p2popt/option.h>
-#include <p2popt/problem.h>
+#include <p2popt/oracle.h>
 #include <p2popt/status.h>
 #include <p2popt/vector.h>
 #include <stddef.h>
@@ -53,7 +52,7 @@ enum {
     P2P_SCHEDULE_AUTO
 };
 
-/** Step sizes by round, see option schedule in p2popt-training(7). */
+/** Step sizes by round, see option schedule in p2popt-training(7). This struct never changes. */
 typedef struct {
     int64_t kind, warmup, every, total;
     double factor, least, slope, power;
@@ -62,6 +61,8 @@ typedef struct {
 /**
  * Options that the engine implements. The instance of each method begins with this struct, and the option table of a
  * method lists those that its users can set, with offsets in this struct. Zero: no such option.
+ *
+ * This struct never changes.
  */
 typedef struct {
     double step; /* step size of round 0; p2p_auto_step replaces auto */
@@ -72,7 +73,7 @@ typedef struct {
 
 /** Settings of the swarm, known before a method starts. 0: unknown. */
 typedef struct {
-    size_t size;
+    size_t size;                     /* of this struct in the library */
     const char *method, *aggregator; /* name of the method; spec (name:key=value,...) of the aggregator */
     const char *compressor;          /* spec, or P2P_COMPRESSOR_AUTO */
     uint64_t seed;
@@ -107,7 +108,7 @@ typedef enum {
 
 /** The node, as its method sees it. */
 typedef struct {
-    size_t size;
+    size_t size; /* of this struct in the library */
     const p2p_setting *setting;
     p2p_problem *problem; /* for its set, function values and Hessians */
     uint32_t round;       /* k: this round computes x_{k+1} from x_k */
@@ -154,6 +155,8 @@ typedef struct {
  * The point functions send_point and receive_point return the point of the gradient, or p2p_nothing if none is
  * needed. The gradient is then in m->g, so the point must not be m->g. A method that needs two gradients has two
  * stages. Local steps are passes through the stages (p2p_repeat). A stage in which no node sends costs no communication.
+ *
+ * This struct never changes.
  */
 typedef struct {
     p2p_view (*send_point)(void *self, p2p_context *m); /* point of the gradient for send */
@@ -203,6 +206,7 @@ enum {
 
 /** The result of a method that tests its iterate itself. It must be equal at all nodes. */
 typedef struct {
+    size_t size;                 /* of this struct in the library */
     double bound;                /* upper bound on f(x) - f*; NaN: there is none */
     double value;                /* f(x), if there is a bound */
     size_t nodes;                /* whose data both numbers include */
@@ -212,7 +216,7 @@ typedef struct {
 
 /** Description of a method. Its other properties follow from the collectives that start opens. */
 typedef struct {
-    size_t size; /* sizeof(p2p_method); shorter tables of older programs are accepted */
+    size_t size; /* sizeof(p2p_method) */
     p2p_entry entry;
     unsigned traits;
     /**
@@ -260,37 +264,8 @@ typedef enum {
     P2P_GATHER,     /* all nodes send to the root; on a complete graph every node is a root */
     P2P_BROADCAST,  /* the root sends to all nodes */
     P2P_ALL_REDUCE, /* all nodes send a vector and get the mean; with a root, or with P2P_SUMMED on a ring */
-    P2P_TREE        /* messages are merged up a spanning tree, and its root answers; see p2p_tree_functions */
+    P2P_TREE        /* messages are merged up a spanning tree, and its root answers; see unstable/method_details.h */
 } p2p_route;
-
-/** A spanning tree of the nodes that this node can reach. */
-typedef struct {
-    size_t nodes;
-    size_t height, depth; /* hops from the root to the deepest node, and to this node */
-    size_t neighbours;    /* of this node in the graph */
-} p2p_tree;
-
-/**
- * The messages of P2P_TREE. The method writes and checks their bytes, and sends p2p_nothing once in every round.
- *
- * A trip goes up the tree and down again, one hop in each round, so it takes 2 height rounds. The nodes choose a root
- * that makes the tree shallow. After a failure or a rejoin they build a new tree, and the current trip is lost.
- * If the new tree has the same nodes as the last one, and they are a majority, it also has the same root.
- */
-typedef struct {
-    void *self;                      /* the first argument of the functions */
-    size_t longest_up, longest_down; /* bytes of a message */
-    /** A new tree begins its first trip. p2p_open calls this for the first tree. */
-    void (*begin)(void *self, const p2p_tree *tree);
-    /** Add the message of a child, which is neighbour number `neighbour`. An error counts as a failure of the child. */
-    p2p_status (*merge)(void *self, size_t neighbour, const uint8_t *bytes, size_t len);
-    /** All children are merged. Write the message for the parent, and return its length. */
-    size_t (*up)(void *self, uint8_t *out);
-    /** At the root, instead of `up`: write the message for all nodes, and return its length. */
-    size_t (*turn)(void *self, uint8_t *out);
-    /** Take the message of the root. All nodes get it at the end of the same round. An error begins a new tree. */
-    p2p_status (*down)(void *self, const uint8_t *bytes, size_t len);
-} p2p_tree_functions;
 
 /** State that a collective keeps between rounds to correct compression errors. */
 typedef enum {
@@ -348,6 +323,8 @@ enum {
 /**
  * Basis for compression. C(R^-1 x) is sent, and receivers multiply it by R. Each node has its own R and sends it
  * once. root is R, inverse is R^-1, both dim x dim. diagonal: only the diagonals are used.
+ *
+ * This struct never changes.
  */
 typedef struct {
     int diagonal;
@@ -362,11 +339,13 @@ enum {
     P2P_POWER_UNIFORM
 };
 
-/** Use of the transmit power, if the swarm has a channel with noise. */
+/** Use of the transmit power, if the swarm has a channel with noise. This struct never changes. */
 typedef struct {
     int64_t split; /* P2P_POWER_* */
     double exponent;
 } p2p_power;
+
+struct p2p_tree_functions;
 
 /** The settings of a collective, for p2p_open. */
 typedef struct {
@@ -383,10 +362,11 @@ typedef struct {
     size_t dim;             /* number of entries; 0: as the iterate */
     unsigned flags;
     unsigned stream; /* 1 + stream of random numbers; 0: the number of compressing collectives before this one */
-    const double *agreed_rate;      /* borrowed; replaces `rate`, so that `agreed` can set it. NULL: none */
-    const p2p_power *power;         /* P2P_SUMMED; NULL: P2P_POWER_COLUMN with exponent 1 */
-    size_t tags;                    /* P2P_GOSSIP: floats in each message beside the vector, at most P2P_TAGS_MAX */
-    const p2p_tree_functions *tree; /* P2P_TREE, which also needs compressor "identity" and no memory or flags */
+    const double *agreed_rate; /* borrowed; replaces `rate`, so that `agreed` can set it. NULL: none */
+    const p2p_power *power;    /* P2P_SUMMED; NULL: P2P_POWER_COLUMN with exponent 1 */
+    size_t tags;               /* P2P_GOSSIP: floats in each message beside the vector, at most P2P_TAGS_MAX */
+    /** P2P_TREE, which also needs compressor "identity" and no memory or flags. */
+    const struct p2p_tree_functions *tree;
 } p2p_collective_config;
 
 /**
@@ -464,11 +444,6 @@ P2P_API p2p_status p2p_options_parse(const char *family, const p2p_entry *entry,
  * compressors that keep state.
  */
 P2P_API p2p_status p2p_send(p2p_context *m, p2p_collective *c, p2p_view x);
-/**
- * Set the tags of the next messages of this node. The array has the length `tags` of the collective, and is copied. Tags
- * are 0 at first, and must be finite and not negative. Call this before p2p_send.
- */
-P2P_API void p2p_tag(p2p_context *m, p2p_collective *c, const float *tags);
 /** Send a change d of the references: C(d) instead of C(x - h). */
 P2P_API p2p_status p2p_send_change(p2p_context *m, p2p_collective *c, p2p_view d);
 /**
@@ -506,13 +481,10 @@ P2P_API p2p_status p2p_receive_into(p2p_context *m, p2p_collective *c, double a,
  * no data.
  */
 P2P_API p2p_status p2p_laplacian(p2p_context *m, p2p_collective *c, double gain, p2p_duals *duals, p2p_vec s);
-/** The consensus step z = y + a s, with s and the duals as in p2p_laplacian. z may be y. */
-P2P_API p2p_status p2p_laplacian_into(p2p_context *m, p2p_collective *c, double gain, p2p_duals *duals, p2p_view y,
-                                      double a, p2p_vec z);
 /** q = the vector that this node has sent, as receivers decode it. */
 P2P_API p2p_status p2p_sent(p2p_context *m, p2p_collective *c, p2p_vec q);
 
-/** Vector of one neighbour or worker, as received in this stage. */
+/** Vector of one neighbour or worker, as received in this stage. This struct never changes. */
 typedef struct {
     uint32_t node;
     double weight;  /* w_ij */
@@ -522,48 +494,19 @@ typedef struct {
 
 /**
  * Get received vector number i, in ascending order of node. The vector of this node is included, except in a gather at
- * a root that only serves (p2p_node_serve). Returns 0 if there is no vector i. Only for P2P_GOSSIP and P2P_GATHER.
+ * a root that only serves the others. Returns 0 if there is no vector i. Only for P2P_GOSSIP and P2P_GATHER.
  * With references, v is the message, not the reference. v is valid until the next call with a collective. If another
  * collective has sent in this stage instead, only `stored` has data.
  */
 P2P_API int p2p_hear_one(p2p_context *m, p2p_collective *c, size_t i, p2p_heard *out);
-/**
- * Copy the tags of received message number i to `tags`, in ascending order of node. The message of this node is not
- * included. Returns 0 if there is no message i.
- */
-P2P_API int p2p_tags_of(p2p_context *m, const p2p_collective *c, size_t i, float *tags);
 
-/** An edge of gossip with references. Both ends see the same exchanges, with `own` and `other` swapped. */
-typedef struct {
-    uint32_t node;
-    double weight;       /* w_ij; 0: the edge is down, and the other members are not set */
-    p2p_view own, other; /* the references of the two ends, with the messages of this stage */
-    float own_tags[P2P_TAGS_MAX], other_tags[P2P_TAGS_MAX];
-    int is_late; /* with `patience`: this stage completes no exchange on the edge, so it has no tags and no gain */
-    double dual_gain; /* m->dual_gain, on which both ends agree also with `patience` */
-    /* Factor of d_ij in d_i, also if the edge is down. It is 1, but with noisy gradients it falls while the edge is silent. */
-    double trust;
-} p2p_edge;
-
-/**
- * Describe the edges of gossip with references, for a method that weights each entry itself. Call this once in `receive`,
- * instead of a Laplacian. With `patience`, each such collective needs the call.
- *
- * @param edges set to an array with one entry for each neighbour. It is valid until `receive` returns.
- * @param count set to its length.
- */
-P2P_API p2p_status p2p_edges(p2p_context *m, p2p_collective *c, const p2p_edge **edges, size_t *count);
 /** Returns the compression error or the reference that this node stores for c. */
 P2P_API p2p_view p2p_remembered(const p2p_context *m, const p2p_collective *c);
 /** Multiply the stored compression error by factor. Use this if the step size has changed since then. */
 P2P_API void p2p_rescale(p2p_context *m, p2p_collective *c, double factor);
 
-/** d_i = sum over edges of d_ij, each times its trust (p2p_edge). */
+/** d_i = sum over edges of d_ij, each times a factor that falls from 1 while a noisy edge is silent. */
 P2P_API p2p_view p2p_duals_sum(const p2p_context *m, const p2p_duals *duals);
-/** d_ij for the neighbour j = node; no data: it is no neighbour. After a change of d_ij, call p2p_duals_add_up. */
-P2P_API p2p_vec p2p_duals_edge(p2p_context *m, p2p_duals *duals, uint32_t node);
-/** Compute d_i again from the vectors of the edges. Both ends of an edge must have made opposite changes. */
-P2P_API void p2p_duals_add_up(p2p_context *m, p2p_duals *duals);
 /** d_ij = a d_ij + b e_ij on every edge, with e_ij from others. others may be NULL. */
 P2P_API void p2p_duals_blend(p2p_context *m, p2p_duals *duals, double a, const p2p_duals *others, double b);
 /**
@@ -576,10 +519,6 @@ P2P_API void p2p_duals_guess(p2p_context *m, p2p_duals *duals, double a, p2p_vie
 
 /** x = prox_{step r}(x), with r the regulariser of the problem or of option prox. For a set: its nearest point. */
 P2P_API p2p_status p2p_prox(p2p_context *m, double step, p2p_vec x);
-/** Returns 1 if p2p_prox treats each entry separately, as with bounds and a 1-norm. */
-P2P_API int p2p_prox_is_separable(const p2p_context *m);
-/** As p2p_prox, with the step size steps[k] for entry k. All of them must be equal, unless the prox is separable. */
-P2P_API p2p_status p2p_prox_by_entries(p2p_context *m, const double *steps, p2p_vec x);
 
 /**
  * Return 1 with probability p. word: index of the random number, among those of `node` in this round. If node is

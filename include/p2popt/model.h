@@ -5,8 +5,8 @@
 #ifndef P2POPT_MODEL_H
 #define P2POPT_MODEL_H
 
+#include <p2popt/data.h>
 #include <p2popt/node.h>
-#include <p2popt/problem.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -20,51 +20,14 @@ typedef struct p2p_model p2p_model;
 /** Whether a run has met its tolerance. */
 typedef enum { P2P_TOLERANCE_NONE, P2P_TOLERANCE_REACHED, P2P_TOLERANCE_MISSED } p2p_tolerance_state;
 
-/** The run that has found a solution. The file records it. */
-typedef struct {
-    size_t size;            /* sizeof(p2p_training) */
-    const char *problem;    /* spec; NULL: p2p_problem_spec */
-    const char *data;       /* path as for p2p_data_read, whose options p2p_model_read_rows uses again; may be NULL */
-    size_t nodes;           /* 0: as in p2p_problem_new */
-    const p2p_swarm *swarm; /* for the endpoints of the sites; may be NULL */
-    const p2p_absence *absences; /* these four members are those of the last p2p_report */
-    size_t absence_count;
-    const uint32_t *unconfirmed;
-    size_t unconfirmed_count;
-    double value; /* f(x); NaN: unknown */
-    int value_is_estimate;
-    double bound;     /* upper bound on f(x) - f* from an optimality check of x; 0: none */
-    double tolerance; /* 0: none */
-    p2p_tolerance_state reached;
-    uint32_t rounds;
-    /** A flag for each node whose data f leaves out, such as a Byzantine one; may be NULL. */
-    const unsigned char *ignored;
-    /** For rows from memory: a column of numbers for each feature, with its name and mean. NULL: as in the data. */
-    const p2p_column *columns;
-    p2p_end end; /* P2P_END_NONE: unknown */
-    /** Number of Byzantine nodes that the run tolerates. If it is not 0, only its share shows the influence of a site. */
-    size_t tolerated;
-    const p2p_site_share *shares; /* of the last p2p_report, or from p2p_monitor_shares */
-    size_t share_count;
-    const uint32_t *observer; /* rank of the node that has reported `shares`; NULL: they are from a monitor */
-    const char *aggregator;   /* spec; NULL: unknown */
-    const char *attack;       /* of a test, see p2p_node_config; NULL: none */
-    const uint32_t *missing;  /* the sites that have not contributed, as in the last p2p_report */
-    size_t missing_count;
-    const p2p_verdict *verdict; /* for the members of a swarm with seats, and the figure of a service; may be NULL */
-    double time;                /* of the check of a service, in seconds since 1970; 0: none */
-} p2p_training;
-
 /**
  * Make the model of a problem at a point. It borrows nothing. The scaling of the data becomes part of its arrays.
  *
- * @param problem  of any node. If it predicts no labels, or is NULL, the model has the kind P2P_MODEL_NONE.
- * @param x        p2p_problem_dim doubles.
- * @param training NULL: nothing is known about the run.
- * @return P2P_OK; P2P_EINVAL: training->size, a rank or a column is invalid; P2P_ENOMEM.
+ * @param problem of any node. If it predicts no labels, or is NULL, the model has the kind P2P_MODEL_NONE.
+ * @param x       the entries of the point, such as the solution of a node.
+ * @return P2P_OK; P2P_EINVAL: a pointer is NULL; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x,
-                                 const p2p_training *training);
+P2P_API p2p_status p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x);
 /**
  * Write NAME.json, and NAME.npz if the model is a network or very large. Each file appears whole or not at all.
  * Several processes may write the same path. P2P_EIO, P2P_ENOMEM.

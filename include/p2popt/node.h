@@ -18,8 +18,6 @@
 #ifndef P2POPT_NODE_H
 #define P2POPT_NODE_H
 
-#include <p2popt/aggregator.h>
-#include <p2popt/filter.h>
 #include <p2popt/problem.h>
 #include <p2popt/status.h>
 #include <p2popt/swarm.h>
@@ -35,7 +33,7 @@ extern "C" {
 /** One node of a swarm. */
 typedef struct p2p_node p2p_node;
 
-/** The CURVE key pair of a node, as strings of Z85. */
+/** The CURVE key pair of a node, as strings of Z85. This struct never changes. */
 typedef struct {
     char public_key[41];
     char secret_key[41];
@@ -50,8 +48,6 @@ typedef struct {
 P2P_API p2p_status p2p_identity_read(p2p_identity *out, const char *path);
 /** A new random key pair. P2P_EIO without a source of randomness. */
 P2P_API p2p_status p2p_identity_new(p2p_identity *out);
-/** Derive the public key, in Z85, that verifies the signatures of a node. P2P_EINVAL. */
-P2P_API p2p_status p2p_identity_signing_key(const p2p_identity *self, char key[41]);
 /** Append a node with its public keys to a description, as p2p_swarm_add does; identity NULL: it has none. */
 P2P_API p2p_status p2p_swarm_add_identity(p2p_swarm *swarm, const char *endpoint, const p2p_identity *identity);
 /** Overwrite the keys in memory. */
@@ -64,10 +60,10 @@ typedef enum {
     P2P_END_TOLERANCE, /* a check has met the tolerance; the solution is the checked mean of the iterates */
     P2P_END_STOPPED,   /* a node was asked to stop, and all stopped after the same round */
     P2P_END_FAILED,    /* see the status and the message */
-    P2P_END_LEFT       /* this node has left or is suspended, and the others continue */
+    P2P_END_LEFT       /* this node has left, and the others continue */
 } p2p_end;
 
-/** A failure. The text is part of the struct, so later failures and other threads cannot change it. */
+/** A failure. The text is part of the struct, so later failures and other threads cannot change it. This struct never changes. */
 typedef struct {
     p2p_status status;
     char text[508];
@@ -136,6 +132,8 @@ typedef struct {
 /**
  * A node that the reporting node could not reach on any path, or the reporting node itself if it has joined later.
  * With a robust aggregator on a sparse graph, only paths of up to two edges count for a neighbour.
+ *
+ * This struct never changes.
  */
 typedef struct {
     uint32_t rank;
@@ -144,12 +142,14 @@ typedef struct {
     uint32_t reachable; /* nodes that the reporting node could reach after the failure, itself included */
 } p2p_absence;
 
-/** How long the rounds of a node have waited for its neighbours. Shares refer to the time since its first round. */
+/** How long the rounds of a node have waited for its neighbours. Shares refer to the time since its first round. This struct never changes. */
 typedef struct {
     double share;       /* from 0 to 1; NaN: no time has passed */
     double for_slowest; /* share in which only `slowest` was missing; 0: no neighbour was ever missing alone */
     size_t slowest;     /* rank of the neighbour with the largest such share. It may have waited for others itself */
 } p2p_waiting;
+
+struct p2p_report_details;
 
 /** A report of a running node; pointers are valid during the call. */
 typedef struct {
@@ -191,17 +191,11 @@ typedef struct {
      */
     const uint32_t *unconfirmed;
     size_t unconfirmed_count;
-    /**
-     * How the robust aggregator of this node has used its own vectors and those of its neighbours, in ascending order
-     * of rank. None: it has combined no vectors, as at a worker of a star, or the aggregator is the mean.
-     */
-    const p2p_site_share *shares;
-    size_t share_count;
     /** Share of `seconds` in local steps, or in the gradients of an own loop, from 0 to 1. NaN: the node has neither. */
     double busy;
     uint64_t local_steps; /* since this node has started; 0 without the swarm key `every` */
     p2p_waiting waiting;
-    p2p_verdict verdict; /* final in the last report */
+    const p2p_verdict *verdict; /* final in the last report */
     /**
      * With local variables (local.h), else no data. `prices` has one double for each budget: the fall of the total cost
      * if the budget grows by one unit. A copy of `warm_start` lets a later run begin at this solution.
@@ -210,6 +204,7 @@ typedef struct {
     /** In the last report: the ascending ranks of the sites that the result does not include; see p2popt-verdict(7). */
     const uint32_t *missing;
     size_t missing_count;
+    const struct p2p_report_details *details; /* for the tool; see unstable/node_details.h */
 } p2p_report;
 
 /**
@@ -232,15 +227,15 @@ typedef void p2p_log_fn(void *user, int level, size_t rank, const char *line);
 typedef void p2p_withdraw_fn(void *user, const char *error);
 
 /**
- * Returns the reply to p2p_swarm_ask (health.h): text from malloc, or NULL for no reply.
+ * Returns the reply to p2popt-status(1): text from malloc, or NULL for no reply.
  * Called on the node's thread, a few times a second at most.
  */
 typedef char *p2p_ask_fn(void *user);
 
 struct p2p_health;
 struct p2p_neighbour;
-struct p2p_data;
-struct p2p_model;
+struct p2p_table_config;
+struct p2p_node_details;
 
 /**
  * Called on the node's thread about once a second, before each report, and at the end. The structs (health.h) are
@@ -249,10 +244,11 @@ struct p2p_model;
 typedef void p2p_health_fn(void *user, const struct p2p_health *health, const struct p2p_neighbour *neighbours);
 
 /** Whether a node resumes from a checkpoint. */
-enum {
-    P2P_RESUME = 1,       /* use the newest round that all nodes have saved; P2P_EIO: this node has none */
-    P2P_RESUME_IF_ANY = 2 /* without a checkpoint, join the nodes that resume, or else begin at round 0 */
-};
+typedef enum {
+    P2P_RESUME_NEVER, /* begin at round 0 */
+    P2P_RESUME,       /* use the newest round that all nodes have saved; P2P_EIO: this node has none */
+    P2P_RESUME_IF_ANY /* without a checkpoint, join the nodes that resume, or else begin at round 0 */
+} p2p_resume;
 
 /**
  * The settings of one node. Set all bytes to 0, then fill the members that you need. Members that an older program
@@ -270,16 +266,14 @@ typedef struct {
     const char *checkpoint;       /* existing folder for checkpoints; NULL: none */
     uint32_t
         checkpoint_every; /* rounds between checkpoints; 0: a tenth of the run, at most 1000; UINT32_MAX: only at the end */
-    int resume;           /* P2P_RESUME, P2P_RESUME_IF_ANY; 0: begin at round 0 */
+    p2p_resume resume;
     p2p_report_fn *on_report;
     p2p_log_fn *on_log;
-    void *user;               /* for all callbacks */
-    const char *byzantine;    /* attack for a test, see --byzantine in p2popt-run(1); NULL: none */
-    p2p_ask_fn *on_ask;       /* NULL: the node does not reply */
-    int values;               /* reports have a value, which takes a pass over the node's data each */
-    p2p_round_fn *on_round;   /* refused by p2p_swarm_run */
-    const p2p_filter *filter; /* sees and changes the vectors that the node sends; copied. NULL: none */
-    size_t threads;          /* that encode and mix the parts of a vector. 0: swarm key `threads`. With a filter: 1 */
+    void *user;              /* for all callbacks */
+    p2p_ask_fn *on_ask;      /* NULL: the node does not reply */
+    int values;              /* reports have a value, which takes a pass over the node's data each */
+    p2p_round_fn *on_round;  /* refused by p2p_swarm_run */
+    size_t threads;          /* that encode and mix the parts of a vector. 0: swarm key `threads` */
     const p2p_own_loop *own; /* instead of `problem`: the program computes the gradients itself */
     /**
      * 1: after the first step, a thread of the library steps the node while the program does other work. Neighbours
@@ -288,24 +282,6 @@ typedef struct {
     int background;
     p2p_health_fn *on_health; /* also used by p2p_swarm_run */
     p2p_problem *validation;  /* held-out samples for reports with `values`; borrowed. Refused by p2p_swarm_run */
-
-    /* The next four members protect the own table of a site (shard=own). See p2popt-privacy(7). */
-    const char *limits;   /* such as "rows=50,sites=4", or "none"; NULL: the defaults */
-    int allow_unmasked;   /* 1: the operator agrees to a run in which other sites may compute rows of this site */
-    int accept_findings;  /* 1: the operator accepts the findings about the rows of this site in a study */
-    const char *sent_log; /* file to which the node appends what it has sent, to whom and when; NULL: none */
-    /**
-     * A trained model (model.h) that gives x_0 of a built-in problem; borrowed. NULL: none. Its features and classes
-     * are matched by name, and others begin at 0. The nodes agree on one x_0; see p2popt-model(5). A checkpoint
-     * has precedence. The run fails with P2P_EINVAL if the model does not fit the problem.
-     */
-    const struct p2p_model *start;
-    /**
-     * The result of p2p_data_split for the data and the shard rule of the swarm; borrowed until the node is destroyed.
-     * The node uses the entry of its rank instead of reading the file. If the array or this entry is NULL, or with the
-     * rule own, it reads the file.
-     */
-    const struct p2p_data *const *shards;
     /**
      * With the swarm key rounds = never: gets each good model. This is the point x of a check that has met the tolerance
      * with more than half of the members. The verdict has its figure and its members.
@@ -318,6 +294,9 @@ typedef struct {
     const char *state_folder;
     int allow_missing;            /* 1: in a service, the partial result of a minority is a good model too */
     p2p_withdraw_fn *on_withdraw; /* NULL: on_log gets the error */
+    /** For a built-in problem or a study (p2popt/tables.h); borrowed until the node is destroyed. NULL: the defaults. */
+    const struct p2p_table_config *table;
+    const struct p2p_node_details *details; /* for the tool, and borrowed as `table`; see unstable/node_details.h */
 } p2p_node_config;
 
 /**
@@ -329,15 +308,6 @@ typedef struct {
  *         (data, address in use); P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_node_new(p2p_node **out, const p2p_node_config *config);
-
-/**
- * Find the errors that a node would report before its first round, without a socket.
- *
- * If the data file is not on this machine, or is only that of one site, the function finds the errors that do not
- * depend on the other data.
- * @return as p2p_node_new; P2P_ENOTSUP if config->own is set.
- */
-P2P_API p2p_status p2p_node_check(const p2p_node_config *config);
 
 /**
  * Make a node from the files of p2popt-init(1), for a program whose optimiser updates x in place. The node has an own
@@ -419,46 +389,22 @@ P2P_API p2p_status p2p_node_layer(p2p_node *self, size_t layer);
  */
 P2P_API void p2p_node_stop(p2p_node *self);
 
+/** Whether the next node of a rank continues the run that a node leaves. */
+typedef enum {
+    /** The next node waits until its neighbours have begun the next run, for at most connect-timeout. */
+    P2P_LEAVE_FOR_GOOD,
+    /** The next node rejoins the run, as after a failure. p2p_node_destroy may follow at once. */
+    P2P_LEAVE_TO_REJOIN
+} p2p_leaving;
+
 /**
- * Leave the run for good after the current round. The other nodes continue, and do not wait for a timeout. Signal
- * handlers and other threads may call this function at any time.
+ * Leave the run after the current round. The other nodes continue, and do not wait for a timeout. Signal handlers and
+ * other threads may call this function at any time. If it is called with both values, the node may rejoin.
  *
  * If the node has waited for the vector of a neighbour for a second, it ends within the round, without a checkpoint.
  * Before the first round, it ends at once, and the other nodes wait for its restart.
  */
-P2P_API void p2p_node_leave(p2p_node *self);
-
-/**
- * As p2p_node_leave, but the next node of this rank rejoins the run, as after a failure. p2p_node_disconnect or
- * p2p_node_destroy may follow at once.
- *
- * Without this call, a node leaves for good. The next node of its rank then waits until its neighbours have begun the
- * next run, for at most connect-timeout. If a node was only destroyed, a restart of the program still rejoins.
- */
-P2P_API void p2p_node_suspend(p2p_node *self);
-
-/**
- * Leave the swarm at once, without callback and checkpoint, and close the sockets. The solution, the health and the
- * state remain available. A node with an own loop continues alone if all its neighbours have left. A worker of a star
- * instead waits for its root, as after a failure.
- *
- * @param seconds maximum time for messages that are still queued, from 0 to 86400. The node waits for more than a
- * minute only while the pieces of a long message leave. p2p_node_suspend ends that wait.
- * @return P2P_OK, also after the end of the run; P2P_EINVAL.
- */
-P2P_API p2p_status p2p_node_disconnect(p2p_node *self, double seconds);
-
-/**
- * Own loop: let the centre of a star serve the other nodes after the end of its own data. Call this function after
- * P2P_EVENT_GRADIENT. The program then reports gradients of zeros, or leaves x unchanged, until the run ends.
- *
- * Each gather and all-reduce treats the vectors of this node like those of a failed worker, unless the aggregator is
- * robust. Gossip still mixes its model. The node ends with P2P_END_LEFT when all neighbours have left or failed. It
- * does no round without them.
- *
- * @return P2P_OK; P2P_ENOTSUP: the node is no such centre, so it can disconnect; P2P_EINVAL: it is not in its rounds.
- */
-P2P_API p2p_status p2p_node_serve(p2p_node *self);
+P2P_API void p2p_node_leave(p2p_node *self, p2p_leaving how);
 
 /**
  * Write a checkpoint to a file now. A node resumes from it under the name node-RANK.checkpoint in config.checkpoint.
@@ -525,16 +471,13 @@ P2P_API p2p_status p2p_node_mean(p2p_node *self, double *values, size_t count);
  */
 P2P_API p2p_status p2p_node_wait_mean(p2p_node *self, double *values, size_t count, double seconds);
 
-/** Returns 1 if the last result of p2p_node_mean or p2p_node_wait_mean includes the values of this rank, else 0. */
-P2P_API int p2p_node_mean_has(p2p_node *self, size_t rank);
-
 /**
  * Take the members' keys from this description from now on, while the swarm is in its rounds.
  *
  * A neighbour whose key was removed or changed counts as failed. A node with a new key can join. Call this function
  * at each neighbour of the changed node, from any thread. The description may be destroyed afterwards.
  *
- * In a swarm with seats, the node takes only the cards that the admitting key has signed (p2p_swarm_fill_seat). It passes
+ * In a swarm with seats, the node takes only the cards that the admitting key has signed. It passes
  * them on, so a call at one node is enough. An edited key of a founder then gives P2P_EINVAL.
  *
  * @return P2P_OK; P2P_EIO: the cards cannot be saved; P2P_EINVAL (other topology or endpoints, another key for the node itself, the run has ended);
@@ -551,12 +494,14 @@ P2P_API p2p_status p2p_node_admit(p2p_node *self, p2p_swarm *swarm);
 P2P_API p2p_view p2p_node_solution(const p2p_node *self);
 /** Returns the reason why the run has ended. P2P_END_NONE: it has not ended. */
 P2P_API p2p_end p2p_node_end(const p2p_node *self);
-/** Returns the verdict of the run. It is final when the run has ended. */
-P2P_API p2p_verdict p2p_node_verdict(const p2p_node *self);
+/** Get the verdict of the run. It is final when the run has ended. P2P_EINVAL: out->size is not valid. */
+P2P_API p2p_status p2p_node_verdict(const p2p_node *self, p2p_verdict *out);
 
 /**
  * Free the node. A node that is in its rounds leaves the swarm at once, without callback and checkpoint. Messages that
  * were sent get up to round-timeout to leave, at most a minute. A call from a callback of the node has no effect.
+ *
+ * A restart of the program rejoins the run. The next node of this process does so only after P2P_LEAVE_TO_REJOIN.
  */
 P2P_API void p2p_node_destroy(p2p_node **self);
 
@@ -584,7 +529,7 @@ typedef struct {
  * Run a whole swarm in this process. With "inproc", callbacks run on threads of the library, and must not throw.
  *
  * @param config     rank, identity, problem, validation, listen, listen_fd, on_ask, on_round, own, background and
- *                   sent_log must be 0 (P2P_ENOTSUP). Callbacks come from one thread at a time. The last report of
+ *                   table->sent_log must be 0 (P2P_ENOTSUP). Callbacks come from one thread at a time. The last report of
  *                   each node (end is not P2P_END_NONE) has its solution and its verdict. A run that ends before
  *                   round 1 has no reports.
  * @param transport  "sim" or "sim:latency=1ms,bandwidth=1Gbps,compute=10ms" (one thread, virtual clock: same

@@ -26,18 +26,11 @@ typedef enum {
     P2P_OPT_RATE    /* as REAL, in bytes per second; also 10Mbps, 1MB/s */
 } p2p_option_type;
 
-/** A count, or a share of a dimension that is known later. */
+/** A count, or a share of a dimension that is known later. This struct never changes. */
 typedef struct {
     uint64_t count; /* used if share is 0 */
     double share;   /* (0, 1], else 0 */
 } p2p_count;
-
-enum { P2P_TEXT_MAX = 256 };
-
-/** A short text value, NUL-terminated. */
-typedef struct {
-    char s[P2P_TEXT_MAX];
-} p2p_text;
 
 #define P2P_AUTO_INT INT64_MIN
 
@@ -68,6 +61,8 @@ p2p_auto_factor(double value)
  * Ranges are closed; a leading "(" or a trailing ")" opens an end: min "(0", max "1)". "auto" is accepted where
  * it is the default. A CHOICE lists its words in min, as "auto|fixed|gaps", and has no max. The default and the bounds of a
  * TIME, SIZE or RATE may have units.
+ *
+ * This struct never changes.
  */
 typedef struct {
     const char *key; /* canonical name; further names after '|', as "lambda|lam" */
@@ -78,7 +73,7 @@ typedef struct {
     size_t offset; /* where the value goes in the member's parameter struct */
 } p2p_option;
 
-/** What every registry entry of every family starts with. */
+/** What every registry entry of every family starts with. This struct never changes. */
 typedef struct {
     const char *name;          /* as in "topk:k=1%" */
     const char *help;          /* the line `p2popt list` prints */

@@ -6,28 +6,10 @@
 #define P2POPT_PACE_H
 
 #include <p2popt/method.h>
-#include <p2popt/node.h>
 
 #ifdef __cplusplus
 extern "C" {
 #endif
-
-/* ---- for programs */
-
-/**
- * Own loop without g: report a local step that the program has applied to x. The call copies nothing and never waits.
- *
- * The next p2p_node_next sends all reported steps, and ends the round, also before its time. A program that never
- * calls this function gets P2P_EVENT_GRADIENT for each local step instead.
- *
- * @param size  of the step, such as its learning rate: 0 to 1e30. The merge divides the update by the sum of the sizes.
- * @param due   set to 1 if no further step fits into the round, else to 0.
- * @return P2P_OK; P2P_EINVAL: invalid size, the swarm has no key `every`, the own loop has g, or the node does not
- *         wait for all layers of a gradient.
- */
-P2P_API p2p_status p2p_node_local_step(p2p_node *self, double size, int *due);
-
-/* ---- for methods */
 
 /**
  * In start: returns 1 if the swarm has the key `every`. The node then ends the passes of a round, instead of
@@ -36,7 +18,7 @@ P2P_API p2p_status p2p_node_local_step(p2p_node *self, double size, int *due);
  */
 P2P_API int p2p_pace(p2p_context *m);
 
-/** A local step, from p2p_paced_step. */
+/** A local step, from p2p_paced_step. This struct never changes. */
 typedef struct {
     int last;        /* 1: the round has no further pass */
     double size;     /* 1, or the sum of the sizes that the program has reported */

@@ -61,7 +61,7 @@ P2P_API p2p_status p2p_compressor_register(const p2p_compressor_vt *table);
 
 /* ---- plug-ins */
 
-/** The entry point of a plug-in. P2P_PLUGIN defines it. */
+/** The entry point of a plug-in. P2P_PLUGIN defines it. This struct never changes. */
 typedef struct {
     unsigned abi;             /* P2P_PLUGIN_ABI */
     p2p_status (*load)(void); /* calls p2p_method_register, p2p_compressor_register or p2p_aggregator_register */
@@ -73,7 +73,7 @@ typedef struct {
 } p2p_plugin;
 
 /** The number of the binary interface. It changes when the library no longer runs programs that were built earlier. */
-#define P2P_PLUGIN_ABI 5
+#define P2P_PLUGIN_ABI 6
 
 /** Define the entry point of a plug-in, once in its sources: P2P_PLUGIN(load, NULL); */
 #define P2P_PLUGIN(load, version)                                                                                    \

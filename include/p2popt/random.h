@@ -31,6 +31,8 @@ enum {
  *
  * Source: Salmon, Moraes, Dror, Shaw, "Parallel random numbers: as easy as 1, 2, 3", SC 2011: Philox4x32-10,
  * key = seed, counter = (block, stream, round, node).
+ *
+ * This struct never changes.
  */
 typedef struct {
     uint64_t seed;

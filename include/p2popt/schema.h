@@ -11,6 +11,8 @@ extern "C" {
 /**
  * A column of numbers is one feature: (value - offset) / spread.
  * A column of text is one feature for each level: 1 if the row has this level, else 0. It is not scaled.
+ *
+ * This struct never changes.
  */
 typedef struct {
     const char *name;          /* UTF-8; NULL: the table has no header */

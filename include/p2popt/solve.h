@@ -4,7 +4,7 @@
  *
  *     p2p_solve_config problem = { .size = sizeof problem, .dim = 3, .gradient = gradient };
  *     double x[3] = { 0, 0, 0 };
- *     p2p_verdict verdict;
+ *     p2p_verdict verdict = { .size = sizeof verdict };
  *
  *     p2p_solve_in_process(&problem, 8, x, &verdict);                        all 8 nodes, for a first try
  *     p2p_solve(&problem, "swarm.yaml", "node-0.cert_secret", x, &verdict);  one node of a real swarm
@@ -50,7 +50,7 @@ typedef struct {
     /**
      * A signal handler or another thread sets this flag to 1 to cancel the call, also while it waits for neighbours.
      * The call returns P2P_EUSER, unless it has its result already. The other nodes of a real swarm wait for the return
-     * of this one, as after p2p_node_suspend. NULL: none.
+     * of this one, as after P2P_LEAVE_TO_REJOIN. NULL: none.
      */
     const volatile int *cancel;
 } p2p_solve_config;
@@ -62,8 +62,9 @@ typedef struct {
  * @param key_file   the secret key of this node. Its place in the description is the rank.
  * @param x          the start, and then the result. All nodes begin at the start of node 0, or at the nearest point of
  *                   the set. After a failure, x is unchanged.
- * @param verdict    set to what is known about the result. Test it: P2P_OK does not mean that x is a solution.
- * @return P2P_OK: the run has ended in order; P2P_EINVAL, P2P_EPARSE: a member of the problem or the start is invalid;
+ * @param verdict    its member `size` must be set. The others are set to what is known about the result. Test them:
+ *                   P2P_OK does not mean that x is a solution.
+ * @return P2P_OK: the run has ended in order; P2P_EINVAL, P2P_EPARSE: the problem, the start or a size is invalid;
  *         P2P_EREFUSED: no node has this key, or a neighbour has another problem; P2P_EUSER: the call was
  *         cancelled; other errors of p2p_swarm_read, p2p_identity_read, p2p_node_new and p2p_node_run.
  */

@@ -36,6 +36,13 @@ typedef enum {
 #undef P2P_STATUS_ENUM
 } p2p_status;
 
+enum { P2P_TEXT_MAX = 256 };
+
+/** A short text value, NUL-terminated. This struct never changes. */
+typedef struct {
+    char s[P2P_TEXT_MAX];
+} p2p_text;
+
 /** The class of a status in a few words; "unknown status" for a number not in the list. Static storage. */
 P2P_API const char *p2p_status_text(p2p_status status);
 

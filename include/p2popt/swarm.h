@@ -7,8 +7,6 @@
 #ifndef P2POPT_SWARM_H
 #define P2POPT_SWARM_H
 
-#include <p2popt/option.h>
-#include <p2popt/problem.h>
 #include <p2popt/status.h>
 #include <p2popt/topology.h>
 #include <stddef.h>
@@ -49,24 +47,11 @@ P2P_API p2p_status p2p_swarm_add(p2p_swarm *self, const char *endpoint, const ch
 /** Number of appended nodes. If there are none: the size of the topology, once it is built. */
 P2P_API size_t p2p_swarm_size(const p2p_swarm *self);
 
-/**
- * Set the key that verifies the signatures of a node (p2p_identity_signing_key). A robust swarm with shard own needs
- * it, unless its graph is complete. P2P_EINVAL: no node, no key.
- */
-P2P_API p2p_status p2p_swarm_set_signing_key(p2p_swarm *self, size_t rank, const char *key);
 /** Find the node that has a public key, such as that of the own p2p_identity. P2P_EREFUSED: there is none. */
 P2P_API p2p_status p2p_swarm_rank_of(const p2p_swarm *self, const char *public_key, size_t *rank);
 
 /** Bytes of the name of a node, with its NUL. */
 enum { P2P_NAME_MAX = 64 };
-
-/**
- * Name a node, for logs and model files.
- *
- * @param name printable UTF-8 without a comma, and not only digits.
- * @return P2P_OK; P2P_EINVAL: there is no such node, the name is invalid, or another node has it.
- */
-P2P_API p2p_status p2p_swarm_set_node_name(p2p_swarm *self, size_t rank, const char *name);
 
 /**
  * Check the description as a whole and build its topology (owned by self, the same at each call).

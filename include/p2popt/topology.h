@@ -2,7 +2,6 @@
 #ifndef P2POPT_TOPOLOGY_H
 #define P2POPT_TOPOLOGY_H
 
-#include <p2popt/option.h>
 #include <p2popt/status.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -14,7 +13,7 @@ extern "C" {
 /** A connected undirected graph with a symmetric, doubly stochastic W. Immutable once made: share it freely. */
 typedef struct p2p_topology p2p_topology;
 
-/** What node i sees: its neighbours in ascending order and the weights w_ij. Owned by the topology. */
+/** What node i sees: its neighbours in ascending order and the weights w_ij. Owned by the topology. This struct never changes. */
 typedef struct {
     size_t degree;
     const uint32_t *peers; /* degree numbers, ascending, without i itself */
@@ -50,26 +49,6 @@ enum { P2P_TOPOLOGY_NODES_MAX = 1 << 24, P2P_TOPOLOGY_EDGES_MAX = 1 << 27 };
 P2P_API p2p_status p2p_topology_new(p2p_topology **out, const char *spec, const char *mixing, size_t nodes,
                                     uint64_t seed);
 
-/**
- * Build from edges and, optionally, weights.
- *
- * @param edges   2 * count node numbers; each undirected edge in either direction; no loops.
- * @param weights count values w_ij, or NULL for Metropolis weights.
- * @return P2P_OK; P2P_EINVAL (the message has the edge's index, or the row); P2P_ENOMEM.
- */
-P2P_API p2p_status p2p_topology_from_edges(p2p_topology **out, size_t nodes, size_t count, const uint32_t *edges,
-                                           const double *weights);
-
-/**
- * Build a directed graph, for methods that push: node i gives 1 / (1 + out-degree) of what it holds to each receiver.
- *
- * @param arcs 2 * count node numbers (from, to); no loops; one that is given twice counts once.
- * @return P2P_OK; P2P_EINVAL (the message has the arc's index, or two nodes without a path from one to the other);
- *         P2P_ENOMEM.
- * Source: Assran, Loizou, Ballas, Rabbat, ICML 2019, arXiv:1811.10792.
- */
-P2P_API p2p_status p2p_topology_from_arcs(p2p_topology **out, size_t nodes, size_t count, const uint32_t *arcs);
-
 /** Free the topology, and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_topology_destroy(p2p_topology **self);
 
@@ -77,9 +56,6 @@ P2P_API void p2p_topology_destroy(p2p_topology **self);
 P2P_API size_t p2p_topology_size(const p2p_topology *self);
 /** Whom the node may talk to; with a schedule, in any round: the weights are then those of no round in particular. */
 P2P_API p2p_neighbourhood p2p_topology_at(const p2p_topology *self, size_t node);
-
-/** Returns the canonical spec of the graph, such as "torus:rows=2". It belongs to self. */
-P2P_API const char *p2p_topology_spec(const p2p_topology *self);
 
 #ifdef __cplusplus
 }

@@ -12,14 +12,14 @@ extern "C" {
 /** Element type of every vector of a node. */
 typedef enum { P2P_F32 = 0, P2P_F64 = 1 } p2p_dtype;
 
-/** A vector that is read: dim contiguous entries of type. Does not own data. */
+/** A vector that is read: dim contiguous entries of type. Does not own data. This struct never changes. */
 typedef struct {
     const void *data;
     size_t dim;
     p2p_dtype type;
 } p2p_view;
 
-/** A dense array, row-major, of one or two axes. cols is 1 for one axis. */
+/** A dense array, row-major, of one or two axes. cols is 1 for one axis. This struct never changes. */
 typedef struct {
     void *data; /* rows * cols entries, from malloc */
     size_t rows, cols;
@@ -27,7 +27,7 @@ typedef struct {
     p2p_dtype type;
 } p2p_array;
 
-/** A vector that is written: dim contiguous entries of type. Does not own data. */
+/** A vector that is written: dim contiguous entries of type. Does not own data. This struct never changes. */
 typedef struct {
     void *data;
     size_t dim;
@@ -91,17 +91,6 @@ P2P_API double p2p_vec_get(p2p_view x, size_t i);
 P2P_API void p2p_vec_set(p2p_vec y, size_t i, double value);
 /** Convert between types: y_i = (type of y) x_i; dims equal. */
 P2P_API void p2p_vec_convert(p2p_vec y, p2p_view x);
-
-/* ---- symmetric matrices */
-
-/**
- * Pack a symmetric n x n matrix (row-major) into a vector of n (n + 1) / 2 entries: the upper triangle, row by row.
- * Entries off the diagonal are multiplied by sqrt(2), so the vector has the Frobenius norm of the matrix. A shorter
- * vector gets the first entries. The compressors for symmetric matrices expect this form.
- */
-P2P_API void p2p_symmetric_pack(size_t n, const double *matrix, p2p_vec packed);
-/** The inverse of p2p_symmetric_pack. It sets both triangles. Entries after the end of a shorter vector are 0. */
-P2P_API void p2p_symmetric_unpack(size_t n, p2p_view packed, double *matrix);
 
 #ifdef __cplusplus
 }

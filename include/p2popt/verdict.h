@@ -2,8 +2,8 @@
 #ifndef P2POPT_VERDICT_H
 #define P2POPT_VERDICT_H
 
-#include <p2popt/option.h>
 #include <p2popt/status.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #ifdef __cplusplus
@@ -32,27 +32,47 @@ typedef enum {
 /** Maximum of the swarm key seats. */
 enum { P2P_SEATS_MAX = 256 };
 
-/** The result is no better than the start, or than the best constant prediction of a linear model. */
-enum { P2P_LIKE_START = 1, P2P_LIKE_CONSTANT = 2 };
+/** The model without training that a result does not beat. */
+typedef enum {
+    P2P_LIKE_NONE,    /* the result is better, or was not compared */
+    P2P_LIKE_START,   /* the start */
+    P2P_LIKE_CONSTANT /* the best constant prediction */
+} p2p_likeness;
+
+/** Whether a run has stopped to make progress. */
+typedef enum {
+    P2P_NOT_STALLED,
+    P2P_STALLED,            /* no progress in the last third of the run */
+    P2P_STALLED_BY_ROUNDING /* as P2P_STALLED, and rounding errors are known to be the cause */
+} p2p_stall;
+
+/** Whether the iterate of an inexact run had come to rest after its last round. */
+typedef enum {
+    P2P_MOTION_NONE,      /* it rests, or the run does not measure this */
+    P2P_MOTION_STEADY,    /* x is still on its way */
+    P2P_MOTION_DRIFT,     /* the model of a robust run still drifts; see `movement` */
+    P2P_MOTION_UNMEASURED /* a robust run has ended before it could measure the movement of its model */
+} p2p_motion;
 
 /** The outcome of a run, and the figures of its last check. A number is NaN if it is unknown. */
 typedef struct {
+    size_t size; /* sizeof(p2p_verdict), set by the program for a verdict that it allocates */
     p2p_outcome outcome;
     p2p_measure measure;
-    double figure;          /* without a measure: the relative movement of a robust model that still drifts */
-    double tolerance;       /* that applies to the figure, also if the swarm key is auto */
-    double duality_gap;     /* of a game on a bounded set */
+    double figure;      /* in this measure */
+    double tolerance;   /* that applies to the figure, also if the swarm key is auto */
+    double duality_gap; /* of a game on a bounded set */
+    double movement;    /* with P2P_MOTION_DRIFT: in gradient steps for 25 rounds */
+    p2p_likeness no_better;
+    p2p_stall stall;
+    p2p_motion motion;
     uint32_t limit;         /* maximum number of rounds, also if the swarm key is auto */
-    int no_better;          /* 0, P2P_LIKE_START or P2P_LIKE_CONSTANT */
-    int has_stalled;        /* 1: no progress in the last third of the run. 2: rounding is known to be the cause */
-    int is_too_short;       /* 1: a robust run has ended before it could measure the movement of its model */
     char layer[32];         /* name of the layer with the largest residual; "": the vector was measured as a whole */
     uint32_t sites;         /* of the swarm. Empty seats do not count */
     uint32_t missing_count; /* sites that the result does not include. It is 0 until the run has ended */
     uint32_t missing[16];   /* their ranks in ascending order, as far as they fit. The last p2p_report has all */
     /** With seats: the members that the result includes. Rank r has bit r % 8 of byte r / 8. Without seats: all 0. */
     uint8_t members[P2P_SEATS_MAX / 8];
-    int still_moves;        /* 1: an inexact run has done all its rounds, and x is still on its way */
     int has_ray;            /* 1: x moves along a ray, so the game seems to have no solution */
     uint32_t growing_count; /* entries of x that grow along this ray, as far as they fit */
     uint32_t growing[8];    /* their indices, with the largest weight first */
@@ -61,7 +81,7 @@ typedef struct {
 /** Returns "unchecked", "approximate", "converged", "stationary", "not converged" or "partial". */
 P2P_API const char *p2p_outcome_name(p2p_outcome outcome);
 
-/** Describe a verdict in one line, such as "converged: relative residual 4e-07 (no bound on the error)". */
+/** Describe a verdict in one line, such as "converged: relative residual 4e-07 (no bound on the error)". It is "" if self or its size is not valid. */
 P2P_API p2p_text p2p_verdict_text(const p2p_verdict *self);
 
 #ifdef __cplusplus

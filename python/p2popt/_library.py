@@ -7,7 +7,7 @@ from typing import Any
 import _p2popt_cffi
 import numpy as np
 
-SONAME = "libp2popt.so.5"
+SONAME = "libp2popt.so.6"
 NATIVE = Path(__file__).parent / "_native"  # only in the package of pip
 ffi = _p2popt_cffi.ffi
 

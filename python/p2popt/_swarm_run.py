@@ -39,7 +39,8 @@ class SwarmRun:
         self._monitor = new("p2p_monitor", lib.p2p_monitor_new, watch)
         attack = ffi.new("char[]", byzantine.encode()) if byzantine else ffi.NULL
         config = sized("p2p_node_config", swarm=self._swarm.handle, on_report=on_report, on_log=self.ON_LOG)
-        config.byzantine, config.start = attack, start
+        table, details = sized("p2p_table_config", start=start), ffi.new("p2p_node_details *", {"byzantine": attack})
+        config.table, config.details = table, details
         status = lib.p2p_swarm_run(config, transport.encode(), ffi.NULL, problem_of, self._stop)
         if self._error is not None:
             raise self._error
@@ -58,7 +59,8 @@ class SwarmRun:
         missing = [rank for rank in range(len(self._swarm)) if lib.p2p_monitor_lacks(self._monitor, rank)]
         self.missing = ffi.new("uint32_t[]", missing)
         lib.p2p_monitor_result(self._monitor, pointer("double", self.x), end)
-        self.end, self.verdict = end_name(end[0]), verdict_of(lib.p2p_monitor_last(self._monitor).verdict, missing)
+        verdict = ffi.addressof(lib.p2p_monitor_last(self._monitor), "verdict")
+        self.end, self.verdict = end_name(end[0]), verdict_of(verdict, missing)
         shares = ffi.new("p2p_site_share **")
         count = lib.p2p_monitor_shares(self._monitor, shares)
         self.shares = ffi.new("p2p_site_share[]", [shares[0][i] for i in range(count)])

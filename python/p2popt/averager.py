@@ -39,7 +39,7 @@ def _destroy(handle: Any, process: int, *borrowed: Any) -> None:
     """A forked child has the averager but not its threads. After `leave`, the node has ended already."""
     if os.getpid() == process and handle[0]:
         node = lib.p2p_averager_node(handle[0])
-        lib.p2p_node_suspend(node)
+        lib.p2p_node_leave(node, lib.P2P_LEAVE_TO_REJOIN)
         disconnect_node(node, lambda _status, _borrowed=borrowed: lib.p2p_averager_destroy(handle))
 
 

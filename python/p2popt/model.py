@@ -84,7 +84,7 @@ class Model:
         attributes, files = state
         if attributes["kind"] == "none":
             self._document = files["model.json"]
-            model = Model(new("p2p_model", lib.p2p_model_new, ffi.NULL, ffi.NULL, ffi.NULL))
+            model = Model(new("p2p_model", lib.p2p_model_new, ffi.NULL, ffi.NULL))
         else:
             with tempfile.TemporaryDirectory() as folder:
                 for name, content in files.items():

@@ -98,7 +98,7 @@ def disconnect_node(node: Any, then: Callable[[int], None]) -> None:
     An interrupted program has not left on purpose, so its restart rejoins the run.
     """
     if _is_interrupted():
-        lib.p2p_node_suspend(node)
+        lib.p2p_node_leave(node, lib.P2P_LEAVE_TO_REJOIN)
     error = sys.exception() or getattr(sys, "last_value", None)
     linger, patience = (0.3, 5) if isinstance(error, KeyboardInterrupt) else (86400, None)
     if is_in_callback():  # another thread would wait for ever until the callback returns
@@ -336,7 +336,8 @@ class Node:
         """Whether x has converged. It is final when `next` has returned False, and then outlasts `close`."""
         if self._verdict is not None:
             return self._verdict
-        verdict = lib.p2p_node_verdict(self._node)
+        verdict = sized("p2p_verdict")
+        check(lib.p2p_node_verdict(self._node, verdict))
         return verdict_of(verdict, (rank for rank in range(len(self.swarm)) if lib.p2p_node_lacks(self._node, rank)))
 
     @property
@@ -442,7 +443,7 @@ class Node:
 
     def suspend(self) -> None:
         """As `close`, but the next node of this rank rejoins the run."""
-        lib.p2p_node_suspend(self._node)
+        lib.p2p_node_leave(self._node, lib.P2P_LEAVE_TO_REJOIN)
         self.close()
 
     def stop(self) -> None:

@@ -202,7 +202,7 @@ class Result:
         if np.size(self.x) != (dim := lib.p2p_objective_dim(self._objective)):
             raise InvalidArgument(f"x has {np.size(self.x)} entries: expected {dim}")
         x = pointer("double", self.x)
-        return Model(new("p2p_model", lib.p2p_model_new, _first_problem(self._objective), x, training))
+        return Model(new("p2p_model", lib.p2p_model_of_run, _first_problem(self._objective), x, training))
 
     def frame(self) -> "pandas.DataFrame":
         """Return one row for each report. The columns are fields of run.jsonl; see p2popt-run-files(5)."""
@@ -223,7 +223,7 @@ def _model_at(start: ArrayLike, objective: Any) -> Any:
         raise InvalidArgument(
             f"start has the shape {np.shape(x)}: expected a Model, or an array of {dim} finite numbers"
         )
-    return new("p2p_model", lib.p2p_model_new, _first_problem(objective), pointer("double", x), ffi.NULL)
+    return new("p2p_model", lib.p2p_model_new, _first_problem(objective), pointer("double", x))
 
 
 def start_model(start: Model | ArrayLike | None, X: Any, objective: Any) -> Any:

@@ -35,16 +35,24 @@ class Verdict:
 
 
 def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
-    """Copy a p2p_verdict. It has only the first of the missing ranks."""
-    line = lib.p2p_verdict_text(ffi.addressof(v))
+    """Copy a p2p_verdict from its pointer. It has only the first of the missing ranks."""
+    line = lib.p2p_verdict_text(v)
     words = text(lib.p2p_outcome_name(v.outcome)), text(lib.p2p_measure_name(v.measure)) if v.measure else None
     layer = ffi.string(v.layer).decode(errors="ignore") or None
     sites = v.sites - v.missing_count, tuple(missing) if v.missing_count else ()
-    members = tuple(seat for seat in range(lib.P2P_SEATS_MAX) if lib.p2p_verdict_has_member(ffi.addressof(v), seat))
-    figures = v.figure, v.tolerance, v.duality_gap
+    members = tuple(seat for seat in range(lib.P2P_SEATS_MAX) if lib.p2p_verdict_has_member(v, seat))
+    figures = v.movement if v.motion == lib.P2P_MOTION_DRIFT else v.figure, v.tolerance, v.duality_gap
     growing = tuple(v.growing[0 : v.growing_count])
     return Verdict(
-        *words, *figures, layer, bool(v.no_better), *sites, members, growing, bool(v.still_moves), text(line.s)
+        *words,
+        *figures,
+        layer,
+        bool(v.no_better),
+        *sites,
+        members,
+        growing,
+        v.motion == lib.P2P_MOTION_STEADY,
+        text(line.s),
     )
 
 

@@ -102,8 +102,9 @@ def test_a_callback_stops_the_run():
 
 
 def test_a_stationary_point_is_a_success_that_names_what_is_unknown(monkeypatch):
-    stationary = ffi.new("p2p_verdict *", {"outcome": lib.P2P_STATIONARY, "duality_gap": np.nan})
-    monkeypatch.setattr(p2popt.node, "verdict_of", lambda _, missing: verdict_of(stationary[0], missing))
+    stationary = ffi.new("p2p_verdict *", lib.p2p_verdict_none())
+    stationary.outcome = lib.P2P_STATIONARY
+    monkeypatch.setattr(p2popt.node, "verdict_of", lambda _, missing: verdict_of(stationary, missing))
     result = p2popt.minimize(None, [0, 0], jac=GRADIENTS)
     assert result.success
     assert result.message == "stationary: the gradient has vanished, but the error of the solution is unknown"

@@ -4,10 +4,11 @@
 #include "core/base/clock.h"
 #include "core/base/fail.h"
 #include "core/base/host.h"
-#include "core/base/sized.h"
 #include "core/node/drive.h"
+#include "core/swarm/node_config.h"
 
 #include <math.h>
+#include <p2popt/unstable/node_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -25,7 +26,8 @@ struct p2p_averager {
 
     averager_phase phase;
     int is_connected, has_mean, has_left;
-    p2p_error failure; /* it is final */
+    p2p_error failure;              /* it is final */
+    p2p_averager_progress progress; /* as p2p_averager_look has returned it */
 };
 
 /* ---- the start and the end */
@@ -35,7 +37,7 @@ check_config(const p2p_averager_config *config, const p2p_node_config *node)
 {
     const bool trains = node->problem != NULL || node->own != NULL || node->checkpoint != NULL;
 
-    if (trains || node->filter != NULL || node->byzantine != NULL)
+    if (trains || p2pi_details_of(node).filter != NULL || p2pi_details_of(node).byzantine != NULL)
         return p2p_fail(P2P_ENOTSUP, "averager: config.node has a problem, an own loop, a checkpoint, a filter or an "
                                      "attack: expected none of them");
     if (node->rank >= p2p_swarm_size(node->swarm))
@@ -85,7 +87,8 @@ p2p_averager_new(p2p_averager **out, const p2p_averager_config *given)
     if (out == NULL || given == NULL)
         return p2pi_fail_null(__func__);
     *out = NULL;
-    P2P_TRY(p2pi_sized_read("p2p_averager_config", given, sizeof config, &config, sizeof config));
+    P2P_TRY(p2pi_sized_read("p2p_averager_config", given, P2PI_SIZE_WITH(p2p_averager_config, type), &config,
+                            sizeof config));
     P2P_TRY(p2pi_config_take(&node, config.node));
     P2P_TRY(check_config(&config, &node));
     if ((*out = calloc(1, sizeof **out)) == NULL)
@@ -104,7 +107,7 @@ p2p_averager_destroy(p2p_averager **averager)
     if (self == NULL)
         return;
     if (self->protocol.all_to_all != NULL && !self->has_left)
-        p2p_node_suspend(p2p_averager_node(self));
+        p2p_node_leave(p2p_averager_node(self), P2P_LEAVE_TO_REJOIN);
     p2pi_all_to_all_destroy(&self->protocol.all_to_all);
     p2pi_protocol_clear(&self->protocol);
     p2p_swarm_destroy(&self->swarm);
@@ -271,7 +274,7 @@ fail_for_good(p2p_averager *self, p2p_status status)
     self->phase = NO_TASK;
     self->failure.status = status;
     snprintf(self->failure.text, sizeof self->failure.text, "%s", p2p_last_error());
-    p2p_node_suspend(p2p_averager_node(self));
+    p2p_node_leave(p2p_averager_node(self), P2P_LEAVE_TO_REJOIN);
     p2p_node_disconnect(p2p_averager_node(self), 1); /* the other nodes must not wait for this one */
     return p2p_fail(status, "%s", self->failure.text);
 }
@@ -300,7 +303,7 @@ p2p_averager_wait(p2p_averager *self, double seconds, p2p_averager_event *event)
     self->has_mean = found == P2P_AVERAGER_DONE && has_step(self);
     self->has_left = self->phase == NO_TASK && self->protocol.task == P2P_TASK_LEAVE;
     if (self->has_left)
-        p2p_node_leave(p2p_averager_node(self));
+        p2p_node_leave(p2p_averager_node(self), P2P_LEAVE_FOR_GOOD);
     *event = (p2p_averager_event)found;
     return P2P_OK;
 }
@@ -344,14 +347,18 @@ p2p_averager_renounce(p2p_averager *self)
         p2pi_protocol_renounce(&self->protocol);
 }
 
-p2p_averager_progress
-p2p_averager_look(const p2p_averager *self)
+const p2p_averager_progress *
+p2p_averager_look(p2p_averager *self)
 {
+    static const p2p_averager_progress none = { .size = sizeof none };
+
     if (self == NULL)
-        return (p2p_averager_progress){ 0 };
-    return (p2p_averager_progress){ .steps = self->protocol.version.steps,
-                                    .hops = self->protocol.hops,
-                                    .is_busy = self->phase != NO_TASK,
-                                    .is_settled = self->protocol.is_settled,
-                                    .is_last = self->protocol.is_last };
+        return &none;
+    self->progress = (p2p_averager_progress){ .size = sizeof none,
+                                              .steps = self->protocol.version.steps,
+                                              .hops = self->protocol.hops,
+                                              .is_busy = self->phase != NO_TASK,
+                                              .is_settled = self->protocol.is_settled,
+                                              .is_last = self->protocol.is_last };
+    return &self->progress;
 }

@@ -2,7 +2,7 @@
 #include "runner.h"
 
 #include <math.h>
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 /* Gossip with references. The build extracts this method from p2popt-own-method(7). */
 extern const p2p_method my_method;

@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <malloc.h>
 #include <math.h>
+#include <p2popt/unstable/node_details.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -197,7 +198,7 @@ be_node(crowd *c, size_t rank, const oddity *odd)
         .identity = c->secure ? identity : NULL,
         .listen_fd = c->listener[rank],
         .report_every = 1,
-        .byzantine = odd->byzantine,
+        .details = &(p2p_node_details){ .byzantine = odd->byzantine },
         .on_report = on_report,
         .on_log = on_log,
     };

@@ -283,7 +283,7 @@ attend(size_t rank)
     p2p_status st = P2P_OK;
 
     while (st == P2P_OK && averagers[rank] != NULL) {
-        if (!p2p_averager_look(averagers[rank]).is_busy)
+        if (!p2p_averager_look(averagers[rank])->is_busy)
             begin_task(rank);
         if ((st = p2p_averager_wait(averagers[rank], 0, &event)) == P2P_OK)
             st = use_event(rank, event);

@@ -203,8 +203,8 @@ run_batches(const json_t *file, const char *kind, int shuffle)
 
         st = p2p_problem_batch(problem, &batch, (uint64_t)json_integer_value(json_object_get(file, "seed")), NODE, t,
                                drawn, &count);
-        same &= st == P2P_OK && count == batch.size;
-        for (size_t i = 0; i < batch.size && same; i++)
+        same &= st == P2P_OK && count == batch.samples;
+        for (size_t i = 0; i < batch.samples && same; i++)
             same = (json_int_t)drawn[i] == json_integer_value(json_array_get(json_array_get(expected, t), i));
     }
     snprintf(name, sizeof name, "blocks batches %s", kind);

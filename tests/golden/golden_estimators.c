@@ -358,7 +358,7 @@ estimators_run(const char *path, const json_t *file)
         golden_report(GOLDEN_SKIP, name, NAN, "%s with %s on %s", method, c.compressor, kind);
         return;
     }
-    c.batch.size = (size_t)json_integer_value(json_object_get(json_object_get(file, "params"), "batch"));
+    c.batch.samples = (size_t)json_integer_value(json_object_get(json_object_get(file, "params"), "batch"));
     take_levels(&c);
     method_spec(&c, method);
     if (run_both(&c, &worst) != P2P_OK)

@@ -7,7 +7,7 @@
  * M, q, A and b of each node. SPLIT is the length of the first of two layers, or 0. Each node prints one line.
  */
 #include <math.h>
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -89,8 +89,8 @@ print_end(void *user, const p2p_report *r)
     (void)user;
     if (r->end == P2P_END_NONE || r->end == P2P_END_FAILED)
         return;
-    printf("%u %d %d %.17g %.17g", (unsigned)r->round, (int)r->verdict.outcome, (int)r->verdict.measure,
-           r->verdict.figure, r->verdict.tolerance);
+    printf("%u %d %d %.17g %.17g", (unsigned)r->round, (int)r->verdict->outcome, (int)r->verdict->measure,
+           r->verdict->figure, r->verdict->tolerance);
     for (size_t k = 0; k < given.dim; k++)
         printf(" %.17g", p2p_vec_get(r->x, k));
     putchar('\n');

@@ -117,7 +117,7 @@ disturb(trial *t)
         t->of[t->victim].ended_at = cluster_now(&t->cluster);
         cluster_kill(&t->cluster, t->victim);
     } else if (!t->has_signal)
-        p2p_node_suspend(node);
+        p2p_node_leave(node, P2P_LEAVE_TO_REJOIN);
     t->has_signal = 1;
     if (cluster_now(&t->cluster) >= t->fault_at + t->length && !t->has_restarted && node == NULL &&
         isnan(t->of[t->victim].result_at)) {
@@ -243,7 +243,7 @@ START_TEST(all_sites_learn_of_an_interrupted_start)
     start(t, 0);
     start(t, 2);
     run_until(t, 2);
-    p2p_node_suspend(t->cluster.node[2]);
+    p2p_node_leave(t->cluster.node[2], P2P_LEAVE_TO_REJOIN);
     run_until(t, 4);
     start(t, 1);
     run_until(t, PATIENCE);

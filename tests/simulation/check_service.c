@@ -295,7 +295,7 @@ START_TEST(a_site_reads_300_tables)
     sites.skips_solver = true;
     for (size_t k = 0; k < 300; k++) {
         sites.sites[2].table.rows = 6 + k % 5;
-        p2p_node_suspend(sites.cluster.node[2]);
+        p2p_node_leave(sites.cluster.node[2], P2P_LEAVE_TO_REJOIN);
         cluster_exit(&sites.cluster, 2);
         ck_ok(service_run(&sites, 0.2));
         ck_ok(service_start(&sites, ALL));

@@ -99,7 +99,7 @@ signal_site(trial *t, size_t rank)
     if (!t->has_signal && s->node != NULL && t->fault.kind == KILL)
         study_cluster_kill(&sites, rank);
     else if (!t->has_signal)
-        p2p_node_suspend(p2p_study_node_base(s->node));
+        p2p_node_leave(p2p_study_node_base(s->node), P2P_LEAVE_TO_REJOIN);
     t->has_signal = true;
     if (cluster_now(&sites.cluster) < t->fault_at + t->length || t->has_restarted || s->node != NULL ||
         s->results != NULL)

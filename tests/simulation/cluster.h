@@ -11,7 +11,7 @@
 #ifndef CLUSTER_H
 #define CLUSTER_H
 
-#include <p2popt/simulator.h>
+#include <p2popt/unstable/simulator.h>
 
 enum { CLUSTER_MAX = 5 };
 

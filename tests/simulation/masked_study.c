@@ -115,7 +115,7 @@ send_signal(study *self, size_t rank)
         study_cluster_kill(&self->sites, rank);
     } else {
         cluster_log(c, rank, "SIGTERM");
-        p2p_node_suspend(c->node[rank]);
+        p2p_node_leave(c->node[rank], P2P_LEAVE_TO_REJOIN);
     }
     if (future < 0.9)
         o->start_at = cluster_wake(c, rank, cluster_now(c) + between(&self->random, 0.01, 20));

@@ -3,6 +3,7 @@
 #include "core/node/stepping.h"
 #include "core/swarm/seats.h"
 
+#include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -41,12 +42,12 @@ on_check(void *user, const p2p_report *report)
     service_site *s = user;
     service *self = s->service;
     const site_table *tables[SEATS];
-    unsigned members = report->verdict.members[0] != 0 ? report->verdict.members[0] : (1u << self->founders) - 1;
+    unsigned members = report->verdict->members[0] != 0 ? report->verdict->members[0] : (1u << self->founders) - 1;
 
     for (size_t k = 0; k < report->missing_count; k++)
         members &= ~(1u << report->missing[k]);
     s->models++;
-    s->verdict = report->verdict;
+    s->verdict = *report->verdict;
     s->verdict.members[0] = (uint8_t)members;
     s->round = report->round;
     memcpy(s->x, report->x.data, sizeof s->x);
@@ -54,7 +55,7 @@ on_check(void *user, const p2p_report *report)
 
     if (!has_quorum || !(self->skips_solver || fits_some_tables(s, members, 0, tables, 0)))
         snprintf(self->failure, sizeof self->failure, "site %zu has published a bad model: %.300s", report->rank,
-                 p2p_verdict_text(&report->verdict).s);
+                 p2p_verdict_text(report->verdict).s);
     if (report->rank == 0 && self->unwanted != 0 && service_remove(self, self->unwanted) == P2P_OK)
         self->unwanted = 0;
 }
@@ -67,7 +68,10 @@ on_round(void *user, uint32_t round)
 
     if (p2pi_machine_look(self->cluster.node[s - self->sites]->driver.machine).is_between_sessions)
         snprintf(self->failure, sizeof self->failure, "round %u has ended after its session", round);
-    self->has_stalled |= p2p_node_verdict(self->cluster.node[s - self->sites]).has_stalled != 0;
+    p2p_verdict verdict = { .size = sizeof verdict };
+
+    p2p_node_verdict(self->cluster.node[s - self->sites], &verdict);
+    self->has_stalled |= verdict.stall != P2P_NOT_STALLED;
 }
 
 static void
@@ -193,7 +197,6 @@ static p2p_status
 start(service *self, size_t rank)
 {
     service_site *s = &self->sites[rank];
-    const p2p_data *shards[SEATS] = { NULL };
     const p2p_node_config config = { .size = sizeof config,
                                      .swarm = s->swarm,
                                      .rank = rank,
@@ -201,18 +204,20 @@ start(service *self, size_t rank)
                                      .on_check = on_check,
                                      .on_round = on_round,
                                      .user = s,
-                                     .shards = shards,
+                                     .details = &s->details,
                                      .state_folder = self->folder,
                                      .allow_missing = self->allows_missing };
     char path[SERVICE_PATH];
 
+    s->shards[rank] = NULL;
+    s->details.shards = s->shards;
     if (memcmp((const void *)&s->table, s->read, sizeof s->table) != 0) {
         memmove(s->read + 1, s->read, sizeof s->read - sizeof *s->read);
         s->read[0] = s->table;
         if (!s->keeps_file)
             P2P_TRY(table_write(&s->table, service_table_path(self, rank, path)));
     }
-    shards[rank] = s->tested;
+    s->shards[rank] = s->tested;
     cluster_log(&self->cluster, rank, "starts");
     P2P_TRY(p2p_simulator_node(self->cluster.simulator, &self->cluster.node[rank], &config));
     self->network = self->cluster.node[rank]->driver.simulated.network;

@@ -10,6 +10,7 @@
 #include "scratch_folder.h"
 #include "site_tables.h"
 
+#include <p2popt/unstable/node_details.h>
 #include <stdbool.h>
 
 enum { SEATS = CLUSTER_MAX, TABLES_KEPT = 4, SERVICE_PATH = FOLDER_MAX + 32 };
@@ -21,11 +22,13 @@ typedef struct {
     site_table table;             /* for its next start */
     site_table read[TABLES_KEPT]; /* at its last starts, the newest first. A check may outlast a restart */
     p2p_swarm *swarm;
-    p2p_data *tested;    /* from p2p_node_check_successor, or NULL */
-    bool keeps_file;     /* the test writes the file itself */
-    int side;            /* of a partition */
-    size_t models;       /* that it has published */
-    p2p_verdict verdict; /* of the last one, like the next two members */
+    p2p_data *tested; /* from p2p_node_check_successor, or NULL */
+    bool keeps_file;  /* the test writes the file itself */
+    int side;         /* of a partition */
+    size_t models;    /* that it has published */
+    const p2p_data *shards[SEATS];
+    p2p_node_details details; /* with the shards */
+    p2p_verdict verdict;      /* of the last one, like the next two members */
     uint32_t round;
     double x[FEATURES];
 } service_site;

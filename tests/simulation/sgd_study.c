@@ -92,11 +92,11 @@ on_report(void *user, const p2p_report *report)
 
     if (report->end != P2P_END_ROUNDS && report->end != P2P_END_STOPPED)
         return;
-    s->succeeds = report->verdict.outcome == P2P_APPROXIMATE;
+    s->succeeds = report->verdict->outcome == P2P_APPROXIMATE;
     memcpy(s->x, report->x.data, sizeof s->x);
     if (self->verbose)
         printf("# site %zu ends with f = %g: %s\n", report->rank, objective(s->x),
-               p2p_verdict_text(&report->verdict).s);
+               p2p_verdict_text(report->verdict).s);
 }
 
 static void

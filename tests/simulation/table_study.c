@@ -34,6 +34,7 @@ typedef struct {
     size_t first_version; /* of the edited table, when the node started */
     int has_begun, has_rounds;
     p2p_report last;
+    p2p_verdict verdict; /* of `last` */
     last_model model;
     failed_sites failed;
 } site;
@@ -95,7 +96,7 @@ send_signal(study *self, site *s)
     if (kills)
         cluster_kill(c, s->rank);
     else
-        p2p_node_suspend(c->node[s->rank]);
+        p2p_node_leave(c->node[s->rank], P2P_LEAVE_TO_REJOIN);
     if (below(&self->random, 1) < 0.7)
         s->start_at = cluster_wake(c, s->rank, cluster_now(c) + between(&self->random, 2, 100));
     if (s->rank != self->editor || below(&self->random, 1) < 0.5)
@@ -110,6 +111,7 @@ on_report(void *user, const p2p_report *report)
 {
     site *s = user;
 
+    s->verdict = *report->verdict;
     s->last = *report;
     failed_sites_take(&s->failed, report);
 }
@@ -194,8 +196,8 @@ lists_checked_sites(const study *self, const site *s)
 {
     const p2p_report *r = &s->last;
 
-    return r->checked + r->missing_count == self->cluster.count && r->verdict.missing_count == r->missing_count &&
-           r->verdict.outcome == (r->missing_count > 0 ? P2P_PARTIAL : P2P_CONVERGED);
+    return r->checked + r->missing_count == self->cluster.count && s->verdict.missing_count == r->missing_count &&
+           s->verdict.outcome == (r->missing_count > 0 ? P2P_PARTIAL : P2P_CONVERGED);
 }
 
 static p2p_status

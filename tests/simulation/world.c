@@ -182,7 +182,8 @@ world_open(world *self, const recipe *r, int ideal)
     config.swarm = self->swarm;
     if (r->attack != NULL && !ideal) {
         snprintf(self->attack, sizeof self->attack, "%s@%zu", r->attack, self->honest);
-        config.byzantine = self->attack;
+        self->details.byzantine = self->attack;
+        config.details = &self->details;
     }
     if ((st = p2pi_sim_run_new(&self->run, &config, &links, problem_of, &self->stop)) == P2P_OK)
         self->network = p2pi_sim_run_network(self->run);

@@ -14,6 +14,8 @@
 #include "core/sim/sim_run.h"
 #include "scratch_folder.h"
 
+#include <p2popt/unstable/node_details.h>
+
 enum { SITES = 8, DIM = 6, MINUTE = 60, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
 enum { LAST_ROUNDS = 2 * SITES }; /* in which a common model may not have reached all sites */
 
@@ -50,6 +52,7 @@ typedef struct {
     size_t honest;           /* sites 0 to honest - 1 */
     char folder[FOLDER_MAX]; /* of the checkpoints */
     char attack[128];
+    p2p_node_details details; /* with the attack */
     struct site_data {
         double curvature[DIM], centre[DIM]; /* f_i(x) = sum_k curvature_k (x_k - centre_k)^2 / 2 */
         double optimum[DIM];

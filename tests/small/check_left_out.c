@@ -1,7 +1,7 @@
 /* Each feature that the small build leaves out fails with one line, which names the option of configure. */
 #include "runner.h"
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 #define ck_left_out(call, option)                                                                                    \
     do {                                                                                                             \
@@ -83,7 +83,7 @@ START_TEST(models_need_json)
 {
     p2p_model *model;
 
-    ck_left_out(p2p_model_new(&model, NULL, NULL, NULL), "--enable-formats");
+    ck_left_out(p2p_model_new(&model, NULL, NULL), "--enable-formats");
     ck_left_out(p2p_model_read(&model, "model.json"), "--enable-formats");
     ck_assert_ptr_null(model);
     p2p_model_destroy(&model);
@@ -92,7 +92,8 @@ END_TEST
 
 START_TEST(a_site_does_not_start_without_its_sent_log)
 {
-    p2p_node_config config = { .size = sizeof config, .sent_log = "sent.jsonl" };
+    p2p_node_config config = { .size = sizeof config,
+                               .table = &(p2p_table_config){ sizeof(p2p_table_config), .sent_log = "sent.jsonl" } };
     p2p_node *node;
 
     write_text("table.csv", table);

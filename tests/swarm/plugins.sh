@@ -13,7 +13,7 @@ build() { # NAME ARGUMENT...
     cc -shared -fPIC -Wall -Wextra -Werror -I"$SRCDIR/include" -o "$output" "$@" -L"$BUILDDIR/.libs" -lp2popt
 }
 variant() { sed "$2" "$SRCDIR/examples/plugin.c" >"$1.c" && build "$1" "$1.c"; } # NAME SCRIPT
-from_text() { printf '#include <p2popt.h>\n%s\n' "$2" >"$1.c" && build "$1" "$1.c"; }
+from_text() { printf '#include <p2popt/extension.h>\n%s\n' "$2" >"$1.c" && build "$1" "$1.c"; }
 fails() { # STATUS TEXT COMMAND...
     expected=$1 text=$2
     shift 2

@@ -147,11 +147,11 @@ saving_claim_result(const saving_arguments *arguments, const char *output, const
 /* ---- the node */
 
 p2p_status
-saving_prepare(saving_arguments *arguments, p2p_node_config *config)
+saving_prepare(saving_arguments *arguments, p2p_node_config *config, p2p_table_config *table)
 {
     const p2p_status st = arguments->start != NULL ? p2p_model_read(&arguments->model, arguments->start) : P2P_OK;
 
-    config->start = arguments->model;
+    table->start = arguments->model;
     config->checkpoint = arguments->folder;
     config->checkpoint_every = arguments->every;
     config->resume = arguments->resume;

@@ -37,7 +37,7 @@ void saving_record_result(const saving_arguments *arguments, const char *output,
 bool saving_claim_result(const saving_arguments *arguments, const char *output, const char *name);
 
 /** Copy the arguments to the config of a node, which borrows the model. It fails like p2p_model_read. */
-p2p_status saving_prepare(saving_arguments *arguments, p2p_node_config *config);
+p2p_status saving_prepare(saving_arguments *arguments, p2p_node_config *config, p2p_table_config *table);
 void saving_clear(saving_arguments *arguments);
 
 /** The same as arguments of `p2popt node`, from argv[n] on; returns the next n. */

@@ -168,7 +168,8 @@ site_meeting_open(site_meeting *self, int stdin_is_used)
     self->review.has_terminal = !self->yes && dialogue_open(stdin_is_used);
     if (!self->yes && !self->review.has_terminal)
         exit(command_usage_error(self->cmd, "there is no terminal for the questions: expected one, or --yes"));
-    st = self->resumes ? P2P_OK : saving_prepare(&self->node.saving, &(p2p_node_config){ 0 });
+    st = self->resumes ? P2P_OK
+                       : saving_prepare(&self->node.saving, &(p2p_node_config){ 0 }, &(p2p_table_config){ 0 });
     saving_clear(&self->node.saving);
     signals_watch_once();
     signals_ignore_broken_pipes(); /* a script may read only the first tickets */

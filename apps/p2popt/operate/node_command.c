@@ -59,7 +59,10 @@ typedef struct {
     output_file metrics;
     p2p_report last;
     char parameters[1024];  /* of the last report */
+    p2p_verdict verdict;    /* of the last report */
     p2p_site_share *shares; /* those of `last`, with space for all nodes */
+    size_t share_count;
+    p2p_node_details details; /* of the config */
     last_model model;
     node_estimate estimate; /* for the model file */
     node_outcome outcome;   /* from keep_results */
@@ -118,7 +121,7 @@ on_signal(int number)
     if (signalled && !has_rounds)
         signals_die(number);
     signalled = 1;
-    p2p_node_suspend(running);
+    p2p_node_leave(running, P2P_LEAVE_TO_REJOIN);
 }
 
 static void
@@ -195,9 +198,12 @@ show_report(node_run *run, const p2p_report *r)
     run->last = *r;
     snprintf(run->parameters, sizeof run->parameters, "%s", r->parameters);
     run->last.parameters = run->parameters;
-    run->last.shares = run->shares;
-    for (size_t k = 0; k < r->share_count; k++)
-        run->shares[k] = r->shares[k];
+    run->verdict = *r->verdict;
+    run->last.verdict = &run->verdict;
+    run->share_count = r->details != NULL ? r->details->share_count : 0;
+    for (size_t k = 0; k < run->share_count; k++)
+        run->shares[k] = r->details->shares[k];
+    dashboard_shares(run->request->page.board, r->rank, r->details);
     failed_sites_take(&run->failed, r);
     write_metrics(run, r);
     if (run->request->report_fd >= 0) {
@@ -215,9 +221,9 @@ show_report(node_run *run, const p2p_report *r)
     else if (!isnan(r->value))
         fprintf(stderr, "  at this site: value %.3g", r->value);
     progress_print_quality(stderr, r->accuracy, r->validation_value, r->validation_accuracy);
-    if (r->verdict.measure != P2P_MEASURE_NONE)
-        fprintf(stderr, "  %s %.2e", r->verdict.measure == P2P_MEASURE_BOUND ? "bound" : "residual",
-                r->verdict.figure);
+    if (r->verdict->measure != P2P_MEASURE_NONE)
+        fprintf(stderr, "  %s %.2e", r->verdict->measure == P2P_MEASURE_BOUND ? "bound" : "residual",
+                r->verdict->figure);
     fprintf(stderr, "  %s sent  %zu of %zu neighbours  %s\n", p2p_quantity_format(P2P_SIZE, (double)r->bytes_out).s,
             r->neighbours - r->absent, r->neighbours, p2p_quantity_format(P2P_TIME, r->seconds).s);
 }
@@ -350,8 +356,8 @@ keep_results(node_run *run)
     outcome->shares =
         (site_shares){ .aggregator = run->swarm != NULL ? p2p_swarm_get(run->swarm, "aggregator") : NULL,
                        .attack = run->request->byzantine,
-                       .of = run->last.shares,
-                       .count = run->last.share_count,
+                       .of = run->shares,
+                       .count = run->share_count,
                        .observer = &run->rank,
                        .swarm = run->swarm };
     node_model_choose(outcome, &run->model);
@@ -482,9 +488,8 @@ misses_site(const p2p_health *health, const p2p_neighbour *neighbours)
 static void
 try_new_table(node_run *run)
 {
-    p2p_node_config config = { .size = sizeof config,
-                               .rank = run->request->rank,
-                               .limits = run->request->site.limits };
+    const p2p_table_config table = { .size = sizeof table, .limits = run->request->site.limits };
+    p2p_node_config config = { .size = sizeof config, .rank = run->request->rank, .table = &table };
     p2p_status st = p2p_swarm_read(&config.swarm, run->request->description);
     p2p_identity identity;
     char line[1200];
@@ -498,7 +503,7 @@ try_new_table(node_run *run)
     p2p_identity_clear(&identity);
     if (st == P2P_OK) {
         run->next.swarm = config.swarm;
-        p2p_node_suspend(running);
+        p2p_node_leave(running, P2P_LEAVE_TO_REJOIN);
         return;
     }
     p2p_swarm_destroy(&config.swarm);
@@ -625,7 +630,8 @@ find_place(node_run *run, p2p_node_config *config, p2p_identity *identity)
                       identity->public_key);
     node_request_place_attack(request);
     config->rank = request->rank;
-    config->byzantine = request->byzantine;
+    run->details = (p2p_node_details){ .byzantine = request->byzantine };
+    config->details = &run->details;
     return st;
 }
 
@@ -638,7 +644,7 @@ prepare_files(node_run *run, p2p_node_config *config)
     p2p_status st = log_file_open(request->log);
 
     if (st == P2P_OK)
-        st = saving_prepare(&request->saving, config);
+        st = saving_prepare(&request->saving, config, &request->site.table);
     if (st == P2P_OK)
         st = open_folders(run);
     if (st == P2P_OK && config->values)
@@ -663,7 +669,7 @@ import_shard(node_run *run, p2p_node_config *config)
     if ((run->shards = calloc(nodes, sizeof *run->shards)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", nodes);
     run->shards[config->rank] = run->shard;
-    config->shards = run->shards;
+    run->details.shards = run->shards;
     return st;
 }
 
@@ -786,7 +792,7 @@ run_node(node_run *run)
     running = node;
     reading = NULL;
     if (signalled) /* a signal can come while no node exists */
-        p2p_node_suspend(node);
+        p2p_node_leave(node, P2P_LEAVE_TO_REJOIN);
     if (st == P2P_OK && follows_hangup)
         renew_keys(run, node);
     if (st == P2P_OK)
@@ -929,7 +935,7 @@ prepare_reload(node_run *run)
                             .swarm = run->next.swarm,
                             .shard = run->next.shard,
                             .estimate.value = NAN,
-                            .last = { .value = NAN, .residual = NAN },
+                            .last = { .value = NAN, .residual = NAN, .verdict = &run->verdict },
                             .replaces = run->replaces,
                             .state_folder = run->state_folder,
                             .has_locks = 1 };
@@ -970,7 +976,9 @@ choose_state_folder(const node_request *request, char *buffer, size_t size)
 int
 node_command_run(node_request *request)
 {
-    node_run run = { .request = request, .estimate = { .value = NAN }, .last = { .value = NAN, .residual = NAN } };
+    node_run run = { .request = request,
+                     .estimate = { .value = NAN },
+                     .last = { .value = NAN, .residual = NAN, .verdict = &run.verdict } };
     char folder[4096];
     int status;
 

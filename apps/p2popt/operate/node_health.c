@@ -37,11 +37,21 @@ phase(const p2p_health *h)
 
 /* ---- JSON */
 
+/* Add the shares to the objects of the node and of its neighbours. */
 static void
-add_share(json_t *object, const p2p_share *use)
+add_shares(json_t *object, p2p_node *node, const p2p_health *h)
 {
-    if (!isnan(use->share))
-        json_add_share(object, use);
+    p2p_site_share *shares = calloc(h->neighbours + 1, sizeof *shares);
+    const size_t count = p2p_node_shares(node, shares);
+
+    for (size_t k = 0; k < count; k++) {
+        const size_t place = k - (shares[k].rank > h->rank); /* the list has the node between its neighbours */
+        json_t *neighbour = json_array_get(json_object_get(object, "neighbours"), place);
+
+        if (!isnan(shares[k].use.share))
+            json_add_share(shares[k].rank == h->rank ? object : neighbour, &shares[k].use);
+    }
+    free(shares);
 }
 
 static void
@@ -64,7 +74,6 @@ neighbour_json(const p2p_neighbour *n, const p2p_swarm *swarm)
 
     json_object_set_new(object, "exchanges", json_integer((json_int_t)n->exchanges));
     add_name(object, swarm, n->rank);
-    add_share(object, &n->use);
     return object;
 }
 
@@ -108,7 +117,7 @@ health_json(p2p_node *node, const p2p_swarm *swarm)
     json_object_set_new(object, "model_age_seconds", json_number(h.model_age));
     json_add_quality(object, h.accuracy, h.validation_value, h.validation_accuracy);
     add_name(object, swarm, h.rank);
-    add_share(object, &h.use);
+    add_shares(object, node, &h);
     site_work_add_json((site_work){ h.local_steps, h.busy }, object);
     site_waits_add_json(h.waiting, object);
     return object;
@@ -150,7 +159,6 @@ parse_neighbour(json_t *object, p2p_neighbour *n)
         return false;
     *n = (p2p_neighbour){ .size = sizeof *n, .bytes_out = (uint64_t)out, .bytes_in = (uint64_t)in };
     snprintf(n->why, sizeof n->why, "%s", why);
-    n->use = parse_share(object);
     for (n->state = P2P_NEIGHBOUR_CONNECTING; n->state <= P2P_NEIGHBOUR_EMPTY; n->state++)
         if (strcmp(state, p2p_neighbour_state_name(n->state)) == 0)
             return true;
@@ -172,7 +180,6 @@ parse_figures(const json_t *object, p2p_health *h)
     h->accuracy = json_number_at(object, "accuracy");
     h->validation_value = json_number_at(object, "validation_value");
     h->validation_accuracy = json_number_at(object, "validation_accuracy");
-    h->use = parse_share(object);
     h->waiting = site_waits_from_json(object);
 }
 
@@ -194,15 +201,18 @@ node_health_loads(const char *text)
 }
 
 p2p_status
-node_health_parse(const char *text, p2p_health *health, p2p_neighbour *neighbours)
+node_health_parse(const char *text, p2p_health *health, p2p_neighbour *neighbours, p2p_share *shares)
 {
     json_t *object = node_health_loads(text), *list = NULL;
     const char *state = "";
     int valid = json_unpack(object, "{s:s, s:o}", "state", &state, "neighbours", &list) == 0 &&
                 json_array_size(list) == health->neighbours;
 
-    for (size_t i = 0; valid && i < health->neighbours; i++)
+    for (size_t i = 0; valid && i < health->neighbours; i++) {
         valid = parse_neighbour(json_array_get(list, i), &neighbours[i]);
+        shares[i + 1] = parse_share(json_array_get(list, i));
+    }
+    shares[0] = parse_share(object);
     health->running = strcmp(state, "running") == 0;
     parse_figures(object, health);
     json_decref(object);

@@ -69,17 +69,17 @@ model_of(const node_outcome *o, const solved *s)
                               .swarm = o->swarm,
                               .value = estimated ? o->estimate.value : o->last->objective,
                               .value_is_estimate = estimated,
-                              .bound = model_output_bound(o->last->end, &o->last->verdict),
+                              .bound = model_output_bound(o->last->end, o->last->verdict),
                               .tolerance = strtod(p2p_swarm_get(o->swarm, "tolerance"), NULL),
                               .reached = model_output_reached(o->reached),
                               .rounds = o->round,
                               .tolerated = p2p_swarm_tolerated(o->swarm),
                               .end = p2p_node_end(o->node),
-                              .verdict = &o->last->verdict,
+                              .verdict = o->last->verdict,
                               .time = o->checked_at };
 
     if (o->checked_at > 0)
-        training.bound = model_output_bound(P2P_END_TOLERANCE, &o->last->verdict);
+        training.bound = model_output_bound(P2P_END_TOLERANCE, o->last->verdict);
     site_shares_describe(&o->shares, &training);
     return (model_output){ s->problem, s->x, training, o->failed };
 }
@@ -148,7 +148,7 @@ node_model_saved_estimate(p2p_node *node, const p2p_report *last)
 void
 node_model_estimate(node_estimate *self, p2p_node *node, p2p_swarm *swarm, uint32_t round, const p2p_report *last)
 {
-    kept_estimate kept = { last->value, p2p_node_verdict(node).limit };
+    kept_estimate kept = { last->value, node_verdict(node).limit };
     const p2p_topology *topology;
 
     if (!isnan(self->value) || !isfinite(kept.value) || p2p_swarm_tolerated(swarm) > 0)
@@ -162,4 +162,13 @@ node_model_estimate(node_estimate *self, p2p_node *node, p2p_swarm *swarm, uint3
         return;
     p2p_node_keep(node, &kept, sizeof kept);
     self->value = kept.value;
+}
+
+p2p_verdict
+node_verdict(const p2p_node *node)
+{
+    p2p_verdict verdict = p2p_verdict_none();
+
+    p2p_node_verdict(node, &verdict);
+    return verdict;
 }

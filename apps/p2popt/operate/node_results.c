@@ -21,7 +21,7 @@ node_reached(p2p_node *node, const p2p_swarm *swarm)
         return 1;
     if (swarm_is_service(swarm))
         return -1;
-    return node_has_tolerance(swarm) || p2p_node_verdict(node).outcome == P2P_NOT_CONVERGED ? 0 : -1;
+    return node_has_tolerance(swarm) || node_verdict(node).outcome == P2P_NOT_CONVERGED ? 0 : -1;
 }
 
 static json_t *
@@ -39,7 +39,7 @@ void
 node_print_json(const node_outcome *o, uint32_t rank)
 {
     const p2p_report *r = o->last;
-    const p2p_verdict verdict = p2p_node_verdict(o->node);
+    const p2p_verdict verdict = node_verdict(o->node);
     json_t *object = json_pack(
         "{s:I, s:s, s:I, s:o, s:o, s:o, s:I, s:o, s:o, s:o}", "rank", (json_int_t)rank, "end",
         run_end_name(p2p_node_end(o->node)), "rounds", (json_int_t)r->round, "reached",
@@ -67,7 +67,7 @@ node_print_summary(const node_outcome *o)
     static const char *const ends[] = { "",        "all rounds done", "tolerance reached",
                                         "stopped", "failed",          "left the swarm" };
     const p2p_end end = p2p_node_end(o->node);
-    const p2p_verdict verdict = p2p_node_verdict(o->node);
+    const p2p_verdict verdict = node_verdict(o->node);
     const bool is_proven = verdict.outcome == P2P_CONVERGED && verdict.measure < P2P_MEASURE_RESIDUAL;
     const summary_traffic sent = { (double)o->last->bytes_out, (double)o->last->bits_sent,
                                    (double)o->last->vectors_sent, "from this node" };

@@ -8,12 +8,14 @@
 void
 site_prepare(site_arguments *self, const char *output, p2p_node_config *config)
 {
-    config->limits = self->limits;
-    config->allow_unmasked = self->allow_unmasked;
-    config->accept_findings = self->accept_findings;
+    config->table = &self->table;
+    self->table.size = sizeof self->table;
+    self->table.limits = self->limits;
+    self->table.allow_unmasked = self->allow_unmasked;
+    self->table.accept_findings = self->accept_findings;
     if (output != NULL && has_own_tables(config->swarm)) {
         snprintf(self->sent_log, sizeof self->sent_log, "%s/sent.jsonl", output);
-        config->sent_log = self->sent_log;
+        self->table.sent_log = self->sent_log;
     }
 }
 

@@ -21,6 +21,7 @@ typedef struct {
     const char *limits;
     int allow_unmasked, accept_findings, dry_run;
     char sent_log[4200];
+    p2p_table_config table; /* from site_prepare */
 } site_arguments;
 
 /** Copy the arguments to a config that has its swarm. The config borrows them. output: the folder of the model, or NULL. */

@@ -111,8 +111,8 @@ failed_sites_notice(failed_sites *self, size_t rank)
 void
 failed_sites_take(failed_sites *self, const p2p_report *report)
 {
-    if (report->verdict.sites > 0)
-        self->members = report->verdict.sites;
+    if (report->verdict != NULL && report->verdict->sites > 0)
+        self->members = report->verdict->sites;
     memset(self->of, 0, self->nodes * sizeof *self->of);
     for (size_t i = 0; i < report->absence_count; i++)
         failed_sites_add(self, report->absences[i]);

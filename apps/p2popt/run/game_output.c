@@ -1,6 +1,7 @@
 #include "run/game_output.h"
 
 #include <math.h>
+#include <p2popt/oracle.h>
 #include <p2popt/unstable/node_details.h>
 #include <stdbool.h>
 

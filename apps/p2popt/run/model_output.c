@@ -49,7 +49,7 @@ make_with_lists(p2p_model **out, const model_output *self, p2p_absence *absences
     for (uint32_t rank = 0; self->failed != NULL && rank < self->failed->nodes; rank++)
         if (self->failed->lacked[rank])
             missing[training.missing_count++] = rank;
-    return p2p_model_new(out, self->problem, self->x, &training);
+    return p2p_model_of_run(out, self->problem, self->x, &training);
 }
 
 static p2p_status

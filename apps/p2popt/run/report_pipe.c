@@ -14,6 +14,12 @@ typedef struct {
     size_t length;
 } record_head;
 
+typedef struct {
+    p2p_report report;
+    p2p_verdict verdict;
+    p2p_report_details details;
+} report_head;
+
 enum { ALIGNMENT = 8 }; /* of every record, so that vectors can be read in place */
 
 static bool
@@ -69,18 +75,26 @@ text_piece(const char *text)
 bool
 report_pipe_report(int fd, const p2p_report *report)
 {
-    p2p_report told = *report;
-    piece fixed = { &told, sizeof told }, absences = { told.absences, told.absence_count * sizeof *told.absences },
-          shares = { told.shares, told.share_count * sizeof *told.shares }, iterate;
+    report_head head = { *report, .verdict = report->verdict != NULL ? *report->verdict : p2p_verdict_none() };
+    const p2p_report told = *report;
+    const piece absences = { told.absences, told.absence_count * sizeof *told.absences };
     const piece unconfirmed = { told.unconfirmed, told.unconfirmed_count * sizeof *told.unconfirmed };
     const piece missing = { told.missing, told.missing_count * sizeof *told.missing };
+    piece shares, iterate;
 
+    if (told.details != NULL)
+        head.details = *told.details;
     if (told.x.data == NULL) /* stopped before the first round */
-        told.x.dim = 0;
-    iterate = (piece){ told.x.data, told.x.dim * p2p_dtype_size(told.x.type) };
-
+        head.report.x.dim = 0;
+    shares = (piece){ head.details.shares, head.details.share_count * sizeof *head.details.shares };
+    iterate = (piece){ told.x.data, head.report.x.dim * p2p_dtype_size(told.x.type) };
     return write_record(fd, RECORD_REPORT, 0,
-                        (piece[PIECES]){ fixed, shares, absences, iterate, unconfirmed, missing,
+                        (piece[PIECES]){ { &head, sizeof head },
+                                         shares,
+                                         absences,
+                                         iterate,
+                                         unconfirmed,
+                                         missing,
                                          text_piece(report->parameters ? report->parameters : "") });
 }
 
@@ -108,19 +122,23 @@ report_pipe_failure(int fd, p2p_status status, const char *message)
 static bool
 handle_report(const unsigned char *bytes, size_t length, const report_handlers *handlers)
 {
+    report_head head;
     p2p_report report;
     size_t iterate;
 
-    if (length < sizeof report)
+    if (length < sizeof head)
         return false;
-    memcpy(&report, bytes, sizeof report);
-    length -= sizeof report;
-    bytes += sizeof report;
-    if (report.share_count > length / sizeof *report.shares)
+    memcpy(&head, bytes, sizeof head);
+    length -= sizeof head;
+    bytes += sizeof head;
+    report = head.report;
+    report.verdict = &head.verdict;
+    report.details = &head.details;
+    if (head.details.share_count > length / sizeof *head.details.shares)
         return false;
-    report.shares = (const void *)bytes;
-    length -= report.share_count * sizeof *report.shares;
-    bytes += report.share_count * sizeof *report.shares;
+    head.details.shares = (const void *)bytes;
+    length -= head.details.share_count * sizeof *head.details.shares;
+    bytes += head.details.share_count * sizeof *head.details.shares;
     if (report.absence_count > length / sizeof *report.absences)
         return false;
     report.absences = (const void *)bytes;

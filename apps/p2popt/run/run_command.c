@@ -143,6 +143,7 @@ on_report(void *user, const p2p_report *report)
     if (report->local_steps > 0)
         run->work[report->rank] = site_work_of(report);
     run->waits[report->rank] = report->waiting;
+    dashboard_shares(run->page.board, report->rank, report->details);
     p2p_monitor_report(run->monitor, report);
 }
 
@@ -308,14 +309,16 @@ shares_problems(const local_run *run)
 static p2p_status
 run_here(local_run *run)
 {
+    const p2p_node_details details = { .byzantine = run->request.byzantine, .shards = run->shards };
+    p2p_table_config table = { .size = sizeof table };
     p2p_node_config config = { .size = sizeof config,
                                .swarm = run->swarm,
                                .on_report = on_report,
                                .on_log = on_log,
                                .on_health = run->page.wanted ? on_health : NULL,
                                .user = run,
-                               .byzantine = run->request.byzantine,
-                               .shards = run->shards };
+                               .table = &table,
+                               .details = &details };
     p2p_status st = P2P_OK;
 
     for (size_t rank = 0; rank < run->nodes && st == P2P_OK; rank++)
@@ -323,7 +326,7 @@ run_here(local_run *run)
     if (st == P2P_OK)
         st = open_page(run);
     if (st == P2P_OK)
-        st = saving_prepare(&run->request.saving, &config);
+        st = saving_prepare(&run->request.saving, &config, &table);
     if (st == P2P_OK)
         st =
             p2p_swarm_run(&config, run->request.transport, NULL, shares_problems(run) ? shared_problem : NULL, &stop);

@@ -76,7 +76,7 @@ explain_slowness(const local_run *run, const run_outcome *o, const double *x)
                       .rounds = o->last.round,
                       .end = o->end,
                       .no_better = o->last.verdict.no_better,
-                      .has_stalled = o->last.verdict.has_stalled,
+                      .has_stalled = o->last.verdict.stall != P2P_NOT_STALLED,
                       .method_named = run->request.choice.method != NULL,
                       .inaccurate = run->missed || far };
 
@@ -297,7 +297,7 @@ fit_of(const local_run *run, const double *x)
     p2p_prediction *predicted = NULL;
     run_fit fit = { 0 };
 
-    if (p2p_model_new(&model, local_objective_first(run->objective), x, &training) == P2P_OK &&
+    if (p2p_model_of_run(&model, local_objective_first(run->objective), x, &training) == P2P_OK &&
         p2p_model_read_rows(model, run->request.table.path.s, &rows) == P2P_OK &&
         p2p_model_predict(model, rows, &predicted) == P2P_OK && !isnan(predicted->rmse))
         fit = (run_fit){ predicted->labelled, predicted->rmse, predicted->r2 };

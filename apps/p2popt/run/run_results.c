@@ -48,7 +48,7 @@ run_drifts(const run_outcome *o)
 {
     const p2p_verdict *v = &o->last.verdict;
 
-    return v->measure == P2P_MEASURE_NONE && (v->is_too_short || v->figure > 0 || v->still_moves);
+    return v->measure == P2P_MEASURE_NONE && v->motion != P2P_MOTION_NONE;
 }
 
 int
@@ -95,10 +95,11 @@ run_verdict_json(const p2p_verdict *v, const failed_sites *failed)
         json_array_append_new(growing, json_integer(v->growing[k]));
     return json_pack("{s:s, s:s?, s:o, s:o, s:o, s:o, s:b, s:b, s:b, s:o, s:o}", "outcome",
                      p2p_outcome_name(v->outcome), "measure", p2p_measure_name(v->measure), "figure",
-                     json_number(v->figure), "tolerance", json_number(v->tolerance), "duality_gap",
-                     json_number(v->duality_gap), "layer", v->layer[0] != '\0' ? json_text(v->layer) : json_null(),
-                     "no_better", v->no_better, "still_moves", v->still_moves, "has_ray", v->has_ray, "growing",
-                     growing, "missing", failed_sites_lacked_json(failed));
+                     json_number(v->motion == P2P_MOTION_DRIFT ? v->movement : v->figure), "tolerance",
+                     json_number(v->tolerance), "duality_gap", json_number(v->duality_gap), "layer",
+                     v->layer[0] != '\0' ? json_text(v->layer) : json_null(), "no_better", v->no_better,
+                     "still_moves", v->motion == P2P_MOTION_STEADY, "has_ray", v->has_ray, "growing", growing,
+                     "missing", failed_sites_lacked_json(failed));
 }
 
 static void

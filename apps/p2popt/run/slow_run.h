@@ -15,7 +15,7 @@ typedef struct {
     p2p_end end;
     int inaccurate;       /* the solution is known or suspected to be far from the optimum */
     int no_better;        /* than the start */
-    int has_stalled;      /* as in p2p_verdict */
+    int has_stalled;      /* according to the verdict */
     int method_named;     /* the user has not left the choice to --method auto */
     const p2p_data *data; /* of any node, or NULL */
 } slow_run;

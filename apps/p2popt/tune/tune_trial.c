@@ -139,7 +139,7 @@ simulate(watch *self)
                                .on_report = on_report,
                                .on_log = on_log,
                                .user = self,
-                               .byzantine = request->byzantine };
+                               .details = &(p2p_node_details){ .byzantine = request->byzantine } };
     p2p_status st = tune_choice_swarm(&self->trial->choice, request->swarm, &config.swarm);
 
     for (size_t rank = 0; rank < request->nodes && st == P2P_OK; rank++)

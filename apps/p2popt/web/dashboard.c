@@ -151,8 +151,16 @@ dashboard_health(dashboard *self, const p2p_health *health, const p2p_neighbour 
     if (!enter(self))
         return;
     swarm_view_take(self->view, health, neighbours, monotonic_seconds());
-    share_view_take(self->shares, health, neighbours);
     self->fresh = 1;
+    pthread_mutex_unlock(&self->lock);
+}
+
+void
+dashboard_shares(dashboard *self, size_t rank, const p2p_report_details *shares)
+{
+    if (!enter(self))
+        return;
+    share_view_take(self->shares, rank, shares);
     pthread_mutex_unlock(&self->lock);
 }
 

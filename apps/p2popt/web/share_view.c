@@ -9,7 +9,6 @@ struct share_view {
     const p2p_topology *topology;
     size_t observer;
     unsigned char *attacks;
-    p2p_site_share *list; /* of one record */
     p2p_monitor *monitor;
 };
 
@@ -19,8 +18,7 @@ open_view(share_view *self, const char *attack)
     p2p_monitor_config config = { .size = sizeof config, .nodes = p2p_topology_size(self->topology), .dim = 1 };
 
     self->attacks = calloc(config.nodes, 1);
-    self->list = calloc(config.nodes, sizeof *self->list);
-    if (self->attacks == NULL || self->list == NULL)
+    if (self->attacks == NULL)
         return false;
     if (attack != NULL && p2p_byzantine_nodes(attack, config.nodes, self->attacks) != P2P_OK)
         return false;
@@ -48,34 +46,17 @@ share_view_destroy(share_view **self)
         return;
     p2p_monitor_destroy(&(*self)->monitor);
     free((*self)->attacks);
-    free((*self)->list);
     free(*self);
     *self = NULL;
 }
 
-static void
-add_site(share_view *self, p2p_report *report, size_t rank, p2p_share use)
-{
-    if (isfinite(use.weight + use.share + use.clipped + use.rejected))
-        self->list[report->share_count++] = (p2p_site_share){ (uint32_t)rank, use };
-}
-
 void
-share_view_take(share_view *self, const p2p_health *health, const p2p_neighbour *neighbours)
+share_view_take(share_view *self, size_t rank, const p2p_report_details *shares)
 {
-    p2p_report report = { .size = sizeof report, .rank = health->rank, .shares = self->list };
-    p2p_neighbourhood near;
+    const p2p_report report = { .size = sizeof report, .rank = rank, .details = shares };
 
-    if (health->rank >= p2p_topology_size(self->topology) ||
-        (self->observer != SIZE_MAX && health->rank != self->observer))
-        return;
-    near = p2p_topology_at(self->topology, health->rank);
-    if (health->neighbours != near.degree)
-        return;
-    add_site(self, &report, health->rank, health->use);
-    for (size_t k = 0; k < near.degree; k++)
-        add_site(self, &report, near.peers[k], neighbours[k].use);
-    p2p_monitor_report(self->monitor, &report);
+    if (self->observer == SIZE_MAX || rank == self->observer)
+        p2p_monitor_report(self->monitor, &report);
 }
 
 json_t *

@@ -1,4 +1,4 @@
-/* Joins the shares in the health records of single nodes, as a monitor does for their reports. */
+/* Joins the shares that single nodes report, for the web page. */
 #ifndef SHARE_VIEW_H
 #define SHARE_VIEW_H
 
@@ -16,8 +16,8 @@ typedef struct share_view share_view;
 share_view *share_view_new(const p2p_topology *topology, const char *attack, size_t observer);
 void share_view_destroy(share_view **self);
 
-/** A record that does not fit the topology is ignored. */
-void share_view_take(share_view *self, const p2p_health *health, const p2p_neighbour *neighbours);
+/** Take the shares of one node. A list that does not fit the topology is ignored. */
+void share_view_take(share_view *self, size_t rank, const p2p_report_details *shares);
 
 /** The ranks of the nodes that attack. */
 json_t *share_view_attackers(const share_view *self);

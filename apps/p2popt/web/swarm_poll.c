@@ -52,25 +52,45 @@ log_edges(swarm_poll *self, size_t rank, const p2p_neighbour *neighbours)
     }
 }
 
+/* uses has the share of the node, and then those of its neighbours. */
+static void
+show_shares(swarm_poll *self, size_t rank, const p2p_share *uses)
+{
+    const p2p_neighbourhood near = p2p_topology_at(self->topology, rank);
+    p2p_site_share *list = calloc(near.degree + 1, sizeof *list);
+    p2p_report_details shares = { list, 0 };
+
+    for (size_t k = 0; list != NULL && k <= near.degree; k++)
+        if (isfinite(uses[k].weight + uses[k].share + uses[k].clipped + uses[k].rejected))
+            list[shares.share_count++] = (p2p_site_share){ k > 0 ? near.peers[k - 1] : (uint32_t)rank, uses[k] };
+    dashboard_shares(self->board, rank, &shares);
+    free(list);
+}
+
 static p2p_status
 enquire(swarm_poll *self, size_t rank)
 {
     p2p_health health = { .rank = rank, .neighbours = p2p_topology_at(self->topology, rank).degree };
     p2p_neighbour *neighbours = calloc(health.neighbours + 1, sizeof *neighbours);
+    p2p_share *uses = calloc(health.neighbours + 1, sizeof *uses);
     char *text = NULL;
     p2p_status st;
 
-    if (neighbours == NULL)
-        return p2p_fail(P2P_ENOMEM, "no memory for the reply of node %zu", rank);
-    st = p2p_swarm_ask(self->swarm, &self->identity, p2p_swarm_endpoint(self->swarm, rank), TIMEOUT_SECONDS, &text);
+    if (neighbours == NULL || uses == NULL)
+        st = p2p_fail(P2P_ENOMEM, "no memory for the reply of node %zu", rank);
+    else
+        st = p2p_swarm_ask(self->swarm, &self->identity, p2p_swarm_endpoint(self->swarm, rank), TIMEOUT_SECONDS,
+                           &text);
     if (st == P2P_OK)
-        st = node_health_parse(text, &health, neighbours);
+        st = node_health_parse(text, &health, neighbours, uses);
     if (st == P2P_OK) {
         dashboard_health(self->board, &health, neighbours);
+        show_shares(self, rank, uses);
         log_edges(self, rank, neighbours);
     }
     free(text);
     free(neighbours);
+    free(uses);
     return st;
 }
 

@@ -32,6 +32,12 @@ P2P_API p2p_status p2p_compressor_frame(p2p_compressor *self, const p2p_env *env
 P2P_API p2p_status p2p_compressor_unframe(p2p_compressor *self, const p2p_env *env, const uint8_t *frame, size_t len,
                                           uint8_t *buf, size_t cap, size_t *lean_len);
 
+/** Canonical spec text with every option that is not its default; owned by self. */
+P2P_API const char *p2p_compressor_spec(const p2p_compressor *self);
+
+/** Whether decode would accept the bytes; touches no output. */
+P2P_API p2p_status p2p_compressor_check(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len);
+
 #ifdef __cplusplus
 }
 #endif

@@ -72,6 +72,25 @@ P2P_API const char *p2p_data_unequal(const p2p_data *self);
  */
 P2P_API p2p_status p2p_data_locate(char *path, size_t cap, const char *relative);
 
+/**
+ * All shards of a set in memory: parts[i] is what p2p_data_read with rank i gives, bit for bit.
+ *
+ * @param whole read with P2P_ALL_RANKS, or without a shard unless the rule is column. It may be destroyed afterwards.
+ * @param rule  as in p2p_shard.
+ * @param parts space for nodes pointers; each is owned by the caller. All NULL on error.
+ * @return P2P_OK; P2P_EPARSE or P2P_EINVAL (the rule, or fewer rows than nodes); P2P_ENOMEM.
+ */
+P2P_API p2p_status p2p_data_split(const p2p_data *whole, const char *rule, size_t nodes, p2p_data **parts);
+
+/** The labels as they are in the file. Problems map them: two classes to -1 and +1, more to 0 .. K-1. */
+P2P_API const double *p2p_data_labels(const p2p_data *self);
+
+/** The columns of the set. The schema belongs to the set, as do the texts that other functions return. */
+P2P_API const p2p_schema *p2p_data_schema(const p2p_data *self);
+
+/** As rank: read all rows, for p2p_data_split with the same rule. */
+#define P2P_ALL_RANKS SIZE_MAX
+
 #ifdef __cplusplus
 }
 #endif

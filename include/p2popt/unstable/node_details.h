@@ -2,13 +2,38 @@
 #ifndef P2POPT_NODE_DETAILS_H
 #define P2POPT_NODE_DETAILS_H
 
+#include <p2popt/averager.h>
 #include <p2popt/health.h>
-#include <p2popt/monitor.h>
-#include <p2popt/node.h>
+#include <p2popt/unstable/aggregator_details.h>
+#include <p2popt/unstable/filter.h>
+#include <p2popt/unstable/monitor.h>
 
 #ifdef __cplusplus
 extern "C" {
 #endif
+
+/** The settings of a node for tests and for the tool: the member `details` of p2p_node_config. Zeros mean none. */
+typedef struct p2p_node_details {
+    const char *byzantine; /* attack for a test, see --byzantine in p2popt-run(1) */
+    const p2p_filter
+        *filter; /* sees and changes the vectors that the node sends; copied. The node then has 1 thread */
+    /**
+     * The result of p2p_data_split for the data and the shard rule of the swarm; borrowed until the node is destroyed.
+     * The node uses the entry of its rank instead of reading the file. If the array or this entry is NULL, or with the
+     * rule own, it reads the file.
+     */
+    const p2p_data *const *shards;
+} p2p_node_details;
+
+/** The figures of a report for the tool: its member `details`. */
+typedef struct p2p_report_details {
+    /**
+     * How the robust aggregator of this node has used its own vectors and those of its neighbours, in ascending order
+     * of rank. None: it has combined no vectors, as at a worker of a star, or the aggregator is the mean.
+     */
+    const p2p_site_share *shares;
+    size_t share_count;
+} p2p_report_details;
 
 /**
  * Find the Byzantine nodes of a test: "ATTACK[:OPTIONS]@NODES", such as "sign-flip:scale=5@3,5-7".
@@ -41,7 +66,7 @@ P2P_API int p2p_node_publishes(const p2p_node *self);
  * The running node does not change. Errors of p2p_node_new. P2P_EREFUSED: the data do not fit the swarm.
  *
  * @param rows set to the tested rows, or to NULL if the columns are not pooled yet. The next node that gets them in
- *             config.shards does not read its file. The caller destroys them after that node.
+ *             its details does not read its file. The caller destroys them after that node.
  */
 P2P_API p2p_status p2p_node_check_successor(p2p_node *self, const p2p_node_config *config, p2p_data **rows);
 
@@ -95,6 +120,8 @@ P2P_API int p2p_node_is_alone(p2p_node *self);
 /** Returns 1 if the objective, the accuracy and the validation figures of a report are those of a last check. */
 P2P_API int p2p_report_has_scores(const p2p_report *report);
 
+/** Returns the verdict of a run about which nothing is known. */
+P2P_API p2p_verdict p2p_verdict_none(void);
 /** Returns the outcome of a result with all sites whose figure has met the tolerance. */
 P2P_API p2p_outcome p2p_outcome_at_tolerance(p2p_measure measure);
 /** Returns "bound", "residual", "error" or "gradient", or NULL for no measure. */
@@ -104,6 +131,101 @@ P2P_API const char *p2p_measure_name(p2p_measure measure);
 P2P_API int p2p_verdict_has_member(const p2p_verdict *self, size_t rank);
 /** Add a site that the result lacks, after all lower ranks. The outcome becomes partial, unless it is "not converged". */
 P2P_API void p2p_verdict_add_missing(p2p_verdict *self, uint32_t rank);
+
+/**
+ * Find the errors that a node would report before its first round, without a socket.
+ *
+ * If the data file is not on this machine, or is only that of one site, the function finds the errors that do not
+ * depend on the other data.
+ * @return as p2p_node_new; P2P_ENOTSUP if config->own is set.
+ */
+P2P_API p2p_status p2p_node_check(const p2p_node_config *config);
+
+/**
+ * Leave the swarm at once, without callback and checkpoint, and close the sockets. The solution, the health and the
+ * state remain available. A node with an own loop continues alone if all its neighbours have left. A worker of a star
+ * instead waits for its root, as after a failure.
+ *
+ * @param seconds maximum time for messages that are still queued, from 0 to 86400. The node waits for more than a
+ * minute only while the pieces of a long message leave. P2P_LEAVE_TO_REJOIN ends that wait.
+ * @return P2P_OK, also after the end of the run; P2P_EINVAL.
+ */
+P2P_API p2p_status p2p_node_disconnect(p2p_node *self, double seconds);
+
+/**
+ * Own loop: let the centre of a star serve the other nodes after the end of its own data. Call this function after
+ * P2P_EVENT_GRADIENT. The program then reports gradients of zeros, or leaves x unchanged, until the run ends.
+ *
+ * Each gather and all-reduce treats the vectors of this node like those of a failed worker, unless the aggregator is
+ * robust. Gossip still mixes its model. The node ends with P2P_END_LEFT when all neighbours have left or failed. It
+ * does no round without them.
+ *
+ * @return P2P_OK; P2P_ENOTSUP: the node is no such centre, so it can disconnect; P2P_EINVAL: it is not in its rounds.
+ */
+P2P_API p2p_status p2p_node_serve(p2p_node *self);
+
+/** Returns 1 if the last result of p2p_node_mean or p2p_node_wait_mean includes the values of this rank, else 0. */
+P2P_API int p2p_node_mean_has(p2p_node *self, size_t rank);
+
+/**
+ * Own loop without g: report a local step that the program has applied to x. The call copies nothing and never waits.
+ *
+ * The next p2p_node_next sends all reported steps, and ends the round, also before its time. A program that never
+ * calls this function gets P2P_EVENT_GRADIENT for each local step instead.
+ *
+ * @param size  of the step, such as its learning rate: 0 to 1e30. The merge divides the update by the sum of the sizes.
+ * @param due   set to 1 if no further step fits into the round, else to 0.
+ * @return P2P_OK; P2P_EINVAL: invalid size, the swarm has no key `every`, the own loop has g, or the node does not
+ *         wait for all layers of a gradient.
+ */
+P2P_API p2p_status p2p_node_local_step(p2p_node *self, double size, int *due);
+
+/**
+ * Request the health of a node over the network.
+ *
+ * @param identity key pair of any node of the swarm; NULL if security is not curve.
+ * @param endpoint of the node that is asked, as the description has it.
+ * @param seconds  how long to try.
+ * @param text     set to the result of its on_ask, from malloc.
+ * @return P2P_OK; P2P_EINVAL (no such endpoint, no identity); P2P_EREFUSED (the key is not in the description);
+ *         P2P_ETIMEDOUT (no reply, or the node refuses this key); P2P_EIO; P2P_EPROTO; P2P_ENOMEM.
+ */
+P2P_API p2p_status p2p_swarm_ask(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint,
+                                 double seconds, char **text);
+
+/**
+ * Call p2p_node_stop at a node over the network. With security curve, a node accepts this only from its own key pair.
+ *
+ * @param text as in p2p_swarm_ask. It may be NULL.
+ * @return as p2p_swarm_ask; P2P_EREFUSED if the identity belongs to another node. A node without on_ask does not stop.
+ */
+P2P_API p2p_status p2p_swarm_stop(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint,
+                                  double seconds, char **text);
+
+/** The program that has started this process. */
+typedef struct {
+    size_t size;        /* sizeof(p2p_launcher) */
+    const char *name;   /* "P2POPT_MEET", "torchrun" or "PMIx"; static. NULL: there is no launcher */
+    size_t rank, nodes; /* nodes is 0 with PMIx, whose variables do not have it */
+} p2p_launcher;
+
+/**
+ * Find the launcher in the environment, without any communication.
+ *
+ * @return P2P_OK, also without a launcher; P2P_EINVAL: its variables are incomplete or invalid.
+ */
+P2P_API p2p_status p2p_launcher_find(p2p_launcher *out);
+
+/** Declare that the state of the program is wrong, between two tasks. The next settling takes that of another node. */
+P2P_API void p2p_averager_renounce(p2p_averager *self);
+
+/**
+ * Copy the shares of the last health record, as in p2p_report_details. Any thread may call this function.
+ *
+ * @param shares space for the number of neighbours plus 1.
+ * @return the number of entries that are set.
+ */
+P2P_API size_t p2p_node_shares(p2p_node *self, p2p_site_share *shares);
 
 #ifdef __cplusplus
 }

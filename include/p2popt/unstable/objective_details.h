@@ -2,7 +2,7 @@
 #ifndef P2POPT_OBJECTIVE_DETAILS_H
 #define P2POPT_OBJECTIVE_DETAILS_H
 
-#include <p2popt/objective.h>
+#include <p2popt/unstable/objective.h>
 
 #ifdef __cplusplus
 extern "C" {

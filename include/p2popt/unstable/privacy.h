@@ -1,7 +1,7 @@
 /*
  * The protection of the own table of a site (shard=own). See p2popt-privacy(7).
  *
- * The members limits, allow_unmasked, accept_findings and sent_log of p2p_node_config belong to the operator of the
+ * The members limits, allow_unmasked, accept_findings and sent_log of p2p_table_config belong to the operator of the
  * site. No swarm description changes them. `limits` is "none", or a list of these options:
  *
  *     rows=11          minimum rows at this site
@@ -36,7 +36,7 @@ typedef struct {
 /**
  * A dry run: read the table, and describe what the node would send. It opens no socket, and writes no file.
  *
- * @param config its swarm, rank and the four members above are used. The swarm needs no endpoints and no keys.
+ * @param config its swarm, rank and table are used. The swarm needs no endpoints and no keys.
  * @return P2P_OK; P2P_EINVAL, P2P_EPARSE: a wrong limit, or the shard rule is not `own`; P2P_EIO: the record is
  *         unreadable; the errors of p2p_data_read.
  */

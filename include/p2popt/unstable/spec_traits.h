@@ -2,6 +2,7 @@
 #ifndef P2POPT_SPEC_TRAITS_H
 #define P2POPT_SPEC_TRAITS_H
 
+#include <p2popt/option.h>
 #include <p2popt/swarm.h>
 
 #ifdef __cplusplus

@@ -6,7 +6,7 @@
 #define P2POPT_STATISTICS_H
 
 #include <p2popt/model.h>
-#include <p2popt/objective.h>
+#include <p2popt/unstable/objective.h>
 
 #ifdef __cplusplus
 extern "C" {

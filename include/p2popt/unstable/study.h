@@ -5,7 +5,7 @@
 #define P2POPT_STUDY_H
 
 #include <p2popt/node.h>
-#include <p2popt/simulator.h>
+#include <p2popt/unstable/simulator.h>
 #include <p2popt/unstable/table.h>
 
 #ifdef __cplusplus

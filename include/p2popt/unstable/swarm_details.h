@@ -2,7 +2,7 @@
 #ifndef P2POPT_SWARM_DETAILS_H
 #define P2POPT_SWARM_DETAILS_H
 
-#include <p2popt/swarm.h>
+#include <p2popt/card.h>
 #include <p2popt/unstable/topology_details.h>
 
 #ifdef __cplusplus
@@ -89,6 +89,47 @@ typedef struct {
 
 /** The words for a node in messages: "node 2 (bonn)", or "node 2" if it has no name or self is NULL. */
 P2P_API p2p_node_label p2p_swarm_label(const p2p_swarm *self, size_t rank);
+
+/**
+ * Set the key that verifies the signatures of a node (p2p_identity_signing_key). A robust swarm with shard own needs
+ * it, unless its graph is complete. P2P_EINVAL: no node, no key.
+ */
+P2P_API p2p_status p2p_swarm_set_signing_key(p2p_swarm *self, size_t rank, const char *key);
+
+/**
+ * Name a node, for logs and model files.
+ *
+ * @param name printable UTF-8 without a comma, and not only digits.
+ * @return P2P_OK; P2P_EINVAL: there is no such node, the name is invalid, or another node has it.
+ */
+P2P_API p2p_status p2p_swarm_set_node_name(p2p_swarm *self, size_t rank, const char *name);
+
+/** Derive the public key, in Z85, that verifies the signatures of a node. P2P_EINVAL. */
+P2P_API p2p_status p2p_identity_signing_key(const p2p_identity *self, char key[41]);
+
+/** Set the key admitter from a result of p2p_identity_signing_key. p2p_swarm_invite does this itself. P2P_EINVAL. */
+P2P_API p2p_status p2p_swarm_set_admitter(p2p_swarm *self, const char *signing_key);
+
+/**
+ * Give the lowest empty seat to a node. p2p_swarm_invite_into does this for the holder of a ticket.
+ *
+ * @param seat set to the rank of the node.
+ * @return P2P_OK; P2P_EREFUSED: the identity does not have the admitting key; P2P_ENOSPC: no seat is empty;
+ *         P2P_EINVAL: the card is invalid, or a member has its key, name or endpoint; P2P_EIO; P2P_ENOMEM.
+ */
+P2P_API p2p_status p2p_swarm_fill_seat(p2p_swarm *self, const p2p_identity *admitter, const p2p_card *card,
+                                       size_t *seat);
+
+/** The text of p2p_swarm_code. */
+typedef struct {
+    char s[32];
+} p2p_code;
+
+/**
+ * The swarm code: 120 bits of a hash of the nodes and of all keys except data, in six groups of four characters.
+ * Sites with equal codes have the same members and settings. With seats, it covers only the founders. It is "" if swarm is NULL.
+ */
+P2P_API p2p_code p2p_swarm_code(const p2p_swarm *swarm);
 
 #ifdef __cplusplus
 }

@@ -124,6 +124,29 @@ P2P_API void p2p_topology_print(const p2p_topology *self, p2p_topology_format fo
 /** Write a file, which appears whole or not at all. P2P_EIO. */
 P2P_API p2p_status p2p_topology_write(const p2p_topology *self, p2p_topology_format format, const char *path);
 
+/**
+ * Build from edges and, optionally, weights.
+ *
+ * @param edges   2 * count node numbers; each undirected edge in either direction; no loops.
+ * @param weights count values w_ij, or NULL for Metropolis weights.
+ * @return P2P_OK; P2P_EINVAL (the message has the edge's index, or the row); P2P_ENOMEM.
+ */
+P2P_API p2p_status p2p_topology_from_edges(p2p_topology **out, size_t nodes, size_t count, const uint32_t *edges,
+                                           const double *weights);
+
+/**
+ * Build a directed graph, for methods that push: node i gives 1 / (1 + out-degree) of what it holds to each receiver.
+ *
+ * @param arcs 2 * count node numbers (from, to); no loops; one that is given twice counts once.
+ * @return P2P_OK; P2P_EINVAL (the message has the arc's index, or two nodes without a path from one to the other);
+ *         P2P_ENOMEM.
+ * Source: Assran, Loizou, Ballas, Rabbat, ICML 2019, arXiv:1811.10792.
+ */
+P2P_API p2p_status p2p_topology_from_arcs(p2p_topology **out, size_t nodes, size_t count, const uint32_t *arcs);
+
+/** Returns the canonical spec of the graph, such as "torus:rows=2". It belongs to self. */
+P2P_API const char *p2p_topology_spec(const p2p_topology *self);
+
 #ifdef __cplusplus
 }
 #endif

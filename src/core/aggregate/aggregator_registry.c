@@ -90,7 +90,6 @@ p2pi_registered_apply(const p2p_aggregator_vt *rule, const p2pi_rule_input *rows
         .seed = rows->seed,
         .round = rows->round,
         .work = scratch->work,
-        .shares = scratch->share,
     };
 
     for (size_t i = 0; i < rows->count; i++)

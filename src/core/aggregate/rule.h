@@ -4,10 +4,7 @@
 
 #include "core/aggregate/column_metric.h"
 
-#include <p2popt/aggregator.h>
-#include <p2popt/option.h>
-#include <p2popt/status.h>
-#include <p2popt/vector.h>
+#include <p2popt/unstable/aggregator_details.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,7 @@
 #include "core/node/common/outbox.h"
 
 #include <p2popt/node.h>
-#include <p2popt/simulator.h>
+#include <p2popt/unstable/simulator.h>
 #include <stdbool.h>
 
 enum { P2PI_PAGES_MAX = 16 };

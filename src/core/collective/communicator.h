@@ -7,7 +7,7 @@
 #include "core/collective/radio.h"
 #include "core/collective/screening.h"
 
-#include <p2popt/filter.h>
+#include <p2popt/unstable/filter.h>
 
 typedef struct {
     /* Set before p2pi_comm_init. */

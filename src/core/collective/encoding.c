@@ -9,6 +9,7 @@
 #include "core/compress/half_layers.h"
 
 #include <math.h>
+#include <p2popt/unstable/compressor_frames.h>
 #include <stdio.h>
 #include <string.h>
 

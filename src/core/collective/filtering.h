@@ -1,5 +1,5 @@
 /*
- * The filter of a node (p2popt/filter.h). Without P2P_FILTER_SELF, the method continues with its own vector x, and
+ * The filter of a node (p2popt/unstable/filter.h). Without P2P_FILTER_SELF, the method continues with its own vector x, and
  * neighbour j gets C(F(x)). With references it gets C(F(x) - h_j), with h_j its copy of the reference of this node.
  */
 #ifndef P2PI_FILTERING_H

@@ -5,6 +5,8 @@
 #include "core/collective/gossip_kernels.h"
 #include "core/collective/shared_range.h"
 
+#include <p2popt/unstable/method_details.h>
+
 typedef struct {
     /** P2P_ENOTSUP: the topology does not support the route. NULL: all topologies do. */
     p2p_status (*fits)(p2pi_comm *comm, const p2p_collective_config *config);

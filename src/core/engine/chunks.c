@@ -2,6 +2,8 @@
 
 #include "core/compress/compressor_traits.h"
 
+#include <p2popt/unstable/compressor_frames.h>
+
 size_t
 p2pi_chunk_entries(p2p_view x, size_t bytes)
 {

@@ -16,8 +16,8 @@
 #include "core/engine/engine_config.h"
 #include "core/metric/metric.h"
 
-#include <p2popt/aggregator.h>
 #include <p2popt/pace.h>
+#include <p2popt/unstable/aggregator_details.h>
 #include <stdbool.h>
 
 typedef struct p2pi_engine p2pi_engine;

@@ -6,9 +6,9 @@
 #include "core/collective/pool.h"
 #include "core/metric/metric.h"
 
-#include <p2popt/filter.h>
 #include <p2popt/method.h>
 #include <p2popt/topology.h>
+#include <p2popt/unstable/filter.h>
 #include <p2popt/unstable/topology_details.h>
 
 /** A chunk stays in the cache between the passes of a method, and its header costs nothing. */

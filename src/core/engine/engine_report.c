@@ -35,7 +35,7 @@ p2p_conclusion
 p2pi_engine_conclusion(const p2pi_engine *self)
 {
     const p2pi_part *part = p2pi_first_part(self);
-    p2p_conclusion out = { .bound = NAN, .value = NAN };
+    p2p_conclusion out = { .size = sizeof out, .bound = NAN, .value = NAN };
 
     if (part->method->conclude != NULL)
         part->method->conclude(part->options, &out);

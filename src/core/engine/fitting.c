@@ -4,6 +4,7 @@
 #include "core/base/text.h"
 
 #include <p2popt/local.h>
+#include <p2popt/unstable/topology_details.h>
 #include <string.h>
 
 static bool

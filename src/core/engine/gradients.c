@@ -5,6 +5,7 @@
 #include "core/problem/evaluation.h"
 #include "core/problem/scales.h"
 
+#include <p2popt/unstable/problem_details.h>
 #include <string.h>
 
 static size_t
@@ -29,7 +30,7 @@ p2pi_gradients_init(p2pi_gradients *self, const p2pi_engine_config *config, p2pi
     const p2p_vec shape = { NULL, p2p_problem_dim(config->problem), p2p_problem_type(config->problem) };
 
     *self = (p2pi_gradients){ config->problem, config->batch, .g = shape, .joined = shape, .timed = config->timed };
-    if ((self->samples = p2pi_arena_array(arena, self->batch.size, sizeof *self->samples)) == NULL ||
+    if ((self->samples = p2pi_arena_array(arena, self->batch.samples, sizeof *self->samples)) == NULL ||
         ((config->part > 0 || p2pi_chunk_entries(p2p_view_of(shape), config->chunk) > 0) &&
          (self->joined.data = p2pi_arena_take(arena, p2pi_bytes_of(shape))) == NULL))
         return P2P_ENOMEM;
@@ -101,7 +102,7 @@ compute(p2pi_gradients *self, const p2p_context *m, p2p_view x)
     size_t count = m->sample_count;
     p2p_status st = P2P_OK;
 
-    if (count == 0 && self->batch.size > 0 && m->draw != P2P_ALL_SAMPLES)
+    if (count == 0 && self->batch.samples > 0 && m->draw != P2P_ALL_SAMPLES)
         st = p2p_problem_batch(self->problem, &self->batch, m->setting->seed, (uint32_t)m->setting->rank, m->draw,
                                self->samples, &count);
     if (st == P2P_OK)

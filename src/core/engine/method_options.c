@@ -4,6 +4,8 @@
 #include "core/problem/entry_prox.h"
 #include "core/problem/problems.h"
 
+#include <p2popt/unstable/problem_details.h>
+
 /* ---- step size */
 
 /* Methods with dual vectors divide by the step size, so their schedule stops just above 0. */

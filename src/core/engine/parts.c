@@ -11,6 +11,7 @@
 #include "core/topology/graph.h"
 
 #include <math.h>
+#include <p2popt/unstable/compressor_frames.h>
 #include <p2popt/unstable/topology_details.h>
 #include <stdio.h>
 #include <string.h>
@@ -83,7 +84,7 @@ describe_setting(p2pi_part *part, const p2pi_engine_config *config)
                                    .type = part->context.x.type,
                                    .smoothness = config->smoothness,
                                    .convexity = config->convexity,
-                                   .batch = config->batch.size,
+                                   .batch = config->batch.samples,
                                    .shuffle = config->batch.shuffle,
                                    .noisy_rounds = config->noisy_rounds,
                                    .patient = config->patient,

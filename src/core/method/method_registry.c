@@ -1,3 +1,4 @@
+#include "core/base/sized.h"
 #include "core/method/method_family.h"
 
 #include <p2popt/unstable/listing.h>
@@ -87,13 +88,10 @@ check_table(const p2p_method *table)
 p2p_status
 p2p_method_register(const p2p_method *given)
 {
-    const size_t size = given != NULL ? given->size : 0;
-    p2p_method copy = { 0 }, *table = &copy;
+    p2p_method copy, *table = &copy;
     const p2p_entry *known;
 
-    if (size < offsetof(p2p_method, compressor) || size > sizeof copy)
-        return p2p_fail(P2P_EINVAL, "method table: size %zu, expected sizeof(p2p_method) = %zu", size, sizeof copy);
-    memcpy(&copy, given, size);
+    P2P_TRY(p2pi_sized_read("method table", given, offsetof(p2p_method, compressor), &copy, sizeof copy));
     P2P_TRY(check_table(table));
     for (size_t i = 0; (known = p2pi_method_entry(i)) != NULL; i++)
         if (strcmp(known->name, table->entry.name) == 0)

@@ -2,9 +2,9 @@
 #ifndef P2PI_METHOD_STEPS_H
 #define P2PI_METHOD_STEPS_H
 
-#include <p2popt/kernels.h>
 #include <p2popt/method.h>
 #include <p2popt/random.h>
+#include <p2popt/unstable/kernels.h>
 
 /** Open a collective of uncompressed vectors. */
 p2p_status p2pi_open_plain(p2p_context *m, p2p_collective **out, p2p_route route, unsigned flags);

@@ -10,6 +10,7 @@
 #include "core/problem/scales.h"
 
 #include <math.h>
+#include <p2popt/unstable/problem_details.h>
 
 /* ---- These numbers are tuned; the benchmark is not recorded */
 

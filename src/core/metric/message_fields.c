@@ -2,7 +2,7 @@
 #include "core/metric/message_fields.h"
 
 #include <math.h>
-#include <p2popt/kernels.h>
+#include <p2popt/unstable/kernels.h>
 #include <string.h>
 
 static unsigned

@@ -5,7 +5,7 @@
 #include "core/metric/nystrom.h"
 
 #include <math.h>
-#include <p2popt/kernels.h>
+#include <p2popt/unstable/kernels.h>
 
 /* ---- These numbers are tuned; the benchmark is not recorded */
 

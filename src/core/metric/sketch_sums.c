@@ -4,7 +4,7 @@
 #include "core/base/assertion.h"
 
 #include <math.h>
-#include <p2popt/kernels.h>
+#include <p2popt/unstable/kernels.h>
 #include <sys/param.h>
 
 /* Memory for each column, in vectors of doubles: five vectors, and a margin for its code in up to three places. */

@@ -3,6 +3,7 @@
  * These functions therefore set an atomic flag, read a copy, or wait for their turn (turns.h).
  */
 #include "core/base/host.h"
+#include "core/base/sized.h"
 #include "core/node/stepping.h"
 #include "core/swarm/description.h"
 #include "core/swarm/seats.h"
@@ -20,17 +21,10 @@ p2p_node_stop(p2p_node *self)
 }
 
 void
-p2p_node_leave(p2p_node *self)
+p2p_node_leave(p2p_node *self, p2p_leaving how)
 {
     if (self != NULL)
-        __atomic_fetch_or(&self->leave, P2PI_LEAVE, __ATOMIC_RELAXED);
-}
-
-void
-p2p_node_suspend(p2p_node *self)
-{
-    if (self != NULL)
-        __atomic_fetch_or(&self->leave, P2PI_SUSPEND, __ATOMIC_RELAXED);
+        __atomic_fetch_or(&self->leave, how == P2P_LEAVE_TO_REJOIN ? P2PI_SUSPEND : P2PI_LEAVE, __ATOMIC_RELAXED);
 }
 
 p2p_status
@@ -51,6 +45,12 @@ int
 p2p_node_misses(p2p_node *self, size_t rank)
 {
     return self != NULL && p2pi_machine_misses(self->driver.machine, rank);
+}
+
+size_t
+p2p_node_shares(p2p_node *self, p2p_site_share *shares)
+{
+    return self != NULL && shares != NULL ? p2pi_machine_shares(self->driver.machine, shares) : 0;
 }
 
 /* ---- functions that wait for a turn */
@@ -175,13 +175,15 @@ p2p_node_end(const p2p_node *self)
     return p2pi_machine_look(self->driver.machine).end;
 }
 
-p2p_verdict
-p2p_node_verdict(const p2p_node *self)
+p2p_status
+p2p_node_verdict(const p2p_node *self, p2p_verdict *out)
 {
-    if (self == NULL)
-        return (p2p_verdict){ .figure = NAN, .tolerance = NAN, .duality_gap = NAN };
+    if (self == NULL || out == NULL)
+        return p2pi_fail_null(__func__);
     P2PI_TURN(self->turns);
-    return p2pi_machine_verdict(self->driver.machine);
+    const p2p_verdict verdict = p2pi_machine_verdict(self->driver.machine);
+
+    return p2pi_sized_write("p2p_verdict", out, &verdict, sizeof verdict);
 }
 
 int

@@ -6,6 +6,7 @@
 #include "core/base/sized.h"
 #include "core/node/common/node_state.h"
 #include "core/swarm/description.h"
+#include "core/swarm/node_config.h"
 #include "core/swarm/thread_count.h"
 #include "core/transport/traffic.h"
 #include "core/transport/zmq/zmq_link.h"
@@ -40,6 +41,7 @@ p2pi_config_take(p2p_node_config *out, const p2p_node_config *config)
     if (config == NULL)
         return p2pi_fail_null("node");
     P2P_TRY(p2pi_sized_read("p2p_node_config", config, offsetof(p2p_node_config, rank), out, sizeof *out));
+    P2P_TRY(p2pi_table_config_read(out, &(p2p_table_config){ 0 }));
     if (sodium_init() < 0)
         return p2p_fail(P2P_EIO, "libsodium cannot be started");
     return out->swarm != NULL ? P2P_OK : p2p_fail(P2P_EINVAL, "node: config.swarm is NULL");

@@ -3,7 +3,7 @@
  * one ENQUIRY, and reads the HEALTH that replies. With encryption, any key of the swarm may ask, but only the key of
  * the node itself may stop it. PROTOCOL.md: "The kinds of messages".
  */
-#include <p2popt/health.h>
+#include <p2popt/unstable/node_details.h>
 #include <p2popt/unstable/swarm_details.h>
 
 #include "core/base/host.h"

@@ -10,6 +10,7 @@
 #include <limits.h>
 #include <math.h>
 #include <p2popt/pace.h>
+#include <p2popt/unstable/node_details.h>
 #include <p2popt/unstable/units.h>
 #include <stdio.h>
 

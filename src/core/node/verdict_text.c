@@ -3,8 +3,8 @@
  * that line: the outcome, its figure or the missing evidence, and the sites that the result lacks
  * (p2popt-verdict(7)).
  */
+#include "core/base/sized.h"
 #include "core/base/text.h"
-#include "core/node/checks/check_sums.h"
 
 #include <math.h>
 #include <p2popt/unstable/node_details.h>
@@ -25,6 +25,12 @@ p2p_outcome_name(p2p_outcome outcome)
                                          "stationary", "not converged", "partial" };
 
     return names[outcome <= P2P_PARTIAL ? outcome : P2P_UNCHECKED];
+}
+
+p2p_verdict
+p2p_verdict_none(void)
+{
+    return (p2p_verdict){ sizeof(p2p_verdict), .figure = NAN, .tolerance = NAN, .duality_gap = NAN, .movement = NAN };
 }
 
 p2p_outcome
@@ -95,7 +101,7 @@ static void
 append_stall(p2p_text *text, const p2p_verdict *self)
 {
     APPEND(*text, "; the run has stalled");
-    if (self->has_stalled == P2PI_STALLED_BY_ROUNDING)
+    if (self->stall == P2P_STALLED_BY_ROUNDING)
         APPEND(*text, " at the precision of its gradients, and has met the tolerance %g",
                pow(10, ceil(log10(STALL_MARGIN * self->figure))));
 }
@@ -145,13 +151,13 @@ append_figures(p2p_text *text, const p2p_verdict *self)
         APPEND(*text, ": relative residual %.3g (no bound on the error)", self->figure);
     else if (self->measure == P2P_MEASURE_NEWTON)
         APPEND(*text, ": estimated relative error %.3g", self->figure);
-    else if (self->outcome == P2P_NOT_CONVERGED && self->is_too_short)
+    else if (self->outcome == P2P_NOT_CONVERGED && self->motion == P2P_MOTION_UNMEASURED)
         APPEND(*text, ": a robust run needs 50 rounds to show that its model has settled");
-    else if (self->outcome == P2P_NOT_CONVERGED && self->figure > 0)
+    else if (self->outcome == P2P_NOT_CONVERGED && self->motion == P2P_MOTION_DRIFT)
         APPEND(*text,
                ": the model still drifts, by %.3g gradient steps in 25 rounds; it converges slowly, or an attacker "
                "moves it",
-               self->figure);
+               self->movement);
     else if (self->outcome == P2P_NOT_CONVERGED && !self->no_better)
         APPEND(*text, ": no check has given a figure");
     if (self->outcome == P2P_NOT_CONVERGED && self->layer[0] != '\0' && !lacks_confirmation(self))
@@ -160,21 +166,24 @@ append_figures(p2p_text *text, const p2p_verdict *self)
         APPEND(*text, ", tolerance %.3g", self->tolerance);
     if (self->measure != P2P_MEASURE_NONE && !isnan(self->duality_gap))
         APPEND(*text, ", duality gap %.3g", self->duality_gap);
-    if (self->outcome == P2P_NOT_CONVERGED && self->has_stalled)
+    if (self->outcome == P2P_NOT_CONVERGED && self->stall != P2P_NOT_STALLED)
         append_stall(text, self);
 }
 
 p2p_text
-p2p_verdict_text(const p2p_verdict *self)
+p2p_verdict_text(const p2p_verdict *given)
 {
     p2p_text text = { "" };
+    p2p_verdict copy;
+    const p2p_verdict *self = &copy;
 
-    if (self == NULL)
+    if (given == NULL ||
+        p2pi_sized_read("p2p_verdict", given, P2PI_SIZE_WITH(p2p_verdict, growing), &copy, sizeof copy) != P2P_OK)
         return text;
     APPEND(text, "%s", p2p_outcome_name(self->outcome));
     if (self->has_ray)
         append_ray(&text, self);
-    else if (self->still_moves)
+    else if (self->motion == P2P_MOTION_STEADY)
         APPEND(text, ": x still moves steadily; give more rounds, or another step size if you gave one");
     else
         append_figures(&text, self);

@@ -6,6 +6,7 @@
 
 #include <float.h>
 #include <math.h>
+#include <p2popt/unstable/problem_details.h>
 #include <stdlib.h>
 
 enum { DENSE_MOST = 1024 }; /* rows of a Hessian whose eigenvalues are computed. That costs d^3 operations */

@@ -4,6 +4,7 @@
 #include "core/base/fail.h"
 
 #include <p2popt/random.h>
+#include <p2popt/unstable/problem_details.h>
 
 #include <math.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 #include "core/problem/limits.h"
 
 #include <math.h>
+#include <p2popt/unstable/problem_details.h>
 
 /*
  * An entry counts as lying on its bound if it misses the bound by at most this number of rounding errors.

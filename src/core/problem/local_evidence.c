@@ -1,7 +1,7 @@
 #include "core/problem/local_evidence.h"
 
 #include <math.h>
-#include <p2popt/local.h>
+#include <p2popt/unstable/method_details.h>
 
 /* The ratio of a number that counts as infinite to the usual ones. */
 static const double far = 1e6;

@@ -1,5 +1,5 @@
 /* Problems with local variables. For the engine, such a problem is a callback problem with the length of a message. */
-#include <p2popt/local.h>
+#include <p2popt/unstable/method_details.h>
 
 #include "core/base/host.h"
 #include "core/base/sized.h"

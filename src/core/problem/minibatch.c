@@ -1,6 +1,7 @@
 /* Minibatch rules: which local samples step t looks at. */
 #include "core/problem/problems.h"
 
+#include <p2popt/oracle.h>
 #include <p2popt/random.h>
 
 #include <string.h>
@@ -39,7 +40,7 @@ p2p_status
 p2p_problem_batch(p2p_problem *self, const p2p_batch *batch, uint64_t seed, uint32_t node, uint32_t t, size_t *idx,
                   size_t *count)
 {
-    const size_t m = self->samples, size = batch->size;
+    const size_t m = self->samples, size = batch->samples;
     size_t steps;
 
     *count = 0;

@@ -8,6 +8,7 @@
 #include "core/base/sized.h"
 
 #include <p2popt/unstable/node_details.h>
+#include <p2popt/unstable/problem_details.h>
 #include <stdlib.h>
 #include <sys/param.h>
 

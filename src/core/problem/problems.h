@@ -5,7 +5,7 @@
 #include "core/base/arena.h"
 #include "core/problem/domain.h"
 
-#include <p2popt/problem.h>
+#include <p2popt/data.h>
 #include <stdbool.h>
 
 struct p2pi_column_metric;

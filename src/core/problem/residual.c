@@ -5,6 +5,7 @@
 
 #include <float.h>
 #include <math.h>
+#include <p2popt/unstable/problem_details.h>
 #include <stdbool.h>
 
 /* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */

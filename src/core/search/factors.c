@@ -67,7 +67,7 @@ speed_is_predictable(const p2pi_engine_config *c, const p2p_method_options *o)
 {
     const unsigned traits = c->table->traits;
     const bool exact = (traits & P2P_METHOD_SEARCH) || ((traits & P2P_METHOD_EXACT) && !(traits & P2P_METHOD_GAMES));
-    const bool noisy = c->batch.size > 0 || c->noisy_rounds > 0 || c->channel != NULL;
+    const bool noisy = c->batch.samples > 0 || c->noisy_rounds > 0 || c->channel != NULL;
     const bool constant = p2pi_schedule_is_constant(&o->schedule);
 
     return exact && !noisy && constant && optimiser_fits(&c->table->entry, o);

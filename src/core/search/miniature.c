@@ -4,6 +4,7 @@
 #include "core/compress/compressor_traits.h"
 #include "core/engine/engine.h"
 
+#include <p2popt/unstable/problem_details.h>
 #include <p2popt/unstable/topology_details.h>
 
 enum {

@@ -3,6 +3,7 @@
 #include "core/base/arena.h"
 #include "core/base/numeric/double_vectors.h"
 
+#include <math.h>
 #include <p2popt/random.h>
 
 typedef struct {

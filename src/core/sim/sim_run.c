@@ -4,6 +4,7 @@
 #include "core/base/fail.h"
 #include "core/sim/churn.h"
 #include "core/swarm/description.h"
+#include "core/swarm/node_config.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -245,7 +246,7 @@ p2pi_sim_run_new(p2pi_sim_run **out, const p2p_node_config *config, const p2p_si
     } else if ((self->actors = calloc(self->count, sizeof *self->actors)) == NULL) {
         st = p2pi_fail_memory("sim", self->count * sizeof *self->actors);
     } else {
-        st = p2pi_board_for(&self->board, config->byzantine, config->swarm->layout->topology);
+        st = p2pi_board_for(&self->board, p2pi_details_of(config).byzantine, config->swarm->layout->topology);
         if (st == P2P_OK)
             st = p2pi_pool_new(&self->pool);
         if (st == P2P_OK)

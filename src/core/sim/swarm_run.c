@@ -11,6 +11,7 @@
 #include "core/node/drive.h"
 #include "core/sim/sim_run.h"
 #include "core/swarm/description.h"
+#include "core/swarm/node_config.h"
 #include "core/transport/zmq/zmq_link.h"
 #include "core/transport/zmq/zmq_socket.h"
 
@@ -182,7 +183,7 @@ run_threads(const p2p_node_config *config, p2pi_problem_of *problem_of, volatile
     c.count = p2p_topology_size(config->swarm->layout->topology);
     if ((c.hands = calloc(c.count, sizeof *c.hands)) == NULL)
         return p2pi_fail_memory("swarm", c.count * sizeof *c.hands);
-    P2P_TRY(p2pi_board_for(&c.board, config->byzantine, config->swarm->layout->topology));
+    P2P_TRY(p2pi_board_for(&c.board, p2pi_details_of(config).byzantine, config->swarm->layout->topology));
     sockets = c.count + 2 * p2p_topology_edges(config->swarm->layout->topology) + 16;
     P2P_TRY(p2pi_zmq_context(&c.context, sockets, sockets));
     for (size_t i = 0; i < c.count; i++)
@@ -250,7 +251,7 @@ refuse_members_of_one_node(const p2p_node_config *config)
         { "on_round", config->on_round != NULL },
         { "on_check", config->on_check != NULL },
         { "on_withdraw", config->on_withdraw != NULL },
-        { "sent_log", config->sent_log != NULL },
+        { "table->sent_log", p2pi_table_of(config).sent_log != NULL },
     };
 
     for (size_t i = 0; i < sizeof members / sizeof *members; i++)

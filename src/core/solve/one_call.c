@@ -1,5 +1,6 @@
 /* The one call of a program. It makes a description and a problem of callbacks, and runs one node or all nodes. */
 #include <p2popt/solve.h>
+#include <p2popt/unstable/node_details.h>
 
 #include "core/base/fail.h"
 #include "core/base/host.h"
@@ -128,7 +129,7 @@ on_report(void *user, const p2p_report *report)
     else if (report->end != P2P_END_NONE && (self->node != NULL || report->rank == 0)) {
         self->has_finished = report->end == P2P_END_TOLERANCE || report->end == P2P_END_ROUNDS;
         memcpy(self->result, report->x.data, self->config.dim * sizeof(double));
-        self->verdict = report->verdict;
+        self->verdict = *report->verdict;
     }
 }
 
@@ -142,7 +143,8 @@ take_problem(solve_call *self, const p2p_solve_config *given, const double *x, p
 
     if (given == NULL || x == NULL || verdict == NULL)
         return p2pi_fail_null("p2p_solve");
-    *verdict = (p2p_verdict){ .figure = NAN, .tolerance = NAN, .duality_gap = NAN };
+    self->verdict = p2p_verdict_none();
+    P2P_TRY(p2pi_sized_write("p2p_verdict", verdict, &self->verdict, sizeof self->verdict));
     P2P_TRY(p2pi_sized_read("p2p_solve_config", given, P2PI_SIZE_WITH(p2p_solve_config, gradient), config,
                             sizeof *config));
     if (config->gradient == NULL)
@@ -212,8 +214,7 @@ give_result(const solve_call *self, p2p_status status, double *x, p2p_verdict *v
     if (self->verdict.sites == 0)
         return p2p_fail(P2P_EREFUSED, "the swarm was stopped before its first round, so there is no result");
     memcpy(x, self->result, self->config.dim * sizeof *x);
-    *verdict = self->verdict;
-    return P2P_OK;
+    return p2pi_sized_write("p2p_verdict", verdict, &self->verdict, sizeof self->verdict);
 }
 
 /* ---- the two forms */

@@ -13,7 +13,7 @@
 #include "core/swarm/spec_families.h"
 #include "core/swarm/tolerate.h"
 
-#include <p2popt/local.h>
+#include <p2popt/unstable/method_details.h>
 #include <p2popt/unstable/node_details.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,6 +2,7 @@
 
 #include "core/base/host.h"
 
+#include <p2popt/unstable/swarm_details.h>
 #include <sodium.h>
 #include <zmq.h>
 

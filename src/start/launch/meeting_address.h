@@ -4,6 +4,8 @@
 
 #include "start/launch/gather.h"
 
+#include <p2popt/unstable/node_details.h>
+
 typedef struct {
     char endpoint[P2P_TEXT_MAX], host[P2P_TEXT_MAX];
     size_t rank, nodes;

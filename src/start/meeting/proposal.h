@@ -14,6 +14,7 @@
 #define P2PI_PROPOSAL_H
 
 #include <p2popt/meeting.h>
+#include <p2popt/unstable/swarm_details.h>
 
 typedef enum {
     P2PI_STEP_SETTINGS = 's', /* the operator agrees to the settings */

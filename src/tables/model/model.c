@@ -11,6 +11,8 @@
 #include "tables/statistics/term_table.h"
 
 #include <math.h>
+#include <p2popt/oracle.h>
+#include <p2popt/unstable/data_details.h>
 #include <p2popt/unstable/statistics.h>
 #include <stdlib.h>
 #include <string.h>
@@ -140,7 +142,7 @@ take_solution(p2p_model *self, const p2p_problem *problem, const double *x, cons
 }
 
 p2p_status
-p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x, const p2p_training *given)
+p2p_model_of_run(p2p_model **out, const p2p_problem *problem, const double *x, const p2p_training *given)
 {
     p2p_training training;
     p2p_status st;
@@ -155,6 +157,12 @@ p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x, cons
     if (st == P2P_OK)
         st = take_solution(*out, problem, x, &training);
     return finish(out, st);
+}
+
+p2p_status
+p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x)
+{
+    return p2p_model_of_run(out, problem, x, NULL);
 }
 
 /* ---- files */

@@ -2,6 +2,7 @@
 #include "core/base/left_out.h"
 #include "tables/model/model_point.h"
 
+#include <p2popt/unstable/model_details.h>
 #include <p2popt/unstable/statistics.h>
 #include <p2popt/unstable/study.h>
 
@@ -12,12 +13,18 @@ left_out(const char *function)
 }
 
 p2p_status
-p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x, const p2p_training *training)
+p2p_model_of_run(p2p_model **out, const p2p_problem *problem, const double *x, const p2p_training *training)
 {
     (void)problem, (void)x, (void)training;
     if (out != NULL)
         *out = NULL;
     return left_out(__func__);
+}
+
+p2p_status
+p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x)
+{
+    return p2p_model_of_run(out, problem, x, NULL);
 }
 
 p2p_status
@@ -58,7 +65,7 @@ p2p_status
 p2pi_model_point(const p2p_model *model, p2p_problem *problem, p2p_vec x, size_t *matched)
 {
     (void)model, (void)problem, (void)x, (void)matched;
-    return left_out("config.start");
+    return left_out("config.table->start");
 }
 
 p2p_status

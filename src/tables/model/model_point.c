@@ -6,6 +6,8 @@
 #include "tables/study/study_plan.h"
 
 #include <math.h>
+#include <p2popt/unstable/data_details.h>
+#include <p2popt/unstable/problem_details.h>
 #include <stdlib.h>
 #include <string.h>
 

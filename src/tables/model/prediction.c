@@ -5,6 +5,7 @@
 #include "tables/model/model_state.h"
 
 #include <math.h>
+#include <p2popt/unstable/data_details.h>
 #include <stdlib.h>
 
 typedef struct {

@@ -5,6 +5,7 @@
 #include "core/base/host.h"
 #include "core/base/sized.h"
 #include "core/swarm/description.h"
+#include "core/swarm/node_config.h"
 #include "core/swarm/round_limit.h"
 #include "core/swarm/tolerate.h"
 #include "tables/privacy/site_consent.h"
@@ -300,6 +301,7 @@ static p2p_status
 take_config(p2p_node_config *out, p2pi_shard_rule *rule, const p2p_node_config *given)
 {
     P2P_TRY(p2pi_sized_read("p2p_node_config", given, P2PI_SIZE_WITH(p2p_node_config, rank), out, sizeof *out));
+    P2P_TRY(p2pi_table_config_read(out, &(p2p_table_config){ 0 }));
     if (out->swarm == NULL)
         return p2pi_fail_null("p2p_node_disclose");
     if (out->rank >= p2p_swarm_size(out->swarm))

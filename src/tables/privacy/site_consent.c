@@ -1,6 +1,7 @@
 #include "tables/privacy/site_consent.h"
 
 #include "core/base/text.h"
+#include "core/swarm/node_config.h"
 #include "core/swarm/spec_families.h"
 #include "core/swarm/tolerate.h"
 
@@ -59,7 +60,7 @@ p2pi_consent_find(p2pi_consent *out, const p2pi_site *site)
 p2p_status
 p2pi_consent_check(const p2pi_consent *self, const p2p_node_config *config)
 {
-    if (self->why[0] == '\0' || config->allow_unmasked)
+    if (self->why[0] == '\0' || p2pi_table_of(config).allow_unmasked)
         return P2P_OK;
     return p2p_fail(P2P_EINVAL, "node %zu: %s: agree to this with `allow_unmasked`; see p2popt-privacy(7)",
                     config->rank, self->why);

@@ -1,6 +1,7 @@
 #include "tables/privacy/site_limits.h"
 
 #include "core/base/spec.h"
+#include "core/swarm/node_config.h"
 #include "core/swarm/run_plan.h"
 #include "core/swarm/seats.h"
 #include "tables/data/data_read.h"
@@ -27,7 +28,8 @@ static const p2p_entry entry = { "limits", "the limits of a site", "", options, 
 p2p_status
 p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int is_site)
 {
-    const char *usual = is_site ? "" : "none", *text = config->limits != NULL ? config->limits : usual;
+    const char *usual = is_site ? "" : "none",
+               *text = p2pi_table_of(config).limits != NULL ? p2pi_table_of(config).limits : usual;
     limits_param given;
 
     *out = (p2pi_site_limits){ 1, 1, 1, .sums = SIZE_MAX };
@@ -50,8 +52,9 @@ p2p_status
 p2pi_site_limits_refuse_idle(const p2p_node_config *config)
 {
     const char *shard = config->swarm->values.shard.s;
-    const char *name = config->limits != NULL ? "limits" : "sent_log";
-    const char *value = config->limits != NULL ? config->limits : config->sent_log;
+    const char *name = p2pi_table_of(config).limits != NULL ? "limits" : "sent_log";
+    const char *value =
+        p2pi_table_of(config).limits != NULL ? p2pi_table_of(config).limits : p2pi_table_of(config).sent_log;
 
     if (value == NULL)
         return P2P_OK;

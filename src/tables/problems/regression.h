@@ -7,6 +7,7 @@
 #ifndef P2PI_REGRESSION_H
 #define P2PI_REGRESSION_H
 
+#include <p2popt/option.h>
 #include <p2popt/problem.h>
 
 #include <stdbool.h>

@@ -6,8 +6,8 @@
 #include "tables/data/dataset.h"
 #include "tables/provider/worst_push.h"
 
-#include <p2popt/objective.h>
 #include <p2popt/unstable/data_details.h>
+#include <p2popt/unstable/objective.h>
 #include <p2popt/unstable/objective_details.h>
 #include <p2popt/unstable/swarm_details.h>
 #include <stdlib.h>

@@ -1,4 +1,5 @@
 /* Applies the limits, the consent and the sent log of a site to its own table (src/tables/privacy). */
+#include "core/swarm/node_config.h"
 #include "tables/privacy/disclosure.h"
 #include "tables/privacy/site_consent.h"
 #include "tables/problems/built_in.h"
@@ -23,7 +24,7 @@ _Static_assert(P2PI_REQUESTER == P2PI_NOBODY, "the outbox and the sent log name 
 static p2p_status
 open_sent_log(p2pi_tables *self, const p2p_node_config *config, const p2pi_site *site)
 {
-    P2P_TRY(p2pi_disclosure_open_log(&self->site.sent, site, config->sent_log));
+    P2P_TRY(p2pi_disclosure_open_log(&self->site.sent, site, p2pi_table_of(config).sent_log));
     p2pi_outbox_record(self->provider->setup.outbox, p2pi_sent_log_note, self->site.sent);
     return P2P_OK;
 }
@@ -55,7 +56,7 @@ p2pi_guarding_begin(p2pi_provider *provider, const p2p_node_config *config)
     }
     if (consent.why[0] != '\0' && (self->site.agreed = p2pi_arena_text(self->node->arena, consent.why)) == NULL)
         return P2P_ENOMEM;
-    return config->sent_log != NULL ? open_sent_log(self, config, &site) : P2P_OK;
+    return p2pi_table_of(config).sent_log != NULL ? open_sent_log(self, config, &site) : P2P_OK;
 }
 
 void

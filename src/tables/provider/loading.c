@@ -1,6 +1,7 @@
 /* Reads the data of a node, and makes its problem. Sites with their own files first pool their columns. */
 #include "core/base/fail.h"
 #include "core/base/text.h"
+#include "core/swarm/node_config.h"
 #include "core/swarm/run_plan.h"
 #include "core/swarm/tolerate.h"
 #include "tables/data/data_read.h"
@@ -189,7 +190,8 @@ read_data(p2pi_tables *self, const p2p_node_config *config)
     const p2pi_description *v = node->values;
     const p2p_shard shard = { sizeof shard, p2p_swarm_size(node->swarm), node->rank, v->shard.s };
     const p2pi_problem_vt *problem = p2pi_problem_row(&v->problem);
-    const p2p_data *given = config->shards != NULL ? config->shards[node->rank] : NULL;
+    const p2p_data *given =
+        p2pi_details_of(config).shards != NULL ? p2pi_details_of(config).shards[node->rank] : NULL;
     p2pi_shard_rule rule;
     p2p_status st, breach;
 

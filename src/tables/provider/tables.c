@@ -9,6 +9,7 @@
 #include "tables/provider/rows_digest.h"
 #include "tables/study/study_plan.h"
 
+#include <p2popt/unstable/data_details.h>
 #include <p2popt/unstable/statistics.h>
 #include <stdlib.h>
 

@@ -8,6 +8,7 @@
 #include "core/problem/problems.h"
 
 #include <math.h>
+#include <p2popt/oracle.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -10,7 +10,7 @@
 
 #include "core/aggregate/column_metric.h"
 
-#include <p2popt/objective.h>
+#include <p2popt/unstable/objective.h>
 
 /** The search needs dense Hessians. */
 enum { P2PI_WORST_DIM = 1000 };

@@ -1,6 +1,7 @@
 #include "tables/site/study_admission.h"
 
 #include "core/node/common/node_state.h"
+#include "core/swarm/node_config.h"
 #include "tables/privacy/disclosure.h"
 
 #include <p2popt/unstable/swarm_details.h>
@@ -73,7 +74,7 @@ blame(p2pi_study_admission *self, p2pi_cause cause, p2p_status status)
 static p2p_status
 check_findings(const p2pi_rule_findings *findings, const p2p_node_config *config)
 {
-    if (findings->count == 0 || config->accept_findings)
+    if (findings->count == 0 || p2pi_table_of(config).accept_findings)
         return P2P_OK;
     for (size_t i = 0; i < findings->count && config->on_log != NULL; i++)
         config->on_log(config->user, P2P_LOG_WARNING, config->rank, findings->lines[i].s);
@@ -102,9 +103,10 @@ admit(p2pi_study_admission *self, const p2p_node_config *config, const p2pi_site
         st = p2pi_consent_check(&self->consent, config);
     if (st != P2P_OK)
         return blame(self, P2PI_CAUSE_CONSENT, st);
-    if (config->sent_log != NULL)
-        P2P_TRY(p2pi_disclosure_open_log(&self->sent, site, config->sent_log));
-    self->table = (p2pi_guarded_table){ self->record, config->accept_findings ? self->findings.covers : NULL };
+    if (p2pi_table_of(config).sent_log != NULL)
+        P2P_TRY(p2pi_disclosure_open_log(&self->sent, site, p2pi_table_of(config).sent_log));
+    self->table =
+        (p2pi_guarded_table){ self->record, p2pi_table_of(config).accept_findings ? self->findings.covers : NULL };
     if (!site->study->study->is_exact)
         self->guard = p2pi_rule_guard(&self->table);
     return p2pi_table_record_add(self->record, self->setup.text);

@@ -15,6 +15,7 @@
 #include "core/node/protocol/ending.h"
 #include "core/node/stepping.h"
 #include "core/swarm/description.h"
+#include "core/swarm/node_config.h"
 #include "core/swarm/node_names.h"
 #include "tables/site/masked_sums.h"
 #include "tables/site/study_admission.h"
@@ -117,8 +118,8 @@ check_config(const p2p_node_config *config)
         return p2p_fail(P2P_EINVAL, "the swarm has no study: expected p2p_node_new");
     if (config->rank >= p2p_swarm_size(config->swarm))
         return p2p_fail(P2P_EINVAL, "rank %zu: expected less than %zu", config->rank, p2p_swarm_size(config->swarm));
-    const bool trains = config->problem != NULL || config->own != NULL || config->start != NULL;
-    if (trains || config->filter != NULL || config->byzantine != NULL)
+    const bool trains = config->problem != NULL || config->own != NULL || p2pi_table_of(config).start != NULL;
+    if (trains || p2pi_details_of(config).filter != NULL || p2pi_details_of(config).byzantine != NULL)
         return p2p_fail(P2P_EINVAL,
                         "node %zu runs a study: expected no problem, own loop, model to start from, filter or attack",
                         config->rank);
@@ -168,7 +169,7 @@ p2p_study_node_destroy(p2p_study_node **node)
 
     if (self == NULL)
         return;
-    p2p_node_suspend(p2p_study_node_base(self));
+    p2p_node_leave(p2p_study_node_base(self), P2P_LEAVE_TO_REJOIN);
     p2pi_all_to_all_destroy(&self->all_to_all);
     p2pi_masked_sums_destroy(&self->sums);
     p2p_study_destroy(&self->run);
@@ -418,7 +419,7 @@ end_study(p2p_study_node *self, p2p_status status)
     if (is_done)
         p2pi_table_pin_remove(&self->admission.pin);
     else
-        p2p_node_suspend(node);
+        p2p_node_leave(node, P2P_LEAVE_TO_REJOIN);
     p2p_node_disconnect(node, is_done ? 86400 : fmin(self->swarm->values.round_timeout, 60));
     p2pi_masked_sums_destroy(&self->sums);
     p2pi_sent_log_sum_up(self->admission.sent);

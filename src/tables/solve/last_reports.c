@@ -3,6 +3,7 @@
 #include "core/base/fail.h"
 #include "tables/solve/iterates.h"
 
+#include <p2popt/unstable/node_details.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +11,7 @@ typedef struct {
     p2p_report report;     /* end is P2P_END_NONE if there is none */
     p2p_absence *absences; /* the copy to which the report points */
     uint32_t *missing;     /* the same */
+    p2p_verdict verdict;   /* the same */
     size_t reach;          /* nodes that the iterate includes */
 } kept_report;
 
@@ -140,7 +142,10 @@ p2pi_last_reports_take(p2pi_last_reports *self, const p2p_report *report)
             return p2pi_fail_memory("monitor", missing);
         memcpy(node->missing, report->missing, missing);
     }
+    node->verdict = report->verdict != NULL ? *report->verdict : p2p_verdict_none();
     node->report = *report;
+    node->report.verdict = &node->verdict;
+    node->report.details = NULL;
     node->report.missing = node->missing;
     node->report.absences = node->absences;
     node->reach = reach_of(report, self->nodes);

@@ -9,7 +9,7 @@
 #include "tables/solve/objective_state.h"
 #include "tables/solve/share_table.h"
 
-#include <p2popt/monitor.h>
+#include <p2popt/unstable/monitor.h>
 #include <p2popt/unstable/node_details.h>
 #include <p2popt/unstable/objective_details.h>
 
@@ -66,7 +66,7 @@ unmeasured(const p2p_monitor *self)
                                 .accuracy = NAN,
                                 .validation_value = NAN,
                                 .validation_accuracy = NAN,
-                                .verdict = { .figure = NAN, .tolerance = NAN, .duality_gap = NAN } };
+                                .verdict = p2p_verdict_none() };
 }
 
 static p2p_status
@@ -264,7 +264,7 @@ add_figures(p2p_round_figures *sums, const p2p_report *report)
     sums->personal_value += report->personal_value;
     sums->absent += report->absent;
     sums->resumed = report->resumed;
-    sums->verdict = report->verdict;
+    sums->verdict = report->verdict != NULL ? *report->verdict : p2p_verdict_none();
     sums->seconds = fmax(sums->seconds, report->seconds);
     sums->residual = fmax(sums->residual, report->residual); /* NaN counts as nothing */
 }
@@ -312,7 +312,7 @@ p2p_monitor_lacks(const p2p_monitor *self, size_t rank)
 static p2p_verdict
 verdict_of_result(const p2p_monitor *self, const p2p_report *speaker)
 {
-    p2p_verdict verdict = speaker->verdict;
+    p2p_verdict verdict = *speaker->verdict;
 
     if (verdict.outcome == P2P_PARTIAL)
         verdict.outcome =
@@ -328,7 +328,7 @@ verdict_of_result(const p2p_monitor *self, const p2p_report *speaker)
 static void
 conclude(p2p_monitor *self, const p2p_report *speaker)
 {
-    const bool is_judged = speaker->verdict.no_better && p2p_report_has_scores(speaker);
+    const bool is_judged = speaker->verdict->no_better && p2p_report_has_scores(speaker);
     p2p_round_figures f = unmeasured(self);
 
     for (size_t rank = 0; rank < self->config.nodes; rank++) {
@@ -392,7 +392,7 @@ p2p_monitor_report(p2p_monitor *self, const p2p_report *given)
                         config->dim);
     if (config->ignored == NULL || !config->ignored[report.rank])
         P2P_TRY(take_report(self, &report));
-    return p2pi_share_table_take(self->shares, &report);
+    return report.details != NULL ? p2pi_share_table_take(self->shares, report.rank, report.details) : P2P_OK;
 }
 
 size_t

@@ -9,6 +9,7 @@
 #include <math.h>
 #include <p2popt/unstable/data_details.h>
 #include <p2popt/unstable/objective_details.h>
+#include <p2popt/unstable/problem_details.h>
 #include <p2popt/unstable/swarm_details.h>
 #include <stdlib.h>
 #include <string.h>
@@ -354,17 +355,17 @@ best_constant(p2p_objective *self, double *x, double value)
     return value;
 }
 
-int
+p2p_likeness
 p2pi_objective_no_better(p2p_objective *self, double value, double gap)
 {
     p2p_problem *first = self->mean.count > 0 ? self->mean.parts[0] : NULL;
     double *x = first != NULL && !p2pi_problem_starts_apart(first) ? calloc(self->mean.dim, sizeof *x) : NULL;
     double before = NAN;
-    int no_better = 0;
+    p2p_likeness no_better = P2P_LIKE_NONE;
 
     if (x != NULL && p2p_problem_start(first, (p2p_vec){ x, self->mean.dim, P2P_F64 }) == P2P_OK) {
         if (p2p_problem_flags(first) & P2P_PROBLEM_GAME)
-            no_better = gap >= p2pi_objective_gap(self, x, NAN);
+            no_better = gap >= p2pi_objective_gap(self, x, NAN) ? P2P_LIKE_START : P2P_LIKE_NONE;
         else if (p2p_objective_value(self, x, &before) == P2P_OK && value >= before)
             no_better = P2P_LIKE_START;
         else if (self->is_robust && value >= best_constant(self, x, before))

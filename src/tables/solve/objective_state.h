@@ -4,7 +4,7 @@
 
 #include "tables/solve/mean_problem.h"
 
-#include <p2popt/objective.h>
+#include <p2popt/unstable/objective.h>
 #include <p2popt/verdict.h>
 #include <stdbool.h>
 
@@ -25,6 +25,6 @@ struct p2p_objective {
 /** The measure of p2p_objective_gap_kind at x, or NaN. value: p2p_objective_value at x. */
 double p2pi_objective_gap(p2p_objective *self, const double *x, double value);
 /** Returns no_better of the verdict for a point with this value and this measure. 0 if that is unknown. */
-int p2pi_objective_no_better(p2p_objective *self, double value, double gap);
+p2p_likeness p2pi_objective_no_better(p2p_objective *self, double value, double gap);
 
 #endif

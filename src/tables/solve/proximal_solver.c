@@ -16,6 +16,7 @@
 #include "core/problem/scales.h"
 
 #include <math.h>
+#include <p2popt/unstable/problem_details.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -53,9 +53,9 @@ p2pi_share_table_destroy(p2pi_share_table **self)
 }
 
 p2p_status
-p2pi_share_table_take(p2pi_share_table *self, const p2p_report *report)
+p2pi_share_table_take(p2pi_share_table *self, size_t rank, const p2p_report_details *report)
 {
-    share_row *row = &self->row[report->rank];
+    share_row *row = &self->row[rank];
     const size_t bytes = report->share_count * sizeof *report->shares;
     p2p_site_share *copy = row->reported;
 

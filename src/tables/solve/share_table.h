@@ -8,7 +8,7 @@
 #ifndef P2PI_SHARE_TABLE_H
 #define P2PI_SHARE_TABLE_H
 
-#include <p2popt/node.h>
+#include <p2popt/unstable/node_details.h>
 
 typedef struct p2pi_share_table p2pi_share_table;
 
@@ -17,7 +17,7 @@ p2pi_share_table *p2pi_share_table_new(size_t nodes, const unsigned char *ignore
 void p2pi_share_table_destroy(p2pi_share_table **self);
 
 /** Replace the shares of the reporting node, if the report has any. P2P_EINVAL: there is no such site; P2P_ENOMEM. */
-p2p_status p2pi_share_table_take(p2pi_share_table *self, const p2p_report *report);
+p2p_status p2pi_share_table_take(p2pi_share_table *self, size_t rank, const p2p_report_details *report);
 
 /** As p2p_monitor_shares. */
 size_t p2pi_share_table_join(p2pi_share_table *self, const p2p_site_share **shares);

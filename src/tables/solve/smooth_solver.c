@@ -12,6 +12,7 @@
 
 #include <float.h>
 #include <math.h>
+#include <p2popt/unstable/problem_details.h>
 #include <stdlib.h>
 
 enum { STEPS_MAX = 300, CHOLESKY_MOST = 4096 };

@@ -9,6 +9,7 @@
 #include "tables/solve/smooth_solver.h"
 
 #include <math.h>
+#include <p2popt/oracle.h>
 #include <p2popt/unstable/objective_details.h>
 #include <p2popt/unstable/statistics.h>
 

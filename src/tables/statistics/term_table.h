@@ -5,6 +5,7 @@
 #include "tables/problems/built_in.h"
 
 #include <jansson.h>
+#include <p2popt/unstable/model_details.h>
 #include <p2popt/unstable/statistics.h>
 
 /**

@@ -6,6 +6,7 @@
 
 #include <math.h>
 #include <p2popt/random.h>
+#include <p2popt/unstable/aggregator_details.h>
 
 Suite *rules_suite(void);
 Suite *columns_suite(void);

@@ -150,29 +150,18 @@ silent_last(const void *param, const p2p_aggregator_input *in, p2p_vec z)
     p2p_vec_copy(z, in->vectors[in->count - 1]);
 }
 
-static void
-reporting_last(const void *param, const p2p_aggregator_input *in, p2p_vec z)
-{
-    silent_last(param, in, z);
-    in->shares[in->count - 1].share = 7;
-}
-
-START_TEST(the_rule_of_a_program_may_report_shares)
+START_TEST(the_rule_of_a_program_has_unknown_shares)
 {
     static const p2p_aggregator_vt tables[] = {
         { sizeof *tables, { .name = "silent-last", .help = "" }, .breakdown = "0", .apply = silent_last },
-        { sizeof *tables, { .name = "reporting-last", .help = "" }, .breakdown = "0", .apply = reporting_last },
     };
     cloud c = cloud_new(3, 1, P2P_F64, 1);
     p2p_share shares[3];
     double z;
 
     ck_ok(p2p_aggregator_register(&tables[0]));
-    ck_ok(p2p_aggregator_register(&tables[1]));
     shares_of(&c, "nnm|silent-last", &z, shares);
     ck_assert(isnan(shares[2].share) && isnan(shares[2].rejected));
-    shares_of(&c, "reporting-last", &z, shares);
-    ck_assert(shares[0].share == 0 && shares[2].share == 1);
     cloud_free(&c);
 }
 END_TEST
@@ -242,7 +231,7 @@ shares_suite(void)
     tcase_add_test(tc, cgc_clips_the_longest_vector_and_limits_the_weights);
     tcase_add_test(tc, cgc_cuts_weight_times_length);
     tcase_add_test(tc, the_rounds_examine_all_coordinates);
-    tcase_add_test(tc, the_rule_of_a_program_may_report_shares);
+    tcase_add_test(tc, the_rule_of_a_program_has_unknown_shares);
     tcase_add_test(tc, a_rule_declares_whether_it_uses_the_weights);
     suite_add_tcase(suite, tc);
     return suite;

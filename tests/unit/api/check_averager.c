@@ -5,6 +5,7 @@
 
 #include <math.h>
 #include <p2popt/averager.h>
+#include <p2popt/unstable/simulator.h>
 #include <stdio.h>
 
 enum { NODES = 4, DIM = 96, BALLAST = 4096, STEPS = 60, CALM_STEPS = 3, NOBODY = NODES };
@@ -64,9 +65,9 @@ static int
 is_early(void)
 {
     for (size_t r = 0; r < NODES; r++)
-        if (trainers[r].has_left || p2p_averager_look(trainers[r].averager).steps >= STEPS / 2)
+        if (trainers[r].has_left || p2p_averager_look(trainers[r].averager)->steps >= STEPS / 2)
             return 0;
-    return p2p_averager_look(trainers[0].averager).steps >= CALM_STEPS;
+    return p2p_averager_look(trainers[0].averager)->steps >= CALM_STEPS;
 }
 
 static int
@@ -76,7 +77,7 @@ fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 
     (void)user, (void)packet;
     *delay = 1e-4 * ((3 * from + to) % 5);
-    if (sender->countdown >= 0 && p2p_averager_look(sender->averager).steps >= CALM_STEPS &&
+    if (sender->countdown >= 0 && p2p_averager_look(sender->averager)->steps >= CALM_STEPS &&
         sender->countdown-- == 0) {
         sender->has_fault = 1;
         heals_at = p2p_simulator_now(simulator) + setting.outage;
@@ -183,7 +184,7 @@ follow(trainer *self, p2p_averager_event event)
     else if (self->task == P2P_TASK_LEAVE) {
         self->has_left = 1;
         p2p_averager_destroy(&self->averager);
-    } else if (p2p_averager_look(self->averager).steps < STEPS)
+    } else if (p2p_averager_look(self->averager)->steps < STEPS)
         pause_for(self, 1);
     else
         begin(self, P2P_TASK_LEAVE);
@@ -198,10 +199,10 @@ work(trainer *self)
         self->resumes_at = 0;
         (self->averager == NULL ? start : begin_step)(self);
     }
-    while (p2p_averager_look(self->averager).is_busy &&
+    while (p2p_averager_look(self->averager)->is_busy &&
            (self->status = p2p_averager_wait(self->averager, 0, &event)) == P2P_OK)
         follow(self, event);
-    if (self->status != P2P_OK && self->averager != NULL && !p2p_averager_look(self->averager).is_busy) {
+    if (self->status != P2P_OK && self->averager != NULL && !p2p_averager_look(self->averager)->is_busy) {
         snprintf(self->error, sizeof self->error, "%s", p2p_last_error());
         p2p_averager_destroy(&self->averager);
     }

@@ -125,7 +125,7 @@ START_TEST(a_node_leaves_although_its_neighbours_hang)
     run_until(5);
     while (programs->event.kind != P2P_EVENT_WAIT)
         ck_ok(p2p_node_step(programs->node, &programs->event));
-    p2p_node_leave(programs->node);
+    p2p_node_leave(programs->node, P2P_LEAVE_FOR_GOOD);
     ck_ok(p2p_node_run(programs->node));
     ck_assert_int_eq(p2p_node_end(programs->node), P2P_END_LEFT);
     run_until(UINT32_MAX);
@@ -157,7 +157,7 @@ START_TEST(a_busy_node_admits_a_neighbour)
     DESCRIBE("rounds", "4000000000");
     open_all(open_own);
     run_until(5);
-    p2p_node_suspend(programs[1].node);
+    p2p_node_leave(programs[1].node, P2P_LEAVE_TO_REJOIN);
     p2p_node_destroy(&programs[1].node);
     p2p_node_destroy(&programs[2].node);
     run_until(20);

@@ -28,8 +28,8 @@ START_TEST(nodes_refuse_null)
     ck_assert(p2p_node_fd(NULL) == -1 && p2p_node_solution(NULL).data == NULL &&
               p2p_node_end(NULL) == P2P_END_FAILED);
     p2p_node_stop(NULL);
-    p2p_node_leave(NULL);
-    p2p_node_suspend(NULL);
+    p2p_node_leave(NULL, P2P_LEAVE_FOR_GOOD);
+    p2p_node_leave(NULL, P2P_LEAVE_TO_REJOIN);
     p2p_node_destroy(NULL);
     ck_ok(open_callback(p));
     ck_null(p2p_node_step(p->node, NULL));
@@ -115,7 +115,7 @@ START_TEST(models_refuse_null)
     p2p_data *rows;
     p2p_prediction *prediction;
 
-    ck_null(p2p_model_new(NULL, NULL, NULL, NULL));
+    ck_null(p2p_model_new(NULL, NULL, NULL));
     ck_null(p2p_model_read(&model, NULL));
     ck_null(p2p_model_write(model, "model.json"));
     ck_null(p2p_model_read_rows(model, "sample:heart", &rows));
@@ -287,7 +287,8 @@ START_TEST(a_whole_swarm_refuses_the_members_of_one_node)
         const char *message;
         p2p_node_config config;
     } cases[] = {
-        { "config.sent_log ", { .sent_log = "sent.jsonl" } },
+        { "config.table->sent_log ",
+          { .table = &(p2p_table_config){ sizeof(p2p_table_config), .sent_log = "sent.jsonl" } } },
         { "config.rank ", { .rank = 1 } },
         { "config.identity ", { .identity = &identity } },
         { "config.problem ", { .problem = problem } },
@@ -314,8 +315,8 @@ START_TEST(a_simulator_refuses_a_record)
     p2p_simulator *simulator;
 
     ck_ok(p2p_simulator_new(&simulator, NODES, 0, 0));
-    p->config.sent_log = "sent.jsonl";
-    ck_fails(p2p_simulator_node(simulator, &p->node, &p->config), P2P_ENOTSUP, "config.sent_log ");
+    p->config.table = &(p2p_table_config){ sizeof(p2p_table_config), .sent_log = "sent.jsonl" };
+    ck_fails(p2p_simulator_node(simulator, &p->node, &p->config), P2P_ENOTSUP, "config.table->sent_log ");
     p2p_simulator_destroy(&simulator);
 }
 END_TEST

@@ -27,7 +27,7 @@ START_TEST(a_limit_of_the_rounds_keeps_the_verdict)
 {
     p2p_solve_config problem = usual;
     double x[2] = { 9, 9 };
-    p2p_verdict verdict;
+    p2p_verdict verdict = { .size = sizeof verdict };
 
     problem.settings = "topology=complete  rounds=3";
     ck_ok(p2p_solve_in_process(&problem, 4, x, &verdict));
@@ -54,7 +54,7 @@ START_TEST(a_robust_call_settles_in_any_units)
 {
     const p2p_solve_config problem = { sizeof problem, 2, narrow_bowl, .settings = "tolerate=1 rounds=5000" };
     double x[2] = { 0, 0 };
-    p2p_verdict verdict;
+    p2p_verdict verdict = { .size = sizeof verdict };
 
     ck_ok(p2p_solve_in_process(&problem, 4, x, &verdict));
     ck_assert_int_eq(verdict.outcome, P2P_APPROXIMATE);
@@ -67,7 +67,7 @@ END_TEST
 START_TEST(each_failure_of_the_gradient_ends_the_call)
 {
     double x[2] = { 9, 9 };
-    p2p_verdict verdict;
+    p2p_verdict verdict = { .size = sizeof verdict };
     size_t all;
 
     calls = failing_call = 0;
@@ -101,7 +101,7 @@ START_TEST(wrong_problems_are_refused)
         { { sizeof usual, 2, bowl, .settings = "dtype=f32" }, P2P_EINVAL, "f32" },
     };
     double x[2] = { 0, 0 };
-    p2p_verdict verdict;
+    p2p_verdict verdict = { .size = sizeof verdict };
 
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         ck_fails(p2p_solve_in_process(&cases[i].problem, 2, x, &verdict), cases[i].status, cases[i].message);
@@ -170,7 +170,7 @@ static void *
 solve_as_node_1(void *status)
 {
     p2p_solve_config problem = endless;
-    p2p_verdict verdict;
+    p2p_verdict verdict = { .size = sizeof verdict };
 
     problem.cancel = &cancel[1];
     *(p2p_status *)status = p2p_solve(&problem, "swarm.yaml", "key-1", (double[]){ 9, 9 }, &verdict);
@@ -205,7 +205,7 @@ START_TEST(a_signal_or_a_thread_cancels_the_call)
     static const char *const files[] = { "key-0", "key-1", "socket-0", "socket-1", "swarm.yaml" };
     char folder[] = "/tmp/p2popt-cancel-XXXXXX", before[4096];
     double x[2] = { 9, 9 };
-    p2p_verdict verdict;
+    p2p_verdict verdict = { .size = sizeof verdict };
 
     ck_assert(getcwd(before, sizeof before) != NULL && mkdtemp(folder) != NULL && chdir(folder) == 0);
     ck_assert(sigaction(SIGUSR1, &(struct sigaction){ .sa_handler = set_cancel }, NULL) == 0);

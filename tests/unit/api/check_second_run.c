@@ -57,7 +57,7 @@ START_TEST(a_node_that_has_left_begins_a_new_run)
     if (_i == DISCONNECT)
         ck_ok(p2p_node_disconnect(programs->node, 60));
     if (_i == LEAVE)
-        p2p_node_leave(programs->node);
+        p2p_node_leave(programs->node, P2P_LEAVE_FOR_GOOD);
     while (_i == LEAVE && programs->event.kind != P2P_EVENT_END)
         step(programs);
     reopen(programs);
@@ -79,7 +79,7 @@ END_TEST
 START_TEST(a_suspended_node_rejoins_its_run)
 {
     begin_first_run("4000000000");
-    p2p_node_suspend(programs->node);
+    p2p_node_leave(programs->node, P2P_LEAVE_TO_REJOIN);
     reopen(programs);
     send_hellos(programs);
     while (programs->gradients == 0)

@@ -332,7 +332,7 @@ START_TEST(texts_are_read_from_a_pipe)
     write_text("table.csv", "x,y\n1,2\n2,4.5\n3,7\n");
     ck_ok_while_copying("table.csv", "pipe", p2p_data_read(&data, "csv:label=y:pipe", NULL));
     ck_ok(p2p_problem_new(&problem, "ridge", data, P2P_F64, 0, 1, 1));
-    ck_ok(p2p_model_new(&model, problem, (double[]){ 1, 1 }, NULL));
+    ck_ok(p2p_model_new(&model, problem, (double[]){ 1, 1 }));
     ck_ok(p2p_model_write(model, "model.json"));
     p2p_model_destroy(&model);
     ck_ok_while_copying("model.json", "pipe", p2p_model_read(&model, "pipe"));

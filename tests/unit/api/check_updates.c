@@ -123,7 +123,7 @@ START_TEST(a_node_that_joins_gets_the_model_of_one_round)
     begin(_i / 2 % 2 ? LAYERS_FIRST : GRADIENT);
     pause_round = PAUSE;
     reach(2, 5);
-    p2p_node_suspend(programs[2].node);
+    p2p_node_leave(programs[2].node, P2P_LEAVE_TO_REJOIN);
     p2p_node_destroy(&programs[2].node);
     reach(0, PAUSE);
     reach(1, PAUSE);
@@ -152,7 +152,7 @@ fail_and_rejoin(void)
     while (!paused[0] || !paused[1] || !paused[2])
         advance();
     wait_seconds(1);
-    p2p_node_suspend(programs[2].node);
+    p2p_node_leave(programs[2].node, P2P_LEAVE_TO_REJOIN);
     p2p_node_destroy(&programs[2].node);
     resume();
     reach(0, 20);

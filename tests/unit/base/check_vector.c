@@ -2,8 +2,8 @@
 #include "runner.h"
 
 #include <math.h>
-#include <p2popt/kernels.h>
 #include <p2popt/random.h>
+#include <p2popt/unstable/kernels.h>
 #include <p2popt/vector.h>
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #include "runner.h"
 
 #include <math.h>
-#include <p2popt/kernels.h>
+#include <p2popt/unstable/kernels.h>
 
 enum { DIM = 5000 };
 

@@ -4,7 +4,7 @@
 #include "tables/data/partition.h"
 
 #include <math.h>
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -310,7 +310,7 @@ START_TEST(the_problem_of_a_program_needs_the_consent)
     ck_ok(p2p_swarm_add(config.swarm, "ipc://a", NULL));
     ck_ok(p2p_swarm_add(config.swarm, "ipc://b", NULL));
     ck_fails(p2p_node_new(&node, &config), P2P_EINVAL, "has no masks");
-    config.allow_unmasked = 1;
+    config.table = &(p2p_table_config){ sizeof(p2p_table_config), .allow_unmasked = 1 };
     ck_ok(p2p_node_new(&node, &config));
     p2p_node_destroy(&node);
     p2p_swarm_destroy(&config.swarm);

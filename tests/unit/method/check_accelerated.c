@@ -47,7 +47,7 @@ END_TEST
 START_TEST(minibatches_are_refused)
 {
     trial_open_logistic(&t, "ring", 3, "logistic", "sample:heart");
-    t.batch.size = 4;
+    t.batch.samples = 4;
     ck_fails(trial_start(&t, methods[_i], "identity"), P2P_ENOTSUP, "batch 4: expected 0");
     trial_close(&t);
 }

@@ -137,7 +137,7 @@ START_TEST(unfit_settings_are_refused_with_a_remedy)
 
     trial_open_logistic(&t, rows[_i].topology, 6, "logistic", "sample:heart");
     t.aggregator = rows[_i].aggregator;
-    t.batch.size = rows[_i].batch;
+    t.batch.samples = rows[_i].batch;
     ck_fails(trial_start(&t, "acold", rows[_i].compressor), P2P_ENOTSUP, rows[_i].remedy);
 }
 END_TEST

@@ -66,7 +66,7 @@ noise_floor(const char *method)
 START_TEST(single_samples_disturb_it_less_than_ef21)
 {
     trial_open_logistic(&t, "star", N, "logistic:lambda=0.1", "sample:heart");
-    t.batch.size = 1;
+    t.batch.samples = 1;
     ck_assert_double_lt(5 * noise_floor("ef21-sgdm:step=0.02/L"), noise_floor("ef21:step=0.02/L"));
     trial_close(&t);
 }

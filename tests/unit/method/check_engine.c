@@ -448,7 +448,7 @@ START_TEST(users_register_methods)
     size_t count = 0;
 
     bad.size = 1;
-    ck_fails(p2p_method_register(&bad), P2P_EINVAL, "size 1, expected");
+    ck_fails(p2p_method_register(&bad), P2P_EINVAL, "size 1: expected");
     bad = plain;
     bad.stages = NULL;
     ck_fails(p2p_method_register(&bad), P2P_EINVAL, "start and stages are required");

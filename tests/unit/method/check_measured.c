@@ -429,7 +429,7 @@ START_TEST(the_first_range_does_not_depend_on_a_minibatch)
     trial_open_logistic(&t, "ring", 4, "logistic", "sample:heart");
     const double scale = parameter_of(method, "scale=");
 
-    t.batch.size = 1;
+    t.batch.samples = 1;
     ck_assert_double_eq_tol(parameter_of(method, "scale="), scale, 1e-12);
 }
 END_TEST

@@ -8,6 +8,7 @@
 #include "lockstep.h"
 #include "runner.h"
 
+#include <p2popt/data.h>
 #include <p2popt/local.h>
 #include <p2popt/random.h>
 #include <p2popt/unstable/topology_details.h>

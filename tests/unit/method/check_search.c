@@ -118,7 +118,7 @@ START_TEST(the_user_has_the_last_word)
     ck_assert_double_eq_tol(option_after("beer:step=auto*0.5", "step="), found / 2, 1e-6);
     ck_assert_double_eq(option_after("beer:step=0.01", "step="), 0.01);
     ck_assert_double_eq(option_after("beer:gossip=0.25", "gossip="), 0.25);
-    t.batch.size = 4;
+    t.batch.samples = 4;
     ck_assert_double_eq(option_after("beer", "step="), formula);
 }
 END_TEST
@@ -217,7 +217,7 @@ START_TEST(rules_follow_the_condition_number)
     ck_assert_double_eq_tol(option_after("nesterov", "step="), 1 / t.smoothness, 1e-12);
     ck_assert_double_eq(option_after("nesterov:up=sign", "beta="), 0.9);
     ck_assert_double_eq(option_after("fedcomgate", "tau="), ceil(1 / q));
-    t.batch.size = 4;
+    t.batch.samples = 4;
     ck_assert_double_eq(option_after("nesterov", "beta="), 0.9);
     ck_assert_double_eq(option_after("fedcomgate", "tau="), 4);
 }

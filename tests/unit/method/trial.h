@@ -5,6 +5,7 @@
 #include "lockstep.h"
 #include "runner.h"
 
+#include <p2popt/data.h>
 #include <p2popt/unstable/topology_details.h>
 
 enum { TRIAL_NODES = 64, TRIAL_DIM = 64 };

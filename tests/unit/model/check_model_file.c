@@ -2,8 +2,9 @@
 #include "runner.h"
 
 #include <math.h>
-#include <p2popt/model.h>
 #include <p2popt/random.h>
+#include <p2popt/unstable/model_details.h>
+#include <p2popt/unstable/problem_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -52,7 +53,7 @@ START_TEST(a_model_predicts_like_its_problem)
 
     open_problem(classifiers[_i]);
     ck_ok(p2p_problem_accuracy(problem, (p2p_view){ x, p2p_problem_dim(problem), P2P_F64 }, &accuracy));
-    ck_ok(p2p_model_new(&made, problem, x, NULL));
+    ck_ok(p2p_model_new(&made, problem, x));
     read = written_and_read(made);
     ck_ok(p2p_model_predict(made, rows, &a));
     ck_ok(p2p_model_predict(read, rows, &b));
@@ -77,7 +78,7 @@ START_TEST(the_file_records_the_run)
     p2p_model *made, *read;
 
     open_problem("ridge");
-    ck_ok(p2p_model_new(&made, problem, x, &training));
+    ck_ok(p2p_model_of_run(&made, problem, x, &training));
     read = written_and_read(made);
     ck_assert_int_eq(p2p_model_describe(read)->reached, P2P_TOLERANCE_MISSED);
     ck_assert_uint_eq(p2p_model_describe(read)->failed_sites, 1);
@@ -85,7 +86,7 @@ START_TEST(the_file_records_the_run)
     p2p_model_destroy(&made);
     p2p_model_destroy(&read);
     absence.rank = 3;
-    ck_fails(p2p_model_new(&made, problem, x, &training), P2P_EINVAL, "node 3: expected a rank below 3");
+    ck_fails(p2p_model_of_run(&made, problem, x, &training), P2P_EINVAL, "node 3: expected a rank below 3");
     ck_assert_ptr_null(made);
 }
 END_TEST
@@ -98,7 +99,7 @@ START_TEST(the_files_follow_the_umask)
     p2p_model *model;
 
     open_problem("mlp");
-    ck_ok(p2p_model_new(&model, problem, x, NULL));
+    ck_ok(p2p_model_new(&model, problem, x));
     ck_ok(p2p_model_write(model, "m.json"));
     umask(before);
     ck_assert(stat("m.json", &about) == 0 && (about.st_mode & 0777) == 0600);
@@ -113,7 +114,7 @@ START_TEST(a_model_without_a_problem_predicts_nothing)
     p2p_prediction *p;
 
     open_problem("ridge");
-    ck_ok(p2p_model_new(&model, NULL, NULL, NULL));
+    ck_ok(p2p_model_new(&model, NULL, NULL));
     ck_fails(p2p_model_predict(model, rows, &p), P2P_ENOTSUP, "predicts nothing");
     ck_ok(p2p_model_write(model, "m.json"));
     ck_fails(p2p_model_read(&read, "m.json"), P2P_ENOTSUP, "predicts nothing");
@@ -177,7 +178,7 @@ START_TEST(arrays_that_do_not_fit_are_refused)
     p2p_model *made, *read;
 
     open_problem("mlp");
-    ck_ok(p2p_model_new(&made, problem, x, NULL));
+    ck_ok(p2p_model_new(&made, problem, x));
     ck_ok(p2p_model_write(made, "m.json"));
     p2p_model_destroy(&made);
     ck_fails(read_members(&read, "\"layers\": \"m.npz\""), P2P_EPARSE, "do not fit each other, or 2 features");
@@ -191,7 +192,7 @@ START_TEST(arrays_with_a_nan_are_refused)
 
     open_problem("mlp");
     x[0] = NAN;
-    ck_ok(p2p_model_new(&made, problem, x, NULL));
+    ck_ok(p2p_model_new(&made, problem, x));
     ck_ok(p2p_model_write(made, "m.json"));
     p2p_model_destroy(&made);
     ck_fails(p2p_model_read(&read, "m.json"), P2P_EPARSE, "array 1 of the model has a NaN");

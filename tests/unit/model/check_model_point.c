@@ -4,6 +4,7 @@
 #include "tables/model/model_point.h"
 
 #include <math.h>
+#include <p2popt/oracle.h>
 #include <p2popt/random.h>
 #include <stdlib.h>
 
@@ -56,7 +57,7 @@ train(const char *problem)
 
     open_fit(&before, problem, "csv:label=kind,scale=standard:t.csv", old_table);
     p2p_random_normal(&random, before.x.dim, before.x.data);
-    ck_ok(p2p_model_new(&before.model, before.problem, before.x.data, NULL));
+    ck_ok(p2p_model_new(&before.model, before.problem, before.x.data));
 }
 
 static p2p_status
@@ -66,7 +67,7 @@ move(const char *problem, const char *table, size_t *matched)
 
     open_fit(&after, problem, "csv:label=kind,scale=range:t.csv", table);
     st = p2pi_model_point(before.model, after.problem, after.x, matched);
-    return st == P2P_OK ? p2p_model_new(&after.model, after.problem, after.x.data, NULL) : st;
+    return st == P2P_OK ? p2p_model_new(&after.model, after.problem, after.x.data) : st;
 }
 
 /* The score of a regression, or the score of the class `plus` minus the score of the class before it. */

@@ -115,7 +115,7 @@ static void
 leave_and_stop(int i)
 {
     if (i == 2 && events[i].kind == P2P_EVENT_ROUND && events[i].round == 20)
-        p2p_node_leave(nodes[i]);
+        p2p_node_leave(nodes[i], P2P_LEAVE_FOR_GOOD);
     if (i == 0 && events[i].kind == P2P_EVENT_ROUND && events[i].round == 60)
         p2p_node_stop(nodes[i]);
 }

@@ -78,10 +78,10 @@ static void
 on_report(void *user, const p2p_report *report)
 {
     fill_outcome(user, report);
-    verdicts[report->rank] = report->verdict;
+    verdicts[report->rank] = *report->verdict;
     if (report->end != P2P_END_TOLERANCE)
         return;
-    ck_assert_int_eq(report->verdict.outcome, report->missing_count > 0 ? P2P_PARTIAL : P2P_CONVERGED);
+    ck_assert_int_eq(report->verdict->outcome, report->missing_count > 0 ? P2P_PARTIAL : P2P_CONVERGED);
     ck_assert_uint_eq(report->checked + report->missing_count, nodes);
     ck_with_log(&out, gap_of(report) <= 1.001 * tolerance, "node %zu: f - f* is %g", report->rank, gap_of(report));
 }

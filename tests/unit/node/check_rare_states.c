@@ -10,6 +10,7 @@
 #include "swarms.h"
 
 #include <math.h>
+#include <p2popt/unstable/node_details.h>
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
@@ -30,8 +31,10 @@ start(size_t nodes, const char *const *keys, const p2p_filter *filter)
 {
     swarm = swarm_of(nodes, keys);
     p2p_node_config config = config_of(swarm, &out);
+    static p2p_node_details details;
 
-    config.filter = filter;
+    details.filter = filter;
+    config.details = &details;
     ck_ok(p2pi_sim_run_new(&run, &config, &links, quadratic_of, NULL));
     root = p2pi_sim_run_machine(run, 0);
 }

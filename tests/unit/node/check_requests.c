@@ -412,7 +412,7 @@ START_TEST(all_of_it_works_on_sockets)
     while (events[2].round < 200)
         step_nodes();
     ck_assert_double_gt(first[2], 0);
-    p2p_node_suspend(nodes[2]);
+    p2p_node_leave(nodes[2], P2P_LEAVE_TO_REJOIN);
     p2p_node_destroy(&nodes[2]);
     out.log[0] = '\0';
     first[2] = NAN;

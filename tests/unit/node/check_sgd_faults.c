@@ -33,7 +33,7 @@ on_report(void *user, const p2p_report *r)
     ends[r->rank].model = p2pi_check_digest(r->x);
     ends[r->rank].checked = r->checked;
     ends[r->rank].objective = p2p_report_has_scores(r) ? r->objective : NAN;
-    ends[r->rank].verdict = r->verdict;
+    ends[r->rank].verdict = *r->verdict;
 }
 
 static void

@@ -5,6 +5,7 @@
 #include "runner.h"
 
 #include <math.h>
+#include <p2popt/unstable/problem_details.h>
 
 enum { DIM = 200, RANK = 4, FEW = 5 };
 

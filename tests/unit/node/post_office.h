@@ -27,6 +27,7 @@ typedef struct post_office {
     void *user;
     const p2p_identity *identities; /* by rank; NULL: the nodes have no keys */
     const char *limits;
+    p2p_table_config tables[OFFICE_NODES_MAX]; /* with the limits at the start of each node */
     p2pi_pool *pool;
     p2pi_machine *machine[OFFICE_NODES_MAX]; /* NULL: it does not run */
     uint32_t session[OFFICE_NODES_MAX];

@@ -5,7 +5,7 @@
 #include "core/problem/residual.h"
 
 #include <math.h>
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 #include <p2popt/unstable/node_details.h>
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
 #include "runner.h"
 
 #include <math.h>
-#include <p2popt/monitor.h>
+#include <p2popt/unstable/monitor.h>
 #include <p2popt/unstable/node_details.h>
 #include <p2popt/unstable/objective_details.h>
 
@@ -179,7 +179,8 @@ end_without(size_t rank, uint32_t round, double a, p2p_end end, unsigned lacking
         .size = sizeof r, .rank = rank, .round = round, .x = { x, DIM, P2P_F64 }, .end = end, .absences = absences
     };
 
-    r.verdict.outcome = end == P2P_END_TOLERANCE ? P2P_CONVERGED : P2P_NOT_CONVERGED;
+    r.verdict = &(p2p_verdict){ sizeof(p2p_verdict),
+                                .outcome = end == P2P_END_TOLERANCE ? P2P_CONVERGED : P2P_NOT_CONVERGED };
     for (uint32_t other = 0; other < NODES; other++)
         if (lacking >> other & 1)
             absences[r.absence_count++] = (p2p_absence){ other, round, P2P_STILL_ABSENT, 1 };
@@ -293,13 +294,14 @@ START_TEST(only_other_nodes_decide_on_a_share)
     const p2p_site_share alone[] = { { 0, { 0.25, 0.1, 1, 0 } },
                                      { 1, { 0.25, 0, 0, 1 } },
                                      { 2, { 0.5, 0.9, 0, 0 } } };
-    p2p_report r = { .size = sizeof r, .share_count = NODES };
+    p2p_report_details details = { .share_count = NODES };
+    p2p_report r = { .size = sizeof r, .details = &details };
     const p2p_site_share *joined;
     char text[200];
 
     ck_assert_uint_eq(p2p_monitor_shares(m, &joined), 0);
     for (r.rank = 0; r.rank < NODES; r.rank++) {
-        r.shares = r.rank < 2 ? strict : alone;
+        details.shares = r.rank < 2 ? strict : alone;
         ck_ok(p2p_monitor_report(m, &r));
     }
     ck_assert_uint_eq(p2p_monitor_shares(m, &joined), NODES);
@@ -307,7 +309,8 @@ START_TEST(only_other_nodes_decide_on_a_share)
     ck_assert(joined[0].use.clipped == 0.5 && joined[1].use.rejected == 0.5);
     ck_assert(joined[2].use.weight == 0.5 && joined[2].use.share == 0 && joined[2].use.rejected == 1);
     ck_assert(!p2p_share_warning(&joined[1], text, sizeof text) && p2p_share_warning(&joined[2], text, sizeof text));
-    r = (p2p_report){ .size = sizeof r, .shares = &(p2p_site_share){ .rank = NODES }, .share_count = 1 };
+    r.rank = 0;
+    details = (p2p_report_details){ &(p2p_site_share){ .rank = NODES }, 1 };
     ck_fails(p2p_monitor_report(m, &r), P2P_EINVAL, "share of site 3: expected 0 to 2");
 }
 END_TEST

@@ -100,7 +100,7 @@ solve(void)
 static p2p_status
 make_model(p2p_model **out)
 {
-    return p2p_model_new(out, p2p_objective_problems(objective, NULL)[0], x, NULL);
+    return p2p_model_new(out, p2p_objective_problems(objective, NULL)[0], x);
 }
 
 static p2p_term

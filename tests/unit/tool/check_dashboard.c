@@ -147,8 +147,8 @@ START_TEST(replies_are_checked)
     p2p_neighbour n;
 
     for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++)
-        ck_assert_int_eq(node_health_parse(invalid[i], &health, &n), P2P_EPROTO);
-    ck_assert_int_eq(node_health_parse(REPLY(NEIGHBOUR("absent")), &health, &n), P2P_OK);
+        ck_assert_int_eq(node_health_parse(invalid[i], &health, &n, (p2p_share[2]){ 0 }), P2P_EPROTO);
+    ck_assert_int_eq(node_health_parse(REPLY(NEIGHBOUR("absent")), &health, &n, (p2p_share[2]){ 0 }), P2P_OK);
     ck_assert(health.rank == 2 && health.running && n.state == P2P_NEIGHBOUR_ABSENT && n.bytes_in == 2);
 }
 END_TEST

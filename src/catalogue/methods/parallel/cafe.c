@@ -11,6 +11,8 @@
  */
 #include "core/method/parallel/compose.h"
 
+#include <p2popt/data.h>
+
 typedef struct {
     p2pi_compose base;
     p2p_text path;

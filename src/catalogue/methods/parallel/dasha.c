@@ -64,7 +64,7 @@ estimate_compute(void *instance, p2p_context *m)
 {
     dasha *self = instance;
     const p2p_setting *at = m->setting;
-    const p2p_batch big = { .size = m->round > 0 ? (size_t)self->big : 0, .shuffle = at->shuffle };
+    const p2p_batch big = { .samples = m->round > 0 ? (size_t)self->big : 0, .shuffle = at->shuffle };
     const double kept = 1 - self->b;
 
     if (uses_difference(self, m) && m->pass == 0)

@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 #include <math.h>
-#include <p2popt/aggregator.h>
+#include <p2popt/unstable/aggregator_details.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* Vectorised loops of optimisers and training methods. */
-#include <p2popt/kernels.h>
+#include <p2popt/unstable/kernels.h>
 
 #include "core/base/numeric/clones.h"
 #include "core/base/numeric/sum.h"

@@ -1,6 +1,7 @@
 #include "core/base/numeric/symmetric.h"
 
 #include <math.h>
+#include <p2popt/compressor.h>
 
 size_t
 p2pi_symmetric_side(size_t dim)

@@ -10,7 +10,7 @@
 
 #include "core/collective/group.h"
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method_details.h>
 
 typedef enum { P2PI_NO_RELATIVE, P2PI_PARENT, P2PI_CHILD } p2pi_relative;
 

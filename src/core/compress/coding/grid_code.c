@@ -6,7 +6,7 @@
  *
  * Sources: Martin, "Range encoding", 1979. Krichevsky, Trofimov, IEEE Trans. Inf. Theory 27(2), 1981.
  */
-#include <p2popt/kernels.h>
+#include <p2popt/unstable/kernels.h>
 
 #include <float.h>
 #include <math.h>

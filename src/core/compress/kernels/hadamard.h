@@ -2,7 +2,7 @@
 #ifndef P2PI_HADAMARD_H
 #define P2PI_HADAMARD_H
 
-#include <p2popt/kernels.h>
+#include <p2popt/unstable/kernels.h>
 #include <stddef.h>
 
 /** The least power of two that is not below d >= 1. */

@@ -9,7 +9,7 @@
 #include "core/compress/kernels/compress_kernels.h"
 
 #include <math.h>
-#include <p2popt/kernels.h>
+#include <p2popt/unstable/kernels.h>
 #include <string.h>
 
 enum { SAMPLE_MAX = 16384, SAMPLED_DIM = 4096, BLOCK = 4096, DIGIT_BITS = 10 };

@@ -3,6 +3,7 @@
 #include "core/method/method_steps.h"
 
 #include <math.h>
+#include <p2popt/unstable/method_details.h>
 
 /* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
 static const double LIMIT = 0.35;         /* of the step size times L_i. The optimistic step needs less than 1/2 */

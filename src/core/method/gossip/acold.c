@@ -34,6 +34,7 @@
 #include "core/method/gossip/safeguard.h"
 
 #include <math.h>
+#include <p2popt/unstable/method_details.h>
 
 /* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
 

@@ -18,6 +18,8 @@
 #include "core/method/method_tables.h"
 
 #include <math.h>
+#include <p2popt/unstable/method_details.h>
+#include <p2popt/unstable/topology_details.h>
 #include <string.h>
 
 /* What a block remembers, also for a warm start. */

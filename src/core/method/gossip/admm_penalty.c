@@ -1,6 +1,7 @@
 #include "core/method/gossip/admm_penalty.h"
 
 #include <math.h>
+#include <p2popt/unstable/method_details.h>
 #include <stdbool.h>
 #include <string.h>
 

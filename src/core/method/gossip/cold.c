@@ -18,6 +18,8 @@
  */
 #include "core/method/gossip/cold_state.h"
 
+#include <p2popt/unstable/method_details.h>
+
 /* ---- a round. m->g is grad f_i(x_i) at first, and then holds y_i */
 
 static p2p_status

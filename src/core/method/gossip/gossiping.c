@@ -1,5 +1,7 @@
 #include "core/method/gossip/gossiping.h"
 
+#include <p2popt/unstable/method_details.h>
+
 p2p_status
 p2pi_open_references(p2p_context *m, const char *name, double rate, unsigned flags, p2p_collective **out)
 {

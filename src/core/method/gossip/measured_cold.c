@@ -5,6 +5,8 @@
  */
 #include "core/method/gossip/cold_state.h"
 
+#include <p2popt/unstable/method_details.h>
+
 /*
  * The measurement of the step size may need the gradient at a probe near x. Such a pass sends nothing, and leaves x
  * as it is.

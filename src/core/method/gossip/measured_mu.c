@@ -3,6 +3,7 @@
 #include "core/method/first_step.h"
 
 #include <math.h>
+#include <p2popt/unstable/method_details.h>
 
 p2p_status
 p2pi_measured_mu_start(p2pi_measured_mu *self, p2p_context *m)

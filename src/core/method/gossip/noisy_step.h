@@ -15,7 +15,7 @@
 #ifndef P2PI_NOISY_STEP_H
 #define P2PI_NOISY_STEP_H
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method_details.h>
 
 /** Tags are not negative, so b has two. The first tag belongs to the method. */
 enum { P2PI_TAG_LENGTH = 1, P2PI_TAG_OUTWARDS, P2PI_TAG_INWARDS, P2PI_NOISY_TAGS };

@@ -3,6 +3,7 @@
 #include "core/method/gossip/noisy_step.h"
 
 #include <math.h>
+#include <p2popt/unstable/problem_details.h>
 
 /* In units of rms(x_0). The first is that of noisy_step.c. The second was tuned on Fashion-MNIST under attacks. */
 static const double shortest = 1.0 / 100, longest = 1.0 / 4;

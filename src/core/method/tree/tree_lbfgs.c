@@ -23,7 +23,8 @@
 
 #include <float.h>
 #include <math.h>
-#include <p2popt/kernels.h>
+#include <p2popt/unstable/kernels.h>
+#include <p2popt/unstable/method_details.h>
 #include <stdbool.h>
 #include <sys/param.h>
 

@@ -170,7 +170,7 @@ write_result(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_judgeme
     if (p2pi_meets_goal(a)) {
         result->findings.goal = fmax(a->found.goal, a->figure);
         result->flags = isnan(self->node->values->tolerance) ? P2PI_IS_PRECISE : 0;
-    } else if (a->found.has_stalled == P2PI_STALLED_BY_ROUNDING) {
+    } else if (a->found.has_stalled == P2P_STALLED_BY_ROUNDING) {
         result->flags = self->flags & P2PI_CHECKS_GIVE_UP ? P2PI_IS_LAST : 0;
     } else {
         result->findings.has_stalled = p2pi_check_has_stalled(&s->history);

@@ -7,6 +7,7 @@
 
 #include <float.h>
 #include <math.h>
+#include <p2popt/unstable/problem_details.h>
 
 /*
  * The first check of a run with epochs takes x_0 as its point. No test of descent covers the rounds before the first

@@ -7,6 +7,7 @@
 #include "core/problem/bound.h"
 
 #include <math.h>
+#include <p2popt/unstable/problem_details.h>
 
 static p2pi_score
 value_at(p2p_problem *problem, p2p_view x)

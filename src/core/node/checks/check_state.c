@@ -9,7 +9,7 @@
 #include "core/problem/local_evidence.h"
 
 #include <math.h>
-#include <p2popt/local.h>
+#include <p2popt/unstable/method_details.h>
 #include <sys/param.h>
 
 uint32_t

@@ -5,7 +5,8 @@
 #include "core/node/checks/check_sums.h"
 
 #include <math.h>
-#include <p2popt/local.h>
+#include <p2popt/unstable/method_details.h>
+#include <p2popt/unstable/problem_details.h>
 #include <string.h>
 
 static bool

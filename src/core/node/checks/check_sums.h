@@ -47,8 +47,8 @@ typedef struct {
     bool is_random;    /* that test has given two different gradients */
 } p2pi_check_sums;
 
-/** The values of has_stalled. */
-enum { P2PI_NOT_STALLED, P2PI_STALLED, P2PI_STALLED_BY_ROUNDING, P2PI_STALLS };
+/** The number of values of p2p_stall. */
+enum { P2PI_STALLS = P2P_STALLED_BY_ROUNDING + 1 };
 
 /** The result of a check, as the root sends it. */
 typedef struct {
@@ -57,7 +57,7 @@ typedef struct {
     double duality_gap;   /* NaN: there is none */
     uint32_t measure;     /* a p2p_measure */
     uint32_t block;       /* with the largest residual */
-    uint32_t has_stalled; /* as in p2p_verdict */
+    uint32_t has_stalled; /* a p2p_stall */
     uint64_t unsolved;    /* 1 + the entry whose residual has given the figure; 0: none */
 } p2pi_findings;
 

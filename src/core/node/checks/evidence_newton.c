@@ -40,7 +40,7 @@ use_estimate(const p2pi_optimality *self, p2pi_assessment *a)
         a->found.measure = P2P_MEASURE_GRADIENT;
     }
     if (e->kind == P2PI_IS_IMPRECISE)
-        a->found.has_stalled = P2PI_STALLED_BY_ROUNDING;
+        a->found.has_stalled = P2P_STALLED_BY_ROUNDING;
     if (isnan(a->found.figure))
         a->found.measure = P2P_MEASURE_NONE;
     a->figure = a->found.figure;

@@ -9,6 +9,7 @@
 
 #include <float.h>
 #include <math.h>
+#include <p2popt/unstable/problem_details.h>
 
 /* ---- These numbers are tuned; the benchmark is not recorded */
 

@@ -13,11 +13,12 @@
 #include "core/node/protocol/recording.h"
 #include "core/node/protocol/service.h"
 #include "core/node/protocol/starting.h"
+#include "core/swarm/node_config.h"
 #include "core/swarm/round_limit.h"
 #include "core/swarm/thread_count.h"
 
 #include <math.h>
-#include <p2popt/local.h>
+#include <p2popt/unstable/method_details.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -32,14 +33,16 @@ take_filter(p2pi_machine *self, const p2p_node_config *config)
     p2p_filter *filter = &self->given.filter;
     p2p_status st;
 
-    if (config->filter != NULL && config->byzantine != NULL)
-        return p2p_fail(P2P_EINVAL, "node: filter and byzantine \"%s\": expected one of them", config->byzantine);
-    if (config->filter != NULL)
-        return p2pi_sized_read("p2p_filter", config->filter, P2PI_SIZE_WITH(p2p_filter, change), filter,
-                               sizeof *filter);
-    if (config->byzantine == NULL)
+    if (p2pi_details_of(config).filter != NULL && p2pi_details_of(config).byzantine != NULL)
+        return p2p_fail(P2P_EINVAL, "node: filter and byzantine \"%s\": expected one of them",
+                        p2pi_details_of(config).byzantine);
+    if (p2pi_details_of(config).filter != NULL)
+        return p2pi_sized_read("p2p_filter", p2pi_details_of(config).filter, P2PI_SIZE_WITH(p2p_filter, change),
+                               filter, sizeof *filter);
+    if (p2pi_details_of(config).byzantine == NULL)
         return P2P_OK;
-    P2P_TRY(p2pi_role_new(&self->given.role, config->byzantine, p2p_swarm_size(node->swarm), node->rank));
+    P2P_TRY(
+        p2pi_role_new(&self->given.role, p2pi_details_of(config).byzantine, p2p_swarm_size(node->swarm), node->rank));
     st = p2pi_role_make_filter(self->given.role, node->layout->topology, (uint64_t)node->values->seed);
     self->given.attack = p2pi_role_attack(self->given.role);
     self->given.role->board = self->setup.board;
@@ -186,7 +189,7 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
 
     self->node = (p2pi_node_state){ .swarm = config->swarm,
                                     .values = &config->swarm->values,
-                                    .start = config->start,
+                                    .start = p2pi_table_of(config).start,
                                     .layout = config->swarm->layout,
                                     .near = p2p_topology_at(config->swarm->layout->topology, config->rank),
                                     .rank = (uint32_t)config->rank,

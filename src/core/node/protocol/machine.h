@@ -9,8 +9,10 @@
 #ifndef P2PI_MACHINE_H
 #define P2PI_MACHINE_H
 
+#include <p2popt/data.h>
 #include <p2popt/health.h>
 #include <p2popt/node.h>
+#include <p2popt/unstable/aggregator_details.h>
 
 #include "core/attack/board.h"
 #include "core/collective/pool.h"
@@ -166,6 +168,8 @@ p2pi_machine_state p2pi_machine_look(const p2pi_machine *self);
 p2p_status p2pi_machine_health(p2pi_machine *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity);
 /** As p2p_node_misses, after p2pi_machine_health_record. Any thread may call this. */
 bool p2pi_machine_misses(p2pi_machine *self, size_t rank);
+/** As p2p_node_shares. Any thread may call this. */
+size_t p2pi_machine_shares(p2pi_machine *self, p2p_site_share *shares);
 /** As p2p_node_is_alone. */
 bool p2pi_machine_is_alone(const p2pi_machine *self);
 /** As p2p_node_lacks. */

@@ -4,7 +4,7 @@
 #include "core/node/protocol/service.h"
 
 #include <math.h>
-#include <p2popt/local.h>
+#include <p2popt/unstable/method_details.h>
 #include <p2popt/unstable/node_details.h>
 #include <stdio.h>
 #include <string.h>
@@ -469,28 +469,31 @@ p2pi_machine_verdict(const p2pi_machine *self)
     const p2pi_findings found = p2pi_verdict_of(self).found;
     const p2p_problem *problem = self->provider->problem;
     const double tolerance = self->node.values->tolerance;
-    p2p_verdict v = { .outcome = outcome_of(self),
+    p2p_verdict v = { .size = sizeof v,
+                      .outcome = outcome_of(self),
                       .measure = (p2p_measure)found.measure,
                       .figure = NAN,
                       .tolerance = tolerance > 0 ? tolerance : NAN,
                       .duality_gap = NAN,
+                      .movement = NAN,
                       .limit = (uint32_t)self->node.values->rounds,
-                      .no_better = self->verdict.no_better,
-                      .sites = (uint32_t)p2pi_seats_members(self->node.swarm),
-                      .still_moves = still_moves(self) };
+                      .no_better = self->verdict.no_better ? P2P_LIKE_START : P2P_LIKE_NONE,
+                      .sites = (uint32_t)p2pi_seats_members(self->node.swarm) };
 
     list_members(self, p2pi_verdict_of(self).missing, &v);
     for (size_t k = 0; k < self->missing.count; k++)
         p2p_verdict_add_missing(&v, self->missing.ranks[k]);
     if (self->plateau != NULL)
         v.limit = (uint32_t)self->plan.rounds;
-    if (still_drifts(self))
-        v.is_too_short = !p2pi_plateau_movement(self->plateau, &v.figure);
+    if (still_moves(self))
+        v.motion = P2P_MOTION_STEADY;
+    else if (still_drifts(self))
+        v.motion = p2pi_plateau_movement(self->plateau, &v.movement) ? P2P_MOTION_DRIFT : P2P_MOTION_UNMEASURED;
     if (v.measure == P2P_MEASURE_NONE)
         return v;
     p2pi_optimality_describe_ray(self->optimality, &v);
     v.figure = found.figure;
-    v.has_stalled = (int)found.has_stalled;
+    v.stall = (p2p_stall)found.has_stalled;
     v.duality_gap = found.duality_gap;
     if (isnan(tolerance))
         v.tolerance = found.goal;

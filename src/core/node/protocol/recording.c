@@ -8,7 +8,8 @@
 #include "core/node/protocol/service.h"
 
 #include <math.h>
-#include <p2popt/local.h>
+#include <p2popt/unstable/method_details.h>
+#include <p2popt/unstable/node_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -96,7 +97,7 @@ count_neighbours(const p2pi_node_state *node)
 }
 
 static p2p_report
-report_of(p2pi_machine *self)
+report_of(p2pi_machine *self, const p2p_verdict *verdict)
 {
     const p2pi_traffic traffic = traffic_of(self);
     const p2pi_counts counts = p2pi_engine_counts(self->engine);
@@ -132,7 +133,7 @@ report_of(p2pi_machine *self)
         .accuracy = NAN,
         .validation_value = NAN,
         .validation_accuracy = NAN,
-        .verdict = p2pi_machine_verdict(self),
+        .verdict = verdict,
         .missing = self->missing.ranks,
         .missing_count = self->missing.count,
     };
@@ -142,17 +143,18 @@ void
 p2pi_recording_check(p2pi_machine *self)
 {
     const p2pi_verdict checked = p2pi_optimality_interim(self->optimality);
+    p2p_verdict verdict;
     p2p_report report;
 
     if (checked.check == 0 || checked.check == self->reported_check)
         return;
     self->reported_check = checked.check;
-    report = report_of(self);
+    verdict = p2pi_verdict_of_check(self, &checked, self->missing.ranks);
+    report = report_of(self, &verdict);
     report.x = checked.point;
     report.objective = checked.value;
-    report.verdict = p2pi_verdict_of_check(self, &checked, self->missing.ranks);
-    report.missing_count = report.verdict.missing_count;
-    if (p2pi_service_publish(self, report.x, &report.verdict))
+    report.missing_count = verdict.missing_count;
+    if (p2pi_service_publish(self, report.x, &verdict))
         p2pi_health_record_check(self->health_record, &report);
 }
 
@@ -170,7 +172,9 @@ void
 p2pi_recording_report(p2pi_machine *self)
 {
     const p2pi_scores *scores = p2pi_optimality_scores(self->last_check);
-    p2p_report report = report_of(self);
+    const p2p_verdict verdict = p2pi_machine_verdict(self);
+    p2p_report_details details;
+    p2p_report report = report_of(self, &verdict);
     const int working = p2pi_processor_work(self->setup.processor, 0, 0);
 
     if (scores != NULL)
@@ -178,7 +182,8 @@ p2pi_recording_report(p2pi_machine *self)
     report.unconfirmed = p2pi_notices_unconfirmed(self->notices, depends_on_edges(self), &report.unconfirmed_count);
     if (report.end != P2P_END_NONE && report.end != P2P_END_FAILED && depends_on_edges(self))
         log_broken_edges(self);
-    report.share_count = p2pi_engine_shares(self->engine, &report.shares);
+    details.share_count = p2pi_engine_shares(self->engine, &details.shares);
+    report.details = &details;
     if (p2pi_health_record_is_followed(self->health_record))
         p2pi_recording_health(self);
     p2pi_health_record_report(self->health_record, &report);
@@ -217,23 +222,6 @@ describe(const p2pi_machine *self, size_t i, p2p_neighbour *out)
     out->exchanges = p2pi_patience_exchanges(self->patience, i);
     out->deadline = p2pi_failure_detector_seconds(self->failure_detector, i);
     snprintf(out->why, sizeof out->why, "%s", out->state != P2P_NEIGHBOUR_LIVE ? self->node.edges[i].why : "");
-}
-
-/* The list of the engine has this node between its neighbours, in the order of the ranks. */
-static void
-describe_shares(const p2pi_machine *self, p2pi_gauges *g)
-{
-    const p2p_site_share *shares = NULL;
-    const size_t count = self->engine != NULL ? p2pi_engine_shares(self->engine, &shares) : 0;
-
-    g->node.use = (p2p_share){ NAN, NAN, NAN, NAN };
-    for (size_t i = 0; i < self->node.near.degree; i++)
-        g->neighbours[i].use = g->node.use;
-    for (size_t k = 0; k < count; k++)
-        if (shares[k].rank == self->node.rank)
-            g->node.use = shares[k].use;
-        else
-            g->neighbours[k - (shares[k].rank > self->node.rank)].use = shares[k].use;
 }
 
 /* The bound of a method that tests its iterate itself comes from no check. */
@@ -299,14 +287,15 @@ p2pi_recording_health(p2pi_machine *self)
     describe_reach(self, g);
     g->node.model_age = p2pi_service_model_age(self);
     g->node.checkpoint_age = fmin(p2pi_checkpoints_age(self->checkpoints), p2pi_checkpoints_age(self->exports));
+    g->share_count = 0;
     if (self->engine != NULL) {
         g->node.compute = p2pi_engine_counts(self->engine).computing;
         g->node.bits_sent = p2pi_engine_counts(self->engine).bits;
+        g->share_count = p2pi_engine_shares(self->engine, &g->shares);
         describe_check(self, g);
     }
     for (size_t i = 0; i < self->node.near.degree; i++)
         describe(self, i, &g->neighbours[i]);
-    describe_shares(self, g);
     p2pi_health_record_publish(self->health_record);
     if (self->node.link != NULL) /* p2p_node_new calls no callback */
         p2pi_health_record_announce(self->health_record);
@@ -322,6 +311,12 @@ bool
 p2pi_machine_misses(p2pi_machine *self, size_t rank)
 {
     return p2pi_health_record_misses(self->health_record, rank);
+}
+
+size_t
+p2pi_machine_shares(p2pi_machine *self, p2p_site_share *shares)
+{
+    return p2pi_health_record_shares(self->health_record, shares);
 }
 
 /* ---- checkpoints */

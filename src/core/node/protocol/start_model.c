@@ -21,7 +21,8 @@ p2pi_start_model_store(p2pi_machine *self)
     p2p_vec x;
 
     if (self->setup.start.data != NULL && self->node.start != NULL)
-        return p2p_fail(P2P_EINVAL, "node: config.own and config.start are both set: expected x_0 in config.own");
+        return p2p_fail(P2P_EINVAL,
+                        "node: config.own and config.table->start are both set: expected x_0 in config.own");
     if (self->setup.start.data != NULL) {
         if (saved.data != NULL)
             p2p_vec_convert(self->setup.start, saved);

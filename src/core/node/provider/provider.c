@@ -2,8 +2,11 @@
 
 #include "core/aggregate/aggregator_family.h"
 #include "core/problem/problems.h"
+#include "core/swarm/node_config.h"
 #include "core/swarm/run_plan.h"
 #include "core/swarm/tolerate.h"
+
+#include <p2popt/unstable/problem_details.h>
 
 #define P2P_PROVIDER(name) extern const p2pi_provider_vt p2pi_provider_##name;
 #include "providers.def"
@@ -47,10 +50,10 @@ p2pi_provider_use_given(p2pi_provider *self, const p2p_node_config *config)
         return p2p_fail(P2P_ENOTSUP, "this library has no built-in problems: expected config.problem or config.own");
     if (self->setup.flips_labels)
         return p2p_fail(P2P_ENOTSUP, "%s: node %zu has no data with labels", self->setup.role->name, config->rank);
-    if (config->limits != NULL)
-        return refuse_table_setting("limits", config->limits);
-    if (config->sent_log != NULL)
-        return refuse_table_setting("sent_log", config->sent_log);
+    if (p2pi_table_of(config).limits != NULL)
+        return refuse_table_setting("limits", p2pi_table_of(config).limits);
+    if (p2pi_table_of(config).sent_log != NULL)
+        return refuse_table_setting("sent_log", p2pi_table_of(config).sent_log);
     return p2pi_provider_use(self, config->problem);
 }
 

@@ -16,6 +16,7 @@
 #include "core/node/provider/weights.h"
 #include "core/node/state/checkpoints.h"
 
+#include <p2popt/data.h>
 #include <stdbool.h>
 
 typedef struct p2pi_provider p2pi_provider;

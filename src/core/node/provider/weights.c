@@ -13,6 +13,7 @@
 #include "core/problem/problems.h"
 #include "core/swarm/tolerate.h"
 
+#include <p2popt/oracle.h>
 #include <p2popt/unstable/swarm_details.h>
 
 static const double row_margin = 1.25; /* factor by which a table may differ from its stated rows without a warning */

@@ -4,6 +4,7 @@
 
 #include <math.h>
 #include <p2popt/unstable/node_details.h>
+#include <p2popt/unstable/problem_details.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +26,7 @@ struct p2pi_health_record {
     p2pi_gauges *gauges;          /* the node writes them without a lock; NULL: it keeps no record */
     p2pi_gauges *record;          /* their published copy, which other threads read */
     uint8_t *missed;              /* of the record */
+    p2p_site_share *shares;       /* of the record */
     pthread_mutex_t lock;         /* of the record */
     uint64_t hellos, connections; /* refused */
     double replied_at;            /* time of the last reply to an enquiry */
@@ -59,7 +61,8 @@ p2pi_health_record_attach(p2pi_health_record *self)
         return NULL;
     self->missed = p2pi_arena_take(self->node->arena, p2pi_rank_set_bytes(self->node));
     self->gauges->missed = p2pi_arena_take(self->node->arena, p2pi_rank_set_bytes(self->node));
-    if (self->missed == NULL || self->gauges->missed == NULL)
+    self->shares = p2pi_arena_array(self->node->arena, degree + 1, sizeof *self->shares);
+    if (self->missed == NULL || self->gauges->missed == NULL || self->shares == NULL)
         return NULL;
     self->gauges->node = (p2p_health){
         .size = sizeof(p2p_health),
@@ -119,6 +122,8 @@ p2pi_health_record_publish(p2pi_health_record *self)
     pthread_mutex_lock(&self->lock);
     memcpy(self->record, self->gauges, sizeof *self->record + h->neighbours * sizeof(p2p_neighbour));
     memcpy(self->missed, self->gauges->missed, p2pi_rank_set_bytes(self->node));
+    for (size_t k = 0; k < self->gauges->share_count; k++)
+        self->shares[k] = self->gauges->shares[k];
     pthread_mutex_unlock(&self->lock);
 }
 
@@ -161,6 +166,18 @@ p2pi_health_record_misses(p2pi_health_record *self, size_t rank)
     misses = rank < p2p_swarm_size(self->node->swarm) && p2pi_rank_set_has(self->missed, (uint32_t)rank);
     pthread_mutex_unlock(&self->lock);
     return misses;
+}
+
+size_t
+p2pi_health_record_shares(p2pi_health_record *self, p2p_site_share *shares)
+{
+    size_t count;
+
+    pthread_mutex_lock(&self->lock);
+    count = self->record->share_count;
+    memcpy(shares, self->shares, count * sizeof *shares);
+    pthread_mutex_unlock(&self->lock);
+    return count;
 }
 
 const char *

@@ -20,11 +20,13 @@ p2pi_health_record *p2pi_health_record_new(const p2pi_node_state *node, p2pi_out
 /** Figures that are only measured for a node with a health record. */
 typedef struct {
     p2p_health node;
-    int ticked;         /* a tick has passed in this round, so the distance to the neighbours is measured */
-    double rests_until; /* the distance is not measured again before this time, which limits its cost */
-    double checked_at;  /* time of the last check; NaN: none */
-    uint64_t check;     /* its name */
-    uint8_t *missed;    /* a bit for each rank, as p2p_node_misses */
+    int ticked;                   /* a tick has passed in this round, so the distance to the neighbours is measured */
+    double rests_until;           /* the distance is not measured again before this time, which limits its cost */
+    double checked_at;            /* time of the last check; NaN: none */
+    uint64_t check;               /* its name */
+    uint8_t *missed;              /* a bit for each rank, as p2p_node_misses */
+    const p2p_site_share *shares; /* of the engine */
+    size_t share_count;
     p2p_neighbour neighbours[];
 } p2pi_gauges;
 
@@ -41,6 +43,8 @@ p2p_status p2pi_health_record_read(p2pi_health_record *self, p2p_health *out, p2
                                    size_t capacity);
 /** As p2p_node_misses. Any thread may call this. */
 bool p2pi_health_record_misses(p2pi_health_record *self, size_t rank);
+/** As p2p_node_shares. Any thread may call this. */
+size_t p2pi_health_record_shares(p2pi_health_record *self, p2p_site_share *shares);
 
 /** Call this before the first round and after each round. Returns true if a report is due. */
 bool p2pi_health_record_round(const p2pi_health_record *self);

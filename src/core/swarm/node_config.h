@@ -1,0 +1,36 @@
+/* The two parts of a p2p_node_config that may be NULL. A missing part has zeros. */
+#ifndef P2PI_NODE_CONFIG_H
+#define P2PI_NODE_CONFIG_H
+
+#include "core/base/sized.h"
+
+#include <p2popt/unstable/node_details.h>
+
+/** Copy config->table. Errors of p2pi_sized_read, after which `out` has zeros. */
+static inline p2p_status
+p2pi_table_config_read(const p2p_node_config *config, p2p_table_config *out)
+{
+    *out = (p2p_table_config){ .size = sizeof *out };
+    if (config->table == NULL)
+        return P2P_OK;
+    return p2pi_sized_read("p2p_table_config", config->table, sizeof out->size, out, sizeof *out);
+}
+
+/** Returns a copy of config->table, which p2pi_config_take has tested. */
+static inline p2p_table_config
+p2pi_table_of(const p2p_node_config *config)
+{
+    p2p_table_config table;
+
+    p2pi_table_config_read(config, &table);
+    return table;
+}
+
+/** Returns a copy of config->details. */
+static inline p2p_node_details
+p2pi_details_of(const p2p_node_config *config)
+{
+    return config->details != NULL ? *config->details : (p2p_node_details){ 0 };
+}
+
+#endif
