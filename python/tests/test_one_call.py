@@ -99,7 +99,7 @@ def cournot():
 
 def in_c(problem, files=None):
     """Returns x, and whether the call reports a success."""
-    x, verdict = problem.start.copy(), ffi.new("p2p_verdict *")
+    x, verdict = problem.start.copy(), sized("p2p_verdict")
 
     @ffi.callback("p2p_gradient_fn", error=lib.P2P_EUSER)
     def gradient(_user, rank, at, g):

@@ -19,8 +19,8 @@ exports_all() {
 check "the library exports each recorded function" exports_all
 
 old_program_runs() {
-    $cc -I"$recorded" -shared -fPIC "$SRCDIR/tests/abi/plugin.c" -o plugin.so "$library" &&
-        $cc -I"$recorded" "$SRCDIR/tests/abi/program.c" -o program "$library" &&
+    $cc -I"$recorded" -shared -fPIC "$SRCDIR/tests/abi/old_plugin.c" -o plugin.so "$library" &&
+        $cc -I"$recorded" "$SRCDIR/tests/abi/old_program.c" -o program "$library" &&
         LD_LIBRARY_PATH=$BUILDDIR/.libs ./program ./plugin.so >out &&
         said out "tolerance=1e-9: 1.0000, 3 sites, converged" "tolerance=0: 1.0000, 3 sites" \
             "report: 5 entries, 0 missing, converged" "node: 0 neighbours, converged"

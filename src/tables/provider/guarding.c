@@ -3,7 +3,7 @@
 #include "tables/privacy/disclosure.h"
 #include "tables/privacy/site_consent.h"
 #include "tables/problems/built_in.h"
-#include "tables/provider/tables.h"
+#include "tables/provider/table_provider.h"
 
 p2p_status
 p2pi_guarding_table(p2pi_tables *self, const p2p_node_config *config, p2p_status *breach)

@@ -9,7 +9,7 @@
 #include "tables/data/empty_columns.h"
 #include "tables/problems/column_moments.h"
 #include "tables/provider/all_shards.h"
-#include "tables/provider/tables.h"
+#include "tables/provider/table_provider.h"
 
 #include <math.h>
 #include <p2popt/unstable/data_details.h>

@@ -276,7 +276,7 @@ vardim(void *user, size_t rank, const double *x, double *g)
 static void
 expect_minimum(p2p_solve_config problem, double *x, double entry)
 {
-    p2p_verdict verdict;
+    p2p_verdict verdict = { .size = sizeof verdict };
 
     problem.size = sizeof problem;
     problem.settings = "method=tree-lbfgs rounds=2000";

@@ -4,8 +4,8 @@
  * Most nodes have their problem at once. Sites with their own files first pool their columns, by COLUMNS messages. The
  * provider also applies the limits of its site.
  */
-#ifndef P2PI_TABLES_H
-#define P2PI_TABLES_H
+#ifndef P2PI_TABLE_PROVIDER_H
+#define P2PI_TABLE_PROVIDER_H
 
 #include "core/node/provider/provider.h"
 #include "tables/privacy/sent_log.h"

@@ -1,4 +1,4 @@
-#include "tables/provider/tables.h"
+#include "tables/provider/table_provider.h"
 #include "core/base/fail.h"
 #include "core/swarm/spec_families.h"
 #include "tables/data/dataset.h"
