@@ -17,7 +17,6 @@ are those of `p2popt.solve`.
 """
 
 import dataclasses
-import math
 import sys
 import warnings
 from typing import Any
@@ -63,9 +62,6 @@ class _LinearModel(BaseEstimator):
         seed = check_random_state(self.random_state).randint(2**31)
         return dict(given, seed=seed, rounds=self.max_iter, report_every=0)
 
-    def _centres(self) -> bool:
-        return self.fit_intercept and self._is_penalised()
-
     def _with_names(self, X: Any) -> Any:
         """Return X as a DataFrame if it was one, so that the errors name its columns."""
         if sparse.issparse(X) or not hasattr(self, "feature_names_in_") or "pandas" not in sys.modules:
@@ -73,20 +69,18 @@ class _LinearModel(BaseEstimator):
         return sys.modules["pandas"].DataFrame(X, columns=self.feature_names_in_)
 
     def _solve(self, X: Any, y: np.ndarray, problem: str, tolerance: float) -> tuple[np.ndarray, np.ndarray]:
-        """Return W and b. Centred features give the same model in fewer rounds, but would hide an identifier."""
-        mean = X.mean(0) if self._centres() and not sparse.issparse(X) else None
+        """Return W and b."""
         problem += f",weights=samples,intercept={int(self.fit_intercept)}"
         with warnings.catch_warnings():
             warnings.simplefilter("ignore", ToleranceWarning)
-            rows = self._with_names(X) if mean is None else X - mean
             nodes = None if isinstance(self.topology, Topology) else min(self.nodes, len(y))
-            fit = solve(rows, y, problem, nodes, tolerance=tolerance, **self._settings())
+            fit = solve(self._with_names(X), y, problem, nodes, tolerance=tolerance, **self._settings())
         if fit.verdict.outcome == "not converged":
             message = f"after {fit.rounds} rounds, {fit.verdict}: scale the features, or raise max_iter"
             warnings.warn(message, ConvergenceWarning, stacklevel=3)
         self.n_iter_, self.bits_, self.verdict_ = fit.rounds, fit.bits, fit.verdict
         W, b = fit.model.arrays
-        return W, b if mean is None else b - W @ mean
+        return W, b
 
     def _scores(self, X: ArrayLike) -> np.ndarray:
         validation.check_is_fitted(self, "coef_")
@@ -101,9 +95,6 @@ class LogisticRegression(ClassifierMixin, _LinearModel):
     """
 
     C: float = 1.0
-
-    def _is_penalised(self) -> bool:
-        return self.C < math.inf
 
     def fit(self, X: ArrayLike, y: ArrayLike) -> "LogisticRegression":
         """Fit rows (n, d) and classes (n,)."""
@@ -142,15 +133,11 @@ class LogisticRegression(ClassifierMixin, _LinearModel):
 class _Regression(RegressorMixin, _LinearModel):
     alpha: float = 1.0
 
-    def _is_penalised(self) -> bool:
-        return self.alpha > 0
-
     def fit(self, X: ArrayLike, y: ArrayLike) -> "_Regression":
         """Fit rows (n, d) and targets (n,). coef_ gets the shape (d,)."""
         X, y = _validate(self, X, y, y_numeric=True, **_INPUT)
-        mean = y.mean(dtype=np.float64) if self._centres() else 0.0
-        W, b = self._solve(X, y - mean, self._problem(len(y)), self.tol * (y.var() or 1))
-        self.coef_, self.intercept_ = W[0], b[0] + mean
+        W, b = self._solve(X, y, self._problem(len(y)), self.tol * (y.var() or 1))
+        self.coef_, self.intercept_ = W[0], b[0]
         return self
 
     def predict(self, X: ArrayLike) -> np.ndarray:

@@ -12,9 +12,20 @@
 
 enum { DENSE_MAX = 256, DIGITS = 20, LARGE_CONDITION = 100, SLOW_MIXING = 20 };
 
-/* Smallest eigenvalue of the mean Hessian at the solution, or 0. scales may be NULL. */
+/* out = (h T)', where x = T z has the variables z of the method. Two calls give the Hessian in z. h is overwritten. */
+static void
+scale_and_transpose(const slow_run *run, size_t d, double *h, double *out)
+{
+    for (size_t i = 0; i < d; i++) {
+        p2p_problem_scale_gradient(run->parts[0], run->swarm, (p2p_vec){ h + i * d, d, P2P_F64 });
+        for (size_t k = 0; k < d; k++)
+            out[k * d + i] = h[i * d + k];
+    }
+}
+
+/* Smallest eigenvalue of the mean Hessian at the solution, or 0. */
 static double
-curvature_at_solution(const slow_run *run, size_t d, const double *scales)
+curvature_at_solution(const slow_run *run, size_t d)
 {
     double *sum = calloc(2 * d * d, sizeof *sum), least = 0;
     int ok = sum != NULL;
@@ -23,8 +34,10 @@ curvature_at_solution(const slow_run *run, size_t d, const double *scales)
         ok = p2p_problem_hessian(run->parts[i], (p2p_view){ run->x, d, P2P_F64 }, sum + d * d) == P2P_OK;
         p2p_vec_axpy((p2p_vec){ sum, d * d, P2P_F64 }, 1, (p2p_view){ sum + d * d, d * d, P2P_F64 });
     }
-    for (size_t k = 0; ok && scales != NULL && k < d * d; k++)
-        sum[k] *= scales[k / d] * scales[k % d];
+    if (ok) {
+        scale_and_transpose(run, d, sum, sum + d * d);
+        scale_and_transpose(run, d, sum + d * d, sum);
+    }
     if (ok && p2pi_dense_eigenvalues(d, sum, sum + d * d, NULL))
         least = sum[d * d] / (double)run->count;
     free(sum);
@@ -36,19 +49,17 @@ static double
 condition_number(const slow_run *run)
 {
     const size_t dim = p2p_problem_dim(run->parts[0]);
-    const double *scales = NULL;
     double largest = 0, least = 0, smoothness, convexity;
 
     for (size_t i = 0; i < run->count; i++) {
         if (p2p_problem_constants(run->parts[i], &smoothness, &convexity) != P2P_OK || smoothness == 0)
             return NAN;
-        scales = p2p_problem_scales(run->parts[i], run->swarm, &smoothness);
-        largest = fmax(largest, smoothness);
-        if (scales == NULL)
+        if (!p2p_problem_scaled_smoothness(run->parts[i], run->swarm, &smoothness))
             least += convexity / (double)run->count;
+        largest = fmax(largest, smoothness);
     }
     if (dim <= DENSE_MAX && !(p2p_problem_flags(run->parts[0]) & P2P_PROBLEM_GAME))
-        least = fmax(least, curvature_at_solution(run, dim, scales));
+        least = fmax(least, curvature_at_solution(run, dim));
     return least > 0 ? largest / least : INFINITY;
 }
 

@@ -87,12 +87,10 @@ P2P_API const char *p2p_neighbour_state_name(p2p_neighbour_state state);
 P2P_API p2p_problem *p2p_problem_share(p2p_problem *self);
 /** One line on how a classifier reads the labels, such as its positive class. "": it takes them as they are. */
 P2P_API const char *p2p_problem_notice(const p2p_problem *self);
-/**
- * Returns the scales s if the method of the swarm works on x_k / s_k, or else NULL. They belong to the problem.
- *
- * @param smoothness with scales, set to L in these variables.
- */
-P2P_API const double *p2p_problem_scales(p2p_problem *self, const p2p_swarm *swarm, double *smoothness);
+/** Returns 1 if the method of the swarm works in scaled or centred variables. *smoothness is then set to L in them. */
+P2P_API int p2p_problem_scaled_smoothness(p2p_problem *self, const p2p_swarm *swarm, double *smoothness);
+/** Turn a gradient into the one for these variables. It stays if the method has none. */
+P2P_API void p2p_problem_scale_gradient(const p2p_problem *self, const p2p_swarm *swarm, p2p_vec g);
 /** Returns 1 for a game whose matrix comes from a data set. */
 P2P_API int p2p_problem_is_matrix(const p2p_problem *self);
 /** Returns the name that the header of such a matrix gives to entry k of x, or NULL. */

@@ -5,6 +5,7 @@
 #include "core/collective/named_state.h"
 #include "core/collective/pool.h"
 #include "core/metric/metric.h"
+#include "core/problem/scales.h"
 
 #include <p2popt/method.h>
 #include <p2popt/topology.h>
@@ -30,7 +31,7 @@ typedef struct {
     p2p_batch batch;
     size_t noisy_rounds;          /* as in p2p_setting */
     double smoothness, convexity; /* agreed over the swarm; 0: unknown */
-    const double *scales;         /* of the entries of x (scales.h). The two constants refer to z. NULL: none */
+    const p2pi_scales *scales;    /* the method works on their z. The two constants refer to z. NULL: none */
     const p2pi_metric *variables; /* instead: a fixed metric (fixed_metric.h), for one part. NULL: none */
     const double *weights;        /* of all nodes, for the aggregator of a root; NULL: equal */
     const struct p2pi_column_metric *metric; /* for the aggregator of a root; NULL: none */

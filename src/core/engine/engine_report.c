@@ -27,7 +27,7 @@ p2pi_engine_iterate(const p2pi_engine *self)
         return p2pi_coordinates_iterate(coordinates);
     if (self->gradients.scales == NULL)
         return p2p_view_of(self->x);
-    p2pi_scales_multiply(self->gradients.scales, p2p_view_of(self->x), self->unscaled);
+    p2pi_scales_to_x(self->gradients.scales, p2p_view_of(self->x), self->unscaled);
     return p2p_view_of(self->unscaled);
 }
 

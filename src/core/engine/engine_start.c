@@ -38,7 +38,7 @@ take_start(p2pi_engine *self, const p2pi_engine_config *config)
         return p2p_fail(P2P_EINVAL, "starting point: entry %zu is not finite", bad);
     if (config->scales == NULL)
         return P2P_OK;
-    p2pi_scales_divide(config->scales, p2p_view_of(self->x), self->x);
+    p2pi_scales_to_z(config->scales, self->x);
     return new_vector(self, &self->unscaled);
 }
 
@@ -99,7 +99,7 @@ watch_movement(p2pi_engine *self)
         p2pi_problem_is_built_in(self->gradients.problem)) {
         P2P_TRY(p2p_problem_grad(self->gradients.problem, p2pi_engine_iterate(self), NULL, 0, g));
         if (self->gradients.scales != NULL)
-            p2pi_scales_multiply(self->gradients.scales, p2p_view_of(g), g);
+            p2pi_scales_pull(self->gradients.scales, g);
         if (self->variables != NULL)
             p2pi_coordinates_pull(first->coordinates, g);
         scale = fmax(scale, first->context.step * first->gradient_factor * p2p_vec_norm2(p2p_view_of(g)));

@@ -88,9 +88,9 @@ gradient_at(p2pi_gradients *self, const p2p_context *m, p2p_view z, const size_t
 {
     if (self->scales == NULL || p2pi_part_coordinates(p2pi_part_of(m)) != NULL)
         return p2pi_problem_unchecked_grad(self->problem, z, samples, count, self->g);
-    p2pi_scales_multiply(self->scales, z, self->point);
+    p2pi_scales_to_x(self->scales, z, self->point);
     P2P_TRY(p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->point), samples, count, self->g));
-    p2pi_scales_multiply(self->scales, p2p_view_of(self->g), self->g);
+    p2pi_scales_pull(self->scales, self->g);
     return P2P_OK;
 }
 

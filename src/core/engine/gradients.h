@@ -10,11 +10,11 @@ typedef struct {
     p2p_batch batch;
     size_t *samples; /* of a minibatch */
     p2p_vec g;
-    p2p_vec joined;       /* with several parts: their points */
-    const double *scales; /* NULL: none */
-    p2p_vec point;        /* with scales: x of the point z */
-    uint8_t *final;       /* for each layer; NULL: the problem computes the gradients */
-    size_t pending;       /* the layers from this one on are final */
+    p2p_vec joined;            /* with several parts: their points */
+    const p2pi_scales *scales; /* NULL: none */
+    p2p_vec point;             /* with scales: x of the point z */
+    uint8_t *final;            /* for each layer; NULL: the problem computes the gradients */
+    size_t pending;            /* the layers from this one on are final */
     int timed;
     int unchecked;            /* the parts check their own entries of g */
     double seconds, asked_at; /* in all gradients; when the driver was asked for the pending one */

@@ -37,7 +37,7 @@ typedef struct {
     p2pi_comm comm;
     const char *configured, *compressor; /* compressor of the swarm, before and after P2P_SCALED */
     double chosen_step;                  /* option step as the user has set it */
-    const double *scales;                /* as in the config. A part with a prox has the whole vector */
+    const p2pi_scales *scales;           /* as in the config. A part with a prox has the whole vector */
     p2pi_prox prox, box;                 /* of the options prox and clip-value */
     double prox_weight;                  /* factor of the common regulariser */
     double gradient_factor;              /* multiplies each gradient */

@@ -145,6 +145,12 @@ diagonal_of(const p2pi_coordinates *self)
     return self->has_sketch ? self->map->d : self->t;
 }
 
+static const p2pi_scales *
+centres_of(const p2pi_coordinates *self)
+{
+    return p2pi_metric_centres(&self->built, self->problem);
+}
+
 void
 p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_metric *metric, uint32_t round, p2p_view x, p2p_vec z)
 {
@@ -155,6 +161,7 @@ p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_metric *metric, uint32_
         p2pi_face_locate(&self->face, metric, self->in.data, self->out.data);
     else {
         p2p_vec_axpy(self->in, -1, view(z.dim, self->origin));
+        p2pi_scales_centre(centres_of(self), self->in);
         p2pi_scales_divide(diagonal_of(self), p2p_view_of(self->in), self->out);
     }
     if (self->has_sketch)
@@ -186,9 +193,9 @@ p2pi_coordinates_set_correction(p2pi_coordinates *self, p2p_view g)
 
 /* ---- points and gradients */
 
-/* Returns T z, in self->out. */
+/* Returns T z without the centres, in self->out. */
 static p2p_vec
-move_of(p2pi_coordinates *self, p2p_view z)
+centred_move_of(p2pi_coordinates *self, p2p_view z)
 {
     P2PI_ASSERT(self->built.epoch != 0 && self->built.epoch == self->s->epoch.number);
     p2p_vec_convert(self->in, z);
@@ -198,6 +205,14 @@ move_of(p2pi_coordinates *self, p2p_view z)
         p2pi_face_push(&self->face, self->in.data, self->out.data);
     else
         p2pi_scales_multiply(diagonal_of(self), p2p_view_of(self->in), self->out);
+    return self->out;
+}
+
+/* Returns T z, in self->out. */
+static p2p_vec
+move_of(p2pi_coordinates *self, p2p_view z)
+{
+    p2pi_scales_uncentre(centres_of(self), centred_move_of(self, z));
     return self->out;
 }
 
@@ -256,6 +271,7 @@ p2pi_coordinates_pull(p2pi_coordinates *self, p2p_vec g)
 {
     p2p_vec_convert(self->in, p2p_view_of(g));
     p2p_vec_axpy(self->in, 1, view(g.dim, self->correction));
+    p2pi_scales_centre_gradient(centres_of(self), self->in);
     if (self->built.has_matrix) {
         p2pi_face_pull(&self->face, self->in.data, self->out.data);
         for (size_t k = self->face.rank; k < g.dim; k++)
@@ -291,7 +307,7 @@ distance_of(p2pi_coordinates *self, p2p_view z)
 {
     if (!self->built.has_matrix && !self->has_sketch)
         return p2p_vec_norm2(z);
-    p2pi_scales_divide(self->t, p2p_view_of(move_of(self, z)), self->in);
+    p2pi_scales_divide(self->t, p2p_view_of(centred_move_of(self, z)), self->in);
     return p2p_vec_norm2(p2p_view_of(self->in));
 }
 

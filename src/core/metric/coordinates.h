@@ -6,7 +6,8 @@
  *
  *     x = c + T z,   gradient = T'(grad f_i(x) - grad f_i(c) + w_i g),   z begins at 0
  *
- * Without a matrix or a sketch, T is diag(t). The prox keeps x within a radius around c, so a bad epoch stays finite until its check.
+ * Without a matrix or a sketch, T is diag(t). Without a matrix, T also has the centres of a table as its first factor.
+ * The prox keeps x within a radius around c, so a bad epoch stays finite until its check.
  *
  * c is the checked point, g the mean gradient there, and w_i the weight of the node. The added terms are the gradient
  * correction. They have the sum 0, and are the right dual vector at c. So an epoch needs no state of the last one. If

@@ -9,6 +9,7 @@
  * Each entry has a scale t_k, about H_kk^(-1/2). The metric may also have a matrix R'R, which is about the Hessian. Each
  * check measures the Hessian in the variables R x, so it sees flatter directions than the last one.
  *
+ * Without a matrix, the scales belong to the centred variables of the problem, if it has any (p2pi_problem_centres).
  * A larger problem may get a sketch V V' + c I instead. It only speeds up the method: the verdict never reads it.
  *
  * The data flow through these files:
@@ -29,15 +30,14 @@
 #define P2PI_METRIC_H
 
 #include "core/base/numeric/triangle.h"
+#include "core/problem/problems.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-enum {
-    P2PI_SMALL_MOST = 128, /* entries up to which each problem gets a matrix */
-    P2PI_MATRIX_MOST = 512 /* entries up to which a hard problem gets one */
-};
+/** Entries up to which a hard problem gets a matrix. Each problem with up to P2PI_SMALL_MOST entries gets one. */
+enum { P2PI_MATRIX_MOST = 512 };
 
 /** t = 2^(scale / 4). */
 typedef int16_t p2pi_scale;
@@ -72,6 +72,13 @@ static inline size_t
 p2pi_triangle_at(size_t dim, size_t i, size_t k)
 {
     return p2pi_triangle(dim) - p2pi_triangle(dim - i) + (k - i);
+}
+
+/** Returns the centres of the variables to which the scales of this metric belong, or NULL. */
+static inline const p2pi_scales *
+p2pi_metric_centres(const p2pi_metric_head *head, const p2p_problem *problem)
+{
+    return head->has_matrix ? NULL : p2pi_problem_centres(problem);
 }
 
 double p2pi_scale_value(p2pi_scale scale);

@@ -63,7 +63,7 @@ typedef struct {
     size_t dim;
     double *hessian;       /* A */
     double *a, *b, *c;     /* scratch matrices */
-    double *values, *work; /* scratch of dim and of 2 dim entries */
+    double *values, *work; /* scratch of dim and of 4 dim entries */
     double *z, *step;      /* the Newton step, in the face and in x */
     p2pi_face face;
 } space;
@@ -431,7 +431,7 @@ judge_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *out)
 static void
 find_residual(const space *s, p2pi_scaled_residual *r, p2pi_newton_result *out)
 {
-    *r = p2pi_scaling_residual(s->m, s->next->scales, s->work);
+    *r = p2pi_scaling_residual(s->m, s->next, s->work);
     out->residual = ratio(r->slope, r->size);
     out->progress = out->residual;
     s->next->head->size = r->size + r->slope;
@@ -506,7 +506,10 @@ is_at_radius(const space *s)
     const double radius = s->last->head->step_limit * s->last->head->size;
 
     for (size_t k = 0; k < s->dim; k++)
-        s->work[k] = (s->m->x[k] - s->last->origin[k]) / p2pi_scale_value(s->last->scales[k]);
+        s->work[k] = s->m->x[k] - s->last->origin[k];
+    p2pi_scales_centre(p2pi_metric_centres(s->last->head, s->m->problem), vec(s->dim, s->work));
+    for (size_t k = 0; k < s->dim; k++)
+        s->work[k] /= p2pi_scale_value(s->last->scales[k]);
     return radius > 0 && length_of(s->work, s->dim) > RADIUS_SHARE * radius;
 }
 
@@ -516,7 +519,7 @@ p2pi_newton_estimate(const p2pi_measurement *m, const p2pi_metric *last, p2pi_de
 {
     const size_t dim = m->problem->dim;
     const bool has_matrix = p2pi_curvature_has_hessian(m->sums);
-    const size_t count = 2 * dim + (has_matrix ? 3 * dim + 4 * dim * dim + p2pi_face_doubles(dim) : 0);
+    const size_t count = 4 * dim + (has_matrix ? 3 * dim + 4 * dim * dim + p2pi_face_doubles(dim) : 0);
     space s = { m, last, next, dim, .work = calloc(count, sizeof(double)) };
 
     *out = (p2pi_newton_result){ .error = NAN };
@@ -528,7 +531,7 @@ p2pi_newton_estimate(const p2pi_measurement *m, const p2pi_metric *last, p2pi_de
     next->head->has_matrix = has_matrix;
     next->head->asks_hessian = has_matrix;
     if (has_matrix) {
-        s.values = s.work + 2 * dim;
+        s.values = s.work + 4 * dim;
         s.z = s.values + dim;
         s.step = s.z + dim;
         s.hessian = s.step + dim;

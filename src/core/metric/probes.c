@@ -75,6 +75,7 @@ struct p2pi_probes {
     double *base;     /* a point near x, from which the probes stay within the bounds. With PRECISION: a slope */
     double *at_base;  /* its gradient. With PRECISION: a slope */
     double *change;   /* of the gradient. With SCALES: the sum of its squares */
+    double *move;     /* with SCALES: of the probe, and then the change of its gradient */
     double *pulled;   /* scratch: a gradient times T' */
     p2pi_face face;   /* T is R^-1 */
     p2pi_sketch_sums *sketch; /* NULL: this check has none */
@@ -85,7 +86,7 @@ p2pi_probes_new(const p2p_problem *problem, bool is_in_step, p2pi_arena *arena)
 {
     const size_t dim = problem->dim;
     p2pi_probes *self = p2pi_arena_take(arena, sizeof *self);
-    double *doubles = p2pi_arena_array(arena, 4 * dim, sizeof(double));
+    double *doubles = p2pi_arena_array(arena, 5 * dim, sizeof(double));
 
     if (self == NULL || doubles == NULL)
         return NULL;
@@ -93,6 +94,7 @@ p2pi_probes_new(const p2p_problem *problem, bool is_in_step, p2pi_arena *arena)
     self->is_in_step = is_in_step;
     self->at_base = doubles + 2 * dim;
     self->change = doubles + 3 * dim;
+    self->move = doubles + 4 * dim;
     self->is_flat = p2pi_arena_take(arena, dim);
     self->sums.scales = p2pi_arena_array(arena, dim, sizeof(p2pi_scale));
     return p2pi_arena_status(arena) == P2P_OK ? self : NULL;
@@ -365,10 +367,21 @@ end_pass(p2pi_probes *self)
 }
 
 static void
+aim_for_scales(p2pi_probes *self)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        self->move[k] = self->length * self->t[k] * direction(k, self->passes * SCALE_PROBES + self->probe);
+    p2pi_scales_uncentre(p2pi_problem_centres(self->problem), vec(self->dim, self->move));
+}
+
+static void
 take_for_scales(p2pi_probes *self, p2p_view g)
 {
     for (size_t k = 0; k < self->dim; k++)
-        self->change[k] += pow(p2p_vec_get(g, k) - self->at_base[k], 2);
+        self->move[k] = p2p_vec_get(g, k) - self->at_base[k];
+    p2pi_scales_centre_gradient(p2pi_problem_centres(self->problem), vec(self->dim, self->move));
+    for (size_t k = 0; k < self->dim; k++)
+        self->change[k] += self->move[k] * self->move[k];
     if (self->probe++ == SCALE_PROBES)
         end_pass(self);
 }
@@ -666,7 +679,7 @@ entry_of_probe(const p2pi_probes *self, size_t k, double length)
     if (self->stage == SKETCH)
         return self->base[k] + self->sketch->move[k];
     if (self->stage == SCALES)
-        return self->base[k] + length * self->t[k] * direction(k, self->passes * SCALE_PROBES + self->probe);
+        return self->base[k] + self->move[k];
     return self->base[k] + length * self->face.basis[k * self->dim + self->probe - 1];
 }
 
@@ -678,6 +691,8 @@ p2pi_probes_point(p2pi_probes *self, p2p_vec out)
 
     if (self->stage == PRECISION && (self->problem->type == P2P_F32 || p2pi_problem_is_built_in(self->problem)))
         end_precision(self);
+    if (self->stage == SCALES)
+        aim_for_scales(self);
     if (self->stage == SKETCH)
         p2pi_sketch_sums_aim(self->sketch);
     length = self->stage == HESSIAN && self->probe > 0 ? length_of_column(self, self->probe - 1) : self->length;

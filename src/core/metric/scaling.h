@@ -21,7 +21,7 @@ typedef struct {
     double slope; /* |(prox(x - t^2 g) - x) / t| */
 } p2pi_scaled_residual;
 
-/** work: 2 dim doubles. */
-p2pi_scaled_residual p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_scale *scales, double *work);
+/** Only the head and the scales of the metric are read. work: 4 dim doubles. */
+p2pi_scaled_residual p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_metric *metric, double *work);
 
 #endif

@@ -89,11 +89,13 @@ p2pi_sketch_sums_aim(p2pi_sketch_sums *self)
     }
     self->length = isnormal(excess) ? 1 / excess : 0;
     p2p_vec_scale(move, self->length);
+    p2pi_scales_uncentre(self->problem->centred, move);
 }
 
 bool
 p2pi_sketch_sums_take(p2pi_sketch_sums *self, double *change)
 {
+    p2pi_scales_centre_gradient(self->problem->centred, vec(self->problem->dim, change));
     for (size_t k = 0; k < self->problem->dim; k++)
         change[k] = self->reach[k] > 0 ? self->units[k] * change[k] / self->length : 0;
     if (p2pi_nystrom_take(&self->nystrom, vec(self->problem->dim, change)))

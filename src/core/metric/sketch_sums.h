@@ -1,7 +1,7 @@
 /*
  * Scales do not see that entries are correlated, and a matrix is too large above some hundred entries. So a check may also
  * add up sketches of the Hessians (hessian_sketch.h). The nodes sketch D H D, where the diagonal D has the units that the
- * root has ordered (sketch_units.h).
+ * root has ordered (sketch_units.h). H is the Hessian in the centred variables of the problem.
  *
  * The sum of a subtree travels as one sketch. The sketch of a metric has these fields (message_fields.h):
  *

@@ -66,13 +66,13 @@ known_or(double value, double guess)
 }
 
 /*
- * Before the first move, only a table knows that its plain units are good.
+ * A table knows that its plain units are good. A program needs a move to find out.
  * Test: a_program_begins_with_a_sketch_in_its_scales.
  */
 bool
 p2pi_sketch_units_are_plain(const p2pi_sketch_units *self, const p2p_problem *problem)
 {
-    if (self->flattest[0] == 0 || self->typical == 0)
+    if (p2pi_problem_is_built_in(problem) || self->flattest[0] == 0 || self->typical == 0)
         return p2pi_problem_is_built_in(problem);
     const double in_scales = fmin(self->flattest[0], 1) / known_or(self->level[0], 1);
     const double in_plain_units = self->flattest[1] / known_or(self->level[1], self->typical);

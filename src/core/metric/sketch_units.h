@@ -17,11 +17,13 @@ typedef struct {
     double typical;     /* curvature of an entry in plain units */
 } p2pi_sketch_units;
 
-/** The plain units are those of x, or the scales that a table knows from its columns. */
+/** The plain units are those of x, or the scales that a table knows from its columns. They include its centres. */
 static inline double
 p2pi_plain_unit(const p2p_problem *problem, size_t k)
 {
-    return problem->scales != NULL ? problem->scales[k] : 1;
+    const p2pi_scales *scales = problem->centred != NULL ? problem->centred : problem->scales;
+
+    return scales != NULL ? scales->factors[k] : 1;
 }
 
 /** Learn from a check that has measured the scales. last: its metric, which need not have a name. */

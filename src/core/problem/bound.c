@@ -2,6 +2,7 @@
 
 #include "core/base/dense/dense.h"
 #include "core/base/fail.h"
+#include "core/base/numeric/double_vectors.h"
 #include "core/problem/call_checks.h"
 
 #include <float.h>
@@ -35,13 +36,36 @@ round_to_24_bits(double value)
     return ldexp(fraction, exponent);
 }
 
+/* h = C'h C for a symmetric h. Returns the trace of h before, to which the rounding errors are proportional. */
+static double
+centre_matrix(const p2pi_scales *centres, size_t d, double *h)
+{
+    double trace = 0;
+
+    for (size_t i = 0; i < d; i++) {
+        trace += h[i * d + i];
+        p2pi_scales_centre_gradient(centres, vec(d, h + i * d));
+    }
+    for (size_t i = 0; i < d; i++)
+        for (size_t k = 0; k < i; k++) {
+            const double upper = h[k * d + i];
+
+            h[k * d + i] = h[i * d + k];
+            h[i * d + k] = upper;
+        }
+    for (size_t i = 0; i < d; i++)
+        p2pi_scales_centre_gradient(centres, vec(d, h + i * d));
+    return trace;
+}
+
 /*
  * The rounding error of the least eigenvalue grows with the largest one. L is no substitute for it, because a Poisson
  * regression has none. A singular Hessian would then give a false mu. The last digits of the eigenvalue depend on the
  * processor and would reach the step size, so they are cut off. Test: tests/cli/cases/run-newton-ends.
  */
-p2p_status
-p2pi_convexity_near(p2p_problem *problem, const p2p_view *x, double smoothness, double *convexity, double *radius)
+static p2p_status
+convexity_near(p2p_problem *problem, const p2pi_scales *centres, const p2p_view *x, double smoothness,
+               double *convexity, double *radius)
 {
     const size_t d = problem->dim;
     double *h, *point, least = 0;
@@ -56,11 +80,21 @@ p2pi_convexity_near(p2p_problem *problem, const p2p_view *x, double smoothness, 
     if (x != NULL)
         p2p_vec_convert((p2p_vec){ point, d, P2P_F64 }, *x);
     st = problem->vt->least_hessian(problem, point, h, radius);
+    if (centres != NULL)
+        smoothness = centre_matrix(centres, d, h);
     if (st == P2P_OK && p2pi_dense_eigenvalues(d, h, point, NULL))
         least = point[0] - EIGENVALUE_ROUNDINGS * (double)d * DBL_EPSILON * fmax(smoothness, point[d - 1]);
     free(h);
     *convexity = least > 0 ? round_to_24_bits(least * (1 - MU_MARGIN)) : 0;
     return st;
+}
+
+p2p_status
+p2pi_convexity_of_quadratic(p2p_problem *problem, double smoothness, double *convexity)
+{
+    double radius;
+
+    return convexity_near(problem, NULL, NULL, smoothness, convexity, &radius);
 }
 
 /* ---- evidence */
@@ -97,6 +131,47 @@ intercept_curvature_at(p2p_problem *problem, p2p_view x)
     return problem->weight * problem->vt->intercept_curvature(problem, p2pi_call_entries(x, problem->x));
 }
 
+/* Get L in the centred variables, from L in z. 0: the problem has none. */
+static p2p_status
+centred_smoothness(p2p_problem *problem, const p2pi_scales *centres, double *out)
+{
+    double diagonal, least = INFINITY;
+
+    if (problem->with_centres.smoothness == 0 && problem->vt->scaled_constants != NULL) {
+        P2P_TRY(problem->vt->scaled_constants(problem, centres, out, &diagonal));
+        for (size_t k = 0; k < problem->dim; k++)
+            least = fmin(least, centres->factors[k]);
+        problem->with_centres.smoothness = *out / least / least;
+    }
+    *out = problem->weight * problem->with_centres.smoothness;
+    return P2P_OK;
+}
+
+/* Get L, and a mu that holds everywhere, as far as they are known. */
+static p2p_status
+constants_of(p2p_problem *problem, p2pi_evidence *out)
+{
+    const p2pi_scales *centres = p2pi_problem_centres(problem);
+
+    if (centres == NULL)
+        return p2p_problem_constants(problem, &out->smoothness, &out->convexity);
+    out->convexity = problem->weight * problem->with_centres.convexity;
+    return centred_smoothness(problem, centres, &out->smoothness);
+}
+
+/* Get the mu near x, and its radius. A quadratic keeps it for later checks. */
+static p2p_status
+find_convexity(p2p_problem *problem, p2p_view x, p2pi_evidence *out)
+{
+    const p2pi_scales *centres = p2pi_problem_centres(problem);
+
+    P2P_TRY(convexity_near(problem, centres, &x, out->smoothness / problem->weight, &out->convexity, &out->radius));
+    if (centres != NULL && isinf(out->radius))
+        problem->with_centres.convexity = out->convexity;
+    out->convexity *= problem->weight;
+    return P2P_OK;
+}
+
 /*
  * A smoothness that has overflowed can be NaN, which a parent would take for a forgery. So it travels as infinity.
  * Test: a_smoothness_that_has_overflowed_does_not_look_forged.
@@ -109,7 +184,7 @@ p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_view g, p2p
         out->spread = pow(p2p_vec_distance(own, x), 2);
         return P2P_OK;
     }
-    P2P_TRY(p2p_problem_constants(problem, &out->smoothness, &out->convexity));
+    P2P_TRY(constants_of(problem, out));
     if (isnan(out->smoothness))
         out->smoothness = INFINITY;
     out->rounding = rounding_of(g);
@@ -118,10 +193,8 @@ p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_view g, p2p
         return P2P_OK;
     }
     out->value = p2pi_own_value(problem, x);
-    if (out->convexity == 0) {
-        P2P_TRY(p2pi_convexity_near(problem, &x, out->smoothness / problem->weight, &out->convexity, &out->radius));
-        out->convexity *= problem->weight;
-    }
+    if (out->convexity == 0)
+        P2P_TRY(find_convexity(problem, x, out));
     if (out->convexity == 0)
         out->intercept = intercept_curvature_at(problem, x);
     if (out->smoothness == 0)
@@ -291,8 +364,8 @@ bound_with_intercept(const p2p_problem *problem, const p2pi_evidence *e, p2p_vie
     out->limit = c * problem->intercept.radius * problem->intercept.radius / 8;
 }
 
-p2p_status
-p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view g, p2p_vec work, p2pi_bound *out)
+static p2p_status
+bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view g, p2p_vec work, p2pi_bound *out)
 {
     const double mu = mu_of(problem, e), floor = floor_at(problem, x, e);
     double norm = p2p_vec_norm2(g);
@@ -312,6 +385,35 @@ p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view
     if (relies_on_penalty(problem, e))
         bound_with_intercept(problem, e, g, norm, out);
     return P2P_OK;
+}
+
+/*
+ * C' turns the rounding error of g_b into m times that error. m g_b is the difference of the two gradients of the weights,
+ * so the error is at most CENTRED_ROUNDINGS times that of the larger one.
+ */
+p2p_status
+p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view g, p2p_vec work, p2pi_bound *out)
+{
+    enum { CENTRED_ROUNDINGS = 3 };
+    const p2pi_scales *centres = p2pi_problem_centres(problem);
+    const size_t bytes = x.dim * p2p_dtype_size(x.type);
+    p2pi_evidence centred = *e;
+    p2p_vec point = work, gradient = work;
+    p2p_status st;
+
+    if (centres == NULL)
+        return bound_at(problem, x, e, g, work, out);
+    if ((point.data = malloc(2 * bytes)) == NULL)
+        return p2pi_fail_memory("bound", 2 * bytes);
+    gradient.data = (char *)point.data + bytes;
+    p2p_vec_copy(point, x);
+    p2p_vec_copy(gradient, g);
+    p2pi_scales_centre(centres, point);
+    p2pi_scales_centre_gradient(centres, gradient);
+    centred.rounding = CENTRED_ROUNDINGS * fmax(e->rounding, e->weight * rounding_of(p2p_view_of(gradient)));
+    st = bound_at(problem, p2p_view_of(point), &centred, p2p_view_of(gradient), work, out);
+    free(point.data);
+    return st;
 }
 
 /* ---- the forecast */
@@ -337,5 +439,5 @@ p2pi_bound_forecasts_goal(p2p_problem *problem, p2p_view x, p2p_view g, double e
     own.intercept = intercept_curvature_at(problem, x);
     if (!p2pi_evidence_has_bound(problem, &own)) /* only a check can tell */
         return true;
-    return p2pi_bound_at(problem, x, &own, g, (p2p_vec){ 0 }, &bound) == P2P_OK && bound.error <= bound.goal;
+    return bound_at(problem, x, &own, g, (p2p_vec){ 0 }, &bound) == P2P_OK && bound.error <= bound.goal;
 }

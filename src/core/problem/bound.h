@@ -13,6 +13,9 @@
  * lowers f by at most |g_b|^2 / (2 c), and changes the other entries of g by at most sqrt(L / c) |g_b|. The minimum of f
  * over b is strongly convex in these entries, with the penalty as mu.
  *
+ * These bounds hold in any variables. A column of years makes mu tiny and L huge, so a large table uses its centred
+ * variables (p2pi_problem_centres) for g, the constants and the radius.
+ *
  * Source: Nesterov, Introductory lectures on convex optimization, 2004, 2.1.3.
  */
 #ifndef P2PI_BOUND_H
@@ -54,7 +57,7 @@ void p2pi_evidence_add(p2pi_evidence *self, const p2pi_evidence *other, p2p_view
  * another figure, such as a residual.
  */
 bool p2pi_evidence_has_bound(const p2p_problem *problem, const p2pi_evidence *evidence);
-/** Compute this bound at a feasible x, from the mean gradient g. Errors of the prox. */
+/** Compute this bound at a feasible x, from the mean gradient g. Errors of the prox, and P2P_ENOMEM. */
 p2p_status p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *evidence, p2p_view g, p2p_vec work,
                          p2pi_bound *out);
 /** Returns the bound of a point that has gained all digits since the first bound of the run. */
@@ -73,10 +76,9 @@ bool p2pi_bound_has_forecast(const p2p_problem *problem);
 bool p2pi_bound_forecasts_goal(p2p_problem *problem, p2p_view x, p2p_view g, double error);
 
 /**
- * Get mu of a built-in problem with `least_hessian` in a ball around x, without the weight of the node. x NULL: 0.
- * mu is 0 if the Hessian is singular or has more than 1024 rows. P2P_ENOMEM.
+ * Get mu of a built-in quadratic with `least_hessian`, in x and without the weight of the node. It is 0 if the Hessian is
+ * singular or has more than 1024 rows. P2P_ENOMEM.
  */
-p2p_status p2pi_convexity_near(p2p_problem *problem, const p2p_view *x, double smoothness, double *convexity,
-                               double *radius);
+p2p_status p2pi_convexity_of_quadratic(p2p_problem *problem, double smoothness, double *convexity);
 
 #endif

@@ -109,9 +109,9 @@ p2pi_problem_diagonal(const p2p_problem *self)
 }
 
 p2p_status
-p2pi_problem_scaled_constants(p2p_problem *self, double *smoothness, double *diagonal)
+p2pi_problem_scaled_constants(p2p_problem *self, const p2pi_scales *scales, double *smoothness, double *diagonal)
 {
-    P2P_TRY(self->vt->scaled_constants(self, smoothness, diagonal));
+    P2P_TRY(self->vt->scaled_constants(self, scales, smoothness, diagonal));
     *smoothness *= self->weight;
     *diagonal *= self->weight;
     return P2P_OK;
@@ -133,7 +133,7 @@ p2p_problem_sample_smoothness(p2p_problem *self, double *each)
  * themselves, depends less on a single outlier.
  */
 p2p_status
-p2pi_problem_batch_smoothness(p2p_problem *self, size_t batch, const double *scales, double *smoothness)
+p2pi_problem_batch_smoothness(p2p_problem *self, size_t batch, const p2pi_scales *scales, double *smoothness)
 {
     double *each, sum = 0, squares = 0;
 
@@ -141,7 +141,7 @@ p2pi_problem_batch_smoothness(p2p_problem *self, size_t batch, const double *sca
         return P2P_OK;
     if ((each = calloc(self->samples, sizeof *each)) == NULL)
         return p2pi_fail_memory("problem", self->samples * sizeof *each);
-    self->vt->sample_smoothness(self, scales, each);
+    self->vt->sample_smoothness(self, scales != NULL ? scales->factors : NULL, each);
     for (size_t j = 0; j < self->samples; j++) {
         sum += each[j];
         squares += each[j] * each[j];

@@ -4,6 +4,7 @@
 
 #include "core/base/arena.h"
 #include "core/problem/domain.h"
+#include "core/problem/scales.h"
 
 #include <p2popt/data.h>
 #include <stdbool.h>
@@ -47,13 +48,14 @@ typedef struct {
     void (*hvp)(p2p_problem *self, const double *x, const double *v, double *h); /* NULL-able */
     /** h is zeroed, dim x dim. NULL: column by column of hvp. */
     p2p_status (*hessian)(p2p_problem *self, const double *x, double *h);
-    /** As hessian, for a convex f: h is below the Hessian at all points within *radius of x. NULL-able */
+    /** As hessian, for a convex f: h is below the Hessian within *radius of x, in the variables of p2pi_problem_centres. NULL-able */
     p2p_status (*least_hessian)(p2p_problem *self, const double *x, double *h, double *radius);
     /** With intercept.penalty: the least curvature along the intercepts, within intercept.radius of their values. */
     double (*intercept_curvature)(p2p_problem *self, const double *x);
     p2p_status (*constants)(p2p_problem *self, double *smoothness, double *convexity); /* NULL: both 0 */
-    /** With p2p_problem.scales: L of f_i(S z), and the largest diagonal entry of the bound on its Hessian. */
-    p2p_status (*scaled_constants)(p2p_problem *self, double *smoothness, double *diagonal);
+    /** For scales of this problem: L of f_i in z, and the largest diagonal entry of the bound on its Hessian. NULL-able */
+    p2p_status (*scaled_constants)(p2p_problem *self, const p2pi_scales *scales, double *smoothness,
+                                   double *diagonal);
     /** M of f(y) <= f(x) + g'(y - x) + (y - x)'M(y - x)/2, zeroed; and L of the function of each sample. NULL-able */
     p2p_status (*smoothness_matrix)(p2p_problem *self, const double *x, double *matrix); /* as hessian; x is NULL */
     void (*sample_smoothness)(p2p_problem *self, const double *scales, double *each);    /* scales may be NULL */
@@ -109,14 +111,28 @@ struct p2p_problem {
     double *hessian_work;  /* from the first Hessian on */
     int have_constants;    /* `constants` of a built-in problem was called, so the next two members are set */
     double smoothness, convexity;
-    double precision;      /* p2pi_plan_precision of the node that checks the problem */
-    double diagonal_share; /* p2pi_problem_diagonal / L; 0: unknown */
-    const double *scales;  /* of the entries of x, equal at all nodes (core/problem/scales.h); NULL: it needs none */
-    size_t *permutation;   /* of the epoch below, for minibatches by shuffle */
+    double precision;           /* p2pi_plan_precision of the node that checks the problem */
+    double diagonal_share;      /* p2pi_problem_diagonal / L; 0: unknown */
+    const p2pi_scales *scales;  /* without centres; NULL: it needs none */
+    const p2pi_scales *centred; /* the better choice if no prox moves the intercepts; NULL: it needs no centres */
+    struct {
+        double smoothness, convexity; /* without the weight; 0: not yet known */
+    } with_centres;                   /* the constants in the variables of p2pi_problem_centres */
+    size_t *permutation;              /* of the epoch below, for minibatches by shuffle */
     uint64_t epoch_seed;
     uint32_t epoch_node, epoch;
     int have_epoch;
 };
+
+/** Entries up to which a check can always afford the Hessian as a matrix (core/metric/metric.h). */
+enum { P2PI_SMALL_MOST = 128 };
+
+/** Returns the centres with which the checks measure and bound, or NULL. The matrix of a small problem needs none. */
+static inline const p2pi_scales *
+p2pi_problem_centres(const p2p_problem *self)
+{
+    return self->dim > P2PI_SMALL_MOST ? self->centred : NULL;
+}
 
 /** Returns true if each node has its own start (P2PI_PROBLEM_APART). Only a consensus method begins there. */
 bool p2pi_problem_starts_apart(const p2p_problem *self);
@@ -127,14 +143,16 @@ bool p2pi_problem_is_built_in(const p2p_problem *self);
 /** After p2p_problem_constants: about the largest diagonal entry that a Hessian can have. L if it is unknown. */
 double p2pi_problem_diagonal(const p2p_problem *self);
 /** Call `scaled_constants`, and apply the weight. P2P_ENOMEM. */
-p2p_status p2pi_problem_scaled_constants(p2p_problem *self, double *smoothness, double *diagonal);
+p2p_status p2pi_problem_scaled_constants(p2p_problem *self, const p2pi_scales *scales, double *smoothness,
+                                         double *diagonal);
 /**
  * Raise *smoothness, which is L, to the expected smoothness of a minibatch of `batch` samples. It stays if the batch has
- * all samples, or their constants are unknown. scales: those of the problem, or NULL. P2P_ENOMEM.
+ * all samples, or their constants are unknown. scales: without centres, or NULL. P2P_ENOMEM.
  *
  * Source: Gower et al., ICML 2019, arXiv:1901.09401.
  */
-p2p_status p2pi_problem_batch_smoothness(p2p_problem *self, size_t batch, const double *scales, double *smoothness);
+p2p_status p2pi_problem_batch_smoothness(p2p_problem *self, size_t batch, const p2pi_scales *scales,
+                                         double *smoothness);
 
 /** A problem with dim entries of another one, and with their layers. It has no gradients. P2P_ENOMEM. */
 p2p_status p2pi_problem_of_range(p2p_problem **out, const p2p_problem *whole, size_t from, size_t dim);

@@ -1,27 +1,123 @@
 #include "core/problem/scales.h"
 
-#include "core/problem/problems.h"
-
 void
-p2pi_scales_multiply(const double *scales, p2p_view v, p2p_vec out)
+p2pi_scales_multiply(const double *factors, p2p_view v, p2p_vec out)
 {
     if (v.type == P2P_F64)
         for (size_t k = 0; k < v.dim; k++)
-            ((double *)out.data)[k] = scales[k] * ((const double *)v.data)[k];
+            ((double *)out.data)[k] = factors[k] * ((const double *)v.data)[k];
     else
         for (size_t k = 0; k < v.dim; k++)
-            ((float *)out.data)[k] = (float)(scales[k] * (double)((const float *)v.data)[k]);
+            ((float *)out.data)[k] = (float)(factors[k] * (double)((const float *)v.data)[k]);
 }
 
 void
-p2pi_scales_divide(const double *scales, p2p_view x, p2p_vec z)
+p2pi_scales_divide(const double *factors, p2p_view x, p2p_vec z)
 {
     for (size_t k = 0; k < x.dim; k++)
-        p2p_vec_set(z, k, p2p_vec_get(x, k) / scales[k]);
+        p2p_vec_set(z, k, p2p_vec_get(x, k) / factors[k]);
 }
 
-const double *
-p2pi_scales_with_constants(const p2p_problem *problem)
+/* ---- C */
+
+static size_t
+intercept_of(const p2pi_scales *self, size_t output)
 {
-    return problem->scales != NULL && problem->vt->scaled_constants != NULL ? problem->scales : NULL;
+    return self->outputs * self->features + output;
+}
+
+/* Returns m'w. */
+static double
+shift_of(const p2pi_scales *self, p2p_view v, size_t output)
+{
+    double shift = 0;
+
+    for (const p2pi_centre *c = self->centres; c < self->centres + self->centre_count; c++)
+        shift += c->mean * p2p_vec_get(v, output * self->features + c->feature);
+    return shift;
+}
+
+static void
+add_to(p2p_vec v, size_t k, double term)
+{
+    p2p_vec_set(v, k, p2p_vec_get(p2p_view_of(v), k) + term);
+}
+
+static void
+shift_intercepts(const p2pi_scales *self, double sign, p2p_vec v)
+{
+    double sum = 0;
+
+    if (self == NULL || self->centre_count == 0)
+        return;
+    for (size_t output = 0; output < self->outputs; output++) {
+        const double shift = sign * shift_of(self, p2p_view_of(v), output);
+
+        add_to(v, intercept_of(self, output), shift);
+        sum += shift;
+    }
+    for (size_t output = 0; self->is_relative && output < self->outputs; output++)
+        add_to(v, intercept_of(self, output), -sum / (double)self->outputs);
+}
+
+void
+p2pi_scales_uncentre(const p2pi_scales *self, p2p_vec v)
+{
+    shift_intercepts(self, -1, v);
+}
+
+void
+p2pi_scales_centre(const p2pi_scales *self, p2p_vec v)
+{
+    shift_intercepts(self, 1, v);
+}
+
+void
+p2pi_scales_centre_gradient(const p2pi_scales *self, p2p_vec g)
+{
+    double common = 0;
+
+    if (self == NULL || self->centre_count == 0)
+        return;
+    for (size_t output = 0; self->is_relative && output < self->outputs; output++)
+        common += p2p_vec_get(p2p_view_of(g), intercept_of(self, output)) / (double)self->outputs;
+    for (size_t output = 0; output < self->outputs; output++) {
+        const double slope = p2p_vec_get(p2p_view_of(g), intercept_of(self, output)) - common;
+
+        for (const p2pi_centre *c = self->centres; c < self->centres + self->centre_count; c++)
+            add_to(g, output * self->features + c->feature, -c->mean * slope);
+    }
+}
+
+/* ---- C and S */
+
+static void
+scale(const p2pi_scales *self, p2p_vec v)
+{
+    const p2p_vec scaled = { (char *)v.data + self->first * p2p_dtype_size(v.type), v.dim - self->first, v.type };
+
+    p2pi_scales_multiply(self->factors + self->first, p2p_view_of(scaled), scaled);
+}
+
+void
+p2pi_scales_to_x(const p2pi_scales *self, p2p_view z, p2p_vec x)
+{
+    if (x.data != z.data)
+        p2p_vec_copy(x, z);
+    scale(self, x);
+    p2pi_scales_uncentre(self, x);
+}
+
+void
+p2pi_scales_to_z(const p2pi_scales *self, p2p_vec x)
+{
+    p2pi_scales_centre(self, x);
+    p2pi_scales_divide(self->factors, p2p_view_of(x), x);
+}
+
+void
+p2pi_scales_pull(const p2pi_scales *self, p2p_vec g)
+{
+    p2pi_scales_centre_gradient(self, g);
+    scale(self, g);
 }

@@ -1,17 +1,58 @@
 /*
- * With the scales of a problem or of a metric, the method works on z, where x = S z and S is their diagonal matrix. The driver
- * sees only x. The scales are powers of 2, so the conversions are exact.
+ * A method is slow if the columns of a table differ in size, or lie far from 0. A column of years is nearly a multiple of
+ * the column of ones, so its weight and the intercept form a very flat direction. The method therefore works on z, where
+ *
+ *     x = C S z,   gradient in z = S C' gradient in x
+ *
+ * S is diagonal, and has the scales. They are powers of 2. C has the means m of the columns. It keeps the weights w, and
+ * turns the intercept b of the centred columns into b - m'w. The rows never change, so sparse rows stay sparse. A prox
+ * that leaves the intercepts alone is the same with and without C. The driver and the checks see only x.
+ *
+ * Source: Friedman, Hastie, Tibshirani, J. Stat. Softw. 33(1), 2010, section 2.3.
  */
 #ifndef P2PI_SCALES_H
 #define P2PI_SCALES_H
 
 #include <p2popt/problem.h>
+#include <stdbool.h>
 
-/** out = S v, which gives x for z, and the gradient in z for the gradient in x. out has the type of v, and may be v. */
-void p2pi_scales_multiply(const double *scales, p2p_view v, p2p_vec out);
-/** z = S^-1 x. z may be x, or have another type. */
-void p2pi_scales_divide(const double *scales, p2p_view x, p2p_vec z);
-/** Returns the scales of a problem that also knows its L in these variables, or else NULL. */
-const double *p2pi_scales_with_constants(const p2p_problem *problem);
+typedef struct {
+    size_t feature;
+    double mean;
+} p2pi_centre;
+
+/** It is equal at all nodes. With centres, x begins with the weights of each output, and then has their intercepts. */
+typedef struct {
+    const double *factors; /* S */
+    size_t first;          /* the factors before this entry are 1, as for all words of a text */
+    const p2pi_centre *centres;
+    size_t centre_count; /* 0: C is the identity */
+    size_t outputs, features;
+    bool
+        is_relative; /* only the differences of the outputs count, as in softmax. C then keeps the sum of the intercepts */
+} p2pi_scales;
+
+/** x = C S z. x has the type of z, and may be z. */
+void p2pi_scales_to_x(const p2pi_scales *self, p2p_view z, p2p_vec x);
+/** The inverse, in place. */
+void p2pi_scales_to_z(const p2pi_scales *self, p2p_vec x);
+/** Turn the gradient in x into the one in z. */
+void p2pi_scales_pull(const p2pi_scales *self, p2p_vec g);
+
+/* ---- C alone, for a metric that has other factors. self NULL: C is the identity */
+
+/** v = C v */
+void p2pi_scales_uncentre(const p2pi_scales *self, p2p_vec v);
+/** v = C^-1 v */
+void p2pi_scales_centre(const p2pi_scales *self, p2p_vec v);
+/** g = C' g */
+void p2pi_scales_centre_gradient(const p2pi_scales *self, p2p_vec g);
+
+/* ---- any diagonal */
+
+/** out = diag(factors) v. out has the type of v, and may be v. */
+void p2pi_scales_multiply(const double *factors, p2p_view v, p2p_vec out);
+/** z = diag(factors)^-1 x. z may be x, or have another type. */
+void p2pi_scales_divide(const double *factors, p2p_view x, p2p_vec z);
 
 #endif

@@ -44,6 +44,7 @@ p2pi_start_hessian_new(p2pi_start_hessian **out, p2p_problem *problem, p2p_view 
         return P2P_ENOMEM;
     *self = (p2pi_start_hessian){ problem, *problem, dim, .x_0 = x_0, .sum = hessian };
     self->coarse.type = P2P_F32;
+    self->coarse.centred = NULL; /* the scales must belong to x, like the matrix that they begin */
     self->probes = p2pi_probes_new(&self->coarse, false, arena);
     self->g = (p2p_vec){ p2pi_arena_array(arena, dim, sizeof(double)), dim, problem->type };
     self->point = (p2p_vec){ p2pi_arena_array(arena, dim, sizeof(double)), dim, problem->type };

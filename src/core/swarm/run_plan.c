@@ -388,6 +388,22 @@ options_allow_metric(const p2p_entry *method, const p2p_method_options *values)
     return !is_positive(method, values, "decay") && obstacle_to_checks(0, values->prox.s) == NULL;
 }
 
+/*
+ * The prox of a method also moves the intercepts, so it would not be separable in centred variables. The step sizes for
+ * minibatches are tuned for the columns as they are.
+ */
+static const p2pi_scales *
+scales_of(const p2p_problem *problem, const p2p_method_options *values, unsigned facts)
+{
+    p2pi_prox prox;
+
+    if (problem->centred == NULL || (facts & RUN(NOISY)))
+        return problem->scales;
+    const bool is_free = p2pi_prox_parse(&prox, p2pi_span_of(values->prox.s)) == P2P_OK && p2pi_prox_is_free(&prox);
+
+    return is_free ? problem->centred : problem->scales;
+}
+
 p2pi_planned_constants
 p2pi_plan_constants(const p2pi_description *v, const p2p_problem *problem, unsigned more_facts)
 {
@@ -409,21 +425,32 @@ p2pi_plan_constants(const p2pi_description *v, const p2p_problem *problem, unsig
     const bool is_large = problem->dim > P2PI_SMALL_MOST;
 
     plan.delays_epochs = has_metric && is_large && !prefers_measuring(facts);
-    if (plan.allows_scales && (!has_metric || is_large))
-        plan.scales = needs_no_constants ? problem->scales : p2pi_scales_with_constants(problem);
     plan.are_ignored = needs_no_constants || has_metric || (prefers_measuring(facts) && can_measure);
+    const bool has_step_size = plan.are_ignored || (problem->vt != NULL && problem->vt->scaled_constants != NULL);
+
+    if (plan.allows_scales && has_step_size && (!has_metric || is_large))
+        plan.scales = scales_of(problem, &options.common, facts);
     return plan;
 }
 
-const double *
-p2p_problem_scales(p2p_problem *self, const p2p_swarm *swarm, double *smoothness)
+int
+p2p_problem_scaled_smoothness(p2p_problem *self, const p2p_swarm *swarm, double *smoothness)
 {
-    const double *scales = p2pi_plan_constants(&swarm->values, self, 0).scales;
+    const p2pi_scales *scales = p2pi_plan_constants(&swarm->values, self, 0).scales;
     double diagonal;
 
-    if (p2pi_scales_with_constants(self) == NULL)
-        return NULL;
-    return scales != NULL && p2pi_problem_scaled_constants(self, smoothness, &diagonal) == P2P_OK ? scales : NULL;
+    if (scales == NULL || self->vt->scaled_constants == NULL)
+        return 0;
+    return p2pi_problem_scaled_constants(self, scales, smoothness, &diagonal) == P2P_OK;
+}
+
+void
+p2p_problem_scale_gradient(const p2p_problem *self, const p2p_swarm *swarm, p2p_vec g)
+{
+    const p2pi_scales *scales = p2pi_plan_constants(&swarm->values, self, 0).scales;
+
+    if (scales != NULL)
+        p2pi_scales_pull(scales, g);
 }
 
 static bool

@@ -26,22 +26,93 @@ p2pi_column_size_of(double squares, double values, double rows)
     return (p2pi_column_size){ exponent_of_root(squares / values), exponent_of_root(squares / rows) };
 }
 
-p2p_status
-p2pi_column_sizes_join(p2pi_column_sizes *self, const p2pi_column_sizes *other, p2pi_arena *arena)
+static bool
+is_frequent(double share)
 {
-    const p2pi_column_sizes longer = self->count >= other->count ? *self : *other;
-    const p2pi_column_sizes shorter = self->count >= other->count ? *other : *self;
+    return share * P2PI_FREQUENT_ROWS >= 1;
+}
+
+void
+p2pi_column_sizes_add_mean(p2pi_column_sizes *self, p2pi_column_mean mean, double share)
+{
+    if (is_frequent(share) && isfinite(mean.mean) && isfinite(mean.variance))
+        self->means[self->mean_count++] = mean;
+}
+
+/* Take the memory for these numbers of sizes and of means. There is no mean yet. */
+static p2p_status
+reserve(p2pi_column_sizes *self, size_t count, size_t means, p2pi_arena *arena)
+{
+    *self = (p2pi_column_sizes){ .count = count };
+    self->of = p2pi_arena_array(arena, count, sizeof *self->of);
+    self->means = p2pi_arena_array(arena, means, sizeof *self->means);
+    return self->of != NULL && self->means != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+p2p_status
+p2pi_column_sizes_copy(p2pi_column_sizes *out, const p2pi_column_sizes *sizes, p2pi_arena *arena)
+{
+    *out = (p2pi_column_sizes){ 0 };
+    if (sizes->count == 0)
+        return P2P_OK;
+    P2P_TRY(reserve(out, sizes->count, sizes->mean_count, arena));
+    memcpy(out->of, sizes->of, sizes->count * sizeof *out->of);
+    for (size_t i = 0; i < sizes->mean_count; i++)
+        out->means[out->mean_count++] = sizes->means[i];
+    return P2P_OK;
+}
+
+/* ---- the rows of two sites */
+
+static p2pi_column_size
+size_at(const p2pi_column_sizes *self, size_t k)
+{
+    return k < self->count ? self->of[k] : p2pi_column_size_of(0, 0, 1);
+}
+
+static bool
+has_mean(const p2pi_column_sizes *self, size_t next, size_t k)
+{
+    return next < self->mean_count && self->means[next].feature == k;
+}
+
+/* *next is the first mean that is not yet taken. A rare feature counts with the mean 0, and its size as the deviation. */
+static p2pi_column_mean
+take_mean(const p2pi_column_sizes *self, size_t *next, size_t k)
+{
+    const int size = (int)size_at(self, k).of_rows;
+
+    if (has_mean(self, *next, k))
+        return self->means[(*next)++];
+    return (p2pi_column_mean){ k, 0, size == P2PI_NO_SIZE ? 0 : ldexp(1, 2 * size) };
+}
+
+/* share: of the rows of b. Source: Chan, Golub, LeVeque, The American Statistician 37(3), 1983. */
+static p2pi_column_mean
+pool(p2pi_column_mean a, p2pi_column_mean b, double share)
+{
+    const double apart = b.mean - a.mean;
+
+    return (p2pi_column_mean){ a.feature, a.mean + share * apart,
+                               (1 - share) * (a.variance + share * apart * apart) + share * b.variance };
+}
+
+/* A feature keeps its mean if it is frequent at one site. */
+p2p_status
+p2pi_column_sizes_join(p2pi_column_sizes *self, const p2pi_column_sizes *other, double share, p2pi_arena *arena)
+{
+    const p2pi_column_sizes a = *self, b = *other;
+    size_t next_a = 0, next_b = 0;
 
     *self = (p2pi_column_sizes){ 0 };
-    if (shorter.count == 0)
+    if (a.count == 0 || b.count == 0)
         return P2P_OK;
-    if ((self->of = p2pi_arena_array(arena, longer.count, sizeof *self->of)) == NULL)
-        return P2P_ENOMEM;
-    self->count = longer.count;
-    memcpy(self->of, longer.of, longer.count * sizeof *self->of);
-    for (size_t k = 0; k < shorter.count; k++) {
-        self->of[k].of_values = MAX(self->of[k].of_values, shorter.of[k].of_values);
-        self->of[k].of_rows = MAX(self->of[k].of_rows, shorter.of[k].of_rows);
+    P2P_TRY(reserve(self, MAX(a.count, b.count), a.mean_count + b.mean_count, arena));
+    for (size_t k = 0; k < self->count; k++) {
+        self->of[k].of_values = MAX(size_at(&a, k).of_values, size_at(&b, k).of_values);
+        self->of[k].of_rows = MAX(size_at(&a, k).of_rows, size_at(&b, k).of_rows);
+        if (has_mean(&a, next_a, k) || has_mean(&b, next_b, k))
+            p2pi_column_sizes_add_mean(self, pool(take_mean(&a, &next_a, k), take_mean(&b, &next_b, k), share), 1);
     }
     return P2P_OK;
 }
@@ -52,6 +123,17 @@ static size_t
 feature_at(const p2pi_record *row, size_t i)
 {
     return row->columns != NULL ? row->columns[i] : i;
+}
+
+/* Source: Welford, Technometrics 4, 1962. */
+static void
+add_value(p2pi_value_sums *self, double value)
+{
+    const double from = value - self->mean;
+
+    self->count++;
+    self->mean += from / self->count;
+    self->squares += from * (value - self->mean);
 }
 
 p2p_status
@@ -68,20 +150,28 @@ p2pi_column_sums_add(p2pi_column_sums *self, const p2pi_record *row)
         memset(self->of + self->count, 0, (width - self->count) * sizeof *self->of);
         self->count = width;
     }
-    for (size_t i = 0; i < row->count; i++) {
-        self->of[feature_at(row, i)].squares += row->values[i] * row->values[i];
-        self->of[feature_at(row, i)].values += row->values[i] != 0;
-    }
+    for (size_t i = 0; i < row->count; i++)
+        if (row->values[i] != 0)
+            add_value(&self->of[feature_at(row, i)], row->values[i]);
     return P2P_OK;
 }
 
 p2p_status
 p2pi_column_sums_sizes(const p2pi_column_sums *self, p2pi_arena *arena, p2pi_column_sizes *out)
 {
-    *out = (p2pi_column_sizes){ .count = self->is_too_wide ? 0 : self->count };
-    if ((out->of = p2pi_arena_array(arena, out->count, sizeof *out->of)) == NULL)
-        return P2P_ENOMEM;
-    for (size_t k = 0; k < out->count; k++)
-        out->of[k] = p2pi_column_size_of(self->of[k].squares, self->of[k].values, (double)self->rows);
+    const size_t count = self->is_too_wide ? 0 : self->count;
+    const double rows = (double)self->rows;
+    size_t frequent = 0;
+
+    for (size_t k = 0; k < count; k++)
+        frequent += is_frequent(self->of[k].count / rows);
+    P2P_TRY(reserve(out, count, frequent, arena));
+    for (size_t k = 0; k < count; k++) {
+        const p2pi_value_sums *v = &self->of[k];
+        const p2pi_column_mean of_zeros = { k, 0, 0 }, of_values = { k, v->mean, v->squares / fmax(v->count, 1) };
+
+        out->of[k] = p2pi_column_size_of(v->squares + v->count * v->mean * v->mean, v->count, rows);
+        p2pi_column_sizes_add_mean(out, pool(of_zeros, of_values, v->count / rows), v->count / rows);
+    }
     return P2P_OK;
 }

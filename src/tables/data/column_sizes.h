@@ -1,6 +1,9 @@
 /*
  * The size of each feature in the rows of all nodes, as powers of 2. All nodes have the same sizes, so they can derive
  * the same scales from them (tables/problems/column_scales.h).
+ *
+ * Frequent features also have their mean and their variance. A rare feature lies near 0 anyway. Its mean would cost a
+ * text far more bytes than its size, and could show the value of one row.
  */
 #ifndef P2PI_COLUMN_SIZES_H
 #define P2PI_COLUMN_SIZES_H
@@ -21,23 +24,46 @@ typedef struct {
     int8_t of_rows;   /* all rows */
 } p2pi_column_size;
 
+/** A feature is frequent if it is not 0 in at least one of this many rows. The mean of another is below 1/4 of its size. */
+enum { P2PI_FREQUENT_ROWS = 16 };
+
+typedef struct {
+    size_t feature;
+    double mean, variance; /* finite */
+} p2pi_column_mean;
+
 typedef struct {
     size_t count; /* later features are 0 in all rows. 0: the sizes are not known */
     p2pi_column_size *of;
+    size_t mean_count;
+    p2pi_column_mean *means; /* ascending, and below `count` */
 } p2pi_column_sizes;
 
 /** The size of a feature with this sum of squares, whose `values` of all `rows` are not 0. */
 p2pi_column_size p2pi_column_size_of(double squares, double values, double rows);
-/** Give each feature the larger one of its two sizes. The result is in the arena. P2P_ENOMEM. */
-p2p_status p2pi_column_sizes_join(p2pi_column_sizes *self, const p2pi_column_sizes *other, p2pi_arena *arena);
+/** Append the mean of a feature that is not 0 in this share of the rows, if it is frequent. The array must have room. */
+void p2pi_column_sizes_add_mean(p2pi_column_sizes *self, p2pi_column_mean mean, double share);
+/** The copy is in the arena. P2P_ENOMEM. */
+p2p_status p2pi_column_sizes_copy(p2pi_column_sizes *out, const p2pi_column_sizes *sizes, p2pi_arena *arena);
+/**
+ * Give each feature the larger one of its two sizes, and pool the means. The result is in the arena. P2P_ENOMEM.
+ *
+ * @param share of the rows of `other` in the rows of both.
+ */
+p2p_status p2pi_column_sizes_join(p2pi_column_sizes *self, const p2pi_column_sizes *other, double share,
+                                  p2pi_arena *arena);
+
+/** The values of a feature that are not 0. */
+typedef struct {
+    double count, mean;
+    double squares; /* around the mean */
+} p2pi_value_sums;
 
 /** The sums from which the sizes follow. All members are 0 at first. The owner frees `of`. */
 typedef struct {
     size_t rows, count, capacity;
     bool is_too_wide;
-    struct {
-        double squares, values;
-    } * of;
+    p2pi_value_sums *of;
 } p2pi_column_sums;
 
 /** P2P_ENOMEM. */

@@ -258,7 +258,7 @@ read_alone(p2p_data **out, p2pi_scan *s, const p2p_shard *shard, const p2pi_shar
     P2P_TRY(p2pi_site_read(out, s, &s->profile, rule));
     (*out)->total = rule->rows;
     (*out)->classes.partial = 1;
-    (*out)->whole->sizes.count = 0; /* the other sites have other sizes */
+    (*out)->whole->sizes = (p2pi_column_sizes){ 0 }; /* the other sites have other sizes */
     P2P_TRY(p2pi_data_count_sites(*out, shard->nodes));
     (*out)->site_rows[shard->rank] = s->rows;
     return P2P_OK;

@@ -135,26 +135,35 @@ size_of_numbers(const p2pi_profile *self, const p2pi_column_profile *c, const p2
     return p2pi_column_size_of(squares, is_indicator ? squares : rows, rows);
 }
 
+static p2pi_column_mean
+mean_of_numbers(const p2pi_profile *self, const p2pi_column_profile *c, const p2p_column *column, size_t feature)
+{
+    return (p2pi_column_mean){ feature, (c->mean - column->offset) / column->spread,
+                               c->squares / column->spread / column->spread / (double)self->rows };
+}
+
 p2p_status
 p2pi_profile_sizes(const p2pi_profile *self, const p2p_schema *schema, p2pi_arena *arena, p2pi_column_sizes *out)
 {
-    p2pi_column_size *next;
-
-    *out = self->sizes;
     if (self->count == 1)
-        return p2pi_column_sizes_join(out, &self->sizes, arena); /* a copy */
-    if ((next = p2pi_arena_array(arena, schema->features, sizeof *next)) == NULL)
+        return p2pi_column_sizes_copy(out, &self->sizes, arena);
+    *out = (p2pi_column_sizes){ .of = p2pi_arena_array(arena, schema->features, sizeof *out->of),
+                                .means = p2pi_arena_array(arena, schema->features, sizeof *out->means) };
+    if (out->of == NULL || out->means == NULL)
         return P2P_ENOMEM;
-    *out = (p2pi_column_sizes){ schema->features, next };
     for (size_t i = 1; i < self->count; i++) {
         const p2pi_column_profile *c = &self->columns[i];
 
-        if (c->level_count == 0)
-            *next++ = size_of_numbers(self, c, &schema->columns[i - 1]);
+        if (c->level_count == 0) {
+            p2pi_column_sizes_add_mean(out, mean_of_numbers(self, c, &schema->columns[i - 1], out->count), 1);
+            out->of[out->count++] = size_of_numbers(self, c, &schema->columns[i - 1]);
+        }
         for (size_t k = 0; k < c->level_count; k++) {
             const double rows = (double)(k < c->tally_count ? c->tallies[k].rows : self->rows);
+            const double share = k < c->tally_count ? rows / (double)self->rows : 0;
 
-            *next++ = p2pi_column_size_of(rows, rows, (double)self->rows);
+            p2pi_column_sizes_add_mean(out, (p2pi_column_mean){ out->count, share, share * (1 - share) }, share);
+            out->of[out->count++] = p2pi_column_size_of(rows, rows, (double)self->rows);
         }
     }
     return P2P_OK;

@@ -8,6 +8,9 @@
 #include <sys/param.h>
 
 enum { COLUMN_BYTES = 43 /* minimum */ };
+enum { MEAN_BYTES = 20 };
+/* Further means are not sent, so that a profile with P2PI_SIZES_MAX sizes fits into one message. */
+enum { MEANS_MAX = 1 << 16 };
 
 /* Squares that overflow are an error only if the scaling needs them. */
 static void
@@ -40,6 +43,12 @@ write_sizes(p2pi_writer *w, const p2pi_column_sizes *sizes)
     for (size_t k = 0; k < sizes->count; k++) {
         p2pi_write_uint(w, (uint64_t)(sizes->of[k].of_values - INT8_MIN), 1);
         p2pi_write_uint(w, (uint64_t)(sizes->of[k].of_rows - INT8_MIN), 1);
+    }
+    p2pi_write_uint(w, MIN(sizes->mean_count, MEANS_MAX), 4);
+    for (size_t i = 0; i < MIN(sizes->mean_count, MEANS_MAX); i++) {
+        p2pi_write_uint(w, sizes->means[i].feature, 4);
+        p2pi_write_double(w, sizes->means[i].mean);
+        p2pi_write_double(w, sizes->means[i].variance);
     }
 }
 
@@ -141,6 +150,22 @@ read_classes(p2pi_reader *r, p2pi_class_list *out)
 }
 
 static void
+read_means(p2pi_reader *r, p2pi_column_sizes *sizes, p2pi_arena *arena)
+{
+    sizes->mean_count = (size_t)read_count(r, 4, MIN(MEANS_MAX, p2pi_reader_left(r) / MEAN_BYTES));
+    r->failed |= (sizes->means = p2pi_arena_array(arena, sizes->mean_count, sizeof *sizes->means)) == NULL;
+    for (size_t i = 0; i < sizes->mean_count && !r->failed; i++) {
+        p2pi_column_mean *m = &sizes->means[i];
+
+        m->feature = (size_t)p2pi_read_uint(r, 4);
+        m->mean = p2pi_read_double(r);
+        m->variance = p2pi_read_double(r);
+        r->failed |= m->feature >= sizes->count || (i > 0 && m->feature <= sizes->means[i - 1].feature);
+        r->failed |= !isfinite(m->mean) || !isfinite(m->variance) || m->variance < 0;
+    }
+}
+
+static void
 read_sizes(p2pi_reader *r, p2pi_profile *out, p2pi_arena *arena)
 {
     p2pi_column_sizes *sizes = &out->sizes;
@@ -151,6 +176,7 @@ read_sizes(p2pi_reader *r, p2pi_profile *out, p2pi_arena *arena)
         sizes->of[k].of_values = (int8_t)((int)p2pi_read_uint(r, 1) + INT8_MIN);
         sizes->of[k].of_rows = (int8_t)((int)p2pi_read_uint(r, 1) + INT8_MIN);
     }
+    read_means(r, sizes, arena);
 }
 
 p2p_status

@@ -9,6 +9,7 @@
  *         for a feature with scale=range: low (8), high (8)
  *     digest of the options (4)
  *     if the width is not 0: number of sizes (4), and for each size: of_values + 128 (1), of_rows + 128 (1)
+ *         number of means (4), and for each mean: feature (4), mean (8), variance (8)
  *
  * The other members do not leave their site, and are read as 0.
  */

@@ -152,7 +152,8 @@ p2pi_profile_sum(p2pi_profile *self, const char *us, const p2pi_profile *other, 
     P2P_TRY(p2pi_profile_compare(self, us, other, them));
     for (size_t i = 0; i < self->count; i++)
         P2P_TRY(add_column(self, i, partner(self, i, other), arena));
-    P2P_TRY(p2pi_column_sizes_join(&self->sizes, &other->sizes, arena));
+    P2P_TRY(p2pi_column_sizes_join(&self->sizes, &other->sizes,
+                                   (double)other->rows / (double)(self->rows + other->rows), arena));
     if (self->classes.count > 0 && other->classes.count > 0)
         p2pi_class_list_add(&self->classes, other->classes.values, other->classes.count);
     else

@@ -82,6 +82,9 @@ write_readable(FILE *out, const p2pi_site *site)
         fprintf(out, "  the number of features: %zu\n", profile->width);
     if (profile->sizes.count > 0)
         fputs("  for each feature: whether it occurs, and roughly how large and how frequent its values are\n", out);
+    if (profile->sizes.mean_count > 0)
+        fprintf(out, "  the mean and the variance of %zu features, which occur in at least 1 of %d rows\n",
+                profile->sizes.mean_count, P2PI_FREQUENT_ROWS);
     for (size_t i = 0; i < profile->count; i++) {
         fprintf(out, "  %s: ", p2pi_profile_mention(profile, i).s);
         write_levels(out, profile, i);

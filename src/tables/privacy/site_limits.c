@@ -71,7 +71,7 @@ p2pi_own_table_scan(p2pi_scan **out, const p2p_swarm *swarm, size_t rank, const 
     P2P_TRY(p2pi_site_scan(out, swarm->values.data.s, rule, name != NULL ? name : p2p_swarm_label(swarm, rank).s));
     /* The sizes leave the site only if the run can use them. */
     if (!p2pi_plan_constants(&swarm->values, NULL, 0).allows_scales)
-        (*out)->profile.sizes.count = 0;
+        (*out)->profile.sizes = (p2pi_column_sizes){ 0 };
     return P2P_OK;
 }
 

@@ -69,7 +69,7 @@ p2p_status p2pi_problem_classes(p2p_problem *self, int64_t wish, size_t *count, 
 p2p_status p2pi_problem_signs(p2p_problem *self, const char *positive, int is_event, double *scale, double *shift);
 /** For `constants` of a model whose Hessians are bounded by a multiple of A'A / rows, with this largest eigenvalue. */
 p2p_status p2pi_problem_measure_diagonal(p2p_problem *self, const p2pi_rows *a, double largest);
-/** Returns the largest norm of a row. */
-double p2pi_longest_row(const p2pi_rows *a);
+/** Returns the largest norm of a row, after its columns are centred. centres may be NULL. */
+double p2pi_longest_row(const p2pi_rows *a, const p2pi_scales *centres);
 
 #endif

@@ -134,13 +134,37 @@ p2pi_problem_measure_diagonal(p2p_problem *self, const p2pi_rows *a, double larg
     return P2P_OK;
 }
 
+/* Both the entries of a row and the centres are ascending. */
+static double
+centred_square(const p2pi_rows *a, size_t row, const p2pi_scales *centres)
+{
+    const size_t begin = a->columns != NULL ? a->starts[row] : row * a->cols;
+    const size_t end = a->columns != NULL ? a->starts[row + 1] : begin + a->cols;
+    const p2pi_centre *next = centres->centres, *last = next + centres->centre_count;
+    double square = a->ones;
+
+    for (size_t i = begin; i < end; i++) {
+        const size_t feature = a->columns != NULL ? a->columns[i] : i - begin;
+        double value = a->values[i];
+
+        for (; next < last && next->feature < feature; next++)
+            square += next->mean * next->mean;
+        if (next < last && next->feature == feature)
+            value -= (next++)->mean;
+        square += value * value;
+    }
+    for (; next < last; next++)
+        square += next->mean * next->mean;
+    return square;
+}
+
 double
-p2pi_longest_row(const p2pi_rows *a)
+p2pi_longest_row(const p2pi_rows *a, const p2pi_scales *centres)
 {
     double square = 0;
 
     for (size_t j = 0; j < a->rows; j++)
-        square = fmax(square, p2pi_rows_square(a, j));
+        square = fmax(square, centres != NULL ? centred_square(a, j, centres) : p2pi_rows_square(a, j));
     return sqrt(square);
 }
 

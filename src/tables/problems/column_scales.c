@@ -1,6 +1,8 @@
 #include "tables/problems/column_scales.h"
 
+#include "core/base/assertion.h"
 #include "core/base/fail.h"
+#include "core/base/numeric/double_vectors.h"
 #include "core/base/numeric/lanczos.h"
 
 #include <math.h>
@@ -12,15 +14,27 @@ enum { SIMILAR_EXPONENTS = 4 };
 /* A column with this binary exponent is much shorter than the column of ones. */
 enum { SHORT_EXPONENT = -2 };
 
+/*
+ * The columns are centred if the squares of mean / deviation add up to more than this. The angle between the columns and
+ * the ones then costs a factor of about 3 in the condition number.
+ */
+static const double OFFSETS_LEAST = 0.25;
+/* A mean is rounded to this many bits below the deviation. Other orders of the sums then rarely change the variables. */
+enum { MEAN_BITS = 10 };
+
+/* The columns for which scales are chosen. */
+typedef struct {
+    const p2pi_linear_shape *shape;
+    p2pi_column_sizes sizes;
+} column_set;
+
 /* The column of the intercept follows the features. */
 static p2pi_column_size
-size_of(const p2p_problem *self, const p2pi_linear_shape *shape, size_t k)
+size_of(const column_set *self, size_t k)
 {
-    const p2pi_column_sizes *sizes = &self->data->whole->sizes;
-
-    if (k == shape->a.cols)
+    if (k == self->shape->a.cols)
         return p2pi_column_size_of(1, 1, 1);
-    return k < sizes->count ? sizes->of[k] : p2pi_column_size_of(0, 0, 1);
+    return k < self->sizes.count ? self->sizes.of[k] : p2pi_column_size_of(0, 0, 1);
 }
 
 static double
@@ -31,13 +45,13 @@ penalty_of(const p2pi_linear_shape *shape, size_t k)
 
 /* The column with the largest norm sets the step size. It slows down a column whose values are much smaller. */
 static bool
-differ_much(const p2p_problem *self, const p2pi_linear_shape *shape, size_t columns)
+differ_much(const column_set *self, size_t columns)
 {
-    p2pi_column_size largest = size_of(self, shape, 0);
+    p2pi_column_size largest = size_of(self, 0);
     int smallest = INT8_MAX;
 
     for (size_t k = 0; k < columns; k++) {
-        const p2pi_column_size size = size_of(self, shape, k);
+        const p2pi_column_size size = size_of(self, k);
 
         if (size.of_rows > largest.of_rows)
             largest = size;
@@ -49,13 +63,14 @@ differ_much(const p2p_problem *self, const p2pi_linear_shape *shape, size_t colu
 
 /* An empty column without a penalty has no curvature. It gets the least scale, because a latecomer may fill it. */
 static void
-find_scales(const p2p_problem *self, const p2pi_linear_shape *shape, double *scales)
+find_scales(const column_set *self, double *scales)
 {
+    const p2pi_linear_shape *shape = self->shape;
     const size_t width = p2pi_rows_width(&shape->a);
     double least = INFINITY;
 
     for (size_t k = 0; k < width; k++) {
-        const int size = (int)size_of(self, shape, k).of_rows;
+        const int size = (int)size_of(self, k).of_rows;
         const double entry = (size == P2PI_NO_SIZE ? 0 : ldexp(shape->curvature, 2 * size)) + penalty_of(shape, k);
 
         scales[k] = entry > 0 ? ldexp(1, -p2pi_column_size_of(entry, 1, 1).of_rows) : INFINITY;
@@ -71,13 +86,14 @@ find_scales(const p2p_problem *self, const p2pi_linear_shape *shape, double *sca
  * with its penalty. A shorter one would lower mu, because the other columns nearly span it.
  */
 static double
-scale_of_intercept(const p2p_problem *self, const p2pi_linear_shape *shape)
+scale_of_intercept(const column_set *self)
 {
+    const p2pi_linear_shape *shape = self->shape;
     int largest = P2PI_NO_SIZE;
 
     for (size_t k = 0; k < shape->a.cols; k++)
-        if (size_of(self, shape, k).of_rows > largest)
-            largest = (int)size_of(self, shape, k).of_rows;
+        if (size_of(self, k).of_rows > largest)
+            largest = (int)size_of(self, k).of_rows;
     if (!shape->a.ones || largest == P2PI_NO_SIZE || largest > SHORT_EXPONENT)
         return 1;
     const double square = ldexp(1, 2 * largest) + shape->penalty / shape->curvature;
@@ -85,50 +101,130 @@ scale_of_intercept(const p2p_problem *self, const p2pi_linear_shape *shape)
     return fmin(ldexp(2, p2pi_column_size_of(square, 1, 1).of_rows), 1);
 }
 
+static bool
+has_mixed_units(const column_set *self)
+{
+    const p2pi_rows *a = &self->shape->a;
+
+    return differ_much(self, scale_of_intercept(self) < 1 ? a->cols : p2pi_rows_width(a));
+}
+
+/* Returns scales without centres, or NULL without memory. */
+static p2pi_scales *
+new_scales(p2p_problem *problem, const column_set *columns)
+{
+    const p2pi_linear_shape *shape = columns->shape;
+    const size_t features = shape->a.cols, weights = shape->classes * features;
+    p2pi_scales *self = p2pi_arena_take(problem->arena, sizeof *self);
+    double *factors = p2pi_arena_array(problem->arena, problem->dim, sizeof *factors);
+
+    if (self == NULL || factors == NULL)
+        return NULL;
+    *self = (p2pi_scales){ factors, .outputs = shape->classes, .features = features };
+    for (size_t k = 0; k < problem->dim; k++)
+        factors[k] = 1;
+    if (has_mixed_units(columns))
+        find_scales(columns, factors);
+    else if (shape->a.ones)
+        factors[features] = scale_of_intercept(columns);
+    for (size_t c = 0; shape->a.ones && c < shape->classes; c++)
+        factors[weights + c] = factors[features];
+    for (size_t c = 1; c < shape->classes; c++)
+        memcpy(factors + c * features, factors, features * sizeof *factors);
+    while (self->first < problem->dim && factors[self->first] == 1)
+        self->first++;
+    return self;
+}
+
+/* ---- the centres */
+
+static bool
+needs_centres(const column_set *self)
+{
+    double offsets = 0;
+
+    for (size_t i = 0; i < self->sizes.mean_count; i++) {
+        const p2pi_column_mean *m = &self->sizes.means[i];
+
+        offsets += m->mean != 0 ? m->mean / m->variance * m->mean : 0;
+    }
+    return self->shape->a.ones && offsets > OFFSETS_LEAST;
+}
+
+/* A constant column becomes empty. A column of 0 and 1 keeps its unit, however frequent the 1 is. */
+static p2pi_column_size
+centred_size(const p2pi_column_mean *m, p2pi_column_size size)
+{
+    const p2pi_column_size of_deviation = p2pi_column_size_of(m->variance, 1, 1);
+    const bool is_indicator = fabs(m->mean * (1 - m->mean) - m->variance) < 1e-6 * m->variance;
+
+    if (of_deviation.of_rows == P2PI_NO_SIZE)
+        return of_deviation;
+    if (!is_indicator)
+        size.of_values = (int8_t)fmax(size.of_values + of_deviation.of_rows - size.of_rows, -INT8_MAX);
+    size.of_rows = of_deviation.of_rows;
+    return size;
+}
+
+static double
+rounded_mean(const p2pi_column_mean *m)
+{
+    const double unit = ldexp(1, p2pi_column_size_of(m->variance, 1, 1).of_rows - MEAN_BITS);
+
+    return m->variance > 0 ? unit * round(m->mean / unit) : m->mean;
+}
+
+static p2p_status
+choose_centred(p2p_problem *self, const column_set *raw)
+{
+    size_t count = 0;
+    column_set columns = { .shape = raw->shape };
+    p2pi_centre *centres = p2pi_arena_array(self->arena, raw->sizes.mean_count, sizeof *centres);
+    p2pi_scales *scales;
+
+    if (centres == NULL || p2pi_column_sizes_copy(&columns.sizes, &raw->sizes, self->arena) != P2P_OK)
+        return P2P_ENOMEM;
+    for (size_t i = 0; i < raw->sizes.mean_count; i++) {
+        const p2pi_column_mean *m = &raw->sizes.means[i];
+
+        if (p2pi_problem_is_reference(self, m->feature)) /* its weight does not move the scores */
+            continue;
+        centres[count++] = (p2pi_centre){ m->feature, rounded_mean(m) };
+        columns.sizes.of[m->feature] = centred_size(m, raw->sizes.of[m->feature]);
+    }
+    if ((scales = new_scales(self, &columns)) == NULL)
+        return P2P_ENOMEM;
+    scales->centres = centres;
+    scales->centre_count = count;
+    scales->is_relative = raw->shape->is_relative;
+    self->centred = scales;
+    return P2P_OK;
+}
+
 p2p_status
 p2pi_column_scales_choose(p2p_problem *self, const p2pi_linear_shape *shape)
 {
-    const size_t features = shape->a.cols;
-    double *scales;
+    const column_set columns = { shape, self->data->whole->sizes };
 
     /* A set that was not made for these nodes may have other sizes at each of them. */
-    if (self->data->whole->sizes.count == 0 || self->data->schema.site_count != self->nodes)
+    if (columns.sizes.count == 0 || self->data->schema.site_count != self->nodes)
         return P2P_OK;
-    const double of_intercept = scale_of_intercept(self, shape);
-    const bool has_mixed_units = differ_much(self, shape, of_intercept < 1 ? features : p2pi_rows_width(&shape->a));
-
-    if (!has_mixed_units && of_intercept == 1)
-        return P2P_OK;
-    if ((scales = p2pi_arena_array(self->arena, self->dim, sizeof *scales)) == NULL)
-        return P2P_ENOMEM;
-    if (has_mixed_units)
-        find_scales(self, shape, scales);
-    else
-        for (size_t k = 0; k <= features; k++)
-            scales[k] = k < features ? 1 : of_intercept;
-    for (size_t i = shape->classes * features; i < self->dim; i++)
-        scales[i] = scales[features];
-    for (size_t c = 1; c < shape->classes; c++)
-        memcpy(scales + c * features, scales, features * sizeof *scales);
-    self->scales = scales;
-    return P2P_OK;
+    P2PI_ASSERT(columns.sizes.count <= shape->a.cols);
+    if (has_mixed_units(&columns) || scale_of_intercept(&columns) < 1)
+        self->scales = new_scales(self, &columns);
+    P2P_TRY(p2pi_arena_status(self->arena));
+    return needs_centres(&columns) ? choose_centred(self, &columns) : P2P_OK;
 }
 
 /* ---- the constants */
 
 typedef struct {
-    const p2p_problem *problem;
+    p2pi_scales scales; /* of one class */
     const p2pi_linear_shape *shape;
     double *x;
 } scaled_bound;
 
-static double
-scale_of(const scaled_bound *self, size_t k)
-{
-    return self->problem->scales[k < self->shape->a.cols ? k : self->problem->dim - 1];
-}
-
-/* y = S (curvature A'A / rows + penalty I) S z */
+/* y = S C'(curvature A'A / rows + penalty I) C S z */
 static void
 apply_bound(void *user, const double *z, double *y)
 {
@@ -137,18 +233,36 @@ apply_bound(void *user, const double *z, double *y)
     const size_t width = p2pi_rows_width(a);
     double u[P2PI_BLOCK];
 
-    for (size_t k = 0; k < width; k++)
-        self->x[k] = scale_of(self, k) * z[k];
+    p2pi_scales_to_x(&self->scales, view(width, z), vec(width, self->x));
     memset(y, 0, width * sizeof *y);
     for (p2pi_pick pick = { NULL, 0, 0 }; p2pi_rows_next(a, &pick, a->rows, self->x, u);)
         p2pi_rows_add(a, pick, u, y);
     for (size_t k = 0; k < width; k++)
-        y[k] = scale_of(self, k) *
-               (self->shape->curvature * y[k] / (double)a->rows + penalty_of(self->shape, k) * self->x[k]);
+        y[k] = self->shape->curvature * y[k] / (double)a->rows + penalty_of(self->shape, k) * self->x[k];
+    p2pi_scales_pull(&self->scales, vec(width, y));
 }
 
+/* Turn the sums of squares into those around the centres. sums: scratch. */
+static void
+centre_squares(const scaled_bound *self, double *squares, double *sums)
+{
+    const p2pi_rows *a = &self->shape->a;
+    double ones[P2PI_BLOCK];
+
+    for (size_t i = 0; i < P2PI_BLOCK; i++)
+        ones[i] = 1;
+    for (p2pi_pick pick = { NULL, 0, 0 }; p2pi_pick_next(&pick, a->rows, p2pi_rows_block(a));)
+        p2pi_rows_add(a, pick, ones, sums);
+    for (size_t i = 0; i < self->scales.centre_count; i++) {
+        const p2pi_centre c = self->scales.centres[i];
+
+        squares[c.feature] += c.mean * (c.mean * (double)a->rows - 2 * sums[c.feature]);
+    }
+}
+
+/* sums: zeros for each column. */
 static double
-largest_diagonal_entry(const scaled_bound *self)
+largest_diagonal_entry(const scaled_bound *self, double *sums)
 {
     const p2pi_rows *a = &self->shape->a;
     double *squares = self->x, largest = 0;
@@ -156,25 +270,40 @@ largest_diagonal_entry(const scaled_bound *self)
     memset(squares, 0, a->cols * sizeof *squares);
     p2pi_rows_column_squares(a, squares);
     squares[a->cols] = (double)a->rows;
+    if (self->scales.centre_count > 0)
+        centre_squares(self, squares, sums);
     for (size_t k = 0; k < p2pi_rows_width(a); k++) {
         const double entry = self->shape->curvature * squares[k] / (double)a->rows + penalty_of(self->shape, k);
 
-        largest = fmax(largest, entry * scale_of(self, k) * scale_of(self, k));
+        largest = fmax(largest, entry * self->scales.factors[k] * self->scales.factors[k]);
     }
     return largest;
 }
 
+/* All classes have the same factors. The weights of the last class and the first intercept lie side by side. */
+static p2pi_scales
+scales_of_one_class(p2pi_scales all)
+{
+    all.factors += (all.outputs - 1) * all.features;
+    all.first = 0;
+    all.outputs = 1;
+    all.is_relative = false;
+    return all;
+}
+
+/* With a large mean, the centred squares lose their digits. No diagonal entry exceeds L. */
 p2p_status
-p2pi_column_scales_constants(const p2p_problem *self, const p2pi_linear_shape *shape, double *smoothness,
+p2pi_column_scales_constants(const p2pi_scales *scales, const p2pi_linear_shape *shape, double *smoothness,
                              double *diagonal)
 {
-    scaled_bound bound = { self, shape, calloc(shape->a.cols + 1, sizeof *bound.x) };
+    const size_t width = shape->a.cols + 1;
+    scaled_bound bound = { scales_of_one_class(*scales), shape, calloc(2 * width, sizeof *bound.x) };
     p2p_status st;
 
     if (bound.x == NULL)
-        return p2pi_fail_memory("problem", (shape->a.cols + 1) * sizeof *bound.x);
+        return p2pi_fail_memory("problem", 2 * width * sizeof *bound.x);
     st = p2pi_lanczos_largest(p2pi_rows_width(&shape->a), apply_bound, &bound, smoothness);
-    *diagonal = largest_diagonal_entry(&bound);
+    *diagonal = fmin(largest_diagonal_entry(&bound, bound.x + width), *smoothness);
     free(bound.x);
     return st;
 }

@@ -5,6 +5,8 @@
  * Columns that differ only in their frequency, such as words or levels, get no scales. They would need more rounds.
  * Beside such columns, only the intercept gets a scale.
  *
+ * A model with intercepts gets a second set of scales, for its centred columns (p2p_problem.centred).
+ *
  * Source: van der Sluis, "Condition numbers and equilibration of matrices", Numerische Mathematik 14, 1969.
  */
 #ifndef P2PI_COLUMN_SCALES_H
@@ -20,12 +22,16 @@ typedef struct {
     p2pi_rows a;
     size_t classes;
     double curvature, penalty;
+    bool is_relative; /* as in p2pi_scales */
 } p2pi_linear_shape;
 
-/** For `open`: set self->scales if the columns need them, and if all nodes know their sizes. P2P_ENOMEM. */
+/**
+ * For `open`, when self->dim and the reference levels are known: set self->scales and self->centred if the columns need them, and if all nodes know
+ * their sizes. Entries after the intercepts, such as further layers of a network, get the factor 1. P2P_ENOMEM.
+ */
 p2p_status p2pi_column_scales_choose(p2p_problem *self, const p2pi_linear_shape *shape);
 /** For `scaled_constants`. P2P_ENOMEM. */
-p2p_status p2pi_column_scales_constants(const p2p_problem *self, const p2pi_linear_shape *shape, double *smoothness,
+p2p_status p2pi_column_scales_constants(const p2pi_scales *scales, const p2pi_linear_shape *shape, double *smoothness,
                                         double *diagonal);
 /** For `sample_smoothness`: the squared norm of a row, and the curvature of the penalty. scales may be NULL. */
 double p2pi_scaled_row_square(const p2p_problem *self, const p2pi_rows *a, const double *scales, size_t row);

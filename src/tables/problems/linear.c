@@ -250,7 +250,7 @@ linear_least_hessian(p2p_problem *self, const double *x, double *h, double *radi
     const linear *s = self->state;
     const double margin = margin_of(s);
 
-    *radius = s->loss->quadratic ? INFINITY : margin / p2pi_longest_row(&s->a);
+    *radius = s->loss->quadratic ? INFINITY : margin / p2pi_longest_row(&s->a, p2pi_problem_centres(self));
     return hessian_within(self, x, margin, h);
 }
 
@@ -336,16 +336,16 @@ shape_of(const p2p_problem *self)
     const linear *s = self->state;
 
     return (p2pi_linear_shape){ s->a, 1, s->loss->curvature != NULL ? s->loss->curvature(s->param.width) : 1,
-                                regular_curve(model_of(self)->regular, s->param.lambda, 0) };
+                                regular_curve(model_of(self)->regular, s->param.lambda, 0), .is_relative = false };
 }
 
 static p2p_status
-linear_scaled_constants(p2p_problem *self, double *smoothness, double *diagonal)
+linear_scaled_constants(p2p_problem *self, const p2pi_scales *scales, double *smoothness, double *diagonal)
 {
     p2pi_linear_shape shape = shape_of(self);
 
     shape.curvature *= largest_weight(self);
-    return p2pi_column_scales_constants(self, &shape, smoothness, diagonal);
+    return p2pi_column_scales_constants(scales, &shape, smoothness, diagonal);
 }
 
 static bool
@@ -373,9 +373,9 @@ linear_constants(p2p_problem *self, double *smoothness, double *convexity)
     *smoothness += regular_curve(model_of(self)->regular, s->param.lambda, 0);
     *convexity = model->regular == REGULAR_L2 && !s->param.intercept ? s->param.lambda : 0;
     if (s->loss->quadratic && self->samples >= self->dim) {
-        double low, radius;
+        double low;
 
-        P2P_TRY(p2pi_convexity_near(self, NULL, *smoothness, &low, &radius));
+        P2P_TRY(p2pi_convexity_of_quadratic(self, *smoothness, &low));
         *convexity = fmax(*convexity, low);
     }
     return P2P_OK;
@@ -504,8 +504,9 @@ linear_open(p2p_problem *self)
     self->has_penalty = s->param.lambda > 0 || s->param.l1 > 0;
     P2P_TRY(take_one_norm(self));
     P2P_TRY(take_labels(self));
-    P2P_TRY(choose_scales(self));
-    return p2pi_problem_regression(self, &(p2pi_regression){ .family = family_of(self), .lambda = s->param.lambda });
+    P2P_TRY(
+        p2pi_problem_regression(self, &(p2pi_regression){ .family = family_of(self), .lambda = s->param.lambda }));
+    return choose_scales(self);
 }
 
 /* ---- the table */

@@ -302,7 +302,7 @@ softmax_least_hessian(p2p_problem *self, const double *x, double *h, double *rad
     const p2pi_rows a = rows_with_ones(self->state);
     const p2p_status st = softmax_hessian(self, x, h);
 
-    *radius = margin / p2pi_longest_row(&a);
+    *radius = margin / p2pi_longest_row(&a, p2pi_problem_centres(self));
     p2p_vec_scale((p2p_vec){ h, self->dim * self->dim, P2P_F64 }, exp(-2 * margin));
     return st;
 }
@@ -357,7 +357,7 @@ softmax_constants(p2p_problem *self, double *smoothness, double *convexity)
 static p2pi_linear_shape
 shape_of(const softmax *s)
 {
-    return (p2pi_linear_shape){ rows_with_ones(s), s->k, 0.5, s->param.lambda };
+    return (p2pi_linear_shape){ rows_with_ones(s), s->k, 0.5, s->param.lambda, .is_relative = true };
 }
 
 static bool
@@ -370,11 +370,11 @@ softmax_metric_shape(const p2p_problem *self, p2pi_column_metric *out)
 }
 
 static p2p_status
-softmax_scaled_constants(p2p_problem *self, double *smoothness, double *diagonal)
+softmax_scaled_constants(p2p_problem *self, const p2pi_scales *scales, double *smoothness, double *diagonal)
 {
     const p2pi_linear_shape shape = shape_of(self->state);
 
-    return p2pi_column_scales_constants(self, &shape, smoothness, diagonal);
+    return p2pi_column_scales_constants(scales, &shape, smoothness, diagonal);
 }
 
 static void

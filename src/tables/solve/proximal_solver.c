@@ -37,12 +37,17 @@ typedef struct {
 static const double *
 common_scales(const p2pi_mean_problem *mean)
 {
-    const double *scales = p2pi_scales_with_constants(mean->parts[0]);
+    const p2pi_scales *first = mean->parts[0]->scales;
 
-    for (size_t i = 1; i < mean->count && scales != NULL; i++)
-        if (mean->parts[i]->scales == NULL || memcmp(mean->parts[i]->scales, scales, mean->dim * sizeof *scales) != 0)
+    if (first == NULL || mean->parts[0]->vt->scaled_constants == NULL)
+        return NULL;
+    for (size_t i = 1; i < mean->count; i++) {
+        const p2pi_scales *other = mean->parts[i]->scales;
+
+        if (other == NULL || memcmp(other->factors, first->factors, mean->dim * sizeof *first->factors) != 0)
             return NULL;
-    return scales;
+    }
+    return first->factors;
 }
 
 /* 1/L of the mean. */
@@ -55,7 +60,7 @@ choose_step(prox_search *s)
         double L, unused;
 
         if (s->scales != NULL)
-            P2P_TRY(p2pi_problem_scaled_constants(s->mean->parts[i], &L, &unused));
+            P2P_TRY(p2pi_problem_scaled_constants(s->mean->parts[i], s->mean->parts[i]->scales, &L, &unused));
         else
             P2P_TRY(p2p_problem_constants(s->mean->parts[i], &L, &unused));
         if (!(L > 0))

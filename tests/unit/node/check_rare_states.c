@@ -481,7 +481,7 @@ START_TEST(the_gradient_of_a_metric_is_exact_with_a_set)
     const p2pi_metric next = new_metric();
 
     next.gradient[0] = 0.1;
-    p2pi_check_round_gradient(checks, &next);
+    p2pi_check_round_gradient(checks, &next, 1e-9);
     ck_assert((next.gradient[0] == 0.1) == has_set);
 }
 END_TEST

@@ -94,17 +94,39 @@ p2pi_check_has_curvature(const p2pi_optimality *self)
 
 /* ---- the next metric */
 
+static bool
+needs_bound(const p2pi_optimality *self)
+{
+    return p2pi_evidence_has_bound(self->problem, &self->s->evidence) && !self->s->is_close;
+}
+
 /*
- * Returns true if a stationary point may still miss its goal, because x is mostly an offset (evidence_gradient.c).
+ * Returns true if a stationary point may still miss its goal, because x is mostly an offset (evidence_gradient.c), or
+ * because its residual has stopped above the level that a bound needs.
  * The gradient of the present metric was rounded for the usual goal (check_rounding.c), so only a new epoch can come
  * closer. Test: test_a_minimisation_discounts_the_offset.
  */
 static bool
 needs_more_digits(const p2pi_optimality *self, const p2pi_newton_result *e)
 {
+    if (needs_bound(self))
+        return e->residual <= p2pi_residual_goal(self->problem) && e->residual > self->s->history.residual / 2;
     if (e->kind != P2PI_IS_STATIONARY || self->meets_tolerance)
         return false;
     return p2pi_check_span_share(self, p2pi_residual_goal(self->problem)) < 1;
+}
+
+/*
+ * Returns true if the epoch has solved the problem, or gains digits fast. A bound may need far more digits than a
+ * stationary point has, and has other units than the residual. So only residuals are compared.
+ * Test: test_a_slow_table_gets_its_epochs.
+ */
+static bool
+does_well(const p2pi_optimality *self, const p2pi_newton_result *e)
+{
+    if (e->kind == P2PI_IS_STATIONARY && !needs_bound(self))
+        return true;
+    return e->residual < fmin(self->s->history.residual, 1) / P2PI_GOOD_GAIN;
 }
 
 /*
@@ -121,11 +143,9 @@ renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_r
         return e->kind == P2PI_IS_SADDLE;
     if (next->head->asks_hessian || self->s->backtracks > 0 || e->is_at_radius || needs_more_digits(self, e))
         return true;
-    const bool does_well =
-        e->kind == P2PI_IS_STATIONARY || e->residual < fmin(self->s->history.least, 1) / P2PI_GOOD_GAIN;
     const bool keeps_sketch = self->metric.head->sketch_bytes > 0 && self->s->order.rank == 0;
 
-    return !does_well && !keeps_sketch && p2pi_check_epoch_is_over(self);
+    return !does_well(self, e) && !keeps_sketch && p2pi_check_epoch_is_over(self);
 }
 
 /*
@@ -143,11 +163,21 @@ step_limit(const p2pi_optimality *self)
                 P2P_STEP_LIMIT_MAX);
 }
 
+/* Returns the residual at which the run will end. A bound falls like its square, and may need far more digits. */
+static double
+final_residual(const p2pi_optimality *self, double residual)
+{
+    const double usual = p2pi_residual_goal(self->problem);
+
+    return needs_bound(self) ? fmin(usual, residual / sqrt(self->s->history.excess[0])) : usual;
+}
+
+/* residual: at the origin of the next metric; NaN: unknown. */
 static void
-renew(p2pi_optimality *self, const p2pi_metric *next)
+renew(p2pi_optimality *self, const p2pi_metric *next, double residual)
 {
     next->head->step_limit = step_limit(self);
-    p2pi_check_round_gradient(self, next);
+    p2pi_check_round_gradient(self, next, final_residual(self, residual));
     p2pi_check_publish_metric(self, next);
 }
 
@@ -192,6 +222,15 @@ ask_for_hessian(p2pi_optimality *self, const p2pi_metric *next, p2pi_newton_resu
     self->s->history = (p2pi_check_history){ 0 };
 }
 
+static void
+note_residual(p2pi_optimality *self, double residual)
+{
+    p2pi_check_history *history = &self->s->history;
+
+    if (!self->s->is_trial && (history->residual == 0 || residual < history->residual))
+        history->residual = residual;
+}
+
 p2p_status
 p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_result *out)
 {
@@ -219,8 +258,9 @@ p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_resul
     if (st == P2P_OK && renews(self, &next, out)) {
         if (!next.head->asks_hessian)
             p2pi_check_attach_sketch(self, &next);
-        renew(self, &next);
+        renew(self, &next, out->residual);
     }
+    note_residual(self, out->residual);
     free(memory);
     return st;
 }
@@ -278,7 +318,7 @@ p2pi_check_reject_point(p2pi_optimality *self)
         return false;
     if (self->s->backtracks < BACKTRACKS_MOST)
         return true;
-    renew(self, &self->metric);
+    renew(self, &self->metric, NAN);
     return false;
 }
 

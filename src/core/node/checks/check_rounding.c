@@ -74,12 +74,12 @@ p2pi_check_choose_bits(p2pi_optimality *self, p2p_view x)
         self->s->bits = (uint32_t)fmin(ceil(bits / count) + SPARE_BITS, P2PI_DIFFERENCE_BITS_MOST);
 }
 
-void
-p2pi_check_round_sum(p2pi_optimality *self, uint64_t terms)
+static void
+round_entries(p2pi_optimality *self, uint64_t terms, size_t count)
 {
     const p2pi_difference_reference last = { p2p_view_of(self->point), (double)terms };
 
-    for (size_t k = 0; self->s->bits > 0 && k < self->sum.dim; k++) {
+    for (size_t k = 0; k < count; k++) {
         const double sum_k = p2p_vec_get(p2p_view_of(self->sum), k);
 
         if (!is_at_limit(self, k, sum_k / (double)terms))
@@ -88,14 +88,30 @@ p2pi_check_round_sum(p2pi_optimality *self, uint64_t terms)
 }
 
 /*
+ * The error of a weight moves all scores by the mean of its column, which may be a million times its spread. So the
+ * intercepts of a centred problem make up for these errors, and are not rounded.
+ */
+void
+p2pi_check_round_sum(p2pi_optimality *self, uint64_t terms)
+{
+    const p2pi_scales *centred = p2pi_problem_centres(self->problem);
+
+    if (self->s->bits == 0)
+        return;
+    p2pi_scales_centre(centred, self->sum);
+    round_entries(self, terms, centred != NULL ? centred->outputs * centred->features : self->sum.dim);
+    p2pi_scales_uncentre(centred, self->sum);
+}
+
+/*
  * An epoch converges to the point whose gradient is the error of this rounding (core/metric/coordinates.h). With a
  * prox, the gradient does not tend to 0, so a relative error would never vanish.
  * Test: the_gradient_of_a_metric_is_exact_with_a_set.
  */
 void
-p2pi_check_round_gradient(const p2pi_optimality *self, const p2pi_metric *next)
+p2pi_check_round_gradient(const p2pi_optimality *self, const p2pi_metric *next, double residual)
 {
-    const double goal = p2pi_residual_goal(self->problem) * next->head->size;
+    const double goal = residual * next->head->size;
     double length = 0;
 
     if (!may_round(self, next) || self->problem->domain.active || self->problem->user.prox != NULL)

@@ -247,8 +247,8 @@ void p2pi_check_remember_iterate(p2pi_optimality *self, p2p_view x);
 void p2pi_check_choose_bits(p2pi_optimality *self, p2p_view x);
 /** Round self->sum, which is a sum of this number of iterates. */
 void p2pi_check_round_sum(p2pi_optimality *self, uint64_t terms);
-/** At the root: round the gradient of a new metric. */
-void p2pi_check_round_gradient(const p2pi_optimality *self, const p2pi_metric *next);
+/** At the root: round the gradient of a new metric, so that its epoch can reach this scaled residual. */
+void p2pi_check_round_gradient(const p2pi_optimality *self, const p2pi_metric *next, double residual);
 
 /* ---- check_sketch.c */
 

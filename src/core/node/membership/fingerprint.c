@@ -108,13 +108,15 @@ add_problem(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *p
 static p2p_status
 add_scales(p2pi_hello *hello, const p2pi_description *v, const p2p_problem *problem)
 {
-    const double *scales = p2pi_plan_constants(v, problem, 0).scales;
+    const p2pi_scales *scales = p2pi_plan_constants(v, problem, 0).scales;
     uint32_t sum = 0;
 
     if (scales == NULL)
         return P2P_OK;
     for (size_t k = 0; k < problem->dim; k++)
-        sum = p2pi_crc32(sum, &(uint8_t){ (uint8_t)ilogb(scales[k]) }, 1);
+        sum = p2pi_crc32(sum, &(uint8_t){ (uint8_t)ilogb(scales->factors[k]) }, 1);
+    for (size_t i = 0; i < scales->centre_count; i++)
+        sum = p2pi_crc32(sum, &scales->centres[i].mean, sizeof(double));
     return p2pi_hello_add(hello, "scales of the columns", "hash %08lx", (unsigned long)sum);
 }
 

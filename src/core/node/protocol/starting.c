@@ -61,7 +61,7 @@ curvature_of(const p2pi_machine *self, curvature *out)
     if (planned.are_ignored)
         return P2P_OK;
     if (planned.scales != NULL) {
-        P2P_TRY(p2pi_problem_scaled_constants(problem, &out->smoothness, &out->diagonal));
+        P2P_TRY(p2pi_problem_scaled_constants(problem, planned.scales, &out->smoothness, &out->diagonal));
     } else {
         P2P_TRY(p2p_problem_constants(problem, &out->smoothness, &out->convexity));
         out->diagonal = p2pi_problem_diagonal(problem);

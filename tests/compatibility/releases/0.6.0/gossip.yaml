@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "F@Z[I(TgnH^].=F=ktB[3K7.p1*r=n8bpZk:ZwL0"
-    signing-key: "6OD>IW1I@w{HTN5(pb<Kh1L+v920*7ep-2Pssya{"
+    key: "XDYBil<55MiNh&{r<^7x3cj)B-OTjomVY:q{%=UL"
+    signing-key: "QH6Xgz#n&@j0k6[ue0e3-qM4r).f+nj1ybCuLZc5"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "[JQ)eE$)RIJe<GXkr8[e?oaC8+7(W4U}I/HEPE<l"
-    signing-key: "foS(&T1cs=OBJBGaexr[Dzm(sAhQ!(mtW>HT<A9}"
+    key: "CfbaY/o$#9f?mSb3&BcxyqykC@ec5&J^{z(.Q3?o"
+    signing-key: "@/Uv]If}9wWv9k/h/2=HYeaE>k<bIg>:]Q7eYJ3D"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "xw)Zdu>8ua/A^#:+Yf-aH!OmPLdfmE4m=1aY$KZ!"
-    signing-key: "AeusizmUPynjX6Q=gp(O-U.RTZ8#Z}7O%FO5JY&b"
+    key: "}l1u:D6UO%:qek1?Zpx&>yxzxThexnT4z1lk>8S>"
+    signing-key: "265bvwJSP:BPAWxdynDl:>=xr(b(F{l{z>bAL-w}"

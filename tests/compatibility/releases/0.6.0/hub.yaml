@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "eKiOsxaO2aP$v&Gff@c&sx+d^k0I)^&r.%(6U?9*"
-    signing-key: "lMvG({Fh#}g8{<!QsT2cCZij=eXlpO&V.]<DaU+j"
+    key: "lWEfcLW/G&J(:@EMkH2d*l#EpaT}sa!sQUa1x]8X"
+    signing-key: "24.MT@uQSHHpLPer<(lU>YyxkCZFwlnQ2%*8dGXw"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "B!Q*]o+8=lmOp*xx=X2:kb5<iv$?V6*d#DnmLBDN"
-    signing-key: "@22DLv/FJEUv<2/?:$b64l<}vaFt2(FoMzyRlF$d"
+    key: "g0RXu}OApjcd*N8/v1^fV>bon1>RI*NEJ75qCq*B"
+    signing-key: ")}6c>ApcnS&u9}l5?^f:rCLX5fh9T#FMd^/lSHS&"

@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "cS&O.[i1c9GCOs#[Wb#E@nNi-/of}HleYv$CR5eK"
-    signing-key: "%i&IK6G#n9*3b3BB?DIkq5^&]mbzIkk:8r7O/e1G"
+    key: "NLE:r&aX*6.]n{ekN@=mLl?P.N9BAVHthLWqWO+4"
+    signing-key: "I$aRjR2Ry?MVD!a.D+pPyE8wvB1paV}[p3^m5]q$"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "NL<:(/]%^&a9S#YuR)4a6@z?7:j4sW89^f{M0@}}"
-    signing-key: "l]9!ljW[}V=g1(COLqQ?ijT}i7f<B]4@hL8ITetm"
+    key: "-V<4MhcSuj3T7&*d&Xpd]UOSL6OFQ{KrPdFtDUz:"
+    signing-key: "(oLKYccg}v!5UY$X5?^e)1gKPU[(#x^5+ygx=1?2"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "fq<335hy5N}FBL3KmEOaIeW)2Po&5?wYXz}v#^vg"
-    signing-key: "NT@S3N8DXTg094=mc?t.K0.eYP*h{W*}t[+/h9^F"
+    key: "![Z&6oZA&/vMqNlH=pddq0qYJLmJM3kV(Z{(8*D!"
+    signing-key: "*)6GU&roJQ5]und&oqWBAI$wUBgsJ5X}mR2/0@To"

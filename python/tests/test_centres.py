@@ -1,0 +1,86 @@
+"""Linear models work in centred variables, so the means of their columns cost no rounds."""
+
+import numpy as np
+import pytest
+from numpy.testing import assert_allclose
+
+import p2popt
+
+ROWS, FEATURES = 600, 150
+
+
+def table():
+    """Returns columns in mixed units, of which one has years and a third lie far from 0, and their true scores."""
+    random = np.random.default_rng(0)
+    X = random.normal(size=(ROWS, FEATURES)) * random.lognormal(0, 1, FEATURES)
+    X[:, 0] = random.integers(1990, 2020, ROWS)
+    X[:, 1:50] += random.uniform(0, 30, 49)
+    return X, ((X - X.mean(0)) / X.std(0))[:, :30] @ random.normal(size=30) / 5 + random.normal(size=ROWS) / 2
+
+
+def ridge_optimum(X, y, penalty):
+    centred = X - X.mean(0)
+    w = np.linalg.solve(centred.T @ centred / len(y) + penalty * np.eye(X.shape[1]), centred.T @ y / len(y))
+    b = y.mean() - X.mean(0) @ w
+    return np.append(w, b), np.mean((X @ w + b - y) ** 2) / 2 + penalty / 2 * w @ w
+
+
+LABELS = {
+    "ridge:lambda=1e-3": lambda scores: scores,
+    "elastic-net:l1=0.02": lambda scores: scores,
+    "logistic:lambda=1e-2": np.sign,
+    "poisson:lambda=1e-3": lambda scores: np.exp(scores / 2).round(),
+    "softmax:lambda=1e-2": lambda scores: np.digitize(scores, [-0.5, 0.5]),
+}
+
+
+@pytest.mark.parametrize("problem", LABELS)
+def test_the_means_of_the_columns_cost_few_rounds_and_keep_the_model(problem):
+    X, scores = table()
+    y = LABELS[problem](scores)
+    raw, centred = (p2popt.solve(rows, y, problem, 4, rounds=1000, tolerance="auto") for rows in (X, X - X.mean(0)))
+    assert raw.verdict.outcome == "converged" and raw.rounds <= 2 * centred.rounds
+    assert_allclose(raw.value, centred.value, rtol=2e-8)
+    assert_allclose(raw.model.predict(X), centred.model.predict(X - X.mean(0)), atol=2e-3)
+
+
+@pytest.mark.parametrize("tolerance", [1e-2, 1e-5, 1e-9])
+def test_the_bound_holds_with_unix_seconds_and_a_constant_column(tolerance):
+    X, y = table()
+    X[:, 0] = 1.7e9 + 1e4 * X[:, 0]
+    X[:, 60] = 2024.1
+    fit = p2popt.solve(X, y, "ridge:lambda=1e-3", 4, rounds=500, tolerance=tolerance)
+    assert fit.verdict.outcome == "converged" and fit.verdict.measure == "bound"
+    assert fit.value - ridge_optimum(X, y, 1e-3)[1] <= fit.verdict.figure + 1e-12
+
+
+@pytest.mark.parametrize("method", ["acold", "cold"])
+def test_a_run_without_checks_is_centred_and_begins_at_its_start(method):
+    X, y = table()
+    solution, least = ridge_optimum(X[:, :20], y, 1e-3)
+    fit = p2popt.solve(X[:, :20], y, "ridge:lambda=1e-3", 4, rounds=400, method=method)
+    assert_allclose(fit.value, least, rtol=1e-8)
+    again = p2popt.solve(X[:, :20], y, "ridge:lambda=1e-3", 1, rounds=1, method=method, start=solution)
+    assert_allclose(again.x, solution, rtol=1e-6)
+
+
+def test_sparse_rows_with_a_year_need_few_rounds():
+    """House prices from 1,200 districts, with the area and the year in their own units."""
+    sparse = pytest.importorskip("scipy.sparse")
+    random, rows, levels, penalty = np.random.default_rng(0), 4000, 1200, 2.5e-4
+    district = np.r_[np.arange(levels), random.integers(0, levels, rows - levels)]
+    area, year = random.lognormal(7.5, 0.4, rows).round(), random.integers(1900, 2016, rows)
+    y = area / 4 + (year - 1900) / 2 + 100 * random.normal(size=levels)[district] + 50 * random.normal(size=rows)
+    X = sparse.hstack([np.c_[area, year], sparse.eye(levels).tocsr()[district]]).tocsr()
+    fit = p2popt.solve(X, y, f"ridge:lambda={penalty}", 4, rounds=400, tolerance="auto")
+    assert fit.verdict.outcome == "converged"
+    assert_allclose(fit.value, ridge_optimum(X.toarray(), y, penalty)[1], rtol=1e-7)
+
+
+def test_a_slow_table_gets_its_epochs():
+    """Steep correlated columns make the scaled residual small from the start, while the bound is still huge."""
+    random = np.random.default_rng(1)
+    X = 100 * random.normal(size=(300, 3)) @ random.normal(size=(3, 600)) + random.normal(size=(300, 600))
+    y = 1e4 * X[:, 0] + random.normal(size=300)
+    fit = p2popt.solve(X, y, "ridge:lambda=1,intercept=no", 4, rounds=600, tolerance="auto")
+    assert fit.verdict.outcome == "converged"
