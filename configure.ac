@@ -26,6 +26,7 @@ P2P_PACKAGES
 PKG_CHECK_MODULES([CHECK], [check >= 0.15], [],
   [AC_MSG_NOTICE([no Check: install it and run configure again before make check])])
 AC_SEARCH_LIBS([sqrt], [m], [], [AC_MSG_ERROR([no math library])])
+AC_SEARCH_LIBS([iconv_open], [iconv], [], [AC_MSG_ERROR([no iconv])])
 AC_SEARCH_LIBS([dlopen], [dl], [], [AC_MSG_ERROR([no dlopen])])
 P2P_SYSTEM
 AS_CASE([$CC], [*clang*], [AC_CHECK_PROGS([CXX], [clang++])], [AC_CHECK_PROGS([CXX], [g++ c++])])

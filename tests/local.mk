@@ -143,6 +143,7 @@ once = \
 	%D%/swarm/studies.sh \
 	%D%/swarm/short_form.sh \
 	%D%/swarm/models.sh \
+	%D%/swarm/own_files.sh \
 	%D%/swarm/site_tables.sh \
 	%D%/swarm/privacy.sh \
 	%D%/rule/attacks.sh \

@@ -97,6 +97,16 @@ P2P_API p2p_status p2p_problem_new(p2p_problem **out, const char *spec, const p2
                                    size_t node, size_t nodes, uint64_t seed);
 
 struct p2p_model;
+struct p2p_swarm;
+
+/**
+ * Let the node of this description read its own file, in place of the path in the key data. Call this before the
+ * description is in use. The other options of that key stay.
+ *
+ * @param file as for p2p_data_read, with the options of this site, as in "csv:na=auto/-99,delimiter=tab:mine.txt".
+ * @return P2P_OK; P2P_EINVAL, P2P_EPARSE: the description has no data, or the format or an option is wrong; P2P_EIO.
+ */
+P2P_API p2p_status p2p_swarm_set_table(struct p2p_swarm *swarm, const char *file);
 
 /**
  * The settings of a node with a built-in problem or a study, for the member `table` of p2p_node_config. The first four

@@ -29,6 +29,7 @@ describe() {
 node() { # RANK [OPTION]...
     cd $1 && exec "$P2POPT" node --swarm ../swarm.yaml --output out --rank "$@"
 }
+waits=
 # swarm [OPTION]...: only site 1 gets these options, and all sites get $all. $ends has their statuses.
 swarm() {
     pids='' ends=''
@@ -37,6 +38,7 @@ swarm() {
         pids="$pids $!"
         started="$started $!"
     done
+    [ -z "$waits" ] || return 0
     for pid in $pids; do
         ends "$pid" 60
         ends="$ends$status"
@@ -44,14 +46,21 @@ swarm() {
 }
 alone() { (cd 1 && exec timeout 60 "$P2POPT" node --swarm ../swarm.yaml --output out --rank 1 "$@") >1.out 2>1.err; }
 trains() { swarm "$@" && is "$(echo $ends | tr -d 0)" "" "statuses $ends" || { cat ?.err; return 1; }; }
-# refuses STATUS TEXT [OPTION]...: site 1 refuses, and the other sites learn why.
+# refuses CAUSE TEXT [OPTION]...: site 1 withdraws with this text, and the other sites wait with the cause.
 refuses() {
-    expected=$1 text=$2
+    cause=$1 text=$2
     shift 2
-    swarm "$@" && is "$(echo $ends | cut -c 2)" $expected "status of site 1" && ! echo $ends | grep 0 &&
-        said 1.err "$text" && said 0.err "node 1: " "$text" && ! ls ?/out/model.json 2>/dev/null
+    waits=yes && swarm "$@"
+    waits=
+    # shellcheck disable=SC2086 # It is a list.
+    set -- $pids
+    ends "$2" 60 && is "$status" 2 "status of site 1" && said 1.err "$text" &&
+        wait_for 60 said 0.err "node 1 has withdrawn" "$cause" && ! ls ?/out/model.json 2>/dev/null
+    result=$?
+    kill -9 $1 $3 && wait $1 $3
+    return $result
 }
-sent_no_sums() { said 1/out/sent.jsonl '"message":"bye"' && ! grep '"from_rows":true' 1/out/sent.jsonl; }
+sent_no_sums() { ! grep -s '"from_rows":true' 1/out/sent.jsonl; }
 
 # ---- limits
 
@@ -59,17 +68,17 @@ describe 3 || exit 99
 all=--allow-unmasked
 mixed='ill = j < 5 ? "yes" : "no"'
 few_rows() {
-    tables "$mixed" 10 && refuses 2 "fewer than 11 rows" && sent_no_sums && said 1.err "has 10 rows" &&
+    tables "$mixed" 10 && refuses "its limits" "has 10 rows" && sent_no_sums &&
         ! grep "10 rows" 0.err && trains --limits rows=10 && tables "$mixed" 11 && trains
 }
 check "a site needs 11 rows, unless its own operator lowers the limit" few_rows
-raised() { tables && refuses 1 'has a level with fewer than 21 rows' --limits level-rows=21 && sent_no_sums; }
+raised() { tables && refuses "a level with too few rows" 'has fewer than 21 rows' --limits level-rows=21 && sent_no_sums; }
 check "the strictest site decides for its own table" raised
-rare_value() { tables "$1" && refuses 1 "\"$2\" has a level with fewer than 3 rows" && sent_no_sums; }
+rare_value() { tables "$1" && refuses "too few rows: $2" "\"$2\" has fewer than 3 rows" && sent_no_sums; }
 check "each class needs 3 rows" rare_value 'ill = j < 2 ? "yes" : "no"' ill
 zero() { tables 'treated = 0; sex = "male"; ill = "no"' && trains; }
 check "a count of zero is allowed" zero
-few_sites() { tables && refuses 2 "3 sites: expected at least 4" --limits sites=4 && sent_no_sums; }
+few_sites() { tables && refuses "its limits" "3 sites: expected at least 4" --limits sites=4 && sent_no_sums; }
 check "a site can demand more sites" few_sites
 weights() {
     tables 'treated = j < 5' && describe 3 --data csv:label=ill,weight=treated:mine.csv && alone --dry-run
@@ -78,12 +87,12 @@ weights() {
 check "a description cannot give rows the weight 0 until too few are left" weights
 # The only complete row of site 1 would be its first vector.
 values() {
-    tables 'if (j != 7) glucose = ""' &&
+    tables &&
         describe 3 --problem consensus --method choco-gossip --connect-timeout 4 --data csv:label=treated,use=glucose,missing=drop:mine.csv || return 1
     alone
     is $? 2 status && said 1.err "--allow-unmasked" || return 1
-    alone --allow-unmasked
-    is $? 2 status && said 1.err "fewer than 11 rows"
+    tables 'if (j != 7) glucose = ""' && alone --allow-unmasked
+    is $? 2 status && said 1.err "has 1 row"
 }
 check "the problem consensus, which sends a row, has the consent and the limits" values
 no_key() {
@@ -117,7 +126,7 @@ check "the consent names the sketches of tree-lbfgs" sketched
 check "two sites need it" unmasked 2
 agreed() { trains && said 1.err "as the operator has agreed" && said 1/out/sent.jsonl '"masked":false'; }
 check "one option is enough for two sites" agreed
-given_sites() { tables && refuses 2 "2 sites: expected at least 3" --limits sites=3; }
+given_sites() { tables && refuses "its limits" "2 sites: expected at least 3" --limits sites=3; }
 check "the consent does not lower a limit that the operator has given" given_sites
 
 # ---- the dry run and the sent log

@@ -157,7 +157,7 @@ check "a node logs its parameters with three digits, and names its results" node
 elsewhere() {
     ! "$P2POPT" init /none/mine.csv --label ill --nodes 3 --output e 2>err && said err "name the problem" &&
         "$P2POPT" init /none/mine.csv --label ill --nodes 3 --output e --problem logistic &&
-        said e/swarm.yaml csv:label=ill,missing=drop,scale=standard:/none/mine.csv
+        said e/swarm.yaml csv:label=ill,na=auto,missing=drop,scale=standard:/none/mine.csv
 }
 check "init needs the problem if the file is elsewhere" elsewhere
 plan

@@ -31,10 +31,23 @@ swarm() {
         pids="$pids $!"
         started="$started $!"
     done
+    [ -z "$waits" ] || return 0
     for pid in $pids; do
         ends "$pid" 60
         ends="$ends$status"
     done
+}
+# withdraws CAUSE: node 1 ends, and the others learn the cause.
+waits=
+withdraws() {
+    waits=yes && swarm logistic
+    waits='' && cause="node 1 has withdrawn until its next start: its table $1"
+    # shellcheck disable=SC2086 # It is a list.
+    set -- $pids
+    ends "$2" 60 && is "$status" 2 status && wait_for 60 said 0.err "$cause" && wait_for 60 said 2.err "$cause"
+    result=$?
+    kill -9 "$1" "$3" && wait "$1" "$3"
+    return $result
 }
 all_said() { said 0.err "$@" && said 1.err "$@" && said 2.err "$@"; }
 
@@ -58,9 +71,9 @@ check "all sites are warned if the labels of one site give too many classes" \
 check "also if only that site can notice it" labels 'sub(/yes/, "ja", ill)' "has other levels"
 
 empty() { # MISSING AWK COLUMN
-    tables "$2" && missing=$1 && swarm logistic
-    missing=
-    is "$ends" 111 statuses && all_said "node 1: column \"$3\" has no values at this site"
+    tables "$2" && missing=$1 && withdraws "lacks a column, or has unfit values in it: $3"
+    result=$? missing=''
+    is $result 0 result && said 1.err "column \"$3\" has no values at this site"
 }
 check "all sites learn of an empty column with missing=error" empty error 'glucose = ""' glucose
 check "and with missing=drop" empty drop 'sex = "NA"' sex
@@ -99,17 +112,17 @@ check "the sites of a robust swarm are compared too" robust 'glucose *= 2.54; se
 names() {
     tables && columns=$1 && swarm logistic
     columns=
-    is "$ends" 111 statuses && all_said 'column "patient" has a level with fewer than 3 rows' '--limits level-rows=1' &&
+    is "$ends" 222 statuses && all_said 'column "patient" has fewer than 3 rows' '--limits level-rows' &&
         said 2.err '"P2-0"' && ! grep P2- 0.err 0.out 1.err 1.out && ! ls ?/out/model.json
 }
 check "names with two visits stay at their site" names header=yes
 check "the description cannot allow them" names text=patient
 rare_level() {
-    tables 'if (j == 0) sex = "diverse"' && swarm logistic && is "$ends" 111 statuses &&
-        all_said 'node 1: column "sex" has a level' && ! grep diverse 0.err 2.err &&
+    tables 'if (j == 0) sex = "diverse"' && withdraws "has a level with too few rows: sex" &&
+        ! grep diverse 0.err 2.err &&
         swarm logistic:lambda=0.01 --limits level-rows=1 && is "$ends" 000 statuses && said 0/out/model.json sex=diverse
 }
-check "one rare level ends all sites, unless its operator allows it" rare_level
+check "one rare level stops its site, unless its operator allows it" rare_level
 
 # has MODEL GLUCOSE INTERCEPT, to the four digits of the tolerance auto. sites/unequal.py computes the numbers with scikit-learn.
 has() {

@@ -2,9 +2,12 @@
 
 #include "os_process.h"
 
+#include <ctype.h>
 #include <czmq.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <sodium.h>
 #include <string.h>
 #include <unistd.h>
@@ -169,4 +172,64 @@ certificate_read(const char *file, p2p_identity *identity)
     snprintf(path, sizeof path, "%s_secret", file);
     p2pi_os_forbid_core_dumps();
     return p2p_identity_read(identity, access(path, F_OK) == 0 ? path : file);
+}
+
+/* folder: "", or a path that ends with a slash. */
+static size_t
+count_secrets(const char *folder, char last[PATH_SIZE])
+{
+    DIR *list = opendir(folder[0] != '\0' ? folder : ".");
+    size_t count = 0;
+
+    if (list == NULL)
+        return 0;
+    for (const struct dirent *entry; (entry = readdir(list)) != NULL;)
+        if (fnmatch("*.cert_secret", entry->d_name, FNM_PERIOD) == 0)
+            count += snprintf(last, PATH_SIZE, "%s%s", folder, entry->d_name) < PATH_SIZE;
+    closedir(list);
+    return count;
+}
+
+static const char *
+only_secret(const char *description)
+{
+    static char path[PATH_SIZE];
+    const char *slash = strrchr(description, '/');
+    char folder[PATH_SIZE];
+
+    snprintf(folder, sizeof folder, "%.*s", slash != NULL ? (int)(slash + 1 - description) : 0, description);
+    size_t count = count_secrets(folder, path);
+
+    if (count == 0)
+        count = count_secrets("", path);
+    return count == 1 ? path : NULL;
+}
+
+const char *
+certificate_find(const char *description)
+{
+    p2p_swarm *swarm;
+
+    if (p2p_swarm_read(&swarm, description) != P2P_OK)
+        return NULL;
+    const bool has_keys = p2p_swarm_size(swarm) > 0 && strcmp(p2p_swarm_get(swarm, "security"), "curve") == 0;
+
+    p2p_swarm_destroy(&swarm);
+    return has_keys ? only_secret(description) : NULL;
+}
+
+p2p_text
+site_file_name(const p2p_swarm *swarm, size_t rank)
+{
+    const char *name = p2p_swarm_node_name(swarm, rank);
+    p2p_text text;
+
+    if (name == NULL)
+        snprintf(text.s, sizeof text.s, "%zu", rank);
+    else
+        snprintf(text.s, sizeof text.s, "%s", name);
+    for (char *c = text.s; *c != '\0'; c++)
+        if ((unsigned char)*c < 0x80 && !isalnum((unsigned char)*c) && strchr("-.", *c) == NULL)
+            *c = '_';
+    return text;
 }

@@ -25,6 +25,12 @@ p2p_status certificate_write(const char *path, const char *name, const p2p_ident
  */
 p2p_status certificate_rotate(const char *path, const char *name, const p2p_identity *identity);
 
+/** For a description with keys: returns the only *.cert_secret beside it, or else in the working folder. Or NULL. */
+const char *certificate_find(const char *description);
+
+/** Returns the name of a site as a part of file names, which needs no quotes in a shell. Without a name: its rank. */
+p2p_text site_file_name(const p2p_swarm *swarm, size_t rank);
+
 /** Remove both files. */
 void certificate_remove(const char *path);
 

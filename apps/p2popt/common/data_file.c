@@ -24,9 +24,9 @@ is_user_table(const p2p_data *data, const char *path)
     return p2p_data_schema(data)->column_count > 0 && strncmp(path, "sample:", 7) != 0;
 }
 
-/* Returns the file of a spec such as csv:label=y:FILE. Options and file names may both contain colons. */
-static const char *
-file_of(const char *spec)
+/* Options and file names may both contain colons. */
+const char *
+data_file_path(const char *spec)
 {
     const char *file = spec;
 
@@ -46,7 +46,7 @@ data_file_report(const p2p_data *data, const char *path)
     if (!is_user_table(data, path))
         return;
     progress_clear();
-    terminal_line(stderr, "%s: %s: %s", command_program, file_of(path), p2p_data_summary(data));
+    terminal_line(stderr, "%s: %s: %s", command_program, data_file_path(path), p2p_data_summary(data));
     data_file_report_guesses(data);
 }
 

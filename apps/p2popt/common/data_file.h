@@ -14,6 +14,9 @@ p2p_status data_file_read_quietly(p2p_data **out, const p2p_swarm *swarm, size_t
 /** Print the summary and the guesses of a table to standard error. Installed samples need no report. */
 void data_file_report(const p2p_data *data, const char *path);
 
+/** Returns the file of a spec such as csv:label=y:FILE. */
+const char *data_file_path(const char *spec);
+
 /** Print only the guesses. */
 void data_file_report_guesses(const p2p_data *data);
 

@@ -1,6 +1,7 @@
 #include "common/option_names.h"
 
 #include <p2popt/unstable/swarm_details.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -71,6 +72,35 @@ replace_all(char *text, const char *setting, const char *option)
     }
 }
 
+static bool is_node;
+
+void
+with_options_of_node(void)
+{
+    is_node = true;
+}
+
+/* The reader advises data options. p2popt node has some as its own options, and the description has the others. */
+static void
+name_data_options(option_text *text)
+{
+    static const char *const own[] = { " na=", " delimiter=", " decimal=", " encoding=", " header=" };
+    static const char *const shared[] = { " skip=COLUMN", " text=COLUMN", " missing=drop", " missing=mean" };
+    bool names_shared = false;
+
+    replace_all(text->s, " na=auto/", " na=");
+    for (size_t i = 0; i < sizeof own / sizeof *own; i++)
+        for (char *at = text->s; (at = strstr(at, own[i])) != NULL && strlen(text->s) + 2 < sizeof text->s;) {
+            memmove(at + 3, at + 1, strlen(at));
+            at[1] = at[2] = '-';
+        }
+    for (size_t i = 0; i < sizeof shared / sizeof *shared; i++)
+        names_shared |= strstr(text->s, shared[i]) != NULL;
+    if (names_shared)
+        snprintf(text->s + strlen(text->s), sizeof text->s - strlen(text->s),
+                 " (in the key data of the --swarm file, at all sites)");
+}
+
 option_text
 with_options(const char *message)
 {
@@ -85,5 +115,7 @@ with_options(const char *message)
         snprintf(option, sizeof option, "--%s", key->key);
         replace_all(text.s, setting, option);
     }
+    if (is_node)
+        name_data_options(&text);
     return text;
 }

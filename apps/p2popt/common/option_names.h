@@ -22,4 +22,7 @@ typedef struct {
 /** Copy a message of the library, and replace each setting, such as `allow_unmasked`, by its option. */
 option_text with_options(const char *message);
 
+/** From now on, with_options also names data options as p2popt node takes them, as in --na=WORD. */
+void with_options_of_node(void);
+
 #endif

@@ -177,8 +177,8 @@ short_form_print(const command *cmd, const short_form *self)
         terminal_line(stderr, "%s %s: this run is no study and has no p-values, because %s", command_program,
                       cmd->name, self->no_study.s);
     if (self->is_own) {
-        terminal_line(stderr, "%s %s: each site reads its own file at the path %s", command_program, cmd->name,
-                      self->path.s);
+        terminal_line(stderr, "%s %s: each site reads its own file at the path %s, unless it names another one",
+                      command_program, cmd->name, self->path.s);
         strcpy(sites, " --shard own");
     }
     if (self->nodes > 0)

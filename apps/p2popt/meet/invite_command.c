@@ -236,6 +236,12 @@ take_table(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
     p->table.is_own = 0; /* each guest names its own path */
     if (p->table.choice.path != NULL)
         draft_study(p, swarm);
+    if (p->table.choice.path != NULL && !p->table.is_study) {
+        const p2p_status st = p2p_swarm_share_columns(swarm, &(p2p_text){ "" });
+
+        if (st != P2P_OK)
+            exit(command_failure(&p->cmd, st));
+    }
 }
 
 static void

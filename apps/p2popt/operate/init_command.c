@@ -23,6 +23,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 enum {
@@ -44,24 +45,26 @@ typedef struct {
     int has_problem; /* --problem or --data is given */
     short_form table;
     method_choice choice;
+    p2p_topology *graph; /* whose file names the sites; NULL: none */
+    p2p_text shared;    /* the key data without the options that only read the table of this machine; "": unchanged */
     int keeps_defaults; /* no --links, and the choice has set no key: a program may take another method */
 } init_request;
 
 static command self;
 
 static void
-certificate_path(char path[PATH_SIZE], const init_request *p, size_t rank)
+certificate_path(char path[PATH_SIZE], const init_request *p, const p2p_swarm *swarm, size_t rank)
 {
-    snprintf(path, PATH_SIZE, "%s/node-%zu.cert", p->output, rank);
+    snprintf(path, PATH_SIZE, "%s/node-%s.cert", p->output, site_file_name(swarm, rank).s);
 }
 
 static void
-remove_certificates(const init_request *p, size_t count)
+remove_certificates(const init_request *p, const p2p_swarm *swarm, size_t count)
 {
     char path[PATH_SIZE];
 
     for (size_t rank = 0; rank < count; rank++) {
-        certificate_path(path, p, rank);
+        certificate_path(path, p, swarm, rank);
         certificate_remove(path);
     }
 }
@@ -78,9 +81,48 @@ makes_keys(const init_request *p, const p2p_swarm *swarm)
     return secured(swarm) && p->sites.count == 0;
 }
 
+/* Some file systems ignore the case of letters. */
+static p2p_status
+name_by_graph(const init_request *p, p2p_swarm *swarm, size_t rank)
+{
+    P2P_TRY(p2p_swarm_set_node_name(swarm, rank, p2p_topology_node_name(p->graph, rank)));
+    for (size_t other = 0; other < rank; other++)
+        if (strcasecmp(site_file_name(swarm, other).s, site_file_name(swarm, rank).s) == 0)
+            return p2p_fail(P2P_EINVAL,
+                            "the sites \"%s\" and \"%s\" would get the same key file: rename one in the graph",
+                            p2p_swarm_node_name(swarm, other), p2p_swarm_node_name(swarm, rank));
+    return P2P_OK;
+}
+
+/* igraph and yEd write the ids n0, n1, ... for nodes without a name. */
+static bool
+has_site_name(const p2p_topology *graph, size_t rank)
+{
+    const char *name = p2p_topology_node_name(graph, rank);
+    char id[32];
+
+    snprintf(id, sizeof id, "n%zu", rank);
+    return name != NULL && name[strspn(name, "0123456789")] != '\0' && strcmp(name, id) != 0;
+}
+
+/* A graph file gives the number of the sites, and their names if all have one. The description reports its errors. */
+static void
+read_graph(init_request *p, const p2p_swarm *swarm)
+{
+    if (p->sites.count > 0 || !(p2p_swarm_spec(swarm, "topology")->traits & P2P_SPEC_FILE) ||
+        swarm_part_topology(swarm, p->nodes, &p->graph) != P2P_OK)
+        return;
+    p->nodes = p2p_topology_size(p->graph);
+    for (size_t rank = 0; p->graph != NULL && rank < p->nodes; rank++)
+        if (!has_site_name(p->graph, rank))
+            p2p_topology_destroy(&p->graph);
+}
+
 static p2p_status
 name_node(const init_request *p, p2p_swarm *swarm, size_t rank)
 {
+    if (p->graph != NULL)
+        return name_by_graph(p, swarm, rank);
     if (p->sites.count == 0 || p->sites.of[rank].name[0] == '\0')
         return P2P_OK;
     return p2p_swarm_set_node_name(swarm, rank, p->sites.of[rank].name);
@@ -115,35 +157,49 @@ name_admitter(p2p_swarm *swarm)
     return p2p_swarm_set_admitter(swarm, key);
 }
 
-/* The sites keep their secret keys, so the nodes are checked with other keys. */
+/* The checked description may have other keys than the sites, and options that only read the table of this machine. */
 static p2p_status
-add_sites(const init_request *p, const p2p_swarm *checked, p2p_swarm **out)
+describe_for_sites(const init_request *p, const p2p_swarm *checked, const p2p_identity *identities, p2p_swarm **out)
 {
     P2P_TRY(p2p_swarm_copy_settings(out, checked));
-    for (size_t rank = 0; rank < p->sites.count; rank++)
-        P2P_TRY(site_list_enter(&p->sites, rank, *out, p2p_swarm_endpoint(checked, rank)));
+    if (p->shared.s[0] != '\0' && strcmp(p->shared.s, p2p_swarm_get(checked, "data")) != 0) {
+        terminal_line(stderr,
+                      "p2popt init: the options for reading this file stay out of the description: give them to "
+                      "p2popt node at each site that needs them");
+        P2P_TRY(p2p_swarm_set(*out, "data", p->shared.s));
+    }
+    for (size_t rank = 0; rank < p->nodes; rank++) {
+        const char *endpoint = p2p_swarm_endpoint(checked, rank);
+
+        if (p->sites.count > 0) {
+            P2P_TRY(site_list_enter(&p->sites, rank, *out, endpoint));
+        } else {
+            P2P_TRY(p2p_swarm_add_identity(*out, endpoint, secured(checked) ? &identities[rank] : NULL));
+            P2P_TRY(name_node(p, *out, rank));
+        }
+    }
     P2P_TRY(name_admitter(*out));
     return p2p_swarm_topology(*out, &(const p2p_topology *){ NULL });
 }
 
 /* had_keys: an earlier description is there, whose keys may be at the sites by now. */
 static p2p_status
-write_certificates(const init_request *p, const p2p_identity *identities, bool had_keys)
+write_certificates(const init_request *p, const p2p_swarm *swarm, const p2p_identity *identities, bool had_keys)
 {
     p2p_status st = P2P_OK;
     size_t rank;
 
     for (rank = 0; rank < p->nodes && st == P2P_OK; rank++) {
-        char path[PATH_SIZE], secret[PATH_SIZE + sizeof "_secret"], name[32];
+        char path[PATH_SIZE], secret[PATH_SIZE + sizeof "_secret"], name[P2P_TEXT_MAX + 8];
 
-        certificate_path(path, p, rank);
+        certificate_path(path, p, swarm, rank);
         snprintf(secret, sizeof secret, "%s_secret", path);
         had_keys |= access(path, F_OK) == 0 || access(secret, F_OK) == 0;
-        snprintf(name, sizeof name, "node-%zu", rank);
+        snprintf(name, sizeof name, "node-%s", site_file_name(swarm, rank).s);
         st = certificate_write(path, name, &identities[rank], command_is_forced());
     }
     if (st != P2P_OK && !command_is_forced())
-        remove_certificates(p, rank - 1); /* the last one has removed itself */
+        remove_certificates(p, swarm, rank - 1); /* the last one has removed itself */
     if (st == P2P_OK && had_keys)
         fputs("p2popt init: --force replaces the keys of all nodes: give each site its new files\n", stderr);
     return st;
@@ -321,12 +377,12 @@ write_all(const init_request *p, p2p_swarm *swarm, const p2p_identity *identitie
         return p2p_fail(P2P_EIO, "%s: %s; --force replaces it%s", path, strerror(EEXIST),
                         makes_keys(p, swarm) ? " and the keys of all nodes" : "");
     if (makes_keys(p, swarm))
-        P2P_TRY(write_certificates(p, identities, access(path, F_OK) == 0));
+        P2P_TRY(write_certificates(p, swarm, identities, access(path, F_OK) == 0));
     st = copy_graphs(swarm, p->output);
     if (st == P2P_OK)
         st = p2p_swarm_write(swarm, path);
     if (st != P2P_OK && makes_keys(p, swarm) && !command_is_forced())
-        remove_certificates(p, p->nodes);
+        remove_certificates(p, swarm, p->nodes);
     return st;
 }
 
@@ -357,12 +413,13 @@ is_behind_nat(const p2p_swarm *swarm, size_t rank)
 
 /* A site has its secret file beside its public file. */
 static void
-print_certificate(const init_request *p, size_t rank, FILE *out)
+print_certificate(const init_request *p, const p2p_swarm *swarm, size_t rank, FILE *out)
 {
     const char *file = p->sites.count > 0 ? p->sites.of[rank].file : NULL;
 
     if (p->sites.count == 0)
-        fprintf(out, " --certificate %s/node-%zu.cert_secret", shell_quoted(p->output).s, rank);
+        fprintf(out, " --certificate %s/node-%s.cert_secret", shell_quoted(p->output).s,
+                site_file_name(swarm, rank).s);
     else if (file == NULL)
         fputs(" --certificate FILE", out);
     else
@@ -377,11 +434,11 @@ print_stop_hint(const init_request *p, const p2p_swarm *swarm)
     fprintf(stderr, "p2popt init: to end the run early%s: p2popt stop ",
             p2p_swarm_tolerated(swarm) > 0 ? ", stop each node like node 0" : "");
     if (is_behind_nat(swarm, 0))
-        fputs("node-0.control", stderr);
+        fprintf(stderr, "node-%s.control", site_file_name(swarm, 0).s);
     else
         fprintf(stderr, "--swarm %s/swarm.yaml", shell_quoted(p->output).s);
     if (!is_behind_nat(swarm, 0) && secured(swarm))
-        print_certificate(p, 0, stderr);
+        print_certificate(p, swarm, 0, stderr);
     if (!is_behind_nat(swarm, 0))
         plugin_print_options(stderr);
     fputc('\n', stderr);
@@ -402,7 +459,7 @@ print_start(const init_request *p, const p2p_swarm *swarm, size_t rank)
     printf("p2popt node --swarm %s/swarm.yaml", shell_quoted(p->output).s);
     plugin_print_options(stdout);
     if (secured(swarm))
-        print_certificate(p, rank, stdout);
+        print_certificate(p, swarm, rank, stdout);
     else
         printf(" --rank %zu", rank);
     if (needs_consent(swarm))
@@ -410,7 +467,7 @@ print_start(const init_request *p, const p2p_swarm *swarm, size_t rank)
     if (rank == 0 && swarm_has_seats(swarm))
         printf(" --control %s/control", shell_quoted(p->output).s);
     else if (is_behind_nat(swarm, rank))
-        printf(" --control node-%zu.control", rank);
+        printf(" --control node-%s.control", site_file_name(swarm, rank).s);
     printf("    # %s%s%s", name != NULL ? name : "", name != NULL ? ", " : "", p2p_swarm_endpoint(swarm, rank));
     puts(needs_consent(swarm) ? " agrees that others may compute its rows" : "");
 }
@@ -445,7 +502,7 @@ static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     LABEL_OPTION,
     PROBLEM_KEYS,
-    { "nodes", OPTION_NODES, "N", "number of nodes (required without --site)" },
+    { "nodes", OPTION_NODES, "N", "number of nodes (required without --site or a graph file)" },
     { "output", OPTION_OUTPUT, "DIR", "folder for the files [swarm]" },
     { "host", OPTION_HOST, "HOST", "name, address, nat or relay://HOST:PORT; repeat it or use commas [127.0.0.1]" },
     METHOD_CHOICE_OPTIONS(LINK_DEFAULT),
@@ -535,9 +592,10 @@ read_arguments(init_request *p, p2p_swarm *swarm, int argc, char **argv)
     const char *tuned_file = read_options(p, swarm, argc, argv);
 
     tuned_swarm_take(&self, tuned_file, swarm, &p->nodes, &p->choice);
+    read_graph(p, swarm);
     if (p->nodes == 0)
         exit(command_usage_error(&self, "--nodes is missing"));
-    if (strlen(p->output) > PATH_SIZE - 64)
+    if (strlen(p->output) > PATH_SIZE - 2 * P2P_TEXT_MAX)
         exit(command_usage_error(&self, "--output: the name is too long"));
     if (p->hosts.count == 0)
         host_list_add(&p->hosts, "127.0.0.1");
@@ -577,14 +635,17 @@ static p2p_status
 prepare(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
 {
     p2p_swarm *of_sites = NULL;
-    p2p_status st = matches_names(p, swarm) ? add_nodes(p, swarm, identities) : P2P_OK;
+    p2p_status st =
+        p->table.choice.path != NULL && has_own_tables(swarm) ? p2p_swarm_share_columns(swarm, &p->shared) : P2P_OK;
 
+    if (st == P2P_OK && matches_names(p, swarm))
+        st = add_nodes(p, swarm, identities);
     if (st == P2P_OK)
         st = p->has_problem ? method_choice_apply(&p->choice, swarm, p->nodes, NULL) : choose_for_program(p, swarm);
     if (st == P2P_OK)
         st = check_all(p, swarm, identities);
-    if (st == P2P_OK && p->sites.count > 0) {
-        st = add_sites(p, swarm, &of_sites);
+    if (st == P2P_OK && (p->sites.count > 0 || p->shared.s[0] != '\0')) {
+        st = describe_for_sites(p, swarm, identities, &of_sites);
         swarm = of_sites;
     }
     if (st == P2P_OK)
@@ -620,6 +681,7 @@ run(int argc, char **argv)
         p2p_identity_clear(&identities[rank]);
     free(identities);
     site_list_clear(&p.sites);
+    p2p_topology_destroy(&p.graph);
     p2p_swarm_destroy(&swarm);
     if (st != P2P_OK)
         return command_failure(&self, st);

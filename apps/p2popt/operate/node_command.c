@@ -484,13 +484,20 @@ misses_site(const p2p_health *health, const p2p_neighbour *neighbours)
     return !health->running && health->seconds > LONG_WAIT;
 }
 
+static p2p_status
+read_description(const node_request *request, p2p_swarm **out)
+{
+    P2P_TRY(p2p_swarm_read(out, request->description));
+    return node_request_place_table(request, *out);
+}
+
 /* The node leaves only if its successor can start. */
 static void
 try_new_table(node_run *run)
 {
     const p2p_table_config table = { .size = sizeof table, .limits = run->request->site.limits };
     p2p_node_config config = { .size = sizeof config, .rank = run->request->rank, .table = &table };
-    p2p_status st = p2p_swarm_read(&config.swarm, run->request->description);
+    p2p_status st = read_description(run->request, &config.swarm);
     p2p_identity identity;
     char line[1200];
 
@@ -604,10 +611,12 @@ open_swarm(node_run *run)
 {
     node_request *request = run->request;
 
-    if (request->is_launched)
+    if (request->is_launched) {
         P2P_TRY(node_launch_start(&request->launch, &run->swarm, &request->output));
-    else if (run->swarm == NULL)
-        P2P_TRY(p2p_swarm_read(&run->swarm, request->description));
+        P2P_TRY(node_request_place_table(request, run->swarm));
+    } else if (run->swarm == NULL) {
+        P2P_TRY(read_description(request, &run->swarm));
+    }
     if ((run->shares = calloc(p2p_swarm_size(run->swarm) + 1, sizeof *run->shares)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", p2p_swarm_size(run->swarm));
     return failed_sites_open(&run->failed, p2p_swarm_size(run->swarm));
@@ -775,7 +784,7 @@ run_node(node_run *run)
     config.swarm = run->swarm;
     run->missed = node_has_tolerance(run->swarm) || run->request->is_launched;
     st = find_place(run, &config, &identity);
-    node_request_place_output(run->request);
+    node_request_place_output(run->request, run->swarm);
     site_prepare(&run->request->site, run->request->output, &config);
     reading = run;
     signals_catch(run->request->report_fd >= 0 || run->request->is_launched ? on_signal_of_run : on_signal);
@@ -909,9 +918,9 @@ close_node(node_run *run)
 static int
 dry_run(node_run *run)
 {
-    p2p_node_config config = { .size = sizeof config };
+    p2p_node_config config = { .size = sizeof config, .on_log = on_log, .user = run };
     p2p_identity identity;
-    p2p_status st = p2p_swarm_read(&run->swarm, run->request->description);
+    p2p_status st = read_description(run->request, &run->swarm);
 
     config.swarm = run->swarm;
     if (st == P2P_OK)
@@ -999,13 +1008,14 @@ run(int argc, char **argv)
     node_request request;
 
     node_request_read(&request, &node_command, argc, argv);
+    with_options_of_node();
     return node_command_run(&request);
 }
 
 const command node_command = {
     .name = "node",
     .summary = "Run one node of a swarm",
-    .usage = "{--swarm FILE --certificate FILE | FILE --label COLUMN} [OPTION]...",
+    .usage = "{--swarm FILE [TABLE] | FILE --label COLUMN} [OPTION]...",
     .options = node_options,
     .run = run,
     .examples = { { "Run node 0 of a swarm that p2popt init has prepared",

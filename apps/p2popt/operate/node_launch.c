@@ -142,7 +142,6 @@ read_description(node_launch *self, const char *path)
     if (self->option != NULL)
         exit(command_usage_error(&self->command, "--swarm and --%s: expected the settings in the file or as options",
                                  self->option));
-    command_no_operands(&self->command, self->argc, self->argv);
     p2p_swarm_destroy(&self->swarm);
     st = p2p_swarm_read(&self->swarm, path);
     if (st != P2P_OK)
@@ -150,6 +149,7 @@ read_description(node_launch *self, const char *path)
     if (p2p_swarm_size(self->swarm) > 0)
         exit(command_usage_error(&self->command,
                                  "--certificate is missing; a swarm without keys needs --rank instead"));
+    command_no_operands(&self->command, self->argc, self->argv);
     self->choice.method = "described";
 }
 

@@ -10,7 +10,14 @@
 typedef struct {
     p2p_problem *problem;
     double *x;
+    double *hessian; /* NULL unless the point may be one of many optima */
 } solved;
+
+static bool
+is_stationary(const node_outcome *o)
+{
+    return o->last->verdict->outcome == P2P_STATIONARY;
+}
 
 static p2p_status
 open_solved(solved *out, const node_outcome *o)
@@ -20,6 +27,8 @@ open_solved(solved *out, const node_outcome *o)
     if ((out->x = calloc(x.dim, sizeof *out->x)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for the solution");
     p2p_vec_convert((p2p_vec){ out->x, x.dim, P2P_F64 }, x);
+    if (is_stationary(o))
+        out->hessian = p2p_node_hessian(o->node);
     return p2p_problem_new(&out->problem, p2p_swarm_get(o->swarm, "problem"), p2p_node_data(o->node), P2P_F64,
                            o->last->rank, p2p_swarm_size(o->swarm),
                            strtoull(p2p_swarm_get(o->swarm, "seed"), NULL, 10));
@@ -30,6 +39,7 @@ close_solved(solved *self)
 {
     p2p_problem_destroy(&self->problem);
     free(self->x);
+    free(self->hessian);
 }
 
 /* The values of the estimate must be from the sites that the file names. */
@@ -76,18 +86,20 @@ model_of(const node_outcome *o, const solved *s)
                               .tolerated = p2p_swarm_tolerated(o->swarm),
                               .end = p2p_node_end(o->node),
                               .verdict = o->last->verdict,
-                              .time = o->checked_at };
+                              .time = o->checked_at,
+                              .hessian = s->hessian,
+                              .is_stationary = is_stationary(o) };
 
     if (o->checked_at > 0)
         training.bound = model_output_bound(P2P_END_TOLERANCE, o->last->verdict);
     site_shares_describe(&o->shares, &training);
-    return (model_output){ s->problem, s->x, training, o->failed };
+    return (model_output){ s->problem, s->x, training, .failed = o->failed };
 }
 
 p2p_status
 node_model_write(const node_outcome *o, const char *folder)
 {
-    solved s = { NULL, NULL };
+    solved s = { 0 };
     p2p_status st = p2p_node_data(o->node) != NULL ? open_solved(&s, o) : P2P_OK;
     const model_output model = model_of(o, &s);
 
@@ -100,7 +112,7 @@ node_model_write(const node_outcome *o, const char *folder)
 void
 node_model_print(const node_outcome *o, FILE *out)
 {
-    solved s = { NULL, NULL };
+    solved s = { 0 };
 
     if (o->x.data != NULL && p2p_node_data(o->node) != NULL && open_solved(&s, o) == P2P_OK) {
         const model_output model = model_of(o, &s);
@@ -113,7 +125,7 @@ node_model_print(const node_outcome *o, FILE *out)
 void
 node_model_explain(const node_outcome *o, FILE *out)
 {
-    solved s = { NULL, NULL };
+    solved s = { 0 };
     slow_run run = { .swarm = o->swarm,
                      .parts = &s.problem,
                      .count = 1,

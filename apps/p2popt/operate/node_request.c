@@ -1,19 +1,28 @@
 #include "operate/node_request.h"
 
+#include "common/certificate.h"
+#include "common/data_file.h"
 #include "run/failed_sites.h"
 
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 const command_option node_options[] = {
     OPTION_GROUP(GROUP_COMMON),
     { "swarm", OPTION_NODE_SWARM, "FILE", "the swarm description (required without a launcher)" },
-    { "certificate", OPTION_NODE_CERTIFICATE, "FILE", "the node's key pair (if and only if security is curve)" },
+    { "certificate", OPTION_NODE_CERTIFICATE, "FILE", "the node's key pair [the only one beside the description]" },
     { "output", OPTION_NODE_OUTPUT, "DIR",
-      "folder for model.json and the reports [result-RANK beside the certificate]" },
+      "folder for model.json and the reports [result-NAME beside the certificate]" },
     WEB_OPTION(OPTION_NODE_WEB),
+    OPTION_GROUP("Reading the own table"),
+    { "na", OPTION_NODE_NA, "WORDS", "further words for a missing value in the table, as in -99/refused" },
+    { "delimiter", OPTION_NODE_DELIMITER, "comma|semicolon|tab|space", "separator of the columns [a guess]" },
+    { "decimal", OPTION_NODE_DECIMAL, "point|comma", "decimal mark [a guess]" },
+    { "encoding", OPTION_NODE_ENCODING, "NAME", "such as utf-16 or windows-1252 [UTF-8, or else Latin-1]" },
+    { "header", OPTION_NODE_HEADER, "yes|no", "whether the first line names the columns [a guess]" },
     OPTION_GROUP(GROUP_METHOD),
     START_OPTION,
     SITE_OPTIONS,
@@ -90,6 +99,21 @@ node_request_init(node_request *self)
     *self = (node_request){ .rank = NO_RANK, .log_level = -1, .report_fd = -1 };
 }
 
+/* The words of --na add to those that the reader knows. */
+static void
+take_reading(node_request *self, const command *cmd, int opt, const char *argument)
+{
+    const char *name = command_row_of(cmd, opt)->name;
+    const size_t used = strlen(self->reading), space = sizeof self->reading - used;
+
+    if (opt != OPTION_NODE_NA && opt != OPTION_NODE_ENCODING)
+        command_choice(cmd, opt, argument);
+    if (strpbrk(argument, ",:") != NULL || (size_t)snprintf(self->reading + used, space, ",%s=%s%s", name,
+                                                            opt == OPTION_NODE_NA ? "auto/" : "", argument) >= space)
+        exit(command_usage_error(
+            cmd, "--%s %.60s: expected short words without a comma or a colon, with / between them", name, argument));
+}
+
 bool
 node_request_take(node_request *self, const command *cmd, int opt, const char *argument)
 {
@@ -102,6 +126,13 @@ node_request_take(node_request *self, const command *cmd, int opt, const char *a
     switch (opt) {
     case OPTION_NODE_RANK:
         self->rank = (size_t)command_integer(cmd, "rank", argument, 0, UINT32_MAX);
+        return true;
+    case OPTION_NODE_NA:
+    case OPTION_NODE_DELIMITER:
+    case OPTION_NODE_DECIMAL:
+    case OPTION_NODE_ENCODING:
+    case OPTION_NODE_HEADER:
+        take_reading(self, cmd, opt, argument);
         return true;
     case OPTION_NODE_WEB:
         web_page_want(&self->page, cmd, argument);
@@ -162,7 +193,7 @@ take_launcher(node_request *self, int argc, char **argv)
 }
 
 static void
-check_files(const node_request *self, int argc, char **argv)
+check_files(node_request *self, int argc, char **argv)
 {
     const command *cmd = &self->launch.command;
     const char *option = self->launch.place.interface != NULL ? "interface" : self->launch.option;
@@ -171,6 +202,8 @@ check_files(const node_request *self, int argc, char **argv)
         exit(command_usage_error(cmd,
                                  "--%s is for a start by a launcher: expected no --%s, or the settings in --swarm",
                                  option, self->certificate != NULL ? "certificate" : "rank"));
+    if (optind < argc)
+        self->table = argv[optind++];
     command_no_operands(cmd, argc, argv);
     if (self->description == NULL)
         exit(command_usage_error(cmd, "--swarm is missing"));
@@ -189,6 +222,8 @@ node_request_read(node_request *self, const command *node, int argc, char **argv
             web_page_take(&self->page, cmd, argc, argv);
         else if (!node_request_take(self, cmd, opt, optarg))
             node_launch_take(&self->launch, opt, optarg);
+    if (self->description != NULL && self->rank == NO_RANK && self->certificate == NULL)
+        self->certificate = certificate_find(self->description);
     if (self->site.dry_run && self->rank == NO_RANK && self->certificate == NULL)
         exit(command_usage_error(cmd, "--dry-run: needs --swarm, and --certificate or --rank"));
     if (self->rank == NO_RANK && self->certificate == NULL)
@@ -211,7 +246,7 @@ node_request_place_attack(node_request *self)
 
 /* The folder of the secret key is private to the site. That of the description may be shared. */
 void
-node_request_place_output(node_request *self)
+node_request_place_output(node_request *self, const p2p_swarm *swarm)
 {
     const char *file = self->certificate != NULL ? self->certificate : self->description;
     const bool is_reported = self->report_fd >= 0 || (self->is_launched && self->rank != 0);
@@ -223,6 +258,30 @@ node_request_place_output(node_request *self)
     const char *slash = strrchr(file, '/');
     const int length = slash != NULL ? (int)(slash + 1 - file) : 0;
 
-    snprintf(self->default_output, sizeof self->default_output, "%.*sresult-%zu", length, file, self->rank);
+    snprintf(self->default_output, sizeof self->default_output, "%.*sresult-%s", length, file,
+             site_file_name(self->is_launched ? NULL : swarm, self->rank).s);
     self->output = self->default_output;
+}
+
+/* The options of the command line replace those of the file and of the description. A file with an unknown suffix is text. */
+p2p_status
+node_request_place_table(const node_request *self, p2p_swarm *swarm)
+{
+    char spec[2 * P2P_TEXT_MAX + 8];
+
+    if (self->table != NULL) {
+        const p2p_status st = p2p_swarm_set_table(swarm, self->table);
+
+        snprintf(spec, sizeof spec, "csv:%s", self->table);
+        P2P_TRY(st == P2P_EINVAL && access(self->table, F_OK) == 0 ? p2p_swarm_set_table(swarm, spec) : st);
+    }
+    if (self->reading[0] == '\0')
+        return P2P_OK;
+    const char *data = p2p_swarm_get(swarm, "data"), *file = data_file_path(data);
+    const bool is_array = strncmp(data, "np", 2) == 0 && file != data;
+
+    if (access(file, F_OK) != 0) /* the node reports this, and withdraws */
+        return P2P_OK;
+    snprintf(spec, sizeof spec, "%.3s:%s:%s", is_array ? data : "csv", self->reading + 1, file);
+    return p2p_swarm_set_table(swarm, spec);
 }

@@ -26,7 +26,12 @@ enum {
     OPTION_NODE_REPORT_HEALTH,
     OPTION_NODE_LISTEN_FD,
     OPTION_NODE_SHARD_FD,
-    OPTION_NODE_REPORT_FD
+    OPTION_NODE_REPORT_FD,
+    OPTION_NODE_NA,
+    OPTION_NODE_DELIMITER,
+    OPTION_NODE_DECIMAL,
+    OPTION_NODE_ENCODING,
+    OPTION_NODE_HEADER
 };
 
 typedef struct {
@@ -34,6 +39,8 @@ typedef struct {
     const char *byzantine;          /* ATTACK@NODES; NULL: none */
     char attack[P2P_TEXT_MAX + 32]; /* holds `byzantine` if the user has named no nodes */
     char default_output[4096];      /* holds `output` if the user has named no folder */
+    const char *table;              /* the file of this site; NULL: that of the description */
+    char reading[P2P_TEXT_MAX];     /* its options, each with a comma in front */
     size_t rank;
     uint32_t report_every;
     saving_arguments saving;
@@ -69,6 +76,8 @@ void node_request_read(node_request *self, const command *cmd, int argc, char **
 /** Let an attack without nodes name this node. The rank must be known. */
 void node_request_place_attack(node_request *self);
 /** Set the default of --output, unless p2popt run or rank 0 of a launcher keeps the model. The rank must be known. */
-void node_request_place_output(node_request *self);
+void node_request_place_output(node_request *self, const p2p_swarm *swarm);
+/** Give a description the table of this site. Errors of p2p_swarm_set_table. */
+p2p_status node_request_place_table(const node_request *self, p2p_swarm *swarm);
 
 #endif

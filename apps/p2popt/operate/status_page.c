@@ -37,16 +37,19 @@ static p2p_status
 find_identity(own_node *self, const char *description)
 {
     const char *slash = strrchr(description, '/');
-    char path[4200];
+    const char *only = certificate_find(description);
+    char path[4400];
 
     for (size_t i = 0; i < p2p_swarm_size(self->swarm); i++) {
-        snprintf(path, sizeof path, "%.*snode-%zu.cert_secret", slash != NULL ? (int)(slash + 1 - description) : 0,
-                 description, i);
+        snprintf(path, sizeof path, "%.*snode-%s.cert_secret", slash != NULL ? (int)(slash + 1 - description) : 0,
+                 description, site_file_name(self->swarm, i).s);
         if (access(path, R_OK) == 0) {
             fprintf(stderr, "p2popt status: notice: using %s. --certificate selects another key pair\n", path);
             return read_identity(self, path);
         }
     }
+    if (only != NULL)
+        return read_identity(self, only);
     return p2p_fail(P2P_EINVAL, "%s: its folder has no node-I.cert_secret: expected --certificate FILE", description);
 }
 

@@ -128,7 +128,7 @@ run(int argc, char **argv)
     if ((swarm != NULL) == (optind < argc))
         return command_usage_error(self, "expected either --swarm FILE or the ENDPOINT of a node");
     if (swarm != NULL)
-        status = stop_over_network(swarm, certificate);
+        status = stop_over_network(swarm, certificate != NULL ? certificate : certificate_find(swarm));
     for (int i = optind; i < argc; i++) {
         st = stop_at(argv[i]);
         if (st != P2P_OK)

@@ -36,8 +36,9 @@ model_of(const local_run *run, const run_outcome *o, const double *x)
                                     .rounds = o->last.round,
                                     .ignored = run->is_byzantine,
                                     .tolerated = p2p_swarm_tolerated(run->swarm),
-                                    .end = o->end };
-    model_output model = { local_objective_first(run->objective), x, training, &run->failed };
+                                    .end = o->end,
+                                    .is_stationary = o->last.verdict.outcome == P2P_STATIONARY };
+    model_output model = { local_objective_first(run->objective), x, training, &run->failed, run->objective };
 
     site_shares_describe(&o->shares, &model.training);
     return model;

@@ -244,7 +244,7 @@ model_of(const solution *s, const solve_request *r)
                                     .value = s->found.value,
                                     .reached = model_output_reached(s->found.converged) };
 
-    return (model_output){ s->parts[0], s->x, training, NULL };
+    return (model_output){ s->parts[0], s->x, training, .objective = s->objective };
 }
 
 static p2p_status

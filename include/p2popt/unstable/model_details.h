@@ -42,6 +42,9 @@ typedef struct {
     size_t missing_count;
     const p2p_verdict *verdict; /* for the members of a swarm with seats, and the figure of a service; may be NULL */
     double time;                /* of the check of a service, in seconds since 1970; 0: none */
+    /** Of the sum over all sites, dim x dim. A plain fit then leaves out its collinear terms. NULL: unknown. */
+    const double *hessian;
+    int is_stationary; /* the outcome of the run is P2P_STATIONARY */
 } p2p_training;
 
 /**

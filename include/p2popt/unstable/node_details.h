@@ -56,6 +56,9 @@ P2P_API p2p_status p2p_byzantine_nodes(const char *text, size_t nodes, unsigned 
  */
 P2P_API const p2p_data *p2p_node_data(const p2p_node *self);
 
+/** Returns the Hessian of f as the checks have last measured it, dim x dim, or NULL. The caller frees it. */
+P2P_API double *p2p_node_hessian(const p2p_node *self);
+
 /** Notify the neighbours that the node does not start, as p2p_node_new does after an error. The last error is kept. */
 P2P_API void p2p_node_withdraw(const p2p_node_config *config, p2p_status status);
 

@@ -4,6 +4,7 @@
 
 #include <p2popt/option.h>
 #include <p2popt/status.h>
+#include <p2popt/swarm.h>
 #include <stddef.h>
 
 #ifdef __cplusplus
@@ -34,6 +35,14 @@ typedef struct {
  *         P2P_ENOSPC: the options do not fit into a spec; the errors of p2p_data_read.
  */
 P2P_API p2p_status p2p_table_choose(p2p_table_choice *choice);
+
+/**
+ * After the short form with own tables: list the columns of the file in the key columns, if it is here and has names.
+ * The list replaces the data options skip and use.
+ *
+ * @param shared is set to the key data for all sites, without the options by which this site reads its file.
+ */
+P2P_API p2p_status p2p_swarm_share_columns(p2p_swarm *swarm, p2p_text *shared);
 
 /** Returns 1 if the short form would leave out a column with this name and these numbers as an identifier. */
 P2P_API int p2p_column_is_identifier(const char *name, const double *values, size_t count);

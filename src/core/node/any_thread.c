@@ -144,6 +144,15 @@ p2p_node_data(const p2p_node *self)
     return p2pi_machine_data(self->driver.machine);
 }
 
+double *
+p2p_node_hessian(const p2p_node *self)
+{
+    if (self == NULL)
+        return NULL;
+    P2PI_TURN(self->turns);
+    return p2pi_machine_hessian(self->driver.machine);
+}
+
 int
 p2p_node_publishes(const p2p_node *self)
 {

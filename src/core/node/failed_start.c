@@ -72,10 +72,10 @@ open_link(messenger *self, p2p_node_config config)
 
 /* Repeat the withdrawal until the neighbours have acknowledged it, or its time is up. */
 static void
-announce(messenger *self, p2pi_cause cause)
+announce(messenger *self, p2pi_excuse excuse)
 {
     self->node.now = p2pi_clock();
-    p2pi_notices_withdraw(self->notices, cause);
+    p2pi_notices_withdraw(self->notices, excuse);
     while (!p2pi_notices_has_withdrawn(self->notices)) {
         p2pi_zmq_receive(self->node.link, TICK);
         p2pi_zmq_attend(self->node.link);
@@ -101,7 +101,7 @@ make_components(messenger *self)
 }
 
 void
-p2pi_failed_start_announce(const p2p_node_config *config, p2pi_cause cause, const char *error)
+p2pi_failed_start_announce(const p2p_node_config *config, p2pi_excuse excuse, const char *error)
 {
     messenger self = { .node = { .swarm = config->swarm,
                                  .values = &config->swarm->values,
@@ -116,7 +116,7 @@ p2pi_failed_start_announce(const p2p_node_config *config, p2pi_cause cause, cons
             config->on_withdraw(config->user, error);
         else if (config->on_log != NULL)
             config->on_log(config->user, P2P_LOG_ERROR, config->rank, error);
-        announce(&self, cause);
+        announce(&self, excuse);
     }
     p2pi_outbox_free(self.outbox);
     p2pi_zmq_close(&self.node.link);

@@ -14,6 +14,6 @@
  *
  * @param error goes to on_withdraw before the wait, and does not leave the node.
  */
-void p2pi_failed_start_announce(const p2p_node_config *config, p2pi_cause cause, const char *error);
+void p2pi_failed_start_announce(const p2p_node_config *config, p2pi_excuse excuse, const char *error);
 
 #endif

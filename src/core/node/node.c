@@ -85,14 +85,16 @@ is_local_failure(const p2p_swarm *swarm, p2p_status status)
 }
 
 p2p_status
-p2pi_node_withdraw(const p2p_node_config *config, p2p_status status, p2pi_cause cause)
+p2pi_node_withdraw(const p2p_node_config *config, p2p_status status, p2pi_excuse excuse)
 {
     char error[1024];
 
     snprintf(error, sizeof error, "%s", p2p_last_error());
+    if (excuse.cause == P2PI_NO_CAUSE)
+        excuse.cause = p2pi_cause_of(status);
     const bool is_member = p2pi_swarm_layout(config->swarm) == P2P_OK && config->rank < p2p_swarm_size(config->swarm);
     if (is_member && is_local_failure(config->swarm, status) && p2pi_node_check_link(config) == P2P_OK)
-        p2pi_failed_start_announce(config, cause != P2PI_NO_CAUSE ? cause : p2pi_cause_of(status), error);
+        p2pi_failed_start_announce(config, excuse, error);
     return p2p_fail(status, "%s", error);
 }
 
@@ -105,7 +107,7 @@ open_link(p2p_node *self, const p2p_node_config *config)
     P2P_TRY(p2pi_node_check_link(config));
     st = p2pi_machine_guard(self->driver.machine, config, &cause);
     if (st != P2P_OK)
-        return p2pi_node_withdraw(config, st, cause);
+        return p2pi_node_withdraw(config, st, (p2pi_excuse){ .cause = cause });
     st = p2pi_drive_open(&self->driver, config, NULL);
     if (st == P2P_OK)
         return P2P_OK;
@@ -117,12 +119,13 @@ open_link(p2p_node *self, const p2p_node_config *config)
  * sizes of the messages, which the link needs. has_sockets: the network is not simulated.
  */
 static p2p_status
-make_machine(p2p_node *self, p2p_node_config config, int has_sockets)
+make_machine(p2p_node *self, p2p_node_config config, int has_sockets, p2pi_excuse *excuse)
 {
     p2pi_machine_setup setup = { .session = 1 + randombytes_uniform(UINT32_MAX),
                                  .finished_runs = self->finished_runs,
                                  .separate = 1,
                                  .is_site = has_sockets,
+                                 .excuse = has_sockets ? excuse : NULL,
                                  .overtakes = has_sockets };
 
     if (config.own != NULL && config.problem != NULL)
@@ -143,6 +146,7 @@ make_machine(p2p_node *self, p2p_node_config config, int has_sockets)
 static p2p_status
 set_up(p2p_node *self, const p2p_node_config *config, p2pi_sim *network, uint32_t *finished_runs)
 {
+    p2pi_excuse excuse = { .cause = P2PI_NO_CAUSE };
     p2p_status st;
 
     *self = (p2p_node){ .swarm = config->swarm,
@@ -153,11 +157,11 @@ set_up(p2p_node *self, const p2p_node_config *config, p2pi_sim *network, uint32_
                         .driver = { .stop = &self->stop, .leave = &self->leave } };
     st = p2pi_turns_new(&self->turns);
     if (st == P2P_OK)
-        st = make_machine(self, *config, network == NULL);
+        st = make_machine(self, *config, network == NULL, &excuse);
     if (st == P2P_OK)
         st = p2pi_machine_health_record(self->driver.machine);
     if (st != P2P_OK)
-        return network == NULL ? p2pi_node_withdraw(config, st, P2PI_NO_CAUSE) : st;
+        return network == NULL ? p2pi_node_withdraw(config, st, excuse) : st;
     if (network != NULL)
         return p2pi_drive_join(&self->driver, config, network);
     P2P_TRY(open_link(self, config));
@@ -199,7 +203,7 @@ p2p_node_withdraw(const p2p_node_config *given, p2p_status status)
     p2p_node_config config;
 
     if (p2pi_config_take(&config, given) == P2P_OK)
-        p2pi_node_withdraw(&config, status, P2PI_NO_CAUSE);
+        p2pi_node_withdraw(&config, status, (p2pi_excuse){ .cause = P2PI_NO_CAUSE });
 }
 
 p2p_status

@@ -52,6 +52,7 @@ struct p2p_swarm {
     unsigned line[P2PI_KEYS_MAX];       /* line of each key in the file; 0: none */
     unsigned char given[P2PI_KEYS_MAX]; /* 0: the key has its default, which may follow from other keys */
     char *path;                         /* of the file; NULL: none */
+    char *columns;                      /* the text of the key columns; NULL: none */
     char *study;                        /* the text of the key study; NULL: none */
     p2pi_member *members;
     size_t count, capacity;
@@ -81,5 +82,8 @@ p2p_status p2pi_swarm_blame(const p2p_swarm *self, const char *key, p2p_status s
 
 /** P2P_EINVAL unless a key pair is given exactly if security is curve. A description must not switch off encryption. */
 p2p_status p2pi_swarm_check_key_pair(const p2p_swarm *self, int given);
+
+/** Copy the lines of the key columns, which only the reader of tables interprets. P2P_EPARSE, P2P_EINVAL, P2P_ENOMEM. */
+p2p_status p2pi_swarm_set_columns(p2p_swarm *self, const char *text);
 
 #endif

@@ -147,6 +147,10 @@ p2p_swarm_copy_settings(p2p_swarm **out, const p2p_swarm *from)
     (*out)->values = from->values;
     memcpy((*out)->text, from->text, sizeof from->text);
     memcpy((*out)->given, from->given, sizeof from->given);
+    if (from->columns != NULL && p2pi_swarm_set_columns(*out, from->columns) != P2P_OK) {
+        p2p_swarm_destroy(out);
+        return P2P_ENOMEM;
+    }
     if (from->study == NULL || ((*out)->study = strdup(from->study)) != NULL)
         return P2P_OK;
     p2p_swarm_destroy(out);
@@ -165,6 +169,7 @@ p2p_swarm_destroy(p2p_swarm **self)
     free((*self)->cards_file);
     free((*self)->path);
     free((*self)->study);
+    free((*self)->columns);
     p2pi_layout_destroy(&(*self)->layout);
     free(*self);
     *self = NULL;
@@ -340,6 +345,29 @@ p2p_swarm_set_study(p2p_swarm *self, const char *origin, const char *text)
     for (size_t i = 0; i < sizeof usual / sizeof *usual; i++)
         if (!p2pi_swarm_is_given(self, usual[i][0]))
             P2P_TRY(p2p_swarm_set(self, usual[i][0], usual[i][1]));
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_swarm_set_columns(p2p_swarm *self, const char *text)
+{
+    char *copy;
+
+    P2P_TRY(fixed(self));
+    if ((copy = calloc(strlen(text) + 2, 1)) == NULL)
+        return p2pi_fail_memory("swarm", strlen(text) + 2);
+    for (p2pi_span rest = p2pi_span_of(text), line; rest.len > 0 && p2pi_span_next(&rest, '\n', &line);) {
+        char *end = copy + strlen(copy);
+
+        memcpy(end, line.at, line.len);
+        if (!p2pi_text_is_printable(end)) { /* it could forge lines of a log */
+            free(copy);
+            return p2p_fail(P2P_EPARSE, "columns: expected printable characters");
+        }
+        end[line.len] = '\n';
+    }
+    free(self->columns);
+    self->columns = copy;
     return P2P_OK;
 }
 

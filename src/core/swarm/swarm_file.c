@@ -136,9 +136,9 @@ write_member(FILE *out, const p2pi_member *member)
 }
 
 static void
-write_study(FILE *out, const char *text)
+write_block(FILE *out, const char *comment, const char *key, const char *text)
 {
-    fputs("\n# The study, which replaces the problem. See p2popt-study(5).\nstudy: |2\n", out);
+    fprintf(out, "\n# %s\n%s: |2\n", comment, key);
     for (const char *end; (end = strchr(text, '\n')) != NULL; text = end + 1)
         fprintf(out, "  %.*s\n", (int)(end - text), text);
 }
@@ -154,7 +154,9 @@ write_description(FILE *out, const p2p_swarm *self)
         if (self->given[i] || strcmp(all[i].key, "connect-timeout") == 0)
             write_key(out, &all[i], self->text[i]);
     if (self->study != NULL)
-        write_study(out, self->study);
+        write_block(out, "The study, which replaces the problem. See p2popt-study(5).", "study", self->study);
+    if (self->columns != NULL)
+        write_block(out, "The columns that the table of each site must have.", "columns", self->columns);
     fputs("\n# The nodes in the order of their numbers, from 0: where each listens, and its public key.\n", out);
     fputs(self->count > 0 ? "nodes:\n" : "nodes: []\n", out);
     for (size_t i = 0; i < self->count; i++)

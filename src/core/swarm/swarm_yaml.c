@@ -176,6 +176,23 @@ read_study(reading *r)
     return here(r, line, st);
 }
 
+static p2p_status
+read_columns(reading *r)
+{
+    const unsigned line = line_of(r);
+    p2p_status st;
+
+    if (r->swarm->columns != NULL)
+        return p2p_fail(P2P_EPARSE, "%s:%u: key \"columns\" is given twice", r->path, line);
+    P2P_TRY(next(r));
+    if (scalar(r) == NULL)
+        return wrong(r, "a line for each column, after \"columns: |\"");
+    st = p2pi_swarm_set_columns(r->swarm, scalar(r));
+    if (st == P2P_OK)
+        return P2P_OK;
+    return here(r, line, st);
+}
+
 /* Read the value of one key. The current event is the key. */
 static p2p_status
 read_pair(reading *r)
@@ -191,6 +208,8 @@ read_pair(reading *r)
         return read_nodes(r);
     if (strcmp(scalar(r), "study") == 0)
         return read_study(r);
+    if (strcmp(scalar(r), "columns") == 0)
+        return read_columns(r);
     if (strcmp(scalar(r), "cards") == 0)
         return read_cards(r);
     snprintf(name, sizeof name, "%s", scalar(r));

@@ -1,6 +1,7 @@
 #include "core/wire/control.h"
 
 #include "core/base/cursor.h"
+#include "core/base/text.h"
 
 #include <math.h>
 #include <p2popt/node.h>
@@ -383,6 +384,9 @@ p2pi_cause_text(p2pi_cause cause)
         [P2PI_CAUSE_FILE] = "it cannot use a file or a port, and its disk may be full",
         [P2PI_CAUSE_MISMATCH] = "its table, its checkpoint or its settings do not fit the run",
         [P2PI_CAUSE_MEMORY] = "it has too little memory",
+        [P2PI_CAUSE_LIMITS] = "its limits do not allow this run with its table",
+        [P2PI_CAUSE_COLUMN] = "its table lacks a column, or has unfit values in it",
+        [P2PI_CAUSE_RARE_LEVEL] = "its table has a level with too few rows",
     };
 
     return texts[cause];
@@ -396,9 +400,28 @@ p2pi_notice_write(uint8_t *out, const p2pi_notice *notice)
     p2pi_write_uint(&w, notice->rank, 4);
     p2pi_write_uint(&w, notice->topic, 1);
     p2pi_write_uint(&w, notice->cause, 1);
+    if (notice->cause >= P2PI_CAUSE_COLUMN) {
+        p2pi_write_uint(&w, strlen(notice->column), 1);
+        for (const char *c = notice->column; *c != '\0'; c++)
+            p2pi_write_uint(&w, (uint8_t)*c, 1);
+    }
     if (notice->is_acknowledgement)
         p2pi_write_uint(&w, notice->session, 4);
     return (size_t)(w.at - out);
+}
+
+/* The name goes into the log, so it must not forge a line. */
+static p2p_status
+read_column(p2pi_reader *r, char name[P2PI_COLUMN_NAME_BYTES])
+{
+    const size_t len = (size_t)p2pi_read_uint(r, 1);
+
+    for (size_t i = 0; i < len && i + 1 < P2PI_COLUMN_NAME_BYTES; i++)
+        name[i] = (char)p2pi_read_uint(r, 1);
+    if (strlen(name) == len && p2pi_text_is_printable(name))
+        return P2P_OK;
+    return p2p_fail(P2P_EPROTO, "notice with a column: expected at most %d printable bytes",
+                    P2PI_COLUMN_NAME_BYTES - 1);
 }
 
 p2p_status
@@ -417,6 +440,8 @@ p2pi_notice_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_notice *ou
         return p2p_fail(P2P_EPROTO, "notice with cause %u: expected 1 to %d in a withdrawal, and otherwise 0", cause,
                         P2PI_CAUSES - 1);
     *out = (p2pi_notice){ .topic = (p2pi_topic)topic, .rank = rank, .cause = (p2pi_cause)cause };
+    if (cause >= P2PI_CAUSE_COLUMN)
+        P2P_TRY(read_column(&r, out->column));
     out->is_acknowledgement = p2pi_reader_left(&r) > 0;
     if (out->is_acknowledgement)
         out->session = (uint32_t)p2pi_read_uint(&r, 4);

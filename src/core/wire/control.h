@@ -159,8 +159,19 @@ typedef enum {
     P2PI_CAUSE_FILE,
     P2PI_CAUSE_MISMATCH,
     P2PI_CAUSE_MEMORY,
+    P2PI_CAUSE_LIMITS,
+    P2PI_CAUSE_COLUMN, /* this cause and the next one name a column */
+    P2PI_CAUSE_RARE_LEVEL,
     P2PI_CAUSES
 } p2pi_cause;
+
+enum { P2PI_COLUMN_NAME_BYTES = 65 };
+
+/** All that the other sites learn about the failed start of a node. */
+typedef struct {
+    p2pi_cause cause;
+    char column[P2PI_COLUMN_NAME_BYTES]; /* printable; "": the cause names none */
+} p2pi_excuse;
 
 /** The cause of an error about which only the status is known. */
 p2pi_cause p2pi_cause_of(p2p_status status);
@@ -169,13 +180,17 @@ const char *p2pi_cause_text(p2pi_cause cause);
 
 typedef enum { P2PI_TOPIC_STOP, P2PI_TOPIC_MISSING, P2PI_TOPIC_WITHDRAWAL, P2PI_TOPIC_LATE, P2PI_TOPICS } p2pi_topic;
 
-/** NOTICE: rank (4 bytes), topic (1), cause (1). An acknowledgement repeats these bytes, and adds the session (4). */
+/**
+ * NOTICE: rank (4 bytes), topic (1), cause (1). A cause that names a column adds the length of the name (1), and the name.
+ * An acknowledgement repeats these bytes, and adds the session (4).
+ */
 typedef struct {
     p2pi_topic topic;
     uint32_t rank;    /* of the node that was asked to stop, was missing, withdraws or is late */
     p2pi_cause cause; /* a withdrawal has one, and the other topics have none */
     bool is_acknowledgement;
     uint32_t session; /* of the receiver of an acknowledgement */
+    char column[P2PI_COLUMN_NAME_BYTES];
 } p2pi_notice;
 
 size_t p2pi_notice_write(uint8_t *out, const p2pi_notice *notice);

@@ -5,10 +5,12 @@
 #include "core/base/spec.h"
 #include "core/base/text.h"
 #include "core/swarm/card_text.h"
+#include "core/swarm/description.h"
 #include "core/swarm/site_graph.h"
 #include "tables/data/formats/lines.h"
 #include "tables/data/origin.h"
 #include "tables/data/scan.h"
+#include "tables/data/site_options.h"
 
 #include <errno.h>
 #include <p2popt/unstable/spec_traits.h>
@@ -22,45 +24,14 @@ enum { SPEC_SIZE = 2 * P2P_TEXT_MAX };
 
 /* ---- the data */
 
-static p2pi_span
-key_of(p2pi_span option)
-{
-    p2pi_span key;
-
-    p2pi_span_next(&option, '=', &key);
-    return key;
-}
-
-static bool
-has_key(p2pi_span options, p2pi_span key)
-{
-    for (p2pi_span option; options.len > 0 && p2pi_span_next(&options, ',', &option);)
-        if (key_of(option).len == key.len && memcmp(option.at, key.at, key.len) == 0)
-            return true;
-    return false;
-}
-
-/* Append the options whose keys are not in `except`. */
-static void
-append_options(char spec[SPEC_SIZE], p2pi_span options, p2pi_span except)
-{
-    for (p2pi_span option; options.len > 0 && p2pi_span_next(&options, ',', &option);)
-        if (!has_key(except, key_of(option)))
-            p2pi_text_append(spec, SPEC_SIZE, "%s%.*s", spec[strlen(spec) - 1] == ':' ? "" : ",", (int)option.len,
-                             option.at);
-}
-
-/* The sites may write their tables with different separators. */
+/* Each site has its own path, and its own options for reading its file. */
 static p2p_status
 remove_path(p2p_swarm *offer)
 {
-    char spec[SPEC_SIZE] = "";
     p2pi_origin origin;
 
     P2P_TRY(p2pi_origin_find(&origin, p2p_swarm_get(offer, "data")));
-    p2pi_text_append(spec, sizeof spec, "%s:", origin.format->entry.name);
-    append_options(spec, origin.options, p2pi_span_of("delimiter,decimal"));
-    return p2p_swarm_set(offer, "data", spec);
+    return p2p_swarm_set(offer, "data", p2pi_options_shared(&origin, P2PI_READING_OPTIONS).s);
 }
 
 p2p_status
@@ -80,11 +51,14 @@ uint32_t
 p2pi_offer_columns(const p2p_swarm *swarm)
 {
     const char *data = p2p_swarm_get(swarm, "data");
+    p2pi_table_owner owner = { "site", .columns = swarm->columns };
     uint32_t digest = 0;
     p2pi_scan *scan;
 
-    if (*data == '\0' || p2pi_scan_of_site(&scan, data, "site") != P2P_OK)
+    if (*data == '\0')
         return 0;
+    if (p2pi_scan_of_site(&scan, data, &owner) != P2P_OK) /* a digest of 1 differs from that of the inviter */
+        return swarm->columns != NULL && owner.culprit[0] != '\0';
     for (size_t i = 0; i < scan->profile.count; i++) {
         const char *name = scan->profile.columns[i].name;
 
@@ -94,31 +68,15 @@ p2pi_offer_columns(const p2p_swarm *swarm)
     return digest;
 }
 
-/* The options of the site take precedence. Crafted options could become a path, so the result is parsed again. */
 static p2p_status
 insert_path(p2p_swarm *swarm, const char *data)
 {
-    char spec[SPEC_SIZE] = "";
     p2pi_span format, options;
-    p2pi_origin own, result;
-    p2p_status st;
+    p2p_text spec;
 
     p2pi_spec_split(p2pi_span_of(p2p_swarm_get(swarm, "data")), &format, &options);
-    P2P_TRY(p2pi_origin_find(&own, data));
-    if (options.len == 0)
-        return p2p_swarm_set(swarm, "data", data);
-    p2pi_text_append(spec, sizeof spec, "%s:%.*s", own.format->entry.name, (int)own.options.len, own.options.at);
-    append_options(spec, options, own.options);
-    p2pi_text_append(spec, sizeof spec, ":%s", own.input.path);
-    if (strlen(spec) >= P2P_TEXT_MAX)
-        return p2p_fail(P2P_EINVAL, "%s: the path and the options of the inviter exceed %d bytes: shorten the path",
-                        data, P2P_TEXT_MAX - 1);
-    st = p2pi_origin_find(&result, spec);
-    if (st != P2P_OK)
-        return p2pi_fail_context(st, "%s with the options of the inviter", data);
-    if (strcmp(result.input.path, own.input.path) != 0)
-        return p2p_fail(P2P_EPROTO, "the settings of the inviter name a file in the key data: expected only options");
-    return p2p_swarm_set(swarm, "data", spec);
+    P2P_TRY(p2pi_options_join(&spec, options, data));
+    return p2p_swarm_set(swarm, "data", spec.s);
 }
 
 /* ---- the graph */

@@ -207,11 +207,11 @@ check_site(const p2pi_scan *s, const p2pi_shard_rule *rule)
 }
 
 p2p_status
-p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_rule *rule, const char *name)
+p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_rule *rule, p2pi_table_owner *owner)
 {
     p2p_status st;
 
-    P2P_TRY(p2pi_scan_of_site(out, path, name));
+    P2P_TRY(p2pi_scan_of_site(out, path, owner));
     st = check_site(*out, rule);
     if (st != P2P_OK) {
         p2pi_fail_context(st, "%s", (*out)->origin.input.path);
@@ -299,7 +299,7 @@ p2p_data_read_robustly(p2p_data **out, const char *path, const p2p_shard *given,
     *out = NULL;
     P2P_TRY(take_shard(&swarm, &shard, &rule, given != NULL ? given : &all_rows));
     if (rule.own)
-        P2P_TRY(p2pi_site_scan(&s, path, &rule, "own"));
+        P2P_TRY(p2pi_site_scan(&s, path, &rule, &(p2pi_table_owner){ .name = "own" }));
     else
         P2P_TRY(p2pi_scan_new(&s, path, rule.column.s, NULL));
     if (rule.own)

@@ -6,7 +6,7 @@
 #include "tables/data/scan.h"
 
 /** Read the file of one site, and check it against the options of the rule. */
-p2p_status p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_rule *rule, const char *name);
+p2p_status p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_rule *rule, p2pi_table_owner *owner);
 
 /**
  * Read the rows of the site. A scan can be used for this only once.

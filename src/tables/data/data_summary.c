@@ -119,7 +119,7 @@ report_cells(p2pi_guesses *out, const p2pi_table *table)
         p2pi_guess(out, "the commas in numbers are read as decimal marks, but may separate thousands; decimal=point "
                         "refuses them");
     if (table->latin)
-        p2pi_guess(out, "text that is not UTF-8 is read as Latin-1; iconv(1) converts other encodings");
+        p2pi_guess(out, "text that is not UTF-8 is read as Latin-1; encoding=NAME reads another one");
 }
 
 /* Features that are 0 in all rows do not count. */

@@ -2,6 +2,8 @@
 #ifndef P2PI_GUESSES_H
 #define P2PI_GUESSES_H
 
+#include "core/base/span.h"
+
 #include <p2popt/status.h>
 #include <stddef.h>
 
@@ -9,7 +11,9 @@ enum { P2PI_GUESSES_MAX = 16, P2PI_NOTICE_MAX = 320 };
 
 typedef struct {
     size_t count;
+    size_t warnings; /* the first texts are about probable errors of the table */
     char text[P2PI_GUESSES_MAX][P2PI_NOTICE_MAX];
+    char culprit[65]; /* the name of the column that has caused an error; "": none. It may leave the site */
 } p2pi_guesses;
 
 /** The report of a reader. */
@@ -23,6 +27,11 @@ typedef struct {
 
 /** Add a notice. If the list is full, its last notice says so. */
 void p2pi_guess(p2pi_guesses *self, const char *format, ...) P2P_PRINTF(2, 3);
+
+/** Add a warning, ahead of all notices. */
+void p2pi_guess_warn(p2pi_guesses *self, const char *text);
+/** Set `culprit`. A long name is cut between two characters. */
+void p2pi_guess_blame(p2pi_guesses *self, p2pi_span name);
 
 /** The ending of a noun after this number. */
 static inline const char *

@@ -23,6 +23,7 @@ libinternal_la_SOURCES += \
 	%D%/scan.c %D%/scan.h \
 	%D%/schemas.c %D%/schemas.h \
 	%D%/shard_file.c \
+	%D%/site_options.c %D%/site_options.h \
 	%D%/site_comparison.c %D%/site_comparison.h \
 	%D%/sites_in_file.c %D%/sites_in_file.h \
 	%D%/split.c \
@@ -31,6 +32,7 @@ libinternal_la_SOURCES += \
 	%D%/formats/csv_fields.c %D%/formats/csv_fields.h \
 	%D%/formats/csv_header.c %D%/formats/csv_header.h \
 	%D%/formats/data_format.h \
+	%D%/formats/foreign_formats.c %D%/formats/foreign_formats.h \
 	%D%/formats/libsvm.c \
 	%D%/formats/lines.c %D%/formats/lines.h \
 	%D%/formats/npy_arrays.c %D%/formats/npy_arrays.h \
@@ -42,6 +44,8 @@ libinternal_la_SOURCES += \
 	%D%/table/column_survey.c %D%/table/column_survey.h \
 	%D%/table/column_verdict.c %D%/table/column_verdict.h \
 	%D%/table/levels.c %D%/table/levels.h \
+	%D%/table/markers.c %D%/table/markers.h \
+	%D%/table/missing_codes.c %D%/table/missing_codes.h \
 	%D%/table/site_column.c %D%/table/site_column.h \
 	%D%/table/table_rows.c %D%/table/table_rows.h
 

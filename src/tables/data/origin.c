@@ -4,6 +4,7 @@
 #include "core/base/os/os_file.h"
 #include "core/base/text.h"
 #include "tables/data/formats/byte_stream.h"
+#include "tables/data/formats/foreign_formats.h"
 #include "tables/data/formats/lines.h"
 
 #include <errno.h>
@@ -104,6 +105,7 @@ guess_format(p2pi_origin *o, const char *path)
         return p2pi_spec_parse("data format", &o->format->entry, p2pi_span_of(""), &o->input.param);
     if (access(o->input.path, F_OK) != 0)
         return p2p_fail(P2P_EIO, "%s: cannot be read: no such file", path);
+    P2P_TRY(p2pi_foreign_format_refuse(path));
     return p2p_fail(P2P_EINVAL,
                     "data %s: the name does not show the format: expected one that ends with %s; or write "
                     "libsvm:PATH, csv:PATH, npy:PATH or npz:PATH",
@@ -169,6 +171,8 @@ p2pi_origin_open(p2pi_origin *o)
     FILE *pipe;
 
     memcpy(input->file, input->path, sizeof input->file);
+    if (o->format != &p2pi_format_npz)
+        P2P_TRY(p2pi_foreign_format_refuse(input->path));
     if (stat(input->path, &s) != 0 || !S_ISFIFO(s.st_mode))
         return P2P_OK;
     if ((pipe = p2pi_file_open(input->path)) == NULL ||

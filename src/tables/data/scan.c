@@ -1,9 +1,12 @@
 #include "tables/data/scan.h"
 
+#include "core/base/decimal.h"
 #include "core/base/grow.h"
+#include "core/base/text.h"
 #include "tables/data/passes.h"
 #include "tables/data/table/cells.h"
 #include "tables/data/table/column_verdict.h"
+#include "tables/data/table/markers.h"
 
 #include <math.h>
 
@@ -98,6 +101,34 @@ p2pi_scan_read(p2pi_scan *self, p2pi_visit_row *visit, void *user)
     return self->origin.format->read_rows(&self->origin.input, visit, user);
 }
 
+typedef struct {
+    const p2pi_scan *scan;
+    size_t column, found;
+    double level;
+    p2p_text rows;
+} level_search;
+
+static p2p_status
+note_row(void *user, const p2pi_record *row)
+{
+    enum { LISTED = 5 };
+    level_search *s = user;
+
+    if ((s->column == 0 ? row->label : row->values[s->column - 1]) != s->level)
+        return P2P_OK;
+    p2pi_text_append(s->rows.s, sizeof s->rows.s, "%s%zu", s->found > 0 ? ", " : "row ", s->scan->table.counts.rows);
+    return ++s->found < LISTED ? P2P_OK : P2PI_ENOUGH;
+}
+
+p2p_text
+p2pi_scan_rows_of_level(p2pi_scan *self, size_t i, const char *level)
+{
+    level_search search = { self, i, .level = (double)p2pi_levels_find(p2pi_scan_levels(self, i), level) };
+
+    p2pi_scan_read(self, note_row, &search);
+    return search.rows;
+}
+
 /* ---- after the last row */
 
 static p2p_status
@@ -187,6 +218,18 @@ complete(p2pi_scan *self)
 
 /* ---- the scan */
 
+p2p_text
+p2pi_scan_class(const p2pi_scan *self, size_t k)
+{
+    p2p_text word;
+
+    if (self->profile.columns[0].level_count > 0)
+        p2pi_print(word.s, sizeof word.s, "%s", self->profile.columns[0].levels[k]);
+    else
+        p2pi_print(word.s, sizeof word.s, "%.15g", self->profile.classes.values[k]);
+    return word;
+}
+
 p2p_status
 p2pi_scan_check(const p2pi_origin *origin, const char *site)
 {
@@ -204,8 +247,10 @@ open_file(p2pi_scan *self, const char *site, const p2p_schema *schema)
     p2pi_profile *p = &self->profile;
 
     P2P_TRY(p2pi_origin_open(&self->origin));
-    if (o->format->open != NULL)
+    if (o->format->open != NULL) {
+        p2pi_markers_resolve(&self->origin, site, schema, &self->guesses);
         P2P_TRY(p2pi_table_open(&self->table, o->format, &o->input, site, schema, &self->guesses));
+    }
     if (p2pi_origin_is_user_table(o))
         P2P_TRY(p2pi_table_find_identifier(&self->table, &self->identifier));
     P2P_TRY(p2pi_arena_new(&self->arena));
@@ -216,6 +261,33 @@ open_file(p2pi_scan *self, const char *site, const p2p_schema *schema)
     p->columns = p2pi_arena_array(self->arena, p->count, sizeof *p->columns);
     self->codes = p2pi_arena_array(self->arena, p->count, sizeof *self->codes);
     return p2pi_arena_status(self->arena);
+}
+
+/* One other spelling of a label would add a class, and the problem would then refuse the rows of all sites. */
+static p2p_status
+check_classes(p2pi_scan *self)
+{
+    const char *columns = self->origin.input.columns;
+    const p2pi_column_profile *label = &self->profile.columns[0];
+    const size_t count = label->level_count > 0 ? label->level_count : self->profile.classes.count;
+
+    if (columns == NULL || label->name == NULL || strstr(columns, "\nclass ") == NULL)
+        return P2P_OK;
+    for (size_t k = 0; k < count || k == 0; k++) {
+        const p2p_text word = k < count ? p2pi_scan_class(self, k) : (p2p_text){ "many numbers" };
+        char line[sizeof word.s + 16];
+
+        p2pi_print(line, sizeof line, "\nclass %s\n", word.s);
+        if (strstr(columns, line) != NULL)
+            continue;
+        p2pi_guess_blame(&self->guesses, p2pi_span_of(label->name));
+        return p2p_fail(P2P_EPARSE,
+                        "%s: %s has \"%.60s\"%s%s: expected a class of the key columns in the description",
+                        self->origin.input.path, p2pi_profile_mention(&self->profile, 0).s, word.s,
+                        label->level_count > 0 ? " in " : "",
+                        label->level_count > 0 ? p2pi_scan_rows_of_level(self, 0, word.s).s : "");
+    }
+    return P2P_OK;
 }
 
 static p2p_status
@@ -229,12 +301,14 @@ first_pass(p2pi_scan *self, const char *site, const p2p_schema *schema)
         st = p2pi_scan_read(self, add_row, self);
     if (st == P2P_OK)
         st = complete(self);
+    if (st == P2P_OK)
+        st = check_classes(self);
     p2pi_pass_end();
     return st;
 }
 
 static p2p_status
-scan_file(p2pi_scan **out, const char *path, const char *site, const p2p_schema *schema, const char *own_name)
+scan_file(p2pi_scan **out, const char *path, const char *site, const p2p_schema *schema, p2pi_table_owner *owner)
 {
     p2pi_scan *self = *out = calloc(1, sizeof *self);
     p2p_status st;
@@ -242,12 +316,17 @@ scan_file(p2pi_scan **out, const char *path, const char *site, const p2p_schema 
     if (self == NULL)
         return p2pi_fail_memory("data", sizeof *self);
     st = p2pi_origin_find(&self->origin, path);
-    if (st == P2P_OK && own_name != NULL)
-        p2pi_origin_name_site(&self->origin, own_name);
+    if (st == P2P_OK && owner != NULL) {
+        p2pi_origin_name_site(&self->origin, owner->name);
+        self->origin.input.columns = owner->columns;
+    }
     if (st == P2P_OK)
         st = p2pi_scan_check(&self->origin, site);
     if (st == P2P_OK)
         st = first_pass(self, site, schema);
+    self->origin.input.columns = NULL; /* the scan may outlive the description */
+    if (owner != NULL)
+        memcpy(owner->culprit, self->guesses.culprit, sizeof owner->culprit);
     if (st != P2P_OK)
         p2pi_scan_destroy(out);
     return st;
@@ -260,9 +339,9 @@ p2pi_scan_new(p2pi_scan **out, const char *path, const char *site, const p2p_sch
 }
 
 p2p_status
-p2pi_scan_of_site(p2pi_scan **out, const char *path, const char *name)
+p2pi_scan_of_site(p2pi_scan **out, const char *path, p2pi_table_owner *owner)
 {
-    return scan_file(out, path, "", NULL, name);
+    return scan_file(out, path, "", NULL, owner);
 }
 
 void

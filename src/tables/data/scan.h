@@ -39,9 +39,22 @@ p2p_status p2pi_scan_check(const p2pi_origin *origin, const char *site);
  * @param site, schema as for p2pi_table_open.
  */
 p2p_status p2pi_scan_new(p2pi_scan **out, const char *path, const char *site, const p2p_schema *schema);
-/** As p2pi_scan_new, for the own file of the site with this name. */
-p2p_status p2pi_scan_of_site(p2pi_scan **out, const char *path, const char *name);
+
+typedef struct {
+    const char *name;    /* of the site */
+    const char *columns; /* the key columns of its description, which is borrowed; NULL: none */
+    char culprit[sizeof((p2pi_guesses *)0)->culprit]; /* is set after an error, as in p2pi_guesses */
+} p2pi_table_owner;
+
+/** As p2pi_scan_new, for the own file of a site. */
+p2p_status p2pi_scan_of_site(p2pi_scan **out, const char *path, p2pi_table_owner *owner);
 void p2pi_scan_destroy(p2pi_scan **self);
+
+/** Returns the numbers of the first rows with this level in column i of the profile, as in "row 7, 12". */
+p2p_text p2pi_scan_rows_of_level(p2pi_scan *self, size_t i, const char *level);
+
+/** Returns class k of the label as text. */
+p2p_text p2pi_scan_class(const p2pi_scan *self, size_t k);
 
 /** Visit all rows again. */
 p2p_status p2pi_scan_read(p2pi_scan *self, p2pi_visit_row *visit, void *user);

@@ -7,6 +7,7 @@
 #include "tables/model/model_encode.h"
 #include "tables/model/model_json.h"
 #include "tables/model/model_npz.h"
+#include "tables/statistics/dependent_terms.h"
 #include "tables/statistics/families.h"
 #include "tables/statistics/term_table.h"
 
@@ -110,13 +111,14 @@ name_columns(p2p_schema *schema, const p2p_column *columns)
 
 /* A difference between the sites can spoil the estimates, so each warning is a caveat. Returns false without memory. */
 static bool
-add_statistics(p2p_model *self, const p2p_problem *problem, const p2p_training *training)
+add_statistics(p2p_model *self, const p2p_problem *problem, const p2p_training *training, const bool *is_dependent)
 {
     json_t *table;
 
     if (!p2pi_has_coefficient_table(problem))
         return true;
-    table = p2pi_term_table_encode(problem, &self->predictor, json_object_get(self->document, "features"), training);
+    table = p2pi_term_table_encode(problem, &self->predictor, json_object_get(self->document, "features"), training,
+                                   is_dependent);
     return json_object_set_new(self->document, "statistics", table) == 0 &&
            json_array_extend(json_object_get(table, "caveats"), json_object_get(self->document, "warnings")) == 0;
 }
@@ -127,7 +129,17 @@ take_solution(p2p_model *self, const p2p_problem *problem, const double *x, cons
     const bool predicts = problem != NULL && problem->vt != NULL && problem->vt->describe != NULL;
     const p2p_data *data = problem != NULL ? problem->data : NULL;
     p2p_schema schema = data != NULL ? *p2p_data_schema(data) : (p2p_schema){ 0 };
+    bool *is_dependent = NULL;
 
+    if (predicts && p2pi_has_coefficient_table(problem)) {
+        double *copy = p2pi_arena_array(self->arena, problem->dim, sizeof *copy);
+
+        is_dependent = p2pi_arena_array(self->arena, problem->dim, sizeof *is_dependent);
+        P2P_TRY(p2pi_arena_status(self->arena));
+        x = memcpy(copy, x, problem->dim * sizeof *copy);
+        if (training->hessian != NULL && p2pi_problem_is_plain(problem))
+            P2P_TRY(p2pi_dependent_terms_remove(problem, training->hessian, copy, is_dependent));
+    }
     if (predicts)
         P2P_TRY(problem->vt->describe(problem, x, &self->predictor));
     if (predicts)
@@ -136,7 +148,7 @@ take_solution(p2p_model *self, const p2p_problem *problem, const double *x, cons
         P2P_TRY(name_columns(&schema, training->columns));
     self->document = p2pi_model_encode(&self->predictor, data != NULL ? &schema : NULL,
                                        data != NULL ? data->differences : NULL, training);
-    if (self->document == NULL || (predicts && !add_statistics(self, problem, training)))
+    if (self->document == NULL || (predicts && !add_statistics(self, problem, training, is_dependent)))
         return p2p_fail(P2P_ENOMEM, "no memory for the model");
     return predicts ? p2pi_model_decode(self) : P2P_OK;
 }

@@ -7,6 +7,7 @@
 #include "tables/data/partition.h"
 #include "tables/data/table/auxiliary_columns.h"
 #include "tables/data/table/column_survey.h"
+#include "tables/data/table/markers.h"
 #include "tables/study/study_plan.h"
 
 #include <math.h>
@@ -235,6 +236,7 @@ draft(drafter *self, const p2p_table_choice *choice, p2p_text *data)
     P2P_TRY(p2pi_origin_find(&self->origin, choice->data_spec.s));
     P2P_TRY(take_data(self, data));
     P2P_TRY(p2pi_origin_open(&self->origin));
+    p2pi_markers_resolve(&self->origin, "", NULL, &self->survey.guesses);
     P2P_TRY(p2pi_survey_open(&self->survey, &self->origin, ""));
     if (strcmp(self->family, "cox") == 0)
         self->event = self->origin.input.param.event;

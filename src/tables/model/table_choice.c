@@ -8,6 +8,7 @@
 #include "tables/data/table/cells.h"
 #include "tables/data/table/column_gaps.h"
 #include "tables/data/table/column_verdict.h"
+#include "tables/data/table/markers.h"
 #include "tables/problems/built_in.h"
 
 #include <p2popt/unstable/spec_traits.h>
@@ -99,7 +100,7 @@ write_data_spec(chooser *self)
     p2pi_text_append(spec, sizeof spec, "%s:label=%s", self->origin.format->entry.name, self->label);
     add_option(spec, sizeof spec, "skip", self->skip);
     add_option(spec, sizeof spec, "text", self->text);
-    add_option(spec, sizeof spec, "na", self->na);
+    add_option(spec, sizeof spec, "na", self->rule.own && !is_given(self, "na") ? "auto" : self->na);
     add_option(spec, sizeof spec, "header", self->needs_header ? "yes" : "");
     add_option(spec, sizeof spec, "missing", is_given(self, "missing") ? "" : "drop");
     add_option(spec, sizeof spec, "scale", adds_scale(self) ? "standard" : "");
@@ -142,19 +143,14 @@ survey_with_header(chooser *self)
 static p2p_status
 survey_with_markers(chooser *self)
 {
-    char found[LIST_BYTES] = "";
+    p2p_text found = { "" };
 
-    for (size_t i = 0; i < self->survey.table.roles.count && !is_given(self, "na"); i++) {
-        const p2pi_column_facts *c = &self->survey.columns[i];
-
-        for (size_t k = 0; k < c->levels.count && p2pi_column_has_markers(c); k++)
-            if (found[0] == '\0' || !p2pi_cell_is_missing(c->levels.sorted[k].word, found))
-                add_word(found, c->levels.sorted[k].word);
-    }
-    if (found[0] == '\0')
+    if (!is_given(self, "na"))
+        p2pi_markers_list(&self->survey, &found);
+    if (found.s[0] == '\0')
         return P2P_OK;
-    EXPLAIN(self, "\"%s\" stands among numbers, and is read as a missing value\n", found);
-    strcpy(self->na, found);
+    EXPLAIN(self, P2PI_MARKER_NOTICE "\n", found.s);
+    strcpy(self->na, found.s);
     for (const char *const *word = p2pi_usual_missing; *word != NULL; word++)
         add_word(self->na, *word);
     snprintf(self->origin.input.param.na.s, P2P_TEXT_MAX, "%.255s", self->na);
@@ -415,6 +411,7 @@ choose_from_rows(chooser *self)
     p2p_status st;
 
     P2P_TRY(p2pi_origin_open(&self->origin));
+    p2pi_markers_resolve(&self->origin, self->rule.column.s, NULL, &self->survey.guesses);
     P2P_TRY(survey_with_header(self));
     P2P_TRY(survey_with_markers(self));
     self->choice.rows = self->survey.rows;

@@ -256,7 +256,7 @@ disclose(const p2pi_site *site, p2p_status refusal, const char *reason, p2p_disc
 }
 
 static p2p_status
-disclose_study(p2pi_site site, p2p_disclosure *out)
+disclose_study(const p2p_node_config *config, p2pi_site site, p2p_disclosure *out)
 {
     const char *data = site.swarm->values.data.s;
     p2pi_table_record *record = NULL;
@@ -270,6 +270,7 @@ disclose_study(p2pi_site site, p2p_disclosure *out)
     if (st == P2P_OK)
         st = p2pi_table_record_open(&record, data, site.limits->sums);
     if (st == P2P_OK) {
+        p2pi_site_report_reading(config, &rows->guesses);
         site.study = rows;
         site.record = record;
         site.findings = &findings;
@@ -285,13 +286,14 @@ disclose_study(p2pi_site site, p2p_disclosure *out)
 }
 
 static p2p_status
-disclose_other_run(p2pi_site site, const p2pi_shard_rule *rule, p2p_disclosure *out)
+disclose_other_run(const p2p_node_config *config, p2pi_site site, const p2pi_shard_rule *rule, p2p_disclosure *out)
 {
     p2pi_scan *scan = NULL;
     p2pi_breach breach;
-    p2p_status st = p2pi_own_table_scan(&scan, site.swarm, site.rank, rule);
+    p2p_status st = p2pi_own_table_scan(&scan, site.swarm, site.rank, rule, &(p2pi_table_owner){ 0 });
 
     if (st == P2P_OK) {
+        p2pi_site_report_reading(config, &scan->guesses);
         p2pi_site_limits_apply(site.limits, site.swarm, scan, &breach);
         site.scan = scan;
         st = disclose(&site, breach.error.status, breach.warning, out);
@@ -334,9 +336,9 @@ p2p_node_disclose(const p2p_node_config *given, p2p_disclosure *out)
     P2P_TRY(p2pi_site_limits_read(&limits, &config, 1));
     site = (p2pi_site){ config.swarm, config.rank, .limits = &limits };
     if (p2p_swarm_study(config.swarm) != NULL)
-        st = disclose_study(site, &result);
+        st = disclose_study(&config, site, &result);
     else
-        st = disclose_other_run(site, &rule, &result);
+        st = disclose_other_run(&config, site, &rule, &result);
     if (st == P2P_OK)
         st = p2pi_sized_write("p2p_disclosure", out, &result, sizeof result);
     if (st != P2P_OK)

@@ -64,15 +64,29 @@ p2pi_site_limits_refuse_idle(const p2p_node_config *config)
 /* ---- the table */
 
 p2p_status
-p2pi_own_table_scan(p2pi_scan **out, const p2p_swarm *swarm, size_t rank, const p2pi_shard_rule *rule)
+p2pi_own_table_scan(p2pi_scan **out, const p2p_swarm *swarm, size_t rank, const p2pi_shard_rule *rule,
+                    p2pi_table_owner *owner)
 {
     const char *name = p2p_swarm_node_name(swarm, rank);
+    const p2p_node_label label = p2p_swarm_label(swarm, rank);
 
-    P2P_TRY(p2pi_site_scan(out, swarm->values.data.s, rule, name != NULL ? name : p2p_swarm_label(swarm, rank).s));
+    *owner = (p2pi_table_owner){ name != NULL ? name : label.s, .columns = swarm->columns };
+    const p2p_status st = p2pi_site_scan(out, swarm->values.data.s, rule, owner);
+
+    owner->name = name;
+    P2P_TRY(st);
     /* The sizes leave the site only if the run can use them. */
     if (!p2pi_plan_constants(&swarm->values, NULL, 0).allows_scales)
         (*out)->profile.sizes = (p2pi_column_sizes){ 0 };
     return P2P_OK;
+}
+
+void
+p2pi_site_report_reading(const p2p_node_config *config, const p2pi_guesses *guesses)
+{
+    for (size_t i = 0; i < guesses->count && config->on_log != NULL; i++)
+        config->on_log(config->user, i < guesses->warnings ? P2P_LOG_WARNING : P2P_LOG_NOTICE, config->rank,
+                       guesses->text[i]);
 }
 
 static p2p_status
@@ -107,7 +121,7 @@ check_rows(const p2pi_site_limits *self, const p2pi_scan *scan, p2pi_breach *bre
 
 /* The names of columns and levels leave the site. The error does not have the level. */
 static p2p_status
-check_names(const p2pi_site_limits *self, const p2pi_scan *scan, p2pi_breach *breach)
+check_names(const p2pi_site_limits *self, p2pi_scan *scan, p2pi_breach *breach)
 {
     const p2pi_profile *profile = &scan->profile;
 
@@ -121,9 +135,13 @@ check_names(const p2pi_site_limits *self, const p2pi_scan *scan, p2pi_breach *br
             if (level->rows == 0 || level->rows >= self->level_rows)
                 continue;
             snprintf(breach->warning, sizeof breach->warning,
-                     "the level \"%.60s\" of %s has fewer than %zu rows: leave the column out, merge such levels, or "
+                     "the level \"%.60s\" of %s has fewer than %zu rows (%.100s): correct it, merge such levels, or "
                      "lower `limits` level-rows",
-                     level->word, p2pi_profile_mention(profile, i).s, self->level_rows);
+                     level->word, p2pi_profile_mention(profile, i).s, self->level_rows,
+                     p2pi_scan_rows_of_level(scan, i, level->word).s);
+            breach->has_rare_level = true;
+            if (profile->columns[i].name != NULL)
+                p2pi_guess_blame(&scan->guesses, p2pi_span_of(profile->columns[i].name));
             return p2p_fail(P2P_EREFUSED,
                             "%s has a level with fewer than %zu rows, which can identify a person: leave the column "
                             "out with skip=COLUMN, merge such levels, or start that node with `limits` level-rows=1",
@@ -138,7 +156,7 @@ p2pi_site_limits_apply(const p2pi_site_limits *self, const p2p_swarm *swarm, p2p
     const p2pi_problem_vt *problem = p2pi_problem_row(&swarm->values.problem);
     p2p_status st;
 
-    *breach = (p2pi_breach){ { P2P_OK, "" }, "" };
+    *breach = (p2pi_breach){ .error.status = P2P_OK };
     if (problem == NULL ||
         !p2pi_problem_has_classes(problem)) /* the labels of a regression must not leave the site */
         p2pi_profile_forget_classes(&scan->profile);

@@ -35,13 +35,18 @@ p2p_status p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *c
 /** P2P_EINVAL if the config protects an own table. Call this if the node has none. */
 p2p_status p2pi_site_limits_refuse_idle(const p2p_node_config *config);
 
-/** As p2pi_site_scan, for the table of a node. */
-p2p_status p2pi_own_table_scan(p2pi_scan **out, const p2p_swarm *swarm, size_t rank, const p2pi_shard_rule *rule);
+/** As p2pi_site_scan, for the table of a node. It fills `owner`. */
+p2p_status p2pi_own_table_scan(p2pi_scan **out, const p2p_swarm *swarm, size_t rank, const p2pi_shard_rule *rule,
+                               p2pi_table_owner *owner);
+
+/** Give the warnings and the notices of the reader to on_log. */
+void p2pi_site_report_reading(const p2p_node_config *config, const p2pi_guesses *guesses);
 
 /** A broken limit. The other sites may read the error, but not the warning. */
 typedef struct {
     p2p_error error;
     char warning[sizeof(p2p_error) + 64];
+    bool has_rare_level; /* scan->guesses.culprit then has its column */
 } p2pi_breach;
 
 /** Check a table before anything leaves the site. Remove from its profile what must not leave. */

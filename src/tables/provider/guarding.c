@@ -5,6 +5,17 @@
 #include "tables/problems/built_in.h"
 #include "tables/provider/table_provider.h"
 
+#include <stdio.h>
+
+void
+p2pi_guarding_excuse(const p2pi_tables *self, p2pi_cause cause, const char *column)
+{
+    p2pi_excuse *excuse = self->provider->setup.excuse;
+
+    excuse->cause = cause;
+    snprintf(excuse->column, sizeof excuse->column, "%s", column);
+}
+
 p2p_status
 p2pi_guarding_table(p2pi_tables *self, const p2p_node_config *config, p2p_status *breach)
 {
@@ -12,6 +23,11 @@ p2pi_guarding_table(p2pi_tables *self, const p2p_node_config *config, p2p_status
 
     P2P_TRY(p2pi_site_limits_read(&self->site.limits, config, self->provider->setup.is_site));
     p2pi_site_limits_apply(&self->site.limits, config->swarm, self->scan, &found);
+    if (found.error.status != P2P_OK && self->provider->setup.excuse != NULL) {
+        p2pi_guarding_excuse(self, found.has_rare_level ? P2PI_CAUSE_RARE_LEVEL : P2PI_CAUSE_LIMITS,
+                             self->scan->guesses.culprit);
+        return p2p_fail(P2P_EINVAL, "%s", found.warning);
+    }
     if ((*breach = found.error.status) != P2P_OK) {
         p2pi_node_log(self->node, P2P_LOG_WARNING, "%s", found.warning);
         p2p_fail(*breach, "%s", found.error.text);

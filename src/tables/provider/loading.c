@@ -138,18 +138,25 @@ make_problem(p2pi_tables *self)
     return use_own_problem(self);
 }
 
-/* Other errors of the scan quote cells. They stay at the site, and the other sites wait for its restart. */
+/*
+ * The errors of the scan quote cells, so they stay at the site. An empty column explains them better. A simulated node
+ * cannot withdraw, and sends that reason when it ends.
+ */
 static p2p_status
-find_empty_column(p2pi_tables *self, p2p_status scanned)
+refuse_table(p2pi_tables *self, p2p_status scanned, p2pi_table_owner *owner)
 {
+    const bool withdraws = self->provider->setup.excuse != NULL;
     char error[1024];
-    p2p_status st;
+    p2p_status st = P2P_OK;
 
     snprintf(error, sizeof error, "%s", p2p_last_error());
-    st = p2pi_empty_column_refuse(self->node->values->data.s);
+    if (scanned == P2P_EPARSE)
+        st = p2pi_empty_column_refuse(self->node->values->data.s, owner);
+    if (withdraws && owner->culprit[0] != '\0')
+        p2pi_guarding_excuse(self, P2PI_CAUSE_COLUMN, owner->culprit);
     if (st == P2P_OK)
         return p2p_fail(scanned, "%s", error);
-    return defer(self, st);
+    return withdraws ? scanned : defer(self, st);
 }
 
 /* Any other problem refuses the table when it is made, so nothing leaves the site. */
@@ -175,8 +182,14 @@ borrow_shard(p2pi_tables *self, const p2p_data *shard)
 static p2p_status
 scan_table(p2pi_tables *self, const p2p_data *given, const p2pi_shard_rule *rule)
 {
-    if (given == NULL || given->whole->scan == NULL)
-        return p2pi_own_table_scan(&self->scan, self->node->swarm, self->node->rank, rule);
+    if (given == NULL || given->whole->scan == NULL) {
+        p2pi_table_owner owner;
+        const p2p_status st = p2pi_own_table_scan(&self->scan, self->node->swarm, self->node->rank, rule, &owner);
+
+        if (st == P2P_OK)
+            return P2P_OK;
+        return refuse_table(self, st, &owner);
+    }
     self->tested = given;
     self->scan = given->whole->scan;
     given->whole->scan = NULL;
@@ -193,7 +206,7 @@ read_data(p2pi_tables *self, const p2p_node_config *config)
     const p2p_data *given =
         p2pi_details_of(config).shards != NULL ? p2pi_details_of(config).shards[node->rank] : NULL;
     p2pi_shard_rule rule;
-    p2p_status st, breach;
+    p2p_status breach;
 
     P2P_TRY(p2pi_partition_check(shard.rule, &rule));
     if (!rule.own)
@@ -202,9 +215,9 @@ read_data(p2pi_tables *self, const p2p_node_config *config)
         return borrow_shard(self, given);
     if (!rule.own || !can_use_own_table(problem))
         return p2p_data_read_robustly(&self->provider->data, v->data.s, &shard, (size_t)v->tolerate);
-    st = scan_table(self, given, &rule);
-    if (st != P2P_OK)
-        return st == P2P_EPARSE ? find_empty_column(self, st) : st;
+    P2P_TRY(scan_table(self, given, &rule));
+    if (self->scan == NULL)
+        return P2P_OK;
     P2P_TRY(p2pi_guarding_table(self, config, &breach));
     return breach == P2P_OK ? P2P_OK : defer(self, breach);
 }
@@ -323,7 +336,8 @@ report_table(const p2pi_tables *self)
         p2pi_node_log(self->node, P2P_LOG_NOTICE, "%s: %s", self->node->values->data.s, read.summary);
     for (size_t i = 0; i < read.guesses.count; i++)
         if (has_labels || strncmp(read.guesses.text[i], P2P_LABEL_GUESS, strlen(P2P_LABEL_GUESS)) != 0)
-            p2pi_node_log(self->node, P2P_LOG_NOTICE, "%s", read.guesses.text[i]);
+            p2pi_node_log(self->node, i < read.guesses.warnings ? P2P_LOG_WARNING : P2P_LOG_NOTICE, "%s",
+                          read.guesses.text[i]);
 }
 
 void

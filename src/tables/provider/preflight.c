@@ -118,6 +118,19 @@ has_gaps(const p2pi_classes *c)
 }
 
 static p2p_status
+read_alone(p2p_data **out, const p2p_swarm *swarm)
+{
+    const p2pi_shard_rule rule = { .own = 1 };
+    p2pi_scan *scan;
+    p2p_status st;
+
+    P2P_TRY(p2pi_scan_of_site(&scan, swarm->values.data.s, &(p2pi_table_owner){ "own", .columns = swarm->columns }));
+    st = p2pi_site_read(out, scan, &scan->profile, &rule);
+    p2pi_scan_destroy(&scan);
+    return st;
+}
+
+static p2p_status
 try_labels(const p2p_node_config *config)
 {
     p2p_problem *problem = NULL;
@@ -125,9 +138,11 @@ try_labels(const p2p_node_config *config)
     p2p_status st = P2P_OK;
 
     /* With missing=mean, a column may have values only at other sites. */
-    if (p2p_data_read(&data, config->swarm->values.data.s, NULL) != P2P_OK)
-        return p2pi_empty_column_refuse(config->swarm->values.data.s) == P2P_OK ? P2P_OK : P2P_EINVAL;
-    data->own = 1;
+    if (read_alone(&data, config->swarm) != P2P_OK)
+        return p2pi_empty_column_refuse(config->swarm->values.data.s,
+                                        &(p2pi_table_owner){ .columns = config->swarm->columns }) == P2P_OK
+                   ? P2P_OK
+                   : P2P_EINVAL;
     if (!has_gaps(&data->classes))
         st = open_problem(&problem, config, data);
     p2p_problem_destroy(&problem);

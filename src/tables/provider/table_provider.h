@@ -54,11 +54,13 @@ p2p_status p2pi_loading_rehearse(p2pi_provider *provider);
 /* ---- guarding.c */
 
 /**
- * Check the scan against the limits, and log a breach.
+ * Check the scan against the limits. A breach is an error of a node that can withdraw. Other nodes log it.
  *
- * @param breach set to its status. The last error then has the reason, which the other sites may read.
+ * @param breach set to its status in that case. The last error then has the reason, which the other sites may read.
  */
 p2p_status p2pi_guarding_table(p2pi_tables *self, const p2p_node_config *config, p2p_status *breach);
+/** Set what the withdrawal tells the other sites. The setup of the provider must have an excuse. */
+void p2pi_guarding_excuse(const p2pi_tables *self, p2pi_cause cause, const char *column);
 /** Log what the operator has agreed to. */
 void p2pi_guarding_report(const p2pi_tables *self);
 /** Operations of the provider: check the consent and open the sent log, and append the totals to that log. */

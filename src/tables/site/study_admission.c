@@ -132,6 +132,7 @@ p2pi_study_admission_open(p2pi_study_admission *self, const p2p_node_config *con
     if (self->setup.names == NULL)
         return P2P_ENOMEM;
     P2P_TRY(p2pi_study_new(&self->unused, &self->setup));
+    p2pi_site_report_reading(config, &self->unused->site->guesses);
     P2P_TRY(p2pi_table_record_open(&self->record, self->setup.data, limits.sums));
     return admit(self, config,
                  &(p2pi_site){ config->swarm, config->rank, &limits, .study = self->unused->site,

@@ -5,5 +5,5 @@ libinternal_la_SOURCES += \
 	%D%/triangular.c %D%/triangular.h
 
 if WITH_FORMATS
-libinternal_la_SOURCES += %D%/term_table.c %D%/term_table.h
+libinternal_la_SOURCES += %D%/dependent_terms.c %D%/dependent_terms.h %D%/term_table.c %D%/term_table.h
 endif

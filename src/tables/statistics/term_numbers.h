@@ -24,6 +24,9 @@ p2pi_named_number_get(const p2pi_named_number *number, const void *object)
 #define P2PI_FEW_ROWS_CAVEAT                                                                                         \
     "the fit has less than half of the rows, because the others have a missing value: it may not hold for them"
 
+#define P2PI_DEPENDENT_CAVEAT                                                                                        \
+    "these terms have no estimate, as they have no rows, are nearly constant, or follow from earlier terms"
+
 /** Complete a term. error is NaN if it has none. degrees: of Student's t, or NaN. */
 p2p_term p2pi_term_make(const char *name, double estimate, double error, double degrees, int has_ratio);
 

@@ -1,6 +1,7 @@
 #include "tables/statistics/term_table.h"
 
 #include "core/base/json/json_values.h"
+#include "core/base/text.h"
 #include "tables/statistics/families.h"
 #include "tables/statistics/term_numbers.h"
 
@@ -113,9 +114,35 @@ caveats_of(const p2p_problem *problem, const p2p_training *training, double inte
     return list;
 }
 
+static void
+add_uniqueness(json_t *caveats, const p2p_problem *problem, const p2p_training *training, const json_t *names,
+               const bool *is_dependent)
+{
+    enum { LIST_BYTES = 60 };
+    char list[2 * LIST_BYTES] = "";
+    size_t more = 0;
+
+    for (size_t k = 0; k < json_array_size(names); k++)
+        if (is_dependent[k] && strlen(list) > LIST_BYTES)
+            more++;
+        else if (is_dependent[k])
+            p2pi_text_append(list, sizeof list, "%s%.40s", list[0] != '\0' ? ", " : "",
+                             json_string_value(json_array_get(names, k)));
+    if (list[0] != '\0') {
+        char text[sizeof P2PI_DEPENDENT_CAVEAT + sizeof list + 8] = "";
+
+        p2pi_text_append(text, sizeof text, P2PI_DEPENDENT_CAVEAT ": %s%s", list, more > 0 ? ", ..." : "");
+        json_array_append_new(caveats, json_text(text));
+    } else if (training->is_stationary && p2pi_problem_is_plain(problem))
+        json_array_append_new(
+            caveats,
+            json_string(
+                "the fit is only stationary, so its coefficients may not be unique: columns may be collinear"));
+}
+
 json_t *
 p2pi_term_table_encode(const p2p_problem *problem, const p2pi_predictor *model, const json_t *names,
-                       const p2p_training *training)
+                       const p2p_training *training, const bool *is_dependent)
 {
     const p2pi_model_family *family = p2pi_model_family_of(problem);
     const double *coefficients = model->arrays[0].data, *intercept = model->arrays[1].data;
@@ -127,14 +154,15 @@ p2pi_term_table_encode(const p2p_problem *problem, const p2pi_predictor *model, 
                                      .fit = unknown_fit,
                                      .event = problem->event,
                                      .left_out = (size_t)problem->data->whole->incomplete };
-    json_t *terms = json_array();
+    json_t *terms = json_array(), *caveats = caveats_of(problem, training, *intercept);
 
     if (has_intercept)
         json_array_append_new(terms, entry_json(problem, "(intercept)", problem->dim - 1, *intercept));
     for (size_t k = 0; k < json_array_size(names); k++)
-        json_array_append_new(terms,
-                              entry_json(problem, json_string_value(json_array_get(names, k)), k, coefficients[k]));
-    return table_json(&heading, terms, caveats_of(problem, training, *intercept));
+        json_array_append_new(terms, entry_json(problem, json_string_value(json_array_get(names, k)), k,
+                                                is_dependent[k] ? (double)NAN : coefficients[k]));
+    add_uniqueness(caveats, problem, training, names, is_dependent);
+    return table_json(&heading, terms, caveats);
 }
 
 /* ---- decoding */

@@ -14,9 +14,10 @@
  * @param model    in the units of the file.
  * @param names    the list of the names of the features.
  * @param training with all members of this version.
+ * @param is_dependent a flag for each entry of x (dependent_terms.h).
  */
 json_t *p2pi_term_table_encode(const p2p_problem *problem, const p2pi_predictor *model, const json_t *names,
-                               const p2p_training *training);
+                               const p2p_training *training, const bool *is_dependent);
 /** Encode a finished table. Returns NULL without memory. */
 json_t *p2pi_term_table_json(const p2p_statistics *table);
 /** The result is in the arena, and borrows texts from the table. NULL if the table is. P2P_EPARSE, P2P_ENOMEM. */

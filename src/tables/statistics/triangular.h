@@ -7,6 +7,9 @@
 
 #include "core/base/numeric/triangle.h"
 
+/** A term counts as dependent if the earlier ones leave only this fraction of its squares. */
+#define P2PI_DEPENDENCE 1e-11
+
 /** Column k begins at the index p2pi_triangle(k). */
 static inline double
 p2pi_triangle_diagonal(const double *t, size_t k)

@@ -11,8 +11,6 @@
 
 enum { NOISY_POINTS_MAX = 25, EXACT_POINTS_MAX = 100, REFUSALS_MAX = 6 };
 
-/* A term counts as dependent if the earlier ones leave only this fraction of its squares. */
-static const double dependence = 1e-11;
 /* Noise can explain a step of this many standard errors. */
 static const double short_step = 0.1;
 /* The sums of a node hold numbers up to 1e88. */
@@ -142,7 +140,7 @@ invert(p2pi_study_fit *self)
     for (size_t k = 0; k < n; k++) {
         double *pivot = self->factor + p2pi_triangle(k) + k;
 
-        self->least[k] = fmax(self->least[k], fmax(dependence * *pivot, 1 / largest_entry));
+        self->least[k] = fmax(self->least[k], fmax(P2PI_DEPENDENCE * *pivot, 1 / largest_entry));
         p2pi_triangle_factor_column(k, self->factor, self->least[k]);
         if (is_first_point)
             self->first_pivots[k] = *pivot;

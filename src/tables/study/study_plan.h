@@ -4,6 +4,7 @@
 
 #include "core/base/arena.h"
 #include "core/base/span.h"
+#include "tables/data/table/cells.h"
 #include "tables/problems/regression.h"
 
 #include <string.h>
@@ -14,7 +15,7 @@
 #define P2PI_FORMULA_SIGNS " +-*/:~^|,()`"
 
 /** The options of a table that describe its format. The study declares all that the others would choose. */
-#define P2PI_STUDY_DATA_OPTIONS "na|delimiter|decimal|header|arrays"
+#define P2PI_STUDY_DATA_OPTIONS "na|delimiter|decimal|header|arrays|encoding"
 
 enum { P2PI_STUDY_BYTES = 32 << 10, P2PI_TERMS_MAX = 256 /* of a model */, P2PI_TERM_FACTORS = 3 };
 
@@ -43,16 +44,6 @@ static inline bool
 p2pi_has_codes(const p2pi_study_column *column)
 {
     return column->kind == P2PI_DECLARED_CODES || column->kind == P2PI_DECLARED_POOLED;
-}
-
-/** Returns true if a list such as "a|b" has the word. */
-static inline bool
-p2pi_is_among(p2pi_span word, const char *list)
-{
-    for (p2pi_span rest = p2pi_span_of(list), next; p2pi_span_next(&rest, '|', &next);)
-        if (next.len == word.len && memcmp(next.at, word.at, word.len) == 0)
-            return true;
-    return false;
 }
 
 /** Returns the index of a word in a list, or P2PI_NO_INDEX. */

@@ -4,7 +4,7 @@
 #include "core/base/text.h"
 #include "tables/data/origin.h"
 #include "tables/data/table/cells.h"
-#include "tables/data/table/table_rows.h"
+#include "tables/data/table/markers.h"
 #include "tables/study/study_terms.h"
 
 #include <math.h>
@@ -14,7 +14,6 @@ typedef struct {
     p2pi_study_site *site;
     p2pi_origin origin;
     p2pi_table table;
-    p2pi_guesses guesses;
     size_t value_capacity, place_capacity, cell_capacity;
 } site_reader;
 
@@ -54,7 +53,8 @@ open_table(site_reader *r, const char *data)
     P2P_TRY(p2pi_origin_open(&r->origin));
     if (r->origin.input.param.header == P2PI_GUESSED)
         r->origin.input.param.header = P2PI_YES;
-    st = p2pi_table_open(&r->table, r->origin.format, &r->origin.input, "", &schema, &r->guesses);
+    p2pi_markers_resolve(&r->origin, "", &schema, &r->site->guesses);
+    st = p2pi_table_open(&r->table, r->origin.format, &r->origin.input, "", &schema, &r->site->guesses);
     if ((st == P2P_OK || st == P2P_EINVAL) && r->table.grid.names == NULL)
         return p2p_fail(P2P_EINVAL, "%s: expected a table whose columns have names", r->origin.input.path);
     return st;
@@ -228,6 +228,7 @@ read_site(site_reader *r, const char *data, const char *name)
     self->designs = p2pi_arena_array(self->arena, self->study->model_count, sizeof *self->designs);
     P2P_TRY(p2pi_arena_status(self->arena));
     P2P_TRY(open_table(r, data));
+    P2P_TRY(p2pi_roles_report_ignored(&r->table.roles, &r->table.grid));
     P2P_TRY(p2pi_table_read(&r->table, take_row, r));
     if (self->rows == 0) {
         st = p2p_fail(P2P_EINVAL,

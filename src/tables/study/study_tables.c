@@ -115,8 +115,7 @@ enum { CAVEAT_BYTES = 200 /* that a table prints */, CAVEAT_NAME_BYTES = 80 };
 typedef enum { DEPENDENT, INFINITE, QUASI_POISSON, COLLAPSED, NO_REMARK } term_remark;
 
 static const char *const remarks[NO_REMARK] = {
-    [DEPENDENT] =
-        "these terms have no estimate, as they have no rows, are nearly constant, or follow from earlier terms",
+    [DEPENDENT] = P2PI_DEPENDENT_CAVEAT,
     [INFINITE] = "these terms have no finite estimate, because they separate the outcomes of some rows",
     [QUASI_POISSON] = "these terms have the quasi-Poisson error",
     [COLLAPSED] =

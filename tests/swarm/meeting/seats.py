@@ -417,7 +417,8 @@ def power_cut():
         site.kill()
         site.save([[a, b, c, round(a * b, 3), y] for a, b, c, y in site.rows], "abcdy")
         description = site.folder / "m/swarm.yaml"
-        description.write_text("name: second\n" + description.read_text())
+        text = description.read_text().replace("  number c\n", "  number c\n  number d\n")
+        description.write_text("name: second\n" + text)
         site.restart()
         site.says("refuses this node" if site is first else "another name")
     until(lambda: all("d" in site.model().get("coefficients", {}) for site in sites))

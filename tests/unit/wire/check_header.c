@@ -60,7 +60,7 @@ set_check(uint8_t *bytes)
 START_TEST(header_has_its_layout)
 {
     static const uint8_t expected[P2PI_HEADER_BYTES - 4] = {
-        'P',  '2', 'P',  'O',  5,    6,    1,    1,    0xef, 0xcd, 0xab, 0x89, 0x67, 0x45, 0x23,
+        'P',  '2', 'P',  'O',  6,    6,    1,    1,    0xef, 0xcd, 0xab, 0x89, 0x67, 0x45, 0x23,
         0x01, 7,   0,    0,    0,    0xef, 0xbe, 0xad, 0xde, 0x40, 0x42, 0x0f, 0,    1,    5,
         2,    0,   0x88, 0x77, 0x66, 0x55, 0x44, 0x33, 0x22, 0x11, 50,   0,    0,    0,    0,
         0,    0,   0,    3,    0,    0,    0,    9,    0,    0,    0,    0xff, 0xff, 0xff, 0xff,
@@ -212,10 +212,11 @@ START_TEST(notices_read_back_or_are_refused)
         { { .topic = P2PI_TOPIC_STOP, .rank = 5 }, "notice of node 5: expected 0 to 4" },
         { { .topic = P2PI_TOPICS }, "topic 4" },
         { { .topic = P2PI_TOPIC_WITHDRAWAL }, "cause 0" },
-        { { .topic = P2PI_TOPIC_WITHDRAWAL, .cause = P2PI_CAUSES }, "cause 9" },
+        { { .topic = P2PI_TOPIC_WITHDRAWAL, .cause = P2PI_CAUSES }, "cause 12" },
+        { { .topic = P2PI_TOPIC_WITHDRAWAL, .cause = P2PI_CAUSE_COLUMN, .column = "a\nb" }, "printable" },
         { { .topic = P2PI_TOPIC_MISSING, .cause = P2PI_CAUSE_FILE }, "cause 6" },
     };
-    const p2pi_notice sent = { P2PI_TOPIC_WITHDRAWAL, 4, P2PI_CAUSE_FILE, true, 77 };
+    const p2pi_notice sent = { P2PI_TOPIC_WITHDRAWAL, 4, P2PI_CAUSE_FILE, true, .session = 77 };
     uint8_t bytes[P2PI_CONTROL_MAX] = { 0 };
     p2pi_notice read;
 
@@ -227,6 +228,11 @@ START_TEST(notices_read_back_or_are_refused)
     ck_assert(read.is_acknowledgement && read.session == 77);
     ck_ok(p2pi_notice_read(bytes, 6, 5, &read));
     ck_assert(!read.is_acknowledgement);
+    const p2pi_notice named = { P2PI_TOPIC_WITHDRAWAL, 4, P2PI_CAUSE_COLUMN, .column = "bmi" };
+
+    ck_ok(p2pi_notice_read(bytes, p2pi_notice_write(bytes, &named), 5, &read));
+    ck_assert_str_eq(read.column, "bmi");
+    ck_fails(p2pi_notice_read(bytes, 9, 5, &read), P2P_EPROTO, "printable");
     for (size_t k = 0; k < sizeof bad / sizeof *bad; k++)
         ck_fails(p2pi_notice_read(bytes, p2pi_notice_write(bytes, &bad[k].notice), 5, &read), P2P_EPROTO,
                  bad[k].message);

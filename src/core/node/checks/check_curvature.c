@@ -339,3 +339,18 @@ p2pi_check_backtrack(p2pi_optimality *self)
     p2pi_limits_fix_rounding(self->problem, self->sum);
     self->s->backtracks++;
 }
+
+double *
+p2pi_optimality_hessian(const p2pi_optimality *self)
+{
+    if (self == NULL || self->metric.head == NULL || !self->metric.head->has_matrix)
+        return NULL;
+    const p2pi_metric *m = &self->metric;
+    double *hessian = calloc(m->dim * m->dim, sizeof *hessian);
+
+    for (size_t i = 0; hessian != NULL && i < m->dim; i++)
+        for (size_t j = i; j < m->dim; j++)
+            for (size_t k = i; k < m->dim; k++)
+                hessian[j * m->dim + k] += p2pi_metric_factor(m, i, j) * p2pi_metric_factor(m, i, k);
+    return hessian;
+}

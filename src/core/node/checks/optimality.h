@@ -93,6 +93,8 @@ void p2pi_optimality_edge_up(p2pi_optimality *self, size_t i);
 void p2pi_optimality_greet(p2pi_optimality *self, size_t i);
 /** Returns the metric in which the method should work, or NULL. self may be NULL. */
 const p2pi_metric *p2pi_optimality_metric(const p2pi_optimality *self);
+/** Returns R'R of the metric, which the caller frees, or NULL if it has no matrix. self may be NULL. */
+double *p2pi_optimality_hessian(const p2pi_optimality *self);
 /** Returns the most bytes of a payload. */
 size_t p2pi_optimality_longest(const p2pi_node_state *node);
 /** Returns true once if the neighbour may have another tree. It should then get the link states again. */

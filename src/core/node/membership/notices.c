@@ -3,6 +3,7 @@
 #include "core/node/membership/notice_queue.h"
 
 #include <math.h>
+#include <string.h>
 
 /*
  * Rounds after the failure of a broken edge until its ends name each other (claim_other_ends). Tuned; the benchmark
@@ -312,12 +313,13 @@ p2pi_notices_unconfirmed(p2pi_notices *self, bool with_ends, size_t *count)
  * to connect-timeout without a reason, so its limit is a share of that time.
  */
 void
-p2pi_notices_withdraw(p2pi_notices *self, p2pi_cause cause)
+p2pi_notices_withdraw(p2pi_notices *self, p2pi_excuse excuse)
 {
     const p2pi_node_state *node = self->node;
 
     if (!withdraws(self)) {
-        self->withdrawal = (p2pi_notice){ .topic = P2PI_TOPIC_WITHDRAWAL, .rank = node->rank, .cause = cause };
+        self->withdrawal = (p2pi_notice){ .topic = P2PI_TOPIC_WITHDRAWAL, .rank = node->rank, .cause = excuse.cause };
+        memcpy(self->withdrawal.column, excuse.column, sizeof excuse.column);
         self->withdraws_until =
             node->now + fmin(node->values->connect_timeout / WITHDRAWAL_DIVISOR, P2PI_NOTICE_SECONDS);
         p2pi_notice_queue_add(self->queue, self->withdrawal);
@@ -360,7 +362,8 @@ static void
 log_withdrawal(const p2pi_node_state *node, const p2pi_notice *notice)
 {
     p2pi_node_log(node, notice->cause == P2PI_CAUSE_INTERRUPT ? P2P_LOG_NOTICE : P2P_LOG_WARNING,
-                  "node %u has withdrawn until its next start: %s", notice->rank, p2pi_cause_text(notice->cause));
+                  "node %u has withdrawn until its next start: %s%s%s", notice->rank, p2pi_cause_text(notice->cause),
+                  notice->column[0] != '\0' ? ": " : "", notice->column);
 }
 
 /* With a robust aggregator, a forwarded withdrawal could be forged. During the rounds, no node waits for a start. */

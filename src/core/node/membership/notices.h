@@ -40,7 +40,7 @@ void p2pi_notices_late(p2pi_notices *self);
 /** Returns true if the node with this rank has sent that notice. */
 bool p2pi_notices_is_late(const p2pi_notices *self, uint32_t rank);
 /** This node withdraws, and sends no other notice from now on. Only the first cause counts. */
-void p2pi_notices_withdraw(p2pi_notices *self, p2pi_cause cause);
+void p2pi_notices_withdraw(p2pi_notices *self, p2pi_excuse excuse);
 /** Returns true if the neighbours have acknowledged the withdrawal of this node, or if its time is up. */
 bool p2pi_notices_has_withdrawn(const p2pi_notices *self);
 

@@ -79,6 +79,7 @@ make_provider(p2pi_machine *self, const p2p_node_config *config)
                              (p2pi_provider_setup){ .node = node,
                                                     .outbox = self->outbox,
                                                     .is_site = self->setup.is_site,
+                                                    .excuse = self->setup.excuse,
                                                     .role = self->given.role,
                                                     .flips_labels = flips_labels(self),
                                                     .dim = &node->dim });

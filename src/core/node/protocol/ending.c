@@ -92,7 +92,8 @@ static void
 withdraw(p2pi_machine *self)
 {
     p2pi_node_enter(&self->node, P2PI_WITHDRAWING);
-    p2pi_notices_withdraw(self->notices, lacks_record(self) ? P2PI_CAUSE_FILE : P2PI_CAUSE_INTERRUPT);
+    p2pi_notices_withdraw(self->notices,
+                          (p2pi_excuse){ .cause = lacks_record(self) ? P2PI_CAUSE_FILE : P2PI_CAUSE_INTERRUPT });
 }
 
 /* The result of the last check precedes the bye. For a neighbour that this result does not end, the node only leaves. */

@@ -45,6 +45,7 @@ typedef struct {
     int is_site;               /* the other nodes may have other owners, so an own table has the default limits */
     int has_no_restarts;       /* no node that fails is started again, so none gets a grace */
     p2pi_processor *processor; /* of the simulator; it does not count the time of reports */
+    p2pi_excuse *excuse;       /* gets the cause if p2pi_machine_new fails. NULL: the driver cannot withdraw */
 } p2pi_machine_setup;
 
 /** Make a node from its description. It reads its data unless config->problem is set. */
@@ -191,5 +192,8 @@ bool p2pi_machine_publishes(const p2pi_machine *self);
 p2p_status p2pi_machine_check_successor(const p2pi_machine *self, const p2p_node_config *config, p2p_data **rows);
 /** As p2p_node_data. */
 const p2p_data *p2pi_machine_data(const p2pi_machine *self);
+
+/** As p2p_node_hessian. */
+double *p2pi_machine_hessian(const p2pi_machine *self);
 
 #endif

@@ -501,3 +501,9 @@ p2pi_machine_verdict(const p2pi_machine *self)
         snprintf(v.layer, sizeof v.layer, "%s", problem->layers[found.block].name);
     return v;
 }
+
+double *
+p2pi_machine_hessian(const p2pi_machine *self)
+{
+    return p2pi_optimality_hessian(self->optimality);
+}

@@ -45,10 +45,11 @@ typedef struct {
 typedef struct {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
-    bool is_site;      /* as in p2pi_machine_setup */
-    p2pi_role *role;   /* NULL: the run is no test with Byzantine nodes */
-    bool flips_labels; /* this node attacks by wrong labels */
-    size_t *dim;       /* gets the dimension of the problem */
+    bool is_site;        /* as in p2pi_machine_setup */
+    p2pi_role *role;     /* NULL: the run is no test with Byzantine nodes */
+    bool flips_labels;   /* this node attacks by wrong labels */
+    size_t *dim;         /* gets the dimension of the problem */
+    p2pi_excuse *excuse; /* as in p2pi_machine_setup; valid only while the provider opens */
 } p2pi_provider_setup;
 
 /** The node reads the members from `problem` on. Only the provider writes them. */

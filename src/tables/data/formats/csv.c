@@ -132,6 +132,7 @@ static const p2p_option options[] = {
                       "separator of the columns"),
     P2PI_TABLE_OPTION(header, P2P_OPT_CHOICE, "auto", "auto|yes|no", "whether the first line names the columns"),
     P2PI_TABLE_OPTION(decimal, P2P_OPT_CHOICE, "auto", "auto|point|comma", "decimal mark"),
+    P2PI_TABLE_OPTION(encoding, P2P_OPT_TEXT, "", NULL, "as for iconv; empty: UTF-8, or else Latin-1"),
     P2PI_TABLE_OPTION(na, P2P_OPT_TEXT, "", NULL, "words for a missing value, instead of the usual ones"),
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };

@@ -11,9 +11,12 @@ enum { P2PI_PATH_MAX = 4096 };
 enum { P2PI_GUESSED, P2PI_YES, P2PI_NO };            /* options header and index */
 enum { P2PI_DECIMAL_POINT = 1, P2PI_DECIMAL_COMMA }; /* option decimal; 0: auto */
 
+/** The options that describe the file of one site, and not the meaning of its columns. */
+#define P2PI_READING_OPTIONS "na|delimiter|decimal|encoding|arrays"
+
 /** The options of all tables. A list has '/' between its words. */
 typedef struct {
-    p2p_text label, use, skip, text, na, arrays;
+    p2p_text label, use, skip, text, na, arrays, encoding;
     p2p_text weight, offset, exposure, trials, time, event, reference, site;
     int64_t scale, missing, index, delimiter, decimal, header;
 } p2pi_table_param;
@@ -45,6 +48,7 @@ typedef struct {
     char path[P2PI_PATH_MAX]; /* for messages */
     char file[P2PI_PATH_MAX]; /* for open: the path, or the copy of a pipe */
     p2pi_table_param param;
+    const char *columns; /* the key columns of a description, see p2popt-swarm(5); NULL: none */
 } p2pi_input;
 
 /** One row of a table. Cell k is texts[k], or numbers[k] if texts[k] is NULL. */

@@ -6,6 +6,8 @@
 #include "tables/data/formats/byte_stream.h"
 #include "tables/data/passes.h"
 
+#include <errno.h>
+#include <iconv.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +15,7 @@
 #include <unistd.h>
 
 enum { CHUNK = 1 << 16, PARTS_MAX = 999 };
+enum { ENCODED = CHUNK / 16 }; /* bytes in another encoding, whose UTF-8 surely fits into a chunk */
 
 typedef struct {
     const char *path;
@@ -24,6 +27,10 @@ typedef struct {
     size_t number; /* of the line read last, from 1 */
     char *buffer;  /* an incomplete line, then a chunk */
     size_t capacity;
+    const char *encoding; /* "": the bytes are not converted */
+    iconv_t converter;
+    char encoded[ENCODED];
+    size_t unconverted; /* bytes of an incomplete character at the start of `encoded` */
 } line_reader;
 
 /* K if STEM.1ofK SUFFIX is there, else 0. */
@@ -60,12 +67,36 @@ deliver(line_reader *self, char *line, size_t len)
         len--;
     line[len] = '\0';
     if (strlen(line) != len)
-        return p2p_fail(P2P_EPARSE, "%s:%zu: a NUL byte: expected text in UTF-8, not UTF-16", self->path,
-                        self->number);
+        return p2p_fail(P2P_EPARSE, "%s:%zu: a NUL byte: expected text in UTF-8, not UTF-16, or encoding=utf-16",
+                        self->path, self->number);
     if (self->number == 1 && strncmp(line, "\xEF\xBB\xBF", 3) == 0)
         line += 3;
     st = self->visit(self->user, line);
     return st == P2P_EPARSE ? p2pi_fail_context(st, "%s:%zu", self->path, self->number) : st;
+}
+
+/* Read up to CHUNK bytes of UTF-8. *got is 0 only at the end of the file. */
+static p2p_status
+read_text(line_reader *self, char *out, size_t *got)
+{
+    size_t space = CHUNK, more = 1;
+
+    if (self->encoding[0] == '\0')
+        return p2pi_byte_stream_read(&self->stream, out, CHUNK, self->number, got);
+    while (space == CHUNK && more > 0) {
+        char *in = self->encoded;
+
+        P2P_TRY(p2pi_byte_stream_read(&self->stream, in + self->unconverted, ENCODED - self->unconverted,
+                                      self->number, &more));
+        self->unconverted += more;
+        if (iconv(self->converter, &in, &self->unconverted, &out, &space) == (size_t)-1 &&
+            (errno != EINVAL || more == 0))
+            return p2p_fail(P2P_EPARSE, "%s: invalid bytes after line %zu: expected text in the encoding %s",
+                            self->path, self->number, self->encoding);
+        memmove(self->encoded, in, self->unconverted);
+    }
+    *got = CHUNK - space;
+    return P2P_OK;
 }
 
 static p2p_status
@@ -80,7 +111,7 @@ read_chunks(line_reader *self)
         P2P_TRY(p2pi_grow(self->path, &self->buffer, &self->capacity, held + CHUNK, 1));
         line = self->buffer;
         at = line + held;
-        P2P_TRY(p2pi_byte_stream_read(&self->stream, at, CHUNK, self->number, &got));
+        P2P_TRY(read_text(self, at, &got));
         if (got == 0)
             return held > 0 ? deliver(self, line, held) : P2P_OK;
         for (end = at + got; (at = memchr(at, '\n', (size_t)(end - at))) != NULL; line = ++at)
@@ -101,7 +132,16 @@ read_file(const char *file, line_reader self)
 
     P2P_TRY(p2pi_byte_stream_open(&self.stream, file, self.path, CHUNK));
     self.bytes = stat(file, &about) == 0 ? (double)about.st_size : 0;
-    st = read_chunks(&self);
+    if (self.encoding[0] == '\0') {
+        st = read_chunks(&self);
+    } else if ((intptr_t)(self.converter = iconv_open("UTF-8", self.encoding)) == -1) {
+        st = p2p_fail(P2P_EINVAL,
+                      "encoding=%.40s: expected a name that iconv -l lists, such as utf-16 or windows-1252",
+                      self.encoding);
+    } else {
+        st = read_chunks(&self);
+        iconv_close(self.converter);
+    }
     p2pi_byte_stream_close(&self.stream);
     free(self.buffer);
     return st;
@@ -120,10 +160,12 @@ p2pi_lines_read(const p2pi_input *input, const char *const *suffixes, p2pi_visit
         for (unsigned k = 1; k <= parts; k++) {
             if (snprintf(name, sizeof name, "%.*s.%uof%u%s", (int)stem, path, k, parts, *suffixes) >= P2PI_PATH_MAX)
                 return p2p_fail(P2P_EIO, "%.60s...: the path is longer than %d bytes", path, P2PI_PATH_MAX - 1);
-            P2P_TRY(read_file(name, (line_reader){ name, visit, user, .part = k - 1, .parts = parts }));
+            P2P_TRY(read_file(name, (line_reader){ name, visit, user, .part = k - 1, .parts = parts,
+                                                   .encoding = input->param.encoding.s }));
         }
         if (parts > 0)
             return P2P_OK;
     }
-    return read_file(path, (line_reader){ input->path, visit, user, .parts = 1 });
+    return read_file(path,
+                     (line_reader){ input->path, visit, user, .parts = 1, .encoding = input->param.encoding.s });
 }

@@ -66,6 +66,99 @@ count_in_use(const role_finder *self)
     return count;
 }
 
+/* Returns the next letter of a name in lower case, or 0 at its end. Blanks, points and underscores do not count. */
+static int
+next_letter(p2pi_span *name)
+{
+    while (name->len > 0) {
+        const char c = *name->at++;
+
+        name->len--;
+        if (strchr(" _.", c) == NULL)
+            return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
+    }
+    return 0;
+}
+
+/* Blame a column that the table lacks, and propose a name of the table that differs only in case or blanks. */
+static p2p_text
+miss_column(const p2pi_grid *grid, p2pi_span name)
+{
+    p2p_text advice = { "" };
+
+    p2pi_guess_blame(grid->guesses, name);
+    for (size_t k = 0; grid->names != NULL && k < grid->width; k++) {
+        p2pi_span wanted = name, own = p2pi_span_of(grid->names[k]);
+        int a, b;
+
+        do
+            a = next_letter(&wanted), b = next_letter(&own);
+        while (a == b && a != 0);
+        if (a == b)
+            snprintf(advice.s, sizeof advice.s, "; rename the column \"%.64s\" to \"%.*s\"", grid->names[k],
+                     (int)name.len, name.at);
+    }
+    return advice;
+}
+
+static void
+report_ignored(const p2pi_grid *grid, const unsigned char *is_known)
+{
+    char list[P2PI_NOTICE_MAX] = "";
+    size_t more = 0;
+
+    for (size_t k = 0; k < grid->width; k++)
+        if (!is_known[k] && strlen(list) > LIST_BYTES)
+            more++;
+        else if (!is_known[k])
+            p2pi_text_append(list, sizeof list, "%s%s", list[0] != '\0' ? ", " : "", p2pi_column_title(grid, k).s);
+    if (more > 0)
+        p2pi_text_append(list, sizeof list, " and %zu more", more);
+    if (list[0] != '\0')
+        p2pi_guess(grid->guesses, "the description lacks these columns, so they are ignored: %s", list);
+}
+
+/* ---- the columns of a description */
+
+/* Each line is "KIND NAME". The scan reads the lines of the kind `class`. */
+static p2p_status
+follow_description(role_finder *self)
+{
+    static const char *const kinds[] = { [P2PI_UNTYPED] = "any", [P2PI_NUMBERS] = "number", [P2PI_WORDS] = "text" };
+    const p2pi_grid *grid = self->grid;
+    unsigned char *is_known = p2pi_arena_take(grid->arena, grid->width);
+    p2pi_span rest = p2pi_span_of(grid->input->columns), name, kind;
+
+    if (is_known == NULL)
+        return P2P_ENOMEM;
+    memcpy(is_known, self->unused, grid->width);
+    while (rest.len > 0 && p2pi_span_next(&rest, '\n', &name)) {
+        size_t type = P2PI_UNTYPED;
+
+        if (name.len == 0 || !p2pi_span_next(&name, ' ', &kind) || p2pi_span_is(kind, "class"))
+            continue;
+        while (type < P2PI_CATEGORIES && !p2pi_span_is(kind, kinds[type]))
+            type++;
+        if (type == P2PI_CATEGORIES)
+            return p2p_fail(P2P_EINVAL, "columns: \"%.*s\": expected number, text, any or class before the name",
+                            (int)kind.len, kind.at);
+        const size_t k = find_name(grid, name);
+
+        if (k == P2PI_NO_COLUMN)
+            return p2p_fail(P2P_EINVAL, "%s: no column \"%.*s\": expected %s%s", grid->input->path, (int)name.len,
+                            name.at,
+                            grid->names != NULL ? "all columns of the description" : "names in the first line",
+                            miss_column(grid, name).s);
+        is_known[k] = 1;
+        if (self->roles->types[k] == P2PI_UNTYPED)
+            self->roles->types[k] = (p2pi_column_type)type;
+    }
+    for (size_t k = 0; k < grid->width; k++)
+        self->unused[k] |= !is_known[k];
+    report_ignored(grid, is_known);
+    return P2P_OK;
+}
+
 /* ---- options */
 
 static p2p_status
@@ -82,14 +175,17 @@ find(const p2pi_grid *grid, const char *option, p2pi_span word, size_t *column)
         *column = number - 1;
     if (*column != P2PI_NO_COLUMN)
         return P2P_OK;
+    const p2p_text renaming = miss_column(grid, word);
+
     for (size_t k = 0; grid->names != NULL && k < grid->width; k++)
         p2p_suggest(&best, word.at, word.len, grid->names[k]);
     if (best.text[0] == '\0' && grid->names != NULL && grid->width > 0 && strcmp(option, "label=") == 0)
         snprintf(best.text, sizeof best.text, ", such as \"%.40s\"", grid->names[grid->width - 1]);
+    const char *advice = best.text[0] == '\0' ? renaming.s : best.text;
+
     return p2p_fail(P2P_EINVAL, "%s: %s%.*s: no such column: expected %s1 to %zu%s%s", grid->input->path, option,
                     (int)word.len, word.at, strcmp(option, "label=") == 0 ? "first, last, " : "", grid->width,
-                    grid->names != NULL ? ", or a name of the first line" : "; the first line has no names",
-                    best.text);
+                    grid->names != NULL ? ", or a name of the first line" : "; the first line has no names", advice);
 }
 
 /* A prediction needs only the offsets. */
@@ -328,6 +424,8 @@ choose(role_finder *self, const p2pi_format *format, const char *site, size_t fe
     if (st != P2P_OK && st != P2PI_ENOUGH)
         return st;
     P2P_TRY(follow_options(self, site));
+    if (self->grid->input->columns != NULL)
+        P2P_TRY(follow_description(self));
     P2P_TRY(find_label(self));
     P2P_TRY(keep_listed(self));
     leave_out_unnamed(self);
@@ -376,7 +474,8 @@ match_names(role_finder *self, const p2p_schema *schema)
         if (k == P2PI_NO_COLUMN)
             return p2p_fail(P2P_EINVAL, "%s: no column \"%s\": expected all %zu columns of the model%s",
                             grid->input->path, name.at, schema->column_count,
-                            p2pi_span_is(name, "site") ? "; csv:site=NAME:FILE adds this one" : "");
+                            p2pi_span_is(name, "site") ? "; csv:site=NAME:FILE adds this one"
+                                                       : miss_column(grid, name).s);
     }
     return P2P_OK;
 }
@@ -422,6 +521,20 @@ match_label(role_finder *self, const p2p_schema *schema)
         self->label = label_is(self, "first") ? 0 : self->grid->width - 1;
     self->roles->used[self->roles->count++] = self->label;
     return st;
+}
+
+p2p_status
+p2pi_roles_report_ignored(const p2pi_roles *self, const p2pi_grid *grid)
+{
+    unsigned char *is_known = p2pi_arena_take(grid->arena, grid->width);
+
+    if (is_known == NULL)
+        return P2P_ENOMEM;
+    for (size_t i = 0; i < self->count; i++)
+        if (self->used[i] != P2PI_NO_COLUMN)
+            is_known[self->used[i]] = 1;
+    report_ignored(grid, is_known);
+    return P2P_OK;
 }
 
 p2p_status

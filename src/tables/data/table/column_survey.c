@@ -40,11 +40,11 @@ add_row(void *user, const p2pi_cells *row)
     p2pi_survey *self = user;
     const p2pi_roles *roles = &self->table.roles;
 
-    if (p2pi_table_is_missing(&self->table, row, roles->used[0])) {
+    if (!self->table.for_schema && p2pi_table_is_missing(&self->table, row, roles->used[0])) {
         self->unlabelled++;
         return P2P_OK;
     }
-    for (size_t i = 0; i < roles->count; i++) {
+    for (size_t i = roles->used[0] == P2PI_NO_COLUMN; i < roles->count; i++) {
         const size_t k = roles->used[i];
         double value = row->texts[k] == NULL ? row->numbers[k] : 0;
 

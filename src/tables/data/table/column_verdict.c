@@ -41,7 +41,7 @@ p2pi_column_has_markers(const p2pi_column_facts *c)
     for (size_t k = 0; k < c->levels.count; k++)
         if (!is_among(c->levels.sorted[k].word, markers))
             return false;
-    return c->numbers > 0 && c->words > 0;
+    return c->words > 0;
 }
 
 static bool
@@ -160,11 +160,12 @@ identifies_rows(const p2pi_survey *survey, size_t i)
 p2p_status
 p2pi_table_find_identifier(const p2pi_table *table, p2pi_title *out)
 {
+    const bool is_confirmed = table->grid.input->param.use.s[0] != '\0' || table->grid.input->columns != NULL;
     p2pi_survey survey;
     p2p_status st;
 
     *out = (p2pi_title){ "" };
-    if (table->for_schema || table->grid.input->param.use.s[0] != '\0' || table->roles.count > SAMPLE_WIDTH)
+    if (table->for_schema || is_confirmed || table->roles.count > SAMPLE_WIDTH)
         return P2P_OK;
     st = p2pi_survey_sample(&survey, table, SAMPLE);
     for (size_t i = 1; st == P2P_OK && i < table->roles.count && out->s[0] == '\0'; i++)

@@ -1,6 +1,7 @@
 #include "tables/data/table/table_rows.h"
 
 #include "core/base/fail.h"
+#include "core/base/text.h"
 #include "core/base/token.h"
 #include "tables/data/table/cells.h"
 #include "tables/data/table/site_column.h"
@@ -22,6 +23,8 @@ at_cell(const p2pi_table *self, size_t k, p2p_status st)
 {
     if (self->grid.names == NULL)
         return p2pi_fail_context(st, "row %zu, column %zu", self->counts.rows, k + 1);
+    if (!self->grid.names_are_cells)
+        p2pi_guess_blame(self->grid.guesses, p2pi_span_of(self->grid.names[k]));
     return p2pi_fail_context(st, "row %zu, column %zu (\"%.64s\")", self->counts.rows, k + 1, self->grid.names[k]);
 }
 
@@ -92,8 +95,13 @@ refuse_mixture(const p2pi_table *self, size_t k, const char *text)
     const char *advice =
         self->for_schema ? "" : "; text=COLUMN reads all values as categories, na=WORD reads a word as missing";
 
+    if (self->grid.input->columns != NULL) /* the description has decided the type */
+        advice = "; correct the cell, or let na=auto/WORD read it as missing";
     if (self->roles.types[k] == P2PI_NUMBERS)
         return p2p_fail(P2P_EPARSE, "\"%.40s\": expected a finite number%s", text, advice);
+    if (self->levels[k].count == 0)
+        return p2p_fail(P2P_EPARSE, "\"%.40s\": expected text, as the description has it%s",
+                        text != NULL ? text : "a number", advice);
     return p2p_fail(P2P_EPARSE, "\"%.40s\": expected text, like \"%.40s\" above%s%s", text,
                     self->levels[k].sorted[0].word, advice,
                     self->grid.names == NULL ? ", header=yes reads the first line as names" : "");
@@ -267,6 +275,9 @@ read_row(void *user, const p2pi_cells *row)
     for (size_t i = roles->used[0] == P2PI_NO_COLUMN; i < roles->count; i++)
         if (!read_usual(self, row, roles->used[i], &values[i]))
             P2P_TRY(read_value(self, row, roles->used[i], &values[i]));
+    for (size_t i = 0; self->extremes != NULL && i < roles->count; i++)
+        if (!isnan(values[i]) && roles->types[roles->used[i]] == P2PI_NUMBERS)
+            p2pi_extremes_add(&self->extremes[i], values[i]);
     if (roles->site != P2PI_NO_COLUMN)
         P2P_TRY(read_site(self, row, &site));
     if (roles->has_auxiliary)
@@ -275,6 +286,48 @@ read_row(void *user, const p2pi_cells *row)
         classify_points(self, row);
     return pass->visit(pass->user, &(p2pi_record){ values[0], roles->count - 1, NULL, values + 1, (uint32_t)site,
                                                    roles->has_auxiliary ? auxiliary : NULL });
+}
+
+/* One warning has all columns with the code of this side of column `first`. It clears their tails. */
+static void
+warn_of_code(p2pi_table *self, size_t first, size_t side, double code)
+{
+    enum { LISTED = 3 };
+    char text[P2PI_NOTICE_MAX] = "", number[32];
+    size_t columns = 0, cells = 0;
+
+    for (size_t i = first; i < self->roles.count; i++) {
+        double own;
+        const size_t rows = p2pi_extremes_code(&self->extremes[i], side, &own);
+
+        if (rows == 0 || own != code)
+            continue;
+        if (columns++ < LISTED)
+            p2pi_text_append(text, sizeof text, "%s%.42s", cells > 0 ? ", " : "column ",
+                             p2pi_column_title(&self->grid, self->roles.used[i]).s);
+        cells += rows;
+        self->extremes[i].tails[side].of[0].rows = 0;
+    }
+    if (columns > LISTED)
+        p2pi_text_append(text, sizeof text, " and %zu more", columns - LISTED);
+    p2pi_print(number, sizeof number, "%.15g", code);
+    p2pi_text_append(text, sizeof text,
+                     ": %zu cells have %s, far from the other values. If this code means a missing "
+                     "value, na=auto/%s reads it so",
+                     cells, number, number);
+    p2pi_guess_warn(self->grid.guesses, text);
+}
+
+static void
+warn_of_codes(p2pi_table *self)
+{
+    double code;
+
+    for (size_t i = 0; self->extremes != NULL && i < self->roles.count; i++)
+        for (size_t side = 0; side < 2; side++)
+            if (p2pi_extremes_code(&self->extremes[i], side, &code) > 0)
+                warn_of_code(self, i, side, code);
+    self->extremes = NULL;
 }
 
 p2p_status
@@ -292,6 +345,7 @@ p2pi_table_read(p2pi_table *self, p2pi_visit_row *visit, void *user)
     if (c->dropped == c->rows)
         return p2p_fail(P2P_EPARSE, "%s: all %zu rows are dropped for a missing value: expected a complete row",
                         input->path, c->rows);
+    warn_of_codes(self);
     return P2P_OK;
 }
 
@@ -370,6 +424,7 @@ p2pi_table_open(p2pi_table *self, const p2pi_format *format, const p2pi_input *i
         P2P_TRY(p2pi_roles_choose(&self->roles, self->format, grid, site));
     self->levels = p2pi_arena_array(grid->arena, grid->width, sizeof *self->levels);
     self->points = p2pi_arena_array(grid->arena, grid->width, sizeof *self->points);
+    self->extremes = p2pi_arena_array(grid->arena, self->roles.count, sizeof *self->extremes);
     self->values = p2pi_arena_array(grid->arena, self->roles.count, sizeof *self->values);
     return p2pi_arena_status(grid->arena);
 }

@@ -4,6 +4,7 @@
 
 #include "tables/data/table/column_roles.h"
 #include "tables/data/table/levels.h"
+#include "tables/data/table/missing_codes.h"
 
 /** The points in the numbers of a column. A later constant replaces an earlier one. */
 typedef enum { P2PI_NO_POINTS, P2PI_MAYBE_THOUSANDS, P2PI_SURE_POINTS } p2pi_points;
@@ -29,6 +30,7 @@ typedef struct {
     int latin;       /* some text is no UTF-8 */
     p2pi_table_counts counts;
     double *values;
+    p2pi_extremes *extremes; /* in the order of roles.used; NULL after the first pass */
 } p2pi_table;
 
 /**
@@ -44,7 +46,7 @@ void p2pi_table_close(p2pi_table *self);
 /** Returns true if cell k of the row is a missing value. */
 bool p2pi_table_is_missing(const p2pi_table *self, const p2pi_cells *row, size_t k);
 
-/** Visit all rows that are not dropped. P2P_EPARSE names the row and the column. */
+/** Visit all rows that are not dropped. The first pass warns of codes. P2P_EPARSE names the row and the column. */
 p2p_status p2pi_table_read(p2pi_table *self, p2pi_visit_row *visit, void *user);
 
 #endif

@@ -1,0 +1,54 @@
+#include "tables/data/formats/foreign_formats.h"
+
+#include "core/base/file.h"
+
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+enum { HEAD = 1 << 14 }; /* bytes that are read. An ARFF file often begins with a long comment */
+
+static const char *
+format_of(const char *text)
+{
+    static const char *const marks[][2] = {
+        { "@relation", "ARFF" },
+        { "PK\3\4", "ZIP, such as an Excel workbook" },
+        { "\xd0\xcf\x11\xe0", "Excel" },
+        { "PAR1\x15", "Parquet" },
+        { "ARROW1", "Arrow" },
+        { "SQLite format 3", "SQLite" },
+        { "$FL2", "SPSS" },
+        { "<stata_dta>", "Stata" },
+        { "HEADER RECORD*", "SAS" },
+        { "\x89HDF", "HDF5" },
+        { "{\"", "JSON" },
+        { "[{", "JSON" },
+        { "<?xml", "XML" },
+        { "<!doctype html", "HTML" },
+    };
+
+    while (*(text += strspn(text, " \t\r\n")) == '%')
+        text += strcspn(text, "\n");
+    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
+        if (strncasecmp(text, marks[i][0], strlen(marks[i][0])) == 0)
+            return marks[i][1];
+    return NULL;
+}
+
+p2p_status
+p2pi_foreign_format_refuse(const char *path)
+{
+    char head[HEAD];
+    struct stat about;
+    FILE *file;
+
+    if (stat(path, &about) != 0 || !S_ISREG(about.st_mode) || (file = p2pi_file_open(path)) == NULL)
+        return P2P_OK;
+    head[p2pi_file_get(file, head, sizeof head - 1)] = '\0';
+    fclose(file);
+    if (format_of(head) == NULL)
+        return P2P_OK;
+    return p2p_fail(P2P_EPARSE, "%s: the format is %s, which p2popt does not read: export the table as CSV", path,
+                    format_of(head));
+}

@@ -1,0 +1,76 @@
+#include "tables/data/site_options.h"
+
+#include "core/base/decimal.h"
+#include "core/base/fail.h"
+#include "core/base/option_value.h"
+#include "core/base/text.h"
+#include "tables/data/table/cells.h"
+
+enum { SPEC_SIZE = 2 * P2P_TEXT_MAX };
+
+static p2pi_span
+key_of(p2pi_span option)
+{
+    p2pi_span key;
+
+    p2pi_span_next(&option, '=', &key);
+    return key;
+}
+
+static void
+append(char *spec, size_t cap, p2pi_span option)
+{
+    p2pi_text_append(spec, cap, "%s%.*s", spec[strlen(spec) - 1] == ':' ? "" : ",", (int)option.len, option.at);
+}
+
+p2p_text
+p2pi_options_shared(const p2pi_origin *origin, const char *except)
+{
+    p2p_text spec = { "" };
+
+    p2pi_text_append(spec.s, sizeof spec.s, "%s:", origin->format->entry.name);
+    for (p2pi_span rest = origin->options, option; rest.len > 0 && p2pi_span_next(&rest, ',', &option);)
+        if (!p2pi_is_among(key_of(option), except))
+            append(spec.s, sizeof spec.s, option);
+        else if (strncmp(option.at, "na=auto", strlen("na=auto")) == 0)
+            append(spec.s, sizeof spec.s, p2pi_span_of("na=auto"));
+    return spec;
+}
+
+/* The separator of a CSV file means nothing to a site with arrays. */
+static bool
+applies(p2pi_span key, const p2pi_origin *own)
+{
+    char name[P2P_TEXT_MAX];
+
+    p2pi_print(name, sizeof name, "%.*s", (int)key.len, key.at);
+    if (p2pi_spec_has_key(own->options, name))
+        return false;
+    return !p2pi_is_among(key, P2PI_READING_OPTIONS "|header") ||
+           p2pi_option_find(own->format->entry.options, key) != NULL;
+}
+
+/* Crafted options could become a path, so the result is parsed again. */
+p2p_status
+p2pi_options_join(p2p_text *out, p2pi_span shared, const char *file)
+{
+    char spec[SPEC_SIZE] = "";
+    p2pi_origin own, result;
+    p2p_status st;
+
+    P2P_TRY(p2pi_origin_find(&own, file));
+    p2pi_text_append(spec, sizeof spec, "%s:%.*s", own.format->entry.name, (int)own.options.len, own.options.at);
+    for (p2pi_span rest = shared, option; rest.len > 0 && p2pi_span_next(&rest, ',', &option);)
+        if (applies(key_of(option), &own))
+            append(spec, sizeof spec, option);
+    p2pi_text_append(spec, sizeof spec, "%s%s", spec[strlen(spec) - 1] == ':' ? "" : ":", own.input.path);
+    if (p2pi_print(out->s, sizeof out->s, "%s", shared.len > 0 ? spec : file) >= P2P_TEXT_MAX)
+        return p2p_fail(P2P_EINVAL, "%s: the path and the options of the swarm exceed %d bytes: shorten the path",
+                        file, P2P_TEXT_MAX - 1);
+    st = p2pi_origin_find(&result, out->s);
+    if (st != P2P_OK)
+        return p2pi_fail_context(st, "%s with the options of the swarm", file);
+    if (strcmp(result.input.path, own.input.path) != 0)
+        return p2p_fail(P2P_EPROTO, "the settings of the inviter name a file in the key data: expected only options");
+    return P2P_OK;
+}

@@ -1,0 +1,33 @@
+/*
+ * Finds numbers that probably stand for a missing value, such as -99 among weights. A few such cells can spoil a fit, and
+ * no person sees the tables of all sites.
+ */
+#ifndef P2PI_MISSING_CODES_H
+#define P2PI_MISSING_CODES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+enum { P2PI_EXTREMES = 5 };
+
+/** The lowest distinct values of a column, in ascending order. */
+typedef struct {
+    size_t count;
+    struct {
+        double value;
+        size_t rows;
+    } of[P2PI_EXTREMES];
+} p2pi_tail;
+
+/** Zero it first. The upper tail has the negatives of its values. */
+typedef struct {
+    p2pi_tail tails[2];
+} p2pi_extremes;
+
+/** Count a finite number. */
+void p2pi_extremes_add(p2pi_extremes *self, double value);
+
+/** Returns the rows of the lowest (side 0) or highest (side 1) value if it looks like a code, and else 0. */
+size_t p2pi_extremes_code(const p2pi_extremes *self, size_t side, double *code);
+
+#endif

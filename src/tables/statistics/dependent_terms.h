@@ -1,0 +1,19 @@
+/*
+ * A plain fit outside a study ends at any of its optima. This module moves it to the one that R and the studies report,
+ * in which each term that follows from earlier ones is 0.
+ */
+#ifndef P2PI_DEPENDENT_TERMS_H
+#define P2PI_DEPENDENT_TERMS_H
+
+#include "tables/problems/built_in.h"
+
+/**
+ * Find such terms, and add their effects to the earlier ones. The predictions of all training rows stay. P2P_ENOMEM.
+ *
+ * @param hessian      of all sites, dim x dim, at any point and with any factor.
+ * @param is_dependent a flag for each entry of x, which the caller has zeroed.
+ */
+p2p_status p2pi_dependent_terms_remove(const p2p_problem *problem, const double *hessian, double *x,
+                                       bool *is_dependent);
+
+#endif

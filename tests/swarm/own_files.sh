@@ -1,0 +1,143 @@
+#!/bin/sh
+# Each site reads its own file, a bad table stops only its site, and a fit names what is wrong with a table.
+. "$SRCDIR/tests/swarm_lib.sh"
+
+# table SEED [AWK]: 200 rows with cost = 250 age + 330 bmi + noise. The statements may change the cells of row j.
+table() {
+    awk -v seed="$1" 'BEGIN {
+        print "age,bmi,sex,cost"
+        for (j = 1; j <= 200; j++) {
+            age = 18 + (31 * j + 7 * seed) % 47
+            bmi = 18 + (53 * j + 11 * seed) % 241 / 10
+            sex = (j + int(j / 7)) % 2 ? "female" : "male"
+            cost = 250 * age + 330 * bmi + (17 * j + seed) % 101 - 50
+            '"$2"'
+            print age "," bmi "," sex "," cost
+        }
+    }'
+}
+printf 'north west\nwest east\n' >net.edges
+
+# found TABLE [OPTION]...: describe the sites north, west and east. Each gets a folder with only its own key.
+found() {
+    rm -rf s north west east
+    "$P2POPT" init --label cost --topology net.edges -o s "$@" >init.out 2>init.err || { cat init.err; return 1; }
+    for site in north west east; do
+        mkdir $site && cp s/graph-0.edges s/node-$site.cert_secret $site &&
+            sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >$site/swarm.yaml || return 1
+    done
+}
+# node SITE ARGUMENT...
+node() {
+    site=$1
+    shift
+    "$P2POPT" node --swarm $site/swarm.yaml --allow-unmasked "$@" >$site.out 2>$site.err &
+    eval "pid_$site=$!"
+    started="$started $!"
+}
+exits() {
+    eval "ends \$pid_$1 60"
+    is "$status" "$2" "status of $1" || { cat "$1.err"; return 1; }
+}
+all_succeed() { exits north 0 && exits west 0 && exits east 0; }
+# estimate TERM VALUE: within 1 %.
+estimate() {
+    awk -F, -v term="$1" -v value="$2" '$1 == term { print; found = ($2 / value - 1) ^ 2 < 1e-4 } END { exit !found }' \
+        "${3:-north/result-north}/coefficients.csv"
+}
+table 1 >a.csv && table 2 'if (j % 20 == 0) bmi = "unknown"' >b.csv && table 3 >c.csv
+
+# ---- a site describes its own file
+
+any_founder() {
+    found a.csv && mv s/swarm.yaml first.yaml && found b.csv &&
+        is "$(grep '^data' s/swarm.yaml | sed s/b.csv/a.csv/)" "$(grep '^data' first.yaml)" "the key data" &&
+        found a.csv && node north a.csv && node west b.csv && node east c.csv && all_succeed && estimate bmi 330 &&
+        said west.err '"unknown" stands among numbers' && cmp north/result-north/model.json west/result-west/model.json
+}
+check "a site recognises its words for missing values, whoever has run init" any_founder
+check "the names of a graph file are those of the sites" said init.out node-west.cert_secret "# east, "
+check "the logs show them" said west.err "node 1 (west)"
+predicts() { head -21 b.csv | sed 2,20d >one.csv && "$P2POPT" predict --model north/result-north one.csv; }
+check "a prediction recognises such words too" predicts
+
+own_options() {
+    table 2 'if (j % 20 == 0) bmi = "k.A."' | sed '1s/$/,größe/; 1!s/$/,1/; s/,/;/g' | iconv -f utf-8 -t utf-16 >b.txt &&
+        found csv:na=x,delimiter=comma:a.csv && ! grep 'na=x\|delimiter' s/swarm.yaml &&
+        node north && node west b.txt --na k.A. --encoding utf-16 --delimiter semicolon && node east c.csv &&
+        all_succeed && estimate bmi 330 && said west.err 'so they are ignored: "größe"'
+}
+check "a site has its own options, and its further column is ignored" own_options
+
+# ---- a bad table stops only its own site
+
+# refused FILE CAUSE TEXT...: the other sites log the cause, and only west has the texts.
+refused() {
+    node west "$1" && exits west 2 && wait_for 60 said east.err "node 1 (west) has withdrawn until its next start: $2" &&
+        shift 2 && said west.err "$@"
+}
+found a.csv && node north a.csv && node east c.csv
+table 2 'if (j == 7 || j == 90) sex = "femal"' >rare.csv
+check "a rare level names its rows" refused rare.csv "its table has a level with too few rows: sex" '"femal"' "row 7, 90"
+unfit="its table lacks a column, or has unfit values in it"
+sed '1s/bmi/B MI/' b.csv >name.csv
+check "a name in another spelling is proposed" refused name.csv "$unfit: bmi" 'rename the column "B MI" to "bmi"'
+table 2 'sex = j % 2' >codes.csv
+check "numbers instead of text are refused" refused codes.csv "$unfit: sex" "expected text"
+table 2 'if (j == 9) age = "secret"' >word.csv
+check "the advice for a word is an option of node" refused word.csv "$unfit: age" "row 9" "--na=WORD"
+printf '%% A comment\n@RELATION costs\n' >arff.csv
+check "another format is named" refused arff.csv "its table cannot be read" "the format is ARFF"
+repaired() { node west b.csv && all_succeed && estimate age 250 && ! grep 'femal"\|secret\|B MI' north.err east.err; }
+check "the others have waited, and have learnt no cell" repaired
+
+dry_run() { "$P2POPT" node --swarm west/swarm.yaml --dry-run "$@" >out 2>err; }
+other_class() {
+    table 1 'cost = cost > 20000 ? "yes" : "no"' >yes.csv && found yes.csv && sed '5s/[a-z]*$/Yes/' yes.csv >typo.csv &&
+        dry_run yes.csv && ! dry_run typo.csv && said err '"Yes" in row 4'
+}
+check "a third class is found before the start" other_class
+
+# ---- codes for missing values
+
+# warned AWK CODE, or silent AWK
+warned() { table 2 "$1" >t.csv && dry_run t.csv && said err 'warning: column "bmi"' "--na=$2 reads" &&
+    dry_run t.csv --na "$2" && ! grep warning err; }
+silent() { table 2 "$1" >t.csv && dry_run t.csv && ! grep warning err; }
+found a.csv
+check "a site is warned of -99" warned 'if (j % 50 == 0) bmi = -99' -99
+check "of 9999" warned 'if (j % 50 == 0) bmi = 9999' 9999
+check "of -200 in a wide column" warned 'bmi = j % 50 ? 10 * j : -200' -200
+check "but not of the zeros of a sparse column" silent 'bmi = j % 9 ? 0 : 1000 + j'
+check "nor of a long tail" silent 'bmi = int(10000 / (int(j / 3) + 1))'
+check "nor of -1 among small integers" silent 'bmi = j % 5 - 1'
+in_run() {
+    table 2 'if (j % 50 == 0) bmi = -99' >t.csv && node north a.csv && node west t.csv && node east c.csv && all_succeed &&
+        said west.err 'warning: column "bmi": 4 cells have -99' && ! grep -e 'have -99' north.err east.err west/result-west/*.json*
+}
+check "the warning stays at its site" in_run
+
+# ---- collinear columns
+
+no_estimate() {
+    folder=$1
+    shift
+    for term; do
+        grep "^$term,," "$folder/coefficients.csv" || { cat "$folder/coefficients.csv"; return 1; }
+    done
+    said "$folder/model.json" "these terms have no estimate"
+}
+collinear() {
+    for i in 1 2 3; do
+        table $i | awk -F, '{ print $0 "," (NR == 1 ? "sum,title,one" : $1 + $2 "," ($3 == "male" ? "Mr" : "Ms") ",1") }' >$i.csv
+    done
+    found 1.csv && node north 1.csv && node west 2.csv && node east 3.csv && all_succeed &&
+        no_estimate east/result-east sum title=Ms one && estimate age 250 && estimate bmi 330 &&
+        said north.out "these terms have no estimate" && cmp north/result-north/model.json east/result-east/model.json
+}
+check "a sum, a level that follows from another column, and a constant get no estimate" collinear
+one_machine() {
+    "$P2POPT" run 1.csv --label cost --nodes 2 --transport sim -o one && no_estimate one sum title=Ms && estimate bmi 330 one
+}
+check "also in a run on one machine" one_machine
+plan
