@@ -194,7 +194,7 @@ def test_one_missing_number_is_not_imputed_without_the_consent():
     make_sites(lambda table: table["pressure"].put(17, 203))
     imputing = ["csv:missing=mean,na=203:t.csv", "--label", "ill"]
     refuses("no study and has no masks.*--yes does not", imputing, others=CONSENT)
-    assert runs(["csv:na=203:t.csv", "--label", "ill"])["left_out"] == 1
+    assert runs(SHORT, table="csv:na=203:t.csv")["left_out"] == 1
 
 
 def test_a_model_to_start_from_needs_the_consent():
@@ -376,11 +376,11 @@ def test_a_second_study_meets_the_record_in_each_folder():
     make_sites(lambda table: table["pressure"].put(40, 203))
     runs(SHORT)
     second = ["csv:na=203:t.csv", "--label", "ill"]
-    finds(["row 41 stands out if this study is combined"], second, ["--output", "second", *CONSENT])
+    finds(["row 41 stands out if this study is combined"], second, ["--output", "second", *CONSENT], table=second[0])
     header, *rows = Path("b/t.csv").read_text().splitlines(True)
     Path("b/copy.csv").write_text(header + "".join(reversed(rows)))
-    finds(["row 180 stands out if this study is combined"], second, table="copy.csv")
-    runs(second, ACCEPT)
+    finds(["row 180 stands out if this study is combined"], second, table="csv:na=203:copy.csv")
+    runs(second, ACCEPT, table=second[0])
 
 
 def test_a_changed_table_needs_the_consent_once():
