@@ -52,7 +52,8 @@ table 1 >a.csv && table 2 'if (j % 20 == 0) bmi = "unknown"' >b.csv && table 3 >
 any_founder() {
     found a.csv && mv s/swarm.yaml first.yaml && found b.csv &&
         is "$(grep '^data' s/swarm.yaml | sed s/b.csv/a.csv/)" "$(grep '^data' first.yaml)" "the key data" &&
-        found a.csv && node north a.csv && node west b.csv && node east c.csv && all_succeed && estimate bmi 330 &&
+        table 3 'if (j == 7) bmi = "k.A."' >german.csv &&
+        found a.csv && node north a.csv && node west b.csv && node east german.csv && all_succeed && estimate bmi 330 &&
         said west.err '"unknown" stands among numbers' && cmp north/result-north/model.json west/result-west/model.json
 }
 check "a site recognises its words for missing values, whoever has run init" any_founder
@@ -62,9 +63,9 @@ predicts() { head -21 b.csv | sed 2,20d >one.csv && "$P2POPT" predict --model no
 check "a prediction recognises such words too" predicts
 
 own_options() {
-    table 2 'if (j % 20 == 0) bmi = "k.A."' | sed '1s/$/,größe/; 1!s/$/,1/; s/,/;/g' | iconv -f utf-8 -t utf-16 >b.txt &&
+    table 2 'if (j % 20 == 0) bmi = "refused"' | sed '1s/$/,größe/; 1!s/$/,1/; s/,/;/g' | iconv -f utf-8 -t utf-16 >b.txt &&
         found csv:na=x,delimiter=comma:a.csv && ! grep 'na=x\|delimiter' s/swarm.yaml &&
-        node north && node west b.txt --na k.A. --encoding utf-16 --delimiter semicolon && node east c.csv &&
+        node north && node west b.txt --na refused --encoding utf-16 --delimiter semicolon && node east c.csv &&
         all_succeed && estimate bmi 330 && said west.err 'so they are ignored: "größe"'
 }
 check "a site has its own options, and its further column is ignored" own_options

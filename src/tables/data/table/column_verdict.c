@@ -36,7 +36,12 @@ is_among(const char *text, const char *const *words)
 bool
 p2pi_column_has_markers(const p2pi_column_facts *c)
 {
-    static const char *const markers[] = { ".", "-", "--", "na", "n.a.", "nan", "null", "missing", "unknown", NULL };
+    /* "n.d." is not among them, because "not detected" means a small value, and not a missing one. */
+    static const char *const markers[] = { ".",         "-",        "--",          "na",           "n.a.",
+                                           "nan",       "null",     "missing",     "unknown",      "not available",
+                                           "not known", "no data",  "k.a.",        "keine angabe", "unbekannt",
+                                           "inconnu",   "manquant", "desconocido", "sin datos",    "onbekend",
+                                           NULL };
 
     for (size_t k = 0; k < c->levels.count; k++)
         if (!is_among(c->levels.sorted[k].word, markers))
