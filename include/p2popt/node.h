@@ -517,12 +517,15 @@ typedef struct {
     double line; /* bytes per second that all links of a node share, in each direction; 0: unbounded */
     double cpu;  /* seconds of a node for each second of measured CPU time. Above 0, the clock is not reproducible */
     double slow; /* factor of `compute` and `cpu` at the last node; 0: 1 */
-    /* The remaining members describe one edge: that between the last node and its first neighbour. */
+    /* The next five members describe one edge: that between the last node and its first neighbour. */
     double slow_link; /* factor of its latency, and divisor of its bandwidth; 0: 1 */
     double cut;       /* time from which it loses all messages; 0: never */
     double cut_for,
-        cut_every;   /* seconds of the cut, and until the next one begins; 0: the cut stays, or comes once */
-    int64_t one_way; /* 1: the cut loses only the messages of the last node */
+        cut_every;      /* seconds of the cut, and until the next one begins; 0: the cut stays, or comes once */
+    int64_t one_way;    /* 1: the cut loses only the messages of the last node */
+    double packet_loss; /* share of the packets of all links that TCP must send again, which delays their messages */
+    double node_loss;   /* the same for the links of the last node */
+    int64_t sick_root;  /* 1: `slow` and `node_loss` apply to node 0 instead */
 } p2p_sim_links;
 
 /**

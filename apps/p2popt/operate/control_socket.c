@@ -91,13 +91,15 @@ respond(const control_socket *self, const json_t *request)
 {
     const char *what = json_string_value(json_object_get(request, "ask"));
 
-    if (what != NULL && strcmp(what, "status") == 0)
+    if (what != NULL && strcmp(what, "survey") == 0)
+        p2p_node_survey(self->subject.node);
+    if (what != NULL && (strcmp(what, "status") == 0 || strcmp(what, "survey") == 0))
         return node_health_json(self->subject.node, self->subject.swarm, self->subject.description);
     if (what != NULL && strcmp(what, "admit") == 0)
         return admit(self);
     if (what != NULL && strcmp(what, "stop") == 0)
         return stop(self);
-    return json_pack("{s:s}", "error", "unknown request: expected status, admit or stop");
+    return json_pack("{s:s}", "error", "unknown request: expected status, survey, admit or stop");
 }
 
 /* One line in, one line out. */

@@ -32,7 +32,7 @@ bool control_socket_is_possible(const char *path);
 /**
  * Ask the node behind a socket, PATH or ipc://PATH; *answer is an object of the caller's.
  *
- * @param what "status", "admit" or "stop".
+ * @param what "status", "survey", "admit" or "stop".
  * @return P2P_OK; P2P_EIO; P2P_EREFUSED: what the node says.
  */
 p2p_status control_socket_ask(const char *endpoint, const char *what, json_t **answer);

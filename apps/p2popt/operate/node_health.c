@@ -89,6 +89,49 @@ out_of_reach(p2p_node *node, const p2p_swarm *swarm)
 }
 
 static json_t *
+named_rank(const p2p_swarm *swarm, size_t rank)
+{
+    json_t *object = json_pack("{s:I}", "rank", (json_int_t)rank);
+
+    add_name(object, swarm, rank);
+    return object;
+}
+
+static json_t *
+site_json(const p2p_swarm *swarm, size_t rank, p2p_site site)
+{
+    static const char *const states[] = { "unknown", "running", "waiting", "alone", "ended", "absent" };
+    json_t *object = named_rank(swarm, rank);
+
+    json_object_set_new(object, "state", json_string(states[site.state]));
+    json_object_set_new(object, "round", json_integer(site.round));
+    json_object_set_new(object, "age_seconds", json_number(site.age));
+    if (site.awaited != rank)
+        json_object_set_new(object, "waits_for", named_rank(swarm, site.awaited));
+    return object;
+}
+
+/* The list exists only after a survey. It has no empty seats. */
+static void
+add_sites(json_t *object, p2p_node *node, const p2p_swarm *swarm)
+{
+    p2p_site *sites = calloc(p2p_swarm_size(swarm), sizeof *sites);
+    const size_t pace = p2p_node_pace(node);
+
+    if (pace != SIZE_MAX)
+        json_object_set_new(object, "pace", named_rank(swarm, pace));
+    if (p2p_node_sites(node, sites)) {
+        json_t *list = json_array();
+
+        for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++)
+            if (!swarm_has_seats(swarm) || p2p_swarm_public_key(swarm, rank) != NULL)
+                json_array_append_new(list, site_json(swarm, rank, sites[rank]));
+        json_object_set_new(object, "sites", list);
+    }
+    free(sites);
+}
+
+static json_t *
 health_json(p2p_node *node, const p2p_swarm *swarm)
 {
     json_t *list = json_array(), *object;
@@ -118,6 +161,7 @@ health_json(p2p_node *node, const p2p_swarm *swarm)
     json_add_quality(object, h.accuracy, h.validation_value, h.validation_accuracy);
     add_name(object, swarm, h.rank);
     add_shares(object, node, &h);
+    add_sites(object, node, swarm);
     site_work_add_json((site_work){ h.local_steps, h.busy }, object);
     site_waits_add_json(h.waiting, object);
     return object;

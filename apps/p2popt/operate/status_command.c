@@ -16,8 +16,11 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <time.h>
 
-enum { OPTION_JSON = 256, OPTION_SWARM, OPTION_CERTIFICATE, OPTION_WEB, PATIENCE = 10 /* seconds */ };
+enum { OPTION_JSON = 256, OPTION_ALL, OPTION_SWARM, OPTION_CERTIFICATE, OPTION_WEB, PATIENCE = 10 /* seconds */ };
+/* A node begins a survey at its next tick, and shows the replies at a later one. Ticks are at most a second apart. */
+enum { SURVEY_SECONDS = 5, POLLS_PER_SECOND = 4 };
 
 static double
 number(const json_t *object, const char *key)
@@ -127,7 +130,25 @@ print_swarm(const json_t *status)
 }
 
 static void
-print_table(const json_t *status)
+print_sites(const json_t *sites)
+{
+    size_t width = strlen("site");
+
+    for (size_t i = 0; i < json_array_size(sites); i++)
+        width = MAX(width, strlen(label(json_array_get(sites, i)).s));
+    printf("%-*s %-8s %10s %10s  %s\n", (int)width, "site", "state", "round", "last sign", "waits for");
+    for (size_t i = 0; i < json_array_size(sites); i++) {
+        const json_t *site = json_array_get(sites, i), *awaited = json_object_get(site, "waits_for");
+        const bool has_news = json_is_number(json_object_get(site, "age_seconds"));
+
+        printf("%-*s %-8s %10.0f %10s  %s\n", (int)width, label(site).s, text(site, "state"), number(site, "round"),
+               has_news ? p2p_quantity_format(P2P_TIME, number(site, "age_seconds")).s : "none",
+               awaited != NULL ? label(awaited).s : "");
+    }
+}
+
+static void
+print_table(const json_t *status, bool shows_all)
 {
     const double seconds = number(status, "seconds"), share = seconds > 0 ? 100 / seconds : 0;
     const json_t *neighbours = json_object_get(status, "neighbours");
@@ -142,7 +163,13 @@ print_table(const json_t *status)
         share * number(status, "decode_seconds"), share * number(status, "wait_seconds"));
     print_swarm(status);
     print_waits(status, neighbours);
+    if (json_object_get(status, "pace") != NULL)
+        terminal_line(stdout, "pace: node %s sets it", label(json_object_get(status, "pace")).s);
     print_iterate(status);
+    if (shows_all) {
+        print_sites(json_object_get(status, "sites"));
+        return;
+    }
     printf("%-*s %-10s %10s %8s %9s %11s %11s %7s  %s\n", (int)width, "neighbour", "state", "from round", "for",
            "exchanges", "out", "in", "resyncs", "why");
     for (size_t i = 0; i < json_array_size(neighbours); i++)
@@ -151,7 +178,7 @@ print_table(const json_t *status)
 
 /* At any machine, as a member of the swarm. */
 static p2p_status
-ask_there(const char *description, const char *certificate, const char *endpoint, json_t **answer)
+ask_there(const char *description, const char *certificate, const char *endpoint, bool surveys, json_t **answer)
 {
     p2p_identity identity;
     p2p_swarm *swarm;
@@ -161,13 +188,61 @@ ask_there(const char *description, const char *certificate, const char *endpoint
     if (st == P2P_OK && certificate != NULL)
         st = certificate_read(certificate, &identity);
     if (st == P2P_OK)
-        st = p2p_swarm_ask(swarm, certificate != NULL ? &identity : NULL, endpoint, PATIENCE, &text);
+        st = (surveys ? p2p_swarm_survey : p2p_swarm_ask)(swarm, certificate != NULL ? &identity : NULL, endpoint,
+                                                          PATIENCE, &text);
     p2p_identity_clear(&identity);
     p2p_swarm_destroy(&swarm);
     if (st == P2P_OK && (*answer = node_health_loads(text)) == NULL)
         st = p2p_fail(P2P_EPROTO, "%s: its answer is not JSON", endpoint);
     free(text);
     return st;
+}
+
+static p2p_status
+ask(const char *description, const char *certificate, const char *endpoint, bool surveys, json_t **answer)
+{
+    if (description != NULL)
+        return ask_there(description, certificate, endpoint, surveys, answer);
+    return control_socket_ask(endpoint, surveys ? "survey" : "status", answer);
+}
+
+/* A site that has given no sign in these seconds has not replied. Returns true if none of them is still expected. */
+static bool
+mark_silent_sites(json_t *sites, double seconds)
+{
+    bool is_complete = sites != NULL;
+
+    for (size_t i = 0; i < json_array_size(sites); i++) {
+        json_t *site = json_array_get(sites, i);
+
+        if (json_number_at(site, "age_seconds") <= seconds || strcmp(text(site, "state"), "absent") == 0)
+            continue;
+        json_object_set_new(site, "state", json_string("silent"));
+        is_complete = false;
+    }
+    return is_complete;
+}
+
+/* Begin a survey, and ask again until all sites have replied, or its time is up. */
+static p2p_status
+ask_all(const char *description, const char *certificate, const char *endpoint, json_t **answer)
+{
+    const struct timespec pause = { .tv_nsec = 1000000000 / POLLS_PER_SECOND };
+
+    P2P_TRY(ask(description, certificate, endpoint, true, answer));
+    const double asked_at = number(*answer, "seconds");
+
+    for (int poll = 0; poll < SURVEY_SECONDS * POLLS_PER_SECOND; poll++) {
+        json_decref(*answer);
+        nanosleep(&pause, NULL);
+        P2P_TRY(ask(description, certificate, endpoint, false, answer));
+        if (mark_silent_sites(json_object_get(*answer, "sites"), number(*answer, "seconds") - asked_at))
+            break;
+    }
+    if (json_object_get(*answer, "sites") != NULL)
+        return P2P_OK;
+    json_decref(*answer);
+    return p2p_fail(P2P_ENOTSUP, "%s: --all: expected a node that is in its rounds", endpoint);
 }
 
 /* The description is the operand, or the argument of --swarm. */
@@ -193,7 +268,7 @@ run(int argc, char **argv)
     web_page page = { 0 };
     struct stat about;
     json_t *answer;
-    int opt, json = 0;
+    int opt, json = 0, all = 0;
     p2p_status st;
 
     while ((opt = command_next_option(self, argc, argv)) != -1)
@@ -206,6 +281,9 @@ run(int argc, char **argv)
             break;
         case OPTION_WEB:
             web_page_take(&page, self, argc, argv);
+            break;
+        case OPTION_ALL:
+            all = 1;
             break;
         default:
             json = 1;
@@ -224,20 +302,21 @@ run(int argc, char **argv)
                                    argv[optind]);
     if (certificate != NULL && swarm == NULL)
         return command_usage_error(self, "--certificate: needs --swarm FILE");
-    st = swarm != NULL ? ask_there(swarm, certificate, argv[optind], &answer)
-                       : control_socket_ask(argv[optind], "status", &answer);
+    st = all ? ask_all(swarm, certificate, argv[optind], &answer)
+             : ask(swarm, certificate, argv[optind], false, &answer);
     if (st != P2P_OK)
         return command_failure(self, st);
     if (json)
         json_print(json_incref(answer), JSON_INDENT(2));
     else
-        print_table(answer);
+        print_table(answer, all);
     json_decref(answer);
     return command_flush(self);
 }
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
+    { "all", OPTION_ALL, NULL, "show each site of the swarm instead of the neighbours" },
     { "json", OPTION_JSON, NULL, "print an object instead of the table" },
     WEB_OPTION(OPTION_WEB),
     OPTION_GROUP("Over the network"),

@@ -115,6 +115,34 @@ P2P_API int p2p_node_lacks(const p2p_node *self, size_t rank);
  * call this.
  */
 P2P_API int p2p_node_misses(p2p_node *self, size_t rank);
+
+/** The state of a site, as another node knows it. */
+typedef enum {
+    P2P_SITE_UNKNOWN, /* there is no news of it */
+    P2P_SITE_RUNNING,
+    P2P_SITE_WAITING, /* its round has waited for long */
+    P2P_SITE_ALONE,   /* none of its edges is up */
+    P2P_SITE_ENDED,
+    P2P_SITE_ABSENT /* a neighbour has lost it, and it has given no sign since */
+} p2p_site_state;
+
+/** The last news of a site. */
+typedef struct {
+    p2p_site_state state;
+    uint32_t round;   /* 0: unknown */
+    uint32_t awaited; /* rank of the node for which it waits now, or most of the time; its own rank: none */
+    double age;       /* of the news, in seconds; NaN: there is none */
+} p2p_site;
+
+/** Let the node ask all sites for their state, at its next tick. A robust swarm does not reply. Any thread may call this. */
+P2P_API void p2p_node_survey(p2p_node *self);
+/** Copy the news of each rank of the swarm. Returns 0 instead if no survey has begun in the last seconds. */
+P2P_API int p2p_node_sites(p2p_node *self, p2p_site *sites);
+/** Returns the rank of the site that holds up the rounds, now or most of the time. SIZE_MAX: none does. */
+P2P_API size_t p2p_node_pace(p2p_node *self);
+/** As p2p_swarm_ask, and the node then begins a survey. */
+P2P_API p2p_status p2p_swarm_survey(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint,
+                                    double seconds, char **text);
 /** Returns 1 if the node has begun its round without any of its neighbours, because they have left. */
 P2P_API int p2p_node_is_alone(p2p_node *self);
 

@@ -21,6 +21,7 @@ typedef struct {
     uint32_t until;   /* round of the release; 0: not yet chosen */
     uint8_t unknown;  /* this node has joined without them */
     uint8_t delays;   /* times that it may still postpone the edge for this reason */
+    uint8_t guesses;  /* rounds in which it has guessed them */
 } p2pi_hold;
 
 typedef struct {

@@ -9,6 +9,11 @@
 /* Values of `version`. Vectors from a failure in round k have FAILED + k. Only an offer has PENDING. */
 enum { RELEASED, PENDING, SHARED_GUESS, GUESS, FAILED };
 
+/*
+ * A guess cancels the gradient of this node, so an absent neighbour would silence it. With epochs, which repair a wrong
+ * guess, a node guesses only in this number of rounds. Not tuned.
+ */
+enum { GUESSES_MOST = 8 };
 enum { SPREAD = 8 }; /* number of different limits for the delays of an edge */
 
 bool
@@ -125,6 +130,11 @@ p2pi_hold_guess(p2pi_comm *comm, const p2pi_state *duals, double a, p2p_view g)
         unknown += member[j].hold.unknown;
     if (unknown == 0 || !p2pi_is_held(comm, duals))
         return;
+    for (size_t j = 0; comm->group.epochs != NULL && j < degree; j++) {
+        if (member[j].hold.unknown && member[j].hold.guesses == GUESSES_MOST)
+            return;
+        member[j].hold.guesses += member[j].hold.unknown;
+    }
     for (size_t j = 0; j < degree; j++)
         if (member[j].hold.unknown) {
             const p2p_vec d = p2pi_state_at(duals, j);

@@ -47,6 +47,25 @@ p2p_node_misses(p2p_node *self, size_t rank)
     return self != NULL && p2pi_machine_misses(self->driver.machine, rank);
 }
 
+void
+p2p_node_survey(p2p_node *self)
+{
+    if (self != NULL)
+        p2pi_machine_survey(self->driver.machine);
+}
+
+int
+p2p_node_sites(p2p_node *self, p2p_site *sites)
+{
+    return self != NULL && sites != NULL && p2pi_machine_sites(self->driver.machine, sites);
+}
+
+size_t
+p2p_node_pace(p2p_node *self)
+{
+    return self != NULL ? p2pi_machine_pace(self->driver.machine) : SIZE_MAX;
+}
+
 size_t
 p2p_node_shares(p2p_node *self, p2p_site_share *shares)
 {

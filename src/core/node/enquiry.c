@@ -107,6 +107,15 @@ p2p_swarm_ask(const p2p_swarm *swarm, const p2p_identity *identity, const char *
 }
 
 p2p_status
+p2p_swarm_survey(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint, double seconds,
+                 char **text)
+{
+    if (swarm == NULL || endpoint == NULL || text == NULL)
+        return p2pi_fail_null(__func__);
+    return enquire(swarm, identity, endpoint, seconds, P2PI_FLAG_SURVEY, text);
+}
+
+p2p_status
 p2p_swarm_stop(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint, double seconds,
                char **text)
 {

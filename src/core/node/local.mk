@@ -28,6 +28,7 @@ libinternal_la_SOURCES += \
 	%D%/byzantine/stalls.c %D%/byzantine/stalls.h \
 	%D%/byzantine/steepness.h \
 	%D%/byzantine/witnesses.c %D%/byzantine/witnesses.h \
+	%D%/checks/check_calls.c \
 	%D%/checks/check_curvature.c \
 	%D%/checks/check_differences.c \
 	%D%/checks/check_end.c \
@@ -38,7 +39,6 @@ libinternal_la_SOURCES += \
 	%D%/checks/check_metric.c \
 	%D%/checks/check_packets.c \
 	%D%/checks/check_point.c \
-	%D%/checks/check_repeats.c \
 	%D%/checks/check_rounding.c \
 	%D%/checks/check_schedule.c %D%/checks/check_schedule.h \
 	%D%/checks/check_sketch.c \
@@ -82,8 +82,10 @@ libinternal_la_SOURCES += \
 	%D%/membership/readmission.c %D%/membership/readmission.h \
 	%D%/membership/redial.c %D%/membership/redial.h \
 	%D%/membership/round_skip.c %D%/membership/round_skip.h \
+	%D%/membership/presence.c %D%/membership/presence.h \
 	%D%/protocol/arrivals.c \
 	%D%/protocol/assembly.c \
+	%D%/protocol/causes.c %D%/protocol/causes.h \
 	%D%/protocol/changes.c %D%/protocol/changes.h \
 	%D%/protocol/components.h \
 	%D%/protocol/closing.c %D%/protocol/closing.h \

@@ -17,10 +17,11 @@ typedef struct {
     p2pi_machine *machine;
     p2p_problem *problem;
     uint32_t session;
-    double tick_at; /* time of the queued tick; infinite: none */
-    double step_at; /* time at which the current stage is computed; infinite: there is none */
-    double slower;  /* additional seconds of a stage */
-    double ahead;   /* seconds by which the clock of the node is ahead */
+    double tick_at;      /* time of the queued tick; infinite: none */
+    double step_at;      /* time at which the current stage is computed; infinite: there is none */
+    double slower;       /* additional seconds of a stage */
+    double ahead;        /* seconds by which the clock of the node is ahead */
+    p2pi_totals earlier; /* of its killed processes */
     int ended;
 } actor;
 
@@ -77,9 +78,14 @@ make_machine(p2pi_sim_run *self, size_t rank, int resume)
     config.problem = a->problem;
     config.resume = resume;
     a->tick_at = a->step_at = INFINITY;
-    P2P_TRY(p2pi_machine_new(&a->machine, &config,
-                             (p2pi_machine_setup){ ++a->session, .pool = self->pool, .board = self->board,
-                                                   .processor = p2pi_sim_processor(self->network, (uint32_t)rank) }));
+    const p2pi_machine_setup setup = { .session = a->session + 1,
+                                       .pool = self->pool,
+                                       .board = self->board,
+                                       .processor = p2pi_sim_processor(self->network, (uint32_t)rank),
+                                       .earlier = a->session > 0 ? &a->earlier : NULL };
+
+    a->session++;
+    P2P_TRY(p2pi_machine_new(&a->machine, &config, setup));
     if (config.on_health == NULL)
         return P2P_OK;
     return p2pi_machine_health_record(a->machine);
@@ -196,7 +202,7 @@ start_all(p2pi_sim_run *self)
     for (size_t i = 0; i < self->count; i++)
         P2P_TRY(join(self, i));
     for (size_t i = 0; i < self->count; i++) {
-        p2pi_sim_run_pace(self, i, i + 1 == self->count ? fmax(1, self->links.slow) : 1, 0);
+        p2pi_sim_run_pace(self, i, i == p2pi_sim_sick_node(self->network) ? fmax(1, self->links.slow) : 1, 0);
         p2pi_machine_start(self->actors[i].machine, 0);
         settle(self, i);
     }
@@ -322,6 +328,8 @@ p2pi_sim_run_kill(p2pi_sim_run *self, size_t rank)
 {
     actor *a = &self->actors[rank];
 
+    if (a->machine != NULL)
+        a->earlier = p2pi_machine_totals(a->machine);
     p2pi_machine_destroy(&a->machine);
     p2pi_sim_leave(self->network, (uint32_t)rank);
     self->running -= !a->ended;
@@ -338,6 +346,13 @@ p2pi_sim_run_revive(p2pi_sim_run *self, size_t rank)
     return P2P_OK;
 }
 
+/* Such a node may still linger. Nobody would start it again. */
+static bool
+has_result(const actor *a)
+{
+    return a->machine != NULL && p2pi_machine_look(a->machine).end != P2P_END_NONE;
+}
+
 /* Faults begin when every node is in its rounds. The last node is not killed, because the run would end without a result. */
 static void
 disturb(p2pi_sim_run *self)
@@ -352,7 +367,7 @@ disturb(p2pi_sim_run *self)
     if (self->churn == NULL)
         note(self, p2pi_churn_new(&self->churn, self->network, &self->links, seed, self->count));
     while (self->churn != NULL && (fault = p2pi_churn_next(self->churn, &rank)) != P2PI_FAULT_NONE)
-        if (fault == P2PI_FAULT_KILL && !self->actors[rank].ended && self->running > 1)
+        if (fault == P2PI_FAULT_KILL && !has_result(&self->actors[rank]) && self->running > 1)
             p2pi_sim_run_kill(self, rank);
         else if (fault == P2PI_FAULT_START && self->actors[rank].machine == NULL && self->running > 0)
             note(self, p2pi_sim_run_revive(self, rank));

@@ -213,12 +213,16 @@ static p2p_status
 take_links(p2p_sim_links *out, const p2p_sim_links *given)
 {
     P2P_TRY(p2pi_sized_read("p2p_sim_links", given, sizeof given->size, out, sizeof *out));
-    const double values[] = { out->latency,     out->bandwidth, out->compute, out->loss,     (double)out->churn,
-                              out->churn_every, out->churn_for, out->line,    out->cpu,      out->slow,
-                              out->slow_link,   out->cut,       out->cut_for, out->cut_every };
+    const double values[] = { out->latency,       out->bandwidth,   out->compute,     out->loss,
+                              (double)out->churn, out->churn_every, out->churn_for,   out->line,
+                              out->cpu,           out->slow,        out->slow_link,   out->cut,
+                              out->cut_for,       out->cut_every,   out->packet_loss, out->node_loss };
     for (size_t i = 0; i < sizeof values / sizeof *values; i++)
         if (!isfinite(values[i]) || values[i] < 0)
             return p2p_fail(P2P_EINVAL, "p2p_sim_links: a member is %g: expected a finite number from 0", values[i]);
+    if (fmax(out->packet_loss, out->node_loss) >= 1)
+        return p2p_fail(P2P_EINVAL, "p2p_sim_links: a share of lost packets is %g: expected less than 1",
+                        fmax(out->packet_loss, out->node_loss));
     return P2P_OK;
 }
 

@@ -33,6 +33,12 @@ static const p2p_option sim_options[] = {
       offsetof(p2p_sim_links, cut_every) },
     { "one-way", P2P_OPT_BOOL, "no", NULL, NULL, "the cut loses only the messages of the last node",
       offsetof(p2p_sim_links, one_way) },
+    { "packet-loss", P2P_OPT_REAL, "0", "0", "1)", "fraction of packets that TCP must send again",
+      offsetof(p2p_sim_links, packet_loss) },
+    { "node-loss", P2P_OPT_REAL, "0", "0", "1)", "the same fraction on the links of the last node",
+      offsetof(p2p_sim_links, node_loss) },
+    { "sick-root", P2P_OPT_BOOL, "no", NULL, NULL, "slow and node-loss apply to node 0 instead",
+      offsetof(p2p_sim_links, sick_root) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 }
 };
 

@@ -129,7 +129,7 @@ typedef struct {
     uint16_t queue;   /* length of the queue of nodes that wait for the receiver */
     int waits;        /* the sender waits for a neighbour */
     uint32_t work_ms; /* milliseconds that the sender works between two waits */
-    /* Before the rounds: the nearest node for which the sender waits. The message has both members only if hops > 0. */
+    /* The nearest node for which the sender waits. The message has both members only if hops > 0. */
     uint32_t awaited;
     uint16_t hops;
 } p2pi_heartbeat;

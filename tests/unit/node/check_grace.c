@@ -356,7 +356,7 @@ START_TEST(a_node_without_the_model_has_missed_the_tolerance_auto)
     last = out.round[0];
     end();
     begin_with_loss(6, 0, keys);
-    run_to(3, last - 5);
+    run_to(3, last - (has_other_data ? 5 : 4));
     p2pi_sim_run_kill(run, 3);
     run_for(has_other_data ? 100 : 3);
     centres[3] += has_other_data;
@@ -385,18 +385,33 @@ START_TEST(a_node_that_is_alone_at_the_end_reports_its_result)
 }
 END_TEST
 
-START_TEST(a_restart_of_the_root_does_not_cancel_the_check)
+START_TEST(another_root_repeats_the_check_of_a_root_that_restarts)
 {
     const uint32_t last = undisturbed_rounds();
-    double undisturbed[SWARM_DIM];
 
-    memcpy(undisturbed, out.x[0], sizeof undisturbed);
     begin_ring();
     run_to(0, last - 5);
     restart(0, 30);
     run_for(INFINITY);
     expect_one_result();
-    ck_assert_mem_eq(out.x[0], undisturbed, sizeof undisturbed);
+    ck_assert_uint_lt(out.round[0], last + 30 + 40);
+}
+END_TEST
+
+/* If node 2 has failed, its grace is a part of return-timeout. If it was late for the start, it had none. */
+START_TEST(a_result_without_a_node_waits_for_its_return)
+{
+    begin_with_loss(6, 0,
+                    KEYS("method=acold", "topology=complete", "tolerance=1e-10", "return-timeout=900",
+                         _i ? "min-nodes=5" : NULL));
+    if (!_i)
+        run_to(2, 20);
+    p2pi_sim_run_kill(run, 2);
+    run_to(0, 1);
+    run_for(890);
+    ck_assert_uint_eq(out.ended, 0);
+    run_for(200);
+    ck_assert_int_eq(verdicts[0].outcome, P2P_PARTIAL);
 }
 END_TEST
 
@@ -741,7 +756,8 @@ grace_suite(void)
     tcase_add_loop_test(tc, a_check_starts_again_if_a_node_returns_with_other_data, 0, 4);
     tcase_add_loop_test(tc, a_node_without_the_model_has_missed_the_tolerance_auto, 0, 2);
     tcase_add_test(tc, a_node_that_is_alone_at_the_end_reports_its_result);
-    tcase_add_test(tc, a_restart_of_the_root_does_not_cancel_the_check);
+    tcase_add_test(tc, another_root_repeats_the_check_of_a_root_that_restarts);
+    tcase_add_loop_test(tc, a_result_without_a_node_waits_for_its_return, 0, 2);
     tcase_add_loop_test(tc, a_site_counts_with_half_of_the_rounds, 0, 3);
     tcase_add_loop_test(tc, a_node_that_fails_in_the_last_rounds_gets_the_model, 0, 6);
     tcase_add_loop_test(tc, a_restart_keeps_the_rounds_that_others_have_missed, 0, 2);

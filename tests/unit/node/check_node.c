@@ -40,6 +40,7 @@ Suite *requests_suite(void);
 Suite *recovery_suite(void);
 Suite *members_suite(void);
 Suite *forgeries_suite(void);
+Suite *faults_suite(void);
 Suite *pace_suite(void);
 Suite *patience_suite(void);
 
@@ -61,6 +62,7 @@ main(void)
         robust_rules_suite(), noise_suite(),         sgd_faults_suite(),
         plateau_suite(),      pace_suite(),          patience_suite(),
         grace_suite(),        rare_states_suite(),   sketch_guards_suite(),
+        faults_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

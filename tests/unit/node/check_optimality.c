@@ -164,28 +164,6 @@ START_TEST(a_misleading_speed_causes_few_checks)
 }
 END_TEST
 
-/* Node 2 is absent. If it has failed, its grace is a part of return-timeout. If it was late for the start, it had none. */
-START_TEST(a_result_without_a_node_waits_for_its_return)
-{
-    p2p_swarm *s = swarm_of(3, KEYS("rounds=10"));
-    const p2pi_description values = { .return_timeout = 100 };
-    uint8_t missing[8] = { 1 << 2 };
-    const uint32_t roster[3] = { [2] = P2PI_CUT_OFF };
-    p2pi_node_state node = { .swarm = s, .values = &values, .grace = 30, .graph.reached = 2, .tree.size = 2 };
-
-    node.tree.missing = missing;
-    node.now = 69;
-    ck_assert(!p2pi_check_includes_enough(&node, 2));
-    node.now = 70;
-    ck_assert(p2pi_check_includes_enough(&node, 2));
-    node.roster = roster;
-    ck_assert(!p2pi_check_includes_enough(&node, 2));
-    node.now = 100;
-    ck_assert(p2pi_check_includes_enough(&node, 2));
-    p2p_swarm_destroy(&s);
-}
-END_TEST
-
 Suite *
 optimality_suite(void)
 {
@@ -200,7 +178,6 @@ optimality_suite(void)
     tcase_add_test(tc, few_checks_find_the_end);
     tcase_add_test(tc, the_speed_shows_the_first_and_the_last_check);
     tcase_add_test(tc, a_misleading_speed_causes_few_checks);
-    tcase_add_test(tc, a_result_without_a_node_waits_for_its_return);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -143,6 +143,8 @@ renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_r
         return e->kind == P2PI_IS_SADDLE;
     if (next->head->asks_hessian || self->s->backtracks > 0 || e->is_at_radius || needs_more_digits(self, e))
         return true;
+    if (self->call.is_open && !self->meets_tolerance) /* a site that misses rounds counts only by the correction */
+        return true;
     const bool keeps_sketch = self->metric.head->sketch_bytes > 0 && self->s->order.rank == 0;
 
     return !does_well(self, e) && !keeps_sketch && p2pi_check_epoch_is_over(self);

@@ -3,7 +3,7 @@
  * lossless, so the other files see only whole packets, and no result depends on which neighbour has which point.
  *
  * Each message names the point of its sender. This knowledge may be out of date, for example after a restart. The receiver
- * then ignores the message, as if it was lost, and the sender forgets the point before it repeats (check_repeats.c).
+ * then ignores the message, as if it was lost, and names its point again when the root calls (check_calls.c).
  */
 #include "core/compress/coding/difference_code.h"
 #include "core/node/checks/check_state.h"

@@ -22,29 +22,14 @@
 
 /* ---- the conditions of the end */
 
-/*
- * Returns the time from the last change of the graph until a result without the absent nodes counts. A failure
- * changes the graph only after its grace, so that part of return-timeout has passed already. A latecomer has had no
- * grace, and gets the whole time. Test: a_result_without_a_node_waits_for_its_return.
- */
-static double
-seconds_to_wait(const p2pi_node_state *node)
-{
-    for (uint32_t rank = 0; rank < p2p_swarm_size(node->swarm); rank++)
-        if (p2pi_rank_set_has(node->tree.missing, rank) && p2pi_is_latecomer(node, rank) &&
-            !p2pi_is_empty(node, rank))
-            return p2pi_return_timeout(node);
-    return p2pi_return_timeout(node) - node->grace;
-}
-
 static bool
 has_waited(const p2pi_node_state *node)
 {
-    return node->now - node->graph.changed_at >= seconds_to_wait(node);
+    return node->now >= node->graph.lost_at;
 }
 
 /*
- * A bound without the data of some nodes counts only if they have been out of reach for return-timeout.
+ * A bound without the data of some nodes counts only if they have given no sign for return-timeout.
  * Test: a_result_without_a_node_waits_for_its_return.
  */
 bool
@@ -58,7 +43,9 @@ p2pi_check_includes_enough(const p2pi_node_state *node, size_t nodes)
 bool
 p2pi_optimality_awaits_return(const p2pi_optimality *self)
 {
-    return self != NULL && self->met_for == self->node->graph.changed_at &&
+    if (self == NULL || !p2pi_check_is_root(self))
+        return false;
+    return self->met_for == self->node->graph.changed_at &&
            self->node->graph.reached < p2pi_seats_members(self->node->swarm) && !has_waited(self->node);
 }
 
@@ -90,6 +77,7 @@ p2pi_check_make_receipt(p2pi_optimality *self)
     self->receipt = (p2pi_check_receipt){ self->s->check.made, p2pi_check_digest(p2p_view_of(self->sums.own)) };
     if (before.made == self->receipt.made && before.gradient != self->receipt.gradient)
         self->outdated = before.made;
+    p2pi_check_keep_receipt(self, self->receipt);
     for (size_t i = 0; i < self->node->near.degree; i++)
         self->duties[i] |= P2PI_SENDS_RECEIPTS;
 }
@@ -113,11 +101,13 @@ p2pi_check_send_receipts(p2pi_optimality *self, size_t i, size_t hop)
 static p2p_status
 compare_with_receipt(p2pi_optimality *self, const p2pi_check_result *result, bool *is_equal)
 {
+    const p2pi_check_receipt *receipt = p2pi_check_find_receipt(self, result->made);
+
     *is_equal = false;
-    if (self->receipt.made != result->made)
+    if (receipt == NULL)
         return P2P_OK;
     P2P_TRY(p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->work), NULL, 0, self->gradient));
-    *is_equal = p2pi_check_digest(p2p_view_of(self->gradient)) == self->receipt.gradient;
+    *is_equal = p2pi_check_digest(p2p_view_of(self->gradient)) == receipt->gradient;
     return P2P_OK;
 }
 
@@ -237,15 +227,17 @@ p2pi_optimality_ends_apart(const p2pi_optimality *self, size_t i)
 }
 
 /*
- * A neighbour has the point if it was in the check, and its edge has never failed. Any other one would end without a
- * model. Tests: the_end_carries_the_model, the_model_of_a_majority_reaches_all_sites_that_it_lacks.
+ * A neighbour has the point if it was in the check, its edge has never failed, and no new root has begun another check.
+ * Any other one would end without a model. Tests: the_end_carries_the_model, the_model_of_a_majority_reaches_all_sites_that_it_lacks.
  */
 static bool
 may_lack_point(const p2pi_optimality *self, size_t i)
 {
     const p2pi_node_edge *edge = &self->node->edges[i];
+    const bool has_moved_on =
+        self->call.terms.root != self->node->tree.root || self->s->evaluated.made != self->s->result.made;
 
-    return result_lacks(self, i) || edge->restored > 0 || edge->state != P2PI_LIVE;
+    return result_lacks(self, i) || has_moved_on || edge->restored > 0 || edge->state != P2PI_LIVE;
 }
 
 void

@@ -57,17 +57,30 @@ p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits)
     return p2pi_check_delay(&self->s->history, hops - self->origin, fmax(sending, computing));
 }
 
+/* Returns the hops for which this check has waited for absent sites. */
+static double
+hops_waited(const p2pi_optimality *self)
+{
+    return fmax((double)(self->s->hops - self->s->copied) - (double)p2pi_check_longest(self), 0);
+}
+
+/* Returns true if a call has delayed this check, and its new epoch discards the rounds since then (check_curvature.c). */
+static bool
+discards_wait(const p2pi_optimality *self)
+{
+    return self->call.is_open && (self->flags & P2PI_CHECKS_EPOCHS);
+}
+
 /*
- * The hops for which this check has waited for absent nodes are taken off the next delay. With patience, slow checks
- * are usual, so nothing is taken off. Test: the_wait_for_an_absent_node_shortens_the_next_delay.
+ * The rounds of the wait have made progress, so they are taken off the next delay. With patience, slow checks are
+ * usual, so nothing is taken off. Test: the_wait_for_an_absent_node_shortens_the_next_delay.
  */
 double
 p2pi_check_delay_after(const p2pi_optimality *self, uint64_t bits)
 {
-    const double waited = (double)(self->s->hops - self->s->copied) - (double)p2pi_check_longest(self);
     const double delay = p2pi_check_next_delay(self, bits);
 
-    return waited > 0 && !self->node->patient ? fmax(0, delay - waited) : delay;
+    return self->node->patient || discards_wait(self) ? delay : fmax(0, delay - hops_waited(self));
 }
 
 /*
@@ -190,17 +203,19 @@ p2pi_check_judge(p2pi_optimality *self, const p2pi_assessment *a, uint64_t bits,
     const bool awaits_estimate = p2pi_check_measures(self) && a->found.measure == P2P_MEASURE_NONE;
 
     P2PI_ASSERT(self->s->wave == P2PI_WAVE_GRADIENTS && self->sums.need == P2PI_NEEDS_NOTHING);
-    for (size_t i = 0; i < self->node->near.degree; i++)
-        P2PI_ASSERT(!(self->duties[i] & P2PI_AWAITS_SUM));
     self->met_for = is_met && !is_complete ? self->node->graph.changed_at : NAN;
     if (self->meets_tolerance && !is_met)
         p2pi_check_start_over(self);
     self->meets_tolerance = is_met && is_complete && self->node->values->is_service;
+    if (discards_wait(self))
+        self->origin += hops_waited(self);
     j->delay = self->meets_tolerance ? IDLE_HOPS : self->kind->delay(self, bits);
     if (p2pi_check_measures(self) && !is_met)
         j->delay = p2pi_check_delay_with_matrix(self, &a->estimate, j->delay);
     if (!is_met && p2pi_check_finds_slow(self, &a->found))
         j->delay = 0;
+    if (!is_met && discards_wait(self) && !self->s->is_trial) /* the next check may wait as long */
+        j->delay = fmax(j->delay, hops_waited(self) / 2);
     if (!is_complete)
         return;
     if (!is_met && (self->s->is_trial || awaits_estimate))

@@ -19,8 +19,10 @@ p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_proble
 {
     p2pi_optimality *self = p2pi_check_state_new(node, outbox, problem, flags);
 
-    if (self != NULL)
-        self->kind = kind_of(self);
+    if (self == NULL)
+        return NULL;
+    self->kind = kind_of(self);
+    p2pi_check_review_call(self);
     return self;
 }
 

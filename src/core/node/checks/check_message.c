@@ -84,6 +84,31 @@ read_receipt(p2pi_reader *r, p2pi_check_receipt *receipt)
     receipt->gradient = (uint32_t)p2pi_read_uint(r, 4);
 }
 
+static void
+write_call(p2pi_writer *w, const p2pi_check_message *m)
+{
+    p2pi_write_varint(w, m->call.root);
+    p2pi_write_varint(w, m->call.since);
+    p2pi_write_varint(w, m->call.until);
+    p2pi_write_varint(w, m->call.distance);
+    write_time(w, m->call.number);
+    write_time(w, m->call.metric);
+    p2pi_write_varint(w, m->call_flags);
+}
+
+static void
+read_call(p2pi_reader *r, p2pi_check_message *out)
+{
+    out->call.root = read_number(r);
+    out->call.since = read_number(r);
+    out->call.until = read_number(r);
+    out->call.distance = read_number(r);
+    out->call.number = read_time(r);
+    out->call.metric = read_time(r);
+    out->call_flags =
+        (uint32_t)p2pi_read_varint(r, P2PI_IS_OPEN | P2PI_TO_PARENT | P2PI_WANTS_METRIC | P2PI_WANTS_POINT);
+}
+
 /* These predicates say which fields a message has (check_message.h). The writer and the reader share them. */
 static bool
 has_result(const p2pi_check_message *m)
@@ -149,6 +174,8 @@ p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_m
         p2pi_write_varint(&w, m->countdown);
         write_result(&w, &m->result);
     }
+    if (m->wave == P2PI_WAVE_CALL)
+        write_call(&w, m);
     if (has_sum(m))
         p2pi_write_varint(&w, m->nodes);
     if (m->wave == P2PI_WAVE_GRADIENTS)
@@ -179,6 +206,8 @@ read_wave(p2pi_reader *r, p2pi_check_message *out)
         out->countdown = read_number(r);
         read_result(r, &out->result);
     }
+    if (out->wave == P2PI_WAVE_CALL)
+        read_call(r, out);
     if (has_sum(out))
         out->nodes = read_number(r);
     if (out->wave == P2PI_WAVE_GRADIENTS)
@@ -194,7 +223,7 @@ p2pi_check_message_read(const uint8_t *bytes, size_t len, p2pi_check_message *ou
 {
     p2pi_reader r = p2pi_reader_of(bytes, len);
 
-    *out = (p2pi_check_message){ .wave = (uint32_t)p2pi_read_varint(&r, P2PI_WAVE_RECEIPTS) };
+    *out = (p2pi_check_message){ .wave = (uint32_t)p2pi_read_varint(&r, P2PI_WAVE_CALL) };
     if (out->wave == P2PI_WAVE_RECEIPTS) {
         read_receipt(&r, &out->of_sender);
         read_receipt(&r, &out->of_receiver);

@@ -6,16 +6,17 @@
  *     START        countdown and result
  *     ITERATES     nodes. The vector follows
  *     POINT        nothing more. The vector follows
- *     GRADIENTS    nodes and evidence. The vector and the blocks follow, and then the scales or the curvature
+ *     GRADIENTS    nodes and evidence. The vector, its sites and the blocks follow, and then the scales or the curvature
  *     END          countdown and result. The point may follow, and then the missing sites, if there are any
  *     METRIC       nothing more. The metric follows
  *     RECEIPTS     two receipts and outdated
+ *     CALL         call and call_flags. If it is open, the sites that the root has follow
  *
  * With P2PI_NAMES_POINT, point_of_sender follows the check. ITERATES, POINT and METRIC then also have bits and reference.
  * With P2PI_SKETCHES, the last field is the order in POINT, and else sketch_bytes.
  *
- * The probes of a game replace all that follows the vector of GRADIENTS (core/metric/game_probes.h).
- * In the last check, the scores replace all arrays of GRADIENTS, and the point of END. The missing sites follow them.
+ * The probes of a game replace all that follows the sites of GRADIENTS (core/metric/game_probes.h).
+ * In the last check, the scores replace all arrays of GRADIENTS but its sites, and the point of END. The missing sites follow them.
  */
 #ifndef P2PI_CHECK_MESSAGE_H
 #define P2PI_CHECK_MESSAGE_H
@@ -30,7 +31,8 @@ enum {
     P2PI_WAVE_GRADIENTS,
     P2PI_WAVE_END,
     P2PI_WAVE_METRIC,
-    P2PI_WAVE_RECEIPTS
+    P2PI_WAVE_RECEIPTS,
+    P2PI_WAVE_CALL
 };
 
 /** Flags of a message. */
@@ -42,6 +44,19 @@ enum {
     P2PI_SKETCHES = 32,   /* POINT: it orders a sketch. GRADIENTS, METRIC: the packet ends with one */
     P2PI_NAMES_POINT = 64 /* all but END: the checks send differences (check_differences.c) */
 };
+
+/** Flags of a call. Only the copy for the parent of the sender has the last three. */
+enum { P2PI_IS_OPEN = 1, P2PI_TO_PARENT = 2, P2PI_WANTS_METRIC = 4, P2PI_WANTS_POINT = 8 };
+
+/** What a call says about its root (check_calls.c). */
+typedef struct {
+    uint32_t root;     /* its rank */
+    uint32_t since;    /* round since which it has been present */
+    uint32_t until;    /* round by which it promises its next sign; 0: there is no promise */
+    uint32_t distance; /* from the root to the sender */
+    uint64_t number;   /* grows with each call; 0: the checks use the common tree */
+    uint64_t metric;   /* `made` of its metric */
+} p2pi_call_terms;
 
 /** Flags of a result: the bound meets the tolerance auto, or else the checks give up, perhaps because of a ray. */
 enum { P2PI_IS_PRECISE = 1, P2PI_IS_LAST = 2, P2PI_HAS_RAY = 4 };
@@ -83,6 +98,8 @@ typedef struct {
     uint32_t sketch_bytes;
     p2pi_check_receipt of_sender, of_receiver;
     uint64_t outdated; /* `made` of the newest check in which a node has returned with other data; 0: none */
+    p2pi_call_terms call;
+    uint32_t call_flags;
 } p2pi_check_message;
 
 enum { P2PI_CHECK_MESSAGE_MAX = 120 };

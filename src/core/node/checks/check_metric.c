@@ -23,10 +23,8 @@ head_in(const void *bytes)
 static void
 pass_on(p2pi_optimality *self, size_t from)
 {
-    const p2pi_common_tree *tree = &self->node->tree;
-
     for (size_t i = 0; i < self->node->near.degree; i++)
-        if (i != from && (tree->is_child[i] || tree->parent == i))
+        if (i != from && (self->of[i].is_child || self->call.parent == i))
             self->duties[i] |= P2PI_SENDS_METRIC;
 }
 
@@ -40,7 +38,8 @@ p2pi_check_adopt_metric(p2pi_optimality *self, const void *bytes, size_t from)
     if (p2pi_check_reserve_sketch(self, head.sketch_bytes) != P2P_OK)
         return;
     memmove(self->metric.head, bytes, p2pi_metric_length(self->node->dim, head));
-    pass_on(self, from);
+    if (head.made != self->call.terms.metric) /* after a call, the nodes that lack its metric ask for it */
+        pass_on(self, from);
 }
 
 void
@@ -94,7 +93,7 @@ replaces_offer(const p2pi_optimality *self, p2pi_metric_head head, uint64_t sent
 
 /*
  * A newer metric takes effect when its hop is closed, so that the run does not depend on timing. A message over an
- * edge that is down belongs to no hop, and takes effect at once. The sender of an older metric has missed the present
+ * edge that is down belongs to no hop, nor does the metric of a call, so it takes effect at once. The sender of an older metric has missed the present
  * one, so it gets that one. Test: an_old_metric_is_answered_with_the_new_one.
  */
 bool
@@ -114,7 +113,7 @@ p2pi_check_take_metric(p2pi_optimality *self, p2pi_node_message *message, const 
         self->duties[message->from] |= P2PI_SENDS_METRIC;
     if (!p2pi_metric_is_newer(head, *self->metric.head))
         return true;
-    if (!p2pi_takes_part(self->node, message->from))
+    if (!p2pi_takes_part(self->node, message->from) || head.made == self->call.terms.metric)
         p2pi_check_adopt_metric(self, bytes, message->from);
     else if (replaces_offer(self, head, m->sent, message->from)) {
         p2pi_packet_release(self->node, &self->offer.packet);

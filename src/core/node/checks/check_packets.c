@@ -50,6 +50,12 @@ has_missing_sites(const p2pi_optimality *self, const p2pi_check_message *m)
 }
 
 static bool
+has_sites(const p2pi_check_message *m)
+{
+    return m->wave == P2PI_WAVE_GRADIENTS || (m->call_flags & P2PI_IS_OPEN);
+}
+
+static bool
 has_curvature(const p2pi_optimality *self, const p2pi_check_message *m)
 {
     return has_blocks(self, m) && (m->flags & P2PI_MEASURES);
@@ -64,14 +70,22 @@ bytes_after_blocks(const p2pi_optimality *self, const p2pi_check_message *m)
     return p2pi_check_scale_bytes(self, &m->evidence);
 }
 
+static size_t
+bytes_before_sites(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    if (has_scores(self, m))
+        return sizeof self->scores.sums;
+    return has_vector(self, m) ? p2pi_check_vector_bytes(self) : 0;
+}
+
 /* Returns the bytes of the arrays, which are the end of a packet. */
 static size_t
 bytes_of(const p2pi_optimality *self, const p2pi_check_message *m)
 {
-    size_t bytes = has_vector(self, m) ? p2pi_check_vector_bytes(self) : 0;
+    size_t bytes = bytes_before_sites(self, m);
 
-    if (has_scores(self, m))
-        bytes += sizeof self->scores.sums;
+    if (has_sites(m))
+        bytes += p2pi_rank_set_bytes(self->node);
     if (has_blocks(self, m))
         bytes += p2pi_check_block_bytes(self) + bytes_after_blocks(self, m);
     if (has_changes(self, m))
@@ -150,6 +164,8 @@ p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
         p2pi_write_bytes(&w, is_sum ? self->sum.data : self->point.data, p2pi_check_vector_bytes(self));
     if (has_scores(self, m))
         p2pi_write_bytes(&w, &self->scores.sums, sizeof self->scores.sums);
+    if (has_sites(m))
+        p2pi_write_bytes(&w, is_sum ? self->sites : self->call.sites, p2pi_rank_set_bytes(self->node));
     if (has_blocks(self, m))
         p2pi_write_bytes(&w, self->sums.blocks, p2pi_check_block_bytes(self));
     if (has_curvature(self, m))
@@ -173,19 +189,6 @@ p2pi_check_send_metric(p2pi_optimality *self, size_t i, size_t hop)
 
     if (self->metric.dim > 0 && self->metric.head->epoch != 0)
         p2pi_check_send(self, i, &m);
-}
-
-/*
- * A node that has restarted should have the metric before it sends its references.
- * Test: a_neighbour_gets_the_metric_before_its_edge_is_restored.
- */
-void
-p2pi_optimality_greet(p2pi_optimality *self, size_t i)
-{
-    if (self == NULL || self->of[i].greeted == self->node->sessions[i].number || p2pi_takes_part(self->node, i))
-        return;
-    self->of[i].greeted = self->node->sessions[i].number;
-    p2pi_check_send_metric(self, i, 0);
 }
 
 /* ---- receiving */
@@ -288,12 +291,37 @@ add_curvature(p2pi_optimality *self, size_t i, const p2pi_check_message *m, cons
         p2pi_sketch_sums_add(self->sketches, packet->bytes + packet->len - m->sketch_bytes, m->sketch_bytes);
 }
 
+const uint8_t *
+p2pi_check_sites_in(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    P2PI_ASSERT(has_sites(m));
+    return packet->bytes + packet->len - bytes_of(self, m) + bytes_before_sites(self, m);
+}
+
+bool
+p2pi_check_join_sites(const p2pi_optimality *self, uint8_t *set, const p2pi_check_message *m,
+                      const p2pi_packet *packet)
+{
+    const uint8_t *sites = p2pi_check_sites_in(self, m, packet);
+    bool has_any = false;
+
+    for (size_t k = 0; k < p2pi_rank_set_bytes(self->node); k++) {
+        if (set[k] & sites[k])
+            return false;
+        has_any |= sites[k] != 0;
+    }
+    p2pi_rank_set_join(self->node, set, sites);
+    return has_any;
+}
+
 void
 p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
 {
-    P2PI_ASSERT(self->s->adding && m->wave == self->s->wave && m->check.made == self->s->check.made);
-    P2PI_ASSERT(self->duties[i] & P2PI_AWAITS_SUM); /* a sum includes each child once */
+    P2PI_ASSERT(m->wave == self->s->wave && m->check.made == self->s->check.made);
     self->duties[i] &= (uint8_t) ~(P2PI_AWAITS_SUM | P2PI_SENDS_WAVE);
+    if (has_sites(m) && !p2pi_check_join_sites(self, self->sites, m, packet))
+        return;
+    self->is_alone_in_sum = false;
     self->s->terms += m->nodes;
     if (m->bits > self->s->bits)
         self->s->bits = m->bits;
@@ -320,7 +348,7 @@ is_in_range(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi
     const size_t n = p2p_swarm_size(self->node->swarm);
     const p2pi_findings *f = &m->result.findings;
 
-    if (m->result.bound < 0 || m->result.nodes > n || m->nodes > n)
+    if (m->result.bound < 0 || m->result.nodes > n || m->nodes > n || m->call.root >= n)
         return false;
     if (has_vector(self, m) && !has_valid_sums(self, m, packet))
         return false;
@@ -352,8 +380,8 @@ note_outdated(p2pi_optimality *self, uint64_t made)
  * Keep the receipt of the neighbour (check_end.c). Two different receipts for one check show that its data have
  * changed. A node that has restarted gets its own receipt back.
  */
-static void
-take_receipts(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+void
+p2pi_check_take_receipts(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 {
     const p2pi_check_receipt *kept = &self->of[i].receipt;
 
@@ -362,6 +390,7 @@ take_receipts(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
         note_outdated(self, kept->made);
     if (m->of_sender.made > 0)
         self->of[i].receipt = m->of_sender;
+    p2pi_check_keep_receipt(self, m->of_receiver);
     if (self->s->evaluated.point != 0 || m->of_receiver.made <= self->receipt.made)
         return;
     self->receipt = m->of_receiver;
@@ -369,30 +398,26 @@ take_receipts(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 }
 
 p2pi_change
-p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
+p2pi_check_read(p2pi_optimality *self, p2pi_node_message *message, p2pi_check_message *m)
 {
-    p2pi_packet **kept = self->of[message->from].kept;
-    const bool overflows = kept[0] != NULL && kept[1] != NULL;
     const p2pi_change change = p2pi_check_expand(self, message);
-    p2pi_check_message m;
 
     if (change != P2PI_NO_CHANGE)
         return change;
-    if (!p2pi_check_unpack(self, message->packet, &m))
+    if (!p2pi_check_unpack(self, message->packet, m))
         return p2pi_because(P2PI_INVALID, "check of %zu bytes: expected a wave and its numbers",
                             message->header.payload);
-    if (!is_in_range(self, &m, message->packet))
+    if (!is_in_range(self, m, message->packet))
         return p2pi_because(P2PI_INVALID, "check with a number that is out of range");
-    if (m.wave == P2PI_WAVE_RECEIPTS) {
-        take_receipts(self, message->from, &m);
-        return P2PI_NO_CHANGE;
-    }
-    if (m.wave == P2PI_WAVE_METRIC)
-        return p2pi_check_take_metric(self, message, &m)
-                   ? P2PI_NO_CHANGE
-                   : p2pi_because(P2PI_INVALID, "metric with a number that is out of range");
-    if (m.wave != P2PI_WAVE_END && m.check.tree != self->node->tree.digest)
-        self->of[message->from].doubts_tree = true;
+    return P2PI_ACCEPTED;
+}
+
+p2pi_change
+p2pi_check_keep(p2pi_optimality *self, p2pi_node_message *message)
+{
+    p2pi_packet **kept = self->of[message->from].kept;
+    const bool overflows = kept[0] != NULL && kept[1] != NULL;
+
     if (kept[0] != NULL) {
         p2pi_packet_release(self->node, &kept[1]);
         kept[1] = kept[0];

@@ -60,7 +60,7 @@ size_t
 p2pi_optimality_longest(const p2pi_node_state *node)
 {
     return P2PI_CHECK_MESSAGE_MAX + p2pi_metric_bytes(node->dim, node->dim <= P2PI_MATRIX_MOST) +
-           p2pi_sketch_bytes_most(node->dim);
+           p2pi_sketch_bytes_most(node->dim) + 2 * p2pi_rank_set_bytes(node);
 }
 
 /*
@@ -157,7 +157,7 @@ p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes)
     *bytes = sizeof *self->s + game_bytes(self) + p2pi_residual_blocks(self->problem) * sizeof *self->largest +
              p2pi_check_block_bytes(self) + 2 * p2pi_check_vector_bytes(self) +
              (self->local.x.dim + self->start.dim) * sizeof(double) + most_scale_bytes(self) +
-             self->node->near.degree;
+             self->node->near.degree + p2pi_rank_set_bytes(self->node);
     return self->s;
 }
 
@@ -181,8 +181,9 @@ take_memory(p2pi_optimality *self)
     }
     p2pi_optimality_memory(self, &bytes);
     self->missing = p2pi_arena_take(node->arena, p2pi_rank_set_bytes(node));
+    self->call.sites = p2pi_arena_take(node->arena, p2pi_rank_set_bytes(node));
     self->s = p2pi_arena_take(node->arena, bytes);
-    if (self->missing == NULL || self->s == NULL || !take_vector(self, &self->work))
+    if (self->missing == NULL || self->call.sites == NULL || self->s == NULL || !take_vector(self, &self->work))
         return false;
     if (p2pi_check_is_last(self))
         return true;
@@ -208,6 +209,7 @@ divide_memory(p2pi_optimality *self)
     self->local.x.data = (uint8_t *)self->sum.data + p2pi_check_vector_bytes(self);
     sums->scales = (void *)((uint8_t *)self->local.x.data + self->local.x.dim * sizeof(double));
     self->duties = (uint8_t *)sums->scales + most_scale_bytes(self);
+    self->sites = self->duties + self->node->near.degree;
     sums->point = self->point;
     sums->sum = self->sum;
     sums->work = self->work;
@@ -288,6 +290,8 @@ p2pi_optimality_resume(p2pi_optimality *self)
     if (self == NULL)
         return;
     s = self->s;
+    self->present.round = self->node->round;
+    self->call.tree = 0;
     if (s->wave == P2PI_WAVE_END) {
         const bool has_finished = s->has_point && s->countdown == 0;
 
@@ -321,6 +325,28 @@ p2pi_check_note_progress(p2pi_optimality *self, double figure, double goal)
 {
     if (!self->s->is_trial)
         p2pi_check_record(&self->s->history, fmax(1, (double)self->s->copied - self->origin), figure, goal);
+}
+
+const p2pi_check_receipt *
+p2pi_check_find_receipt(const p2pi_optimality *self, uint64_t made)
+{
+    for (size_t k = 0; k < P2PI_RECEIPTS; k++)
+        if (self->receipts[k].made == made)
+            return &self->receipts[k];
+    return NULL;
+}
+
+/*
+ * A root may end the run and be cut off at once. The others then go on with a new root, until its end reaches them.
+ * Test: a_node_that_is_alone_at_the_end_reports_its_result.
+ */
+void
+p2pi_check_keep_receipt(p2pi_optimality *self, p2pi_check_receipt receipt)
+{
+    if (receipt.made == 0 || p2pi_check_find_receipt(self, receipt.made) != NULL)
+        return;
+    memmove(self->receipts + 1, self->receipts, sizeof self->receipts - sizeof receipt);
+    self->receipts[0] = receipt;
 }
 
 double

@@ -4,7 +4,7 @@
  *     optimality.c       the waves
  *     check_kinds.c      chooses the kind
  *     kind_*.c           the operations of a kind (check_kind.h)
- *     check_repeats.c    repeats a wave that may be lost
+ *     check_calls.c      collects a sum around faults, and moves the role of the root
  *     check_judge.c      the result of complete sums, and the time of the next check
  *     check_point.c      from the iterates to the point
  *     check_gradients.c  computes the gradients, or asks for them
@@ -41,6 +41,8 @@ enum {
 
 enum { P2PI_GOOD_GAIN = 100 }; /* factor by which the figure falls between two checks of an epoch that does well */
 
+enum { P2PI_RECEIPTS = 8 }; /* checks that new roots may begin before an earlier end arrives. Not tuned */
+
 /** This part has no pointers, so that a checkpoint can copy it. Its arrays follow it. */
 typedef struct {
     p2pi_check_name check;
@@ -59,7 +61,7 @@ typedef struct {
     uint32_t backtracks;       /* at the root: from the mean of the iterates towards the origin of the metric */
     uint32_t bits;             /* to which the iterates and the point of this check are rounded; 0: they are exact */
     uint64_t hops, copied;     /* hops so far; hops before the iterate was copied */
-    uint64_t repeat_at;        /* hop at which the children without a sum get the wave again */
+    uint64_t repeat_at;        /* at the root: hop at which the sum is overdue */
     uint64_t terms;            /* nodes in the sum */
     double bound, nodes;       /* for reports: the last figure, and the nodes that it includes */
     double first;              /* from the first bound of the run, for the floor of the later ones; 0: none */
@@ -112,17 +114,40 @@ struct p2pi_optimality {
     uint8_t *duties;  /* by neighbour */
     uint8_t *missing; /* a bit for each site that the result lacks. The last check collects them in its sums */
     p2pi_check_receipt receipt;
-    uint64_t outdated; /* as in p2pi_check_message */
+    p2pi_check_receipt receipts[P2PI_RECEIPTS]; /* of this site for the last checks, the newest first */
+    uint64_t outdated;                          /* as in p2pi_check_message */
     double met_for; /* graph.changed_at at the last check, if it has met the tolerance without some nodes; else NaN */
     double origin;  /* hops before the members or the data have changed. The times of the history count from there */
-    bool meets_tolerance; /* at the root of a service: the last check has met the tolerance */
-    bool is_deferred;     /* the root does not begin a first check */
-    bool repeats;         /* the point is the solution of the run that resumes */
+    bool meets_tolerance;   /* at the root of a service: the last check has met the tolerance */
+    bool is_deferred;       /* the root does not begin a first check */
+    bool repeats;           /* the point is the solution of the run that resumes */
+    uint8_t *sites;         /* a bit for each site in the sum of the wave GRADIENTS */
+    bool is_alone_in_sum;   /* this process has computed that sum, and has added nothing */
+    uint64_t measured_with; /* `made` of the metric of the own terms */
+    struct {                /* check_calls.c: the newest call, or else the common tree */
+        uint64_t tree;      /* the digest of the common tree */
+        p2pi_call_terms terms;
+        p2pi_call_terms shortened; /* of the last root that was found absent */
+        p2pi_check_name check;
+        uint8_t *sites;        /* of an open call: those that the root has, or that this node has forwarded */
+        size_t parent;         /* P2PI_NOBODY: the node is the root, or knows none */
+        uint32_t latest_round; /* in any call */
+        bool is_root, is_open, is_answered;
+        p2p_status status; /* of the terms that the node has computed between two hops */
+    } call;
+    struct {                  /* check_calls.c: the rounds of this node */
+        uint32_t round;       /* the last one that it has begun */
+        uint32_t since;       /* it has missed none since this one */
+        uint32_t waits_until; /* it does not make itself the root up to this one */
+        bool has_joined;      /* a running swarm, and has begun no round yet */
+    } present;
     struct {
         p2pi_packet *kept[2]; /* the newer one first. A neighbour is at most one hop ahead */
         p2pi_check_receipt receipt;
         uint32_t point;   /* the digest of the point that the neighbour has; 0: unknown */
         uint32_t greeted; /* the session that has got the metric before its edge was restored */
+        uint32_t wants;   /* P2PI_WANTS_* */
+        bool is_child;
         bool doubts_tree; /* the neighbour may have another tree */
     } of[];
 };
@@ -172,7 +197,17 @@ p2pi_check_sends_differences(const p2pi_optimality *self)
 static inline bool
 p2pi_check_is_root(const p2pi_optimality *self)
 {
-    return self->node->tree.parent == P2PI_NOBODY;
+    return self->call.is_root;
+}
+
+/** Returns true if an open call asks for the sums of this check. */
+static inline bool
+p2pi_check_is_called(const p2pi_optimality *self, p2pi_check_name check)
+{
+    const p2pi_check_name *called = &self->call.check;
+
+    return self->call.is_open && check.tree == called->tree && check.made == called->made &&
+           check.point == called->point;
 }
 
 /** A check rests while the node has another tree. */
@@ -214,6 +249,10 @@ p2p_status p2pi_check_reserve_matrix(p2pi_optimality *self);
 p2p_status p2pi_check_reserve_sketch(p2pi_optimality *self, size_t sketch_bytes);
 /** Add this check to the history, from which the time of the next one follows. A trial point does not count. */
 void p2pi_check_note_progress(p2pi_optimality *self, double figure, double goal);
+/** Returns the receipt of this site for a check, or NULL. */
+const p2pi_check_receipt *p2pi_check_find_receipt(const p2pi_optimality *self, uint64_t made);
+/** Remember a receipt of this site, unless there is one for its check. */
+void p2pi_check_keep_receipt(p2pi_optimality *self, p2pi_check_receipt receipt);
 /** Returns the tolerance, or `automatic` if it is auto. */
 double p2pi_check_tolerance_or(const p2pi_optimality *self, double automatic);
 /** Returns the share of the point that is no offset, for a figure with this goal. It overwrites self->work. */
@@ -229,7 +268,18 @@ void p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *
 void p2pi_check_send_metric(p2pi_optimality *self, size_t i, size_t hop);
 /** Copies the vector of the message to self->work. Returns false if the message is invalid or has a wrong length. */
 bool p2pi_check_unpack(p2pi_optimality *self, const p2pi_packet *packet, p2pi_check_message *m);
-/** Add the sums of an awaited child, from a packet that was just unpacked. */
+/** Returns the set of the sites in a sum of gradients, or in an open call. */
+const uint8_t *p2pi_check_sites_in(const p2pi_optimality *self, const p2pi_check_message *m,
+                                   const p2pi_packet *packet);
+/** Add these sites to a set. Returns false, and adds none, if the set has one of them already. */
+bool p2pi_check_join_sites(const p2pi_optimality *self, uint8_t *set, const p2pi_check_message *m,
+                           const p2pi_packet *packet);
+/** Test a received message, and give it its whole packet. */
+p2pi_change p2pi_check_read(p2pi_optimality *self, p2pi_node_message *message, p2pi_check_message *m);
+/** Keep the packet of a wave until its hop is closed. */
+p2pi_change p2pi_check_keep(p2pi_optimality *self, p2pi_node_message *message);
+void p2pi_check_take_receipts(p2pi_optimality *self, size_t i, const p2pi_check_message *m);
+/** Add the sums of a packet that was just unpacked, unless a site would count twice. */
 void p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet);
 
 /* ---- check_differences.c */
@@ -325,12 +375,30 @@ bool p2pi_check_may_tend_to_zero(const p2pi_optimality *self, const p2pi_finding
 /** Turn the mean in self->sum into the point. An entry that tends to 0 has no relative error, so a trial sets it to 0. */
 p2p_status p2pi_check_try_zeros(p2pi_optimality *self);
 
-/* ---- check_gradients.c and check_repeats.c */
+/* ---- check_gradients.c */
 
 /** Compute the gradients that self->sums needs, unless the driver does. x: the iterate. Errors of the problem. */
 p2p_status p2pi_check_compute_gradients(p2pi_optimality *self, p2p_view x);
-/** A hop was closed. */
-void p2pi_check_repeat_if_overdue(p2pi_optimality *self);
+
+/* ---- check_calls.c */
+
+/** Return to the common tree if that has changed. */
+void p2pi_check_review_call(p2pi_optimality *self);
+/** A wave of the root has begun at this node, and promises the next one. */
+void p2pi_check_note_sign(p2pi_optimality *self);
+/** Before a round that the node computes. Returns true if it has made itself the root, and must begin a check. */
+bool p2pi_check_takes_role(p2pi_optimality *self);
+/** At the root: flood a call. An open one asks for the sites that the sum lacks. */
+void p2pi_check_call(p2pi_optimality *self, bool is_open);
+/** Apply a CALL, or a sum that answers the open one. The packet was just unpacked. */
+void p2pi_check_take_call(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet);
+void p2pi_check_take_answer(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet);
+/** An open call replaces the sum along the tree. */
+void p2pi_check_leave_sum(p2pi_optimality *self);
+/** Returns true if the node must compute its terms again before it can answer. */
+bool p2pi_check_must_evaluate(const p2pi_optimality *self);
+/** Send the answer, and the messages that the children have asked for, as far as the node has them. */
+void p2pi_check_serve_call(p2pi_optimality *self);
 
 /* ---- check_end.c */
 

@@ -9,6 +9,7 @@
 #include "core/node/checks/check_state.h"
 
 #include <math.h>
+#include <string.h>
 
 enum {
     NO_WAVE = P2PI_NO_WAVE,
@@ -45,6 +46,7 @@ next_wave(p2pi_optimality *self, size_t i)
 void
 p2pi_optimality_send(p2pi_optimality *self, size_t hop)
 {
+    p2pi_check_review_call(self);
     p2pi_check_review_tree(self);
     for (size_t i = 0; i < self->node->near.degree; i++) {
         uint32_t wave;
@@ -79,17 +81,21 @@ begin_wave(p2pi_optimality *self, uint32_t wave, unsigned towards_children)
     self->s->repeat_at = self->s->hops + p2pi_check_longest(self);
     for (size_t i = 0; i < self->node->near.degree; i++) {
         self->duties[i] &= wave == ITERATES ? P2PI_SENDS_NEWS | P2PI_SENDS_WAVE : P2PI_SENDS_NEWS;
-        if (self->node->tree.is_child[i])
+        if (self->of[i].is_child)
             self->duties[i] |= (uint8_t)towards_children;
     }
+    if (wave == ITERATES || (wave == GRADIENTS && p2pi_check_is_called(self, self->s->check)))
+        return;
+    self->call.is_open = false;
+    p2pi_check_note_sign(self);
 }
 
 /* Let the next hop send the sum to the parent, if it is complete. */
 static void
 offer_sum(p2pi_optimality *self)
 {
-    if (!p2pi_check_is_root(self) && self->s->wave != START && !self->s->adding)
-        self->duties[self->node->tree.parent] |= P2PI_SENDS_SUM;
+    if (self->call.parent != P2PI_NOBODY && self->s->wave != START && !self->s->adding && !self->call.is_open)
+        self->duties[self->call.parent] |= P2PI_SENDS_SUM;
 }
 
 /* ---- the start */
@@ -114,15 +120,18 @@ begin_check(p2pi_optimality *self, p2pi_check_name check, const p2pi_check_resul
 
 /*
  * At the root: begin a check whose iterates are copied after `delay` hops. It waits at least diameter + 1 hops, so
- * that the start reaches all nodes before.
+ * that the start reaches all nodes before. A last call ends an open one, also at the nodes that no wave reaches.
  */
 static void
 lead(p2pi_optimality *self, uint64_t now, const p2pi_check_result *previous, double delay)
 {
     const p2pi_check_name check = { self->node->tree.digest, now, 0 };
+    const bool was_called = self->call.is_open;
 
     P2PI_ASSERT(p2pi_check_is_root(self));
     begin_check(self, check, previous, (uint32_t)fmin(fmax(delay, self->node->graph.diameter + 1), INT32_MAX));
+    if (was_called)
+        p2pi_check_call(self, false);
 }
 
 static void
@@ -152,7 +161,45 @@ evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view 
     s->check = check;
     s->evaluated = check;
     begin_wave(self, GRADIENTS, P2PI_SENDS_WAVE | P2PI_AWAITS_SUM);
+    memset(self->sites, 0, p2pi_rank_set_bytes(self->node));
+    p2pi_rank_set_add(self->sites, self->node->rank);
+    self->is_alone_in_sum = true;
+    self->measured_with = self->metric.head->made;
+    if (self->call.is_open)
+        p2pi_check_leave_sum(self);
     return self->kind->evaluate(self, x, has_copy && s->is_on_time);
+}
+
+/* No sum waits for a child that is absent, and the root not for an overdue one. Any point gives a true bound, and a call finds missing gradients. */
+static bool
+awaits_child(const p2pi_optimality *self)
+{
+    if (p2pi_check_is_root(self) && self->s->hops >= self->s->repeat_at)
+        return false;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if ((self->duties[i] & P2PI_AWAITS_SUM) && p2pi_takes_part(self->node, i))
+            return true;
+    return false;
+}
+
+static bool
+has_all_sites(const p2pi_optimality *self)
+{
+    for (uint32_t rank = 0; rank < p2p_swarm_size(self->node->swarm); rank++)
+        if (p2pi_rank_set_has(self->sites, rank) == p2pi_rank_set_has(self->node->tree.missing, rank))
+            return false;
+    return true;
+}
+
+/* At the root: returns true if the sum of the gradients has each site. Otherwise call the missing ones in due time. */
+static bool
+collects_all(p2pi_optimality *self)
+{
+    if (has_all_sites(self))
+        return true;
+    if (self->call.is_open ? self->s->hops >= self->s->repeat_at : !awaits_child(self))
+        p2pi_check_call(self, true);
+    return false;
 }
 
 /* Send a complete sum to the parent. Returns true instead if this node is the root. */
@@ -162,12 +209,10 @@ completes(p2pi_optimality *self)
     if (!p2pi_check_is_in_progress(self) || !self->s->adding || self->sums.need != P2PI_NEEDS_NOTHING ||
         self->sums.is_random)
         return false;
-    /* Any point gives a true bound, so the sum of the iterates waits for no absent child. */
-    for (size_t i = 0; i < self->node->near.degree; i++)
-        if ((self->duties[i] & P2PI_AWAITS_SUM) && (self->s->wave == GRADIENTS || p2pi_takes_part(self->node, i)))
-            return false;
     if (p2pi_check_is_root(self))
-        return true;
+        return self->s->wave == GRADIENTS ? collects_all(self) : !awaits_child(self);
+    if (awaits_child(self))
+        return false;
     if (self->s->wave == ITERATES)
         p2pi_check_round_sum(self, self->s->terms);
     self->s->adding = false;
@@ -180,8 +225,13 @@ static p2p_status
 evaluate_sum(p2pi_optimality *self, uint64_t made, p2p_view x)
 {
     const p2pi_check_name check = { self->s->check.tree, made, p2pi_check_digest(p2p_view_of(self->sum)) };
+    const bool was_called = self->call.is_open;
 
-    return evaluate(self, check, p2p_view_of(self->sum), x);
+    self->call.is_open = false;
+    P2P_TRY(evaluate(self, check, p2p_view_of(self->sum), x));
+    if (was_called)
+        p2pi_check_call(self, false);
+    return P2P_OK;
 }
 
 /*
@@ -224,20 +274,9 @@ is_of_this_check(const p2pi_optimality *self, const p2pi_check_message *m)
     return p2pi_check_is_in_progress(self) && m->check.made == self->s->check.made;
 }
 
-/* The check of the parent replaces any other one. A parent that repeats its wave lacks the sum. */
 static p2p_status
-follow(p2pi_optimality *self, const p2pi_check_message *m, uint64_t now, p2p_view x)
+take_point(p2pi_optimality *self, const p2pi_check_message *m, p2p_view x)
 {
-    if (is_of_this_check(self, m) && m->check.point == self->s->check.point) {
-        offer_sum(self);
-        return P2P_OK;
-    }
-    if (m->wave == START) {
-        begin_check(self, m->check, &m->result, m->countdown);
-        if (m->sent != now && !self->node->patient)
-            self->s->is_on_time = false;
-        return P2P_OK;
-    }
     self->s->bits = m->bits;
     self->s->is_trial = (m->flags & P2PI_IS_TRIAL) != 0;
     self->s->measures = (m->flags & P2PI_MEASURES) != 0;
@@ -245,16 +284,31 @@ follow(p2pi_optimality *self, const p2pi_check_message *m, uint64_t now, p2p_vie
     return evaluate(self, m->check, p2p_view_of(self->work), x);
 }
 
-/*
- * A node follows its parent. A root that has restarted takes the point back from a child instead, so the check is not
- * lost. Test: a_restart_of_the_root_does_not_cancel_the_check.
- */
+/* The check of the parent replaces any other one. A parent that repeats its wave may lack the sum. */
+static p2p_status
+follow(p2pi_optimality *self, const p2pi_check_message *m, uint64_t now, p2p_view x)
+{
+    if (is_of_this_check(self, m) && m->check.point == self->s->check.point) {
+        offer_sum(self);
+        return P2P_OK;
+    }
+    if (m->wave == POINT)
+        return take_point(self, m, x);
+    begin_check(self, m->check, &m->result, m->countdown);
+    if (m->sent != now && !self->node->patient)
+        self->s->is_on_time = false;
+    return P2P_OK;
+}
+
+/* A call waits for no hop, so it may have overtaken a wave. */
 static bool
 follows(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 {
     if (p2pi_check_is_root(self))
-        return m->wave == POINT && self->s->wave == NO_WAVE && !self->kind->needs_all_copies;
-    return i == self->node->tree.parent;
+        return false;
+    if (p2pi_check_is_called(self, m->check))
+        return m->wave == POINT;
+    return i == self->call.parent && (!self->call.is_open || m->check.made > self->call.check.made);
 }
 
 static p2p_status
@@ -313,6 +367,76 @@ apply_all(p2pi_optimality *self, uint64_t now, p2p_view x)
     return st;
 }
 
+/* Compute the terms that an open call needs, and send what is due. x: the iterate, or else the point. */
+static p2p_status
+serve_call(p2pi_optimality *self, p2p_view x)
+{
+    if (p2pi_check_must_evaluate(self))
+        P2P_TRY(evaluate(self, self->s->check, p2p_view_of(self->point), x));
+    p2pi_check_serve_call(self);
+    return P2P_OK;
+}
+
+/*
+ * Without a grace, the terms may depend on the iterate, or a program may be computing them. Such a node takes a point
+ * only when its hop is closed.
+ */
+static bool
+computes_at_once(const p2pi_optimality *self)
+{
+    return self->node->grace > 0;
+}
+
+/* Returns true for a call, and for the point and the sums of the open one. */
+static bool
+belongs_to_call(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    const bool is_due = m->wave == GRADIENTS || (m->wave == POINT && computes_at_once(self));
+
+    return m->wave == P2PI_WAVE_CALL || (is_due && p2pi_check_is_called(self, m->check));
+}
+
+/* A node without edges has no hops, and the hops of the others may stand still. So a call takes effect at once. */
+static p2p_status
+apply_at_once(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    const bool has_begun = p2pi_check_is_last(self) ? self->node->is_closing : self->node->phase == P2PI_RUNNING;
+
+    if (!has_begun || self->s->wave == END)
+        return P2P_OK;
+    if (m->wave == P2PI_WAVE_CALL && m->check.tree == self->node->tree.digest)
+        p2pi_check_take_call(self, i, m, packet);
+    else if (m->wave == GRADIENTS)
+        p2pi_check_take_answer(self, i, m, packet);
+    else if (m->wave == POINT && follows(self, i, m))
+        P2P_TRY(follow(self, m, 0, p2p_view_of(self->point)));
+    return computes_at_once(self) ? serve_call(self, p2p_view_of(self->point)) : P2P_OK;
+}
+
+p2pi_change
+p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
+{
+    p2pi_check_message m;
+    const p2pi_change change = p2pi_check_read(self, message, &m);
+
+    if (change != P2PI_ACCEPTED)
+        return change;
+    p2pi_check_review_call(self);
+    if (m.wave == P2PI_WAVE_RECEIPTS)
+        p2pi_check_take_receipts(self, message->from, &m);
+    else if (m.wave == P2PI_WAVE_METRIC) {
+        if (!p2pi_check_take_metric(self, message, &m))
+            return p2pi_because(P2PI_INVALID, "metric with a number that is out of range");
+    } else {
+        self->of[message->from].doubts_tree |= m.wave != END && m.check.tree != self->node->tree.digest;
+        if (!belongs_to_call(self, &m))
+            return p2pi_check_keep(self, message);
+    }
+    if (self->call.status == P2P_OK)
+        self->call.status = apply_at_once(self, message->from, &m, message->packet);
+    return P2PI_NO_CHANGE;
+}
+
 /* ---- hops and rounds */
 
 /*
@@ -346,6 +470,8 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
     p2pi_check_progress *s = self->s;
     p2p_status st;
 
+    P2P_TRY(self->call.status);
+    p2pi_check_review_call(self);
     p2pi_check_review_offer(self, now);
     P2P_TRY(p2pi_arena_status(self->node->arena)); /* a metric may have needed memory */
     st = apply_all(self, now, x);
@@ -355,15 +481,30 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
         s->copied = s->hops;
     }
     P2P_TRY(st);
+    P2P_TRY(serve_call(self, x));
     if (p2pi_check_is_root(self) && s->wave == GRADIENTS && p2pi_check_is_outdated(self, s->check.made))
         lead_without_result(self, now, 0);
     if (completes(self))
         return s->wave == ITERATES ? conclude_iterates(self, now, x) : conclude_gradients(self, now, x, bits);
-    p2pi_check_repeat_if_overdue(self);
     lead_if_needed(self, now, bits);
     if (p2pi_check_is_due_early(self))
         lead(self, now, &s->result, 0);
     return P2P_OK;
+}
+
+/* The sums and the history of the former root are lost, so the new one begins a new check, at the planned time. */
+void
+p2pi_optimality_begin_round(p2pi_optimality *self)
+{
+    if (self == NULL)
+        return;
+    p2pi_check_review_call(self);
+    if (!p2pi_check_takes_role(self))
+        return;
+    self->call.is_open = false;
+    p2pi_check_start_over(self);
+    lead_without_result(self, p2pi_check_time(self, 0), self->s->countdown);
+    p2pi_check_call(self, false);
 }
 
 p2p_status

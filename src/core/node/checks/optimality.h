@@ -9,9 +9,9 @@
  *
  *     START      is sent down the tree. It has the result of the previous check, and the number of hops until all
  *                nodes copy their iterates.
- *     ITERATES   are added up the tree. This sum waits for no absent node.
+ *     ITERATES   are added up the tree.
  *     POINT      is their mean, and is sent down the tree.
- *     GRADIENTS  at the point are added up the tree. This sum waits for each child.
+ *     GRADIENTS  at the point are added up the tree. This sum names its sites.
  *
  * The *kind* of a check decides what the waves carry (check_kind.h): it serves a minimisation, a game or local variables,
  * or it is the last check. A check may also measure the curvature. The root then sends a new METRIC
@@ -19,9 +19,9 @@
  *
  * If the result ends the run, END replaces the next START (check_end.c). No result ends a service (swarm key rounds = never).
  *
- * Only another tree, or a node that returns with other data, makes a check start again. If an edge of the tree returns, or
- * if a sum is overdue, the parent repeats its wave and the child its sum. A parent adds the sum of a child once. Any node
- * can falsify a sum, so a swarm with a robust aggregator has no checks.
+ * No sum waits for an absent child. The root calls the sites that it lacks, and a silent root loses its role
+ * (check_calls.c). Only another root, another tree, or a node that returns with other data makes a check start again.
+ * Any node can falsify a sum, so a swarm with a robust aggregator has no checks.
  *
  * With patience, a message may take effect some rounds after it was sent. The bound holds for the mean of any copies,
  * from whatever rounds they are.
@@ -79,9 +79,17 @@ bool p2pi_optimality_repeats(const p2pi_optimality *self);
 
 /** Call this before round 0, with x_0. self may be NULL. Errors of the prox. */
 p2p_status p2pi_optimality_start(p2pi_optimality *self, p2p_view x);
+/** The node joins a running swarm. self may be NULL. */
+void p2pi_optimality_join(p2pi_optimality *self);
+/** Returns the rank of the root of the checks. */
+uint32_t p2pi_optimality_root(const p2pi_optimality *self);
+/** The root has been absent since this round, so no node need wait for the end of its promise. */
+void p2pi_optimality_miss_root(p2pi_optimality *self, uint32_t round);
+/** Call this before each round that the node computes. self may be NULL. */
+void p2pi_optimality_begin_round(p2pi_optimality *self);
 /** Call this before the first vector of a hop. `hop` counts from 0 in each round. */
 void p2pi_optimality_send(p2pi_optimality *self, size_t hop);
-/** Check a CHECK message, and keep it until its hop is closed. */
+/** Check a CHECK message, and keep it until its hop is closed. A call takes effect at once. */
 p2pi_change p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message);
 /** While `defers` is 1, the root does not begin a first check. */
 void p2pi_optimality_defer(p2pi_optimality *self, int defers);
@@ -119,6 +127,8 @@ double *p2pi_optimality_wanted_value(p2pi_optimality *self);
 p2p_status p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x);
 /** Returns true if the program has given two different gradients at one point. The node then completes no check. */
 bool p2pi_optimality_is_random(const p2pi_optimality *self);
+/** Returns true while the root calls missing sites. self may be NULL. */
+bool p2pi_optimality_calls(const p2pi_optimality *self);
 /** Returns true at the root if only return-timeout keeps the run from ending. self may be NULL. */
 bool p2pi_optimality_awaits_return(const p2pi_optimality *self);
 /** Returns true at the root of a service whose last check has met the tolerance. self may be NULL. */

@@ -91,9 +91,10 @@ typedef struct {
     size_t reached;    /* nodes that this node can reach, itself included */
     uint32_t diameter; /* upper bound of the diameter of their graph */
     double changed_at; /* time of the last update; NaN: there was none */
+    double lost_at;    /* time at which return-timeout ends for the sites out of reach (membership/presence.h) */
 } p2pi_connectivity;
 
-/** The tree of the optimality checks (membership/common_tree.h). */
+/** The tree on which the optimality checks begin (membership/common_tree.h). */
 typedef struct {
     uint64_t digest;  /* equal digests mean equal trees */
     size_t size;      /* number of its nodes; 0: it is not known yet */
@@ -193,6 +194,13 @@ static inline bool
 p2pi_takes_part(const p2pi_node_state *node, size_t i)
 {
     return node->edges[i].state == P2PI_LIVE || node->edges[i].state == P2PI_AWAITED;
+}
+
+/** Returns true if a message may reach the neighbour, even if its edge is down. */
+static inline bool
+p2pi_is_reachable(const p2pi_node_state *node, size_t i)
+{
+    return node->sessions[i].greeted && node->edges[i].state < P2PI_DEPARTED;
 }
 
 /** Returns the upper limit of the timeout of a neighbour. */

@@ -15,7 +15,8 @@ struct p2pi_awaited {
     p2pi_outbox *outbox;
     struct {
         uint32_t rank, hops;
-        double at; /* time of this report */
+        double at;       /* time of this report */
+        bool is_missing; /* in the rounds */
     } of[];
 };
 
@@ -37,6 +38,23 @@ p2pi_awaited_take(p2pi_awaited *self, size_t i, const p2pi_heartbeat *heartbeat)
     self->of[i].at = node->now;
 }
 
+void
+p2pi_awaited_note(p2pi_awaited *self, size_t i, bool is_missing, double since)
+{
+    self->of[i].is_missing = is_missing;
+    if (self->of[i].at < since)
+        self->of[i].hops = 0;
+}
+
+static bool
+is_awaited(const p2pi_awaited *self, size_t i)
+{
+    if (self->node->phase == P2PI_RUNNING)
+        return self->of[i].is_missing;
+    return self->node->phase == P2PI_OPENING ? !p2pi_quorum_excuses(self->node, i)
+                                             : p2pi_quorum_includes(self->node, i);
+}
+
 static awaited_node
 find_nearest(const p2pi_awaited *self)
 {
@@ -47,9 +65,10 @@ find_nearest(const p2pi_awaited *self)
         const uint32_t peer = node->near.peers[i];
         const bool is_greeted = node->sessions[i].greeted && node->sessions[i].welcomed;
 
-        if (node->phase == P2PI_OPENING ? p2pi_quorum_excuses(node, i) : !p2pi_quorum_includes(node, i))
+        if (!is_awaited(self, i))
             continue;
-        if (!is_greeted || node->now - self->of[i].at > node->values->round_timeout)
+        if (!is_greeted || (node->phase == P2PI_RUNNING && self->of[i].hops == 0) ||
+            node->now - self->of[i].at > node->values->round_timeout)
             return (awaited_node){ peer, 1, peer };
         if (self->of[i].hops > 0 && (nearest.hops == 0 || self->of[i].hops + 1 < nearest.hops))
             nearest = (awaited_node){ self->of[i].rank, self->of[i].hops + 1, peer };
@@ -58,12 +77,22 @@ find_nearest(const p2pi_awaited *self)
 }
 
 void
-p2pi_awaited_send(const p2pi_awaited *self, size_t i)
+p2pi_awaited_report(const p2pi_awaited *self, p2pi_heartbeat *heartbeat)
 {
     const awaited_node nearest = find_nearest(self);
-    const p2pi_heartbeat heartbeat = { .awaited = nearest.rank, .hops = (uint16_t)nearest.hops };
+
+    heartbeat->awaited = nearest.rank;
+    heartbeat->hops = (uint16_t)nearest.hops;
+}
+
+void
+p2pi_awaited_send(const p2pi_awaited *self, size_t i)
+{
+    p2pi_heartbeat heartbeat = { 0 };
     uint8_t bytes[P2PI_CONTROL_MAX];
-    const size_t len = nearest.hops > 0 ? p2pi_heartbeat_write(bytes, &heartbeat) : 0;
+
+    p2pi_awaited_report(self, &heartbeat);
+    const size_t len = heartbeat.hops > 0 ? p2pi_heartbeat_write(bytes, &heartbeat) : 0;
 
     p2pi_outbox_control(self->outbox, i, P2PI_HEARTBEAT, 0, bytes, len);
 }

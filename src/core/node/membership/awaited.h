@@ -1,8 +1,8 @@
 /*
- * One missing site holds up the start of all nodes, but only its neighbours notice it. The operators of the other
+ * One missing site holds up the start or the rounds of all nodes, but only its neighbours notice it. The operators of the other
  * nodes would look for the cause at a healthy neighbour.
  *
- * Before the rounds, each heartbeat therefore names the nearest node for which its sender waits, and the distance to
+ * Each heartbeat therefore names the nearest node for which its sender waits, and the distance to
  * it. This is distance-vector routing. A member can forge such a report, so only the log uses it, and names the sender.
  * Test: each_node_names_the_missing_site.
  */
@@ -17,6 +17,10 @@ p2pi_awaited *p2pi_awaited_new(const p2pi_node_state *node, p2pi_outbox *outbox)
 
 /** Store the report of neighbour i. After a hello or a welcome, it is empty. */
 void p2pi_awaited_take(p2pi_awaited *self, size_t i, const p2pi_heartbeat *heartbeat);
+/** In the rounds: does this node wait for neighbour i? Reports before `since` are about an earlier wait. */
+void p2pi_awaited_note(p2pi_awaited *self, size_t i, bool is_missing, double since);
+/** Set the members `awaited` and `hops` of a heartbeat. */
+void p2pi_awaited_report(const p2pi_awaited *self, p2pi_heartbeat *heartbeat);
 /** Send a heartbeat with the report of this node to neighbour i. */
 void p2pi_awaited_send(const p2pi_awaited *self, size_t i);
 /** Write a text such as "node 3, as node 1 reports". Returns false, and writes nothing, if no such node is known. */

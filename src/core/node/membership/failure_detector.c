@@ -12,6 +12,11 @@
  */
 enum { DELAY_DIVISOR = 4, DELAY_SECONDS_MAX = 1 };
 /*
+ * With a grace, a needless drop costs little, but each crash would stop all rounds for that delay. So a lost connection
+ * then counts after these seconds. Not tuned.
+ */
+static const double SHORT_DELAY = 0.05;
+/*
  * Longest queue of waiting nodes that a node counts. Each node reports 1 more than it has heard, so the number would
  * grow for ever among nodes that wait in a cycle, and overflow its 16 bits. The origin of the value is not recorded.
  * Test: the_queue_of_waiting_nodes_has_a_limit.
@@ -203,11 +208,24 @@ p2pi_failure_detector_expired(p2pi_failure_detector *self, size_t i, double sinc
         t->overrun = p2pi_failure_detector_seconds(self, i);
         return explain_silence(&self->incoming[i], t->overrun);
     }
-    if (t->down && now - t->down_at > delay && now - t->received_at > delay)
+    if (t->down &&
+        fmin(now - t->down_at, now - t->received_at) > (self->node->grace > 0 ? fmin(delay, SHORT_DELAY) : delay))
         return p2pi_because(1, "the connection is lost");
     if (t->unreachable && now - t->unreachable_at > delay && p2pi_takes_part(self->node, i))
         return p2pi_because(1, "it takes no messages");
     return false;
+}
+
+/* A tick notes the last messages, and a later one finds that no more have come. */
+double
+p2pi_failure_detector_due(const p2pi_failure_detector *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t i = 0; node->grace > 0 && i < node->near.degree; i++)
+        if (self->of[i].down && p2pi_takes_part(node, i) && node->now - self->of[i].down_at < DELAY_SECONDS_MAX)
+            return node->now + 2 * SHORT_DELAY;
+    return INFINITY;
 }
 
 /* Returns the number of neighbours that report a longer queue than `depth`. */

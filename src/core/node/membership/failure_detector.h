@@ -41,6 +41,9 @@ double p2pi_failure_detector_confirmed(const p2pi_failure_detector *self);
 /** Returns true if a neighbour has failed, with the reason in p2p_last_error(). Silence before `since` does not count. */
 bool p2pi_failure_detector_expired(p2pi_failure_detector *self, size_t i, double since);
 
+/** Returns the time by which a connection that was just lost needs the next tick, or infinity. */
+double p2pi_failure_detector_due(const p2pi_failure_detector *self);
+
 /** A neighbour reports that a queue of `depth` nodes waits for this node. Returns the depth that f + 1 report. */
 unsigned p2pi_failure_detector_waiter(p2pi_failure_detector *self, size_t i, unsigned depth);
 

@@ -79,27 +79,12 @@ needs_rounds(const p2pi_node_state *node, uint32_t failed_in)
     return isnan(node->values->return_timeout) && 2 * (int64_t)node->round > node->values->rounds + failed_in;
 }
 
-/*
- * A founded service starts with all edges down, and one of them may never come up. The checks would wait for it for
- * the whole grace, although another tree may reach all sites. An edge without a hello therefore loses its grace after
- * round-timeout, unless it leads to a new member. protocol/service.c waits for a missing site instead. Test:
- * a_start_waits_for_a_late_site_but_for_no_edge.
- */
-static bool
-is_unanswered(const p2pi_grace *self, size_t i)
-{
-    const p2pi_node_state *node = self->node;
-
-    return node->is_founded && !node->sessions[i].greeted && !self->of[i].is_new &&
-           p2pi_grace_seconds_down(self, i) > node->values->round_timeout;
-}
-
 double
 p2pi_grace_left(const p2pi_grace *self, size_t i)
 {
     if (self->node->grace == 0 || !self->of[i].is_down)
         return 0;
-    if (self->node->edges[i].finished || needs_rounds(self->node, self->of[i].round) || is_unanswered(self, i))
+    if (self->node->edges[i].finished || needs_rounds(self->node, self->of[i].round))
         return 0;
     return fmax(0, self->of[i].until - self->node->now);
 }

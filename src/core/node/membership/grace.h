@@ -3,8 +3,9 @@
  * with frequent restarts would get no verdict. PROTOCOL.md: "A check". Test:
  * a_short_absence_concerns_only_the_neighbours.
  *
- * The grace of the edges of a node. If an edge fails, only its two ends know it for node->grace seconds. Checks wait for
- * the edge meanwhile, and its dual vectors are held. link_state.h reports the edge to the swarm when its grace is over.
+ * The grace of the edges of a node. If an edge fails, only its two ends know it for node->grace seconds. Checks go around
+ * the edge meanwhile (core/node/checks/check_calls.c), and its dual vectors are held.
+ * link_state.h reports the edge to the swarm when its grace is over.
  */
 #ifndef P2PI_GRACE_H
 #define P2PI_GRACE_H

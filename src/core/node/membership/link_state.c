@@ -51,6 +51,7 @@ struct p2pi_link_state {
     p2pi_common_tree *tree;
     bool has_tree; /* *tree fits the records */
     p2pi_grace *grace;
+    p2pi_presence *sites;
     edge_record *edges; /* each edge that has had an update */
     size_t count, capacity;
     size_t logged;     /* nodes in reach according to the log */
@@ -69,7 +70,8 @@ p2pi_link_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_conne
 {
     p2pi_link_state *self = p2pi_arena_take(node->arena, sizeof *self);
 
-    *graph = (p2pi_connectivity){ 0, p2pi_seats_members(node->swarm), (uint32_t)node->layout->figures.diameter, NAN };
+    *graph = (p2pi_connectivity){ 0, p2pi_seats_members(node->swarm), (uint32_t)node->layout->figures.diameter, NAN,
+                                  -INFINITY };
     if (self == NULL || !p2pi_common_tree_init(tree, node))
         return NULL;
     *self =
@@ -78,7 +80,8 @@ p2pi_link_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_conne
         (self->new_until = p2pi_arena_array(node->arena, (size_t)node->values->seats, sizeof(double))) == NULL)
         return NULL;
     self->grace = p2pi_grace_new(node);
-    return self->grace != NULL ? self : NULL;
+    self->sites = p2pi_presence_new(node, outbox);
+    return self->grace != NULL && self->sites != NULL ? self : NULL;
 }
 
 void
@@ -86,6 +89,7 @@ p2pi_link_state_free(p2pi_link_state *self)
 {
     if (self == NULL)
         return;
+    p2pi_presence_free(self->sites);
     free(self->edges);
     free(self->claims.items);
     free(self->absences.list);
@@ -102,6 +106,12 @@ const p2pi_broken_edges *
 p2pi_link_state_broken(const p2pi_link_state *self)
 {
     return &self->broken;
+}
+
+p2pi_presence *
+p2pi_link_state_sites(const p2pi_link_state *self)
+{
+    return self->sites;
 }
 
 static edge_record *
@@ -404,6 +414,9 @@ update_graph(p2pi_link_state *self)
         p2pi_absences_update(&self->absences, node, marks);
         p2pi_broken_edges_update(&self->broken, marks);
     }
+    if (marks != NULL && !self->absences.joining)
+        p2pi_presence_reach(self->sites, marks);
+    self->graph->lost_at = p2pi_presence_lost_at(self->sites);
     if (reached != self->logged && marks != NULL && !self->absences.joining)
         log_reach(self, marks);
     free(marks);
@@ -426,6 +439,7 @@ p2pi_link_state_seat(p2pi_link_state *self, uint32_t seat)
     if (i != P2PI_NOBODY)
         p2pi_grace_expect(self->grace, i);
     p2pi_absences_seat(&self->absences, self->node, seat);
+    p2pi_presence_seat(self->sites, seat);
     update_graph(self);
 }
 
@@ -532,27 +546,15 @@ is_reported_up(const p2pi_link_state *self, size_t i)
 }
 
 /*
- * Returns true if the neighbour has not greeted this session, and the swarm has already reported one of its edges as
- * down. Its edge then gets no grace. A node that restarts often would otherwise give a lost neighbour a new grace
- * each time, and the checks might never finish. Test: restarts_do_not_renew_the_grace_of_a_lost_site.
+ * A node that restarts often would give a lost neighbour a new grace each time, and the checks would never finish. So
+ * the clock of that site limits the grace. Test: restarts_do_not_renew_the_grace_of_a_lost_site.
  */
-static bool
-is_known_to_be_lost(const p2pi_link_state *self, size_t i)
-{
-    const uint32_t peer = self->node->near.peers[i];
-
-    for (size_t k = 0; k < self->count && !self->node->sessions[i].greeted; k++)
-        if (!self->edges[k].last.up && (self->edges[k].last.low == peer || self->edges[k].last.high == peer))
-            return true;
-    return false;
-}
-
 double
 p2pi_link_state_grace(const p2pi_link_state *self, size_t i)
 {
     const double left = p2pi_grace_left(self->grace, i);
 
-    return left > 0 && is_reported_up(self, i) && !is_known_to_be_lost(self, i) ? left : 0;
+    return left > 0 && is_reported_up(self, i) ? fmin(left, p2pi_presence_grace(self->sites, i)) : 0;
 }
 
 double
@@ -734,6 +736,9 @@ p2pi_link_state_review(p2pi_link_state *self)
     if (due)
         refresh(self);
     send_delayed(self);
+    p2pi_presence_review(self->sites);
+    if (self->graph->down > 0)
+        self->graph->lost_at = p2pi_presence_lost_at(self->sites);
     return correct_own_edges(self, due && !first);
 }
 
@@ -765,6 +770,7 @@ p2pi_link_state_repeat(p2pi_link_state *self, size_t i)
 {
     uint8_t bytes[P2PI_CONTROL_MAX];
 
+    p2pi_presence_repeat(self->sites, i);
     /*
      * The edges from a node that joins to silent neighbours have no update yet, and would count as up. Test:
      * a_restarted_node_revives_no_other_node.

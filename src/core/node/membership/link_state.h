@@ -12,6 +12,7 @@
 #include "core/node/common/outbox.h"
 #include "core/node/membership/absences.h"
 #include "core/node/membership/broken_edges.h"
+#include "core/node/membership/presence.h"
 
 typedef struct p2pi_link_state p2pi_link_state;
 
@@ -20,9 +21,10 @@ p2pi_link_state *p2pi_link_state_new(const p2pi_node_state *node, p2pi_outbox *o
                                      p2pi_common_tree *tree);
 void p2pi_link_state_free(p2pi_link_state *self);
 
-/** The records of unreachable nodes and of broken edges, which the component keeps up to date. */
+/** The records of unreachable nodes, of broken edges and of all sites, which the component keeps up to date. */
 p2pi_absences *p2pi_link_state_absences(p2pi_link_state *self);
 const p2pi_broken_edges *p2pi_link_state_broken(const p2pi_link_state *self);
+p2pi_presence *p2pi_link_state_sites(const p2pi_link_state *self);
 /** At the end of the run: also record the edges that have stayed down since one of their ends has returned. */
 void p2pi_link_state_finish(p2pi_link_state *self);
 /** Returns false if the last update of the edge between these ranks has reported its failure, or if a seat is empty. */
@@ -61,7 +63,7 @@ bool p2pi_link_state_review(p2pi_link_state *self);
 bool p2pi_link_state_correct(p2pi_link_state *self);
 /** On a complete graph: returns true if all edges between the nodes in reach are up. */
 bool p2pi_link_state_is_clique(const p2pi_link_state *self);
-/** Send all known updates to a neighbour that rejoins. */
+/** Send the table of the sites and all known updates to a neighbour that rejoins. */
 void p2pi_link_state_repeat(p2pi_link_state *self, size_t i);
 
 #endif

@@ -289,6 +289,8 @@ changed(void *user, size_t i, p2pi_link_event event)
     if (has_lost_key && p2pi_ending_restart(self, P2PI_RESTART_LOST_KEY, "a key was removed"))
         return;
     p2pi_handshake_connection(self->handshake, i, event);
+    if (event == P2PI_LINK_DOWN && self->node.grace > 0 && p2pi_takes_part(&self->node, i))
+        self->clock.due = self->node.now; /* the tick sets the time of the next one by the failure detector */
     if (event == P2PI_LINK_UP || event == P2PI_LINK_DOWN)
         p2pi_failure_detector_note(self->failure_detector, i,
                                    event == P2PI_LINK_UP ? P2PI_SIGN_CONNECTED : P2PI_SIGN_DISCONNECTED);

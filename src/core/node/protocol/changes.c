@@ -80,11 +80,15 @@ p2pi_changes_edge_up(p2pi_machine *self, size_t i)
 static void
 drop(p2pi_machine *self, size_t i, int notify, const char *why)
 {
+    const bool was_live = self->node.edges[i].state == P2PI_LIVE;
+
     p2pi_inbox_forget(self->inbox, i, false);
     p2pi_common_state_cancel(self->common_state, i);
     if (!p2pi_members_drop(self->members, i, notify, why))
         return;
     p2pi_engine_drop(self->engine, i);
+    if (was_live)
+        p2pi_presence_miss(p2pi_sites_of(self), i, p2pi_failure_detector_received_at(self->failure_detector, i));
     p2pi_link_state_spread(self->link_state, i, 0);
     p2pi_changes_graph(self);
 }

@@ -28,6 +28,7 @@
  *     inclusion.c         lists the sites that the result lacks
  *     node_verdict.c      prepares the planned end of the run, and judges its result
  *     service.c           the state of a service, and its good models
+ *     causes.c            finds the site that holds up the rounds
  *     requests.c          means and kept data
  */
 #ifndef P2PI_COMPONENTS_H
@@ -92,7 +93,7 @@ typedef struct {
     uint32_t round;
 } p2pi_wait;
 
-enum { P2PI_WAITS = 7 }; /* rows of the table in waits.c */
+enum { P2PI_WAITS = 6 }; /* rows of the table in waits.c */
 
 /** The link of a site that pools its columns is opened before the dimension is known. It starts with these limits. */
 enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
@@ -115,9 +116,10 @@ struct p2pi_machine {
     p2pi_health_record *health_record;
     p2pi_gauges *gauges; /* of the health record; NULL: there is none */
     p2pi_model_transfer *model_transfer;
-    p2pi_description *values; /* node.values. engine_setup.c sets its method, and node_verdict.c its rounds */
-    bool has_new_cards;       /* seating.c: the link lacks them */
-    struct {                  /* assembly.c */
+    p2pi_description
+        *values; /* node.values. engine_setup.c sets its method, node_verdict.c its rounds, pacing.c its timeout */
+    bool has_new_cards; /* seating.c: the link lacks them */
+    struct {            /* assembly.c */
         size_t threads;
         uint64_t run_id;           /* identifies the settings in checkpoints */
         p2p_filter filter;         /* of the program or of the role; size 0: none */
@@ -129,6 +131,7 @@ struct p2pi_machine {
         double started, due; /* times of the start of the node, and of its next tick */
         double heartbeat_at; /* time at which HEARTBEAT and RESTORE were last due */
         double alive_at;     /* time of the last heartbeats to the neighbours that take part */
+        uint32_t forwards;   /* further heartbeats that a new cause may bring before the next tick */
     } clock;
     struct { /* service.c */
         p2pi_service_state state;
@@ -182,9 +185,10 @@ struct p2pi_machine {
     } verdict;
     struct { /* waits.c */
         p2pi_wait of[P2PI_WAITS], address;
-        p2pi_wait any;    /* the wait that gets the advice */
-        double advise_at; /* earliest time of the next such line */
-        int has_named_slowest;
+        p2pi_wait any;     /* the wait that gets the advice */
+        double advise_at;  /* earliest time of the next such line */
+        bool has_reported; /* its slowest neighbour */
+        double pace_at;    /* time at which the log names the site that sets the pace; 0: none is known */
     } waits;
     struct {                     /* estimating.c */
         int is_rehearsed;        /* trial engines have set `wanted` */
@@ -218,6 +222,12 @@ struct p2pi_machine {
         uint32_t draw;      /* names the minibatch of that gradient */
         int needs_root;     /* the node is a worker, and has once lost its root */
     } run;
+    struct {                   /* pacing.c */
+        uint32_t called_in;    /* round in which the open call of a check has begun */
+        double slow_since;     /* time since which that call slows the rounds down */
+        double round_ended_at; /* time of the last round */
+        double usual_round;    /* seconds; 0: unknown */
+    } pace;
     struct { /* closing.c */
         size_t hops;
         bool is_over; /* the last check gets no further hop */
@@ -243,6 +253,7 @@ struct p2pi_machine {
     struct { /* recording.c */
         uint32_t round;
         p2pi_traffic traffic;
+        p2pi_counts counts;
     } resumed;
     struct {                      /* ending.c */
         double requested_at;      /* time of the request to stop; NaN: none */
@@ -306,6 +317,12 @@ static inline bool
 p2pi_may_return(const p2pi_machine *self, size_t i)
 {
     return !p2pi_takes_part(&self->node, i) && p2pi_link_state_grace(self->link_state, i) > 0;
+}
+
+static inline p2pi_presence *
+p2pi_sites_of(const p2pi_machine *self)
+{
+    return p2pi_link_state_sites(self->link_state);
 }
 
 /** Returns the facts of the plan that the config of the node adds. */

@@ -139,8 +139,10 @@ send_bye(p2pi_machine *self)
 void
 p2pi_ending_answer(p2pi_machine *self, size_t i)
 {
-    if (!self->node.edges[i].finished)
-        send_bye_to(self, i);
+    if (self->node.edges[i].finished)
+        return;
+    p2pi_presence_repeat(p2pi_sites_of(self), i);
+    send_bye_to(self, i);
 }
 
 /* The error always names a node, so that it does not look like a failure of this one. */
@@ -371,7 +373,7 @@ p2pi_ending_awaits_return(const p2pi_machine *self)
     if (self->optimality == NULL && (self->plan.facts & P2PI_RUN_NOISY))
         return false;
     return node->tolerated == 0 && node->graph.reached < p2pi_seats_members(node->swarm) &&
-           node->now - node->graph.changed_at < p2pi_return_timeout(node) - node->grace;
+           node->now < node->graph.lost_at;
 }
 
 /* ---- votes */
@@ -582,6 +584,18 @@ may_corrupt_state(const p2pi_bye *bye)
     return bye->resets || bye->status == P2P_EDIVERGED;
 }
 
+/*
+ * A part of a divided swarm may diverge on its own data, and its bye may still arrive. Its vectors have not, so this node
+ * goes on. Test: a_part_that_diverges_does_not_end_the_others.
+ */
+static bool
+shares_divergence(const p2pi_machine *self, size_t i, const p2pi_bye *bye)
+{
+    const bool is_apart = self->node.edges[i].state != P2PI_LIVE && p2pi_members_live(self->members) > 0;
+
+    return may_corrupt_state(bye) && !self->node.is_founded && !is_apart;
+}
+
 /* Returns true if the bye claims that the run of all nodes is over before its last round. */
 static bool
 claims_early_end(const p2pi_machine *self, const p2pi_bye *bye, uint32_t round)
@@ -669,6 +683,7 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
     if (p2pi_linger_awaits(self, message->from))
         send_bye_to(self, message->from);
     confirmed = p2pi_members_bye(self->members, message->from, &bye, message->header.round);
+    p2pi_presence_end(p2pi_sites_of(self), message->from);
     if (may_corrupt_state(&bye) && edge->was_up && follow_restart(self, message->header.sender))
         return P2PI_NO_CHANGE;
     if (self->node.stays) {
@@ -699,7 +714,7 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
         self->end.finisher = &self->node.near.peers[message->from];
     if (self->node.phase < P2PI_RUNNING && !p2pi_bye_is_failure(&bye))
         p2pi_ending_finish(self, P2P_END_STOPPED);
-    else if (self->node.phase < P2PI_RUNNING || (may_corrupt_state(&bye) && confirmed && !self->node.is_founded))
+    else if (self->node.phase < P2PI_RUNNING || (confirmed && shares_divergence(self, message->from, &bye)))
         p2pi_ending_ok(self, failure_of(&bye, message->header.sender));
     else if (!p2pi_bye_is_failure(&bye) && bye.end != P2P_END_LEFT && (confirmed || trusts_one_neighbour(self)))
         follow_end(self, message->from, &bye, message->header.round);

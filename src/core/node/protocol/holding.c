@@ -43,22 +43,38 @@ rounds_to_hold(const p2pi_machine *self)
 /*
  * Two neighbours that have both lost their state could only guess the dual vector of their edge. A wrong guess costs
  * as much as a release. They therefore postpone the edge until the gradient of one end determines the vector, for
- * about as long as a hold would last. A noisy gradient determines no dual vector, so a delay would not help. Test:
- * restarted_neighbours_wait_for_their_other_edges.
+ * about as long as a hold would last. A noisy gradient determines no dual vector, so a delay would not help. With epochs,
+ * the next one replaces all dual vectors anyway. Test: restarted_neighbours_wait_for_their_other_edges.
  */
 void
 p2pi_holding_join(p2pi_machine *self)
 {
-    const double delays = is_noisy(self) ? 0 : fmin(DELAYS_MAX, (double)rounds_to_hold(self) / ROUNDS_OF_DELAY);
+    const bool has_epochs = p2pi_engine_traits_of(self->engine)->restarts;
+    const double delays =
+        is_noisy(self) || has_epochs ? 0 : fmin(DELAYS_MAX, (double)rounds_to_hold(self) / ROUNDS_OF_DELAY);
 
     p2pi_engine_join(self->engine, (uint8_t)delays);
+}
+
+/*
+ * The two ends of a link that has failed in one direction hold vectors of different rounds, which move the optimum. Only
+ * a release repairs that. A site that has just returned is no such case. Test: a_cut_link_costs_one_timeout.
+ */
+static bool
+is_behind_dead_link(const p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+    const p2p_site site = p2pi_presence_at(p2pi_sites_of(self), node->near.peers[i]);
+
+    return site.state != P2P_SITE_ABSENT && site.age > node->values->round_timeout &&
+           node->round > (uint64_t)site.round + 2 * node->graph.diameter;
 }
 
 static bool
 is_in_grace(const p2pi_machine *self)
 {
     for (size_t i = 0; i < self->node.near.degree; i++)
-        if (p2pi_link_state_grace(self->link_state, i) > 0)
+        if (p2pi_link_state_grace(self->link_state, i) > 0 && !is_behind_dead_link(self, i))
             return true;
     return false;
 }
@@ -93,7 +109,7 @@ has_expired(const p2pi_machine *self, size_t i)
 }
 
 /*
- * No hold may end while an edge of this node has a grace, because the checks still wait for that edge. The engine
+ * No hold may end while an edge of this node has a grace, because the checks still wait for that site. The engine
  * then gets round 0 as the current one, in which no hold is over. The length that it gets includes the true round, so
  * that a new hold still ends at the right time. Test: a_hold_lasts_as_long_as_the_grace.
  */

@@ -13,6 +13,14 @@ bye_is_missing(const p2pi_machine *self, size_t i)
     return self->node.grace > 0 && p2pi_takes_part(&self->node, i) && !self->node.edges[i].leaving;
 }
 
+/* A neighbour behind a dead link gets the result from other nodes. Test: a_cut_link_costs_one_timeout. */
+static bool
+is_absent(const p2pi_machine *self, size_t i)
+{
+    return p2pi_may_return(self, i) &&
+           p2pi_presence_at(p2pi_sites_of(self), self->node.near.peers[i]).state == P2P_SITE_ABSENT;
+}
+
 void
 p2pi_linger_begin(p2pi_machine *self)
 {
@@ -23,7 +31,7 @@ p2pi_linger_begin(p2pi_machine *self)
     self->run.waits_since = node->now;
     for (size_t i = 0; i < node->near.degree; i++) {
         self->node.stays |= bye_is_missing(self, i);
-        if (!p2pi_may_return(self, i))
+        if (!is_absent(self, i))
             continue;
         self->node.stays = true;
         p2pi_members_set(self->members, i, node->edges[i].state); /* the edge needs no restore round */
@@ -36,7 +44,7 @@ p2pi_linger_begin(p2pi_machine *self)
 bool
 p2pi_linger_awaits(const p2pi_machine *self, size_t i)
 {
-    return self->node.stays && p2pi_may_return(self, i);
+    return self->node.stays && is_absent(self, i);
 }
 
 bool

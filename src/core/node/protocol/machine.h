@@ -13,6 +13,7 @@
 #include <p2popt/health.h>
 #include <p2popt/node.h>
 #include <p2popt/unstable/aggregator_details.h>
+#include <p2popt/unstable/node_details.h>
 
 #include "core/attack/board.h"
 #include "core/collective/pool.h"
@@ -31,21 +32,29 @@ typedef enum {
     P2PI_FINAL             /* also those of a new process, because the bye is final */
 } p2pi_finality;
 
+/** What the processes of one rank have sent and received. */
+typedef struct {
+    uint64_t bytes_out, bytes_in, bits;
+    double bits_nominal, vectors;
+    double began; /* time of the first round; NaN: there was none */
+} p2pi_totals;
+
 /** Choices of the driver. All members but the session may be 0. */
 typedef struct {
-    uint32_t session;          /* distinguishes this start of the node from earlier ones */
-    uint32_t *finished_runs;   /* of this rank in this process (membership/readmission.h) */
-    p2pi_pool *pool;           /* shared by the machines of one thread */
-    p2pi_board *board;         /* on which Byzantine nodes see the vectors of the honest nodes of this process */
-    p2p_vec gradient;          /* the driver computes the gradients, into this vector */
-    p2p_vec start;             /* x_0 in this case; until the rounds begin, only the machine may change it */
-    int common_kept;           /* as in p2p_own_loop */
-    int separate;              /* a step returns after each round, before the next round begins */
-    int overtakes;             /* the link may deliver a hello before the last messages of the previous session */
-    int is_site;               /* the other nodes may have other owners, so an own table has the default limits */
-    int has_no_restarts;       /* no node that fails is started again, so none gets a grace */
-    p2pi_processor *processor; /* of the simulator; it does not count the time of reports */
-    p2pi_excuse *excuse;       /* gets the cause if p2pi_machine_new fails. NULL: the driver cannot withdraw */
+    uint32_t session;           /* distinguishes this start of the node from earlier ones */
+    uint32_t *finished_runs;    /* of this rank in this process (membership/readmission.h) */
+    p2pi_pool *pool;            /* shared by the machines of one thread */
+    p2pi_board *board;          /* on which Byzantine nodes see the vectors of the honest nodes of this process */
+    p2p_vec gradient;           /* the driver computes the gradients, into this vector */
+    p2p_vec start;              /* x_0 in this case; until the rounds begin, only the machine may change it */
+    int common_kept;            /* as in p2p_own_loop */
+    int separate;               /* a step returns after each round, before the next round begins */
+    int overtakes;              /* the link may deliver a hello before the last messages of the previous session */
+    int is_site;                /* the other nodes may have other owners, so an own table has the default limits */
+    int has_no_restarts;        /* no node that fails is started again, so none gets a grace */
+    p2pi_processor *processor;  /* of the simulator; it does not count the time of reports */
+    p2pi_excuse *excuse;        /* gets the cause if p2pi_machine_new fails. NULL: the driver cannot withdraw */
+    const p2pi_totals *earlier; /* of the killed processes of this rank. They replace those of a checkpoint */
 } p2pi_machine_setup;
 
 /** Make a node from its description. It reads its data unless config->problem is set. */
@@ -167,6 +176,12 @@ typedef struct {
 p2pi_machine_state p2pi_machine_look(const p2pi_machine *self);
 /** As p2p_node_health, after p2pi_machine_health_record. Any thread may call this. */
 p2p_status p2pi_machine_health(p2pi_machine *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity);
+/** Returns the totals of the reports. */
+p2pi_totals p2pi_machine_totals(const p2pi_machine *self);
+/** As p2p_node_survey, p2p_node_sites and p2p_node_pace, after p2pi_machine_health_record. Any thread may call these. */
+void p2pi_machine_survey(p2pi_machine *self);
+bool p2pi_machine_sites(p2pi_machine *self, p2p_site *sites);
+size_t p2pi_machine_pace(p2pi_machine *self);
 /** As p2p_node_misses, after p2pi_machine_health_record. Any thread may call this. */
 bool p2pi_machine_misses(p2pi_machine *self, size_t rank);
 /** As p2p_node_shares. Any thread may call this. */

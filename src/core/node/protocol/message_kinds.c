@@ -1,12 +1,14 @@
 #include "core/node/protocol/message_kinds.h"
 
 #include "core/base/fail.h"
+#include "core/node/protocol/causes.h"
 #include "core/node/protocol/changes.h"
 #include "core/node/protocol/delivery.h"
 #include "core/node/protocol/ending.h"
 #include "core/node/protocol/inclusion.h"
 #include "core/node/protocol/requests.h"
 #include "core/node/protocol/returning.h"
+#include "core/node/protocol/round_ticks.h"
 #include "core/node/protocol/seating.h"
 #include "core/node/protocol/service.h"
 #include "core/node/protocol/start_model.h"
@@ -207,6 +209,8 @@ take_check(p2pi_machine *self, p2pi_node_message *message)
 {
     if (self->last_check != NULL && p2pi_follows_rounds(&self->node, &message->header))
         return p2pi_optimality_take(self->last_check, message);
+    if (self->node.grace > 0) /* a node without edges still answers the calls */
+        p2pi_members_prolong_pause(self->members);
     if (self->optimality != NULL)
         return p2pi_optimality_take(self->optimality, message);
     return P2PI_NO_CHANGE;
@@ -249,7 +253,7 @@ take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
     if (p2pi_heartbeat_read(message->payload, message->header.payload, &heartbeat) != P2P_OK)
         return P2PI_INVALID;
     self->node.waiting = p2pi_failure_detector_waiter(self->failure_detector, message->from, heartbeat.queue);
-    p2pi_awaited_take(self->awaited, message->from, &heartbeat);
+    p2pi_round_take_cause(self, message->from, &heartbeat);
     p2pi_round_skip_note(self->round_skip, message);
     if (self->node.patient && restore != P2PI_NEVER && message->header.round == restore)
         hurry_to(self, restore);
@@ -362,6 +366,16 @@ take_link_state(p2pi_machine *self, p2pi_node_message *message)
     return change;
 }
 
+static p2pi_change
+take_sites(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_presence_take(p2pi_sites_of(self), message);
+
+    if (change == P2PI_ACCEPTED)
+        p2pi_causes_report(self, false);
+    return change;
+}
+
 /* ---- other messages */
 
 /* After a withdrawal, the earlier session of the neighbour may still count as live, and then fails by itself. */
@@ -434,6 +448,7 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_COMMON] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, take_common },
     [P2PI_SKIP] = { P2PI_FROM_CURRENT, P2PI_LIMITED, ALWAYS, take_skip },
     [P2PI_LINK_STATE] = { P2PI_FROM_CURRENT, P2PI_LIMITED, ALWAYS, take_link_state },
+    [P2PI_SITES] = { P2PI_FROM_CURRENT, P2PI_LIMITED_IF_ROBUST, RUNNING | STAYING, take_sites },
     [P2PI_CARDS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, p2pi_seating_take },
     [P2PI_NOTICE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS | WITHDRAWING | STAYING, take_notice },
     [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS | STAYING, take_bye },

@@ -102,6 +102,8 @@ p2pi_opening_begin(p2pi_machine *self, bool joining)
     if (joining && !p2pi_service_has_one_member(self))
         p2pi_absences_join(p2pi_link_state_absences(self->link_state), node,
                            self->resumed.round > 0 ? node->round : self->absent_from);
+    if (joining)
+        p2pi_optimality_join(self->optimality);
     if (self->stalls != NULL)
         p2pi_stalls_start(self->stalls);
     p2pi_verdict_start(self);

@@ -5,30 +5,80 @@
 #include <math.h>
 
 /*
- * After a failure, the rounds keep their speed for the rounds before it, or those that were left, divided by these
- * numbers. These numbers are tuned; the benchmark is not recorded.
+ * While the root calls, the rounds keep their speed for the rounds before the call, or those that were left, divided by
+ * these numbers. These numbers are tuned; the benchmark is not recorded.
  */
 enum { PAST_ROUNDS_DIVISOR = 2, LEFT_ROUNDS_DIVISOR = 4 };
+/*
+ * After that, this number of times diameter + 1 rounds last as long as the wait so far. A check needs 4, and a new root
+ * 12, so neither of them takes much longer than the fault has lasted.
+ */
+enum { CROSSINGS_PER_WAIT = 16 };
 
 /*
- * A check cannot finish while an edge of its tree is down and has a grace, but the rounds go on. They could use up
- * the limit of the run, or continue long after the solution is reached. So a node slows down once the failure has
- * lasted for half as many rounds as came before it, or for a quarter of those that were left, whichever is less. It
- * keeps its speed for at least one diameter of rounds. A failure in round 200 of 1000 allows 100 more. An edge with a
- * restore round slows nothing down, because the neighbour may wait in that round. PROTOCOL.md: "A check". Test:
- * the_wait_for_a_failed_node_costs_few_rounds.
+ * A check waits for an absent site, but the rounds go on. They could use up the limit of the run, or continue long after
+ * the solution is reached. So they slow down. A call in round 200 of 1000 allows 100 more at full speed. Returns the
+ * seconds of the next round. PROTOCOL.md: "A call". Test: the_wait_for_a_failed_node_costs_few_rounds.
  */
-static bool
-holds_up_checks(const p2pi_machine *self, size_t i)
+static double
+rest_during_call(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
-    const double failed_in = p2pi_link_state_failed_in(self->link_state, i);
-    const double rounds =
-        fmin(failed_in / PAST_ROUNDS_DIVISOR, ((double)node->values->rounds - failed_in) / LEFT_ROUNDS_DIVISOR);
-    const bool is_tree_edge = node->tree.is_child[i] || node->tree.parent == i;
 
-    return is_tree_edge && p2pi_link_state_grace(self->link_state, i) > 0 && node->edges[i].restore == P2PI_NEVER &&
-           node->round - failed_in > fmax(rounds, node->graph.diameter);
+    if (!p2pi_optimality_calls(self->optimality))
+        self->pace.called_in = node->round;
+    const double left = (double)node->values->rounds - self->pace.called_in;
+
+    if (node->round - self->pace.called_in <=
+            fmin((double)self->pace.called_in / PAST_ROUNDS_DIVISOR, left / LEFT_ROUNDS_DIVISOR) ||
+        self->run.rounds == 1)
+        self->pace.slow_since = node->now;
+    return (node->now - self->pace.slow_since) / (CROSSINGS_PER_WAIT * (node->graph.diameter + 1.0));
+}
+
+/* After a fault, the timeout is this number of usual rounds, and at least these seconds. Tried on BENCH=faults. */
+enum { TIMEOUT_ROUNDS = 20, TIMEOUT_LEAST = 1 };
+/* The timeout of a neighbour that was only slow then grows by at most this factor (membership/deadline.h). */
+enum { TIMEOUT_GROWTH = 2 };
+/* The timeout falls by at most this factor in a tick, so that the heartbeats of the neighbours can follow. */
+static const double TIMEOUT_FALL = 0.75;
+/* The usual round is a running mean over this number of rounds. A round counts at most twice as much as the mean. */
+enum { ROUNDS_IN_MEAN = 16 };
+
+static void
+measure_round(p2pi_machine *self)
+{
+    const double seconds = self->node.now - self->pace.round_ended_at;
+    const double usual = self->pace.usual_round;
+    const bool had_fault = p2pi_presence_changed_at(p2pi_sites_of(self)) > self->pace.round_ended_at;
+
+    self->pace.round_ended_at = self->node.now;
+    if (self->run.rounds > 1 && !had_fault)
+        self->pace.usual_round = usual > 0 ? usual + (fmin(seconds, 2 * usual) - usual) / ROUNDS_IN_MEAN : seconds;
+}
+
+/*
+ * A silent neighbour stops the rounds of all nodes until its timeout. With frequent faults, a swarm whose rounds take
+ * 50 ms would hardly move. With a grace, a needless drop costs little. So the default timeout follows the rounds, until
+ * no site has been absent for round-timeout-most. A run without a fault keeps its timeout, and so its result. Test:
+ * steady_churn_gets_a_verdict.
+ */
+void
+p2pi_pacing_choose_timeout(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const double longest = node->swarm->values.round_timeout;
+    const double calm = node->now - p2pi_presence_changed_at(p2pi_sites_of(self));
+    double wanted = longest;
+
+    if (p2pi_swarm_is_given(node->swarm, "round-timeout"))
+        return;
+    if (node->grace > 0 && calm < node->swarm->values.round_timeout_most)
+        wanted = fmin(fmax(TIMEOUT_ROUNDS * self->pace.usual_round, TIMEOUT_LEAST), longest);
+    self->values->round_timeout = fmax(wanted, TIMEOUT_FALL * node->values->round_timeout);
+    self->values->round_timeout_most = node->values->round_timeout < longest
+                                           ? TIMEOUT_GROWTH * node->values->round_timeout
+                                           : node->swarm->values.round_timeout_most;
 }
 
 /*
@@ -40,9 +90,6 @@ saves_rounds(const p2pi_machine *self)
 {
     if (!self->plan.has_checks)
         return p2pi_ending_awaits_return(self);
-    for (size_t i = 0; i < self->node.near.degree; i++)
-        if (holds_up_checks(self, i))
-            return true;
     return p2pi_optimality_awaits_return(self->optimality) || p2pi_optimality_meets_tolerance(self->optimality);
 }
 
@@ -55,9 +102,13 @@ void
 p2pi_pacing_choose(p2pi_machine *self)
 {
     const bool awaits = saves_rounds(self) || p2pi_shortage_awaits_return(&self->shortage, &self->node);
+    const double rest = rest_during_call(self);
 
-    if (awaits && self->termination.stop == P2PI_NEVER && self->run.hops > 0)
-        self->run.rests_until = self->clock.due;
+    measure_round(self);
+    if (self->termination.stop != P2PI_NEVER || self->run.hops == 0)
+        return;
+    if (awaits || rest > 0)
+        self->run.rests_until = awaits ? self->clock.due : fmin(self->clock.due, self->node.now + rest);
 }
 
 /* A node that is about to end does not fill its rounds, and neither does a node that only serves the others. */

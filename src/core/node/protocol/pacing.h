@@ -12,5 +12,7 @@
 void p2pi_pacing_choose(p2pi_machine *self);
 /** The gradient of a local step is final: tell the engine whether the round has time for another one. */
 void p2pi_pacing_end_step(p2pi_machine *self);
+/** At each tick: adapt round-timeout to the faults. */
+void p2pi_pacing_choose_timeout(p2pi_machine *self);
 
 #endif

@@ -3,6 +3,7 @@
 #include "core/base/clock.h"
 #include "core/base/fail.h"
 #include "core/base/text.h"
+#include "core/node/protocol/causes.h"
 #include "core/node/protocol/node_verdict.h"
 #include "core/node/protocol/requests.h"
 #include "core/node/protocol/service.h"
@@ -22,14 +23,37 @@ static const double CONSENSUS_CHEAP_SECONDS = 0.01;
 /* A longer measurement is repeated after this multiple of its time, so it takes at most 1 % of the time. */
 enum { CONSENSUS_PERIOD = 100 };
 
+/* A checkpoint lacks all that was sent after it, so the totals of the driver come first. */
+p2pi_totals
+p2pi_machine_totals(const p2pi_machine *self)
+{
+    const p2pi_counts *saved = &self->resumed.counts;
+    const p2pi_counts counts = self->engine != NULL ? p2pi_engine_counts(self->engine) : *saved;
+    p2pi_totals totals = { self->resumed.traffic.bytes_out,
+                           self->resumed.traffic.bytes_in,
+                           counts.bits,
+                           counts.bits_nominal,
+                           counts.vectors,
+                           NAN };
+
+    if (self->setup.earlier != NULL) {
+        totals = *self->setup.earlier;
+        totals.bits += counts.bits - saved->bits;
+        totals.bits_nominal += counts.bits_nominal - saved->bits_nominal;
+        totals.vectors += counts.vectors - saved->vectors;
+    }
+    totals.bytes_out += p2pi_outbox_totals(self->outbox).bytes;
+    totals.bytes_in += p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).bytes;
+    totals.began = fmin(totals.began, self->run.began);
+    return totals;
+}
+
 static p2pi_traffic
 traffic_of(const p2pi_machine *self)
 {
-    const p2pi_traffic *before = &self->resumed.traffic;
-    const p2pi_output out = p2pi_outbox_totals(self->outbox);
+    const p2pi_totals totals = p2pi_machine_totals(self);
 
-    return (p2pi_traffic){ before->bytes_out + out.bytes,
-                           before->bytes_in + p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).bytes };
+    return (p2pi_traffic){ totals.bytes_out, totals.bytes_in };
 }
 
 p2p_view
@@ -99,8 +123,7 @@ count_neighbours(const p2pi_node_state *node)
 static p2p_report
 report_of(p2pi_machine *self, const p2p_verdict *verdict)
 {
-    const p2pi_traffic traffic = traffic_of(self);
-    const p2pi_counts counts = p2pi_engine_counts(self->engine);
+    const p2pi_totals totals = p2pi_machine_totals(self);
 
     return (p2p_report){
         .size = sizeof(p2p_report),
@@ -110,21 +133,21 @@ report_of(p2pi_machine *self, const p2p_verdict *verdict)
         .personal = p2pi_engine_personal(self->engine),
         .prices = p2pi_engine_conclusion(self->engine).prices,
         .warm_start = p2pi_engine_conclusion(self->engine).warm_start,
-        .vectors_sent = (uint64_t)llround(counts.vectors),
-        .bits_sent = counts.bits,
+        .vectors_sent = (uint64_t)llround(totals.vectors),
+        .bits_sent = totals.bits,
         .absences = p2pi_link_state_absences(self->link_state)->list,
         .absence_count = p2pi_link_state_absences(self->link_state)->count,
-        .bytes_out = traffic.bytes_out,
-        .bytes_in = traffic.bytes_in,
+        .bytes_out = totals.bytes_out,
+        .bytes_in = totals.bytes_in,
         .neighbours = count_neighbours(&self->node),
         .absent = count_neighbours(&self->node) - p2pi_members_live(self->members),
         .residual = p2pi_verdict_of(self).bound,
-        .seconds = p2pi_processor_time(self->setup.processor, self->node.now) - self->run.began,
+        .seconds = p2pi_processor_time(self->setup.processor, self->node.now) - totals.began,
         .end = self->end.reason,
         .parameters = p2pi_engine_parameters(self->engine),
-        .bits_nominal = counts.bits_nominal,
+        .bits_nominal = totals.bits_nominal,
         .resumed = self->resumed.round,
-        .compute = counts.computing,
+        .compute = p2pi_engine_counts(self->engine).computing,
         .busy = busy_share(self),
         .local_steps = self->work.steps,
         .waiting = p2pi_recording_waiting(self),
@@ -268,6 +291,19 @@ describe_reach(const p2pi_machine *self, p2pi_gauges *g)
             p2pi_rank_set_add(g->missed, node->near.peers[i]);
 }
 
+/* The memory of the sites is taken at the first survey, and outlasts a session. */
+static void
+describe_sites(const p2pi_machine *self, p2pi_gauges *g)
+{
+    const size_t sites = p2p_swarm_size(self->node.swarm);
+
+    g->pace = self->node.phase == P2PI_RUNNING ? p2pi_causes_culprit(self) : P2PI_NOBODY;
+    if (g->sites == NULL && !isnan(g->asked_at))
+        g->sites = p2pi_arena_array(self->arena, 2 * sites, sizeof *g->sites);
+    for (uint32_t rank = 0; g->sites != NULL && rank < sites; rank++)
+        g->sites[rank] = p2pi_presence_at(p2pi_sites_of(self), rank);
+}
+
 void
 p2pi_recording_health(p2pi_machine *self)
 {
@@ -285,12 +321,13 @@ p2pi_recording_health(p2pi_machine *self)
     g->node.bytes_in = traffic.bytes_in;
     g->node.bad = p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).invalid;
     describe_reach(self, g);
+    describe_sites(self, g);
     g->node.model_age = p2pi_service_model_age(self);
     g->node.checkpoint_age = fmin(p2pi_checkpoints_age(self->checkpoints), p2pi_checkpoints_age(self->exports));
     g->share_count = 0;
     if (self->engine != NULL) {
         g->node.compute = p2pi_engine_counts(self->engine).computing;
-        g->node.bits_sent = p2pi_engine_counts(self->engine).bits;
+        g->node.bits_sent = p2pi_machine_totals(self).bits;
         g->share_count = p2pi_engine_shares(self->engine, &g->shares);
         describe_check(self, g);
     }
@@ -311,6 +348,24 @@ bool
 p2pi_machine_misses(p2pi_machine *self, size_t rank)
 {
     return p2pi_health_record_misses(self->health_record, rank);
+}
+
+void
+p2pi_machine_survey(p2pi_machine *self)
+{
+    p2pi_health_record_survey(self->health_record);
+}
+
+bool
+p2pi_machine_sites(p2pi_machine *self, p2p_site *sites)
+{
+    return p2pi_health_record_sites(self->health_record, sites);
+}
+
+size_t
+p2pi_machine_pace(p2pi_machine *self)
+{
+    return p2pi_health_record_pace(self->health_record);
 }
 
 size_t
@@ -532,6 +587,7 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
     }
     self->node.round = round;
     self->resumed.round = round;
+    self->resumed.counts = p2pi_engine_counts(self->engine);
     p2pi_round_count_resume(&self->round_count, &self->node, missed);
     p2pi_optimality_resume(self->optimality);
     return P2P_OK;

@@ -1,5 +1,6 @@
 #include "core/node/protocol/round_ticks.h"
 
+#include "core/node/protocol/causes.h"
 #include "core/node/protocol/changes.h"
 #include "core/node/protocol/requests.h"
 #include "core/node/protocol/sitting_out.h"
@@ -52,33 +53,48 @@ has_timed_out(p2pi_machine *self, size_t i)
            p2pi_failure_detector_expired(self->failure_detector, i, waits_since(self, i));
 }
 
-/* Returns true if the round or a blocking mean waits for the neighbour. */
-static bool
-is_missing(const p2pi_machine *self, size_t i)
-{
-    return is_awaited(self, i) || (p2pi_requests_blocked(self) && p2pi_means_lacks(self->means, i));
-}
-
 static size_t
 count_missing(const p2pi_machine *self)
 {
     size_t missing = 0;
 
     for (size_t i = 0; i < self->node.near.degree; i++)
-        missing += (size_t)is_missing(self, i);
+        missing += (size_t)p2pi_causes_delays(self, i);
     return missing;
 }
 
 static void
 send_heartbeat(p2pi_machine *self, size_t i)
 {
-    p2pi_heartbeat heartbeat = { .queue = (uint16_t)(is_missing(self, i) ? 1 + self->node.waiting : 0) };
+    p2pi_heartbeat heartbeat = p2pi_causes_of_wait(self);
     uint8_t bytes[P2PI_CONTROL_MAX];
 
+    heartbeat.queue = (uint16_t)(p2pi_causes_delays(self, i) ? 1 + self->node.waiting : 0);
     if (self->stalls != NULL)
         p2pi_stalls_describe(self->stalls, &heartbeat);
     p2pi_outbox_control(self->outbox, i, P2PI_HEARTBEAT, self->node.round, bytes,
                         p2pi_heartbeat_write(bytes, &heartbeat));
+}
+
+/*
+ * The next regular heartbeat may be seconds away, at each node of the chain. Nodes that wait in a cycle would forward new
+ * causes for ever, so their number is limited.
+ */
+void
+p2pi_round_take_cause(p2pi_machine *self, size_t i, const p2pi_heartbeat *heartbeat)
+{
+    const p2pi_node_state *node = &self->node;
+    const uint32_t before = p2pi_causes_of_wait(self).awaited;
+
+    p2pi_awaited_take(self->awaited, i, heartbeat);
+    const p2pi_heartbeat cause = p2pi_causes_of_wait(self);
+
+    if (cause.awaited == before || cause.hops < 2 || self->clock.forwards == 0 || node->tolerated > 0)
+        return;
+    self->clock.forwards--;
+    for (size_t k = 0; k < node->near.degree; k++)
+        if (p2pi_takes_part(node, k) && !p2pi_causes_delays(self, k))
+            send_heartbeat(self, k);
 }
 
 /*
@@ -128,7 +144,7 @@ limit_wait(p2pi_machine *self, size_t missing)
         if (p2pi_takes_part(&self->node, i) && !p2pi_stalls_has_debt(self->stalls, i))
             p2pi_quarantine_kept_pace(self->quarantine, i);
     for (size_t i = 0; lags && i < self->node.near.degree; i++) {
-        const p2pi_change change = is_missing(self, i) ? judge_lag(self, i) : P2PI_NO_CHANGE;
+        const p2pi_change change = p2pi_causes_delays(self, i) ? judge_lag(self, i) : P2PI_NO_CHANGE;
 
         if (change == P2PI_LOST)
             p2pi_changes_stalled(self, i);
@@ -194,6 +210,9 @@ p2pi_round_tick(p2pi_machine *self)
 
     if (self->stalls != NULL)
         limit_wait(self, count_missing(self));
+    self->clock.forwards = node->now - self->run.waits_since > quiet ? node->graph.diameter : 0;
+    if (p2pi_health_record_wants_survey(self->health_record))
+        p2pi_causes_report(self, true);
     if (heartbeat_due)
         self->clock.heartbeat_at = node->now;
     for (size_t i = 0; i < node->near.degree; i++) {

@@ -10,5 +10,7 @@
 #include "core/node/protocol/components.h"
 
 void p2pi_round_tick(p2pi_machine *self);
+/** Store the cause that the heartbeat of a neighbour names, and pass it on if it is new. */
+void p2pi_round_take_cause(p2pi_machine *self, size_t i, const p2pi_heartbeat *heartbeat);
 
 #endif

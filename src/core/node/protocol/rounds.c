@@ -97,6 +97,10 @@ advance_check(p2pi_machine *self)
         p2pi_absences_copy(&self->complete, absences);
     if (self->optimality == NULL)
         return P2P_OK;
+    const p2p_site root = p2pi_presence_at(p2pi_sites_of(self), p2pi_optimality_root(self->optimality));
+
+    if (root.state == P2P_SITE_ABSENT && root.round > 0 && self->node.grace > 0)
+        p2pi_optimality_miss_root(self->optimality, root.round);
     p2pi_optimality_defer(self->optimality, p2pi_engine_conclusion(self->engine).defers_checks);
     P2P_TRY(p2pi_changes_tree(self, self->optimality));
     return p2pi_optimality_hop(self->optimality, self->run.hops, p2pi_engine_iterate(self->engine),
@@ -330,6 +334,7 @@ begin_round(p2pi_machine *self)
     self->run.activity = P2PI_COMPUTING;
     P2PI_ASSERT(self->node.phase == P2PI_RUNNING && !self->node.lacks_model);
     P2PI_ASSERT(!p2pi_returning_waits(self)); /* each edge is live or down during a round */
+    p2pi_optimality_begin_round(self->optimality);
     p2pi_work_clock_begin_round(&self->work, self->node.now);
     p2pi_engine_round(self->engine, self->node.round);
     compute(self);

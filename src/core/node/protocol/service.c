@@ -243,16 +243,6 @@ log_if_changed(p2pi_machine *self, const p2p_verdict *verdict, bool is_outvoted)
                       "the last good model stays: a new one needs more than half of the members, or `allow_missing`");
 }
 
-/*
- * After a power cut, the sites boot one after the other. They get the grace that their edges lack
- * (membership/grace.c). Test: a_start_waits_for_a_late_site_but_for_no_edge.
- */
-static bool
-awaits_sites(const p2pi_machine *self, const p2p_verdict *verdict)
-{
-    return self->is_from_state && verdict->missing_count > 0 && self->node.now - self->run.began < self->node.grace;
-}
-
 bool
 p2pi_service_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
 {
@@ -261,7 +251,7 @@ p2pi_service_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
     log_if_changed(self, verdict, is_outvoted);
     if (verdict->outcome != P2P_NOT_CONVERGED)
         self->service.unsolved_hops = self->service.stuck_after = 0;
-    if (verdict->outcome == P2P_NOT_CONVERGED || is_outvoted || awaits_sites(self, verdict))
+    if (verdict->outcome == P2P_NOT_CONVERGED || is_outvoted)
         return false;
     self->service.published_after = self->node.now - self->clock.started;
     if (self->node.is_founded) {

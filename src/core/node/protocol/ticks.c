@@ -8,6 +8,7 @@
 #include "core/node/protocol/changes.h"
 #include "core/node/protocol/ending.h"
 #include "core/node/protocol/linger.h"
+#include "core/node/protocol/pacing.h"
 #include "core/node/protocol/recording.h"
 #include "core/node/protocol/requests.h"
 #include "core/node/protocol/round_ticks.h"
@@ -141,9 +142,11 @@ p2pi_machine_tick(p2pi_machine *self, double now)
         return;
     if (now - self->clock.due > SLEEP_SECONDS)
         p2pi_quarantine_slept(self->quarantine, now - self->clock.due);
+    p2pi_pacing_choose_timeout(self);
     self->clock.due = now + tick_seconds(&self->node);
     if (self->end.restarts)
         return;
+    self->clock.due = fmin(self->clock.due, p2pi_failure_detector_due(self->failure_detector));
     p2pi_notices_review(self->notices);
     if (self->node.phase == P2PI_WITHDRAWING) {
         p2pi_ending_review(self);
@@ -170,5 +173,7 @@ p2pi_machine_due(const p2pi_machine *self)
 {
     if (self->end.restarts)
         return self->clock.due;
-    return fmin(self->clock.due, p2pi_patience_deadline(self->patience));
+    const double rest_ends = self->run.rests_until > self->node.now ? self->run.rests_until : INFINITY;
+
+    return fmin(fmin(self->clock.due, rest_ends), p2pi_patience_deadline(self->patience));
 }

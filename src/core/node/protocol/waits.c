@@ -2,12 +2,13 @@
 
 #include "core/base/fail.h"
 #include "core/base/text.h"
+#include "core/node/protocol/causes.h"
 #include "core/node/protocol/ending.h"
 #include "core/node/protocol/recording.h"
-#include "core/node/protocol/requests.h"
 
 #include <math.h>
 #include <p2popt/unstable/units.h>
+#include <string.h>
 
 /* Least seconds of a wait before its first line in the log. */
 enum { LOG_AFTER = 1 };
@@ -15,13 +16,8 @@ enum { LOG_AFTER = 1 };
 enum { LOG_TIMEOUT_DIVISOR = 2 };
 /* Seconds without a neighbour until the warning of log_left_alone, whose text says "an hour". */
 enum { LEFT_ALONE_AFTER = 3600 };
-/*
- * Rounds and seconds before a node names its slowest neighbour. These numbers are tuned; the benchmark is not
- * recorded.
- */
-enum { SLOWEST_ROUNDS_MIN = 20, SLOWEST_SECONDS_MIN = 10 };
-/* Share of the time spent waiting for that neighbour alone. Above it, the rounds could be twice as fast. */
-static const double SLOWEST_SHARE_MIN = 0.5;
+/* Seconds from the first report of a slow site until the log names it. The other sites report meanwhile. */
+enum { PACE_AFTER = 2 };
 
 /* Returns 1 if the node waits for this neighbour. */
 typedef bool awaits_fn(const p2pi_machine *self, size_t i);
@@ -124,33 +120,30 @@ log_joining(const p2pi_machine *self)
 
 /* ---- in the rounds */
 
-/* Returns true if the round lacks the state or a vector of neighbour i, or its contribution to a blocking mean. */
-static bool
-delays_round(const p2pi_machine *self, size_t i)
-{
-    return p2pi_awaits_state(self, i) || p2pi_inbox_waits(self->inbox, i) ||
-           (p2pi_requests_blocked(self) && p2pi_means_lacks(self->means, i));
-}
-
 /* The condition of log_round: a neighbour holds up the present round. */
 static bool
 is_delayed(const p2pi_machine *self)
 {
-    return self->node.phase == P2PI_RUNNING && awaits_any(self, delays_round);
+    return self->node.phase == P2PI_RUNNING && awaits_any(self, p2pi_causes_delays);
 }
 
 static void
 log_round(const p2pi_machine *self)
 {
+    const p2pi_heartbeat cause = p2pi_causes_of_wait(self);
     char who[P2PI_WHY_ALL];
     double timeout = 0;
 
     for (size_t i = 0; i < self->node.near.degree; i++)
-        if (delays_round(self, i))
+        if (p2pi_causes_delays(self, i))
             timeout = fmax(timeout, p2pi_failure_detector_seconds(self->failure_detector, i));
-    p2pi_node_log(&self->node, P2P_LOG_NOTICE, "waiting in round %u for %s, until it is silent for %s",
-                  self->node.round, list_neighbours(self, delays_round, who),
-                  p2p_quantity_format(P2P_TIME, timeout).s);
+    list_neighbours(self, p2pi_causes_delays, who);
+    if (cause.hops > 1)
+        p2pi_node_log(&self->node, P2P_LOG_NOTICE, "waiting in round %u for %s, which %s for node %u",
+                      self->node.round, who, strchr(who, ',') != NULL ? "wait" : "waits", cause.awaited);
+    else
+        p2pi_node_log(&self->node, P2P_LOG_NOTICE, "waiting in round %u for %s, until it is silent for %s",
+                      self->node.round, who, p2p_quantity_format(P2P_TIME, timeout).s);
 }
 
 static bool
@@ -183,62 +176,53 @@ log_pause(const p2pi_machine *self)
                       rest_of(node, p2pi_members_pause_ends(self->members) - node->now, node->now).s);
 }
 
-/* The condition of log_grace: the rounds continue, but an absent neighbour may still return. */
-static bool
-awaits_neighbour(const p2pi_machine *self)
+/* Returns the seconds for which the swarm still waits for a site, by its clock (presence.h). */
+static double
+seconds_left_for(const p2pi_machine *self, uint32_t rank)
 {
-    return self->node.phase == P2PI_RUNNING && !is_alone(self) && awaits_any(self, p2pi_may_return);
+    const p2pi_node_state *node = &self->node;
+    const p2p_site site = p2pi_presence_at(p2pi_sites_of(self), rank);
+    const bool is_out = p2pi_absences_lacks(p2pi_link_state_absences(self->link_state), rank);
+
+    if (site.state != P2P_SITE_ABSENT || (is_out ? !p2pi_ending_awaits_return(self) : node->grace == 0))
+        return 0;
+    return fmax(node->grace, p2pi_return_timeout(node)) - site.age;
 }
 
-static const char *
-effect_of_absence(const p2pi_machine *self)
+/* Returns the longest of these waits. */
+static double
+list_absent(const p2pi_machine *self, char text[P2PI_WHY_ALL])
 {
-    if (!self->plan.has_checks)
-        return "with slow rounds";
-    return self->node.values->is_service ? "before the next model" : "before the tolerance can end the run";
-}
+    double most = 0;
 
-static void
-log_grace(const p2pi_machine *self)
-{
-    char who[P2PI_WHY_ALL];
-    double left = 0;
-
-    for (size_t i = 0; i < self->node.near.degree; i++)
-        left = fmax(left, p2pi_link_state_grace(self->link_state, i));
-    p2pi_node_log(&self->node, P2P_LOG_NOTICE, "waiting for the return of %s %s, for up to %s",
-                  list_neighbours(self, p2pi_may_return, who), effect_of_absence(self),
-                  rest_of(&self->node, left, self->node.now).s);
+    text[0] = '\0';
+    for (uint32_t rank = 0; rank < p2p_swarm_size(self->node.swarm); rank++)
+        if (seconds_left_for(self, rank) > 0) {
+            append_rank(text, rank);
+            most = fmax(most, seconds_left_for(self, rank));
+        }
+    return most;
 }
 
 /* Only the root of a check knows that the tolerance is met, so the line holds whether it is met or not. */
 static bool
 awaits_return(const p2pi_machine *self)
 {
-    return self->node.phase == P2PI_RUNNING && !is_alone(self) && p2pi_ending_awaits_return(self);
-}
+    char who[P2PI_WHY_ALL];
 
-static const char *
-list_absent(const p2pi_machine *self, char text[P2PI_WHY_ALL])
-{
-    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
-
-    text[0] = '\0';
-    for (size_t k = 0; k < absences->count; k++)
-        if (absences->list[k].until == P2P_STILL_ABSENT)
-            append_rank(text, absences->list[k].rank);
-    return text;
+    return self->node.phase == P2PI_RUNNING && !is_alone(self) && list_absent(self, who) > 0;
 }
 
 static void
 log_return(const p2pi_machine *self)
 {
-    const p2pi_node_state *node = &self->node;
     char who[P2PI_WHY_ALL];
+    const double left = list_absent(self, who);
+    const char *effect =
+        self->node.values->is_service ? "before the next model" : "before the tolerance can end the run";
 
-    p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the return of %s %s, for up to %s", list_absent(self, who),
-                  effect_of_absence(self),
-                  rest_of(node, p2pi_return_timeout(node) - node->grace, node->graph.changed_at).s);
+    p2pi_node_log(&self->node, P2P_LOG_NOTICE, "waiting for the return of %s %s, for up to %s", who,
+                  self->plan.has_checks ? effect : "with slow rounds", rest_of(&self->node, left, self->node.now).s);
 }
 
 /* A node with a checkpoint has had its first round in an earlier process. */
@@ -285,7 +269,7 @@ is_awaited(const p2pi_machine *self, size_t i)
         return is_greeted(self, i);
     if (is_alone(self))
         return is_away(self, i);
-    return delays_round(self, i);
+    return p2pi_causes_delays(self, i);
 }
 
 /* A program with its own loop stands still, and usually shows only warnings. */
@@ -336,7 +320,7 @@ p2pi_machine_time_waits(p2pi_machine *self, double now)
     if (self->node.phase != P2PI_RUNNING || isnan(self->run.began))
         return;
     for (size_t i = 0; i < self->node.near.degree && count < 2; i++)
-        if (delays_round(self, i)) {
+        if (p2pi_causes_delays(self, i)) {
             missing = i;
             count++;
         }
@@ -345,28 +329,51 @@ p2pi_machine_time_waits(p2pi_machine *self, double now)
                               p2pi_processor_time(self->setup.processor, now));
 }
 
-/*
- * Log once that one neighbour sets the pace of the rounds. The first rounds and the wait for a failed node prove
- * nothing.
- */
+/* Rounds without a site that has most of the rows gain little, and cost many bytes. */
+static const char *
+advice_on(const p2pi_machine *self, p2pi_pace pace)
+{
+    const p2pi_node_state *node = &self->node;
+    const double sites = (double)p2pi_seats_members(node->swarm);
+    p2p_absence slow = { (uint32_t)pace.rank, 0, P2P_STILL_ABSENT, 0 };
+    double mean_of_others = 1;
+
+    if (node->patient || !p2pi_engine_traits_of(self->engine)->may_be_patient)
+        return "";
+    p2pi_weights_in_reach(&self->provider->weights, node, self->provider->problem,
+                          &(p2pi_absences){ .list = &slow, .count = 1 }, &mean_of_others);
+    if (!pace.is_link && (sites - 1) * mean_of_others < sites / 2)
+        return "; it has most of the rows, so patience would not help";
+    return "; with patience=auto, the rounds continue without late neighbours";
+}
+
+/* Log once which site or link sets the pace of the rounds. */
 static void
 name_slowest(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
-    const p2p_waiting waiting = p2pi_recording_waiting(self);
-    const bool is_early =
-        node->round < self->resumed.round + SLOWEST_ROUNDS_MIN || node->now - self->run.began < SLOWEST_SECONDS_MIN;
+    const bool has_faults =
+        node->now - p2pi_presence_changed_at(p2pi_sites_of(self)) < node->swarm->values.round_timeout_most;
 
-    if (self->waits.has_named_slowest || node->values->is_service || waiting.for_slowest <= SLOWEST_SHARE_MIN)
+    if (node->phase != P2PI_RUNNING || node->values->is_service || has_faults || isinf(self->waits.pace_at))
         return;
-    if (node->near.degree < 2 || is_early || node->graph.down > 0)
+    if (!self->waits.has_reported && p2pi_causes_slowest(self) != node->rank) {
+        self->waits.has_reported = true;
+        p2pi_presence_report(p2pi_sites_of(self), P2P_SITE_RUNNING, p2pi_causes_slowest(self), false);
+    }
+    const p2pi_pace pace = p2pi_causes_of_pace(self);
+
+    if (pace.rank == P2PI_NOBODY || self->waits.pace_at == 0)
+        self->waits.pace_at = pace.rank != P2PI_NOBODY ? node->now + PACE_AFTER : 0;
+    if (pace.rank == P2PI_NOBODY || node->now < self->waits.pace_at)
         return;
-    self->waits.has_named_slowest = 1;
-    p2pi_node_log(node, P2P_LOG_NOTICE, "this node has waited only for node %zu in %.0f %% of its time%s",
-                  waiting.slowest, 100 * waiting.for_slowest,
-                  !node->patient && p2pi_engine_traits_of(self->engine)->may_be_patient
-                      ? "; with patience=auto, the rounds continue without late neighbours"
-                      : "");
+    self->waits.pace_at = INFINITY;
+    if (pace.is_link)
+        p2pi_node_log(node, P2P_LOG_NOTICE, "the link from node %u to node %zu sets the pace%s", pace.witness,
+                      pace.rank, advice_on(self, pace));
+    else
+        p2pi_node_log(node, P2P_LOG_NOTICE, "node %zu sets the pace: node %u waits only for it most of the time%s",
+                      pace.rank, pace.witness, advice_on(self, pace));
 }
 
 /* ---- the table */
@@ -377,13 +384,9 @@ static const struct {
     int per_round; /* 1: each round is another wait */
     double least;  /* seconds before the first line */
 } waits[P2PI_WAITS] = {
-    { agrees, log_agreement, 0, LOG_AFTER },
-    { joins, log_joining, 0, LOG_AFTER },
-    { is_delayed, log_round, 1, LOG_AFTER },
-    { is_alone, log_pause, 0, LOG_AFTER },
-    { awaits_return, log_return, 0, LOG_AFTER },
-    { awaits_neighbour, log_grace, 0, LOG_AFTER },
-    { is_left_alone, log_left_alone, 0, LEFT_ALONE_AFTER },
+    { agrees, log_agreement, 0, LOG_AFTER },     { joins, log_joining, 0, LOG_AFTER },
+    { is_delayed, log_round, 1, LOG_AFTER },     { is_alone, log_pause, 0, LOG_AFTER },
+    { awaits_return, log_return, 0, LOG_AFTER }, { is_left_alone, log_left_alone, 0, LEFT_ALONE_AFTER },
 };
 
 /* Returns true if the line is due. */
@@ -408,8 +411,9 @@ p2pi_waits_log(p2pi_machine *self)
         if (!waits[k].holds(self))
             wait->log_after = 0;
         else if (wait->log_after == 0 || (waits[k].per_round && wait->round != node->round))
-            *wait = (p2pi_wait){ node->now, fmax(node->values->round_timeout / LOG_TIMEOUT_DIVISOR, waits[k].least),
-                                 node->round };
+            *wait =
+                (p2pi_wait){ node->now, fmax(node->swarm->values.round_timeout / LOG_TIMEOUT_DIVISOR, waits[k].least),
+                             node->round };
         else if (is_due(wait, node->now))
             waits[k].log(self);
     }

@@ -12,6 +12,8 @@
 static const double between = 0.05; /* minimum seconds between two replies to enquiries */
 static const double window = 1;     /* minimum seconds over which a rate is measured */
 
+enum { SURVEY_SECONDS = 10 }; /* for which the record has all sites after a survey */
+
 struct p2pi_health_record {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
@@ -27,6 +29,8 @@ struct p2pi_health_record {
     p2pi_gauges *record;          /* their published copy, which other threads read */
     uint8_t *missed;              /* of the record */
     p2p_site_share *shares;       /* of the record */
+    bool is_asked;                /* for a survey, by any thread */
+    bool has_sites;               /* the record has those of a recent survey */
     pthread_mutex_t lock;         /* of the record */
     uint64_t hellos, connections; /* refused */
     double replied_at;            /* time of the last reply to an enquiry */
@@ -78,7 +82,8 @@ p2pi_health_record_attach(p2pi_health_record *self)
         .checkpoint_age = NAN,
         .model_age = NAN,
     };
-    self->gauges->checked_at = NAN;
+    self->gauges->checked_at = self->gauges->asked_at = NAN;
+    self->gauges->pace = self->record->pace = P2PI_NOBODY;
     return self->gauges;
 }
 
@@ -107,6 +112,7 @@ complete_neighbour(p2pi_health_record *self, size_t i, double seconds)
 void
 p2pi_health_record_publish(p2pi_health_record *self)
 {
+    const size_t sites = p2p_swarm_size(self->node->swarm);
     p2p_health *h = &self->gauges->node;
 
     self->gauges->ticked = 1;
@@ -124,6 +130,9 @@ p2pi_health_record_publish(p2pi_health_record *self)
     memcpy(self->missed, self->gauges->missed, p2pi_rank_set_bytes(self->node));
     for (size_t k = 0; k < self->gauges->share_count; k++)
         self->shares[k] = self->gauges->shares[k];
+    self->has_sites = self->gauges->sites != NULL && self->node->now - self->gauges->asked_at < SURVEY_SECONDS;
+    if (self->has_sites)
+        memcpy(self->gauges->sites + sites, self->gauges->sites, sites * sizeof(p2p_site));
     pthread_mutex_unlock(&self->lock);
 }
 
@@ -168,6 +177,46 @@ p2pi_health_record_misses(p2pi_health_record *self, size_t rank)
     return misses;
 }
 
+void
+p2pi_health_record_survey(p2pi_health_record *self)
+{
+    __atomic_store_n(&self->is_asked, true, __ATOMIC_RELAXED);
+}
+
+bool
+p2pi_health_record_wants_survey(p2pi_health_record *self)
+{
+    if (self->gauges == NULL || !__atomic_exchange_n(&self->is_asked, false, __ATOMIC_RELAXED))
+        return false;
+    self->gauges->asked_at = self->node->now;
+    return true;
+}
+
+bool
+p2pi_health_record_sites(p2pi_health_record *self, p2p_site *sites)
+{
+    const size_t count = p2p_swarm_size(self->node->swarm);
+    bool has_sites;
+
+    pthread_mutex_lock(&self->lock);
+    has_sites = self->has_sites;
+    if (has_sites)
+        memcpy(sites, self->record->sites + count, count * sizeof *sites);
+    pthread_mutex_unlock(&self->lock);
+    return has_sites;
+}
+
+size_t
+p2pi_health_record_pace(p2pi_health_record *self)
+{
+    size_t pace;
+
+    pthread_mutex_lock(&self->lock);
+    pace = self->record->pace;
+    pthread_mutex_unlock(&self->lock);
+    return pace;
+}
+
 size_t
 p2pi_health_record_shares(p2pi_health_record *self, p2p_site_share *shares)
 {
@@ -208,6 +257,8 @@ p2pi_health_record_enquiry(p2pi_health_record *self, const p2pi_header *header)
         return false;
     }
     self->replied_at = self->node->now;
+    if (header->flags & P2PI_FLAG_SURVEY)
+        p2pi_health_record_survey(self);
     if ((text = self->on_ask(self->node->user)) != NULL)
         p2pi_outbox_reply(self->outbox, P2PI_HEALTH, text, strlen(text));
     free(text);

@@ -10,6 +10,7 @@
 #include "core/node/common/outbox.h"
 
 #include <p2popt/health.h>
+#include <p2popt/unstable/node_details.h>
 
 typedef struct p2pi_health_record p2pi_health_record;
 
@@ -27,6 +28,9 @@ typedef struct {
     uint8_t *missed;              /* a bit for each rank, as p2p_node_misses */
     const p2p_site_share *shares; /* of the engine */
     size_t share_count;
+    size_t pace;     /* as p2p_node_pace */
+    p2p_site *sites; /* by rank, twice: the second half belongs to the record. NULL: no survey was asked for */
+    double asked_at; /* time of the last survey */
     p2p_neighbour neighbours[];
 } p2pi_gauges;
 
@@ -43,6 +47,12 @@ p2p_status p2pi_health_record_read(p2pi_health_record *self, p2p_health *out, p2
                                    size_t capacity);
 /** As p2p_node_misses. Any thread may call this. */
 bool p2pi_health_record_misses(p2pi_health_record *self, size_t rank);
+/** As p2p_node_survey, p2p_node_sites and p2p_node_pace. Any thread may call these. */
+void p2pi_health_record_survey(p2pi_health_record *self);
+bool p2pi_health_record_sites(p2pi_health_record *self, p2p_site *sites);
+size_t p2pi_health_record_pace(p2pi_health_record *self);
+/** Returns true once after each request for a survey. */
+bool p2pi_health_record_wants_survey(p2pi_health_record *self);
 /** As p2p_node_shares. Any thread may call this. */
 size_t p2pi_health_record_shares(p2pi_health_record *self, p2p_site_share *shares);
 

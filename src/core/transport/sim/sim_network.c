@@ -40,6 +40,7 @@ typedef struct {
 typedef struct {
     double free_at;      /* end of the last transmission at the bandwidth of the connection */
     double done_at;      /* end of the last transmission, also on the lines */
+    double repeated_at;  /* time at which TCP has sent the last lost segment for the last time */
     double long_done_at; /* the same for the last long message */
     size_t long_len;
 } connection;
@@ -222,6 +223,50 @@ pass_line(line_queue *line, double start, size_t len, size_t bytes, double rate)
     return p2pi_pieces(len) > 0 ? end : transmit(&line->short_free_at, start, bytes, rate);
 }
 
+uint32_t
+p2pi_sim_sick_node(const p2pi_sim *self)
+{
+    return self->links.sick_root ? 0 : (uint32_t)self->nodes - 1;
+}
+
+/* The numbers of TCP in Linux: bytes of a segment, segments in flight, and the least and longest timeout in seconds. */
+enum { SEGMENT_BYTES = 1448, WINDOW = 10 };
+static const double TIMEOUT_LEAST = 0.2, TIMEOUT_MOST = 120;
+
+/* Returns the seconds until a segment gets through. The timeout doubles with each loss (RFC 6298). */
+static double
+delay_of_segment(p2pi_sim *self, double loss, double round_trip)
+{
+    double delay = 0;
+    double timeout = round_trip + TIMEOUT_LEAST;
+    double u;
+
+    for (p2p_random_uniform(&self->random, 1, &u); u < loss; p2p_random_uniform(&self->random, 1, &u)) {
+        delay += timeout;
+        timeout = fmin(2 * timeout, TIMEOUT_MOST);
+    }
+    return delay;
+}
+
+/* TCP loses no message, but sends its lost segments again. Each window waits for its slowest segment. */
+static double
+delay_by_losses(p2pi_sim *self, uint32_t from, uint32_t to, size_t bytes)
+{
+    const bool is_sick = from == p2pi_sim_sick_node(self) || to == p2pi_sim_sick_node(self);
+    const double loss = fmax(self->links.packet_loss, is_sick ? self->links.node_loss : 0);
+    double delay = 0;
+    double of_window = 0;
+
+    for (size_t k = 0; loss > 0 && k * SEGMENT_BYTES < bytes; k++) {
+        if (k % WINDOW == 0) {
+            delay += of_window;
+            of_window = 0;
+        }
+        of_window = fmax(of_window, delay_of_segment(self, loss, 2 * slowdown(self, from, to) * self->links.latency));
+    }
+    return delay + of_window;
+}
+
 /* The times at which the first and the last byte of a packet arrive. */
 typedef struct {
     double first, last;
@@ -241,7 +286,10 @@ arrival_of(sim_link *from, size_t neighbour, size_t len)
     const double received = pass_line(&self->link[from->peers[neighbour]].in, start, len, bytes, self->links.line);
     const double begun = fmax(start, c->done_at);
 
-    c->done_at = fmax(fmax(begun, carried), fmax(sent, received));
+    if (start >= c->repeated_at || bytes > SEGMENT_BYTES) /* else it joins the segment that waits */
+        c->repeated_at =
+            fmax(start, c->repeated_at) + delay_by_losses(self, from->node, from->peers[neighbour], bytes);
+    c->done_at = fmax(fmax(fmax(begun, c->repeated_at), carried), fmax(sent, received));
     if (p2pi_pieces(len) > 0) {
         c->long_done_at = c->done_at;
         c->long_len = len;

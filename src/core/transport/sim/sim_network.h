@@ -48,6 +48,9 @@ void p2pi_sim_set_fate(p2pi_sim *self, p2pi_sim_fate *fate, void *user);
 /** The packets of a node leave when its processor has completed the work before them. */
 p2pi_processor *p2pi_sim_processor(p2pi_sim *self, uint32_t node);
 
+/** Returns the node that the links may slow down, or whose packets they lose. */
+uint32_t p2pi_sim_sick_node(const p2pi_sim *self);
+
 double p2pi_sim_now(const p2pi_sim *self);
 
 enum { P2PI_SIM_OVER = 0, P2PI_SIM_ARRIVAL = 1, P2PI_SIM_WAKE = 2 /* and above */ };

@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "XDYBil<55MiNh&{r<^7x3cj)B-OTjomVY:q{%=UL"
-    signing-key: "QH6Xgz#n&@j0k6[ue0e3-qM4r).f+nj1ybCuLZc5"
+    key: "we]lh:03EzCKuqIpTcPUd(0!P2{Dr.E{tQN]mHan"
+    signing-key: "cOB#cD9tH#jKDI?rSYts.p+72E+-B(cVfIDm]nrU"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "CfbaY/o$#9f?mSb3&BcxyqykC@ec5&J^{z(.Q3?o"
-    signing-key: "@/Uv]If}9wWv9k/h/2=HYeaE>k<bIg>:]Q7eYJ3D"
+    key: "*ZGF:t[QE30z+mdM$lZv9<JO3(%hi0!&/x-17?Ht"
+    signing-key: "V+9bDY$^=PjvzOFl^Ebiz0CuQQ@dFB(pUar6#IpC"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "}l1u:D6UO%:qek1?Zpx&>yxzxThexnT4z1lk>8S>"
-    signing-key: "265bvwJSP:BPAWxdynDl:>=xr(b(F{l{z>bAL-w}"
+    key: "*)=d6%mZ9gng^4GJPRo62:p?dJ>D=-<kz:T?u}:["
+    signing-key: "5SXyJZuxykwH2IbG9EidPWh.(9J/AWQ6[VlvM8c="

@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "lWEfcLW/G&J(:@EMkH2d*l#EpaT}sa!sQUa1x]8X"
-    signing-key: "24.MT@uQSHHpLPer<(lU>YyxkCZFwlnQ2%*8dGXw"
+    key: "?Y6q$G5nLR2zo=42#vS}jiRn!QxC$B!HI[509I=!"
+    signing-key: "O0rhGwzXx?YQ=S*CLxxHzoh+{+mVLJ13jRqz5<(f"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "g0RXu}OApjcd*N8/v1^fV>bon1>RI*NEJ75qCq*B"
-    signing-key: ")}6c>ApcnS&u9}l5?^f:rCLX5fh9T#FMd^/lSHS&"
+    key: "?]7z8V-a8$(G[bYe&GDblhG6x?f%0NFtOgPyw)6u"
+    signing-key: "0Eo-0w86a(X)&vlc:((]32aC7(eC@F]sioK-*uEB"

@@ -3,18 +3,27 @@ topology: "ring"
 method: "acold"
 compressor: "qinf:bits=4"
 problem: "logistic"
-data: "csv:label=ill,missing=drop,scale=standard:table.csv"
+data: "csv:label=ill,na=auto,missing=drop,scale=standard:table.csv"
 shard: "own"
 connect-timeout: 14 d
+
+# The columns that the table of each site must have.
+columns: |2
+  text ill
+  class no
+  class yes
+  number age
+  number dose
+  text ward
 
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "NLE:r&aX*6.]n{ekN@=mLl?P.N9BAVHthLWqWO+4"
-    signing-key: "I$aRjR2Ry?MVD!a.D+pPyE8wvB1paV}[p3^m5]q$"
+    key: "Cl>3M4w0ucLi?<ScqqwinbpZ/EX.04uHC9+&?N!u"
+    signing-key: "y}d^q3c*QPK7hr9c)Hof(tRrPn3#Mvf6aMqe?#>t"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "-V<4MhcSuj3T7&*d&Xpd]UOSL6OFQ{KrPdFtDUz:"
-    signing-key: "(oLKYccg}v!5UY$X5?^e)1gKPU[(#x^5+ygx=1?2"
+    key: "?<[t]^qUwOn(NmY8^[E@!Nyo2vH^/yU)eiPwa4Jw"
+    signing-key: "gM<@<-}>tuf6I}[[!hd0be-WiILjb<Vu3qUp$]A8"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "![Z&6oZA&/vMqNlH=pddq0qYJLmJM3kV(Z{(8*D!"
-    signing-key: "*)6GU&roJQ5]und&oqWBAI$wUBgsJ5X}mR2/0@To"
+    key: "HG&?K)Aszj9xAm^7f:N)H+Q#X<V?sE:!$<r}3DNe"
+    signing-key: "iHB0):RDKIjjiln(LtLPlI%jm+LG(pc3({TZliSC"

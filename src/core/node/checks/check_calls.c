@@ -1,0 +1,495 @@
+/*
+ * A check must not depend on one edge, on one node, or on all sites being present at the same time. So no sum waits for
+ * an absent child, and each sum of gradients names its sites. If sites are missing, the root keeps its sum, and floods a
+ * *call*. A run without faults has no call. PROTOCOL.md: "A call". Tests: check_fault_costs.c.
+ *
+ *   - A call builds a new tree, around the edges that are down. The later waves use this tree.
+ *   - An *open* call names the point, and the sites that the root has. Each other site *answers* with its own terms.
+ *     The nodes forward an answer unchanged. Only the root adds it, and only once.
+ *   - Each call and each wave promises the next sign of the root by a certain round. If that round passes, a node makes
+ *     itself the root. Of two roots that keep their promises, the one that has been present for longer stays.
+ *
+ * Calls and answers belong to no hop, and also pass edges that are down. Nothing is acknowledged: the root calls again.
+ */
+#include "core/node/checks/check_state.h"
+
+#include <math.h>
+#include <string.h>
+#include <sys/param.h>
+
+/*
+ * Both are multiples of p2pi_check_longest. A root waits that long for the iterates, and again for the gradients, before
+ * it calls. The third multiple lets its call arrive.
+ */
+enum { PROMISE = 3 };
+/* Longest pause between two calls. Tuned; the benchmark is not recorded. */
+enum { PAUSE_MOST = 16 };
+
+/* ---- promises */
+
+/* The parts of a divided swarm have different rounds. A promise that has ended for one node must not return. */
+static uint32_t
+latest_round(const p2pi_optimality *self)
+{
+    return MAX(self->node->round, self->call.latest_round);
+}
+
+/* A round has at least one hop, so the result is never too early. */
+static uint32_t
+round_after(const p2pi_optimality *self, uint64_t hops)
+{
+    return (uint32_t)MIN(latest_round(self) + hops + PROMISE * p2pi_check_longest(self), UINT32_MAX);
+}
+
+void
+p2pi_check_note_sign(p2pi_optimality *self)
+{
+    self->call.terms.until = round_after(self, self->s->countdown);
+    if (self->call.shortened.root == self->call.terms.root)
+        self->call.shortened.until = 0;
+}
+
+/* A node without rounds may still repeat a promise that the others have shortened. */
+static bool
+is_valid(const p2pi_optimality *self, const p2pi_call_terms *terms)
+{
+    const p2pi_call_terms *cut = &self->call.shortened;
+    const bool is_cut = cut->until > 0 && cut->root == terms->root && cut->number >= terms->number;
+    const uint32_t until = is_cut ? MIN(cut->until, terms->until) : terms->until;
+
+    return until > 0 && until >= latest_round(self);
+}
+
+/* ---- sending */
+
+static bool
+has_called_point(const p2pi_optimality *self)
+{
+    return p2pi_check_is_in_progress(self) && self->s->wave == P2PI_WAVE_GRADIENTS &&
+           p2pi_check_is_called(self, self->s->check);
+}
+
+/* A site whose terms the root has also needs the point. It may have restarted with other data (check_end.c). */
+static uint32_t
+own_wants(const p2pi_optimality *self)
+{
+    const bool wants_metric = self->metric.dim > 0 && self->metric.head->made < self->call.terms.metric;
+    const bool wants_point = self->call.is_open && !has_called_point(self);
+
+    return (wants_metric ? P2PI_WANTS_METRIC : 0) | (wants_point ? P2PI_WANTS_POINT : 0);
+}
+
+static void
+send_call(p2pi_optimality *self, size_t i)
+{
+    p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_CALL, 0);
+
+    if (!p2pi_is_reachable(self->node, i) || !is_valid(self, &self->call.terms))
+        return;
+    m.sent = (uint64_t)latest_round(self) << 32;
+    m.check = self->call.check;
+    m.check.tree = self->call.tree;
+    m.call = self->call.terms;
+    m.call_flags = self->call.is_open ? P2PI_IS_OPEN : 0;
+    if (i == self->call.parent)
+        m.call_flags |= P2PI_TO_PARENT | own_wants(self);
+    p2pi_check_send(self, i, &m);
+}
+
+static void
+flood(p2pi_optimality *self)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        send_call(self, i);
+}
+
+static void
+send_wave(p2pi_optimality *self, size_t i, uint32_t wave)
+{
+    const p2pi_check_message m = p2pi_check_message_of(self, wave, 0);
+
+    p2pi_check_send(self, i, &m);
+}
+
+/* ---- the tree */
+
+/* The child may have missed the wave. It gets a point even if its sum has arrived, because its data may have changed. */
+static void
+repeat_wave(p2pi_optimality *self, size_t i)
+{
+    const bool has_point = self->s->wave == P2PI_WAVE_GRADIENTS && !self->call.is_open;
+
+    if (self->of[i].is_child && (self->s->wave == P2PI_WAVE_START || has_point))
+        self->duties[i] |= P2PI_SENDS_WAVE;
+    else
+        self->duties[i] &= (uint8_t)~P2PI_AWAITS_SUM;
+}
+
+static void
+set_child(p2pi_optimality *self, size_t i, bool is_child)
+{
+    if (self->of[i].is_child == is_child)
+        return;
+    self->of[i].is_child = is_child;
+    self->duties[i] &= P2PI_SENDS_NEWS;
+    repeat_wave(self, i);
+}
+
+/* Returns the rounds in which news reaches all nodes. */
+static uint32_t
+crossing(const p2pi_optimality *self)
+{
+    return self->node->graph.diameter + 1;
+}
+
+/*
+ * Another common tree has other sites, so it replaces the tree of a call, and its root takes the role. But a node that
+ * has just joined learns of a tree that is old for the others.
+ */
+void
+p2pi_check_review_call(p2pi_optimality *self)
+{
+    const p2pi_common_tree *tree = &self->node->tree;
+    const bool is_new = self->present.since > 0 && self->node->round <= self->present.since + crossing(self);
+
+    if (self->call.tree == tree->digest)
+        return;
+    self->call.tree = tree->digest;
+    self->call.parent = tree->parent;
+    self->call.is_root = tree->parent == P2PI_NOBODY && !is_new;
+    self->call.is_open = false;
+    self->call.latest_round = self->call.shortened.until = 0;
+    self->call.terms = (p2pi_call_terms){ .root = tree->root };
+    self->present.waits_until = round_after(self, self->s->countdown);
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->of[i].is_child = tree->is_child[i];
+}
+
+/* ---- the root */
+
+/*
+ * A child may be silent because it has another common tree, so it gets the link states again. The pause grows with the
+ * wait, because an answer may need long on a slow line.
+ */
+void
+p2pi_check_call(p2pi_optimality *self, bool is_open)
+{
+    p2pi_check_progress *s = self->s;
+    const uint64_t longest = p2pi_check_longest(self);
+    const uint64_t pause = MIN(MAX(longest, (s->hops - s->copied) / 2), PAUSE_MOST * longest);
+
+    P2PI_ASSERT(p2pi_check_is_root(self));
+    s->repeat_at = s->hops + pause;
+    self->call.terms.number = MAX(p2pi_check_time(self, 0), self->call.terms.number + 1);
+    self->call.terms.until = round_after(self, is_open ? pause : s->countdown);
+    self->call.terms.metric = self->metric.head->made;
+    self->call.check = s->check;
+    self->call.is_open = is_open;
+    memcpy(self->call.sites, self->sites, p2pi_rank_set_bytes(self->node));
+    for (size_t i = 0; i < self->node->near.degree; i++) {
+        self->of[i].doubts_tree |= is_open && (self->duties[i] & P2PI_AWAITS_SUM);
+        self->duties[i] &=
+            is_open ? P2PI_SENDS_RECEIPTS : (uint8_t)~P2PI_SENDS_METRIC; /* the children ask for both */
+    }
+    flood(self);
+}
+
+static void
+resign(p2pi_optimality *self)
+{
+    if (!p2pi_check_is_root(self))
+        return;
+    self->call.is_root = false;
+    self->call.is_open = false;
+    self->call.terms.until = 0;
+    self->meets_tolerance = false;
+    p2pi_optimality_reset(self);
+}
+
+/* Replace the promise of a former root, which is this node, by one that ends at once. The others then need not wait. */
+static void
+hand_over(p2pi_optimality *self, p2pi_call_terms former)
+{
+    const uint32_t round = latest_round(self);
+
+    self->call.terms =
+        (p2pi_call_terms){ former.root, former.since, round + crossing(self), .number = former.number + 1 };
+    self->call.parent = P2PI_NOBODY;
+    self->call.is_open = false;
+    self->present.waits_until = round + 3 * crossing(self);
+    flood(self);
+}
+
+/* Without a grace, the common tree loses an absent root at once, so the role need not move. */
+void
+p2pi_optimality_join(p2pi_optimality *self)
+{
+    if (self == NULL || self->node->grace == 0)
+        return;
+    p2pi_check_review_call(self);
+    resign(self);
+    self->present.has_joined = true;
+}
+
+/*
+ * A node that has restarted or missed rounds is junior if it offers itself, and cannot know yet whether the root is silent. With
+ * patience, such a root is too slow for its role.
+ */
+static void
+note_presence(p2pi_optimality *self)
+{
+    const p2pi_node_state *node = self->node;
+    const bool was_present = !self->present.has_joined && node->round <= self->present.round + crossing(self);
+
+    self->present.round = node->round;
+    self->present.has_joined = false;
+    if (was_present)
+        return;
+    self->present.since = node->round;
+    self->present.waits_until = node->round + 3 * crossing(self);
+    if (!p2pi_check_is_root(self) || !node->patient)
+        return;
+    resign(self);
+    hand_over(self, self->call.terms);
+}
+
+/* A root behind a dead link has refuted its absence by then (core/node/membership/presence.h). */
+void
+p2pi_optimality_miss_root(p2pi_optimality *self, uint32_t round)
+{
+    const uint64_t last_sign = self->call.terms.number >> 32;
+
+    if (p2pi_check_is_root(self) || last_sign > (uint64_t)round + 1)
+        return;
+    self->call.terms.until = MIN(self->call.terms.until, round + 2 * crossing(self));
+    self->call.shortened = self->call.terms;
+}
+
+uint32_t
+p2pi_optimality_root(const p2pi_optimality *self)
+{
+    return self->call.terms.root;
+}
+
+bool
+p2pi_check_takes_role(p2pi_optimality *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    if (node->grace == 0 || self->s->wave == P2PI_WAVE_END)
+        return false;
+    note_presence(self);
+    if (node->round <= MAX(self->call.terms.until, self->present.waits_until))
+        return false;
+    self->call.terms =
+        (p2pi_call_terms){ .root = node->rank, .since = self->present.since, .number = self->call.terms.number };
+    self->call.parent = P2PI_NOBODY;
+    self->call.is_root = true;
+    return true;
+}
+
+/* ---- the other nodes */
+
+void
+p2pi_check_leave_sum(p2pi_optimality *self)
+{
+    self->s->adding = false;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->duties[i] &= P2PI_SENDS_NEWS;
+}
+
+static bool
+owes_answer(const p2pi_optimality *self)
+{
+    if (!self->call.is_open || self->call.is_answered || p2pi_check_is_root(self))
+        return false;
+    return own_wants(self) == 0 && !p2pi_rank_set_has(self->call.sites, self->node->rank);
+}
+
+/* The root may have some of the other sites in the sum of this node, and would refuse it. */
+bool
+p2pi_check_must_evaluate(const p2pi_optimality *self)
+{
+    if (!owes_answer(self) || self->sums.need != P2PI_NEEDS_NOTHING)
+        return false;
+    return !self->is_alone_in_sum || self->measured_with != self->metric.head->made;
+}
+
+static void
+serve_neighbour(p2pi_optimality *self, size_t i)
+{
+    if (self->duties[i] & P2PI_SENDS_RECEIPTS)
+        p2pi_check_send_receipts(self, i, 0);
+    self->duties[i] &= (uint8_t)~P2PI_SENDS_RECEIPTS;
+    if (self->of[i].wants & P2PI_WANTS_METRIC)
+        p2pi_check_send_metric(self, i, 0);
+    if ((self->of[i].wants & P2PI_WANTS_POINT) && has_called_point(self))
+        send_wave(self, i, P2PI_WAVE_POINT);
+    self->of[i].wants = 0;
+}
+
+/* The receipts precede the answer, so that the news of other data is not later than the end of the run. */
+void
+p2pi_check_serve_call(p2pi_optimality *self)
+{
+    if (own_wants(self) != 0 || self->s->wave == P2PI_WAVE_END)
+        return;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (p2pi_is_reachable(self->node, i) && (self->call.is_open || self->of[i].wants != 0))
+            serve_neighbour(self, i);
+    if (!owes_answer(self) || p2pi_check_must_evaluate(self) || self->sums.need != P2PI_NEEDS_NOTHING ||
+        self->sums.is_random)
+        return;
+    self->call.is_answered = true;
+    if (!p2pi_is_sending(self->node, self->call.parent))
+        send_wave(self, self->call.parent, P2PI_WAVE_GRADIENTS);
+}
+
+/* A node forwards each site once in a call, so no answer can circle. */
+void
+p2pi_check_take_answer(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    if (p2pi_check_is_root(self)) {
+        if (has_called_point(self))
+            p2pi_check_add_sums(self, i, m, packet);
+    } else if (p2pi_check_join_sites(self, self->call.sites, m, packet))
+        p2pi_outbox_control(self->outbox, self->call.parent, P2PI_CHECK, self->node->round,
+                            packet->bytes + P2PI_HEADER_BYTES, packet->len - P2PI_HEADER_BYTES);
+}
+
+/* ---- received calls */
+
+/*
+ * A node that hears nothing also makes itself the root. It must not depose a root that the others hear, so that one
+ * is senior while its promise lasts.
+ */
+static bool
+replaces_root(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    const p2pi_call_terms *own = &self->call.terms;
+
+    if (!is_valid(self, own))
+        return true;
+    return m->call.since < own->since || (m->call.since == own->since && m->call.root < own->root);
+}
+
+/* An edge that is down may work in one direction only, so it counts more than any path of working edges. */
+static uint64_t
+distance_over(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+{
+    return (uint64_t)m->call.distance + (p2pi_takes_part(self->node, i) ? 1 : p2p_swarm_size(self->node->swarm));
+}
+
+static void
+adopt(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    const bool had_working_path = self->call.terms.distance < p2p_swarm_size(self->node->swarm);
+
+    resign(self);
+    self->call.is_answered &= m->call.number == self->call.terms.number && had_working_path;
+    self->call.terms = m->call;
+    self->call.terms.distance = (uint32_t)MIN(distance_over(self, i, m), UINT32_MAX);
+    self->call.check = m->check;
+    self->call.parent = i;
+    self->call.is_open = (m->call_flags & P2PI_IS_OPEN) != 0;
+    if (self->call.is_open) {
+        memcpy(self->call.sites, p2pi_check_sites_in(self, m, packet), p2pi_rank_set_bytes(self->node));
+        p2pi_check_leave_sum(self);
+    }
+    flood(self);
+}
+
+static bool
+is_of_root(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    return m->call.root == self->call.terms.root && m->call.since == self->call.terms.since;
+}
+
+/* Returns true if the message has a later call of the present root, or a shorter path to it. */
+static bool
+is_better(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+{
+    const p2pi_call_terms *own = &self->call.terms;
+
+    if (!is_valid(self, own) || m->call.number > own->number)
+        return true;
+    return m->call.number == own->number && distance_over(self, i, m) < own->distance;
+}
+
+/* A root that has restarted gets its former call back. It hands the role over, because it may restart again. */
+static void
+take_own_call(p2pi_optimality *self, const p2pi_check_message *m)
+{
+    const p2pi_call_terms *own = &self->call.terms;
+    const bool is_news = !is_valid(self, own) || (is_of_root(self, m) && m->call.number > own->number);
+
+    if (!p2pi_check_is_root(self) && is_valid(self, &m->call) && is_news)
+        hand_over(self, m->call);
+}
+
+void
+p2pi_check_take_call(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    const bool is_child = (m->call_flags & P2PI_TO_PARENT) != 0;
+
+    self->call.latest_round = MAX(self->call.latest_round, (uint32_t)(m->sent >> 32));
+    const bool is_news =
+        is_valid(self, &m->call) && (is_of_root(self, m) ? is_better(self, i, m) : replaces_root(self, m));
+
+    set_child(self, i, is_child);
+    if (m->call.root == self->node->rank)
+        take_own_call(self, m);
+    else if (is_news && !is_child)
+        adopt(self, i, m, packet);
+    else if (!is_news && !is_of_root(self, m))
+        send_call(self, i);
+    self->of[i].wants = m->call_flags & (P2PI_WANTS_METRIC | P2PI_WANTS_POINT);
+}
+
+/* ---- neighbours that return */
+
+/*
+ * A node that has restarted should have the metric before it sends its references.
+ * Test: a_neighbour_gets_the_metric_before_its_edge_is_restored.
+ */
+void
+p2pi_optimality_greet(p2pi_optimality *self, size_t i)
+{
+    if (self == NULL || self->of[i].greeted == self->node->sessions[i].number || p2pi_takes_part(self->node, i))
+        return;
+    self->of[i].greeted = self->node->sessions[i].number;
+    p2pi_check_send_metric(self, i, 0);
+    send_call(self, i);
+}
+
+void
+p2pi_optimality_edge_up(p2pi_optimality *self, size_t i)
+{
+    if (self == NULL)
+        return;
+    if (self->meets_tolerance)
+        p2pi_check_start_over(self);
+    self->of[i].point = 0;
+    self->duties[i] |= P2PI_SENDS_NEWS;
+    if (self->s->wave == P2PI_WAVE_END) {
+        self->duties[i] |= P2PI_SENDS_WAVE;
+        return;
+    }
+    repeat_wave(self, i);
+    send_call(self, i);
+}
+
+bool
+p2pi_optimality_calls(const p2pi_optimality *self)
+{
+    return self != NULL && self->call.is_open && self->s->wave != P2PI_WAVE_END;
+}
+
+bool
+p2pi_optimality_doubts_tree(p2pi_optimality *self, size_t i)
+{
+    const bool doubts = self->of[i].doubts_tree;
+
+    self->of[i].doubts_tree = false;
+    return doubts && p2pi_takes_part(self->node, i);
+}

@@ -1,0 +1,327 @@
+#include "core/node/membership/presence.h"
+
+#include "core/base/varint.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+/* An entry travels as six numbers in LEB128: rank, version, round, 2 state + asks, awaited, and its age in milliseconds. */
+enum { ENTRY_MOST = 5 * P2PI_VARINT_MAX + P2PI_VARINT64_MAX, MILLISECONDS = 1000 };
+/* A node that has joined waits for its other edges, and for the table, during round-timeout divided by this. */
+enum { JOINING_DIVISOR = 8 };
+
+typedef struct {
+    uint32_t version; /* odd: another node has found the site absent. Even: the site has reported; 0: never */
+    uint32_t round;   /* of the last sign of the site; 0: unknown */
+    uint32_t awaited;
+    uint8_t state;
+    bool asks;
+    bool is_out; /* of the reach of this node. It does not travel */
+    double at;   /* time of that sign */
+} site_entry;
+
+struct p2pi_presence {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    site_entry *entries; /* by rank; NULL: there is none yet */
+    double changed_at;   /* time of the last new absence; NaN: none */
+    double joined_at;    /* time since which the node has had an edge; NaN: it has none */
+    struct {
+        bool is_missed; /* this node has called it absent since their edge was last up */
+    } of[];
+};
+
+p2pi_presence *
+p2pi_presence_new(const p2pi_node_state *node, p2pi_outbox *outbox)
+{
+    return P2PI_COMPONENT(p2pi_presence, node, .outbox = outbox, .changed_at = NAN, .joined_at = NAN);
+}
+
+void
+p2pi_presence_free(p2pi_presence *self)
+{
+    if (self != NULL)
+        free(self->entries);
+}
+
+/* Returns false in a robust swarm, and without memory. Each edge then has only its own grace. */
+static bool
+has_entries(p2pi_presence *self)
+{
+    if (self->entries == NULL && self->node->tolerated == 0)
+        self->entries = calloc(p2p_swarm_size(self->node->swarm), sizeof *self->entries);
+    return self->entries != NULL;
+}
+
+static bool
+is_absent(const site_entry *e)
+{
+    return e->version % 2 == 1;
+}
+
+/* ---- sending */
+
+static void
+write_entry(const p2pi_presence *self, p2pi_writer *w, uint32_t rank)
+{
+    const site_entry *e = &self->entries[rank];
+
+    p2pi_write_varint(w, rank);
+    p2pi_write_varint(w, e->version);
+    p2pi_write_varint(w, e->round);
+    p2pi_write_varint(w, 2U * e->state + e->asks);
+    p2pi_write_varint(w, e->awaited);
+    p2pi_write_varint(w, (uint64_t)(fmax(self->node->now - e->at, 0) * MILLISECONDS));
+}
+
+static void
+flood(p2pi_presence *self, const uint8_t *bytes, size_t len, size_t except)
+{
+    for (size_t i = 0; len > 0 && i < self->node->near.degree; i++)
+        if (i != except && p2pi_is_reachable(self->node, i))
+            p2pi_outbox_control(self->outbox, i, P2PI_SITES, self->node->round, bytes, len);
+}
+
+static void
+flood_entry(p2pi_presence *self, uint32_t rank)
+{
+    uint8_t bytes[ENTRY_MOST];
+    p2pi_writer w = p2pi_writer_of(bytes, sizeof bytes);
+
+    write_entry(self, &w, rank);
+    flood(self, bytes, (size_t)(w.at - bytes), P2PI_NOBODY);
+}
+
+void
+p2pi_presence_repeat(p2pi_presence *self, size_t i)
+{
+    const size_t sites = self->entries != NULL ? p2p_swarm_size(self->node->swarm) : 0;
+
+    for (uint32_t rank = 0; rank < sites;) {
+        uint8_t bytes[P2PI_CONTROL_MAX];
+        p2pi_writer w = p2pi_writer_of(bytes, sizeof bytes);
+
+        for (; rank < sites && w.at + ENTRY_MOST <= bytes + sizeof bytes; rank++)
+            if (self->entries[rank].version > 0)
+                write_entry(self, &w, rank);
+        if (w.at > bytes)
+            p2pi_outbox_control(self->outbox, i, P2PI_SITES, self->node->round, bytes, (size_t)(w.at - bytes));
+    }
+}
+
+/* ---- new entries */
+
+/*
+ * Returns true if the entry is new, and stores it. The later sign wins. A node that has restarted knows no sign, so it
+ * cannot renew a clock. Of equal signs the older time wins, because a message does not count its own delay.
+ */
+static bool
+merge(p2pi_presence *self, uint32_t rank, site_entry e)
+{
+    site_entry *known = &self->entries[rank];
+
+    if (e.version == known->version && e.round == known->round) {
+        const bool is_much_older = e.at < known->at - self->node->swarm->values.round_timeout;
+
+        known->at = fmin(known->at, e.at);
+        return is_much_older && is_absent(known);
+    }
+    if (e.version < known->version || (e.version == known->version && e.round < known->round))
+        return false;
+    if (is_absent(&e))
+        self->changed_at = self->node->now;
+    e.is_out = known->is_out;
+    *known = e;
+    return true;
+}
+
+/* A swarm that waits for nobody needs no clock. */
+static void
+call_absent(p2pi_presence *self, uint32_t rank, uint32_t round, double at)
+{
+    const p2pi_node_state *node = self->node;
+
+    if (node->grace + p2pi_return_timeout(node) == 0 || p2pi_is_empty(node, rank) || !has_entries(self))
+        return;
+    const site_entry e = { self->entries[rank].version | 1, round, rank, P2P_SITE_ABSENT, .at = at };
+
+    if (merge(self, rank, e))
+        flood_entry(self, rank);
+}
+
+void
+p2pi_presence_miss(p2pi_presence *self, size_t i, double heard_at)
+{
+    self->of[i].is_missed = true;
+    if (!self->node->edges[i].finished)
+        call_absent(self, self->node->near.peers[i], self->node->round, heard_at);
+}
+
+void
+p2pi_presence_review(p2pi_presence *self)
+{
+    const p2pi_node_state *node = self->node;
+    bool has_edge = false;
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        has_edge |= node->edges[i].state == P2PI_LIVE;
+        self->of[i].is_missed &= node->edges[i].state != P2PI_LIVE;
+    }
+    self->joined_at = has_edge ? fmin(self->joined_at, node->now) : NAN;
+    if (!(node->now - self->joined_at > node->values->round_timeout / JOINING_DIVISOR))
+        return;
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (node->edges[i].state == P2PI_ABSENT && !self->of[i].is_missed) {
+            self->of[i].is_missed = true;
+            call_absent(self, node->near.peers[i], 0, self->joined_at);
+        }
+}
+
+/*
+ * A site behind the absent ones has no witness on this side. Its edges have failed a grace ago. A latecomer has had no
+ * grace. Test: a_result_without_a_node_waits_for_its_return.
+ */
+void
+p2pi_presence_reach(p2pi_presence *self, const uint32_t *reached)
+{
+    const p2pi_node_state *node = self->node;
+
+    if (p2pi_return_timeout(node) == 0 || !has_entries(self))
+        return;
+    for (uint32_t rank = 0; rank < p2p_swarm_size(node->swarm); rank++) {
+        site_entry *e = &self->entries[rank];
+
+        if (!reached[rank] && !e->is_out && !is_absent(e))
+            call_absent(self, rank, 0, p2pi_is_latecomer(node, rank) ? node->now : node->now - node->grace);
+        e->is_out = !reached[rank] && !p2pi_is_empty(node, rank);
+    }
+}
+
+static void
+stop_clock(p2pi_presence *self, uint32_t rank, p2p_site_state state)
+{
+    if (self->entries != NULL && is_absent(&self->entries[rank]))
+        merge(self, rank, (site_entry){ self->entries[rank].version + 1, 0, rank, state, .at = self->node->now });
+}
+
+void
+p2pi_presence_end(p2pi_presence *self, size_t i)
+{
+    if (self->node->stays)
+        stop_clock(self, self->node->near.peers[i], P2P_SITE_ENDED);
+}
+
+void
+p2pi_presence_seat(p2pi_presence *self, uint32_t seat)
+{
+    stop_clock(self, seat, P2P_SITE_UNKNOWN);
+}
+
+void
+p2pi_presence_report(p2pi_presence *self, p2p_site_state state, uint32_t awaited, bool asks)
+{
+    const p2pi_node_state *node = self->node;
+
+    if (!has_entries(self))
+        return;
+    const site_entry e = {
+        (self->entries[node->rank].version | 1) + 1, node->round, awaited, state, asks, .at = node->now
+    };
+
+    if (merge(self, node->rank, e))
+        flood_entry(self, node->rank);
+}
+
+/* ---- receiving */
+
+/* Returns false for an invalid entry. */
+static bool
+read_entry(const p2pi_presence *self, p2pi_reader *r, uint32_t *rank, site_entry *e)
+{
+    const size_t last = p2p_swarm_size(self->node->swarm) - 1;
+
+    *rank = (uint32_t)p2pi_read_varint(r, last);
+    e->version = (uint32_t)p2pi_read_varint(r, UINT32_MAX);
+    e->round = (uint32_t)p2pi_read_varint(r, UINT32_MAX);
+    const uint64_t state = p2pi_read_varint(r, 2 * P2P_SITE_ABSENT + 1);
+
+    e->state = (uint8_t)(state / 2);
+    e->asks = state % 2 == 1;
+    e->awaited = (uint32_t)p2pi_read_varint(r, last);
+    e->at = self->node->now - (double)p2pi_read_varint(r, UINT64_MAX / 2) / MILLISECONDS;
+    return !r->failed && is_absent(e) == (e->state == P2P_SITE_ABSENT);
+}
+
+/* A table repeats old questions, which need no further report. */
+static bool
+needs_report(const p2pi_presence *self, uint32_t rank, const site_entry *e)
+{
+    if (rank == self->node->rank)
+        return true;
+    return e->asks && self->node->now - e->at < self->node->values->round_timeout;
+}
+
+p2pi_change
+p2pi_presence_take(p2pi_presence *self, const p2pi_node_message *message)
+{
+    p2pi_reader r = p2pi_reader_of(message->payload, message->header.payload);
+    uint8_t news[P2PI_CONTROL_MAX];
+    p2pi_writer w = p2pi_writer_of(news, sizeof news);
+    p2pi_change change = P2PI_NO_CHANGE;
+
+    if (!has_entries(self))
+        return P2PI_UNNEEDED;
+    while (p2pi_reader_left(&r) > 0) {
+        site_entry e = { 0 };
+        uint32_t rank;
+
+        if (!read_entry(self, &r, &rank, &e) || message->header.payload > sizeof news)
+            return p2pi_because(P2PI_INVALID, "sites of %zu bytes: expected entries", message->header.payload);
+        if (!merge(self, rank, e))
+            continue;
+        if (needs_report(self, rank, &e))
+            change = P2PI_ACCEPTED;
+        if (rank != self->node->rank && w.at + ENTRY_MOST <= news + sizeof news)
+            write_entry(self, &w, rank);
+    }
+    flood(self, news, (size_t)(w.at - news), message->from);
+    return change;
+}
+
+/* ---- reading the table */
+
+p2p_site
+p2pi_presence_at(const p2pi_presence *self, uint32_t rank)
+{
+    if (self->entries == NULL || self->entries[rank].version == 0)
+        return (p2p_site){ P2P_SITE_UNKNOWN, 0, rank, NAN };
+    const site_entry *e = &self->entries[rank];
+
+    return (p2p_site){ (p2p_site_state)e->state, e->round, e->awaited, self->node->now - e->at };
+}
+
+/* The entry may be older than the last sign that this node has had. So it counts only after the own finding. */
+double
+p2pi_presence_grace(const p2pi_presence *self, size_t i)
+{
+    const p2p_site site = p2pi_presence_at(self, self->node->near.peers[i]);
+
+    return self->of[i].is_missed && site.state == P2P_SITE_ABSENT ? fmax(self->node->grace - site.age, 0) : INFINITY;
+}
+
+double
+p2pi_presence_changed_at(const p2pi_presence *self)
+{
+    return self->changed_at;
+}
+
+double
+p2pi_presence_lost_at(const p2pi_presence *self)
+{
+    double last_sign = -INFINITY;
+
+    for (size_t rank = 0; self->entries != NULL && rank < p2p_swarm_size(self->node->swarm); rank++)
+        if (self->entries[rank].is_out)
+            last_sign = fmax(last_sign, self->entries[rank].at);
+    return last_sign + p2pi_return_timeout(self->node);
+}

@@ -1,0 +1,411 @@
+/* A fault costs time in proportion to its size: cut links, churn, a sick or failing root, and a site that is lost. */
+#include "core/node/protocol/components.h"
+#include "swarms.h"
+
+#include <math.h>
+#include <p2popt/random.h>
+
+#define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
+
+enum { NODES_MOST = 32, DIM = 10 };
+
+static const double tolerance = 1e-10;
+static const p2p_sim_links wan = { .size = sizeof wan, .latency = 0.05 };
+static outcome out;
+static p2p_swarm *swarm;
+static p2pi_sim_run *run;
+static size_t nodes;
+static double steepness[NODES_MOST]; /* the true curvature, as a multiple of the declared one */
+static struct {
+    p2p_outcome outcome;
+    double at; /* time of the last report */
+    uint64_t bytes;
+    double seconds;
+} result[NODES_MOST];
+
+static double
+now(void)
+{
+    return p2pi_sim_now(p2pi_sim_run_network(run));
+}
+
+/* f_i(x) = sum over k of a_ik / 2 (x_k - c_ik)^2 */
+static double
+curvature(size_t rank, size_t k)
+{
+    return (1 + 0.25 * (double)((rank + k) % 4)) / (double)(1 + 3 * k);
+}
+
+static double
+centre(size_t rank, size_t k)
+{
+    return sin(1.7 * (double)rank + (double)k) + 0.1 * (double)k;
+}
+
+static p2p_status
+gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec g)
+{
+    const size_t rank = (size_t)user;
+
+    (void)samples, (void)count;
+    for (size_t k = 0; k < x.dim; k++)
+        p2p_vec_set(g, k, steepness[rank] * curvature(rank, k) * (p2p_vec_get(x, k) - centre(rank, k)));
+    return P2P_OK;
+}
+
+static p2p_status
+problem_of(void *user, size_t rank, p2p_problem **problem)
+{
+    static const p2p_layer layer = { "x", DIM, 1, 0, 0 };
+    const p2p_problem_vt table = { .size = sizeof table,
+                                   .layers = &layer,
+                                   .layer_count = 1,
+                                   .grad = gradient,
+                                   .smoothness = 1.75,
+                                   .convexity = 0.03 };
+
+    (void)user;
+    return p2p_problem_callback(problem, &table, (void *)rank, P2P_F64);
+}
+
+/* f - f* of the sites that the report includes, in closed form. */
+static double
+gap_of(const p2p_report *report)
+{
+    bool lacks[NODES_MOST] = { false };
+    double gap = 0;
+
+    for (size_t i = 0; i < report->missing_count; i++)
+        lacks[report->missing[i]] = true;
+    for (size_t k = 0; k < DIM; k++) {
+        double weight = 0, moment = 0;
+
+        for (size_t rank = 0; rank < nodes; rank++) {
+            weight += lacks[rank] ? 0 : curvature(rank, k);
+            moment += lacks[rank] ? 0 : curvature(rank, k) * centre(rank, k);
+        }
+        gap += weight / 2 * pow(p2p_vec_get(report->x, k) - moment / weight, 2);
+    }
+    return gap / (double)(nodes - report->missing_count);
+}
+
+/* The totals of a node never fall, and each verdict is true. */
+static void
+on_report(void *user, const p2p_report *report)
+{
+    (void)user;
+    ck_assert(report->bytes_out >= result[report->rank].bytes && report->seconds >= result[report->rank].seconds);
+    result[report->rank].bytes = report->bytes_out;
+    result[report->rank].seconds = report->seconds;
+    if (report->end == P2P_END_NONE)
+        return;
+    result[report->rank].outcome = report->verdict->outcome;
+    result[report->rank].at = now();
+    out.ended++;
+    if (report->end == P2P_END_TOLERANCE && p2p_swarm_get(swarm, "data")[0] == '\0' && report->x.dim == DIM)
+        ck_assert_double_le(gap_of(report), 1.001 * tolerance);
+}
+
+static void
+begin_with(size_t n, p2p_sim_links links, const char *const *keys, p2pi_problem_of *problems)
+{
+    p2p_node_config config;
+
+    nodes = n;
+    memset(result, 0, sizeof result);
+    for (size_t rank = 0; rank < n; rank++)
+        steepness[rank] = 1;
+    swarm = swarm_of(n, keys);
+    config = config_of(swarm, &out);
+    config.on_report = on_report;
+    config.report_every = 10;
+    ck_ok(p2pi_sim_run_new(&run, &config, &links, problems, NULL));
+}
+
+static void
+begin(size_t n, p2p_sim_links links, const char *key)
+{
+    begin_with(n, links, KEYS("topology=exponential", "tolerance=1e-10", key), problem_of);
+}
+
+/* A table has epochs, and a game has two points in each check. */
+static void
+begin_kind(int kind, p2p_sim_links links)
+{
+    if (kind == 0)
+        begin(16, links, NULL);
+    else if (kind == 1)
+        begin_with(16, links, KEYS("topology=exponential", "data=sample:heart", "problem=logistic"), NULL);
+    else
+        begin_with(8, links, KEYS("topology=exponential", "problem=quadratic-game:dim=4"), NULL);
+}
+
+static void
+end(void)
+{
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&swarm);
+}
+
+static void
+run_for(double seconds)
+{
+    const double until = now() + seconds;
+
+    while (now() < until && p2pi_sim_run_step(run))
+        continue;
+}
+
+static p2pi_machine *
+machine(size_t rank)
+{
+    return p2pi_sim_run_machine(run, rank);
+}
+
+static void
+restart(size_t rank, double seconds)
+{
+    p2pi_sim_run_kill(run, rank);
+    run_for(seconds);
+    ck_ok(p2pi_sim_run_revive(run, rank));
+}
+
+static bool
+has_succeeded(size_t rank)
+{
+    return result[rank].outcome == P2P_CONVERGED || result[rank].outcome == P2P_STATIONARY;
+}
+
+/* Returns the time at which the last node has exited. */
+static double
+run_to_success(void)
+{
+    run_for(1000);
+    for (size_t rank = 0; rank < nodes; rank++)
+        ck_with_log(&out, has_succeeded(rank), "node %zu has the outcome %d", rank, result[rank].outcome);
+    return now();
+}
+
+static int
+cut_at_root(void *is_one_way, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    (void)packet, (void)delay;
+    return !(from == 1 && to == 0) && (is_one_way != NULL || !(from == 0 && to == 1));
+}
+
+/* The edge leads to the largest subtree. No node lingers for it. */
+START_TEST(a_cut_link_costs_one_timeout)
+{
+    begin_kind(_i / 2, wan);
+    const double clean = run_to_success();
+
+    end();
+    begin_kind(_i / 2, wan);
+    run_for(2);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), cut_at_root, _i % 2 ? &out : NULL);
+    ck_assert_double_lt(run_to_success(), 2 * clean + 12);
+}
+END_TEST
+
+/* Crashes, pauses and partitions never stop. */
+START_TEST(steady_churn_gets_a_verdict)
+{
+    p2p_sim_links links = wan;
+
+    links.churn = 1000000;
+    links.churn_every = 3;
+    links.churn_for = 3;
+    begin_kind(_i, links);
+    while (out.ended == 0 && now() < 600)
+        run_for(1);
+    run_for(20);
+    for (size_t rank = 0; rank < nodes; rank++)
+        ck_with_log(&out, has_succeeded(rank) || result[rank].at == 0, "node %zu has failed", rank);
+    ck_assert_uint_gt(out.ended, nodes / 2);
+}
+END_TEST
+
+/* Nodes 3 and 6 take turns, so one of them is absent at any time. */
+START_TEST(a_check_needs_no_time_at_which_all_sites_are_present)
+{
+    begin(8, wan, NULL);
+    run_for(1);
+    p2pi_sim_run_kill(run, 3);
+    for (size_t absent = 3; out.ended == 0; absent = 9 - absent) {
+        ck_assert_double_lt(now(), 300);
+        p2pi_sim_run_kill(run, 9 - absent);
+        ck_ok(p2pi_sim_run_revive(run, absent));
+        run_for(4);
+    }
+    ck_assert(has_succeeded(0));
+}
+END_TEST
+
+/* The root never lives as long as a check waits for node 5. */
+START_TEST(a_root_that_restarts_often_loses_its_role)
+{
+    begin_kind(_i, wan);
+    run_for(1);
+    for (int k = 0; out.ended == 0; k++) {
+        ck_assert_double_lt(now(), 600);
+        if (k % 4 == 0)
+            p2pi_sim_run_kill(run, 5);
+        if (k % 4 == 3)
+            ck_ok(p2pi_sim_run_revive(run, 5));
+        restart(0, 0.2);
+        run_for(1.3);
+    }
+    ck_assert(has_succeeded(2));
+}
+END_TEST
+
+START_TEST(a_sick_root_costs_no_more_than_another_sick_node)
+{
+    p2p_sim_links links = { .size = sizeof links, .latency = 0.05, .compute = 0.01, .slow = 100 };
+    const char *const *keys = KEYS("topology=exponential", "data=sample:heart", "problem=logistic", "patience=auto");
+
+    begin_with(16, links, keys, NULL);
+    const double other = run_to_success();
+
+    end();
+    links.sick_root = 1;
+    begin_with(16, links, keys, NULL);
+    run_for(other / 2);
+    ck_assert_uint_ne(p2pi_optimality_root(machine(8)->optimality), 0);
+    ck_assert_double_lt(run_to_success(), 1.5 * other);
+}
+END_TEST
+
+/* All other nodes restart in turn, each several times within return-timeout. The second case is longer than a grace. */
+START_TEST(one_clock_decides_that_a_site_is_lost)
+{
+    const double timeout = _i ? 400 : 100;
+
+    begin(6, wan, _i ? "return-timeout=400" : "return-timeout=100");
+    run_for(1);
+    p2pi_sim_run_kill(run, 5);
+    for (size_t k = 0; out.ended == 0; k++) {
+        ck_assert_double_lt(now(), timeout + 100);
+        restart(k % 5, 1);
+        run_for(7);
+    }
+    ck_assert_double_gt(now(), timeout);
+    run_for(20);
+    for (size_t rank = 0; rank < 5; rank++)
+        ck_with_log(&out, result[rank].outcome == P2P_PARTIAL, "node %zu has no partial result", rank);
+}
+END_TEST
+
+/* Nodes 6 and 7 hear nothing, but their messages arrive. */
+static int
+deafen(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    (void)user, (void)packet, (void)delay;
+    return to < 6 || from >= 6;
+}
+
+START_TEST(a_part_that_diverges_does_not_end_the_others)
+{
+    begin(8, wan, "return-timeout=60");
+    run_for(1);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), deafen, NULL);
+    run_for(15);
+    steepness[6] = steepness[7] = 1e30;
+    run_for(500);
+    ck_assert_int_eq(p2pi_machine_look(machine(7)).status, P2P_EDIVERGED);
+    for (size_t rank = 0; rank < 6; rank++)
+        ck_with_log(&out, result[rank].outcome == P2P_PARTIAL, "node %zu has no partial result", rank);
+}
+END_TEST
+
+/* on_report also tests that no total falls. */
+START_TEST(restarts_keep_the_totals)
+{
+    begin_with(6, wan, KEYS("topology=complete", "rounds=400"), problem_of);
+    run_for(15);
+    restart(2, 1);
+    run_for(100);
+    ck_assert_double_gt((double)result[2].bytes, 0.85 * (double)result[3].bytes);
+    ck_assert_double_eq_tol(result[2].seconds, result[3].seconds, 0.5);
+}
+END_TEST
+
+START_TEST(lost_packets_delay_a_run_and_break_no_edge)
+{
+    p2p_sim_links links = wan;
+
+    begin(8, links, NULL);
+    const double clean = run_to_success();
+    const uint32_t rounds = machine(0)->node.round;
+
+    end();
+    *(_i ? &links.node_loss : &links.packet_loss) = 0.02;
+    begin(8, links, NULL);
+    ck_assert_double_gt(run_to_success(), 1.3 * clean);
+    ck_assert_uint_eq(machine(0)->node.round, rounds);
+    ck_assert_ptr_null(strstr(out.log, "is absent"));
+}
+END_TEST
+
+/* Node 4 stands still for 6 s at a time, which is less than a timeout. */
+START_TEST(a_distant_node_names_the_site_that_sets_the_pace)
+{
+    p2p_site sites[5];
+
+    begin_with(5, wan, KEYS("topology=path", "rounds=100000"), problem_of);
+    ck_ok(p2pi_machine_health_record(machine(0)));
+    run_for(2);
+    ck_assert_uint_eq(p2pi_machine_pace(machine(0)), SIZE_MAX);
+    for (int k = 0; k < 6; k++) {
+        p2pi_sim_freeze(p2pi_sim_run_network(run), 4, now() + 6);
+        run_for(6.5);
+    }
+    ck_log(&out, "for node 1, which waits for node 4");
+    ck_log(&out, "node 0: node 4 sets the pace");
+    ck_assert_uint_eq(p2pi_machine_pace(machine(0)), 4);
+    ck_assert(!p2pi_machine_sites(machine(0), sites));
+    p2pi_machine_survey(machine(0));
+    run_for(3);
+    ck_assert(p2pi_machine_sites(machine(0), sites));
+    for (size_t rank = 0; rank < nodes; rank++)
+        ck_assert(sites[rank].state == P2P_SITE_RUNNING && sites[rank].round > 20 && sites[rank].age < 3);
+}
+END_TEST
+
+/* Node 8 is no neighbour of node 5, and node 1 is present behind its dead link. */
+START_TEST(each_node_names_the_site_for_which_the_check_waits)
+{
+    begin(16, wan, NULL);
+    run_for(1);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), cut_at_root, NULL);
+    run_for(12);
+    p2pi_sim_run_kill(run, 5);
+    out.log[0] = '\0';
+    run_for(10);
+    ck_log(&out, "node 8: waiting for the return of node 5 before");
+    ck_log(&out, "node 0: waiting for the return of node 5 before");
+}
+END_TEST
+
+Suite *
+faults_suite(void)
+{
+    Suite *suite = suite_create("faults");
+    TCase *tc = tcase_create("faults");
+
+    tcase_add_checked_fixture(tc, NULL, end);
+    tcase_set_timeout(tc, 120);
+    tcase_add_loop_test(tc, a_cut_link_costs_one_timeout, 0, 6);
+    tcase_add_loop_test(tc, steady_churn_gets_a_verdict, 0, 3);
+    tcase_add_test(tc, a_check_needs_no_time_at_which_all_sites_are_present);
+    tcase_add_loop_test(tc, a_root_that_restarts_often_loses_its_role, 0, 3);
+    tcase_add_test(tc, a_sick_root_costs_no_more_than_another_sick_node);
+    tcase_add_loop_test(tc, one_clock_decides_that_a_site_is_lost, 0, 2);
+    tcase_add_test(tc, a_part_that_diverges_does_not_end_the_others);
+    tcase_add_test(tc, restarts_keep_the_totals);
+    tcase_add_test(tc, a_distant_node_names_the_site_that_sets_the_pace);
+    tcase_add_test(tc, each_node_names_the_site_for_which_the_check_waits);
+    tcase_add_loop_test(tc, lost_packets_delay_a_run_and_break_no_edge, 0, 2);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
