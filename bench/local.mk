@@ -1,7 +1,7 @@
 # make bench: measures the engine and the kernels; see bench/README.md.
 bench_programs = %D%/aggregator_bench %D%/compressor_bench %D%/convergence_bench %D%/engine_bench %D%/fault_bench \
 	%D%/gradient_bench %D%/kernel_bench %D%/mask_bench %D%/overlap_bench %D%/peers_ring %D%/cipher_bench %D%/search_grid %D%/sim_bench \
-	%D%/faulty_run
+	%D%/fault_cost_bench %D%/faulty_run
 # `make check` only builds the programs. `make check-bench` runs each benchmark with tiny sizes.
 check_PROGRAMS += $(bench_programs)
 bench_aggregator_bench_SOURCES = %D%/aggregator_bench.c %D%/bench.c %D%/bench.h
@@ -17,6 +17,8 @@ bench_engine_bench_CFLAGS = $(AM_CFLAGS) $(JANSSON_CFLAGS)
 bench_engine_bench_LDADD = libos.la $(ZMQ_LIBS) $(JANSSON_LIBS) -lpthread
 bench_fault_bench_SOURCES = %D%/fault_bench.c %D%/bench.c %D%/bench.h
 bench_fault_bench_LDADD = $(internal_ldadd) -lm
+bench_fault_cost_bench_SOURCES = %D%/fault_cost_bench.c %D%/bench.c %D%/bench.h
+bench_fault_cost_bench_LDADD = $(internal_ldadd) -lm
 bench_faulty_run_SOURCES = %D%/faulty_run.c %D%/bench.c %D%/bench.h
 bench_faulty_run_LDADD = $(internal_ldadd) -lm
 bench_gradient_bench_SOURCES = %D%/gradient_bench.c %D%/bench.c %D%/bench.h

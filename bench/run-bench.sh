@@ -31,7 +31,13 @@ measure() {
         ;;
     convergence) bench/convergence_bench ${quick:+sample:heart} ;;
     engine) bench/engine_bench ${quick:+-s 0.02 -t 1} ./p2popt ${quick:+100} ;;
-    faults) if [ -n "$quick" ]; then bench/fault_bench 6 1 12; else bench/fault_bench 64 3 1024 10000; fi ;;
+    faults)
+        if [ -n "$quick" ]; then
+            bench/fault_cost_bench sample:heart 16 && bench/fault_bench 6 1 12
+        else
+            bench/fault_cost_bench sample:spam 32 256 && bench/fault_bench 64 3 1024 10000
+        fi
+        ;;
     floods) python_bench floods.py ./p2popt ${quick:+1} ;;
     gossip) python_bench gossip.py ./p2popt $quick ;;
     gradients) bench/gradient_bench ${quick:+20 5} && { [ -z "$quick" ] || bench/gradient_bench 2; } ;;

@@ -1,12 +1,12 @@
 /*
- * Random episodes, one for each seed from SEED on. Each has a run with faults (world.h) and seven studies (link_study.c,
- * sgd_study.c, cluster.h).
+ * Random episodes, one for each seed from SEED on. Each has a run with faults (world.h) and eight studies (link_study.c,
+ * churn_study.c, sgd_study.c, cluster.h).
  * `make simulate` passes these variables of the environment:
  *
  *     SEED      first seed. Default: a new one
  *     EPISODES  number of episodes. A single episode prints its log. Default: no limit
  *     DURATION  seconds after which no further episode begins. Default: 120, or no limit with EPISODES
- *     PART      runs only this part of an episode: faults, links, tables, programs, fleet, masks, seats or sgd
+ *     PART      runs only this part of an episode: faults, links, churn, tables, programs, fleet, masks, seats or sgd
  *     METHOD    replaces the drawn method, as "METHOD COMPRESSOR TOPOLOGY"
  *     LISTED    replaces the method that the part links draws from the list of all methods
  *     SPEEDUP   rounds per minute. 60 tries more seeds in the same time, and fewer years. Default: 60, and 1 for
@@ -15,6 +15,7 @@
  *
  * The output is TAP.
  */
+#include "churn_study.h"
 #include "cluster.h"
 #include "core/base/clock.h"
 #include "episode.h"
@@ -201,7 +202,8 @@ passes(uint64_t seed, int verbose, tally *total)
            passes_study("links", link_study, seed, verbose) && passes_study("tables", table_study, seed, verbose) &&
            passes_study("programs", program_study, seed, verbose) &&
            passes_study("fleet", fleet_study, seed, verbose) && passes_study("masks", masked_study, seed, verbose) &&
-           passes_study("seats", seat_study, seed, verbose) && passes_study("sgd", sgd_study, seed, verbose);
+           passes_study("seats", seat_study, seed, verbose) && passes_study("sgd", sgd_study, seed, verbose) &&
+           passes_study("churn", churn_study, seed, verbose);
 }
 
 /* Years are counted in rounds of one minute, so time in which the sites only wait adds nothing. */
@@ -227,8 +229,10 @@ main(void)
     int failures = 0;
 
     if (!is_chosen("faults") && !is_chosen("links") && !is_chosen("tables") && !is_chosen("programs") &&
-        !is_chosen("fleet") && !is_chosen("masks") && !is_chosen("seats") && !is_chosen("sgd")) {
-        fprintf(stderr, "simulate: PART=%s: expected faults, links, tables, programs, fleet, masks, seats or sgd\n",
+        !is_chosen("fleet") && !is_chosen("masks") && !is_chosen("seats") && !is_chosen("sgd") &&
+        !is_chosen("churn")) {
+        fprintf(stderr,
+                "simulate: PART=%s: expected faults, links, churn, tables, programs, fleet, masks, seats or sgd\n",
                 getenv("PART"));
         return 2;
     }
