@@ -187,6 +187,7 @@ class Result:
         texts = [ffi.new("char[]", word.encode()) if word else ffi.NULL for word in (self._aggregator, self._attack)]
         training.aggregator, training.attack = texts
         training.shares, training.share_count = self._shares, len(self._shares)
+        training.objective, training.is_stationary = self._objective, self.verdict.outcome == "stationary"
         training.end = getattr(lib, f"P2P_END_{self.end.upper()}")
         training.absences, training.absence_count = self._absences, len(self._absences)
         training.unconfirmed, training.unconfirmed_count = self._unconfirmed, len(self._unconfirmed)

@@ -113,3 +113,12 @@ def test_an_identifier_is_no_term():
     with pytest.raises(p2popt.InvalidArgument, match="'patient_id' seems to identify the rows"):
         p2popt.solve(X, y, "logistic")
     assert p2popt.solve(X.to_numpy(), y, "logistic").model.statistics.event == "label=1"
+
+
+def test_a_collinear_column_gets_no_estimate():
+    rng = np.random.default_rng(1)
+    X = rng.normal(size=(100, 2))
+    y = X @ [2, 3] + 0.01 * rng.normal(size=100)
+    model = p2popt.solve(np.c_[X, X.sum(1)], y, "least-squares", 2).model
+    assert np.allclose(model.arrays[0].ravel(), [2, 3, 0], atol=0.01)
+    assert "no estimate" in model.statistics.caveats[0]

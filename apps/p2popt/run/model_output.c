@@ -30,28 +30,6 @@ model_output_reached(int reached)
     return reached ? P2P_TOLERANCE_REACHED : P2P_TOLERANCE_MISSED;
 }
 
-/* Returns the sum of the Hessians of a plain fit at 0, or NULL. The caller frees it. */
-static double *
-sum_hessians(const p2p_objective *objective)
-{
-    enum { TERMS_MAX = 256 }; /* A Hessian costs as much as this number of gradients. */
-    size_t count;
-    p2p_problem *const *parts = p2p_objective_problems(objective, &count);
-    const size_t n = p2p_objective_dim(objective);
-    double *sum = p2p_problem_is_plain_fit(parts[0]) && n <= TERMS_MAX ? calloc(2 * n * n + n, sizeof *sum) : NULL;
-
-    for (size_t i = 0; sum != NULL && i < count; i++) {
-        double *part = sum + n * n;
-
-        if (p2p_problem_hessian(parts[i], (p2p_view){ part + n * n, n, P2P_F64 }, part) != P2P_OK) {
-            free(sum);
-            return NULL;
-        }
-        p2p_vec_axpy((p2p_vec){ sum, n * n, P2P_F64 }, 1, (p2p_view){ part, n * n, P2P_F64 });
-    }
-    return sum;
-}
-
 /* The lists have space for all nodes. */
 static p2p_status
 make_with_lists(p2p_model **out, const model_output *self, p2p_absence *absences, uint32_t *unconfirmed,
@@ -71,14 +49,7 @@ make_with_lists(p2p_model **out, const model_output *self, p2p_absence *absences
     for (uint32_t rank = 0; self->failed != NULL && rank < self->failed->nodes; rank++)
         if (self->failed->lacked[rank])
             missing[training.missing_count++] = rank;
-    double *hessian = self->objective != NULL ? sum_hessians(self->objective) : NULL;
-
-    if (hessian != NULL)
-        training.hessian = hessian;
-    const p2p_status st = p2p_model_of_run(out, self->problem, self->x, &training);
-
-    free(hessian);
-    return st;
+    return p2p_model_of_run(out, self->problem, self->x, &training);
 }
 
 static p2p_status

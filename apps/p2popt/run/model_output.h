@@ -8,9 +8,8 @@
 typedef struct {
     const p2p_problem *problem; /* as for p2p_model_new */
     const double *x;
-    p2p_training training;          /* without its size and its absences */
-    const failed_sites *failed;     /* may be NULL */
-    const p2p_objective *objective; /* of all nodes, if this machine has their rows; else NULL */
+    p2p_training training;      /* without its size and its absences */
+    const failed_sites *failed; /* may be NULL */
 } model_output;
 
 /** Returns the member `bound` of p2p_training. */

@@ -37,8 +37,9 @@ model_of(const local_run *run, const run_outcome *o, const double *x)
                                     .ignored = run->is_byzantine,
                                     .tolerated = p2p_swarm_tolerated(run->swarm),
                                     .end = o->end,
+                                    .objective = run->objective,
                                     .is_stationary = o->last.verdict.outcome == P2P_STATIONARY };
-    model_output model = { local_objective_first(run->objective), x, training, &run->failed, run->objective };
+    model_output model = { local_objective_first(run->objective), x, training, &run->failed };
 
     site_shares_describe(&o->shares, &model.training);
     return model;

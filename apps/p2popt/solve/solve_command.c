@@ -242,9 +242,10 @@ model_of(const solution *s, const solve_request *r)
                                     .data = r->data,
                                     .nodes = s->count,
                                     .value = s->found.value,
+                                    .objective = s->objective,
                                     .reached = model_output_reached(s->found.converged) };
 
-    return (model_output){ s->parts[0], s->x, training, .objective = s->objective };
+    return (model_output){ s->parts[0], s->x, training, NULL };
 }
 
 static p2p_status

@@ -4,6 +4,7 @@
 
 #include <p2popt/model.h>
 #include <p2popt/unstable/aggregator_details.h>
+#include <p2popt/unstable/objective.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -44,7 +45,8 @@ typedef struct {
     double time;                /* of the check of a service, in seconds since 1970; 0: none */
     /** Of the sum over all sites, dim x dim. A plain fit then leaves out its collinear terms. NULL: unknown. */
     const double *hessian;
-    int is_stationary; /* the outcome of the run is P2P_STATIONARY */
+    const p2p_objective *objective; /* gives that Hessian, if this machine has the rows of all sites; else NULL */
+    int is_stationary;              /* the outcome of the run is P2P_STATIONARY */
 } p2p_training;
 
 /**

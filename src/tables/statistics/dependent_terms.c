@@ -3,8 +3,8 @@
 #include "core/base/fail.h"
 #include "tables/statistics/triangular.h"
 
-#include <float.h>
 #include <math.h>
+#include <p2popt/oracle.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,25 +18,10 @@ entry_of(const p2p_problem *problem, size_t term)
     return problem->layer_count > 1 ? (term + problem->dim - 1) % problem->dim : term;
 }
 
-/*
- * The nodes end with different measurements of the Hessian, which agree in about 10 digits. Rounding gives them the same
- * model. `size` is that of the dependent column in units of the earlier one.
- */
-static double
-round_share(double share, double size)
-{
-    enum { BITS = 24 };
-    const double unit = ldexp(1, ilogb(size * 1.2) - BITS); /* sizes are often powers of 2 */
-
-    return unit * round(share / unit);
-}
-
 /* Column k of R gives the combination of the earlier terms that equals term k. This overwrites it. */
 static void
-move_effect(const p2p_problem *problem, const double *hessian, double *r, size_t k, double *x)
+move_effect(const p2p_problem *problem, double *r, size_t k, double *x)
 {
-    const size_t diagonal = problem->dim + 1;
-    const double least_size = problem->data->schema.scale != P2P_SCALE_NONE ? 1 : DBL_EPSILON;
     double *column = r + p2pi_triangle(k);
 
     for (size_t j = k; j-- > 0;) {
@@ -44,10 +29,7 @@ move_effect(const p2p_problem *problem, const double *hessian, double *r, size_t
 
         for (size_t i = 0; i < j; i++)
             column[i] -= share * r[p2pi_triangle(j) + i];
-        const double size = sqrt(hessian[entry_of(problem, k) * diagonal] / hessian[entry_of(problem, j) * diagonal]);
-
-        if (share != 0)
-            x[entry_of(problem, j)] += round_share(share, fmax(size, least_size)) * x[entry_of(problem, k)];
+        x[entry_of(problem, j)] += share * x[entry_of(problem, k)];
     }
     x[entry_of(problem, k)] = 0;
 }
@@ -56,8 +38,8 @@ move_effect(const p2p_problem *problem, const double *hessian, double *r, size_t
  * An infinite pivot removes a term from the factor. Scaling turns a constant column into zeros, so the squares of a
  * scaled column are also compared with those of the first term.
  */
-p2p_status
-p2pi_dependent_terms_remove(const p2p_problem *problem, const double *hessian, double *x, bool *is_dependent)
+static p2p_status
+remove_terms(const p2p_problem *problem, const double *hessian, double *x, bool *is_dependent)
 {
     const size_t n = problem->dim;
     const bool is_linear = p2pi_regression_of(problem)->family == P2PI_LINEAR;
@@ -81,10 +63,43 @@ p2pi_dependent_terms_remove(const p2p_problem *problem, const double *hessian, d
             is_dependent[entry] = is_linear || fabs(x[entry]) < separating;
         }
         if (is_dependent[entry])
-            move_effect(problem, hessian, r, k, x);
+            move_effect(problem, r, k, x);
         memset(column, 0, k * sizeof *column);
         column[k] = INFINITY;
     }
     free(r);
     return P2P_OK;
+}
+
+/* Returns the sum of the Hessians at 0, or NULL. The caller frees it. */
+static double *
+sum_hessians(const p2p_objective *objective)
+{
+    enum { TERMS_MAX = 256 }; /* A Hessian costs as much as this number of gradients. */
+    size_t count;
+    p2p_problem *const *parts = p2p_objective_problems(objective, &count);
+    const size_t n = p2p_objective_dim(objective);
+    double *sum = parts[0]->type == P2P_F64 && n <= TERMS_MAX ? calloc(2 * n * n + n, sizeof *sum) : NULL;
+
+    for (size_t i = 0; sum != NULL && i < count; i++) {
+        double *part = sum + n * n;
+
+        if (p2p_problem_hessian(parts[i], (p2p_view){ part + n * n, n, P2P_F64 }, part) != P2P_OK) {
+            free(sum);
+            return NULL;
+        }
+        p2p_vec_axpy((p2p_vec){ sum, n * n, P2P_F64 }, 1, (p2p_view){ part, n * n, P2P_F64 });
+    }
+    return sum;
+}
+
+p2p_status
+p2pi_dependent_terms_remove(const p2p_problem *problem, const p2p_training *training, double *x, bool *is_dependent)
+{
+    double *sum = training->objective != NULL ? sum_hessians(training->objective) : NULL;
+    const double *hessian = sum != NULL ? sum : training->hessian;
+    const p2p_status st = hessian != NULL ? remove_terms(problem, hessian, x, is_dependent) : P2P_OK;
+
+    free(sum);
+    return st;
 }

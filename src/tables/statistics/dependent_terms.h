@@ -7,13 +7,15 @@
 
 #include "tables/problems/built_in.h"
 
+#include <p2popt/unstable/model_details.h>
+
 /**
  * Find such terms, and add their effects to the earlier ones. The predictions of all training rows stay. P2P_ENOMEM.
  *
- * @param hessian      of all sites, dim x dim, at any point and with any factor.
+ * @param training     has the Hessian of all sites, or their objective. Without both, nothing changes.
  * @param is_dependent a flag for each entry of x, which the caller has zeroed.
  */
-p2p_status p2pi_dependent_terms_remove(const p2p_problem *problem, const double *hessian, double *x,
+p2p_status p2pi_dependent_terms_remove(const p2p_problem *problem, const p2p_training *training, double *x,
                                        bool *is_dependent);
 
 #endif

@@ -138,6 +138,10 @@ add_uniqueness(json_t *caveats, const p2p_problem *problem, const p2p_training *
             caveats,
             json_string(
                 "the fit is only stationary, so its coefficients may not be unique: columns may be collinear"));
+    else if (training->tolerated > 0 && training->objective == NULL && p2pi_problem_is_plain(problem))
+        json_array_append_new(
+            caveats,
+            json_string("a robust swarm cannot find collinear columns, so the coefficients may not be unique"));
 }
 
 json_t *

@@ -15,6 +15,7 @@
 
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum {
     EPOCHS_PRICE = 150, /* rounds that a run with sketches needs at least, on the tables of BENCH=large */
@@ -174,6 +175,22 @@ final_residual(const p2pi_optimality *self, double residual)
     return needs_bound(self) ? fmin(usual, residual / sqrt(self->s->history.excess[0])) : usual;
 }
 
+/* Only a stationary point may be one of many optima, so only then the matrix is worth its memory. */
+static void
+keep_replaced(p2pi_optimality *self, const p2pi_newton_result *e)
+{
+    const size_t entries = p2pi_triangle(self->node->dim);
+
+    if (e->kind != P2PI_IS_STATIONARY)
+        return;
+    if (self->metric.head->has_matrix && self->replaced.factor == NULL)
+        self->replaced.factor = p2pi_arena_array(self->node->arena, entries, sizeof(double));
+    self->replaced.made = self->s->check.made;
+    self->replaced.has_matrix = self->metric.head->has_matrix && self->replaced.factor != NULL;
+    if (self->replaced.has_matrix)
+        memcpy(self->replaced.factor, self->metric.factor, entries * sizeof(double));
+}
+
 /* residual: at the origin of the next metric; NaN: unknown. */
 static void
 renew(p2pi_optimality *self, const p2pi_metric *next, double residual)
@@ -260,6 +277,7 @@ p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_resul
     if (st == P2P_OK && renews(self, &next, out)) {
         if (!next.head->asks_hessian)
             p2pi_check_attach_sketch(self, &next);
+        keep_replaced(self, out);
         renew(self, &next, out->residual);
     }
     note_residual(self, out->residual);
@@ -342,17 +360,27 @@ p2pi_check_backtrack(p2pi_optimality *self)
     self->s->backtracks++;
 }
 
+/* The root replaces its metric in the last check too. The other nodes never get that one, and all need equal numbers. */
 double *
 p2pi_optimality_hessian(const p2pi_optimality *self)
 {
-    if (self == NULL || self->metric.head == NULL || !self->metric.head->has_matrix)
+    if (self == NULL || self->metric.head == NULL)
         return NULL;
-    const p2pi_metric *m = &self->metric;
-    double *hessian = calloc(m->dim * m->dim, sizeof *hessian);
+    const bool is_private = p2pi_check_has_private_metric(self);
+    const bool has_matrix = is_private ? self->replaced.has_matrix : self->metric.head->has_matrix != 0;
+    const double *r = is_private ? self->replaced.factor : self->metric.factor;
+    const size_t n = self->metric.dim;
+    double *hessian = has_matrix ? calloc(n * n, sizeof *hessian) : NULL;
 
-    for (size_t i = 0; hessian != NULL && i < m->dim; i++)
-        for (size_t j = i; j < m->dim; j++)
-            for (size_t k = i; k < m->dim; k++)
-                hessian[j * m->dim + k] += p2pi_metric_factor(m, i, j) * p2pi_metric_factor(m, i, k);
+    for (size_t i = 0; hessian != NULL && i < n; i++)
+        for (size_t j = i; j < n; j++)
+            for (size_t k = i; k < n; k++)
+                hessian[j * n + k] += r[p2pi_triangle_at(n, i, j)] * r[p2pi_triangle_at(n, i, k)];
     return hessian;
+}
+
+bool
+p2pi_check_has_private_metric(const p2pi_optimality *self)
+{
+    return self->s->wave == P2PI_WAVE_END && self->replaced.made != 0 && self->replaced.made == self->s->result.made;
 }

@@ -85,7 +85,12 @@ struct p2pi_optimality {
     p2p_vec start;            /* x_0; no entries: the problem has no offset (core/problem/spans.h) */
     p2p_vec former_point;     /* without data unless the checks send differences */
     p2pi_check_sums sums;
-    p2pi_metric metric;         /* without entries if no check measures */
+    p2pi_metric metric; /* without entries if no check measures */
+    struct {
+        bool has_matrix;
+        double *factor;
+        uint64_t made;          /* of that check */
+    } replaced;                 /* at the root: the metric in which a check has found a stationary point */
     size_t metric_capacity;     /* bytes of its memory */
     p2pi_sketch_sums *sketches; /* NULL before the first order */
     bool is_sketching;          /* they belong to the present point */
@@ -336,6 +341,8 @@ double p2pi_check_first_delay_most(const p2pi_optimality *self);
 bool p2pi_check_finds_slow(p2pi_optimality *self, const p2pi_findings *found);
 /** Returns true if all nodes have measured it with the metric of the root. */
 bool p2pi_check_has_curvature(const p2pi_optimality *self);
+/** Returns true at a root whose metric is from the check that has ended the run. */
+bool p2pi_check_has_private_metric(const p2pi_optimality *self);
 /** Estimate the error from the mean gradient in self->sum, and renew the metric. P2P_ENOMEM. */
 p2p_status p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_result *out);
 /** Returns the hops until the next check. */

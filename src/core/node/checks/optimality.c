@@ -55,7 +55,7 @@ p2pi_optimality_send(p2pi_optimality *self, size_t hop)
             continue;
         if (self->duties[i] & P2PI_SENDS_RECEIPTS)
             p2pi_check_send_receipts(self, i, hop);
-        if (self->duties[i] & P2PI_SENDS_METRIC)
+        if ((self->duties[i] & P2PI_SENDS_METRIC) && !p2pi_check_has_private_metric(self))
             p2pi_check_send_metric(self, i, hop);
         self->duties[i] &= (uint8_t)~P2PI_SENDS_NEWS;
         wave = next_wave(self, i);
