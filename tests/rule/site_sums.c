@@ -64,7 +64,7 @@ admit(const char *path)
     forget();
     if ((st = p2pi_file_read(path, P2PI_STUDY_BYTES, &text, &len)) == P2P_OK &&
         (st = p2pi_study_parse(&self.study, path, (char *)text)) == P2P_OK &&
-        (st = p2pi_study_site_new(&self.site, self.study, self.table, "victim")) == P2P_OK &&
+        (st = p2pi_study_site_new(&self.site, self.study, self.table, "victim", NULL)) == P2P_OK &&
         (st = p2pi_table_record_open(&self.record, self.table, self.sums)) == P2P_OK && (st = examine()) == P2P_OK &&
         (st = p2pi_table_record_add(self.record, (char *)text)) == P2P_OK)
         memset(self.record->secret, self.secret, sizeof self.record->secret);

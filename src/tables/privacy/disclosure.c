@@ -260,17 +260,18 @@ disclose_study(const p2p_node_config *config, p2pi_site site, p2p_disclosure *ou
 {
     const char *data = site.swarm->values.data.s;
     p2pi_table_record *record = NULL;
+    p2pi_guesses guesses = { 0 };
     p2pi_study_site *rows = NULL;
     p2pi_rule_findings findings = { 0 };
     p2pi_study *study;
     p2p_status st = p2pi_study_parse(&study, "study", p2p_swarm_study(site.swarm));
 
     if (st == P2P_OK)
-        st = p2pi_study_site_new(&rows, study, data, p2p_swarm_label(site.swarm, site.rank).s);
+        st = p2pi_study_site_new(&rows, study, data, p2p_swarm_label(site.swarm, site.rank).s, &guesses);
     if (st == P2P_OK)
         st = p2pi_table_record_open(&record, data, site.limits->sums);
     if (st == P2P_OK) {
-        p2pi_site_report_reading(config, &rows->guesses);
+        p2pi_site_report_reading(config, &guesses);
         site.study = rows;
         site.record = record;
         site.findings = &findings;

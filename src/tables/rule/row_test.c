@@ -139,11 +139,23 @@ test_size(row_test *self, p2pi_minimum least)
                   rows, p2pi_plural(rows), least.rows, least.is_given ? ", the limit of this site" : "");
 }
 
+/* name: of a column, or of its level, as in "grade=2". Returns the name of the column in the table, or NULL. */
+static const char *
+source_of(const p2pi_study *study, const char *name)
+{
+    for (const p2pi_study_column *c = study->columns; c < study->columns + study->column_count; c++)
+        if (p2pi_span_is((p2pi_span){ name, strcspn(name, "=") }, c->name))
+            return c->source;
+    return NULL;
+}
+
 static p2p_status
 report_if_rare(row_test *self, const char *name, const char *relation)
 {
     if (self->marked == 0 || self->marked >= self->level_rows.rows)
         return P2P_OK;
+    if (self->out->rare_column == NULL)
+        self->out->rare_column = source_of(self->site->study, name);
     return report(self, self->level_rows.is_given, "\"%.100s\" %s %zu row%s (%s): expected none, or at least %zu%s",
                   name, relation, self->marked, p2pi_plural(self->marked), marked_rows(self).s, self->level_rows.rows,
                   self->level_rows.is_given ? ", the limit of this site" : "");
@@ -315,7 +327,7 @@ add_earlier_study(row_test *self, const p2pi_earlier_study *earlier, const char 
 
     self->earlier = earlier->path;
     if (st == P2P_OK)
-        st = p2pi_study_site_new(&site, study, earlier->data, name);
+        st = p2pi_study_site_new(&site, study, earlier->data, name, NULL);
     if (st != P2P_OK)
         p2pi_fail_context(st, "an earlier study of the table, %s", earlier->path);
     else if (site->file_rows != self->leverages.rows)

@@ -26,8 +26,9 @@ typedef struct {
 typedef struct {
     p2pi_rule_finding *lines;
     size_t count, capacity;
-    bool *covers;      /* of each row of the file: an operator who accepts the findings accepts this row */
-    p2p_error refusal; /* the first line that no operator can accept; status P2P_OK: none */
+    bool *covers;            /* of each row of the file: an operator who accepts the findings accepts this row */
+    p2p_error refusal;       /* the first line that no operator can accept; status P2P_OK: none */
+    const char *rare_column; /* the first column with a rare level, borrowed from the study; NULL: none */
 } p2pi_rule_findings;
 
 /**

@@ -67,7 +67,18 @@ static p2p_status
 blame(p2pi_study_admission *self, p2pi_cause cause, p2p_status status)
 {
     if (status == P2P_EREFUSED || status == P2P_EINVAL)
-        self->cause = cause;
+        self->excuse.cause = cause;
+    return status;
+}
+
+/* The study declares the names of its columns, so the other sites know them. */
+static p2p_status
+blame_column(p2pi_study_admission *self, p2pi_cause cause, p2p_status status)
+{
+    if (self->guesses.culprit[0] != '\0') {
+        self->excuse.cause = cause;
+        memcpy(self->excuse.column, self->guesses.culprit, sizeof self->excuse.column);
+    }
     return status;
 }
 
@@ -99,6 +110,10 @@ admit(p2pi_study_admission *self, const p2p_node_config *config, const p2pi_site
     st = p2pi_site_limits_admit(site);
     if (st == P2P_OK)
         st = check_findings(&self->findings, config);
+    if (st != P2P_OK && self->findings.rare_column != NULL) {
+        p2pi_guess_blame(&self->guesses, p2pi_span_of(self->findings.rare_column));
+        return blame_column(self, P2PI_CAUSE_RARE_LEVEL, st);
+    }
     if (st == P2P_OK)
         st = p2pi_consent_check(&self->consent, config);
     if (st != P2P_OK)
@@ -128,11 +143,15 @@ p2pi_study_admission_open(p2pi_study_admission *self, const p2p_node_config *con
                                       .names = name_sites(config->swarm, self->arena),
                                       .guard = &self->guard,
                                       .warn = warn,
-                                      .user = user };
+                                      .user = user,
+                                      .guesses = &self->guesses };
     if (self->setup.names == NULL)
         return P2P_ENOMEM;
-    P2P_TRY(p2pi_study_new(&self->unused, &self->setup));
-    p2pi_site_report_reading(config, &self->unused->site->guesses);
+    const p2p_status st = p2pi_study_new(&self->unused, &self->setup);
+
+    if (st != P2P_OK)
+        return blame_column(self, P2PI_CAUSE_COLUMN, st);
+    p2pi_site_report_reading(config, &self->guesses);
     P2P_TRY(p2pi_table_record_open(&self->record, self->setup.data, limits.sums));
     return admit(self, config,
                  &(p2pi_site){ config->swarm, config->rank, &limits, .study = self->unused->site,

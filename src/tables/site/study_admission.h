@@ -17,9 +17,10 @@ typedef struct {
     p2pi_guarded_table table; /* of the guard */
     p2pi_table_pin pin;
     p2pi_consent consent;
-    p2pi_sent_log *sent; /* NULL: none */
-    p2p_study *unused;   /* a run that has made no sum, or NULL */
-    p2pi_cause cause;    /* of an error of p2pi_study_admission_open, unless its status implies it */
+    p2pi_sent_log *sent;  /* NULL: none */
+    p2p_study *unused;    /* a run that has made no sum, or NULL */
+    p2pi_guesses guesses; /* of the reader */
+    p2pi_excuse excuse;   /* of an error of p2pi_study_admission_open, unless its status implies it */
 } p2pi_study_admission;
 
 /**

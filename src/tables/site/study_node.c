@@ -136,8 +136,7 @@ set_up(p2p_study_node *self, const p2p_node_config *config, p2p_simulator *simul
     if (st == P2P_OK)
         st = p2pi_study_admission_open(&self->admission, config, warn, self);
     if (st != P2P_OK)
-        return simulator == NULL ? p2pi_node_withdraw(config, st, (p2pi_excuse){ .cause = self->admission.cause })
-                                 : st;
+        return simulator == NULL ? p2pi_node_withdraw(config, st, self->admission.excuse) : st;
     return open_all_to_all(self, config, simulator);
 }
 

@@ -30,7 +30,6 @@ typedef struct {
     p2pi_level_names *kept;     /* models x columns, after tables/study/empty_levels.h; NULL: all levels */
     size_t *gaps;               /* of each column: the incomplete rows that lack it */
     p2pi_design *designs;       /* of each model */
-    p2pi_guesses guesses;       /* of the reader */
 } p2pi_study_site;
 
 /** Returns a view of the site with only the levels that a model keeps. */

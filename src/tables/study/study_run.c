@@ -26,6 +26,7 @@ open_run(p2p_study *self, const p2pi_study_setup *setup)
         names[rank] = p2pi_arena_text(self->arena, setup->names[rank]);
     self->setup = *setup;
     self->setup.origin = NULL;
+    self->setup.guesses = NULL;
     self->setup.text = p2pi_arena_text(self->arena, setup->text);
     self->setup.data = p2pi_arena_text(self->arena, setup->data);
     self->setup.names = names;
@@ -42,7 +43,7 @@ open_run(p2p_study *self, const p2pi_study_setup *setup)
     self->shares = p2pi_arena_array(self->arena, models, sizeof *self->shares);
     self->is_refused = p2pi_arena_array(self->arena, models, sizeof *self->is_refused);
     P2P_TRY(p2pi_arena_status(self->arena));
-    return p2pi_study_site_new(&self->site, self->plan, setup->data, names[setup->rank]);
+    return p2pi_study_site_new(&self->site, self->plan, setup->data, names[setup->rank], setup->guesses);
 }
 
 void

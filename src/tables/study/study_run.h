@@ -25,6 +25,7 @@ typedef struct {
     /** Gets the reason why this site refuses a sum, and its other warnings. It may be NULL. */
     void (*warn)(void *user, const char *line);
     void *user;
+    p2pi_guesses *guesses; /* as for p2pi_study_site_new */
 } p2pi_study_setup;
 
 struct p2p_study {

@@ -14,6 +14,7 @@ typedef struct {
     p2pi_study_site *site;
     p2pi_origin origin;
     p2pi_table table;
+    p2pi_guesses guesses;
     size_t value_capacity, place_capacity, cell_capacity;
 } site_reader;
 
@@ -53,8 +54,8 @@ open_table(site_reader *r, const char *data)
     P2P_TRY(p2pi_origin_open(&r->origin));
     if (r->origin.input.param.header == P2PI_GUESSED)
         r->origin.input.param.header = P2PI_YES;
-    p2pi_markers_resolve(&r->origin, "", &schema, &r->site->guesses);
-    st = p2pi_table_open(&r->table, r->origin.format, &r->origin.input, "", &schema, &r->site->guesses);
+    p2pi_markers_resolve(&r->origin, "", &schema, &r->guesses);
+    st = p2pi_table_open(&r->table, r->origin.format, &r->origin.input, "", &schema, &r->guesses);
     if ((st == P2P_OK || st == P2P_EINVAL) && r->table.grid.names == NULL)
         return p2p_fail(P2P_EINVAL, "%s: expected a table whose columns have names", r->origin.input.path);
     return st;
@@ -149,8 +150,10 @@ take_row(void *user, const p2pi_record *record)
     for (size_t i = 0; i < record->count; i++)
         if (isnan(row[i] = record->values[i]))
             is_complete = false;
-        else if (take_value(r, i, &row[i]) != P2P_OK)
+        else if (take_value(r, i, &row[i]) != P2P_OK) {
+            p2pi_guess_blame(&r->guesses, p2pi_span_of(self->study->columns[i].source));
             return p2pi_fail_context(P2P_EPARSE, "row %zu", place + 1);
+        }
     if (!p2pi_conditions_hold(self->study->cohort, row))
         self->outside++;
     else if (!is_complete) {
@@ -245,7 +248,8 @@ read_site(site_reader *r, const char *data, const char *name)
 }
 
 p2p_status
-p2pi_study_site_new(p2pi_study_site **out, const p2pi_study *study, const char *data, const char *name)
+p2pi_study_site_new(p2pi_study_site **out, const p2pi_study *study, const char *data, const char *name,
+                    p2pi_guesses *guesses)
 {
     site_reader r = { .site = *out = calloc(1, sizeof **out), .origin.copy = -1 };
     p2p_status st;
@@ -256,6 +260,8 @@ p2pi_study_site_new(p2pi_study_site **out, const p2pi_study *study, const char *
     st = p2pi_arena_new(&r.site->arena);
     if (st == P2P_OK)
         st = read_site(&r, data, name);
+    if (guesses != NULL)
+        *guesses = r.guesses;
     p2pi_table_close(&r.table);
     p2pi_origin_close(&r.origin);
     if (st != P2P_OK)

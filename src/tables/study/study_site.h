@@ -11,8 +11,10 @@
  * @param study borrowed.
  * @param data  as for p2p_data_read, with only the options that describe the format.
  * @param name  of the site.
+ * @param guesses gets the report of the reader, also after an error. May be NULL.
  */
-p2p_status p2pi_study_site_new(p2pi_study_site **out, const p2pi_study *study, const char *data, const char *name);
+p2p_status p2pi_study_site_new(p2pi_study_site **out, const p2pi_study *study, const char *data, const char *name,
+                               p2pi_guesses *guesses);
 void p2pi_study_site_destroy(p2pi_study_site **self);
 
 /** Take the levels of all sites, which are borrowed, and make the designs again. `levels` has an entry for each column. */
