@@ -72,6 +72,8 @@ find_rank(swarm_part *self, const char *description)
 p2p_status
 swarm_part_check(swarm_part *self, const char *description)
 {
+    if (self->certificate == NULL && self->transport == NULL && description != NULL)
+        self->certificate = certificate_find(description);
     if (self->rank < 0 && self->certificate != NULL && description != NULL)
         P2P_TRY(find_rank(self, description));
     if (self->rank >= 0 && description == NULL)

@@ -24,7 +24,7 @@ admitting_site_open(admitting_site *out, const char *folder, const char *certifi
                         path);
     snprintf(path, sizeof path, "%s/site.cert", folder);
     if (access(path, F_OK) != 0)
-        snprintf(path, sizeof path, "%s/node-0.cert", folder);
+        snprintf(path, sizeof path, "%s/node-%s.cert", folder, site_file_name(out->swarm, 0).s);
     return certificate_read(certificate != NULL ? certificate : path, &out->identity);
 }
 

@@ -313,7 +313,7 @@ static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     { "swarm", OPTION_SWARM, "FILE", "the swarm description" },
     { "rank", OPTION_RANK, "I", "rank of this node; start the others on their machines [by --certificate]" },
-    { "certificate", OPTION_CERTIFICATE, "FILE", "the node's key pair (if and only if security is curve)" },
+    { "certificate", OPTION_CERTIFICATE, "FILE", "the node's key pair [the only one beside the description]" },
     { "json", OPTION_JSON, NULL, "print one JSON object" },
     PLUGIN_OPTION,
     OPTION_GROUP("Measurement"),

@@ -302,6 +302,8 @@ run(int argc, char **argv)
                                    argv[optind]);
     if (certificate != NULL && swarm == NULL)
         return command_usage_error(self, "--certificate: needs --swarm FILE");
+    if (certificate == NULL && swarm != NULL)
+        certificate = certificate_find(swarm);
     st = all ? ask_all(swarm, certificate, argv[optind], &answer)
              : ask(swarm, certificate, argv[optind], false, &answer);
     if (st != P2P_OK)
@@ -322,7 +324,7 @@ static const command_option options[] = {
     OPTION_GROUP("Over the network"),
     { "swarm", OPTION_SWARM, "FILE", "ask over the network: the description that has ENDPOINT" },
     { "certificate", OPTION_CERTIFICATE, "FILE",
-      "key pair of any node of that swarm (if and only if security is curve)" },
+      "key pair of any node of that swarm [the only one beside the description]" },
     PLUGIN_OPTION,
     { NULL, 0, NULL, NULL },
 };
