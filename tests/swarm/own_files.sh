@@ -21,7 +21,8 @@ printf 'north west\nwest east\n' >net.edges
 # found TABLE [OPTION]...: describe the sites north, west and east. Each gets a folder with only its own key.
 found() {
     rm -rf s north west east
-    "$P2POPT" init --label cost --topology net.edges -o s "$@" >init.out 2>init.err || { cat init.err; return 1; }
+    # shellcheck disable=SC2086 # It is a list.
+    "$P2POPT" init ${form---label cost} --topology net.edges -o s "$@" >init.out 2>init.err || { cat init.err; return 1; }
     for site in north west east; do
         mkdir $site && cp s/graph-0.edges s/node-$site.cert_secret $site &&
             sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >$site/swarm.yaml || return 1
@@ -89,6 +90,9 @@ table 2 'if (j == 9) age = "secret"' >word.csv
 check "the advice for a word is an option of node" refused word.csv "$unfit: age" "row 9" "--na=WORD"
 printf '%% A comment\n@RELATION costs\n' >arff.csv
 check "another format is named" refused arff.csv "its table cannot be read" "the format is ARFF"
+status_has_names() { "$P2POPT" status --swarm north/swarm.yaml "$(awk '/ipc:/ { print $NF; exit }' north/swarm.yaml | tr -d '"')" >out &&
+    said out "0 (north)" "1 (west)"; }
+check "status finds the only key, and shows the names" status_has_names
 repaired() { node west b.csv && all_succeed && estimate age 250 && ! grep 'femal"\|secret\|B MI' north.err east.err; }
 check "the others have waited, and have learnt no cell" repaired
 
@@ -98,6 +102,49 @@ other_class() {
         dry_run yes.csv && ! dry_run typo.csv && said err '"Yes" in row 4'
 }
 check "a third class is found before the start" other_class
+classifier() { found yes.csv --problem "$1" && dry_run yes.csv && ! dry_run typo.csv && said err '"Yes" in row 4'; }
+check "also by svm" classifier svm
+check "and by softmax with a given number of classes" classifier softmax:classes=2
+
+long_form() {
+    form='--shard own --problem least-squares'
+    found --data "$@"
+    set -- $?
+    unset form
+    return "$1"
+}
+long_form csv:label=last,na=x,scale=standard:a.csv && node north && node east c.csv
+check "with the long form too, a bad table stops only its site" refused name.csv "$unfit: bmi"
+other_order() {
+    awk -F, '{ print $4 "," $3 "," $2 "," $1 "," (NR == 1 ? "ward" : NR % 3) }' c.csv >order.csv && node west order.csv &&
+        all_succeed && estimate bmi 330 && said west.err 'ignored: "ward"' && ! grep na=x s/swarm.yaml
+}
+check "its label keeps its name, and its options for reading stay at their site" other_order
+no_table() { long_form csv:delimiter=tab:far.csv && said init.err "the columns are not known" && ! grep delimiter s/swarm.yaml; }
+check "init says so if it has no table" no_table
+
+probes() {
+    for site in north west east; do
+        "$P2POPT" probe --swarm $site/swarm.yaml --bytes 1kB --rounds 4 >$site.out 2>$site.err &
+        eval "pid_$site=$!"
+        started="$started $!"
+    done
+    all_succeed && said north.out "to 1 neighbour"
+}
+found a.csv
+check "probe finds the only key" probes
+
+export XDG_STATE_HOME="$work/records"
+"$P2POPT" init --topology net.edges --data a.csv --shard own --force -o s >init.out 2>&1
+for site in north west east; do
+    cp s/node-$site.cert_secret $site
+    sed -n "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|; /^\(data\|shard\):/p; /^nodes:/,\$p" s/swarm.yaml >$site/swarm.yaml
+    printf 'topology: complete\nstudy: |\n  columns: {age: {}, sex: {codes: any}, cost: {}}\n  models: {main: linear(cost) ~ age + sex}\n' >>$site/swarm.yaml
+done
+node north && node east c.csv
+check "a study names the column of a bad cell" refused word.csv "$unfit: age" "row 9"
+check "and of a rare level, whose rows stay at the site" refused rare.csv "its table has a level with too few rows: sex" "rows 7, 90"
+kill -9 "$pid_north" "$pid_east"
 
 # ---- codes for missing values
 
@@ -134,11 +181,30 @@ collinear() {
     done
     found 1.csv && node north 1.csv && node west 2.csv && node east 3.csv && all_succeed &&
         no_estimate east/result-east sum title=Ms one && estimate age 250 && estimate bmi 330 &&
-        said north.out "these terms have no estimate" && cmp north/result-north/model.json east/result-east/model.json
+        said north.out "these terms have no estimate" && cmp north/result-north/model.json east/result-east/model.json &&
+        cmp north/result-north/model.json west/result-west/model.json
 }
 check "a sum, a level that follows from another column, and a constant get no estimate" collinear
 one_machine() {
     "$P2POPT" run 1.csv --label cost --nodes 2 --transport sim -o one && no_estimate one sum title=Ms && estimate bmi 330 one
 }
 check "also in a run on one machine" one_machine
+nearly() {
+    for i in 1 2 3; do
+        table $i | awk -F, '{ printf "%s,%s\n", $0, NR == 1 ? "mix" : sprintf("%.6f", $1 / 3 + $2 / 7) }' >n$i.csv
+    done
+    found n1.csv && node north n1.csv && node west n2.csv && node east n3.csv && all_succeed &&
+        cmp north/result-north/model.json east/result-east/model.json && cmp north/result-north/model.json west/result-west/model.json
+}
+check "the sites of a nearly collinear table write the same model" nearly
+solved() { "$P2POPT" solve 1.csv --label cost --output solved.json && said solved.json "these terms have no estimate"; }
+check "solve finds collinear columns" solved
+wide() {
+    awk 'BEGIN { for (j = 0; j <= 600; j++) {
+        line = j ? j % 17 : "cost"
+        for (k = 1; k <= 260; k++) { if (k < 260) cell = (r = (75 * r + 74) % 65537) % 100; line = line "," (j ? cell : "x" k) }
+        print line } }' >wide.csv &&
+        "$P2POPT" run wide.csv --label cost --nodes 2 --transport sim -o wide && said wide/model.json "may not be unique"
+}
+check "a larger table says that its coefficients may not be unique" wide
 plan

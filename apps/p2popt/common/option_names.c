@@ -85,8 +85,12 @@ static void
 name_data_options(option_text *text)
 {
     static const char *const own[] = { " na=", " delimiter=", " decimal=", " encoding=", " header=" };
-    static const char *const shared[] = { " skip=COLUMN", " text=COLUMN", " missing=drop", " missing=mean" };
-    bool names_shared = false;
+    static const char *const shared[][2] = {
+        { "=COLUMN", "data" },           { " missing=drop", "data" },    { " missing=mean", "data" },
+        { " index=no", "data" },         { " scale=standard", "data" },  { " scale=none", "data" },
+        { ":label=last:FILE", "data" },  { ":label=NAME:FILE", "data" }, { " shard=own", "shard" },
+        { ":positive=TEXT", "problem" }, { " classes=K", "problem" },    { " weights=nodes", "problem" },
+    };
 
     replace_all(text->s, " na=auto/", " na=");
     for (size_t i = 0; i < sizeof own / sizeof *own; i++)
@@ -95,10 +99,11 @@ name_data_options(option_text *text)
             at[1] = at[2] = '-';
         }
     for (size_t i = 0; i < sizeof shared / sizeof *shared; i++)
-        names_shared |= strstr(text->s, shared[i]) != NULL;
-    if (names_shared)
-        snprintf(text->s + strlen(text->s), sizeof text->s - strlen(text->s),
-                 " (in the key data of the --swarm file, at all sites)");
+        if (strstr(text->s, shared[i][0]) != NULL) {
+            snprintf(text->s + strlen(text->s), sizeof text->s - strlen(text->s),
+                     " (in the key %s of the --swarm file, at all sites)", shared[i][1]);
+            return;
+        }
 }
 
 option_text

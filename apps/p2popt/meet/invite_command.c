@@ -2,6 +2,7 @@
 #include "commands.h"
 #include "common/link_list.h"
 #include "common/method_choice.h"
+#include "common/own_tables.h"
 #include "common/short_form.h"
 #include "common/study_command.h"
 #include "common/terminal.h"
@@ -236,8 +237,8 @@ take_table(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
     p->table.is_own = 0; /* each guest names its own path */
     if (p->table.choice.path != NULL)
         draft_study(p, swarm);
-    if (p->table.choice.path != NULL && !p->table.is_study) {
-        const p2p_status st = p2p_swarm_share_columns(swarm, &(p2p_text){ "" });
+    if (has_own_tables(swarm)) {
+        const p2p_status st = p2p_swarm_share_columns(swarm, &(p2p_shared_table){ 0 });
 
         if (st != P2P_OK)
             exit(command_failure(&p->cmd, st));

@@ -45,9 +45,9 @@ typedef struct {
     int has_problem; /* --problem or --data is given */
     short_form table;
     method_choice choice;
-    p2p_topology *graph; /* whose file names the sites; NULL: none */
-    p2p_text shared;    /* the key data without the options that only read the table of this machine; "": unchanged */
-    int keeps_defaults; /* no --links, and the choice has set no key: a program may take another method */
+    p2p_topology *graph;     /* whose file names the sites; NULL: none */
+    p2p_shared_table shared; /* with own tables */
+    int keeps_defaults;      /* no --links, and the choice has set no key: a program may take another method */
 } init_request;
 
 static command self;
@@ -157,17 +157,31 @@ name_admitter(p2p_swarm *swarm)
     return p2p_swarm_set_admitter(swarm, key);
 }
 
+static p2p_status
+share_table(const init_request *p, p2p_swarm *swarm)
+{
+    const char *own = p2p_swarm_get(swarm, "data");
+
+    if (p->shared.lacks_columns)
+        fputs("p2popt init: notice: the columns are not known, so a table with other columns ends all sites; see "
+              "COLUMNS in p2popt-swarm(5)\n",
+              stderr);
+    if (strcmp(p->shared.data.s, own) == 0)
+        return P2P_OK;
+    terminal_line(stderr,
+                  "p2popt init: the options for reading %s stay out of the description: give them to p2popt node at "
+                  "each site that needs them",
+                  own);
+    return p2p_swarm_set(swarm, "data", p->shared.data.s);
+}
+
 /* The checked description may have other keys than the sites, and options that only read the table of this machine. */
 static p2p_status
 describe_for_sites(const init_request *p, const p2p_swarm *checked, const p2p_identity *identities, p2p_swarm **out)
 {
     P2P_TRY(p2p_swarm_copy_settings(out, checked));
-    if (p->shared.s[0] != '\0' && strcmp(p->shared.s, p2p_swarm_get(checked, "data")) != 0) {
-        terminal_line(stderr,
-                      "p2popt init: the options for reading this file stay out of the description: give them to "
-                      "p2popt node at each site that needs them");
-        P2P_TRY(p2p_swarm_set(*out, "data", p->shared.s));
-    }
+    if (has_own_tables(checked))
+        P2P_TRY(share_table(p, *out));
     for (size_t rank = 0; rank < p->nodes; rank++) {
         const char *endpoint = p2p_swarm_endpoint(checked, rank);
 
@@ -635,8 +649,7 @@ static p2p_status
 prepare(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
 {
     p2p_swarm *of_sites = NULL;
-    p2p_status st =
-        p->table.choice.path != NULL && has_own_tables(swarm) ? p2p_swarm_share_columns(swarm, &p->shared) : P2P_OK;
+    p2p_status st = has_own_tables(swarm) ? p2p_swarm_share_columns(swarm, &p->shared) : P2P_OK;
 
     if (st == P2P_OK && matches_names(p, swarm))
         st = add_nodes(p, swarm, identities);
@@ -644,7 +657,7 @@ prepare(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
         st = p->has_problem ? method_choice_apply(&p->choice, swarm, p->nodes, NULL) : choose_for_program(p, swarm);
     if (st == P2P_OK)
         st = check_all(p, swarm, identities);
-    if (st == P2P_OK && (p->sites.count > 0 || p->shared.s[0] != '\0')) {
+    if (st == P2P_OK && (p->sites.count > 0 || has_own_tables(swarm))) {
         st = describe_for_sites(p, swarm, identities, &of_sites);
         swarm = of_sites;
     }

@@ -36,13 +36,16 @@ typedef struct {
  */
 P2P_API p2p_status p2p_table_choose(p2p_table_choice *choice);
 
+typedef struct {
+    p2p_text data;     /* the key data for all sites, without the options by which this site reads its file */
+    int lacks_columns; /* the data are a table, but its columns are not known */
+} p2p_shared_table;
+
 /**
- * After the short form with own tables: list the columns of the file in the key columns, if it is here and has names.
- * The list replaces the data options skip and use.
- *
- * @param shared is set to the key data for all sites, without the options by which this site reads its file.
+ * With own tables: list the columns of the file in the key columns, if it is here and has names. The list replaces the
+ * data options skip and use.
  */
-P2P_API p2p_status p2p_swarm_share_columns(p2p_swarm *swarm, p2p_text *shared);
+P2P_API p2p_status p2p_swarm_share_columns(p2p_swarm *swarm, p2p_shared_table *out);
 
 /** Returns 1 if the short form would leave out a column with this name and these numbers as an identifier. */
 P2P_API int p2p_column_is_identifier(const char *name, const double *values, size_t count);

@@ -41,7 +41,7 @@ typedef struct {
 
 /** The size of a feature with this sum of squares, whose `values` of all `rows` are not 0. */
 p2pi_column_size p2pi_column_size_of(double squares, double values, double rows);
-/** Append the mean of a feature that is not 0 in this share of the rows, if it is frequent. The array must have room. */
+/** Append the mean of a feature that is not 0 in this share of the rows, if it is frequent. The array must have space. */
 void p2pi_column_sizes_add_mean(p2pi_column_sizes *self, p2pi_column_mean mean, double share);
 /** The copy is in the arena. P2P_ENOMEM. */
 p2p_status p2pi_column_sizes_copy(p2pi_column_sizes *out, const p2pi_column_sizes *sizes, p2pi_arena *arena);

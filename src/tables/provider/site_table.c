@@ -1,6 +1,7 @@
 /* The part of a table that belongs into the description of a swarm, and the file of one site. */
 #include "core/base/fail.h"
 #include "core/base/host.h"
+#include "core/base/option_value.h"
 #include "core/base/text.h"
 #include "core/swarm/description.h"
 #include "tables/data/scan.h"
@@ -10,6 +11,7 @@
 #include <p2popt/data.h>
 #include <p2popt/unstable/table.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 p2p_status
 p2p_swarm_set_table(p2p_swarm *swarm, const char *file)
@@ -34,14 +36,30 @@ kind_of(const p2pi_column_profile *column)
     return column->count > 0 ? "number" : "any";
 }
 
+/* Returns the number of classes that a problem allows. 0: it has none, or takes all that the sites have. */
+static size_t
+allowed_classes(const p2p_spec *spec)
+{
+    const p2pi_problem_vt *problem = p2pi_problem_row(spec);
+    const char *given = strstr(spec->s, "classes=");
+
+    if (problem == NULL || !p2pi_problem_has_classes(problem))
+        return 0;
+    if (p2pi_option_find(problem->entry.options, p2pi_span_of("classes")) == NULL)
+        return 2;
+    return given != NULL ? strtoul(given + strlen("classes="), NULL, 10) : 0;
+}
+
+/* The classes are known if this table has as many as the problem allows. With trials, the labels are counts. */
 static p2p_status
 list_columns(p2p_swarm *swarm, const p2pi_scan *scan)
 {
     const p2pi_profile *p = &scan->profile;
-    const size_t classes = p->columns[0].level_count > 0 ? p->columns[0].level_count : p->classes.count;
-    const p2pi_problem_vt *problem = p2pi_problem_row(&swarm->values.problem);
-    const bool has_two_classes = classes == 2 && problem != NULL && strcmp(problem->entry.name, "logistic") == 0;
-    const size_t cap = (p->count + 2) * (P2P_TEXT_MAX + sizeof "number \n");
+    const size_t own = p->columns[0].level_count > 0 ? p->columns[0].level_count : p->classes.count;
+    const bool has_all =
+        own == allowed_classes(&swarm->values.problem) && scan->origin.input.param.trials.s[0] == '\0';
+    const size_t classes = has_all ? own : 0;
+    const size_t cap = (p->count + classes) * (P2P_TEXT_MAX + sizeof "number \n");
     char *text = calloc(cap, 1);
     p2p_status st;
 
@@ -49,7 +67,7 @@ list_columns(p2p_swarm *swarm, const p2pi_scan *scan)
         return p2pi_fail_memory("columns", cap);
     for (size_t i = 0; i < p->count; i++) {
         p2pi_text_append(text, cap, "%s %s\n", kind_of(&p->columns[i]), p->columns[i].name);
-        for (size_t k = 0; i == 0 && has_two_classes && k < classes; k++)
+        for (size_t k = 0; i == 0 && k < classes; k++)
             p2pi_text_append(text, cap, "class %s\n", p2pi_scan_class(scan, k).s);
     }
     st = p2pi_swarm_set_columns(swarm, text);
@@ -57,24 +75,51 @@ list_columns(p2p_swarm *swarm, const p2pi_scan *scan)
     return st;
 }
 
-/* Names that look like a row must not leave the site. The node reports the errors of the table. */
-p2p_status
-p2p_swarm_share_columns(p2p_swarm *swarm, p2p_text *shared)
+/*
+ * Names that look like a row must not leave the site. A list would confirm an identifier as a feature, and the scan would
+ * empty a pipe. The node reports the errors of the table.
+ */
+static p2p_status
+list_if_known(p2p_swarm *swarm, const p2pi_origin *origin)
 {
-    p2pi_origin origin;
+    struct stat file;
     p2pi_scan *scan;
     p2p_status st = P2P_OK;
 
-    P2P_TRY(p2pi_origin_find(&origin, swarm->values.data.s));
-    if (p2pi_scan_of_site(&scan, swarm->values.data.s, &(p2pi_table_owner){ .name = "own" }) == P2P_OK &&
-        scan->table.grid.names != NULL && !scan->table.grid.names_are_cells)
+    if (stat(origin->input.path, &file) != 0 || !S_ISREG(file.st_mode) ||
+        p2pi_scan_of_site(&scan, swarm->values.data.s, &(p2pi_table_owner){ .name = "own" }) != P2P_OK)
+        return P2P_OK;
+    if (scan->table.grid.names != NULL && !scan->table.grid.names_are_cells && scan->identifier.s[0] == '\0')
         st = list_columns(swarm, scan);
     p2pi_scan_destroy(&scan);
-    P2P_TRY(st);
-    p2p_text own = p2pi_options_shared(&origin, swarm->columns != NULL ? "skip|use" : "");
-    *shared = p2pi_options_shared(&origin,
-                                  swarm->columns != NULL ? "skip|use|" P2PI_READING_OPTIONS : P2PI_READING_OPTIONS);
-    p2pi_text_append(shared->s, sizeof shared->s, ":%s", origin.input.path);
-    p2pi_text_append(own.s, sizeof own.s, ":%s", origin.input.path);
-    return p2p_swarm_set(swarm, "data", own.s);
+    return st;
+}
+
+/* Returns the key data without these options. */
+static p2p_text
+data_without(const p2p_swarm *swarm, const p2pi_origin *origin, const char *options)
+{
+    p2p_text spec = p2pi_options_shared(origin, options);
+
+    if (origin->options.len == 0)
+        return swarm->values.data;
+    p2pi_text_append(spec.s, sizeof spec.s, "%s%s", spec.s[strlen(spec.s) - 1] == ':' ? "" : ":", origin->input.path);
+    return spec;
+}
+
+p2p_status
+p2p_swarm_share_columns(p2p_swarm *swarm, p2p_shared_table *out)
+{
+    p2pi_origin origin;
+
+    *out = (p2p_shared_table){ .data = swarm->values.data };
+    if (swarm->study != NULL || p2pi_origin_find(&origin, swarm->values.data.s) != P2P_OK ||
+        !p2pi_origin_is_user_table(&origin))
+        return P2P_OK;
+    if (swarm->columns == NULL)
+        P2P_TRY(list_if_known(swarm, &origin));
+    out->lacks_columns = swarm->columns == NULL;
+    out->data =
+        data_without(swarm, &origin, out->lacks_columns ? P2PI_READING_OPTIONS : "skip|use|" P2PI_READING_OPTIONS);
+    return out->lacks_columns ? P2P_OK : p2p_swarm_set(swarm, "data", data_without(swarm, &origin, "skip|use").s);
 }

@@ -120,7 +120,7 @@ report_ignored(const p2pi_grid *grid, const unsigned char *is_known)
 
 /* ---- the columns of a description */
 
-/* Each line is "KIND NAME". The scan reads the lines of the kind `class`. */
+/* Each line is "KIND NAME", and the first one has the label. The scan reads the lines of the kind `class`. */
 static p2p_status
 follow_description(role_finder *self)
 {
@@ -150,6 +150,8 @@ follow_description(role_finder *self)
                             grid->names != NULL ? "all columns of the description" : "names in the first line",
                             miss_column(grid, name).s);
         is_known[k] = 1;
+        if (self->label == P2PI_NO_COLUMN)
+            self->label = k;
         if (self->roles->types[k] == P2PI_UNTYPED)
             self->roles->types[k] = (p2pi_column_type)type;
     }
@@ -279,11 +281,14 @@ label_is(const role_finder *self, const char *word)
     return strcmp(self->param->label.s, word) == 0;
 }
 
+/* A place may have another column at each site, so only a name replaces the label of a description. */
 static p2p_status
 find_label(role_finder *self)
 {
     p2pi_span name = p2pi_span_of(self->param->label.s), list = name;
 
+    if (self->label != P2PI_NO_COLUMN && name.at[strspn(name.at, "0123456789")] == '\0')
+        return P2P_OK;
     if (label_is(self, "auto") || label_is(self, "first") || label_is(self, "last"))
         return P2P_OK;
     if (name.at[0] == '(' && find_name(self->grid, name) == P2PI_NO_COLUMN)
@@ -389,13 +394,15 @@ guess_label(const role_finder *self)
 static void
 choose_label(role_finder *self)
 {
+    if (self->label != P2PI_NO_COLUMN)
+        return;
     if (label_is(self, "auto")) {
         if (may_number_rows(self) && label_by_name(self) != 0 && (guess_label(self) == 0 || self->start <= 1))
             leave_out(self, 0);
         self->label = guess_label(self);
         p2pi_guess(self->grid->guesses, P2P_LABEL_GUESS " %s; label=COLUMN selects another one",
                    p2pi_column_title(self->grid, self->label).s);
-    } else if (self->label == P2PI_NO_COLUMN)
+    } else
         self->label = in_use(self, label_is(self, "last") ? count_in_use(self) - 1 : 0);
 }
 
