@@ -144,6 +144,7 @@ done
 node north && node east c.csv
 check "a study names the column of a bad cell" refused word.csv "$unfit: age" "row 9"
 check "and of a rare level, whose rows stay at the site" refused rare.csv "its table has a level with too few rows: sex" "rows 7, 90"
+# shellcheck disable=SC2154 # The function node sets them.
 kill -9 "$pid_north" "$pid_east"
 
 # ---- codes for missing values
