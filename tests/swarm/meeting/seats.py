@@ -446,7 +446,7 @@ def bad_site():
     tables = [
         ([*third.rows, [1, 2]], "abcy"),
         ([*third.rows, [9.96921e36, 0, 0, 0]], "abcy"),
-        ([[*row, row[0] * row[1]] for row in third.rows], "abcyd"),
+        (third.rows, "abdy"),
     ]
     for count, table in enumerate(tables, 1):
         third.save(*table)
