@@ -54,6 +54,19 @@ def test_the_bound_holds_with_unix_seconds_and_a_constant_column(tolerance):
     assert fit.value - ridge_optimum(X, y, 1e-3)[1] <= fit.verdict.figure + 1e-12
 
 
+@pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+@pytest.mark.parametrize("mean, penalty, dtype", [(1.7e9, 1e-2, "f32"), (1.7e9, 0, "f64")])
+def test_a_huge_mean_excuses_no_error(mean, penalty, dtype):
+    random = np.random.default_rng(2)
+    X = random.normal(size=(ROWS, 140))
+    y = X[:, :20] @ random.normal(size=20) / 3 + random.normal(size=ROWS)
+    X[:, 0] += mean
+    problem = f"ridge:lambda={penalty},intercept=1"
+    fit = p2popt.solve(X, y, problem, 4, rounds=600, tolerance="auto", dtype=dtype)
+    is_right = fit.value <= ridge_optimum(X, y, penalty)[1] * (1 + 1e-4)
+    assert is_right or fit.verdict.outcome == "not converged"
+
+
 @pytest.mark.parametrize("method", ["acold", "cold"])
 def test_a_run_without_checks_is_centred_and_begins_at_its_start(method):
     X, y = table()

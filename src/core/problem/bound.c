@@ -285,11 +285,14 @@ floor_at(const p2p_problem *problem, p2p_view x, const p2pi_evidence *e)
  * Returns a lower estimate of the terms of f, which also serves if f is unknown or 0. f(0) - f* is about mu |x|^2 / 2
  * or more, and each f_i is |g_i|^2 / (2 L) or more above its own minimum. L |x|^2 would not do: with columns in
  * different units, it exceeds each value of f by many powers of 10.
+ *
+ * With centres, the rounding errors are those of the gradients in x, which exceed the centred ones by the means. They
+ * would excuse any error, so they do not count. Test: test_a_huge_mean_excuses_no_error.
  */
 static double
-size_at(p2p_view x, const p2pi_evidence *e)
+size_at(const p2p_problem *problem, p2p_view x, const p2pi_evidence *e)
 {
-    const double gradients = e->rounding / unit_roundoff(x.type);
+    const double gradients = p2pi_problem_centres(problem) == NULL ? e->rounding / unit_roundoff(x.type) : 0;
     const double smoothness = isinf(e->smoothness) ? e->convexity : e->smoothness;
     const double terms = e->convexity * pow(p2p_vec_norm2(x), 2) + gradients / smoothness * gradients;
 
@@ -373,7 +376,7 @@ bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view g, p
     *out = (p2pi_bound){ .error = e->spread, .limit = INFINITY, .floor = floor, .goal = floor, .size = INFINITY };
     if (problem->flags & P2P_PROBLEM_ZERO)
         return P2P_OK;
-    out->size = size_at(x, e);
+    out->size = size_at(problem, x, e);
     out->goal = fmin(floor, highest_floor(x.type, out->size));
     if (isfinite(e->value))
         out->goal = fmax(problem->precision, unit_roundoff(x.type)) * fabs(e->value) / e->weight;

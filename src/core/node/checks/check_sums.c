@@ -150,6 +150,26 @@ p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iterate)
     return P2P_OK;
 }
 
+/*
+ * Returns |g| / (L |x|) in the centred variables, or 0 without them. A column near 1e6 makes the intercept and its
+ * curvature so large that the residual in x overlooks all other weights. Test: test_a_huge_mean_excuses_no_error.
+ */
+static double
+centred_residual(p2pi_check_sums *self)
+{
+    const p2pi_scales *centres = p2pi_problem_centres(self->problem);
+    double length;
+
+    if (centres == NULL || (self->problem->flags & P2P_PROBLEM_PROX))
+        return 0;
+    p2p_vec_copy(self->work, p2p_view_of(self->point));
+    p2pi_scales_centre(centres, self->work);
+    length = p2p_vec_norm2(p2p_view_of(self->work)) * self->evidence->smoothness / self->evidence->weight;
+    p2p_vec_copy(self->work, p2p_view_of(self->sum));
+    p2pi_scales_centre_gradient(centres, self->work);
+    return length > 0 ? p2p_vec_norm2(p2p_view_of(self->work)) / length : 0;
+}
+
 p2p_status
 p2pi_check_sums_residual(p2pi_check_sums *self, p2pi_residual *r, p2pi_findings *found)
 {
@@ -158,6 +178,8 @@ p2pi_check_sums_residual(p2pi_check_sums *self, p2pi_residual *r, p2pi_findings 
     const p2pi_entry_scale *scales = has_scales ? self->scales : NULL;
 
     P2P_TRY(p2pi_residual_at(self->problem, x, g, self->blocks, scales, self->evidence->weight, self->work, r));
+    if (!isnan(r->of_blocks.value))
+        r->of_blocks.value = fmax(r->of_blocks.value, centred_residual(self));
     *found = (p2pi_findings){ r->of_blocks.value, p2pi_residual_goal(self->problem), NAN, P2P_MEASURE_RESIDUAL,
                               .block = (uint32_t)r->of_blocks.block };
     if (is_game(self) && self->problem->domain.bounded)
