@@ -91,6 +91,13 @@ discloses() {
 check "their dry run names the sizes of the features" discloses acold 1
 names_means() { discloses acold 1 && said dry "the mean and the variance of"; }
 check "and the means of the frequent ones" names_means
+hides_single_values() {
+    awk 'BEGIN { for (j = 0; j < 16; j++) print j % 2, "1:" 10 + j, (j == 3 ? "2:47.11" : "") }' >few.svm &&
+        describe few.svm --problem logistic:lambda=5e-4 --method acold && cp few.svm 1/ &&
+        (site 1 --dry-run --limits level-rows=3) >dry &&
+        said dry "the mean and the variance of 1 feature"
+}
+check "but not the mean of a feature of one row" hides_single_values
 check "another method sends no sizes" discloses nids 0
 
 # Each site has its own years, and 200 rare levels. Without centres, 3,000 rounds are not enough.

@@ -39,6 +39,22 @@ p2pi_column_sizes_add_mean(p2pi_column_sizes *self, p2pi_column_mean mean, doubl
         self->means[self->mean_count++] = mean;
 }
 
+/* By Cauchy and Schwarz, a feature is not 0 in at least rows m^2 / (m^2 + variance) rows. A mean that fails is small. */
+void
+p2pi_column_sizes_forget_rare_means(p2pi_column_sizes *self, double rows, double least)
+{
+    const double too_few = least - 0.5; /* between two counts, so that rounding errors do not decide */
+    size_t kept = 0;
+
+    for (size_t i = 0; i < self->mean_count; i++) {
+        const p2pi_column_mean m = self->means[i];
+
+        if (rows * m.mean * m.mean > too_few * (m.mean * m.mean + m.variance))
+            self->means[kept++] = m;
+    }
+    self->mean_count = kept;
+}
+
 /* Take the memory for these numbers of sizes and of means. There is no mean yet. */
 static p2p_status
 reserve(p2pi_column_sizes *self, size_t count, size_t means, p2pi_arena *arena)

@@ -43,6 +43,8 @@ typedef struct {
 p2pi_column_size p2pi_column_size_of(double squares, double values, double rows);
 /** Append the mean of a feature that is not 0 in this share of the rows, if it is frequent. The array must have space. */
 void p2pi_column_sizes_add_mean(p2pi_column_sizes *self, p2pi_column_mean mean, double share);
+/** Keep only the means that stem from at least `least` values of these rows. That of one value would reveal it. */
+void p2pi_column_sizes_forget_rare_means(p2pi_column_sizes *self, double rows, double least);
 /** The copy is in the arena. P2P_ENOMEM. */
 p2p_status p2pi_column_sizes_copy(p2pi_column_sizes *out, const p2pi_column_sizes *sizes, p2pi_arena *arena);
 /**

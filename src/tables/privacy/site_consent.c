@@ -33,7 +33,8 @@ find_for_other_run(p2pi_consent *out, const p2pi_site *site)
     const p2p_topology *graph;
 
     add_reason(out, "the run is no study and has no masks",
-               "the neighbours will see the column sums and the gradients or Hessians of this site, or sketches of "
+               "the neighbours will see the column sums (means and variances) and the gradients or Hessians of this "
+               "site, or sketches of "
                "them, from which they may compute its rows");
     if (site->swarm->values.seats > 0)
         add_reason(out, "the swarm has seats", "the holder of the admitting key can add members without a question");

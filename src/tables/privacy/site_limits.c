@@ -161,6 +161,9 @@ p2pi_site_limits_apply(const p2pi_site_limits *self, const p2p_swarm *swarm, p2p
         !p2pi_problem_has_classes(problem)) /* the labels of a regression must not leave the site */
         p2pi_profile_forget_classes(&scan->profile);
     p2pi_profile_forget_rare_codes(&scan->profile, self->level_rows);
+    if (self->level_rows > 1)
+        p2pi_column_sizes_forget_rare_means(&scan->profile.sizes, (double)scan->profile.rows,
+                                            (double)self->level_rows);
     st = check_sites(self, swarm);
     if (st == P2P_OK)
         st = check_rows(self, scan, breach);
