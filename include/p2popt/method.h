@@ -62,7 +62,7 @@ typedef struct {
  * Options that the engine implements. The instance of each method begins with this struct, and the option table of a
  * method lists those that its users can set, with offsets in this struct. Zero: no such option.
  *
- * This struct never changes.
+ * This struct never changes. A later option of the engine gets its offset from a new member of p2p_method.
  */
 typedef struct {
     double step; /* step size of round 0; p2p_auto_step replaces auto */

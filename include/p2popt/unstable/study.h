@@ -89,7 +89,7 @@ P2P_API p2p_status p2p_study_node_new(p2p_study_node **out, const p2p_node_confi
 /** A site that has not ended may return to the study with a new node. */
 P2P_API void p2p_study_node_destroy(p2p_study_node **self);
 
-/** Returns the node below the site, for p2p_node_health, _stop, _suspend and _admit. It belongs to the site. */
+/** Returns the node below the site, for p2p_node_health, _stop, _leave and _admit. It belongs to the site. */
 P2P_API p2p_node *p2p_study_node_base(const p2p_study_node *self);
 
 /**

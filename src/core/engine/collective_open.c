@@ -1,4 +1,5 @@
 /* p2p_open checks the configuration of a collective, and chooses its route. */
+#include "core/base/sized.h"
 #include "core/engine/part.h"
 
 #include "core/base/spec.h"
@@ -232,13 +233,15 @@ open_collective(p2pi_part *self, const p2p_collective_config *config, int compre
 p2p_status
 p2p_open(p2p_context *m, p2p_collective **out, const p2p_collective_config *given)
 {
-    const size_t size = given->size > 0 ? given->size : offsetof(p2p_collective_config, power) + sizeof given->power;
     p2pi_part *self = p2pi_part_of(m);
     p2p_collective_config config = { 0 };
     unsigned traits = 0;
 
-    memcpy(&config, given, size < sizeof config ? size : sizeof config);
     *out = NULL;
+    if (given->size == 0)
+        memcpy(&config, given, P2PI_SIZE_WITH(p2p_collective_config, power));
+    else
+        P2P_TRY(p2pi_sized_read("p2p_collective_config", given, sizeof given->size, &config, sizeof config));
     if (config.compressor != NULL && config.compressor[0] != '\0')
         P2P_TRY(p2pi_compressor_traits_of(config.compressor, &traits));
     P2P_TRY(check_config(self, &config, traits));

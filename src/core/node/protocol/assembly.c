@@ -29,20 +29,19 @@
 static p2p_status
 take_filter(p2pi_machine *self, const p2p_node_config *config)
 {
+    const p2p_node_details details = p2pi_details_of(config);
     const p2pi_node_state *node = &self->node;
     p2p_filter *filter = &self->given.filter;
     p2p_status st;
 
-    if (p2pi_details_of(config).filter != NULL && p2pi_details_of(config).byzantine != NULL)
-        return p2p_fail(P2P_EINVAL, "node: filter and byzantine \"%s\": expected one of them",
-                        p2pi_details_of(config).byzantine);
-    if (p2pi_details_of(config).filter != NULL)
-        return p2pi_sized_read("p2p_filter", p2pi_details_of(config).filter, P2PI_SIZE_WITH(p2p_filter, change),
-                               filter, sizeof *filter);
-    if (p2pi_details_of(config).byzantine == NULL)
+    if (details.filter != NULL && details.byzantine != NULL)
+        return p2p_fail(P2P_EINVAL, "node: filter and byzantine \"%s\": expected one of them", details.byzantine);
+    if (details.filter != NULL)
+        return p2pi_sized_read("p2p_filter", details.filter, P2PI_SIZE_WITH(p2p_filter, change), filter,
+                               sizeof *filter);
+    if (details.byzantine == NULL)
         return P2P_OK;
-    P2P_TRY(
-        p2pi_role_new(&self->given.role, p2pi_details_of(config).byzantine, p2p_swarm_size(node->swarm), node->rank));
+    P2P_TRY(p2pi_role_new(&self->given.role, details.byzantine, p2p_swarm_size(node->swarm), node->rank));
     st = p2pi_role_make_filter(self->given.role, node->layout->topology, (uint64_t)node->values->seed);
     self->given.attack = p2pi_role_attack(self->given.role);
     self->given.role->board = self->setup.board;
