@@ -416,14 +416,20 @@ is_better(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
     return m->call.number == own->number && distance_over(self, i, m) < own->distance;
 }
 
-/* A root that has restarted gets its former call back. It hands the role over, because it may restart again. */
+/*
+ * A root that has restarted gets its former call back. It hands the role over, because it may restart again. If it has
+ * taken the role again, its waves renew the former term at some nodes, so it continues that term. The order of the terms
+ * must have no exception, or calls circle. Test: a_slow_node_follows_the_present_root.
+ */
 static void
 take_own_call(p2pi_optimality *self, const p2pi_check_message *m)
 {
     const p2pi_call_terms *own = &self->call.terms;
     const bool is_news = !is_valid(self, own) || (is_of_root(self, m) && m->call.number > own->number);
 
-    if (!p2pi_check_is_root(self) && is_valid(self, &m->call) && is_news)
+    if (p2pi_check_is_root(self))
+        self->call.terms.since = MIN(own->since, m->call.since);
+    else if (is_valid(self, &m->call) && is_news)
         hand_over(self, m->call);
 }
 
