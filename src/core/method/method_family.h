@@ -12,4 +12,16 @@ const p2p_entry *p2pi_method_entry(size_t i);
 /** Returns false for a method that a program has registered. */
 bool p2pi_method_is_built_in(const p2p_method *table);
 
+/** The graphs that a method accepts with its default options. */
+typedef enum {
+    P2PI_GRAPH_ANY,
+    P2PI_GRAPH_SUMS, /* a ring, a star or a complete graph */
+    P2PI_GRAPH_ROOT, /* a star or a complete graph */
+    P2PI_GRAPH_STAR,
+    P2PI_GRAPH_PAIRS /* each node has one sender in a round */
+} p2pi_graph_need;
+
+/** A method of a program counts as gossip. */
+p2pi_graph_need p2pi_method_graph_need(const p2p_method *table);
+
 #endif

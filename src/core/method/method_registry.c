@@ -4,12 +4,12 @@
 #include <p2popt/unstable/listing.h>
 #include <string.h>
 
-#define P2P_METHOD(name, evidence) extern const p2p_method p2pi_method_##name;
+#define P2P_METHOD(name, graph, evidence) extern const p2p_method p2pi_method_##name;
 #include "methods.def"
 #undef P2P_METHOD
 
 static const p2p_method *const built_in[] = {
-#define P2P_METHOD(name, evidence) &p2pi_method_##name,
+#define P2P_METHOD(name, graph, evidence) &p2pi_method_##name,
 #include "methods.def"
 #undef P2P_METHOD
 };
@@ -42,6 +42,21 @@ p2pi_method_is_built_in(const p2p_method *table)
     return false;
 }
 
+p2pi_graph_need
+p2pi_method_graph_need(const p2p_method *table)
+{
+    static const p2pi_graph_need needs[] = {
+#define P2P_METHOD(name, graph, evidence) P2PI_GRAPH_##graph,
+#include "methods.def"
+#undef P2P_METHOD
+    };
+
+    for (size_t i = 0; i < BUILT_IN; i++)
+        if (built_in[i] == table)
+            return needs[i];
+    return table->traits & P2P_METHOD_PAIRS ? P2PI_GRAPH_PAIRS : P2PI_GRAPH_ANY;
+}
+
 /* The labels of methods.def. A repository must belong to an author of the paper. */
 #define RUN(repository) ("against the code of its authors, which we have run: github.com/" repository)
 #define READ(repository) ("against the code of its authors, which we have only read: github.com/" repository)
@@ -53,7 +68,7 @@ const char *
 p2p_method_evidence(const p2p_entry *entry)
 {
     static const char *const labels[] = {
-#define P2P_METHOD(name, evidence) evidence,
+#define P2P_METHOD(name, graph, evidence) evidence,
 #include "methods.def"
 #undef P2P_METHOD
     };

@@ -7,6 +7,7 @@
 #include "core/base/text.h"
 #include "core/method/gossip/measured_step.h"
 #include "core/method/gossip/noisy_acold.h"
+#include "core/method/method_family.h"
 #include "core/problem/limits.h"
 #include "core/problem/scales.h"
 #include "core/swarm/round_limit.h"
@@ -90,6 +91,23 @@ p2pi_plan_default_graph(const p2pi_description *v, size_t nodes)
     if ((v->aggregator.traits & P2P_SPEC_ROBUST) || (v->channel.traits & P2P_SPEC_NOISY))
         return nodes <= P2PI_COMPLETE_MOST ? "complete" : "exponential";
     return nodes <= RING_MOST ? "ring" : "exponential";
+}
+
+/* A ring of up to three nodes is complete. Test: each_named_method_gets_a_graph_that_it_accepts. */
+const char *
+p2pi_plan_graph_of_method(const p2pi_description *v, size_t nodes)
+{
+    const char *usual = p2pi_plan_default_graph(v, nodes);
+    const p2pi_graph_need need = p2pi_method_graph_need(p2pi_method_row(&v->method));
+    const bool is_complete = strcmp(usual, "complete") == 0 || nodes <= 3;
+
+    if (need == P2PI_GRAPH_ANY || p2pi_plan_required_graph(v) != NULL)
+        return usual;
+    if (need == P2PI_GRAPH_PAIRS)
+        return "one-peer";
+    if (need != P2PI_GRAPH_STAR && is_complete)
+        return usual;
+    return need == P2PI_GRAPH_SUMS ? "ring" : "star";
 }
 
 /* ---- the method */

@@ -58,6 +58,8 @@ enum { P2PI_COMPLETE_MOST = 64 };
 const char *p2pi_plan_required_graph(const p2pi_description *values);
 /** Returns the topology for the default method. */
 const char *p2pi_plan_default_graph(const p2pi_description *values, size_t nodes);
+/** Returns that topology if the named method accepts it, and otherwise one that it accepts. */
+const char *p2pi_plan_graph_of_method(const p2pi_description *values, size_t nodes);
 
 /* ---- the method */
 

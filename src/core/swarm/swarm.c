@@ -217,14 +217,16 @@ follow(p2p_swarm *self, const char *key, const char *value)
     return store(self, i, text);
 }
 
-/* A named method or mixing rule keeps the ring, because not all of them accept other graphs. */
+/* A named mixing rule keeps the ring, because not all of them accept other graphs. */
 static p2p_status
 follow_graph(p2p_swarm *self)
 {
     const char *required = p2pi_plan_required_graph(&self->values);
 
-    if (self->given[P2PI_KEY_method] || self->given[P2PI_KEY_mixing])
+    if (self->given[P2PI_KEY_mixing])
         return follow(self, "topology", required != NULL ? required : "");
+    if (self->given[P2PI_KEY_method])
+        return follow(self, "topology", p2pi_plan_graph_of_method(&self->values, self->count));
     return follow(self, "topology", p2pi_plan_default_graph(&self->values, self->count));
 }
 
