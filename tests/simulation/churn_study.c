@@ -202,9 +202,12 @@ crash_and_restart(churn_run *self, double seconds)
 static bool
 has_begun(const churn_run *self)
 {
-    for (size_t rank = 0; rank < self->nodes; rank++)
-        if (p2pi_machine_look(p2pi_sim_run_machine(self->sim, rank)).round == 0)
+    for (size_t rank = 0; rank < self->nodes; rank++) {
+        const p2pi_machine *machine = p2pi_sim_run_machine(self->sim, rank);
+
+        if (machine != NULL && p2pi_machine_look(machine).round == 0)
             return false;
+    }
     return true;
 }
 

@@ -56,6 +56,12 @@ abroad() {
 }
 port() { sed -n "s|.*endpoint:.*/\([0-9]*\)\"|\1|p" swarm.yaml | sed -n "$(($1 + 1))p"; }
 check "a member can ask any node by its endpoint" abroad
+all_sites() {
+    "$P2POPT" status --all "$@" >all && is "$(grep -cE '^[0-2] +(running|waiting) +[1-9]' all)" 3 sites
+}
+check "one node shows all sites" all_sites node-1
+check "also those that are not its neighbours, and to another machine" \
+    all_sites --swarm swarm.yaml --certificate s/node-2.cert "ipc://$work/$(port 0)"
 nobody_else() {
     "$P2POPT" keygen stranger.cert >stranger.key
     "$P2POPT" status --swarm swarm.yaml --certificate stranger.cert "ipc://$work/$(port 0)" 2>stranger.err

@@ -4,6 +4,7 @@
 
 #include <math.h>
 #include <p2popt/random.h>
+#include <p2popt/unstable/listing.h>
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
@@ -276,6 +277,21 @@ START_TEST(a_sick_root_costs_no_more_than_another_sick_node)
 }
 END_TEST
 
+/* The root resigns and takes the role again, and the slow node hears of the two terms in the wrong order. */
+START_TEST(a_slow_node_follows_the_present_root)
+{
+    const p2p_sim_links links = {
+        .size = sizeof links, .latency = 0.05, .line = 10e6 / 8, .compute = 0.01, .slow = 100
+    };
+
+    begin_with(
+        _i ? 32 : 24, links,
+        KEYS("topology=exponential", "data=sample:heart", "problem=logistic", "shard=shuffled", "patience=auto"),
+        NULL);
+    ck_assert_double_lt(run_to_success(), 60);
+}
+END_TEST
+
 /* All other nodes restart in turn, each several times within return-timeout. The second case is longer than a grace. */
 START_TEST(one_clock_decides_that_a_site_is_lost)
 {
@@ -387,6 +403,43 @@ START_TEST(each_node_names_the_site_for_which_the_check_waits)
 }
 END_TEST
 
+/* ---- a ring has no way around a fault, so a named method does not get one without need */
+
+static bool
+begins(const char *method, const char *topology)
+{
+    p2p_swarm *named;
+
+    ck_ok(p2p_swarm_new(&named));
+    for (int i = 0; i < 6; i++)
+        ck_ok(p2p_swarm_add(named, NULL, NULL));
+    ck_ok(p2p_swarm_set(named, "rounds", "1"));
+    ck_ok(p2p_swarm_set(named, "search", "no"));
+    ck_ok(p2p_swarm_set(named, "method", method));
+    if (topology != NULL)
+        ck_ok(p2p_swarm_set(named, "topology", topology));
+    const bool has_ended = simulate(named, &wan, &out) == P2P_OK && out.round[0] > 0;
+
+    p2p_swarm_destroy(&named);
+    return has_ended;
+}
+
+/* Some methods refuse this problem on every graph. */
+START_TEST(each_named_method_gets_a_graph_that_it_accepts)
+{
+    static const char *const graphs[] = { "complete", "ring", "star", "one-peer" };
+    const p2p_entry *method;
+
+    ck_assert(begins("gt", NULL) && !begins("gd", "ring"));
+    for (size_t i = 0; (method = p2p_family_entry(P2P_FAMILY_METHOD, i)) != NULL; i++) {
+        const bool accepts = begins(method->name, NULL);
+
+        for (size_t g = 0; !accepts && g < sizeof graphs / sizeof *graphs; g++)
+            ck_assert_msg(!begins(method->name, graphs[g]), "%s needs the graph %s", method->name, graphs[g]);
+    }
+}
+END_TEST
+
 Suite *
 faults_suite(void)
 {
@@ -400,11 +453,13 @@ faults_suite(void)
     tcase_add_test(tc, a_check_needs_no_time_at_which_all_sites_are_present);
     tcase_add_loop_test(tc, a_root_that_restarts_often_loses_its_role, 0, 3);
     tcase_add_test(tc, a_sick_root_costs_no_more_than_another_sick_node);
+    tcase_add_loop_test(tc, a_slow_node_follows_the_present_root, 0, 2);
     tcase_add_loop_test(tc, one_clock_decides_that_a_site_is_lost, 0, 2);
     tcase_add_test(tc, a_part_that_diverges_does_not_end_the_others);
     tcase_add_test(tc, restarts_keep_the_totals);
     tcase_add_test(tc, a_distant_node_names_the_site_that_sets_the_pace);
     tcase_add_test(tc, each_node_names_the_site_for_which_the_check_waits);
+    tcase_add_test(tc, each_named_method_gets_a_graph_that_it_accepts);
     tcase_add_loop_test(tc, lost_packets_delay_a_run_and_break_no_edge, 0, 2);
     suite_add_tcase(suite, tc);
     return suite;

@@ -3,6 +3,7 @@
  * their receiver, while nodes fail and return. Or it alters its messages of the checks. A false assertion aborts the
  * case. FORGERY_SEEDS=N runs more cases.
  */
+#include "core/base/varint.h"
 #include "core/node/protocol/components.h"
 #include "core/wire/bundle.h"
 #include "core/wire/short_header.h"
@@ -47,6 +48,21 @@ near(uint32_t value)
     return below(2) == 0 ? value : value + below(6) - 1;
 }
 
+/* Each entry has a rank, a version, a round, a state, an awaited site and an age in milliseconds. */
+static size_t
+write_sites(uint8_t *bytes, uint32_t round)
+{
+    p2pi_writer w = p2pi_writer_of(bytes, P2PI_CONTROL_MAX);
+
+    for (uint32_t entries = 1 + below(3); entries > 0; entries--) {
+        const uint32_t fields[] = { below(NODES), below(20), near(round), below(12), below(NODES + 1), below(20000) };
+
+        for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+            p2pi_write_varint(&w, below(30) == 0 ? UINT32_MAX - below(2) : fields[i]);
+    }
+    return (size_t)(w.at - bytes);
+}
+
 /* edge: that of the receiver to the sender. */
 static size_t
 write_payload(uint8_t *bytes, p2pi_kind kind, const p2pi_machine *receiver, const p2pi_node_edge *edge)
@@ -72,6 +88,8 @@ write_payload(uint8_t *bytes, p2pi_kind kind, const p2pi_machine *receiver, cons
         return p2pi_skip_write(bytes, &(p2pi_skip){ near(round + 2), near(round + 8) });
     case P2PI_LINK_STATE:
         return p2pi_edge_write(bytes, &(p2pi_edge){ low, low + 1, below(100), (int)below(2), 0 });
+    case P2PI_SITES:
+        return write_sites(bytes, round);
     case P2PI_BYE:
         return p2pi_bye_write(bytes, &(p2pi_bye){ .end = P2P_END_LEFT });
     case P2PI_DATA:
@@ -84,9 +102,9 @@ write_payload(uint8_t *bytes, p2pi_kind kind, const p2pi_machine *receiver, cons
 static void
 forge(p2pi_sim_run *run, p2pi_machine *sender)
 {
-    static const p2pi_kind kinds[] = { P2PI_DROPPED, P2PI_RESTORE,    P2PI_RESTORE,        P2PI_STATE,
-                                       P2PI_STATE,   P2PI_DATA,       P2PI_DATA,           P2PI_HEARTBEAT,
-                                       P2PI_SKIP,    P2PI_LINK_STATE, P2PI_COMMON_REQUEST, P2PI_COMMON };
+    static const p2pi_kind kinds[] = { P2PI_DROPPED,        P2PI_RESTORE, P2PI_RESTORE,   P2PI_STATE, P2PI_STATE,
+                                       P2PI_DATA,           P2PI_DATA,    P2PI_HEARTBEAT, P2PI_SKIP,  P2PI_LINK_STATE,
+                                       P2PI_COMMON_REQUEST, P2PI_COMMON,  P2PI_SITES };
     const size_t i = below((uint32_t)sender->node.near.degree);
     const p2pi_machine *receiver = p2pi_sim_run_machine(run, sender->node.near.peers[i]);
     const p2pi_kind kind = below(60) == 0 ? P2PI_BYE : kinds[below(sizeof kinds / sizeof *kinds)];
@@ -155,8 +173,9 @@ static const char *const checked[][4] = {
     { "problem=lagrangian:kind=atmost", "method=cold-vi", "tolerance=1e-12" },
     { "problem=logistic:lambda=0", "method=acold", "tolerance=1e-12", "data=sample:heart" },
     { "problem=logistic", "method=acold:local=1", "batch=4", "data=sample:heart" },
+    { "problem=quadratic:dim=140", "method=acold", "tolerance=1e-12" }, /* sketches, and differences of vectors */
 };
-enum { CHECKED = sizeof checked / sizeof *checked, USUAL_CHECK_SEEDS = 8, FIELD_BYTES = 32 };
+enum { CHECKED = sizeof checked / sizeof *checked, USUAL_CHECK_SEEDS = 8, FIELD_BYTES = 32, RESTARTS = 8 };
 
 typedef struct {
     uint32_t rank;
@@ -203,7 +222,10 @@ alter_checks(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double
     return 1;
 }
 
-/* The run may end in any way: with the aggregator `mean`, a member can also spoil it by its vectors. */
+/*
+ * The run may end in any way: with the aggregator `mean`, a member can also spoil it by its vectors. In each second pass
+ * over the settings, the other nodes restart, so that checks are called again and the root changes.
+ */
 START_TEST(altered_checks_trigger_no_assertion)
 {
     const char *const *keys = checked[_i % CHECKED];
@@ -218,6 +240,14 @@ START_TEST(altered_checks_trigger_no_assertion)
 
     ck_ok(p2pi_sim_run_new(&run, &config, &links, NULL, NULL));
     p2pi_sim_set_fate(p2pi_sim_run_network(run), alter_checks, &forger);
+    for (int restarts = _i / CHECKED % 2 * RESTARTS; restarts > 0; restarts--) {
+        const size_t victim = (forger.rank + 1 + below(NODES - 1)) % NODES;
+
+        run_for(run, 0.02 * (5 + below(20)));
+        p2pi_sim_run_kill(run, victim);
+        run_for(run, 0.1 * below(5));
+        ck_ok(p2pi_sim_run_revive(run, victim));
+    }
     run_for(run, 20);
     ck_with_log(&out, forger.checks > 0, "%s", "the run had no check");
     p2pi_sim_run_destroy(&run);
