@@ -27,7 +27,7 @@ def ridge_optimum(X, y, penalty):
 
 LABELS = {
     "ridge:lambda=1e-3": lambda scores: scores,
-    "elastic-net:l1=0.02": lambda scores: scores,
+    "lasso:lambda=0.02": lambda scores: scores,
     "logistic:lambda=1e-2": np.sign,
     "poisson:lambda=1e-3": lambda scores: np.exp(scores / 2).round(),
     "softmax:lambda=1e-2": lambda scores: np.digitize(scores, [-0.5, 0.5]),

@@ -4,6 +4,7 @@
 #include "core/base/fail.h"
 #include "core/base/numeric/double_vectors.h"
 #include "core/problem/call_checks.h"
+#include "core/problem/lasso_gap.h"
 
 #include <float.h>
 #include <math.h>
@@ -122,28 +123,42 @@ p2pi_own_value(p2p_problem *problem, p2p_view x)
     return f + problem->weight * psi;
 }
 
-/* Returns c of bound.h for this node, or 0 if the problem lacks the penalty that this bound needs. */
+/* Returns c of bound.h for this node, or 0 if no bound of the problem needs it. */
 static double
 intercept_curvature_at(p2p_problem *problem, p2p_view x)
 {
-    if (problem->intercept.penalty == 0)
+    if (problem->intercept.count == 0 || (problem->intercept.penalty == 0 && problem->lasso == 0))
         return 0;
     return problem->weight * problem->vt->intercept_curvature(problem, p2pi_call_entries(x, problem->x));
 }
 
-/* Get L in the centred variables, from L in z. 0: the problem has none. */
-static p2p_status
-centred_smoothness(p2p_problem *problem, const p2pi_scales *centres, double *out)
+/* A gap needs far more digits than other bounds, so a lasso of any size is centred. Its mu has no radius. */
+static const p2pi_scales *
+centres_of(const p2p_problem *problem)
 {
-    double diagonal, least = INFINITY;
+    return problem->lasso > 0 ? problem->centred : p2pi_problem_centres(problem);
+}
 
-    if (problem->with_centres.smoothness == 0 && problem->vt->scaled_constants != NULL) {
-        P2P_TRY(problem->vt->scaled_constants(problem, centres, out, &diagonal));
-        for (size_t k = 0; k < problem->dim; k++)
-            least = fmin(least, centres->factors[k]);
-        problem->with_centres.smoothness = *out / least / least;
+/* Returns the scales from which L follows, or NULL. The gap of a lasso also gets a bound on each H_kk from them. */
+static const p2pi_scales *
+scales_of(const p2p_problem *problem)
+{
+    if (centres_of(problem) != NULL)
+        return problem->centred;
+    return problem->lasso > 0 ? problem->scales : NULL;
+}
+
+/* Get L in the variables S z, from L in z. 0: the problem has none. */
+static p2p_status
+smoothness_by_scales(p2p_problem *problem, const p2pi_scales *scales, double *out)
+{
+    double diagonal;
+
+    if (problem->of_bound.smoothness == 0 && problem->vt->scaled_constants != NULL) {
+        P2P_TRY(problem->vt->scaled_constants(problem, scales, out, &diagonal));
+        problem->of_bound.smoothness = *out / pow(p2pi_scales_least(scales, problem->dim), 2);
     }
-    *out = problem->weight * problem->with_centres.smoothness;
+    *out = problem->weight * problem->of_bound.smoothness;
     return P2P_OK;
 }
 
@@ -151,23 +166,22 @@ centred_smoothness(p2p_problem *problem, const p2pi_scales *centres, double *out
 static p2p_status
 constants_of(p2p_problem *problem, p2pi_evidence *out)
 {
-    const p2pi_scales *centres = p2pi_problem_centres(problem);
-
-    if (centres == NULL)
-        return p2p_problem_constants(problem, &out->smoothness, &out->convexity);
-    out->convexity = problem->weight * problem->with_centres.convexity;
-    return centred_smoothness(problem, centres, &out->smoothness);
+    if (centres_of(problem) == NULL)
+        P2P_TRY(p2p_problem_constants(problem, &out->smoothness, &out->convexity));
+    else
+        out->convexity = problem->weight * problem->of_bound.convexity;
+    return scales_of(problem) != NULL ? smoothness_by_scales(problem, scales_of(problem), &out->smoothness) : P2P_OK;
 }
 
 /* Get the mu near x, and its radius. A quadratic keeps it for later checks. */
 static p2p_status
 find_convexity(p2p_problem *problem, p2p_view x, p2pi_evidence *out)
 {
-    const p2pi_scales *centres = p2pi_problem_centres(problem);
+    const p2pi_scales *centres = centres_of(problem);
 
     P2P_TRY(convexity_near(problem, centres, &x, out->smoothness / problem->weight, &out->convexity, &out->radius));
     if (centres != NULL && isinf(out->radius))
-        problem->with_centres.convexity = out->convexity;
+        problem->of_bound.convexity = out->convexity;
     out->convexity *= problem->weight;
     return P2P_OK;
 }
@@ -231,8 +245,16 @@ mu_of(const p2p_problem *problem, const p2pi_evidence *e)
 }
 
 bool
+p2pi_evidence_has_gap(const p2p_problem *problem, const p2pi_evidence *e)
+{
+    return problem->lasso > 0 && e->convexity == 0;
+}
+
+bool
 p2pi_evidence_has_bound(const p2p_problem *problem, const p2pi_evidence *e)
 {
+    if (p2pi_evidence_has_gap(problem, e))
+        return true;
     return (problem->flags & P2P_PROBLEM_ZERO) || (!(problem->flags & P2P_PROBLEM_GAME) && mu_of(problem, e) > 0);
 }
 
@@ -265,16 +287,19 @@ proximal_norm(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_evidence 
     return st;
 }
 
-/*
- * Returns the bound that rounding alone would give at the optimum. The gradient there consists of the rounding errors
- * of its sum, and of L times the rounding error of x.
- */
+/* The gradient at the optimum consists of the rounding errors of its sum, and of L times the rounding error of x. */
+static double
+noise_at(p2p_view x, const p2pi_evidence *e)
+{
+    return (e->rounding + (isinf(e->smoothness) ? e->convexity : e->smoothness) * rounding_of(x)) / e->weight;
+}
+
+/* Returns the bound that rounding alone would give at the optimum. */
 static double
 floor_at(const p2p_problem *problem, p2p_view x, const p2pi_evidence *e)
 {
     const double mu = mu_of(problem, e);
-    const double noise =
-        (e->rounding + (isinf(e->smoothness) ? e->convexity : e->smoothness) * rounding_of(x)) / e->weight;
+    const double noise = noise_at(x, e);
 
     if (problem->flags & P2P_PROBLEM_ZERO)
         return e->weight * pow(rounding_of(x), 2);
@@ -329,6 +354,13 @@ p2pi_bound_raise_floor(const p2p_problem *problem, double first, p2pi_bound *bou
     bound->goal = fmax(bound->goal, floor);
 }
 
+/* A duality gap falls only like the gradient, and not like its square. So it proves half of the digits of the type. */
+static double
+gap_goal(const p2p_problem *problem)
+{
+    return problem->type == P2P_F32 ? 1e-4 : 1e-8;
+}
+
 /*
  * The rounding errors of a method add up over its rounds, so its gradient can stall above the floor. It may lose a
  * third of its digits in this way. The bound is a square of the gradient, so the margin counts twice.
@@ -338,6 +370,8 @@ p2pi_bound_is_near_floor(const p2p_problem *problem, const p2pi_bound *bound)
 {
     const double margin = 1 / cbrt(unit_roundoff(problem->type));
 
+    if (bound->is_gap)
+        return bound->error <= bound->floor * margin && bound->error <= sqrt(gap_goal(problem)) * bound->size;
     return bound->error <= bound->floor * margin * margin &&
            bound->error <= highest_floor(problem->type, bound->size);
 }
@@ -367,6 +401,26 @@ bound_with_intercept(const p2p_problem *problem, const p2pi_evidence *e, p2p_vie
     out->limit = c * problem->intercept.radius * problem->intercept.radius / 8;
 }
 
+/* The noise of the gradient lowers s of lasso_gap.h by noise / lambda. */
+static p2pi_bound
+bound_by_gap(const p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view g)
+{
+    const p2pi_lasso_point at = { .x = x,
+                                  .g = g,
+                                  .value = e->value / e->weight,
+                                  .rounding = e->rounding / e->weight,
+                                  .intercept = e->intercept / e->weight,
+                                  .smoothness = e->smoothness / e->weight,
+                                  .scales = scales_of(problem) };
+
+    return (p2pi_bound){ .error = p2pi_lasso_gap(problem, &at),
+                         .limit = INFINITY,
+                         .floor = at.value * noise_at(x, e) / problem->lasso,
+                         .goal = gap_goal(problem) * at.value,
+                         .size = at.value,
+                         .is_gap = true };
+}
+
 static p2p_status
 bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view g, p2p_vec work, p2pi_bound *out)
 {
@@ -374,7 +428,9 @@ bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view g, p
     double norm = p2p_vec_norm2(g);
 
     *out = (p2pi_bound){ .error = e->spread, .limit = INFINITY, .floor = floor, .goal = floor, .size = INFINITY };
-    if (problem->flags & P2P_PROBLEM_ZERO)
+    if (p2pi_evidence_has_gap(problem, e))
+        *out = bound_by_gap(problem, x, e, g);
+    if (out->is_gap || (problem->flags & P2P_PROBLEM_ZERO))
         return P2P_OK;
     out->size = size_at(problem, x, e);
     out->goal = fmin(floor, highest_floor(x.type, out->size));
@@ -398,7 +454,7 @@ p2p_status
 p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view g, p2p_vec work, p2pi_bound *out)
 {
     enum { CENTRED_ROUNDINGS = 3 };
-    const p2pi_scales *centres = p2pi_problem_centres(problem);
+    const p2pi_scales *centres = centres_of(problem);
     const size_t bytes = x.dim * p2p_dtype_size(x.type);
     p2pi_evidence centred = *e;
     p2p_vec point = work, gradient = work;

@@ -45,6 +45,7 @@ typedef struct {
     double floor; /* the error that the rounding of x and of the gradients alone would give */
     double goal;  /* f times the precision of the problem or of its type. For an average, it is the floor */
     double size;  /* a lower estimate of the terms of f. Infinite for an average */
+    bool is_gap;  /* `error` is the duality gap of a lasso */
 } p2pi_bound;
 
 /** Compute the evidence of one node from its gradient g at x. `own` is its iterate. Errors of the problem. */
@@ -52,8 +53,10 @@ p2p_status p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_
 /** Add the evidence of other nodes. `sum` already includes their gradients. */
 void p2pi_evidence_add(p2pi_evidence *self, const p2pi_evidence *other, p2p_view sum);
 
+/** Returns true for a lasso whose evidence shows no curvature. Its bound is its duality gap (lasso_gap.h). */
+bool p2pi_evidence_has_gap(const p2p_problem *problem, const p2pi_evidence *evidence);
 /**
- * Returns true for an average, and for a minimisation whose evidence shows a curvature. Otherwise a check needs
+ * Returns true for an average, a lasso, and a minimisation whose evidence shows a curvature. Otherwise a check needs
  * another figure, such as a residual.
  */
 bool p2pi_evidence_has_bound(const p2p_problem *problem, const p2pi_evidence *evidence);

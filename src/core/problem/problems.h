@@ -50,7 +50,7 @@ typedef struct {
     p2p_status (*hessian)(p2p_problem *self, const double *x, double *h);
     /** As hessian, for a convex f: h is below the Hessian within *radius of x, in the variables of p2pi_problem_centres. NULL-able */
     p2p_status (*least_hessian)(p2p_problem *self, const double *x, double *h, double *radius);
-    /** With intercept.penalty: the least curvature along the intercepts, within intercept.radius of their values. */
+    /** With intercept.penalty or a lasso: the least curvature along the intercepts, within intercept.radius of their values. */
     double (*intercept_curvature)(p2p_problem *self, const double *x);
     p2p_status (*constants)(p2p_problem *self, double *smoothness, double *convexity); /* NULL: both 0 */
     /** For scales of this problem: L of f_i in z, and the largest diagonal entry of the bound on its Hessian. NULL-able */
@@ -101,6 +101,7 @@ struct p2p_problem {
         double penalty; /* > 0: all other entries have the penalty |x|^2 / 2 times this */
         double radius;
     } intercept;
+    double lasso; /* > 0: f is a sum of squares plus this multiple of the 1-norm, which leaves out the intercepts */
     size_t node, nodes;
     uint64_t seed;
     int weighs_samples;    /* the option weights is samples */
@@ -117,7 +118,7 @@ struct p2p_problem {
     const p2pi_scales *centred; /* the better choice if no prox moves the intercepts; NULL: it needs no centres */
     struct {
         double smoothness, convexity; /* without the weight; 0: not yet known */
-    } with_centres;                   /* the constants in the variables of p2pi_problem_centres */
+    } of_bound;                       /* the constants in the variables of the bound, if they are not x */
     size_t *permutation;              /* of the epoch below, for minibatches by shuffle */
     uint64_t epoch_seed;
     uint32_t epoch_node, epoch;

@@ -1,5 +1,7 @@
 #include "core/problem/scales.h"
 
+#include <math.h>
+
 void
 p2pi_scales_multiply(const double *factors, p2p_view v, p2p_vec out)
 {
@@ -120,4 +122,14 @@ p2pi_scales_pull(const p2pi_scales *self, p2p_vec g)
 {
     p2pi_scales_centre_gradient(self, g);
     scale(self, g);
+}
+
+double
+p2pi_scales_least(const p2pi_scales *self, size_t dim)
+{
+    double least = self == NULL || self->first > 0 ? 1 : INFINITY;
+
+    for (size_t k = self != NULL ? self->first : dim; k < dim; k++)
+        least = fmin(least, self->factors[k]);
+    return least;
 }

@@ -39,6 +39,9 @@ void p2pi_scales_to_z(const p2pi_scales *self, p2p_vec x);
 /** Turn the gradient in x into the one in z. */
 void p2pi_scales_pull(const p2pi_scales *self, p2p_vec g);
 
+/** Returns the least factor. It is 1 if self is NULL. */
+double p2pi_scales_least(const p2pi_scales *self, size_t dim);
+
 /* ---- C alone, for a metric that has other factors. self NULL: C is the identity */
 
 /** v = C v */

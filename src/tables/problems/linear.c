@@ -459,6 +459,7 @@ take_one_norm(p2p_problem *self)
 
     if (s->param.l1 == 0)
         return P2P_OK;
+    self->lasso = s->param.lambda == 0 ? s->param.l1 : 0;
     p2pi_print(text, sizeof text, s->param.intercept ? "l1:lambda=%.17g|none" : "l1:lambda=%.17g", s->param.l1);
     return p2pi_problem_set(self, text);
 }
@@ -492,9 +493,9 @@ linear_open(p2p_problem *self)
     s->a.ones = (int)s->param.intercept;
     if (s->param.lambda == 0)
         self->flags &= ~(unsigned)P2P_PROBLEM_NONCONVEX;
+    self->intercept.count = s->param.intercept != 0;
     self->flags |= s->param.intercept && is_strict(self) ? P2P_PROBLEM_STRICT : 0;
     if ((self->flags & P2P_PROBLEM_STRICT) && self->vt->intercept_curvature != NULL) {
-        self->intercept.count = 1;
         self->intercept.penalty = s->param.lambda;
         self->intercept.radius = s->loss->quadratic ? INFINITY : margin_of(s);
     }

@@ -93,6 +93,8 @@ records_bound(const p2pi_optimality *self)
 {
     const bool has_bound = p2pi_evidence_has_bound(self->problem, &self->s->evidence);
 
+    if (p2pi_evidence_has_gap(self->problem, &self->s->evidence)) /* it falls only like the speed */
+        return false;
     return self->s->found.measure == P2P_MEASURE_BOUND || (has_bound && (self->flags & P2PI_CHECKS_WAIT));
 }
 

@@ -78,12 +78,12 @@ p2pi_check_sums_point(p2pi_check_sums *self, p2p_view *out)
 
 /*
  * Returns true if the root may need the residual, and so the probe of this node. A convexity that holds everywhere
- * always gives a bound instead.
+ * always gives a bound instead, and so does a lasso.
  */
 static bool
 needs_probe(const p2pi_check_sums *self, const p2pi_evidence *own)
 {
-    if (self->problem->flags & P2P_PROBLEM_ZERO)
+    if ((self->problem->flags & P2P_PROBLEM_ZERO) || p2pi_evidence_has_gap(self->problem, own))
         return false;
     return is_game(self) || own->convexity == 0 || isfinite(own->radius);
 }

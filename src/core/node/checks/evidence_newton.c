@@ -70,7 +70,21 @@ relies_on_bound(const p2pi_optimality *self, const p2pi_assessment *a)
 }
 
 /*
- * A bound decides, unless rounding keeps it above the tolerance auto. After a saddle, the figures rise. That would
+ * Returns true at a minimum whose bound cannot fall further. With columns in very different units, a duality gap stops
+ * far above the error, so it may also miss a given tolerance. Test: test_a_1_norm_accepts_columns_in_any_units.
+ */
+static bool
+replaces_bound(const p2pi_optimality *self, const p2pi_newton_result *e)
+{
+    if (e->kind != P2PI_IS_MINIMUM)
+        return false;
+    if (p2pi_evidence_has_gap(self->problem, &self->s->evidence))
+        return self->s->history.since > 0;
+    return e->is_at_noise && isnan(self->node->values->tolerance);
+}
+
+/*
+ * A bound decides, unless rounding keeps it above the tolerance. After a saddle, the figures rise. That would
  * look like a stall and loosen the verdict, so the history begins again.
  * Tests: test_floats_within_a_program_with_constants_converge, test_the_way_down_from_a_saddle_is_no_stall.
  */
@@ -90,7 +104,7 @@ p2pi_assess_newton(p2pi_optimality *self, p2pi_assessment *a)
         return P2P_OK;
     P2P_TRY(p2pi_check_estimate(self, demand, &a->estimate));
     if (has_bound) {
-        if (e->kind == P2PI_IS_MINIMUM && e->is_at_noise && isnan(self->node->values->tolerance))
+        if (replaces_bound(self, e))
             use_estimate(self, a);
         return P2P_OK;
     }

@@ -1,0 +1,55 @@
+"""A lasso with more columns than rows ends by its duality gap."""
+
+import numpy as np
+import pytest
+
+import p2popt
+
+
+def wide_table(rows, features):
+    random = np.random.default_rng(1)
+    X = random.normal(size=(rows, features))
+    return X, X[:, :8] @ random.normal(size=8) + 0.3 * random.normal(size=rows) + 5
+
+
+def minimum(X, y, penalty):
+    """By coordinate descent."""
+    X, errors, w = X - X.mean(0), y.mean() - y, np.zeros(X.shape[1])
+    curvatures = np.mean(X * X, 0)
+    for _ in range(300):
+        for k, column in enumerate(X.T):
+            aim = curvatures[k] * w[k] - column @ errors / len(y)
+            move = np.sign(aim) * max(abs(aim) - penalty, 0) / curvatures[k] - w[k]
+            errors += move * column
+            w[k] += move
+    return np.mean(errors**2) / 2 + penalty * abs(w).sum()
+
+
+@pytest.mark.parametrize("rows, features", [(40, 100), (80, 200)])
+def test_a_wide_lasso_converges_and_each_gap_is_a_bound(rows, features):
+    X, y = wide_table(rows, features)
+    X[:, 20:] += 10
+    least = minimum(X, y, 0.1)
+    for tolerance in "auto", 1e-1, 1e-4:
+        fit = p2popt.solve(X, y, "lasso:lambda=0.1", 4, rounds=1500, tolerance=tolerance)
+        assert (fit.verdict.outcome, fit.verdict.measure) == ("converged", "bound")
+        assert fit.value - least <= fit.verdict.figure + 1e-14
+        assert fit.verdict.figure <= (1.01e-8 * least if tolerance == "auto" else tolerance)
+
+
+def test_a_gap_that_rounding_keeps_up_is_accepted():
+    X, y = wide_table(40, 100)
+    X[:, 0] = 1.7e9 + 1e6 * X[:, 0]
+    fit = p2popt.solve(X, y, "lasso:lambda=0.1", 4, rounds=2000, tolerance="auto")
+    assert fit.verdict.outcome == "converged"
+    assert fit.value - minimum(X, y, 0.1) <= fit.verdict.figure <= 1e-4 * fit.value
+
+
+@pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+def test_an_exact_fit_with_a_weak_penalty_is_no_success():
+    """A vector with 12 entries fits the labels. The residual is tiny at each exact fit, also at a dense one."""
+    random, penalty = np.random.default_rng(0), 1e-10
+    X, sparse = random.normal(size=(128, 256)), np.zeros(256)
+    sparse[random.choice(256, 12, False)] = random.normal(size=12)
+    fit = p2popt.solve(X, X @ sparse, f"lasso:lambda={penalty},intercept=no", 4, rounds=700, tolerance="auto")
+    assert fit.verdict.outcome == "not converged" or fit.value <= 1.01 * penalty * abs(sparse).sum()
