@@ -135,6 +135,15 @@ p2p_prox(p2p_context *m, double step, p2p_vec x)
 }
 
 int
+p2p_has_prox(const p2p_context *m)
+{
+    const p2pi_part *part = p2pi_part_of(m);
+
+    return p2pi_part_coordinates(part) != NULL || (p2p_problem_flags(m->problem) & P2P_PROBLEM_PROX) ||
+           !p2pi_prox_is_free(&part->prox);
+}
+
+int
 p2p_prox_is_separable(const p2p_context *m)
 {
     const p2pi_part *part = p2pi_part_of(m);

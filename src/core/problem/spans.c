@@ -56,12 +56,7 @@ gap_at(const p2pi_spans *self, double x_k)
 static bool
 is_on_simplex(const p2p_problem *problem, size_t k)
 {
-    p2pi_simplex simplex;
-
-    for (size_t part = 0; p2pi_next_simplex(problem, &part, &simplex);)
-        if (k >= simplex.from && k < simplex.end)
-            return true;
-    return false;
+    return problem->domain.count > 0 && p2pi_prox_is_simplex(p2pi_domain_prox_at(&problem->domain, k));
 }
 
 /*
@@ -72,11 +67,11 @@ is_on_simplex(const p2p_problem *problem, size_t k)
 static double
 width_at(const p2pi_spans *self, size_t k)
 {
+    if (is_on_simplex(self->problem, k))
+        return INFINITY;
     const double gap = gap_at(self, self->x[k]);
     const double width = (double)self->problem->dim * gap;
 
-    if (is_on_simplex(self->problem, k))
-        return INFINITY;
     return width < NARROW * fabs(self->x[k]) ? gap : width;
 }
 

@@ -216,6 +216,44 @@ read_fixed(p2pi_bit_reader *r, size_t k, size_t d, uint32_t *index)
     return P2P_OK;
 }
 
+/*
+ * Read the gaps that lie within the next word, and at least one. A load for each code would take twice as long.
+ * Returns their number, or 0 if a long code is invalid or not below d.
+ */
+static size_t
+read_gamma_word(p2pi_bit_reader *r, size_t most, size_t d, uint32_t *gaps)
+{
+    uint64_t word = p2pi_peek_bits(r);
+    unsigned left = P2PI_BITS_ONCE;
+    size_t count = 0;
+
+    while (count < most && word != 0) {
+        const unsigned zeros = (unsigned)__builtin_ctzll(word), length = 2 * zeros + 1;
+
+        if (length > left)
+            break;
+        gaps[count++] = (uint32_t)((UINT64_C(1) << zeros) - 1 + (word >> (zeros + 1) & ((UINT64_C(1) << zeros) - 1)));
+        word >>= length;
+        left -= length;
+    }
+    r->at += P2PI_BITS_ONCE - left;
+    if (count > 0)
+        return count;
+    const uint64_t gap = p2pi_get_gamma(r, 32) - 1;
+
+    gaps[0] = (uint32_t)gap;
+    return gap < d;
+}
+
+static bool
+read_gamma(p2pi_bit_reader *r, size_t k, size_t d, uint32_t *gaps)
+{
+    for (size_t j = 0, count; j < k; j += count)
+        if ((count = read_gamma_word(r, k - j, d, gaps + j)) == 0)
+            return false;
+    return true;
+}
+
 static p2p_status
 read_gaps(p2pi_bit_reader *r, p2pi_index_mode mode, unsigned parameter, size_t k, size_t d, uint32_t *index)
 {
@@ -223,13 +261,11 @@ read_gaps(p2pi_bit_reader *r, p2pi_index_mode mode, unsigned parameter, size_t k
 
     if (mode == P2PI_INDEX_RICE && !p2pi_rice_read(r, k, parameter, (uint32_t)d, index))
         return refuse("an index passes the dimension");
+    if (mode == P2PI_INDEX_GAMMA && !read_gamma(r, k, d, index))
+        return refuse("an index passes the dimension");
     for (size_t j = 0; j < k; j++) {
-        uint64_t gap;
+        const uint64_t gap = mode == P2PI_INDEX_GAPS ? p2pi_get_bits(r, parameter) : index[j];
 
-        if (mode == P2PI_INDEX_GAPS)
-            gap = p2pi_get_bits(r, parameter);
-        else
-            gap = mode == P2PI_INDEX_GAMMA ? p2pi_get_gamma(r, 32) - 1 : index[j];
         if (gap >= d - next)
             return refuse("an index passes the dimension");
         index[j] = (uint32_t)(next + gap);

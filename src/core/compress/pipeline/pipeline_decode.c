@@ -11,6 +11,7 @@
 typedef struct {
     int zero;
     size_t n;              /* values */
+    int lacks_zeros; /* the message stands for all entries, but has only the symbols that are not 0 */
     size_t symbols;        /* that stand for them */
     const uint32_t *index; /* their places; NULL: 0 .. n-1 */
     const uint8_t *reals;  /* where no quantiser made symbols of them */
@@ -151,10 +152,7 @@ read_body(p2pi_pipeline_work *p, const p2pi_codec *c, unsigned flags, const uint
         P2P_TRY(read_symbols(p, dense_support, largest, trusted, &at, end, m));
     if (at != end)
         return p2pi_refuse_message("bytes are left over");
-    if (dense_support) {
-        p2pi_symbols_expand(p->symbol, p->index, m->n, c->shape.dim);
-        m->n = c->shape.dim;
-    }
+    m->lacks_zeros = dense_support;
     return P2P_OK;
 }
 
@@ -270,6 +268,10 @@ p2pi_pipeline_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size
 
     P2P_TRY(p2pi_pipeline_begin(p, env));
     P2P_TRY(read_message(c, buf, len, t->trusted, &m));
+    if (t->y.data != NULL && m.lacks_zeros) { /* a mere test of the message needs no zeros */
+        p2pi_symbols_expand(p->symbol, p->index, m.n, c->shape.dim);
+        m.n = c->shape.dim;
+    }
     if (t->y.data != NULL)
         give(p, &m, t);
     else if (c->echo != NULL)

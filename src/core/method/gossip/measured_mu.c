@@ -4,6 +4,7 @@
 
 #include <math.h>
 #include <p2popt/unstable/method_details.h>
+#include <sys/param.h>
 
 p2p_status
 p2pi_measured_mu_start(p2pi_measured_mu *self, p2p_context *m)
@@ -14,23 +15,62 @@ p2pi_measured_mu_start(p2pi_measured_mu *self, p2p_context *m)
     return p2p_vector(m, "mean-gradient", P2P_OWN, 0, &self->g);
 }
 
-/* To save two vectors, self->x and self->g hold x - X and g - G until the last lines make them means again. */
+/* Entries that pass all steps of the update together. Four such pieces of doubles fit into the first-level cache. */
+enum { PIECE = 1024 };
+
+typedef struct {
+    double size, moved; /* |x| and |x - X| */
+    double bend;        /* (x - X)'(g - G) */
+} secant;
+
+static p2p_view
+piece_of(p2p_view v, size_t from)
+{
+    return (p2p_view){ (const char *)v.data + from * p2p_dtype_size(v.type), MIN(PIECE, v.dim - from), v.type };
+}
+
+static p2p_vec
+writable_piece_of(p2p_vec v, size_t from)
+{
+    return (p2p_vec){ (char *)v.data + from * p2p_dtype_size(v.type), MIN(PIECE, v.dim - from), v.type };
+}
+
+/* The last bit of hypot depends on the machine. */
+static double
+join_norms(double a, double b)
+{
+    return p2p_vec_norm2((p2p_view){ (const double[]){ a, b }, 2, P2P_F64 });
+}
+
+/* To save two vectors, the means hold x - X and g - G until the last lines make them means again. */
+static void
+update_piece(p2p_vec mean_x, p2p_vec mean_g, p2p_view x, p2p_view g, double kept, secant *sums)
+{
+    const p2p_view dx = p2p_view_of(mean_x), dg = p2p_view_of(mean_g);
+
+    sums->size = join_norms(sums->size, p2p_vec_norm2(x));
+    sums->moved = join_norms(sums->moved, p2p_vec_distance(x, dx));
+    p2p_vec_sub(mean_x, x, dx);
+    p2p_vec_sub(mean_g, g, dg);
+    sums->bend += p2p_vec_dot(dx, dg);
+    p2p_vec_combine(mean_x, 1, x, -kept, dx);
+    p2p_vec_combine(mean_g, 1, g, -kept, dg);
+}
+
 void
 p2pi_measured_mu_update(p2pi_measured_mu *self, const p2p_context *m, p2p_view x, double friction, double mixing)
 {
-    const p2p_view dx = p2p_view_of(self->x), dg = p2p_view_of(self->g);
-    const double moved = self->begun ? p2pi_resolved_distance(x, dx, P2PI_POINT_ROUNDINGS) : 0;
     const double kept = self->begun ? 1 - friction : 0;
+    secant s = { 0 };
 
-    p2p_vec_sub(self->x, x, dx);
-    p2p_vec_sub(self->g, p2p_view_of(m->g), dg);
-    if (moved > 0) {
-        const double q = fmin(1, fmax(0, m->step * p2p_vec_dot(dx, dg) / moved / moved));
+    for (size_t from = 0; from < x.dim; from += PIECE)
+        update_piece(writable_piece_of(self->x, from), writable_piece_of(self->g, from), piece_of(x, from),
+                     piece_of(p2p_view_of(m->g), from), kept, &s);
+    if (self->begun && s.moved > P2PI_POINT_ROUNDINGS * p2p_dtype_epsilon(x.type) * s.size) {
+        const double q = fmin(1, fmax(0, m->step * s.bend / s.moved / s.moved));
 
         self->q += (self->q > 0 ? fmin(friction, mixing) : 1) * (q - self->q);
     }
-    p2p_vec_combine(self->x, 1, x, -kept, dx);
-    p2p_vec_combine(self->g, 1, p2p_view_of(m->g), -kept, dg);
     self->begun = 1;
 }
 

@@ -325,6 +325,15 @@ send_model(p2pi_model_transfer *self, size_t i, const void *model, p2pi_packet *
     note_reply(self, i, p2pi_outbox_share(self->outbox, i, *packet));
 }
 
+bool
+p2pi_model_transfer_is_asked(const p2pi_model_transfer *self)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (self->of[i].wants)
+            return true;
+    return false;
+}
+
 void
 p2pi_model_transfer_serve(p2pi_model_transfer *self, p2p_view iterate)
 {

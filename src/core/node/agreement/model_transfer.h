@@ -54,6 +54,8 @@ bool p2pi_model_transfer_choose(p2pi_model_transfer *self);
 p2p_view p2pi_model_transfer_start(const p2pi_model_transfer *self, int own);
 /** The round of the chosen model. 0: none was chosen. */
 uint32_t p2pi_model_transfer_round(const p2pi_model_transfer *self);
+/** Returns true if a neighbour waits for a reply. */
+bool p2pi_model_transfer_is_asked(const p2pi_model_transfer *self);
 /** Reply to the requests for which the model is known. iterate has no data before the rounds. */
 void p2pi_model_transfer_serve(p2pi_model_transfer *self, p2p_view iterate);
 /** Send them only the kept data. */

@@ -93,7 +93,7 @@ gives_common_state(const p2pi_machine *self)
 void
 p2pi_start_model_serve(p2pi_machine *self)
 {
-    if (self->node.lacks_model)
+    if (self->node.lacks_model || !p2pi_model_transfer_is_asked(self->model_transfer)) /* x may cost a pass */
         return;
     if (self->node.phase != P2PI_RUNNING)
         p2pi_model_transfer_serve(self->model_transfer, (p2p_view){ 0 });
