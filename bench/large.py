@@ -3,6 +3,7 @@
 
 The default run up to its verdict, on 4 nodes, beside tree-lbfgs, L-BFGS with an all-reduce, and scikit-learn. The real
 sets also run as Python programs, which give the nodes only gradients. Each model has an intercept.
+Three further programs have a curvature that changes.
 DIVISOR reduces the rows and the generated features. The other solvers are stopped as soon as (f - f*) / f* has
 their accuracy. The times include the reading of the file, but not the imports of Python.
 
@@ -20,7 +21,7 @@ from pathlib import Path
 
 import numpy as np
 import p2popt
-from large_problems import PROBLEMS, read
+from large_problems import PROBLEMS, PROGRAMS, read
 from scipy.optimize import minimize
 from sklearn.linear_model import Lasso, LogisticRegression
 
@@ -214,6 +215,27 @@ class Contest:
         )
 
 
+def run_program(name: str, divisor: int) -> list:
+    """Each node has every fourth term. Print the rows for run-bench.sh, and return a row of the table."""
+    function, start = PROGRAMS[name]
+    start = start[: max(len(start) // divisor, 130)]
+    owns = [NODES * (np.arange(len(start)) % NODES == rank) for rank in range(NODES)]
+    result = p2popt.minimize([lambda x, own=own: function(x, own) for own in owns], start, jac=True, rounds=5000)
+    if not result.success or result.fun > ACCURACY:
+        sys.exit(f"{name}: f is {result.fun:.3g}, {result.message}")
+    values = []
+
+    def evaluate(x):
+        value, gradient = function(x, np.ones(len(x)))
+        values.append(value)
+        return value, gradient
+
+    minimize(evaluate, start, jac=True, method="L-BFGS-B", options={"ftol": 0, "gtol": 0})
+    gradients = 1 + int(np.argmax(np.array(values) <= max(result.fun, PROVEN, min(values))))
+    print(f"row\tlarge\t{name}, program: rounds\t{len(start)}\t{result.nit}\trounds\t{gradients}\t0")
+    return [name, len(start), result.nit, result.njev, gradients]
+
+
 def print_table(title: str, head: list, rows) -> None:
     print(f"\n{title}\n", file=sys.stderr)
     for cells in head, ["---"] * len(head), *rows:
@@ -235,9 +257,14 @@ def print_rows(name: str, size: str, cost: Cost, library: Cost, all_reduce: Cost
 def main(tool: str, divisor: str = "1", *names: str) -> None:
     solvers = "default", "as a program", "`tree-lbfgs`", "L-BFGS to 1e-6", "L-BFGS to 1e-8"
     results = []
-    for name in names or PROBLEMS:
+    names = names or [*PROBLEMS, *PROGRAMS]
+    if programs := [run_program(name, int(divisor)) for name in names if name in PROGRAMS]:
+        print_table("programs", ["program", "entries", "rounds", "gradients", "L-BFGS to 1e-8"], programs)
+    for name in (name for name in names if name not in PROGRAMS):
         with tempfile.TemporaryDirectory() as folder:
             results.append(Contest(os.path.abspath(tool), name, int(divisor), Path(folder)).report())
+    if not results:
+        return
     sent, rounds, seconds = zip(*results)
     print_table("MB of a node", ["problem", "parameters", *solvers, "fewer bytes"], sent)
     print_table("rounds", ["problem", *solvers], rounds)

@@ -72,6 +72,12 @@ def correlated(random, rows, features, factors):
     return A.astype("f8"), signs(random, 2 * scores / scores.std())
 
 
+def uncentred(random, rows, features, factors):
+    """Like the logarithms of gene expressions: each column lies several deviations above 0."""
+    A, labels = correlated(random, rows, features, factors)
+    return A + random.uniform(2, 8, features), labels
+
+
 def sample(name: str):
     def some_rows(random, rows, features, length):
         A, labels = load_svmlight_file(str(Path(__file__).parent / f"../share/data/{name}.svm.gz"), zero_based=False)
@@ -153,7 +159,39 @@ PROBLEMS = {
     "text": Problem("logistic", text, 1, 20000, 47236, 80),
     "wide": Problem("logistic", text, 2, 20000, 1000000, 120),
     "dense": Problem("logistic", correlated, 5, 200000, 200, 20),
+    "uncentred": Problem("logistic", uncentred, 6, 5000, 200, 20),
     "softmax": Problem("softmax", classes, 3, 10000, 20000, 80),
     "lasso": Problem("lasso", regression, 1, 20000, 47236, 80),
     "clicks": Problem("logistic", clicks, 4, 100000, sum(CATEGORIES), len(CATEGORIES)),
+}
+
+
+# ---- programs whose curvature changes. Each function gets the weights of the terms of one node, and returns f and g
+
+
+def quartic(x, own):
+    """The curvature vanishes at the minimum."""
+    errors = x - np.arange(1, len(x) + 1)
+    return own @ errors**4, 4 * own * errors**3
+
+
+def valley(x, own):
+    """One entry leads all others along a curved floor."""
+    walls = x[0] - x * x
+    gradient = -400 * own * walls * x
+    gradient[0] += 200 * own @ walls + 2 * (x[0] - 1)
+    return (x[0] - 1) ** 2 + 100 * own @ walls**2, gradient
+
+
+def exponentials(x, own):
+    """Neighbours are coupled, and the curvature falls by a factor of up to 20,000."""
+    powers, steps = np.exp(x - 1), x - np.roll(x, 1)
+    return own @ (powers - x + steps**2 / 2), own * (powers - 1 + steps) - np.roll(own * steps, -1)
+
+
+# The function and the start. All minima are 0.
+PROGRAMS = {
+    "quartic": (quartic, np.full(1000, 2.0)),
+    "valley": (valley, np.full(500, -1.0)),
+    "exponentials": (exponentials, 1 + 10 * np.sin(np.arange(200.0)) ** 2),
 }

@@ -43,7 +43,7 @@ measure() {
     gradients) bench/gradient_bench ${quick:+20 5} && { [ -z "$quick" ] || bench/gradient_bench 2; } ;;
     kernels) bench/kernel_bench ${quick:+10000} ;;
     language) python_bench language_model.py $quick ;;
-    large) python_bench large.py ./p2popt ${quick:+100 a9a text dense softmax lasso clicks} ;;
+    large) python_bench large.py ./p2popt ${quick:+100 a9a text dense softmax lasso clicks uncentred exponentials} ;;
     link) "$(dirname "$0")/peers-on-a-link.sh" ${quick:+10000} ;;
     masks) bench/mask_bench ;;
     memory) "$(dirname "$0")/memory.sh" ${quick:+1000} ;;

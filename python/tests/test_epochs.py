@@ -60,12 +60,20 @@ def regression_with_a_year(dim, dtype):
     return gradients, np.linalg.lstsq(a.reshape(-1, dim), y.ravel(), None)[0]
 
 
+def test_a_stretched_direction_solves_a_regression_with_a_year():
+    gradients, best = regression_with_a_year(129, np.float64)
+    result = p2popt.minimize(None, np.zeros(129), jac=gradients, rounds=2000)
+    assert result.verdict.outcome == "converged"
+    assert_allclose(result.x, best, rtol=1e-5)
+
+
 def test_a_slow_run_gets_a_matrix_and_resumes_with_it():
+    """With bounds, no flat direction is stretched."""
     gradients, best = regression_with_a_year(129, np.float64)
 
     def work(swarm, rank, state=None):
         x, g, saved = np.zeros(129), np.zeros(129), {}
-        with p2popt.Node(swarm, x, g, state=state) as node:
+        with p2popt.Node(swarm, x, g, state=state, upper=np.full(129, 1e6)) as node:
             while node.next():
                 if state is None and node.round in (50, 600) and node.round not in saved:
                     saved[node.round] = node.state()

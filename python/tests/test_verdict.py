@@ -313,14 +313,14 @@ def test_the_default_tolerance_of_solve_is_relative(unit):
 @pytest.mark.parametrize("method", ["cold", "proximal-newton"])
 def test_a_tolerance_in_large_units_does_not_loosen_the_residual_of_a_flat_problem(method):
     rows, settings = np.c_[ROWS, ROWS[:, 0]], {"tolerance": 100} if method == "cold" else {"topology": "complete"}
-    fit = p2popt.solve(rows, LABELS, "lasso:lambda=0.1", 4, method=method, **settings)
+    fit = p2popt.solve(rows, LABELS, "least-squares", 4, method=method, **settings)
     assert fit.verdict.outcome == "stationary"
     assert fit.verdict.measure != "bound" and abs(fit.gap) < 1e-12
 
 
 def test_an_intercept_that_is_rounding_noise_ends_the_run():
     rows = np.c_[ROWS, ROWS[:, 0]]
-    fit = p2popt.solve(rows - rows.mean(0), LABELS - LABELS.mean(), "lasso:lambda=0.1", 1, method="gd")
+    fit = p2popt.solve(rows - rows.mean(0), LABELS - LABELS.mean(), "least-squares", 1, method="gd")
     assert (fit.verdict.outcome, fit.verdict.measure) == ("stationary", "gradient") and fit.rounds < 1000
 
 

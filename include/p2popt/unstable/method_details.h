@@ -82,6 +82,8 @@ P2P_API p2p_vec p2p_duals_edge(p2p_context *m, p2p_duals *duals, uint32_t node);
 /** Compute d_i again from the vectors of the edges. Both ends of an edge must have made opposite changes. */
 P2P_API void p2p_duals_add_up(p2p_context *m, p2p_duals *duals);
 
+/** Returns 1 if the last restart has kept the iterate, because the new variables differ little from the old ones. */
+P2P_API int p2p_restart_continues(const p2p_context *m);
 /** Returns 0 if p2p_prox changes no point in this round. */
 P2P_API int p2p_has_prox(const p2p_context *m);
 /** Returns 1 if p2p_prox treats each entry separately, as with bounds and a 1-norm. */

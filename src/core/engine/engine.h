@@ -94,6 +94,8 @@ bool p2pi_engine_ready(const p2pi_engine *self);
 bool p2pi_engine_explores(const p2pi_engine *self);
 /** Report that a layer of the gradient is final. SIZE_MAX: all layers. */
 void p2pi_engine_gradient(p2pi_engine *self, size_t layer);
+/** Returns the step size of the last round. */
+double p2pi_engine_step_size(const p2pi_engine *self);
 /** With config.paced: returns true if a local step waits for p2pi_engine_end_step. */
 bool p2pi_engine_in_step(const p2pi_engine *self);
 /** Describe the local step to the method, when its gradient is final. */

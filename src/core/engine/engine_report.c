@@ -31,6 +31,12 @@ p2pi_engine_iterate(const p2pi_engine *self)
     return p2p_view_of(self->unscaled);
 }
 
+double
+p2pi_engine_step_size(const p2pi_engine *self)
+{
+    return p2pi_first_part(self)->context.step;
+}
+
 p2p_conclusion
 p2pi_engine_conclusion(const p2pi_engine *self)
 {

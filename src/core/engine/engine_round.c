@@ -98,7 +98,7 @@ p2pi_engine_adopt(p2pi_engine *self, const p2pi_metric *metric, uint32_t round)
     self->movement.learning = 0;
     if (metric->head->epoch == p2pi_group_epoch(&part->comm.group))
         return P2P_OK;
-    if (self->at.has_run || p2pi_group_epoch(&part->comm.group) != 0)
+    if (!metric->head->continues && (self->at.has_run || p2pi_group_epoch(&part->comm.group) != 0))
         p2pi_coordinates_adopt(part->coordinates, metric, round, self->x);
     else
         p2pi_coordinates_join(part->coordinates, metric, round, p2pi_engine_iterate(self), self->x);

@@ -135,6 +135,14 @@ p2p_prox(p2p_context *m, double step, p2p_vec x)
 }
 
 int
+p2p_restart_continues(const p2p_context *m)
+{
+    const p2pi_coordinates *coordinates = p2pi_part_coordinates(p2pi_part_of(m));
+
+    return coordinates != NULL && p2pi_coordinates_epoch(coordinates).continues;
+}
+
+int
 p2p_has_prox(const p2p_context *m)
 {
     const p2pi_part *part = p2pi_part_of(m);

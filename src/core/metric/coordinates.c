@@ -130,7 +130,8 @@ p2pi_coordinates_adopt(p2pi_coordinates *self, const p2pi_metric *metric, uint32
 {
     const p2pi_metric_head *head = metric->head;
 
-    self->s->epoch = (p2pi_epoch){ head->epoch, head->round < round ? head->round : round, head->step_limit };
+    self->s->epoch =
+        (p2pi_epoch){ head->epoch, head->round < round ? head->round : round, head->step_limit, head->continues };
     self->s->has_correction = false;
     for (size_t k = 0; k < z.dim; k++)
         self->correction[k] = self->problem->weight * metric->gradient[k];
@@ -164,8 +165,10 @@ p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_metric *metric, uint32_
         p2pi_scales_centre(centres_of(self), self->in);
         p2pi_scales_divide(diagonal_of(self), p2p_view_of(self->in), self->out);
     }
-    if (self->has_sketch)
+    if (self->has_sketch) {
         p2pi_sketch_map_expand(self->map, self->out);
+        p2pi_sketch_map_unstretch(self->map, self->out);
+    }
     p2p_vec_convert(z, p2p_view_of(self->out));
     (void)p2pi_coordinates_prox(self, 0, z); /* the next round reports a prox that fails */
     p2pi_coordinates_note(self, p2p_view_of(z));
@@ -199,8 +202,10 @@ centred_move_of(p2pi_coordinates *self, p2p_view z)
 {
     P2PI_ASSERT(self->built.epoch != 0 && self->built.epoch == self->s->epoch.number);
     p2p_vec_convert(self->in, z);
-    if (self->has_sketch)
+    if (self->has_sketch) {
+        p2pi_sketch_map_stretch(self->map, self->in);
         p2pi_sketch_map_shrink(self->map, self->in);
+    }
     if (self->built.has_matrix)
         p2pi_face_push(&self->face, self->in.data, self->out.data);
     else
@@ -278,8 +283,10 @@ p2pi_coordinates_pull(p2pi_coordinates *self, p2p_vec g)
             p2p_vec_set(self->out, k, p2p_vec_get(self->z, k));
     } else
         p2pi_scales_multiply(diagonal_of(self), p2p_view_of(self->in), self->out);
-    if (self->has_sketch)
+    if (self->has_sketch) {
         p2pi_sketch_map_shrink(self->map, self->out);
+        p2pi_sketch_map_stretch(self->map, self->out);
+    }
     p2p_vec_convert(g, p2p_view_of(self->out));
 }
 

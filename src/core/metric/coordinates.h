@@ -4,7 +4,7 @@
  *
  * The variables z in which a method works during an epoch (metric.h). The method knows nothing of them.
  *
- *     x = c + T z,   gradient = T'(grad f_i(x) - grad f_i(c) + w_i g),   z begins at 0
+ *     x = c + T z,   gradient = T'(grad f_i(x) - grad f_i(c) + w_i g),   z begins at 0, unless the metric continues
  *
  * Without a matrix or a sketch, T is diag(t). Without a matrix, T also has the centres of a table as its first factor.
  * The prox keeps x within a radius around c, so a bad epoch stays finite until its check.
@@ -23,9 +23,10 @@
 typedef struct p2pi_coordinates p2pi_coordinates;
 
 typedef struct {
-    uint32_t number;   /* of the metric; 0: there is none, and z is x */
-    uint32_t round;    /* in which it has begun */
-    double step_limit; /* the longest step size that is safe */
+    uint32_t number;    /* of the metric; 0: there is none, and z is x */
+    uint32_t round;     /* in which it has begun */
+    double step_limit;  /* the longest step size that is safe */
+    uint64_t continues; /* as in the metric */
 } p2pi_epoch;
 
 /** Both arguments are borrowed. The problem is a game, or p2pi_has_limits is true. Returns NULL without memory. */

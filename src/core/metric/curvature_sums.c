@@ -22,10 +22,16 @@ p2pi_curvature_has_hessian(const p2pi_curvature_sums *self)
     return (self->head.flags & P2PI_WITH_HESSIAN) != 0;
 }
 
+static size_t
+bends_of(size_t dim, bool has_hessian)
+{
+    return dim > P2PI_SMALL_MOST && !has_hessian ? p2pi_triangle(P2PI_FLAT_BASIS) : 0;
+}
+
 size_t
 p2pi_curvature_bytes(size_t dim, bool has_hessian)
 {
-    return sizeof(p2pi_curvature_head) +
+    return sizeof(p2pi_curvature_head) + bends_of(dim, has_hessian) * sizeof(float) +
            (has_hessian ? p2pi_triangle(dim) * sizeof(float) : dim * sizeof(p2pi_scale));
 }
 
@@ -46,10 +52,12 @@ void
 p2pi_curvature_write(const p2pi_curvature_sums *self, uint8_t *out)
 {
     const bool has_hessian = p2pi_curvature_has_hessian(self);
-    const size_t bytes = p2pi_curvature_bytes(self->dim, has_hessian) - sizeof self->head;
+    const size_t of_bends = bends_of(self->dim, has_hessian) * sizeof *self->bends;
+    const size_t bytes = p2pi_curvature_bytes(self->dim, has_hessian) - sizeof self->head - of_bends;
     p2pi_curvature_head head = self->head;
 
     memcpy(out + sizeof head, has_hessian ? (const void *)self->hessian : self->scales, bytes);
+    memcpy(out + sizeof head + bytes, self->bends, of_bends);
     if (has_hessian && !is_moderate(self)) {
         head.flags |= P2PI_NO_HESSIAN;
         memset(out + sizeof head, 0, bytes);
@@ -75,6 +83,15 @@ scale_at(const uint8_t *bytes, size_t k)
     return scale;
 }
 
+static float
+bend_at(const uint8_t *bytes, size_t dim, size_t i)
+{
+    float bend;
+
+    memcpy(&bend, bytes + sizeof(p2pi_curvature_head) + dim * sizeof(p2pi_scale) + i * sizeof bend, sizeof bend);
+    return bend;
+}
+
 bool
 p2pi_curvature_is_valid(const uint8_t *bytes, size_t dim, bool has_hessian)
 {
@@ -88,6 +105,9 @@ p2pi_curvature_is_valid(const uint8_t *bytes, size_t dim, bool has_hessian)
             return false;
     for (size_t k = 0; !has_hessian && k < dim; k++)
         if (scale_at(bytes, k) < -P2PI_SCALE_MOST)
+            return false;
+    for (size_t i = 0; i < bends_of(dim, has_hessian); i++)
+        if (!(fabsf(bend_at(bytes, dim, i)) <= P2PI_CURVATURE_MOST))
             return false;
     return sums.head.precision >= 0 && sums.head.precision < 1 && sums.head.noise >= 0;
 }
@@ -112,5 +132,7 @@ p2pi_curvature_add(p2pi_curvature_sums *self, const uint8_t *bytes)
     for (size_t k = 0; !p2pi_curvature_has_hessian(self) && k < self->dim; k++)
         if (scale_at(bytes, k) < self->scales[k])
             self->scales[k] = scale_at(bytes, k);
+    for (size_t i = 0; i < bends_of(self->dim, p2pi_curvature_has_hessian(self)); i++)
+        self->bends[i] += bend_at(bytes, self->dim, i);
     return true;
 }

@@ -2,7 +2,7 @@
  * The root needs the curvature of f, but each node can measure only its own function.
  *
  * These sums hold the curvature that the nodes of a subtree have measured (probes.h). They hold a Hessian if the metric
- * asks for it, and otherwise scales.
+ * asks for it, and otherwise scales. The scales of a large problem are followed by the bends.
  */
 #ifndef P2PI_CURVATURE_SUMS_H
 #define P2PI_CURVATURE_SUMS_H
@@ -12,7 +12,8 @@
 enum {
     P2PI_OTHER_METRIC = 1, /* the nodes have measured with different metrics, so the sums are useless */
     P2PI_NO_HESSIAN = 2,   /* some probe had no finite gradient */
-    P2PI_WITH_HESSIAN = 4  /* the metric has asked for it */
+    P2PI_WITH_HESSIAN = 4, /* the metric has asked for it */
+    P2PI_BLURRED = 8       /* long probes have shortened some scale, so the scales give no verdict */
 };
 
 enum { P2PI_LINE_PROBES = 4 };
@@ -33,8 +34,9 @@ typedef struct {
 typedef struct {
     size_t dim;
     p2pi_curvature_head head;
-    p2pi_scale *scales; /* minimum */
-    float *hessian;     /* sum: the upper triangle of R^-T H R^-1 */
+    p2pi_scale *scales;                                       /* minimum */
+    float bends[P2PI_FLAT_BASIS * (P2PI_FLAT_BASIS + 1) / 2]; /* sum: the upper triangle of flat_moves.h */
+    float *hessian;                                           /* sum: the upper triangle of R^-T H R^-1 */
 } p2pi_curvature_sums;
 
 /** Returns the best scale of an entry. */

@@ -4,6 +4,7 @@ libinternal_la_SOURCES += \
 	%D%/descent.c %D%/descent.h \
 	%D%/face.c %D%/face.h \
 	%D%/fixed_metric.c %D%/fixed_metric.h \
+	%D%/flat_moves.c %D%/flat_moves.h \
 	%D%/game_epoch.c %D%/game_epoch.h \
 	%D%/game_probes.c %D%/game_probes.h \
 	%D%/game_ray.c %D%/game_ray.h \

@@ -103,7 +103,8 @@ is_valid_head(p2pi_metric_head head, size_t dim)
     const bool has_name = head.epoch > 0 && head.epoch <= EPOCH_MOST;
     const bool has_limits = head.damping >= 0 && head.damping <= 1 && head.step_limit > 0 && head.size >= 0;
     const bool has_form = head.has_matrix <= head.asks_hessian && head.asks_hessian <= (dim <= P2PI_MATRIX_MOST);
-    const bool has_one_kind = head.sketch_bytes == 0 || !head.asks_hessian;
+    const bool has_extras = head.sketch_bytes > 0 || head.asks_long_probes || head.continues;
+    const bool has_one_kind = !has_extras || !head.asks_hessian;
 
     return has_name && has_limits && has_form && has_one_kind;
 }

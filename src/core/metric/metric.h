@@ -17,6 +17,7 @@
  *     probes.c           a node measures its curvature by differences of gradients
  *     curvature_sums.c   the tree adds up the results
  *     sketch_sums.c      the tree adds up the sketches of nystrom.c, in the units of sketch_units.c
+ *     flat_moves.c       the nodes measure along the moves, and the root finds the flat directions
  *     descent.c          the root tests that f has fallen in the epoch
  *     scaling.c          the root finds the residual in the scales
  *     newton_step.c      the root finds the scales, R and the Newton step
@@ -39,21 +40,28 @@
 /** Entries up to which a hard problem gets a matrix. Each problem with up to P2PI_SMALL_MOST entries gets one. */
 enum { P2PI_MATRIX_MOST = 512 };
 
+enum {
+    P2PI_FLAT_MOST = 6,                  /* flat directions that a metric stretches (flat_moves.h) */
+    P2PI_FLAT_BASIS = P2PI_FLAT_MOST + 2 /* these, and two moves */
+};
+
 /** t = 2^(scale / 4). */
 typedef int16_t p2pi_scale;
 enum { P2PI_SCALES_PER_OCTAVE = 4 };                     /* an octave is a factor of 2 */
 enum { P2PI_SCALE_MOST = P2PI_SCALES_PER_OCTAVE * 250 }; /* t lies between 2^-250 and 2^250 */
 
 typedef struct {
-    uint64_t made;         /* time of its check. The later metric replaces the earlier one */
-    uint32_t round;        /* in which the epoch begins at the root */
-    uint32_t epoch;        /* the name of the metric, a digest of 23 bits; 0: there is no metric */
-    double step_limit;     /* the longest step size of the method */
-    double damping;        /* rho: the method uses R'R + rho diag(t)^-2 */
-    double size;           /* |c / t| + |t g| at the origin c. The method keeps |(x - c) / t| <= step_limit size */
-    uint16_t asks_hessian; /* the checks of this epoch measure it, instead of the scales */
-    uint16_t has_matrix;   /* 0: R is diag(1 / t) */
-    uint32_t sketch_bytes; /* 0: there is no sketch. A metric that asks for the Hessian has none */
+    uint64_t made;            /* time of its check. The later metric replaces the earlier one */
+    uint32_t round;           /* in which the epoch begins at the root */
+    uint32_t epoch;           /* the name of the metric, a digest of 23 bits; 0: there is no metric */
+    double step_limit;        /* the longest step size of the method */
+    double damping;           /* rho: the method uses R'R + rho diag(t)^-2 */
+    double size;              /* |c / t| + |t g| at the origin c. The method keeps |(x - c) / t| <= step_limit size */
+    uint8_t asks_hessian;     /* the checks of this epoch measure it, instead of the scales */
+    uint8_t asks_long_probes; /* they also measure the scales over the length of a move (probes.h) */
+    uint8_t continues;        /* the nodes begin at their own iterates, instead of the origin */
+    uint8_t has_matrix;       /* 0: R is diag(1 / t) */
+    uint32_t sketch_bytes;    /* 0: there is no sketch. A metric that asks for the Hessian has none */
 } p2pi_metric_head;
 
 /** A view of bytes that have no pointers. Without a matrix or a sketch, they end after the scales. */

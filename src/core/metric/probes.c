@@ -19,6 +19,10 @@ static const double DIRECTION_MOST = 1.5;
 
 /* Random directions in one pass for the scales. */
 enum { SCALE_PROBES = 8 };
+/* A long probe counts if it finds this multiple of the curvature. */
+enum { BLUR_RATIO = 2 };
+/* It may hit a pole, so it divides a scale by at most this. */
+enum { BLUR_SHRINK = 4 };
 /* Passes for the scales in one check. */
 enum { PASSES_MOST = 12 };
 /* The passes end when no scale changes by more than this factor. */
@@ -52,7 +56,7 @@ enum { PRECISION_PROBES = 3 };
 /* Their relative lengths. The first one is below the resolution of a float, and the others are far above it. */
 static const double PRECISION_LENGTHS[PRECISION_PROBES] = { 1e-11, 1e-5, 2e-5 };
 
-typedef enum { PRECISION, SCALES, NOISE, LINE, HESSIAN, SKETCH, DONE } stage;
+typedef enum { PRECISION, SCALES, NOISE, LINE, FLAT, HESSIAN, SKETCH, DONE } stage;
 
 struct p2pi_probes {
     const p2p_problem *problem;
@@ -62,23 +66,27 @@ struct p2pi_probes {
     p2p_view x, g;        /* the point of the check, and the gradient of this node there */
     const double *origin; /* of the metric */
     stage stage;
-    size_t probe;     /* in this stage. With SCALES, HESSIAN and SKETCH, probe 0 is at the base */
-    size_t passes;    /* of SCALES, in this check */
-    double failed_at; /* max |x_k| when a probe of the Hessian last failed; 0: none has */
-    bool has_scales;  /* t is from an earlier check, so one pass is enough */
-    bool lacks_unit;  /* x is 0, and no probe has changed the gradient */
-    double precision; /* of this node */
-    double length;    /* of a probe, in the metric */
-    double size;      /* with SCALES: of x and g, in the metric */
-    double *t;        /* the scales of this node */
-    uint8_t *is_flat; /* for each entry: the probes have not changed its gradient */
-    double *base;     /* a point near x, from which the probes stay within the bounds. With PRECISION: a slope */
-    double *at_base;  /* its gradient. With PRECISION: a slope */
-    double *change;   /* of the gradient. With SCALES: the sum of its squares */
-    double *move;     /* with SCALES: of the probe, and then the change of its gradient */
-    double *pulled;   /* scratch: a gradient times T' */
-    p2pi_face face;   /* T is R^-1 */
+    size_t probe;       /* in this stage. With SCALES, HESSIAN and SKETCH, probe 0 is at the base */
+    size_t passes;      /* of SCALES, in this check */
+    double failed_at;   /* max |x_k| when a probe of the Hessian last failed; 0: none has */
+    bool has_scales;    /* t is from an earlier check, so one pass is enough */
+    bool has_long_pass; /* the metric asks for one */
+    double longer;      /* in that pass: the factor of its probes; else 1 */
+    double *of_short;   /* in that pass: `change` of the pass before */
+    bool lacks_unit;    /* x is 0, and no probe has changed the gradient */
+    double precision;   /* of this node */
+    double length;      /* of a probe, in the metric */
+    double size;        /* with SCALES: of x and g, in the metric */
+    double *t;          /* the scales of this node */
+    uint8_t *is_flat;   /* for each entry: the probes have not changed its gradient */
+    double *base;       /* a point near x, from which the probes stay within the bounds. With PRECISION: a slope */
+    double *at_base;    /* its gradient. With PRECISION: a slope */
+    double *change;     /* of the gradient. With SCALES: the sum of its squares */
+    double *move;       /* with SCALES: of the probe, and then the change of its gradient */
+    double *pulled;     /* scratch: a gradient times T' */
+    p2pi_face face;     /* T is R^-1 */
     p2pi_sketch_sums *sketch; /* NULL: this check has none */
+    p2pi_flat_moves *flat;    /* the same */
 };
 
 p2pi_probes *
@@ -86,7 +94,7 @@ p2pi_probes_new(const p2p_problem *problem, bool is_in_step, p2pi_arena *arena)
 {
     const size_t dim = problem->dim;
     p2pi_probes *self = p2pi_arena_take(arena, sizeof *self);
-    double *doubles = p2pi_arena_array(arena, 5 * dim, sizeof(double));
+    double *doubles = p2pi_arena_array(arena, 6 * dim, sizeof(double));
 
     if (self == NULL || doubles == NULL)
         return NULL;
@@ -95,6 +103,7 @@ p2pi_probes_new(const p2p_problem *problem, bool is_in_step, p2pi_arena *arena)
     self->at_base = doubles + 2 * dim;
     self->change = doubles + 3 * dim;
     self->move = doubles + 4 * dim;
+    self->of_short = doubles + 5 * dim;
     self->is_flat = p2pi_arena_take(arena, dim);
     self->sums.scales = p2pi_arena_array(arena, dim, sizeof(p2pi_scale));
     return p2pi_arena_status(arena) == P2P_OK ? self : NULL;
@@ -366,11 +375,53 @@ end_pass(p2pi_probes *self)
     begin_stage(self, NOISE);
 }
 
+/*
+ * Compression disturbs all entries by a share of the mean move. An entry whose curvature is small only at x itself, as
+ * that of a quartic near its minimum, is then far steeper than its scale says, and the step size collapses. So the pass
+ * is repeated with probes of that length. Returns false if they would be no longer.
+ * Test: test_a_large_quartic_is_solved.
+ */
+static bool
+begin_long_pass(p2pi_probes *self)
+{
+    double squares = 0;
+
+    if (!self->has_long_pass || !self->has_scales || p2p_vec_norminf(self->x) == 0) /* 0 is a trial point */
+        return false;
+    for (size_t k = 0; k < self->dim; k++)
+        if (!self->is_flat[k])
+            squares += pow((x_at(self, k) - self->origin[k]) / self->t[k], 2);
+    self->longer = fmax(sqrt(squares / (double)self->dim) / self->length, 1);
+    if (self->longer == 1)
+        return false;
+    memcpy(self->of_short, self->change, self->dim * sizeof *self->change);
+    p2p_vec_zero(vec(self->dim, self->change));
+    self->probe = 1;
+    return true;
+}
+
+/* Both passes agree on a quadratic. */
+static void
+end_long_pass(p2pi_probes *self)
+{
+    for (size_t k = 0; k < self->dim; k++) {
+        const double most = SCALE_PROBES * pow(BLUR_SHRINK * BLUR_SHRINK * self->length / self->t[k], 2);
+        const double seen = is_unchanged(self, k) ? 0 : fmin(self->change[k] / pow(self->longer, 2), most);
+        const bool is_steeper = isfinite(self->change[k]) && seen > BLUR_RATIO * BLUR_RATIO * self->of_short[k];
+
+        self->change[k] = is_steeper ? seen : self->of_short[k];
+        if (is_steeper)
+            self->sums.head.flags |= P2PI_BLURRED;
+    }
+    self->longer = 1;
+}
+
 static void
 aim_for_scales(p2pi_probes *self)
 {
     for (size_t k = 0; k < self->dim; k++)
-        self->move[k] = self->length * self->t[k] * direction(k, self->passes * SCALE_PROBES + self->probe);
+        self->move[k] =
+            self->longer * self->length * self->t[k] * direction(k, self->passes * SCALE_PROBES + self->probe);
     p2pi_scales_uncentre(p2pi_problem_centres(self->problem), vec(self->dim, self->move));
 }
 
@@ -382,8 +433,13 @@ take_for_scales(p2pi_probes *self, p2p_view g)
     p2pi_scales_centre_gradient(p2pi_problem_centres(self->problem), vec(self->dim, self->move));
     for (size_t k = 0; k < self->dim; k++)
         self->change[k] += self->move[k] * self->move[k];
-    if (self->probe++ == SCALE_PROBES)
-        end_pass(self);
+    if (self->probe++ < SCALE_PROBES)
+        return;
+    if (self->longer > 1)
+        end_long_pass(self);
+    else if (begin_long_pass(self))
+        return;
+    end_pass(self);
 }
 
 /* ---- the precision */
@@ -630,7 +686,21 @@ take_for_line(p2pi_probes *self, p2p_view g)
         return;
     if (p2pi_curvature_has_hessian(&self->sums))
         begin_hessian(self);
+    else if (self->flat != NULL)
+        begin_stage(self, FLAT);
     else
+        begin_sketch_or_end(self);
+}
+
+/* ---- the flat directions */
+
+static void
+take_for_flat(p2pi_probes *self, p2p_view g)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        self->change[k] = p2p_vec_get(g, k) - g_at(self, k);
+    p2pi_flat_moves_take(self->flat, self->probe, vec(self->dim, self->change), &self->sums);
+    if (++self->probe == self->flat->basis.head->count)
         begin_sketch_or_end(self);
 }
 
@@ -641,6 +711,10 @@ p2pi_probes_begin(p2pi_probes *self, const p2pi_metric *metric, p2p_view x, p2p_
 {
     self->origin = metric->origin;
     self->sketch = NULL;
+    self->flat = NULL;
+    self->has_long_pass = metric->head->asks_long_probes;
+    self->longer = 1;
+    memset(self->sums.bends, 0, sizeof self->sums.bends);
     self->x = x;
     self->g = g;
     self->precision = p2p_dtype_epsilon(self->problem->type);
@@ -663,6 +737,12 @@ p2pi_probes_add_sketch(p2pi_probes *self, p2pi_sketch_sums *sketch)
     self->sketch = sketch;
 }
 
+void
+p2pi_probes_add_flat(p2pi_probes *self, p2pi_flat_moves *flat)
+{
+    self->flat = flat;
+}
+
 static double
 entry_of_probe(const p2pi_probes *self, size_t k, double length)
 {
@@ -674,6 +754,9 @@ entry_of_probe(const p2pi_probes *self, size_t k, double length)
         return x_k * (1 + NOISE_ROUNDINGS * self->precision * direction(k, 0));
     if (self->stage == LINE)
         return self->origin[k] + (x_k - self->origin[k]) * (double)self->probe / P2PI_LINE_PROBES;
+    if (self->stage == FLAT)
+        return x_k +
+               self->flat->length * p2p_vec_get(p2p_view_of(p2pi_nth(self->flat->basis.columns, self->probe)), k);
     if (self->probe == 0)
         return self->base[k];
     if (self->stage == SKETCH)
@@ -710,6 +793,7 @@ p2pi_probes_take(p2pi_probes *self, p2p_view g)
     static void (*const takers[])(p2pi_probes *, p2p_view) = {
         [PRECISION] = take_for_precision, [SCALES] = take_for_scales,   [NOISE] = take_for_noise,
         [LINE] = take_for_line,           [HESSIAN] = take_for_hessian, [SKETCH] = take_for_sketch,
+        [FLAT] = take_for_flat,
     };
 
     if (self->probe == 0 && (self->stage == SCALES || self->stage >= HESSIAN)) {

@@ -20,7 +20,7 @@
 
 #include "core/base/arena.h"
 #include "core/metric/curvature_sums.h"
-#include "core/metric/sketch_sums.h"
+#include "core/metric/flat_moves.h"
 #include "core/problem/limits.h"
 
 typedef struct p2pi_probes p2pi_probes;
@@ -44,5 +44,8 @@ void p2pi_probes_add_sketch(p2pi_probes *self, p2pi_sketch_sums *sketch);
 void p2pi_probes_point(p2pi_probes *self, p2p_vec out);
 /** Take its gradient, which need not be finite. Returns true if another probe follows. */
 bool p2pi_probes_take(p2pi_probes *self, p2p_view g);
+
+/** After p2pi_probes_begin: also measure the curvature in this basis, which must have a column. */
+void p2pi_probes_add_flat(p2pi_probes *self, p2pi_flat_moves *flat);
 
 #endif

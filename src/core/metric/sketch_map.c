@@ -13,25 +13,56 @@ p2pi_sketch_map *
 p2pi_sketch_map_new(const p2p_problem *problem, p2pi_arena *arena)
 {
     const size_t rank = p2pi_sketch_rank_most(problem->dim);
+    const size_t flat = p2pi_sketch_stretches(problem) ? P2PI_FLAT_MOST : 0;
     p2pi_sketch_map *self = p2pi_arena_take(arena, sizeof *self);
 
     if (self == NULL)
         return NULL;
     self->problem = problem;
     self->d = p2pi_arena_array(arena, problem->dim, sizeof *self->d);
+    if (p2pi_sketch_init(&self->u, problem->dim, flat, flat, arena) != P2P_OK)
+        return NULL;
     return p2pi_sketch_init(&self->w, problem->dim, rank, rank, arena) == P2P_OK ? self : NULL;
 }
 
-/* Read D. Unless it has the plain units, each entry travels as a p2pi_scale, which means 2^(scale / 4). */
+/* Read D and V. Own units travel as a p2pi_scale for each entry, which means 2^(scale / 4). */
 static void
-take_units(const p2pi_sketch_map *self, p2pi_field_reader *in)
+take_steep(p2pi_sketch_map *self, const p2pi_metric *metric, p2pi_field_reader *in)
 {
-    const bool is_plain = p2pi_field_take(in, 1) != 0;
+    const p2pi_sketch_kind kind = p2pi_sketch_kind_of(metric);
 
-    if (!is_plain)
-        p2pi_field_take_vector(in, vec(self->problem->dim, self->d));
-    for (size_t k = 0; k < self->problem->dim; k++)
-        self->d[k] = is_plain ? p2pi_plain_unit(self->problem, k) : exp2(self->d[k] / P2PI_SCALES_PER_OCTAVE);
+    *self->w.head = (p2pi_sketch_head){ .level = kind == P2PI_ONLY_FLAT };
+    self->steep_bytes = 0;
+    if (in->left > 0)
+        in->has_failed |= p2pi_field_take(in, 1) > P2PI_ONLY_FLAT;
+    if (kind == P2PI_OWN_UNITS)
+        p2pi_field_take_vector(in, vec(metric->dim, self->d));
+    for (size_t k = 0; k < metric->dim; k++)
+        if (kind == P2PI_OWN_UNITS)
+            self->d[k] = exp2(self->d[k] / P2PI_SCALES_PER_OCTAVE);
+        else
+            self->d[k] =
+                kind == P2PI_PLAIN_UNITS ? p2pi_plain_unit(self->problem, k) : p2pi_scale_value(metric->scales[k]);
+    if (kind == P2PI_ONLY_FLAT)
+        return;
+    p2pi_sketch_take(&self->w, in);
+    self->steep_bytes = metric->head->sketch_bytes - in->left;
+}
+
+/* Multiply the columns, and make them orthogonal. Returns false if they are too long. */
+static bool
+prepare_columns(p2pi_hessian_sketch *sketch, double factor)
+{
+    const size_t count = (size_t)sketch->head->count;
+    const p2p_vec all_columns = vec(count * sketch->columns.dim, sketch->columns.data);
+
+    if (count == 0)
+        return true;
+    p2p_vec_scale(all_columns, factor);
+    if (!(p2pi_inner(all_columns, all_columns) <= SQUARE_MOST))
+        return false;
+    p2pi_sketch_reduce(sketch, count);
+    return true;
 }
 
 /*
@@ -43,14 +74,14 @@ p2pi_sketch_map_build(p2pi_sketch_map *self, const p2pi_metric *metric)
 {
     p2pi_field_reader in = { metric->sketch, metric->head->sketch_bytes, 0 };
 
-    *self->w.head = (p2pi_sketch_head){ 0 };
-    take_units(self, &in);
-    p2pi_sketch_take(&self->w, &in);
+    take_steep(self, metric, &in);
+    *self->u.head = (p2pi_sketch_head){ 0 };
+    if (in.left > 0)
+        p2pi_sketch_take(&self->u, &in);
     if (in.has_failed || in.left > 0 || !isnormal(self->w.head->level))
         return false;
     self->rank = (size_t)self->w.head->count;
     const double factor = 1 / sqrt(self->w.head->level);
-    const p2p_vec all_columns = vec(self->rank * metric->dim, self->w.columns.data);
 
     self->stretch = 0;
     for (size_t k = 0; k < metric->dim; k++) {
@@ -59,34 +90,56 @@ p2pi_sketch_map_build(p2pi_sketch_map *self, const p2pi_metric *metric)
             return false;
         self->stretch = fmax(self->stretch, self->d[k] / p2pi_scale_value(metric->scales[k]));
     }
-    if (self->rank == 0)
-        return true;
-    p2p_vec_scale(all_columns, factor);
-    if (!(p2pi_inner(all_columns, all_columns) <= SQUARE_MOST))
+    if (!prepare_columns(&self->w, factor) || !prepare_columns(&self->u, 1))
         return false;
-    p2pi_sketch_reduce(&self->w, self->rank);
+    if (self->u.head->count > 0)
+        self->stretch *= sqrt(1 + self->u.values[0]);
     return true;
 }
 
 /* Both functions write (root^(+-1) - 1) / square in a form that loses no digits for a short column. */
-void
-p2pi_sketch_map_shrink(const p2pi_sketch_map *self, p2p_vec v)
+static void
+divide_by_root(const p2pi_hessian_sketch *of, p2p_vec v)
 {
-    for (size_t j = 0; j < self->rank; j++) {
-        const p2p_vec column = p2pi_nth(self->w.columns, j);
-        const double root = sqrt(1 + self->w.values[j]);
+    for (size_t j = 0; j < of->head->count; j++) {
+        const p2p_vec column = p2pi_nth(of->columns, j);
+        const double root = sqrt(1 + of->values[j]);
 
         p2pi_add(v, -p2pi_inner(column, v) / (root * (root + 1)), column);
     }
 }
 
-void
-p2pi_sketch_map_expand(const p2pi_sketch_map *self, p2p_vec v)
+static void
+multiply_by_root(const p2pi_hessian_sketch *of, p2p_vec v)
 {
-    for (size_t j = self->rank; j-- > 0;) {
-        const p2p_vec column = p2pi_nth(self->w.columns, j);
-        const double root = sqrt(1 + self->w.values[j]);
+    for (size_t j = (size_t)of->head->count; j-- > 0;) {
+        const p2p_vec column = p2pi_nth(of->columns, j);
+        const double root = sqrt(1 + of->values[j]);
 
         p2pi_add(v, p2pi_inner(column, v) / (root + 1), column);
     }
+}
+
+void
+p2pi_sketch_map_shrink(const p2pi_sketch_map *self, p2p_vec v)
+{
+    divide_by_root(&self->w, v);
+}
+
+void
+p2pi_sketch_map_expand(const p2pi_sketch_map *self, p2p_vec v)
+{
+    multiply_by_root(&self->w, v);
+}
+
+void
+p2pi_sketch_map_stretch(const p2pi_sketch_map *self, p2p_vec v)
+{
+    multiply_by_root(&self->u, v);
+}
+
+void
+p2pi_sketch_map_unstretch(const p2pi_sketch_map *self, p2p_vec v)
+{
+    divide_by_root(&self->u, v);
 }

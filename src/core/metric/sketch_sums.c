@@ -33,12 +33,26 @@ p2pi_sketch_rank_most(size_t dim)
     return dim > P2PI_SMALL_MOST ? MIN(MIN(RANK_MOST, fitting), p2pi_sketch_affordable_rank(dim)) : 0;
 }
 
+/* Flat directions cost as much arithmetic as steep ones. Up to this size, they take at most 15 MB. */
+static size_t
+flat_most(size_t dim)
+{
+    return p2pi_sketch_rank_most(dim) >= P2PI_FLAT_BASIS ? P2PI_FLAT_MOST : 0;
+}
+
+/* The prox of sketch_prox.h knows only steep directions. The centres remove the usual flat one of a table. */
+bool
+p2pi_sketch_stretches(const p2p_problem *problem)
+{
+    return flat_most(problem->dim) > 0 && !problem->domain.active && !p2pi_problem_is_built_in(problem);
+}
+
 size_t
 p2pi_sketch_bytes_most(size_t dim)
 {
     const size_t rank = p2pi_sketch_rank_most(dim);
 
-    return rank > 0 ? P2PI_NUMBERS_MAX + (rank + 1) * p2p_grid_bound(dim) : 0;
+    return rank > 0 ? P2PI_NUMBERS_MAX + (rank + 1 + flat_most(dim)) * p2p_grid_bound(dim) : 0;
 }
 
 p2pi_sketch_sums *
@@ -140,7 +154,7 @@ p2pi_sketch_sums_encode(p2pi_sketch_sums *self)
 static uint8_t *
 put_units(const p2pi_sketch_sums *self, uint8_t *out)
 {
-    out = p2pi_field_put(out, self->order.is_plain, 1);
+    out = p2pi_field_put(out, self->order.is_plain ? P2PI_PLAIN_UNITS : P2PI_OWN_UNITS, 1);
     if (self->order.is_plain)
         return out;
     for (size_t k = 0; k < self->problem->dim; k++)

@@ -5,15 +5,29 @@
  *
  * The sum of a subtree travels as one sketch. The sketch of a metric has these fields (message_fields.h):
  *
- *     1 byte    1: D has the plain units; 0: the next field has D
- *     vector    the scales of D (metric.h)
- *     sketch    of the mean Hessian
+ *     1 byte    a p2pi_sketch_kind
+ *     vector    the scales of D (metric.h), only with P2PI_OWN_UNITS
+ *     sketch    of the mean Hessian, except with P2PI_ONLY_FLAT
+ *     sketch    with the level 0, whose columns are U (sketch_map.h). It may be missing
  */
 #ifndef P2PI_SKETCH_SUMS_H
 #define P2PI_SKETCH_SUMS_H
 
 #include "core/metric/nystrom.h"
 #include "core/metric/sketch_units.h"
+
+typedef enum {
+    P2PI_OWN_UNITS,
+    P2PI_PLAIN_UNITS,
+    P2PI_ONLY_FLAT /* D has the scales of the metric, and there is no steep direction */
+} p2pi_sketch_kind;
+
+/** A metric without a sketch counts as P2PI_ONLY_FLAT. */
+static inline p2pi_sketch_kind
+p2pi_sketch_kind_of(const p2pi_metric *metric)
+{
+    return metric->head->sketch_bytes > 0 ? (p2pi_sketch_kind)metric->sketch[0] : P2PI_ONLY_FLAT;
+}
 
 /** The request of the root for one check. */
 typedef struct {
@@ -38,7 +52,9 @@ typedef struct {
 
 /** Returns the most columns of a sketch in a check. 0: this dimension has no sketches. */
 size_t p2pi_sketch_rank_most(size_t dim);
-/** Returns the most bytes of such a sketch. */
+/** Returns true if the metrics of this problem may stretch flat directions. */
+bool p2pi_sketch_stretches(const p2p_problem *problem);
+/** Returns the most bytes of a sketch in a check or a metric. */
 size_t p2pi_sketch_bytes_most(size_t dim);
 
 /** The problem is borrowed. Returns NULL without memory. */

@@ -32,6 +32,7 @@ libinternal_la_SOURCES += \
 	%D%/checks/check_curvature.c \
 	%D%/checks/check_differences.c \
 	%D%/checks/check_end.c \
+	%D%/checks/check_fit.c \
 	%D%/checks/check_gradients.c \
 	%D%/checks/check_judge.c \
 	%D%/checks/check_kinds.c %D%/checks/check_kind.h \

@@ -317,7 +317,7 @@ floor_at(const p2p_problem *problem, p2p_view x, const p2pi_evidence *e)
 static double
 size_at(const p2p_problem *problem, p2p_view x, const p2pi_evidence *e)
 {
-    const double gradients = p2pi_problem_centres(problem) == NULL ? e->rounding / unit_roundoff(x.type) : 0;
+    const double gradients = centres_of(problem) == NULL ? e->rounding / unit_roundoff(x.type) : 0;
     const double smoothness = isinf(e->smoothness) ? e->convexity : e->smoothness;
     const double terms = e->convexity * pow(p2p_vec_norm2(x), 2) + gradients / smoothness * gradients;
 

@@ -11,7 +11,7 @@
 typedef struct {
     int zero;
     size_t n;              /* values */
-    int lacks_zeros; /* the message stands for all entries, but has only the symbols that are not 0 */
+    int lacks_zeros;       /* the message stands for all entries, but has only the symbols that are not 0 */
     size_t symbols;        /* that stand for them */
     const uint32_t *index; /* their places; NULL: 0 .. n-1 */
     const uint8_t *reals;  /* where no quantiser made symbols of them */

@@ -33,6 +33,8 @@ enum { STEPS_BACK_MAX = 20 }; /* in a row. The step size has then fallen by a fa
  * be far above it.
  */
 static const double FIRST_STEP = 0.1;
+/* The same for a restart that keeps the iterate. Its epoch may have only 20 rounds. Tuned on 15 problems of CUTEst. */
+static const double CONTINUED_STEP = 0.3;
 
 /*
  * If the slope times the step size reaches this number, the next gradient could overflow. The gradient then counts as
@@ -219,7 +221,7 @@ first_step(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
     p2p_vec_copy(self->x, x);
     p2p_vec_copy(self->g, p2p_view_of(m->g));
     if (m->restarted > 0)
-        return self->factor * FIRST_STEP;
+        return self->factor * (p2p_restart_continues(m) ? CONTINUED_STEP : FIRST_STEP);
     if (m->round == 0)
         return self->factor * self->first.step;
     return self->first.curvature > 0 ? fmin(self->factor / self->first.curvature, STEP_MOST) : 0;

@@ -24,9 +24,7 @@ enum {
 
 /* ---- These numbers are tuned; the benchmark is not recorded */
 
-/* Backtracking steps in one check. The last one returns to the origin of the metric. */
-enum { BACKTRACKS_MOST = 3 };
-/* Share of the move from the origin that each of the other backtracking steps keeps. */
+/* Share of the move from the origin that each backtracking step but the last one keeps. */
 static const double BACKTRACK_SHARE = 0.25;
 /* Divisor of the step limit after an epoch that needed backtracking. */
 enum { LIMIT_SHRINK = 4 };
@@ -40,6 +38,8 @@ static const double FIRST_DELAY_DIVISOR = 3.0;
 enum { SHORTEST_EPOCH = 16 };
 /* An epoch with a confirmed matrix is at most this multiple of the last one. */
 enum { EPOCH_GROWTH = 2 };
+/* A direction whose curvature is stretched by this factor costs the residual four digits of the error. */
+static const double HIDING_STRETCH = 1e4;
 /* Checks without progress that may follow each other at once, to confirm a matrix. */
 enum { REFINING_CHECKS = 3 };
 
@@ -95,12 +95,6 @@ p2pi_check_has_curvature(const p2pi_optimality *self)
 
 /* ---- the next metric */
 
-static bool
-needs_bound(const p2pi_optimality *self)
-{
-    return p2pi_evidence_has_bound(self->problem, &self->s->evidence) && !self->s->is_close;
-}
-
 /*
  * Returns true if a stationary point may still miss its goal, because x is mostly an offset (evidence_gradient.c), or
  * because its residual has stopped above the level that a bound needs.
@@ -110,7 +104,7 @@ needs_bound(const p2pi_optimality *self)
 static bool
 needs_more_digits(const p2pi_optimality *self, const p2pi_newton_result *e)
 {
-    if (needs_bound(self))
+    if (p2pi_check_needs_bound(self))
         return e->residual <= p2pi_residual_goal(self->problem) && e->residual > self->s->history.residual / 2;
     if (e->kind != P2PI_IS_STATIONARY || self->meets_tolerance)
         return false;
@@ -125,7 +119,7 @@ needs_more_digits(const p2pi_optimality *self, const p2pi_newton_result *e)
 static bool
 does_well(const p2pi_optimality *self, const p2pi_newton_result *e)
 {
-    if (e->kind == P2PI_IS_STATIONARY && !needs_bound(self))
+    if (e->kind == P2PI_IS_STATIONARY && !p2pi_check_needs_bound(self))
         return true;
     return e->residual < fmin(self->s->history.residual, 1) / P2PI_GOOD_GAIN;
 }
@@ -133,12 +127,13 @@ does_well(const p2pi_optimality *self, const p2pi_newton_result *e)
 /*
  * Returns true if this check begins a new epoch. A restart loses the momentum of the method, so it needs a reason: a
  * Hessian, backtracking, an iterate at the radius, or a gradient that was rounded too much. Otherwise the epoch
- * continues until it is over, and longer if it gains digits fast or keeps its sketch. A trial point is only a guess,
+ * continues while it gains digits fast. A large program then renews a metric that no longer fits (check_fit.c). Any
+ * other epoch continues until it is over, and longer if it keeps its sketch. A trial point is only a guess,
  * so it begins an epoch only to leave a saddle. Tests: test_a_run_leaves_a_saddle_as_soon_as_a_trial_point_shows_it,
  * an_epoch_ends_early_at_its_radius.
  */
 static bool
-renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_result *e)
+renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_result *e, p2pi_fit fit)
 {
     if (self->s->is_trial)
         return e->kind == P2PI_IS_SADDLE;
@@ -146,9 +141,13 @@ renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_r
         return true;
     if (self->call.is_open && !self->meets_tolerance) /* a site that misses rounds counts only by the correction */
         return true;
+    if (does_well(self, e))
+        return false;
+    if (p2pi_check_follows_fit(self) && self->metric.head->epoch != 0)
+        return fit.is_stale || fit.is_flat || self->s->order.rank > 0;
     const bool keeps_sketch = self->metric.head->sketch_bytes > 0 && self->s->order.rank == 0;
 
-    return !does_well(self, e) && !keeps_sketch && p2pi_check_epoch_is_over(self);
+    return !keeps_sketch && p2pi_check_epoch_is_over(self);
 }
 
 /*
@@ -172,7 +171,7 @@ final_residual(const p2pi_optimality *self, double residual)
 {
     const double usual = p2pi_residual_goal(self->problem);
 
-    return needs_bound(self) ? fmin(usual, residual / sqrt(self->s->history.excess[0])) : usual;
+    return p2pi_check_needs_bound(self) ? fmin(usual, residual / sqrt(self->s->history.excess[0])) : usual;
 }
 
 /* Only a stationary point may be one of many optima, so only then the matrix is worth its memory. */
@@ -216,16 +215,30 @@ is_slow(const p2pi_optimality *self, p2pi_demand demand, double residual)
 }
 
 /*
+ * Returns true if the metric stretches a direction so much that a small residual can hide a large error along it.
+ * Test: test_a_stretched_direction_solves_a_regression_with_a_year.
+ */
+static bool
+hides_error(const p2pi_optimality *self)
+{
+    const p2pi_hessian_sketch *u = self->flat != NULL ? &self->flat->map->u : NULL;
+
+    return u != NULL && u->head->count > 0 && u->values[0] > HIDING_STRETCH;
+}
+
+/*
  * A small problem always gets a matrix. One of medium size gets it only if the scales are not enough: the run is
- * slow, or rounding keeps its residual above the tolerance. Test: test_rounding_brings_a_matrix.
+ * slow, rounding keeps its residual above the tolerance, or its residual says little. Test: test_rounding_brings_a_matrix.
  */
 static bool
 needs_matrix(const p2pi_optimality *self, p2pi_demand demand, const p2pi_newton_result *e)
 {
     if (self->node->dim <= P2PI_SMALL_MOST)
         return true;
-    if (self->node->dim > P2PI_MATRIX_MOST || e->kind == P2PI_IS_STATIONARY || self->s->is_trial)
+    if (self->node->dim > P2PI_MATRIX_MOST || self->s->is_trial)
         return false;
+    if (e->kind == P2PI_IS_STATIONARY)
+        return hides_error(self);
     return e->kind == P2PI_IS_IMPRECISE || is_slow(self, demand, e->residual);
 }
 
@@ -250,12 +263,59 @@ note_residual(p2pi_optimality *self, double residual)
         history->residual = residual;
 }
 
+/*
+ * Long probes repair a step size that has collapsed, and stay while they find steeper entries. Otherwise they cost rounds.
+ * A short epoch cannot afford to lose the progress since its check, so the nodes keep it unless f has risen lately,
+ * or a site has missed rounds.
+ */
+static void
+complete_metric(p2pi_optimality *self, const p2pi_metric *next, p2pi_fit fit, bool keeps_long_probes)
+{
+    p2pi_check_attach_sketch(self, next, fit.is_stale);
+    if (!p2pi_check_follows_fit(self))
+        return;
+    next->head->asks_long_probes =
+        (fit.has_collapsed || keeps_long_probes) && p2pi_sketch_kind_of(next) != P2PI_PLAIN_UNITS;
+    next->head->continues = step_limit(self) == P2P_STEP_LIMIT_MAX && !self->call.is_open;
+}
+
+/*
+ * Scales that long probes have shortened make any gradient look small, so they give no verdict. If they would, the next
+ * metric asks for no such probes. A matrix would not outlast a stale metric.
+ */
+static void
+choose_metric(p2pi_optimality *self, p2pi_demand demand, const p2pi_metric *next, p2pi_newton_result *e)
+{
+    const bool is_blurred = (p2pi_probes_sums(self->sums.probes)->head.flags & P2PI_BLURRED) != 0;
+    const bool is_withheld = is_blurred && e->kind != P2PI_UNSOLVED;
+    p2pi_fit fit = p2pi_check_fit(self, next, e);
+
+    if (is_withheld) {
+        e->kind = P2PI_UNSOLVED;
+        fit.has_collapsed = false;
+    }
+    if (!next->head->asks_hessian && !fit.is_stale && needs_matrix(self, demand, e))
+        ask_for_hessian(self, next, e);
+    const bool is_renewed = renews(self, next, e, fit) || (is_withheld && !self->s->is_trial);
+
+    p2pi_check_plan_fit(self, fit, e->residual, is_renewed);
+    note_residual(self, e->residual);
+    if (self->is_sketching)
+        self->s->sketched_at = self->node->round;
+    if (!is_renewed)
+        return;
+    if (!next->head->asks_hessian)
+        complete_metric(self, next, fit, is_blurred && !is_withheld);
+    keep_replaced(self, e);
+    renew(self, next, e->residual);
+}
+
 p2p_status
 p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_result *out)
 {
     const size_t dim = self->node->dim;
     const bool has_hessian = p2pi_curvature_has_hessian(p2pi_probes_sums(self->sums.probes));
-    const size_t of_sketch = self->is_sketching ? p2pi_sketch_bytes_most(dim) : self->metric.head->sketch_bytes;
+    const size_t of_sketch = has_hessian ? 0 : p2pi_sketch_bytes_most(dim);
     const size_t bytes = 2 * dim * sizeof(double) + p2pi_metric_bytes(dim, has_hessian) + of_sketch;
     double *memory = malloc(bytes);
     p2pi_measurement m = { self->problem, p2pi_probes_sums(self->sums.probes), self->s->evidence.weight, memory,
@@ -270,17 +330,10 @@ p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_resul
     p2p_vec_convert((p2p_vec){ m.x, dim, P2P_F64 }, p2p_view_of(self->point));
     p2p_vec_convert((p2p_vec){ m.g, dim, P2P_F64 }, p2p_view_of(self->sum));
     st = p2pi_newton_estimate(&m, &self->metric, demand, &next, out);
-    if (st == P2P_OK && !has_hessian && needs_matrix(self, demand, out))
-        ask_for_hessian(self, &next, out);
     if (st == P2P_OK && !has_hessian)
         p2pi_sketch_units_learn(&self->s->units, &m, &self->metric);
-    if (st == P2P_OK && renews(self, &next, out)) {
-        if (!next.head->asks_hessian)
-            p2pi_check_attach_sketch(self, &next);
-        keep_replaced(self, out);
-        renew(self, &next, out->residual);
-    }
-    note_residual(self, out->residual);
+    if (st == P2P_OK)
+        choose_metric(self, demand, &next, out);
     free(memory);
     return st;
 }
@@ -297,7 +350,7 @@ p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_resu
     const double last = self->s->history.at[0] - self->s->history.at[1];
 
     if (self->node->dim > P2PI_SMALL_MOST && !self->metric.head->asks_hessian)
-        return usual;
+        return self->s->history.fit.delay > 0 ? fmin(usual, self->s->history.fit.delay) : usual;
     if (isnan(e->error) && self->s->history.since == 0)
         return 0;
     if (has_epochs(self))
@@ -320,7 +373,7 @@ ends_epoch(const p2pi_optimality *self)
 bool
 p2pi_check_rises(const p2pi_optimality *self)
 {
-    if (!ends_epoch(self) || self->s->backtracks == BACKTRACKS_MOST || !p2pi_check_has_curvature(self))
+    if (!ends_epoch(self) || self->s->backtracks == P2PI_BACKTRACKS_MOST || !p2pi_check_has_curvature(self))
         return false;
     return !p2pi_descends(self->problem, &self->metric, &p2pi_probes_sums(self->sums.probes)->head,
                           p2p_view_of(self->point), p2p_view_of(self->sum), self->s->evidence.weight);
@@ -336,7 +389,7 @@ p2pi_check_reject_point(p2pi_optimality *self)
 {
     if (!ends_epoch(self) || self->s->is_trial)
         return false;
-    if (self->s->backtracks < BACKTRACKS_MOST)
+    if (self->s->backtracks < P2PI_BACKTRACKS_MOST)
         return true;
     renew(self, &self->metric, NAN);
     return false;
@@ -349,7 +402,7 @@ p2pi_check_reject_point(p2pi_optimality *self)
 void
 p2pi_check_backtrack(p2pi_optimality *self)
 {
-    const double share = self->s->backtracks + 1 < BACKTRACKS_MOST ? BACKTRACK_SHARE : 0;
+    const double share = self->s->backtracks + 1 < P2PI_BACKTRACKS_MOST ? BACKTRACK_SHARE : 0;
 
     for (size_t k = 0; k < self->node->dim; k++) {
         const double c_k = self->metric.origin[k];

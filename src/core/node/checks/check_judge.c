@@ -8,8 +8,6 @@
 
 #include <math.h>
 
-/* Waves of a check: START, ITERATES, POINT and GRADIENTS. Each takes at most diameter + 1 hops. */
-enum { WAVES = 4 };
 /* Whole vectors in each direction of an edge of the tree, on average: two go up, and one goes down. */
 static const double VECTORS_OF_CHECK = 1.5;
 
@@ -17,22 +15,10 @@ static const double VECTORS_OF_CHECK = 1.5;
 
 /* Hops between two checks of a service that has met its tolerance. */
 enum { IDLE_HOPS = 16 };
-/* Rounds that a check allows for the gradients of an own loop. */
-enum { DRIVER_ROUNDS = 4 };
 /* Columns of the Hessian of a table that cost as much as one gradient. */
 enum { COLUMNS_PER_GRADIENT = 8 };
 /* An early check must save at least the hops so far divided by this. */
 enum { HURRY_DIVISOR = 8 };
-
-/* An own loop computes the gradients of a check only between its rounds, so such a check takes longer. */
-uint64_t
-p2pi_check_longest(const p2pi_optimality *self)
-{
-    const uint64_t round = self->s->hops / (self->node->round + 1) + 1;
-
-    return WAVES * ((uint64_t)self->node->graph.diameter + 1) +
-           (self->flags & P2PI_CHECKS_ASK ? DRIVER_ROUNDS * round : 0);
-}
 
 /*
  * The delay follows from the cost of a check, in hops of the method. This cost is the larger one of sending and

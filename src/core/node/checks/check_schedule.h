@@ -23,6 +23,12 @@ typedef struct {
     uint64_t has_hurried;            /* a check has begun early since the last figure */
 } p2pi_check_motion;
 
+/** The last check that has tested the fit of its metric (check_fit.c). */
+typedef struct {
+    double at, residual;
+    double delay; /* the longest one of the next check; 0: any */
+} p2pi_check_fit_history;
+
 /** The last two checks, the newer one first. */
 typedef struct {
     double at[2];           /* time at which the iterates were copied */
@@ -30,6 +36,7 @@ typedef struct {
     double least, least_at; /* the last bound that was clearly below all earlier ones, and its time; 0: none */
     double since;           /* number of checks after it */
     double residual;        /* the least scaled residual so far (core/metric/scaling.h); 0: none */
+    p2pi_check_fit_history fit;
     p2pi_check_motion motion;
 } p2pi_check_history;
 

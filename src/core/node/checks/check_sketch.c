@@ -30,13 +30,27 @@ keeps_sketch(const p2pi_optimality *self)
 {
     const p2pi_check_history *history = &self->s->history;
 
-    if (self->metric.head->sketch_bytes == 0 || history->since > 0 || !(history->excess[0] > 0))
+    if (p2pi_sketch_kind_of(&self->metric) == P2PI_ONLY_FLAT || history->since > 0 || !(history->excess[0] > 0))
         return false;
     return history->excess[0] < P2PI_GOOD_GAIN || history->excess[1] > P2PI_GOOD_GAIN * history->excess[0];
 }
 
 /*
- * A column costs two gradients, so a sketch costs about as many as the last epoch. The first metric of a program has
+ * Returns the round from which the next sketch counts. The epochs of a large program can be short, so it counts from its
+ * last sketch. It gets a sketch in plain units as soon as these are better, because correlated entries make its scales
+ * look stale for a long time. The program of dna in BENCH=large would otherwise send a third more bytes.
+ */
+static uint64_t
+last_sketch(const p2pi_optimality *self, bool is_plain)
+{
+    if (!p2pi_check_follows_fit(self))
+        return self->metric.head->round;
+    return is_plain && p2pi_sketch_kind_of(&self->metric) != P2PI_PLAIN_UNITS ? 0 : self->s->sketched_at;
+}
+
+/*
+ * A column costs two gradients, so a sketch costs about as many as the rounds since the last one. It is due when the
+ * rounds have doubled since then. The first metric of a program has
  * no sketch, because its scales are not yet known. A service that rests at its optimum begins no epoch.
  */
 p2pi_sketch_order
@@ -47,10 +61,24 @@ p2pi_check_order_sketch(const p2pi_optimality *self)
 
     if (!has_units || head->asks_hessian || self->s->is_trial)
         return (p2pi_sketch_order){ 0 };
-    if (self->meets_tolerance || !p2pi_check_epoch_is_over(self) || keeps_sketch(self))
+    const bool is_plain = head->epoch == 0 || p2pi_sketch_units_are_plain(&self->s->units, self->problem);
+    const uint64_t last = last_sketch(self, is_plain);
+
+    if (self->meets_tolerance || self->node->round < 2 * last || keeps_sketch(self))
         return (p2pi_sketch_order){ 0 };
-    return (p2pi_sketch_order){ (uint32_t)MIN((self->node->round - head->round) / 2, rank_most(self)),
-                                head->epoch == 0 || p2pi_sketch_units_are_plain(&self->s->units, self->problem) };
+    return (p2pi_sketch_order){ (uint32_t)MIN((self->node->round - last) / 2, rank_most(self)), is_plain };
+}
+
+static p2p_status
+begin_flat(p2pi_optimality *self)
+{
+    if (!p2pi_check_follows_fit(self) || self->metric.head->epoch == 0 || !p2pi_sketch_stretches(self->problem))
+        return P2P_OK;
+    if (self->flat == NULL && (self->flat = p2pi_flat_moves_new(self->problem, self->node->arena)) == NULL)
+        return P2P_ENOMEM;
+    if (p2pi_flat_moves_begin(self->flat, &self->metric, p2p_view_of(self->point), p2p_view_of(self->former_point)))
+        p2pi_probes_add_flat(self->sums.probes, self->flat);
+    return P2P_OK;
 }
 
 p2p_status
@@ -59,6 +87,8 @@ p2pi_check_begin_sketch(p2pi_optimality *self)
     const p2pi_node_state *node = self->node;
 
     self->is_sketching = false;
+    if (self->s->measures)
+        P2P_TRY(begin_flat(self));
     if (!self->s->measures || self->s->order.rank == 0 || self->metric.head->asks_hessian)
         return P2P_OK;
     if (self->sketches == NULL)
@@ -99,17 +129,21 @@ p2pi_check_allows_sketch(const p2pi_optimality *self, const p2pi_check_message *
 
 /*
  * An epoch in which f has risen drops its sketch. Otherwise a quartic, whose curvature changes fast, fails in the next
- * epoch again. Test: test_a_quartic_above_128_entries_is_solved.
+ * epoch again. A stale metric drops it too. Test: test_a_quartic_above_128_entries_is_solved.
  */
 void
-p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_metric *next)
+p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_metric *next, bool is_stale)
 {
-    const size_t len = self->is_sketching ? p2pi_sketch_sums_conclude(self->sketches, self->s->evidence.weight) : 0;
+    const double weight = self->s->evidence.weight;
+    size_t len = self->is_sketching ? p2pi_sketch_sums_conclude(self->sketches, weight) : 0;
+    size_t kept = self->flat != NULL ? self->flat->map->steep_bytes : self->metric.head->sketch_bytes;
 
-    const uint32_t kept = self->s->backtracks == 0 ? self->metric.head->sketch_bytes : 0;
-
+    if (self->s->backtracks > 0 || is_stale)
+        kept = 0;
     if (len > 0)
         self->s->units.level[self->s->order.is_plain] = self->sketches->sum.head->level;
-    next->head->sketch_bytes = len > 0 ? (uint32_t)len : kept;
+    next->head->sketch_bytes = (uint32_t)(len > 0 ? len : kept);
     memcpy(next->sketch, len > 0 ? self->sketches->bytes : self->metric.sketch, next->head->sketch_bytes);
+    if (self->flat != NULL)
+        p2pi_flat_moves_append(self->flat, p2pi_probes_sums(self->sums.probes), weight, next);
 }

@@ -363,3 +363,18 @@ p2pi_check_span_share(const p2pi_optimality *self, double goal)
 
     return self->start.dim > 0 ? p2pi_spans_share(&spans) : 1;
 }
+
+/* Waves of a check: START, ITERATES, POINT and GRADIENTS. Each takes at most diameter + 1 hops. */
+enum { WAVES = 4 };
+/* Rounds that a check allows for the gradients of an own loop. Tuned, without a record. */
+enum { DRIVER_ROUNDS = 4 };
+
+/* An own loop computes the gradients of a check only between its rounds, so such a check takes longer. */
+uint64_t
+p2pi_check_longest(const p2pi_optimality *self)
+{
+    const uint64_t round = self->s->hops / (self->node->round + 1) + 1;
+
+    return WAVES * ((uint64_t)self->node->graph.diameter + 1) +
+           (self->flags & P2PI_CHECKS_ASK ? DRIVER_ROUNDS * round : 0);
+}

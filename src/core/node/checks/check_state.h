@@ -39,6 +39,8 @@ enum {
     P2PI_SENDS_NEWS = P2PI_SENDS_RECEIPTS | P2PI_SENDS_METRIC /* these duties outlast a wave */
 };
 
+/** Backtracking steps in one check. The last one returns to the origin of the metric. Tuned, without a record. */
+enum { P2PI_BACKTRACKS_MOST = 3 };
 enum { P2PI_GOOD_GAIN = 100 }; /* factor by which the figure falls between two checks of an epoch that does well */
 
 enum { P2PI_RECEIPTS = 8 }; /* checks that new roots may begin before an earlier end arrives. Not tuned */
@@ -71,6 +73,8 @@ typedef struct {
     p2pi_check_history history;
     p2pi_game_ray ray;       /* at the root of a game */
     p2pi_sketch_order order; /* of this check */
+    double step;             /* the step size of the method */
+    uint64_t sketched_at;    /* at the root: the round of the last check with a sketch */
     p2pi_sketch_units units; /* at the root */
 } p2pi_check_progress;
 
@@ -93,6 +97,7 @@ struct p2pi_optimality {
     } replaced;                 /* at the root: the metric in which a check has found a stationary point */
     size_t metric_capacity;     /* bytes of its memory */
     p2pi_sketch_sums *sketches; /* NULL before the first order */
+    p2pi_flat_moves *flat;      /* NULL before the first epoch that may stretch */
     bool is_sketching;          /* they belong to the present point */
     p2pi_game_epoch *game;      /* NULL, except for a game with epochs */
     struct {                    /* a newer metric that takes effect when its hop is closed */
@@ -178,6 +183,13 @@ p2pi_check_begins_with_epoch(const p2pi_optimality *self)
     return (self->flags & P2PI_CHECKS_EPOCHS) && !(self->flags & P2PI_CHECKS_WAIT);
 }
 
+/** At the root: returns true if a bound must end the run, and not the residual. */
+static inline bool
+p2pi_check_needs_bound(const p2pi_optimality *self)
+{
+    return p2pi_evidence_has_bound(self->problem, &self->s->evidence) && !self->s->is_close;
+}
+
 /** A restart loses the momentum. So an epoch without a matrix usually lasts until the rounds have doubled. */
 static inline bool
 p2pi_check_epoch_is_over(const p2pi_optimality *self)
@@ -242,6 +254,8 @@ p2pi_check_time(const p2pi_optimality *self, size_t hop)
 
 /* ---- check_state.c */
 
+/** Returns the hops that a check needs at most if no node is absent or late. */
+uint64_t p2pi_check_longest(const p2pi_optimality *self);
 /** As p2pi_optimality_new, but without a kind. */
 p2pi_optimality *p2pi_check_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
                                       unsigned flags);
@@ -305,6 +319,22 @@ void p2pi_check_round_sum(p2pi_optimality *self, uint64_t terms);
 /** At the root: round the gradient of a new metric, so that its epoch can reach this scaled residual. */
 void p2pi_check_round_gradient(const p2pi_optimality *self, const p2pi_metric *next, double residual);
 
+/* ---- check_fit.c */
+
+/** How well the present metric fits at the point of this check. */
+typedef struct {
+    bool is_stale;      /* the curvature has changed */
+    bool has_collapsed; /* the step size shows that some entry is far steeper than its scale */
+    bool is_flat;       /* the method has moved along a flat direction */
+} p2pi_fit;
+
+/** Returns true for a large program with epochs, unless it has a matrix. Otherwise, the next two functions do nothing. */
+bool p2pi_check_follows_fit(const p2pi_optimality *self);
+/** At the root. next: has the scales of this check. */
+p2pi_fit p2pi_check_fit(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_result *e);
+/** Then choose the longest delay of the next check. */
+void p2pi_check_plan_fit(p2pi_optimality *self, p2pi_fit fit, double residual, bool is_renewed);
+
 /* ---- check_sketch.c */
 
 /** At the root: returns the order for the next point, if its curvature is measured. */
@@ -315,8 +345,8 @@ p2p_status p2pi_check_begin_sketch(p2pi_optimality *self);
 void p2pi_check_announce_sketch(const p2pi_optimality *self, p2pi_check_message *m);
 /** Returns false if these fields of a received message are invalid. */
 bool p2pi_check_allows_sketch(const p2pi_optimality *self, const p2pi_check_message *m);
-/** At the root: give the next metric the new sketch, or else the last one. Its memory must suffice. */
-void p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_metric *next);
+/** At the root: give the next metric the new sketch, or else the last one, and its flat directions. Its memory must suffice. */
+void p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_metric *next, bool is_stale);
 
 /* ---- check_metric.c */
 
@@ -356,8 +386,6 @@ void p2pi_check_backtrack(p2pi_optimality *self);
 
 /* ---- check_judge.c */
 
-/** Returns the hops that a check needs at most if no node is absent or late. */
-uint64_t p2pi_check_longest(const p2pi_optimality *self);
 /** Returns the hops until the next check. bits: sent by the method so far. */
 double p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits);
 /** Returns true if this node is the root, and should replace its planned check by one that begins at once. */

@@ -154,6 +154,9 @@ void p2pi_optimality_describe_ray(const p2pi_optimality *self, p2p_verdict *out)
 /** The verdict of the last check of a service, as if it had ended the run. Its `check` is 0 if the node lacks its point. */
 p2pi_verdict p2pi_optimality_interim(const p2pi_optimality *self);
 
+/** Note the step size of the method. It shows the root that its metric no longer fits. */
+void p2pi_optimality_note_step(p2pi_optimality *self, double step);
+
 /** The digest of a point or a gradient. It is not 0. */
 uint32_t p2pi_check_digest(p2p_view v);
 

@@ -102,6 +102,7 @@ advance_check(p2pi_machine *self)
     if (root.state == P2P_SITE_ABSENT && root.round > 0 && self->node.grace > 0)
         p2pi_optimality_miss_root(self->optimality, root.round);
     p2pi_optimality_defer(self->optimality, p2pi_engine_conclusion(self->engine).defers_checks);
+    p2pi_optimality_note_step(self->optimality, p2pi_engine_step_size(self->engine));
     P2P_TRY(p2pi_changes_tree(self, self->optimality));
     return p2pi_optimality_hop(self->optimality, self->run.hops, p2pi_engine_iterate(self->engine),
                                p2pi_engine_counts(self->engine).bits);

@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "we]lh:03EzCKuqIpTcPUd(0!P2{Dr.E{tQN]mHan"
-    signing-key: "cOB#cD9tH#jKDI?rSYts.p+72E+-B(cVfIDm]nrU"
+    key: "*)KW-euiC/)w8.r<?=M6l7R(29{R{9rd74y=pnP]"
+    signing-key: "2EL{UCxX5UcbibGiMz9d7br9-&Oep(x}9<T?6j9L"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "*ZGF:t[QE30z+mdM$lZv9<JO3(%hi0!&/x-17?Ht"
-    signing-key: "V+9bDY$^=PjvzOFl^Ebiz0CuQQ@dFB(pUar6#IpC"
+    key: "[tsejN6Rk{S9D64tvni^6^{Hw}Ut:jRLCN/>Y5dF"
+    signing-key: "h<#T5j$7E*j.*Aw/8o3t4FAB:gQHPmBJH=NYJ3YE"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "*)=d6%mZ9gng^4GJPRo62:p?dJ>D=-<kz:T?u}:["
-    signing-key: "5SXyJZuxykwH2IbG9EidPWh.(9J/AWQ6[VlvM8c="
+    key: "8XdJe<(*r7Zk(P!W&t-2>%rH3n!R77?Fy7Qbo:Hz"
+    signing-key: "g-[:KlF*WdWfBMp8.=Nw6JQR&3L%$9Ea7?o*?eRS"

@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "?Y6q$G5nLR2zo=42#vS}jiRn!QxC$B!HI[509I=!"
-    signing-key: "O0rhGwzXx?YQ=S*CLxxHzoh+{+mVLJ13jRqz5<(f"
+    key: "CS.XvTJ7$mVFA{9KXjGozdF/E:R^:Y1B=5t+(Wc3"
+    signing-key: "1(rPMaCm{o.(q.Qb$kdW8lZY$vu2]jeJr.]U0=Ds"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "?]7z8V-a8$(G[bYe&GDblhG6x?f%0NFtOgPyw)6u"
-    signing-key: "0Eo-0w86a(X)&vlc:((]32aC7(eC@F]sioK-*uEB"
+    key: "Iqo0to+i0&F!v59&xx7f&1rWiIhIt!.[Xn{EIRbW"
+    signing-key: "z-hh3i=16%>3sDC21jN9^!}iq7-0k9j)%h/c/R=6"

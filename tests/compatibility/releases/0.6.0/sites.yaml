@@ -19,11 +19,11 @@ columns: |2
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "Cl>3M4w0ucLi?<ScqqwinbpZ/EX.04uHC9+&?N!u"
-    signing-key: "y}d^q3c*QPK7hr9c)Hof(tRrPn3#Mvf6aMqe?#>t"
+    key: "5e.hMIUx<wUcLfq*)l{ZV:IHP.yU&6vo8E:[Tp:)"
+    signing-key: "0.dwRI-xf#)zJ>bd6UB4*+Lmxp#L-PLz}sl-?^XO"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "?<[t]^qUwOn(NmY8^[E@!Nyo2vH^/yU)eiPwa4Jw"
-    signing-key: "gM<@<-}>tuf6I}[[!hd0be-WiILjb<Vu3qUp$]A8"
+    key: "^X#nBeptsM]/4=tm3g8?}!1(Dpteim($Ll4wFsID"
+    signing-key: "ic*)y]]Guo3jWzP-G8O$DbnNQex2(ixkW8]BME>v"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "HG&?K)Aszj9xAm^7f:N)H+Q#X<V?sE:!$<r}3DNe"
-    signing-key: "iHB0):RDKIjjiln(LtLPlI%jm+LG(pc3({TZliSC"
+    key: "18Gm3x[CojeQ=gVSkKnv7i9Dj{SLa/8DJ$]DI{(J"
+    signing-key: "/&odOS2-D*g@l:LFy3>+qxuYh5W]$YR}cV&tE#-Q"

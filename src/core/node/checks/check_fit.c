@@ -1,0 +1,122 @@
+/*
+ * The curvature of a program can change by many powers of 10 on its way, as that of a quartic does. A metric that lasts
+ * until the rounds have doubled is then stale for most of its epoch. So the root of a large program tests how well the
+ * metric still fits, and the checks follow each other faster while it does not. PROTOCOL.md: "A check".
+ *
+ * A table keeps the long epochs. It has centres, and each check costs it many bytes.
+ */
+#include "core/node/checks/check_state.h"
+
+#include <math.h>
+
+/* ---- These numbers are tuned on 15 problems of CUTEst. Each rule has also saved rounds on 14 others */
+
+/* A metric is stale if a scale has changed by more than this many octaves. */
+static const double STALE_OCTAVES = 0.7;
+/* A direction with a lower curvature in the variables of the method is worth a new epoch. */
+static const double FLAT_CURVATURE = 0.02;
+/* The step size has collapsed below this share of the usual one. */
+static const double COLLAPSE_SHARE = 0.25;
+/* The usual step size is at most this. */
+static const double USUAL_STEP = 0.25;
+/* Factors of the delay after a stale metric, and after one that fits. */
+static const double DELAY_SHRINK = 0.5, DELAY_GROWTH = 1.25;
+/* The last check aims at the goal divided by this, so that it does not just miss it. */
+enum { GOAL_MARGIN = 2 };
+
+bool
+p2pi_check_follows_fit(const p2pi_optimality *self)
+{
+    const bool is_large_program = self->node->dim > P2PI_SMALL_MOST && !p2pi_problem_is_built_in(self->problem);
+
+    return is_large_program && (self->flags & P2PI_CHECKS_EPOCHS) && !self->metric.head->asks_hessian;
+}
+
+void
+p2pi_optimality_note_step(p2pi_optimality *self, double step)
+{
+    self->s->step = step;
+}
+
+/* If the metric fits, one convex function has at most the curvature of all together, which allows the step 1 / nodes. */
+static bool
+has_collapsed(const p2pi_optimality *self)
+{
+    const double usual = fmin(fmin(1 / (double)self->node->tree.size, USUAL_STEP), self->metric.head->step_limit);
+
+    return self->s->step < COLLAPSE_SHARE * usual;
+}
+
+/*
+ * A guess and an entry on a bound do not count. Steep directions make single scales noisy, so only the mean counts if the
+ * metric has any. Test: steep_directions_cost_few_rounds.
+ */
+static bool
+has_other_scales(const p2pi_optimality *self, const p2pi_metric *next)
+{
+    const p2pi_curvature_sums *sums = p2pi_probes_sums(self->sums.probes);
+    double largest = 0, sum = 0, count = 0;
+
+    for (size_t k = 0; k < next->dim; k++) {
+        const double octaves = (next->scales[k] - self->metric.scales[k]) / (double)P2PI_SCALES_PER_OCTAVE;
+
+        if (sums->scales[k] > P2PI_SCALE_MOST || p2pi_is_at_limit(p2pi_limits_of(self->problem, k), next->origin[k]))
+            continue;
+        largest = fmax(largest, fabs(octaves));
+        sum += octaves;
+        count++;
+    }
+    if (p2pi_sketch_kind_of(&self->metric) != P2PI_ONLY_FLAT)
+        return fabs(sum) > STALE_OCTAVES * count;
+    return largest > STALE_OCTAVES;
+}
+
+p2pi_fit
+p2pi_check_fit(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_result *e)
+{
+    const p2pi_curvature_sums *sums = p2pi_probes_sums(self->sums.probes);
+    const bool has_overshot = self->s->backtracks > 0 || e->is_at_radius;
+    p2pi_fit fit = { 0 };
+
+    if (!p2pi_check_follows_fit(self) || self->metric.head->epoch == 0 || self->s->is_trial)
+        return fit;
+    fit.has_collapsed = has_collapsed(self);
+    fit.is_stale = has_overshot || has_other_scales(self, next);
+    if (self->flat != NULL)
+        fit.is_flat = p2pi_flat_moves_least(self->flat, sums, self->s->evidence.weight) < FLAT_CURVATURE;
+    return fit;
+}
+
+/* ---- the next check */
+
+/* Returns the hops to the goal, at the rate since the last check. A bound falls like the square of the residual. */
+static double
+hops_left(const p2pi_optimality *self, double residual)
+{
+    const p2pi_check_history *history = &self->s->history;
+    const double rate = log(history->fit.residual / residual) / ((double)self->s->copied - history->fit.at);
+    const double goal = p2pi_check_tolerance_or(self, p2pi_residual_goal(self->problem));
+    const double excess = p2pi_check_needs_bound(self) ? sqrt(history->excess[0])
+                                                       : residual / (goal * p2pi_check_span_share(self, goal));
+
+    return isnormal(rate) && rate > 0 && excess > 0 ? log(GOAL_MARGIN * excess) / rate : INFINITY;
+}
+
+/*
+ * An epoch that has returned to its origin was too short to get below it, so the next one is longer. The delay counts
+ * from the end of this check, and a restart loses about half a check.
+ */
+void
+p2pi_check_plan_fit(p2pi_optimality *self, p2pi_fit fit, double residual, bool is_renewed)
+{
+    p2pi_check_fit_history *last = &self->s->history.fit;
+    const double shortest = (double)p2pi_check_longest(self);
+    double delay = last->delay * (fit.is_stale && is_renewed ? DELAY_SHRINK : DELAY_GROWTH);
+
+    if (!p2pi_check_follows_fit(self) || self->s->is_trial)
+        return;
+    if (self->s->backtracks == P2PI_BACKTRACKS_MOST)
+        delay = 2 * fmax(last->delay, shortest);
+    delay = fmin(delay, hops_left(self, residual) + (is_renewed ? shortest : -shortest) / 2);
+    *last = (p2pi_check_fit_history){ (double)self->s->copied, residual, fmax(delay, shortest) };
+}
