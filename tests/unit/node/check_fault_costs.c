@@ -208,6 +208,24 @@ START_TEST(a_cut_link_costs_one_timeout)
 }
 END_TEST
 
+/* Some nodes take the role of the root meanwhile, and give it up again. The end of the old root must still suit them. */
+START_TEST(a_link_that_is_cut_in_the_last_rounds_costs_no_verdict)
+{
+    begin_kind(0, wan);
+    const double clean = run_to_success();
+
+    for (int hops = 1; hops <= 10; hops++) {
+        end();
+        begin_kind(0, wan);
+        run_for(clean - hops * wan.latency);
+        p2pi_sim_set_fate(p2pi_sim_run_network(run), cut_at_root, _i ? &out : NULL);
+        run_to_success();
+        for (size_t rank = 0; rank < nodes; rank++)
+            ck_assert_double_lt(result[rank].at, clean + 13);
+    }
+}
+END_TEST
+
 /* Crashes, pauses and partitions never stop. */
 START_TEST(steady_churn_gets_a_verdict)
 {
@@ -449,6 +467,7 @@ faults_suite(void)
     tcase_add_checked_fixture(tc, NULL, end);
     tcase_set_timeout(tc, 120);
     tcase_add_loop_test(tc, a_cut_link_costs_one_timeout, 0, 6);
+    tcase_add_loop_test(tc, a_link_that_is_cut_in_the_last_rounds_costs_no_verdict, 0, 2);
     tcase_add_loop_test(tc, steady_churn_gets_a_verdict, 0, 3);
     tcase_add_test(tc, a_check_needs_no_time_at_which_all_sites_are_present);
     tcase_add_loop_test(tc, a_root_that_restarts_often_loses_its_role, 0, 3);

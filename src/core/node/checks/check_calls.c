@@ -380,12 +380,28 @@ distance_over(const p2pi_optimality *self, size_t i, const p2pi_check_message *m
     return (uint64_t)m->call.distance + (p2pi_takes_part(self->node, i) ? 1 : p2p_swarm_size(self->node->swarm));
 }
 
+/*
+ * The END of an earlier root may still arrive, without its point. So a node that gives up the role keeps its last point, as
+ * all other nodes do. Test: a_link_that_is_cut_in_the_last_rounds_costs_no_verdict.
+ */
+static void
+yield_role(p2pi_optimality *self)
+{
+    const p2pi_check_name evaluated = self->s->evaluated;
+
+    if (!p2pi_check_is_root(self))
+        return;
+    resign(self);
+    if (evaluated.point == p2pi_check_digest(p2p_view_of(self->point)))
+        self->s->evaluated = evaluated;
+}
+
 static void
 adopt(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
 {
     const bool had_working_path = self->call.terms.distance < p2p_swarm_size(self->node->swarm);
 
-    resign(self);
+    yield_role(self);
     self->call.is_answered &= m->call.number == self->call.terms.number && had_working_path;
     self->call.terms = m->call;
     self->call.terms.distance = (uint32_t)MIN(distance_over(self, i, m), UINT32_MAX);
