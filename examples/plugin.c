@@ -74,7 +74,7 @@ static const p2p_method method = {
     .size = sizeof method,
     .entry = { "my-ef21", "error feedback with references", "examples/plugin.c", method_options,
                offsetof(my_ef21, h) },
-    .traits = P2P_METHOD_EXACT,
+    .traits = P2P_METHOD_EXACT | P2P_METHOD_ROOT,
     .instance_size = sizeof(my_ef21),
     .start = start,
     .stages = stages,

@@ -201,7 +201,9 @@ enum {
      */
     P2P_METHOD_ROBUST = 32768,
     /** The method sends sketches of its Hessian, which reveal more about the rows than gradients. */
-    P2P_METHOD_SKETCHES = 1 << 16
+    P2P_METHOD_SKETCHES = 1 << 16,
+    /** The method gathers, broadcasts or has an all-reduce. Its default graph is then a star or a complete graph. */
+    P2P_METHOD_ROOT = 1 << 17
 };
 
 /** The result of a method that tests its iterate itself. It must be equal at all nodes. */

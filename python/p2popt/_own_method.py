@@ -20,7 +20,9 @@ from ._member import Member, Registration, vector_of
 from ._rounds import NOTHING, Context, Exchange, Gradient, Round
 from .errors import InvalidArgument, check, keep
 
-_TRAITS = {name: getattr(lib, f"P2P_METHOD_{name.upper()}") for name in ("exact", "games", "prox", "push", "robust")}
+_TRAITS = {
+    name: getattr(lib, f"P2P_METHOD_{name.upper()}") for name in ("exact", "games", "prox", "push", "robust", "root")
+}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -46,6 +48,7 @@ class Method(Member):
         traits: "prox": it keeps x in the set of the problem. "games": it solves games. "robust": `tolerate` accepts it,
             because a robust aggregator protects it. "push": it accepts directed
             graphs. "exact": its fixed point is the optimum, so checks end its runs; see p2popt-verdict(7).
+            "root": it gathers, broadcasts or has an all-reduce, so its default graph is a star or a complete graph.
     """
 
     family = "method"

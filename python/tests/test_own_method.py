@@ -37,7 +37,7 @@ class Cold(own.Method, name="py-cold", traits="prox"):
         self.x = node.prox(y - self.gossip * s, self.step)
 
 
-class HeavyBall(own.Method, name="py-heavy-ball"):
+class HeavyBall(own.Method, name="py-heavy-ball", traits="root"):
     """Its state is an array of each node, a common array and a number."""
 
     step = 0.2
@@ -66,6 +66,10 @@ def assert_equal_runs(mine, built_in):
         np.testing.assert_allclose(found, expected, rtol=1e-9, atol=1e-13, err_msg=field)
     np.testing.assert_allclose(mine.x, built_in.x, rtol=0, atol=1e-12)
     assert np.linalg.norm(mine.x) > 0.1
+
+
+def test_a_method_with_a_root_gets_a_star():
+    assert_equal_runs(solve("py-heavy-ball"), solve("py-heavy-ball", topology="star"))
 
 
 def redefine(round, start=lambda self, node: None, **options):

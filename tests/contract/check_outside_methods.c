@@ -131,8 +131,8 @@ static const p2p_option options[2] = { { "step", P2P_OPT_STEP, "0.5", "(0", NULL
     .size = sizeof(p2p_method), .entry = { "my-" #id, "a test", "", options, offsetof(outside, up) },                \
     .instance_size = sizeof(outside), .start = id##_start, .stages = id##_stages,                                    \
     .stage_count = sizeof id##_stages / sizeof(p2p_stage)
-static const p2p_method methods[] = { { METHOD(root) },
-                                      { METHOD(reduce) },
+static const p2p_method methods[] = { { METHOD(root), .traits = P2P_METHOD_ROOT },
+                                      { METHOD(reduce), .traits = P2P_METHOD_ROOT },
                                       { METHOD(game), .traits = P2P_METHOD_GAMES } };
 
 /* ---- problems: node i has the point c_i with entries j + 2 i, and the solution is the mean of these points */
@@ -213,6 +213,10 @@ static const example examples[] = {
     { "my-root:step=0.1", "complete", "topk:k=8", "sim", 0, 1e-9, 24 },
     { "my-reduce", "ring", "identity", "sim", 0, 1e-9, 0 },
     { "my-reduce", "star", "identity", "sim", 0, 1e-9, 0 },
+    /* Without a topology, each gets one that it accepts. */
+    { "my-cold", NULL, "qinf:bits=4", "sim", 0, 1e-9, 10 },
+    { "my-root:step=0.1", NULL, "topk:k=8", "sim", 0, 1e-9, 24 },
+    { "my-reduce", NULL, "identity", "sim", 0, 1e-9, 0 },
     { "my-game", "star", "identity", "sim", P2P_PROBLEM_GAME, 1e-9, 0 },
 };
 
@@ -225,7 +229,8 @@ START_TEST(every_node_reaches_the_solution)
 
     ck_ok(p2p_swarm_new(&swarm));
     ck_ok(p2p_swarm_set(swarm, "method", e->method));
-    ck_ok(p2p_swarm_set(swarm, "topology", e->topology));
+    if (e->topology != NULL)
+        ck_ok(p2p_swarm_set(swarm, "topology", e->topology));
     ck_ok(p2p_swarm_set(swarm, "compressor", e->compressor));
     ck_ok(p2p_swarm_set(swarm, "rounds", "500"));
     for (size_t i = 0; i < NODES; i++)

@@ -233,7 +233,7 @@ static const command_option options[] = {
     { "users", OPTION_USERS, "N", "users of each test" },
     { "trials", OPTION_TRIALS, "N", "tests for each distribution [100]" },
     OPTION_GROUP("Swarm"),
-    { "topology", OPTION_TOPOLOGY, "TOPOLOGY", "communication graph [ring]" },
+    { "topology", OPTION_TOPOLOGY, "TOPOLOGY", "communication graph [as for p2popt run]" },
     { "shard", OPTION_SHARD, "RULE", "distribution of the rows among the nodes [contiguous]" },
     { "transport", OPTION_TRANSPORT, "sim|inproc", "transport within this process [sim]" },
     { "swarm", OPTION_SWARM, "FILE", "a swarm description for the following keys" },

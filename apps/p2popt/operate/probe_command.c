@@ -321,7 +321,7 @@ static const command_option options[] = {
     { "rounds", OPTION_ROUNDS, "N", "number of rounds with vectors, and also without [20]" },
     OPTION_GROUP("All nodes in this process"),
     { "nodes", OPTION_NODES, "N", "number of nodes in this process, without --rank [from the topology]" },
-    { "topology", OPTION_TOPOLOGY, "TOPOLOGY", "communication graph, without --swarm [ring]" },
+    { "topology", OPTION_TOPOLOGY, "TOPOLOGY", "communication graph, without --swarm [as for run]" },
     { "transport", OPTION_TRANSPORT, "TRANSPORT", "transport without --rank: sim or inproc [inproc]" },
     { NULL, 0, NULL, NULL },
 };

@@ -21,7 +21,7 @@ typedef enum {
     P2PI_GRAPH_PAIRS /* each node has one sender in a round */
 } p2pi_graph_need;
 
-/** A method of a program counts as gossip. */
+/** A method of a program says this by its traits. Its collectives are known only after its start, which needs a graph. */
 p2pi_graph_need p2pi_method_graph_need(const p2p_method *table);
 
 #endif

@@ -54,6 +54,8 @@ p2pi_method_graph_need(const p2p_method *table)
     for (size_t i = 0; i < BUILT_IN; i++)
         if (built_in[i] == table)
             return needs[i];
+    if (table->traits & P2P_METHOD_ROOT)
+        return P2PI_GRAPH_ROOT;
     return table->traits & P2P_METHOD_PAIRS ? P2PI_GRAPH_PAIRS : P2PI_GRAPH_ANY;
 }
 
