@@ -79,6 +79,62 @@ slow_site() {
 }
 check "status and the summary name the slow site" slow_site
 
+# shows TEXT ARGUMENT...: p2popt status prints this, with any spaces between the words.
+shows() {
+    text=$1
+    shift
+    "$P2POPT" status "$@" >raw && tr -s ' ' <raw >table && grep -q "$text" table
+}
+will_show() { wait_for 60 shows "$@" || { cat raw; return 1; }; }
+# On this path, hof is no neighbour of ulm.
+missing_site() {
+    describe --topology path --rounds 4000000000 --report-every 0 --round-timeout 4 --return-timeout 600 || return 1
+    node ulm --control control --force
+    first=$pid
+    node bonn --force
+    second=$pid
+    will_show "^start: it waits for node 2 (hof)" control && will_show "^2 (hof) missing" --all control &&
+        said table "0 (ulm) connecting 0 - 2 (hof)" "1 (Köln) live" "3 of 3 sites, as this node sees them"
+}
+check "status names a distant site that has not started" missing_site
+by_name() {
+    will_show "^node 1 (Köln): connecting" --swarm swarm.yaml --certificate ulm/ulm.cert Köln || return 1
+    "$P2POPT" status --swarm swarm.yaml --certificate ulm/ulm.cert kiel 2>err
+    is $? 2 status && said err "site kiel: expected a name or an endpoint that swarm.yaml has"
+}
+check "status takes the name of a site" by_name
+killed_site() {
+    node hof --force
+    will_show "^swarm: 3 of 3 nodes in reach" control && will_show "^since its first round, the node has waited" control &&
+        said table " since its start: " && kill -KILL $pid && ends $pid 60 &&
+        will_show "^2 (hof) absent" --all control && said table "swarm: 2 of 3 nodes in reach"
+}
+check "a site that is absent is not in reach, also during its grace" killed_site
+restarted_site() {
+    node hof --force
+    will_show "^2 (hof) running" --all control && said table "swarm: 3 of 3 nodes in reach"
+    shown=$?
+    "$P2POPT" stop control
+    for pid in $first $second $pid; do ends $pid 60; done
+    is $shown 0 "line of status" && said hof.out "not totals of the run" && ! grep "not totals" ulm.out bonn.out
+}
+check "only the site that has restarted says that its figures are no totals" restarted_site
+
+robust_sites() {
+    describe --method robust-gossip --aggregator median --rounds 4000000000 --report-every 0 --round-timeout 60 || return 1
+    node ulm --control control --force
+    first=$pid
+    node bonn --force
+    second=$pid
+    node hof --force
+    will_show "^node 0 (ulm): running" control && will_show "^2 (hof) live" --all control &&
+        said table "the sites of a robust swarm pass no states on"
+    shown=$?
+    for pid in $first $second $pid; do kill -KILL $pid && ends $pid 60; done
+    is $shown 0 "lines of status"
+}
+check "a robust swarm shows what one node knows, and says why" robust_sites
+
 # refuses STATUS TEXT ARGUMENT...
 refuses() {
     wanted=$1 text=$2

@@ -62,6 +62,7 @@ typedef struct {
     p2p_verdict verdict;    /* of the last report */
     p2p_site_share *shares; /* those of `last`, with space for all nodes */
     size_t share_count;
+    bool is_incomplete;       /* as in the details of `last` */
     p2p_node_details details; /* of the config */
     last_model model;
     node_estimate estimate; /* for the model file */
@@ -200,6 +201,7 @@ show_report(node_run *run, const p2p_report *r)
     run->last.parameters = run->parameters;
     run->verdict = *r->verdict;
     run->last.verdict = &run->verdict;
+    run->is_incomplete = r->details != NULL && r->details->is_incomplete;
     run->share_count = r->details != NULL ? r->details->share_count : 0;
     for (size_t k = 0; k < run->share_count; k++)
         run->shares[k] = r->details->shares[k];
@@ -353,6 +355,7 @@ keep_results(node_run *run)
     *outcome = (node_outcome){
         running, run->swarm, &run->last, &run->failed, node_reached(running, run->swarm), .estimate = estimate
     };
+    outcome->is_incomplete = run->is_incomplete;
     outcome->shares =
         (site_shares){ .aggregator = run->swarm != NULL ? p2p_swarm_get(run->swarm, "aggregator") : NULL,
                        .attack = run->request->byzantine,

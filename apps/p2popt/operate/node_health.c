@@ -153,6 +153,7 @@ health_json(p2p_node *node, const p2p_swarm *swarm)
     json_object_set_new(
         object, "nodes",
         json_integer((json_int_t)(swarm_has_seats(swarm) ? swarm_count_keys(swarm) : p2p_swarm_size(swarm))));
+    json_object_set_new(object, "tolerated", json_integer((json_int_t)p2p_swarm_tolerated(swarm)));
     json_object_set_new(object, "nodes_in_reach", json_integer((json_int_t)h.reached));
     json_object_set_new(object, "out_of_reach", out_of_reach(node, swarm));
     json_object_set_new(object, "check_age_seconds", json_number(h.check_age));

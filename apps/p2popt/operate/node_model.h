@@ -20,9 +20,10 @@ typedef struct {
     int reached; /* 1 or 0; -1: there is no tolerance */
     node_estimate estimate;
     site_shares shares;
-    p2p_view x;        /* the model; no data: there is none */
-    uint32_t round;    /* of x */
-    double checked_at; /* x is from a check of a service at this calendar time; 0: the run has ended */
+    p2p_view x;         /* the model; no data: there is none */
+    uint32_t round;     /* of x */
+    double checked_at;  /* x is from a check of a service at this calendar time; 0: the run has ended */
+    bool is_incomplete; /* the totals of `last` may lack those of earlier processes */
 } node_outcome;
 
 /** Set x and round. A run that ends early takes the kept model, because its iterate may be partial or not finite. */

@@ -52,6 +52,7 @@ node_print_json(const node_outcome *o, uint32_t rank)
         json_add_quality(object, r->accuracy, r->validation_value, r->validation_accuracy);
     }
     json_object_set_new(object, "bytes_out", json_integer((json_int_t)r->bytes_out));
+    json_object_set_new(object, "whole_run", json_boolean(!o->is_incomplete));
     json_object_set_new(object, "verdict", run_verdict_json(&verdict, o->failed));
     if (swarm_has_seats(o->swarm))
         json_object_set_new(json_object_get(object, "verdict"), "members", members_json(&verdict));
@@ -59,6 +60,17 @@ node_print_json(const node_outcome *o, uint32_t rank)
     site_work_add_json(site_work_of(r), object);
     site_waits_add_json(r->waiting, object);
     json_print(object, JSON_INDENT(2));
+}
+
+static void
+print_period(const p2p_report *last)
+{
+    if (last->resumed > 0)
+        printf("not totals of the run: the time counts from the restart, and the bytes lack any between round %u and "
+               "the restart\n",
+               (unsigned)last->resumed);
+    else
+        puts("not totals of the run: the time and the bytes count from the moment at which this process has joined");
 }
 
 void
@@ -81,6 +93,8 @@ node_print_summary(const node_outcome *o)
         printf("%s%s", verdict.measure == P2P_MEASURE_NONE ? "; " : "\n", p2p_verdict_text(&verdict).s);
     putchar('\n');
     summary_print_traffic(o->swarm, o->last->x.dim, sent);
+    if (o->is_incomplete)
+        print_period(o->last);
     site_work_print(site_work_of(o->last), o->swarm, o->last->rank);
     site_waits_print(o->last->waiting, "this node", p2p_swarm_label(o->swarm, o->last->waiting.slowest).s);
     site_shares_print(&o->shares, stdout);

@@ -98,7 +98,7 @@ print_waits(const json_t *status, const json_t *neighbours)
     for (size_t i = 0; i < json_array_size(neighbours); i++)
         if (number(json_array_get(neighbours, i), "rank") == (double)waiting.slowest)
             snprintf(slowest, sizeof slowest, "node %s", label(json_array_get(neighbours, i)).s);
-    site_waits_print(waiting, "rounds: the node", slowest);
+    site_waits_print(waiting, "since its first round, the node", slowest);
 }
 
 typedef struct {
@@ -129,22 +129,54 @@ print_swarm(const json_t *status)
         terminal_line(stdout, "service: %s", age_of(status, "model_age_seconds", "good model").s);
 }
 
-static void
-print_sites(const json_t *sites)
+static bool
+is_starting(const json_t *status)
 {
+    return strcmp(text(status, "state"), "connecting") == 0;
+}
+
+/* Returns the reason why the node cannot ask the other sites, or NULL. */
+static const char *
+why_no_survey(const json_t *status)
+{
+    if (number(status, "tolerated") > 0)
+        return "the sites of a robust swarm pass no states on; ask each one with --swarm FILE SITE";
+    return is_starting(status) ? "the node can ask the other sites only in its rounds" : NULL;
+}
+
+static void
+print_pace(const json_t *status)
+{
+    const json_t *site = json_object_get(status, "pace");
+
+    if (site != NULL)
+        terminal_line(stdout, is_starting(status) ? "start: it waits for node %s" : "pace: node %s sets it",
+                      label(site).s);
+}
+
+static void
+print_sites(const json_t *status)
+{
+    const json_t *sites = json_object_get(status, "sites");
     size_t width = strlen("site");
 
     for (size_t i = 0; i < json_array_size(sites); i++)
         width = MAX(width, strlen(label(json_array_get(sites, i)).s));
-    printf("%-*s %-8s %10s %10s  %s\n", (int)width, "site", "state", "round", "last sign", "waits for");
+    printf("%-*s %-10s %10s %10s  %s\n", (int)width, "site", "state", "round", "last sign", "waits for");
     for (size_t i = 0; i < json_array_size(sites); i++) {
         const json_t *site = json_array_get(sites, i), *awaited = json_object_get(site, "waits_for");
         const bool has_news = json_is_number(json_object_get(site, "age_seconds"));
+        char round[32] = "-";
 
-        printf("%-*s %-8s %10.0f %10s  %s\n", (int)width, label(site).s, text(site, "state"), number(site, "round"),
-               has_news ? p2p_quantity_format(P2P_TIME, number(site, "age_seconds")).s : "none",
+        if (json_object_get(site, "round") != NULL)
+            snprintf(round, sizeof round, "%.0f", number(site, "round"));
+        printf("%-*s %-10s %10s %10s  %s\n", (int)width, label(site).s, text(site, "state"), round,
+               has_news ? p2p_quantity_format(P2P_TIME, number(site, "age_seconds")).s : "-",
                awaited != NULL ? label(awaited).s : "");
     }
+    if (why_no_survey(status) != NULL)
+        terminal_line(stdout, "%zu of %.0f sites, as this node sees them: %s", json_array_size(sites),
+                      number(status, "nodes"), why_no_survey(status));
 }
 
 static void
@@ -156,18 +188,19 @@ print_table(const json_t *status, bool shows_all)
 
     for (size_t i = 0; i < json_array_size(neighbours); i++)
         width = MAX(width, strlen(label(json_array_get(neighbours, i)).s));
-    terminal_line(
-        stdout, "node %s: %s, round %.0f, %s: %.0f %% computing, %.0f %% encoding, %.0f %% decoding, %.0f %% waiting",
-        label(status).s, text(status, "state"), number(status, "round"), p2p_quantity_format(P2P_TIME, seconds).s,
-        share * number(status, "compute_seconds"), share * number(status, "encode_seconds"),
-        share * number(status, "decode_seconds"), share * number(status, "wait_seconds"));
+    terminal_line(stdout,
+                  "node %s: %s, round %.0f, %s since its start: %.0f %% computing, %.0f %% encoding, %.0f %% "
+                  "decoding, %.0f %% waiting",
+                  label(status).s, text(status, "state"), number(status, "round"),
+                  p2p_quantity_format(P2P_TIME, seconds).s, share * number(status, "compute_seconds"),
+                  share * number(status, "encode_seconds"), share * number(status, "decode_seconds"),
+                  share * number(status, "wait_seconds"));
     print_swarm(status);
     print_waits(status, neighbours);
-    if (json_object_get(status, "pace") != NULL)
-        terminal_line(stdout, "pace: node %s sets it", label(json_object_get(status, "pace")).s);
+    print_pace(status);
     print_iterate(status);
     if (shows_all) {
-        print_sites(json_object_get(status, "sites"));
+        print_sites(status);
         return;
     }
     printf("%-*s %-10s %10s %8s %9s %11s %11s %7s  %s\n", (int)width, "neighbour", "state", "from round", "for",
@@ -176,15 +209,35 @@ print_table(const json_t *status, bool shows_all)
         print_neighbour(json_array_get(neighbours, i), (int)width);
 }
 
+/* site: a name or an endpoint. Only an endpoint has a colon, unless a name matches. */
+static p2p_status
+find_endpoint(const p2p_swarm *swarm, const char *description, const char *site, const char **endpoint)
+{
+    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++) {
+        const char *name = p2p_swarm_node_name(swarm, rank);
+
+        *endpoint = p2p_swarm_endpoint(swarm, rank);
+        if (*endpoint != NULL && strcmp(site, name != NULL ? name : *endpoint) == 0)
+            return P2P_OK;
+    }
+    *endpoint = site;
+    if (strchr(site, ':') != NULL)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "site %s: expected a name or an endpoint that %s has", site, description);
+}
+
 /* At any machine, as a member of the swarm. */
 static p2p_status
-ask_there(const char *description, const char *certificate, const char *endpoint, bool surveys, json_t **answer)
+ask_there(const char *description, const char *certificate, const char *site, bool surveys, json_t **answer)
 {
+    const char *endpoint = NULL;
     p2p_identity identity;
     p2p_swarm *swarm;
     char *text = NULL;
     p2p_status st = p2p_swarm_read(&swarm, description);
 
+    if (st == P2P_OK)
+        st = find_endpoint(swarm, description, site, &endpoint);
     if (st == P2P_OK && certificate != NULL)
         st = certificate_read(certificate, &identity);
     if (st == P2P_OK)
@@ -193,7 +246,7 @@ ask_there(const char *description, const char *certificate, const char *endpoint
     p2p_identity_clear(&identity);
     p2p_swarm_destroy(&swarm);
     if (st == P2P_OK && (*answer = node_health_loads(text)) == NULL)
-        st = p2p_fail(P2P_EPROTO, "%s: its answer is not JSON", endpoint);
+        st = p2p_fail(P2P_EPROTO, "%s: its answer is not JSON", site);
     free(text);
     return st;
 }
@@ -223,6 +276,43 @@ mark_silent_sites(json_t *sites, double seconds)
     return is_complete;
 }
 
+/* Put a site into the list, which is sorted by rank. It replaces an entry of that rank. Returns the new entry. */
+static json_t *
+put_site(json_t *sites, const json_t *node, const char *state)
+{
+    json_t *site = json_pack("{s:I, s:s}", "rank", json_integer_value(json_object_get(node, "rank")), "state", state);
+    size_t place = 0;
+
+    json_object_set(site, "name", json_object_get(node, "name"));
+    while (place < json_array_size(sites) && number(json_array_get(sites, place), "rank") < number(node, "rank"))
+        place++;
+    if (number(json_array_get(sites, place), "rank") == number(node, "rank"))
+        json_array_remove(sites, place);
+    json_array_insert_new(sites, place, site);
+    return site;
+}
+
+/* Without a survey, a node knows itself, its neighbours, and the site that holds up its start. */
+static json_t *
+known_sites(const json_t *status)
+{
+    const json_t *neighbours = json_object_get(status, "neighbours");
+    json_t *missing = is_starting(status) ? json_object_get(status, "pace") : NULL, *sites = json_array(), *own;
+
+    if (missing != NULL)
+        put_site(sites, missing, "missing");
+    for (size_t i = 0; i < json_array_size(neighbours); i++) {
+        const json_t *neighbour = json_array_get(neighbours, i);
+
+        if (strcmp(text(neighbour, "state"), "empty") != 0)
+            put_site(sites, neighbour, text(neighbour, "state"));
+    }
+    own = put_site(sites, status, text(status, "state"));
+    json_object_set(own, "round", json_object_get(status, "round"));
+    json_object_set(own, "waits_for", missing);
+    return sites;
+}
+
 /* Begin a survey, and ask again until all sites have replied, or its time is up. */
 static p2p_status
 ask_all(const char *description, const char *certificate, const char *endpoint, json_t **answer)
@@ -232,17 +322,16 @@ ask_all(const char *description, const char *certificate, const char *endpoint, 
     P2P_TRY(ask(description, certificate, endpoint, true, answer));
     const double asked_at = number(*answer, "seconds");
 
-    for (int poll = 0; poll < SURVEY_SECONDS * POLLS_PER_SECOND; poll++) {
+    for (int poll = 0; poll < SURVEY_SECONDS * POLLS_PER_SECOND && why_no_survey(*answer) == NULL; poll++) {
         json_decref(*answer);
         nanosleep(&pause, NULL);
         P2P_TRY(ask(description, certificate, endpoint, false, answer));
         if (mark_silent_sites(json_object_get(*answer, "sites"), number(*answer, "seconds") - asked_at))
             break;
     }
-    if (json_object_get(*answer, "sites") != NULL)
-        return P2P_OK;
-    json_decref(*answer);
-    return p2p_fail(P2P_ENOTSUP, "%s: --all: expected a node that is in its rounds", endpoint);
+    if (why_no_survey(*answer) != NULL || json_object_get(*answer, "sites") == NULL)
+        json_object_set_new(*answer, "sites", known_sites(*answer));
+    return P2P_OK;
 }
 
 /* The description is the operand, or the argument of --swarm. */
@@ -322,7 +411,8 @@ static const command_option options[] = {
     { "json", OPTION_JSON, NULL, "print an object instead of the table" },
     WEB_OPTION(OPTION_WEB),
     OPTION_GROUP("Over the network"),
-    { "swarm", OPTION_SWARM, "FILE", "ask over the network: the description that has ENDPOINT" },
+    { "swarm", OPTION_SWARM, "FILE",
+      "ask over the network: the description that has ENDPOINT, or a site of that name" },
     { "certificate", OPTION_CERTIFICATE, "FILE",
       "key pair of any node of that swarm [the only one beside the description]" },
     PLUGIN_OPTION,

@@ -13,6 +13,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <math.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <sodium.h>
@@ -37,6 +38,8 @@ typedef struct {
     p2p_status status;   /* its failure; P2P_OK: it has reported none */
     char why[WHY_SIZE];  /* message of this failure */
     report_reader reader;
+    p2p_report last;   /* of this node. Only its totals are valid */
+    p2p_report killed; /* `last` of its killed process; all 0: there is none */
 } child;
 
 struct local_swarm {
@@ -291,6 +294,28 @@ start_all(local_swarm *self)
 
 /* ---- listening */
 
+static uint64_t
+excess(uint64_t total, uint64_t saved)
+{
+    return total > saved ? total - saved : 0;
+}
+
+/* A new process counts from its checkpoint, or from 0. Add what the killed one has reported beyond that. */
+static p2p_report
+with_killed_process(const p2p_report *report, const p2p_report *killed)
+{
+    const p2p_report_details *details = report->details;
+    p2p_report sum = *report;
+
+    sum.bytes_out += excess(killed->bytes_out, details->saved_bytes_out);
+    sum.bytes_in += excess(killed->bytes_in, details->saved_bytes_in);
+    sum.bits_sent += excess(killed->bits_sent, details->saved_bits);
+    sum.vectors_sent += excess(killed->vectors_sent, details->saved_vectors);
+    sum.bits_nominal += fmax(killed->bits_nominal - details->saved_bits_nominal, 0);
+    sum.seconds += killed->seconds;
+    return sum;
+}
+
 static void
 on_report(void *user, const p2p_report *report)
 {
@@ -299,9 +324,10 @@ on_report(void *user, const p2p_report *report)
     c->swarm->heard = monotonic_seconds();
     if (report->rank != c->rank)
         return;
+    c->last = with_killed_process(report, &c->killed);
     c->heard |= report->x.data != NULL && (report->round > 0 || report->end != P2P_END_FAILED);
     c->ended = report->end != P2P_END_NONE && report->end != P2P_END_FAILED;
-    c->swarm->handlers->report(c->swarm->handlers->user, report);
+    c->swarm->handlers->report(c->swarm->handlers->user, &c->last);
 }
 
 static void
@@ -370,6 +396,7 @@ restarts(child *c)
     if (c->kill_after == 0 || c->process.signal != SIGKILL)
         return false;
     c->kill_after = 0;
+    c->killed = c->last;
     self->saving.resume = P2P_RESUME_IF_ANY;
     self->handlers->log(self->handlers->user, P2P_LOG_WARNING, c->rank, "killed by --kill; its process starts again");
     if (start_node(c) == P2P_OK)

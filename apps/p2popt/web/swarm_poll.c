@@ -58,7 +58,7 @@ show_shares(swarm_poll *self, size_t rank, const p2p_share *uses)
 {
     const p2p_neighbourhood near = p2p_topology_at(self->topology, rank);
     p2p_site_share *list = calloc(near.degree + 1, sizeof *list);
-    p2p_report_details shares = { list, 0 };
+    p2p_report_details shares = { .shares = list };
 
     for (size_t k = 0; list != NULL && k <= near.degree; k++)
         if (isfinite(uses[k].weight + uses[k].share + uses[k].clipped + uses[k].rejected))

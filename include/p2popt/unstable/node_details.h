@@ -33,6 +33,11 @@ typedef struct p2p_report_details {
      */
     const p2p_site_share *shares;
     size_t share_count;
+    /** The parts of the totals of the report that come from a checkpoint. This process has not sent them. */
+    uint64_t saved_bytes_out, saved_bytes_in, saved_bits, saved_vectors;
+    double saved_bits_nominal;
+    /** 1: the rounds had begun before this process, so the totals may lack those of earlier processes of this node. */
+    int is_incomplete;
 } p2p_report_details;
 
 /**
@@ -138,7 +143,7 @@ typedef struct {
 P2P_API void p2p_node_survey(p2p_node *self);
 /** Copy the news of each rank of the swarm. Returns 0 instead if no survey has begun in the last seconds. */
 P2P_API int p2p_node_sites(p2p_node *self, p2p_site *sites);
-/** Returns the rank of the site that holds up the rounds, now or most of the time. SIZE_MAX: none does. */
+/** Returns the rank of the site that holds up the start, or the rounds now or most of the time. SIZE_MAX: none does. */
 P2P_API size_t p2p_node_pace(p2p_node *self);
 /** As p2p_swarm_ask, and the node then begins a survey. */
 P2P_API p2p_status p2p_swarm_survey(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint,

@@ -310,7 +310,7 @@ START_TEST(only_other_nodes_decide_on_a_share)
     ck_assert(joined[2].use.weight == 0.5 && joined[2].use.share == 0 && joined[2].use.rejected == 1);
     ck_assert(!p2p_share_warning(&joined[1], text, sizeof text) && p2p_share_warning(&joined[2], text, sizeof text));
     r.rank = 0;
-    details = (p2p_report_details){ &(p2p_site_share){ .rank = NODES }, 1 };
+    details = (p2p_report_details){ .shares = &(p2p_site_share){ .rank = NODES }, .share_count = 1 };
     ck_fails(p2p_monitor_report(m, &r), P2P_EINVAL, "share of site 3: expected 0 to 2");
 }
 END_TEST

@@ -3,7 +3,7 @@
  * nodes would look for the cause at a healthy neighbour.
  *
  * Each heartbeat therefore names the nearest node for which its sender waits, and the distance to
- * it. This is distance-vector routing. A member can forge such a report, so only the log uses it, and names the sender.
+ * it. This is distance-vector routing. A member can forge such a report, so only the log and the status use it.
  * Test: each_node_names_the_missing_site.
  */
 #ifndef P2PI_AWAITED_H

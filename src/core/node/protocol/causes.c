@@ -104,9 +104,22 @@ p2pi_causes_of_pace(const p2pi_machine *self)
     return pace;
 }
 
+static size_t
+cause_of_late_start(const p2pi_machine *self)
+{
+    p2pi_heartbeat cause = { 0 };
+
+    p2pi_awaited_report(self->awaited, &cause);
+    return cause.hops > 0 ? cause.awaited : P2PI_NOBODY;
+}
+
 size_t
 p2pi_causes_culprit(const p2pi_machine *self)
 {
+    if (self->node.phase == P2PI_OPENING || self->node.phase == P2PI_AGREEING)
+        return cause_of_late_start(self);
+    if (self->node.phase != P2PI_RUNNING)
+        return P2PI_NOBODY;
     const size_t cause = cause_of_long_wait(self);
 
     return cause != P2PI_NOBODY ? cause : p2pi_causes_of_pace(self).rank;

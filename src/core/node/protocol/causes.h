@@ -26,7 +26,7 @@ typedef struct {
 } p2pi_pace;
 
 p2pi_pace p2pi_causes_of_pace(const p2pi_machine *self);
-/** Returns the rank of the site that holds up the rounds now, or else most of the time. P2PI_NOBODY: none does. */
+/** Returns the rank of the site that holds up the start, or the rounds now or most of the time. P2PI_NOBODY: none does. */
 size_t p2pi_causes_culprit(const p2pi_machine *self);
 
 #endif

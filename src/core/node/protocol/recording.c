@@ -191,12 +191,29 @@ add_scores(const p2pi_machine *self, const p2pi_scores *scores, p2p_report *repo
     report->validation_accuracy = p2pi_scores_mean(scores, P2PI_SCORE_VALIDATION_ACCURACY);
 }
 
+static p2p_report_details
+details_of(const p2pi_machine *self)
+{
+    const bool has_joined = self->join_from != P2PI_NOBODY || self->is_from_state || self->has_lost_state;
+    p2p_report_details details = {
+        .saved_bytes_out = self->resumed.traffic.bytes_out,
+        .saved_bytes_in = self->resumed.traffic.bytes_in,
+        .saved_bits = self->resumed.counts.bits,
+        .saved_vectors = (uint64_t)llround(self->resumed.counts.vectors),
+        .saved_bits_nominal = self->resumed.counts.bits_nominal,
+        .is_incomplete = self->setup.earlier == NULL && (has_joined || self->resumed.round > 0),
+    };
+
+    details.share_count = p2pi_engine_shares(self->engine, &details.shares);
+    return details;
+}
+
 void
 p2pi_recording_report(p2pi_machine *self)
 {
     const p2pi_scores *scores = p2pi_optimality_scores(self->last_check);
     const p2p_verdict verdict = p2pi_machine_verdict(self);
-    p2p_report_details details;
+    const p2p_report_details details = details_of(self);
     p2p_report report = report_of(self, &verdict);
     const int working = p2pi_processor_work(self->setup.processor, 0, 0);
 
@@ -205,7 +222,6 @@ p2pi_recording_report(p2pi_machine *self)
     report.unconfirmed = p2pi_notices_unconfirmed(self->notices, depends_on_edges(self), &report.unconfirmed_count);
     if (report.end != P2P_END_NONE && report.end != P2P_END_FAILED && depends_on_edges(self))
         log_broken_edges(self);
-    details.share_count = p2pi_engine_shares(self->engine, &details.shares);
     report.details = &details;
     if (p2pi_health_record_is_followed(self->health_record))
         p2pi_recording_health(self);
@@ -275,17 +291,34 @@ misses_neighbour(const p2pi_machine *self, size_t i)
     return p2pi_may_return(self, i);
 }
 
+/* The graph keeps an absent site during its grace. Add such sites to `missed`, and return the number of the others. */
+static size_t
+leave_out_absent_sites(const p2pi_machine *self, uint8_t *missed)
+{
+    const p2pi_node_state *node = &self->node;
+    size_t present = 1;
+
+    for (uint32_t rank = 0; rank < p2p_swarm_size(node->swarm); rank++) {
+        if (rank == node->rank || p2pi_is_empty(node, rank))
+            continue;
+        if (p2pi_presence_at(p2pi_sites_of(self), rank).state == P2P_SITE_ABSENT)
+            p2pi_rank_set_add(missed, rank);
+        present += !p2pi_rank_set_has(missed, rank);
+    }
+    return present < node->graph.reached ? present : node->graph.reached;
+}
+
 static void
 describe_reach(const p2pi_machine *self, p2pi_gauges *g)
 {
     const p2pi_node_state *node = &self->node;
     const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
 
-    g->node.reached = isnan(self->run.began) ? 0 : node->graph.reached;
     memset(g->missed, 0, p2pi_rank_set_bytes(node));
     for (size_t k = 0; k < absences->count; k++)
         if (absences->list[k].until == P2P_STILL_ABSENT && absences->list[k].rank != node->rank)
             p2pi_rank_set_add(g->missed, absences->list[k].rank);
+    g->node.reached = isnan(self->run.began) ? 0 : leave_out_absent_sites(self, g->missed);
     for (size_t i = 0; i < node->near.degree; i++)
         if (misses_neighbour(self, i))
             p2pi_rank_set_add(g->missed, node->near.peers[i]);
@@ -297,7 +330,7 @@ describe_sites(const p2pi_machine *self, p2pi_gauges *g)
 {
     const size_t sites = p2p_swarm_size(self->node.swarm);
 
-    g->pace = self->node.phase == P2PI_RUNNING ? p2pi_causes_culprit(self) : P2PI_NOBODY;
+    g->pace = p2pi_causes_culprit(self);
     if (g->sites == NULL && !isnan(g->asked_at))
         g->sites = p2pi_arena_array(self->arena, 2 * sites, sizeof *g->sites);
     for (uint32_t rank = 0; g->sites != NULL && rank < sites; rank++)
