@@ -3,7 +3,8 @@
  * is the run of that method without a fault.
  *
  * Usage: fault_cost_bench DATA NODES... The links have 50 ms and 10 Mbit/s, and a round computes for 10 ms. A run
- * without a verdict from all sites counts as infinite.
+ * without a verdict from all sites counts as infinite. It is given up after TIME_FACTOR times the simulated seconds of the
+ * run without a fault. The slowest run with a verdict needs 15 times as long.
  */
 #include "bench.h"
 #include "core/sim/sim_run.h"
@@ -13,7 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { SECONDS_MAX = 600, ABSENCE_MOST = 10 };
+enum { SECONDS_MAX = 600, TIME_FACTOR = 20, ABSENCE_MOST = 10 };
 
 typedef struct {
     const char *name, *patience;
@@ -69,7 +70,7 @@ crash_one(p2pi_sim_run *run, p2p_random *random, size_t nodes, double *back_at, 
 }
 
 static fault_cost
-run_to_verdict(p2pi_sim_run *run, size_t nodes, double crashes, const int *outcome)
+run_to_verdict(p2pi_sim_run *run, size_t nodes, double crashes, double seconds_max, const int *outcome)
 {
     p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_CHANNEL);
     double *back_at = calloc(2 * nodes, sizeof *back_at), *bytes = back_at + nodes;
@@ -78,7 +79,7 @@ run_to_verdict(p2pi_sim_run *run, size_t nodes, double crashes, const int *outco
 
     if (back_at == NULL)
         bench_fail("fault costs", "no memory");
-    while (*outcome == 0 && cost.seconds < SECONDS_MAX && p2pi_sim_run_step(run)) {
+    while (*outcome == 0 && cost.seconds < seconds_max && p2pi_sim_run_step(run)) {
         cost.seconds = p2pi_sim_now(p2pi_sim_run_network(run));
         if (cost.seconds < looked_at + 0.1)
             continue;
@@ -100,7 +101,7 @@ run_to_verdict(p2pi_sim_run *run, size_t nodes, double crashes, const int *outco
 }
 
 static fault_cost
-measure(const char *data, size_t nodes, const char *method, const fault_setting *setting)
+measure(const char *data, size_t nodes, const char *method, const fault_setting *setting, double seconds_max)
 {
     const char *const keys[] = {
         "data",     data,          "problem",  "logistic:lambda=1e-3",
@@ -121,7 +122,7 @@ measure(const char *data, size_t nodes, const char *method, const fault_setting 
     for (size_t rank = 0; rank < nodes; rank++)
         must(p2p_swarm_add(config.swarm, NULL, NULL));
     must(p2pi_sim_run_new(&run, &config, &links, NULL, NULL));
-    const fault_cost cost = run_to_verdict(run, nodes, setting->crashes, &outcome);
+    const fault_cost cost = run_to_verdict(run, nodes, setting->crashes, seconds_max, &outcome);
 
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&config.swarm);
@@ -139,7 +140,8 @@ compare(const char *data, size_t nodes, const char *method, bool has_patience)
     for (const fault_setting *s = settings; s < settings + sizeof settings / sizeof *settings; s++) {
         if (s->patience != NULL && !has_patience)
             continue;
-        const fault_cost cost = measure(data, nodes, method, s);
+        const fault_cost cost = measure(data, nodes, method, s,
+                                        s == settings ? SECONDS_MAX : fmin(TIME_FACTOR * clean.seconds, SECONDS_MAX));
 
         snprintf(name, sizeof name, "%s, %s", method, s->name);
         bench_row("fault costs", name, size, cost.seconds, "s", clean.seconds);
