@@ -325,7 +325,8 @@ start_with_noise(acold *self, p2p_context *m)
     P2P_TRY(choose_gains(self, m, &rate));
     return p2pi_noisy_acold_new(&self->round, m,
                                 (p2pi_noisy_options){ self->common.step, self->gossip, self->dual, rate,
-                                                      (size_t)self->local, has_prox(self, m) });
+                                                      (size_t)self->local, has_prox(self, m),
+                                                      self->common.schedule.total });
 }
 
 /*

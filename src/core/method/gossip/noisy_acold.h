@@ -20,8 +20,9 @@ enum { P2PI_USUAL_LOCAL_STEPS = 4 }; /* H, if the option `local` is auto */
 typedef struct {
     double step; /* may be auto */
     double gossip, dual, rate;
-    size_t local;  /* H */
-    bool has_prox; /* the run has a set or a regulariser */
+    size_t local;   /* H */
+    bool has_prox;  /* the run has a set or a regulariser */
+    int64_t rounds; /* of the schedule; not positive: it has no end, and the limit of the run must not matter */
 } p2pi_noisy_options;
 
 p2p_status p2pi_noisy_acold_new(p2pi_chosen_round *out, p2p_context *m, p2pi_noisy_options options);
