@@ -1,10 +1,13 @@
 """The default SGD on real data, against tuned Adam on the pooled rows, and against one node alone.
 
-Usage: sgd.py P2POPT [--quick] [--swarm-only] [PROBLEM...] [faults]
+Usage: sgd.py P2POPT [--quick] [--swarm-only] [PROBLEM...] [sites] [faults]
 
 A fifth of the rows is the test set. Each figure is the mean of three seeds. The swarm has minibatches of 16 rows at
 each node, and no further setting. Adam gets as many samples, and the step size with the best training objective.
 The node alone has a random shard, and the gradients of one node. --swarm-only suits the tool of another release.
+
+`sites` runs fashion-net with sorted and Dirichlet(0.1) shards on the default graphs of 4, 16 and 64 nodes. Its yardstick
+is tuned Adam with 4000 batches of 256 rows.
 
 `faults` runs fashion-net on a ring of 4 nodes for 300 rounds, with one fault in each run. Its yardstick is the run
 without a fault. It needs bench/faulty_run beside P2POPT.
@@ -199,6 +202,16 @@ def compare(name, problem, nodes):
         row(f"{name}, {title}: accuracy", size, accuracy, "%", pooled[1])
 
 
+def measure_sites(problem, sizes):
+    pooled = problem.test(tuned_adam(problem, 100 if LIMIT else 4000, 256))[1]
+    for nodes in sizes:
+        for title, shard in ("sorted", "by-label"), ("Dirichlet(0.1)", "dirichlet:alpha=0.1"):
+            models, summaries = train(problem, problem.rows, f"--nodes={nodes}", f"--shard={shard}", *LIMIT)
+            sent = np.mean([s["bytes_per_node"] for s in summaries]) / 1e3
+            row(f"fashion-net, {title}: accuracy", f"{nodes} nodes", problem.test(models)[1], "%", pooled)
+            row(f"fashion-net, {title}: sent by a node", f"{nodes} nodes", sent, "kB")
+
+
 def run_with_fault(problem, data, shard, seed, fault):
     """Return the number of sites that the result lacks, and the model."""
     keys = dict(topology="ring", data=data, problem=problem.spec, shard=shard, batch=BATCH, seed=seed)
@@ -226,10 +239,13 @@ if __name__ == "__main__":
     P2POPT = os.path.abspath(sys.argv[1]) if len(sys.argv) > 1 else sys.exit(__doc__)
     quick = "--quick" in sys.argv
     SEEDS, LIMIT = ([1], ["--rounds=30"]) if quick else ([1, 2, 3], [])
-    names = [word for word in sys.argv[2:] if word[0] != "-"] or [*(["cancer-raw"] if quick else PROBLEMS), "faults"]
+    names = [word for word in sys.argv[2:] if word[0] != "-"]
+    names = names or [*(["cancer-raw"] if quick else PROBLEMS), "sites", "faults"]
+    if "sites" in names:
+        measure_sites(Problem(*PROBLEMS["fashion-net"]), [4] if quick else [4, 16, 64])
     if "faults" in names and "--swarm-only" not in sys.argv:
         measure_faults(Problem(*PROBLEMS["fashion-net"]), list(FAULTS)[:2] if quick else FAULTS)
-    for name in [name for name in names if name != "faults"]:
+    for name in [name for name in names if name not in ("sites", "faults")]:
         problem = Problem(*PROBLEMS[name])
         for nodes in 4, 16:
             compare(name, problem, nodes)

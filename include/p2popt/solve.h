@@ -26,6 +26,9 @@ extern "C" {
  */
 typedef p2p_status p2p_gradient_fn(void *user, size_t rank, const double *x, double *g);
 
+/** Write the value of the function of node `rank` at x, over all its rows, to *value. It returns as a p2p_gradient_fn. */
+typedef p2p_status p2p_value_fn(void *user, size_t rank, const double *x, double *value);
+
 /**
  * A problem for p2p_solve. Set all bytes to 0, then fill the first three members and the others that you need. All
  * nodes must have the same dimension, bounds, set and settings.
@@ -53,6 +56,8 @@ typedef struct {
      * of this one, as after P2P_LEAVE_TO_REJOIN. NULL: none.
      */
     const volatile int *cancel;
+    /** With minibatches, the verdict gets the loss at the start and at the result, and compares them. NULL: none. */
+    p2p_value_fn *value;
 } p2p_solve_config;
 
 /**

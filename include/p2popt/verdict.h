@@ -48,10 +48,11 @@ typedef enum {
 
 /** Whether the iterate of an inexact run had come to rest after its last round. */
 typedef enum {
-    P2P_MOTION_NONE,      /* it rests, or the run does not measure this */
-    P2P_MOTION_STEADY,    /* x is still on its way */
-    P2P_MOTION_DRIFT,     /* the model of a robust run still drifts; see `movement` */
-    P2P_MOTION_UNMEASURED /* a robust run has ended before it could measure the movement of its model */
+    P2P_MOTION_NONE,       /* it rests, or the run does not measure this */
+    P2P_MOTION_STEADY,     /* x is still on its way */
+    P2P_MOTION_DRIFT,      /* the model of a robust run still drifts; see `movement` */
+    P2P_MOTION_UNMEASURED, /* a robust run has ended before it could measure the movement of its model */
+    P2P_MOTION_DOWNHILL    /* a warning: the loss of a program with minibatches still falls steeply at x */
 } p2p_motion;
 
 /** The outcome of a run, and the figures of its last check. A number is NaN if it is unknown. */
@@ -76,6 +77,8 @@ typedef struct {
     int has_ray;            /* 1: x moves along a ray, so the game seems to have no solution */
     uint32_t growing_count; /* entries of x that grow along this ray, as far as they fit */
     uint32_t growing[8];    /* their indices, with the largest weight first */
+    double value;           /* with minibatches: the loss of all sites at the result */
+    double start_value;     /* the same at the start of a program */
 } p2p_verdict;
 
 /** Returns "unchecked", "approximate", "converged", "stationary", "not converged" or "partial". */

@@ -1,6 +1,7 @@
 """One call solves the problem of a program, in the manner of scipy.optimize.minimize."""
 
 import dataclasses
+import warnings
 from typing import Any, Callable, Mapping, Sequence
 
 import numpy as np
@@ -101,6 +102,7 @@ def _run_node(swarm: Swarm, objective: Objective, x0: np.ndarray, callback: Any,
     """A limit of the rounds does not switch off the checks, because the caller asks for a verdict."""
     x, g, reported = x0.copy(), np.zeros_like(x0), 0
     with Node(swarm.with_defaults(tolerance="auto"), x, g, **problem) as node:
+        lib.p2p_node_offer_answers(node._node)
         while node.next():
             if callback is not None and node._read(iterate := np.empty_like(x)) and node.round > reported:
                 reported = node.round
@@ -114,6 +116,8 @@ def _run_node(swarm: Swarm, objective: Objective, x0: np.ndarray, callback: Any,
     if callback is not None and node.round > reported:
         _wants_to_stop(callback, x.copy())
     verdict = node.verdict
+    if value is not None and np.isnan(value):
+        value = verdict.value
     has_settled = verdict.outcome == "approximate" and node.end == "rounds" and not verdict.still_moves
     success = has_settled or verdict.outcome in ("converged", "stationary")
     return Solution(x, value, success, str(verdict), node.round, objective.nfev, objective.njev, verdict)
@@ -168,7 +172,10 @@ def _solve(
     functions = _functions_of_nodes(fun, jac, swarm is not None)
     if not constraints:
         objectives = [Objective(*pair, args, **limits) for pair in functions]
-        return _run_nodes(swarm, settings, objectives, start, callback, game=game, set=set, layers=layers, **limits)
+        result = _run_nodes(swarm, settings, objectives, start, callback, game=game, set=set, layers=layers, **limits)
+        if result.success and result.verdict.is_steep:
+            warnings.warn(result.message, RuntimeWarning, stacklevel=3)
+        return result
     if set is not None or layers is not None:
         raise InvalidArgument("constraints do not work with set or layers: expected bounds")
     linear = Constraints(constraints, start.size)
@@ -203,7 +210,8 @@ def minimize(
         minimize(f, x0, jac=grad, swarm=Swarm.read("swarm.yaml", "node-0.cert_secret"))
         minimize(f, x0, jac=grad, swarm=Swarm.launched())                    # under mpirun, srun or torchrun
 
-    A RuntimeWarning reports a gradient that clearly contradicts `fun` at the start.
+    A RuntimeWarning reports a gradient that clearly contradicts `fun` at the start. With minibatches, it also reports
+    a result at which the loss still falls steeply. `fun` should then be the loss over all rows of its node.
 
     Args:
         fun: fun(x, *args) returns a scalar. It may be None if jac is a function. Without a swarm: one for each node.

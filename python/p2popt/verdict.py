@@ -28,6 +28,9 @@ class Verdict:
     members: tuple[int, ...]  #: with seats, the ranks that the result includes
     growing: tuple[int, ...]  #: if a game seems to have no solution: up to 8 entries that grow, the fastest first
     still_moves: bool  #: an inexact run has done all its rounds, and x is still on its way
+    is_steep: bool  #: a warning: the loss of a program with minibatches still falls steeply at x
+    value: float  #: with minibatches: the loss of all sites at the result
+    start_value: float  #: the same at the start of a program
     _text: str = dataclasses.field(repr=False)
 
     def __str__(self) -> str:
@@ -52,6 +55,9 @@ def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
         members,
         growing,
         v.motion == lib.P2P_MOTION_STEADY,
+        v.motion == lib.P2P_MOTION_DOWNHILL,
+        v.value,
+        v.start_value,
         text(line.s),
     )
 

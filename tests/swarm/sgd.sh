@@ -81,11 +81,14 @@ check "a network for a regression gets the default SGD" regresses
 
 warns_of_offset() {
     awk -F, -v OFS=, 'NR > 1 { $1 += 1900 } { print }' customers.csv >years.csv
-    run --data years.csv --batch 8 --rounds 50
-    said run.log "feature 1 varies little" && run --data csv:scale=standard:years.csv --batch 8 --rounds 50 &&
+    set -- --batch 8 --rounds 50 --method cold
+    run --data years.csv "$@"
+    said run.log "feature 1 varies little" && run --data csv:scale=standard:years.csv "$@" &&
         ! grep "varies little" run.log
 }
-check "a column of years gets a warning, whose advice ends it" warns_of_offset
+check "with cold, a column of years gets a warning, whose advice ends it" warns_of_offset
+centres() { run --data years.csv --batch 32 && holds "$(result gap) < 0.002" && ! grep "varies little" run.log; }
+check "the default learns from that column" centres
 
 fails_to_learn() {
     ! run $heart --rounds 3 --method cold --step 'auto*1000' && said run.json "not converged" &&
@@ -94,12 +97,19 @@ fails_to_learn() {
 check "an automatic step size must lower the loss" fails_to_learn
 
 links_choose() {
-    set -- --data sample:digits --problem mlp --rounds 5
-    run "$@" --links 100Gbit,1us && said run.json local=4 && run "$@" --links 1Mbit,50ms && said run.json local=16
+    set -- --data sample:digits --problem mlp --rounds 20
+    run "$@" --links 100Gbit,1us && said run.json local=4 && run "$@" --links 1Mbit,50ms && said run.json local=16 &&
+        said run.json "cost accuracy if the sites differ"
 }
-check "slow links get more local steps" links_choose
+check "slow links get more local steps, and learn their price" links_choose
 long_ring() { run $heart --nodes 16 --rounds 20 && said run.json local=4; }
 check "a long ring gets few" long_ring
+many_nodes() {
+    set -- --data sample:heart --batch 8 --rounds 20
+    run "$@" --nodes 18 && said run.json random-regular:degree=3 && said run.json local=4 &&
+        run "$@" --nodes 17 && said run.json random-regular:degree=4
+}
+check "many nodes get few neighbours and few local steps" many_nodes
 
 # Each site runs in its own folder.
 nodes_agree() {

@@ -98,7 +98,7 @@ static void
 prox_of_entry(const p2pi_part *self, double step, p2p_vec z, size_t k)
 {
     const p2pi_domain *domain = &self->context.problem->domain;
-    const double scale = self->scales != NULL ? self->scales->factors[k] : 1;
+    const double scale = self->scales != NULL && k >= self->scales->first ? self->scales->factors[k] : 1;
     double x = scale * p2p_vec_get(p2p_view_of(z), k);
     const p2p_vec entry = { &x, 1, P2P_F64 };
 

@@ -224,6 +224,15 @@ p2p_node_wants_value(const p2p_node *self)
 }
 
 void
+p2p_node_offer_answers(p2p_node *self)
+{
+    if (self == NULL)
+        return;
+    P2PI_TURN(self->turns);
+    p2pi_machine_offer_answers(self->driver.machine);
+}
+
+void
 p2p_node_give_value(p2p_node *self, double value)
 {
     if (self == NULL)

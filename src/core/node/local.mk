@@ -58,6 +58,8 @@ libinternal_la_SOURCES += \
 	%D%/checks/kind_last.c \
 	%D%/checks/kind_local.c \
 	%D%/checks/kind_minimisation.c \
+	%D%/checks/last_questions.c \
+	%D%/checks/slope_test.c %D%/checks/slope_test.h \
 	%D%/checks/optimality.c %D%/checks/optimality.h \
 	%D%/common/inbox.c %D%/common/inbox.h \
 	%D%/common/node_state.c %D%/common/node_state.h \

@@ -30,7 +30,8 @@ p2p_outcome_name(p2p_outcome outcome)
 p2p_verdict
 p2p_verdict_none(void)
 {
-    return (p2p_verdict){ sizeof(p2p_verdict), .figure = NAN, .tolerance = NAN, .duality_gap = NAN, .movement = NAN };
+    return (p2p_verdict){ sizeof(p2p_verdict), .figure = NAN, .tolerance = NAN,  .duality_gap = NAN,
+                          .movement = NAN,     .value = NAN,  .start_value = NAN };
 }
 
 p2p_outcome
@@ -187,6 +188,8 @@ p2p_verdict_text(const p2p_verdict *given)
         APPEND(text, ": x still moves steadily; give more rounds, or another step size if you gave one");
     else
         append_figures(&text, self);
+    if (self->motion == P2P_MOTION_DOWNHILL)
+        APPEND(text, "; the loss still falls steeply, so give more rounds");
     if (self->no_better)
         APPEND(text, "; the result is no better than %s",
                self->no_better == P2P_LIKE_CONSTANT ? "a constant prediction" : "the start");

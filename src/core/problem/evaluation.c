@@ -105,6 +105,15 @@ p2p_problem_start(p2p_problem *self, p2p_vec x)
 }
 
 p2p_status
+p2pi_problem_start_in(p2p_problem *self, const p2pi_scales *scales, p2p_vec x)
+{
+    P2P_TRY(p2p_problem_start(self, x));
+    if (scales != NULL && scales == self->for_sgd)
+        p2pi_scales_to_x(scales, p2p_view_of(x), x);
+    return P2P_OK;
+}
+
+p2p_status
 p2p_problem_prox(p2p_problem *self, double step, p2p_vec x)
 {
     P2P_TRY(p2pi_call_shape(self, "x", x.dim, x.type));

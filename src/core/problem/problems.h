@@ -116,6 +116,7 @@ struct p2p_problem {
     double diagonal_share;      /* p2pi_problem_diagonal / L; 0: unknown */
     const p2pi_scales *scales;  /* without centres; NULL: it needs none */
     const p2pi_scales *centred; /* the better choice if no prox moves the intercepts; NULL: it needs no centres */
+    const p2pi_scales *for_sgd; /* of the default SGD, with the best constant as their origin; NULL: it is unknown */
     struct {
         double smoothness, convexity; /* without the weight; 0: not yet known */
     } of_bound;                       /* the constants in the variables of the bound, if they are not x */
@@ -137,6 +138,9 @@ p2pi_problem_centres(const p2p_problem *self)
 
 /** Returns true if each node has its own start (P2PI_PROBLEM_APART). Only a consensus method begins there. */
 bool p2pi_problem_starts_apart(const p2p_problem *self);
+
+/** As p2p_problem_start, for a method that works in these scales. They may be NULL. */
+p2p_status p2pi_problem_start_in(p2p_problem *self, const p2pi_scales *scales, p2p_vec x);
 
 /** Returns false if the functions of the problem are callbacks of a program. */
 bool p2pi_problem_is_built_in(const p2p_problem *self);

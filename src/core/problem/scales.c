@@ -98,7 +98,21 @@ scale(const p2pi_scales *self, p2p_vec v)
 {
     const p2p_vec scaled = { (char *)v.data + self->first * p2p_dtype_size(v.type), v.dim - self->first, v.type };
 
-    p2pi_scales_multiply(self->factors + self->first, p2p_view_of(scaled), scaled);
+    if (self->factors != NULL)
+        p2pi_scales_multiply(self->factors + self->first, p2p_view_of(scaled), scaled);
+}
+
+static void
+shift_origin(const p2pi_scales *self, double sign, p2p_vec x)
+{
+    for (size_t k = 0; k < self->origin_count; k++)
+        add_to(x, x.dim - self->origin_count + k, sign * self->origin[k]);
+}
+
+void
+p2pi_scales_add_origin(const p2pi_scales *self, p2p_vec x)
+{
+    shift_origin(self, 1, x);
 }
 
 void
@@ -108,13 +122,16 @@ p2pi_scales_to_x(const p2pi_scales *self, p2p_view z, p2p_vec x)
         p2p_vec_copy(x, z);
     scale(self, x);
     p2pi_scales_uncentre(self, x);
+    shift_origin(self, 1, x);
 }
 
 void
 p2pi_scales_to_z(const p2pi_scales *self, p2p_vec x)
 {
+    shift_origin(self, -1, x);
     p2pi_scales_centre(self, x);
-    p2pi_scales_divide(self->factors, p2p_view_of(x), x);
+    if (self->factors != NULL)
+        p2pi_scales_divide(self->factors, p2p_view_of(x), x);
 }
 
 void

@@ -8,6 +8,9 @@
  * turns the intercept b of the centred columns into b - m'w. The rows never change, so sparse rows stay sparse. A prox
  * that leaves the intercepts alone is the same with and without C. The driver and the checks see only x.
  *
+ * The default SGD adds an *origin* to x: the last intercepts of the best constant prediction. Its default start is a value
+ * of z. So it begins at that constant, and labels near 1e4 give the same steps as labels near 0.
+ *
  * Source: Friedman, Hastie, Tibshirani, J. Stat. Softw. 33(1), 2010, section 2.3.
  */
 #ifndef P2PI_SCALES_H
@@ -23,16 +26,18 @@ typedef struct {
 
 /** It is equal at all nodes. With centres, x begins with the weights of each output, and then has their intercepts. */
 typedef struct {
-    const double *factors; /* S */
+    const double *factors; /* S. NULL: it is the identity, and `first` is the dimension */
     size_t first;          /* the factors before this entry are 1, as for all words of a text */
     const p2pi_centre *centres;
     size_t centre_count; /* 0: C is the identity */
     size_t outputs, features;
     bool
         is_relative; /* only the differences of the outputs count, as in softmax. C then keeps the sum of the intercepts */
+    const double *origin; /* of the last entries of x */
+    size_t origin_count;  /* 0: there is no origin */
 } p2pi_scales;
 
-/** x = C S z. x has the type of z, and may be z. */
+/** x = C S z + origin. x has the type of z, and may be z. */
 void p2pi_scales_to_x(const p2pi_scales *self, p2p_view z, p2p_vec x);
 /** The inverse, in place. */
 void p2pi_scales_to_z(const p2pi_scales *self, p2p_vec x);
@@ -41,6 +46,8 @@ void p2pi_scales_pull(const p2pi_scales *self, p2p_vec g);
 
 /** Returns the least factor. It is 1 if self is NULL. */
 double p2pi_scales_least(const p2pi_scales *self, size_t dim);
+/** Add the origin to x. */
+void p2pi_scales_add_origin(const p2pi_scales *self, p2p_vec x);
 
 /* ---- C alone, for a metric that has other factors. self NULL: C is the identity */
 

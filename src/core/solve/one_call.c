@@ -32,7 +32,7 @@ struct solve_call {
     double *result;
     p2p_verdict verdict; /* sites is 0 until a node has reported the result */
     bool has_finished;   /* the run has reached its tolerance or its last round */
-    p2p_error error;     /* the first failure of the gradient */
+    p2p_error error;     /* the first failure of a callback */
     volatile int stop;
 };
 
@@ -82,6 +82,22 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 }
 
 static p2p_status
+value(void *user, p2p_view x, const size_t *idx, size_t count, double *out)
+{
+    const solve_share *share = user;
+    solve_call *self = share->call;
+
+    (void)idx, (void)count;
+    if (self->error.status != P2P_OK)
+        return p2p_fail(self->error.status, "%s", self->error.text);
+    self->error.status = P2PI_CALLBACK(self->config.value(self->config.user, share->rank, x.data, out));
+    if (self->error.status != P2P_OK)
+        snprintf(self->error.text, sizeof self->error.text, "value of node %zu: %.400s", share->rank,
+                 p2p_last_error());
+    return self->error.status;
+}
+
+static p2p_status
 start(void *user, p2p_vec x)
 {
     const solve_share *share = user;
@@ -100,6 +116,7 @@ problem_of(void *user, size_t rank, p2p_problem **out)
                                    .layer_count = 1,
                                    .flags = self->config.game ? P2P_PROBLEM_GAME : 0,
                                    .grad = gradient,
+                                   .value = self->config.value != NULL ? value : NULL,
                                    .set = self->config.set,
                                    .start = start,
                                    .lower = self->config.lower,

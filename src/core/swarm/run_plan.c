@@ -65,10 +65,11 @@ matches(uint64_t facts, uint64_t with, uint64_t without)
 
 /* ---- the graph */
 
-/* Both are numbers of nodes, and estimates. */
+/* All are numbers of nodes. The first two are estimates. */
 enum {
-    RING_MOST = 4, /* a ring has the fewest edges, but a longer one mixes slowly, and lost messages divide it */
-    FEW_SEATS = 16 /* the connections of a complete graph grow with the square of its nodes */
+    RING_MOST = 4,    /* a ring has the fewest edges, but a longer one mixes slowly, and lost messages divide it */
+    FEW_SEATS = 16,   /* the connections of a complete graph grow with the square of its nodes */
+    FEW_TRAINERS = 16 /* p2pi_plan_trains_sparsely; from bench/sgd.py */
 };
 
 /* In both graphs for seats, each seat has edges to lower ones. */
@@ -80,9 +81,20 @@ p2pi_plan_required_graph(const p2pi_description *v)
     return v->tolerate > 0 || v->every > 0 || v->seats > 0 ? "complete" : NULL;
 }
 
-/* A robust aggregator needs many neighbours. A root cancels the noise of a channel. */
+/*
+ * The neighbours of an exponential graph grow with its nodes, and it needs many local steps to save bytes. These cost
+ * accuracy if the sites differ. With 64 nodes, 3 neighbours and 4 local steps give a better model than 11 neighbours
+ * and 16 local steps, for two thirds of the bytes. With 16 nodes, both are equal, and the latter needs fewer rounds.
+ */
+bool
+p2pi_plan_trains_sparsely(unsigned facts, size_t nodes)
+{
+    return p2pi_plan_trains(facts) && nodes > FEW_TRAINERS;
+}
+
+/* A robust aggregator needs many neighbours. A root cancels the noise of a channel. An odd degree needs even nodes. */
 const char *
-p2pi_plan_default_graph(const p2pi_description *v, size_t nodes)
+p2pi_plan_default_graph(const p2pi_description *v, unsigned facts, size_t nodes)
 {
     const char *required = p2pi_plan_required_graph(v);
 
@@ -90,14 +102,16 @@ p2pi_plan_default_graph(const p2pi_description *v, size_t nodes)
         return required;
     if ((v->aggregator.traits & P2P_SPEC_ROBUST) || (v->channel.traits & P2P_SPEC_NOISY))
         return nodes <= P2PI_COMPLETE_MOST ? "complete" : "exponential";
+    if (p2pi_plan_trains_sparsely(facts, nodes))
+        return nodes % 2 == 0 ? "random-regular:degree=3" : "random-regular:degree=4";
     return nodes <= RING_MOST ? "ring" : "exponential";
 }
 
 /* A ring of up to three nodes is complete. Test: each_named_method_gets_a_graph_that_it_accepts. */
 const char *
-p2pi_plan_graph_of_method(const p2pi_description *v, size_t nodes)
+p2pi_plan_graph_of_method(const p2pi_description *v, unsigned facts, size_t nodes)
 {
-    const char *usual = p2pi_plan_default_graph(v, nodes);
+    const char *usual = p2pi_plan_default_graph(v, facts, nodes);
     const p2pi_graph_need need = p2pi_method_graph_need(p2pi_method_row(&v->method));
     const bool is_complete = strcmp(usual, "complete") == 0 || nodes <= 3;
 
@@ -407,19 +421,20 @@ options_allow_metric(const p2p_entry *method, const p2p_method_options *values)
 }
 
 /*
- * The prox of a method also moves the intercepts, so it would not be separable in centred variables. The step sizes for
- * minibatches are tuned for the columns as they are.
+ * The prox of a method also moves the intercepts, so it would not be separable in centred variables. With minibatches, only
+ * the default SGD gains from centres. Other step sizes are tuned for the columns as they are.
  */
 static const p2pi_scales *
-scales_of(const p2p_problem *problem, const p2p_method_options *values, unsigned facts)
+scales_of(const p2p_problem *problem, const p2p_method_options *values, unsigned facts, bool is_sgd)
 {
     p2pi_prox prox;
-
-    if (problem->centred == NULL || (facts & RUN(NOISY)))
-        return problem->scales;
     const bool is_free = p2pi_prox_parse(&prox, p2pi_span_of(values->prox.s)) == P2P_OK && p2pi_prox_is_free(&prox);
 
-    return is_free ? problem->centred : problem->scales;
+    if (is_free && is_sgd && problem->for_sgd != NULL)
+        return problem->for_sgd;
+    if (!is_free || problem->centred == NULL)
+        return problem->scales;
+    return is_sgd || !(facts & RUN(NOISY)) ? problem->centred : problem->scales;
 }
 
 p2pi_planned_constants
@@ -447,7 +462,7 @@ p2pi_plan_constants(const p2pi_description *v, const p2p_problem *problem, unsig
     const bool has_step_size = plan.are_ignored || (problem->vt != NULL && problem->vt->scaled_constants != NULL);
 
     if (plan.allows_scales && has_step_size && (!has_metric || is_large))
-        plan.scales = scales_of(problem, &options.common, facts);
+        plan.scales = scales_of(problem, &options.common, facts, needs_no_constants);
     return plan;
 }
 
@@ -457,7 +472,7 @@ p2p_problem_scaled_smoothness(p2p_problem *self, const p2p_swarm *swarm, double 
     const p2pi_scales *scales = p2pi_plan_constants(&swarm->values, self, 0).scales;
     double diagonal;
 
-    if (scales == NULL || self->vt->scaled_constants == NULL)
+    if (scales == NULL || scales->factors == NULL || self->vt->scaled_constants == NULL)
         return 0;
     return p2pi_problem_scaled_constants(self, scales, smoothness, &diagonal) == P2P_OK;
 }

@@ -56,10 +56,12 @@ enum { P2PI_COMPLETE_MOST = 64 };
 
 /** Returns the topology that seats, tolerate and every choose for any method, or NULL. */
 const char *p2pi_plan_required_graph(const p2pi_description *values);
+/** Returns true if SGD gets few neighbours by default, and keeps its usual local steps unless the links need more. */
+bool p2pi_plan_trains_sparsely(unsigned facts, size_t nodes);
 /** Returns the topology for the default method. */
-const char *p2pi_plan_default_graph(const p2pi_description *values, size_t nodes);
+const char *p2pi_plan_default_graph(const p2pi_description *values, unsigned facts, size_t nodes);
 /** Returns that topology if the named method accepts it, and otherwise one that it accepts. */
-const char *p2pi_plan_graph_of_method(const p2pi_description *values, size_t nodes);
+const char *p2pi_plan_graph_of_method(const p2pi_description *values, unsigned facts, size_t nodes);
 
 /* ---- the method */
 

@@ -222,12 +222,13 @@ static p2p_status
 follow_graph(p2p_swarm *self)
 {
     const char *required = p2pi_plan_required_graph(&self->values);
+    const unsigned facts = p2pi_plan_facts(self, NULL);
 
     if (self->given[P2PI_KEY_mixing])
         return follow(self, "topology", required != NULL ? required : "");
     if (self->given[P2PI_KEY_method])
-        return follow(self, "topology", p2pi_plan_graph_of_method(&self->values, self->count));
-    return follow(self, "topology", p2pi_plan_default_graph(&self->values, self->count));
+        return follow(self, "topology", p2pi_plan_graph_of_method(&self->values, facts, self->count));
+    return follow(self, "topology", p2pi_plan_default_graph(&self->values, facts, self->count));
 }
 
 /* The node reports a situation without a method, because a later key may still change it. */

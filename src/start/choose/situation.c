@@ -210,6 +210,7 @@ add_links(p2pi_situation *self)
         links->latency = self->choice.latency;
         links->line = self->choice.bandwidth;
     } else if (links->latency == 0 && links->bandwidth == 0 && links->line == 0) {
+        self->assumes_links = true;
         links->latency = assumed_latency;
         links->line = assumed_line;
     }

@@ -54,6 +54,7 @@ typedef struct {
     int is_encrypted;
     bool has_unrelated_operators;
     p2p_sim_links links; /* bandwidth and line are INFINITY if they have no limit */
+    bool assumes_links;  /* the user has not described them */
 } p2pi_situation;
 
 /** Check the inputs of a caller, and describe the situation. It borrows from the swarm. Errors of p2p_swarm_choose. */

@@ -121,8 +121,11 @@ budget_seconds(const decision *self, unsigned local_steps)
 static unsigned
 choose_local_steps(const decision *self)
 {
+    const p2pi_situation *is = &self->situation;
     unsigned steps = p2pi_plan_usual_local_steps();
 
+    if (is->assumes_links && p2pi_plan_trains_sparsely(is->facts, self->figures.nodes))
+        return steps;
     while (steps < LOCAL_STEPS_MAX && budget_seconds(self, 2 * steps) <= needed_saving * budget_seconds(self, steps))
         steps *= 2;
     return steps;
@@ -210,6 +213,10 @@ finish(decision *self, const char *topology)
         set_rounds(self);
     if (self->method->reason != NULL)
         EXPLAIN(self, ", because %s", self->method->reason);
+    if (self->local_steps > p2pi_plan_usual_local_steps() && !self->situation.assumes_links &&
+        !is_given(self, "method"))
+        EXPLAIN(self, "; %u local steps save time on these links, but cost accuracy if the sites differ",
+                self->local_steps);
     return self->status;
 }
 
@@ -218,7 +225,8 @@ choose(decision *self)
 {
     const p2pi_description *v = &self->swarm->values;
     const bool is_free = p2pi_situation_topology_is_free(&self->situation) && v->tolerate == 0;
-    const char *topology = is_free ? p2pi_plan_default_graph(v, self->situation.choice.nodes) : v->topology.s;
+    const char *topology =
+        is_free ? p2pi_plan_default_graph(v, self->situation.facts, self->situation.choice.nodes) : v->topology.s;
 
     self->situation.choice.reason[0] = '\0';
     P2P_TRY(make_graph(self, topology));

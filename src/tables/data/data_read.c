@@ -3,6 +3,7 @@
 
 #include "core/base/fail.h"
 #include "core/base/sized.h"
+#include "tables/data/class_shares.h"
 #include "tables/data/data_summary.h"
 #include "tables/data/feature_map.h"
 #include "tables/data/passes.h"
@@ -170,7 +171,7 @@ read_by_profile(p2p_data **out, p2pi_scan *s, const p2pi_profile *profile, const
     P2P_TRY(p2pi_profile_sizes(profile, &schema, (*out)->whole->arena, &(*out)->whole->sizes));
     (*out)->whole->imputed = count_missing(profile);
     (*out)->whole->incomplete = profile->incomplete;
-    return P2P_OK;
+    return p2pi_class_shares_take(*out, profile);
 }
 
 /* swarm: as the caller has given it. shard: the rows to store. */
@@ -183,6 +184,8 @@ read_common(p2p_data **out, p2pi_scan *s, const p2p_shard *swarm, const p2p_shar
     if (f > 0 && swarm->nodes > 2 * f && p2pi_scan_is_table(s))
         P2P_TRY(p2pi_robust_table(s, swarm, column, f, &unprotected));
     P2P_TRY(read_by_profile(out, s, &s->profile, shard, column));
+    if (s->profile.columns[0].level_count == 0)
+        P2P_TRY(p2pi_class_shares_count(*out, s->labels, s->rows));
     (*out)->whole->digest = s->digest;
     return s->site_count > 1 || unprotected.count > 0 ? p2pi_sites_in_file_compare(s, &unprotected, *out) : P2P_OK;
 }

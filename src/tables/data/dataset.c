@@ -2,6 +2,7 @@
 #include "tables/data/dataset.h"
 
 #include "core/base/fail.h"
+#include "tables/data/class_shares.h"
 #include "tables/data/scan.h"
 #include "tables/data/schemas.h"
 
@@ -199,6 +200,7 @@ describe_rows(p2p_data *self)
         p2pi_ranges_add(&self->whole->ranges, &row);
     }
     p2pi_ranges_end(&self->whole->ranges);
+    P2P_TRY(p2pi_class_shares_count(self, self->labels, a->rows));
     return find_sizes(self);
 }
 

@@ -26,6 +26,7 @@ typedef struct {
     uint64_t digest;   /* of the file; 0: the nodes have no common file */
     p2pi_ranges ranges;
     p2pi_column_sizes sizes;
+    const double *class_shares; /* for each class of the schema (class_shares.h); NULL: they are not known */
     const char *const *site_names;
     const size_t *references; /* the reference level of each column (reference_levels.h); NULL: the first ones */
     int is_user_table;        /* a table, and no installed sample. The defaults of problems depend on it */

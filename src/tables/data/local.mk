@@ -1,4 +1,5 @@
 libinternal_la_SOURCES += \
+	%D%/class_shares.c %D%/class_shares.h \
 	%D%/classes.c %D%/classes.h \
 	%D%/codes.c %D%/codes.h \
 	%D%/column_sizes.c %D%/column_sizes.h \

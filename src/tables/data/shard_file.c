@@ -133,6 +133,7 @@ pass_arrays(shard_file *self, const p2p_data *data)
     PASS(self, whole->ranges.seen, whole->ranges.cols);
     PASS(self, whole->sizes.of, whole->sizes.count);
     PASS(self, whole->sizes.means, whole->sizes.mean_count);
+    PASS(self, whole->class_shares, data->schema.class_count);
     PASS(self, whole->references, data->schema.column_count);
 }
 

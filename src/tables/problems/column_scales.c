@@ -139,16 +139,16 @@ new_scales(p2p_problem *problem, const column_set *columns)
 /* ---- the centres */
 
 static bool
-needs_centres(const column_set *self)
+has_offsets(const p2pi_column_sizes *sizes)
 {
     double offsets = 0;
 
-    for (size_t i = 0; i < self->sizes.mean_count; i++) {
-        const p2pi_column_mean *m = &self->sizes.means[i];
+    for (size_t i = 0; i < sizes->mean_count; i++) {
+        const p2pi_column_mean *m = &sizes->means[i];
 
         offsets += m->mean != 0 ? m->mean / m->variance * m->mean : 0;
     }
-    return self->shape->a.ones && offsets > OFFSETS_LEAST;
+    return offsets > OFFSETS_LEAST;
 }
 
 /* A constant column becomes empty. A column of 0 and 1 keeps its unit, however frequent the 1 is. */
@@ -201,19 +201,48 @@ choose_centred(p2p_problem *self, const column_set *raw)
     return P2P_OK;
 }
 
+bool
+p2pi_knows_all_rows(const p2p_problem *self)
+{
+    return self->data->whole->sizes.count > 0 && self->data->schema.site_count == self->nodes;
+}
+
 p2p_status
 p2pi_column_scales_choose(p2p_problem *self, const p2pi_linear_shape *shape)
 {
     const column_set columns = { shape, self->data->whole->sizes };
 
-    /* A set that was not made for these nodes may have other sizes at each of them. */
-    if (columns.sizes.count == 0 || self->data->schema.site_count != self->nodes)
+    if (!p2pi_knows_all_rows(self))
         return P2P_OK;
     P2PI_ASSERT(columns.sizes.count <= shape->a.cols);
     if (has_mixed_units(&columns) || scale_of_intercept(&columns) < 1)
         self->scales = new_scales(self, &columns);
     P2P_TRY(p2pi_arena_status(self->arena));
-    return needs_centres(&columns) ? choose_centred(self, &columns) : P2P_OK;
+    return shape->a.ones && has_offsets(&columns.sizes) ? choose_centred(self, &columns) : P2P_OK;
+}
+
+p2p_status
+p2pi_column_scales_centre_inputs(p2p_problem *self, size_t outputs)
+{
+    const p2pi_column_sizes *sizes = &self->data->whole->sizes;
+    p2pi_scales *scales;
+    p2pi_centre *centres;
+
+    if (!p2pi_knows_all_rows(self) || !has_offsets(sizes))
+        return P2P_OK;
+    scales = p2pi_arena_take(self->arena, sizeof *scales);
+    centres = p2pi_arena_array(self->arena, sizes->mean_count, sizeof *centres);
+    if (scales == NULL || centres == NULL)
+        return P2P_ENOMEM;
+    for (size_t i = 0; i < sizes->mean_count; i++)
+        centres[i] = (p2pi_centre){ sizes->means[i].feature, rounded_mean(&sizes->means[i]) };
+    *scales = (p2pi_scales){ .first = self->dim,
+                             .centres = centres,
+                             .centre_count = sizes->mean_count,
+                             .outputs = outputs,
+                             .features = self->data->rows.cols };
+    self->centred = scales;
+    return P2P_OK;
 }
 
 /* ---- the constants */

@@ -30,6 +30,10 @@ typedef struct {
  * their sizes. Entries after the intercepts, such as further layers of a network, get the factor 1. P2P_ENOMEM.
  */
 p2p_status p2pi_column_scales_choose(p2p_problem *self, const p2pi_linear_shape *shape);
+/** For `open` of a network, whose first layer has this number of outputs: set self->centred, without factors. P2P_ENOMEM. */
+p2p_status p2pi_column_scales_centre_inputs(p2p_problem *self, size_t outputs);
+/** Returns true if the facts about all rows are equal at all nodes. A set that was made for other nodes may differ. */
+bool p2pi_knows_all_rows(const p2p_problem *self);
 /** For `scaled_constants`. P2P_ENOMEM. */
 p2p_status p2pi_column_scales_constants(const p2pi_scales *scales, const p2pi_linear_shape *shape, double *smoothness,
                                         double *diagonal);

@@ -8,6 +8,8 @@
 #include "core/base/decimal.h"
 #include "core/base/numeric/sum.h"
 #include "core/problem/bound.h"
+#include "tables/data/class_shares.h"
+#include "tables/problems/best_constant.h"
 #include "tables/problems/column_moments.h"
 #include "tables/problems/column_scales.h"
 #include "tables/problems/linear_losses.h"
@@ -481,6 +483,20 @@ choose_scales(p2p_problem *self)
     return p2pi_column_scales_choose(self, &shape);
 }
 
+/* No node knows the offsets or the trials of all rows. */
+static p2p_status
+choose_constant(p2p_problem *self)
+{
+    const linear *s = self->state;
+    double mean = p2pi_mean_label(self->data);
+
+    if (!s->param.intercept || s->offsets != NULL || s->loss->constant == NULL)
+        return P2P_OK;
+    if (s->loss->two_classes)
+        mean = s->scale * mean + s->shift;
+    return p2pi_best_constant_set(self, s->loss->constant(s->param.width, mean));
+}
+
 static p2p_status
 linear_open(p2p_problem *self)
 {
@@ -507,7 +523,8 @@ linear_open(p2p_problem *self)
     P2P_TRY(take_labels(self));
     P2P_TRY(
         p2pi_problem_regression(self, &(p2pi_regression){ .family = family_of(self), .lambda = s->param.lambda }));
-    return choose_scales(self);
+    P2P_TRY(choose_scales(self));
+    return choose_constant(self);
 }
 
 /* ---- the table */

@@ -89,9 +89,41 @@ hinge_curvature(double width)
     return 1 / width;
 }
 
-const p2pi_loss p2pi_loss_squares = { squares_value, squares_slope, squares_curve, one, 0, 1 };
-const p2pi_loss p2pi_loss_huber = { huber_value, huber_slope, huber_curve, one, 0, 0 };
-const p2pi_loss p2pi_loss_logistic = { logistic_value, logistic_slope, logistic_curve, quarter, 1, 0 };
-const p2pi_loss p2pi_loss_hinge = { hinge_value, hinge_slope, hinge_curve, hinge_curvature, 1, 0 };
-const p2pi_loss p2pi_loss_binomial = { binomial_value, binomial_slope, binomial_curve, quarter, 0, 0 };
-const p2pi_loss p2pi_loss_poisson = { poisson_value, poisson_slope, poisson_curve, NULL, 0, 0 };
+/* ---- the best constants */
+
+static double
+same_mean(double width, double mean)
+{
+    (void)width;
+    return mean;
+}
+
+static double
+log_odds(double width, double mean)
+{
+    (void)width;
+    return log((1 + mean) / (1 - mean));
+}
+
+static double
+log_mean(double width, double mean)
+{
+    (void)width;
+    return log(mean);
+}
+
+/* The rows of the rarer class lie on the rounded part of the hinge, or else on its straight part. */
+static double
+hinge_constant(double width, double mean)
+{
+    const double lead = fabs(mean);
+
+    return copysign(fmax(lead, 1 - width * (1 - lead) / (1 + lead)), mean);
+}
+
+const p2pi_loss p2pi_loss_squares = { squares_value, squares_slope, squares_curve, one, 0, 1, same_mean };
+const p2pi_loss p2pi_loss_huber = { huber_value, huber_slope, huber_curve, one, 0, 0, same_mean };
+const p2pi_loss p2pi_loss_logistic = { logistic_value, logistic_slope, logistic_curve, quarter, 1, 0, log_odds };
+const p2pi_loss p2pi_loss_hinge = { hinge_value, hinge_slope, hinge_curve, hinge_curvature, 1, 0, hinge_constant };
+const p2pi_loss p2pi_loss_binomial = { binomial_value, binomial_slope, binomial_curve, quarter, 0, 0, NULL };
+const p2pi_loss p2pi_loss_poisson = { poisson_value, poisson_slope, poisson_curve, NULL, 0, 0, log_mean };

@@ -19,6 +19,8 @@ typedef struct {
     double (*curvature)(double width); /* c: phi'' lies in [0, c]. NULL: it has no bound */
     int two_classes;                   /* labels are taken as -1 and +1 */
     int quadratic;                     /* phi'' is constant: the Hessian gives the strong convexity */
+    /** Returns the best common u for labels with this mean. Huber's loss takes that of the squares. NULL: unknown. */
+    double (*constant)(double width, double mean);
 } p2pi_loss;
 
 extern const p2pi_loss p2pi_loss_squares, p2pi_loss_huber, p2pi_loss_logistic, p2pi_loss_hinge, p2pi_loss_binomial,

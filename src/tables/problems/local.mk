@@ -1,4 +1,5 @@
 libinternal_la_SOURCES += \
+	%D%/best_constant.c %D%/best_constant.h \
 	%D%/built_in.c %D%/built_in.h \
 	%D%/built_in_parts.c \
 	%D%/column_moments.c %D%/column_moments.h \

@@ -8,6 +8,9 @@
 #include "tables/problems/built_in.h"
 
 #include "core/base/token.h"
+#include "tables/data/class_shares.h"
+#include "tables/problems/best_constant.h"
+#include "tables/problems/column_scales.h"
 #include "tables/problems/dense_net.h"
 
 #include <p2popt/random.h>
@@ -176,7 +179,12 @@ mlp_open(p2p_problem *self)
         P2P_TRY(add_layer(self, 'W', l, out, in, P2P_LAYER_DECAY));
         P2P_TRY(add_layer(self, 'b', l, out, 1, 0));
     }
-    return take_buffer(self);
+    self->has_penalty = s->param.lambda > 0;
+    P2P_TRY(take_buffer(self));
+    P2P_TRY(p2pi_column_scales_centre_inputs(self, s->net.widths[1]));
+    if (s->param.squares)
+        return p2pi_best_constant_set(self, p2pi_mean_label(self->data));
+    return p2pi_best_constant_of_classes(self, s->net.widths[s->net.count]);
 }
 
 static const p2p_option mlp_options[] = {

@@ -16,6 +16,7 @@
 
 #include "core/base/dense/dense.h"
 #include "core/base/numeric/sum.h"
+#include "tables/problems/best_constant.h"
 #include "tables/problems/column_moments.h"
 #include "tables/problems/column_scales.h"
 
@@ -458,6 +459,8 @@ softmax_open(p2p_problem *self)
         return P2P_ENOMEM;
     shape = shape_of(s);
     P2P_TRY(p2pi_column_scales_choose(self, &shape));
+    if (s->param.intercept)
+        P2P_TRY(p2pi_best_constant_of_classes(self, s->k));
     return p2pi_problem_regression(self, &(p2pi_regression){ .family = P2PI_SOFTMAX, .lambda = s->param.lambda });
 }
 

@@ -278,7 +278,7 @@ has_offset(const p2pi_rows *dense, size_t column)
     return high > low && fmax(low, -high) > RANGES * (high - low);
 }
 
-/* Minibatch runs scale the columns, but do not centre them. A column of years then looks like the intercept. */
+/* With minibatches, only the default SGD centres the columns. Otherwise a column of years looks like the intercept. */
 static void
 report_offset(const p2pi_node_state *node, const p2pi_rows *rows)
 {
@@ -296,6 +296,14 @@ report_offset(const p2pi_node_state *node, const p2pi_rows *rows)
                       k + 1);
 }
 
+static bool
+is_centred(const p2pi_node_state *node, const p2p_problem *problem)
+{
+    const p2pi_scales *scales = p2pi_plan_constants(node->values, problem, 0).scales;
+
+    return scales != NULL && scales->centre_count > 0;
+}
+
 static void
 report_problem(const p2pi_tables *self)
 {
@@ -306,7 +314,7 @@ report_problem(const p2pi_tables *self)
     p2pi_provider_report(self->provider);
     if (problem->data != NULL && strcmp(problem->vt->entry.name, "mlp") == 0)
         report_raw_columns(self->node, &problem->data->whole->sizes);
-    else if (problem->data != NULL && self->node->values->batch > 0)
+    else if (problem->data != NULL && self->node->values->batch > 0 && !is_centred(self->node, problem))
         report_offset(self->node, &problem->data->rows);
     if (problem->data == NULL || !problem->data->whole->is_user_table)
         return;

@@ -63,6 +63,44 @@ START_TEST(a_robust_call_settles_in_any_units)
 }
 END_TEST
 
+static p2p_status
+noisy_bowl(void *user, size_t rank, const double *x, double *g)
+{
+    g[0] = x[0] - (double)rank - 1 + (erand48(user) - 0.5);
+    return P2P_OK;
+}
+
+static p2p_status
+loss_of_bowl(void *user, size_t rank, const double *x, double *value)
+{
+    (void)user;
+    *value = (x[0] - (double)rank - 1) * (x[0] - (double)rank - 1) / 2;
+    return failing_call > 0 ? p2p_fail(P2P_EUSER, "the sensor is broken") : P2P_OK;
+}
+
+START_TEST(the_last_check_has_the_loss_and_the_slope)
+{
+    unsigned short seed[3] = { 1, 2, 3 };
+    p2p_solve_config problem = {
+        sizeof problem, 1, noisy_bowl, seed, .settings = "rounds=200", .value = loss_of_bowl
+    };
+    p2p_verdict verdict = { .size = sizeof verdict };
+
+    failing_call = 0;
+    ck_ok(p2p_solve_in_process(&problem, 3, (double[]){ 0 }, &verdict));
+    ck_assert(verdict.outcome == P2P_APPROXIMATE && verdict.motion == P2P_MOTION_NONE);
+    ck_assert_double_eq_tol(verdict.start_value, 14.0 / 6, 1e-12);
+    ck_assert_double_eq_tol(verdict.value, 2.0 / 6, 1e-3);
+    problem.settings = "rounds=8";
+    ck_ok(p2p_solve_in_process(&problem, 3, (double[]){ 0 }, &verdict));
+    ck_assert_int_ne(verdict.motion, P2P_MOTION_NONE);
+    failing_call = 1;
+    ck_assert_int_eq(p2p_solve_in_process(&problem, 3, (double[]){ 0 }, &verdict), P2P_EUSER);
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "value of node"));
+    failing_call = 0;
+}
+END_TEST
+
 /* The nodes probe the gradient in their start and in their checks. No failure may get lost there. */
 START_TEST(each_failure_of_the_gradient_ends_the_call)
 {
@@ -290,6 +328,7 @@ one_call_suite(void)
 
     tcase_add_test(all, a_limit_of_the_rounds_keeps_the_verdict);
     tcase_add_test(all, each_failure_of_the_gradient_ends_the_call);
+    tcase_add_test(all, the_last_check_has_the_loss_and_the_slope);
     tcase_add_test(all, a_robust_call_settles_in_any_units);
     tcase_add_test(all, a_signal_or_a_thread_cancels_the_call);
     tcase_add_test(all, wrong_problems_are_refused);

@@ -123,7 +123,7 @@ START_TEST(one_noisy_node_decides_for_all)
     task.exact = NODES - 1;
     start(NULL);
     ends_at(NULL);
-    ck_assert_uint_eq(task.calls[0], 2 + 4 * ROUNDS); /* the last check needs no gradient */
+    ck_assert_uint_eq(task.calls[0], 2 + 4 * ROUNDS + 16); /* with the tests of noise and slope */
 }
 END_TEST
 

@@ -41,6 +41,7 @@ enum {
     P2PI_HAS_POINT = 2,   /* END */
     P2PI_MEASURES = 4,    /* POINT, GRADIENTS: the check measures for the next metric */
     P2PI_HAS_HESSIAN = 8, /* GRADIENTS; METRIC: it has a matrix */
+    P2PI_HAS_SLOPES = 16, /* GRADIENTS of the last check: the sums of slope_test.h follow the sites */
     P2PI_SKETCHES = 32,   /* POINT: it orders a sketch. GRADIENTS, METRIC: the packet ends with one */
     P2PI_NAMES_POINT = 64 /* all but END: the checks send differences (check_differences.c) */
 };

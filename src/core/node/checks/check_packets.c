@@ -17,6 +17,12 @@ has_scores(const p2pi_optimality *self, const p2pi_check_message *m)
     return p2pi_check_is_last(self) && (m->wave == P2PI_WAVE_GRADIENTS || m->wave == P2PI_WAVE_END);
 }
 
+static bool
+has_slopes(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    return p2pi_check_is_last(self) && m->wave == P2PI_WAVE_GRADIENTS && (m->flags & P2PI_HAS_SLOPES);
+}
+
 /* The changes are the sums of the probes of a game (core/metric/game_probes.h). */
 static bool
 has_changes(const p2pi_optimality *self, const p2pi_check_message *m)
@@ -86,6 +92,8 @@ bytes_of(const p2pi_optimality *self, const p2pi_check_message *m)
 
     if (has_sites(m))
         bytes += p2pi_rank_set_bytes(self->node);
+    if (has_slopes(self, m))
+        bytes += p2pi_slope_test_bytes(self->node->dim);
     if (has_blocks(self, m))
         bytes += p2pi_check_block_bytes(self) + bytes_after_blocks(self, m);
     if (has_changes(self, m))
@@ -108,6 +116,8 @@ flags_of(const p2pi_optimality *self, uint32_t wave)
         return self->metric.head->has_matrix ? P2PI_HAS_HESSIAN : 0;
     if (wave == P2PI_WAVE_POINT)
         return measures | (self->s->is_trial ? P2PI_IS_TRIAL : 0);
+    if (wave == P2PI_WAVE_GRADIENTS && self->program.slopes != NULL)
+        return P2PI_HAS_SLOPES;
     if (wave != P2PI_WAVE_GRADIENTS || !measures)
         return 0;
     if (self->game != NULL)
@@ -166,6 +176,8 @@ p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
         p2pi_write_bytes(&w, &self->scores.sums, sizeof self->scores.sums);
     if (has_sites(m))
         p2pi_write_bytes(&w, is_sum ? self->sites : self->call.sites, p2pi_rank_set_bytes(self->node));
+    if (has_slopes(self, m))
+        p2pi_write_bytes(&w, p2pi_slope_test_sums(self->program.slopes), p2pi_slope_test_bytes(self->node->dim));
     if (has_blocks(self, m))
         p2pi_write_bytes(&w, self->sums.blocks, p2pi_check_block_bytes(self));
     if (has_curvature(self, m))
@@ -326,8 +338,12 @@ p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_message *m
     if (m->bits > self->s->bits)
         self->s->bits = m->bits;
     if (has_scores(self, m)) {
+        const uint8_t *missing = packet->bytes + packet->len - p2pi_rank_set_bytes(self->node);
+
         p2pi_scores_add(&self->scores.sums, &self->scores.unpacked);
-        p2pi_rank_set_join(self->node, self->missing, packet->bytes + packet->len - p2pi_rank_set_bytes(self->node));
+        p2pi_rank_set_join(self->node, self->missing, missing);
+        if (has_slopes(self, m) && self->program.slopes != NULL)
+            p2pi_slope_test_add(self->program.slopes, missing - p2pi_slope_test_bytes(self->node->dim));
         return;
     }
     p2p_vec_axpy(self->sum, 1, p2p_view_of(self->work));

@@ -4,17 +4,23 @@
 
 #include "core/problem/problems.h"
 
+#include <p2popt/verdict.h>
+
 /** A weighted mean. */
 typedef struct {
     double sum, weight;
 } p2pi_score;
 
 enum {
-    P2PI_SCORE_VALUE,       /* f with the common regulariser */
-    P2PI_SCORE_START_VALUE, /* the same at the default start */
+    P2PI_SCORE_VALUE,          /* f with the common regulariser, at the model x */
+    P2PI_SCORE_START_VALUE,    /* the same at x_0, the start of the default SGD or of a program */
+    P2PI_SCORE_CONSTANT_VALUE, /* at the best constant prediction */
+    P2PI_SCORE_VALUE_BEHIND,   /* at x_0 - (x - x_0) */
+    P2PI_SCORE_VALUE_AHEAD,    /* at x + (x - x_0) */
     P2PI_SCORE_ACCURACY,
     P2PI_SCORE_VALIDATION_VALUE,
     P2PI_SCORE_VALIDATION_ACCURACY,
+    P2PI_SCORE_STEEPNESS, /* of slope_test.h. Only the root sets it */
     P2PI_SCORES
 };
 
@@ -23,16 +29,16 @@ typedef struct {
 } p2pi_scores;
 
 /**
- * Compute the terms of one site at x. The problem of a program has none.
+ * Compute the terms of one site with a built-in problem at x. A game has none.
  *
  * @param validation may be NULL.
- * @param start      gets the default start. No data: the run had another start, so the sum has no start value.
+ * @param work       scratch like x.
  */
-p2pi_scores p2pi_scores_at(p2p_problem *problem, p2p_problem *validation, p2p_view x, p2p_vec start);
+p2pi_scores p2pi_scores_at(p2p_problem *problem, p2p_problem *validation, p2p_view x, p2p_vec work);
 void p2pi_scores_add(p2pi_scores *self, const p2pi_scores *other);
 /** Returns NaN if the score is unknown. */
 double p2pi_scores_mean(const p2pi_scores *self, int score);
-/** Returns true if the start value is known, and the value is not below it. */
-bool p2pi_scores_show_no_fall(const p2pi_scores *self);
+/** Compare the model with the best constant of the problem. If that is unknown, compare it with the start. */
+p2p_likeness p2pi_scores_no_better(const p2pi_scores *self, const p2p_problem *problem);
 
 #endif

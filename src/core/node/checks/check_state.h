@@ -27,6 +27,7 @@
 #include "core/metric/newton_step.h"
 #include "core/node/checks/check_kind.h"
 #include "core/node/checks/check_schedule.h"
+#include "core/node/checks/slope_test.h"
 #include "core/problem/spans.h"
 
 /** Bits of the duties towards a neighbour. */
@@ -121,6 +122,13 @@ struct p2pi_optimality {
         p2pi_scores sums, unpacked; /* of the subtree, and of the packet that was read last */
         p2pi_last_share share;
     } scores;
+    struct {                     /* last_questions.c */
+        p2p_vec start;           /* no data: the last check asks no questions */
+        bool has_start;          /* it has x_0 */
+        unsigned question;       /* the next one */
+        size_t *rows;            /* of a minibatch; NULL: the program draws them */
+        p2pi_slope_test *slopes; /* NULL: the check does not test them */
+    } program;
     uint8_t *duties;  /* by neighbour */
     uint8_t *missing; /* a bit for each site that the result lacks. The last check collects them in its sums */
     p2pi_check_receipt receipt;
@@ -451,5 +459,10 @@ void p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop);
 /** The node has computed its gradient at the point. */
 void p2pi_check_make_receipt(p2pi_optimality *self);
 void p2pi_check_send_receipts(p2pi_optimality *self, size_t i, size_t hop);
+
+/* ---- last_questions.c */
+
+/** Begin the terms of a program at the point. Errors of its callbacks. */
+p2p_status p2pi_check_question_program(p2pi_optimality *self);
 
 #endif

@@ -1,4 +1,4 @@
-/* The two tests of drift.h, on every stride-th entry of the iterate. */
+/* The two tests of drift.h. Here, an entry is the sum of a group of `stride` entries of the iterate. */
 #include "core/node/checks/drift.h"
 
 #include <math.h>
@@ -12,13 +12,15 @@
 enum { TRAVEL = 2 };
 
 enum {
-    SAMPLE = 1024,    /* entries at most; a limit for the memory */
+    GROUPS = 1024,    /* of a minimisation, at most; a limit for the memory */
     BLOCKS = 20,      /* in the second half, as is usual for the method of batch means */
     LEAST_BLOCKS = 8, /* below this, a standard error is too uncertain */
 };
 
 /* In standard errors. With 20 blocks, an entry on a random walk exceeds it with the probability 1e-5 (Student's t). */
 static const double SIGNIFICANT = 6;
+/* Above SIGNIFICANT, this probability falls at least with this power of the limit. */
+static const double TAIL_POWER = 12;
 
 typedef struct {
     double start, last;  /* x_k in the first round, and at the end of the last block */
@@ -37,9 +39,9 @@ struct p2pi_drift {
 };
 
 p2pi_drift *
-p2pi_drift_new(p2pi_arena *arena, size_t dim)
+p2pi_drift_new(p2pi_arena *arena, size_t dim, bool is_game)
 {
-    const size_t stride = dim / SAMPLE + 1;
+    const size_t stride = is_game ? 1 : dim / GROUPS + 1;
     const size_t count = (dim + stride - 1) / stride;
     p2pi_drift *self = p2pi_arena_take(arena, sizeof *self + count * sizeof *self->of);
 
@@ -68,10 +70,17 @@ start_over(p2pi_drift *self, uint32_t limit)
     self->limit = limit;
 }
 
+/* The weights differ, so that opposite moves of two entries do not cancel. */
 static double
 entry_of(const p2pi_drift *self, p2p_view x, size_t k)
 {
-    return p2p_vec_get(x, k * self->stride);
+    const size_t first = k * self->stride, end = MIN(first + self->stride, x.dim);
+    const double rise = 1 / (double)self->stride;
+    double sum = 0;
+
+    for (size_t i = first; i < end; i++)
+        sum += (1 + rise * (double)(i - first)) * p2p_vec_get(x, i);
+    return sum;
 }
 
 /* For the test of travel: measure the distance from the start, and note if it has not grown. */
@@ -137,10 +146,12 @@ p2pi_drift_travels(const p2pi_drift *self)
     return !self->has_turned && self->distance > TRAVEL * self->half;
 }
 
+/* The limit grows above GROUPS entries, so that a longer vector has no more false alarms. */
 bool
 p2pi_drift_exceeds_noise(const p2pi_drift *self)
 {
     const double n = self->blocks;
+    const double limit = SIGNIFICANT * pow(fmax(1, (double)self->count / GROUPS), 1 / TAIL_POWER);
 
     if (self->blocks < LEAST_BLOCKS)
         return self->is_whole;
@@ -148,7 +159,7 @@ p2pi_drift_exceeds_noise(const p2pi_drift *self)
         const double mean = self->of[k].sum / n;
         const double variance = fmax(0, self->of[k].squares - n * mean * mean) / (n - 1);
 
-        if (fabs(mean) > SIGNIFICANT * sqrt(variance / n))
+        if (fabs(mean) > limit * sqrt(variance / n))
             return true;
     }
     return false;

@@ -7,7 +7,8 @@
  *   - Drift against noise, for a noisy game. The half is cut into blocks. For some entry, the mean move in a block is far
  *     above its standard error. At the noise floor, the moves cancel. A run that slows down on its way fails only this test.
  *
- * Both tests use a sample of the entries, so their cost does not grow with the model.
+ * A game watches each entry alone, because the noise of other entries would hide its drift. The test of travel adds up
+ * the entries anyway. So a minimisation watches sums of groups of entries, and its memory does not grow with the model.
  */
 #ifndef P2PI_DRIFT_H
 #define P2PI_DRIFT_H
@@ -19,7 +20,7 @@
 typedef struct p2pi_drift p2pi_drift;
 
 /** The result is in the arena. NULL: P2P_ENOMEM. */
-p2pi_drift *p2pi_drift_new(p2pi_arena *arena, size_t dim);
+p2pi_drift *p2pi_drift_new(p2pi_arena *arena, size_t dim, bool is_game);
 /** The state for a checkpoint. Without it, a finished run that resumes would pass both tests. */
 void *p2pi_drift_memory(p2pi_drift *self, size_t *bytes);
 /** Take the iterate after this number of complete rounds. limit: the rounds of the run. */

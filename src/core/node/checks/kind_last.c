@@ -40,25 +40,32 @@ choose_point(p2pi_optimality *self)
 static p2p_status
 evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
 {
-    const p2p_vec start = self->node->start == NULL ? self->work : (p2p_vec){ 0 };
-
     (void)x;
     (void)has_copy;
     memset(self->missing, 0, p2pi_rank_set_bytes(self->node));
-    if (self->scores.share.has_data) {
-        self->scores.sums = p2pi_scores_at(self->problem, self->scores.validation, p2p_view_of(self->point), start);
+    self->scores.sums = (p2pi_scores){ 0 };
+    if (self->program.slopes != NULL)
+        p2pi_slope_test_begin(self->program.slopes);
+    if (!self->scores.share.has_data) {
+        self->s->terms = 0;
+        p2pi_rank_set_add(self->missing, self->node->rank);
         return P2P_OK;
     }
-    self->scores.sums = (p2pi_scores){ 0 };
-    self->s->terms = 0;
-    p2pi_rank_set_add(self->missing, self->node->rank);
+    if (!p2pi_problem_is_built_in(self->problem))
+        return p2pi_check_question_program(self);
+    self->scores.sums = p2pi_scores_at(self->problem, self->scores.validation, p2p_view_of(self->point), self->work);
     return P2P_OK;
 }
 
 static p2p_status
 conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
 {
+    const p2pi_slope_test *slopes = self->program.slopes;
+
     (void)bits;
+    if (slopes != NULL)
+        self->scores.sums.of[P2PI_SCORE_STEEPNESS] =
+            (p2pi_score){ p2pi_slope_test_steepness(slopes, (size_t)self->s->terms), 1 };
     j->result.nodes = (uint32_t)self->s->terms;
     j->result.flags = P2PI_IS_LAST;
     return P2P_OK;

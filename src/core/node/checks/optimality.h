@@ -57,6 +57,14 @@ typedef struct {
 
 /** Call this before the first hop of the last check. */
 void p2pi_optimality_share(p2pi_optimality *self, p2pi_last_share share);
+/** Let the last check ask a program for its loss, and perhaps for gradients (last_questions.c). P2P_ENOMEM. */
+p2p_status p2pi_optimality_question_program(p2pi_optimality *self, bool has_own_loop, bool tests_slope);
+/** Give x_0 to the last check. self may be NULL. */
+void p2pi_optimality_note_start(p2pi_optimality *self, p2p_view x);
+/** For an own loop: the point that the last check asks for, or no data; the place of its loss, or NULL; its gradient. */
+p2p_view p2pi_optimality_question(const p2pi_optimality *self, uint32_t *draw);
+double *p2pi_optimality_place_of_answer(p2pi_optimality *self);
+p2p_status p2pi_optimality_answer(p2pi_optimality *self, p2p_view g);
 /** Returns the scores of a last check that has given this node the mean, or else NULL. self may be NULL. */
 const p2pi_scores *p2pi_optimality_scores(const p2pi_optimality *self);
 /** Release the packets. self may be NULL. */

@@ -113,7 +113,7 @@ add_scales(p2pi_hello *hello, const p2pi_description *v, const p2p_problem *prob
 
     if (scales == NULL)
         return P2P_OK;
-    for (size_t k = 0; k < problem->dim; k++)
+    for (size_t k = 0; scales->factors != NULL && k < problem->dim; k++)
         sum = p2pi_crc32(sum, &(uint8_t){ (uint8_t)ilogb(scales->factors[k]) }, 1);
     for (size_t i = 0; i < scales->centre_count; i++)
         sum = p2pi_crc32(sum, &scales->centres[i].mean, sizeof(double));

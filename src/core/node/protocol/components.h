@@ -180,7 +180,8 @@ struct p2pi_machine {
         size_t awaited, reported; /* layers of the gradient that a check has asked for; those that are final */
         double start_value;       /* with a robust aggregator: f_i(x_0), or NaN */
         uint32_t start_digest;    /* of x_0; 0: none */
-        int no_better;            /* the result is no better than x_0 */
+        bool may_ask_at_end;      /* the own loop answers the questions of the last check */
+        p2p_likeness no_better;   /* as in p2p_verdict */
         bool is_decided;          /* the votes on a plateau have set the limit */
     } verdict;
     struct { /* waits.c */

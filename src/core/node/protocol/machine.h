@@ -194,6 +194,8 @@ bool p2pi_machine_lacks(const p2pi_machine *self, size_t rank);
 p2p_view p2pi_machine_solution(const p2pi_machine *self);
 /** Returns the place for the value of an own loop, if its awaited gradient is at the point of a check. Else NULL. */
 double *p2pi_machine_wanted_value(p2pi_machine *self);
+/** As p2p_node_offer_answers. */
+void p2pi_machine_offer_answers(p2pi_machine *self);
 /** As p2p_node_mean_value. */
 double p2pi_machine_mean_value(const p2pi_machine *self);
 /** As p2p_node_verdict. */

@@ -1,5 +1,6 @@
 #include "core/node/protocol/node_verdict.h"
 
+#include "core/node/checks/slope_test.h"
 #include "core/node/membership/grace.h"
 #include "core/node/protocol/service.h"
 
@@ -68,6 +69,23 @@ make_checks(p2pi_machine *self)
     return P2P_OK;
 }
 
+/*
+ * An own loop must expect the questions. A program with a given step size gets no gradient outside its rounds. At a bound,
+ * the gradient of a solution does not vanish.
+ */
+static p2p_status
+plan_questions(p2pi_machine *self)
+{
+    const bool has_own_loop = p2pi_has_own_loop(self);
+    const bool tests_slope = self->plan.step == P2PI_STEP_MEASURED && !(self->plan.facts & P2PI_RUN_PROX);
+
+    if (!(self->plan.facts & P2PI_RUN_PROGRAM) || (self->plan.facts & P2PI_RUN_GAME))
+        return P2P_OK;
+    if (has_own_loop && !self->verdict.may_ask_at_end)
+        return P2P_OK;
+    return p2pi_optimality_question_program(self->last_check, has_own_loop, tests_slope);
+}
+
 static p2p_status
 make_last_check(p2pi_machine *self)
 {
@@ -76,7 +94,7 @@ make_last_check(p2pi_machine *self)
     if (self->last_check == NULL || !p2pi_link_state_renew_tree(self->link_state))
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
     p2pi_inbox_accept_beats(self->inbox);
-    return P2P_OK;
+    return plan_questions(self);
 }
 
 static bool
@@ -98,7 +116,7 @@ make_drift(p2pi_machine *self)
 
     if (self->drift != NULL || !is_watched || (facts & (never_rests | P2PI_RUN_AVERAGE | P2PI_RUN_LOCAL)))
         return P2P_OK;
-    self->drift = p2pi_drift_new(self->node.arena, p2pi_engine_iterate(self->engine).dim);
+    self->drift = p2pi_drift_new(self->node.arena, p2pi_engine_iterate(self->engine).dim, facts & P2PI_RUN_GAME);
     return self->drift != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
 }
 
@@ -149,9 +167,26 @@ announce_limit(p2pi_machine *self)
         p2pi_termination_merge_stop(&self->termination, limit);
 }
 
+static bool
+last_check_asks(p2pi_machine *self, p2p_status *status)
+{
+    if (self->verdict.awaited > 0)
+        *status = p2pi_optimality_answer(self->last_check, p2p_view_of(self->setup.gradient));
+    self->verdict.awaited = self->verdict.reported = 0;
+    if (*status != P2P_OK)
+        return false;
+    self->run.point = p2pi_optimality_question(self->last_check, &self->run.draw);
+    if (self->run.point.data == NULL)
+        return false;
+    self->verdict.awaited = self->provider->problem->layer_count;
+    return true;
+}
+
 bool
 p2pi_verdict_asks(p2pi_machine *self, p2p_status *status)
 {
+    if (self->node.is_closing)
+        return last_check_asks(self, status);
     if ((self->plan.facts & P2PI_RUN_RANDOM) && !self->noise.is_found)
         announce_limit(self);
     if (self->optimality == NULL)
@@ -194,7 +229,16 @@ p2pi_machine_tests_gradient(const p2pi_machine *self)
 double *
 p2pi_machine_wanted_value(p2pi_machine *self)
 {
-    return p2pi_machine_checks(self) ? p2pi_optimality_wanted_value(self->optimality) : NULL;
+    if (!p2pi_machine_checks(self))
+        return NULL;
+    return self->node.is_closing ? p2pi_optimality_place_of_answer(self->last_check)
+                                 : p2pi_optimality_wanted_value(self->optimality);
+}
+
+void
+p2pi_machine_offer_answers(p2pi_machine *self)
+{
+    self->verdict.may_ask_at_end = true;
 }
 
 double
@@ -337,17 +381,35 @@ log_unsolved_entry(const p2pi_machine *self)
                       (size_t)unsolved - 1);
 }
 
-/* Note whether the scores show a fall of the loss, or warn if the last check has given none. */
+/* Returns NaN if the last check has not given this score. */
+static double
+score_of(const p2pi_machine *self, int score)
+{
+    const p2pi_scores *scores = p2pi_optimality_scores(self->last_check);
+
+    return scores != NULL ? p2pi_scores_mean(scores, score) : NAN;
+}
+
+static bool
+is_steep(const p2pi_machine *self)
+{
+    return p2pi_is_steep(score_of(self, P2PI_SCORE_STEEPNESS));
+}
+
+/* Note whether the scores show a fall of the loss. Warn if the model is on a slope, or the last check has given no mean. */
 static void
 judge_last_check(p2pi_machine *self)
 {
     const p2pi_scores *scores = p2pi_optimality_scores(self->last_check);
 
     if (scores != NULL)
-        self->verdict.no_better = p2pi_scores_show_no_fall(scores);
+        self->verdict.no_better = p2pi_scores_no_better(scores, self->provider->problem);
     else if (self->node.is_closing && self->end.reason != P2P_END_FAILED)
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
                       "the last check has given no mean, so this node keeps its own model");
+    if (is_steep(self) && self->end.reason == P2P_END_ROUNDS)
+        p2pi_node_log(&self->node, p2pi_tree_is_root(&self->node) ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+                      "the loss still falls steeply at the result: give more rounds; see p2popt-sgd(7)");
 }
 
 /*
@@ -368,7 +430,7 @@ has_not_learnt(const p2pi_machine *self)
 static void
 compare_with_start(p2pi_machine *self)
 {
-    self->verdict.no_better = own_value(self) >= self->verdict.start_value;
+    self->verdict.no_better = own_value(self) >= self->verdict.start_value ? P2P_LIKE_START : P2P_LIKE_NONE;
     if (self->verdict.no_better)
         p2pi_node_log(&self->node, self->setup.is_site ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
                       "on the data of this site, the result is no better than the start: either this site differs "
@@ -386,12 +448,12 @@ p2pi_verdict_finish(p2pi_machine *self)
     judge_last_check(self);
     if (self->verdict.start_digest == 0 || self->end.reason != P2P_END_ROUNDS)
         return;
-    self->verdict.no_better = p2pi_check_digest(p2pi_engine_iterate(self->engine)) == self->verdict.start_digest;
-    if (self->verdict.no_better)
-        p2pi_node_log(&self->node, P2P_LOG_WARNING,
-                      "the result is no better than the start: the model has not moved");
-    else
+    if (p2pi_check_digest(p2pi_engine_iterate(self->engine)) != self->verdict.start_digest) {
         compare_with_start(self);
+        return;
+    }
+    self->verdict.no_better = P2P_LIKE_START;
+    p2pi_node_log(&self->node, P2P_LOG_WARNING, "the result is no better than the start: the model has not moved");
 }
 
 /*
@@ -476,8 +538,11 @@ p2pi_machine_verdict(const p2pi_machine *self)
                       .tolerance = tolerance > 0 ? tolerance : NAN,
                       .duality_gap = NAN,
                       .movement = NAN,
+                      .value = score_of(self, P2PI_SCORE_VALUE),
+                      .start_value =
+                          self->plan.facts & P2PI_RUN_PROGRAM ? score_of(self, P2PI_SCORE_START_VALUE) : NAN,
                       .limit = (uint32_t)self->node.values->rounds,
-                      .no_better = self->verdict.no_better ? P2P_LIKE_START : P2P_LIKE_NONE,
+                      .no_better = self->verdict.no_better,
                       .sites = (uint32_t)p2pi_seats_members(self->node.swarm) };
 
     list_members(self, p2pi_verdict_of(self).missing, &v);
@@ -487,6 +552,8 @@ p2pi_machine_verdict(const p2pi_machine *self)
         v.limit = (uint32_t)self->plan.rounds;
     if (still_moves(self))
         v.motion = P2P_MOTION_STEADY;
+    else if (is_steep(self))
+        v.motion = P2P_MOTION_DOWNHILL;
     else if (still_drifts(self))
         v.motion = p2pi_plateau_movement(self->plateau, &v.movement) ? P2P_MOTION_DRIFT : P2P_MOTION_UNMEASURED;
     if (v.measure == P2P_MEASURE_NONE)

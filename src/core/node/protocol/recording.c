@@ -602,8 +602,10 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
             return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
     }
     if (p2pi_checkpoints_measure(self->checkpoints, round, drift_name) > 0) { /* a service reads it, and ignores it */
-        drift = self->drift != NULL ? self->drift
-                                    : p2pi_drift_new(self->node.arena, p2pi_engine_iterate(self->engine).dim);
+        const bool is_game = (self->provider->problem->flags & P2P_PROBLEM_GAME) != 0;
+        const size_t dim = p2pi_engine_iterate(self->engine).dim;
+
+        drift = self->drift != NULL ? self->drift : p2pi_drift_new(self->node.arena, dim, is_game);
         if (drift == NULL)
             return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
     }

@@ -245,8 +245,10 @@ follow_metric(p2pi_machine *self)
 {
     const p2pi_metric *metric = p2pi_optimality_metric(self->optimality);
 
-    if (self->node.round == 0)
+    if (self->node.round == 0) {
+        p2pi_optimality_note_start(self->last_check, p2pi_engine_iterate(self->engine));
         return p2pi_optimality_start(self->optimality, p2pi_engine_iterate(self->engine));
+    }
     if (metric == NULL || p2pi_returning_waits(self))
         return P2P_OK;
     return p2pi_engine_adopt(self->engine, metric, self->node.round);
@@ -324,8 +326,9 @@ static void
 begin_round(p2pi_machine *self)
 {
     p2p_status st = P2P_OK;
-    const bool asks =
-        self->run.activity == P2PI_BETWEEN && p2pi_ending_due(self) == P2P_END_NONE && p2pi_verdict_asks(self, &st);
+    const bool may_ask =
+        self->run.activity == P2PI_BETWEEN && (self->node.is_closing || p2pi_ending_due(self) == P2P_END_NONE);
+    const bool asks = may_ask && p2pi_verdict_asks(self, &st);
 
     if (!p2pi_ending_ok(self, st) || asks)
         return;

@@ -18,6 +18,7 @@ p2p_status
 p2pi_start_model_store(p2pi_machine *self)
 {
     const p2p_view saved = p2pi_service_model(self);
+    p2p_problem *problem = self->provider->problem;
     p2p_vec x;
 
     if (self->setup.start.data != NULL && self->node.start != NULL)
@@ -35,8 +36,9 @@ p2pi_start_model_store(p2pi_machine *self)
         p2p_vec_convert(x, saved);
         return P2P_OK;
     }
-    return self->node.start != NULL ? p2pi_provider_trained_point(self->provider, x)
-                                    : p2p_problem_start(self->provider->problem, x);
+    if (self->node.start != NULL)
+        return p2pi_provider_trained_point(self->provider, x);
+    return p2pi_problem_start_in(problem, p2pi_plan_constants(self->node.values, problem, 0).scales, x);
 }
 
 /* A built-in problem has the same x_0 at all nodes, unless a trained model gives it. */

@@ -1,0 +1,138 @@
+"""The default SGD on sites that differ, and its last check; see p2popt-sgd(7)."""
+
+import warnings
+from pathlib import Path
+
+import numpy as np
+import p2popt
+import pytest
+
+FASHION = Path(__file__).parents[2] / "share/data/fashion10k.csv.gz"
+rng = np.random.default_rng(0)
+A = rng.normal(size=(1600, 10))
+NOISE = rng.normal(size=1600)
+SCORES = A @ (2 * rng.normal(size=10))
+FAR = 1e4 + SCORES + NOISE
+WITH_ONES = np.c_[A, np.ones(1600)]
+
+
+def error_of(x, rows=WITH_ONES):
+    """In units of the noise of the labels."""
+    return np.sqrt(np.mean((rows @ x - FAR) ** 2))
+
+
+def fit(rows, labels, problem, nodes=4, **settings):
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", p2popt.ToleranceWarning)
+        return p2popt.solve(rows, labels, problem, nodes, batch=16, transport="sim", **settings)
+
+
+@pytest.mark.parametrize("nodes, topology", [(5, "path"), (16, "ring")])
+def test_sorted_labels_far_from_zero(nodes, topology):
+    result = fit(A, FAR, "ridge:intercept=yes,lambda=1e-6", nodes, topology=topology, shard="by-label")
+    assert result.verdict.outcome == "approximate" and error_of(result.x) < 1.05
+
+
+def test_columns_far_from_zero():
+    result = fit(A + 2000, FAR, "least-squares:intercept=yes", shard="by-label")
+    assert error_of(result.x, np.c_[A + 2000, np.ones(1600)]) < 1.05
+
+
+RARE = (SCORES > 5).astype(float)
+THREE = RARE + (SCORES > 9)
+COUNTS = np.round(50 + SCORES)
+
+
+@pytest.mark.parametrize(
+    "problem, labels, intercepts",
+    [
+        ("ridge", FAR, [FAR.mean()]),
+        ("logistic", RARE, [np.log(RARE.mean() / (1 - RARE.mean()))]),
+        ("svm:gamma=0.5", RARE, [0.5 * RARE.mean() / (1 - RARE.mean()) - 1]),
+        ("poisson", COUNTS, [np.log(COUNTS.mean())]),
+        ("softmax", THREE, (logits := np.log(np.bincount(THREE.astype(int)))) - logits.mean()),
+    ],
+)
+def test_a_model_begins_at_the_best_constant(problem, labels, intercepts):
+    result = fit(A, labels, f"{problem}{',' if ':' in problem else ':'}intercept=yes", rounds=1)
+    assert result.x[-len(intercepts) :] == pytest.approx(intercepts, abs=1e-3)
+
+
+@pytest.mark.parametrize("problem", ["ridge:intercept=yes", "mlp:hidden=4,loss=squares"])
+def test_a_short_run_is_no_better_than_a_constant(problem):
+    verdict = fit(A, 1e4 * FAR, problem, rounds=5).verdict
+    assert verdict.outcome == "not converged" and "no better than a constant" in str(verdict)
+
+
+@pytest.mark.parametrize("problem", ["ridge:intercept=yes", "lasso:intercept=yes", "mlp:hidden=4,loss=squares"])
+def test_a_large_penalty_may_give_a_constant(problem):
+    result = fit(A, FAR, f"{problem},lambda=1e5")
+    assert result.verdict.outcome == "approximate" and result.x[-1] == pytest.approx(FAR.mean(), abs=0.2)
+
+
+def minimize(labels, nodes, start=0, has_loss=True, **settings):
+    def functions(rows, rng):
+        def gradient(x):
+            k = rng.choice(rows, 16)
+            return WITH_ONES[k].T @ (WITH_ONES[k] @ x - labels[k]) / 16
+
+        return lambda x: np.mean((WITH_ONES[rows] @ x - labels[rows]) ** 2) / 2, gradient
+
+    shards = np.split(np.argsort(labels), nodes)
+    fun, jac = zip(*[functions(rows, np.random.default_rng(rank)) for rank, rows in enumerate(shards)])
+    return p2popt.minimize(fun if has_loss else None, np.zeros(11) + start, jac=jac, **settings)
+
+
+@pytest.mark.filterwarnings("error")
+def test_the_verdict_has_the_loss_of_a_program():
+    result = minimize(SCORES + NOISE, 4, rounds=200)
+    assert result.success and result.fun < 0.55 and not result.verdict.is_steep
+    assert result.verdict.value == pytest.approx(result.fun)
+    assert result.verdict.start_value == pytest.approx(np.mean((SCORES + NOISE) ** 2) / 2)
+
+
+def test_a_program_whose_loss_has_risen_has_no_success():
+    solution = np.linalg.lstsq(WITH_ONES, FAR, rcond=None)[0]
+    with pytest.warns(p2popt.ToleranceWarning, match="no better than the start"):
+        assert not minimize(FAR, 4, solution, rounds=20).success
+
+
+def test_a_program_that_is_worse_than_a_constant_gets_a_warning():
+    with pytest.warns(RuntimeWarning, match="the loss still falls steeply"):
+        result = minimize(FAR, 10, has_loss=False, topology="path", rounds=250)
+    assert result.verdict.is_steep and error_of(result.x) > FAR.std()
+
+
+@pytest.mark.parametrize("slow", [0, 1])
+def test_a_drifting_entry_is_found_at_any_place(slow):
+    slopes, solution = np.ones(1024), np.ones(1024)
+    slopes[slow], solution[slow] = 1e-3, 100
+
+    def operator(rng):
+        return lambda x: slopes * (x - solution + rng.normal(0, 0.1, x.size))
+
+    with pytest.warns(p2popt.ToleranceWarning, match="x still moves steadily"):
+        result = p2popt.solve_vi([operator(np.random.default_rng(k)) for k in range(3)], np.zeros(1024), step=0.2)
+    assert not result.success and result.x[slow] < 50
+
+
+@pytest.mark.parametrize("slow", [0, 1])
+def test_a_travelling_entry_is_found_at_any_place(slow):
+    def gradient(rng):
+        return lambda x: np.eye(1, x.size, slow)[0] * (x[slow] - 100 + rng.normal())
+
+    result = p2popt.minimize(
+        None, np.zeros(1024), jac=[gradient(np.random.default_rng(k)) for k in range(2)], rounds=40, step=1e-3
+    )
+    assert result.verdict.still_moves and not result.success
+
+
+def test_a_network_on_16_sorted_sites():
+    """Fashion in 7 x 7 pixels. Adam on the pooled rows reaches 83.7 %."""
+    pytest.importorskip("pandas")
+    rows = np.random.default_rng(0).permutation(np.loadtxt(FASHION, delimiter=","))
+    labels, pixels = rows[:, 0], rows[:, 1:].reshape(-1, 7, 4, 7, 4).mean((2, 4)).reshape(-1, 49)
+    pixels /= pixels.max()
+    result = fit(pixels[:8000], labels[:8000], "mlp:hidden=16,lambda=1e-4", 16, shard="by-label")
+    assert np.mean(result.model.scores(pixels[8000:]).argmax(1) == labels[8000:]) > 0.797
+    assert result.frame()["bytes_per_node"].iloc[-1] <= 1.5e6

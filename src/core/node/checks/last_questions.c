@@ -1,0 +1,148 @@
+/*
+ * The terms of a program in the last check: its loss at x_0 and at the mean, and its gradients for slope_test.h.
+ * Question 0 is at x_0, and the others are at the mean. A program with callbacks answers all of them at once. An own
+ * loop answers one after the other between two hops, and only if it has offered that.
+ */
+#include "core/node/checks/check_state.h"
+#include "core/problem/bound.h"
+#include "core/problem/evaluation.h"
+
+#include <math.h>
+#include <p2popt/unstable/problem_details.h>
+
+enum { AT_START, AT_MEAN, QUESTIONS = AT_MEAN + P2PI_SLOPE_DRAWS };
+
+p2p_status
+p2pi_optimality_question_program(p2pi_optimality *self, bool has_own_loop, bool tests_slope)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t batch = (size_t)node->values->batch;
+
+    self->flags |= has_own_loop ? P2PI_CHECKS_ASK : 0;
+    self->program.start = self->work;
+    self->program.start.data = p2pi_arena_take(node->arena, p2pi_check_vector_bytes(self));
+    if (self->problem->samples > 0 && batch > 0)
+        self->program.rows = p2pi_arena_array(node->arena, batch, sizeof *self->program.rows);
+    if (tests_slope)
+        self->program.slopes = p2pi_slope_test_new(node->arena, node->dim, batch);
+    return p2pi_arena_status(node->arena);
+}
+
+void
+p2pi_optimality_note_start(p2pi_optimality *self, p2p_view x)
+{
+    if (self == NULL || self->program.start.data == NULL)
+        return;
+    p2p_vec_copy(self->program.start, x);
+    self->program.has_start = true;
+}
+
+static p2p_view
+point_of(const p2pi_optimality *self)
+{
+    return p2p_view_of(self->program.question == AT_START ? self->program.start : self->point);
+}
+
+static bool
+wants_value(const p2pi_optimality *self)
+{
+    return self->program.question <= AT_MEAN;
+}
+
+static bool
+wants_gradient(const p2pi_optimality *self)
+{
+    return self->program.question >= AT_MEAN && self->program.slopes != NULL;
+}
+
+/* No usual run reaches these draws in its rounds. */
+static uint32_t
+draw_of(const p2pi_optimality *self)
+{
+    return P2P_ALL_SAMPLES - QUESTIONS + self->program.question;
+}
+
+/* value: with the regulariser. */
+static void
+take_answer(p2pi_optimality *self, double value, p2p_view g)
+{
+    const int score = self->program.question == AT_START ? P2PI_SCORE_START_VALUE : P2PI_SCORE_VALUE;
+
+    if (wants_value(self)) {
+        self->scores.sums.of[score].sum += value;
+        self->scores.sums.of[score].weight += self->problem->weight;
+    }
+    if (wants_gradient(self))
+        p2pi_slope_test_take(self->program.slopes, self->program.question - AT_MEAN, g);
+    self->program.question++;
+    self->sums.given_value = NAN;
+    if (!wants_value(self) && (!wants_gradient(self) || self->program.question == QUESTIONS))
+        self->sums.need = P2PI_NEEDS_NOTHING;
+}
+
+static p2p_status
+compute_gradient(p2pi_optimality *self)
+{
+    const p2pi_description *v = self->node->values;
+    const p2p_batch batch = { (size_t)v->batch, false };
+    size_t *rows = self->program.rows, count = 0;
+
+    if (rows != NULL)
+        P2P_TRY(p2p_problem_batch(self->problem, &batch, (uint64_t)v->seed, self->node->rank, draw_of(self), rows,
+                                  &count));
+    return p2pi_problem_unchecked_grad(self->problem, point_of(self), count > 0 ? rows : NULL, count, self->work);
+}
+
+/* A node that has resumed or joined does not know x_0. A site without a loss makes the pooled one unknown. */
+p2p_status
+p2pi_check_question_program(p2pi_optimality *self)
+{
+    const p2pi_score unknown = { NAN, 1 };
+
+    if (!self->program.has_start)
+        self->scores.sums.of[P2PI_SCORE_START_VALUE] = unknown;
+    if (self->program.start.data == NULL) {
+        self->scores.sums.of[P2PI_SCORE_VALUE] = unknown;
+        return P2P_OK;
+    }
+    self->program.question = self->program.has_start ? AT_START : AT_MEAN;
+    self->sums.given_value = NAN;
+    self->sums.need = P2PI_NEEDS_POINT;
+    while (!(self->flags & P2PI_CHECKS_ASK) && self->sums.need != P2PI_NEEDS_NOTHING) {
+        const bool has_value = wants_value(self) && self->problem->user.value != NULL;
+
+        if (wants_gradient(self))
+            P2P_TRY(compute_gradient(self));
+        take_answer(self, has_value ? p2pi_own_value(self->problem, point_of(self)) : NAN, p2p_view_of(self->work));
+    }
+    return P2P_OK;
+}
+
+/* ---- an own loop */
+
+p2p_view
+p2pi_optimality_question(const p2pi_optimality *self, uint32_t *draw)
+{
+    if (self->sums.need == P2PI_NEEDS_NOTHING)
+        return p2p_nothing;
+    *draw = draw_of(self);
+    return point_of(self);
+}
+
+double *
+p2pi_optimality_place_of_answer(p2pi_optimality *self)
+{
+    return self->sums.need != P2PI_NEEDS_NOTHING && wants_value(self) ? &self->sums.given_value : NULL;
+}
+
+p2p_status
+p2pi_optimality_answer(p2pi_optimality *self, p2p_view g)
+{
+    double psi;
+
+    if (self->sums.need == P2PI_NEEDS_NOTHING)
+        return P2P_OK;
+    P2P_TRY(p2p_problem_regulariser(self->problem, point_of(self), &psi));
+    take_answer(self, self->sums.given_value + psi, g);
+    return P2P_OK;
+}
