@@ -57,7 +57,7 @@ check "at least a quarter of the runs reach their tolerance" test "$(wc -l <reac
 # The check is part of a checkpoint, so the interruptions fall into its waves. Only a run without a metric, as
 # with a given step size, can go on without checks.
 resumes() {
-    set -- --nodes 6 --method cold --problem quadratic:dim=129 --transport sim --quiet --tolerance 1e-9
+    set -- --nodes 6 --topology ring --method cold --problem quadratic:dim=129 --transport sim --quiet --tolerance 1e-9
     "$P2POPT" run "$@" --rounds 2000 --output whole --force || return 1
     for rounds in 8 12 16 20 24 2000; do
         "$P2POPT" run "$@" --rounds $rounds --checkpoint saved --resume-if-any --output pieces
