@@ -98,7 +98,8 @@ def train(family, rule, table, attack, attacker):
             models.append(array_of(report.x).copy())
 
     byzantine = ffi.new("char[]", f"{attack}@{attacker}".encode()) if attack else ffi.NULL
-    config = sized("p2p_node_config", swarm=swarm.handle, on_report=on_report, byzantine=byzantine)
+    details = ffi.new("p2p_node_details *", {"byzantine": byzantine})
+    config = sized("p2p_node_config", swarm=swarm.handle, on_report=on_report, details=details)
     status = lib.p2p_swarm_run(config, b"sim", ffi.NULL, ffi.NULL, ffi.NULL)
     if status in (lib.P2P_EINVAL, lib.P2P_ENOTSUP) and not attack:
         return None

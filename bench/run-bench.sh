@@ -107,12 +107,15 @@ $7 > 0 { printf " %10.4g%s", $7, ratio($7, 7) }
 END { printf "\n" }' "$rows" "$rows"
 
 awk -F'\t' '
+# JSON has no infinity, which a run without a verdict costs.
+function number(text) { return text ~ /inf|nan/ ? "null" : text }
+function quotient(a, b) { return a ~ /inf|nan/ ? "null" : number(sprintf("%.4g", a / b)) }
 $1 == "note" { head = head sprintf("  \"%s\": \"%s\",\n", $2, $3) }
 $1 == "row" {
     body = body (body == "" ? "" : ",\n") sprintf("    {\"section\": \"%s\", \"name\": \"%s\", \"size\": \"%s\", " \
-        "\"value\": %s, \"unit\": \"%s\"", $2, $3, $4, $5, $6)
-    if ($7 > 0) body = body sprintf(", \"yardstick\": %s, \"ratio\": %.4g", $7, $5 / $7)
-    if ($8 > 0) body = body sprintf(", \"limit\": %s, \"of_limit\": %.4g", $8, $5 / $8)
+        "\"value\": %s, \"unit\": \"%s\"", $2, $3, $4, number($5), $6)
+    if ($7 > 0) body = body sprintf(", \"yardstick\": %s, \"ratio\": %s", number($7), quotient($5, $7))
+    if ($8 > 0) body = body sprintf(", \"limit\": %s, \"of_limit\": %s", $8, quotient($5, $8))
     body = body "}"
 }
 END { printf "{\n%s  \"results\": [\n%s\n  ]\n}\n", head, body }' "$rows" >"$result"
