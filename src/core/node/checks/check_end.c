@@ -137,10 +137,12 @@ p2pi_check_note_result(p2pi_optimality *self, const p2pi_check_result *result)
         show_result(s);
 }
 
+/* A receipt may say that the result is about old data. Without it, the nodes behind this one would accept the END. */
 static void
 spread_end(p2pi_optimality *self)
 {
-    memset(self->duties, P2PI_SENDS_WAVE, self->node->near.degree);
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->duties[i] = (self->duties[i] & P2PI_SENDS_RECEIPTS) | P2PI_SENDS_WAVE;
 }
 
 /* Give up the current check, and pass the end to all neighbours. The node ends after `countdown` hops. */
