@@ -6,6 +6,7 @@
 #include "core/node/protocol/node_verdict.h"
 #include "core/node/protocol/recording.h"
 #include "core/node/protocol/service.h"
+#include "core/swarm/spec_families.h"
 
 #include <math.h>
 #include <string.h>
@@ -365,6 +366,18 @@ p2pi_ending_ok(p2pi_machine *self, p2p_status status)
     return false;
 }
 
+/*
+ * A study counts its own wait from the hop that lacked a site, which is later than the last sign of that site. Its rounds
+ * must stay slow until then, or a site without neighbours would spin. Test: each_site_has_the_tables_or_says_what_to_do.
+ */
+static double
+end_of_wait(const p2pi_node_state *node)
+{
+    const bool carries_messages = p2pi_method_row(&node->values->method)->traits & P2P_METHOD_AVERAGES;
+
+    return carries_messages ? node->graph.changed_at + p2pi_return_timeout(node) - node->grace : node->graph.lost_at;
+}
+
 bool
 p2pi_ending_awaits_return(const p2pi_machine *self)
 {
@@ -373,7 +386,7 @@ p2pi_ending_awaits_return(const p2pi_machine *self)
     if (self->optimality == NULL && (self->plan.facts & P2PI_RUN_NOISY))
         return false;
     return node->tolerated == 0 && node->graph.reached < p2pi_seats_members(node->swarm) &&
-           node->now < node->graph.lost_at;
+           node->now < end_of_wait(node);
 }
 
 /* ---- votes */
