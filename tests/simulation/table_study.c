@@ -113,6 +113,7 @@ on_report(void *user, const p2p_report *report)
 
     s->verdict = *report->verdict;
     s->last = *report;
+    s->last.verdict = &s->verdict;
     failed_sites_take(&s->failed, report);
 }
 
@@ -151,7 +152,7 @@ start(study *self, site *s)
     s->start_at = INFINITY;
     s->first_version = self->versions - 1 - (self->cluster.node[self->editor] != NULL && self->versions > 1);
     s->has_begun = s->has_rounds = 0;
-    s->last = (p2p_report){ 0 };
+    s->last = (p2p_report){ .verdict = &s->verdict };
     if (s->disturbed && !isfinite(s->signal_at) && below(&self->random, 1) < 0.3)
         remove_checkpoints(s);
     cluster_log(&self->cluster, s->rank, "start");
@@ -196,8 +197,8 @@ lists_checked_sites(const study *self, const site *s)
 {
     const p2p_report *r = &s->last;
 
-    return r->checked + r->missing_count == self->cluster.count && s->verdict.missing_count == r->missing_count &&
-           s->verdict.outcome == (r->missing_count > 0 ? P2P_PARTIAL : P2P_CONVERGED);
+    return r->checked + r->missing_count == self->cluster.count && r->verdict->missing_count == r->missing_count &&
+           r->verdict->outcome == (r->missing_count > 0 ? P2P_PARTIAL : P2P_CONVERGED);
 }
 
 static p2p_status
