@@ -68,7 +68,7 @@ static const setting settings[] = {
 
 static const setting *now;
 static struct {
-    size_t messages[P2PI_WAVE_RECEIPTS + 1], bytes[P2PI_WAVE_RECEIPTS + 1], differences[P2PI_WAVE_RECEIPTS + 1];
+    size_t messages[P2PI_WAVE_CALL + 1], bytes[P2PI_WAVE_CALL + 1], differences[P2PI_WAVE_CALL + 1];
     double x[NODES][DIM];
     size_t converged;
 } seen;

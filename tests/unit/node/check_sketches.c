@@ -41,7 +41,7 @@ static struct {
     double direction[STEEP][DIM];
 } plant;
 static struct {
-    size_t sketches[P2PI_WAVE_RECEIPTS + 1];
+    size_t sketches[P2PI_WAVE_CALL + 1];
     double x[NODES][DIM];
     size_t ended;
     uint32_t rounds;
