@@ -369,9 +369,12 @@ columns_after(double former_excess, double excess)
 
 START_TEST(a_sketch_that_works_is_not_measured_again)
 {
+    static uint8_t sketch[8] = { P2PI_OWN_UNITS };
+
     make_checks(LARGE, P2PI_CHECKS_EPOCHS);
     begin_epoch();
-    checks->metric.head->sketch_bytes = 8;
+    checks->metric.sketch = sketch;
+    checks->metric.head->sketch_bytes = sizeof sketch;
     node.round = 100;
     ck_assert_uint_gt(columns_after(2e6, 1e6), 0);
     ck_assert_uint_eq(columns_after(1e9, 1e6), 0);
