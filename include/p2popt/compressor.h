@@ -38,7 +38,7 @@ typedef struct {
     size_t nodes; /* of the swarm; 1 where it does not matter */
 } p2p_shape;
 
-/** What both ends of a message know beside its bytes. This struct never changes. */
+/** The context of a message, which is equal at its sender and its receiver. This struct never changes. */
 typedef struct {
     uint64_t seed;
     uint32_t node, round, slot;

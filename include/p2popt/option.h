@@ -73,7 +73,7 @@ typedef struct {
     size_t offset; /* where the value goes in the member's parameter struct */
 } p2p_option;
 
-/** What every registry entry of every family starts with. This struct never changes. */
+/** The name and the options of a method, compressor or aggregator. This struct never changes. */
 typedef struct {
     const char *name;          /* as in "topk:k=1%" */
     const char *help;          /* the line `p2popt list` prints */

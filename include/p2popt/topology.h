@@ -13,7 +13,7 @@ extern "C" {
 /** A connected undirected graph with a symmetric, doubly stochastic W. Immutable once made: share it freely. */
 typedef struct p2p_topology p2p_topology;
 
-/** What node i sees: its neighbours in ascending order and the weights w_ij. Owned by the topology. This struct never changes. */
+/** The neighbours of node i, and the weights w_ij. The topology owns the arrays. This struct never changes. */
 typedef struct {
     size_t degree;
     const uint32_t *peers; /* degree numbers, ascending, without i itself */

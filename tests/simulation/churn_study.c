@@ -10,7 +10,7 @@ enum { NODES_MAX = 20, CUTS_MAX = 3, LARGE = 140, SECONDS_MAX = 3000 };
 enum { SECONDS_OF_FAULTS = 60 };
 typedef enum { MEASURED, DECLARED, GAME } problem_kind; /* the first two say where L and mu come from */
 
-/* Of f - f* if the problem declares mu. The other figures are relative, and imply that with a wide margin. */
+/* The limit on f - f* if the problem declares mu. The other figures are relative, and imply it with a wide margin. */
 static const double tolerance = 1e-10;
 
 typedef struct churn_run churn_run;

@@ -43,7 +43,7 @@ typedef struct {
     size_t missing_count;
     const p2p_verdict *verdict; /* for the members of a swarm with seats, and the figure of a service; may be NULL */
     double time;                /* of the check of a service, in seconds since 1970; 0: none */
-    /** Of the sum over all sites, dim x dim. A plain fit then leaves out its collinear terms. NULL: unknown. */
+    /** The Hessian of all sites, dim x dim. A plain fit then leaves out its collinear terms. NULL: unknown. */
     const double *hessian;
     const p2p_objective *objective; /* gives that Hessian, if this machine has the rows of all sites; else NULL */
     int is_stationary;              /* the outcome of the run is P2P_STATIONARY */

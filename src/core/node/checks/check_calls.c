@@ -7,7 +7,7 @@
  *   - An *open* call names the point, and the sites that the root has. Each other site *answers* with its own terms.
  *     The nodes forward an answer unchanged. Only the root adds it, and only once.
  *   - Each call and each wave promises the next sign of the root by a certain round. If that round passes, a node makes
- *     itself the root. Of two roots that keep their promises, the one that has been present for longer stays.
+ *     itself the root. If two roots keep their promises, the root with the longer presence stays.
  *
  * Calls and answers belong to no hop, and also pass edges that are down. Nothing is acknowledged: the root calls again.
  */

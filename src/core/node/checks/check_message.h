@@ -49,7 +49,7 @@ enum {
 /** Flags of a call. Only the copy for the parent of the sender has the last three. */
 enum { P2PI_IS_OPEN = 1, P2PI_TO_PARENT = 2, P2PI_WANTS_METRIC = 4, P2PI_WANTS_POINT = 8 };
 
-/** What a call says about its root (check_calls.c). */
+/** The fields of a call that describe its root (check_calls.c). */
 typedef struct {
     uint32_t root;     /* its rank */
     uint32_t since;    /* round since which it has been present */

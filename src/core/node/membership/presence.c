@@ -113,7 +113,7 @@ p2pi_presence_repeat(p2pi_presence *self, size_t i)
 
 /*
  * Returns true if the entry is new, and stores it. The later sign wins. A node that has restarted knows no sign, so it
- * cannot renew a clock. Of equal signs the older time wins, because a message does not count its own delay.
+ * cannot renew a clock. If two signs are equal, the older time wins, because a message does not count its own delay.
  */
 static bool
 merge(p2pi_presence *self, uint32_t rank, site_entry e)

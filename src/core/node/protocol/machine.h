@@ -32,7 +32,7 @@ typedef enum {
     P2PI_FINAL             /* also those of a new process, because the bye is final */
 } p2pi_finality;
 
-/** What the processes of one rank have sent and received. */
+/** The traffic of one rank, over all its processes. */
 typedef struct {
     uint64_t bytes_out, bytes_in, bits;
     double bits_nominal, vectors;
