@@ -1,5 +1,7 @@
 """The default SGD on sites that differ, and its last check; see p2popt-sgd(7)."""
 
+import os
+import subprocess
 import warnings
 from pathlib import Path
 
@@ -56,6 +58,28 @@ COUNTS = np.round(50 + SCORES)
 def test_a_model_begins_at_the_best_constant(problem, labels, intercepts):
     result = fit(A, labels, f"{problem}{',' if ':' in problem else ':'}intercept=yes", rounds=1)
     assert result.x[-len(intercepts) :] == pytest.approx(intercepts, abs=1e-3)
+
+
+EXTRA = np.round(np.exp(2 + NOISE)) + 1
+WINS = np.floor(EXTRA * RARE / 2)
+
+
+@pytest.mark.parametrize(
+    "problem, option, labels, intercept",
+    [
+        ("ridge", "weight", FAR + EXTRA, np.average(FAR + EXTRA, weights=EXTRA)),
+        ("ridge", "offset", FAR, np.mean(FAR - EXTRA)),
+        ("poisson", "exposure", COUNTS, np.log(COUNTS.sum() / EXTRA.sum())),
+        ("logistic", "trials", WINS, np.log(WINS.sum() / (EXTRA - WINS).sum())),
+    ],
+)
+def test_the_constant_follows_weights_offsets_and_trials(tmp_path, problem, option, labels, intercept):
+    np.savetxt(tmp_path / "t.csv", np.c_[labels, EXTRA, A[:, :2]], delimiter=",", header="y,extra,a,b", comments="")
+    command = f"run --data csv:label=y,{option}=extra:t.csv --problem {problem} --batch 16 --rounds 1 --transport sim"
+    subprocess.run(
+        [os.environ["P2POPT"], *command.split(), "--nodes=4", "--output=."], cwd=tmp_path, capture_output=True
+    )
+    assert np.load(tmp_path / "solution.npy").ravel()[-1] == pytest.approx(intercept, abs=1e-3)
 
 
 @pytest.mark.parametrize("problem", ["ridge:intercept=yes", "mlp:hidden=4,loss=squares"])

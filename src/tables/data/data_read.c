@@ -52,6 +52,19 @@ store(const filling *f, size_t local, const p2pi_record *row)
     }
 }
 
+static double
+auxiliary_of(const p2p_data *data, const p2pi_record *row, size_t kind, double usual)
+{
+    return data->auxiliary[kind] != NULL ? row->auxiliary[kind] : usual;
+}
+
+static void
+add_label(p2p_data *data, const p2pi_record *row)
+{
+    p2pi_label_sums_add(&data->whole->label_sums, row->label, auxiliary_of(data, row, P2PI_WEIGHTS, 1),
+                        auxiliary_of(data, row, P2PI_TRIALS, 1), auxiliary_of(data, row, P2PI_OFFSETS, 0));
+}
+
 static p2p_status
 fill_row(void *user, const p2pi_record *record)
 {
@@ -66,6 +79,8 @@ fill_row(void *user, const p2pi_record *record)
         (row.count > 0 && row.columns[row.count - 1] >= f->data->rows.cols))
         return changed(s);
     p2pi_ranges_add(&f->data->whole->ranges, &row);
+    if (row.auxiliary != NULL)
+        add_label(f->data, &row);
     if (f->place[j] > 0)
         store(f, f->place[j] - 1, &row);
     return P2P_OK;

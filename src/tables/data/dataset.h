@@ -6,6 +6,7 @@
 #include "tables/data/column_sizes.h"
 #include "tables/data/feature_range.h"
 #include "tables/data/guesses.h"
+#include "tables/data/label_sums.h"
 #include "tables/data/records.h"
 #include "tables/data/rows.h"
 
@@ -27,6 +28,7 @@ typedef struct {
     p2pi_ranges ranges;
     p2pi_column_sizes sizes;
     const double *class_shares; /* for each class of the schema (class_shares.h); NULL: they are not known */
+    p2pi_label_sums label_sums; /* of the file that this node has read; 0 unless it has auxiliary columns */
     const char *const *site_names;
     const size_t *references; /* the reference level of each column (reference_levels.h); NULL: the first ones */
     int is_user_table;        /* a table, and no installed sample. The defaults of problems depend on it */

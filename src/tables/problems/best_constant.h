@@ -1,7 +1,6 @@
 /*
  * The best constant prediction of a model: its last intercepts, while all other entries are 0. The default SGD begins
  * there, and the last check compares the result with it. It follows from the labels of all nodes, so it needs no message.
- * It ignores the weights of the rows.
  *
  * The functions are for the end of `open`, after the scales. They set self->for_sgd, if all nodes know these labels.
  * Their only error is P2P_ENOMEM.

@@ -483,18 +483,29 @@ choose_scales(p2p_problem *self)
     return p2pi_column_scales_choose(self, &shape);
 }
 
-/* No node knows the offsets or the trials of all rows. */
+/* Returns the part of the constant that the offsets provide. This is exact for squares and for counts. */
+static double
+usual_offset(const linear *s, const p2pi_label_sums *sums)
+{
+    if (s->offsets == NULL)
+        return 0;
+    return s->loss == &p2pi_loss_poisson ? log(sums->exposures / sums->trials) : sums->offsets / sums->trials;
+}
+
+/* Sites with their own tables pool their labels, but no weights, offsets or trials. */
 static p2p_status
 choose_constant(p2p_problem *self)
 {
     const linear *s = self->state;
-    double mean = p2pi_mean_label(self->data);
+    const p2pi_label_sums *sums = &self->data->whole->label_sums;
+    const bool has_sums = sums->trials > 0 && !self->data->own;
+    double mean = has_sums ? sums->labels / sums->trials : p2pi_mean_label(self->data);
 
-    if (!s->param.intercept || s->offsets != NULL || s->loss->constant == NULL)
+    if (!s->param.intercept || (!has_sums && (s->offsets != NULL || s->loss == &p2pi_loss_binomial)))
         return P2P_OK;
     if (s->loss->two_classes)
         mean = s->scale * mean + s->shift;
-    return p2pi_best_constant_set(self, s->loss->constant(s->param.width, mean));
+    return p2pi_best_constant_set(self, s->loss->constant(s->param.width, mean) - usual_offset(s, sums));
 }
 
 static p2p_status

@@ -106,6 +106,12 @@ log_odds(double width, double mean)
 }
 
 static double
+logit(double width, double mean)
+{
+    return log_odds(width, 2 * mean - 1);
+}
+
+static double
 log_mean(double width, double mean)
 {
     (void)width;
@@ -125,5 +131,5 @@ const p2pi_loss p2pi_loss_squares = { squares_value, squares_slope, squares_curv
 const p2pi_loss p2pi_loss_huber = { huber_value, huber_slope, huber_curve, one, 0, 0, same_mean };
 const p2pi_loss p2pi_loss_logistic = { logistic_value, logistic_slope, logistic_curve, quarter, 1, 0, log_odds };
 const p2pi_loss p2pi_loss_hinge = { hinge_value, hinge_slope, hinge_curve, hinge_curvature, 1, 0, hinge_constant };
-const p2pi_loss p2pi_loss_binomial = { binomial_value, binomial_slope, binomial_curve, quarter, 0, 0, NULL };
+const p2pi_loss p2pi_loss_binomial = { binomial_value, binomial_slope, binomial_curve, quarter, 0, 0, logit };
 const p2pi_loss p2pi_loss_poisson = { poisson_value, poisson_slope, poisson_curve, NULL, 0, 0, log_mean };

@@ -19,7 +19,7 @@ typedef struct {
     double (*curvature)(double width); /* c: phi'' lies in [0, c]. NULL: it has no bound */
     int two_classes;                   /* labels are taken as -1 and +1 */
     int quadratic;                     /* phi'' is constant: the Hessian gives the strong convexity */
-    /** Returns the best common u for labels with this mean. Huber's loss takes that of the squares. NULL: unknown. */
+    /** Returns the best common u for labels with this mean. Huber's loss takes that of the squares. */
     double (*constant)(double width, double mean);
 } p2pi_loss;
 
