@@ -102,12 +102,14 @@ links_choose() {
         said run.json "cost accuracy if the sites differ"
 }
 check "slow links get more local steps, and learn their price" links_choose
+few_nodes() { run --data sample:heart --batch 8 --nodes 4 --rounds 20 && said run.json "16 local steps save"; }
+check "few nodes learn that price too" few_nodes
 long_ring() { run $heart --nodes 16 --rounds 20 && said run.json local=4; }
 check "a long ring gets few" long_ring
 many_nodes() {
     set -- --data sample:heart --batch 8 --rounds 20
-    run "$@" --nodes 18 && said run.json random-regular:degree=3 && said run.json local=4 &&
-        run "$@" --nodes 17 && said run.json random-regular:degree=4
+    run "$@" --nodes 16 && said run.json random-regular:degree=3 && said run.json local=4 &&
+        run "$@" --nodes 9 && said run.json random-regular:degree=4
 }
 check "many nodes get few neighbours and few local steps" many_nodes
 

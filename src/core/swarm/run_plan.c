@@ -67,9 +67,9 @@ matches(uint64_t facts, uint64_t with, uint64_t without)
 
 /* All are numbers of nodes. The first two are estimates. */
 enum {
-    RING_MOST = 4,    /* a ring has the fewest edges, but a longer one mixes slowly, and lost messages divide it */
-    FEW_SEATS = 16,   /* the connections of a complete graph grow with the square of its nodes */
-    FEW_TRAINERS = 16 /* p2pi_plan_trains_sparsely; from bench/sgd.py */
+    RING_MOST = 4,   /* a ring has the fewest edges, but a longer one mixes slowly, and lost messages divide it */
+    FEW_SEATS = 16,  /* the connections of a complete graph grow with the square of its nodes */
+    FEW_TRAINERS = 8 /* p2pi_plan_training; from bench/sgd.py */
 };
 
 /* In both graphs for seats, each seat has edges to lower ones. */
@@ -81,18 +81,27 @@ p2pi_plan_required_graph(const p2pi_description *v)
     return v->tolerate > 0 || v->every > 0 || v->seats > 0 ? "complete" : NULL;
 }
 
-/*
- * The neighbours of an exponential graph grow with its nodes, and it needs many local steps to save bytes. These cost
- * accuracy if the sites differ. With 64 nodes, 3 neighbours and 4 local steps give a better model than 11 neighbours
- * and 16 local steps, for two thirds of the bytes. With 16 nodes, both are equal, and the latter needs fewer rounds.
- */
-bool
-p2pi_plan_trains_sparsely(unsigned facts, size_t nodes)
+static const char *
+usual_graph(size_t nodes)
 {
-    return p2pi_plan_trains(facts) && nodes > FEW_TRAINERS;
+    return nodes <= RING_MOST ? "ring" : "exponential";
 }
 
-/* A robust aggregator needs many neighbours. A root cancels the noise of a channel. An odd degree needs even nodes. */
+/*
+ * SGD saves bytes by few neighbours or by many local steps, but the latter cost accuracy if the sites differ. With 64
+ * nodes, 3 neighbours and 4 local steps give a better model than 11 neighbours and 16 local steps, for two thirds of
+ * the bytes. A small swarm has few neighbours anyway. An odd degree needs an even number of nodes.
+ */
+p2pi_training
+p2pi_plan_training(size_t nodes)
+{
+    if (nodes <= FEW_TRAINERS)
+        return (p2pi_training){ usual_graph(nodes), P2PI_USUAL_LOCAL_STEPS, P2PI_LOCAL_STEPS_MOST };
+    return (p2pi_training){ nodes % 2 == 0 ? "random-regular:degree=3" : "random-regular:degree=4",
+                            P2PI_USUAL_LOCAL_STEPS, P2PI_USUAL_LOCAL_STEPS };
+}
+
+/* A robust aggregator needs many neighbours. A root cancels the noise of a channel. */
 const char *
 p2pi_plan_default_graph(const p2pi_description *v, unsigned facts, size_t nodes)
 {
@@ -102,9 +111,7 @@ p2pi_plan_default_graph(const p2pi_description *v, unsigned facts, size_t nodes)
         return required;
     if ((v->aggregator.traits & P2P_SPEC_ROBUST) || (v->channel.traits & P2P_SPEC_NOISY))
         return nodes <= P2PI_COMPLETE_MOST ? "complete" : "exponential";
-    if (p2pi_plan_trains_sparsely(facts, nodes))
-        return nodes % 2 == 0 ? "random-regular:degree=3" : "random-regular:degree=4";
-    return nodes <= RING_MOST ? "ring" : "exponential";
+    return p2pi_plan_trains(facts) ? p2pi_plan_training(nodes).graph : usual_graph(nodes);
 }
 
 /* A ring of up to three nodes is complete. Test: each_named_method_gets_a_graph_that_it_accepts. */
@@ -132,12 +139,6 @@ p2pi_plan_trains(unsigned facts)
     const unsigned others = RUN(GAME) | RUN(AVERAGE) | RUN(LOCAL) | RUN(UPDATES) | RUN(PACED) | RUN(SERVICE);
 
     return (facts & (RUN(BATCH) | RUN(RANDOM))) && !(facts & others);
-}
-
-unsigned
-p2pi_plan_usual_local_steps(void)
-{
-    return P2PI_USUAL_LOCAL_STEPS;
 }
 
 /* An optimiser has its own momentum. A service has no rule for noise, and a given step size may be a sign of noise. */

@@ -56,8 +56,6 @@ enum { P2PI_COMPLETE_MOST = 64 };
 
 /** Returns the topology that seats, tolerate and every choose for any method, or NULL. */
 const char *p2pi_plan_required_graph(const p2pi_description *values);
-/** Returns true if SGD gets few neighbours by default, and keeps its usual local steps unless the links need more. */
-bool p2pi_plan_trains_sparsely(unsigned facts, size_t nodes);
 /** Returns the topology for the default method. */
 const char *p2pi_plan_default_graph(const p2pi_description *values, unsigned facts, size_t nodes);
 /** Returns that topology if the named method accepts it, and otherwise one that it accepts. */
@@ -84,8 +82,17 @@ p2p_status p2pi_plan_method(const p2p_swarm *swarm, const p2p_problem *problem, 
 
 /** Returns true if the run is a minimisation with noisy gradients and a last round. */
 bool p2pi_plan_trains(unsigned facts);
-/** Returns the local steps that acold takes in a round of such a run, unless its spec has a number. */
-unsigned p2pi_plan_usual_local_steps(void);
+
+enum { P2PI_LOCAL_STEPS_MOST = 16 }; /* that the latency of any link can justify */
+
+typedef struct {
+    const char *graph;
+    unsigned local_steps;      /* that acold takes in a round, unless its spec has a number */
+    unsigned local_steps_most; /* that an assumed latency can justify */
+} p2pi_training;
+
+/** Returns the default graph and the local steps of such a run. */
+p2pi_training p2pi_plan_training(size_t nodes);
 /** Returns true if the nodes test before the rounds whether the gradients of the program are random. */
 bool p2pi_plan_tests_noise(const p2p_swarm *swarm, const p2pi_description *values, const p2p_problem *problem);
 

@@ -22,8 +22,7 @@ enum { DAY = 86400 };
 /* Minibatches reach no given error, so their run has a budget. The numbers come from trials with bench/sgd.py. */
 enum {
     BUDGET_GRADIENTS = 4000,
-    ROUNDS_TO_MIX = 20, /* for each unit of the condition number of the graph */
-    LOCAL_STEPS_MAX = 16
+    ROUNDS_TO_MIX = 20 /* for each unit of the condition number of the graph */
 };
 static const double needed_saving = 0.6; /* of the time, with twice as many local steps */
 
@@ -121,14 +120,19 @@ budget_seconds(const decision *self, unsigned local_steps)
 static unsigned
 choose_local_steps(const decision *self)
 {
-    const p2pi_situation *is = &self->situation;
-    unsigned steps = p2pi_plan_usual_local_steps();
+    const p2pi_training usual = p2pi_plan_training(self->figures.nodes);
+    const unsigned most = self->situation.assumes_links ? usual.local_steps_most : P2PI_LOCAL_STEPS_MOST;
+    unsigned steps = usual.local_steps;
 
-    if (is->assumes_links && p2pi_plan_trains_sparsely(is->facts, self->figures.nodes))
-        return steps;
-    while (steps < LOCAL_STEPS_MAX && budget_seconds(self, 2 * steps) <= needed_saving * budget_seconds(self, steps))
+    while (steps < most && budget_seconds(self, 2 * steps) <= needed_saving * budget_seconds(self, steps))
         steps *= 2;
     return steps;
+}
+
+static bool
+has_more_local_steps(const decision *self)
+{
+    return self->local_steps > p2pi_plan_training(self->figures.nodes).local_steps;
 }
 
 /* The rounds have one significant digit. */
@@ -173,7 +177,7 @@ set_method(decision *self)
     p2p_text method = { "" };
 
     p2pi_text_append(method.s, sizeof method.s, "%s", self->method->name);
-    if (self->local_steps > p2pi_plan_usual_local_steps())
+    if (has_more_local_steps(self))
         p2pi_text_append(method.s, sizeof method.s, ":local=%u", self->local_steps);
     set(self, "method", method.s);
 }
@@ -213,9 +217,8 @@ finish(decision *self, const char *topology)
         set_rounds(self);
     if (self->method->reason != NULL)
         EXPLAIN(self, ", because %s", self->method->reason);
-    if (self->local_steps > p2pi_plan_usual_local_steps() && !self->situation.assumes_links &&
-        !is_given(self, "method"))
-        EXPLAIN(self, "; %u local steps save time on these links, but cost accuracy if the sites differ",
+    if (has_more_local_steps(self) && !is_given(self, "method"))
+        EXPLAIN(self, "; %u local steps save time and bytes, but cost accuracy if the sites differ",
                 self->local_steps);
     return self->status;
 }
