@@ -343,6 +343,28 @@ START_TEST(a_check_starts_again_if_a_node_returns_with_other_data)
 }
 END_TEST
 
+/* Node 2 and both holders of its receipt restart together, while the last check waits for node 4. */
+START_TEST(a_check_starts_again_if_a_node_returns_without_its_receipt)
+{
+    const uint32_t last = undisturbed_rounds();
+
+    begin_ring();
+    run_to(4, last - 8);
+    p2pi_sim_run_kill(run, 4);
+    run_for(5 + 5 * _i);
+    for (size_t rank = 1; rank <= 3; rank++)
+        p2pi_sim_run_kill(run, rank);
+    centres[2]++;
+    run_for(3);
+    for (size_t rank = 1; rank <= 3; rank++)
+        ck_ok(p2pi_sim_run_revive(run, rank));
+    run_for(60);
+    ck_ok(p2pi_sim_run_revive(run, 4));
+    run_for(INFINITY);
+    expect_one_result();
+}
+END_TEST
+
 /* Node 3 returns without a grace just before the end, or with other data after it. Nobody has asked it to stop. */
 START_TEST(a_node_without_the_model_has_missed_the_tolerance_auto)
 {
@@ -753,6 +775,7 @@ grace_suite(void)
     tcase_add_loop_test(tc, the_end_carries_the_model, 0, 2);
     tcase_add_loop_test(tc, a_minority_does_not_end_the_other_nodes, 3, 5);
     tcase_add_test(tc, the_model_of_a_majority_reaches_all_sites_that_it_lacks);
+    tcase_add_loop_test(tc, a_check_starts_again_if_a_node_returns_without_its_receipt, 0, 6);
     tcase_add_loop_test(tc, a_check_starts_again_if_a_node_returns_with_other_data, 0, 4);
     tcase_add_loop_test(tc, a_node_without_the_model_has_missed_the_tolerance_auto, 0, 2);
     tcase_add_test(tc, a_node_that_is_alone_at_the_end_reports_its_result);

@@ -229,6 +229,7 @@ p2pi_optimality_join(p2pi_optimality *self)
     p2pi_check_review_call(self);
     resign(self);
     self->present.has_joined = true;
+    self->present.lacks_start = true;
 }
 
 /*
@@ -471,7 +472,7 @@ p2pi_check_take_call(p2pi_optimality *self, size_t i, const p2pi_check_message *
 /* ---- neighbours that return */
 
 /*
- * A node that has restarted should have the metric before it sends its references.
+ * A node that has restarted should have the metric before it sends its references, and its receipt before a point.
  * Test: a_neighbour_gets_the_metric_before_its_edge_is_restored.
  */
 void
@@ -480,6 +481,7 @@ p2pi_optimality_greet(p2pi_optimality *self, size_t i)
     if (self == NULL || self->of[i].greeted == self->node->sessions[i].number || p2pi_takes_part(self->node, i))
         return;
     self->of[i].greeted = self->node->sessions[i].number;
+    p2pi_check_send_receipts(self, i, 0);
     p2pi_check_send_metric(self, i, 0);
     send_call(self, i);
 }

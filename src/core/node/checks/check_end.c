@@ -11,8 +11,8 @@
  * takes the point only if it computes the same gradient there.
  *
  * A node that returns before the end gets the point from its parent, and makes a new receipt. If this differs from
- * its old one, the news that the check is outdated is flooded, and the root begins another one. If the root has
- * already ended the run, the nodes with this news have no verdict.
+ * its old one, or if the old one is lost, the news that the check is outdated is flooded, and the root begins another
+ * one. If the root has already ended the run, the nodes with this news have no verdict.
  */
 #include "core/node/checks/check_state.h"
 #include "core/problem/evaluation.h"
@@ -67,16 +67,32 @@ p2pi_check_ends_run(const p2pi_optimality *self, const p2pi_check_result *result
 
 /* ---- receipts */
 
+/*
+ * This node has no receipt for the present check. Returns true if an earlier start may still have added its terms: the
+ * root has this site, or all neighbours have lost its receipts, because they have restarted too.
+ * Test: a_check_starts_again_if_a_node_returns_without_its_receipt.
+ */
+static bool
+may_have_counted(const p2pi_optimality *self)
+{
+    if (p2pi_check_is_called(self, self->s->check) && p2pi_rank_set_has(self->call.sites, self->node->rank))
+        return true;
+    return self->present.lacks_start && self->receipt.made == 0;
+}
+
 void
 p2pi_check_make_receipt(p2pi_optimality *self)
 {
-    const p2pi_check_receipt before = self->receipt;
+    const uint64_t made = self->s->check.made;
 
     if (self->node->grace == 0)
         return;
-    self->receipt = (p2pi_check_receipt){ self->s->check.made, p2pi_check_digest(p2p_view_of(self->sums.own)) };
-    if (before.made == self->receipt.made && before.gradient != self->receipt.gradient)
-        self->outdated = before.made;
+    const p2pi_check_receipt *earlier = p2pi_check_find_receipt(self, made);
+    const uint32_t gradient = p2pi_check_digest(p2p_view_of(self->sums.own));
+
+    if (earlier != NULL ? earlier->gradient != gradient : may_have_counted(self))
+        self->outdated = made;
+    self->receipt = (p2pi_check_receipt){ made, gradient };
     p2pi_check_keep_receipt(self, self->receipt);
     for (size_t i = 0; i < self->node->near.degree; i++)
         self->duties[i] |= P2PI_SENDS_RECEIPTS;

@@ -158,6 +158,7 @@ struct p2pi_optimality {
         uint32_t since;       /* it has missed none since this one */
         uint32_t waits_until; /* it does not make itself the root up to this one */
         bool has_joined;      /* a running swarm, and has begun no round yet */
+        bool lacks_start;     /* it has seen no START since it has joined */
     } present;
     struct {
         p2pi_packet *kept[2]; /* the newer one first. A neighbour is at most one hop ahead */

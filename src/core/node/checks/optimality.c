@@ -114,6 +114,7 @@ begin_check(p2pi_optimality *self, p2pi_check_name check, const p2pi_check_resul
     s->copied = s->hops;
     s->is_on_time = countdown > 0;
     s->has_last_iterate = false;
+    self->present.lacks_start = false;
     self->sums.need = P2PI_NEEDS_NOTHING;
     begin_wave(self, START, P2PI_SENDS_WAVE);
 }
