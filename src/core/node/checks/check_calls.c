@@ -338,9 +338,9 @@ p2pi_check_serve_call(p2pi_optimality *self)
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (p2pi_is_reachable(self->node, i) && (self->call.is_open || self->of[i].wants != 0))
             serve_neighbour(self, i);
-    if (!owes_answer(self) || p2pi_check_must_evaluate(self) || self->sums.need != P2PI_NEEDS_NOTHING ||
-        self->sums.is_random)
+    if (!owes_answer(self) || self->sums.need != P2PI_NEEDS_NOTHING || self->sums.is_random)
         return;
+    P2PI_ASSERT(!p2pi_check_must_evaluate(self));
     self->call.is_answered = true;
     if (!p2pi_is_sending(self->node, self->call.parent))
         send_wave(self, self->call.parent, P2PI_WAVE_GRADIENTS);
