@@ -1,4 +1,6 @@
 /* A fault costs time in proportion to its size: cut links, churn, a sick or failing root, and a site that is lost. */
+#include "core/base/varint.h"
+#include "core/node/checks/check_state.h"
 #include "core/node/protocol/components.h"
 #include "swarms.h"
 
@@ -208,20 +210,26 @@ START_TEST(a_cut_link_costs_one_timeout)
 }
 END_TEST
 
-/* Some nodes take the role of the root meanwhile, and give it up again. The end of the old root must still suit them. */
+/*
+ * Some nodes take the role of the root meanwhile, and give it up again. The end of the old root must still suit them. The
+ * ends of the link learn over the other nodes that they need not linger for each other.
+ */
 START_TEST(a_link_that_is_cut_in_the_last_rounds_costs_no_verdict)
 {
-    begin_kind(0, wan);
+    static const char *const graphs[] = { "topology=exponential", "topology=ring", "topology=complete" };
+    const char *const *keys = KEYS(graphs[_i / 2], "tolerance=1e-10");
+
+    begin_with(_i < 2 ? 16 : 8, wan, keys, problem_of);
     const double clean = run_to_success();
 
-    for (int hops = 1; hops <= 10; hops++) {
+    for (int hops = 1; hops <= 16; hops++) {
         end();
-        begin_kind(0, wan);
+        begin_with(nodes, wan, keys, problem_of);
         run_for(clean - hops * wan.latency);
-        p2pi_sim_set_fate(p2pi_sim_run_network(run), cut_at_root, _i ? &out : NULL);
-        run_to_success();
+        p2pi_sim_set_fate(p2pi_sim_run_network(run), cut_at_root, _i % 2 ? &out : NULL);
+        ck_assert_double_lt(run_to_success(), clean + 30);
         for (size_t rank = 0; rank < nodes; rank++)
-            ck_assert_double_lt(result[rank].at, clean + 13);
+            ck_assert_double_lt(result[rank].at, clean + (_i / 2 == 1 ? 14 : 13));
     }
 }
 END_TEST
@@ -275,6 +283,91 @@ START_TEST(a_root_that_restarts_often_loses_its_role)
         run_for(1.3);
     }
     ck_assert(has_succeeded(2));
+}
+END_TEST
+
+/* Nodes 0 and 1 restart each second. The one that gets the result first must not end the other one by its bye. */
+START_TEST(two_nodes_that_return_after_the_verdict_get_it)
+{
+    for (int k = 0; k < 24; k++) {
+        if (k > 0)
+            end();
+        begin_with(6, wan, KEYS("topology=complete", "tolerance=1e-10"), problem_of);
+        run_for(3 + 0.07 * k);
+        for (int second = 0; out.ended == 0 && second < 100; second++) {
+            p2pi_sim_run_kill(run, 0);
+            restart(1, 0.1);
+            run_for(0.2);
+            ck_ok(p2pi_sim_run_revive(run, 0));
+            run_for(0.5);
+        }
+        const double calm = now();
+
+        ck_assert_double_lt(run_to_success(), calm + 30);
+    }
+}
+END_TEST
+
+static int
+delay_by_half_a_hop(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    (void)user, (void)from, (void)to, (void)packet;
+    *delay += wan.latency / 2;
+    return 1;
+}
+
+/* Node 3 of a path learns that the last check is outdated, in the same hop in which it gets the end. */
+START_TEST(the_end_does_not_overtake_the_news_of_other_data)
+{
+    begin_with(6, wan, KEYS("topology=path", "tolerance=1e-10"), problem_of);
+    run_for(1);
+    while (machine(1)->optimality->s->wave != P2PI_WAVE_END)
+        ck_assert(p2pi_sim_run_step(run));
+    p2pi_check_message news = p2pi_check_message_of(machine(2)->optimality, P2PI_WAVE_RECEIPTS, 0);
+
+    news.outdated = machine(1)->optimality->s->result.made;
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), delay_by_half_a_hop, NULL);
+    p2pi_check_send(machine(2)->optimality, 1, &news);
+    p2pi_outbox_flush(machine(2)->outbox);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), NULL, NULL);
+    run_for(100);
+    ck_assert_uint_eq(out.ended, nodes);
+    for (size_t rank = 3; rank < nodes; rank++)
+        ck_assert_int_eq(result[rank].outcome, P2P_NOT_CONVERGED);
+}
+END_TEST
+
+/* Each quarantine would stop the checks for 30 timeouts, and the game needs many checks. */
+START_TEST(restarts_lead_to_no_quarantine)
+{
+    begin_kind(2, wan);
+    run_for(1);
+    while (out.ended == 0) {
+        ck_assert_double_lt(now(), 120);
+        restart(0, 0.2);
+        run_for(0.8);
+    }
+    ck_assert_double_lt(run_to_success(), 130);
+    ck_assert_ptr_null(strstr(out.log, "quarantined"));
+}
+END_TEST
+
+/* The entry says that the root is absent. The root refutes it, or the nodes ignore it because no version is higher. */
+START_TEST(a_forged_absence_does_not_last)
+{
+    const uint32_t fields[] = { 0, _i ? UINT32_MAX : 1001, 1, 2 * P2P_SITE_ABSENT, 0, 0 };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+    p2pi_writer w = p2pi_writer_of(bytes, sizeof bytes);
+
+    begin(8, wan, NULL);
+    run_for(1);
+    for (size_t k = 0; k < sizeof fields / sizeof *fields; k++)
+        p2pi_write_varint(&w, fields[k]);
+    p2pi_outbox_control(machine(3)->outbox, 0, P2PI_SITES, machine(3)->node.round, bytes, (size_t)(w.at - bytes));
+    run_for(1);
+    for (size_t rank = 0; rank < nodes; rank++)
+        ck_assert_int_ne(p2pi_presence_at(p2pi_sites_of(machine(rank)), 0).state, P2P_SITE_ABSENT);
+    run_to_success();
 }
 END_TEST
 
@@ -467,10 +560,14 @@ faults_suite(void)
     tcase_add_checked_fixture(tc, NULL, end);
     tcase_set_timeout(tc, 120);
     tcase_add_loop_test(tc, a_cut_link_costs_one_timeout, 0, 6);
-    tcase_add_loop_test(tc, a_link_that_is_cut_in_the_last_rounds_costs_no_verdict, 0, 2);
+    tcase_add_loop_test(tc, a_link_that_is_cut_in_the_last_rounds_costs_no_verdict, 0, 6);
     tcase_add_loop_test(tc, steady_churn_gets_a_verdict, 0, 3);
     tcase_add_test(tc, a_check_needs_no_time_at_which_all_sites_are_present);
     tcase_add_loop_test(tc, a_root_that_restarts_often_loses_its_role, 0, 3);
+    tcase_add_test(tc, the_end_does_not_overtake_the_news_of_other_data);
+    tcase_add_test(tc, two_nodes_that_return_after_the_verdict_get_it);
+    tcase_add_test(tc, restarts_lead_to_no_quarantine);
+    tcase_add_loop_test(tc, a_forged_absence_does_not_last, 0, 2);
     tcase_add_test(tc, a_sick_root_costs_no_more_than_another_sick_node);
     tcase_add_loop_test(tc, a_slow_node_follows_the_present_root, 0, 2);
     tcase_add_loop_test(tc, one_clock_decides_that_a_site_is_lost, 0, 2);

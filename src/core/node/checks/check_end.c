@@ -153,7 +153,10 @@ p2pi_check_note_result(p2pi_optimality *self, const p2pi_check_result *result)
         show_result(s);
 }
 
-/* A receipt may say that the result is about old data. Without it, the nodes behind this one would accept the END. */
+/*
+ * A receipt may say that the result is about old data. Without it, the nodes behind this one would accept the END.
+ * Test: the_end_does_not_overtake_the_news_of_other_data.
+ */
 static void
 spread_end(p2pi_optimality *self)
 {

@@ -203,6 +203,13 @@ p2pi_is_reachable(const p2pi_node_state *node, size_t i)
     return node->sessions[i].greeted && node->edges[i].state < P2PI_DEPARTED;
 }
 
+/** Returns true if the neighbour has completed the run. It may still linger (protocol/linger.h). */
+static inline bool
+p2pi_has_completed(const p2pi_node_state *node, size_t i)
+{
+    return node->edges[i].leaving == P2PI_ENDS && node->edges[i].finished;
+}
+
 /** Returns the upper limit of the timeout of a neighbour. */
 static inline double
 p2pi_longest_timeout(const p2pi_description *values)

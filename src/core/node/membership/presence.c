@@ -9,6 +9,11 @@
 enum { ENTRY_MOST = 5 * P2PI_VARINT_MAX + P2PI_VARINT64_MAX, MILLISECONDS = 1000 };
 /* A node that has joined waits for its other edges, and for the table, during round-timeout divided by this. */
 enum { JOINING_DIVISOR = 8 };
+/*
+ * A forged entry with the highest version could never be refuted. So a node ignores an absence whose version exceeds its
+ * round by more than this number. Test: a_forged_absence_does_not_last.
+ */
+enum { VERSION_LEAD = 1 << 24 };
 
 typedef struct {
     uint32_t version; /* odd: another node has found the site absent. Even: the site has reported; 0: never */
@@ -78,7 +83,7 @@ static void
 flood(p2pi_presence *self, const uint8_t *bytes, size_t len, size_t except)
 {
     for (size_t i = 0; len > 0 && i < self->node->near.degree; i++)
-        if (i != except && p2pi_is_reachable(self->node, i))
+        if (i != except && (p2pi_is_reachable(self->node, i) || p2pi_has_completed(self->node, i)))
             p2pi_outbox_control(self->outbox, i, P2PI_SITES, self->node->round, bytes, len);
 }
 
@@ -135,13 +140,15 @@ merge(p2pi_presence *self, uint32_t rank, site_entry e)
     return true;
 }
 
-/* A swarm that waits for nobody needs no clock. */
+/* A swarm that waits for nobody needs no clock, and neither does a site that has its result. */
 static void
 call_absent(p2pi_presence *self, uint32_t rank, uint32_t round, double at)
 {
     const p2pi_node_state *node = self->node;
 
     if (node->grace + p2pi_return_timeout(node) == 0 || p2pi_is_empty(node, rank) || !has_entries(self))
+        return;
+    if (self->entries[rank].state == P2P_SITE_ENDED)
         return;
     const site_entry e = { self->entries[rank].version | 1, round, rank, P2P_SITE_ABSENT, .at = at };
 
@@ -197,18 +204,22 @@ p2pi_presence_reach(p2pi_presence *self, const uint32_t *reached)
     }
 }
 
-static void
+/* Returns false if no clock was running. */
+static bool
 stop_clock(p2pi_presence *self, uint32_t rank, p2p_site_state state)
 {
-    if (self->entries != NULL && is_absent(&self->entries[rank]))
-        merge(self, rank, (site_entry){ self->entries[rank].version + 1, 0, rank, state, .at = self->node->now });
+    if (self->entries == NULL || !is_absent(&self->entries[rank]))
+        return false;
+    return merge(self, rank, (site_entry){ self->entries[rank].version + 1, 0, rank, state, .at = self->node->now });
 }
 
 void
 p2pi_presence_end(p2pi_presence *self, size_t i)
 {
-    if (self->node->stays)
-        stop_clock(self, self->node->near.peers[i], P2P_SITE_ENDED);
+    const uint32_t rank = self->node->near.peers[i];
+
+    if (self->node->stays && stop_clock(self, rank, P2P_SITE_ENDED))
+        flood_entry(self, rank);
 }
 
 void
@@ -252,6 +263,13 @@ read_entry(const p2pi_presence *self, p2pi_reader *r, uint32_t *rank, site_entry
     return !r->failed && is_absent(e) == (e->state == P2P_SITE_ABSENT);
 }
 
+/* The refutation of each absence that passes this test passes it too. */
+static bool
+is_plausible(const p2pi_presence *self, const site_entry *e)
+{
+    return e->version <= (uint64_t)self->node->round + VERSION_LEAD + !is_absent(e);
+}
+
 /* A table repeats old questions, which need no further report. */
 static bool
 needs_report(const p2pi_presence *self, uint32_t rank, const site_entry *e)
@@ -277,7 +295,7 @@ p2pi_presence_take(p2pi_presence *self, const p2pi_node_message *message)
 
         if (!read_entry(self, &r, &rank, &e) || message->header.payload > sizeof news)
             return p2pi_because(P2PI_INVALID, "sites of %zu bytes: expected entries", message->header.payload);
-        if (!merge(self, rank, e))
+        if (!is_plausible(self, &e) || !merge(self, rank, e))
             continue;
         if (needs_report(self, rank, &e))
             change = P2PI_ACCEPTED;
@@ -307,6 +325,15 @@ p2pi_presence_grace(const p2pi_presence *self, size_t i)
     const p2p_site site = p2pi_presence_at(self, self->node->near.peers[i]);
 
     return self->of[i].is_missed && site.state == P2P_SITE_ABSENT ? fmax(self->node->grace - site.age, 0) : INFINITY;
+}
+
+bool
+p2pi_presence_has_absence(const p2pi_presence *self)
+{
+    for (size_t rank = 0; self->entries != NULL && rank < p2p_swarm_size(self->node->swarm); rank++)
+        if (is_absent(&self->entries[rank]))
+            return true;
+    return false;
 }
 
 double

@@ -44,6 +44,8 @@ p2pi_change p2pi_presence_take(p2pi_presence *self, const p2pi_node_message *mes
 p2p_site p2pi_presence_at(const p2pi_presence *self, uint32_t rank);
 /** Returns the seconds of grace that the clock of a neighbour leaves to its failed edge. Infinity: no clock runs. */
 double p2pi_presence_grace(const p2pi_presence *self, size_t i);
+/** Returns true if any site is absent. */
+bool p2pi_presence_has_absence(const p2pi_presence *self);
 /** Returns the time at which this node has last learnt of an absence. NaN: never. */
 double p2pi_presence_changed_at(const p2pi_presence *self);
 /** Returns the time from which return-timeout has passed for all sites that are out of reach. */

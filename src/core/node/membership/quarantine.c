@@ -290,6 +290,17 @@ p2pi_quarantine_edge_failed(p2pi_quarantine *self, size_t i)
 }
 
 /*
+ * A restart shows no bad link. With a grace, the checks wait for each site, so the quarantine of a site that restarts often
+ * would hold up all nodes. Test: restarts_lead_to_no_quarantine.
+ */
+void
+p2pi_quarantine_restarted(p2pi_quarantine *self, size_t i)
+{
+    if (self->node->grace > 0)
+        self->of[i].penalty = 0;
+}
+
+/*
  * Returns true if one more neighbour may be quarantined for stalls. If more than f neighbours stall, some of them are
  * honest. f + 1 other neighbours must remain, live or absent. Test: at_most_f_slow_neighbours_are_quarantined.
  */

@@ -76,6 +76,8 @@ void p2pi_quarantine_held_back(p2pi_quarantine *self, size_t i, double seconds);
 void p2pi_quarantine_expel(p2pi_quarantine *self, size_t i);
 /** Count the failure of an edge. Returns true if a quarantine begins. */
 bool p2pi_quarantine_edge_failed(p2pi_quarantine *self, size_t i);
+/** The neighbour has a new session. */
+void p2pi_quarantine_restarted(p2pi_quarantine *self, size_t i);
 /** The neighbour has stalled the rounds too often. Returns true if a quarantine begins. */
 bool p2pi_quarantine_stalled(p2pi_quarantine *self, size_t i);
 /** The neighbour has kept pace for long enough. Its next quarantine for stalls has the first length again. */

@@ -229,6 +229,10 @@ struct p2pi_machine {
         double round_ended_at; /* time of the last round */
         double usual_round;    /* seconds; 0: unknown */
     } pace;
+    struct {             /* linger.c */
+        uint32_t sent;   /* beats after the bye */
+        uint32_t *beats; /* by neighbour: those that have arrived */
+    } linger;
     struct { /* closing.c */
         size_t hops;
         bool is_over; /* the last check gets no further hop */

@@ -264,6 +264,8 @@ p2pi_ending_finish(p2pi_machine *self, p2p_end reason)
     send_bye(self);
     if (!self->node.stays)
         close_down(self);
+    else if (p2pi_linger_advance(self))
+        stop_staying(self);
 }
 
 void
@@ -524,7 +526,7 @@ p2pi_ending_review(p2pi_machine *self)
     const p2p_end requested = p2pi_ending_requested(self);
 
     if (self->node.stays) {
-        if (requested != P2P_END_NONE || lacks_record(self) || p2pi_linger_is_over(self))
+        if (requested != P2P_END_NONE || lacks_record(self) || p2pi_linger_advance(self))
             stop_staying(self);
         return;
     }
@@ -637,7 +639,7 @@ p2pi_ending_without(p2pi_machine *self, size_t i)
     const p2pi_node_edge *edge = &self->node.edges[i];
     const bool may_lag = self->node.patient || self->node.is_closing;
 
-    if (!may_lag || edge->state != P2PI_LIVE || edge->leaving != P2PI_ENDS || !edge->finished)
+    if (!may_lag || edge->state != P2PI_LIVE || !p2pi_has_completed(&self->node, i))
         return p2pi_because(P2PI_CLOSED, "%s", edge->why);
     p2pi_inbox_give_up(self->inbox, i);
     return P2PI_NO_CHANGE;

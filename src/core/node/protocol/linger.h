@@ -7,18 +7,24 @@
  *
  * A neighbour may also have failed in the last rounds without notice. The node therefore waits for the bye of each
  * neighbour. If one is silent instead, its edge is dropped, and its grace begins.
+ *
+ * Perhaps only that link is cut. The neighbour can then refute its absence, but only while the other nodes still run. So
+ * the byes are followed by as many *beats* as the diameter. A node sends each beat when it has the previous one of all
+ * neighbours, so one missing bye keeps all nodes. Test: a_link_that_is_cut_in_the_last_rounds_costs_no_verdict.
  */
 #ifndef P2PI_LINGER_H
 #define P2PI_LINGER_H
 
 #include "core/node/protocol/components.h"
 
-/** The node has its result. Set self->node.stays if a neighbour may return. */
+/** The node has its result. Set self->node.stays in a run with a grace. */
 void p2pi_linger_begin(p2pi_machine *self);
 /** Returns true if the node stays for this neighbour, which is absent. */
 bool p2pi_linger_awaits(const p2pi_machine *self, size_t i);
-/** Returns true if no neighbour is left to stay for. */
-bool p2pi_linger_is_over(const p2pi_machine *self);
+/** A heartbeat of a neighbour has arrived. */
+void p2pi_linger_take_beat(p2pi_machine *self, size_t i);
+/** Send the beats that are due. Returns true if no reason to stay is left. */
+bool p2pi_linger_advance(p2pi_machine *self);
 /** Call the absent neighbours. Returns a neighbour whose bye is overdue, or P2PI_NOBODY. */
 size_t p2pi_linger_tick(p2pi_machine *self);
 

@@ -6,6 +6,7 @@
 #include "core/node/protocol/delivery.h"
 #include "core/node/protocol/ending.h"
 #include "core/node/protocol/inclusion.h"
+#include "core/node/protocol/linger.h"
 #include "core/node/protocol/requests.h"
 #include "core/node/protocol/returning.h"
 #include "core/node/protocol/round_ticks.h"
@@ -45,6 +46,7 @@ accept_hello(p2pi_machine *self, const p2pi_node_message *message)
             p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, "it was started again"));
         p2pi_inbox_forget(self->inbox, i, true);
         p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_STARTED);
+        p2pi_quarantine_restarted(self->quarantine, i);
     }
     p2pi_members_greeted(self->members, i, restarted);
     welcome.absent_from = p2pi_link_state_absent_from(self->link_state, i);
@@ -252,6 +254,11 @@ take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
 
     if (p2pi_heartbeat_read(message->payload, message->header.payload, &heartbeat) != P2P_OK)
         return P2PI_INVALID;
+    if (self->node.stays) {
+        p2pi_linger_take_beat(self, message->from);
+        p2pi_ending_review(self);
+        return P2PI_NO_CHANGE;
+    }
     self->node.waiting = p2pi_failure_detector_waiter(self->failure_detector, message->from, heartbeat.queue);
     p2pi_round_take_cause(self, message->from, &heartbeat);
     p2pi_round_skip_note(self->round_skip, message);
@@ -440,7 +447,7 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_CHECK] = { P2PI_FROM_CURRENT, P2PI_LIMITED_IF_ROBUST, ALWAYS, take_check },
     [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, take_mean },
 
-    [P2PI_HEARTBEAT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_heartbeat },
+    [P2PI_HEARTBEAT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS | STAYING, take_heartbeat },
     [P2PI_DROPPED] = { P2PI_FROM_CURRENT, P2PI_LIMITED, ALWAYS | STAYING, take_edge_message },
     [P2PI_RESTORE] = { P2PI_FROM_CURRENT, P2PI_LIMITED, RUNNING | STAYING, take_edge_message },
     [P2PI_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING | RUNNING, take_state },

@@ -34,9 +34,7 @@ waits_since(const p2pi_machine *self, size_t i)
 static bool
 is_late(const p2pi_machine *self, size_t i)
 {
-    const p2pi_node_edge *edge = &self->node.edges[i];
-
-    return p2pi_inbox_is_late(self->inbox, i) && !(edge->leaving == P2PI_ENDS && edge->finished);
+    return p2pi_inbox_is_late(self->inbox, i) && !p2pi_has_completed(&self->node, i);
 }
 
 static bool
