@@ -10,8 +10,8 @@
 enum { RELEASED, PENDING, SHARED_GUESS, GUESS, FAILED };
 
 /*
- * A guess cancels the gradient of this node, so an absent neighbour would silence it. With epochs, which repair a wrong
- * guess, a node guesses only in this number of rounds. Not tuned.
+ * A guess cancels the gradient of this node, so an absent neighbour would silence it. The first epoch repairs a wrong
+ * guess, so a node that waits for it guesses only in this number of rounds. Not tuned.
  */
 enum { GUESSES_MOST = 8 };
 enum { SPREAD = 8 }; /* number of different limits for the delays of an edge */
@@ -118,7 +118,12 @@ p2pi_hold_nothing(p2pi_comm *comm, uint8_t delays)
     }
 }
 
-/* The gradient determines a single unknown vector. Several ones share the rest equally, which is a worse guess. */
+/*
+ * The gradient determines a single unknown vector. Several ones share the rest equally, which is a worse guess.
+ *
+ * In an epoch, the gradient correction has made 0 the best guess. Any other one would stay with an absent neighbour, and
+ * move the optimum of that epoch. Test: epochs_make_progress_while_two_neighbours_take_turns.
+ */
 void
 p2pi_hold_guess(p2pi_comm *comm, const p2pi_state *duals, double a, p2p_view g)
 {
@@ -128,7 +133,7 @@ p2pi_hold_guess(p2pi_comm *comm, const p2pi_state *duals, double a, p2p_view g)
 
     for (size_t j = 0; j < degree; j++)
         unknown += member[j].hold.unknown;
-    if (unknown == 0 || !p2pi_is_held(comm, duals))
+    if (unknown == 0 || !p2pi_is_held(comm, duals) || p2pi_group_epoch(&comm->group) != 0)
         return;
     for (size_t j = 0; comm->group.epochs != NULL && j < degree; j++) {
         if (member[j].hold.unknown && member[j].hold.guesses == GUESSES_MOST)

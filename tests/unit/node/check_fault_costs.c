@@ -268,6 +268,22 @@ START_TEST(a_check_needs_no_time_at_which_all_sites_are_present)
 }
 END_TEST
 
+/* The node that has returned never meets the other one, and must not guess the dual vector of their edge. */
+START_TEST(epochs_make_progress_while_two_neighbours_take_turns)
+{
+    begin_with(5, wan, KEYS("topology=complete", "data=sample:heart", "problem=logistic"), NULL);
+    run_for(1);
+    p2pi_sim_run_kill(run, 0);
+    for (size_t absent = 0; out.ended == 0; absent = 1 - absent) {
+        ck_assert_double_lt(now(), 70);
+        p2pi_sim_run_kill(run, 1 - absent);
+        ck_ok(p2pi_sim_run_revive(run, absent));
+        run_for(5);
+    }
+    ck_assert(has_succeeded(2));
+}
+END_TEST
+
 /* The root never lives as long as a check waits for node 5. */
 START_TEST(a_root_that_restarts_often_loses_its_role)
 {
@@ -563,6 +579,7 @@ faults_suite(void)
     tcase_add_loop_test(tc, a_link_that_is_cut_in_the_last_rounds_costs_no_verdict, 0, 6);
     tcase_add_loop_test(tc, steady_churn_gets_a_verdict, 0, 3);
     tcase_add_test(tc, a_check_needs_no_time_at_which_all_sites_are_present);
+    tcase_add_test(tc, epochs_make_progress_while_two_neighbours_take_turns);
     tcase_add_loop_test(tc, a_root_that_restarts_often_loses_its_role, 0, 3);
     tcase_add_test(tc, the_end_does_not_overtake_the_news_of_other_data);
     tcase_add_test(tc, two_nodes_that_return_after_the_verdict_get_it);
