@@ -229,6 +229,26 @@ START_TEST(other_methods_follow_tables_and_restarts)
 }
 END_TEST
 
+/* The root and its successor take turns, so one of them is absent at any time. */
+START_TEST(a_service_follows_a_table_under_steady_churn)
+{
+    found(SEATS, with_seats);
+    ck_ok(service_kill(&sites, 1, 0));
+    change_table(3);
+    for (unsigned absent = 1, turn = 0; turn < 40; absent = 3 - absent, turn++) {
+        ck_ok(service_kill(&sites, 3 - absent, 0));
+        ck_ok(service_start(&sites, absent));
+        ck_ok(service_run(&sites, 2 + _i));
+    }
+    const service_site under_churn = sites.sites[4];
+
+    start_all();
+    ck_assert_int_eq(under_churn.verdict.outcome, P2P_CONVERGED);
+    for (size_t k = 0; k < FEATURES; k++)
+        ck_assert_double_eq_tol(under_churn.x[k], sites.sites[4].x[k], 1e-3);
+}
+END_TEST
+
 START_TEST(a_service_without_checks_keeps_no_state)
 {
     static const char *const keys[][5] = { { "min-nodes", "2", "tolerance", "0" },
@@ -771,6 +791,7 @@ main(void)
 
     tcase_add_checked_fixture(tc, NULL, close_service);
     tcase_add_loop_test(tc, parts_merge_although_they_are_a_month_apart, 0, 2);
+    tcase_add_loop_test(tc, a_service_follows_a_table_under_steady_churn, 0, 4);
     tcase_add_test(tc, a_start_waits_for_a_late_site_but_for_no_edge);
     tcase_add_test(tc, a_service_outlasts_its_round_numbers);
     tcase_add_loop_test(tc, only_a_majority_replaces_the_model, 0, 2);

@@ -84,8 +84,9 @@ void p2pi_engine_round(p2pi_engine *self, uint32_t round);
 /**
  * Before a round, with traits.restarts: continue in the variables of the metric. Nothing happens if it is not new.
  * An engine that has loaded a checkpoint needs its metric again. P2P_ENOMEM.
+ * is_stale: the start point is not from a neighbour, so the first epoch also begins at its origin.
  */
-p2p_status p2pi_engine_adopt(p2pi_engine *self, const p2pi_metric *metric, uint32_t round);
+p2p_status p2pi_engine_adopt(p2pi_engine *self, const p2pi_metric *metric, uint32_t round, bool is_stale);
 /** Work up to the next task. P2P_EDIVERGED names the parameters. Other errors come from the method or the problem. */
 p2p_status p2pi_engine_next(p2pi_engine *self, p2pi_task *task);
 /** Returns false if p2pi_engine_next would return P2PI_TASK_TIME again: a gradient or a filter is not ready. */

@@ -88,7 +88,7 @@ p2pi_engine_round(p2pi_engine *self, uint32_t round)
 
 /* The search for a first step size is needless in the new variables. */
 p2p_status
-p2pi_engine_adopt(p2pi_engine *self, const p2pi_metric *metric, uint32_t round)
+p2pi_engine_adopt(p2pi_engine *self, const p2pi_metric *metric, uint32_t round, bool is_stale)
 {
     p2pi_part *part = p2pi_first_part(self);
 
@@ -98,7 +98,7 @@ p2pi_engine_adopt(p2pi_engine *self, const p2pi_metric *metric, uint32_t round)
     self->movement.learning = 0;
     if (metric->head->epoch == p2pi_group_epoch(&part->comm.group))
         return P2P_OK;
-    if (!metric->head->continues && (self->at.has_run || p2pi_group_epoch(&part->comm.group) != 0))
+    if (!metric->head->continues && (is_stale || self->at.has_run || p2pi_group_epoch(&part->comm.group) != 0))
         p2pi_coordinates_adopt(part->coordinates, metric, round, self->x);
     else
         p2pi_coordinates_join(part->coordinates, metric, round, p2pi_engine_iterate(self), self->x);

@@ -125,7 +125,7 @@ restart(uint32_t round)
     }
     p2pi_metric_seal(&metric, 1, round);
     for (size_t i = 0; i < t.n; i++)
-        ck_ok(p2pi_engine_adopt(t.swarm.engines[i], &metric, round));
+        ck_ok(p2pi_engine_adopt(t.swarm.engines[i], &metric, round, false));
 }
 
 /* The next gradients of node 0 are infinite. */

@@ -239,6 +239,8 @@ leave_out_round(p2pi_machine *self)
 
 /*
  * Before a round: let the method continue in the newest metric of the checks. In round 0, the checks get x_0 instead.
+ * The saved model of a service may be far from the present optimum, and each restart would bring it back. Test:
+ * a_service_follows_a_table_under_steady_churn.
  */
 static p2p_status
 follow_metric(p2pi_machine *self)
@@ -251,7 +253,7 @@ follow_metric(p2pi_machine *self)
     }
     if (metric == NULL || p2pi_returning_waits(self))
         return P2P_OK;
-    return p2pi_engine_adopt(self->engine, metric, self->node.round);
+    return p2pi_engine_adopt(self->engine, metric, self->node.round, self->is_from_state);
 }
 
 /* With patience, a swarm that resumes first restores its edges. */
