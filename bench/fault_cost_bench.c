@@ -15,6 +15,8 @@
 #include <stdlib.h>
 
 enum { SECONDS_MAX = 600, TIME_FACTOR = 20, ABSENCE_MOST = 10 };
+/* A further limit with restarts. Without a grace, each one floods its links, so a simulated second costs about two real ones. */
+enum { SECONDS_MAX_WITH_RESTARTS = 90 };
 
 typedef struct {
     const char *name, *patience;
@@ -140,8 +142,9 @@ compare(const char *data, size_t nodes, const char *method, bool has_patience)
     for (const fault_setting *s = settings; s < settings + sizeof settings / sizeof *settings; s++) {
         if (s->patience != NULL && !has_patience)
             continue;
-        const fault_cost cost = measure(data, nodes, method, s,
-                                        s == settings ? SECONDS_MAX : fmin(TIME_FACTOR * clean.seconds, SECONDS_MAX));
+        const double most = s->crashes > 0 ? SECONDS_MAX_WITH_RESTARTS : SECONDS_MAX;
+        const fault_cost cost =
+            measure(data, nodes, method, s, s == settings ? most : fmin(TIME_FACTOR * clean.seconds, most));
 
         snprintf(name, sizeof name, "%s, %s", method, s->name);
         bench_row("fault costs", name, size, cost.seconds, "s", clean.seconds);

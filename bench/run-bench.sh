@@ -102,6 +102,7 @@ section == "compressors" {
     printf " %10.4g%s%s", $5, ratio($7, 6), ratio($8, 6)
     next
 }
+section == "fault costs" && $5 ~ /inf/ { printf "\n%-44s %-20s %10s", $3, $4, "no verdict"; next }
 { printf "\n%-44s %-20s %10.4g %-9s", $3, $4, $5, $6 }
 $7 > 0 { printf " %10.4g%s", $7, ratio($7, 7) }
 END { printf "\n" }' "$rows" "$rows"
