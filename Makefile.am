@@ -94,6 +94,7 @@ include src/core/engine/local.mk
 include src/core/method/local.mk
 include src/core/node/local.mk
 include src/core/metric/local.mk
+include src/core/proof/local.mk
 include src/core/problem/local.mk
 include src/core/search/local.mk
 include src/core/sim/local.mk

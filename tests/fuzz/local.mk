@@ -13,6 +13,7 @@ fuzz_programs = \
 	fuzz_model \
 	fuzz_npy \
 	fuzz_offer \
+	fuzz_post \
 	fuzz_proxy \
 	fuzz_swarm \
 	fuzz_ticket \
@@ -86,6 +87,11 @@ fuzz_libsvm_SOURCES = %D%/fuzz_libsvm.c %D%/fuzz_data.c %D%/fuzz_data.h $(fuzz_d
 fuzz_libsvm_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"libsvm\"
 fuzz_libsvm_LDFLAGS = $(fuzz_ldflags)
 fuzz_libsvm_LDADD = $(internal_ldadd)
+
+fuzz_post_SOURCES = %D%/fuzz_post.c $(fuzz_driver)
+fuzz_post_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"post\"
+fuzz_post_LDFLAGS = $(fuzz_ldflags)
+fuzz_post_LDADD = $(internal_ldadd)
 
 fuzz_metric_SOURCES = %D%/fuzz_metric.c $(fuzz_driver)
 fuzz_metric_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"metric\"

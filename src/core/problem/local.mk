@@ -8,6 +8,7 @@ libinternal_la_SOURCES += \
 	%D%/entry_prox.c %D%/entry_prox.h \
 	%D%/evaluation.c %D%/evaluation.h \
 	%D%/gradient_check.c \
+	%D%/labels.h \
 	%D%/lasso_gap.c %D%/lasso_gap.h \
 	%D%/limits.c %D%/limits.h \
 	%D%/local_evidence.c %D%/local_evidence.h \

@@ -4,6 +4,7 @@
 
 #include "core/base/arena.h"
 #include "core/problem/domain.h"
+#include "core/problem/labels.h"
 #include "core/problem/scales.h"
 
 #include <p2popt/data.h>
@@ -67,6 +68,8 @@ typedef struct {
     p2p_status (*describe)(const p2p_problem *self, const double *x, struct p2pi_predictor *out);
     /** Fill a metric of the columns, except its whitener. Returns false if the loss has none. NULL-able */
     bool (*metric_shape)(const p2p_problem *self, struct p2pi_column_metric *out);
+    /** For a model whose score is a'x plus an offset: add the a of one row to a vector. NULL-able */
+    void (*add_row)(const p2p_problem *self, size_t row, double *to);
 } p2pi_problem_vt;
 
 struct p2p_problem {
@@ -87,6 +90,7 @@ struct p2p_problem {
     bool has_penalty;      /* it is a built-in model with a regulariser */
     bool is_shared_game;   /* of a built-in game: each node has its own version of the whole operator */
     p2pi_domain domain;
+    p2pi_labels labels;
     struct p2pi_regression *regression; /* NULL: the problem is no regression */
     int muted; /* a rehearsal must not call the program, so its Hessian and its prox count as the identity */
     p2p_dtype type;

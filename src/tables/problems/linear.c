@@ -304,6 +304,15 @@ linear_accuracy(p2p_problem *self, const double *x)
     return right / all;
 }
 
+static void
+linear_add_row(const p2p_problem *self, size_t row, double *to)
+{
+    const linear *s = self->state;
+    const double one = 1;
+
+    p2pi_rows_add(&s->a, (p2pi_pick){ NULL, row, 1 }, &one, to);
+}
+
 static p2p_status
 linear_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
 {
@@ -508,6 +517,20 @@ choose_constant(p2p_problem *self)
     return p2pi_best_constant_set(self, s->loss->constant(s->param.width, mean) - usual_offset(s, sums));
 }
 
+static void
+show_labels(p2p_problem *self)
+{
+    const linear *s = self->state;
+
+    self->labels = (p2pi_labels){ .loss = s->loss->kind,
+                                  .width = s->param.width,
+                                  .numbers = s->b,
+                                  .weights = s->weights,
+                                  .offsets = s->offsets,
+                                  .l2 = model_of(self)->regular == REGULAR_L2 ? s->param.lambda : 0,
+                                  .l1 = s->param.l1 };
+}
+
 static p2p_status
 linear_open(p2p_problem *self)
 {
@@ -532,6 +555,7 @@ linear_open(p2p_problem *self)
     self->has_penalty = s->param.lambda > 0 || s->param.l1 > 0;
     P2P_TRY(take_one_norm(self));
     P2P_TRY(take_labels(self));
+    show_labels(self);
     P2P_TRY(
         p2pi_problem_regression(self, &(p2pi_regression){ .family = family_of(self), .lambda = s->param.lambda }));
     P2P_TRY(choose_scales(self));
@@ -617,6 +641,7 @@ static const p2p_option svm_options[] = { { "gamma", P2P_OPT_REAL, "0.5", "(0", 
         .constants = linear_constants,                                                                               \
         .scaled_constants = linear_scaled_constants,                                                                 \
         .metric_shape = linear_metric_shape,                                                                         \
+        .add_row = linear_add_row,                                                                                   \
         .accuracy = accuracy_,                                                                                       \
     }
 

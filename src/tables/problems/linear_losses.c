@@ -127,9 +127,16 @@ hinge_constant(double width, double mean)
     return copysign(fmax(lead, 1 - width * (1 - lead) / (1 + lead)), mean);
 }
 
-const p2pi_loss p2pi_loss_squares = { squares_value, squares_slope, squares_curve, one, 0, 1, same_mean };
-const p2pi_loss p2pi_loss_huber = { huber_value, huber_slope, huber_curve, one, 0, 0, same_mean };
-const p2pi_loss p2pi_loss_logistic = { logistic_value, logistic_slope, logistic_curve, quarter, 1, 0, log_odds };
-const p2pi_loss p2pi_loss_hinge = { hinge_value, hinge_slope, hinge_curve, hinge_curvature, 1, 0, hinge_constant };
-const p2pi_loss p2pi_loss_binomial = { binomial_value, binomial_slope, binomial_curve, quarter, 0, 0, logit };
-const p2pi_loss p2pi_loss_poisson = { poisson_value, poisson_slope, poisson_curve, NULL, 0, 0, log_mean };
+const p2pi_loss p2pi_loss_squares = {
+    squares_value, squares_slope, squares_curve, one, 0, 1, same_mean, P2PI_SQUARES
+};
+const p2pi_loss p2pi_loss_huber = { huber_value, huber_slope, huber_curve, one, 0, 0, same_mean, P2PI_HUBER };
+const p2pi_loss p2pi_loss_logistic = { logistic_value, logistic_slope,    logistic_curve, quarter, 1, 0,
+                                       log_odds,       P2PI_CROSS_ENTROPY };
+const p2pi_loss p2pi_loss_hinge = { hinge_value, hinge_slope, hinge_curve,    hinge_curvature,
+                                    1,           0,           hinge_constant, P2PI_HINGE };
+const p2pi_loss p2pi_loss_binomial = { binomial_value, binomial_slope,    binomial_curve, quarter, 0, 0,
+                                       logit,          P2PI_CROSS_ENTROPY };
+const p2pi_loss p2pi_loss_poisson = {
+    poisson_value, poisson_slope, poisson_curve, NULL, 0, 0, log_mean, P2PI_COUNTS
+};

@@ -5,7 +5,7 @@
 #ifndef P2PI_LINEAR_LOSSES_H
 #define P2PI_LINEAR_LOSSES_H
 
-#include <stddef.h>
+#include "core/problem/labels.h"
 
 /**
  * phi, phi' or phi'' of n rows.
@@ -21,6 +21,7 @@ typedef struct {
     int quadratic;                     /* phi'' is constant: the Hessian gives the strong convexity */
     /** Returns the best common u for labels with this mean. Huber's loss takes that of the squares. */
     double (*constant)(double width, double mean);
+    p2pi_label_loss kind;
 } p2pi_loss;
 
 extern const p2pi_loss p2pi_loss_squares, p2pi_loss_huber, p2pi_loss_logistic, p2pi_loss_hinge, p2pi_loss_binomial,

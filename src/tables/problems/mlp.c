@@ -173,6 +173,9 @@ mlp_open(p2p_problem *self)
     s->net.numbers = self->data->labels;
     s->net.lambda = s->param.lambda;
     P2P_TRY(take_widths(self));
+    self->labels = (p2pi_labels){ s->param.squares ? P2PI_SQUARES : P2PI_CROSS_ENTROPY,
+                                  .class_count = s->net.widths[s->net.count], .classes = s->net.classes,
+                                  .numbers = s->net.numbers };
     for (size_t l = 0; l < s->net.count; l++) {
         const size_t in = s->net.widths[l], out = s->net.widths[l + 1];
 

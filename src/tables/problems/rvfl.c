@@ -100,6 +100,7 @@ rvfl_open(p2p_problem *self)
     rvfl *s = self->state;
 
     P2P_TRY(p2pi_problem_classes(self, s->param.classes, &s->k, &s->labels));
+    self->labels = (p2pi_labels){ P2PI_SQUARES, .class_count = s->k, .classes = s->labels };
     P2P_TRY(p2pi_problem_layer(self, "W", s->k, (size_t)s->param.hidden, P2P_LAYER_DECAY));
     P2P_TRY(take_hidden(self));
     s->decay = p2pi_arena_array(self->arena, s->h.cols, sizeof *s->decay);

@@ -446,6 +446,7 @@ softmax_open(p2p_problem *self)
     s->a = &self->data->rows;
     s->p = s->a->cols;
     P2P_TRY(p2pi_problem_classes(self, s->param.classes, &s->k, &s->labels));
+    self->labels = (p2pi_labels){ P2PI_CROSS_ENTROPY, .class_count = s->k, .classes = s->labels };
     P2P_TRY(p2pi_problem_layer(self, "W", s->k, s->p, P2P_LAYER_DECAY));
     self->has_penalty = s->param.lambda > 0;
     if (s->param.intercept)

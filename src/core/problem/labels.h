@@ -1,0 +1,32 @@
+/* The labels of a built-in model, as the proof of a robust run needs them (core/proof/figure.h). */
+#ifndef P2PI_LABELS_H
+#define P2PI_LABELS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/** The loss of a prediction. It decides which sums of the labels give the best constant. */
+typedef enum {
+    P2PI_NO_LABELS,
+    P2PI_SQUARES,
+    P2PI_HUBER,
+    P2PI_COUNTS,
+    P2PI_CROSS_ENTROPY,
+    P2PI_HINGE
+} p2pi_label_loss;
+
+/** All arrays have an entry for each row, and are borrowed. */
+typedef struct {
+    p2pi_label_loss loss;
+    double width;            /* of the rounded part of Huber's loss or of the hinge */
+    size_t class_count;      /* of `classes` */
+    const uint32_t *classes; /* NULL: the labels are numbers */
+    const double *numbers;   /* with two classes: 1 and -1, or the fraction of the first one */
+    const double *weights;   /* NULL: 1 */
+    const double *offsets;   /* of the scores. NULL: 0 */
+    /* A linear model has the penalty l2 |x|^2 / 2 + l1 |x|_1, which leaves out its intercept. */
+    double l2, l1;
+} p2pi_labels;
+
+#endif

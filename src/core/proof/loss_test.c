@@ -1,0 +1,196 @@
+#include "core/proof/loss_test.h"
+
+#include "core/base/arena.h"
+#include "core/base/numeric/ascending.h"
+#include "core/proof/constant_loss.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+/*
+ * The search tests a figure that is larger by this margin. A huge false post with exactly the tested ratio would stay in
+ * the set, and the honest sites would vanish in its rounding errors. Test: a_huge_post_does_not_hide_the_honest_losses.
+ */
+static const double MARGIN = 1e-9;
+
+typedef struct {
+    size_t site;
+    double loss, of_constant;
+    double excess; /* of the loss over some multiple of the other one */
+} compared_site;
+
+typedef struct {
+    const p2pi_all_posts *all;
+    const double **posts; /* of the covered sites */
+    size_t count;         /* of these */
+    compared_site *sites;
+    double *common, *values;
+} loss_comparison;
+
+/* ---- the constant */
+
+/* Sort one entry of the posts into self->values. */
+static const double *
+sorted_entry(const loss_comparison *self, size_t entry)
+{
+    size_t count = 0;
+
+    for (size_t site = 0; site < self->all->sites; site++)
+        if (self->posts[site] != NULL)
+            self->values[count++] = self->posts[site][entry];
+    qsort(self->values, count, sizeof *self->values, p2pi_ascending);
+    return self->values;
+}
+
+/*
+ * No site counts more than an honest one, and a mean label lies between those of honest sites. The shares of classes are
+ * not limited, because an honest site may have a class alone.
+ */
+static void
+pool_within_honest_range(const loss_comparison *self)
+{
+    const p2pi_all_posts *all = self->all;
+    const size_t highest = self->count - 1 - all->f;
+
+    p2pi_pool_means(all->shape, self->posts, all->sites, sorted_entry(self, P2PI_POST_MASS)[highest], self->common);
+    if (all->shape->means == 1) {
+        const double *means = sorted_entry(self, P2PI_POST_MEANS);
+
+        self->common[0] = fmin(fmax(self->common[0], means[all->f]), means[highest]);
+    }
+}
+
+/* The loss of a program may be negative at x_0. Both losses then rise by the same amount, which keeps their difference. */
+static void
+compare_with_constant(const loss_comparison *self)
+{
+    compared_site *next = self->sites;
+
+    for (size_t site = 0; site < self->all->sites; site++) {
+        const double *post = self->posts[site];
+
+        if (post == NULL)
+            continue;
+        const double of_constant = p2pi_constant_loss(self->all->shape, post, self->common);
+
+        *next++ =
+            (compared_site){ site, post[P2PI_POST_LOSS] + (fabs(of_constant) - of_constant), fabs(of_constant), 0 };
+    }
+}
+
+/* ---- the worst set */
+
+/* The order is total, so that all nodes add the same numbers in the same order. */
+static int
+worst_first(const void *first, const void *second)
+{
+    const compared_site *a = first, *b = second;
+
+    if (a->excess != b->excess)
+        return a->excess > b->excess ? -1 : 1;
+    return a->site < b->site ? -1 : 1;
+}
+
+/* Sort the sites by the loss that they have above this figure. */
+static void
+sort_by_excess(const loss_comparison *self, double figure)
+{
+    for (compared_site *s = self->sites; s < self->sites + self->count; s++) {
+        s->excess = s->loss - figure * s->of_constant;
+        s->excess = isnan(s->excess) ? INFINITY : s->excess;
+    }
+    qsort(self->sites, self->count, sizeof *self->sites, worst_first);
+}
+
+/* Returns the figure of the first sites. */
+static double
+ratio_of(const loss_comparison *self, size_t count)
+{
+    double loss = 0, of_constant = 0;
+
+    for (const compared_site *s = self->sites; s < self->sites + count; s++) {
+        loss += s->loss;
+        of_constant += s->of_constant;
+    }
+    return isnan(loss / of_constant) ? INFINITY : loss / of_constant;
+}
+
+/*
+ * A set exceeds a figure if the excess of its sites is positive. The set with the largest excess leaves out the f best
+ * sites, as far as their excess is negative. Its ratio is the next figure to test. Source: Dinkelbach, Management
+ * Science 13(7), 1967.
+ */
+static double
+largest_ratio(const loss_comparison *self)
+{
+    double figure, tested, next = 0;
+
+    do {
+        size_t kept = self->count;
+
+        figure = next;
+        tested = figure + MARGIN * (1 + figure);
+        sort_by_excess(self, tested);
+        while (kept + self->all->f > self->count && self->sites[kept - 1].excess < 0)
+            kept--;
+        next = ratio_of(self, kept);
+    } while (next > figure && isfinite(next));
+    return fmax(tested, next);
+}
+
+/* Afterwards, the first of self->sites is the worst one. */
+static double
+figure_of(const loss_comparison *self)
+{
+    const p2pi_all_posts *all = self->all;
+    double figure;
+
+    p2pi_pool_means(all->shape, self->posts, all->sites, INFINITY, self->common);
+    compare_with_constant(self);
+    figure = largest_ratio(self);
+    pool_within_honest_range(self);
+    compare_with_constant(self);
+    figure = fmax(figure, largest_ratio(self));
+    sort_by_excess(self, all->limit);
+    return figure;
+}
+
+static void
+choose_sites(loss_comparison *self, size_t spare, double *figure, bool *is_covered)
+{
+    const p2pi_all_posts *all = self->all;
+
+    for (size_t site = 0; site < all->sites; site++) {
+        self->posts[site] = all->posts[site];
+        self->count += all->posts[site] != NULL;
+    }
+    *figure = figure_of(self);
+    for (size_t omitted = 0; omitted < spare && !p2pi_figure_meets(all, *figure); omitted++) {
+        self->posts[self->sites[0].site] = NULL;
+        self->count--;
+        const double next = figure_of(self);
+
+        for (size_t site = 0; site < all->sites && next < *figure; site++)
+            is_covered[site] = self->posts[site] != NULL;
+        *figure = fmin(*figure, next);
+    }
+}
+
+p2p_status
+p2pi_loss_test(const p2pi_all_posts *all, size_t spare, double *figure, bool *is_covered)
+{
+    loss_comparison self = { .all = all };
+    p2pi_arena *arena;
+
+    P2P_TRY(p2pi_arena_new(&arena));
+    self.posts = p2pi_arena_array(arena, all->sites, sizeof *self.posts);
+    self.sites = p2pi_arena_array(arena, all->sites, sizeof *self.sites);
+    self.values = p2pi_arena_array(arena, all->sites, sizeof *self.values);
+    self.common = p2pi_arena_array(arena, all->shape->means + 1, sizeof *self.common);
+    const p2p_status st = p2pi_arena_status(arena);
+
+    if (st == P2P_OK)
+        choose_sites(&self, spare, figure, is_covered);
+    p2pi_arena_destroy(&arena);
+    return st;
+}
