@@ -20,14 +20,31 @@ typedef enum {
     P2P_PARTIAL        /* the result lacks some sites. Otherwise it would have one of the first four outcomes */
 } p2p_outcome;
 
-/** The meaning of the figure of a check. From P2P_MEASURE_RESIDUAL on, it is relative, and proves no bound. */
+/** The meaning of the figure of a check. From P2P_MEASURE_RESIDUAL on, it is relative. Only the last three belong to the key `tolerate`. */
 typedef enum {
     P2P_MEASURE_NONE,     /* no check has given a figure */
     P2P_MEASURE_BOUND,    /* an upper bound on f(x) - f* */
     P2P_MEASURE_RESIDUAL, /* a relative residual. It has no units, and is no bound on the error */
     P2P_MEASURE_NEWTON,   /* the largest relative error of an entry of x, as a Newton step estimates it */
-    P2P_MEASURE_GRADIENT /* the relative residual of a minimisation. It can only show that the result is stationary */
+    P2P_MEASURE_GRADIENT, /* the relative residual of a minimisation. It can only show that the result is stationary */
+    P2P_MEASURE_ERROR_BOUND,    /* on the honest sites that it covers. 0 is their optimum, and 1 is the `baseline` */
+    P2P_MEASURE_ERROR_ESTIMATE, /* a Newton estimate of that error */
+    P2P_MEASURE_LOSS_RATIO      /* a bound on the loss of these sites, divided by that of the `baseline` */
 } p2p_measure;
+
+/** What a run with the key `tolerate` has proved about its model. */
+typedef enum {
+    P2P_PROOF_NONE,            /* the run has no such key, or this node has no result */
+    P2P_PROOF_GIVEN,           /* the figure meets the tolerance, and covers this node */
+    P2P_PROOF_UNCOVERED,       /* it meets the tolerance, but does not cover this node */
+    P2P_PROOF_ABOVE_LIMIT,     /* it does not meet the tolerance */
+    P2P_PROOF_TOO_FEW_POSTS,   /* there is no figure, because more posts are missing than the swarm tolerates */
+    P2P_PROOF_NO_COMMON_MODEL, /* the run can prove nothing, because each node has its own model */
+    P2P_PROOF_NO_POSTS         /* it can prove nothing, because its sites have neither a loss nor a Hessian to post */
+} p2p_proof;
+
+/** Most sites of a run that has a proof. */
+enum { P2P_COVERED_MAX = 1024 };
 
 /** Maximum of the swarm key seats. */
 enum { P2P_SEATS_MAX = 256 };
@@ -79,6 +96,10 @@ typedef struct {
     uint32_t growing[8];    /* their indices, with the largest weight first */
     double value;           /* with minibatches: the loss of all sites at the result */
     double start_value;     /* the same at the start of a program */
+    /** With `tolerate`: the sites that the figure covers. Rank r has bit r % 8 of byte r / 8. */
+    uint8_t covered[P2P_COVERED_MAX / 8];
+    p2p_proof proof;
+    p2p_likeness baseline; /* with which the figure of that proof compares the result */
 } p2p_verdict;
 
 /** Returns "unchecked", "approximate", "converged", "stationary", "not converged" or "partial". */

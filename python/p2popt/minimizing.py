@@ -119,7 +119,7 @@ def _run_node(swarm: Swarm, objective: Objective, x0: np.ndarray, callback: Any,
     if value is not None and np.isnan(value):
         value = verdict.value
     has_settled = verdict.outcome == "approximate" and node.end == "rounds" and not verdict.still_moves
-    success = has_settled or verdict.outcome in ("converged", "stationary")
+    success = has_settled or verdict.proof == "given" or verdict.outcome in ("converged", "stationary")
     return Solution(x, value, success, str(verdict), node.round, objective.nfev, objective.njev, verdict)
 
 
@@ -132,7 +132,9 @@ def _run_nodes(
     def run(swarm: Swarm, rank: int) -> Solution:
         return _run_node(swarm, objectives[rank], x0, callback if rank == 0 else None, **problem)
 
-    result = simulate(len(objectives), **settings).run(run)[0]
+    results = simulate(len(objectives), **settings).run(run)
+    # A robust run succeeds only if each node does.
+    result = next((r for r in results if r.verdict.proof is not None and not r.success), results[0])
     if not objectives[0].has_value:
         return result
     value = float(np.mean([objective.value(result.x) for objective in objectives]))

@@ -251,7 +251,7 @@ def _warn_of_small_shares(shares: Any, is_byzantine: Any) -> None:
 def _warn_of_separation(objective: Any, result: Result) -> None:
     count, x = ffi.new("size_t *"), {"data": pointer("double", result.x), "dim": result.x.size, "type": lib.P2P_F64}
     problems = lib.p2p_objective_problems(objective, count)
-    residual = result.verdict.tolerance if result.verdict.measure not in (None, "bound") else 0
+    residual = result.verdict.tolerance if result.verdict.measure in ("residual", "error", "gradient") else 0
     for problem in problems[0 : count[0]]:
         if warning := text(lib.p2p_problem_fit_warning(problem, x, residual)):
             warnings.warn(warning, RuntimeWarning, stacklevel=3)
@@ -291,7 +291,8 @@ def solve(
             the columns of X, in their order. Its classes are matched by their labels. An array is a point like `fit.x`.
         settings: keys of p2popt-swarm(5), with "_" for "-". The default method is "auto", as in p2popt-run(1).
             It also chooses topology, compressor and batch, unless they are given, and logs its reason.
-            `tolerate=1` makes the swarm robust against one Byzantine node.
+            `tolerate=1` makes the swarm robust against one Byzantine node. `tolerance` then limits the relative
+            error that the verdict proves, with 0.25 as the default.
 
     Raises:
         InvalidArgument: a shape, a spec or a setting is invalid, or a number is not finite. Or the regression has no

@@ -17,7 +17,7 @@ class Verdict:
     """The outcome of a run, and the figures of its last check. A number is NaN if it is unknown. `str` gives one line."""
 
     outcome: str  #: "converged", "stationary", "not converged", "partial", "approximate" or "unchecked"
-    measure: str | None  #: "bound" on f - f*, estimated relative "error", or relative "residual" or "gradient"
+    measure: str | None  #: "bound" on f - f*, relative "error", "residual", "gradient", or one of `tolerate`
     figure: float  #: in this measure
     tolerance: float  #: that applies to the figure
     duality_gap: float  #: of a game on a bounded set
@@ -31,6 +31,8 @@ class Verdict:
     is_steep: bool  #: a warning: the loss of a program with minibatches still falls steeply at x
     value: float  #: with minibatches: the loss of all sites at the result
     start_value: float  #: the same at the start of a program
+    proof: str | None  #: with `tolerate`: "given", or the reason why there is none, such as "above-limit"
+    covered: tuple[int, ...]  #: with `tolerate`: the ranks that the figure covers
     _text: str = dataclasses.field(repr=False)
 
     def __str__(self) -> str:
@@ -44,7 +46,8 @@ def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
     layer = ffi.string(v.layer).decode(errors="ignore") or None
     sites = v.sites - v.missing_count, tuple(missing) if v.missing_count else ()
     members = tuple(seat for seat in range(lib.P2P_SEATS_MAX) if lib.p2p_verdict_has_member(v, seat))
-    figures = v.movement if v.motion == lib.P2P_MOTION_DRIFT else v.figure, v.tolerance, v.duality_gap
+    shows_drift = v.motion == lib.P2P_MOTION_DRIFT and not lib.p2p_verdict_has_posts(v)
+    figures = v.movement if shows_drift else v.figure, v.tolerance, v.duality_gap
     growing = tuple(v.growing[0 : v.growing_count])
     return Verdict(
         *words,
@@ -58,6 +61,8 @@ def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
         v.motion == lib.P2P_MOTION_DOWNHILL,
         v.value,
         v.start_value,
+        text(lib.p2p_proof_name(v.proof)) if v.proof else None,
+        tuple(rank for rank in range(v.sites) if lib.p2p_verdict_covers(v, rank)),
         text(line.s),
     )
 

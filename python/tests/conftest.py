@@ -10,7 +10,7 @@ import re
 # tools/setup check installs the two small packages.
 NEEDS_EXTRA = r"""importorskip\((?!"(networkx|pandas)")"""
 # Each of these files solves many problems or waits for real timeouts. Together they take minutes.
-SLOW = "averager_failures compare epochs games guards measured metric seats tolerate tolerate_units verdict".split()
+SLOW = "averager_failures compare epochs games guards measured metric proof seats tolerate tolerate_units verdict".split()
 
 
 def file_is_extra(path):

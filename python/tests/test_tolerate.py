@@ -99,12 +99,15 @@ def test_an_active_bound_does_not_help_an_attacker(method):
     [
         ({}, 100, "approximate"),
         ({"rounds": 900}, 100, "approximate"),
-        ({"rounds": 20}, 20, "not converged: a robust run needs 50 rounds"),
-        ({"rounds": 500, "method": "byz-ef21:step=1e-6"}, 500, "it converges slowly, or an attacker moves it"),
+        ({"rounds": 20}, 20, "approximate"),
+        ({"rounds": 500, "method": "byz-ef21:step=1e-6"}, 500, "the model still drifts"),
+        # Without a common model, there is no figure.
+        ({"rounds": 20, "method": "robust-choco"}, 20, "not converged: a robust run needs 50 rounds"),
+        ({"rounds": 500, "method": "robust-choco:step=1e-6"}, 500, "it converges slowly, or an attacker moves it"),
     ],
 )
 def test_minimize_succeeds_when_its_model_has_settled(settings, rounds, message):
-    result = p2popt.minimize(None, [0], jac=[lambda x, i=i: x - i for i in range(4)], tolerate=1, **settings)
+    result = p2popt.minimize(None, [-9], jac=[lambda x, i=i: x - i for i in range(4)], tolerate=1, **settings)
     assert result.nit == rounds and message in result.message
     assert result.success == (message == "approximate")
 

@@ -348,8 +348,8 @@ def test_a_robust_result_is_compared_with_the_mean_of_the_labels(rounds, is_usel
     fit = p2popt.solve(rows, labels, "least-squares:intercept=yes", 4, tolerate=1, rounds=rounds, tolerance=0)
     error = np.mean((rows @ fit.x[:2] + fit.x[2] - labels) ** 2)
     assert error < np.mean(labels**2) and (error > labels.var()) == is_useless
-    assert fit.verdict.no_better == is_useless
-    assert any("no better than a constant prediction" in str(w.message) for w in recwarn) == is_useless
+    assert (fit.verdict.figure > 1) == is_useless
+    assert any("1 is a constant prediction; the limit" in str(w.message) for w in recwarn) == is_useless
 
 
 @pytest.mark.parametrize("batch", [0, 4])

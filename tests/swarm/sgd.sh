@@ -23,7 +23,7 @@ done
 
 falls() { run $heart --rounds 50 "$@" && said run.json schedule=poly,total=50; }
 stays() { run $heart --rounds 50 "$@" && ! grep schedule=poly run.json; }
-check "the step size of byz-ef21 falls" falls --topology complete --tolerate 1
+check "the step size of byz-ef21 falls" falls --topology complete --tolerate 1 --tolerance 0.9
 check "so does that of robust-choco" falls --method robust-choco
 check "a given step size stays" stays --method cold --lr 0.1
 check "a published method keeps its rule" stays --method lead

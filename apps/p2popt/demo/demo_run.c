@@ -4,6 +4,7 @@
 #include "common/job_pool.h"
 #include "common/json_number.h"
 
+#include <math.h>
 #include <string.h>
 
 static p2p_status
@@ -37,12 +38,16 @@ read_result(void *runs, const job_outcome *outcome)
 
     if (result == NULL)
         return p2p_fail(P2P_EIO, "this command has ended without a result: %s", run->line);
+    const json_t *verdict = json_object_get(result, "verdict");
+    const char *proof = json_string_value(json_object_get(verdict, "proof"));
+
     snprintf(run->error, sizeof run->error, "%s", error != NULL ? error : "");
     run->reached = json_is_true(json_object_get(result, "reached"));
     run->rounds = json_number_at(result, "rounds");
     run->bytes = json_number_at(result, "bytes_per_node");
     run->suboptimality = json_number_at(result, "gap");
     run->accuracy = json_number_at(result, "accuracy");
+    run->loss_ratio = proof != NULL && strcmp(proof, "given") == 0 ? json_number_at(verdict, "figure") : NAN;
     run->simulated_seconds = json_number_at(result, "virtual_seconds");
     run->absent_from = json_number_at(absence, "from_round");
     run->absent_until = json_number_at(absence, "until_round");

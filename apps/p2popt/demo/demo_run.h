@@ -14,6 +14,7 @@ typedef struct {
     char error[400]; /* "": the run has ended in order */
     int reached;     /* the bound and the suboptimality are within the tolerance */
     double rounds, bytes, suboptimality, accuracy;
+    double loss_ratio; /* that a robust run has proved */
     double simulated_seconds;
     double absent_from, absent_until; /* rounds of the first failed node */
 } demo_run;

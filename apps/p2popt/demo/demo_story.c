@@ -104,7 +104,9 @@ is_harmed(const demo_step *steps, const demo_run *run)
 static bool
 is_protected(const demo_step *steps, const demo_run *run)
 {
-    return run->suboptimality < 0.05 && run->accuracy > steps[UNCOMPRESSED].processes.accuracy - 0.05;
+    const bool is_good = run->suboptimality < 0.05 && run->accuracy > steps[UNCOMPRESSED].processes.accuracy - 0.05;
+
+    return is_good && run->loss_ratio < 1;
 }
 
 static p2p_status
@@ -135,6 +137,12 @@ print_result(const demo_run *run)
     else
         print_text(INDENT, "The model classifies %.1f %% of the rows, f - f* = %.3g.", 100 * run->accuracy,
                    run->suboptimality);
+    if (!isnan(run->loss_ratio))
+        print_text(
+            INDENT,
+            "The sites then test their losses, without knowing the attacker: whichever site lies, the loss of the "
+            "others is at most %.2f times that of a constant prediction.",
+            ceil(100 * run->loss_ratio) / 100);
 }
 
 /* The page gets the simulated run if there is one, because it has the seconds of the table. */

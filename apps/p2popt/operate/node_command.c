@@ -223,7 +223,7 @@ show_report(node_run *run, const p2p_report *r)
     else if (!isnan(r->value))
         fprintf(stderr, "  at this site: value %.3g", r->value);
     progress_print_quality(stderr, r->accuracy, r->validation_value, r->validation_accuracy);
-    if (r->verdict->measure != P2P_MEASURE_NONE)
+    if (r->verdict->measure != P2P_MEASURE_NONE && r->verdict->proof == P2P_PROOF_NONE)
         fprintf(stderr, "  %s %.2e", r->verdict->measure == P2P_MEASURE_BOUND ? "bound" : "residual",
                 r->verdict->figure);
     fprintf(stderr, "  %s sent  %zu of %zu neighbours  %s\n", p2p_quantity_format(P2P_SIZE, (double)r->bytes_out).s,
@@ -884,9 +884,9 @@ conclude(node_run *run, p2p_status st)
         terminal_line(stderr, "p2popt node: the run is complete: ask another node for its model.json");
     if (command_flush(&node_command) != EXIT_OK)
         return EXIT_RUN;
-    return failure != EXIT_OK
-               ? failure
-               : failed_sites_status(&run->failed, run->swarm, run->request->allow_missing, run->missed);
+    return failure != EXIT_OK ? failure
+                              : failed_sites_status(&run->failed, p2p_swarm_tolerated(run->swarm),
+                                                    run->request->allow_missing, run->missed);
 }
 
 static void

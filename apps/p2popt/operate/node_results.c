@@ -21,7 +21,11 @@ node_reached(p2p_node *node, const p2p_swarm *swarm)
         return 1;
     if (swarm_is_service(swarm))
         return -1;
-    return node_has_tolerance(swarm) || node_verdict(node).outcome == P2P_NOT_CONVERGED ? 0 : -1;
+    const p2p_verdict verdict = node_verdict(node);
+
+    if (verdict.proof != P2P_PROOF_NONE)
+        return run_proof_reached(&verdict, node_has_tolerance(swarm));
+    return node_has_tolerance(swarm) || verdict.outcome == P2P_NOT_CONVERGED ? 0 : -1;
 }
 
 static json_t *
@@ -90,12 +94,13 @@ node_print_summary(const node_outcome *o)
     if (verdict.measure == P2P_MEASURE_BOUND)
         printf("; bound %.3g for the data of %zu nodes", verdict.figure, o->last->checked);
     if (!is_proven || swarm_has_seats(o->swarm))
-        printf("%s%s", verdict.measure == P2P_MEASURE_NONE ? "; " : "\n", p2p_verdict_text(&verdict).s);
+        printf("%s%s", verdict.measure == P2P_MEASURE_NONE && verdict.proof == P2P_PROOF_NONE ? "; " : "\n",
+               p2p_verdict_text(&verdict).s);
     putchar('\n');
     summary_print_traffic(o->swarm, o->last->x.dim, sent);
     if (o->is_incomplete)
         print_period(o->last);
     site_work_print(site_work_of(o->last), o->swarm, o->last->rank);
     site_waits_print(o->last->waiting, "this node", p2p_swarm_label(o->swarm, o->last->waiting.slowest).s);
-    site_shares_print(&o->shares, stdout);
+    site_shares_print(&o->shares, &verdict, stdout);
 }

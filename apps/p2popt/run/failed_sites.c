@@ -284,15 +284,15 @@ failed_sites_lacked_json(const failed_sites *self)
     return list;
 }
 
-/* A robust aggregator exists to do without f nodes. At most one part of a divided swarm has more than half. */
+/* At most one part of a divided swarm has more than half. */
 int
-failed_sites_status(const failed_sites *self, const p2p_swarm *swarm, int allow_missing, int missed)
+failed_sites_status(const failed_sites *self, size_t spare, int allow_missing, int missed)
 {
     const size_t lacked = count_lacked(self);
 
     if (missed)
         return EXIT_RUN;
-    if (lacked == 0 || lacked <= p2p_swarm_tolerated(swarm))
+    if (lacked <= spare)
         return EXIT_OK;
     return allow_missing && 2 * lacked < self->members ? EXIT_OK : EXIT_RUN;
 }

@@ -72,7 +72,7 @@ json_t *failed_sites_unconfirmed_json(const failed_sites *self);
 /** An array of the ranks that the result lacks. self may be NULL. */
 json_t *failed_sites_lacked_json(const failed_sites *self);
 
-/** Exit status of a run that has a result. missed: a tolerance was set and not reached. */
-int failed_sites_status(const failed_sites *self, const p2p_swarm *swarm, int allow_missing, int missed);
+/** Exit status of a run that has a result. spare: sites that it may lack. missed: a tolerance was set and not reached. */
+int failed_sites_status(const failed_sites *self, size_t spare, int allow_missing, int missed);
 
 #endif

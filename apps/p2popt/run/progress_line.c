@@ -58,7 +58,8 @@ describe(FILE *out, const progress_line *self, const p2p_round_figures *f)
     if (!isnan(left))
         fprintf(out, "  ETA %s", p2p_quantity_format(P2P_TIME, ceil(left)).s);
     progress_print_quality(out, f->accuracy, f->validation_value, f->validation_accuracy);
-    print_number(out, f->verdict.measure == P2P_MEASURE_BOUND ? "bound" : "residual", f->verdict.figure);
+    if (f->verdict.proof == P2P_PROOF_NONE)
+        print_number(out, f->verdict.measure == P2P_MEASURE_BOUND ? "bound" : "residual", f->verdict.figure);
     print_number(out, "consensus", f->consensus_distance);
     fprintf(out, "  %s sent per node", p2p_quantity_format(P2P_SIZE, f->bytes).s);
     if (!isnan(round_time))

@@ -392,7 +392,7 @@ run(int argc, char **argv)
     output_abandon(&run.rounds);
     web_page_close(&run.page, run_end_name(run.end));
     if (run.failure == EXIT_OK)
-        run.failure = failed_sites_status(&run.failed, run.swarm, run.request.allow_missing, run.missed);
+        run.failure = failed_sites_status(&run.failed, run.spare, run.request.allow_missing, run.missed);
     failed_sites_clear(&run.lost);
     failed_sites_clear(&run.failed);
     site_weights_clear(&run.weights);

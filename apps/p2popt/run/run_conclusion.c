@@ -82,8 +82,11 @@ explain_slowness(const local_run *run, const run_outcome *o, const double *x)
                       .method_named = run->request.choice.method != NULL,
                       .inaccurate = run->missed || far };
 
+    const bool lacks_proof = p2p_verdict_has_posts(&o->last.verdict) && run->missed;
+    const bool has_other_cause = run_drifts(o) || o->last.verdict.has_ray || lacks_proof;
+
     slow.parts = p2p_objective_problems(run->objective, &slow.count);
-    if (run->request.byzantine == NULL && !run_drifts(o) && !o->last.verdict.has_ray)
+    if (run->request.byzantine == NULL && !has_other_cause)
         slow_run_explain(&slow, run->request.json ? stderr : stdout);
 }
 
@@ -278,6 +281,7 @@ print_failure(local_run *run, p2p_status st, double seconds)
     outcome.accuracy = outcome.validation_value = outcome.validation_accuracy = NAN;
     outcome.last.value = outcome.last.gap = NAN;
     run->missed |= run_reached(&outcome) == 0;
+    run->spare = p2p_swarm_tolerated(run->swarm);
     for (size_t rank = 0; rank < run->nodes; rank++)
         run->failed.lacked[rank] = (unsigned char)is_absent(run, rank);
     if (!was_stopped && run->model.round > 0 && write_last_model(run, outcome))
@@ -324,7 +328,7 @@ print_summary(const local_run *run, const run_outcome *o, const double *x)
 static void
 list_lacked_sites(local_run *run, const run_outcome *o)
 {
-    const bool is_checked = run_reached(o) == 1;
+    const bool is_checked = run_reached(o) == 1 && o->last.verdict.proof == P2P_PROOF_NONE;
 
     for (size_t rank = 0; rank < run->nodes; rank++)
         run->failed.lacked[rank] = p2p_monitor_lacks(run->monitor, rank) || (is_checked && is_absent(run, rank));
@@ -348,6 +352,7 @@ report_solution(local_run *run, double seconds, double *x)
         outcome.fit = fit_of(run, x);
     p2p_objective_validate(run->objective, x, &outcome.validation_value, &outcome.validation_accuracy);
     run->missed = run_reached(&outcome) == 0;
+    run->spare = p2p_verdict_has_posts(&outcome.last.verdict) ? 0 : p2p_swarm_tolerated(run->swarm);
     if (run->request.json)
         run_print_json(&outcome);
     else

@@ -32,8 +32,8 @@ run_is_far(const run_outcome *o)
 }
 
 /*
- * f leaves out only the named attackers. The rows of an unknown one can make a good model seem useless, so no other run
- * fails for this reason. A constant can also be the optimum. Test: tolerate-false-comfort.
+ * An experiment with an attack and without the key tolerate has no figure. It fails if the attack has spoilt its model.
+ * A constant can also be the optimum. Test: tolerate-false-comfort.
  */
 static bool
 is_spoilt(const run_outcome *o)
@@ -52,11 +52,21 @@ run_drifts(const run_outcome *o)
 }
 
 int
+run_proof_reached(const p2p_verdict *verdict, double tolerance)
+{
+    if (verdict->outcome == P2P_NOT_CONVERGED)
+        return 0;
+    return tolerance > 0 ? 1 : -1;
+}
+
+int
 run_reached(const run_outcome *o)
 {
     const p2p_verdict *verdict = &o->last.verdict;
     double tolerance = tolerance_of(o);
 
+    if (verdict->proof != P2P_PROOF_NONE)
+        return run_proof_reached(verdict, tolerance);
     /* A residual is no bound, so the known optimum can refute it. */
     if (o->end == P2P_END_TOLERANCE && verdict->measure >= P2P_MEASURE_RESIDUAL)
         return o->measure != P2P_GAP_SUBOPTIMALITY || o->last.gap <= tolerance || !run_is_far(o);
@@ -81,25 +91,41 @@ verdict_of(const run_outcome *o)
 
     if (run_reached(o) == 0)
         verdict.outcome = P2P_NOT_CONVERGED;
-    else if (run_reached(o) > 0)
+    else if (run_reached(o) > 0 && verdict.proof == P2P_PROOF_NONE)
         verdict.outcome = o->end == P2P_END_TOLERANCE ? p2p_outcome_at_tolerance(verdict.measure) : P2P_CONVERGED;
     return o->failed != NULL ? failed_sites_verdict(o->failed, verdict) : verdict;
+}
+
+static void
+add_proof(json_t *object, const p2p_verdict *v)
+{
+    json_t *covered = json_array();
+
+    for (uint32_t rank = 0; rank < v->sites; rank++)
+        if (p2p_verdict_covers(v, rank))
+            json_array_append_new(covered, json_integer(rank));
+    json_object_set_new(object, "proof", json_string(p2p_proof_name(v->proof)));
+    json_object_set_new(object, "covered", covered);
 }
 
 json_t *
 run_verdict_json(const p2p_verdict *v, const failed_sites *failed)
 {
-    json_t *growing = json_array();
+    const bool shows_drift = v->motion == P2P_MOTION_DRIFT && !p2p_verdict_has_posts(v);
+    json_t *growing = json_array(), *object;
 
     for (uint32_t k = 0; k < v->growing_count; k++)
         json_array_append_new(growing, json_integer(v->growing[k]));
-    return json_pack("{s:s, s:s?, s:o, s:o, s:o, s:o, s:b, s:b, s:b, s:o, s:o}", "outcome",
-                     p2p_outcome_name(v->outcome), "measure", p2p_measure_name(v->measure), "figure",
-                     json_number(v->motion == P2P_MOTION_DRIFT ? v->movement : v->figure), "tolerance",
-                     json_number(v->tolerance), "duality_gap", json_number(v->duality_gap), "layer",
-                     v->layer[0] != '\0' ? json_text(v->layer) : json_null(), "no_better", v->no_better,
-                     "still_moves", v->motion == P2P_MOTION_STEADY, "has_ray", v->has_ray, "growing", growing,
-                     "missing", failed_sites_lacked_json(failed));
+    object = json_pack("{s:s, s:s?, s:o, s:o, s:o, s:o, s:b, s:b, s:b, s:o, s:o}", "outcome",
+                       p2p_outcome_name(v->outcome), "measure", p2p_measure_name(v->measure), "figure",
+                       json_number(shows_drift ? v->movement : v->figure), "tolerance", json_number(v->tolerance),
+                       "duality_gap", json_number(v->duality_gap), "layer",
+                       v->layer[0] != '\0' ? json_text(v->layer) : json_null(), "no_better", v->no_better,
+                       "still_moves", v->motion == P2P_MOTION_STEADY, "has_ray", v->has_ray, "growing", growing,
+                       "missing", failed_sites_lacked_json(failed));
+    if (v->proof != P2P_PROOF_NONE)
+        add_proof(object, v);
+    return object;
 }
 
 static void
@@ -266,7 +292,8 @@ is_unconfirmed(const run_outcome *o, const p2p_verdict *verdict)
 {
     const bool is_small = o->last.gap >= -rounding_of(o) && o->last.gap <= verdict->tolerance;
 
-    return verdict->outcome == P2P_NOT_CONVERGED && o->end != P2P_END_TOLERANCE && is_small;
+    return verdict->outcome == P2P_NOT_CONVERGED && o->end != P2P_END_TOLERANCE && is_small &&
+           verdict->proof == P2P_PROOF_NONE;
 }
 
 static void
@@ -305,6 +332,11 @@ print_verdict(const run_outcome *o)
     const p2p_verdict verdict = verdict_of(o);
 
     print_error(o, &verdict);
+    if (verdict.proof != P2P_PROOF_NONE) {
+        terminal_line(stdout, "%s", p2p_verdict_text(&verdict).s);
+        printf("consensus distance %.3g\n", o->last.consensus_distance);
+        return;
+    }
     if (verdict.measure >= P2P_MEASURE_RESIDUAL && o->end == P2P_END_TOLERANCE &&
         verdict.outcome == P2P_NOT_CONVERGED)
         terminal_line(stdout,
@@ -380,7 +412,7 @@ run_print_summary(const run_outcome *o)
     if (o->unfinished > 0)
         printf("%zu of %zu nodes have missed the end of the run; the result includes their data\n", o->unfinished,
                o->nodes);
-    site_shares_print(&o->shares, stdout);
+    site_shares_print(&o->shares, &o->last.verdict, stdout);
     if (o->output != NULL)
         terminal_line(stdout, "results in %s: model.json, run.jsonl, solution.npy", o->output);
 }

@@ -2,11 +2,10 @@
 
 #include "common/json_output.h"
 
-#include <math.h>
 #include <stdbool.h>
 #include <string.h>
 
-enum { ROWS_MOST = 32, WARNINGS_MOST = 5 };
+enum { WARNINGS_MOST = 5 };
 
 static void
 print_heading(const site_shares *self, FILE *out)
@@ -20,73 +19,28 @@ print_heading(const site_shares *self, FILE *out)
     fputc('\n', out);
 }
 
-static double
-kept_weight(const p2p_site_share *site)
-{
-    return site->use.weight > 0 ? site->use.share / site->use.weight : INFINITY;
-}
-
-/* A long table has only the sites that have kept the least of their weight. */
-static bool
-is_shown(const site_shares *self, size_t k)
-{
-    const double own = kept_weight(&self->of[k]);
-    size_t before = 0;
-
-    for (size_t i = 0; i < self->count && before < ROWS_MOST; i++)
-        before += i < k ? kept_weight(&self->of[i]) <= own : kept_weight(&self->of[i]) < own;
-    return before < ROWS_MOST;
-}
-
+/* The verdict knows only the ranks of the sites. */
 static void
-print_table(const site_shares *self, FILE *out)
+print_uncovered_names(const site_shares *self, const p2p_verdict *verdict, FILE *out)
 {
-    fprintf(out, "%6s %9s %9s %9s %9s\n", "site", "weight", "share", "clipped", "rejected");
-    for (size_t k = 0; k < self->count; k++) {
-        const p2p_site_share *s = &self->of[k];
-        char rank[16];
+    for (uint32_t rank = 0; rank < verdict->sites && verdict->measure >= P2P_MEASURE_ERROR_BOUND; rank++) {
+        const char *name = p2p_swarm_node_name(self->swarm, rank);
 
-        if (!is_shown(self, k))
-            continue;
-        fprintf(out, "%6u %7.1f %% %7.1f %% %7.1f %% %7.1f %%", (unsigned)s->rank, 100 * s->use.weight,
-                100 * s->use.share, 100 * s->use.clipped, 100 * s->use.rejected);
-        snprintf(rank, sizeof rank, "%u", (unsigned)s->rank);
-        if (p2p_swarm_node_name(self->swarm, s->rank) != NULL)
-            fprintf(out, "  %s", p2p_swarm_node_name(self->swarm, s->rank));
-        else if (self->names != NULL && strcmp(self->names[s->rank], rank) != 0)
-            fprintf(out, "  %s", self->names[s->rank]);
-        fputc('\n', out);
+        if (name == NULL && self->names != NULL)
+            name = self->names[rank];
+        if (name != NULL && !p2p_verdict_covers(verdict, rank))
+            fprintf(out, "site %u has the name \"%s\"\n", (unsigned)rank, name);
     }
-    if (self->count > ROWS_MOST)
-        fprintf(out, "the other %zu sites have kept more of their weight; --json lists all\n",
-                self->count - ROWS_MOST);
-    fputs("the table identifies no attacker: unusual data also change a share, and a clipped vector still pulls\n",
-          out);
-}
-
-/* A rule clips or rejects honest vectors in most rounds, and smaller differences mean nothing. */
-static bool
-has_clear_difference(const site_shares *self)
-{
-    for (const p2p_site_share *s = self->of; s < self->of + self->count; s++)
-        if (s->use.weight == 0 || s->use.share < s->use.weight / 2 || s->use.share > 2 * s->use.weight)
-            return true;
-    return false;
 }
 
 void
-site_shares_print(const site_shares *self, FILE *out)
+site_shares_print(const site_shares *self, const p2p_verdict *verdict, FILE *out)
 {
     const bool robust = (p2p_spec_traits("aggregator", self->aggregator) & P2P_SPEC_ROBUST) != 0;
 
     if (robust || self->attack != NULL)
         print_heading(self, out);
-    if (has_clear_difference(self))
-        print_table(self, out);
-    if (self->observer != NULL && has_clear_difference(self))
-        fputs("these are the shares in the results of this node; other nodes may have seen others\n", out);
-    else if (self->observer != NULL && robust && self->count == 0)
-        fputs("this node has combined no vectors, so it does not know the shares of the sites\n", out);
+    print_uncovered_names(self, verdict, out);
 }
 
 void

@@ -163,6 +163,15 @@ P2P_API p2p_outcome p2p_outcome_at_tolerance(p2p_measure measure);
 /** Returns "bound", "residual", "error" or "gradient", or NULL for no measure. */
 P2P_API const char *p2p_measure_name(p2p_measure measure);
 
+/** Returns the name of a proof in JSON and in Python, such as "given". NULL for P2P_PROOF_NONE. */
+P2P_API const char *p2p_proof_name(p2p_proof proof);
+
+/** Returns 1 if the posts of a robust run have decided the outcome. */
+P2P_API int p2p_verdict_has_posts(const p2p_verdict *self);
+
+/** Returns 1 if the figure of a robust run covers the site with this rank. */
+P2P_API int p2p_verdict_covers(const p2p_verdict *self, size_t rank);
+
 /** With seats: returns 1 if the result includes the member with this rank. */
 P2P_API int p2p_verdict_has_member(const p2p_verdict *self, size_t rank);
 /** Add a site that the result lacks, after all lower ranks. The outcome becomes partial, unless it is "not converged". */

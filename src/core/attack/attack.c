@@ -295,6 +295,10 @@ static const p2p_option every_options[] = {
 };
 static const p2p_option factor_options[] = { { "factor", P2P_OPT_REAL, "1e12", "0", "1e100", "factor of L", AMOUNT },
                                              { .key = NULL } };
+static const p2p_option post_options[] = { { "kind", P2P_OPT_CHOICE, "hide",
+                                             "hide|noise|split|nan|short|long|model|object|silent", NULL,
+                                             "the forgery", NUMBER },
+                                           { .key = NULL } };
 
 #define ENTRY(text, about, from, table)                                                                              \
     {                                                                                                                \
@@ -345,6 +349,8 @@ static const attack_table tables[] = {
       own },
     { ENTRY("bad-resync", "fails, and rejoins with a false state", "folklore", at_options), P2PI_TACTIC_RESYNC, 0,
       own },
+    { ENTRY("false-post", "forges its post at the end of a run with tolerate", "folklore", post_options),
+      P2PI_TACTIC_POST, 0, own },
 };
 
 static const attack_table honest_vectors = { .tactic = P2PI_TACTIC_NONE, .apply = own };

@@ -47,8 +47,22 @@ typedef enum {
     P2PI_TACTIC_LINK_STATE,
     P2PI_TACTIC_FLAPPING,
     P2PI_TACTIC_RESYNC,
+    P2PI_TACTIC_POST,
     P2PI_TACTICS
 } p2pi_tactic;
+
+/** The option of the attack false-post. */
+enum {
+    P2PI_FORGE_HIDE,
+    P2PI_FORGE_NOISE,
+    P2PI_FORGE_SPLIT,
+    P2PI_FORGE_NAN,
+    P2PI_FORGE_SHORT,
+    P2PI_FORGE_LONG,
+    P2PI_FORGE_MODEL,
+    P2PI_FORGE_OBJECT,
+    P2PI_FORGE_SILENT
+};
 
 /** Entry i of the list of attacks, or NULL after the last one. */
 const p2p_entry *p2pi_attack_entry(size_t i);

@@ -1,5 +1,6 @@
 #include "core/attack/forgery.h"
 
+#include "core/attack/false_post.h"
 #include "core/wire/control.h"
 
 #include <math.h>
@@ -135,6 +136,9 @@ p2pi_forgery_send(p2pi_forgery *self, size_t neighbour, p2pi_header h, const uin
     if ((h.kind == P2PI_PROPOSE || h.kind == P2PI_AGREE || h.kind == P2PI_AGREED) &&
         !isnan(option(self, P2PI_TACTIC_SMOOTHNESS)))
         return send_numbers(self, neighbour, &h, payload);
+    if (h.kind == P2PI_POST && !isnan(option(self, P2PI_TACTIC_POST)))
+        return p2pi_false_post_send(self->link, neighbour, h, payload, (int)option(self, P2PI_TACTIC_POST),
+                                    self->role->seed);
     if (h.kind == P2PI_STATE && self->first[P2PI_TACTIC_RESYNC] > 0)
         return send_false_state(self, neighbour, h, payload);
     sent = send_padded(self, neighbour, &h, payload, h.payload);

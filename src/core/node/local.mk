@@ -20,6 +20,7 @@ libinternal_la_SOURCES += \
 	%D%/byzantine/ballot.h \
 	%D%/byzantine/bulletin.c %D%/byzantine/bulletin.h \
 	%D%/byzantine/common_inputs.c %D%/byzantine/common_inputs.h \
+	%D%/byzantine/final_posts.c %D%/byzantine/final_posts.h \
 	%D%/byzantine/model_sync.c %D%/byzantine/model_sync.h \
 	%D%/byzantine/phase_king.c %D%/byzantine/phase_king.h \
 	%D%/byzantine/proposals.c %D%/byzantine/proposals.h \
@@ -103,6 +104,7 @@ libinternal_la_SOURCES += \
 	%D%/protocol/noise_test.c %D%/protocol/noise_test.h \
 	%D%/protocol/opening.c %D%/protocol/opening.h \
 	%D%/protocol/pacing.c %D%/protocol/pacing.h \
+	%D%/protocol/proving.c %D%/protocol/proving.h \
 	%D%/protocol/recording.c %D%/protocol/recording.h \
 	%D%/protocol/requests.c %D%/protocol/requests.h \
 	%D%/protocol/returning.c %D%/protocol/returning.h \

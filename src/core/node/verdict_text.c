@@ -43,9 +43,10 @@ p2p_outcome_at_tolerance(p2p_measure measure)
 const char *
 p2p_measure_name(p2p_measure measure)
 {
-    static const char *const names[] = { NULL, "bound", "residual", "error", "gradient" };
+    static const char *const names[] = { NULL,       "bound",       "residual",       "error",
+                                         "gradient", "error-bound", "error-estimate", "loss-ratio" };
 
-    return names[measure <= P2P_MEASURE_GRADIENT ? measure : P2P_MEASURE_NONE];
+    return names[measure <= P2P_MEASURE_LOSS_RATIO ? measure : P2P_MEASURE_NONE];
 }
 
 void
@@ -171,6 +172,83 @@ append_figures(p2p_text *text, const p2p_verdict *self)
         append_stall(text, self);
 }
 
+/* ---- the proof of a robust run */
+
+const char *
+p2p_proof_name(p2p_proof proof)
+{
+    static const char *const names[] = { NULL,          "given",         "uncovered",
+                                         "above-limit", "too-few-posts", "no-common-model",
+                                         "no-posts" };
+
+    return names[proof <= P2P_PROOF_NO_POSTS ? proof : P2P_PROOF_NONE];
+}
+
+int
+p2p_verdict_has_posts(const p2p_verdict *self)
+{
+    return self->proof >= P2P_PROOF_GIVEN && self->proof <= P2P_PROOF_TOO_FEW_POSTS;
+}
+
+int
+p2p_verdict_covers(const p2p_verdict *self, size_t rank)
+{
+    return rank < P2P_COVERED_MAX && (self->covered[rank / 8] >> rank % 8 & 1);
+}
+
+/* A bound must not shrink to its three digits. */
+static double
+rounded_up(double bound)
+{
+    const double unit = pow(10, floor(log10(bound)) - 2);
+
+    return unit > 0 ? ceil(bound / unit) * unit : bound;
+}
+
+/* An attacker can shift the blame, so the text never calls such a site an attacker. */
+static void
+append_uncovered(p2p_text *text, const p2p_verdict *self)
+{
+    enum { NAMED = 8 };
+    uint32_t count = 0, ranks[NAMED];
+
+    for (uint32_t rank = 0; rank < self->sites; rank++)
+        if (!p2p_verdict_covers(self, rank) && count++ < NAMED)
+            ranks[count - 1] = rank;
+    if (count > 0)
+        APPEND(*text, "; the figure does not cover site%s", count > 1 ? "s" : "");
+    for (uint32_t k = 0; k < count && k < NAMED; k++)
+        APPEND(*text, "%s %u", k > 0 ? "," : "", ranks[k]);
+    if (count > NAMED)
+        APPEND(*text, " and %u more", count - NAMED);
+}
+
+static void
+append_proof(p2p_text *text, const p2p_verdict *self)
+{
+    const char *baseline = self->baseline == P2P_LIKE_CONSTANT ? "a constant prediction" : "the start";
+
+    if (self->proof == P2P_PROOF_TOO_FEW_POSTS) {
+        APPEND(*text, ": there is no figure, because too few sites have given a valid post for the same model");
+        return;
+    }
+    if (!isfinite(self->figure))
+        APPEND(*text, ": on the honest sites, the model may be no better than %s", baseline);
+    else if (self->measure == P2P_MEASURE_LOSS_RATIO)
+        APPEND(*text, ": the loss on the honest sites is at most %.3g times that of %s", rounded_up(self->figure),
+               baseline);
+    else
+        APPEND(*text, ": %s %.3g, where 0 is their optimum and 1 is %s",
+               self->measure == P2P_MEASURE_ERROR_BOUND ? "the error on the honest sites is at most"
+                                                        : "an estimate of the error on the honest sites is",
+               rounded_up(self->figure), baseline);
+    if (self->proof == P2P_PROOF_ABOVE_LIMIT && isfinite(self->figure))
+        APPEND(*text, "; the limit is %.3g", self->tolerance);
+    append_uncovered(text, self);
+    if (self->proof == P2P_PROOF_ABOVE_LIMIT && self->motion == P2P_MOTION_DRIFT)
+        APPEND(*text, "; the model still drifts");
+}
+
 p2p_text
 p2p_verdict_text(const p2p_verdict *given)
 {
@@ -182,7 +260,9 @@ p2p_verdict_text(const p2p_verdict *given)
         p2pi_sized_read("p2p_verdict", given, P2PI_SIZE_WITH(p2p_verdict, growing), &copy, sizeof copy) != P2P_OK)
         return text;
     APPEND(text, "%s", p2p_outcome_name(self->outcome));
-    if (self->has_ray)
+    if (p2p_verdict_has_posts(self))
+        append_proof(&text, self);
+    else if (self->has_ray)
         append_ray(&text, self);
     else if (self->motion == P2P_MOTION_STEADY)
         APPEND(text, ": x still moves steadily; give more rounds, or another step size if you gave one");
@@ -193,6 +273,9 @@ p2p_verdict_text(const p2p_verdict *given)
     if (self->no_better)
         APPEND(text, "; the result is no better than %s",
                self->no_better == P2P_LIKE_CONSTANT ? "a constant prediction" : "the start");
+    if (self->proof >= P2P_PROOF_NO_COMMON_MODEL)
+        APPEND(text, "; the run proves nothing about its error, because %s",
+               self->proof == P2P_PROOF_NO_POSTS ? "its sites post no loss" : "the nodes have no common model");
     if (self->missing_count > 0)
         append_missing(&text, self);
     append_members(&text, self);

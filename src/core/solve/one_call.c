@@ -135,7 +135,16 @@ on_log(void *user, int level, size_t rank, const char *line)
         self->config.on_log(self->config.user, level, rank, line);
 }
 
-/* In one process, the result is that of node 0. */
+/* In one process, the result is that of node 0. A robust run succeeds only if each node does, so a failure has priority. */
+static bool
+gives_result(const solve_call *self, const p2p_report *report)
+{
+    const bool has_failed = p2p_verdict_has_posts(&self->verdict) && self->verdict.proof != P2P_PROOF_GIVEN;
+    const bool fails = p2p_verdict_has_posts(report->verdict) && report->verdict->proof != P2P_PROOF_GIVEN;
+
+    return self->node != NULL || (!has_failed && (report->rank == 0 || fails));
+}
+
 static void
 on_report(void *user, const p2p_report *report)
 {
@@ -143,7 +152,7 @@ on_report(void *user, const p2p_report *report)
 
     if (report->end == P2P_END_FAILED)
         self->stop = 1;
-    else if (report->end != P2P_END_NONE && (self->node != NULL || report->rank == 0)) {
+    else if (report->end != P2P_END_NONE && gives_result(self, report)) {
         self->has_finished = report->end == P2P_END_TOLERANCE || report->end == P2P_END_ROUNDS;
         memcpy(self->result, report->x.data, self->config.dim * sizeof(double));
         self->verdict = *report->verdict;

@@ -18,6 +18,7 @@ is_frequent_control(p2pi_kind kind)
     case P2PI_CHECK:
     case P2PI_MEAN:
     case P2PI_MODEL_SYNC:
+    case P2PI_POST:
         return true;
     default:
         return false;

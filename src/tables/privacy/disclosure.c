@@ -115,6 +115,10 @@ write_other_run(FILE *out, const p2pi_site *site, const p2p_topology *topology)
         fputs("  once, for the aggregator cgc: the matrix of the means of the products of any two features,\n"
               "    or the Hessian of its loss\n",
               out);
+    if (v->tolerate > 0)
+        fputs("  at the end, in its post to all sites: its loss, its gradient and its Hessian at the result,\n"
+              "    and the number, the mean and the spread of its labels, or the rows of each class\n",
+              out);
     fputs("A neighbour may compute rows of this site from these numbers.\n", out);
 }
 

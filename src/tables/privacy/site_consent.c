@@ -46,6 +46,8 @@ find_for_other_run(p2pi_consent *out, const p2pi_site *site)
         add_reason(out, "the aggregator is cgc",
                    "all sites may see the matrix of the means of the products of any two features of this site, or "
                    "its Hessian");
+    if (site->swarm->values.tolerate > 0)
+        add_reason(out, "the run ends with a post", "all sites may see its loss, gradient, Hessian and label sums");
 }
 
 void

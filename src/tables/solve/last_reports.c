@@ -166,6 +166,12 @@ p2pi_last_reports_speaker(const p2pi_last_reports *self)
 }
 
 const p2p_report *
+p2pi_last_reports_of(const p2pi_last_reports *self, size_t rank)
+{
+    return self->of[rank].report.end != P2P_END_NONE ? &self->of[rank].report : NULL;
+}
+
+const p2p_report *
 p2pi_last_reports_member(const p2pi_last_reports *self, size_t rank)
 {
     return rank < self->nodes && self->is_member[rank] ? &self->of[rank].report : NULL;

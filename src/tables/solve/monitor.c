@@ -305,14 +305,36 @@ finish(p2p_monitor *self, const p2p_report *report)
 int
 p2p_monitor_lacks(const p2p_monitor *self, size_t rank)
 {
-    return p2pi_last_reports_lack(self->final, rank) && (self->config.ignored == NULL || !self->config.ignored[rank]);
+    const p2p_report *speaker = p2pi_last_reports_speaker(self->final);
+    const bool has_figure = speaker != NULL && speaker->verdict->measure >= P2P_MEASURE_ERROR_BOUND;
+    const bool has_failed = has_figure && rank < self->config.nodes &&
+                            p2pi_last_reports_of(self->final, rank) == NULL &&
+                            !p2p_verdict_covers(speaker->verdict, rank);
+
+    return (has_failed || p2pi_last_reports_lack(self->final, rank)) &&
+           (self->config.ignored == NULL || !self->config.ignored[rank]);
+}
+
+/* A robust run succeeds only if each node does. The result lacks an uncovered node that has no last report. */
+static p2p_verdict
+worst_verdict(const p2p_monitor *self, const p2p_report *speaker)
+{
+    const p2p_verdict *worst = speaker->verdict;
+
+    for (size_t rank = 0; rank < self->config.nodes && worst->proof == P2P_PROOF_GIVEN; rank++) {
+        const p2p_report *report = p2pi_last_reports_of(self->final, rank);
+
+        if (report != NULL && report->verdict->outcome == P2P_NOT_CONVERGED)
+            worst = report->verdict;
+    }
+    return *worst;
 }
 
 /* A run with ignored nodes is a test with attackers, so it is not exact. */
 static p2p_verdict
 verdict_of_result(const p2p_monitor *self, const p2p_report *speaker)
 {
-    p2p_verdict verdict = *speaker->verdict;
+    p2p_verdict verdict = worst_verdict(self, speaker);
 
     if (verdict.outcome == P2P_PARTIAL)
         verdict.outcome =
@@ -328,7 +350,8 @@ verdict_of_result(const p2p_monitor *self, const p2p_report *speaker)
 static void
 conclude(p2p_monitor *self, const p2p_report *speaker)
 {
-    const bool is_judged = speaker->verdict->no_better && p2p_report_has_scores(speaker);
+    const bool is_judged =
+        p2p_verdict_has_posts(speaker->verdict) || (speaker->verdict->no_better && p2p_report_has_scores(speaker));
     p2p_round_figures f = unmeasured(self);
 
     for (size_t rank = 0; rank < self->config.nodes; rank++) {

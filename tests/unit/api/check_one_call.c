@@ -57,7 +57,9 @@ START_TEST(a_robust_call_settles_in_any_units)
     p2p_verdict verdict = { .size = sizeof verdict };
 
     ck_ok(p2p_solve_in_process(&problem, 4, x, &verdict));
-    ck_assert_int_eq(verdict.outcome, P2P_APPROXIMATE);
+    /* Node 3 has a false gradient. The call fails, because the figure cannot cover that node. */
+    ck_assert_int_eq(verdict.outcome, P2P_NOT_CONVERGED);
+    ck_assert(verdict.proof == P2P_PROOF_UNCOVERED && verdict.covered[0] == 7 && verdict.figure < 1e-6);
     ck_assert_double_eq_tol(x[0], 1, 1e-6);
     ck_assert_double_eq_tol(x[1], 1e6, 1);
 }

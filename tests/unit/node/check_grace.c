@@ -538,7 +538,7 @@ START_TEST(one_neighbour_cannot_falsify_the_counts)
     const uint32_t sites = 6, away = _i ? 300 : 5;
     p2pi_round_count *liar;
 
-    begin_with_loss(sites, 0, KEYS("tolerate=1", "topology=complete", "rounds=500"));
+    begin_with_loss(sites, 0, KEYS("method=byz-ef21", "aggregator=cgc:f=1", "topology=complete", "rounds=500"));
     run_to(2, 20);
     p2pi_sim_run_kill(run, 2);
     run_to(0, 20 + away);

@@ -19,6 +19,7 @@ Suite *robust_rules_suite(void);
 Suite *noise_suite(void);
 Suite *sgd_faults_suite(void);
 Suite *plateau_suite(void);
+Suite *proof_suite(void);
 Suite *control_suite(void);
 Suite *sim_suite(void);
 Suite *resync_suite(void);
@@ -62,7 +63,7 @@ main(void)
         robust_rules_suite(), noise_suite(),         sgd_faults_suite(),
         plateau_suite(),      pace_suite(),          patience_suite(),
         grace_suite(),        rare_states_suite(),   sketch_guards_suite(),
-        faults_suite(),
+        faults_suite(),       proof_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

@@ -400,7 +400,7 @@ END_TEST
 static p2pi_bulletin *
 bulletin_at(uint32_t rank, uint8_t tag)
 {
-    const p2pi_bulletin_config config = { 1, 1000, tag, 1, &keys[rank] };
+    const p2pi_bulletin_config config = { 1, 1000, tag, 1, .identity = &keys[rank] };
     p2pi_bulletin *bulletin;
 
     ck_ok(p2pi_bulletin_new(&bulletin, &office.machine[rank]->node, office.machine[rank]->outbox, &config));

@@ -33,6 +33,7 @@ check_node_SOURCES = \
 	%D%/check_returns.c \
 	%D%/check_robust_columns.c \
 	%D%/check_robust_rules.c \
+	%D%/check_proof.c \
 	%D%/check_plateau.c \
 	%D%/check_sgd_faults.c \
 	%D%/check_short_checks.c \

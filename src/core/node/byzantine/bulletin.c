@@ -232,7 +232,7 @@ send_some(p2pi_bulletin *self, size_t i)
 
     for (; *end != NULL && len + (*end)->size <= self->config.longest; end = &(*end)->next)
         len += (*end)->size;
-    h = p2pi_outbox_header(self->outbox, P2PI_COLUMNS, 0, len);
+    h = p2pi_outbox_header(self->outbox, self->config.is_final ? P2PI_POST : P2PI_COLUMNS, 0, len);
     if ((packet = p2pi_outbox_packet(self->outbox, &h, NULL)) == NULL)
         return false;
     w = p2pi_writer_of(packet->bytes + P2PI_HEADER_BYTES, len);

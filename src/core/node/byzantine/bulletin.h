@@ -2,7 +2,7 @@
  * The agreement of common_inputs.h needs messages from each node to all nodes, and a Byzantine node must not forge
  * those that it forwards.
  *
- * Posts that each node sends to all others before the rounds. A post has an author and an index, and its first version
+ * Posts that each node sends to all others, before or after the rounds. A post has an author and an index, and its first version
  * stays. Receivers know the author, but a Byzantine author can send different versions to different receivers.
  *
  * On a complete graph and on a star, a post crosses only the edges of its author. On other graphs the nodes forward it.
@@ -30,9 +30,10 @@ typedef struct {
 typedef struct {
     size_t indices;               /* number of the posts of one author */
     size_t longest;               /* bytes of a message */
-    uint8_t tag;                  /* first byte of each message, whose kind is COLUMNS */
+    uint8_t tag;                  /* first byte of each message */
     int forwards;                 /* the nodes pass on the posts of other authors */
     const p2p_identity *identity; /* NULL: the swarm has no keys */
+    bool is_final;                /* the kind of the messages is POST instead of COLUMNS */
 } p2pi_bulletin_config;
 
 /** P2P_ENOMEM; P2P_ENOTSUP: posts need a signature, but the description lacks a signing key. */

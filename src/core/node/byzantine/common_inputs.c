@@ -22,7 +22,6 @@ typedef struct {
     digest value;     /* the present choice, and at the end the result */
     digest candidate; /* the only digest besides `none` that a king may choose */
     int is_sure;      /* n - f nodes have echoed the value in this phase, so the king is ignored */
-    int has_missed;   /* the node has missed an exchange, and is not awaited again */
 } site;
 
 /* Post s of a node is the input of node s. Post nodes + w - 1 is its exchange w, with a digest for each node. */
@@ -31,11 +30,13 @@ struct p2pi_common_inputs {
     p2pi_bulletin *bulletin;
     size_t nodes, f;
     int is_star, has_begun;
-    size_t exchange, last; /* the inputs are exchange 0 */
-    double began;          /* time at which this exchange began */
-    double since;          /* for p2pi_quorum_waits, while inputs are missing */
-    double grace_from;     /* time from which only the last f nodes are awaited; NaN: not yet */
-    int is_logged;         /* the log has named the missing nodes */
+    size_t exchange, last;        /* the inputs are exchange 0 */
+    double began;                 /* time at which this exchange began */
+    double since;                 /* for p2pi_quorum_waits, while inputs are missing */
+    double grace_from;            /* time from which only the last f nodes are awaited; NaN: not yet */
+    int is_logged;                /* the log has named the missing nodes */
+    const p2pi_late_inputs *late; /* NULL: the rounds have not begun */
+    bool *has_missed;             /* by rank: the node has missed an exchange, and is not awaited again */
     site *sites;
     digest *outgoing; /* the next post of this node: a digest for each node */
 };
@@ -54,6 +55,7 @@ p2pi_common_inputs_new(p2pi_common_inputs **out, const p2pi_node_state *node, p2
     self->is_star = diameter == 2 && p2p_topology_edges(node->layout->topology) < nodes;
     self->last = self->is_star ? 0 : EXCHANGES_OF_PHASE * (self->f + 2);
     if ((self->sites = p2pi_arena_array(node->arena, nodes, sizeof *self->sites)) == NULL ||
+        (self->has_missed = p2pi_arena_array(node->arena, nodes, sizeof *self->has_missed)) == NULL ||
         (self->outgoing = p2pi_arena_array(node->arena, nodes, sizeof *self->outgoing)) == NULL)
         return P2P_ENOMEM;
     config.indices = nodes + self->last;
@@ -67,6 +69,16 @@ p2pi_common_inputs_destroy(p2pi_common_inputs **self)
     if (*self != NULL)
         p2pi_bulletin_destroy(&(*self)->bulletin);
     *self = NULL;
+}
+
+void
+p2pi_common_inputs_after_rounds(p2pi_common_inputs *self, const p2pi_late_inputs *late)
+{
+    P2PI_ASSERT(!self->has_begun && !self->is_star && late->f <= self->f);
+    self->late = late;
+    self->has_missed = late->is_excused;
+    self->f = late->f;
+    self->last = EXCHANGES_OF_PHASE * (self->f + 2);
 }
 
 p2pi_bulletin *
@@ -108,7 +120,11 @@ same(const void *a, const void *b)
 static const p2pi_post *
 post_of(const p2pi_common_inputs *self, size_t author, size_t exchange)
 {
-    return p2pi_bulletin_get(self->bulletin, author, exchange == 0 ? author : self->nodes + exchange - 1);
+    const p2pi_post *post =
+        p2pi_bulletin_get(self->bulletin, author, exchange == 0 ? author : self->nodes + exchange - 1);
+    const bool repeats = self->late != NULL && exchange > 1 && post != NULL && post->len == 0;
+
+    return repeats ? post_of(self, author, exchange - 1) : post;
 }
 
 /* The digest that an author names for node s in this exchange, or NULL. */
@@ -210,6 +226,17 @@ post_copy(p2pi_common_inputs *self, size_t s)
     return P2P_OK;
 }
 
+static p2p_status
+post_exchange(const p2pi_common_inputs *self)
+{
+    const size_t len = self->nodes * sizeof *self->outgoing;
+    const bool may_repeat = self->late != NULL && self->exchange > 1;
+    const bool repeats =
+        may_repeat && memcmp(post_of(self, self->node->rank, self->exchange - 1)->bytes, self->outgoing, len) == 0;
+
+    return p2pi_bulletin_post(self->bulletin, self->nodes + self->exchange - 1, self->outgoing, repeats ? 0 : len);
+}
+
 /* Evaluate the posts of this exchange for the input of each node, and post the next exchange. */
 static p2p_status
 close_exchange(p2pi_common_inputs *self)
@@ -219,7 +246,7 @@ close_exchange(p2pi_common_inputs *self)
 
     P2PI_ASSERT(self->has_begun && self->exchange <= self->last);
     for (size_t s = 0; s < self->nodes && st == P2P_OK; s++) {
-        self->sites[s].has_missed |= self->exchange > 0 && post_of(self, s, self->exchange) == NULL;
+        self->has_missed[s] |= self->exchange > 0 && post_of(self, s, self->exchange) == NULL;
         if (self->exchange == 0)
             self->outgoing[s] = close_inputs(self, s);
         else if (kind == VOTE)
@@ -232,8 +259,7 @@ close_exchange(p2pi_common_inputs *self)
     self->grace_from = NAN;
     if (++self->exchange > self->last || st != P2P_OK)
         return st;
-    return p2pi_bulletin_post(self->bulletin, self->nodes + self->exchange - 1, self->outgoing,
-                              self->nodes * sizeof *self->outgoing);
+    return post_exchange(self);
 }
 
 /* ---- waiting */
@@ -246,9 +272,9 @@ static bool
 awaits(const p2pi_common_inputs *self, uint32_t rank)
 {
     const size_t i = p2pi_neighbour_of(self->node, rank);
+    const bool is_expected = self->late != NULL || i == P2PI_NOBODY || p2pi_quorum_includes(self->node, i);
 
-    return post_of(self, rank, self->exchange) == NULL && !self->sites[rank].has_missed &&
-           (i == P2PI_NOBODY || p2pi_quorum_includes(self->node, i));
+    return post_of(self, rank, self->exchange) == NULL && !self->has_missed[rank] && is_expected;
 }
 
 /* Returns the number of nodes that have reached this exchange. More than f include an honest one. */
@@ -269,6 +295,23 @@ exchange_seconds(const p2pi_common_inputs *self)
     return (double)(self->exchange + 1) * self->node->values->round_timeout + self->node->congestion;
 }
 
+double
+p2pi_common_inputs_spread(const p2pi_common_inputs *self)
+{
+    return (double)(self->last + 2) * self->node->values->round_timeout;
+}
+
+/* Returns true if the time for the last f inputs has not passed. */
+static bool
+waits_for_inputs(p2pi_common_inputs *self, size_t missing)
+{
+    if (self->late == NULL)
+        return p2pi_quorum_waits(self->node, missing, &self->since);
+    if (missing > self->f)
+        self->since = self->node->now;
+    return self->node->now - self->since < self->late->seconds + self->node->congestion;
+}
+
 /*
  * The last f inputs are awaited as long as handshakes, unless an honest node has begun to vote. A Byzantine node can
  * make an honest one wait for the whole time of an exchange, so each exchange has more time than the previous one.
@@ -282,7 +325,7 @@ must_wait(p2pi_common_inputs *self)
 
     for (uint32_t rank = 0; rank < self->nodes; rank++)
         missing += (size_t)awaits(self, rank);
-    if (missing == 0 || (self->exchange == 0 && !p2pi_quorum_waits(node, missing, &self->since)))
+    if (missing == 0 || (self->exchange == 0 && !waits_for_inputs(self, missing)))
         return false;
     if (isnan(self->grace_from) && missing <= self->f && (self->exchange > 0 || count_posts(self, 1) > self->f))
         self->grace_from = node->now;
@@ -295,7 +338,9 @@ note_wait(p2pi_common_inputs *self)
 {
     const p2pi_node_state *node = self->node;
     const double waited = node->now - self->began;
-    const bool is_over = waited > 2 * node->values->connect_timeout + exchange_seconds(self);
+    const double for_inputs = self->late != NULL ? self->late->seconds : node->values->connect_timeout;
+    const bool is_over = waited > 2 * for_inputs + exchange_seconds(self);
+    const char *subject = self->late != NULL ? "posts" : "columns";
     char who[P2PI_WHY] = "";
 
     if (!is_over && (self->is_logged || waited < node->values->round_timeout))
@@ -304,8 +349,8 @@ note_wait(p2pi_common_inputs *self)
         if (awaits(self, rank))
             p2pi_text_append(who, sizeof who, "%s node %u", who[0] != '\0' ? "," : " from", rank);
     if (is_over)
-        return p2p_fail(P2P_ETIMEDOUT, "node %u: the agreement on the columns lacks messages%s", node->rank, who);
-    p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the columns%s", who);
+        return p2p_fail(P2P_ETIMEDOUT, "node %u: the agreement on the %s lacks messages%s", node->rank, subject, who);
+    p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the %s%s", subject, who);
     self->is_logged = 1;
     return P2P_OK;
 }

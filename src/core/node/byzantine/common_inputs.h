@@ -31,6 +31,22 @@ p2p_status p2pi_common_inputs_new(p2pi_common_inputs **out, const p2pi_node_stat
                                   p2pi_bulletin_config config);
 void p2pi_common_inputs_destroy(p2pi_common_inputs **self);
 
+/** The rules for an agreement after the rounds. Several agreements may share them. */
+typedef struct {
+    size_t f;
+    double seconds;   /* the wait for the last f inputs */
+    bool *is_excused; /* by rank: the node is not awaited. An agreement adds the nodes that miss an exchange */
+} p2pi_late_inputs;
+
+/**
+ * Use these rules, which are borrowed, instead of those of the start. Call this at once, on a complete graph. An exchange
+ * that equals the previous one of its author is then sent as an empty post, which saves most bytes if all are honest.
+ */
+void p2pi_common_inputs_after_rounds(p2pi_common_inputs *self, const p2pi_late_inputs *late);
+
+/** Returns the most seconds by which an attacker can make one honest node complete the list later than another one. */
+double p2pi_common_inputs_spread(const p2pi_common_inputs *self);
+
 /** The caller passes the messages of this bulletin. */
 p2pi_bulletin *p2pi_common_inputs_bulletin(p2pi_common_inputs *self);
 /** The number of Byzantine nodes that the list tolerates: that of the node, and less than half of all nodes. */

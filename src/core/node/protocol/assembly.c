@@ -10,6 +10,7 @@
 #include "core/node/membership/fingerprint.h"
 #include "core/node/protocol/engine_setup.h"
 #include "core/node/protocol/estimating.h"
+#include "core/node/protocol/proving.h"
 #include "core/node/protocol/recording.h"
 #include "core/node/protocol/service.h"
 #include "core/node/protocol/starting.h"
@@ -207,6 +208,7 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
     P2P_TRY(p2pi_shortage_init(&self->shortage, &self->node));
     P2P_TRY(take_filter(self, config));
     P2P_TRY(make_provider(self, config));
+    P2P_TRY(p2pi_proving_keep_start(self));
     P2P_TRY(p2pi_engine_setup_method(self));
     P2P_TRY(p2pi_fingerprint_take(&settings, &self->node, self->provider->problem, &self->provider->marks, 0));
     return make_components(self, config, &settings);
@@ -247,6 +249,7 @@ close_session(p2pi_machine *self)
     p2pi_model_sync_clear(self->model_sync);
     p2pi_means_free(self->means);
     p2pi_estimator_destroy(&self->estimate.running);
+    p2pi_final_posts_free(self->final_posts);
     p2pi_variables_free(self->variables);
     free(self->end.message);
     if (self->node.arena != self->arena)

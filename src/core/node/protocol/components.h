@@ -27,6 +27,7 @@
  *     recording.c         collects reports, health and checkpoints
  *     inclusion.c         lists the sites that the result lacks
  *     node_verdict.c      prepares the planned end of the run, and judges its result
+ *     proving.c           the posts at the end of a robust run
  *     service.c           the state of a service, and its good models
  *     causes.c            finds the site that holds up the rounds
  *     requests.c          means and kept data
@@ -43,6 +44,7 @@
 #include "core/node/agreement/start_values.h"
 #include "core/node/agreement/termination.h"
 #include "core/node/agreement/tree_reduce.h"
+#include "core/node/byzantine/final_posts.h"
 #include "core/node/byzantine/model_sync.h"
 #include "core/node/byzantine/plateau.h"
 #include "core/node/byzantine/shortage.h"
@@ -165,11 +167,12 @@ struct p2pi_machine {
     p2pi_checkpoints *exports; /* NULL until the program saves the state */
     p2pi_wait_clock *wait_clock;
     p2pi_patience *patience;
-    p2pi_optimality *optimality; /* NULL: the run has no checks */
-    p2pi_optimality *last_check; /* NULL: each node keeps its own model */
-    p2pi_plateau *plateau;       /* NULL unless a robust run ends on a plateau */
-    p2pi_drift *drift;           /* NULL unless the run may end on its way without a check */
-    p2pi_variables *variables;   /* NULL until a robust run looks for them */
+    p2pi_optimality *optimality;   /* NULL: the run has no checks */
+    p2pi_optimality *last_check;   /* NULL: each node keeps its own model */
+    p2pi_plateau *plateau;         /* NULL unless a robust run ends on a plateau */
+    p2pi_final_posts *final_posts; /* NULL unless a robust run can prove something */
+    p2pi_drift *drift;             /* NULL unless the run may end on its way without a check */
+    p2pi_variables *variables;     /* NULL until a robust run looks for them */
     p2pi_common_state *common_state;
     p2pi_model_sync *model_sync; /* NULL unless every node is a root with a robust aggregator */
     p2pi_means *means;           /* NULL until the first mean */
@@ -184,6 +187,12 @@ struct p2pi_machine {
         p2p_likeness no_better;   /* as in p2p_verdict */
         bool is_decided;          /* the votes on a plateau have set the limit */
     } verdict;
+    struct {                /* proving.c */
+        p2p_proof obstacle; /* the reason why the run can prove nothing; P2P_PROOF_NONE: there is none */
+        p2pi_post_shape shape;
+        p2p_vec start; /* x_0 */
+        double loss;   /* the answer of an own loop; -INFINITY: it has given none */
+    } proof;
     struct { /* waits.c */
         p2pi_wait of[P2PI_WAITS], address;
         p2pi_wait any;     /* the wait that gets the advice */
@@ -269,7 +278,8 @@ struct p2pi_machine {
         const uint32_t *finisher; /* rank of a neighbour that has completed the run; NULL: none */
         p2p_status status;
         char *message;
-        bool restarts; /* only the session has ended */
+        bool owes_report; /* the node stays for the posts (proving.h) */
+        bool restarts;    /* only the session has ended */
     } end;
 };
 

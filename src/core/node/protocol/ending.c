@@ -4,6 +4,7 @@
 #include "core/node/protocol/inclusion.h"
 #include "core/node/protocol/linger.h"
 #include "core/node/protocol/node_verdict.h"
+#include "core/node/protocol/proving.h"
 #include "core/node/protocol/recording.h"
 #include "core/node/protocol/service.h"
 #include "core/swarm/spec_families.h"
@@ -213,9 +214,18 @@ log_unreached(const p2pi_machine *self)
         p2pi_node_log(&self->node, P2P_LOG_NOTICE, "the request to stop may not have reached %s", who);
 }
 
+static void
+report_result(p2pi_machine *self)
+{
+    p2pi_inclusion_follow_proof(self);
+    check_fit(self);
+    if (!isnan(self->run.began))
+        p2pi_recording_report(self);
+}
+
 /*
- * Fix the reason of the end, and give the program the verdict, the checkpoint and the last report. Only the first
- * call counts.
+ * Fix the reason of the end, and give the program the checkpoint, the verdict and the last report. A robust run gives
+ * the last two after its posts. Only the first call counts.
  */
 static void
 report_end(p2pi_machine *self, p2p_end reason)
@@ -232,16 +242,25 @@ report_end(p2pi_machine *self, p2p_end reason)
     p2pi_inclusion_finish(self);
     log_unreached(self);
     p2pi_verdict_finish(self);
-    check_fit(self);
     p2pi_recording_save(self);
-    if (!isnan(self->run.began))
-        p2pi_recording_report(self);
+    self->node.stays = p2pi_proving_begin(self);
+    self->end.owes_report = self->node.stays;
+    if (self->node.stays)
+        p2pi_role_leave(self->given.role);
+    else
+        report_result(self);
 }
 
 /* The other neighbours have got their byes when the node began to stay. */
 static void
 stop_staying(p2pi_machine *self)
 {
+    const bool owes_report = self->end.owes_report;
+
+    self->end.owes_report = false;
+    p2pi_final_posts_give_up(self->final_posts);
+    if (owes_report)
+        report_result(self);
     for (size_t i = 0; i < self->node.near.degree; i++)
         if (self->node.sessions[i].greeted && !p2pi_takes_part(&self->node, i))
             p2pi_ending_answer(self, i);
@@ -279,6 +298,7 @@ p2pi_machine_abandon(p2pi_machine *self, p2p_status status)
         self->end.message = status == P2P_OK ? NULL : strdup(p2p_last_error());
     }
     self->node.on_log = NULL;
+    self->end.owes_report = false;
     if (self->end.restarts) {
         self->end.restarts = false;
         p2pi_provider_end(self->provider);
@@ -429,6 +449,7 @@ p2pi_ending_vote(p2pi_machine *self)
 
     p2pi_termination_close(&self->termination, self->node.round, exchanged, robust && stop_requested, decides,
                            graph->diameter);
+    p2pi_final_posts_round(self->final_posts);
     p2pi_verdict_round(self);
 }
 
@@ -520,11 +541,25 @@ leaves_at_once(const p2pi_machine *self)
     return self->end.leaves && (self->node.phase < P2PI_RUNNING || is_held_up(self, LEAVE_SECONDS));
 }
 
+/* A request to stop does not end the posts, because they also follow a stop. Their waits have limits. */
+static void
+review_posts(p2pi_machine *self)
+{
+    p2pi_final_posts_advance(self->final_posts);
+    if (self->end.leaves || lacks_record(self) || !p2pi_final_posts_are_open(self->final_posts))
+        stop_staying(self);
+}
+
 void
 p2pi_ending_review(p2pi_machine *self)
 {
     const p2p_end requested = p2pi_ending_requested(self);
 
+    if (self->node.stays && self->final_posts != NULL) {
+        if (self->end.owes_report)
+            review_posts(self);
+        return;
+    }
     if (self->node.stays) {
         if (requested != P2P_END_NONE || lacks_record(self) || p2pi_linger_advance(self))
             stop_staying(self);

@@ -31,6 +31,13 @@ longest_control(const p2pi_machine *self)
     return MAX(welcome, p2pi_card_exchange_longest(&self->node));
 }
 
+/* The longest message of an agreement, before or after the rounds. */
+static size_t
+longest_post(const p2pi_machine *self)
+{
+    return MAX(self->provider->longest, p2pi_final_posts_longest(&self->node, self->provider->problem));
+}
+
 size_t
 p2pi_machine_longest(const p2pi_machine *self)
 {
@@ -40,14 +47,13 @@ p2pi_machine_longest(const p2pi_machine *self)
     if (self->engine == NULL)
         return SIZE_MAX;
     t = p2pi_engine_traits_of(self->engine);
-    return P2PI_STATE_AT +
-           MAX(MAX(t->longest, MAX(t->shared, t->common_bytes)), MAX(of_node, self->provider->longest));
+    return P2PI_STATE_AT + MAX(MAX(t->longest, MAX(t->shared, t->common_bytes)), MAX(of_node, longest_post(self)));
 }
 
 /*
  * A neighbour is at most one hop ahead, also with patience (core/node/common/inbox.h). So the vectors of two hops can be
  * in transit. Each other long message counts twice too, for a repetition. A model-sync is shorter than a model. In a
- * robust swarm, a neighbour may forward the columns of all nodes at once.
+ * robust swarm, a neighbour may forward the columns of all nodes at once, or their posts of two passes.
  */
 size_t
 p2pi_machine_transit(const p2pi_machine *self)
@@ -60,7 +66,8 @@ p2pi_machine_transit(const p2pi_machine *self)
 
         once += t->messages * (P2PI_STATE_AT + t->longest) + t->shared + t->common_bytes;
     }
-    return 2 * once + authors * self->provider->longest;
+    return 2 * once +
+           authors * (self->provider->longest + 2 * p2pi_final_posts_longest(&self->node, self->provider->problem));
 }
 
 /* ---- the method */

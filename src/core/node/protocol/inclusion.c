@@ -1,6 +1,7 @@
 #include "core/node/protocol/inclusion.h"
 
 #include "core/node/protocol/node_verdict.h"
+#include "core/node/protocol/proving.h"
 
 #include <math.h>
 
@@ -145,4 +146,15 @@ p2pi_inclusion_finish(p2pi_machine *self)
         if (is_lacking && !p2pi_is_empty(&self->node, rank))
             self->missing.ranks[self->missing.count++] = rank;
     }
+}
+
+void
+p2pi_inclusion_follow_proof(p2pi_machine *self)
+{
+    const size_t count = self->missing.count;
+
+    self->missing.count = 0;
+    for (size_t k = 0; k < count; k++)
+        if (!p2pi_proving_covers(self, self->missing.ranks[k]))
+            self->missing.ranks[self->missing.count++] = self->missing.ranks[k];
 }

@@ -230,6 +230,16 @@ take_mean(p2pi_machine *self, p2pi_node_message *message)
     return p2pi_quarantine_accompanies(self->quarantine, message->from) ? P2PI_NO_CHANGE : P2PI_UNNEEDED;
 }
 
+static p2pi_change
+take_post(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_final_posts_take(self->final_posts, message);
+
+    if (p2pi_final_posts_are_open(self->final_posts))
+        p2pi_ending_review(self);
+    return self->node.phase != P2PI_ENDED ? change : P2PI_NO_CHANGE;
+}
+
 /* ---- membership */
 
 /*
@@ -458,6 +468,7 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_SITES] = { P2PI_FROM_CURRENT, P2PI_LIMITED_IF_ROBUST, RUNNING | STAYING, take_sites },
     [P2PI_CARDS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, p2pi_seating_take },
     [P2PI_NOTICE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS | WITHDRAWING | STAYING, take_notice },
+    [P2PI_POST] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS | STAYING, take_post },
     [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS | STAYING, take_bye },
 
     [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS | STAYING, take_enquiry },

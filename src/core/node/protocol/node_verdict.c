@@ -2,6 +2,7 @@
 
 #include "core/node/checks/slope_test.h"
 #include "core/node/membership/grace.h"
+#include "core/node/protocol/proving.h"
 #include "core/node/protocol/service.h"
 
 #include <math.h>
@@ -128,11 +129,12 @@ p2pi_verdict_prepare(p2pi_machine *self)
     plan_end(self, facts_of_node(self));
     P2P_TRY(p2pi_plan_step(&self->plan, &self->values->method, p2pi_engine_options(self->engine)));
     P2P_TRY(make_drift(self));
+    P2P_TRY(p2pi_proving_prepare(self));
     if (self->plan.has_last_check)
         P2P_TRY(make_last_check(self));
     if (self->plan.has_checks || self->plan.restarts_game)
         return make_checks(self);
-    if (self->plan.wants_checks)
+    if (self->plan.wants_checks && self->final_posts == NULL)
         log_no_checks(self);
     if (self->plan.end != P2PI_ENDS_BY_PLATEAU)
         return P2P_OK;
@@ -231,6 +233,8 @@ p2pi_machine_wanted_value(p2pi_machine *self)
 {
     if (!p2pi_machine_checks(self))
         return NULL;
+    if (self->node.stays)
+        return p2pi_proving_wanted_value(self);
     return self->node.is_closing ? p2pi_optimality_place_of_answer(self->last_check)
                                  : p2pi_optimality_wanted_value(self->optimality);
 }
@@ -293,6 +297,7 @@ own_value(const p2pi_machine *self)
 void
 p2pi_verdict_start(p2pi_machine *self)
 {
+    p2pi_proving_start(self);
     if (!(self->node.values->aggregator.traits & P2P_SPEC_ROBUST) || self->node.round > 0 ||
         (self->plan.facts & P2PI_RUN_AVERAGE))
         return;
@@ -438,7 +443,7 @@ compare_with_start(p2pi_machine *self)
 }
 
 /*
- * A robust run has no checks, so a model that has not moved would pass unnoticed.
+ * A robust run without posts has no other evidence, so a model that has not moved would pass unnoticed.
  * Test: test_a_robust_model_that_has_not_moved_is_reported.
  */
 void
@@ -446,7 +451,7 @@ p2pi_verdict_finish(p2pi_machine *self)
 {
     log_unsolved_entry(self);
     judge_last_check(self);
-    if (self->verdict.start_digest == 0 || self->end.reason != P2P_END_ROUNDS)
+    if (self->verdict.start_digest == 0 || self->end.reason != P2P_END_ROUNDS || self->final_posts != NULL)
         return;
     if (p2pi_check_digest(p2pi_engine_iterate(self->engine)) != self->verdict.start_digest) {
         compare_with_start(self);
@@ -545,6 +550,8 @@ p2pi_machine_verdict(const p2pi_machine *self)
                       .no_better = self->verdict.no_better,
                       .sites = (uint32_t)p2pi_seats_members(self->node.swarm) };
 
+    const bool has_posts = p2pi_proving_describe(self, &v);
+
     list_members(self, p2pi_verdict_of(self).missing, &v);
     for (size_t k = 0; k < self->missing.count; k++)
         p2p_verdict_add_missing(&v, self->missing.ranks[k]);
@@ -556,7 +563,7 @@ p2pi_machine_verdict(const p2pi_machine *self)
         v.motion = P2P_MOTION_DOWNHILL;
     else if (still_drifts(self))
         v.motion = p2pi_plateau_movement(self->plateau, &v.movement) ? P2P_MOTION_DRIFT : P2P_MOTION_UNMEASURED;
-    if (v.measure == P2P_MEASURE_NONE)
+    if (v.measure == P2P_MEASURE_NONE || has_posts)
         return v;
     p2pi_optimality_describe_ray(self->optimality, &v);
     v.figure = found.figure;

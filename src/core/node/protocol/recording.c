@@ -59,6 +59,8 @@ traffic_of(const p2pi_machine *self)
 p2p_view
 p2pi_recording_point(const p2pi_machine *self)
 {
+    if (p2pi_final_posts_model(self->final_posts).data != NULL)
+        return p2pi_final_posts_model(self->final_posts);
     if (p2pi_optimality_scores(self->last_check) != NULL)
         return p2pi_optimality_verdict(self->last_check).point;
     if (self->end.reason == P2P_END_TOLERANCE ||

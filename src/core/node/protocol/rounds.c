@@ -11,6 +11,7 @@
 #include "core/node/protocol/inclusion.h"
 #include "core/node/protocol/node_verdict.h"
 #include "core/node/protocol/pacing.h"
+#include "core/node/protocol/proving.h"
 #include "core/node/protocol/recording.h"
 #include "core/node/protocol/requests.h"
 #include "core/node/protocol/returning.h"
@@ -356,7 +357,9 @@ p2pi_machine_ready(const p2pi_machine *self)
 {
     if (self->node.phase != P2PI_RUNNING)
         return p2pi_estimating_is_ready(self);
-    if (self->node.stays || self->verdict.reported < self->verdict.awaited)
+    if (self->node.stays)
+        return p2pi_proving_is_ready(self);
+    if (self->verdict.reported < self->verdict.awaited)
         return false;
     switch (self->run.activity) {
     case P2PI_LISTENING:
@@ -382,6 +385,11 @@ p2pi_machine_step(p2pi_machine *self, double now)
     if (isnan(self->run.began))
         self->run.began = now;
     self->run.point.data = NULL;
+    if (self->node.stays) {
+        p2pi_proving_step(self);
+        p2pi_ending_review(self);
+        return;
+    }
     p2pi_patience_review(self->patience, self->inbox);
     if (self->run.activity == P2PI_LISTENING && self->node.is_closing)
         p2pi_ending_ok(self, p2pi_closing_receive(self));

@@ -1,0 +1,212 @@
+"""The figure of a run with tolerate, against numpy."""
+
+import itertools
+
+import numpy as np
+import pytest
+
+import p2popt
+
+pytestmark = pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+
+SITES, ROWS = 5, 80
+SITE = np.repeat(np.arange(SITES), ROWS)
+
+
+def table(is_logistic, slopes=(1, -1, 0.5)):
+    random = np.random.default_rng(1)
+    X = random.normal(size=(SITES * ROWS, 3)) + random.normal(size=(SITES, 3))[SITE] / 2
+    score = X @ slopes + random.logistic(size=len(X))
+    return X, 1.0 * (score > 0) if is_logistic else score
+
+
+def fit(X, y, problem, **settings):
+    return p2popt.solve(X, y, problem, SITES, **{"tolerate": 1, "shard": "contiguous", "rounds": 200, **settings})
+
+
+def loss(u, y, is_logistic):
+    return np.mean(np.logaddexp(0, u) - y * u if is_logistic else (u - y) ** 2 / 2)
+
+
+def least_loss(X, y, is_logistic, l1=0, l2=0):
+    """Newton's method. A lasso gets coordinate descent."""
+    a = np.c_[X - X.mean(0), np.ones(len(y))]
+    if l1 + l2 == 0:
+        left, values, _ = np.linalg.svd(a / abs(a).max(0), full_matrices=False)
+        a = left[:, values > 1e-10 * values[0]]
+    x, is_penalised = np.zeros(a.shape[1]), np.arange(a.shape[1]) < X.shape[1]
+    for k in [*range(len(x))] * 30:
+        mean = (1 + np.tanh(a @ x / 2)) / 2 if is_logistic else a @ x
+        h = a.T * (mean * (1 - mean) if is_logistic else 1) @ a / len(y) + l2 * np.diag(is_penalised)
+        g = (mean - y) @ a / len(y) + l2 * is_penalised * x
+        if l1 == 0:
+            x -= np.linalg.solve(h, g)
+        else:
+            pull = h[k, k] * x[k] - g[k]
+            x[k] = np.sign(pull) * max(abs(pull) - l1 * is_penalised[k], 0) / h[k, k]
+    return loss(a @ x, y, is_logistic) + l1 * abs(x[is_penalised]).sum() + l2 * (x[is_penalised] ** 2).sum() / 2
+
+
+def error(X, y, x, sites, is_logistic=False, l1=0, l2=0):
+    X, y = X[np.isin(SITE, sites)], y[np.isin(SITE, sites)]
+    value = loss(X @ x[:-1] + x[-1], y, is_logistic) + l1 * abs(x[:-1]).sum() + l2 * x[:-1] @ x[:-1] / 2
+    least = least_loss(X, y, is_logistic, l1, l2)
+    return (value - least) / (least_loss(X[:, :0], y, is_logistic) - least)
+
+
+def largest_error(X, y, result, **model):
+    covered = result.verdict.covered
+    return max(
+        error(X, y, result.x, s, **model) for s in [covered, *itertools.combinations(covered, len(covered) - 1)]
+    )
+
+
+COLUMNS = {
+    "plain": lambda X: X,
+    "units": lambda X: X * [1e-6, 1, 1e6],
+    "far": lambda X: X + [1e9, 0, 0],
+    "collinear": lambda X: np.c_[X, X[:, 0] - 2 * X[:, 1]],
+    "correlated": lambda X: np.c_[X[:, 1:], X[:, 2] + 1e-8 * X[:, 0]],
+}
+
+
+@pytest.mark.parametrize("columns", COLUMNS)
+def test_the_bound_of_least_squares_is_the_largest_error_of_a_set(columns):
+    X, y = table(False)
+    result = fit(X := COLUMNS[columns](X), y, "least-squares")
+    assert result.verdict.measure == "error-bound"
+    assert 1 <= result.verdict.figure / largest_error(X, y, result) < 1.01
+
+
+@pytest.mark.parametrize(
+    "problem, model, slack",
+    [
+        ("ridge:lambda=0.3", {"l2": 0.3}, 1.01),
+        ("lasso:lambda=0.4", {"l1": 0.4}, 1.01),
+        ("elastic-net:l1=0.1,l2=0.2", {"l1": 0.1, "l2": 0.2}, 1.01),
+        ("logistic", {"is_logistic": True}, 2.5),
+        ("logistic:lambda=0.05", {"is_logistic": True, "l2": 0.05}, 2.5),
+    ],
+)
+def test_the_bound_holds_if_an_attacker_hides_in_its_post(problem, model, slack):
+    X, y = table("is_logistic" in model)
+    result = fit(X, y, problem, byzantine="sign-flip+false-post@2")
+    honest = [site for site in result.verdict.covered if site != 2]
+    assert result.verdict.measure == "error-bound"
+    assert 1 <= result.verdict.figure / error(X, y, result.x, honest, **model) < slack
+
+
+def test_a_cell_of_9999_does_not_hide_the_error_of_a_logistic_model():
+    """The two cells give their column a huge curvature. A Newton step then finds only a small error."""
+    X, y = table(True, slopes=(3, 3, 0))
+    X[[np.argmax(y == 0), ROWS + np.argmax(y[ROWS:] == 0)], 0] = -9999
+    start = np.insert(p2popt.solve(X[:, 1:], y, "logistic").x, 0, 0)
+    result = fit(X, y, "logistic", start=start, step=1e-12, rounds=1)
+    assert result.verdict.figure >= error(X, y, result.x, range(SITES), is_logistic=True) > 0.3
+    assert result.verdict.outcome == "not converged"
+
+
+@pytest.mark.filterwarnings("ignore:the fit may not exist")
+def test_one_cell_of_9999_gives_a_true_bound():
+    X, y = table(True)
+    X[np.argmax(y == 0), 0] = 9999
+    result = fit(X, y, "logistic")
+    assert result.verdict.figure >= largest_error(X, y, result, is_logistic=True)
+
+
+@pytest.mark.parametrize("kind", ["object", "split", "silent"])
+def test_an_attacker_cannot_withhold_the_confirmation_of_a_logistic_bound(kind):
+    verdict = fit(*table(True), "logistic", byzantine=f"false-post:kind={kind}@0").verdict
+    assert verdict.proof == "given" and verdict.covered[-4:] == (1, 2, 3, 4)
+
+
+def test_the_tolerance_is_the_limit():
+    X, y = table(False)
+    usual = fit(X, y, "least-squares").verdict
+    assert (usual.outcome, usual.proof, usual.tolerance) == ("approximate", "given", 0.25)
+    assert fit(X, y, "least-squares", tolerance=2 * usual.figure).verdict.proof == "given"
+    with pytest.warns(p2popt.ToleranceWarning, match="the limit is 1e-06"):
+        assert fit(X, y, "least-squares", tolerance=1e-6).verdict.proof == "above-limit"
+
+
+def test_a_call_fails_if_the_figure_omits_a_site_that_nobody_has_named():
+    X, y = table(False)
+    y[SITE == 3] += 100
+    unnamed, named = fit(X, y, "least-squares").verdict, fit(X, y, "least-squares", byzantine="stop@3").verdict
+    assert (unnamed.outcome, unnamed.proof, unnamed.covered) == ("not converged", "uncovered", (0, 1, 2, 4))
+    assert str(unnamed).endswith("the figure does not cover site 3") and "attack" not in str(unnamed)
+    assert (named.outcome, named.covered) == ("approximate", unnamed.covered)
+
+
+@pytest.mark.parametrize(
+    "problem, settings, measure",
+    [
+        ("softmax", {}, "error-estimate"),
+        ("poisson", {"step": 0.3}, "error-estimate"),
+        ("svm", {}, "error-estimate"),
+        ("huber", {}, "error-estimate"),
+        ("mlp:hidden=4", {"batch": 16}, "loss-ratio"),
+        ("logistic", {"method": "robust-choco"}, None),
+    ],
+)
+def test_each_kind_of_model_says_what_it_proves(problem, settings, measure):
+    verdict = fit(*table(True), problem, **settings).verdict
+    assert (verdict.outcome, verdict.measure) == ("approximate", measure)
+    assert ("estimate" in str(verdict)) == (measure == "error-estimate")
+    assert ("proves nothing" in str(verdict)) == (measure is None)
+
+
+def test_a_swarm_with_too_many_sets_tests_its_losses():
+    X, y = table(False)
+    result = p2popt.solve(X, y, "least-squares", 20, tolerate=3, shard="contiguous", rounds=30)
+    losses, constant = ((u - y).reshape(20, -1) ** 2 for u in (X @ result.x[:-1] + result.x[-1], y.mean()))
+    sets = (list(s) for s in itertools.combinations(range(20), 17))
+    assert (result.verdict.measure, result.verdict.proof) == ("loss-ratio", "given")
+    assert result.verdict.figure == pytest.approx(max(losses[s].sum() / constant[s].sum() for s in sets))
+
+
+CENTRES = 3 + np.random.default_rng(2).normal(size=(SITES, 2))
+ROTATION = np.array([[1, 1], [-1, 1]])
+
+
+def means_of_sets():
+    return [CENTRES[list(s)].mean(0) for s in [range(SITES), *itertools.combinations(range(SITES), SITES - 1)]]
+
+
+@pytest.mark.parametrize("has_values", [True, False])
+def test_a_program_compares_its_estimate_with_its_start(has_values):
+    fun = [lambda x, c=c: (x - c) @ (x - c) / 2 for c in CENTRES] if has_values else None
+    result = p2popt.minimize(fun, [1, 1], jac=[lambda x, c=c: x - c for c in CENTRES], tolerate=1)
+    expected = max(np.sum((result.x - c) ** 2) / np.sum((1 - c) ** 2) for c in means_of_sets())
+    assert result.success and "1 is the start" in result.message
+    assert result.verdict.figure == pytest.approx(expected, rel=1e-3)
+
+
+def test_a_program_with_bounds_needs_values():
+    fun, jac = [lambda x, c=c: (x - c) @ (x - c) / 2 for c in CENTRES], [lambda x, c=c: x - c for c in CENTRES]
+    settings = dict(jac=jac, bounds=[(0, 2)] * 2, tolerate=1)
+    assert p2popt.minimize(fun, [0, 0], **settings).verdict.measure == "loss-ratio"
+    result = p2popt.minimize(None, [0, 0], **settings)
+    assert result.success and result.verdict.proof == "no-posts"
+
+
+def play(noise):
+    def player(swarm, rank):
+        x, g, random = np.ones(2), np.zeros(2), np.random.default_rng(rank)
+        with p2popt.Node(swarm, x, g, game=True) as node:
+            while node.next():
+                g[:] = ROTATION @ (x - CENTRES[rank]) + noise * random.normal(size=2)
+        return x, node.verdict
+
+    with p2popt.simulate(SITES, tolerate=1, rounds=200, step=0.1, tolerance=0.25) as sim:
+        return sim.run(player)[0]
+
+
+def test_random_gradients_give_no_estimate():
+    assert play(noise=0.01)[1].proof == "no-posts"
+
+
+def test_the_own_loop_of_a_game_gets_a_relative_distance():
+    x, verdict = play(noise=0)
+    expected = max(np.linalg.norm(x - c) / np.linalg.norm(1 - c) for c in means_of_sets())
+    assert verdict.figure == pytest.approx(expected, rel=1e-3)

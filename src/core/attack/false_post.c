@@ -1,0 +1,109 @@
+#include "core/attack/false_post.h"
+
+#include "core/attack/attack.h"
+#include "core/base/cursor.h"
+#include "core/proof/site_post.h"
+#include "core/wire/post_input.h"
+
+#include <math.h>
+#include <p2popt/random.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    ENTRY_HEAD = 12,  /* bytes of the author, the index and the length in a bulletin */
+    LONG_BYTES = 2000 /* that the kind long adds. A small model has no message of this length */
+};
+/* The kind hide multiplies its weight and its labels by this factor, and the kind noise by a factor up to this one. */
+static const double EXAGGERATION = 1e6;
+
+typedef struct {
+    int kind;
+    size_t neighbour;
+    p2p_random random;
+} post_forger;
+
+/* A hiding site claims a perfect fit on many rows, whose labels are far from their mean. */
+static double
+forged_number(post_forger *self, size_t k, double honest)
+{
+    double uniform;
+
+    p2p_random_uniform(&self->random, 1, &uniform);
+    if (self->kind == P2PI_FORGE_HIDE && k < P2PI_POST_MEANS)
+        return k == P2PI_POST_LOSS ? 0 : EXAGGERATION * honest;
+    if (self->kind == P2PI_FORGE_NOISE || self->kind == P2PI_FORGE_SPLIT)
+        return k < P2PI_POST_MEANS + 2 ? honest : honest * pow(EXAGGERATION, uniform - 0.5);
+    return self->kind == P2PI_FORGE_NAN && k == P2PI_POST_LOSS ? NAN : honest;
+}
+
+static void
+forge_input(post_forger *self, uint8_t *input, size_t len)
+{
+    p2pi_reader r = p2pi_reader_of(input + P2PI_INPUT_HEAD, len - P2PI_INPUT_HEAD);
+    p2pi_writer w = p2pi_writer_of(input + P2PI_INPUT_HEAD, len - P2PI_INPUT_HEAD);
+
+    input[0] ^= self->kind == P2PI_FORGE_MODEL;
+    input[P2PI_INPUT_OBJECTS] |= self->kind == P2PI_FORGE_OBJECT;
+    for (size_t k = 0; p2pi_reader_left(&r) >= sizeof(double); k++)
+        p2pi_write_double(&w, forged_number(self, k, p2pi_read_double(&r)));
+}
+
+/* Copy one entry of the bulletin. The kind split also gives every other neighbour false votes. */
+static void
+forge_entry(post_forger *self, p2pi_reader *r, p2pi_writer *w)
+{
+    const uint64_t author = p2pi_read_uint(r, 4), index = p2pi_read_uint(r, 4);
+    const size_t len = (size_t)p2pi_read_uint(r, 4);
+    const size_t sent = len - (index == author && self->kind == P2PI_FORGE_SHORT);
+
+    p2pi_write_uint(w, author, 4);
+    p2pi_write_uint(w, index, 4);
+    p2pi_write_uint(w, sent, 4);
+    uint8_t *bytes = w->at;
+
+    p2pi_write_bytes(w, p2pi_read_bytes(r, len), sent);
+    if (index == author && sent == len)
+        forge_input(self, bytes, len);
+    for (size_t at = 0; index != author && self->kind == P2PI_FORGE_SPLIT && at < len; at += P2PI_DIGEST)
+        bytes[at] ^= (uint8_t)(self->neighbour % 2);
+}
+
+static int
+send_payload(p2pi_link *link, size_t neighbour, const p2pi_header *h, const uint8_t *payload)
+{
+    p2pi_packet *packet = link->vt->packet(link, P2PI_HEADER_BYTES + h->payload);
+
+    if (packet == NULL)
+        return 0;
+    p2pi_header_write(h, packet->bytes);
+    memcpy(packet->bytes + P2PI_HEADER_BYTES, payload, h->payload);
+    const int sent = link->vt->send(link, neighbour, packet);
+
+    link->vt->release(link, packet);
+    return sent;
+}
+
+int
+p2pi_false_post_send(p2pi_link *link, size_t neighbour, p2pi_header h, const uint8_t *payload, int kind,
+                     uint64_t seed)
+{
+    const uint32_t version = kind == P2PI_FORGE_SPLIT ? (uint32_t)neighbour % 2 : 0;
+    const size_t padding = kind == P2PI_FORGE_LONG ? LONG_BYTES : 0;
+    post_forger self = { kind, neighbour, p2p_random_open(seed, h.sender, version, P2P_STREAM_ATTACK) };
+    p2pi_reader r = p2pi_reader_of(payload, h.payload);
+    uint8_t *bytes = kind != P2PI_FORGE_SILENT ? calloc(h.payload + padding, 1) : NULL;
+
+    if (bytes == NULL)
+        return kind == P2PI_FORGE_SILENT;
+    p2pi_writer w = p2pi_writer_of(bytes, h.payload);
+
+    p2pi_write_uint(&w, p2pi_read_uint(&r, 1), 1);
+    while (p2pi_reader_left(&r) >= ENTRY_HEAD)
+        forge_entry(&self, &r, &w);
+    h.payload = (size_t)(w.at - bytes) + padding;
+    const int sent = send_payload(link, neighbour, &h, bytes);
+
+    free(bytes);
+    return sent;
+}
