@@ -1,6 +1,6 @@
 """--tolerate under the attack `worst`.
 
-Usage: worst_attack.py [--quick | --graphs | --random COUNT [FIRST_SEED]], in the build folder.
+Usage: worst_attack.py [--quick | --graphs | --random COUNT [FIRST_SEED] | --real COUNT [FIRST_SEED]], in the build folder.
 
 Without an option, it prints f - f* of the honest sites after 1000 rounds for the samples, shuffled and sorted by label. "one length" is
 the same run with the key part, which leaves cgc only its plain length. --graphs compares sparse graphs.
@@ -8,6 +8,7 @@ the same run with the key part, which leaves cgc only its plain length. --graphs
 In half of the tables, one site has columns that are up to 30 times wider. It counts the runs that an
 attacker ends, and the results that are worse than none: the best constant prediction, or the start of a game.
 It needs scipy, and the Python package for the programs.
+--real compares the figure with the true error, on real tables with faults and false posts; see real_splits.py.
 The tables go to standard error, and the rows for run-bench.sh to standard output.
 """
 
@@ -304,6 +305,11 @@ if __name__ == "__main__":
     if sys.argv[1:2] in (["--random"], ["--graphs"]):
         with tempfile.TemporaryDirectory() as name:
             (graphs if sys.argv[1] == "--graphs" else random_problems)(Path(name), *map(int, sys.argv[2:]))
+    elif sys.argv[1:2] == ["--real"]:
+        from real_splits import real_problems
+
+        with tempfile.TemporaryDirectory() as name:
+            real_problems(run, Path(name), *map(int, sys.argv[2:]))
     elif sys.argv[1:] == ["--quick"]:
         samples(SAMPLES[:1], ["--rounds", 5])
     else:
