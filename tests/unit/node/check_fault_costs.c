@@ -284,6 +284,20 @@ START_TEST(epochs_make_progress_while_two_neighbours_take_turns)
 }
 END_TEST
 
+/* The rounds slow down while the check waits for node 5. Node 6 then stands still, and costs only a short timeout. */
+START_TEST(a_long_call_does_not_raise_the_timeout)
+{
+    begin(8, wan, NULL);
+    run_for(1);
+    p2pi_sim_run_kill(run, 5);
+    run_for(50);
+    out.log[0] = '\0';
+    p2pi_sim_freeze(p2pi_sim_run_network(run), 6, now() + 20);
+    run_for(4);
+    ck_log(&out, "node 6 is absent");
+}
+END_TEST
+
 /* The root never lives as long as a check waits for node 5. */
 START_TEST(a_root_that_restarts_often_loses_its_role)
 {
@@ -580,6 +594,7 @@ faults_suite(void)
     tcase_add_loop_test(tc, steady_churn_gets_a_verdict, 0, 3);
     tcase_add_test(tc, a_check_needs_no_time_at_which_all_sites_are_present);
     tcase_add_test(tc, epochs_make_progress_while_two_neighbours_take_turns);
+    tcase_add_test(tc, a_long_call_does_not_raise_the_timeout);
     tcase_add_loop_test(tc, a_root_that_restarts_often_loses_its_role, 0, 3);
     tcase_add_test(tc, the_end_does_not_overtake_the_news_of_other_data);
     tcase_add_test(tc, two_nodes_that_return_after_the_verdict_get_it);

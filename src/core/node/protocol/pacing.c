@@ -45,15 +45,20 @@ static const double TIMEOUT_FALL = 0.75;
 /* The usual round is a running mean over this number of rounds. A round counts at most twice as much as the mean. */
 enum { ROUNDS_IN_MEAN = 16 };
 
+/*
+ * A round that the node has slowed down is not usual. It would raise the timeout, which prolongs the wait of the call, and so
+ * slows the next rounds down even more. Test: a_long_call_does_not_raise_the_timeout.
+ */
 static void
 measure_round(p2pi_machine *self)
 {
     const double seconds = self->node.now - self->pace.round_ended_at;
     const double usual = self->pace.usual_round;
     const bool had_fault = p2pi_presence_changed_at(p2pi_sites_of(self)) > self->pace.round_ended_at;
+    const bool has_rested = self->run.rests_until > self->pace.round_ended_at;
 
     self->pace.round_ended_at = self->node.now;
-    if (self->run.rounds > 1 && !had_fault)
+    if (self->run.rounds > 1 && !had_fault && !has_rested)
         self->pace.usual_round = usual > 0 ? usual + (fmin(seconds, 2 * usual) - usual) / ROUNDS_IN_MEAN : seconds;
 }
 
