@@ -7,6 +7,7 @@ the same run with the key part, which leaves cgc only its plain length. --graphs
 --random draws scaled tables, raw tables, programs, programs with bounds, shared games, and networks with minibatches.
 In half of the tables, one site has columns that are up to 30 times wider. It counts the runs that an
 attacker ends, and the results that are worse than none: the best constant prediction, or the start of a game.
+Nobody names the attackers of a program, so its run also fails if the figure omits them.
 It needs scipy, and the Python package for the programs.
 --real compares the figure with the true error, on real tables with faults and false posts; see real_splits.py.
 The tables go to standard error, and the rows for run-bench.sh to standard output.
