@@ -15,7 +15,7 @@ static const double COLLINEAR = 1e-12;
  * An amended row uses this share of its way, so its step may double. With 2/3, the objections often do not end. With 1/3,
  * the figures of `worst_attack.py --real` are a tenth larger.
  */
-static const double ROOM_USED = 0.5;
+static const double SHARE_USED = 0.5;
 /* An amended row that again uses this share of the way from p to 0 or 1 dominates its direction. Such a row uses all of it. */
 static const double DOMINATES = 0.9;
 /* The value of `kept` for a row whose loss is slack. */
@@ -105,8 +105,8 @@ confirm_row(const p2pi_row_terms *self, size_t j, const double *steps, size_t co
 
     if (used > DOMINATES && self->kept[j] < 1)
         self->kept[j] = r.label == (up > down) ? RELEASED : 0;
-    else if (used > ROOM_USED)
-        self->kept[j] *= ROOM_USED / used;
+    else if (used > SHARE_USED)
+        self->kept[j] *= SHARE_USED / used;
     return used <= 1;
 }
 

@@ -8,7 +8,7 @@
  *
  * So each site tests its rows against the steps of the figure. If a row fails, the site objects, and amends its post:
  *
- *   - A row near or beyond its limit loses a part of its curvature. Its q then has room for a longer step.
+ *   - A row near or beyond its limit loses a part of its curvature. It then also allows a longer step.
  *   - If it reaches its limit again, it dominates its direction, and less curvature would only lengthen the step. If its q passes its
  *     label, it gets q = label. It leaves the gradient and the Hessian, and its loss becomes slack.
  *   - Otherwise it keeps q = p, and loses all its curvature.

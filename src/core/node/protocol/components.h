@@ -278,7 +278,7 @@ struct p2pi_machine {
         const uint32_t *finisher; /* rank of a neighbour that has completed the run; NULL: none */
         p2p_status status;
         char *message;
-        bool owes_report; /* the node stays for the posts (proving.h) */
+        bool must_report; /* the node stays for the posts (proving.h) */
         bool restarts;    /* only the session has ended */
     } end;
 };

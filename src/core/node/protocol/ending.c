@@ -244,7 +244,7 @@ report_end(p2pi_machine *self, p2p_end reason)
     p2pi_verdict_finish(self);
     p2pi_recording_save(self);
     self->node.stays = p2pi_proving_begin(self);
-    self->end.owes_report = self->node.stays;
+    self->end.must_report = self->node.stays;
     if (self->node.stays)
         p2pi_role_leave(self->given.role);
     else
@@ -255,11 +255,11 @@ report_end(p2pi_machine *self, p2p_end reason)
 static void
 stop_staying(p2pi_machine *self)
 {
-    const bool owes_report = self->end.owes_report;
+    const bool must_report = self->end.must_report;
 
-    self->end.owes_report = false;
+    self->end.must_report = false;
     p2pi_final_posts_give_up(self->final_posts);
-    if (owes_report)
+    if (must_report)
         report_result(self);
     for (size_t i = 0; i < self->node.near.degree; i++)
         if (self->node.sessions[i].greeted && !p2pi_takes_part(&self->node, i))
@@ -298,7 +298,7 @@ p2pi_machine_abandon(p2pi_machine *self, p2p_status status)
         self->end.message = status == P2P_OK ? NULL : strdup(p2p_last_error());
     }
     self->node.on_log = NULL;
-    self->end.owes_report = false;
+    self->end.must_report = false;
     if (self->end.restarts) {
         self->end.restarts = false;
         p2pi_provider_end(self->provider);
@@ -556,7 +556,7 @@ p2pi_ending_review(p2pi_machine *self)
     const p2p_end requested = p2pi_ending_requested(self);
 
     if (self->node.stays && self->final_posts != NULL) {
-        if (self->end.owes_report)
+        if (self->end.must_report)
             review_posts(self);
         return;
     }
