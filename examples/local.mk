@@ -4,8 +4,8 @@ exampledir = $(docdir)
 nobase_dist_example_SCRIPTS = %D%/by-hand.sh %D%/cournot.py %D%/embed.py %D%/fashion.sh %D%/own-method.sh %D%/platoon.py
 nobase_dist_example_DATA = %D%/CMakeLists.txt %D%/train.py %D%/classify.c %D%/embed.c %D%/factorise.c \
 	%D%/factorise-alone.c %D%/federated.c %D%/game.c %D%/network.c %D%/rule.c %D%/sensors.c %D%/thermometer.c \
-	%D%/charge.c %D%/constraint.c %D%/localise.c %D%/plugin.c %D%/line.c %D%/listen.c
-example_programs = charge classify constraint embed factorise factorise-alone federated game localise network rule sensors line \
+	%D%/adam.c %D%/charge.c %D%/constraint.c %D%/localise.c %D%/plugin.c %D%/line.c %D%/listen.c
+example_programs = adam charge classify constraint embed factorise factorise-alone federated game localise network rule sensors line \
 	listen thermometer
 check_PROGRAMS += $(example_programs)
 tests/examples.log: $(example_programs) $(check_SCRIPTS)
@@ -13,6 +13,10 @@ embed_SOURCES = %D%/embed.c
 embed_CPPFLAGS = -I$(top_srcdir)/include
 embed_CFLAGS = $(P2P_CFLAGS)
 embed_LDADD = libp2popt.la
+adam_SOURCES = %D%/adam.c
+adam_CPPFLAGS = $(embed_CPPFLAGS)
+adam_CFLAGS = $(P2P_CFLAGS)
+adam_LDADD = libp2popt.la -lm
 charge_SOURCES = %D%/charge.c
 charge_CPPFLAGS = $(embed_CPPFLAGS)
 charge_CFLAGS = $(P2P_CFLAGS)

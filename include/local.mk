@@ -12,6 +12,7 @@ p2poptinclude_HEADERS += \
 	include/p2popt/method.h \
 	include/p2popt/model.h \
 	include/p2popt/node.h \
+	include/p2popt/own_optimiser.h \
 	include/p2popt/option.h \
 	include/p2popt/oracle.h \
 	include/p2popt/pace.h \

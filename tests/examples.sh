@@ -57,6 +57,15 @@ embed_nodes() {
     is "$(grep -cx '3.000000 3.000000 5.000000' rows.out)" 4 means
 }
 check "embed.c also runs as the nodes of a real swarm" embed_nodes
+adam() {
+    local_swarm parabolas --nodes 4 || return
+    for i in 0 1 2 3; do
+        "$BUILDDIR/adam" parabolas/swarm.yaml parabolas/node-$i.cert_secret >>adam.out &
+    done
+    wait
+    is "$(grep -c '^x = 7\.[45].*, approximate$' adam.out)" 4 results && is "$(sort -u adam.out | wc -l)" 1 models
+}
+check "adam.c finds the optimum of unlike sites with its own optimiser" adam
 five_lines() { [ "$(diff "$SRCDIR/examples/factorise-alone.c" "$SRCDIR/examples/factorise.c" | grep -c '^[<>]')" -le 5 ]; }
 check "a training loop joins a swarm with five changed lines" five_lines
 factorise() {

@@ -18,6 +18,7 @@
 #ifndef P2POPT_NODE_H
 #define P2POPT_NODE_H
 
+#include <p2popt/own_optimiser.h>
 #include <p2popt/problem.h>
 #include <p2popt/status.h>
 #include <p2popt/swarm.h>
@@ -125,6 +126,8 @@ typedef struct {
     const char *set;
     /** Bounds for each entry of x, as in p2p_problem_vt. They are copied, and also apply to x_0. NULL: none. */
     const double *lower, *upper;
+    /** Without g: the optimiser lets the node correct its gradients. The default method is then acold. NULL: it does not. */
+    const p2p_optimiser *optimiser;
 } p2p_own_loop;
 
 #define P2P_STILL_ABSENT UINT32_MAX
@@ -388,6 +391,15 @@ P2P_API p2p_status p2p_node_layer(p2p_node *self, size_t layer);
  * are asked within a second.
  */
 P2P_API void p2p_node_stop(p2p_node *self);
+
+/**
+ * Own loop with an optimiser: the program has done its last step. Go on calling p2p_node_next, without further steps,
+ * until P2P_EVENT_END. The node relays the gossip until all nodes in reach have finished. All then get the mean of
+ * their models and one verdict, with P2P_END_STOPPED. It lacks a site that has trained in less than half of the rounds.
+ *
+ * @return P2P_OK; P2P_ENOTSUP: the method does not use the optimiser; P2P_EINVAL: the node is not in its rounds.
+ */
+P2P_API p2p_status p2p_node_finish(p2p_node *self);
 
 /** Whether the next node of a rank continues the run that a node leaves. */
 typedef enum {

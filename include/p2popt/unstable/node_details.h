@@ -209,6 +209,9 @@ P2P_API p2p_status p2p_node_disconnect(p2p_node *self, double seconds);
  */
 P2P_API p2p_status p2p_node_serve(p2p_node *self);
 
+/** Returns 1 if the method uses the optimiser of an own loop (p2popt/own_optimiser.h), else 0. */
+P2P_API int p2p_node_uses_optimiser(const p2p_node *self);
+
 /** Returns 1 if the last result of p2p_node_mean or p2p_node_wait_mean includes the values of this rank, else 0. */
 P2P_API int p2p_node_mean_has(p2p_node *self, size_t rank);
 

@@ -3,6 +3,7 @@
 #define P2POPT_PROBLEM_DETAILS_H
 
 #include <p2popt/oracle.h>
+#include <p2popt/own_optimiser.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -10,6 +11,11 @@ extern "C" {
 
 /** Returns the element type of the vectors that the oracles take and give. */
 P2P_API p2p_dtype p2p_problem_type(const p2p_problem *self);
+
+/** Attach the optimiser of an own loop. The struct has the size of this release, and is copied. */
+P2P_API void p2p_problem_set_optimiser(p2p_problem *self, const p2p_optimiser *optimiser);
+/** Returns the optimiser of an own loop, with the entries and the layers of this problem. NULL: there is none. */
+P2P_API const p2p_optimiser *p2p_problem_optimiser(const p2p_problem *self);
 
 /** h = Hessian times v. P2P_ENOTSUP where not offered. */
 P2P_API p2p_status p2p_problem_hvp(p2p_problem *self, p2p_view x, p2p_view v, p2p_vec h);

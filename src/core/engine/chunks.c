@@ -1,6 +1,7 @@
 #include "core/engine/chunks.h"
 
 #include "core/compress/compressor_traits.h"
+#include "core/problem/problems.h"
 
 #include <p2popt/unstable/compressor_frames.h>
 
@@ -44,11 +45,20 @@ fits(const p2pi_transfer *t, size_t entries)
     return proportional;
 }
 
+/* The rates of an optimiser have one number for each layer, so each chunk can send those of its own layers. */
+static bool
+has_rates(const p2pi_part *whole, const p2pi_transfer *t)
+{
+    const p2p_problem *problem = whole->context.problem;
+
+    return problem->optimiser.size > 0 && t->plain && t->shape.dim == problem->layer_count;
+}
+
 bool
 p2pi_chunks_fit(const p2pi_part *whole, size_t entries)
 {
     for (const p2pi_transfer *t = whole->comm.hop.opened; t != NULL; t = t->next)
-        if (t->shape.dim != whole->context.x.dim || !(t->plain || fits(t, entries)))
+        if (!has_rates(whole, t) && (t->shape.dim != whole->context.x.dim || !(t->plain || fits(t, entries))))
             return false;
     return true;
 }

@@ -31,6 +31,7 @@ libinternal_la_SOURCES += \
 	%D%/gossip/gradient_sizes.c %D%/gossip/gradient_sizes.h \
 	%D%/gossip/noisy_acold.c %D%/gossip/noisy_acold.h \
 	%D%/gossip/noisy_step.c %D%/gossip/noisy_step.h \
+	%D%/gossip/optimiser_acold.c %D%/gossip/optimiser_acold.h \
 	%D%/gossip/robust.c \
 	%D%/gossip/safeguard.c %D%/gossip/safeguard.h
 
@@ -56,3 +57,6 @@ libinternal_la_SOURCES += \
 	%D%/games/cold_vi.c \
 	%D%/games/measured_vi.c %D%/games/measured_vi.h \
 	%D%/games/extragradient.c
+
+# Loops over whole vectors.
+libkernels_la_SOURCES += %D%/gossip/edge_kernels.c %D%/gossip/edge_kernels.h %D%/gossip/edge_kernels.inc

@@ -299,6 +299,15 @@ p2p_node_is_alone(p2p_node *self)
 }
 
 int
+p2p_node_uses_optimiser(const p2p_node *self)
+{
+    if (self == NULL)
+        return 0;
+    P2PI_TURN(self->turns);
+    return p2pi_machine_uses_optimiser(self->driver.machine);
+}
+
+int
 p2p_node_mean_has(p2p_node *self, size_t rank)
 {
     if (self == NULL)

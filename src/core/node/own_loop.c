@@ -63,6 +63,30 @@ make_problem(p2pi_own_loop *self, const p2p_own_loop *own)
     return P2P_OK;
 }
 
+static bool
+is_like(p2p_vec v, p2p_vec x)
+{
+    return v.data != NULL && v.dim == x.dim && v.type == x.type;
+}
+
+static p2p_status
+take_optimiser(p2p_problem *problem, const p2p_own_loop *own)
+{
+    p2p_optimiser o;
+
+    P2P_TRY(p2pi_sized_read("p2p_optimiser", own->optimiser, offsetof(p2p_optimiser, squares), &o, sizeof o));
+    o.size = sizeof o;
+    if (own->g.data != NULL)
+        return p2p_fail(P2P_EINVAL, "own loop: g and optimiser are both set: expected one of them");
+    if (o.rates == NULL)
+        return p2p_fail(P2P_EINVAL, "own loop: optimiser->rates is NULL: expected one number for each layer");
+    if (!is_like(o.dual, own->x) || (o.squares.data != NULL && !is_like(o.squares, own->x)))
+        return p2p_fail(P2P_EINVAL, "own loop: optimiser->%s differs from x: expected %zu entries of %s",
+                        is_like(o.dual, own->x) ? "squares" : "dual", own->x.dim, p2p_dtype_name(own->x.type));
+    p2p_problem_set_optimiser(problem, &o);
+    return P2P_OK;
+}
+
 p2p_status
 p2pi_own_loop_init(p2pi_own_loop *self, const p2p_own_loop *given)
 {
@@ -71,6 +95,8 @@ p2pi_own_loop_init(p2pi_own_loop *self, const p2p_own_loop *given)
     P2P_TRY(p2pi_sized_read("p2p_own_loop", given, offsetof(p2p_own_loop, g), &own, sizeof own));
     P2P_TRY(check_vectors(own.x, own.g));
     P2P_TRY(make_problem(self, &own));
+    if (own.optimiser != NULL)
+        P2P_TRY(take_optimiser(self->problem, &own));
     self->x = self->g = self->point = own.x;
     self->common_kept = own.common_kept;
     self->point.data = calloc(own.x.dim, p2p_dtype_size(own.x.type));

@@ -380,6 +380,14 @@ p2p_node_serve(p2p_node *self)
 }
 
 p2p_status
+p2p_node_finish(p2p_node *self)
+{
+    P2P_TRY(check_call(self, NULL, __func__));
+    P2PI_TURN(self->turns);
+    return p2pi_machine_finish(self->driver.machine);
+}
+
+p2p_status
 p2p_node_disconnect(p2p_node *self, double seconds)
 {
     P2P_TRY(check_call(self, NULL, __func__));

@@ -5,6 +5,7 @@
 #include "core/problem/problems.h"
 
 #include "core/base/fail.h"
+#include "core/base/numeric/subvector.h"
 #include "core/base/sized.h"
 
 #include <p2popt/unstable/node_details.h>
@@ -133,6 +134,19 @@ no_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 }
 
 /* A layer that is cut becomes one column. */
+static p2p_optimiser
+optimiser_of_range(const p2p_problem *whole, size_t from, size_t dim)
+{
+    p2p_optimiser range = whole->optimiser;
+
+    range.dual = p2pi_subvector(range.dual, from, dim);
+    if (range.squares.data != NULL)
+        range.squares = p2pi_subvector(range.squares, from, dim);
+    for (size_t i = 1; i < whole->layer_count && whole->layers[i].offset <= from; i++)
+        range.rates++;
+    return range;
+}
+
 p2p_status
 p2pi_problem_of_range(p2p_problem **out, const p2p_problem *whole, size_t from, size_t dim)
 {
@@ -151,6 +165,8 @@ p2pi_problem_of_range(p2p_problem **out, const p2p_problem *whole, size_t from, 
     }
     st = p2p_problem_callback(out, &table, NULL, whole->type);
     free(layers);
+    if (st == P2P_OK && whole->optimiser.size > 0)
+        (*out)->optimiser = optimiser_of_range(whole, from, dim);
     return st;
 }
 
@@ -160,6 +176,18 @@ bool
 p2pi_problem_is_built_in(const p2p_problem *self)
 {
     return self->vt != NULL;
+}
+
+void
+p2p_problem_set_optimiser(p2p_problem *self, const p2p_optimiser *optimiser)
+{
+    self->optimiser = *optimiser;
+}
+
+const p2p_optimiser *
+p2p_problem_optimiser(const p2p_problem *self)
+{
+    return self->optimiser.size > 0 ? &self->optimiser : NULL;
 }
 
 size_t

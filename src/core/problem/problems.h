@@ -8,6 +8,7 @@
 #include "core/problem/scales.h"
 
 #include <p2popt/data.h>
+#include <p2popt/own_optimiser.h>
 #include <stdbool.h>
 
 struct p2pi_column_metric;
@@ -76,7 +77,8 @@ struct p2p_problem {
     const p2pi_problem_vt *vt; /* NULL: the problem is that of a program, and `user` has its callbacks */
     p2p_problem_vt user;
     void *user_data;
-    p2pi_arena *arena; /* holds everything pointed at, but the data */
+    p2p_optimiser optimiser; /* of an own loop; size 0: none */
+    p2pi_arena *arena;       /* holds everything pointed at, but the data */
     void *state;
     const char *spec;
     const char *notice;       /* p2p_problem_notice; NULL: none */

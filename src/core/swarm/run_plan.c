@@ -48,13 +48,20 @@ facts_of(const p2pi_description *v, const p2p_problem *problem)
     if (problem == NULL)
         return keys;
     return keys | fact(RUN(PROGRAM), !p2pi_problem_is_built_in(problem)) |
-           fact(RUN(LOCAL), p2p_local_table(problem) != NULL) | facts_of_flags(problem->flags);
+           fact(RUN(OPTIMISER), problem->optimiser.size > 0) | fact(RUN(LOCAL), p2p_local_table(problem) != NULL) |
+           facts_of_flags(problem->flags);
 }
 
 unsigned
 p2pi_plan_facts(const p2p_swarm *swarm, const p2p_problem *problem)
 {
     return facts_of(&swarm->values, problem) | fact(RUN(AUTO_ROUNDS), swarm->values.rounds == P2P_AUTO_INT);
+}
+
+bool
+p2pi_plan_uses_optimiser(const p2pi_description *v, const p2p_problem *problem)
+{
+    return problem != NULL && problem->optimiser.size > 0 && strcmp(v->method.row->name, "acold") == 0;
 }
 
 static bool
@@ -153,6 +160,10 @@ allows_momentum(unsigned facts)
 /* The demands follow the facts in the bits of a row. */
 #define DEMANDS(bits) ((uint64_t)(bits) << 32)
 #define ON(name) DEMANDS(P2PI_ON_##name)
+/* These settings rule out the dual vector for an optimiser. */
+#define NEEDS_PLAIN_UPDATES                                                                                          \
+    (RUN(TOLERATE) | RUN(ROBUST) | RUN(PACED) | RUN(SERVICE) | RUN(STEP) | RUN(GAME) | RUN(PROX) | ON(CHANGING) |    \
+     ON(CHANNEL) | ON(RANGE))
 
 static const char for_seats[] = "the swarm has seats";
 static const char for_pace[] = "the rounds have a fixed time";
@@ -170,6 +181,8 @@ static const char no_paced_method[] =
 /* The first row that matches decides. */
 static const p2pi_default_method default_methods[] = {
     { RUN(LOCAL), 0, "admm", "the problem has local variables" },
+
+    { RUN(OPTIMISER), NEEDS_PLAIN_UPDATES, "acold", NULL },
 
     { RUN(SEATS) | RUN(GAME), 0, "cold-vi", for_seats },
     { RUN(SEATS), ON(NO_MOMENTUM), "acold", for_seats },
@@ -563,9 +576,9 @@ static bool
 needs_last_check(unsigned facts, const p2pi_engine_traits *traits)
 {
     const unsigned distrusts = RUN(ROBUST) | RUN(FILTER) | RUN(ATTACKED);
-    const unsigned keeps_model = RUN(PERSONAL) | RUN(LOCAL) | RUN(UPDATES) | RUN(PACED) | RUN(SERVICE) | RUN(AVERAGE);
+    const unsigned keeps_model = RUN(PERSONAL) | RUN(LOCAL) | RUN(PACED) | RUN(SERVICE) | RUN(AVERAGE);
 
-    if (!(facts & RUN(NOISY)) || (facts & (distrusts | keeps_model)))
+    if (!(facts & RUN(NOISY)) || (facts & (distrusts | keeps_model)) || matches(facts, RUN(UPDATES), RUN(OPTIMISER)))
         return false;
     return !traits->common || !(facts & (RUN(PROGRAM) | RUN(GAME)));
 }

@@ -30,7 +30,8 @@ enum {
     P2PI_RUN_NETWORK = 1 << 12,
     P2PI_RUN_NONCONVEX = 1 << 13,
     P2PI_RUN_UPDATES = 1 << 14,
-    P2PI_RUN_PROX = 1 << 24, /* it has a set or a 1-norm */
+    P2PI_RUN_PROX = 1 << 24,      /* it has a set or a 1-norm */
+    P2PI_RUN_OPTIMISER = 1 << 25, /* the updates come from an optimiser that accepts a dual vector */
 
     /* The caller adds these. */
     P2PI_RUN_CHOICE = 1 << 15,    /* the method auto asks, so the aggregator will follow the method */
@@ -48,6 +49,9 @@ enum {
 
 /** Returns the facts of the description and of the problem, which may be NULL. */
 unsigned p2pi_plan_facts(const p2p_swarm *swarm, const p2p_problem *problem);
+
+/** Returns true if the problem, which may be NULL, has an optimiser, and the method uses it (p2popt/own_optimiser.h). */
+bool p2pi_plan_uses_optimiser(const p2pi_description *values, const p2p_problem *problem);
 
 /* ---- the graph */
 

@@ -19,7 +19,8 @@
  *
  * v_i is projected on the set, outside of which f may have no gradient.
  *
- * With noisy gradients, the round has local steps and another step rule (noisy_acold.h).
+ * With noisy gradients, the round has local steps and another step rule (noisy_acold.h). For a program with its own
+ * optimiser, that optimiser takes the steps (optimiser_acold.h).
  *
  * The method has no proof of convergence. Its constants come from a linear analysis with equal Hessians, and from
  * experiments.
@@ -31,10 +32,12 @@
 #include "core/method/gossip/measured_mu.h"
 #include "core/method/gossip/measured_step.h"
 #include "core/method/gossip/noisy_acold.h"
+#include "core/method/gossip/optimiser_acold.h"
 #include "core/method/gossip/safeguard.h"
 
 #include <math.h>
 #include <p2popt/unstable/method_details.h>
+#include <p2popt/unstable/problem_details.h>
 
 /* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
 
@@ -66,7 +69,7 @@ typedef struct {
     p2p_method_options common;
     double gossip, dual, mu;
     int64_t local;           /* local steps in a round with noisy gradients */
-    p2pi_chosen_round round; /* exact_round or noisy_acold.h. Only the first one uses the members below */
+    p2pi_chosen_round round; /* only exact_round uses the members below */
     p2p_collective *e;
     p2p_duals *d;
     p2p_vec p, v;
@@ -329,6 +332,21 @@ start_with_noise(acold *self, p2p_context *m)
                                                       self->common.schedule.total });
 }
 
+static p2p_status
+start_with_optimiser(acold *self, p2p_context *m)
+{
+    const double step = p2p_is_auto(self->common.step) ? p2p_auto_factor(self->common.step) : self->common.step;
+    const bool sets_steps = step != 1 || !p2pi_schedule_is_constant(&self->common.schedule);
+
+    if (sets_steps || !p2p_is_auto(self->mu) || self->local != P2P_AUTO_INT)
+        return p2p_fail(P2P_EINVAL, "method \"acold\": the optimiser of the program takes the steps: expected no "
+                                    "options but gossip and dual");
+    if (has_prox(self, m) || m->setting->patient)
+        return p2p_fail(P2P_ENOTSUP, "method \"acold\" has no %s for the optimiser of a program",
+                        m->setting->patient ? "`patience`" : "set or regulariser");
+    return p2pi_optimiser_acold_new(&self->round, m, &self->gossip, &self->dual);
+}
+
 /*
  * Prepare the step size and mu, and give the references e the flags and tags that a measurement needs. A change of
  * variables (P2P_RESTARTS) would void a mu that the user has given, so such a run has none.
@@ -379,6 +397,8 @@ acold_start(void *instance, p2p_context *m)
 {
     if (m->setting->nodes > 1 && !(m->setting->gap > 0))
         return p2p_fail(P2P_ENOTSUP, "method \"acold\" needs the spectral gap of W, which is unknown");
+    if (p2p_problem_optimiser(m->problem) != NULL)
+        return start_with_optimiser(instance, m);
     P2P_TRY(p2pi_need_gradients(m));
     return m->setting->noisy_rounds > 0 ? start_with_noise(instance, m) : start_exact(instance, m);
 }

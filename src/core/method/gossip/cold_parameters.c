@@ -13,9 +13,7 @@ static const double STEP_MAX = 1.9;
 static const double BIASED_STEP_LEAST = 0.1;
 /* gossip for a lossless or an unbiased compressor. With dual = gossip and no compression, this gives NIDS. */
 static const double USUAL_GOSSIP = 0.5;
-/* An unbiased compressor above this relative squared error gets LARGE_ERROR_GOSSIP instead. */
-static const double LARGE_ERROR = 1.0 / 3;
-/* gossip for such a compressor. */
+/* gossip for an unbiased compressor above P2PI_LARGE_ERROR. */
 static const double LARGE_ERROR_GOSSIP = 0.2;
 /* With one bit per entry, the automatic dual / gossip is at most this share of its limit (choose_dual). */
 static const double ONE_BIT_LIMIT_SHARE = 0.625;
@@ -56,37 +54,35 @@ step_factor(const p2pi_cold *self, const p2p_setting *at, p2pi_compressor_class 
  * Tests: a_node_may_join_late, tests/cli/cases/run-gains-suit-the-compressor, tests/cli/cases/run-safe-parameters.
  */
 static void
-choose_dual(p2pi_cold *self, const p2p_setting *at, const p2pi_compression *c)
+choose_dual(const p2p_setting *at, const p2pi_compression *c, double gossip, double *dual)
 {
     const double limit = fmax(2 * c->delta, at->smoothness > 0 ? at->convexity / at->smoothness / 2 : 0);
 
     if (c->loss == P2PI_CONTRACTIVE)
-        p2pi_if_auto(&self->dual,
-                     (p2pi_is_oblivious(c) ? c->delta * c->delta : fmax(c->delta, P2PI_DUAL_RATIO_LEAST)) *
-                         self->gossip);
-    else if (c->loss == P2PI_ONE_BIT && p2p_is_auto(self->dual))
-        self->dual =
-            fmin(p2p_auto_factor(self->dual) * fmin(P2PI_ONE_BIT_DUAL_RATIO, ONE_BIT_LIMIT_SHARE * limit), limit) *
-            self->gossip;
-    p2pi_if_auto(&self->dual, self->gossip);
+        p2pi_if_auto(dual,
+                     (p2pi_is_oblivious(c) ? c->delta * c->delta : fmax(c->delta, P2PI_DUAL_RATIO_LEAST)) * gossip);
+    else if (c->loss == P2PI_ONE_BIT && p2p_is_auto(*dual))
+        *dual =
+            fmin(p2p_auto_factor(*dual) * fmin(P2PI_ONE_BIT_DUAL_RATIO, ONE_BIT_LIMIT_SHARE * limit), limit) * gossip;
+    p2pi_if_auto(dual, gossip);
 }
 
 /*
  * The error of a compressor returns into later messages, so a large one diverges with the usual gossip.
  * Test: tests/cli/cases/run-gains-suit-the-compressor.
  */
-static p2p_status
-choose_gains(p2pi_cold *self, p2p_context *m, p2pi_compression *c)
+p2p_status
+p2pi_cold_gains(p2p_context *m, double *gossip, double *dual, p2pi_compression *c)
 {
-    const bool automatic = p2p_is_auto(self->gossip);
+    const bool automatic = p2p_is_auto(*gossip);
 
     if (automatic)
         P2P_TRY(p2pi_need_figures(m, "gossip"));
     P2P_TRY(automatic ? p2pi_scaled_class_of(m, c) : p2pi_compressor_class_of(m, c));
     if (is_biased(c->loss))
-        p2pi_biased_gossip(m, c, &self->gossip);
-    p2pi_if_auto(&self->gossip, c->error > LARGE_ERROR ? LARGE_ERROR_GOSSIP : USUAL_GOSSIP);
-    choose_dual(self, m->setting, c);
+        p2pi_biased_gossip(m, c, gossip);
+    p2pi_if_auto(gossip, c->error > P2PI_LARGE_ERROR ? LARGE_ERROR_GOSSIP : USUAL_GOSSIP);
+    choose_dual(m->setting, c, *gossip, dual);
     return P2P_OK;
 }
 
@@ -96,7 +92,7 @@ p2pi_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags)
     p2pi_compression c;
 
     p2pi_auto_schedule(m, &self->common);
-    P2P_TRY(choose_gains(self, m, &c));
+    P2P_TRY(p2pi_cold_gains(m, &self->gossip, &self->dual, &c));
     *flags = c.flags;
     return p2pi_measured_step_start(&self->step, m, &self->common, step_factor(self, m->setting, c.loss),
                                     STEP_UNSTABLE, STEP_MAX);

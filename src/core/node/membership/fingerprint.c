@@ -227,6 +227,16 @@ add_layers(p2pi_hello *hello, const p2p_problem *problem)
                           p2p_problem_flags(problem) & P2P_PROBLEM_UPDATES ? " updated in place" : "", hash);
 }
 
+/* Second moments have their own messages. */
+static p2p_status
+add_optimiser(p2pi_hello *hello, const p2pi_description *v, const p2p_problem *problem)
+{
+    if (!p2pi_plan_uses_optimiser(v, problem))
+        return P2P_OK;
+    return p2pi_hello_add(hello, "optimiser", "%s second moments",
+                          problem->optimiser.squares.data != NULL ? "with" : "without");
+}
+
 /* The budget of the windows decides the hops of a vector with chunks. Without a problem, the length is not yet known. */
 static p2p_status
 add_window(p2pi_hello *hello, const p2p_problem *problem)
@@ -275,6 +285,7 @@ p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_probl
     memset(out, 0, sizeof *out);
     P2P_TRY(add_fixed(&out->hello, node, problem));
     P2P_TRY(add_layers(&out->hello, problem));
+    P2P_TRY(add_optimiser(&out->hello, node->values, problem));
     out->run_id = p2pi_hello_fingerprint(&out->hello);
     P2P_TRY(add_prox(&out->hello, problem, has_started));
     P2P_TRY(add_window(&out->hello, problem));

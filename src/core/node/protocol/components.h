@@ -274,6 +274,7 @@ struct p2pi_machine {
         int leaves;               /* the node was asked to end alone, while the others continue */
         p2pi_finality finality;   /* if it leaves */
         int serves;               /* the node is the centre of a star, and stays only for its neighbours */
+        uint32_t trained;         /* rounds, with the one in which the program has finished; 0: it goes on */
         p2p_end reason;           /* P2P_END_NONE until the node ends */
         const uint32_t *finisher; /* rank of a neighbour that has completed the run; NULL: none */
         p2p_status status;

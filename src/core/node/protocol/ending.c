@@ -437,7 +437,7 @@ p2pi_ending_merge_votes(p2pi_machine *self, size_t i, const p2pi_queued *vector)
  * A stop request to one node ends all nodes. If the aggregator tolerates Byzantine nodes, a request ends only the
  * nodes that received it. These nodes vote for the end, so that all nodes end after the same round if all received
  * it. After ROBUST_STOP_SECONDS, a node no longer waits for the others. It ends with the nodes that have received
- * the request by then.
+ * the request by then. A node whose program has finished votes too, but waits for all others.
  */
 void
 p2pi_ending_vote(p2pi_machine *self)
@@ -446,9 +446,9 @@ p2pi_ending_vote(p2pi_machine *self)
     const bool exchanged = self->run.hops > 0 || self->node.near.degree == 0;
     const bool robust = self->node.tolerated > 0, stop_requested = !isnan(self->end.requested_at);
     const bool decides = stop_requested && (!robust || self->node.now - self->end.requested_at > ROBUST_STOP_SECONDS);
+    const bool votes = (robust && stop_requested) || self->end.trained > 0;
 
-    p2pi_termination_close(&self->termination, self->node.round, exchanged, robust && stop_requested, decides,
-                           graph->diameter);
+    p2pi_termination_close(&self->termination, self->node.round, exchanged, votes, decides, graph->diameter);
     p2pi_final_posts_round(self->final_posts);
     p2pi_verdict_round(self);
 }
@@ -607,6 +607,25 @@ void
 p2pi_machine_for_good(p2pi_machine *self, p2pi_finality finality)
 {
     self->end.finality = finality;
+}
+
+bool
+p2pi_machine_uses_optimiser(const p2pi_machine *self)
+{
+    return p2pi_plan_uses_optimiser(self->node.values, self->provider->problem);
+}
+
+p2p_status
+p2pi_machine_finish(p2pi_machine *self)
+{
+    if (!p2pi_machine_uses_optimiser(self))
+        return p2p_fail(P2P_ENOTSUP, "node %u cannot finish with method %s: expected acold and an optimiser",
+                        self->node.rank, self->node.values->method.s);
+    if (self->node.phase != P2PI_RUNNING)
+        return p2p_fail(P2P_EINVAL, "node %u cannot finish: expected a node in its rounds", self->node.rank);
+    if (self->end.trained == 0)
+        self->end.trained = self->node.round + 1;
+    return P2P_OK;
 }
 
 p2p_status

@@ -81,13 +81,22 @@ has_missed_most(const p2pi_machine *self, uint32_t rank)
     return 2 * missed > p2pi_round_count_rounds(&self->round_count, &self->node);
 }
 
+/* Returns the rounds in which others have trained after this program. The vote for the end crosses the graph twice. */
+static double
+idle_rounds(const p2pi_machine *self)
+{
+    return (double)self->node.round - self->end.trained - 2 * (double)self->node.graph.diameter;
+}
+
+/* A node whose program has finished early follows the model of the others, but they forget its data. */
 p2pi_last_share
 p2pi_inclusion_share(const p2pi_machine *self)
 {
     const bool is_current = !is_behind(self);
+    const bool was_idle = self->end.trained > 0 && idle_rounds(self) > fmax(GAP_MAX, self->end.trained);
 
     return (p2pi_last_share){ .has_model = is_current,
-                              .has_data = is_current && !has_missed_most(self, self->node.rank) };
+                              .has_data = is_current && !was_idle && !has_missed_most(self, self->node.rank) };
 }
 
 /*

@@ -126,6 +126,9 @@ void p2pi_machine_stop(p2pi_machine *self, double now);
 void p2pi_machine_leave(p2pi_machine *self, double now);
 /** Set the finality for the case that this node leaves. */
 void p2pi_machine_for_good(p2pi_machine *self, p2pi_finality finality);
+/** As p2p_node_uses_optimiser and p2p_node_finish. */
+bool p2pi_machine_uses_optimiser(const p2pi_machine *self);
+p2p_status p2pi_machine_finish(p2pi_machine *self);
 /** As p2p_node_serve. */
 p2p_status p2pi_machine_serve(p2pi_machine *self);
 /** End at once, without callback and checkpoint. P2P_OK: the node leaves. Else it fails with the last message. */

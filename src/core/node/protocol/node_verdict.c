@@ -26,6 +26,8 @@ facts_of_node(const p2pi_machine *self)
     facts |= agreed[P2PI_AGREED_UNKNOWN] == P2PI_ESTIMATED ? P2PI_RUN_ESTIMATED : 0;
     facts |= p2pi_engine_personal(self->engine).data != NULL ? P2PI_RUN_PERSONAL : 0;
     facts |= self->noise.is_found ? P2PI_RUN_RANDOM : 0;
+    if (!p2pi_plan_uses_optimiser(self->values, self->provider->problem))
+        facts &= ~(unsigned)P2PI_RUN_OPTIMISER;
     return facts;
 }
 

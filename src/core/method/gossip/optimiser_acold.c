@@ -1,0 +1,211 @@
+#include "core/method/gossip/optimiser_acold.h"
+
+#include "core/method/gossip/cold_state.h"
+#include "core/method/gossip/edge_kernels.h"
+#include "core/method/gossip/gradient_sizes.h"
+
+#include <float.h>
+#include <math.h>
+#include <p2popt/unstable/problem_details.h>
+
+/* The most gossip beta. From 2 on, gossip alone diverges. The rest is a margin for d and for the compressor. */
+static const double GOSSIP_MOST = 1.4;
+/*
+ * dual / gossip, as a share of that of cold. Where f has no curvature, a long momentum makes the share 1 the limit of
+ * stability.
+ */
+static const double DUAL_SHARE = 0.75;
+/* The factor of d_ij in a round in which an end has not trained. It halves d_ij in 7 rounds. Not tuned. */
+static const double IDLE_FADING = 0.9;
+
+typedef struct {
+    double gossip, dual;
+    const p2p_optimiser *program; /* the entries and layers of this part */
+    const p2p_layer *layers;
+    size_t layer_count;
+    p2p_collective *e; /* the references e_j */
+    p2p_duals *d;      /* the dual variables d_ij */
+    p2pi_gradient_sizes sizes;
+    p2p_collective *of_rates;
+    p2p_vec rates, recent; /* r of each layer in this round, and in the last round in which it was not 0 */
+    double rounds;         /* that this node has computed */
+} p2pi_optimiser_acold;
+
+static bool
+has_sizes(const p2pi_optimiser_acold *self)
+{
+    return self->program->squares.data != NULL;
+}
+
+/*
+ * A node that joins has no second moments, so Adam moves each entry by its full rate. The node drops these steps, and
+ * takes the moments of its neighbours. Test: test_a_node_that_returns_gets_the_second_moments.
+ */
+static bool
+lacks_sizes(const p2pi_optimiser_acold *self, const p2p_context *m)
+{
+    return has_sizes(self) && m->round > 0 && self->rounds == 0;
+}
+
+/* ---- a round */
+
+/* The program gets d_i with the point, because a silent edge fades between two rounds (fading.h). */
+static p2p_view
+at_x(void *instance, p2p_context *m)
+{
+    const p2pi_optimiser_acold *self = instance;
+    const p2p_optimiser *program = self->program;
+
+    p2p_vec_copy(program->dual, p2p_duals_sum(m, self->d));
+    memset(program->rates, 0, self->layer_count * sizeof *program->rates);
+    if (has_sizes(self) && program->uses_squares != NULL)
+        *program->uses_squares = lacks_sizes(self, m) || p2pi_gradient_sizes_are_due(&self->sizes, m);
+    return p2p_view_of(m->x);
+}
+
+/*
+ * The differences between the nodes come from the steps of earlier rounds, and gossip removes them only slowly. After a
+ * steep fall of the learning rate, s_ij / t would mistake them for huge gradients. So r falls no faster than they do.
+ * Test: test_a_steep_fall_of_the_rate_keeps_the_duals_small.
+ */
+static p2p_status
+take_rates(p2pi_optimiser_acold *self, p2p_context *m)
+{
+    const double kept = 1 - self->gossip * m->setting->gap / 2;
+
+    for (size_t i = 0; i < self->layer_count; i++) {
+        const double given = self->program->rates[i];
+        const double rate = fmax(given, kept * p2pi_entry(p2p_view_of(self->recent), i));
+        const bool has_trained = given > 0 && !lacks_sizes(self, m);
+
+        if (!(given >= 0 && given <= FLT_MAX))
+            return p2p_fail(P2P_EINVAL, "optimiser: the rate of layer %s is %g: expected 0 to %g",
+                            self->layers[i].name, given, FLT_MAX);
+        p2p_vec_set(self->recent, i, rate);
+        p2p_vec_set(self->rates, i, has_trained ? rate : 0);
+    }
+    return P2P_OK;
+}
+
+/* m->g is x_i - y_i. From here on, m->x is y_i, and the sizes use m->g for their levels. */
+static p2p_status
+send_y(void *instance, p2p_context *m)
+{
+    p2pi_optimiser_acold *self = instance;
+
+    P2P_TRY(take_rates(self, m));
+    if (!lacks_sizes(self, m))
+        p2p_vec_axpy(m->x, -1, p2p_view_of(m->g));
+    P2P_TRY(p2p_send(m, self->e, p2p_view_of(m->x)));
+    P2P_TRY(p2p_send(m, self->of_rates, p2p_view_of(self->rates)));
+    return has_sizes(self) ? p2pi_gradient_sizes_send(&self->sizes, m) : P2P_OK;
+}
+
+/*
+ * A node that does not train ignores its d_i. Its edges would pull the neighbours back to its model, until all training
+ * stops. So their dual vectors fade instead. Test: test_the_others_go_on_learning_after_a_site_has_finished.
+ */
+static void
+use_edge(p2pi_optimiser_acold *self, p2p_context *m, const p2p_edge *edge, const p2p_edge *levels, p2p_view rates)
+{
+    const p2p_vec d = p2p_duals_edge(m, self->d, edge->node);
+    const double gain = self->dual * edge->weight;
+
+    for (size_t i = 0; i < self->layer_count; i++) {
+        const size_t from = self->layers[i].offset, entries = self->layers[i].rows * self->layers[i].cols;
+        const double own_rate = p2pi_entry(p2p_view_of(self->rates), i), other_rate = p2pi_entry(rates, i);
+
+        if (own_rate > 0 && other_rate > 0) {
+            const p2pi_edge_end own = { edge->own.data, levels->own.data, gain / own_rate };
+            const p2pi_edge_end other = { edge->other.data, levels->other.data, gain / other_rate };
+
+            /* d_ij += dual s_ij / max(t_i, t_j) */
+            p2pi_edge_add_difference(d, from, from + entries, own, other);
+        } else {
+            p2p_vec_scale((p2p_vec){ (char *)d.data + from * p2p_dtype_size(d.type), entries, d.type }, IDLE_FADING);
+        }
+    }
+}
+
+static p2p_status
+update_d_and_x(void *instance, p2p_context *m)
+{
+    p2pi_optimiser_acold *self = instance;
+    static const p2p_edge no_levels;
+    const p2p_edge *edges, *levels = NULL;
+    p2p_heard rates;
+    size_t count;
+
+    P2P_TRY(p2p_edges(m, self->e, &edges, &count));
+    if (has_sizes(self))
+        P2P_TRY(p2pi_gradient_sizes_receive(&self->sizes, m, &levels));
+    if (lacks_sizes(self, m))
+        p2pi_gradient_sizes_adopt(&self->sizes, levels, count);
+    for (size_t i = 0; p2p_hear_one(m, self->of_rates, i, &rates); i++)
+        for (size_t j = 0; j < count; j++)
+            if (edges[j].node == rates.node && edges[j].weight > 0)
+                use_edge(self, m, &edges[j], levels != NULL ? &levels[j] : &no_levels, rates.v);
+    p2p_duals_add_up(m, self->d);
+    self->rounds++;
+    return p2pi_consensus_step(m, self->e, self->gossip);
+}
+
+static const p2p_stage optimiser_round = { at_x, send_y, NULL, update_d_and_x };
+
+/* ---- start */
+
+/*
+ * With a fine compressor, gossip = 2 / (gap + beta) mixes fastest. Coarse compressors need the gains of cold.
+ * *flags: those of e.
+ */
+static p2p_status
+choose_gains(p2p_context *m, double *gossip, double *dual, unsigned *flags)
+{
+    const bool has_automatic_dual = p2p_is_auto(*dual);
+    const double beta = m->setting->beta;
+    p2pi_compression c;
+
+    P2P_TRY(p2pi_compressor_class_of(m, &c));
+    if (beta > 0 && (c.loss == P2PI_EXACT || (c.loss == P2PI_GENTLE && c.error < P2PI_LARGE_ERROR)))
+        p2pi_if_auto(gossip, fmin(2 / (m->setting->gap + beta), GOSSIP_MOST / beta));
+    P2P_TRY(p2pi_cold_gains(m, gossip, dual, &c));
+    if (has_automatic_dual)
+        *dual *= DUAL_SHARE;
+    *flags = c.flags;
+    if (*gossip * beta < 2)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "method \"acold\": gossip=%g: expected less than 2/beta = %.6g", *gossip, 2 / beta);
+}
+
+static p2p_status
+open_rates(p2pi_optimiser_acold *self, p2p_context *m)
+{
+    const p2p_collective_config config = { .name = "rates", .compressor = "identity", .dim = self->layer_count };
+
+    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, self->layer_count, &self->rates));
+    P2P_TRY(p2p_vector(m, "recent-rates", P2P_OWN, self->layer_count, &self->recent));
+    return p2p_open(m, &self->of_rates, &config);
+}
+
+p2p_status
+p2pi_optimiser_acold_new(p2pi_chosen_round *out, p2p_context *m, double *gossip, double *dual)
+{
+    p2p_collective_config e = {
+        .size = sizeof e, .name = "e", .memory = P2P_REFERENCE, .rate = 1, .gain = 1, .start = p2p_view_of(m->x)
+    };
+    p2pi_optimiser_acold *self = p2p_alloc(m, sizeof *self);
+
+    *out = (p2pi_chosen_round){ &optimiser_round, self };
+    if (self == NULL)
+        return P2P_ENOMEM;
+    P2P_TRY(choose_gains(m, gossip, dual, &e.flags));
+    *self = (p2pi_optimiser_acold){ .gossip = *gossip, .dual = *dual, .program = p2p_problem_optimiser(m->problem) };
+    p2p_problem_layers(m->problem, &self->layer_count, &self->layers);
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    P2P_TRY(p2p_auto_step(m, 1, 0));
+    P2P_TRY(p2p_open(m, &self->e, &e));
+    P2P_TRY(p2p_duals_new(m, "d", &self->d));
+    P2P_TRY(p2p_number(m, "computed-rounds", P2P_OWN, &self->rounds));
+    P2P_TRY(open_rates(self, m));
+    return has_sizes(self) ? p2pi_gradient_sizes_borrow(&self->sizes, m, self->program->squares, m->g) : P2P_OK;
+}
