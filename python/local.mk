@@ -44,8 +44,10 @@ python_modules = \
 python_torch_modules = \
 	%D%/p2popt/torch/__init__.py \
 	%D%/p2popt/torch/_backward.py \
+	%D%/p2popt/torch/_batch_norm.py \
 	%D%/p2popt/torch/_buffers.py \
 	%D%/p2popt/torch/_connection.py \
+	%D%/p2popt/torch/_correction.py \
 	%D%/p2popt/torch/_encoding.py \
 	%D%/p2popt/torch/_exchange.py \
 	%D%/p2popt/torch/_hooks.py \

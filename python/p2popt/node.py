@@ -172,6 +172,31 @@ def report_of(node: Any, nodes: int) -> Report:
     return Report(**figures, absent=absent, waited=health.waiting.share, slowest=slowest)
 
 
+class OptimiserArrays:
+    """The arrays that an optimiser shares with its node; p2p_optimiser(3) explains them.
+
+    Args:
+        dual: array like x, with zeros. The program adds it to each gradient.
+        rates: float64 array with one number for each layer, which the program sets in each round.
+        squares: array like x with the second moments. None: the optimiser has none.
+    """
+
+    def __init__(self, dual: np.ndarray, rates: np.ndarray, squares: np.ndarray | None = None) -> None:
+        if rates.dtype != np.float64:
+            raise TypeError(f"rates of type {rates.dtype}: expected float64")
+        self.dual, self.rates, self.squares = dual, rates, squares
+        self._flag = ffi.new("int *")
+        self._struct = sized("p2p_optimiser", dual=vector(dual, True), uses_squares=self._flag)
+        self._struct.rates = ffi.from_buffer("double[]", rates, require_writable=True)
+        if squares is not None:
+            self._struct.squares = vector(squares, True)
+
+    @property
+    def uses_squares(self) -> bool:
+        """The next round reads and changes `squares`."""
+        return bool(self._flag[0])
+
+
 class Node:
     """One node of a swarm. A thread of the library keeps it connected while the program does other work.
 
@@ -194,6 +219,7 @@ class Node:
         set: set or regulariser of p2popt-problems(7), such as "simplex", or one for each layer: "simplex|none".
         lower, upper: bounds of x, as a number or an array of d entries. Infinite entries are no bounds. With `set`,
             only entries under "none", "l1" or "simplex" may have bounds. All nodes need the same set and bounds.
+        optimiser: without g: lets the default method correct the gradients of the optimiser of the program.
         kept: data that belong to the model: at most 64 KiB plus four times the size of x, and 1 GiB.
         state: a result of `state`, from which the node resumes.
         state_folder: an existing folder in which a service keeps its last good model; see p2popt-seats(7).
@@ -219,6 +245,7 @@ class Node:
         set: str | None = None,
         lower: ArrayLike | None = None,
         upper: ArrayLike | None = None,
+        optimiser: OptimiserArrays | None = None,
         kept: bytes = b"",
         state: bytes | None = None,
         state_folder: str | os.PathLike[str] | None = None,
@@ -232,13 +259,17 @@ class Node:
         own.set, own.lower, own.upper = spec, *bounds
         if g is not None:
             own.g = vector(g, True)
+        if optimiser is not None and optimiser.rates.size != max(len(rows), 1):
+            raise InvalidArgument(f"{optimiser.rates.size} rates: expected {max(len(rows), 1)}, one for each layer")
+        own.optimiser = ffi.NULL if optimiser is None else optimiser._struct
         self.swarm = swarm.replace(dtype=f"f{8 * x.itemsize}")
         self._event = sized("p2p_event")
         self._verdict: Verdict | None = None
         self._missing: list[int] = []  # the ranks that the last mean has left out
         self._handle = ffi.new("p2p_node **")
         self._cleanup = contextlib.ExitStack()
-        self._close = weakref.finalize(self, _destroy, self._handle, os.getpid(), self._cleanup, self.swarm, x, g)
+        borrowed = self.swarm, x, g, optimiser
+        self._close = weakref.finalize(self, _destroy, self._handle, os.getpid(), self._cleanup, *borrowed)
         saving = self._resume_from(state) if state else {}
         if state_folder is not None:
             saving["state_folder"] = ffi.new("char[]", os.fsencode(state_folder))
@@ -396,6 +427,31 @@ class Node:
         if status != lib.P2P_ENOTSUP:
             check(status)
         return status == lib.P2P_OK
+
+    @property
+    def uses_optimiser(self) -> bool:
+        """Whether the method uses the argument `optimiser`."""
+        return bool(lib.p2p_node_uses_optimiser(self._node))
+
+    def finish(self) -> None:
+        """If `uses_optimiser`: the program has done its last step. Call `next` until it returns False.
+
+        The run ends when all nodes have finished. x is then the mean of their models.
+        """
+        check(lib.p2p_node_finish(self._node))
+
+    def offer_losses(self) -> None:
+        """Before the first `next`: let the last check ask for losses; see `wants_loss`."""
+        lib.p2p_node_offer_answers(self._node)
+
+    @property
+    def wants_loss(self) -> bool:
+        """Whether x is a point of a check. The program may then call `give_loss` before `next`."""
+        return bool(lib.p2p_node_wants_value(self._node))
+
+    def give_loss(self, loss: float) -> None:
+        """Give the loss of this site at x."""
+        lib.p2p_node_give_value(self._node, loss)
 
     def invite(
         self,

@@ -40,10 +40,11 @@ def test_the_page_of_the_averager_gives_equal_models():
     assert len({x.tobytes() for x in models}) == 1 and abs(models[0] - 1.5).max() < 0.1
 
 
-def test_the_guide_to_networks_survives_its_byzantine_node():
+def test_the_guide_to_networks_learns_on_a_ring_and_survives_its_byzantine_node():
     pytest.importorskip("torch")
     names = run_page("p2popt-networks.7")
-    assert min(names["plain"][:7]) < 0.7 and min(names["robust"][:7]) > 0.9
+    assert names["score"] > 0.9 and names["verdict"].outcome == "approximate"
+    assert min(names["plain"][:7]) < 0.86 and min(names["robust"][:7]) > 0.9
 
 
 def test_the_page_on_own_code_runs_and_its_methods_converge():

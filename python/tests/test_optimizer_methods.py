@@ -112,7 +112,7 @@ def test_a_method_that_ignores_the_learning_rate_says_so(method, caplog):
 def test_a_mean_names_the_nodes_that_it_leaves_out(tolerate, caplog):
     def node(swarm, rank):
         model, means = network(norm=nn.BatchNorm1d), []
-        optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=0.1), model, swarm)
+        optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=0.1), model, swarm, every=1)
         for step in range(2 if rank == 4 else 6):
             train(model, optimizer, rank, [step])
             if (rank, step) != (3, 4):

@@ -9,7 +9,7 @@ import torch
 from ..swarm import Swarm
 from ._loop_end import LoopEnd
 from ._mistakes import check_no_outer_ddp, logger
-from ._replica import Replica
+from ._replica import Options, Replica
 from ._selection import mask_of, parameters_of
 
 _INCOMPLETE = (
@@ -36,14 +36,16 @@ def _before_forward(model: torch.nn.Module, method: Callable[[], Any]) -> Callab
 class Connection:
     """Opens a run at the first forward pass, and a new one when the trained parameters change."""
 
-    def __init__(self, optimizer: torch.optim.Optimizer, model: torch.nn.Module, swarm: Swarm, buffers: str) -> None:
+    def __init__(
+        self, optimizer: torch.optim.Optimizer, model: torch.nn.Module, swarm: Swarm, options: Options
+    ) -> None:
         if swarm["patience"] != "never":
             raise ValueError(f"patience={swarm['patience']}: the optimizer needs common rounds: expected never")
         self.optimizer, self.rank = optimizer, swarm.rank
         self.replica: Replica | None = None
         self.loop_end = LoopEnd(swarm.rank, "optimizer.round")
         self.saved: dict[str, Any] = {}  # the state from which the next run resumes
-        self._model, self._swarm, self._buffers = model, swarm, buffers
+        self._model, self._swarm, self._options = model, swarm, options
         self._earlier: int | None = None  # rounds before the present run
         self._first_mask = mask_of(optimizer)
         self._remove_trigger = _before_forward(model, self.open)
@@ -56,7 +58,7 @@ class Connection:
                 self.saved = {"mask": self._first_mask, **self.saved}
             with torch.inference_mode(False):
                 self.replica = Replica(
-                    self.optimizer, self._model, self._swarm, self._buffers, self.saved, self._earlier
+                    self.optimizer, self._model, self._swarm, self._options, self.saved, self._earlier
                 )
             if self._earlier is None:
                 self.loop_end.note_start(self.saved.get("round", 0), self.replica.round)
@@ -64,10 +66,10 @@ class Connection:
             self._remove_trigger()
         return self.replica
 
-    def after_step(self, every: int | None) -> None:
+    def after_step(self) -> None:
         """Count a step, which may end a round, and the run."""
         replica = self.open()
-        has_changed = replica.after_step(every)
+        has_changed = replica.after_step()
         if replica.steps == 0 and replica.running:
             self.loop_end.note_round(replica.round, replica.node._is_alone())
         del replica  # _reopen frees its vectors

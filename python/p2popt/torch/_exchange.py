@@ -14,6 +14,7 @@ from ..averager import Averager, Outcome
 from ..errors import InvalidArgument, NotSupported, RunEnded
 from ..node import Report
 from ..swarm import Swarm, canonical_spec
+from ._batch_norm import BatchNorms
 from ._buffers import Buffers
 from ._encoding import decode, encode
 from ._loop_end import LoopEnd
@@ -58,6 +59,7 @@ class Exchange:
         self._state, self._rank, self._nodes = state, swarm.rank, len(swarm)
         self._parameters = list(state.trained.values())
         self._buffers, self._watch = Buffers(state.buffers), Watch(state, self._rank)
+        self._norms = BatchNorms(state.module_with_buffers(), self._rank)
         self._checksum = 0  # of the gradients of this round, if the watch is due
         self._starts = True
         self._loop_end = loop_end
@@ -85,6 +87,7 @@ class Exchange:
             logger.warning(OTHER_WEIGHTS, self._rank, "the swarm")
         self._watch.restart(self._state.steps)
         self._buffers.remember()
+        self._norms.restart()
 
     def settle(self) -> bool:
         """Wait until all nodes have the same state. Return True if this node has taken that of another one."""
@@ -119,6 +122,7 @@ class Exchange:
 
     def step(self, is_finished: bool) -> Outcome | None:
         """Wait for the mean. There is none if this node has an old state, or if another node stops the training."""
+        self._norms.before_mean()
         changes, values = self._buffers.news()
         for layer, index in enumerate(self._buffers.averaged):
             if index in changes:
@@ -137,6 +141,7 @@ class Exchange:
         self._state.steps += 1
         self._loop_end.note_round(self._state.steps, len(outcome.notes) == 1 < self._nodes)
         self._buffers.merge(self._mean_changes(), _parts(outcome, "buffers").values())
+        self._norms.after_mean()
         if "watch" in note and self._watch.needs_repair(_parts(outcome, "watch")):
             self._averager.renounce()
         return outcome

@@ -1,11 +1,12 @@
 """A model that is connected to a swarm."""
 
 import ctypes
+import dataclasses
 import math
 import struct
 import time
 import zlib
-from typing import Any
+from typing import Any, Callable
 
 import torch
 
@@ -13,13 +14,39 @@ from .._library import lib
 from ..errors import NotSupported, RunEnded
 from ..node import Node
 from ..swarm import Swarm, canonical_spec
+from ._correction import Correction, is_correctable
 from ._mistakes import OTHER_WEIGHTS, SAME_BATCHES, logger
 from ._selection import Selection
+from ._several import members_of
 from ._untrained import Constants, Statistics, classify_buffers
 from ._vector import Vector, checksum, real
 
 ENDLESS = 4_000_000_000  # the maximum of the swarm key `rounds`
 _HEAD = struct.Struct("<Q")  # begins the kept data: the rounds of earlier runs
+_USUAL_STEPS = 4  # in a round of acold, as P2PI_USUAL_LOCAL_STEPS
+_LONG_WAIT = 0.2  # share of its own rounds after which a finished node warns. Not tuned
+_BIASED = (
+    "the nodes average the updates of %s, not its gradients. If their data differ, the result is biased and can be "
+    "much worse than with DDP: Adam and AdamW have no such bias with the gossip of p2popt-networks(7)"
+)
+_EARLY = (
+    "node %d has finished after round %d, and the other nodes have trained until round %d, so the model may have "
+    "forgotten its data: let all nodes do the same number of steps"
+)
+
+
+@dataclasses.dataclass(frozen=True)
+class Options:
+    """The arguments of `Optimizer`. every is None by default, and if the time ends a round."""
+
+    every: int | None
+    buffers: str
+    loss: Callable[[], Any] | None
+
+
+def _is_linear(optimizer: torch.optim.Optimizer) -> bool:
+    """Return True if the mean of the updates is the update for the mean of the gradients."""
+    return isinstance(optimizer, (torch.optim.SGD, torch.optim.ASGD))
 
 
 def _return_free_memory() -> None:
@@ -53,13 +80,13 @@ class Replica:
         optimizer: torch.optim.Optimizer,
         model: torch.nn.Module,
         swarm: Swarm,
-        buffers: str,
+        options: Options,
         saved: dict,
         earlier: int | None,
     ) -> None:
         self._selection = Selection(optimizer, saved.get("mask"))
         trained, untrained = self._selection.split(model)
-        statistics, tables = classify_buffers(model) if buffers == "mean" else ([], [])
+        statistics, tables = classify_buffers(model) if options.buffers == "mean" else ([], [])
         self.steps = 0  # local steps in this round
         self._work = 0.0  # the sum of their sizes, if the time ends a round
         self._optimizer, self._paced = optimizer, float(swarm["every"]) > 0
@@ -69,16 +96,27 @@ class Replica:
         limit = min(2**16 + 4 * vector.x.nbytes, 2**30) - _HEAD.size
         self._constants = Constants(untrained, model, tables, limit)
         self._next_refresh = 0.0
-        self._statistics = Statistics(model, statistics)
+        self._statistics = Statistics(model, statistics, swarm.rank)
+        self._model = model
+        self._loss: Callable[[], Any] = lambda: math.nan  # a forward pass in the constructor would connect again
+        self._has_joined = False  # and has not completed a round since
         state = saved["method"].cpu().numpy().tobytes() if "method" in saved else None
         if "start" in saved:
             vector.whole.copy_(saved["start"])
             vector.load()
         own = zlib.crc32(vector.x)
         kept = _HEAD.pack(earlier or 0) + self._constants.pack()
-        self.node = Node(adapt(swarm), vector.x, layers=vector.shapes, formats=vector.formats, kept=kept, state=state)
+        correction = Correction(optimizer, vector) if is_correctable(optimizer) else None
+        memory = dict(layers=vector.shapes, formats=vector.formats, optimiser=correction and correction.shared)
+        self.node = Node(adapt(swarm), vector.x, **memory, kept=kept, state=state)
         try:
             self._rounds = int(self.node.swarm["rounds"])
+            self._correction = correction if self.node.uses_optimiser else None
+            self._every = options.every or (_USUAL_STEPS if self._correction else 1)
+            if self._correction and options.loss:
+                self.node.offer_losses()
+            if earlier is None and len(swarm) > 1:
+                self._warn_of_bias()
             self._advance()
             (self._earlier,) = _HEAD.unpack_from(self.node.kept)
             if earlier is None and "start" not in saved:  # else the program has its own values
@@ -87,6 +125,7 @@ class Replica:
             if self.round == 0 and earlier is None and zlib.crc32(vector.x) != own:
                 logger.warning(OTHER_WEIGHTS, swarm.rank, "the swarm")
             self._start(saved)
+            self._loss = options.loss or self._loss
             _return_free_memory()  # the message with the first model
         except BaseException:
             self.node.close()
@@ -96,15 +135,24 @@ class Replica:
     def round(self) -> int:
         return self._earlier + self.node.round
 
+    def _warn_of_bias(self) -> None:
+        biased = [type(each).__name__ for each in members_of(self._optimizer) if not _is_linear(each)]
+        if biased and not self._correction:
+            logger.warning(_BIASED, " and ".join(biased))
+
     def _start(self, saved: dict) -> None:
         if self.round == saved.get("round"):
             self.steps = saved["steps"]
+            self._statistics.load(saved["statistics"])
+            self._has_joined = saved["has_joined"]
+            if self._correction:
+                self._correction.rates = list(saved["rates"])
             for parameter, value in zip(self._vector.parameters, saved["local"]):
                 real(parameter).copy_(value)
             if self._paced and self.steps > 0:
                 self._report_step(saved["work"])
             return
-        joins = self.node.round > 0
+        self._has_joined = joins = self.node.round > 0
         robust = lib.p2p_swarm_tolerated(self.node.swarm.handle) > 0
         # A robust swarm trusts no single node with its model. A round without an update gets the trimmed mean.
         if joins and robust:
@@ -119,18 +167,43 @@ class Replica:
         self._vector.store()
         self.running = self.node.next()
         self._vector.load()
+        if self._correction and (not self.running or self.node.wants_loss):
+            self._statistics.restore()  # the last round has no mean
+        while self.running and self.node.wants_loss:
+            self.node.give_loss(self._evaluate())
+            self.running = self.node.next()
+            self._vector.load()
 
-    def before_step(self) -> None:
+    def _evaluate(self) -> float:
+        """In the mode of training, the loss would change the statistics of the common model."""
+        modes = {module: module.training for module in self._model.modules()}
+        try:
+            self._model.eval()
+            with torch.no_grad():
+                return float(self._loss())
+        finally:
+            for module, mode in modes.items():
+                module.training = mode
+
+    def step(self, closure: Callable[[], Any] | None) -> Any:
+        """Do a step of the optimizer. A closure computes the gradients, so it runs before their correction."""
         if not self.running:
             end = "rounds" if self.round >= self._rounds else self.node.end or "left"
             raise RunEnded(f"the run has ended after round {self.round}: {end}")
+        if not self._correction:
+            return self._optimizer.step() if closure is None else self._optimizer.step(closure)
+        with torch.enable_grad():
+            loss = closure() if closure else None
+        with self._correction.applied():
+            self._optimizer.step()
+        return loss
 
-    def after_step(self, every: int | None) -> bool:
-        """Count a step, and end the round after `every` steps, or after its time. The result is that of `exchange`."""
+    def after_step(self) -> bool:
+        """Count a step, and end the round after its steps, or after its time. The result is that of `exchange`."""
         self.steps += 1
-        if self.steps == (every or 1) and self.round == 0:
+        if self.steps == self._every and self.round == 0:
             self._compare_gradients()
-        due = self.steps >= every if every else self._report_step(_size_of_step(self._optimizer))
+        due = self._report_step(_size_of_step(self._optimizer)) if self._paced else self.steps >= self._every
         return due and self.exchange()
 
     def _report_step(self, size: float) -> bool:
@@ -148,6 +221,17 @@ class Replica:
         if own > 0 and math.isclose(mean**2, square, rel_tol=1e-14) and rank ** 2 < rank_square:
             logger.warning(SAME_BATCHES, swarm.rank)
 
+    def _complete_round(self, has_trained: bool = True) -> None:
+        self.steps, self._work = 0, 0.0
+        if self._correction:
+            self._correction.store()
+        self._advance()
+        if self._correction:
+            self._correction.load(self.round * self._every if self._has_joined else 0)
+        self._has_joined = False
+        if self.running:
+            self._statistics.average(self.node, contributes=has_trained)
+
     def exchange(self) -> bool:
         """Send the change of the model since the last round, and get the next model.
 
@@ -155,14 +239,13 @@ class Replica:
         """
         if self._paced and self.steps == 0:  # the first round of a new run
             self._report_step(1)
-        self.steps, self._work = 0, 0.0
-        self._advance()
-        if self.running:
-            self._statistics.average(self.node)
+        self._complete_round()
         if self.running and self._constants.are_sent and time.monotonic() >= self._next_refresh:
             self._refresh_constants()
         round = self.round
         if self.running and self._earlier and round >= self._rounds:  # the node counts only the rounds of this run
+            if self._correction:
+                self.finish()
             self.disconnect()
         return self.running and self._selection.has_changed(round)
 
@@ -174,14 +257,19 @@ class Replica:
         self._next_refresh = begun + 100 * (time.monotonic() - begun)
 
     def finish(self) -> None:
-        """Send the last local steps. The centre of a star then serves the other nodes until they have left."""
+        """Send the last local steps. With acold, and at the centre of a star, stay until all nodes have finished."""
         if self.running and self.steps > 0:
             self.exchange()
-        if self.running and self.node.serve():
-            self._advance()
-            while self.running:
-                self._statistics.average(self.node, contributes=False)
-                self._advance()
+        if not self.running or not (self._correction or self.node.serve()):
+            return
+        last = self.round
+        if self._correction:
+            self.node.finish()
+        while self.running:
+            self._complete_round(has_trained=False)
+        votes = 2 * len(self.node.swarm)  # a bound on the rounds in which the nodes agree on the end
+        if self._correction and self.round - last > votes + _LONG_WAIT * last:
+            logger.warning(_EARLY, self.node.swarm.rank, last, self.round)
 
     def _has_changed(self) -> bool:
         """Return True if the program has changed the parameters after a complete round."""
@@ -201,7 +289,8 @@ class Replica:
         """Return only tensors and numbers, which torch.load accepts with weights_only=True."""
         local = [real(parameter).clone() for parameter in self._vector.parameters] if self.steps > 0 else []
         state = {"round": self.round, "mask": self._selection.mask, "steps": self.steps, "local": local}
-        state.update(rank=self.node.swarm.rank, work=self._work)
+        state.update(rank=self.node.swarm.rank, work=self._work, statistics=self._statistics.state())
+        state.update(rates=list(self._correction.rates) if self._correction else [], has_joined=self._has_joined)
         if self.node.round == 0:  # the method has no state yet
             start = self.node._point()
             return {**state, "start": torch.tensor(start)} if local and start is not None else {}

@@ -38,6 +38,7 @@ class State:
         persistent = module.state_dict().keys() if shares_buffers else ()
         names = [name for name, b in module.named_buffers() if name in persistent and b.layout == torch.strided]
         paths = (name.rpartition(".") for name in names)
+        self.module_with_buffers = weakref.ref(module) if shares_buffers else lambda: None
         self._places = [(weakref.proxy(module.get_submodule(path)), last) for path, _, last in paths]
 
     def buffers(self) -> list[torch.Tensor]:

@@ -1,12 +1,14 @@
 """The tensors of a model that the optimizer does not train."""
 
 import hashlib
+from typing import Any
 
 import numpy as np
 import torch
 
 from ..errors import Refused
 from ..node import Node
+from ._batch_norm import BatchNorms
 from ._vector import bytes_of
 
 _DIGEST = hashlib.sha256().digest_size
@@ -62,19 +64,40 @@ class Constants:
 class Statistics:
     """Buffers that are averaged without compression, because a compression error could make a variance negative."""
 
-    def __init__(self, model: torch.nn.Module, names: list[str]) -> None:
+    def __init__(self, model: torch.nn.Module, names: list[str], rank: int) -> None:
+        self._norms = BatchNorms(model if names else None, rank)
+        self._common: torch.Tensor | None = None  # the result of the last mean
         # A module may replace its buffer, so the tensors are looked up each time.
         self._places = [(model.get_submodule(path), last) for path, _, last in (n.rpartition(".") for n in names)]
 
     def average(self, node: Node, contributes: bool = True) -> None:
         if not self._places:
             return
-        tensors = [getattr(module, name).data for module, name in self._places]
-        values = torch.cat([tensor.reshape(-1).cpu().double() for tensor in tensors]).numpy()
+        self._norms.before_mean()
+        values = torch.cat([tensor.reshape(-1).cpu().double() for tensor in self._tensors()]).numpy()
         for piece in np.split(values, range(Node.MEAN_MAX - 1, values.size, Node.MEAN_MAX - 1)):
             _weighted_mean(node, piece, contributes)
-        for tensor, mean in zip(tensors, torch.from_numpy(values).split([tensor.numel() for tensor in tensors])):
+        self._common = torch.from_numpy(values)
+        self.restore()
+        self._norms.after_mean()
+
+    def _tensors(self) -> list[torch.Tensor]:
+        return [getattr(module, name).data for module, name in self._places]
+
+    def restore(self) -> None:
+        """Return to the last mean, which is equal at all nodes."""
+        if self._common is None:
+            return
+        tensors = self._tensors()
+        for tensor, mean in zip(tensors, self._common.split([tensor.numel() for tensor in tensors])):
             tensor.copy_(mean.view(tensor.shape))
+
+    def state(self) -> dict[str, Any]:
+        return {"norms": self._norms.state(), "common": self._common}
+
+    def load(self, state: dict[str, Any]) -> None:
+        self._norms.load(state["norms"])
+        self._common = state["common"]
 
 
 def _weighted_mean(node: Node, values: np.ndarray, contributes: bool) -> None:

@@ -43,9 +43,14 @@ class Vector:
         pinned = any(tensor.is_cuda for tensor in tensors)
         self.whole = torch.empty(sum(sizes), dtype=dtype, device="cpu", pin_memory=pinned).zero_()
         self.x = self.whole.numpy()
-        self.pieces = [piece.view(tensor.shape) for piece, tensor in zip(self.whole.split(sizes), tensors)]
         self.shapes = {name: tensor.shape for name, tensor in zip(parameters, tensors)}
+        self.pieces = self.split(self.whole)
         self.formats = {name: _FORMATS[t.dtype] for name, t in zip(parameters, tensors) if t.dtype in _FORMATS}
+
+    def split(self, array: np.ndarray | torch.Tensor) -> list[torch.Tensor]:
+        """Return a view of an array like x for each parameter."""
+        pieces = torch.as_tensor(array, device="cpu").split([shape.numel() for shape in self.shapes.values()])
+        return [piece.view(shape) for piece, shape in zip(pieces, self.shapes.values())]
 
     def store(self) -> None:
         """Write the parameters to x. A narrower type only adds its change, so no precision is lost."""

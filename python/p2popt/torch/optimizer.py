@@ -8,14 +8,11 @@ import torch
 from ..errors import InvalidArgument, NotSupported
 from ..node import Report
 from ..swarm import Swarm
+from ..verdict import Verdict
 from ._connection import Connection
-from ._mistakes import OTHER_FILE, check_buffers, check_model, check_type, logger
+from ._mistakes import OTHER_FILE, check_buffers, check_model, check_type
+from ._replica import Options
 from ._several import Several
-
-_BIASED = (
-    "the nodes average the updates of %s, not its gradients. If their data differ, the result is biased and can be "
-    "much worse than with DDP: p2popt.torch.DataParallel has no such bias"
-)
 
 
 def _forwarded(name: str) -> property:
@@ -26,30 +23,25 @@ def _forwarded(name: str) -> property:
     )
 
 
-def _is_linear(optimizer: torch.optim.Optimizer) -> bool:
-    """Return True if the mean of the updates is the update for the mean of the gradients."""
-    return isinstance(optimizer, (torch.optim.SGD, torch.optim.ASGD))
-
-
 def _schedule(swarm: Swarm, every: int | str | None) -> tuple[Swarm, int | None]:
-    """Return the swarm, and the steps in a round. None: the time of the swarm key `every` ends a round."""
+    """Return the swarm, and the steps in a round. None: the default, or the time of the swarm key `every`."""
     if isinstance(every, str) and every[-1:].isalpha():
         swarm = swarm.replace(every=every)
     elif every is not None and not (isinstance(every, int) and every >= 1):
         raise InvalidArgument(f"every={every!r}: expected a whole number of at least 1, or a time such as '30s'")
     if float(swarm["every"]) == 0:
-        return swarm, every if isinstance(every, int) else 1
+        return swarm, every if isinstance(every, int) else None
     if isinstance(every, int):
         raise InvalidArgument(f"every={every}, and the swarm key every={swarm['every']}s: expected one of them")
     return swarm, None
 
 
 class Optimizer(torch.optim.Optimizer):
-    """Wraps torch optimizers for local steps or gossip. The nodes combine their updates by the method of the swarm.
+    """Wraps torch optimizers for gossip or local steps; p2popt-networks(7) says when to use which.
 
-    With different data at the nodes, the mean of the updates of Adam and similar optimizers is biased, and the
-    wrapper logs a warning. `DataParallel` averages gradients instead. For slow links, follow the recipe in
-    p2popt-python(7): other settings with rare rounds can be worse than one node alone.
+    By default, Adam, AdamW and SGD get the gossip of COLD, which suits sites with different data. Each step adds a
+    dual vector to the gradients, and the run ends with one model and a `verdict`. With other optimizers or a named
+    method, the nodes combine their updates. That is biased for Adam and similar optimizers, and logs a warning.
 
     The node connects at the first forward pass, so `load_state_dict` can come before. All nodes then take one model.
     A node that joins later gets the current model. `param_groups`, `state`, hooks and all other public attributes
@@ -61,9 +53,12 @@ class Optimizer(torch.optim.Optimizer):
         model: the module of these parameters, with equal shapes at all nodes.
         swarm: the description, with the rank or the key of this node. By default, the rounds have no limit.
         every: number of steps in a round, at least 1. Or a time such as "30s", which each node fills with steps.
-            The default method is then local-sgd. Default: the swarm key `every`, or else one step.
+            The default method is then local-sgd. Default: the swarm key `every`, or else 4 steps for the gossip of COLD,
+            and one for other methods.
         buffers: "mean" averages vectors of statistics after each round, as those of batch normalisation. Other
             buffers are copied at the start. "local" leaves all buffers to each node.
+        loss: returns the loss of the model on the data of this site, for the verdict of the default method. It is
+            called at the end with the first and with the last weights, in the mode `eval` and without gradients.
 
     Raises:
         InvalidArgument: an argument is outside its range, or the model has lazy parameters.
@@ -79,6 +74,7 @@ class Optimizer(torch.optim.Optimizer):
         swarm: Swarm,
         every: int | str | None = None,
         buffers: Literal["mean", "local"] = "mean",
+        loss: Callable[[], torch.Tensor | float] | None = None,
     ) -> None:
         optimizers = optimizer if isinstance(optimizer, (list, tuple)) and optimizer else [optimizer]
         for each in optimizers:
@@ -87,13 +83,13 @@ class Optimizer(torch.optim.Optimizer):
         check_type(swarm, Swarm)
         check_buffers(buffers)
         swarm, every = _schedule(swarm, every)
-        if len(swarm) > 1 and (biased := [type(each).__name__ for each in optimizers if not _is_linear(each)]):
-            logger.warning(_BIASED, " and ".join(biased))
+        if loss is not None and not callable(loss):
+            raise InvalidArgument(f"loss={loss!r}: expected a function without arguments")
         # The constructor of the base class is not called, because it would make parameter groups of its own.
         # The wrappers of Lightning inherit from this class and forward only reads. No method may set an attribute.
         self.optimizer: Any = Several(optimizers) if len(optimizers) > 1 else optimizers[0]
-        self._every = every
-        self._connection = Connection(self.optimizer, model, swarm.replace(rank=swarm.rank), buffers)
+        options = Options(every, buffers, loss)
+        self._connection = Connection(self.optimizer, model, swarm.replace(rank=swarm.rank), options)
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_") or name == "optimizer":
@@ -127,9 +123,8 @@ class Optimizer(torch.optim.Optimizer):
             Timeout: all neighbours have failed, and none has returned within connect-timeout.
             RunEnded: the node has left, or the swarm has done its rounds or was stopped.
         """
-        self._connection.open().before_step()
-        result = self.optimizer.step() if closure is None else self.optimizer.step(closure)
-        self._connection.after_step(self._every)
+        result = self._connection.open().step(closure)
+        self._connection.after_step()
         return result
 
     def add_param_group(self, param_group: dict[str, Any]) -> None:
@@ -175,6 +170,11 @@ class Optimizer(torch.optim.Optimizer):
         """Traffic, times and absent neighbours."""
         return self._connection.open().node.report
 
+    @property
+    def verdict(self) -> Verdict:
+        """After `leave`: the outcome, the sites that the model lacks, and the loss; see p2popt-verdict(7)."""
+        return self._connection.open().node.verdict
+
     def mean(self, value: torch.Tensor | float) -> torch.Tensor:
         """Wait for the mean of a value over the nodes that ask for it in this round. Call it after `step`.
 
@@ -187,12 +187,13 @@ class Optimizer(torch.optim.Optimizer):
     def leave(self) -> None:
         """Send the last local steps, and leave the swarm. Nodes with more data continue.
 
-        The centre of a star returns only after all other nodes have left. After Ctrl-C, the node leaves at once.
+        With the default method, the call returns when all nodes have finished, and writes their common model. The
+        centre of a star waits for them with any method. After Ctrl-C or sys.exit, the node leaves at once.
         Errors are those of `step`.
         """
         if replica := self._connection.replica:
             try:
-                if not isinstance(sys.exception(), KeyboardInterrupt):
+                if not isinstance(sys.exception(), (KeyboardInterrupt, SystemExit)):
                     replica.finish()
             finally:
                 replica.disconnect()

@@ -1,0 +1,132 @@
+"""The dual vector in the gradients of Adam, AdamW and SGD, and their second moments; see p2popt/own_optimiser.h."""
+
+import contextlib
+import dataclasses
+from typing import Any, Iterator
+
+import numpy as np
+import torch
+
+from ..node import OptimiserArrays
+from ._several import members_of
+from ._vector import Vector, real
+
+_ADAM = torch.optim.Adam, torch.optim.AdamW
+
+
+def is_correctable(optimizer: torch.optim.Optimizer) -> bool:
+    return all(isinstance(each, (*_ADAM, torch.optim.SGD)) for each in members_of(optimizer))
+
+
+@dataclasses.dataclass
+class _Layer:
+    parameter: torch.Tensor
+    optimizer: torch.optim.Optimizer
+    group_index: int  # load_state_dict replaces the groups
+    dual: torch.Tensor  # in the memory of the node
+    squares: torch.Tensor
+    on_device: torch.Tensor | None = None  # the dual vector, like the parameter
+
+    @property
+    def group(self) -> dict[str, Any]:
+        return self.optimizer.param_groups[self.group_index]
+
+    @property
+    def is_adam(self) -> bool:
+        return isinstance(self.optimizer, _ADAM)
+
+    @property
+    def state(self) -> dict[str, Any]:
+        return self.optimizer.state.get(self.parameter, {})
+
+    def rate_and_lag(self) -> tuple[float, float]:
+        """Return the length of a step for a constant gradient of size 1, and the steps by which the momentum lags."""
+        group = self.group
+        beta = float(group["betas"][0] if self.is_adam else group["momentum"])
+        terms = 1 / (1 - beta) if beta < 1 else 1  # the sum of the powers of beta
+        gain = 1 if self.is_adam or beta == 0 else terms * (1 - group["dampening"])
+        return gain * float(group["lr"]), terms - 1
+
+    def moment(self) -> tuple[torch.Tensor, float] | None:
+        """Return the second moment that divides the steps, and its bias. There is none before the first gradient."""
+        name = "max_exp_avg_sq" if self.group.get("amsgrad") else "exp_avg_sq"
+        if not self.is_adam or name not in self.state:
+            return None
+        return real(self.state[name]), 1 - float(self.group["betas"][1]) ** float(self.state["step"])
+
+    def corrected(self) -> torch.Tensor | None:
+        """Return the gradient plus the dual vector. A parameter that no site uses keeps its gradient None."""
+        if self.on_device is None:
+            is_complex = self.parameter.is_complex()
+            dual = torch.view_as_complex(self.dual.clone()) if is_complex else self.dual
+            self.on_device = dual.to(self.parameter.device, self.parameter.dtype)
+        gradient, sign = self.parameter.grad, -1 if self.group.get("maximize") else 1
+        if gradient is None and not self.dual.any():
+            return None
+        if gradient is None or gradient.is_sparse:
+            dense = torch.zeros_like(self.parameter).add_(self.on_device, alpha=sign)
+            return dense if gradient is None else dense.add_(gradient)
+        return torch.add(gradient.detach(), self.on_device, alpha=sign, out=self._spare(gradient))
+
+    def _spare(self, gradient: torch.Tensor) -> torch.Tensor:
+        """The node needs `squares` only in a round. A new tensor in each step would cost time and memory."""
+        fits = (gradient.dtype, gradient.device) == (self.squares.dtype, self.squares.device)
+        return self.squares if fits and gradient.is_contiguous() else torch.empty_like(gradient)
+
+
+class Correction:
+    """The arrays that the optimizers share with the node. They take no memory unless the method uses them."""
+
+    def __init__(self, optimizer: torch.optim.Optimizer, vector: Vector) -> None:
+        has_squares = any(isinstance(each, _ADAM) for each in members_of(optimizer))
+        dual, squares = (np.zeros(vector.x.size, vector.x.dtype) for _ in range(2))
+        self.shared = OptimiserArrays(dual, np.zeros(len(vector.parameters)), squares if has_squares else None)
+        places = {
+            parameter: (each, index)
+            for each in members_of(optimizer)
+            for index, group in enumerate(each.param_groups)
+            for parameter in group["params"]
+        }
+        pieces = zip(vector.parameters, vector.split(dual), vector.split(squares))
+        self._layers = [_Layer(p, *places[p], d, v) for p, d, v in pieces]
+        self.rates = [0.0] * len(self._layers)  # the sums of the steps of this round
+        self._are_mixed = False  # the second moments, in the last round
+
+    @contextlib.contextmanager
+    def applied(self) -> Iterator[None]:
+        """Within one step, the parameters have other tensors as gradients. Those of the program stay unchanged."""
+        trained = [
+            (i, layer, layer.parameter.grad) for i, layer in enumerate(self._layers) if layer.parameter.requires_grad
+        ]
+        try:
+            for _, layer, _ in trained:
+                layer.parameter.grad = layer.corrected()
+            yield
+        finally:
+            for _, layer, gradient in trained:
+                layer.parameter.grad = gradient
+        for index, layer, _ in trained:
+            rate, lag = layer.rate_and_lag()
+            self.rates[index] += rate if self.rates[index] > 0 else rate * (1 + lag)
+
+    def store(self) -> None:
+        """Before a round. The eps of Adam limits its steps, and SGD has the size 1."""
+        self.shared.rates[:], self.rates = self.rates, [0.0] * len(self._layers)
+        self._are_mixed = self.shared.uses_squares
+        for layer in self._layers if self._are_mixed else ():
+            least = layer.group["eps"] ** 2 if layer.is_adam else 1
+            if moment := layer.moment():
+                layer.squares.copy_(moment[0]).div_(moment[1]).clamp_(min=least)
+            else:
+                layer.squares.fill_(least)
+
+    def load(self, steps: int) -> None:
+        """After a round. If the node has joined in it, `steps` is the age of the moments that it has got."""
+        for layer in self._layers:
+            layer.on_device = None
+            if not self._are_mixed or not layer.moment():
+                continue
+            if steps > layer.state["step"]:  # else Adam would soon forget them
+                layer.state["step"] += steps - layer.state["step"]
+            moment, bias = layer.moment()
+            moment.copy_(layer.squares.mul_(bias))
