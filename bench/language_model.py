@@ -148,7 +148,7 @@ ROWS = {
     "ddp": Row("DDP", 0.014, 0.65),
     "alone": Row("alone", 0.008, 0.65),
     "data-parallel": Row("DataParallel", 0.014, 0.65),
-    "optimizer": Row("Optimizer", 0.014, 0.65),
+    "optimizer": Row("Optimizer", 0.014, 0.65, 1, {"method": "cold"}),
     "recipe": Row("Optimizer", 0.008, 0.8, 16, RECIPE),
 }
 

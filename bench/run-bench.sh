@@ -56,7 +56,7 @@ measure() {
     sgd) python_bench sgd.py ./p2popt $quick ;;
     sim) bench/sim_bench ./p2popt ${quick:+20 10 5} ;;
     strangers) python_bench strangers.py ./p2popt ${quick:+2} ;;
-    torch) python_bench torch_bench.py ${quick:+--quick link size slow-node costs compressors} ;;
+    torch) python_bench torch_bench.py ${quick:+--quick link size slow-node adam adam-costs ten-million costs compressors} ;;
     worst) python_bench worst_attack.py $quick ;;
     *)
         echo "run-bench.sh: no part $1, expected one of: $usual $others" >&2

@@ -1,6 +1,7 @@
 """Prints the rows of `make bench BENCH=torch`. See README.md.
 
-Usage: torch_bench.py [--quick] [PART]...   Parts: link, size, slow-node (default: these three), costs, compressors.
+Usage: torch_bench.py [--quick] [PART]...   Parts: link, size, slow-node, adam, adam-costs (default: these five),
+ten-million, costs, compressors.
 --quick takes a few steps of each training. It only shows that the benchmark runs.
 """
 
@@ -8,6 +9,7 @@ import logging
 import statistics
 import sys
 
+import torch_adam
 import torch_compressors
 import torch_costs
 import torch_links
@@ -113,6 +115,42 @@ def slow_node():
             row(f"slow node, {name}, computing", data, 100 * busy, "%")
 
 
+# ---- gossip with AdamW
+
+
+def adam():
+    """All systems get the best rate of pooled AdamW, which is the yardstick. DataParallel has no graph."""
+    steps, seeds = (4, [1]) if QUICK else (torch_adam.STEPS, [1, 2, 3])
+    cases = {("pooled", "1 node"): (), ("DataParallel, sorted", "8 nodes"): (True, 8)}
+    for graph, swarm in torch_adam.GRAPHS.items():
+        cases.update({("gossip, shuffled", graph): (False, *swarm), ("gossip, sorted", graph): (True, *swarm)})
+    for task, make in torch_adam.TASKS.items():
+        rate, pooled = max(torch_adam.RATES, key=lambda rate: torch_adam.measure("pooled", make, rate, steps, 0)), 0
+        for (name, graph), swarm in cases.items():
+            results = [torch_adam.measure(name.split(",")[0], make, rate, steps, seed, *swarm) for seed in seeds]
+            progress(task, f"rate {rate}", name, graph, *("%.1f %%" % accuracy for accuracy, _ in results))
+            accuracy, bits = map(statistics.mean, zip(*results))
+            pooled = pooled or accuracy
+            row(f"{task}, {name}, accuracy", graph, accuracy, "%", pooled)
+            row(f"{task}, {name}, sent", graph, bits, "bits")
+
+
+def adam_costs():
+    """The yardstick is AdamW alone."""
+    width, steps = (16, 4) if QUICK else (1024, 64)
+    figures = {system: torch_adam.costs(system, width, steps) for system in ("pooled", "DataParallel", "gossip")}
+    names = ("CPU time of a step", "ms"), ("memory in training", "B"), ("memory at the end", "B"), ("sent", "bits")
+    for system, values in figures.items():
+        for (name, unit), value, alone in zip(names, values, figures["pooled"]):
+            row(f"{system}, {name}", "5M parameters", value, unit, alone)
+
+
+def ten_million():
+    """The setting of "A slow line" in p2popt-networks(7)."""
+    bits = torch_adam.costs("gossip", *((16, 16) if QUICK else (1485, 128)), every=16)[-1]
+    row("gossip, every=16, sent in a step", "10M parameters", bits * 10**7 / 8000, "kB")
+
+
 # ---- costs, and compressors
 
 
@@ -148,13 +186,16 @@ PARTS = {
     "link": link,
     "size": size,
     "slow-node": slow_node,
+    "adam": adam,
+    "adam-costs": adam_costs,
+    "ten-million": ten_million,
     "costs": costs,
     "compressors": compressors,
 }
 
 if __name__ == "__main__":
     logging.getLogger("p2popt").setLevel(logging.ERROR)
-    for part in [word for word in sys.argv[1:] if word != "--quick"] or ["link", "size", "slow-node"]:
+    for part in [word for word in sys.argv[1:] if word != "--quick"] or list(PARTS)[:5]:
         if part == "link" and not torch_links.is_in_namespace():
             torch_links.run_in_namespace(__file__, part, *["--quick"] * QUICK)
         else:

@@ -8,6 +8,7 @@ import statistics
 import sys
 
 import torch
+from language_model import RECIPE
 from torch import nn
 from training import digits
 
@@ -19,9 +20,9 @@ BATCH, RATE, EVERY = 16, 0.01, 8
 
 # Eight nodes: the steps in a round, and the swarm. Without steps, the class is DataParallel.
 SYSTEMS = {
-    "choco, ring": (EVERY, dict(method="choco", topology="ring")),
+    "gossip, ring": (4, dict(topology="ring")),
+    "local steps": (16, RECIPE),
     "tolerate=1, complete": (EVERY, dict(tolerate=1)),
-    "tolerate=1, hypercube": (EVERY, dict(tolerate=1, method="robust-choco", topology="hypercube")),
     "DataParallel": (None, {}),
 }
 # Four nodes. The last one knows the updates of the others, one in each row, and sends the result instead of its own.
@@ -46,9 +47,11 @@ def network():
     )
 
 
-def shard(count, nodes, rank):
-    """Half of the rows of a node are a block of the rows, which are sorted by class. The other half is a sample."""
+def shard(count, nodes, rank, is_sorted):
+    """The rows are sorted by class. A node has a block of them, or else half a block and as many rows from all blocks."""
     rows = torch.arange(count)
+    if is_sorted:
+        return rows.tensor_split(nodes)[rank]
     return torch.cat([rows[0::2].tensor_split(nodes)[rank], rows[1::2][rank::nodes]])
 
 
@@ -64,7 +67,7 @@ class AdamW(torch.optim.AdamW):
         self.after_step()
 
 
-def train(nodes, every, settings, attack, seed):
+def train(nodes, every, settings, attack, is_sorted, seed):
     """Return the lowest accuracy of an honest node in per cent, and the most bytes that one has sent in a step."""
     x, y, x_test, y_test = digits()
     simulation, updates = p2popt.simulate(nodes, seed=seed, **settings), {}
@@ -72,7 +75,11 @@ def train(nodes, every, settings, attack, seed):
 
     def node(swarm, rank):
         torch.manual_seed(seed)
-        model, rows, draws = network(), shard(len(y), nodes, rank), torch.Generator().manual_seed(100 * seed + rank)
+        model, rows, draws = (
+            network(),
+            shard(len(y), nodes, rank, is_sorted),
+            torch.Generator().manual_seed(100 * seed + rank),
+        )
 
         def falsify():
             if step % EVERY < EVERY - 1:
@@ -113,6 +120,7 @@ def measure(name, nodes, *arguments):
 logging.getLogger("p2popt").setLevel(logging.ERROR)
 for name, swarm_keys in DEFENCES.items():
     for attack_name, function in ATTACKS.items():
-        measure(f"{name}, {attack_name}", 4, EVERY, swarm_keys, function)
+        measure(f"{name}, {attack_name}", 4, EVERY, swarm_keys, function, False)
 for name, (steps, swarm_keys) in SYSTEMS.items():
-    measure(name, 8, steps, swarm_keys, None)
+    measure(name, 8, steps, swarm_keys, None, False)
+    measure(f"{name}, sorted", 8, steps, swarm_keys, None, True)
