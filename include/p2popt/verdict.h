@@ -40,7 +40,7 @@ typedef enum {
     P2P_PROOF_ABOVE_LIMIT,     /* it does not meet the tolerance */
     P2P_PROOF_TOO_FEW_POSTS,   /* there is no figure, because more posts are missing than the swarm tolerates */
     P2P_PROOF_NO_COMMON_MODEL, /* the run can prove nothing, because each node has its own model */
-    P2P_PROOF_NO_POSTS         /* it can prove nothing, because its sites have neither a loss nor a Hessian to post */
+    P2P_PROOF_NO_POSTS         /* it can prove nothing, because this kind of run has no posts: p2popt-verdict(7) */
 } p2p_proof;
 
 /** Most sites of a run that has a proof. */

@@ -114,6 +114,14 @@ def test_one_cell_of_9999_gives_a_true_bound():
     assert result.verdict.figure >= largest_error(X, y, result, is_logistic=True)
 
 
+def test_outliers_do_not_spoil_the_constant_of_huber():
+    """The mean label is far from the best constant. This model is worse than a constant on the other rows."""
+    X, y = table(False)
+    y[[0, ROWS]] = 9999
+    verdict = fit(X, y, "huber", start=[-0.3, 0.3, 0, 0], step=1e-12, rounds=1).verdict
+    assert verdict.figure > 1 and verdict.outcome == "not converged"
+
+
 @pytest.mark.parametrize("kind", ["object", "split", "silent"])
 def test_an_attacker_cannot_withhold_the_confirmation_of_a_logistic_bound(kind):
     verdict = fit(*table(True), "logistic", byzantine=f"false-post:kind={kind}@0").verdict
@@ -182,6 +190,13 @@ def test_a_program_compares_its_estimate_with_its_start(has_values):
     assert result.verdict.figure == pytest.approx(expected, rel=1e-3)
 
 
+@pytest.mark.parametrize("value", [np.inf, np.nan])
+def test_a_parabola_does_not_replace_a_loss_that_is_not_finite(value):
+    fun = [lambda x, c=c: (x - c) @ (x - c) / 2 if x[0] < 2 else value for c in CENTRES]
+    result = p2popt.minimize(fun, [1, 1], jac=[lambda x, c=c: x - c for c in CENTRES], tolerate=1)
+    assert not result.success and result.verdict.proof == "too-few-posts"
+
+
 def test_a_program_with_bounds_needs_values():
     fun, jac = [lambda x, c=c: (x - c) @ (x - c) / 2 for c in CENTRES], [lambda x, c=c: x - c for c in CENTRES]
     settings = dict(jac=jac, bounds=[(0, 2)] * 2, tolerate=1)
@@ -190,23 +205,26 @@ def test_a_program_with_bounds_needs_values():
     assert result.success and result.verdict.proof == "no-posts"
 
 
-def play(noise):
+def play(noises):
     def player(swarm, rank):
         x, g, random = np.ones(2), np.zeros(2), np.random.default_rng(rank)
         with p2popt.Node(swarm, x, g, game=True) as node:
             while node.next():
-                g[:] = ROTATION @ (x - CENTRES[rank]) + noise * random.normal(size=2)
+                g[:] = ROTATION @ (x - CENTRES[rank]) + noises[rank] * random.normal(size=2)
         return x, node.verdict
 
     with p2popt.simulate(SITES, tolerate=1, rounds=200, step=0.1, tolerance=0.25) as sim:
-        return sim.run(player)[0]
+        return sim.run(player)
 
 
-def test_random_gradients_give_no_estimate():
-    assert play(noise=0.01)[1].proof == "no-posts"
+def test_a_site_with_random_gradients_has_no_post():
+    assert {verdict.proof for _, verdict in play([0.01] * SITES)} == {"too-few-posts"}
+    verdicts = [verdict for _, verdict in play([0.01, 0, 0, 0, 0])]
+    assert verdicts[0].outcome == "not converged"
+    assert {(v.figure, v.covered) for v in verdicts} == {(verdicts[1].figure, (1, 2, 3, 4))}
 
 
 def test_the_own_loop_of_a_game_gets_a_relative_distance():
-    x, verdict = play(noise=0)
+    x, verdict = play([0] * SITES)[0]
     expected = max(np.linalg.norm(x - c) / np.linalg.norm(1 - c) for c in means_of_sets())
     assert verdict.figure == pytest.approx(expected, rel=1e-3)

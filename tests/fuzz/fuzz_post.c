@@ -14,12 +14,12 @@
 
 enum { DIM = 2, SITES = 5, ATTACKER = 2, NUMBERS_MOST = 16 };
 
-static const p2pi_post_shape shapes[] = {
+static const p2pi_site_post_shape shapes[] = {
     { P2PI_BY_SQUARES, DIM, 1, .loss = P2PI_SQUARES },
     { P2PI_BY_SQUARES, DIM, 1, .loss = P2PI_SQUARES, .l1 = 0.01, .penalised = 1 },
     { P2PI_BY_LOGISTIC, DIM, 2, .loss = P2PI_CROSS_ENTROPY },
     { P2PI_BY_NEWTON, DIM, 1, .loss = P2PI_COUNTS },
-    { P2PI_BY_NEWTON, DIM, 1, .loss = P2PI_HUBER, .width = 1 },
+    { P2PI_BY_NEWTON, DIM, 0, .loss = P2PI_HUBER },
     { P2PI_BY_NEWTON, DIM, 0, .loss = P2PI_NO_LABELS },
     { P2PI_BY_JACOBIAN, DIM, DIM, .loss = P2PI_NO_LABELS },
     { P2PI_BY_LOSSES, DIM, 2, .loss = P2PI_HINGE, .width = 0.5 },
@@ -38,22 +38,22 @@ require(bool condition)
 
 /* All honest sites have this post, so each set of them has the same error. */
 static void
-write_honest(const p2pi_post_shape *shape, double *post)
+write_honest(const p2pi_site_post_shape *shape, double *post)
 {
     static const double head[P2PI_POST_MEANS] = { 10, 2, 0, 10, 8 };
-    double *matrix = post + p2pi_post_matrix_at(shape);
+    double *matrix = post + p2pi_site_post_matrix_at(shape);
 
     memcpy(post, head, sizeof head);
-    for (size_t k = P2PI_POST_MEANS; k < p2pi_post_matrix_at(shape); k++)
+    for (size_t k = P2PI_POST_MEANS; k < p2pi_site_post_matrix_at(shape); k++)
         post[k] = 0.5;
     if (shape->kind == P2PI_BY_LOSSES)
         return;
     matrix[0] = 3;
-    matrix[p2pi_post_matrix_size(shape) - 1] = 2;
+    matrix[p2pi_site_post_matrix_size(shape) - 1] = 2;
 }
 
 static void
-compare_with_honest(const p2pi_post_shape *shape, const double *forged)
+compare_with_honest(const p2pi_site_post_shape *shape, const double *forged)
 {
     const double x[DIM] = { 1, -1 };
     double honest[NUMBERS_MOST] = { 0 }, truth, figure, *steps;
@@ -81,9 +81,9 @@ LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 
     if (len == 0)
         return 0;
-    const p2pi_post_shape *shape = &shapes[bytes[0] % (sizeof shapes / sizeof *shapes)];
+    const p2pi_site_post_shape *shape = &shapes[bytes[0] % (sizeof shapes / sizeof *shapes)];
 
-    if (p2pi_post_read(shape, bytes + 1, len - 1, forged))
+    if (p2pi_site_post_read(shape, bytes + 1, len - 1, forged))
         compare_with_honest(shape, forged);
     return 0;
 }

@@ -23,7 +23,9 @@ print_heading(const site_shares *self, FILE *out)
 static void
 print_uncovered_names(const site_shares *self, const p2p_verdict *verdict, FILE *out)
 {
-    for (uint32_t rank = 0; rank < verdict->sites && verdict->measure >= P2P_MEASURE_ERROR_BOUND; rank++) {
+    const bool has_figure = p2p_verdict_has_posts(verdict) && verdict->proof != P2P_PROOF_TOO_FEW_POSTS;
+
+    for (uint32_t rank = 0; rank < verdict->sites && has_figure; rank++) {
         const char *name = p2p_swarm_node_name(self->swarm, rank);
 
         if (name == NULL && self->names != NULL)

@@ -275,7 +275,8 @@ p2p_verdict_text(const p2p_verdict *given)
                self->no_better == P2P_LIKE_CONSTANT ? "a constant prediction" : "the start");
     if (self->proof >= P2P_PROOF_NO_COMMON_MODEL)
         APPEND(text, "; the run proves nothing about its error, because %s",
-               self->proof == P2P_PROOF_NO_POSTS ? "its sites post no loss" : "the nodes have no common model");
+               self->proof == P2P_PROOF_NO_POSTS ? "this kind of run has no posts"
+                                                 : "the nodes have no common model");
     if (self->missing_count > 0)
         append_missing(&text, self);
     append_members(&text, self);

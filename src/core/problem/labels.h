@@ -16,6 +16,13 @@ typedef enum {
     P2PI_HINGE
 } p2pi_label_loss;
 
+/**
+ * The loss of n rows with the scores u and the labels b, or one of its derivatives.
+ *
+ * @param width of the part that is rounded off: Huber's delta, the hinge's gamma; the others have none.
+ */
+typedef void p2pi_loss_pass(double width, size_t n, const double *u, const double *b, double *out);
+
 /** All arrays have an entry for each row, and are borrowed. */
 typedef struct {
     p2pi_label_loss loss;
@@ -25,6 +32,8 @@ typedef struct {
     const double *numbers;   /* with two classes: 1 and -1, or the fraction of the first one */
     const double *weights;   /* NULL: 1 */
     const double *offsets;   /* of the scores. NULL: 0 */
+    /* The loss of `numbers`, and its derivative. Squares need only the first. */
+    p2pi_loss_pass *value, *slope;
     /* A linear model has the penalty l2 |x|^2 / 2 + l1 |x|_1, which leaves out its intercept. */
     double l2, l1;
 } p2pi_labels;

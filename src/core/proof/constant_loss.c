@@ -22,17 +22,11 @@ logarithm(double x)
     return t * sum + (exponent - 1) * M_LN2;
 }
 
-static double
-huber(double residual, double width)
-{
-    return fabs(residual) <= width ? residual * residual / 2 : width * (fabs(residual) - width / 2);
-}
-
 /* The hinge of a row whose score lacks this much of the margin. */
 static double
 hinge(double lack, double width)
 {
-    return huber(fmax(lack, 0), width) / width;
+    return lack > width ? lack - width / 2 : fmax(lack, 0) * lack / (2 * width);
 }
 
 /* Half of the deviance of a count. */
@@ -51,13 +45,13 @@ has_two_classes(const p2pi_labels *labels)
 }
 
 size_t
-p2pi_label_means(const p2pi_labels *labels)
+p2pi_count_means(const p2pi_labels *labels)
 {
     if (labels->classes != NULL)
         return labels->class_count;
     if (has_two_classes(labels))
         return labels->offsets != NULL ? 0 : 2;
-    return labels->loss != P2PI_NO_LABELS;
+    return labels->loss == P2PI_SQUARES || labels->loss == P2PI_COUNTS;
 }
 
 static double
@@ -72,59 +66,32 @@ offset_of(const p2pi_labels *labels, size_t row)
     return labels->offsets != NULL ? labels->offsets[row] : 0;
 }
 
-/* Returns the loss of a row with this score, and sets its derivative. */
+/* Returns the sum of the losses or the slopes of all rows at a constant score. */
 static double
-row_loss(const p2pi_labels *labels, double label, double score, double *slope)
+sum_at(const p2pi_labels *labels, p2pi_loss_pass *pass, size_t rows, double constant)
 {
-    const double width = labels->width, share = fmax(label, 0);
+    double sum = 0, of_row;
 
-    switch (labels->loss) {
-    case P2PI_HUBER:
-        *slope = fmin(fmax(score - label, -width), width);
-        return huber(score - label, width);
-    case P2PI_COUNTS:
-        *slope = exp(score) - label;
-        return deviance(label, exp(score));
-    case P2PI_CROSS_ENTROPY:
-        *slope = 1 / (1 + exp(-score)) - share;
-        return fmax(score, 0) - share * score + log1p(exp(-fabs(score)));
-    case P2PI_HINGE:
-        *slope = -label * fmin(fmax((1 - label * score) / width, 0), 1);
-        return hinge(1 - label * score, width);
-    default:
-        *slope = score - label;
-        return *slope * *slope / 2;
+    for (size_t j = 0; j < rows; j++) {
+        const double score = constant + offset_of(labels, j);
+
+        pass(labels->width, 1, &score, labels->numbers + j, &of_row);
+        sum += weight_of(labels, j) > 0 ? weight_of(labels, j) * of_row : 0;
     }
-}
-
-/* Returns the loss of all rows at a constant score, and sets its derivative. */
-static double
-loss_at(const p2pi_labels *labels, size_t rows, double constant, double *slope)
-{
-    double loss = 0, of_row;
-
-    *slope = 0;
-    for (size_t j = 0; j < rows; j++)
-        if (weight_of(labels, j) > 0) {
-            loss +=
-                weight_of(labels, j) * row_loss(labels, labels->numbers[j], constant + offset_of(labels, j), &of_row);
-            *slope += weight_of(labels, j) * of_row;
-        }
-    return loss;
+    return sum;
 }
 
 /* Returns the best constant score for a loss that has no formula for it. */
 static double
 search_constant(const p2pi_labels *labels, size_t rows)
 {
-    double reach = 0, constant = 0, slope;
+    double reach = 0, constant = 0;
 
     for (size_t j = 0; j < rows; j++)
         reach = fmax(reach, fabs(labels->numbers[j]) + fabs(offset_of(labels, j)) + CERTAIN_SCORE);
     for (int k = 0; k < BISECTIONS; k++) {
-        loss_at(labels, rows, constant, &slope);
         reach /= 2;
-        constant -= copysign(reach, slope);
+        constant -= copysign(reach, sum_at(labels, labels->slope, rows, constant));
     }
     return constant;
 }
@@ -152,7 +119,7 @@ add_label(const p2pi_labels *labels, size_t row, double *sums)
 static double
 base_of(const p2pi_labels *labels, size_t rows, const double *means)
 {
-    double slope, base = 0;
+    double base = 0;
 
     if (labels->classes != NULL) {
         for (size_t k = 0; k < labels->class_count && labels->loss == P2PI_SQUARES; k++)
@@ -160,18 +127,18 @@ base_of(const p2pi_labels *labels, size_t rows, const double *means)
         return base;
     }
     if (labels->loss == P2PI_SQUARES)
-        return loss_at(labels, rows, means[0], &slope);
+        return sum_at(labels, labels->value, rows, means[0]);
     if (labels->loss == P2PI_COUNTS)
-        return loss_at(labels, rows, log(means[0]), &slope);
+        return sum_at(labels, labels->value, rows, log(means[0]));
     if (labels->loss == P2PI_HUBER || labels->offsets != NULL)
-        return loss_at(labels, rows, search_constant(labels, rows), &slope);
+        return sum_at(labels, labels->value, rows, search_constant(labels, rows));
     return 0;
 }
 
 void
 p2pi_sum_labels(const p2pi_labels *labels, size_t rows, double row_weight, double *post)
 {
-    const size_t count = p2pi_label_means(labels);
+    const size_t count = p2pi_count_means(labels);
     double *means = post + P2PI_POST_MEANS, mass = 0;
 
     for (size_t j = 0; j < rows && count > 0; j++)
@@ -185,7 +152,7 @@ p2pi_sum_labels(const p2pi_labels *labels, size_t rows, double row_weight, doubl
 /* ---- a set of sites */
 
 void
-p2pi_pool_means(const p2pi_post_shape *shape, const double *const *posts, size_t sites, double largest_mass,
+p2pi_pool_means(const p2pi_site_post_shape *shape, const double *const *posts, size_t sites, double largest_mass,
                 double *common)
 {
     for (size_t k = 0; k < shape->means; k++) {
@@ -213,15 +180,13 @@ hinge_of_shares(const double *own, const double *common, double width)
 }
 
 double
-p2pi_constant_loss(const p2pi_post_shape *shape, const double *post, const double *common)
+p2pi_constant_loss(const p2pi_site_post_shape *shape, const double *post, const double *common)
 {
     const double *own = post + P2PI_POST_MEANS, mass = post[P2PI_POST_MASS], base = post[P2PI_POST_BASE];
     double loss = 0;
 
     if (shape->means == 0)
         return base;
-    if (shape->loss == P2PI_HUBER)
-        return fmax(base, mass * huber(own[0] - common[0], shape->width));
     if (shape->loss == P2PI_HINGE)
         return mass * hinge_of_shares(own, common, shape->width);
     if (shape->loss == P2PI_COUNTS)

@@ -4,8 +4,9 @@
  *
  *     base + mass * (the loss of one row whose label is the mean of the site)
  *
- * This is exact for squares, counts and classes. Two cases have no such sums. Huber's loss takes the larger one of the two
- * terms. Classes with offsets have only the base. Both give less than the true loss, so the figure can only grow.
+ * This is exact for squares, counts and classes. Huber's loss and classes with offsets have no such sums: one outlier moves
+ * the mean far from the best constant. They have only the base, which is the loss of the own best constant of the site.
+ * No common constant has a smaller loss, so the figure can only grow.
  */
 #ifndef P2PI_CONSTANT_LOSS_H
 #define P2PI_CONSTANT_LOSS_H
@@ -13,14 +14,14 @@
 #include "core/proof/site_post.h"
 
 /** Returns the number of means that these labels need. */
-size_t p2pi_label_means(const p2pi_labels *labels);
+size_t p2pi_count_means(const p2pi_labels *labels);
 /** Fill the mass, the base and the means of a post, which has zeros there. Each row counts `row_weight` times. */
 void p2pi_sum_labels(const p2pi_labels *labels, size_t rows, double row_weight, double *post);
 
 /** Set `common` to the means of the sites whose post is not NULL. No site counts with more than `largest_mass`. */
-void p2pi_pool_means(const p2pi_post_shape *shape, const double *const *posts, size_t sites, double largest_mass,
+void p2pi_pool_means(const p2pi_site_post_shape *shape, const double *const *posts, size_t sites, double largest_mass,
                      double *common);
 /** Returns the loss of a site for the constant of these means. Without labels, it is the loss at x_0. */
-double p2pi_constant_loss(const p2pi_post_shape *shape, const double *post, const double *common);
+double p2pi_constant_loss(const p2pi_site_post_shape *shape, const double *post, const double *common);
 
 #endif

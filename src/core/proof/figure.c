@@ -78,7 +78,7 @@ static void
 add_site(const set_walk *self, double *to, size_t site)
 {
     if (self->posts[site] != NULL)
-        add_matrix(self, to, self->posts[site] + p2pi_post_matrix_at(self->all->shape));
+        add_matrix(self, to, self->posts[site] + p2pi_site_post_matrix_at(self->all->shape));
 }
 
 /* Rate the present set, and those that also omit up to `more` of the sites from `next` on. head: the sum before it. */
@@ -109,7 +109,7 @@ visit(set_walk *self, double *head, size_t next, site_mask omitted, size_t more)
 static p2p_status
 walk(set_walk *self, const p2pi_all_posts *all, const bool *is_given, size_t most, double *steps)
 {
-    *self = (set_walk){ .all = all, .size = p2pi_post_matrix_size(all->shape), .steps = steps };
+    *self = (set_walk){ .all = all, .size = p2pi_site_post_matrix_size(all->shape), .steps = steps };
     P2P_TRY(p2pi_arena_new(&self->arena));
     self->posts = p2pi_arena_array(self->arena, all->sites, sizeof *self->posts);
     self->tails = p2pi_arena_array(self->arena, (all->sites + 1) * self->size, sizeof(double));

@@ -23,6 +23,7 @@ typedef struct {
     const p2pi_all_posts *all;
     const double **posts; /* of the covered sites */
     size_t count;         /* of these */
+    size_t worst;         /* the site to omit next */
     compared_site *sites;
     double *common, *values;
 } loss_comparison;
@@ -42,22 +43,21 @@ sorted_entry(const loss_comparison *self, size_t entry)
     return self->values;
 }
 
-/*
- * No site counts more than an honest one, and a mean label lies between those of honest sites. The shares of classes are
- * not limited, because an honest site may have a class alone.
- */
+/* Move each mean between those of honest sites. The shares of classes then get the sum 1 again. */
 static void
-pool_within_honest_range(const loss_comparison *self)
+limit_to_honest_range(const loss_comparison *self)
 {
-    const p2pi_all_posts *all = self->all;
-    const size_t highest = self->count - 1 - all->f;
+    const size_t count = self->all->shape->means, f = self->all->f;
+    double sum = 0;
 
-    p2pi_pool_means(all->shape, self->posts, all->sites, sorted_entry(self, P2PI_POST_MASS)[highest], self->common);
-    if (all->shape->means == 1) {
-        const double *means = sorted_entry(self, P2PI_POST_MEANS);
+    for (size_t k = 0; k < count; k++) {
+        const double *means = sorted_entry(self, P2PI_POST_MEANS + k);
 
-        self->common[0] = fmin(fmax(self->common[0], means[all->f]), means[highest]);
+        self->common[k] = fmin(fmax(self->common[k], means[f]), means[self->count - 1 - f]);
+        sum += self->common[k];
     }
+    for (size_t k = 0; k < count && count > 1 && sum > 0; k++)
+        self->common[k] /= sum;
 }
 
 /* The loss of a program may be negative at x_0. Both losses then rise by the same amount, which keeps their difference. */
@@ -138,20 +138,34 @@ largest_ratio(const loss_comparison *self)
     return fmax(tested, next);
 }
 
-/* Afterwards, the first of self->sites is the worst one. */
+/* Raise *figure to that of the present constant. self->worst then belongs to that constant. */
+static void
+test_constant(loss_comparison *self, double *figure)
+{
+    compare_with_constant(self);
+    const double ratio = largest_ratio(self);
+
+    if (ratio < *figure)
+        return;
+    *figure = ratio;
+    sort_by_excess(self, self->all->limit);
+    self->worst = self->sites[0].site;
+}
+
+/* The last constant cannot replace the second one, because it drops a class that only one honest site has. */
 static double
-figure_of(const loss_comparison *self)
+figure_of(loss_comparison *self)
 {
     const p2pi_all_posts *all = self->all;
-    double figure;
+    const double honest_mass = sorted_entry(self, P2PI_POST_MASS)[self->count - 1 - all->f];
+    double figure = 0;
 
     p2pi_pool_means(all->shape, self->posts, all->sites, INFINITY, self->common);
-    compare_with_constant(self);
-    figure = largest_ratio(self);
-    pool_within_honest_range(self);
-    compare_with_constant(self);
-    figure = fmax(figure, largest_ratio(self));
-    sort_by_excess(self, all->limit);
+    test_constant(self, &figure);
+    p2pi_pool_means(all->shape, self->posts, all->sites, honest_mass, self->common);
+    test_constant(self, &figure);
+    limit_to_honest_range(self);
+    test_constant(self, &figure);
     return figure;
 }
 
@@ -166,7 +180,7 @@ choose_sites(loss_comparison *self, size_t spare, double *figure, bool *is_cover
     }
     *figure = figure_of(self);
     for (size_t omitted = 0; omitted < spare && !p2pi_figure_meets(all, *figure); omitted++) {
-        self->posts[self->sites[0].site] = NULL;
+        self->posts[self->worst] = NULL;
         self->count--;
         const double next = figure_of(self);
 

@@ -23,7 +23,7 @@ static const double NOISE_MOST = 0.01;
 
 struct p2pi_own_post {
     p2p_problem *problem;
-    const p2pi_post_shape *shape;
+    const p2pi_site_post_shape *shape;
     double weight;
     p2p_view x, start;
     size_t question, end; /* the next question, and the one after the last */
@@ -53,18 +53,19 @@ kind_of(const p2p_problem *problem)
     return problem->flags & P2P_PROBLEM_GAME ? P2PI_BY_JACOBIAN : P2PI_BY_NEWTON;
 }
 
-p2pi_post_shape
-p2pi_post_shape_of(const p2p_problem *problem, bool has_matrix)
+p2pi_site_post_shape
+p2pi_site_post_shape_of(const p2p_problem *problem, bool has_matrix)
 {
     const p2pi_proof_kind kind = has_matrix && problem->dim <= P2PI_SMALL_MOST ? kind_of(problem) : P2PI_BY_LOSSES;
 
-    return (p2pi_post_shape){ .kind = kind,
-                              .dim = problem->dim,
-                              .means = kind == P2PI_BY_JACOBIAN ? problem->dim : p2pi_label_means(&problem->labels),
-                              .loss = problem->labels.loss,
-                              .width = problem->labels.width,
-                              .l1 = problem->labels.l1,
-                              .penalised = problem->dim - problem->intercept.count };
+    return (p2pi_site_post_shape){ .kind = kind,
+                                   .dim = problem->dim,
+                                   .means =
+                                       kind == P2PI_BY_JACOBIAN ? problem->dim : p2pi_count_means(&problem->labels),
+                                   .loss = problem->labels.loss,
+                                   .width = problem->labels.width,
+                                   .l1 = problem->labels.l1,
+                                   .penalised = problem->dim - problem->intercept.count };
 }
 
 static bool
@@ -89,7 +90,7 @@ needs_probes(const p2pi_own_post *self)
 }
 
 p2pi_own_post *
-p2pi_own_post_new(p2p_problem *problem, const p2pi_post_shape *shape, double weight, p2pi_arena *arena)
+p2pi_own_post_new(p2p_problem *problem, const p2pi_site_post_shape *shape, double weight, p2pi_arena *arena)
 {
     const size_t dim = shape->kind != P2PI_BY_LOSSES ? shape->dim : 1;
     p2pi_own_post *self = p2pi_arena_take(arena, sizeof *self);
@@ -97,7 +98,7 @@ p2pi_own_post_new(p2p_problem *problem, const p2pi_post_shape *shape, double wei
     if (self == NULL)
         return NULL;
     *self = (p2pi_own_post){ .problem = problem, .shape = shape, .weight = weight };
-    self->post = p2pi_arena_array(arena, p2pi_post_size(shape), sizeof(double));
+    self->post = p2pi_arena_array(arena, p2pi_site_post_size(shape), sizeof(double));
     self->probe = (p2p_vec){ p2pi_arena_array(arena, dim, sizeof(double)), dim, problem->type };
     self->g = (p2p_vec){ p2pi_arena_array(arena, dim, sizeof(double)), dim, problem->type };
     self->point = p2pi_arena_array(arena, dim, sizeof(double));
@@ -121,7 +122,7 @@ p2pi_own_post_begin(p2pi_own_post *self, p2p_view x, p2p_view start)
     self->question = needs_start ? AT_START : AT_MODEL;
     self->end = FIRST_PROBE + (needs_probes(self) ? 2 * x.dim + 1 : 0);
     self->signal = self->noise = 0;
-    memset(self->post, 0, p2pi_post_size(self->shape) * sizeof *self->post);
+    memset(self->post, 0, p2pi_site_post_size(self->shape) * sizeof *self->post);
     self->post[P2PI_POST_WEIGHT] = self->weight;
     if (self->shape->kind != P2PI_BY_LOSSES)
         p2p_vec_convert(vec(x.dim, self->point), x);
@@ -164,12 +165,6 @@ p2pi_own_post_repeats(const p2pi_own_post *self)
     return self->question == FIRST_PROBE + 2 * self->x.dim;
 }
 
-bool
-p2pi_own_post_is_random(const p2pi_own_post *self)
-{
-    return self->noise > NOISE_MOST * self->signal;
-}
-
 p2p_view
 p2pi_own_post_question(p2pi_own_post *self)
 {
@@ -201,7 +196,7 @@ factor_of(const p2pi_own_post *self)
 static double
 change_of(const p2pi_own_post *self, p2p_view g)
 {
-    const double *at_model = self->post + p2pi_post_gradient_at(self->shape);
+    const double *at_model = self->post + p2pi_site_post_gradient_at(self->shape);
     double change = 0;
 
     for (size_t k = 0; k < g.dim; k++)
@@ -231,7 +226,7 @@ p2pi_own_post_answer(p2pi_own_post *self, double loss, p2p_view g)
             factor_of(self) * loss + self->weight * psi;
     }
     for (size_t k = 0; self->question == AT_MODEL && wants_gradients(self) && k < g.dim; k++)
-        self->post[p2pi_post_gradient_at(self->shape) + k] = factor_of(self) * p2p_vec_get(g, k);
+        self->post[p2pi_site_post_gradient_at(self->shape) + k] = factor_of(self) * p2p_vec_get(g, k);
     if (p2pi_own_post_repeats(self))
         self->noise = change_of(self, g);
     else if (self->question >= FIRST_PROBE)
@@ -289,12 +284,12 @@ static void
 estimate_start(const p2pi_own_post *self)
 {
     const size_t dim = self->shape->dim;
-    const double *factor = self->post + p2pi_post_matrix_at(self->shape);
+    const double *factor = self->post + p2pi_site_post_matrix_at(self->shape);
     double *back = self->square, rise;
 
     for (size_t k = 0; k < dim; k++)
         back[k] = p2p_vec_get(self->start, k) - self->point[k];
-    rise = dot(dim, self->post + p2pi_post_gradient_at(self->shape), back);
+    rise = dot(dim, self->post + p2pi_site_post_gradient_at(self->shape), back);
     for (size_t i = 0; i < dim; i++)
         rise += pow(dot(dim - i, factor + p2pi_triangle_at(dim, i, i), back + i), 2) / 2;
     self->post[P2PI_POST_LOSS] = 0;
@@ -306,8 +301,10 @@ finish_estimate(const p2pi_own_post *self)
 {
     const size_t dim = self->shape->dim;
     const p2p_vec square = vec(dim * dim, self->square);
-    double *matrix = self->post + p2pi_post_matrix_at(self->shape);
+    double *matrix = self->post + p2pi_site_post_matrix_at(self->shape);
 
+    if (self->noise > NOISE_MOST * self->signal)
+        return p2p_fail(P2P_EINVAL, "two gradients at the result differ: expected gradients that are not random");
     if (!needs_probes(self))
         P2P_TRY(p2p_problem_hessian(self->problem, self->x, self->square));
     p2p_vec_scale(square, factor_of(self));
@@ -321,7 +318,7 @@ finish_estimate(const p2pi_own_post *self)
         return P2P_OK;
     }
     factor_hessian(self, matrix);
-    if (self->shape->loss == P2PI_NO_LABELS && !isfinite(self->post[P2PI_POST_BASE] - self->post[P2PI_POST_LOSS]))
+    if (isnan(self->post[P2PI_POST_BASE]) && isnan(self->post[P2PI_POST_LOSS]))
         estimate_start(self);
     return P2P_OK;
 }

@@ -13,10 +13,10 @@
 typedef struct p2pi_own_post p2pi_own_post;
 
 /** Returns the best kind of post for a problem. has_matrix: false if the swarm or the gradients allow none. */
-p2pi_post_shape p2pi_post_shape_of(const p2p_problem *problem, bool has_matrix);
+p2pi_site_post_shape p2pi_site_post_shape_of(const p2p_problem *problem, bool has_matrix);
 
 /** The arguments are borrowed. weight: of the site, for its mean loss. NULL: P2P_ENOMEM. */
-p2pi_own_post *p2pi_own_post_new(p2p_problem *problem, const p2pi_post_shape *shape, double weight,
+p2pi_own_post *p2pi_own_post_new(p2p_problem *problem, const p2pi_site_post_shape *shape, double weight,
                                  p2pi_arena *arena);
 
 /** Begin a post at x. Both vectors are borrowed, and have the type of the problem. */
@@ -31,9 +31,7 @@ bool p2pi_own_post_repeats(const p2pi_own_post *self);
 p2p_status p2pi_own_post_answer(p2pi_own_post *self, double loss, p2p_view g);
 /** Let the problem answer all questions. Errors of the problem. */
 p2p_status p2pi_own_post_run(p2pi_own_post *self);
-/** Returns true if the repetition has found random gradients. */
-bool p2pi_own_post_is_random(const p2pi_own_post *self);
-/** Complete the post after the last answer. Errors of the Hessian. */
+/** Complete the post after the last answer. Errors of the Hessian; P2P_EINVAL: the gradients are random. */
 p2p_status p2pi_own_post_finish(p2pi_own_post *self);
 
 /** Returns the numbers of the complete post. */

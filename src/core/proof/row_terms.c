@@ -62,9 +62,9 @@ add_row(const p2pi_row_terms *self, size_t j, double *post)
     const double slope = is_logistic ? (1 - r.label) * r.p - r.label * r.not_p : r.score - r.label;
     const double curvature = is_logistic ? self->kept[j] * r.p * r.not_p : 1;
 
-    p2p_vec_axpy(vec(dim, post + p2pi_post_gradient_at(self->shape)), weight * slope, view(dim, self->row));
+    p2p_vec_axpy(vec(dim, post + p2pi_site_post_gradient_at(self->shape)), weight * slope, view(dim, self->row));
     p2p_vec_scale(vec(dim, self->row), sqrt(weight * curvature));
-    p2pi_factor_add_row(dim, post + p2pi_post_matrix_at(self->shape), self->row);
+    p2pi_factor_add_row(dim, post + p2pi_site_post_matrix_at(self->shape), self->row);
 }
 
 void
@@ -72,7 +72,8 @@ p2pi_row_terms_sum(const p2pi_row_terms *self, double *post)
 {
     const size_t dim = self->shape->dim;
     const double l2 = self->problem->labels.l2 * post[P2PI_POST_WEIGHT];
-    double *gradient = post + p2pi_post_gradient_at(self->shape), *factor = post + p2pi_post_matrix_at(self->shape);
+    double *gradient = post + p2pi_site_post_gradient_at(self->shape),
+           *factor = post + p2pi_site_post_matrix_at(self->shape);
 
     post[P2PI_POST_SLACK] = 0;
     memset(gradient, 0, (dim + p2pi_triangle(dim)) * sizeof *post);

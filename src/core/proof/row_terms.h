@@ -22,7 +22,7 @@
 /** All pointers are borrowed. */
 typedef struct {
     p2p_problem *problem;
-    const p2pi_post_shape *shape;
+    const p2pi_site_post_shape *shape;
     const double *x;
     double *kept; /* logistic: the share of its curvature that each row keeps, at first 1 */
     double *row;  /* scratch of dim entries */

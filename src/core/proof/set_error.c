@@ -74,7 +74,7 @@ take_columns(const p2pi_site_set *set, double *columns, double *u)
 
 /* One pass of coordinate descent on z = x + s. Returns a measure of its gain. */
 static double
-sweep(const p2pi_post_shape *shape, const double *columns, double l1, double *z, double *u)
+sweep(const p2pi_site_post_shape *shape, const double *columns, double l1, double *z, double *u)
 {
     double gain = 0;
 
@@ -178,7 +178,7 @@ error_of_game(const p2pi_site_set *set, double *g, double *way)
 static double
 suboptimality(const p2pi_site_set *set, const double *y, double *work)
 {
-    const p2pi_post_shape *shape = set->shape;
+    const p2pi_site_post_shape *shape = set->shape;
     const double squares = inner(shape->dim, y, y);
 
     if (shape->l1 > 0)
@@ -192,7 +192,7 @@ suboptimality(const p2pi_site_set *set, const double *y, double *work)
 static double
 error_of_loss(const p2pi_site_set *set, double excess, const double *common)
 {
-    const p2pi_post_shape *shape = set->shape;
+    const p2pi_site_post_shape *shape = set->shape;
     const bool is_upper_bound = shape->kind == P2PI_BY_LOGISTIC || shape->l1 > 0;
     double lead = -total(set, P2PI_POST_LOSS);
 
@@ -222,7 +222,7 @@ error_of_minimisation(const p2pi_site_set *set, double *g, const double *common,
 }
 
 size_t
-p2pi_set_error_work(const p2pi_post_shape *shape)
+p2pi_set_error_work(const p2pi_site_post_shape *shape)
 {
     return shape->means + shape->dim * (shape->dim + 3);
 }
@@ -230,12 +230,12 @@ p2pi_set_error_work(const p2pi_post_shape *shape)
 double
 p2pi_set_error(const p2pi_site_set *set, double *work, double *step)
 {
-    const p2pi_post_shape *shape = set->shape;
+    const p2pi_site_post_shape *shape = set->shape;
     double *common = work, *g = common + shape->means;
 
     p2pi_pool_means(shape, set->posts, set->sites, INFINITY, common);
     for (size_t k = 0; k < shape->dim; k++)
-        g[k] = total(set, p2pi_post_gradient_at(shape) + k);
+        g[k] = total(set, p2pi_site_post_gradient_at(shape) + k);
     if (step != NULL)
         memset(step, 0, shape->dim * sizeof *step);
     const double error = shape->kind == P2PI_BY_JACOBIAN

@@ -20,7 +20,7 @@
 
 /** A set of sites. */
 typedef struct {
-    const p2pi_post_shape *shape;
+    const p2pi_site_post_shape *shape;
     const double *x;
     const double *const *posts; /* by site; NULL: it is not in the set */
     size_t sites;
@@ -28,7 +28,7 @@ typedef struct {
 } p2pi_site_set;
 
 /** Returns the entries of `work`. */
-size_t p2pi_set_error_work(const p2pi_post_shape *shape);
+size_t p2pi_set_error_work(const p2pi_site_post_shape *shape);
 
 /**
  * Returns the error, which may be infinite, but is never NaN.

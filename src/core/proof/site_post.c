@@ -11,7 +11,7 @@ static const double LARGEST = 1e100;
 static const double SHARES_ERROR = 1e-6;
 
 size_t
-p2pi_post_matrix_size(const p2pi_post_shape *shape)
+p2pi_site_post_matrix_size(const p2pi_site_post_shape *shape)
 {
     if (shape->kind == P2PI_BY_LOSSES)
         return 0;
@@ -19,13 +19,13 @@ p2pi_post_matrix_size(const p2pi_post_shape *shape)
 }
 
 size_t
-p2pi_post_size(const p2pi_post_shape *shape)
+p2pi_site_post_size(const p2pi_site_post_shape *shape)
 {
-    return p2pi_post_matrix_at(shape) + p2pi_post_matrix_size(shape);
+    return p2pi_site_post_matrix_at(shape) + p2pi_site_post_matrix_size(shape);
 }
 
 static bool
-has_valid_head(const p2pi_post_shape *shape, const double *post)
+has_valid_head(const p2pi_site_post_shape *shape, const double *post)
 {
     if (post[P2PI_POST_WEIGHT] <= 0 || post[P2PI_POST_SLACK] < 0 || post[P2PI_POST_MASS] < 0)
         return false;
@@ -33,7 +33,7 @@ has_valid_head(const p2pi_post_shape *shape, const double *post)
 }
 
 static bool
-has_valid_means(const p2pi_post_shape *shape, const double *post)
+has_valid_means(const p2pi_site_post_shape *shape, const double *post)
 {
     const bool are_shares = shape->loss == P2PI_CROSS_ENTROPY || shape->loss == P2PI_HINGE;
     double sum = 0;
@@ -47,9 +47,9 @@ has_valid_means(const p2pi_post_shape *shape, const double *post)
 }
 
 bool
-p2pi_post_read(const p2pi_post_shape *shape, const uint8_t *bytes, size_t len, double *post)
+p2pi_site_post_read(const p2pi_site_post_shape *shape, const uint8_t *bytes, size_t len, double *post)
 {
-    const size_t size = p2pi_post_size(shape);
+    const size_t size = p2pi_site_post_size(shape);
     p2pi_reader r = p2pi_reader_of(bytes, len);
 
     if (len != size * sizeof *post)

@@ -31,7 +31,7 @@ typedef struct {
     double width;     /* of that loss */
     double l1;        /* weight of the 1-norm in the loss of one row */
     size_t penalised; /* the first entries of x, which that norm includes */
-} p2pi_post_shape;
+} p2pi_site_post_shape;
 
 enum {
     P2PI_POST_WEIGHT, /* of the site: usually its rows */
@@ -44,7 +44,7 @@ enum {
 
 /** The posts on which the nodes have agreed. */
 typedef struct {
-    const p2pi_post_shape *shape;
+    const p2pi_site_post_shape *shape;
     const double *x;            /* only a 1-norm needs it */
     const double *const *posts; /* by site; NULL: it is missing */
     size_t sites, f;            /* more than 3 f sites */
@@ -59,23 +59,23 @@ p2pi_figure_meets(const p2pi_all_posts *all, double figure)
 }
 
 static inline size_t
-p2pi_post_gradient_at(const p2pi_post_shape *shape)
+p2pi_site_post_gradient_at(const p2pi_site_post_shape *shape)
 {
     return P2PI_POST_MEANS + shape->means;
 }
 
 static inline size_t
-p2pi_post_matrix_at(const p2pi_post_shape *shape)
+p2pi_site_post_matrix_at(const p2pi_site_post_shape *shape)
 {
-    return p2pi_post_gradient_at(shape) + (shape->kind != P2PI_BY_LOSSES ? shape->dim : 0);
+    return p2pi_site_post_gradient_at(shape) + (shape->kind != P2PI_BY_LOSSES ? shape->dim : 0);
 }
 
 /** Returns the entries of the matrix. */
-size_t p2pi_post_matrix_size(const p2pi_post_shape *shape);
+size_t p2pi_site_post_matrix_size(const p2pi_site_post_shape *shape);
 /** Returns the entries of a post. Each has 8 bytes in a message. */
-size_t p2pi_post_size(const p2pi_post_shape *shape);
+size_t p2pi_site_post_size(const p2pi_site_post_shape *shape);
 
 /** Read any bytes. Returns false if no honest site can have written them. `post` is then undefined. */
-bool p2pi_post_read(const p2pi_post_shape *shape, const uint8_t *bytes, size_t len, double *post);
+bool p2pi_site_post_read(const p2pi_site_post_shape *shape, const uint8_t *bytes, size_t len, double *post);
 
 #endif

@@ -527,6 +527,8 @@ show_labels(p2p_problem *self)
                                   .numbers = s->b,
                                   .weights = s->weights,
                                   .offsets = s->offsets,
+                                  .value = s->loss->value,
+                                  .slope = s->loss->slope,
                                   .l2 = model_of(self)->regular == REGULAR_L2 ? s->param.lambda : 0,
                                   .l1 = s->param.l1 };
 }

@@ -7,13 +7,6 @@
 
 #include "core/problem/labels.h"
 
-/**
- * phi, phi' or phi'' of n rows.
- *
- * @param width of the part that is rounded off: Huber's delta, the hinge's gamma; the others have none.
- */
-typedef void p2pi_loss_pass(double width, size_t n, const double *u, const double *b, double *out);
-
 typedef struct {
     p2pi_loss_pass *value, *slope, *curve;
     double (*curvature)(double width); /* c: phi'' lies in [0, c]. NULL: it has no bound */

@@ -12,6 +12,7 @@
 #include "tables/problems/best_constant.h"
 #include "tables/problems/column_scales.h"
 #include "tables/problems/dense_net.h"
+#include "tables/problems/linear_losses.h"
 
 #include <p2popt/random.h>
 
@@ -175,7 +176,7 @@ mlp_open(p2p_problem *self)
     P2P_TRY(take_widths(self));
     self->labels = (p2pi_labels){ s->param.squares ? P2PI_SQUARES : P2PI_CROSS_ENTROPY,
                                   .class_count = s->net.widths[s->net.count], .classes = s->net.classes,
-                                  .numbers = s->net.numbers };
+                                  .numbers = s->net.numbers, .value = p2pi_loss_squares.value };
     for (size_t l = 0; l < s->net.count; l++) {
         const size_t in = s->net.widths[l], out = s->net.widths[l + 1];
 

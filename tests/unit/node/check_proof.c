@@ -16,7 +16,7 @@ Suite *proof_suite(void);
 
 enum { SITES = 7, NUMBERS = 8, MEAN = P2PI_POST_MEANS, GRADIENT, FACTOR };
 
-static const p2pi_post_shape squares = { P2PI_BY_SQUARES, 1, 1, .loss = P2PI_SQUARES };
+static const p2pi_site_post_shape squares = { P2PI_BY_SQUARES, 1, 1, .loss = P2PI_SQUARES };
 static double numbers[SITES][NUMBERS];
 static const double *posts[SITES];
 static bool is_covered[SITES];
@@ -31,7 +31,7 @@ set_post(size_t site, double distance)
 }
 
 static double
-figure_of(const p2pi_post_shape *shape, size_t f, double limit)
+figure_of(const p2pi_site_post_shape *shape, size_t f, double limit)
 {
     const p2pi_all_posts all = { shape, NULL, posts, SITES, f, limit };
     double figure;
@@ -67,24 +67,25 @@ static const struct {
                 { P2PI_POST_BASE, -1 },   { MEAN, -1 } };
 
 static bool
-is_valid(const p2pi_post_shape *shape, size_t len)
+is_valid(const p2pi_site_post_shape *shape, size_t len)
 {
     uint8_t bytes[sizeof numbers[0] + 1] = { 0 };
     p2pi_writer w = p2pi_writer_of(bytes, sizeof bytes);
 
     for (size_t k = 0; k < NUMBERS; k++)
         p2pi_write_double(&w, numbers[0][k]);
-    return p2pi_post_read(shape, bytes, len, numbers[1]);
+    return p2pi_site_post_read(shape, bytes, len, numbers[1]);
 }
 
 START_TEST(an_invalid_post_is_refused)
 {
-    const p2pi_post_shape counts = { P2PI_BY_NEWTON, 1, 1, .loss = P2PI_COUNTS };
+    const p2pi_site_post_shape counts = { P2PI_BY_NEWTON, 1, 1, .loss = P2PI_COUNTS };
 
     set_post(0, 1);
     ck_assert(is_valid(&counts, sizeof numbers[0]));
     ck_assert(!is_valid(&counts, sizeof numbers[0] - 1) && !is_valid(&counts, sizeof numbers[0] + 1));
-    ck_assert(!is_valid(&(p2pi_post_shape){ P2PI_BY_LOSSES, 1, 3, .loss = P2PI_CROSS_ENTROPY }, sizeof numbers[0]));
+    ck_assert(
+        !is_valid(&(p2pi_site_post_shape){ P2PI_BY_LOSSES, 1, 3, .loss = P2PI_CROSS_ENTROPY }, sizeof numbers[0]));
     numbers[0][invalid[_i].entry] = invalid[_i].value;
     ck_assert(!is_valid(&counts, sizeof numbers[0]));
 }
@@ -120,7 +121,7 @@ END_TEST
 
 START_TEST(false_label_sums_do_not_spoil_the_constant)
 {
-    const p2pi_post_shape losses = { P2PI_BY_LOSSES, 1, 1, .loss = P2PI_SQUARES };
+    const p2pi_site_post_shape losses = { P2PI_BY_LOSSES, 1, 1, .loss = P2PI_SQUARES };
 
     set_all_posts(2);
     ck_assert_double_eq_tol(figure_of(&losses, 1, 1), 1.5, 1e-8);
@@ -131,9 +132,21 @@ START_TEST(false_label_sums_do_not_spoil_the_constant)
 }
 END_TEST
 
+/* 2 % of the rows are positive, so guessing has the loss 0.098. The model has twice as much. */
+START_TEST(false_shares_of_classes_do_not_spoil_the_constant)
+{
+    const p2pi_site_post_shape losses = { P2PI_BY_LOSSES, 1, 2, .loss = P2PI_CROSS_ENTROPY };
+    const double honest[NUMBERS] = { 10, 1.96, 0, 10, 0, 0.02, 0.98 }, forged[NUMBERS] = { 10, 0, 0, 10, 0, 1, 0 };
+
+    for (size_t site = 0; site < SITES; site++)
+        posts[site] = site < 2 ? forged : honest;
+    ck_assert_double_gt(figure_of(&losses, 2, 1), 1.99);
+}
+END_TEST
+
 START_TEST(a_huge_post_does_not_hide_the_honest_losses)
 {
-    const p2pi_post_shape losses = { P2PI_BY_LOSSES, 1, 1, .loss = P2PI_SQUARES };
+    const p2pi_site_post_shape losses = { P2PI_BY_LOSSES, 1, 1, .loss = P2PI_SQUARES };
 
     set_all_posts(2);
     numbers[3][P2PI_POST_LOSS] = 1e90;
@@ -244,6 +257,45 @@ START_TEST(false_posts_neither_split_nor_hold_the_honest_nodes)
 }
 END_TEST
 
+static void
+stop_after(double seconds, size_t rank)
+{
+    for (const double until = now() + seconds; now() < until;)
+        ck_assert(p2pi_sim_run_step(run));
+    p2pi_machine_stop(machine(rank), now());
+}
+
+/* Attacker 1 tells one node that it has stopped, and goes on with the others. */
+static void
+forge_bye(size_t rank)
+{
+    const p2pi_bye bye = { .end = P2P_END_STOPPED };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    p2pi_outbox_control(machine(1)->outbox, rank - 1, P2PI_BYE, machine(1)->node.round, bytes,
+                        p2pi_bye_write(bytes, &bye));
+}
+
+/*
+ * Attacker 0 announces a stop round when only node 2 has its request. The other requests follow within a second.
+ * Attacker 1 ends the next few nodes as soon as they have theirs.
+ */
+START_TEST(an_attacker_cannot_split_nodes_that_stop_one_after_the_other)
+{
+    start(_i % 2 == 0 ? "false-post:kind=silent@0,1" : "false-post:kind=split@0,1");
+    run_until(2, 50);
+    stop_after(0, 0);
+    stop_after(0.95, 2);
+    for (size_t rank = 3; rank < SITES; rank++) {
+        stop_after(0.22, rank);
+        if (rank < 3 + (size_t)_i / 2)
+            forge_bye(rank);
+    }
+    expect_equal_proofs();
+    clear();
+}
+END_TEST
+
 START_TEST(an_equivocator_cannot_prevent_the_figure)
 {
     start("equivocate@0,1");
@@ -292,7 +344,7 @@ START_TEST(a_node_that_stops_alone_does_not_wait_for_posts)
     const double ended_at = now();
 
     run_until(0, P2PI_NEVER);
-    ck_assert_double_lt(now() - ended_at, 0.5);
+    ck_assert_double_lt(now() - ended_at, P2PI_ROBUST_STOP_SECONDS + 0.5);
     ck_assert_int_eq(p2pi_machine_verdict(machine(0)).proof, P2P_PROOF_TOO_FEW_POSTS);
     ck_assert_int_eq(p2pi_machine_verdict(machine(0)).outcome, P2P_NOT_CONVERGED);
     expect_equal_proofs();
@@ -311,8 +363,10 @@ proof_suite(void)
     tcase_add_test(tc, an_attacker_cannot_cancel_the_error_of_the_others);
     tcase_add_test(tc, the_figure_covers_as_many_sites_as_its_limit_allows);
     tcase_add_test(tc, false_label_sums_do_not_spoil_the_constant);
+    tcase_add_test(tc, false_shares_of_classes_do_not_spoil_the_constant);
     tcase_add_test(tc, a_huge_post_does_not_hide_the_honest_losses);
     tcase_add_loop_test(tc, false_posts_neither_split_nor_hold_the_honest_nodes, 0, 2 * COUNT(false_posts));
+    tcase_add_loop_test(tc, an_attacker_cannot_split_nodes_that_stop_one_after_the_other, 0, 10);
     tcase_add_test(tc, an_equivocator_cannot_prevent_the_figure);
     tcase_add_test(tc, a_node_that_is_killed_in_the_posts_does_not_prevent_the_figure);
     tcase_add_loop_test(tc, an_attacker_that_falls_silent_for_one_node_cannot_exclude_it, 0, 50);

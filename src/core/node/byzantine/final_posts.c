@@ -27,7 +27,8 @@ enum {
 typedef enum { WAITING, ASKING, POSTS, MODELS, CONFIRMATIONS, OVER } post_stage;
 
 typedef struct {
-    uint32_t rounds_gone; /* of this node since the neighbour has ended */
+    double seen_at;       /* the last round of this node before the neighbour has ended */
+    uint32_t rounds_gone; /* of this node, from P2PI_ROBUST_STOP_SECONDS after that */
 } post_peer;
 
 struct p2pi_final_posts {
@@ -69,7 +70,7 @@ p2pi_final_posts_longest(const p2pi_node_state *node, const p2p_problem *problem
     if (node->values->tolerate == 0 || problem == NULL)
         return 0;
     const size_t dim = problem->dim <= P2PI_SMALL_MOST ? problem->dim : 0;
-    const size_t post = sizeof(double) * (P2PI_POST_MEANS + p2pi_label_means(&problem->labels) + dim * (dim + 2));
+    const size_t post = sizeof(double) * (P2PI_POST_MEANS + p2pi_count_means(&problem->labels) + dim * (dim + 2));
     const size_t model = can_send_model(node) ? node->dim * p2p_dtype_size(node->type) : 0;
 
     return FRAME_BYTES + P2PI_INPUT_HEAD + MAX(MAX(post, model), p2p_swarm_size(node->swarm) * P2PI_DIGEST);
@@ -92,7 +93,7 @@ p2pi_final_posts_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_fina
     self->late = (p2pi_late_inputs){ f, .is_excused = p2pi_arena_array(node->arena, sites, sizeof(bool)) };
     self->input = p2pi_arena_take(node->arena, p2pi_final_posts_longest(node, setup.problem));
     self->posts = p2pi_arena_array(node->arena, sites, sizeof *self->posts);
-    self->numbers = p2pi_arena_array(node->arena, sites * p2pi_post_size(&setup.shape), sizeof(double));
+    self->numbers = p2pi_arena_array(node->arena, sites * p2pi_site_post_size(&setup.shape), sizeof(double));
     self->is_covered = p2pi_arena_array(node->arena, sites, sizeof(bool));
     self->all = (p2pi_all_posts){ &self->setup.shape, NULL, self->posts, sites, f, setup.limit };
     self->result.is_covered = self->is_covered;
@@ -127,12 +128,20 @@ open_pass(p2pi_final_posts *self, size_t pass)
     return st;
 }
 
-void
-p2pi_final_posts_decline(p2pi_outbox *outbox, size_t i)
+static void
+decline_to(p2pi_outbox *outbox, size_t i)
 {
     const uint8_t tag = P2PI_NO_PASS;
 
     p2pi_outbox_control(outbox, i, P2PI_POST, 0, &tag, sizeof tag);
+}
+
+void
+p2pi_final_posts_decline(const p2pi_node_state *node, p2pi_outbox *outbox)
+{
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (node->sessions[i].greeted)
+            decline_to(outbox, i);
 }
 
 static bool
@@ -141,15 +150,22 @@ has_ended_run(const p2pi_node_edge *edge)
     return edge->leaving == P2PI_ENDS && edge->finished;
 }
 
-/* Test: a_node_that_stops_alone_does_not_wait_for_posts. */
+/*
+ * An attacker can end a node as soon as that node is asked to stop. The request of this node may still come, so it
+ * does not decline at once. Tests: an_attacker_cannot_split_nodes_that_stop_one_after_the_other,
+ * a_node_that_stops_alone_does_not_wait_for_posts.
+ */
 void
 p2pi_final_posts_round(p2pi_final_posts *self)
 {
     for (size_t i = 0; self != NULL && i < self->node->near.degree; i++) {
         const bool is_gone = has_ended_run(&self->node->edges[i]) && !p2pi_takes_part(self->node, i);
+        post_peer *peer = &self->of[i];
 
-        if (is_gone && ++self->of[i].rounds_gone == ROUNDS_TO_GO_ON)
-            p2pi_final_posts_decline(self->outbox, i);
+        if (!is_gone)
+            peer->seen_at = self->node->now;
+        if (self->node->now - peer->seen_at > P2PI_ROBUST_STOP_SECONDS && ++peer->rounds_gone == ROUNDS_TO_GO_ON)
+            decline_to(self->outbox, i);
     }
 }
 
@@ -210,7 +226,7 @@ begin_pass(p2pi_final_posts *self, post_stage stage, bool objects, size_t body)
 static size_t
 write_post(const p2pi_final_posts *self)
 {
-    const size_t size = p2pi_post_size(&self->setup.shape);
+    const size_t size = p2pi_site_post_size(&self->setup.shape);
     p2pi_writer w = p2pi_writer_of(self->input + P2PI_INPUT_HEAD, size * sizeof(double));
 
     for (size_t k = 0; k < size; k++)
@@ -261,9 +277,10 @@ common_subject(const p2pi_final_posts *self)
 static void
 read_post(const p2pi_final_posts *self, size_t rank, const p2pi_post *input)
 {
-    const p2pi_post_shape *shape = &self->setup.shape;
-    double *post = self->numbers + rank * p2pi_post_size(shape);
-    const bool is_valid = p2pi_post_read(shape, input->bytes + P2PI_INPUT_HEAD, input->len - P2PI_INPUT_HEAD, post);
+    const p2pi_site_post_shape *shape = &self->setup.shape;
+    double *post = self->numbers + rank * p2pi_site_post_size(shape);
+    const bool is_valid =
+        p2pi_site_post_read(shape, input->bytes + P2PI_INPUT_HEAD, input->len - P2PI_INPUT_HEAD, post);
 
     self->posts[rank] = is_valid ? post : NULL;
 }
@@ -314,8 +331,8 @@ confirm(p2pi_final_posts *self)
 static void
 release_post(const p2pi_final_posts *self, size_t rank)
 {
-    const p2pi_post_shape *shape = &self->setup.shape;
-    const size_t size = p2pi_post_size(shape), kept = p2pi_post_gradient_at(shape);
+    const p2pi_site_post_shape *shape = &self->setup.shape;
+    const size_t size = p2pi_site_post_size(shape), kept = p2pi_site_post_gradient_at(shape);
     double *post = self->numbers + rank * size;
 
     post[P2PI_POST_SLACK] = post[P2PI_POST_LOSS];
@@ -450,9 +467,7 @@ p2pi_final_posts_give_up(p2pi_final_posts *self)
     self->stage = OVER;
     self->result.figure = NAN;
     memset(self->is_covered, 0, self->all.sites * sizeof *self->is_covered);
-    for (size_t i = 0; i < self->node->near.degree; i++)
-        if (self->node->sessions[i].greeted)
-            p2pi_final_posts_decline(self->outbox, i);
+    p2pi_final_posts_decline(self->node, self->outbox);
 }
 
 static void

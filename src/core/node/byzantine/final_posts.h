@@ -20,11 +20,16 @@
 #include "core/node/common/outbox.h"
 #include "core/proof/own_post.h"
 
+/*
+ * Requests to stop a robust run count as one if they arrive within these seconds. Tuned; the benchmark is not recorded.
+ */
+enum { P2PI_ROBUST_STOP_SECONDS = 1 };
+
 typedef struct p2pi_final_posts p2pi_final_posts;
 
 typedef struct {
     p2p_problem *problem; /* borrowed */
-    p2pi_post_shape shape;
+    p2pi_site_post_shape shape;
     double weight; /* of this site */
     double limit;  /* of the figure */
 } p2pi_final_posts_setup;
@@ -37,15 +42,15 @@ typedef struct {
 
 /** Returns the bytes of the longest payload for this problem, which may be NULL. */
 size_t p2pi_final_posts_longest(const p2pi_node_state *node, const p2p_problem *problem);
-/** Send a neighbour the message that this node takes no part, so that it does not wait. */
-void p2pi_final_posts_decline(p2pi_outbox *outbox, size_t i);
+/** Send all neighbours the message that this node takes no part, so that they do not wait. */
+void p2pi_final_posts_decline(const p2pi_node_state *node, p2pi_outbox *outbox);
 
 /** It keeps the posts of faster sites from now on. The graph is complete. NULL: P2P_ENOMEM. */
 p2pi_final_posts *p2pi_final_posts_new(const p2pi_node_state *node, p2pi_outbox *outbox,
                                        p2pi_final_posts_setup setup);
 void p2pi_final_posts_free(p2pi_final_posts *self);
 
-/** A round is complete. A neighbour that has ended alone learns that this node goes on. */
+/** A round is complete, and no stop is requested. A neighbour that has ended alone learns that this node goes on. */
 void p2pi_final_posts_round(p2pi_final_posts *self);
 /** Process a POST message. Returns P2PI_INVALID or no change. */
 p2pi_change p2pi_final_posts_take(p2pi_final_posts *self, const p2pi_node_message *message);

@@ -189,7 +189,7 @@ struct p2pi_machine {
     } verdict;
     struct {                /* proving.c */
         p2p_proof obstacle; /* the reason why the run can prove nothing; P2P_PROOF_NONE: there is none */
-        p2pi_post_shape shape;
+        p2pi_site_post_shape shape;
         p2p_vec start; /* x_0 */
         double loss;   /* the answer of an own loop; -INFINITY: it has given none */
     } proof;

@@ -12,11 +12,6 @@
 #include <math.h>
 #include <string.h>
 
-/*
- * Seconds for which a robust node that was asked to stop waits for the votes of all others. Tuned; the benchmark is
- * not recorded.
- */
-enum { ROBUST_STOP_SECONDS = 1 };
 /* Seconds for which a node that leaves lets its round wait for a neighbour. Tuned; the benchmark is not recorded. */
 enum { LEAVE_SECONDS = 1 };
 /* A new session keeps a request to stop for this many times reset_pause. Tuned; the benchmark is not recorded. */
@@ -283,7 +278,7 @@ p2pi_ending_finish(p2pi_machine *self, p2p_end reason)
     send_bye(self);
     if (!self->node.stays)
         close_down(self);
-    else if (p2pi_linger_advance(self))
+    else if (p2pi_linger_advance(self) && !self->end.must_report) /* the last node has all byes, but no posts */
         stop_staying(self);
 }
 
@@ -436,8 +431,8 @@ p2pi_ending_merge_votes(p2pi_machine *self, size_t i, const p2pi_queued *vector)
 /*
  * A stop request to one node ends all nodes. If the aggregator tolerates Byzantine nodes, a request ends only the
  * nodes that received it. These nodes vote for the end, so that all nodes end after the same round if all received
- * it. After ROBUST_STOP_SECONDS, a node no longer waits for the others. It ends with the nodes that have received
- * the request by then. A node whose program has finished votes too, but waits for all others.
+ * it. After P2PI_ROBUST_STOP_SECONDS, a node no longer waits for the others. It ends with the nodes that have
+ * received the request by then. A node whose program has finished votes too, but waits for all others.
  */
 void
 p2pi_ending_vote(p2pi_machine *self)
@@ -445,11 +440,13 @@ p2pi_ending_vote(p2pi_machine *self)
     const p2pi_connectivity *graph = &self->node.graph;
     const bool exchanged = self->run.hops > 0 || self->node.near.degree == 0;
     const bool robust = self->node.tolerated > 0, stop_requested = !isnan(self->end.requested_at);
-    const bool decides = stop_requested && (!robust || self->node.now - self->end.requested_at > ROBUST_STOP_SECONDS);
+    const bool decides =
+        stop_requested && (!robust || self->node.now - self->end.requested_at > P2PI_ROBUST_STOP_SECONDS);
     const bool votes = (robust && stop_requested) || self->end.trained > 0;
 
     p2pi_termination_close(&self->termination, self->node.round, exchanged, votes, decides, graph->diameter);
-    p2pi_final_posts_round(self->final_posts);
+    if (!stop_requested)
+        p2pi_final_posts_round(self->final_posts);
     p2pi_verdict_round(self);
 }
 

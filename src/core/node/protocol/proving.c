@@ -9,6 +9,8 @@
 /* The limits of the figure without a `tolerance`. With the first, the model has three quarters of the possible gain. */
 static const double ERROR_LIMIT = 0.25;
 static const double LOSS_RATIO_LIMIT = 1;
+/* The place for the loss has this value until an own loop writes to it. */
+static const double NO_LOSS = -INFINITY;
 
 /* ---- the plan */
 
@@ -41,14 +43,14 @@ has_losses(const p2pi_machine *self)
                                    : problem->vt != NULL || problem->user.value != NULL;
 }
 
-static p2pi_post_shape
+static p2pi_site_post_shape
 shape_of(const p2pi_machine *self)
 {
     const p2p_problem *problem = self->provider->problem;
     const size_t sites = p2p_swarm_size(self->node.swarm), f = (size_t)self->values->tolerate;
 
-    return p2pi_post_shape_of(problem,
-                              has_exact_gradients(self) && !p2pi_figure_has_too_many_sets(sites, f, problem->dim));
+    return p2pi_site_post_shape_of(problem, has_exact_gradients(self) &&
+                                                !p2pi_figure_has_too_many_sets(sites, f, problem->dim));
 }
 
 /* Returns the reason why the run can prove nothing, or P2P_PROOF_NONE. A post would not pass the filter of a program. */
@@ -145,35 +147,33 @@ p2pi_proving_start(p2pi_machine *self)
 
 /* ---- the end */
 
-static void
-decline(const p2pi_machine *self)
+static bool
+has_result(const p2pi_machine *self)
 {
-    for (size_t i = 0; i < self->node.near.degree; i++)
-        if (self->node.sessions[i].greeted)
-            p2pi_final_posts_decline(self->outbox, i);
+    return self->end.reason == P2P_END_ROUNDS || self->end.reason == P2P_END_STOPPED;
 }
 
 /*
  * An attacker can hold one node in its last round for a timeout. A post then costs about two gradients for each entry, and
- * the slowest site has set the pace of the rounds.
+ * the slowest site has set the pace of the rounds. After a stop, the request of another node may come later, and that node
+ * then waits for votes.
  */
 static double
 seconds_for_posts(const p2pi_machine *self)
 {
     const double round = (self->node.now - self->run.began) / fmax(1, self->run.rounds);
     const double work = 2 * fmin((double)self->node.dim, P2PI_SMALL_MOST) * round;
+    const double for_stop = self->end.reason == P2P_END_STOPPED ? 2 * P2PI_ROBUST_STOP_SECONDS : 0;
 
-    return 2 * self->values->round_timeout + fmin(work, self->values->connect_timeout);
+    return for_stop + 2 * self->values->round_timeout + fmin(work, self->values->connect_timeout);
 }
 
 bool
 p2pi_proving_begin(p2pi_machine *self)
 {
-    const bool has_result = self->end.reason == P2P_END_ROUNDS || self->end.reason == P2P_END_STOPPED;
-
-    if (self->proof.obstacle == P2P_PROOF_NO_POSTS && has_result)
-        decline(self);
-    if (self->final_posts == NULL || !has_result || isnan(self->run.began))
+    if (self->proof.obstacle == P2P_PROOF_NO_POSTS && has_result(self))
+        p2pi_final_posts_decline(&self->node, self->outbox);
+    if (self->final_posts == NULL || !has_result(self) || isnan(self->run.began))
         return false;
     p2pi_final_posts_begin(self->final_posts, p2pi_engine_iterate(self->engine), p2p_view_of(self->proof.start),
                            seconds_for_posts(self));
@@ -194,21 +194,18 @@ p2pi_proving_wanted_value(p2pi_machine *self)
     return own != NULL && p2pi_own_post_wants_loss(own) ? &self->proof.loss : NULL;
 }
 
-/* The answers show that the program has nothing to post. */
-static void
-withdraw_post(p2pi_machine *self)
-{
-    self->proof.obstacle = P2P_PROOF_NO_POSTS;
-    p2pi_final_posts_give_up(self->final_posts);
-}
-
+/* An own loop shows only now whether it computes losses. This depends on its code, so an attacker cannot cause it. */
 static p2p_status
 take_answer(p2pi_machine *self, p2pi_own_post *own)
 {
+    const bool has_loss = self->proof.loss != NO_LOSS;
+
     self->verdict.awaited = self->verdict.reported = 0;
-    if (self->proof.shape.kind == P2PI_BY_LOSSES && self->proof.loss == -INFINITY)
-        withdraw_post(self);
-    return p2pi_own_post_answer(own, self->proof.loss, p2p_view_of(self->setup.gradient));
+    if (self->proof.shape.kind == P2PI_BY_LOSSES && !has_loss) {
+        self->proof.obstacle = P2P_PROOF_NO_POSTS;
+        p2pi_final_posts_give_up(self->final_posts);
+    }
+    return p2pi_own_post_answer(own, has_loss ? self->proof.loss : NAN, p2p_view_of(self->setup.gradient));
 }
 
 void
@@ -221,8 +218,6 @@ p2pi_proving_step(p2pi_machine *self)
         st = p2pi_own_post_run(own);
     else if (self->verdict.awaited > 0)
         st = take_answer(self, own);
-    if (p2pi_own_post_is_random(own))
-        withdraw_post(self);
     if (!p2pi_final_posts_are_open(self->final_posts))
         return;
     if (st != P2P_OK || p2pi_own_post_question(own).data == NULL) {
@@ -231,7 +226,7 @@ p2pi_proving_step(p2pi_machine *self)
     }
     self->run.point = p2pi_own_post_question(own);
     self->run.draw = self->node.round + p2pi_own_post_repeats(own);
-    self->proof.loss = -INFINITY;
+    self->proof.loss = NO_LOSS;
     self->verdict.awaited = self->provider->problem->layer_count;
 }
 
@@ -267,10 +262,9 @@ bool
 p2pi_proving_describe(const p2pi_machine *self, p2p_verdict *v)
 {
     const p2pi_proved *proved = p2pi_final_posts_result(self->final_posts);
-    const bool has_result = self->end.reason == P2P_END_ROUNDS || self->end.reason == P2P_END_STOPPED;
 
     v->proof = self->proof.obstacle;
-    if (self->final_posts == NULL || !has_result || self->proof.obstacle != P2P_PROOF_NONE)
+    if (self->final_posts == NULL || !has_result(self) || self->proof.obstacle != P2P_PROOF_NONE)
         return false;
     v->proof = proof_of(proved, self->node.rank);
     v->outcome = v->proof == P2P_PROOF_GIVEN ? P2P_APPROXIMATE : P2P_NOT_CONVERGED;
