@@ -35,6 +35,16 @@ print_uncovered_names(const site_shares *self, const p2p_verdict *verdict, FILE 
     }
 }
 
+/* The outcome "not converged" does not say whether the model is of any use. */
+static void
+print_advice(const p2p_verdict *verdict, FILE *out)
+{
+    if (verdict->proof == P2P_PROOF_UNCOVERED)
+        fputs("the model meets the limit for the covered sites; check the data of the others\n", out);
+    else if (verdict->proof == P2P_PROOF_ABOVE_LIMIT && verdict->measure == P2P_MEASURE_LOSS_RATIO)
+        fputs("more rounds may lower this loss, unless an attacker or an unusual site raises it\n", out);
+}
+
 void
 site_shares_print(const site_shares *self, const p2p_verdict *verdict, FILE *out)
 {
@@ -43,6 +53,7 @@ site_shares_print(const site_shares *self, const p2p_verdict *verdict, FILE *out
     if (robust || self->attack != NULL)
         print_heading(self, out);
     print_uncovered_names(self, verdict, out);
+    print_advice(verdict, out);
 }
 
 void

@@ -72,8 +72,8 @@ log_outliers(const p2pi_proposals *self, unsigned phase, const p2pi_numbers *own
 
         if (p != NULL && is_outlier(p->own.values[k], result))
             p2pi_quorum_ignore(self->node, i, P2PI_PROPOSE, "%s %.3g instead of %.3g",
-                               phase == 0 && k == 0 ? "the smoothness L =" : "a constant of", p->own.values[k],
-                               result);
+                               phase == 0 && k == 0 ? "the smoothness L =" : "a constant for the step size of",
+                               p->own.values[k], result);
     }
 }
 
