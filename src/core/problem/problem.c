@@ -133,7 +133,6 @@ no_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
     return p2p_fail(P2P_ENOTSUP, "a part of the layers has no gradient of its own: use the point functions");
 }
 
-/* A layer that is cut becomes one column. */
 static p2p_optimiser
 optimiser_of_range(const p2p_problem *whole, size_t from, size_t dim)
 {
@@ -147,6 +146,7 @@ optimiser_of_range(const p2p_problem *whole, size_t from, size_t dim)
     return range;
 }
 
+/* A layer that is cut becomes one column. */
 p2p_status
 p2pi_problem_of_range(p2p_problem **out, const p2p_problem *whole, size_t from, size_t dim)
 {
