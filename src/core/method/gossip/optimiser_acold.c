@@ -47,6 +47,16 @@ lacks_sizes(const p2pi_optimiser_acold *self, const p2p_context *m)
     return has_sizes(self) && m->round > 0 && self->rounds == 0;
 }
 
+/*
+ * Until a node that joins has sent its levels, its edges assume the size 1 for it. Between two such nodes, small
+ * gradients would get huge duals. Test: test_two_neighbours_that_return_together_keep_small_duals.
+ */
+static bool
+lacks_levels(const p2pi_optimiser_acold *self, const p2p_context *m)
+{
+    return has_sizes(self) && self->sizes.exchanges == 0 && !p2pi_gradient_sizes_are_due(&self->sizes, m);
+}
+
 /* ---- a round */
 
 /* The program gets d_i with the point, because a silent edge fades between two rounds (fading.h). */
@@ -76,7 +86,7 @@ take_rates(p2pi_optimiser_acold *self, p2p_context *m)
     for (size_t i = 0; i < self->layer_count; i++) {
         const double given = self->program->rates[i];
         const double rate = fmax(given, kept * p2pi_entry(p2p_view_of(self->recent), i));
-        const bool has_trained = given > 0 && !lacks_sizes(self, m);
+        const bool has_trained = given > 0 && !lacks_sizes(self, m) && !lacks_levels(self, m);
 
         if (!(given >= 0 && given <= FLT_MAX))
             return p2p_fail(P2P_EINVAL, "optimiser: the rate of layer %s is %g: expected 0 to %g",
@@ -154,8 +164,15 @@ static const p2p_stage optimiser_round = { at_x, send_y, NULL, update_d_and_x };
 
 /* ---- start */
 
+static bool
+is_fine(const p2pi_compression *c)
+{
+    return c->loss == P2PI_EXACT || (c->loss == P2PI_GENTLE && c->error < P2PI_LARGE_ERROR);
+}
+
 /*
- * With a fine compressor, gossip = 2 / (gap + beta) mixes fastest. Coarse compressors need the gains of cold.
+ * With a fine compressor, gossip = 2 / (gap + beta) mixes fastest. Coarse compressors need the gains of cold, with
+ * which the duals follow the optimiser too slowly.
  * *flags: those of e.
  */
 static p2p_status
@@ -166,7 +183,10 @@ choose_gains(p2p_context *m, double *gossip, double *dual, unsigned *flags)
     p2pi_compression c;
 
     P2P_TRY(p2pi_compressor_class_of(m, &c));
-    if (beta > 0 && (c.loss == P2PI_EXACT || (c.loss == P2PI_GENTLE && c.error < P2PI_LARGE_ERROR)))
+    if (beta > 0 && !is_fine(&c))
+        p2p_warn(m, "method \"acold\": the compressor is too coarse for an optimiser, so the model can be far less "
+                    "accurate: use qinf:bits=4, and more steps in a round");
+    if (beta > 0 && is_fine(&c))
         p2pi_if_auto(gossip, fmin(2 / (m->setting->gap + beta), GOSSIP_MOST / beta));
     P2P_TRY(p2pi_cold_gains(m, gossip, dual, &c));
     if (has_automatic_dual)
