@@ -82,7 +82,7 @@ P2P_API p2p_status p2p_node_check_successor(p2p_node *self, const p2p_node_confi
 P2P_API int p2p_node_wants_value(const p2p_node *self);
 /** Let the last check of SGD ask an own loop for values and gradients too. Call this before the first p2p_node_next. */
 P2P_API void p2p_node_offer_answers(p2p_node *self);
-/** Give the wanted value, before the gradient. */
+/** Give the wanted value, before the gradient. A value that is not finite counts as infinite. */
 P2P_API void p2p_node_give_value(p2p_node *self, double value);
 /** Returns the mean of these values at the result. NaN: the run has not met its tolerance, or a node has given none. */
 P2P_API double p2p_node_mean_value(const p2p_node *self);

@@ -241,7 +241,7 @@ p2p_node_give_value(p2p_node *self, double value)
     double *wanted = p2pi_machine_wanted_value(self->driver.machine);
 
     if (wanted != NULL)
-        *wanted = value;
+        *wanted = isfinite(value) ? value : INFINITY; /* NaN stands for a value that nobody has given */
 }
 
 double

@@ -108,11 +108,12 @@ p2pi_scores_no_better(const p2pi_scores *self, const p2p_problem *problem)
     const bool has_constant = problem->for_sgd != NULL;
     const double other = p2pi_scores_mean(self, has_constant ? P2PI_SCORE_CONSTANT_VALUE : P2PI_SCORE_START_VALUE);
     const double margin = SIMILAR * fabs(other);
+    const double value = p2pi_scores_mean(self, P2PI_SCORE_VALUE);
     double limit = has_constant ? other - margin : other;
 
     if (has_arrived(self))
         limit = problem->has_penalty ? other + margin : other;
-    if (isnan(other) || p2pi_scores_mean(self, P2PI_SCORE_VALUE) < limit)
+    if (isnan(other) ? !isinf(value) : value < limit)
         return P2P_LIKE_NONE;
     return has_constant ? P2P_LIKE_CONSTANT : P2P_LIKE_START;
 }

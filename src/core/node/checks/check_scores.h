@@ -38,7 +38,10 @@ p2pi_scores p2pi_scores_at(p2p_problem *problem, p2p_problem *validation, p2p_vi
 void p2pi_scores_add(p2pi_scores *self, const p2pi_scores *other);
 /** Returns NaN if the score is unknown. */
 double p2pi_scores_mean(const p2pi_scores *self, int score);
-/** Compare the model with the best constant of the problem. If that is unknown, compare it with the start. */
+/**
+ * Compare the model with the best constant of the problem. If that is unknown, compare it with the start. An infinite
+ * loss is no better than an unknown start.
+ */
 p2p_likeness p2pi_scores_no_better(const p2pi_scores *self, const p2p_problem *problem);
 
 #endif

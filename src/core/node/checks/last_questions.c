@@ -93,6 +93,17 @@ compute_gradient(p2pi_optimality *self)
     return p2pi_problem_unchecked_grad(self->problem, point_of(self), count > 0 ? rows : NULL, count, self->work);
 }
 
+/* As in p2p_node_give_value, NaN stands only for a loss that nobody has given. */
+static double
+compute_value(const p2pi_optimality *self)
+{
+    if (!wants_value(self) || self->problem->user.value == NULL)
+        return NAN;
+    const double value = p2pi_own_value(self->problem, point_of(self));
+
+    return isfinite(value) ? value : INFINITY;
+}
+
 /* A node that has resumed or joined does not know x_0. A site without a loss makes the pooled one unknown. */
 p2p_status
 p2pi_check_question_program(p2pi_optimality *self)
@@ -109,11 +120,9 @@ p2pi_check_question_program(p2pi_optimality *self)
     self->sums.given_value = NAN;
     self->sums.need = P2PI_NEEDS_POINT;
     while (!(self->flags & P2PI_CHECKS_ASK) && self->sums.need != P2PI_NEEDS_NOTHING) {
-        const bool has_value = wants_value(self) && self->problem->user.value != NULL;
-
         if (wants_gradient(self))
             P2P_TRY(compute_gradient(self));
-        take_answer(self, has_value ? p2pi_own_value(self->problem, point_of(self)) : NAN, p2p_view_of(self->work));
+        take_answer(self, compute_value(self), p2p_view_of(self->work));
     }
     return P2P_OK;
 }
