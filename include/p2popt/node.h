@@ -395,7 +395,8 @@ P2P_API void p2p_node_stop(p2p_node *self);
 /**
  * Own loop with an optimiser: the program has done its last step. Go on calling p2p_node_next, without further steps,
  * until P2P_EVENT_END. The node relays the gossip until all nodes in reach have finished. All then get the mean of
- * their models and one verdict, with P2P_END_STOPPED. It lacks a site that has trained in less than half of the rounds.
+ * their models and one verdict, with P2P_END_STOPPED. It lacks a site after whose end the others have trained for more
+ * than 12 rounds, and for more than a fifth of the rounds of that site.
  *
  * @return P2P_OK; P2P_ENOTSUP: the method does not use the optimiser; P2P_EINVAL: the node is not in its rounds.
  */

@@ -18,7 +18,7 @@ from .errors import Diverged, Error, InvalidArgument, NotSupported, ProtocolErro
 from .local import LocalProblem, LocalResult, solve_local
 from .minimizing import Solution, minimize, solve_vi
 from .model import Model, load_model
-from .node import Node, OptimiserArrays, Report
+from .node import Node, Report
 from .results import plot, read_run
 from .simulation import Simulation, simulate
 from .solving import Result, solve
@@ -40,7 +40,6 @@ __all__ = [
     "Model",
     "Node",
     "NotSupported",
-    "OptimiserArrays",
     "Outcome",
     "ProtocolError",
     "Refused",

@@ -102,15 +102,15 @@ def _run_node(swarm: Swarm, objective: Objective, x0: np.ndarray, callback: Any,
     """A limit of the rounds does not switch off the checks, because the caller asks for a verdict."""
     x, g, reported = x0.copy(), np.zeros_like(x0), 0
     with Node(swarm.with_defaults(tolerance="auto"), x, g, **problem) as node:
-        node.offer_losses()
+        node._offer_losses()
         while node.next():
             if callback is not None and node._read(iterate := np.empty_like(x)) and node.round > reported:
                 reported = node.round
                 if _wants_to_stop(callback, iterate):
                     callback = None
                     node.stop()
-            if objective.has_value and node.wants_loss:
-                node.give_loss(objective.value(x))
+            if objective.has_value and node._wants_loss:
+                node._give_loss(objective.value(x))
             g[:] = objective.gradient(x)
         value = lib.p2p_node_mean_value(node._node) if objective.has_value else None
     if callback is not None and node.round > reported:

@@ -173,7 +173,7 @@ def report_of(node: Any, nodes: int) -> Report:
 
 
 class OptimiserArrays:
-    """The arrays that an optimiser shares with its node; p2p_optimiser(3) explains them.
+    """The arrays that p2popt.torch shares with its node; p2p_optimiser(3) explains them.
 
     Args:
         dual: array like x, with zeros. The program adds it to each gradient.
@@ -219,7 +219,6 @@ class Node:
         set: set or regulariser of p2popt-problems(7), such as "simplex", or one for each layer: "simplex|none".
         lower, upper: bounds of x, as a number or an array of d entries. Infinite entries are no bounds. With `set`,
             only entries under "none", "l1" or "simplex" may have bounds. All nodes need the same set and bounds.
-        optimiser: without g: lets the default method correct the gradients of the optimiser of the program.
         kept: data that belong to the model: at most 64 KiB plus four times the size of x, and 1 GiB.
         state: a result of `state`, from which the node resumes.
         state_folder: an existing folder in which a service keeps its last good model; see p2popt-seats(7).
@@ -245,10 +244,10 @@ class Node:
         set: str | None = None,
         lower: ArrayLike | None = None,
         upper: ArrayLike | None = None,
-        optimiser: OptimiserArrays | None = None,
         kept: bytes = b"",
         state: bytes | None = None,
         state_folder: str | os.PathLike[str] | None = None,
+        _optimiser: OptimiserArrays | None = None,
     ) -> None:
         rows = _layer_table(layers or {}, formats or {})
         table = ffi.new("p2p_layer[]", rows)
@@ -259,16 +258,16 @@ class Node:
         own.set, own.lower, own.upper = spec, *bounds
         if g is not None:
             own.g = vector(g, True)
-        if optimiser is not None and optimiser.rates.size != max(len(rows), 1):
-            raise InvalidArgument(f"{optimiser.rates.size} rates: expected {max(len(rows), 1)}, one for each layer")
-        own.optimiser = ffi.NULL if optimiser is None else optimiser._struct
+        if _optimiser is not None and _optimiser.rates.size != max(len(rows), 1):
+            raise InvalidArgument(f"{_optimiser.rates.size} rates: expected {max(len(rows), 1)}, one for each layer")
+        own.optimiser = ffi.NULL if _optimiser is None else _optimiser._struct
         self.swarm = swarm.replace(dtype=f"f{8 * x.itemsize}")
         self._event = sized("p2p_event")
         self._verdict: Verdict | None = None
         self._missing: list[int] = []  # the ranks that the last mean has left out
         self._handle = ffi.new("p2p_node **")
         self._cleanup = contextlib.ExitStack()
-        borrowed = self.swarm, x, g, optimiser
+        borrowed = self.swarm, x, g, _optimiser
         self._close = weakref.finalize(self, _destroy, self._handle, os.getpid(), self._cleanup, *borrowed)
         saving = self._resume_from(state) if state else {}
         if state_folder is not None:
@@ -429,27 +428,27 @@ class Node:
         return status == lib.P2P_OK
 
     @property
-    def uses_optimiser(self) -> bool:
-        """Whether the method uses the argument `optimiser`."""
+    def _uses_optimiser(self) -> bool:
+        """Whether the method uses the argument `_optimiser`."""
         return bool(lib.p2p_node_uses_optimiser(self._node))
 
-    def finish(self) -> None:
-        """If `uses_optimiser`: the program has done its last step. Call `next` until it returns False.
+    def _finish(self) -> None:
+        """If `_uses_optimiser`: the program has done its last step. Call `next` until it returns False.
 
         The run ends when all nodes have finished. x is then the mean of their models.
         """
         check(lib.p2p_node_finish(self._node))
 
-    def offer_losses(self) -> None:
-        """Before the first `next`: let the last check ask for losses; see `wants_loss`."""
+    def _offer_losses(self) -> None:
+        """Before the first `next`: let the last check ask for losses; see `_wants_loss`."""
         lib.p2p_node_offer_answers(self._node)
 
     @property
-    def wants_loss(self) -> bool:
-        """Whether x is a point of a check. The program may then call `give_loss` before `next`."""
+    def _wants_loss(self) -> bool:
+        """Whether x is a point of a check. The program may then call `_give_loss` before `next`."""
         return bool(lib.p2p_node_wants_value(self._node))
 
-    def give_loss(self, loss: float) -> None:
+    def _give_loss(self, loss: float) -> None:
         """Give the loss of this site at x."""
         lib.p2p_node_give_value(self._node, loss)
 

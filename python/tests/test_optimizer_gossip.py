@@ -1,5 +1,6 @@
 """The default method of Optimizer: Adam, AdamW and SGD rest where the gradients of all sites cancel."""
 
+import contextlib
 import copy
 import io
 import os
@@ -16,6 +17,7 @@ from torch.optim import SGD, Adam, AdamW
 from training import digits, flat, loss_of, network, train
 
 import p2popt
+from p2popt.node import OptimiserArrays
 from p2popt.torch import DataParallel, Optimizer
 
 # The optimum of the sum is 7.5. The updates of Adam cancel near 0.
@@ -287,6 +289,52 @@ def test_the_training_goes_on_after_a_parameter_is_unfrozen():
     assert result == pytest.approx((7.5, 7.5), abs=0.1)
 
 
+def test_unfreezing_with_a_far_lower_rate_keeps_the_duals_small():
+    def node(swarm, rank):
+        model, largest = point(1, 1), 0
+        inner = Adam(model, 0.1)
+        optimizer = Optimizer(inner, model, swarm)
+        model[1].requires_grad_(False)
+        descend(model, optimizer, rank, 20)
+        model[1].requires_grad_(True)
+        inner.param_groups[0]["lr"] = 1e-5
+        for _ in range(60):
+            descend(model, optimizer, rank, 1)
+            largest = max(largest, inner.state[model[0]]["exp_avg"].abs().item())
+        return largest
+
+    assert max(ring().run(node)) < 90 * 2
+
+
+@pytest.mark.parametrize("set_to_none", [False, True])
+def test_a_step_may_reset_the_gradients(set_to_none):
+    class Resetting(SGD):
+        def step(self):
+            super().step()
+            self.zero_grad(set_to_none)
+
+    def node(swarm, _rank):
+        model = point()
+        optimizer = Optimizer(Resetting(model, 0.1), model, swarm)
+        for _ in range(10):
+            model[0].sum().backward()
+            optimizer.step()
+        assert (model[0].grad is None) == set_to_none
+        return model[0].item()
+
+    assert ring(2).run(node) == pytest.approx([-1, -1], abs=0.01)
+
+
+@pytest.mark.parametrize("compressor, warns", [("qinf:bits=4", False), ("qinf:bits=2", True), ("topk:k=1%", True)])
+def test_a_coarse_compressor_gets_a_warning(compressor, warns, caplog):
+    def node(swarm, _rank):
+        model = point(1000)
+        Optimizer(adam(model), model, swarm).connect()
+
+    ring(2, compressor=compressor).run(node)
+    assert ("too coarse" in caplog.text) == warns
+
+
 # ---- the end
 
 
@@ -318,7 +366,7 @@ def test_a_model_that_has_learnt_nothing_is_no_success():
     assert ring().run(node) == ["not converged"] * 4
 
 
-def test_the_others_go_on_learning_after_a_site_has_finished(caplog):
+def test_the_others_go_on_learning_after_a_site_has_finished():
     def node(swarm, rank):
         model = point()
         optimizer = Optimizer(adam(model), model, swarm)
@@ -327,7 +375,80 @@ def test_the_others_go_on_learning_after_a_site_has_finished(caplog):
         return model[0].item(), optimizer.verdict.outcome, optimizer.verdict.missing
 
     assert ring().run(node) == [(pytest.approx(90 / 11, abs=0.1), "partial", (0,))] * 4
-    assert caplog.text.count("may have forgotten its data") == 1
+
+
+def test_a_site_that_finishes_in_the_second_half_is_missing():
+    def node(swarm, rank):
+        model = point()
+        optimizer = Optimizer(adam(model), model, swarm)
+        descend(model, optimizer, rank, 170 if rank == 3 else 300, falling(optimizer))
+        optimizer.leave()
+        return optimizer.verdict.outcome, optimizer.verdict.missing
+
+    assert ring().run(node) == [("partial", (3,))] * 4
+
+
+@pytest.mark.parametrize("loss", [None, np.nan, np.inf, -np.inf])
+def test_a_loss_that_is_not_finite_is_no_success_after_a_resume(loss):
+    def node(swarm, rank, saved=None):
+        model = point()
+        optimizer = Optimizer(adam(model), model, swarm, loss=loss and (lambda: loss if rank else 1))
+        if saved:
+            optimizer.load_state_dict(saved[rank])
+        descend(model, optimizer, rank, 8)
+        state = copy.deepcopy(optimizer.state_dict())
+        optimizer.leave()
+        return optimizer.verdict.outcome if saved else state
+
+    states = ring(2).run(node)
+    outcomes = ring(2).run(lambda swarm, rank: node(swarm, rank, states))
+    assert outcomes == ["not converged" if loss else "approximate"] * 2
+
+
+def test_the_start_value_has_the_first_statistics():
+    def node(swarm, rank):
+        model = network(norm=nn.BatchNorm1d)
+        optimizer = Optimizer(AdamW(model.parameters(), 0.01), model, swarm, loss=lambda: loss_of(model, rank, 0))
+        optimizer.connect()
+        first = loss_of(model.eval(), rank, 0).item()
+        train(model.train(), optimizer, rank, range(20))
+        optimizer.leave()
+        return first, optimizer.verdict.start_value
+
+    firsts, start_values = zip(*ring(2).run(node))
+    assert start_values == pytest.approx([np.mean(firsts)] * 2)
+
+
+@pytest.mark.filterwarnings("ignore:.*no better than the start")
+@pytest.mark.parametrize("keys", [{}, {"rounds": 10}], ids=["in leave", "in step"])
+def test_a_loss_that_raises_leaves_the_common_model(keys):
+    def node(swarm, rank):
+        model = point()
+        optimizer = Optimizer(adam(model), model, swarm, loss=lambda: 1 / rank)
+        with pytest.raises(ZeroDivisionError) if rank == 0 else contextlib.nullcontext():
+            descend(model, optimizer, 3, 40)
+            optimizer.leave()
+        return model[0].item(), optimizer.verdict.outcome
+
+    (result,) = set(ring(2, **keys).run(node))
+    assert result == (pytest.approx(10, abs=3), "not converged")
+
+
+@pytest.mark.parametrize("error, waits", [(ValueError, False), (StopIteration, True)])
+def test_a_node_with_an_error_does_not_wait_for_the_others(error, waits):
+    def node(swarm, rank):
+        model = point()
+        optimizer = Optimizer(adam(model), model, swarm)
+        with contextlib.suppress(error):
+            try:
+                descend(model, optimizer, rank, 40 if rank else 8)
+                if rank == 0:
+                    raise error
+            finally:
+                optimizer.leave()
+        return optimizer.round
+
+    assert (ring(3).run(node)[0] >= 10) == waits
 
 
 # ---- faults
@@ -376,6 +497,27 @@ def test_a_node_that_returns_gets_the_second_moments():
     ratios = moments[2][0] / moments[1][0]
     assert accuracy > 0.92 and outcome == "approximate"
     assert moments[2][1] > 108 and 1 / 3 < ratios.min() and ratios.max() < 3
+
+
+def test_two_neighbours_that_return_together_keep_small_duals():
+    """The gradients are far below 1, which is the size of a node that has not yet sent its levels."""
+    simulation, scale = ring(compute=0.08), 1e-6
+
+    def life(swarm, rank, rounds):
+        model, largest = point(), 0
+        optimizer = Optimizer(Adam(model, 0.05, eps=1e-12), model, swarm)
+        while optimizer.round < rounds:
+            descend(model, optimizer, rank, 4, loss=lambda *given: scale * parabola(*given))
+            largest = max(largest, optimizer.state[model[0]]["exp_avg"].abs().item())
+        return optimizer, largest
+
+    def node(swarm, rank):
+        if rank in (2, 3):
+            kill(life(swarm, rank, 18)[0])
+            simulation.sleep(0.5)
+        return life(swarm, rank, 50)[1]
+
+    assert max(simulation.run(node)) < 90 * 2 * scale
 
 
 @pytest.mark.parametrize("saved_at", [2, 34, 40])
@@ -449,8 +591,8 @@ def test_adam_and_sgd_refuse_each_other():
 )
 def test_a_program_with_its_own_optimiser_learns_of_its_mistakes(keys, arrays, message):
     def node(swarm, _rank):
-        shared = p2popt.OptimiserArrays(**copy.deepcopy({"dual": np.zeros(3), "rates": np.zeros(1), **arrays}))
-        with p2popt.Node(swarm, np.zeros(3), optimiser=shared) as own:
+        shared = OptimiserArrays(**copy.deepcopy({"dual": np.zeros(3), "rates": np.zeros(1), **arrays}))
+        with p2popt.Node(swarm, np.zeros(3), _optimiser=shared) as own:
             while own.next():
                 shared.rates[:] = arrays.get("rates", 0)
 

@@ -13,6 +13,7 @@ HANDLE = Path(p2popt.__file__).parent / "torch/data_parallel.py"
 PRIVATE = re.compile(r"_[A-Za-z]\w*")
 FRAMES = {"inspect", "traceback", "f_back", "f_globals", "f_locals", "tb_frame"}
 OWN_OR_DOCUMENTED = {"_point", "_is_alone", "_fields"}  # of Node, and of a named tuple
+OWN_OR_DOCUMENTED |= {"_uses_optimiser", "_finish", "_offer_losses", "_wants_loss", "_give_loss"}  # of Node
 
 
 def definitions(source):

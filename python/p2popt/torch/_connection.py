@@ -78,8 +78,8 @@ class Connection:
 
     def _reopen(self) -> None:
         """The first round of the new run combines the values that the nodes had. It repeats the last round number."""
-        self._close()
-        own = [(p, p.detach().clone()) for p in parameters_of(self.optimizer) if p.requires_grad]
+        differing = [] if self._close() else parameters_of(self.optimizer)
+        own = [(p, p.detach().clone()) for p in differing if p.requires_grad]
         replica = self._open_again()
         while own:
             parameter, value = own.pop()
@@ -94,10 +94,12 @@ class Connection:
         finally:
             notice.cancel()
 
-    def _close(self) -> None:
-        """Free the vectors of the old run before the new one allocates its own."""
+    def _close(self) -> bool:
+        """Free the vectors of the old run before the new one allocates its own. The result is that of `hand_over`."""
         old = self.open()
-        old.node.mean(0, quiet=True)
+        last = old.round
+        has_one_model = old.hand_over()
         old.disconnect()
         old.node.close()
-        self.replica, self._earlier = None, old.round - 1
+        self.replica, self._earlier = None, last - 1
+        return has_one_model

@@ -68,6 +68,16 @@ class _Layer:
             return dense if gradient is None else dense.add_(gradient)
         return torch.add(gradient.detach(), self.on_device, alpha=sign, out=self._spare(gradient))
 
+    def restore(self, gradient: torch.Tensor | None) -> None:
+        """Put the gradient of the program back. A hook or a subclass may have called zero_grad in the step."""
+        used = self.parameter.grad
+        if used is None:
+            return
+        begins_with_zero = used[(0,) * used.dim()] == 0  # this mostly saves a pass over all entries
+        if gradient is not None and begins_with_zero and not real(used).any():
+            gradient.detach().zero_()
+        self.parameter.grad = gradient
+
     def _spare(self, gradient: torch.Tensor) -> torch.Tensor:
         """The node needs `squares` only in a round. A new tensor in each step would cost time and memory."""
         fits = (gradient.dtype, gradient.device) == (self.squares.dtype, self.squares.device)
@@ -104,7 +114,7 @@ class Correction:
             yield
         finally:
             for _, layer, gradient in trained:
-                layer.parameter.grad = gradient
+                layer.restore(gradient)
         for index, layer, _ in trained:
             rate, lag = layer.rate_and_lag()
             self.rates[index] += rate if self.rates[index] > 0 else rate * (1 + lag)

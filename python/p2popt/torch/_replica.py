@@ -24,14 +24,9 @@ from ._vector import Vector, checksum, real
 ENDLESS = 4_000_000_000  # the maximum of the swarm key `rounds`
 _HEAD = struct.Struct("<Q")  # begins the kept data: the rounds of earlier runs
 _USUAL_STEPS = 4  # in a round of acold, as P2PI_USUAL_LOCAL_STEPS
-_LONG_WAIT = 0.2  # share of its own rounds after which a finished node warns. Not tuned
 _BIASED = (
     "the nodes average the updates of %s, not its gradients. If their data differ, the result is biased and can be "
     "much worse than with DDP: Adam and AdamW have no such bias with the gossip of p2popt-networks(7)"
-)
-_EARLY = (
-    "node %d has finished after round %d, and the other nodes have trained until round %d, so the model may have "
-    "forgotten its data: let all nodes do the same number of steps"
 )
 
 
@@ -98,7 +93,7 @@ class Replica:
         self._next_refresh = 0.0
         self._statistics = Statistics(model, statistics, swarm.rank)
         self._model = model
-        self._loss: Callable[[], Any] = lambda: math.nan  # a forward pass in the constructor would connect again
+        self._loss: Callable[[], Any] | None = None  # a forward pass in the constructor would connect again
         self._has_joined = False  # and has not completed a round since
         state = saved["method"].cpu().numpy().tobytes() if "method" in saved else None
         if "start" in saved:
@@ -107,14 +102,14 @@ class Replica:
         own = zlib.crc32(vector.x)
         kept = _HEAD.pack(earlier or 0) + self._constants.pack()
         correction = Correction(optimizer, vector) if is_correctable(optimizer) else None
-        memory = dict(layers=vector.shapes, formats=vector.formats, optimiser=correction and correction.shared)
+        memory = dict(layers=vector.shapes, formats=vector.formats, _optimiser=correction and correction.shared)
         self.node = Node(adapt(swarm), vector.x, **memory, kept=kept, state=state)
         try:
             self._rounds = int(self.node.swarm["rounds"])
-            self._correction = correction if self.node.uses_optimiser else None
+            self._correction = correction if self.node._uses_optimiser else None
             self._every = options.every or (_USUAL_STEPS if self._correction else 1)
             if self._correction and options.loss:
-                self.node.offer_losses()
+                self.node._offer_losses()
             if earlier is None and len(swarm) > 1:
                 self._warn_of_bias()
             self._advance()
@@ -125,7 +120,8 @@ class Replica:
             if self.round == 0 and earlier is None and zlib.crc32(vector.x) != own:
                 logger.warning(OTHER_WEIGHTS, swarm.rank, "the swarm")
             self._start(saved)
-            self._loss = options.loss or self._loss
+            self._loss = options.loss
+            self._first = zlib.crc32(vector.x), self._statistics.common
             _return_free_memory()  # the message with the first model
         except BaseException:
             self.node.close()
@@ -167,20 +163,35 @@ class Replica:
         self._vector.store()
         self.running = self.node.next()
         self._vector.load()
-        if self._correction and (not self.running or self.node.wants_loss):
-            self._statistics.restore()  # the last round has no mean
-        while self.running and self.node.wants_loss:
-            self.node.give_loss(self._evaluate())
+        if self._correction and (not self.running or self.node._wants_loss):
+            self._answer_last_check()
+
+    def _answer_last_check(self) -> None:
+        """The model has the first weights during the check. So an error of the loss waits for the end of the check."""
+        error = None
+        while self.running and self.node._wants_loss:
+            try:
+                if self._loss:
+                    self.node._give_loss(math.nan if error else self._evaluate(self._loss))
+            except BaseException as raised:
+                error = raised
+                continue
             self.running = self.node.next()
             self._vector.load()
+        self._statistics.write(self._statistics.common)  # the last round has no mean
+        if error:
+            raise error
 
-    def _evaluate(self) -> float:
-        """In the mode of training, the loss would change the statistics of the common model."""
+    def _evaluate(self, loss: Callable[[], Any]) -> float:
+        """Weights need their own statistics. In the mode of training, the loss would change them."""
+        first_weights, first_statistics = self._first
+        is_first = zlib.crc32(self._vector.x) == first_weights
+        self._statistics.write(first_statistics if is_first else self._statistics.common)
         modes = {module: module.training for module in self._model.modules()}
         try:
             self._model.eval()
             with torch.no_grad():
-                return float(self._loss())
+                return float(loss())
         finally:
             for module, mode in modes.items():
                 module.training = mode
@@ -262,14 +273,22 @@ class Replica:
             self.exchange()
         if not self.running or not (self._correction or self.node.serve()):
             return
-        last = self.round
         if self._correction:
-            self.node.finish()
+            self.node._finish()
         while self.running:
             self._complete_round(has_trained=False)
-        votes = 2 * len(self.node.swarm)  # a bound on the rounds in which the nodes agree on the end
-        if self._correction and self.round - last > votes + _LONG_WAIT * last:
-            logger.warning(_EARLY, self.node.swarm.rank, last, self.round)
+
+    def hand_over(self) -> bool:
+        """Wait until all nodes are ready for a new run. Return True if they then have one model.
+
+        The gossip of COLD needs it. A new run would divide old differences by the new learning rate, which may be tiny.
+        """
+        if not self._correction:
+            self.node.mean(0, quiet=True)
+            return False
+        self._loss = None
+        self.finish()
+        return True
 
     def _has_changed(self) -> bool:
         """Return True if the program has changed the parameters after a complete round."""

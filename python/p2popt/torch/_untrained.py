@@ -66,7 +66,7 @@ class Statistics:
 
     def __init__(self, model: torch.nn.Module, names: list[str], rank: int) -> None:
         self._norms = BatchNorms(model if names else None, rank)
-        self._common: torch.Tensor | None = None  # the result of the last mean
+        self.common: torch.Tensor | None = None  # the result of the last mean, which is equal at all nodes
         # A module may replace its buffer, so the tensors are looked up each time.
         self._places = [(model.get_submodule(path), last) for path, _, last in (n.rpartition(".") for n in names)]
 
@@ -77,27 +77,27 @@ class Statistics:
         values = torch.cat([tensor.reshape(-1).cpu().double() for tensor in self._tensors()]).numpy()
         for piece in np.split(values, range(Node.MEAN_MAX - 1, values.size, Node.MEAN_MAX - 1)):
             _weighted_mean(node, piece, contributes)
-        self._common = torch.from_numpy(values)
-        self.restore()
+        self.common = torch.from_numpy(values)
+        self.write(self.common)
         self._norms.after_mean()
 
     def _tensors(self) -> list[torch.Tensor]:
         return [getattr(module, name).data for module, name in self._places]
 
-    def restore(self) -> None:
-        """Return to the last mean, which is equal at all nodes."""
-        if self._common is None:
+    def write(self, values: torch.Tensor | None) -> None:
+        """Give the model a present or earlier value of `common`."""
+        if values is None:
             return
         tensors = self._tensors()
-        for tensor, mean in zip(tensors, self._common.split([tensor.numel() for tensor in tensors])):
+        for tensor, mean in zip(tensors, values.split([tensor.numel() for tensor in tensors])):
             tensor.copy_(mean.view(tensor.shape))
 
     def state(self) -> dict[str, Any]:
-        return {"norms": self._norms.state(), "common": self._common}
+        return {"norms": self._norms.state(), "common": self.common}
 
     def load(self, state: dict[str, Any]) -> None:
         self._norms.load(state["norms"])
-        self._common = state["common"]
+        self.common = state["common"]
 
 
 def _weighted_mean(node: Node, values: np.ndarray, contributes: bool) -> None:

@@ -188,12 +188,12 @@ class Optimizer(torch.optim.Optimizer):
         """Send the last local steps, and leave the swarm. Nodes with more data continue.
 
         With the default method, the call returns when all nodes have finished, and writes their common model. The
-        centre of a star waits for them with any method. After Ctrl-C or sys.exit, the node leaves at once.
-        Errors are those of `step`.
+        centre of a star waits for them with any method. During an exception, as in `finally`, the node leaves at once.
+        StopIteration is a normal end of the data. Errors are those of `step` and of `loss`.
         """
         if replica := self._connection.replica:
             try:
-                if not isinstance(sys.exception(), (KeyboardInterrupt, SystemExit)):
+                if isinstance(sys.exception(), StopIteration | None):
                     replica.finish()
             finally:
                 replica.disconnect()

@@ -88,12 +88,16 @@ idle_rounds(const p2pi_machine *self)
     return (double)self->node.round - self->end.trained - 2 * (double)self->node.graph.diameter;
 }
 
-/* A node whose program has finished early follows the model of the others, but they forget its data. */
+/*
+ * A node whose program has finished early follows the model of the others. They forget its data as fast as they would
+ * learn them. Test: test_a_site_that_finishes_in_the_second_half_is_missing.
+ */
 p2pi_last_share
 p2pi_inclusion_share(const p2pi_machine *self)
 {
     const bool is_current = !is_behind(self);
-    const bool was_idle = self->end.trained > 0 && idle_rounds(self) > fmax(GAP_MAX, self->end.trained);
+    const bool was_idle =
+        self->end.trained > 0 && idle_rounds(self) > fmax(GAP_MAX, RECOVERY_MAX * self->end.trained);
 
     return (p2pi_last_share){ .has_model = is_current,
                               .has_data = is_current && !was_idle && !has_missed_most(self, self->node.rank) };
