@@ -110,21 +110,13 @@ p2pi_check_send_receipts(p2pi_optimality *self, size_t i, size_t hop)
         p2pi_check_send(self, i, &m);
 }
 
-/*
- * *is_equal: the gradient at the point in self->work has the digest of the receipt, so the result is about the
- * present data.
- */
-static p2p_status
-compare_with_receipt(p2pi_optimality *self, const p2pi_check_result *result, bool *is_equal)
+/* Returns true if the gradient at the point of the result has the digest of the receipt, so the data are the same. */
+static bool
+matches_receipt(p2pi_optimality *self, p2p_view g)
 {
-    const p2pi_check_receipt *receipt = p2pi_check_find_receipt(self, result->made);
+    const p2pi_check_receipt *receipt = p2pi_check_find_receipt(self, self->s->result.made);
 
-    *is_equal = false;
-    if (receipt == NULL)
-        return P2P_OK;
-    P2P_TRY(p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->work), NULL, 0, self->gradient));
-    *is_equal = p2pi_check_digest(p2p_view_of(self->gradient)) == receipt->gradient;
-    return P2P_OK;
+    return receipt != NULL && p2pi_check_digest(g) == receipt->gradient;
 }
 
 /* ---- results */
@@ -187,27 +179,56 @@ p2pi_check_begin_end(p2pi_optimality *self, const p2pi_check_result *result)
     adopt_end(self, result, self->node->graph.diameter);
 }
 
+static void
+accept_point(p2pi_optimality *self)
+{
+    self->s->has_point = true;
+    show_result(self->s);
+    spread_end(self);
+}
+
+/* An own loop gives its gradient only between two rounds. Test: test_a_program_that_returns_after_the_verdict. */
+static void
+ask_to_confirm(p2pi_optimality *self)
+{
+    self->s->has_point = false;
+    self->must_confirm = true;
+    self->is_asking = false;
+}
+
+void
+p2pi_check_confirm(p2pi_optimality *self, p2p_view g)
+{
+    self->must_confirm = false;
+    if (matches_receipt(self, g))
+        accept_point(self);
+}
+
+/* A result that lacks this site claims nothing about its data. */
+static bool
+needs_receipt(const p2pi_optimality *self)
+{
+    return !p2pi_rank_set_has(self->missing, self->node->rank);
+}
+
 /*
  * Take the point of an END, for a node that has restarted. The node accepts it only if its gradient there matches its
- * receipt. A result that lacks this site claims nothing about its data, and needs no such test.
- * Test: the_end_carries_the_model.
+ * receipt. Test: the_end_carries_the_model.
  */
 static p2p_status
 take_point(p2pi_optimality *self)
 {
-    p2pi_check_progress *s = self->s;
-    bool fits = true;
-
-    if (p2pi_check_digest(p2p_view_of(self->work)) != s->result.point)
-        return P2P_OK;
-    if (!p2pi_rank_set_has(self->missing, self->node->rank))
-        P2P_TRY(compare_with_receipt(self, &s->result, &fits));
-    if (!fits)
+    if (p2pi_check_digest(p2p_view_of(self->work)) != self->s->result.point)
         return P2P_OK;
     p2p_vec_copy(self->point, p2p_view_of(self->work));
-    s->has_point = true;
-    show_result(s);
-    spread_end(self);
+    if (!needs_receipt(self))
+        accept_point(self);
+    else if (self->flags & P2PI_CHECKS_ASK)
+        ask_to_confirm(self);
+    else {
+        P2P_TRY(p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->point), NULL, 0, self->gradient));
+        p2pi_check_confirm(self, p2p_view_of(self->gradient));
+    }
     return P2P_OK;
 }
 
@@ -215,6 +236,8 @@ p2p_status
 p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
 {
     const size_t bytes = p2pi_rank_set_bytes(self->node);
+    const bool has_receipts = self->node->grace > 0 && !p2pi_check_is_last(self);
+    const bool owes_gradient = self->sums.need == P2PI_NEEDS_POINT; /* an own loop that has just returned */
 
     if (self->s->wave != P2PI_WAVE_END) {
         memset(self->missing, 0, bytes);
@@ -222,8 +245,10 @@ p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2
             memcpy(self->missing, packet->bytes + packet->len - bytes, bytes);
         self->scores.sums = self->scores.unpacked;
         adopt_end(self, &m->result, m->countdown);
+        if (has_receipts && owes_gradient && self->s->has_point && needs_receipt(self))
+            ask_to_confirm(self);
     }
-    if (self->s->has_point || !(m->flags & P2PI_HAS_POINT) || self->node->grace == 0)
+    if (self->s->has_point || self->must_confirm || !(m->flags & P2PI_HAS_POINT) || !has_receipts)
         return P2P_OK;
     return take_point(self);
 }
@@ -298,7 +323,7 @@ p2pi_optimality_verdict(const p2pi_optimality *self)
     v.found = self->s->found;
     if (self->s->result.findings.measure != P2P_MEASURE_NONE)
         v.check = self->s->result.made;
-    if (self->s->wave != P2PI_WAVE_END || self->s->countdown > 0)
+    if (self->s->wave != P2PI_WAVE_END || self->s->countdown > 0 || self->must_confirm)
         return v;
     if (!self->s->has_point || p2pi_check_is_outdated(self, self->s->result.made)) {
         v.end = P2P_END_STOPPED;

@@ -24,18 +24,26 @@ p2pi_check_compute_gradients(p2pi_optimality *self, p2p_view x)
 
 /*
  * The point reaches all nodes within two diameters. A repeat comes a round later, because the round may choose a
- * minibatch. Tests: test_programs_stay_in_step_during_the_checks, test_minibatches_at_one_node_end_the_checks.
+ * minibatch. A call does not wait, because its rounds may be slow, and the node may soon fail again.
+ * Tests: test_programs_stay_in_step_during_the_checks, test_minibatches_at_one_node_end_the_checks.
  */
 p2pi_check_need
 p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p_status *status)
 {
     const p2pi_check_need need = self->sums.need;
-    const uint64_t wait = self->kind->asks_in_step ? 2 * (uint64_t)self->node->graph.diameter : 0;
+    const bool is_called = self->node->grace > 0 && self->call.is_open;
+    const uint64_t wait = self->kind->asks_in_step && !is_called ? 2 * (uint64_t)self->node->graph.diameter : 0;
 
+    if (self->must_confirm) {
+        self->is_asking = true;
+        *point = p2p_view_of(self->point);
+        return P2PI_NEEDS_POINT;
+    }
     if (need == P2PI_NEEDS_NOTHING || self->s->hops - self->s->copied < wait ||
         (need == P2PI_NEEDS_REPEAT && self->asked_in == self->node->round))
         return P2PI_NEEDS_NOTHING;
     self->asked_in = self->node->round;
+    self->is_asking = true;
     *status = p2pi_check_sums_point(&self->sums, point);
     return need;
 }
@@ -49,7 +57,25 @@ p2pi_optimality_wanted_value(p2pi_optimality *self)
 p2p_status
 p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x)
 {
-    return self->sums.need != P2PI_NEEDS_NOTHING ? p2pi_check_sums_take(&self->sums, g, x) : P2P_OK;
+    const p2pi_check_need need = self->sums.need;
+
+    if (!self->is_asking)
+        return P2P_OK;
+    self->is_asking = false;
+    if (self->must_confirm)
+        p2pi_check_confirm(self, g);
+    if (need == P2PI_NEEDS_NOTHING)
+        return P2P_OK;
+    P2P_TRY(p2pi_check_sums_take(&self->sums, g, x));
+    if (need == P2PI_NEEDS_POINT)
+        p2pi_check_make_receipt(self);
+    return P2P_OK;
+}
+
+bool
+p2pi_optimality_must_confirm(const p2pi_optimality *self)
+{
+    return self != NULL && self->must_confirm;
 }
 
 bool

@@ -111,6 +111,8 @@ struct p2pi_optimality {
     double *largest;    /* size of each block, for p2pi_residual_try_zero */
     p2p_vec gradient;   /* that the node computes itself */
     uint32_t asked_in;  /* round after which the driver has computed the gradient at the point */
+    bool is_asking;     /* the driver computes a gradient that is still needed. A new point makes it useless */
+    bool must_confirm;  /* the point of the END counts only if the gradient of the driver matches the receipt */
     struct {
         p2p_vec x;       /* from the round in which the iterates were copied; no entries: the variables are common */
         double residual; /* the largest one since that round */
@@ -423,6 +425,8 @@ p2p_status p2pi_check_try_zeros(p2pi_optimality *self);
 
 /** Compute the gradients that self->sums needs, unless the driver does. x: the iterate. Errors of the problem. */
 p2p_status p2pi_check_compute_gradients(p2pi_optimality *self, p2p_view x);
+/** Take the gradient that self->must_confirm has asked for. */
+void p2pi_check_confirm(p2pi_optimality *self, p2p_view g);
 
 /* ---- check_calls.c */
 

@@ -108,6 +108,8 @@ begin_check(p2pi_optimality *self, p2pi_check_name check, const p2pi_check_resul
 
     if (s->wave == GRADIENTS)
         self->repeats = false;
+    if (self->sums.need == P2PI_NEEDS_POINT && self->node->grace > 0) /* an own loop may have other data now */
+        s->evaluated = (p2pi_check_name){ 0 };
     p2pi_check_note_result(self, previous);
     s->check = check;
     s->countdown = countdown;
@@ -161,6 +163,7 @@ evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view 
     s->countdown = 0;
     s->check = check;
     s->evaluated = check;
+    self->is_asking = false;
     begin_wave(self, GRADIENTS, P2PI_SENDS_WAVE | P2PI_AWAITS_SUM);
     memset(self->sites, 0, p2pi_rank_set_bytes(self->node));
     p2pi_rank_set_add(self->sites, self->node->rank);
@@ -378,10 +381,7 @@ serve_call(p2pi_optimality *self, p2p_view x)
     return P2P_OK;
 }
 
-/*
- * Without a grace, the terms may depend on the iterate, or a program may be computing them. Such a node takes a point
- * only when its hop is closed.
- */
+/* Without a grace, the terms may depend on the iterate. Such a node takes a point only when its hop is closed. */
 static bool
 computes_at_once(const p2pi_optimality *self)
 {

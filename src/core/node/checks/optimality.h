@@ -125,14 +125,16 @@ p2p_status p2pi_optimality_last_round(p2pi_optimality *self, p2p_view x);
 void p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double residual);
 /**
  * Between two rounds, with P2PI_CHECKS_ASK: returns the gradient that the check needs now, and gets its point. All nodes
- * need theirs after the same round, so their programs stay in step, except in the epochs of a game.
- * *status has the errors of the prox.
+ * need theirs after the same round, so their programs stay in step, except in the epochs of a game and
+ * after a fault. *status has the errors of the prox.
  */
 p2pi_check_need p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p_status *status);
 /** Returns the place for the value of the program, if that gradient is at the point itself. Else NULL. */
 double *p2pi_optimality_wanted_value(p2pi_optimality *self);
 /** Take that gradient. x: the iterate. Errors of the problem. */
 p2p_status p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x);
+/** Returns true if the node cannot end before the driver has given one more gradient. self may be NULL. */
+bool p2pi_optimality_must_confirm(const p2pi_optimality *self);
 /** Returns true if the program has given two different gradients at one point. The node then completes no check. */
 bool p2pi_optimality_is_random(const p2pi_optimality *self);
 /** Returns true while the root calls missing sites. self may be NULL. */

@@ -186,7 +186,7 @@ is_last_program(const p2pi_machine *self)
 
 /*
  * A node may lose its neighbours while it counts down to the end that a check has announced. It has the result
- * already, so it ends instead of pausing. Returns true if the run has ended. Test:
+ * already, so it ends instead of pausing. Returns true if the run has ended, or needs only one more gradient. Test:
  * a_node_that_is_alone_at_the_end_reports_its_result.
  */
 static bool
@@ -195,6 +195,8 @@ ends_with_known_result(p2pi_machine *self)
     if (self->node.grace == 0 || self->optimality == NULL)
         return false;
     if (!p2pi_ending_ok(self, p2pi_optimality_last_round(self->optimality, p2pi_engine_iterate(self->engine))))
+        return true;
+    if (p2pi_optimality_must_confirm(self->optimality))
         return true;
     if (p2pi_optimality_verdict(self->optimality).end != P2P_END_TOLERANCE)
         return false;

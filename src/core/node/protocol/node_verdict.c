@@ -154,6 +154,7 @@ end_checks(p2pi_machine *self)
     log_no_checks(self);
     p2pi_optimality_clear(self->optimality);
     self->optimality = NULL;
+    self->node.grace = 0;
     p2pi_service_forget(self);
 }
 

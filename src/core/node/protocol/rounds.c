@@ -282,6 +282,8 @@ prepare_round(p2pi_machine *self)
     self->run.activity = P2PI_BETWEEN;
     if (!p2pi_duties_before_round(self) || !p2pi_ending_ok(self, p2pi_ending_catch_up(self)))
         return false;
+    if (p2pi_optimality_must_confirm(self->optimality))
+        return false;
     end = p2pi_ending_due(self);
     if (end == P2P_END_ROUNDS || end == P2P_END_STOPPED)
         p2pi_closing_begin(self);
@@ -329,8 +331,8 @@ static void
 begin_round(p2pi_machine *self)
 {
     p2p_status st = P2P_OK;
-    const bool may_ask =
-        self->run.activity == P2PI_BETWEEN && (self->node.is_closing || p2pi_ending_due(self) == P2P_END_NONE);
+    const bool asks_at_end = self->node.is_closing || p2pi_optimality_must_confirm(self->optimality);
+    const bool may_ask = self->run.activity == P2PI_BETWEEN && (asks_at_end || p2pi_ending_due(self) == P2P_END_NONE);
     const bool asks = may_ask && p2pi_verdict_asks(self, &st);
 
     if (!p2pi_ending_ok(self, st) || asks)
@@ -370,7 +372,7 @@ p2pi_machine_ready(const p2pi_machine *self)
     case P2PI_RESTORING:
         return !p2pi_returning_waits(self);
     default:
-        return !p2pi_members_paused(self->members);
+        return !p2pi_members_paused(self->members) || p2pi_optimality_must_confirm(self->optimality);
     }
 }
 

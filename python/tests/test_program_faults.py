@@ -1,0 +1,73 @@
+"""A program with its own loop and exact gradients gets a grace, so it has a verdict under steady restarts."""
+
+import numpy as np
+import pytest
+from numpy.testing import assert_allclose
+
+import p2popt
+
+NODES, DIM = 6, 5
+ROWS = np.random.default_rng(0).normal(size=(NODES, 20, DIM)) * np.arange(1, DIM + 1)
+LABELS = np.random.default_rng(1).normal(size=(NODES, 20)) + np.arange(NODES)[:, None]
+BEST = np.linalg.lstsq(ROWS.reshape(-1, DIM), LABELS.ravel(), rcond=None)[0]
+
+
+def simulate(**settings):
+    return p2popt.simulate(NODES, latency=0.02, compute=0.02, tolerance="auto", **settings)
+
+
+def life(simulation, swarm, seconds=np.inf, shift=0):
+    """Run a node, and return its verdict and its model. Return None if it is suspended after these seconds."""
+    x, g, until = np.zeros(DIM), np.zeros(DIM), simulation.seconds + seconds
+    rows, labels = ROWS[swarm.rank], LABELS[swarm.rank] + shift
+    with p2popt.Node(swarm, x, g) as node:
+        while node.next():
+            g[:] = rows.T @ (rows @ x - labels) / len(rows)
+            if simulation.seconds > until:
+                return node.suspend()
+    return node.verdict, x
+
+
+def assert_solved(results):
+    for verdict, x in results:
+        assert verdict.outcome == "converged", str(verdict)
+        assert_allclose(x, BEST, atol=1e-6)
+
+
+@pytest.mark.parametrize("topology", ["exponential", "ring"])
+@pytest.mark.parametrize("victims", [[0], [3], [0, 3]])
+def test_programs_that_restart_all_the_time_get_a_verdict(victims, topology):
+    """Node 0 is the root. Two victims take turns, so the sites are never all present."""
+    simulation = simulate(topology=topology)
+
+    def work(swarm, rank):
+        if rank not in victims:
+            return life(simulation, swarm)
+        seconds = 1 + 2 * victims.index(rank)
+        while (result := life(simulation, swarm, seconds)) is None and simulation.seconds < 300:
+            simulation.sleep(2.5)
+            seconds = 1.5
+        return result
+
+    assert_solved(simulation.run(work))
+
+
+@pytest.mark.parametrize("shift", [0, 1])
+def test_a_program_that_returns_after_the_verdict(shift):
+    """It gets the model and the verdict only if its data are the same."""
+    simulation = simulate()
+    simulation.run(lambda swarm, rank: life(simulation, swarm))
+    last_rounds = simulation.seconds - 0.15
+
+    def work(swarm, rank):
+        if rank != 3:
+            return life(simulation, swarm)
+        assert life(simulation, swarm, last_rounds) is None
+        simulation.sleep(20)
+        return life(simulation, swarm, shift=shift)
+
+    results = simulation.run(work)
+    assert simulation.seconds < 60
+    if shift:
+        assert results.pop(3)[0].outcome == "not converged"
+    assert_solved(results)
