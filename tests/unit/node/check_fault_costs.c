@@ -234,6 +234,25 @@ START_TEST(a_link_that_is_cut_in_the_last_rounds_costs_no_verdict)
 }
 END_TEST
 
+/* Node 1 never gets the bye of node 0, and no other path can bring that news. */
+START_TEST(a_node_says_why_it_lingers_behind_a_cut_bridge)
+{
+    const char *const *keys = KEYS("topology=path", "tolerance=1e-10");
+
+    begin_with(3, wan, keys, problem_of);
+    run_to_success();
+    const double last_round = result[0].at;
+
+    end();
+    begin_with(3, wan, keys, problem_of);
+    run_for(last_round - 1.5 * wan.latency);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), cut_at_root, NULL);
+    run_for(60);
+    ck_assert(has_succeeded(0) && has_succeeded(1) && has_succeeded(2));
+    ck_log(&out, "node 1: node 0 has not confirmed the end, and may lack the result; waiting for up to 5");
+}
+END_TEST
+
 /* Crashes, pauses and partitions never stop. */
 START_TEST(steady_churn_gets_a_verdict)
 {
@@ -591,6 +610,7 @@ faults_suite(void)
     tcase_set_timeout(tc, 120);
     tcase_add_loop_test(tc, a_cut_link_costs_one_timeout, 0, 6);
     tcase_add_loop_test(tc, a_link_that_is_cut_in_the_last_rounds_costs_no_verdict, 0, 6);
+    tcase_add_test(tc, a_node_says_why_it_lingers_behind_a_cut_bridge);
     tcase_add_loop_test(tc, steady_churn_gets_a_verdict, 0, 3);
     tcase_add_test(tc, a_check_needs_no_time_at_which_all_sites_are_present);
     tcase_add_test(tc, epochs_make_progress_while_two_neighbours_take_turns);

@@ -139,6 +139,15 @@ p2pi_linger_advance(p2pi_machine *self)
     return !awaits_neighbour(self) && !awaits_refutation(self);
 }
 
+/* If the link is a bridge, no news can come. Test: a_node_says_why_it_lingers_behind_a_cut_bridge. */
+static void
+log_missing_bye(const p2pi_machine *self, size_t i)
+{
+    p2pi_node_log(&self->node, P2P_LOG_NOTICE,
+                  "node %u has not confirmed the end, and may lack the result; waiting for up to %s for a sign of it",
+                  self->node.near.peers[i], p2p_quantity_format(P2P_TIME, self->node.grace).s);
+}
+
 size_t
 p2pi_linger_tick(p2pi_machine *self)
 {
@@ -146,6 +155,7 @@ p2pi_linger_tick(p2pi_machine *self)
         if (bye_is_missing(self, i) &&
             p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since)) {
             report_end(self);
+            log_missing_bye(self, i);
             return i;
         }
         if (!p2pi_linger_awaits(self, i))
