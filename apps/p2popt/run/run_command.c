@@ -155,6 +155,8 @@ on_log(void *user, int level, size_t rank, const char *line)
 
     if (level == P2P_LOG_NOTICE) /* the first notice of a node comes after all data are read */
         unstarted = NULL;
+    if (run->advice[0] == '\0' && strstr(line, P2P_PATIENCE_ADVICE) != NULL)
+        snprintf(run->advice, sizeof run->advice, "%s", line);
     if (level <= P2P_LOG_NOTICE || level <= run->request.level)
         dashboard_log(run->page.board, level, rank, line);
     if (level > run->request.level)
@@ -268,8 +270,8 @@ run_processes(local_run *run)
 {
     const local_swarm_handlers handlers = { run,     on_report,   on_log,
                                             on_lost, on_stopping, run->page.wanted ? on_health : NULL };
-    const char *log_level =
-        run->page.wanted && run->request.level < P2P_LOG_NOTICE ? "notice" : run->request.log_level;
+    /* The page and the summary need the notices. */
+    const char *log_level = run->request.level < P2P_LOG_NOTICE ? "notice" : run->request.log_level;
     local_swarm *processes;
     const p2p_topology *topology;
     p2p_status st;

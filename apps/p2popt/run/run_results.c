@@ -407,6 +407,8 @@ run_print_summary(const run_outcome *o)
     print_cost(o);
     site_work_print_all(o->work, o->swarm);
     site_waits_print_cause(o->waits, o->swarm);
+    if (o->advice != NULL && o->advice[0] != '\0')
+        puts(o->advice);
     if (o->lost > 0)
         printf("%zu of %zu nodes have failed; f and f* cover the remaining nodes\n", o->lost, o->nodes);
     if (o->unfinished > 0)

@@ -32,6 +32,7 @@ typedef struct {
     p2p_gap_kind measure;     /* what last.gap is */
     const site_work *work;    /* of each node, or NULL */
     const p2p_waiting *waits; /* of each node, or NULL */
+    const char *advice;       /* on patience; NULL or empty: none */
     run_profile times;        /* zeros: nodes do not report them */
     const site_weights *weights;
     const failed_sites *failed;

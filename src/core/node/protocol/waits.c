@@ -7,6 +7,7 @@
 #include "core/node/protocol/recording.h"
 
 #include <math.h>
+#include <p2popt/unstable/node_details.h>
 #include <p2popt/unstable/units.h>
 #include <string.h>
 
@@ -344,7 +345,7 @@ advice_on(const p2pi_machine *self, p2pi_pace pace)
                           &(p2pi_absences){ .list = &slow, .count = 1 }, &mean_of_others);
     if (!pace.is_link && (sites - 1) * mean_of_others < sites / 2)
         return "; it has most of the rows, so patience would not help";
-    return "; with patience=auto, the rounds continue without late neighbours";
+    return "; " P2P_PATIENCE_ADVICE;
 }
 
 /* Log once which site or link sets the pace of the rounds. */
