@@ -2,11 +2,13 @@
 #include "core/base/varint.h"
 #include "core/node/checks/check_state.h"
 #include "core/node/protocol/components.h"
+#include "core/node/stepping.h"
 #include "swarms.h"
 
 #include <math.h>
 #include <p2popt/random.h>
 #include <p2popt/unstable/listing.h>
+#include <p2popt/unstable/simulator.h>
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
@@ -250,6 +252,74 @@ START_TEST(a_node_says_why_it_lingers_behind_a_cut_bridge)
     run_for(60);
     ck_assert(has_succeeded(0) && has_succeeded(1) && has_succeeded(2));
     ck_log(&out, "node 1: node 0 has not confirmed the end, and may lack the result; waiting for up to 5");
+}
+END_TEST
+
+typedef struct {
+    p2p_node *node;
+    p2p_problem *problem; /* NULL: it has an own loop */
+    double x[DIM], g[DIM];
+    p2p_event event;
+} program;
+
+static void
+open_program(program *self, p2p_simulator *simulator, size_t rank, bool has_own_loop)
+{
+    const p2p_own_loop own = { .size = sizeof own,
+                               .x = { self->x, DIM, P2P_F64 },
+                               .g = { self->g, DIM, P2P_F64 },
+                               .smoothness = 1.75,
+                               .convexity = 0.03 };
+    p2p_node_config config = { .size = sizeof config, .swarm = swarm, .rank = rank };
+
+    *self = (program){ .event.size = sizeof self->event };
+    steepness[rank] = 1;
+    if (!has_own_loop)
+        ck_ok(problem_of(NULL, rank, &self->problem));
+    config.own = has_own_loop ? &own : NULL;
+    config.problem = self->problem;
+    ck_ok(p2p_simulator_node(simulator, &self->node, &config));
+    ck_ok(p2p_simulator_wake(simulator, rank, 0));
+}
+
+static void
+run_program(program *self, size_t rank)
+{
+    while (self->problem == NULL && p2p_node_next(self->node, 0, &self->event) == P2P_OK &&
+           self->event.kind == P2P_EVENT_GRADIENT)
+        gradient((void *)rank, self->event.x, NULL, 0, (p2p_vec){ self->g, DIM, P2P_F64 });
+}
+
+/* A check must go around the link during its grace. In the last two runs, each second node has a callback. */
+START_TEST(own_loops_get_a_verdict_despite_a_cut_link)
+{
+    program programs[6];
+    p2p_simulator *simulator;
+    size_t rank;
+
+    nodes = sizeof programs / sizeof *programs;
+    swarm = swarm_of(nodes, KEYS("topology=ring", "tolerance=1e-10"));
+    ck_ok(p2p_simulator_new(&simulator, nodes, wan.latency, 0));
+    for (rank = 0; rank < nodes; rank++)
+        open_program(&programs[rank], simulator, rank, _i < 2 || rank % 2 == 0);
+    while (p2p_simulator_step(simulator, &rank) == P2P_OK && p2p_simulator_now(simulator) < 60) {
+        if (p2p_simulator_now(simulator) > 2)
+            p2pi_sim_set_fate(programs[0].node->driver.simulated.network, cut_at_root, _i % 2 ? &out : NULL);
+        run_program(&programs[rank], rank);
+    }
+    for (rank = 0; rank < nodes; rank++) {
+        p2p_event *event = &programs[rank].event;
+
+        ck_ok(p2p_node_step(programs[rank].node, event));
+        while (event->kind == P2P_EVENT_ROUND)
+            ck_ok(p2p_node_step(programs[rank].node, event));
+        ck_assert_int_eq(event->end, P2P_END_TOLERANCE);
+        ck_assert_double_le(gap_of(&(p2p_report){ .x = event->x }), 1.001 * tolerance);
+        p2p_node_destroy(&programs[rank].node);
+        p2p_problem_destroy(&programs[rank].problem);
+    }
+    p2p_simulator_destroy(&simulator);
+    p2p_swarm_destroy(&swarm);
 }
 END_TEST
 
@@ -611,6 +681,7 @@ faults_suite(void)
     tcase_add_loop_test(tc, a_cut_link_costs_one_timeout, 0, 6);
     tcase_add_loop_test(tc, a_link_that_is_cut_in_the_last_rounds_costs_no_verdict, 0, 6);
     tcase_add_test(tc, a_node_says_why_it_lingers_behind_a_cut_bridge);
+    tcase_add_loop_test(tc, own_loops_get_a_verdict_despite_a_cut_link, 0, 4);
     tcase_add_loop_test(tc, steady_churn_gets_a_verdict, 0, 3);
     tcase_add_test(tc, a_check_needs_no_time_at_which_all_sites_are_present);
     tcase_add_test(tc, epochs_make_progress_while_two_neighbours_take_turns);
