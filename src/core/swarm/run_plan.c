@@ -561,12 +561,15 @@ p2pi_plan_step(p2pi_run_plan *self, const p2p_spec *method, const p2p_method_opt
 
 /*
  * A grace needs a method that keeps its fixed point while an edge is down, and a check that a node can join at any time.
- * Local variables and averages need copies from one round.
+ * Local variables and averages need copies from one round. An own loop in a service uses its iterate, which must soon
+ * follow the sites that are present, as in examples/thermometer.c.
  */
 static bool
 allows_grace(unsigned facts, const p2pi_engine_traits *traits)
 {
     if (facts & (RUN(NO_RESTARTS) | RUN(AVERAGE) | RUN(LOCAL)))
+        return false;
+    if (matches(facts, RUN(OWN_LOOP) | RUN(SERVICE), 0))
         return false;
     return traits->holds && !traits->needs_edges && !traits->guides_checks;
 }

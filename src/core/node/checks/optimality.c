@@ -108,8 +108,6 @@ begin_check(p2pi_optimality *self, p2pi_check_name check, const p2pi_check_resul
 
     if (s->wave == GRADIENTS)
         self->repeats = false;
-    if (self->sums.need == P2PI_NEEDS_POINT && self->node->grace > 0) /* an own loop may have other data now */
-        s->evaluated = (p2pi_check_name){ 0 };
     p2pi_check_note_result(self, previous);
     s->check = check;
     s->countdown = countdown;
