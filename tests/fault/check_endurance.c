@@ -18,7 +18,7 @@ static const double goal = 1e-8 /* f - f* */, pace = 0.002 /* seconds */;
 static int at_length;
 static crowd c;
 
-/* Ends by itself, and not while somebody is absent. */
+/* Ends by itself, and not while somebody is absent. So a timeout that expires early only delays the end. */
 #define KEYS(...)                                                                                                    \
     ((const char *const[]){ "rounds=4000000000", "return-timeout=3600", "round-timeout=0.5", "round-timeout-most=2", \
                             __VA_ARGS__, NULL })
@@ -76,7 +76,7 @@ START_TEST(a_node_is_killed_many_times)
     const size_t victim = (size_t)_i;
     long held[SWARM_MOST];
 
-    begin(NODES, KEYS("compressor=qinf:bits=2", "return-timeout=0"));
+    begin(NODES, KEYS("compressor=qinf:bits=2", "return-timeout=0", "round-timeout=60"));
     crowd_start_all(&c);
     for (int i = 0; i < kills; i++) {
         crowd_until_whole(&c, GAP);

@@ -32,15 +32,7 @@ static void
 end_whole(double distance)
 {
     crowd_outlast_faults(&c);
-    crowd_until_whole(&c, 500);
-    crowd_signal(&c, 0, SIGTERM);
-    crowd_until_over(&c);
-    for (size_t i = 0; i < N; i++) {
-        ck_with_log(&c.seen, c.status[i] == P2P_OK, "node %zu: %s", i, c.message[i]);
-        ck_with_log(&c.seen, c.seen.end[i] == P2P_END_STOPPED, "node %zu ended by %d", i, (int)c.seen.end[i]);
-        ck_with_log(&c.seen, distance_of(&c.seen, i, N, NULL) <= distance, "node %zu is %g from the optimum", i,
-                    distance_of(&c.seen, i, N, NULL));
-    }
+    crowd_stop_at_optimum(&c, 0, 500, distance);
     crowd_finish(&c);
 }
 

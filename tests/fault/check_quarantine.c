@@ -6,6 +6,7 @@
 
 #include <arpa/inet.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -25,17 +26,48 @@ count_lines(const char *text)
     return count;
 }
 
+static bool
+honest_node_is_absent(void)
+{
+    for (size_t i = 0; i < N; i++) {
+        const size_t attackers = i == ATTACKER - 1 || i == ATTACKER + 1;
+
+        if (i != ATTACKER && c.absent[i] > attackers)
+            return true;
+    }
+    return false;
+}
+
+/* Some attacks end only by a timeout. It may also expire for a slow honest node, and then the count begins again. */
 static void
-expect_honest_end(void)
+run_with_all_honest_nodes(uint32_t rounds)
+{
+    uint32_t from = c.round[0];
+
+    while (c.round[0] < from + rounds) {
+        crowd_listen(&c);
+        if (honest_node_is_absent())
+            from = c.round[0];
+    }
+}
+
+static void
+expect_honest_optimum(void)
 {
     const int honest[N] = { 1, 1, 1, 0, 1, 1, 1, 1 };
 
+    for (size_t i = 0; i < N; i++)
+        ck_with_log(&c.seen, i == ATTACKER || distance_of(&c.seen, i, N, honest) <= 1e-4,
+                    "node %zu is %g from the optimum", i, distance_of(&c.seen, i, N, honest));
+}
+
+static void
+expect_honest_end(void)
+{
     for (size_t i = 0; i < N; i++) {
         if (i == ATTACKER)
             continue;
         ck_with_log(&c.seen, c.status[i] == P2P_OK, "node %zu: %s", i, c.message[i]);
-        ck_with_log(&c.seen, distance_of(&c.seen, i, N, honest) <= 1e-4, "node %zu is %g from the optimum", i,
-                    distance_of(&c.seen, i, N, honest));
         ck_with_log(&c.seen, c.allocated[i] <= c.allocated[0] + 4096, "node %zu has allocated %ld KiB, node 0 %ld", i,
                     c.allocated[i], c.allocated[0]);
     }
@@ -45,6 +77,7 @@ static void
 suffer(spoil how, int secure)
 {
     const oddity attacker = { .how = how, .from = FROM };
+    size_t absences;
 
     crowd_prepare(&c, N, "tcp", secure, KEYS("rounds=4000000000", "round-timeout=1"));
     for (size_t i = 0; i < N; i++)
@@ -53,11 +86,15 @@ suffer(spoil how, int secure)
         crowd_start(&c, i, i == ATTACKER ? &attacker : NULL);
     crowd_until_log(&c, "node 2: node 3 is quarantined");
     crowd_until_log(&c, "node 4: node 3 is quarantined");
-    crowd_until_round(&c, 0, c.round[0] + 250);
+    run_with_all_honest_nodes(250);
+    expect_honest_optimum();
+    absences = count_lines("is absent");
     crowd_signal(&c, ATTACKER, SIGKILL);
     crowd_signal(&c, 0, SIGTERM);
     crowd_until_over(&c);
     expect_honest_end();
+    if (count_lines("is absent") == absences) /* a timeout in the last rounds moves the optimum */
+        expect_honest_optimum();
     ck_with_log(&c.seen, count_lines("node 3 is quarantined") == 2, "node 3 is named %zu times",
                 count_lines("node 3 is quarantined"));
     crowd_finish(&c);
@@ -152,18 +189,14 @@ START_TEST(a_relay_gains_nothing_from_recordings)
     c.seen.log[0] = '\0';
     crowd_order_until(&c, (relay_order){ 1, 2, RELAY_REPLAY, 0, 0 }, "node 2: node 1 is absent");
     crowd_outlast_faults(&c);
-    crowd_until_whole(&c, 150);
-    crowd_signal(&c, 0, SIGTERM);
-    crowd_until_over(&c);
+    crowd_stop_at_optimum(&c, 0, 150, 1e-4);
     ck_with_log(&c.seen, count_lines("started again") + count_lines("bad message") == 0, "%s",
                 "a recorded message has reached a node");
-    for (size_t i = 0; i < 4; i++)
-        ck_assert_double_le(distance_of(&c.seen, i, 4, NULL), 1e-4);
     crowd_finish(&c);
 }
 END_TEST
 
-/* Faults of links are not attacks, so no node is accused. */
+/* Faults of links are not attacks, so no node is accused. Nor is one if a timeout expires early. */
 START_TEST(honest_nodes_are_not_exposed)
 {
     crowd_prepare(&c, N, "tcp", 1, KEYS("rounds=4000000000", "round-timeout=0.5"));

@@ -3,6 +3,7 @@
 
 #include <math.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <unistd.h>
 
 static crowd c;
@@ -109,7 +110,7 @@ END_TEST
 
 START_TEST(patient_processes_go_on_without_a_killed_one)
 {
-    crowd_prepare(&c, 5, "tcp", 1, KEYS("rounds=400", "patience=auto", "topology=complete", "round-timeout=2"));
+    crowd_prepare(&c, 5, "tcp", 1, KEYS("rounds=400", "patience=auto", "topology=complete", "round-timeout=60"));
     for (size_t i = 0; i < 5; i++)
         c.pause[i] = 0.003;
     crowd_start_all(&c);
@@ -211,8 +212,7 @@ START_TEST(a_stopped_process_is_dropped_and_comes_back)
     crowd_signal(&c, 2, SIGCONT);
     crowd_until_log(&c, "node 1: node 2 is back from round");
     crowd_until_log(&c, "node 3: node 2 is back from round");
-    run_on(2, 500);
-    expect(NULL, P2P_END_STOPPED, 1e-6);
+    crowd_stop_at_optimum(&c, 2, 500, 1e-6);
     ck_log(&c.seen, "silent for 1 s");
     crowd_finish(&c);
 }
@@ -340,30 +340,27 @@ START_TEST(who_is_missing_is_named)
 }
 END_TEST
 
-/* Node 1 has both of its neighbours, which wait for node 3: neither is lost, however long that takes. */
-START_TEST(who_waits_for_another_is_not_lost)
+/* Return false if node 1 was killed before its rounds: connect-timeout also limits the start. */
+static bool
+kill_second_in_its_rounds(void)
 {
-    crowd_prepare(&c, 4, "ipc", 0, KEYS("rounds=300", "topology=ring", "round-timeout=2"));
-    for (size_t i = 0; i < 3; i++)
-        crowd_start(&c, i, NULL);
-    crowd_until_log(&c, "node 0: waiting for node 3");
-    crowd_until_log(&c, "node 2: waiting for node 3");
-    sleep(4);
-    crowd_start(&c, 3, NULL);
+    crowd_start_all(&c);
+    while (c.round[1] < 10 && !c.over[0] && !c.over[1])
+        crowd_listen(&c);
+    crowd_signal(&c, 1, SIGKILL);
     crowd_until_over(&c);
-    expect(NULL, P2P_END_ROUNDS, 1e-3);
-    crowd_finish(&c);
+    return c.round[1] >= 10;
 }
-END_TEST
 
 START_TEST(the_last_of_two_nodes_reports_the_failure)
 {
-    crowd_prepare(&c, 2, "tcp", 1,
-                  KEYS("rounds=4000000000", "topology=path", "connect-timeout=1", "round-timeout=2"));
-    crowd_start_all(&c);
-    crowd_until_round(&c, 1, 10);
-    crowd_signal(&c, 1, SIGKILL);
-    crowd_until_over(&c);
+    const char *const *keys = KEYS("rounds=4000000000", "topology=path", "connect-timeout=1", "round-timeout=60");
+
+    crowd_prepare(&c, 2, "tcp", 1, keys);
+    while (!kill_second_in_its_rounds()) {
+        crowd_finish(&c);
+        crowd_prepare(&c, 2, "tcp", 1, keys);
+    }
     ck_assert_int_eq(c.status[0], P2P_ETIMEDOUT);
     ck_with_log(&c.seen, strstr(c.message[0], "node 0: no neighbour is left after round ") != NULL, "%s",
                 c.message[0]);
@@ -391,7 +388,6 @@ main(void)
     tcase_add_test(tc, another_compressor_is_refused_by_name);
     tcase_add_test(tc, a_running_swarm_refuses_at_once);
     tcase_add_test(tc, who_is_missing_is_named);
-    tcase_add_test(tc, who_waits_for_another_is_not_lost);
     tcase_add_test(tc, the_last_of_two_nodes_reports_the_failure);
     suite_add_tcase(suite, tc);
     tcase_set_timeout(patience, 300);

@@ -393,7 +393,9 @@ take_report(crowd *c, const process_event *n)
     c->round[n->rank] = n->round;
     c->absent[n->rank] = n->absent;
     c->allocated[n->rank] = n->allocated;
+    c->absences += n->absent > 0;
     o->reports++;
+    memcpy(o->x[n->rank], n->x, sizeof n->x);
     if (n->end == P2P_END_NONE)
         return;
     o->ended++;
@@ -401,7 +403,6 @@ take_report(crowd *c, const process_event *n)
     o->round[n->rank] = n->round;
     o->absent[n->rank] = n->absent;
     o->bits[n->rank] = n->bits;
-    memcpy(o->x[n->rank], n->x, sizeof n->x);
 }
 
 void
@@ -496,6 +497,32 @@ crowd_until_over(crowd *c)
     for (size_t i = 0; i < c->n; i++)
         while (c->pid[i] > 0 && !c->over[i])
             crowd_listen(c);
+}
+
+static void
+expect_optimum(const crowd *c, double distance)
+{
+    for (size_t i = 0; i < c->n; i++)
+        ck_with_log(&c->seen, distance_of(&c->seen, i, c->n, NULL) <= distance, "node %zu is %g from the optimum", i,
+                    distance_of(&c->seen, i, c->n, NULL));
+}
+
+void
+crowd_stop_at_optimum(crowd *c, size_t rank, uint32_t rounds, double distance)
+{
+    size_t absences;
+
+    crowd_until_whole(c, rounds);
+    expect_optimum(c, distance);
+    absences = c->absences;
+    crowd_signal(c, rank, SIGTERM);
+    crowd_until_over(c);
+    for (size_t i = 0; i < c->n; i++) {
+        ck_with_log(&c->seen, c->status[i] == P2P_OK, "node %zu: %s", i, c->message[i]);
+        ck_with_log(&c->seen, c->seen.end[i] == P2P_END_STOPPED, "node %zu ended by %d", i, (int)c->seen.end[i]);
+    }
+    if (c->absences == absences) /* a timeout in the last rounds moves the optimum */
+        expect_optimum(c, distance);
 }
 
 void

@@ -44,6 +44,7 @@ typedef struct {
     pid_t pid[SWARM_MOST];
     uint32_t round[SWARM_MOST]; /* last reported */
     size_t absent[SWARM_MOST];  /* neighbours, in the same report */
+    size_t absences;            /* reports that lack a neighbour */
     outcome seen;
     p2p_status status[SWARM_MOST];
     char message[SWARM_MOST][512];
@@ -81,6 +82,11 @@ void crowd_order_until(crowd *c, relay_order order, const char *text);
 void crowd_outlast_faults(crowd *c);
 /** Until every node has gone on for so many rounds with all of its neighbours. */
 void crowd_until_whole(crowd *c, uint32_t rounds);
+/**
+ * After so many rounds with all neighbours, each node must be near the optimum of all. Then stop the swarm by a request
+ * to the node of this rank. A short timeout may expire at any moment, because the rounds are then counted again.
+ */
+void crowd_stop_at_optimum(crowd *c, size_t rank, uint32_t rounds, double distance);
 /** Start the process of one node. */
 void crowd_start(crowd *c, size_t rank, const oddity *odd);
 void crowd_start_all(crowd *c);

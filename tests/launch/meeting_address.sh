@@ -95,6 +95,7 @@ check "a wrong secret or number of ranks is refused, and the meeting continues" 
 
 # A refusal shows that the other process has the place. Rank 2 arrives while the dead one still has it.
 # restarted NAME SECONDS COMMAND...: in these seconds, the live process agrees again. The command precedes the restart.
+# The checks also hold if a slow process has not agreed again.
 restarted() {
     enter "$1" && rank 0 3 --data sample:heart && rank 1 3 --data sample:heart && mv 1.log twin.log && twin=$pid1 &&
         rank 1 3 --data sample:heart && wait_for 120 grep -q "another process has the same rank" 1.log twin.log ||

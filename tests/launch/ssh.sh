@@ -37,6 +37,7 @@ start_tunnel() {
 }
 rounds_together() { grep -c '1 of 1 neighbours' 0.log; }
 has_more() { [ "$(rounds_together)" -gt "$1" ]; }
+# An early timeout is harmless: the nodes rejoin, and only their common rounds count.
 tunnel() {
     enter tunnel && p2popt init --nodes 2 --data sample:heart --method cold $endless --round-timeout 2s --output . >hints 2>&1 ||
         return 1

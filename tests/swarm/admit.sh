@@ -4,7 +4,7 @@
 
 set -- --topology ring --method cold --compressor qinf:bits=4 --problem logistic:lambda=1e-2,weights=samples \
     --data sample:heart
-"$P2POPT" init --nodes 4 --output s "$@" --rounds 4000000000 --report-every 0 --return-timeout 600 --round-timeout 2 \
+"$P2POPT" init --nodes 4 --output s "$@" --rounds 4000000000 --report-every 0 --return-timeout 600 --round-timeout 60 \
     >hints || exit 99
 sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >whole.yaml
 

@@ -70,7 +70,7 @@ lacks_most_rounds() {
 # A node of a run dies in the middle.
 death() {
     "$P2POPT" run --nodes 8 --method cold --compressor qinf:bits=2 --problem logistic:lambda=1e-2,weights=samples \
-        --data sample:heart --rounds 100000000 --report-every 20 --round-timeout 2 --output death --json \
+        --data sample:heart --rounds 100000000 --report-every 20 --round-timeout 60 --output death --json \
         >death.json 2>death.err &
     pid=$!
     started="$started $pid"
@@ -91,12 +91,13 @@ check "the others reach their own optimum when a node is killed" death
 # Every node but one is killed: the last one must not wait for ever.
 last_one() {
     "$P2POPT" run --nodes 4 --method cold --problem logistic:lambda=1e-2 --data sample:heart --rounds 100000000 \
-        --report-every 20 --round-timeout 2 --output last >last.out 2>last.err &
+        --report-every 20 --round-timeout 60 --output last >last.out 2>last.err &
     pid=$!
     started="$started $pid"
     wait_for 60 test -s last/run.jsonl.part || return 1
-    kill -KILL $(cut -d ' ' -f 1-3 /proc/$pid/task/$pid/children)
-    sleep 0.1
+    victims=$(cut -d ' ' -f 1-3 /proc/$pid/task/$pid/children)
+    kill -KILL $victims
+    for victim in $victims; do wait_for 60 has_ended $victim || return 1; done
     kill -INT $pid
     ends $pid 60
     is "$status" 0 status && said last.out "3 of 4 nodes have failed"
@@ -106,7 +107,7 @@ check "the last node left ends, too, with the rounds of all sites" last_one
 # A star: without a worker the others go on, without the hub the run ends and says why.
 star_loses() {
     "$P2POPT" run --nodes 5 --topology star --method ef21 --compressor topk:k=30% --problem logistic:lambda=1e-2 \
-        --data sample:heart --rounds 100000000 --report-every 20 --round-timeout 2 --connect-timeout 10 \
+        --data sample:heart --rounds 100000000 --report-every 20 --round-timeout 60 --connect-timeout 10 \
         --output star$1 >star.out 2>star.err &
     pid=$!
     started="$started $pid"

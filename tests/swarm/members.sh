@@ -16,7 +16,7 @@ table() {
 describe() {
     rm -rf swarm site?/model.json site?/log
     "$P2POPT" init --nodes 4 --output swarm --shard own --data csv:label=y,scale=none:t.csv --problem $problem --search no \
-        --rounds 100000 --tolerance 1e-8 --round-timeout 2 --round-timeout-most 2 "$@" >hints &&
+        --rounds 100000 --tolerance 1e-8 --round-timeout 60 "$@" >hints &&
         sed -i "s|tcp://127.0.0.1:|ipc://$work/$n-|" swarm/swarm.yaml
 }
 # node RANK [OPTION]...: start a site. $pidRANK is its process.
@@ -45,12 +45,9 @@ table 0 600 && table 1 30 && table 2 40 && table 3 50 || exit 99
 large_site_fails() {
     problem=$1
     describe --topology complete --method $2 --return-timeout 0 || return 1
-    node 0 --byzantine silent
+    node 0 --kill-after 3
     for rank in 1 2 3; do node $rank; done
     finishes 1 2 3 && contributed 3 "false true true true"
-    set -- $?
-    kill -9 $pid0
-    return $1
 }
 check "f and the bound are those of the remaining rows" large_site_fails logistic:lambda=0.5,weights=samples cold
 check "a 1-norm keeps its weight" large_site_fails elastic-net:l1=0.05,l2=0.1,weights=samples diana
@@ -81,8 +78,7 @@ check "a site that a robust rule leaves out has not contributed" may_be_discarde
 
 # On a ring, node 1 does not see node 3. The checkpoint of the finished run keeps the shares.
 sees_its_neighbours() {
-    describe --topology ring --method dgd --aggregator nna:f=0 --rounds 30 --tolerance 0 \
-        --round-timeout 60 --round-timeout-most 60 || return
+    describe --topology ring --method dgd --aggregator nna:f=0 --rounds 30 --tolerance 0 || return
     for start in first second; do
         for rank in 0 1 2 3; do node $rank --checkpoint saved --resume-if-any; done
         for rank in 0 1 2 3; do eval "ends \$pid$rank 60"; done
@@ -94,10 +90,11 @@ sees_its_neighbours() {
 }
 check "a node reports only the shares that it has seen" sees_its_neighbours
 
-# Node 1 comes when the others are in their rounds.
+# Node 1 comes when the others are in their rounds. They begin after one round-timeout.
+# If it also expires for a slow node, the swarm waits for the return of that node.
 problem=elastic-net:l1=0.05,l2=0.1,weights=samples
 begins_without_one() {
-    describe --min-nodes 3 --return-timeout 600 "$@" || return 1
+    describe --min-nodes 3 --return-timeout 600 --round-timeout 2 --round-timeout-most 2 "$@" || return 1
     for rank in 0 2 3; do node $rank; done
     wait_for 60 grep -q 'the rounds begin' site0/log && node 1
 }

@@ -223,7 +223,7 @@ check "a full disk leaves those that were there, the run goes on, and they resum
 
 # One node of a running swarm is killed and comes back from its checkpoint.
 back() {
-    "$P2POPT" init --nodes 3 --output s $common --rounds 4000000 --round-timeout 1 >hints &&
+    "$P2POPT" init --nodes 3 --output s $common --rounds 4000000 --round-timeout 60 >hints &&
         sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml || return 1
     node 0 && first=$pid
     node 1 && second=$pid

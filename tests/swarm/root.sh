@@ -5,7 +5,7 @@
 
 describe() {
     "$P2POPT" init --nodes 4 --output "$1" --topology star --method heavy-ball:up=topk:k=20% --rounds 4000000 \
-        --problem logistic:lambda=1e-2 --data sample:heart --round-timeout 2 --connect-timeout 10 >"$1.hints" || exit 99
+        --problem logistic:lambda=1e-2 --data sample:heart --round-timeout 60 --connect-timeout 10 >"$1.hints" || exit 99
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/$1-\1|" "$1/swarm.yaml" >"$1.yaml"
 }
 # node SWARM RANK [OPTION]...

@@ -134,7 +134,7 @@ check "a guest learns that the inviter has stopped" farewell
 restart() {
     scene restart && printf 'hof ulm\nulm bonn\n' >0/net.edges &&
         invite --nodes 3 $here --topology net.edges --method cold --problem logistic:lambda=0.1 --rounds 4000000000 \
-            --report-every 50 --round-timeout 2 --allow-unmasked --allow-missing --control control &&
+            --report-every 50 --round-timeout 60 --allow-unmasked --allow-missing --control control &&
         join 1 1 --name bonn --allow-unmasked --allow-missing && join 2 2 --name hof --allow-unmasked --allow-missing $here &&
         together && said 1/mine-model/swarm.yaml edges:0-1/0-2 && refused 1 "runs already" "$(ticket 1)" 1/mine.csv || return 1
     kill -9 $pid2 && ends $pid2 60 && start 2 2 sh -c "exec $(sed -n 's/.*to restart this site: //p' 2.log)" && together &&

@@ -8,7 +8,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from forwarding import Forwarder, free_ports
+from forwarding import Forwarder, break_link, free_ports, in_thread
 
 NODES = 4
 keys = {"topology": "complete", "problem": "logistic:lambda=0.01", "data": "sample:heart", "shard": "by-label"}
@@ -17,17 +17,21 @@ keys |= {
     "report-every": 0,
     "search": "no",
     "security": "none",
-    "round-timeout": 2,
-    "round-timeout-most": 2,
+    "round-timeout": 60,
 }
 keys |= dict(argument.split("=") for argument in sys.argv[2:])
 ports = free_ports(NODES)
+link = {rank: Forwarder(ports[1 - rank], limit=8000) for rank in ((0, 1) if sys.argv[1] == "both" else (0,))}
+if sys.argv[1] == "both":
+    in_thread(break_link, link.values())
+else:  # node 1 keeps its connection, so only a timeout shows it the break
+    keys |= {"round-timeout": 2, "round-timeout-most": 2}
 
 
 def start(rank):
     seen = list(ports)
-    if rank == 0 or (rank == 1 and sys.argv[1] == "both"):
-        seen[1 - rank] = Forwarder(ports[1 - rank], limit=8000).port
+    if rank in link:
+        seen[1 - rank] = link[rank].port
     lines = [f'{key}: "{value}"' for key, value in keys.items()]
     lines += ["nodes:", *(f'  - endpoint: "tcp://127.0.0.1:{port}"' for port in seen)]
     Path(f"{rank}.yaml").write_text("\n".join(lines) + "\n")

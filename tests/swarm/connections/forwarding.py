@@ -1,7 +1,9 @@
 """Nodes on this machine, whose connections pass through forwarders."""
 
+import contextlib
 import socket
 import threading
+import time
 
 reserved = []
 
@@ -22,6 +24,14 @@ def free_ports(count):
     return [holder.getsockname()[1] for holder in reserved[-count:]]
 
 
+def break_link(forwarders):
+    """Close all forwarders of a link when one has reached its limit. So its nodes need no short timeout to notice."""
+    while not any(forwarder.is_full() for forwarder in forwarders):
+        time.sleep(0.1)
+    for forwarder in forwarders:
+        forwarder.close()
+
+
 class Forwarder:
     """Listens at `port`, and copies its connections to the target port. After `limit` bytes it drops all further ones."""
 
@@ -33,19 +43,33 @@ class Forwarder:
             [],
         )
         self.port = self._server.getsockname()[1]
+        self._sockets = [self._server]
         in_thread(self._accept)
 
     def passed(self):
         return sum(self._sizes)
 
+    def is_full(self):
+        return self.passed() >= self._limit
+
+    def close(self):
+        for each in self._sockets:
+            with contextlib.suppress(OSError):
+                each.shutdown(socket.SHUT_RDWR)
+
     def _accept(self):
         while True:
-            near = self._server.accept()[0]
+            try:
+                near = self._server.accept()[0]
+            except OSError:
+                return
+            self._sockets.append(near)
             try:
                 far = socket.create_connection(("127.0.0.1", self._target))
             except OSError:
                 near.close()
                 continue
+            self._sockets.append(far)
             for source, target in (near, far), (far, near):
                 source.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 in_thread(self._copy, source, target)
@@ -53,7 +77,7 @@ class Forwarder:
     def _copy(self, source, target):
         try:
             while data := source.recv(1 << 16):
-                if self.passed() < self._limit:
+                if not self.is_full():
                     self._sizes.append(len(data))
                     target.sendall(data)
             target.shutdown(socket.SHUT_WR)

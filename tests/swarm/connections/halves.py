@@ -4,18 +4,20 @@ import json
 import subprocess
 from pathlib import Path
 
-from forwarding import Forwarder, free_ports
+from forwarding import Forwarder, break_link, free_ports, in_thread
 
 NODES = 4
 keys = {"topology": "path", "problem": "logistic:lambda=0.01", "data": "sample:heart", "method": "cold"}
-keys |= {"security": "none", "round-timeout": 2, "round-timeout-most": 2, "return-timeout": 3, "search": "no"}
+keys |= {"security": "none", "round-timeout": 60, "return-timeout": 3, "search": "no"}
 ports = free_ports(NODES)
+middle = {rank: Forwarder(ports[3 - rank], limit=4000) for rank in (1, 2)}
+in_thread(break_link, middle.values())
 
 
 def start(rank):
     seen = list(ports)
-    if rank in (1, 2):
-        seen[3 - rank] = Forwarder(ports[3 - rank], limit=4000).port
+    if rank in middle:
+        seen[3 - rank] = middle[rank].port
     lines = [f'{key}: "{value}"' for key, value in keys.items()]
     lines += ["nodes:", *(f'  - endpoint: "tcp://127.0.0.1:{port}"' for port in seen)]
     Path(f"{rank}.yaml").write_text("\n".join(lines) + "\n")

@@ -20,6 +20,7 @@ import time
 PATIENCE, PENALTY = 180, 0.1
 HOST = f"127.253.{os.getpid() // 256 % 256}.{os.getpid() % 256}"
 PROBLEM = ["--problem", f"ridge:lambda={PENALTY},intercept=no", "--data", "csv:label=y,scale=none:t.csv"]
+# An early timeout is harmless: the site returns, and the tests wait for the optimum.
 SERVICE = ["--rounds", "never", "--round-timeout", "1s"]
 CONSENT = ["--yes", "--allow-unmasked"]
 UNIT = ["--checkpoint", "saved", "--resume-if-any"]  # as in p2popt@.service

@@ -199,6 +199,25 @@ START_TEST(a_node_that_starts_later_gets_the_withdrawal)
 }
 END_TEST
 
+/* Node 1 has both of its neighbours, which wait for node 3: neither is lost, however long that takes. */
+START_TEST(who_waits_for_another_is_not_lost)
+{
+    set_fault(LOSE_NOTICES, 0);
+    start(4, 0.01, KEYS("rounds=300", "topology=ring", "round-timeout=2"));
+    p2pi_sim_run_kill(run, 3);
+    run_until(100);
+    ck_log(&out, "node 0: waiting for node 3");
+    ck_log(&out, "node 2: waiting for node 3");
+    ck_ok(p2pi_sim_run_revive(run, 3));
+    run_until(200);
+    ck_with_log(&out, strstr(out.log, "is absent") == NULL, "%s", "a node was lost");
+    for (size_t rank = 0; rank < 4; rank++) {
+        ck_with_log(&out, out.end[rank] == P2P_END_ROUNDS && out.round[rank] == 300, "node %zu has not ended", rank);
+        ck_assert_double_le(distance_of(&out, rank, 4, NULL), 1e-3);
+    }
+}
+END_TEST
+
 /* The last node arrives while node 0 waits for an acknowledgement. */
 START_TEST(a_node_that_withdraws_begins_no_round)
 {
@@ -351,6 +370,7 @@ notices_suite(void)
     tcase_add_test(tc, each_node_names_the_missing_site);
     tcase_add_test(tc, the_repetitions_have_a_time_limit);
     tcase_add_test(tc, a_node_that_starts_later_gets_the_withdrawal);
+    tcase_add_test(tc, who_waits_for_another_is_not_lost);
     tcase_add_test(tc, a_node_that_withdraws_begins_no_round);
     tcase_add_test(tc, an_interrupt_waits_for_no_node_that_has_yet_to_start);
     tcase_add_test(tc, two_neighbours_withdraw_without_acknowledgements);
