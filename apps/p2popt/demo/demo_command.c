@@ -33,14 +33,16 @@ static p2p_status
 serve(web_page *page, const demo_step *steps)
 {
     const char *folders[DEMO_STEPS], *names[DEMO_STEPS];
+    size_t count = 0;
 
-    for (size_t i = 0; i < DEMO_STEPS; i++) {
-        folders[i] = steps[i].folder;
-        names[i] = steps[i].name;
-    }
-    puts("\nOn the page, the first five runs have their simulated times.");
+    for (size_t i = 0; i < DEMO_STEPS; i++)
+        if (steps[i].folder[0] != '\0') {
+            folders[count] = steps[i].folder;
+            names[count++] = steps[i].name;
+        }
+    puts("\nOn the page, the first three runs have their simulated times.");
     fflush(stdout);
-    return runs_page_serve(page, (run_list){ folders, DEMO_STEPS, names, DEMO_STEPS });
+    return runs_page_serve(page, (run_list){ folders, count, names, count });
 }
 
 static int
