@@ -1,6 +1,7 @@
 #include "codec/compress_measure.h"
 
 #include "common/command.h"
+#include "common/progress.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -153,8 +154,10 @@ measure_errors(session *s, compress_figures *f, const compress_setting *setting)
 
     f->draws = repeats ? setting->draws : 1;
     /* Tables that follow the seed alone are drawn again too, if no state of the compressor depends on the seed. */
-    for (size_t i = 0; i < f->draws; i++, s->env.round++, s->env.seed += !stateful)
+    for (size_t i = 0; i < f->draws; i++, s->env.round++, s->env.seed += !stateful) {
+        progress_update((double)i / (double)f->draws, "message %zu of %zu", i + 1, f->draws);
         P2P_TRY(draw(s, f, &squares, &variance));
+    }
     f->error_allowed = allowed_error(s, &f->constants);
     /* One draw of several says nothing of their mean. */
     f->error_margin =
@@ -189,7 +192,7 @@ compress_verdict(const compress_figures *f)
 
 /* ---- speed */
 
-enum { TIME_ENCODE, TIME_DECODE, TIME_ADD, TIME_COPY };
+enum { TIME_ENCODE, TIME_DECODE, TIME_ADD, TIME_COPY, TIMINGS };
 
 static p2p_status
 run_once(session *s, int what)
@@ -236,10 +239,14 @@ compress_measure(compress_figures *out, const char *spec, p2p_view x, const comp
     P2P_TRY(st);
     strncat(f->spec, p2p_compressor_spec(s.compressor), sizeof f->spec - 1);
     f->constants = *p2p_compressor_constants_of(s.compressor);
+    progress_begin("measuring %s", spec);
     st = measure_errors(&s, f, setting);
     /* Encoding comes first: the others repeat its message. */
-    for (int what = 0; what < 4 && st == P2P_OK && setting->seconds > 0; what++)
+    for (int what = 0; what < TIMINGS && st == P2P_OK && setting->seconds > 0; what++) {
+        progress_update(NAN, "timing %d of %d", what + 1, TIMINGS);
         st = time_it(&s, what, setting->seconds, speeds[what]);
+    }
+    progress_end();
     close_session(&s);
     return st;
 }
