@@ -73,7 +73,7 @@ def test_no_theorem_shortens_the_steps(method):
     ],
 )
 def test_a_method_that_cannot_learn_from_updates_is_refused(method, reason):
-    with pytest.raises(p2popt.NotSupported, match=f"{reason}.* use method cold"):
+    with pytest.raises(p2popt.NotSupported, match=f"{reason}.* use method a?cold"):
         p2popt.simulate(2, method=method, topology="complete").run(slide)
 
 

@@ -12,6 +12,10 @@
 /* Each trial allocates the vectors of a method. With long vectors, only the usual methods are tried. */
 enum { NAMES_MAX = 3, LONG_VECTOR = 1 << 16 };
 
+/* These are usual too. They accept settings that the recommended methods refuse, such as a channel or changing edges. */
+static const char *const baselines[] = { "dyna-cold", "dyna-cold-vi", "choco", "robust-gossip", "diloco", "local-sgd",
+                                         "allreduce", "dgd",          "gd",    "extragradient" };
+
 /* If no method fits the settings, one of them changes. */
 typedef struct {
     const char *compressor; /* NULL: it stays */
@@ -109,6 +113,8 @@ find_methods(advice_search *self)
     }
     for (size_t i = 0; self->count < NAMES_MAX - 1 && (name = p2p_family_recommended(P2P_FAMILY_METHOD, i)); i++)
         try_name(self, name);
+    for (size_t i = 0; self->count < NAMES_MAX - 1 && i < sizeof baselines / sizeof *baselines; i++)
+        try_name(self, baselines[i]);
     if (p2p_problem_dim(self->problem) < LONG_VECTOR)
         try_nearest(self);
 }

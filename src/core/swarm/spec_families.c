@@ -129,32 +129,12 @@ p2p_family_entry(p2p_family family, size_t index)
     return (unsigned)family < P2P_FAMILY_COUNT ? families[family].at(index) : NULL;
 }
 
-/* COLD and Dyna-COLD, the defaults, their fastest rivals, and the usual baselines. */
+/* Each of these methods wins in a situation that "Recommended methods" in p2popt-methods(7) names. */
 const char *
 p2p_family_recommended(p2p_family family, size_t index)
 {
     static const char *const methods[] = {
-        "cold",
-        "dyna-cold",
-        "acold",
-        "cold-vi",
-        "dyna-cold-vi",
-        "newton-tracking",
-        "choco",
-        "robust-choco",
-        "robust-gossip",
-        "admm",
-        "proximal-newton",
-        "diloco",
-        "local-sgd",
-        "allreduce",
-        "dgd",
-        "gt",
-        "nids",
-        "opapc",
-        "gd",
-        "nesterov",
-        "extragradient",
+        "acold", "cold", "cold-vi", "tree-lbfgs", "newton-tracking", "byz-ef21", "robust-choco", "admm",
     };
     static const char *const compressors[] = { "qinf", "topk", "randk", "sign", "identity" };
 
