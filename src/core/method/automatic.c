@@ -2,7 +2,7 @@
 
 #include <math.h>
 
-/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+/* These numbers are tuned, unless a comment gives another origin. */
 
 /* Relative squared error from which an unbiased compressor must be scaled. */
 static const double GENTLE_ERROR_MAX = 0.5;

@@ -11,7 +11,7 @@
 
 #include <stdbool.h>
 
-/* The automatic parameters that cold and cold-vi share. They are tuned; the benchmark is not recorded. */
+/* The automatic parameters that cold and cold-vi share. They are tuned. */
 #define P2PI_DUAL_RATIO_LEAST 0.02   /* dual / gossip is delta for a contractive compressor, but at least this */
 #define P2PI_ONE_BIT_DUAL_RATIO 0.04 /* the largest dual / gossip for one bit per entry */
 #define P2PI_DYNA_GOSSIP 0.2         /* gossip of the methods with a shrinking range */

@@ -2,7 +2,7 @@
 
 #include <math.h>
 
-/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+/* These numbers are tuned, unless a comment gives another origin. */
 
 /* The search looks for the step that changes the gradient by this share of its length. */
 static const double WANTED_CHANGE = 0.1;

@@ -13,8 +13,7 @@
 #include <stdbool.h>
 
 /*
- * A difference of two points, or of two gradients, counts only above this number of rounding errors. Both are tuned;
- * the benchmark is not recorded.
+ * A difference of two points, or of two gradients, counts only above this number of rounding errors. Both are tuned.
  */
 enum { P2PI_POINT_ROUNDINGS = 256, P2PI_GRADIENT_ROUNDINGS = 4 };
 

@@ -1,6 +1,6 @@
 #include "core/method/restart.h"
 
-enum { USUAL = 500 }; /* rounds between two restarts. Tuned; the benchmark is not recorded */
+enum { USUAL = 500 }; /* rounds between two restarts. Tuned */
 
 /*
  * Without a set, or with strong monotonicity, the last iterate converges as fast by itself.

@@ -12,7 +12,7 @@
 #include <math.h>
 #include <p2popt/unstable/problem_details.h>
 
-/* ---- These numbers are tuned; the benchmark is not recorded */
+/* ---- These numbers are tuned */
 
 /* An entry this near to a bound is put on it. The unit is the length of its move, or of its largest possible move. */
 static const double SNAP_SHARE = 1e-9;

@@ -3,9 +3,7 @@
 
 #include <math.h>
 
-/*
- * Multiple of the difference of the two integrals that counts against the move. Tuned; the benchmark is not recorded.
- */
+/* Multiple of the difference of the two integrals that counts against the move. Tuned. */
 enum { ERROR_MARGIN = 2 };
 
 /*

@@ -8,7 +8,7 @@
 #include <math.h>
 #include <string.h>
 
-/* ---- These numbers are tuned; the benchmark is not recorded */
+/* ---- These numbers are tuned */
 
 /* Least squared pivot of the Gram matrix, whose diagonal is 1. */
 static const double PIVOT_LEAST = 1e-14;

@@ -7,7 +7,7 @@
 #include <math.h>
 #include <p2popt/method.h>
 
-/* ---- These numbers are tuned; the benchmark is not recorded */
+/* ---- These numbers are tuned */
 
 /* Each entry counts as if it had moved by this share of the mean move. */
 static const double FLOOR = 0.3;

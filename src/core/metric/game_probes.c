@@ -11,7 +11,7 @@
 /* Least ratio of two entries of X in a projection. FLT_MIN times its square is still a normal double. */
 static const double RATIO_LEAST = 1e-100;
 
-/* ---- These numbers are tuned; the benchmark is not recorded */
+/* ---- These numbers are tuned */
 
 /* Probes at one point. They come in opposite pairs. */
 enum { PROBES = 8 };

@@ -9,10 +9,7 @@
 #include "core/metric/message_fields.h"
 
 enum { P2PI_RANK_MAX = 128 }; /* most columns of any sketch in a message */
-/**
- * The level also stands for the dropped columns. It grows by the largest dropped eigenvalue divided by this. The
- * origin of this number is not recorded.
- */
+/** The level also stands for the dropped columns. It grows by the largest dropped eigenvalue divided by this. */
 enum { P2PI_DROPPED_DIVISOR = 2 };
 
 typedef struct {

@@ -21,7 +21,7 @@
 /* Least eigenvalue of A, as a share of the largest one. It is about FLT_EPSILON, because A travels as floats. */
 static const double FLOAT_RESOLUTION = 1e-7;
 
-/* ---- These numbers are tuned; the benchmark is not recorded */
+/* ---- These numbers are tuned */
 
 /* Relative error of an entry that the tolerance auto stands for, with floats. */
 static const double GOAL_OF_FLOATS = 1e-4;

@@ -7,7 +7,7 @@
 #include <math.h>
 #include <p2popt/unstable/kernels.h>
 
-/* ---- These numbers are tuned; the benchmark is not recorded */
+/* ---- These numbers are tuned */
 
 /* Most probes that search h. */
 enum { TRIALS = 8 };

@@ -15,7 +15,7 @@
 /* The largest size that direction() returns. */
 static const double DIRECTION_MOST = 1.5;
 
-/* ---- These numbers are tuned; the benchmark is not recorded */
+/* ---- These numbers are tuned */
 
 /* Random directions in one pass for the scales. */
 enum { SCALE_PROBES = 8 };

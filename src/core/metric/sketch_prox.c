@@ -6,10 +6,7 @@
 #include <math.h>
 #include <string.h>
 
-/*
- * A Newton step below this share of |y| counts as a rounding error. It is 4 DBL_EPSILON. Tuned; the benchmark is not
- * recorded.
- */
+/* A Newton step below this share of |y| counts as a rounding error. It is 4 DBL_EPSILON. Tuned. */
 static const double STEP_ROUNDING = 0x1p-50;
 
 /* Both limits only end a search that rounding keeps from its goal. */

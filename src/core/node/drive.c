@@ -21,7 +21,7 @@
 
 /*
  * Milliseconds by which WAIT_OPENING grows in each second. Waiting nodes would take the processor from starting ones.
- * This number and the next ones are tuned; the benchmark is not recorded.
+ * This number and the next ones are tuned.
  */
 enum { WAIT_OPENING_GROWTH = 500 };
 /* Milliseconds between two looks at a filter, and at the unsent bytes. No packet announces their progress. */

@@ -8,7 +8,7 @@
 #include <fcntl.h>
 #include <sodium.h>
 
-/* Seconds in which the last replies may leave after the wait. Tuned; the benchmark is not recorded. */
+/* Seconds in which the last replies may leave after the wait. Tuned. */
 static const double LINGER_SECONDS = 0.1;
 
 enum { TICK = 20 /* milliseconds */, LONGEST = 2 * P2PI_HELLO_MAX /* bytes of a message that the link accepts */ };

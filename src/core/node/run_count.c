@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { MEMBERS = 4096 }; /* entries of the table. The origin of the number is not recorded */
+enum { MEMBERS = 4096 }; /* entries of the table */
 
 /* A hash table without locks, so that a forked process can use it. */
 static struct {

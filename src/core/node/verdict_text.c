@@ -12,7 +12,7 @@
 
 /*
  * The figure of a stalled run varies with the rounding errors, so the advised tolerance is at least this multiple of
- * it. Tuned; the benchmark is not recorded.
+ * it. Tuned.
  */
 enum { STALL_MARGIN = 2 };
 

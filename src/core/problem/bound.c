@@ -12,10 +12,7 @@
 #include <stdlib.h>
 
 enum { DENSE_MOST = 1024 }; /* rows of a Hessian whose eigenvalues are computed. That costs d^3 operations */
-/*
- * Margin for the rounding error of an eigenvalue, in units of d epsilon times the largest one. Its origin is not
- * recorded.
- */
+/* Margin for the rounding error of an eigenvalue, in units of d epsilon times the largest one. */
 enum { EIGENVALUE_ROUNDINGS = 4 };
 /* Relative. It exceeds the error 2^-24 of round_to_24_bits, so that mu stays a lower bound. */
 static const double MU_MARGIN = 1e-6;

@@ -5,7 +5,7 @@
 
 /*
  * An entry counts as lying on its bound if it misses the bound by at most this number of rounding errors.
- * The number is tuned, and its benchmark is not recorded.
+ * The number is tuned.
  */
 enum { SNAP_ROUNDINGS = 16 };
 

@@ -5,7 +5,7 @@
 
 /* The ratio of a number that counts as infinite to the usual ones. */
 static const double far = 1e6;
-/* The norm of the residuals that the tolerance auto stands for. The origin of both numbers is not recorded. */
+/* The norm of the residuals that the tolerance auto stands for. */
 static const double RESIDUAL_GOAL = 1e-6;
 
 /* The price of a budget is its Lagrange multiplier. That of an inequality is not negative. */

@@ -9,9 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Steps of a local solution if the program has no function `solve`. Tuned; the benchmark is not recorded. */
+/* Steps of a local solution if the program has no function `solve`. Tuned. */
 enum { GRADIENT_STEPS = 30 };
-enum { DIM_MAX = 1 << 24 }; /* entries of x, and shared entries of a message. Its origin is not recorded */
+enum { DIM_MAX = 1 << 24 }; /* entries of x, and shared entries of a message */
 
 typedef struct {
     p2p_local_vt table;

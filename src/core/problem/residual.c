@@ -8,7 +8,7 @@
 #include <p2popt/unstable/problem_details.h>
 #include <stdbool.h>
 
-/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+/* These numbers are tuned, unless a comment gives another origin. */
 
 /* The move of a probe, as a share of the size of the block or of the entry. */
 static const double probe_length = 1e-3;

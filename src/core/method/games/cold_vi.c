@@ -18,7 +18,7 @@
 #include <math.h>
 #include <p2popt/unstable/method_details.h>
 
-/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+/* These numbers are tuned, unless a comment gives another origin. */
 
 /* In units of 1 / L. Malitsky and Tam prove convergence below this step size. */
 static const double STEP_UNSTABLE = 0.5;

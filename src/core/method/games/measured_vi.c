@@ -5,7 +5,7 @@
 #include <math.h>
 #include <p2popt/unstable/method_details.h>
 
-/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+/* These numbers are tuned, unless a comment gives another origin. */
 static const double LIMIT = 0.35;         /* of the step size times L_i. The optimistic step needs less than 1/2 */
 static const double GROWTH = 1.05;        /* of the step size in a round */
 static const double FIRST_STEP = 0.2;     /* after a restart, when L is about 1 */

@@ -39,7 +39,7 @@
 #include <p2popt/unstable/method_details.h>
 #include <p2popt/unstable/problem_details.h>
 
-/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+/* These numbers are tuned, unless a comment gives another origin. */
 
 /* In units of 1 / L. From this step size on, Nesterov momentum near 1 diverges on a quadratic. */
 static const double STEP_UNSTABLE = 4.0 / 3;

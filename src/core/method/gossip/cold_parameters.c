@@ -3,7 +3,7 @@
 
 #include <math.h>
 
-/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+/* These numbers are tuned, unless a comment gives another origin. */
 
 /* In units of 1 / L. From this step size on, gradient descent diverges on a quadratic. */
 static const double STEP_UNSTABLE = 2;

@@ -18,7 +18,7 @@ typedef struct {
 
 extern const p2p_stage p2pi_measured_cold_round;
 
-/* An unbiased compressor above this relative squared error needs a smaller gossip. Tuned; the benchmark is not recorded. */
+/* An unbiased compressor above this relative squared error needs a smaller gossip. Tuned. */
 #define P2PI_LARGE_ERROR (1.0 / 3)
 
 /** Set *gossip and *dual if they are auto, and describe the compressor in *c. */

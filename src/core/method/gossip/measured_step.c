@@ -5,7 +5,7 @@
 #include <math.h>
 #include <p2popt/unstable/method_details.h>
 
-/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+/* These numbers are tuned, unless a comment gives another origin. */
 
 /* In round k, the step size grows by the factor 1 + GROWTH_POWER / (k + GROWTH_DELAY) at most. */
 static const double GROWTH_POWER = 6, GROWTH_DELAY = 20;

@@ -3,7 +3,7 @@
 #include <math.h>
 #include <stdbool.h>
 
-/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+/* These numbers are tuned, unless a comment gives another origin. */
 
 /* The first r is rms(x_0) divided by this number. */
 static const double FIRST_LENGTH_DIVISOR = 100;

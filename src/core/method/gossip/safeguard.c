@@ -3,7 +3,7 @@
 #include <math.h>
 #include <stdbool.h>
 
-/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+/* These numbers are tuned, unless a comment gives another origin. */
 
 /*
  * The limit of the force, in units of its early values. A failure removes a dual vector, and the force then jumps to

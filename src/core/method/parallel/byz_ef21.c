@@ -25,7 +25,7 @@
 #include "core/method/parallel/limited_step.h"
 #include "core/method/parallel/step_guard.h"
 
-/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+/* These numbers are tuned, unless a comment gives another origin. */
 
 /* Rounds between the regular restarts of all roots. */
 enum { RESTART = 256 };

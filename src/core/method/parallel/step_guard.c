@@ -2,7 +2,7 @@
 
 #include <math.h>
 
-/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+/* These numbers are tuned, unless a comment gives another origin. */
 
 /* Successive reversals of the step that make an oscillation. */
 enum { REVERSALS = 4 };

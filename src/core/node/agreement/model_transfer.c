@@ -11,13 +11,11 @@
 #include <string.h>
 #include <sys/param.h>
 
-/*
- * Seconds after which a joining node may do without a neighbour that has sent no hello. Its origin is not recorded.
- */
+/* Seconds after which a joining node may do without a neighbour that has sent no hello. */
 static const double HELLO_SECONDS = 1;
 
 enum { DIGEST_BYTES = 6 }; /* the digest of x_0 travels as a double, which holds 48 bits exactly */
-/* Kept data may have KEPT_BASE bytes plus KEPT_MODELS models, up to KEPT_MOST bytes. The origin is not recorded. */
+/* Kept data may have KEPT_BASE bytes plus KEPT_MODELS models, up to KEPT_MOST bytes. */
 enum { KEPT_BASE = 65536, KEPT_MODELS = 4, KEPT_MOST = 1 << 30 };
 
 typedef struct {

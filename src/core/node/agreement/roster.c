@@ -6,10 +6,7 @@
 #include <math.h>
 #include <string.h>
 
-/*
- * A node repeats its report, or its neighbours would forget it after round-timeout. The origin of the numbers is not
- * recorded.
- */
+/* A node repeats its report, or its neighbours would forget it after round-timeout. */
 enum { REPORTS_PER_TIMEOUT = 4 };
 static const double LONGEST_PAUSE = 1; /* seconds between two reports */
 

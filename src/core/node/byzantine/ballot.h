@@ -4,7 +4,7 @@
 
 #include "core/node/common/node_state.h"
 
-/** A number that exceeds the confirmed one by more than this factor is an outlier. Its origin is not recorded. */
+/** A number that exceeds the confirmed one by more than this factor is an outlier. */
 enum { P2PI_PLAUSIBLE = 4 };
 
 typedef struct {

@@ -20,9 +20,7 @@
 #include "core/node/common/outbox.h"
 #include "core/proof/own_post.h"
 
-/*
- * Requests to stop a robust run count as one if they arrive within these seconds. Tuned; the benchmark is not recorded.
- */
+/* Requests to stop a robust run count as one if they arrive within these seconds. Tuned. */
 enum { P2PI_ROBUST_STOP_SECONDS = 1 };
 
 typedef struct p2pi_final_posts p2pi_final_posts;

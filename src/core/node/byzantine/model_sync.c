@@ -6,7 +6,7 @@
 #include <sodium.h>
 #include <string.h>
 
-enum { EVERY = 8 }; /* rounds between two comparisons of equal models. Its origin is not recorded */
+enum { EVERY = 8 }; /* rounds between two comparisons of equal models */
 enum { DIGEST = crypto_generichash_BYTES_MIN, MODEL_AT = P2PI_HEADER_BYTES + DIGEST };
 
 typedef struct {

@@ -8,7 +8,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-/* These numbers are tuned, unless a comment gives another origin. The benchmark is not recorded. */
+/* These numbers are tuned, unless a comment gives another origin. */
 
 /* In rounds: the windows of the movement and of the gain, the spans, and the divisor of the last round. */
 enum { WINDOW = 25, GAIN_WINDOW = 250, FIRST_SPAN = 500, LONGEST_SPAN = 4000, END_MULTIPLE = 50 };

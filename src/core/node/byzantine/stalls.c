@@ -5,7 +5,7 @@
 #include <math.h>
 #include <p2popt/unstable/units.h>
 
-/* These numbers are tuned. The benchmark is not recorded. */
+/* These numbers are tuned. */
 enum { SLOWDOWN = 10 }; /* factor by which a site or a line may be slower than the others, and still take part */
 enum { QUEUE_MAX = 3 }; /* a longer queue of waiting nodes does not raise the debt faster */
 

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { OBJECTION_EXCHANGES_MAX = 64 }; /* limits the start of a large swarm. Its origin is not recorded */
+enum { OBJECTION_EXCHANGES_MAX = 64 }; /* limits the start of a large swarm */
 
 /*
  * Returns the number of witnesses of a valid claim. One of f + 1 is honest, but a message has space only for a few.

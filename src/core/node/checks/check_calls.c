@@ -22,7 +22,7 @@
  * it calls. The third multiple lets its call arrive.
  */
 enum { PROMISE = 3 };
-/* Longest pause between two calls. Tuned; the benchmark is not recorded. */
+/* Longest pause between two calls. Tuned. */
 enum { PAUSE_MOST = 16 };
 
 /* ---- promises */

@@ -22,7 +22,7 @@ enum {
     MATRIX_PRICE = 4    /* in rounds for each entry: a run needs a few Hessians, and each costs dim gradients */
 };
 
-/* ---- These numbers are tuned; the benchmark is not recorded */
+/* ---- These numbers are tuned */
 
 /* Share of the move from the origin that each backtracking step but the last one keeps. */
 static const double BACKTRACK_SHARE = 0.25;

@@ -11,7 +11,7 @@
 /* Whole vectors in each direction of an edge of the tree, on average: two go up, and one goes down. */
 static const double VECTORS_OF_CHECK = 1.5;
 
-/* ---- These numbers are tuned; the benchmark is not recorded */
+/* ---- These numbers are tuned */
 
 /* Hops between two checks of a service that has met its tolerance. */
 enum { IDLE_HOPS = 16 };

@@ -3,7 +3,7 @@
 
 #include <math.h>
 
-/* ---- These numbers are tuned; the benchmark is not recorded */
+/* ---- These numbers are tuned */
 
 /* The first check is due when the speed has fallen to this fraction. A bound has then gained about three digits. */
 static const double FIRST_SLOWDOWN = 1.0 / 32;

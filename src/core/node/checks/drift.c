@@ -5,10 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-/*
- * Factor by which the distance from the start grows in the second half of a run that travels. Tuned; the benchmark is
- * not recorded.
- */
+/* Factor by which the distance from the start grows in the second half of a run that travels. Tuned. */
 enum { TRAVEL = 2 };
 
 enum {

@@ -11,7 +11,7 @@
 #include <math.h>
 #include <p2popt/unstable/problem_details.h>
 
-/* ---- These numbers are tuned; the benchmark is not recorded */
+/* ---- These numbers are tuned */
 
 /* Hops of the shortest epoch. */
 enum { LEAST_HOPS = 40 };

@@ -5,10 +5,7 @@
 
 #include <string.h>
 
-/*
- * Rounds by which a duplicate of the network may be late. An older vector counts as a replay. Tuned; the benchmark is
- * not recorded.
- */
+/* Rounds by which a duplicate of the network may be late. An older vector counts as a replay. Tuned. */
 enum { DUPLICATE_ROUNDS = 2 };
 
 typedef struct {

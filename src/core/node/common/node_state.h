@@ -23,7 +23,7 @@
 
 #include <stdbool.h>
 
-/* Most heartbeats to one neighbour in a round-timeout. Tuned; the benchmark is not recorded. */
+/* Most heartbeats to one neighbour in a round-timeout. Tuned. */
 enum { P2PI_HEARTBEATS_PER_TIMEOUT = 16 };
 
 /** No neighbour. */

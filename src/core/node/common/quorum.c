@@ -6,10 +6,7 @@
 #include <p2popt/unstable/units.h>
 #include <stdarg.h>
 
-/*
- * If the swarm may begin without some nodes, it waits this many longest timeouts for the last f. Tuned; the benchmark
- * is not recorded.
- */
+/* If the swarm may begin without some nodes, it waits this many longest timeouts for the last f. Tuned. */
 enum { LATECOMER_TIMEOUTS = 2 };
 
 _Static_assert(P2PI_KIND_END <= 64, "p2pi_node_state.ignored has one bit for each kind");

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Most repetitions of the cards to one neighbour in a round-timeout. Tuned; the benchmark is not recorded. */
+/* Most repetitions of the cards to one neighbour in a round-timeout. Tuned. */
 enum { REPEATS_PER_TIMEOUT = 4 };
 
 enum { DIGEST = 8 }; /* bytes */

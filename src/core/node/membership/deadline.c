@@ -4,10 +4,7 @@
 
 #include <math.h>
 
-/*
- * timeout = MEDIAN_FACTOR median + DEVIATION_FACTOR median absolute deviation. These numbers are tuned; the benchmark
- * is not recorded.
- */
+/* timeout = MEDIAN_FACTOR median + DEVIATION_FACTOR median absolute deviation. These numbers are tuned. */
 enum { MEDIAN_FACTOR = 2, DEVIATION_FACTOR = 8 };
 
 void

@@ -8,7 +8,7 @@
 
 /*
  * A lost connection or a failed send counts after round-timeout / DELAY_DIVISOR, or after DELAY_SECONDS_MAX if that
- * is less. These numbers are tuned; the benchmark is not recorded.
+ * is less. These numbers are tuned.
  */
 enum { DELAY_DIVISOR = 4, DELAY_SECONDS_MAX = 1 };
 /*
@@ -18,7 +18,7 @@ enum { DELAY_DIVISOR = 4, DELAY_SECONDS_MAX = 1 };
 static const double SHORT_DELAY = 0.05;
 /*
  * Longest queue of waiting nodes that a node counts. Each node reports 1 more than it has heard, so the number would
- * grow for ever among nodes that wait in a cycle, and overflow its 16 bits. The origin of the value is not recorded.
+ * grow for ever among nodes that wait in a cycle, and overflow its 16 bits.
  * Test: the_queue_of_waiting_nodes_has_a_limit.
  */
 enum { QUEUE_MAX = 16 };

@@ -14,11 +14,11 @@
 
 /*
  * A node that waits for handshakes sends heartbeats after round-timeout / HEARTBEAT_DIVISOR, or after
- * HEARTBEAT_SECONDS_MAX if that is less. These numbers are tuned; the benchmark is not recorded.
+ * HEARTBEAT_SECONDS_MAX if that is less. These numbers are tuned.
  */
 enum { HEARTBEAT_DIVISOR = 4, HEARTBEAT_SECONDS_MAX = 1 };
 
-/* These numbers are tuned; the benchmark is not recorded. */
+/* These numbers are tuned. */
 static const double retry = 1;      /* seconds between two hellos, at first */
 static const double retry_most = 8; /* and at most */
 static const double warn_after = 4; /* seconds without a connection until a warning; a power of two */

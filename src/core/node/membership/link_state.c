@@ -9,16 +9,12 @@
 #include <math.h>
 #include <stdlib.h>
 
-/*
- * Rounds after the last update until a node corrects a live edge that is recorded as down. Tuned; the benchmark is
- * not recorded.
- */
+/* Rounds after the last update until a node corrects a live edge that is recorded as down. Tuned. */
 enum { OVERDUE_ROUNDS = 2 };
 
 /*
  * With f > 0, most updates of one edge that are sent in a second. More could get this node quarantined
- * (quarantine.h). Test: honest_nodes_do_not_forward_a_flood. This number and the next ones are tuned; the benchmark
- * is not recorded.
+ * (quarantine.h). Test: honest_nodes_do_not_forward_a_flood. This number and the next ones are tuned.
  */
 enum { RATE = 4 };
 enum { REFRESH = 8 };       /* round timeouts between two repetitions of all updates */

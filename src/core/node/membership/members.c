@@ -9,8 +9,7 @@
 
 /*
  * First and largest number of rounds by which a RESTORE is ahead of both ends. The message must arrive before the
- * neighbour reaches that round, so the margin doubles after each miss. These numbers are tuned; the benchmark is not
- * recorded.
+ * neighbour reaches that round, so the margin doubles after each miss. These numbers are tuned.
  */
 enum { MARGIN = 2, MARGIN_MAX = 1 << 20 };
 

@@ -1,6 +1,6 @@
 #include "core/node/membership/notice_queue.h"
 
-/* Seconds between two repetitions of a notice. Tuned; the benchmark is not recorded. */
+/* Seconds between two repetitions of a notice. Tuned. */
 static const double pause_seconds = 0.5;
 
 /*

@@ -5,12 +5,9 @@
 #include <math.h>
 #include <string.h>
 
-/*
- * Rounds after the failure of a broken edge until its ends name each other (claim_other_ends). Tuned; the benchmark
- * is not recorded.
- */
+/* Rounds after the failure of a broken edge until its ends name each other (claim_other_ends). Tuned. */
 enum { BROKEN_ROUNDS = 2 };
-/* A withdrawal waits for at most connect-timeout divided by this number. Tuned; the benchmark is not recorded. */
+/* A withdrawal waits for at most connect-timeout divided by this number. Tuned. */
 enum { WITHDRAWAL_DIVISOR = 30 };
 
 /* The notices about one node. Each of them enters the queue only once, so that its flood ends. */

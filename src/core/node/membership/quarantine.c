@@ -7,18 +7,12 @@
 #include <p2popt/unstable/units.h>
 #include <stdio.h>
 
-/*
- * Messages that may accompany one vector without counting against the rate limit. Tuned; the benchmark is not
- * recorded.
- */
+/* Messages that may accompany one vector without counting against the rate limit. Tuned. */
 enum { PER_VECTOR = 4 };
-/*
- * A backlog is discarded once it has filled the bucket to CAPACITY divided by this number. Tuned; the benchmark is
- * not recorded.
- */
+/* A backlog is discarded once it has filled the bucket to CAPACITY divided by this number. Tuned. */
 static const double BACKLOG_DIVISOR = 4.0;
 
-/* These numbers are tuned; the benchmark is not recorded. */
+/* These numbers are tuned. */
 enum {
     WORTH = 256,     /* valid vectors that cancel a strike */
     CAPACITY = 1024, /* of the leaky bucket for unneeded messages; see capacity_of */
@@ -26,15 +20,14 @@ enum {
 };
 
 /*
- * An edge is quarantined if its penalty, which counts recent failures, exceeds PENALTY_MAX. These numbers are tuned;
- * the benchmark is not recorded.
+ * An edge is quarantined if its penalty, which counts recent failures, exceeds PENALTY_MAX. These numbers are tuned.
  */
 enum {
     PENALTY_MAX = 10,
     OUTLIER = 2 /* this limit grows by this multiple of the mean penalty of the other edges */
 };
 
-/* Times, in round timeouts. These numbers are tuned; the benchmark is not recorded. */
+/* Times, in round timeouts. These numbers are tuned. */
 enum {
     HALF_LIFE = 30, /* of the penalty */
     FIRST_QUARANTINE = 30,

@@ -4,7 +4,7 @@
 
 /*
  * The pause between two attempts is at least PAUSE_LEAST seconds, which leaves time for a handshake. It doubles at
- * most DOUBLINGS_MAX times. These numbers are tuned; the benchmark is not recorded.
+ * most DOUBLINGS_MAX times. These numbers are tuned.
  */
 enum { PAUSE_LEAST = 2, DOUBLINGS_MAX = 2 };
 

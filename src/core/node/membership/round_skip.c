@@ -4,10 +4,7 @@
 
 #include <math.h>
 
-/*
- * A component that lags by more than 2 diameters + FAR rounds skips them instead of computing them. Tuned; the
- * benchmark is not recorded.
- */
+/* A component that lags by more than 2 diameters + FAR rounds skips them instead of computing them. Tuned. */
 enum { FAR = 8 };
 
 static const p2pi_skip no_skip = { P2PI_NEVER, P2PI_NEVER };

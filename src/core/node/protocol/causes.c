@@ -4,7 +4,7 @@
 
 #include <math.h>
 
-/* Rounds and seconds before a node names its slowest neighbour. Tuned; the benchmark is not recorded. */
+/* Rounds and seconds before a node names its slowest neighbour. Tuned. */
 enum { SLOWEST_ROUNDS_MIN = 20, SLOWEST_SECONDS_MIN = 10 };
 /* Share of the time spent waiting for that neighbour alone. Above it, the rounds could be twice as fast. */
 static const double SLOWEST_SHARE_MIN = 0.5;

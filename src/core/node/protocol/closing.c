@@ -7,7 +7,7 @@
 
 /*
  * The last check gives up after this many times diameter + 1 hops. A check without failures needs five, and each
- * failure starts it again. Tuned; the benchmark is not recorded.
+ * failure starts it again. Tuned.
  */
 enum { CROSSINGS_MAX = 100 };
 

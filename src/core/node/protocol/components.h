@@ -99,9 +99,7 @@ enum { P2PI_WAITS = 6 }; /* rows of the table in waits.c */
 
 /** The link of a site that pools its columns is opened before the dimension is known. It starts with these limits. */
 enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
-/**
- * Least heartbeats of a waiting node in a round-timeout (p2pi_must_show_life). The origin of this number is not recorded.
- */
+/** Least heartbeats of a waiting node in a round-timeout (p2pi_must_show_life). */
 enum { P2PI_SIGNS_OF_LIFE = 3 };
 
 /* The comment of each group names the file that writes it. */

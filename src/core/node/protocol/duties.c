@@ -6,7 +6,7 @@
 #include "core/node/protocol/service.h"
 #include "core/swarm/round_limit.h"
 
-/* Rounds that a session of a service leaves unused. The origin of this number is not recorded. */
+/* Rounds that a session of a service leaves unused. */
 enum { SPARE_ROUNDS = 1 << 22 };
 /* Edges cannot be restored near the limit, so a service counts its rounds from the start again before it. */
 #define LAST_ROUND_OF_SESSION (P2PI_ENDLESS_ROUNDS - SPARE_ROUNDS)

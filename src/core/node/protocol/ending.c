@@ -12,15 +12,12 @@
 #include <math.h>
 #include <string.h>
 
-/* Seconds for which a node that leaves lets its round wait for a neighbour. Tuned; the benchmark is not recorded. */
+/* Seconds for which a node that leaves lets its round wait for a neighbour. Tuned. */
 enum { LEAVE_SECONDS = 1 };
-/* A new session keeps a request to stop for this many times reset_pause. Tuned; the benchmark is not recorded. */
+/* A new session keeps a request to stop for this many times reset_pause. Tuned. */
 enum { KEPT_STOP_PAUSES = 2 };
 
-/*
- * Seconds between a reset of a service and its next attempt. The other nodes end their sessions meanwhile. Tuned; the
- * benchmark is not recorded.
- */
+/* Seconds between a reset of a service and its next attempt. The other nodes end their sessions meanwhile. Tuned. */
 static const double reset_pause = 2;
 
 p2pi_machine_state

@@ -8,14 +8,13 @@
 
 /*
  * Most rounds of a hold with noisy gradients. A release then costs little, and an older dual vector is of no use to a
- * node that returns. Tuned; the benchmark is not recorded.
+ * node that returns. Tuned.
  */
 enum { NOISY_ROUNDS = 100 };
 
 /*
  * A node that joins postpones an edge at most DELAYS_MAX times, because each attempt to restore it costs an
- * uncompressed state. An attempt counts as ROUNDS_OF_DELAY rounds. These numbers are tuned; the benchmark is not
- * recorded.
+ * uncompressed state. An attempt counts as ROUNDS_OF_DELAY rounds. These numbers are tuned.
  */
 enum { DELAYS_MAX = 32, ROUNDS_OF_DELAY = 4 };
 

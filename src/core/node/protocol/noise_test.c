@@ -9,10 +9,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-/*
- * Relative distance up to which two gradients count as equal with any type of entries. Tuned; the benchmark is not
- * recorded.
- */
+/* Relative distance up to which two gradients count as equal with any type of entries. Tuned. */
 static const double ROUNDING_MIN = 1e-5;
 
 /* The vectors in noise.vectors: x_0, and the two gradients there. */

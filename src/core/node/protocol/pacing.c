@@ -6,7 +6,7 @@
 
 /*
  * While the root calls, the rounds keep their speed for the rounds before the call, or those that were left, divided by
- * these numbers. These numbers are tuned; the benchmark is not recorded.
+ * these numbers. These numbers are tuned.
  */
 enum { PAST_ROUNDS_DIVISOR = 2, LEFT_ROUNDS_DIVISOR = 4 };
 /*

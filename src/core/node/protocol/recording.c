@@ -15,10 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/*
- * Seconds up to which a measurement of the consensus distance needs no pause after it. Tuned; the benchmark is not
- * recorded.
- */
+/* Seconds up to which a measurement of the consensus distance needs no pause after it. Tuned. */
 static const double CONSENSUS_CHEAP_SECONDS = 0.01;
 /* A longer measurement is repeated after this multiple of its time, so it takes at most 1 % of the time. */
 enum { CONSENSUS_PERIOD = 100 };

@@ -8,10 +8,7 @@
 
 #include <math.h>
 
-/*
- * A node sends heartbeats once it has waited for round-timeout divided by this number. Tuned; the benchmark is not
- * recorded.
- */
+/* A node sends heartbeats once it has waited for round-timeout divided by this number. Tuned. */
 enum { QUIET_DIVISOR = 8 };
 
 static bool

@@ -8,11 +8,11 @@
 
 /*
  * Factors of the tolerated rounds (tolerated_rounds). Their order decides which end sits out first. These numbers are
- * tuned; the benchmark is not recorded.
+ * tuned.
  */
 enum { RETURNED_WORST_FACTOR = 2, RETURNED_FACTOR = 4, UNBROKEN_FACTOR = 8 };
 
-/* Most doublings of the rounds for which a node tolerates a missing edge. Tuned; the benchmark is not recorded. */
+/* Most doublings of the rounds for which a node tolerates a missing edge. Tuned. */
 enum { DOUBLINGS_MAX = 10 };
 
 /* ---- the start */

@@ -20,22 +20,16 @@
 #include <stdio.h>
 #include <string.h>
 
-/*
- * A node that joins gives no warning if its L exceeds the agreed one by at most this factor. Tuned; the benchmark is
- * not recorded.
- */
+/* A node that joins gives no warning if its L exceeds the agreed one by at most this factor. Tuned. */
 static const double EQUAL_L_FACTOR = 1.01;
 /* A site that keeps less than this share of its weight logs a warning instead of a notice. */
 static const double WARNED_WEIGHT = 0.5;
-/*
- * Seconds after its start for which a program that joins waits for all handshakes. Tuned; the benchmark is not
- * recorded.
- */
+/* Seconds after its start for which a program that joins waits for all handshakes. Tuned. */
 enum { HANDSHAKE_SECONDS = 1 };
 
 /*
  * Factor by which the L of a node may exceed the L of its step size. Gradient descent with the step size 1/L is
- * stable below the factor 2. The margin is tuned; the benchmark is not recorded.
+ * stable below the factor 2. The margin is tuned.
  */
 static const double stable_excess = 1.5;
 /* Numbers that p2pi_checkpoints_propose adds to those of the method. */

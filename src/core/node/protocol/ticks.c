@@ -20,7 +20,7 @@
 
 /*
  * Ticks in one round-timeout. The limits of stalls.h differ by fractions of a timeout, so a robust swarm needs more.
- * These numbers are tuned; the benchmark is not recorded.
+ * These numbers are tuned.
  */
 enum { TICKS_PER_TIMEOUT = 4, ROBUST_TICKS_PER_TIMEOUT = 10 };
 /*
@@ -29,14 +29,11 @@ enum { TICKS_PER_TIMEOUT = 4, ROBUST_TICKS_PER_TIMEOUT = 10 };
  * the_heartbeats_of_a_short_timeout_exceed_no_rate_limit.
  */
 static const double ROBUST_TICK_SECONDS_MIN = 0.005;
-/* Most seconds between two ticks while the node connects or withdraws. Tuned; the benchmark is not recorded. */
+/* Most seconds between two ticks while the node connects or withdraws. Tuned. */
 static const double CONNECTING_TICK_SECONDS = 0.1;
-/* Most seconds between two ticks in the other phases. Tuned; the benchmark is not recorded. */
+/* Most seconds between two ticks in the other phases. Tuned. */
 enum { TICK_SECONDS_MAX = 1 };
-/*
- * A tick that is later than this many seconds shows that the process has not run. Tuned; the benchmark is not
- * recorded.
- */
+/* A tick that is later than this many seconds shows that the process has not run. Tuned. */
 enum { SLEEP_SECONDS = 1 };
 
 static void

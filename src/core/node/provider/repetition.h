@@ -11,7 +11,7 @@
 
 #include <math.h>
 
-/* The first and the longest pause, in seconds. Their origin is not recorded. */
+/* The first and the longest pause, in seconds. */
 enum { P2PI_FIRST_REPETITION = 1, P2PI_SLOWEST_REPETITION = 16 };
 
 typedef struct {

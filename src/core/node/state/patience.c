@@ -2,9 +2,9 @@
 
 #include <math.h>
 
-enum { MEMORY = 16 };                      /* exchanges in the running mean. Tuned; the benchmark is not recorded */
+enum { MEMORY = 16 };                      /* exchanges in the running mean. Tuned */
 static const double LEAST_PATIENCE = 1e-6; /* seconds. p2pi_patience_deadline has the reason */
-/* In usual exchanges: the patience auto, and the most that one exchange counts. Their origin is not recorded. */
+/* In usual exchanges: the patience auto, and the most that one exchange counts. */
 static const double AUTO_PATIENCE = 0.5, LONGEST_EXCHANGE = 2;
 
 /*
