@@ -30,6 +30,7 @@ libtoolcommon_a_SOURCES = \
 	%D%/monotonic.h \
 	%D%/option_names.c %D%/option_names.h \
 	%D%/output_file.c %D%/output_file.h \
+	%D%/owner_mark.c %D%/owner_mark.h \
 	%D%/own_tables.h \
 	%D%/plot.c %D%/plot.h \
 	%D%/plugin_arguments.c %D%/plugin_arguments.h \

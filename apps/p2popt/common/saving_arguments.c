@@ -1,6 +1,7 @@
 #include "common/saving_arguments.h"
 
 #include "common/byte_digest.h"
+#include "common/owner_mark.h"
 
 #include <dirent.h>
 #include <stdio.h>
@@ -45,7 +46,7 @@ saving_check(const command *self, const saving_arguments *arguments)
 
 /* ---- the result that belongs to the checkpoints */
 
-enum { PATH_SIZE = 4300, DIGEST_SIZE = 24 };
+enum { PATH_SIZE = 4300 };
 
 static bool
 has_checkpoints(const char *path)
@@ -64,69 +65,38 @@ has_checkpoints(const char *path)
 
 /* Returns false if the file cannot be read. */
 static bool
-digest_of(const char *output, const char *name, char digest[DIGEST_SIZE])
+digest_of(const char *output, const char *name, uint64_t *digest)
 {
     char path[PATH_SIZE];
-    uint64_t hash = BYTE_DIGEST_START;
 
     snprintf(path, sizeof path, "%s/%s", output, name);
     FILE *file = fopen(path, "re");
 
     if (file == NULL)
         return false;
+    *digest = BYTE_DIGEST_START;
     for (int byte; (byte = getc_unlocked(file)) != EOF;)
-        hash = byte_digest_add(hash, (uint8_t)byte);
+        *digest = byte_digest_add(*digest, (uint8_t)byte);
     fclose(file);
-    snprintf(digest, DIGEST_SIZE, "%016llx\n", (unsigned long long)hash);
     return true;
 }
 
-static void
-path_of_record(const saving_arguments *arguments, const char *name, char path[PATH_SIZE])
-{
-    snprintf(path, PATH_SIZE, "%s/%s.digest", arguments->folder, name);
-}
-
-/* A record that cannot be written only makes the next start keep the result. */
+/* A mark that cannot be written only makes the next start keep the result. */
 void
 saving_record_result(const saving_arguments *arguments, const char *output, const char *name)
 {
-    char path[PATH_SIZE], digest[DIGEST_SIZE];
+    uint64_t digest;
 
-    if (arguments->folder == NULL || !digest_of(output, name, digest))
-        return;
-    path_of_record(arguments, name, path);
-    FILE *record = fopen(path, "we");
-
-    if (record == NULL)
-        return;
-    fputs(digest, record);
-    fclose(record);
-}
-
-static void
-delete_record(const saving_arguments *arguments, const char *name)
-{
-    char path[PATH_SIZE];
-
-    path_of_record(arguments, name, path);
-    remove(path);
+    if (arguments->folder != NULL && digest_of(output, name, &digest))
+        owner_mark_write(arguments->folder, name, digest);
 }
 
 static bool
 is_recorded(const saving_arguments *arguments, const char *output, const char *name)
 {
-    char path[PATH_SIZE], digest[DIGEST_SIZE], recorded[DIGEST_SIZE];
+    uint64_t digest;
 
-    path_of_record(arguments, name, path);
-    FILE *record = fopen(path, "re");
-
-    if (record == NULL)
-        return false;
-    const bool is_read = fgets(recorded, sizeof recorded, record) != NULL;
-
-    fclose(record);
-    return is_read && digest_of(output, name, digest) && strcmp(digest, recorded) == 0;
+    return digest_of(output, name, &digest) && owner_mark_matches(arguments->folder, name, digest);
 }
 
 /* Commands name their vectors differently, so another one may have replaced only the model. */
@@ -135,9 +105,9 @@ saving_claim_result(const saving_arguments *arguments, const char *output, const
 {
     if (arguments->folder == NULL)
         return false;
-    if (!has_checkpoints(arguments->folder)) { /* the records are stale */
-        delete_record(arguments, "model.json");
-        delete_record(arguments, name);
+    if (!has_checkpoints(arguments->folder)) { /* the marks are stale */
+        owner_mark_remove(arguments->folder, "model.json");
+        owner_mark_remove(arguments->folder, name);
     }
     if (!arguments->resume || output == NULL)
         return false;

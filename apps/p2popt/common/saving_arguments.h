@@ -31,9 +31,9 @@ bool saving_take(const command *self, saving_arguments *arguments, int opt, cons
 /** Call this after the last option. Without --checkpoint, the other options are a usage error, which exits. */
 void saving_check(const command *self, const saving_arguments *arguments);
 
-/** Record beside the checkpoints, as NAME.digest, that their run has written this file of the output folder. */
+/** Record beside the checkpoints that their run has written this file of the output folder (owner_mark.h). */
 void saving_record_result(const saving_arguments *arguments, const char *output, const char *name);
-/** Returns true if the run resumes, and has written this file and model.json. A stale record is deleted. */
+/** Returns true if the run resumes, and has written this file and model.json. A stale mark is deleted. */
 bool saving_claim_result(const saving_arguments *arguments, const char *output, const char *name);
 
 /** Copy the arguments to the config of a node, which borrows the model. It fails like p2p_model_read. */

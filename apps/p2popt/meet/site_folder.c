@@ -3,13 +3,13 @@
 #include "common/output_file.h"
 #include "common/swarm_arguments.h"
 #include "os_file.h"
+#include "run/earlier_result.h"
 #include "run/folder_lock.h"
 
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define RECORD "site.json"
@@ -69,18 +69,10 @@ site_folder_claim(const site_folder *self)
 
 /* ---- restarts */
 
-/* A new model replaces the file of an earlier run, so it has another stamp. */
 static p2p_text
 stamp_of(const site_folder *self, const p2p_swarm *swarm)
 {
-    char path[sizeof self->description];
-    p2p_text stamp = { "" };
-    struct stat file;
-
-    snprintf(path, sizeof path, "%s/%s", self->path, p2p_swarm_study(swarm) != NULL ? "study.json" : "model.json");
-    if (stat(path, &file) == 0)
-        snprintf(stamp.s, sizeof stamp.s, "%llu %lld", (unsigned long long)file.st_ino, (long long)file.st_mtime);
-    return stamp;
+    return earlier_result_stamp(self->path, p2p_swarm_study(swarm) != NULL ? "study.json" : "model.json");
 }
 
 p2p_status

@@ -67,7 +67,7 @@ typedef struct {
     last_model model;
     node_estimate estimate; /* for the model file */
     node_outcome outcome;   /* from keep_results */
-    earlier_model earlier;  /* in the output folder at the start */
+    p2p_text earlier;       /* the stamp of model.json at the start */
     json_t *own_model;      /* of this run, from an earlier start; NULL: none */
     uint32_t rank;
     int has_kept, written;    /* the exit status of keep_results */
@@ -309,7 +309,7 @@ static p2p_status
 claim_result(node_run *run)
 {
     if (!owns_result(run))
-        P2P_TRY(earlier_result_keep(run->request->output, run->request->rank, &run->earlier));
+        P2P_TRY(earlier_result_keep(run->request->output, run->request->rank, run->earlier.s));
     run->replaces = 1;
     return P2P_OK;
 }
@@ -559,7 +559,7 @@ open_folders(node_run *run)
         return P2P_OK;
     snprintf(name, sizeof name, "node-%zu.npy", run->request->rank);
     run->replaces |= saving_claim_result(&run->request->saving, run->request->output, name);
-    run->earlier = earlier_result_find_model(run->request->output);
+    run->earlier = earlier_result_stamp(run->request->output, "model.json");
     if (run->replaces) {
         char path[4200];
 

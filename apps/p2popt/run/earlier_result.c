@@ -1,11 +1,14 @@
 #include "run/earlier_result.h"
 
+#include "common/byte_digest.h"
 #include "common/json_output.h"
 #include "common/output_file.h"
+#include "common/owner_mark.h"
 #include "run/coefficient_table.h"
 
 #include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
 
 enum { FOLDER_SIZE = 4200, NAME_SIZE = 48, PATH_SIZE = FOLDER_SIZE + NAME_SIZE };
 
@@ -33,31 +36,28 @@ move(const char *folder, const char *aside, const char *name)
     return rename(from, to) == 0 || errno == ENOENT ? P2P_OK : p2p_fail(P2P_EIO, "%s: %s", to, strerror(errno));
 }
 
-earlier_model
-earlier_result_find_model(const char *folder)
+p2p_text
+earlier_result_stamp(const char *folder, const char *name)
 {
     char path[PATH_SIZE];
-    earlier_model model = { 0 };
+    p2p_text stamp = { "" };
+    struct stat file;
 
-    snprintf(path, sizeof path, "%s/model.json", folder);
-    model.exists = stat(path, &model.file) == 0 && S_ISREG(model.file.st_mode);
-    return model;
+    snprintf(path, sizeof path, "%s/%s", folder, name);
+    if (stat(path, &file) == 0 && S_ISREG(file.st_mode))
+        snprintf(stamp.s, sizeof stamp.s, "%llu %lld", (unsigned long long)file.st_ino, (long long)file.st_mtime);
+    return stamp;
 }
 
-/* A new model is a new file, and a move keeps the file. */
 static bool
-has_model(const char *folder, const earlier_model *model)
+has_model(const char *folder, const char *stamp)
 {
-    const earlier_model found = earlier_result_find_model(folder);
-
-    if (!model->exists || !found.exists)
-        return false;
-    return found.file.st_ino == model->file.st_ino && found.file.st_mtime == model->file.st_mtime;
+    return *stamp != '\0' && strcmp(earlier_result_stamp(folder, "model.json").s, stamp) == 0;
 }
 
 /* The last file of a run shows that the folder has a result. */
 p2p_status
-earlier_result_keep(const char *folder, size_t rank, const earlier_model *model)
+earlier_result_keep(const char *folder, size_t rank, const char *model)
 {
     char vector[NAME_SIZE], curve[NAME_SIZE], owner[NAME_SIZE], aside[FOLDER_SIZE];
     const char *const of_run[] = { "model.json", "model.npz", COEFFICIENT_FILE, curve, owner, vector, NULL };
@@ -107,45 +107,43 @@ earlier_result_keep_fuller(const char *folder, const failed_sites *failed)
     return P2P_OK;
 }
 
+/* The final 0 separates the texts. */
+static uint64_t
+add_text(uint64_t digest, const char *text)
+{
+    for (; text != NULL && *text != '\0'; text++)
+        digest = byte_digest_add(digest, (uint8_t)*text);
+    return byte_digest_add(digest, 0);
+}
+
 /* These settings say what the model is. Others, such as the members and their endpoints, change while a service runs. */
-static json_t *
-owner_json(size_t rank, const p2p_swarm *swarm)
+static uint64_t
+digest_of_service(size_t rank, const p2p_swarm *swarm)
 {
     static const char *const keys[] = { "name", "problem", "data", "shard", "seed" };
-    json_t *owner = json_pack("{s:o}", "key", json_text(p2p_swarm_public_key(swarm, rank)));
+    uint64_t digest = add_text(BYTE_DIGEST_START, p2p_swarm_public_key(swarm, rank));
 
     for (size_t k = 0; k < sizeof keys / sizeof *keys; k++)
-        json_object_set_new(owner, keys[k], json_text(p2p_swarm_get(swarm, keys[k])));
-    return owner;
+        digest = add_text(digest, p2p_swarm_get(swarm, keys[k]));
+    return digest;
 }
 
 bool
 earlier_result_has_owner(const char *folder, size_t rank, const p2p_swarm *swarm)
 {
-    char path[PATH_SIZE];
+    char name[NAME_SIZE];
 
-    snprintf(path, sizeof path, "%s/node-%zu.owner", folder, rank);
-    json_t *recorded = json_load_file(path, 0, NULL), *owner = owner_json(rank, swarm);
-    const bool is_equal = json_equal(recorded, owner);
-
-    json_decref(recorded);
-    json_decref(owner);
-    return is_equal;
+    snprintf(name, sizeof name, "node-%zu", rank);
+    return owner_mark_matches(folder, name, digest_of_service(rank, swarm));
 }
 
-/* A crash may leave a part of the record. It names no owner, so the next start keeps the result. */
 p2p_status
 earlier_result_set_owner(const char *folder, size_t rank, const p2p_swarm *swarm)
 {
-    char path[PATH_SIZE];
+    char name[NAME_SIZE];
 
-    if (earlier_result_has_owner(folder, rank, swarm))
-        return P2P_OK;
-    snprintf(path, sizeof path, "%s/node-%zu.owner", folder, rank);
-    json_t *owner = owner_json(rank, swarm);
-    const p2p_status st =
-        json_dump_file(owner, path, 0) == 0 ? P2P_OK : p2p_fail(P2P_EIO, "%s: %s", path, strerror(errno));
-
-    json_decref(owner);
-    return st;
+    snprintf(name, sizeof name, "node-%zu", rank);
+    if (!owner_mark_write(folder, name, digest_of_service(rank, swarm)))
+        return p2p_fail(P2P_EIO, "%s/%s.owner: %s", folder, name, strerror(errno));
+    return P2P_OK;
 }
