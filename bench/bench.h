@@ -2,6 +2,7 @@
 #ifndef BENCH_H
 #define BENCH_H
 
+#include <p2popt/status.h>
 #include <stddef.h>
 
 /** Seconds of the monotonic clock. */
@@ -26,6 +27,14 @@ void bench_note(const char *key, const char *text);
 
 /** End the program with a line on stderr. */
 void bench_fail(const char *what, const char *why) __attribute__((noreturn));
+
+/** The same with the last error of the library, if a call has failed. */
+static inline void
+bench_must(p2p_status status, const char *what)
+{
+    if (status != P2P_OK)
+        bench_fail(what, p2p_last_error());
+}
 
 /** seconds = processor time of the quickest of count runs of statement, which has one thread. */
 #define BENCH_BEST(seconds, count, statement)                                                                        \

@@ -70,13 +70,6 @@ row(const workload *w, const char *spec, const char *what, double seconds, doubl
 }
 
 static void
-must(p2p_status status, const char *spec)
-{
-    if (status != P2P_OK)
-        bench_fail(spec, p2p_last_error());
-}
-
-static void
 measure(const workload *w, const char *spec)
 {
     p2p_compressor *c;
@@ -86,21 +79,21 @@ measure(const workload *w, const char *spec)
     unsigned traits;
     double t;
 
-    must(p2p_compressor_new(&c, spec, &w->shape), spec);
+    bench_must(p2p_compressor_new(&c, spec, &w->shape), spec);
     traits = p2p_compressor_constants_of(c)->traits;
     cap = p2p_compressor_bound(c);
     buf = bench_memory(cap);
     /* The first calls get the pages of the compressor. */
-    must(p2p_compressor_encode(c, p2p_view_of(w->x), &env, buf, cap, &len), spec);
-    must(p2p_compressor_decode(c, &env, buf, len, w->y), spec);
-    BENCH_BEST_WITHIN(t, budget, must(p2p_compressor_encode(c, p2p_view_of(w->x), &env, buf, cap, &len), spec));
+    bench_must(p2p_compressor_encode(c, p2p_view_of(w->x), &env, buf, cap, &len), spec);
+    bench_must(p2p_compressor_decode(c, &env, buf, len, w->y), spec);
+    BENCH_BEST_WITHIN(t, budget, bench_must(p2p_compressor_encode(c, p2p_view_of(w->x), &env, buf, cap, &len), spec));
     if (traits & P2P_SPARSE)
         row(w, spec, "encode", t, w->limit.read);
     else
         row(w, spec, "encode", t, traits & P2P_RANDOM ? w->limit.dither : w->limit.pack);
-    BENCH_BEST_WITHIN(t, budget, must(p2p_compressor_decode(c, &env, buf, len, w->y), spec));
+    BENCH_BEST_WITHIN(t, budget, bench_must(p2p_compressor_decode(c, &env, buf, len, w->y), spec));
     row(w, spec, "decode", t, traits & P2P_SPARSE ? w->limit.zero : w->limit.unpack);
-    BENCH_BEST_WITHIN(t, budget, must(p2p_compressor_axpy(c, &env, buf, len, 1, 0.5, w->y), spec));
+    BENCH_BEST_WITHIN(t, budget, bench_must(p2p_compressor_axpy(c, &env, buf, len, 1, 0.5, w->y), spec));
     row(w, spec, "decode_add", t, traits & P2P_SPARSE ? 0 : w->limit.unpack);
     free(buf);
     p2p_compressor_destroy(&c);
@@ -122,10 +115,10 @@ is_too_slow(const workload *w, const char *spec)
 
     if (w->shape.dim < LONG)
         return 0;
-    must(p2p_compressor_new(&c, spec, &shape), spec);
+    bench_must(p2p_compressor_new(&c, spec, &shape), spec);
     cap = p2p_compressor_bound(c);
     buf = bench_memory(cap);
-    BENCH_BEST(t, 1, must(p2p_compressor_encode(c, part, &env, buf, cap, &len), spec));
+    BENCH_BEST(t, 1, bench_must(p2p_compressor_encode(c, part, &env, buf, cap, &len), spec));
     free(buf);
     p2p_compressor_destroy(&c);
     return t > patience;

@@ -32,13 +32,6 @@ typedef struct {
 } trial_result;
 
 static void
-must(p2p_status st)
-{
-    if (st != P2P_OK)
-        bench_fail("faults", p2p_last_error());
-}
-
-static void
 on_report(void *user, const p2p_report *report)
 {
     trial_result *r = user;
@@ -90,11 +83,11 @@ describe(const trial_setting *s, int seed)
 
     snprintf(seed_text, sizeof seed_text, "%d", seed);
     snprintf(rounds, sizeof rounds, "%d", ROUNDS_MAX);
-    must(p2p_swarm_new(&swarm));
+    bench_must(p2p_swarm_new(&swarm), "faults");
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
-        must(keys[i][1] != NULL ? p2p_swarm_set(swarm, keys[i][0], keys[i][1]) : P2P_OK);
+        bench_must(keys[i][1] != NULL ? p2p_swarm_set(swarm, keys[i][0], keys[i][1]) : P2P_OK, "faults");
     for (size_t i = 0; i < s->nodes; i++)
-        must(p2p_swarm_add(swarm, NULL, NULL));
+        bench_must(p2p_swarm_add(swarm, NULL, NULL), "faults");
     return swarm;
 }
 
@@ -111,7 +104,7 @@ crash_and_restart(p2pi_sim_run *run, const trial_setting *s, p2p_random *random)
         if (p2pi_sim_run_machine(run, rank) != NULL && u < s->crashes / MINUTE)
             p2pi_sim_run_kill(run, rank);
         else if (p2pi_sim_run_machine(run, rank) == NULL && u < 1.0 / FAULT_SECONDS)
-            must(p2pi_sim_run_revive(run, rank));
+            bench_must(p2pi_sim_run_revive(run, rank), "faults");
     }
 }
 
@@ -132,7 +125,7 @@ run_once(const trial_setting *s, int seed)
     p2pi_sim_run *run;
     double due = 0;
 
-    must(p2pi_sim_run_new(&run, &config, &links, s->problem == NULL ? tiny_problem : NULL, NULL));
+    bench_must(p2pi_sim_run_new(&run, &config, &links, s->problem == NULL ? tiny_problem : NULL, NULL), "faults");
     while (2 * r.reached <= s->nodes && p2pi_sim_run_step(run))
         for (; s->crashes > 0 && due < p2pi_sim_now(p2pi_sim_run_network(run)); due++)
             crash_and_restart(run, s, &random);

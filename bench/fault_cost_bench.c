@@ -40,13 +40,6 @@ typedef struct {
 } fault_cost;
 
 static void
-must(p2p_status st)
-{
-    if (st != P2P_OK)
-        bench_fail("fault costs", p2p_last_error());
-}
-
-static void
 on_report(void *user, const p2p_report *report)
 {
     int *outcome = user;
@@ -91,7 +84,7 @@ run_to_verdict(p2pi_sim_run *run, size_t nodes, double crashes, double seconds_m
         for (size_t rank = 0; rank < nodes; rank++)
             if (back_at[rank] > 0 && back_at[rank] <= cost.seconds) {
                 back_at[rank] = 0;
-                must(p2pi_sim_run_revive(run, rank));
+                bench_must(p2pi_sim_run_revive(run, rank), "fault costs");
             }
     }
     for (size_t rank = 0; rank < nodes; rank++)
@@ -118,12 +111,12 @@ measure(const char *data, size_t nodes, const char *method, const fault_setting 
     links.latency = 0.05;
     links.line = 10e6 / 8;
     links.compute = 0.01;
-    must(p2p_swarm_new(&config.swarm));
+    bench_must(p2p_swarm_new(&config.swarm), "fault costs");
     for (size_t k = 0; k < sizeof keys / sizeof *keys; k += 2)
-        must(p2p_swarm_set(config.swarm, keys[k], keys[k + 1]));
+        bench_must(p2p_swarm_set(config.swarm, keys[k], keys[k + 1]), "fault costs");
     for (size_t rank = 0; rank < nodes; rank++)
-        must(p2p_swarm_add(config.swarm, NULL, NULL));
-    must(p2pi_sim_run_new(&run, &config, &links, NULL, NULL));
+        bench_must(p2p_swarm_add(config.swarm, NULL, NULL), "fault costs");
+    bench_must(p2pi_sim_run_new(&run, &config, &links, NULL, NULL), "fault costs");
     const fault_cost cost = run_to_verdict(run, nodes, setting->crashes, seconds_max, &outcome);
 
     p2pi_sim_run_destroy(&run);

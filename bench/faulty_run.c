@@ -16,13 +16,6 @@
 enum { NODES = 1, KILL, RETURN, LOSS, SLOW, KEYS }; /* places of the arguments */
 
 static void
-must(p2p_status st)
-{
-    if (st != P2P_OK)
-        bench_fail("faulty_run", p2p_last_error());
-}
-
-static void
 on_report(void *user, const p2p_report *report)
 {
     (void)user;
@@ -49,14 +42,14 @@ run_with_faults(const p2p_node_config *config, char **argv)
     const size_t last = p2p_swarm_size(config->swarm) - 1;
     p2pi_sim_run *run;
 
-    must(p2pi_sim_run_new(&run, config, &links, NULL, NULL));
+    bench_must(p2pi_sim_run_new(&run, config, &links, NULL, NULL), "faulty_run");
     if (atoi(argv[KILL]) > 0) {
         run_to(run, (uint32_t)atoi(argv[KILL]));
         p2pi_sim_run_kill(run, last);
     }
     if (atoi(argv[RETURN]) > 0) {
         run_to(run, (uint32_t)atoi(argv[RETURN]));
-        must(p2pi_sim_run_revive(run, last));
+        bench_must(p2pi_sim_run_revive(run, last), "faulty_run");
     }
     run_to(run, UINT32_MAX);
     p2pi_sim_run_destroy(&run);
@@ -69,11 +62,11 @@ main(int argc, char **argv)
 
     if (argc < KEYS || (argc - KEYS) % 2 != 0)
         bench_fail("faulty_run", "usage: faulty_run NODES KILL RETURN LOSS SLOW [KEY VALUE]...");
-    must(p2p_swarm_new(&config.swarm));
+    bench_must(p2p_swarm_new(&config.swarm), "faulty_run");
     for (int i = KEYS; i < argc; i += 2)
-        must(p2p_swarm_set(config.swarm, argv[i], argv[i + 1]));
+        bench_must(p2p_swarm_set(config.swarm, argv[i], argv[i + 1]), "faulty_run");
     for (int i = 0; i < atoi(argv[NODES]); i++)
-        must(p2p_swarm_add(config.swarm, NULL, NULL));
+        bench_must(p2p_swarm_add(config.swarm, NULL, NULL), "faulty_run");
     run_with_faults(&config, argv);
     p2p_swarm_destroy(&config.swarm);
     return 0;
