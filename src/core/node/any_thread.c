@@ -6,6 +6,7 @@
 #include "core/base/sized.h"
 #include "core/node/stepping.h"
 #include "core/swarm/description.h"
+#include "core/swarm/node_config.h"
 #include "core/swarm/seats.h"
 
 #include <math.h>

@@ -3,7 +3,6 @@
 #include "core/base/clock.h"
 #include "core/base/fail.h"
 #include "core/base/host.h"
-#include "core/base/sized.h"
 #include "core/node/common/node_state.h"
 #include "core/swarm/description.h"
 #include "core/swarm/node_config.h"
@@ -34,18 +33,6 @@ enum {
     HELPED_MIN = 1 << 18,   /* bytes of the longest message from which a link has several I/O threads */
     AT_ONCE = 64            /* messages that a machine with work is handed between two steps */
 };
-
-p2p_status
-p2pi_config_take(p2p_node_config *out, const p2p_node_config *config)
-{
-    if (config == NULL)
-        return p2pi_fail_null("node");
-    P2P_TRY(p2pi_sized_read("p2p_node_config", config, offsetof(p2p_node_config, rank), out, sizeof *out));
-    P2P_TRY(p2pi_table_config_read(out, &(p2p_table_config){ 0 }));
-    if (sodium_init() < 0)
-        return p2p_fail(P2P_EIO, "libsodium cannot be started");
-    return out->swarm != NULL ? P2P_OK : p2p_fail(P2P_EINVAL, "node: config.swarm is NULL");
-}
 
 /* List the nodes that have a key, as node `own` reaches them. The result is from malloc, or NULL. */
 static p2pi_zmq_member *

@@ -9,9 +9,6 @@
 #include "core/node/protocol/machine.h"
 #include "core/transport/sim/sim_network.h"
 
-/** Copy the config of a program, which may have another size, and start libsodium. P2P_EINVAL, P2P_ENOTSUP, P2P_EIO. */
-p2p_status p2pi_config_take(p2p_node_config *out, const p2p_node_config *config);
-
 /** Accept only the keys of this description. P2P_EINVAL, P2P_ENOMEM. */
 p2p_status p2pi_drive_admit(p2pi_link *link, const p2p_swarm *swarm, size_t rank);
 

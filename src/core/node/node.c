@@ -8,6 +8,7 @@
 #include "core/node/failed_start.h"
 #include "core/node/run_count.h"
 #include "core/node/stepping.h"
+#include "core/swarm/node_config.h"
 #include "core/swarm/seats.h"
 #include "core/transport/endpoint.h"
 #include "core/transport/zmq/zmq_link.h"

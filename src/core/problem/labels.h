@@ -2,6 +2,7 @@
 #ifndef P2PI_LABELS_H
 #define P2PI_LABELS_H
 
+#include <math.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -37,5 +38,23 @@ typedef struct {
     /* A linear model has the penalty l2 |x|^2 / 2 + l1 |x|_1, which leaves out its intercept. */
     double l2, l1;
 } p2pi_labels;
+
+/** The hinge of a row whose score lies this far below the margin. Its corner is rounded off over the width. */
+static inline double
+p2pi_hinge(double below, double width)
+{
+    if (below <= 0)
+        return 0;
+    return below < width ? below * below / (2 * width) : below - 0.5 * width;
+}
+
+/** The best constant score. The rows of the rarer class lie on the rounded part, or else on the straight part. */
+static inline double
+p2pi_hinge_constant(double width, double mean)
+{
+    const double lead = fabs(mean);
+
+    return copysign(fmax(lead, 1 - width * (1 - lead) / (1 + lead)), mean);
+}
 
 #endif

@@ -22,13 +22,6 @@ logarithm(double x)
     return t * sum + (exponent - 1) * M_LN2;
 }
 
-/* The hinge of a row whose score lacks this much of the margin. */
-static double
-hinge(double lack, double width)
-{
-    return lack > width ? lack - width / 2 : fmax(lack, 0) * lack / (2 * width);
-}
-
 /* Half of the deviance of a count. */
 static double
 deviance(double count, double expected)
@@ -169,14 +162,12 @@ p2pi_pool_means(const p2pi_site_post_shape *shape, const double *const *posts, s
     }
 }
 
-/* The rows of the rarer class lie on the rounded part of the hinge, or else on its straight part. */
 static double
 hinge_of_shares(const double *own, const double *common, double width)
 {
-    const double lead = fabs(common[0] - common[1]);
-    const double score = copysign(fmax(lead, 1 - width * (1 - lead) / (1 + lead)), common[0] - common[1]);
+    const double score = p2pi_hinge_constant(width, common[0] - common[1]);
 
-    return own[0] * hinge(1 - score, width) + own[1] * hinge(1 + score, width);
+    return own[0] * p2pi_hinge(1 - score, width) + own[1] * p2pi_hinge(1 + score, width);
 }
 
 double

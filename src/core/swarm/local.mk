@@ -1,5 +1,5 @@
 libinternal_la_SOURCES += \
-	%D%/node_config.h \
+	%D%/node_config.c %D%/node_config.h \
 	%D%/advice.c %D%/advice.h \
 	%D%/card_text.c %D%/card_text.h \
 	%D%/site_graph.c %D%/site_graph.h \

@@ -310,10 +310,7 @@ disclose_other_run(const p2p_node_config *config, p2pi_site site, const p2pi_sha
 static p2p_status
 take_config(p2p_node_config *out, p2pi_shard_rule *rule, const p2p_node_config *given)
 {
-    P2P_TRY(p2pi_sized_read("p2p_node_config", given, P2PI_SIZE_WITH(p2p_node_config, rank), out, sizeof *out));
-    P2P_TRY(p2pi_table_config_read(out, &(p2p_table_config){ 0 }));
-    if (out->swarm == NULL)
-        return p2pi_fail_null("p2p_node_disclose");
+    P2P_TRY(p2pi_config_take(out, given));
     if (out->rank >= p2p_swarm_size(out->swarm))
         return p2p_fail(P2P_EINVAL, "rank %zu: expected less than %zu", out->rank, p2p_swarm_size(out->swarm));
     P2P_TRY(p2pi_partition_check(out->swarm->values.shard.s, rule));

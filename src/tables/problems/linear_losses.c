@@ -70,16 +70,7 @@ PASS(poisson_value, half_deviance(u, b))
 PASS(poisson_slope, exp(u) - b)
 PASS(poisson_curve, exp(u))
 
-/* Hinge, its corner rounded off over the width. */
-static double
-hinge(double below, double width)
-{
-    if (below <= 0)
-        return 0;
-    return below < width ? below * below / (2 * width) : below - 0.5 * width;
-}
-
-PASS(hinge_value, hinge(1 - b * u, width))
+PASS(hinge_value, p2pi_hinge(1 - b * u, width))
 PASS(hinge_slope, (-b * fmin(fmax((1 - b * u) / width, 0), 1)))
 PASS(hinge_curve, 1 - b * u > 0 && 1 - b * u < width ? 1 / width : 0)
 
@@ -118,23 +109,14 @@ log_mean(double width, double mean)
     return log(mean);
 }
 
-/* The rows of the rarer class lie on the rounded part of the hinge, or else on its straight part. */
-static double
-hinge_constant(double width, double mean)
-{
-    const double lead = fabs(mean);
-
-    return copysign(fmax(lead, 1 - width * (1 - lead) / (1 + lead)), mean);
-}
-
 const p2pi_loss p2pi_loss_squares = {
     squares_value, squares_slope, squares_curve, one, 0, 1, same_mean, P2PI_SQUARES
 };
 const p2pi_loss p2pi_loss_huber = { huber_value, huber_slope, huber_curve, one, 0, 0, same_mean, P2PI_HUBER };
 const p2pi_loss p2pi_loss_logistic = { logistic_value, logistic_slope,    logistic_curve, quarter, 1, 0,
                                        log_odds,       P2PI_CROSS_ENTROPY };
-const p2pi_loss p2pi_loss_hinge = { hinge_value, hinge_slope, hinge_curve,    hinge_curvature,
-                                    1,           0,           hinge_constant, P2PI_HINGE };
+const p2pi_loss p2pi_loss_hinge = { hinge_value, hinge_slope, hinge_curve,         hinge_curvature,
+                                    1,           0,           p2pi_hinge_constant, P2PI_HINGE };
 const p2pi_loss p2pi_loss_binomial = { binomial_value, binomial_slope,    binomial_curve, quarter, 0, 0,
                                        logit,          P2PI_CROSS_ENTROPY };
 const p2pi_loss p2pi_loss_poisson = {

@@ -4,6 +4,7 @@
 #include "core/node/protocol/machine.h"
 #include "core/node/stepping.h"
 #include "core/swarm/description.h"
+#include "core/swarm/node_config.h"
 #include "tables/data/data_read.h"
 #include "tables/data/empty_columns.h"
 #include "tables/data/table/auxiliary_columns.h"

@@ -102,8 +102,8 @@ busy_share(const p2pi_machine *self)
                : NAN;
 }
 
-p2p_waiting
-p2pi_recording_waiting(const p2pi_machine *self)
+static p2p_waiting
+waits_of_run(const p2pi_machine *self)
 {
     return p2pi_wait_clock_read(self->wait_clock,
                                 p2pi_processor_time(self->setup.processor, self->node.now) - self->run.began);
@@ -149,7 +149,7 @@ report_of(p2pi_machine *self, const p2p_verdict *verdict)
         .compute = p2pi_engine_counts(self->engine).computing,
         .busy = busy_share(self),
         .local_steps = self->work.steps,
-        .waiting = p2pi_recording_waiting(self),
+        .waiting = waits_of_run(self),
         .objective = p2pi_verdict_of(self).value,
         .checked = p2pi_verdict_of(self).nodes,
         .accuracy = NAN,
@@ -348,7 +348,7 @@ p2pi_recording_health(p2pi_machine *self)
     g->node.seconds = p2pi_processor_time(self->setup.processor, self->node.now) - self->clock.started;
     g->node.busy = busy_share(self);
     g->node.local_steps = self->work.steps;
-    g->node.waiting = p2pi_recording_waiting(self);
+    g->node.waiting = waits_of_run(self);
     g->node.bytes_out = traffic.bytes_out;
     g->node.bytes_in = traffic.bytes_in;
     g->node.bad = p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).invalid;

@@ -15,8 +15,6 @@ void p2pi_recording_save(p2pi_machine *self);
 p2p_status p2pi_recording_load(p2pi_machine *self, uint32_t round);
 /** Returns the iterate, or the checked mean if the run was ended by a check. */
 p2p_view p2pi_recording_point(const p2pi_machine *self);
-/** The waits since the first round. */
-p2p_waiting p2pi_recording_waiting(const p2pi_machine *self);
 /** Pass a new result of a check to the program of a service. */
 void p2pi_recording_check(p2pi_machine *self);
 /** Returns true if the newest checkpoint is from a program with random gradients. */

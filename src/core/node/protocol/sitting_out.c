@@ -7,8 +7,8 @@
 #include <stdio.h>
 
 /*
- * Factors of the tolerated rounds (tolerated_rounds). Their order decides which end sits out first. These numbers are
- * tuned.
+ * Factors of the tolerated rounds (tolerated_rounds). Their order decides which end sits out first.
+ * These numbers are tuned.
  */
 enum { RETURNED_WORST_FACTOR = 2, RETURNED_FACTOR = 4, UNBROKEN_FACTOR = 8 };
 

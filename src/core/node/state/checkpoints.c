@@ -317,9 +317,9 @@ p2pi_checkpoints_propose(const p2pi_checkpoints *self, bool prefers_newest, p2pi
     own->values[own->count++] = newest > 0;
 }
 
-/* A node that joins a running swarm may replace the files. */
-p2p_status
-p2pi_checkpoints_check_unused(const p2pi_checkpoints *self)
+/* A new run must not replace the files of an earlier one. A node that joins a running swarm may. */
+static p2p_status
+check_unused(const p2pi_checkpoints *self)
 {
     for (size_t i = 0; self != NULL && i < FILES; i++)
         if (access(self->path[i], F_OK) == 0)
@@ -338,7 +338,7 @@ p2pi_checkpoints_choose(const p2pi_checkpoints *self, uint32_t rank, const p2pi_
 
     *round = 0;
     if (agreed->values[agreed->count - 1] <= 0)
-        return p2pi_checkpoints_check_unused(self);
+        return check_unused(self);
     if (named >= P2PI_NEVER)
         return p2p_fail(P2P_EPROTO, "node %u: the others resume from round %g: expected a whole number below %u",
                         rank, named, P2PI_NEVER);

@@ -36,8 +36,6 @@ p2pi_checkpoints *p2pi_checkpoints_new(const p2pi_node_state *node, uint64_t set
  * @return P2P_OK; P2P_EREFUSED: all files belong to other data.
  */
 p2p_status p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2pi_rows_digest *digest);
-/** P2P_EREFUSED: the folder has files of an earlier run, which a new run must not replace. self may be NULL. */
-p2p_status p2pi_checkpoints_check_unused(const p2pi_checkpoints *self);
 
 /** Add an array to the save or load that must follow, which also reports a lack of memory. self: a p2pi_checkpoints. */
 p2p_status p2pi_checkpoints_add(void *self, const char *name, void *data, size_t bytes);
