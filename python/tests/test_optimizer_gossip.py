@@ -363,7 +363,8 @@ def test_a_model_that_has_learnt_nothing_is_no_success():
         optimizer.leave()
         return optimizer.verdict.outcome
 
-    assert ring().run(node) == ["not converged"] * 4
+    with pytest.warns(p2popt.ToleranceWarning, match="no better than the start"):
+        assert ring().run(node) == ["not converged"] * 4
 
 
 def test_the_others_go_on_learning_after_a_site_has_finished():
@@ -377,7 +378,7 @@ def test_the_others_go_on_learning_after_a_site_has_finished():
     assert ring().run(node) == [(pytest.approx(90 / 11, abs=0.1), "partial", (0,))] * 4
 
 
-def test_a_site_that_finishes_in_the_second_half_is_missing():
+def test_a_site_that_finishes_in_the_second_half_is_missing(caplog):
     def node(swarm, rank):
         model = point()
         optimizer = Optimizer(adam(model), model, swarm)
@@ -386,6 +387,7 @@ def test_a_site_that_finishes_in_the_second_half_is_missing():
         return optimizer.verdict.outcome, optimizer.verdict.missing
 
     assert ring().run(node) == [("partial", (3,))] * 4
+    assert "node 0: partial; the result includes 3 of 4 sites" in caplog.text
 
 
 @pytest.mark.parametrize("loss", [None, np.nan, np.inf, -np.inf])

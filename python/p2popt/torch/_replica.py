@@ -14,6 +14,7 @@ from .._library import lib
 from ..errors import NotSupported, RunEnded
 from ..node import Node
 from ..swarm import Swarm, canonical_spec
+from ..verdict import warn_unless_converged
 from ._correction import Correction, is_correctable
 from ._mistakes import OTHER_WEIGHTS, SAME_BATCHES, logger
 from ._selection import Selection
@@ -277,6 +278,16 @@ class Replica:
             self.node._finish()
         while self.running:
             self._complete_round(has_trained=False)
+
+    def announce_verdict(self) -> None:
+        """A program may never read the verdict. At the limit of the rounds, the node has warned already."""
+        if not self._correction:
+            return
+        verdict = self.node.verdict
+        if verdict.outcome == "partial":
+            logger.warning("node %d: %s", self.node.swarm.rank, verdict)
+        elif self.node.end != "rounds":
+            warn_unless_converged(verdict, self.round, stacklevel=3)
 
     def hand_over(self) -> bool:
         """Wait until all nodes are ready for a new run. Return True if they then have one model.

@@ -189,12 +189,14 @@ class Optimizer(torch.optim.Optimizer):
 
         With the default method, the call returns when all nodes have finished, and writes their common model. The
         centre of a star waits for them with any method. During an exception, as in `finally`, the node leaves at once.
-        StopIteration is a normal end of the data. Errors are those of `step` and of `loss`.
+        StopIteration is a normal end of the data. The `verdict` "not converged" gives a ToleranceWarning, and "partial"
+        a warning in the log. Errors are those of `step` and of `loss`.
         """
         if replica := self._connection.replica:
             try:
                 if isinstance(sys.exception(), StopIteration | None):
                     replica.finish()
+                    replica.announce_verdict()
             finally:
                 replica.disconnect()
 
