@@ -4,6 +4,7 @@
  */
 #include "core/base/host.h"
 #include "core/base/sized.h"
+#include "core/node/state/health_record.h"
 #include "core/node/stepping.h"
 #include "core/swarm/description.h"
 #include "core/swarm/node_config.h"
@@ -39,38 +40,41 @@ p2p_node_health(p2p_node *self, p2p_health *out, p2p_neighbour *neighbours, size
 {
     if (self == NULL || out == NULL || (neighbours == NULL && capacity > 0))
         return p2pi_fail_null(__func__);
-    return p2pi_machine_health(self->driver.machine, out, neighbours, capacity);
+    return p2pi_health_record_read(p2pi_machine_health(self->driver.machine), out, neighbours, capacity);
 }
 
 int
 p2p_node_misses(p2p_node *self, size_t rank)
 {
-    return self != NULL && p2pi_machine_misses(self->driver.machine, rank);
+    return self != NULL && p2pi_health_record_misses(p2pi_machine_health(self->driver.machine), rank);
 }
 
 void
 p2p_node_survey(p2p_node *self)
 {
     if (self != NULL)
-        p2pi_machine_survey(self->driver.machine);
+        p2pi_health_record_survey(p2pi_machine_health(self->driver.machine));
 }
 
 int
 p2p_node_sites(p2p_node *self, p2p_site *sites)
 {
-    return self != NULL && sites != NULL && p2pi_machine_sites(self->driver.machine, sites);
+    return self != NULL && sites != NULL &&
+           p2pi_health_record_sites(p2pi_machine_health(self->driver.machine), sites);
 }
 
 size_t
 p2p_node_pace(p2p_node *self)
 {
-    return self != NULL ? p2pi_machine_pace(self->driver.machine) : SIZE_MAX;
+    return self != NULL ? p2pi_health_record_pace(p2pi_machine_health(self->driver.machine)) : SIZE_MAX;
 }
 
 size_t
 p2p_node_shares(p2p_node *self, p2p_site_share *shares)
 {
-    return self != NULL && shares != NULL ? p2pi_machine_shares(self->driver.machine, shares) : 0;
+    return self != NULL && shares != NULL
+               ? p2pi_health_record_shares(p2pi_machine_health(self->driver.machine), shares)
+               : 0;
 }
 
 /* ---- functions that wait for a turn */

@@ -2,6 +2,7 @@
 #include "core/base/varint.h"
 #include "core/node/checks/check_state.h"
 #include "core/node/protocol/components.h"
+#include "core/node/state/health_record.h"
 #include "core/node/stepping.h"
 #include "swarms.h"
 
@@ -601,18 +602,18 @@ START_TEST(a_distant_node_names_the_site_that_sets_the_pace)
     begin_with(5, wan, KEYS("topology=path", "rounds=100000"), problem_of);
     ck_ok(p2pi_machine_health_record(machine(0)));
     run_for(2);
-    ck_assert_uint_eq(p2pi_machine_pace(machine(0)), SIZE_MAX);
+    ck_assert_uint_eq(p2pi_health_record_pace(p2pi_machine_health(machine(0))), SIZE_MAX);
     for (int k = 0; k < 6; k++) {
         p2pi_sim_freeze(p2pi_sim_run_network(run), 4, now() + 6);
         run_for(6.5);
     }
     ck_log(&out, "for node 1, which waits for node 4");
     ck_log(&out, "node 0: node 4 sets the pace");
-    ck_assert_uint_eq(p2pi_machine_pace(machine(0)), 4);
-    ck_assert(!p2pi_machine_sites(machine(0), sites));
-    p2pi_machine_survey(machine(0));
+    ck_assert_uint_eq(p2pi_health_record_pace(p2pi_machine_health(machine(0))), 4);
+    ck_assert(!p2pi_health_record_sites(p2pi_machine_health(machine(0)), sites));
+    p2pi_health_record_survey(p2pi_machine_health(machine(0)));
     run_for(3);
-    ck_assert(p2pi_machine_sites(machine(0), sites));
+    ck_assert(p2pi_health_record_sites(p2pi_machine_health(machine(0)), sites));
     for (size_t rank = 0; rank < nodes; rank++)
         ck_assert(sites[rank].state == P2P_SITE_RUNNING && sites[rank].round > 20 && sites[rank].age < 3);
 }

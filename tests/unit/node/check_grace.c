@@ -1,5 +1,6 @@
 /* Checks that wait for absent nodes, the end that carries the model, and the sites that a result includes. */
 #include "core/node/protocol/components.h"
+#include "core/node/state/health_record.h"
 #include "swarms.h"
 
 #include <math.h>
@@ -591,7 +592,7 @@ START_TEST(a_stop_names_the_nodes_that_it_has_not_reached)
     p2pi_sim_run_kill(run, 2);
     run_for(30);
     for (size_t rank = 0; rank <= nodes; rank++)
-        ck_assert_int_eq(p2pi_machine_misses(neighbour, rank), rank == 2);
+        ck_assert_int_eq(p2pi_health_record_misses(p2pi_machine_health(neighbour), rank), rank == 2);
     p2pi_machine_stop(p2pi_sim_run_machine(run, 5), now());
     run_for(INFINITY);
     ck_log(&out, "the request to stop may not have reached node 2");
@@ -611,7 +612,7 @@ START_TEST(each_check_resets_the_age_of_the_last_check)
     ck_ok(p2pi_machine_health_record(p2pi_sim_run_machine(run, 0)));
     for (double age = NAN; now() < 900; age = health.check_age) {
         run_for(1);
-        ck_ok(p2pi_machine_health(p2pi_sim_run_machine(run, 0), &health, NULL, 0));
+        ck_ok(p2pi_health_record_read(p2pi_machine_health(p2pi_sim_run_machine(run, 0)), &health, NULL, 0));
         checks += health.check_age < age && health.residual == figure;
         figure = health.residual;
     }

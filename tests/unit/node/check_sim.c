@@ -4,6 +4,7 @@
 #include "core/node/membership/fingerprint.h"
 #include "core/node/protocol/message_kinds.h"
 #include "core/node/protocol/recording.h"
+#include "core/node/state/health_record.h"
 #include "core/wire/header.h"
 #include "swarms.h"
 
@@ -116,7 +117,7 @@ START_TEST(another_protocol_is_refused_by_name)
         client.arrived(client.user, beat.sender, packet);
     }
     p2pi_recording_health(m);
-    p2pi_machine_health(m, &h, neighbours, 2);
+    p2pi_health_record_read(p2pi_machine_health(m), &h, neighbours, 2);
     ck_assert_int_eq(neighbours[0].state, P2P_NEIGHBOUR_CONNECTING);
     ck_assert_int_eq(neighbours[1].state, P2P_NEIGHBOUR_REFUSED);
     ck_assert_msg(strstr(neighbours[1].why, "message of protocol 7: expected 6") != NULL, "%s", neighbours[1].why);
@@ -142,17 +143,17 @@ START_TEST(the_health_shows_a_slow_neighbour_and_the_last_check)
     p2pi_sim_run_pace(run, 3, 10, 0);
     m = p2pi_sim_run_machine(run, 0);
     ck_ok(p2pi_machine_health_record(m));
-    ck_ok(p2pi_machine_health(m, &h, neighbours, 2));
+    ck_ok(p2pi_health_record_read(p2pi_machine_health(m), &h, neighbours, 2));
     ck_assert(h.reached == 0 && isnan(h.check_age));
     while (isnan(h.residual) && p2pi_sim_run_step(run))
-        ck_ok(p2pi_machine_health(m, &h, neighbours, 2));
+        ck_ok(p2pi_health_record_read(p2pi_machine_health(m), &h, neighbours, 2));
     ck_assert(h.reached == 4 && h.check_age == 0 && isnan(h.checkpoint_age));
     ck_assert_uint_gt(neighbours[1].exchanges, 0);
     ck_assert_uint_gt(neighbours[0].exchanges, 2 * neighbours[1].exchanges);
     checked_at = m->node.now;
     m->node.now += 5;
     p2pi_recording_health(m);
-    ck_ok(p2pi_machine_health(m, &h, neighbours, 2));
+    ck_ok(p2pi_health_record_read(p2pi_machine_health(m), &h, neighbours, 2));
     ck_assert_double_eq_tol(h.check_age, m->node.now - checked_at, 1e-9);
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);

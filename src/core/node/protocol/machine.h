@@ -177,18 +177,10 @@ typedef struct {
 } p2pi_machine_state;
 
 p2pi_machine_state p2pi_machine_look(const p2pi_machine *self);
-/** As p2p_node_health, after p2pi_machine_health_record. Any thread may call this. */
-p2p_status p2pi_machine_health(p2pi_machine *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity);
+/** Any thread may read this record, after p2pi_machine_health_record. */
+struct p2pi_health_record *p2pi_machine_health(const p2pi_machine *self);
 /** Returns the totals of the reports. */
 p2pi_totals p2pi_machine_totals(const p2pi_machine *self);
-/** As p2p_node_survey, p2p_node_sites and p2p_node_pace, after p2pi_machine_health_record. Any thread may call these. */
-void p2pi_machine_survey(p2pi_machine *self);
-bool p2pi_machine_sites(p2pi_machine *self, p2p_site *sites);
-size_t p2pi_machine_pace(p2pi_machine *self);
-/** As p2p_node_misses, after p2pi_machine_health_record. Any thread may call this. */
-bool p2pi_machine_misses(p2pi_machine *self, size_t rank);
-/** As p2p_node_shares. Any thread may call this. */
-size_t p2pi_machine_shares(p2pi_machine *self, p2p_site_share *shares);
 /** As p2p_node_is_alone. */
 bool p2pi_machine_is_alone(const p2pi_machine *self);
 /** As p2p_node_lacks. */

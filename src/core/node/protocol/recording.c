@@ -370,40 +370,10 @@ p2pi_recording_health(p2pi_machine *self)
         p2pi_health_record_announce(self->health_record);
 }
 
-p2p_status
-p2pi_machine_health(p2pi_machine *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity)
+p2pi_health_record *
+p2pi_machine_health(const p2pi_machine *self)
 {
-    return p2pi_health_record_read(self->health_record, out, neighbours, capacity);
-}
-
-bool
-p2pi_machine_misses(p2pi_machine *self, size_t rank)
-{
-    return p2pi_health_record_misses(self->health_record, rank);
-}
-
-void
-p2pi_machine_survey(p2pi_machine *self)
-{
-    p2pi_health_record_survey(self->health_record);
-}
-
-bool
-p2pi_machine_sites(p2pi_machine *self, p2p_site *sites)
-{
-    return p2pi_health_record_sites(self->health_record, sites);
-}
-
-size_t
-p2pi_machine_pace(p2pi_machine *self)
-{
-    return p2pi_health_record_pace(self->health_record);
-}
-
-size_t
-p2pi_machine_shares(p2pi_machine *self, p2p_site_share *shares)
-{
-    return p2pi_health_record_shares(self->health_record, shares);
+    return self->health_record;
 }
 
 /* ---- checkpoints */
