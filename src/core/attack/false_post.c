@@ -8,7 +8,6 @@
 #include <math.h>
 #include <p2popt/random.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum {
     ENTRY_HEAD = 12,  /* bytes of the author, the index and the length in a bulletin */
@@ -69,41 +68,22 @@ forge_entry(post_forger *self, p2pi_reader *r, p2pi_writer *w)
         bytes[at] ^= (uint8_t)(self->neighbour % 2);
 }
 
-static int
-send_payload(p2pi_link *link, size_t neighbour, const p2pi_header *h, const uint8_t *payload)
-{
-    p2pi_packet *packet = link->vt->packet(link, P2PI_HEADER_BYTES + h->payload);
-
-    if (packet == NULL)
-        return 0;
-    p2pi_header_write(h, packet->bytes);
-    memcpy(packet->bytes + P2PI_HEADER_BYTES, payload, h->payload);
-    const int sent = link->vt->send(link, neighbour, packet);
-
-    link->vt->release(link, packet);
-    return sent;
-}
-
-int
-p2pi_false_post_send(p2pi_link *link, size_t neighbour, p2pi_header h, const uint8_t *payload, int kind,
-                     uint64_t seed)
+uint8_t *
+p2pi_false_post_new(size_t neighbour, p2pi_header *h, const uint8_t *payload, int kind, uint64_t seed)
 {
     const uint32_t version = kind == P2PI_FORGE_SPLIT ? (uint32_t)neighbour % 2 : 0;
     const size_t padding = kind == P2PI_FORGE_LONG ? LONG_BYTES : 0;
-    post_forger self = { kind, neighbour, p2p_random_open(seed, h.sender, version, P2P_STREAM_ATTACK) };
-    p2pi_reader r = p2pi_reader_of(payload, h.payload);
-    uint8_t *bytes = kind != P2PI_FORGE_SILENT ? calloc(h.payload + padding, 1) : NULL;
+    post_forger self = { kind, neighbour, p2p_random_open(seed, h->sender, version, P2P_STREAM_ATTACK) };
+    p2pi_reader r = p2pi_reader_of(payload, h->payload);
+    uint8_t *bytes = calloc(h->payload + padding, 1);
 
     if (bytes == NULL)
-        return kind == P2PI_FORGE_SILENT;
-    p2pi_writer w = p2pi_writer_of(bytes, h.payload);
+        return NULL;
+    p2pi_writer w = p2pi_writer_of(bytes, h->payload);
 
     p2pi_write_uint(&w, p2pi_read_uint(&r, 1), 1);
     while (p2pi_reader_left(&r) >= ENTRY_HEAD)
         forge_entry(&self, &r, &w);
-    h.payload = (size_t)(w.at - bytes) + padding;
-    const int sent = send_payload(link, neighbour, &h, bytes);
-
-    free(bytes);
-    return sent;
+    h->payload = (size_t)(w.at - bytes) + padding;
+    return bytes;
 }

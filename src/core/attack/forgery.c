@@ -5,6 +5,7 @@
 
 #include <math.h>
 #include <p2popt/node.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { AHEAD = 4 };        /* rounds between a forged announcement and its effect */
@@ -49,6 +50,20 @@ forge(const p2pi_forgery *self, size_t i, p2pi_header h, p2pi_kind kind, const u
     h.flags = 0;
     h.payload = len;
     return send_padded(self, i, &h, payload, len);
+}
+
+static int
+send_false_post(const p2pi_forgery *self, size_t i, p2pi_header h, const uint8_t *payload)
+{
+    const int kind = (int)option(self, P2PI_TACTIC_POST);
+
+    if (kind == P2PI_FORGE_SILENT)
+        return 1;
+    uint8_t *forged = p2pi_false_post_new(i, &h, payload, kind, self->role->seed);
+    const int sent = forged != NULL ? send_padded(self, i, &h, forged, h.payload) : 0;
+
+    free(forged);
+    return sent;
 }
 
 static void
@@ -137,8 +152,7 @@ p2pi_forgery_send(p2pi_forgery *self, size_t neighbour, p2pi_header h, const uin
         !isnan(option(self, P2PI_TACTIC_SMOOTHNESS)))
         return send_numbers(self, neighbour, &h, payload);
     if (h.kind == P2PI_POST && !isnan(option(self, P2PI_TACTIC_POST)))
-        return p2pi_false_post_send(self->link, neighbour, h, payload, (int)option(self, P2PI_TACTIC_POST),
-                                    self->role->seed);
+        return send_false_post(self, neighbour, h, payload);
     if (h.kind == P2PI_STATE && self->first[P2PI_TACTIC_RESYNC] > 0)
         return send_false_state(self, neighbour, h, payload);
     sent = send_padded(self, neighbour, &h, payload, h.payload);
