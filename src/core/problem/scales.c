@@ -1,5 +1,7 @@
 #include "core/problem/scales.h"
 
+#include "core/base/numeric/subvector.h"
+
 #include <math.h>
 
 void
@@ -96,7 +98,7 @@ p2pi_scales_centre_gradient(const p2pi_scales *self, p2p_vec g)
 static void
 scale(const p2pi_scales *self, p2p_vec v)
 {
-    const p2p_vec scaled = { (char *)v.data + self->first * p2p_dtype_size(v.type), v.dim - self->first, v.type };
+    const p2p_vec scaled = p2pi_subvector(v, self->first, v.dim - self->first);
 
     if (self->factors != NULL)
         p2pi_scales_multiply(self->factors + self->first, p2p_view_of(scaled), scaled);

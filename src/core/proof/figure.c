@@ -3,6 +3,7 @@
 #include "core/base/arena.h"
 #include "core/base/assertion.h"
 #include "core/base/fail.h"
+#include "core/base/numeric/double_vectors.h"
 #include "core/proof/hessian_factor.h"
 #include "core/proof/loss_test.h"
 #include "core/proof/set_error.h"
@@ -65,12 +66,10 @@ p2pi_figure_has_too_many_sets(size_t sites, size_t f, size_t dim)
 static void
 add_matrix(const set_walk *self, double *to, const double *from)
 {
-    if (self->all->shape->kind != P2PI_BY_JACOBIAN) {
+    if (self->all->shape->kind == P2PI_BY_JACOBIAN)
+        p2p_vec_axpy(vec(self->size, to), 1, view(self->size, from));
+    else
         p2pi_factor_add(self->all->shape->dim, to, from, self->work);
-        return;
-    }
-    for (size_t k = 0; k < self->size; k++)
-        to[k] += from[k];
 }
 
 /* The sums only grow. The subtraction of a huge false post would destroy the digits of the honest ones. */

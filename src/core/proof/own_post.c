@@ -7,7 +7,6 @@
 #include "core/proof/hessian_factor.h"
 #include "core/proof/row_terms.h"
 
-#include <float.h>
 #include <math.h>
 #include <p2popt/unstable/problem_details.h>
 #include <string.h>
@@ -141,7 +140,7 @@ probe_length(const p2pi_own_post *self, size_t k)
     const double move = fabs(self->point[k] - p2p_vec_get(self->start, k));
     const double unit = fmax(move, LEAST_MOVE * fmax(largest, fabs(self->point[k])));
 
-    return cbrt(self->x.type == P2P_F32 ? (double)FLT_EPSILON : DBL_EPSILON) * (unit > 0 ? unit : 1);
+    return cbrt(p2p_dtype_epsilon(self->x.type)) * (unit > 0 ? unit : 1);
 }
 
 /* Returns entry k of a probe, as the type of x has it. */

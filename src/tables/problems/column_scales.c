@@ -121,8 +121,7 @@ new_scales(p2p_problem *problem, const column_set *columns)
     if (self == NULL || factors == NULL)
         return NULL;
     *self = (p2pi_scales){ factors, .outputs = shape->classes, .features = features };
-    for (size_t k = 0; k < problem->dim; k++)
-        factors[k] = 1;
+    p2p_vec_fill(vec(problem->dim, factors), 1);
     if (has_mixed_units(columns))
         find_scales(columns, factors);
     else if (shape->a.ones)
@@ -278,8 +277,7 @@ centre_squares(const scaled_bound *self, double *squares, double *sums)
     const p2pi_rows *a = &self->shape->a;
     double ones[P2PI_BLOCK];
 
-    for (size_t i = 0; i < P2PI_BLOCK; i++)
-        ones[i] = 1;
+    p2p_vec_fill(vec(P2PI_BLOCK, ones), 1);
     for (p2pi_pick pick = { NULL, 0, 0 }; p2pi_pick_next(&pick, a->rows, p2pi_rows_block(a));)
         p2pi_rows_add(a, pick, ones, sums);
     for (size_t i = 0; i < self->scales.centre_count; i++) {

@@ -1,6 +1,7 @@
 #include "core/method/gossip/measured_mu.h"
 
 #include "core/method/first_step.h"
+#include "core/method/method_steps.h"
 
 #include <math.h>
 #include <p2popt/unstable/method_details.h>
@@ -22,18 +23,6 @@ typedef struct {
     double size, moved; /* |x| and |x - X| */
     double bend;        /* (x - X)'(g - G) */
 } secant;
-
-static p2p_view
-piece_of(p2p_view v, size_t from)
-{
-    return (p2p_view){ (const char *)v.data + from * p2p_dtype_size(v.type), MIN(PIECE, v.dim - from), v.type };
-}
-
-static p2p_vec
-writable_piece_of(p2p_vec v, size_t from)
-{
-    return (p2p_vec){ (char *)v.data + from * p2p_dtype_size(v.type), MIN(PIECE, v.dim - from), v.type };
-}
 
 /* The last bit of hypot depends on the machine. */
 static double
@@ -63,9 +52,13 @@ p2pi_measured_mu_update(p2pi_measured_mu *self, const p2p_context *m, p2p_view x
     const double kept = self->begun ? 1 - friction : 0;
     secant s = { 0 };
 
-    for (size_t from = 0; from < x.dim; from += PIECE)
-        update_piece(writable_piece_of(self->x, from), writable_piece_of(self->g, from), piece_of(x, from),
-                     piece_of(p2p_view_of(m->g), from), kept, &s);
+    for (size_t from = 0; from < x.dim; from += PIECE) {
+        const size_t n = MIN(PIECE, x.dim - from);
+        const p2p_view piece_of_x = { (const char *)x.data + from * p2p_dtype_size(x.type), n, x.type };
+
+        update_piece(p2pi_slice(self->x, from, n), p2pi_slice(self->g, from, n), piece_of_x,
+                     p2p_view_of(p2pi_slice(m->g, from, n)), kept, &s);
+    }
     if (self->begun && s.moved > P2PI_POINT_ROUNDINGS * p2p_dtype_epsilon(x.type) * s.size) {
         const double q = fmin(1, fmax(0, m->step * s.bend / s.moved / s.moved));
 

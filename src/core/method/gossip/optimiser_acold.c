@@ -3,6 +3,7 @@
 #include "core/method/gossip/cold_state.h"
 #include "core/method/gossip/edge_kernels.h"
 #include "core/method/gossip/gradient_sizes.h"
+#include "core/method/method_steps.h"
 
 #include <float.h>
 #include <math.h>
@@ -132,7 +133,7 @@ use_edge(p2pi_optimiser_acold *self, p2p_context *m, const p2p_edge *edge, const
             /* d_ij += dual s_ij / max(t_i, t_j) */
             p2pi_edge_add_difference(d, from, from + entries, own, other);
         } else {
-            p2p_vec_scale((p2p_vec){ (char *)d.data + from * p2p_dtype_size(d.type), entries, d.type }, IDLE_FADING);
+            p2p_vec_scale(p2pi_slice(d, from, entries), IDLE_FADING);
         }
     }
 }
