@@ -76,22 +76,19 @@ find_nearest(const p2pi_awaited *self)
     return nearest;
 }
 
-void
-p2pi_awaited_report(const p2pi_awaited *self, p2pi_heartbeat *heartbeat)
+p2pi_heartbeat
+p2pi_awaited_report(const p2pi_awaited *self)
 {
     const awaited_node nearest = find_nearest(self);
 
-    heartbeat->awaited = nearest.rank;
-    heartbeat->hops = (uint16_t)nearest.hops;
+    return (p2pi_heartbeat){ .awaited = nearest.rank, .hops = (uint16_t)nearest.hops };
 }
 
 void
 p2pi_awaited_send(const p2pi_awaited *self, size_t i)
 {
-    p2pi_heartbeat heartbeat = { 0 };
+    const p2pi_heartbeat heartbeat = p2pi_awaited_report(self);
     uint8_t bytes[P2PI_CONTROL_MAX];
-
-    p2pi_awaited_report(self, &heartbeat);
     const size_t len = heartbeat.hops > 0 ? p2pi_heartbeat_write(bytes, &heartbeat) : 0;
 
     p2pi_outbox_control(self->outbox, i, P2PI_HEARTBEAT, 0, bytes, len);

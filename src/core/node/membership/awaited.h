@@ -19,8 +19,8 @@ p2pi_awaited *p2pi_awaited_new(const p2pi_node_state *node, p2pi_outbox *outbox)
 void p2pi_awaited_take(p2pi_awaited *self, size_t i, const p2pi_heartbeat *heartbeat);
 /** In the rounds: does this node wait for neighbour i? Reports before `since` are about an earlier wait. */
 void p2pi_awaited_note(p2pi_awaited *self, size_t i, bool is_missing, double since);
-/** Set the members `awaited` and `hops` of a heartbeat. */
-void p2pi_awaited_report(const p2pi_awaited *self, p2pi_heartbeat *heartbeat);
+/** Returns a heartbeat that has only the members `awaited` and `hops`. */
+p2pi_heartbeat p2pi_awaited_report(const p2pi_awaited *self);
 /** Send a heartbeat with the report of this node to neighbour i. */
 void p2pi_awaited_send(const p2pi_awaited *self, size_t i);
 /** Write a text such as "node 3, as node 1 reports". Returns false, and writes nothing, if no such node is known. */

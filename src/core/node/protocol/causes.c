@@ -21,14 +21,11 @@ p2pi_causes_delays(const p2pi_machine *self, size_t i)
 p2pi_heartbeat
 p2pi_causes_of_wait(const p2pi_machine *self)
 {
-    p2pi_heartbeat heartbeat = { 0 };
-
     if (self->node.phase != P2PI_RUNNING)
-        return heartbeat;
+        return (p2pi_heartbeat){ 0 };
     for (size_t i = 0; i < self->node.near.degree; i++)
         p2pi_awaited_note(self->awaited, i, p2pi_causes_delays(self, i), self->run.waits_since);
-    p2pi_awaited_report(self->awaited, &heartbeat);
-    return heartbeat;
+    return p2pi_awaited_report(self->awaited);
 }
 
 /* The first rounds and the wait for a failed node prove nothing. A node with one neighbour always waits for it. */
@@ -107,9 +104,8 @@ p2pi_causes_of_pace(const p2pi_machine *self)
 static size_t
 cause_of_late_start(const p2pi_machine *self)
 {
-    p2pi_heartbeat cause = { 0 };
+    const p2pi_heartbeat cause = p2pi_awaited_report(self->awaited);
 
-    p2pi_awaited_report(self->awaited, &cause);
     return cause.hops > 0 ? cause.awaited : P2PI_NOBODY;
 }
 
