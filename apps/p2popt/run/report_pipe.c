@@ -76,18 +76,17 @@ bool
 report_pipe_report(int fd, const p2p_report *report)
 {
     report_head head = { *report, .verdict = report->verdict != NULL ? *report->verdict : p2p_verdict_none() };
-    const p2p_report told = *report;
-    const piece absences = { told.absences, told.absence_count * sizeof *told.absences };
-    const piece unconfirmed = { told.unconfirmed, told.unconfirmed_count * sizeof *told.unconfirmed };
-    const piece missing = { told.missing, told.missing_count * sizeof *told.missing };
+    const piece absences = { report->absences, report->absence_count * sizeof *report->absences };
+    const piece unconfirmed = { report->unconfirmed, report->unconfirmed_count * sizeof *report->unconfirmed };
+    const piece missing = { report->missing, report->missing_count * sizeof *report->missing };
     piece shares, iterate;
 
-    if (told.details != NULL)
-        head.details = *told.details;
-    if (told.x.data == NULL) /* stopped before the first round */
+    if (report->details != NULL)
+        head.details = *report->details;
+    if (report->x.data == NULL) /* stopped before the first round */
         head.report.x.dim = 0;
     shares = (piece){ head.details.shares, head.details.share_count * sizeof *head.details.shares };
-    iterate = (piece){ told.x.data, head.report.x.dim * p2p_dtype_size(told.x.type) };
+    iterate = (piece){ report->x.data, head.report.x.dim * p2p_dtype_size(report->x.type) };
     return write_record(fd, RECORD_REPORT, 0,
                         (piece[PIECES]){ { &head, sizeof head },
                                          shares,

@@ -28,8 +28,8 @@ static const p2p_entry entry = { "limits", "the limits of a site", "", options, 
 p2p_status
 p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int is_site)
 {
-    const char *usual = is_site ? "" : "none",
-               *text = p2pi_table_of(config).limits != NULL ? p2pi_table_of(config).limits : usual;
+    const p2p_table_config table = p2pi_table_of(config);
+    const char *usual = is_site ? "" : "none", *text = table.limits != NULL ? table.limits : usual;
     limits_param given;
 
     *out = (p2pi_site_limits){ 1, 1, 1, .sums = SIZE_MAX };
@@ -51,10 +51,10 @@ p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int 
 p2p_status
 p2pi_site_limits_refuse_idle(const p2p_node_config *config)
 {
+    const p2p_table_config table = p2pi_table_of(config);
     const char *shard = config->swarm->values.shard.s;
-    const char *name = p2pi_table_of(config).limits != NULL ? "limits" : "sent_log";
-    const char *value =
-        p2pi_table_of(config).limits != NULL ? p2pi_table_of(config).limits : p2pi_table_of(config).sent_log;
+    const char *name = table.limits != NULL ? "limits" : "sent_log";
+    const char *value = table.limits != NULL ? table.limits : table.sent_log;
 
     if (value == NULL)
         return P2P_OK;

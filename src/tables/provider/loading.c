@@ -203,8 +203,8 @@ read_data(p2pi_tables *self, const p2p_node_config *config)
     const p2pi_description *v = node->values;
     const p2p_shard shard = { sizeof shard, p2p_swarm_size(node->swarm), node->rank, v->shard.s };
     const p2pi_problem_vt *problem = p2pi_problem_row(&v->problem);
-    const p2p_data *given =
-        p2pi_details_of(config).shards != NULL ? p2pi_details_of(config).shards[node->rank] : NULL;
+    const p2p_node_details details = p2pi_details_of(config);
+    const p2p_data *given = details.shards != NULL ? details.shards[node->rank] : NULL;
     p2pi_shard_rule rule;
     p2p_status breach;
 
