@@ -366,7 +366,7 @@ p2pi_check_span_share(const p2pi_optimality *self, double goal)
 
 /* Waves of a check: START, ITERATES, POINT and GRADIENTS. Each takes at most diameter + 1 hops. */
 enum { WAVES = 4 };
-/* Rounds that a check allows for the gradients of an own loop. Tuned, without a record. */
+/* Rounds that a check allows for the gradients of an own loop. Tuned. */
 enum { DRIVER_ROUNDS = 4 };
 
 /* An own loop computes the gradients of a check only between its rounds, so such a check takes longer. */

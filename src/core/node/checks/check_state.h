@@ -40,7 +40,7 @@ enum {
     P2PI_SENDS_NEWS = P2PI_SENDS_RECEIPTS | P2PI_SENDS_METRIC /* these duties outlast a wave */
 };
 
-/** Backtracking steps in one check. The last one returns to the origin of the metric. Tuned, without a record. */
+/** Backtracking steps in one check. The last one returns to the origin of the metric. Tuned. */
 enum { P2PI_BACKTRACKS_MOST = 3 };
 enum { P2PI_GOOD_GAIN = 100 }; /* factor by which the figure falls between two checks of an epoch that does well */
 
