@@ -42,6 +42,7 @@ static const struct {
     { "skip=day", "v;day;a\n1;1.2;2,5\n0;3.2;4\n", "1:2.5 0:4", "decimal comma" },
     { "", "v;a;b\n1.5;0.125;950\n1.250;1.125;1.200\n", "1.5:0.125,950 1.25:1.125,1.2", "points in column \"b\" are" },
     /* headers */
+    { "", "arrow1,arrow2\n1,2\n0,4\n", "1:2 0:4", "header, comma" },
     { "", "# visits,a\n1,2\n0,4\n", "1:2 0:4", "\"# \" before the first name is left out" },
     { "", "\"# visits\",a\n1,2\n0,4\n", "1:2 0:4", "column \"# visits\"" },
     { "", "0,1,2\n1.5,2,7\n0,4,5\n", "1.5:2,7 0:4,5", "header=no reads it as a row" },

@@ -2,6 +2,7 @@
 
 #include "core/base/file.h"
 
+#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
@@ -11,28 +12,31 @@ enum { HEAD = 1 << 14 }; /* bytes that are read. An ARFF file often begins with 
 static const char *
 format_of(const char *text)
 {
-    static const char *const marks[][2] = {
-        { "@relation", "ARFF" },
-        { "PK\3\4", "ZIP, such as an Excel workbook" },
-        { "\xd0\xcf\x11\xe0", "Excel" },
-        { "PAR1\x15", "Parquet" },
-        { "ARROW1", "Arrow" },
-        { "SQLite format 3", "SQLite" },
-        { "$FL2", "SPSS" },
-        { "<stata_dta>", "Stata" },
-        { "HEADER RECORD*", "SAS" },
-        { "\x89HDF", "HDF5" },
-        { "{\"", "JSON" },
-        { "[{", "JSON" },
-        { "<?xml", "XML" },
-        { "<!doctype html", "HTML" },
+    static const struct {
+        const char *start, *format;
+        bool has_zero; /* a zero byte follows, without which the start could be the name of a column */
+    } marks[] = {
+        { "@relation", "ARFF", false },
+        { "PK\3\4", "ZIP, such as an Excel workbook", false },
+        { "\xd0\xcf\x11\xe0", "Excel", false },
+        { "PAR1\x15", "Parquet", false },
+        { "ARROW1", "Arrow", true },
+        { "SQLite format 3", "SQLite", false },
+        { "$FL2", "SPSS", false },
+        { "<stata_dta>", "Stata", false },
+        { "HEADER RECORD*", "SAS", false },
+        { "\x89HDF", "HDF5", false },
+        { "{\"", "JSON", false },
+        { "[{", "JSON", false },
+        { "<?xml", "XML", false },
+        { "<!doctype html", "HTML", false },
     };
 
     while (*(text += strspn(text, " \t\r\n")) == '%')
         text += strcspn(text, "\n");
     for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
-        if (strncasecmp(text, marks[i][0], strlen(marks[i][0])) == 0)
-            return marks[i][1];
+        if (strncasecmp(text, marks[i].start, strlen(marks[i].start) + marks[i].has_zero) == 0)
+            return marks[i].format;
     return NULL;
 }
 
