@@ -17,8 +17,11 @@ enum { LOG_AFTER = 1 };
 enum { LOG_TIMEOUT_DIVISOR = 2 };
 /* Seconds without a neighbour until the warning of log_left_alone, whose text says "an hour". */
 enum { LEFT_ALONE_AFTER = 3600 };
-/* Seconds from the first report of a slow site until the log names it. The other sites report meanwhile. */
-enum { PACE_AFTER = 2 };
+/*
+ * Seconds and rounds for which the reports must blame one site until the log names it. A site is a round ahead of the one
+ * for which it waits, and so reports a round earlier. Until the next report, the blame rests on a healthy site.
+ */
+enum { PACE_AFTER = 2, PACE_ROUNDS = 3 };
 
 /* Returns 1 if the node waits for this neighbour. */
 typedef bool awaits_fn(const p2pi_machine *self, size_t i);
@@ -364,9 +367,13 @@ name_slowest(p2pi_machine *self)
     }
     const p2pi_pace pace = p2pi_causes_of_pace(self);
 
-    if (pace.rank == P2PI_NOBODY || self->waits.pace_at == 0)
-        self->waits.pace_at = pace.rank != P2PI_NOBODY ? node->now + PACE_AFTER : 0;
-    if (pace.rank == P2PI_NOBODY || node->now < self->waits.pace_at)
+    if (self->waits.pace_at == 0 || pace.rank != self->waits.blamed) {
+        self->waits.blamed = pace.rank;
+        self->waits.blamed_in = node->round;
+        self->waits.pace_at = node->now + PACE_AFTER;
+    }
+    if (pace.rank == P2PI_NOBODY || node->now < self->waits.pace_at ||
+        node->round < self->waits.blamed_in + PACE_ROUNDS)
         return;
     self->waits.pace_at = INFINITY;
     if (pace.is_link)
