@@ -144,12 +144,6 @@ p2pi_final_posts_decline(const p2pi_node_state *node, p2pi_outbox *outbox)
             decline_to(outbox, i);
 }
 
-static bool
-has_ended_run(const p2pi_node_edge *edge)
-{
-    return edge->leaving == P2PI_ENDS && edge->finished;
-}
-
 /*
  * An attacker can end a node as soon as that node is asked to stop. The request of this node may still come, so it
  * does not decline at once. Tests: an_attacker_cannot_split_nodes_that_stop_one_after_the_other,
@@ -159,7 +153,7 @@ void
 p2pi_final_posts_round(p2pi_final_posts *self)
 {
     for (size_t i = 0; self != NULL && i < self->node->near.degree; i++) {
-        const bool is_gone = has_ended_run(&self->node->edges[i]) && !p2pi_takes_part(self->node, i);
+        const bool is_gone = p2pi_has_completed(self->node, i) && !p2pi_takes_part(self->node, i);
         post_peer *peer = &self->of[i];
 
         if (!is_gone)
@@ -494,7 +488,7 @@ p2pi_final_posts_begin(p2pi_final_posts *self, p2p_view x, p2p_view start, doubl
 
     P2PI_ASSERT(self->stage == WAITING);
     for (size_t i = 0; i < node->near.degree; i++) {
-        const bool ends_too = has_ended_run(&node->edges[i]) && self->of[i].rounds_gone < ROUNDS_TO_GO_ON;
+        const bool ends_too = p2pi_has_completed(node, i) && self->of[i].rounds_gone < ROUNDS_TO_GO_ON;
 
         self->late.is_excused[node->near.peers[i]] |= !p2pi_takes_part(node, i) && !ends_too;
     }
