@@ -32,7 +32,7 @@ typedef enum {
     P2P_MEASURE_LOSS_RATIO      /* a bound on the loss of these sites, divided by that of the `baseline` */
 } p2p_measure;
 
-/** What a run with the key `tolerate` has proved about its model. */
+/** The result of the proof that ends a run with the key `tolerate`. */
 typedef enum {
     P2P_PROOF_NONE,            /* the run has no such key, or this node has no result */
     P2P_PROOF_GIVEN,           /* the figure meets the tolerance, and covers this node */

@@ -429,7 +429,7 @@ class Node:
 
     @property
     def _uses_optimiser(self) -> bool:
-        """Whether the method uses the argument `_optimiser`."""
+        """True if the method uses the argument `_optimiser`."""
         return bool(lib.p2p_node_uses_optimiser(self._node))
 
     def _finish(self) -> None:
@@ -445,7 +445,7 @@ class Node:
 
     @property
     def _wants_loss(self) -> bool:
-        """Whether x is a point of a check. The program may then call `_give_loss` before `next`."""
+        """True if x is a point of a check. The program may then call `_give_loss` before `next`."""
         return bool(lib.p2p_node_wants_value(self._node))
 
     def _give_loss(self, loss: float) -> None:

@@ -83,8 +83,8 @@ void crowd_outlast_faults(crowd *c);
 /** Until every node has gone on for so many rounds with all of its neighbours. */
 void crowd_until_whole(crowd *c, uint32_t rounds);
 /**
- * After so many rounds with all neighbours, each node must be near the optimum of all. Then stop the swarm by a request
- * to the node of this rank. A short timeout may expire at any moment, because the rounds are then counted again.
+ * Wait until each node has done `rounds` rounds with all neighbours, and assert that it is within `distance` of the optimum.
+ * Then ask node `rank` to stop the swarm. An absence restarts the count, so a short timeout may expire at any moment.
  */
 void crowd_stop_at_optimum(crowd *c, size_t rank, uint32_t rounds, double distance);
 /** Start the process of one node. */

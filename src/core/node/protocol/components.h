@@ -196,7 +196,7 @@ struct p2pi_machine {
         p2pi_wait any;      /* the wait that gets the advice */
         double advise_at;   /* earliest time of the next such line */
         bool has_reported;  /* its slowest neighbour */
-        double pace_at;     /* time at which the log names the site that sets the pace; 0: it is not set */
+        double pace_at;     /* time at which the log names the site that sets the pace; 0: no time is set */
         size_t blamed;      /* the site that it will name, or P2PI_NOBODY */
         uint32_t blamed_in; /* the round since which the reports blame it */
     } waits;
