@@ -11,6 +11,7 @@ check "another site replaces a guest that never returns" meeting reboot replaced
 check "after the meeting, the same command restarts the node" meeting restart
 check "the guests find the node of an inviter that has failed after its decision" meeting lost_decision
 check "if a guest fails for good after its promise, the advice leads to a swarm" meeting lost_for_good
+check "the model of an earlier swarm is kept, and does not end the next run" meeting second_swarm
 check "a restart without the table or the log withdraws the site" meeting failed_restart
 check "a full disk at the end of the meeting withdraws the site" meeting full_folder
 check "ranks that wait for long say how to end it" meeting missing_rank

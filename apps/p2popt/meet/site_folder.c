@@ -3,7 +3,6 @@
 #include "common/output_file.h"
 #include "common/swarm_arguments.h"
 #include "os_file.h"
-#include "run/earlier_result.h"
 #include "run/folder_lock.h"
 
 #include <fcntl.h>
@@ -69,18 +68,11 @@ site_folder_claim(const site_folder *self)
 
 /* ---- restarts */
 
-static p2p_text
-stamp_of(const site_folder *self, const p2p_swarm *swarm)
-{
-    return earlier_result_stamp(self->path, p2p_swarm_study(swarm) != NULL ? "study.json" : "model.json");
-}
-
 p2p_status
 site_folder_record(const site_folder *self, const p2p_swarm *swarm, const site_run *run)
 {
-    json_t *record = json_pack("{s:s, s:s, s:s, s:b, s:b}", "command", run->command, "code", p2p_swarm_code(swarm).s,
-                               "earlier_model", stamp_of(self, swarm).s, "allow_unmasked", run->allow_unmasked,
-                               "accept_findings", run->accept_findings);
+    json_t *record = json_pack("{s:s, s:s, s:b, s:b}", "command", run->command, "code", p2p_swarm_code(swarm).s,
+                               "allow_unmasked", run->allow_unmasked, "accept_findings", run->accept_findings);
     char *text = json_dumps(record, JSON_INDENT(2));
     const p2p_status st = text != NULL ? output_write(self->record, text, strlen(text))
                                        : p2p_fail(P2P_ENOMEM, "%s: no memory", self->record);
@@ -90,13 +82,14 @@ site_folder_record(const site_folder *self, const p2p_swarm *swarm, const site_r
     return st;
 }
 
+/* The end of the meeting has moved each older result aside, so a result belongs to the recorded run. */
 static bool
-has_result(const site_folder *self, const p2p_swarm *swarm, const char *earlier)
+has_result(const site_folder *self, const p2p_swarm *swarm)
 {
     p2p_model *model;
     p2p_end end;
 
-    if (strcmp(stamp_of(self, swarm).s, earlier) == 0 || swarm_is_service(swarm))
+    if (swarm_is_service(swarm))
         return false;
     if (p2p_swarm_study(swarm) != NULL)
         return has_file(self, "study.json");
@@ -111,17 +104,17 @@ bool
 site_folder_is_interrupted(const site_folder *self, site_run *run)
 {
     json_t *record = json_load_file(self->record, 0, NULL);
-    const char *hash, *code, *earlier;
+    const char *hash, *code;
     p2p_swarm *swarm = NULL;
     site_run saved = *run;
     const bool has_same_command =
-        json_unpack(record, "{s:s, s:s, s:s, s:b, s?b}", "command", &hash, "code", &code, "earlier_model", &earlier,
-                    "allow_unmasked", &saved.allow_unmasked, "accept_findings", &saved.accept_findings) == 0 &&
+        json_unpack(record, "{s:s, s:s, s:b, s?b}", "command", &hash, "code", &code, "allow_unmasked",
+                    &saved.allow_unmasked, "accept_findings", &saved.accept_findings) == 0 &&
         strcmp(hash, run->command) == 0;
     const bool has_same_swarm = has_same_command && p2p_swarm_read(&swarm, self->description) == P2P_OK &&
                                 strcmp(code, p2p_swarm_code(swarm).s) == 0;
-    const bool is_interrupted = has_same_swarm && *p2p_swarm_get(swarm, "data") != '\0' &&
-                                !has_result(self, swarm, earlier) && !folder_is_locked(self->path);
+    const bool is_interrupted = has_same_swarm && *p2p_swarm_get(swarm, "data") != '\0' && !has_result(self, swarm) &&
+                                !folder_is_locked(self->path);
 
     if (is_interrupted)
         *run = saved;

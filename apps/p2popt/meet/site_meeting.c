@@ -9,6 +9,7 @@
 #include "meet/dialogue.h"
 #include "operate/control_socket.h"
 #include "operate/node_command.h"
+#include "run/earlier_result.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -231,10 +232,17 @@ site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used)
         exit(command_failure(self->cmd, st));
 }
 
-/* The description comes last. Until it is replaced, the same command continues the meeting. */
+/*
+ * The result of an earlier swarm comes first, because a restart would take it for the end of the new run.
+ * The description comes last. Until it is replaced, the same command continues the meeting.
+ */
 static p2p_status
 write_folder(site_meeting *self, const p2p_swarm *swarm)
 {
+    size_t rank;
+
+    P2P_TRY(p2p_swarm_rank_of(swarm, self->identity.public_key, &rank));
+    P2P_TRY(earlier_result_keep(self->folder.path, rank, earlier_result_stamp(self->folder.path).s));
     self->run.allow_unmasked = self->node.site.allow_unmasked;
     self->run.accept_findings = self->node.site.accept_findings;
     P2P_TRY(site_folder_record(&self->folder, swarm, &self->run));

@@ -559,7 +559,7 @@ open_folders(node_run *run)
         return P2P_OK;
     snprintf(name, sizeof name, "node-%zu.npy", run->request->rank);
     run->replaces |= saving_claim_result(&run->request->saving, run->request->output, name);
-    run->earlier = earlier_result_stamp(run->request->output, "model.json");
+    run->earlier = earlier_result_stamp(run->request->output);
     if (run->replaces) {
         char path[4200];
 

@@ -37,13 +37,13 @@ move(const char *folder, const char *aside, const char *name)
 }
 
 p2p_text
-earlier_result_stamp(const char *folder, const char *name)
+earlier_result_stamp(const char *folder)
 {
     char path[PATH_SIZE];
     p2p_text stamp = { "" };
     struct stat file;
 
-    snprintf(path, sizeof path, "%s/%s", folder, name);
+    snprintf(path, sizeof path, "%s/model.json", folder);
     if (stat(path, &file) == 0 && S_ISREG(file.st_mode))
         snprintf(stamp.s, sizeof stamp.s, "%llu %lld", (unsigned long long)file.st_ino, (long long)file.st_mtime);
     return stamp;
@@ -52,7 +52,7 @@ earlier_result_stamp(const char *folder, const char *name)
 static bool
 has_model(const char *folder, const char *stamp)
 {
-    return *stamp != '\0' && strcmp(earlier_result_stamp(folder, "model.json").s, stamp) == 0;
+    return *stamp != '\0' && strcmp(earlier_result_stamp(folder).s, stamp) == 0;
 }
 
 /* The last file of a run shows that the folder has a result. */

@@ -7,8 +7,8 @@
 #include <p2popt/unstable/all.h>
 #include <stdbool.h>
 
-/** Identifies a file; empty if there is none. A new result is a new file with another stamp. A move keeps the stamp. */
-p2p_text earlier_result_stamp(const char *folder, const char *name);
+/** Identifies model.json; empty if there is none. A new model is a new file with another stamp. A move keeps it. */
+p2p_text earlier_result_stamp(const char *folder);
 /**
  * Move the result of a rank to the first free folder earlier-N. Prints a notice. P2P_EIO.
  *

@@ -307,6 +307,23 @@ def lost_for_good():
         have_model(a, b, d)
 
 
+def second_swarm():
+    """A site with the model of an earlier swarm is killed before its new model. It continues, and keeps both."""
+    with Sites("ab") as (a, b):
+        a.invite("--nodes", "2", "--allow-unmasked")
+        b.join(a.ticket(0), "--yes", "--allow-unmasked")
+        have_model(a, b)
+        first = b.read("t-model/model.json")
+        a.start(*a.words, "--force")
+        b.env = dict(FAULT="kill", FAULT_STEP="model.json:2")  # the first step moves the old model
+        b.join(a.ticket(1), "--yes", "--allow-unmasked", "--force")
+        assert b.ends() < 0
+        b.start()
+        b.says("continues its run")
+        have_model(a, b)
+        assert b.read("t-model/earlier-1/model.json") == first
+
+
 def failed_restart():
     """A site that cannot repeat its command tells the others, which wait in their nodes."""
     with Sites() as (a, b, c):
