@@ -133,10 +133,22 @@ print_compressor(const p2p_entry *entry, const char *mark)
         terminal_field(stdout, CLASS_COLUMN, entry->name, "%-47s %s%s", class, mark, entry->help);
 }
 
+static const char *
+mark_of(p2p_family family, const p2p_entry *entry)
+{
+    const char *evidence = p2p_method_evidence(entry);
+
+    if (is_recommended(family, entry))
+        return "(recommended) ";
+    if (evidence == NULL)
+        return "";
+    return strcmp(evidence, P2P_OWN_DESIGN) == 0 ? "(baseline) " : "(published) ";
+}
+
 static void
 print_member(p2p_family family, const p2p_entry *entry, int full)
 {
-    const char *source = "    source:", *mark = is_recommended(family, entry) ? "(recommended) " : "";
+    const char *source = "    source:", *mark = mark_of(family, entry);
     const char *evidence = p2p_method_evidence(entry);
 
     if (family == P2P_FAMILY_COMPRESSOR)

@@ -31,7 +31,10 @@ P2P_API const p2p_entry *p2p_family_entry(p2p_family family, size_t index);
 /** The names of the recommended members of a family, the most usual first. NULL for an index past the last. */
 P2P_API const char *p2p_family_recommended(p2p_family family, size_t index);
 
-/** How a built-in method was checked, such as "as our own design". NULL for all other entries. */
+/** The evidence of a method that no paper has published. */
+#define P2P_OWN_DESIGN "as our own design"
+
+/** How a built-in method was checked, such as P2P_OWN_DESIGN. NULL for all other entries. */
 P2P_API const char *p2p_method_evidence(const p2p_entry *entry);
 
 #ifdef __cplusplus

@@ -64,7 +64,7 @@ p2pi_method_graph_need(const p2p_method *table)
 #define READ(repository) ("against the code of its authors, which we have only read: github.com/" repository)
 #define EQUATIONS "against its published equations"
 #define RECONSTRUCTION "as a reconstruction from the abstract"
-#define OWN "as our own design"
+#define OWN P2P_OWN_DESIGN
 
 const char *
 p2p_method_evidence(const p2p_entry *entry)
