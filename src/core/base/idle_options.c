@@ -55,17 +55,6 @@ static const rule rules[] = {
     { "batch-shuffle", "batch", NULL, "swarm" },
 };
 
-static bool
-has_word(const char *words, const char *word)
-{
-    p2pi_span rest = p2pi_span_of(words), next;
-
-    while (p2pi_span_next(&rest, '|', &next))
-        if (p2pi_span_is(next, word))
-            return true;
-    return false;
-}
-
 static p2p_status
 check_rule(const rule *r, const char *family, const p2p_entry *entry, const void *param)
 {
@@ -80,7 +69,7 @@ check_rule(const rule *r, const char *family, const p2p_entry *entry, const void
     if (r->words == NULL && p2pi_option_is_usual(with, param))
         return p2p_fail(P2P_EINVAL, "%s \"%s\": %s=%s does nothing with %s=%s: expected another value of %s", family,
                         entry->name, r->key, value, r->with, word, r->with);
-    if (r->words != NULL && with->type != P2P_OPT_TEXT && !has_word(r->words, word))
+    if (r->words != NULL && with->type != P2P_OPT_TEXT && !p2pi_is_among(p2pi_span_of(word), r->words))
         return p2p_fail(P2P_EINVAL, "%s \"%s\": %s=%s does nothing with %s=%s: expected %s=%s", family, entry->name,
                         r->key, value, r->with, word, r->with, r->words);
     return P2P_OK;

@@ -32,14 +32,4 @@ bool p2pi_cell_word(char word[P2PI_WORD], const char *text, int *latin);
 /** Take the next word of an option with '/' between its words. Parentheses around a word are removed. */
 bool p2pi_next_word(p2pi_span *list, p2pi_span *word);
 
-/** Returns true if a list such as "a|b" has the word. */
-static inline bool
-p2pi_is_among(p2pi_span word, const char *list)
-{
-    for (p2pi_span rest = p2pi_span_of(list), next; p2pi_span_next(&rest, '|', &next);)
-        if (next.len == word.len && memcmp(next.at, word.at, word.len) == 0)
-            return true;
-    return false;
-}
-
 #endif
