@@ -22,7 +22,7 @@ nodes_converge() { for i in $(seq 0 "$2"); do said "home/$1$i/model.json" '"reac
 check "the nodes of the README converge" nodes_converge sites/swarm/result- 2
 check "each of them has read its own file" is "$(json sites <home/sites/swarm/result-0/model.json | json rows | xargs)" "277 207 131" rows
 check "the nodes of the tutorial converge" nodes_converge tutorial 3
-check "the network has its accuracy" grep -E '^validation: classifies 9[6-8]' output
+check "the network has its accuracy" grep -E '^validation: classifies 9[7-9]' output
 check "the attacked model has its accuracy" grep -E '^classifies 8[67]' output
 check "its figure is that of the README" grep -E '^approximate: the error on the honest sites is at most 0.01' output
 check "the short form ends with a model" said home/patients-model/model.json '"reached": true'

@@ -53,7 +53,8 @@ static const struct {
     [CHURN_UNCOMPRESSED] = { "churn-opapc", "churn", "opapc", "Uncompressed gossip meets the same faults.",
                              WITH_CHURN " --method opapc", ON_SIMULATOR, reaches },
     [CHURN_TREE] = { "churn-tree-lbfgs", "churn", "tree-lbfgs",
-                     "The tree needs all sites at the same time, so the same faults delay it much more.",
+                     "The tree needs all sites at the same time. It finishes within the first few faults, or waits "
+                     "for the last one.",
                      WITH_CHURN " --method tree-lbfgs", ON_SIMULATOR, is_slower_in_churn },
     [ATTACKED] = { "attacked", "attack", "acold",
                    "Node 3 of the eight sites attacks. It sends the opposite of its vector, and the others trust it.",
