@@ -42,12 +42,12 @@ honest_node_is_absent(void)
 static void
 run_with_all_honest_nodes(uint32_t rounds)
 {
-    uint32_t from = c.round[0];
+    uint32_t from = c.made[0];
 
-    while (c.round[0] < from + rounds) {
+    while (c.made[0] < from + rounds) {
         crowd_listen(&c);
         if (honest_node_is_absent())
-            from = c.round[0];
+            from = c.made[0];
     }
 }
 

@@ -391,6 +391,7 @@ take_report(crowd *c, const process_event *n)
     outcome *o = &c->seen;
 
     c->round[n->rank] = n->round;
+    c->made[n->rank]++;
     c->absent[n->rank] = n->absent;
     c->allocated[n->rank] = n->allocated;
     c->absences += n->absent > 0;
@@ -467,7 +468,7 @@ crowd_until_log(crowd *c, const char *text)
         crowd_listen(c);
 }
 
-/* Whether every node has passed its round with all of its neighbours; one that has not begins to count again. */
+/* Whether every node has made the rounds with all of its neighbours; one that has not begins to count again. */
 static int
 all_passed(const crowd *c, uint32_t *from, uint32_t rounds)
 {
@@ -475,8 +476,8 @@ all_passed(const crowd *c, uint32_t *from, uint32_t rounds)
 
     for (size_t i = 0; i < c->n; i++) {
         if (c->absent[i] > 0)
-            from[i] = c->round[i];
-        passed &= c->round[i] >= from[i] + rounds;
+            from[i] = c->made[i];
+        passed &= c->made[i] >= from[i] + rounds;
     }
     return passed;
 }
@@ -486,7 +487,7 @@ crowd_until_whole(crowd *c, uint32_t rounds)
 {
     uint32_t from[SWARM_MOST];
 
-    memcpy(from, c->round, sizeof from);
+    memcpy(from, c->made, sizeof from);
     while (!all_passed(c, from, rounds))
         crowd_listen(c);
 }

@@ -44,6 +44,7 @@ typedef struct {
     pid_t pid[SWARM_MOST];
     uint32_t round[SWARM_MOST]; /* last reported */
     size_t absent[SWARM_MOST];  /* neighbours, in the same report */
+    uint32_t made[SWARM_MOST];  /* rounds, without those that a node leaves out after an absence */
     size_t absences;            /* reports that lack a neighbour */
     outcome seen;
     p2p_status status[SWARM_MOST];
