@@ -322,19 +322,16 @@ START_TEST(a_running_swarm_refuses_at_once)
 }
 END_TEST
 
+/* Only node 2 starts, so no node races with its timeout. See also each_node_names_the_one_that_never_answers. */
 START_TEST(who_is_missing_is_named)
 {
     crowd_prepare(&c, 5, "tcp", 1, KEYS("rounds=300", "connect-timeout=1"));
-    for (size_t i = 0; i < 5; i++)
-        if (i != 3)
-            crowd_start(&c, i, NULL);
+    crowd_start(&c, 2, NULL);
     crowd_until_over(&c);
-    for (size_t i = 0; i < 5; i++)
-        if (i != 3) {
-            ck_assert_int_eq(c.status[i], P2P_ETIMEDOUT);
-            ck_with_log(&c.seen, strstr(c.message[i], "the swarm is not complete after 1 s: node ") != NULL, "%s",
-                        c.message[i]);
-        }
+    ck_assert_int_eq(c.status[2], P2P_ETIMEDOUT);
+    ck_with_log(&c.seen, strstr(c.message[2], "the swarm is not complete after 1 s: node ") != NULL, "%s",
+                c.message[2]);
+    ck_with_log(&c.seen, strstr(c.message[2], c.endpoint[1]) != NULL, "%s", c.message[2]);
     ck_with_log(&c.seen, strstr(c.message[2], c.endpoint[3]) != NULL, "%s", c.message[2]);
     crowd_finish(&c);
 }

@@ -69,8 +69,8 @@ reaches() { [ "$(rounds_in job.log "^round")" -gt "$1" ]; }
 requeued() {
     enter requeued && submit $crawl $endless && wait_for 120 reaches 39 && scontrol requeue "$job" &&
         logs 'stopped after round' && first=$(rounds_in job.log 'stopped after round') || return 1
-    # Slurm holds a requeued job for two minutes.
-    wait_for 120 sh -c "squeue -h -j $job -o %T | grep PENDING" && sleep 2 && scontrol update JobId="$job" StartTime=now &&
+    # Slurm holds a requeued job for two minutes. It may start at any later second than that in which the old one has ended.
+    wait_for 120 sh -c "squeue -h -j $job -o %T | grep PENDING" && scontrol update JobId="$job" StartTime=now+2 &&
         logs "resumes from round $first\$" && wait_for 120 reaches $((first + 40)) &&
         is "$(sed -n 's/.*listens at//p' job.log | sort -u | wc -l)" 2 "ports of rank 0"
 }

@@ -5,6 +5,11 @@
 # A short timeout would also exclude an honest process that stands still for a moment.
 network="--transport tcp --round-timeout 10"
 
+# The honest nodes of this swarm wait for four real timeouts, so it runs beside the other tests.
+"$P2POPT" run --nodes 5 --data sample:breast-cancer --problem logistic:lambda=0.01 --shard shuffled --tolerate 1 \
+    --rounds 100 $network --byzantine false-post:kind=silent@1 --quiet >silent.out 2>silent.err &
+silent=$! started=$!
+
 # run_with RULE ATTACK OUT: ten nodes, two of them attackers.
 run_with() {
     "$P2POPT" run --nodes 10 --topology complete --method robust-choco:gossip=1,step=1 --compressor qinf:bits=4 \
@@ -42,11 +47,9 @@ for attack in nan silent replay; do
     check "$attack leaves the honest nodes near their optimum" tolerates $attack
 done
 
-# is_silent_in_the_post: the others wait for real timeouts, and prove their model without that site.
+# is_silent_in_the_post: the others prove their model without that site.
 is_silent_in_the_post() {
-    "$P2POPT" run --nodes 5 --data sample:breast-cancer --problem logistic:lambda=0.01 --shard shuffled --tolerate 1 \
-        --rounds 100 --transport tcp --round-timeout 2 --byzantine false-post:kind=silent@1 --quiet >silent.out 2>silent.err ||
-        { cat silent.out silent.err; return 1; }
+    ends $silent 300 && started='' && is "$status" 0 status || { cat silent.out silent.err; return 1; }
     tr '\n' ' ' <silent.out | grep 'the error on the honest sites is at most .* does *not *cover *site *1'
 }
 check "real nodes end with a figure if an attacker is silent in the post" is_silent_in_the_post

@@ -3,7 +3,8 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 . "$SRCDIR/tests/sites_lib.sh"
 
-local_swarm() { describe "$@" && use_local_sockets; }
+# No test needs a timeout. A short one would drop a site that stands still for a moment.
+local_swarm() { folder=$1 && shift && describe "$folder" --round-timeout 60 "$@" && use_local_sockets; }
 all_sites() { site 0 && site 1 && site 2 && together; }
 
 # reboots SIGNAL
@@ -17,7 +18,7 @@ check "SIGTERM makes one site leave, and it resumes after its reboot" reboots TE
 check "so does Ctrl-C" reboots INT
 
 printed_stop() {
-    local_swarm printed --round-timeout 60 2>"$work/notes" && all_sites &&
+    local_swarm printed 2>"$work/notes" && all_sites &&
         "$P2POPT" $(sed -n 's/.*early: p2popt //p' "$work/notes") >stop.out && said stop.out "node 0 stops the swarm" &&
         ends $pid1 60 && is "$status" 0 status && logs 1 "node 0 has asked the swarm to stop"
 }
@@ -31,7 +32,7 @@ check "a site waits if all its neighbours have left" last_site
 
 # neighbours_die COMMAND...: the neighbours stand still before the request, and die after it.
 neighbours_die() {
-    local_swarm "die-$1" --round-timeout 60 && all_sites && kill -STOP $pid1 $pid2 && "$@" &&
+    local_swarm "die-$1" && all_sites && kill -STOP $pid1 $pid2 && "$@" &&
         kill -KILL $pid1 $pid2 && ends $pid0 60 && is "$status" 0 status && test -s results/model.json
 }
 end_first() { kill -TERM $pid0; }
@@ -43,7 +44,7 @@ check "so does a site that was stopped" neighbours_die stop_first
 stopped() {
     expected=$1 verdict=$2
     shift 2
-    local_swarm "stopped-$n" --method cold:step=1e-7 --round-timeout 60 "$@" && all_sites &&
+    local_swarm "stopped-$n" --method cold:step=1e-7 "$@" && all_sites &&
         "$P2POPT" stop control-0 || return 1
     for rank in 0 1 2; do
         eval "ends \$pid$rank 60"
@@ -86,7 +87,8 @@ has_failed_model() {
 }
 
 dead_root() {
-    local_swarm root $heart --method fedcomgate --topology star --connect-timeout 6 && all_sites && kill -KILL $pid0 &&
+    local_swarm root $heart --method fedcomgate --topology star --round-timeout 10 --connect-timeout 12 &&
+        all_sites && kill -KILL $pid0 &&
         logs 1 "waiting without a neighbour for node 0, for up to" && ends $pid1 60 && is "$status" 1 status &&
         ends $pid2 60 && has_failed_model results && test -s results/node-1.npy -a -s results/node-2.npy &&
         json failed_sites <results/model.json | json rank | grep -x 0

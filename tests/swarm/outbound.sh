@@ -70,12 +70,13 @@ relay_reboots() {
 }
 check "sites behind a proxy survive a reboot of the machine of the relay" relay_reboots
 
-# slow_end PLACE DEVICE OPTION...: the only round needs 7 s on this device, and some sites end long before that.
+# slow_end PLACE DEVICE OPTION...: the only round needs 21 s on this device, and some sites end long before that.
+# It must last more than three timeouts, or a node that ends too early could still deliver its last bytes.
 slow_end() {
     where=$1 device=$2
     shift 2
-    describe "slow-$where" --problem consensus:dim=55000 --method dgd:step=0.5 --compressor identity --search no \
-        --rounds 1 --round-timeout "$(scaled 2 10)" "$@" &&
+    describe "slow-$where" --problem consensus:dim=165000 --method dgd:step=0.5 --compressor identity --search no \
+        --rounds 1 --round-timeout 6 "$@" &&
         inside "$where" tc qdisc replace dev "$device" root tbf rate 1mbit burst 16k limit 100k
 }
 all_hear_all() {

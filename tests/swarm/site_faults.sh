@@ -65,9 +65,10 @@ sleeps() {
 }
 check "a computer sleeps" sleeps
 
+# The lost connections show the failure. With gd, a timeout in the last rounds would move the result.
 root() {
-    two_sites root --topology star --method gd && site 2 && together && kill -9 $pid0 && logs 1 "waiting for a neighbour" &&
-        site 0 && succeeds
+    two_sites root --topology star --method gd --round-timeout 60 && site 2 && together && kill -9 $pid0 &&
+        logs 1 "waiting for a neighbour" && site 0 && succeeds
 }
 check "the root of a star restarts" root
 plan

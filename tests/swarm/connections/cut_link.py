@@ -24,8 +24,8 @@ ports = free_ports(NODES)
 link = {rank: Forwarder(ports[1 - rank], limit=8000) for rank in ((0, 1) if sys.argv[1] == "both" else (0,))}
 if sys.argv[1] == "both":
     in_thread(break_link, link.values())
-else:  # node 1 keeps its connection, so only a timeout shows it the break
-    keys |= {"round-timeout": 2, "round-timeout-most": 2}
+else:  # node 1 keeps its connection, so only a timeout shows it the break. A shorter one could drop other nodes.
+    keys |= {"round-timeout": 10, "round-timeout-most": 10}
 
 
 def start(rank):

@@ -357,6 +357,24 @@ START_TEST(a_link_that_never_works_ends_the_start)
 }
 END_TEST
 
+/* The nodes 0 and 1 are no neighbours of node 3. */
+START_TEST(each_node_names_the_one_that_never_answers)
+{
+    cut(2, 3, 3);
+    cut(3, 4, 3);
+    start(NODES, KEYS("topology=ring"));
+    finish();
+    for (size_t i = 0; i < NODES; i++) {
+        const p2pi_machine_state state = p2pi_machine_look(machine(i));
+
+        ck_assert_int_eq(state.status, P2P_ETIMEDOUT);
+        ck_assert_msg(i == 3 || (strstr(state.message, "the swarm is not complete after 2 s: node ") != NULL &&
+                                 strstr(state.message, "node 3") != NULL),
+                      "%s", state.message);
+    }
+}
+END_TEST
+
 Suite *
 broken_links_suite(void)
 {
@@ -382,6 +400,7 @@ broken_links_suite(void)
     tcase_add_loop_test(tc, a_star_names_the_worker, 0, 3);
     tcase_add_loop_test(tc, both_ends_stay_and_are_unconfirmed, 0, 3 * COUNT(unconfirmed));
     tcase_add_loop_test(tc, a_link_that_never_works_ends_the_start, 0, 3);
+    tcase_add_test(tc, each_node_names_the_one_that_never_answers);
     suite_add_tcase(suite, tc);
     return suite;
 }
