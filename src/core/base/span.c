@@ -49,3 +49,12 @@ p2pi_span_next(p2pi_span *rest, char separator, p2pi_span *piece)
     }
     return true;
 }
+
+bool
+p2pi_is_among(p2pi_span word, const char *list)
+{
+    for (p2pi_span rest = p2pi_span_of(list), next; p2pi_span_next(&rest, '|', &next);)
+        if (next.len == word.len && memcmp(next.at, word.at, word.len) == 0)
+            return true;
+    return false;
+}

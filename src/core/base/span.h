@@ -4,7 +4,6 @@
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <string.h>
 
 typedef struct {
     const char *at;
@@ -24,13 +23,6 @@ p2pi_span p2pi_span_unwrap(p2pi_span span);
 bool p2pi_span_next(p2pi_span *rest, char separator, p2pi_span *piece);
 
 /** Returns true if a list such as "a|b" has the word. */
-static inline bool
-p2pi_is_among(p2pi_span word, const char *list)
-{
-    for (p2pi_span rest = p2pi_span_of(list), next; p2pi_span_next(&rest, '|', &next);)
-        if (next.len == word.len && memcmp(next.at, word.at, word.len) == 0)
-            return true;
-    return false;
-}
+bool p2pi_is_among(p2pi_span word, const char *list);
 
 #endif
