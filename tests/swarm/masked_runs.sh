@@ -47,10 +47,11 @@ ask() {
         "$(grep -o "ipc://[^\" ]*" swarm.yaml | sed -n "$(($1 + 1))p")" >"status-$1.json"
 }
 returns() {
-    interrupt && wait_for 60 said 0.err "the study begins again" && ask 1 &&
+    interrupt && wait_for 60 said 0.err "the study begins again" "2 of 3 nodes are in reach" && ask 1 &&
         said status-1.json '"value": null' '"accuracy": null' && start 2 && have_calm_results && records | cmp - calm.records
 }
 check "the sites wait for a killed one, show no values, and get the same results without a new sum" returns
+check "their log promises no fit without that site, and names no internal method" eval '! grep "their own data\|channel" 0.err'
 
 other_table() {
     interrupt && cp 2/mine.csv whole.csv && sed -i 2d 2/mine.csv && start 2 --allow-unmasked && ends "$pid2" 60 &&

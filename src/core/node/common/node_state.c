@@ -5,6 +5,7 @@
 #include "core/base/numeric/ascending.h"
 #include "core/base/text.h"
 #include "core/swarm/node_names.h"
+#include "core/swarm/spec_families.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -52,6 +53,12 @@ p2pi_neighbour_of(const p2pi_node_state *node, uint32_t rank)
             high = middle;
     }
     return low < node->near.degree && node->near.peers[low] == rank ? low : P2PI_NOBODY;
+}
+
+bool
+p2pi_carries_messages(const p2pi_node_state *node)
+{
+    return p2pi_method_row(&node->values->method)->traits & P2P_METHOD_AVERAGES;
 }
 
 void

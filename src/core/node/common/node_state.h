@@ -338,6 +338,9 @@ p2pi_packet_release(const p2pi_node_state *node, p2pi_packet **packet)
 /** The neighbour with this rank, or P2PI_NOBODY. */
 size_t p2pi_neighbour_of(const p2pi_node_state *node, uint32_t rank);
 
+/** Returns true if the rounds only carry the messages of an averager or a study, and seek no optimum. */
+bool p2pi_carries_messages(const p2pi_node_state *node);
+
 void p2pi_node_log(const p2pi_node_state *node, int level, const char *format, ...) P2P_PRINTF(3, 4);
 /** Returns true if an event is logged when it occurs for the count-th time: 1, 2, 3, 4, 8, 16, ... */
 bool p2pi_worth_a_line(uint64_t count);

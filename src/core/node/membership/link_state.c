@@ -371,8 +371,8 @@ log_reach(p2pi_link_state *self, uint32_t *marks)
         p2pi_node_log(node, P2P_LOG_NOTICE, "%zu of %zu nodes are in reach, because nodes have left", reached, n);
     else
         p2pi_node_log(node, self->failed != before ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
-                      "%zu of %zu nodes are in reach, and continue to the optimum of their own data; failed: %s",
-                      reached, n, failed);
+                      "%zu of %zu nodes are in reach%s; failed: %s", reached, n,
+                      p2pi_carries_messages(node) ? "" : ", and continue to the optimum of their own data", failed);
 }
 
 /*

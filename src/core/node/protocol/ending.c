@@ -7,7 +7,6 @@
 #include "core/node/protocol/proving.h"
 #include "core/node/protocol/recording.h"
 #include "core/node/protocol/service.h"
-#include "core/swarm/spec_families.h"
 
 #include <math.h>
 #include <string.h>
@@ -387,9 +386,9 @@ p2pi_ending_ok(p2pi_machine *self, p2p_status status)
 static double
 end_of_wait(const p2pi_node_state *node)
 {
-    const bool carries_messages = p2pi_method_row(&node->values->method)->traits & P2P_METHOD_AVERAGES;
-
-    return carries_messages ? node->graph.changed_at + p2pi_return_timeout(node) - node->grace : node->graph.lost_at;
+    if (p2pi_carries_messages(node))
+        return node->graph.changed_at + p2pi_return_timeout(node) - node->grace;
+    return node->graph.lost_at;
 }
 
 bool

@@ -91,7 +91,8 @@ p2pi_opening_begin(p2pi_machine *self, bool joining)
     self->run.waits_since = node->now;
     if (!self->is_from_state)
         p2pi_node_log(node, P2P_LOG_NOTICE, joining ? "joining a swarm that is in its rounds" : "the rounds begin");
-    p2pi_node_log(node, P2P_LOG_NOTICE, "parameters: %s", p2pi_engine_parameters(self->engine));
+    if (!p2pi_carries_messages(node))
+        p2pi_node_log(node, P2P_LOG_NOTICE, "parameters: %s", p2pi_engine_parameters(self->engine));
     p2pi_recording_warning(self, level);
     log_granularity(self, level);
     log_mixing(self, level);

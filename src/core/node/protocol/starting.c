@@ -245,7 +245,8 @@ log_plan(const p2pi_machine *self)
     if (method != named && p2pi_swarm_is_given(node->swarm, "method"))
         p2pi_node_log(node, level, "the problem is a game, so method \"%s\" runs as \"%s\"", named->name,
                       method->name);
-    p2pi_node_log(node, P2P_LOG_NOTICE, "%s", p2pi_plan_text(&self->plan, node->values).s);
+    if (!p2pi_carries_messages(node))
+        p2pi_node_log(node, P2P_LOG_NOTICE, "%s", p2pi_plan_text(&self->plan, node->values).s);
     p2pi_estimating_log(self, p2pi_start_values_results(self->start_values)->agreed[0].values, level);
 }
 
