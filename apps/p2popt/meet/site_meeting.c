@@ -155,6 +155,9 @@ resume(site_meeting *self)
     self->node.site.accept_findings |= self->run.accept_findings;
     terminal_line(stderr, "p2popt %s: the meeting of %s has ended, so this command continues its run",
                   self->cmd->name, self->folder.path);
+    if (command_is_forced())
+        terminal_line(stderr, "p2popt %s: for a new swarm, delete %s first", self->cmd->name,
+                      self->folder.description);
 }
 
 void

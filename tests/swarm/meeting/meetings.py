@@ -320,6 +320,7 @@ def second_swarm():
         assert b.ends() < 0
         b.start()
         b.says("continues its run")
+        b.says("for a new swarm, delete t-model/swarm.yaml")
         have_model(a, b)
         assert b.read("t-model/earlier-1/model.json") == first
 
