@@ -7,6 +7,7 @@
 #include <p2popt/local.h>
 #include <p2popt/meeting.h>
 #include <p2popt/node.h>
+#include <p2popt/own_optimiser.h>
 #include <p2popt/problem.h>
 #include <p2popt/random.h>
 #include <p2popt/solve.h>

@@ -24,6 +24,8 @@ P2P_API size_t p2p_data_features(const p2p_data *self);
 P2P_API p2p_status p2p_problem_new(p2p_problem **out, const char *spec, const p2p_data *data, p2p_dtype type,
                                    size_t node, size_t nodes, uint64_t seed);
 struct p2p_model;
+struct p2p_swarm;
+P2P_API p2p_status p2p_swarm_set_table(struct p2p_swarm *swarm, const char *file);
 typedef struct p2p_table_config {
     size_t size;
     const char *limits;

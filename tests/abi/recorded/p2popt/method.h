@@ -105,7 +105,8 @@ enum {
     P2P_METHOD_LOCAL = 8192,
     P2P_METHOD_PATIENT = 16384,
     P2P_METHOD_ROBUST = 32768,
-    P2P_METHOD_SKETCHES = 1 << 16
+    P2P_METHOD_SKETCHES = 1 << 16,
+    P2P_METHOD_ROOT = 1 << 17
 };
 typedef struct {
     size_t size;

@@ -1,5 +1,6 @@
 #ifndef P2POPT_NODE_H
 #define P2POPT_NODE_H
+#include <p2popt/own_optimiser.h>
 #include <p2popt/problem.h>
 #include <p2popt/status.h>
 #include <p2popt/swarm.h>
@@ -59,6 +60,7 @@ typedef struct {
     int common_kept;
     const char *set;
     const double *lower, *upper;
+    const p2p_optimiser *optimiser;
 } p2p_own_loop;
 #define P2P_STILL_ABSENT UINT32_MAX
 typedef struct {
@@ -165,6 +167,7 @@ P2P_API p2p_status p2p_node_next(p2p_node *self, double seconds, p2p_event *even
 #define P2P_ALL_LAYERS SIZE_MAX
 P2P_API p2p_status p2p_node_layer(p2p_node *self, size_t layer);
 P2P_API void p2p_node_stop(p2p_node *self);
+P2P_API p2p_status p2p_node_finish(p2p_node *self);
 typedef enum {
     P2P_LEAVE_FOR_GOOD,
     P2P_LEAVE_TO_REJOIN
@@ -198,6 +201,9 @@ typedef struct {
     double cut_for,
         cut_every;
     int64_t one_way;
+    double packet_loss;
+    double node_loss;
+    int64_t sick_root;
 } p2p_sim_links;
 P2P_API p2p_status p2p_swarm_run(const p2p_node_config *config, const char *transport, const p2p_sim_links *links,
                                  p2p_status (*problem_of)(void *user, size_t rank, p2p_problem **out),

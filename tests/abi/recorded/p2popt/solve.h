@@ -5,6 +5,7 @@
 extern "C" {
 #endif
 typedef p2p_status p2p_gradient_fn(void *user, size_t rank, const double *x, double *g);
+typedef p2p_status p2p_value_fn(void *user, size_t rank, const double *x, double *value);
 typedef struct {
     size_t size;
     size_t dim;
@@ -16,6 +17,7 @@ typedef struct {
     const char *settings;
     p2p_log_fn *on_log;
     const volatile int *cancel;
+    p2p_value_fn *value;
 } p2p_solve_config;
 P2P_API p2p_status p2p_solve(const p2p_solve_config *problem, const char *swarm_file, const char *key_file, double *x,
                              p2p_verdict *verdict);

@@ -19,8 +19,21 @@ typedef enum {
     P2P_MEASURE_BOUND,
     P2P_MEASURE_RESIDUAL,
     P2P_MEASURE_NEWTON,
-    P2P_MEASURE_GRADIENT
+    P2P_MEASURE_GRADIENT,
+    P2P_MEASURE_ERROR_BOUND,
+    P2P_MEASURE_ERROR_ESTIMATE,
+    P2P_MEASURE_LOSS_RATIO
 } p2p_measure;
+typedef enum {
+    P2P_PROOF_NONE,
+    P2P_PROOF_GIVEN,
+    P2P_PROOF_UNCOVERED,
+    P2P_PROOF_ABOVE_LIMIT,
+    P2P_PROOF_TOO_FEW_POSTS,
+    P2P_PROOF_NO_COMMON_MODEL,
+    P2P_PROOF_NO_POSTS
+} p2p_proof;
+enum { P2P_COVERED_MAX = 1024 };
 enum { P2P_SEATS_MAX = 256 };
 typedef enum {
     P2P_LIKE_NONE,
@@ -36,7 +49,8 @@ typedef enum {
     P2P_MOTION_NONE,
     P2P_MOTION_STEADY,
     P2P_MOTION_DRIFT,
-    P2P_MOTION_UNMEASURED
+    P2P_MOTION_UNMEASURED,
+    P2P_MOTION_DOWNHILL
 } p2p_motion;
 typedef struct {
     size_t size;
@@ -58,6 +72,11 @@ typedef struct {
     int has_ray;
     uint32_t growing_count;
     uint32_t growing[8];
+    double value;
+    double start_value;
+    uint8_t covered[P2P_COVERED_MAX / 8];
+    p2p_proof proof;
+    p2p_likeness baseline;
 } p2p_verdict;
 P2P_API const char *p2p_outcome_name(p2p_outcome outcome);
 P2P_API p2p_text p2p_verdict_text(const p2p_verdict *self);
