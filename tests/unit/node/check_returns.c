@@ -9,7 +9,7 @@
 
 enum { NODES = 4, LAST = NODES - 1, VECTOR = SWARM_DIM * sizeof(double) };
 
-typedef enum { NO_FAULT, STATE_IS_LOST, REQUEST_IS_LOST, STATE_IS_SLOW, GIVER_DIES, FAULTS } fault;
+typedef enum { NO_FAULT, STATE_IS_LOST, REQUEST_IS_LOST, STATE_IS_SLOW, GIVER_DIES, FAULTS, DIGEST_IS_LOST } fault;
 
 static outcome out;
 static p2p_swarm *swarm;
@@ -43,11 +43,22 @@ payload_of(const p2pi_packet *packet, p2pi_kind kind)
     return 0;
 }
 
+/* Returns true if the next fault hits this packet. */
+static bool
+is_target(const p2pi_packet *packet, uint32_t from, uint32_t to)
+{
+    if (seen.fault == DIGEST_IS_LOST)
+        return from == 1 && to == LAST && carries(packet, P2PI_STATE);
+    if (seen.fault == REQUEST_IS_LOST)
+        return carries(packet, P2PI_COMMON_REQUEST);
+    return payload_of(packet, P2PI_COMMON) >= VECTOR;
+}
+
 static int
 watch(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 {
     const bool is_copy = payload_of(packet, P2PI_COMMON) >= VECTOR;
-    const bool is_hit = seen.fault == REQUEST_IS_LOST ? carries(packet, P2PI_COMMON_REQUEST) : is_copy;
+    const bool is_hit = is_target(packet, from, to);
     const fault now_due = is_hit ? seen.fault : NO_FAULT;
 
     (void)user;
@@ -161,6 +172,16 @@ START_TEST(a_transfer_fails)
 }
 END_TEST
 
+/* Node 1 still sends heartbeats, so only the first attempt for the edge fails. */
+START_TEST(a_node_that_returns_blames_no_healthy_neighbour)
+{
+    restart(1 << LAST, false, DIGEST_IS_LOST, KEYS(SLOW_SGD, graphs[0]));
+    expect_one_model(0);
+    ck_with_log(&out, strstr(out.log, "node 3: node 1 is absent") == NULL, "%s", "node 1 is blamed");
+    ck_log(&out, "node 3: the link to node 1 has not come up");
+}
+END_TEST
+
 START_TEST(two_nodes_return_at_once)
 {
     restart(_i < 6 ? 0xc : 0x6, _i % 6 >= 3, NO_FAULT, KEYS(SLOW_SGD, graphs[_i % 3]));
@@ -215,6 +236,7 @@ returns_suite(void)
     tcase_add_checked_fixture(tc, NULL, close_run);
     tcase_add_loop_test(tc, only_the_node_that_returns_gets_the_common_state, 0, 6);
     tcase_add_loop_test(tc, a_transfer_fails, 0, 4 * (FAULTS - 1) - 2); /* a star ends with its root */
+    tcase_add_test(tc, a_node_that_returns_blames_no_healthy_neighbour);
     tcase_add_loop_test(tc, two_nodes_return_at_once, 0, 12);
     tcase_add_test(tc, a_robust_root_copies_no_single_node);
     tcase_add_test(tc, a_root_that_returns_copies_no_worker);

@@ -13,6 +13,9 @@
  */
 enum { MARGIN = 2, MARGIN_MAX = 1 << 20 };
 
+/* Heartbeats that may precede the state of a neighbour; see p2pi_members_overdue. */
+enum { OVERDUE_MOST = 1 };
+
 /* The content of a bye. Equal reports of f + 1 neighbours confirm an end. */
 typedef struct {
     int end, status;
@@ -128,7 +131,8 @@ p2pi_members_drop(p2pi_members *self, size_t i, bool notify, const char *why)
     const p2pi_node_state *node = self->node;
     const bool departed = self->edges[i].leaving;
     /* A node that joins may need several attempts for an edge to a healthy neighbour. */
-    const bool cancelled = self->edges[i].state == P2PI_AWAITED && !notify && !departed && !self->of[i].missed;
+    const bool answers = !notify || self->of[i].overdue > OVERDUE_MOST;
+    const bool cancelled = self->edges[i].state == P2PI_AWAITED && answers && !departed && !self->of[i].missed;
 
     p2pi_members_explain_failure(self, i, why);
     self->edges[i].restore = P2PI_NEVER;
@@ -386,7 +390,7 @@ p2pi_change
 p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *heartbeat)
 {
     P2PI_ASSERT(self->edges[heartbeat->from].state == P2PI_AWAITED);
-    if (heartbeat->header.round >= self->node->round && ++self->of[heartbeat->from].overdue > 1)
+    if (heartbeat->header.round >= self->node->round && ++self->of[heartbeat->from].overdue > OVERDUE_MOST)
         return p2pi_because(P2PI_LOST, "its state was lost in transit");
     return P2PI_NO_CHANGE;
 }
