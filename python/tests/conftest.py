@@ -6,6 +6,10 @@ is in SLOW.
 
 import inspect
 import re
+import sys
+
+import numpy as np
+import pytest
 
 # tools/setup check installs the two small packages.
 NEEDS_EXTRA = r"""importorskip\((?!"(networkx|pandas)")"""
@@ -21,6 +25,14 @@ def file_is_extra(path):
 
 def is_extra(test):
     return file_is_extra(test.path) or re.search(NEEDS_EXTRA, inspect.getsource(test.function)) is not None
+
+
+@pytest.fixture(autouse=True)
+def fixed_seeds():
+    """An estimator without random_state, and a new layer of torch, draw from these global generators."""
+    np.random.seed(0)
+    if "torch" in sys.modules:
+        sys.modules["torch"].manual_seed(0)
 
 
 def pytest_addoption(parser):
