@@ -472,6 +472,19 @@ START_TEST(restarts_lead_to_no_quarantine)
 }
 END_TEST
 
+/* A run with given rounds has no grace. A quarantine would leave the site out for 30 timeouts. */
+START_TEST(restarts_lead_to_no_quarantine_without_a_grace)
+{
+    begin_with(8, wan, KEYS("topology=ring", "rounds=100000", "tolerance=0"), problem_of);
+    for (int count = 0; count < 20; count++) {
+        run_for(2);
+        restart(3, 0.2);
+    }
+    ck_with_log(&out, strstr(out.log, "quarantined") == NULL, "%s", "node 3 is quarantined");
+    ck_log(&out, "node 3 is back");
+}
+END_TEST
+
 /* The entry says that the root is absent. The root refutes it, or the nodes ignore it because no version is higher. */
 START_TEST(a_forged_absence_does_not_last)
 {
@@ -691,6 +704,7 @@ faults_suite(void)
     tcase_add_test(tc, the_end_does_not_overtake_the_news_of_other_data);
     tcase_add_test(tc, two_nodes_that_return_after_the_verdict_get_it);
     tcase_add_test(tc, restarts_lead_to_no_quarantine);
+    tcase_add_test(tc, restarts_lead_to_no_quarantine_without_a_grace);
     tcase_add_loop_test(tc, a_forged_absence_does_not_last, 0, 2);
     tcase_add_test(tc, a_sick_root_costs_no_more_than_another_sick_node);
     tcase_add_loop_test(tc, a_slow_node_follows_the_present_root, 0, 2);

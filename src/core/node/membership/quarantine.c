@@ -283,13 +283,13 @@ p2pi_quarantine_edge_failed(p2pi_quarantine *self, size_t i)
 }
 
 /*
- * A restart shows no bad link. With a grace, the checks wait for each site, so the quarantine of a site that restarts often
- * would hold up all nodes. Test: restarts_lead_to_no_quarantine.
+ * A restart shows no bad link. A quarantine would leave out the data of the site, or hold up the checks that wait for it.
+ * But an attacker could hide each failure behind a restart. Test: restarts_lead_to_no_quarantine.
  */
 void
 p2pi_quarantine_restarted(p2pi_quarantine *self, size_t i)
 {
-    if (self->node->grace > 0)
+    if (self->node->tolerated == 0)
         self->of[i].penalty = 0;
 }
 
