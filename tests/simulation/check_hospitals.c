@@ -150,7 +150,7 @@ START_TEST(a_link_that_fails_again_and_again_is_quarantined_once)
     fault faults[20];
 
     for (size_t i = 0; i < 20; i++)
-        faults[i] = (fault){ FAULT_CRASH, 1, HOUR + (double)i * 7 * MINUTE, .seconds = 70 };
+        faults[i] = (fault){ FAULT_PARTITION, 1, HOUR + (double)i * 7 * MINUTE, .seconds = 4 * MINUTE };
     run(&swarms[0], faults, 20);
     ck_logged(1, line);
     ck_assert_ptr_null(strstr(strstr(logs[1], line) + 1, line));
