@@ -415,9 +415,9 @@ START_TEST(long_messages_arrive_in_pieces_up_to_the_bound)
 {
     const size_t lengths[] = { P2PI_PIECE_BYTES - 1, P2PI_PIECE_BYTES, P2PI_PIECE_BYTES + 2, 9000000 };
     size_t pieces = 0;
-    bool joins = false;
 
     bound = 9000000;
+    transit = 2 * bound; /* as a node declares it. Otherwise the connection ends if this thread reads late */
     open_both(_i);
     wait_for(a.up && b.up);
     for (unsigned k = 0; k < 4; k++) {
@@ -431,9 +431,8 @@ START_TEST(long_messages_arrive_in_pieces_up_to_the_bound)
         a.link->vt->release(a.link, packet);
         wait_for(b.got == k + 1);
         ck_assert(b.len == lengths[k] && b.digest == digest && b.sender == (_i ? 7 : P2PI_SENDER_UNKNOWN));
-        joins |= has_byte_counts(b.origin); /* the descriptor of a later message may be closed already */
-        pieces += k > 0;                    /* the announcement */
-        pieces += k == 3 && joins ? lengths[k] / P2PI_JOINED_BYTES + 1 : p2pi_pieces(lengths[k]);
+        pieces += k > 0; /* the announcement */
+        pieces += k == 3 && has_byte_counts(b.origin) ? lengths[k] / P2PI_JOINED_BYTES + 1 : p2pi_pieces(lengths[k]);
         ck_assert_uint_eq(b.pieces, pieces);
     }
     send_text(&a, "too long", 550 * P2PI_PIECE_BYTES); /* its connection may end before the last piece */
