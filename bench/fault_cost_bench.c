@@ -98,11 +98,18 @@ run_to_verdict(p2pi_sim_run *run, size_t nodes, double crashes, double seconds_m
 static fault_cost
 measure(const char *data, size_t nodes, const char *method, const fault_setting *setting, double seconds_max)
 {
-    const char *const keys[] = {
-        "data",     data,          "problem",  "logistic:lambda=1e-3",
-        "shard",    "shuffled",    "method",   method,
-        "topology", "exponential", "patience", setting->patience != NULL ? setting->patience : "never"
-    };
+    const char *const keys[] = { "data",
+                                 data,
+                                 "problem",
+                                 "logistic:lambda=1e-3",
+                                 "shard",
+                                 "shuffled",
+                                 "method",
+                                 method,
+                                 "topology",
+                                 "exponential",
+                                 "straggler-timeout",
+                                 setting->patience != NULL ? setting->patience : "never" };
     int outcome = 0;
     p2p_node_config config = { .size = sizeof config, .on_report = on_report, .user = &outcome };
     p2p_sim_links links = setting->links;

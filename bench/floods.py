@@ -15,8 +15,8 @@ import time
 
 from strangers import peak_bytes
 
-SMALL = ["--tolerate", "1", "--data", "sample:heart"]
-LARGE = ["--tolerate", "1", "--problem", "consensus:dim=1000000"]
+SMALL = ["--max-byzantine", "1", "--data", "sample:heart"]
+LARGE = ["--max-byzantine", "1", "--problem", "consensus:dim=1000000"]
 
 
 @contextlib.contextmanager
@@ -27,7 +27,7 @@ def waiting_node(tool, options):
             port = holder.getsockname()[1]
         init = [tool, "init", "--nodes", "4", "--port-base", str(port), "--output", f"{folder}/s", *options]
         subprocess.run(init, check=True, capture_output=True)
-        command = [tool, "node", "--swarm", "s/swarm.yaml", "--certificate", "s/node-0.cert_secret"]
+        command = [tool, "node", "--swarm", "s/swarm.yaml", "--key", "s/node-0.cert_secret"]
         with subprocess.Popen(command, cwd=folder, stderr=subprocess.DEVNULL) as process:
             try:
                 yield process, port, f"{folder}/s"

@@ -56,7 +56,7 @@ start_tool() {
     "$program" init --nodes 3 --output swarm $(printf ' --%s' $settings) >/dev/null 2>&1
     sed -i "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" swarm/swarm.yaml
     for rank in 0 1 2; do
-        "$program" node --swarm swarm/swarm.yaml --certificate swarm/node-$rank.cert_secret >/dev/null 2>&1 &
+        "$program" node --swarm swarm/swarm.yaml --key swarm/node-$rank.cert_secret >/dev/null 2>&1 &
         nodes="$nodes $!"
     done
 }

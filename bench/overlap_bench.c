@@ -1,5 +1,5 @@
 /*
- * Seconds that p2p_node_layer and the swarm key `part` save on a slow link. Two nodes train over TCP, through a relay
+ * Seconds that p2p_node_layer and the swarm key `chunk-size` save on a slow link. Two nodes train over TCP, through a relay
  * that limits the bandwidth. The program sleeps for each layer, as it would wait for an accelerator.
  */
 #include "../tests/fault/relay.h"
@@ -158,7 +158,7 @@ static double
 measure(const variant *v)
 {
     const char *const keys[][2] = { { "security", "none" },       { "dtype", "f32" }, { "method", "cold:step=0.1" },
-                                    { "compressor", "identity" }, { "rounds", "12" }, { "part", v->part } };
+                                    { "compressor", "identity" }, { "rounds", "12" }, { "chunk-size", v->part } };
     const p2p_topology *graph;
     p2p_swarm *swarm;
     pthread_t other;

@@ -1,4 +1,4 @@
-"""worst_attack.py --real: the figure of --tolerate against the true error, on real tables that a real column splits.
+"""worst_attack.py --real: the figure of --max-byzantine against the true error, on real tables that a real column splits.
 
 A run has no fault, a fault in the rows of sites that nobody names, or attackers that also forge their posts.
 The true error is that on the honest sites among the covered ones. It needs scipy, scikit-learn and statsmodels.
@@ -119,7 +119,7 @@ class Split:
         np.savetxt(folder / "t.csv", table, "%.17g", ",", header=",".join(names), comments="")
         scale = "standard" if self.columns in ("scaled", "collinear") else "none"
         options = ["--data", f"csv:label=y,scale={scale}{',weight=w' * weighted}:{folder}/t.csv"]
-        options += ["--shard", "column:site", "--tolerate", self.f, "--problem", self.problem]
+        options += ["--shard", "column:site", "--max-byzantine", self.f, "--problem", self.problem]
         options += ["-o", folder / "out", "--force", "--rounds", 1000 if self.model != "mlp" else 300]
         options += ["--batch", 16] * (self.model == "mlp")
         return options + ["--byzantine", f"{self.attack}@{','.join(map(str, self.bad))}"] * bool(self.attack)

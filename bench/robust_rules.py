@@ -33,7 +33,7 @@ FAMILIES = {
     "torus": ("torus", "robust-choco"),
 }
 CHAINS = {"nnm": "nnm|trimmed-mean", "bucketing": "bucketing|median", "clip": "clip|mean", "arc": "arc|trimmed-mean"}
-TOLERATE = "--tolerate 1"
+TOLERATE = "--max-byzantine 1"
 
 DRIFTS = [f"drift:strength={strength}" for strength in (0.5, 0.8, 1, 3, 100)]
 CONTROL = ["stop+skip+huge-smoothness+false-link-state+flapping-link", "bad-resync+bye:at=200"]
@@ -86,7 +86,7 @@ def names(family):
 def train(family, rule, table, attack, attacker):
     """Return the mean model of the honest nodes, an infinite one if the run fails, or None if the rule is refused."""
     graph, method = FAMILIES[family]
-    settings = dict(tolerate=1) if rule == TOLERATE else dict(method=method, aggregator=rule)
+    settings = dict(max_byzantine=1) if rule == TOLERATE else dict(method=method, aggregator=rule)
     settings.update(data=f"csv:label=y,scale=none:{table.path}", shard="column:site")
     settings.update(rounds=ROUNDS, report_every=ROUNDS)
     swarm = p2popt.Swarm(int(table.site[-1]) + 1, topology=graph, problem=f"logistic:lambda={LAMBDA}", **settings)

@@ -38,7 +38,7 @@ case " $* " in *" --method "*) ;; *) set -- --links "$rate,10ms" "$@" ;; esac
 began=$(date +%s)
 for rank in $ranks; do
     ip netns exec "$space-$rank" timeout -k 10 600 "$p2popt" node --swarm "$work/swarm.yaml" --rank "$rank" \
-        --certificate "$work/node-$rank.cert_secret" >"$work/$rank.log" 2>&1 &
+        --key "$work/node-$rank.cert_secret" >"$work/$rank.log" 2>&1 &
     pids="$pids $!"
 done
 for pid in $pids; do wait "$pid" || status=1; done

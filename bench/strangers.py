@@ -34,7 +34,7 @@ def waiting_node(tool):
         swarm = ["--nodes", "2", "--method", "dgd", "--problem", "quadratic:dim=50000", "--output", f"{folder}/s"]
         subprocess.run([tool, "init", *swarm], check=True, capture_output=True)
         address = listener.getsockname()
-        node = ["--swarm", f"{folder}/s/swarm.yaml", "--rank", "0", "--certificate", f"{folder}/s/node-0.cert_secret"]
+        node = ["--swarm", f"{folder}/s/swarm.yaml", "--rank", "0", "--key", f"{folder}/s/node-0.cert_secret"]
         node += ["--listen", "tcp://%s:%d" % address, "--listen-fd", str(listener.fileno())]
         command = [tool, "node", *node]
         with subprocess.Popen(command, pass_fds=[listener.fileno()], stderr=subprocess.DEVNULL) as process:

@@ -22,7 +22,7 @@ BATCH, RATE, EVERY = 16, 0.01, 8
 SYSTEMS = {
     "gossip, ring": (4, dict(topology="ring")),
     "local steps": (16, RECIPE),
-    "tolerate=1, complete": (EVERY, dict(tolerate=1)),
+    "max-byzantine=1, complete": (EVERY, dict(max_byzantine=1)),
     "DataParallel": (None, {}),
 }
 # Four nodes. The last one knows the updates of the others, one in each row, and sends the result instead of its own.
@@ -32,7 +32,7 @@ ATTACKS = {
     "ALIE": lambda own, honest: honest.mean(0) - 1.5 * honest.std(0),
     "IPM": lambda own, honest: -5 * honest.mean(0),
 }
-DEFENCES = {"mean": dict(method="sgd", compressor="identity", topology="complete"), "tolerate=1": dict(tolerate=1)}
+DEFENCES = {"mean": dict(method="sgd", compressor="identity", topology="complete"), "max-byzantine=1": dict(max_byzantine=1)}
 
 
 def network():

@@ -1,4 +1,4 @@
-"""--tolerate under the attack `worst`.
+"""--max-byzantine under the attack `worst`.
 
 Usage: worst_attack.py [--quick | --graphs | --random COUNT [FIRST_SEED] | --real COUNT [FIRST_SEED]], in the build folder.
 
@@ -51,8 +51,8 @@ def samples(rows, limit):
         for shard in ("shuffled", "by-label"):
             f = attackers.count(",") + 1
             common = ["--nodes", 9, "--data", f"sample:{name}", "--problem", problem, "--shard", shard, *limit]
-            attack = ["--tolerate", f, "--byzantine", f"worst@{attackers}"]
-            runs = [run(*common, *more) for more in (attack[:2], attack, attack + ["--part", "1GB"])]
+            attack = ["--max-byzantine", f, "--byzantine", f"worst@{attackers}"]
+            runs = [run(*common, *more) for more in (attack[:2], attack, attack + ["--chunk-size", "1GB"])]
             cells = [f"{result['gap']:.2g}{'*' if status else ''}" for status, result in runs]
             label = f"{name}, {shard}, {problem.split(':')[1]}, f={f}"
             print(f"{label:48}{cells[0]:>10}{cells[1]:>10}{cells[2]:>12}", file=sys.stderr)
@@ -148,7 +148,7 @@ class Table:
 def run_table(seed, folder, scale):
     table = Table(seed)
     table.write(folder / "t.csv")
-    options = ["--data", f"csv:label=y,scale={scale}:{folder}/t.csv", "--shard", "column:site", "--tolerate", table.f]
+    options = ["--data", f"csv:label=y,scale={scale}:{folder}/t.csv", "--shard", "column:site", "--max-byzantine", table.f]
     options += ["--problem", "logistic" if table.is_logistic else "least-squares", "-o", folder / "out", "--force"]
     status, result = run(*options, *attack_options("worst", table.attackers))
     if outcome_of(status, result) == "ended":
@@ -167,7 +167,7 @@ def run_network(seed, folder):
         f"csv:label=y,scale=standard:{folder}/t.csv",
         "--shard",
         "column:site",
-        "--tolerate",
+        "--max-byzantine",
         table.f,
     ]
     options += ["--problem", "mlp:hidden=8,lambda=0", "--batch", 8, "--rounds", 300]
@@ -200,7 +200,7 @@ def run_program(seed, has_bounds):
         return -100 * moments @ (x - best) / np.sqrt((x - best) @ moments @ (x - best))
 
     jac = [lie if rank in table.attackers else gradient_of(rank) for rank in range(len(table.sizes))]
-    settings = dict(tolerate=table.f, rows=",".join(map(str, table.sizes)))
+    settings = dict(max_byzantine=table.f, rows=",".join(map(str, table.sizes)))
     try:
         result = p2popt.minimize(None, 0 * best, jac=jac, bounds=[(None, most) for most in upper], **settings)
     except p2popt.Diverged:
@@ -231,7 +231,7 @@ class Game:
 def run_game(seed, folder):
     game = Game(seed)
     np.savetxt(folder / "g.csv", np.c_[game.m.reshape(-1, 8), game.q.ravel()], delimiter=",")
-    options = ["--data", folder / "g.csv", "--problem", "affine-game", "--nodes", game.sites, "--tolerate", game.f]
+    options = ["--data", folder / "g.csv", "--problem", "affine-game", "--nodes", game.sites, "--max-byzantine", game.f]
     status, result = run(
         *options, *attack_options("drift:strength=100", game.attackers), "-o", folder / "out", "--force"
     )
@@ -292,7 +292,7 @@ def graphs(folder):
     print(f"{'':24}", *(f"{attack or 'no attack':>10}" for attack in attacks), file=sys.stderr)
     for name in ["random-regular:degree=4", "torus:rows=4,cols=5", *edges]:
         np.savetxt(folder / "g.edges", edges.get(name, []), "%d")
-        options = [folder / "t.csv", "--label", "y", "--nodes", 20, "--shard", "contiguous", "--tolerate", 1]
+        options = [folder / "t.csv", "--label", "y", "--nodes", 20, "--shard", "contiguous", "--max-byzantine", 1]
         options += ["-o", folder / "out", "--force"]
         options += ["--method", "robust-choco", "--topology", f"file:{folder}/g.edges" if name in edges else name]
         runs = [

@@ -14,9 +14,9 @@ echo "Each line of this starts a node:"
 cat commands
 
 for rank in 1 2 3; do
-    "$p2popt" node --swarm swarm/swarm.yaml --certificate swarm/node-$rank.cert_secret \
+    "$p2popt" node --swarm swarm/swarm.yaml --key swarm/node-$rank.cert_secret \
         --output results --log-level warning >/dev/null 2>&1 &
 done
-"$p2popt" node --swarm swarm/swarm.yaml --certificate swarm/node-0.cert_secret --output results
+"$p2popt" node --swarm swarm/swarm.yaml --key swarm/node-0.cert_secret --output results
 wait
 ls results

@@ -40,7 +40,7 @@ check "so does a command with churn" repeats 5 churn acold
 # chooses STEP METHOD
 chooses() { sh -c "$(command_of "$1" | sed 's/--rounds [0-9]*/--rounds 1/') --transport sim" >chosen 2>&1; said chosen "$2"; }
 check "the table names the default method" chooses 1 acold
-check "it names the method of --tolerate" chooses 9 byz-ef21
+check "it names the method of --max-byzantine" chooses 9 byz-ef21
 
 fails_without_data() {
     mkdir -p broken/data && : >broken/data/grants.svm.gz

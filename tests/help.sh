@@ -41,7 +41,7 @@ has_form() { # PROGRAM [COMMAND]
 start_node() { # CONTROL
     p2popt init --nodes 1 --port-base $((28740 + $(ls | wc -l))) --data sample:heart --method cold \
         --rounds 4000000000 --output "$1.swarm"
-    p2popt node --swarm "$1.swarm/swarm.yaml" --rank 0 --certificate "$1.swarm/node-0.cert_secret" --control "$1" &
+    p2popt node --swarm "$1.swarm/swarm.yaml" --rank 0 --key "$1.swarm/node-0.cert_secret" --control "$1" &
     nodes="$nodes $!"
     until p2popt status "$1" | grep running; do kill -0 $! && sleep 0.1; done
 }
@@ -52,7 +52,7 @@ prepare() {
     node) p2popt init --nodes 1 --port-base 28738 --data sample:heart --rounds 20 --output . ;;
     probe)
         p2popt init --nodes 2 --port-base 28738 --output .
-        p2popt probe --swarm swarm.yaml --certificate node-1.cert_secret &
+        p2popt probe --swarm swarm.yaml --key node-1.cert_secret &
         nodes=$!
         ;;
     plot) for run in first second; do p2popt run -n 2 -d sample:heart --transport sim -r 20 -o $run; done ;;
@@ -116,7 +116,7 @@ has_true_defaults() {
     has_default run connect-timeout '60 s; --method auto raises it for slow links'
     for command in run init; do
         has_default $command round-timeout '10 s; --method auto raises it for slow links'
-        has_default $command round-timeout-most '60 s; --method auto raises it for slow links'
+        has_default $command max-round-timeout '60 s; --method auto raises it for slow links'
         has_default $command batch '0; --method auto chooses 16 for neural networks'
     done
     p2popt init --nodes 2 --problem mlp:hidden=2 --data sample:heart --output chosen 2>&1 | grep -e '--batch 16'

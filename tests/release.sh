@@ -36,9 +36,9 @@ beside() {
     echo "const char *p2p_version(void) { return \"$1\"; }" | cc -shared -fPIC -x c -o version.so - &&
         "$P2POPT" init --nodes 2 --problem quadratic --method cold --rounds 5 --output swarm --force >/dev/null &&
         sed -i "s|tcp://127.0.0.1:|ipc://$work/$n-|" swarm/swarm.yaml || return 1
-    "$P2POPT" node --swarm swarm/swarm.yaml --certificate swarm/node-0.cert_secret >0.log 2>&1 &
+    "$P2POPT" node --swarm swarm/swarm.yaml --key swarm/node-0.cert_secret >0.log 2>&1 &
     pid0=$!
-    LD_PRELOAD=$work/version.so "$P2POPT" node --swarm swarm/swarm.yaml --certificate swarm/node-1.cert_secret >1.log 2>&1 &
+    LD_PRELOAD=$work/version.so "$P2POPT" node --swarm swarm/swarm.yaml --key swarm/node-1.cert_secret >1.log 2>&1 &
     pid1=$!
     started="$started $pid0 $pid1"
 }

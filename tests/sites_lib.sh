@@ -20,7 +20,7 @@ site() {
     rank=$1
     shift
     : >"$rank.log"
-    P2POPT_PROGRESS=0 "$@" "$P2POPT" node --swarm swarm.yaml --rank "$rank" --certificate "node-$rank.cert" --control "control-$rank" \
+    P2POPT_PROGRESS=0 "$@" "$P2POPT" node --swarm swarm.yaml --rank "$rank" --key "node-$rank.cert" --control "control-$rank" \
         --checkpoint "saved-$rank" --checkpoint-every 100 --resume-if-any --output results ${listen:+--listen "$listen"} \
         --allow-missing >"$rank.out" 2>"$rank.log" &
     eval "pid$rank=$!"

@@ -26,7 +26,7 @@ static const program p2popt = {
     .examples = { { "See compressed gossip, a failure and an attack", "p2popt demo" },
                   { "Describe a swarm of two nodes", "p2popt init --nodes 2 --data sample:heart --output pair" },
                   { "Run node 0, and node 1 in the same way",
-                    "p2popt node --swarm pair/swarm.yaml --certificate pair/node-0.cert_secret" } },
+                    "p2popt node --swarm pair/swarm.yaml --key pair/node-0.cert_secret" } },
     .commands = commands,
     .groups = groups,
     .other = "p2popt-lab",

@@ -89,7 +89,7 @@ typedef struct {
     double least_weight; /* minimum of |w_ij| over all edges, if W is constant */
     int robust;          /* 1: the aggregator is not the mean */
     size_t noisy_rounds; /* rounds of a minimisation with noisy gradients (p2popt-sgd(7)); 0 in all other runs */
-    int patient;         /* 1: the swarm has the key `patience` */
+    int patient;         /* 1: the swarm has the key `straggler-timeout` */
 } p2p_setting;
 
 /**
@@ -132,7 +132,7 @@ typedef struct {
     p2p_vec personal; /* set by start: the personalised model of this node, which the method updates; no data: none */
     p2p_separability separable; /* set by start; default: P2P_INSEPARABLE */
     /**
-     * P2P_METHOD_PATIENT: set before p2p_send to the gain that `receive` will pass to p2p_laplacian. With `patience` it
+     * P2P_METHOD_PATIENT: set before p2p_send to the gain that `receive` will pass to p2p_laplacian. With `straggler-timeout` it
      * travels with the message, so that both ends of an edge use the same gain, whatever their rounds are.
      */
     double dual_gain;
@@ -189,14 +189,14 @@ enum {
      */
     P2P_METHOD_LOCAL = 8192,
     /**
-     * The method accepts the swarm key `patience`. Its round is one stage, in which it sends the same collectives as in
+     * The method accepts the swarm key `straggler-timeout`. Its round is one stage, in which it sends the same collectives as in
      * all rounds. One of them is gossip with references. `send` sets m->dual_gain, and `receive` uses this gossip for one
      * Laplacian with dual vectors. A node that is late leaves out rounds, so m->round may grow by more than 1.
      */
     P2P_METHOD_PATIENT = 16384,
     /**
      * A robust aggregator protects the method: all vectors pass it, and no dual vector, tracker or error feedback
-     * accumulates the part of an attack that is left. The swarm key `tolerate` refuses other methods. With a game, the
+     * accumulates the part of an attack that is left. The swarm key `max-byzantine` refuses other methods. With a game, the
      * method must send its operators of round 0 to a root without compression.
      */
     P2P_METHOD_ROBUST = 32768,

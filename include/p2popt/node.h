@@ -196,7 +196,7 @@ typedef struct {
     size_t unconfirmed_count;
     /** Share of `seconds` in local steps, or in the gradients of an own loop, from 0 to 1. NaN: the node has neither. */
     double busy;
-    uint64_t local_steps; /* since this node has started; 0 without the swarm key `every` */
+    uint64_t local_steps; /* since this node has started; 0 without the swarm key `round-duration` */
     p2p_waiting waiting;
     const p2p_verdict *verdict; /* final in the last report */
     /**
@@ -374,7 +374,7 @@ P2P_API p2p_status p2p_node_next(p2p_node *self, double seconds, p2p_event *even
 #define P2P_ALL_LAYERS SIZE_MAX
 
 /**
- * Own loop: report that a layer of the gradient is final, without waiting for the network. With the swarm key `part`,
+ * Own loop: report that a layer of the gradient is final, without waiting for the network. With the swarm key `chunk-size`,
  * the node sends the last layers while the program computes the first ones. Any thread may call this function. An
  * event loop must step the node afterwards.
  *

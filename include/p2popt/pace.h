@@ -1,5 +1,5 @@
 /*
- * Rounds of a fixed time (swarm key `every`). Each node does as many local steps as fit into a round, and at least one.
+ * Rounds of a fixed time (swarm key `round-duration`). Each node does as many local steps as fit into a round, and at least one.
  * The node has the clock. A method only learns which step is the last one.
  */
 #ifndef P2POPT_PACE_H
@@ -12,7 +12,7 @@ extern "C" {
 #endif
 
 /**
- * In start: returns 1 if the swarm has the key `every`. The node then ends the passes of a round, instead of
+ * In start: returns 1 if the swarm has the key `round-duration`. The node then ends the passes of a round, instead of
  * p2p_repeat. Each pass is a local step, whose gradient is at send_point of the first stage. Only the last pass may
  * send. The engine refuses `every` for a method that does not call this function.
  */

@@ -20,7 +20,7 @@ typedef enum {
     P2P_PARTIAL        /* the result lacks some sites. Otherwise it would have one of the first four outcomes */
 } p2p_outcome;
 
-/** The meaning of the figure of a check. From P2P_MEASURE_RESIDUAL on, it is relative. Only the last three belong to the key `tolerate`. */
+/** The meaning of the figure of a check. From P2P_MEASURE_RESIDUAL on, it is relative. Only the last three belong to the key `max-byzantine`. */
 typedef enum {
     P2P_MEASURE_NONE,     /* no check has given a figure */
     P2P_MEASURE_BOUND,    /* an upper bound on f(x) - f* */
@@ -32,7 +32,7 @@ typedef enum {
     P2P_MEASURE_LOSS_RATIO      /* a bound on the loss of these sites, divided by that of the `baseline` */
 } p2p_measure;
 
-/** The result of the proof that ends a run with the key `tolerate`. */
+/** The result of the proof that ends a run with the key `max-byzantine`. */
 typedef enum {
     P2P_PROOF_NONE,            /* the run has no such key, or this node has no result */
     P2P_PROOF_GIVEN,           /* the figure meets the tolerance, and covers this node */
@@ -96,7 +96,7 @@ typedef struct {
     uint32_t growing[8];    /* their indices, with the largest weight first */
     double value;           /* with minibatches: the loss of all sites at the result */
     double start_value;     /* the same at the start of a program */
-    /** With `tolerate`: the sites that the figure covers. Rank r has bit r % 8 of byte r / 8. */
+    /** With `max-byzantine`: the sites that the figure covers. Rank r has bit r % 8 of byte r / 8. */
     uint8_t covered[P2P_COVERED_MAX / 8];
     p2p_proof proof;
     p2p_likeness baseline; /* with which the figure of that proof compares the result */

@@ -45,7 +45,7 @@ class Method(Member):
 
     Args:
         name: the name in specs. Begin it with "my-". Without a name, the class is only a base of other classes.
-        traits: "prox": it keeps x in the set of the problem. "games": it solves games. "robust": `tolerate` accepts it,
+        traits: "prox": it keeps x in the set of the problem. "games": it solves games. "robust": `max_byzantine` accepts it,
             because a robust aggregator protects it. "push": it accepts directed
             graphs. "exact": its fixed point is the optimum, so checks end its runs; see p2popt-verdict(7).
             "root": it gathers, broadcasts or has an all-reduce, so its default graph is a star or a complete graph.

@@ -66,7 +66,7 @@ class Study:
         transport, byzantine = settings.pop("transport", "sim"), settings.pop("byzantine", None)
         start = settings.pop("start", None)
         swarm = Swarm(**settings)
-        flags, key = byzantine_flags(byzantine, len(swarm)), (seed, byzantine, swarm["tolerate"])
+        flags, key = byzantine_flags(byzantine, len(swarm)), (seed, byzantine, swarm["max-byzantine"])
         if key not in self._objectives:
             if len(self._objectives) >= 2 * self._budget["tuning_seeds"]:  # each one has a copy of the data
                 del self._objectives[next(iter(self._objectives))]

@@ -154,7 +154,7 @@ class Report:
     encode: float  #: seconds in compression
     decode: float  #: seconds in decompression and in the update
     busy: float  #: share of the time since the first round in which the program has computed, from 0 to 1
-    local_steps: int  #: with the swarm key `every`, else 0
+    local_steps: int  #: with the swarm key `round_duration`, else 0
     absent: tuple[int, ...]  #: ranks of the neighbours that take no part in the rounds
     waited: float  #: share of the time since the first round in which the node has waited for neighbours
     slowest: int | None  #: rank of the neighbour that was the only missing one for the longest time
@@ -318,11 +318,11 @@ class Node:
             self.swarm.host.wait()
 
     def layer(self, index: int) -> None:
-        """Report that one layer of the gradient is final. With the swarm key `part`, the node can send it at once."""
+        """Report that one layer of the gradient is final. With the swarm key `chunk_size`, the node can send it at once."""
         check(lib.p2p_node_layer(self._node, index))
 
     def local_step(self, size: float = 1) -> bool:
-        """With the swarm key `every` and without g: report a step that the program has applied to x.
+        """With the swarm key `round_duration` and without g: report a step that the program has applied to x.
 
         Args:
             size: of the step, such as its learning rate. The update of a round is divided by the sum of the sizes.
@@ -386,7 +386,7 @@ class Node:
 
         Raises:
             InvalidArgument: a value is not finite, the sizes differ, a layer was reported, or the run has ended.
-            NotSupported: the aggregator is robust and the topology is not complete, or the swarm has `patience`.
+            NotSupported: the aggregator is robust and the topology is not complete, or the swarm has `straggler_timeout`.
         """
         result, missing = np.array(values, np.float64, order="C"), set()
         for start in range(0, result.size, lib.P2P_MEAN_MAX):

@@ -55,7 +55,7 @@ def objective_of(X: ArrayLike, y: ArrayLike, swarm: Swarm, is_byzantine: Any) ->
     arguments = swarm["problem"].encode(), data_set(X, np.asarray(y)), swarm["shard"].encode(), len(swarm)
     objective = new("p2p_objective", lib.p2p_objective_new, *arguments, int(swarm["seed"]))
     check(lib.p2p_objective_weigh(objective, swarm.handle))
-    if swarm["tolerate"] != "0":
+    if swarm["max-byzantine"] != "0":
         weights = ffi.new("double[]", len(swarm))
         check(lib.p2p_swarm_weights(swarm.handle, _first_problem(objective), len(swarm), weights))
         _logger.info("weights of the sites: %s", " ".join(f"{weight:.3g}" for weight in weights))
@@ -291,7 +291,7 @@ def solve(
             the columns of X, in their order. Its classes are matched by their labels. An array is a point like `fit.x`.
         settings: keys of p2popt-swarm(5), with "_" for "-". The default method is "auto", as in p2popt-run(1).
             It also chooses topology, compressor and batch, unless they are given, and logs its reason.
-            `tolerate=1` makes the swarm robust against one Byzantine node. `tolerance` then limits the relative
+            `max_byzantine=1` makes the swarm robust against one Byzantine node. `tolerance` then limits the relative
             error that the verdict proves, with 0.25 as the default.
 
     Raises:

@@ -17,7 +17,7 @@ class Verdict:
     """The outcome of a run, and the figures of its last check. A number is NaN if it is unknown. `str` gives one line."""
 
     outcome: str  #: "converged", "stationary", "not converged", "partial", "approximate" or "unchecked"
-    measure: str | None  #: "bound" on f - f*, relative "error", "residual", "gradient", or one of `tolerate`
+    measure: str | None  #: "bound" on f - f*, relative "error", "residual", "gradient", or one of `max_byzantine`
     figure: float  #: in this measure
     tolerance: float  #: that applies to the figure
     duality_gap: float  #: of a game on a bounded set
@@ -31,8 +31,8 @@ class Verdict:
     is_steep: bool  #: a warning: the loss of a program with minibatches still falls steeply at x
     value: float  #: with minibatches: the loss of all sites at the result
     start_value: float  #: the same at the start of a program
-    proof: str | None  #: with `tolerate`: "given", or the reason why there is none, such as "above-limit"
-    covered: tuple[int, ...]  #: with `tolerate`: the ranks that the figure covers
+    proof: str | None  #: with `max_byzantine`: "given", or the reason why there is none, such as "above-limit"
+    covered: tuple[int, ...]  #: with `max_byzantine`: the ranks that the figure covers
     _text: str = dataclasses.field(repr=False)
 
     def __str__(self) -> str:

@@ -232,7 +232,7 @@ class Run:
 def run(problem, cut=(0, 0, 0, 0), faults=0, units=(1, 1), **settings):
     """`units` has factors of x and of the cost. A setting None has the default of the library."""
     keys = {"topology": "edges:" + "/".join(f"{u}-{v}" for u, v in problem.edges), "rounds": 3000, "report_every": 0}
-    keys.update(tolerance="auto", round_timeout=0.1, round_timeout_most=0.1)
+    keys.update(tolerance="auto", round_timeout=0.1, max_round_timeout=0.1)
     keys = {key: value for key, value in {**keys, **settings}.items() if value is not None}
     words = [word for key, value in keys.items() for word in (key.replace("_", "-"), str(value))]
     command = [Path(os.environ["BUILDDIR"], "quadratic_swarm"), str(faults), " ".join(map(str, cut)), *words]

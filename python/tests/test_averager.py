@@ -205,7 +205,7 @@ def test_nodes_with_an_old_state_continue_if_the_leader_fails():
     assert p2popt.simulate(3, latency="1ms").run(node)[1:] == [(False, 5), (True, 5)]
 
 
-@pytest.mark.parametrize("key, value", [("tolerate", 1), ("method", "cold"), ("topology", "ring"), ("part", "1kB")])
+@pytest.mark.parametrize("key, value", [("max-byzantine", 1), ("method", "cold"), ("topology", "ring"), ("part", "1kB")])
 def test_keys_without_effect_are_refused(key, value):
     with pytest.raises(p2popt.NotSupported, match=f"{key} .*leave out this key"):
         p2popt.simulate(4, **{key: value}).run(average)

@@ -733,7 +733,7 @@ def test_a_second_training_gets_the_port_of_the_first_one(same_model):
         ({"topology": "ring"}, "topology ring"),
         ({"every": "30s"}, "local steps"),
         ({"aggregator": "median"}, "use p2popt.torch.Optimizer to tolerate"),
-        ({"tolerate": 1}, "use p2popt.torch.Optimizer to tolerate"),
+        ({"max-byzantine": 1}, "use p2popt.torch.Optimizer to tolerate"),
         ({"compressor": "powersgd"}, "has a memory"),
     ],
 )

@@ -84,7 +84,7 @@ def test_errors_of_a_run():
     [
         ({"method": "cold"}, "the problem has local variables; use method admm$"),
         ({"aggregator": "median", "topology": "complete"}, "the problem has local variables; use mean"),
-        ({"tolerate": 1}, "tolerate cannot protect local variables"),
+        ({"max-byzantine": 1}, "tolerate cannot protect local variables"),
         ({"topology": "matchings"}, "use a constant undirected topology"),
     ],
 )

@@ -69,7 +69,7 @@ def test_a_pause_disconnects_no_node():
         optimizer.leave()
         return mean, optimizer.round
 
-    assert run(node, exact_swarm(round_timeout=1, round_timeout_most=1)) == [(0.5, 4)] * 2
+    assert run(node, exact_swarm(round_timeout=1, max_round_timeout=1)) == [(0.5, 4)] * 2
 
 
 @pytest.mark.parametrize("method, topology", [("sgd", "complete"), ("sgd", "star"), ("dgd", "path")])

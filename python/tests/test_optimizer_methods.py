@@ -91,7 +91,7 @@ def slide(swarm, rank, steps=100, rate=0.01):
 
 @pytest.mark.parametrize("topology, nodes", [("complete", 4), ("torus", 9)])
 def test_tolerate_keeps_the_length_of_equal_updates(topology, nodes):
-    assert p2popt.simulate(nodes, tolerate=1, topology=topology).run(slide) == pytest.approx([1] * nodes, abs=0.02)
+    assert p2popt.simulate(nodes, max_byzantine=1, topology=topology).run(slide) == pytest.approx([1] * nodes, abs=0.02)
 
 
 @pytest.mark.parametrize("method", ["heavy-ball", "nesterov", "squarm", "gmc", "def:up=topk", "choco-opt"])
@@ -108,7 +108,7 @@ def test_a_method_that_ignores_the_learning_rate_says_so(method, caplog):
     assert (fast < 1.5 * slow or slow == 0) == (NOTICE in caplog.text) == (method != "sgd")
 
 
-@pytest.mark.parametrize("tolerate", [0, 1])
+@pytest.mark.parametrize("max-byzantine", [0, 1])
 def test_a_mean_names_the_nodes_that_it_leaves_out(tolerate, caplog):
     def node(swarm, rank):
         model, means = network(norm=nn.BatchNorm1d), []
@@ -120,6 +120,6 @@ def test_a_mean_names_the_nodes_that_it_leaves_out(tolerate, caplog):
         optimizer.leave()
         return means
 
-    assert p2popt.simulate(5, topology="complete", tolerate=tolerate).run(node)[0] == [2, 2, 1.5, 1.5, 1, 1.5]
+    assert p2popt.simulate(5, topology="complete", max_byzantine=tolerate).run(node)[0] == [2, 2, 1.5, 1.5, 1, 1.5]
     warnings = [message.split(": ")[1] for message in caplog.messages if message.startswith("node 0: the mean")]
     assert warnings == [f"the mean leaves out {nodes}" for nodes in ("node 4", "nodes 3, 4", "node 4")]

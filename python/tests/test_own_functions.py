@@ -110,7 +110,7 @@ def test_an_invalid_message_counts_against_its_sender():
     with pytest.raises(p2popt.ProtocolError, match="IndexError"):
         p2popt.Compressor("py-topk:k=1", 5).decompress(b"\xff" + bytes(8))
     fit = solve(
-        "robust-choco:step=0.3", compressor=TopK, topology="complete", tolerate=1, byzantine="garbage-bytes@1"
+        "robust-choco:step=0.3", compressor=TopK, topology="complete", max_byzantine=1, byzantine="garbage-bytes@1"
     )
     assert fit.value < 0.6
 

@@ -97,7 +97,7 @@ def test_a_round_without_work_changes_nothing():
 @pytest.mark.parametrize(
     "settings, g, size, message",
     [
-        ({"every": 0}, None, 1, "the swarm has no key every"),
+        ({"every": 0}, None, 1, "the swarm has no key round-duration"),
         ({}, np.zeros(3), 1, "expected an own loop without g"),
         ({}, None, -1, "size -1: expected 0 to"),
         ({"method": "diloco:tau=5"}, None, 1, "cannot shorten the steps of a program"),

@@ -21,7 +21,7 @@ def table(is_logistic, slopes=(1, -1, 0.5)):
 
 
 def fit(X, y, problem, **settings):
-    return p2popt.solve(X, y, problem, SITES, **{"tolerate": 1, "shard": "contiguous", "rounds": 200, **settings})
+    return p2popt.solve(X, y, problem, SITES, **{"max-byzantine": 1, "shard": "contiguous", "rounds": 200, **settings})
 
 
 def loss(u, y, is_logistic):
@@ -166,7 +166,7 @@ def test_each_kind_of_model_says_what_it_proves(problem, settings, measure):
 
 def test_a_swarm_with_too_many_sets_tests_its_losses():
     X, y = table(False)
-    result = p2popt.solve(X, y, "least-squares", 20, tolerate=3, shard="contiguous", rounds=30)
+    result = p2popt.solve(X, y, "least-squares", 20, max_byzantine=3, shard="contiguous", rounds=30)
     losses, constant = ((u - y).reshape(20, -1) ** 2 for u in (X @ result.x[:-1] + result.x[-1], y.mean()))
     sets = (list(s) for s in itertools.combinations(range(20), 17))
     assert (result.verdict.measure, result.verdict.proof) == ("loss-ratio", "given")
@@ -184,7 +184,7 @@ def means_of_sets():
 @pytest.mark.parametrize("has_values", [True, False])
 def test_a_program_compares_its_estimate_with_its_start(has_values):
     fun = [lambda x, c=c: (x - c) @ (x - c) / 2 for c in CENTRES] if has_values else None
-    result = p2popt.minimize(fun, [1, 1], jac=[lambda x, c=c: x - c for c in CENTRES], tolerate=1)
+    result = p2popt.minimize(fun, [1, 1], jac=[lambda x, c=c: x - c for c in CENTRES], max_byzantine=1)
     expected = max(np.sum((result.x - c) ** 2) / np.sum((1 - c) ** 2) for c in means_of_sets())
     assert result.success and "1 is the start" in result.message
     assert result.verdict.figure == pytest.approx(expected, rel=1e-3)
@@ -193,13 +193,13 @@ def test_a_program_compares_its_estimate_with_its_start(has_values):
 @pytest.mark.parametrize("value", [np.inf, np.nan])
 def test_a_parabola_does_not_replace_a_loss_that_is_not_finite(value):
     fun = [lambda x, c=c: (x - c) @ (x - c) / 2 if x[0] < 2 else value for c in CENTRES]
-    result = p2popt.minimize(fun, [1, 1], jac=[lambda x, c=c: x - c for c in CENTRES], tolerate=1)
+    result = p2popt.minimize(fun, [1, 1], jac=[lambda x, c=c: x - c for c in CENTRES], max_byzantine=1)
     assert not result.success and result.verdict.proof == "too-few-posts"
 
 
 def test_a_program_with_bounds_needs_values():
     fun, jac = [lambda x, c=c: (x - c) @ (x - c) / 2 for c in CENTRES], [lambda x, c=c: x - c for c in CENTRES]
-    settings = dict(jac=jac, bounds=[(0, 2)] * 2, tolerate=1)
+    settings = dict(jac=jac, bounds=[(0, 2)] * 2, max_byzantine=1)
     assert p2popt.minimize(fun, [0, 0], **settings).verdict.measure == "loss-ratio"
     result = p2popt.minimize(None, [0, 0], **settings)
     assert result.success and result.verdict.proof == "no-posts"
@@ -213,7 +213,7 @@ def play(noises):
                 g[:] = ROTATION @ (x - CENTRES[rank]) + noises[rank] * random.normal(size=2)
         return x, node.verdict
 
-    with p2popt.simulate(SITES, tolerate=1, rounds=200, step=0.1, tolerance=0.25) as sim:
+    with p2popt.simulate(SITES, max_byzantine=1, rounds=200, step=0.1, tolerance=0.25) as sim:
         return sim.run(player)
 
 

@@ -306,7 +306,7 @@ def test_patience_ends_with_the_same_checked_point_at_a_slow_node():
             simulation.sleep(0.09 * (rank == 3))
         return x, node.verdict.outcome
 
-    with p2popt.simulate(4, patience="auto", tolerance=1e-12, latency="1ms", compute="10ms") as simulation:
+    with p2popt.simulate(4, straggler_timeout="auto", tolerance=1e-12, latency="1ms", compute="10ms") as simulation:
         results = simulation.run(solve)
     for x, outcome in results:
         assert outcome == "converged" and list(x) == list(results[0][0])

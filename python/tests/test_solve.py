@@ -181,7 +181,7 @@ def test_ctrl_c_ends_an_endless_run(monkeypatch):
 
 
 def test_tolerate_minimises_the_objective_of_the_limited_weights():
-    result = p2popt.solve(X[:100], Y[:100], RIDGE, nodes=5, tolerate=1, rows="2000,600,300,120,60")
+    result = p2popt.solve(X[:100], Y[:100], RIDGE, nodes=5, max_byzantine=1, rows="2000,600,300,120,60")
     weights = np.repeat(np.array([480, 480, 300, 120, 60]) / 1440, 20) / 20
     rows, labels = X[:100], Y[:100]
     best = np.linalg.solve(rows.T * weights @ rows + 0.1 * np.eye(6), rows.T * weights @ labels)
@@ -194,5 +194,5 @@ def test_tolerate_measures_rows_in_memory_in_the_metric_of_their_hessians(caplog
     random = np.random.default_rng(1)
     rows = random.normal(size=(700, 1)) + 0.1 * random.normal(size=(700, 3))
     labels = rows.sum(1) + random.normal(size=700)
-    result = p2popt.solve(rows, labels, "least-squares", nodes=7, tolerate=1, byzantine="drift:strength=100@2")
+    result = p2popt.solve(rows, labels, "least-squares", nodes=7, max_byzantine=1, byzantine="drift:strength=100@2")
     assert result.gap < 0.05 and "weaker rule" not in caplog.text

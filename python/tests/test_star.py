@@ -263,7 +263,7 @@ def test_an_orderly_leave_is_no_warning(method, topology, steps, caplog):
 
 
 def test_a_robust_swarm_continues_without_a_node_that_pauses():
-    simulation = simulate(4, "complete", "dqsgd", aggregator="trimmed-mean:f=1", compute=1, round_timeout_most=10)
+    simulation = simulate(4, "complete", "dqsgd", aggregator="trimmed-mean:f=1", compute=1, max_round_timeout=10)
 
     def work(swarm, rank):
         (model, optimizer), models = replica(swarm), {}

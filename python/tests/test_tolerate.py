@@ -23,7 +23,7 @@ def firm(swarm, i):
 
 
 def play(player, nodes=5, **settings):
-    with p2popt.simulate(nodes, **{"tolerate": 1, "rounds": 300, **settings}) as sim:
+    with p2popt.simulate(nodes, **{"max-byzantine": 1, "rounds": 300, **settings}) as sim:
         return sim.run(player)[0]
 
 
@@ -71,14 +71,14 @@ def test_a_liar_cannot_falsify_the_estimate_of_the_constant(attack, caplog):
 
 def test_an_attacker_cannot_drive_a_bilinear_game_outwards():
     operators = [lambda x, b=b: b * np.array([x[1] - 1, 1 - x[0]]) for b in (0.7, 1, 1.3)] + [lambda x: 9 * (1 - x)]
-    assert p2popt.solve_vi(operators, [0, 0], tolerate=1, rounds=500).x == pytest.approx([1, 1], abs=0.01)
+    assert p2popt.solve_vi(operators, [0, 0], max_byzantine=1, rounds=500).x == pytest.approx([1, 1], abs=0.01)
 
 
 def test_a_constant_payoff_does_not_help_an_attacker(caplog):
     payoffs = np.array([[2.0, -1], [-1, 1]]) + 10
     operators = [lambda x: np.r_[payoffs @ x[2:], -x[:2] @ payoffs]] * 6 + [lambda x: [1e3, -1e3, 1e3, -1e3]]
     layers = {"u": (2,), "v": (2,)}
-    result = p2popt.solve_vi(operators, [0.5] * 4, set="simplex|simplex", layers=layers, tolerate=1, rounds=400)
+    result = p2popt.solve_vi(operators, [0.5] * 4, set="simplex|simplex", layers=layers, max_byzantine=1, rounds=400)
     assert result.x == pytest.approx([0.4, 0.6, 0.4, 0.6], abs=0.01)
     assert "only if the nodes have similar operators" in caplog.text
 
@@ -90,7 +90,7 @@ def test_an_active_bound_does_not_help_an_attacker(method):
         return x - [20, 0.5]
 
     jac, bounds = [honest] * 6 + [lambda x: [0, -1e6]], [(0, 1), (None, None)]
-    result = p2popt.minimize(None, np.zeros(2), jac=jac, bounds=bounds, tolerate=1, method=method, rounds=100)
+    result = p2popt.minimize(None, np.zeros(2), jac=jac, bounds=bounds, max_byzantine=1, method=method, rounds=100)
     assert result.x == pytest.approx([1, 0.5], abs=0.01)
 
 
@@ -107,7 +107,7 @@ def test_an_active_bound_does_not_help_an_attacker(method):
     ],
 )
 def test_minimize_succeeds_when_its_model_has_settled(settings, rounds, message):
-    result = p2popt.minimize(None, [-9], jac=[lambda x, i=i: x - i for i in range(4)], tolerate=1, **settings)
+    result = p2popt.minimize(None, [-9], jac=[lambda x, i=i: x - i for i in range(4)], max_byzantine=1, **settings)
     assert result.nit == rounds and message in result.message
     assert result.success == (message == "approximate")
 

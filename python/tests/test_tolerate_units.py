@@ -21,7 +21,7 @@ def fit(a=ROWS, y=SALES):
 
 
 def minimize(jac, dim=3, **settings):
-    return p2popt.minimize(None, np.zeros(dim), jac=jac, tolerate=1, options={"maxiter": 100}, **settings).x
+    return p2popt.minimize(None, np.zeros(dim), jac=jac, max_byzantine=1, options={"maxiter": 100}, **settings).x
 
 
 @pytest.mark.parametrize("units, size", [(1, 1), ([1e-9, 1e6, 1], 1e9), ([1e5, 1e-8, 1e-3], 1e-9)])
@@ -30,12 +30,12 @@ def test_a_program_has_any_units(units, size):
 
 
 def test_a_table_has_any_units():
-    assert p2popt.solve(ROWS[:, :2], SALES, "least-squares", 4, tolerate=1).x == pytest.approx(fit(), rel=0.01)
+    assert p2popt.solve(ROWS[:, :2], SALES, "least-squares", 4, max_byzantine=1).x == pytest.approx(fit(), rel=0.01)
 
 
 def test_finite_differences_give_a_hessian():
     values = [lambda x, i=i: np.mean((ROWS[i::4] @ x - SALES[i::4]) ** 2) for i in range(4)]
-    result = p2popt.minimize(values, np.zeros(3), tolerate=1, options={"maxiter": 100})
+    result = p2popt.minimize(values, np.zeros(3), max_byzantine=1, options={"maxiter": 100})
     assert result.x == pytest.approx(fit(), rel=0.01)
 
 
@@ -64,7 +64,7 @@ def test_a_false_hessian_stops_no_node(curvature):
 
 def test_a_false_curvature_of_an_unused_entry_stops_no_node():
     jac = [lambda x: [np.exp(x[0]) - 2, np.exp(x[1]) - 2, 0]] * 4 + [lambda x: [0, 0, 1e30 * x[2]]]
-    result = p2popt.minimize(None, np.ones(3), jac=jac, tolerate=1, rounds=50)
+    result = p2popt.minimize(None, np.ones(3), jac=jac, max_byzantine=1, rounds=50)
     assert result.x[:2] == pytest.approx(np.log(2), abs=0.01)
 
 
@@ -85,7 +85,7 @@ def test_a_checkpoint_keeps_its_model_if_the_hessians_change():
         return x
 
     for factor in (1, 1e4):
-        results = p2popt.simulate(4, tolerate=1, rounds=54).run(lambda swarm, rank: site(swarm, rank, factor))
+        results = p2popt.simulate(4, max_byzantine=1, rounds=54).run(lambda swarm, rank: site(swarm, rank, factor))
         assert results[0] == pytest.approx([1, 2], abs=1e-5)
 
 

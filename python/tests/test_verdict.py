@@ -345,7 +345,7 @@ def test_a_robust_result_is_compared_with_the_mean_of_the_labels(rounds, is_usel
     """After one round, the intercept is still far from the mean, but the model is better than 0."""
     rows = np.random.default_rng(1).normal(size=(200, 2))
     labels = 20 + rows @ [1, -1]
-    fit = p2popt.solve(rows, labels, "least-squares:intercept=yes", 4, tolerate=1, rounds=rounds, tolerance=0)
+    fit = p2popt.solve(rows, labels, "least-squares:intercept=yes", 4, max_byzantine=1, rounds=rounds, tolerance=0)
     error = np.mean((rows @ fit.x[:2] + fit.x[2] - labels) ** 2)
     assert error < np.mean(labels**2) and (error > labels.var()) == is_useless
     assert (fit.verdict.figure > 1) == is_useless

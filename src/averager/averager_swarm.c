@@ -30,9 +30,9 @@ check_keys(const p2p_swarm *swarm)
     const p2pi_description *v = &swarm->values;
 
     if (v->tolerate > 0 || (v->aggregator.traits & P2P_SPEC_ROBUST))
-        return refuse(swarm, v->tolerate > 0 ? "tolerate" : "aggregator", "an averager trusts all nodes");
+        return refuse(swarm, v->tolerate > 0 ? "max-byzantine" : "aggregator", "an averager trusts all nodes");
     if (v->every > 0 || !isinf(v->patience_seconds))
-        return refuse(swarm, v->every > 0 ? "every" : "patience", all);
+        return refuse(swarm, v->every > 0 ? "round-duration" : "straggler-timeout", all);
     if (p2pi_swarm_is_given(swarm, "method") && !is_plain_sgd(&v->method))
         return refuse(swarm, "method", all);
     if (strcmp(p2p_swarm_get(swarm, "step"), "auto") != 0)
@@ -41,7 +41,7 @@ check_keys(const p2p_swarm *swarm)
         return refuse(swarm, "topology", all);
     if (v->part != P2P_AUTO_INT ||
         (p2pi_swarm_is_given(swarm, "granularity") && strcmp(v->granularity.s, "layer") != 0))
-        return refuse(swarm, v->part != P2P_AUTO_INT ? "part" : "granularity",
+        return refuse(swarm, v->part != P2P_AUTO_INT ? "chunk-size" : "granularity",
                       "an averager divides the layers itself");
     return P2P_OK;
 }

@@ -110,7 +110,7 @@ def node(start, tmp_path):
     path.write_text(re.sub(r"(?m)^([^#\n]*tcp://127.0.0.1:)\d+", lambda m: f"{m[1]}{ports.pop()}", path.read_text()))
     path.write_text(path.read_text().replace("  - endpoint:", "  - name: ulm\n    endpoint:", 1))
     return lambda rank, more="", **environment: start(
-        f"node --swarm swarm/swarm.yaml --rank {rank} --certificate swarm/node-{rank}.cert {more}", **environment
+        f"node --swarm swarm/swarm.yaml --rank {rank} --key swarm/node-{rank}.cert {more}", **environment
     )
 
 

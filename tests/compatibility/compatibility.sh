@@ -65,7 +65,7 @@ resumes() {
 }
 
 reads_keys() {
-    "$P2POPT" node --swarm sites.yaml --certificate node-0.cert_secret --dry-run &&
+    "$P2POPT" node --swarm sites.yaml --key node-0.cert_secret --dry-run &&
         "$P2POPT" init --site node-0.cert --problem quadratic --output again &&
         said again/swarm.yaml "$(grep -m 1 ' key:' sites.yaml)" "$(grep -m 1 signing-key: sites.yaml)"
 }

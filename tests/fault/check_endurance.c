@@ -20,7 +20,7 @@ static crowd c;
 
 /* Ends by itself, and not while somebody is absent. So a timeout that expires early only delays the end. */
 #define KEYS(...)                                                                                                    \
-    ((const char *const[]){ "rounds=4000000000", "return-timeout=3600", "round-timeout=0.5", "round-timeout-most=2", \
+    ((const char *const[]){ "rounds=4000000000", "return-timeout=3600", "round-timeout=0.5", "max-round-timeout=2",  \
                             __VA_ARGS__, NULL })
 
 static void
@@ -99,7 +99,7 @@ END_TEST
 /* All nodes follow its pace, and none counts it as failed. */
 START_TEST(a_node_is_slow)
 {
-    begin(6, KEYS("tolerance=1e-12", "round-timeout=30", "round-timeout-most=60"));
+    begin(6, KEYS("tolerance=1e-12", "round-timeout=30", "max-round-timeout=60"));
     c.pause[2] = SLOWER * pace;
     crowd_start_all(&c);
     crowd_until_over(&c);

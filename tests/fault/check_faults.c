@@ -78,7 +78,7 @@ END_TEST
 /* The link stalls until the other edges have done further rounds. At last it is cut, so that messages are lost. */
 START_TEST(patience_outlasts_a_flapping_link)
 {
-    begin(1, KEYS("rounds=4000000000", "report-every=10", "patience=auto", "method=acold"));
+    begin(1, KEYS("rounds=4000000000", "report-every=10", "straggler-timeout=auto", "method=acold"));
     for (int flap = 0; flap < 6; flap++) {
         crowd_order_both(&c, (relay_order){ 0, 1, flap < 4 ? RELAY_STALL : RELAY_CUT, 0, 3600 });
         crowd_until_round(&c, 0, c.round[0] + 100);
@@ -149,7 +149,7 @@ main(void)
 {
     const char *seeds = getenv("FAULT_SEEDS");
     Suite *suite = suite_create("faults of links");
-    TCase *tc = tcase_create("faults"), *patience = tcase_create("patience");
+    TCase *tc = tcase_create("faults"), *patience = tcase_create("straggler-timeout");
 
     tcase_set_timeout(tc, 300);
     tcase_add_test(tc, edges_recover);

@@ -88,7 +88,7 @@ START_TEST(no_node_waits_for_a_slow_process)
     enum { N = 6 };
 
     crowd_prepare(&c, N, "tcp", 1,
-                  KEYS("patience=auto", "method=cold:step=0.01", "tolerance=1e-12", "rounds=1000000",
+                  KEYS("straggler-timeout=auto", "method=cold:step=0.01", "tolerance=1e-12", "rounds=1000000",
                        "report-every=10", "topology=exponential", "round-timeout=60"));
     for (size_t i = 0; i < N; i++)
         c.pause[i] = 0.0001;
@@ -110,7 +110,8 @@ END_TEST
 
 START_TEST(patient_processes_go_on_without_a_killed_one)
 {
-    crowd_prepare(&c, 5, "tcp", 1, KEYS("rounds=400", "patience=auto", "topology=complete", "round-timeout=60"));
+    crowd_prepare(&c, 5, "tcp", 1,
+                  KEYS("rounds=400", "straggler-timeout=auto", "topology=complete", "round-timeout=60"));
     for (size_t i = 0; i < 5; i++)
         c.pause[i] = 0.003;
     crowd_start_all(&c);
@@ -128,7 +129,7 @@ END_TEST
 
 START_TEST(a_request_stops_a_swarm_with_patience)
 {
-    crowd_prepare(&c, 4, "ipc", 0, KEYS("rounds=4000000000", "patience=auto", "topology=ring"));
+    crowd_prepare(&c, 4, "ipc", 0, KEYS("rounds=4000000000", "straggler-timeout=auto", "topology=ring"));
     for (size_t i = 0; i < 4; i++)
         c.pause[i] = 0.001;
     crowd_start_all(&c);
@@ -370,7 +371,7 @@ int
 main(void)
 {
     Suite *suite = suite_create("swarms of processes");
-    TCase *tc = tcase_create("swarms"), *patience = tcase_create("patience");
+    TCase *tc = tcase_create("swarms"), *patience = tcase_create("straggler-timeout");
 
     tcase_set_timeout(tc, 300);
     tcase_add_loop_test(tc, processes_do_what_the_simulator_does, 0, 4);

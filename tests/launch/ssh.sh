@@ -41,9 +41,9 @@ has_more() { [ "$(rounds_together)" -gt "$1" ]; }
 tunnel() {
     enter tunnel && p2popt init --nodes 2 --data sample:heart --method cold $endless --round-timeout 2s --output . >hints 2>&1 ||
         return 1
-    on n1 p2popt node --swarm swarm.yaml --rank 0 --certificate node-0.cert --control control --allow-missing >0.log 2>&1 &
+    on n1 p2popt node --swarm swarm.yaml --rank 0 --key node-0.cert --control control --allow-missing >0.log 2>&1 &
     first=$!
-    on n2 p2popt node --swarm swarm.yaml --rank 1 --certificate node-1.cert --allow-missing >1.log 2>&1 &
+    on n2 p2popt node --swarm swarm.yaml --rank 1 --key node-1.cert --allow-missing >1.log 2>&1 &
     second=$!
     start_tunnel && wait_for 120 has_more 1 && kill "$(cat tunnel.pid)" && wait_for 60 grep waiting 0.log &&
         before=$(rounds_together) && start_tunnel && wait_for 120 has_more $((before + 1)) && p2popt stop control &&

@@ -66,7 +66,7 @@ def solve(problem, shift=0.0, start=0.0, fault=None):
     """Returns the result of node 0, and its error. The last node has the fault."""
     shifts = np.full(problem.best.size, shift)
     simulation = p2popt.simulate(
-        problem.nodes, rounds=ROUNDS, latency=0.01, **({"patience": "20ms"} if fault == "lag" else {})
+        problem.nodes, rounds=ROUNDS, latency=0.01, **({"straggler-timeout": "20ms"} if fault == "lag" else {})
     )
     calls = collections.Counter()
 

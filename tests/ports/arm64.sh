@@ -28,7 +28,7 @@ run_swarm() {
     folder=$1 rank=0 nodes=
     shift
     for tool; do
-        "$tool" node --swarm swarm/swarm.yaml --certificate swarm/node-$rank.cert_secret --output "$folder" --force \
+        "$tool" node --swarm swarm/swarm.yaml --key swarm/node-$rank.cert_secret --output "$folder" --force \
             >node-$rank.out 2>&1 &
         nodes="$nodes $!" started="$started $!" rank=$((rank + 1))
     done

@@ -214,7 +214,7 @@ static const char *const methods[][7] = {
     { "method", "ef21", "topology", "complete" },
     { "method", "gt" },
     { "method", "dyna-cold" },
-    { "patience", "auto" },
+    { "straggler-timeout", "auto" },
 };
 
 START_TEST(other_methods_follow_tables_and_restarts)

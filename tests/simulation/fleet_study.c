@@ -147,7 +147,7 @@ fleet_study(uint64_t seed, int verbose)
                                  "1000",
                                  "round-timeout",
                                  "1",
-                                 "round-timeout-most",
+                                 "max-round-timeout",
                                  "2",
                                  "connect-timeout",
                                  "600",

@@ -43,9 +43,9 @@ static const struct {
     { .method = "cold" },
     { .method = "acold" },
     { .method = "dyna-cold" },
-    { "cold", NULL, "patience", "auto" },
-    { "acold", NULL, "patience", "auto" },
-    { "dyna-cold", NULL, "patience", "auto" },
+    { "cold", NULL, "straggler-timeout", "auto" },
+    { "acold", NULL, "straggler-timeout", "auto" },
+    { "dyna-cold", NULL, "straggler-timeout", "auto" },
     { .method = "cold-vi" },
     { .method = "gt" },
     { .method = "choco" },
@@ -59,7 +59,7 @@ static const struct {
     { "qallreduce", .topology = "ring" },
     { "proximal-newton", .topology = "complete" },
     { "extragradient", .topology = "complete" },
-    { "gd", "complete", "tolerate", "1" },
+    { "gd", "complete", "max-byzantine", "1" },
 };
 
 /* given: replaces a method of the list, or NULL. */

@@ -138,7 +138,7 @@ describe(study *self, p2p_random *random, const char *rounds)
     const char *patience = below(random, 1) < 0.5 ? "auto" : "never";
     const char *const keys[][2] = { { "topology", graph },
                                     { "method", method },
-                                    { "patience", patience },
+                                    { "straggler-timeout", patience },
                                     { "rounds", rounds },
                                     { "round-timeout", "2" } };
 

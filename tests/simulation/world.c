@@ -117,7 +117,7 @@ describe(world *self)
         { "rounds", "1000000" },
         { "search", r->seed % 4 == 0 ? "yes" : "no" }, /* it costs more time than the rounds */
         { "round-timeout", timeout },
-        { "round-timeout-most", most },
+        { "max-round-timeout", most },
         { "connect-timeout", "1209600" },
         { "return-timeout",
           r->attack != NULL ? "7d" : "0" }, /* a robust site with too few vectors waits for the others */

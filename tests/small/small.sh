@@ -101,7 +101,7 @@ gives_equal_results() { small 5 sim $common "$@" >small.out && full 5 sim $commo
 while read -r settings; do
     unless "$no_full" "both libraries agree: $settings" gives_equal_results $settings
 done <<END
-method=cold compressor=qinf:bits=2 tolerance=1e-9 rounds=1000 part=1kB
+method=cold compressor=qinf:bits=2 tolerance=1e-9 rounds=1000 chunk-size=1kB
 method=cold compressor=topk:k=2 mixing=best-constant
 method=dyna-cold:decay=0.99 compressor=binary
 method=acold compressor=qinf:bits=4 mixing=lazy rounds=10

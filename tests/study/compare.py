@@ -64,7 +64,7 @@ def fix_noise(nodes: int, work: Path) -> None:
 
 def run_nodes(nodes: int, work: Path, options: list[str]) -> list[tuple[int, str]]:
     """Return the status and the log of each node."""
-    command = ["timeout", "200", TOOL, *"node --swarm ../swarm.yaml --certificate site.cert_secret".split(), *options]
+    command = ["timeout", "200", TOOL, *"node --swarm ../swarm.yaml --key site.cert_secret".split(), *options]
     quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.PIPE, "text": True}
     running = [
         subprocess.Popen(command, cwd=site, env=environment_of(site), **quiet)

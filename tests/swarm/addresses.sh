@@ -39,7 +39,7 @@ behind_nat() {
 hidden_partition() { hide 1 && hide 2 && partition hidden-partition --host 10.9.0.2,nat,nat; }
 hidden_neighbours() {
     describe hidden $hosts && hide 1 && hide 2 && site_on_host 0 && site_on_host 1 || return 1
-    ip netns exec "$space-2" "$P2POPT" probe --swarm swarm.yaml --rank 2 --certificate node-2.cert 2>2.log &
+    ip netns exec "$space-2" "$P2POPT" probe --swarm swarm.yaml --rank 2 --key node-2.cert 2>2.log &
     sites="$sites $!" started="$started $!"
     logs 1 "node 2 .*both behind NAT" 20 && logs 2 "node 1 .*both behind NAT" 20
 }
@@ -57,7 +57,7 @@ declared_neighbours() {
     ! describe refused --host 127.0.0.1 --host nat --host nat 2>"$work/err" && said "$work/err" "$text" &&
         describe edited && sed -i 's|tcp://127.0.0.1:560[12]|nat|' swarm.yaml || return 1
     for command in node probe; do
-        timeout 60 "$P2POPT" $command --swarm swarm.yaml --rank 0 --certificate node-0.cert 2>err
+        timeout 60 "$P2POPT" $command --swarm swarm.yaml --rank 0 --key node-0.cert 2>err
         is $? 2 status && said err "swarm.yaml:" "$text" || return 1
     done
 }

@@ -13,7 +13,7 @@ node() {
     rank=$1 certificate=$2
     shift 2
     "$P2POPT" node --swarm swarm.yaml --rank "$rank" --allow-missing \
-        --certificate "$certificate" --output results "$@" \
+        --key "$certificate" --output results "$@" \
         >"$rank.out" 2>"$rank.err" &
     pid=$!
     started="$started $pid"

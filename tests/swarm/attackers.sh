@@ -6,7 +6,7 @@
 network="--transport tcp --round-timeout 10"
 
 # The honest nodes of this swarm wait for four real timeouts, so it runs beside the other tests.
-"$P2POPT" run --nodes 5 --data sample:breast-cancer --problem logistic:lambda=0.01 --shard shuffled --tolerate 1 \
+"$P2POPT" run --nodes 5 --data sample:breast-cancer --problem logistic:lambda=0.01 --shard shuffled --max-byzantine 1 \
     --rounds 100 $network --byzantine false-post:kind=silent@1 --quiet >silent.out 2>silent.err &
 silent=$! started=$!
 

@@ -11,7 +11,7 @@ sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
 nodes_withstand() {
     honest=
     for rank in 0 1 2 3 4; do
-        "$P2POPT" node --swarm swarm.yaml --rank $rank --certificate s/node-$rank.cert_secret --byzantine "$1@4" \
+        "$P2POPT" node --swarm swarm.yaml --rank $rank --key s/node-$rank.cert_secret --byzantine "$1@4" \
             >$rank.log 2>&1 &
         started="$started $!"
         [ $rank = 4 ] || honest="$honest $!"

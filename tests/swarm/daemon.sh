@@ -10,7 +10,7 @@ sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
 node() {
     rank=$1
     shift
-    "$P2POPT" node --swarm swarm.yaml --rank "$rank" --certificate "s/node-$rank.cert_secret" --log "$rank.log" "$@" \
+    "$P2POPT" node --swarm swarm.yaml --rank "$rank" --key "s/node-$rank.cert_secret" --log "$rank.log" "$@" \
         >"$rank.out" 2>"$rank.err" &
     pid=$!
     started="$started $pid"
@@ -102,7 +102,7 @@ limited() {
     mkfifo pipe || return 1
     cat pipe >limited.err &
     reader=$! started="$started $!"
-    (ulimit -f 1 && exec "$P2POPT" node --swarm short.yaml --rank 1 --certificate s/node-1.cert_secret \
+    (ulimit -f 1 && exec "$P2POPT" node --swarm short.yaml --rank 1 --key s/node-1.cert_secret \
         --checkpoint saved --checkpoint-every 5 >limited.out 2>pipe) &
     pid=$!
     started="$started $pid"

@@ -116,7 +116,7 @@ late_name() {
     : >hosts && unshare -rmn sh -c '
         ip link set lo up && mount --bind hosts /etc/hosts || exit
         for rank in 0 1 2; do
-            timeout -s KILL 90 "$P2POPT" node --swarm swarm.yaml --rank $rank --certificate node-$rank.cert 2>$rank.log &
+            timeout -s KILL 90 "$P2POPT" node --swarm swarm.yaml --rank $rank --key node-$rank.cert 2>$rank.log &
         done
         until grep -qs "waiting for the host name" 2.log || ! kill -0 $!; do sleep 0.1; done
         printf "$1" >>hosts

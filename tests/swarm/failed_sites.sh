@@ -8,7 +8,7 @@ sed -i "s|tcp://127.0.0.1:|ipc://$work/|" swarm/swarm.yaml
 
 # node RANK [OPTION]...: start a node. $pidRANK is its process.
 node() {
-    P2POPT_PROGRESS=0 "$P2POPT" node --swarm swarm/swarm.yaml --certificate swarm/node-$1.cert_secret --output site$1 \
+    P2POPT_PROGRESS=0 "$P2POPT" node --swarm swarm/swarm.yaml --key swarm/node-$1.cert_secret --output site$1 \
         --control control-$1 --rank "$@" >$1.out 2>$1.err &
     eval "pid$1=$!"
     started="$started $!"
@@ -92,7 +92,7 @@ cut_leaf() {
     [ $missed -gt 0 ]
 }
 check "a leaf misses the end of tree-lbfgs, and only it has failed" cut_leaf 255 305 --method tree-lbfgs --tolerance 1e-9
-check "a leaf misses the last check of cold" cut_leaf 355 405 --method cold --part 1kB --tolerance 1e-9
+check "a leaf misses the last check of cold" cut_leaf 355 405 --method cold --chunk-size 1kB --tolerance 1e-9
 check "a leaf misses the last round of cold" cut_leaf 2015 2065 --method cold --tolerance 0 --rounds 200
 
 "$P2POPT" init --nodes 4 --method robust-gossip --aggregator trimmed-mean:f=1 --output robust --topology complete \

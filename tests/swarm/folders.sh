@@ -6,8 +6,8 @@ mkfifo endless.csv
 "$P2POPT" init --nodes 2 --topology path --method cold --output s --data sample:heart >hints || exit 99
 sed "s|sample:heart|endless.csv|; s|tcp://127.0.0.1:|ipc://$work/|" s/swarm.yaml >swarm.yaml
 run="run --nodes 2 --topology path --method cold --quiet"
-node0="node --swarm swarm.yaml --rank 0 --certificate s/node-0.cert"
-node1="node --swarm swarm.yaml --rank 1 --certificate s/node-1.cert"
+node0="node --swarm swarm.yaml --rank 0 --key s/node-0.cert"
+node1="node --swarm swarm.yaml --rank 1 --key s/node-1.cert"
 
 start() {
     "$P2POPT" "$@" >first.out 2>first.err &

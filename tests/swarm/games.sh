@@ -8,7 +8,7 @@ play() {
     "$P2POPT" init --nodes 2 --data game.csv --shard own --problem "$1" --output s --force &&
         sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml || return 1
     for i in 0 1; do
-        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --certificate ../s/node-$i.cert_secret --allow-unmasked \
+        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --key ../s/node-$i.cert_secret --allow-unmasked \
             --limits none --output out --force) >$i.out 2>$i.err &
         pids="$pids $!" started="$started $!"
     done
@@ -61,7 +61,7 @@ unchecked sim matrix-game --rounds 2000
 converged sim matrix-game --dtype f32
 converged sim matrix-game --compressor topk:k=25%
 converged sim matrix-game --method dyna-cold-vi
-converged sim:compute=1ms,slow=3 matrix-game --method cold-vi --patience auto
+converged sim:compute=1ms,slow=3 matrix-game --method cold-vi --straggler-timeout auto
 converged sim:latency=20ms,churn=6,churn-every=2,churn-for=2 matrix-game
 unchecked sim:latency=20ms,churn=6,churn-every=2,churn-for=2 matrix-game --rounds 4000
 converged sim bilinear-game:set=(simplex|ball:r=0.2)

@@ -4,7 +4,7 @@
 
 # node FOLDER RANK DESCRIPTION: start a node in this working folder.
 node() {
-    (cd "$1" && exec "$P2POPT" node --swarm "$3" --certificate "$work/machine/node-$2.cert_secret") >"log-$2" 2>&1 &
+    (cd "$1" && exec "$P2POPT" node --swarm "$3" --key "$work/machine/node-$2.cert_secret") >"log-$2" 2>&1 &
     started="$started $!"
 }
 # travels OPTION...: the office is removed before the nodes start.
@@ -50,5 +50,5 @@ check "a refused copy leaves no other one" \
     eval '! prepare --output second --mixing file:weights.txt && [ "$(ls second)" = graph-1.txt ]'
 mv taken a,b
 check "a folder that does not fit into a spec is named" \
-    eval '! "$P2POPT" node --swarm a,b/swarm.yaml --certificate a,b/node-0.cert_secret 2>said && said said "without a comma"'
+    eval '! "$P2POPT" node --swarm a,b/swarm.yaml --key a,b/node-0.cert_secret 2>said && said said "without a comma"'
 plan

@@ -12,7 +12,7 @@ sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" swarm/swarm.yaml >swarm.yaml
 node() {
     name=$1 description=$2 rank=$3 certificate=$4
     shift 4
-    "$P2POPT" node --swarm "$description" --rank "$rank" --certificate "$certificate" "$@" \
+    "$P2POPT" node --swarm "$description" --rank "$rank" --key "$certificate" "$@" \
         >"$name.out" 2>"$name.err" &
     pid=$!
     started="$started $pid"

@@ -19,7 +19,7 @@ describe() {
 start() {
     rank=$1
     shift
-    (cd "$rank" && exec "$P2POPT" node --swarm ../swarm.yaml --output out --certificate "../s/node-$rank.cert_secret" "$@") \
+    (cd "$rank" && exec "$P2POPT" node --swarm ../swarm.yaml --output out --key "../s/node-$rank.cert_secret" "$@") \
         >"$rank.out" 2>"$rank.err" &
     eval "pid$rank=$!"
     started="$started $!"
@@ -43,7 +43,7 @@ calm() {
 check "three nodes run the study of their description, and log what they send" calm
 
 ask() {
-    "$P2POPT" status --json --swarm swarm.yaml --certificate s/node-0.cert_secret \
+    "$P2POPT" status --json --swarm swarm.yaml --key s/node-0.cert_secret \
         "$(grep -o "ipc://[^\" ]*" swarm.yaml | sed -n "$(($1 + 1))p")" >"status-$1.json"
 }
 returns() {

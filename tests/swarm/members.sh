@@ -21,7 +21,7 @@ describe() {
 }
 # node RANK [OPTION]...: start a site. $pidRANK is its process.
 node() {
-    (cd site$1 && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --certificate ../swarm/node-$1.cert_secret --output . --force \
+    (cd site$1 && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --key ../swarm/node-$1.cert_secret --output . --force \
         --allow-unmasked \
         --allow-missing --rank "$@" >log 2>&1) &
     eval "pid$1=$!"
@@ -94,7 +94,7 @@ check "a node reports only the shares that it has seen" sees_its_neighbours
 # If it also expires for a slow node, the swarm waits for the return of that node.
 problem=elastic-net:l1=0.05,l2=0.1,weights=samples
 begins_without_one() {
-    describe --min-nodes 3 --return-timeout 600 --round-timeout 2 --round-timeout-most 2 "$@" || return 1
+    describe --min-nodes 3 --return-timeout 600 --round-timeout 2 --max-round-timeout 2 "$@" || return 1
     for rank in 0 2 3; do node $rank; done
     wait_for 60 grep -q 'the rounds begin' site0/log && node 1
 }

@@ -14,7 +14,7 @@ describe() {
 node() {
     site=$1
     shift
-    "$P2POPT" node --swarm swarm.yaml --certificate $site/$site.cert --output $site "$@" >$site.out 2>$site.err &
+    "$P2POPT" node --swarm swarm.yaml --key $site/$site.cert --output $site "$@" >$site.out 2>$site.err &
     pid=$!
     started="$started $pid"
 }
@@ -22,7 +22,7 @@ node() {
 only_public() {
     describe --tolerance 1e-8 && is "$(ls s)" swarm.yaml files && is "$(grep -c signing-key: swarm.yaml)" 2 "signing keys" &&
         said swarm.yaml "$("$P2POPT" keygen --signing bonn/bonn.cert)" &&
-        said hints "p2popt node --swarm s/swarm.yaml --certificate bonn.cert_secret    # Köln, tcp://127.0.0.1:5601"
+        said hints "p2popt node --swarm s/swarm.yaml --key bonn.cert_secret    # Köln, tcp://127.0.0.1:5601"
 }
 check "init takes the public keys of the sites, and writes no secret" only_public
 
@@ -98,8 +98,8 @@ missing_site() {
 }
 check "status names a distant site that has not started" missing_site
 by_name() {
-    will_show "^node 1 (Köln): connecting" --swarm swarm.yaml --certificate ulm/ulm.cert Köln || return 1
-    "$P2POPT" status --swarm swarm.yaml --certificate ulm/ulm.cert kiel 2>err
+    will_show "^node 1 (Köln): connecting" --swarm swarm.yaml --key ulm/ulm.cert Köln || return 1
+    "$P2POPT" status --swarm swarm.yaml --key ulm/ulm.cert kiel 2>err
     is $? 2 status && said err "site kiel: expected a name or an endpoint that swarm.yaml has"
 }
 check "status takes the name of a site" by_name
@@ -144,7 +144,7 @@ refuses() {
 }
 mistakes() {
     "$P2POPT" keygen other.cert >/dev/null &&
-        refuses 1 "other.cert: no node of swarm.yaml has its key" node --swarm swarm.yaml --certificate other.cert &&
+        refuses 1 "other.cert: no node of swarm.yaml has its key" node --swarm swarm.yaml --key other.cert &&
         refuses 2 "it has a secret key" init --output t --site other.cert_secret &&
         refuses 2 "it has no public key" init --output t --site ulm.key &&
         refuses 2 "expected a readable file" init --output t --site absent.cert &&

@@ -52,7 +52,7 @@ direct_edges() {
     kill -9 $pid2 && ends $pid2 60 && behind all_proxy=socks5://site:wrong@192.168.1.1 &&
         logs_once 2 "wrong user or password" || return 1
     kill -9 $pid2 && ends $pid2 60 && behind all_proxy=$socks_gate && together &&
-        inside 2 env all_proxy=$socks_gate "$P2POPT" status --swarm swarm.yaml --certificate node-2.cert \
+        inside 2 env all_proxy=$socks_gate "$P2POPT" status --swarm swarm.yaml --key node-2.cert \
             tcp://198.51.100.1:5600 || return 1
     kill -9 $pid1 && ends $pid1 60 && site 1 ip netns exec "$space-1" env https_proxy=http://192.0.2.1 no_proxy=198.51.0.0/16 &&
         together && succeeds

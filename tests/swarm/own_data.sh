@@ -102,7 +102,7 @@ check "which accepts another order" robust area 000 "2 features"
 # Five sites with 100 rows. The last one has a row of 1e9, which must not decide the scaling.
 false_row() {
     pids=
-    "$P2POPT" init --nodes 5 --output five --tolerate 1 --rows 100,100,100,100,200 --shard own --rounds 60 \
+    "$P2POPT" init --nodes 5 --output five --max-byzantine 1 --rows 100,100,100,100,200 --shard own --rounds 60 \
         --data csv:label=y,scale=standard:t.csv --problem logistic:lambda=0.01 >hints 2>init.err || return 1
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" five/swarm.yaml >swarm.yaml
     for i in 0 1 2 3 4; do
@@ -114,7 +114,7 @@ false_row() {
                     print (false ? 1e9 : 50 * a) "," (false ? 1e9 : b) "," (a - b > 0)
                 }
             }' >$i/t.csv
-        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --certificate ../five/node-$i.cert_secret \
+        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --key ../five/node-$i.cert_secret \
             --output five --allow-unmasked) >$i.out 2>$i.err &
         pids="$pids $!"
         started="$started $!"

@@ -31,7 +31,7 @@ start() {
     pids='' ends=''
     for i in $(seq 0 $((nodes - 1))); do
         [ $i != "${doomed-}" ] || set -- "$@" --kill-after 2
-        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --certificate ../s/node-$i.cert_secret \
+        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --key ../s/node-$i.cert_secret \
             --output out --allow-unmasked "$@") >$i.out 2>$i.err &
         pids="$pids $!"
         started="$started $!"
@@ -112,7 +112,7 @@ replaces() {
 check "a study replaces the results of a swarm, but only with --force" replaces
 one_output() { "$P2POPT" solve all.csv --label ill --output one.json 2>err && said err "needs a folder" && test -f one.json; }
 check "a single file as the output gets the model" one_output
-robust() { here run --transport sim --tolerate 1 --rounds 50 && said out "errors: a robust aggregator" && ! grep p-value out; }
+robust() { here run --transport sim --max-byzantine 1 --rounds 50 && said out "errors: a robust aggregator" && ! grep p-value out; }
 check "a robust fit says that it is no maximum-likelihood fit" robust
 lacks_a_site() {
     describe 3 --problem logistic --method proximal-newton --topology star --tolerance auto && doomed=2 &&

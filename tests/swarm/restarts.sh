@@ -9,7 +9,7 @@ sed -i 's|tcp://127.0.0.1:|ipc://|' swarm.yaml
 # node RANK OPTION...: start a node. $pidRANK is its process.
 node() {
     : >"$1.log"
-    "$P2POPT" node --swarm swarm.yaml --certificate "node-$1.cert" --output "site$1" --force --json --rank "$@" \
+    "$P2POPT" node --swarm swarm.yaml --key "node-$1.cert" --output "site$1" --force --json --rank "$@" \
         >"$1.json" 2>"$1.log" &
     eval "pid$1=$!"
     started="$started $!"

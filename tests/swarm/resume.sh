@@ -261,7 +261,7 @@ node() {
     shift
     rm -f "$rank.err" # a wait must not find the lines of an earlier start
     "$P2POPT" node --swarm swarm.yaml --rank "$rank" --allow-missing \
-        --certificate "s/node-$rank.cert_secret" --checkpoint back \
+        --key "s/node-$rank.cert_secret" --checkpoint back \
         --checkpoint-every 100 --control "control-$rank" "$@" >"$rank.out" 2>"$rank.err" &
     pid=$!
     started="$started $pid"

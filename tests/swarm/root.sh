@@ -13,7 +13,7 @@ node() {
     description=$1 rank=$2
     shift 2
     "$P2POPT" node --swarm "$description" --rank "$rank" --allow-missing \
-        --certificate "first/node-$rank.cert_secret" \
+        --key "first/node-$rank.cert_secret" \
         --checkpoint saved --checkpoint-every 20 --output results "$@" >"node-$rank.out" 2>"node-$rank.err" &
     pid=$!
     started="$started $pid"

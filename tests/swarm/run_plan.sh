@@ -18,7 +18,7 @@ reaches_round_1() {
     ! grep -q allow-unmasked init.log || consent=--allow-unmasked
     for rank in 0 1 2 3; do
         : >$rank.log
-        "$P2POPT" node --swarm s/swarm.yaml --certificate s/node-$rank.cert_secret $consent >>$rank.log 2>&1 &
+        "$P2POPT" node --swarm s/swarm.yaml --key s/node-$rank.cert_secret $consent >>$rank.log 2>&1 &
         started="$started $!"
         [ $rank != 0 ] || pid0=$!
     done
@@ -43,7 +43,7 @@ check "so have seats and a game" has_plan "cold-vi, the step size is measured" -
 check "seats measure the step size" has_plan "acold, the step size is measured, and the run ends by the checks" --seats 8 $table
 check "seats keep L for a step size that decays" has_plan "follows from a formula, and the run ends after its rounds" \
     --seats 8 $table --method cold:schedule=inv,slope=100 --rounds 50
-check "a robust run waits for a plateau" has_plan "ends when the model has settled" --tolerate 1 $table
+check "a robust run waits for a plateau" has_plan "ends when the model has settled" --max-byzantine 1 $table
 check "cold keeps its options on a game" has_plan "cold-vi, the step size is given, and the run never ends" \
     $game --method cold:step=0.01 --rounds never
 check "dyna-cold names its form for games" has_plan 'method "dyna-cold" runs as "dyna-cold-vi"' $game --method dyna-cold
@@ -60,7 +60,7 @@ is_refused_or_runs() {
 }
 
 refused=0
-set -- "--tolerate 1" "--patience auto" "--seats 6" "--rounds never" "--min-nodes 3" "--every 10ms" "--batch 8" \
+set -- "--max-byzantine 1" "--straggler-timeout auto" "--seats 6" "--rounds never" "--min-nodes 3" "--round-duration 10ms" "--batch 8" \
     "--method cold:schedule=inv,slope=100" "$game"
 for first; do
     shift

@@ -5,7 +5,7 @@
 # site RANK
 site() {
     for run in 1 2 3 4 5; do
-        timeout 120 "$P2POPT" node --swarm swarm.yaml --rank "$1" --certificate "node-$1.cert_secret" \
+        timeout 120 "$P2POPT" node --swarm swarm.yaml --rank "$1" --key "node-$1.cert_secret" \
             --output "$1-$run" >"$1-$run.log" 2>&1 || return 1
     done
 }

@@ -23,7 +23,7 @@ done
 
 falls() { run $heart --rounds 50 "$@" && said run.json schedule=poly,total=50; }
 stays() { run $heart --rounds 50 "$@" && ! grep schedule=poly run.json; }
-check "the step size of byz-ef21 falls" falls --topology complete --tolerate 1 --tolerance 0.9
+check "the step size of byz-ef21 falls" falls --topology complete --max-byzantine 1 --tolerance 0.9
 check "so does that of robust-choco" falls --method robust-choco
 check "a given step size stays" stays --method cold --lr 0.1
 check "a published method keeps its rule" stays --method lead
@@ -41,7 +41,7 @@ learns_again() {
 }
 check "a resumed run learns again" learns_again
 check "also with cold" learns_again --method cold
-check "and with patience" learns_again --patience auto
+check "and with patience" learns_again --straggler-timeout auto
 
 # customers UNIT: the income is in this unit.
 customers() {
@@ -118,7 +118,7 @@ nodes_agree() {
     "$P2POPT" init --force --nodes 4 --topology ring --output s "$@" >/dev/null 2>&1 &&
         sed -i "s|tcp://127.0.0.1:|ipc://$work/|" s/swarm.yaml || return
     for rank in 0 1 2 3; do
-        (cd $rank && exec "$P2POPT" node --swarm ../s/swarm.yaml --certificate ../s/node-$rank.cert_secret $consent \
+        (cd $rank && exec "$P2POPT" node --swarm ../s/swarm.yaml --key ../s/node-$rank.cert_secret $consent \
             --force --json --output . >node.json 2>log) &
         started="$started $!"
     done

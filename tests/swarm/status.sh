@@ -11,7 +11,7 @@ node() {
     rank=$1
     shift
     "$P2POPT" node --swarm swarm.yaml --rank "$rank" --allow-missing \
-        --certificate "s/node-$rank.cert_secret" "$@" \
+        --key "s/node-$rank.cert_secret" "$@" \
         >"$rank.out" 2>"$rank.err" &
     pid=$!
     started="$started $pid"
@@ -51,7 +51,7 @@ check "the nodes in reach, the age of the checkpoint, and the exchanges" whole
 
 # As from another machine: with the description and any node's key pair. Node 0 is no friend of node 2's.
 abroad() {
-    "$P2POPT" status --json --swarm swarm.yaml --certificate s/node-2.cert "ipc://$work/$(port 0)" >abroad.json &&
+    "$P2POPT" status --json --swarm swarm.yaml --key s/node-2.cert "ipc://$work/$(port 0)" >abroad.json &&
         is "$(json rank <abroad.json)" 0 rank && is "$(json state <abroad.json)" running state
 }
 port() { sed -n "s|.*endpoint:.*/\([0-9]*\)\"|\1|p" swarm.yaml | sed -n "$(($1 + 1))p"; }
@@ -61,10 +61,10 @@ all_sites() {
 }
 check "one node shows all sites" all_sites node-1
 check "also those that are not its neighbours, and to another machine" \
-    all_sites --swarm swarm.yaml --certificate s/node-2.cert "ipc://$work/$(port 0)"
+    all_sites --swarm swarm.yaml --key s/node-2.cert "ipc://$work/$(port 0)"
 nobody_else() {
     "$P2POPT" keygen stranger.cert >stranger.key
-    "$P2POPT" status --swarm swarm.yaml --certificate stranger.cert "ipc://$work/$(port 0)" 2>stranger.err
+    "$P2POPT" status --swarm swarm.yaml --key stranger.cert "ipc://$work/$(port 0)" 2>stranger.err
     is $? 1 status && said stranger.err "no node of the swarm description has it"
 }
 check "nobody else can" nobody_else

@@ -137,7 +137,7 @@ check "three sites get all tables of a study with one ticket each" one_consent
 
 other_study() {
     sed -i 's/ + age$//' 1/mine-model/swarm.yaml || return 1
-    for rank in 0 1; do start $rank $rank p2popt node --swarm mine-model/swarm.yaml --certificate mine-model/site.cert; done
+    for rank in 0 1; do start $rank $rank p2popt node --swarm mine-model/swarm.yaml --key mine-model/site.cert; done
     logs 0 "study.*hash" && logs 1 "study.*hash"
 }
 check "the handshake refuses another study" other_study

@@ -28,14 +28,14 @@ awk -v work="$work" '/tcp:/ { sub(/tcp:[^" ]*/, seen++ ? "ipc://" work "/socket-
 node() {
     rank=$1
     shift
-    start "$rank" "$rank" p2popt node --swarm ../swarm.yaml --certificate "../swarm/node-$rank.cert_secret" --output out \
+    start "$rank" "$rank" p2popt node --swarm ../swarm.yaml --key "../swarm/node-$rank.cert_secret" --output out \
         --allow-unmasked "$@"
 }
 others_log() { logs 0 "node 2 has withdrawn until its next start: $1" && logs 1 "node 2 has withdrawn.*: $1"; }
 
 no_consent() {
     cp 2/mine.csv whole.csv && node 0 && node 1 && logs 0 "waiting for node 2" &&
-        start 2 2 p2popt node --swarm ../swarm.yaml --certificate ../swarm/node-2.cert_secret && exits 2 2 &&
+        start 2 2 p2popt node --swarm ../swarm.yaml --key ../swarm/node-2.cert_secret && exits 2 2 &&
         others_log "the run needs the consent" && logs 1 "waiting for node 2.*the run needs the consent"
 }
 check "the other sites learn that a site lacks the consent" no_consent
@@ -67,7 +67,7 @@ check "a site that is interrupted before the rounds says so" interrupted
 full_disk() {
     mkfifo pipe && start pipe . cat pipe && kill $pid0 && exits 0 0 || return 1
     start 2 2 sh -c 'trap "" XFSZ; exec "$@" 2>../pipe' sh p2popt node --swarm ../swarm.yaml \
-        --certificate ../swarm/node-2.cert_secret --output out --allow-unmasked
+        --key ../swarm/node-2.cert_secret --output out --allow-unmasked
     logs pipe "waiting for node" && prlimit --pid $pid2 --fsize=0 && node 0 && node 1 && exits 2 1 &&
         logs pipe "its sent log cannot be written" && others_log "it cannot use a file"
 }

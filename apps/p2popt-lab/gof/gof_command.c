@@ -238,7 +238,7 @@ static const command_option options[] = {
     { "transport", OPTION_TRANSPORT, "sim|inproc", "transport within this process [sim]" },
     { "swarm", OPTION_SWARM, "FILE", "a swarm description for the following keys" },
     { "rank", OPTION_RANK, "I", "run only node I, and connect to the other nodes" },
-    { "certificate", OPTION_CERTIFICATE, "FILE", "key pair of the node that --rank selects" },
+    { "key", OPTION_CERTIFICATE, "FILE", "key pair of the node that --rank selects" },
     PLUGIN_OPTION,
     { NULL, 0, NULL, NULL },
 };

@@ -165,7 +165,7 @@ settle(const gof_poll *poll, size_t diameter)
     char text[4][P2P_TEXT_MAX];
     const char *const keys[][2] = {
         { "method", text[0] },      { "compressor", text[1] }, { "aggregator", text[2] }, { "rounds", text[3] },
-        { "granularity", "model" }, { "part", "0" },           { "channel", "none" },     { "dtype", "f32" },
+        { "granularity", "model" }, { "chunk-size", "0" },     { "channel", "none" },     { "dtype", "f32" },
         { "tolerance", "0" },       { "batch", "0" },          { "report-every", "0" },
     };
 

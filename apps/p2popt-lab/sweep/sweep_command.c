@@ -35,7 +35,7 @@ static const command_option options[] = {
     { "output", OPTION_OUTPUT, "FILE", "table with tabs; an existing table is completed" },
     { "nodes", OPTION_NODES, "N", "number of nodes [from the topology]" },
     { "jobs", OPTION_JOBS, "N", "runs at a time [1]" },
-    SWARM_KEY("method", "METHOD", "the algorithm. With --tolerate, the default is auto [cold]"),
+    SWARM_KEY("method", "METHOD", "the algorithm. With --max-byzantine, the default is auto [cold]"),
     SWARM_KEY("compressor", "COMPRESSOR", "compression of the messages; auto: the default of the method [auto]"),
     SWARM_KEY("topology", "TOPOLOGY", NULL),
     OPTION_GROUP(GROUP_METHOD),
@@ -356,7 +356,7 @@ static char *
 default_method(const sweep *s, size_t combination)
 {
     for (size_t i = 0; i < s->count; i++)
-        if (strcmp(s->settings[i].name, "tolerate") == 0 &&
+        if (strcmp(s->settings[i].name, "max-byzantine") == 0 &&
             strcmp(s->settings[i].value[value_of(s, i, combination)], "0") != 0)
             return "--method=auto";
     return "--method=cold";

@@ -60,17 +60,17 @@ fill_tables(const command *self, getopt_tables *tables)
 
     tables->shorts[s++] = ':'; /* a missing argument is ':', and getopt_long prints nothing */
     for (int i = 0; (row = command_row(self, (size_t)i)) != NULL; i++) {
-        const option_names *names = option_names_of(row->name);
+        const option_names names = option_names_of(row->name);
 
         if (command_row_is_group(row))
             continue;
         assert(n + OTHER_NAMES_MAX < MAX_NAMES);
         tables->longs[n++] = (struct option){ row->name, argument_kind(row), NULL, FIRST_ROW + i };
-        for (const char *const *other = names->other; *other != NULL; other++)
+        for (const char *const *other = names.other; *other != NULL; other++)
             tables->longs[n++] = (struct option){ *other, argument_kind(row), NULL, FIRST_ROW + i };
-        if (names->letter != 0)
-            tables->shorts[s++] = names->letter;
-        if (names->letter != 0 && row->argument != NULL)
+        if (names.letter != 0)
+            tables->shorts[s++] = names.letter;
+        if (names.letter != 0 && row->argument != NULL)
             tables->shorts[s++] = ':';
     }
 }

@@ -52,11 +52,11 @@ command_row_needs_argument(const command_option *row)
 static bool
 is_named(const command_option *row, const char *word)
 {
-    const option_names *names = option_names_of(row->name);
+    const option_names names = option_names_of(row->name);
 
     if (word[1] != '-')
-        return word[1] == names->letter && word[2] == '\0';
-    for (const char *const *other = names->other; *other != NULL; other++)
+        return word[1] == names.letter && word[2] == '\0';
+    for (const char *const *other = names.other; *other != NULL; other++)
         if (strcmp(word + 2, *other) == 0)
             return true;
     return strcmp(word + 2, row->name) == 0;

@@ -122,7 +122,7 @@ data_file_read_quietly(p2p_data **out, const p2p_swarm *swarm, size_t nodes)
     const p2p_shard all = { sizeof all, nodes, P2P_ALL_RANKS, p2p_swarm_get(swarm, "shard") };
 
     return p2p_data_read_robustly(out, p2p_swarm_get(swarm, "data"), &all,
-                                  strtoul(p2p_swarm_get(swarm, "tolerate"), NULL, 10));
+                                  strtoul(p2p_swarm_get(swarm, "max-byzantine"), NULL, 10));
 }
 
 p2p_status
@@ -149,7 +149,7 @@ data_file_prepare(p2p_swarm *swarm, size_t *nodes)
     if (*nodes > 0 || !(p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_BY_COLUMN))
         return P2P_OK;
     /* With tolerate, the notices depend on the number of nodes, so the next reading reports them. */
-    if (strcmp(p2p_swarm_get(swarm, "tolerate"), "0") == 0)
+    if (strcmp(p2p_swarm_get(swarm, "max-byzantine"), "0") == 0)
         st = data_file_read_for(&data, swarm, 1);
     else
         st = data_file_read_quietly(&data, swarm, 1);

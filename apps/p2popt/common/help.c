@@ -65,7 +65,7 @@ print_usage(const command *self)
 static void
 print_option(const command_option *row)
 {
-    const char letter = option_names_of(row->name)->letter;
+    const char letter = option_names_of(row->name).letter;
     char name[LINE_SIZE];
 
     if (letter != 0)

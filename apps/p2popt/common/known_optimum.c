@@ -73,7 +73,8 @@ find_shipped(const p2p_swarm *swarm, const char *spec, char *path, size_t cap)
     FILE *rows;
     int found = 0;
 
-    if (strncmp(data, "sample:", 7) != 0 || !is_pooled(spec) || strcmp(p2p_swarm_get(swarm, "tolerate"), "0") != 0 ||
+    if (strncmp(data, "sample:", 7) != 0 || !is_pooled(spec) ||
+        strcmp(p2p_swarm_get(swarm, "max-byzantine"), "0") != 0 ||
         (p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_HOLDS_OUT))
         return false;
     if (p2p_data_locate(table, sizeof table, "optima/optima.csv") != P2P_OK || (rows = fopen(table, "re")) == NULL)

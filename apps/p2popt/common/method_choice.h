@@ -25,7 +25,7 @@ enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
     CHOSEN_KEY("batch", "chooses 16 for neural networks"), \
     OPTION_GROUP(GROUP_FAILURES), \
     CHOSEN_TIMEOUT("round-timeout"), \
-    CHOSEN_TIMEOUT("round-timeout-most"), \
+    CHOSEN_TIMEOUT("max-round-timeout"), \
     OPTION_GROUP(GROUP_NETWORK), \
     { "links", OPTION_LINKS, "RATE[,LATENCY]", "links for the timeouts and local steps of --method auto [" links "]" }
 /* clang-format on */

@@ -16,6 +16,7 @@ static const option_names table[] = {
     { "force", 'f', { "overwrite" } },
     { "help", 'h', { NULL } },
     { "jobs", 'j', { NULL } },
+    { "key", 0, { "certificate" } },
     { "label", 0, { "target" } },
     { "lr", 0, { "learning-rate", "step-size" } },
     { "method", 0, { "algorithm", "optimizer", "strategy" } },
@@ -35,14 +36,15 @@ static const option_names table[] = {
     { NULL, 0, { NULL } },
 };
 
-const option_names *
+option_names
 option_names_of(const char *name)
 {
+    const char *former_name = p2p_swarm_former_name(name);
     const option_names *row = table;
 
     while (row->name != NULL && strcmp(row->name, name) != 0)
         row++;
-    return row;
+    return former_name != NULL ? (option_names){ name, 0, { former_name } } : *row;
 }
 
 /* Members of structs, and functions. A key of the swarm description needs no row: its option has its name. */

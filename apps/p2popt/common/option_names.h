@@ -9,11 +9,11 @@ enum { OTHER_NAMES_MAX = 4 };
 typedef struct {
     const char *name;                       /* the long option */
     char letter;                            /* its short form; 0: none */
-    const char *other[OTHER_NAMES_MAX + 1]; /* its names in other tools. NULL ends the list */
+    const char *other[OTHER_NAMES_MAX + 1]; /* its names in other tools or in 0.6.0. NULL ends the list */
 } option_names;
 
 /** Returns the names of a long option. For most options, they are empty. */
-const option_names *option_names_of(const char *name);
+option_names option_names_of(const char *name);
 
 typedef struct {
     char s[8192];

@@ -8,7 +8,7 @@ enum { LISTED_MAX = 32 };
 p2p_status
 site_weights_find(site_weights *out, const p2p_swarm *swarm, const p2p_problem *problem, size_t nodes)
 {
-    *out = (site_weights){ .tolerated = strtoul(p2p_swarm_get(swarm, "tolerate"), NULL, 10) };
+    *out = (site_weights){ .tolerated = strtoul(p2p_swarm_get(swarm, "max-byzantine"), NULL, 10) };
     if (out->tolerated == 0)
         return P2P_OK;
     if ((out->of = calloc(nodes, sizeof *out->of)) == NULL)

@@ -1,4 +1,4 @@
-/* The weights of the sites in a swarm with --tolerate. Without this option, the functions do nothing. */
+/* The weights of the sites in a swarm with --max-byzantine. Without this option, the functions do nothing. */
 #ifndef SITE_WEIGHTS_H
 #define SITE_WEIGHTS_H
 

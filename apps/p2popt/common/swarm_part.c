@@ -83,7 +83,7 @@ swarm_part_check(swarm_part *self, const char *description)
         return p2p_fail(P2P_EINVAL, "--transport %s: with --rank, the endpoints determine the transport",
                         self->transport);
     if (self->rank < 0 && self->certificate != NULL)
-        return p2p_fail(P2P_EINVAL, "--certificate %s: needs --swarm FILE with its key", self->certificate);
+        return p2p_fail(P2P_EINVAL, "--key %s: needs --swarm FILE with its key", self->certificate);
     return P2P_OK;
 }
 

@@ -60,8 +60,8 @@ static const struct {
                    "Node 3 of the eight sites attacks. It sends the opposite of its vector, and the others trust it.",
                    UNDER_ATTACK " --topology complete", ON_PROCESSES, is_harmed },
     [DEFENDED] = { "defended", "attack", "byz-ef21",
-                   "The same attack meets a swarm that tolerates one Byzantine node.", UNDER_ATTACK " --tolerate 1",
-                   ON_PROCESSES, is_protected },
+                   "The same attack meets a swarm that tolerates one Byzantine node.",
+                   UNDER_ATTACK " --max-byzantine 1", ON_PROCESSES, is_protected },
 };
 
 static void P2P_PRINTF(2, 3) print_text(int indent, const char *format, ...)

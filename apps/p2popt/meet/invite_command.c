@@ -134,8 +134,8 @@ take_option(invite_request *p, p2p_swarm *swarm, int opt)
 static const char *
 option_beyond_study(const invite_request *p, int has_label)
 {
-    static const char *const harmless[] = { "name",          "connect-timeout",    "return-timeout",
-                                            "round-timeout", "round-timeout-most", "problem",
+    static const char *const harmless[] = { "name",          "connect-timeout",   "return-timeout",
+                                            "round-timeout", "max-round-timeout", "problem",
                                             "data" };
     const size_t count = sizeof harmless / sizeof *harmless - (has_label ? 0 : 2);
     const char *key;

@@ -23,7 +23,7 @@ enum {
     { "name", OPTION_SITE_NAME, "NAME", "name of this site, in logs and in the model [the name of the machine]" }, \
     { "yes", OPTION_SITE_YES, NULL, yes }, \
     { "output", OPTION_SITE_OUTPUT, "DIR", "folder for the description, the key and the model [FILE-model, or site]" }, \
-    { "certificate", OPTION_SITE_KEY, "FILE", "key pair of this site, from p2popt keygen [a new one]" }, \
+    { "key", OPTION_SITE_KEY, "FILE", "key pair of this site, from p2popt keygen [a new one]" }, \
     { "expect", OPTION_SITE_EXPECT, "KEY|FILE", "public key of another site; repeat it to name all of them" }, \
     FORCE_OPTION, \
     WEB_OPTION(OPTION_NODE_WEB), \
@@ -47,7 +47,7 @@ enum {
 typedef struct {
     const command *cmd;
     const char *output;
-    const char *key; /* the argument of --certificate, or NULL */
+    const char *key; /* the argument of --key, or NULL */
     int yes;
     int resumes; /* the meeting has ended earlier, so only the node starts */
     site_run run;

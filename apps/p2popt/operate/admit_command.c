@@ -13,7 +13,7 @@ enum { OPTION_REMOVE = 256, OPTION_CERTIFICATE, OPTION_CONTROL };
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     { "remove", OPTION_REMOVE, "NAME|RANK", "empty the seat of this member of the swarm in DIR" },
-    { "certificate", OPTION_CERTIFICATE, "FILE", "with --remove: the admitting key [that of DIR]" },
+    { "key", OPTION_CERTIFICATE, "FILE", "with --remove: the admitting key [that of DIR]" },
     { "control", OPTION_CONTROL, "FILE", "with --remove: the socket of the node of this site [DIR/control]" },
     { NULL, 0, NULL, NULL },
 };
@@ -96,8 +96,7 @@ run(int argc, char **argv)
     if (member != NULL)
         return remove_member(argv[optind], member, certificate, control);
     if (certificate != NULL || control != NULL)
-        return command_usage_error(self, "--%s does nothing without --remove",
-                                   control != NULL ? "control" : "certificate");
+        return command_usage_error(self, "--%s does nothing without --remove", control != NULL ? "control" : "key");
     if (optind == argc)
         return command_usage_error(self, "expected an ENDPOINT for each node to update, found none");
     for (int i = optind; i < argc; i++) {

@@ -273,7 +273,7 @@ check_program(p2p_swarm *swarm, const p2p_identity *identity, unsigned flags)
 static p2p_status
 check_programs(p2p_swarm *swarm, const p2p_identity *identity)
 {
-    static const char *const keys[] = { "tolerate", "patience", "seats", "every" };
+    static const char *const keys[] = { "max-byzantine", "straggler-timeout", "seats", "round-duration" };
     static const unsigned kinds[] = { P2P_PROBLEM_UPDATES, P2P_PROBLEM_GAME, 0 };
     bool is_refused = false;
 
@@ -432,13 +432,11 @@ print_certificate(const init_request *p, const p2p_swarm *swarm, size_t rank, FI
     const char *file = p->sites.count > 0 ? p->sites.of[rank].file : NULL;
 
     if (p->sites.count == 0)
-        fprintf(out, " --certificate %s/node-%s.cert_secret", shell_quoted(p->output).s,
-                site_file_name(swarm, rank).s);
+        fprintf(out, " --key %s/node-%s.cert_secret", shell_quoted(p->output).s, site_file_name(swarm, rank).s);
     else if (file == NULL)
-        fputs(" --certificate FILE", out);
+        fputs(" --key FILE", out);
     else
-        fprintf(out, " --certificate %s_secret",
-                shell_quoted(strrchr(file, '/') != NULL ? strrchr(file, '/') + 1 : file).s);
+        fprintf(out, " --key %s_secret", shell_quoted(strrchr(file, '/') != NULL ? strrchr(file, '/') + 1 : file).s);
 }
 
 static void

@@ -1022,9 +1022,9 @@ const command node_command = {
     .options = node_options,
     .run = run,
     .examples = { { "Run node 0 of a swarm that p2popt init has prepared",
-                    "p2popt node --swarm swarm.yaml --certificate node-0.cert_secret" },
+                    "p2popt node --swarm swarm.yaml --key node-0.cert_secret" },
                   { "Name the folder of the model, and continue after a restart",
-                    "p2popt node --swarm swarm.yaml --certificate node-0.cert_secret --output result "
+                    "p2popt node --swarm swarm.yaml --key node-0.cert_secret --output result "
                     "--checkpoint saved --resume-if-any" } },
     .operands = "FILE",
 };

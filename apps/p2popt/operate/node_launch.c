@@ -147,8 +147,7 @@ read_description(node_launch *self, const char *path)
     if (st != P2P_OK)
         exit(command_failure(&self->command, st));
     if (p2p_swarm_size(self->swarm) > 0)
-        exit(command_usage_error(&self->command,
-                                 "--certificate is missing; a swarm without keys needs --rank instead"));
+        exit(command_usage_error(&self->command, "--key is missing; a swarm without keys needs --rank instead"));
     command_no_operands(&self->command, self->argc, self->argv);
     self->choice.method = "described";
 }

@@ -13,7 +13,7 @@
 const command_option node_options[] = {
     OPTION_GROUP(GROUP_COMMON),
     { "swarm", OPTION_NODE_SWARM, "FILE", "the swarm description (required without a launcher)" },
-    { "certificate", OPTION_NODE_CERTIFICATE, "FILE", "the node's key pair [the only one beside the description]" },
+    { "key", OPTION_NODE_CERTIFICATE, "FILE", "the node's key pair [the only one beside the description]" },
     { "output", OPTION_NODE_OUTPUT, "DIR",
       "folder for model.json and the reports [result-NAME beside the certificate]" },
     WEB_OPTION(OPTION_NODE_WEB),
@@ -32,7 +32,7 @@ const command_option node_options[] = {
     SAVING_OPTIONS,
     ALLOW_MISSING_OPTION(OPTION_NODE_ALLOW_MISSING),
     OPTION_GROUP(GROUP_NETWORK),
-    { "rank", OPTION_NODE_RANK, "I", "rank of this node, from 0 [the node that has the key of --certificate]" },
+    { "rank", OPTION_NODE_RANK, "I", "rank of this node, from 0 [the node that has the key of --key]" },
     { "metrics-listen", OPTION_NODE_METRICS_LISTEN, "[ADDRESS:]PORT", "serve metrics to Prometheus [127.0.0.1]" },
     OPTION_GROUP(GROUP_BYZANTINE),
     { "byzantine", OPTION_NODE_BYZANTINE, "ATTACK[@NODES]",
@@ -179,8 +179,7 @@ take_launcher(node_request *self, int argc, char **argv)
     node_launch *launch = &self->launch;
 
     if (self->listen != NULL || self->listen_fd > 0)
-        exit(
-            command_usage_error(&launch->command, "--listen needs --certificate; under a launcher, use --interface"));
+        exit(command_usage_error(&launch->command, "--listen needs --key; under a launcher, use --interface"));
     node_launch_find(launch, self->description, argc, argv);
     self->is_launched = 1;
     self->rank = launch->launcher.rank;
@@ -201,7 +200,7 @@ check_files(node_request *self, int argc, char **argv)
     if (option != NULL)
         exit(command_usage_error(cmd,
                                  "--%s is for a start by a launcher: expected no --%s, or the settings in --swarm",
-                                 option, self->certificate != NULL ? "certificate" : "rank"));
+                                 option, self->certificate != NULL ? "key" : "rank"));
     if (optind < argc)
         self->table = argv[optind++];
     command_no_operands(cmd, argc, argv);
@@ -225,7 +224,7 @@ node_request_read(node_request *self, const command *node, int argc, char **argv
     if (self->description != NULL && self->rank == NO_RANK && self->certificate == NULL)
         self->certificate = certificate_find(self->description);
     if (self->site.dry_run && self->rank == NO_RANK && self->certificate == NULL)
-        exit(command_usage_error(cmd, "--dry-run: needs --swarm, and --certificate or --rank"));
+        exit(command_usage_error(cmd, "--dry-run: needs --swarm, and --key or --rank"));
     if (self->rank == NO_RANK && self->certificate == NULL)
         take_launcher(self, argc, argv);
     else

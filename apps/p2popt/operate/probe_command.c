@@ -141,9 +141,9 @@ set_up(const probing *self)
     char method[64], rounds[32];
     const char *const keys[][2] = {
         { "method", method },       { "rounds", rounds },    { "compressor", "identity" },
-        { "granularity", "model" }, { "part", "0" },         { "aggregator", "mean" },
+        { "granularity", "model" }, { "chunk-size", "0" },   { "aggregator", "mean" },
         { "channel", "none" },      { "dtype", "f64" },      { "tolerance", "0" },
-        { "batch", "0" },           { "report-every", "1" }, { "round-timeout-most", "1h" },
+        { "batch", "0" },           { "report-every", "1" }, { "max-round-timeout", "1h" },
         { "round-timeout", "1h" },
     };
 
@@ -312,8 +312,8 @@ print(const probing *self, const link_figures *f)
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     { "swarm", OPTION_SWARM, "FILE", "the swarm description" },
-    { "rank", OPTION_RANK, "I", "rank of this node; start the others on their machines [by --certificate]" },
-    { "certificate", OPTION_CERTIFICATE, "FILE", "the node's key pair [the only one beside the description]" },
+    { "rank", OPTION_RANK, "I", "rank of this node; start the others on their machines [by --key]" },
+    { "key", OPTION_CERTIFICATE, "FILE", "the node's key pair [the only one beside the description]" },
     { "json", OPTION_JSON, NULL, "print one JSON object" },
     PLUGIN_OPTION,
     OPTION_GROUP("Measurement"),
@@ -394,7 +394,7 @@ const command probe_command = {
     .options = options,
     .run = run,
     .examples = { { "Measure the links of node 0, while the other nodes do the same",
-                    "p2popt probe --swarm swarm.yaml --certificate node-0.cert_secret" },
+                    "p2popt probe --swarm swarm.yaml --key node-0.cert_secret" },
                   { "Try it on a simulated link",
                     "p2popt probe --nodes 2 --transport sim:latency=10ms,bandwidth=8Mbps" } },
 };

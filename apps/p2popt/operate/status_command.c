@@ -387,10 +387,10 @@ run(int argc, char **argv)
     if (swarm == NULL && stat(argv[optind], &about) == 0 && S_ISREG(about.st_mode))
         return command_usage_error(self,
                                    "%s is no socket of a node's --control. With a swarm description, give --web FILE "
-                                   "for all nodes, or --swarm FILE --certificate KEY ENDPOINT for one",
+                                   "for all nodes, or --swarm FILE --key KEY ENDPOINT for one",
                                    argv[optind]);
     if (certificate != NULL && swarm == NULL)
-        return command_usage_error(self, "--certificate: needs --swarm FILE");
+        return command_usage_error(self, "--key: needs --swarm FILE");
     if (certificate == NULL && swarm != NULL)
         certificate = certificate_find(swarm);
     st = all ? ask_all(swarm, certificate, argv[optind], &answer)
@@ -413,15 +413,14 @@ static const command_option options[] = {
     OPTION_GROUP("Over the network"),
     { "swarm", OPTION_SWARM, "FILE",
       "ask over the network: the description that has ENDPOINT, or a site of that name" },
-    { "certificate", OPTION_CERTIFICATE, "FILE",
-      "key pair of any node of that swarm [the only one beside the description]" },
+    { "key", OPTION_CERTIFICATE, "FILE", "key pair of any node of that swarm [the only one beside the description]" },
     PLUGIN_OPTION,
     { NULL, 0, NULL, NULL },
 };
 const command status_command = {
     .name = "status",
     .summary = "Show the state of a running node",
-    .usage = "[OPTION]... ENDPOINT\n--web [ADDRESS] [--certificate FILE] SWARM",
+    .usage = "[OPTION]... ENDPOINT\n--web [ADDRESS] [--key FILE] SWARM",
     .options = options,
     .run = run,
     .examples = { { "Ask the node that runs with --control node.control", "p2popt status node.control" },

@@ -44,13 +44,13 @@ find_identity(own_node *self, const char *description)
         snprintf(path, sizeof path, "%.*snode-%s.cert_secret", slash != NULL ? (int)(slash + 1 - description) : 0,
                  description, site_file_name(self->swarm, i).s);
         if (access(path, R_OK) == 0) {
-            fprintf(stderr, "p2popt status: notice: using %s. --certificate selects another key pair\n", path);
+            fprintf(stderr, "p2popt status: notice: using %s. --key selects another key pair\n", path);
             return read_identity(self, path);
         }
     }
     if (only != NULL)
         return read_identity(self, only);
-    return p2p_fail(P2P_EINVAL, "%s: its folder has no node-I.cert_secret: expected --certificate FILE", description);
+    return p2p_fail(P2P_EINVAL, "%s: its folder has no node-I.cert_secret: expected --key FILE", description);
 }
 
 static p2p_status
@@ -82,7 +82,7 @@ take_identity(own_node *self, const char *description, const char *certificate)
         return certificate != NULL ? read_identity(self, certificate) : find_identity(self, description);
     if (certificate == NULL)
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "%s: security %s has no encryption: expected security curve, or no --certificate",
+    return p2p_fail(P2P_EINVAL, "%s: security %s has no encryption: expected security curve, or no --key",
                     description, security);
 }
 

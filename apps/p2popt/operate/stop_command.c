@@ -89,8 +89,7 @@ stop_members(const p2p_swarm *swarm, const p2p_identity *identity)
         if (st != P2P_OK)
             status = command_failure(&stop_command, st);
     }
-    return asked ? status
-                 : command_usage_error(&stop_command, "--certificate: expected the key pair of a node of the swarm");
+    return asked ? status : command_usage_error(&stop_command, "--key: expected the key pair of a node of the swarm");
 }
 
 static int
@@ -124,7 +123,7 @@ run(int argc, char **argv)
     while ((opt = command_next_option(self, argc, argv)) != -1)
         *(opt == OPTION_SWARM ? &swarm : &certificate) = optarg;
     if (certificate != NULL && swarm == NULL)
-        return command_usage_error(self, "--certificate: needs --swarm FILE");
+        return command_usage_error(self, "--key: needs --swarm FILE");
     if ((swarm != NULL) == (optind < argc))
         return command_usage_error(self, "expected either --swarm FILE or the ENDPOINT of a node");
     if (swarm != NULL)
@@ -140,8 +139,7 @@ run(int argc, char **argv)
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     { "swarm", OPTION_SWARM, "FILE", "the swarm description, to reach the node over the network" },
-    { "certificate", OPTION_CERTIFICATE, "FILE",
-      "key pair of the node that is asked (if and only if security is curve)" },
+    { "key", OPTION_CERTIFICATE, "FILE", "key pair of the node that is asked (if and only if security is curve)" },
     PLUGIN_OPTION,
     { NULL, 0, NULL, NULL },
 };
@@ -149,7 +147,7 @@ static const command_option options[] = {
 const command stop_command = {
     .name = "stop",
     .summary = "Stop all nodes of a running swarm",
-    .usage = "--swarm FILE [--certificate FILE]\nENDPOINT...",
+    .usage = "--swarm FILE [--key FILE]\nENDPOINT...",
     .options = options,
     .run = run,
     .examples = { { "Stop the swarm of the node that runs with --control node.control", "p2popt stop node.control" },

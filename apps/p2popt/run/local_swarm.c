@@ -204,7 +204,7 @@ write_words(node_words *w, const child *c, const int *fds)
     snprintf(w->report_fd, sizeof w->report_fd, "%d", fds[REPORT_FD]);
     if (self->secured) {
         snprintf(w->certificate, sizeof w->certificate, INHERITED "%d", fds[KEY_FD]);
-        w->argv[n++] = "--certificate";
+        w->argv[n++] = "--key";
         w->argv[n++] = w->certificate;
     }
     if (self->byzantine != NULL) {

@@ -1,4 +1,4 @@
-/* The local steps of each node and its share of time in them, if the swarm has the key `every`. */
+/* The local steps of each node and its share of time in them, if the swarm has the key `round-duration`. */
 #ifndef SITE_WORK_H
 #define SITE_WORK_H
 

@@ -253,7 +253,7 @@ defend(const tuner *self)
     static const char rule[] = "arc|trimmed-mean";
     const tune_request *request = self->request;
 
-    if (!swarm_arguments_given("aggregator") && !swarm_arguments_given("tolerate")) {
+    if (!swarm_arguments_given("aggregator") && !swarm_arguments_given("max-byzantine")) {
         fprintf(stderr, "p2popt tune: notice: the trials use --aggregator '%s'\n", rule);
         P2P_TRY(p2p_swarm_set(request->swarm, "aggregator", rule));
     }

@@ -3,7 +3,7 @@
  * Examples are noise for privacy, attacks for tests, and a recorder.
  *
  * Filters do not see P2P_NUMBER, a basis, the first model, means, kept data, or the state for a node that rejoins.
- * The swarm key `patience` refuses all filters. Methods with P2P_SUMMED accept only P2P_FILTER_SELF.
+ * The swarm key `straggler-timeout` refuses all filters. Methods with P2P_SUMMED accept only P2P_FILTER_SELF.
  * At the root of P2P_EACH, `change` needs this flag, too.
  */
 #ifndef P2POPT_FILTER_H

@@ -61,15 +61,15 @@ typedef struct {
     double weight;       /* w_ij; 0: the edge is down, and the other members are not set */
     p2p_view own, other; /* the references of the two ends, with the messages of this stage */
     float own_tags[P2P_TAGS_MAX], other_tags[P2P_TAGS_MAX];
-    int is_late; /* with `patience`: this stage completes no exchange on the edge, so it has no tags and no gain */
-    double dual_gain; /* m->dual_gain, on which both ends agree also with `patience` */
+    int is_late; /* with `straggler-timeout`: this stage completes no exchange on the edge, so it has no tags and no gain */
+    double dual_gain; /* m->dual_gain, on which both ends agree also with `straggler-timeout` */
     /* Factor of d_ij in d_i, also if the edge is down. It is 1, but with noisy gradients it falls while the edge is silent. */
     double trust;
 } p2p_edge;
 
 /**
  * Describe the edges of gossip with references, for a method that weights each entry itself. Call this once in `receive`,
- * instead of a Laplacian. With `patience`, each such collective needs the call.
+ * instead of a Laplacian. With `straggler-timeout`, each such collective needs the call.
  *
  * @param edges set to an array with one entry for each neighbour. It is valid until `receive` returns.
  * @param count set to its length.

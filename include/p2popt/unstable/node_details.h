@@ -79,7 +79,7 @@ P2P_API int p2p_node_publishes(const p2p_node *self);
 P2P_API p2p_status p2p_node_check_successor(p2p_node *self, const p2p_node_config *config, p2p_data **rows);
 
 /** The end of the notice about a slow site or link, if patience would help. */
-#define P2P_PATIENCE_ADVICE "with patience=auto, the rounds continue without late neighbours"
+#define P2P_PATIENCE_ADVICE "with straggler-timeout=auto, the rounds continue without late neighbours"
 
 /** Returns 1 if an own loop is asked for the gradient at the point of a check. It may then add its value to the check. */
 P2P_API int p2p_node_wants_value(const p2p_node *self);
@@ -226,7 +226,7 @@ P2P_API int p2p_node_mean_has(p2p_node *self, size_t rank);
  *
  * @param size  of the step, such as its learning rate: 0 to 1e30. The merge divides the update by the sum of the sizes.
  * @param due   set to 1 if no further step fits into the round, else to 0.
- * @return P2P_OK; P2P_EINVAL: invalid size, the swarm has no key `every`, the own loop has g, or the node does not
+ * @return P2P_OK; P2P_EINVAL: invalid size, the swarm has no key `round-duration`, the own loop has g, or the node does not
  *         wait for all layers of a gradient.
  */
 P2P_API p2p_status p2p_node_local_step(p2p_node *self, double size, int *due);

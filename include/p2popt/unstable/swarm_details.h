@@ -46,6 +46,9 @@ typedef struct {
 /** The usage of entry `index` of p2p_swarm_options(). */
 P2P_API p2p_key_usage p2p_swarm_key_usage(size_t index);
 
+/** Returns the former name of a renamed setting, which the library still accepts, or NULL if the setting has none. */
+P2P_API const char *p2p_swarm_former_name(const char *key);
+
 /**
  * Number f of Byzantine nodes that the aggregator tolerates. It is 0 for the mean, and without memory.
  * For a rule without the option f, it depends on the topology (p2popt-swarm(5)), and is 1 until that is built.
@@ -54,7 +57,7 @@ P2P_API size_t p2p_swarm_tolerated(const p2p_swarm *self);
 
 /**
  * Get the weights that a swarm with the key tolerate gives to its sites. They follow the key rows, or else the shards
- * of a common file. Otherwise they are equal. The largest ones are cut, so that `tolerate` sites hold less than half.
+ * of a common file. Otherwise they are equal. The largest ones are cut, so that `max-byzantine` sites hold less than half.
  *
  * @param problem the function of one node, which knows the sizes of all shards. It may be NULL.
  * @param weights gets `nodes` numbers, which add up to 1.

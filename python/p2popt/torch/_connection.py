@@ -39,8 +39,8 @@ class Connection:
     def __init__(
         self, optimizer: torch.optim.Optimizer, model: torch.nn.Module, swarm: Swarm, options: Options
     ) -> None:
-        if swarm["patience"] != "never":
-            raise ValueError(f"patience={swarm['patience']}: the optimizer needs common rounds: expected never")
+        if swarm["straggler-timeout"] != "none":
+            raise ValueError(f"straggler-timeout={swarm['straggler-timeout']}: the optimizer needs common rounds: expected none")
         self.optimizer, self.rank = optimizer, swarm.rank
         self.replica: Replica | None = None
         self.loop_end = LoopEnd(swarm.rank, "optimizer.round")

@@ -31,8 +31,8 @@ def check_swarm(swarm: Swarm) -> None:
     chosen = swarm.with_defaults(method="sgd", topology="complete")
     if lib.p2p_swarm_tolerated(swarm.handle) > 0:
         setting, purpose = f"aggregator {swarm['aggregator']}", "to tolerate Byzantine nodes"
-    elif float(swarm["every"]) > 0:
-        setting, purpose = f"every {swarm['every']} s", "for local steps"
+    elif float(swarm["round-duration"]) > 0:
+        setting, purpose = f"every {swarm['round-duration']} s", "for local steps"
     elif canonical_spec(chosen, "method") != "sgd":
         setting, purpose = f"method {swarm['method']}", "for other methods"
     elif canonical_spec(chosen, "topology") != "complete":

@@ -85,7 +85,7 @@ class Replica:
         statistics, tables = classify_buffers(model) if options.buffers == "mean" else ([], [])
         self.steps = 0  # local steps in this round
         self._work = 0.0  # the sum of their sizes, if the time ends a round
-        self._optimizer, self._paced = optimizer, float(swarm["every"]) > 0
+        self._optimizer, self._paced = optimizer, float(swarm["round-duration"]) > 0
         self.running = True
         self._vector = vector = Vector(trained)
         vector.store()

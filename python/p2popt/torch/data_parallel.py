@@ -83,7 +83,7 @@ class DataParallel:
 
     Raises:
         InvalidArgument: an argument is outside its range, or the model has lazy parameters or no trained ones.
-        NotSupported: the model is sharded, or the description has `tolerate`, `every`, a method or a topology.
+        NotSupported: the model is sharded, or the description has `max_byzantine`, `every`, a method or a topology.
     """
 
     def __init__(

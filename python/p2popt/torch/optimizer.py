@@ -24,15 +24,15 @@ def _forwarded(name: str) -> property:
 
 
 def _schedule(swarm: Swarm, every: int | str | None) -> tuple[Swarm, int | None]:
-    """Return the swarm, and the steps in a round. None: the default, or the time of the swarm key `every`."""
+    """Return the swarm, and the steps in a round. None: the default, or the time of the swarm key `round_duration`."""
     if isinstance(every, str) and every[-1:].isalpha():
-        swarm = swarm.replace(every=every)
+        swarm = swarm.replace(round_duration=every)
     elif every is not None and not (isinstance(every, int) and every >= 1):
         raise InvalidArgument(f"every={every!r}: expected a whole number of at least 1, or a time such as '30s'")
-    if float(swarm["every"]) == 0:
+    if float(swarm["round-duration"]) == 0:
         return swarm, every if isinstance(every, int) else None
     if isinstance(every, int):
-        raise InvalidArgument(f"every={every}, and the swarm key every={swarm['every']}s: expected one of them")
+        raise InvalidArgument(f"every={every}, and the swarm key round_duration={swarm['round-duration']}s: expected one of them")
     return swarm, None
 
 
@@ -53,7 +53,7 @@ class Optimizer(torch.optim.Optimizer):
         model: the module of these parameters, with equal shapes at all nodes.
         swarm: the description, with the rank or the key of this node. By default, the rounds have no limit.
         every: number of steps in a round, at least 1. Or a time such as "30s", which each node fills with steps.
-            The default method is then local-sgd. Default: the swarm key `every`, or else 4 steps for the gossip of COLD,
+            The default method is then local-sgd. Default: the swarm key `round_duration`, or else 4 steps for the gossip of COLD,
             and one for other methods.
         buffers: "mean" averages vectors of statistics after each round, as those of batch normalisation. Other
             buffers are copied at the start. "local" leaves all buffers to each node.

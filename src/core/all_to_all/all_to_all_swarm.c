@@ -27,16 +27,11 @@ p2pi_all_to_all_swarm_describe(p2p_swarm *self, const char *purpose, size_t long
 {
     char method[P2PI_SPEC_MAX];
     /* The node has one entry of 4 bytes for each page, and never ends by itself. */
-    const char *const keys[][2] = { { "method", method },
-                                    { "topology", "complete" },
-                                    { "compressor", "identity" },
-                                    { "granularity", "model" },
-                                    { "layer", "" },
-                                    { "dtype", "f32" },
-                                    { "part", "4" },
-                                    { "rounds", "4000000000" },
-                                    { "tolerance", "0" },
-                                    { "search", "no" } };
+    const char *const keys[][2] = {
+        { "method", method }, { "topology", "complete" }, { "compressor", "identity" }, { "granularity", "model" },
+        { "layer", "" },      { "dtype", "f32" },         { "chunk-size", "4" },        { "rounds", "4000000000" },
+        { "tolerance", "0" }, { "search", "no" }
+    };
 
     P2P_TRY(p2pi_all_to_all_method_register());
     snprintf(method, sizeof method, P2PI_ALL_TO_ALL_METHOD ":purpose=(%s),longest=%zu", purpose, longest);

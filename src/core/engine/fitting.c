@@ -138,7 +138,8 @@ fits_patience(const p2pi_part *part)
 
     if (obstacle == NULL)
         return P2P_OK;
-    return p2p_fail(P2P_ENOTSUP, "`patience` does not work with method \"%s\": %s", part->setting.method, obstacle);
+    return p2p_fail(P2P_ENOTSUP, "`straggler-timeout` does not work with method \"%s\": %s", part->setting.method,
+                    obstacle);
 }
 
 p2p_status

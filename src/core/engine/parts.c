@@ -367,7 +367,7 @@ p2pi_parts_init(p2pi_parts *self, const p2pi_engine_config *config, p2p_vec x, p
         p2pi_hop_is_layered(&self->at[0]->comm.hop))
         return divide(self, *config, (vectors){ x, g, 0, NULL }, arena); /* an own loop reports single layers */
     if (config->part > 0)
-        p2p_warn(&self->at[0]->context, "method \"%s\": part=%zu has no effect, because %s needs whole vectors",
+        p2p_warn(&self->at[0]->context, "method \"%s\": chunk-size=%zu has no effect, because %s needs whole vectors",
                  config->table->entry.name, config->part, why);
     return P2P_OK;
 }

@@ -68,6 +68,9 @@ p2p_status p2pi_swarm_unknown(const char *key, const char *further);
 /** Read a description from text. path appears in errors. */
 p2p_status p2pi_swarm_parse(p2p_swarm **out, const char *path, const uint8_t *text, size_t len);
 
+/** Returns the row of p2p_swarm_options() that has this name or former name, or NULL. */
+const p2p_option *p2pi_swarm_find(const char *key);
+
 /** Returns true if the key was set, and false if it has its default. */
 bool p2pi_swarm_is_given(const p2p_swarm *self, const char *key);
 

@@ -51,6 +51,17 @@ static const struct {
 #undef P2PI_KEY
 };
 
+/*
+ * Settings that had another name in 0.6.0. The former names must keep working, because compiled programs pass them as
+ * strings and existing files contain them. The section "Options" of p2popt(1) lists them.
+ */
+static const struct {
+    const char *name, *former_name;
+} renamed_keys[] = {
+    { "chunk-size", "part" },      { "max-byzantine", "tolerate" },     { "max-round-timeout", "round-timeout-most" },
+    { "round-duration", "every" }, { "straggler-timeout", "patience" },
+};
+
 static const p2p_entry description_entry = { "swarm", NULL, NULL, keys, sizeof(p2pi_description) };
 
 /* Returns the member that holds the parsed value of a key, or NULL if the key has no spec. */
@@ -65,11 +76,12 @@ spec_of(const p2pi_description *v, const p2p_option *key)
 static p2p_status
 read_patience(const char *text, double *seconds)
 {
-    if (strcmp(text, "never") == 0 || strcmp(text, "auto") == 0)
+    if (strcmp(text, "none") == 0 || strcmp(text, "auto") == 0)
         *seconds = text[0] == 'n' ? INFINITY : NAN;
     else if (!p2pi_quantity_read(P2P_TIME, text, seconds) || !(*seconds >= 0))
         return p2p_fail(P2P_EINVAL,
-                        "description \"swarm\": patience=%.80s: expected never, auto or a time such as 50ms", text);
+                        "description \"swarm\": straggler-timeout=%.80s: expected none, auto or a time such as 50ms",
+                        text);
     return P2P_OK;
 }
 
@@ -85,7 +97,7 @@ store(p2p_swarm *self, size_t i, const char *value)
 
     if (is_spec)
         P2P_TRY(p2p_spec_parse(key.key, value, &spec));
-    if (strcmp(key.key, "patience") == 0) {
+    if (strcmp(key.key, "straggler-timeout") == 0) {
         P2P_TRY(read_patience(value, &patience));
         self->values.patience_seconds = patience;
     }
@@ -199,9 +211,21 @@ check_value(const p2p_option *key, const char *value)
     return P2P_OK;
 }
 
-static const p2p_option *
-find(const char *key)
+const char *
+p2p_swarm_former_name(const char *key)
 {
+    for (size_t i = 0; key != NULL && i < sizeof renamed_keys / sizeof *renamed_keys; i++)
+        if (strcmp(key, renamed_keys[i].name) == 0)
+            return renamed_keys[i].former_name;
+    return NULL;
+}
+
+const p2p_option *
+p2pi_swarm_find(const char *key)
+{
+    for (size_t i = 0; i < sizeof renamed_keys / sizeof *renamed_keys; i++)
+        if (strcmp(key, renamed_keys[i].former_name) == 0)
+            key = renamed_keys[i].name;
     return p2pi_option_find(keys, p2pi_span_of(key));
 }
 
@@ -209,7 +233,7 @@ find(const char *key)
 static p2p_status
 follow(p2p_swarm *self, const char *key, const char *value)
 {
-    const size_t i = (size_t)(find(key) - keys);
+    const size_t i = (size_t)(p2pi_swarm_find(key) - keys);
     const char *text = value[0] != '\0' ? value : keys[i].value;
 
     if (self->given[i] || strcmp(self->text[i], text) == 0)
@@ -319,10 +343,12 @@ p2p_swarm_set(p2p_swarm *self, const char *key, const char *value)
 
     if (key == NULL || value == NULL)
         return p2pi_fail_null(__func__);
-    if ((option = find(key)) == NULL)
+    if ((option = p2pi_swarm_find(key)) == NULL)
         return p2pi_swarm_unknown(key, "");
     if (strcmp(key, "method") == 0 && strcmp(value, "auto") == 0)
         return unset(self, option);
+    if (option == &keys[P2PI_KEY_patience] && strcmp(value, "never") == 0) /* the spelling of 0.6.0 */
+        value = "none";
     value = with_own_name(key, value, renamed);
     P2P_TRY(fixed(self));
     P2P_TRY(check_value(option, value));
@@ -389,7 +415,7 @@ p2p_swarm_map_paths(p2p_swarm *self, p2p_path_fn *map, void *user)
     if (self == NULL || map == NULL)
         return p2pi_fail_null(__func__);
     for (size_t k = 0; k < 2 && st == P2P_OK; k++) {
-        const size_t i = (size_t)(find(graph_keys[k]) - keys);
+        const size_t i = (size_t)(p2pi_swarm_find(graph_keys[k]) - keys);
         const unsigned line = self->line[i];
         p2p_text spec;
 
@@ -417,7 +443,7 @@ p2pi_swarm_unknown(const char *key, const char *further)
 const char *
 p2p_swarm_get(const p2p_swarm *self, const char *key)
 {
-    const p2p_option *option = self != NULL && key != NULL ? find(key) : NULL;
+    const p2p_option *option = self != NULL && key != NULL ? p2pi_swarm_find(key) : NULL;
 
     return option ? self->text[option - keys] : NULL;
 }
@@ -425,19 +451,19 @@ p2p_swarm_get(const p2p_swarm *self, const char *key)
 const p2p_spec *
 p2p_swarm_spec(const p2p_swarm *self, const char *key)
 {
-    return self != NULL && key != NULL ? spec_of(&self->values, find(key)) : NULL;
+    return self != NULL && key != NULL ? spec_of(&self->values, p2pi_swarm_find(key)) : NULL;
 }
 
 bool
 p2pi_swarm_is_given(const p2p_swarm *self, const char *key)
 {
-    return self->given[find(key) - keys];
+    return self->given[p2pi_swarm_find(key) - keys];
 }
 
 p2p_status
 p2pi_swarm_blame(const p2p_swarm *self, const char *key, p2p_status status)
 {
-    const p2p_option *option = find(key);
+    const p2p_option *option = p2pi_swarm_find(key);
 
     if (option == NULL || self->path == NULL || self->line[option - keys] == 0)
         return status;
@@ -612,9 +638,8 @@ check_min_nodes(const p2p_swarm *self)
 static p2p_status
 check_study(const p2p_swarm *self)
 {
-    static const char *const unused[] = {
-        "method", "step", "compressor", "layer", "aggregator", "tolerate", "channel"
-    };
+    static const char *const unused[] = { "method",     "step",          "compressor", "layer",
+                                          "aggregator", "max-byzantine", "channel" };
 
     if (!(self->values.shard.traits & P2P_SPEC_OWN_TABLES) || (self->values.shard.traits & P2P_SPEC_HOLDS_OUT))
         return p2p_fail(P2P_EINVAL, "shard %s: a study expects shard own", self->values.shard.s);
@@ -645,10 +670,11 @@ check_seats(const p2p_swarm *swarm)
                         "the sums of a new site",
                         seats);
     if (v->tolerate > 0 || (v->aggregator.traits & P2P_SPEC_ROBUST))
-        return p2p_fail(P2P_EINVAL,
-                        "seats %zu: `tolerate` and robust aggregators expect none, because the admitting key could "
-                        "invent more members than the swarm tolerates",
-                        seats);
+        return p2p_fail(
+            P2P_EINVAL,
+            "seats %zu: `max-byzantine` and robust aggregators expect none, because the admitting key could "
+            "invent more members than the swarm tolerates",
+            seats);
     if (swarm->count < 2 || swarm->count > seats)
         return p2p_fail(P2P_EINVAL, "seats %zu with %zu nodes: expected at least 2 nodes, and a seat for each", seats,
                         swarm->count);
@@ -674,7 +700,7 @@ static p2p_status
 check_layout(p2p_swarm *self)
 {
     p2p_status st = follow_defaults(self);
-    const char *key = "tolerate";
+    const char *key = "max-byzantine";
 
     if (self->values.seats > 0 && check_seats(self) != P2P_OK)
         return p2pi_swarm_blame(self, "seats", P2P_EINVAL);

@@ -213,7 +213,7 @@ read_pair(reading *r)
     if (strcmp(scalar(r), "cards") == 0)
         return read_cards(r);
     snprintf(name, sizeof name, "%s", scalar(r));
-    if ((option = p2pi_option_find(all, p2pi_span_of(name))) == NULL)
+    if ((option = p2pi_swarm_find(name)) == NULL)
         return here(r, line, p2pi_swarm_unknown(name, "nodes|study"));
     if (r->swarm->line[option - all] != 0)
         return p2p_fail(P2P_EPARSE, "%s:%u: key \"%s\" is given twice, first in line %u", r->path, line, name,

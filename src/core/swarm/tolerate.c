@@ -198,7 +198,7 @@ p2pi_tolerate_check(const p2pi_description *v, const p2p_topology *graph, bool n
 {
     *key = "rows";
     P2P_TRY(check_rows(v, p2p_topology_size(graph), NULL));
-    *key = "tolerate";
+    *key = "max-byzantine";
     if (v->tolerate == 0 && v->allows_own_entries) {
         *key = "own-entries";
         return p2p_fail(P2P_EINVAL, "own-entries has no effect with tolerate 0: expected tolerate from 1");

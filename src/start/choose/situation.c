@@ -176,8 +176,8 @@ static void
 add_keys(p2pi_situation *self, const p2p_swarm *swarm)
 {
     const double batch = (double)swarm->values.batch;
-    const bool whole =
-        !differs(swarm, "granularity", "model") && !differs(swarm, "layer", "") && !differs(swarm, "part", "auto");
+    const bool whole = !differs(swarm, "granularity", "model") && !differs(swarm, "layer", "") &&
+                       !differs(swarm, "chunk-size", "auto");
     const bool has_compressor = p2pi_situation_is_given(self, "compressor");
 
     if (!whole || (has_compressor && !suits_hessians(&swarm->values.compressor, self->dim)))

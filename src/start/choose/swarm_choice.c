@@ -83,7 +83,7 @@ set_timeouts(decision *self)
         p2pi_round_seconds(&self->situation, self->figures.degree_max, "identity", self->local_steps);
 
     raise_timeout(self, "round-timeout", 4 * round);
-    raise_timeout(self, "round-timeout-most", 8 * round);
+    raise_timeout(self, "max-round-timeout", 8 * round);
     raise_timeout(self, "connect-timeout", 8 * round);
 }
 

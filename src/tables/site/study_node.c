@@ -73,7 +73,7 @@ patience_of(const p2p_swarm *swarm)
 static p2p_status
 describe_node(p2p_study_node *self, const p2p_swarm *given)
 {
-    static const char *const keys[] = { "name",     "shard",          "round-timeout", "round-timeout-most",
+    static const char *const keys[] = { "name",     "shard",          "round-timeout", "max-round-timeout",
                                         "security", "connect-timeout" };
     uint8_t hash[crypto_generichash_BYTES_MIN];
     char hex[2 * sizeof hash + 1], purpose[64];

@@ -166,7 +166,7 @@ p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm)
     if (self == NULL || swarm == NULL)
         return p2pi_fail_null(__func__);
     self->is_robust = p2p_swarm_tolerated(swarm) > 0;
-    if (strcmp(p2p_swarm_get(swarm, "tolerate"), "0") == 0)
+    if (strcmp(p2p_swarm_get(swarm, "max-byzantine"), "0") == 0)
         return find_metric(self, swarm, NULL);
     if ((weights = calloc(self->nodes, sizeof *weights)) == NULL)
         return p2pi_fail_memory("weights", self->nodes * sizeof *weights);

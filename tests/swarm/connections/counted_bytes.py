@@ -11,7 +11,7 @@ from forwarding import Forwarder, free_ports
 
 def start(rank, port):
     key = Path(f"swarm/node-{rank}.cert_secret")
-    identity = ["--rank", str(rank)] if "none" in sys.argv else ["--certificate", key]
+    identity = ["--rank", str(rank)] if "none" in sys.argv else ["--key", key]
     command = ["p2popt", "node", "--swarm", description, *identity, "--listen", f"tcp://127.0.0.1:{port}", "--json"]
     return subprocess.Popen(command, stdout=subprocess.PIPE)
 

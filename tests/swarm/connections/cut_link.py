@@ -25,7 +25,7 @@ link = {rank: Forwarder(ports[1 - rank], limit=8000) for rank in ((0, 1) if sys.
 if sys.argv[1] == "both":
     in_thread(break_link, link.values())
 else:  # node 1 keeps its connection, so only a timeout shows it the break. A shorter one could drop other nodes.
-    keys |= {"round-timeout": 10, "round-timeout-most": 10}
+    keys |= {"round-timeout": 10, "max-round-timeout": 10}
 
 
 def start(rank):
@@ -47,11 +47,11 @@ finally:
         node.kill()
 logs = [Path(f"{rank}.log").read_text() for rank in range(NODES)]
 print(*logs, sep="\n")
-staying = range(NODES) if "tolerate" in keys else (0, 2, 3)
+staying = range(NODES) if "max-byzantine" in keys else (0, 2, 3)
 results = [json.loads(outputs[rank]) for rank in staying]
 print(results)
 assert all(result["end"] == "rounds" for result in results)
-if "tolerate" in keys:
+if "max-byzantine" in keys:
     assert all(result["unconfirmed_sites"] == [0, 1] for result in results)
 else:
     assert all(node.returncode == 1 for node in nodes)

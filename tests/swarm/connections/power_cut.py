@@ -75,7 +75,7 @@ def serve(handler, *arguments):
 
 
 def start(rank, name):
-    command = f"p2popt node --swarm swarm/swarm.yaml --certificate swarm/node-{rank}.cert_secret {listen[rank]}"
+    command = f"p2popt node --swarm swarm/swarm.yaml --key swarm/node-{rank}.cert_secret {listen[rank]}"
     nodes.append(subprocess.Popen(command.split(), stderr=open(name, "w")))
     nodes[-1].log = name
 
@@ -96,7 +96,7 @@ def wait_for(pattern, name, running):
 
 
 init = "p2popt init --nodes 2 --output swarm --force --method cold --problem quadratic --rounds 1000000"
-init += " --round-timeout 1 --round-timeout-most 2 --connect-timeout 120 --report-every 5"
+init += " --round-timeout 1 --max-round-timeout 2 --connect-timeout 120 --report-every 5"
 if sys.argv[1] == "relay":
     listen = ["", ""]
     subprocess.run((init + 2 * f" --host relay://127.0.0.1:{serve(relay)}").split(), check=True)

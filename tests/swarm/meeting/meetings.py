@@ -282,7 +282,7 @@ def restart():
             site.says("to restart this site")
             site.start()
             site.says("continues its run")
-        c.start(*"node --swarm t-model/swarm.yaml --certificate t-model/site.cert --output t-model".split())
+        c.start(*"node --swarm t-model/swarm.yaml --key t-model/site.cert --output t-model".split())
         have_model(a, b, c)
         b.start()
         assert b.ends() == 1 and "swarm.yaml exists" in b.log
@@ -408,7 +408,7 @@ def expected_keys():
     with Sites() as (a, b, c):
         for site in (a, b, c):
             subprocess.run([os.environ["P2POPT"], "keygen", "own.cert"], cwd=site.folder, check=True)
-        key = ("--certificate", "own.cert")
+        key = ("--key", "own.cert")
         a.invite(*key, "--expect", "../b/own.cert", "--expect", "../c/own.cert")
         c.join(a.ticket(1), "--yes")
         c.says("has not approved")

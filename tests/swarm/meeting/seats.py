@@ -97,7 +97,7 @@ class Site:
 
     def restart(self, *options):
         self.kill()
-        words = "node --swarm m/swarm.yaml --certificate m/site.cert --output m --control m/control --allow-unmasked"
+        words = "node --swarm m/swarm.yaml --key m/site.cert --output m --control m/control --allow-unmasked"
         self.start(*words.split(), *options)
 
     def model(self):
@@ -530,7 +530,7 @@ def refusals():
     (site.folder / "study.yaml").write_text("")
     for words, reason in [
         (["invite", "t.csv", "--study", "study.yaml"], "the difference of two sums"),
-        (["init", "--nodes", "4", "--output", "i", "--tolerate", "1"], "invent more members"),
+        (["init", "--nodes", "4", "--output", "i", "--max-byzantine", "1"], "invent more members"),
         (["init", "--nodes", "9", "--output", "i"], "a seat for each"),
         (["init", "--nodes", "2", "--output", "i", "--data", "t.csv"], "its own rows"),
         (["init", "--nodes", "2", "--output", "i", "--method", "gd", "--problem", "quadratic"], "stays exact"),

@@ -125,7 +125,7 @@ START_TEST(tolerate_follows_the_graph_and_keeps_a_given_method)
 {
     static const char *const given[] = { "method", NULL };
 
-    ck_ok(p2p_swarm_set(swarm, "tolerate", "1"));
+    ck_ok(p2p_swarm_set(swarm, "max-byzantine", "1"));
     ck_ok(p2p_swarm_set(swarm, "topology", "exponential"));
     ck_ok(p2p_swarm_set(swarm, "problem", "lasso"));
     ck_ok(p2p_swarm_choose(swarm, &choice));

@@ -52,7 +52,7 @@ narrow_bowl(void *user, size_t rank, const double *x, double *g)
 
 START_TEST(a_robust_call_settles_in_any_units)
 {
-    const p2p_solve_config problem = { sizeof problem, 2, narrow_bowl, .settings = "tolerate=1 rounds=5000" };
+    const p2p_solve_config problem = { sizeof problem, 2, narrow_bowl, .settings = "max-byzantine=1 rounds=5000" };
     double x[2] = { 0, 0 };
     p2p_verdict verdict = { .size = sizeof verdict };
 
@@ -273,7 +273,7 @@ static const struct {
     { "method", "cold", 0, "cold:" },
     { "batch", "2", 0, "acold:" },
     { "seed", "1", P2P_PROBLEM_UPDATES, "cold:" },
-    { "tolerate", "1", 0, "byz-ef21:" },
+    { "max-byzantine", "1", 0, "byz-ef21:" },
 };
 
 static p2p_status

@@ -86,7 +86,7 @@ START_TEST(layers_are_reported_to_parts)
     static const char *const methods[] = { "ef21", "cold", "acold" };
     const char *method = methods[_i / 2];
 
-    DESCRIBE("method", method, "topology", "complete", "rounds", "40", "part", "64");
+    DESCRIBE("method", method, "topology", "complete", "rounds", "40", "chunk-size", "64");
     ck_ok(simulate_callbacks());
     programs->config.threads = 2;
     open_all(_i % 2 ? open_background : open_own);
@@ -117,7 +117,7 @@ expect_no_warning(void *user, int level, size_t rank, const char *line)
 
 START_TEST(the_messages_of_many_parts_fit_into_the_queues)
 {
-    DESCRIBE("method", "gt", "rounds", "3", "part", "1");
+    DESCRIBE("method", "gt", "rounds", "3", "chunk-size", "1");
     programs->config.on_log = expect_no_warning;
     ck_ok(p2p_swarm_run(&programs->config, "inproc", NULL, problem_of_many_layers, NULL));
 }
@@ -184,8 +184,8 @@ refuse_absence(void *user, const p2p_report *r)
 
 START_TEST(a_pause_beyond_the_timeout_loses_no_neighbour)
 {
-    DESCRIBE("method", "cold", "patience", _i ? "auto" : "never", "rounds", "30", "round-timeout", "1",
-             "round-timeout-most", "1");
+    DESCRIBE("method", "cold", "straggler-timeout", _i ? "auto" : "never", "rounds", "30", "round-timeout", "1",
+             "max-round-timeout", "1");
     ck_ok(simulate_callbacks());
     for (size_t i = 0; i < NODES; i++)
         programs[i].config.on_report = refuse_absence;
@@ -265,7 +265,7 @@ START_TEST(single_layers_give_the_same_result)
 
     for (int by_layers = 0; by_layers < 2; by_layers++, close_programs()) {
         DESCRIBE("method", rows[_i].method, "topology", rows[_i].topology, "compressor", rows[_i].compressor,
-                 "rounds", "6", "part", "64");
+                 "rounds", "6", "chunk-size", "64");
         open_all(open_in_place);
         train_all(by_layers ? descend_by_layers : descend);
         for (size_t i = 0; i < NODES; i++) {

@@ -26,7 +26,7 @@ begin(style how)
     reports = how;
     pause_round = UINT32_MAX;
     on_point = NULL;
-    ck_ok(p2p_swarm_set(swarm, "part", "64"));
+    ck_ok(p2p_swarm_set(swarm, "chunk-size", "64"));
     ck_ok(p2p_swarm_set(swarm, "round-timeout", "2"));
     ck_ok(p2p_swarm_set(swarm, "connect-timeout", "20"));
     ck_ok(p2p_simulator_new(&simulator, NODES, 0.1, 0));

@@ -242,7 +242,7 @@ START_TEST(whole_vectors_are_announced)
     config.aggregator = "median";
     ck_ok(start(&one, config, 1, 1));
     ck_assert_str_eq(p2pi_engine_warning(one.engines[0]),
-                     "method \"dgd\": part=64 has no effect, because the aggregator needs whole vectors");
+                     "method \"dgd\": chunk-size=64 has no effect, because the aggregator needs whole vectors");
 }
 END_TEST
 

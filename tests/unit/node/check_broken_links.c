@@ -43,7 +43,7 @@ start(size_t nodes, const char *const *keys)
     swarm = swarm_of(nodes, keys);
     ck_ok(p2p_swarm_set(swarm, "rounds", "600"));
     ck_ok(p2p_swarm_set(swarm, "round-timeout", timeout));
-    ck_ok(p2p_swarm_set(swarm, "round-timeout-most", timeout));
+    ck_ok(p2p_swarm_set(swarm, "max-round-timeout", timeout));
     ck_ok(p2p_swarm_set(swarm, "connect-timeout", "2"));
     ck_ok(p2p_swarm_set(swarm, "search", "no"));
     config = config_of(swarm, &out);
@@ -203,7 +203,7 @@ END_TEST
 /* The edge is far slower than the rest of the ring. The margin of the offers doubles until one of them arrives in time. */
 START_TEST(a_slow_edge_returns_without_lost_rounds)
 {
-    start(NODES, KEYS("topology=ring", "method=cold", _i ? "patience=auto" : "patience=never"));
+    start(NODES, KEYS("topology=ring", "method=cold", _i ? "straggler-timeout=auto" : "straggler-timeout=none"));
     run_until(0, 20);
     cut(0, 1, 3);
     run_until(2, 150);
@@ -275,7 +275,7 @@ END_TEST
 /* The nodes 2 and 3 are faster, and their bye still arrives. It must not make the others leave out their rounds. */
 START_TEST(a_divided_patient_swarm_keeps_its_rounds)
 {
-    start(4, KEYS("topology=path", "method=cold", "patience=auto"));
+    start(4, KEYS("topology=path", "method=cold", "straggler-timeout=auto"));
     run_until(0, 3);
     lateness = 0.4;
     cut(1, 2, 1);

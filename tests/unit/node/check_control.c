@@ -86,7 +86,7 @@ start(const setting *s, const char *aggregator, const char *attack)
     p2p_node_config config;
 
     swarm = swarm_of(s->nodes, KEYS(s->topology, s->method, "compressor=identity", "rounds=80", "round-timeout=1",
-                                    "round-timeout-most=2", "connect-timeout=20"));
+                                    "max-round-timeout=2", "connect-timeout=20"));
     ck_ok(p2p_swarm_set(swarm, "aggregator", aggregator));
     config = config_of(swarm, &out);
     snprintf(byzantine, sizeof byzantine, "%s@%zu", attack != NULL ? attack : "", s->attacker);
@@ -897,7 +897,7 @@ START_TEST(a_steep_node_takes_shorter_steps)
 }
 END_TEST
 
-/* The delay lies between round-timeout and round-timeout-most. */
+/* The delay lies between round-timeout and max-round-timeout. */
 START_TEST(a_slow_start_is_no_stall)
 {
     memset(&stall, 0, sizeof stall);

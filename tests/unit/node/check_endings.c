@@ -16,7 +16,7 @@ static const struct {
     { 4, { "method=cold", "topology=path" } },
     { 3, { "method=fedcomgate", "topology=star" } },
     { 3, { "method=scaffnew", "topology=complete" } },
-    { 3, { "patience=auto", "topology=ring" } },
+    { 3, { "straggler-timeout=auto", "topology=ring" } },
     { 4, { "method=robust-gossip", "topology=complete", "aggregator=trimmed-mean:f=1" } },
 };
 
@@ -38,7 +38,7 @@ describe(size_t which)
     ck_ok(p2p_swarm_set(swarm, "rounds", "4000000000"));
     ck_ok(p2p_swarm_set(swarm, "connect-timeout", "14d"));
     ck_ok(p2p_swarm_set(swarm, "round-timeout", "1"));
-    ck_ok(p2p_swarm_set(swarm, "round-timeout-most", "2"));
+    ck_ok(p2p_swarm_set(swarm, "max-round-timeout", "2"));
 }
 
 static void
@@ -274,7 +274,7 @@ END_TEST
 START_TEST(a_failed_send_without_a_bye_is_a_failure)
 {
     describe(0);
-    ck_ok(p2p_swarm_set(swarm, "round-timeout-most", "3600"));
+    ck_ok(p2p_swarm_set(swarm, "max-round-timeout", "3600"));
     ck_ok(p2p_swarm_set(swarm, "round-timeout", "3600"));
     start_described();
     pass_events(200);

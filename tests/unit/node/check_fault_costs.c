@@ -507,7 +507,8 @@ END_TEST
 START_TEST(a_sick_root_costs_no_more_than_another_sick_node)
 {
     p2p_sim_links links = { .size = sizeof links, .latency = 0.05, .compute = 0.01, .slow = 100 };
-    const char *const *keys = KEYS("topology=exponential", "data=sample:heart", "problem=logistic", "patience=auto");
+    const char *const *keys =
+        KEYS("topology=exponential", "data=sample:heart", "problem=logistic", "straggler-timeout=auto");
 
     begin_with(16, links, keys, NULL);
     const double other = run_to_success();
@@ -528,10 +529,10 @@ START_TEST(a_slow_node_follows_the_present_root)
         .size = sizeof links, .latency = 0.05, .line = 10e6 / 8, .compute = 0.01, .slow = 100
     };
 
-    begin_with(
-        _i ? 32 : 24, links,
-        KEYS("topology=exponential", "data=sample:heart", "problem=logistic", "shard=shuffled", "patience=auto"),
-        NULL);
+    begin_with(_i ? 32 : 24, links,
+               KEYS("topology=exponential", "data=sample:heart", "problem=logistic", "shard=shuffled",
+                    "straggler-timeout=auto"),
+               NULL);
     ck_assert_double_lt(run_to_success(), 60);
 }
 END_TEST

@@ -18,12 +18,12 @@
 enum { NODES = 4, EVENTS = 120, USUAL_SEEDS = 40 };
 
 static const char *const settings[][4] = {
-    { "topology=ring", "method=cold", "compressor=qinf:bits=4", "patience=never" },
-    { "topology=complete", "method=cold", "compressor=qinf:bits=4", "patience=auto" },
-    { "topology=star", "method=ef21", "compressor=topk:k=2", "patience=never" },
-    { "topology=complete", "method=sgd", "compressor=identity", "patience=never" },
-    { "topology=ring", "method=allreduce", "compressor=clt:k=2", "patience=never" },
-    { "topology=ring", "method=tree-lbfgs", "compressor=auto", "patience=never" },
+    { "topology=ring", "method=cold", "compressor=qinf:bits=4", "straggler-timeout=none" },
+    { "topology=complete", "method=cold", "compressor=qinf:bits=4", "straggler-timeout=auto" },
+    { "topology=star", "method=ef21", "compressor=topk:k=2", "straggler-timeout=none" },
+    { "topology=complete", "method=sgd", "compressor=identity", "straggler-timeout=none" },
+    { "topology=ring", "method=allreduce", "compressor=clt:k=2", "straggler-timeout=none" },
+    { "topology=ring", "method=tree-lbfgs", "compressor=auto", "straggler-timeout=none" },
     { "topology=complete", "method=robust-gossip", "compressor=identity", "aggregator=trimmed-mean:f=1" },
     { "topology=complete", "method=gd", "compressor=identity", "aggregator=trimmed-mean:f=1" },
 };
@@ -137,7 +137,7 @@ START_TEST(forged_messages_trigger_no_assertion)
     const char *const *keys = settings[_i % SETTINGS];
     const p2p_sim_links links = { .latency = 0.005, .compute = 0.002 };
     p2p_swarm *swarm = swarm_of(NODES, KEYS(keys[0], keys[1], keys[2], keys[3], "rounds=100000", "search=no",
-                                            "round-timeout=0.2", "round-timeout-most=0.4", "return-timeout=10"));
+                                            "round-timeout=0.2", "max-round-timeout=0.4", "return-timeout=10"));
     p2p_node_config config = config_of(swarm, &out);
     p2pi_sim_run *run;
 

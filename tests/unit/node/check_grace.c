@@ -571,7 +571,8 @@ END_TEST
 
 START_TEST(all_nodes_name_a_site_that_patience_neglects)
 {
-    begin_with_loss(6, 0, KEYS("method=cold", "topology=ring", "rounds=500", "patience=auto", "round-timeout=100"));
+    begin_with_loss(
+        6, 0, KEYS("method=cold", "topology=ring", "rounds=500", "straggler-timeout=auto", "round-timeout=100"));
     p2pi_sim_run_pace(run, 2, 10, 0);
     run_for(INFINITY);
     for (size_t rank = 0; rank < nodes; rank++) {

@@ -19,7 +19,7 @@ start(size_t nodes, p2pi_problem_of *problem_of, const char *const *keys)
 
     swarm = swarm_of(nodes, keys);
     ck_ok(p2p_swarm_set(swarm, "round-timeout", "1"));
-    ck_ok(p2p_swarm_set(swarm, "round-timeout-most", "2"));
+    ck_ok(p2p_swarm_set(swarm, "max-round-timeout", "2"));
     ck_ok(p2p_swarm_set(swarm, "search", "no"));
     config = config_of(swarm, &out);
     ck_ok(p2pi_sim_run_new(&run, &config, &links, problem_of, NULL));
@@ -56,7 +56,7 @@ run_until(double seconds)
 
 START_TEST(a_restarted_node_revives_no_other_node)
 {
-    start(5, quadratic_of, KEYS("rounds=1000000", _i ? "patience=auto" : "patience=never"));
+    start(5, quadratic_of, KEYS("rounds=1000000", _i ? "straggler-timeout=auto" : "straggler-timeout=none"));
     run_until(0.5);
     for (size_t rank = 1; rank < 5; rank++)
         p2pi_sim_run_kill(run, rank);
@@ -174,7 +174,7 @@ sensor_of(void *user, size_t rank, p2p_problem **problem)
 START_TEST(a_bad_gradient_fails_only_its_node)
 {
     calls = 0;
-    start(4, sensor_of, KEYS("rounds=600", _i ? "part=8" : "part=0"));
+    start(4, sensor_of, KEYS("rounds=600", _i ? "chunk-size=8" : "chunk-size=0"));
     run_until(100);
     ck_fails(p2pi_sim_run_status(run), P2P_EUSER, "node 2: problem \"callback\": the gradient in layer a");
     ck_assert_ptr_null(strstr(p2p_last_error(), "smaller steps"));
@@ -192,7 +192,7 @@ static const struct {
     size_t latecomer;
 } starts[] = { { "topology=ring", "method=cold", 0 },      { "topology=ring", "method=cold", 2 },
                { "topology=star", "method=diana", 3 },     { "topology=complete", "method=cold", 0 },
-               { "topology=complete", "method=diana", 0 }, { "topology=ring", "patience=auto", 1 } };
+               { "topology=complete", "method=diana", 0 }, { "topology=ring", "straggler-timeout=auto", 1 } };
 
 START_TEST(a_latecomer_joins)
 {

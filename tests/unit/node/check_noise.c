@@ -153,7 +153,7 @@ END_TEST
 
 START_TEST(a_restarted_node_takes_the_step_size_of_its_neighbours)
 {
-    start(_i == 0 ? NULL : "patience=auto");
+    start(_i == 0 ? NULL : "straggler-timeout=auto");
     run_to(20, 0);
     p2pi_sim_run_kill(run, 4);
     run_to(80, 0);
@@ -164,7 +164,7 @@ END_TEST
 
 START_TEST(a_slow_node_keeps_its_weight_with_patience)
 {
-    start("patience=1ms");
+    start("straggler-timeout=1ms");
     p2pi_sim_run_pace(run, 4, 1.8, 0);
     ends_at(NULL);
     ck_assert_uint_lt(task.calls[4], task.calls[1]);

@@ -268,7 +268,7 @@ END_TEST
 START_TEST(all_logs_name_the_node_that_was_asked_to_stop)
 {
     set_fault((notice_fault)_i, 1);
-    start(3, 2, KEYS("topology=path", "method=dgd", "rounds=1000", "round-timeout=4", "round-timeout-most=8"));
+    start(3, 2, KEYS("topology=path", "method=dgd", "rounds=1000", "round-timeout=4", "max-round-timeout=8"));
     run_to_round(0, 3);
     p2pi_machine_stop(machine(0), now());
     run_until(100);
@@ -316,7 +316,7 @@ START_TEST(all_nodes_learn_of_a_missing_node)
     size_t unconfirmed = 0;
 
     set_fault((notice_fault)_i, 2);
-    start(NODES, 0.1, KEYS("topology=random-regular:degree=3", ROBUST, "round-timeout=1", "round-timeout-most=2"));
+    start(NODES, 0.1, KEYS("topology=random-regular:degree=3", ROBUST, "round-timeout=1", "max-round-timeout=2"));
     run_to_round(KILLED, 10);
     p2pi_sim_run_kill(run, KILLED);
     run_until(1000);

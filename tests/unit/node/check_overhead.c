@@ -93,9 +93,9 @@ START_TEST(a_hop_has_one_frame_for_each_neighbour)
     static const struct {
         const char *method, *part;
         size_t vectors; /* in a hop */
-    } cases[] = { { "method=acold", "part=auto", 1 },
-                  { "method=cgt", "part=auto", 2 },
-                  { "method=nids", "part=16", 3 } };
+    } cases[] = { { "method=acold", "chunk-size=auto", 1 },
+                  { "method=cgt", "chunk-size=auto", 2 },
+                  { "method=nids", "chunk-size=16", 3 } };
 
     run_swarm(
         4,

@@ -3,7 +3,7 @@
 
 #include <math.h>
 
-#define KEYS(...) ((const char *const[]){ "every=1s", __VA_ARGS__, NULL })
+#define KEYS(...) ((const char *const[]){ "round-duration=1s", __VA_ARGS__, NULL })
 
 enum { NODES = 4, FAST_STEPS = 100, SLOW_STEPS = 25 };
 
@@ -136,7 +136,8 @@ END_TEST
 /* A round is longer than all timeouts. */
 START_TEST(a_node_fails_and_rejoins)
 {
-    p2p_swarm *s = swarm_of(NODES, KEYS("every=100s", exact[_i][0], exact[_i][1], exact[_i][2], "rounds=120"));
+    p2p_swarm *s =
+        swarm_of(NODES, KEYS("round-duration=100s", exact[_i][0], exact[_i][1], exact[_i][2], "rounds=120"));
     const p2p_node_config config = config_of(s, &out);
     const p2p_sim_links links = { .compute = 2, .slow = 2 };
     p2pi_sim_run *sim;
@@ -163,7 +164,7 @@ END_TEST
 
 START_TEST(a_stop_does_not_wait_for_the_end_of_the_round)
 {
-    p2p_swarm *s = swarm_of(NODES, KEYS("every=1h"));
+    p2p_swarm *s = swarm_of(NODES, KEYS("round-duration=1h"));
     const p2p_node_config config = config_of(s, &out);
     p2pi_sim_run *sim;
 

@@ -208,7 +208,7 @@ static const char *const variants[][4] = {
     { "method=acold:prox=l1:lambda=0.1", "problem=quadratic:dim=40" },
     { "method=acold", "problem=quadratic:dim=5000", "rounds=8" },
     { "method=acold:mu=0", "problem=quadratic:dim=40" },
-    { "method=cold", "problem=mlp:hidden=4", "data=sample:heart", "part=8" },
+    { "method=cold", "problem=mlp:hidden=4", "data=sample:heart", "chunk-size=8" },
 };
 
 /* Jitter makes the messages arrive in any order. `auto` must not expire if all links are even. */
@@ -218,8 +218,9 @@ START_TEST(the_iterates_are_those_of_waiting)
     static outcome waiting;
 
     for (int k = 0; k < 3; k++) {
-        describe(6, KEYS(((const char *[]){ "patience=never", "patience=1h", "patience=auto" })[k], "topology=grid",
-                         "rounds=100", v[0], v[1], v[2], v[3]));
+        describe(6, KEYS(((const char *[]){ "straggler-timeout=none", "straggler-timeout=1h",
+                                            "straggler-timeout=auto" })[k],
+                         "topology=grid", "rounds=100", v[0], v[1], v[2], v[3]));
         net.jitter = k == 1 ? 0.02 : 0;
         start(NULL);
         run_until(INFINITY);
@@ -256,15 +257,15 @@ seconds_with_a_slow_part(const char *patience, size_t method, int link, int hide
 START_TEST(a_slow_node_or_link_does_not_set_the_pace)
 {
     const size_t method = (size_t)_i / 4;
-    const double waiting = seconds_with_a_slow_part("patience=never", method, _i & 1, _i & 2);
+    const double waiting = seconds_with_a_slow_part("straggler-timeout=none", method, _i & 1, _i & 2);
 
-    ck_assert_double_lt(seconds_with_a_slow_part("patience=auto", method, _i & 1, _i & 2), waiting / 2);
+    ck_assert_double_lt(seconds_with_a_slow_part("straggler-timeout=auto", method, _i & 1, _i & 2), waiting / 2);
 }
 END_TEST
 
 START_TEST(a_game_with_a_given_step_size_needs_no_common_rounds)
 {
-    describe(6, KEYS("patience=auto", "method=cold-vi:step=0.02,restart=0", "problem=quadratic-game",
+    describe(6, KEYS("straggler-timeout=auto", "method=cold-vi:step=0.02,restart=0", "problem=quadratic-game",
                      "tolerance=1e-8", "rounds=20000"));
     start(NULL);
     p2pi_sim_run_pace(run, 2, 20, 0);
@@ -279,7 +280,7 @@ START_TEST(a_stalled_node_gets_no_backlog)
     size_t sent;
     uint32_t round;
 
-    describe(6, KEYS("patience=auto", "rounds=700", "report-every=10"));
+    describe(6, KEYS("straggler-timeout=auto", "rounds=700", "report-every=10"));
     start(quadratic_of);
     run_until(1);
     p2pi_sim_freeze(p2pi_sim_run_network(run), 3, 4);
@@ -297,7 +298,7 @@ END_TEST
 
 START_TEST(a_silent_neighbour_still_times_out)
 {
-    describe(6, KEYS("patience=auto", "rounds=1000", "round-timeout=1", "round-timeout-most=1"));
+    describe(6, KEYS("straggler-timeout=auto", "rounds=1000", "round-timeout=1", "max-round-timeout=1"));
     start(quadratic_of);
     run_until(1);
     p2pi_sim_freeze(p2pi_sim_run_network(run), 3, 4);
@@ -312,7 +313,7 @@ END_TEST
 /* A round trip takes longer than the timeout. The heartbeats show that both ends are running. */
 START_TEST(a_late_neighbour_is_not_silent)
 {
-    describe(6, KEYS("patience=auto", "rounds=2000", "round-timeout=1", "round-timeout-most=1"));
+    describe(6, KEYS("straggler-timeout=auto", "rounds=2000", "round-timeout=1", "max-round-timeout=1"));
     start(quadratic_of);
     for (double t = 1; t < 10; t++) {
         run_until(t);
@@ -351,10 +352,10 @@ floor_with_minibatches(const char *patience)
 /* The shards differ, so a slow node that lost weight would move the result. */
 START_TEST(minibatches_reach_about_the_same_floor)
 {
-    const double waiting = floor_with_minibatches("patience=never");
+    const double waiting = floor_with_minibatches("straggler-timeout=none");
 
     ck_assert_double_gt(waiting, 0);
-    ck_assert_double_lt(floor_with_minibatches("patience=auto"), 2 * waiting);
+    ck_assert_double_lt(floor_with_minibatches("straggler-timeout=auto"), 2 * waiting);
 }
 END_TEST
 
@@ -370,7 +371,7 @@ start_with_a_slow_node(void)
 
 START_TEST(all_nodes_end_after_the_last_round)
 {
-    describe(6, KEYS("patience=auto", "rounds=100"));
+    describe(6, KEYS("straggler-timeout=auto", "rounds=100"));
     start_with_a_slow_node();
     net.jitter = 0.002 * _i;
     run_until(INFINITY);
@@ -384,7 +385,7 @@ END_TEST
 /* The node has a late neighbour when its gradient begins to take longer than the timeout and the rest of the run. */
 START_TEST(a_neighbour_that_has_finished_does_not_time_out)
 {
-    describe(6, KEYS("patience=auto", "rounds=100", "round-timeout=1", "round-timeout-most=1"));
+    describe(6, KEYS("straggler-timeout=auto", "rounds=100", "round-timeout=1", "max-round-timeout=1"));
     start(quadratic_of);
     net.delay[3][2] = 0.1;
     while (machine(2)->node.round < 20 || !p2pi_inbox_is_late(machine(2)->inbox, 1))
@@ -398,7 +399,7 @@ END_TEST
 
 START_TEST(a_request_stops_all_nodes)
 {
-    describe(6, KEYS("patience=auto", "rounds=1000000"));
+    describe(6, KEYS("straggler-timeout=auto", "rounds=1000000"));
     start_with_a_slow_node();
     run_until(2);
     p2pi_machine_stop(machine((size_t)_i), now());
@@ -412,7 +413,7 @@ START_TEST(a_swarm_resumes_from_its_checkpoints)
 {
     enter_folder();
     for (int resumes = 0; resumes < 2; resumes++) {
-        describe(6, KEYS("patience=auto", methods[_i], "rounds=10000", "tolerance=1e-14"));
+        describe(6, KEYS("straggler-timeout=auto", methods[_i], "rounds=10000", "tolerance=1e-14"));
         config.checkpoint = ".";
         config.checkpoint_every = 10;
         config.resume = resumes;
@@ -438,9 +439,9 @@ START_TEST(settings_that_need_common_rounds_are_refused)
                                                 "topology=complete" },
                                               { "restart", "method=cold-vi:restart=100" } };
 
-    describe(4, KEYS("patience=10ms", "method=cold", refused[_i][1], refused[_i][2]));
+    describe(4, KEYS("straggler-timeout=10ms", "method=cold", refused[_i][1], refused[_i][2]));
     ck_fails(p2pi_sim_run_new(&run, &config, &even, quadratic_of, NULL), P2P_ENOTSUP, refused[_i][0]);
-    ck_assert_msg(strstr(p2p_last_error(), "patience") != NULL, "%s", p2p_last_error());
+    ck_assert_msg(strstr(p2p_last_error(), "straggler-timeout") != NULL, "%s", p2p_last_error());
 }
 END_TEST
 
@@ -453,7 +454,8 @@ static const char *const codes[][2] = {
     { "method=cold", "compressor=qinf:bits=2" },  { "method=dyna-cold", "compressor=binary" },
     { "method=acold", "compressor=qinf:bits=4" }, { "method=acold", "compressor=identity" }
 };
-static const char *const patiences[] = { "patience=auto", "patience=auto", "patience=0", "patience=30ms" };
+static const char *const patiences[] = { "straggler-timeout=auto", "straggler-timeout=auto", "straggler-timeout=0",
+                                         "straggler-timeout=30ms" };
 static const char *const known_constants[] = { "L,mu", "L", "none" };
 enum { SLOW_NODE, SLOW_LINK, ALL_SPEEDS, JITTER, STALLS, LOSS, FLAPS, CRASHES, FAULTS };
 static const char *const fault_names[] = { "slow-node", "slow-link", "all-speeds", "jitter",
@@ -509,15 +511,16 @@ run_setting(uint64_t seed, int waits, char name[200])
     faults[1] = words[5] % 2 ? faults[0] : words[5] / 2 % FAULTS;
     describe(nodes, KEYS(graphs[words[1] % COUNT(graphs)], codes[words[2] % COUNT(codes)][0],
                          codes[words[2] % COUNT(codes)][1],
-                         waits ? "patience=never" : patiences[words[3] % COUNT(patiences)], "tolerance=1e-8",
+                         waits ? "straggler-timeout=none" : patiences[words[3] % COUNT(patiences)], "tolerance=1e-8",
                          "rounds=50000", "round-timeout=2", "return-timeout=1h"));
     net.random = random;
     net.ends_at = 10;
     condition = pow(10, 2 * uniform());
     draw_problem(condition, (int)(seed % 3));
     snprintf(name, 200, "%d %zu %s %s %s %s %.0f %s %s+%s", (int)seed, nodes, p2p_swarm_get(swarm, "topology"),
-             p2p_swarm_get(swarm, "method"), p2p_swarm_get(swarm, "compressor"), p2p_swarm_get(swarm, "patience"),
-             condition, known_constants[quadratic.hides], fault_names[faults[0]], fault_names[faults[1]]);
+             p2p_swarm_get(swarm, "method"), p2p_swarm_get(swarm, "compressor"),
+             p2p_swarm_get(swarm, "straggler-timeout"), condition, known_constants[quadratic.hides],
+             fault_names[faults[0]], fault_names[faults[1]]);
     start(drawn_problem);
     for (int k = 0; k < 1 + (faults[1] != faults[0]); k++)
         begin_fault(faults[k], nodes);
@@ -556,8 +559,8 @@ patience_suite(void)
 {
     const char *settings = getenv("PATIENCE_SETTINGS"), *first = getenv("PATIENCE_FIRST");
     const int from = first != NULL ? atoi(first) : 0;
-    Suite *suite = suite_create("patience");
-    TCase *tc = tcase_create("patience"), *drawn = tcase_create("settings");
+    Suite *suite = suite_create("straggler-timeout");
+    TCase *tc = tcase_create("straggler-timeout"), *drawn = tcase_create("settings");
 
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, teardown);

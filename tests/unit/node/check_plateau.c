@@ -88,7 +88,7 @@ check_scenario(const scenario *s, double offset)
 {
     static post_office office;
     const p2pi_node_edge edges[] = { { .state = P2PI_LIVE }, { .state = P2PI_LIVE }, { .state = P2PI_LIVE } };
-    p2p_swarm *swarm = swarm_of(4, (const char *[]){ "tolerate=1", "problem=quadratic", NULL });
+    p2p_swarm *swarm = swarm_of(4, (const char *[]){ "max-byzantine=1", "problem=quadratic", NULL });
     p2pi_plateau *plateau;
     p2pi_node_state node;
 

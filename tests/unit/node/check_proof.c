@@ -187,7 +187,7 @@ start(const char *attack)
 {
     p2p_node_config config;
 
-    swarm = swarm_of(SITES, (const char *const[]){ "tolerate=2", "rounds=400", "round-timeout=1", NULL });
+    swarm = swarm_of(SITES, (const char *const[]){ "max-byzantine=2", "rounds=400", "round-timeout=1", NULL });
     config = config_of(swarm, &out);
     details.byzantine = attack;
     config.details = &details;

@@ -678,7 +678,7 @@ START_TEST(a_patient_node_hurries_to_a_neighbour_that_waits)
 {
     uint8_t bytes[P2PI_CONTROL_MAX];
 
-    start(KEYS("topology=path", "patience=0.1"));
+    start(KEYS("topology=path", "straggler-timeout=0.1"));
     run_rounds(10);
     while (!p2pi_inbox_waits(machine(1)->inbox, 1))
         ck_assert(step());

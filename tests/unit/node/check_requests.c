@@ -348,7 +348,7 @@ START_TEST(lost_contributions_are_repeated)
 {
     static unsigned count;
 
-    begin(KEYS(_i ? "patience=auto" : "patience=never", "topology=ring"));
+    begin(KEYS(_i ? "straggler-timeout=auto" : "straggler-timeout=none", "topology=ring"));
     p2pi_sim_set_fate(p2pi_sim_run_network(run), lose_every_third_mean, &count);
     for (int k = 0; k < 10; k++)
         expect_mean(N, 1, k, 55.0 / 6);
@@ -390,8 +390,8 @@ START_TEST(all_of_it_works_on_sockets)
     static char data[65536], back[sizeof data];
     double values[3] = { 1, 2, 6 };
 
-    describe(0, KEYS(_i ? "method=cold:step=0.125" : "method=gt:step=0.125", _i ? "patience=auto" : "patience=never",
-                     "topology=path", "security=none"));
+    describe(0, KEYS(_i ? "method=cold:step=0.125" : "method=gt:step=0.125",
+                     _i ? "straggler-timeout=auto" : "straggler-timeout=none", "topology=path", "security=none"));
     ck_ok(p2p_swarm_set(swarm, "rounds", "100000000"));
     for (size_t i = 0; i < 3; i++) {
         snprintf(data, sizeof data, "ipc://@p2popt-requests-%d-%zu", (int)getpid(), i);

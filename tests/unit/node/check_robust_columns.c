@@ -65,7 +65,7 @@ describe(uint32_t rank, const char *topology, const char *table, int has_keys)
                                                  has_keys ? "security=curve" : "security=none", NULL });
     ck_ok(p2p_swarm_set(swarms[rank], "data", data));
     if (is_raw)
-        ck_ok(p2p_swarm_set(swarms[rank], "tolerate", "1"));
+        ck_ok(p2p_swarm_set(swarms[rank], "max-byzantine", "1"));
     if (uses_cgc) {
         ck_ok(p2p_swarm_set(swarms[rank], "method", "byz-ef21"));
         ck_ok(p2p_swarm_set(swarms[rank], "aggregator", "cgc"));

@@ -29,7 +29,7 @@ static void
 open_node(size_t nodes, const char *topology)
 {
     swarm = swarm_of(nodes, (const char *[]){ topology, "method=robust-gossip", "aggregator=trimmed-mean:f=1",
-                                              "problem=quadratic", "round-timeout=1", "round-timeout-most=10",
+                                              "problem=quadratic", "round-timeout=1", "max-round-timeout=10",
                                               "connect-timeout=100", "return-timeout=0", "rounds=1000", NULL });
     ck_ok(office_open(&office, swarm));
     ck_ok(office_start(&office, 0));

@@ -170,9 +170,9 @@ END_TEST
 START_TEST(a_very_slow_node_holds_no_other_back)
 {
     const char *method = _i == 0 ? "method=acold" : "method=cold";
-    const double whole = without_fault("shard=shuffled", "patience=auto", method);
+    const double whole = without_fault("shard=shuffled", "straggler-timeout=auto", method);
 
-    start("shard=shuffled", "patience=auto", method);
+    start("shard=shuffled", "straggler-timeout=auto", method);
     p2pi_sim_run_pace(run, LAST, 200, 0);
     ck_assert_double_lt(finish(NODES - 1), 1.25 * whole);
 }
@@ -199,7 +199,7 @@ START_TEST(the_mean_leaves_out_an_old_model)
 {
     const bool is_slow = _i == 1;
 
-    start("shard=shuffled", "patience=auto", "rounds=100");
+    start("shard=shuffled", "straggler-timeout=auto", "rounds=100");
     run_to(70);
     p2pi_sim_run_pace(run, LAST, is_slow ? 200 : 1, 0);
     finish(is_slow ? NODES - 1 : NODES);
@@ -213,7 +213,7 @@ enum { PLAIN, SLOW_NODE, ABSENT_NODE, UNINFORMED_NODE, STOPS };
 
 START_TEST(a_stop_gives_one_model)
 {
-    start("shard=shuffled", _i == SLOW_NODE ? "patience=1ms" : NULL, NULL);
+    start("shard=shuffled", _i == SLOW_NODE ? "straggler-timeout=1ms" : NULL, NULL);
     p2pi_sim_run_pace(run, LAST, _i == SLOW_NODE ? 1.5 : 1, 0);
     run_to(30);
     if (_i == ABSENT_NODE)

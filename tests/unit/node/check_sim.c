@@ -130,8 +130,8 @@ END_TEST
 START_TEST(the_health_shows_a_slow_neighbour_and_the_last_check)
 {
     static const p2p_sim_links links = { .size = sizeof links, .compute = 0.01 };
-    p2p_swarm *s = swarm_of(4, KEYS("method=cold", "compressor=qinf:bits=2", "topology=ring", "patience=auto",
-                                    "tolerance=1e-300", "rounds=100000"));
+    p2p_swarm *s = swarm_of(4, KEYS("method=cold", "compressor=qinf:bits=2", "topology=ring",
+                                    "straggler-timeout=auto", "tolerance=1e-300", "rounds=100000"));
     p2p_node_config config = config_of(s, &out);
     p2p_neighbour neighbours[2] = { { .size = sizeof *neighbours } };
     p2p_health h = { .size = sizeof h };

@@ -183,10 +183,10 @@ END_TEST
 START_TEST(a_timeout_between_two_pieces_names_the_remedy)
 {
     begin(3, (p2p_sim_links){ .bandwidth = 1000 },
-          KEYS("method=cold", "topology=complete", "compressor=identity", "rounds=3", "round-timeout-most=10s"));
+          KEYS("method=cold", "topology=complete", "compressor=identity", "rounds=3", "max-round-timeout=10s"));
     while (strstr(out.log, "raise round-timeout") == NULL && p2pi_sim_run_step(run))
         continue;
-    ck_log(&out, "bytes of a message; if its line is slow, raise round-timeout-most");
+    ck_log(&out, "bytes of a message; if its line is slow, raise max-round-timeout");
 }
 END_TEST
 

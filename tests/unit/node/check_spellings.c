@@ -74,7 +74,7 @@ START_TEST(the_row_of_a_key_decides_whether_the_handshake_compares_it)
         const char *key, *value;
         bool is_compared;
     } changes[] = { { "search", "yes", true },
-                    { "part", "4MB", true },
+                    { "chunk-size", "4MB", true },
                     { "min-nodes", "3", true },
                     { "round-timeout", "3s", false } };
     p2p_swarm *plain = swarm_of(4, KEYS("method=cold", "problem=quadratic:dim=6"));
@@ -112,7 +112,7 @@ END_TEST
 
 START_TEST(another_spelling_keeps_the_defaults_of_other_keys)
 {
-    p2p_swarm *s = swarm_of(4, KEYS("tolerate=1", "topology=complete:"));
+    p2p_swarm *s = swarm_of(4, KEYS("max-byzantine=1", "topology=complete:"));
 
     ck_assert_str_eq(p2p_swarm_get(s, "method"), "byz-ef21");
     ck_assert_str_eq(p2p_swarm_get(s, "topology"), "complete:");

@@ -7,7 +7,7 @@
  *     gate       h_i - h;  then h_i <- h_i + q_i / (tau lr), h <- h + out / (tau lr)
  *     scaffold   c_i - c;  then c_i <- c_i + v / (tau lr) - c is sent without compression, c <- mean c_i
  *
- * The optimiser updates x along the mean of v, with the step size glr. With the swarm key `every`, v is the update of
+ * The optimiser updates x along the mean of v, with the step size glr. With the swarm key `round-duration`, v is the update of
  * one step (paced_steps.h), so the shifts use tau = 1.
  *
  * McMahan et al., AISTATS 2017 (local-sgd); Haddadpour et al., arXiv:2007.01154 (fedcom, fedcomgate); Basu et al.,

@@ -343,7 +343,7 @@ start_with_optimiser(acold *self, p2p_context *m)
                                     "options but gossip and dual");
     if (has_prox(self, m) || m->setting->patient)
         return p2p_fail(P2P_ENOTSUP, "method \"acold\" has no %s for the optimiser of a program",
-                        m->setting->patient ? "`patience`" : "set or regulariser");
+                        m->setting->patient ? "`straggler-timeout`" : "set or regulariser");
     return p2pi_optimiser_acold_new(&self->round, m, &self->gossip, &self->dual);
 }
 

@@ -152,7 +152,7 @@ computes(const p2pi_compose *self, const p2p_context *m)
 
 typedef p2p_status paced_fn(p2pi_paced *self, p2p_context *m);
 
-/* With the key `every`, a function for the work of the nodes comes before that of the link. Both may be NULL. */
+/* With the key `round-duration`, a function for the work of the nodes comes before that of the link. Both may be NULL. */
 static p2p_status
 run_link(paced_fn *paced, p2pi_part_fn *function, p2pi_compose *self, p2p_context *m)
 {

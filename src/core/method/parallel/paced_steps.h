@@ -1,5 +1,5 @@
 /*
- * Local steps whose number differs between the nodes (swarm key `every`). Node i moves from x to y_i with the work
+ * Local steps whose number differs between the nodes (swarm key `round-duration`). Node i moves from x to y_i with the work
  * a_i, the sum of the sizes of its steps.
  *
  *     node i sends   v_i = (x - y_i) / a_i   and   1 / a_i
@@ -22,7 +22,7 @@
 #include <stdbool.h>
 
 typedef struct {
-    int on;            /* the swarm has the key `every` */
+    int on;            /* the swarm has the key `round-duration` */
     double limit;      /* a node shortens its steps, so that its work is at most this */
     double shortening; /* factor of the step size in this pass; 1 unless `on` */
     double size;       /* of this step; 1 unless `on` */

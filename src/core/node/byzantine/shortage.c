@@ -45,13 +45,13 @@ has_failed_neighbour(const p2pi_node_state *node)
 }
 
 /*
- * Returns the time after which a shortage fails the run. It is at least round-timeout-most, because an edge to a slow
+ * Returns the time after which a shortage fails the run. It is at least max-round-timeout, because an edge to a slow
  * neighbour is restored within that time.
  */
 static double
 wait_seconds(const p2pi_node_state *node)
 {
-    return fmax(node->values->return_timeout, node->values->round_timeout_most);
+    return fmax(node->values->return_timeout, node->values->max_round_timeout);
 }
 
 static void

@@ -89,7 +89,7 @@ slow_site_seconds(const p2pi_stalls *self)
     if (count <= 2 * node->tolerated)
         return 0;
     return fmin(SLOWDOWN * p2pi_mean_without_extremes(self->column, count, (count - 1) / 2),
-                node->values->round_timeout_most);
+                node->values->max_round_timeout);
 }
 
 /*

@@ -214,7 +214,7 @@ p2pi_has_completed(const p2pi_node_state *node, size_t i)
 static inline double
 p2pi_longest_timeout(const p2pi_description *values)
 {
-    return values->round_timeout > values->round_timeout_most ? values->round_timeout : values->round_timeout_most;
+    return values->round_timeout > values->max_round_timeout ? values->round_timeout : values->max_round_timeout;
 }
 
 /** Returns true while a long message to the neighbour is on its way. Its repetition would only fill the line. */

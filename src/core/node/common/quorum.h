@@ -37,7 +37,7 @@ size_t p2pi_quorum_dispensable(const p2pi_node_state *node);
 
 /**
  * Before the rounds: returns true if the node must continue to wait for `missing` neighbours. Call this at each tick.
- * The limit for the last f is connect-timeout, or twice round-timeout-most if min-nodes allows latecomers.
+ * The limit for the last f is connect-timeout, or twice max-round-timeout if min-nodes allows latecomers.
  *
  * @param since the start of the wait. The function moves it while none or more than f are missing.
  */

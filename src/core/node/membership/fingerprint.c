@@ -195,12 +195,12 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
     P2P_TRY(p2pi_hello_add(hello, "seed", "%lld", (long long)v->seed));
     P2P_TRY(p2pi_hello_add(hello, "draws", "%s", node->layout->draws));
     if (v->tolerate > 0)
-        P2P_TRY(p2pi_hello_add(hello, "tolerate", "%lld, rows %s", (long long)v->tolerate,
+        P2P_TRY(p2pi_hello_add(hello, "max-byzantine", "%lld, rows %s", (long long)v->tolerate,
                                v->rows.s[0] != '\0' ? v->rows.s : "not given"));
     if (v->every > 0)
         P2P_TRY(p2pi_hello_add(hello, "local steps", "for a fixed time"));
     if (node->patient)
-        P2P_TRY(p2pi_hello_add(hello, "patience", "yes"));
+        P2P_TRY(p2pi_hello_add(hello, "straggler-timeout", "yes"));
     if (v->channel.traits & P2P_SPEC_NOISY)
         P2P_TRY(p2pi_hello_add(hello, "channel", "%s", v->channel.s));
     return add_plain_keys(hello, node, KEY_FIXED);

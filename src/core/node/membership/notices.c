@@ -175,10 +175,11 @@ add_late(p2pi_notices *self, uint32_t rank)
     if (self->node->tolerated > 0 || !need_subjects(self) || self->subjects[rank].is_late)
         return;
     self->subjects[rank].is_late = true;
-    p2pi_node_log(self->node, rank == self->node->rank ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
-                  "node %u has left out more than half of the rounds, so the result lacks it; with patience=never, "
-                  "the rounds wait for it",
-                  rank);
+    p2pi_node_log(
+        self->node, rank == self->node->rank ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+        "node %u has left out more than half of the rounds, so the result lacks it; with straggler-timeout=none, "
+        "the rounds wait for it",
+        rank);
     p2pi_notice_queue_add(self->queue, (p2pi_notice){ .topic = P2PI_TOPIC_LATE, .rank = rank });
     p2pi_notice_queue_send(self->queue);
 }

@@ -1,6 +1,6 @@
 /*
  * Rounds normally run as fast as possible. A swarm that waits for a failed node would thus use up its limit of rounds
- * before that node returns. This module then slows it down to one round in each tick. With the key `every`, it also
+ * before that node returns. This module then slows it down to one round in each tick. With the key `round-duration`, it also
  * decides how many local steps fit into a round.
  */
 #ifndef P2PI_PACING_H

@@ -91,7 +91,7 @@ log_broken_edges(const p2pi_machine *self)
 }
 
 /*
- * The share of the time in which the node computes gradients. It is known only with the key `every` or an own loop.
+ * The share of the time in which the node computes gradients. It is known only with the key `round-duration` or an own loop.
  * Otherwise one step of the machine has both the gradients and the messages, so the clock cannot separate them.
  */
 static double

@@ -357,7 +357,7 @@ name_slowest(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
     const bool has_faults =
-        node->now - p2pi_presence_changed_at(p2pi_sites_of(self)) < node->swarm->values.round_timeout_most;
+        node->now - p2pi_presence_changed_at(p2pi_sites_of(self)) < node->swarm->values.max_round_timeout;
 
     if (node->phase != P2PI_RUNNING || node->values->is_service || has_faults || isinf(self->waits.pace_at))
         return;

@@ -1,4 +1,4 @@
-/* The time that a node computes, and the end of its local steps if the swarm has the key `every`. Times are seconds. */
+/* The time that a node computes, and the end of its local steps if the swarm has the key `round-duration`. Times are seconds. */
 #ifndef P2PI_WORK_CLOCK_H
 #define P2PI_WORK_CLOCK_H
 
