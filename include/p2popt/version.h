@@ -9,8 +9,8 @@ extern "C" {
 #endif
 
 /** Version of these headers, as text and as a number: 10000 major + 100 minor + patch. */
-#define P2P_VERSION "0.6.0"
-#define P2P_VERSION_NUMBER 600
+#define P2P_VERSION "0.7.0"
+#define P2P_VERSION_NUMBER 700
 
 /** Returns the version of the library in use, in the form of P2P_VERSION. Static storage. */
 P2P_API const char *p2p_version(void);
