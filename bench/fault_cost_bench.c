@@ -29,10 +29,10 @@ static const fault_setting settings[] = {
     { "link cut one way", .links = { .cut = 2, .one_way = 1 } },
     { "a restart each second", .crashes = 1 },
     { "node 100 times slower", .links = { .slow = 100 } },
-    { "slower node, patience", "auto", .links = { .slow = 100 } },
-    { "slow root, patience", "auto", .links = { .slow = 100, .sick_root = 1 } },
+    { "slower node, timeout", "auto", .links = { .slow = 100 } },
+    { "slow root, timeout", "auto", .links = { .slow = 100, .sick_root = 1 } },
     { "node loses 20 %", .links = { .node_loss = 0.2 } },
-    { "node loses 20 %, patience", "auto", .links = { .node_loss = 0.2 } },
+    { "node loses 20 %, timeout", "auto", .links = { .node_loss = 0.2 } },
 };
 
 typedef struct {
@@ -109,7 +109,7 @@ measure(const char *data, size_t nodes, const char *method, const fault_setting 
                                  "topology",
                                  "exponential",
                                  "straggler-timeout",
-                                 setting->patience != NULL ? setting->patience : "never" };
+                                 setting->patience != NULL ? setting->patience : "none" };
     int outcome = 0;
     p2p_node_config config = { .size = sizeof config, .on_report = on_report, .user = &outcome };
     p2p_sim_links links = setting->links;
@@ -131,7 +131,7 @@ measure(const char *data, size_t nodes, const char *method, const fault_setting 
     return cost;
 }
 
-/* tree-lbfgs has no patience. */
+/* tree-lbfgs has no straggler timeout. */
 static void
 compare(const char *data, size_t nodes, const char *method, bool has_patience)
 {

@@ -62,7 +62,7 @@ FAULTS = {
     **{f"kill in round {k}": (k, 0, 0, 1) for k in (15, 80, 150, 250)},
     **{f"away in rounds {k} to {k + 40}": (k, k + 40, 0, 1) for k in (15, 80, 150, 250)},
     "1 % of the messages lost": (0, 0, 0.01, 1),
-    **{f"patience, a node {k} times slower": (0, 0, 0, k) for k in (3, 10, 40, 400)},
+    **{f"straggler timeout, a node {k} times slower": (0, 0, 0, k) for k in (3, 10, 40, 400)},
 }
 
 

@@ -17,7 +17,7 @@ static const char *const tool_commands[] = {
 static const program lab = {
     .name = "p2popt-lab",
     .summary = "Experiments with compressed communication",
-    .examples = { { "List the claims of papers", "p2popt-lab claim" },
+    .examples = { { "List the published claims that can be tested", "p2popt-lab claim" },
                   { "Test one claim quickly", "p2popt-lab claim --short cafe-s" } },
     .commands = commands,
     .groups = groups,

@@ -36,7 +36,8 @@ typedef struct p2p_neighbour {
     uint64_t resyncs;             /* number of resynchronisations */
     uint64_t bad;                 /* invalid messages from this neighbour */
     double deadline;              /* timeout in seconds */
-    uint64_t exchanges; /* hops in which all its messages were used. With patience, a slow neighbour has fewer */
+    uint64_t
+        exchanges; /* hops in which all its messages were used. With straggler-timeout, a slow neighbour has fewer */
 } p2p_neighbour;
 
 /** The state of a running node, from p2p_node_health. */

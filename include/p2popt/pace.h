@@ -14,7 +14,7 @@ extern "C" {
 /**
  * In start: returns 1 if the swarm has the key `round-duration`. The node then ends the passes of a round, instead of
  * p2p_repeat. Each pass is a local step, whose gradient is at send_point of the first stage. Only the last pass may
- * send. The engine refuses `every` for a method that does not call this function.
+ * send. The engine refuses `round-duration` for a method that does not call this function.
  */
 P2P_API int p2p_pace(p2p_context *m);
 
@@ -22,7 +22,7 @@ P2P_API int p2p_pace(p2p_context *m);
 typedef struct {
     int last;        /* 1: the round has no further pass */
     double size;     /* 1, or the sum of the sizes that the program has reported */
-    double duration; /* time of the step, divided by `every` */
+    double duration; /* time of the step, divided by `round-duration` */
 } p2p_local_step;
 
 /** From `send` of the first stage on: returns the local step of this pass. */

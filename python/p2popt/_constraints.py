@@ -13,15 +13,17 @@ def _table(constraint: Any, dim: int) -> np.ndarray:
     """Return the columns lb, ub and A."""
     if not all(hasattr(constraint, name) for name in ("A", "lb", "ub")):
         raise InvalidArgument(
-            f"constraints has a {type(constraint).__name__}: expected a scipy.optimize.LinearConstraint. "
+            f"constraints contains a {type(constraint).__name__}: expected a scipy.optimize.LinearConstraint. "
             "For nonlinear constraints of single nodes, use solve_local"
         )
     if np.any(getattr(constraint, "keep_feasible", False)):
-        raise InvalidArgument("keep_feasible is a choice of scipy that p2popt lacks: only bounds hold at all points")
+        raise InvalidArgument(
+            "keep_feasible is a SciPy option that p2popt does not support: only bounds are enforced at every iterate"
+        )
     matrix = np.array(constraint.A.toarray() if hasattr(constraint.A, "toarray") else constraint.A, float, ndmin=2)
     if matrix.shape[1:] != (dim,):
         raise InvalidArgument(
-            f"A of a constraint has the shape {matrix.shape}: expected {dim} columns, as x0 has entries"
+            f"A of a constraint has the shape {matrix.shape}: expected {dim} columns, one per entry of x0"
         )
     return np.c_[np.broadcast_to(constraint.lb, len(matrix)), np.broadcast_to(constraint.ub, len(matrix)), matrix]
 

@@ -37,7 +37,9 @@ class Seat:
     def descriptor(self) -> Iterator[int]:
         """Provide a listen_fd for a new node. If the node fails before it has taken the descriptor, close it."""
         if any(not node.end for node in self.users):  # Two nodes would accept the connections of each other.
-            raise InvalidArgument("another node or model uses this swarm: let it leave, or make a swarm for each")
+            raise InvalidArgument(
+                "another node or model uses this swarm: make it leave first, or create a separate swarm for each"
+            )
         if not self.listener:
             yield 0
             return
@@ -88,7 +90,9 @@ def gathered(handle: Any, gather: Gather, rank: int, nodes: int, **names: str | 
     def callback(_user: Any, own: Any, length: int, out: Any) -> int:
         cards = [bytes(card) for card in gather(ffi.buffer(own, length)[:])]
         if len(cards) != nodes or any(len(card) != length for card in cards):
-            raise InvalidArgument(f"gather has returned {len(cards)} cards: expected {nodes}, each of {length} bytes")
+            raise InvalidArgument(
+                f"gather returned {len(cards)} peer records: expected {nodes}, each of {length} bytes"
+            )
         ffi.memmove(out, b"".join(cards), nodes * length)
         return lib.P2P_OK
 
@@ -152,7 +156,7 @@ class StoreGather:
                 joined, claim = newest, self._join(newest, card)
             elif time.monotonic() > deadline:
                 late = f"not all of the {self.nodes} ranks have started within {self.seconds:g} s"
-                raise Timeout(f"{late}: raise connect_timeout")
+                raise Timeout(f"{late}: increase connect_timeout")
             else:
                 time.sleep(0.02)
             newest = self.store.add("opened", 0)

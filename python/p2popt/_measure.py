@@ -77,7 +77,7 @@ class Measure:
         self.text, (self.field, self._tail, self.trigger, relation, limit) = text, match.groups()
         for field in self.field, self.trigger or self.field:
             if field not in FIELDS:
-                raise InvalidArgument(f"measure={text!r}: {field} is no field: expected {', '.join(FIELDS)}")
+                raise InvalidArgument(f"measure={text!r}: {field} is not a field: expected {', '.join(FIELDS)}")
         self.maximise, self._sign = worst(self.field) == 0, -1 if relation == ">=" else 1
         self._limit = _limit(self.trigger, limit) if limit else None
         self._has_budget = relation == ">=" and _is_cost(self.trigger) and not _is_cost(self.field)

@@ -35,16 +35,16 @@ def _ask_to_approve(name: str, code: str) -> bool:
 
 def _ask_to_agree(settings: dict[str, str]) -> bool:
     shown = (f"{key}={value}" for key, value in settings.items() if key not in ("code", "keys"))
-    _say("the settings, without the defaults: " + ", ".join(shown))
-    _say("other sites receive the models or updates of your program, which can reveal its training data")
+    _say("non-default settings: " + ", ".join(shown))
+    _say("other sites receive the models or updates of your application, which can reveal its training data")
     if "seats" in settings:
-        _say("the swarm has seats: node 0 has the admitting key, and can add members later without a question")
+        _say("dynamic membership is enabled: node 0 holds the admitting key and can add members later without asking")
     return _confirm(f"Take part? Each other operator must see the swarm code {settings['code']}.")
 
 
 def _decider(name: str, given: Any, ask: Callable[..., bool]) -> Callable[..., bool]:
     if given is None and not (sys.stdin and sys.stdin.isatty()) and "ipykernel" not in sys.modules:
-        raise InvalidArgument(f"there is no terminal for the question: expected {name}=True, or a function")
+        raise InvalidArgument(f"there is no terminal to ask for confirmation: expected {name}=True, or a function")
     if given is not None and given is not True and not callable(given):
         raise InvalidArgument(f"{name}={given!r}: expected True, None or a function")
     return ask if given is None else (lambda *_: True) if given is True else given
@@ -135,7 +135,7 @@ class Meeting:
         return lib.P2P_OK if self._answers[0] else lib.p2p_fail(lib.P2P_EREFUSED, b"this site has declined")
 
     def _run(self, function: Any, *arguments: Any) -> Any:
-        _say("Ctrl-C ends the wait for the other sites")
+        _say("press Ctrl-C to stop waiting for the other sites")
         return stoppable(lambda: function(*arguments), self._stop, self._calls)
 
     def _meet(self, function: Any, *arguments: Any) -> tuple[int, Seat]:

@@ -61,7 +61,7 @@ def _row(cls: type, key: str, value: Any, slot: int) -> dict[str, Any]:
     if kind is None:
         raise TypeError(
             f"{place} has the type {type(option.default).__name__}: expected the default of an option, which is a "
-            "number or a text. A method makes its state in start, and constants belong outside of the class"
+            "number or a string. A method creates its state in start, and constants belong outside of the class"
         )
     default = str(int(option.default) if kind == lib.P2P_OPT_BOOL else option.default)
     row = {"key": key.replace("_", "-"), "type": kind, "value": default, "min": low, "max": high, "help": key}
@@ -87,7 +87,7 @@ def _refuse_init(cls: type) -> None:
     if cls.__init__ is not object.__init__:
         raise TypeError(
             f"{cls.__name__} has __init__, perhaps from a base class or a decorator: expected none. "
-            "Options are attributes of the class, and a method makes its state in start"
+            "Options are attributes of the class, and a method creates its state in start"
         )
 
 
@@ -185,7 +185,9 @@ class Member:
         cls, name: str, needed: tuple[str, ...], properties: Any, add: Callable[[Registration], None]
     ) -> None:
         if not re.fullmatch(r"[a-z][a-z0-9-]{0,31}", name):
-            raise InvalidArgument(f"name={name!r}: expected up to 32 small letters, digits and '-', first a letter")
+            raise InvalidArgument(
+                f"name={name!r}: expected up to 32 lower-case letters, digits and '-', starting with a letter"
+            )
         if missing := [function for function in needed if not callable(getattr(cls, function, None))]:
             raise TypeError(
                 f"{cls.__name__} has no function {missing[0]}: a {cls.family} needs {' and '.join(needed)}"
@@ -205,7 +207,7 @@ class Member:
 
     def __setattr__(self, key: str, value: Any) -> None:
         raise AttributeError(
-            f"self.{key}: an own {self.family} has no state, because no checkpoint would save it. "
+            f"self.{key}: a custom {self.family} cannot have state, because no checkpoint would save it. "
             "Keep the state in the method"
         )
 

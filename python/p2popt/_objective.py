@@ -53,13 +53,15 @@ class Objective:
     def _pair(self, x: np.ndarray) -> Any:
         pair = self._call(x)
         if not isinstance(pair, (tuple, list)) or len(pair) != 2:
-            raise InvalidArgument("fun returns no pair: expected the value and the gradient, because jac is True")
+            raise InvalidArgument(
+                "fun did not return a pair: expected the value and the gradient, because jac is True"
+            )
         return pair
 
     def _given_gradient(self, x: np.ndarray) -> np.ndarray:
         g = np.array(reals(self._pair(x)[1] if self._jac is True else self._jac(x.copy(), *self._args)), ndmin=1)
         if g.shape != x.shape:
-            raise InvalidArgument(f"the gradient has the shape {g.shape}: expected {x.shape}, as x0 has")
+            raise InvalidArgument(f"the gradient has the shape {g.shape}: expected {x.shape}, the shape of x0")
         return g
 
     def _inward(self, x: np.ndarray, lengths: np.ndarray) -> np.ndarray:
@@ -89,7 +91,7 @@ class Objective:
         # A gradient that differs in a second call has noise, as with minibatches.
         if (np.isnan(f) or abs(change - predicted) > doubt) and np.allclose(g, self._given_gradient(x), atol=0):
             warnings.warn(
-                f"the gradient contradicts fun at the start: a short step changes fun by {change:.3g}, "
+                f"the gradient contradicts fun at the initial point: a short step changes fun by {change:.3g}, "
                 f"but the gradient predicts {predicted:.3g}",
                 RuntimeWarning,
             )

@@ -63,7 +63,7 @@ def _add(registration: Registration) -> None:
         array_of(z)[0] = np.nan
         result = _combine(registration, param, given, previous.copy())
         if given.round == 0 and not np.array_equal(result, _combine(registration, param, given, previous)):
-            raise RuntimeError("two equal calls of combine have different results: draw only from inputs.random")
+            raise RuntimeError("two identical calls to combine gave different results: draw only from inputs.random")
         array_of(z)[:] = result
 
     least_f = math.ceil(1 / registration.properties["breakdown"] - 1e-9)

@@ -46,7 +46,7 @@ class _Codec:
     def __init__(self, compressor: Any) -> None:
         self._compressor, self.constants = compressor, compressor.constants()
         if unknown := [key for key in self.constants if key not in _CONSTANTS]:
-            raise ValueError(f"constants has returned {unknown[0]!r}: expected some of {', '.join(_CONSTANTS)}")
+            raise ValueError(f"constants returned {unknown[0]!r}: expected some of {', '.join(_CONSTANTS)}")
         self.bound = int(self.constants.get("bound", 16 * compressor.dim + 64))
         self.traits = self._probe()
 
@@ -57,7 +57,9 @@ class _Codec:
         message = self.encode(x, random)
         results = [self.decode(message, Random(*place)) for _ in range(2)]
         if message != self.encode(x, Random(*place)) or not np.array_equal(*results):
-            raise RuntimeError("two equal calls of the compressor have different results: draw only from `random`")
+            raise RuntimeError(
+                "two identical calls to the compressor gave different results: draw only from `random`"
+            )
         if "shared" in vars(random):
             return lib.P2P_RANDOM | lib.P2P_CORRELATED
         return lib.P2P_RANDOM if random._position.next else 0
@@ -65,11 +67,9 @@ class _Codec:
     def encode(self, x: np.ndarray, random: Random) -> bytes:
         message = self._compressor.encode(x.copy(), random)
         if not isinstance(message, (bytes, bytearray)):
-            raise TypeError(f"encode has returned a {type(message).__name__}: expected bytes")
+            raise TypeError(f"encode returned a {type(message).__name__}: expected bytes")
         if not 1 <= len(message) <= self.bound:
-            raise ValueError(
-                f"encode has returned {len(message)} bytes: expected 1 to the constant bound={self.bound}"
-            )
+            raise ValueError(f"encode returned {len(message)} bytes: expected 1 to the constant bound={self.bound}")
         return bytes(message)
 
     def decode(self, message: bytes, random: Random) -> np.ndarray:

@@ -121,7 +121,9 @@ class _Instance:
             value, keeping = (value.value, lib.P2P_COMMON) if isinstance(value, Common) else (value, lib.P2P_OWN)
             self._states[key] = _declare(key, value, keeping)
         if key not in self._states:
-            raise AttributeError(f"self.{key} is no state, so no checkpoint would save it: assign it first in start")
+            raise AttributeError(
+                f"self.{key} is not part of the state, so checkpoints would not save it: assign it first in start"
+            )
         state = self._states[key]
         if state.kind is np.ndarray:
             return vector_of(f"self.{key}", value, state.shape, self._node.dtype)

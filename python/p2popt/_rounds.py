@@ -67,7 +67,7 @@ class Context:
 
     def __setattr__(self, key: str, value: Any) -> None:
         if "_arrived" in vars(self) and key not in vars(self):
-            raise AttributeError(f"node.{key}: no checkpoint would save it. Assign self.{key} in start")
+            raise AttributeError(f"node.{key}: checkpoints would not save it. Assign self.{key} in start")
         vars(self)[key] = value
 
     @property
@@ -141,7 +141,7 @@ class Round:
         except StopIteration as end:
             self.request, self.is_complete = None, True
             if end.value is not None:
-                raise TypeError("round has returned a value: expected an assignment to self.x") from None
+                raise TypeError("round returned a value: expected an assignment to self.x") from None
             if node._unawaited:
                 raise _forgotten(node) from None
         finally:
@@ -150,4 +150,4 @@ class Round:
 
 def _forgotten(node: Context) -> Exception:
     name = "gradient" if isinstance(node._unawaited[0], Gradient) else "send"
-    return RuntimeError(f"round has called {name} without await")
+    return RuntimeError(f"round called {name} without await")

@@ -111,7 +111,7 @@ class Study:
         try:
             self.pilot(control)
         except (InvalidArgument, NotSupported) as error:
-            _logger.warning("compare: the row %r is left out: %s", CONTROL, error)
+            _logger.warning("compare: the row %r is omitted: %s", CONTROL, error)
             return []
         return [control]
 

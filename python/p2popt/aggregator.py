@@ -81,5 +81,5 @@ def aggregate(
     rule = Aggregator(spec, len(stack), stack[0].size, stack.dtype, seed=seed)
     result = rule(stack, own=own, weights=weights)
     if rule.refused:
-        warnings.warn(f"arrays {list(rule.refused)} are huge or not finite, and were left out", RuntimeWarning, 2)
+        warnings.warn(f"arrays {list(rule.refused)} are huge or not finite and were excluded", RuntimeWarning, 2)
     return result

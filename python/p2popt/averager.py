@@ -22,7 +22,7 @@ Take = Callable[[memoryview], None]
 Note = bytes | Callable[[], bytes]
 
 _SLICE = 0.1  # seconds of one wait, after which Python handles signals
-_APART = "node %d: the nodes %s were absent at the end or continue, so their models may differ from this one"
+_APART = "node %d: the nodes %s were absent at the end or are still running, so their models may differ from this one"
 _logger = logging.getLogger("p2popt")
 
 
@@ -126,7 +126,7 @@ class Averager:
 
     def _check_running(self) -> None:
         if self._event[0] == lib.P2P_AVERAGER_ENDED:
-            raise RunEnded(f"the run has ended after round {self.steps}")
+            raise RunEnded(f"the run ended after round {self.steps}")
 
     def _notes(self) -> dict[int, bytes]:
         length, notes = ffi.new("size_t *"), {}

@@ -93,7 +93,7 @@ def _table(handle: Any, measure: Measure, format: str) -> str:
     check(lib.p2p_comparison_table(handle, _FORMATS[format], measure.text.encode(), table))
     seeds = f"{first.first_seed} to {first.first_seed + first.seeds - 1}"
     better = "Higher" if measure.maximise else "Lower"
-    caption = f"Medians of the seeds {seeds}, which the tuning has not used. {better} is better.\n"
+    caption = f"Medians over seeds {seeds}, which were not used for tuning. {better} is better.\n"
     return text(table[0]) + ("% " if format == "latex" else "\n") + caption
 
 
@@ -183,18 +183,18 @@ def _log_notices(standings: dict[str, Standing]) -> None:
     """Name the results that show less than they seem to."""
     methods = [standing for label, standing in standings.items() if label != CONTROL]
     notices = [
-        f"{s.label}: the best value is at the edge of its grid: raise candidates" for s in methods if s.at_edge
+        f"{s.label}: the best value is at the edge of its grid: increase candidates" for s in methods if s.at_edge
     ]
-    notices += [f"{s.label}: its runs end too early for a verdict: raise rounds" for s in methods if s.too_short]
+    notices += [f"{s.label}: its runs end too early for a verdict: increase rounds" for s in methods if s.too_short]
     if not any(math.isfinite(s.median) for s in methods):
-        notices.append("no method has a finite median: raise rounds, or choose another measure")
+        notices.append("no method has a finite median: increase rounds or choose another measure")
     else:
         if not any(s.high - s.low > 0 for s in methods):
             notices.append(
-                "the seeds change no result, so the verdicts hold only for this instance: try shard='shuffled'"
+                "the results do not depend on the seed, so the verdicts hold only for this instance: try shard='shuffled'"
             )
         if math.isfinite(methods[0].median) and CONTROL in standings and standings[CONTROL].verdict != "loses":
-            notices.append("the first method does not beat nodes without communication: try shards that differ more")
+            notices.append("the first method does not beat nodes without communication: try more heterogeneous data")
     for notice in notices:
         _logger.warning("compare: %s", notice)
 
@@ -202,7 +202,9 @@ def _log_notices(standings: dict[str, Standing]) -> None:
 def _contestant(label: str | None, entry: Entry, common: dict[str, Any]) -> Contestant:
     own = dict(entry) if isinstance(entry, Mapping) else {"method": entry}
     if "method" not in own or not own.keys().isdisjoint({"nodes", "rounds", "seed", "byzantine", *PROBLEM_KEYS}):
-        raise InvalidArgument(f"methods has {entry!r}: expected the key method, and no key that describes the task")
+        raise InvalidArgument(
+            f"methods has {entry!r}: expected a 'method' entry and no settings that define the problem"
+        )
     settings = {key: value.spec if isinstance(value, type) else value for key, value in {**common, **own}.items()}
     specs = [settings[key] for key in ("method", "compressor", "aggregator") if key in settings]
     if not all(isinstance(spec, str) for spec in specs):
@@ -217,17 +219,17 @@ def _contestants(methods: Mapping[str, Entry] | Iterable[Entry], common: dict[st
     contestants = [_contestant(label, entry, common) for label, entry in pairs]
     labels = [contestant.label for contestant in contestants]
     if not labels or len({*labels, CONTROL}) <= len(labels):
-        raise InvalidArgument(f"methods has the labels {labels}: expected at least one, and different ones")
+        raise InvalidArgument(f"methods has the labels {labels}: expected at least one, all distinct")
     return contestants
 
 
 def _measure_of(given: str | None, pilot: Trial, first: Contestant) -> Measure:
     if pilot.diverged:
-        raise InvalidArgument(f"{first.label} diverges in its first round: expected a smaller step size as the start")
+        raise InvalidArgument(f"{first.label} diverges in its first round: expected a smaller initial step size")
     measure = Measure(given) if given else Measure.default(pilot.rows[-1], int(first.settings.get("batch", 0)) > 0)
     if math.isnan(measure.score(pilot)):
         known = ", ".join(field for field, value in pilot.rows[-1].items() if not math.isnan(value))
-        raise InvalidArgument(f"measure={given!r}: these runs have no such number: expected {known}")
+        raise InvalidArgument(f"measure={given!r}: these runs do not report this value: expected {known}")
     return measure
 
 

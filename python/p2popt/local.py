@@ -34,7 +34,7 @@ class LocalResult:
 
 def _count(name: str, value: int) -> int:
     if operator.index(value) < 0:
-        raise InvalidArgument(f"{name} is {value}: expected an integer from 0")
+        raise InvalidArgument(f"{name} is {value}: expected a non-negative integer")
     return operator.index(value)
 
 
@@ -173,7 +173,7 @@ class _Run:
 
     def results(self, ranks: Iterable[int]) -> list[LocalResult]:
         if missing := [rank for rank in ranks if rank not in self._results]:
-            raise RunEnded(f"the run of node {missing[0]} has ended before its first round")
+            raise RunEnded(f"the run of node {missing[0]} ended before its first round")
         results = [self._results[rank] for rank in ranks]
         if results and results[0].end == "rounds":
             warn_unless_converged(results[0].verdict, results[0].rounds, stacklevel=3)

@@ -63,10 +63,10 @@ def _refuse_scipy_keywords(settings: dict[str, Any]) -> None:
     """Their defaults are accepted, and removed from the settings."""
     for name, remedy in _SCIPY_KEYWORDS.items():
         if settings.pop(name, None):
-            raise InvalidArgument(f"{name} is a keyword of scipy that p2popt lacks: {remedy}")
+            raise InvalidArgument(f"{name} is a SciPy keyword that p2popt does not support: {remedy}")
     method = settings.pop("method", None)
     if str(method).lower() in _SCIPY_METHODS:
-        raise InvalidArgument(f"method={method!r} is a method of scipy that p2popt lacks: leave it out")
+        raise InvalidArgument(f"method={method!r} is a SciPy method that p2popt does not support: omit it")
     if method is not None:
         settings["method"] = method
 
@@ -74,7 +74,9 @@ def _refuse_scipy_keywords(settings: dict[str, Any]) -> None:
 def _functions_of_nodes(fun: Any, jac: Any, has_swarm: bool) -> list[tuple[Any, Any]]:
     """Return fun and jac for each node of this process."""
     if isinstance(jac, str):
-        raise InvalidArgument(f"jac={jac!r} is a choice of scipy that p2popt lacks: None gives finite differences")
+        raise InvalidArgument(
+            f"jac={jac!r} is a SciPy option that p2popt does not support: None gives finite differences"
+        )
     has_jac = jac is not None and jac is not True
     if fun is None and not has_jac:
         raise InvalidArgument("fun is None: expected a function, or the gradient as jac=function")
@@ -166,7 +168,9 @@ def _solve(
     _refuse_scipy_keywords(settings)
     for name, value in (options or {}).items():
         if name != "maxiter":
-            raise InvalidArgument(f"options has the key {name!r}: p2popt lacks all options of scipy but 'maxiter'")
+            raise InvalidArgument(
+                f"options has the key {name!r}: the only SciPy option that p2popt supports is 'maxiter'"
+            )
         settings["rounds"] = value
     if tol is not None:
         settings["tolerance"] = tol

@@ -78,7 +78,9 @@ def plot(
     frames = [_as_frame(run) for run in runs]
     labels = labels or [frame.attrs.get("label", f"run {i}") for i, frame in enumerate(frames, 1)]
     if not runs or len(labels) != len(runs):
-        raise InvalidArgument(f"{len(runs)} runs and {len(labels)} labels: expected equal numbers from 1")
+        raise InvalidArgument(
+            f"{len(runs)} runs and {len(labels)} labels: expected one label per run and at least one run"
+        )
     y = y or ("gap" if all("gap" in frame and (frame["gap"] > 0).any() for frame in frames) else "value")
     ax = ax or pyplot.subplots()[1]
     for frame, label in zip(frames, labels):

@@ -167,7 +167,7 @@ def simulate(
         nodes: number of nodes.
         bandwidth: bytes per second of each link and direction, or a text such as "10Mbps". 0: no limit.
         latency: seconds of one direction, or a text such as "20ms". p2popt(1) lists the units.
-        compute: seconds of one gradient, or of the local steps of a round. With a time for `every`, those of one
+        compute: seconds of one gradient, or of the local steps of a round. With a time for `round_duration`, those of one
             local step. Real computing takes no virtual time.
         settings: keys of p2popt-swarm(5), as for `Swarm`.
 

@@ -76,7 +76,7 @@ class _LinearModel(BaseEstimator):
             nodes = None if isinstance(self.topology, Topology) else min(self.nodes, len(y))
             fit = solve(self._with_names(X), y, problem, nodes, tolerance=tolerance, **self._settings())
         if fit.verdict.outcome == "not converged":
-            message = f"after {fit.rounds} rounds, {fit.verdict}: scale the features, or raise max_iter"
+            message = f"after {fit.rounds} rounds, {fit.verdict}: scale the features or increase max_iter"
             warnings.warn(message, ConvergenceWarning, stacklevel=3)
         self.n_iter_, self.bits_, self.verdict_ = fit.rounds, fit.bits, fit.verdict
         W, b = fit.model.arrays

@@ -235,7 +235,7 @@ def start_model(start: Model | ArrayLike | None, X: Any, objective: Any) -> Any:
         return _model_at(start, objective)
     names, schema = list(column_means(X)), start._info.schema
     if any(schema.columns[i].level_count for i in range(schema.column_count)):
-        raise InvalidArgument("start: the model has columns of text: expected only columns of numbers, as in X")
+        raise InvalidArgument("start: the model has text columns: expected only numeric columns, as in X")
     if names and start.columns and names[: len(start.columns)] != start.columns[: len(names)]:
         raise InvalidArgument(f"start: the model has the columns {start.columns}: expected the order {names}")
     return start._handle

@@ -162,7 +162,7 @@ class Swarm:
             settings: as for `Swarm`. All sites get them, and treat them as the keys of a file.
 
         Raises:
-            InvalidArgument: an argument is invalid, or there is no terminal for the question.
+            InvalidArgument: an argument is invalid, or there is no terminal to ask for confirmation.
             OSError: the port or the relay fails.
             Timeout: the swarm is not complete after connect_timeout, by default 14 days.
         """
@@ -194,7 +194,7 @@ class Swarm:
             listen: the endpoint to bind, if a router forwards the port of `host`.
 
         Raises:
-            InvalidArgument: the ticket is altered, or there is no terminal for the question.
+            InvalidArgument: the ticket is altered, or there is no terminal to ask for confirmation.
             Refused: the ticket is used or has expired, or a side has declined.
             Timeout, OSError: the inviter or the relay does not answer.
         """
@@ -203,7 +203,9 @@ class Swarm:
 
     def replace(self, **arguments: Any) -> "Swarm":
         """Return a copy in which some arguments of `Swarm` have other values."""
-        return type(self)(**{**self._arguments, **arguments})
+        # Settings are applied in order. The new values go last, so that they also override a former name of their setting.
+        kept = {name: value for name, value in self._arguments.items() if name not in arguments}
+        return type(self)(**kept, **arguments)
 
     def with_defaults(self, **settings: Setting) -> "Swarm":
         """Return a copy that has these values for the keys that no argument and no file has set."""
@@ -231,7 +233,7 @@ class Swarm:
         if rank is None:
             rank = self._rank_of_key() if self.key else os.environ.get("RANK")
         if rank is None:
-            raise InvalidArgument("the node of this process is unknown: give key= or rank=, or set P2POPT_KEY")
+            raise InvalidArgument("the node of this process is unknown: pass key= or rank=, or set P2POPT_KEY")
         if not str(rank).isdecimal() or int(rank) >= len(self):
             raise InvalidArgument(f"rank {rank}: expected 0 to {len(self) - 1}")
         return int(rank)
@@ -262,7 +264,7 @@ class Swarm:
         keys = [text(lib.p2p_swarm_public_key(self.handle, rank)) for rank in range(len(self))]
         with self.identity() as pair:
             if text(pair.public_key) not in keys:
-                raise Refused(f"{self.key}: no node of the swarm description has this key")
+                raise Refused(f"{self.key}: no node in the swarm configuration has this key")
             return keys.index(text(pair.public_key))
 
 

@@ -59,7 +59,7 @@ class Topology:
             InvalidArgument: the graph is not connected, or the weights are missing or invalid.
         """
         if weight is not None and (_sets_weights(mixing) or graph.is_directed()):
-            raise InvalidArgument(f"weight={weight!r}: expected an undirected graph, and no mixing rule")
+            raise InvalidArgument(f"weight={weight!r}: expected an undirected graph and no mixing argument")
         return cls._from_edges(list(graph), *_edges_of(graph, weight), graph.is_directed(), mixing)
 
     @classmethod

@@ -180,7 +180,7 @@ def test_a_node_that_leaves_early_says_so(caplog):
             averager.leave(refuse, refuse)
 
     p2popt.simulate(3).run(node)
-    assert "node 0: the nodes 1, 2 were absent at the end or continue" in caplog.text
+    assert "node 0: the nodes 1, 2 were absent at the end or are still running" in caplog.text
 
 
 def test_a_mean_leaves_out_a_node_with_an_old_state():
@@ -205,9 +205,11 @@ def test_nodes_with_an_old_state_continue_if_the_leader_fails():
     assert p2popt.simulate(3, latency="1ms").run(node)[1:] == [(False, 5), (True, 5)]
 
 
-@pytest.mark.parametrize("key, value", [("max-byzantine", 1), ("method", "cold"), ("topology", "ring"), ("part", "1kB")])
+@pytest.mark.parametrize(
+    "key, value", [("max-byzantine", 1), ("method", "cold"), ("topology", "ring"), ("chunk-size", "1kB")]
+)
 def test_keys_without_effect_are_refused(key, value):
-    with pytest.raises(p2popt.NotSupported, match=f"{key} .*leave out this key"):
+    with pytest.raises(p2popt.NotSupported, match=f"{key} .*remove this setting"):
         p2popt.simulate(4, **{key: value}).run(average)
 
 

@@ -85,7 +85,11 @@ def test_an_exception_of_own_code_is_no_lost_trial():
 def test_results_that_show_little_have_a_notice(caplog):
     compare(["dgd"], rounds=2, candidates=1)
     compare(["dgd:step=1e-4"], rounds=2, candidates=1, measure="value")
-    for notice in "no method has a finite median", "the seeds change no result", "does not beat nodes without":
+    for notice in (
+        "no method has a finite median",
+        "the results do not depend on the seed",
+        "does not beat nodes without",
+    ):
         assert notice in caplog.text
 
 
@@ -131,13 +135,13 @@ def test_the_figure_has_the_median_of_the_seeds():
     [
         ("cold", {}, "expected a list or a dict"),
         ([], {}, "expected at least one"),
-        (["cold", "cold"], {}, "different ones"),
+        (["cold", "cold"], {}, "all distinct"),
         (["cold", "clod"], {}, "clod"),
         (["cold:gossip={7|0.5}"], {}, "gossip"),
-        ([dict(method="cold", shard="by-label")], {}, "no key that describes the task"),
-        (["cold"], dict(measure="loss"), "loss is no field"),
+        ([dict(method="cold", shard="by-label")], {}, "no settings that define the problem"),
+        (["cold"], dict(measure="loss"), "loss is not a field"),
         (["cold"], dict(measure="round when gap < 1"), "expected FIELD"),
-        (["cold"], dict(measure="validation_value"), "no such number"),
+        (["cold"], dict(measure="validation_value"), "do not report this value"),
         (["cold"], dict(seeds=0), "seeds=0: expected an integer from 2"),
         (["cold"], dict(rounds=1e2), "rounds=100.0: expected an integer from 1"),
         (["cold"], dict(measure="round when gap <= 1e-6x"), "limit '1e-6x': expected a number"),

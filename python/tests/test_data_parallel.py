@@ -450,7 +450,7 @@ def test_all_nodes_take_the_weights_of_the_first_one_and_say_so(caplog):
 
     first, *others = simulated(node)
     assert all(np.array_equal(first, other) for other in others) and first[0] == 0
-    assert [message[:28] for message in caplog.messages] == ["node 2 discards its weights,"]
+    assert [message[:31] for message in caplog.messages] == ["node 2 discards its weights and"]
 
 
 @pytest.mark.parametrize("nodes", [2, 3, 4])
@@ -614,7 +614,7 @@ def test_a_gradient_without_a_call_of_the_model_is_an_error(earlier, then):
 def test_backward_passes_for_some_inputs_are_an_error():
     def node(swarm, rank):
         model, _ = hooked(network(), swarm)
-        with pytest.raises(p2popt.NotSupported, match="had `inputs`"):
+        with pytest.raises(p2popt.NotSupported, match="called with `inputs`"):
             for step in range(3):
                 loss_of(model, rank, step).backward(inputs=list(model.parameters()))
 
@@ -731,10 +731,10 @@ def test_a_second_training_gets_the_port_of_the_first_one(same_model):
     [
         ({"method": "diloco"}, "method diloco"),
         ({"topology": "ring"}, "topology ring"),
-        ({"every": "30s"}, "local steps"),
+        ({"round_duration": "30s"}, "local steps"),
         ({"aggregator": "median"}, "use p2popt.torch.Optimizer to tolerate"),
         ({"max-byzantine": 1}, "use p2popt.torch.Optimizer to tolerate"),
-        ({"compressor": "powersgd"}, "has a memory"),
+        ({"compressor": "powersgd"}, "is stateful"),
     ],
 )
 def test_settings_without_a_common_mean_are_refused(settings, words):

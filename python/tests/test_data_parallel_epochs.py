@@ -86,7 +86,7 @@ def test_a_node_that_returns_has_the_epoch_of_the_swarm():
 
 @pytest.mark.parametrize(
     "loader, trains, words",
-    [([], True, "has no batch"), (iter([0]), True, "read repeatedly"), ([0, 1], False, "has no backward pass")],
+    [([], True, "yields no batches"), (iter([0]), True, "read repeatedly"), ([0, 1], False, "has no backward pass")],
 )
 def test_a_loop_over_join_that_would_not_end_is_an_error(loader, trains, words):
     def node(swarm, _rank):
@@ -118,4 +118,4 @@ def test_weights_that_differ_at_the_end_become_equal_with_a_message(caplog):
         return site.model.bias.item()
 
     assert len(set(simulated(node))) == 1
-    assert any(message.startswith("node 1 ends with another model than node 0") for message in caplog.messages)
+    assert any(message.startswith("node 1 ended with a different model from node 0") for message in caplog.messages)

@@ -193,7 +193,7 @@ def test_a_restarted_script_with_its_own_counter_is_warned(counts_itself, caplog
 
     simulated(node)
     advice = [message for message in caplog.messages if "sync.round" in message]
-    expected = ["node 1 has jumped from round 0 to round", "node 1 trains alone from round 31,"] * counts_itself
+    expected = ["node 1 jumped from round 0 to round", "node 1 trains alone from round 31,"] * counts_itself
     assert len(advice) == len(expected) and all(map(str.startswith, advice, expected))
 
 

@@ -85,6 +85,6 @@ def test_a_device_changes_no_result(method, dtype, pinned):
         assert pinned == ([48, 48, 64] if device is DEVICE else [])
         return values
 
-    first, second = (exact_swarm(method=method, part=64) for _ in range(2))
+    first, second = (exact_swarm(method=method, chunk_size=64) for _ in range(2))
     results = [run(lambda swarm: node(swarm, device), first) for device in (DEVICE, torch.device("cpu"))]
     assert np.array_equal(*results)

@@ -60,7 +60,7 @@ def test_a_failed_node_keeps_no_descriptor():
 def test_errors_of_the_all_gather_reach_the_caller():
     with pytest.raises(ZeroDivisionError):
         p2popt.Swarm.gathered(lambda card: 1 / 0, 0, 2)
-    with pytest.raises(p2popt.InvalidArgument, match="returned 1 cards: expected 2"):
+    with pytest.raises(p2popt.InvalidArgument, match="returned 1 peer records: expected 2"):
         p2popt.Swarm.gathered(lambda card: [card], 0, 2)
     with pytest.raises(p2popt.ProtocolError, match="card of rank 1 of 2"):
         p2popt.Swarm.gathered(lambda card: [card, card], 0, 2)

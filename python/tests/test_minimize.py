@@ -81,7 +81,7 @@ def test_a_long_difference_does_not_see_a_distant_slope():
 
 @pytest.mark.parametrize("fun", [lambda x: x @ x, lambda x: np.nan])
 def test_a_wrong_gradient_gives_a_warning(fun):
-    with pytest.warns(RuntimeWarning, match="the gradient contradicts fun at the start"):
+    with pytest.warns(RuntimeWarning, match="the gradient contradicts fun at the initial point"):
         p2popt.minimize([fun], [1, 2], jac=[lambda x: x - 0.1])
 
 
@@ -147,11 +147,11 @@ def test_an_exception_of_the_gradient_arrives(call):
         (dict(fun=GRADIENTS, jac=None), r"the shape \(2,\): expected a scalar. Pass a gradient as jac="),
         (dict(fun=GRADIENTS), "expected a scalar"),
         (dict(fun=PAIRS, jac=None), "the type tuple: expected a scalar.*jac=True"),
-        (dict(fun=VALUES, jac=True), "fun returns no pair"),
+        (dict(fun=VALUES, jac=True), "fun did not return a pair"),
         (dict(fun=VALUES[:2]), "fun has 2 functions, and jac has 3"),
-        (dict(hess=np.diag), "hess is a keyword of scipy that p2popt lacks"),
-        (dict(method="L-BFGS-B"), "is a method of scipy that p2popt lacks"),
-        (dict(jac="cs"), "of scipy that p2popt lacks"),
+        (dict(hess=np.diag), "hess is a SciPy keyword that p2popt does not support"),
+        (dict(method="L-BFGS-B"), "is a SciPy method that p2popt does not support"),
+        (dict(jac="cs"), "is a SciPy option that p2popt does not support"),
     ],
 )
 def test_wrong_arguments_are_refused(arguments, message):

@@ -162,7 +162,7 @@ def orthogonalised(matrix):
 @pytest.mark.parametrize("dtype, part, error", [("f8", 0, 1e-10), ("f4", 64, 1e-3)])
 def test_muon_equals_its_definition_by_singular_values(dtype, part, error):
     shapes = {"wide": (3, 8), "tall": (6, 4), "vector": (24, 1), "unused": (2, 12)}
-    swarm = local_swarm(1, rank=0, method="diloco:outer=(muon:beta=0.6),outer-step=0.5", part=part)
+    swarm = local_swarm(1, rank=0, method="diloco:outer=(muon:beta=0.6),outer-step=0.5", chunk_size=part)
     x, expected, momentum = np.zeros((4, 24), dtype), np.zeros((4, 24)), 0
     with p2popt.Node(swarm, x, layers=shapes) as node:
         node.next()

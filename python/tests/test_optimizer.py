@@ -148,7 +148,7 @@ def test_loop(loop, every=3):
         optimizer.leave()
         return flat(model)
 
-    first, second = run(node, exact_swarm(part=64))
+    first, second = run(node, exact_swarm(chunk_size=64))
     assert np.array_equal(first, second)
     assert first == pytest.approx(reference(loop(), every), abs=1e-3 if loop is MixedPrecision else 1e-5)
 
@@ -166,7 +166,7 @@ def test_automatic_parts_follow_the_layers_unless_they_share_a_count(k, part):
         return flat(model)
 
     swarm = exact_swarm().replace(method="sgd:step=1", compressor=f"randk:k={k}", granularity="layer")
-    assert np.array_equal(run(node, swarm), run(node, swarm.replace(part=part)))
+    assert np.array_equal(run(node, swarm), run(node, swarm.replace(chunk_size=part)))
 
 
 @pytest.mark.parametrize("dtype", [torch.float16, torch.bfloat16])
@@ -311,7 +311,7 @@ def test_an_assignment_to_data_counts_if_the_old_memory_is_in_use(index=3):
 def test_earlier_views_of_the_parameters_follow_the_training():
     model = network()
     views = {name: model.state_dict()[name] for name in list(model.state_dict())[::2]}
-    optimizer = Optimizer(momentum(model), model, exact_swarm(1, rank=0, part=64))
+    optimizer = Optimizer(momentum(model), model, exact_swarm(1, rank=0, chunk_size=64))
     train(model, optimizer, 0, range(6))
     assert all(torch.equal(view, model.state_dict()[name]) for name, view in views.items())
     optimizer.leave()
@@ -418,9 +418,9 @@ def test_parameters_with_one_memory_stay_tied(frozen):
         optimizer.leave()
         return flat(model), optimizer.state_dict()
 
-    models, states = zip(*run(node, exact_swarm(part=64)))
+    models, states = zip(*run(node, exact_swarm(chunk_size=64)))
     assert models[1] == pytest.approx(reference(Tied(), 1), abs=1e-5)
-    assert np.array_equal(models, run(lambda swarm: node(swarm, states[swarm.rank])[0], exact_swarm(part=64)))
+    assert np.array_equal(models, run(lambda swarm: node(swarm, states[swarm.rank])[0], exact_swarm(chunk_size=64)))
 
 
 def test_all_nodes_start_with_the_buffers_of_one_node():
@@ -490,7 +490,7 @@ def test_state_dict_resumes_bitwise(method, every):
         assert optimizer.state_dict()["p2popt"]["round"] == 12 // every
         return flat(model), file.getvalue()
 
-    swarm = local_swarm(3, method=method, compressor="topk:k=20%", part=256)
+    swarm = local_swarm(3, method=method, compressor="topk:k=20%", chunk_size=256)
     models, files = zip(*run(node, swarm))
     assert np.array_equal(models, run(lambda swarm: node(swarm, files[swarm.rank])[0], swarm))
 
@@ -585,7 +585,7 @@ def test_the_old_run_is_freed_before_the_new_one_opens(monkeypatch):
 
     vectors, model = [], network()
     monkeypatch.setattr(p2popt.Node, "__init__", open_node)
-    optimizer = Optimizer(momentum(model), model, exact_swarm(1, rank=0, part=64))
+    optimizer = Optimizer(momentum(model), model, exact_swarm(1, rank=0, chunk_size=64))
     for step in range(6):
         model[0].requires_grad_(step >= 4)
         train(model, optimizer, 0, [step])
@@ -608,7 +608,7 @@ def test_changed_constants_are_hashed_once(monkeypatch):
 def test_attributes_and_hooks_belong_to_the_wrapped_optimizer():
     model, calls = network(), []
     inner = momentum(model)
-    optimizer = Optimizer(inner, model, exact_swarm(1, rank=0, part=64))
+    optimizer = Optimizer(inner, model, exact_swarm(1, rank=0, chunk_size=64))
     optimizer.param_groups = [{**inner.param_groups[0], "lr": 1e-3}]
     assert inner.param_groups[0]["lr"] == 1e-3 and "lr: 0.001" in repr(optimizer)
     for duplicate in pickle.dumps, copy.deepcopy:
@@ -648,7 +648,7 @@ def test_several_optimizers_step_together_and_resume():
     results, states = zip(*simulated().run(node))
     assert results[1] == pytest.approx(flat(models[0]), abs=1e-6)
     assert np.array_equal(results, simulated().run(lambda swarm, rank: node(swarm, rank, states[rank])[0]))
-    with pytest.raises(p2popt.InvalidArgument, match="node 1 has loaded the checkpoint of node 0"):
+    with pytest.raises(p2popt.InvalidArgument, match="node 1 loaded the checkpoint of node 0"):
         simulated().run(lambda swarm, rank: node(swarm, rank, states[0]))
 
 

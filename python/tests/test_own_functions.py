@@ -136,7 +136,7 @@ def test_an_attack_that_overflows_a_short_format_ends_only_the_attacker(attack):
         (dict(decode=lambda self, message, random: np.zeros(3)), r"decode has the shape \(3,\): expected \(10,\)"),
         (dict(decode=lambda self, message, random: np.random.rand(10)), "draw only from `random`"),
         (dict(decode=lambda self, message, random: np.full(10, np.inf)), "not finite"),
-        (dict(encode=lambda self, x, random: setattr(self, "error", x)), "an own compressor has no state"),
+        (dict(encode=lambda self, x, random: setattr(self, "error", x)), "a custom compressor cannot have state"),
     ],
 )
 def test_a_mistake_in_a_compressor_is_explained(functions, message):
@@ -200,7 +200,7 @@ def test_an_exception_of_an_aggregator_ends_the_run(method):
         (lambda self, vectors, inputs: vectors.mean(), r"combine has the shape \(\): expected \(2,\)"),
         (lambda self, vectors, inputs: np.full(2, np.nan), "not finite"),
         (lambda self, vectors, inputs: np.random.rand(2), "draw only from inputs.random"),
-        (lambda self, vectors, inputs: setattr(self, "centre", 0), "an own aggregator has no state"),
+        (lambda self, vectors, inputs: setattr(self, "centre", 0), "a custom aggregator cannot have state"),
     ],
 )
 def test_a_mistake_in_an_aggregator_is_explained(combine, message):

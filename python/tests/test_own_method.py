@@ -284,7 +284,7 @@ def test_a_spec_sets_options_of_each_type():
     "attributes, keywords, message",
     [
         ({}, dict(name="cold"), "the name is taken"),
-        ({}, dict(name="My Method"), "expected up to 32 small letters"),
+        ({}, dict(name="My Method"), "expected up to 32 lower-case letters"),
         ({}, dict(name="py-cold"), "was defined with .*prox"),
         ({"__module__": "other"}, dict(name="py-cold", traits="prox"), "taken by the module test_own_method"),
         ({}, dict(name="new", traits=["fast"]), "expected some of exact"),
@@ -309,8 +309,8 @@ def with_state(self, node):
 @pytest.mark.parametrize(
     "line, message",
     [
-        ("self.last = self.x", "self.last is no state"),
-        ("node.last = self.x", "node.last: no checkpoint"),
+        ("self.last = self.x", "self.last is not part of the state"),
+        ("node.last = self.x", "node.last: checkpoints would not"),
         ("self.step /= 2", "self.step is an option"),
         ("self.x = self.x[:, None]", r"self.x has the shape \(10, 1\): expected \(10,\)"),
         ("self.m = 0", r"self.m has the shape \(\)"),

@@ -28,7 +28,7 @@ def gradient(x, rank):
 
 
 def simulate(**settings):
-    return p2popt.simulate(3, every="1s", search=False, **settings)
+    return p2popt.simulate(3, round_duration="1s", search=False, **settings)
 
 
 @pytest.mark.parametrize(
@@ -97,7 +97,7 @@ def test_a_round_without_work_changes_nothing():
 @pytest.mark.parametrize(
     "settings, g, size, message",
     [
-        ({"every": 0}, None, 1, "the swarm has no key round-duration"),
+        ({"round_duration": 0}, None, 1, "the swarm has no key round-duration"),
         ({}, np.zeros(3), 1, "expected an own loop without g"),
         ({}, None, -1, "size -1: expected 0 to"),
         ({"method": "diloco:tau=5"}, None, 1, "cannot shorten the steps of a program"),
@@ -114,12 +114,14 @@ def test_a_wrong_local_step_is_refused(settings, g, size, message):
 
 
 def test_nodes_with_other_times_do_not_connect():
-    with pytest.raises(p2popt.Refused, match="every"):
-        simulate().run(lambda swarm, rank: p2popt.Node(swarm.replace(every=1 + rank), np.zeros(3)).next())
+    with pytest.raises(p2popt.Refused, match="round-duration"):
+        simulate().run(lambda swarm, rank: p2popt.Node(swarm.replace(round_duration=1 + rank), np.zeros(3)).next())
 
 
 @pytest.mark.parametrize("topology", ["complete", "star", "ring"])
-@pytest.mark.parametrize("settings, formats", [({}, {}), ({"part": "1MB"}, {"first": "bf16", "second": "bf16"})])
+@pytest.mark.parametrize(
+    "settings, formats", [({}, {}), ({"chunk_size": "1MB"}, {"first": "bf16", "second": "bf16"})]
+)
 def test_all_parts_of_a_long_vector_have_the_same_weights(topology, settings, formats):
     """The nodes move by 1, 2 and 4 in each step, and do 20, 20 and 5 steps. The harmonic mean of these is 10."""
     simulation = simulate(rounds=1, topology=topology, **settings)

@@ -47,7 +47,7 @@ def test_momentum_stays_at_the_optimum_of_all_sites(settings, rate):
 
 
 def test_a_step_counts_with_its_learning_rate():
-    simulation = p2popt.simulate(3, every="1s")
+    simulation = p2popt.simulate(3, round_duration="1s")
     rates = 0.01, 0.0025, 0.01
     for x in simulation.run(lambda swarm, rank: Site(simulation, swarm, every=None, lr=rates[rank]).train(30)):
         assert np.linalg.norm(x - BEST) < 0.15 * PULL
@@ -95,8 +95,8 @@ def test_new_parameters_begin_with_their_mean():
     [
         (0.5, {}, "or a time such as '30s'"),
         ("30", {}, "or a time such as '30s'"),
-        ("30kB", {}, "every"),
-        (8, {"every": "1s"}, "expected one of them"),
+        ("30kB", {}, "round-duration"),
+        (8, {"round_duration": "1s"}, "expected one of them"),
         ("1s", {"method": "choco"}, "cannot fill rounds of a fixed time"),
     ],
 )
@@ -107,5 +107,5 @@ def test_a_wrong_time_is_refused(every, settings, message):
 
 
 def test_data_parallel_has_no_local_steps():
-    with pytest.raises(p2popt.NotSupported, match="every"):
-        p2popt.torch.DataParallel(torch.nn.Linear(1, 1), p2popt.Swarm(2, rank=0, every="1s"))
+    with pytest.raises(p2popt.NotSupported, match="round-duration"):
+        p2popt.torch.DataParallel(torch.nn.Linear(1, 1), p2popt.Swarm(2, rank=0, round_duration="1s"))

@@ -1,4 +1,4 @@
-"""The figure of a run with tolerate, against numpy."""
+"""The figure of a run with max-byzantine, against numpy."""
 
 import itertools
 
@@ -21,7 +21,9 @@ def table(is_logistic, slopes=(1, -1, 0.5)):
 
 
 def fit(X, y, problem, **settings):
-    return p2popt.solve(X, y, problem, SITES, **{"max-byzantine": 1, "shard": "contiguous", "rounds": 200, **settings})
+    return p2popt.solve(
+        X, y, problem, SITES, **{"max-byzantine": 1, "shard": "contiguous", "rounds": 200, **settings}
+    )
 
 
 def loss(u, y, is_logistic):

@@ -1,4 +1,4 @@
-"""The key tolerate protects a program, or refuses it."""
+"""The setting max-byzantine protects a program, or refuses it."""
 
 import re
 

@@ -1,4 +1,4 @@
-"""With the key tolerate, the units of a minimisation do not matter."""
+"""With the setting max-byzantine, the units of a minimisation do not matter."""
 
 import numpy as np
 import pytest

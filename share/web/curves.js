@@ -21,7 +21,7 @@ const TONES = ['first', 'second'];
 // places: the values of the horizontal axis at which any run has a point, in ascending order.
 let view, charts, runs, places = [], axis = 'round', selected = null;
 
-export const gapName = about => about.game ? 'Error of the game' : 'Suboptimality';
+export const gapName = about => about.game ? 'Error of the VI' : 'Suboptimality';
 const colour = name => getComputedStyle(document.body).getPropertyValue(`--${name}`).trim();
 const plainTick = x => x === 0 || (Math.abs(x) >= 0.001 && Math.abs(x) < 1e5) ? `${Number(x.toPrecision(4))}` : x.toExponential(1);
 

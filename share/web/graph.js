@@ -2,7 +2,7 @@
 import { byId, count, element, known, plural, rate, setText } from './format.js';
 import { chooseLayout, nearest } from './layout.js';
 
-const STATES = { running: 'running', connecting: 'connecting', failed: 'failed', silent: 'without reply',
+const STATES = { running: 'running', connecting: 'connecting', failed: 'failed', silent: 'not replying',
                  ended: 'ended', unknown: 'unknown' };
 const DRAWN_MOST = 6000, PLATE = { width: 78, height: 20 };
 
@@ -97,7 +97,7 @@ function rowsOf(edge) {
 function showSelection() {
   const node = run.nodes[selected];
   const facts = [siteName(run.about.labels[selected]), STATES[node.state], known(node.round) && `round ${count(node.round)}`, run.about.names[selected],
-                 attacks(selected) && 'attacks in this test'];
+                 attacks(selected) && 'simulated attacker'];
 
   setText(byId('node'), facts.filter(Boolean).join(' · '));
   byId('edges').replaceChildren(...run.edges.filter(touches).flatMap(rowsOf));

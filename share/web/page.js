@@ -8,7 +8,7 @@ import { showShares } from './shares.js';
 
 const ENDS = {
   tolerance: ['reached', 'Tolerance met'],
-  rounds: ['over', 'All rounds done'],
+  rounds: ['over', 'All rounds completed'],
   stopped: ['over', 'Stopped'],
   left: ['over', 'Left the swarm'],
   failed: ['failed', 'Failed'],
@@ -31,7 +31,7 @@ function currentState() {
   if (!run || events.readyState !== EventSource.OPEN)
     return ENDS.closed;
   if (run.nodes.every(node => node.state === 'silent'))
-    return ['silent', 'No node replies'];
+    return ['silent', 'No node is replying'];
   if (run.stopping)
     return ['connecting', 'Stopping'];
   return some('running') && (run.latest.round || !some('connecting')) ? ['running', 'Running'] : ['connecting', 'Starting'];
@@ -64,8 +64,8 @@ function begin(about) {
   byId('log').replaceChildren();
   showSettings(about);
   setText(byId('consequence'), endsTogether(about)
-    ? 'All nodes end after the same round and write their results.'
-    : `Only node ${about.rank} ends, because the aggregator tolerates Byzantine nodes. The other nodes continue.`);
+    ? 'All nodes stop after the same round and write their results.'
+    : `Only node ${about.rank} stops, because the aggregator tolerates Byzantine nodes. The other nodes continue.`);
 }
 
 function take(event) {
@@ -121,4 +121,4 @@ byId('stop').onclick = () => {
   byId('question').showModal();
 };
 byId('cancel').onclick = () => byId('question').close();
-byId('confirm').onclick = () => stop().catch(error => setText(byId('refusal'), `The request has failed: ${error.message}`));
+byId('confirm').onclick = () => stop().catch(error => setText(byId('refusal'), `The request failed: ${error.message}`));

@@ -44,15 +44,15 @@ export function showFigures({ about, nodes, latest: p }) {
 function waitsNote({ about, nodes }, timed) {
   const excess = n => (n.waited_for_slowest ?? 0) - (nodes[n.slowest]?.waited ?? 0) / 2;
   const [node] = timed.filter(n => n.waited >= 0.01).sort((a, b) => excess(b) - excess(a));
-  const cause = node?.waited_for_slowest >= 0.01 ? `, in ${percent(node.waited_for_slowest)} only for ${about.labels[node.slowest]}` : '';
+  const cause = node?.waited_for_slowest >= 0.01 ? ` (${percent(node.waited_for_slowest)} on ${about.labels[node.slowest]} alone)` : '';
 
-  return node && `Node ${nodes.indexOf(node)} has waited in ${percent(node.waited)} of its time${cause}.`;
+  return node && `Node ${nodes.indexOf(node)} was idle ${percent(node.waited)} of the time${cause}.`;
 }
 
 function timesNote({ about, nodes }, timed) {
   const busiest = timed.reduce((a, b) => b.gradient + b.encoding > a.gradient + a.encoding ? b : a);
   return [timed.length > 1 && `Mean of ${plural(timed.length, 'node')}.`,
-          isSimulated(about) ? 'Waiting is simulated time.' : timed.length > 1 && `Node ${nodes.indexOf(busiest)} works longest.`,
+          isSimulated(about) ? 'Waiting is simulated time.' : timed.length > 1 && `Node ${nodes.indexOf(busiest)} is the busiest.`,
           waitsNote({ about, nodes }, timed)]
     .filter(Boolean).join(' ');
 }
@@ -64,7 +64,7 @@ export function showTimes(run) {
   const total = parts.reduce((sum, [, seconds]) => sum + seconds, 0);
 
   setText(byId('round-time'), duration(total));
-  setText(byId('times-note'), timed.length > 0 ? timesNote(run, timed) : 'No node reports rounds.');
+  setText(byId('times-note'), timed.length > 0 ? timesNote(run, timed) : 'No node has reported a round.');
   byId('bar').replaceChildren(...parts.map(([key, seconds]) => {
     const piece = element('span', key);
     piece.style.flexGrow = 100 * seconds / total;

@@ -38,13 +38,13 @@ check_config(const p2p_averager_config *config, const p2p_node_config *node)
     const bool trains = node->problem != NULL || node->own != NULL || node->checkpoint != NULL;
 
     if (trains || p2pi_details_of(node).filter != NULL || p2pi_details_of(node).byzantine != NULL)
-        return p2p_fail(P2P_ENOTSUP, "averager: config.node has a problem, an own loop, a checkpoint, a filter or an "
-                                     "attack: expected none of them");
+        return p2p_fail(P2P_ENOTSUP, "averager: config.node has a problem, an application-driven loop, a checkpoint, "
+                                     "a filter or an attack: expected none of them");
     if (node->rank >= p2p_swarm_size(node->swarm))
-        return p2p_fail(P2P_EINVAL, "averager: rank %zu: expected less than the %zu nodes of the description",
+        return p2p_fail(P2P_EINVAL, "averager: rank %zu: expected less than the %zu nodes in the configuration",
                         node->rank, p2p_swarm_size(node->swarm));
     if (!(config->latency >= 0 && config->bandwidth >= 0 && isfinite(config->latency + config->bandwidth)))
-        return p2p_fail(P2P_EINVAL, "averager: latency %g, bandwidth %g: expected finite numbers from 0",
+        return p2p_fail(P2P_EINVAL, "averager: latency %g, bandwidth %g: expected finite, non-negative numbers",
                         config->latency, config->bandwidth);
     return P2P_OK;
 }
@@ -131,7 +131,8 @@ check_idle(const p2p_averager *self, const char *function)
     if (self->failure.status != P2P_OK)
         return p2p_fail(self->failure.status, "%s", self->failure.text);
     if (self->has_left || self->phase != NO_TASK)
-        return p2p_fail(P2P_EINVAL, "%s: %s", function, self->has_left ? "the node has left" : "a task is not done");
+        return p2p_fail(P2P_EINVAL, "%s: %s", function,
+                        self->has_left ? "the node has left" : "a task is still in progress");
     return P2P_OK;
 }
 
@@ -156,7 +157,7 @@ p2p_averager_put(p2p_averager *self, size_t layer, p2p_view gradient)
         return p2pi_fail_null(__func__);
     P2P_TRY(check_layer(self, layer, gradient, __func__));
     if (p2pi_slices_has_layer(self->protocol.slices, layer))
-        return p2p_fail(P2P_EINVAL, "%s: layer %zu was put before: expected it once in a step", __func__, layer);
+        return p2p_fail(P2P_EINVAL, "%s: layer %zu was already put: expected it once per step", __func__, layer);
     self->has_mean = 0;
     p2pi_slices_put(self->protocol.slices, self->protocol.version.steps, layer, gradient);
     return self->protocol.version.steps < self->limit ? p2pi_protocol_send_early(&self->protocol) : P2P_OK;
@@ -170,7 +171,7 @@ p2p_averager_get(p2p_averager *self, size_t layer, p2p_vec mean, int *is_used)
         return p2pi_fail_null(__func__);
     P2P_TRY(check_layer(self, layer, p2p_view_of(mean), __func__));
     if (!self->has_mean)
-        return p2p_fail(P2P_EINVAL, "%s: there is no mean: expected the call directly after a step", __func__);
+        return p2p_fail(P2P_EINVAL, "%s: there is no mean: expected this call directly after a step", __func__);
     return p2pi_slices_get(self->protocol.slices, self->protocol.version.steps - 1, layer, mean, is_used);
 }
 
@@ -299,7 +300,7 @@ p2p_averager_wait(p2p_averager *self, double seconds, p2p_averager_event *event)
             return fail_for_good(self, st);
     }
     if (waits)
-        return p2p_fail(P2P_ETIMEDOUT, "the task is not done: call p2p_averager_wait again");
+        return p2p_fail(P2P_ETIMEDOUT, "the task is still in progress: call p2p_averager_wait again");
     self->has_mean = found == P2P_AVERAGER_DONE && has_step(self);
     self->has_left = self->phase == NO_TASK && self->protocol.task == P2P_TASK_LEAVE;
     if (self->has_left)

@@ -79,8 +79,8 @@ p2p_status
 p2pi_protocol_lost(const p2pi_averager_protocol *self)
 {
     return p2p_fail(P2P_EREFUSED,
-                    "node %zu does not have the model of the other nodes: they have left or failed before they could "
-                    "send it. Its own model has %llu steps",
+                    "node %zu does not have the model of the other nodes, because they left or failed before they "
+                    "could send it. Its local model is at step %llu",
                     self->rank, (unsigned long long)self->version.steps);
 }
 

@@ -14,7 +14,7 @@ static p2p_status
 refuse(const p2p_swarm *swarm, const char *key, const char *why)
 {
     return p2pi_swarm_blame(
-        swarm, key, p2p_fail(P2P_ENOTSUP, "%s %s: %s: leave out this key", key, p2p_swarm_get(swarm, key), why));
+        swarm, key, p2p_fail(P2P_ENOTSUP, "%s %s: %s: remove this setting", key, p2p_swarm_get(swarm, key), why));
 }
 
 static bool
@@ -36,7 +36,7 @@ check_keys(const p2p_swarm *swarm)
     if (p2pi_swarm_is_given(swarm, "method") && !is_plain_sgd(&v->method))
         return refuse(swarm, "method", all);
     if (strcmp(p2p_swarm_get(swarm, "step"), "auto") != 0)
-        return refuse(swarm, "step", "the program of an averager makes its own steps");
+        return refuse(swarm, "step", "the application that uses an averager takes the steps itself");
     if (p2pi_swarm_is_given(swarm, "topology") && !(v->topology.traits & P2P_SPEC_COMPLETE))
         return refuse(swarm, "topology", all);
     if (v->part != P2P_AUTO_INT ||

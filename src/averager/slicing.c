@@ -60,8 +60,8 @@ open_compressor(const p2pi_slicing *self, const char *spec, p2pi_pool *pool, p2p
     piece->is_biased = !(traits & (P2P_UNBIASED | P2P_LOSSLESS));
     if (traits & (P2P_STATEFUL | P2P_TRACKED))
         return p2p_fail(P2P_ENOTSUP,
-                        "compressor \"%s\" has a memory, which a repeated step would change: expected a compressor "
-                        "without one, such as topk",
+                        "compressor \"%s\" is stateful, and a repeated step would change its state: expected a "
+                        "stateless compressor, such as topk",
                         spec);
     if ((traits & P2P_ABSOLUTE) && !(traits & (P2P_CONTRACTIVE | P2P_UNBIASED)))
         return p2p_fail(P2P_ENOTSUP,

@@ -383,7 +383,7 @@ static p2p_status
 advance(p2p_comparison *self)
 {
     if (self->phase == FAILED)
-        return p2p_fail(P2P_EINVAL, "comparison: an earlier error has ended it");
+        return p2p_fail(P2P_EINVAL, "comparison: aborted by an earlier error");
     P2P_TRY(take_scores(self));
     if (self->phase != TUNING) {
         conclude(self);
@@ -425,7 +425,7 @@ p2p_comparison_table(p2p_comparison *self, p2p_comparison_format format, const c
     if (self == NULL || measure == NULL || text == NULL)
         return p2pi_fail_null(__func__);
     if (self->phase != COMPLETE)
-        return p2p_fail(P2P_EINVAL, "comparison: no table before the last trials have their scores");
+        return p2p_fail(P2P_EINVAL, "comparison: the table is not available until all trials have been scored");
     if ((unsigned)format > P2P_COMPARISON_LATEX)
         return p2p_fail(P2P_EINVAL, "comparison: format %d: expected 0 to %d", (int)format, P2P_COMPARISON_LATEX);
     free(self->table);

@@ -76,7 +76,7 @@ p2p_step_grid(char *out, size_t capacity, const char *method)
     p2pi_spec_split(p2pi_span_of(method), &name, &options);
     P2P_TRY(p2pi_spec_find("method", name, method_at, &index));
     if (strlen(method) >= P2PI_SPEC_MAX)
-        return p2p_fail(P2P_EINVAL, "method \"%.40s...\": expected less than %d bytes", method, P2PI_SPEC_MAX);
+        return p2p_fail(P2P_EINVAL, "method \"%.40s...\": expected fewer than %d bytes", method, P2PI_SPEC_MAX);
     option = step_option(method_at(index));
     if (option == NULL || strchr(method, '{') != NULL) {
         length = p2pi_print(out, capacity, "%s", method);

@@ -109,7 +109,7 @@ def finish(start, page, arguments):
     """At a terminal, a run that has ended waits for the browser."""
     run = start(f"run --web {arguments}", terminal=True)
     run.find("the run has ended")
-    page.open(run, "All rounds done")
+    page.open(run, "All rounds completed")
     assert run.wait(TIMEOUT) == 0
 
 
@@ -162,7 +162,7 @@ def test_the_page_names_the_attack_and_has_the_shares_of_the_model(start, page):
     finish(start, page, f"--nodes 6 --rounds 40 --transport sim {rule} {HEART}")
     assert {"nnm|trimmed-mean", "sign-flip:scale=5@3"} <= set(page.texts("#settings dd"))
     assert len(page.texts(".node.attacker")) == 1
-    assert page.texts("#sites .attacker td")[0] == "node 3 attacks in this test"
+    assert page.texts("#sites .attacker td")[0] == "node 3 simulated attacker"
     sites = json.loads(Path("out/model.json").read_text())["sites"]
     for column, key in enumerate(["weight", "share", "clipped", "rejected"], 3):
         assert page.texts(f"#sites td:nth-child({column})") == [f"{100 * site[key]:.1f} %" for site in sites]
@@ -175,9 +175,7 @@ def test_the_page_names_the_slow_node(start, page):
         page,
         f"--nodes 4 --topology ring --rounds 40 --method cold --transport sim:compute=0.1,slow=10 {HEART}",
     )
-    assert re.search(
-        r"Node [02] has waited in \d\d.* of its time, in .* only for node 3", page.texts("#times-note")[0]
-    )
+    assert re.search(r"Node [02] was idle \d\d.* of the time \(.* on node 3 alone\)", page.texts("#times-note")[0])
 
 
 def test_controls_select_points_and_nodes(start, page):
@@ -308,7 +306,7 @@ def test_a_node_shows_the_swarm_and_stops_by_keyboard(node, page):
 
 def test_status_shows_a_failed_node_and_stops_the_others(start, node, page):
     status = start("status --web swarm/swarm.yaml")
-    page.open(status, "No node replies")
+    page.open(status, "No node is replying")
     nodes = [node(rank, "--allow-missing") for rank in range(3)]
     page.expect("#chart-accuracy", "validation")
     page.expect(".rate:nth-child(3)", "bit/s")

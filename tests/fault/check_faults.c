@@ -149,7 +149,7 @@ main(void)
 {
     const char *seeds = getenv("FAULT_SEEDS");
     Suite *suite = suite_create("faults of links");
-    TCase *tc = tcase_create("faults"), *patience = tcase_create("straggler-timeout");
+    TCase *tc = tcase_create("faults"), *patience = tcase_create("patience");
 
     tcase_set_timeout(tc, 300);
     tcase_add_test(tc, edges_recover);

@@ -371,7 +371,7 @@ int
 main(void)
 {
     Suite *suite = suite_create("swarms of processes");
-    TCase *tc = tcase_create("swarms"), *patience = tcase_create("straggler-timeout");
+    TCase *tc = tcase_create("swarms"), *patience = tcase_create("patience");
 
     tcase_set_timeout(tc, 300);
     tcase_add_loop_test(tc, processes_do_what_the_simulator_does, 0, 4);

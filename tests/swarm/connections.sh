@@ -17,6 +17,6 @@ done
 cuts() { python3 -B "$helpers/cut_link.py" "$@"; }
 check "one end of a broken link sits out, and the others have one model" cuts both method=diloco
 check "so it does if the link is broken in one direction" cuts one method=diloco
-check "with tolerate, the results list both ends as unconfirmed" cuts both max-byzantine=1
+check "with max-byzantine, the results list both ends as unconfirmed" cuts both max-byzantine=1
 check "both halves of a divided swarm are partial, and end with status 1" python3 -B "$helpers/halves.py"
 plan

@@ -41,7 +41,7 @@ learns_again() {
 }
 check "a resumed run learns again" learns_again
 check "also with cold" learns_again --method cold
-check "and with patience" learns_again --straggler-timeout auto
+check "and with a straggler timeout" learns_again --straggler-timeout auto
 
 # customers UNIT: the income is in this unit.
 customers() {

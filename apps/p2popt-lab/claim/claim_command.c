@@ -21,11 +21,11 @@ static const claim_design full_form = { { .seed = 100, .seeds = CLAIM_SEEDS }, 0
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "all", OPTION_ALL, NULL, "test all installed claims, and print one line for each" },
-    { "short", OPTION_SHORT, NULL, "do not tune, and use three seeds" },
-    { "seed", OPTION_SEED, "N", "set of seeds [100, or 1 with --short]" },
-    { "jobs", OPTION_JOBS, "N", "runs at a time [1]" },
-    { "output", OPTION_OUTPUT, "DIR", "folder for table.md and the plots [claims with --all, else none]" },
+    { "all", OPTION_ALL, NULL, "test all installed claims and print one line for each" },
+    { "short", OPTION_SHORT, NULL, "skip tuning and use three seeds" },
+    { "seed", OPTION_SEED, "N", "which set of seeds to use [100, or 1 with --short]" },
+    { "jobs", OPTION_JOBS, "N", "number of parallel runs [1]" },
+    { "output", OPTION_OUTPUT, "DIR", "directory for table.md and the plots [claims with --all, otherwise none]" },
     PLUGIN_OPTION,
     FORCE_OPTION,
     { NULL, 0, NULL, NULL },
@@ -59,7 +59,7 @@ write_plot(testing *t, const claim_experiment *e)
 
     t->no_gnuplot = st == P2P_ENOTSUP;
     if (t->no_gnuplot)
-        fprintf(stderr, "p2popt-lab claim: only the table is written: %s\n", p2p_last_error());
+        fprintf(stderr, "p2popt-lab claim: only the table was written: %s\n", p2p_last_error());
     else
         succeeds(t, st);
 }
@@ -221,7 +221,7 @@ offer_claims(void)
 
 const command claim_command = {
     .name = "claim",
-    .summary = "Test the claim of a paper against its competitor",
+    .summary = "Test a paper's claim against the competing method",
     .usage = "[OPTION]... [NAME|FILE]...",
     .options = options,
     .run = run,

@@ -39,7 +39,7 @@ static p2p_status
 set_once(const char **field, const char *keyword, const char *words)
 {
     if (*field != NULL)
-        return p2p_fail(P2P_EPARSE, "a second entry \"%s\": expected one", keyword);
+        return p2p_fail(P2P_EPARSE, "duplicate entry \"%s\": expected only one", keyword);
     *field = words;
     return P2P_OK;
 }
@@ -216,7 +216,7 @@ read_verdict(claim *c, const char *words)
     static const char *const names[] = { "reproduced", "not reproduced", "undecided", "only modelled" };
 
     if (c->recorded != CLAIM_NO_VERDICT)
-        return p2p_fail(P2P_EPARSE, "a second entry \"verdict\": expected one");
+        return p2p_fail(P2P_EPARSE, "duplicate entry \"verdict\": expected only one");
     for (c->recorded = 0; c->recorded < CLAIM_NO_VERDICT; c->recorded++)
         if (strcasecmp(words, names[c->recorded]) == 0)
             return P2P_OK;

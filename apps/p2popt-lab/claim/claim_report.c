@@ -76,7 +76,8 @@ print_controls(FILE *out, const claim_experiment *e, const char *before, const c
 
         if (c->cases[i].replaces == CLAIM_NONE)
             continue;
-        fprintf(out, "%sWithout communication in the place of %s: ", before, c->cases[c->cases[i].replaces].label);
+        fprintf(out, "%sWith a no-communication control in place of %s: ", before,
+                c->cases[c->cases[i].replaces].label);
         if (f != CLAIM_NONE)
             print_check(out, e, f, &e->controls[i].check);
         if (f == CLAIM_NONE || e->controls[i].check.result != P2P_WORSE)

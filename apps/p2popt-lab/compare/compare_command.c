@@ -15,7 +15,7 @@ write_files(const compare_study *study, const char *folder)
     P2P_TRY(compare_write_tables(study, folder));
     st = compare_write_figures(study, folder);
     if (st == P2P_ENOTSUP) {
-        fprintf(stderr, "p2popt-lab compare: only the tables are written: %s\n", p2p_last_error());
+        fprintf(stderr, "p2popt-lab compare: only the tables were written: %s\n", p2p_last_error());
         st = P2P_OK;
     }
     if (st == P2P_OK && !study->request->json)
@@ -68,7 +68,7 @@ run(int argc, char **argv)
 
 const command compare_command = {
     .name = "compare",
-    .summary = "Tune several methods equally, and test the first against the others",
+    .summary = "Tune methods with equal effort and test the first against the others",
     .usage = "[FILE --label COLUMN] [OPTION]... --method METHOD...",
     .options = compare_options,
     .run = run,

@@ -15,10 +15,10 @@ static const quantity quantities[] = {
     { "round", { "Rounds", 0 }, 1 },
     { "seconds", { "Time (s)", 0 }, 1 },
     { "bits_per_node", { "Payload per node (bits)", 0 }, 1 },
-    { "nominal_bits_per_node", { "Nominal payload per node (bits)", 0 }, 1 },
+    { "nominal_bits_per_node", { "Compare the number of bits that two methods send", 0 }, 1 },
     { "bytes_per_node", { "Traffic per node (bytes)", 0 }, 1 },
     { "gap", { "Suboptimality", 1 }, 0 },
-    { "residual", { "Bound on the suboptimality", 1 }, 0 },
+    { "residual", { "Write the table and plots for a paper", 1 }, 0 },
     { "consensus_distance", { "Consensus distance", 1 }, 0 },
     { "value", { "Loss", 0 }, 0 },
     { "accuracy", { "Accuracy", 0 }, 0 },
@@ -104,7 +104,7 @@ compare_write_figures(const compare_study *study, const char *folder)
 {
     drawing *d = malloc(sizeof *d);
     p2p_status st = d != NULL ? write_figure(d, study, quantity_of("round"), folder, "rounds")
-                              : p2p_fail(P2P_ENOMEM, "no memory for a figure");
+                              : p2p_fail(P2P_ENOMEM, "no memory for a plot");
 
     if (st == P2P_OK)
         st = write_figure(d, study, choose(study, 1), folder, "cost");

@@ -33,7 +33,7 @@ print_caption(FILE *out, const compare_study *study)
 {
     const p2p_standing *s = standing_of(study, 0);
 
-    fprintf(out, "Medians of the seeds %" PRIu64 " to %" PRIu64 ", which the tuning has not used. %s is better.",
+    fprintf(out, "Medians over seeds %" PRIu64 " to %" PRIu64 ", which were not used for tuning. %s is better.",
             s->first_seed, s->first_seed + s->seeds - 1, study->contest.contestants[0].maximise ? "Higher" : "Lower");
     fprintf(out, "%s\n", plugin_record());
 }
@@ -69,20 +69,20 @@ compare_print_notices(FILE *out, const compare_study *study)
         finite |= isfinite(s->score.median);
         spread |= s->score.high - s->score.low > 0;
         if (s->at_edge)
-            fprintf(out, NOTICE "%s: the best value is at the edge of its grid: raise --candidates\n", s->label);
+            fprintf(out, NOTICE "%s: the best value is at the edge of its grid: increase --candidates\n", s->label);
         if (s->too_short)
-            fprintf(out, NOTICE "%s: its runs end too early for a verdict: raise --rounds\n", s->label);
+            fprintf(out, NOTICE "%s: its runs end too early for a verdict: increase --rounds\n", s->label);
     }
     if (!finite)
-        fputs(NOTICE "no method has a finite median: raise --rounds, or choose another --measure\n", out);
+        fputs(NOTICE "no method has a finite median: increase --rounds or choose another --measure\n", out);
     else if (!spread)
-        fputs(NOTICE "the seeds change no result, so the verdicts hold only for this instance: "
-                     "try --shard shuffled\n",
+        fputs(NOTICE "the results do not depend on the seed, so the verdicts hold only for this instance: try "
+                     "--shard shuffled\n",
               out);
     if (isfinite(standing_of(study, 0)->score.median) && methods < study->contest.count &&
         standing_of(study, methods)->verdict != P2P_WORSE)
-        fputs(NOTICE "the first method does not beat nodes without communication: "
-                     "try shards that differ more, such as --shard dirichlet:alpha=0.3\n",
+        fputs(NOTICE "the first method does not beat nodes without communication: try more heterogeneous data, such "
+                     "as --shard dirichlet:alpha=0.3\n",
               out);
 }
 

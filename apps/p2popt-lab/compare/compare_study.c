@@ -180,7 +180,7 @@ choose_measure(compare_study *self, const trial_outcome *pilot)
     const compare_request *r = self->request;
 
     if (pilot->diverged)
-        return p2p_fail(P2P_EINVAL, "%s diverges in its first round: expected a smaller step size as the start",
+        return p2p_fail(P2P_EINVAL, "%s diverges in its first round: expected a smaller initial step size",
                         self->labels[0]);
     self->measure_text = r->measure != NULL ? r->measure : default_measure(r, pilot);
     snprintf(self->measure_words, sizeof self->measure_words, "%s", self->measure_text);
@@ -188,8 +188,8 @@ choose_measure(compare_study *self, const trial_outcome *pilot)
         return p2p_fail(P2P_EPARSE, "--measure '%s': %s", self->measure_text, p2p_last_error());
     if (isnan(trial_measure_value(&self->measure, pilot)))
         return p2p_fail(P2P_EINVAL,
-                        "--measure '%s': these runs have no such number: expected fields of run.jsonl, "
-                        "such as value, round or bits_per_node",
+                        "--measure '%s': these runs do not report this value: expected fields of run.jsonl, such as "
+                        "value, round or bits_per_node",
                         self->measure_text);
     return P2P_OK;
 }
@@ -204,7 +204,7 @@ try_control(compare_study *self, double nodes)
     P2P_TRY(add_control(self, nodes));
     st = run_pilot(self, self->request->method_count, &pilot);
     if (st == P2P_EINVAL) {
-        fprintf(stderr, "p2popt-lab compare: notice: this row is left out: %s\n", p2p_last_error());
+        fprintf(stderr, "p2popt-lab compare: notice: this row is omitted: %s\n", p2p_last_error());
         self->contest.count--;
         return P2P_OK;
     }

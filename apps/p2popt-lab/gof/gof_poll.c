@@ -85,7 +85,7 @@ static const p2p_option union_options[] = { { "most", P2P_OPT_INT, "65536", "1",
 
 static const p2p_aggregator_vt union_table = {
     .size = sizeof(p2p_aggregator_vt),
-    .entry = { "union", "copies the answers that a neighbour has", NULL, union_options, sizeof(union_param) },
+    .entry = { "union", "copies a neighbour's answers", NULL, union_options, sizeof(union_param) },
     .least = 1,
     .breakdown = "0",
     .apply = union_apply,
@@ -192,10 +192,10 @@ hold(polling *self)
     P2P_TRY(st);
     P2P_TRY(swarm_part_run(poll->part, &config, problem_of));
     if (self->first == SIZE_MAX)
-        return p2p_fail(P2P_EIO, "the poll was ended before its last round");
+        return p2p_fail(P2P_EIO, "the poll was stopped before its last round");
     if (self->differs != SIZE_MAX)
         return p2p_fail(P2P_EIO,
-                        "nodes %zu and %zu know different answers: too many nodes have failed, or one is Byzantine",
+                        "nodes %zu and %zu received different answers: too many nodes failed, or one is Byzantine",
                         self->first, self->differs);
     return P2P_OK;
 }

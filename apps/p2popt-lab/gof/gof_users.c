@@ -117,7 +117,7 @@ gof_users_read(gof_users *out, const char *reference, const char *data, const ch
 
     *out = (gof_users){ .p = NULL };
     if (data[0] == '\0')
-        return p2p_fail(P2P_EINVAL, "no data: give --data FILE");
+        return p2p_fail(P2P_EINVAL, "no data: specify --data FILE");
     P2P_TRY(gof_users_read_distribution(out, reference));
     out->nodes = nodes;
     st = read_column(&table, data, column);

@@ -78,10 +78,10 @@ print_verdict(const plan_answer *self)
 
     putchar('\n');
     if (best == self->rows)
-        printf("quickest per round: no compression\n");
+        printf("fastest per round: no compression\n");
     else
         terminal_line(stdout,
-                      "quickest per round: %s, %.3g times as fast as without compression. It may need more rounds",
+                      "fastest per round: %s, %.3g times as fast as without compression. It may need more rounds",
                       best->compressor, self->rows->plan.seconds / best->plan.seconds);
     if (isinf(self->needed))
         printf("no compression ratio reaches %g %% of the speed without a network\n", 100 * self->target);

@@ -34,21 +34,20 @@ enum { COMPRESSORS_MOST = 33, BANDWIDTHS_MOST = 32, ROWS_MOST = 2 * COMPRESSORS_
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "model", OPTION_MODEL, "FILE", "layers of a training program, or the result of p2popt run --profile" },
+    { "model", OPTION_MODEL, "FILE", "layers of your model, or the output of p2popt run --profile" },
     { "nodes", OPTION_NODES, "N", "number of nodes [8, or the number in the model]" },
-    { "bandwidth", OPTION_BANDWIDTH, "RATE,...",
-      "payload rates of the line of a node, such as 100mbit,12MB [1gbit]" },
+    { "bandwidth", OPTION_BANDWIDTH, "RATE,...", "bandwidth per node, such as 100mbit,12MB [1gbit]" },
     { "latency", OPTION_LATENCY, "TIME", "one-way latency, such as 50us or 10ms [1ms]" },
     { "json", OPTION_JSON, NULL, "print one JSON object" },
-    OPTION_GROUP("Training program"),
-    { "pattern", OPTION_PATTERN, "gossip|all-reduce|hub", "pattern of the communication [gossip]" },
-    { "degree", OPTION_DEGREE, "N", "neighbours of a node in gossip [2, or the recorded number]" },
+    OPTION_GROUP("Training application"),
+    { "pattern", OPTION_PATTERN, "gossip|all-reduce|hub", "communication pattern [gossip]" },
+    { "degree", OPTION_DEGREE, "N", "neighbours per node in gossip [2, or the recorded number]" },
     { "dtype", OPTION_DTYPE, "f32|f64", "element type [f32, or the recorded type]" },
-    { "fuse", OPTION_FUSE, "SIZE", "size of the buckets of the program, such as 25MB" },
-    { "fuse-timeout", OPTION_FUSE_TIMEOUT, "TIME", "time after which a bucket takes no more layers [none]" },
-    { "second-thread", OPTION_THREAD, NULL, "a second thread may encode layers" },
-    { "costs", OPTION_COSTS, "FILE", "times of compressors on an accelerator [measured here]" },
-    { "target", OPTION_TARGET, "SHARE", "wanted fraction of the speed without a network [90%]" },
+    { "fuse", OPTION_FUSE, "SIZE", "gradient bucket size of your application, such as 25MB" },
+    { "fuse-timeout", OPTION_FUSE_TIMEOUT, "TIME", "time after which a bucket accepts no more layers [none]" },
+    { "second-thread", OPTION_THREAD, NULL, "allow a second thread to encode layers" },
+    { "costs", OPTION_COSTS, "FILE", "compressor timings on an accelerator [measured on this machine]" },
+    { "target", OPTION_TARGET, "SHARE", "target fraction of the speed without a network [90%]" },
     { NULL, 0, NULL, NULL },
 };
 
@@ -56,13 +55,13 @@ static int run(int argc, char **argv);
 
 const command plan_command = {
     .name = "plan",
-    .summary = "Predict the time of a round of a training program",
+    .summary = "Predict the time per round of a training application",
     .usage = "--model FILE [OPTION]... [COMPRESSOR]...",
     .options = options,
     .run = run,
     .examples = { { "Choose compressors for the layers in layers.txt",
                     "p2popt-lab plan --model layers.txt --bandwidth 100mbit" },
-                  { "Compare two compressors at two rates",
+                  { "Compare two compressors at two bandwidths",
                     "p2popt-lab plan --model layers.txt -b 100mbit,1gbit sign topk:k=1%" } },
     .operands = "COMPRESSOR",
 };
@@ -195,8 +194,8 @@ settle(planning *p)
         return p2p_fail(P2P_EINVAL, "--fuse-timeout needs --fuse");
     if ((p->second_thread || p->fuse > 0) && run->job.together)
         return p2p_fail(P2P_EINVAL,
-                        "--%s: nodes of p2popt send all layers as one message: expected the --model of a "
-                        "program that does not",
+                        "--%s: p2popt nodes send all layers as one message: expected the --model of an application "
+                        "that sends them separately",
                         p->fuse > 0 ? "fuse" : "second-thread");
     return P2P_OK;
 }
@@ -251,8 +250,8 @@ add_compressor(planning *p, const char *spec)
     c->pattern = pattern_of(p, traits);
     if (job->together && c->pattern == STEP_ALL_GATHER)
         return p2p_fail(P2P_EINVAL,
-                        "%s: the all-reduce of a swarm cannot add its messages: expected a compressor such as "
-                        "powersgd, maxnorm, clt or randk:shared=1",
+                        "%s: its messages are not all-reducible: expected a compressor such as powersgd, maxnorm, "
+                        "clt or randk:shared=1",
                         spec);
     p->compressors++;
     if (worst > 0)
@@ -340,7 +339,7 @@ answer(planning *p)
         return p2p_fail(P2P_ENOMEM, "no memory for plans of %zu layers", p->profile.job.count);
     }
     if (p->net.nodes == 1 && !p->json)
-        printf("a node alone sends nothing: %s per round\n",
+        printf("a single node sends nothing: %s per round\n",
                p2p_quantity_format(P2P_TIME, step_alone(&p->profile.job)).s);
     for (size_t i = 0; i < p->speeds && p->net.nodes > 1; i++) {
         plan_answer a = { .profile = &p->profile, .net = &p->net, .speed = p->speed[i].text, .target = p->target };

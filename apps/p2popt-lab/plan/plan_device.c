@@ -72,7 +72,7 @@ device_read(plan_device *out, const char *path, size_t entry)
     fclose(file);
     if (st != P2P_OK || out->count != 0)
         return st;
-    return p2p_fail(P2P_EPARSE, "%s: the file has no compressor", path);
+    return p2p_fail(P2P_EPARSE, "%s: the file lists no compressors", path);
 }
 
 p2p_status

@@ -116,7 +116,7 @@ profile_read(plan_profile *out, const char *path)
     if (st == P2P_OK && ferror(file))
         st = p2p_fail(P2P_EIO, "%s: %s", path, strerror(errno));
     if (st == P2P_OK && out->job.count == 0)
-        st = p2p_fail(P2P_EPARSE, "%s: no layer", path);
+        st = p2p_fail(P2P_EPARSE, "%s: the file lists no layers", path);
     out->job.together = out->together > 0;
     free(line);
     fclose(file);

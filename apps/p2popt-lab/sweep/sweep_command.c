@@ -32,22 +32,22 @@ enum { SETTINGS_MOST = 40, VALUES_MOST = 256, LINE_SIZE = 8192, WORD_SIZE = 1024
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     PROBLEM_KEYS,
-    { "output", OPTION_OUTPUT, "FILE", "table with tabs; an existing table is completed" },
+    { "output", OPTION_OUTPUT, "FILE", "tab-separated output file; an existing file is resumed" },
     { "nodes", OPTION_NODES, "N", "number of nodes [from the topology]" },
-    { "jobs", OPTION_JOBS, "N", "runs at a time [1]" },
-    SWARM_KEY("method", "METHOD", "the algorithm. With --max-byzantine, the default is auto [cold]"),
-    SWARM_KEY("compressor", "COMPRESSOR", "compression of the messages; auto: the default of the method [auto]"),
+    { "jobs", OPTION_JOBS, "N", "number of parallel runs [1]" },
+    SWARM_KEY("method", "METHOD", "optimisation method [cold, or auto with --max-byzantine]"),
+    SWARM_KEY("compressor", "COMPRESSOR", "message compressor; auto selects the method's default [auto]"),
     SWARM_KEY("topology", "TOPOLOGY", NULL),
     OPTION_GROUP(GROUP_METHOD),
     LR_OPTION,
     OPTION_GROUP(GROUP_MESSAGES),
     { "ratio", OPTION_RATIO, "R", "minimum compression ratio, for compressors without options" },
     OPTION_GROUP(GROUP_NETWORK),
-    { "transport", OPTION_TRANSPORT, "TRANSPORT", "transport of the messages, as for p2popt run [sim]" },
+    { "transport", OPTION_TRANSPORT, "TRANSPORT", "message transport, as for p2popt run [sim]" },
     OPTION_GROUP(GROUP_BYZANTINE),
-    { "byzantine", OPTION_BYZANTINE, "ATTACK@NODES", "run an attack at some nodes, as for p2popt run" },
+    { "byzantine", OPTION_BYZANTINE, "ATTACK@NODES", "simulate an attack by some nodes, as for p2popt run" },
     OPTION_GROUP(GROUP_OUTPUT),
-    { "quiet", OPTION_QUIET, NULL, "print neither the rows nor the progress" },
+    { "quiet", OPTION_QUIET, NULL, "do not print result rows or progress" },
     { "optimum", OPTION_OPTIMUM, "auto|solve|none|FILE", "source of the known optimum [auto]" },
     { NULL, 0, NULL, NULL },
 };
@@ -165,7 +165,7 @@ add_ratio(setting *to, const char *name, double ratio, const p2p_shape *shape)
 
     P2P_TRY(ratio_spec(name, ratio, shape, spec, why));
     if (to->count == VALUES_MOST)
-        return p2p_fail(P2P_EINVAL, "--ratio: expected at most %d compressors in all", VALUES_MOST);
+        return p2p_fail(P2P_EINVAL, "--ratio: expected at most %d compressors in total", VALUES_MOST);
     snprintf(asked, sizeof asked, "%.200s/%g", name, ratio);
     to->value[to->count] = strdup(spec[0] != '\0' ? spec : asked);
     to->why_not[to->count] = spec[0] != '\0' ? NULL : strdup(why);
@@ -185,7 +185,7 @@ expand_ratios(sweep *s)
     if (s->ratios == 0)
         return P2P_OK;
     if (compressors == NULL)
-        return p2p_fail(P2P_EINVAL, "--ratio: expected --compressor NAME too");
+        return p2p_fail(P2P_EINVAL, "--ratio: expected --compressor NAME as well");
     P2P_TRY(find_shape(s, &shape));
     given = *compressors;
     compressors->count = 0;
@@ -466,7 +466,7 @@ const command sweep_command = {
     .usage = "--output FILE [OPTION]...",
     .options = options,
     .run = run,
-    .examples = { { "Compare two compressors. Each repeated option adds runs",
+    .examples = { { "Compare two compressors (each repeated option adds runs)",
                     "p2popt-lab sweep --nodes 4 --data sample:heart --compressor identity --compressor qinf:bits=2 "
                     "--output compressors.tsv" },
                   { "Vary the number of nodes and the seed",

@@ -9,7 +9,7 @@ extern "C" {
 #endif
 
 /**
- * As p2p_data_read, for a swarm with the key tolerate. A table gets means and a scaling that `tolerated` shards cannot
+ * As p2p_data_read, for a swarm with the setting max-byzantine. A table gets means and a scaling that `tolerated` shards cannot
  * control, and a notice for each column that rests on so few. shard->nodes also counts with P2P_ALL_RANKS.
  */
 P2P_API p2p_status p2p_data_read_robustly(p2p_data **out, const char *path, const p2p_shard *shard, size_t tolerated);

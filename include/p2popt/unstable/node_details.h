@@ -78,7 +78,7 @@ P2P_API int p2p_node_publishes(const p2p_node *self);
  */
 P2P_API p2p_status p2p_node_check_successor(p2p_node *self, const p2p_node_config *config, p2p_data **rows);
 
-/** The end of the notice about a slow site or link, if patience would help. */
+/** The end of the notice about a slow site or link, if straggler-timeout would help. */
 #define P2P_PATIENCE_ADVICE "with straggler-timeout=auto, the rounds continue without late neighbours"
 
 /** Returns 1 if an own loop is asked for the gradient at the point of a check. It may then add its value to the check. */

@@ -10,7 +10,7 @@ extern "C" {
 
 /**
  * Give the nodes the weights of p2p_swarm_weights, instead of those of the problem. The objective forgets its solution.
- * A swarm without the key tolerate changes nothing.
+ * A swarm without the setting max-byzantine changes nothing.
  *
  * @return P2P_OK; errors of p2p_swarm_weights.
  */

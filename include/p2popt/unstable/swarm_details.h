@@ -56,12 +56,12 @@ P2P_API const char *p2p_swarm_former_name(const char *key);
 P2P_API size_t p2p_swarm_tolerated(const p2p_swarm *self);
 
 /**
- * Get the weights that a swarm with the key tolerate gives to its sites. They follow the key rows, or else the shards
+ * Get the weights that a swarm with the setting max-byzantine gives to its sites. They follow the key rows, or else the shards
  * of a common file. Otherwise they are equal. The largest ones are cut, so that `max-byzantine` sites hold less than half.
  *
  * @param problem the function of one node, which knows the sizes of all shards. It may be NULL.
  * @param weights gets `nodes` numbers, which add up to 1.
- * @return P2P_OK; P2P_EINVAL: tolerate is 0, or the key rows has another length; P2P_ENOMEM.
+ * @return P2P_OK; P2P_EINVAL: max-byzantine is 0, or the key rows has another length; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_swarm_weights(const p2p_swarm *swarm, const p2p_problem *problem, size_t nodes,
                                      double *weights);

@@ -136,8 +136,10 @@ class Backward:
         if self._sent:
             self._abandon()
             if self._was_cut:
-                raise NotSupported("two backward passes in a row have not ended: they have failed, or had `inputs`")
-            logger.warning("the last backward pass has not ended, so this node disconnects from the swarm")
+                raise NotSupported(
+                    "two backward passes in a row did not finish: they failed or were called with `inputs`"
+                )
+            logger.warning("the last backward pass did not finish, so this node disconnects from the swarm")
             self._was_cut = True
         if self._seen and not self._is_expected:
             raise NotSupported(_STRAY.format(self._names[min(self._seen)]))

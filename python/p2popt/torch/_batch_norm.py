@@ -18,8 +18,8 @@ _KINDS = torch.nn.BatchNorm1d, torch.nn.BatchNorm2d, torch.nn.BatchNorm3d, torch
 # reaches half of it, at the usual momentum of 0.1. That noise grows with the momentum.
 _LARGE_SHARE, _USUAL_MOMENTUM = 0.05, 0.1
 _DIFFERENT = (
-    "node %d: the statistics of the batch normalisation %s differ much between the sites. Each site trains with its "
-    "own ones, so the common model can be far less accurate: use GroupNorm or LayerNorm, or shuffle the data"
+    "node %d: the statistics of the batch normalisation %s differ greatly between the sites. Each site trains with its "
+    "local statistics, so the common model can be far less accurate: use GroupNorm or LayerNorm, or shuffle the data"
 )
 
 

@@ -40,7 +40,9 @@ class Connection:
         self, optimizer: torch.optim.Optimizer, model: torch.nn.Module, swarm: Swarm, options: Options
     ) -> None:
         if swarm["straggler-timeout"] != "none":
-            raise ValueError(f"straggler-timeout={swarm['straggler-timeout']}: the optimizer needs common rounds: expected none")
+            raise ValueError(
+                f"straggler-timeout={swarm['straggler-timeout']}: the optimizer requires synchronous rounds: expected none"
+            )
         self.optimizer, self.rank = optimizer, swarm.rank
         self.replica: Replica | None = None
         self.loop_end = LoopEnd(swarm.rank, "optimizer.round")

@@ -23,7 +23,7 @@ from ._state import State
 from ._vector import checksum, real
 from ._watch import Watch
 
-_PARTIAL = "node %d: the mean after round %d is without the nodes %s, which are absent or have not asked for it"
+_PARTIAL = "node %d: the mean after round %d excludes the nodes %s, which are absent or did not request it"
 
 
 def check_swarm(swarm: Swarm) -> None:
@@ -32,7 +32,7 @@ def check_swarm(swarm: Swarm) -> None:
     if lib.p2p_swarm_tolerated(swarm.handle) > 0:
         setting, purpose = f"aggregator {swarm['aggregator']}", "to tolerate Byzantine nodes"
     elif float(swarm["round-duration"]) > 0:
-        setting, purpose = f"every {swarm['round-duration']} s", "for local steps"
+        setting, purpose = f"round-duration {swarm['round-duration']} s", "for local steps"
     elif canonical_spec(chosen, "method") != "sgd":
         setting, purpose = f"method {swarm['method']}", "for other methods"
     elif canonical_spec(chosen, "topology") != "complete":

@@ -3,8 +3,8 @@
 from ._mistakes import logger
 
 _OWN_COUNTER = (
-    "node %d has jumped from round %d to round %d of the swarm, but the script does not read %s: "
-    "let it end the loop, because an own step counter makes this node train alone at the end"
+    "node %d jumped from round %d to round %d of the swarm, but the script does not read %s: "
+    "let it end the loop, because a separate step counter makes this node train alone at the end"
 )
 _ALONE = "node %d trains alone from round %d, because all its neighbours have left: let %s end the loop%s"
 

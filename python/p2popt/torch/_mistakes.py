@@ -14,10 +14,10 @@ SAME_BATCHES = (
     "give each node its own data, or add swarm.rank to the seed of the batches"
 )
 OTHER_WEIGHTS = (
-    "node %d discards its weights, and takes the different ones of %s: "
+    "node %d discards its weights and adopts the different weights of %s: "
     "load the same weights, or set the same seed for the model, at all nodes"
 )
-OTHER_FILE = "node %d has loaded the checkpoint of node %d"
+OTHER_FILE = "node %d loaded the checkpoint of node %d"
 _SITE = "for several devices in a site, use p2popt.torch.DataParallel(DistributedDataParallel(model), swarm)"
 
 logger = logging.getLogger("p2popt")

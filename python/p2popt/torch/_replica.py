@@ -201,7 +201,7 @@ class Replica:
         """Do a step of the optimizer. A closure computes the gradients, so it runs before their correction."""
         if not self.running:
             end = "rounds" if self.round >= self._rounds else self.node.end or "left"
-            raise RunEnded(f"the run has ended after round {self.round}: {end}")
+            raise RunEnded(f"the run ended after round {self.round}: {end}")
         if not self._correction:
             return self._optimizer.step() if closure is None else self._optimizer.step(closure)
         with torch.enable_grad():
@@ -328,5 +328,5 @@ class Replica:
         try:
             return {**state, "method": torch.frombuffer(bytearray(self.node.state()), dtype=torch.uint8)}
         except NotSupported as error:
-            logger.warning("state_dict lacks the state of the method: %s", error)
+            logger.warning("state_dict does not contain the state of the method: %s", error)
             return {}

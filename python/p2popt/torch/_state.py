@@ -72,7 +72,9 @@ class State:
         states, kinds, tensors, *progress = decode(data, [[target.state_dict() for target in self.registered]])
         targets = self._tensors(len(tensors) > len(self._tensors(False)))
         if [t.shape for t in tensors] != [t.shape for t in targets]:
-            raise Refused("the buffers or frozen parameters have other shapes than in the swarm: use the same model")
+            raise Refused(
+                "the buffers or frozen parameters differ in shape from those of the swarm: use the same model"
+            )
         if kinds != (own := [type(target).__name__ for target in self.registered]):
             raise Refused(f"the swarm has registered {kinds}, and this node {own}: call register before connect")
         for target, value in zip(targets, tensors):

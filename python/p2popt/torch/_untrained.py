@@ -54,7 +54,7 @@ class Constants:
         if len(kept) != _DIGEST + sum(sizes):
             raise Refused(
                 f"the untrained tensors ({sum(sizes)} bytes) differ from those of the swarm, and are too large "
-                "to be sent or have other shapes: load the same weights, or set the same seed, at all nodes"
+                "to be sent or have different shapes: load the same weights, or set the same seed, at all nodes"
             )
         pieces = np.split(np.frombuffer(kept, np.uint8, offset=_DIGEST), np.cumsum(sizes))
         for tensor, piece in zip(self._tensors(), pieces):

@@ -75,7 +75,7 @@ class Watch:
         drift = f"the weights of node {self._rank} have drifted from those of node {reference}"
         if self._since == 0 and notes[reference][0] == 0:
             raise Refused(f"{drift}: all nodes need the same optimizers, options, clipping and steps")
-        logger.warning("%s, so it takes them again: give all optimizers and schedulers to register", drift)
+        logger.warning("%s, so it copies them again: give all optimizers and schedulers to register", drift)
         return True
 
     def last_note(self) -> list[Any]:
@@ -85,5 +85,7 @@ class Watch:
         reference = _reference_of(notes, {rank: note[1] for rank, note in notes.items()})
         if notes[reference][1] == notes[self._rank][1]:
             return False
-        logger.warning("node %d ends with another model than node %d, and takes that one", self._rank, reference)
+        logger.warning(
+            "node %d ended with a different model from node %d and adopts that node's model", self._rank, reference
+        )
         return True

@@ -23,7 +23,7 @@ from ._watch import LoneSteps
 T = TypeVar("T")
 
 _NEW_FORM = (
-    "DataParallel returns a handle, and no model: write sync = DataParallel(model, swarm), and use model itself"
+    "DataParallel returns a handle, not a model: write sync = DataParallel(model, swarm), and use model itself"
 )
 _UNEVEN = ", and give uneven data to sync.join"
 _handles: "weakref.WeakKeyDictionary[torch.nn.Module, weakref.ref[DataParallel]]" = weakref.WeakKeyDictionary()
@@ -42,7 +42,9 @@ def _marking_last(loader: Iterable[T]) -> Iterator[tuple[T, bool]]:
     try:
         batch = next(batches)
     except StopIteration:
-        raise InvalidArgument("the loader of join has no batch: expected data that can be read repeatedly") from None
+        raise InvalidArgument(
+            "the loader passed to join yields no batches: expected data that can be read repeatedly"
+        ) from None
     for following in batches:
         yield batch, False
         batch = following
@@ -83,7 +85,7 @@ class DataParallel:
 
     Raises:
         InvalidArgument: an argument is outside its range, or the model has lazy parameters or no trained ones.
-        NotSupported: the model is sharded, or the description has `max_byzantine`, `every`, a method or a topology.
+        NotSupported: the model is sharded, or the description has `max_byzantine`, `round_duration`, a method or a topology.
     """
 
     def __init__(
@@ -186,8 +188,8 @@ class DataParallel:
         for name, parameter in model.named_parameters():
             if parameter.requires_grad and parameter not in self._trained and parameter.numel() > 0:
                 raise NotSupported(
-                    f"parameter {name} was frozen or absent when DataParallel was made, so its replicas would drift "
-                    "apart: call leave(), and make a new DataParallel"
+                    f"parameter {name} was frozen or absent when DataParallel was created, so its replicas would drift "
+                    "apart: call leave(), and create a new DataParallel"
                 )
         self._link()
         self._settle()
@@ -305,7 +307,7 @@ class DataParallel:
         return {"round": self._state.steps, "epoch": self._state.epochs}
 
     def load_state_dict(self, state_dict: dict[str, int]) -> None:
-        """Resume from a result of `state_dict`. Raises NotSupported if the node has connected already."""
+        """Resume from a result of `state_dict`. Raises NotSupported if the node is already connected."""
         if self._backward.link is not None:
-            raise NotSupported("the node has connected: load checkpoints before the first forward pass")
+            raise NotSupported("the node is already connected: load checkpoints before the first forward pass")
         self._state.steps, self._state.epochs = state_dict["round"], state_dict["epoch"]

@@ -32,7 +32,9 @@ def _schedule(swarm: Swarm, every: int | str | None) -> tuple[Swarm, int | None]
     if float(swarm["round-duration"]) == 0:
         return swarm, every if isinstance(every, int) else None
     if isinstance(every, int):
-        raise InvalidArgument(f"every={every}, and the swarm key round_duration={swarm['round-duration']}s: expected one of them")
+        raise InvalidArgument(
+            f"every={every} conflicts with the setting round_duration={swarm['round-duration']}s: expected one of them"
+        )
     return swarm, None
 
 
@@ -150,7 +152,7 @@ class Optimizer(torch.optim.Optimizer):
         state = dict(state_dict)
         saved = state.pop("p2popt", {})
         if saved and self._connection.replica:
-            raise NotSupported("the node has connected already: load its state before the first forward pass")
+            raise NotSupported("the node is already connected: load its state before the first forward pass")
         if saved and saved["rank"] != self._connection.rank:
             raise InvalidArgument(
                 OTHER_FILE % (self._connection.rank, saved["rank"])

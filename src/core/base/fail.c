@@ -84,5 +84,5 @@ p2pi_callback_end(p2p_status status)
 {
     if (status == P2P_OK || !stale)
         return status;
-    return p2p_fail(status, "returned %d (%s) without a call of p2p_fail", (int)status, p2p_status_text(status));
+    return p2p_fail(status, "returned %d (%s) without calling p2p_fail", (int)status, p2p_status_text(status));
 }

@@ -198,7 +198,7 @@ read_stream(FILE *stream, const char *path, size_t limit, uint8_t **bytes, size_
         P2P_TRY(p2pi_grow(path, bytes, &capacity, used + 2, 1));
         got = p2pi_file_get(stream, *bytes + used, capacity - used - 1);
         if ((used += got) > limit)
-            return p2p_fail(P2P_EIO, "%s: larger than the %zu bytes that are allowed", path, limit);
+            return p2p_fail(P2P_EIO, "%s: larger than the limit of %zu bytes", path, limit);
     } while (got > 0);
     if (ferror(stream))
         return p2p_fail(P2P_EIO, "%s: cannot be read: %s", path, strerror(errno));

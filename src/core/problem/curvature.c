@@ -71,7 +71,7 @@ p2p_problem_hessian(p2p_problem *self, p2p_view x, double *hessian)
 
     P2P_TRY(p2pi_call_shape(self, "x", x.dim, x.type));
     if (self->vt == NULL && self->user.hvp == NULL)
-        return p2pi_call_lacks(self, "Hessian: expected a problem table with the function hvp");
+        return p2pi_call_lacks(self, "Hessian: expected a problem that implements hvp");
     if (self->vt != NULL && self->vt->hessian == NULL && self->vt->hvp == NULL)
         return p2pi_call_lacks(self, "Hessian");
     if (self->dim > most)

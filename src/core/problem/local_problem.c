@@ -91,7 +91,7 @@ check_solver(const p2p_local_vt *f)
     if ((f->solve == NULL) == (f->grad == NULL))
         return p2p_fail(P2P_EINVAL, "solve and grad: expected exactly one of them");
     if (f->solve != NULL && (f->smoothness != 0 || f->lo != NULL || f->hi != NULL))
-        return p2p_fail(P2P_EINVAL, "smoothness, lo and hi do nothing with solve: expected grad");
+        return p2p_fail(P2P_EINVAL, "smoothness, lo and hi have no effect with solve: expected grad");
     if (f->grad != NULL && !(f->smoothness > 0 && isfinite(f->smoothness)))
         return p2p_fail(P2P_EINVAL, "smoothness is %g: expected a finite number above 0", f->smoothness);
     for (size_t k = 0; k < f->dim; k++) {
@@ -141,7 +141,7 @@ static p2p_status
 refuse_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 {
     (void)user, (void)x, (void)idx, (void)count, (void)g;
-    return p2p_fail(P2P_ENOTSUP, "a problem with local variables has no common gradient");
+    return p2p_fail(P2P_ENOTSUP, "a coupled problem has no common gradient");
 }
 
 p2p_status
@@ -230,9 +230,9 @@ p2p_local_solve(p2p_problem *problem, const double *w, const double *t, double *
     local_problem *self;
 
     if (f == NULL)
-        return p2p_fail(P2P_EINVAL, "%s: expected a problem of p2p_problem_local", __func__);
+        return p2p_fail(P2P_EINVAL, "%s: expected a problem created by p2p_problem_local", __func__);
     if (problem->muted)
-        return p2p_fail(P2P_EINVAL, "%s: the run has not begun", __func__);
+        return p2p_fail(P2P_EINVAL, "%s: the run has not started", __func__);
     self = problem->user_data;
     *residual = 0;
     if (f->solve != NULL)

@@ -33,11 +33,11 @@ check_table(const p2p_problem_vt *table)
     size_t offset = 0;
 
     if (table->grad == NULL || table->layers == NULL || table->layer_count == 0)
-        return p2p_fail(P2P_EINVAL, "problem table: grad and at least one layer are required");
+        return p2p_fail(P2P_EINVAL, "problem vtable: grad and at least one layer are required");
     if (table->set != NULL && table->prox != NULL)
-        return p2p_fail(P2P_EINVAL, "problem table: set and prox: expected at most one of them");
+        return p2p_fail(P2P_EINVAL, "problem vtable: set and prox: expected at most one of them");
     if ((table->lower != NULL || table->upper != NULL) && table->prox != NULL)
-        return p2p_fail(P2P_EINVAL, "problem table: bounds and prox: expected at most one of them");
+        return p2p_fail(P2P_EINVAL, "problem vtable: bounds and prox: expected at most one of them");
     for (size_t i = 0; i < table->layer_count; i++) {
         const p2p_layer *layer = &table->layers[i];
         size_t entries;
@@ -46,11 +46,11 @@ check_table(const p2p_problem_vt *table)
 
         if (!is_described || __builtin_mul_overflow(layer->rows, layer->cols, &entries) ||
             __builtin_add_overflow(offset, entries, &offset))
-            return p2p_fail(P2P_EINVAL, "problem table: layer %zu: expected a name, rows and cols, and offset %zu", i,
-                            offset);
+            return p2p_fail(P2P_EINVAL, "problem vtable: layer %zu: expected a name, rows and cols, and offset %zu",
+                            i, offset);
     }
     if (offset > PTRDIFF_MAX / sizeof(double))
-        return p2p_fail(P2P_EINVAL, "problem table: %zu entries: expected at most %zu", offset,
+        return p2p_fail(P2P_EINVAL, "problem vtable: %zu entries: expected at most %zu", offset,
                         PTRDIFF_MAX / sizeof(double));
     return P2P_OK;
 }
@@ -92,7 +92,7 @@ p2p_problem_callback(p2p_problem **out, const p2p_problem_vt *given, void *user,
     p2p_status st;
 
     *out = NULL;
-    P2P_TRY(p2pi_sized_read("problem table", given, P2PI_SIZE_WITH(p2p_problem_vt, grad), &table, sizeof table));
+    P2P_TRY(p2pi_sized_read("problem vtable", given, P2PI_SIZE_WITH(p2p_problem_vt, grad), &table, sizeof table));
     P2P_TRY(check_table(&table));
     if ((self = calloc(1, sizeof *self)) == NULL)
         return p2pi_fail_memory("problem", sizeof *self);
@@ -130,7 +130,7 @@ static p2p_status
 no_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 {
     (void)user, (void)x, (void)idx, (void)count, (void)g;
-    return p2p_fail(P2P_ENOTSUP, "a part of the layers has no gradient of its own: use the point functions");
+    return p2p_fail(P2P_ENOTSUP, "a subset of the layers has no separate gradient: use the point functions");
 }
 
 static p2p_optimiser

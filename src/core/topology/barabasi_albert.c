@@ -6,7 +6,7 @@ typedef struct {
 } barabasi_albert_param;
 
 static const p2p_option barabasi_albert_options[] = {
-    { "m", P2P_OPT_INT, "auto", "1", "1000", "edges that each new node brings; auto: 2, or 1 with two nodes",
+    { "m", P2P_OPT_INT, "auto", "1", "1000", "edges added with each new node; auto: 2, or 1 with two nodes",
       offsetof(barabasi_albert_param, m) },
     { NULL, P2P_OPT_INT, NULL, NULL, NULL, NULL, 0 },
 };
@@ -53,7 +53,7 @@ build_barabasi_albert(const p2pi_graph_request *r, p2pi_edges *out)
 
 const p2pi_generator p2pi_topology_barabasi_albert = {
     .entry = { .name = "barabasi-albert",
-               .help = "a star of m + 1 nodes grows by nodes that join m others by degree",
+               .help = "preferential attachment: each new node links to m others, starting from a star",
                .source = "Barabasi, Albert 1999, Science 286",
                .options = barabasi_albert_options,
                .param_size = sizeof(barabasi_albert_param) },

@@ -6,10 +6,10 @@ typedef struct {
 } barbell_param;
 
 static const p2p_option barbell_options[] = {
-    { "clique", P2P_OPT_INT, "auto", "1", "16384",
-      "nodes of each complete graph; auto: half of the nodes outside the bridge", offsetof(barbell_param, clique) },
+    { "clique", P2P_OPT_INT, "auto", "1", "16384", "size of each clique; auto: half of the nodes outside the bridge",
+      offsetof(barbell_param, clique) },
     { "bridge", P2P_OPT_INT, "auto", "0", "16777216",
-      "nodes between the two; auto: the remaining nodes if clique is given, else 0 or 1",
+      "nodes between the cliques; auto: the remaining nodes if clique is given, otherwise 0 or 1",
       offsetof(barbell_param, bridge) },
     { NULL, P2P_OPT_INT, NULL, NULL, NULL, NULL, 0 },
 };

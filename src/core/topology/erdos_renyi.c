@@ -20,9 +20,10 @@ typedef struct {
 
 static const p2p_option erdos_renyi_options[] = {
     { "p", P2P_OPT_REAL, "auto", "(0", "1",
-      "probability of an edge; auto: 1.5 ceil(log2 n) / n, about twice the threshold of connectivity",
+      "edge probability; auto: 1.5 ceil(log2 n) / n, about twice the connectivity threshold",
       offsetof(erdos_renyi_param, p) },
-    { "redraw", P2P_OPT_BOOL, "no", NULL, NULL, "draw a new graph in every round; all nodes must reach each other",
+    { "redraw", P2P_OPT_BOOL, "no", NULL, NULL,
+      "draw a new graph in every round; all nodes must be able to reach each other",
       offsetof(erdos_renyi_param, redraw) },
     { NULL, P2P_OPT_REAL, NULL, NULL, NULL, NULL, 0 },
 };

@@ -19,12 +19,12 @@ typedef struct {
 
 static const p2p_option geometric_options[] = {
     { "range", P2P_OPT_REAL, "auto", "(0", NULL,
-      "largest distance of two neighbours; auto: the least one that connects all nodes",
+      "maximum distance between neighbours; auto: the smallest that connects all nodes",
       offsetof(geometric_param, range) },
     { "positions", P2P_OPT_TEXT, "", NULL, NULL,
       "X:Y or X:Y:Z of each rank, joined by /; none: random in the unit square",
       offsetof(geometric_param, positions) },
-    { "file", P2P_OPT_TEXT, "", NULL, NULL, "file with the position of one rank in each line",
+    { "file", P2P_OPT_TEXT, "", NULL, NULL, "file with one position per line, in rank order",
       offsetof(geometric_param, file) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
@@ -201,7 +201,7 @@ build_geometric(const p2pi_graph_request *r, p2pi_edges *out)
 
 const p2pi_generator p2pi_topology_geometric = {
     .entry = { .name = "geometric",
-               .help = "nodes at positions, joined if they are within a radio range",
+               .help = "nodes are joined if their positions are within radio range",
                .source = "Gilbert 1961, J. SIAM 9(4)",
                .options = geometric_options,
                .param_size = sizeof(geometric_param) },

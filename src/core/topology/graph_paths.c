@@ -27,7 +27,8 @@ map_list(mapping *self, p2pi_span list, char separator)
         P2P_TRY(self->map(self->user, &path));
         if (old.len == item.len && strpbrk(path.s, (char[]){ ',', separator, 0 }) != NULL &&
             !p2pi_span_is(old, path.s))
-            return p2p_fail(P2P_EINVAL, "%s: path %s: expected a folder without a comma, and in a list without +",
+            return p2p_fail(P2P_EINVAL,
+                            "%s: path %s: expected a directory name without a comma (and, in a list, without +)",
                             self->family, path.s);
         p2pi_text_append(self->spec, sizeof self->spec, "%.*s%s", (int)(old.at - self->rest), self->rest, path.s);
         self->rest = old.at + old.len;
@@ -71,8 +72,9 @@ p2pi_graph_paths_map(const char *family, p2p_text *spec, p2p_path_fn *map, void 
     P2P_TRY(map_spec(&self, p2pi_span_of(spec->s)));
     p2pi_text_append(self.spec, sizeof self.spec, "%s", self.rest);
     if (strlen(self.spec) >= sizeof spec->s)
-        return p2p_fail(P2P_ENOSPC, "%s %.80s...: expected fewer than %d bytes, with the folders of its files",
-                        family, self.spec, P2P_TEXT_MAX);
+        return p2p_fail(P2P_ENOSPC,
+                        "%s %.80s...: expected fewer than %d bytes, including the directories of its files", family,
+                        self.spec, P2P_TEXT_MAX);
     strcpy(spec->s, self.spec);
     return P2P_OK;
 }

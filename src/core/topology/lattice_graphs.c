@@ -8,7 +8,7 @@ typedef struct {
 } lattice_param;
 
 static const p2p_option lattice_options[] = {
-    { "rows", P2P_OPT_INT, "auto", "1", "16777216", "rows; auto: nodes / cols, or as near to a square as nodes allow",
+    { "rows", P2P_OPT_INT, "auto", "1", "16777216", "rows; auto: nodes / cols, or as close to a square as possible",
       offsetof(lattice_param, rows) },
     { "cols", P2P_OPT_INT, "auto", "1", "16777216", "columns; auto: nodes / rows", offsetof(lattice_param, cols) },
     { NULL, P2P_OPT_INT, NULL, NULL, NULL, NULL, 0 },
@@ -100,7 +100,7 @@ build_hypercube(const p2pi_graph_request *r, p2pi_edges *out)
     if ((n & (n - 1)) != 0)
         return p2p_fail(P2P_EINVAL, "topology \"hypercube\": %zu nodes; expected a power of two", n);
     if (r->nodes != 0 && n != r->nodes)
-        return p2p_fail(P2P_EINVAL, "topology \"hypercube\": dim=%" PRId64 " means %zu nodes, but %zu are asked for",
+        return p2p_fail(P2P_EINVAL, "topology \"hypercube\": dim=%" PRId64 " means %zu nodes, but %zu were requested",
                         p->dim, n, r->nodes);
     P2P_TRY(p2pi_edges_set_nodes(out, n));
     for (size_t i = 0; i < n; i++)

@@ -39,7 +39,7 @@ build_listed(const p2pi_graph_request *r, p2pi_edges *out)
     while (p2pi_span_next(&rest, '/', &edge))
         P2P_TRY(add_edge(edge, out, &nodes));
     if (r->nodes != 0 && nodes != r->nodes)
-        return p2p_fail(P2P_EINVAL, "topology \"edges\": the list has %zu nodes, but %zu are asked for", nodes,
+        return p2p_fail(P2P_EINVAL, "topology \"edges\": the list has %zu nodes, but %zu were requested", nodes,
                         r->nodes);
     return p2pi_edges_set_nodes(out, nodes);
 }

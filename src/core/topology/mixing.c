@@ -181,7 +181,7 @@ static const mixing_rule rules[] = {
         .param_size = sizeof(mixing_param) },
       lazy },
     { { .name = "best-constant",
-        .help = "w_ij = 2 / (lambda_1 + lambda_{n-1}) of the Laplacian: fastest of equal weights",
+        .help = "w_ij = 2 / (lambda_1 + lambda_{n-1}) of the Laplacian: the best constant weight",
         .source = "Xiao, Boyd 2004, Systems & Control Letters 53(1)" },
       best_constant },
     { { .name = "file",

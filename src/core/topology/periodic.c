@@ -62,7 +62,7 @@ build_periodic(const p2pi_graph_request *r, p2pi_edges *out)
 {
     P2P_TRY(each_file(r->param, append, out));
     if (r->nodes != 0 && out->nodes > r->nodes)
-        return p2p_fail(P2P_EINVAL, "topology \"periodic\": its files have %zu nodes, but %zu are asked for",
+        return p2p_fail(P2P_EINVAL, "topology \"periodic\": its files have %zu nodes, but %zu were requested",
                         out->nodes, r->nodes);
     if (r->nodes == 0)
         return P2P_OK;
@@ -81,7 +81,7 @@ mark(const p2p_topology *self, const p2pi_edges *from, double *row)
         if (u == v)
             continue;
         if (u >= self->nodes || v >= self->nodes || (at = p2pi_topology_find(self, u, v)) == SIZE_MAX)
-            return p2p_fail(P2P_EIO, "%s: has changed while it was read", from->source);
+            return p2p_fail(P2P_EIO, "%s: the file changed while it was being read", from->source);
         row[at] = w;
         row[p2pi_topology_find(self, v, u)] = w;
     }
@@ -175,7 +175,7 @@ schedule_periodic(const void *param, uint64_t seed, p2p_topology *self)
 
 const p2pi_generator p2pi_topology_periodic = {
     .entry = { .name = "periodic",
-               .help = "graphs of several files take turns, a round each: periodic:a.edges+b.edges",
+               .help = "cycles through the graphs in several files, one per round: periodic:a.edges+b.edges",
                .source = "Nedic, Olshevsky, Shi 2017, arXiv:1607.03218",
                .options = periodic_options,
                .param_size = sizeof(periodic_param) },

@@ -16,7 +16,7 @@ typedef struct {
 
 static const p2p_option random_regular_options[] = {
     { "degree", P2P_OPT_INT, "auto", "0", "16777215",
-      "neighbours of every node; nodes * degree is even; auto: 4, or all others if they are fewer",
+      "neighbours per node; nodes * degree must be even; auto: 4, or all other nodes if there are fewer",
       offsetof(random_regular_param, degree) },
     { NULL, P2P_OPT_INT, NULL, NULL, NULL, NULL, 0 },
 };

@@ -52,7 +52,7 @@ refuse_name(const p2pi_edges *edges, const char *name)
     for (size_t rank = 0; rank < edges->nodes && rank < LISTED; rank++)
         if (edges->sites[rank] != NULL)
             p2pi_text_append(list, sizeof list, "%s, ", edges->sites[rank]);
-    return p2p_fail(P2P_EINVAL, "%s: \"%.80s\" is no site of the swarm: expected %s%sor a rank up to %zu",
+    return p2p_fail(P2P_EINVAL, "%s: \"%.80s\" is not a site of the swarm: expected %s%sor a rank up to %zu",
                     edges->source, name, list, edges->nodes > LISTED ? "..., " : "", edges->nodes - 1);
 }
 
@@ -69,7 +69,7 @@ find_ranks(const p2pi_edges *edges, uint32_t *rank_of, bool *is_taken)
         if (rank == edges->nodes)
             return refuse_name(edges, name);
         if (is_taken[rank])
-            return p2p_fail(P2P_EINVAL, "%s: two nodes mean the site of rank %zu (%s): expected each site once",
+            return p2p_fail(P2P_EINVAL, "%s: two nodes refer to the site of rank %zu (%s): expected each site once",
                             edges->source, rank, edges->sites[rank] != NULL ? edges->sites[rank] : "without a name");
         is_taken[rank] = true;
         rank_of[i] = (uint32_t)rank;
@@ -86,7 +86,7 @@ reorder(p2pi_edges *edges, const uint32_t *rank_of, char **names)
     for (size_t i = 0; i < edges->nodes; i++)
         names[rank_of[i]] = edges->names[i];
     memcpy(edges->names, names, edges->nodes * sizeof *names);
-    p2pi_edges_note(edges, "names matched with those of the sites");
+    p2pi_edges_note(edges, "node names matched to site names");
 }
 
 p2p_status

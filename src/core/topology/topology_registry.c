@@ -72,8 +72,8 @@ check_mixing(const p2p_topology *self, const char *mixing)
     if (self->schedule == NULL || p2pi_mixing_wants(mixing) == P2PI_MIXING_WEIGHTS)
         return P2P_OK;
     return p2p_fail(P2P_EINVAL,
-                    "topology \"%s\": the weights of its edges follow from the round: mixing \"%.80s\" "
-                    "has no effect; expected auto",
+                    "topology \"%s\": its edge weights are determined by the round: mixing \"%.80s\" has no effect; "
+                    "expected auto",
                     self->spec, mixing);
 }
 

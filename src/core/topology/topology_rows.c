@@ -149,9 +149,9 @@ fill(p2p_topology *self, p2pi_edges *edges, uint32_t *order)
     p2pi_text_append(self->notice, sizeof self->notice, "%s", edges->notice);
     tell(self, "%zu repeated edge%s merged", merged);
     tell(self, "%zu loop%s dropped", loops);
-    tell(self, "%zu node%s of smaller components left out", edges->left_out);
+    tell(self, "%zu node%s in smaller components dropped", edges->left_out);
     if (edges->directed)
-        p2pi_text_append(self->notice, sizeof self->notice, "%sdirected edges taken as undirected",
+        p2pi_text_append(self->notice, sizeof self->notice, "%sdirected edges treated as undirected",
                          self->notice[0] ? ", " : "");
     return P2P_OK;
 }
@@ -269,7 +269,7 @@ p2pi_topology_check_weights(const p2p_topology *self, const char *what)
     for (size_t i = 0; high > 2 + 1e-12 && i < self->nodes; i++)
         if (self->self[i] < 0)
             return p2p_fail(P2P_EINVAL,
-                            "%s: row %zu: the weights of its edges sum to %.6g, which leaves W the eigenvalue %.6g; "
+                            "%s: row %zu: the weights of its edges sum to %.6g, which gives W the eigenvalue %.6g; "
                             "expected none below -1",
                             what, i, p2pi_topology_row_sum(self, i), 1 - high);
     return P2P_OK;

@@ -393,7 +393,7 @@ START_TEST(wrong_calls_are_refused)
     int is_used;
 
     open_swarm((scene){ .compressor = "powersgd" });
-    ck_fails(open_averager(self), P2P_ENOTSUP, "has a memory");
+    ck_fails(open_averager(self), P2P_ENOTSUP, "is stateful");
     ck_ok(p2p_swarm_set(swarm, "compressor", "sign"));
     ck_ok(open_averager(self));
     ck_fails(p2p_averager_wait(self->averager, 0, &event), P2P_EINVAL, "expected p2p_averager_begin first");
@@ -402,10 +402,10 @@ START_TEST(wrong_calls_are_refused)
     ck_fails(p2p_averager_put(self->averager, 1, p2p_view_of(x)), P2P_EINVAL, "layer 1: expected 0 to 0");
     ck_fails(p2p_averager_put(self->averager, 0, (p2p_view){ x.data, DIM, P2P_F32 }), P2P_EINVAL, "96 of f64");
     ck_ok(p2p_averager_put(self->averager, 0, p2p_view_of(x)));
-    ck_fails(p2p_averager_put(self->averager, 0, p2p_view_of(x)), P2P_EINVAL, "was put before");
+    ck_fails(p2p_averager_put(self->averager, 0, p2p_view_of(x)), P2P_EINVAL, "was already put");
     ck_fails(p2p_averager_begin(self->averager, P2P_TASK_STEP, x.data, P2P_NOTE_MAX + 1), P2P_EINVAL, "at most");
     begin(self, P2P_TASK_STEP);
-    ck_fails(p2p_averager_begin(self->averager, P2P_TASK_GATHER, NULL, 0), P2P_EINVAL, "a task is not done");
+    ck_fails(p2p_averager_begin(self->averager, P2P_TASK_GATHER, NULL, 0), P2P_EINVAL, "a task is still in progress");
     close_swarm();
 }
 END_TEST

@@ -136,7 +136,7 @@ START_TEST(there_is_no_common_gradient)
 
     ck_ok(p2p_problem_local(&problem, &table, NULL));
     ck_fails(p2p_problem_grad(problem, (p2p_view){ x, 1, P2P_F64 }, NULL, 0, (p2p_vec){ g, 1, P2P_F64 }), P2P_ENOTSUP,
-             "a problem with local variables has no common gradient");
+             "a coupled problem has no common gradient");
     p2p_problem_destroy(&problem);
 }
 END_TEST

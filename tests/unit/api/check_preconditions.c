@@ -159,7 +159,7 @@ static const char *const newton_methods[] = { "newton-tracking", "newton-3pc",  
 START_TEST(newton_methods_take_the_products_of_a_program)
 {
     type = _i % 2 ? P2P_F32 : P2P_F64;
-    ck_fails(run(newton_methods[_i / 2]), P2P_ENOTSUP, "the function hvp");
+    ck_fails(run(newton_methods[_i / 2]), P2P_ENOTSUP, "implements hvp");
     for (size_t i = 0; i < NODES; i++)
         tables[i] = (p2p_problem_vt){ sizeof *tables, &layers[i], 1, .grad = gradient, .hvp = product };
     ck_ok(run(newton_methods[_i / 2]));

@@ -58,8 +58,8 @@ static const struct {
     { "1 2\n1 3\n", { "a", "b", "c" }, "edges:0-1/0-2" },
     { "c a\nc b\n", { NULL }, "edges:0-1/0-2" },
     { "c a\nc b\n", { "host/0", "host/1", "host/2" }, "edges:0-1/0-2" },
-    { "c a\nc x\n", { "a", "b", "c" }, "\"x\" is no site of the swarm: expected a, b, c, or a rank" },
-    { "c a\nc 0\n", { "a", "b", "c" }, "two nodes mean the site of rank 0 (a)" },
+    { "c a\nc x\n", { "a", "b", "c" }, "\"x\" is not a site of the swarm: expected a, b, c, or a rank" },
+    { "c a\nc 0\n", { "a", "b", "c" }, "two nodes refer to the site of rank 0 (a)" },
 };
 
 START_TEST(the_names_of_a_file_mean_the_sites)

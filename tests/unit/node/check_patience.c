@@ -559,8 +559,8 @@ patience_suite(void)
 {
     const char *settings = getenv("PATIENCE_SETTINGS"), *first = getenv("PATIENCE_FIRST");
     const int from = first != NULL ? atoi(first) : 0;
-    Suite *suite = suite_create("straggler-timeout");
-    TCase *tc = tcase_create("straggler-timeout"), *drawn = tcase_create("settings");
+    Suite *suite = suite_create("patience");
+    TCase *tc = tcase_create("patience"), *drawn = tcase_create("settings");
 
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, teardown);

@@ -676,7 +676,7 @@ START_TEST(a_users_table_is_checked)
 
     table.size = 8;
     ck_fails(p2p_problem_callback(&problem, &table, NULL, P2P_F64), P2P_EINVAL,
-             "problem table: size 8: expected sizeof");
+             "problem vtable: size 8: expected sizeof");
     table = user_table;
     table.grad = NULL;
     ck_fails(p2p_problem_callback(&problem, &table, NULL, P2P_F64), P2P_EINVAL,
@@ -684,7 +684,7 @@ START_TEST(a_users_table_is_checked)
     table = user_table;
     table.layers = gap;
     ck_fails(p2p_problem_callback(&problem, &table, NULL, P2P_F64), P2P_EINVAL,
-             "problem table: layer 1: expected a name, rows and cols, and offset 6");
+             "problem vtable: layer 1: expected a name, rows and cols, and offset 6");
     table = user_table;
     table.value = NULL;
     ck_ok(p2p_problem_callback(&problem, &table, NULL, P2P_F64));
@@ -712,7 +712,7 @@ START_TEST(a_silent_failure_gets_no_stale_message)
     ck_ok(p2p_problem_callback(&problem, &table, NULL, P2P_F64));
     p2p_fail(P2P_EIO, "an earlier failure");
     ck_fails(p2p_problem_start(problem, (p2p_vec){ x, 8, P2P_F64 }), P2P_EUSER,
-             "the user's start: returned -11 (a user callback failed) without a call of p2p_fail");
+             "the user's start: returned -11 (a user callback failed) without calling p2p_fail");
     p2p_problem_destroy(&problem);
 }
 END_TEST

@@ -128,7 +128,7 @@ static const struct {
     { "0 1 0.5\n1 2 0.25\n2 1 0.5\n",
       "a.edges:3: edge 2 1 has weight 0.5, but line 2 gives 0.25; W must be symmetric", "file" },
     { "0 1 0.5\n0 0 0.5\n1 1 0.6\n", "a.edges: row 1 sums to 1.1; expected 1 within 1e-12", "file" },
-    { "0 1 0.9\n1 2 0.9\n", "a.edges: row 1: the weights of its edges sum to 1.8, which leaves W the eigenvalue -1.7",
+    { "0 1 0.9\n1 2 0.9\n", "a.edges: row 1: the weights of its edges sum to 1.8, which gives W the eigenvalue -1.7",
       "file" },
     { "0 1\n2 3\n1 0\n",
       "a.edges: not connected: node 2 cannot be reached from node 0; 2 components, the largest has 2 of 4 nodes",
@@ -255,7 +255,7 @@ START_TEST(names_that_may_be_split_cause_a_notice)
 {
     p2p_topology *t = read_text(with_blanks[_i].file, with_blanks[_i].text);
 
-    ck_assert_int_eq(strstr(p2p_topology_notice(t), "each blank ends a name") != NULL, with_blanks[_i].notice);
+    ck_assert_int_eq(strstr(p2p_topology_notice(t), "names split at spaces") != NULL, with_blanks[_i].notice);
     p2p_topology_destroy(&t);
 }
 END_TEST
@@ -311,14 +311,14 @@ START_TEST(the_largest_component_may_be_taken)
     ck_assert_str_eq(edges_text(t), "0-1 0-2 1-2");
     ck_assert_str_eq(p2p_topology_node_name(t, 1), "c");
     ck_assert_str_eq(p2p_topology_notice(t),
-                     "nodes renumbered from 0 in ascending order, 5 nodes of smaller components left out");
+                     "nodes renumbered from 0 in ascending order, 5 nodes in smaller components dropped");
     p2p_topology_destroy(&t);
     snprintf(spec, sizeof spec, "file:%s,component=largest", path);
     t = topology_of(spec, NULL, 3);
     ck_assert_uint_eq(p2p_topology_size(t), 3);
     ck_assert_str_eq(p2p_topology_spec(t), spec);
     p2p_topology_destroy(&t);
-    ck_fails(p2p_topology_new(&t, spec, NULL, 4, 1), P2P_EINVAL, "3 nodes, but 4 are asked for");
+    ck_fails(p2p_topology_new(&t, spec, NULL, 4, 1), P2P_EINVAL, "3 nodes, but 4 were requested");
 }
 END_TEST
 
@@ -370,7 +370,7 @@ START_TEST(graphml_is_read)
     ck_assert_str_eq(p2p_topology_node_name(t, 1), "by name here");
     ck_assert_str_eq(p2p_topology_node_name(t, 2), "b");
     ck_assert_str_eq(p2p_topology_notice(t),
-                     "1 repeated edge merged, 1 loop dropped, directed edges taken as undirected");
+                     "1 repeated edge merged, 1 loop dropped, directed edges treated as undirected");
     p2p_topology_destroy(&t);
     t = read_text("c.graphml", GRAPH("<node id=\"0\"/><node id=\"1\"/><edge source=\"0\" target=\"1\"/>"));
     ck_assert_ptr_null(p2p_topology_node_name(t, 0));
@@ -391,7 +391,7 @@ static const struct {
     { GRAPH("<node/>"), "c.graphml:1: node 0 has no id" },
     { GRAPH("<node id=\"0\"/>\n<edge source=\"0\"/>"), "c.graphml:2: edge 0 has no target" },
     { GRAPH("<node id=\"0\"/>\n<edge source=\"0\" target=\"x\"/>"),
-      "c.graphml:2: edge to node \"x\", which the file does not have" },
+      "c.graphml:2: edge to node \"x\", which the file does not define" },
     { GRAPH("<node id=\"0\"/><node id=\"0\"/>"), "c.graphml:1: two nodes have the id \"0\"" },
     { GRAPH("\n<hyperedge/>"), "c.graphml:2: a hyperedge: expected edges of two nodes" },
     { GRAPH("<node id=\"0\"/><node id=\"1\"/>"), "c.graphml: not connected" },

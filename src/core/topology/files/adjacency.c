@@ -19,8 +19,8 @@ check_networkx(p2pi_graph_reader *graph, p2pi_span text)
         rows++;
     if (rows != graph->count)
         p2pi_graph_fail(graph,
-                        "%zu nodes in %zu lines of networkx: expected one line for each node; put names that have "
-                        "blanks or # in double quotes",
+                        "%zu nodes in %zu lines of networkx: expected one line for each node; put names that contain "
+                        "spaces or # in double quotes",
                         graph->count, rows);
 }
 

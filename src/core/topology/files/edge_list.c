@@ -155,7 +155,7 @@ find_layout(p2pi_graph_reader *graph, p2pi_graph_line line, edge_columns *out)
     if (!p2pi_graph_next_row(&line))
         return 0;
     if (read_header(line, out) || is_other_header(line)) {
-        p2pi_edges_note(graph->out, "first line taken as a header");
+        p2pi_edges_note(graph->out, "first line treated as a header");
         return line.number;
     }
     out->numbered = is_integer(p2pi_graph_field_at(line, 0)) &&
@@ -184,7 +184,8 @@ take_edge(p2pi_graph_reader *graph, const edge_columns *columns, p2pi_graph_line
         p2pi_graph_fail(graph, "\"%.*s\" is not a pair of nodes; expected " P2PI_GRAPH_FORMATS,
                         P2PI_SHOWN(line.fields));
     if (line.attributes.len > 0 && p2pi_graph_width(line) > 2)
-        p2pi_graph_fail(graph, "\"%.*s\": expected two nodes; separate names that have blanks by commas or tabs",
+        p2pi_graph_fail(graph,
+                        "\"%.*s\": expected two nodes; use commas or tabs to separate names that contain spaces",
                         P2PI_SHOWN(line.fields));
     u = take_node(graph, columns, p2pi_graph_field_at(line, columns->source));
     v = take_node(graph, columns, p2pi_graph_field_at(line, columns->target));
@@ -221,7 +222,7 @@ p2pi_edge_list_parse(p2pi_graph_reader *graph, p2pi_span text)
             take_edge(graph, &columns, line);
     if (count > 0 && count != graph->count) {
         graph->line = start.number;
-        p2pi_graph_fail(graph, "%zu is not a pair of nodes, and not their number: the edges have %zu nodes", count,
+        p2pi_graph_fail(graph, "%zu is neither a pair of nodes nor the node count: the edges have %zu nodes", count,
                         graph->count);
     }
 }

@@ -199,7 +199,7 @@ build_from(const char *path, const file_param *p, size_t nodes, p2pi_edges *out)
 {
     P2P_TRY(p2pi_graph_read(out, path, (int)p->largest));
     if (nodes != 0 && out->nodes != nodes)
-        return p2p_fail(P2P_EINVAL, "%s: %zu nodes, but %zu are asked for", path, out->nodes, nodes);
+        return p2p_fail(P2P_EINVAL, "%s: %zu nodes, but %zu were requested", path, out->nodes, nodes);
     if (p->directed && out->weights != NULL)
         return p2p_fail(P2P_EINVAL,
                         "%s: weights of directed edges follow from the out-degrees; expected lines \"u v\"", path);
@@ -240,13 +240,13 @@ build_sample(const p2pi_graph_request *r, p2pi_edges *out)
     return unknown_sample(p->path.s);
 }
 
-static const char component_help[] = "all: refuse a graph that is not connected; largest: keep its largest component";
+static const char component_help[] = "all: reject a disconnected graph; largest: keep its largest component";
 
 static const p2p_option file_options[] = {
     { "path", P2P_OPT_TEXT, "", NULL, NULL, "a graph file, or the name of an installed one",
       offsetof(file_param, path) },
     { "component", P2P_OPT_CHOICE, "all", "all|largest", NULL, component_help, offsetof(file_param, largest) },
-    { "directed", P2P_OPT_BOOL, "no", NULL, NULL, "an edge u v means that u sends to v alone; for push-sum methods",
+    { "directed", P2P_OPT_BOOL, "no", NULL, NULL, "an edge u v means only that u sends to v; for push-sum methods",
       offsetof(file_param, directed) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };

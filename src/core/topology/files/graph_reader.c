@@ -165,7 +165,7 @@ check_declared(p2pi_graph_reader *self)
     for (size_t i = 0; i < self->count; i++)
         if (self->nodes[i].key == SIZE_MAX) {
             self->line = self->nodes[i].line;
-            p2pi_graph_fail(self, "edge to node \"%.80s\", which the file does not have", self->nodes[i].id);
+            p2pi_graph_fail(self, "edge to node \"%.80s\", which the file does not define", self->nodes[i].id);
         }
 }
 

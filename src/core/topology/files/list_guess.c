@@ -118,14 +118,14 @@ parse_by_shape(p2pi_graph_reader *graph, p2pi_span text)
     else if (has_ending(graph, ".lgl") || (s.widest == 1 && text.at[0] == '#'))
         p2pi_lgl_parse(graph, text);
     else if (is_matrix(&s, first)) {
-        p2pi_edges_note(graph->out, "read as an adjacency matrix (the ending .edges selects an edge list)");
+        p2pi_edges_note(graph->out, "read as an adjacency matrix (the extension .edges selects an edge list)");
         p2pi_adjacency_matrix_parse(graph, text);
     } else if (has_ending(graph, ".adj") || (is_adjacency_list(&s, first) && !p2pi_is_counted_edge_list(text))) {
-        p2pi_edges_note(graph->out, "read as an adjacency list (the ending .edges selects an edge list)");
+        p2pi_edges_note(graph->out, "read as an adjacency list (the extension .edges selects an edge list)");
         p2pi_adjacency_list_parse(graph, text);
     } else {
         if (s.widest > 2 && !s.fractions)
-            p2pi_edges_note(graph->out, "read as an edge list (the ending .adjlist selects an adjacency list)");
+            p2pi_edges_note(graph->out, "read as an edge list (the extension .adjlist selects an adjacency list)");
         p2pi_edge_list_parse(graph, text);
     }
 }
@@ -171,5 +171,5 @@ p2pi_graph_list_parse(p2pi_graph_reader *graph, p2pi_span text)
     else
         parse_by_shape(graph, text);
     if (may_split_names(text))
-        p2pi_edges_note(graph->out, "each blank ends a name (quotes prevent that)");
+        p2pi_edges_note(graph->out, "names split at spaces (quote them to prevent this)");
 }
