@@ -149,7 +149,7 @@ fits() {
 }
 reports_fit() {
     fits p2popt list
-    fits p2popt list --long methods compressors keys
+    fits p2popt list --long methods compressors settings
     fits p2popt compress --compressor qinf:bits=2 --dim 1000 --seconds 0
     fits p2popt compress --dim 1000 --seconds 0 --compare topk:k=10% qinf:bits=2 sign
     fits p2popt topology describe --nodes 8 one-peer

@@ -62,7 +62,7 @@ seeds() {
     plot table && is "$(series 0 | xargs)" "2 5 2 8 3 4 2 6" "round, mean, minimum and maximum"
 }
 check "seeds become a mean and a band" seeds
-missing() { rm -r table.runs/sign_* && plot table 2>err && said err "table:5: the row is left out" && is "$(titles)" qinf curves; }
+missing() { rm -r table.runs/sign_* && plot table 2>err && said err "table:5: skipping this row" && is "$(titles)" qinf curves; }
 check "a row without a curve causes a notice" missing
 diverged() {
     "$P2POPT_LAB" sweep --quiet --output steps --nodes 3 --problem ridge --data sample:heart --rounds 300 --report-every 1 \
@@ -85,7 +85,7 @@ check "the marks of a curve are the rounds of the failure and of the return" of_
 
 of_compressors() {
     "$P2POPT" compress --compare --json --dim 1000 --seconds 0 topk:k=1% identity topk:k=50% topk:k=9%+qinf:bits=4 >compared &&
-        plot - <compared 2>err && said err '"identity": a logarithmic axis leaves out 1 of 1' &&
+        plot - <compared 2>err && said err '"identity": the logarithmic axis omits 1 of 1' &&
         is "$(titles)" "topk topk+qinf" curves && is "$(series 0 | wc -l)" 2 points &&
         plot compared --log none && is "$(series 1)" "64.008 0 0 0" "identity: 1000 doubles and one byte"
 }
@@ -118,5 +118,5 @@ check "a simulation without time" refuses "all times are 0" run --x seconds
 check "runs together with compressors" refuses "no common quantity" run compared
 check "an unknown format" refuses "a.jpg: expected a name that ends with" run -o a.jpg
 check "too many labels" refuses "found 2 labels: expected 1" run --label a --label b
-check "an option of pictures with --web" refuses "--output applies only to a picture" --web run
+check "an option of pictures with --web" refuses "--output applies only to an image" --web run
 plan

@@ -17,7 +17,7 @@ enum { CLASS_MAX = 256, HELP_COLUMN = 21, CLASS_COLUMN = 14, OPTION_COLUMN = 8 }
 /* The families, and the keys of a swarm description, which have no members but options of their own. */
 enum { LIST_KEYS = P2P_FAMILY_COUNT, LIST_COUNT };
 static const char *const plurals[LIST_COUNT] = { "methods",     "compressors", "topologies", "mixings",  "problems",
-                                                 "aggregators", "transports",  "attacks",    "channels", "keys" };
+                                                 "aggregators", "transports",  "attacks",    "channels", "settings" };
 static const char *const type_names[] = {
     [P2P_OPT_INT] = "int",       [P2P_OPT_REAL] = "real", [P2P_OPT_COUNT] = "count", [P2P_OPT_BOOL] = "bool",
     [P2P_OPT_CHOICE] = "choice", [P2P_OPT_TEXT] = "text", [P2P_OPT_STEP] = "real",   [P2P_OPT_TIME] = "time",
@@ -27,8 +27,9 @@ static const char *const type_names[] = {
 static bool
 is_family(size_t family, const char *word)
 {
-    return strcmp(word, plurals[family]) == 0 ||
-           (family < P2P_FAMILY_COUNT && strcmp(word, p2p_family_name((p2p_family)family)) == 0);
+    const char *alias = family == LIST_KEYS ? "keys" : p2p_family_name((p2p_family)family);
+
+    return strcmp(word, plurals[family]) == 0 || strcmp(word, alias) == 0;
 }
 
 static int
@@ -130,7 +131,7 @@ print_compressor(const p2p_entry *entry, const char *mark)
     if (isatty(STDOUT_FILENO))
         terminal_field(stdout, CLASS_COLUMN, entry->name, "%s%s [%s]", mark, entry->help, class);
     else
-        terminal_field(stdout, CLASS_COLUMN, entry->name, "%-47s %s%s", class, mark, entry->help);
+        terminal_field(stdout, CLASS_COLUMN, entry->name, "%-54s %s%s", class, mark, entry->help);
 }
 
 static const char *
@@ -277,7 +278,7 @@ unknown_word(const char *word)
     for (size_t family = 0; family < P2P_FAMILY_COUNT; family++)
         for (size_t i = 0; (entry = p2p_family_entry((p2p_family)family, i)) != NULL; i++)
             p2p_suggest(&best, word, strlen(word), entry->name);
-    command_usage_error(&list_command, "%s: expected %s, or the name of a member%s", word, all, best.text);
+    command_usage_error(&list_command, "%s: expected %s, or a name from one of these lists%s", word, all, best.text);
 }
 
 /* All that is named, in the order given; no words: all families. 0: a word names nothing, and that was said. */
@@ -345,19 +346,20 @@ run(int argc, char **argv)
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "long", OPTION_LONG, NULL, "also print sources and options, with defaults and ranges" },
+    { "long", OPTION_LONG, NULL, "also print references and options, with defaults and ranges" },
     { "json", OPTION_JSON, NULL, "print all details as a JSON array" },
     PLUGIN_OPTION,
     { NULL, 0, NULL, NULL },
 };
 const command list_command = {
     .name = "list",
-    .summary = "List methods, compressors, topologies, problems, ...",
-    .usage = "[OPTION]... [FAMILY|keys|NAME]...",
+    .summary = "List the methods, compressors, topologies, problems and settings",
+    .usage = "[OPTION]... [FAMILY|settings|NAME]...",
     .options = options,
     .run = run,
     .examples = { { "List all methods", "p2popt list methods" },
                   { "Show the options of a method and of a compressor", "p2popt list cold topk" } },
-    .operands = "methods|compressors|topologies|mixings|problems|aggregators|transports|attacks|channels|keys|METHOD|"
-                "COMPRESSOR",
+    .operands =
+        "methods|compressors|topologies|mixings|problems|aggregators|transports|attacks|channels|settings|METHOD|"
+        "COMPRESSOR",
 };

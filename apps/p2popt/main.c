@@ -11,8 +11,8 @@ static const command *const commands[] = {
 
 static const command_group groups[] = {
     { "Start a swarm", &demo_command },
-    { "Meet other sites", &invite_command },
-    { "Watch and repair a swarm", &status_command },
+    { "Connect sites by invitation", &invite_command },
+    { "Monitor and manage a swarm", &status_command },
     { "Work on one machine", &run_command },
     { "Choose a method, a compressor and a topology", &list_command },
     { NULL, NULL },
@@ -23,9 +23,10 @@ static const char *const lab_commands[] = { "claim", "compare", "gof", "plan", "
 static const program p2popt = {
     .name = "p2popt",
     .summary = "Decentralised optimisation by compressed gossip",
-    .examples = { { "See compressed gossip, a failure and an attack", "p2popt demo" },
-                  { "Describe a swarm of two nodes", "p2popt init --nodes 2 --data sample:heart --output pair" },
-                  { "Run node 0, and node 1 in the same way",
+    .examples = { { "Watch a demonstration of compression, faults and an attack", "p2popt demo" },
+                  { "Configure a swarm, that is, a group of cooperating nodes",
+                    "p2popt init --nodes 2 --data sample:heart --output pair" },
+                  { "Start node 0; node 1 is started in the same way",
                     "p2popt node --swarm pair/swarm.yaml --key pair/node-0.cert_secret" } },
     .commands = commands,
     .groups = groups,

@@ -65,7 +65,7 @@ def test_one_address_cannot_take_all_connections(node):
         ("run --web 70000", {}, "--web 70000: expected PORT or ADDRESS:PORT"),
         ("run --web=example.org:80", {}, "--web example.org:80: expected PORT"),
         ("run --web", {"P2POPT_WEB_TOKEN": "short"}, "P2POPT_WEB_TOKEN: expected 16 to 128"),
-        ("status --web 8080", {}, "expected one swarm description"),
+        ("status --web 8080", {}, "expected one swarm configuration"),
     ],
 )
 def test_usage_errors(start, arguments, environment, message):

@@ -175,7 +175,7 @@ def test_a_study_holds_no_rows_out():
     make_sites()
     a = start("a", ["invite", "--nodes", "3", *study(""), "--shard", "own:validation=20%", *CONSENT])
     assert a.communicate(timeout=100)[0] == "" and a.returncode == 2
-    assert "--shard does nothing in a study" in Path("a/log").read_text()
+    assert "--shard has no effect in a study" in Path("a/log").read_text()
 
 
 def test_rows_are_not_held_out_without_the_consent():
@@ -255,7 +255,7 @@ def test_an_operator_accepts_the_findings_in_the_dialogue():
             assert not record()
             running.append(start("b", ["join", tickets[0], "t.csv"], answer, PROMPT="[y/n]"))
             assert running[-1].wait(100) == status, Path("b/log").read_text()
-            before, question, _ = Path("b/log").read_text().partition("Accept the findings, and take part?")
+            before, question, _ = Path("b/log").read_text().partition("Accept the disclosure risks and take part?")
             assert question and "row 8 stands out" in before
         assert a.wait(100) == 0 and record()
     finally:

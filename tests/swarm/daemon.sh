@@ -29,7 +29,7 @@ rotated() {
 }
 check "SIGHUP opens the log again" rotated
 orderly() {
-    "$P2POPT" stop control >stop.out && said stop.out "control: node 1 stops the swarm" || return 1
+    "$P2POPT" stop control >stop.out && said stop.out "control: node 1 is stopping the swarm" || return 1
     for pid in $first $second; do
         ends $pid 60
         is "$status" 0 status || return 1

@@ -19,7 +19,7 @@ check "so does Ctrl-C" reboots INT
 
 printed_stop() {
     local_swarm printed 2>"$work/notes" && all_sites &&
-        "$P2POPT" $(sed -n 's/.*early: p2popt //p' "$work/notes") >stop.out && said stop.out "node 0 stops the swarm" &&
+        "$P2POPT" $(sed -n 's/.*early: p2popt //p' "$work/notes") >stop.out && said stop.out "node 0 is stopping the swarm" &&
         ends $pid1 60 && is "$status" 0 status && logs 1 "node 0 has asked the swarm to stop"
 }
 check "the command that init prints stops the swarm" printed_stop
@@ -83,7 +83,7 @@ heart="--data sample:heart --problem logistic:lambda=0.01"
 # has_failed_model FOLDER: it can predict, and says that its run has failed.
 has_failed_model() {
     is "$(json end <"$1/model.json")" failed end && [ "$(json rounds <"$1/model.json")" -gt 0 ] &&
-        "$P2POPT" predict --model "$1/model.json" sample:heart >predicted 2>notices && said notices "the training has failed"
+        "$P2POPT" predict --model "$1/model.json" sample:heart >predicted 2>notices && said notices "training ended in failure"
 }
 
 dead_root() {

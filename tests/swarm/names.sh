@@ -93,26 +93,26 @@ missing_site() {
     first=$pid
     node bonn --force
     second=$pid
-    will_show "^start: it waits for node 2 (hof)" control && will_show "^2 (hof) missing" --all control &&
+    will_show "^start: waiting for node 2 (hof)" control && will_show "^2 (hof) missing" --all control &&
         said table "0 (ulm) connecting 0 - 2 (hof)" "1 (Köln) live" "3 of 3 sites, as this node sees them"
 }
 check "status names a distant site that has not started" missing_site
 by_name() {
     will_show "^node 1 (Köln): connecting" --swarm swarm.yaml --key ulm/ulm.cert Köln || return 1
     "$P2POPT" status --swarm swarm.yaml --key ulm/ulm.cert kiel 2>err
-    is $? 2 status && said err "site kiel: expected a name or an endpoint that swarm.yaml has"
+    is $? 2 status && said err "site kiel: expected a name or an endpoint listed in swarm.yaml"
 }
 check "status takes the name of a site" by_name
 killed_site() {
     node hof --force
-    will_show "^swarm: 3 of 3 nodes in reach" control && will_show "^since its first round, the node has waited" control &&
-        said table " since its start: " && kill -KILL $pid && ends $pid 60 &&
-        will_show "^2 (hof) absent" --all control && said table "swarm: 2 of 3 nodes in reach"
+    will_show "^swarm: 3 of 3 nodes reachable" control && will_show "^since its first round, the node has waited" control &&
+        said table ", up for " && kill -KILL $pid && ends $pid 60 &&
+        will_show "^2 (hof) absent" --all control && said table "swarm: 2 of 3 nodes reachable"
 }
 check "a site that is absent is not in reach, also during its grace" killed_site
 restarted_site() {
     node hof --force
-    will_show "^2 (hof) running" --all control && said table "swarm: 3 of 3 nodes in reach"
+    will_show "^2 (hof) running" --all control && said table "swarm: 3 of 3 nodes reachable"
     shown=$?
     "$P2POPT" stop control
     for pid in $first $second $pid; do ends $pid 60; done
@@ -128,7 +128,7 @@ robust_sites() {
     second=$pid
     node hof --force
     will_show "^node 0 (ulm): running" control && will_show "^2 (hof) live" --all control &&
-        said table "the sites of a robust swarm pass no states on"
+        said table "sites in a robust swarm do not forward"
     shown=$?
     for pid in $first $second $pid; do kill -KILL $pid && ends $pid 60; done
     is $shown 0 "lines of status"
@@ -145,8 +145,8 @@ refuses() {
 mistakes() {
     "$P2POPT" keygen other.cert >/dev/null &&
         refuses 1 "other.cert: no node of swarm.yaml has its key" node --swarm swarm.yaml --key other.cert &&
-        refuses 2 "it has a secret key" init --output t --site other.cert_secret &&
-        refuses 2 "it has no public key" init --output t --site ulm.key &&
+        refuses 2 "it contains a secret key" init --output t --site other.cert_secret &&
+        refuses 2 "it contains no public key" init --output t --site ulm.key &&
         refuses 2 "expected a readable file" init --output t --site absent.cert &&
         refuses 2 "an earlier site has the same name" init --output t --site other.cert --site other=ulm/ulm.cert &&
         refuses 2 "already belongs to node 0" init --output t --site other.cert --site again=other.cert &&

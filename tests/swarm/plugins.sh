@@ -61,10 +61,10 @@ sweeps() {
 check "sweep passes it on, and records it" sweeps
 check "a changed plug-in builds" variant changed 's/p2p_auto_step(m, 0.5/p2p_auto_step(m, 0.4/'
 mkdir other && cp changed.so other/plugin.so
-check "sweep does not complete the table of another build" fails 2 "other settings" sweep --plugin other/plugin.so
+check "sweep does not complete the table of another build" fails 2 "different settings" sweep --plugin other/plugin.so
 variant moving 's/^#include <string.h>/&\n#include <utime.h>/; s/^    p2p_status st = p2p_method_register/    utime("moving.so", \&(struct utimbuf){ 1, 1 });\n&/'
 rm methods.tsv
-check "sweep stops if the file changes" fails 1 "moving.so: the file has changed" sweep --plugin moving.so
+check "sweep stops if the file changes" fails 1 "moving.so: the file changed" sweep --plugin moving.so
 compares() {
     p2popt-lab compare --plugin plugin.so $heart --rounds 20 --measure gap --method my-ef21 --compressor my-block-max \
         --method gd >out && said out "my-ef21" "plugin=plugin.so@sha256:$(digest plugin.so)"

@@ -112,7 +112,7 @@ check "one user who runs all nodes has no limits" one_owner
 
 needs_consent() { # TEXT
     alone
-    is $? 2 status && said 1.err "$1" "--allow-unmasked" && alone --dry-run && said 1.out "$1" "needs --allow-unmasked"
+    is $? 2 status && said 1.err "$1" "--allow-unmasked" && alone --dry-run && said 1.out "$1" "requires --allow-unmasked"
 }
 unmasked() { # NODES [OPTION]...
     tables && describe "$@" && needs_consent "the neighbours will see" && [ ! -e 1/out/sent.jsonl ]
@@ -143,7 +143,7 @@ dry_run_unmasked() {
 }
 check "it prints the sums themselves" dry_run_unmasked
 record() {
-    tables && describe 3 && alone --dry-run && grep -v "^The node needs\|^This was a dry" 1.out >expected && trains --json &&
+    tables && describe 3 && alone --dry-run && grep -v "^The node requires\|^This was a dry" 1.out >expected && trains --json &&
         head -n 1 1/out/sent.jsonl >start && said start "$(sed 's/"/\\"/g; s/$/\\n/' expected | tr -d '\n')" &&
         said start "\"endpoint\":\"ipc://$work/" && ! grep -v '^{"time":"20[0-9-]*T[0-9:]*Z",' 1/out/sent.jsonl &&
         said 1/out/sent.jsonl '"first","to":0,"message":"columns","from_rows":true' '"total","to":0,"message":"columns"' &&

@@ -207,7 +207,7 @@ swapped() {
 check "those of another node are refused" swapped
 usage() {
     "$P2POPT" run --nodes 4 --resume 2>usage.err
-    is $? 2 status && said usage.err "--resume: needs --checkpoint DIR"
+    is $? 2 status && said usage.err "--resume: requires --checkpoint DIR"
 }
 check "resuming needs a folder" usage
 # A limit on the size of files stands for a full disk: the second half writes none, and the first one's still resume.

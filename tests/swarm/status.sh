@@ -44,7 +44,7 @@ objective() {
 check "the same as JSON, and by an ipc endpoint" figures
 check "the value of the node's objective at its last report" objective
 whole() {
-    told "^swarm: 3 of 3 nodes in reach, no check, last checkpoint [0-9].* ago" &&
+    told "^swarm: 3 of 3 nodes reachable, no check, last checkpoint [0-9].* ago" &&
         told "^0 live [0-9]* [0-9.]* *[a-z]* [1-9][0-9]* [0-9.]* *[A-Za-z]*/s"
 }
 check "the nodes in reach, the age of the checkpoint, and the exchanges" whole
@@ -98,7 +98,7 @@ check "started again, it is live after a resync" back
 taken() {
     node 0 --output second --control node-1 --listen "ipc://$work/other"
     ends $pid 60
-    is "$status" 1 status && said 0.err "control socket node-1: there is a file, or another node listens"
+    is "$status" 1 status && said 0.err "control socket node-1: the path already exists, or another node is listening"
 }
 check "a control socket in use is not taken over" taken
 orderly() {

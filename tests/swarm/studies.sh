@@ -118,7 +118,7 @@ mistakes() {
         sed '5s/alive\|dead/LIVING/' 0/mine.csv >other.csv && refused 'row 4: status has the undeclared code "LIVING"' other.csv &&
         sed '5s/^[0-9]*/999/' 0/mine.csv >other.csv && refused "row 4: age is 999: expected the declared range" other.csv &&
         ! p2popt run --study study.yaml 0/mine.csv --nodes 3 2>err && said err "--nodes does nothing with --study" &&
-        ! p2popt invite --nodes 3 0/mine.csv --study study.yaml --method cold 2>err && said err "--method does nothing in a study"
+        ! p2popt invite --nodes 3 0/mine.csv --study study.yaml --method cold 2>err && said err "--method has no effect in a study"
 }
 check "a mistake in the file or in the table gives one line" mistakes
 

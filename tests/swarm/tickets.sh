@@ -69,7 +69,7 @@ check "a failed meeting keeps the folder of an earlier swarm, also with --force"
 
 mistakes() {
     scene mistakes && ! p2popt invite --nodes 3 0/mine.csv --label outcome 2>err </dev/null &&
-        is "$(wc -l <err)" 1 lines && said err "there is no terminal for the questions" || return 1
+        is "$(wc -l <err)" 1 lines && said err "cannot ask for confirmation without a terminal" || return 1
     ! p2popt invite --nodes 3 0/mine.csv --label outcome --yes --relay 127.0.0.1:1 >tickets 2>err &&
         said err "the relay 127.0.0.1:1 cannot be reached" && [ ! -s tickets ] && [ ! -e mine-model ] || return 1
     p2popt invite --nodes 3 0/mine.csv --label outcome --dry-run >tickets 2>err && said err "ward: {codes: any}" &&
@@ -78,11 +78,11 @@ mistakes() {
         refused 2 "this is no ticket" 1/mine.csv && refused 2 "incomplete or altered" "${line%?}" 1/mine.csv &&
         refused 2 "incomplete or altered" "$(echo "$line" | sed 's/./&a/30; s/.$//')" 1/mine.csv &&
         refused 2 "for a site with a table" "$line" && refused 1 "absent.csv: cannot be read" "$line" absent.csv &&
-        refused 2 "--web does nothing without a table" "$line" --web &&
+        refused 2 "--web has no effect without a data file" "$line" --web &&
         ! p2popt join "$line" 1/mine.csv --yes --output 0/mine-model 2>err && said err "another site is using" &&
         refused 2 "--log-level" "$line" 1/mine.csv --log-level loud &&
         refused 1 "is no address of this machine" "$line" 1/mine.csv --host 203.0.113.9 &&
-        ! p2popt join "$line" 1/mine.csv 2>err </dev/null && said err "there is no terminal" &&
+        ! p2popt join "$line" 1/mine.csv 2>err </dev/null && said err "without a terminal" &&
         join 1 1 && logs 0 "node 1 .* has agreed"
 }
 check "a mistake gives one line, and does not cost the ticket" mistakes
@@ -150,7 +150,7 @@ consent() {
     refused 2 "--allow-unmasked agrees" "$(ticket 1)" 1/mine.csv && said refusal "the sums of this site alone" ||
         return 1
     talk 1 1 'y\ny\ny\n' "p2popt join $(ticket 2) mine.csv" && exits 0 0 && exits 1 0 &&
-        said 1.log "although other sites may compute rows of this site" "--output mine-model --allow-unmasked"
+        said 1.log "although other sites may be able to reconstruct this site's records" "--output mine-model --allow-unmasked"
 }
 check "a yes on the terminal is the consent to a study of two sites, and --yes is not" consent
 
@@ -163,7 +163,7 @@ os.set_inheritable(keyboard, True)
 os.dup2(terminal, 0)
 os.dup2(os.open("../tickets", os.O_WRONLY), 1)
 os.execvp("p2popt", sys.argv[1:])' p2popt invite --nodes 3 mine.csv --label outcome $here || return 1
-    join 1 1 && logs 0 "Approve" && kill -INT $pid0 && exits 0 1 && exits 1 1 && ! grep "The settings" 1.log
+    join 1 1 && logs 0 "Approve" && kill -INT $pid0 && exits 0 1 && exits 1 1 && ! grep "Settings (most" 1.log
 }
 check "a y that was typed before a question approves nobody" typed_ahead
 

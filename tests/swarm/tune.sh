@@ -118,9 +118,9 @@ refuses() {
 check "all trials are refused" refuses nids --method nids --compressor topk
 check "a gap without an optimum" refuses "is not known" --optimum none --gap 1e-3
 check "a gap below 0" refuses --gap --gap -1
-check "two goals" refuses "two goals" --gap 1 --loss 1
+check "two goals" refuses "more than one goal" --gap 1 --loss 1
 check "an accuracy without classes" refuses "has no classes" --accuracy 0.5
-check "two networks" refuses "expected one of them" --links 1mbit,1ms
-check "a network without time" refuses "takes no time" --transport sim
+check "two networks" refuses "expected only one of them" --links 1mbit,1ms
+check "a network without time" refuses "simulates no delay" --transport sim
 check "a real transport" refuses "expected sim" --transport tcp
 plan

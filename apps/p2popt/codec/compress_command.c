@@ -85,7 +85,7 @@ measure(const codec_args *a, p2p_view x, char **specs, size_t count)
         kept &= compress_verdict(&figures[i]) != 0;
     }
     if (st == P2P_OK && a->setting.env.scale != 0 && !takes_scale(figures, count))
-        st = p2p_fail(P2P_EINVAL, "--scale: expected a compressor that takes the round's scale, such as binary");
+        st = p2p_fail(P2P_EINVAL, "--scale: expected a compressor that uses a per-round scale, such as binary");
     if (st == P2P_OK) {
         if (a->as_json)
             compress_print_json(figures, count, &subject);
@@ -206,24 +206,24 @@ decode(const codec_args *a)
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     { "compressor", OPTION_COMPRESSOR, "COMPRESSOR", "the compressor to measure" },
-    { "compare", OPTION_COMPARE, NULL, "print a table of the operands COMPRESSOR..." },
+    { "compare", OPTION_COMPARE, NULL, "compare the compressors given as operands in a table" },
     { "json", OPTION_JSON, NULL, "print one JSON object" },
     PLUGIN_OPTION,
     OPTION_GROUP("Vector"),
-    { "vector", OPTION_VECTOR, "FILE", "the vector, a .npy file [generated]" },
-    { "generate", OPTION_GENERATE, "gauss|heavy|sparse|equal", "kind of a generated vector [gauss]" },
-    { "dim", OPTION_DIM, "N", "entries of a generated vector [100000]" },
-    { "problem", OPTION_PROBLEM, "PROBLEM", "use the gradient of this problem at its starting point" },
-    { "data", OPTION_DATA, "FILE", "data of the problem; --node and --nodes select the shard" },
+    { "vector", OPTION_VECTOR, "FILE", "read the vector from this .npy file [a generated vector]" },
+    { "generate", OPTION_GENERATE, "gauss|heavy|sparse|equal", "kind of vector to generate [gauss]" },
+    { "dim", OPTION_DIM, "N", "number of entries in the generated vector [100000]" },
+    { "problem", OPTION_PROBLEM, "PROBLEM", "use the gradient of this problem at its initial point" },
+    { "data", OPTION_DATA, "FILE", "data set for --problem; --node and --nodes select the shard" },
     { "dtype", OPTION_DTYPE, "f32|f64", "element type [from the file, or f64]" },
     OPTION_GROUP("Measurement"),
-    { "draws", OPTION_DRAWS, "N", "number of messages of a random compressor [100]" },
-    { "seconds", OPTION_SECONDS, "TIME", "time for each timing; 0: no timing [200ms]" },
-    { "seed", OPTION_SEED, "S", "seed of the random numbers [1]" },
+    { "draws", OPTION_DRAWS, "N", "number of messages to average over for a randomised compressor [100]" },
+    { "seconds", OPTION_SECONDS, "TIME", "duration of each speed measurement; 0 skips them [200ms]" },
+    { "seed", OPTION_SEED, "S", "random seed [1]" },
     { "node", OPTION_NODE, "I", "rank of the sender [0]" },
     { "nodes", OPTION_NODES, "N", "number of nodes [1]" },
     { "round", OPTION_ROUND, "K", "round of the first message [0]" },
-    { "scale", OPTION_SCALE, "S", "scale of the round [max|x|; 1 for frames]" },
+    { "scale", OPTION_SCALE, "S", "per-round scale, for compressors that use one [max|x|; 1 for frames]" },
     OPTION_GROUP("Frames"),
     { "encode", OPTION_ENCODE, "FILE", "encode the vector, and write the frame to FILE" },
     { "decode", OPTION_DECODE, "FILE", "decode the frame in FILE" },
@@ -347,8 +347,9 @@ refuse_others(const codec_args *a)
     for (size_t i = 0; options[i].name != NULL; i++)
         if (command_is_given(options[i].code) && (modes_of(options[i].code) & a->mode) == 0) {
             if (a->mode == MEASURE)
-                exit(command_usage_error(&compress_command, "--%s: expected --decode FILE too", options[i].name));
-            exit(command_usage_error(&compress_command, "--%s: takes no --%s", mode_name(a->mode), options[i].name));
+                exit(command_usage_error(&compress_command, "--%s: requires --decode FILE", options[i].name));
+            exit(command_usage_error(&compress_command, "--%s: cannot be combined with --%s", mode_name(a->mode),
+                                     options[i].name));
         }
 }
 
@@ -357,19 +358,20 @@ static int
 check_arguments(const codec_args *a, int operands)
 {
     if (a->encode != NULL && a->decode != NULL)
-        return command_usage_error(&compress_command, "--encode, --decode: expected one of them");
+        return command_usage_error(&compress_command, "--encode, --decode: expected only one of them");
     refuse_others(a);
     if (a->compare ? a->spec != NULL || operands < 1 : a->spec == NULL || operands > 0)
         return command_usage_error(&compress_command, "expected --compressor SPEC, or --compare and SPEC...");
     if (a->source.path != NULL && (command_is_given(OPTION_GENERATE) || command_is_given(OPTION_DIM)))
-        return command_usage_error(&compress_command, "--vector: takes no --generate and no --dim");
+        return command_usage_error(&compress_command, "--vector: cannot be combined with --generate or --dim");
     if (a->source.problem != NULL &&
         (a->source.path != NULL || command_is_given(OPTION_GENERATE) || command_is_given(OPTION_DIM)))
-        return command_usage_error(&compress_command, "--problem: takes no --vector, --generate or --dim");
+        return command_usage_error(&compress_command,
+                                   "--problem: cannot be combined with --vector, --generate or --dim");
     if (a->source.data != NULL && a->source.problem == NULL)
-        return command_usage_error(&compress_command, "--data %s: needs --problem", a->source.data);
+        return command_usage_error(&compress_command, "--data %s: requires --problem", a->source.data);
     if (a->mode == DECODE && a->output == NULL)
-        return command_usage_error(&compress_command, "--decode: expected --output FILE too");
+        return command_usage_error(&compress_command, "--decode: requires --output FILE");
     return EXIT_OK;
 }
 
@@ -408,7 +410,7 @@ run(int argc, char **argv)
 
 const command compress_command = {
     .name = "compress",
-    .summary = "Measure compressors on a vector, or write and read frames",
+    .summary = "Benchmark compressors on a vector, or encode and decode frames",
     .usage = "[OPTION]... --compressor COMPRESSOR\n--compare [OPTION]... COMPRESSOR...",
     .options = options,
     .run = run,

@@ -31,14 +31,14 @@ print_errors(const compress_figures *f)
 {
     printf("error       %.*g of ||x||^2", NEAR_ONE(f->error));
     if (!isnan(f->error_allowed))
-        printf(", declared at most %.*g", NEAR_ONE(f->error_allowed));
+        printf(", declared bound %.*g", NEAR_ONE(f->error_allowed));
     printf("; largest %.3g of max|x|\n", f->error_largest);
     printf("bias        %.*g of ||x||", NEAR_ONE(f->bias));
     if (!isnan(f->bias_allowed))
-        printf(", chance explains %.3g", f->bias_allowed);
+        printf(", sampling noise explains up to %.3g", f->bias_allowed);
     printf("\nconstants   %s\n", verdict_word(f));
     if (f->scaling < 1)
-        printf("scaling     %.*g times the message has the smallest error\n", NEAR_ONE(f->scaling));
+        printf("scaling     multiplying the message by %.*g minimises the error\n", NEAR_ONE(f->scaling));
 }
 
 void
@@ -54,7 +54,7 @@ compress_print(const compress_figures *f, const compress_subject *s)
                    p2p_dtype_name(s->x.type), p2p_vec_norm2(s->x), p2p_vec_norminf(s->x));
     printf("messages    %zu\n", f->draws);
     terminal_field(stdout, COLUMN, "bits/entry",
-                   "%.3g on the wire, %.3g as a frame, %.3g as papers count, %.0f raw (%.3g times fewer)",
+                   "%.3g on the wire, %.3g as a frame, %.3g nominal, %.0f uncompressed (ratio %.3g)",
                    f->bits_lean / d, f->bits_frame / d, f->bits_nominal / d, raw_bits(s),
                    raw_bits(s) * d / f->bits_lean);
     printf("longest     %s for any vector of this size (%.3g bits/entry)\n",
@@ -62,7 +62,7 @@ compress_print(const compress_figures *f, const compress_subject *s)
     print_errors(f);
     if (!isnan(f->bits_bound))
         terminal_field(stdout, COLUMN, "bound",
-                       "%.3g bits/entry for any compressor with this error. This compressor sends %.3g times that",
+                       "any compressor with this error needs %.3g bits/entry; this one sends %.3g times that",
                        f->bits_bound / d, f->bits_lean / f->bits_bound);
     if (!isnan(f->encode))
         printf("GB/s        encode %.3g, decode %.3g, decode and add %.3g; memcpy %.3g\n", f->encode, f->decode,

@@ -113,7 +113,7 @@ compress_vector(p2p_array *out, const compress_source *source)
     if (out->rows != 1 && out->cols != 1)
         st = p2p_fail(P2P_EINVAL, "%s: a matrix of %zu x %zu: expected a vector", source->path, out->rows, out->cols);
     else if (out->rows * out->cols == 0)
-        st = p2p_fail(P2P_EINVAL, "%s: has no entries", source->path);
+        st = p2p_fail(P2P_EINVAL, "%s: the vector is empty", source->path);
     else if (source->type >= 0)
         st = convert(out, (p2p_dtype)source->type);
     if (st != P2P_OK)

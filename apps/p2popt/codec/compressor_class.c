@@ -18,10 +18,12 @@ compressor_class_text(const p2p_compressor_constants *k, int numbers, char *text
     static const struct {
         unsigned trait;
         const char *word;
-    } words[] = { { P2P_UNBIASED, "unbiased" }, { P2P_CONTRACTIVE, "contractive" }, { P2P_ABSOLUTE, "absolute" },
-                  { P2P_LOSSLESS, "lossless" }, { P2P_LINEAR, "linear" },           { P2P_ADDITIVE, "additive" },
-                  { P2P_REDUCIBLE, "adds up" }, { P2P_SPARSE, "sparse" },           { P2P_SHARED, "shared" },
-                  { P2P_RANDOM, "random" },     { P2P_CORRELATED, "correlated" },   { P2P_STATEFUL, "with memory" } };
+    } words[] = { { P2P_UNBIASED, "unbiased" },       { P2P_CONTRACTIVE, "contractive" },
+                  { P2P_ABSOLUTE, "absolute" },       { P2P_LOSSLESS, "lossless" },
+                  { P2P_LINEAR, "linear" },           { P2P_ADDITIVE, "additive" },
+                  { P2P_REDUCIBLE, "all-reducible" }, { P2P_SPARSE, "sparse" },
+                  { P2P_SHARED, "shared" },           { P2P_RANDOM, "random" },
+                  { P2P_CORRELATED, "correlated" },   { P2P_STATEFUL, "with memory" } };
 
     text[0] = '\0';
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {

@@ -30,7 +30,8 @@ claim(const char *path, int force)
     if (force)
         return P2P_OK;
     if ((fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)) < 0)
-        return p2p_fail(P2P_EIO, "%s: %s%s", path, strerror(errno), errno == EEXIST ? "; --force replaces it" : "");
+        return p2p_fail(P2P_EIO, "%s: %s%s", path, strerror(errno),
+                        errno == EEXIST ? "; use --force to replace it" : "");
     close(fd);
     return P2P_OK;
 }

@@ -126,13 +126,13 @@ child_filter(char *const argv[], FILE *in, FILE *out)
     child_process child = { 0 };
 
     if (ferror(in) || fflush(in) != 0 || lseek(fileno(in), 0, SEEK_SET) != 0)
-        return p2p_fail(P2P_EIO, "%s: its input cannot be written: %s", argv[0], strerror(errno));
+        return p2p_fail(P2P_EIO, "%s: cannot write to its input: %s", argv[0], strerror(errno));
     P2P_TRY(child_start(&child, &(child_request){ .argv = argv, .in = in, .out = out }));
     child_wait(&child);
     if (child.signal != 0)
-        return p2p_fail(P2P_EIO, "%s: ended by signal %d", argv[0], child.signal);
+        return p2p_fail(P2P_EIO, "%s: terminated by signal %d", argv[0], child.signal);
     if (child.exit_status != 0)
-        return p2p_fail(P2P_EIO, "%s: ended with exit status %d", argv[0], child.exit_status);
+        return p2p_fail(P2P_EIO, "%s: exited with status %d", argv[0], child.exit_status);
     return P2P_OK;
 }
 

@@ -188,8 +188,8 @@ command_protect(const command *self, const char *path)
     if (command_is_forced() || path == NULL || strcmp(path, "/dev/stdout") == 0 || stat(path, &about) != 0)
         return;
     if (S_ISREG(about.st_mode) && about.st_size > 0)
-        exit(command_failure(self,
-                             p2p_fail(P2P_EIO, "%s exists: name another output, or replace it with --force", path)));
+        exit(command_failure(
+            self, p2p_fail(P2P_EIO, "%s already exists: choose another output, or use --force to replace it", path)));
 }
 
 void

@@ -14,7 +14,7 @@ enum { OPTION_FORCE = 1100 };
 
 /* clang-format off */
 /** The row of a command that writes results. command_next_option takes it, and does not return it. */
-#define FORCE_OPTION { "force", OPTION_FORCE, NULL, "replace an earlier result" }
+#define FORCE_OPTION { "force", OPTION_FORCE, NULL, "overwrite an existing result" }
 /* clang-format on */
 
 /** Call this before self->run. With --json, the process then prints an object even if it fails (json_output.h). */

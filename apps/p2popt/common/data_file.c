@@ -75,12 +75,14 @@ data_file_advise(const p2p_data *data, const char *path, const char *problem)
 
     progress_clear();
     if (p2p_data_unequal(data)[0] != '\0' && !(traits & P2P_SPEC_VALUES))
-        fprintf(stderr, "p2popt: %s: %s%s\n", path, p2p_data_unequal(data),
-                needs_intercept ? ". With scale, the problem needs intercept=yes: the mean of the labels is not 0"
-                                : "");
+        fprintf(
+            stderr, "p2popt: %s: %s%s\n", path, p2p_data_unequal(data),
+            needs_intercept
+                ? ". If you use scale, also set intercept=yes in the problem, because the mean of the labels is not 0"
+                : "");
     else if (p2p_data_schema(data)->scale != P2P_SCALE_NONE && needs_intercept)
         fprintf(stderr,
-                "p2popt: notice: scale shifts the features, and the mean of the labels is not 0: add intercept=yes "
+                "p2popt: notice: scale centres the features, but the mean of the labels is not 0: add intercept=yes "
                 "to %s\n",
                 problem);
 }

@@ -133,13 +133,13 @@ static void
 print_notes(const command *self, bool has_all)
 {
     static const char *const notes[][2] = {
-        { "PROBLEM", "A PROBLEM is a spec such as ridge:lambda=0.1. See p2popt list problems." },
-        { "METHOD", "A METHOD is a spec such as cold:step=0.1. See p2popt list methods." },
-        { "COMPRESSOR", "A COMPRESSOR is a spec such as topk:k=1%. See p2popt list compressors." },
-        { "TOPOLOGY", "A TOPOLOGY is a spec such as ring, or a file. See p2popt list topologies." },
-        { "TIME", "A TIME is in seconds, or has a unit, as in 30ms, 5min or 2h." },
-        { "SIZE", "A SIZE is in bytes, or has a unit, as in 64kB or 4MiB." },
-        { "RATE", "A RATE is in bytes per second, or has a unit, as in 10Mbps, 64kbit or 1MB/s." },
+        { "PROBLEM", "PROBLEM is a name with options, such as ridge:lambda=0.1; see p2popt list problems." },
+        { "METHOD", "METHOD is a name with options, such as cold:step=0.1; see p2popt list methods." },
+        { "COMPRESSOR", "COMPRESSOR is a name with options, such as topk:k=1%; see p2popt list compressors." },
+        { "TOPOLOGY", "TOPOLOGY is a name such as ring, or a graph file; see p2popt list topologies." },
+        { "TIME", "TIME is in seconds unless it has a unit, as in 30ms, 5min or 2h." },
+        { "SIZE", "SIZE is in bytes unless it has a unit, as in 64kB or 4MiB." },
+        { "RATE", "RATE is in bytes per second unless it has a unit, as in 10Mbps, 64kbit or 1MB/s." },
     };
 
     for (size_t i = 0; i < sizeof notes / sizeof *notes; i++)
@@ -176,9 +176,10 @@ help_of_program(FILE *out, const program *self)
         }
         print_entry(out, (*c)->name, NULL, COMMAND_COLUMN, (*c)->summary);
     }
-    snprintf(line, sizeof line,
-             "%s help COMMAND shows examples and the common options, and COMMAND --help-all shows all.",
-             command_program);
+    snprintf(
+        line, sizeof line,
+        "Use %s help COMMAND for examples and common options, or add --help-all to a command for all its options.",
+        command_program);
     fputc('\n', out);
     terminal_wrap(out, 0, 0, line);
     fprintf(out, "Manual: man %s\n", command_program);

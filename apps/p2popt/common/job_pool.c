@@ -24,7 +24,7 @@ find_program(char path[PATH_MAX], const char *name)
     if (strcmp(name, command_program) == 0)
         return P2P_OK;
     if (realpath(path, own) == NULL)
-        return p2p_fail(P2P_EIO, "the file of %s is unknown: %s", command_program, strerror(errno));
+        return p2p_fail(P2P_EIO, "cannot locate the executable of %s: %s", command_program, strerror(errno));
     if (snprintf(path, PATH_MAX, "%s/%s", dirname(own), name) >= PATH_MAX || access(path, X_OK) != 0)
         return p2p_fail(P2P_EIO, "%s: expected this program in the folder of %s", path, command_program);
     return P2P_OK;
@@ -41,7 +41,7 @@ add_plugins(char *argv[WORDS_MAX + PLUGIN_WORDS + 1], char *const given[])
             return p2p_fail(P2P_EINVAL, "%s %s: expected at most %d words", given[0], given[1], WORDS_MAX);
         if (plugin_is_option(given[i]))
             return p2p_fail(P2P_EINVAL,
-                            "--plugin: only the command line may load code: give this option to %s itself",
+                            "--plugin: code can only be loaded from the command line: pass this option to %s itself",
                             command_program);
         argv[n++] = given[i];
         if (i == 1)
@@ -118,7 +118,7 @@ job_pool_start(job_pool *self, char *const words[], size_t number)
     request.err = tmpfile();
     self->slots[i] = (struct job_slot){ number, request.out, request.err };
     if (request.out == NULL || request.err == NULL)
-        return p2p_fail(P2P_EIO, "no temporary file for a run: %s", strerror(errno));
+        return p2p_fail(P2P_EIO, "cannot create a temporary file for a run: %s", strerror(errno));
     return child_start(&self->children[i], &request);
 }
 

@@ -13,7 +13,7 @@ keep_promise(void)
 {
     if (!pending)
         return;
-    json_note_error("the command has ended without a result");
+    json_note_error("the command ended without a result");
     json_print(json_pack("{s:s}", "end", "failed"), JSON_INDENT(2));
 }
 

@@ -43,7 +43,7 @@ warn_unless_monotone(const p2p_objective *self)
         if (p2pi_dense_eigenvalues(dim, symmetric, values, NULL) &&
             values[0] < -1e-6 * p2p_vec_norm2((p2p_view){ sum, dim * dim, P2P_F64 }))
             terminal_line(stderr,
-                          "%s: warning: the game is not monotone, because M + M' has a negative eigenvalue, so "
+                          "%s: warning: the problem is not monotone, because M + M' has a negative eigenvalue, so "
                           "the methods may not converge; check the signs of M",
                           command_program);
     }
@@ -60,7 +60,7 @@ local_objective_new(p2p_objective **out, const p2p_swarm *swarm, size_t nodes, c
 
     *out = NULL;
     if (*path == '\0' && (p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_NEEDS_DATA))
-        return p2p_fail(P2P_EINVAL, "--shard %s: needs --data", rule);
+        return p2p_fail(P2P_EINVAL, "--shard %s: requires --data", rule);
     if (*path != '\0')
         P2P_TRY(data_file_read_for(&whole, swarm, nodes));
     st = p2p_objective_new(out, problem, whole, rule, nodes, strtoull(p2p_swarm_get(swarm, "seed"), NULL, 10));

@@ -9,12 +9,12 @@
 enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
 
 /* clang-format off */
-#define LR_OPTION { "lr", OPTION_LR, "X", "another name of --step" }
+#define LR_OPTION { "lr", OPTION_LR, "X", "alias for --step" }
 #define CHOSEN_TIMEOUT(name) CHOSEN_KEY(name, "raises it for slow links")
 #define METHOD_CHOICE_OPTIONS(links) \
-    { "method", OPTION_METHOD, "METHOD", "the algorithm; auto also chooses topology and compressor, unless given [auto]" }, \
-    SWARM_KEY("compressor", "COMPRESSOR", "compression of the messages; auto: chosen with the method [auto]"), \
-    SWARM_KEY("topology", "TOPOLOGY", "communication graph, or its file [ring; --method auto: exponential from 5 nodes]"), \
+    { "method", OPTION_METHOD, "METHOD", "optimisation algorithm; auto picks one for the problem, along with the topology and the compressor unless you set them [auto]" }, \
+    SWARM_KEY("compressor", "COMPRESSOR", "how messages are compressed; auto picks a compressor that suits the method [auto]"), \
+    SWARM_KEY("topology", "TOPOLOGY", "graph that says which nodes talk to each other [ring; --method auto uses the exponential graph for 5 or more nodes]"), \
     SWARM_KEY("rounds", "N|auto", "number of rounds, or their limit with --tolerance; auto: 100000 at most for an " \
                                   "exact method, else 1000 [auto]"), \
     OPTION_GROUP(GROUP_METHOD), \
@@ -27,7 +27,7 @@ enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
     CHOSEN_TIMEOUT("round-timeout"), \
     CHOSEN_TIMEOUT("max-round-timeout"), \
     OPTION_GROUP(GROUP_NETWORK), \
-    { "links", OPTION_LINKS, "RATE[,LATENCY]", "links for the timeouts and local steps of --method auto [" links "]" }
+    { "links", OPTION_LINKS, "RATE[,LATENCY]", "bandwidth and latency that --method auto assumes when it chooses timeouts and local steps [" links "]" }
 /* clang-format on */
 
 /** It starts zeroed. */

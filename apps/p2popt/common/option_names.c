@@ -103,7 +103,7 @@ name_data_options(option_text *text)
     for (size_t i = 0; i < sizeof shared / sizeof *shared; i++)
         if (strstr(text->s, shared[i][0]) != NULL) {
             snprintf(text->s + strlen(text->s), sizeof text->s - strlen(text->s),
-                     " (in the key %s of the --swarm file, at all sites)", shared[i][1]);
+                     " (set this in the %s setting of the --swarm file, at all sites)", shared[i][1]);
             return;
         }
 }

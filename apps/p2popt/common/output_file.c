@@ -80,7 +80,7 @@ output_folder(const char *folder)
         return p2p_fail(P2P_EIO, "%s: not a folder", folder);
     /* Report the error now, and not when a long run writes its first file. */
     if (faccessat(AT_FDCWD, folder, W_OK | X_OK, AT_EACCESS) != 0)
-        return p2p_fail(P2P_EIO, "%s: no files can be made there: %s", folder, strerror(errno));
+        return p2p_fail(P2P_EIO, "%s: cannot create files there: %s", folder, strerror(errno));
     return P2P_OK;
 }
 

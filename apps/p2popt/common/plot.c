@@ -420,7 +420,7 @@ run_gnuplot(FILE *script, const output_file *picture)
     const p2p_status st = child_filter((char *[]){ "gnuplot", "--default-settings", NULL }, script, picture->stream);
 
     if (st == P2P_ENOTSUP)
-        return p2p_fail(st, "plots need the program gnuplot (Debian: gnuplot-nox)");
+        return p2p_fail(st, "plotting requires gnuplot (Debian package gnuplot-nox)");
     if (st == P2P_OK)
         return P2P_OK;
     return p2p_fail(st, "%s: %s", picture->path, p2p_last_error());
@@ -436,7 +436,7 @@ plot_write(const plot_chart *chart, const char *path)
 
     P2P_TRY(find_format(&format, path));
     if ((script = tmpfile()) == NULL)
-        return p2p_fail(P2P_EIO, "%s: no temporary file: %s", path, strerror(errno));
+        return p2p_fail(P2P_EIO, "%s: cannot create a temporary file: %s", path, strerror(errno));
     put_script(script, chart, format, NULL);
     st = output_begin_path(&picture, path);
     if (st == P2P_OK)

@@ -94,7 +94,7 @@ plugin_check_files(void)
 
         if (stat(path_of(p), &now) != 0 || now.st_ino != p->about.st_ino || now.st_size != p->about.st_size ||
             now.st_mtime != p->about.st_mtime)
-            return p2p_fail(P2P_EIO, "plug-in %s: the file has changed while the command was running", p->argument);
+            return p2p_fail(P2P_EIO, "plug-in %s: the file changed while the command was running", p->argument);
     }
     return P2P_OK;
 }

@@ -11,7 +11,7 @@ enum { OPTION_PLUGIN = 1101, PLUGIN_WORDS = 16 };
 
 /* clang-format off */
 /** The row of a command that reads specs. command_next_option takes it, and does not return it. */
-#define PLUGIN_OPTION { "plugin", OPTION_PLUGIN, "FILE", "load own methods, compressors or aggregators; may be repeated" }
+#define PLUGIN_OPTION { "plugin", OPTION_PLUGIN, "FILE", "load a plug-in with custom methods, compressors or aggregators; may be repeated" }
 /* clang-format on */
 
 /** Load the file of each --plugin, if the command has this option. Errors of p2p_plugin_load. */

@@ -40,7 +40,7 @@ void
 saving_check(const command *self, const saving_arguments *arguments)
 {
     if (arguments->folder == NULL && (arguments->resume || arguments->every > 0))
-        exit(command_usage_error(self, "%s: needs --checkpoint DIR",
+        exit(command_usage_error(self, "%s: requires --checkpoint DIR",
                                  arguments->resume ? resume_words[arguments->resume] : "--checkpoint-every"));
 }
 

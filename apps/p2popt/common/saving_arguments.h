@@ -9,12 +9,12 @@ enum { OPTION_CHECKPOINT = 600, OPTION_CHECKPOINT_EVERY, OPTION_RESUME, OPTION_R
 /* clang-format off */
 /** The first two rows continue the current group. */
 #define SAVING_OPTIONS \
-    { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder for checkpoints, or for the state of a service" }, \
+    { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder for checkpoints, or for the saved state in continuous mode" }, \
     { "resume-if-any", OPTION_RESUME_IF_ANY, NULL, "resume if any node has checkpoints, otherwise start at round 0" }, \
     OPTION_GROUP(GROUP_FAILURES), \
-    { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0: only at the end [a tenth of the rounds, at most 1000]" }, \
-    { "resume", OPTION_RESUME, NULL, "begin with the newest round of which every node has a checkpoint" }
-#define START_OPTION { "start", OPTION_START, "MODEL", "begin at this model.json; its columns and scaling may differ" }
+    { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0 saves only at the end [a tenth of the rounds, at most 1000]" }, \
+    { "resume", OPTION_RESUME, NULL, "resume from the latest round for which every node has a checkpoint" }
+#define START_OPTION { "start", OPTION_START, "MODEL", "use this model.json as the initial point; its columns and scaling may differ" }
 /* clang-format on */
 
 typedef struct {

@@ -44,7 +44,7 @@ site_weights_print(const site_weights *self, FILE *out)
         for (size_t rank = 0; rank < self->count; rank++)
             fprintf(out, " %.3g", self->of[rank]);
     if (least < most)
-        fprintf(out, ", by their rows; any %zu hold%s at most a third", self->tolerated,
+        fprintf(out, ", based on their row counts; any %zu hold%s at most a third", self->tolerated,
                 self->tolerated > 1 ? "" : "s");
     fputc('\n', out);
 }

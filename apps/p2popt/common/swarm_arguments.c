@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { FIRST_KEY = 2000, MAX_ROWS = 160, MAX_KEYS = 48, KEY_SIZE = 32, HELP_SIZE = 200 };
+enum { FIRST_KEY = 2000, MAX_ROWS = 160, MAX_KEYS = 48, KEY_SIZE = 32, HELP_SIZE = 320 };
 
 /* Texts of the joined table: names without their aliases, and "meaning [default]". */
 static char names[MAX_KEYS][KEY_SIZE], helps[MAX_KEYS][HELP_SIZE];
@@ -24,7 +24,8 @@ static const command_option further_rows[] = {
     OPTION_GROUP(GROUP_METHOD),
     PLUGIN_OPTION,
     OPTION_GROUP(GROUP_OUTPUT),
-    SWARM_KEY("report-every", NULL, "rounds between reports; 0: only the last [1% of the rounds, at most 100]"),
+    SWARM_KEY("report-every", NULL,
+              "rounds between progress reports; 0 reports only the last round [1% of the rounds, at most 100]"),
     { NULL, 0, NULL, NULL }
 };
 
@@ -146,8 +147,8 @@ swarm_arguments_take(const command *self, p2p_swarm *swarm, int opt, const char 
     const char *name = swarm_arguments_key(opt), *shown = strlen(argument) < P2P_TEXT_MAX ? argument : "...";
 
     if (strcmp(name, "rounds") == 0 && strcmp(argument, "never") == 0 && !has_row(self->options, "seats"))
-        exit(command_usage_error(self,
-                                 "--rounds never: expected a number or auto; p2popt init and invite make a service"));
+        exit(command_usage_error(
+            self, "--rounds never: expected a number or auto; continuous mode is set up with p2popt init or invite"));
     if (p2p_swarm_set(swarm, name, argument) != P2P_OK)
         exit(command_usage_error(self, "--%s %s: %s", name, shown, p2p_last_error()));
     given[opt - FIRST_KEY] = strcmp(argument, "auto") != 0;
@@ -179,7 +180,7 @@ swarm_arguments_check(const command *self, const p2p_swarm *swarm)
     if (swarm_arguments_given("granularity") && strcmp(granularity, "model") != 0 &&
         swarm_arguments_given("compressor") && !(p2p_swarm_spec(swarm, "compressor")->traits & P2P_SPEC_COMPRESSES))
         exit(command_usage_error(
-            self, "granularity=%s does nothing with compressor=identity: expected another compressor", granularity));
+            self, "granularity=%s has no effect with compressor=identity: expected another compressor", granularity));
 }
 
 const char *const *

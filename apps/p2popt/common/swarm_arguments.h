@@ -40,7 +40,7 @@ const char *const *swarm_arguments_all_given(const char *further);
 uint32_t swarm_arguments_rounds(const p2p_swarm *swarm);
 /** Only the commands with this option can make an open swarm or a service. */
 #define SEATS_OPTION                                                                                                 \
-    SWARM_KEY("seats", "N", "members that the swarm can have; further sites can then join while it runs")
+    SWARM_KEY("seats", "N", "maximum number of members; setting it lets new sites join while the swarm is running")
 
 /** Returns true if the swarm has seats. */
 static inline bool

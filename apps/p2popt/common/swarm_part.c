@@ -42,7 +42,7 @@ swarm_part_fill(p2p_swarm *swarm, size_t nodes)
 
     if (there > 0)
         return nodes == 0 ? P2P_OK
-                          : p2p_fail(P2P_EINVAL, "--nodes %zu: the number of nodes in the swarm description is %zu",
+                          : p2p_fail(P2P_EINVAL, "--nodes %zu: the number of nodes in the swarm configuration is %zu",
                                      nodes, there);
     P2P_TRY(swarm_part_count(swarm, &nodes));
     for (size_t i = 0; i < nodes; i++)
@@ -77,13 +77,13 @@ swarm_part_check(swarm_part *self, const char *description)
     if (self->rank < 0 && self->certificate != NULL && description != NULL)
         P2P_TRY(find_rank(self, description));
     if (self->rank >= 0 && description == NULL)
-        return p2p_fail(P2P_EINVAL, "--rank %lld: needs --swarm FILE with the addresses of the other nodes",
+        return p2p_fail(P2P_EINVAL, "--rank %lld: requires --swarm FILE with the addresses of the other nodes",
                         self->rank);
     if (self->rank >= 0 && self->transport != NULL)
         return p2p_fail(P2P_EINVAL, "--transport %s: with --rank, the endpoints determine the transport",
                         self->transport);
     if (self->rank < 0 && self->certificate != NULL)
-        return p2p_fail(P2P_EINVAL, "--key %s: needs --swarm FILE with its key", self->certificate);
+        return p2p_fail(P2P_EINVAL, "--key %s: requires a --swarm FILE that lists this key", self->certificate);
     return P2P_OK;
 }
 

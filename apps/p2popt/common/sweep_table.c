@@ -66,8 +66,10 @@ table_open(sweep_table *self, const char *path, const char *settings, const char
         }
         self->rows = head.length;
         if (self->length < head.length || memcmp(self->text, head.text, head.length) != 0)
-            st = p2p_fail(P2P_EINVAL, "%s: the table has other settings: expected \"%s\" in line 1, or no such file",
-                          path, settings);
+            st = p2p_fail(
+                P2P_EINVAL,
+                "%s: the table was written with different settings: expected \"%s\" in line 1, or a new file", path,
+                settings);
     }
     table_close(&head);
     if (st != P2P_OK)

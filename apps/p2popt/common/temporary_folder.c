@@ -21,7 +21,8 @@ temporary_folder_make(temporary_folder *self, const char *purpose)
 
     if (fits && mkdtemp(self->path) != NULL)
         return P2P_OK;
-    p2p_fail(P2P_EIO, "TMPDIR: no private folder %s: %s", self->path, strerror(fits ? errno : ENAMETOOLONG));
+    p2p_fail(P2P_EIO, "TMPDIR: cannot create the private folder %s: %s", self->path,
+             strerror(fits ? errno : ENAMETOOLONG));
     self->path[0] = '\0';
     return P2P_EIO;
 }

@@ -22,7 +22,7 @@ take_key(const char *path, p2p_swarm *swarm, const json_t *keys, const char *key
     const char *value = json_string_value(json_object_get(keys, key));
 
     if (value == NULL)
-        return p2p_fail(P2P_EPARSE, "%s: key %s: expected a string", path, key);
+        return p2p_fail(P2P_EPARSE, "%s: setting %s: expected a string", path, key);
     if (swarm_arguments_given(key)) {
         note_difference(path, key, value, p2p_swarm_get(swarm, key));
         return P2P_OK;
@@ -41,9 +41,9 @@ take_result(const char *path, const json_t *result, p2p_swarm *swarm, size_t *no
     json_t *keys = json_object_get(result, "swarm");
 
     if (json_is_null(keys))
-        return p2p_fail(P2P_EINVAL, "%s: no trial has reached the goal: expected a result with a best trial", path);
+        return p2p_fail(P2P_EINVAL, "%s: no trial reached the goal: expected a result with a best trial", path);
     if (json_object_get(keys, "method") == NULL || tested < 1 || tested > NODES_MAX)
-        return p2p_fail(P2P_EPARSE, "%s has no swarm: expected the JSON of p2popt tune", path);
+        return p2p_fail(P2P_EPARSE, "%s contains no swarm settings: expected the output of p2popt tune --json", path);
     if (*nodes == 0)
         *nodes = (size_t)tested;
     if (*nodes != (size_t)tested)

@@ -6,7 +6,7 @@
 
 #define TUNED_OPTION(code)                                                                                           \
     {                                                                                                                \
-        "tuned", code, "FILE", "use the result of p2popt tune --json"                                                \
+        "tuned", code, "FILE", "use the settings found by p2popt tune --json"                                        \
     }
 
 /**

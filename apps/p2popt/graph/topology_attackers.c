@@ -29,12 +29,12 @@ check_paths(const p2p_topology *t, size_t attackers, int *tolerates)
         /* A complete graph has no vertex cut, and a path through each other node. */
         paths = size < nodes ? size : nodes - 1;
         *tolerates = size > attackers && nodes > attackers + 1;
-        printf(*tolerates ? "connected  yes: the graph stays connected without any %zu of its nodes"
+        printf(*tolerates ? "connected  yes: the graph stays connected if any %zu of its nodes are removed"
                           : "connected  no: removing %zu of its nodes can split the graph",
                attackers);
         if (size <= attackers)
             print_cut(cut, size);
-        printf("\npaths      %s%zu disjoint between any two nodes; trimming rules need %zu: %s\n",
+        printf("\npaths      %s%zu disjoint between any two nodes; trimming aggregators need %zu: %s\n",
                paths == wanted ? "at least " : "", paths, wanted, paths == wanted ? "enough" : "too few");
     }
     free(cut);
@@ -132,12 +132,12 @@ check_weights(const p2p_topology *t, size_t attackers)
     P2P_TRY(heaviest_attackers(t, attackers, &b));
     P2P_TRY(p2p_topology_measure(t, &f));
     if (2 * b >= f.gap)
-        verdict = "no weighted rule tolerates the worst case";
+        verdict = "no weighted aggregator tolerates the worst case";
     else if (4 * b >= f.gap)
         verdict = "proved for gts with known attackers (2), not for cs-plus and nna (4)";
     terminal_field(stdout, 11, "weights",
-                   "b = %.3g next to one node at worst, mu_2 = %.3g of the whole graph, mu_2/b = %.3g: %s", b, f.gap,
-                   f.gap / b, verdict);
+                   "attacker weight b = %.3g at the worst node, spectral gap mu_2 = %.3g, mu_2/b = %.3g: %s", b,
+                   f.gap, f.gap / b, verdict);
     return P2P_OK;
 }
 

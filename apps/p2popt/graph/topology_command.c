@@ -148,7 +148,7 @@ write_topology(const p2p_topology *t, const arguments *a)
     p2p_status st;
 
     if (format == AS_NPY && a->output == NULL)
-        return command_usage_error(&topology_command, "--format npy: expected --output FILE too");
+        return command_usage_error(&topology_command, "--format npy: requires --output FILE");
     if (a->output == NULL) {
         p2p_topology_print(t, library[format], stdout);
         return command_flush(&topology_command);
@@ -245,7 +245,8 @@ print_spectrum(const p2p_topology *t, const p2p_topology_figures *f)
     if (p2p_topology_traits(t)) {
         printf("rounds     %s\n", rounds_of(t));
         terminal_field(stdout, COLUMN, "factor", "%.*g of the consensus distance remains after a round%s",
-                       NEAR_ONE(f->lambda_2), f->lambda_2 == 0 ? ": some rounds together average exactly" : "");
+                       NEAR_ONE(f->lambda_2),
+                       f->lambda_2 == 0 ? ": a finite sequence of rounds averages exactly" : "");
         printf("gap        %.3g\n", f->gap);
         printf("beta       at most %.3g\n", f->beta);
         return;
@@ -350,14 +351,14 @@ static const command_option options[] = {
     { "json", OPTION_JSON, NULL, "describe: print one JSON object" },
     OPTION_GROUP("Graph"),
     { "seed", OPTION_SEED, "S", "make, describe, draw: seed of random graphs [1]" },
-    { "mixing", OPTION_MIXING, "MIXING", "rule of the mixing matrix, or file:PATH [auto]" },
+    { "mixing", OPTION_MIXING, "MIXING", "mixing weights, by name or as file:PATH [auto]" },
     { "largest", OPTION_LARGEST, NULL, "convert, check: keep the largest component only" },
-    { "byzantine", OPTION_BYZANTINE, "F", "check: whether the graph tolerates any F Byzantine nodes" },
+    { "byzantine", OPTION_BYZANTINE, "F", "check: test whether the graph tolerates any F Byzantine nodes" },
     OPTION_GROUP("Files"),
     { "format", OPTION_FORMAT, "edges|plain|dot|graphml|npy",
-      "make, convert: format of the output [by the ending of FILE]" },
+      "make, convert: output format [from the extension of FILE]" },
     { "engine", OPTION_ENGINE, "dot|neato|fdp|sfdp|circo|twopi",
-      "draw: layout of Graphviz [neato; sfdp above 200 nodes]" },
+      "draw: Graphviz layout engine [neato; sfdp above 200 nodes]" },
     { NULL, 0, NULL, NULL },
 };
 
@@ -437,7 +438,7 @@ refuse_others(const verb *v)
     for (size_t i = 0; options[i].name != NULL; i++)
         if (options[i].code != OPTION_FORCE && command_is_given(options[i].code) &&
             (takes_of(options[i].code) & v->takes) == 0)
-            exit(command_usage_error(&topology_command, "%s: takes no --%s", v->name, options[i].name));
+            exit(command_usage_error(&topology_command, "%s: does not accept --%s", v->name, options[i].name));
 }
 
 static int

@@ -31,7 +31,7 @@ lay_out(const p2p_topology *topology, const char *engine, char *option, FILE *pi
     p2p_status st;
 
     if (dot == NULL)
-        return p2p_fail(P2P_EIO, "%s: no temporary file: %s", engine, strerror(errno));
+        return p2p_fail(P2P_EIO, "%s: cannot create a temporary file: %s", engine, strerror(errno));
     p2p_topology_print(topology, P2P_TOPOLOGY_DOT, dot);
     st = child_filter((char *[]){ (char *)engine, option, NULL }, dot, picture);
     fclose(dot);

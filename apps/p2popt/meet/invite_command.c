@@ -34,20 +34,21 @@ typedef struct {
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "nodes", OPTION_NODES, "N", "number of sites, with this one (required; with --seats: 2)" },
+    { "nodes", OPTION_NODES, "N", "number of sites, including this one (required; defaults to 2 with --seats)" },
     SEATS_OPTION,
-    { "into", OPTION_INTO, "DIR", "invite one further site into the running swarm of this folder, which has seats" },
+    { "into", OPTION_INTO, "DIR",
+      "invite one more site into the running swarm in this folder, which must have been created with --seats" },
     LABEL_OPTION,
-    STUDY_OPTION("file with the columns and the models for FILE, instead of --label"),
+    STUDY_OPTION("study file that defines the columns and the models for FILE; replaces --label"),
     PROBLEM_KEYS,
-    { "relay", OPTION_RELAY, "HOST:PORT", "transit relay, for sites that accept no connections" },
+    { "relay", OPTION_RELAY, "HOST:PORT", "relay for sites that cannot accept incoming connections" },
     { "expires", OPTION_EXPIRES, "TIME", "time after which an unused ticket is replaced [1d]" },
-    MEETING_OPTIONS("approve each holder of a ticket without a question, also a thief",
+    MEETING_OPTIONS("approve anyone who presents a ticket without asking, even if the ticket was stolen",
                     "print one JSON object at the end on standard output, and the tickets on standard error"),
     OPTION_GROUP(GROUP_COMMON),
     METHOD_CHOICE_OPTIONS(LINK_DEFAULT),
     OPTION_GROUP(GROUP_DATA),
-    SWARM_KEY("shard", "RULE", "own, or own with options: each site has its own table [own]"),
+    SWARM_KEY("shard", "RULE", "own, optionally with options: each site uses its local data set [own]"),
     { NULL, 0, NULL, NULL },
 };
 
@@ -60,7 +61,8 @@ print_ticket(void *user, size_t rank, const char *ticket)
     FILE *out = p->site.node.json ? stderr : stdout;
 
     dialogue_interrupt();
-    terminal_line(stderr, "p2popt invite: ticket for node %zu, valid for %s. Its site runs: p2popt join TICKET%s",
+    terminal_line(stderr,
+                  "p2popt invite: ticket for node %zu, valid for %s. The invited site runs: p2popt join TICKET%s",
                   rank, p2p_quantity_format(P2P_TIME, p->site.meeting.lifetime).s, p->has_table ? " FILE" : "");
     if (fprintf(out, "%s\n", ticket) < 0 || fflush(out) != 0)
         fprintf(stderr, "%s\n", ticket);
@@ -163,11 +165,10 @@ check_study_options(const invite_request *p)
     const char *option = p->table.label != NULL ? "label" : option_beyond_study(p, 0);
 
     if (option != NULL && strcmp(option, "seats") == 0)
-        exit(command_usage_error(
-            &p->cmd,
-            "--seats: a study expects none, because the difference of two sums would reveal the sums of a new site"));
+        exit(command_usage_error(&p->cmd, "--seats: not allowed in a study, because the difference between two "
+                                          "totals would reveal the sums of a new site"));
     if (option != NULL)
-        exit(command_usage_error(&p->cmd, "--%s does nothing in a study", option));
+        exit(command_usage_error(&p->cmd, "--%s has no effect in a study", option));
 }
 
 static void
@@ -177,7 +178,7 @@ take_study(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
 
     check_study_options(p);
     if (optind == argc)
-        exit(command_usage_error(&p->cmd, "the table of this site is missing: expected FILE --study %s", p->study));
+        exit(command_usage_error(&p->cmd, "this site's data file is missing: expected FILE --study %s", p->study));
     short_form_name_table(&p->cmd, &p->table, argv[optind++]);
     command_no_operands(&p->cmd, argc, argv);
     st = p2p_swarm_set(swarm, "data", p->table.path.s);
@@ -224,7 +225,7 @@ take_table(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
     if (!(p->has_table = *p2p_swarm_get(swarm, "data") != '\0')) {
         if (swarm_arguments_given("problem") || p->choice.links_given)
             exit(command_usage_error(&p->cmd,
-                                     "the table of this site is missing: expected FILE --label COLUMN, or --data"));
+                                     "this site's data file is missing: expected FILE --label COLUMN, or --data"));
         site_meeting_expect_no_node(&p->site);
         return;
     }
@@ -253,15 +254,15 @@ check_into_options(const invite_request *p, int operands)
                                   OPTION_SITE_EXPECT, OPTION_NODE_LISTEN, OPTION_NODE_CONTROL };
 
     if (operands > 0)
-        exit(command_usage_error(&p->cmd, "--into keeps the table of this site: expected no FILE"));
+        exit(command_usage_error(&p->cmd, "--into keeps this site's data set: expected no FILE"));
     for (const command_option *row = p->cmd.options; row->name != NULL; row++) {
         bool is_useful = command_row_is_group(row);
 
         for (size_t i = 0; i < sizeof useful / sizeof *useful; i++)
             is_useful |= row->code == useful[i];
         if (!is_useful && command_is_given(row->code))
-            exit(command_usage_error(&p->cmd, "--%s does nothing with --into, because the swarm goes on as it is",
-                                     row->name));
+            exit(command_usage_error(
+                &p->cmd, "--%s has no effect with --into, because the running swarm keeps its settings", row->name));
     }
 }
 
@@ -390,12 +391,12 @@ run(int argc, char **argv)
 
 const command invite_command = {
     .name = "invite",
-    .summary = "Start a swarm of sites with tickets",
+    .summary = "Start a swarm and invite other sites with one-time tickets",
     .usage = "--nodes N [FILE --label COLUMN] [OPTION]...\n--nodes N FILE --study STUDY [OPTION]...\n--into DIR "
              "[OPTION]...",
     .options = options,
     .run = run,
-    .examples = { { "Invite two other sites in the same network",
+    .examples = { { "Invite two other sites on the same network",
                     "p2popt invite --nodes 3 mine.csv --label outcome" },
                   { "Invite sites behind NAT or a proxy",
                     "p2popt invite --nodes 3 mine.csv --label outcome --relay vps.example:443" } },

@@ -14,7 +14,8 @@ enum { TICKET_SIZE = 1024 };
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     PLUGIN_OPTION,
-    MEETING_OPTIONS("agree to the settings and the members, but not to findings or unmasked runs",
+    MEETING_OPTIONS("accept the settings and the members without asking; this does not accept disclosure risks or "
+                    "runs without secure aggregation",
                     "print one JSON object at the end, and nothing else, on standard output"),
     { NULL, 0, NULL, NULL },
 };
@@ -51,7 +52,8 @@ join_with_ticket(site_meeting *site, int argc, char **argv)
     int from_stdin, status;
 
     if (optind == argc)
-        return command_usage_error(&join_command, "the ticket is missing: expected a line of p2popt invite, or -");
+        return command_usage_error(&join_command,
+                                   "the ticket is missing: expected a ticket printed by p2popt invite, or -");
     if ((from_stdin = strcmp(argv[optind], "-") == 0))
         read_ticket(ticket);
     else
@@ -92,12 +94,12 @@ run(int argc, char **argv)
 
 const command join_command = {
     .name = "join",
-    .summary = "Take part in a swarm with a ticket",
+    .summary = "Join a swarm with a ticket from p2popt invite",
     .usage = "TICKET|- [FILE] [OPTION]...",
     .options = options,
     .run = run,
-    .examples = { { "Join with the own table, and answer the question", "p2popt join \"$TICKET\" mine.csv" },
-                  { "Read the ticket from a file, and ask nothing",
+    .examples = { { "Join with your local data, after reviewing the settings", "p2popt join \"$TICKET\" mine.csv" },
+                  { "Read the ticket from a file and join without prompting",
                     "p2popt join - mine.csv --name bonn --yes <ticket.txt" } },
     .operands = "TICKET FILE",
 };

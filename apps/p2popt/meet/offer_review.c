@@ -23,7 +23,7 @@ print_settings(const offer_review *self, const p2p_swarm *offer, const p2p_swarm
 {
     const char *study = p2p_swarm_study(offer);
 
-    fprintf(stderr, "p2popt %s: this site is node %zu of %zu. The settings, without most defaults:\n",
+    fprintf(stderr, "p2popt %s: this site is node %zu of %zu. Settings (most defaults are omitted):\n",
             self->cmd->name, rank, p2p_swarm_size(offer));
     for (const p2p_option *o = p2p_swarm_options(); o->key != NULL; o++) {
         const char *value = p2p_swarm_get(offer, o->key);
@@ -100,28 +100,29 @@ present(offer_review *self, p2p_swarm *offer, size_t rank)
     print_settings(self, offer, defaults, rank);
     p2p_swarm_destroy(&defaults);
     if (swarm_has_seats(offer))
-        fputs("The swarm has seats: node 0 has the admitting key, and can add members later without a question.\n",
+        fputs("Membership is dynamic: node 0 holds the admitting key and can add members later without asking you.\n",
               stderr);
     if (*p2p_swarm_get(offer, "data") != '\0')
         return disclose(self, offer, rank);
-    fputs("Other sites receive the models or updates of your program, which can reveal its training data.\n", stderr);
+    fputs("Other sites receive your application's models or updates, which can reveal its training data.\n", stderr);
     return P2P_OK;
 }
 
 static p2p_status
 explain_refusal(p2p_status st)
 {
-    return st == P2P_EREFUSED ? p2p_fail(st, "this site does not take part, and no data have left it") : st;
+    return st == P2P_EREFUSED ? p2p_fail(st, "this site declined to take part, and no data have left it") : st;
 }
 
 static const char *
 question_of(const offer_review *self)
 {
     if (self->reason[0] != '\0' && self->findings > 0)
-        return "Accept the findings, and take part, although other sites may compute rows of this site?";
+        return "Accept the disclosure risks and take part, although other sites may be able to reconstruct this "
+               "site's records?";
     if (self->reason[0] != '\0')
-        return "Take part, although other sites may compute rows of this site?";
-    return self->findings > 0 ? "Accept the findings, and take part?" : "Take part?";
+        return "Take part, although other sites may be able to reconstruct this site's records?";
+    return self->findings > 0 ? "Accept the disclosure risks and take part?" : "Take part?";
 }
 
 p2p_status
@@ -137,8 +138,8 @@ offer_review_ask(offer_review *self, p2p_swarm *offer, size_t rank, int again)
         return P2P_OK;
     if (!self->has_terminal && self->findings > 0)
         return p2p_fail(P2P_EINVAL,
-                        "the study has %zu finding%s about rows of this site; --accept-findings agrees to this, but "
-                        "--yes does not",
+                        "the study has %zu disclosure risk%s for this site's records; --accept-findings agrees to "
+                        "this, but --yes does not",
                         self->findings, self->findings == 1 ? "" : "s");
     if (!self->has_terminal)
         return p2p_fail(P2P_EINVAL, "%s; --allow-unmasked agrees to this, but --yes does not", self->reason);
@@ -163,7 +164,7 @@ offer_review_confirm(offer_review *self, const p2p_swarm *swarm, size_t rank, in
         print_settings(self, swarm, defaults, rank);
         p2p_swarm_destroy(&defaults);
     }
-    st = dialogue_ask(again, "Start with these members? Each other operator must see the swarm code %s.",
+    st = dialogue_ask(again, "Start with these members? Every other operator must see the swarm code %s.",
                       p2p_swarm_code(swarm).s);
     return explain_refusal(st);
 }

@@ -49,8 +49,7 @@ site_check_node(const node_request *node)
     if (node->saving.folder != NULL)
         P2P_TRY(output_folder(node->saving.folder));
     if (node->control != NULL && !control_socket_is_possible(node->control))
-        return p2p_fail(P2P_EIO, "--control %s: expected a short path that is free, in a folder that exists",
-                        node->control);
+        return p2p_fail(P2P_EIO, "--control %s: expected a short, unused path in an existing folder", node->control);
     if (node->log == NULL)
         return P2P_OK;
     return check_log(node->log);
@@ -72,7 +71,7 @@ site_check_members(const site_list *expected, const p2p_swarm *swarm, size_t own
         if (rank != own_rank && p2p_swarm_public_key(swarm, rank) != NULL &&
             !site_is_expected(expected, p2p_swarm_public_key(swarm, rank)))
             return p2p_fail(P2P_EREFUSED,
-                            "%s has the key %s, which --expect does not name: no data have left this site",
+                            "%s has the key %s, which is not listed in --expect: no data have left this site",
                             p2p_swarm_label(swarm, rank).s, p2p_swarm_public_key(swarm, rank));
     for (size_t i = 0; i < expected->count; i++)
         if (p2p_swarm_rank_of(swarm, expected->of[i].key, &(size_t){ 0 }) != P2P_OK)

@@ -49,7 +49,8 @@ site_folder_check_unused(const site_folder *self)
         return P2P_OK;
     for (size_t i = 0; i < sizeof files / sizeof *files; i++)
         if (has_file(self, files[i]))
-            return p2p_fail(P2P_EIO, "%s/%s exists: name another folder with --output, or replace it with --force",
+            return p2p_fail(P2P_EIO,
+                            "%s/%s already exists: choose another folder with --output, or use --force to replace it",
                             self->path, files[i]);
     return P2P_OK;
 }
@@ -62,7 +63,8 @@ site_folder_claim(const site_folder *self)
 
     P2P_TRY(output_folder(self->path));
     if ((fd = open(self->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) >= 0 && p2pi_os_lock_range(fd, SITE_LOCK, 1))
-        return p2p_fail(P2P_EIO, "%s: another site is using this folder: name another one with --output", self->path);
+        return p2p_fail(P2P_EIO, "%s: another site is using this folder: choose another one with --output",
+                        self->path);
     return P2P_OK;
 }
 

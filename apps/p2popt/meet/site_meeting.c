@@ -77,7 +77,8 @@ site_meeting_expect_no_node(site_meeting *self)
     for (const command_option *row = node_options; row->name != NULL; row++)
         if (row->code != OPTION_NODE_LISTEN && node_request_argument(&self->node, row->code) != NULL)
             exit(command_usage_error(
-                self->cmd, "--%s does nothing without a table, because no node runs: expected FILE", row->name));
+                self->cmd, "--%s has no effect without a data file, because no node is started: expected FILE",
+                row->name));
 }
 
 /* ---- the meeting */
@@ -93,8 +94,8 @@ on_wait(void *user)
     progress_postpone();
     if (!has_explained && (has_explained = access(self->folder.journal, F_OK) == 0)) {
         dialogue_interrupt();
-        terminal_line(stderr, "p2popt %s: Ctrl-C ends %s. After a crash, the same command continues", self->cmd->name,
-                      invites ? "the invitation" : "the wait");
+        terminal_line(stderr, "p2popt %s: Ctrl-C cancels %s. After a crash, run the same command to continue",
+                      self->cmd->name, invites ? "the invitation" : "the wait");
     }
     if (signals_stopped() == SIGINT && invites)
         return p2p_fail(P2P_EREFUSED, "stopped before the swarm was complete: the tickets are void");
@@ -153,7 +154,7 @@ resume(site_meeting *self)
         return;
     self->node.site.allow_unmasked |= self->run.allow_unmasked;
     self->node.site.accept_findings |= self->run.accept_findings;
-    terminal_line(stderr, "p2popt %s: the meeting of %s has ended, so this command continues its run",
+    terminal_line(stderr, "p2popt %s: the meeting in %s is already complete, so this command resumes its run",
                   self->cmd->name, self->folder.path);
     if (command_is_forced())
         terminal_line(stderr, "p2popt %s: for a new swarm, delete %s first", self->cmd->name,
@@ -171,7 +172,8 @@ site_meeting_open(site_meeting *self, int stdin_is_used)
     self->review.site = &self->node.site;
     self->review.has_terminal = !self->yes && dialogue_open(stdin_is_used);
     if (!self->yes && !self->review.has_terminal)
-        exit(command_usage_error(self->cmd, "there is no terminal for the questions: expected one, or --yes"));
+        exit(command_usage_error(self->cmd,
+                                 "cannot ask for confirmation without a terminal: expected a terminal, or --yes"));
     st = self->resumes ? P2P_OK
                        : saving_prepare(&self->node.saving, &(p2p_node_config){ 0 }, &(p2p_table_config){ 0 });
     saving_clear(&self->node.saving);
@@ -280,8 +282,8 @@ site_meeting_end(site_meeting *self, p2p_swarm **swarm, p2p_status status)
     if (status == P2P_OK || access(self->folder.journal, F_OK) != 0)
         forget_meeting(self);
     else
-        terminal_line(stderr, "p2popt %s: the meeting is saved in %s: the same command continues it", self->cmd->name,
-                      self->folder.path);
+        terminal_line(stderr, "p2popt %s: the meeting is saved in %s: run the same command to continue it",
+                      self->cmd->name, self->folder.path);
     p2p_identity_clear(&self->identity);
     p2p_swarm_destroy(swarm);
     signals_release();
@@ -317,7 +319,8 @@ remedy_of(const site_meeting *self)
     static char text[2 * sizeof self->folder.description + 256];
     const site_folder *folder = &self->folder;
 
-    snprintf(text, sizeof text, "if a site never returns, the others meet again: end this command, delete %s, and %s",
+    snprintf(text, sizeof text,
+             "if a site never returns, the others must meet again: stop this command, delete %s, and %s",
              folder->description,
              strcmp(self->cmd->name, "invite") == 0 ? "repeat the command with --force for new tickets"
                                                     : "join with --force and a new ticket");
@@ -339,7 +342,7 @@ site_meeting_run_node(site_meeting *self)
         node->listen_fd = self->meeting.listen_fd;
     print_restart(self);
     if (signals_stopped()) /* while the last messages of the meeting were on their way */
-        return command_failure(self->cmd, p2p_fail(P2P_EUSER, "stopped before the node has started"));
+        return command_failure(self->cmd, p2p_fail(P2P_EUSER, "stopped before the node started"));
     progress_postpone();
     return node_command_run(node);
 }
@@ -347,7 +350,8 @@ site_meeting_run_node(site_meeting *self)
 int
 site_meeting_print_use(const site_meeting *self)
 {
-    fprintf(stderr, "p2popt %s: the swarm has no table, so a program must run this site: ", self->cmd->name);
+    fprintf(stderr,
+            "p2popt %s: the swarm has no data set, so your application must run this site's node: ", self->cmd->name);
     fprintf(stderr, "p2popt.Swarm.read(\"%s\", key=\"%s_secret\"), or p2p_node_open\n", self->folder.description,
             self->folder.certificate);
     return command_flush(self->cmd);

@@ -20,28 +20,28 @@ enum {
 
 /* clang-format off */
 #define MEETING_OPTIONS(yes, json) \
-    { "name", OPTION_SITE_NAME, "NAME", "name of this site, in logs and in the model [the name of the machine]" }, \
+    { "name", OPTION_SITE_NAME, "NAME", "name of this site, used in logs and in the model [the host name]" }, \
     { "yes", OPTION_SITE_YES, NULL, yes }, \
-    { "output", OPTION_SITE_OUTPUT, "DIR", "folder for the description, the key and the model [FILE-model, or site]" }, \
-    { "key", OPTION_SITE_KEY, "FILE", "key pair of this site, from p2popt keygen [a new one]" }, \
-    { "expect", OPTION_SITE_EXPECT, "KEY|FILE", "public key of another site; repeat it to name all of them" }, \
+    { "output", OPTION_SITE_OUTPUT, "DIR", "folder for the configuration, the key and the model [FILE-model, or site]" }, \
+    { "key", OPTION_SITE_KEY, "FILE", "this site's key pair, from p2popt keygen [a new one]" }, \
+    { "expect", OPTION_SITE_EXPECT, "KEY|FILE", "public key that another site must present; repeat it for every site" }, \
     FORCE_OPTION, \
     WEB_OPTION(OPTION_NODE_WEB), \
     START_OPTION, \
     SITE_OPTIONS, \
     OPTION_GROUP(GROUP_NETWORK), \
-    { "host", OPTION_SITE_HOST, "HOST[:PORT]|nat", "where the others reach this site [the relay, or a guess]" }, \
-    { "listen", OPTION_NODE_LISTEN, "ENDPOINT", "endpoint to bind [that of --host]" }, \
-    { "control", OPTION_NODE_CONTROL, "FILE", "socket for p2popt status, stop and admit, for this user only" }, \
-    { "metrics-listen", OPTION_NODE_METRICS_LISTEN, "[ADDRESS:]PORT", "serve metrics to Prometheus [127.0.0.1]" }, \
+    { "host", OPTION_SITE_HOST, "HOST[:PORT]|nat", "address at which the other sites reach this one [the relay, or a guess]" }, \
+    { "listen", OPTION_NODE_LISTEN, "ENDPOINT", "endpoint to listen on [the same as --host]" }, \
+    { "control", OPTION_NODE_CONTROL, "FILE", "control socket for p2popt status, stop and admit, accessible only to this user" }, \
+    { "metrics-listen", OPTION_NODE_METRICS_LISTEN, "[ADDRESS:]PORT", "serve Prometheus metrics [127.0.0.1]" }, \
     OPTION_GROUP(GROUP_FAILURES), \
     { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder for checkpoints" }, \
-    { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0: only at the end [a tenth of the rounds, at most 1000]" }, \
+    { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0 saves only at the end [a tenth of the rounds, at most 1000]" }, \
     ALLOW_MISSING_OPTION(OPTION_NODE_ALLOW_MISSING), \
     OPTION_GROUP(GROUP_OUTPUT), \
     { "json", OPTION_NODE_JSON, NULL, json }, \
-    { "log", OPTION_NODE_LOG, "FILE", "log file of the node instead of standard error; SIGHUP reopens it" }, \
-    { "log-level", OPTION_NODE_LOG_LEVEL, "error|warning|notice|debug", "least important messages of the node [notice]" }
+    { "log", OPTION_NODE_LOG, "FILE", "write the node's log to this file instead of standard error; SIGHUP reopens it" }, \
+    { "log-level", OPTION_NODE_LOG_LEVEL, "error|warning|notice|debug", "lowest severity that the node logs [notice]" }
 /* clang-format on */
 
 typedef struct {

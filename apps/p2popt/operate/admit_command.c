@@ -12,9 +12,10 @@ enum { OPTION_REMOVE = 256, OPTION_CERTIFICATE, OPTION_CONTROL };
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "remove", OPTION_REMOVE, "NAME|RANK", "empty the seat of this member of the swarm in DIR" },
-    { "key", OPTION_CERTIFICATE, "FILE", "with --remove: the admitting key [that of DIR]" },
-    { "control", OPTION_CONTROL, "FILE", "with --remove: the socket of the node of this site [DIR/control]" },
+    { "remove", OPTION_REMOVE, "NAME|RANK", "remove this member from the swarm in DIR and free its seat" },
+    { "key", OPTION_CERTIFICATE, "FILE",
+      "with --remove: the key that authorises membership changes [the one in DIR]" },
+    { "control", OPTION_CONTROL, "FILE", "with --remove: the control socket of this site's node [DIR/control]" },
     { NULL, 0, NULL, NULL },
 };
 
@@ -47,7 +48,8 @@ pass_removal(const admitting_site *site, const char *folder)
     p2p_status st = control_socket_ask(site->control, "admit", &answer);
 
     if (st == P2P_OK && count(answer, "members") != (long long)swarm_count_keys(site->swarm))
-        st = p2p_fail(P2P_EREFUSED, "the node at %s has not got the card: expected a node that runs %s/swarm.yaml",
+        st = p2p_fail(P2P_EREFUSED,
+                      "the node at %s did not receive the peer record: expected a node that runs %s/swarm.yaml",
                       site->control, folder);
     json_decref(answer);
     return st;
@@ -69,7 +71,7 @@ remove_member(const char *folder, const char *member, const char *certificate, c
     if (st == P2P_OK)
         st = pass_removal(&site, folder);
     if (st == P2P_OK)
-        printf("seat %zu is empty: the node of this site passes the card on\n", rank);
+        printf("seat %zu is empty: this site's node will tell the other members\n", rank);
     admitting_site_close(&site);
     if (st != P2P_OK)
         return command_failure(&admit_command, st);
@@ -92,11 +94,11 @@ run(int argc, char **argv)
         else
             control = optarg;
     if (member != NULL && optind + 1 != argc)
-        return command_usage_error(self, "--remove: expected one DIR, the folder of the site that has invited");
+        return command_usage_error(self, "--remove: expected one DIR, the folder of the inviting site");
     if (member != NULL)
         return remove_member(argv[optind], member, certificate, control);
     if (certificate != NULL || control != NULL)
-        return command_usage_error(self, "--%s does nothing without --remove", control != NULL ? "control" : "key");
+        return command_usage_error(self, "--%s has no effect without --remove", control != NULL ? "control" : "key");
     if (optind == argc)
         return command_usage_error(self, "expected an ENDPOINT for each node to update, found none");
     for (int i = optind; i < argc; i++) {
@@ -111,11 +113,11 @@ run(int argc, char **argv)
 
 const command admit_command = {
     .name = "admit",
-    .summary = "Load new keys of the swarm into running nodes",
+    .summary = "Reload the public keys in running nodes, or remove a member",
     .usage = "ENDPOINT...\nDIR --remove NAME|RANK [OPTION]...",
     .options = options,
     .run = run,
-    .examples = { { "Let the node with --control node.control read the keys again", "p2popt admit node.control" },
+    .examples = { { "Reload the keys in the node started with --control node.control", "p2popt admit node.control" },
                   { "Update two nodes", "p2popt admit node-0.control node-1.control" } },
     .operands = "FILE",
 };

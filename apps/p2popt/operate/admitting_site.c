@@ -20,8 +20,8 @@ admitting_site_open(admitting_site *out, const char *folder, const char *certifi
     snprintf(path, sizeof path, "%s/swarm.yaml", folder);
     P2P_TRY(p2p_swarm_read(&out->swarm, path));
     if (!swarm_has_seats(out->swarm))
-        return p2p_fail(P2P_EINVAL, "%s has no seats, so its members are fixed: other sites need a new invitation",
-                        path);
+        return p2p_fail(P2P_EINVAL,
+                        "%s has no seats, so its membership is fixed: adding a site requires a new invitation", path);
     snprintf(path, sizeof path, "%s/site.cert", folder);
     if (access(path, F_OK) != 0)
         snprintf(path, sizeof path, "%s/node-%s.cert", folder, site_file_name(out->swarm, 0).s);

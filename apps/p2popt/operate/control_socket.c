@@ -176,7 +176,8 @@ open_socket(control_socket *self)
     if (ok)
         return P2P_OK;
     return p2p_fail(P2P_EIO, "control socket %s: %s", self->at.sun_path,
-                    errno == EADDRINUSE ? "there is a file, or another node listens" : strerror(errno));
+                    errno == EADDRINUSE ? "the path already exists, or another node is listening on it"
+                                        : strerror(errno));
 }
 
 bool
@@ -213,7 +214,7 @@ control_socket_new(control_socket **out, controlled_node subject, const char *pa
             return P2P_OK;
         }
         unlink(self->at.sun_path);
-        st = p2p_fail(P2P_EIO, "control socket %s: no thread: %s", path, strerror(error));
+        st = p2p_fail(P2P_EIO, "control socket %s: cannot start a thread: %s", path, strerror(error));
     }
     if (self->fd >= 0)
         close(self->fd);
@@ -249,12 +250,14 @@ control_socket_ask(const char *endpoint, const char *what, json_t **answer)
 
     *answer = NULL;
     if (strstr(path, "://") != NULL)
-        return p2p_fail(P2P_EINVAL,
-                        "endpoint %s: expected the path of a node's --control, or ipc://PATH; others need --swarm",
-                        endpoint);
+        return p2p_fail(
+            P2P_EINVAL,
+            "endpoint %s: expected the path of a node's --control, or ipc://PATH; other endpoints require --swarm",
+            endpoint);
     if (stat(path, &file) == 0 && S_ISREG(file.st_mode))
-        return p2p_fail(P2P_EINVAL,
-                        "%s is a plain file: expected a node's --control, or --swarm before a description", path);
+        return p2p_fail(
+            P2P_EINVAL,
+            "%s is a regular file: expected a node's --control socket; pass a configuration file with --swarm", path);
     P2P_TRY(st);
     if ((fd = p2pi_os_socket(AF_UNIX, SOCK_STREAM)) < 0 ||
         connect(fd, (const struct sockaddr *)&at, sizeof at) != 0) {

@@ -99,7 +99,7 @@ look_at_sodium(void)
     snprintf(f.found, sizeof f.found, "%s", sodium_version_string());
     if (sodium_init() < 0) {
         f.verdict = BAD;
-        f.advice = "it does not start: no keys can be made";
+        f.advice = "initialisation failed: keys cannot be generated";
     }
     return f;
 }
@@ -116,7 +116,7 @@ look_at_files(void)
              (unsigned long long)limit.rlim_max);
     if (limit.rlim_cur < NODE_FILES) {
         f.verdict = WARNING;
-        f.advice = "too few: a node needs about five files for each neighbour; raise ulimit -n";
+        f.advice = "too few: a node needs about five file descriptors per neighbour; raise ulimit -n";
     }
     return f;
 }
@@ -176,6 +176,5 @@ const command doctor_command = {
     .usage = "[OPTION]...",
     .options = options,
     .run = run,
-    .examples = { { "Check this machine", "p2popt doctor" },
-                  { "Print the result for a program", "p2popt doctor --json" } },
+    .examples = { { "Check this machine", "p2popt doctor" }, { "Print the result as JSON", "p2popt doctor --json" } },
 };

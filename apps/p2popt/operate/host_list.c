@@ -44,7 +44,8 @@ add_host(host_list *self, const char *text, size_t length)
         return p2p_fail(P2P_EINVAL, "expected at most %d hosts", HOSTS_MAX);
     if (length < sizeof name && strncmp(name, "relay://", 8) == 0) {
         if (is_wildcard(name + 8, strrchr(name, ':')))
-            return p2p_fail(P2P_EINVAL, "%s is no address to connect to: expected an address of the relay", name);
+            return p2p_fail(P2P_EINVAL,
+                            "%s is not an address that nodes can connect to: expected an address of the relay", name);
         snprintf(self->host[self->count++].name, HOST_SIZE, "%s", name);
         return P2P_OK;
     }
@@ -52,8 +53,8 @@ add_host(host_list *self, const char *text, size_t length)
         return p2p_fail(P2P_EINVAL, "expected a host name or address without a port; --port-base sets the ports");
     if (is_wildcard(name, name + strlen(name)))
         return p2p_fail(P2P_EINVAL,
-                        "%s is no address to connect to: expected an address of the machine; "
-                        "p2popt node --listen sets the address to bind",
+                        "%s is not an address that nodes can connect to: expected an address of the machine; p2popt "
+                        "node --listen sets the address to bind",
                         name);
     snprintf(self->host[self->count++].name, HOST_SIZE, is_ipv6(name) ? "[%s]" : "%s", name);
     return P2P_OK;
@@ -112,7 +113,8 @@ host_list_warn_of_loopback(const host_list *self)
     }
     if (local != NULL && remote != NULL)
         fprintf(stderr,
-                "p2popt init: warning: only its own machine reaches %s: give --host an address that %s can reach\n",
+                "p2popt init: warning: %s is reachable only from its own machine: give --host an address that %s can "
+                "reach\n",
                 local, remote);
 }
 

@@ -153,7 +153,7 @@ name_admitter(p2p_swarm *swarm)
         return P2P_OK;
     if (key == NULL)
         return p2p_fail(P2P_EINVAL,
-                        "--seats: site 0 has no signing key: expected its public file from p2popt keygen");
+                        "--seats: site 0 has no signing key: expected its public key file from p2popt keygen");
     return p2p_swarm_set_admitter(swarm, key);
 }
 
@@ -163,14 +163,14 @@ share_table(const init_request *p, p2p_swarm *swarm)
     const char *own = p2p_swarm_get(swarm, "data");
 
     if (p->shared.lacks_columns)
-        fputs("p2popt init: notice: the columns are not known, so a table with other columns ends all sites; see "
-              "COLUMNS in p2popt-swarm(5)\n",
+        fputs("p2popt init: notice: the columns are not known, so a site whose data has different columns will stop "
+              "all sites; see COLUMNS in p2popt-swarm(5)\n",
               stderr);
     if (strcmp(p->shared.data.s, own) == 0)
         return P2P_OK;
     terminal_line(stderr,
-                  "p2popt init: the options for reading %s stay out of the description: give them to p2popt node at "
-                  "each site that needs them",
+                  "p2popt init: the options for reading %s are not stored in the configuration: pass them to p2popt "
+                  "node at each site that needs them",
                   own);
     return p2p_swarm_set(swarm, "data", p->shared.data.s);
 }
@@ -248,7 +248,7 @@ static p2p_status
 no_gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec g)
 {
     (void)user, (void)x, (void)samples, (void)count, (void)g;
-    return p2p_fail(P2P_EINVAL, "only the program has gradients");
+    return p2p_fail(P2P_EINVAL, "only the application can compute gradients");
 }
 
 static p2p_status
@@ -352,7 +352,7 @@ begin_copy(void *user, p2p_text *path)
         if (ferror(from))
             st = p2p_fail(P2P_EIO, "%s: cannot be read: %s", path->s, strerror(errno));
         else if (!command_is_forced() && access(copy->path, F_OK) == 0)
-            st = p2p_fail(P2P_EIO, "%s: %s; --force replaces it", copy->path, strerror(EEXIST));
+            st = p2p_fail(P2P_EIO, "%s: %s; use --force to replace it", copy->path, strerror(EEXIST));
     }
     fclose(from);
     *path = name;
@@ -388,7 +388,7 @@ write_all(const init_request *p, p2p_swarm *swarm, const p2p_identity *identitie
     P2P_TRY(output_folder(p->output));
     snprintf(path, sizeof path, "%s/swarm.yaml", p->output);
     if (!command_is_forced() && access(path, F_OK) == 0)
-        return p2p_fail(P2P_EIO, "%s: %s; --force replaces it%s", path, strerror(EEXIST),
+        return p2p_fail(P2P_EIO, "%s: %s; use --force to replace it%s", path, strerror(EEXIST),
                         makes_keys(p, swarm) ? " and the keys of all nodes" : "");
     if (makes_keys(p, swarm))
         P2P_TRY(write_certificates(p, swarm, identities, access(path, F_OK) == 0));
@@ -413,7 +413,7 @@ print_weights(const p2p_swarm *swarm)
         fputs("p2popt init: ", stderr);
         site_weights_print(&weights, stderr);
         if (!has_rows)
-            fputs("p2popt init: if the sites differ in size, state their rows, as in --rows 2000,600,300,120\n",
+            fputs("p2popt init: if the sites differ in size, give their row counts, as in --rows 2000,600,300,120\n",
                   stderr);
     }
     site_weights_clear(&weights);
@@ -481,7 +481,7 @@ print_start(const init_request *p, const p2p_swarm *swarm, size_t rank)
     else if (is_behind_nat(swarm, rank))
         printf(" --control node-%s.control", site_file_name(swarm, rank).s);
     printf("    # %s%s%s", name != NULL ? name : "", name != NULL ? ", " : "", p2p_swarm_endpoint(swarm, rank));
-    puts(needs_consent(swarm) ? " agrees that others may compute its rows" : "");
+    puts(needs_consent(swarm) ? " agrees that others may reconstruct its records" : "");
 }
 
 static void
@@ -494,15 +494,16 @@ print_hints(const init_request *p, const p2p_swarm *swarm)
         summary_print_settings(stderr, "p2popt init: ", swarm, 0, NULL);
     print_weights(swarm);
     if (needs_consent(swarm))
-        terminal_line(stderr,
-                      "p2popt init: by --allow-unmasked, each site agrees that other sites see its column sums and "
-                      "its gradients or Hessians, from which they may compute its rows; --dry-run shows the details");
+        terminal_line(stderr, "p2popt init: --allow-unmasked turns off secure aggregation: other sites see each "
+                              "site's column sums and gradients or Hessians, and may be able to reconstruct its "
+                              "records; p2popt node --dry-run shows the details");
     if (swarm_has_seats(swarm))
         terminal_line(stderr,
-                      "p2popt init: node 0 has the admitting key, and can add members by p2popt invite --into %s",
+                      "p2popt init: node 0 holds the admitting key and can add members with p2popt invite --into %s",
                       shell_quoted(p->output).s);
     if (!p->has_problem)
-        fputs("p2popt init: without --problem or --data, only programs with their own problem can run this swarm\n",
+        fputs("p2popt init: without --problem or --data, this swarm can only be run by an application that defines "
+              "the problem\n",
               stderr);
     for (size_t rank = 0; rank < p->nodes && p->has_problem; rank++)
         print_start(p, swarm, rank);
@@ -514,19 +515,24 @@ static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     LABEL_OPTION,
     PROBLEM_KEYS,
-    { "nodes", OPTION_NODES, "N", "number of nodes (required without --site or a graph file)" },
-    { "output", OPTION_OUTPUT, "DIR", "folder for the files [swarm]" },
-    { "host", OPTION_HOST, "HOST", "name, address, nat or relay://HOST:PORT; repeat it or use commas [127.0.0.1]" },
+    { "nodes", OPTION_NODES, "N", "number of nodes (required unless --site or a graph file determines it)" },
+    { "output", OPTION_OUTPUT, "DIR", "folder in which to write swarm.yaml and the keys [swarm]" },
+    { "host", OPTION_HOST, "HOST",
+      "machines that will run the nodes, separated by commas or repeated: a host name, an IP address, nat for a "
+      "machine that cannot accept connections, or relay://HOST:PORT [127.0.0.1]" },
     METHOD_CHOICE_OPTIONS(LINK_DEFAULT),
     OPTION_GROUP(GROUP_METHOD),
     TUNED_OPTION(OPTION_TUNED),
     OPTION_GROUP(GROUP_NETWORK),
     SEATS_OPTION,
-    { "site", OPTION_SITE, "[NAME=]FILE", "public file or key from p2popt keygen, once for each site [new keys]" },
-    { "placement", OPTION_PLACEMENT, "turns|blocks", "ranks go to the hosts in turn, or in blocks [turns]" },
-    { "port-base", OPTION_PORT_BASE, "PORT", "the first port on each host [5600]" },
+    { "site", OPTION_SITE, "[NAME=]FILE",
+      "a site's public key, or its public key file from p2popt keygen; repeat it for every site [generate new "
+      "keys]" },
+    { "placement", OPTION_PLACEMENT, "turns|blocks",
+      "assign nodes to hosts round-robin (turns) or in consecutive blocks [turns]" },
+    { "port-base", OPTION_PORT_BASE, "PORT", "first TCP port to use on each host [5600]" },
     OPTION_GROUP(GROUP_OUTPUT),
-    { "force", OPTION_FORCE, NULL, "replace files that exist, also the keys of all nodes" },
+    { "force", OPTION_FORCE, NULL, "overwrite existing files, including the keys of all nodes" },
     { NULL, 0, NULL, NULL },
 };
 
@@ -543,9 +549,10 @@ check_idle_options(const init_request *p, const p2p_swarm *swarm)
         exit(command_usage_error(&self, "--host names %zu hosts: expected at most %zu, one for each node",
                                  p->hosts.count, p->nodes));
     if (p->hosts.blocks && p->hosts.count < 2)
-        exit(command_usage_error(&self, "placement=blocks does nothing with one host: expected several by --host"));
+        exit(command_usage_error(&self,
+                                 "placement=blocks has no effect with one host: expected several hosts in --host"));
     if (!p->has_problem && swarm_arguments_given("shard"))
-        exit(command_usage_error(&self, "--shard %s: needs --data", p2p_swarm_get(swarm, "shard")));
+        exit(command_usage_error(&self, "--shard %s: requires --data", p2p_swarm_get(swarm, "shard")));
 }
 
 /* Returns the argument of --tuned, or NULL. */
@@ -701,12 +708,13 @@ run(int argc, char **argv)
 
 const command init_command = {
     .name = "init",
-    .summary = "Write a swarm description and certificates",
+    .summary = "Write a swarm's configuration file and a key pair for each node",
     .usage = "[FILE --label COLUMN] --nodes N [OPTION]...",
     .options = options,
     .run = run,
-    .examples = { { "Prepare four nodes on this machine", "p2popt init --nodes 4 --data sample:heart --output four" },
-                  { "Prepare two sites, each with its own table",
+    .examples = { { "Configure four nodes on this machine that share out a sample data set",
+                    "p2popt init --nodes 4 --data sample:heart --output four" },
+                  { "Configure two machines, each of which reads its local copy of mine.csv",
                     "p2popt init --nodes 2 --host 10.0.0.1,10.0.0.2 --problem ridge --data mine.csv --shard own "
                     "--output sites" } },
     .operands = "FILE",

@@ -41,9 +41,9 @@ run(int argc, char **argv)
     if (optind + 1 != argc)
         return command_usage_error(&keygen_command, "expected one FILE, found %d", argc - optind);
     if (command_is_forced() + rotate + signing > 1)
-        return command_usage_error(&keygen_command, "--force, --rotate and --signing exclude each other");
+        return command_usage_error(&keygen_command, "--force, --rotate and --signing are mutually exclusive");
     if (signing && name != NULL)
-        return command_usage_error(&keygen_command, "--signing: takes no --name");
+        return command_usage_error(&keygen_command, "--signing: cannot be combined with --name");
     path = argv[optind];
     if (*path == '\0')
         return command_usage_error(&keygen_command, "FILE is empty");
@@ -65,14 +65,14 @@ run(int argc, char **argv)
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     { "name", OPTION_META_NAME, "TEXT", "name of the site, for p2popt init --site [FILE without its folder]" },
-    { "rotate", OPTION_ROTATE, NULL, "replace the key pair that exists and keep it as FILE.old" },
+    { "rotate", OPTION_ROTATE, NULL, "replace the existing key pair, keeping the old one as FILE.old" },
     { "signing", OPTION_SIGNING, NULL, "only print the public signing key of FILE" },
-    { "force", OPTION_FORCE, NULL, "replace files that exist" },
+    { "force", OPTION_FORCE, NULL, "overwrite existing files" },
     { NULL, 0, NULL, NULL },
 };
 const command keygen_command = {
     .name = "keygen",
-    .summary = "Make a node's key pair",
+    .summary = "Generate a key pair for a node",
     .usage = "[OPTION]... FILE",
     .options = options,
     .run = run,

@@ -220,8 +220,7 @@ run_rounds(const probing *self, p2p_node_config *config)
     progress_end();
     for (size_t i = 0; i < p2p_swarm_size(self->swarm) && st == P2P_OK; i++)
         if (self->watch[i].disturbed)
-            return p2p_fail(P2P_EREFUSED,
-                            "a node has failed, so its link is not measured: start probe again at all nodes");
+            return p2p_fail(P2P_EREFUSED, "a node failed, so its link was not measured: restart probe on all nodes");
     return st;
 }
 
@@ -240,8 +239,8 @@ measure(probing *self)
     P2P_TRY(look_around(self));
     if (self->part.rank >= 0 && bytes >= 1e7)
         fprintf(stderr,
-                "p2popt probe: notice: each neighbour gets %s, which takes %s at 1 Mbit/s. "
-                "On a slow link, give --bytes 10kB --rounds 6 at all nodes\n",
+                "p2popt probe: notice: each neighbour receives %s, which takes %s at 1 Mbit/s. On a slow link, pass "
+                "--bytes 10kB --rounds 6 on all nodes\n",
                 p2p_quantity_format(P2P_SIZE, bytes).s, p2p_quantity_format(P2P_TIME, 8 * bytes / 1e6).s);
     return run_rounds(self, &config);
 }
@@ -311,14 +310,14 @@ print(const probing *self, const link_figures *f)
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "swarm", OPTION_SWARM, "FILE", "the swarm description" },
-    { "rank", OPTION_RANK, "I", "rank of this node; start the others on their machines [by --key]" },
-    { "key", OPTION_CERTIFICATE, "FILE", "the node's key pair [the only one beside the description]" },
+    { "swarm", OPTION_SWARM, "FILE", "the swarm's configuration file" },
+    { "rank", OPTION_RANK, "I", "rank of this node; start the others on their machines [from --key]" },
+    { "key", OPTION_CERTIFICATE, "FILE", "the node's secret key file [the only one next to the configuration]" },
     { "json", OPTION_JSON, NULL, "print one JSON object" },
     PLUGIN_OPTION,
     OPTION_GROUP("Measurement"),
     { "bytes", OPTION_BYTES, "SIZE", "size of a message, such as 100kB [1MB]" },
-    { "rounds", OPTION_ROUNDS, "N", "number of rounds with vectors, and also without [20]" },
+    { "rounds", OPTION_ROUNDS, "N", "number of rounds with a payload, and of rounds without one [20]" },
     OPTION_GROUP("All nodes in this process"),
     { "nodes", OPTION_NODES, "N", "number of nodes in this process, without --rank [from the topology]" },
     { "topology", OPTION_TOPOLOGY, "TOPOLOGY", "communication graph, without --swarm [as for run]" },

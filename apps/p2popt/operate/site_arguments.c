@@ -28,9 +28,9 @@ site_dry_run(const p2p_node_config *config)
     fputs(found.text, stdout);
     free(found.text);
     if (found.findings > 0 && found.refusal.status == P2P_OK)
-        puts("The node needs --accept-findings.");
+        puts("The node requires --accept-findings.");
     if (found.consent[0] != '\0')
-        printf("The node needs --allow-unmasked: %s.\n", found.consent);
+        printf("The node requires --allow-unmasked: %s.\n", found.consent);
     puts("This was a dry run. Nothing has left the site.");
     fflush(stdout);
     return found.refusal.status == P2P_OK ? P2P_OK : p2p_fail(found.refusal.status, "%s", found.refusal.text);

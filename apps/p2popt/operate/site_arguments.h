@@ -8,12 +8,12 @@ enum { OPTION_LIMITS = 650, OPTION_ALLOW_UNMASKED, OPTION_DRY_RUN, OPTION_ACCEPT
 
 /* clang-format off */
 #define SITE_OPTIONS                                                                                                 \
-    OPTION_GROUP("Privacy of the own table"),                                                                        \
-    { "limits", OPTION_LIMITS, "LIMITS", "limits of this site [rows=11,sites=1,level-rows=3,sums=200]" },            \
-    { "accept-findings", OPTION_ACCEPT_FINDINGS, NULL, "accept the findings of a study about rows of this site" },   \
+    OPTION_GROUP("Privacy of local data"),                                                                        \
+    { "limits", OPTION_LIMITS, "LIMITS", "this site's disclosure control limits [rows=11,sites=1,level-rows=3,sums=200]" },            \
+    { "accept-findings", OPTION_ACCEPT_FINDINGS, NULL, "accept the disclosure risks that a study reports for this site's records" },   \
     OPTION_GROUP(GROUP_COMMON),                                                                                      \
     { "dry-run", OPTION_DRY_RUN, NULL, "print everything that would leave this site, and send nothing" },            \
-    { "allow-unmasked", OPTION_ALLOW_UNMASKED, NULL, "agree to a run in which others may compute rows of this site" }
+    { "allow-unmasked", OPTION_ALLOW_UNMASKED, NULL, "agree to run without secure aggregation, so that other sites may be able to reconstruct this site's records" }
 /* clang-format on */
 
 /** Zero it first. */

@@ -38,9 +38,10 @@ read_certificate(listed_site *site, const char *file)
     config = zconfig_load(file);
     site->file = file;
     if (config == NULL || !copy_key(site->key, zconfig_get(config, "/curve/public-key", "")))
-        st = p2p_fail(P2P_EINVAL, "it has no public key: expected a file of p2popt keygen");
+        st = p2p_fail(P2P_EINVAL, "it contains no public key: expected a file written by p2popt keygen");
     else if (zconfig_locate(config, "/curve/secret-key") != NULL)
-        st = p2p_fail(P2P_EINVAL, "it has a secret key, which must stay at its site: expected the public file");
+        st = p2p_fail(P2P_EINVAL,
+                      "it contains a secret key, which must stay at its site: expected the public key file");
     else {
         copy_key(site->signing_key, zconfig_get(config, "/metadata/signing-key", ""));
         take_name(site, zconfig_get(config, "/metadata/name", ""));
@@ -62,7 +63,8 @@ read_site(listed_site *site, const char *text)
     else if (copy_key(site->key, text))
         return P2P_OK;
     else if (sign == NULL || !copy_key(site->key, sign + 1))
-        return p2p_fail(P2P_EINVAL, "expected a readable file of p2popt keygen, or a public key of 40 characters");
+        return p2p_fail(P2P_EINVAL,
+                        "expected a readable file written by p2popt keygen, or a public key of 40 characters");
     snprintf(site->name, sizeof site->name, "%.*s", (int)(sign - text), text);
     return P2P_OK;
 }

@@ -122,11 +122,11 @@ static void
 print_swarm(const json_t *status)
 {
     if (number(status, "nodes_in_reach") > 0)
-        terminal_line(stdout, "swarm: %.0f of %.0f nodes in reach, %s, %s", number(status, "nodes_in_reach"),
+        terminal_line(stdout, "swarm: %.0f of %.0f nodes reachable, %s, %s", number(status, "nodes_in_reach"),
                       number(status, "nodes"), age_of(status, "check_age_seconds", "check").s,
                       age_of(status, "checkpoint_age_seconds", "checkpoint").s);
     if (json_is_number(json_object_get(status, "model_age_seconds")))
-        terminal_line(stdout, "service: %s", age_of(status, "model_age_seconds", "good model").s);
+        terminal_line(stdout, "continuous mode: %s", age_of(status, "model_age_seconds", "converged model").s);
 }
 
 static bool
@@ -140,8 +140,8 @@ static const char *
 why_no_survey(const json_t *status)
 {
     if (number(status, "tolerated") > 0)
-        return "the sites of a robust swarm pass no states on; ask each one with --swarm FILE SITE";
-    return is_starting(status) ? "the node can ask the other sites only in its rounds" : NULL;
+        return "sites in a robust swarm do not forward each other's status; ask each one with --swarm FILE SITE";
+    return is_starting(status) ? "the node cannot query the other sites until the run has started" : NULL;
 }
 
 static void
@@ -150,7 +150,7 @@ print_pace(const json_t *status)
     const json_t *site = json_object_get(status, "pace");
 
     if (site != NULL)
-        terminal_line(stdout, is_starting(status) ? "start: it waits for node %s" : "pace: node %s sets it",
+        terminal_line(stdout, is_starting(status) ? "start: waiting for node %s" : "pace: set by node %s",
                       label(site).s);
 }
 
@@ -162,7 +162,7 @@ print_sites(const json_t *status)
 
     for (size_t i = 0; i < json_array_size(sites); i++)
         width = MAX(width, strlen(label(json_array_get(sites, i)).s));
-    printf("%-*s %-10s %10s %10s  %s\n", (int)width, "site", "state", "round", "last sign", "waits for");
+    printf("%-*s %-10s %10s %10s  %s\n", (int)width, "site", "state", "round", "last seen", "waits for");
     for (size_t i = 0; i < json_array_size(sites); i++) {
         const json_t *site = json_array_get(sites, i), *awaited = json_object_get(site, "waits_for");
         const bool has_news = json_is_number(json_object_get(site, "age_seconds"));
@@ -188,13 +188,12 @@ print_table(const json_t *status, bool shows_all)
 
     for (size_t i = 0; i < json_array_size(neighbours); i++)
         width = MAX(width, strlen(label(json_array_get(neighbours, i)).s));
-    terminal_line(stdout,
-                  "node %s: %s, round %.0f, %s since its start: %.0f %% computing, %.0f %% encoding, %.0f %% "
-                  "decoding, %.0f %% waiting",
-                  label(status).s, text(status, "state"), number(status, "round"),
-                  p2p_quantity_format(P2P_TIME, seconds).s, share * number(status, "compute_seconds"),
-                  share * number(status, "encode_seconds"), share * number(status, "decode_seconds"),
-                  share * number(status, "wait_seconds"));
+    terminal_line(
+        stdout,
+        "node %s: %s, round %.0f, up for %s: %.0f %% computing, %.0f %% encoding, %.0f %% decoding, %.0f %% waiting",
+        label(status).s, text(status, "state"), number(status, "round"), p2p_quantity_format(P2P_TIME, seconds).s,
+        share * number(status, "compute_seconds"), share * number(status, "encode_seconds"),
+        share * number(status, "decode_seconds"), share * number(status, "wait_seconds"));
     print_swarm(status);
     print_waits(status, neighbours);
     print_pace(status);
@@ -223,7 +222,7 @@ find_endpoint(const p2p_swarm *swarm, const char *description, const char *site,
     *endpoint = site;
     if (strchr(site, ':') != NULL)
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "site %s: expected a name or an endpoint that %s has", site, description);
+    return p2p_fail(P2P_EINVAL, "site %s: expected a name or an endpoint listed in %s", site, description);
 }
 
 /* At any machine, as a member of the swarm. */
@@ -341,7 +340,7 @@ serve(web_page *page, const char *swarm, const char *certificate, char **operand
     p2p_status st;
 
     if (count + (swarm != NULL) != 1)
-        return command_usage_error(&status_command, "--web: expected one swarm description, found %d",
+        return command_usage_error(&status_command, "--web: expected one swarm configuration, found %d",
                                    count + (swarm != NULL));
     st = status_page_serve(page, swarm != NULL ? swarm : operands[0], certificate);
     if (st != P2P_OK)
@@ -381,16 +380,17 @@ run(int argc, char **argv)
         return json ? command_usage_error(self, "--json: expected either --json or --web")
                     : serve(&page, swarm, certificate, argv + optind, argc - optind);
     if (optind + 1 != argc)
-        return command_usage_error(
-            self, "expected one ENDPOINT, such as %s, found %d",
-            swarm != NULL ? "tcp://HOST:5600 of the description" : "the file of a node's --control", argc - optind);
+        return command_usage_error(self, "expected one ENDPOINT, such as %s, found %d",
+                                   swarm != NULL ? "tcp://HOST:5600 from the configuration"
+                                                 : "the path of a node's --control socket",
+                                   argc - optind);
     if (swarm == NULL && stat(argv[optind], &about) == 0 && S_ISREG(about.st_mode))
         return command_usage_error(self,
-                                   "%s is no socket of a node's --control. With a swarm description, give --web FILE "
+                                   "%s is not a node's --control socket. With a swarm configuration, use --web FILE "
                                    "for all nodes, or --swarm FILE --key KEY ENDPOINT for one",
                                    argv[optind]);
     if (certificate != NULL && swarm == NULL)
-        return command_usage_error(self, "--key: needs --swarm FILE");
+        return command_usage_error(self, "--key: requires --swarm FILE");
     if (certificate == NULL && swarm != NULL)
         certificate = certificate_find(swarm);
     st = all ? ask_all(swarm, certificate, argv[optind], &answer)
@@ -407,13 +407,14 @@ run(int argc, char **argv)
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "all", OPTION_ALL, NULL, "show each site of the swarm instead of the neighbours" },
-    { "json", OPTION_JSON, NULL, "print an object instead of the table" },
+    { "all", OPTION_ALL, NULL, "show every site in the swarm, not just the neighbours" },
+    { "json", OPTION_JSON, NULL, "print a JSON object instead of the table" },
     WEB_OPTION(OPTION_WEB),
     OPTION_GROUP("Over the network"),
     { "swarm", OPTION_SWARM, "FILE",
-      "ask over the network: the description that has ENDPOINT, or a site of that name" },
-    { "key", OPTION_CERTIFICATE, "FILE", "key pair of any node of that swarm [the only one beside the description]" },
+      "query a node over the network; ENDPOINT is an endpoint or a site name in this configuration file" },
+    { "key", OPTION_CERTIFICATE, "FILE",
+      "secret key file of any node in that swarm [the only one next to the configuration]" },
     PLUGIN_OPTION,
     { NULL, 0, NULL, NULL },
 };
@@ -423,7 +424,7 @@ const command status_command = {
     .usage = "[OPTION]... ENDPOINT\n--web [ADDRESS] [--key FILE] SWARM",
     .options = options,
     .run = run,
-    .examples = { { "Ask the node that runs with --control node.control", "p2popt status node.control" },
-                  { "Print its state for a program", "p2popt status --json node.control" } },
+    .examples = { { "Query the node started with --control node.control", "p2popt status node.control" },
+                  { "Print its state as JSON", "p2popt status --json node.control" } },
     .operands = "FILE",
 };

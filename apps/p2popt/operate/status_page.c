@@ -30,7 +30,7 @@ read_identity(own_node *self, const char *certificate)
     P2P_TRY(certificate_read(certificate, &self->identity));
     if (p2p_swarm_rank_of(self->swarm, self->identity.public_key, &self->rank) == P2P_OK)
         return P2P_OK;
-    return p2p_fail(P2P_EREFUSED, "%s: no node of the swarm description has this key", certificate);
+    return p2p_fail(P2P_EREFUSED, "%s: no node in the swarm configuration has this key", certificate);
 }
 
 static p2p_status

@@ -22,7 +22,7 @@ print_unreached(const char *endpoint, const json_t *ranks)
     printf("%s: the request may not reach", endpoint);
     for (size_t k = 0; k < count; k++)
         printf("%s node %lld", k > 0 ? "," : "", (long long)json_integer_value(json_array_get(ranks, k)));
-    puts("; stop each of these nodes at its site, if it still runs");
+    puts("; stop each of these nodes at its own site if it is still running");
 }
 
 /* health: of the node when it got the request. */
@@ -30,7 +30,8 @@ static void
 print_stop(const char *endpoint, long long rank, int robust, const json_t *health)
 {
     printf("%s: node %lld %s\n", endpoint, rank,
-           robust ? "stops; with a robust aggregator, each node needs a request of its own" : "stops the swarm");
+           robust ? "is stopping; with a robust aggregator, each node must be stopped separately"
+                  : "is stopping the swarm");
     if (!robust)
         print_unreached(endpoint, json_object_get(health, "out_of_reach"));
 }
@@ -123,7 +124,7 @@ run(int argc, char **argv)
     while ((opt = command_next_option(self, argc, argv)) != -1)
         *(opt == OPTION_SWARM ? &swarm : &certificate) = optarg;
     if (certificate != NULL && swarm == NULL)
-        return command_usage_error(self, "--key: needs --swarm FILE");
+        return command_usage_error(self, "--key: requires --swarm FILE");
     if ((swarm != NULL) == (optind < argc))
         return command_usage_error(self, "expected either --swarm FILE or the ENDPOINT of a node");
     if (swarm != NULL)
@@ -138,8 +139,9 @@ run(int argc, char **argv)
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "swarm", OPTION_SWARM, "FILE", "the swarm description, to reach the node over the network" },
-    { "key", OPTION_CERTIFICATE, "FILE", "key pair of the node that is asked (if and only if security is curve)" },
+    { "swarm", OPTION_SWARM, "FILE", "the swarm's configuration file, to reach the node over the network" },
+    { "key", OPTION_CERTIFICATE, "FILE",
+      "secret key file of the node to contact (required if security is curve, otherwise not allowed)" },
     PLUGIN_OPTION,
     { NULL, 0, NULL, NULL },
 };
@@ -150,7 +152,9 @@ const command stop_command = {
     .usage = "--swarm FILE [--key FILE]\nENDPOINT...",
     .options = options,
     .run = run,
-    .examples = { { "Stop the swarm of the node that runs with --control node.control", "p2popt stop node.control" },
-                  { "With a robust aggregator, ask each node", "p2popt stop node-0.control node-1.control" } },
+    .examples = { { "Stop the swarm through the node started with --control node.control",
+                    "p2popt stop node.control" },
+                  { "With a robust aggregator, stop each node separately",
+                    "p2popt stop node-0.control node-1.control" } },
     .operands = "FILE",
 };

@@ -161,8 +161,9 @@ set_axes(curve_chart *self, chart_axes axes)
         longest = fmax(longest, s->points[s->count - 1].x);
     }
     if (longest == 0 && axes.x == CURVE_SECONDS)
-        return p2p_fail(P2P_EINVAL,
-                        "--x seconds: all times are 0: a simulation needs links, as in --transport sim:latency=0.01");
+        return p2p_fail(
+            P2P_EINVAL,
+            "--x seconds: all times are 0: a simulation needs a link model, as in --transport sim:latency=0.01");
     chart->x = (plot_axis){ curve_quantities[axes.x].label, longest > 10 * shortest || chart->style == PLOT_POINTS };
     chart->y = (plot_axis){ curve_quantities[axes.y].label, curve_quantities[axes.y].logarithmic };
     if (axes.log != NULL) {
@@ -190,7 +191,7 @@ check_points(const plot_chart *chart)
         }
         if (hidden > 0)
             fprintf(stderr,
-                    "p2popt plot: notice: \"%s\": a logarithmic axis leaves out %zu of %zu points, which are not "
+                    "p2popt plot: notice: \"%s\": the logarithmic axis omits %zu of %zu points because they are not "
                     "positive\n",
                     s->label, hidden, s->count);
     }

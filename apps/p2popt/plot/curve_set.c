@@ -146,7 +146,8 @@ read_rounds(curve_set *self, input *in, const char *label)
         json_decref(object);
         if (isnan(sample.of[CURVE_ROUNDS]))
             return p2p_fail(P2P_EPARSE, "%s:%zu: expected a line of run.jsonl%s", in->path, in->number,
-                            in->number == 1 ? ", a table of sweep, or the output of compress --compare --json" : "");
+                            in->number == 1 ? ", a table from sweep, or the output of compress --compare --json"
+                                            : "");
         P2P_TRY(add_sample(c, sample));
     } while (next_line(in));
     return P2P_OK;
@@ -221,7 +222,7 @@ read_row(curve_set *self, input *in, const char *columns)
 
     append(label, in->prefix);
     if (!label_row(label, columns, in->line))
-        return p2p_fail(P2P_EPARSE, "%s:%zu: expected a row of a table of sweep", in->path, in->number);
+        return p2p_fail(P2P_EPARSE, "%s:%zu: expected a row of a table from sweep", in->path, in->number);
     snprintf(path, sizeof path, "%s/run.jsonl.failed", table_folder(in->path, in->line).s);
     if (access(path, F_OK) == 0) {
         append(label, *label != '\0' ? " (failed)" : "failed");
@@ -230,7 +231,7 @@ read_row(curve_set *self, input *in, const char *columns)
     snprintf(path, sizeof path, "%s/run.jsonl", table_folder(in->path, in->line).s);
     if (access(path, F_OK) == 0)
         return read_run(self, path, *label != '\0' ? label : in->path);
-    fprintf(stderr, "p2popt plot: notice: %s:%zu: the row is left out, because %s is missing\n", in->path, in->number,
+    fprintf(stderr, "p2popt plot: notice: %s:%zu: skipping this row because %s is missing\n", in->path, in->number,
             path);
     return P2P_OK;
 }

@@ -73,8 +73,7 @@ forest_chart_read(forest_chart *self, const char *path)
     if ((table = p2p_model_statistics(self->model)) == NULL || table->term_count <= (table->has_intercept != 0))
         return p2p_fail(
             P2P_EINVAL,
-            "%s has no table of coefficients: expected a linear, logistic, Poisson or Cox regression on a "
-            "table",
+            "%s has no table of coefficients: expected a linear, logistic, Poisson or Cox regression on a data set",
             path);
     return fill(self, table);
 }

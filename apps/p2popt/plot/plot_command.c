@@ -23,18 +23,21 @@ enum { LABELS_MOST = 64 };
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "output", OPTION_OUTPUT, "FILE", "the picture: .svg, .png or .pdf [plot.svg]" },
+    { "output", OPTION_OUTPUT, "FILE", "output image: .svg, .png or .pdf [plot.svg]" },
     FORCE_OPTION,
-    { "x", OPTION_X, "rounds|bits|bytes|seconds", "quantity of the x axis [rounds]" },
-    { "y", OPTION_Y, "QUANTITY", "gap, loss, accuracy, validation-loss, consensus and others [gap, else loss]" },
-    { "forest", OPTION_FOREST, NULL, "draw the coefficients of a model with their intervals" },
-    { "web", OPTION_WEB, "[ADDRESS]", "show the runs on a web page instead of a picture [127.0.0.1, a free port]" },
+    { "x", OPTION_X, "rounds|bits|bytes|seconds", "quantity on the x axis [rounds]" },
+    { "y", OPTION_Y, "QUANTITY",
+      "quantity on the y axis: gap, loss, accuracy, validation-loss, consensus and others [gap if known, otherwise "
+      "loss]" },
+    { "forest", OPTION_FOREST, NULL, "draw a forest plot of a model's coefficients and their confidence intervals" },
+    { "web", OPTION_WEB, "[ADDRESS]",
+      "show the runs on a web page instead of writing an image [127.0.0.1, a free port]" },
     OPTION_GROUP("Appearance"),
-    { "log", OPTION_LOG, "x|y|xy|none", "logarithmic axes [chosen for the data]" },
-    { "title", OPTION_TITLE, "TEXT", "text above the picture" },
+    { "log", OPTION_LOG, "x|y|xy|none", "which axes are logarithmic [chosen from the data]" },
+    { "title", OPTION_TITLE, "TEXT", "title of the plot" },
     { "label", OPTION_LABEL, "TEXT", "name in the legend, once for each curve [paths and settings]" },
-    { "width", OPTION_WIDTH, "CM", "width of the picture in centimetres, 6 to 50 [14]" },
-    { "script", OPTION_SCRIPT, "FILE", "keep the script of gnuplot, with the data" },
+    { "width", OPTION_WIDTH, "CM", "width of the image in centimetres, 6 to 50 [14]" },
+    { "script", OPTION_SCRIPT, "FILE", "save the gnuplot script, including the data" },
     { NULL, 0, NULL, NULL },
 };
 
@@ -169,7 +172,7 @@ static p2p_status
 serve_paths(plot_request *r, char **paths, int count)
 {
     if (r->for_picture != 0)
-        return p2p_fail(P2P_EINVAL, "--%s applies only to a picture: leave it out, or leave out --web",
+        return p2p_fail(P2P_EINVAL, "--%s applies only to an image: omit either it or --web",
                         command_row_of(&plot_command, r->for_picture)->name);
     return runs_page_serve(&r->page,
                            (run_list){ (const char *const *)paths, (size_t)count, r->labels, r->label_count });
@@ -202,11 +205,11 @@ run(int argc, char **argv)
 
 const command plot_command = {
     .name = "plot",
-    .summary = "Draw the curves of runs, sweeps and compressors",
+    .summary = "Plot the results of runs, sweeps and compressor comparisons",
     .usage = "[OPTION]... RUN...",
     .options = options,
     .run = run,
-    .examples = { { "Draw the curve of p2popt run --output first", "p2popt plot first" },
+    .examples = { { "Plot the run saved by p2popt run --output first", "p2popt plot first" },
                   { "Compare two runs by the bytes that they sent",
                     "p2popt plot first second -x bytes --output both.png" } },
     .operands = "FILE",

@@ -136,14 +136,14 @@ print_notices(const job *self)
 {
     data_file_report(self->data, self->data_path);
     if (self->info->end >= P2P_END_STOPPED)
-        fprintf(stderr, "p2popt: notice: %s: the training %s; see end and rounds\n", self->model_path,
-                self->info->end == P2P_END_FAILED ? "has failed" : "was ended early");
+        fprintf(stderr, "p2popt: notice: %s: training %s; see the fields end and rounds\n", self->model_path,
+                self->info->end == P2P_END_FAILED ? "ended in failure" : "was stopped early");
     if (self->info->reached == P2P_TOLERANCE_MISSED)
-        fprintf(stderr, "p2popt: notice: %s: the training did not reach its tolerance\n", self->model_path);
+        fprintf(stderr, "p2popt: notice: %s: training did not reach its tolerance\n", self->model_path);
     if (self->info->failed_sites > 0)
-        fprintf(stderr, "p2popt: notice: %s: sites failed during the training; see failed_sites\n", self->model_path);
+        fprintf(stderr, "p2popt: notice: %s: sites failed during training; see failed_sites\n", self->model_path);
     if (self->info->unconfirmed_sites > 0)
-        fprintf(stderr, "p2popt: notice: %s: sites may have failed during the training; see unconfirmed_sites\n",
+        fprintf(stderr, "p2popt: notice: %s: sites may have failed during training; see unconfirmed_sites\n",
                 self->model_path);
     if (self->info->warning_count > 0)
         fprintf(stderr, "p2popt: notice: %s: the sites differed; see warnings\n", self->model_path);
@@ -223,7 +223,7 @@ run(int argc, char **argv)
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "model", OPTION_MODEL, "FILE", "model.json of p2popt run, node or solve, or its folder (required)" },
+    { "model", OPTION_MODEL, "FILE", "model.json written by p2popt run, node or solve, or its folder (required)" },
     { "output", OPTION_OUTPUT, "FILE", "CSV file for the predictions [standard output]" },
     FORCE_OPTION,
     { "json", OPTION_JSON, NULL, "print one JSON object" },

@@ -35,7 +35,7 @@ enum {
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     LABEL_OPTION,
-    STUDY_OPTION("file of a study to rehearse with exact sums. Each FILE is the table of one site"),
+    STUDY_OPTION("rehearse the study in this file with exact sums; each FILE is one site's data set"),
     { "problem", OPTION_PROBLEM, "PROBLEM", "objective function, such as logistic:lambda=1e-3" },
     { "data", OPTION_DATA, "FILE", "data set: FILE.svm[.gz], FILE.csv[.gz], FILE.npy or sample:NAME" },
     { "output", OPTION_OUTPUT, "DIR|FILE",
@@ -44,12 +44,12 @@ static const command_option options[] = {
     { "json", OPTION_JSON, NULL, "print one JSON object" },
     OPTION_GROUP(GROUP_DATA),
     { "nodes", OPTION_NODES, "N", "minimise the mean over N shards [1: the pooled data]" },
-    { "shard", OPTION_SHARD, "RULE",
-      "contiguous, shuffled:seed=1, by-label, dirichlet:alpha=0.5, all or column:NAME [contiguous]" },
+    { "shard", OPTION_SHARD, "RULE", "random seed for problems that generate their data [1]" },
     { "seed", OPTION_SEED, "S", "seed of problems that draw their own data [1]" },
     OPTION_GROUP("Solver"),
     { "iterations", OPTION_ITERATIONS, "N", "maximum number of iterations [until machine precision]" },
-    { "tolerance", OPTION_TOLERANCE, "X", "end when |gradient| or the residual is at most this; 0: never [0]" },
+    { "tolerance", OPTION_TOLERANCE, "X",
+      "stop when the gradient norm or the residual is at most this; 0 disables the test [0]" },
     { "check-gradient", OPTION_CHECK, NULL, "compare the gradient with finite differences instead of solving" },
     { NULL, 0, NULL, NULL },
 };
@@ -62,7 +62,7 @@ const command solve_command = {
     .usage = "{FILE --label COLUMN | --problem PROBLEM} [OPTION]...\n--study STUDY FILE... [OPTION]...",
     .options = options,
     .run = run,
-    .examples = { { "Fit a logistic regression, and keep the model",
+    .examples = { { "Fit a logistic regression and save the model",
                     "p2popt solve --problem logistic --data sample:heart --output pooled" },
                   { "Find the optimum that a run of 8 nodes approaches",
                     "p2popt solve --problem ridge:lambda=0.1 --data sample:heart --nodes 8" } },
@@ -95,9 +95,10 @@ static void
 check_request(const solve_request *r)
 {
     if (r->shard != NULL && r->data == NULL)
-        exit(command_usage_error(&solve_command, "--shard %s: needs --data", r->shard));
+        exit(command_usage_error(&solve_command, "--shard %s: requires --data", r->shard));
     if (r->check && (r->output != NULL || r->limits.iterations > 0 || r->limits.tolerance > 0))
-        exit(command_usage_error(&solve_command, "--check-gradient: takes no --output, --iterations or --tolerance"));
+        exit(command_usage_error(&solve_command,
+                                 "--check-gradient: cannot be combined with --output, --iterations or --tolerance"));
     if (r->problem == NULL)
         exit(command_usage_error(&solve_command, "--problem is missing"));
 }

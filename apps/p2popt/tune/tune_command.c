@@ -35,26 +35,30 @@ static const command_option options[] = {
     PROBLEM_KEYS,
     { "nodes", OPTION_NODES, "N", "number of nodes [the size of the topology]" },
     { "links", OPTION_LINKS, "RATE[,LATENCY],...",
-      "link of each node. Each rate begins another link to compare [" LINK_DEFAULT "]" },
-    SWARM_KEY("method", "METHOD", "a candidate; repeat it for more [methods that fit the problem]"),
-    SWARM_KEY("compressor", "COMPRESSOR", "a candidate; repeat it for more [compressors that fit each method]"),
+      "bandwidth and latency of each node's uplink; each further rate adds a link to compare [" LINK_DEFAULT "]" },
+    SWARM_KEY("method", "METHOD", "method to try; may be repeated [the methods that suit the problem]"),
+    SWARM_KEY("compressor", "COMPRESSOR",
+              "compressor to try; may be repeated [the compressors that suit each method]"),
     SWARM_KEY("topology", "TOPOLOGY", "communication graph [chosen for each method]"),
-    { "gap", OPTION_GAP, "X", "goal: this suboptimality, measure of a game or consensus distance [1e-6]" },
-    { "loss", OPTION_LOSS, "X", "goal: this value of f" },
-    { "accuracy", OPTION_ACCURACY, "X", "goal: this accuracy from 0 to 1, on the validation rows if there are any" },
-    SWARM_KEY("tolerance", NULL, "goal: the nodes end by this tolerance"),
+    { "gap", OPTION_GAP, "X",
+      "goal: reach this suboptimality, optimality measure of a variational inequality, or consensus distance "
+      "[1e-6]" },
+    { "loss", OPTION_LOSS, "X", "goal: reach this objective value" },
+    { "accuracy", OPTION_ACCURACY, "X",
+      "goal: reach this accuracy (0 to 1), on the validation data if there is any" },
+    SWARM_KEY("tolerance", NULL, "goal: the nodes stop by themselves at this tolerance"),
     SWARM_KEY("rounds", NULL, NULL),
     OPTION_GROUP(GROUP_METHOD),
-    { "minimise", OPTION_MINIMISE, "seconds|bits", "cost of a trial [seconds]" },
+    { "minimise", OPTION_MINIMISE, "seconds|bits", "the cost to minimise [seconds]" },
     { "seconds", OPTION_SECONDS, "TIME", "CPU time for all trials on one network [45s]" },
     { "trials", OPTION_TRIALS, "N", "maximum number of trials on one network [1000]" },
     { "optimum", OPTION_OPTIMUM, "auto|solve|none|FILE", "source of the minimiser [auto]" },
     OPTION_GROUP(GROUP_BYZANTINE),
-    { "byzantine", OPTION_BYZANTINE, "ATTACK@NODES", "attack in all trials, such as alie@3" },
+    { "byzantine", OPTION_BYZANTINE, "ATTACK@NODES", "attack to apply in every trial, such as alie@3" },
     OPTION_GROUP(GROUP_NETWORK),
     { "transport", OPTION_TRANSPORT, "TRANSPORT", "simulated network instead of --links, such as sim:cpu=1,slow=10" },
     OPTION_GROUP(GROUP_OUTPUT),
-    { "json", OPTION_JSON, NULL, "print one JSON object, which --tuned of run and init reads" },
+    { "json", OPTION_JSON, NULL, "print one JSON object, which run and init read with --tuned" },
     { "quiet", OPTION_QUIET, NULL, "print only the best trial" },
     { NULL, 0, NULL, NULL },
 };
@@ -94,7 +98,8 @@ static void
 set_goal(tune_request *request, goal_kind goal, double target)
 {
     if (request->goal != GOAL_NONE && request->goal != goal)
-        exit(command_usage_error(&self, "two goals: expected one of --gap, --tolerance, --loss and --accuracy"));
+        exit(command_usage_error(&self,
+                                 "more than one goal: expected one of --gap, --tolerance, --loss and --accuracy"));
     request->goal = goal;
     request->target = target;
 }
@@ -106,7 +111,7 @@ take_key(tune_request *request, int opt, const char *argument)
 
     if (strcmp(key, "step") == 0)
         exit(command_usage_error(
-            &self, "--step %s: tune searches the step size: expected a first one as in --method cold:step=%s",
+            &self, "--step %s: tune searches for the step size: give a starting value as in --method cold:step=%s",
             argument, argument));
     if (strcmp(key, "tolerance") == 0)
         set_goal(request, GOAL_TOLERANCE, command_number(&self, key, argument, 1e-300, 1e300));
@@ -151,11 +156,12 @@ set_network(tuning *t)
         return;
     }
     if (t->links.count > 0)
-        exit(command_usage_error(&self, "--links and --transport: expected one of them"));
+        exit(command_usage_error(&self, "--links and --transport: expected only one of them"));
     if (p2p_sim_links_parse(t->transport, &links) != P2P_OK)
         exit(command_usage_error(&self, "--transport %s: %s", t->transport, p2p_last_error()));
     if (!t->request.by_bits && links.latency + links.bandwidth + links.line + links.compute + links.cpu == 0)
-        exit(command_usage_error(&self, "--transport %s takes no time: expected latency, line or cpu", t->transport));
+        exit(command_usage_error(&self, "--transport %s simulates no delay: expected the option latency, line or cpu",
+                                 t->transport));
     t->request.faults = links.churn > 0 || links.loss > 0;
     snprintf(t->request.transport, sizeof t->request.transport, "%s", t->transport);
 }
@@ -278,7 +284,7 @@ const command tune_command = {
     .run = run,
     .examples = { { "Find the fastest method for slow links, in at most 10 trials",
                     "p2popt tune --nodes 4 --data sample:heart --links 1mbit,30ms --trials 10" },
-                  { "Keep the result for --tuned of run and init",
+                  { "Save the result for run --tuned or init --tuned",
                     "p2popt tune --nodes 4 --data sample:heart --trials 10 --json > tuned.json" } },
     .operands = "FILE",
 };

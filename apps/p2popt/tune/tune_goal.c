@@ -127,10 +127,12 @@ tune_goal_open(tune_goal *self, tune_request *request)
     P2P_TRY(find_constants(self));
     if ((self->kind == GOAL_LOSS || self->kind == GOAL_ACCURACY) &&
         (self->average || local_objective_is_game(self->objective)))
-        return p2p_fail(P2P_EINVAL, "problem %s is a game or an average: expected the goal --gap or --tolerance",
-                        p2p_problem_spec(self->first));
+        return p2p_fail(
+            P2P_EINVAL,
+            "problem %s is a variational inequality or an average: expected the goal --gap or --tolerance",
+            p2p_problem_spec(self->first));
     if (self->kind == GOAL_TOLERANCE && (p2p_problem_flags(self->first) & P2P_PROBLEM_NETWORK))
-        return p2p_fail(P2P_EINVAL, "--tolerance: a neural network has no bound: use --loss or --accuracy");
+        return p2p_fail(P2P_EINVAL, "--tolerance: a neural network has no error bound: use --loss or --accuracy");
     if (self->kind == GOAL_NONE || self->kind == GOAL_GAP)
         P2P_TRY(prepare_gap(self, request));
     return measure_start(self);

@@ -225,8 +225,7 @@ tune_report_notices(const tuner *search)
             stderr,
             "p2popt tune: notice: the search is incomplete. More --seconds or --trials may give a better result\n");
     if (best != NULL && best->message.s[0] != '\0')
-        fprintf(stderr,
-                "p2popt tune: notice: the best trial has reached the goal on these data despite a warning: %s\n",
+        fprintf(stderr, "p2popt tune: notice: the best trial reached the goal on these data despite a warning: %s\n",
                 best->message.s);
     if (best != NULL && strncmp(best->choice.method.s, "newton", 6) == 0)
         fprintf(

@@ -271,8 +271,8 @@ replace_own_shard(tune_request *request)
     if (!has_own_tables(request->swarm))
         return P2P_OK;
     request->own_shard = text_from(rule);
-    fprintf(stderr, "p2popt tune: notice: the trials distribute the file of this site. "
-                    "If the other sites differ much, the run may need more rounds or a smaller step size\n");
+    fprintf(stderr, "p2popt tune: notice: the trials split this site's file among the nodes. If the data are "
+                    "heterogeneous across sites, the run may need more rounds or a smaller step size\n");
     return p2p_swarm_set(request->swarm, "shard", "contiguous");
 }
 

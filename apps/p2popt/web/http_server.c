@@ -74,7 +74,8 @@ http_start(struct MHD_Daemon **out, http_address *address, MHD_AccessHandlerCall
                             PER_ADDRESS, MHD_OPTION_CONNECTION_TIMEOUT, IDLE_SECONDS, MHD_OPTION_END);
     signals_restore(&before);
     if (*out == NULL)
-        return p2p_fail(P2P_EIO, "--%s %s: cannot listen there: the address is in use or not this machine's",
+        return p2p_fail(P2P_EIO,
+                        "--%s %s: cannot listen there: the address is in use or does not belong to this machine",
                         address->option, address->text);
     address->port = MHD_get_daemon_info(*out, MHD_DAEMON_INFO_BIND_PORT)->port;
     return P2P_OK;

@@ -67,9 +67,8 @@ const char *
 web_access_to_see(const web_access *self, struct MHD_Connection *request)
 {
     if (self->token[0] != '\0')
-        return has_token(self, request)
-                   ? NULL
-                   : "The token is missing or wrong. Open the address that p2popt has printed.\n";
+        return has_token(self, request) ? NULL
+                                        : "The token is missing or wrong. Open the address that p2popt printed.\n";
     return names_loopback(request) ? NULL : "Without a token, the host must be localhost, 127.0.0.1 or [::1].\n";
 }
 

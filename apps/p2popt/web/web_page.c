@@ -74,7 +74,7 @@ answer_stop(web_page *self, struct MHD_Connection *request)
     dashboard_log(self->board, P2P_LOG_NOTICE, NO_RANK, "the web page requests a stop");
     if (server.stop(server.user) != P2P_OK)
         return http_send_text(request, MHD_HTTP_BAD_GATEWAY, p2p_last_error());
-    return http_send_text(request, MHD_HTTP_ACCEPTED, "The run stops.\n");
+    return http_send_text(request, MHD_HTTP_ACCEPTED, "The run is stopping.\n");
 }
 
 /* Scripts and styles contain nothing about the run, so their URLs need no token. */
@@ -144,7 +144,7 @@ web_page_await_signal(void)
 {
     signals_watch();
     fflush(stdout);
-    fputs("p2popt: press Ctrl-C to end the server.\n", stderr);
+    fputs("p2popt: press Ctrl-C to stop the server.\n", stderr);
     while (!signals_stopped())
         poll(NULL, 0, 10 * LOOK_MILLISECONDS);
 }

@@ -7,7 +7,7 @@
 
 #define WEB_OPTION(opt)                                                                                              \
     {                                                                                                                \
-        "web", opt, "[ADDRESS]", "serve a web page of the run [127.0.0.1, a free port]"                              \
+        "web", opt, "[ADDRESS]", "serve a live dashboard of the run [127.0.0.1, a free port]"                        \
     }
 
 /** Called on a thread of the server, for the button of the page. The page shows an error. */

@@ -281,7 +281,7 @@ def restart():
         for site in (a, b):
             site.says("to restart this site")
             site.start()
-            site.says("continues its run")
+            site.says("resumes its run")
         c.start(*"node --swarm t-model/swarm.yaml --key t-model/site.cert --output t-model".split())
         have_model(a, b, c)
         b.start()
@@ -319,7 +319,7 @@ def second_swarm():
         b.join(a.ticket(1), "--yes", "--allow-unmasked", "--force")
         assert b.ends() < 0
         b.start()
-        b.says("continues its run")
+        b.says("resumes its run")
         b.says("for a new swarm, delete t-model/swarm.yaml")
         have_model(a, b)
         assert b.read("t-model/earlier-1/model.json") == first
@@ -414,7 +414,7 @@ def expected_keys():
         c.says("has not approved")
         c.join(a.ticket(2), "--yes", *key)
         b.join(a.ticket(0), "--yes", *key, "--expect", "../a/own.cert")
-        assert b.ends() == 1 and "which --expect does not name" in b.log
+        assert b.ends() == 1 and "which is not listed in --expect" in b.log
         b.start(*b.words, "--expect", "../c/own.cert")
         have_model(a, b, c)
 

@@ -181,9 +181,9 @@ def founders():
 def status():
     first, second = sites = found(2, "--seats", "8", "--rounds", "never")
     reach_optimum(sites)
-    until(lambda: "swarm: 2 of 2 nodes in reach" in first.run("status", "m/control")[1])
+    until(lambda: "swarm: 2 of 2 nodes reachable" in first.run("status", "m/control")[1])
     first.admit(Site("s2"))
-    until(lambda: "swarm: 3 of 3 nodes in reach" in second.run("status", "m/control")[1])
+    until(lambda: "swarm: 3 of 3 nodes reachable" in second.run("status", "m/control")[1])
     assert "s2" in second.log("command")
 
 
@@ -333,7 +333,7 @@ def removal():
     assert "does not admit" in member.run("invite", "--into", "m", "--yes")[1]
     shutil.copytree(first.folder / "m", first.folder / "copy", ignore=shutil.ignore_patterns("control"))
     code, log = first.run("admit", "copy", "--remove", "s2", "--control", "m/control")
-    assert code == 1 and "has not got the card" in log, log
+    assert code == 1 and "did not receive the peer record" in log, log
     assert first.run("admit", "m", "--remove", "s2")[0] == 0
     assert removed.ends() == 1 and "was removed from the swarm" in removed.log()
     reach_optimum([first, member])
@@ -403,7 +403,7 @@ def power_cut():
         site.kill()
     before = first.model()
     first.restart()
-    until(lambda: "last good model" in first.run("status", "m/control")[1])
+    until(lambda: "last converged model" in first.run("status", "m/control")[1])
     first.says("waiting without a neighbour")
     first.signal(signal.SIGTERM)
     first.ends()
@@ -529,7 +529,7 @@ def refusals():
     site = Site("s0")
     (site.folder / "study.yaml").write_text("")
     for words, reason in [
-        (["invite", "t.csv", "--study", "study.yaml"], "the difference of two sums"),
+        (["invite", "t.csv", "--study", "study.yaml"], "the difference between two totals"),
         (["init", "--nodes", "4", "--output", "i", "--max-byzantine", "1"], "invent more members"),
         (["init", "--nodes", "9", "--output", "i"], "a seat for each"),
         (["init", "--nodes", "2", "--output", "i", "--data", "t.csv"], "its own rows"),

@@ -117,7 +117,7 @@ START_TEST(a_read_only_folder_is_named)
     ck_assert_int_eq(chmod(".", 0755), 0);
     if (before == 0)
         ck_assert_int_eq(seteuid(nobody), 0);
-    ck_fails(output_folder("out"), P2P_EIO, "out: no files can be made there: Permission denied");
+    ck_fails(output_folder("out"), P2P_EIO, "out: cannot create files there: Permission denied");
     ck_assert_int_eq(seteuid(before), 0);
 }
 END_TEST
