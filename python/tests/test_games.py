@@ -116,6 +116,6 @@ def test_an_unbounded_program_does_not_overflow():
 def test_noise_needs_a_step_size():
     draw = np.random.default_rng(0).normal
     game = games.Game(2, lambda x, rank: x - 1 + draw(size=3) / 10, np.zeros(3), (3,), games.distance_to([1, 1, 1]))
-    with pytest.raises(p2popt.InvalidArgument, match="two values at one point.*give a step"):
+    with pytest.raises(p2popt.InvalidArgument, match="two evaluations at the same point differ.*set a step size"):
         games.solve(game)
     assert game.error(games.solve(game, method="cold-vi:step=0.05", rounds=200)[1]) < 0.1

@@ -85,7 +85,7 @@ def test_errors_of_a_run():
         ({"method": "cold"}, "the problem has local variables; use method admm$"),
         ({"aggregator": "median", "topology": "complete"}, "the problem has local variables; use mean"),
         ({"max-byzantine": 1}, "tolerate cannot protect local variables"),
-        ({"topology": "matchings"}, "use a constant undirected topology"),
+        ({"topology": "matchings"}, "use a static, undirected topology"),
     ],
 )
 def test_other_settings_are_refused(settings, message):

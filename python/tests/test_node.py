@@ -97,7 +97,7 @@ def test_acold_solves_an_ill_conditioned_problem_in_an_own_loop(mu):
 
 
 def test_acold_refuses_the_updates_of_an_optimiser():
-    with pytest.raises(p2popt.Error, match="its own optimiser; use method cold"):
+    with pytest.raises(p2popt.Error, match="optimiser updates; use method cold"):
         with p2popt.Node(local_swarm(1, rank=0, method="acold"), np.zeros(3)) as node:
             node.next()
 

@@ -115,7 +115,7 @@ def test_an_invalid_message_counts_against_its_sender():
     assert fit.value < 0.6
 
 
-@pytest.mark.filterwarnings("ignore:overflow", "ignore:the aggregator has left out")
+@pytest.mark.filterwarnings("ignore:overflow", "ignore:the aggregator almost entirely excluded")
 @pytest.mark.parametrize("attack", ["bit-flip@1", "sign-flip:scale=1e6@1"])
 def test_an_attack_that_overflows_a_short_format_ends_only_the_attacker(attack):
     half = compressor(
@@ -160,7 +160,7 @@ def test_an_exception_of_a_compressor_is_no_attack(method):
 
 
 @pytest.mark.parametrize("method, topology", [("gd:step=0.5", "star"), ("robust-gossip:step=0.5", "complete")])
-@pytest.mark.filterwarnings("ignore:the aggregator has left out")
+@pytest.mark.filterwarnings("ignore:the aggregator almost entirely excluded")
 @pytest.mark.parametrize("attack", ["sign-flip:scale=5@2", "alie@2"])
 def test_an_aggregator_has_the_iterates_of_the_built_in_one(method, topology, attack):
     settings = dict(topology=topology, byzantine=attack, shard="iid", compressor="identity")

@@ -100,7 +100,7 @@ def test_a_round_without_work_changes_nothing():
         ({"round_duration": 0}, None, 1, "the swarm has no key round-duration"),
         ({}, np.zeros(3), 1, "expected an own loop without g"),
         ({}, None, -1, "size -1: expected 0 to"),
-        ({"method": "diloco:tau=5"}, None, 1, "cannot shorten the steps of a program"),
+        ({"method": "diloco:tau=5"}, None, 1, "cannot limit the steps that the application takes"),
     ],
 )
 def test_a_wrong_local_step_is_refused(settings, g, size, message):

@@ -96,7 +96,7 @@ def test_a_missed_tolerance_is_reported_with_the_true_gap():
 def test_a_site_that_the_rule_leaves_out_is_reported(tmp_path):
     labels = Y + 100 * (np.arange(len(Y)) < len(Y) // 5)
     settings = dict(rounds=20, method="gd", topology="complete", aggregator="multi-krum")
-    with pytest.warns(RuntimeWarning, match="left out site 0"):
+    with pytest.warns(RuntimeWarning, match="excluded site 0"):
         fit = p2popt.solve(X, labels, "ridge", 5, **settings)
     assert [site["share"] for site in fit.shares] == pytest.approx([0, 0.25, 0.25, 0.25, 0.25])
     fit.model.save(tmp_path / "model.json")

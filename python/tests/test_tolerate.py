@@ -29,7 +29,7 @@ def play(player, nodes=5, **settings):
 
 @pytest.mark.parametrize("settings", [{}, {"method": "seg-ra"}, {"compressor": "sign"}])
 def test_a_game_in_which_a_node_owns_its_entries_is_refused(settings):
-    with pytest.raises(p2popt.NotSupported, match="only 1 of 5 operators has entry .*`own-entries` allow"):
+    with pytest.raises(p2popt.NotSupported, match="only 1 of 5 operators has entry .*`own-entries` to allow"):
         play(firm, **settings)
 
 

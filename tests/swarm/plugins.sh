@@ -153,8 +153,8 @@ check "a function that this library lacks" refused 1 "p2p_future" newer.so
 from_text idle 'static p2p_status load(void) { return P2P_OK; } P2P_PLUGIN(load, NULL);'
 check "a plug-in without members" refused 2 "nothing is registered" idle.so
 variant clash 's/"my-block-max"/"topk"/'
-check "the name of a built-in member" refused 2 'plug-in clash.so: compressor table "topk": the name is taken' clash.so
-check "the name of another plug-in" fails 2 'plug-in changed.so: method table "my-ef21": the name is taken' \
+check "the name of a built-in member" refused 2 'plug-in clash.so: compressor vtable "topk": the name is taken' clash.so
+check "the name of another plug-in" fails 2 'plug-in changed.so: method vtable "my-ef21": the name is taken' \
     p2popt list --plugin plugin.so --plugin changed.so
 
 # ---- only the command line loads code

@@ -63,7 +63,7 @@ typedef struct {
 
 static const p2p_option multi_krum_options[] = { P2PI_OPTION_F("1", multi_krum_param),
                                                  { "q", P2P_OPT_INT, "auto", "1", "1000000",
-                                                   "vectors that are averaged; auto: all but f",
+                                                   "number of vectors to average; auto: all but f",
                                                    offsetof(multi_krum_param, q) },
                                                  { .key = NULL } };
 
@@ -129,7 +129,7 @@ bulyan_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 
 const p2pi_aggregator_vt p2pi_aggregator_krum = {
     .entry = { .name = "krum",
-               .help = "the vector with the smallest distances to its nearest vectors",
+               .help = "the vector that is closest to its nearest neighbours",
                .source = KRUM_SOURCE,
                .options = p2pi_rule_attackers_options,
                .param_size = sizeof(p2pi_rule_attackers) },
@@ -149,7 +149,7 @@ const p2pi_aggregator_vt p2pi_aggregator_multi_krum = {
 
 const p2pi_aggregator_vt p2pi_aggregator_bulyan = {
     .entry = { .name = "bulyan",
-               .help = "Krum selects m - 2f vectors; per coordinate, the mean around their median",
+               .help = "selects m - 2f vectors with Krum, then averages each coordinate around its median",
                .source = BULYAN_SOURCE,
                .options = p2pi_rule_attackers_options,
                .param_size = sizeof(p2pi_rule_attackers) },

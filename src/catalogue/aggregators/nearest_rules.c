@@ -87,7 +87,7 @@ ios_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 
 const p2pi_aggregator_vt p2pi_aggregator_gts = {
     .entry = { .name = "gts",
-               .help = "weighted mean without the farthest neighbours, of total weight b",
+               .help = "weighted mean after removing the farthest neighbours, up to a total weight of b",
                .source = "Gaucher, Dieuleveut, Hendrikx, ICML 2025, arXiv:2410.10418",
                .options = gts_options,
                .param_size = sizeof(p2pi_attacker_weight) },
@@ -112,7 +112,7 @@ const p2pi_aggregator_vt p2pi_aggregator_nna = {
 
 const p2pi_aggregator_vt p2pi_aggregator_ios = {
     .entry = { .name = "ios",
-               .help = "weighted mean after f times dropping the neighbour farthest from it",
+               .help = "weighted mean after removing the neighbour farthest from the mean, repeated f times",
                .source = "Wu, Chen, Ling (iterative outlier scissor), IEEE TSP 2023",
                .options = p2pi_rule_attackers_options,
                .param_size = sizeof(p2pi_rule_attackers) },

@@ -110,7 +110,7 @@ few_choices(size_t rows, size_t attackers)
         choices = choices * (double)(rows - attackers + k) / (double)k;
     if (choices <= MOST_CHOICES)
         return true;
-    p2p_fail(P2P_EINVAL, "f=%zu of %zu vectors leaves %.3g choices to try: expected at most %d", attackers, rows,
+    p2p_fail(P2P_EINVAL, "f=%zu of %zu vectors requires searching %.3g subsets: expected at most %d", attackers, rows,
              choices, MOST_CHOICES);
     return false;
 }

@@ -210,8 +210,8 @@ check_shapes(const p2p_aggregator *self, p2p_view own, size_t count, const p2p_v
     if (count == 0 && own.data == NULL)
         return p2p_fail(P2P_EINVAL, "aggregator \"%s\": there is no vector", self->chain.spec);
     if ((own.data != NULL && !fits(self, own.dim, own.type)) || !fits(self, z.dim, z.type))
-        return p2p_fail(P2P_EINVAL, "aggregator \"%s\": own and result must have %zu entries of %s", self->chain.spec,
-                        self->rows.dim, p2p_dtype_name(self->rows.type));
+        return p2p_fail(P2P_EINVAL, "aggregator \"%s\": the local vector and the result must have %zu entries of %s",
+                        self->chain.spec, self->rows.dim, p2p_dtype_name(self->rows.type));
     for (size_t j = 0; j < count; j++)
         if (!fits(self, vectors[j].dim, vectors[j].type))
             return p2p_fail(P2P_EINVAL, "aggregator \"%s\": vector %zu has %zu entries of %s, expected %zu of %s",
@@ -255,8 +255,8 @@ take_rows(p2p_aggregator *self, int look, p2p_view own, size_t count, const p2p_
     self->refused_count = 0;
     if (self->rows.own) {
         if (look && (bad = p2pi_columns_unsound(own)) < own.dim)
-            return p2p_fail(P2P_EINVAL, "aggregator \"%s\": entry %zu of the own vector is %g", self->chain.spec, bad,
-                            p2p_vec_get(own, bad));
+            return p2p_fail(P2P_EINVAL, "aggregator \"%s\": entry %zu of the local vector is %g", self->chain.spec,
+                            bad, p2p_vec_get(own, bad));
         add_row(&self->rows, own, weights ? weights[0] : equal);
     }
     for (size_t j = 0; j < count; j++)
@@ -385,11 +385,11 @@ check_rows(const p2p_aggregator *self)
     double total = 0;
 
     if (rows->count == 0)
-        return p2p_fail(P2P_ENOTSUP, "aggregator \"%s\": all vectors were refused", self->chain.spec);
+        return p2p_fail(P2P_ENOTSUP, "aggregator \"%s\": all vectors were rejected", self->chain.spec);
     for (size_t j = 0; j < rows->count; j++)
         total += rows->weight[j];
     if (!rows->own && total == 0)
-        return p2p_fail(P2P_ENOTSUP, "aggregator \"%s\": every vector that is left has weight 0", self->chain.spec);
+        return p2p_fail(P2P_ENOTSUP, "aggregator \"%s\": all remaining vectors have weight 0", self->chain.spec);
     return p2pi_chain_check(&self->chain, P2P_ENOTSUP, rows->count, rows->own, self->refused_count);
 }
 

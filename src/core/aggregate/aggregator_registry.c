@@ -45,17 +45,17 @@ p2p_aggregator_register(const p2p_aggregator_vt *given)
     p2p_aggregator_vt table;
 
     P2P_TRY(
-        p2pi_sized_read("aggregator table", given, P2PI_SIZE_WITH(p2p_aggregator_vt, apply), &table, sizeof table));
+        p2pi_sized_read("aggregator vtable", given, P2PI_SIZE_WITH(p2p_aggregator_vt, apply), &table, sizeof table));
     const bool is_described = table.entry.name != NULL && table.entry.help != NULL;
     if (!is_described || table.breakdown == NULL || table.apply == NULL)
-        return p2p_fail(P2P_EINVAL, "aggregator table \"%s\": name, help, breakdown and apply are required",
+        return p2p_fail(P2P_EINVAL, "aggregator vtable \"%s\": name, help, breakdown and apply are required",
                         table.entry.name ? table.entry.name : "");
     for (size_t i = 0; (known = p2pi_aggregator_entry(i)) != NULL; i++)
         if (strcmp(known->name, table.entry.name) == 0)
-            return p2p_fail(P2P_EINVAL, "aggregator table \"%s\": the name is taken", table.entry.name);
+            return p2p_fail(P2P_EINVAL, "aggregator vtable \"%s\": the name is taken", table.entry.name);
     if (registered_count == REGISTERED_MAX)
-        return p2p_fail(P2P_ENOSPC, "aggregator table \"%s\": %d rules are registered already", table.entry.name,
-                        REGISTERED_MAX);
+        return p2p_fail(P2P_ENOSPC, "aggregator vtable \"%s\": %d aggregators are already registered",
+                        table.entry.name, REGISTERED_MAX);
     copies[registered_count] = table;
     registered[registered_count] = (p2pi_aggregator_vt){
         .entry = table.entry,
@@ -96,7 +96,8 @@ p2pi_registered_apply(const p2p_aggregator_vt *rule, const p2pi_rule_input *rows
         scratch->view[i] = (p2p_view){ rows->row[i], rows->dim, rows->type };
     if (P2PI_CALLBACK(call_rule(rule, rows->param, &in, scratch->memory)) != P2P_OK) {
         p2p_vec_zero(scratch->memory);
-        return p2pi_fail_context(P2P_EUSER, "aggregator \"%s\" has no finite result", rule->entry.name);
+        return p2pi_fail_context(P2P_EUSER, "aggregator \"%s\" produced a result that is not finite",
+                                 rule->entry.name);
     }
     p2p_vec_copy(z, p2p_view_of(scratch->memory));
     return P2P_OK;

@@ -52,13 +52,15 @@ check_order(const p2pi_chain *chain, const char *spec)
         int last = i + 1 == chain->count, is_rule = chain->member[i].vt->mix == NULL;
 
         if (last && !is_rule)
-            return p2p_fail(P2P_EPARSE, "aggregator \"%s\": %s works before a rule: write %s|RULE, as in %s|median",
+            return p2p_fail(P2P_EPARSE,
+                            "aggregator \"%s\": %s is a pre-aggregator, so an aggregator must follow it: write "
+                            "%s|AGGREGATOR, as in %s|median",
                             spec, chain->member[i].vt->entry.name, chain->member[i].vt->entry.name,
                             chain->member[i].vt->entry.name);
         if (!last && is_rule)
             return p2p_fail(P2P_EPARSE,
-                            "aggregator \"%s\": %s is a rule and must come last; before it may come "
-                            "nnm, bucketing, clip and arc",
+                            "aggregator \"%s\": %s must come last; only the pre-aggregators nnm, bucketing, clip and "
+                            "arc can precede another aggregator",
                             spec, chain->member[i].vt->entry.name);
     }
     return P2P_OK;
@@ -76,7 +78,8 @@ p2pi_chain_parse(p2pi_chain *chain, p2pi_arena *arena, const char *spec)
         p2pi_chain_member *member = &chain->member[chain->count];
 
         if (chain->count == P2PI_CHAIN_MAX)
-            return p2p_fail(P2P_EPARSE, "aggregator \"%s\": more than %d members", spec, P2PI_CHAIN_MAX);
+            return p2p_fail(P2P_EPARSE, "aggregator \"%s\": more than %d aggregators in the chain", spec,
+                            P2PI_CHAIN_MAX);
         P2P_TRY(parse_member(member, arena, piece));
         p2pi_spec_format(&member->vt->entry, member->param, text, sizeof text);
         p2pi_text_append(chain->spec, sizeof chain->spec, "%s%s", chain->count++ ? "|" : "", text);
@@ -190,10 +193,10 @@ check_member(const p2pi_chain *chain, const p2pi_chain_member *member, p2p_statu
                         vt->entry.name);
     const char *noun = neighbours ? "neighbour" : "vector";
     if (have < need)
-        return p2p_fail(status,
-                        "aggregator \"%s\": %zu %s%s%s, %s with f=%zu needs at least %zu (breakdown point %s)",
-                        chain->spec, have, noun, have == 1 ? "" : "s", own && !neighbours ? " with own" : "",
-                        vt->entry.name, f, need, vt->breakdown);
+        return p2p_fail(
+            status, "aggregator \"%s\": got %zu %s%s%s, but %s with f=%zu needs at least %zu (breakdown point %s)",
+            chain->spec, have, noun, have == 1 ? "" : "s", own && !neighbours ? " including the local one" : "",
+            vt->entry.name, f, need, vt->breakdown);
     if (vt->check != NULL && !vt->check(rows, f))
         return p2pi_fail_context(status, "aggregator \"%s\"", chain->spec);
     return P2P_OK;

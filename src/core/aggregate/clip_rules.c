@@ -302,7 +302,7 @@ typedef struct {
 } clip_param;
 
 static const p2p_option clip_options[] = { { "tau", P2P_OPT_REAL, "1", "(0", "1e100",
-                                             "clipping radius around the vector of the node, or around 0 at a root",
+                                             "clipping radius around the local vector, or around 0 on a server",
                                              offsetof(clip_param, tau) },
                                            { .key = NULL } };
 
@@ -354,19 +354,19 @@ const p2pi_aggregator_vt p2pi_aggregator_cgc = {
 
 const p2pi_aggregator_vt p2pi_aggregator_clipped_gossip = {
     .entry = { .name = "clipped-gossip",
-               .help = "weighted mean of the vectors, clipped around the vector of the node",
+               .help = "weighted mean of the vectors, clipped around the local vector",
                .source = "He, Karimireddy, Jaggi 2022, arXiv:2202.01545",
                .options = clipped_gossip_options,
                .param_size = sizeof(clipped_gossip_param) },
     .traits = P2PI_RULE_OWN | P2PI_RULE_WEIGHTED,
     .least = 1,
-    .breakdown = "a small part of the neighbours' weight",
+    .breakdown = "a small fraction of the neighbours' weight",
     .apply = clipped_gossip_apply,
 };
 
 const p2pi_aggregator_vt p2pi_aggregator_cs_plus = {
     .entry = { .name = "cs-plus",
-               .help = "clipped gossip that clips weight 2b of the neighbours",
+               .help = "clipped gossip that clips neighbours with a total weight of 2b",
                .source = "Gaucher, Dieuleveut, Hendrikx, ICML 2025, arXiv:2410.10418",
                .options = cs_plus_options,
                .param_size = sizeof(p2pi_attacker_weight) },

@@ -173,8 +173,8 @@ p2p_share_warning(const p2p_site_share *site, char *text, size_t cap)
     if (!(s->share < s->weight / 10 && s->rejected > 0.5))
         return 0;
     snprintf(text, cap,
-             "the aggregator has left out site %u almost entirely: its share is %ld %% of its weight. "
-             "Its data may just differ from those of the other sites",
+             "the aggregator almost entirely excluded site %u: its share is %ld %% of its weight. The cause may "
+             "simply be heterogeneous (non-IID) data",
              (unsigned)site->rank, lround(100 * s->share / s->weight));
     return 1;
 }

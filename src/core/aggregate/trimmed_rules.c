@@ -44,7 +44,7 @@ meamed_apply(const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
 
 const p2pi_aggregator_vt p2pi_aggregator_trimmed_mean = {
     .entry = { .name = "trimmed-mean",
-               .help = "per coordinate, the mean without the f smallest and f largest",
+               .help = "coordinate-wise mean without the f smallest and the f largest values",
                .source = "Yin, Chen, Ramchandran, Bartlett, ICML 2018, arXiv:1803.01498",
                .options = p2pi_rule_attackers_options,
                .param_size = sizeof(p2pi_rule_attackers) },
@@ -57,7 +57,7 @@ const p2pi_aggregator_vt p2pi_aggregator_trimmed_mean = {
 
 const p2pi_aggregator_vt p2pi_aggregator_median = {
     .entry = { .name = "median",
-               .help = "per coordinate, the median",
+               .help = "coordinate-wise median",
                .source = "Yin, Chen, Ramchandran, Bartlett, ICML 2018, arXiv:1803.01498" },
     .traits = P2PI_RULE_BLOCKS,
     .least = 1,
@@ -67,7 +67,7 @@ const p2pi_aggregator_vt p2pi_aggregator_median = {
 
 const p2pi_aggregator_vt p2pi_aggregator_meamed = {
     .entry = { .name = "meamed",
-               .help = "per coordinate, the mean of all but the f values farthest from the median",
+               .help = "coordinate-wise mean of all but the f values farthest from the median",
                .source = "Xie, Koyejo, Gupta 2018, arXiv:1802.10116",
                .options = p2pi_rule_attackers_options,
                .param_size = sizeof(p2pi_rule_attackers) },
@@ -80,7 +80,7 @@ const p2pi_aggregator_vt p2pi_aggregator_meamed = {
 
 const p2pi_aggregator_vt p2pi_aggregator_bridge_t = {
     .entry = { .name = "bridge-t",
-               .help = "trimmed mean that always keeps the value of the node",
+               .help = "trimmed mean that always keeps the local value",
                .source = "Fang, Yang, Bajwa, IEEE TSIPN 2022, arXiv:1908.08098",
                .options = p2pi_rule_attackers_options,
                .param_size = sizeof(p2pi_rule_attackers) },
@@ -93,7 +93,7 @@ const p2pi_aggregator_vt p2pi_aggregator_bridge_t = {
 
 const p2pi_aggregator_vt p2pi_aggregator_bridge_m = {
     .entry = { .name = "bridge-m",
-               .help = "per coordinate, the median of the node and its neighbours",
+               .help = "coordinate-wise median of the node and its neighbours",
                .source = "Fang, Yang, Bajwa, IEEE TSIPN 2022, arXiv:1908.08098" },
     .traits = P2PI_RULE_BLOCKS | P2PI_RULE_OWN,
     .least = 1,

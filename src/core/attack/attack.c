@@ -132,8 +132,8 @@ static p2p_status
 mimic(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
 {
     if ((size_t)p->number >= scene->honest)
-        return p2p_fail(P2P_EINVAL, "attack \"mimic\": target=%zu: there are %zu honest nodes", (size_t)p->number,
-                        scene->honest);
+        return p2p_fail(P2P_EINVAL, "attack \"mimic\": target=%zu: there are only %zu honest nodes",
+                        (size_t)p->number, scene->honest);
     p2p_vec_copy(out, scene->vectors[p->number]);
     return P2P_OK;
 }
@@ -203,7 +203,7 @@ static p2p_status
 worst(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
 {
     if (scene->push.dim != out.dim)
-        return p2p_fail(P2P_EINVAL, "attack \"worst\": needs the rows of all nodes");
+        return p2p_fail(P2P_EINVAL, "attack \"worst\": needs the data of all nodes");
     for (size_t i = 0; i < out.dim; i++)
         p2p_vec_set(out, i, (scene->gradients ? -p->amount : p->amount) * p2p_vec_get(scene->push, i));
     return P2P_OK;
@@ -215,8 +215,8 @@ bit_flip(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
     int64_t bits = (int64_t)(8 * p2p_dtype_size(out.type)), bit = p->number == P2P_AUTO_INT ? bits - 2 : p->number;
 
     if (bit >= bits)
-        return p2p_fail(P2P_EINVAL, "attack \"bit-flip\": bit=%d: %s has %d", (int)bit, p2p_dtype_name(out.type),
-                        (int)bits);
+        return p2p_fail(P2P_EINVAL, "attack \"bit-flip\": bit=%d: %s has only %d bits", (int)bit,
+                        p2p_dtype_name(out.type), (int)bits);
     p2p_vec_copy(out, scene->own);
     for (size_t i = 0; i < out.dim; i++)
         ((unsigned char *)out.data)[i * (size_t)(bits / 8) + (size_t)(bit / 8)] ^= (unsigned char)(1u << bit % 8);
@@ -265,8 +265,9 @@ static const p2p_option scale_options[] = { { "scale", P2P_OPT_REAL, "1", NULL, 
                                             { .key = NULL } };
 static const p2p_option sigma_options[] = { { "sigma", P2P_OPT_REAL, "10", "0", NULL, "noise", AMOUNT },
                                             { .key = NULL } };
-static const p2p_option z_options[] = { { "z", P2P_OPT_REAL, "auto", NULL, NULL, "standard deviations", AMOUNT },
-                                        { .key = NULL } };
+static const p2p_option z_options[] = {
+    { "z", P2P_OPT_REAL, "auto", NULL, NULL, "number of standard deviations", AMOUNT }, { .key = NULL }
+};
 static const p2p_option eps_options[] = { { "eps", P2P_OPT_REAL, "0.1", NULL, NULL, "factor", AMOUNT },
                                           { .key = NULL } };
 static const p2p_option eps_1_options[] = { { "eps", P2P_OPT_REAL, "1", NULL, NULL, "factor", AMOUNT },
@@ -280,24 +281,27 @@ static const p2p_option length_options[] = {
 static const p2p_option offset_options[] = {
     { "offset", P2P_OPT_REAL, "1", NULL, NULL, "number added to each entry", AMOUNT }, { .key = NULL }
 };
-static const p2p_option target_options[] = { { "target", P2P_OPT_INT, "0", "0", NULL, "honest node", NUMBER },
-                                             { .key = NULL } };
-static const p2p_option bit_options[] = { { "bit", P2P_OPT_INT, "auto", "0", "63", "flipped bit", NUMBER },
+static const p2p_option target_options[] = {
+    { "target", P2P_OPT_INT, "0", "0", NULL, "honest node to imitate", NUMBER }, { .key = NULL }
+};
+static const p2p_option bit_options[] = { { "bit", P2P_OPT_INT, "auto", "0", "63", "bit to flip", NUMBER },
                                           { .key = NULL } };
 static const p2p_option kind_options[] = { { "kind", P2P_OPT_CHOICE, "nan", "nan|inf|-inf", NULL, "value", NUMBER },
                                            { .key = NULL } };
 static const p2p_option at_options[] = { { "at", P2P_OPT_INT, "10", "0", "4e9", "first round of the attack", NUMBER },
                                          { .key = NULL } };
-static const p2p_option bye_options[] = { { "at", P2P_OPT_INT, "50", "0", "4e9", "round; 0: the handshake", NUMBER },
-                                          { .key = NULL } };
+static const p2p_option bye_options[] = {
+    { "at", P2P_OPT_INT, "50", "0", "4e9", "round of the attack; 0: during the handshake", NUMBER }, { .key = NULL }
+};
 static const p2p_option every_options[] = {
     { "every", P2P_OPT_INT, "20", "4", "4e9", "rounds between failures", NUMBER }, { .key = NULL }
 };
-static const p2p_option factor_options[] = { { "factor", P2P_OPT_REAL, "1e12", "0", "1e100", "factor of L", AMOUNT },
-                                             { .key = NULL } };
+static const p2p_option factor_options[] = {
+    { "factor", P2P_OPT_REAL, "1e12", "0", "1e100", "factor by which L is multiplied", AMOUNT }, { .key = NULL }
+};
 static const p2p_option post_options[] = { { "kind", P2P_OPT_CHOICE, "hide",
                                              "hide|noise|split|nan|short|long|model|object|silent", NULL,
-                                             "the forgery", NUMBER },
+                                             "type of forgery", NUMBER },
                                            { .key = NULL } };
 
 #define ENTRY(text, about, from, table)                                                                              \
@@ -308,7 +312,7 @@ static const p2p_option post_options[] = { { "kind", P2P_OPT_CHOICE, "hide",
 static const attack_table tables[] = {
     { ENTRY("sign-flip", "the honest vector times -scale", "folklore", scale_options), P2PI_TACTIC_VALUE, 0,
       sign_flip },
-    { ENTRY("noise", "own + sigma N(0, I)", "folklore", sigma_options), P2PI_TACTIC_VALUE, 0, noise },
+    { ENTRY("noise", "the honest vector + sigma N(0, I)", "folklore", sigma_options), P2PI_TACTIC_VALUE, 0, noise },
     { ENTRY("label-flip", "honest vectors from data with wrong labels", "arXiv:2006.09365", NULL), P2PI_TACTIC_DATA,
       0, own },
     { ENTRY("alie", "honest mean minus z standard deviations", "Baruch et al., NeurIPS 2019, arXiv:1902.06156",
@@ -332,24 +336,24 @@ static const attack_table tables[] = {
     { ENTRY("bit-flip", "flips one bit of every entry", "folklore", bit_options), P2PI_TACTIC_VALUE, 0, bit_flip },
     { ENTRY("nan", "sends a first entry that is not finite", "folklore", kind_options), P2PI_TACTIC_NAN, 0, poison },
     { ENTRY("zero", "zeros", "folklore", NULL), P2PI_TACTIC_VALUE, 0, zero },
-    { ENTRY("silent", "no messages", "folklore", NULL), P2PI_TACTIC_SILENT, 0, own },
+    { ENTRY("silent", "sends no messages", "folklore", NULL), P2PI_TACTIC_SILENT, 0, own },
     { ENTRY("equivocate", "adds offset for even receivers, and subtracts it for odd receivers", "folklore",
             offset_options),
       P2PI_TACTIC_VALUE, 0, equivocate },
-    { ENTRY("replay", "the first message, again and again", "folklore", NULL), P2PI_TACTIC_REPLAY, 0, own },
+    { ENTRY("replay", "repeats its first message", "folklore", NULL), P2PI_TACTIC_REPLAY, 0, own },
     { ENTRY("garbage-bytes", "random bytes", "folklore", NULL), P2PI_TACTIC_GARBAGE, 0, own },
     { ENTRY("stop", "announces that the run ends", "folklore", at_options), P2PI_TACTIC_STOP, 0, own },
     { ENTRY("skip", "announces a skip to the last round", "folklore", at_options), P2PI_TACTIC_SKIP, 0, own },
     { ENTRY("bye", "reports that the run has diverged", "folklore", bye_options), P2PI_TACTIC_BYE, 0, own },
-    { ENTRY("huge-smoothness", "reports a huge L at the start", "folklore", factor_options), P2PI_TACTIC_SMOOTHNESS,
-      0, own },
+    { ENTRY("huge-smoothness", "reports a huge smoothness constant L at start-up", "folklore", factor_options),
+      P2PI_TACTIC_SMOOTHNESS, 0, own },
     { ENTRY("false-link-state", "reports that the edges of other nodes have failed", "folklore", at_options),
       P2PI_TACTIC_LINK_STATE, 0, own },
-    { ENTRY("flapping-link", "fails and rejoins again and again", "folklore", every_options), P2PI_TACTIC_FLAPPING, 0,
+    { ENTRY("flapping-link", "fails and rejoins repeatedly", "folklore", every_options), P2PI_TACTIC_FLAPPING, 0,
       own },
     { ENTRY("bad-resync", "fails, and rejoins with a false state", "folklore", at_options), P2PI_TACTIC_RESYNC, 0,
       own },
-    { ENTRY("false-post", "forges its post at the end of a run with tolerate", "folklore", post_options),
+    { ENTRY("false-post", "forges its final statistics in a run with max-byzantine", "folklore", post_options),
       P2PI_TACTIC_POST, 0, own },
 };
 

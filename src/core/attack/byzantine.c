@@ -39,8 +39,8 @@ mark(const char *list, size_t nodes, unsigned char *is_byzantine)
         if (*at == '-' && (at++, !read_rank(&at, &last)))
             break;
         if (first > last || last >= nodes)
-            return p2p_fail(P2P_EINVAL, "byzantine \"@%s\": nodes %zu to %zu: expected some of 0 to %zu", list, first,
-                            last, nodes - 1);
+            return p2p_fail(P2P_EINVAL, "byzantine \"@%s\": nodes %zu to %zu: expected nodes from 0 to %zu", list,
+                            first, last, nodes - 1);
         memset(is_byzantine + first, 1, last - first + 1);
         if (*at == '\0')
             return P2P_OK;

@@ -161,7 +161,7 @@ refuse_second_memory(const p2p_collective *c)
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP,
                     "compressor \"%s\" and method \"%s\" would both correct the compression error, which diverges; "
-                    "use a compressor without a memory, such as topk",
+                    "use a compressor without memory, such as topk",
                     p2p_compressor_spec(compressor), c->comm->method);
 }
 

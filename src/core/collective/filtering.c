@@ -30,7 +30,8 @@ p2pi_filter_open(p2p_collective *c)
     const bool self = (f->flags & P2P_FILTER_SELF) != 0;
 
     if (c->comm->filter != NULL && (c->flags & P2P_SUMMED) && !self)
-        return p2p_fail(P2P_ENOTSUP, "%s: method \"%s\" does not send vectors to neighbours in common rounds", name,
+        return p2p_fail(P2P_ENOTSUP,
+                        "%s: method \"%s\" does not send vectors to its neighbours in synchronous rounds", name,
                         c->comm->method);
     if (f->change == NULL)
         return P2P_OK;
@@ -38,7 +39,7 @@ p2pi_filter_open(p2p_collective *c)
     if (self)
         return P2P_OK;
     if ((c->flags & P2P_EACH) && p2pi_group_is_root(&c->comm->group))
-        return p2p_fail(P2P_ENOTSUP, "%s: the root of method \"%s\" has a separate vector for each node", name,
+        return p2p_fail(P2P_ENOTSUP, "%s: the server of method \"%s\" sends a separate vector to each node", name,
                         c->comm->method);
     c->filtered.x.dim = c->shape.dim; /* F(x) follows x */
     for (p2pi_transfer *t = c->transfers; t != NULL; t = t->next)

@@ -117,7 +117,7 @@ p2pi_group_need_root(const p2pi_group *self)
 {
     if (self->member[0].heard)
         return P2P_OK;
-    return p2p_fail(P2P_ETIMEDOUT, "the root, node 0, has failed: a star has no rounds without it");
+    return p2p_fail(P2P_ETIMEDOUT, "the root, node 0, has failed: a star topology cannot continue without it");
 }
 
 size_t

@@ -82,10 +82,10 @@ p2pi_hop_hear(p2pi_hop *self, size_t neighbour, size_t number, p2pi_message mess
     if (!self->group->member[neighbour].alive)
         return P2P_OK;
     if (t->message[neighbour].bytes != NULL)
-        return p2p_fail(P2P_EPROTO, "message %zu of the hop came twice", number);
+        return p2p_fail(P2P_EPROTO, "message %zu of the hop arrived twice", number);
     /* The nodes of a ring change their directions in different rounds (all_reduce.h). */
     if (message.len > 0 && !expected && !(self->group->graph == P2PI_RING && self->group->changed))
-        return p2p_fail(P2P_EPROTO, "a vector over an edge that round %u does not use", self->group->round);
+        return p2p_fail(P2P_EPROTO, "received a vector over an edge that round %u does not use", self->group->round);
     if (message.len == 0)
         message.bytes = t->buffer;
     if (expected && (message.len > 0 || !(t->flags & P2PI_MAY_BE_EMPTY)))

@@ -16,11 +16,12 @@ typedef struct {
 enum { REFERENCE_MAX, REFERENCE_MEAN };
 
 static const p2p_option awgn_options[] = {
-    { "power", P2P_OPT_REAL, "100", "(0", NULL, "total power of a sender in a stage", offsetof(awgn_param, power) },
+    { "power", P2P_OPT_REAL, "100", "(0", NULL, "total transmit power of a sender per stage",
+      offsetof(awgn_param, power) },
     { "sigma", P2P_OPT_REAL, "1", "0", NULL, "standard deviation of the receiver's noise",
       offsetof(awgn_param, sigma) },
     { "reference", P2P_OPT_CHOICE, "max", "max|mean", NULL,
-      "common scale: the largest norm, which respects each power limit, or the mean norm",
+      "shared scale: the largest norm, which respects each power limit, or the mean norm",
       offsetof(awgn_param, reference) },
     { "seed", P2P_OPT_INT, "auto", "0", "9223372036854775807", "seed of the noise; auto: the seed of the swarm",
       offsetof(awgn_param, seed) },

@@ -130,8 +130,9 @@ check_owners(const p2pi_screening *self, p2p_view own, size_t count)
             owners += p2p_vec_get(self->vectors[i], k) != 0;
         if (owners <= self->few_owners && p2p_vec_get(own, k) != 0)
             return p2p_fail(P2P_ENOTSUP,
-                            "tolerate cannot protect this game: only %zu of %zu operators %s entry %zu, so the other "
-                            "nodes cannot check it; leave tolerate out, or accept this by `own-entries` allow",
+                            "`max-byzantine` cannot protect this variational inequality: only %zu of %zu operators "
+                            "%s entry %zu, so the other nodes cannot verify it; remove `max-byzantine`, or set "
+                            "`own-entries` to allow to accept the risk",
                             owners, count, owners > 1 ? "have" : "has", k);
     }
     return P2P_OK;

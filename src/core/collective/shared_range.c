@@ -57,7 +57,7 @@ p2pi_shared_range_watch(p2pi_shared_range *self, const p2pi_comm *comm, char *wa
             self->doublings = fmin(P2PI_DOUBLINGS_MAX, self->doublings + 1);
     } else if (outside > entries / 4 && warning[0] == '\0')
         p2pi_print(warning, cap,
-                   "method \"%s\": %.0f of %.0f entries of the last %d rounds were outside the quantiser's range: "
-                   "the references cannot follow; raise decay (now %.6g) or scale",
+                   "method \"%s\": %.0f of %.0f entries in the last %d rounds were outside the quantiser's range, so "
+                   "the reference vectors cannot follow the iterates; raise decay (now %.6g) or scale",
                    comm->method, outside, entries, LOOK, self->decay);
 }

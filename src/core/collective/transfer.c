@@ -223,7 +223,8 @@ check_trailer(const p2pi_transfer *self, p2pi_message message)
     const size_t bytes = bytes_of_trailer(self);
 
     if (bytes > 0 && message.len <= bytes)
-        return p2p_fail(P2P_EPROTO, "a message of %zu bytes: expected more than its tags of %zu", message.len, bytes);
+        return p2p_fail(P2P_EPROTO, "a message of %zu bytes: expected more than the %zu bytes of its tags",
+                        message.len, bytes);
     for (size_t i = 0; i < doubles_of_trailer(self); i++)
         if (!isfinite(double_of(self, message, i)))
             return p2p_fail(P2P_EPROTO, "the %s of a message is not finite", i == GAIN ? "gain" : "range");
@@ -231,7 +232,7 @@ check_trailer(const p2pi_transfer *self, p2pi_message message)
         const float tag = p2pi_transfer_tag(self, message, i), least = i < self->tag_count ? 0 : FLT_MIN;
 
         if (!(tag >= least && tag <= FLT_MAX))
-            return p2p_fail(P2P_EPROTO, "tag %zu of a message is %g: expected a finite number from %g", i,
+            return p2p_fail(P2P_EPROTO, "tag %zu of a message is %g: expected a finite number of at least %g", i,
                             (double)tag, (double)least);
     }
     return P2P_OK;
@@ -365,7 +366,8 @@ p2pi_transfer_accept(p2pi_transfer *self, size_t member, p2pi_message message)
 
     P2PI_ASSERT(member < self->group->degree);
     if (message.doublings > most)
-        return p2p_fail(P2P_EPROTO, "a range doubled %u times: expected at most %u", message.doublings, most);
+        return p2p_fail(P2P_EPROTO, "the quantiser's range was doubled %u times: expected at most %u",
+                        message.doublings, most);
     if (check_trailer(self, message) != P2P_OK)
         return P2P_EPROTO;
     if (self->decoded.count > 0)

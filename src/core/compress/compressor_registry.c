@@ -76,9 +76,9 @@ p2p_compressor_register(const p2p_compressor_vt *table)
     name = own.member.entry.name;
     if (p2pi_compressor_named(p2pi_span_of(name)) != NULL || p2pi_compressor_alias(p2pi_span_of(name)) != NULL ||
         strcmp(name, "auto") == 0)
-        return p2p_fail(P2P_EINVAL, "compressor table \"%s\": the name is taken", name);
+        return p2p_fail(P2P_EINVAL, "compressor vtable \"%s\": the name is taken", name);
     if (registered_count == REGISTERED_MAX)
-        return p2p_fail(P2P_ENOSPC, "compressor table \"%s\": %d compressors are registered already", name,
+        return p2p_fail(P2P_ENOSPC, "compressor vtable \"%s\": %d compressors are already registered", name,
                         REGISTERED_MAX);
     registered[registered_count++] = own;
     return P2P_OK;

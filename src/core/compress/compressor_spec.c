@@ -186,7 +186,8 @@ choose_scheme(p2pi_codec *c, p2pi_span spec, size_t open, codec_place at)
     P2P_TRY(choose(&c->part[0], name, none, at.arena));
     member = c->part[0].member;
     if (member->operands == 0)
-        return p2p_fail(P2P_EPARSE, "compressor \"%s\": takes no compressor in parentheses; write %s or %s:OPTIONS",
+        return p2p_fail(P2P_EPARSE,
+                        "compressor \"%s\": does not take a compressor in parentheses; write %s or %s:OPTIONS",
                         member->entry.name, member->entry.name, member->entry.name);
     P2P_TRY(sort_arguments(&member->entry, inside, &a));
     P2P_TRY(p2pi_spec_parse("compressor", &member->entry, p2pi_span_of(a.own), c->part[0].param));
@@ -254,7 +255,7 @@ open_span(p2pi_codec **out, p2pi_span spec, codec_place at)
     if (c == NULL)
         return P2P_ENOMEM;
     if (at.depth > DEEPEST)
-        return p2p_fail(P2P_EPARSE, "compressor: more than %d compressors inside one another", DEEPEST);
+        return p2p_fail(P2P_EPARSE, "compressor: more than %d nested compressors", DEEPEST);
     plus = find_follower(spec);
     if (plus < spec.len)
         P2P_TRY(choose_follower(c, spec, plus, at));

@@ -41,7 +41,7 @@ own_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *
     P2P_TRY(p2pi_check_input(x));
     P2P_TRY(table_of(c)->encode(&call, x, buf, &written));
     if (written < 1 || written > c->info.bound)
-        return p2p_fail(P2P_EUSER, "encode has written %zu bytes: expected 1 to %zu", written, c->info.bound);
+        return p2p_fail(P2P_EUSER, "encode wrote %zu bytes: expected 1 to %zu", written, c->info.bound);
     *len = written;
     return P2P_OK;
 }
@@ -85,17 +85,17 @@ check_info(const char *name, const p2pi_codec_info *info)
     const p2p_compressor_constants *k = &info->constants;
 
     if (info->bound < 1 || info->bound > UINT32_MAX)
-        return p2p_fail(P2P_EINVAL, "compressor \"%s\": open gives a bound of %zu bytes: expected 1 to 4294967295",
+        return p2p_fail(P2P_EINVAL, "compressor \"%s\": open returned a bound of %zu bytes: expected 1 to 4294967295",
                         name, info->bound);
     if (k->omega < 0 || isinf(k->omega) || k->delta <= 0 || k->delta > 1)
-        return p2p_fail(P2P_EINVAL,
-                        "compressor \"%s\": open gives omega %g and delta %g: expected omega >= 0, "
-                        "0 < delta <= 1, or NaN",
-                        name, k->omega, k->delta);
+        return p2p_fail(
+            P2P_EINVAL,
+            "compressor \"%s\": open returned omega %g and delta %g: expected omega >= 0, 0 < delta <= 1, or NaN",
+            name, k->omega, k->delta);
     if (k->traits & ~(unsigned)PERMITTED_TRAITS)
         return p2p_fail(P2P_EINVAL,
-                        "compressor \"%s\": open gives the traits %u: expected only P2P_RANDOM, P2P_CORRELATED and "
-                        "P2P_LOSSLESS",
+                        "compressor \"%s\": open returned the traits %u: expected only P2P_RANDOM, P2P_CORRELATED "
+                        "and P2P_LOSSLESS",
                         name, k->traits);
     return P2P_OK;
 }
@@ -140,12 +140,12 @@ p2pi_own_compressor_of(const p2p_compressor_vt *given, p2pi_own_compressor *out)
 {
     const p2p_compressor_vt *table = &out->table;
 
-    P2P_TRY(p2pi_sized_read("compressor table", given, P2PI_SIZE_WITH(p2p_compressor_vt, decode), &out->table,
+    P2P_TRY(p2pi_sized_read("compressor vtable", given, P2PI_SIZE_WITH(p2p_compressor_vt, decode), &out->table,
                             sizeof out->table));
     const bool is_described = table->entry.name != NULL && table->entry.help != NULL;
     const bool has_code = table->open != NULL && table->encode != NULL && table->decode != NULL;
     if (!is_described || !has_code)
-        return p2p_fail(P2P_EINVAL, "compressor table \"%s\": name, help, open, encode and decode are required",
+        return p2p_fail(P2P_EINVAL, "compressor vtable \"%s\": name, help, open, encode and decode are required",
                         table->entry.name != NULL ? table->entry.name : "");
     out->member = (p2pi_compressor_vt){
         .entry = table->entry, .family = OWN_FAMILY, .scheme = &own_scheme, .work = sizeof(own_work), .open = own_open

@@ -97,7 +97,8 @@ p2pi_scaled_class_of(p2p_context *m, p2pi_compression *out)
 {
     P2P_TRY(p2pi_compressor_class_of(m, out));
     if (out->loss == P2PI_CONTRACTIVE && !(out->delta > 0))
-        return p2p_fail(P2P_EINVAL, "gossip=auto: the compressor has no known contraction; give gossip");
+        return p2p_fail(P2P_EINVAL,
+                        "gossip=auto: the contraction factor of the compressor is unknown; set gossip explicitly");
     if (out->loss == P2PI_HARSH) {
         out->flags = P2P_SCALED;
         out->loss = P2PI_CONTRACTIVE;
@@ -185,7 +186,8 @@ p2pi_need_figures(const p2p_context *m, const char *parameter)
 {
     if (m->setting->nodes == 1 || m->setting->gap > 0)
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "method \"%s\": %s=auto needs the spectral gap of W, which was not measured; give %s",
+    return p2p_fail(P2P_EINVAL,
+                    "method \"%s\": %s=auto needs the spectral gap of W, which was not measured; set %s explicitly",
                     m->setting->method, parameter, parameter);
 }
 
@@ -206,8 +208,8 @@ p2pi_check_gossip(const p2p_context *m, double gossip)
     /* 1/beta is a computed number. A value that is written as a fraction may differ from it by a rounding error. */
     if (beta > 0 && gossip * beta > 1 + BETA_ROUNDING)
         return p2p_fail(P2P_EINVAL,
-                        "method \"%s\": gossip=%g: expected a number from 0 (excluded) to 1/beta = %.6g, "
-                        "beta the largest eigenvalue of I - W",
+                        "method \"%s\": gossip=%g: expected a number above 0 and at most 1/beta = %.6g, where beta "
+                        "is the largest eigenvalue of I - W",
                         m->setting->method, gossip, 1 / beta);
     return P2P_OK;
 }
@@ -238,8 +240,8 @@ p2pi_mixing_step(p2p_context *m, double factor, double limit, double steps)
     if (!automatic || !(excess > 1))
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP,
-                    "method \"%s\": the noise of the channel grows with the iterate, and step=auto cannot damp it; "
-                    "multiply the power by more than %.3g, or give a step",
+                    "method \"%s\": the channel noise grows with the iterate, and step=auto cannot damp it; multiply "
+                    "the power by more than %.3g, or set step explicitly",
                     m->setting->method, excess);
 }
 
@@ -260,8 +262,7 @@ p2pi_need_gradients(const p2p_context *m)
 {
     if (!(p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES))
         return P2P_OK;
-    return p2p_fail(P2P_ENOTSUP,
-                    "method \"%s\" needs gradients, but the program gives the updates of its own optimiser",
+    return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs gradients, but the application supplies optimiser updates",
                     m->setting->method);
 }
 
@@ -269,8 +270,7 @@ void
 p2pi_normalises(p2p_context *m)
 {
     if (p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES)
-        p2p_warn(m,
-                 "method \"%s\" normalises the updates of the program, so its step size replaces the learning rate",
+        p2p_warn(m, "method \"%s\" normalises the application's updates, so its step size replaces the learning rate",
                  m->setting->method);
 }
 

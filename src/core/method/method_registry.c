@@ -90,14 +90,14 @@ check_table(const p2p_method *table)
     const bool has_code = table->start != NULL && table->stages != NULL && table->stage_count != 0;
 
     if (name == NULL || table->entry.help == NULL || !has_code)
-        return p2p_fail(P2P_EINVAL, "method table \"%s\": name, help, start and stages are required",
+        return p2p_fail(P2P_EINVAL, "method vtable \"%s\": name, help, start and stages are required",
                         name ? name : "");
     if (table->entry.param_size < sizeof(p2p_method_options))
         return p2p_fail(P2P_EINVAL,
-                        "method table \"%s\": entry.param_size %zu is less than sizeof(p2p_method_options) = %zu",
+                        "method vtable \"%s\": entry.param_size %zu is less than sizeof(p2p_method_options) = %zu",
                         name, table->entry.param_size, sizeof(p2p_method_options));
     if (table->instance_size < table->entry.param_size)
-        return p2p_fail(P2P_EINVAL, "method table \"%s\": instance_size %zu is less than entry.param_size %zu", name,
+        return p2p_fail(P2P_EINVAL, "method vtable \"%s\": instance_size %zu is less than entry.param_size %zu", name,
                         table->instance_size, table->entry.param_size);
     return P2P_OK;
 }
@@ -108,13 +108,13 @@ p2p_method_register(const p2p_method *given)
     p2p_method copy, *table = &copy;
     const p2p_entry *known;
 
-    P2P_TRY(p2pi_sized_read("method table", given, offsetof(p2p_method, compressor), &copy, sizeof copy));
+    P2P_TRY(p2pi_sized_read("method vtable", given, offsetof(p2p_method, compressor), &copy, sizeof copy));
     P2P_TRY(check_table(table));
     for (size_t i = 0; (known = p2pi_method_entry(i)) != NULL; i++)
         if (strcmp(known->name, table->entry.name) == 0)
-            return p2p_fail(P2P_EINVAL, "method table \"%s\": the name is taken", table->entry.name);
+            return p2p_fail(P2P_EINVAL, "method vtable \"%s\": the name is taken", table->entry.name);
     if (registered_count == REGISTERED_MAX)
-        return p2p_fail(P2P_ENOSPC, "method table \"%s\": %d methods are registered already", table->entry.name,
+        return p2p_fail(P2P_ENOSPC, "method vtable \"%s\": %d methods are already registered", table->entry.name,
                         REGISTERED_MAX);
     registered[registered_count++] = copy;
     return P2P_OK;

@@ -39,7 +39,7 @@ enum { P2PI_METHOD_SCALES = 1 << 30 };
 #define P2PI_STEP P2PI_OPTION_STEP("step size")
 #define P2PI_LR(value) P2PI_OPTION(P2P_OPT_STEP, "step|lr", value, "(0", NULL, "step size", p2p_method_options, step)
 #define P2PI_SCHEDULE(kind_, more_kinds)                                                                             \
-    P2PI_CHOICE("schedule", kind_, "const|step|cosine|inv|sqrt|poly" more_kinds, "schedule of the step size",        \
+    P2PI_CHOICE("schedule", kind_, "const|step|cosine|inv|sqrt|poly" more_kinds, "step size schedule",               \
                 p2p_method_options, schedule.kind),                                                                  \
         P2PI_INT("warmup", "0", "0", "1e9", "number of rounds in which the step size grows linearly",                \
                  p2p_method_options, schedule.warmup),                                                               \
@@ -51,15 +51,16 @@ enum { P2PI_METHOD_SCALES = 1 << 30 };
                  p2p_method_options, schedule.total),                                                                \
         P2PI_REAL("least", "0", "0", NULL, "final step size, with cosine or poly", p2p_method_options,               \
                   schedule.least),                                                                                   \
-        P2PI_REAL("slope", "0.01", "0", NULL, "inv divides the step size by 1 + slope k, and sqrt by its root",      \
+        P2PI_REAL("slope", "0.01", "0", NULL,                                                                        \
+                  "inv divides the step size by 1 + slope k, and sqrt by the square root of that",                   \
                   p2p_method_options, schedule.slope),                                                               \
-        P2PI_REAL("power", "1", "(0", "16", "exponent of the schedule poly", p2p_method_options, schedule.power)
+        P2PI_REAL("power", "1", "(0", "16", "exponent, with schedule=poly", p2p_method_options, schedule.power)
 #define P2PI_OPTIONS_SCHEDULE P2PI_SCHEDULE("const", "")
 #define P2PI_OPTIONS_AUTO_SCHEDULE P2PI_SCHEDULE("auto", "|auto")
 #define P2PI_CLIP                                                                                                    \
-    P2PI_REAL("clip", "0", "0", NULL, "largest norm of a gradient; 0: any", p2p_method_options, clip),               \
-        P2PI_REAL("clip-value", "0", "0", NULL, "largest entry of a gradient; 0: any", p2p_method_options,           \
-                  clip_value)
+    P2PI_REAL("clip", "0", "0", NULL, "clip gradients to this norm; 0: no clipping", p2p_method_options, clip),      \
+        P2PI_REAL("clip-value", "0", "0", NULL, "clip gradient entries to this magnitude; 0: no clipping",           \
+                  p2p_method_options, clip_value)
 
 static inline bool
 p2pi_schedule_is_constant(const p2p_step_schedule *self)

@@ -22,7 +22,8 @@ p2pi_restart_start(p2pi_restart *self, p2p_context *m, p2p_duals *duals)
     if (self->every == P2P_AUTO_INT)
         self->every = helps(m) ? USUAL : 0;
     if (self->every == 1 || self->every == 2)
-        return p2p_fail(P2P_EINVAL, "method \"%s\": restart=%d spirals outwards: expected 0, or at least 3 rounds",
+        return p2p_fail(P2P_EINVAL,
+                        "method \"%s\": restart=%d makes the iterates diverge: expected 0, or at least 3 rounds",
                         m->setting->method, (int)self->every);
     self->duals = duals;
     if (self->every == 0)

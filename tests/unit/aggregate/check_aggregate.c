@@ -97,12 +97,14 @@ static const struct {
     { "trimmed-mean:g=1", P2P_EPARSE, "unknown option \"g\"; allowed: f" },
     { "trimmed-mean:f=-1", P2P_EINVAL, "f=-1: expected an integer from 0 to 1000000" },
     { "trimmed-mean:f=2", P2P_EINVAL,
-      "aggregator \"trimmed-mean:f=2\": 4 vectors with own, trimmed-mean with f=2 "
+      "aggregator \"trimmed-mean:f=2\": got 4 vectors including the local one, but trimmed-mean with f=2 "
       "needs at least 5 (breakdown point 1/2)" },
-    { "bridge-t:f=2", P2P_EINVAL, "3 neighbours, bridge-t with f=2 needs at least 5 (breakdown point 1/2 of the" },
-    { "nnm", P2P_EPARSE, "nnm works before a rule: write nnm|RULE, as in nnm|median" },
-    { "median|mean", P2P_EPARSE, "median is a rule and must come last" },
-    { "nnm|nnm|nnm|nnm|median", P2P_EPARSE, "more than 4 members" },
+    { "bridge-t:f=2", P2P_EINVAL,
+      "got 3 neighbours, but bridge-t with f=2 needs at least 5 (breakdown point 1/2 of the" },
+    { "nnm", P2P_EPARSE,
+      "nnm is a pre-aggregator, so an aggregator must follow it: write nnm|AGGREGATOR, as in nnm|median" },
+    { "median|mean", P2P_EPARSE, "median must come last" },
+    { "nnm|nnm|nnm|nnm|median", P2P_EPARSE, "more than 4 aggregators" },
     { "nnm|", P2P_EPARSE, "aggregator \"\": unknown" },
     { "bucketing|gts", P2P_EINVAL, "gts needs the node's own vector, and there is none" },
     { "geomed:nu=0", P2P_EINVAL, "nu=0: expected a number" },
@@ -125,8 +127,9 @@ START_TEST(a_search_through_too_many_choices_is_refused)
 
     ck_ok(p2p_aggregator_new(&rule, "mda:f=9", 19, 2, P2P_F64));
     p2p_aggregator_destroy(&rule);
-    ck_fails(p2p_aggregator_new(&rule, "mda:f=12", 29, 2, P2P_F64), P2P_EINVAL,
-             "aggregator \"mda:f=12\": f=12 of 30 vectors leaves 8.65e+07 choices to try: expected at most 400000");
+    ck_fails(
+        p2p_aggregator_new(&rule, "mda:f=12", 29, 2, P2P_F64), P2P_EINVAL,
+        "aggregator \"mda:f=12\": f=12 of 30 vectors requires searching 8.65e+07 subsets: expected at most 400000");
 }
 END_TEST
 
@@ -143,19 +146,19 @@ START_TEST(wrong_calls_are_refused)
     ck_fails(p2p_aggregator_apply(rule, view(one, 2), 2, vectors, NULL, out), P2P_EINVAL,
              "2 vectors: opened for at most 1");
     ck_fails(p2p_aggregator_apply(rule, view(one, 1), 1, vectors, NULL, out), P2P_EINVAL,
-             "own and result must have 2");
+             "the local vector and the result must have 2");
     ck_fails(p2p_aggregator_apply(rule, view(one, 2), 1, vectors, NULL, longer), P2P_EINVAL,
-             "own and result must have 2");
+             "the local vector and the result must have 2");
     ck_fails(p2p_aggregator_apply(rule, view(one, 2), 1, &floats, NULL, out), P2P_EINVAL,
              "vector 0 has 2 entries of f32");
     ck_fails(p2p_aggregator_apply(rule, view(one, 2), 1, vectors, heavy, out), P2P_EINVAL, "the weights sum to 1.1");
     ck_fails(p2p_aggregator_apply(rule, view(one, 2), 1, vectors, negative, out), P2P_EINVAL, "weight 0 is 1.5");
     ck_fails(p2p_aggregator_apply(rule, view(nan, 2), 1, vectors, NULL, out), P2P_EINVAL,
-             "entry 1 of the own vector is nan");
+             "entry 1 of the local vector is nan");
     ck_fails(p2p_aggregator_apply(rule, view(NULL, 2), 0, NULL, NULL, out), P2P_EINVAL, "there is no vector");
     ck_fails(p2p_aggregator_apply(rule, view(NULL, 2), 1, vectors + 1, NULL, out), P2P_ENOTSUP,
-             "all vectors were refused");
-    ck_fails(p2p_aggregator_apply(rule, view(NULL, 2), 1, vectors, light, out), P2P_ENOTSUP, "has weight 0");
+             "all vectors were rejected");
+    ck_fails(p2p_aggregator_apply(rule, view(NULL, 2), 1, vectors, light, out), P2P_ENOTSUP, "have weight 0");
     ck_assert_double_eq(z[0], 7);
     p2p_aggregator_destroy(&rule);
 }

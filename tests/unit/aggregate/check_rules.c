@@ -178,7 +178,7 @@ START_TEST(what_is_no_number_is_refused_and_its_sender_named)
                 ck_assert(isfinite(z[i]));
         else
             ck_assert_msg(cloud_distance(dim, z, without) <= tolerance(type), "%s, %zu", spec, dim);
-        ck_fails(p2p_aggregator_apply(rule, c.row[gone], 1, c.row, NULL, out), P2P_EINVAL, "of the own vector is");
+        ck_fails(p2p_aggregator_apply(rule, c.row[gone], 1, c.row, NULL, out), P2P_EINVAL, "of the local vector is");
         p2p_aggregator_destroy(&rule);
         free(out.data);
         cloud_free(&c);
@@ -353,7 +353,8 @@ START_TEST(a_rule_of_a_program_fails_by_a_result_that_is_not_finite)
 
     ck_ok(p2p_aggregator_register(&table));
     ck_ok(p2p_aggregator_new(&rule, "choosy", 1, 1, P2P_F64));
-    ck_fails(p2p_aggregator_apply(rule, x, 1, &x, NULL, z), P2P_EUSER, "has no finite result: a negative entry");
+    ck_fails(p2p_aggregator_apply(rule, x, 1, &x, NULL, z), P2P_EUSER,
+             "produced a result that is not finite: a negative entry");
     ck_assert(result == 7);
     entry = 2;
     ck_ok(p2p_aggregator_apply(rule, x, 1, &x, NULL, z));

@@ -368,11 +368,11 @@ START_TEST(false_tables_are_refused)
         { "\x06\x01\xFF\x0F\x00\x00\x00\x01\x00", 9, "add up" },
         { "\x06\x01\x00\x10\x00\x00\x00\x00\x00", 9, "do not end" },
         { "\x06\x01\x00\x10\x01\x00\x00\x01\x00\x00\x00", 11, "do not end" },
-        { "\x07\xF3", 2, "not the trits" },
+        { "\x07\xF3", 2, "trit bytes do not match" },
         { "\x07", 1, "truncated" },
-        { "\x08\x01\xFF", 3, "not the trits" },
+        { "\x08\x01\xFF", 3, "trit bytes do not match" },
         { "\x08\x02\x79\x79", 4, "malformed" },
-        { "\x07\x00", 2, "not the trits" },
+        { "\x07\x00", 2, "trit bytes do not match" },
     };
     const uint8_t *at = (const uint8_t *)bad[_i].bytes;
 

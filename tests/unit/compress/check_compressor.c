@@ -306,8 +306,8 @@ START_TEST(numbers_that_do_not_fit_are_refused)
         double entry;
         const char *why;
     } cases[] = {
-        { "topk:k=2,vt=f16", 1e5, "value 100000 does not fit the wire format f16" },
-        { "identity:vt=f32", 1e39, "value 1e+39 does not fit the wire format f32" },
+        { "topk:k=2,vt=f16", 1e5, "value 100000 does not fit the floating-point wire format f16" },
+        { "identity:vt=f32", 1e39, "value 1e+39 does not fit the floating-point wire format f32" },
         { "qsgd:vt=f16", 65504, "does not fit a scale in f16" },
         { "qsgd", 1.7e308, "does not fit a scale in f64" },
         /* a third of the largest number, three times over, is infinite */

@@ -66,7 +66,7 @@ START_TEST(choices_are_of_layers_that_there_are)
     static const char *const refused[][2] = { { "2=sign", "layers from 0 to 1" },
                                               { "0", "expected LAYER" },
                                               { "x=sign", "layers from 0 to 1" },
-                                              { "0=ef14(sign)", "memory goes outside" },
+                                              { "0=ef14(sign)", "put the memory outside" },
                                               { "0=sing", "sing" } };
     const p2p_shape shape = { 100, P2P_F64, 1 };
     char spec[128];

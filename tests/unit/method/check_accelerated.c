@@ -38,7 +38,7 @@ START_TEST(it_needs_mu)
 {
     trial_open(&t, "ring", N, "quadratic:dim=4", P2P_F64, 1);
     t.convexity = 0;
-    ck_fails(trial_start(&t, "opapc", "identity"), P2P_EINVAL, "give mu");
+    ck_fails(trial_start(&t, "opapc", "identity"), P2P_EINVAL, "set mu explicitly");
     ck_ok(trial_start(&t, "opapc:mu=0.1", "identity"));
     trial_close(&t);
 }

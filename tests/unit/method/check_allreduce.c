@@ -195,11 +195,11 @@ START_TEST(what_does_not_add_is_refused)
     static const struct {
         const char *topology, *compressor, *why;
     } rows[] = {
-        { "torus:rows=2,cols=4", "identity", "needs topology ring, star or complete" },
-        { "path", "identity", "needs topology ring, star or complete" },
-        { "ring", "topk", "its messages do not add up" },
-        { "star", "qsgd", "its messages do not add up" },
-        { "complete", "powersgd:vt=f16", "its messages do not add up" },
+        { "torus:rows=2,cols=4", "identity", "needs a static ring, star or complete topology" },
+        { "path", "identity", "needs a static ring, star or complete topology" },
+        { "ring", "topk", "its messages are not all-reducible" },
+        { "star", "qsgd", "its messages are not all-reducible" },
+        { "complete", "powersgd:vt=f16", "its messages are not all-reducible" },
     };
 
     trial_open(&t, rows[_i].topology, 8, "quadratic:dim=60", P2P_F64, 3);

@@ -64,7 +64,7 @@ START_TEST(bad_messages_are_refused)
     ck_assert_int_eq(lockstep_hand(a, 0, 0, long_one, messages[0].len), P2P_EPROTO);
     free(long_one);
     ck_ok(lockstep_hand(a, 0, 0, messages[0].bytes, messages[0].len));
-    ck_fails(lockstep_hand(a, 0, 0, messages[0].bytes, messages[0].len), P2P_EPROTO, "came twice");
+    ck_fails(lockstep_hand(a, 0, 0, messages[0].bytes, messages[0].len), P2P_EPROTO, "arrived twice");
 }
 END_TEST
 
@@ -228,7 +228,7 @@ START_TEST(a_node_with_too_few_neighbours_for_its_rule_is_named)
     trial_open(&t, "star", 4, "quadratic:dim=6", P2P_F64, 1);
     t.aggregator = "bridge-t:f=1";
     ck_fails(trial_start(&t, "dgd", "identity"), P2P_EINVAL,
-             "node 1: aggregator \"bridge-t\": 1 neighbour, bridge-t with f=1 needs at least 3");
+             "node 1: aggregator \"bridge-t\": got 1 neighbour, but bridge-t with f=1 needs at least 3");
 }
 END_TEST
 

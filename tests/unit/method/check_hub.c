@@ -403,10 +403,10 @@ END_TEST
 static const struct {
     const char *topology, *method, *compressor, *says;
 } refused[] = {
-    { "ring", "marina", "randk:k=4", "needs a root" },
+    { "ring", "marina", "randk:k=4", "needs a parameter server" },
     { "star", "marina", "topk:k=4", "is not unbiased" },
     { "star", "dasha", "topk:k=4", "is not unbiased" },
-    { "star", "dasha-sync-mvr", "randk:k=4", "needs a problem with rows" },
+    { "star", "dasha-sync-mvr", "randk:k=4", "requires a problem with data samples" },
     { "star", "clag", "randk:k=4", "is not contractive" },
     { "star", "lag", "topk:k=4", "needs uncompressed vectors" },
     { "star", "artemis:down=topk:k=4", "qinf:bits=4", "down=topk:k=4 is not unbiased" },
@@ -416,7 +416,7 @@ static const struct {
     { "star", "marina:p=0", "randk:k=4", "p=0: expected" },
     { "star", "clag:zeta=-1", "topk:k=4", "zeta=-1: expected" },
     { "star", "3pcv2:q=topk:k=4", "topk:k=4", "q=topk:k=4 is not unbiased" },
-    { "complete", "cafe-s", "topk:k=4", "needs one node as a guide" },
+    { "complete", "cafe-s", "topk:k=4", "requires a single server to act as the guide" },
     { "complete", "rand-mcm", "qinf:bits=4", "expected topology star" },
     { "star", "compressed-scaffnew:s=9", "auto", "s=9: expected 2 to 8" },
     { "star", "diana+", "topk:k=4", "is not unbiased" },
@@ -432,7 +432,7 @@ static const struct {
     { "star", "newton-3pc:option=3", "topk:k=4", "option=3: expected" },
     { "star", "newton-3pc", "randk:k=4", "is not contractive" },
     { "star", "newton-bag", "topk:k=4", "needs uncompressed vectors" },
-    { "star", "newton-3pc:option=1,mu=0", "topk:k=4", "needs mu above 0" },
+    { "star", "newton-3pc:option=1,mu=0", "topk:k=4", "requires mu above 0" },
     { "star", "neolithic:passes=7", "topk:k=4", "passes=7: expected" },
     { "star", "adacgd:levels=topk:k=8", "topk:k=4", "level 2 costs less" },
 };

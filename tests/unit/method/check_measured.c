@@ -267,7 +267,7 @@ START_TEST(random_gradients_need_a_step_size)
     model.noise = 0.5;
     open_swarm("ring", 3, P2P_F64);
     start(_i, 1, 1);
-    ck_fails(lockstep_round(&t.swarm, 0), P2P_EINVAL, "two gradients at one point differ");
+    ck_fails(lockstep_round(&t.swarm, 0), P2P_EINVAL, "two gradients at the same point differ");
 }
 END_TEST
 

@@ -31,9 +31,9 @@ START_TEST(bad_settings_are_refused)
         { "cold:step=nan", "identity", "step=nan: expected", P2P_EINVAL },
         { "cold:step=inf", "identity", "step=inf: expected", P2P_EINVAL },
         { "cold:gossip=0", "identity", "gossip=0: expected", P2P_EINVAL },
-        { "cold:gossip=0.8", "identity", "gossip=0.8: expected a number from 0 (excluded) to 1/beta = 0.75",
+        { "cold:gossip=0.8", "identity", "gossip=0.8: expected a number above 0 and at most 1/beta = 0.75",
           P2P_EINVAL },
-        { "cold:gossip=0.3,dual=0.4", "identity", "dual=0.4: expected a number from 0 (excluded) to gossip = 0.3",
+        { "cold:gossip=0.3,dual=0.4", "identity", "dual=0.4: expected a number above 0 and at most gossip = 0.3",
           P2P_EINVAL },
         { "cold", "no-such", "compressor \"no-such\"", P2P_EPARSE },
         { "cold", "binary", "compressor \"binary\" needs a scale from the method", P2P_ENOTSUP },
@@ -52,7 +52,7 @@ START_TEST(bad_settings_are_refused)
         { "dyna-cold:gossip=0.2,dual=0.3", "binary", "dual=0.3: expected", P2P_EINVAL },
         { "lead:gossip=1.5", "qinf", "gossip=1.5: expected a number from 0 to 1 (0 excluded)", P2P_EINVAL },
         { "lead:alpha=0", "qinf", "alpha=0: expected", P2P_EINVAL },
-        { "lead", "topk:k=2", "gossip=auto is for unbiased compressors", P2P_ENOTSUP },
+        { "lead", "topk:k=2", "gossip=auto requires an unbiased compressor", P2P_ENOTSUP },
         { "dgd", "topk:k=2", "method \"dgd\" needs uncompressed vectors, but compressor \"topk:k=2\"", P2P_ENOTSUP },
         { "nids", "sign", "method \"nids\" needs uncompressed vectors", P2P_ENOTSUP },
         { "extra", "qinf", "method \"extra\" needs uncompressed vectors", P2P_ENOTSUP },
@@ -62,8 +62,7 @@ START_TEST(bad_settings_are_refused)
         { "dgd:local=0", "identity", "local=0: expected", P2P_EINVAL },
         { "dgd:order=abc", "identity", "order=abc: expected one of cta|atc", P2P_EINVAL },
         { "squarm:momentum=1", "identity", "momentum=1: expected", P2P_EINVAL },
-        { "choco-gossip:gossip=1", "identity", "gossip=1: expected a number from 0 (excluded) to 1/beta",
-          P2P_EINVAL },
+        { "choco-gossip:gossip=1", "identity", "gossip=1: expected a number above 0 and at most 1/beta", P2P_EINVAL },
     };
 
     ck_fails(trial_start(&t, rows[_i].method, rows[_i].compressor), rows[_i].status, rows[_i].message);

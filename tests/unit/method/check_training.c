@@ -37,7 +37,7 @@ START_TEST(a2sgd_tells_how_far_models_are_apart)
     ck_ok(lockstep_rounds(&t.swarm, 0, 29));
     ck_assert_ptr_null(p2pi_engine_warning(t.swarm.engines[0]));
     ck_ok(lockstep_round(&t.swarm, 29));
-    ck_assert_ptr_nonnull(strstr(p2pi_engine_warning(t.swarm.engines[0]), "apart after 30 rounds"));
+    ck_assert_ptr_nonnull(strstr(p2pi_engine_warning(t.swarm.engines[0]), "of their mean after 30 rounds"));
     trial_close(&t);
 }
 END_TEST
@@ -440,37 +440,39 @@ END_TEST
 static const struct {
     const char *topology, *method, *compressor, *says;
 } refused[] = {
-    { "ring", "clan", "auto", "needs a root" },
-    { "ring", "sgd:up=topk:k=4", "auto", "do not add up" },
-    { "ring", "scaffold", "auto", "needs a root" },
+    { "ring", "clan", "auto", "needs a parameter server" },
+    { "ring", "sgd:up=topk:k=4", "auto", "not all-reducible" },
+    { "ring", "scaffold", "auto", "needs a parameter server" },
     { "star", "scaffnew", "topk:k=4", "needs uncompressed vectors" },
     { "star", "fo-sgd", "topk:k=4", "compresses in its own way" },
     { "star", "dgc", "topk:k=4", "compresses in its own way" },
     { "star", "variance", "auto", "needs a problem with samples" },
     { "star", "a2sgd", "topk:k=4", "compresses in its own way" },
-    { "star", "compose:collective=majority,source=gate", "auto", "votes have no memory" },
-    { "star", "compose:collective=majority", "topk:k=4", "votes are one bit per entry" },
-    { "star", "compose:collective=hub-model,source=delta", "auto", "the root updates the model" },
+    { "star", "compose:collective=majority,source=gate", "auto", "voting does not support error memory" },
+    { "star", "compose:collective=majority", "topk:k=4", "voting sends one bit per entry" },
+    { "star", "compose:collective=hub-model,source=delta", "auto", "the server updates the model" },
     { "star", "compose:collective=all-reduce,part=2", "auto", "part=2 needs collective=hub" },
-    { "ring", "compose:part=2", "auto", "needs a root" },
+    { "ring", "compose:part=2", "auto", "needs a parameter server" },
     { "star", "compose:part=6", "auto", "part=6: expected 0 (all), or 1 to 5 nodes" },
-    { "star", "compose:estimator=shift,ef=yes", "auto", "goes neither with ef=yes" },
-    { "star", "compose:estimator=shift,collective=all-reduce,up=powersgd:rank=1", "auto", "without a memory" },
+    { "star", "compose:estimator=shift,ef=yes", "auto", "cannot be combined with ef=yes" },
+    { "star", "compose:estimator=shift,collective=all-reduce,up=powersgd:rank=1", "auto", "without memory" },
     { "star", "compose:tau=2", "auto", "tau=2 does nothing with source=gradient: expected source=delta|gate" },
     { "star", "compose:source=global-momentum,optimiser=adam", "auto", "optimiser=adam does nothing" },
     { "star", "sgd:step=0.1,ef=no,ef-rescale=yes", "auto", "ef-rescale=1 does nothing with ef=no" },
     { "star", "adam:schedule=inv,total=9", "auto", "total=9 does nothing with schedule=inv" },
     { "star", "diana:optimiser=(sgd:beta=0.5)", "auto", "beta=0.5 does nothing with optimiser=sgd" },
-    { "star", "clan:up=topk:k=4", "randk:k=4", "up=topk:k=4, and compressor \"randk:k=4\": expected one of them" },
-    { "star", "clan:up=topk:k=4", "identity", "up=topk:k=4, and compressor \"identity\": expected one of them" },
+    { "star", "clan:up=topk:k=4", "randk:k=4",
+      "both up=topk:k=4 and compressor \"randk:k=4\" are set: expected only one of them" },
+    { "star", "clan:up=topk:k=4", "identity",
+      "both up=topk:k=4 and compressor \"identity\" are set: expected only one of them" },
     { "star", "diloco:inner=(sgd:beta=0.5)", "auto", "\"inner\": beta=0.5 does nothing" },
     { "star", "diloco:outer=(sgd:schedule=inv)", "auto", "schedule" },
     { "star", "streaming-diloco:tau=2,overlap=3", "auto", "overlap=3: expected at most tau=2" },
     { "star", "streaming-diloco:fragments=11,overlap=2", "auto", "22 pieces: expected at most 20" },
     { "ring", "noloco", "sign", "identity" },
     { "star", "local-sgd:tau=0", "auto", "tau=0: expected" },
-    { "erdos-renyi:p=0.9", "powersgd", "auto", "needs topology ring, star or complete" },
-    { "star", "powersgd", "topk:k=4", "do not add up" },
+    { "erdos-renyi:p=0.9", "powersgd", "auto", "needs a static ring, star or complete topology" },
+    { "star", "powersgd", "topk:k=4", "not all-reducible" },
     { "star", "sgd:step=0", "auto", "step=0: expected" },
     { "star", "heavy-ball:beta=1", "auto", "beta=1: expected" },
     { "star", "adam:optimiser=newton", "auto", "newton" },

@@ -512,8 +512,8 @@ START_TEST(attackers_are_parsed)
     ck_fails(p2p_byzantine_nodes("zero@1-", 8, is_byzantine), P2P_EPARSE, "expected nodes, such as 3,5-7");
     ck_fails(p2p_byzantine_nodes("zero@one", 8, is_byzantine), P2P_EPARSE, "expected nodes, such as 3,5-7");
     ck_fails(p2p_byzantine_nodes("zero@99999999999999999999", 8, is_byzantine), P2P_EINVAL,
-             "expected some of 0 to 7");
-    ck_fails(p2p_byzantine_nodes("zero@8", 8, is_byzantine), P2P_EINVAL, "expected some of 0 to 7");
+             "expected nodes from 0 to 7");
+    ck_fails(p2p_byzantine_nodes("zero@8", 8, is_byzantine), P2P_EINVAL, "expected nodes from 0 to 7");
     ck_fails(p2p_byzantine_nodes("zero@5-4", 8, is_byzantine), P2P_EINVAL, "nodes 5 to 4");
     ck_fails(p2p_byzantine_nodes("zero@0-3", 8, is_byzantine), P2P_EINVAL, "4 Byzantine nodes among 8");
 }
@@ -524,7 +524,7 @@ START_TEST(impossible_attacks_are_refused)
     static const struct {
         const char *method, *byzantine, *message;
     } cases[] = {
-        { "method=allreduce", "zero@1", "does not send vectors to neighbours in common rounds" },
+        { "method=allreduce", "zero@1", "does not send vectors to its neighbours in synchronous rounds" },
         { "method=dgd", "label-flip@1", "node 1 has no data with labels" },
         { "method=dgd", "zero", "expected ATTACK@NODES" },
     };

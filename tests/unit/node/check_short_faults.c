@@ -204,7 +204,7 @@ START_TEST(a_restarted_node_keeps_its_momentum)
     p2pi_sim_run_kill(run, 5);
     run_to(1300, without_last);
     ck_assert_double_lt(run_to(1310, without_last), 1e-6);
-    ck_with_log(&out, strstr(out.log, "reduces its momentum") == NULL, "%s", "the safeguard gives a false alarm");
+    ck_with_log(&out, strstr(out.log, "reducing its momentum") == NULL, "%s", "the safeguard gives a false alarm");
 }
 END_TEST
 

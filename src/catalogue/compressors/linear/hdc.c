@@ -131,7 +131,7 @@ hdc_open(p2pi_codec *c, p2pi_arena *arena)
     superposition *w = c->work;
 
     if (o->ratio > o->rows)
-        return p2p_fail(P2P_EINVAL, "compressor \"hdc\": ratio=%lld: expected at most the %lld rows",
+        return p2p_fail(P2P_EINVAL, "compressor \"hdc\": ratio=%lld: expected at most the number of rows, %lld",
                         (long long)o->ratio, (long long)o->rows);
     w->cols = (d - 1) / rows + 1;
     w->ratio = (size_t)o->ratio;
@@ -151,7 +151,8 @@ hdc_open(p2pi_codec *c, p2pi_arena *arena)
 static const p2p_option hdc_options[] = {
     { "rows", P2P_OPT_INT, "16", "1", "4294967295", "rows of the matrix; at most the dimension",
       offsetof(hdc_param, rows) },
-    { "ratio", P2P_OPT_INT, "2", "1", "4294967295", "rows in one sum; at most the rows", offsetof(hdc_param, ratio) },
+    { "ratio", P2P_OPT_INT, "2", "1", "4294967295", "number of rows per sum; at most the number of rows",
+      offsetof(hdc_param, ratio) },
     { "keys", P2P_OPT_CHOICE, "own", "own|shared", NULL, "random signs: different at each node, or shared",
       offsetof(hdc_param, keys) },
     P2PI_OPTION_VT(hdc_param, vt),
@@ -159,7 +160,7 @@ static const p2p_option hdc_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_hdc = {
-    .entry = { "hdc", "rows under random signs, several in one sum", "arXiv:2106.09831", hdc_options,
+    .entry = { "hdc", "sums groups of rows after multiplying them by random signs", "arXiv:2106.09831", hdc_options,
                sizeof(hdc_param) },
     .family = 73,
     .scheme = &p2pi_projection_scheme,

@@ -145,15 +145,16 @@ jl_open(p2pi_codec *c, p2pi_arena *arena)
     return o->kind == SRHT ? p2pi_subset_open(&w->subset, n, m, arena) : P2P_OK;
 }
 
-static const p2p_option jl_options[] = {
-    { "m", P2P_OPT_INT, "16", "1", "4294967295", "reals sent; at most the dimension", offsetof(jl_param, m) },
-    { "kind", P2P_OPT_CHOICE, "rademacher", "rademacher|srht", NULL, "the projection", offsetof(jl_param, kind) },
-    P2PI_OPTION_VT(jl_param, vt),
-    P2PI_OPTIONS_END
-};
+static const p2p_option jl_options[] = { { "m", P2P_OPT_INT, "16", "1", "4294967295",
+                                           "number of values sent; at most the dimension", offsetof(jl_param, m) },
+                                         { "kind", P2P_OPT_CHOICE, "rademacher", "rademacher|srht", NULL,
+                                           "type of projection", offsetof(jl_param, kind) },
+                                         P2PI_OPTION_VT(jl_param, vt),
+                                         P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_jl = {
-    .entry = { "jl", "random projection to m reals", "Johnson, Lindenstrauss 1984", jl_options, sizeof(jl_param) },
+    .entry = { "jl", "random projection to m dimensions", "Johnson, Lindenstrauss 1984", jl_options,
+               sizeof(jl_param) },
     .family = 51,
     .scheme = &p2pi_projection_scheme,
     .open = jl_open,

@@ -121,16 +121,16 @@ void p2pi_low_rank_normals(const p2p_env *env, uint32_t node, uint32_t round, si
       "4",                                                                                                           \
       "1",                                                                                                           \
       "1024",                                                                                                        \
-      "rank; the size of the matrix limits it",                                                                      \
+      "rank, limited by the size of the matrix",                                                                     \
       offsetof(p2pi_low_rank_param, rank) },                                                                         \
     {                                                                                                                \
-        "rows", P2P_OPT_INT, "0", "0", "4294967295", "rows of the matrix; 0: about square",                          \
+        "rows", P2P_OPT_INT, "0", "0", "4294967295", "number of matrix rows; 0: roughly square",                     \
             offsetof(p2pi_low_rank_param, rows)                                                                      \
     }
 #define P2PI_OPTION_MEMORY                                                                                           \
     {                                                                                                                \
         "memory", P2P_OPT_CHOICE, "common", "common|own|none", NULL,                                                 \
-            "error feedback against the common result, the own result, or none",                                     \
+            "error feedback relative to the shared result, the local result, or none",                               \
             offsetof(p2pi_low_rank_param, memory)                                                                    \
     }
 

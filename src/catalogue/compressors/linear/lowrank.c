@@ -180,17 +180,20 @@ static const p2p_option lowrank_options[] = { P2PI_OPTIONS_LOW_RANK, P2PI_OPTION
 
 static const p2p_option greedylore_options[] = {
     P2PI_OPTIONS_LOW_RANK,
-    { "tau", P2P_OPT_INT, "50", "1", "1000000", "rounds between whole matrices", offsetof(lowrank_param, tau) },
-    { "start", P2P_OPT_INT, "0", "0", "1e9", "first rounds without compression", offsetof(lowrank_param, start) },
+    { "tau", P2P_OPT_INT, "50", "1", "1000000", "rounds between uncompressed matrices",
+      offsetof(lowrank_param, tau) },
+    { "start", P2P_OPT_INT, "0", "0", "1e9", "number of initial rounds without compression",
+      offsetof(lowrank_param, start) },
     { "carry", P2P_OPT_CHOICE, "flush", "flush|drop", NULL,
-      "a whole matrix includes the compression error, or discards it", offsetof(lowrank_param, drops) },
+      "whether an uncompressed matrix includes or discards the accumulated compression error",
+      offsetof(lowrank_param, drops) },
     P2PI_OPTION_MEMORY,
     P2PI_OPTION_VT(p2pi_low_rank_param, vt),
     P2PI_OPTIONS_END
 };
 
 const p2pi_compressor_vt p2pi_compressor_lowrank = {
-    .entry = { "lowrank", "the best approximation of low rank", "Eckart, Young 1936", lowrank_options,
+    .entry = { "lowrank", "best low-rank approximation", "Eckart, Young 1936", lowrank_options,
                sizeof(lowrank_param) },
     .family = 43,
     .scheme = &lowrank_scheme,
@@ -199,8 +202,8 @@ const p2pi_compressor_vt p2pi_compressor_lowrank = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_greedylore = {
-    .entry = { "greedylore", "two thin factors, one of kept singular vectors", "arXiv:2507.08784", greedylore_options,
-               sizeof(lowrank_param) },
+    .entry = { "greedylore", "low-rank factorisation in which one factor consists of stored singular vectors",
+               "arXiv:2507.08784", greedylore_options, sizeof(lowrank_param) },
     .family = 42,
     .scheme = &p2pi_low_rank_scheme,
     .open = greedylore_open,

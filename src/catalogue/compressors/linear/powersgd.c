@@ -152,26 +152,26 @@ acpsgd_open(p2pi_codec *c, p2pi_arena *arena)
 static const p2p_option powersgd_options[] = { P2PI_OPTIONS_LOW_RANK, OPTION_WARM, P2PI_OPTION_MEMORY,
                                                P2PI_OPTION_VT(p2pi_low_rank_param, vt), P2PI_OPTIONS_END };
 
-static const p2p_option powersgd_plus_options[] = {
-    P2PI_OPTIONS_LOW_RANK,
-    OPTION_WARM,
-    { "tau", P2P_OPT_INT, "50", "1", "1000000", "rounds between whole matrices", offsetof(powersgd_param, tau) },
-    P2PI_OPTION_MEMORY,
-    P2PI_OPTION_VT(p2pi_low_rank_param, vt),
-    P2PI_OPTIONS_END
-};
+static const p2p_option powersgd_plus_options[] = { P2PI_OPTIONS_LOW_RANK,
+                                                    OPTION_WARM,
+                                                    { "tau", P2P_OPT_INT, "50", "1", "1000000",
+                                                      "rounds between uncompressed matrices",
+                                                      offsetof(powersgd_param, tau) },
+                                                    P2PI_OPTION_MEMORY,
+                                                    P2PI_OPTION_VT(p2pi_low_rank_param, vt),
+                                                    P2PI_OPTIONS_END };
 
 static const p2p_option acpsgd_options[] = { P2PI_OPTIONS_LOW_RANK,
                                              { "first", P2P_OPT_CHOICE, "p", "p|q", NULL,
-                                               "the factor that is renewed in even rounds",
+                                               "the factor that is updated in even rounds",
                                                offsetof(powersgd_param, first) },
                                              P2PI_OPTION_MEMORY,
                                              P2PI_OPTION_VT(p2pi_low_rank_param, vt),
                                              P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_powersgd = {
-    .entry = { "powersgd", "two thin factors, by a step of power iteration", "arXiv:1905.13727", powersgd_options,
-               sizeof(powersgd_param) },
+    .entry = { "powersgd", "low-rank factorisation by one step of power iteration", "arXiv:1905.13727",
+               powersgd_options, sizeof(powersgd_param) },
     .family = 40,
     .scheme = &p2pi_low_rank_scheme,
     .open = powersgd_open,
@@ -180,7 +180,7 @@ const p2pi_compressor_vt p2pi_compressor_powersgd = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_powersgd_plus = {
-    .entry = { "powersgd+", "powersgd, with the whole matrix every tau rounds", "arXiv:2509.11254",
+    .entry = { "powersgd+", "powersgd that sends the uncompressed matrix every tau rounds", "arXiv:2509.11254",
                powersgd_plus_options, sizeof(powersgd_param) },
     .family = 40,
     .scheme = &p2pi_low_rank_scheme,
@@ -190,8 +190,8 @@ const p2pi_compressor_vt p2pi_compressor_powersgd_plus = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_acpsgd = {
-    .entry = { "acpsgd", "two thin factors, one of them renewed in turn", "arXiv:2306.08881", acpsgd_options,
-               sizeof(powersgd_param) },
+    .entry = { "acpsgd", "low-rank factorisation whose two factors are updated alternately", "arXiv:2306.08881",
+               acpsgd_options, sizeof(powersgd_param) },
     .family = 41,
     .scheme = &p2pi_low_rank_scheme,
     .open = acpsgd_open,

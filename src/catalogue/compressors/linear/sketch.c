@@ -198,12 +198,14 @@ static p2p_status
 check_options(const sketch *w, const sketch_param *o)
 {
     if (o->second && w->k == 0)
-        return p2p_fail(P2P_EINVAL, "compressor \"sketch\": second=1 sends the heavy hitters' values: write k= too");
+        return p2p_fail(
+            P2P_EINVAL,
+            "compressor \"sketch\": second=1 sends the values of the heavy hitters, so it also requires k=");
     if (o->second && o->memory)
-        return p2p_fail(P2P_EINVAL,
-                        "compressor \"sketch\": second=1 or memory=1: the memory of a sketch has no exact values");
+        return p2p_fail(P2P_EINVAL, "compressor \"sketch\": second=1 and memory=1 cannot be combined, because the "
+                                    "memory of a sketch does not hold exact values");
     if (o->momentum > 0 && !o->memory)
-        return p2p_fail(P2P_EINVAL, "compressor \"sketch\": momentum belongs to memory=1");
+        return p2p_fail(P2P_EINVAL, "compressor \"sketch\": momentum requires memory=1");
     return P2P_OK;
 }
 
@@ -259,10 +261,10 @@ sketch_open(p2pi_codec *c, p2pi_arena *arena)
 }
 
 static const p2p_option sketch_options[] = {
-    { "rows", P2P_OPT_INT, "5", "1", "64", "hash functions", offsetof(sketch_param, rows) },
+    { "rows", P2P_OPT_INT, "5", "1", "64", "number of hash functions", offsetof(sketch_param, rows) },
     { "cols", P2P_OPT_COUNT, "1%", "1", "100%", "cells per hash function: a count, or a percentage of the dimension",
       offsetof(sketch_param, cols) },
-    { "k", P2P_OPT_COUNT, "1%", "0", "100%", "heavy hitters kept; 0: all entries, by means",
+    { "k", P2P_OPT_COUNT, "1%", "0", "100%", "number of heavy hitters kept; 0: estimate all entries by their means",
       offsetof(sketch_param, k) },
     { "second", P2P_OPT_BOOL, "0", NULL, NULL, "send the exact values of the heavy hitters too",
       offsetof(sketch_param, second) },
@@ -273,7 +275,7 @@ static const p2p_option sketch_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_sketch = {
-    .entry = { "sketch", "count sketch: sums of entries under random signs", "arXiv:1903.04488", sketch_options,
+    .entry = { "sketch", "count sketch: hashed sums of entries with random signs", "arXiv:1903.04488", sketch_options,
                sizeof(sketch_param) },
     .family = 50,
     .scheme = &p2pi_projection_scheme,

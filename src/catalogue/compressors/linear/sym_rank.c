@@ -36,7 +36,7 @@ decompose(spectrum *self)
 {
     if (p2pi_dense_eigenvectors(self->side, self->matrix, self->value, self->work, self->lwork))
         return P2P_OK;
-    return p2p_fail(P2P_EDIVERGED, "compressor: the eigenvalues of a %zu x %zu matrix were not found", self->side,
+    return p2p_fail(P2P_EDIVERGED, "compressor: could not compute the eigenvalues of a %zu x %zu matrix", self->side,
                     self->side);
 }
 
@@ -127,13 +127,13 @@ sym_rank_open(p2pi_codec *c, p2pi_arena *arena)
 static const p2pi_scheme sym_rank_scheme = { .encode = sym_rank_encode, .decode = sym_rank_decode };
 
 static const p2p_option sym_rank_options[] = { { "rank", P2P_OPT_INT, "1", "1", "1024",
-                                                 "eigenvectors sent; at most the rows of the matrix",
+                                                 "number of eigenvectors sent; at most the number of matrix rows",
                                                  offsetof(sym_rank_param, rank) },
                                                P2PI_OPTION_VT(sym_rank_param, vt),
                                                P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_sym_rank = {
-    .entry = { "sym-rank", "the largest eigenvectors of a symmetric matrix", "arXiv:2106.02969", sym_rank_options,
+    .entry = { "sym-rank", "the leading eigenvectors of a symmetric matrix", "arXiv:2106.02969", sym_rank_options,
                sizeof(sym_rank_param) },
     .family = 44,
     .scheme = &sym_rank_scheme,

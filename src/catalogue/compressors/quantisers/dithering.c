@@ -76,7 +76,7 @@ static const p2pi_quantiser_vt dithering_quantiser = {
 
 #define OPTION_LEVELS                                                                                                \
     {                                                                                                                \
-        "levels", P2P_OPT_INT, "8", "1", "63", "levels above 0", offsetof(dithering_param, levels)                   \
+        "levels", P2P_OPT_INT, "8", "1", "63", "number of levels above 0", offsetof(dithering_param, levels)         \
     }
 
 static const p2p_option ndither_options[] = { OPTION_LEVELS,
@@ -98,16 +98,16 @@ static const p2p_option edither_options[] = { OPTION_LEVELS,
                                               P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_ndither = {
-    .entry = { "ndither", "natural dithering: powers of two under a norm", "arXiv:1905.10988", ndither_options,
-               sizeof(dithering_param) },
+    .entry = { "ndither", "natural dithering: rounds to powers of two, relative to a norm", "arXiv:1905.10988",
+               ndither_options, sizeof(dithering_param) },
     .family = 26,
     .quantiser = &dithering_quantiser,
     .work = sizeof(p2pi_ladder),
 };
 
 const p2pi_compressor_vt p2pi_compressor_edither = {
-    .entry = { "edither", "exponential dithering: powers of a base under a norm", "arXiv:2002.12410", edither_options,
-               sizeof(dithering_param) },
+    .entry = { "edither", "exponential dithering: rounds to powers of a base, relative to a norm", "arXiv:2002.12410",
+               edither_options, sizeof(dithering_param) },
     .family = 27,
     .quantiser = &dithering_quantiser,
     .work = sizeof(p2pi_ladder),

@@ -43,7 +43,8 @@ fosgd_open(p2pi_quantiser *self)
     self->largest = 1;
     self->needs_scale = o->mode == MODE_ABS;
     if (o->mode == MODE_ABS && o->vt != 0)
-        return p2p_fail(P2P_EINVAL, "compressor \"fosgd\": vt needs a scale in the message: mode=abs sends none");
+        return p2p_fail(P2P_EINVAL,
+                        "compressor \"fosgd\": vt sets the format of the scale, but mode=abs does not send a scale");
     self->constants.traits = P2P_RANDOM;
     if (o->mode == MODE_MAX)
         p2pi_unbiased(&self->constants, (double)n - 1);
@@ -128,7 +129,8 @@ static const p2pi_quantiser_vt fosgd_quantiser = {
 static const p2p_option fosgd_options[] = {
     { "mode", P2P_OPT_CHOICE, "max", "max|rel|abs", NULL, "dither level: largest, relative to the norm, or given",
       offsetof(fosgd_param, mode) },
-    { "c", P2P_OPT_REAL, "3", "(0", "100", "factor of the level with mode=rel and abs", offsetof(fosgd_param, c) },
+    { "c", P2P_OPT_REAL, "3", "(0", "100", "multiplier of the dither level, with mode=rel or mode=abs",
+      offsetof(fosgd_param, c) },
     P2PI_OPTION_CODE(fosgd_param, code),
     P2PI_OPTION_DITHER(fosgd_param, dither),
     P2PI_OPTION_VT(fosgd_param, vt),

@@ -53,7 +53,8 @@ fp_open(p2pi_quantiser *self)
     const p2pi_small_float *f = format_of(self);
 
     if (o->scale == SCALE_NONE && o->vt != 0)
-        return p2p_fail(P2P_EINVAL, "compressor \"fp\": vt needs a scale in the message: scale=none sends none");
+        return p2p_fail(P2P_EINVAL,
+                        "compressor \"fp\": vt sets the format of the scale, but scale=none does not send a scale");
     self->params = 1;
     self->param_value[0] = (uint32_t)o->type;
     self->largest = (UINT32_C(2) << (f->exponent_bits + f->mantissa_bits)) - 1;
@@ -138,11 +139,11 @@ static const p2pi_quantiser_vt fp_quantiser = {
 };
 
 static const p2p_option fp_options[] = {
-    { "type", P2P_OPT_CHOICE, "f16", "f16|bf16|e4m3|e5m2", NULL, "the format", offsetof(fp_param, type) },
+    { "type", P2P_OPT_CHOICE, "f16", "f16|bf16|e4m3|e5m2", NULL, "floating-point format", offsetof(fp_param, type) },
     { "round", P2P_OPT_CHOICE, "near", "near|random", NULL, "rounding; random is unbiased within the range",
       offsetof(fp_param, round) },
-    { "scale", P2P_OPT_CHOICE, "none", "none|max", NULL, "max: the largest magnitude becomes the format's largest",
-      offsetof(fp_param, scale) },
+    { "scale", P2P_OPT_CHOICE, "none", "none|max", NULL,
+      "max: scale the largest magnitude to the largest value of the format", offsetof(fp_param, scale) },
     P2PI_OPTION_CODE(fp_param, code),
     P2PI_OPTION_DITHER(fp_param, dither),
     P2PI_OPTION_VT(fp_param, vt),
@@ -150,7 +151,7 @@ static const p2p_option fp_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_fp = {
-    .entry = { "fp", "floats of 16 or 8 bits", "arXiv:2209.05433", fp_options, sizeof(fp_param) },
+    .entry = { "fp", "16-bit or 8-bit floating-point numbers", "arXiv:2209.05433", fp_options, sizeof(fp_param) },
     .family = 37,
     .quantiser = &fp_quantiser,
 };

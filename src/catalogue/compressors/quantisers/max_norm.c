@@ -193,7 +193,7 @@ static const p2pi_scheme max_norm_scheme = {
           "0",                                                                                                       \
           "0",                                                                                                       \
           "100%",                                                                                                    \
-          "number of random entries, equal at all nodes; 0: all entries",                                            \
+          "number of random entries, the same at all nodes; 0: all entries",                                         \
           offsetof(p2pi_max_norm_param, k) },                                                                        \
         { "scale",                                                                                                   \
           P2P_OPT_BOOL,                                                                                              \

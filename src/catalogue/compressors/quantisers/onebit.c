@@ -95,8 +95,8 @@ static const p2p_option onebit_options[] = { { "columns", P2P_OPT_INT, "0", "0",
                                              P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_onebit = {
-    .entry = { "onebit", "one bit per entry, and the means of both signs", "Interspeech 2014", onebit_options,
-               sizeof(onebit_param) },
+    .entry = { "onebit", "one bit per entry, plus the means of the positive and the negative entries",
+               "Interspeech 2014", onebit_options, sizeof(onebit_param) },
     .family = 21,
     .quantiser = &onebit_quantiser,
 };

@@ -71,7 +71,7 @@ static const p2pi_quantiser_vt round_quantiser = {
 };
 
 static const p2p_option round_options[] = {
-    { "step", P2P_OPT_REAL, "1", "(0", "1e9", "spacing of the grid, as a multiple of the scale of the round",
+    { "step", P2P_OPT_REAL, "1", "(0", "1e9", "grid spacing, as a multiple of the current round's scale",
       offsetof(round_param, step) },
     { "limit", P2P_OPT_INT, "127", "1", "1048576", "largest code", offsetof(round_param, limit) },
     { "round", P2P_OPT_CHOICE, "near", "near|random", NULL, "rounding; random is unbiased within the range",

@@ -30,7 +30,8 @@ sdither_open(p2pi_quantiser *self)
     double d = (double)self->shape.dim, largest = 1.01 * sqrt(d / o->nu) / 2 + 1;
 
     if (o->round == ROUND_NEAR && (o->nu > 1 || self->dither != 24))
-        return p2p_fail(P2P_EINVAL, "compressor \"sdither\": dither, and nu above 1, are for round=random");
+        return p2p_fail(P2P_EINVAL,
+                        "compressor \"sdither\": the option dither and values of nu above 1 require round=random");
     if (largest > most_steps)
         return p2p_fail(P2P_EINVAL, "compressor \"sdither\": nu=%g: expected at least %g for dimension %zu", o->nu,
                         d / (3.9 * most_steps * most_steps), self->shape.dim);

@@ -374,13 +374,15 @@ static const p2pi_quantiser_vt spherical_quantiser = {
 };
 
 static const p2p_option spherical_options[] = {
-    { "block", P2P_OPT_INT, "8", "1", "64", "entries of a block", offsetof(spherical_param, block) },
+    { "block", P2P_OPT_INT, "8", "1", "64", "number of entries per block", offsetof(spherical_param, block) },
     { "alpha", P2P_OPT_REAL, "0.5", "0.05", "1)", "squared error of a block, relative to its squared norm",
       offsetof(spherical_param, alpha) },
-    { "tries", P2P_OPT_INT, "4096", "1", "32768", "candidate directions", offsetof(spherical_param, tries) },
-    { "scale", P2P_OPT_CHOICE, "contractive", "contractive|unbiased", NULL, "class; unbiased sends norms=real",
-      offsetof(spherical_param, scale) },
-    { "norms", P2P_OPT_CHOICE, "log", "log|real|one", NULL, "lengths of blocks: half octaves, reals, or one for all",
+    { "tries", P2P_OPT_INT, "4096", "1", "32768", "number of candidate directions",
+      offsetof(spherical_param, tries) },
+    { "scale", P2P_OPT_CHOICE, "contractive", "contractive|unbiased", NULL,
+      "compressor class; unbiased implies norms=real", offsetof(spherical_param, scale) },
+    { "norms", P2P_OPT_CHOICE, "log", "log|real|one", NULL,
+      "encoding of the block norms: in half octaves, as real numbers, or one norm for all blocks",
       offsetof(spherical_param, norms) },
     P2PI_OPTION_CODE(spherical_param, code),
     P2PI_OPTION_VT(spherical_param, vt),
@@ -388,8 +390,8 @@ static const p2p_option spherical_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_spherical = {
-    .entry = { "spherical", "blocks by the nearest of shared random directions", "arXiv:2010.03246",
-               spherical_options, sizeof(spherical_param) },
+    .entry = { "spherical", "replaces each block with the nearest of a shared set of random directions",
+               "arXiv:2010.03246", spherical_options, sizeof(spherical_param) },
     .family = 29,
     .quantiser = &spherical_quantiser,
     .work = sizeof(sphere),

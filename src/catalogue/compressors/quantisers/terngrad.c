@@ -100,9 +100,9 @@ static const p2pi_quantiser_vt terngrad_quantiser = {
 };
 
 static const p2p_option terngrad_options[] = {
-    { "clip", P2P_OPT_REAL, "0", "0", "100", "cut entries off at this many standard deviations; 0: do not",
+    { "clip", P2P_OPT_REAL, "0", "0", "100", "clip entries at this many standard deviations; 0: no clipping",
       offsetof(terngrad_param, clip) },
-    { "mirror", P2P_OPT_BOOL, "0", NULL, NULL, "dithers 1 - u in the place of u", offsetof(terngrad_param, mirror) },
+    { "mirror", P2P_OPT_BOOL, "0", NULL, NULL, "dither with 1 - u instead of u", offsetof(terngrad_param, mirror) },
     P2PI_OPTION_CODE(terngrad_param, code),
     P2PI_OPTION_DITHER(terngrad_param, dither),
     P2PI_OPTION_VT(terngrad_param, vt),
@@ -110,8 +110,8 @@ static const p2p_option terngrad_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_terngrad = {
-    .entry = { "terngrad", "-1, 0 or 1 times the largest magnitude, at random", "arXiv:1705.07878", terngrad_options,
-               sizeof(terngrad_param) },
+    .entry = { "terngrad", "rounds randomly to -1, 0 or 1 times the largest magnitude", "arXiv:1705.07878",
+               terngrad_options, sizeof(terngrad_param) },
     .family = 22,
     .quantiser = &terngrad_quantiser,
     .work = sizeof(double),

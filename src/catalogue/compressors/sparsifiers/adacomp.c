@@ -104,15 +104,15 @@ adacomp_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size
 static const p2pi_scheme adacomp_scheme = { .encode = adacomp_encode };
 
 static const p2p_option adacomp_options[] = {
-    { "bin", P2P_OPT_INT, "50", "1", "16384", "consecutive entries of a bin", offsetof(adacomp_param, bin) },
+    { "bin", P2P_OPT_INT, "50", "1", "16384", "number of consecutive entries per bin", offsetof(adacomp_param, bin) },
     { "factor", P2P_OPT_REAL, "2", "1", "8", "weight of the new vector in the selection",
       offsetof(adacomp_param, factor) },
     P2PI_OPTIONS_END
 };
 
 const p2pi_compressor_vt p2pi_compressor_adacomp = {
-    .entry = { "adacomp", "the most active entries of each bin, with a memory", "arXiv:1712.02679", adacomp_options,
-               sizeof(adacomp_param) },
+    .entry = { "adacomp", "keeps the most active entries of each bin and accumulates the rest", "arXiv:1712.02679",
+               adacomp_options, sizeof(adacomp_param) },
     .family = 13,
     .scheme = &adacomp_scheme,
     .open = adacomp_open,

@@ -69,7 +69,8 @@ static const p2p_option arand_options[] = { { "scale", P2P_OPT_BOOL, "0", NULL, 
                                             P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_arand = {
-    .entry = { "arand", "one entry, drawn by magnitude", "arXiv:2002.12410", arand_options, sizeof(arand_param) },
+    .entry = { "arand", "keeps one entry, sampled in proportion to its magnitude", "arXiv:2002.12410", arand_options,
+               sizeof(arand_param) },
     .family = 9,
     .sparsifier = &arand_sparsifier,
 };

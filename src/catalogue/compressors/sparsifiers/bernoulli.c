@@ -73,7 +73,7 @@ static const p2pi_sparsifier_vt bernoulli_sparsifier = { .open = bernoulli_open,
 static const p2p_option bernoulli_options[] = {
     { "p", P2P_OPT_REAL, "0.1", "(0", "1", "probability that an entry is kept", offsetof(bernoulli_param, p) },
     { "scale", P2P_OPT_BOOL, "1", NULL, NULL, "divide by p: unbiased", offsetof(bernoulli_param, scale) },
-    { "whole", P2P_OPT_BOOL, "0", NULL, NULL, "keep or drop the whole vector by one draw",
+    { "whole", P2P_OPT_BOOL, "0", NULL, NULL, "keep or drop the whole vector with a single random draw",
       offsetof(bernoulli_param, whole) },
     { "shared", P2P_OPT_BOOL, "0", NULL, NULL, "make the same draws at all nodes",
       offsetof(bernoulli_param, shared) },
@@ -82,7 +82,7 @@ static const p2p_option bernoulli_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_bernoulli = {
-    .entry = { "bernoulli", "keep each entry with one probability", "arXiv:1710.09854", bernoulli_options,
+    .entry = { "bernoulli", "keep each entry with probability p", "arXiv:1710.09854", bernoulli_options,
                sizeof(bernoulli_param) },
     .family = 8,
     .sparsifier = &bernoulli_sparsifier,

@@ -114,7 +114,7 @@ brandk_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
 
 #define OPTION_BLOCK                                                                                                 \
     {                                                                                                                \
-        "block", P2P_OPT_INT, "16", "1", "16777216", "entries of a block", offsetof(block_param, block)              \
+        "block", P2P_OPT_INT, "16", "1", "16777216", "number of entries per block", offsetof(block_param, block)     \
     }
 #define OPTION_KEPT                                                                                                  \
     {                                                                                                                \
@@ -132,7 +132,7 @@ static const p2p_option brandk_options[] = {
     OPTION_BLOCK,
     OPTION_KEPT,
     { "scale", P2P_OPT_BOOL, "1", NULL, NULL, "multiply by blocks/k: unbiased", offsetof(block_param, scale) },
-    { "shared", P2P_OPT_BOOL, "0", NULL, NULL, "the same blocks for all nodes", offsetof(block_param, shared) },
+    { "shared", P2P_OPT_BOOL, "0", NULL, NULL, "select the same blocks at all nodes", offsetof(block_param, shared) },
     P2PI_OPTION_VT(block_param, vt),
     P2PI_OPTIONS_END
 };

@@ -134,7 +134,7 @@ read_support(const p2pi_codec *c, leading *w, const uint8_t *buf)
     const bool has_sparse_head = buf[P2PI_FRAME_FLAGS] == P2PI_FLAG_SPARSE &&
                                  p2pi_varint_read(&at, end, 0, &params) && p2pi_varint_read(&at, end, 0, &scales);
     if (!has_sparse_head || !p2pi_varint_read(&at, end, w->k, &n) || n != w->k)
-        return p2p_fail(P2P_EPROTO, "frame: not a support of %zu entries", w->k);
+        return p2p_fail(P2P_EPROTO, "frame: does not contain a valid support of %zu entries", w->k);
     P2P_TRY(p2pi_index_read(&at, end, w->k, c->shape.dim, w->index));
     return at == end ? P2P_OK : p2p_fail(P2P_EPROTO, "frame: %zu bytes after the support", (size_t)(end - at));
 }
@@ -215,8 +215,8 @@ static const p2p_option clt_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_clt = {
-    .entry = { "clt", "the leader's k largest entries, at all nodes", "arXiv:2104.11125", clt_options,
-               sizeof(clt_param) },
+    .entry = { "clt", "all nodes send the positions of the leader's k largest entries", "arXiv:2104.11125",
+               clt_options, sizeof(clt_param) },
     .family = FAMILY,
     .scheme = &clt_scheme,
     .open = clt_open,

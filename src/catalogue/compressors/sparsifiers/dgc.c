@@ -129,20 +129,20 @@ static const p2pi_sparsifier_vt dgc_sparsifier = { .open = dgc_open, .pick = dgc
 static const p2p_option dgc_options[] = {
     { "k", P2P_OPT_COUNT, "0.1%", "1", "100%", "maximum number or percentage of the entries that are sent",
       offsetof(dgc_param, k) },
-    { "sample", P2P_OPT_COUNT, "1%", "1%", "100%", "size of the sample", offsetof(dgc_param, sample) },
+    { "sample", P2P_OPT_COUNT, "1%", "1%", "100%", "sample size", offsetof(dgc_param, sample) },
     { "upper", P2P_OPT_REAL, "1.3", "1", "100", "multiple of k above which the k largest entries are selected",
       offsetof(dgc_param, upper) },
     { "lower", P2P_OPT_REAL, "0.8", "(0", "1)", "multiple of k below which the threshold is reduced by this factor",
       offsetof(dgc_param, lower) },
-    { "iters", P2P_OPT_INT, "10", "0", "100", "corrections of the threshold", offsetof(dgc_param, iters) },
+    { "iters", P2P_OPT_INT, "10", "0", "100", "number of threshold corrections", offsetof(dgc_param, iters) },
     P2PI_OPTION_INDEX(dgc_param, index),
     P2PI_OPTION_VT(dgc_param, vt),
     P2PI_OPTIONS_END
 };
 
 const p2pi_compressor_vt p2pi_compressor_dgc = {
-    .entry = { "dgc", "about the k largest, by the threshold of a sample", "arXiv:1712.01887", dgc_options,
-               sizeof(dgc_param) },
+    .entry = { "dgc", "keep about the k largest entries, using a threshold estimated from a sample",
+               "arXiv:1712.01887", dgc_options, sizeof(dgc_param) },
     .family = 12,
     .sparsifier = &dgc_sparsifier,
     .work = sizeof(sampling),

@@ -264,13 +264,13 @@ read_head(const logarithms *w, const uint8_t *buf, size_t len, content *m)
     m->width = (unsigned)p2pi_read_uint(&r, 1);
     m->classes.count = (unsigned)p2pi_read_uint(&r, 1);
     if (r.failed)
-        return p2pi_refuse_message("shorter than its head of 18 bytes");
+        return p2pi_refuse_message("shorter than its 18-byte header");
     if (d != w->x.dim || memcmp(&base, &w->base, sizeof base) != 0)
         return p2pi_refuse_message("dimension or base differs from the configuration");
     if (count > d)
         return p2p_fail(P2P_EPROTO, "message: %zu entries of %zu", count, d);
     if (m->least < w->least || m->least > w->most || m->width > VALUE_BITS_MAX || m->classes.count > 4)
-        return p2pi_refuse_message("least exponent, width or classes out of range");
+        return p2pi_refuse_message("minimum exponent, width or classes out of range");
     return P2P_OK;
 }
 
@@ -417,18 +417,18 @@ static const p2pi_scheme fastsgd_scheme = {
 
 static const p2p_option fastsgd_options[] = {
     { "base", P2P_OPT_REAL, "1.5", "(1", "16", "base of the logarithm", offsetof(fastsgd_param, base) },
-    { "tau", P2P_OPT_INT, "auto", "-1000", "1000", "largest exponent that is kept; auto: from the option share",
-      offsetof(fastsgd_param, tau) },
-    { "share", P2P_OPT_COUNT, "1%", "1", "100%", "entries that tau=auto keeps at least",
+    { "tau", P2P_OPT_INT, "auto", "-1000", "1000",
+      "largest exponent that is kept; auto: derived from the option share", offsetof(fastsgd_param, tau) },
+    { "share", P2P_OPT_COUNT, "1%", "1", "100%", "minimum share of the entries that tau=auto keeps",
       offsetof(fastsgd_param, share) },
-    { "keys", P2P_OPT_CHOICE, "auto", "auto|delta|bitmap", NULL, "code of the support",
+    { "keys", P2P_OPT_CHOICE, "auto", "auto|delta|bitmap", NULL, "encoding of the indices",
       offsetof(fastsgd_param, keys) },
     P2PI_OPTIONS_END
 };
 
 const p2pi_compressor_vt p2pi_compressor_fastsgd = {
-    .entry = { "fastsgd", "logarithms of the large entries, gaps in fitted widths", "arXiv:2112.04291",
-               fastsgd_options, sizeof(fastsgd_param) },
+    .entry = { "fastsgd", "sends the logarithms of the large entries, and their index gaps with adaptive bit widths",
+               "arXiv:2112.04291", fastsgd_options, sizeof(fastsgd_param) },
     .family = 72,
     .scheme = &fastsgd_scheme,
     .open = fastsgd_open,

@@ -175,7 +175,7 @@ static const p2p_option blocks_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_mlmc_topk = {
-    .entry = { "mlmc-topk", "one of the blocks of largest entries, at random: unbiased", "arXiv:2507.05508",
+    .entry = { "mlmc-topk", "sorts the entries by magnitude and sends one random block; unbiased", "arXiv:2507.05508",
                blocks_options, sizeof(blocks_param) },
     .family = 70,
     .sparsifier = &blocks_vt,
@@ -274,8 +274,8 @@ static const p2p_option planes_options[] = { { "bits", P2P_OPT_INT, "30", "8", "
                                              P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_mlmc_bits = {
-    .entry = { "mlmc-bits", "one of the bits of every entry, at random: unbiased", "arXiv:2507.05508", planes_options,
-               sizeof(planes_param) },
+    .entry = { "mlmc-bits", "sends one randomly chosen bit of every entry; unbiased", "arXiv:2507.05508",
+               planes_options, sizeof(planes_param) },
     .family = 71,
     .quantiser = &planes_vt,
 };

@@ -66,11 +66,13 @@ permk_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
 
 static const p2pi_sparsifier_vt permk_sparsifier = { .open = permk_open, .pick = permk_pick };
 
-static const p2p_option permk_options[] = { { "part", P2P_OPT_CHOICE, "drawn", "drawn|rank", NULL,
-                                              "section of the permutation: drawn in each round, or fixed by the rank",
-                                              offsetof(permk_param, part) },
-                                            P2PI_OPTION_VT(permk_param, vt),
-                                            P2PI_OPTIONS_END };
+static const p2p_option permk_options[] = {
+    { "part", P2P_OPT_CHOICE, "drawn", "drawn|rank", NULL,
+      "section of the permutation that a node sends: random in each round, or fixed by its rank",
+      offsetof(permk_param, part) },
+    P2PI_OPTION_VT(permk_param, vt),
+    P2PI_OPTIONS_END
+};
 
 const p2pi_compressor_vt p2pi_compressor_permk = {
     .entry = { "permk", "the nodes send disjoint random entries", "arXiv:2110.03300", permk_options,

@@ -132,7 +132,7 @@ static const p2p_option symwanda_options[] = {
     { "sparsity", P2P_OPT_REAL, "0.5", "0", "1)", "fraction of each row that is dropped",
       offsetof(symwanda_param, sparsity) },
     { "score", P2P_OPT_CHOICE, "wanda", "wanda|ria|sym", NULL, "score of an entry", offsetof(symwanda_param, score) },
-    { "rows", P2P_OPT_INT, "0", "0", "4294967295", "rows of the matrix; 0: about square",
+    { "rows", P2P_OPT_INT, "0", "0", "4294967295", "number of matrix rows; 0: roughly square",
       offsetof(symwanda_param, rows) },
     P2PI_OPTION_INDEX(symwanda_param, index),
     P2PI_OPTION_VT(symwanda_param, vt),

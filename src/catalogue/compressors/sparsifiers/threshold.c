@@ -46,7 +46,7 @@ threshold_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
 static const p2pi_sparsifier_vt threshold_sparsifier = { .open = threshold_open, .pick = threshold_pick };
 
 static const p2p_option threshold_options[] = {
-    { "lambda", P2P_OPT_REAL, "1", "(0", NULL, "threshold, as a multiple of the scale of the round",
+    { "lambda", P2P_OPT_REAL, "1", "(0", NULL, "threshold, as a multiple of the current round's scale",
       offsetof(threshold_param, lambda) },
     { "rel", P2P_OPT_REAL, "0", "0", "1", "threshold, as a fraction of the largest magnitude; 0: use lambda",
       offsetof(threshold_param, rel) },

@@ -194,8 +194,8 @@ static const p2p_option vgc_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_vgc = {
-    .entry = { "vgc", "sums of gradients whose sign is certain, as powers of two", "arXiv:1802.06058", vgc_options,
-               sizeof(vgc_param) },
+    .entry = { "vgc", "accumulates gradients until their sign is certain, then sends them as powers of two",
+               "arXiv:1802.06058", vgc_options, sizeof(vgc_param) },
     .family = 14,
     .scheme = &vgc_scheme,
     .open = vgc_open,

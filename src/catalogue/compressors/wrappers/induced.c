@@ -17,7 +17,7 @@ static p2p_status
 check_classes(const p2p_compressor_constants *a, const p2p_compressor_constants *b)
 {
     if ((a->traits | b->traits) & P2P_STATEFUL)
-        return p2p_fail(P2P_EINVAL, "compressor \"induced\": a compressor with memory inside");
+        return p2p_fail(P2P_EINVAL, "compressor \"induced\": cannot wrap a compressor with memory");
     if (!(a->traits & P2P_CONTRACTIVE) || !(b->traits & P2P_UNBIASED))
         return p2p_fail(P2P_EINVAL,
                         "compressor \"induced\": expected a contractive compressor, then an unbiased one, as "

@@ -96,8 +96,9 @@ lhc_open(p2pi_codec *c, p2pi_arena *arena)
 
     w->o = c->part[0].param;
     if ((inner->constants.traits & P2P_STATEFUL) && !(inner->constants.traits & P2P_ADAPTIVE))
-        return p2p_fail(P2P_EINVAL, "compressor \"lhc\": a compressor with memory inside; memory goes outside, as in "
-                                    "ef14(lhc(C))");
+        return p2p_fail(
+            P2P_EINVAL,
+            "compressor \"lhc\": cannot wrap a compressor with memory; put the memory outside, as in ef14(lhc(C))");
     w->lanes = (size_t)w->o->lanes;
     w->integers = w->o->arith == 0 ? c->shape.type == P2P_F32 : w->o->arith == 1;
     p2pi_scratch_vector(c, arena, &w->x);
@@ -237,7 +238,7 @@ read_sketch(p2pi_lhc *w, uint64_t seed, const uint8_t *at, const uint8_t *end, s
     P2P_TRY(p2pi_index_read(&at, end, *count, w->x.dim, w->all));
     P2P_TRY(read_cells(w, p2pi_peel_cells(t), at, end));
     if (p2pi_peeling_order(&w->peeling, t, w->all, *count) > 0)
-        return p2pi_refuse_message("a sketch that its entries cannot be read from");
+        return p2pi_refuse_message("the entries cannot be recovered from the sketch");
     return p2pi_lhc_read_back(w, exponent, 1) == *count ? P2P_OK
                                                         : p2pi_refuse_message("an entry would not be finite");
 }
@@ -302,19 +303,19 @@ static const p2pi_scheme lhc_scheme = {
 };
 
 static const p2p_option lhc_options[] = {
-    { "cells", P2P_OPT_REAL, "1.3", "1", "8", "cells for each entry; entries are read back from 1.23 on",
+    { "cells", P2P_OPT_REAL, "1.3", "1", "8", "cells per entry; recovering the entries requires at least 1.23",
       offsetof(p2pi_lhc_param, cells) },
     { "lanes", P2P_OPT_INT, "1", "1", "1024", "neighbouring entries that share a hash",
       offsetof(p2pi_lhc_param, lanes) },
     { "arith", P2P_OPT_CHOICE, "auto", "auto|int|float", NULL, "type of the cells; auto is int for f32",
       offsetof(p2pi_lhc_param, arith) },
-    { "strict", P2P_OPT_BOOL, "0", NULL, NULL, "a sum that cannot be read back is an error, not estimated",
+    { "strict", P2P_OPT_BOOL, "0", NULL, NULL, "fail instead of estimating when a sum cannot be recovered",
       offsetof(p2pi_lhc_param, strict) },
     P2PI_OPTIONS_END
 };
 
 const p2pi_compressor_vt p2pi_compressor_lhc = {
-    .entry = { "lhc", "lossless sketches of sparse vectors, which can be added", "arXiv:2402.07529", lhc_options,
+    .entry = { "lhc", "lossless, all-reducible sketches of sparse vectors", "arXiv:2402.07529", lhc_options,
                sizeof(p2pi_lhc_param) },
     .family = 74,
     .scheme = &lhc_scheme,

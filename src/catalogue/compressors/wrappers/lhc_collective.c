@@ -207,7 +207,7 @@ read_mean(p2pi_lhc *w, size_t nodes, p2p_vec y)
 
     if (left > 0 && w->o->strict)
         return p2p_fail(P2P_EPROTO,
-                        "collective execution: %zu of %zu entries cannot be read back: more cells are needed", left,
+                        "collective execution: %zu of %zu entries cannot be recovered: more cells are needed", left,
                         w->all_count);
     if ((bad = p2pi_lhc_read_back(w, w->exponent, 1 / (double)nodes)) < w->all_count)
         return p2p_fail(P2P_EPROTO, "reduced stage: entry %u would not be finite", w->all[bad]);

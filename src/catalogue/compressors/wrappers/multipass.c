@@ -32,9 +32,8 @@ multipass_open(p2pi_codec *c, p2pi_arena *arena)
     if (codec == NULL)
         return P2P_ENOMEM;
     if ((inner->traits & P2P_STATEFUL) || !(inner->traits & P2P_CONTRACTIVE))
-        return p2p_fail(P2P_EINVAL,
-                        "compressor \"multipass\": expected a contractive compressor without a memory, or "
-                        "scaled(C) of an unbiased one");
+        return p2p_fail(P2P_EINVAL, "compressor \"multipass\": expected a contractive compressor without memory, or "
+                                    "scaled(C) with an unbiased C");
     for (size_t i = 0; i < passes; i++)
         codec[i] = c->operand[0];
     w->parts = (p2pi_container){ .count = passes, .codec = codec, .slots = 1 };

@@ -84,7 +84,7 @@ p2pi_inner_receive(p2pi_inner_game *self, p2p_context *m, p2p_collective *c, p2p
     p2p_heard h;
 
     if (!p2p_hear_one(m, c, 0, &h) || (h.node != 0 && !m->root))
-        return p2p_fail(P2P_ETIMEDOUT, "the root, node 0, has failed: a star has no rounds without it");
+        return p2p_fail(P2P_ETIMEDOUT, "the root, node 0, has failed: a star topology cannot continue without it");
     self->lowest = h.node;
     self->unsolved = 1;
     for (size_t i = 0; self->unsolved && p2p_hear_one(m, c, i, &h); i++)
@@ -103,7 +103,7 @@ choose_step(p2pi_inner_game *self, p2p_context *m)
     p2pi_if_auto(&self->delta, m->setting->smoothness);
     if (p2p_is_auto(m->step) && !(self->delta > 0))
         return p2p_fail(P2P_EINVAL,
-                        "method \"%s\": step=auto needs delta, or the Lipschitz constant of the operators",
+                        "method \"%s\": step=auto requires delta or the Lipschitz constant of the operators",
                         m->setting->method);
     return p2p_auto_step(m, 1 / (2 * self->delta), 0);
 }

@@ -174,5 +174,9 @@ static const p2p_option options[] = { P2PI_STEP,
     P2PI_METHOD(id, masha, message, #id, help, "arXiv:2110.03313", options,                                          \
                 .traits = P2P_METHOD_EXACT | P2P_METHOD_GAMES | P2P_METHOD_SEARCH | (traits_), .start = id##_start,  \
                 .compressor = compressor_, P2PI_STAGES(stages))
-ROW(masha1, "MASHA1: games with a root and an unbiased compressor; exact", P2P_METHOD_PROX, NULL);
-ROW(masha2, "MASHA2: games without a set, with a root and a contractive compressor; exact", 0, "topk");
+ROW(masha1, "MASHA1: parameter-server method for variational inequalities, with an unbiased compressor; exact",
+    P2P_METHOD_PROX, NULL);
+ROW(masha2,
+    "MASHA2: parameter-server method for unconstrained variational inequalities, with a contractive compressor; "
+    "exact",
+    0, "topk");

@@ -123,7 +123,8 @@ static const p2p_option options[] = {
     P2PI_REAL("alpha", "1", "0", "1", "weight of the optimistic correction", optimistic_masha, alpha), P2PI_END
 };
 
-P2PI_METHOD(optimistic_masha, optimistic_masha, message, "optimistic-masha",
-            "Optimistic MASHA: games with a root, similar operators and compression; exact", "arXiv:2206.09446",
-            options, .traits = P2P_METHOD_EXACT | P2P_METHOD_GAMES | P2P_METHOD_SEARCH | P2P_METHOD_PROX,
-            .start = optimistic_masha_start, P2PI_STAGES(stages));
+P2PI_METHOD(
+    optimistic_masha, optimistic_masha, message, "optimistic-masha",
+    "Optimistic MASHA: compressed parameter-server method for variational inequalities with similar operators; exact",
+    "arXiv:2206.09446", options, .traits = P2P_METHOD_EXACT | P2P_METHOD_GAMES | P2P_METHOD_SEARCH | P2P_METHOD_PROX,
+    .start = optimistic_masha_start, P2PI_STAGES(stages));

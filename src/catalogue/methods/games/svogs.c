@@ -148,7 +148,8 @@ static const p2p_option options[] = {
     P2PI_REAL("alpha", "1", "0", "1", "weight of the optimistic correction", svogs, alpha), P2PI_OPTIONS_INNER,
     P2PI_END
 };
-P2PI_METHOD(svogs, svogs, snapshot, "svogs",
-            "games of similar operators: inner steps at the root, corrections from a few nodes; exact",
-            "Zhang et al., NeurIPS 2024", options, .traits = P2P_METHOD_EXACT | P2P_METHOD_GAMES | P2P_METHOD_PROX,
-            .start = svogs_start, .compressor = "identity", P2PI_STAGES(p2pi_inner_stages));
+P2PI_METHOD(
+    svogs, svogs, snapshot, "svogs",
+    "variational inequalities with similar operators: inner steps on the server, corrections from a few nodes; exact",
+    "Zhang et al., NeurIPS 2024", options, .traits = P2P_METHOD_EXACT | P2P_METHOD_GAMES | P2P_METHOD_PROX,
+    .start = svogs_start, .compressor = "identity", P2PI_STAGES(p2pi_inner_stages));

@@ -190,7 +190,8 @@ pillars_start(void *instance, p2p_context *m)
     const size_t before = star ? 2 : 1;
 
     if (m->setting->nodes == 1)
-        p2p_warn(m, "method \"%s\": with one node it is extragradient on an inner problem", m->setting->method);
+        p2p_warn(m, "method \"%s\": with a single node, this reduces to the extragradient method on an inner problem",
+                 m->setting->method);
     p2pi_if_auto(&self->inner.p, 1 / (double)m->setting->nodes);
     P2P_TRY(open_collectives(self, m));
     P2P_TRY(p2pi_inner_start(&self->inner, m, star ? on_star : on_complete, before, 2 + before));
@@ -201,7 +202,8 @@ pillars_start(void *instance, p2p_context *m)
 }
 
 static const p2p_option options[] = { P2PI_OPTIONS_OUTER, P2PI_OPTIONS_INNER, P2PI_END };
-P2PI_METHOD(three_pillars, pillars, inner.stages, "three-pillars",
-            "games of similar operators: inner steps at the root, compressed corrections; exact", "arXiv:2302.07615",
-            options, .traits = P2P_METHOD_EXACT | P2P_METHOD_GAMES | P2P_METHOD_PROX, .start = pillars_start,
-            P2PI_STAGES(p2pi_inner_stages));
+P2PI_METHOD(
+    three_pillars, pillars, inner.stages, "three-pillars",
+    "variational inequalities with similar operators: inner steps on the server, compressed corrections; exact",
+    "arXiv:2302.07615", options, .traits = P2P_METHOD_EXACT | P2P_METHOD_GAMES | P2P_METHOD_PROX,
+    .start = pillars_start, P2PI_STAGES(p2pi_inner_stages));

@@ -38,7 +38,7 @@ p2pi_accelerated_start(p2pi_chebyshev *self, p2p_context *m, double *mu, int64_t
 {
     p2pi_if_auto(mu, m->setting->convexity);
     if (!(*mu > 0))
-        return p2p_fail(P2P_EINVAL, "method \"%s\": mu=auto needs a strongly convex problem; give mu",
+        return p2p_fail(P2P_EINVAL, "method \"%s\": mu=auto requires a strongly convex problem; set mu explicitly",
                         m->setting->method);
     P2P_TRY(p2pi_open_plain(m, &self->mix, P2P_GOSSIP, 0));
     P2P_TRY(p2pi_chebyshev_start(self, m, "d"));

@@ -32,7 +32,7 @@ p2p_status p2pi_accelerated_start(p2pi_chebyshev *self, p2p_context *m, double *
 
 #define P2PI_OPTIONS_ACCELERATED(type)                                                                               \
     P2PI_OPTION_STEP("step size, 1/L in the parameters of the paper"),                                               \
-        P2PI_POSITIVE("mu", "auto", "strong convexity", type, mu),                                                   \
-        P2PI_INT("hops", "auto", "1", "250", "exchanges with the neighbours in a round", type, hops)
+        P2PI_POSITIVE("mu", "auto", "strong convexity constant", type, mu),                                          \
+        P2PI_INT("hops", "auto", "1", "250", "number of exchanges with the neighbours per round", type, hops)
 
 #endif

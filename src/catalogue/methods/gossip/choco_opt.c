@@ -59,7 +59,7 @@ static const p2p_stage stages[] = { { p2pi_at_x, choco_opt_send, NULL, choco_opt
 static const p2p_option options[] = {
     P2PI_LR("auto"),
     P2PI_POSITIVE("gossip|gamma", "auto", "consensus step size, at most 1/beta", choco_opt, gossip),
-    P2PI_BOOL("common", "no", "all nodes start at the same x", choco_opt, same_start),
+    P2PI_BOOL("common", "no", "all nodes use the same initial point", choco_opt, same_start),
     P2PI_OPTIMISER_OPTIONS("heavy-ball", choco_opt, rule),
     P2PI_OPTIONS_SCHEDULE,
     P2PI_END

@@ -131,8 +131,10 @@ static const p2p_option motef_options[] = {
 };
 static const p2p_option cgt_options[] = {
     OPTIONS,
-    P2PI_FRACTION("alpha_x", "1", "fraction of a message that is added to the reference of x", tracking, alpha_x),
-    P2PI_FRACTION("alpha_y", "1", "fraction of a message that is added to the reference of t", tracking, alpha_y),
+    P2PI_FRACTION("alpha_x", "1", "fraction of a message that is added to the reference vector of x", tracking,
+                  alpha_x),
+    P2PI_FRACTION("alpha_y", "1", "fraction of a message that is added to the reference vector of t", tracking,
+                  alpha_y),
     P2PI_END
 };
 

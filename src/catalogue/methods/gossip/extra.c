@@ -53,6 +53,7 @@ extra_start(void *instance, p2p_context *m)
 static const p2p_stage stages[] = { { p2pi_at_x, extra_send, NULL, extra_receive } };
 static const p2p_option options[] = { P2PI_OPTION_STEP("step size, below lambda_min(I + W)/L"), P2PI_OPTIONS_SCHEDULE,
                                       P2PI_END };
-P2PI_METHOD(extra, extra, mix, "extra", "EXTRA: exact and linear, uncompressed; the graph limits the step size",
-            "arXiv:1404.6264", options, .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX, .start = extra_start,
-            .compressor = "identity", P2PI_STAGES(stages));
+P2PI_METHOD(extra, extra, mix, "extra",
+            "EXTRA: exact, linearly convergent, uncompressed; the graph limits the step size", "arXiv:1404.6264",
+            options, .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX, .start = extra_start, .compressor = "identity",
+            P2PI_STAGES(stages));

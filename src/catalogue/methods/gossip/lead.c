@@ -82,8 +82,8 @@ choose(lead *self, p2p_context *m)
     if (c->traits & P2P_UNBIASED)
         P2P_TRY(unbiased_gains(self, m));
     if (p2p_is_auto(self->gossip))
-        return p2p_fail(P2P_ENOTSUP, "method \"lead\": gossip=auto is for unbiased compressors such as qinf; with a "
-                                     "biased one give gossip of at most 0.1");
+        return p2p_fail(P2P_ENOTSUP, "method \"lead\": gossip=auto requires an unbiased compressor such as qinf; "
+                                     "with a biased one, set gossip to at most 0.1");
     p2pi_if_auto(&self->alpha, 0.5);
     return p2p_auto_step(m, 1, 2);
 }
@@ -115,7 +115,9 @@ static const p2p_stage stages[] = { { p2pi_at_x, lead_send, NULL, lead_receive }
 static const p2p_option options[] = {
     P2PI_OPTION_STEP("step size, at most 2/(L + mu)"), P2PI_OPTIONS_SCHEDULE,
     P2PI_GAIN("gossip", "(0", "1", "consensus step size", lead, gossip),
-    P2PI_GAIN("alpha", "(0", "1", "fraction of a message that is added to the reference", lead, alpha), P2PI_END
+    P2PI_GAIN("alpha", "(0", "1", "fraction of a message that is added to the reference vector", lead, alpha),
+    P2PI_END
 };
-P2PI_METHOD(lead, lead, first, "lead", "LEAD: exact and linear, with an unbiased compressor", "arXiv:2007.00232",
-            options, .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX, .start = lead_start, P2PI_STAGES(stages));
+P2PI_METHOD(lead, lead, first, "lead", "LEAD: exact and linearly convergent, with an unbiased compressor",
+            "arXiv:2007.00232", options, .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX, .start = lead_start,
+            P2PI_STAGES(stages));

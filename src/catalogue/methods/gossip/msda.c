@@ -108,7 +108,7 @@ static const p2p_stage stages[] = { { msda_point, msda_send, NULL, msda_receive 
 
 static const p2p_option options[] = {
     P2PI_OPTIONS_ACCELERATED(msda),
-    P2PI_INT("local", "auto", "1", "1000000", "gradient steps that solve the local problem of a round", msda, local),
+    P2PI_INT("local", "auto", "1", "1000000", "number of gradient steps on the local problem per round", msda, local),
     P2PI_END,
 };
 

@@ -53,7 +53,7 @@ sgp_start(void *instance, p2p_context *m)
 }
 
 static const p2p_stage stages[] = { { p2pi_at_x, sgp_send, NULL, sgp_receive } };
-static const p2p_option options[] = { P2PI_OPTION_STEP("step size of round 0"), P2PI_OPTIONS_SCHEDULE, P2PI_END };
+static const p2p_option options[] = { P2PI_OPTION_STEP("initial step size"), P2PI_OPTIONS_SCHEDULE, P2PI_END };
 P2PI_METHOD(sgp, sgp, mix_v, "sgp", "stochastic gradient push: directed graphs; approximate with a constant step",
             "arXiv:1811.10792", options, .traits = P2P_METHOD_PUSH, .start = sgp_start, .compressor = "identity",
             P2PI_STAGES(stages));

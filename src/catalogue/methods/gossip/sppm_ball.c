@@ -144,8 +144,8 @@ choose_step(ball *self, p2p_context *m)
     double factor;
 
     if (p2p_is_auto(self->gamma) && !(L > 0))
-        return p2p_fail(P2P_EINVAL, "method \"sppm-ball\": gamma=auto needs the smoothness constant L, which the "
-                                    "problem does not give; give a number, as gamma=1");
+        return p2p_fail(P2P_EINVAL, "method \"sppm-ball\": gamma=auto requires the smoothness constant L, which the "
+                                    "problem does not provide; set a value, such as gamma=1");
     p2pi_if_auto(&self->gamma, 0.1 / L);
     factor = L > 0 ? 1 / (1 + 1 / (self->gamma * L)) : 1;
     return p2p_auto_step(m, factor, 2 * factor);
@@ -160,8 +160,9 @@ ball_start(void *instance, p2p_context *m)
     const size_t passes = 2 * (size_t)self->radius, diameter = m->setting->diameter;
 
     if (m->setting->topology != 0)
-        return p2p_fail(P2P_ENOTSUP, "method \"sppm-ball\": a cohort works for several rounds: expected a topology "
-                                     "that is the same in all of them, and undirected");
+        return p2p_fail(
+            P2P_ENOTSUP,
+            "method \"sppm-ball\": a cohort stays active for several rounds: expected a static, undirected topology");
     self->period = (uint32_t)((size_t)self->inner + 1 + (diameter > 0 ? diameter - 1 : 0) / passes);
     self->distance = -1;
     p2p_repeat(m, passes);
@@ -178,9 +179,10 @@ ball_start(void *instance, p2p_context *m)
 static const p2p_stage stages[] = { { ball_point, ball_send, NULL, ball_receive } };
 static const p2p_option ball_options[] = {
     P2PI_STEP, P2PI_POSITIVE("gamma", "auto", "proximal step size; a smaller value is more accurate", ball, gamma),
-    P2PI_INT("inner", "10", "1", "1000000", "rounds of a cohort", ball, inner),
+    P2PI_INT("inner", "10", "1", "1000000", "number of rounds per cohort", ball, inner),
     P2PI_INT("radius", "1", "1", "100", "largest distance from the centre of a cohort, in hops", ball, radius),
     P2PI_END
 };
-P2PI_METHOD(sppm_ball, ball, near, "sppm-ball", "SPPM-AS without a root: proximal points of random neighbourhoods",
-            "arXiv:2406.01115", ball_options, .start = ball_start, .compressor = "identity", P2PI_STAGES(stages));
+P2PI_METHOD(sppm_ball, ball, near, "sppm-ball",
+            "SPPM-AS without a server: proximal point steps on random neighbourhoods", "arXiv:2406.01115",
+            ball_options, .start = ball_start, .compressor = "identity", P2PI_STAGES(stages));

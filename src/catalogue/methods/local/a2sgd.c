@@ -94,8 +94,8 @@ watch_spread(a2sgd *self, p2p_context *m, p2p_view mean)
         return;
     self->warned = 1;
     p2p_warn(m,
-             "method \"a2sgd\": models are %.0f %% of their mean apart after %lld rounds: it is for nodes whose "
-             "data are similar; a smaller sync keeps models together",
+             "method \"a2sgd\": the models differ by %.0f %% of their mean after %lld rounds, because the method "
+             "assumes similar data at all nodes; a smaller sync keeps the models closer together",
              100 * spread / size, (long long)self->sync);
 }
 
@@ -155,8 +155,8 @@ static const p2p_stage stages[] = { { p2pi_at_x, send_pairs, NULL, receive_pairs
 
 static const p2p_option options[] = {
     P2PI_LR("auto"),
-    P2PI_INT("sync", "0", "0", "1e9", "rounds between means of the models; 0: none", a2sgd, sync),
-    P2PI_CHOICE("per", "model", "model|layer", "entries that share two means", a2sgd, per),
+    P2PI_INT("sync", "0", "0", "1e9", "rounds between model averages; 0: never average", a2sgd, sync),
+    P2PI_CHOICE("per", "model", "model|layer", "group of entries that share a pair of means", a2sgd, per),
     P2PI_OPTIMISER_OPTIONS("sgd", a2sgd, optimiser_options),
     P2PI_OPTIONS_SCHEDULE,
     P2PI_END

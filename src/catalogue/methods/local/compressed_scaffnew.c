@@ -193,8 +193,8 @@ static const p2p_option owned_options[] = {
     P2PI_INT("s", "0", "0", NULL, "number of workers that send each entry; 0: automatic", owned, owners),
     P2PI_REAL("down-cost", "0", "0", "1", "cost of a downlink bit relative to an uplink bit, for s=0", owned,
               down_cost),
-    P2PI_FRACTION("p", "auto", "probability of an average", owned, p),
-    P2PI_FRACTION("eta", "auto", "factor of the update of the control variates", owned, eta),
+    P2PI_FRACTION("p", "auto", "probability of averaging in a round", owned, p),
+    P2PI_FRACTION("eta", "auto", "step size of the control variate update", owned, eta),
     P2PI_END
 };
 

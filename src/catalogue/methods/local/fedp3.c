@@ -274,7 +274,7 @@ assign_layers(fedp3 *self, p2p_context *m)
         }
     }
     if (idle > 0)
-        p2p_warn(m, "method \"fedp3\": no node trains %zu of %zu layers: use more layers=", idle, self->layers);
+        p2p_warn(m, "method \"fedp3\": no node trains %zu of %zu layers: increase layers=", idle, self->layers);
 }
 
 /* Only a star needs a broadcast. */

@@ -100,11 +100,10 @@ check_optimum(const scafflix *self)
 {
     if (self->solver.norm <= self->local_tol)
         return P2P_OK;
-    return p2p_fail(
-        P2P_EDIVERGED,
-        "method \"scafflix\": the search for the local optimum has ended with the gradient norm %.2g, above "
-        "local-tol=%g: raise local-tol, or add a regulariser",
-        self->solver.norm, self->local_tol);
+    return p2p_fail(P2P_EDIVERGED,
+                    "method \"scafflix\": the search for the local optimum stopped at a gradient norm of %.2g, above "
+                    "local-tol=%g: raise local-tol, or add a regulariser",
+                    self->solver.norm, self->local_tol);
 }
 
 /* ---- a round */
@@ -168,7 +167,8 @@ choose_steps(scafflix *self, p2p_context *m)
 
     P2P_TRY(p2p_problem_constants(m->problem, &smoothness, &convexity));
     if (p2p_is_auto(self->step) && !(smoothness > 0))
-        return p2p_fail(P2P_EINVAL, "method \"scafflix\": step=auto: the problem's L is unknown; give a step");
+        return p2p_fail(P2P_EINVAL, "method \"scafflix\": step=auto: the smoothness constant L of the problem is "
+                                    "unknown; set step explicitly");
     m->step = self->common.step = p2p_is_auto(self->step) ? p2p_auto_factor(self->step) / smoothness : self->step;
     self->solver.step = smoothness > 0 ? 1 / smoothness : m->step;
     return P2P_OK;
@@ -196,11 +196,10 @@ read_alpha(scafflix *self, const p2p_context *m)
     for (const char *at = self->alphas.s; *at != '\0'; at += len + (at[len] == '/'), count++) {
         len = strcspn(at, "/");
         if (!read_fraction(at, len, &value))
-            return p2p_fail(
-                P2P_EINVAL,
-                "method \"scafflix\": alpha=%s: expected numbers above 0, at most 1, one for all nodes or "
-                "as in 0.3/1 one for each",
-                self->alphas.s);
+            return p2p_fail(P2P_EINVAL,
+                            "method \"scafflix\": alpha=%s: expected numbers above 0 and at most 1, either one for "
+                            "all nodes or one per node, as in 0.3/1",
+                            self->alphas.s);
         if (count == 0 || count == m->setting->rank)
             self->alpha = value;
     }
@@ -235,10 +234,10 @@ scafflix_start(void *instance, p2p_context *m)
 static const p2p_stage stages[] = { { personal_model, scafflix_send, NULL, scafflix_receive } };
 
 static const p2p_option scafflix_options[] = {
-    P2PI_TEXT("alpha", "0.5", "weight of the common model: one number, or one per node as in 0.3/1", scafflix,
+    P2PI_TEXT("alpha", "0.5", "weight of the global model: one number, or one per node as in 0.3/1", scafflix,
               alphas),
     P2PI_OPTION(P2P_OPT_STEP, "step|lr", "auto", "(0", NULL, "step size; auto: 1/L_i at node i", scafflix, step),
-    P2PI_FRACTION("p", "auto", "probability of an average", scafflix, p),
+    P2PI_FRACTION("p", "auto", "probability of averaging in a round", scafflix, p),
     P2PI_POSITIVE("local-tol", "1e-6", "gradient norm at which the search for the local optimum ends", scafflix,
                   local_tol),
     P2PI_END

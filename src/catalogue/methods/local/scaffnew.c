@@ -80,10 +80,10 @@ static const p2p_stage stages[] = { { p2pi_at_x, scaffnew_send, NULL, scaffnew_r
 
 static const p2p_option scaffnew_options[] = {
     P2PI_OPTION(P2P_OPT_STEP, "step|lr", "auto", "(0", NULL, "step size, at most 1/L", p2p_method_options, step),
-    P2PI_FRACTION("p", "auto", "probability of an average", scaffnew, p), P2PI_END
+    P2PI_FRACTION("p", "auto", "probability of averaging in a round", scaffnew, p), P2PI_END
 };
 
 P2PI_METHOD(scaffnew, scaffnew, mean, "scaffnew",
-            "ProxSkip: local steps with a control variate, and averages in random rounds; exact", "arXiv:2202.09357",
+            "ProxSkip: local steps with a control variate, averaging in random rounds; exact", "arXiv:2202.09357",
             scaffnew_options, .traits = P2P_METHOD_EXACT, .start = scaffnew_start, P2PI_STAGES(stages),
             .compressor = "identity");

@@ -214,7 +214,7 @@ p2pi_hessians_start(p2pi_newton *self, p2p_context *m, size_t numbers)
     P2P_TRY(open_collectives(self, m, packed, numbers));
     P2P_TRY(allocate(self, m, packed, numbers));
     if (self->option == 1 && !(self->mu > 0))
-        return p2p_fail(P2P_EINVAL, "method \"%s\": option=1 needs mu above 0; give mu, or option=2",
+        return p2p_fail(P2P_EINVAL, "method \"%s\": option=1 requires mu above 0; set mu, or use option=2",
                         m->setting->method);
     P2P_TRY(p2p_problem_hessian(m->problem, p2p_view_of(m->x), self->work));
     return check_curvature(self, m);

@@ -51,8 +51,9 @@ p2pi_hessians_are_dense(const p2pi_newton *self, const p2p_context *m)
 }
 
 #define P2PI_NEWTON_OPTIONS(value)                                                                                   \
-    P2PI_INT("option", value, "1", "2", "1: eigenvalues at least mu; 2: the mean distance is added", p2pi_newton,    \
-             option),                                                                                                \
+    P2PI_INT("option", value, "1", "2",                                                                              \
+             "1: raise the eigenvalues to at least mu; 2: add the mean approximation error to the diagonal",         \
+             p2pi_newton, option),                                                                                   \
         P2PI_REAL("mu", "auto", "0", NULL, "minimum eigenvalue for option 1", p2pi_newton, mu)
 
 #endif

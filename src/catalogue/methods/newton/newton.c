@@ -80,14 +80,12 @@ up_start(void *instance, p2p_context *m)
 
 static const p2pi_compose_link uplink = { .start = up_start, .send = up_send, .receive = up_receive };
 
-#define A                                                                                                            \
-    P2PI_FRACTION("a", "auto", "fraction of a message that is added to the reference of the Hessian", p2pi_newton, a)
+#define A P2PI_FRACTION("a", "auto", "fraction of a message that is added to the reference Hessian", p2pi_newton, a)
 #define P P2PI_FRACTION("p", "0.5", "probability that Hessians are sent", p2pi_newton, p)
 #define ZETA                                                                                                         \
     P2PI_REAL("zeta", "1", "0", NULL, "threshold of the trigger; a larger value skips more messages", p2pi_newton,   \
               zeta)
-#define INIT                                                                                                         \
-    P2PI_CHOICE("init", "hessian", "hessian|zero", "initial references of the Hessians", p2pi_newton, from_zero)
+#define INIT P2PI_CHOICE("init", "hessian", "hessian|zero", "initial reference Hessians", p2pi_newton, from_zero)
 
 static const p2p_option fednl_options[] = { P2PI_NEWTON_OPTIONS("auto"), INIT, A, P2PI_END };
 static const p2p_option newton_options[] = { P2PI_NEWTON_OPTIONS("auto"), INIT, P2PI_END };
@@ -98,11 +96,11 @@ static const p2p_option bernoulli_options[] = { P2PI_NEWTON_OPTIONS("auto"), INI
     P2PI_ROW(id, newton, name, help, paper, options, P2P_METHOD_EXACT, compressor, .up = &uplink,                    \
              .down = &p2pi_down_model, P2PI_NEEDS(traits, words), .variant = map)
 
-ROW(fednl, "fednl", "FedNL: Newton's method with compressed differences of Hessians", "arXiv:2106.02969",
-    fednl_options, NULL, P2P_UNBIASED | P2P_CONTRACTIVE, "unbiased or contractive", P2PI_NEWTON_FEDNL);
+ROW(fednl, "fednl", "FedNL: Newton's method with compressed Hessian differences", "arXiv:2106.02969", fednl_options,
+    NULL, P2P_UNBIASED | P2P_CONTRACTIVE, "unbiased or contractive", P2PI_NEWTON_FEDNL);
 ROW(newton_3pc, "newton-3pc", "fednl with the Hessians of the current round", "arXiv:2206.03588", newton_options,
     "topk", P2P_CONTRACTIVE, "contractive", P2PI_NEWTON_EF21);
-ROW(newton_clag, "newton-clag", "newton-3pc that skips Hessians while their references are accurate",
+ROW(newton_clag, "newton-clag", "newton-3pc that skips sending a Hessian while the stored one is still accurate",
     "arXiv:2206.03588", lazy_options, "topk", P2P_CONTRACTIVE, "contractive", P2PI_NEWTON_LAZY);
 ROW(newton_bag, "newton-bag", "Newton's method that sends uncompressed Hessians in random rounds", "arXiv:2206.03588",
     bernoulli_options, "identity", 0, "", P2PI_NEWTON_COIN);

@@ -101,7 +101,7 @@ static const p2pi_source source = { .point = point };
 static const p2pi_compose_link uplink = { .start = up_start, .send = up_send, .receive = up_receive };
 
 static const p2p_option options[] = {
-    P2PI_INT("part", "0", "0", NULL, "workers of a round; 0: half of them", p2pi_newton, part), P2PI_END
+    P2PI_INT("part", "0", "0", NULL, "number of workers per round; 0: half of them", p2pi_newton, part), P2PI_END
 };
 
 P2PI_ROW(newton_3pc_pp, some_workers, "newton-3pc-pp", "newton-3pc with partial participation", "arXiv:2206.03588",

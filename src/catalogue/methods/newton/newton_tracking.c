@@ -184,7 +184,7 @@ start_hessians(newton_tracking *self, p2p_context *m, double *error)
 
     P2P_TRY(p2p_constants(m, NULL, packed, &c, error));
     if (!(c->traits & (P2P_LOSSLESS | P2P_UNBIASED | P2P_CONTRACTIVE)))
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\": compressor \"%s\" is not unbiased or contractive",
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\": compressor \"%s\" is neither unbiased nor contractive",
                         m->setting->method, m->setting->compressor);
     if ((c->traits & P2P_UNBIASED) && *error > 0.25) {
         config.rate = config.gain = 1 / (1 + *error);
@@ -219,8 +219,10 @@ start(void *instance, p2p_context *m)
 static const p2p_stage stages[] = { { point, send_hop, NULL, receive_hop } };
 
 static const p2p_option options[] = {
-    P2PI_OPTION(P2P_OPT_STEP, "step", "1", "(0", NULL, "factor of the Newton direction", p2p_method_options, step),
-    P2PI_INT("hops", "auto", "1", "80", "exchanges with the neighbours in each mix", newton_tracking, hops),
+    P2PI_OPTION(P2P_OPT_STEP, "step", "1", "(0", NULL, "step size along the Newton direction", p2p_method_options,
+                step),
+    P2PI_INT("hops", "auto", "1", "80", "number of exchanges with the neighbours per mixing step", newton_tracking,
+             hops),
     P2PI_POSITIVE("gossip", "auto", "consensus step size of the Hessians, at most 1/beta", newton_tracking, gossip),
     P2PI_END,
 };

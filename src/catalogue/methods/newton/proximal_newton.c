@@ -135,7 +135,7 @@ find_largest_eigenvalue(proximal_newton *self, double *largest)
         for (size_t j = 0; j < d; j++)
             scaled[i * d + j] = H[i * d + j] * (unit[i] * unit[j]);
     if (!p2pi_dense_eigenvalues(d, scaled, values, self->work.data))
-        return p2p_fail(P2P_EDIVERGED, "the Hessian has no eigenvalues");
+        return p2p_fail(P2P_EDIVERGED, "could not compute the eigenvalues of the Hessian");
     *largest = fmax(values[d - 1], 0);
     return P2P_OK;
 }
@@ -372,6 +372,6 @@ static const p2p_stage stages[] = { { .send = send, .receive = receive } };
 static const p2p_option options[] = { P2PI_END };
 
 P2PI_METHOD(proximal_newton, proximal_newton, sum, "proximal-newton",
-            "damped Newton method on summed Hessians, also with a 1-norm or a set", "arXiv:1206.1623", options,
-            .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX, .start = start, P2PI_STAGES(stages),
+            "damped Newton method on summed Hessians; supports an L1 penalty or a constraint set", "arXiv:1206.1623",
+            options, .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX, .start = start, P2PI_STAGES(stages),
             .compressor = "identity");

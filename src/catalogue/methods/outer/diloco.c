@@ -86,16 +86,16 @@ static const p2p_option diloco_options[] = { P2PI_LEVELS_OPTIONS(diloco, "nester
                                              P2PI_DOWN("none"),
                                              P2PI_EF,
                                              P2PI_END };
-static const p2p_option sparse_options[] = {
-    P2PI_LEVELS_OPTIONS(diloco, "sgd", "1"),
-    P2PI_FRACTION("error-decay", "0.95", "factor of the stored compression error in each round", diloco, error_decay),
-    P2PI_CLIP,
-    P2PI_UP("topk:k=3%"),
-    P2PI_DOWN("nonzeros"),
-    P2PI_END
-};
+static const p2p_option sparse_options[] = { P2PI_LEVELS_OPTIONS(diloco, "sgd", "1"),
+                                             P2PI_FRACTION("error-decay", "0.95",
+                                                           "decay factor of the stored compression error per round",
+                                                           diloco, error_decay),
+                                             P2PI_CLIP,
+                                             P2PI_UP("topk:k=3%"),
+                                             P2PI_DOWN("nonzeros"),
+                                             P2PI_END };
 
-P2PI_ROW(diloco, diloco, "diloco", "DiLoCo: many local steps of any optimiser, then one common step with momentum",
+P2PI_ROW(diloco, diloco, "diloco", "DiLoCo: many local steps of any optimiser, then one global step with momentum",
          "arXiv:2311.08105", diloco_options, 0, "auto", .source = &source, P2PI_AVERAGE(P2P_ERROR_IF_BIASED),
          .paces = 1);
 P2PI_ROW(sparseloco, diloco, "sparseloco", "SparseLoCo: diloco with sparse messages and a decaying compression error",

@@ -73,5 +73,5 @@ static const p2p_option options[] = {
     P2PI_LEVELS_OPTIONS(noloco, "heavy-ball:beta=0.5", "0.7"),
     P2PI_POSITIVE("gossip", "auto", "consensus step size; auto: outer-step", noloco, gossip), P2PI_CLIP, P2PI_END
 };
-P2PI_METHOD(noloco, noloco, levels, "noloco", "NoLoCo: diloco on any graph, with means over neighbours",
+P2PI_METHOD(noloco, noloco, levels, "noloco", "NoLoCo: diloco on any graph, averaging over neighbours",
             "arXiv:2506.10911", options, .start = noloco_start, .compressor = "identity", P2PI_STAGES(stages));

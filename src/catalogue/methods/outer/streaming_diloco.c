@@ -230,7 +230,7 @@ streaming_start(void *instance, p2p_context *m)
     P2P_TRY(p2p_vector(m, "drift", P2P_OWN, 0, &self->drift));
     P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, m->x.dim / (size_t)self->fragments + 1, &self->v));
     if (self->levels.outer.work.data != NULL)
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\": outer=muon needs whole matrices, which fragments cut",
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\": outer=muon requires whole matrices, but fragments split them",
                         m->setting->method);
     p2p_repeat(m, self->levels.tau + (self->overlap == 0));
     return open_pieces(self, m);
@@ -241,12 +241,12 @@ streaming_start(void *instance, p2p_context *m)
 static const p2p_stage stages[] = { { NULL, streaming_send, streaming_point, streaming_receive } };
 static const p2p_option options[] = {
     P2PI_LEVELS_OPTIONS(streaming, "nesterov", "0.4"),
-    P2PI_INT("fragments", "auto", "1", "256", "number of fragments; a round sends one", streaming, fragments),
-    P2PI_INT("overlap", "1", "0", "256", "inner steps during which a fragment travels", streaming, overlap),
+    P2PI_INT("fragments", "auto", "1", "256", "number of fragments; one is sent per round", streaming, fragments),
+    P2PI_INT("overlap", "1", "0", "256", "number of inner steps while a fragment is in transit", streaming, overlap),
     P2PI_REAL("mix", "0.5", "0", "1)", "weight of the local model when a fragment arrives", streaming, mix),
     P2PI_CLIP,
     P2PI_END
 };
 P2PI_METHOD(streaming_diloco, streaming, levels, "streaming-diloco",
-            "Streaming DiLoCo: one fragment of the model travels during the next local steps", "arXiv:2501.18512",
+            "Streaming DiLoCo: sends one fragment of the model while the next local steps run", "arXiv:2501.18512",
             options, .start = streaming_start, .compressor = "identity", P2PI_STAGES(stages));

@@ -48,9 +48,9 @@ p2pi_two_levels_is_last(const p2pi_two_levels *self, const p2p_context *m)
 
 /* Rows for a struct `type` whose member `options` is a p2pi_two_levels_options. */
 #define P2PI_LEVELS_OPTIONS(type, outer_, outer_step_)                                                               \
-    P2PI_LR("auto"), P2PI_INT("tau", "auto", "1", "1e6", "inner steps in a round", type, options.tau),               \
+    P2PI_LR("auto"), P2PI_INT("tau", "auto", "1", "1e6", "number of inner steps per round", type, options.tau),      \
         P2PI_TEXT("inner", "auto", "optimiser of the local steps, such as (adamw:wd=0.1)", type, options.inner),     \
-        P2PI_TEXT("outer", outer_, "optimiser of the rounds, such as (nesterov:beta=0.8)", type, options.outer),     \
+        P2PI_TEXT("outer", outer_, "outer optimiser, such as (nesterov:beta=0.8)", type, options.outer),             \
         P2PI_POSITIVE("outer-step", outer_step_, "step size of the outer optimiser", type, options.outer_step),      \
         P2PI_OPTIONS_SCHEDULE
 

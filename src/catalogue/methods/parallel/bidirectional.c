@@ -133,16 +133,16 @@ static const p2pi_compose_link update = { update_start, update_send, update_rece
 #define LAM P2PI_LAM("lam|alpha", "0")
 #define ALPHA_DOWN(value)                                                                                            \
     P2PI_OPTION(P2P_OPT_STEP, "alpha-down", value, "0", "1",                                                         \
-                "fraction of a downlink message that is added to its reference", p2pi_compose, alpha_down)
+                "fraction of a downlink message that is added to its reference vector", p2pi_compose, alpha_down)
 
 static const p2p_option artemis_options[] = { P2PI_STEP, LAM, ALPHA_DOWN("0"), P2PI_DOWN_SAME, P2PI_END };
 static const p2p_option artemis_pp_options[] = {
     P2PI_STEP,
     LAM,
     ALPHA_DOWN("0"),
-    P2PI_INT("part", "0", "0", NULL, "workers of a round; 0: half of them", p2pi_compose, part),
-    P2PI_INT("pp", "2", "1", "2", "references in the estimate: 1 for the active workers, 2 for all workers",
-             artemis_pp, pp),
+    P2PI_INT("part", "0", "0", NULL, "number of workers per round; 0: half of them", p2pi_compose, part),
+    P2PI_INT("pp", "2", "1", "2",
+             "reference vectors used in the estimate: 1 for the active workers, 2 for all workers", artemis_pp, pp),
     P2PI_DOWN_SAME,
     P2PI_END
 };

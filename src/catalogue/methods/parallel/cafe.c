@@ -78,16 +78,15 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 static const p2pi_compose_link by_direction = { PREDICTED, .finish = keep_direction };
 static const p2p_option cafe_options[] = { P2PI_STEP, P2PI_END };
 
-P2PI_ROW(cafe, cafe, "cafe", "CAFe: the previous mean is the reference of all workers; inexact", "arXiv:2412.04538",
-         cafe_options, 0, "topk", .up = &by_direction, .down = &p2pi_down_direction, P2PI_NEEDS_CONTRACTIVE,
-         .choose = choose);
+P2PI_ROW(cafe, cafe, "cafe", "CAFe: all workers compress their difference from the previous mean; inexact",
+         "arXiv:2412.04538", cafe_options, 0, "topk", .up = &by_direction, .down = &p2pi_down_direction,
+         P2PI_NEEDS_CONTRACTIVE, .choose = choose);
 
 /* ---- cafe-s has an additional stage, in which the root sends c */
 
 static const p2p_option guided_options[] = {
     P2PI_STEP,
-    P2PI_TEXT("guide", "hub", "data for the reference gradient: hub for the shard of the root, or a file", cafe,
-              path),
+    P2PI_TEXT("guide", "hub", "data for the reference gradient: hub for the server's shard, or a file", cafe, path),
     P2PI_END
 };
 
@@ -156,7 +155,7 @@ guided_start(void *instance, p2p_context *m)
     P2P_TRY(p2pi_compose_start(&self->base, m, &row));
     P2P_TRY(p2pi_open_plain(m, &self->prediction, P2P_BROADCAST, 0));
     if (m->setting->roots != 1)
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs one node as a guide: use topology star",
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" requires a single server to act as the guide: use topology star",
                         m->setting->method);
     return m->root && strcmp(self->path.s, "hub") != 0 ? read_guide(self, m) : P2P_OK;
 }
@@ -174,6 +173,6 @@ static const p2p_stage guided_stages[] = { { guide_point, guide_send, NULL, guid
                                            { worker_point, predicted_send, NULL, predicted_receive },
                                            { NULL, p2pi_send_model, NULL, p2pi_receive_model } };
 
-P2PI_METHOD(cafe_s, cafe, c, "cafe-s", "cafe with a gradient of the root as the reference; inexact",
+P2PI_METHOD(cafe_s, cafe, c, "cafe-s", "cafe with the server's gradient as the reference vector; inexact",
             "arXiv:2512.22623", guided_options, .start = guided_start, P2PI_STAGES(guided_stages),
             .compressor = "topk", .end = guided_end);

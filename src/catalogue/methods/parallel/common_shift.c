@@ -145,7 +145,7 @@ shift_start(void *instance, p2p_context *m)
 
     P2P_TRY(p2p_constants(m, p2pi_up_spec(base, m), 0, &c, NULL));
     if (c->traits & P2P_STATEFUL)
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\": a shift needs a compressor without a memory, not \"%s\"",
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\": a shift requires a compressor without memory, not \"%s\"",
                         m->setting->method, p2pi_up_spec(base, m));
     p2pi_if_auto(&self->rate, c->traits & P2P_UNBIASED ? 1 / (1 + p2pi_omega(c)) : 1);
     self->weight = 1;

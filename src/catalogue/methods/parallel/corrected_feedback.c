@@ -83,9 +83,10 @@ static const p2pi_compose_link downlink = { .start = down_start, .send = down_se
 
 static const p2p_option options[] = {
     P2PI_STEP, P2PI_LAM("lam|alpha", "(0"),
-    P2PI_TEXT("shift", "qinf:bits=4", "unbiased compressor for the references", corrected, shift_spec), P2PI_END
+    P2PI_TEXT("shift", "qinf:bits=4", "unbiased compressor for the reference vectors", corrected, shift_spec),
+    P2PI_END
 };
 
-P2PI_ROW(ec_sgd_diana, corrected, "ec-sgd-diana", "error feedback with references; exact", "arXiv:2010.12292",
+P2PI_ROW(ec_sgd_diana, corrected, "ec-sgd-diana", "error feedback with reference vectors; exact", "arXiv:2010.12292",
          options, P2P_METHOD_EXACT, "topk", .up = &uplink, .down = &downlink, P2PI_NEEDS_CONTRACTIVE,
          .delta_over = 10);

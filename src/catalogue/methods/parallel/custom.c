@@ -38,19 +38,21 @@ static const p2p_option compose_options[] = {
     P2PI_CHOICE("source", "gradient", "gradient|momentum|global-momentum|local-momentum|delta|gate",
                 "vector that a node computes", custom, source),
     P2PI_CHOICE("estimator", "plain", "plain|shift",
-                "input of the compressor: the vector, or its difference to a reference", custom, estimator),
-    P2PI_FRACTION("rate", "auto", "fraction of a message that is added to the reference; auto: 1/(1+omega), or 1",
-                  custom, shifts.rate),
-    P2PI_INT("part", "0", "0", "1e6", "nodes that are drawn to take part in a round; 0: all", p2pi_compose, part),
+                "input of the compressor: the vector, or its difference from a reference vector", custom, estimator),
+    P2PI_FRACTION("rate", "auto",
+                  "fraction of a message that is added to the reference vector; auto: 1/(1+omega), or 1", custom,
+                  shifts.rate),
+    P2PI_INT("part", "0", "0", "1e6", "number of nodes sampled to take part in each round; 0: all", p2pi_compose,
+             part),
     P2PI_CHOICE("collective", "hub", "hub|hub-model|majority|flat-onebit|all-reduce",
                 "operation that combines the messages", custom, collective),
     P2PI_LR("auto"),
     P2PI_OPTIMISER("sgd"),
     P2PI_REAL("momentum", "0.9", "0", "1)", "momentum of the source", custom, momentum),
     P2PI_REAL("lambda|lam", "0", "0", "1",
-              "weight of the compression error e in the point x - lambda e of the gradient", custom, lambda),
+              "weight lambda of the compression error e; the gradient is evaluated at x - lambda e", custom, lambda),
     P2PI_INT("tau", "4", "1", "1e6", "number of local steps per round", custom, tau),
-    P2PI_POSITIVE("glr", "1", "global step size: factor of the mean model update", custom, glr),
+    P2PI_POSITIVE("glr", "1", "global step size, which multiplies the mean model update", custom, glr),
     P2PI_POSITIVE("width", "auto", "width of the dither of flat-onebit; auto: the largest entry of all nodes", custom,
                   flat.width),
     P2PI_CLIP,
@@ -67,18 +69,19 @@ check_collective(const custom *self, const p2p_context *m)
     const bool votes = self->collective == MAJORITY || self->collective == FLAT_ONEBIT;
 
     if (votes && (self->as.base.ef == P2PI_EF_YES || self->source == GATE))
-        return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\": votes have no memory: use collective=hub or all-reduce, or ef=no",
-                        m->setting->method);
+        return p2p_fail(
+            P2P_ENOTSUP,
+            "method \"%s\": voting does not support error memory: use collective=hub or all-reduce, or ef=no",
+            m->setting->method);
     if (votes && (p2p_spec_traits("compressor", p2pi_up_spec(&self->as.base, m)) & P2P_SPEC_COMPRESSES))
         return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\": votes are one bit per entry: compressor \"%s\" would have no effect; leave "
-                        "it out, or use collective=hub or all-reduce",
+                        "method \"%s\": voting sends one bit per entry, so compressor \"%s\" would have no effect; "
+                        "remove it, or use collective=hub or all-reduce",
                         m->setting->method, p2pi_up_spec(&self->as.base, m));
     if (self->collective == HUB_MODEL && self->source != GRADIENT && self->source != MOMENTUM)
         return p2p_fail(
             P2P_ENOTSUP,
-            "method \"%s\": with collective=hub-model the root updates the model: use source=gradient or momentum",
+            "method \"%s\": with collective=hub-model the server updates the model: use source=gradient or momentum",
             m->setting->method);
     return P2P_OK;
 }
@@ -92,8 +95,8 @@ check_estimator(const custom *self, const p2p_context *m)
     if (self->estimator == PLAIN || (sums && self->as.base.ef != P2PI_EF_YES && self->source != GATE))
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP,
-                    "method \"%s\": estimator=shift needs collective=hub or all-reduce, and goes neither with ef=yes "
-                    "nor with source=gate",
+                    "method \"%s\": estimator=shift needs collective=hub or all-reduce, and cannot be combined with "
+                    "ef=yes or source=gate",
                     m->setting->method);
 }
 
@@ -105,7 +108,8 @@ check_sampling(const custom *self, const p2p_context *m)
     if (self->as.base.part == 0 || !all)
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP,
-                    "method \"%s\": part=%lld needs collective=hub, hub-model or majority, and not source=gate",
+                    "method \"%s\": part=%lld needs collective=hub, hub-model or majority, and cannot be combined "
+                    "with source=gate",
                     m->setting->method, (long long)self->as.base.part);
 }
 

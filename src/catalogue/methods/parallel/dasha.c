@@ -134,7 +134,7 @@ estimate_start(void *instance, p2p_context *m)
     if (self->base.row.variant != GRAD)
         P2P_TRY(p2pi_need_gradients(m));
     if (self->base.row.variant == SYNC && p2p_problem_samples(m->problem) == 0)
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs a problem with rows", m->setting->method);
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" requires a problem with data samples", m->setting->method);
     if (self->big > 0 && (self->samples = p2p_alloc(m, (size_t)self->big * sizeof *self->samples)) == NULL)
         return P2P_ENOMEM;
     P2P_TRY(p2p_vector(m, "h", P2P_OWN, 0, &self->h));
@@ -159,10 +159,12 @@ static const p2pi_compose_link changes = { .start = change_start, .send = change
 
 #define P(help) P2PI_FRACTION("p", "auto", help, dasha, p)
 #define B P2PI_FRACTION("b", "0.1", "weight of a new batch", dasha, b)
-#define BIG P2PI_INT("big", "64", "1", "1000000", "number of rows of a large minibatch", dasha, big)
+#define BIG P2PI_INT("big", "64", "1", "1000000", "number of samples in a large minibatch", dasha, big)
 #define FIRST                                                                                                        \
-    P2PI_STEP, P2PI_GAIN("a", "(0", "1", "rate at which the reference approaches the local estimate", dasha, a),     \
-        P2PI_CHOICE("init", "grad", "grad|zero", "initial references: the gradients, or zero", dasha, from_zero)
+    P2PI_STEP,                                                                                                       \
+        P2PI_GAIN("a", "(0", "1", "rate at which the reference vector approaches the local estimate", dasha, a),     \
+        P2PI_CHOICE("init", "grad", "grad|zero", "initial reference vectors: the gradients, or zero", dasha,         \
+                    from_zero)
 
 static const p2p_option dasha_options[] = { FIRST, P2PI_DOWN_MODE, P2PI_END };
 static const p2p_option page_options[] = { FIRST, P("probability of a full gradient"), P2PI_DOWN_MODE, P2PI_END };

@@ -154,9 +154,9 @@ static const p2p_stage stages[] = { { p2pi_at_x, send_largest, NULL, average_ove
 
 static const p2p_option options[] = {
     P2PI_LR("auto"),
-    P2PI_COUNT("k", "32", "coefficients of each chunk that are sent", demo, k),
-    P2PI_INT("chunk", "64", "1", "512", "maximum side of a chunk", demo, side),
-    P2PI_REAL("momentum", "0.999", "0", "1", "factor of the coefficients that are not sent", demo, momentum),
+    P2PI_COUNT("k", "32", "number of coefficients sent per chunk", demo, k),
+    P2PI_INT("chunk", "64", "1", "512", "maximum side length of a chunk", demo, side),
+    P2PI_REAL("momentum", "0.999", "0", "1", "decay factor of the coefficients that are not sent", demo, momentum),
     P2PI_REAL("wd", "0", "0", NULL, "decoupled weight decay", demo, wd),
     P2PI_OPTIONS_SCHEDULE,
     P2PI_CLIP,

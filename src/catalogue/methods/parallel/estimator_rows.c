@@ -46,7 +46,7 @@ static const p2p_option plain_options[] = { P2PI_STEP, P2PI_DOWN_MODE, P2PI_END 
 
 #define LINKS(uplink) .up = &(uplink), .down = &p2pi_down_model
 
-P2PI_ROW(gd, p2pi_compose, "gd", "gradient descent with a root", "Cauchy 1847", plain_options,
+P2PI_ROW(gd, p2pi_compose, "gd", "gradient descent with a parameter server", "Cauchy 1847", plain_options,
          P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_ROBUST, "identity", LINKS(uncompressed));
 P2PI_ROW(dqsgd, p2pi_compose, "dqsgd", "gradient descent with an unbiased compressor; inexact", "arXiv:2009.02388",
          plain_options, P2P_METHOD_ROBUST, NULL, LINKS(p2pi_up_mean), .flags = P2P_BY_RULE, P2PI_NEEDS_UNBIASED,
@@ -155,7 +155,7 @@ static const p2pi_source checked_gradient = { .start = need_bounded_bias, .separ
 #define SHIFT_OPTIONS                                                                                                \
     P2PI_STEP, P2PI_LAM("lam", "(0"),                                                                                \
         P2PI_FRACTION("nu", "auto", "weight of the messages in the estimate", p2pi_compose, nu),                     \
-        P2PI_CHOICE("init", "zero", "zero|grad", "initial references: zero, or the uncompressed gradients",          \
+        P2PI_CHOICE("init", "zero", "zero|grad", "initial reference vectors: zero, or the uncompressed gradients",   \
                     p2pi_compose, dense),                                                                            \
         P2PI_DOWN_MODE
 

@@ -184,7 +184,7 @@ const p2pi_compose_link p2pi_down_flat = { .send = send_down, .receive = receive
 
 static const p2p_option fo_sgd_options[] = {
     P2PI_LR("auto"),
-    P2PI_POSITIVE("lam", "auto", "width of the dither; auto: the largest entry of all", fo_sgd, flat.width),
+    P2PI_POSITIVE("lam", "auto", "width of the dither; auto: the largest entry of all nodes", fo_sgd, flat.width),
     P2PI_OPTIMISER("sgd"), P2PI_CLIP, P2PI_END
 };
 

@@ -158,7 +158,7 @@ choose_tau(void *instance, const p2p_setting *at, const p2p_compressor_constants
 
 #define OPTIONS(up)                                                                                                  \
     P2PI_LR("auto"), P2PI_INT("tau", "auto", "1", "1e6", "number of local steps per round", p2pi_local, tau),        \
-        P2PI_POSITIVE("glr", "1", "global step size: factor of the mean model update", p2pi_compose, rate),          \
+        P2PI_POSITIVE("glr", "1", "global step size, which multiplies the mean model update", p2pi_compose, rate),   \
         P2PI_OPTIMISER("sgd"), P2PI_CLIP, P2PI_UP(up), P2PI_DOWN("none"), P2PI_EF, P2PI_END
 
 static const p2p_option local_sgd_options[] = { OPTIONS("identity") };
@@ -174,10 +174,11 @@ ROW(local_sgd, "local-sgd", "local SGD (FedAvg): tau local steps, then an averag
 ROW(fedcom, "fedcom", "FedCOM: local-sgd with an unbiased compressor", "arXiv:2007.01154", fedcom_options);
 ROW(qsparse_local, "qsparse-local", "local-sgd with sparse messages and error feedback", "arXiv:1906.02367",
     qsparse_options);
-P2PI_ROW(fedcomgate, p2pi_local, "fedcomgate", "FedCOMGATE: fedcom with gradient tracking, for different shards",
-         "arXiv:2007.01154", fedcom_options, P2P_METHOD_SEARCH, "auto", .source = &p2pi_source_delta,
-         .up = &p2pi_up_tracking, .down = &p2pi_down_direction, .memory = P2P_ERROR_IF_BIASED, .choose = choose_tau,
-         .paces = 1);
-P2PI_ROW(scaffold, scaffold, "scaffold", "SCAFFOLD: local-sgd with control variates, for different shards",
-         "arXiv:1910.06378", local_sgd_options, P2P_METHOD_SEARCH, "auto", .source = &p2pi_source_delta,
-         .up = &pair_up, .down = &pair_down, .memory = P2P_ERROR_IF_BIASED, .choose = choose_few_steps, .paces = 1);
+P2PI_ROW(fedcomgate, p2pi_local, "fedcomgate",
+         "FedCOMGATE: fedcom with gradient tracking, for heterogeneous (non-IID) data", "arXiv:2007.01154",
+         fedcom_options, P2P_METHOD_SEARCH, "auto", .source = &p2pi_source_delta, .up = &p2pi_up_tracking,
+         .down = &p2pi_down_direction, .memory = P2P_ERROR_IF_BIASED, .choose = choose_tau, .paces = 1);
+P2PI_ROW(scaffold, scaffold, "scaffold",
+         "SCAFFOLD: local-sgd with control variates, for heterogeneous (non-IID) data", "arXiv:1910.06378",
+         local_sgd_options, P2P_METHOD_SEARCH, "auto", .source = &p2pi_source_delta, .up = &pair_up,
+         .down = &pair_down, .memory = P2P_ERROR_IF_BIASED, .choose = choose_few_steps, .paces = 1);

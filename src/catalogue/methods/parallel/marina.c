@@ -137,7 +137,7 @@ static const p2pi_compose_link uplink = { .start = difference_start,
 
 static const p2p_option options[] = { P2PI_STEP, P, P2PI_DOWN_MODE, P2PI_END };
 static const p2p_option partial_options[] = {
-    P2PI_STEP, P, P2PI_INT("part", "0", "0", NULL, "workers of a round; 0: half of them", marina, part),
+    P2PI_STEP, P, P2PI_INT("part", "0", "0", NULL, "number of workers per round; 0: half of them", marina, part),
     P2PI_DOWN_MODE, P2PI_END
 };
 

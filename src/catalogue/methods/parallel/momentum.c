@@ -141,8 +141,8 @@ static const p2pi_source corrected = { corrected_start, NULL,           detached
 #define OPTIONS(lambda_, up)                                                                                         \
     P2PI_LR("auto"), P2PI_REAL("beta", "0.9", "0", "1)", "momentum", p2pi_momentum, beta),                           \
         P2PI_REAL("lambda|lam", lambda_, "0", "1",                                                                   \
-                  "weight of the compression error e in the point x - lambda e of the gradient", p2pi_momentum,      \
-                  lambda),                                                                                           \
+                  "weight lambda of the compression error e; the gradient is evaluated at x - lambda e",             \
+                  p2pi_momentum, lambda),                                                                            \
         P2PI_OPTIONS_SCHEDULE, P2PI_CLIP, P2PI_UP(up), P2PI_DOWN("none"), P2PI_END
 
 static const p2p_option gmc_options[] = { OPTIONS("0", "topk:k=1%") };

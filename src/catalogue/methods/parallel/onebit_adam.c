@@ -65,7 +65,7 @@ static const p2pi_source common_momentum = { .start = start_moments, .compute = 
 
 static const p2p_option onebit_adam_options[] = {
     P2PI_LR("1e-3"),
-    P2PI_INT("warm", "100", "1", "1e9", "rounds of plain Adam", p2pi_compose, dense),
+    P2PI_INT("warm", "100", "1", "1e9", "number of warm-up rounds with uncompressed Adam", p2pi_compose, dense),
     P2PI_REAL("beta|beta1|b1", "0.9", "0", "1)", "momentum", onebit_adam, beta),
     P2PI_REAL("beta2|b2", "0.999", "0", "1)", "decay of the second moment", onebit_adam, beta2),
     P2PI_REAL("eps", "1e-8", "0", NULL, "constant that keeps the denominator above 0", onebit_adam, eps),

@@ -75,7 +75,7 @@ static const p2pi_compose_link signs = { .start = start_signs, .send = send_sign
 
 static const p2p_option laser_options[] = {
     P2PI_LR("auto"),
-    P2PI_INT("rank", "4", "1", "1024", "columns of a factor", noisy, rank),
+    P2PI_INT("rank", "4", "1", "1024", "number of columns of each factor", noisy, rank),
     COMMON("heavy-ball"),
 };
 static const p2p_option zsgd_options[] = { P2PI_LR("auto"), COMMON("heavy-ball") };

@@ -90,6 +90,6 @@ static const p2p_option options[] = {
     P2PI_END,
 };
 
-P2PI_ROW(rosdhb, rosdhb, "rosdhb", "RoSDHB: shared random entries, momentum and a robust aggregator at the root",
+P2PI_ROW(rosdhb, rosdhb, "rosdhb", "RoSDHB: shared random entries, momentum and a robust aggregator on the server",
          "arXiv:2508.17129", options, P2P_METHOD_ROBUST, "auto", .up = &masked, .down = &p2pi_down_direction,
          .choose = choose);

@@ -189,7 +189,7 @@ static const p2p_option svrg_options[] = { P2PI_STEP,
 
 #define FEEDBACK                                                                                                     \
     .up = &p2pi_up_mean, .down = &p2pi_down_model, .memory = P2P_ERROR, .choose = choose,                            \
-    P2PI_NEEDS(P2P_ABSOLUTE | P2P_CONTRACTIVE, "contractive, or of an absolute error; use scaled() of it")
+    P2PI_NEEDS(P2P_ABSOLUTE | P2P_CONTRACTIVE, "contractive or of bounded absolute error; wrap it in scaled()")
 
 static p2p_status
 ec_sgd_start(void *instance, p2p_context *m)

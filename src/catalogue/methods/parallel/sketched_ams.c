@@ -151,8 +151,8 @@ open_sums(sketched *self, p2p_context *m, size_t k)
     if (self->cols == 0) {
         if (m->setting->rank == 0)
             p2p_warn(m,
-                     "method \"sketched-ams\": sketches do not pay for %zu of %zu entries, so gradients are sent "
-                     "without compression; set cols to use sketches",
+                     "method \"sketched-ams\": sketching would not save traffic for %zu of %zu entries, so gradients "
+                     "are sent without compression; set cols to use sketches",
                      k, m->setting->dim);
         return p2pi_open_sum(m, &self->of_g, "identity", 0, 0);
     }
@@ -200,8 +200,8 @@ static const p2p_option sketched_options[] = {
     P2PI_CHOICE("averaging", "gradient", "gradient|parameter",
                 "sketched vector: the momentum (gradient), or the update (parameter)", sketched, averaging),
     P2PI_COUNT("k", "10%", "number or percentage of the entries that are updated", sketched, k),
-    P2PI_INT("rows", "3", "1", "64", "hash functions", sketched, rows),
-    P2PI_INT("cols", "0", "0", "1e9", "cells in a row; 0: 4 k, but at most d/5 in all sketches", sketched, cols),
+    P2PI_INT("rows", "3", "1", "64", "number of hash functions", sketched, rows),
+    P2PI_INT("cols", "0", "0", "1e9", "cells per row; 0: 4 k, but at most d/5 over all sketches", sketched, cols),
     P2PI_CHOICE("hashes", "fresh", "fresh|fixed", "fresh: new hash functions in each round", sketched, fixed),
     P2PI_REAL("beta|beta1|b1", "0.9", "0", "1)", "momentum", sketched, beta),
     P2PI_REAL("beta2|b2", "0.999", "0", "1)", "decay of the second moment", sketched, beta2),

@@ -80,7 +80,7 @@ p2pi_aware_start(p2pi_aware *self, p2p_context *m, const p2pi_row *row)
 
     P2P_TRY(p2pi_check_matrix_size(m, DIM_MAX));
     if ((storage = malloc(bytes)) == NULL)
-        return p2p_fail(P2P_ENOMEM, "smoothness matrix: no memory for %zu bytes", bytes);
+        return p2p_fail(P2P_ENOMEM, "smoothness matrix: cannot allocate %zu bytes", bytes);
     self->step = self->base.common.step;
     self->lam = self->base.lam;
     self->base.opening.agreed_rate = &self->base.lam;

@@ -110,8 +110,8 @@ static const p2pi_source cohort = { .start = cohort_start, .point = cohort_point
 static const p2p_option sppm_options[] = {
     P2PI_STEP,
     P2PI_POSITIVE("gamma", "auto", "proximal step size", sppm, gamma),
-    P2PI_INT("inner", "10", "1", "1000000", "rounds of a cohort", sppm, inner),
-    P2PI_INT("part", "0", "0", NULL, "workers of a cohort; 0: all", sppm, part),
+    P2PI_INT("inner", "10", "1", "1000000", "number of rounds per cohort", sppm, inner),
+    P2PI_INT("part", "0", "0", NULL, "number of workers per cohort; 0: all", sppm, part),
     P2PI_CHOICE("cohort", "nice", "nice|block|stratified",
                 "sampling: any workers, consecutive ranks, or one worker per group", sppm, cohort),
     P2PI_END

@@ -302,7 +302,7 @@ static const p2pi_compose_link uplink = { .start = map_start, .send = map_send, 
 #define P P2PI_FRACTION("p", "auto", "probability of a round without compression", three_point, p)
 #define Q P2PI_TEXT("q", "randk:k=10%", "unbiased compressor of the first piece", three_point, q_spec)
 #define LEVELS                                                                                                       \
-    P2PI_TEXT("levels", "auto", "compressors to try first, from coarse to fine, with ; between", three_point,        \
+    P2PI_TEXT("levels", "auto", "compressors to try first, from coarse to fine, separated by ;", three_point,        \
               level_specs)
 
 static const p2p_option step_options[] = { P2PI_STEP, P2PI_DOWN_MODE, P2PI_END };
@@ -322,7 +322,7 @@ P2PI_ROW(lag, three_point, "lag", "LAG: a worker sends only if its gradient has 
 P2PI_ROW(ef21_bc, three_point, "ef21-bc", "ef21 in both directions; exact", "arXiv:2202.00998", both_ways_options,
          P2P_METHOD_EXACT, "topk", MAP(EF21, p2pi_down_ef21), P2PI_NEEDS(P2P_CONTRACTIVE, "contractive"));
 ROW(clag, "clag", "CLAG: lag with compressed differences; exact", "arXiv:2202.00998", lazy_options, CLAG);
-ROW(threepc_v1, "3pcv1", "compressed differences to the previous gradient, which is sent too; exact",
+ROW(threepc_v1, "3pcv1", "compresses the difference from the previous gradient, which is also sent; exact",
     "arXiv:2202.00998", step_options, V1);
 ROW(threepc_v2, "3pcv2", "an unbiased correction, followed by a contractive correction; exact", "arXiv:2202.00998",
     v2_options, V2);

@@ -150,7 +150,7 @@ static const p2p_option variance_options[] = {
     P2PI_REAL("alpha", "1.5", "0.5", "16", "threshold of the squared sum, relative to the second moment", variance,
               alpha),
     P2PI_REAL("zeta", "0.999", "0", "1", "decay of the second moment of entries that are not sent", variance, zeta),
-    P2PI_CHOICE("values", "pow2", "pow2|exact", "code of the values: powers of two, or exact", variance, values),
+    P2PI_CHOICE("values", "pow2", "pow2|exact", "encoding of the values: powers of two, or exact", variance, values),
     P2PI_OPTIMISER("heavy-ball"),
     P2PI_DOWN("nonzeros"),
     P2PI_END

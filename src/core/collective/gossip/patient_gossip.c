@@ -35,8 +35,8 @@ patient_open(p2p_collective *c, const p2p_collective_config *config)
 
     if ((c->flags & (P2P_SILENT | P2P_OPTIONAL | P2P_REPLACES)) || config->of || config->others || config->basis)
         return p2p_fail(P2P_EINVAL,
-                        "method \"%s\": P2P_METHOD_PATIENT needs gossip with one compressor, which sends "
-                        "the difference to its own references in each round",
+                        "method \"%s\": P2P_METHOD_PATIENT needs gossip with one compressor, which sends the "
+                        "difference from its reference vectors in each round",
                         comm->method);
     P2P_TRY(p2pi_encoding_open(c, config, model));
     P2P_TRY(p2pi_encoding_open_memory(c, config));

@@ -109,8 +109,8 @@ open_channel(reduction *self, p2p_compressor *compressor)
 
         if (self->phases[s].reduction != P2PI_REDUCE_SUM || self->phases[s].largest > 0)
             return p2p_fail(P2P_ENOTSUP,
-                            "channel: compressor \"%s\" does not send sums of reals alone: use identity, "
-                            "randk:shared=1 or a low-rank one",
+                            "channel: the messages of compressor \"%s\" are not plain sums of real numbers: use "
+                            "identity, randk:shared=1 or a low-rank compressor",
                             p2p_compressor_spec(compressor));
         most = blocks > most ? blocks : most;
     }
@@ -154,8 +154,8 @@ p2pi_all_reduce_open(p2pi_comm *comm, const char *spec, size_t stream, size_t di
     self->count = p2pi_collective_stages(model.compressor, &first, &self->phases);
     if (self->phases[0].reduction == P2PI_REDUCE_NONE)
         return p2p_fail(P2P_ENOTSUP,
-                        "compressor \"%s\": its messages do not add up over an all-reduce: use a linear or additive "
-                        "one, such as powersgd, maxnorm, clt or randk:shared=1",
+                        "compressor \"%s\": its messages are not all-reducible: use a linear or additive compressor, "
+                        "such as powersgd, maxnorm, clt or randk:shared=1",
                         p2p_compressor_spec(model.compressor));
     if (comm->radio != NULL)
         P2P_TRY(open_channel(self, model.compressor));

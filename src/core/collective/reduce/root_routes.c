@@ -26,11 +26,13 @@ static p2p_status
 has_root(p2pi_comm *comm, const p2p_collective_config *config)
 {
     if ((config->flags & P2P_EACH) && comm->group.graph != P2PI_STAR)
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\": its root has a message for each node: expected topology star",
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"%s\": its server sends a separate message to each node: expected topology star",
                         comm->method);
     if (comm->group.graph != P2PI_STAR && comm->group.graph != P2PI_COMPLETE)
         return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\" needs a root: use topology star, or complete, on which every node is a root",
+                        "method \"%s\" needs a parameter server: use topology star, or complete, where every node "
+                        "acts as the server",
                         comm->method);
     comm->x->kind = P2PI_STATE_COMMON;
     return P2P_OK;
@@ -94,8 +96,8 @@ static p2p_status
 screen(const p2p_collective *c, p2p_vec z)
 {
     if (c->memory == P2P_REFERENCE && c->arrived)
-        return p2p_fail(P2P_EINVAL, "p2p_receive: a robust aggregator needs the updated references of a gather; "
-                                    "call it in the next stage");
+        return p2p_fail(P2P_EINVAL, "p2p_receive: a robust aggregator needs the updated reference vectors of a "
+                                    "gather; call it in the next stage");
     return p2pi_screen_all(&c->comm->screening, c->references != NULL ? c->references : &c->used->decoded, z);
 }
 

@@ -17,11 +17,11 @@ summed_fits(p2pi_comm *comm, const p2p_collective_config *config)
     P2P_TRY(p2pi_compressor_traits_of(config->compressor, &traits));
     p2pi_group_find_ring(&comm->group);
     if (comm->group.graph == P2PI_ANY_GRAPH)
-        return p2p_fail(P2P_ENOTSUP, "an all-reduce needs topology ring, star or complete, the same in every round");
+        return p2p_fail(P2P_ENOTSUP, "an all-reduce needs a static ring, star or complete topology");
     if (traits & P2PI_HAS_LAYERWISE)
         return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\": its all-reduce has one compressor for all layers, and takes them one by one "
-                        "with layers=yes: leave out layer, granularity and layers(..)",
+                        "method \"%s\": its all-reduce uses one compressor for all layers, and layers=yes applies it "
+                        "to each layer separately: remove layer, granularity and layers(..)",
                         comm->method);
     if (config->dim == 0 || (config->flags & P2P_ONE_MODEL))
         comm->x->kind = P2PI_STATE_COMMON;

@@ -307,10 +307,10 @@ tree_fits(p2pi_comm *comm, const p2p_collective_config *config)
     if (!can_ascend || f->turn == NULL || f->down == NULL)
         return p2p_fail(P2P_EINVAL, "method \"%s\": p2p_open: P2P_TREE needs all functions of `tree`", comm->method);
     if (p2p_topology_traits(comm->group.topology) != 0)
-        return p2p_fail(P2P_ENOTSUP, "a spanning tree needs the same undirected edges in all rounds, unlike \"%s\"",
+        return p2p_fail(P2P_ENOTSUP, "a spanning tree needs a static, undirected topology, not \"%s\"",
                         p2p_topology_spec(comm->group.topology));
     if (comm->filter != NULL)
-        return p2p_fail(P2P_ENOTSUP, "%s: method \"%s\" sends no plain vectors that could pass it",
+        return p2p_fail(P2P_ENOTSUP, "%s: method \"%s\" does not send plain vectors that could be filtered",
                         comm->filter->name != NULL ? comm->filter->name : "filter", comm->method);
     return P2P_OK;
 }

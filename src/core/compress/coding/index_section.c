@@ -209,7 +209,7 @@ read_fixed(p2pi_bit_reader *r, size_t k, size_t d, uint32_t *index)
         uint64_t i = p2pi_get_bits(r, width);
 
         if (i < least || i >= d)
-            return refuse("the indices do not increase, or pass the dimension");
+            return refuse("the indices do not increase, or exceed the dimension");
         index[j] = (uint32_t)i;
         least = i + 1;
     }
@@ -260,14 +260,14 @@ read_gaps(p2pi_bit_reader *r, p2pi_index_mode mode, unsigned parameter, size_t k
     uint64_t next = 0;
 
     if (mode == P2PI_INDEX_RICE && !p2pi_rice_read(r, k, parameter, (uint32_t)d, index))
-        return refuse("an index passes the dimension");
+        return refuse("an index exceeds the dimension");
     if (mode == P2PI_INDEX_GAMMA && !read_gamma(r, k, d, index))
-        return refuse("an index passes the dimension");
+        return refuse("an index exceeds the dimension");
     for (size_t j = 0; j < k; j++) {
         const uint64_t gap = mode == P2PI_INDEX_GAPS ? p2pi_get_bits(r, parameter) : index[j];
 
         if (gap >= d - next)
-            return refuse("an index passes the dimension");
+            return refuse("an index exceeds the dimension");
         index[j] = (uint32_t)(next + gap);
         next += gap + 1;
     }

@@ -186,14 +186,15 @@ p2pi_law_read(const uint8_t **at, const uint8_t *end, size_t n, uint32_t *symbol
     code_layout l;
 
     if (!read_law(at, end, &wire, &l))
-        return refuse("the parameters of a law are missing or out of range");
+        return refuse("the parameters of a distribution are missing or out of range");
     lengths_of(wire, l, length);
     check = p2pi_reader_of(*at, (size_t)(end - *at));
     if (p2pi_read_uint(&check, CHECK) != check_of(length, l.alphabet) || check.failed)
-        return refuse("a law has other code lengths here than at the sender: code=huffman sends them");
+        return refuse(
+            "the code lengths of a distribution differ from the sender's: use code=huffman, which sends them");
     *at = check.at;
     if (!p2pi_huffman_decoder_fill(&d, length, l.alphabet))
-        return refuse("a law's code lengths are not a complete code");
+        return refuse("the code lengths of a distribution do not form a complete code");
     r = p2pi_bit_reader_of(*at, (size_t)(end - *at));
     if (n > r.end)
         return refuse("truncated");

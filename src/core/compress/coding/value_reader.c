@@ -163,7 +163,7 @@ read_trits(const uint8_t **at, const uint8_t *end, size_t n, int shortened, uint
     if (shortened ? p2pi_trits_length(head, (size_t)count, bytes) != bytes ||
                         !p2pi_trits_expand(head, (size_t)count, n, symbol)
                   : !p2pi_trits_unpack(head, n, symbol))
-        return refuse("bytes that are not the trits of the message's values");
+        return refuse("the trit bytes do not match the values of the message");
     return P2P_OK;
 }
 

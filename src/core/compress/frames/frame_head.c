@@ -46,7 +46,7 @@ p2pi_frame_head_check(const p2pi_frame_head *head, const uint8_t *frame, size_t 
     if (r.failed)
         return p2p_fail(P2P_EPROTO, "frame: shorter than its header of %d bytes", P2PI_FRAME_HEAD);
     if (magic != MAGIC || version != VERSION || reserved != 0)
-        return p2p_fail(P2P_EPROTO, "frame: starts %02x %02x: not a frame of version 1", magic, version);
+        return p2p_fail(P2P_EPROTO, "frame: starts with %02x %02x: not a frame of version 1", magic, version);
     if (body != p2pi_reader_left(&r))
         return p2p_fail(P2P_EPROTO, "frame: has %zu bytes after its header: expected %llu", p2pi_reader_left(&r),
                         (unsigned long long)body);

@@ -154,7 +154,8 @@ p2pi_real_up(p2pi_real format, double v)
 p2p_status
 p2pi_real_overflow(p2pi_real format, const char *what, double v)
 {
-    return p2p_fail(P2P_EINVAL, "%s %g does not fit the wire format %s of reals", what, v, formats[format].name);
+    return p2p_fail(P2P_EINVAL, "%s %g does not fit the floating-point wire format %s", what, v,
+                    formats[format].name);
 }
 
 void

@@ -17,7 +17,7 @@ check_combination(const p2pi_pipeline_work *p, const p2pi_codec *c)
         return p2p_fail(P2P_EINVAL, "compressor \"%s+%s\": %s keeps every entry: write %s alone", first, second,
                         first, second);
     if (p->s->real != p2pi_real_of(c->shape.type))
-        return p2p_fail(P2P_EINVAL, "compressor \"%s+%s\": vt belongs to %s, which makes the reals", first, second,
+        return p2p_fail(P2P_EINVAL, "compressor \"%s+%s\": set vt on %s, which encodes the values", first, second,
                         second);
     if (p->q->vt->restore != NULL && p->s->sent)
         return p2p_fail(P2P_EINVAL,

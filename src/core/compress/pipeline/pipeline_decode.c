@@ -105,7 +105,8 @@ check_symbols(const p2pi_pipeline_work *p, const message *m)
         size_t bad = p->q->vt->first_bad(p->q, symbol, n);
 
         if (bad < n)
-            return p2p_fail(P2P_EPROTO, "message: symbol %zu is %u, which no value has", at + bad, symbol[bad]);
+            return p2p_fail(P2P_EPROTO, "message: symbol %zu is %u, which does not represent any value", at + bad,
+                            symbol[bad]);
     }
     return P2P_OK;
 }

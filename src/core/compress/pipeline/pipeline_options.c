@@ -31,16 +31,17 @@ check_options(const p2pi_quantiser *q)
     const p2pi_code code = q->code;
 
     if (q->dither != 24 && !(q->constants.traits & P2P_RANDOM))
-        return p2p_fail(P2P_EINVAL, "compressor \"%s\": dither is for round=random", q->name);
+        return p2p_fail(P2P_EINVAL, "compressor \"%s\": dither requires round=random", q->name);
     if ((code == P2PI_CODE_TRIT || code == P2PI_CODE_TRITZ) && q->largest > 2)
-        return p2p_fail(P2P_EINVAL, "compressor \"%s\": code=%s takes symbols up to 2, not %u", q->name,
+        return p2p_fail(P2P_EINVAL, "compressor \"%s\": code=%s supports symbols up to 2, not %u", q->name,
                         code == P2PI_CODE_TRIT ? "trit" : "tritz", q->largest);
     if ((code == P2PI_CODE_HUFFMAN || code == P2PI_CODE_RANGE) && q->largest >= P2PI_ALPHABET)
-        return p2p_fail(P2P_EINVAL, "compressor \"%s\": code=%s takes symbols up to %d, not %u", q->name,
+        return p2p_fail(P2P_EINVAL, "compressor \"%s\": code=%s supports symbols up to %d, not %u", q->name,
                         code == P2PI_CODE_HUFFMAN ? "huffman" : "range", P2PI_ALPHABET - 1, q->largest);
     if (code >= P2PI_CODE_GENNORM && q->largest >= P2PI_ALPHABET - 1)
-        return p2p_fail(P2P_EINVAL, "compressor \"%s\": the code of a law takes symbols up to %d, not %u", q->name,
-                        P2PI_ALPHABET - 2, q->largest);
+        return p2p_fail(P2P_EINVAL,
+                        "compressor \"%s\": a code derived from a distribution supports symbols up to %d, not %u",
+                        q->name, P2PI_ALPHABET - 2, q->largest);
     return P2P_OK;
 }
 

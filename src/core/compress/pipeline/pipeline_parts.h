@@ -176,12 +176,12 @@ void p2pi_dequantise_codes(const p2pi_quantiser *self, const uint32_t *symbol, s
 #define P2PI_OPTION_VT(type, field)                                                                                  \
     {                                                                                                                \
         "vt", P2P_OPT_CHOICE, "auto", "auto|f32|f64|f16|bf16", NULL,                                                 \
-            "wire format of reals; auto is the element type", offsetof(type, field)                                  \
+            "wire format of floating-point values; auto: the element type", offsetof(type, field)                    \
     }
 
 #define P2PI_OPTION_INDEX(type, field)                                                                               \
     {                                                                                                                \
-        "index", P2P_OPT_CHOICE, "auto", "auto|fixed|bitmap|gaps|gamma|rice", NULL, "code of the support",           \
+        "index", P2P_OPT_CHOICE, "auto", "auto|fixed|bitmap|gaps|gamma|rice", NULL, "encoding of the indices",       \
             offsetof(type, field)                                                                                    \
     }
 
@@ -192,7 +192,8 @@ void p2pi_dequantise_codes(const p2pi_quantiser *self, const uint32_t *symbol, s
 
 #define P2PI_OPTION_DITHER(type, field)                                                                              \
     {                                                                                                                \
-        "dither", P2P_OPT_CHOICE, "24", "24|16|8", NULL, "random bits of a dither", offsetof(type, field)            \
+        "dither", P2P_OPT_CHOICE, "24", "24|16|8", NULL, "number of random bits per dither value",                   \
+            offsetof(type, field)                                                                                    \
     }
 
 #define P2PI_OPTION_NORM(type)                                                                                       \

@@ -102,14 +102,14 @@ static const p2p_option levels_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_binary = {
-    .entry = { "binary", "one bit per entry, relative to the scale of the round", "arXiv:2105.06697", binary_options,
-               sizeof(bounded_param) },
+    .entry = { "binary", "one bit per entry, relative to the current round's scale", "arXiv:2105.06697",
+               binary_options, sizeof(bounded_param) },
     .family = 33,
     .quantiser = &binary_quantiser,
 };
 
 const p2pi_compressor_vt p2pi_compressor_levels = {
-    .entry = { "levels", "cells of equal width, relative to the scale of the round", "arXiv:2105.06697",
+    .entry = { "levels", "uniform quantisation, relative to the current round's scale", "arXiv:2105.06697",
                levels_options, sizeof(bounded_param) },
     .family = 34,
     .quantiser = &levels_quantiser,

@@ -183,7 +183,7 @@ static const p2pi_quantiser_vt qsgd_quantiser = {
 
 #define OPTION_BUCKET                                                                                                \
     {                                                                                                                \
-        "bucket", P2P_OPT_INT, "0", "0", "4294967295", "entries that share a norm; 0: all",                          \
+        "bucket", P2P_OPT_INT, "0", "0", "4294967295", "number of entries that share a norm; 0: all",                \
             offsetof(qsgd_param, bucket)                                                                             \
     }
 

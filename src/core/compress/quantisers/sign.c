@@ -28,7 +28,8 @@ sign_open(p2pi_quantiser *self)
     self->norm = norms[o->norm];
     self->needs_scale = o->norm == NORM_NONE;
     if (o->norm == NORM_NONE && o->vt != 0)
-        return p2p_fail(P2P_EINVAL, "compressor \"sign\": vt needs a scale in the message: norm=none sends none");
+        return p2p_fail(P2P_EINVAL,
+                        "compressor \"sign\": vt sets the format of the scale, but norm=none does not send a scale");
     if (o->norm == NORM_L1)
         p2pi_contractive(&self->constants, 1 / (double)self->shape.dim);
     else if (o->norm == NORM_NONE)

@@ -238,9 +238,10 @@ static const p2pi_scheme steps_scheme = { .encode = steps_encode,
                                           .nominal = steps_nominal };
 
 static const p2p_option steps_options[] = {
-    { "beta", P2P_OPT_REAL, "20", "1", "1e6", "budget of levels: the root of the sum of h^-2",
+    { "beta", P2P_OPT_REAL, "20", "1", "1e6", "level budget: the square root of the sum of h^-2",
       offsetof(p2pi_steps_param, beta) },
-    { "blocks", P2P_OPT_INT, "1", "1", "1024", "blocks with a norm each", offsetof(p2pi_steps_param, blocks) },
+    { "blocks", P2P_OPT_INT, "1", "1", "1024", "number of blocks, each with its own norm",
+      offsetof(p2pi_steps_param, blocks) },
     P2PI_OPTION_VT(p2pi_steps_param, vt),
     P2PI_OPTIONS_END
 };

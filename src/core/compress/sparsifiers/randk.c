@@ -43,7 +43,7 @@ randk_open(p2pi_sparsifier *self)
     self->least = self->most = k;
     self->sent = (int)o->send;
     if (!o->send && self->index != P2PI_INDEX_AUTO)
-        return p2p_fail(P2P_EINVAL, "compressor \"randk\": index needs a support in the message: write send=1 too");
+        return p2p_fail(P2P_EINVAL, "compressor \"randk\": index applies only if the indices are sent: add send=1");
     randk_constants(self, o, (double)k / (double)self->shape.dim);
     if (o->draw == WHOLE)
         p2pi_arena_scratch(self->arena, &work->order, self->shape.dim, sizeof *work->order);
@@ -72,10 +72,11 @@ static const p2p_option randk_options[] = {
     { "k", P2P_OPT_COUNT, "1%", "1", "100%", "number or percentage of the entries that are kept",
       offsetof(randk_param, k) },
     { "scale", P2P_OPT_BOOL, "1", NULL, NULL, "multiply by d/k: unbiased", offsetof(randk_param, scale) },
-    { "shared", P2P_OPT_BOOL, "0", NULL, NULL, "one support for all nodes", offsetof(randk_param, shared) },
+    { "shared", P2P_OPT_BOOL, "0", NULL, NULL, "select the same entries at all nodes",
+      offsetof(randk_param, shared) },
     { "draw", P2P_OPT_CHOICE, "short", "short|whole", NULL,
       "sampling: only k entries of a permutation, or the whole permutation", offsetof(randk_param, draw) },
-    { "send", P2P_OPT_BOOL, "0", NULL, NULL, "send the support, for receivers without the seed",
+    { "send", P2P_OPT_BOOL, "0", NULL, NULL, "send the indices, for receivers without the seed",
       offsetof(randk_param, send) },
     P2PI_OPTION_INDEX(randk_param, index),
     P2PI_OPTION_VT(randk_param, vt),

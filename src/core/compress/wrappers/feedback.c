@@ -28,7 +28,7 @@ open_feedback(p2pi_codec *c)
     const unsigned inner = c->operand[0]->info.constants.traits;
 
     if ((inner & P2P_STATEFUL) && !(inner & P2P_ADAPTIVE))
-        return p2p_fail(P2P_EINVAL, "compressor \"%s\": a compressor with memory inside one with memory",
+        return p2p_fail(P2P_EINVAL, "compressor \"%s\": a compressor with memory cannot wrap another one with memory",
                         c->part[0].member->entry.name);
     p2pi_inherit_info(c);
     c->info.moment = c->info.gain = NAN;
@@ -45,8 +45,9 @@ ef14_open(p2pi_codec *c, p2pi_arena *arena)
     const unsigned traits = c->operand[0]->info.constants.traits;
 
     if ((traits & P2P_UNBIASED) && !(traits & P2P_CONTRACTIVE))
-        return p2p_fail(P2P_EINVAL, "compressor \"ef14\": the memory of an unbiased compressor grows; write "
-                                    "ef14(scaled(C))");
+        return p2p_fail(
+            P2P_EINVAL,
+            "compressor \"ef14\": the error memory grows with an unbiased compressor; write ef14(scaled(C))");
     P2P_TRY(open_feedback(c));
     p2pi_error_memory_open(c->work, c, "e", arena);
     return P2P_OK;
@@ -119,7 +120,8 @@ const p2pi_compressor_vt p2pi_compressor_ef14 = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_ef21 = {
-    .entry = { "ef21", "compressed differences to a reference", "arXiv:2106.05203", NULL, 0 },
+    .entry = { "ef21", "innovation compression: compresses the difference from a reference vector",
+               "arXiv:2106.05203", NULL, 0 },
     .scheme = &ef21_scheme,
     .open = ef21_open,
     .operands = 1,

@@ -125,9 +125,8 @@ open_layer(layering *w, p2pi_codec *c, size_t i, p2pi_arena *arena)
         P2P_TRY(p2pi_narrow_spec((p2pi_layers){ &c->layers.at[i], 1 }, spec, sizeof spec));
     P2P_TRY(p2pi_codec_open(&w->parts.codec[i], spec, &shape, arena));
     if (w->parts.codec[i]->info.constants.traits & P2P_STATEFUL)
-        return p2p_fail(P2P_EINVAL,
-                        "compressor \"layers\": a compressor with memory inside; memory goes outside, as in "
-                        "ef14(layers(C,sizes=..))");
+        return p2p_fail(P2P_EINVAL, "compressor \"layers\": cannot wrap a compressor with memory; put the memory "
+                                    "outside, as in ef14(layers(C,sizes=..))");
     return P2P_OK;
 }
 
@@ -141,8 +140,8 @@ open_layers(layering *w, p2pi_codec *c, p2pi_arena *arena)
     else
         P2P_TRY(p2pi_layer_table_read(&w->table, o->sizes.s, c->shape.dim, arena));
     if (o->others.s[0] != '\0' && o->fuse > 0)
-        return p2p_fail(P2P_EINVAL,
-                        "compressor \"layers\": others= names layers, which fuse= joins: expected one of them");
+        return p2p_fail(P2P_EINVAL, "compressor \"layers\": others= selects individual layers, but fuse= merges "
+                                    "layers: expected only one of them");
     p2pi_layer_table_fuse(&w->table, (size_t)o->fuse);
     w->parts = (p2pi_container){ .count = w->table.count, .slots = SLOTS };
     w->parts.codec = p2pi_arena_array(arena, w->table.count, sizeof *w->parts.codec);
@@ -249,14 +248,14 @@ static const p2pi_scheme layers_scheme = {
 
 static const p2p_option layers_options[] = {
     { "sizes", P2P_OPT_TEXT, "", NULL, NULL,
-      "entries of each layer, as in 7840/10, 784x10/10 or 10*3; empty: the problem's",
+      "layer sizes, as in 7840/10, 784x10/10 or 10*3; empty: the layers of the problem",
       offsetof(layers_param, sizes) },
     { "others", P2P_OPT_TEXT, "", NULL, NULL,
-      "layers with a compressor of their own, as in (0/2=topk:k=1%;1=identity)", offsetof(layers_param, others) },
+      "layers that use a different compressor, as in (0/2=topk:k=1%;1=identity)", offsetof(layers_param, others) },
     { "dense", P2P_OPT_INT, "0", "0", "4294967295", "number of entries below which a layer is not compressed",
       offsetof(layers_param, dense) },
     { "fuse", P2P_OPT_INT, "0", "0", "4294967295",
-      "maximum entries of layers that are compressed together; 0: no fusion", offsetof(layers_param, fuse) },
+      "maximum total size of layers that are compressed together; 0: no fusion", offsetof(layers_param, fuse) },
     { NULL, P2P_OPT_INT, NULL, NULL, NULL, NULL, 0 }
 };
 

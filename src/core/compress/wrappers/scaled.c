@@ -26,12 +26,11 @@ scaled_open(p2pi_codec *c, p2pi_arena *arena)
 
     (void)arena;
     if ((inner->constants.traits & P2P_STATEFUL) && !(inner->constants.traits & P2P_ADAPTIVE))
-        return p2p_fail(
-            P2P_EINVAL,
-            "compressor \"scaled\": a compressor with memory inside; memory goes outside, as in ef14(scaled(C))");
+        return p2p_fail(P2P_EINVAL, "compressor \"scaled\": cannot wrap a compressor with memory; put the memory "
+                                    "outside, as in ef14(scaled(C))");
     if (p2p_is_auto(o->a) && isnan(inner->moment))
         return p2p_fail(P2P_EINVAL, "compressor \"scaled\": a=auto needs an unbiased compressor, or an unbiased "
-                                    "quantiser after a sparsifier; give a number above 0 to 1");
+                                    "quantiser after a sparsifier; set a to a number above 0 and at most 1");
     *factor = p2p_is_auto(o->a) ? 1 / inner->moment : o->a;
     p2pi_inherit_info(c);
     c->info.moment = c->info.gain = NAN;

@@ -282,6 +282,6 @@ static const p2p_option dyna_cold_vi_options[] = { STEP, P2PI_OPTIONS_GAINS(cold
                 .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_GAMES | P2P_METHOD_PATIENT | (traits_),    \
                 .start = id##_start, .initial_point = initial_point, .initial = initial, .compressor = compressor_,  \
                 P2PI_STAGES(stages))
-ROW(cold_vi, "cold-vi", "cold for games, with the optimistic operator", 0, NULL);
-ROW(dyna_cold_vi, "dyna-cold-vi", "dyna-cold for games: one bit per entry in a shrinking range", P2P_METHOD_RANGE,
-    "binary");
+ROW(cold_vi, "cold-vi", "cold for variational inequalities, with the optimistic operator", 0, NULL);
+ROW(dyna_cold_vi, "dyna-cold-vi", "dyna-cold for variational inequalities: one bit per entry in a shrinking range",
+    P2P_METHOD_RANGE, "binary");

@@ -189,7 +189,8 @@ start_descent_ascent(basic *self, p2p_context *m)
 
     if (game && mu == 0 && !(flags & P2P_PROBLEM_PROX) && p2p_is_auto(m->step))
         return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\": no step size is safe for a game that is not strongly monotone; give a step",
+                        "method \"%s\": no step size is safe for a variational inequality that is not strongly "
+                        "monotone; set step explicitly",
                         m->setting->method);
     return start(self, m, fmin(0.1, stable), 1, P2P_BY_RULE);
 }
@@ -216,7 +217,8 @@ static const p2p_stage sgda_stages[] = { { p2pi_at_x, sgda_send, NULL, whole_ste
 
 #define OPTIONS(limit) P2PI_OPTION_STEP("step size, below " limit), P2PI_OPTION_RESTART(basic), P2PI_END
 #define SGDA_OPTIONS(value)                                                                                          \
-    P2PI_STEP, P2PI_REAL("momentum", value, "0", "1)", "weight of the previous operators", basic, momentum), P2PI_END
+    P2PI_STEP, P2PI_REAL("momentum", value, "0", "1)", "weight of the previous operator values", basic, momentum),   \
+        P2PI_END
 static const p2p_option extra_options[] = { OPTIONS("1/L") }, past_options[] = { OPTIONS("1/(2L)") };
 static const p2p_option sgda_options[] = { SGDA_OPTIONS("0") }, m_sgda_options[] = { SGDA_OPTIONS("0.9") };
 static const p2p_option seg_options[] = {
@@ -227,16 +229,16 @@ static const p2p_option seg_options[] = {
     P2PI_METHOD(id, basic, restart.x, name, help, source, options,                                                   \
                 .traits = P2P_METHOD_GAMES | P2P_METHOD_PROX | (traits_), .start = start_, .compressor = "identity", \
                 P2PI_STAGES(stages_))
-ROW(extragradient, "extragradient", "extragradient method for games, with a root",
+ROW(extragradient, "extragradient", "extragradient method for variational inequalities, with a parameter server",
     "Korpelevich, Ekonomika i Mat. Metody 1976", extra_options, P2P_METHOD_EXACT | P2P_METHOD_SEARCH, extra_start,
     extra_stages);
-ROW(popov, "popov", "extragradient method with one operator per round, with a root", "Popov, Math. Notes 1980",
-    past_options, P2P_METHOD_EXACT | P2P_METHOD_SEARCH, past_start, popov_stages);
-ROW(frb, "frb", "forward-reflected-backward method for games, with a root", "arXiv:1808.04162", past_options,
-    P2P_METHOD_EXACT | P2P_METHOD_SEARCH, past_start, frb_stages);
-ROW(sgda_ra, "sgda-ra", "descent-ascent with a robust aggregator at the root", "arXiv:2311.04611", sgda_options,
-    P2P_METHOD_ROBUST, sgda_start, sgda_stages);
+ROW(popov, "popov", "extragradient method with one operator evaluation per round, with a parameter server",
+    "Popov, Math. Notes 1980", past_options, P2P_METHOD_EXACT | P2P_METHOD_SEARCH, past_start, popov_stages);
+ROW(frb, "frb", "forward-reflected-backward method for variational inequalities, with a parameter server",
+    "arXiv:1808.04162", past_options, P2P_METHOD_EXACT | P2P_METHOD_SEARCH, past_start, frb_stages);
+ROW(sgda_ra, "sgda-ra", "gradient descent-ascent with a robust aggregator on the server", "arXiv:2311.04611",
+    sgda_options, P2P_METHOD_ROBUST, sgda_start, sgda_stages);
 ROW(m_sgda_ra, "m-sgda-ra", "sgda-ra with local momentum, for minibatches", "arXiv:2311.04611", m_sgda_options,
     P2P_METHOD_ROBUST, sgda_start, sgda_stages);
-ROW(seg_ra, "seg-ra", "extragradient method with a robust aggregator at the root", "arXiv:2311.04611", seg_options,
+ROW(seg_ra, "seg-ra", "extragradient method with a robust aggregator on the server", "arXiv:2311.04611", seg_options,
     P2P_METHOD_ROBUST, seg_start, extra_stages);

@@ -103,11 +103,10 @@ p2p_status
 p2pi_measured_vi_send(p2pi_measured_vi *self, p2p_context *m)
 {
     if (self->step.first.random)
-        return p2p_fail(
-            P2P_EINVAL,
-            "method \"%s\": the operator has two values at one point, as with minibatches, so step=auto cannot "
-            "measure it; give a step size, as step=0.1",
-            m->setting->method);
+        return p2p_fail(P2P_EINVAL,
+                        "method \"%s\": step=auto cannot measure the operator, because two evaluations at the same "
+                        "point differ, as they do with minibatches; set a step size, such as step=0.1",
+                        m->setting->method);
     if (self->step.rounds == 0)
         remember(self, m);
     p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));

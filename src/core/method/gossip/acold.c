@@ -279,8 +279,8 @@ choose_gains(acold *self, p2p_context *m, double *rate)
         p2pi_if_auto(&self->dual, c->delta * self->gossip);
     } else if (p2p_is_auto(self->gossip) || p2p_is_auto(self->dual)) {
         return p2p_fail(P2P_ENOTSUP,
-                        "method \"acold\" has no automatic gossip and dual for compressor \"%s\"; use qinf:bits=4 or "
-                        "topk, or give both",
+                        "method \"acold\" cannot choose gossip and dual automatically for compressor \"%s\"; use "
+                        "qinf:bits=4 or topk, or set both explicitly",
                         m->setting->compressor);
     }
     p2pi_if_auto(&self->dual, self->gossip);
@@ -320,7 +320,7 @@ start_with_noise(acold *self, p2p_context *m)
     double rate;
 
     if (!p2p_is_auto(self->mu))
-        return p2p_fail(P2P_EINVAL, "method \"acold\": mu=%g does nothing with noisy gradients: expected auto",
+        return p2p_fail(P2P_EINVAL, "method \"acold\": mu=%g has no effect with noisy gradients: expected auto",
                         self->mu);
     if (self->local == P2P_AUTO_INT)
         self->local = P2PI_USUAL_LOCAL_STEPS;
@@ -339,11 +339,12 @@ start_with_optimiser(acold *self, p2p_context *m)
     const bool sets_steps = step != 1 || !p2pi_schedule_is_constant(&self->common.schedule);
 
     if (sets_steps || !p2p_is_auto(self->mu) || self->local != P2P_AUTO_INT)
-        return p2p_fail(P2P_EINVAL, "method \"acold\": the optimiser of the program takes the steps: expected no "
-                                    "options but gossip and dual");
+        return p2p_fail(P2P_EINVAL, "method \"acold\": the application's optimiser takes the steps: expected no "
+                                    "options other than gossip and dual");
     if (has_prox(self, m) || m->setting->patient)
-        return p2p_fail(P2P_ENOTSUP, "method \"acold\" has no %s for the optimiser of a program",
-                        m->setting->patient ? "`straggler-timeout`" : "set or regulariser");
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"acold\" does not support %s when the application's optimiser takes the steps",
+                        m->setting->patient ? "`straggler-timeout`" : "a constraint set or regulariser");
     return p2pi_optimiser_acold_new(&self->round, m, &self->gossip, &self->dual);
 }
 
@@ -378,8 +379,8 @@ start_exact(acold *self, p2p_context *m)
 
     P2P_TRY(p2pi_need_all_samples(m));
     if (self->local > 1 || !p2pi_schedule_is_constant(&self->common.schedule))
-        return p2p_fail(P2P_ENOTSUP, "method \"acold\" has local steps and a schedule only with noisy gradients: set "
-                                     "`batch`, or leave out these options");
+        return p2p_fail(P2P_ENOTSUP, "method \"acold\" supports local steps and a schedule only with noisy "
+                                     "gradients: set `batch`, or remove these options");
     self->round = (p2pi_chosen_round){ &exact_round, self };
     p2pi_if_auto(&self->mu, m->setting->convexity);
     P2P_TRY(start_measuring(self, m, &e));
@@ -422,7 +423,7 @@ P2PI_FORWARD_STAGES(acold, stages);
 static const p2p_option options[] = {
     P2PI_OPTION_STEP("step size, below 4/(3L)"),
     P2PI_OPTIONS_GAINS(acold),
-    P2PI_REAL("mu", "auto", "0", NULL, "strong convexity; 0: measure it", acold, mu),
+    P2PI_REAL("mu", "auto", "0", NULL, "strong convexity constant; 0: estimate it", acold, mu),
     P2PI_INT("local", "auto", "1", "1e6", "number of local steps per round, with noisy gradients", acold, local),
     P2PI_OPTIONS_AUTO_SCHEDULE,
     P2PI_OPTION_REGULARISER,

@@ -410,11 +410,10 @@ make_state(admm *s, p2p_context *m, double **next)
 
     P2P_TRY(p2p_vector(m, "state", P2P_OWN, size, &s->state));
     if (f->warm_start != NULL && f->warm_start_count != size)
-        return p2p_fail(
-            P2P_EINVAL,
-            "local problem: warm_start has %zu numbers: expected the %zu of node %zu, from a run with the "
-            "same sizes and the same graph",
-            f->warm_start_count, size, m->setting->rank);
+        return p2p_fail(P2P_EINVAL,
+                        "local problem: warm_start has %zu numbers: expected the %zu that node %zu saved in a run "
+                        "with the same sizes and the same graph",
+                        f->warm_start_count, size, m->setting->rank);
     if (f->warm_start != NULL)
         memcpy(s->state.data, f->warm_start, size * sizeof(double));
     s->prices.scale = s->state.data;
@@ -469,8 +468,8 @@ start(void *self, p2p_context *m)
 
     if (m->setting->topology != 0)
         return p2p_fail(P2P_ENOTSUP,
-                        "method \"admm\" stores multipliers on the edges: topology \"%s\" is directed or changes; "
-                        "use a constant undirected topology",
+                        "method \"admm\" stores multipliers on the edges, but topology \"%s\" is directed or "
+                        "time-varying; use a static, undirected topology",
                         p2p_topology_spec(p2p_graph(m)));
     s->residual = INFINITY;
     P2P_TRY(open_block(m, &s->prices, "prices", 0, f->budgets));
@@ -496,10 +495,11 @@ initial(void *self, p2p_context *m)
 
 static const p2p_stage stages[] = { { .send = send, .receive = receive } };
 static const p2p_option options[] = {
-    P2PI_POSITIVE("penalty", "auto", "first weight w of the local problems, in cost / x^2", admm, penalty), P2PI_END
+    P2PI_POSITIVE("penalty", "auto", "initial weight w of the local problems, in units of cost / x^2", admm, penalty),
+    P2PI_END
 };
 
-P2PI_METHOD(admm, admm, f, "admm", "ADMM for nodes with their own variables, copies and budgets",
+P2PI_METHOD(admm, admm, f, "admm", "ADMM for coupled problems with per-node variables, copies and budgets",
             "Bastianello, Carli, Schenato, Todescato, arXiv:1901.09252", options,
             .traits = P2P_METHOD_EXACT | P2P_METHOD_LOCAL, .start = start, .initial = initial, P2PI_STAGES(stages),
             .conclude = conclude);

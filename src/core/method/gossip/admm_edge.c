@@ -126,7 +126,7 @@ check_own_copies(const p2pi_admm_edge *self, const offer *theirs)
         if (f->copies[i].node == self->node && (double)(f->copies[i].source - f->budgets) >= theirs->shared)
             return p2p_fail(P2P_EINVAL,
                             "local problem: copy %zu: source is %zu: expected one of the %g shared entries of node "
-                            "%zu, from %zu",
+                            "%zu, starting at %zu",
                             i, f->copies[i].source, theirs->shared, self->node, f->budgets);
     return P2P_OK;
 }

@@ -151,11 +151,12 @@ squarm_start(void *instance, p2p_context *m)
 static const p2p_stage stages[] = { { choco_send_point, choco_send, choco_receive_point, choco_receive } };
 
 #define OPTIONS                                                                                                      \
-    P2PI_OPTION_STEP("step size of round 0"), P2PI_OPTION_GOSSIP(choco), P2PI_OPTIONS_AUTO_SCHEDULE,                 \
+    P2PI_OPTION_STEP("initial step size"), P2PI_OPTION_GOSSIP(choco), P2PI_OPTIONS_AUTO_SCHEDULE,                    \
         P2PI_INT("local", "1", "1", "1e6", "number of local steps per round", choco, local)
 static const p2p_option choco_options[] = {
     OPTIONS,
-    P2PI_INT("delay", "0", "0", "1", "1: mix the iterates of the previous round, which travel during the gradient",
+    P2PI_INT("delay", "0", "0", "1",
+             "1: mix the iterates of the previous round, so that communication overlaps the gradient computation",
              choco, delay),
     P2PI_END
 };

@@ -125,6 +125,7 @@ static const p2p_option dyna_cold_options[] = { STEP("2/L"), GAINS, RANGE, P2PI_
                 .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_PATIENT | P2PI_METHOD_SCALES | (traits_),  \
                 .start = id##_start, .initial_point = p2pi_cold_initial_point, .initial = p2pi_cold_initial,         \
                 .compressor = compressor_, P2PI_STAGES(stages))
-ROW(cold, "cold", "COLD: exact and linear, with any contractive or unbiased compressor", "arXiv:2105.06697", 0, NULL);
-ROW(dyna_cold, "dyna-cold", "Dyna-COLD: exact and linear, with one bit per entry in a shrinking range",
+ROW(cold, "cold", "COLD: exact and linearly convergent, with any contractive or unbiased compressor",
+    "arXiv:2105.06697", 0, NULL);
+ROW(dyna_cold, "dyna-cold", "Dyna-COLD: exact and linearly convergent, with one bit per entry in a shrinking range",
     "arXiv:2105.06697", P2P_METHOD_RANGE, "binary");

@@ -101,7 +101,7 @@ choose_order(dgd *self, p2p_context *m)
     if (self->order == AUTO)
         self->order = may_oscillate ? ATC : CTA;
     if (may_oscillate && is_cta(self))
-        p2p_warn(m, "method \"%s\" can diverge if aggregator \"%s\" discards the own iterate; use order=atc",
+        p2p_warn(m, "method \"%s\" can diverge if aggregator \"%s\" discards the local iterate; use order=atc",
                  s->method, s->aggregator);
 }
 
@@ -137,7 +137,7 @@ one_peer_start(void *self, p2p_context *m)
 static const p2p_stage stages[] = { { dgd_send_point, dgd_send, dgd_receive_point, dgd_receive } };
 
 #define OPTIONS(order_default)                                                                                       \
-    P2PI_OPTION_STEP("step size of round 0"), P2PI_OPTIONS_SCHEDULE,                                                 \
+    P2PI_OPTION_STEP("initial step size"), P2PI_OPTIONS_SCHEDULE,                                                    \
         P2PI_CHOICE("order", order_default, "cta|atc|auto",                                                          \
                     "order of mixing: before (cta) or after (atc) the gradient step", dgd, order),                   \
         P2PI_INT("local", "1", "1", "1e6", "number of local steps per round", dgd, local),                           \
@@ -147,7 +147,7 @@ static const p2p_stage stages[] = { { dgd_send_point, dgd_send, dgd_receive_poin
                 .compressor = "identity", P2PI_STAGES(stages))
 
 static const p2p_option dgd_options[] = { OPTIONS("auto") }, one_peer_options[] = { OPTIONS("atc") };
-ROW(dgd, "dgd", "DGD / D-PSGD: the baseline; approximate with a constant step, takes robust aggregators",
+ROW(dgd, "dgd", "DGD / D-PSGD: the baseline; approximate with a constant step size; supports robust aggregators",
     "arXiv:1705.09056", dgd_options, P2P_METHOD_ROBUST, dgd_start);
 ROW(one_peer, "one-peer", "D-PSGD that sends one vector to one node per round", "arXiv:2110.13363", one_peer_options,
     P2P_METHOD_PAIRS, one_peer_start);

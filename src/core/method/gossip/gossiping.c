@@ -18,7 +18,7 @@ p2pi_check_gains(const p2p_context *m, double gossip, double dual)
     P2P_TRY(p2pi_check_gossip(m, gossip));
     if (!(dual > gossip))
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "method \"%s\": dual=%g: expected a number from 0 (excluded) to gossip = %g",
+    return p2p_fail(P2P_EINVAL, "method \"%s\": dual=%g: expected a number above 0 and at most gossip = %g",
                     m->setting->method, dual, gossip);
 }
 

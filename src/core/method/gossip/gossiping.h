@@ -49,13 +49,16 @@ typedef struct {
 
 #define P2PI_OPTION_GOSSIP(type) P2PI_GAIN("gossip", "(0", NULL, "consensus step size, at most 1/beta", type, gossip)
 #define P2PI_OPTIONS_GAINS(type)                                                                                     \
-    P2PI_OPTION_GOSSIP(type), P2PI_GAIN("dual", "(0", NULL, "factor of the dual update, at most gossip", type, dual)
+    P2PI_OPTION_GOSSIP(type),                                                                                        \
+        P2PI_GAIN("dual", "(0", NULL, "step size of the dual update, at most gossip", type, dual)
 #define P2PI_OPTIONS_RANGE(type, decay_default)                                                                      \
-    P2PI_REAL("decay", decay_default, "(1/2", "1)", "factor of the range each round", type, decay),                  \
-        P2PI_POSITIVE("scale", "auto", "range of the first round", type, scale)
+    P2PI_REAL("decay", decay_default, "(1/2", "1)", "factor by which the quantiser's range shrinks in each round",   \
+              type, decay),                                                                                          \
+        P2PI_POSITIVE("scale", "auto", "initial range of the quantiser", type, scale)
 #define P2PI_OPTION_REGULARISER                                                                                      \
-    P2PI_TEXT("prox", "none",                                                                                        \
-              "common regulariser: none, l1:lambda=, (box:lo=,hi=), orthant, ball:r=, l1-ball:r=, simplex",          \
-              p2p_method_options, prox)
+    P2PI_TEXT(                                                                                                       \
+        "prox", "none",                                                                                              \
+        "shared regulariser or constraint: none, l1:lambda=, (box:lo=,hi=), orthant, ball:r=, l1-ball:r=, simplex",  \
+        p2p_method_options, prox)
 
 #endif

@@ -96,10 +96,10 @@ static p2p_status
 start(gt *self, p2p_context *m, double share, double limit)
 {
     if (p2pi_may_oscillate(m->setting) && p2p_is_auto(m->step))
-        return p2p_fail(
-            P2P_ENOTSUP,
-            "method \"%s\": with aggregator \"%s\", no step size is safe unless the graph is complete; give a step",
-            m->setting->method, m->setting->aggregator);
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"%s\": with aggregator \"%s\", no step size is safe unless the graph is complete; "
+                        "set step explicitly",
+                        m->setting->method, m->setting->aggregator);
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
     P2P_TRY(p2p_auto_step(m, step_factor(m->setting, share), limit));
     P2P_TRY(p2pi_open_plain(m, &self->mix_x, P2P_GOSSIP, P2P_BY_RULE));
@@ -140,7 +140,8 @@ initial(void *instance, p2p_context *m)
 
 static const p2p_stage stages[] = { { NULL, send_x, NULL, receive_x }, { p2pi_at_new_x, send_t, NULL, receive_t } };
 
-#define OPTIONS P2PI_OPTION_STEP("step size; theory asks for order gap^2/L"), P2PI_OPTIONS_SCHEDULE
+#define OPTIONS                                                                                                      \
+    P2PI_OPTION_STEP("step size; the theory requires the order of (spectral gap)^2/L"), P2PI_OPTIONS_SCHEDULE
 static const p2p_option gt_ogda_options[] = { OPTIONS, P2PI_END };
 static const p2p_option gt_options[] = {
     OPTIONS,
@@ -153,7 +154,9 @@ static const p2p_option gt_options[] = {
     P2PI_METHOD(id, gt, mix_x, name, help, source, id##_options, .traits = P2P_METHOD_EXACT | (traits_),             \
                 .start = id##_start, .initial_point = p2pi_at_x, .initial = initial, .compressor = "identity",       \
                 P2PI_STAGES(stages))
-ROW(gt, "gt", "gradient tracking (DIGing, ATC): exact and linear, uncompressed; two vectors per round",
+ROW(gt, "gt", "gradient tracking (DIGing, ATC): exact, linearly convergent, uncompressed; two vectors per round",
     "arXiv:1607.03218", 0);
-ROW(gt_ogda, "gt-ogda", "tracking of the optimistic operator: games without a set, exact and linear, uncompressed",
+ROW(gt_ogda, "gt-ogda",
+    "optimistic operator tracking for unconstrained variational inequalities: exact, linearly convergent, "
+    "uncompressed",
     "arXiv:1808.04162", P2P_METHOD_GAMES | P2P_METHOD_SEARCH);

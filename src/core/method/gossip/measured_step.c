@@ -276,8 +276,8 @@ p2pi_measured_step_update(p2pi_measured_step *self, p2p_context *m, p2p_view x)
     if (is_random(self, m))
         return p2p_fail(
             P2P_EINVAL,
-            "method \"%s\": step=auto cannot measure the smoothness constant L, because two gradients at one "
-            "point differ, as with minibatches; give L, or a step, as step=0.1",
+            "method \"%s\": step=auto cannot measure the smoothness constant L, because two gradients at the same "
+            "point differ, as they do with minibatches; provide L, or set a step size such as step=0.1",
             m->setting->method);
     if (m->explores && !is_finite(m->g))
         m->step = step_back(self, m);

@@ -82,7 +82,7 @@ nids_start(void *instance, p2p_context *m)
                         self->lazy, least, 4 / (3 * beta));
     if (m->setting->robust && self->lazy >= 2.0 / 3)
         return p2p_fail(P2P_ENOTSUP,
-                        "lazy=%g diverges if aggregator \"%s\" discards the own iterate: expected lazy below 2/3",
+                        "lazy=%g diverges if aggregator \"%s\" discards the local iterate: expected lazy below 2/3",
                         self->lazy, m->setting->aggregator);
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
     P2P_TRY(p2p_auto_step(m, 1, 2));
@@ -105,8 +105,8 @@ static const p2p_option nids_options[] = { OPTIONS("1/2") }, d2_options[] = { OP
 #define ROW(id, name, help, source, options)                                                                         \
     P2PI_METHOD(id, nids, mix, name, help, source, options, .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX,            \
                 .start = nids_start, .compressor = "identity", P2PI_STAGES(stages))
-ROW(nids, "nids", "NIDS: exact and linear, uncompressed; step independent of the graph", "arXiv:1704.07807",
-    nids_options);
+ROW(nids, "nids", "NIDS: exact, linearly convergent, uncompressed; the step size is independent of the graph",
+    "arXiv:1704.07807", nids_options);
 ROW(exact_diffusion, "exact-diffusion", "exact diffusion: the same recursion as nids", "Yuan et al., IEEE TSP 2019",
     nids_options);
 ROW(d2, "d2", "D2: nids with full mixing; needs lambda_min(W) > -1/3", "arXiv:1803.07068", d2_options);

@@ -90,7 +90,7 @@ take_rates(p2pi_optimiser_acold *self, p2p_context *m)
         const bool has_trained = given > 0 && !lacks_sizes(self, m) && !lacks_levels(self, m);
 
         if (!(given >= 0 && given <= FLT_MAX))
-            return p2p_fail(P2P_EINVAL, "optimiser: the rate of layer %s is %g: expected 0 to %g",
+            return p2p_fail(P2P_EINVAL, "optimiser: the learning rate of layer %s is %g: expected 0 to %g",
                             self->layers[i].name, given, FLT_MAX);
         p2p_vec_set(self->recent, i, rate);
         p2p_vec_set(self->rates, i, has_trained ? rate : 0);
@@ -185,8 +185,8 @@ choose_gains(p2p_context *m, double *gossip, double *dual, unsigned *flags)
 
     P2P_TRY(p2pi_compressor_class_of(m, &c));
     if (beta > 0 && !is_fine(&c))
-        p2p_warn(m, "method \"acold\": the compressor is too coarse for an optimiser, so the model can be far less "
-                    "accurate: use qinf:bits=4, and more steps in a round");
+        p2p_warn(m, "method \"acold\": the compressor is too coarse for an optimiser, so the model may be far less "
+                    "accurate: use qinf:bits=4 and more steps per round");
     if (beta > 0 && is_fine(&c))
         p2pi_if_auto(gossip, fmin(2 / (m->setting->gap + beta), GOSSIP_MOST / beta));
     P2P_TRY(p2pi_cold_gains(m, gossip, dual, &c));

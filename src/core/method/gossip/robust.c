@@ -89,7 +89,7 @@ choco_start(void *instance, p2p_context *m)
 static const p2p_stage gossip_stages[] = { { p2pi_at_x, robust_send, NULL, gossip_receive } };
 static const p2p_stage choco_stages[] = { { p2pi_at_x, robust_send, NULL, choco_receive } };
 
-#define STEP P2PI_OPTION_STEP("step size of round 0")
+#define STEP P2PI_OPTION_STEP("initial step size")
 #define OTHERS P2PI_REAL("momentum", "0", "0", "1)", "weight of the previous gradients", robust, momentum), P2PI_END
 static const p2p_option gossip_options[] = { STEP, P2PI_OPTIONS_SCHEDULE, OTHERS };
 static const p2p_option choco_options[] = { STEP, P2PI_OPTION_GOSSIP(robust), P2PI_OPTIONS_AUTO_SCHEDULE, OTHERS };
@@ -99,4 +99,4 @@ static const p2p_option choco_options[] = { STEP, P2PI_OPTION_GOSSIP(robust), P2
                 .start = id##_start, .compressor = compressor_, P2PI_STAGES(id##_stages))
 ROW(gossip, "BRIDGE, ClippedGossip, MoNNA: steps with momentum, then a robust aggregator", "arXiv:2202.01545",
     "identity");
-ROW(choco, "CHOCO-SGD with a robust aggregator over the references", "arXiv:1902.00340", NULL);
+ROW(choco, "CHOCO-SGD with a robust aggregator over the reference vectors", "arXiv:1902.00340", NULL);

@@ -100,8 +100,8 @@ p2pi_safeguard_watch(p2pi_safeguard *self, p2p_context *m, p2p_view move, p2p_vi
         return;
     if (self->friction == 0)
         p2p_warn(m,
-                 "method \"%s\": the iterates %s in round %u, so this node reduces its momentum; a smaller %s may be "
-                 "faster",
+                 "method \"%s\": the iterates %s in round %u, so this node is reducing its momentum; a smaller value "
+                 "of %s may converge faster",
                  m->setting->method, grown ? "grow" : "oscillate", (unsigned)m->round, grown ? "gossip" : "step");
     self->friction = fmin(1, 2 * friction);
 }

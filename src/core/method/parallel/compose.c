@@ -12,7 +12,8 @@ check_option_up(const p2pi_compose *self, const p2p_setting *at)
     for (const p2p_option *o = self->row.options; o->key != NULL; o++)
         if (o->offset == offsetof(p2pi_compose, up_spec) && strcmp(at->compressor, "auto") != 0 &&
             strcmp(self->up_spec.s, o->value) != 0)
-            return p2p_fail(P2P_EINVAL, "method \"%s\": up=%s, and compressor \"%s\": expected one of them",
+            return p2p_fail(P2P_EINVAL,
+                            "method \"%s\": both up=%s and compressor \"%s\" are set: expected only one of them",
                             at->method, self->up_spec.s, at->compressor);
     return P2P_OK;
 }
@@ -56,9 +57,10 @@ parse_optimiser(p2pi_compose *self, const p2p_context *m)
     if (spec[0] == '\0' || strcmp(spec, "sgd") == 0)
         return P2P_OK;
     if (p2p_problem_flags(m->problem) & P2P_PROBLEM_PROX)
-        return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\": optimiser=%s: a problem with a set or a common regulariser needs sgd",
-                        m->setting->method, spec);
+        return p2p_fail(
+            P2P_ENOTSUP,
+            "method \"%s\": optimiser=%s: a problem with a constraint set or a shared regulariser needs sgd",
+            m->setting->method, spec);
     return p2pi_optimiser_parse("optimiser", self->optimiser_spec, &self->optimiser_options, &self->common.schedule);
 }
 

@@ -155,7 +155,7 @@ double p2pi_tracking_step(const p2p_setting *at, double rate, double variance);
 #define P2PI_AVERAGE(memory_) .up = &p2pi_up_mean, .down = &p2pi_down_direction, .memory = memory_
 #define P2PI_NEEDS(traits, words) .needs = (traits), .wanted = words
 #define P2PI_NEEDS_UNBIASED P2PI_NEEDS(P2P_UNBIASED, "unbiased")
-#define P2PI_NEEDS_CONTRACTIVE P2PI_NEEDS(P2P_CONTRACTIVE, "contractive; use scaled() of it")
+#define P2PI_NEEDS_CONTRACTIVE P2PI_NEEDS(P2P_CONTRACTIVE, "contractive; wrap it in scaled()")
 
 /** Table of a method whose function id_start calls p2pi_compose_start. type: its instance. */
 #define P2PI_COMPOSED(id, type, name, help, paper, options_, traits_, compressor_)                                   \
@@ -174,13 +174,13 @@ double p2pi_tracking_step(const p2p_setting *at, double rate, double variance);
 /* ---- rows of option tables */
 
 #define P2PI_LAM(key, least)                                                                                         \
-    P2PI_GAIN(key, least, "1", "fraction of a message that is added to the reference", p2pi_compose, lam)
+    P2PI_GAIN(key, least, "1", "fraction of a message that is added to the reference vector", p2pi_compose, lam)
 #define P2PI_DOWN_SAME                                                                                               \
     P2PI_TEXT("down", "same", "compressor of the downlink; same: as in the uplink", p2pi_compose, down_spec)
 
 /* For rows with p2pi_down_model: another optimiser, and a downlink that compresses. */
 #define P2PI_DOWN_MODE                                                                                               \
-    P2PI_TEXT("optimiser|opt", "sgd", "optimiser of the root, such as (adam:schedule=cosine)", p2pi_compose,         \
+    P2PI_TEXT("optimiser|opt", "sgd", "optimiser on the server, such as (adam:schedule=cosine)", p2pi_compose,       \
               optimiser_spec),                                                                                       \
         P2PI_TEXT("down", "none", "compressor of the downlink; none: uncompressed", p2pi_compose, down_spec),        \
         P2PI_CHOICE("down-mode", "ef21", "ef21|mcm",                                                                 \
@@ -191,7 +191,8 @@ double p2pi_tracking_step(const p2p_setting *at, double rate, double variance);
 #define P2PI_OPTIMISER(kind) P2PI_OPTIMISER_OPTIONS(kind, p2pi_compose, optimiser_options), P2PI_OPTIONS_SCHEDULE
 #define P2PI_LAYERS P2PI_BOOL("layers", "yes", "compress each layer separately", p2pi_compose, layers)
 #define P2PI_UP(value)                                                                                               \
-    P2PI_TEXT("up", value, "compressor, unless the swarm has one", p2pi_compose, up_spec), P2PI_LAYERS
+    P2PI_TEXT("up", value, "uplink compressor, unless the setting compressor is given", p2pi_compose, up_spec),      \
+        P2PI_LAYERS
 #define P2PI_DOWN(value)                                                                                             \
     P2PI_TEXT("down", value, "compressor of the downlink; same: as in the uplink; none, nonzeros: lossless",         \
               p2pi_compose, down_spec)

@@ -136,7 +136,8 @@ p2pi_choose_step(p2pi_compose *self, p2p_context *m, const p2p_compressor_consta
         factor *= noise_factor(m, p2pi_up_spec(self, m), self->layers != 0, m->setting->nodes) *
                   noise_factor(m, p2pi_down_spec(self, m), self->layers != 0, 1);
     if (p2p_is_auto(self->common.step) && !(factor > 0))
-        return p2p_fail(P2P_EINVAL, "method \"%s\": step=auto: the compressor has no known constants; give a step",
+        return p2p_fail(P2P_EINVAL,
+                        "method \"%s\": step=auto: the constants of the compressor are unknown; set step explicitly",
                         m->setting->method);
     return p2pi_optimiser_auto_step(&self->optimiser_options, m, factor);
 }

@@ -65,7 +65,7 @@ bool p2pi_optimiser_heeds_curvature(const p2pi_optimiser_param *p);
 /* Options at `member`, a p2pi_optimiser_param of struct `type`. */
 #define P2PI_OPTIMISER_OPTIONS(kind, type, member) P2PI_OPTIMISER_WITH_BETA(kind, "0.9", type, member)
 #define P2PI_OPTIMISER_WITH_BETA(kind_, beta_, type, member)                                                         \
-    P2PI_CHOICE("optimiser|opt", kind_, P2PI_OPTIMISERS, "rule that updates the model", type, member.kind),          \
+    P2PI_CHOICE("optimiser|opt", kind_, P2PI_OPTIMISERS, "optimiser that updates the model", type, member.kind),     \
         P2PI_REAL("beta|beta1|b1", beta_, "0", "1)", "momentum", type, member.beta),                                 \
         P2PI_REAL("beta2|b2", "0.999", "0", "1)", "decay of the second moment", type, member.beta2),                 \
         P2PI_REAL("eps", "auto", "0", NULL, "constant that keeps the denominator above 0", type, member.eps),        \

@@ -81,7 +81,8 @@ p2pi_paced_limit(p2pi_paced *self, p2p_context *m, int64_t tau)
 {
     self->limit = tau != P2P_AUTO_INT ? (double)tau : 0;
     if (self->limit > 0 && (p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES))
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\": tau=%lld cannot shorten the steps of a program: leave out tau",
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"%s\": tau=%lld cannot limit the steps that the application takes: remove tau",
                         m->setting->method, (long long)tau);
     return P2P_OK;
 }

@@ -44,7 +44,7 @@ choose_for_delay(void *instance, const p2p_setting *at, const p2p_compressor_con
 
 static const p2p_option sgd_options[] = {
     COMMON("auto", "sgd", "identity"), P2PI_DOWN("none"), P2PI_EF,
-    P2PI_INT("delay", "0", "0", "1", "1: the gradient of the previous round travels during the next one",
+    P2PI_INT("delay", "0", "0", "1", "1: send the gradient of the previous round while computing the next one",
              p2pi_compose, delay),
     P2PI_END
 };
@@ -134,11 +134,11 @@ SUM_ROW(allreduce, "allreduce", "any optimiser on an all-reduce of compressed gr
         "sgd", "identity");
 SUM_ROW(powersgd, "powersgd", "PowerSGD: low-rank gradients in an all-reduce", "arXiv:1905.13727", "auto", "add",
         "powersgd");
-SUM_ROW(powersgd_plus, "powersgd+", "powersgd with periodic restarts from the whole matrix", "arXiv:2509.11254",
-        "auto", "heavy-ball", "powersgd+:tau=200");
+SUM_ROW(powersgd_plus, "powersgd+", "powersgd with periodic restarts from the uncompressed matrix",
+        "arXiv:2509.11254", "auto", "heavy-ball", "powersgd+:tau=200");
 SUM_ROW(acpsgd, "acpsgd", "powersgd with one new factor per round", "arXiv:2306.08881", "auto", "heavy-ball",
         "acpsgd:memory=own");
-SUM_ROW(scalecom, "scalecom", "ScaleCom: top-k with common indices in an all-reduce", "arXiv:2104.11125", "auto",
+SUM_ROW(scalecom, "scalecom", "ScaleCom: top-k with shared indices in an all-reduce", "arXiv:2104.11125", "auto",
         "heavy-ball", "clt:k=1%,beta=0.1");
 SUM_ROW(qallreduce, "qallreduce", "all-reduce of quantised gradients", "arXiv:2109.12497", "auto", "heavy-ball",
         "maxnorm:levels=15,norm=inf");

@@ -155,7 +155,7 @@ width_of(size_t rank, size_t dim)
 static p2p_status
 end_of_message(const p2pi_field_reader *in)
 {
-    return in->has_failed || in->left > 0 ? p2p_fail(P2P_EPROTO, "tree-lbfgs: a message does not decode") : P2P_OK;
+    return in->has_failed || in->left > 0 ? p2p_fail(P2P_EPROTO, "tree-lbfgs: a message cannot be decoded") : P2P_OK;
 }
 
 /* ---- the gradients of a trip. Pass 0 is at x, the next ones lie along the step, and the rest serve the sketch */
@@ -237,11 +237,10 @@ advise(tree_lbfgs *self, p2p_context *m)
     if (self->has_warned || !(is_unstable || has_stalled(self)))
         return;
     if (is_unstable)
-        p2p_warn(
-            m,
-            "tree-lbfgs has rebuilt its tree %d times in a row after fewer than %d trips: it needs stable links; "
-            "use method acold",
-            SHORT_TREES_MAX, SHORT_TREE);
+        p2p_warn(m,
+                 "tree-lbfgs rebuilt its spanning tree %d times in a row after fewer than %d round trips: it needs "
+                 "stable links; use method acold",
+                 SHORT_TREES_MAX, SHORT_TREE);
     else
         p2p_warn(
             m,
@@ -649,7 +648,8 @@ start(void *instance, p2p_context *m)
     double smoothness;
 
     if (p2p_problem_flags(m->problem) & (P2P_PROBLEM_UPDATES | P2P_PROBLEM_NETWORK | P2P_PROBLEM_ZERO))
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs the gradients of a smooth convex problem, unlike \"%s\"",
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"%s\" needs the gradients of a smooth convex problem, which \"%s\" does not provide",
                         m->setting->method, p2p_problem_spec(m->problem));
     self->m = m;
     self->bound = NAN;
@@ -669,7 +669,8 @@ start(void *instance, p2p_context *m)
 
 static const p2p_stage stages[] = { { .send_point = next_point, .send = advance } };
 static const p2p_option options[] = { P2PI_OPTION(P2P_OPT_SIZE, "memory", "256MB", "0", NULL,
-                                                  "budget of a node for sketches and pairs", tree_lbfgs, memory),
+                                                  "budget per node for sketches and curvature pairs", tree_lbfgs,
+                                                  memory),
                                       P2PI_END };
 
 P2PI_METHOD(tree_lbfgs, tree_lbfgs, m, "tree-lbfgs",
