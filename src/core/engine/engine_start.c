@@ -29,13 +29,13 @@ take_start(p2pi_engine *self, const p2pi_engine_config *config)
 
     P2P_TRY(new_vector(self, &self->x));
     if (config->start.data != NULL && config->start.dim != self->x.dim)
-        return p2p_fail(P2P_EINVAL, "starting point: %zu entries, expected %zu", config->start.dim, self->x.dim);
+        return p2p_fail(P2P_EINVAL, "initial point: %zu entries, expected %zu", config->start.dim, self->x.dim);
     if (config->start.data != NULL)
         p2p_vec_convert(self->x, config->start);
     else if (!p2pi_problem_starts_apart(config->problem) || (config->table->traits & P2P_METHOD_CONSENSUS))
         P2P_TRY(p2pi_problem_start_in(config->problem, config->scales, self->x));
     if ((bad = p2p_vec_first_nonfinite(p2p_view_of(self->x))) < self->x.dim)
-        return p2p_fail(P2P_EINVAL, "starting point: entry %zu is not finite", bad);
+        return p2p_fail(P2P_EINVAL, "initial point: entry %zu is not finite", bad);
     if (config->scales == NULL)
         return P2P_OK;
     p2pi_scales_to_z(config->scales, self->x);

@@ -21,7 +21,7 @@ declared_compressor(const p2pi_part *part, unsigned has)
     if (is_auto(method->compressor) && !is_auto(part->setting.compressor) &&
         (method->entry.options == NULL || p2pi_option_find(method->entry.options, p2pi_span_of("up")) == NULL))
         return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\" always compresses in its own way: compressor \"%s\" would have no effect; "
+                        "method \"%s\" always uses its own compression: compressor \"%s\" would have no effect; "
                         "leave it out, or use auto",
                         method->entry.name, part->configured);
     if (!(method->traits & P2P_METHOD_RANGE) && (has & P2P_ABSOLUTE) && !(has & (P2P_CONTRACTIVE | P2P_UNBIASED)))
@@ -31,8 +31,8 @@ declared_compressor(const p2pi_part *part, unsigned has)
                         part->configured, method->entry.name);
     if (has & P2P_TRACKED)
         return p2p_fail(P2P_ENOTSUP,
-                        "compressor \"%s\" keeps a reference at its receivers: the methods do so themselves; "
-                        "use the compressor inside it",
+                        "compressor \"%s\" keeps a reference vector at its receivers, which the methods already do "
+                        "themselves; use its inner compressor instead",
                         part->configured);
     return P2P_OK;
 }
@@ -55,8 +55,8 @@ declared_topology(const p2pi_part *part)
                         part->setting.aggregator, topology);
     if ((wants & P2P_METHOD_PAIRS) && !(has & P2P_TOPOLOGY_PAIRS))
         return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\" takes the mean with one other node per round: topology \"%s\" has no such "
-                        "rounds; use topology one-peer or matchings",
+                        "method \"%s\" averages with one other node per round: topology \"%s\" has no such rounds; "
+                        "use topology one-peer or matchings",
                         method, topology);
     return P2P_OK;
 }
@@ -68,17 +68,18 @@ declared_variables(const p2pi_part *part)
     const bool has = p2p_local_table(part->context.problem) != NULL;
 
     if (has && !wants)
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs one common vector: the problem has local variables",
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs one common vector: the problem has per-node variables",
                         part->setting.method);
     if (wants && !has)
         return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\" needs a problem with local variables, as in p2popt-local(7): problem \"%s\" "
-                        "has one common vector",
+                        "method \"%s\" needs a problem with per-node variables, as in p2popt-local(7): problem "
+                        "\"%s\" has one common vector",
                         part->setting.method, p2p_problem_spec(part->context.problem));
     if (has && part->comm.screening.robust)
-        return p2p_fail(P2P_ENOTSUP,
-                        "aggregator \"%s\" compares the vectors of nodes: the problem has local variables; use mean",
-                        part->setting.aggregator);
+        return p2p_fail(
+            P2P_ENOTSUP,
+            "aggregator \"%s\" compares the vectors of nodes: the problem has per-node variables; use mean",
+            part->setting.aggregator);
     return P2P_OK;
 }
 
@@ -90,15 +91,17 @@ declared_problem(const p2pi_part *part)
     const bool game = (has & P2P_PROBLEM_GAME) != 0;
 
     if ((wants & P2P_METHOD_CONSENSUS) && (has & P2P_PROBLEM_UPDATES))
-        return p2p_fail(
-            P2P_ENOTSUP,
-            "method \"%s\" only averages the starting points, and would ignore the updates of the program", method);
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"%s\" only averages the initial points, and would ignore the application's updates",
+                        method);
     if (wants & P2P_METHOD_CONSENSUS)
         return P2P_OK;
     if (game && !(wants & P2P_METHOD_GAMES))
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\" minimises: problem \"%s\" is a game", method, problem);
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" only minimises: problem \"%s\" is a variational inequality",
+                        method, problem);
     if ((has & P2P_PROBLEM_PROX) && !(wants & P2P_METHOD_PROX))
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\" has no proximal step: problem \"%s\" has a set or a regulariser",
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"%s\" has no proximal step: problem \"%s\" has a constraint set or a regulariser",
                         method, problem);
     return P2P_OK;
 }
@@ -123,11 +126,11 @@ p2pi_obstacle_to_patience(const p2pi_part *part)
     const size_t references = part->setting.noisy_rounds > 0 ? 2 : 1; /* the sizes of the gradients have their own */
 
     if (count_states(part, P2PI_STATE_REFERENCES) > references || count_states(part, P2PI_STATE_DUALS) > 1)
-        return "its restarts need common rounds; give restart=0";
+        return "its restarts require synchronous rounds; set restart=0";
     if (part->comm.screening.robust)
         return "a robust aggregator needs all neighbours, because an attacker could choose who is late";
     if (part->comm.filter != NULL)
-        return "a filter or an attack needs common rounds";
+        return "a filter or an attack requires synchronous rounds";
     return NULL;
 }
 
@@ -240,11 +243,12 @@ static p2p_status
 used_pace(const p2pi_part *part)
 {
     if (part->paced && !(part->uses & P2PI_USES_PACE))
-        return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\" cannot fill rounds of a fixed time with local steps; leave out every",
-                        part->setting.method);
+        return p2p_fail(
+            P2P_ENOTSUP,
+            "method \"%s\" cannot fill rounds of a fixed duration with local steps; remove `round-duration`",
+            part->setting.method);
     if (part->paced && (part->comm.radio != NULL || part->comm.filter != NULL))
-        return p2p_fail(P2P_ENOTSUP, "%s would falsify the work that a node reports: leave out every",
+        return p2p_fail(P2P_ENOTSUP, "%s would falsify the work that a node reports: remove `round-duration`",
                         part->comm.radio != NULL ? "the channel" : "a filter or an attack");
     return P2P_OK;
 }
@@ -258,8 +262,8 @@ warn_if_inexact(p2pi_part *part)
 
     if (accumulates_bias(part))
         p2pi_text_append(cause.s, sizeof cause.s,
-                         "aggregator \"%s\", and accumulates the part of an attack that passes it; the key tolerate "
-                         "allows only methods that do not",
+                         "aggregator \"%s\", and accumulates the part of an attack that passes it; the setting "
+                         "max-byzantine allows only methods that do not",
                          s->spec);
     else if (s->robust)
         p2pi_text_append(cause.s, sizeof cause.s, "aggregator \"%s\", even without an attack", s->spec);

@@ -150,7 +150,8 @@ p2pi_gradients_ask(p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn 
         return check(self, parts, at);
     }
     if (m->sample_count > 0)
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\" chooses single samples: it needs a problem, not an own loop",
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"%s\" draws individual samples: it needs a problem, not an application-driven loop",
                         m->setting->method);
     self->pending = count_layers(self);
     memset(self->final, 0, self->pending);

@@ -31,13 +31,14 @@ p2p_auto_step(p2p_context *m, double factor, double limit)
         step = times; /* the update has the learning rate of the program already */
     else if (times > 0 && !(L > 0) && (p2p_problem_flags(m->problem) & P2P_PROBLEM_NETWORK)) {
         step = times * fmin(factor, 0.3);
-        p2p_warn(m, "method \"%s\": step=%.3g is a guess for a network; halve it if the loss does not decrease",
+        p2p_warn(m,
+                 "method \"%s\": step=%.3g is a guess for a neural network; halve it if the loss does not decrease",
                  m->setting->method, step);
     } else if (times > 0) {
         if (!(L > 0))
             return p2p_fail(P2P_EINVAL,
-                            "method \"%s\": step=auto needs the smoothness constant L, which the problem "
-                            "does not give; give a step, as step=0.1",
+                            "method \"%s\": step=auto needs the smoothness constant L, which the problem does not "
+                            "provide; set a step, such as step=0.1",
                             m->setting->method);
         step = times * factor / L;
     }
@@ -88,8 +89,9 @@ make_prox(p2pi_part *self)
     if (text[0] != '\0')
         P2P_TRY(p2pi_prox_parse(&self->prox, p2pi_span_of(text)));
     if (!p2pi_prox_is_free(&self->prox) && (p2p_problem_flags(self->context.problem) & P2P_PROBLEM_PROX))
-        return p2p_fail(P2P_EINVAL, "prox=%s: problem \"%s\" has a regulariser or a set of its own: expected none",
-                        text, p2p_problem_spec(self->context.problem));
+        return p2p_fail(P2P_EINVAL,
+                        "prox=%s: problem \"%s\" already has a regulariser or a constraint set: expected none", text,
+                        p2p_problem_spec(self->context.problem));
     return P2P_OK;
 }
 

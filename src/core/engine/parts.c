@@ -287,8 +287,8 @@ add_chunks(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v)
     for (size_t end = v->x.dim, i = end / v->chunk; i-- > 0; end = i * v->chunk)
         P2P_TRY(add_part(self, config, v, i * v->chunk, end));
     if (config->filter != NULL)
-        p2p_warn(&self->at[0]->context, "the filter sees each vector in %zu chunks: set part to 0 for whole vectors",
-                 self->count);
+        p2p_warn(&self->at[0]->context,
+                 "the filter sees each vector in %zu chunks: set `chunk-size` to 0 for whole vectors", self->count);
     return P2P_OK;
 }
 

@@ -92,7 +92,8 @@ check_successor(const p2p_node *self, p2p_swarm *next)
     if (now->values.seats > 0)
         return P2P_OK;
     if (now->values.security != P2PI_SECURITY_CURVE || next->values.security != P2PI_SECURITY_CURVE)
-        return p2p_fail(P2P_ENOTSUP, "members change by their keys, which needs security curve");
+        return p2p_fail(P2P_ENOTSUP,
+                        "changing the members requires security curve, because they are identified by their keys");
     P2P_TRY(p2pi_swarm_layout(next));
     if (next->layout->hash != now->layout->hash)
         return p2p_fail(P2P_EINVAL, "the topology differs from the topology of the running swarm");
@@ -100,11 +101,12 @@ check_successor(const p2p_node *self, p2p_swarm *next)
         const char *here = p2p_swarm_endpoint(now, i), *there = p2p_swarm_endpoint(next, i);
 
         if (here != NULL && (there == NULL || strcmp(here, there) != 0))
-            return p2p_fail(P2P_EINVAL, "node %zu: its endpoint is %s while the swarm runs, and cannot become %s", i,
-                            here, there ? there : "none");
+            return p2p_fail(P2P_EINVAL,
+                            "node %zu: its endpoint cannot change from %s to %s while the swarm is running", i, here,
+                            there ? there : "none");
     }
     if (own == NULL || strcmp(own, now->members[self->rank].public_key) != 0)
-        return p2p_fail(P2P_EINVAL, "node %zu: its own key cannot change while it runs", self->rank);
+        return p2p_fail(P2P_EINVAL, "node %zu: a node cannot change its own key while it is running", self->rank);
     return P2P_OK;
 }
 
@@ -130,8 +132,8 @@ admit_to_seats(p2p_node *self, const p2p_swarm *next)
     for (size_t seat = 0; seat < (size_t)self->swarm->values.seats; seat++)
         if (p2pi_seats_serial(next, seat) == 0 && !has_same_founder(self->swarm, next, seat))
             return p2p_fail(P2P_EINVAL,
-                            "node %zu: its keys were edited, but only cards change a swarm with seats: "
-                            "undo the edit, and use `p2p_swarm_empty_seat` and a new ticket",
+                            "node %zu: its keys were edited, but a swarm with seats changes only through signed peer "
+                            "records: undo the edit, and use `p2p_swarm_empty_seat` and a new ticket",
                             seat);
     return P2P_OK;
 }

@@ -22,7 +22,8 @@ static p2p_status
 find_endpoint(const p2p_swarm *swarm, const char *endpoint, size_t *rank)
 {
     if (p2pi_endpoint_is_outbound(endpoint))
-        return p2p_fail(P2P_EINVAL, "endpoint %s: such a node accepts no connections: ask it on its own machine",
+        return p2p_fail(P2P_EINVAL,
+                        "endpoint %s: this node accepts no incoming connections: query it from its own machine",
                         endpoint);
     for (*rank = 0; *rank < p2p_swarm_size(swarm); ++*rank) {
         const char *own = p2p_swarm_endpoint(swarm, *rank);
@@ -30,7 +31,7 @@ find_endpoint(const p2p_swarm *swarm, const char *endpoint, size_t *rank)
         if (own != NULL && strcmp(own, endpoint) == 0)
             return P2P_OK;
     }
-    return p2p_fail(P2P_EINVAL, "endpoint %s: no node of the swarm description has it", endpoint);
+    return p2p_fail(P2P_EINVAL, "endpoint %s: no node in the swarm configuration has this endpoint", endpoint);
 }
 
 /* Check the reply, and move its text to the start of its buffer. The text is untrusted, so it is made printable. */
@@ -41,7 +42,7 @@ read_health(const char *endpoint, uint8_t *reply, size_t len)
 
     P2P_TRY(p2pi_header_read(&h, reply, len));
     if (h.kind != P2PI_HEALTH)
-        return p2p_fail(P2P_EPROTO, "%s: it replies with a message of kind %s", endpoint, p2pi_kind_name(h.kind));
+        return p2p_fail(P2P_EPROTO, "%s: unexpected reply of kind %s", endpoint, p2pi_kind_name(h.kind));
     memmove(reply, reply + P2PI_HEADER_BYTES, h.payload + 1);
     p2pi_text_make_printable((char *)reply);
     return P2P_OK;
@@ -59,7 +60,7 @@ name_sender(p2pi_header *h, const p2p_swarm *swarm, const p2p_identity *identity
 
     P2P_TRY(p2pi_swarm_check_key_pair(swarm, identity != NULL));
     if (secure && p2p_swarm_public_key(swarm, receiver) == NULL)
-        return p2p_fail(P2P_EINVAL, "node %zu: the swarm description has no key for it", receiver);
+        return p2p_fail(P2P_EINVAL, "node %zu: the swarm configuration has no key for it", receiver);
     if (secure)
         P2P_TRY(p2p_swarm_rank_of(swarm, identity->public_key, &sender));
     if (stops && sender != receiver)

@@ -28,7 +28,9 @@ check_local(const p2p_swarm *swarm, size_t rank, const char *endpoint)
 {
     if (swarm->values.security != P2PI_SECURITY_NONE || p2pi_endpoint_is_local(endpoint))
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "node %zu: %s is open to other machines and security is none; use curve, or insecure",
+    return p2p_fail(P2P_EINVAL,
+                    "node %zu: %s is open to other machines, but security is none; set security to curve, or to "
+                    "insecure to accept the risk",
                     rank, endpoint);
 }
 
@@ -46,9 +48,10 @@ check_keys(const p2p_node_config *config)
     if (config->identity == NULL)
         return P2P_OK;
     if (key == NULL)
-        return p2p_fail(P2P_EINVAL, "node %zu: the swarm description has no key for it", config->rank);
+        return p2p_fail(P2P_EINVAL, "node %zu: the swarm configuration has no key for it", config->rank);
     if (strncmp(key, config->identity->public_key, sizeof config->identity->public_key) != 0)
-        return p2p_fail(P2P_EREFUSED, "node %zu: the key pair is of %.40s, the swarm description has %s",
+        return p2p_fail(P2P_EREFUSED,
+                        "node %zu: the key pair has the public key %.40s, but the swarm configuration has %s",
                         config->rank, config->identity->public_key, key);
     return P2P_OK;
 }

@@ -13,7 +13,8 @@ static p2p_status
 refuse_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 {
     (void)user, (void)x, (void)idx, (void)count, (void)g;
-    return p2p_fail(P2P_ENOTSUP, "the method calls the problem directly, so it cannot run in an own loop");
+    return p2p_fail(P2P_ENOTSUP,
+                    "the method calls the problem directly, so it cannot run in an application-driven loop");
 }
 
 static p2p_status
@@ -22,12 +23,12 @@ check_vectors(p2p_vec x, p2p_vec g)
     const uintptr_t a = (uintptr_t)x.data, b = (uintptr_t)g.data;
 
     if (x.data == NULL || x.dim == 0 || (x.type != P2P_F32 && x.type != P2P_F64))
-        return p2p_fail(P2P_EINVAL, "own loop: x is not set: expected a vector of f32 or f64");
+        return p2p_fail(P2P_EINVAL, "application-driven loop: x is not set: expected a vector of f32 or f64");
     if (g.data != NULL && (g.dim != x.dim || g.type != x.type))
-        return p2p_fail(P2P_EINVAL, "own loop: g differs from x: expected %zu entries of %s", x.dim,
+        return p2p_fail(P2P_EINVAL, "application-driven loop: g does not match x: expected %zu entries of %s", x.dim,
                         p2p_dtype_name(x.type));
     if (g.data != NULL && (a > b ? a - b : b - a) / p2p_dtype_size(x.type) < x.dim)
-        return p2p_fail(P2P_EINVAL, "own loop: x and g overlap: expected separate memory");
+        return p2p_fail(P2P_EINVAL, "application-driven loop: x and g overlap: expected separate memory");
     return P2P_OK;
 }
 
@@ -54,11 +55,12 @@ make_problem(p2pi_own_loop *self, const p2p_own_loop *own)
     for (size_t i = 0; table.layers != NULL && i < table.layer_count; i++)
         entries += table.layers[i].rows * table.layers[i].cols;
     if (table.layers != NULL && entries != own->x.dim)
-        return p2p_fail(P2P_EINVAL, "own loop: the layers have %zu entries: expected %zu, as x has", entries,
+        return p2p_fail(P2P_EINVAL,
+                        "application-driven loop: the layers have %zu entries: expected %zu, the size of x", entries,
                         own->x.dim);
     st = p2p_problem_callback(&self->problem, &table, NULL, own->x.type);
     if (st != P2P_OK)
-        return p2pi_fail_context(st, "own loop");
+        return p2pi_fail_context(st, "application-driven loop");
     p2p_problem_layers(self->problem, &self->layer_count, &self->layers);
     return P2P_OK;
 }
@@ -77,11 +79,13 @@ take_optimiser(p2p_problem *problem, const p2p_own_loop *own)
     P2P_TRY(p2pi_sized_read("p2p_optimiser", own->optimiser, offsetof(p2p_optimiser, squares), &o, sizeof o));
     o.size = sizeof o;
     if (own->g.data != NULL)
-        return p2p_fail(P2P_EINVAL, "own loop: g and optimiser are both set: expected one of them");
+        return p2p_fail(P2P_EINVAL, "application-driven loop: g and optimiser are both set: expected one of them");
     if (o.rates == NULL)
-        return p2p_fail(P2P_EINVAL, "own loop: optimiser->rates is NULL: expected one number for each layer");
+        return p2p_fail(P2P_EINVAL,
+                        "application-driven loop: optimiser->rates is NULL: expected one number for each layer");
     if (!is_like(o.dual, own->x) || (o.squares.data != NULL && !is_like(o.squares, own->x)))
-        return p2p_fail(P2P_EINVAL, "own loop: optimiser->%s differs from x: expected %zu entries of %s",
+        return p2p_fail(P2P_EINVAL,
+                        "application-driven loop: optimiser->%s does not match x: expected %zu entries of %s",
                         is_like(o.dual, own->x) ? "squares" : "dual", own->x.dim, p2p_dtype_name(own->x.type));
     p2p_problem_set_optimiser(problem, &o);
     return P2P_OK;
@@ -103,7 +107,7 @@ p2pi_own_loop_init(p2pi_own_loop *self, const p2p_own_loop *given)
     self->g.data = own.g.data != NULL ? own.g.data : self->point.data;
     self->awaited = calloc(self->layer_count, 1);
     if (self->point.data == NULL || self->awaited == NULL)
-        return p2pi_fail_memory("own loop", own.x.dim * p2p_dtype_size(own.x.type));
+        return p2pi_fail_memory("application-driven loop", own.x.dim * p2p_dtype_size(own.x.type));
     p2p_vec_copy(self->point, p2p_view_of(own.x));
     return p2p_problem_prox(self->problem, 0, self->point);
 }
@@ -158,7 +162,8 @@ check_layer(const p2pi_own_loop *self, const p2p_layer *layer)
 
     if (bad == given.dim)
         return P2P_OK;
-    return p2p_fail(P2P_EDIVERGED, "own loop: the gradient is not finite in layer %s, entry %zu", layer->name, bad);
+    return p2p_fail(P2P_EDIVERGED, "application-driven loop: the gradient is not finite in layer %s, entry %zu",
+                    layer->name, bad);
 }
 
 static void
@@ -211,6 +216,7 @@ p2pi_own_loop_take(p2pi_own_loop *self, size_t layer, p2pi_machine *machine)
     if (layer >= self->layer_count)
         return p2p_fail(P2P_EINVAL, "layer %zu: expected 0 to %zu", layer, self->layer_count - 1);
     if (!self->awaited[layer])
-        return p2p_fail(P2P_EINVAL, "layer %zu is not awaited: report it once after each P2P_EVENT_GRADIENT", layer);
+        return p2p_fail(P2P_EINVAL, "layer %zu was not expected: report it once after each P2P_EVENT_GRADIENT",
+                        layer);
     return take_layers(self, layer, layer + 1, machine);
 }

@@ -39,7 +39,7 @@ copy_out(p2pi_snapshot *self, p2p_vec x)
     if (self->copy == NULL && (self->copy = calloc(x.dim, p2p_dtype_size(x.type))) == NULL)
         return p2pi_fail_memory("node", x.dim * p2p_dtype_size(x.type));
     if (self->x.data == NULL)
-        return p2p_fail(P2P_ETIMEDOUT, "no round is complete since the first call of p2p_node_read: call it again");
+        return p2p_fail(P2P_ETIMEDOUT, "no round has completed since the first call of p2p_node_read: call it again");
     p2p_vec_copy(x, self->x);
     return P2P_OK;
 }

@@ -42,7 +42,7 @@ work(p2p_node *self, int max_wait, int *due)
     if (self->ended)
         return P2P_EVENT_END;
     if (self->working)
-        p2pi_machine_abandon(machine, p2p_fail(P2P_EUSER, "a callback has thrown an exception or ended its thread"));
+        p2pi_machine_abandon(machine, p2p_fail(P2P_EUSER, "a callback threw an exception or ended its thread"));
     p2pi_snapshot_reclaim(&self->snapshot);
     self->working = 1;
     if (p2pi_machine_look(machine).is_between_sessions)
@@ -182,7 +182,7 @@ advance_for(p2p_node *self, double seconds, p2p_event *event)
             return P2P_OK;
     } while (is_simulated(self) ? event->kind != P2P_EVENT_WAIT
                                 : isinf(left) || (left = deadline - p2pi_clock()) > 0);
-    return p2p_fail(P2P_ETIMEDOUT, "the node needs no gradient within %s: call p2p_node_next again",
+    return p2p_fail(P2P_ETIMEDOUT, "the node did not request a gradient within %s: call p2p_node_next again",
                     p2p_quantity_format(P2P_TIME, seconds).s);
 }
 
@@ -256,9 +256,9 @@ p2p_node_run(p2p_node *self)
     p2p_event event = { .size = sizeof event };
 
     if (self->own.problem != NULL)
-        return p2p_fail(P2P_EINVAL, "the node needs gradients from the program: use p2p_node_next");
+        return p2p_fail(P2P_EINVAL, "the node needs gradients from the application: use p2p_node_next");
     if (has_reported_end(self))
-        return p2p_fail(P2P_EINVAL, "node: it has run already");
+        return p2p_fail(P2P_EINVAL, "node: it has already run");
     st = advance_for(self, INFINITY, &event);
     P2PI_TURN(self->turns);
     p2pi_drive_drain(&self->driver, INFINITY);
@@ -319,7 +319,8 @@ p2p_node_local_step(p2p_node *self, double size, int *due)
         return p2p_fail(P2P_EINVAL, "local step: size %g: expected 0 to 1e30", size);
     P2PI_TURN(self->turns);
     if (!p2pi_own_loop_awaits_all(&self->own) || !(p2p_problem_flags(self->own.problem) & P2P_PROBLEM_UPDATES))
-        return p2p_fail(P2P_EINVAL, "local step: expected an own loop without g, after P2P_EVENT_GRADIENT");
+        return p2p_fail(P2P_EINVAL,
+                        "local step: expected an application-driven loop without g, after P2P_EVENT_GRADIENT");
     return p2pi_machine_local_step(self->driver.machine, size, p2pi_drive_now(&self->driver), due);
 }
 

@@ -303,7 +303,7 @@ finish_estimate(const p2pi_own_post *self)
     double *matrix = self->post + p2pi_site_post_matrix_at(self->shape);
 
     if (self->noise > NOISE_MOST * self->signal)
-        return p2p_fail(P2P_EINVAL, "two gradients at the result differ: expected gradients that are not random");
+        return p2p_fail(P2P_EINVAL, "two gradients at the result differ: expected deterministic gradients");
     if (!needs_probes(self))
         P2P_TRY(p2p_problem_hessian(self->problem, self->x, self->square));
     p2p_vec_scale(square, factor_of(self));

@@ -164,6 +164,6 @@ p2pi_search(const p2pi_engine_config *config, double diagonal, p2pi_factors *out
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP,
                     "method \"%s\" with compressor \"%s\" diverges on a test problem with every step size; use "
-                    "automatic options or a compressor with a smaller error, or give a step",
+                    "automatic options or a compressor with a smaller error, or set a step",
                     config->table->entry.name, config->compressor);
 }

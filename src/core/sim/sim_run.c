@@ -240,15 +240,15 @@ p2pi_sim_run_new(p2pi_sim_run **out, const p2p_node_config *config, const p2p_si
     self->stop = stop ? stop : &never;
     self->count = p2p_topology_size(config->swarm->layout->topology);
     if (links->churn > 0 && links->latency + links->compute == 0) {
-        st = p2p_fail(P2P_EINVAL, "sim: churn needs time to pass: give latency or compute");
+        st = p2p_fail(P2P_EINVAL, "sim: churn needs time to pass: set latency or compute");
     } else if (config->swarm->values.every > 0 && links->compute + links->cpu == 0) {
-        st = p2p_fail(P2P_EINVAL, "sim: every needs local steps that take time: give compute or cpu");
+        st = p2p_fail(P2P_EINVAL, "sim: `round-duration` needs local steps that take time: set compute or cpu");
     } else if (links->slow > 1 && links->compute + links->cpu == 0) {
-        st = p2p_fail(P2P_EINVAL, "sim: slow=%g has no effect: give compute or cpu", links->slow);
+        st = p2p_fail(P2P_EINVAL, "sim: slow=%g has no effect: set compute or cpu", links->slow);
     } else if (links->cut > 0 && links->latency + links->compute == 0) {
-        st = p2p_fail(P2P_EINVAL, "sim: cut needs time to pass: give latency or compute");
+        st = p2p_fail(P2P_EINVAL, "sim: cut needs time to pass: set latency or compute");
     } else if (links->slow_link > 1 && links->latency + links->bandwidth == 0) {
-        st = p2p_fail(P2P_EINVAL, "sim: slow-link=%g has no effect: give latency or bandwidth", links->slow_link);
+        st = p2p_fail(P2P_EINVAL, "sim: slow-link=%g has no effect: set latency or bandwidth", links->slow_link);
     } else if ((self->actors = calloc(self->count, sizeof *self->actors)) == NULL) {
         st = p2pi_fail_memory("sim", self->count * sizeof *self->actors);
     } else {

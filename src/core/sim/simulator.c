@@ -34,8 +34,8 @@ p2p_simulator_new(p2p_simulator **out, size_t nodes, double latency, double band
     if (nodes == 0 || nodes > P2P_TOPOLOGY_NODES_MAX)
         return p2p_fail(P2P_EINVAL, "simulator: %zu nodes: expected 1 to %d", nodes, P2P_TOPOLOGY_NODES_MAX);
     if (!isfinite(latency + bandwidth) || latency < 0 || bandwidth < 0)
-        return p2p_fail(P2P_EINVAL, "simulator: latency %g, bandwidth %g: expected finite numbers from 0", latency,
-                        bandwidth);
+        return p2p_fail(P2P_EINVAL, "simulator: latency %g, bandwidth %g: expected finite, non-negative numbers",
+                        latency, bandwidth);
     if ((*out = calloc(1, sizeof **out + nodes * sizeof(process))) == NULL)
         return p2pi_fail_memory("simulator", nodes * sizeof(process));
     (*out)->count = nodes;

@@ -200,7 +200,8 @@ parse_transport(const char *text, p2p_spec *spec, p2p_sim_links *links)
 
     P2P_TRY(p2pi_transport_spec(text, spec));
     if (spec->traits & P2P_SPEC_PROCESSES)
-        return p2p_fail(P2P_ENOTSUP, "transport \"%s\": is between processes; within one, use sim or inproc",
+        return p2p_fail(P2P_ENOTSUP,
+                        "transport \"%s\": connects separate processes; within one process, use sim or inproc",
                         spec->s);
     if (!(spec->traits & P2P_SPEC_SIMULATED))
         return P2P_OK;
@@ -219,9 +220,10 @@ take_links(p2p_sim_links *out, const p2p_sim_links *given)
                               out->cut_for,       out->cut_every,   out->packet_loss, out->node_loss };
     for (size_t i = 0; i < sizeof values / sizeof *values; i++)
         if (!isfinite(values[i]) || values[i] < 0)
-            return p2p_fail(P2P_EINVAL, "p2p_sim_links: a member is %g: expected a finite number from 0", values[i]);
+            return p2p_fail(P2P_EINVAL, "p2p_sim_links: a member is %g: expected a finite, non-negative number",
+                            values[i]);
     if (fmax(out->packet_loss, out->node_loss) >= 1)
-        return p2p_fail(P2P_EINVAL, "p2p_sim_links: a share of lost packets is %g: expected less than 1",
+        return p2p_fail(P2P_EINVAL, "p2p_sim_links: a packet loss rate is %g: expected less than 1",
                         fmax(out->packet_loss, out->node_loss));
     return P2P_OK;
 }

@@ -53,7 +53,7 @@ check_cancel(const solve_call *self)
 {
     if (self->config.cancel == NULL || !__atomic_load_n(self->config.cancel, __ATOMIC_RELAXED))
         return P2P_OK;
-    return p2p_fail(P2P_EUSER, "the program has cancelled the call");
+    return p2p_fail(P2P_EUSER, "the application cancelled the call");
 }
 
 /* ---- the callbacks of the nodes */
@@ -180,7 +180,7 @@ take_problem(solve_call *self, const p2p_solve_config *given, const double *x, p
     if ((self->result = calloc(config->dim, sizeof *x)) == NULL)
         return p2pi_fail_memory("p2p_solve", config->dim * sizeof *x);
     if ((bad = p2p_vec_first_nonfinite((p2p_view){ x, config->dim, P2P_F64 })) < config->dim)
-        return p2p_fail(P2P_EINVAL, "entry %zu of the start is %g: expected a finite number", bad, x[bad]);
+        return p2p_fail(P2P_EINVAL, "entry %zu of the initial point is %g: expected a finite number", bad, x[bad]);
     self->start = x;
     return P2P_OK;
 }

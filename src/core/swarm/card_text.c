@@ -148,7 +148,7 @@ p2pi_card_parse(p2p_card *out, const char *text, size_t len)
     const bool has_keys = memchr(text, '\0', len) == NULL && take(&rest, out->public_key, sizeof out->public_key) &&
                           take(&rest, out->signing_key, sizeof out->signing_key);
     if (!has_keys || !take(&rest, out->endpoint, sizeof out->endpoint) || rest.len >= sizeof out->name)
-        return p2p_fail(P2P_EPROTO, "card: expected two keys, an endpoint and a name");
+        return p2p_fail(P2P_EPROTO, "peer record: expected two keys, an endpoint and a name");
     memcpy(out->name, rest.at, rest.len);
     st = check(out);
     return st == P2P_EINVAL ? p2pi_fail_context(P2P_EPROTO, "card") : st;

@@ -31,8 +31,7 @@ p2pi_granularity_check(const char *value)
         return P2P_OK;
     return p2p_fail(
         P2P_EINVAL,
-        "description \"swarm\": granularity \"%.80s\": expected model, layer, or bucket:SIZE with SIZE from "
-        "8B to 10GB, such as 25MB%s",
+        "setting granularity=%.80s: expected model, layer, or bucket:SIZE with SIZE from 8B to 10GB, such as 25MB%s",
         value,
         strncmp(value, "bucket", 6) == 0
             ? ""
@@ -63,10 +62,9 @@ p2pi_layer_overrides_check(const char *value)
 
     while (next_override(&rest, pattern, spec)) {
         if (pattern[0] == '\0' || spec[0] == '\0')
-            return p2p_fail(
-                P2P_EINVAL,
-                "description \"swarm\": layer \"%.80s\": expected LAYER=SPEC;.., such as W1=topk:k=1%%;b*=identity",
-                value);
+            return p2p_fail(P2P_EINVAL,
+                            "setting layer \"%.80s\": expected LAYER=SPEC;.., such as W1=topk:k=1%%;b*=identity",
+                            value);
         P2P_TRY(p2pi_compressor_parse(spec, &(p2p_spec){ 0 }));
     }
     return P2P_OK;
@@ -84,8 +82,7 @@ no_such_layer(const char *pattern, const p2p_layer *layers, size_t count)
             p2pi_text_append(names, sizeof names, "%s%s", i > 0 ? ", " : "", i < SHOWN ? layers[i].name : "...");
         p2p_suggest(&best, pattern, strlen(pattern), layers[i].name);
     }
-    return p2p_fail(P2P_EINVAL,
-                    "description \"swarm\": layer \"%.80s\": the problem has no such layer: expected one of %s%s",
+    return p2p_fail(P2P_EINVAL, "setting layer \"%.80s\": the problem has no such layer: expected one of %s%s",
                     pattern, names, best.text);
 }
 
@@ -122,10 +119,10 @@ p2pi_granular_compressor(const p2pi_description *v, const p2p_problem *problem, 
     text[0] = '\0';
     if (v->layer.s[0] != '\0') {
         if (v->part > 0)
-            return p2p_fail(P2P_EINVAL, "description \"swarm\": layer, and part %lld: expected one of them",
+            return p2p_fail(P2P_EINVAL, "settings layer and chunk-size=%lld cannot be combined: expected one of them",
                             (long long)v->part);
         if (entries > 0)
-            return p2p_fail(P2P_EINVAL, "description \"swarm\": layer: not with granularity %s, which joins layers",
+            return p2p_fail(P2P_EINVAL, "setting layer cannot be combined with granularity %s, which joins layers",
                             by);
         P2P_TRY(p2pi_layer_patterns_check(v->layer.s, layers, count));
         p2pi_text_append(text, P2PI_SPEC_MAX, "layers(%s,others=(%s))", c, v->layer.s);
@@ -153,6 +150,6 @@ p2pi_granularity_idle(const p2pi_description *v, const p2p_problem *problem)
     if (v->compressor.row != NULL && !(v->compressor.traits & P2P_SPEC_COMPRESSES))
         return "the compressor is identity";
     if (v->compresses_by_itself)
-        return bucket_bytes(v->granularity.s) > 0 ? "the method compresses in its own way" : NULL;
+        return bucket_bytes(v->granularity.s) > 0 ? "the method uses its own compression" : NULL;
     return count < 2 ? "the problem has only one layer" : NULL;
 }

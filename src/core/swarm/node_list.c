@@ -99,5 +99,5 @@ p2p_swarm_rank_of(const p2p_swarm *self, const char *key, size_t *rank)
             *rank = i;
             return P2P_OK;
         }
-    return p2p_fail(P2P_EREFUSED, "key %.40s: no node of the swarm description has it", key);
+    return p2p_fail(P2P_EREFUSED, "key %.40s: no node in the swarm configuration has this key", key);
 }

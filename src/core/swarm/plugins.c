@@ -58,7 +58,7 @@ static p2p_status
 check_entry(const p2p_plugin *entry)
 {
     if (entry != NULL && entry->abi != P2P_PLUGIN_ABI)
-        return p2p_fail(P2P_ENOTSUP, "built for the binary interface %u: expected %d; compile it again", entry->abi,
+        return p2p_fail(P2P_ENOTSUP, "built for ABI version %u: expected %d; recompile it", entry->abi,
                         P2P_PLUGIN_ABI);
     if (entry == NULL || entry->load == NULL)
         return p2p_fail(P2P_EINVAL, "no entry point: expected P2P_PLUGIN(load, version) in its source");
@@ -101,7 +101,7 @@ register_members(const p2p_plugin *entry, const p2p_text *digest)
             P2P_TRY(add_member(families[f], p2p_family_entry(families[f], i)->name, entry->version, digest));
     if (member_count == known)
         return p2p_fail(P2P_EINVAL, "nothing is registered: expected a method, a compressor or an aggregator, and "
-                                    "the same shared libp2popt as in the program");
+                                    "the same shared libp2popt as in the application");
     return P2P_OK;
 }
 

@@ -166,7 +166,7 @@ allows_momentum(unsigned facts)
      ON(CHANNEL) | ON(RANGE))
 
 static const char for_seats[] = "the swarm has seats";
-static const char for_pace[] = "the rounds have a fixed time";
+static const char for_pace[] = "the rounds have a fixed duration";
 static const char for_channel[] = "other methods would accumulate the noise of the channel";
 static const char for_bias[] = "other methods would accumulate the bias of the aggregator";
 static const char for_changes[] = "the edges change, or are directed";
@@ -174,13 +174,12 @@ static const char for_range[] = "the compressor needs a range";
 static const char no_robust_method[] =
     "with this problem and compressor, every method would accumulate the bias of the "
     "robust aggregator: expected compressor identity, or aggregator mean";
-static const char no_paced_method[] =
-    "every needs a minimisation without a set or a 1-norm, the aggregator mean, and "
-    "edges that do not change: leave out every";
+static const char no_paced_method[] = "`round-duration` requires a minimisation problem without constraints or an L1 "
+                                      "penalty, the aggregator mean, and a static graph: remove `round-duration`";
 
 /* The first row that matches decides. */
 static const p2pi_default_method default_methods[] = {
-    { RUN(LOCAL), 0, "admm", "the problem has local variables" },
+    { RUN(LOCAL), 0, "admm", "the problem has per-node variables" },
 
     { RUN(OPTIMISER), NEEDS_PLAIN_UPDATES, "acold", NULL },
 
@@ -315,10 +314,10 @@ static const struct {
     const char *text;
 } obstacles[] = {
     { RUN(ROBUST), 0, "the aggregator expects Byzantine nodes, which could falsify the mean gradient" },
-    { RUN(FILTER), RUN(ATTACKED), "a check would send vectors that have not passed the filter" },
-    { RUN(OWN_LOOP) | RUN(UPDATES), RUN(AVERAGE), "the program gives no full gradients" },
-    { RUN(OWN_LOOP) | RUN(BATCH), RUN(AVERAGE), "the program gives no full gradients" },
-    { RUN(RANDOM), 0, "the program gives different gradients at the same point, as with minibatches" },
+    { RUN(FILTER), RUN(ATTACKED), "a convergence check would send vectors that have not passed the filter" },
+    { RUN(OWN_LOOP) | RUN(UPDATES), RUN(AVERAGE), "the application provides no full gradients" },
+    { RUN(OWN_LOOP) | RUN(BATCH), RUN(AVERAGE), "the application provides no full gradients" },
+    { RUN(RANDOM), 0, "the application returns different gradients at the same point, as with minibatches" },
     { RUN(NETWORK), 0, "the problem is not convex" },
     { RUN(NONCONVEX), 0, "the problem is not convex" },
 };
@@ -664,7 +663,7 @@ p2p_text
 p2pi_plan_text(const p2pi_run_plan *self, const p2pi_description *v)
 {
     static const char *const steps[] = { "is given", "follows from a formula", "is estimated", "is measured" };
-    static const char *const ends[] = { "ends after its rounds", "ends by the checks",
+    static const char *const ends[] = { "ends after a fixed number of rounds", "ends when a convergence check passes",
                                         "ends when the model has settled", "never ends" };
     p2p_text text = { "" };
 

@@ -50,18 +50,18 @@ take_line(p2p_swarm *swarm, p2pi_span line)
 
     if (line.len <= BODY_AT || line.len >= sizeof next.line || line.at[SIGNATURE_TEXT] != ' ' ||
         memchr(line.at, '\0', line.len) != NULL)
-        return p2p_fail(P2P_EPROTO, "a card of %zu bytes: expected a signature, a seat and a serial number",
+        return p2p_fail(P2P_EPROTO, "a peer record of %zu bytes: expected a signature, a seat and a serial number",
                         line.len);
     memcpy(next.line, line.at, line.len);
     seat = strtoull(next.line + BODY_AT, &rest, 10);
     serial = strtoull(rest, &rest, 10);
     if (seat >= (size_t)swarm->values.seats || serial >= UINT32_MAX)
-        return p2p_fail(P2P_EPROTO, "card %llu of seat %llu: expected one of %lld seats, and 32 bits", serial, seat,
-                        (long long)swarm->values.seats);
+        return p2p_fail(P2P_EPROTO, "peer record %llu of seat %llu: expected one of %lld seats, and 32 bits", serial,
+                        seat, (long long)swarm->values.seats);
     if (serial <= p2pi_seats_serial(swarm, (size_t)seat))
         return P2P_OK;
     if (!is_signed(swarm, next.line))
-        return p2p_fail(P2P_EPROTO, "a card of seat %llu: expected the signature of the admitting key", seat);
+        return p2p_fail(P2P_EPROTO, "a peer record of seat %llu: expected the signature of the admitting key", seat);
     if (*rest != '\0')
         P2P_TRY(p2pi_card_parse(&next.card, rest + 1, strlen(rest + 1)));
     if (swarm->cards == NULL && (swarm->cards = calloc(P2P_SEATS_MAX, sizeof next)) == NULL)
@@ -156,7 +156,7 @@ p2pi_seats_save(const p2p_swarm *swarm)
     if (fd >= 0)
         st = p2pi_file_read(path, FILE_LIMIT, &known, &len);
     if (fd < 0 || (st == P2P_OK && !append_new(swarm, fd, (const char *)known)))
-        st = p2p_fail(P2P_EIO, "%s: the cards of the members cannot be saved: %s", path, strerror(errno));
+        st = p2p_fail(P2P_EIO, "%s: the members' peer records cannot be saved: %s", path, strerror(errno));
     if (fd >= 0)
         close(fd);
     free(known);
@@ -193,8 +193,7 @@ prepare_signing(p2p_swarm *swarm, const p2p_identity *admitter)
                         "the swarm has no `seats`, so its members are fixed: a new site needs a new swarm");
     P2P_TRY(p2p_identity_signing_key(admitter, key));
     if (strncmp(key, swarm->values.admitter.s, KEY_TEXT) != 0)
-        return p2p_fail(P2P_EREFUSED,
-                        "key %.40s does not admit members: expected the key of the site that has invited",
+        return p2p_fail(P2P_EREFUSED, "key %.40s cannot admit members: expected the key of the inviting site",
                         admitter->public_key);
     return p2pi_seats_load(swarm);
 }
@@ -246,9 +245,10 @@ p2pi_seats_check_unique(const p2p_swarm *swarm, const p2p_card *card)
         const bool has_same_endpoint =
             strcmp(card->endpoint, other.endpoint) == 0 && !p2pi_endpoint_is_outbound(card->endpoint);
         if (strcmp(card->public_key, other.public_key) == 0 || has_same_name || has_same_endpoint)
-            return p2p_fail(P2P_EINVAL,
-                            "%s has the key, the name or the endpoint of the new member: expected other ones",
-                            p2p_swarm_label(swarm, seat).s);
+            return p2p_fail(
+                P2P_EINVAL,
+                "%s has the same key, name or endpoint as the new member: expected all three to be unique",
+                p2p_swarm_label(swarm, seat).s);
     }
     return P2P_OK;
 }

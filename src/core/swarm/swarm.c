@@ -79,8 +79,7 @@ read_patience(const char *text, double *seconds)
     if (strcmp(text, "none") == 0 || strcmp(text, "auto") == 0)
         *seconds = text[0] == 'n' ? INFINITY : NAN;
     else if (!p2pi_quantity_read(P2P_TIME, text, seconds) || !(*seconds >= 0))
-        return p2p_fail(P2P_EINVAL,
-                        "description \"swarm\": straggler-timeout=%.80s: expected none, auto or a time such as 50ms",
+        return p2p_fail(P2P_EINVAL, "setting straggler-timeout=%.80s: expected none, auto or a time such as 50ms",
                         text);
     return P2P_OK;
 }
@@ -194,14 +193,14 @@ fixed(const p2p_swarm *self)
         return p2pi_fail_null("swarm");
     if (self->layout == NULL)
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "swarm: the description is in use and cannot be changed");
+    return p2p_fail(P2P_EINVAL, "swarm: the configuration is in use and cannot be changed");
 }
 
 static p2p_status
 check_value(const p2p_option *key, const char *value)
 {
     if (!p2pi_text_is_printable(value)) /* it could forge lines of a log, or control a terminal */
-        return p2p_fail(P2P_EINVAL, "description \"swarm\": %s: expected printable characters", key->key);
+        return p2p_fail(P2P_EINVAL, "setting %s: expected printable characters", key->key);
     if (strcmp(key->key, "granularity") == 0)
         return p2pi_granularity_check(value);
     if (strcmp(key->key, "rows") == 0)
@@ -436,8 +435,8 @@ p2pi_swarm_unknown(const char *key, const char *further)
     for (size_t i = 0; keys[i].key != NULL; i++)
         p2p_suggest(&best, key, strlen(key), keys[i].key);
     p2p_suggest(&best, key, strlen(key), further);
-    return p2p_fail(P2P_EPARSE, "description: key \"%.80s\": unknown%s", key,
-                    best.text[0] != '\0' ? best.text : "; p2popt-swarm(5) lists the keys");
+    return p2p_fail(P2P_EPARSE, "setting \"%.80s\": unknown%s", key,
+                    best.text[0] != '\0' ? best.text : "; p2popt-swarm(5) lists the settings");
 }
 
 const char *
@@ -509,7 +508,7 @@ p2p_swarm_set_signing_key(p2p_swarm *self, size_t rank, const char *key)
 {
     P2P_TRY(fixed(self));
     if (rank >= self->count)
-        return p2p_fail(P2P_EINVAL, "node %zu: there are %zu", rank, self->count);
+        return p2p_fail(P2P_EINVAL, "node %zu: the swarm has only %zu nodes", rank, self->count);
     if (key == NULL)
         return p2pi_fail_null(__func__);
     if (!is_z85(key))
@@ -535,7 +534,7 @@ p2p_swarm_set_node_name(p2p_swarm *self, size_t rank, const char *name)
     if (name == NULL)
         return p2pi_fail_null(__func__);
     if (rank >= self->count)
-        return p2p_fail(P2P_EINVAL, "node %zu: there are %zu", rank, self->count);
+        return p2p_fail(P2P_EINVAL, "node %zu: the swarm has only %zu nodes", rank, self->count);
     if (!is_name(name))
         return p2p_fail(P2P_EINVAL,
                         "node %zu: name \"%s\": expected up to %d bytes of printable UTF-8, without a comma, and "
@@ -626,8 +625,8 @@ check_min_nodes(const p2p_swarm *self)
         return P2P_OK;
     if (given < least || given > nodes)
         return p2p_fail(P2P_EINVAL, "min-nodes %zu: expected %zu to %zu, because %s", given, least, nodes,
-                        f > 0 ? "a robust swarm begins without at most f nodes"
-                              : "two halves must not begin two runs");
+                        f > 0 ? "a robust swarm can start with at most f nodes missing"
+                              : "two halves of the swarm must not start separate runs");
     if (f > 0 && diameter > 1 && (diameter > 2 || p2p_topology_edges(self->layout->topology) >= nodes))
         return p2p_fail(P2P_EINVAL, "min-nodes %zu with aggregator %s: expected topology complete or star", given,
                         p2p_swarm_get(self, "aggregator"));
@@ -652,7 +651,7 @@ check_study(const p2p_swarm *self)
                         (long long)self->values.min_nodes, self->count);
     for (size_t i = 0; i < sizeof unused / sizeof *unused; i++)
         if (!p2pi_option_is_usual(p2pi_option_find(keys, p2pi_span_of(unused[i])), &self->values))
-            return p2p_fail(P2P_EINVAL, "%s %s does nothing in a study: leave out this key", unused[i],
+            return p2p_fail(P2P_EINVAL, "%s %s has no effect in a study: remove this setting", unused[i],
                             p2p_swarm_get(self, unused[i]));
     return P2P_OK;
 }

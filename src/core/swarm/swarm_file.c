@@ -149,20 +149,24 @@ write_description(FILE *out, const p2p_swarm *self)
 {
     const p2p_option *all = p2p_swarm_options();
 
-    fputs("# A swarm of p2popt. p2popt-swarm(5) explains these keys, and has the defaults of the others.\n", out);
+    fputs("# A p2popt swarm configuration. p2popt-swarm(5) explains these settings and lists the defaults of the "
+          "others.\n",
+          out);
     for (size_t i = 0; all[i].key != NULL; i++)
         if (self->given[i] || strcmp(all[i].key, "connect-timeout") == 0)
             write_key(out, &all[i], self->text[i]);
     if (self->study != NULL)
         write_block(out, "The study, which replaces the problem. See p2popt-study(5).", "study", self->study);
     if (self->columns != NULL)
-        write_block(out, "The columns that the table of each site must have.", "columns", self->columns);
-    fputs("\n# The nodes in the order of their numbers, from 0: where each listens, and its public key.\n", out);
+        write_block(out, "The columns that each site's data set must contain.", "columns", self->columns);
+    fputs("\n"
+          "# The nodes in rank order, starting from 0: the address on which each listens, and its public key.\n",
+          out);
     fputs(self->count > 0 ? "nodes:\n" : "nodes: []\n", out);
     for (size_t i = 0; i < self->count; i++)
         write_member(out, &self->members[i]);
     if (self->cards != NULL)
-        fputs("\n# The signed cards that have filled or emptied seats. See p2popt-seats(7).\ncards: |\n", out);
+        fputs("\n# The signed peer records that filled or emptied seats. See p2popt-seats(7).\ncards: |\n", out);
     for (size_t seat = 0; seat < (size_t)self->values.seats; seat++)
         if (p2pi_seats_serial(self, seat) > 0)
             fprintf(out, "  %s\n", self->cards[seat].line);

@@ -108,7 +108,7 @@ read_node(reading *r)
                 into = texts[i];
         if (into == NULL)
             return p2p_fail(
-                P2P_EPARSE, "%s:%u: node %zu: key \"%.40s\": unknown; allowed: name, endpoint, key, signing-key%s",
+                P2P_EPARSE, "%s:%u: node %zu: field \"%.40s\": unknown; allowed: name, endpoint, key, signing-key%s",
                 r->path, line_of(r), r->swarm->count, name ? name : "",
                 p2p_suggest(&(p2p_suggestion){ 0 }, name, name ? strlen(name) : 0, "name|endpoint|key|signing-key"));
         if (*into != '\0')
@@ -134,7 +134,7 @@ static p2p_status
 read_nodes(reading *r)
 {
     if (r->swarm->count > 0)
-        return p2p_fail(P2P_EPARSE, "%s:%u: key \"nodes\" is given twice", r->path, line_of(r));
+        return p2p_fail(P2P_EPARSE, "%s:%u: setting \"nodes\" is given twice", r->path, line_of(r));
     P2P_TRY(expect(r, YAML_SEQUENCE_START_EVENT, "a list of nodes, each with endpoint and key"));
     P2P_TRY(next(r));
     while (r->event.type != YAML_SEQUENCE_END_EVENT) {
@@ -154,7 +154,7 @@ read_cards(reading *r)
 
     P2P_TRY(next(r));
     if (scalar(r) == NULL)
-        return wrong(r, "signed cards, after \"cards: |\"");
+        return wrong(r, "signed peer records, after \"cards: |\"");
     st = p2pi_seats_take(r->swarm, p2pi_span_of(scalar(r)));
     return st == P2P_EPROTO ? here(r, line_of(r), P2P_EPARSE) : st;
 }
@@ -166,7 +166,7 @@ read_study(reading *r)
     p2p_status st;
 
     if (r->swarm->study != NULL)
-        return p2p_fail(P2P_EPARSE, "%s:%u: key \"study\" is given twice", r->path, line);
+        return p2p_fail(P2P_EPARSE, "%s:%u: setting \"study\" is given twice", r->path, line);
     P2P_TRY(next(r));
     if (scalar(r) == NULL)
         return wrong(r, "the text of a study, after \"study: |\"");
@@ -183,7 +183,7 @@ read_columns(reading *r)
     p2p_status st;
 
     if (r->swarm->columns != NULL)
-        return p2p_fail(P2P_EPARSE, "%s:%u: key \"columns\" is given twice", r->path, line);
+        return p2p_fail(P2P_EPARSE, "%s:%u: setting \"columns\" is given twice", r->path, line);
     P2P_TRY(next(r));
     if (scalar(r) == NULL)
         return wrong(r, "a line for each column, after \"columns: |\"");
@@ -203,7 +203,7 @@ read_pair(reading *r)
     p2p_status st;
 
     if (scalar(r) == NULL)
-        return wrong(r, "a key, as in \"method: cold\"");
+        return wrong(r, "a setting, as in \"method: cold\"");
     if (strcmp(scalar(r), "nodes") == 0)
         return read_nodes(r);
     if (strcmp(scalar(r), "study") == 0)
@@ -216,7 +216,7 @@ read_pair(reading *r)
     if ((option = p2pi_swarm_find(name)) == NULL)
         return here(r, line, p2pi_swarm_unknown(name, "nodes|study"));
     if (r->swarm->line[option - all] != 0)
-        return p2p_fail(P2P_EPARSE, "%s:%u: key \"%s\" is given twice, first in line %u", r->path, line, name,
+        return p2p_fail(P2P_EPARSE, "%s:%u: setting \"%s\" is given twice, first in line %u", r->path, line, name,
                         r->swarm->line[option - all]);
     P2P_TRY(copy_scalar(r, value, sizeof value, "one value"));
     st = p2p_swarm_set(r->swarm, name, value);
@@ -230,15 +230,15 @@ static p2p_status
 read_document(reading *r)
 {
     P2P_TRY(expect(r, YAML_STREAM_START_EVENT, "text"));
-    P2P_TRY(expect(r, YAML_DOCUMENT_START_EVENT, "keys, as in \"method: cold\""));
-    P2P_TRY(expect(r, YAML_MAPPING_START_EVENT, "keys, as in \"method: cold\""));
+    P2P_TRY(expect(r, YAML_DOCUMENT_START_EVENT, "settings, as in \"method: cold\""));
+    P2P_TRY(expect(r, YAML_MAPPING_START_EVENT, "settings, as in \"method: cold\""));
     P2P_TRY(next(r));
     while (r->event.type != YAML_MAPPING_END_EVENT) {
         P2P_TRY(read_pair(r));
         P2P_TRY(next(r));
     }
     P2P_TRY(expect(r, YAML_DOCUMENT_END_EVENT, "the end of the document"));
-    return expect(r, YAML_STREAM_END_EVENT, "one document, but here a second begins");
+    return expect(r, YAML_STREAM_END_EVENT, "one document, but a second one begins here");
 }
 
 p2p_status

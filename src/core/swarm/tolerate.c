@@ -44,7 +44,7 @@ p2pi_column_metric_obstacle(const p2pi_description *v, const p2p_topology *graph
         return "the aggregator is not cgc";
     if (!p2pi_graph_is_complete(graph))
         return "the graph is not complete";
-    return v->part > 0 ? "the key part divides the vectors" : NULL;
+    return v->part > 0 ? "`chunk-size` splits the vectors" : NULL;
 }
 
 /* ---- checks */
@@ -60,9 +60,9 @@ p2pi_tolerate_refuse_game(const p2pi_description *v, bool names_method)
 {
     if (v->tolerate == 0 || names_method)
         return P2P_OK;
-    return p2p_fail(P2P_ENOTSUP,
-                    "tolerate cannot protect a game whose nodes have unrelated operators: one attacker can "
-                    "make the result worse than the start; leave tolerate out, or accept this by naming a `method`");
+    return p2p_fail(P2P_ENOTSUP, "`max-byzantine` cannot protect a variational inequality whose nodes have unrelated "
+                                 "operators: one attacker can make the result worse than the initial point; remove "
+                                 "`max-byzantine`, or accept the risk by naming a `method`");
 }
 
 p2p_status
@@ -73,8 +73,8 @@ p2pi_site_rows_parse(const char *text, double *rows, size_t cap, size_t *count)
     *count = 0;
     if (strlen(text) >= P2P_TEXT_MAX)
         return p2p_fail(P2P_EINVAL,
-                        "rows has %zu characters: expected at most %d. Leave rows out: the weights then follow the "
-                        "shards of a common file, or are equal",
+                        "rows has %zu characters: expected at most %d. Without rows, the weights follow the shards "
+                        "of a common file, or are equal",
                         strlen(text), P2P_TEXT_MAX - 1);
     for (const char *at = text; *text != '\0'; at = end + 1) {
         const long long number = strtoll(at, &end, 10);
@@ -82,7 +82,7 @@ p2pi_site_rows_parse(const char *text, double *rows, size_t cap, size_t *count)
         if (number < 1 || number > 1000000000000000 || (*end != ',' && *end != '\0'))
             return p2p_fail(
                 P2P_EINVAL,
-                "rows: entry %zu is \"%.*s\": expected an integer from 1 for each node, as in 2000,600,300",
+                "rows: entry %zu is \"%.*s\": expected a positive integer for each node, as in 2000,600,300",
                 *count + 1, (int)strcspn(at, ","), at);
         if (++*count <= cap)
             rows[*count - 1] = (double)number;
@@ -101,7 +101,9 @@ check_rows(const p2pi_description *v, size_t nodes, double *rows)
     if (count == 0)
         return P2P_OK;
     if (v->tolerate == 0)
-        return p2p_fail(P2P_EINVAL, "rows has no effect with tolerate 0: expected tolerate from 1, or no rows");
+        return p2p_fail(
+            P2P_EINVAL,
+            "rows has no effect with `max-byzantine` 0: expected `max-byzantine` of at least 1, or no rows");
     return count == nodes
                ? P2P_OK
                : p2p_fail(P2P_EINVAL, "rows has %zu numbers: expected one for each of the %zu nodes", count, nodes);
@@ -117,23 +119,23 @@ check_graph(const char *spec, const p2p_topology *graph, size_t f)
     p2p_status st;
 
     if (nodes <= 3 * f)
-        return p2p_fail(P2P_EINVAL, "tolerate %zu needs at least %zu nodes, but there are %zu: add nodes%s", f,
-                        3 * f + 1, nodes, nodes > 3 ? ", or tolerate fewer" : "");
+        return p2p_fail(P2P_EINVAL, "`max-byzantine` %zu needs at least %zu nodes, but there are %zu: add nodes%s", f,
+                        3 * f + 1, nodes, nodes > 3 ? ", or lower `max-byzantine`" : "");
     if (p2pi_graph_is_complete(graph))
         return P2P_OK;
     if (p2p_topology_traits(graph) != 0)
-        return p2p_fail(
-            P2P_EINVAL,
-            "tolerate %zu: topology %s is directed or changes: expected a constant graph, such as complete", f, spec);
+        return p2p_fail(P2P_EINVAL,
+                        "`max-byzantine` %zu: topology %s is directed or time-varying: expected a static undirected "
+                        "graph, such as complete",
+                        f, spec);
     if ((cut = calloc(2 * f, sizeof *cut)) == NULL)
         return p2pi_fail_memory("vertex cut", 2 * f * sizeof *cut);
     st = p2p_topology_cut(graph, 2 * f, cut, &size);
     if (st == P2P_OK && size <= 2 * f)
-        st =
-            p2p_fail(P2P_EINVAL,
-                     "tolerate %zu needs %zu disjoint paths between any two nodes, but topology %s has only %zu: use "
-                     "topology complete, or add edges",
-                     f, 2 * f + 1, spec, size);
+        st = p2p_fail(P2P_EINVAL,
+                      "`max-byzantine` %zu needs %zu disjoint paths between any two nodes, but topology %s has only "
+                      "%zu: use topology complete, or add edges",
+                      f, 2 * f + 1, spec, size);
     free(cut);
     return st;
 }
@@ -174,11 +176,11 @@ p2pi_tolerate_check_degree(const p2pi_description *v, const p2p_topology *graph)
 
     if (degree >= needed || p2pi_graph_is_complete(graph))
         return P2P_OK;
-    return p2p_fail(
-        P2P_EINVAL,
-        "tolerate %lld needs %zu neighbours for each node, but node %zu of topology %s has %zu: use topology %s",
-        (long long)v->tolerate, needed, rank, v->topology.s, degree,
-        suitable_graphs(v, p2p_topology_size(graph), needed).s);
+    return p2p_fail(P2P_EINVAL,
+                    "`max-byzantine` %lld needs %zu neighbours for each node, but node %zu of topology %s has %zu: "
+                    "use topology %s",
+                    (long long)v->tolerate, needed, rank, v->topology.s, degree,
+                    suitable_graphs(v, p2p_topology_size(graph), needed).s);
 }
 
 static p2p_status
@@ -189,7 +191,8 @@ check_aggregator(const p2pi_description *v, size_t neighbours)
     P2P_TRY(p2pi_aggregator_tolerance(v->aggregator.s, neighbours, &f));
     if (f >= (size_t)v->tolerate)
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "tolerate %lld, but aggregator %s tolerates %zu: leave the aggregator out, or use %s",
+    return p2p_fail(P2P_EINVAL,
+                    "`max-byzantine` is %lld, but aggregator %s tolerates %zu: leave the aggregator out, or use %s",
                     (long long)v->tolerate, v->aggregator.s, f, p2pi_tolerant_aggregator(v).s);
 }
 
@@ -201,7 +204,8 @@ p2pi_tolerate_check(const p2pi_description *v, const p2p_topology *graph, bool n
     *key = "max-byzantine";
     if (v->tolerate == 0 && v->allows_own_entries) {
         *key = "own-entries";
-        return p2p_fail(P2P_EINVAL, "own-entries has no effect with tolerate 0: expected tolerate from 1");
+        return p2p_fail(P2P_EINVAL,
+                        "own-entries has no effect with `max-byzantine` 0: expected `max-byzantine` of at least 1");
     }
     if (v->tolerate == 0)
         return P2P_OK;
@@ -219,13 +223,16 @@ p2pi_tolerate_protects(const p2pi_description *v, const p2p_topology *graph, con
     if (v->tolerate == 0)
         return P2P_OK;
     if (p2p_local_table(problem) != NULL)
-        return p2p_fail(P2P_ENOTSUP, "tolerate cannot protect local variables, because no other node can check them");
+        return p2p_fail(P2P_ENOTSUP,
+                        "`max-byzantine` cannot protect per-node variables, because no other node can check them");
     if ((p2p_problem_flags(problem) & P2P_PROBLEM_GAME) && !p2pi_graph_is_complete(graph))
-        return p2p_fail(P2P_ENOTSUP, "tolerate cannot protect a game on topology %s; use topology complete",
-                        v->topology.s);
+        return p2p_fail(
+            P2P_ENOTSUP,
+            "`max-byzantine` cannot protect a variational inequality on topology %s; use topology complete",
+            v->topology.s);
     if (method->traits & P2P_METHOD_ROBUST)
         return P2P_OK;
-    return p2p_fail(P2P_ENOTSUP, "tolerate cannot protect method \"%s\"%s", method->entry.name,
+    return p2p_fail(P2P_ENOTSUP, "`max-byzantine` cannot protect method \"%s\"%s", method->entry.name,
                     method->traits & P2P_METHOD_RANGE ? " (compressor sign also sends one bit for each entry)" : "");
 }
 
@@ -249,8 +256,8 @@ p2p_swarm_weights(const p2p_swarm *swarm, const p2p_problem *problem, size_t nod
     if (swarm == NULL || weights == NULL)
         return p2pi_fail_null(__func__);
     if (swarm->values.tolerate == 0 || nodes == 0)
-        return p2p_fail(P2P_EINVAL, "weights of %zu nodes with tolerate %lld: expected at least 1 for both", nodes,
-                        (long long)swarm->values.tolerate);
+        return p2p_fail(P2P_EINVAL, "weights of %zu nodes with `max-byzantine` %lld: expected at least 1 for both",
+                        nodes, (long long)swarm->values.tolerate);
     for (size_t rank = 0; rank < nodes; rank++)
         weights[rank] = rows != NULL ? (double)rows[rank] : 1;
     P2P_TRY(check_rows(&swarm->values, nodes, weights));

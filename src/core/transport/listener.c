@@ -163,7 +163,7 @@ p2pi_listener_open(int *fd, char endpoint[P2PI_LISTENER_ENDPOINT], const char *i
     P2P_TRY(find_address(&own, interface, toward));
     format(&own, text);
     if ((*fd = listen_at(&own, 0)) < 0)
-        return p2p_fail(P2P_EIO, "%s: no port can be opened: %s", text, strerror(errno));
+        return p2p_fail(P2P_EIO, "%s: cannot open a port: %s", text, strerror(errno));
     snprintf(endpoint, P2PI_LISTENER_ENDPOINT, "tcp://%s:%u", text, p2pi_listener_port(*fd));
     return P2P_OK;
 }
@@ -199,7 +199,8 @@ p2pi_listener_bind(int *fd, const char *endpoint, unsigned ports)
         continue;
     if (*fd < 0 && errno == EADDRNOTAVAIL)
         return p2p_fail(
-            P2P_EIO, "%s is no address of this machine: if a router forwards the port, use `listen` tcp://0.0.0.0%s",
+            P2P_EIO,
+            "%s is not an address of this machine: if a router forwards the port, use `listen` tcp://0.0.0.0%s",
             endpoint, port);
     return *fd >= 0 ? P2P_OK : p2p_fail(P2P_EIO, "%s cannot be bound: %s", endpoint, strerror(errno));
 }

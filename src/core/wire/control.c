@@ -350,7 +350,7 @@ p2pi_edge_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_edge *out)
     out->up = up == 1;
     out->left = up > 1 ? (int)up - 1 : 0;
     if (out->low >= out->high || out->high >= nodes || up > 3)
-        return p2p_fail(P2P_EPROTO, "edge %u-%u: no edge of %zu nodes", out->low, out->high, nodes);
+        return p2p_fail(P2P_EPROTO, "edge %u-%u: not an edge between %zu nodes", out->low, out->high, nodes);
     return finished(&r, "edge");
 }
 
@@ -376,17 +376,18 @@ p2pi_cause_text(p2pi_cause cause)
 {
     static const char *const texts[P2PI_CAUSES] = {
         [P2PI_NO_CAUSE] = "",
-        [P2PI_CAUSE_OTHER] = "it has failed; its own error has the details",
+        [P2PI_CAUSE_OTHER] = "it failed; see its own error message for details",
         [P2PI_CAUSE_INTERRUPT] = "it was interrupted",
         [P2PI_CAUSE_CONSENT] = "the run needs the consent of its operator",
-        [P2PI_CAUSE_CHANGED_TABLE] = "its table has changed, and its operator must decide",
-        [P2PI_CAUSE_CONTENT] = "its table cannot be read, or another file is invalid; its own error has the details",
-        [P2PI_CAUSE_FILE] = "it cannot use a file or a port, and its disk may be full",
-        [P2PI_CAUSE_MISMATCH] = "its table, its checkpoint or its settings do not fit the run",
-        [P2PI_CAUSE_MEMORY] = "it has too little memory",
-        [P2PI_CAUSE_LIMITS] = "its limits do not allow this run with its table",
-        [P2PI_CAUSE_COLUMN] = "its table lacks a column, or has unfit values in it",
-        [P2PI_CAUSE_RARE_LEVEL] = "its table has a level with too few rows",
+        [P2PI_CAUSE_CHANGED_TABLE] = "its data set has changed, and its operator must decide",
+        [P2PI_CAUSE_CONTENT] =
+            "its data set cannot be read, or another file is invalid; see its own error message for details",
+        [P2PI_CAUSE_FILE] = "it cannot use a file or a port; its disk may be full",
+        [P2PI_CAUSE_MISMATCH] = "its data set, checkpoint or settings do not match the run",
+        [P2PI_CAUSE_MEMORY] = "it ran out of memory",
+        [P2PI_CAUSE_LIMITS] = "its limits do not allow this run with its data set",
+        [P2PI_CAUSE_COLUMN] = "its data set lacks a column, or has invalid values in it",
+        [P2PI_CAUSE_RARE_LEVEL] = "its data set has a level with too few rows",
     };
 
     return texts[cause];

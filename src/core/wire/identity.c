@@ -35,7 +35,7 @@ p2p_identity_new(p2p_identity *out)
     if (made)
         return P2P_OK;
     p2p_identity_clear(out);
-    return p2p_fail(P2P_EIO, "a key pair cannot be made: %s", zmq_strerror(zmq_errno()));
+    return p2p_fail(P2P_EIO, "a key pair cannot be generated: %s", zmq_strerror(zmq_errno()));
 }
 
 /* Read the text of a file to which only its owner has access. */
@@ -55,17 +55,17 @@ read_private(const char *path, char text[CERTIFICATE_MAX + 1])
     else if (!S_ISREG(info.st_mode))
         st = p2p_fail(P2P_EIO, "%s: expected a file", path);
     else if (info.st_mode & 077)
-        st = p2p_fail(P2P_EREFUSED, "%s: mode %04o lets others read a secret key; chmod 600 it", path,
+        st = p2p_fail(P2P_EREFUSED, "%s: mode %04o lets others read the secret key; run chmod 600 on it", path,
                       (unsigned)info.st_mode & 07777);
     while (st == P2P_OK && used < CERTIFICATE_MAX && (got = read(fd, text + used, CERTIFICATE_MAX - used)) > 0)
         used += (size_t)got;
     if (st == P2P_OK && got < 0)
         st = p2p_fail(P2P_EIO, "%s: cannot be read: %s", path, strerror(errno));
     if (st == P2P_OK && used == CERTIFICATE_MAX)
-        st = p2p_fail(P2P_EPARSE, "%s: too long for a certificate", path);
+        st = p2p_fail(P2P_EPARSE, "%s: too long for a key file", path);
     text[used] = '\0';
     if (st == P2P_OK && strlen(text) != used)
-        st = p2p_fail(P2P_EPARSE, "%s: not a text", path);
+        st = p2p_fail(P2P_EPARSE, "%s: not a text file", path);
     close(fd);
     return st;
 }
@@ -108,8 +108,7 @@ parse(p2p_identity *out, const char *path, char *text)
     }
     for (size_t i = 0; i < 2; i++)
         if (keys[i][0] == '\0')
-            return p2p_fail(P2P_EPARSE, "%s: has no %s; expected a secret certificate (the file NAME_secret)", path,
-                            names[i]);
+            return p2p_fail(P2P_EPARSE, "%s: has no %s; expected a secret key file (NAME_secret)", path, names[i]);
     if (zmq_curve_public(check, out->secret_key) != 0)
         return p2p_fail(P2P_EPARSE, "%s: secret-key is not Z85", path);
     if (strcmp(check, out->public_key) != 0)

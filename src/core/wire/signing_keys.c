@@ -17,7 +17,7 @@ p2pi_signing_keys(const p2p_identity *identity, uint8_t secret[P2PI_SIGNING_SECR
 
     sodium_memzero(curve, sizeof curve);
     sodium_memzero(seed, sizeof seed);
-    return failed ? p2p_fail(P2P_EINVAL, "the secret key is invalid: no signing key follows from it") : P2P_OK;
+    return failed ? p2p_fail(P2P_EINVAL, "the secret key is invalid: no signing key can be derived from it") : P2P_OK;
 }
 
 p2p_status

@@ -232,9 +232,10 @@ has_enough(p2pi_means *self)
     for (size_t rank = 0; rank < self->nodes; rank++)
         count += included(self, rank) != NULL;
     if (count < needed && p2pi_worth_a_line(++self->shortfalls))
-        p2pi_node_log(self->node, P2P_LOG_WARNING,
-                      "a mean has %zu of the %zu contributions that it needs: the node keeps its own values", count,
-                      needed);
+        p2pi_node_log(
+            self->node, P2P_LOG_WARNING,
+            "a mean received only %zu of the %zu required contributions, so this node keeps its local values", count,
+            needed);
     return count >= needed;
 }
 
@@ -252,7 +253,7 @@ finish(p2pi_means *self, double *values, size_t count)
     self->open = 0;
     for (size_t rank = 0; rank < self->nodes; rank++)
         if ((c = included(self, rank)) != NULL && c->count != count && ++wrong > self->node->tolerated)
-            return p2p_fail(P2P_EINVAL, "mean of %zu values: node %zu has given %u", count, rank, c->count);
+            return p2p_fail(P2P_EINVAL, "mean of %zu values: node %zu contributed %u", count, rank, c->count);
     enough = has_enough(self);
     for (size_t rank = 0; rank < self->nodes; rank++)
         self->has[rank] = enough ? included(self, rank) != NULL : rank == self->node->rank;

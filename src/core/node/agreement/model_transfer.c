@@ -158,7 +158,7 @@ p2pi_model_transfer_keep(p2pi_model_transfer *self, const void *bytes, size_t le
     void *kept = self->kept;
 
     if (len > p2pi_model_transfer_kept_max(self->node))
-        return p2p_fail(P2P_EINVAL, "kept data of %zu bytes: expected at most %zu", len,
+        return p2p_fail(P2P_EINVAL, "non-trainable data of %zu bytes: expected at most %zu", len,
                         p2pi_model_transfer_kept_max(self->node));
     if (len > self->kept_len && (kept = realloc(kept, len)) == NULL)
         return p2pi_fail_memory("kept data", len);
@@ -480,8 +480,8 @@ take_kept(p2pi_model_transfer *self, size_t doubted)
     if (self->common_kept && self->kept_len > 0 && self->received > doubted &&
         count_kept(self, self->node->near.degree, self->kept, self->kept_len) < doubted)
         p2pi_node_log(self->node, P2P_LOG_WARNING,
-                      "the nodes start with different kept data, such as frozen parameters, and a robust swarm "
-                      "trusts no single node: give all nodes the same values");
+                      "the nodes start with different non-trainable data, such as frozen parameters, and a robust "
+                      "swarm trusts no single node: give all nodes the same values");
 }
 
 /*
@@ -551,7 +551,7 @@ p2pi_model_transfer_choose(p2pi_model_transfer *self)
         self->round = 0;
         if (joins)
             p2pi_node_log(self->node, P2P_LOG_WARNING,
-                          "too few neighbours have sent their model: the node starts from its own");
+                          "too few neighbours sent their model, so this node starts from its local model");
     } else if (doubted > 0)
         take_median(self, !joins || self->received == 2 * doubted);
     if (joins || self->common_kept)

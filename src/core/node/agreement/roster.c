@@ -151,7 +151,7 @@ take_result(p2pi_roster *self, const uint8_t *missing)
     if (!is_closed(self) && !close_with(self, missing))
         return p2pi_because(P2PI_INVALID, "a roster with fewer than min-nodes connected nodes");
     if (memcmp(missing, self->message + HEAD, self->nodes) != 0)
-        return p2pi_because(P2PI_EXPELLED, "it begins with other nodes than this node: start the nodes again");
+        return p2pi_because(P2PI_EXPELLED, "it started with a different set of nodes: restart the nodes");
     return P2PI_ACCEPTED;
 }
 

@@ -349,7 +349,8 @@ note_wait(p2pi_common_inputs *self)
         if (awaits(self, rank))
             p2pi_text_append(who, sizeof who, "%s node %u", who[0] != '\0' ? "," : " from", rank);
     if (is_over)
-        return p2p_fail(P2P_ETIMEDOUT, "node %u: the agreement on the %s lacks messages%s", node->rank, subject, who);
+        return p2p_fail(P2P_ETIMEDOUT, "node %u: the nodes could not agree on the %s because messages are missing%s",
+                        node->rank, subject, who);
     p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the %s%s", subject, who);
     self->is_logged = 1;
     return P2P_OK;

@@ -168,7 +168,7 @@ p2pi_change
 p2pi_final_posts_take(p2pi_final_posts *self, const p2pi_node_message *message)
 {
     if (message->header.payload == 0)
-        return p2pi_because(P2PI_INVALID, "an empty post");
+        return p2pi_because(P2PI_INVALID, "empty final statistics");
     const size_t pass = message->payload[0];
 
     if (self != NULL && pass == P2PI_NO_PASS)
@@ -469,7 +469,7 @@ give_up_after(p2pi_final_posts *self, p2p_status status)
 {
     if (status == P2P_OK)
         return;
-    p2pi_node_log(self->node, P2P_LOG_WARNING, "the run ends without a figure: %s", p2p_last_error());
+    p2pi_node_log(self->node, P2P_LOG_WARNING, "the run ends without an error bound: %s", p2p_last_error());
     p2pi_final_posts_give_up(self);
 }
 
@@ -514,7 +514,8 @@ p2pi_final_posts_give(p2pi_final_posts *self, p2p_status status)
     if (st == P2P_OK)
         st = p2pi_own_post_finish(self->own);
     if (st != P2P_OK)
-        p2pi_node_log(self->node, P2P_LOG_WARNING, "this site has no post: %s", p2p_last_error());
+        p2pi_node_log(self->node, P2P_LOG_WARNING, "this site cannot provide its final statistics: %s",
+                      p2p_last_error());
     else
         body = write_post(self);
     give_up_after(self, begin_pass(self, POSTS, false, body));

@@ -72,7 +72,7 @@ log_outliers(const p2pi_proposals *self, unsigned phase, const p2pi_numbers *own
 
         if (p != NULL && is_outlier(p->own.values[k], result))
             p2pi_quorum_ignore(self->node, i, P2PI_PROPOSE, "%s %.3g instead of %.3g",
-                               phase == 0 && k == 0 ? "the smoothness L =" : "a constant for the step size of",
+                               phase == 0 && k == 0 ? "the smoothness L =" : "a step-size constant of",
                                p->own.values[k], result);
     }
 }
@@ -207,8 +207,8 @@ close_exchange(p2pi_proposals *self, int has_timed_out)
         return false;
     if (own->phase == 0 && own->claims[0].count == 0)
         p2pi_node_log(node, P2P_LOG_WARNING,
-                      "the nodes have not confirmed a common L, so automatic step sizes can differ, which biases the "
-                      "result; a given step avoids this");
+                      "the nodes could not agree on the smoothness L, so their automatic step sizes may differ and "
+                      "bias the result; set `step` to avoid this");
     return true;
 }
 

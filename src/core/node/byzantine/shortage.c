@@ -60,12 +60,11 @@ begin(p2pi_shortage *self, const p2pi_node_state *node, size_t vectors)
     self->most = 0;
     self->round = node->round - 1;
     if (p2pi_worth_a_line(++self->count))
-        p2pi_node_log(
-            node, P2P_LOG_WARNING,
-            "aggregator %s has too few vectors from round %u: %zu of the %zu that it needs; waiting for the "
-            "absent nodes for up to %s",
-            p2p_swarm_get(node->swarm, "aggregator"), self->round, vectors, self->needed,
-            p2p_quantity_format(P2P_TIME, wait_seconds(node)).s);
+        p2pi_node_log(node, P2P_LOG_WARNING,
+                      "aggregator %s has too few vectors from round %u: %zu of the %zu required; waiting for the "
+                      "absent nodes for up to %s",
+                      p2p_swarm_get(node->swarm, "aggregator"), self->round, vectors, self->needed,
+                      p2p_quantity_format(P2P_TIME, wait_seconds(node)).s);
 }
 
 /*
@@ -91,8 +90,8 @@ p2pi_shortage_round(p2pi_shortage *self, const p2pi_node_state *node, int may_le
         (may_leave && !has_failed_neighbour(node)))
         return P2P_OK;
     return p2p_fail(P2P_ETIMEDOUT,
-                    "node %u: aggregator %s has had too few vectors since round %u: %zu of the %zu that it needs, so "
-                    "the nodes could not cooperate; return-timeout makes them wait for failed nodes",
+                    "node %u: aggregator %s has had too few vectors since round %u: %zu of the %zu required, so the "
+                    "nodes could not cooperate; set `return-timeout` to wait for failed nodes",
                     node->rank, p2p_swarm_get(node->swarm, "aggregator"), self->round, vectors, self->needed);
 }
 

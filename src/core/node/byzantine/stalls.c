@@ -194,9 +194,9 @@ p2pi_stalls_lags(p2pi_stalls *self, size_t i)
     a->debt += self->passed * (1 + (double)node->tolerated * fmin(node->waiting, QUEUE_MAX));
     if (a->debt <= max_debt && a->lag <= 1 + a->excused / (1.0 + node->waiting))
         return P2PI_NO_CHANGE;
-    return p2pi_because(P2PI_LOST, "it has held up the round for %s%s",
+    return p2pi_because(P2PI_LOST, "it held up the round for %s%s",
                         p2p_quantity_format(P2P_TIME, a->lag * self->timeout).s,
-                        a->transfer > 0 ? " with a long message; if its line is slow, raise round-timeout" : "");
+                        a->transfer > 0 ? " with a long message; if its uplink is slow, raise round-timeout" : "");
 }
 
 bool

@@ -19,7 +19,7 @@ check_budgets(p2pi_optimality *self)
     if (st == P2P_OK || self->s->terms == p2p_swarm_size(self->node->swarm))
         return st;
     if (!self->local.has_warned)
-        p2pi_node_log(self->node, P2P_LOG_WARNING, "with only %zu nodes in reach, %s", (size_t)self->s->terms,
+        p2pi_node_log(self->node, P2P_LOG_WARNING, "with only %zu nodes reachable, %s", (size_t)self->s->terms,
                       p2p_last_error());
     self->local.has_warned = true;
     return P2P_OK;

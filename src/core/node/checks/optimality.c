@@ -425,7 +425,7 @@ p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
         p2pi_check_take_receipts(self, message->from, &m);
     else if (m.wave == P2PI_WAVE_METRIC) {
         if (!p2pi_check_take_metric(self, message, &m))
-            return p2pi_because(P2PI_INVALID, "metric with a number that is out of range");
+            return p2pi_because(P2PI_INVALID, "preconditioner with a number that is out of range");
     } else {
         self->of[message->from].doubts_tree |= m.wave != END && m.check.tree != self->node->tree.digest;
         if (!belongs_to_call(self, &m))

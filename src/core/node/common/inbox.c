@@ -190,9 +190,9 @@ p2pi_inbox_check(p2pi_inbox *self, p2pi_node_message *message)
                             (unsigned long long)h->dim, p2p_dtype_name(h->type), node->dim,
                             p2p_dtype_name(node->type));
     if (node->patient && h->round >= node->values->rounds)
-        return p2pi_because(P2PI_INVALID, "data of round %u, which the run does not have", h->round);
+        return p2pi_because(P2PI_INVALID, "data for round %u, which is not part of the run", h->round);
     if (!node->patient && h->round < node->round)
-        return p2pi_because(P2PI_INVALID, "data of round %u, which is over", h->round);
+        return p2pi_because(P2PI_INVALID, "data for round %u, which is over", h->round);
     if (q->count == self->capacity)
         return p2pi_because(P2PI_INVALID, "data far ahead of its turn");
     return P2PI_ACCEPTED;
@@ -357,7 +357,7 @@ p2pi_inbox_overtaken(const p2pi_inbox *self, size_t i, uint32_t target)
     if (!q->wanted || q->read == q->count || self->node->patient)
         return P2PI_NO_CHANGE;
     if (q->items[q->read].round == target) /* the SKIP message arrived too late */
-        return p2pi_because(P2PI_LOST, "it has left out round %u", self->node->round);
+        return p2pi_because(P2PI_LOST, "it skipped round %u", self->node->round);
     return p2pi_because(P2PI_INVALID, "a vector of round %u after %u of the %zu of round %u", q->items[q->read].round,
                         q->read, self->expected, self->node->round);
 }

@@ -34,7 +34,8 @@ void
 p2pi_quorum_delayed(const p2pi_node_state *node, size_t i, double seconds)
 {
     if (is_first(node, i, P2PI_HEARTBEAT))
-        p2pi_node_log(node, P2P_LOG_WARNING, "node %u delays round %u by %s or more; round-timeout limits this delay",
+        p2pi_node_log(node, P2P_LOG_WARNING,
+                      "node %u is delaying round %u by %s or more; round-timeout limits this delay",
                       node->near.peers[i], node->round, p2p_quantity_format(P2P_TIME, seconds).s);
 }
 
@@ -49,7 +50,7 @@ p2pi_quorum_ignore(const p2pi_node_state *node, size_t i, p2pi_kind kind, const 
     va_start(args, format);
     p2pi_vprint(claim, sizeof claim, format, args);
     va_end(args);
-    p2pi_node_log(node, P2P_LOG_WARNING, "node %u reports %s; this is not confirmed, and is ignored",
+    p2pi_node_log(node, P2P_LOG_WARNING, "node %u reports %s; the report is unconfirmed and is ignored",
                   node->near.peers[i], claim);
 }
 

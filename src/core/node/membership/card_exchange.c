@@ -43,7 +43,7 @@ p2pi_card_exchange_new(p2pi_card_exchange **out, p2pi_node_state *node, p2pi_out
     for (size_t seat = 0; seat < seats; seat++)
         serials[seat] = p2pi_seats_serial(swarm, seat);
     if (serials[node->rank] != p2pi_seats_serial(node->swarm, node->rank) || p2pi_seats_is_empty(swarm, node->rank))
-        return p2p_fail(P2P_EREFUSED, "node %u has no seat: ask the site that has invited for a ticket", node->rank);
+        return p2p_fail(P2P_EREFUSED, "node %u has no seat: ask the inviting site for a ticket", node->rank);
     node->swarm = swarm;
     return p2pi_seats_save(swarm);
 }
@@ -129,8 +129,8 @@ p2pi_card_exchange_take(p2pi_card_exchange *self, const p2pi_node_message *messa
     p2pi_reader r = p2pi_reader_of(message->payload, len);
 
     if (len < DIGEST || len > p2pi_card_exchange_longest(self->node))
-        return p2pi_because(P2PI_INVALID, "cards of %zu bytes: expected a digest, and at most one card for each seat",
-                            len);
+        return p2pi_because(P2PI_INVALID,
+                            "peer records of %zu bytes: expected a digest, and at most one record per seat", len);
     follow_session(self, i);
     self->of[i].named = p2pi_read_uint(&r, DIGEST);
     if (p2pi_seats_take(self->swarm, (p2pi_span){ (const char *)message->payload + DIGEST, len - DIGEST }) ==

@@ -374,8 +374,8 @@ warn_of_nat(const p2pi_handshake *self)
 
         if (is_direct && !p2pi_is_removed(node, i) && is_silent)
             p2pi_node_log(node, P2P_LOG_WARNING,
-                          "node %u at %s has not answered. If it runs, check whether it and this node are "
-                          "both behind NAT or a firewall: one of two neighbours must accept connections",
+                          "node %u at %s has not answered. If it is running, check whether it and this node are both "
+                          "behind NAT or a firewall: one of any two neighbours must accept incoming connections",
                           node->near.peers[i], endpoint);
     }
 }
@@ -400,12 +400,12 @@ p2pi_handshake_wait(p2pi_handshake *self, const p2pi_awaited *awaited, double st
     if (waited > timeout)
         return p2p_fail(P2P_ETIMEDOUT, "node %u: the swarm is not complete after %s: %s%s", node->rank,
                         p2p_quantity_format(P2P_TIME, timeout).s, missing,
-                        count_missing(self) == 0 ? "; if the lines are slow, raise connect-timeout" : "");
+                        count_missing(self) == 0 ? "; if the network is slow, raise connect-timeout" : "");
     p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for %s (for up to %s)", missing,
                   p2p_quantity_format(P2P_TIME, ceil(fmax(node->values->connect_timeout - waited, 0))).s);
     if (self->log_after == 1 && count_missing(self) > 0)
         p2pi_node_log(node, P2P_LOG_NOTICE,
-                      "check that these nodes run, and that their addresses and ports are reachable");
+                      "check that these nodes are running and that their addresses and ports are reachable");
     if (self->log_after == warn_after)
         warn_of_nat(self);
     self->log_after *= 2;

@@ -340,16 +340,15 @@ log_members(const p2pi_link_state *self, const char *unreached)
     const size_t members = p2pi_seats_members(node->swarm), reached = self->graph->reached;
 
     if (unreached[0] == '\0')
-        p2pi_node_log(node, P2P_LOG_NOTICE, "%zu of %zu members are in reach", reached, members);
+        p2pi_node_log(node, P2P_LOG_NOTICE, "%zu of %zu members are reachable", reached, members);
     else if (self->failed > 0)
-        p2pi_node_log(node, P2P_LOG_WARNING, "%zu of %zu members are in reach; failed: %s", reached, members,
+        p2pi_node_log(node, P2P_LOG_WARNING, "%zu of %zu members are reachable; failed: %s", reached, members,
                       unreached);
     else
-        p2pi_node_log(
-            node, P2P_LOG_WARNING,
-            "this node is cut off from the members %s, because the nodes between them have left: ask the site "
-            "that has invited to fill the empty seats, or to remove this node and give it a new ticket",
-            unreached);
+        p2pi_node_log(node, P2P_LOG_WARNING,
+                      "this node is cut off from the members %s, because the nodes between them have left: ask the "
+                      "inviting site to fill the empty seats, or to remove this node and give it a new ticket",
+                      unreached);
 }
 
 static void
@@ -366,13 +365,14 @@ log_reach(p2pi_link_state *self, uint32_t *marks)
     if (node->values->seats > 0)
         log_members(self, failed);
     else if (reached == n)
-        p2pi_node_log(node, P2P_LOG_NOTICE, "all %zu nodes are in reach again", n);
+        p2pi_node_log(node, P2P_LOG_NOTICE, "all %zu nodes are reachable again", n);
     else if (self->failed == 0)
-        p2pi_node_log(node, P2P_LOG_NOTICE, "%zu of %zu nodes are in reach, because nodes have left", reached, n);
+        p2pi_node_log(node, P2P_LOG_NOTICE, "%zu of %zu nodes are reachable, because nodes have left", reached, n);
     else
         p2pi_node_log(node, self->failed != before ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
-                      "%zu of %zu nodes are in reach%s; failed: %s", reached, n,
-                      p2pi_carries_messages(node) ? "" : ", and continue to the optimum of their own data", failed);
+                      "%zu of %zu nodes are reachable%s; failed: %s", reached, n,
+                      p2pi_carries_messages(node) ? "" : ", and continue towards the optimum of their own data",
+                      failed);
 }
 
 /*

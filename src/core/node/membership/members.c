@@ -147,7 +147,7 @@ p2pi_members_drop(p2pi_members *self, size_t i, bool notify, const char *why)
     if (p2pi_is_empty(node, node->near.peers[i]))
         return true;
     if (cancelled)
-        p2pi_node_log(node, P2P_LOG_NOTICE, "the link to node %u has not come up in round %u", node->near.peers[i],
+        p2pi_node_log(node, P2P_LOG_NOTICE, "the link to node %u did not come up in round %u", node->near.peers[i],
                       node->round);
     else
         p2pi_node_log(node, level, "node %u is %s from round %u: %s", node->near.peers[i],
@@ -334,7 +334,7 @@ check_restore(const p2pi_members *self, size_t i, const p2pi_header *h, const p2
     if (is_outdated(edge, edge_message) ||
         (edge_message->attempt == edge->attempt && (up || edge->restore == h->round)))
         return P2PI_NO_CHANGE;
-    return up ? p2pi_because(P2PI_CLOSED, "it restarts the edge") : P2PI_ACCEPTED;
+    return up ? p2pi_because(P2PI_CLOSED, "it is restarting the link") : P2PI_ACCEPTED;
 }
 
 p2pi_change
@@ -511,8 +511,7 @@ p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *igno
                              self->edges[i].why);
     }
     if (failed[0] == '\0')
-        p2pi_text_append(failed, sizeof failed,
-                         "their seats are empty, and only the site that has invited can fill them");
+        p2pi_text_append(failed, sizeof failed, "their seats are empty, and only the inviting site can fill them");
     if (p2pi_members_paused(self))
         return p2p_fail(P2P_ETIMEDOUT,
                         "node %u: no neighbour is left after round %u, and none has rejoined in %s: %s", node->rank,

@@ -124,7 +124,7 @@ static void
 log_stop(const p2pi_node_state *node, uint32_t rank)
 {
     p2pi_node_log(node, P2P_LOG_NOTICE, "node %u has asked the swarm to stop%s", rank,
-                  p2pi_doubted(node) > 0 ? "; with a robust aggregator, each node needs a request of its own" : "");
+                  p2pi_doubted(node) > 0 ? "; with a robust aggregator, each node must be stopped separately" : "");
 }
 
 static void
@@ -175,11 +175,10 @@ add_late(p2pi_notices *self, uint32_t rank)
     if (self->node->tolerated > 0 || !need_subjects(self) || self->subjects[rank].is_late)
         return;
     self->subjects[rank].is_late = true;
-    p2pi_node_log(
-        self->node, rank == self->node->rank ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
-        "node %u has left out more than half of the rounds, so the result lacks it; with straggler-timeout=none, "
-        "the rounds wait for it",
-        rank);
+    p2pi_node_log(self->node, rank == self->node->rank ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+                  "node %u skipped more than half of the rounds, so the result does not include it; use "
+                  "straggler-timeout=none to wait for it in every round",
+                  rank);
     p2pi_notice_queue_add(self->queue, (p2pi_notice){ .topic = P2PI_TOPIC_LATE, .rank = rank });
     p2pi_notice_queue_send(self->queue);
 }
@@ -360,7 +359,7 @@ static void
 log_withdrawal(const p2pi_node_state *node, const p2pi_notice *notice)
 {
     p2pi_node_log(node, notice->cause == P2PI_CAUSE_INTERRUPT ? P2P_LOG_NOTICE : P2P_LOG_WARNING,
-                  "node %u has withdrawn until its next start: %s%s%s", notice->rank, p2pi_cause_text(notice->cause),
+                  "node %u has withdrawn until it is restarted: %s%s%s", notice->rank, p2pi_cause_text(notice->cause),
                   notice->column[0] != '\0' ? ": " : "", notice->column);
 }
 

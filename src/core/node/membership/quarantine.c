@@ -278,7 +278,7 @@ p2pi_quarantine_edge_failed(p2pi_quarantine *self, size_t i)
     }
     if (alone || r->penalty <= PENALTY_MAX + OUTLIER * others / (double)(node->near.degree - 1))
         return false;
-    suspend(self, i, FIRST_QUARANTINE, "its link has failed again and again");
+    suspend(self, i, FIRST_QUARANTINE, "its link failed repeatedly");
     return true;
 }
 
@@ -318,8 +318,7 @@ p2pi_quarantine_stalled(p2pi_quarantine *self, size_t i)
     if (!can_spare_one(self))
         return false;
     r->backoff = fmin(fmax(2 * r->backoff, FIRST_QUARANTINE), LONGEST_QUARANTINE);
-    suspend(self, i, r->backoff,
-            "it holds up the rounds again and again; if it is only slow, increase round-timeout");
+    suspend(self, i, r->backoff, "it repeatedly holds up the rounds; if it is only slow, increase round-timeout");
     return true;
 }
 

@@ -92,8 +92,8 @@ p2pi_readmission_refused(p2pi_readmission *self, size_t i, uint32_t left)
     }
     remember(self, left);
     return p2p_fail(P2P_EREFUSED,
-                    "node %u: it has joined run %u, but node %u reports that it had left this run for good: start it "
-                    "again for the next run",
+                    "node %u: it joined run %u, but node %u reports that it had already left this run for good: "
+                    "restart it for the next run",
                     node->rank, self->run->number, node->near.peers[i]);
 }
 
@@ -160,7 +160,8 @@ p2pi_readmission_defers(p2pi_readmission *self, const p2pi_node_message *hello, 
         snprintf(refusal.reason, sizeof refusal.reason, "it is still in run %u, which this node has left for good",
                  refusal.left);
     } else if (is_new && bye_may_follow(self, i, (sighting){ refusal.session, received }))
-        snprintf(refusal.reason, sizeof refusal.reason, "an earlier start of this node still takes part in its run");
+        snprintf(refusal.reason, sizeof refusal.reason,
+                 "an earlier instance of this node is still taking part in its run");
     else {
         self->of[i].left = 0;
         return false;

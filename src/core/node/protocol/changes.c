@@ -118,7 +118,7 @@ fail_edge(p2pi_machine *self, size_t i, int notify, const char *why)
 
     drop(self, i, notify, why);
     if (counts && p2pi_quarantine_edge_failed(self->quarantine, i))
-        suspend(self, i, "it is quarantined: its link has failed again and again");
+        suspend(self, i, "it is quarantined: its link failed repeatedly");
 }
 
 void
@@ -127,7 +127,7 @@ p2pi_changes_stalled(p2pi_machine *self, size_t i)
     fail_edge(self, i, 1, p2p_last_error());
     if (self->node.edges[i].state == P2PI_ABSENT && p2pi_stalls_dropped(self->stalls, i) &&
         p2pi_quarantine_stalled(self->quarantine, i))
-        suspend(self, i, "it is quarantined: it holds up the rounds again and again");
+        suspend(self, i, "it is quarantined: it repeatedly holds up the rounds");
 }
 
 void

@@ -22,7 +22,7 @@ p2pi_duties_after_hop(p2pi_machine *self)
     if (self->optimality != NULL)
         p2pi_recording_check(self);
     if (p2pi_service_is_stuck(self))
-        p2pi_ending_restart(self, P2PI_RESTART_STALL, "the checks show no progress");
+        p2pi_ending_restart(self, P2PI_RESTART_STALL, "the convergence checks show no progress");
     return !self->end.restarts;
 }
 
@@ -30,5 +30,5 @@ bool
 p2pi_duties_before_round(p2pi_machine *self)
 {
     return self->node.round < LAST_ROUND_OF_SESSION ||
-           !p2pi_ending_restart(self, P2PI_RESTART_LAST_ROUND, "its rounds are used up");
+           !p2pi_ending_restart(self, P2PI_RESTART_LAST_ROUND, "it reached its round limit");
 }

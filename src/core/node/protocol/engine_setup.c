@@ -95,13 +95,14 @@ static p2p_status
 check_idle_keys(const p2pi_description *v, const p2pi_engine_traits *traits)
 {
     if ((v->mixing.traits & P2P_SPEC_SETS_WEIGHTS) && !traits->gossips)
-        return p2p_fail(P2P_ENOTSUP, "mixing=%s does nothing with method=%s: expected mixing auto", v->mixing.s,
+        return p2p_fail(P2P_ENOTSUP, "mixing=%s has no effect with method=%s: expected mixing auto", v->mixing.s,
                         v->method.s);
     if (v->seats > 0 && (!traits->holds || traits->needs_edges))
-        return p2p_fail(P2P_ENOTSUP, "seats=%lld with method=%s: expected gossip that stays exact without some edges",
+        return p2p_fail(P2P_ENOTSUP,
+                        "seats=%lld with method=%s: expected a gossip method that stays exact when edges are missing",
                         (long long)v->seats, v->method.s);
     if (v->batch > 0 && (p2pi_method_row(&v->method)->traits & P2P_METHOD_CONSENSUS))
-        return p2p_fail(P2P_ENOTSUP, "batch=%lld does nothing with method=%s: expected a method that uses gradients",
+        return p2p_fail(P2P_ENOTSUP, "batch=%lld has no effect with method=%s: expected a method that uses gradients",
                         (long long)v->batch, v->method.s);
     return P2P_OK;
 }

@@ -281,19 +281,19 @@ p2pi_estimating_log(const p2pi_machine *self, const double *agreed, int level)
 
     if (self->variables != NULL && !has_variables(self))
         p2pi_node_log(&self->node, level,
-                      "too few nodes have measured a Hessian at the start, so the entries need similar sizes, and an "
-                      "attacker can move the model far in flat directions");
+                      "too few nodes measured a Hessian at the initial point, so the variables must be similarly "
+                      "scaled, and an attacker can move the model far in flat directions");
     if (has_variables(self))
-        p2pi_node_log(&self->node, P2P_LOG_NOTICE, "the method works in the metric of the Hessians, with L = %.3g",
+        p2pi_node_log(&self->node, P2P_LOG_NOTICE, "the method is preconditioned with the Hessians, with L = %.3g",
                       agreed[P2PI_AGREED_L]);
     else if (wanted == P2PI_SMOOTHNESS)
         p2pi_node_log(&self->node, level,
-                      "method \"%s\" uses the estimate L = %.3g, because the problem gives no L; give a smaller step "
-                      "if the run diverges",
+                      "method \"%s\" uses the estimate L = %.3g, because the problem does not provide L; set a "
+                      "smaller step if the run diverges",
                       method, agreed[P2PI_AGREED_L]);
     else if (wanted != 0 || agreed[P2PI_AGREED_UNKNOWN] == P2PI_ESTIMATED)
         p2pi_node_log(&self->node, level,
-                      "method \"%s\" uses L = %.3g and mu = %.3g, which include estimates; give step or mu if the "
-                      "run diverges or is slow",
+                      "method \"%s\" uses L = %.3g and mu = %.3g, which include estimates; set step or mu if the run "
+                      "diverges or is slow",
                       method, agreed[P2PI_AGREED_L], -agreed[P2PI_AGREED_MU]);
 }

@@ -43,7 +43,7 @@ accept_hello(p2pi_machine *self, const p2pi_node_message *message)
 
     if (restarted) {
         if (p2pi_takes_part(&self->node, i))
-            p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, "it was started again"));
+            p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, "it was restarted"));
         p2pi_inbox_forget(self->inbox, i, true);
         p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_STARTED);
         p2pi_quarantine_restarted(self->quarantine, i);
@@ -91,7 +91,8 @@ take_welcome(p2pi_machine *self, p2pi_node_message *message)
     const p2pi_change change = p2pi_handshake_welcome(self->handshake, message, &welcome);
 
     if (change == P2PI_ACCEPTED && p2pi_service_is_foreign(self, &welcome))
-        return p2pi_because(P2PI_EXPELLED, "it has the start values of another founding of the service");
+        return p2pi_because(P2PI_EXPELLED,
+                            "it has the initial values of a different instance of this continuous swarm");
     if (change == P2PI_ACCEPTED) {
         p2pi_starting_welcome(self, message->from, &welcome);
         after_greeting(self, message->from);

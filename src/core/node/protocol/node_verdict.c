@@ -45,7 +45,7 @@ log_no_checks(const p2pi_machine *self)
     const p2pi_node_state *node = &self->node;
 
     p2pi_node_log(node, p2pi_tree_is_root(node) && node->values->tolerance > 0 ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
-                  "the nodes cannot check the tolerance and will do all rounds: %s", self->plan.obstacle);
+                  "the nodes cannot check the tolerance and will run all rounds: %s", self->plan.obstacle);
 }
 
 static p2p_status
@@ -384,8 +384,8 @@ log_unsolved_entry(const p2pi_machine *self)
 
     if (unsolved > 0 && !checked.has_ray)
         p2pi_node_log(&self->node, p2pi_tree_is_root(&self->node) ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
-                      "entry %zu of x, counted from 0, is not solved: the problem may have no solution, or its "
-                      "entries need similar sizes",
+                      "entry %zu of x (counting from 0) has not converged: the problem may have no solution, or its "
+                      "variables may be badly scaled",
                       (size_t)unsolved - 1);
 }
 
@@ -414,10 +414,10 @@ judge_last_check(p2pi_machine *self)
         self->verdict.no_better = p2pi_scores_no_better(scores, self->provider->problem);
     else if (self->node.is_closing && self->end.reason != P2P_END_FAILED)
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
-                      "the last check has given no mean, so this node keeps its own model");
+                      "the last convergence check produced no mean, so this node keeps its local model");
     if (is_steep(self) && self->end.reason == P2P_END_ROUNDS)
         p2pi_node_log(&self->node, p2pi_tree_is_root(&self->node) ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
-                      "the loss still falls steeply at the result: give more rounds; see p2popt-sgd(7)");
+                      "the loss is still falling steeply: increase `rounds`; see p2popt-sgd(7)");
 }
 
 /*
@@ -441,8 +441,8 @@ compare_with_start(p2pi_machine *self)
     self->verdict.no_better = own_value(self) >= self->verdict.start_value ? P2P_LIKE_START : P2P_LIKE_NONE;
     if (self->verdict.no_better)
         p2pi_node_log(&self->node, self->setup.is_site ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
-                      "on the data of this site, the result is no better than the start: either this site differs "
-                      "from the others, or an attacker has biased the model");
+                      "on this site's data, the result is no better than the initial point: either its data differ "
+                      "from those of the other sites, or an attacker has biased the model");
 }
 
 /*
@@ -461,7 +461,8 @@ p2pi_verdict_finish(p2pi_machine *self)
         return;
     }
     self->verdict.no_better = P2P_LIKE_START;
-    p2pi_node_log(&self->node, P2P_LOG_WARNING, "the result is no better than the start: the model has not moved");
+    p2pi_node_log(&self->node, P2P_LOG_WARNING,
+                  "the result is no better than the initial point: the model has not moved");
 }
 
 /*

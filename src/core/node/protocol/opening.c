@@ -70,7 +70,7 @@ open_edges(p2pi_machine *self, bool joining)
         p2pi_changes_graph(self);
     for (size_t i = 0; i < self->node.near.degree && !joining; i++)
         if (p2pi_joins_later(&self->node, i))
-            begin_without(self, i, "the swarm has begun without it, as min-nodes allows");
+            begin_without(self, i, "the swarm started without it, as min-nodes allows");
         else if (p2pi_checkpoints_lacks(self->checkpoints, i))
             begin_without(self, i, "it had failed when the checkpoint was written");
         else if (!p2pi_takes_part(&self->node, i))
@@ -90,7 +90,7 @@ p2pi_opening_begin(p2pi_machine *self, bool joining)
     p2pi_node_enter(node, P2PI_RUNNING);
     self->run.waits_since = node->now;
     if (!self->is_from_state)
-        p2pi_node_log(node, P2P_LOG_NOTICE, joining ? "joining a swarm that is in its rounds" : "the rounds begin");
+        p2pi_node_log(node, P2P_LOG_NOTICE, joining ? "joining a swarm that is already running" : "the rounds begin");
     if (!p2pi_carries_messages(node))
         p2pi_node_log(node, P2P_LOG_NOTICE, "parameters: %s", p2pi_engine_parameters(self->engine));
     p2pi_recording_warning(self, level);
@@ -98,7 +98,7 @@ p2pi_opening_begin(p2pi_machine *self, bool joining)
     log_mixing(self, level);
     if (self->model_sync != NULL && node->near.degree < 3 * node->tolerated)
         p2pi_node_log(node, P2P_LOG_WARNING,
-                      "a node that equivocates can drive %zu roots apart: use %zu nodes, or topology star",
+                      "a node that equivocates can drive %zu servers apart: use %zu nodes, or topology star",
                       node->near.degree + 1, 3 * node->tolerated + 1);
     if (joining && !p2pi_service_has_one_member(self))
         p2pi_absences_join(p2pi_link_state_absences(self->link_state), node,

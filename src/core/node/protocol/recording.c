@@ -496,7 +496,7 @@ p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
     if (isnan(self->run.began) || self->node.round == 0 || self->node.lacks_model)
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: no round is complete");
     if (self->run.activity > P2PI_RESTORING && !(untouched && p2pi_engine_can_repeat(self->engine)))
-        return p2p_fail(P2P_ENOTSUP, "no checkpoint: round %u is partly done", self->node.round);
+        return p2p_fail(P2P_ENOTSUP, "no checkpoint: round %u is only partly complete", self->node.round);
     if (self->exports == NULL && (self->exports = p2pi_checkpoints_new(&self->node, self->given.run_id)) == NULL)
         return P2P_ENOMEM;
     p2pi_provider_bind(self->provider, self->exports); /* it has no files to refuse */
@@ -508,8 +508,8 @@ static p2p_status
 refuse_without_checks(const p2pi_machine *self, uint32_t round)
 {
     return p2p_fail(P2P_EREFUSED,
-                    "node %u: the checkpoint of round %u has a metric, which needs checks: expected a "
-                    "`tolerance`, such as auto",
+                    "node %u: the checkpoint of round %u contains a preconditioner, which requires convergence "
+                    "checks: expected a `tolerance`, such as auto",
                     self->node.rank, round);
 }
 
@@ -550,8 +550,8 @@ check_kind_of_state(p2pi_machine *self, uint32_t round)
     if (had_epochs || !has_epochs || p2pi_checkpoints_measure(self->checkpoints, round, "end count") == 0)
         return P2P_OK;
     return p2p_fail(P2P_EREFUSED,
-                    "node %u: the checkpoint of round %u is of a run without a metric: expected a number of `rounds` "
-                    "and no `tolerance`",
+                    "node %u: the checkpoint of round %u is from a run without a preconditioner: expected a number "
+                    "of `rounds` and `tolerance` 0",
                     self->node.rank, round);
 }
 

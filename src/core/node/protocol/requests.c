@@ -44,7 +44,7 @@ p2pi_machine_blocking_mean(p2pi_machine *self, double *values, size_t count)
     P2P_TRY(need_means(self));
     if (self->node.patient)
         return p2p_fail(P2P_ENOTSUP,
-                        "a mean that waits for all nodes needs common rounds: leave out `straggler-timeout`");
+                        "a mean that waits for all nodes requires synchronous rounds: remove `straggler-timeout`");
     st = p2pi_means_get(self->means, position(self), values, count);
     p2pi_means_send(self->means, mean_pause);
     return st;

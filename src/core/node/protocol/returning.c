@@ -211,7 +211,7 @@ use_state(p2pi_machine *self, size_t i, const p2pi_packet *packet)
     if (p2pi_engine_shared_check(self->engine, shared, len) != P2P_OK)
         return P2P_EPROTO;
     if (p2pi_engine_postpone(self->engine, i, shared, len)) {
-        p2pi_changes_try_again(self, i, "both ends have restarted, and first need their other edges");
+        p2pi_changes_try_again(self, i, "both ends have restarted and must first restore their other links");
         return P2P_OK;
     }
     p2pi_engine_restore(self->engine, i, shared, len);
@@ -250,7 +250,7 @@ skip_to(p2pi_machine *self, uint32_t round)
 {
     if (round <= self->node.round)
         return;
-    p2pi_node_log(&self->node, P2P_LOG_NOTICE, "rounds %u to %u are left out", self->node.round, round - 1);
+    p2pi_node_log(&self->node, P2P_LOG_NOTICE, "rounds %u to %u are skipped", self->node.round, round - 1);
     self->node.round = round;
 }
 

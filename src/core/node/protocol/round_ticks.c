@@ -120,7 +120,7 @@ judge_lag(p2pi_machine *self, size_t i)
     if (p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
         return P2PI_LOST;
     if (p2pi_members_live(self->members) <= p2pi_doubted(&self->node) && p2pi_round_skip_is_awaited(self->round_skip))
-        return p2pi_because(P2PI_LOST, "more neighbours wait for this node");
+        return p2pi_because(P2PI_LOST, "more neighbours are waiting for this node");
     return p2pi_stalls_lags(self->stalls, i);
 }
 

@@ -69,7 +69,7 @@ p2pi_seating_take(p2pi_machine *self, p2pi_node_message *message)
     p2pi_change change;
 
     if (self->cards == NULL)
-        return p2pi_because(P2PI_INVALID, "cards in a swarm without seats");
+        return p2pi_because(P2PI_INVALID, "peer records in a swarm without seats");
     change = p2pi_card_exchange_take(self->cards, message);
     p2pi_changes_apply(self, message->from, change);
     p2pi_ending_ok(self, apply_cards(self));

@@ -62,7 +62,8 @@ read_state(p2pi_machine *self)
 
     P2P_TRY(p2pi_state_file_read(&state, self->service.path, self->node.arena));
     if (state.name != name_of(self))
-        return p2p_fail(P2P_EREFUSED, "%s: of a service with another name or other settings", self->service.path);
+        return p2p_fail(P2P_EREFUSED, "%s: belongs to a continuous swarm with a different name or different settings",
+                        self->service.path);
     P2P_TRY(p2pi_provider_restore(self->provider, state.columns));
     self->service.state = state;
     self->node.is_founded = true;
@@ -98,7 +99,7 @@ p2pi_service_open(p2pi_machine *self, const p2p_node_config *config)
     const size_t size = strlen(folder) + sizeof "/node-4294967295.state";
 
     if (access(folder, F_OK) != 0)
-        return p2p_fail(P2P_EIO, "state folder %s is not found: create it first", folder);
+        return p2p_fail(P2P_EIO, "state folder %s does not exist: create it first", folder);
     self->service.path = p2pi_arena_take(node->arena, size);
     P2P_TRY(p2pi_arena_status(node->arena));
     snprintf(self->service.path, size, "%s/node-%u.state", folder, node->rank);
@@ -116,13 +117,14 @@ void
 p2pi_service_report(const p2pi_machine *self)
 {
     if (self->service.why_unused != NULL)
-        p2pi_node_log(&self->node, P2P_LOG_WARNING,
-                      "%s; the node takes the problem from a neighbour, or founds the service again with all members",
-                      self->service.why_unused);
-    if (self->node.founds_once && self->node.values->min_nodes > 0)
         p2pi_node_log(
             &self->node, P2P_LOG_WARNING,
-            "min-nodes has no effect: the founding of a service needs all members, and a later start needs none");
+            "%s; the node will fetch the problem from a neighbour, or set up the swarm again with all members",
+            self->service.why_unused);
+    if (self->node.founds_once && self->node.values->min_nodes > 0)
+        p2pi_node_log(&self->node, P2P_LOG_WARNING,
+                      "min-nodes has no effect in continuous mode: the first start requires all members, and a "
+                      "restart requires no others");
 }
 
 /* The other nodes need this one, so it goes on after an error. */
@@ -133,7 +135,7 @@ save(p2pi_machine *self)
     if (self->service.path == NULL || p2pi_state_file_write(&self->service.state, self->service.path) == P2P_OK)
         self->service.failures = 0;
     else if (p2pi_worth_a_line(++self->service.failures))
-        p2pi_node_log(&self->node, P2P_LOG_WARNING, "the state of the service is not saved: %s", p2p_last_error());
+        p2pi_node_log(&self->node, P2P_LOG_WARNING, "the state of the node could not be saved: %s", p2p_last_error());
 }
 
 /* ---- the start */
@@ -240,7 +242,8 @@ log_if_changed(p2pi_machine *self, const p2p_verdict *verdict, bool is_outvoted)
     p2pi_node_log(&self->node, P2P_LOG_NOTICE, "%s", p2p_verdict_text(verdict).s);
     if (is_outvoted && verdict->outcome != P2P_NOT_CONVERGED)
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
-                      "the last good model stays: a new one needs more than half of the members, or `allow_missing`");
+                      "keeping the latest converged model: a new one requires more than half of the members, or "
+                      "`allow_missing`");
 }
 
 bool

@@ -135,7 +135,7 @@ fetch_common(p2pi_machine *self)
         P2P_TRY(p2pi_start_model_store(self));
         if (p2pi_tree_is_root(&self->node))
             p2pi_node_log(&self->node, P2P_LOG_WARNING,
-                          "other nodes have a model to start from, but only the x_0 of this node counts");
+                          "other nodes have an initial model, but only this node's x_0 is used");
     }
     return p2pi_model_transfer_fetch(self->model_transfer, P2PI_NOBODY, p2pi_start_model_is_own(self));
 }

@@ -110,10 +110,11 @@ limit_steepness(p2pi_machine *self, double confirmed_smoothness)
     if (factor == 1 || p2p_is_auto(step)) /* a step size that is still automatic does not follow L */
         return P2P_OK;
     p2pi_engine_weigh_gradients(self->engine, factor);
-    p2pi_node_log(&self->node, factor < WARNED_WEIGHT ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
-                  "this site is too steep for the common step size, so it scales its gradient, and keeps %.3g %% of "
-                  "its weight; check the units of its columns, or use a step size that is %.3g times smaller",
-                  100 * factor, 1 / factor);
+    p2pi_node_log(
+        &self->node, factor < WARNED_WEIGHT ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+        "this site's loss is too steep for the common step size, so it scales down its gradient and keeps %.3g %% of "
+        "its weight; check the units of its columns, or use a step size that is %.3g times smaller",
+        100 * factor, 1 / factor);
     return P2P_OK;
 }
 
@@ -204,12 +205,12 @@ load_checkpoint(p2pi_machine *self, uint32_t round, int joining, bool *has_state
     if (!joining || p2pi_model_transfer_round(self->model_transfer) <= round || p2pi_start_model_is_own(self) ||
         p2pi_engine_personal(self->engine).data != NULL) {
         p2pi_node_log(&self->node, P2P_LOG_NOTICE,
-                      joining ? "continues from its state after round %u" : "resumes from round %u", round);
+                      joining ? "continuing from the saved state after round %u" : "resuming from round %u", round);
         *has_state = true;
         return P2P_OK;
     }
     p2pi_node_log(&self->node, P2P_LOG_NOTICE,
-                  "takes the model of the swarm, which is newer than its state after round %u", round);
+                  "adopting the swarm's model, which is newer than the saved state after round %u", round);
     P2P_TRY(make_stable_engine(self));
     use_agreed_numbers(self);
     return P2P_OK;
@@ -243,8 +244,8 @@ log_plan(const p2pi_machine *self)
     const int level = p2pi_tree_is_root(node) ? P2P_LOG_WARNING : P2P_LOG_NOTICE;
 
     if (method != named && p2pi_swarm_is_given(node->swarm, "method"))
-        p2pi_node_log(node, level, "the problem is a game, so method \"%s\" runs as \"%s\"", named->name,
-                      method->name);
+        p2pi_node_log(node, level, "the problem is a variational inequality, so method \"%s\" runs as \"%s\"",
+                      named->name, method->name);
     if (!p2pi_carries_messages(node))
         p2pi_node_log(node, P2P_LOG_NOTICE, "%s", p2pi_plan_text(&self->plan, node->values).s);
     p2pi_estimating_log(self, p2pi_start_values_results(self->start_values)->agreed[0].values, level);
@@ -261,7 +262,7 @@ begin(p2pi_machine *self, int joining, uint32_t round)
         round = p2pi_checkpoints_newest(self->checkpoints);
     if (round > 0 && !p2pi_checkpoints_has(self->checkpoints, round)) {
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
-                      "another node resumes from round %u, of which this node has no checkpoint", round);
+                      "another node is resuming from round %u, for which this node has no checkpoint", round);
         round = p2pi_checkpoints_newest(self->checkpoints);
         joining = 1;
     }
@@ -364,7 +365,8 @@ begin_or_join(p2pi_machine *self)
                       "this node has no checkpoint, so it takes the model of round %u from the others", round);
     else
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
-                      "the state of this node has %u rounds, so it takes the model of a node with %u", own, round);
+                      "this node's saved state covers %u rounds, so it takes the model of a node that completed %u",
+                      own, round);
     P2P_TRY(prepare_join(self, 0));
     p2pi_model_transfer_ask_all(self->model_transfer);
     for (size_t i = 0; i < self->node.near.degree; i++)
@@ -405,11 +407,10 @@ check_smoothness(p2pi_machine *self)
     P2P_TRY(depends_on_smoothness(self, c.smoothness, &depends));
     if (!depends)
         return P2P_OK;
-    p2p_fail(
-        P2P_EREFUSED,
-        "the data of this node have L = %.3g, but the automatic step size was chosen for L = %.3g and may be too "
-        "large; start the swarm again with this node%s, or set step",
-        c.smoothness, agreed[P2PI_AGREED_L], self->node.founds_once ? " and a new name" : "");
+    p2p_fail(P2P_EREFUSED,
+             "this node's data have L = %.3g, but the automatic step size was chosen for L = %.3g and may be too "
+             "large; restart the swarm with this node%s, or set step",
+             c.smoothness, agreed[P2PI_AGREED_L], self->node.founds_once ? " and a new name" : "");
     if (c.smoothness > stable_excess * agreed[P2PI_AGREED_L])
         return p2pi_fail_context(P2P_EREFUSED, "node %u cannot join", self->node.rank);
     p2pi_node_log(&self->node, P2P_LOG_WARNING, "%s", p2p_last_error());
@@ -469,7 +470,7 @@ join_from_state(p2pi_machine *self)
     const p2pi_welcome welcome = p2pi_service_welcome(self);
     const bool is_first_session = self->node.arena == self->arena;
 
-    p2pi_node_log(&self->node, P2P_LOG_NOTICE, "joining the service from the state of this node");
+    p2pi_node_log(&self->node, P2P_LOG_NOTICE, "rejoining the swarm from this node's saved state");
     P2P_TRY(p2pi_engine_setup_method(self));
     p2pi_start_values_welcome(self->start_values, P2PI_NOBODY, &welcome);
     p2pi_readmission_begin(self->readmission, self->node.run.number);

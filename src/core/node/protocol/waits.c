@@ -91,12 +91,12 @@ log_agreement(const p2pi_machine *self)
         if (is_silent(self, i))
             since = fmin(since, p2pi_failure_detector_received_at(self->failure_detector, i));
     if (since < node->now)
-        p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the start values from %s, for up to %s",
+        p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the initial values from %s, for up to %s",
                       list_neighbours(self, is_silent, who), rest_of(node, node->values->connect_timeout, since).s);
     else if (p2pi_awaited_describe(self->awaited, who))
         p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for %s", who);
     else
-        p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the start values from %s, as long as these nodes respond",
+        p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the initial values from %s, as long as these nodes respond",
                       list_neighbours(self, is_included, who));
 }
 
@@ -146,7 +146,7 @@ log_round(const p2pi_machine *self)
         p2pi_node_log(&self->node, P2P_LOG_NOTICE, "waiting in round %u for %s, which %s for node %u",
                       self->node.round, who, strchr(who, ',') != NULL ? "wait" : "waits", cause.awaited);
     else
-        p2pi_node_log(&self->node, P2P_LOG_NOTICE, "waiting in round %u for %s, until it is silent for %s",
+        p2pi_node_log(&self->node, P2P_LOG_NOTICE, "waiting in round %u for %s, until it has been silent for %s",
                       self->node.round, who, p2p_quantity_format(P2P_TIME, timeout).s);
 }
 
@@ -174,9 +174,10 @@ log_pause(const p2pi_machine *self)
         p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the link to node %u, as long as the other nodes continue",
                       node->near.peers[self->sitting_out.missing]);
     else if (node->is_founded)
-        p2pi_node_log(node, P2P_LOG_NOTICE, "waiting without a neighbour for %s, as long as this node runs", awaited);
+        p2pi_node_log(node, P2P_LOG_NOTICE, "no neighbour is connected; waiting for %s, as long as this node runs",
+                      awaited);
     else
-        p2pi_node_log(node, P2P_LOG_NOTICE, "waiting without a neighbour for %s, for up to %s", awaited,
+        p2pi_node_log(node, P2P_LOG_NOTICE, "no neighbour is connected; waiting for %s, for up to %s", awaited,
                       rest_of(node, p2pi_members_pause_ends(self->members) - node->now, node->now).s);
 }
 
@@ -241,10 +242,9 @@ is_left_alone(const p2pi_machine *self)
 static void
 log_left_alone(const p2pi_machine *self)
 {
-    p2pi_node_log(
-        &self->node, P2P_LOG_WARNING,
-        "this node has had no neighbour for an hour or more, so the swarm may have ended: ask another site for "
-        "the model, and end this node with Ctrl-C or SIGTERM");
+    p2pi_node_log(&self->node, P2P_LOG_WARNING,
+                  "this node has had no neighbour for an hour or more, so the swarm may have ended: ask another site "
+                  "for the model, and stop this node with Ctrl-C or SIGTERM");
 }
 
 /* ---- the remedy */
@@ -288,10 +288,10 @@ log_advice(const p2pi_machine *self, double waited)
         list_absent(self, who);
     else if (agrees(self) || (self->node.phase == P2PI_OPENING && who[0] == '\0'))
         p2pi_awaited_describe(self->awaited, who);
-    p2pi_node_log(
-        &self->node, has_own_loop ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
-        "this node has waited for %s%s%s: Ctrl-C or SIGTERM ends it, and it can start again; " P2PI_ASK_FOR_MODEL,
-        p2p_quantity_format(P2P_TIME, floor(waited)).s, who[0] ? " for " : "", who);
+    p2pi_node_log(&self->node, has_own_loop ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+                  "this node has been waiting for %s%s%s: you can stop it with Ctrl-C or SIGTERM and restart it "
+                  "later; " P2PI_ASK_FOR_MODEL,
+                  p2p_quantity_format(P2P_TIME, floor(waited)).s, who[0] ? " for " : "", who);
 }
 
 /* The rounds continue while the swarm waits for the return of a node. */
@@ -347,7 +347,7 @@ advice_on(const p2pi_machine *self, p2pi_pace pace)
     p2pi_weights_in_reach(&self->provider->weights, node, self->provider->problem,
                           &(p2pi_absences){ .list = &slow, .count = 1 }, &mean_of_others);
     if (!pace.is_link && (sites - 1) * mean_of_others < sites / 2)
-        return "; it has most of the rows, so patience would not help";
+        return "; it holds most of the rows, so `straggler-timeout` would not help";
     return "; " P2P_PATIENCE_ADVICE;
 }
 
@@ -377,11 +377,12 @@ name_slowest(p2pi_machine *self)
         return;
     self->waits.pace_at = INFINITY;
     if (pace.is_link)
-        p2pi_node_log(node, P2P_LOG_NOTICE, "the link from node %u to node %zu sets the pace%s", pace.witness,
+        p2pi_node_log(node, P2P_LOG_NOTICE, "the link from node %u to node %zu is the bottleneck%s", pace.witness,
                       pace.rank, advice_on(self, pace));
     else
-        p2pi_node_log(node, P2P_LOG_NOTICE, "node %zu sets the pace: node %u waits only for it most of the time%s",
-                      pace.rank, pace.witness, advice_on(self, pace));
+        p2pi_node_log(node, P2P_LOG_NOTICE,
+                      "node %zu is the bottleneck: node %u spends most of its time waiting for it alone%s", pace.rank,
+                      pace.witness, advice_on(self, pace));
 }
 
 /* ---- the table */
@@ -447,8 +448,8 @@ p2pi_machine_unbound(p2pi_machine *self, p2p_status status, double now)
     if (!is_due(wait, now) || node->phase == P2PI_ENDED)
         return;
     if (node->phase == P2PI_OPENING)
-        p2pi_node_log(node, P2P_LOG_WARNING, "waiting for the host name of this node, for up to %s: %s",
+        p2pi_node_log(node, P2P_LOG_WARNING, "waiting for this node's host name to resolve, for up to %s: %s",
                       rest_of(node, timeout, started).s, p2p_last_error());
     else
-        p2pi_node_log(node, P2P_LOG_WARNING, "this node accepts no connections yet: %s", p2p_last_error());
+        p2pi_node_log(node, P2P_LOG_WARNING, "this node is not accepting connections yet: %s", p2p_last_error());
 }

@@ -148,8 +148,8 @@ combine(p2pi_moment_agreement *self)
             read_reals(moments + rank * count, input->bytes, count);
         else
             p2pi_node_log(self->node, P2P_LOG_WARNING,
-                          "node %zu has no part in the metric: the nodes have not "
-                          "received one matrix of %zu columns from it",
+                          "node %zu does not contribute to the preconditioner: the nodes did not all receive the "
+                          "same matrix of %zu columns from it",
                           rank, p2pi_column_metric_width(self->metric));
     }
     st = p2pi_column_metric_find(self->metric, moments, self->weights, nodes, self->node->tolerated);
@@ -227,7 +227,7 @@ take_whitener(p2pi_moment_agreement *self, size_t i, const uint8_t *bytes, size_
     if (self->metric == NULL || self->is_done)
         return P2PI_NO_CHANGE;
     if (len != message_bytes(self))
-        return p2pi_because(P2PI_INVALID, "metric of the columns: %zu bytes: expected %zu", len, message_bytes(self));
+        return p2pi_because(P2PI_INVALID, "column preconditioner: %zu bytes: expected %zu", len, message_bytes(self));
     crypto_generichash(self->of[i].digest, P2PI_DIGEST, bytes, len, NULL, 0);
     for (size_t k = 0; k < self->node->near.degree; k++)
         count += memcmp(self->of[k].digest, self->of[i].digest, P2PI_DIGEST) == 0;

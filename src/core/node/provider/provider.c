@@ -39,8 +39,8 @@ p2pi_provider_use(p2pi_provider *self, p2p_problem *problem)
 static p2p_status
 refuse_table_setting(const char *setting, const char *value)
 {
-    return p2p_fail(P2P_EINVAL, "%s=%.40s does nothing with the problem of a program: expected an own table", setting,
-                    value);
+    return p2p_fail(P2P_EINVAL, "%s=%.40s has no effect with a user-defined problem: expected a local data set",
+                    setting, value);
 }
 
 p2p_status
@@ -49,7 +49,7 @@ p2pi_provider_use_given(p2pi_provider *self, const p2p_node_config *config)
     if (config->problem == NULL)
         return p2p_fail(P2P_ENOTSUP, "this library has no built-in problems: expected config.problem or config.own");
     if (self->setup.flips_labels)
-        return p2p_fail(P2P_ENOTSUP, "%s: node %zu has no data with labels", self->setup.role->name, config->rank);
+        return p2p_fail(P2P_ENOTSUP, "%s: node %zu has no labelled data", self->setup.role->name, config->rank);
     if (p2pi_table_of(config).limits != NULL)
         return refuse_table_setting("limits", p2pi_table_of(config).limits);
     if (p2pi_table_of(config).sent_log != NULL)
@@ -70,26 +70,26 @@ p2pi_provider_report(p2pi_provider *self)
     p2pi_weights_report(&self->weights, node, self->problem);
     if (v->tolerate > 0 && !p2pi_graph_is_complete(node->layout->topology))
         p2pi_node_log(node, level,
-                      "topology %s is not complete, so tolerate has a weaker rule: the error is larger even without "
-                      "an attack, and an attacker can move the model far; use topology complete",
+                      "topology %s is not complete, so `max-byzantine` uses a weaker aggregator: the error is larger "
+                      "even without an attack, and an attacker can move the model far; use topology complete",
                       v->topology.s);
     if (v->tolerate > 0 && p2pi_tolerate_check_degree(v, node->layout->topology) != P2P_OK)
         p2pi_node_log(node, level, "%s", p2p_last_error());
     if (v->tolerate > 0 && (self->problem->flags & P2P_PROBLEM_GAME)) {
-        p2pi_node_log(
-            node, level,
-            "tolerate protects a game only if the nodes have similar operators, and the entries have similar sizes");
+        p2pi_node_log(node, level,
+                      "`max-byzantine` protects a variational inequality only if the nodes have similar operators "
+                      "and the variables are similarly scaled");
         return;
     }
     if (self->metric != NULL || self->wants_variables || node->tolerated == 0 ||
         !p2pi_aggregator_is_for_gradients(v->aggregator.s))
         return;
     if (obstacle == NULL)
-        obstacle =
-            self->metric_obstacle != NULL ? self->metric_obstacle : "this run of a program cannot use its Hessians";
+        obstacle = self->metric_obstacle != NULL ? self->metric_obstacle
+                                                 : "this run cannot use the Hessians of a user-defined problem";
     p2pi_node_log(node, level,
-                  "cgc has the weaker rule with one length, because %s: an attacker can move the model far in flat "
-                  "directions",
+                  "cgc falls back to the weaker clipping by a single norm, because %s: an attacker can move the "
+                  "model far in flat directions",
                   obstacle);
 }
 
@@ -116,7 +116,9 @@ p2pi_provider_new(p2pi_provider **out, const p2p_node_config *config, p2pi_provi
     *self =
         (p2pi_provider){ has_callbacks ? &program : providers[0], .setup = setup, .validation = config->validation };
     if (config->swarm->study != NULL)
-        return p2p_fail(P2P_EINVAL, "the swarm has a study: expected p2p_study_node_new, or a site of the tool");
+        return p2p_fail(
+            P2P_EINVAL,
+            "the swarm is configured as a study: expected p2p_study_node_new, or a site run by the p2popt command");
     P2P_TRY(self->vt->open(self, config));
     if (p2pi_role_wants_push(setup.role) && setup.role->push.data == NULL)
         return p2p_fail(P2P_ENOTSUP,
@@ -175,7 +177,7 @@ p2p_status
 p2pi_provider_trained_point(p2pi_provider *self, p2p_vec x)
 {
     if (self->vt->trained_point == NULL)
-        return p2p_fail(P2P_EINVAL, "the problem predicts nothing: expected a built-in classifier or regression");
+        return p2p_fail(P2P_EINVAL, "the problem makes no predictions: expected a built-in classifier or regression");
     return self->vt->trained_point(self, x);
 }
 

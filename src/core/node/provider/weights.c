@@ -50,11 +50,10 @@ compare_rows(const p2pi_node_state *node, size_t samples)
         samples == 0)
         return;
     if ((double)samples > row_margin * stated[node->rank] || row_margin * (double)samples < stated[node->rank])
-        p2pi_node_log(
-            node, P2P_LOG_WARNING,
-            "this site trains on %zu rows, but its weight follows the %.0f rows that the description states: "
-            "correct the key rows at all sites",
-            samples, stated[node->rank]);
+        p2pi_node_log(node, P2P_LOG_WARNING,
+                      "this site trains on %zu rows, but its weight is based on the %.0f rows stated in the "
+                      "configuration: correct the setting rows at all sites",
+                      samples, stated[node->rank]);
 }
 
 void

@@ -118,7 +118,7 @@ check_file(const p2pi_checkpoint *self, const char *path, const uint8_t *bytes, 
     uint8_t sum[SUM];
 
     if (len >= sizeof magic && memcmp(bytes, magic, sizeof magic) != 0)
-        return p2p_fail(P2P_EPARSE, "%s: offset 0: no checkpoint: expected \"%.8s\"", path, magic);
+        return p2p_fail(P2P_EPARSE, "%s: offset 0: not a checkpoint: expected \"%.8s\"", path, magic);
     if (len < HEAD + SUM)
         return p2p_fail(P2P_EPARSE, "%s: offset %zu: truncated: expected at least %d bytes", path, len, HEAD + SUM);
     if (field(bytes, AT_VERSION, 4) != P2PI_CHECKPOINT_VERSION)
@@ -131,12 +131,13 @@ check_file(const p2pi_checkpoint *self, const char *path, const uint8_t *bytes, 
     if (memcmp(sum, bytes + len - SUM, SUM) != 0)
         return p2p_fail(P2P_EPARSE, "%s: offset %zu: corrupted: the checksum does not match", path, len - SUM);
     if (field(bytes, AT_FINGERPRINT, 8) != self->fingerprint)
-        return p2p_fail(P2P_EREFUSED,
-                        "%s: offset %d: of a run with other settings: name, method, search, compressor, aggregator, "
-                        "problem, layers, topology, shard, batch, channel, seed, dtype and release must be unchanged",
-                        path, AT_FINGERPRINT);
+        return p2p_fail(
+            P2P_EREFUSED,
+            "%s: offset %d: written by a run with other settings: name, method, search, compressor, aggregator, "
+            "problem, layers, topology, shard, batch, channel, seed, dtype and release must be unchanged",
+            path, AT_FINGERPRINT);
     if (field(bytes, AT_NODE, 4) != self->node)
-        return p2p_fail(P2P_EREFUSED, "%s: offset %d: of node %llu: expected node %u", path, AT_NODE,
+        return p2p_fail(P2P_EREFUSED, "%s: offset %d: written by node %llu: expected node %u", path, AT_NODE,
                         (unsigned long long)field(bytes, AT_NODE, 4), (unsigned)self->node);
     return P2P_OK;
 }

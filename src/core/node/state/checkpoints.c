@@ -68,10 +68,10 @@ find_files(p2pi_checkpoints *self, const p2p_node_config *config)
     }
     if (p2pi_checkpoints_newest(self) > 0 || self->may_join)
         return P2P_OK;
-    return p2p_fail(
-        P2P_EIO,
-        "no checkpoint of node %u in %s to resume from; without resuming it joins a running swarm at its model",
-        self->node->rank, config->checkpoint);
+    return p2p_fail(P2P_EIO,
+                    "no checkpoint of node %u in %s to resume from; start it without resuming to join a running "
+                    "swarm and adopt its model",
+                    self->node->rank, config->checkpoint);
 }
 
 p2pi_checkpoints *
@@ -88,7 +88,7 @@ p2pi_checkpoints_open(p2pi_checkpoints **out, const p2pi_node_state *node, const
     p2pi_checkpoints *self;
 
     if (config->checkpoint == NULL)
-        return config->resume ? p2p_fail(P2P_EINVAL, "to resume, a folder with checkpoints is needed") : P2P_OK;
+        return config->resume ? p2p_fail(P2P_EINVAL, "resuming requires a checkpoint folder") : P2P_OK;
     if ((*out = self = p2pi_checkpoints_new(node, settings)) == NULL)
         return P2P_ENOMEM;
     self->every = config->checkpoint_every;
@@ -96,7 +96,7 @@ p2pi_checkpoints_open(p2pi_checkpoints **out, const p2pi_node_state *node, const
     P2P_TRY(name_files(self, config->checkpoint, WHOLE));
     P2P_TRY(name_files(self, config->checkpoint, PARTIAL));
     if (access(config->checkpoint, F_OK) != 0)
-        return p2p_fail(P2P_EIO, "checkpoint folder %s is not found: create it first", config->checkpoint);
+        return p2p_fail(P2P_EIO, "checkpoint folder %s does not exist: create it first", config->checkpoint);
     return config->resume && !node->is_founded ? find_files(self, config) : P2P_OK;
 }
 
@@ -178,10 +178,10 @@ advise(const p2pi_checkpoints *self)
     char with_all[64] = "";
 
     if (self->whole > 0 && self->whole < self->last)
-        snprintf(with_all, sizeof with_all, ", the last complete checkpoint is of round %u", self->whole);
+        snprintf(with_all, sizeof with_all, ", and the last complete one from round %u", self->whole);
     p2pi_node_log(self->node, P2P_LOG_WARNING,
-                  "its newest checkpoint is of round %u%s: the run can continue with `resume`, a failed node on any "
-                  "machine that has its file",
+                  "its newest checkpoint is from round %u%s: continue the run with `resume`; a failed node can "
+                  "resume on any machine that has its file",
                   self->last, with_all);
 }
 
@@ -233,10 +233,10 @@ note_saved(p2pi_checkpoints *self, int whole)
     else if (self->whole_ones > 0)
         p2pi_node_log(
             self->node, P2P_LOG_NOTICE,
-            "checkpoints from round %u on lack the failed nodes; the complete checkpoint of round %u is kept", round,
-            self->whole);
+            "checkpoints from round %u on exclude the failed nodes; the complete checkpoint of round %u is kept",
+            round, self->whole);
     else if (self->last == 0)
-        p2pi_node_log(self->node, P2P_LOG_NOTICE, "checkpoints from round %u on lack the absent nodes", round);
+        p2pi_node_log(self->node, P2P_LOG_NOTICE, "checkpoints from round %u on exclude the absent nodes", round);
     self->whole_ones = whole ? self->whole_ones + 1 : 0;
     for (size_t i = PARTIAL; self->whole_ones == 2 && i < FILES; i++)
         unlink(self->path[i]);
@@ -324,7 +324,7 @@ check_unused(const p2pi_checkpoints *self)
     for (size_t i = 0; self != NULL && i < FILES; i++)
         if (access(self->path[i], F_OK) == 0)
             return p2p_fail(P2P_EREFUSED,
-                            "%.*s: has checkpoints of an earlier run: continue from them with `resume`, or name "
+                            "%.*s: contains checkpoints of an earlier run: continue from them with `resume`, choose "
                             "another folder, or remove this one",
                             (int)(strrchr(self->path[i], '/') - self->path[i]), self->path[i]);
     return P2P_OK;

@@ -57,7 +57,7 @@ p2pi_dial_connect(const p2pi_dial *self, p2pi_stream *stream)
     if (proxy != NULL) {
         st = p2pi_proxy_ask(stream, proxy, &self->to);
         if (st != P2P_OK)
-            return p2pi_fail_context(st, "the proxy %s (%s) does not connect to %s", proxy->address.text,
+            return p2pi_fail_context(st, "the proxy %s (%s) did not connect to %s", proxy->address.text,
                                      proxy->variable, self->to.text);
     }
     return P2P_OK;

@@ -79,7 +79,7 @@ log_in(p2pi_stream *stream, const p2pi_proxy *proxy)
     if (reply[1] == WITHOUT_PASSWORD)
         return P2P_OK;
     if (reply[1] != WITH_PASSWORD || methods == 1)
-        return p2p_fail(P2P_EREFUSED, "it demands a login: expected socks5://USER:PASSWORD@HOST:PORT");
+        return p2p_fail(P2P_EREFUSED, "it requires a login: expected socks5://USER:PASSWORD@HOST:PORT");
     P2P_TRY(exchange(stream, request, put_text(put_text(request + 1, proxy->user), proxy->password), reply));
     if (reply[1] == 0)
         return P2P_OK;

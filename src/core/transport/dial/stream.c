@@ -99,7 +99,7 @@ p2pi_stream_read(p2pi_stream *self, void *bytes, size_t len)
         if ((got = recv(self->fd, (char *)bytes + done, len - done, 0)) > 0)
             done += (size_t)got;
         else if (got == 0)
-            return p2p_fail(P2P_EIO, "it has closed the connection");
+            return p2p_fail(P2P_EIO, "it closed the connection");
         else if (errno != EAGAIN)
             return fail_with(errno);
     }

@@ -142,7 +142,7 @@ p2pi_tunnel_new(p2pi_tunnel **out, const p2pi_dial *dial)
     pthread_mutex_init(&self->lock, NULL);
     self->idle.fd = self->far = -1;
     if (p2pi_os_event_open(&self->cancel) != 0 || p2pi_os_event_open(&self->idle) != 0)
-        return p2p_fail(P2P_EIO, "no descriptor for the way to %s: %s", dial->to.text, strerror(errno));
+        return p2p_fail(P2P_EIO, "no file descriptor for the tunnel to %s: %s", dial->to.text, strerror(errno));
     p2pi_os_event_set(&self->idle);
     return make_folder(self);
 }
@@ -160,7 +160,7 @@ p2pi_tunnel_start(p2pi_tunnel *self)
 
     self->has_thread = error == 0;
     return error == 0 ? P2P_OK
-                      : p2p_fail(P2P_EIO, "no thread for the way to %s: %s", self->dial.to.text, strerror(error));
+                      : p2p_fail(P2P_EIO, "no thread for the tunnel to %s: %s", self->dial.to.text, strerror(error));
 }
 
 void

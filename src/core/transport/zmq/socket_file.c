@@ -49,7 +49,7 @@ p2pi_socket_file_check(const char *endpoint)
     if (!find_file(endpoint, &file) || (S_ISSOCK(file.st_mode) && is_abandoned(path_of(endpoint))))
         return P2P_OK;
     return p2p_fail(P2P_EIO, "%s cannot be bound: %s: expected an unused path", endpoint,
-                    S_ISSOCK(file.st_mode) ? "the socket is in use" : "there is a file");
+                    S_ISSOCK(file.st_mode) ? "the socket is in use" : "a file with this name exists");
 }
 
 ino_t

@@ -48,7 +48,7 @@ exchange(void *socket, const char *endpoint, const uint8_t *message, size_t size
         if (p2pi_clock() >= until) {
             zmq_msg_close(&got);
             return p2p_fail(P2P_ETIMEDOUT,
-                            "%s: no answer in %s: check that the node runs, and that it has this description",
+                            "%s: no answer in %s: check that the node is running and uses this configuration",
                             endpoint, p2p_quantity_format(P2P_TIME, seconds).s);
         }
     *len = zmq_msg_size(&got);
@@ -72,7 +72,7 @@ p2pi_zmq_call(const p2pi_way *way, const char *key, const p2p_identity *identity
     if (st == P2P_OK)
         st = p2pi_zmq_context(&context, 8, 18);
     if (st == P2P_OK && ((socket = zmq_socket(context, ZMQ_DEALER)) == NULL || !prepare(socket, key, identity)))
-        st = p2p_fail(P2P_EIO, "%s: cannot be connected to: %s", endpoint, zmq_strerror(zmq_errno()));
+        st = p2p_fail(P2P_EIO, "%s: cannot connect: %s", endpoint, zmq_strerror(zmq_errno()));
     if (st == P2P_OK)
         st = p2pi_zmq_connect(&tunnel, socket, way);
     if (st == P2P_OK)

@@ -436,7 +436,7 @@ report_overflow(zmq_link *self, const p2pi_overflow *overflow)
             c->changed(c->user, i, P2PI_LINK_OVERFLOW);
             return;
         }
-    c->noticed(c->user, "a connection of a member was closed, because it had too many bytes in transit");
+    c->noticed(c->user, "a member's connection was closed because it had too many bytes in transit");
 }
 
 static bool
@@ -592,7 +592,7 @@ try_bind(zmq_link *self, const char *endpoint)
     error = zmq_errno();
     return p2p_fail(error == EADDRNOTAVAIL && p2pi_host_is_named(endpoint) ? P2P_ETIMEDOUT : P2P_EIO,
                     "%s cannot be bound: %s%s", endpoint, zmq_strerror(error),
-                    error == EADDRNOTAVAIL ? "; `listen` names an address of this machine" : "");
+                    error == EADDRNOTAVAIL ? "; `listen` must name an address of this machine" : "");
 }
 
 p2p_status
@@ -627,7 +627,7 @@ open_router(zmq_link *self, const p2pi_zmq_config *config)
 
     /* ZeroMQ aborts if it cannot use the descriptor. */
     if (config->listen_fd > 0 && !p2pi_os_is_listening(config->listen_fd))
-        return p2p_fail(P2P_EINVAL, "descriptor %d: expected a socket that listens", config->listen_fd);
+        return p2p_fail(P2P_EINVAL, "descriptor %d: expected a listening socket", config->listen_fd);
     if (config->listen_fd <= 0)
         P2P_TRY(p2pi_socket_file_check(config->listen));
     if (ok && config->listen_fd > 0)

@@ -265,7 +265,7 @@ connect_sockets(p2pi_zmq_peer *self)
     if ((self->secure && self->key[0] == '\0') || self->endpoint[0] == '\0')
         return P2P_OK;
     if (self->secure && zmq_setsockopt(self->dealer, ZMQ_CURVE_SERVERKEY, self->key, 41) != 0)
-        return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", self->endpoint, zmq_strerror(zmq_errno()));
+        return p2p_fail(P2P_EIO, "cannot connect to %s: %s", self->endpoint, zmq_strerror(zmq_errno()));
     if (!p2pi_endpoint_is_relay(self->endpoint))
         return p2pi_zmq_connect(&self->outgoing, self->dealer, &way);
     P2P_TRY(connect_at_relay(self, &self->outgoing, self->dealer, way));
@@ -410,7 +410,7 @@ p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_own *own, 
                              p2pi_zmq_set(s, ZMQ_RECONNECT_IVL, RECONNECT_FIRST) &&
                              p2pi_zmq_set(s, ZMQ_RECONNECT_IVL_MAX, RECONNECT_MOST);
     if (!has_options || !set_keys(self, config->identity, config->peers[i].key) || !watch(self, context))
-        return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", endpoint, zmq_strerror(zmq_errno()));
+        return p2p_fail(P2P_EIO, "cannot connect to %s: %s", endpoint, zmq_strerror(zmq_errno()));
     const p2p_status st = connect_peer(self);
 
     return st == P2P_EIO && config->is_lenient ? P2P_OK : st;

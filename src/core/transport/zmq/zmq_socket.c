@@ -43,7 +43,7 @@ p2pi_zmq_context(void **out, size_t sockets, size_t files)
     P2P_TRY(check_files(files));
     if ((*out = zmq_ctx_new()) != NULL && zmq_ctx_set(*out, ZMQ_MAX_SOCKETS, (int)sockets) == 0)
         return P2P_OK;
-    return p2p_fail(P2P_EIO, "ZeroMQ cannot have %zu sockets: %s", sockets, zmq_strerror(zmq_errno()));
+    return p2p_fail(P2P_EIO, "ZeroMQ cannot open %zu sockets: %s", sockets, zmq_strerror(zmq_errno()));
 }
 
 void

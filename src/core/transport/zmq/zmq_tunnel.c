@@ -5,7 +5,7 @@
 static p2p_status
 fail_for(const char *endpoint)
 {
-    return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", endpoint, zmq_strerror(zmq_errno()));
+    return p2p_fail(P2P_EIO, "cannot connect to %s: %s", endpoint, zmq_strerror(zmq_errno()));
 }
 
 /*

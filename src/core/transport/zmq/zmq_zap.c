@@ -174,8 +174,8 @@ authenticate(p2pi_zap *self, const request *r)
     if (rank != P2PI_SENDER_UNKNOWN || self->is_open)
         snprintf(user, sizeof user, "%u %s", rank, key);
     else if (self->noted < NOTES)
-        snprintf(self->notes[self->noted++], LINE, "a stranger at %.40s was refused: its key %s is not in the swarm",
-                 r->part[ADDRESS], key);
+        snprintf(self->notes[self->noted++], LINE,
+                 "an unknown peer at %.40s was refused: its key %s is not in the swarm", r->part[ADDRESS], key);
     pthread_mutex_unlock(&self->lock);
     if (user[0] != '\0')
         note_source(self, r->part[ADDRESS], rank);
