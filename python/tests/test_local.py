@@ -82,9 +82,9 @@ def test_errors_of_a_run():
 @pytest.mark.parametrize(
     "settings, message",
     [
-        ({"method": "cold"}, "the problem has local variables; use method admm$"),
-        ({"aggregator": "median", "topology": "complete"}, "the problem has local variables; use mean"),
-        ({"max-byzantine": 1}, "tolerate cannot protect local variables"),
+        ({"method": "cold"}, "the problem has per-node variables; use method admm$"),
+        ({"aggregator": "median", "topology": "complete"}, "the problem has per-node variables; use mean"),
+        ({"max-byzantine": 1}, "`max-byzantine` cannot protect per-node variables"),
         ({"topology": "matchings"}, "use a static, undirected topology"),
     ],
 )
@@ -94,7 +94,7 @@ def test_other_settings_are_refused(settings, message):
 
 
 def test_admm_refuses_a_common_vector():
-    with pytest.raises(p2popt.NotSupported, match="needs a problem with local variables"):
+    with pytest.raises(p2popt.NotSupported, match="needs a problem with per-node variables"):
         p2popt.solve(np.eye(4), [0, 1, 0, 1], "logistic:lambda=1", 2, method="admm")
 
 

@@ -78,7 +78,7 @@ def test_the_hold_of_a_lost_node_leaves_rounds_for_the_others():
 
 def test_a_budget_that_needs_an_absent_node_gives_only_a_warning():
     run = solved(generators(0.5, 0.5, 0.5, 9), cut=(3, 3, 10, 110), report_every=1)
-    assert "with only 3 nodes in reach, budget 0 cannot be met" in run.log
+    assert "with only 3 nodes reachable, budget 0 cannot be met" in run.log
 
 
 @pytest.mark.parametrize("compressor", ["identity", FOUR_BITS])

@@ -205,7 +205,7 @@ def test_a_state_with_a_metric_needs_a_tolerance():
     """Without checks, nodes in different epochs would never meet again, and no entry could leave its bound."""
     work = loop(least_squares(HOUSES, PRICES)[0], np.zeros(3))
     first = p2popt.simulate(NODES).run(lambda swarm, rank: work(swarm, rank, saves_in=30))
-    with pytest.raises(p2popt.Refused, match="round 30 has a metric.*tolerance"):
+    with pytest.raises(p2popt.Refused, match="round 30 contains a preconditioner.*tolerance"):
         p2popt.simulate(NODES, rounds=400).run(lambda swarm, rank: work(swarm, rank, first[rank][2]))
 
 

@@ -179,5 +179,5 @@ def test_muon_equals_its_definition_by_singular_values(dtype, part, error):
 
 def test_round_0_has_no_state():
     with p2popt.Node(local_swarm(1, rank=0, method="sgd", compressor="identity"), np.zeros(4)) as node:
-        with pytest.raises(p2popt.NotSupported, match="no round is complete"):
+        with pytest.raises(p2popt.NotSupported, match="no round has completed"):
             node.next() and node.state()

@@ -67,7 +67,7 @@ def test_no_theorem_shortens_the_steps(method):
 @pytest.mark.parametrize(
     "method, reason",
     [
-        ("choco-gossip", "would ignore the updates"),
+        ("choco-gossip", "would ignore the application's updates"),
         ("scafflix:step=1", "needs gradients"),
         *((name, "needs gradients") for name in ("adiana", "canita", "marina", "dasha-page", "3pcv5", "ec-lsvrg")),
     ],
@@ -91,7 +91,9 @@ def slide(swarm, rank, steps=100, rate=0.01):
 
 @pytest.mark.parametrize("topology, nodes", [("complete", 4), ("torus", 9)])
 def test_tolerate_keeps_the_length_of_equal_updates(topology, nodes):
-    assert p2popt.simulate(nodes, max_byzantine=1, topology=topology).run(slide) == pytest.approx([1] * nodes, abs=0.02)
+    assert p2popt.simulate(nodes, max_byzantine=1, topology=topology).run(slide) == pytest.approx(
+        [1] * nodes, abs=0.02
+    )
 
 
 @pytest.mark.parametrize("method", ["heavy-ball", "nesterov", "squarm", "gmc", "def:up=topk", "choco-opt"])

@@ -188,4 +188,4 @@ def test_the_checkpoint_with_the_most_rounds_wins(method, topology, rounds, capl
     states = checkpoints(method, topology)
     for round, first in small(method, topology).run(node):
         assert round >= 40 and np.linalg.norm(first - weights(40)) < 0.3 * np.linalg.norm(weights(4) - weights(40))
-    assert caplog.text.count("has 4 rounds, so it takes the model of a node with 40") == rounds.count(4)
+    assert caplog.text.count("covers 4 rounds, so it takes the model of a node that completed 40") == rounds.count(4)

@@ -97,8 +97,8 @@ def test_a_round_without_work_changes_nothing():
 @pytest.mark.parametrize(
     "settings, g, size, message",
     [
-        ({"round_duration": 0}, None, 1, "the swarm has no key round-duration"),
-        ({}, np.zeros(3), 1, "expected an own loop without g"),
+        ({"round_duration": 0}, None, 1, "`round-duration` is not set"),
+        ({}, np.zeros(3), 1, "expected an application-driven loop without g"),
         ({}, None, -1, "size -1: expected 0 to"),
         ({"method": "diloco:tau=5"}, None, 1, "cannot limit the steps that the application takes"),
     ],

@@ -97,7 +97,7 @@ def test_new_parameters_begin_with_their_mean():
         ("30", {}, "or a time such as '30s'"),
         ("30kB", {}, "round-duration"),
         (8, {"round_duration": "1s"}, "expected one of them"),
-        ("1s", {"method": "choco"}, "cannot fill rounds of a fixed time"),
+        ("1s", {"method": "choco"}, "cannot fill rounds of a fixed duration"),
     ],
 )
 def test_a_wrong_time_is_refused(every, settings, message):

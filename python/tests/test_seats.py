@@ -54,7 +54,7 @@ def test_a_program_fills_and_empties_a_seat():
             members += Member(pool, inviter.result(), 0), Member(pool, guest, 6)
             assert seen[0]["seats"] == "4"
             await_value(members, 3)
-            with pytest.raises(p2popt.Refused, match="does not admit"):
+            with pytest.raises(p2popt.Refused, match="cannot admit"):
                 members[1].node.remove(0)
             here["host"] = f"127.0.0.1:{free_ports(1)[0]}"
             invitation = pool.submit(members[0].node.invite, **here)

@@ -195,4 +195,4 @@ def test_tolerate_measures_rows_in_memory_in_the_metric_of_their_hessians(caplog
     rows = random.normal(size=(700, 1)) + 0.1 * random.normal(size=(700, 3))
     labels = rows.sum(1) + random.normal(size=700)
     result = p2popt.solve(rows, labels, "least-squares", nodes=7, max_byzantine=1, byzantine="drift:strength=100@2")
-    assert result.gap < 0.05 and "weaker rule" not in caplog.text
+    assert result.gap < 0.05 and "weaker" not in caplog.text

@@ -97,4 +97,4 @@ def test_a_given_step_size_keeps_the_units():
 
 def test_a_run_without_curvature_keeps_its_variables(caplog):
     assert list(minimize([lambda x: [1.0, -1]] * 4, 2, bounds=[(-1, 1)])) == [-1, 1]
-    assert "too few nodes have measured a Hessian" in caplog.text
+    assert "too few nodes measured a Hessian" in caplog.text

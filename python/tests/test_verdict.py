@@ -229,7 +229,7 @@ def test_a_game_that_stalls_without_a_ray_names_its_entry(caplog):
     node = {"smoothness": 0, "game": True, "lower": 0, "upper": 1e300}
     with pytest.warns(p2popt.ToleranceWarning, match="the run has stalled"):
         run(operator, np.zeros(3), node, method="cold-vi", rounds=600, tolerance="auto")
-    assert "entry 2 of x, counted from 0, is not solved" in caplog.text
+    assert "entry 2 of x (counting from 0) has not converged" in caplog.text
 
 
 @pytest.mark.parametrize("dtype", [np.float32, np.float64])
@@ -295,7 +295,7 @@ def test_a_probe_outside_the_domain_does_not_end_the_run():
 def test_a_robust_model_that_has_not_moved_is_reported(caplog):
     settings = dict(method="gd", topology="complete", aggregator="median", rounds=5)
     _, node, _ = run(lambda x, rank, _node: np.eye(DIM)[rank], **settings)
-    assert node.verdict.no_better and "no better than the start" in caplog.text
+    assert node.verdict.no_better and "no better than the initial point" in caplog.text
     assert not run(affine(HESSIANS), **settings)[1].verdict.no_better
 
 

@@ -69,7 +69,7 @@ START_TEST(a_partition_heals)
 {
     begin(1, KEYS("rounds=4000000000", "round-timeout=0.5"));
     crowd_order_both(&c, (relay_order){ 0, 5, RELAY_STALL, 0, 3600 });
-    crowd_order_until(&c, (relay_order){ 2, 3, RELAY_STALL, 0, 0 }, "3 of 6 nodes are in reach");
+    crowd_order_until(&c, (relay_order){ 2, 3, RELAY_STALL, 0, 0 }, "3 of 6 nodes are reachable");
     crowd_order_both(&c, (relay_order){ 0, 5, RELAY_NOTHING, 0, 0 });
     end_whole(1e-6);
 }

@@ -190,7 +190,7 @@ START_TEST(a_relay_gains_nothing_from_recordings)
     crowd_order_until(&c, (relay_order){ 1, 2, RELAY_REPLAY, 0, 0 }, "node 2: node 1 is absent");
     crowd_outlast_faults(&c);
     crowd_stop_at_optimum(&c, 0, 150, 1e-4);
-    ck_with_log(&c.seen, count_lines("started again") + count_lines("bad message") == 0, "%s",
+    ck_with_log(&c.seen, count_lines("restarted") + count_lines("bad message") == 0, "%s",
                 "a recorded message has reached a node");
     crowd_finish(&c);
 }

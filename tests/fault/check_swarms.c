@@ -157,7 +157,7 @@ START_TEST(a_killed_process_leaves_the_others_running)
     crowd_until_over(&c);
     expect(present, P2P_END_TOLERANCE, 1e-3);
     ck_log(&c.seen, "node 3 is absent from round");
-    ck_log(&c.seen, "7 of 8 nodes are in reach");
+    ck_log(&c.seen, "7 of 8 nodes are reachable");
     crowd_finish(&c);
 }
 END_TEST
@@ -197,7 +197,7 @@ START_TEST(a_process_that_is_started_again_joins)
     crowd_until_log(&c, "node 4: node 3 is back from round");
     run_on(2, 500);
     expect(NULL, P2P_END_STOPPED, 1e-6);
-    ck_log(&c.seen, "node 3: joining a swarm that is in its rounds");
+    ck_log(&c.seen, "node 3: joining a swarm that is already running");
     crowd_finish(&c);
 }
 END_TEST
@@ -264,13 +264,13 @@ START_TEST(a_key_that_is_not_in_the_swarm_is_refused)
     while (!c.over[2])
         crowd_listen(&c);
     ck_assert_int_eq(c.status[2], P2P_EREFUSED);
-    ck_with_log(&c.seen, strstr(c.message[2], "its swarm description does not have this node's key") != NULL, "%s",
-                c.message[2]);
+    ck_with_log(&c.seen, strstr(c.message[2], "its swarm configuration does not contain this node's key") != NULL,
+                "%s", c.message[2]);
     ck_with_log(&c.seen, strstr(c.message[2], "node 2: refused by node ") != NULL, "%s", c.message[2]);
     crowd_start(&c, 2, NULL);
     crowd_until_over(&c);
     expect(NULL, P2P_END_ROUNDS, 1e-3);
-    ck_log(&c.seen, "a stranger at 127.1.0.2 was refused");
+    ck_log(&c.seen, "an unknown peer at 127.1.0.2 was refused");
     ck_log(&c.seen, own.public_key);
     crowd_finish(&c);
 }

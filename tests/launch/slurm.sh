@@ -71,14 +71,14 @@ requeued() {
         logs 'stopped after round' && first=$(rounds_in job.log 'stopped after round') || return 1
     # Slurm holds a requeued job for two minutes. It may start at any later second than that in which the old one has ended.
     wait_for 120 sh -c "squeue -h -j $job -o %T | grep PENDING" && scontrol update JobId="$job" StartTime=now+2 &&
-        logs "resumes from round $first\$" && wait_for 120 reaches $((first + 40)) &&
+        logs "resuming from round $first\$" && wait_for 120 reaches $((first + 40)) &&
         is "$(sed -n 's/.*listens at//p' job.log | sort -u | wc -l)" 2 "ports of rank 0"
 }
 check "a requeued job resumes from the round at which it has stopped" requeued
 
 cancelled() {
     scancel "$job" && ended CANCELLED && last=$(rounds_in job.log 'stopped after round') && [ "$last" -gt "$first" ] &&
-        submit $crawl --rounds $((last + 50)) && ended COMPLETED && logs "resumes from round $last\$" &&
+        submit $crawl --rounds $((last + 50)) && ended COMPLETED && logs "resuming from round $last\$" &&
         timeout 180 srun --mpi=pmix -N 3 p2popt node 'site-{rank}.csv' --label outcome $crawl --rounds $((last + 50)) \
             --output whole >whole.log 2>&1 && same_results model whole
 }

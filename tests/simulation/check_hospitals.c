@@ -47,7 +47,7 @@ static const struct {
 } scenarios[] = {
     { { FAULT_SLOW_SITE, 1, HOUR, .seconds = 5 * HOUR }, 0, 1, "the rounds begin" },
     { { FAULT_PARTITION, 1, HOUR, .seconds = 6 * MINUTE }, 1, 1, "node 0 is back" },
-    { { FAULT_CRASH, 1, 2 * HOUR, .seconds = 7 * DAY }, 1, 0, "continues from its state after round" },
+    { { FAULT_CRASH, 1, 2 * HOUR, .seconds = 7 * DAY }, 1, 0, "continuing from the saved state after round" },
     { { FAULT_CRASH, 1, 0, .seconds = HOUR }, 0, 1, "waiting for node 0" },
     { { FAULT_NEW_KEY, 1, HOUR, .seconds = HOUR }, 1, 1, "its key was removed" },
     { { FAULT_FULL_DISK, 1, HOUR, .seconds = 5 * HOUR }, 0, 0, "No space left on device" },
@@ -97,7 +97,7 @@ START_TEST(a_sparse_robust_swarm_merges_after_a_partition)
 
     run(&cube, faults, 2);
     for (size_t site = 0; site < SITES - 1; site++) {
-        const char *merged = strstr(logs[site], "in reach again");
+        const char *merged = strstr(logs[site], "reachable again");
 
         ck_assert_msg(!strstr(logs[site], "is quarantined"), "%.2000s", logs[site]);
         ck_assert_msg(merged != NULL && !strstr(merged, "; failed: "), "%.2000s", logs[site]);
@@ -185,7 +185,7 @@ START_TEST(the_swarm_resumes_after_a_full_disk)
                                     { FAULT_BLACKOUT, 0, 4 * HOUR, .seconds = 0 } };
 
     run(&swarms[0], faults, 2);
-    ck_logged(1, "continues from its state after round 200");
+    ck_logged(1, "continuing from the saved state after round 200");
 }
 END_TEST
 

@@ -249,7 +249,7 @@ START_TEST(all_sites_learn_of_an_interrupted_start)
     run_until(t, PATIENCE);
     for (size_t rank = 0; rank < 2; rank++) {
         demand(t, rank,
-               strstr(t->of[rank].log, "node 2 has withdrawn until its next start: it was interrupted") != NULL,
+               strstr(t->of[rank].log, "node 2 has withdrawn until it is restarted: it was interrupted") != NULL,
                "lacks the cause");
         demand(t, rank, strstr(t->of[rank].log, "Ctrl-C") != NULL, "does not say how to end its wait");
     }

@@ -720,9 +720,9 @@ START_TEST(a_study_refuses_the_keys_of_other_runs)
         { "shard", "contiguous", "expects shard own" },
         { "topology", "star", "complete graph" },
         { "min-nodes", "2", "all 3 sites" },
-        { "method", "dgd", "method dgd does nothing" },
-        { "compressor", "topk", "does nothing" },
-        { "aggregator", "median", "does nothing" },
+        { "method", "dgd", "method dgd has no effect" },
+        { "compressor", "topk", "has no effect" },
+        { "aggregator", "median", "has no effect" },
     };
 
     for (size_t k = 0; k < COUNT(cases); k++) {

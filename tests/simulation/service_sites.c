@@ -79,7 +79,7 @@ on_log(void *user, int level, size_t rank, const char *line)
 {
     service *self = ((service_site *)user)->service;
 
-    self->restarts += strstr(line, "starts again from its state") != NULL;
+    self->restarts += strstr(line, "is restarting from its saved state") != NULL;
     self->quarantines += strstr(line, "is quarantined: ") != NULL;
     cluster_on_log(&self->cluster, level, rank, line);
 }

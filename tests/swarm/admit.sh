@@ -83,14 +83,14 @@ returns() {
     keys s/node-0.cert s/node-1.cert s/node-2.cert s/node-3.cert
     node 2 s/node-2.cert_secret
     ends $pid 60
-    is "$status" 1 status && said 2.err "does not have this node's key" && table 1 "^2 absent"
+    is "$status" 1 status && said 2.err "does not contain this node's key" && table 1 "^2 absent"
 }
 check "the removed node is refused when it comes again" returns
 
 own_key() {
     keys s/node-0.cert "" s/node-2.cert s/node-3.cert
     "$P2POPT" admit node-1 2>admit.err
-    is $? 1 status && said admit.err "node 1: its own key cannot change while it runs"
+    is $? 1 status && said admit.err "node 1: a node cannot change its own key while it is running"
 }
 check "a node does not give up its own key" own_key
 broken() {
@@ -110,7 +110,7 @@ replaced() {
         ends $pid 60
         is "$status" 0 "status of a node" || { tail -n 5 [0-3].err; return 1; }
     done
-    said 2.err "joining a swarm that is in its rounds"
+    said 2.err "joining a swarm that is already running"
 }
 check "a node with a new key is let in" replaced
 nobody_accused() { ! grep -e quarantined -e "bad message" [0-3].err; }

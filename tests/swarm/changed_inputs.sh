@@ -33,14 +33,14 @@ check "exchanged names of columns are refused" other_table 'NR == 1 { $1 = "b"; 
 other_data() { first_run && refused "the rows or columns have changed" --data "$1"; }
 check "another label column is refused" other_data csv:label=z:t.csv
 check "another scaling is refused" other_data csv:label=y,scale=standard:t.csv
-other_settings() { first_run && refused "of a run with other settings" "$@"; }
+other_settings() { first_run && refused "written by a run with other settings" "$@"; }
 for options in "--problem logistic:lambda=0.2" "--method choco" "--compressor sign" "--seed 2" "--shard shuffled" \
     "--topology path" "--search no"; do
     check "$options is refused" other_settings $options
 done
 other_weights() {
     first_run && rm -r saved && run --problem logistic:lambda=0.1,weights=nodes &&
-        refused "of a run with other settings" --problem logistic:lambda=0.1,weights=samples
+        refused "written by a run with other settings" --problem logistic:lambda=0.1,weights=samples
 }
 check "other weights are refused" other_weights
 same_result() {
@@ -89,7 +89,7 @@ restarted() {
 }
 check "a finished run checks its solution again, and each restart gives the same model at all sites" restarted
 new_keys() {
-    describe --tolerance 1e-10 --port-base 7100 --round-timeout 77 && sites 0 && said 0/log "resumes from round" &&
+    describe --tolerance 1e-10 --port-base 7100 --round-timeout 77 && sites 0 && said 0/log "resuming from round" &&
         is "$(model coefficients)" "$coefficients" coefficients && cp 0/model.json second.json
 }
 check "other keys, endpoints and timeouts are accepted" new_keys
@@ -113,7 +113,7 @@ is_like_new_run() {
     done | awk 'NF != 2 || ($1 - $2) ^ 2 > 1e-8 { print; exit 1 }'
 }
 lost_at() {
-    edit "$1/t.csv" "$2" && rm -r "$1/saved" && sites 0 && said 1/log "resumes from round" &&
+    edit "$1/t.csv" "$2" && rm -r "$1/saved" && sites 0 && said 1/log "resuming from round" &&
         said "$1/log" "this node has no checkpoint" && is_like_new_run
 }
 check "site 0 has lost its checkpoint of a finished run, and gets the model" lost_at 0 1
@@ -139,7 +139,7 @@ check "a site without a checkpoint has no success if no round is left" no_round_
 without_a_site() {
     scaling=$(model columns) && describe --rounds 60 --min-nodes 2 &&
         awk '/^    (signing-)?key:/ && ++seen[$1] == 3 { next } 1' swarm/swarm.yaml >edited && mv edited swarm/swarm.yaml &&
-        sites 0 "0 1" && said 1/log "resumes from round 30" && is "$(model columns)" "$scaling" columns
+        sites 0 "0 1" && said 1/log "resuming from round 30" && is "$(model columns)" "$scaling" columns
 }
 check "sites keep their pooled sums if the key of another site is removed" without_a_site
 

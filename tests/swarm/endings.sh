@@ -11,7 +11,7 @@ all_sites() { site 0 && site 1 && site 2 && together; }
 reboots() {
     local_swarm "reboot-$1" --return-timeout 600 && all_sites && kill -"$1" $pid2 && ends $pid2 60 &&
         is "$status" 0 status && said 2.out "left the swarm after round" && test -s results/node-2.npy &&
-        logs 0 "node 2 is gone from round [0-9]*: it has left" && site 2 && logs 2 "continues from its state" &&
+        logs 0 "node 2 is gone from round [0-9]*: it has left" && site 2 && logs 2 "continuing from the saved state" &&
         succeeds && for rank in 0 1 2; do logs $rank "node 0 has asked the swarm to stop" || return 1; done
 }
 check "SIGTERM makes one site leave, and it resumes after its reboot" reboots TERM
@@ -89,7 +89,7 @@ has_failed_model() {
 dead_root() {
     local_swarm root $heart --method fedcomgate --topology star --round-timeout 10 --connect-timeout 12 &&
         all_sites && kill -KILL $pid0 &&
-        logs 1 "waiting without a neighbour for node 0, for up to" && ends $pid1 60 && is "$status" 1 status &&
+        logs 1 "no neighbour is connected; waiting for node 0, for up to" && ends $pid1 60 && is "$status" 1 status &&
         ends $pid2 60 && has_failed_model results && test -s results/node-1.npy -a -s results/node-2.npy &&
         json failed_sites <results/model.json | json rank | grep -x 0
 }
@@ -118,7 +118,7 @@ late_name() {
         for rank in 0 1 2; do
             timeout -s KILL 90 "$P2POPT" node --swarm swarm.yaml --rank $rank --key node-$rank.cert 2>$rank.log &
         done
-        until grep -qs "waiting for the host name" 2.log || ! kill -0 $!; do sleep 0.1; done
+        until grep -qs "waiting for this node's host name" 2.log || ! kill -0 $!; do sleep 0.1; done
         printf "$1" >>hosts
         wait $!
         status=$?

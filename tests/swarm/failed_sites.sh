@@ -50,7 +50,7 @@ has_caught_up() {
     [ "$(sed -n 's/^round \([0-9]*\) .*/\1/p' 3.err | tail -n 1)" -gt $((2 * ${back:-1000000000} + 20)) ]
 }
 ends $pid3 60
-lose_last_node && node 3 && wait_for 60 grep 'in reach again' 0.err && wait_for 120 has_caught_up || exit 99
+lose_last_node && node 3 && wait_for 60 grep 'reachable again' 0.err && wait_for 120 has_caught_up || exit 99
 "$P2POPT" stop control-0 >stop.out
 check "a site that has rejoined is named with its rounds, and the status is 0" names 0 $pid0 0 rounds
 check "this site names itself" names 3 $pid3 0 rounds

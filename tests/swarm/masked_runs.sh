@@ -47,7 +47,7 @@ ask() {
         "$(grep -o "ipc://[^\" ]*" swarm.yaml | sed -n "$(($1 + 1))p")" >"status-$1.json"
 }
 returns() {
-    interrupt && wait_for 60 said 0.err "the study begins again" "2 of 3 nodes are in reach" && ask 1 &&
+    interrupt && wait_for 60 said 0.err "the study begins again" "2 of 3 nodes are reachable" && ask 1 &&
         said status-1.json '"value": null' '"accuracy": null' && start 2 && have_calm_results && records | cmp - calm.records
 }
 check "the sites wait for a killed one, show no values, and get the same results without a new sum" returns
@@ -56,7 +56,7 @@ check "their log promises no fit without that site, and names no internal method
 other_table() {
     interrupt && cp 2/mine.csv whole.csv && sed -i 2d 2/mine.csv && start 2 --allow-unmasked && ends "$pid2" 60 &&
         mv whole.csv 2/mine.csv && is "$status" 1 status && said 2.err "the table has changed since this study began" &&
-        wait_for 60 said 0.err "its table has changed" && start 2 && have_calm_results && records | cmp - calm.records
+        wait_for 60 said 0.err "its data set has changed" && start 2 && have_calm_results && records | cmp - calm.records
 }
 check "a site cannot return with another table" other_table
 

@@ -30,7 +30,7 @@ logs_once() { logs "$1" "$2" && is "$(grep -c "warning: .*$2" "$1.log")" 1 "warn
 dead_relay() {
     describe relay --host relay://$relay && behind_nat 0 && behind_nat 1 && behind https_proxy=$http_gate &&
         logs_once 0 "the relay $relay cannot be reached: Connection refused" &&
-        logs_once 2 "the proxy 192.168.1.1:3128 (https_proxy) does not connect to $relay: 500"
+        logs_once 2 "the proxy 192.168.1.1:3128 (https_proxy) did not connect to $relay: 500"
 }
 check "a dead relay gives one line" dead_relay
 
@@ -48,7 +48,7 @@ check "the result is the optimum" succeeds
 # Site 0 listens on a port that the proxy does not allow.
 direct_edges() {
     describe direct --topology star --host 198.51.100.1,nat,nat && site 0 ip netns exec "$space-public" && behind_nat 1 &&
-        behind https_proxy=$http_gate && logs_once 2 "does not connect to 198.51.100.1:5600: 403" || return 1
+        behind https_proxy=$http_gate && logs_once 2 "did not connect to 198.51.100.1:5600: 403" || return 1
     kill -9 $pid2 && ends $pid2 60 && behind all_proxy=socks5://site:wrong@192.168.1.1 &&
         logs_once 2 "wrong user or password" || return 1
     kill -9 $pid2 && ends $pid2 60 && behind all_proxy=$socks_gate && together &&

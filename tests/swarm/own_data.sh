@@ -123,7 +123,7 @@ false_row() {
         ends "$pid" 30
         is "$status" 0 status || return 1
     done
-    said init.err "0.167 0.167 0.167 0.167 0.333" && said 4.err "trains on 100 rows, but its weight follows the 200" &&
+    said init.err "0.167 0.167 0.167 0.167 0.333" && said 4.err "trains on 100 rows, but its weight is based on the 200" &&
         said 0.err 'column "a": node 4 has numbers of another size' &&
         "$P2POPT" predict --model 0/five/model.json 1/t.csv 2>&1 >/dev/null | tee accuracy &&
         grep -E 'accuracy (0[.]9|1)' accuracy

@@ -75,13 +75,13 @@ check "a site has its own options, and its further column is ignored" own_option
 
 # refused FILE CAUSE TEXT...: the other sites log the cause, and only west has the texts.
 refused() {
-    node west "$1" && exits west 2 && wait_for 60 said east.err "node 1 (west) has withdrawn until its next start: $2" &&
+    node west "$1" && exits west 2 && wait_for 60 said east.err "node 1 (west) has withdrawn until it is restarted: $2" &&
         shift 2 && said west.err "$@"
 }
 found a.csv && node north a.csv && node east c.csv
 table 2 'if (j == 7 || j == 90) sex = "femal"' >rare.csv
-check "a rare level names its rows" refused rare.csv "its table has a level with too few rows: sex" '"femal"' "row 7, 90"
-unfit="its table lacks a column, or has unfit values in it"
+check "a rare level names its rows" refused rare.csv "its data set has a level with too few rows: sex" '"femal"' "row 7, 90"
+unfit="its data set lacks a column, or has invalid values in it"
 sed '1s/bmi/B MI/' b.csv >name.csv
 check "a name in another spelling is proposed" refused name.csv "$unfit: bmi" 'rename the column "B MI" to "bmi"'
 table 2 'sex = j % 2' >codes.csv
@@ -89,7 +89,7 @@ check "numbers instead of text are refused" refused codes.csv "$unfit: sex" "exp
 table 2 'if (j == 9) age = "secret"' >word.csv
 check "the advice for a word is an option of node" refused word.csv "$unfit: age" "row 9" "--na=WORD"
 printf '%% A comment\n@RELATION costs\n' >arff.csv
-check "another format is named" refused arff.csv "its table cannot be read" "the format is ARFF"
+check "another format is named" refused arff.csv "its data set cannot be read" "the format is ARFF"
 status_has_names() { "$P2POPT" status --swarm north/swarm.yaml "$(awk '/ipc:/ { print $NF; exit }' north/swarm.yaml | tr -d '"')" >out &&
     said out "0 (north)" "1 (west)"; }
 check "status finds the only key, and shows the names" status_has_names
@@ -143,7 +143,7 @@ for site in north west east; do
 done
 node north && node east c.csv
 check "a study names the column of a bad cell" refused word.csv "$unfit: age" "row 9"
-check "and of a rare level, whose rows stay at the site" refused rare.csv "its table has a level with too few rows: sex" "rows 7, 90"
+check "and of a rare level, whose rows stay at the site" refused rare.csv "its data set has a level with too few rows: sex" "rows 7, 90"
 # shellcheck disable=SC2154 # The function node sets them.
 kill -9 "$pid_north" "$pid_east"
 

@@ -147,7 +147,7 @@ check "a file that is no shared object" refused 1 "plug-in mine.c: expected a sh
 from_text bare 'int unused;'
 check "a missing entry point" refused 2 "plug-in bare.so: no entry point" bare.so
 from_text future 'const p2p_plugin p2p_plugin_entry = { P2P_PLUGIN_ABI + 100, NULL, NULL };'
-check "another binary interface" refused 2 "built for the binary interface 10" future.so
+check "another binary interface" refused 2 "built for ABI version 10" future.so
 from_text newer 'p2p_status p2p_future(void); P2P_PLUGIN(p2p_future, NULL);'
 check "a function that this library lacks" refused 1 "p2p_future" newer.so
 from_text idle 'static p2p_status load(void) { return P2P_OK; } P2P_PLUGIN(load, NULL);'

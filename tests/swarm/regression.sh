@@ -61,7 +61,7 @@ category() {
 }
 check "a column of text has a reference level, and the fit ends" category
 resumes() {
-    rm 0/out/coefficients.csv && start --checkpoint saved --resume && is $ends 000 statuses && said 0.err "resumes from round" &&
+    rm 0/out/coefficients.csv && start --checkpoint saved --resume && is $ends 000 statuses && said 0.err "resuming from round" &&
         ends_early 0/out && is_pooled_fit 0/out && cmp 0/out/coefficients.csv 2/out/coefficients.csv
 }
 check "a finished run has the same fit after a resume" resumes

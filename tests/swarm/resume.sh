@@ -162,7 +162,7 @@ lost() {
     set -- --problem logistic:lambda=1e-2 --data sample:heart --tolerance 1e-9 --checkpoint lost --resume-if-any "$@"
     rm -rf lost && ! run "$@" --rounds 12 >lost.json && rm lost/node-$rank.checkpoint* &&
         run "$@" --rounds 5000 --log-level notice >lost.json 2>lost.err || { cat lost.err; return 1; }
-    said lost.json '"outcome": "converged"' && is "$(grep -c "resumes from round 12" lost.err)" 3 "sites that resume" &&
+    said lost.json '"outcome": "converged"' && is "$(grep -c "resuming from round 12" lost.err)" 3 "sites that resume" &&
         is "$(round_of lost/node-$rank.checkpoint)" "$(json rounds <lost.json)" "new checkpoint"
 }
 check "a site without its checkpoint joins the sites that resume" lost 1 --transport ipc --topology ring --method cold
@@ -197,12 +197,12 @@ check "a partial result does not destroy a complete one" keeps_complete_result
 foreign() {
     saved
     run $common --seed 4 --transport sim --rounds 40 --checkpoint saved --resume >foreign.out 2>foreign.err
-    is $? 1 status && said foreign.err "saved/node-0.checkpoint: offset 16: of a run with other settings"
+    is $? 1 status && said foreign.err "saved/node-0.checkpoint: offset 16: written by a run with other settings"
 }
 check "those of another swarm are refused" foreign
 swapped() {
     saved && mv saved/node-0.checkpoint x && mv saved/node-1.checkpoint saved/node-0.checkpoint && ! resumed &&
-        said resumed.err "offset 12: of node 1: expected node 0"
+        said resumed.err "offset 12: written by node 1: expected node 0"
 }
 check "those of another node are refused" swapped
 usage() {
@@ -233,7 +233,7 @@ back() {
     round=$(round_of back/node-2.$newest)
     node 2 --resume
     wait_for 60 grep -q "node 0 is \(up\|back\)" 2.err && wait_for 60 grep -q "node 1 is \(up\|back\)" 2.err &&
-        said 2.err "joining a swarm that is in its rounds" "continues from its state after round $round" || return 1
+        said 2.err "joining a swarm that is already running" "continuing from the saved state after round $round" || return 1
     third=$pid
     # As a service is, with the arguments it had: what is in the folder does not keep it from the swarm.
     kill_and_wait $second || return 1
@@ -253,7 +253,7 @@ back() {
         ends $pid 60
         is "$status" 1 "status of a node that would begin again" || return 1
     done
-    said 0.err "back: has checkpoints of an earlier run" "--resume"
+    said 0.err "back: contains checkpoints of an earlier run" "--resume"
 }
 # node RANK [OPTION]...: start it; $pid is its process.
 node() {

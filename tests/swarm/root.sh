@@ -33,7 +33,7 @@ later() { [ "$(round)" -gt "$1" ]; }
 worker_dies() {
     wait_for 60 test -s saved/node-3.checkpoint.previous || return 1
     kill -KILL $pid
-    wait_for 60 said node-1.err "3 of 4 nodes are in reach" || return 1
+    wait_for 60 said node-1.err "3 of 4 nodes are reachable" || return 1
     wait_for 60 later $(($(round) + 100))
 }
 check "a star goes on without a worker" worker_dies
@@ -45,7 +45,7 @@ hub_dies() {
         is "$status" 1 "status of a worker" || return 1
     done
     for rank in 1 2; do
-        said node-$rank.err "the root, node 0, has failed" "newest checkpoint is of round" || return 1
+        said node-$rank.err "the root, node 0, has failed" "newest checkpoint is from round" || return 1
     done
 }
 check "workers end without their hub, and say what to go on from" hub_dies

@@ -27,7 +27,7 @@ check_as_root "the VPN of a site fails for six minutes" vpn
 is_later() { [ "$(grep -c '1 of 2 neighbours' 0.log)" -ge "$(scaled 50 504)" ]; }
 old_model() {
     two_sites week && site 2 && wait_for 60 test -s saved-2/node-2.checkpoint.previous && kill -9 $pid2 && missed &&
-        wait_for 120 is_later && site 2 && logs 2 "continues from its state" && succeeds_and_reports
+        wait_for 120 is_later && site 2 && logs 2 "continuing from the saved state" && succeeds_and_reports
 }
 check "a site returns after a week with an old model" old_model
 

@@ -41,7 +41,7 @@ swarm() {
 waits=
 withdraws() {
     waits=yes && swarm logistic
-    waits='' && cause="node 1 has withdrawn until its next start: its table $1"
+    waits='' && cause="node 1 has withdrawn until it is restarted: its data set $1"
     # shellcheck disable=SC2086 # It is a list.
     set -- $pids
     ends "$2" 60 && is "$status" 2 status && wait_for 60 said 0.err "$cause" && wait_for 60 said 2.err "$cause"
@@ -71,7 +71,7 @@ check "all sites are warned if the labels of one site give too many classes" \
 check "also if only that site can notice it" labels 'sub(/yes/, "ja", ill)' "has other levels"
 
 empty() { # MISSING AWK COLUMN
-    tables "$2" && missing=$1 && withdraws "lacks a column, or has unfit values in it: $3"
+    tables "$2" && missing=$1 && withdraws "lacks a column, or has invalid values in it: $3"
     result=$? missing=''
     is $result 0 result && said 1.err "column \"$3\" has no values at this site"
 }

@@ -65,7 +65,7 @@ check "also those that are not its neighbours, and to another machine" \
 nobody_else() {
     "$P2POPT" keygen stranger.cert >stranger.key
     "$P2POPT" status --swarm swarm.yaml --key stranger.cert "ipc://$work/$(port 0)" 2>stranger.err
-    is $? 1 status && said stranger.err "no node of the swarm description has it"
+    is $? 1 status && said stranger.err "no node in the swarm configuration has this key"
 }
 check "nobody else can" nobody_else
 

@@ -81,7 +81,7 @@ mistakes() {
         refused 2 "--web has no effect without a data file" "$line" --web &&
         ! p2popt join "$line" 1/mine.csv --yes --output 0/mine-model 2>err && said err "another site is using" &&
         refused 2 "--log-level" "$line" 1/mine.csv --log-level loud &&
-        refused 1 "is no address of this machine" "$line" 1/mine.csv --host 203.0.113.9 &&
+        refused 1 "is not an address of this machine" "$line" 1/mine.csv --host 203.0.113.9 &&
         ! p2popt join "$line" 1/mine.csv 2>err </dev/null && said err "without a terminal" &&
         join 1 1 && logs 0 "node 1 .* has agreed"
 }

@@ -31,7 +31,7 @@ node() {
     start "$rank" "$rank" p2popt node --swarm ../swarm.yaml --key "../swarm/node-$rank.cert_secret" --output out \
         --allow-unmasked "$@"
 }
-others_log() { logs 0 "node 2 has withdrawn until its next start: $1" && logs 1 "node 2 has withdrawn.*: $1"; }
+others_log() { logs 0 "node 2 has withdrawn until it is restarted: $1" && logs 1 "node 2 has withdrawn.*: $1"; }
 
 no_consent() {
     cp 2/mine.csv whole.csv && node 0 && node 1 && logs 0 "waiting for node 2" &&
@@ -41,7 +41,7 @@ no_consent() {
 check "the other sites learn that a site lacks the consent" no_consent
 
 wrong_cell() {
-    { cat whole.csv && echo 'secret,1'; } >2/mine.csv && node 2 && exits 2 2 && others_log "its table cannot be read" &&
+    { cat whole.csv && echo 'secret,1'; } >2/mine.csv && node 2 && exits 2 2 && others_log "its data set cannot be read" &&
         ! grep secret 0.log 1.log
 }
 check "they learn that it cannot be read, and no cell" wrong_cell
@@ -59,7 +59,7 @@ check "of a folder that cannot be made" fails_by --output /dev/full/out
 check "and of a control socket that cannot be made" fails_by --control /dev/full/control
 
 interrupted() {
-    kill $pid1 && exits 1 0 && logs 0 "node 1 has withdrawn until its next start: it was interrupted"
+    kill $pid1 && exits 1 0 && logs 0 "node 1 has withdrawn until it is restarted: it was interrupted"
 }
 check "a site that is interrupted before the rounds says so" interrupted
 
@@ -69,7 +69,7 @@ full_disk() {
     start 2 2 sh -c 'trap "" XFSZ; exec "$@" 2>../pipe' sh p2popt node --swarm ../swarm.yaml \
         --key ../swarm/node-2.cert_secret --output out --allow-unmasked
     logs pipe "waiting for node" && prlimit --pid $pid2 --fsize=0 && node 0 && node 1 && exits 2 1 &&
-        logs pipe "its sent log cannot be written" && others_log "it cannot use a file"
+        logs pipe "cannot write the log of sent data" && others_log "it cannot use a file"
 }
 check "so does a site whose disk fills up while it waits" full_disk
 

@@ -334,8 +334,8 @@ p2pi_option_set(const char *family, const char *member, const p2p_option *o, p2p
             return P2P_OK;
     }
     expected(o, text, what, sizeof what);
-    return p2p_fail(P2P_EINVAL, "%s \"%s\": %.*s=%.*s: expected %s%s", family, member, (int)key.len, key.at,
-                    (int)(value.len > 80 ? 80 : value.len), value.at, what,
+    return p2p_fail(P2P_EINVAL, "%s %.*s=%.*s: expected %s%s", p2pi_option_place(family, member).s, (int)key.len,
+                    key.at, (int)(value.len > 80 ? 80 : value.len), value.at, what,
                     p2p_suggest(&(p2p_suggestion){ 0 }, value.at, value.len, words_of(o)));
 }
 
@@ -432,4 +432,14 @@ p2p_count_of(p2p_count count, size_t dim)
     if (k < 1)
         return 1;
     return k < (double)dim ? (size_t)k : dim;
+}
+
+p2p_text
+p2pi_option_place(const char *family, const char *member)
+{
+    p2p_text place = { "setting" };
+
+    if (family != NULL)
+        snprintf(place.s, sizeof place.s, "%s \"%s\":", family, member);
+    return place;
 }

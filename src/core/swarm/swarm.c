@@ -100,7 +100,7 @@ store(p2p_swarm *self, size_t i, const char *value)
         P2P_TRY(read_patience(value, &patience));
         self->values.patience_seconds = patience;
     }
-    P2P_TRY(p2pi_option_set("description", "swarm", &key, p2pi_span_of(is_never ? key.max : value), &self->values));
+    P2P_TRY(p2pi_option_set(NULL, NULL, &key, p2pi_span_of(is_never ? key.max : value), &self->values));
     p2pi_option_format(&keys[i], &self->values, self->text[i], sizeof self->text[i]);
     if (is_rounds)
         self->values.is_service = is_never;
@@ -720,7 +720,7 @@ p2pi_swarm_layout(p2p_swarm *self)
 
     if (self->layout != NULL)
         return P2P_OK;
-    st = p2pi_idle_options_check("description", &description_entry, &self->values);
+    st = p2pi_idle_options_check(NULL, &description_entry, &self->values);
     if (st == P2P_OK)
         st = p2pi_layout_new(&self->layout, self, &key);
     if (st != P2P_OK)

@@ -150,7 +150,7 @@ def meet(a, b, c):
 class Trial:
     """A meeting and its run, in which one party has a fault and repeats its command."""
 
-    ASK = ("ask one of them for the model", "has finished the run without this node")
+    ASK = ("ask one of them for the model", "finished the run without this node")
 
     def __init__(self, sites, party, fault, step):
         a, b, c = sites
@@ -363,7 +363,7 @@ def full_folder():
         a.invite()
         b.join(a.ticket(0), "--yes")
         c.join(a.ticket(1), "--yes")
-        b.says("node 2 (c) has withdrawn until its next start: it cannot use a file")
+        b.says("node 2 (c) has withdrawn until it is restarted: it cannot use a file")
         assert c.ends() == 1 and "No space left" in c.log
         c.start()
         have_model(a, b, c)

@@ -195,7 +195,7 @@ def failed_sites():
 
     def restart(site):
         site.restart()
-        site.says("joining the service")
+        site.says("rejoining the swarm")
         for other in sites:
             (other.folder / "m/model.json").unlink()
         reach_optimum(sites)
@@ -329,8 +329,8 @@ def removal():
     """The removed site forgets its card, and meets a member that has restarted and has no other neighbour."""
     first, member, removed = sites = found(3, "--seats", "4", *SERVICE)
     reach_optimum(sites)
-    assert "does not admit" in member.run("admit", "m", "--remove", "s2")[1]
-    assert "does not admit" in member.run("invite", "--into", "m", "--yes")[1]
+    assert "cannot admit" in member.run("admit", "m", "--remove", "s2")[1]
+    assert "cannot admit" in member.run("invite", "--into", "m", "--yes")[1]
     shutil.copytree(first.folder / "m", first.folder / "copy", ignore=shutil.ignore_patterns("control"))
     code, log = first.run("admit", "copy", "--remove", "s2", "--control", "m/control")
     assert code == 1 and "did not receive the peer record" in log, log
@@ -403,8 +403,8 @@ def power_cut():
         site.kill()
     before = first.model()
     first.restart()
-    until(lambda: "last converged model" in first.run("status", "m/control")[1])
-    first.says("waiting without a neighbour")
+    until(lambda: "latest converged model" in first.run("status", "m/control")[1])
+    first.says("no neighbour is connected; waiting")
     first.signal(signal.SIGTERM)
     first.ends()
     assert first.model() == before
@@ -421,7 +421,7 @@ def power_cut():
         text = description.read_text().replace("  number c\n", "  number c\n  number d\n")
         description.write_text("name: second\n" + text)
         site.restart()
-        site.says("refuses this node" if site is first else "another name")
+        site.says("refuses this node" if site is first else "a different name")
     until(lambda: all("d" in site.model().get("coefficients", {}) for site in sites))
 
 

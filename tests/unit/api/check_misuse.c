@@ -135,7 +135,7 @@ START_TEST(invalid_own_loops_are_refused)
     p->own.g.data = p->x + 1;
     ck_fails(open_own(p), P2P_EINVAL, "overlap");
     p->own.g.type = P2P_F32;
-    ck_fails(open_own(p), P2P_EINVAL, "g differs");
+    ck_fails(open_own(p), P2P_EINVAL, "g does not match");
     p->own.x.data = NULL;
     ck_fails(open_own(p), P2P_EINVAL, "x is not set");
     p->own.size = 0;
@@ -172,7 +172,7 @@ START_TEST(calls_must_suit_the_node)
     ck_ok(open_own(p));
     ck_fails(p2p_node_run(p->node), P2P_EINVAL, "p2p_node_next");
     ck_fails(p2p_node_next(p->node, NAN, NULL), P2P_EINVAL, "seconds");
-    ck_fails(p2p_node_layer(p->node, 0), P2P_EINVAL, "not awaited");
+    ck_fails(p2p_node_layer(p->node, 0), P2P_EINVAL, "not expected");
     ck_fails(p2p_node_layer(p->node, LAYERS), P2P_EINVAL, "0 to 2");
     ck_ok(open_callback(&p[1]));
     ck_fails(p2p_node_next(p[1].node, 1, NULL), P2P_EINVAL, "config.own");

@@ -147,7 +147,8 @@ START_TEST(wrong_problems_are_refused)
         ck_fails(p2p_solve_in_process(&cases[i].problem, 2, x, &verdict), cases[i].status, cases[i].message);
     ck_fails(p2p_solve_in_process(&usual, 0, x, &verdict), P2P_EINVAL, "0 nodes");
     ck_fails(p2p_solve_in_process(&usual, 2, x, NULL), P2P_EINVAL, "NULL");
-    ck_fails(p2p_solve_in_process(&usual, 2, (double[]){ 0, NAN }, &verdict), P2P_EINVAL, "entry 1 of the start");
+    ck_fails(p2p_solve_in_process(&usual, 2, (double[]){ 0, NAN }, &verdict), P2P_EINVAL,
+             "entry 1 of the initial point");
     ck_fails(p2p_solve(&usual, NULL, NULL, x, &verdict), P2P_EINVAL, "NULL");
 }
 END_TEST
@@ -231,10 +232,10 @@ cancel_real_nodes(double *x, p2p_verdict *verdict)
     st = p2p_solve(&problem, "swarm.yaml", "key-0", x, verdict);
     if (st == P2P_ENOTSUP && strstr(p2p_last_error(), "--with-yaml") != NULL)
         return; /* the small library reads no description */
-    ck_fails(st, P2P_EUSER, "has cancelled");
+    ck_fails(st, P2P_EUSER, "application cancelled");
     cancel[0] = 0;
     ck_assert_int_eq(pthread_create(&thread, NULL, solve_as_node_1, &other), 0);
-    ck_fails(p2p_solve(&endless, "swarm.yaml", "key-0", x, verdict), P2P_EUSER, "has cancelled");
+    ck_fails(p2p_solve(&endless, "swarm.yaml", "key-0", x, verdict), P2P_EUSER, "application cancelled");
     __atomic_store_n(&cancel[1], 1, __ATOMIC_RELAXED);
     pthread_join(thread, NULL);
     ck_assert_int_eq(other, P2P_EUSER);
@@ -251,7 +252,7 @@ START_TEST(a_signal_or_a_thread_cancels_the_call)
     ck_assert(sigaction(SIGUSR1, &(struct sigaction){ .sa_handler = set_cancel }, NULL) == 0);
     write_swarm_files();
     calls = 0;
-    ck_fails(p2p_solve_in_process(&endless, 2, x, &verdict), P2P_EUSER, "has cancelled");
+    ck_fails(p2p_solve_in_process(&endless, 2, x, &verdict), P2P_EUSER, "application cancelled");
     cancel_real_nodes(x, &verdict);
     ck_assert(x[0] == 9 && x[1] == 9 && verdict.outcome == P2P_UNCHECKED);
     for (size_t k = 0; k < sizeof files / sizeof *files; k++)

@@ -207,16 +207,16 @@ START_TEST(what_does_not_fit_is_refused)
         const char *topology, *problem, *method, *message;
         p2p_status status;
     } rows[] = {
-        { "ring", "quadratic-game", "cold", "method \"cold\" minimises: problem \"quadratic-game\" is a game",
-          P2P_ENOTSUP },
-        { "ring", "matrix-game", "nids", "is a game", P2P_ENOTSUP },
+        { "ring", "quadratic-game", "cold",
+          "method \"cold\" only minimises: problem \"quadratic-game\" is a variational inequality", P2P_ENOTSUP },
+        { "ring", "matrix-game", "nids", "is a variational inequality", P2P_ENOTSUP },
         { "ring", "matrix-game", "gt-ogda", "method \"gt-ogda\" has no proximal step", P2P_ENOTSUP },
         { "ring", "quadratic-game", "frb", "method \"frb\" needs a parameter server: use topology star, or complete",
           P2P_ENOTSUP },
         { "ring", "quadratic-game", "d-eg:mixes=0", "mixes=0: expected an integer from 1 to 127", P2P_EINVAL },
         { "ring", "quadratic-game", "local-eg:local=0", "local=0: expected an integer", P2P_EINVAL },
         { "ring", "quadratic-game", "masha1", "method \"masha1\" needs a parameter server", P2P_ENOTSUP },
-        { "star", "matrix-game", "masha2", "has a set or a regulariser", P2P_ENOTSUP },
+        { "star", "matrix-game", "masha2", "has a constraint set or a regulariser", P2P_ENOTSUP },
         { "star", "quadratic-game", "masha1:p=0", "p=0: expected", P2P_EINVAL },
         { "star", "quadratic-game", "masha1:p=1.5", "p=1.5: expected", P2P_EINVAL },
         { "star", "quadratic-game", "svogs:part=5", "part=5: expected at most the number of nodes, 4", P2P_EINVAL },

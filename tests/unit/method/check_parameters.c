@@ -38,7 +38,7 @@ START_TEST(bad_settings_are_refused)
         { "cold", "no-such", "compressor \"no-such\"", P2P_EPARSE },
         { "cold", "binary", "compressor \"binary\" needs a scale from the method", P2P_ENOTSUP },
         { "choco", "binary", "compressor \"binary\" needs a scale from the method", P2P_ENOTSUP },
-        { "cold", "ef21(topk:k=2)", "keeps a reference at its receivers", P2P_ENOTSUP },
+        { "cold", "ef21(topk:k=2)", "keeps a reference vector at its receivers", P2P_ENOTSUP },
         { "cold:prox=l2", "identity",
           "regulariser \"l2\": unknown; expected one of: none, l1, box, orthant, ball, l1-ball, simplex",
           P2P_EPARSE },
@@ -266,11 +266,11 @@ START_TEST(starting_points_are_checked)
                                   .start = { x, 19, P2P_F64 } };
     p2pi_engine *engine;
 
-    ck_fails(lockstep_engine(&engine, &config), P2P_EINVAL, "starting point: 19 entries, expected 20");
+    ck_fails(lockstep_engine(&engine, &config), P2P_EINVAL, "initial point: 19 entries, expected 20");
     ck_assert_ptr_null(engine);
     config.start.dim = 20;
     x[3] = INFINITY;
-    ck_fails(lockstep_engine(&engine, &config), P2P_EINVAL, "starting point: entry 3 is not finite");
+    ck_fails(lockstep_engine(&engine, &config), P2P_EINVAL, "initial point: entry 3 is not finite");
     x[3] = 5;
     ck_ok(lockstep_engine(&engine, &config));
     ck_assert_double_eq(p2p_vec_get(p2pi_engine_iterate(engine), 3), 5);

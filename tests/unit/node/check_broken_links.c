@@ -112,7 +112,7 @@ START_TEST(one_end_sits_out)
     check_result(NODES, ALL & ~2u, 2);
     ck_log(&out, "node 1 sits out until its link to node 0 works");
     ck_assert_int_eq(p2pi_sim_run_status(run), P2P_ETIMEDOUT);
-    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "node 1: the swarm has ended without this node"));
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "node 1: the swarm ended without this node"));
     ck_assert_ptr_nonnull(strstr(p2p_last_error(), "its link to node 0 is broken"));
 }
 END_TEST
@@ -211,7 +211,7 @@ START_TEST(a_slow_edge_returns_without_lost_rounds)
     lateness = 0.2;
     finish();
     ck_log(&out, "node 1 is back from round");
-    ck_with_log(&out, strstr(out.log, "left out") == NULL, "%s", "the swarm has skipped rounds");
+    ck_with_log(&out, strstr(out.log, "are skipped") == NULL, "%s", "the swarm has skipped rounds");
     check_result(NODES, ALL, 0);
 }
 END_TEST

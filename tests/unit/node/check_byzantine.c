@@ -525,7 +525,7 @@ START_TEST(impossible_attacks_are_refused)
         const char *method, *byzantine, *message;
     } cases[] = {
         { "method=allreduce", "zero@1", "does not send vectors to its neighbours in synchronous rounds" },
-        { "method=dgd", "label-flip@1", "node 1 has no data with labels" },
+        { "method=dgd", "label-flip@1", "node 1 has no labelled data" },
         { "method=dgd", "zero", "expected ATTACK@NODES" },
     };
     p2p_swarm *s = swarm_of(4, KEYS("topology=complete", cases[_i].method, "compressor=identity"));

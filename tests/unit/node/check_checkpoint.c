@@ -163,11 +163,11 @@ START_TEST(files_of_other_runs_are_refused)
     save(10);
     other.fingerprint++;
     ck_assert_int_eq(p2pi_checkpoint_load(&other, path, &round), P2P_EREFUSED);
-    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "offset 16: of a run with other settings: name, method"));
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "offset 16: written by a run with other settings: name, method"));
     other = ours;
     other.node = 4;
     ck_assert_int_eq(p2pi_checkpoint_load(&other, path, &round), P2P_EREFUSED);
-    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "offset 12: of node 3: expected node 4"));
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "offset 12: written by node 3: expected node 4"));
     other = ours;
     other.count = 2;
     ck_assert_int_eq(p2pi_checkpoint_load(&other, path, &round), P2P_EREFUSED);

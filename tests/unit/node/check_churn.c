@@ -77,8 +77,8 @@ START_TEST(the_optimum_is_that_of_all)
     if (worst(&out) > 1e-9)
         ck_ok(simulate(s, &quiet, &undisturbed));
     expect_all(&out);
-    ck_log(&out, "joining a swarm that is in its rounds");
-    ck_log(&out, "all 8 nodes are in reach again");
+    ck_log(&out, "joining a swarm that is already running");
+    ck_log(&out, "all 8 nodes are reachable again");
     ck_with_log(&out, worst(&out) <= fmax(1e-9, 2 * worst(&undisturbed)),
                 "%s: %g from the optimum, without faults %g", methods[_i].method, worst(&out), worst(&undisturbed));
     p2p_swarm_destroy(&s);
@@ -235,7 +235,7 @@ START_TEST(newton_methods_are_exact_after_rejoins)
     }
     run_logistic("method=newton-3pc", "rounds=50", quiet, &undisturbed);
     run_logistic(newton[_i], "rounds=2500", rough, &out);
-    ck_log(&out, "joining a swarm that is in its rounds");
+    ck_log(&out, "joining a swarm that is already running");
     for (size_t i = 0; i < 5; i++) {
         for (size_t k = 0; k < SWARM_DIM; k++)
             ck_with_log(&out, fabs(out.x[i][k] - undisturbed.x[0][k]) < 1e-9, "node %zu is not at the optimum", i);

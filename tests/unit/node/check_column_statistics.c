@@ -269,7 +269,7 @@ START_TEST(a_missing_site_ends_the_wait_for_its_columns)
         step();
     office_kill(&office, 1);
     run_to(UINT32_MAX);
-    check_failure(0, "after 60 s: node 1, which is silent; if the lines are slow, raise connect-timeout");
+    check_failure(0, "after 60 s: node 1, which is silent; if the network is slow, raise connect-timeout");
 }
 END_TEST
 

@@ -398,7 +398,7 @@ START_TEST(a_node_that_is_held_up_keeps_its_other_edges)
     start_tampering(&settings[1], hold_up_one);
     finish(&settings[1]);
     expect_unharmed(&settings[1], ROUNDS, 1e-6);
-    ck_log(&out, "node 4: node 0 delays round 10");
+    ck_log(&out, "node 4: node 0 is delaying round 10");
     ck_log(&out, "node 4: node 0 is absent from round 10: it has held up");
     ck_with_log(&out, strstr(out.log, "node 1: node 4 is absent") == NULL, "%s", "an honest node was dropped");
 }
@@ -470,7 +470,7 @@ START_TEST(a_member_that_stalls_stops_costing_time)
     ck_with_log(&out, now() < 35, "%s: the rounds took %g s", title, now());
     finish(s);
     expect_unharmed(s, ROUNDS, 1e-6);
-    expect_named(s, "delays round");
+    expect_named(s, "is delaying round");
     for (size_t i = 0; i < s->nodes * s->nodes; i++) {
         snprintf(line, sizeof line, "node %zu: node %zu is %s", i / s->nodes, i % s->nodes,
                  s->nodes == 5 ? "absent" : "quarantined");
@@ -693,7 +693,7 @@ START_TEST(agreed_numbers_stay_in_the_honest_range)
         if (s->nodes == 5 && i != s->attacker)
             ck_assert_double_eq(agreed_at(i)[P2PI_AGREED_L], agreed_at(1)[P2PI_AGREED_L]);
     }
-    ck_assert_int_eq(strstr(out.log, "automatic step sizes can differ") != NULL, s->nodes == 10);
+    ck_assert_int_eq(strstr(out.log, "automatic step sizes may differ") != NULL, s->nodes == 10);
     finish(s);
     expect_unharmed(s, ROUNDS, 1e-6);
 }

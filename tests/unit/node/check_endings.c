@@ -283,7 +283,7 @@ START_TEST(a_failed_send_without_a_bye_is_a_failure)
     act(KILL, 0);
     client_of(1).changed(client_of(1).user, 0, P2PI_LINK_UP);
     pass_seconds(30);
-    ck_log(&out, ": it takes no messages");
+    ck_log(&out, ": it is not accepting messages");
     finish();
 }
 END_TEST
@@ -329,7 +329,7 @@ START_TEST(a_slow_neighbour_is_named_and_holds_up_no_stop)
     pass_events(200);
     p2pi_sim_run_pace(run, 1, 360000, 0);
     pass_seconds(3);
-    ck_log(&out, " for node 1, until it is silent for");
+    ck_log(&out, " for node 1, until it has been silent for");
     act(STOP, 0);
     wait_for_end(0);
     ck_assert_int_eq(state_of(0).end, P2P_END_STOPPED);

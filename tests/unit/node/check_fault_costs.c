@@ -252,7 +252,8 @@ START_TEST(a_node_says_why_it_lingers_behind_a_cut_bridge)
     p2pi_sim_set_fate(p2pi_sim_run_network(run), cut_at_root, NULL);
     run_for(60);
     ck_assert(has_succeeded(0) && has_succeeded(1) && has_succeeded(2));
-    ck_log(&out, "node 1: node 0 has not confirmed the end, and may lack the result; waiting for up to 5");
+    ck_log(&out,
+           "node 1: node 0 has not confirmed the end of the run and may not have the result; waiting for up to 5");
 }
 END_TEST
 
@@ -622,7 +623,7 @@ START_TEST(a_distant_node_names_the_site_that_sets_the_pace)
         run_for(6.5);
     }
     ck_log(&out, "for node 1, which waits for node 4");
-    ck_log(&out, "node 0: node 4 sets the pace");
+    ck_log(&out, "node 0: node 4 is the bottleneck");
     ck_assert_uint_eq(p2pi_health_record_pace(p2pi_machine_health(machine(0))), 4);
     ck_assert(!p2pi_health_record_sites(p2pi_machine_health(machine(0)), sites));
     p2pi_health_record_survey(p2pi_machine_health(machine(0)));

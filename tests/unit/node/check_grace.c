@@ -510,7 +510,7 @@ START_TEST(a_checkpoint_has_the_rounds_that_sites_have_missed)
     begin_with_loss(6, 0, KEYS("method=cold", "topology=ring", "rounds=500"));
     saving = (p2p_node_config){ 0 };
     run_for(INFINITY);
-    ck_log(&out, "resumes from round 400");
+    ck_log(&out, "resuming from round 400");
     for (size_t rank = 0; rank < nodes; rank++)
         expect_missing(rank, 1);
     leave_folder();

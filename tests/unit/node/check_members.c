@@ -65,7 +65,7 @@ START_TEST(a_restarted_node_revives_no_other_node)
     run_until(5);
     ck_assert_uint_eq(machine(0)->node.graph.reached, 2);
     ck_assert_uint_eq(machine(1)->node.graph.reached, 2);
-    ck_log(&out, "2 of 5 nodes are in reach");
+    ck_log(&out, "2 of 5 nodes are reachable");
     ck_with_log(&out, strstr(out.log, "all 5 nodes") == NULL, "%s", "a node has counted failed nodes");
 }
 END_TEST
@@ -125,7 +125,7 @@ START_TEST(too_few_vectors_fail_the_run)
     lose_two_of_four(_i / 2, _i % 2 ? "rounds=300" : "rounds=1000000", "return-timeout=0");
     run_until(20);
     ck_fails(p2pi_sim_run_status(run), P2P_ETIMEDOUT, "too few vectors since round");
-    ck_log(&out, "2 of the 3 that it needs");
+    ck_log(&out, "2 of the 3 required");
     ck_assert_int_eq(out.end[0], P2P_END_FAILED);
     ck_assert_int_eq(out.end[1], P2P_END_FAILED);
 }

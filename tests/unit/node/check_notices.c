@@ -136,7 +136,7 @@ START_TEST(each_node_names_the_missing_site)
     run_until(130);
     ck_log(&out, "node 2: waiting for node 4 (hof), as node 3 reports");
     ck_log(&out, "node 0: waiting for node 4 (hof), as node 1 reports");
-    ck_log(&out, "node 0: this node has waited for 2 min for node 4 (hof), as node 1 reports");
+    ck_log(&out, "node 0: this node has been waiting for 2 min for node 4 (hof), as node 1 reports");
     ck_ok(p2pi_sim_run_revive(run, 4));
     run_until(400);
     ck_log(&out, "node 0: waiting for node 5, as node 1 reports");

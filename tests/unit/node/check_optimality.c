@@ -81,7 +81,7 @@ START_TEST(a_robust_swarm_logs_that_it_cannot_check)
 
     ck_ok(simulate(s, &links, &out));
     ck_assert_int_eq(out.end[0], P2P_END_ROUNDS);
-    ck_log(&out, "cannot check the tolerance and will do all rounds: the aggregator expects Byzantine nodes");
+    ck_log(&out, "cannot check the tolerance and will run all rounds: the aggregator expects Byzantine nodes");
     p2p_swarm_destroy(&s);
 }
 END_TEST

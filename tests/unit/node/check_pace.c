@@ -153,7 +153,7 @@ START_TEST(a_node_fails_and_rejoins)
     while (p2pi_sim_run_step(sim))
         continue;
     ck_ok(p2pi_sim_run_status(sim));
-    ck_log(&out, "joining a swarm that is in its rounds");
+    ck_log(&out, "joining a swarm that is already running");
     for (size_t i = 0; i < NODES; i++)
         ck_with_log(&out, out.absent[i] == 0 && distance_of(&out, i, NODES, NULL) < 1e-6, "node %zu: distance %g", i,
                     distance_of(&out, i, NODES, NULL));
@@ -187,9 +187,9 @@ START_TEST(settings_that_cannot_work_are_refused)
         const char *key;
         double compute;
         const char *message;
-    } cases[] = { { "method=cold", 1, "cannot fill rounds of a fixed time" },
-                  { "method=streaming-diloco", 1, "cannot fill rounds of a fixed time" },
-                  { "rounds=1", 0, "every needs local steps that take time" } };
+    } cases[] = { { "method=cold", 1, "cannot fill rounds of a fixed duration" },
+                  { "method=streaming-diloco", 1, "cannot fill rounds of a fixed duration" },
+                  { "rounds=1", 0, "`round-duration` needs local steps that take time" } };
 
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         p2p_swarm *s = swarm_of(NODES, KEYS(cases[i].key));

@@ -425,7 +425,7 @@ START_TEST(a_swarm_resumes_from_its_checkpoints)
     }
     run_until(INFINITY);
     leave_folder();
-    ck_log(&out, "resumes from round");
+    ck_log(&out, "resuming from round");
     expect_end(P2P_END_TOLERANCE);
     expect_optimum(1e-6);
 }

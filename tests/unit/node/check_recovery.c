@@ -204,7 +204,7 @@ START_TEST(an_edge_that_works_corrects_its_link_state)
     run_rounds(10);
     p2pi_link_state_spread(machine(4)->link_state, 0, 0);
     run_rounds(20);
-    ck_log(&out, "node 0: all 5 nodes are in reach again");
+    ck_log(&out, "node 0: all 5 nodes are reachable again");
 }
 END_TEST
 

@@ -331,7 +331,7 @@ START_TEST(a_mean_of_too_few_nodes_ends_with_a_warning)
     while (p2pi_machine_mean(node(0), &values[0], 1) != P2P_OK)
         step();
     ck_assert_double_eq(values[0], 3);
-    ck_log(&out, "node 0: a mean has 2 of the 3 contributions");
+    ck_log(&out, "node 0: a mean received only 2 of the 3 required contributions");
 }
 END_TEST
 

@@ -178,7 +178,7 @@ START_TEST(a_node_that_returns_blames_no_healthy_neighbour)
     restart(1 << LAST, false, DIGEST_IS_LOST, KEYS(SLOW_SGD, graphs[0]));
     expect_one_model(0);
     ck_with_log(&out, strstr(out.log, "node 3: node 1 is absent") == NULL, "%s", "node 1 is blamed");
-    ck_log(&out, "node 3: the link to node 1 has not come up");
+    ck_log(&out, "node 3: the link to node 1 did not come up");
 }
 END_TEST
 

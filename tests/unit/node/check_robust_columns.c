@@ -267,7 +267,7 @@ START_TEST(posts_cross_a_sparse_graph)
     run_to(3);
     check_columns();
     if (kind == FORGED_RELAY)
-        ck_log(&said, "its signature is wrong");
+        ck_log(&said, "the signature is wrong");
 }
 END_TEST
 
@@ -355,9 +355,9 @@ START_TEST(a_false_matrix_stops_no_node_and_splits_none)
     open_sites_with_lie((matrix_lie)_i);
     check_metric();
     ck_assert(lie == NO_LIE || lies_told >= 3);
-    ck_assert_ptr_null(strstr(said.log, "weaker rule"));
+    ck_assert_ptr_null(strstr(said.log, "weaker"));
     if (lie == WRONG_SIZE || lie == NO_MATRIX)
-        ck_log(&said, "node 0 has no part in the metric");
+        ck_log(&said, "node 0 does not contribute to the preconditioner");
 }
 END_TEST
 
@@ -386,7 +386,7 @@ START_TEST(all_nodes_get_the_same_variables_despite_a_false_hessian)
     start(2);
     run_to(round + 20);
     ck_with_log(&said, lie == NO_LIE || lies_told > 0, "node 0 has not sent lie %d", _i);
-    ck_assert_ptr_null(strstr(said.log, "too few neighbours have sent their model"));
+    ck_assert_ptr_null(strstr(said.log, "too few neighbours sent their model"));
     first = p2pi_variables_metric(office.machine[1]->variables);
     ck_assert_ptr_nonnull(first);
     for (uint32_t i = 2; i < nodes; i++)

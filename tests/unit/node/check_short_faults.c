@@ -115,7 +115,7 @@ START_TEST(restarts_without_checkpoints_leave_the_optimum)
     after = fmax(after, run_to(CONVERGED + 80, all));
     ck_ok(p2pi_sim_run_revive(run, 5));
     ck_assert_double_le(fmax(after, run_to(2 * CONVERGED, all)), 100 * before + 1e-12);
-    ck_log(&out, "all 6 nodes are in reach again");
+    ck_log(&out, "all 6 nodes are reachable again");
 }
 END_TEST
 

@@ -73,7 +73,7 @@ START_TEST(identity_compresses_nothing_or_is_refused)
         s = swarm_of(3, KEYS("topology=star", method, "compressor=identity", "rounds=4"));
         st = simulate(s, &ideal, &out);
         if (p2pi_option_find(entry->options, p2pi_span_of("up")) == NULL)
-            ck_fails(st, P2P_ENOTSUP, "always compresses in its own way");
+            ck_fails(st, P2P_ENOTSUP, "always uses its own compression");
         else {
             ck_ok(st);
             ck_with_log(&out, out.bits[1] >= 4 * 64 * SWARM_DIM, "%s: %llu bits in 4 rounds", method,
@@ -452,7 +452,7 @@ START_TEST(survivors_go_on_to_their_optimum)
         }
     ck_log(&out, "1 node 2: node 3 is absent from round");
     ck_log(&out, "1 node 4: node 3 is absent from round");
-    ck_log(&out, "7 of 8 nodes are in reach, and continue to the optimum of their own data; failed: 3");
+    ck_log(&out, "7 of 8 nodes are reachable, and continue towards the optimum of their own data; failed: 3");
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);
 }
@@ -475,9 +475,11 @@ START_TEST(a_partition_is_logged)
         if (left[i] || right[i])
             ck_with_log(&out, distance_of(&out, i, 8, left[i] ? left : right) < 1e-6, "node %zu: %g", i,
                         distance_of(&out, i, 8, left[i] ? left : right));
-    ck_log(&out, "node 0: 4 of 8 nodes are in reach, and continue to the optimum of their own data; failed: 3-6");
     ck_log(&out,
-           "node 4: 2 of 8 nodes are in reach, and continue to the optimum of their own data; failed: 0-3, 6-7");
+           "node 0: 4 of 8 nodes are reachable, and continue towards the optimum of their own data; failed: 3-6");
+    ck_log(
+        &out,
+        "node 4: 2 of 8 nodes are reachable, and continue towards the optimum of their own data; failed: 0-3, 6-7");
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);
 }
@@ -548,11 +550,11 @@ START_TEST(all_resume_from_the_last_round_with_all)
     run_until(run, 3, 50);
     p2pi_sim_run_kill(run, 3);
     finish_saving(run, s);
-    ck_log(&out, "lack the failed nodes; the complete checkpoint of round 40 is kept");
+    ck_log(&out, "exclude the failed nodes; the complete checkpoint of round 40 is kept");
     ck_assert(is_saved("node-0.checkpoint.partial"));
     s = swarm_of(8, KEYS("rounds=200"));
     finish_saving(start_saving(s, 1), s);
-    ck_log(&out, "resumes from round 40");
+    ck_log(&out, "resuming from round 40");
     ck_assert(!is_saved("node-0.checkpoint.partial"));
     s = swarm_of(8, KEYS("rounds=200"));
     ck_ok(simulate(s, &usual, &whole));
@@ -575,7 +577,7 @@ START_TEST(halves_resume_as_one_swarm)
     finish_saving(run, s);
     s = swarm_of(8, KEYS("rounds=2000"));
     finish_saving(start_saving(s, 1), s);
-    ck_log(&out, "resumes from round 300");
+    ck_log(&out, "resuming from round 300");
     expect_all(8, P2P_END_ROUNDS, 1e-6);
 }
 END_TEST
@@ -589,7 +591,7 @@ START_TEST(a_node_alone_waits_and_then_fails)
     p2pi_sim_run_kill(run, 1);
     run_out(run);
     ck_fails(p2pi_sim_run_status(run), P2P_ETIMEDOUT, "node 0: no neighbour is left after round 2");
-    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "none has rejoined in 5 s: node 1: the connection is lost"));
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "none has rejoined in 5 s: node 1: the connection was lost"));
     ck_assert_int_eq(out.end[0], P2P_END_FAILED);
     ck_log(&out, "waiting for a neighbour for up to 5 s");
     p2pi_sim_run_destroy(&run);
@@ -612,10 +614,10 @@ START_TEST(a_node_that_is_started_again_joins)
     run_out(run);
     ck_ok(p2pi_sim_run_status(run));
     expect_all(8, P2P_END_ROUNDS, 1e-6);
-    ck_log(&out, "joining a swarm that is in its rounds");
+    ck_log(&out, "joining a swarm that is already running");
     ck_with_log(&out, strstr(out.log, "no neighbour is left after round 0") == NULL,
                 "node %zu: a warning about nothing", victim);
-    ck_log(&out, "all 8 nodes are in reach again");
+    ck_log(&out, "all 8 nodes are reachable again");
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);
 }
@@ -634,7 +636,7 @@ START_TEST(a_restarted_node_reports_no_healthy_neighbour)
     ck_ok(p2pi_sim_run_status(run));
     ck_log(&out, "node 3: node 2 is back from round");
     ck_log(&out, "node 2: the link to node 3 is up from round");
-    ck_log(&out, "has not come up");
+    ck_log(&out, "did not come up");
     ck_with_log(&out, strstr(out.log, "node 2: node ") == NULL, "node %d reports a neighbour", 2);
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);
@@ -654,7 +656,7 @@ START_TEST(a_node_that_was_frozen_catches_up)
     run_out(run);
     ck_ok(p2pi_sim_run_status(run));
     expect_all(8, P2P_END_ROUNDS, 1e-6);
-    ck_log(&out, "are left out");
+    ck_log(&out, "are skipped");
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);
 }
@@ -859,7 +861,7 @@ START_TEST(settings_that_cannot_run_are_refused)
         const char *transport, *message;
         p2p_status status;
     } bad[] = {
-        { "tcp", "is between processes; within one, use sim or inproc", P2P_ENOTSUP },
+        { "tcp", "connects separate processes; within one process, use sim or inproc", P2P_ENOTSUP },
         { "smi", "transport \"smi\": unknown; expected one of: tcp, ipc, inproc, sim", P2P_EPARSE },
         { "sim:latency=-1", "latency=-1: expected a time", P2P_EINVAL },
         { "sim:delay=1", "unknown option \"delay\"; allowed: latency, bandwidth, compute", P2P_EPARSE },

@@ -96,7 +96,7 @@ finish(void)
         continue;
     for (size_t rank = 0; rank < nodes; rank++)
         ck_with_log(&out, out.end[rank] == P2P_END_ROUNDS && out.absent[rank] == 0, "node %zu", rank);
-    ck_with_log(&out, strstr(out.log, "starts from its own") == NULL, "%s", "a model is missing");
+    ck_with_log(&out, strstr(out.log, "starts from its local model") == NULL, "%s", "a model is missing");
 }
 
 static double
@@ -175,7 +175,7 @@ START_TEST(pieces_do_not_hold_a_robust_swarm)
     while (p2pi_machine_look(machine(0)).round < 8 && now() - began < 1000 && p2pi_sim_run_step(run))
         drip();
     ck_assert_double_lt(now() - began, 100);
-    ck_log(&out, "with a long message; if its line is slow, raise round-timeout");
+    ck_log(&out, "with a long message; if its uplink is slow, raise round-timeout");
 }
 END_TEST
 
@@ -186,7 +186,7 @@ START_TEST(a_timeout_between_two_pieces_names_the_remedy)
           KEYS("method=cold", "topology=complete", "compressor=identity", "rounds=3", "max-round-timeout=10s"));
     while (strstr(out.log, "raise round-timeout") == NULL && p2pi_sim_run_step(run))
         continue;
-    ck_log(&out, "bytes of a message; if its line is slow, raise max-round-timeout");
+    ck_log(&out, "bytes of a message; if its uplink is slow, raise max-round-timeout");
 }
 END_TEST
 

@@ -136,7 +136,7 @@ START_TEST(errors_name_the_allowed_values)
         const char *key, *value, *message;
         p2p_status status;
     } bad[] = {
-        { "methd", "cold", "key \"methd\": unknown; did you mean method?", P2P_EPARSE },
+        { "methd", "cold", "setting \"methd\": unknown; did you mean method?", P2P_EPARSE },
         { "rounds", "0", "rounds=0: expected an integer from 1 to 4000000000", P2P_EINVAL },
         { "rounds", "many", "rounds=many: expected an integer", P2P_EINVAL },
         { "tolerance", "-1", "tolerance=-1: expected a number of at least 0", P2P_EINVAL },
@@ -147,7 +147,7 @@ START_TEST(errors_name_the_allowed_values)
         { "name", "a\nb", "expected printable characters", P2P_EINVAL },
         { "aggregator", "meen", "aggregator \"meen\": unknown; did you mean mean?", P2P_EPARSE },
         { "problem", "logistik", "problem \"logistik\": unknown; did you mean logistic?", P2P_EPARSE },
-        { "granularity", "layers", "granularity \"layers\": expected model, layer, or bucket:SIZE", P2P_EINVAL },
+        { "granularity", "layers", "granularity=layers: expected model, layer, or bucket:SIZE", P2P_EINVAL },
         { "granularity", "bucket:25Mb", "granularity \"bucket:25Mb\": expected", P2P_EINVAL },
         { "granularity", "bucket:1B", "SIZE from 8B to 10GB", P2P_EINVAL },
     };
@@ -178,7 +178,7 @@ START_TEST(nodes_are_checked)
     ck_assert_str_eq(p2p_swarm_public_key(s, 0), KEY_A);
     ck_assert_ptr_null(p2p_swarm_endpoint(s, 2));
     ck_assert_ptr_null(p2p_swarm_public_key(s, 2));
-    ck_fails(p2p_swarm_set_signing_key(s, 2, KEY_A), P2P_EINVAL, "node 2: there are 2");
+    ck_fails(p2p_swarm_set_signing_key(s, 2, KEY_A), P2P_EINVAL, "node 2: the swarm has only 2 nodes");
     ck_fails(p2p_swarm_set_signing_key(s, 1, "short"), P2P_EINVAL, "node 1: signing-key \"short\": expected 40");
     ck_ok(p2p_swarm_add(s, "tcp://a:1", NULL));
     ck_fails(p2p_swarm_topology(s, &t), P2P_EINVAL, "node 2: endpoint \"tcp://a:1\" already belongs to node 0");
@@ -296,26 +296,25 @@ START_TEST(bad_files_name_the_line)
     } bad[] = {
         { "", ":1: expected keys", P2P_EPARSE },
         { "- a\n- b\n", ":1: expected keys", P2P_EPARSE },
-        { "method: cold\nmethd: cold\n", ":2: description: key \"methd\": unknown; did you mean method?",
-          P2P_EPARSE },
+        { "method: cold\nmethd: cold\n", ":2: setting \"methd\": unknown; did you mean method?", P2P_EPARSE },
         { "node: cold\n", "did you mean nodes?", P2P_EPARSE },
-        { "rounds: 10\n\nrounds: 11\n", ":3: key \"rounds\" is given twice, first in line 1", P2P_EPARSE },
-        { "name: x\nrounds: -3\n", ":2: description \"swarm\": rounds=-3: expected an integer", P2P_EINVAL },
+        { "rounds: 10\n\nrounds: 11\n", ":3: setting \"rounds\" is given twice, first in line 1", P2P_EPARSE },
+        { "name: x\nrounds: -3\n", ":2: setting rounds=-3: expected an integer", P2P_EINVAL },
         { "name: x\ndata: [a, b]\n", ":2: expected one value", P2P_EPARSE },
         { "name: *x\n", ":1: expected one value", P2P_EPARSE },
-        { "[a]: b\n", ":1: expected a key", P2P_EPARSE },
+        { "[a]: b\n", ":1: expected a setting", P2P_EPARSE },
         { "nodes: 3\n", ":1: expected a list of nodes", P2P_EPARSE },
         { "nodes:\n  - tcp://a:1\n", ":2: expected a node", P2P_EPARSE },
         { "nodes:\n  - endpoint: tcp://a:1\n    port: 5\n",
-          ":3: node 0: key \"port\": unknown; allowed: name, endpoint, key", P2P_EPARSE },
+          ":3: node 0: field \"port\": unknown; allowed: name, endpoint, key", P2P_EPARSE },
         { "nodes:\n  - endpoint: x\n", ":2: node 0: endpoint \"x\": expected tcp://", P2P_EINVAL },
         { "nodes:\n  - key: \"" KEY_A "\"\n", ":2: node 0 has no endpoint", P2P_EPARSE },
         { "nodes:\n  - endpoint: tcp://a:1\n    endpoint: tcp://a:2\n", ":3: node 0: \"endpoint\" is given twice",
           P2P_EPARSE },
         { "nodes:\n  - endpoint: tcp://a:1\n    key: abc\n", ":2: node 0: key \"abc\": expected a public key",
           P2P_EINVAL },
-        { "nodes:\n  - endpoint: tcp://a:1\nnodes:\n  - endpoint: tcp://a:2\n", ":3: key \"nodes\" is given twice",
-          P2P_EPARSE },
+        { "nodes:\n  - endpoint: tcp://a:1\nnodes:\n  - endpoint: tcp://a:2\n",
+          ":3: setting \"nodes\" is given twice", P2P_EPARSE },
         { "name: x\n---\nname: y\n", ":2: expected one document", P2P_EPARSE },
         { "name: x\n  y: z\n", ":2: ", P2P_EPARSE },
         { "name: \"unfinished\n", ": ", P2P_EPARSE },

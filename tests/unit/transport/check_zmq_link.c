@@ -297,7 +297,7 @@ START_TEST(strangers_are_refused)
     ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
     wait_for(b.refused && a.noticed);
     ck_assert_ptr_nonnull(strstr(a.notice, b.identity.public_key));
-    ck_assert_ptr_nonnull(strstr(a.notice, "a stranger at 127.1.0.9 was refused"));
+    ck_assert_ptr_nonnull(strstr(a.notice, "an unknown peer at 127.1.0.9 was refused"));
     ck_assert_int_eq(send_text(&b, "let me in", 100), 0);
     ck_assert_uint_eq(b.up, 0);
     ck_assert_uint_eq(a.got, 0);

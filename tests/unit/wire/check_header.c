@@ -301,7 +301,7 @@ START_TEST(edges_are_checked)
 
     ck_ok(p2pi_edge_read(bytes, len, 4, &read));
     ck_assert(read.low == 2 && read.high == 3 && read.version == 9 && read.up == 1);
-    ck_fails(p2pi_edge_read(bytes, len, 3, &read), P2P_EPROTO, "no edge of 3 nodes");
+    ck_fails(p2pi_edge_read(bytes, len, 3, &read), P2P_EPROTO, "not an edge between 3 nodes");
     ck_fails(p2pi_edge_read(bytes, len - 1, 4, &read), P2P_EPROTO, "does not fit");
     ck_ok(p2pi_edge_read(bytes, p2pi_edge_write(bytes, &(p2pi_edge){ 2, 3, 9, 0, 2 }), 4, &read));
     ck_assert(read.up == 0 && read.left == 2);

@@ -76,7 +76,7 @@ START_TEST(what_is_no_certificate_is_refused)
     put("", "", "");
     ck_fails(p2p_identity_read(&read, path), P2P_EPARSE, "has no public-key");
     put("curve\n  public-key = \"%s\"\n", fresh.public_key, "");
-    ck_fails(p2p_identity_read(&read, path), P2P_EPARSE, "has no secret-key; expected a secret certificate");
+    ck_fails(p2p_identity_read(&read, path), P2P_EPARSE, "has no secret-key; expected a secret key file");
     put("curve\n  public-key = \"%s\"\n  secret-key = \"%.39s\"\n", fresh.public_key, fresh.secret_key);
     ck_fails(p2p_identity_read(&read, path), P2P_EPARSE, ":3: expected secret-key = \"40 characters of Z85\"");
     ck_assert_ptr_null(strstr(p2p_last_error(), "39"));
