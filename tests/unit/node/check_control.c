@@ -399,7 +399,7 @@ START_TEST(a_node_that_is_held_up_keeps_its_other_edges)
     finish(&settings[1]);
     expect_unharmed(&settings[1], ROUNDS, 1e-6);
     ck_log(&out, "node 4: node 0 is delaying round 10");
-    ck_log(&out, "node 4: node 0 is absent from round 10: it has held up");
+    ck_log(&out, "node 4: node 0 is absent from round 10: it held up");
     ck_with_log(&out, strstr(out.log, "node 1: node 4 is absent") == NULL, "%s", "an honest node was dropped");
 }
 END_TEST
