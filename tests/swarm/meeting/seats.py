@@ -403,7 +403,7 @@ def power_cut():
         site.kill()
     before = first.model()
     first.restart()
-    until(lambda: "latest converged model" in first.run("status", "m/control")[1])
+    until(lambda: "last converged model" in first.run("status", "m/control")[1])
     first.says("no neighbour is connected; waiting")
     first.signal(signal.SIGTERM)
     first.ends()
