@@ -31,7 +31,7 @@ def speed(path, read):
 def read_by(program, path):
     # The problem refuses the data after they are read, so the time is that of the reading.
     result = subprocess.run([program, "solve", "-p", "quadratic", "-d", path], capture_output=True, text=True)
-    assert "draws its own data" in result.stderr, result.stderr
+    assert "generates its own data" in result.stderr, result.stderr
 
 
 with tempfile.TemporaryDirectory() as folder:

@@ -57,7 +57,7 @@ described() {
 check "the model names its sites and classes" described
 shows_the_table() {
     sed -n '/^\.Bd -literal$/,/\.\.\.$/p' "$guide" | sed '1d; $d' >shown && [ -s shown ] && ! grep -vxFf "$work/output" shown &&
-        said hof/log "after masked sums"
+        said hof/log "using secure aggregation"
 }
 check "the study is masked, and its rehearsal has the tables of the guide" shows_the_table
 cd "$work" || exit 99

@@ -62,7 +62,7 @@ def test_errors_of_the_all_gather_reach_the_caller():
         p2popt.Swarm.gathered(lambda card: 1 / 0, 0, 2)
     with pytest.raises(p2popt.InvalidArgument, match="returned 1 peer records: expected 2"):
         p2popt.Swarm.gathered(lambda card: [card], 0, 2)
-    with pytest.raises(p2popt.ProtocolError, match="card of rank 1 of 2"):
+    with pytest.raises(p2popt.ProtocolError, match="peer record of rank 1 of 2"):
         p2popt.Swarm.gathered(lambda card: [card, card], 0, 2)
 
 
@@ -88,13 +88,13 @@ def test_with_a_secret_a_stranger_cannot_replace_a_card(monkeypatch):
     true = card_of_rank_1()
     assert len(p2popt.Swarm.gathered(lambda card: [card, true], 0, 2)) == 2
     for other in without, guessed, true.replace(b"127.0.0.1", b"127.0.0.2"):
-        with pytest.raises(p2popt.Refused, match="the card of rank 1 is not authentic"):
+        with pytest.raises(p2popt.Refused, match="the peer record of rank 1 is not authentic"):
             p2popt.Swarm.gathered(lambda card: [card, other], 0, 2)
 
 
 def test_without_a_launcher_there_is_no_swarm(monkeypatch):
     assert p2popt.launcher() is None
-    with pytest.raises(p2popt.InvalidArgument, match="no launcher has started this process"):
+    with pytest.raises(p2popt.InvalidArgument, match="this process was not started by a launcher"):
         p2popt.Swarm.launched()
     monkeypatch.setenv("RANK", "1")
     monkeypatch.setenv("WORLD_SIZE", "2")

@@ -62,7 +62,7 @@ setup(void)
 {
     memset(sent, 0, sizeof sent);
     setenv("P2POPT_SECRET", "0123456789abcdef", 1);
-    ck_fails(start(1), P2P_EPROTO, "the card of rank 0 of 2");
+    ck_fails(start(1), P2P_EPROTO, "the peer record of rank 0 of 2");
     ck_ok(start(0));
 }
 
@@ -88,7 +88,7 @@ END_TEST
 START_TEST(changed_settings_are_refused)
 {
     strstr(sent[1][0], "77")[0] = '8';
-    ck_fails(start(1), P2P_EREFUSED, "the settings of rank 0 were changed");
+    ck_fails(start(1), P2P_EREFUSED, "the settings of rank 0 were altered");
     ck_assert_int_eq(ranks[1].launch.listen_fd, 0);
 }
 END_TEST

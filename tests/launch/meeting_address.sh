@@ -116,16 +116,16 @@ refused() {
 }
 both="P2POPT_MEET=$meet P2POPT_SECRET=$secret"
 wrong_variables() {
-    refused "no launcher has started" "" &&
-        refused "no launcher has started" "SLURM_PROCID=0 SLURM_NTASKS=3" &&
-        refused "no launcher has started" "SLURM_PROCID=0 SLURM_STEP_NUM_TASKS=1" &&
-        refused "srun has started this rank without PMIx" "SLURM_PROCID=0 SLURM_STEP_NUM_TASKS=3" &&
+    refused "was not started by a launcher" "" &&
+        refused "was not started by a launcher" "SLURM_PROCID=0 SLURM_NTASKS=3" &&
+        refused "was not started by a launcher" "SLURM_PROCID=0 SLURM_STEP_NUM_TASKS=1" &&
+        refused "srun started this rank without PMIx" "SLURM_PROCID=0 SLURM_STEP_NUM_TASKS=3" &&
         refused "PMI_RANK is set, but P2POPT_MEET is not" "PMI_RANK=0 PMI_SIZE=2" &&
         refused "PMIX_RANK is set, but PMIX_NAMESPACE is not" PMIX_RANK=0 &&
         refused "RANK is set, but WORLD_SIZE is not" RANK=0 &&
         refused "WORLD_SIZE is set, but RANK is not" WORLD_SIZE=2 &&
         refused "RANK is set, but MASTER_PORT is not" "RANK=0 WORLD_SIZE=2 MASTER_ADDR=a" &&
-        refused "only Python can use the store" "RANK=0 WORLD_SIZE=2 MASTER_ADDR=a MASTER_PORT=1 PMIX_RANK=0" &&
+        refused "only Python can use torchrun's store" "RANK=0 WORLD_SIZE=2 MASTER_ADDR=a MASTER_PORT=1 PMIX_RANK=0" &&
         refused "P2POPT_MEET is set, but P2POPT_SECRET is not" "P2POPT_MEET=$meet P2POPT_RANK=0 P2POPT_NODES=2" &&
         refused "P2POPT_SECRET is set, but P2POPT_MEET is not" "P2POPT_SECRET=$secret" &&
         refused "P2POPT_SECRET has 4 characters" "$both P2POPT_SECRET=word" &&
@@ -142,7 +142,7 @@ check "incomplete variables and wrong options give one line" wrong_variables
 
 no_network() {
     ! P2POPT_MEET=192.0.2.1:9 P2POPT_SECRET=$secret P2POPT_RANK=1 P2POPT_NODES=2 unshare -n p2popt node \
-        --problem quadratic --connect-timeout 1 2>err && said err "this machine has no address in a network"
+        --problem quadratic --connect-timeout 1 2>err && said err "this machine has no network address"
 }
 unshare -n true 2>/dev/null && check "a rank without a network does not announce loopback" no_network
 

@@ -28,7 +28,7 @@ check "five ranks share the rows of one table" common_table
 
 missing_rank() {
     ! ranks 1 p2popt node --data sample:heart --connect-timeout 1s : -n 1 sleep 170 &&
-        said log "not all of the 2 ranks have started within 1 s"
+        said log "not all of the 2 ranks started within 1 s"
 }
 check "a rank that does not take part ends the job" missing_rank
 

@@ -180,32 +180,36 @@ def test_a_study_holds_no_rows_out():
 
 def test_rows_are_not_held_out_without_the_consent():
     make_sites()
-    refuses("no study and has no masks.*--yes does not", [*SHORT, "--shard", "own:validation=20%"], others=CONSENT)
+    refuses("secure aggregation is off.*--yes does not", [*SHORT, "--shard", "own:validation=20%"], others=CONSENT)
 
 
 def test_a_few_rows_are_not_held_out_even_with_the_consent():
     make_sites()
     holding_out = [*SHORT, "--shard", "own:validation=20%"]
     Path("b/t.csv").write_text("".join(Path("b/t.csv").read_text().splitlines(True)[:41]))
-    refuses("a part of the table is below", holding_out, CONSENT, others=CONSENT)
+    refuses("a part of the data set is below", holding_out, CONSENT, others=CONSENT)
 
 
 def test_one_missing_number_is_not_imputed_without_the_consent():
     make_sites(lambda table: table["pressure"].put(17, 203))
     imputing = ["csv:missing=mean,na=203:t.csv", "--label", "ill"]
-    refuses("no study and has no masks.*--yes does not", imputing, others=CONSENT)
+    refuses("secure aggregation is off.*--yes does not", imputing, others=CONSENT)
     assert runs(SHORT, table="csv:na=203:t.csv")["left_out"] == 1
 
 
 def test_a_model_to_start_from_needs_the_consent():
     make_sites()
     subprocess.run([TOOL, "solve", *SHORT, "--output", "old"], cwd="a", check=True, capture_output=True)
-    refuses("no study and has no masks.*--yes does not", [*SHORT, "--start", "old/model.json"], others=CONSENT)
+    refuses("secure aggregation is off.*--yes does not", [*SHORT, "--start", "old/model.json"], others=CONSENT)
 
 
 def test_exact_sums_need_the_consent():
     make_sites()
-    refuses("asks for exact sums, so .* may compute its rows.*--yes does not", study("sums: exact"), others=CONSENT)
+    refuses(
+        "asks for exact sums, so .* may be able to reconstruct its records.*--yes does not",
+        study("sums: exact"),
+        others=CONSENT,
+    )
 
 
 # ---- the rows of a site
@@ -268,7 +272,7 @@ def test_accepted_findings_are_no_consent_to_exact_sums_or_to_a_run_without_mask
     make_sites()
     refuses("asks for exact sums.*--allow-unmasked agrees", study("sums: exact"), ACCEPT, others=CONSENT)
     imputing = ["csv:missing=mean:t.csv", "--label", "ill"]
-    refuses("no study and has no masks.*--allow-unmasked agrees", imputing, ACCEPT, others=CONSENT)
+    refuses("secure aggregation is off.*--allow-unmasked agrees", imputing, ACCEPT, others=CONSENT)
 
 
 def test_a_rare_value_is_a_level_also_in_a_column_of_numbers():
@@ -326,7 +330,7 @@ def test_the_consent_says_when_the_sums_of_one_site_can_be_read():
     make_sites()
     for model, by, count in ("logistic(ill) ~ age", "all", 0), ("logistic(ill) ~ age + site", "site", 1):
         runs(plan({"age": {}}, model, table1=by))
-        readable = Path("b/log").read_text().split("These numbers leave with masks")[0]
+        readable = Path("b/log").read_text().split("Secure aggregation masks these numbers")[0]
         assert readable.count("Table 1 of this site alone") == readable.count("alone in the model main") == count
 
 
@@ -388,7 +392,7 @@ def test_a_changed_table_needs_the_consent_once():
     runs(SHORT)
     header, _, *rows = Path("b/t.csv").read_text().splitlines(True)
     Path("b/shorter.csv").write_text(header + "".join(rows))
-    refuses("the table has changed since an earlier study.*--yes does not", SHORT, table="shorter.csv")
+    refuses("the data set has changed since an earlier study.*--yes does not", SHORT, table="shorter.csv")
     runs(SHORT, CONSENT, table="shorter.csv")
     runs(SHORT, table="shorter.csv")
 

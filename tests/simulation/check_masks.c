@@ -427,7 +427,7 @@ START_TEST(a_site_with_another_table_cannot_return)
     r->edit = edit_one_label;
     do_run(r);
     check_error(edited_site,
-                _i == 2 ? "the table has changed since this study began" : "has changed during the study");
+                _i == 2 ? "the data set has changed since this study began" : "has changed during the study");
     check_error(0, _i == 2 ? "node 2 is missing" : "node 1 is missing");
     check_has_no_new_sum(r, calm);
     ck_assert_int_eq(study_cluster_start(&sites, edited_site), P2P_EREFUSED);
@@ -467,7 +467,7 @@ START_TEST(a_slow_site_is_awaited)
     r->slow_site = (size_t)_i;
     r->slow_until = 300;
     check_reached(do_run(r));
-    ck_assert(sites.of[2].results_at >= 300 && strstr(sites.of[2].log, "begins again") == NULL);
+    ck_assert(sites.of[2].results_at >= 300 && strstr(sites.of[2].log, "study restarts") == NULL);
     free_run(r);
 }
 END_TEST
@@ -526,7 +526,7 @@ START_TEST(sites_with_different_sums_give_up)
     do_run(r);
     for (size_t rank = 0; rank < SITES; rank++) {
         ck_assert_int_eq(sites.of[rank].error.status, P2P_ETIMEDOUT);
-        check_error(rank, "the study has failed in 100 attempts: the sites do not get the same sums");
+        check_error(rank, "the study failed after 100 attempts: the sites obtained different sums");
     }
     free_run(r);
 }

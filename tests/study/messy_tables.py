@@ -228,7 +228,7 @@ def test_small_levels_get_no_false_p_values():
         tables = tables_without_effect(shape, "")
         for term in "nation=one", "nation=three":
             assert 0.005 < false_share(tables, term) < 0.1, (shape, term, false_share(tables, term))
-        assert all(says(table, "have the quasi-Poisson error", '"nation=one"') for table in tables)
+        assert all(says(table, "use the quasi-Poisson standard error", '"nation=one"') for table in tables)
 
 
 def test_given_robust_errors_stay_and_name_a_small_level():

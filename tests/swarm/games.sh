@@ -30,7 +30,7 @@ check "own payoffs are averaged" matrix
 
 shapes() {
     echo 7,7 >>1/game.csv
-    play matrix-game && is "$ends" 22 statuses && said 0.err "expected matrices of one shape"
+    play matrix-game && is "$ends" 22 statuses && said 0.err "expected matrices of the same shape"
 }
 check "own payoffs need one shape" shapes
 

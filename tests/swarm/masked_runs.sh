@@ -36,7 +36,7 @@ records() { cat state/p2popt/records/*/record; }
 interrupt() { describe "$@" && start 0 && start 1 && start 2 --kill-after 7 && ends "$pid2" 60; }
 
 calm() {
-    describe && start 0 && start 1 && start 2 && all_end_with 0 && said 2.err "after masked sums over all 3 sites" &&
+    describe && start 0 && start 1 && start 2 && all_end_with 0 && said 2.err "using secure aggregation over all 3 sites" &&
         cp 1/out/study.json calm.json && records >calm.records && is "$(ls state/p2popt/pins)" "" pins &&
         said 1/out/sent.jsonl '"masked":true' '"first","to":0,"message":"data","from_rows":true' '"total","to":2,"message":"data"'
 }
@@ -47,7 +47,7 @@ ask() {
         "$(grep -o "ipc://[^\" ]*" swarm.yaml | sed -n "$(($1 + 1))p")" >"status-$1.json"
 }
 returns() {
-    interrupt && wait_for 60 said 0.err "the study begins again" "2 of 3 nodes are reachable" && ask 1 &&
+    interrupt && wait_for 60 said 0.err "the study restarts" "2 of 3 nodes are reachable" && ask 1 &&
         said status-1.json '"value": null' '"accuracy": null' && start 2 && have_calm_results && records | cmp - calm.records
 }
 check "the sites wait for a killed one, show no values, and get the same results without a new sum" returns
@@ -55,13 +55,13 @@ check "their log promises no fit without that site, and names no internal method
 
 other_table() {
     interrupt && cp 2/mine.csv whole.csv && sed -i 2d 2/mine.csv && start 2 --allow-unmasked && ends "$pid2" 60 &&
-        mv whole.csv 2/mine.csv && is "$status" 1 status && said 2.err "the table has changed since this study began" &&
+        mv whole.csv 2/mine.csv && is "$status" 1 status && said 2.err "the data set has changed since this study began" &&
         wait_for 60 said 0.err "its data set has changed" && start 2 && have_calm_results && records | cmp - calm.records
 }
 check "a site cannot return with another table" other_table
 
 suspended() {
-    interrupt && wait_for 60 said 1.err "the study begins again" && kill "$pid1" && ends "$pid1" 60 && is "$status" 1 status &&
+    interrupt && wait_for 60 said 1.err "the study restarts" && kill "$pid1" && ends "$pid1" 60 && is "$status" 1 status &&
         said 1.err "stopped before the study was complete" && start 1 && start 2 && have_calm_results
 }
 check "a site that is stopped says that it has no results, and may return" suspended
@@ -72,7 +72,7 @@ stays_away() {
         ends "$pid" 60
         is "$status" 1 status || return 1
     done
-    cat 0.err 1.err >both.err && said both.err "the study has waited for 8 s" "node 2 is missing" && [ ! -e 0/out/study.json ]
+    cat 0.err 1.err >both.err && said both.err "the study timed out after 8 s" "node 2 is missing" && [ ! -e 0/out/study.json ]
 }
 check "without it, they end without results" stays_away
 

@@ -55,7 +55,7 @@ raw_tables() {
     for i in 0 1 2; do cat "$SRCDIR/tests/swarm/sites/$i.csv" >$i/mine.csv; done
     data=csv:label=ill,missing=mean,scale=standard:mine.csv
     swarm own --topology "$1" --problem logistic:lambda=0.01 --rounds 2000 &&
-        agrees "$SRCDIR/tests/swarm/sites/coefficients" && said 1.err "6 features, 60 rows in all" \
+        agrees "$SRCDIR/tests/swarm/sites/coefficients" && said 1.err "6 features, 60 rows in total" \
         '2 classes in column "ill" (first), 5 features from 3 columns, 20 rows, header, semicolon, decimal comma'
 }
 check "raw tables give the coefficients of scikit-learn on a path" raw_tables path
@@ -124,7 +124,7 @@ false_row() {
         is "$status" 0 status || return 1
     done
     said init.err "0.167 0.167 0.167 0.167 0.333" && said 4.err "trains on 100 rows, but its weight is based on the 200" &&
-        said 0.err 'column "a": node 4 has numbers of another size' &&
+        said 0.err 'column "a": node 4 has values of a different magnitude' &&
         "$P2POPT" predict --model 0/five/model.json 1/t.csv 2>&1 >/dev/null | tee accuracy &&
         grep -E 'accuracy (0[.]9|1)' accuracy
 }

@@ -55,7 +55,7 @@ any_founder() {
         is "$(grep '^data' s/swarm.yaml | sed s/b.csv/a.csv/)" "$(grep '^data' first.yaml)" "the key data" &&
         table 3 'if (j == 7) bmi = "k.A."' >german.csv &&
         found a.csv && node north a.csv && node west b.csv && node east german.csv && all_succeed && estimate bmi 330 &&
-        said west.err '"unknown" stands among numbers' && cmp north/result-north/model.json west/result-west/model.json
+        said west.err '"unknown" appears among numbers' && cmp north/result-north/model.json west/result-west/model.json
 }
 check "a site recognises its words for missing values, whoever has run init" any_founder
 check "the names of a graph file are those of the sites" said init.out node-west.cert_secret "# east, "
@@ -162,7 +162,7 @@ check "nor of a long tail" silent 'bmi = int(10000 / (int(j / 3) + 1))'
 check "nor of -1 among small integers" silent 'bmi = j % 5 - 1'
 in_run() {
     table 2 'if (j % 50 == 0) bmi = -99' >t.csv && node north a.csv && node west t.csv && node east c.csv && all_succeed &&
-        said west.err 'warning: column "bmi": 4 cells have -99' && ! grep -e 'have -99' north.err east.err west/result-west/*.json*
+        said west.err 'warning: column "bmi": 4 cells contain -99' && ! grep -e 'contain -99' north.err east.err west/result-west/*.json*
 }
 check "the warning stays at its site" in_run
 

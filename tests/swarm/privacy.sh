@@ -102,7 +102,7 @@ no_key() {
 check "a description has no key for the limits" no_key
 common_file() {
     tables && describe 3 --shard contiguous --connect-timeout 5 && alone --limits rows=11
-    is $? 2 status && said 1.err "does nothing with shard=contiguous"
+    is $? 2 status && said 1.err "has no effect with shard=contiguous"
 }
 check "a site with limits refuses a description that calls its table a common file" common_file
 one_owner() { table 0 5 && "$P2POPT" run 0/mine.csv --label glucose --problem ridge --nodes 2 --output mine; }
@@ -115,7 +115,7 @@ needs_consent() { # TEXT
     is $? 2 status && said 1.err "$1" "--allow-unmasked" && alone --dry-run && said 1.out "$1" "requires --allow-unmasked"
 }
 unmasked() { # NODES [OPTION]...
-    tables && describe "$@" && needs_consent "the neighbours will see" && [ ! -e 1/out/sent.jsonl ]
+    tables && describe "$@" && needs_consent "neighbours receive this site's" && [ ! -e 1/out/sent.jsonl ]
 }
 check "a run that is no study needs the consent" unmasked 3
 check "a robust aggregator needs it" unmasked 3 --method dgd --aggregator trimmed-mean:f=1 --topology complete
@@ -124,7 +124,7 @@ check "compression needs it" unmasked 3 --compressor qinf:bits=4
 sketched() { unmasked 3 --method tree-lbfgs && needs_consent "sketches of the Hessian"; }
 check "the consent names the sketches of tree-lbfgs" sketched
 check "two sites need it" unmasked 2
-agreed() { trains && said 1.err "as the operator has agreed" && said 1/out/sent.jsonl '"masked":false'; }
+agreed() { trains && said 1.err "accepted by the operator" && said 1/out/sent.jsonl '"masked":false'; }
 check "one option is enough for two sites" agreed
 given_sites() { tables && refuses "its limits" "2 sites: expected at least 3" --limits sites=3; }
 check "the consent does not lower a limit that the operator has given" given_sites
@@ -133,13 +133,13 @@ check "the consent does not lower a limit that the operator has given" given_sit
 
 dry_run() {
     tables && describe 3 && alone --dry-run && [ ! -e 1/out ] &&
-        said 1.out "node 0" "node 2" "rows: 40" 'levels "female", "male"' 'levels "no", "yes"' "warnings" "has no masks" \
+        said 1.out "node 0" "node 2" "rows: 40" 'levels "female", "male"' 'levels "no", "yes"' "warnings" "Secure aggregation is off" \
             "rows=11,sites=1,level-rows=3,sums=200"
 }
 check "the dry run lists the receivers, the readable facts and the limits" dry_run
 dry_run_unmasked() {
     tables 'glucose = j' && describe 2 --data csv:label=ill,scale=range:mine.csv && alone --dry-run &&
-        said 1.out "40 values, mean 19.5" "minimum 0, maximum 39" '20 x "female"' "may compute rows"
+        said 1.out "40 values, mean 19.5" "minimum 0, maximum 39" '20 x "female"' "may be able to reconstruct individual records"
 }
 check "it prints the sums themselves" dry_run_unmasked
 record() {

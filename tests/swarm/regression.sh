@@ -72,7 +72,7 @@ two_sites() {
 check "two sites get the table" two_sites
 unfinished() {
     describe 3 --problem logistic --method proximal-newton --topology complete --rounds 2 --tolerance auto && start &&
-        said 0.out "no standard errors: the run has not ended by convergence"
+        said 0.out "no standard errors: the run did not converge"
 }
 check "a node says that it had too few rounds" unfinished
 penalty() {
@@ -116,7 +116,7 @@ robust() { here run --transport sim --max-byzantine 1 --rounds 50 && said out "e
 check "a robust fit says that it is no maximum-likelihood fit" robust
 lacks_a_site() {
     describe 3 --problem logistic --method proximal-newton --topology star --tolerance auto && doomed=2 &&
-        start && doomed= && said 0.out "caveat: the fit lacks the rows of 1 of the 3 sites"
+        start && doomed= && said 0.out "caveat: the fit excludes the rows of 1 of the 3 sites"
 }
 check "a table without a site says so" lacks_a_site
 # The expected numbers are from glm(ill ~ 0 + age + marker + sex) of R.
@@ -161,7 +161,7 @@ check "the short form imputes nothing" complete_rows
 # other_codes STATEMENTS: they change the marker of site 2.
 other_codes() {
     tables "$1" && describe 3 --problem logistic && start --allow-unmasked &&
-        said 0.out 'caveat: column "marker": node 2 has other levels or codes' &&
+        said 0.out 'caveat: column "marker": node 2 has different levels or codes' &&
         json warnings <0/out/model.json | grep marker
 }
 check "the sites find the codes 1 and 2" other_codes 'if (site == 2) marker = 2 - marker'
@@ -172,7 +172,7 @@ one_file() {
         "$P2POPT" $2 centres.csv --label ill --shard column:centre --output here --force >out 2>err
 }
 codes_in_one_file() {
-    one_file 'if (site == 2) marker = 2 - marker' "$1" && said out 'caveat: column "marker": node 2 has other levels or codes' &&
+    one_file 'if (site == 2) marker = 2 - marker' "$1" && said out 'caveat: column "marker": node 2 has different levels or codes' &&
         one_file '' "$1" && ! grep caveat out
 }
 check "and so does a run on the sites of one file" codes_in_one_file "run --transport sim"

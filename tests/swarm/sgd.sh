@@ -63,7 +63,7 @@ for problem in logistic softmax ridge poisson; do
 done
 check "also with cold" ignores_units logistic:lambda=1e-3 --method cold
 
-has_notice() { run --data customers.csv --problem mlp:hidden=2 --rounds 2; said run.log "a network learns best"; }
+has_notice() { run --data customers.csv --problem mlp:hidden=2 --rounds 2; said run.log "a neural network learns best"; }
 check "a network on raw columns gets a notice" has_notice
 
 # The noise of the labels gives a loss of 1.7e7, and the best linear model has 5e7.
@@ -99,7 +99,7 @@ check "an automatic step size must lower the loss" fails_to_learn
 links_choose() {
     set -- --data sample:digits --problem mlp --rounds 20
     run "$@" --links 100Gbit,1us && said run.json local=4 && run "$@" --links 1Mbit,50ms && said run.json local=16 &&
-        said run.json "cost accuracy if the sites differ"
+        said run.json "cost accuracy on non-IID data"
 }
 check "slow links get more local steps, and learn their price" links_choose
 few_nodes() { run --data sample:heart --batch 8 --nodes 4 --rounds 20 && said run.json "16 local steps save"; }

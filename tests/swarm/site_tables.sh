@@ -58,8 +58,8 @@ warns() { # AWK WARNING
         "$P2POPT" predict --model 0/out/model.json 0/mine.csv >/dev/null 2>err && said err "see warnings"
 }
 check "all sites and the model name a column with other spellings" \
-    warns 'sex = j % 2 ? "F" : "M"' 'column "sex": node 1 has other levels or codes'
-check "and one with other units" warns 'glucose *= 18' 'column "glucose": node 1 has numbers of another size'
+    warns 'sex = j % 2 ? "F" : "M"' 'column "sex": node 1 has different levels or codes'
+check "and one with other units" warns 'glucose *= 18' 'column "glucose": node 1 has values of a different magnitude'
 check "and one that a site has not measured" warns 'glucose = ""' 'column "glucose": node 1 has few or no values'
 
 labels() { # AWK WARNING
@@ -68,7 +68,7 @@ labels() { # AWK WARNING
 }
 check "all sites are warned if the labels of one site give too many classes" \
     labels 'sub(/y/, "Y", ill)' "has a level that differs"
-check "also if only that site can notice it" labels 'sub(/yes/, "ja", ill)' "has other levels"
+check "also if only that site can notice it" labels 'sub(/yes/, "ja", ill)' "has different levels"
 
 empty() { # MISSING AWK COLUMN
     tables "$2" && missing=$1 && withdraws "lacks a column, or has invalid values in it: $3"
@@ -107,7 +107,7 @@ robust() { # AWK WARNING
     done
 }
 check "the sites of a robust swarm are compared too" robust 'glucose *= 2.54; sex = j % 2 ? "F" : "M"' \
-    'column "glucose": node 1 has numbers of another size' 'column "sex": node 1 has other levels'
+    'column "glucose": node 1 has values of a different magnitude' 'column "sex": node 1 has different levels'
 
 names() {
     tables && columns=$1 && swarm logistic

@@ -95,8 +95,8 @@ check "a model without estimates gives its reason, and the others keep their res
 
 warning() {
     sed '5s/^[0-9]*/9999/' 0/mine.csv >outlier.csv && study "m: linear(days) ~ age" && sed -i 's/18, 110/0, .inf/' study.yaml &&
-        p2popt run --study study.yaml 1/mine.csv outlier.csv >out 2>err && said err 'outlier.csv: finding: row 4 stands out with "age"' &&
-        ! grep "mine.csv: finding" err && [ ! -e records ]
+        p2popt run --study study.yaml 1/mine.csv outlier.csv >out 2>err && said err 'outlier.csv: disclosure risk: row 4 stands out with "age"' &&
+        ! grep "mine.csv: disclosure risk" err && [ ! -e records ]
 }
 check "a rehearsal prints the findings, goes on, and writes no record" warning
 
@@ -114,7 +114,7 @@ mistakes() {
         study "../m: linear(days) ~ age" && refused "expected a name of up to" &&
         study "m: linear(days) ~ log(visits)" && refused "visits is 0: expected a number above 0" &&
         study "m: linear(days) ~ age # $(printf '\033')[2K" && refused "study.yaml:11: expected printable" &&
-        study "m: linear(days) ~ age" && refused "the option scale does nothing in a study" csv:scale=standard:0/mine.csv &&
+        study "m: linear(days) ~ age" && refused "the option scale has no effect in a study" csv:scale=standard:0/mine.csv &&
         sed '5s/alive\|dead/LIVING/' 0/mine.csv >other.csv && refused 'row 4: status has the undeclared code "LIVING"' other.csv &&
         sed '5s/^[0-9]*/999/' 0/mine.csv >other.csv && refused "row 4: age is 999: expected the declared range" other.csv &&
         ! p2popt run --study study.yaml 0/mine.csv --nodes 3 2>err && said err "--nodes does nothing with --study" &&
@@ -153,7 +153,7 @@ check "the short form is a study, with a level that only a guest has" short_form
 refusal() {
     scene "$1" && awk -F, -v OFS=, "NR > 1 { $2 } 1" ../2/mine.csv >2/mine.csv &&
         invite --label status --problem logistic:positive=dead && join 1 && logs 0 "has agreed" && join 2 "$4" && exits 2 2 &&
-        exits 0 1 && exits 1 1 && said 2.log "$3" && said 0.log "the table of node 2 (site2) does not allow this study" &&
+        exits 0 1 && exits 1 1 && said 2.log "$3" && said 0.log "the data set of node 2 (site2) does not allow this study" &&
         ! grep -F "$3" 0.log 1.log
 }
 check "the invitation ends if a guest writes 1 and 2 for 0 and 1" refusal codes '$3++' "treated is 2"

@@ -75,9 +75,9 @@ mistakes() {
     p2popt invite --nodes 3 0/mine.csv --label outcome --dry-run >tickets 2>err && said err "ward: {codes: any}" &&
         [ ! -s tickets ] && [ ! -e mine-model ] || return 1
     invite --nodes 3 $here && line=$(ticket 1) &&
-        refused 2 "this is no ticket" 1/mine.csv && refused 2 "incomplete or altered" "${line%?}" 1/mine.csv &&
+        refused 2 "this is not a ticket" 1/mine.csv && refused 2 "incomplete or altered" "${line%?}" 1/mine.csv &&
         refused 2 "incomplete or altered" "$(echo "$line" | sed 's/./&a/30; s/.$//')" 1/mine.csv &&
-        refused 2 "for a site with a table" "$line" && refused 1 "absent.csv: cannot be read" "$line" absent.csv &&
+        refused 2 "for a site with a data set" "$line" && refused 1 "absent.csv: cannot be read" "$line" absent.csv &&
         refused 2 "--web has no effect without a data file" "$line" --web &&
         ! p2popt join "$line" 1/mine.csv --yes --output 0/mine-model 2>err && said err "another site is using" &&
         refused 2 "--log-level" "$line" 1/mine.csv --log-level loud &&
@@ -113,7 +113,7 @@ while True:
     if held[-1].fileno() % 2:
         held[-1].send(b"GET / HTTP/1.0\r\n\r\n")
     time.sleep(0.02)' $loopback "$(port_of "$(ticket 1)")"
-    logs 0 "strangers flood" && join 2 3 && join 1 5 && has_pooled_fit && is "$(grep -c flood 0.log)" 1 warnings
+    logs 0 "unknown clients are flooding" && join 2 3 && join 1 5 && has_pooled_fit && is "$(grep -c flood 0.log)" 1 warnings
 }
 check "the invitation goes on during a flood, and gives the pooled fit" flood
 kill $pidflood 2>/dev/null
@@ -136,7 +136,7 @@ restart() {
         invite --nodes 3 $here --topology net.edges --method cold --problem logistic:lambda=0.1 --rounds 4000000000 \
             --report-every 50 --round-timeout 60 --allow-unmasked --allow-missing --control control &&
         join 1 1 --name bonn --allow-unmasked --allow-missing && join 2 2 --name hof --allow-unmasked --allow-missing $here &&
-        together && said 1/mine-model/swarm.yaml edges:0-1/0-2 && refused 1 "runs already" "$(ticket 1)" 1/mine.csv || return 1
+        together && said 1/mine-model/swarm.yaml edges:0-1/0-2 && refused 1 "is already running" "$(ticket 1)" 1/mine.csv || return 1
     kill -9 $pid2 && ends $pid2 60 && start 2 2 sh -c "exec $(sed -n 's/.*to restart this site: //p' 2.log)" && together &&
         p2popt stop 0/control && exits 0 0 && exits 1 0 && exits 2 0
 }
@@ -221,7 +221,7 @@ one_network() {
         via="ip netns exec $space-0" && invite --nodes 3 && via="ip netns exec $space-1" && join 1 1 &&
         via="ip netns exec $space-2" && join 2 2 && has_pooled_fit &&
         said 2.log "guessing that the others reach this site at tcp://10.9.2.2:5600" "at tcp://10.9.0.2:5600" &&
-        ! unshare -n p2popt invite --nodes 2 --yes 2>err && said err "this machine has no address in a network"
+        ! unshare -n p2popt invite --nodes 2 --yes 2>err && said err "this machine has no network address"
 }
 check_as_root "in one network, the sites find their addresses" one_network
 plan

@@ -218,8 +218,7 @@ finish(decision *self, const char *topology)
     if (self->method->reason != NULL)
         EXPLAIN(self, ", because %s", self->method->reason);
     if (has_more_local_steps(self) && !is_given(self, "method"))
-        EXPLAIN(self, "; %u local steps save time and bytes, but cost accuracy if the sites differ",
-                self->local_steps);
+        EXPLAIN(self, "; %u local steps save time and bytes, but cost accuracy on non-IID data", self->local_steps);
     return self->status;
 }
 

@@ -48,15 +48,14 @@ read_record(const rank_record *r, size_t rank, size_t nodes, const char *secret,
 
     write_place(&expected, rank, nodes);
     if (memcmp(expected.place, r->place, sizeof r->place) != 0)
-        return p2p_fail(P2P_EPROTO,
-                        "the all-gather has not returned the card of rank %zu of %zu: expected the cards "
-                        "in the order of the ranks",
-                        rank, nodes);
+        return p2p_fail(
+            P2P_EPROTO,
+            "the all-gather did not return the peer record of rank %zu of %zu: expected the records in rank order",
+            rank, nodes);
     write_mac(&expected, secret);
     if (sodium_memcmp(expected.mac, r->mac, sizeof r->mac) != 0)
         return p2p_fail(P2P_EREFUSED,
-                        "the card of rank %zu is not authentic: expected the same P2POPT_SECRET at all "
-                        "ranks",
+                        "the peer record of rank %zu is not authentic: expected the same P2POPT_SECRET at all ranks",
                         rank);
     if (p2pi_card_parse(card, r->card, strnlen(r->card, sizeof r->card)) != P2P_OK)
         return p2pi_fail_context(P2P_EPROTO, "rank %zu", rank);
@@ -81,7 +80,7 @@ broadcast_note(const p2pi_launch_group *group, const rank_record *first, char no
     st = P2PI_CALLBACK(group->gather(group->user, note, length, all));
     crypto_generichash(hash, sizeof hash, all, length, NULL, 0);
     if (st == P2P_OK && memcmp(hash, first->note_hash, sizeof hash) != 0)
-        st = p2p_fail(P2P_EREFUSED, "the settings of rank 0 were changed on their way");
+        st = p2p_fail(P2P_EREFUSED, "the settings of rank 0 were altered in transit");
     if (st == P2P_OK)
         memcpy(note, all, length);
     free(all);
@@ -107,10 +106,10 @@ p2pi_gather_cards(const p2pi_launch_group *group, const p2p_card *own, char note
     for (size_t rank = 0; st == P2P_OK && rank < group->nodes; rank++)
         st = read_record(&all[rank], rank, group->nodes, secret, &cards[rank]);
     if (st == P2P_OK && memcmp(&all[group->rank], &mine, sizeof mine) != 0)
-        st = p2p_fail(P2P_EPROTO,
-                      "the all-gather has returned another card for this rank: expected one process for "
-                      "rank %zu",
-                      group->rank);
+        st = p2p_fail(
+            P2P_EPROTO,
+            "the all-gather returned a different peer record for this rank: expected one process for rank %zu",
+            group->rank);
     if (st == P2P_OK)
         st = broadcast_note(group, &all[0], note);
     free(all);

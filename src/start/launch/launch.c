@@ -34,7 +34,7 @@ check_empty(const p2p_swarm *swarm)
 {
     if (swarm->count == 0 && swarm->layout == NULL)
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "the description has nodes or is in use: expected one without nodes");
+    return p2p_fail(P2P_EINVAL, "the configuration has nodes or is in use: expected one without nodes");
 }
 
 static p2p_status
@@ -59,9 +59,9 @@ make_card(start *self)
     P2P_TRY(p2p_identity_new(&launch->identity));
     if (self->meeting.endpoint[0] != '\0' && launch->interface == NULL && p2pi_endpoint_is_local(endpoint) &&
         !p2pi_endpoint_is_local(self->meeting.endpoint))
-        return p2p_fail(P2P_EIO,
-                        "this machine has no address in a network: connect it, or give the interface lo if all "
-                        "ranks run here");
+        return p2p_fail(
+            P2P_EIO,
+            "this machine has no network address: connect it, or give the interface lo if all ranks run here");
     gethostname(host, sizeof host - 1);
     host[strcspn(host, ".")] = '\0';
     snprintf(name, sizeof name, "%.50s/%u", host, (unsigned)self->group.rank);
@@ -187,13 +187,13 @@ p2p_swarm_launched(p2p_swarm *swarm, p2p_launch *launch)
     P2P_TRY(read_arguments(&self, swarm, launch));
     P2P_TRY(p2p_launcher_find(&launcher));
     if (launcher.name == NULL)
-        return p2p_fail(P2P_EINVAL, "no launcher has started this process: expected srun --mpi=pmix, mpirun, "
+        return p2p_fail(P2P_EINVAL, "this process was not started by a launcher: expected srun --mpi=pmix, mpirun, "
                                     "torchrun, or the variable P2POPT_MEET; see p2popt-launch(7)");
     if (strcmp(launcher.name, "PMIx") == 0)
         return run_with_pmix(&self, launch);
     if (strcmp(launcher.name, "P2POPT_MEET") == 0)
         return run_with_meeting(&self, &launcher, launch);
-    return p2p_fail(P2P_ENOTSUP, "RANK is set, but only Python can use the store of torchrun: expected the variables "
+    return p2p_fail(P2P_ENOTSUP, "RANK is set, but only Python can use torchrun's store: expected the variables "
                                  "P2POPT_MEET and P2POPT_SECRET");
 }
 

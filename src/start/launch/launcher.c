@@ -91,7 +91,7 @@ find_meeting(p2p_launcher *self)
     if (found == NULL && p2pi_variable("JOB_COMPLETION_INDEX") != NULL)
         return require("JOB_COMPLETION_INDEX", "P2POPT_NODES", "the number of ranks");
     if (found == NULL)
-        return require("P2POPT_MEET", "P2POPT_RANK", "a rank from 0, or a start by srun or an indexed Job");
+        return require("P2POPT_MEET", "P2POPT_RANK", "a rank from 0, or a launch by srun or an indexed Job");
     if (nodes != NULL && strcmp(nodes, p2pi_variable(found->nodes)) != 0)
         return p2p_fail(P2P_EINVAL, "P2POPT_NODES=%.20s and %s=%.20s differ: expected equal numbers, or P2POPT_RANK",
                         nodes, found->nodes, p2pi_variable(found->nodes));
@@ -112,7 +112,7 @@ static p2p_status
 find_pmix(p2p_launcher *self)
 {
     self->name = "PMIx";
-    P2P_TRY(require("PMIX_RANK", "PMIX_NAMESPACE", "a start by mpirun or srun --mpi=pmix"));
+    P2P_TRY(require("PMIX_RANK", "PMIX_NAMESPACE", "a launch by mpirun or srun --mpi=pmix"));
     return read_number("PMIX_RANK", 0, P2PI_RANKS_MAX - 1, &self->rank);
 }
 
@@ -124,14 +124,14 @@ check_leftovers(void)
     const numbering *found = find_numbering();
 
     if (p2pi_variable("WORLD_SIZE") != NULL)
-        return require("WORLD_SIZE", "RANK", "a start by torchrun");
+        return require("WORLD_SIZE", "RANK", "a launch by torchrun");
     if (p2pi_variable("PMIX_NAMESPACE") != NULL)
-        return require("PMIX_NAMESPACE", "PMIX_RANK", "a start by mpirun or srun --mpi=pmix");
+        return require("PMIX_NAMESPACE", "PMIX_RANK", "a launch by mpirun or srun --mpi=pmix");
     if (found != NULL && strcmp(p2pi_variable(found->nodes), "1") == 0) /* such as the shell of srun --pty */
         found = NULL;
     if (found != NULL && strcmp(found->rank, "SLURM_PROCID") == 0)
-        return p2p_fail(P2P_EINVAL, "srun has started this rank without PMIx: expected srun --mpi=pmix, or the "
-                                    "variables P2POPT_MEET and P2POPT_SECRET");
+        return p2p_fail(P2P_EINVAL, "srun started this rank without PMIx: expected srun --mpi=pmix, or the variables "
+                                    "P2POPT_MEET and P2POPT_SECRET");
     if (found != NULL)
         return require(found->rank, "P2POPT_MEET", meeting);
     if (p2pi_variable("P2POPT_NODES") != NULL)

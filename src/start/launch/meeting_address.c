@@ -93,7 +93,7 @@ p2pi_meeting_address_cards(const p2pi_meeting_address *self, const p2p_card *own
     if (st == P2P_OK)
         st = p2pi_meet_with_secret(&meeting, cards);
     if (st == P2P_OK && received != NULL && snprintf(note, P2PI_NOTE_SIZE, "%s", received) >= P2PI_NOTE_SIZE)
-        st = p2p_fail(P2P_EPROTO, "rank 0 has sent %zu bytes of settings: expected fewer", strlen(received));
+        st = p2p_fail(P2P_EPROTO, "rank 0 sent %zu bytes of settings: expected fewer", strlen(received));
     free(received);
     return st;
 }

@@ -91,7 +91,7 @@ check(const char *function, int status)
 {
     if (status == 0)
         return P2P_OK;
-    return p2p_fail(P2P_EIO, "%s has failed with %s: expected a running mpirun or srun --mpi=pmix, and its libpmix",
+    return p2p_fail(P2P_EIO, "%s failed with %s: expected a running mpirun or srun --mpi=pmix, and its libpmix",
                     function, pmix.describe(status));
 }
 
@@ -146,10 +146,10 @@ fence(const p2pi_pmix *self)
     status = fences.status;
     pthread_mutex_unlock(&fences.lock);
     if (is_late)
-        return p2p_fail(P2P_ETIMEDOUT, "not all of the %zu ranks have started within %s: raise connect-timeout",
+        return p2p_fail(P2P_ETIMEDOUT, "not all of the %zu ranks started within %s: raise connect-timeout",
                         self->nodes, p2p_quantity_format(P2P_TIME, self->timeout).s);
     if (status != 0)
-        return p2p_fail(P2P_EIO, "another rank has ended before the start (PMIx: %s): see its error",
+        return p2p_fail(P2P_EIO, "another rank exited during start-up (PMIx: %s): see its error",
                         pmix.describe(status));
     return P2P_OK;
 }
@@ -164,9 +164,9 @@ get_bytes(const p2pi_pmix_process *of, const char *key, size_t length, void *out
     if (got->type == TYPE_BYTES && got->data.bytes.length == length)
         memcpy(out, got->data.bytes.at, length);
     else
-        st =
-            p2p_fail(P2P_EPROTO, "rank %u has sent an invalid card: expected the same version of p2popt at all ranks",
-                     (unsigned)of->rank);
+        st = p2p_fail(P2P_EPROTO,
+                      "rank %u sent an invalid peer record: expected the same version of p2popt at all ranks",
+                      (unsigned)of->rank);
     if (got->type == TYPE_BYTES)
         free((void *)got->data.bytes.at);
     free(got);

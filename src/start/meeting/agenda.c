@@ -126,8 +126,8 @@ avoid_edge(p2pi_agenda *self, p2pi_guest_list *list, const size_t ends[2])
     p2pi_guest_list_report_edge(list, ends[0], ends[1]);
     if (allows_star)
         p2pi_meeting_log(self->meeting, P2P_LOG_NOTICE,
-                         "the topology star needs no such edge. For it, the tickets stay valid: end this command by "
-                         "SIGTERM, and repeat it with that topology");
+                         "a star topology does not need this edge. To switch to it and keep the tickets valid, stop "
+                         "this command with SIGTERM and repeat it with that topology");
     return P2P_OK;
 }
 
@@ -216,10 +216,10 @@ p2pi_agenda_lead(void *agenda, p2pi_guest_list *list, int *is_done)
 
     for (size_t rank = 1; rank < list->nodes && self->settings->study != NULL; rank++)
         if (list->places[rank].is_approved && list->places[rank].knock.trouble == P2PI_TROUBLE_ROWS)
-            return p2p_fail(P2P_EREFUSED,
-                            "the table of %s does not allow this study: ask its operator for the reason, and invite "
-                            "again",
-                            p2pi_guest_list_label(list, rank).s);
+            return p2p_fail(
+                P2P_EREFUSED,
+                "the data set of %s does not allow this study: ask its operator for the reason, and invite again",
+                p2pi_guest_list_label(list, rank).s);
     st = follow_roster(self, list);
     if (st == P2P_OK)
         st = take_step(self, list, is_done);

@@ -21,7 +21,7 @@ check_members(const p2pi_attendance *self)
     p2p_card card;
 
     if (p->swarm == NULL)
-        return p2p_fail(P2P_EPROTO, "the proposal of the inviter has no members");
+        return p2p_fail(P2P_EPROTO, "the inviter's proposal has no members");
     p2pi_swarm_card(p->swarm, p->rank, &card);
     if ((!p->is_late || self->step == P2PI_STEP_PROMISE) && !p2pi_card_is_same_site(&card, &self->card))
         return p2p_fail(P2P_EPROTO, "the members from %s do not include this site as node %zu", self->ticket.address,
@@ -49,7 +49,7 @@ begin_step(p2pi_attendance *self, const char *offer, size_t rank, size_t nodes)
     static const char steps[] = { P2PI_STEP_SETTINGS, P2PI_STEP_EDGES, P2PI_STEP_MEMBERS, P2PI_STEP_PROMISE };
 
     if (memchr(steps, offer[0], sizeof steps) == NULL)
-        return p2p_fail(P2P_EPROTO, "the inviter has sent no proposal: expected the same version of p2popt");
+        return p2p_fail(P2P_EPROTO, "the inviter sent no proposal: expected the same version of p2popt");
     self->step = (p2pi_step)offer[0];
     p2pi_edge_test_end(&self->edges);
     if (self->step != P2PI_STEP_PROMISE)
@@ -62,7 +62,7 @@ begin_step(p2pi_attendance *self, const char *offer, size_t rank, size_t nodes)
     if (self->step != P2PI_STEP_EDGES)
         return P2P_OK;
     if (self->proposal.is_late)
-        return p2p_fail(P2P_EPROTO, "the inviter asks for a test of the edges: expected none in a swarm that runs");
+        return p2p_fail(P2P_EPROTO, "the inviter asks for a connectivity test: expected none in a running swarm");
     return p2pi_edge_test_begin(&self->edges, &self->proposal, self->ticket.address);
 }
 
@@ -120,23 +120,23 @@ conclude_visit(p2pi_attendance *self, p2p_status st, p2p_swarm **out)
 {
     P2P_TRY(st);
     if (self->last.has_cards && self->step != P2PI_STEP_PROMISE)
-        return p2p_fail(P2P_EPROTO, "the inviter starts the swarm, but this site has not agreed");
+        return p2p_fail(P2P_EPROTO, "the inviter is starting the swarm, but this site has not agreed");
     if (self->last.has_cards)
         return start(self, out);
     if (has_missed_start(self)) {
-        p2pi_meeting_log(&self->meeting, P2P_LOG_NOTICE, "the meeting has ended, and the other nodes run");
+        p2pi_meeting_log(&self->meeting, P2P_LOG_NOTICE, "the meeting has ended, and the other nodes are running");
         return start(self, out);
     }
     if (self->last.found_node && self->journal.promise != NULL) /* the next visit begins the watch */
         return P2P_OK;
     if (self->last.found_node) {
         p2pi_journal_remove(&self->journal);
-        return p2p_fail(P2P_EREFUSED, "the ticket has been used or is void: the swarm at %s runs already",
+        return p2p_fail(P2P_EREFUSED, "the ticket has been used or is void: the swarm at %s is already running",
                         self->ticket.address);
     }
     if (self->last.was_heard || !self->misses_inviter)
         p2pi_meeting_log(&self->meeting, P2P_LOG_WARNING,
-                         "the inviter at %s does not answer: waiting until it is back. If it has begun another "
+                         "the inviter at %s does not answer: waiting until it is back. If it has started a new "
                          "invitation, this site needs a new ticket",
                          self->ticket.address);
     self->misses_inviter = 1;

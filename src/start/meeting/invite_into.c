@@ -62,8 +62,7 @@ lead(void *user, p2pi_guest_list *list, int *is_done)
     late_invitation *self = user;
 
     if (self->is_signed && (self->roster != list->roster || list->places[1].is_absent))
-        return p2p_fail(P2P_EREFUSED,
-                        "%s has left the meeting after it has got its seat: if it does not start, remove it",
+        return p2p_fail(P2P_EREFUSED, "%s left the meeting after receiving its seat: if it does not start, remove it",
                         p2p_swarm_label(self->swarm, self->seat).s);
     if (list->offer == NULL || list->offered != list->roster)
         return publish(self, list, P2PI_STEP_MEMBERS);
@@ -131,7 +130,7 @@ invite(late_invitation *self)
     r->members = self->swarm;
     r->seat = self->seat;
     P2P_TRY(p2pi_reception_run(r));
-    p2pi_meeting_log(&self->meeting, P2P_LOG_NOTICE, "%s has got its card; the swarm code is %s",
+    p2pi_meeting_log(&self->meeting, P2P_LOG_NOTICE, "%s has received its peer record; the swarm code is %s",
                      p2p_swarm_label(self->swarm, self->seat).s, p2p_swarm_code(self->swarm).s);
     return P2P_OK;
 }

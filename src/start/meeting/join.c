@@ -22,9 +22,10 @@ check_ticket(const p2pi_attendance *self)
         return p2p_fail(P2P_EREFUSED, "the ticket expired %s ago, by the clock of this machine: ask for a new one",
                         p2p_quantity_format(P2P_TIME, age).s);
     if (self->ticket.needs_table && self->meeting.data == NULL)
-        return p2p_fail(P2P_EINVAL, "the ticket is for a site with a table: expected a join with the member `data`");
+        return p2p_fail(P2P_EINVAL,
+                        "the ticket is for a site with a data set: expected a join with the member `data`");
     if (!self->ticket.needs_table && self->meeting.data != NULL)
-        return p2p_fail(P2P_EINVAL, "%s: the ticket is for a swarm without tables: expected no file",
+        return p2p_fail(P2P_EINVAL, "%s: the ticket is for a swarm without data sets: expected no file",
                         self->meeting.data);
     return self->meeting.data != NULL ? p2pi_offer_check_table(self->meeting.data) : P2P_OK;
 }

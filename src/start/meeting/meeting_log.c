@@ -39,7 +39,7 @@ p2pi_meeting_remind(const p2p_meeting *meeting, double began, int *has_reminded)
 {
     if (!*has_reminded && (*has_reminded = p2pi_clock() - began > LONG_WAIT))
         p2pi_meeting_log(meeting, P2P_LOG_WARNING,
-                         "ranks are still missing after %d s: start them, or end this wait by Ctrl-C or SIGTERM",
+                         "ranks are still missing after %d s: start them, or stop waiting with Ctrl-C or SIGTERM",
                          LONG_WAIT);
 }
 

@@ -17,9 +17,9 @@ static const struct {
     [P2PI_REFUSED_UNKNOWN] = { "the ticket does not belong to this invitation", NEW_TICKET },
     [P2PI_REFUSED_USED] = { "the ticket has been used", "if that was not you, tell the inviter at once" },
     [P2PI_REFUSED_EXPIRED] = { "the ticket has expired", NEW_TICKET },
-    [P2PI_REFUSED_WITHDRAWN] = { "the place of the ticket belongs to another guest", NEW_TICKET },
+    [P2PI_REFUSED_WITHDRAWN] = { "the ticket's place belongs to another guest", NEW_TICKET },
     [P2PI_REFUSED_BY_INVITER] = { "the inviter has not approved this guest", "ask the inviter for the reason" },
-    [P2PI_REFUSED_CARD] = { "the card of the guest is invalid", "use the same version of p2popt at all sites" },
+    [P2PI_REFUSED_CARD] = { "the guest's peer record is invalid", "use the same version of p2popt at all sites" },
     [P2PI_REFUSED_DUPLICATE] = { "another site has the same endpoint or key",
                                  "name another host or port, and use the ticket again" },
     [P2PI_REFUSED_VERSION] = { "the protocols differ", "use the same version of p2popt at all sites" },
@@ -68,10 +68,10 @@ p2pi_trouble_text(p2pi_trouble trouble)
         [P2PI_TROUBLE_SILENT] = "does not answer",
         [P2PI_TROUBLE_STOPPED] = "has left",
         [P2PI_TROUBLE_DECLINED] = "has not accepted the settings or the members",
-        [P2PI_TROUBLE_UNFIT] = "has not accepted the settings, which do not fit its table or its options",
-        [P2PI_TROUBLE_ROWS] = "has not accepted the settings, which do not fit the rows of its table",
+        [P2PI_TROUBLE_UNFIT] = "has not accepted the settings, which do not fit its data set or its options",
+        [P2PI_TROUBLE_ROWS] = "has not accepted the settings, which do not fit the rows of its data set",
         [P2PI_TROUBLE_FILE] = "cannot use a file or a port, for example because its disk is full",
-        [P2PI_TROUBLE_LATE] = "has waited for too long",
+        [P2PI_TROUBLE_LATE] = "has timed out",
         [P2PI_TROUBLE_EDGE] = ("cannot reach each other: one of them must open its port, or repeat its command with "
                                "another `host`. Otherwise the inviter needs `relay`"),
     };
@@ -175,7 +175,7 @@ p2pi_reply_decode(p2pi_reply *out, const uint8_t *bytes, size_t len)
     out->number = (size_t)p2pi_read_uint(&r, 4);
     out->text = (p2pi_span){ (const char *)r.at, p2pi_reader_left(&r) };
     if (r.failed || kind > P2PI_REPLY_REFUSAL || trouble >= P2PI_TROUBLES || !is_valid(out))
-        return p2p_fail(P2P_EPROTO, "the inviter has sent an invalid reply: expected the same version of p2popt");
+        return p2p_fail(P2P_EPROTO, "the inviter sent an invalid reply: expected the same version of p2popt");
     return P2P_OK;
 }
 
@@ -212,5 +212,5 @@ p2pi_cards_parse(p2p_card *cards, size_t count, p2pi_span text)
 
     for (; i < count && (newline = memchr(at, '\n', (size_t)(end - at))) != NULL; i++, at = newline + 1)
         P2P_TRY(p2pi_card_parse(&cards[i], at, (size_t)(newline - at)));
-    return i == count && at == end ? P2P_OK : p2p_fail(P2P_EPROTO, "expected the cards of %zu nodes", count);
+    return i == count && at == end ? P2P_OK : p2p_fail(P2P_EPROTO, "expected the peer records of %zu nodes", count);
 }

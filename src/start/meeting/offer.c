@@ -118,8 +118,8 @@ inline_graph(p2p_swarm *offer, const p2p_swarm *swarm)
         st = p2p_swarm_set(offer, "topology", spec);
     else
         st = p2p_fail(P2P_ENOTSUP,
-                      "topology %s cannot travel with a ticket: expected a constant graph without weights or "
-                      "directions, with up to about 50 edges. Otherwise use p2popt init",
+                      "topology %s cannot be sent with a ticket: expected a static, unweighted, undirected graph "
+                      "with up to about 50 edges. Otherwise use p2popt init",
                       given);
     p2p_topology_destroy(&graph);
     p2p_topology_destroy(&copy);
@@ -137,13 +137,14 @@ check(const p2p_swarm *offer, p2p_status status)
     if (strcmp(p2p_swarm_get(offer, "security"), "curve") != 0)
         return p2p_fail(status, "security %s: tickets need curve", p2p_swarm_get(offer, "security"));
     if (*p2p_swarm_get(offer, "data") != '\0' && !(p2p_swarm_spec(offer, "shard")->traits & P2P_SPEC_OWN_TABLES))
-        return p2p_fail(status, "shard %s: with tickets each site has its own table: expected own", shard);
+        return p2p_fail(status, "shard %s: with tickets each site has its own data set: expected own", shard);
     if (strstr(p2p_swarm_spec(offer, "method")->s, "guide=") != NULL) /* the canonical text has no default */
-        return p2p_fail(status, "method %s names a file, which cannot travel with a ticket: expected guide=hub",
+        return p2p_fail(status, "method %s names a file, which cannot be sent with a ticket: expected guide=hub",
                         p2p_swarm_get(offer, "method"));
     if (p2p_swarm_spec(offer, "mixing")->traits & P2P_SPEC_FILE)
-        return p2p_fail(status, "mixing %s names a file, which cannot travel with a ticket: expected a rule",
-                        p2p_swarm_get(offer, "mixing"));
+        return p2p_fail(
+            status, "mixing %s names a file, which cannot be sent with a ticket: expected built-in mixing weights",
+            p2p_swarm_get(offer, "mixing"));
     return P2P_OK;
 }
 
@@ -170,25 +171,25 @@ static p2p_status
 check_received(const p2p_swarm *offer, const char *data, size_t nodes)
 {
     if (p2p_swarm_size(offer) > 0 || nodes > P2PI_OFFER_NODES_MAX)
-        return p2p_fail(P2P_EPROTO, "the settings of the inviter have nodes, or are for more than %d",
+        return p2p_fail(P2P_EPROTO, "the inviter's settings list nodes, or are for more than %d nodes",
                         P2PI_OFFER_NODES_MAX);
     for (const p2p_option *option = p2p_swarm_options(); option->key != NULL; option++)
         if (!p2pi_text_is_plain_utf8(p2p_swarm_get(offer, option->key)))
-            return p2p_fail(P2P_EPROTO, "the settings of the inviter have invisible characters in the key %s",
+            return p2p_fail(P2P_EPROTO, "the inviter's settings have invisible characters in the setting %s",
                             option->key);
     if (names_file(p2p_swarm_get(offer, "topology")))
-        return p2p_fail(P2P_EPROTO, "the settings of the inviter name a file: topology %s",
+        return p2p_fail(P2P_EPROTO, "the inviter's settings name a file: topology %s",
                         p2p_swarm_get(offer, "topology"));
     if ((*p2p_swarm_get(offer, "data") != '\0') != (data != NULL))
-        return p2p_fail(P2P_EPROTO, "the settings of the inviter need %s table, unlike its ticket",
+        return p2p_fail(P2P_EPROTO, "the inviter's settings need %s data set, unlike its ticket",
                         data != NULL ? "no" : "a");
-    return check(offer, P2P_EPROTO) == P2P_OK ? P2P_OK : p2pi_fail_context(P2P_EPROTO, "the settings of the inviter");
+    return check(offer, P2P_EPROTO) == P2P_OK ? P2P_OK : p2pi_fail_context(P2P_EPROTO, "the inviter's settings");
 }
 
 p2p_status
 p2pi_offer_open(p2p_swarm **out, const char *text, const char *data, const p2p_card *cards, size_t nodes)
 {
-    p2p_status st = p2p_swarm_from_text(out, "the settings of the inviter", text);
+    p2p_status st = p2p_swarm_from_text(out, "the inviter's settings", text);
 
     if (st == P2P_OK)
         st = check_received(*out, data, nodes);

@@ -29,7 +29,8 @@ p2pi_meeting_read(p2p_meeting *out, const p2p_meeting *given)
     P2P_TRY(p2pi_swarm_require_yaml("tickets"));
     if (out->identity == NULL)
         return p2p_fail(P2P_EINVAL, "p2p_meeting: identity is NULL: expected the key pair of this site");
-    return sodium_init() >= 0 ? p2pi_zmq_check_identity(out->identity) : p2p_fail(P2P_EIO, "libsodium cannot start");
+    return sodium_init() >= 0 ? p2pi_zmq_check_identity(out->identity)
+                              : p2p_fail(P2P_EIO, "libsodium cannot be initialised");
 }
 
 void
@@ -102,8 +103,9 @@ guess_host(char host[P2PI_ADDRESS_TEXT], const char *address)
         p2pi_address_read(&inviter, address + strlen("tcp://"), strlen(address) - strlen("tcp://"), 0);
     P2P_TRY(p2pi_own_address(host, NULL, address != NULL ? inviter.host : NULL));
     if (strncmp(host, "127.", 4) == 0)
-        return p2p_fail(P2P_EIO, "this machine has no address in a network: connect it, or give the host 127.0.0.1 "
-                                 "if all sites run here");
+        return p2p_fail(
+            P2P_EIO,
+            "this machine has no network address: connect it, or give the host 127.0.0.1 if all sites run here");
     return P2P_OK;
 }
 
@@ -120,11 +122,11 @@ find_endpoint(p2p_meeting *m, const char *address, const char *earlier, char end
         P2P_TRY(p2pi_dial_plan(&dial, &(p2pi_way){ .endpoint = address }));
     if (m->host != NULL || (address != NULL && p2pi_dial_is_needed(&dial))) {
         strcpy(endpoint, p2pi_endpoint_is_relay(address) ? address : "nat");
-        return m->listen == NULL ? P2P_OK
-                                 : p2p_fail(P2P_EINVAL,
-                                            "listen %.80s does nothing at a site with the endpoint %s: "
-                                            "expected a host too",
-                                            m->listen, endpoint);
+        return m->listen == NULL
+                   ? P2P_OK
+                   : p2p_fail(P2P_EINVAL,
+                              "listen %.80s has no effect at a site with the endpoint %s: expected a host too",
+                              m->listen, endpoint);
     }
     P2P_TRY(guess_host(host, address));
     P2P_TRY(listen_as(m, host, earlier, endpoint));
@@ -162,6 +164,6 @@ p2pi_own_card_move(p2p_card *card, p2p_meeting *m)
     close(m->listen_fd);
     m->listen_fd = fd;
     snprintf(colon, sizeof card->endpoint - (size_t)(colon - card->endpoint), ":%u", p2pi_listener_port(fd));
-    p2pi_meeting_log(m, P2P_LOG_NOTICE, "a member has that endpoint, so this site takes %s", card->endpoint);
+    p2pi_meeting_log(m, P2P_LOG_NOTICE, "a member already has that endpoint, so this site uses %s", card->endpoint);
     return true;
 }

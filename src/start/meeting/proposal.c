@@ -98,7 +98,8 @@ check_columns(const p2pi_meeting_proposal *self, unsigned long of_inviter)
 
     if (own == 0 || own == of_inviter)
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "%s has other columns than the table of the inviter: expected the same names",
+    return p2p_fail(P2P_EINVAL,
+                    "the columns of %s differ from those of the inviter's data set: expected the same names",
                     self->data);
 }
 
@@ -111,7 +112,7 @@ p2pi_proposal_take(p2pi_meeting_proposal *self, const char *text, size_t rank, s
 
     self->was_asked = 0;
     if (separator == NULL)
-        return p2p_fail(P2P_EPROTO, "the proposal of the inviter has no settings");
+        return p2p_fail(P2P_EPROTO, "the inviter's proposal has no settings");
     self->is_late = *mark == SEAT_MARK;
     if (self->is_late) {
         char *end;

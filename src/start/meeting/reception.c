@@ -222,9 +222,10 @@ watch_door(reception *self)
     self->is_flooded =
         p2pi_door_sweep(self->door, belongs_to_guest, self) > (was_flooded ? 0 : FLOOD) + self->list.nodes;
     if (self->is_flooded && !was_flooded)
-        p2pi_meeting_log(self->meeting, P2P_LOG_WARNING,
-                         "strangers flood %s: their connections are closed, and the invitation goes on",
-                         self->config->ticket.address);
+        p2pi_meeting_log(
+            self->meeting, P2P_LOG_WARNING,
+            "unknown clients are flooding %s: their connections are closed, and the invitation continues",
+            self->config->ticket.address);
     if ((self->has_trouble = p2pi_door_trouble(self->door, trouble, sizeof trouble)) && !had_trouble)
         p2pi_meeting_log(self->meeting, P2P_LOG_WARNING, "%s", trouble);
 }
@@ -406,7 +407,7 @@ p2pi_reception_check(p2p_meeting *m, size_t guests)
         return p2p_fail(P2P_EINVAL, "%zu guests: expected at least 1, and at most %d nodes in all", guests,
                         P2PI_OFFER_NODES_MAX);
     if (!(m->lifetime >= 0 && m->lifetime <= LIFETIME_MAX))
-        return p2p_fail(P2P_EINVAL, "the lifetime of a ticket is invalid: expected up to 365 days");
+        return p2p_fail(P2P_EINVAL, "the ticket lifetime is invalid: expected up to 365 days");
     if (m->relay == NULL && m->host != NULL && strcmp(m->host, "nat") == 0)
         return p2p_fail(P2P_EINVAL, "host nat: no guest can reach this site: expected a relay");
     if (m->lifetime == 0)

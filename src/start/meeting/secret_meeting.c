@@ -118,7 +118,7 @@ p2pi_meet_with_secret(const p2pi_secret_meeting *config, p2p_card *all)
     if (strncmp(c.address, "tcp://", 6) != 0 || !p2pi_ticket_is_address(c.address))
         return p2p_fail(P2P_EINVAL, "the meeting at \"%.80s\": expected tcp://HOST:PORT", c.address);
     if (sodium_init() < 0)
-        return p2p_fail(P2P_EIO, "libsodium cannot start");
+        return p2p_fail(P2P_EIO, "libsodium cannot be initialised");
     strcpy(ticket.address, c.address);
     derive(c.secret, &door, &ticket);
     st = c.rank == 0 ? receive_ranks(&c, &meeting, &ticket, all) : visit_rank_0(&c, &meeting, &ticket, all);

@@ -95,7 +95,8 @@ p2pi_ticket_parse(p2pi_ticket *out, const char *text)
     memset(out, 0, sizeof *out);
     text += strspn(text, " \t\r\n");
     if (strncasecmp(text, PREFIX, strlen(PREFIX)) != 0)
-        return p2p_fail(P2P_EPARSE, "this is no ticket: expected a line of p2popt invite, which begins with " PREFIX);
+        return p2p_fail(P2P_EPARSE,
+                        "this is not a ticket: expected a line printed by p2popt invite, which begins with " PREFIX);
     is_valid = read_bytes(out, bytes, p2pi_base32_decode(bytes, sizeof bytes, text + strlen(PREFIX)));
     sodium_memzero(bytes, sizeof bytes);
     if (is_valid)

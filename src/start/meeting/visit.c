@@ -55,7 +55,7 @@ connect_to_door(visit *self)
     if (!has_options || !p2pi_zmq_set_identity(self->dealer, &self->one_time) ||
         zmq_setsockopt(self->dealer, ZMQ_CURVE_SERVERKEY, ticket->key, sizeof ticket->key) != 0 ||
         !p2pi_zmq_monitor(&self->monitor, self->context, self->dealer, ZMQ_EVENT_ALL))
-        return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", ticket->address, zmq_strerror(zmq_errno()));
+        return p2p_fail(P2P_EIO, "cannot connect to %s: %s", ticket->address, zmq_strerror(zmq_errno()));
     p2pi_ticket_token(ticket->secret, way.token);
     return p2pi_zmq_connect(&self->tunnel, self->dealer, &way);
 }
@@ -152,7 +152,7 @@ take_cards(visit *self, const p2pi_reply *reply)
     p2p_status st;
 
     if (self->knock.stance != P2PI_GUEST_AGREES)
-        return p2p_fail(P2P_EPROTO, "the inviter starts the swarm, but this site has not agreed");
+        return p2p_fail(P2P_EPROTO, "the inviter is starting the swarm, but this site has not agreed");
     if ((self->cards = calloc(self->nodes, sizeof *self->cards)) == NULL)
         return p2pi_fail_memory("meeting", self->nodes * sizeof *self->cards);
     st = p2pi_cards_parse(self->cards, self->nodes, reply->text);
@@ -193,7 +193,7 @@ take_reply(visit *self, zmq_msg_t *message)
 
     P2P_TRY(p2pi_reply_decode(&reply, zmq_msg_data(message), zmq_msg_size(message)));
     if (self->config->misses_inviter && !self->log.was_heard)
-        p2pi_meeting_log(self->meeting, P2P_LOG_NOTICE, "the inviter answers again");
+        p2pi_meeting_log(self->meeting, P2P_LOG_NOTICE, "the inviter is answering again");
     self->log.was_heard = 1;
     self->heard = p2pi_clock();
     switch (reply.kind) {
@@ -292,16 +292,16 @@ check_first_contact(const visit *self, double now)
         return P2P_OK;
     if (self->failing_since > 0)
         return p2p_fail(P2P_EREFUSED,
-                        "the ticket does not belong to the program at %s, or the link fails: repeat the command, or "
-                        "ask for a new ticket",
+                        "the ticket does not belong to the process at %s, or the link is failing: repeat the "
+                        "command, or ask for a new ticket",
                         self->address);
     if (p2pi_endpoint_is_relay(self->address))
         return p2p_fail(P2P_ETIMEDOUT,
-                        "no inviter waits for this ticket at %s: it has been used, or the invitation has ended",
+                        "no inviter is waiting for this ticket at %s: it has been used, or the invitation has ended",
                         self->address);
     return p2p_fail(P2P_ETIMEDOUT,
-                    "no inviter answers at %s: check that p2popt invite still runs, and that this site can reach the "
-                    "port. Otherwise the inviter needs `host` or `relay`",
+                    "no inviter answers at %s: check that p2popt invite is still running, and that this site can "
+                    "reach the port. Otherwise the inviter needs `host` or `relay`",
                     self->address);
 }
 

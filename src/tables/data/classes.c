@@ -55,11 +55,12 @@ refuse(const p2pi_classes *c, const char *expected)
 {
     if (c->count == 0)
         return p2p_fail(P2P_EINVAL,
-                        "labels: not integers, or more than %d distinct ones: expected %s; tables have them in the "
+                        "labels: not integers, or more than %d distinct ones: expected %s; labels are read from the "
                         "first column, and csv:label=last:FILE reads the last",
                         P2PI_CLASSES_MAX, expected);
     return p2p_fail(P2P_EINVAL, "labels: %zu distinct from %g to %g: expected %s%s", c->count, c->low, c->high,
-                    expected, c->high > (double)c->count ? "; in a table, text=COLUMN makes any values classes" : "");
+                    expected,
+                    c->high > (double)c->count ? "; in a CSV file, text=COLUMN treats any values as classes" : "");
 }
 
 p2p_status

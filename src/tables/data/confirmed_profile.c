@@ -95,8 +95,8 @@ confirm_numbers(const profile_list *e, size_t i, p2pi_profile *out)
 
     if (count <= 2 * e->f)
         return p2p_fail(P2P_EREFUSED,
-                        "%s has numbers at %zu sites, and no level that %zu sites share: a robust swarm needs such a "
-                        "level, or numbers at %zu sites; skip=COLUMN leaves the column out",
+                        "%s is numeric at %zu sites and has no level that %zu sites share: a robust swarm needs such "
+                        "a level, or numbers at %zu sites; skip=COLUMN leaves the column out",
                         p2pi_profile_mention(out, i).s, count, e->f + 1, 2 * e->f + 1);
     c->count = out->rows;
     c->mean = trimmed_mean(e, count);
@@ -187,7 +187,7 @@ p2pi_profiles_confirm(p2pi_profile *out, const p2pi_site_profiles *sites, const 
         if (sites->of[rank] != NULL)
             e.site[e.count++] = sites->of[rank];
     if (e.count <= 2 * e.f)
-        return p2p_fail(P2P_EREFUSED, "%zu sites have tables with the same columns: a robust swarm needs %zu",
+        return p2p_fail(P2P_EREFUSED, "%zu sites have data sets with the same columns: a robust swarm needs %zu",
                         e.count, 2 * e.f + 1);
     *out = (p2pi_profile){
         .count = usual->count, .scale = usual->scale, .missing = usual->missing, .options = usual->options

@@ -219,7 +219,7 @@ check_site(const p2pi_scan *s, const p2pi_shard_rule *rule)
         return p2p_fail(P2P_EINVAL, "has %zu features: expected at most %zu, as in the shard rule", p->width,
                         rule->features);
     if (rule->features > 0 && p2pi_scan_is_table(s) && rule->features != p->count - 1)
-        return p2p_fail(P2P_EINVAL, "has %zu columns of features: expected %zu, as in the shard rule", p->count - 1,
+        return p2p_fail(P2P_EINVAL, "has %zu feature columns: expected %zu, as in the shard rule", p->count - 1,
                         rule->features);
     return P2P_OK;
 }
@@ -267,7 +267,7 @@ read_alone(p2p_data **out, p2pi_scan *s, const p2p_shard *shard, const p2pi_shar
     const char *need = needs_sums(&s->origin.input.param);
 
     for (size_t i = 0; i < s->profile.count; i++)
-        need = s->profile.columns[i].level_count > 0 ? "a column of text" : need;
+        need = s->profile.columns[i].level_count > 0 ? "a text column" : need;
     if (need != NULL)
         return p2p_fail(P2P_EINVAL,
                         "%s: %s depends on the rows of all nodes: expected a shard rule other than own, or a node "

@@ -94,7 +94,7 @@ report_points(p2pi_guesses *out, const p2pi_table *table)
             first = k;
     if (count > 0)
         p2pi_guess(out,
-                   "the points in column %s%s are read as decimal marks, but may separate thousands: remove "
+                   "the points in column %s%s are read as decimal marks, but may be thousands separators: remove "
                    "them, or confirm them with decimal=point",
                    p2pi_column_title(&table->grid, first).s, count > 1 ? " and others" : "");
 }
@@ -105,21 +105,21 @@ report_cells(p2pi_guesses *out, const p2pi_table *table)
     const p2pi_table_counts *c = &table->counts;
 
     if (c->dropped > 0)
-        p2pi_guess(out, "%zu of %zu rows %s dropped for a missing value", c->dropped, c->rows,
+        p2pi_guess(out, "%zu of %zu rows %s dropped because of missing values", c->dropped, c->rows,
                    c->dropped == 1 ? "is" : "are");
     if (c->weightless > 0)
-        p2pi_guess(out, "%zu of %zu rows %s left out for a weight or trials of 0", c->weightless, c->rows,
-                   c->weightless == 1 ? "is" : "are");
+        p2pi_guess(out, "%zu of %zu rows %s left out because the weight or the number of trials is 0", c->weightless,
+                   c->rows, c->weightless == 1 ? "is" : "are");
     if (c->gaps > 0)
         p2pi_guess(out,
-                   "%zu missing value%s: a number becomes the mean of its column, a category gets no level, like the "
-                   "reference level of a fit without a penalty; missing=drop leaves such rows out",
+                   "%zu missing value%s: a number is replaced by its column mean, and a category gets no level (the "
+                   "reference level, in an unpenalised fit); missing=drop leaves such rows out",
                    c->gaps, p2pi_plural(c->gaps));
     if (c->comma > 0 && !c->sure_comma && table->grid.input->param.decimal == P2PI_GUESSED)
-        p2pi_guess(out, "the commas in numbers are read as decimal marks, but may separate thousands; decimal=point "
-                        "refuses them");
+        p2pi_guess(out, "the commas in numbers are read as decimal marks, but may be thousands separators; "
+                        "decimal=point rejects them");
     if (table->latin)
-        p2pi_guess(out, "text that is not UTF-8 is read as Latin-1; encoding=NAME reads another one");
+        p2pi_guess(out, "text that is not UTF-8 is read as Latin-1; encoding=NAME selects another encoding");
 }
 
 /* Features that are 0 in all rows do not count. */
@@ -139,8 +139,8 @@ report_sizes(char *line, const p2pi_ranges *r)
     }
     if (largest >= apart * smallest)
         p2pi_text_append(line, P2PI_NOTICE_MAX,
-                         "feature %zu reaches %.3g, feature %zu only %.3g, which makes methods slow: scale=standard "
-                         "gives them equal sizes, skip leaves columns out; p2popt-data(7)",
+                         "feature %zu reaches %.3g, feature %zu only %.3g, which slows convergence: scale=standard "
+                         "standardises them, skip leaves columns out; see p2popt-data(7)",
                          most + 1, largest, least + 1, smallest);
 }
 

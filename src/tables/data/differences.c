@@ -92,14 +92,14 @@ p2pi_differences_explain(const p2pi_differences *self, size_t i, const p2p_schem
     static const char *const findings[] = {
         [P2PI_DIFFERS_EMPTY] = "has few or no values, unlike the other sites",
         [P2PI_DIFFERS_CASE] = "has a level that differs from another one only in case or separators",
-        [P2PI_DIFFERS_LEVELS] = "has other levels or codes than other sites: check their spelling and meaning",
+        [P2PI_DIFFERS_LEVELS] =
+            "has different levels or codes from the other sites: check their spelling and meaning",
         [P2PI_DIFFERS_CONSTANT] = "has the same value in all rows, unlike the other sites",
         [P2PI_DIFFERS_CLASSES] = "has a class much more or less often than the other sites: check for swapped codes",
-        [P2PI_DIFFERS_UNITS] = "has numbers of another size than the other sites: check the units and the codes for "
-                               "missing values",
+        [P2PI_DIFFERS_UNITS] = "has values of a different magnitude from the other sites: check the units and the "
+                               "codes for missing values",
         [P2PI_DIFFERS_GROUPS] =
-            "the sites have numbers of different sizes: check the units and the codes for missing "
-            "values",
+            "the magnitude of the values differs between sites: check the units and the codes for missing values",
         [P2PI_DIFFERS_ALONE] = "has values that too few other sites have, so their coefficient is not protected: an "
                                "attacker can set it",
     };

@@ -30,7 +30,7 @@ report_unknown(const conversion *self, p2pi_scan *scan)
         if (isnan(self->places[levels->sorted[i].number]) && count++ == 0)
             example = levels->sorted[i].word;
     if (count > 0)
-        p2pi_guess(&scan->guesses, "%s has %zu level%s that the model lacks, such as \"%.40s\": %s",
+        p2pi_guess(&scan->guesses, "%s has %zu level%s unknown to the model, such as \"%.40s\": %s",
                    p2pi_profile_mention(&scan->profile, self->source).s, count, p2pi_plural(count), example,
                    self->source > 0 ? "all features of the column are 0 in these rows" : "these rows have no label");
 }
@@ -77,9 +77,9 @@ check_sparse(const p2pi_scan *scan, const p2p_schema *schema)
     const char *path = scan->origin.input.path;
 
     if (schema->column_count > 0)
-        return p2p_fail(P2P_EINVAL, "%s: LIBSVM text: expected a table with the columns of the model", path);
+        return p2p_fail(P2P_EINVAL, "%s: LIBSVM text: expected a CSV file with the model's columns", path);
     if (schema->features == 0)
-        return p2p_fail(P2P_EPARSE, "%s: its rows hold no features", path);
+        return p2p_fail(P2P_EPARSE, "%s: its rows contain no features", path);
     if (scan->profile.width > schema->features)
         return p2p_fail(P2P_EINVAL, "%s: has %zu features: expected at most the %zu of the model", path,
                         scan->profile.width, schema->features);

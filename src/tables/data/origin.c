@@ -107,7 +107,7 @@ guess_format(p2pi_origin *o, const char *path)
         return p2p_fail(P2P_EIO, "%s: cannot be read: no such file", path);
     P2P_TRY(p2pi_foreign_format_refuse(path));
     return p2p_fail(P2P_EINVAL,
-                    "data %s: the name does not show the format: expected one that ends with %s; or write "
+                    "data %s: the format cannot be inferred from the name: expected one that ends with %s; or write "
                     "libsvm:PATH, csv:PATH, npy:PATH or npz:PATH",
                     path, all);
 }

@@ -277,7 +277,8 @@ by_column(const partition_param *param, const p2pi_deck *m, p2pi_partition *out)
     const p2pi_sites *sites = &m->sites;
 
     if (sites->count == 0 || strcmp(sites->column, param->name.s) != 0)
-        return p2p_fail(P2P_EINVAL, "shard column:%s: expected a table that was read with this rule", param->name.s);
+        return p2p_fail(P2P_EINVAL, "shard column:%s: expected a data set that was read with this shard rule",
+                        param->name.s);
     if (out->nodes != sites->count)
         return out->nodes == 1 ? contiguous(param, m, out) : refuse_sites(sites, out->nodes);
     for (size_t j = 0; j < m->rows; j++)
@@ -320,7 +321,7 @@ static const p2p_option seed_option[] = {
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 static const p2p_option dirichlet_options[] = {
-    { "alpha", P2P_OPT_REAL, "0.5", "(0", "1e6", "concentration: small gives a node few classes",
+    { "alpha", P2P_OPT_REAL, "0.5", "(0", "1e6", "concentration; small values give each node few classes",
       offsetof(partition_param, alpha) },
     { "seed", P2P_OPT_INT, "1", "0", NULL, "seed of the fractions", offsetof(partition_param, seed) },
     VALIDATION,
@@ -328,23 +329,21 @@ static const p2p_option dirichlet_options[] = {
 };
 static const p2p_option column_options[] = {
     { "name", P2P_OPT_TEXT, "", NULL, NULL, "name or number of the column", offsetof(partition_param, name) },
-    { "seed", P2P_OPT_INT, "1", "0", NULL, "seed of the rows for validation", offsetof(partition_param, seed) },
+    { "seed", P2P_OPT_INT, "1", "0", NULL, "seed for choosing the validation rows", offsetof(partition_param, seed) },
     VALIDATION,
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 static const p2p_option own_options[] = {
-    { "rows", P2P_OPT_INT, "0", "0", "1e15", "rows of all nodes, for weights=samples; 0: not known",
+    { "rows", P2P_OPT_INT, "0", "0", "1e15", "total rows over all nodes, for weights=samples; 0: unknown",
       offsetof(partition_param, rows) },
-    { "features", P2P_OPT_INT, "0", "0", "4294967295", "features at every node; 0: as many as its file has",
+    { "features", P2P_OPT_INT, "0", "0", "4294967295", "number of features at every node; 0: as many as in its file",
       offsetof(partition_param, features) },
     VALIDATION,
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 static const rule_vt rules[] = {
-    { { "contiguous", "equal blocks in the order of the file", "", seed_option, sizeof(partition_param) },
-      contiguous,
-      0 },
-    { { "shuffled", "equal blocks of a random order", "", seed_option, sizeof(partition_param) },
+    { { "contiguous", "equal blocks in file order", "", seed_option, sizeof(partition_param) }, contiguous, 0 },
+    { { "shuffled", "equal blocks of the shuffled rows", "", seed_option, sizeof(partition_param) },
       shuffled,
       P2P_SPEC_DRAWS },
     { { "by-label", "equal blocks of the rows sorted by label: few classes per node", "", seed_option,
@@ -495,7 +494,7 @@ p2pi_partition_make(p2pi_partition *out, const char *rule, size_t nodes, const p
     held = held_out_rows(param.validation, rows);
     if (nodes == 0 || rows - held < nodes)
         return p2p_fail(P2P_EINVAL, "%zu rows for %zu nodes%s: expected at least one row per node", rows - held,
-                        nodes, held > 0 ? ", without those for validation" : "");
+                        nodes, held > 0 ? ", excluding the validation rows" : "");
     out->nodes = nodes;
     if ((out->order = calloc(rows, sizeof *out->order)) == NULL ||
         (out->cut = calloc(nodes + 2, sizeof *out->cut)) == NULL)

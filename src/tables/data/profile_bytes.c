@@ -204,6 +204,6 @@ p2pi_profile_read(p2pi_profile *out, const uint8_t *bytes, size_t len, p2pi_aren
     if (out->width > 0)
         read_sizes(&r, out, arena);
     if (p2pi_arena_status(arena) == P2P_OK && (r.failed || p2pi_reader_left(&r) > 0))
-        return p2p_fail(P2P_EPROTO, "sums of columns: invalid at byte %zu of %zu", len - p2pi_reader_left(&r), len);
+        return p2p_fail(P2P_EPROTO, "column statistics: invalid at byte %zu of %zu", len - p2pi_reader_left(&r), len);
     return p2pi_arena_status(arena);
 }

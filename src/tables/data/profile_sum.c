@@ -25,7 +25,7 @@ form_of(const p2pi_profile *p)
 {
     if (p->count == 1)
         return "LIBSVM text";
-    return p->columns[0].name != NULL ? "a table with a header" : "a table without a header";
+    return p->columns[0].name != NULL ? "a file with a header" : "a file without a header";
 }
 
 static p2p_status
@@ -81,7 +81,7 @@ p2pi_profile_compare(const p2pi_profile *a, const char *us, const p2pi_profile *
     P2P_TRY(compare_forms(a, us, b, them));
     P2P_TRY(find_columns(a, us, b, them));
     P2P_TRY(find_columns(b, them, a, us));
-    return a->count == b->count ? P2P_OK : p2p_fail(P2P_EREFUSED, "%s or %s has a column twice", us, them);
+    return a->count == b->count ? P2P_OK : p2p_fail(P2P_EREFUSED, "%s or %s has a duplicate column", us, them);
 }
 
 /* ---- adding */
@@ -138,7 +138,7 @@ add_column(p2pi_profile *self, size_t i, const p2pi_column_profile *other, p2pi_
         add_numbers(c, other);
     P2P_TRY(add_tallies(c, other, arena));
     if (c->level_count > P2PI_LEVELS_MAX)
-        return p2p_fail(P2P_EREFUSED, "%s has %zu levels at the sites together: expected at most %d",
+        return p2p_fail(P2P_EREFUSED, "%s has %zu levels across all sites: expected at most %d",
                         p2pi_profile_mention(self, i).s, c->level_count, P2PI_LEVELS_MAX);
     if (!isfinite(c->mean) || (self->scale == P2P_SCALE_STANDARD && i > 0 && !isfinite(c->squares)))
         return p2p_fail(P2P_EREFUSED, "%s: the values of the sites are too far apart to be added",

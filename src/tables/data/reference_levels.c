@@ -31,8 +31,8 @@ take_word(p2pi_span word, const p2p_schema *schema, size_t *levels)
             word.at[length] == '=')
             return find_level(c, (p2pi_span){ word.at + length + 1, word.len - length - 1 }, &levels[i]);
     }
-    return p2p_fail(P2P_EINVAL, "reference=%.*s: expected COLUMN=LEVEL, with the name of a column of text",
-                    (int)word.len, word.at);
+    return p2p_fail(P2P_EINVAL, "reference=%.*s: expected COLUMN=LEVEL, where COLUMN is a text column", (int)word.len,
+                    word.at);
 }
 
 p2p_status

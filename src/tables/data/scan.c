@@ -202,7 +202,7 @@ complete(p2pi_scan *self)
     p2pi_profile *p = &self->profile;
 
     if ((p->rows = self->rows) == 0)
-        return p2p_fail(P2P_EPARSE, "%s: holds no rows", self->origin.input.path);
+        return p2p_fail(P2P_EPARSE, "%s: contains no rows", self->origin.input.path);
     p->incomplete = self->table.counts.dropped;
     P2P_TRY(p2pi_column_sums_sizes(&self->sums, self->arena, &p->sizes));
     for (size_t i = 0; i < p->count; i++)
@@ -235,7 +235,7 @@ p2pi_scan_check(const p2pi_origin *origin, const char *site)
 {
     if (site[0] == '\0' || origin->format->open != NULL)
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "%s: shard column:%s: LIBSVM text has no columns: expected a table",
+    return p2p_fail(P2P_EINVAL, "%s: shard column:%s: LIBSVM text has no columns: expected a CSV file",
                     origin->input.path, site);
 }
 
@@ -282,7 +282,7 @@ check_classes(p2pi_scan *self)
             continue;
         p2pi_guess_blame(&self->guesses, p2pi_span_of(label->name));
         return p2p_fail(P2P_EPARSE,
-                        "%s: %s has \"%.60s\"%s%s: expected a class of the key columns in the description",
+                        "%s: %s has \"%.60s\"%s%s: expected a class listed in the configuration's columns setting",
                         self->origin.input.path, p2pi_profile_mention(&self->profile, 0).s, word.s,
                         label->level_count > 0 ? " in " : "",
                         label->level_count > 0 ? p2pi_scan_rows_of_level(self, 0, word.s).s : "");

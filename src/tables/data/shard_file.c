@@ -157,7 +157,7 @@ read_set(shard_file *in, p2p_data *self, p2pi_whole_set *whole)
 
     pass_bytes(in, &found, sizeof found);
     if (in->status == P2P_OK && found != signature)
-        in->status = p2p_fail(P2P_EIO, "descriptor %d: expected a data set of this program", in->fd);
+        in->status = p2p_fail(P2P_EIO, "descriptor %d: expected a data set written by this executable", in->fd);
     pass_bytes(in, self, sizeof *self);
     pass_bytes(in, whole, sizeof *whole);
     self->arena = NULL;

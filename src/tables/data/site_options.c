@@ -65,12 +65,12 @@ p2pi_options_join(p2p_text *out, p2pi_span shared, const char *file)
             append(spec, sizeof spec, option);
     p2pi_text_append(spec, sizeof spec, "%s%s", spec[strlen(spec) - 1] == ':' ? "" : ":", own.input.path);
     if (p2pi_print(out->s, sizeof out->s, "%s", shared.len > 0 ? spec : file) >= P2P_TEXT_MAX)
-        return p2p_fail(P2P_EINVAL, "%s: the path and the options of the swarm exceed %d bytes: shorten the path",
+        return p2p_fail(P2P_EINVAL, "%s: the path and the swarm's data options exceed %d bytes: shorten the path",
                         file, P2P_TEXT_MAX - 1);
     st = p2pi_origin_find(&result, out->s);
     if (st != P2P_OK)
-        return p2pi_fail_context(st, "%s with the options of the swarm", file);
+        return p2pi_fail_context(st, "%s with the swarm's data options", file);
     if (strcmp(result.input.path, own.input.path) != 0)
-        return p2p_fail(P2P_EPROTO, "the settings of the inviter name a file in the key data: expected only options");
+        return p2p_fail(P2P_EPROTO, "the inviter's data setting names a file: expected only options");
     return P2P_OK;
 }

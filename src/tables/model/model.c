@@ -100,7 +100,7 @@ static p2p_status
 name_columns(p2p_schema *schema, const p2p_column *columns)
 {
     if (schema->column_count > 0)
-        return p2p_fail(P2P_EINVAL, "training: columns: expected NULL, because the data are a table");
+        return p2p_fail(P2P_EINVAL, "training: columns: expected NULL, because the data set defines its columns");
     for (size_t c = 0; c < schema->features; c++)
         if (columns[c].name == NULL || columns[c].level_count > 0 || !isfinite(columns[c].mean))
             return p2p_fail(P2P_EINVAL, "training: column %zu: expected a name, a finite mean and no levels", c);
@@ -217,7 +217,7 @@ write_document(const p2p_model *self, const char *path, const char *npz)
     p2p_status st;
 
     if (json_object_set_new(copy, "layers", npz != NULL ? json_string(name) : json_null()))
-        st = p2p_fail(P2P_EIO, "%s: cannot be written: no memory, or the name is not UTF-8", path);
+        st = p2p_fail(P2P_EIO, "%s: cannot be written: out of memory, or the name is not UTF-8", path);
     else
         st = p2pi_json_write(copy, path);
     json_decref(copy);

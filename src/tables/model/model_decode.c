@@ -182,7 +182,7 @@ take_settings(p2p_model *self)
     if (choice_of(self->document, "format", (const char *const[]){ P2PI_MODEL_FORMAT, NULL }) != 0)
         return refuse("format", "\"" P2PI_MODEL_FORMAT "\"");
     if (kind == P2P_MODEL_NONE)
-        return p2p_fail(P2P_ENOTSUP, "its problem predicts nothing: expected a regression or a classifier");
+        return p2p_fail(P2P_ENOTSUP, "its problem makes no predictions: expected a regression or a classifier");
     if (kind < 0)
         return refuse("kind", "linear, relu, tanh or rvfl");
     if (missing < 0)

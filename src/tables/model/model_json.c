@@ -34,7 +34,8 @@ load(json_t **out, const uint8_t *bytes, size_t len, const char *path)
     *out = json_loadb((const char *)bytes, len, JSON_REJECT_DUPLICATES, &error);
     leave_c_locale(before);
     if (*out == NULL)
-        return p2p_fail(P2P_EPARSE, "%s:%d: %s; expected a model.json of p2popt", path, error.line, error.text);
+        return p2p_fail(P2P_EPARSE, "%s:%d: %s; expected a model.json written by p2popt", path, error.line,
+                        error.text);
     return P2P_OK;
 }
 

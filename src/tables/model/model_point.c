@@ -229,7 +229,7 @@ take_layers(transfer *self, p2p_vec x)
             return p2p_fail(P2P_EINVAL, "its hidden layer %zu has %zu units: expected %zu", i / 2 + 1,
                             old->arrays[i].rows, self->places.arrays[i].rows);
     if (self->places.classes == 0 && old->arrays[old->count - 1].rows != self->places.arrays[old->count - 1].rows)
-        return p2p_fail(P2P_EINVAL, "it has another number of outputs than the problem");
+        return p2p_fail(P2P_EINVAL, "it has a different number of outputs from the problem");
     P2P_TRY(make_first_layer(self));
     for (size_t k = 0; k < self->first.arrays[0].rows; k++)
         fit_references(self, k);
@@ -247,7 +247,7 @@ take_rvfl(transfer *self, p2p_vec x)
     const p2p_array *a = &old[P2PI_RVFL_KEYS], *b = &now[P2PI_RVFL_KEYS];
 
     if (a->rows != b->rows || a->cols != b->cols || memcmp(a->data, b->data, a->rows * a->cols * sizeof(double)) != 0)
-        return p2p_fail(P2P_EINVAL, "it has other random features: expected the same columns, options and seed");
+        return p2p_fail(P2P_EINVAL, "it has different random features: expected the same columns, options and seed");
     scatter(self, &old[P2PI_RVFL_W], &now[P2PI_RVFL_W], 1, x);
     self->matched = self->schema->features;
     return P2P_OK;
@@ -282,7 +282,7 @@ find_places(p2pi_predictor *places, const p2p_problem *problem)
     p2p_status st;
 
     if (problem->vt == NULL || problem->vt->describe == NULL)
-        return p2p_fail(P2P_EINVAL, "the problem predicts nothing: expected a built-in classifier or regression");
+        return p2p_fail(P2P_EINVAL, "the problem makes no predictions: expected a built-in classifier or regression");
     if ((numbers = calloc(problem->dim, sizeof *numbers)) == NULL)
         return p2pi_fail_memory("model", problem->dim * sizeof *numbers);
     for (size_t i = 0; i < problem->dim; i++)
@@ -310,7 +310,7 @@ p2pi_model_point(const p2p_model *model, p2p_problem *problem, p2p_vec x, size_t
     p2pi_predictor_clear(&self.first);
     *matched = self.matched;
     if (st == P2P_EINVAL)
-        return p2pi_fail_context(st, "the model to start from does not fit %s", p2p_problem_spec(problem));
+        return p2pi_fail_context(st, "the initial model does not fit %s", p2p_problem_spec(problem));
     P2P_TRY(st);
     return p2p_problem_prox(problem, 0, x);
 }

@@ -51,7 +51,8 @@ p2pi_predictor_check(const p2pi_predictor *self, size_t features)
     size_t scores;
 
     if (!(self->kind == P2P_MODEL_RVFL ? rvfl_fits(self, features) : layers_fit(self, features)))
-        return p2p_fail(P2P_EPARSE, "the layers of the model do not fit each other, or %zu features", features);
+        return p2p_fail(P2P_EPARSE, "the model's layers are inconsistent with each other or with %zu features",
+                        features);
     scores = self->arrays[self->count - 1].rows;
     if (scores == 1 ? self->classes != 0 && self->classes != 2 : scores == 0 || scores != self->classes)
         return p2p_fail(P2P_EPARSE, "the model has %zu scores for %zu classes", scores, self->classes);

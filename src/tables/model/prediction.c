@@ -217,7 +217,7 @@ p2p_model_predict(const p2p_model *self, const p2p_data *rows, p2p_prediction **
         return p2pi_fail_null(__func__);
     if (self->predictor.kind == P2P_MODEL_NONE)
         return p2p_fail(P2P_ENOTSUP,
-                        "the problem of the model predicts nothing: expected a regression or a classifier");
+                        "the model's problem makes no predictions: expected a regression or a classifier");
     if (p2p_data_features(rows) != self->schema.features)
         return p2p_fail(P2P_EINVAL, "rows with %zu features: expected the %zu of the model", p2p_data_features(rows),
                         self->schema.features);

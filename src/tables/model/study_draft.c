@@ -133,7 +133,7 @@ add_event(drafter *self)
     p2p_text codes[2] = { { "" }, { "" } };
 
     if (p2pi_facts_distinct(c) != 2 || (c->words > 0 && c->numbers > 0))
-        return p2p_fail(P2P_ENOTSUP, "the label of this table does not show the two codes of an event");
+        return p2p_fail(P2P_ENOTSUP, "the label of this data set does not have the two codes of an event");
     for (size_t k = 0; k < 2; k++)
         if (c->words > 0)
             p2pi_text_append(codes[k].s, sizeof codes[k].s, "%s", c->levels.sorted[k].word);
@@ -222,9 +222,9 @@ check_text(const drafter *self, bool is_alone)
 
     free(copy);
     if (st == P2P_EPARSE && is_alone && self->survey.rows <= self->survey.table.roles.count)
-        return p2p_fail(P2P_EDIVERGED, "the table has %zu rows: expected more than its %zu columns",
+        return p2p_fail(P2P_EDIVERGED, "the data set has %zu rows: expected more than its %zu columns",
                         self->survey.rows, self->survey.table.roles.count);
-    return st == P2P_EPARSE ? p2pi_fail_context(P2P_ENOTSUP, "the table does not fit") : st;
+    return st == P2P_EPARSE ? p2pi_fail_context(P2P_ENOTSUP, "the data set is unsuitable") : st;
 }
 
 static p2p_status
@@ -241,9 +241,9 @@ draft(drafter *self, const p2p_table_choice *choice, p2p_text *data)
     if (strcmp(self->family, "cox") == 0)
         self->event = self->origin.input.param.event;
     else if (self->survey.table.roles.auxiliary[P2PI_TIMES] != P2PI_NO_COLUMN)
-        return p2p_fail(P2P_ENOTSUP, "only a Cox model has the option time");
+        return p2p_fail(P2P_ENOTSUP, "only a Cox model takes the time option");
     if (self->survey.table.grid.names == NULL)
-        return p2p_fail(P2P_ENOTSUP, "a study needs columns with names");
+        return p2p_fail(P2P_ENOTSUP, "a study needs named columns");
     P2P_TRY(add_columns(self));
     add_model(self);
     P2P_TRY(p2pi_partition_check(choice->shard, &rule));

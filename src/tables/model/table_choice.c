@@ -217,7 +217,7 @@ choose_by_option(chooser *self)
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
         if (is_given(self, rows[i].option)) {
             snprintf(self->choice.problem_spec.s, P2P_TEXT_MAX, "%s", rows[i].problem);
-            EXPLAIN(self, "the table has the option %s, so the model is %s\n", rows[i].option, rows[i].model);
+            EXPLAIN(self, "the data set has the option %s, so the model is %s\n", rows[i].option, rows[i].model);
             return true;
         }
     return false;
@@ -394,11 +394,11 @@ choose_columns(chooser *self)
     if (self->by_number)
         P2P_TRY(list_columns(self));
     explain_columns(self, P2PI_COLUMN_IDENTIFIER, "left out as identifiers");
-    explain_columns(self, P2PI_COLUMN_FREE_TEXT, "left out for too many different texts");
+    explain_columns(self, P2PI_COLUMN_FREE_TEXT, "left out for having too many distinct values");
     explain_columns(self, P2PI_COLUMN_CONSTANT, "left out as constant");
     explain_columns(self, P2PI_COLUMN_EMPTY, "left out as empty");
     explain_columns(self, P2PI_COLUMN_GAPS, "left out because their missing values would cost most of the rows");
-    explain_columns(self, P2PI_COLUMN_CODES, "numbers next to words are read as categories");
+    explain_columns(self, P2PI_COLUMN_CODES, "columns that mix numbers and words are read as categories");
     explain_gaps(self);
     return P2P_OK;
 }
@@ -432,12 +432,14 @@ choose_without_rows(chooser *self)
 {
     if (self->choice.problem == NULL && !choose_by_option(self))
         return p2p_fail(P2P_EINVAL,
-                        "%s is not on this machine, so its label cannot choose the model: name the problem, such as "
-                        "logistic, softmax or least-squares",
+                        "%s is not on this machine, so the model cannot be chosen from its label: name the problem, "
+                        "such as logistic, softmax or least-squares",
                         self->origin.input.path);
     strcpy(self->skip, self->origin.input.param.skip.s);
     strcpy(self->text, self->origin.input.param.text.s);
-    EXPLAIN(self, "%.200s is not on this machine, so no identifier is found; csv:skip=COLUMN:FILE leaves one out\n",
+    EXPLAIN(self,
+            "%.200s is not on this machine, so identifier columns cannot be detected; csv:skip=COLUMN:FILE leaves "
+            "one out\n",
             self->origin.input.path);
     return P2P_OK;
 }
@@ -449,7 +451,7 @@ take_label(chooser *self)
     p2p_text *option = &self->origin.input.param.label;
 
     if (self->origin.format->open == NULL)
-        return p2p_fail(P2P_EINVAL, "%s: LIBSVM text has no columns: expected a table", path);
+        return p2p_fail(P2P_EINVAL, "%s: LIBSVM text has no columns: expected a CSV file", path);
     if ((label != NULL) == is_given(self, "label"))
         return p2p_fail(P2P_EINVAL, "%s: %s: expected one column as the label", path,
                         label != NULL ? "the label is given twice" : "the label is not given");

@@ -91,8 +91,9 @@ write_readable(FILE *out, const p2pi_site *site)
         write_sums(out, profile, i);
         fputc('\n', out);
     }
-    fputs("  warnings that a column differs from the other sites: the column and the kind, without numbers\n"
-          "  the settings and the address of the node, the times and sizes of its messages, and why it ends\n",
+    fputs("  warnings that a column differs from the other sites: the column and the kind of difference, without "
+          "numbers\n"
+          "  the node's settings and address, the times and sizes of its messages, and why it stops\n",
           out);
 }
 
@@ -104,22 +105,22 @@ write_other_run(FILE *out, const p2pi_site *site, const p2p_topology *topology)
 
     write_readable(out, site);
     fprintf(out,
-            "The run is no study, and has no masks. They can therefore also read these numbers of this site:\n"
-            "  the smoothness and the convexity of its loss\n"
+            "Secure aggregation is off, so they can also read the following from this site:\n"
+            "  the smoothness and convexity constants of its loss\n"
             "  in each of at most %lld rounds: the vectors of the method %s, such as models, gradients or Hessians\n"
-            "  its loss, its gradient, and its Hessian or a sketch of it in checks of the tolerance\n"
+            "  in convergence checks: its loss, its gradient, and its Hessian or a sketch of it\n"
             "  its model, its loss and its accuracy at the end of a run with minibatches\n"
             "  its loss and accuracy in the status\n",
             rounds, v->method.s);
     if (p2pi_column_metric_obstacle(v, topology) == NULL)
-        fputs("  once, for the aggregator cgc: the matrix of the means of the products of any two features,\n"
+        fputs("  once, for the aggregator cgc: the second-moment matrix of its features,\n"
               "    or the Hessian of its loss\n",
               out);
     if (v->tolerate > 0)
-        fputs("  at the end, in its post to all sites: its loss, its gradient and its Hessian at the result,\n"
-              "    and the number, the mean and the spread of its labels, or the rows of each class\n",
+        fputs("  in the final statistics sent to all sites: its loss, gradient and Hessian at the result,\n"
+              "    and the number, mean and spread of its labels, or the number of rows in each class\n",
               out);
-    fputs("A neighbour may compute rows of this site from these numbers.\n", out);
+    fputs("A neighbour may be able to reconstruct individual records from these numbers.\n", out);
 }
 
 /* ---- a study */
@@ -153,7 +154,7 @@ write_own_sums(FILE *out, const p2pi_study *study)
 {
     if (study->has_table1 && study->groups != P2PI_NO_INDEX &&
         study->columns[study->groups].kind == P2PI_DECLARED_SITE)
-        fputs("  Table 1 of this site alone, with its exact counts, its means and its spreads\n", out);
+        fputs("  Table 1 of this site alone, with its exact counts, means and spreads\n", out);
     for (const p2pi_study_model *m = study->models; m < study->models + study->model_count; m++)
         if (p2pi_model_has_site(study, m))
             fprintf(out, "  sums of this site alone in the model %s, such as its events and the means of its terms\n",
@@ -166,12 +167,14 @@ write_findings(FILE *out, const p2pi_rule_findings *findings)
 {
     if (findings == NULL || findings->count == 0)
         return;
-    fputs("Findings, which only this site sees. The other sites may learn the values of these rows:\n", out);
+    fputs("Disclosure risks (shown only at this site). The other sites may learn the values of these rows:\n", out);
     for (size_t i = 0; i < findings->count; i++)
         fprintf(out, "  %s\n", findings->lines[i].s);
     if (findings->refusal.status == P2P_OK)
-        fputs("If you accept them, the study runs with masks and noise. The site then no longer tests these rows,\n"
-              "others with a leverage of 0.2, and robust errors. Or ask for fewer terms or wider levels.\n",
+        fputs("If you accept these risks, the study runs with secure aggregation and noise. The site then no longer "
+              "checks these rows,\n"
+              "other rows with a leverage of 0.2, or robust errors. Alternatively, ask for fewer terms or wider "
+              "levels.\n",
               out);
 }
 
@@ -191,21 +194,21 @@ write_study(FILE *out, const p2pi_site *site)
         fputc('\n', out);
     }
     write_own_sums(out, rows->study);
-    fprintf(
-        out,
-        "  the settings and the address of the node, the times and sizes of its messages, and why it ends\n"
-        "These numbers leave with masks, so that only their sums over all %zu sites can be read, except as above:\n"
-        "  exact counts: rows outside the cohort (%zu), incomplete rows (%zu) and their columns, levels, events and "
-        "refused points\n"
-        "  %s: means and spreads for Table 1, and the losses, gradients, Hessians and robust variances\n"
-        "Each member can subtract its own share, and all other members together can compute that of this site.\n",
-        p2p_swarm_size(site->swarm), rows->outside, rows->incomplete,
-        rows->study->is_exact ? "without noise" : "with a little noise");
+    fprintf(out,
+            "  the node's settings and address, the times and sizes of its messages, and why it stops\n"
+            "Secure aggregation masks these numbers, so that only their sums over all %zu sites can be read, except "
+            "as above:\n"
+            "  exact counts: rows outside the cohort (%zu), incomplete rows (%zu) and their columns, levels, events "
+            "and refused points\n"
+            "  %s: means and spreads for Table 1, and the losses, gradients, Hessians and robust variances\n"
+            "Each member can subtract its own share, and all other members together can compute that of this site.\n",
+            p2p_swarm_size(site->swarm), rows->outside, rows->incomplete,
+            rows->study->is_exact ? "without noise" : "with a little noise");
     write_smallest_level(out, rows);
-    fprintf(out, "The record of the table has %zu stud%s and %zu sum%s: %s\n", record->study_count,
+    fprintf(out, "The record of the data set has %zu stud%s and %zu sum%s: %s\n", record->study_count,
             record->study_count == 1 ? "y" : "ies", record->sums, p2pi_plural(record->sums), record->folder);
     if (record->predecessor != NULL)
-        fprintf(out, "The record of an earlier version of the table is %s\n", record->predecessor);
+        fprintf(out, "The record of an earlier version of the data set is %s\n", record->predecessor);
 }
 
 /* ---- all runs */
@@ -317,7 +320,7 @@ take_config(p2p_node_config *out, p2pi_shard_rule *rule, const p2p_node_config *
     if (rule->own)
         return P2P_OK;
     return p2p_fail(P2P_EINVAL,
-                    "a dry run does nothing with shard=%s, which gives all nodes the same file: expected shard own",
+                    "a dry run has no effect with shard=%s, which gives all nodes the same file: expected shard own",
                     out->swarm->values.shard.s);
 }
 

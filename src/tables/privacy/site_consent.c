@@ -17,11 +17,12 @@ find_for_study(p2pi_consent *out, const p2pi_site *site)
 {
     if (site->study->study->is_exact)
         add_reason(out, "the study asks for exact sums",
-                   "this site neither tests nor blurs them, and the other sites may compute its rows");
+                   "this site neither checks them nor adds noise, and the other sites may be able to reconstruct its "
+                   "records");
     if (site->record->predecessor != NULL)
-        add_reason(out, "the table has changed since an earlier study",
-                   "this site cannot test both studies together, and the other sites may compute the rows in which "
-                   "they differ");
+        add_reason(out, "the data set has changed since an earlier study",
+                   "this site cannot check both studies together, and the other sites may be able to reconstruct the "
+                   "rows that differ");
     if (p2p_swarm_size(site->swarm) == 2)
         add_reason(out, "there are only two sites",
                    "the other site can compute the counts and the sums of this site alone");
@@ -32,22 +33,22 @@ find_for_other_run(p2pi_consent *out, const p2pi_site *site)
 {
     const p2p_topology *graph;
 
-    add_reason(out, "the run is no study and has no masks",
-               "the neighbours will see the column sums (means and variances) and the gradients or Hessians of this "
-               "site, or sketches of "
-               "them, from which they may compute its rows");
+    add_reason(out, "secure aggregation is off",
+               "neighbours receive this site's column statistics, gradients and Hessian information, and may be able "
+               "to reconstruct individual records");
     if (site->swarm->values.seats > 0)
-        add_reason(out, "the swarm has seats", "the holder of the admitting key can add members without a question");
+        add_reason(out, "the swarm has dynamic membership",
+                   "the holder of the admitting key can add members without asking");
     if (p2pi_method_row(&site->swarm->values.method)->traits & P2P_METHOD_SKETCHES)
         add_reason(out, "the method sends sketches of the Hessian",
                    "the neighbours will learn more about the rows than from gradients");
     if (p2p_swarm_topology(site->swarm, &graph) == P2P_OK &&
         p2pi_column_metric_obstacle(&site->swarm->values, graph) == NULL)
         add_reason(out, "the aggregator is cgc",
-                   "all sites may see the matrix of the means of the products of any two features of this site, or "
-                   "its Hessian");
+                   "all sites may see the second-moment matrix of this site's features, or its Hessian");
     if (site->swarm->values.tolerate > 0)
-        add_reason(out, "the run ends with a post", "all sites may see its loss, gradient, Hessian and label sums");
+        add_reason(out, "the run ends by exchanging final statistics",
+                   "all sites may see its loss, gradient, Hessian and label sums");
 }
 
 void
@@ -65,6 +66,6 @@ p2pi_consent_check(const p2pi_consent *self, const p2p_node_config *config)
 {
     if (self->why[0] == '\0' || p2pi_table_of(config).allow_unmasked)
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "node %zu: %s: agree to this with `allow_unmasked`; see p2popt-privacy(7)",
+    return p2p_fail(P2P_EINVAL, "node %zu: %s: accept this with `allow_unmasked`; see p2popt-privacy(7)",
                     config->rank, self->why);
 }

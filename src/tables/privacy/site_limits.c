@@ -17,8 +17,8 @@ typedef struct {
 static const p2p_option options[] = {
     { "rows", P2P_OPT_INT, "11", "1", "1e9", "minimum rows", offsetof(limits_param, rows) },
     { "sites", P2P_OPT_INT, "1", "1", "1e9", "minimum sites", offsetof(limits_param, sites) },
-    { "level-rows", P2P_OPT_INT, "3", "1", "1e9", "minimum rows of a level", offsetof(limits_param, level_rows) },
-    { "sums", P2P_OPT_INT, "200", "0", "1e9", "maximum sums of all studies of the table",
+    { "level-rows", P2P_OPT_INT, "3", "1", "1e9", "minimum rows per level", offsetof(limits_param, level_rows) },
+    { "sums", P2P_OPT_INT, "200", "0", "1e9", "maximum number of sums over all studies of the data set",
       offsetof(limits_param, sums) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
@@ -58,7 +58,7 @@ p2pi_site_limits_refuse_idle(const p2p_node_config *config)
 
     if (value == NULL)
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "%s=%.40s does nothing with shard=%s: expected shard own", name, value, shard);
+    return p2p_fail(P2P_EINVAL, "%s=%.40s has no effect with shard=%s: expected shard own", name, value, shard);
 }
 
 /* ---- the table */
@@ -111,11 +111,11 @@ check_rows(const p2pi_site_limits *self, const p2pi_scan *scan, p2pi_breach *bre
     if (rows >= self->rows)
         return P2P_OK;
     snprintf(breach->warning, sizeof breach->warning,
-             "the table has %zu row%s: the node will not train with this file without `limits` rows=%zu", rows,
+             "the data set has %zu row%s: the node will not train with this file without `limits` rows=%zu", rows,
              p2pi_plural(rows), rows);
     return p2p_fail(P2P_EINVAL,
-                    "its table has fewer than %zu rows, so its sums can identify a person: add rows, or "
-                    "start that node with a lower `limits` rows=N",
+                    "its data set has fewer than %zu rows, so its sums can identify a person: add rows, or start "
+                    "that node with a lower `limits` rows=N",
                     self->rows);
 }
 
@@ -126,8 +126,9 @@ check_names(const p2pi_site_limits *self, p2pi_scan *scan, p2pi_breach *breach)
     const p2pi_profile *profile = &scan->profile;
 
     if (self->level_rows > 1 && scan->table.grid.names_are_cells)
-        return p2p_fail(P2P_EREFUSED, "the first line of its table looks like a row, which must not leave the site "
-                                      "as names: use header=no, or start that node with `limits` level-rows=1");
+        return p2p_fail(P2P_EREFUSED,
+                        "the first line of its file looks like a data row, which must not leave the site as column "
+                        "names: use header=no, or start that node with `limits` level-rows=1");
     for (size_t i = 0; i < profile->count; i++)
         for (size_t k = 0; k < profile->columns[i].level_count; k++) {
             const p2pi_tally *level = &profile->columns[i].tallies[k];

@@ -170,7 +170,7 @@ open_built_in(p2p_problem *self)
         if (self->weighs_samples)
             self->weight = (double)self->nodes * (double)self->samples / (double)self->data->total;
     } else if (self->data != NULL && !(traits & P2PI_PROBLEM_VALUES)) {
-        return p2p_fail(P2P_EINVAL, "draws its own data: expected no data set");
+        return p2p_fail(P2P_EINVAL, "generates its own data: expected no data set");
     }
     self->flags |= self->vt->flags;
     P2P_TRY(self->vt->open(self));
@@ -189,7 +189,7 @@ check_data_options(const p2p_problem *self)
     static const char *const takers[] = { [P2PI_WEIGHTS] = "a linear model, such as logistic",
                                           [P2PI_OFFSETS] = "a linear model, such as poisson",
                                           [P2PI_TRIALS] = "logistic",
-                                          [P2PI_TIMES] = "a study with a Cox model" };
+                                          [P2PI_TIMES] = "a Cox model, see p2popt-regression(7)" };
 
     for (size_t kind = 0; self->data != NULL && kind < P2PI_AUXILIARIES; kind++)
         if (self->data->auxiliary[kind] != NULL && !(self->vt->auxiliaries >> kind & 1))
@@ -198,7 +198,7 @@ check_data_options(const p2p_problem *self)
     if (self->data != NULL && self->data->whole->references != NULL && !p2pi_problem_is_plain(self))
         return p2p_fail(
             P2P_EINVAL,
-            "keeps all levels, so the data option reference does nothing: expected a regression without a penalty");
+            "keeps all levels, so the data option reference has no effect: expected a regression without a penalty");
     if (self->data != NULL && self->data->whole->read.identifier[0] != '\0' && p2pi_problem_is_plain(self))
         return p2p_fail(P2P_EINVAL,
                         "column %s seems to identify the rows: expected the data option skip=COLUMN to leave it out, "

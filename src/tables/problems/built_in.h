@@ -37,12 +37,12 @@ enum { P2PI_WEIGHTS_AUTO, P2PI_WEIGHTS_NODES, P2PI_WEIGHTS_SAMPLES };
 #define P2PI_WEIGHTS_OPTION(type, field)                                                                             \
     {                                                                                                                \
         "weights", P2P_OPT_CHOICE, "auto", "auto|nodes|samples", NULL,                                               \
-            "equal weight in f for all nodes, or for all samples; auto: samples for a table", offsetof(type, field)  \
+            "give all nodes or all samples equal weight in f; auto: samples for tabular data", offsetof(type, field) \
     }
 #define P2PI_INTERCEPT_OPTION(type, field)                                                                           \
     {                                                                                                                \
         "intercept", P2P_OPT_BOOL, "auto", NULL, NULL,                                                               \
-            "add a constant term, not regularised; auto: yes for a table", offsetof(type, field)                     \
+            "add an unregularised constant term; auto: yes for tabular data", offsetof(type, field)                  \
     }
 
 /** Returns the mean number of entries of x that the gradient of one sample uses. It is below dim only for sparse rows. */

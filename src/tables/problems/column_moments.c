@@ -4,7 +4,7 @@ const char *
 p2pi_column_moments_shape(p2pi_column_metric *out, const p2p_problem *problem, size_t f)
 {
     if (problem->vt == NULL || problem->vt->metric_shape == NULL || !problem->vt->metric_shape(problem, out))
-        return "the problem is no least-squares, logistic or softmax regression";
+        return "the problem is not a least-squares, logistic or softmax regression";
     if (p2pi_column_metric_width(out) > P2PI_COLUMN_METRIC_WIDTH)
         return "the model has more than 256 columns";
     if (f >= problem->nodes || p2pi_column_metric_has_too_many_sets(problem->nodes, f))

@@ -568,12 +568,12 @@ linear_open(p2p_problem *self)
 
 #define LAMBDA                                                                                                       \
     {                                                                                                                \
-        "lambda|lam", P2P_OPT_REAL, "1e-3", "0", NULL, "weight of the regulariser", offsetof(linear_param, lambda)   \
+        "lambda|lam", P2P_OPT_REAL, "1e-3", "0", NULL, "regularisation weight", offsetof(linear_param, lambda)       \
     }
 #define POSITIVE                                                                                                     \
     {                                                                                                                \
-        "positive", P2P_OPT_TEXT, "", NULL, NULL, "class with the label +1; empty: yes, or the second in order",     \
-            offsetof(linear_param, positive)                                                                         \
+        "positive", P2P_OPT_TEXT, "", NULL, NULL,                                                                    \
+            "class labelled +1; empty: yes, or else the second class in order", offsetof(linear_param, positive)     \
     }
 #define INTERCEPT P2PI_INTERCEPT_OPTION(linear_param, intercept)
 
@@ -657,9 +657,8 @@ MEMBER(elastic_net, "elastic-net", "least squares + l1 |x|_1 + l2/2 |x|^2", "Zou
        elastic_net_options, NULL, &p2pi_loss_squares, REGULAR_L2, 0, P2PI_IDENTITY_LINK, P2PI_PROBLEM_SMOOTH);
 MEMBER(huber, "huber", "Huber's robust regression + lambda/2 |x|^2", "Huber, Annals of Mathematical Statistics 1964",
        huber_options, NULL, &p2pi_loss_huber, REGULAR_L2, 0, P2PI_IDENTITY_LINK, P2PI_PROBLEM_PIECEWISE);
-MEMBER(logistic, "logistic", "logistic regression of two classes + lambda/2 |x|^2", "Cox, JRSS B 1958",
-       logistic_options, linear_accuracy, &p2pi_loss_logistic, REGULAR_L2, 1 << P2PI_TRIALS, P2PI_LOGIT_LINK,
-       P2PI_PROBLEM_SMOOTH);
+MEMBER(logistic, "logistic", "binary logistic regression + lambda/2 |x|^2", "Cox, JRSS B 1958", logistic_options,
+       linear_accuracy, &p2pi_loss_logistic, REGULAR_L2, 1 << P2PI_TRIALS, P2PI_LOGIT_LINK, P2PI_PROBLEM_SMOOTH);
 MEMBER(logistic_nc, "logistic-nc", "logistic regression + nonconvex lambda sum x^2/(1+x^2)",
        "Antoniadis, Gijbels, Nikolova, AISM 2011", nonconvex_options, linear_accuracy, &p2pi_loss_logistic,
        REGULAR_NONCONVEX, 0, P2PI_LOGIT_LINK, 0);

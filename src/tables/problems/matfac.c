@@ -151,13 +151,13 @@ static const p2p_option options[] = {
     { "rows", P2P_OPT_INT, "0", "0", "1e9", "rows of the matrix", offsetof(matfac_param, rows) },
     { "cols", P2P_OPT_INT, "0", "0", "1e9", "columns of the matrix", offsetof(matfac_param, cols) },
     { "rank", P2P_OPT_INT, "2", "1", "1e6", "columns of U and V", offsetof(matfac_param, rank) },
-    { "lambda|lam", P2P_OPT_REAL, "1e-3", "0", NULL, "weight of the regulariser", offsetof(matfac_param, lambda) },
+    { "lambda|lam", P2P_OPT_REAL, "1e-3", "0", NULL, "regularisation weight", offsetof(matfac_param, lambda) },
     P2PI_WEIGHTS_OPTION(matfac_param, weights),
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 }
 };
 
 const p2pi_problem_vt p2pi_problem_matfac = {
-    .entry = { "matfac", "matrix factorisation: U V' equals the cells that are known + lambda/2 (|U|^2 + |V|^2)",
+    .entry = { "matfac", "matrix factorisation: fit U V' to the known entries + lambda/2 (|U|^2 + |V|^2)",
                "Koren, Bell, Volinsky, IEEE Computer 2009", options, sizeof(matfac_param) },
     .traits = P2PI_PROBLEM_DATA,
     .flags = P2P_PROBLEM_NONCONVEX,

@@ -126,7 +126,8 @@ check_sites(const p2p_data *data)
 {
     for (size_t i = 0; data->own && i < data->schema.site_count; i++)
         if (data->schema.site_rows[i] != 0 && data->schema.site_rows[i] != data->rows.rows)
-            return p2p_fail(P2P_EINVAL, "node %zu has %zu rows, and this node %zu: expected matrices of one shape", i,
+            return p2p_fail(P2P_EINVAL,
+                            "node %zu has %zu rows, and this node %zu: expected matrices of the same shape", i,
                             data->schema.site_rows[i], data->rows.rows);
     return P2P_OK;
 }
@@ -324,21 +325,21 @@ affine_game_open(p2p_problem *self)
 /* ---- the members */
 
 static const p2p_option matrix_game_options[] = {
-    { "rows", P2P_OPT_INT, "auto", "1", "1e9", "moves of the maximising player; auto: from the data, or 10",
-      offsetof(matrix_param, rows) },
-    { "cols", P2P_OPT_INT, "auto", "1", "1e9", "moves of the minimising player; auto: from the data, or 10",
-      offsetof(matrix_param, cols) },
+    { "rows", P2P_OPT_INT, "auto", "1", "1e9",
+      "number of strategies of the maximising player; auto: from the data, or 10", offsetof(matrix_param, rows) },
+    { "cols", P2P_OPT_INT, "auto", "1", "1e9",
+      "number of strategies of the minimising player; auto: from the data, or 10", offsetof(matrix_param, cols) },
     { .key = NULL }
 };
 static const p2p_option affine_game_options[] = {
     { "set", P2P_OPT_TEXT, "none", NULL, NULL, P2PI_DOMAIN_HELP, offsetof(matrix_param, set) },
     { "players", P2P_OPT_TEXT, "", NULL, NULL,
-      "numbers of variables of the players, as in 6/5. Each player is a layer", offsetof(matrix_param, players) },
+      "number of variables of each player, as in 6/5; each player is a layer", offsetof(matrix_param, players) },
     { .key = NULL }
 };
 
 const p2pi_problem_vt p2pi_problem_matrix_game = {
-    .entry = { "matrix-game", "zero-sum game with mixed strategies: the payoffs of a file, or drawn for each node",
+    .entry = { "matrix-game", "zero-sum game with mixed strategies; payoffs from a file, or random for each node",
                "von Neumann, Math. Annalen 100, 1928", matrix_game_options, sizeof(matrix_param) },
     .traits = P2PI_PROBLEM_VALUES,
     .state_size = sizeof(matrix_game),

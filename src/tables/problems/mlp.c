@@ -200,12 +200,12 @@ static const p2p_option mlp_options[] = {
       "loss: cross-entropy of classes, or the squared error of one output", offsetof(mlp_param, squares) },
     { "classes", P2P_OPT_INT, "auto", "2", "1000", "number of classes; auto: as in the data",
       offsetof(mlp_param, classes) },
-    { "lambda|lam", P2P_OPT_REAL, "1e-4", "0", NULL, "weight of the regulariser", offsetof(mlp_param, lambda) },
+    { "lambda|lam", P2P_OPT_REAL, "1e-4", "0", NULL, "regularisation weight", offsetof(mlp_param, lambda) },
     P2PI_WEIGHTS_OPTION(mlp_param, weights),
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 const p2pi_problem_vt p2pi_problem_mlp = {
-    .entry = { "mlp", "fully connected network of any depth + lambda/2 |W|^2", "Glorot, Bengio, AISTATS 2010",
+    .entry = { "mlp", "fully connected neural network of any depth + lambda/2 |W|^2", "Glorot, Bengio, AISTATS 2010",
                mlp_options, sizeof(mlp_param) },
     .traits = P2PI_PROBLEM_DATA,
     .flags = P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_NETWORK,

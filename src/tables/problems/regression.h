@@ -30,8 +30,8 @@ typedef struct p2pi_regression {
 /* p2p_problem_new replaces auto before `open`. */
 #define P2PI_PENALTY_OPTION(type, field)                                                                             \
     {                                                                                                                \
-        "lambda|lam", P2P_OPT_REAL, "auto", "0", NULL, "weight of the regulariser; auto: 0 for a table, else 1e-3",  \
-            offsetof(type, field)                                                                                    \
+        "lambda|lam", P2P_OPT_REAL, "auto", "0", NULL,                                                               \
+            "regularisation weight; auto: 0 for tabular data, otherwise 1e-3", offsetof(type, field)                 \
     }
 
 /**

@@ -66,7 +66,8 @@ decompose(const p2pi_ridge *r, size_t fold, factors *f)
         at += j % FOLDS != fold;
     }
     if (!p2pi_dense_svd(rows, r->cols, f->a, (p2pi_dense_svd_space){ f->v, f->s, f->u, f->work, f->lwork, f->iwork }))
-        return p2p_fail(P2P_ENOTSUP, "ridge: the singular values of %zu x %zu entries were not found", rows, r->cols);
+        return p2p_fail(P2P_ENOTSUP, "ridge: the singular values of a %zu x %zu matrix could not be computed", rows,
+                        r->cols);
     at = 0;
     for (size_t j = 0; j < r->rows; j++) {
         for (size_t i = 0; i < f->rank && j % FOLDS != fold; i++)

@@ -190,7 +190,7 @@ static const p2p_option robust_options[] = {
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 const p2pi_problem_vt p2pi_problem_robust_ls = {
-    .entry = { "robust-ls", "least squares against an adversary who moves the labels: a game",
+    .entry = { "robust-ls", "least squares as a game against an adversary who perturbs the labels",
                "El Ghaoui, Lebret, SIAM J. Matrix Anal. Appl. 18, 1997", robust_options, sizeof(robust_param) },
     .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_WHOLE,
     .state_size = sizeof(robust_ls),

@@ -257,12 +257,12 @@ rvfl_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
 }
 
 static const p2p_option rvfl_options[] = {
-    { "hidden", P2P_OPT_INT, "500", "1", "65536", "entries of the hidden layer", offsetof(rvfl_param, hidden) },
-    { "kappa", P2P_OPT_INT, "3", "1", "127", "largest magnitude of a hidden entry", offsetof(rvfl_param, kappa) },
-    { "lambda|lam", P2P_OPT_REAL, "auto", "(0", NULL,
-      "weight of the regulariser; auto: by cross-validation at each node", offsetof(rvfl_param, lambda) },
+    { "hidden", P2P_OPT_INT, "500", "1", "65536", "width of the hidden layer", offsetof(rvfl_param, hidden) },
+    { "kappa", P2P_OPT_INT, "3", "1", "127", "largest magnitude of a hidden unit", offsetof(rvfl_param, kappa) },
+    { "lambda|lam", P2P_OPT_REAL, "auto", "(0", NULL, "regularisation weight; auto: by cross-validation at each node",
+      offsetof(rvfl_param, lambda) },
     { "ridge", P2P_OPT_CHOICE, "plain", "plain|var", NULL,
-      "weights in the regulariser: equal, or the variances of the hidden entries", offsetof(rvfl_param, ridge) },
+      "weights in the regulariser: equal, or the variances of the hidden units", offsetof(rvfl_param, ridge) },
     { "classes", P2P_OPT_INT, "auto", "2", "1000", "number of classes; auto: as in the data",
       offsetof(rvfl_param, classes) },
     P2PI_WEIGHTS_OPTION(rvfl_param, weights),
@@ -270,7 +270,7 @@ static const p2p_option rvfl_options[] = {
 };
 
 const p2pi_problem_vt p2pi_problem_rvfl = {
-    .entry = { "rvfl", "linear readout of a fixed random network", "arXiv:2106.09831", rvfl_options,
+    .entry = { "rvfl", "linear readout of a fixed random neural network", "arXiv:2106.09831", rvfl_options,
                sizeof(rvfl_param) },
     .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_WHOLE | P2PI_PROBLEM_APART | P2PI_PROBLEM_SMOOTH,
     .state_size = sizeof(rvfl),

@@ -285,16 +285,16 @@ static const p2p_option quadratic_game_options[] = { MU("lower bound of the entr
                                                      { "spread", P2P_OPT_REAL, "1", "0", "1",
                                                        "difference between the matrices of the nodes; 0: none",
                                                        offsetof(saddle_param, spread) },
-                                                     DIM("entries of u and v together, an even number"),
+                                                     DIM("total dimension of u and v, an even number"),
                                                      SET,
                                                      { .key = NULL } };
-static const p2p_option bilinear_game_options[] = { DIM("entries of u and v together, an even number"),
+static const p2p_option bilinear_game_options[] = { DIM("total dimension of u and v, an even number"),
                                                     SET,
                                                     { .key = NULL } };
 static const p2p_option lagrangian_options[] = {
     MU("lower bound of the entries of D"),
     LARGE("upper bound of the entries of D"),
-    DIM("entries of x"),
+    DIM("dimension of x"),
     { "constraints", P2P_OPT_INT, "5", "1", "1e9", "number of constraints", offsetof(saddle_param, rows) },
     { "kind", P2P_OPT_CHOICE, "equal", "equal|atmost", NULL, "A x = b, or A x <= b", offsetof(saddle_param, atmost) },
     { .key = NULL }
@@ -310,10 +310,10 @@ static const p2p_option lagrangian_options[] = {
                                                 .hessian = saddle_hessian,                                           \
                                                 .constants = saddle_constants }
 
-MEMBER(quadratic_game, "quadratic-game", "strongly monotone game: quadratic in u and in v, drawn for each node",
+MEMBER(quadratic_game, "quadratic-game", "strongly monotone game: quadratic in u and in v, random for each node",
        "Facchinei, Pang, Finite-dimensional variational inequalities, 2003");
-MEMBER(bilinear_game, "bilinear-game", "u'B v - p'u + q'v, drawn for each node: plain gradient steps diverge",
+MEMBER(bilinear_game, "bilinear-game", "u'B v - p'u + q'v, random for each node: plain gradient steps diverge",
        "Mescheder, Geiger, Nowozin, ICML 2018, arXiv:1801.04406");
 MEMBER(lagrangian, "lagrangian",
-       "minimise x'D x / 2 - p'x subject to A x = b: x and the multipliers, drawn for each node",
+       "minimise x'D x / 2 - p'x subject to A x = b, in x and the multipliers; random for each node",
        "Arrow, Hurwicz, Uzawa, Studies in linear and non-linear programming, 1958");

@@ -220,13 +220,13 @@ static const p2p_option options[] = {
     { "rank", P2P_OPT_INT, "2", "1", NULL, "columns of U and V", offsetof(sensing_param, rank) },
     { "form", P2P_OPT_CHOICE, "factored", "factored|full", NULL, "unknowns: the factors U and V, or the whole matrix",
       offsetof(sensing_param, full) },
-    { "lambda|lam", P2P_OPT_REAL, "0", "0", NULL, "weight of the regulariser", offsetof(sensing_param, lambda) },
+    { "lambda|lam", P2P_OPT_REAL, "0", "0", NULL, "regularisation weight", offsetof(sensing_param, lambda) },
     P2PI_WEIGHTS_OPTION(sensing_param, weights),
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 }
 };
 
 const p2pi_problem_vt p2pi_problem_sensing = {
-    .entry = { "sensing", "low-rank matrix X from inner products, as U V' or itself",
+    .entry = { "sensing", "low-rank matrix X from inner products, as U V' or in full",
                "Burer, Monteiro, Math. Programming 2003", options, sizeof(sensing_param) },
     .traits = P2PI_PROBLEM_DATA,
     .flags = P2P_PROBLEM_NONCONVEX,

@@ -96,7 +96,7 @@ p2p_problem_fit_warning(const p2p_problem *self, p2p_view x, double residual)
     p2pi_predictor_clear(&model);
     free(point);
     if (!is_checked)
-        return "the fit may not exist: there is no memory to test the rows for separation";
+        return "the fit may not exist: there is not enough memory to test the rows for separation";
     if (!is_extreme)
         return NULL;
     return "the fit may not exist: the model predicts some rows almost perfectly, as with separation. Merge rare "

@@ -468,7 +468,7 @@ softmax_open(p2p_problem *self)
 static const p2p_option softmax_options[] = {
     { "classes", P2P_OPT_INT, "auto", "2", "1000", "number of classes; auto: as in the data",
       offsetof(softmax_param, classes) },
-    { "lambda|lam", P2P_OPT_REAL, "1e-3", "0", NULL, "weight of the regulariser", offsetof(softmax_param, lambda) },
+    { "lambda|lam", P2P_OPT_REAL, "1e-3", "0", NULL, "regularisation weight", offsetof(softmax_param, lambda) },
     P2PI_INTERCEPT_OPTION(softmax_param, intercept),
     P2PI_WEIGHTS_OPTION(softmax_param, weights),
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },

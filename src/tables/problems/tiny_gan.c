@@ -177,18 +177,18 @@ gan_open(p2p_problem *self)
 }
 
 static const p2p_option options[] = {
-    { "p", P2P_OPT_INT, "2", "1", "1e6", "entries of a sample", offsetof(gan_param, p) },
+    { "p", P2P_OPT_INT, "2", "1", "1e6", "dimension of a sample", offsetof(gan_param, p) },
     { "samples", P2P_OPT_INT, "32", "1", "1e9", "number of real samples, and of generated samples, per node",
       offsetof(gan_param, samples) },
-    { "gamma", P2P_OPT_REAL, "0.5", "0", NULL, "weight of the regulariser of the discriminator",
+    { "gamma", P2P_OPT_REAL, "0.5", "0", NULL, "regularisation weight of the discriminator",
       offsetof(gan_param, gamma) },
-    { "lambda|lam", P2P_OPT_REAL, "0", "0", NULL, "weight of the regulariser of the generator",
+    { "lambda|lam", P2P_OPT_REAL, "0", "0", NULL, "regularisation weight of the generator",
       offsetof(gan_param, lambda) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 }
 };
 
 const p2pi_problem_vt p2pi_problem_tiny_gan = {
-    .entry = { "tiny-gan", "a generator that shifts noise against a linear discriminator, drawn for each node",
+    .entry = { "tiny-gan", "a generator that shifts noise against a linear discriminator, random for each node",
                "Mescheder, Geiger, Nowozin, ICML 2018, arXiv:1801.04406", options, sizeof(gan_param) },
     .state_size = sizeof(gan),
     .open = gan_open,

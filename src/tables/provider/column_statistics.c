@@ -139,7 +139,7 @@ check_rows(const p2pi_column_statistics *self, const profile_bytes *m)
     }
     if (total == m->profile->rows || (m->bytes[0] == RESULT && (total > m->profile->rows || is_revised)))
         return P2P_OK;
-    return p2p_fail(P2P_EPROTO, "sums of columns: the rows of the sites do not add up");
+    return p2p_fail(P2P_EPROTO, "column statistics: the row counts of the sites do not add up");
 }
 
 /* *out changes only on success. */
@@ -281,7 +281,7 @@ take_sum(p2pi_column_statistics *self, size_t i, const uint8_t *bytes, size_t le
         return P2PI_NO_CHANGE;
     for (uint32_t rank = 0; rank < self->nodes; rank++)
         if (rows_in(bytes, rank) > 0 && !p2pi_tree_is_below(self->node, rank, i))
-            return p2pi_because(P2PI_INVALID, "sums of columns: node %u is not in the subtree of the sender", rank);
+            return p2pi_because(P2PI_INVALID, "column statistics: node %u is not in the sender's subtree", rank);
     if (store(self, &checked, bytes, len) != P2P_OK)
         return P2PI_INVALID;
     p2pi_arena_destroy(&checked.arena);
@@ -348,7 +348,8 @@ p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own
     /* Either table may be the wrong one, so no site of a service ends. The next sum of a child repeats the attempt. */
     self->has_conflict = st == P2P_EREFUSED && self->node->founds_once;
     if (self->has_conflict) {
-        p2pi_node_log(self->node, P2P_LOG_WARNING, "%s; the service waits until a site starts with another table",
+        p2pi_node_log(self->node, P2P_LOG_WARNING,
+                      "%s; in continuous mode, the node waits until a site starts with a different data set",
                       p2p_last_error());
         return P2P_OK;
     }
@@ -378,7 +379,7 @@ static p2p_status
 store_saved(const p2pi_column_statistics *self, profile_bytes *out, const uint8_t *bytes, size_t len)
 {
     if (len <= offset_of(self->nodes) || bytes[0] != RESULT)
-        return p2p_fail(P2P_EPROTO, "saved sums of columns: %zu bytes of an unknown form", len);
+        return p2p_fail(P2P_EPROTO, "saved column statistics: %zu bytes in an unknown format", len);
     return store(self, out, bytes, len);
 }
 
@@ -471,7 +472,7 @@ take_result(p2pi_column_statistics *self, size_t i, const uint8_t *bytes, size_t
     if (self->result.arena == NULL)
         return store(self, &self->result, bytes, len) == P2P_OK ? P2PI_ACCEPTED : P2PI_INVALID;
     if (len != self->result.len || memcmp(bytes + start, self->result.bytes + start, len - start) != 0)
-        return p2pi_because(P2PI_EXPELLED, "it uses other columns or other sums than this node");
+        return p2pi_because(P2PI_EXPELLED, "its columns or column statistics differ from this node's");
     if (self->node->stays) /* the model belongs to the rows that the sites had until the end */
         return P2PI_NO_CHANGE;
     /* The result of a robust swarm never changes, because a node that joins needs equal copies. */
@@ -492,7 +493,7 @@ take_differences(p2pi_column_statistics *self, const uint8_t *bytes, size_t len)
     if (self->result.arena == NULL || p2pi_doubted(self->node) > 0)
         return P2PI_NO_CHANGE;
     if (!p2pi_differences_read(&r, &received, self->result.profile->count, self->nodes))
-        return p2pi_because(P2PI_INVALID, "differences of columns: %zu invalid bytes", len);
+        return p2pi_because(P2PI_INVALID, "column differences: %zu invalid bytes", len);
     for (size_t i = 0; i < received.count; i++)
         changed |= p2pi_differences_add(&self->differences, received.of[i]);
     if (changed)
@@ -515,8 +516,8 @@ compare_site(p2pi_column_statistics *self, const p2pi_profile *own)
         total += self->rows[rank];
     if (!contained)
         p2pi_node_log(self->node, is_open ? P2P_LOG_NOTICE : P2P_LOG_WARNING,
-                      "the sums of the swarm do not contain the present rows of this node; its means and its scaling "
-                      "stay as they are");
+                      "the swarm's column statistics do not include this node's current rows; the swarm's means and "
+                      "scaling remain unchanged");
     return p2pi_site_compare(&self->differences, own, self->node->rank, result, contained && total == result->rows);
 }
 
@@ -536,7 +537,7 @@ check_sizes(const p2pi_profile *pooled, const p2pi_profile *own, const char *us)
 
         if (usual > 0 && !(DBL_EPSILON * mean_square(&own->columns[i]) <= usual))
             return p2p_fail(P2P_EREFUSED,
-                            "%s: %s is over %.0e times as large as at the founding of the service: correct the table",
+                            "%s: %s is over %.0e times as large as when the swarm was founded: correct the data set",
                             us, p2pi_profile_mention(own, i).s, 1 / sqrt(DBL_EPSILON));
     }
     return P2P_OK;
@@ -578,7 +579,7 @@ p2pi_column_statistics_take(p2pi_column_statistics *self, const p2pi_node_messag
         return bulletin_of(self) != NULL ? p2pi_bulletin_take(bulletin_of(self), message) : P2PI_NO_CHANGE;
     if (len > 0 &&
         (len <= offset_of(self->nodes) || len > P2PI_COLUMN_STATISTICS_BYTES || message->payload[0] > RESULT))
-        return p2pi_because(P2PI_INVALID, "sums of columns: %zu bytes of an unknown form", len);
+        return p2pi_because(P2PI_INVALID, "column statistics: %zu bytes in an unknown format", len);
     self->of[message->from].waits = len == 0 || message->payload[0] == SUM;
     if (len == 0)
         return P2PI_NO_CHANGE;

@@ -79,7 +79,7 @@ void
 p2pi_guarding_report(const p2pi_tables *self)
 {
     if (self->site.agreed != NULL)
-        p2pi_node_log(self->node, P2P_LOG_NOTICE, "as the operator has agreed: %s", self->site.agreed);
+        p2pi_node_log(self->node, P2P_LOG_NOTICE, "accepted by the operator: %s", self->site.agreed);
 }
 
 void

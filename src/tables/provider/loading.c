@@ -110,8 +110,8 @@ open_with_validation(p2pi_tables *self)
 
     if (kept < least || table->rows.rows - kept < least)
         return p2p_fail(P2P_EINVAL,
-                        "shard %s: a part of the table is below the `limits` of the site: expected at least "
-                        "%zu rows for training, and as many for validation",
+                        "shard %s: a part of the data set is below the site's `limits`: expected at least %zu rows "
+                        "for training, and as many for validation",
                         node->values->shard.s, least);
     P2P_TRY(open_problem(node, self->split.kept, &self->own_problem));
     P2P_TRY(open_problem(node, self->split.held_out, &self->split.validation));
@@ -260,7 +260,7 @@ report_raw_columns(const p2pi_node_state *node, const p2pi_column_sizes *sizes)
     if (largest != P2PI_NO_SIZE && (largest < LEAST || largest > MOST))
         p2pi_node_log(
             node, node->rank == 0 ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
-            "the largest column has values of about %.0e, but a network learns best from values near 1: add "
+            "the largest column has values of about %.0e, but a neural network learns best from values near 1: add "
             "the option scale=standard to `data`, as in csv:scale=standard:FILE; see p2popt-data(7)",
             ldexp(1, largest));
 }
@@ -324,7 +324,7 @@ report_problem(const p2pi_tables *self)
         p2pi_node_log(
             self->node, P2P_LOG_WARNING,
             "each site has the same weight, whatever its number of rows, because the total is not known: "
-            "shard=own:rows=N gives each row the same weight, and weights=nodes confirms the present weights");
+            "shard=own:rows=N gives each row the same weight, and weights=nodes confirms the current weights");
 }
 
 static void
@@ -464,12 +464,11 @@ read_table(p2pi_tables *self)
                       "the sites have agreed on their columns: %zu features, with robust means and scaling",
                       data->schema.features);
     else
-        p2pi_node_log(node, P2P_LOG_NOTICE, "the sites have pooled their columns: %zu features, %zu rows in all",
+        p2pi_node_log(node, P2P_LOG_NOTICE, "the sites have pooled their columns: %zu features, %zu rows in total",
                       data->schema.features, (size_t)pooled->rows);
     log_classes(node, &data->schema.label);
     if (pooled->count > 1 && pooled->columns[0].name == NULL)
-        p2pi_node_log(node, P2P_LOG_NOTICE,
-                      "the tables have no header, so the order of their columns is not checked");
+        p2pi_node_log(node, P2P_LOG_NOTICE, "the files have no header, so the order of their columns is not checked");
     data->schema.site_count = p2p_swarm_size(node->swarm);
     data->schema.site_rows = p2pi_column_statistics_rows(self->column_statistics);
     data->differences = p2pi_column_statistics_differences(self->column_statistics);
@@ -492,7 +491,7 @@ use_agreed_metric(p2pi_tables *self)
 
     if (agreement == NULL || self->provider->problem != NULL || !p2pi_moment_agreement_is_done(agreement))
         return P2P_OK;
-    p2pi_node_log(self->node, P2P_LOG_NOTICE, "the sites have agreed on the metric of their columns");
+    p2pi_node_log(self->node, P2P_LOG_NOTICE, "the sites have agreed on a preconditioner for their columns");
     P2P_TRY(p2pi_provider_use(self->provider, self->own_problem));
     report_problem(self);
     return P2P_OK;

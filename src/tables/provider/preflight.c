@@ -168,7 +168,8 @@ preflight(const p2p_node_config *config)
     if (st == P2P_EIO)
         return p2p_fail(
             P2P_EINVAL,
-            "data %s: the name does not show the format: expected a prefix such as csv: or libsvm:", v->data.s);
+            "data %s: the format cannot be inferred from the name: expected a prefix such as csv: or libsvm:",
+            v->data.s);
     P2P_TRY(st);
     P2P_TRY(p2pi_partition_check(v->shard.s, &rule));
     P2P_TRY(p2pi_scan_check(&origin, rule.column.s));

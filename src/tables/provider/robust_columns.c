@@ -82,7 +82,7 @@ begin(p2pi_robust_columns *self, const p2pi_profile *own)
 static void
 leave_out(const p2pi_robust_columns *self, p2pi_site_profiles *sites, size_t rank)
 {
-    p2pi_node_log(self->node, P2P_LOG_WARNING, "the table of node %zu has no part in the scaling: %s", rank,
+    p2pi_node_log(self->node, P2P_LOG_WARNING, "the data set of node %zu is excluded from the scaling: %s", rank,
                   p2p_last_error());
     sites->of[rank] = NULL;
 }
@@ -96,8 +96,9 @@ read_profiles(const p2pi_robust_columns *self, p2pi_site_profiles *sites)
         p2p_status st = profile != NULL ? P2P_OK : P2P_ENOMEM;
 
         if (st == P2P_OK) {
-            st = input != NULL ? p2pi_profile_read(profile, input->bytes, input->len, self->arena)
-                               : p2p_fail(P2P_EPROTO, "the nodes have not received one version of its columns");
+            st = input != NULL
+                     ? p2pi_profile_read(profile, input->bytes, input->len, self->arena)
+                     : p2p_fail(P2P_EPROTO, "the nodes did not all receive the same version of its columns");
             sites->of[rank] = profile;
         }
         if (st == P2P_ENOMEM)

@@ -22,7 +22,7 @@ p2p_swarm_set_table(p2p_swarm *swarm, const char *file)
     if (swarm == NULL || file == NULL)
         return p2pi_fail_null(__func__);
     if (swarm->values.data.s[0] == '\0')
-        return p2p_fail(P2P_EINVAL, "%s: the description has no key data: expected no table", file);
+        return p2p_fail(P2P_EINVAL, "%s: the configuration has no data setting: expected no data set", file);
     p2pi_origin_find(&shared, swarm->values.data.s); /* its file need not exist here */
     P2P_TRY(p2pi_options_join(&spec, shared.options, file));
     return p2p_swarm_set(swarm, "data", spec.s);

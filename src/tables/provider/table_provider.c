@@ -96,7 +96,7 @@ trained_point(p2pi_provider *provider, p2p_vec x)
     size_t matched;
 
     P2P_TRY(p2pi_model_point(node->start, problem, x, &matched));
-    p2pi_node_log(node, P2P_LOG_NOTICE, "the model to start from has %zu of the %zu features", matched,
+    p2pi_node_log(node, P2P_LOG_NOTICE, "the initial model has %zu of the %zu features", matched,
                   p2p_data_schema(problem->data)->features);
     return P2P_OK;
 }

@@ -232,8 +232,8 @@ test_point(tested_point *self, const double *x, const double *inverse)
     p2pi_design_scores(d, x, self->scores);
     if (is_steep || !isfinite(p2pi_design_loss(d, self->scores, self->residuals, self->weights)))
         return p2p_fail(P2P_EREFUSED,
-                        "a point of %.40s fits the rows of this site far worse than no score: if the model gets "
-                        "no result, check the units and the codes of this site",
+                        "a point of %.40s fits the rows of this site far worse than a score of zero: if the model "
+                        "gets no result, check the units and the codes of this site",
                         d->name);
     return factorise(self, 1);
 }

@@ -118,7 +118,7 @@ test_identifiers(row_test *self)
     for (size_t i = 0; i < study->column_count; i++)
         if (identifies_people(self, i))
             P2P_TRY(report(self, true,
-                           "the column \"%.100s\" identifies people: expected none that does, also as the source of "
+                           "the column \"%.100s\" identifies people: expected no such column, even as the source of "
                            "cuts, splines or a cohort: ask for a study without it",
                            study->columns[i].source));
     return P2P_OK;
@@ -135,7 +135,7 @@ test_size(row_test *self, p2pi_minimum least)
         return P2P_OK;
     for (size_t j = 0; j < rows; j++)
         mark(self, self->site->places[j], true);
-    return report(self, least.is_given, "the study has %zu complete row%s of this table: expected at least %zu%s",
+    return report(self, least.is_given, "the study has %zu complete row%s of this data set: expected at least %zu%s",
                   rows, p2pi_plural(rows), least.rows, least.is_given ? ", the limit of this site" : "");
 }
 
@@ -329,9 +329,9 @@ add_earlier_study(row_test *self, const p2pi_earlier_study *earlier, const char 
     if (st == P2P_OK)
         st = p2pi_study_site_new(&site, study, earlier->data, name, NULL);
     if (st != P2P_OK)
-        p2pi_fail_context(st, "an earlier study of the table, %s", earlier->path);
+        p2pi_fail_context(st, "an earlier study of the data set, %s", earlier->path);
     else if (site->file_rows != self->leverages.rows)
-        st = p2p_fail(P2P_EREFUSED, "the table has changed while it was read: start again");
+        st = p2p_fail(P2P_EREFUSED, "the data set changed while it was read: start again");
     else
         st = p2pi_study_site_vectors(site, add_vector, self);
     p2pi_study_site_destroy(&site);

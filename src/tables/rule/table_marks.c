@@ -98,7 +98,7 @@ p2pi_table_marks_read(p2pi_table_marks *out, p2pi_origin *origin)
     p2p_status st;
 
     if (format->open == NULL)
-        return p2p_fail(P2P_EINVAL, "%s: has no columns: expected a table", origin->input.path);
+        return p2p_fail(P2P_EINVAL, "%s: has no columns: expected a CSV file", origin->input.path);
     if (origin->input.param.header == P2PI_GUESSED)
         origin->input.param.header = P2PI_YES;
     st = p2pi_origin_open(origin);

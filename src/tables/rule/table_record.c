@@ -58,7 +58,7 @@ path_of_digest(const char *folder, const void *digest, const char *suffix)
 static p2p_status
 fail_at(const char *path)
 {
-    return p2p_fail(P2P_EIO, "the record of the table, %s: %s", path, strerror(errno));
+    return p2p_fail(P2P_EIO, "the record of the data set, %s: %s", path, strerror(errno));
 }
 
 /* ---- the file */
@@ -228,7 +228,7 @@ find_state_folder(record_path *out, const char *name)
     else if (home != NULL && home[0] == '/')
         *out = path_in(path_in(home, ".local/state/p2popt").s, name);
     else
-        return p2p_fail(P2P_EIO, "a study needs a folder for the record of its table: expected HOME to be set");
+        return p2p_fail(P2P_EIO, "a study needs a folder for the record of its data set: expected HOME to be set");
     return P2P_OK;
 }
 
@@ -239,7 +239,7 @@ read_record(p2pi_table_record *self, const char *data)
     p2pi_origin origin;
 
     if (sodium_init() < 0)
-        return p2p_fail(P2P_EIO, "libsodium cannot start");
+        return p2p_fail(P2P_EIO, "libsodium cannot be initialised");
     P2P_TRY(find_state_folder(&records, "records"));
     P2P_TRY(p2pi_origin_find(&origin, data));
     P2P_TRY(p2pi_table_marks_read(&self->marks, &origin));
@@ -305,8 +305,9 @@ add_study(p2pi_table_record *self, const record_file *file, const char *text)
     crypto_generichash_update(&hash, (const uint8_t *)text, strlen(text));
     crypto_generichash_final(&hash, digest, sizeof digest);
     if (!has_line(file, "\nstudy ", digest, sizeof digest) && count_lines(file, "\nstudy ") != self->study_count)
-        return p2p_fail(P2P_EREFUSED,
-                        "another study of the table has just begun: start again, to test both together");
+        return p2p_fail(
+            P2P_EREFUSED,
+            "another study of the data set has just begun: start again, so that both are checked together");
     if (next_line(file->text, "\nsecret ", self->secret, sizeof self->secret) == NULL)
         randombytes_buf(self->secret, sizeof self->secret);
     P2P_TRY(p2pi_file_begin(&copy, path_of_digest(self->folder, digest, ".yaml").s, 0600));
@@ -340,8 +341,8 @@ p2pi_table_record_count(p2pi_table_record *self, const p2pi_question *question)
 
     if (st == P2P_OK && given >= self->limit && !has_line(&file, "\nsum ", question, sizeof *question))
         st = p2p_fail(P2P_ENOSPC,
-                      "the table has given %zu sums, and its limit is %zu: each further sum reveals more about its "
-                      "rows; `limits` sums=%zu grants 100 more, and the earlier sums do not count again",
+                      "the data set has contributed to %zu sums, and its limit is %zu: each further sum reveals more "
+                      "about its rows; `limits` sums=%zu grants 100 more, and the earlier sums do not count again",
                       given, self->limit, given + 100);
     if (st == P2P_OK)
         st = add_line(&file, "\nsum ", question, sizeof *question);
@@ -387,8 +388,8 @@ p2pi_table_pin_check(const p2pi_table_pin *self)
     P2P_TRY(p2pi_file_read(path.s, LINE_BYTES, &digest, &len));
     if (len != sizeof self->digest || memcmp(digest, self->digest, len) != 0)
         st = p2p_fail(P2P_EREFUSED,
-                      "the table has changed since this study began, and further sums would reveal the difference: "
-                      "restore the table, or delete %.300s to begin with the new one",
+                      "the data set has changed since this study began, and further sums would reveal the "
+                      "difference: restore it, or delete %.300s to begin with the new one",
                       path.s);
     free(digest);
     return st;

@@ -126,7 +126,7 @@ p2pi_masked_sums_write(const p2pi_masked_sums *self, p2pi_writer *out)
 static p2p_status
 refuse_message(size_t sender)
 {
-    return p2p_fail(P2P_EPROTO, "node %zu sends an invalid message of the study", sender);
+    return p2p_fail(P2P_EPROTO, "node %zu sent an invalid study message", sender);
 }
 
 static p2p_status

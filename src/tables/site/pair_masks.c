@@ -29,7 +29,7 @@ p2pi_pair_masks_new(p2pi_pair_masks **out, size_t nodes, size_t rank)
     p2pi_pair_masks *self;
 
     if (sodium_init() < 0)
-        return p2p_fail(P2P_EIO, "masks: libsodium has no source of random numbers");
+        return p2p_fail(P2P_EIO, "secure aggregation: libsodium has no source of random numbers");
     if ((*out = self = calloc(1, bytes)) == NULL)
         return p2pi_fail_memory("masks", bytes);
     self->nodes = nodes;
@@ -73,7 +73,8 @@ p2pi_pair_masks_learn(p2pi_pair_masks *self, size_t rank, const p2pi_bytes32 *ke
     mask_partner *p = &self->of[rank];
 
     p->key = *key;
-    return exchange(self, rank, p) ? P2P_OK : p2p_fail(P2P_EPROTO, "masks: node %zu has a weak key", rank);
+    return exchange(self, rank, p) ? P2P_OK
+                                   : p2p_fail(P2P_EPROTO, "secure aggregation: node %zu has a weak key", rank);
 }
 
 void

@@ -90,8 +90,8 @@ check_findings(const p2pi_rule_findings *findings, const p2p_node_config *config
     for (size_t i = 0; i < findings->count && config->on_log != NULL; i++)
         config->on_log(config->user, P2P_LOG_WARNING, config->rank, findings->lines[i].s);
     return p2p_fail(P2P_EINVAL,
-                    "node %zu: the study has %zu finding%s about the rows of this site: read the dry run, and agree "
-                    "with `accept_findings`; see p2popt-privacy(7)",
+                    "node %zu: the study has %zu disclosure risk%s for the rows of this site: read the dry run, and "
+                    "accept with `accept_findings`; see p2popt-privacy(7)",
                     config->rank, findings->count, p2pi_plural(findings->count));
 }
 

@@ -120,9 +120,10 @@ check_config(const p2p_node_config *config)
         return p2p_fail(P2P_EINVAL, "rank %zu: expected less than %zu", config->rank, p2p_swarm_size(config->swarm));
     const bool trains = config->problem != NULL || config->own != NULL || p2pi_table_of(config).start != NULL;
     if (trains || p2pi_details_of(config).filter != NULL || p2pi_details_of(config).byzantine != NULL)
-        return p2p_fail(P2P_EINVAL,
-                        "node %zu runs a study: expected no problem, own loop, model to start from, filter or attack",
-                        config->rank);
+        return p2p_fail(
+            P2P_EINVAL,
+            "node %zu runs a study: expected no problem, application-driven loop, initial model, filter or attack",
+            config->rank);
     return p2pi_swarm_layout(config->swarm);
 }
 
@@ -257,7 +258,7 @@ keep_outcome(p2p_study_node *self, p2p_status status)
     }
     self->results = self->run;
     self->run = NULL;
-    snprintf(line, sizeof line, "the study is complete, after masked sums over all %zu sites", self->sites);
+    snprintf(line, sizeof line, "the study is complete, using secure aggregation over all %zu sites", self->sites);
     log_notice(self, line);
 }
 
@@ -327,7 +328,7 @@ close_hop(p2p_study_node *self)
     if (is_complete)
         return p2pi_masked_sums_close(self->sums) ? continue_study(self) : P2P_OK;
     if (self->run != NULL)
-        log_notice(self, "a sum lacks a site, so the study begins again when all sites are connected");
+        log_notice(self, "a site is missing from a sum, so the study restarts when all sites are connected");
     return renew_keys(self);
 }
 
@@ -336,7 +337,7 @@ connect_study(p2p_study_node *self)
 {
     char line[sizeof self->admission.consent.why + 32];
 
-    snprintf(line, sizeof line, "as the operator has agreed: %s", self->admission.consent.why);
+    snprintf(line, sizeof line, "accepted by the operator: %s", self->admission.consent.why);
     if (self->admission.consent.why[0] != '\0')
         log_notice(self, line);
     self->looked_at = p2pi_all_to_all_now(self->all_to_all);
@@ -391,15 +392,15 @@ check_wait(p2p_study_node *self)
     if (!is_held_up(self))
         return P2P_OK;
     if (p2pi_all_to_all_find_finished(self->all_to_all, &rank))
-        return p2p_fail(P2P_ETIMEDOUT, "node %zu: node %zu has left the study for good", self->rank, rank);
+        return p2p_fail(P2P_ETIMEDOUT, "node %zu: node %zu has left the study permanently", self->rank, rank);
     p2pi_all_to_all_list_missing(self->all_to_all, self->missing, sizeof self->missing);
-    reason = self->missing[0] != '\0' ? self->missing : "the sites do not get the same sums";
+    reason = self->missing[0] != '\0' ? self->missing : "the sites obtained different sums";
     if (self->attempts >= ATTEMPTS_MAX)
-        return p2p_fail(P2P_ETIMEDOUT, "node %zu: the study has failed in %d attempts: %s", self->rank, ATTEMPTS_MAX,
+        return p2p_fail(P2P_ETIMEDOUT, "node %zu: the study failed after %d attempts: %s", self->rank, ATTEMPTS_MAX,
                         reason);
     if (self->waited <= longest_wait(self))
         return P2P_OK;
-    return p2p_fail(P2P_ETIMEDOUT, "node %zu: the study has waited for %s, which return-timeout sets: %s", self->rank,
+    return p2p_fail(P2P_ETIMEDOUT, "node %zu: the study timed out after %s (return-timeout): %s", self->rank,
                     p2p_quantity_format(P2P_TIME, longest_wait(self)).s, reason);
 }
 

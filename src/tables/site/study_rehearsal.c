@@ -43,7 +43,7 @@ name_sites(const rehearsal *self, const char *const *tables, const char **names)
             return p2pi_fail_null("tables");
         P2P_TRY(p2pi_origin_find(&origin, tables[rank]));
         if (p2pi_level_index(names, rank, origin.input.path) != P2PI_NO_INDEX)
-            return p2p_fail(P2P_EINVAL, "%s is given twice: expected one table for each site", origin.input.path);
+            return p2p_fail(P2P_EINVAL, "%s is given twice: expected one data set for each site", origin.input.path);
         if ((names[rank] = p2pi_arena_text(self->arena, origin.input.path)) == NULL)
             return P2P_ENOMEM;
     }
@@ -80,7 +80,8 @@ list_findings(const p2p_study *site)
         char line[sizeof *findings.lines + 32] = "";
 
         p2pi_text_append(line, sizeof line, "%s: %s",
-                         findings.refusal.status == P2P_OK ? "finding" : "a site would refuse", findings.lines[i].s);
+                         findings.refusal.status == P2P_OK ? "disclosure risk" : "a site would refuse",
+                         findings.lines[i].s);
         site->setup.warn(site->setup.user, line);
     }
     p2pi_rule_findings_clear(&findings);

@@ -74,7 +74,7 @@ take_config(p2p_monitor_config *own, const p2p_monitor_config *given)
 {
     P2P_TRY(p2pi_sized_read("p2p_monitor_config", given, P2PI_SIZE_WITH(p2p_monitor_config, user), own, sizeof *own));
     if (own->nodes == 0 || own->dim == 0)
-        return p2p_fail(P2P_EINVAL, "monitor: %zu nodes of dimension %zu: expected numbers from 1", own->nodes,
+        return p2p_fail(P2P_EINVAL, "monitor: %zu nodes of dimension %zu: expected at least 1 for both", own->nodes,
                         own->dim);
     if (own->objective != NULL && p2p_objective_dim(own->objective) != own->dim)
         return p2p_fail(P2P_EINVAL, "monitor: dimension %zu: expected the %zu of the objective", own->dim,
@@ -94,7 +94,7 @@ p2p_monitor_new(p2p_monitor **out, const p2p_monitor_config *given)
         return p2pi_fail_null(__func__);
     P2P_TRY(take_config(&config, given));
     if ((self = calloc(1, sizeof *self)) == NULL)
-        return p2p_fail(P2P_ENOMEM, "no memory to watch the run");
+        return p2p_fail(P2P_ENOMEM, "no memory to monitor the run");
     self->config = config;
     self->going = config.nodes;
     for (size_t rank = 0; config.ignored != NULL && rank < config.nodes; rank++)
@@ -107,7 +107,7 @@ p2p_monitor_new(p2p_monitor **out, const p2p_monitor_config *given)
     const bool has_node_arrays = self->lost != NULL && self->ended != NULL && self->final != NULL;
     if (!has_node_arrays || self->mean == NULL || self->shares == NULL) {
         p2p_monitor_destroy(&self);
-        return p2p_fail(P2P_ENOMEM, "no memory to watch %zu nodes of dimension %zu", config.nodes, config.dim);
+        return p2p_fail(P2P_ENOMEM, "no memory to monitor %zu nodes of dimension %zu", config.nodes, config.dim);
     }
     self->last = unmeasured(self);
     self->last.personal_value = NAN;

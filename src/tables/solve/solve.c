@@ -86,7 +86,7 @@ p2p_objective_solve(p2p_objective *self, const p2p_solver_config *config, double
         P2P_TRY(p2pi_sized_read("p2p_solver_config", config, P2PI_SIZE_WITH(p2p_solver_config, user),
                                 &progress.config, sizeof progress.config));
     if (!(progress.config.tolerance >= 0))
-        return p2p_fail(P2P_EINVAL, "solver: tolerance %g: expected a number from 0", progress.config.tolerance);
+        return p2p_fail(P2P_EINVAL, "solver: tolerance %g: expected at least 0", progress.config.tolerance);
     if (self->mean.count == 0)
         return p2p_fail(P2P_ENOTSUP, "no node is left");
     P2P_TRY(run_solver(self, &progress, x));

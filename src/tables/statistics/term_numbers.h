@@ -22,7 +22,7 @@ p2pi_named_number_get(const p2pi_named_number *number, const void *object)
 }
 
 #define P2PI_FEW_ROWS_CAVEAT                                                                                         \
-    "the fit has less than half of the rows, because the others have a missing value: it may not hold for them"
+    "the fit uses less than half of the rows, because the others have missing values: it may not hold for them"
 
 #define P2PI_DEPENDENT_CAVEAT                                                                                        \
     "these terms have no estimate, as they have no rows, are nearly constant, or follow from earlier terms"

@@ -77,7 +77,7 @@ note_of(const p2p_problem *problem, const p2p_training *t)
         return "a robust aggregator does not find the maximum of the likelihood, and its estimates can be far from "
                "it";
     if (t->reached == P2P_TOLERANCE_MISSED || t->end >= P2P_END_STOPPED)
-        return "the run has not ended by convergence, so these numbers may not be its estimates";
+        return "the run did not converge, so these numbers may not be the final estimates";
     return "only a study has them, and p-values; see p2popt-regression(7)";
 }
 
@@ -107,9 +107,9 @@ caveats_of(const p2p_problem *problem, const p2p_training *training, double inte
         json_array_append_new(list, json_string(P2PI_FEW_ROWS_CAVEAT));
     if (absent > 0 && training->end < P2P_END_STOPPED)
         json_array_append_new(
-            list, json_sprintf("the fit lacks the rows of %zu of the %zu sites", absent, training->nodes));
+            list, json_sprintf("the fit excludes the rows of %zu of the %zu sites", absent, training->nodes));
     if (problem->layer_count == 1 && intercept != 0)
-        json_array_append_new(list, json_string("the option scale has moved the origin of this model without an "
+        json_array_append_new(list, json_string("the scale option has moved the origin of this model, which has no "
                                                 "intercept; scale=none keeps it at 0"));
     return list;
 }
@@ -141,7 +141,7 @@ add_uniqueness(json_t *caveats, const p2p_problem *problem, const p2p_training *
     else if (training->tolerated > 0 && training->objective == NULL && p2pi_problem_is_plain(problem))
         json_array_append_new(
             caveats,
-            json_string("a robust swarm cannot find collinear columns, so the coefficients may not be unique"));
+            json_string("a robust swarm cannot detect collinear columns, so the coefficients may not be unique"));
 }
 
 json_t *

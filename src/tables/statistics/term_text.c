@@ -148,7 +148,7 @@ add_heading(const page *self)
     if (t->event != NULL)
         ADD(self, "the event is %.200s\n", t->event);
     if (t->left_out > 0)
-        ADD(self, "%zu more %s left out for a missing value\n", t->left_out,
+        ADD(self, "%zu more %s left out because of missing values\n", t->left_out,
             t->left_out == 1 ? "row is" : "rows are");
     add_name(self, "term");
     ADD(self, " %*s", NUMBER_WIDTH, "estimate");

@@ -99,7 +99,7 @@ read_variable(formula_reader *r, p2pi_variable *out)
     if (out->transform == P2PI_AS_IT_IS)
         return P2P_OK;
     if ((c = &r->study->columns[out->column])->kind != P2PI_DECLARED_NUMBER)
-        return p2p_fail(P2P_EPARSE, "%s has levels: expected a column of numbers in log() and spline()", c->name);
+        return p2p_fail(P2P_EPARSE, "%s has levels: expected a numeric column in log() and spline()", c->name);
     if (out->transform == P2PI_SPLINE && c->point_count == 0)
         return p2p_fail(P2P_EPARSE, "spline(%s): expected knots for this column, as in knots: [40, 55, 70]", c->name);
     return expect(r, ')');
@@ -112,7 +112,7 @@ read_number(formula_reader *r, p2pi_variable *out, const char *role)
         return P2P_EPARSE;
     if (r->study->columns[out->column].kind == P2PI_DECLARED_NUMBER && out->transform != P2PI_SPLINE)
         return P2P_OK;
-    return p2p_fail(P2P_EPARSE, "%s: expected a column of numbers as %s", r->study->columns[out->column].name, role);
+    return p2p_fail(P2P_EPARSE, "%s: expected a numeric column as %s", r->study->columns[out->column].name, role);
 }
 
 /* ---- terms */
@@ -182,7 +182,7 @@ read_factor(formula_reader *r, p2pi_formula_term *all)
         return p2p_fail(P2P_EPARSE, "each site is a stratum of a Cox model: expected no term site");
     for (size_t i = 0; i < all->count; i++)
         if (all->of[i].column == v->column)
-            return p2p_fail(P2P_EPARSE, "%s is twice in an interaction: expected different columns", c->name);
+            return p2p_fail(P2P_EPARSE, "%s appears twice in an interaction: expected different columns", c->name);
     all->count++;
     return P2P_OK;
 }

@@ -383,8 +383,7 @@ use_derivatives(p2pi_study_fit *self, const double *sums)
     else if (!match_total_count(self, gradient[0], hessian[0]))
         accept(self, sums[0], gradient, hessian);
     if (self->stage == P2PI_FIT_STEPS && ++self->points == (self->is_exact ? EXACT_POINTS_MAX : NOISY_POINTS_MAX))
-        give_up(self, "it has not converged after %u points: the terms may predict the outcome exactly",
-                self->points);
+        give_up(self, "it did not converge after %u points: the terms may predict the outcome exactly", self->points);
 }
 
 void
@@ -404,9 +403,9 @@ p2pi_study_fit_refuse(p2pi_study_fit *self, int is_at_limit)
     if (is_at_limit)
         give_up(self, "a site has reached its limit of sums, which its operator can raise");
     else if (self->stage == P2PI_FIT_SANDWICH)
-        give_up(self, "a site refuses its robust errors, and has logged the reason");
+        give_up(self, "a site refused to release its robust errors and logged the reason");
     else if (!isfinite(self->loss) || (++self->refusals == REFUSALS_MAX && !self->is_exact))
-        give_up(self, "a site refuses its points, and has logged the reason");
+        give_up(self, "a site refused to evaluate its points and logged the reason");
     else if (self->refusals == EXACT_POINTS_MAX)
         give_up(self, "its sums overflow");
     else

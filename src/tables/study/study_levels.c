@@ -58,7 +58,7 @@ p2pi_levels_use_sizes(p2p_study *self, const double *sums)
     if (bytes_before(self, self->setup.sites) > ALL_BYTES_MAX)
         return p2p_fail(P2P_EPROTO, "the names of the levels are too long: expected at most %d bytes", ALL_BYTES_MAX);
     if (self->level_bytes[self->setup.rank] != write_names(self, NULL, 0))
-        return p2p_fail(P2P_EPROTO, "the sum has other levels of this site than its table");
+        return p2p_fail(P2P_EPROTO, "the sum lists different levels for this site than its data set has");
     return P2P_OK;
 }
 

@@ -73,7 +73,7 @@ is_refusal(const p2p_study *self, p2p_status status)
 static p2p_status
 fail_for_lost_refusal(void)
 {
-    return p2p_fail(P2P_EPROTO, "a sum lacks the refusal of this site: start all sites again");
+    return p2p_fail(P2P_EPROTO, "a sum does not include this site's refusal: restart all sites");
 }
 
 /*

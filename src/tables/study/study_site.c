@@ -26,11 +26,11 @@ check_options(const p2pi_origin *origin)
     p2pi_span options = origin->options, option, key;
 
     if (origin->format->open == NULL)
-        return p2p_fail(P2P_EINVAL, "%s: LIBSVM text has no columns: expected a table", origin->input.path);
+        return p2p_fail(P2P_EINVAL, "%s: LIBSVM text has no columns: expected a CSV file", origin->input.path);
     while (options.len > 0 && p2pi_span_next(&options, ',', &option) && p2pi_span_next(&option, '=', &key))
         if (!p2pi_is_among(key, P2PI_STUDY_DATA_OPTIONS))
             return p2p_fail(P2P_EINVAL,
-                            "%s: the option %.*s does nothing in a study: expected " P2PI_STUDY_DATA_OPTIONS,
+                            "%s: the option %.*s has no effect in a study: expected " P2PI_STUDY_DATA_OPTIONS,
                             origin->input.path, (int)key.len, key.at);
     return P2P_OK;
 }
@@ -57,7 +57,7 @@ open_table(site_reader *r, const char *data)
     p2pi_markers_resolve(&r->origin, "", &schema, &r->guesses);
     st = p2pi_table_open(&r->table, r->origin.format, &r->origin.input, "", &schema, &r->guesses);
     if ((st == P2P_OK || st == P2P_EINVAL) && r->table.grid.names == NULL)
-        return p2p_fail(P2P_EINVAL, "%s: expected a table whose columns have names", r->origin.input.path);
+        return p2p_fail(P2P_EINVAL, "%s: expected a data set with named columns", r->origin.input.path);
     return st;
 }
 
@@ -235,7 +235,7 @@ read_site(site_reader *r, const char *data, const char *name)
     P2P_TRY(p2pi_table_read(&r->table, take_row, r));
     if (self->rows == 0) {
         st = p2p_fail(P2P_EINVAL,
-                      "%zu rows are outside the cohort, and %zu are incomplete: expected a row that remains",
+                      "%zu rows are outside the cohort, and %zu are incomplete: expected at least one remaining row",
                       self->outside, self->incomplete);
     } else {
         st = list_levels(r, name);
@@ -292,11 +292,11 @@ pool_column(p2pi_study_site *self, size_t column, p2pi_level_names all)
     size_t numbers[P2PI_LEVELS_MAX];
 
     if (c->event != NULL && all.count > 2)
-        return p2p_fail(P2P_EINVAL, "%s has %zu codes at the sites together: expected two, or a list of the codes",
+        return p2p_fail(P2P_EINVAL, "%s has %zu codes across all sites: expected two, or a list of the codes",
                         c->name, all.count);
     for (size_t k = 0; k < own.count; k++)
         if ((numbers[k] = p2pi_level_index(all.names, all.count, own.names[k])) == P2PI_NO_INDEX)
-            return p2p_fail(P2P_EPROTO, "the levels of %s at all sites lack one of this site", c->name);
+            return p2p_fail(P2P_EPROTO, "the pooled levels of %s omit a level of this site", c->name);
     renumber(self, column, numbers);
     self->levels[column] = all;
     return P2P_OK;

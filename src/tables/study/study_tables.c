@@ -117,7 +117,7 @@ typedef enum { DEPENDENT, INFINITE, QUASI_POISSON, COLLAPSED, NO_REMARK } term_r
 static const char *const remarks[NO_REMARK] = {
     [DEPENDENT] = P2PI_DEPENDENT_CAVEAT,
     [INFINITE] = "these terms have no finite estimate, because they separate the outcomes of some rows",
-    [QUASI_POISSON] = "these terms have the quasi-Poisson error",
+    [QUASI_POISSON] = "these terms use the quasi-Poisson standard error",
     [COLLAPSED] =
         "these p-values may be too small, because the robust variance is less than half of that of the model",
 };
@@ -215,7 +215,7 @@ add_caveats(const p2p_study *study, size_t model, p2p_statistics *table)
     else if (m->family == P2PI_COX && study->setup.sites > 1)
         caveats[table->caveat_count++] = "each site is a stratum with its own baseline hazard";
     if (m->family != P2PI_COX && study->setup.sites > 1 && !p2pi_model_has_site(study->plan, m))
-        caveats[table->caveat_count++] = "the model does not adjust for the site, which the term site would do";
+        caveats[table->caveat_count++] = "the model does not adjust for the site; add the term site to do so";
     for (term_remark remark = 0; remark < NO_REMARK; remark++)
         table->caveat_count += list_remark(study, model, remark, caveats + table->caveat_count);
     table->caveat_count += list_dropped_levels(study, model, caveats + table->caveat_count);
@@ -276,7 +276,8 @@ p2p_study_check(const p2p_study *self)
         if (self->fits[i].stage != P2PI_FIT_DONE)
             return p2p_fail(P2P_EDIVERGED, "model %s has no result: %s", self->plan->models[i].name,
                             self->fits[i].failure);
-    return self->lacks_table1 ? p2p_fail(P2P_EDIVERGED, "a site refuses Table 1, and has logged the reason") : P2P_OK;
+    return self->lacks_table1 ? p2p_fail(P2P_EDIVERGED, "a site refused to release Table 1 and logged the reason")
+                              : P2P_OK;
 }
 
 const char *

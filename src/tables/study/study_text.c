@@ -87,7 +87,7 @@ put_table1(FILE *out, const p2p_study *self)
     const p2pi_table1 *t = &self->table1;
 
     if (self->lacks_table1)
-        fputs("\nTable 1 has no result: a site refuses it, and has logged the reason\n", out);
+        fputs("\nTable 1 has no result: a site refused to release it and logged the reason\n", out);
     if (t->line_count == 0)
         return P2P_OK;
     fputs("\nTable 1: mean (standard deviation), or rows (percent)\n", out);

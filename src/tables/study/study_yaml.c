@@ -216,8 +216,9 @@ read_column(study_reader *r, const yaml_node_t *node, p2pi_study_column *c)
     const bool mixes_kinds = v[CODES] && (v[RANGE] || v[KNOTS] || v[CUTS]);
     const bool lacks_key = (v[OF] && !v[CUTS]) || (v[EVENT] && !v[CODES]);
     if (mixes_kinds || (v[KNOTS] && v[CUTS]) || lacks_key)
-        return p2p_fail(P2P_EPARSE, "these keys do not go together: expected {range, knots}, {range, cuts, of} or "
-                                    "{codes, event}");
+        return p2p_fail(
+            P2P_EPARSE,
+            "these keys cannot be combined: expected {range, knots}, {range, cuts, of} or {codes, event}");
     if (v[RANGE])
         P2P_TRY(read_interval(r, v[RANGE], &c->low, &c->high));
     if (v[KNOTS])
@@ -225,7 +226,7 @@ read_column(study_reader *r, const yaml_node_t *node, p2pi_study_column *c)
     if (v[CUTS])
         P2P_TRY(read_points(r, v[CUTS], 1, c));
     if (v[OF])
-        P2P_TRY(read_text(r, v[OF], "a column of the table", &c->source));
+        P2P_TRY(read_text(r, v[OF], "a column of the data set", &c->source));
     if (v[CODES])
         P2P_TRY(read_codes(r, v[CODES], c));
     if (v[EVENT])

@@ -377,7 +377,7 @@ def missing_rank():
             names = dict(MEET=f"{site.host}:{port}", SECRET="0" * 16, NODES=3, RANK=rank)
             site.env = {f"P2POPT_{name}": str(value) for name, value in names.items()}
             site.start("node", "t.csv", "--label", "y", "--connect-timeout", "14d")
-        until(lambda: all([site.skip(5) or "end this wait by Ctrl-C" in site.log for site in sites]))
+        until(lambda: all([site.skip(5) or "stop waiting with Ctrl-C" in site.log for site in sites]))
 
 
 def consent():
@@ -429,7 +429,7 @@ def blocked_edge():
             site.says("node 1 (b) and node 2 (c) cannot reach each other")
         c.join(a.ticket(1), "--yes")
         have_model(a, b, c)
-        assert "after masked sums" in c.log and "topology: star" not in c.log
+        assert "using secure aggregation" in c.log and "topology: star" not in c.log
 
 
 def early_options():

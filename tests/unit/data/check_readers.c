@@ -87,9 +87,9 @@ START_TEST(malformed_libsvm_is_named)
         { "1 99999999999999999999999:1\n", "the index is above 2147483647" },
         { "1 1:1 qid:3\n", "x.svm:1: \"qid:3\": expected index:value" },
         { "1 qid:x 1:1\n", "x.svm:1: \"qid:x\": expected index:value" },
-        { "", "x.svm: holds no rows" },
-        { "\n# all gone\n", "x.svm: holds no rows" },
-        { "1\n-1\n", "x.svm: its rows hold no features" },
+        { "", "x.svm: contains no rows" },
+        { "\n# all gone\n", "x.svm: contains no rows" },
+        { "1\n-1\n", "x.svm: its rows contain no features" },
     };
     p2p_data *data;
 
@@ -307,15 +307,15 @@ START_TEST(malformed_csv_is_named)
           "x.csv:2: row 2, column 2: \"\" is a missing value: expected a value, or the option" },
         { "x.csv", "1,2,3\n1,2,\n",
           "x.csv:2: row 2, column 3: \"\" is a missing value: expected a value, or the option" },
-        { "x.csv", "1,2,3\n1,2\n", "x.csv:2: 2 columns: expected 3, as in the rows before" },
-        { "x.csv", "a,b\n1,2\n1,2,3\n", "x.csv:3: 3 columns: expected 2, as in the rows before" },
+        { "x.csv", "1,2,3\n1,2\n", "x.csv:2: 2 columns: expected 3, as in the preceding rows" },
+        { "x.csv", "a,b\n1,2\n1,2,3\n", "x.csv:3: 3 columns: expected 2, as in the preceding rows" },
         { "x.csv", "1,2,3\n1,nan,3\n", "x.csv:2: row 2, column 2: \"nan\" is a missing value" },
         { "x.csv", "1,2,3\n1,2,1e999\n", "x.csv:2: row 2, column 3: \"1e999\": expected a finite number" },
         { "x.csv", "1,2,3\n1,2\",3\n", "x.csv:2: row 2, column 2: \"2\"\": expected a finite number" },
         { "x.csv", "1\n2\n", "x.csv: one column: expected a label and at least one feature" },
         { "csv:header=no:x.csv", "a,b\n1,2\n", "x.csv:2: row 2, column 1: \"1\": expected text, like \"a\"" },
         { "csv:delimiter=comma:x.csv", "1;2\n3;4\n5;6\n", "x.csv: one column" },
-        { "x.csv", "a,b\n", "x.csv: holds no rows" },
+        { "x.csv", "a,b\n", "x.csv: contains no rows" },
         { "x.csv", "1,0\n2,0\n", NULL }, /* features that are all zero are features */
     };
     p2p_data *data;
@@ -397,7 +397,8 @@ START_TEST(names_that_lead_nowhere)
         { "libsvm:none", "none: cannot be read: No such file", P2P_EIO },
         { "libsvm:", "data: no file is named", P2P_EINVAL },
         { "libsvm:.", ".: cannot be read: Is a directory", P2P_EIO },
-        { "data.txt", "data data.txt: the name does not show the format: expected one that ends with .svm.gz, .svm",
+        { "data.txt",
+          "data data.txt: the format cannot be inferred from the name: expected one that ends with .svm.gz, .svm",
           P2P_EINVAL },
         { "csv:scale=log:data.txt", "data format \"csv\": scale=log: expected one of none|standard|range",
           P2P_EINVAL },

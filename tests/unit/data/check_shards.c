@@ -309,7 +309,7 @@ START_TEST(the_problem_of_a_program_needs_the_consent)
     ck_ok(p2p_swarm_set(config.swarm, "method", "dgd"));
     ck_ok(p2p_swarm_add(config.swarm, "ipc://a", NULL));
     ck_ok(p2p_swarm_add(config.swarm, "ipc://b", NULL));
-    ck_fails(p2p_node_new(&node, &config), P2P_EINVAL, "has no masks");
+    ck_fails(p2p_node_new(&node, &config), P2P_EINVAL, "secure aggregation is off");
     config.table = &(p2p_table_config){ sizeof(p2p_table_config), .allow_unmasked = 1 };
     ck_ok(p2p_node_new(&node, &config));
     p2p_node_destroy(&node);

@@ -37,7 +37,7 @@ static const struct {
     { "", "3,5\t2,5\n0,5\t4,5\n", "3.5:2.5 0.5:4.5", "delimiter=comma also fits" },
     { "", "3,5 2,5\n0,5 4,5\n", "3.5:2.5 0.5:4.5", "space, decimal comma" },
     { "", "v,a\n1,\"2,5\"\n0,4\n", "1:2.5 0:4", "comma, decimal comma" },
-    { "", "v;a\n1;2,500\n0;4\n", "1:2.5 0:4", "may separate thousands" },
+    { "", "v;a\n1;2,500\n0;4\n", "1:2.5 0:4", "may be thousands separators" },
     { "decimal=comma", "v,a\n1,\"2,500\"\n0,4\n", "1:2.5 0:4", "decimal comma" },
     { "skip=day", "v;day;a\n1;1.2;2,5\n0;3.2;4\n", "1:2.5 0:4", "decimal comma" },
     { "", "v;a;b\n1.5;0.125;950\n1.250;1.125;1.200\n", "1.5:0.125,950 1.25:1.125,1.2", "points in column \"b\" are" },
@@ -47,12 +47,12 @@ static const struct {
     { "", "\"# visits\",a\n1,2\n0,4\n", "1:2 0:4", "column \"# visits\"" },
     { "", "0,1,2\n1.5,2,7\n0,4,5\n", "1.5:2,7 0:4,5", "header=no reads it as a row" },
     { "header=no", "0,1,2\n1.5,2,7\n", "0:1,2 1.5:2,7", "no header" },
-    { "", "0,1\n1,0\n1,1\n", "0:1 1:0 1:1", "header=yes reads it as the names" },
+    { "", "0,1\n1,0\n1,1\n", "0:1 1:0 1:1", "header=yes reads it as column names" },
     { "", "y,2019,2020\n1,2,7\n0,4,5\n", "1:2,7 0:4,5", "header=no" },
     { "", "2018,2019,2020\n1,2,7\n0,4,5\n", "1:2,7 0:4,5", "header=no" },
     { "label=1", "0,1,2\n1.5,2,7\n0,4,5\n", "2:1.5,7 4:0,5", "label=1 is read as a name, which column 2 has" },
     { "", "p,x\ne,x\np,b\n", "1:0,1 0:0,1 1:1,0", "no header" },
-    { "label=a.1", "v,a,a\n1,2,3\n", "3:1,2", "column 3 repeats a name" },
+    { "label=a.1", "v,a,a\n1,2,3\n", "3:1,2", "column 3 has a duplicate name" },
     /* row numbers */
     { "", ",v,a\n7,1,2\n3,0,4\n", "1:2 0:4", "column 1 is left out" },
     { "", ",0,1\n0,1.5,2\n1,0.5,4\n", "1.5:2 0.5:4", "column 1 is left out" },
@@ -74,7 +74,7 @@ static const struct {
     { "label=v", "v,town\n1,K\366ln\n0,K\303\266ln\n", "1:1 0:1", "read as Latin-1" },
     /* missing values */
     { "missing=mean", "v,a\n1,2\n1,\n1,NA\n1,NaN\n1,?\n1,4\nNA,99\n", "1:2 1:3 1:3 1:3 1:3 1:4",
-      "1 of 7 rows is dropped for a missing value\n4 missing values" },
+      "1 of 7 rows is dropped because of missing values\n4 missing values" },
     { "missing=mean,label=v", "v,town\n1,\n0,Ulm\n1,Hof\n", "1:0,0 0:0,1 1:1,0", "1 missing value:" },
     { "missing=drop,skip=b", "v,town,a,b\n1,Hof,,1\n0,Ulm,4,\n", "0:1,4", "1 of 2 rows is dropped" },
     { "missing=mean,na=-999/(n/a)", "v,land,a\n1,NA,-999\n0,EU,4\n1,EU,n/a\n", "1:0,1,4 0:1,0,4 1:1,0,4",
@@ -120,15 +120,15 @@ static const struct {
     p2p_status status;
 } refused[] = {
     { "", " v a\n0 1 2\n1  4\n", "x.csv:2: 3 columns: expected 2; between blanks", P2P_EPARSE },
-    { "", "v a b\n1  2\n0 4 \n", "x.csv:2: 2 columns: expected 3; between blanks, write an empty cell as NA",
-      P2P_EPARSE },
+    { "", "v a b\n1  2\n0 4 \n",
+      "x.csv:2: 2 columns: expected 3; in a space-separated file, write an empty cell as NA", P2P_EPARSE },
     { "", "v,a\r1,2\r0,4\r", "x.csv:1: a line ends with CR alone", P2P_EPARSE },
     { "", "v,a\n1,2\n\n0,?\n", "x.csv:4: row 2, column 2 (\"a\"): \"?\" is a missing value", P2P_EPARSE },
     { "", "v,a\n1,2\n0,\"4\n1,5\n", "x.csv: a quote in record 3 is still open after 2 lines", P2P_EPARSE },
     { "", "v,a\n1,2\n0,\"4\"5\n", "x.csv:3: column 2: text after the closing quote", P2P_EPARSE },
-    { "", "v;a\n1;2,5\n0;1.000\n", "\"1.000\": expected a decimal comma as in the numbers before", P2P_EPARSE },
-    { "decimal=point", "v;a\n1;2,5\n", "\"2,5\": expected a decimal point as in the option decimal", P2P_EPARSE },
-    { "", "v,a\n1,\"2,500\"\n0,900\n", "row 1: a comma may separate thousands", P2P_EPARSE },
+    { "", "v;a\n1;2,5\n0;1.000\n", "\"1.000\": expected a decimal comma as in the preceding numbers", P2P_EPARSE },
+    { "decimal=point", "v;a\n1;2,5\n", "\"2,5\": expected a decimal point as in the decimal option", P2P_EPARSE },
+    { "", "v,a\n1,\"2,500\"\n0,900\n", "row 1: a comma may be a thousands separator", P2P_EPARSE },
     { "", "v,a\n1,1O\n0,11\n", "\"11\": expected text, like \"1O\" above; text=COLUMN", P2P_EPARSE },
     { "missing=drop", "v,a\n1,\n", "all 1 rows are dropped", P2P_EPARSE },
     { "missing=mean", "v,a\n1,\n", "column \"a\" has only missing values", P2P_EINVAL },
@@ -182,7 +182,7 @@ START_TEST(a_column_distributes_the_rows)
     ck_fails(p2p_data_split(whole, shard.rule, 2, parts), P2P_EINVAL,
              "expected 3, one for each value of the column (2, 10, Ulm)");
     ck_fails(p2p_data_split(whole, "column:a", 3, parts), P2P_EINVAL,
-             "expected a table that was read with this rule");
+             "expected a data set that was read with this shard rule");
     ck_fails(p2p_data_split(whole, "column", 3, parts), P2P_EPARSE, "expected column:NAME");
     ck_ok(p2p_data_split(whole, shard.rule, 3, parts));
     p2p_data_destroy(&whole);
@@ -203,7 +203,7 @@ static const struct {
 } new_rows[] = {
     { "note,town,kind,a\nx y,Ulm,oak,0\n,Hof,ash,4\n", "1:-0.5,0,1 0:0.5,1,0", "2 classes in column \"kind\"" },
     { "town;a\nUlm;\n", "nan:0.5,0,1", "no labels" },
-    { "a,town,kind\n6,Bonn,\n2,Ulm,fir\n", "nan:1,0,0 nan:0,0,1", "1 level that the model lacks, such as \"Bonn\"" },
+    { "a,town,kind\n6,Bonn,\n2,Ulm,fir\n", "nan:1,0,0 nan:0,0,1", "1 level unknown to the model, such as \"Bonn\"" },
     { "6,Hof\n", "nan:1,1,0", "matched by their order" },
     { "a,kind\n6,oak\n", NULL, "x.csv: no column \"town\"" },
     { "6,Hof,1,1\n", NULL, "4 columns: expected the 2 of the model" },

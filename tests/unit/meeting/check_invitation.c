@@ -190,7 +190,7 @@ START_TEST(a_guest_cannot_show_the_key_of_another)
 {
     guests[0].poses = 1;
     ck_ok(invite(1));
-    ck_assert_ptr_nonnull(strstr(guests[0].error, "the card of the guest is invalid"));
+    ck_assert_ptr_nonnull(strstr(guests[0].error, "the guest's peer record is invalid"));
     check_member(&guests[0], 1);
 }
 END_TEST

@@ -104,8 +104,8 @@ START_TEST(the_graph_of_a_file_travels_inline)
     p2p_swarm_destroy(&swarm);
     free(text);
     write_text("net.edges", "0 1\n1 2\n2 0\n");
-    ck_fails(make(&text, "topology: file:net.edges,directed=yes"), P2P_ENOTSUP, "cannot travel");
-    ck_fails(make(&text, "mixing: file:w.npy"), P2P_ENOTSUP, "cannot travel");
+    ck_fails(make(&text, "topology: file:net.edges,directed=yes"), P2P_ENOTSUP, "cannot be sent with a ticket");
+    ck_fails(make(&text, "mixing: file:w.npy"), P2P_ENOTSUP, "cannot be sent with a ticket");
 }
 END_TEST
 
@@ -118,11 +118,11 @@ static const struct {
     { "method: cafe-s:guide=/etc/passwd", NULL, "names a file" },
     { "mixing: file:/etc/passwd", NULL, "names a file" },
     { "security: none", NULL, "tickets need curve" },
-    { "data: /etc/passwd\nshard: own", NULL, "need a table" },
+    { "data: /etc/passwd\nshard: own", NULL, "need a data set" },
     { "data: csv:/etc/passwd\nshard: own", "b.csv", "name a file" },
     { "data: csv:label=1:/etc/passwd\nshard: own", "b.csv", "name a file" },
     { "data: 'csv:'\nshard: contiguous", "b.csv", "expected own" },
-    { "nodes:\n  - endpoint: ipc:///run/socket", NULL, "have nodes" },
+    { "nodes:\n  - endpoint: ipc:///run/socket", NULL, "list nodes" },
 };
 
 /* These characters clear the screen, and reverse the text after them. */

@@ -77,7 +77,7 @@ START_TEST(each_changed_or_missing_character_is_found)
             accepted += p2pi_ticket_parse(&read, altered) != P2P_EPARSE;
         }
     ck_assert_uint_eq(accepted, 0);
-    ck_fails(p2pi_ticket_parse(&read, "mine.csv"), P2P_EPARSE, "this is no ticket");
+    ck_fails(p2pi_ticket_parse(&read, "mine.csv"), P2P_EPARSE, "this is not a ticket");
 }
 END_TEST
 

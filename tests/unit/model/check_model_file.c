@@ -115,9 +115,9 @@ START_TEST(a_model_without_a_problem_predicts_nothing)
 
     open_problem("ridge");
     ck_ok(p2p_model_new(&model, NULL, NULL));
-    ck_fails(p2p_model_predict(model, rows, &p), P2P_ENOTSUP, "predicts nothing");
+    ck_fails(p2p_model_predict(model, rows, &p), P2P_ENOTSUP, "makes no predictions");
     ck_ok(p2p_model_write(model, "m.json"));
-    ck_fails(p2p_model_read(&read, "m.json"), P2P_ENOTSUP, "predicts nothing");
+    ck_fails(p2p_model_read(&read, "m.json"), P2P_ENOTSUP, "makes no predictions");
     p2p_model_destroy(&model);
 }
 END_TEST
@@ -181,7 +181,8 @@ START_TEST(arrays_that_do_not_fit_are_refused)
     ck_ok(p2p_model_new(&made, problem, x));
     ck_ok(p2p_model_write(made, "m.json"));
     p2p_model_destroy(&made);
-    ck_fails(read_members(&read, "\"layers\": \"m.npz\""), P2P_EPARSE, "do not fit each other, or 2 features");
+    ck_fails(read_members(&read, "\"layers\": \"m.npz\""), P2P_EPARSE,
+             "are inconsistent with each other or with 2 features");
 }
 END_TEST
 

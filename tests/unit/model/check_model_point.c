@@ -140,7 +140,7 @@ static const struct {
     { "ridge", "logistic", new_table, "it is a regression: expected a classifier" },
     { "logistic", "logistic", "a,kind\n1,1\n2,2\n", "none of the columns" },
     { "logistic", "logistic", "age,kind\n1,no\n2,yes\n", "none of the classes" },
-    { "rvfl", "rvfl", new_table, "other random features" },
+    { "rvfl", "rvfl", new_table, "different random features" },
 };
 
 START_TEST(a_model_that_does_not_fit_is_refused)

@@ -155,7 +155,7 @@ START_TEST(sites_reach_the_pooled_model)
     start(0, 2);
     run_to(UINT32_MAX);
     check_optimum(scale);
-    ck_assert_ptr_null(strstr(said.log, "do not contain"));
+    ck_assert_ptr_null(strstr(said.log, "do not include"));
 }
 END_TEST
 
@@ -222,7 +222,7 @@ START_TEST(a_latecomer_takes_the_scaling_of_the_swarm)
 {
     run_with_latecomer(tables[2]);
     check_optimum(NULL);
-    ck_log(&said, "the sums of the swarm do not contain the present rows of this node");
+    ck_log(&said, "the swarm's column statistics do not include this node's current rows");
 }
 END_TEST
 
@@ -245,7 +245,7 @@ static const struct {
     { "csv:label=town,missing=mean,scale=range:2.csv", "kind,time,town,dose\noak,1,Ulm,2\n",
       "node 2 has its labels in column \"town\", node 1 in column \"kind\"" },
     { "csv:" OPTIONS "none:2.csv", "kind,time,town,dose\noak,1,Ulm,2\n", "differ in the data option scale" },
-    { "2.csv", "oak,5,Ulm,2\n", "node 2 has a table without a header, node 1 has a table with a header" },
+    { "2.csv", "oak,5,Ulm,2\n", "node 2 has a file without a header, node 1 has a file with a header" },
 };
 
 START_TEST(all_sites_learn_a_difference)
@@ -319,7 +319,7 @@ START_TEST(a_row_does_not_leave_its_site_as_names)
     }
     run_to(UINT32_MAX);
     for (uint32_t rank = 0; rank < OFFICE_NODES; rank++)
-        check_failure(rank, "node 1: the first line of its table looks like a row");
+        check_failure(rank, "node 1: the first line of its file looks like a data row");
 }
 END_TEST
 
@@ -366,7 +366,7 @@ START_TEST(all_sites_learn_of_other_units)
         ck_assert_uint_gt(found->count, 0);
         ck_assert(found->of[0].column == 1 && found->of[0].kind == P2PI_DIFFERS_UNITS && found->of[0].rank == 2);
     }
-    ck_log(&said, "column \"dose\": node 2 has numbers of another size");
+    ck_log(&said, "column \"dose\": node 2 has values of a different magnitude");
 }
 END_TEST
 
@@ -387,7 +387,7 @@ START_TEST(sites_with_different_results_do_not_start)
     start(0, 2);
     run_to(UINT32_MAX);
     for (uint32_t rank = 0; rank < OFFICE_NODES; rank++)
-        check_failure(rank, "it uses other columns or other sums");
+        check_failure(rank, "its columns or column statistics differ");
 }
 END_TEST
 

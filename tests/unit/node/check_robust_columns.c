@@ -287,7 +287,7 @@ START_TEST(a_site_with_other_columns_ends_alone)
     open_sites(4, "topology=complete", "ill,dose,city\nno,1,Ulm\nyes,2,Ulm\nyes,2,Ulm\n", 0);
     run_to(3);
     check_columns();
-    ck_log(&said, "the table of node 0 has no part in the scaling: node 0 has no column \"town\"");
+    ck_log(&said, "the data set of node 0 is excluded from the scaling: node 0 has no column \"town\"");
 }
 END_TEST
 

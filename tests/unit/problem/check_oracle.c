@@ -58,7 +58,7 @@ START_TEST(bad_specs_are_named)
         { "matfac:rows=2,cols=2", "problem \"matfac\": samples of 3 features: expected two", P2P_EINVAL },
         { "sensing:rows=1,rank=2", "problem \"sensing\": rank=2: above the maximum rank of a 1 x 3 matrix",
           P2P_EINVAL },
-        { "quadratic", "problem \"quadratic\": draws its own data: expected no data set", P2P_EINVAL },
+        { "quadratic", "problem \"quadratic\": generates its own data: expected no data set", P2P_EINVAL },
     };
     p2p_data *data = make_data(signs);
     p2p_problem *problem;

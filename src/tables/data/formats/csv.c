@@ -110,12 +110,12 @@ take_record(void *user, const p2pi_cells *row)
     if (self->records++ == 0 && self->grid->names != NULL)
         return P2P_OK;
     if (row->count != self->grid->width && self->grid->delimiter == ' ')
-        return p2p_fail(
-            P2P_EPARSE,
-            "%zu column%s: expected %zu; between blanks, write an empty cell as NA (pandas: na_rep=\"NA\")",
-            row->count, p2pi_plural(row->count), self->grid->width);
+        return p2p_fail(P2P_EPARSE,
+                        "%zu column%s: expected %zu; in a space-separated file, write an empty cell as NA (pandas: "
+                        "na_rep=\"NA\")",
+                        row->count, p2pi_plural(row->count), self->grid->width);
     if (row->count != self->grid->width)
-        return p2p_fail(P2P_EPARSE, "%zu columns: expected %zu, as in the rows before", row->count,
+        return p2p_fail(P2P_EPARSE, "%zu columns: expected %zu, as in the preceding rows", row->count,
                         self->grid->width);
     return self->visit(self->user, row);
 }
@@ -128,16 +128,16 @@ csv_read(const p2pi_grid *grid, p2pi_visit_cells *visit, void *user)
 
 static const p2p_option options[] = {
     P2PI_TABLE_OPTIONS,
-    P2PI_TABLE_OPTION(delimiter, P2P_OPT_CHOICE, "auto", "auto|comma|semicolon|tab|space",
-                      "separator of the columns"),
+    P2PI_TABLE_OPTION(delimiter, P2P_OPT_CHOICE, "auto", "auto|comma|semicolon|tab|space", "column separator"),
     P2PI_TABLE_OPTION(header, P2P_OPT_CHOICE, "auto", "auto|yes|no", "whether the first line names the columns"),
     P2PI_TABLE_OPTION(decimal, P2P_OPT_CHOICE, "auto", "auto|point|comma", "decimal mark"),
-    P2PI_TABLE_OPTION(encoding, P2P_OPT_TEXT, "", NULL, "as for iconv; empty: UTF-8, or else Latin-1"),
-    P2PI_TABLE_OPTION(na, P2P_OPT_TEXT, "", NULL, "words for a missing value, instead of the usual ones"),
+    P2PI_TABLE_OPTION(encoding, P2P_OPT_TEXT, "", NULL,
+                      "character encoding, as for iconv; empty: UTF-8, falling back to Latin-1"),
+    P2PI_TABLE_OPTION(na, P2P_OPT_TEXT, "", NULL, "words that mark a missing value, replacing the defaults"),
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 const p2pi_format p2pi_format_csv = {
-    .entry = { "csv", "a table with one row in each line", "RFC 4180", options, sizeof(p2pi_table_param) },
+    .entry = { "csv", "delimited text with one row per line", "RFC 4180", options, sizeof(p2pi_table_param) },
     .suffixes = p2pi_csv_suffixes,
     .open = csv_open,
     .read_cells = csv_read,

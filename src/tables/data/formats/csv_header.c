@@ -120,11 +120,9 @@ guess_header(const head *self)
         return true;
     header = s->count > 0 ? numbers_are_names(self) : 2 * count_words(self, REPEATED_BELOW) <= self->width;
     if (header)
-        p2pi_guess(self->grid->guesses,
-                   "the first line is read as the names of the columns; header=no reads it as a row");
+        p2pi_guess(self->grid->guesses, "the first line is read as column names; header=no reads it as a row");
     else if (s->ascending && self->width > 1)
-        p2pi_guess(self->grid->guesses,
-                   "the first line is read as a row; header=yes reads it as the names of the columns");
+        p2pi_guess(self->grid->guesses, "the first line is read as a row; header=yes reads it as column names");
     return header;
 }
 
@@ -153,5 +151,5 @@ p2pi_csv_header(p2pi_grid *grid)
         grid->names_are_cells = looks_like_row(&self);
     }
     return self.records > (grid->names != NULL) ? P2P_OK
-                                                : p2p_fail(P2P_EPARSE, "%s: holds no rows", grid->input->path);
+                                                : p2p_fail(P2P_EPARSE, "%s: contains no rows", grid->input->path);
 }

@@ -26,22 +26,24 @@ typedef struct {
 #key, type, value, choices, NULL, help, offsetof(p2pi_table_param, key)                                      \
     }
 #define P2PI_TABLE_OPTIONS                                                                                           \
-    P2PI_TABLE_OPTION(label, P2P_OPT_TEXT, "auto", NULL, "column of the labels"),                                    \
-        P2PI_TABLE_OPTION(use, P2P_OPT_TEXT, "", NULL, "columns of the features; empty: all others"),                \
+    P2PI_TABLE_OPTION(label, P2P_OPT_TEXT, "auto", NULL, "label column"),                                            \
+        P2PI_TABLE_OPTION(use, P2P_OPT_TEXT, "", NULL, "feature columns; empty: all others"),                        \
         P2PI_TABLE_OPTION(skip, P2P_OPT_TEXT, "", NULL, "columns to leave out"),                                     \
-        P2PI_TABLE_OPTION(text, P2P_OPT_TEXT, "", NULL, "columns whose values are categories"),                      \
-        P2PI_TABLE_OPTION(scale, P2P_OPT_CHOICE, "none", "none|standard|range|minmax", "scaling of the numbers"),    \
+        P2PI_TABLE_OPTION(text, P2P_OPT_TEXT, "", NULL, "categorical columns"),                                      \
+        P2PI_TABLE_OPTION(scale, P2P_OPT_CHOICE, "none", "none|standard|range|minmax",                               \
+                          "scaling of numeric columns"),                                                             \
         P2PI_TABLE_OPTION(missing, P2P_OPT_CHOICE, "error", "error|mean|drop", "treatment of missing values"),       \
         P2PI_TABLE_OPTION(index, P2P_OPT_CHOICE, "auto", "auto|yes|no", "whether the first column has row numbers"), \
         P2PI_TABLE_OPTION(weight, P2P_OPT_TEXT, "", NULL, "column with the weight of each row"),                     \
         P2PI_TABLE_OPTION(offset, P2P_OPT_TEXT, "", NULL, "column that is added to the score"),                      \
         P2PI_TABLE_OPTION(exposure, P2P_OPT_TEXT, "", NULL, "column whose logarithm is added to the score"),         \
-        P2PI_TABLE_OPTION(trials, P2P_OPT_TEXT, "", NULL, "column of the trials, whose successes are the label"),    \
-        P2PI_TABLE_OPTION(time, P2P_OPT_TEXT, "", NULL, "column of the time until the event or the censoring"),      \
-        P2PI_TABLE_OPTION(event, P2P_OPT_TEXT, "", NULL, "with time: the label that means the event"),               \
+        P2PI_TABLE_OPTION(trials, P2P_OPT_TEXT, "", NULL,                                                            \
+                          "column with the number of trials; the label counts the successes"),                       \
+        P2PI_TABLE_OPTION(time, P2P_OPT_TEXT, "", NULL, "column with the time to the event or to censoring"),        \
+        P2PI_TABLE_OPTION(event, P2P_OPT_TEXT, "", NULL, "with time: the label value that marks an event"),          \
         P2PI_TABLE_OPTION(reference, P2P_OPT_TEXT, "", NULL, "reference levels, as COLUMN=LEVEL; empty: the first"), \
         P2PI_TABLE_OPTION(site, P2P_OPT_TEXT, "", NULL,                                                              \
-                          "text of an added column site; auto: an effect for each site")
+                          "value of an added column named site; auto: one effect per site")
 
 /** A file that can be read more than once. */
 typedef struct {

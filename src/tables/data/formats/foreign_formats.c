@@ -53,6 +53,6 @@ p2pi_foreign_format_refuse(const char *path)
     fclose(file);
     if (format_of(head) == NULL)
         return P2P_OK;
-    return p2p_fail(P2P_EPARSE, "%s: the format is %s, which p2popt does not read: export the table as CSV", path,
+    return p2p_fail(P2P_EPARSE, "%s: the format is %s, which p2popt does not read: export the data as CSV", path,
                     format_of(head));
 }

@@ -155,13 +155,13 @@ close_arrays(p2pi_grid *grid)
         p2pi_arrays_free(self->arrays);
 }
 
-#define NA_OPTION P2PI_TABLE_OPTION(na, P2P_OPT_TEXT, "", NULL, "numbers or words for a missing value")
+#define NA_OPTION P2PI_TABLE_OPTION(na, P2P_OPT_TEXT, "", NULL, "numbers or words that mark a missing value")
 
 static const p2p_option npy_options[] = { P2PI_TABLE_OPTIONS,
                                           NA_OPTION,
                                           { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 } };
 const p2pi_format p2pi_format_npy = {
-    .entry = { "npy", "an array of numpy.save", "numpy.lib.format", npy_options, sizeof(p2pi_table_param) },
+    .entry = { "npy", "an array written by numpy.save", "numpy.lib.format", npy_options, sizeof(p2pi_table_param) },
     .suffixes = (const char *const[]){ ".npy", NULL },
     .open = npy_open,
     .read_cells = read_arrays,
@@ -171,11 +171,11 @@ const p2pi_format p2pi_format_npy = {
 static const p2p_option npz_options[] = {
     P2PI_TABLE_OPTIONS,
     NA_OPTION,
-    P2PI_TABLE_OPTION(arrays, P2P_OPT_TEXT, "", NULL, "arrays to read, instead of all"),
+    P2PI_TABLE_OPTION(arrays, P2P_OPT_TEXT, "", NULL, "arrays to read; empty: all"),
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 const p2pi_format p2pi_format_npz = {
-    .entry = { "npz", "the arrays of numpy.savez", "numpy.lib.format", npz_options, sizeof(p2pi_table_param) },
+    .entry = { "npz", "arrays written by numpy.savez", "numpy.lib.format", npz_options, sizeof(p2pi_table_param) },
     .suffixes = (const char *const[]){ ".npz", NULL },
     .open = npz_open,
     .read_cells = read_arrays,

@@ -25,7 +25,7 @@ unpack(p2pi_stored_array *self, unzFile zip)
             self->len += got > 0 ? (size_t)got : 0;
         } while (got > 0);
     if (got < 0 || unzCloseCurrentFile(zip) != UNZ_OK || self->len == 0)
-        return p2p_fail(P2P_EPARSE, "member \"%s\" is damaged: expected an array of numpy.savez", self->name);
+        return p2p_fail(P2P_EPARSE, "member \"%s\" is damaged: expected an array written by numpy.savez", self->name);
     return P2P_OK;
 }
 
@@ -91,7 +91,7 @@ read_all(p2pi_stored_array **list, unzFile zip)
         P2P_TRY(read_member(list, zip));
         list = &(*list)->next;
     } while ((next = unzGoToNextFile(zip)) == UNZ_OK);
-    return next == UNZ_END_OF_LIST_OF_FILE ? P2P_OK : p2p_fail(P2P_EPARSE, "the list of the members is damaged");
+    return next == UNZ_END_OF_LIST_OF_FILE ? P2P_OK : p2p_fail(P2P_EPARSE, "the list of members is damaged");
 }
 
 p2p_status
@@ -104,7 +104,7 @@ p2pi_arrays_of_npz(p2pi_stored_array **list, const p2pi_input *input)
     if (access(input->file, R_OK) != 0)
         return p2p_fail(P2P_EIO, "%s: cannot be read: %s", input->path, strerror(errno));
     if ((zip = unzOpen64(input->file)) == NULL)
-        return p2p_fail(P2P_EPARSE, "%s: no ZIP archive: expected a file of numpy.savez", input->path);
+        return p2p_fail(P2P_EPARSE, "%s: not a ZIP archive: expected a file written by numpy.savez", input->path);
     st = names.len > 0 ? read_named(list, zip, names) : read_all(list, zip);
     unzClose(zip);
     if (st == P2P_OK)

@@ -115,7 +115,7 @@ report_ignored(const p2pi_grid *grid, const unsigned char *is_known)
     if (more > 0)
         p2pi_text_append(list, sizeof list, " and %zu more", more);
     if (list[0] != '\0')
-        p2pi_guess(grid->guesses, "the description lacks these columns, so they are ignored: %s", list);
+        p2pi_guess(grid->guesses, "these columns are not in the configuration, so they are ignored: %s", list);
 }
 
 /* ---- the columns of a description */
@@ -145,10 +145,10 @@ follow_description(role_finder *self)
         const size_t k = find_name(grid, name);
 
         if (k == P2PI_NO_COLUMN)
-            return p2p_fail(P2P_EINVAL, "%s: no column \"%.*s\": expected %s%s", grid->input->path, (int)name.len,
-                            name.at,
-                            grid->names != NULL ? "all columns of the description" : "names in the first line",
-                            miss_column(grid, name).s);
+            return p2p_fail(
+                P2P_EINVAL, "%s: no column \"%.*s\": expected %s%s", grid->input->path, (int)name.len, name.at,
+                grid->names != NULL ? "all columns listed in the configuration" : "names in the first line",
+                miss_column(grid, name).s);
         is_known[k] = 1;
         if (self->label == P2PI_NO_COLUMN)
             self->label = k;
@@ -199,7 +199,7 @@ find_auxiliary(role_finder *self, int predicts)
     size_t k;
 
     if (self->param->event.s[0] != '\0' && self->param->time.s[0] == '\0')
-        return p2p_fail(P2P_EINVAL, "event=%.64s: expected the option time too, or the problem option positive",
+        return p2p_fail(P2P_EINVAL, "event=%.64s: expected the time option as well, or the problem option positive",
                         self->param->event.s);
     for (size_t i = 0; i < P2PI_AUXILIARY_OPTIONS; i++) {
         list = p2pi_span_of(p2pi_auxiliary_column(self->param, i));
@@ -237,7 +237,7 @@ keep_listed(role_finder *self)
         if (find(self->grid, "use=", word, &k) != P2P_OK)
             return P2P_EINVAL;
         if ((self->unused[k] & ~SKIPPED) || k == self->label)
-            return p2p_fail(P2P_EINVAL, "%s: use=%.*s: another option has this column: expected a feature",
+            return p2p_fail(P2P_EINVAL, "%s: use=%.*s: another option already uses this column: expected a feature",
                             self->grid->input->path, (int)word.len, word.at);
         listed[k] = 1;
     }
@@ -452,8 +452,8 @@ p2pi_roles_choose(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *g
 
     if (grid->width < 2)
         return p2p_fail(P2P_EPARSE,
-                        "%s: one column: expected a label and at least one feature, with commas, semicolons, tabs or "
-                        "blanks between them, and no title or comment above the header",
+                        "%s: one column: expected a label and at least one feature, separated by commas, semicolons, "
+                        "tabs or spaces, and no title or comment above the header",
                         grid->input->path);
     P2P_TRY(begin(&self, out, grid, grid->width));
     P2P_TRY(find_auxiliary(&self, 0));
@@ -500,7 +500,7 @@ report_order(const role_finder *self, const p2p_schema *schema)
         p2pi_text_append(list, sizeof list, "%s\"%.64s\"", i == 0 ? ": " : ", ", schema->columns[i].name);
     }
     p2pi_guess(self->grid->guesses, "the columns are matched by their order, because the %s has no names%s%s",
-               list[0] != '\0' ? "table" : "model", list[0] != '\0' ? "; features" : "", list);
+               list[0] != '\0' ? "file" : "model", list[0] != '\0' ? "; features" : "", list);
 }
 
 static p2p_status

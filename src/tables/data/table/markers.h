@@ -4,7 +4,7 @@
 
 #include "tables/data/table/column_survey.h"
 
-#define P2PI_MARKER_NOTICE "\"%s\" stands among numbers, and is read as a missing value"
+#define P2PI_MARKER_NOTICE "\"%s\" appears among numbers and is read as a missing value"
 
 /** Append the markers of a survey to a list with '/' between its words. */
 void p2pi_markers_list(const p2pi_survey *survey, p2p_text *list);

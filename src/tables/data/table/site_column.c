@@ -44,10 +44,10 @@ static p2p_status
 check_names(const p2pi_grid *grid, const char *name)
 {
     if (grid->names == NULL)
-        return p2p_fail(P2P_EINVAL, "%s: site=%s: expected a table with a header", grid->input->path, name);
+        return p2p_fail(P2P_EINVAL, "%s: site=%s: expected a file with a header", grid->input->path, name);
     for (size_t k = 0; k < grid->width; k++)
         if (strcmp(grid->names[k], "site") == 0)
-            return p2p_fail(P2P_EINVAL, "%s: the option site adds a column \"site\", which the table has already",
+            return p2p_fail(P2P_EINVAL, "%s: the site option adds a column \"site\", but the file already has one",
                             grid->input->path);
     return P2P_OK;
 }

@@ -51,9 +51,9 @@ check_mark(p2pi_table *self, const char *text, p2pi_number_form form)
         return P2P_OK;
     if ((c->point == 0 && option != P2PI_DECIMAL_POINT) || (c->comma == 0 && option != P2PI_DECIMAL_COMMA))
         return P2P_OK;
-    return p2p_fail(P2P_EPARSE, "\"%.40s\": expected a decimal %s as %s, and no separator of thousands", text,
+    return p2p_fail(P2P_EPARSE, "\"%.40s\": expected a decimal %s as %s, and no thousands separator", text,
                     form == P2PI_COMMA_NUMBER ? "point" : "comma",
-                    option != P2PI_GUESSED ? "in the option decimal" : "in the numbers before");
+                    option != P2PI_GUESSED ? "in the decimal option" : "in the preceding numbers");
 }
 
 /* pandas writes the code 3 as 3.0 if its column has a missing value. Both must be the same level. */
@@ -100,7 +100,7 @@ refuse_mixture(const p2pi_table *self, size_t k, const char *text)
     if (self->roles.types[k] == P2PI_NUMBERS)
         return p2p_fail(P2P_EPARSE, "\"%.40s\": expected a finite number%s", text, advice);
     if (self->levels[k].count == 0)
-        return p2p_fail(P2P_EPARSE, "\"%.40s\": expected text, as the description has it%s",
+        return p2p_fail(P2P_EPARSE, "\"%.40s\": expected text, as the configuration specifies%s",
                         text != NULL ? text : "a number", advice);
     return p2p_fail(P2P_EPARSE, "\"%.40s\": expected text, like \"%.40s\" above%s%s", text,
                     self->levels[k].sorted[0].word, advice,
@@ -311,10 +311,10 @@ warn_of_code(p2pi_table *self, size_t first, size_t side, double code)
     if (columns > LISTED)
         p2pi_text_append(text, sizeof text, " and %zu more", columns - LISTED);
     p2pi_print(number, sizeof number, "%.15g", code);
-    p2pi_text_append(text, sizeof text,
-                     ": %zu cells have %s, far from the other values. If this code means a missing "
-                     "value, na=auto/%s reads it so",
-                     cells, number, number);
+    p2pi_text_append(
+        text, sizeof text,
+        ": %zu cells contain %s, far from the other values. If this code marks a missing value, use na=auto/%s",
+        cells, number, number);
     p2pi_guess_warn(self->grid.guesses, text);
 }
 
@@ -339,11 +339,12 @@ p2pi_table_read(p2pi_table *self, p2pi_visit_row *visit, void *user)
     self->counts = (p2pi_table_counts){ 0 };
     P2P_TRY(self->format->read_cells(&self->grid, read_row, &(table_pass){ self, visit, user }));
     if (c->comma > 0 && !c->sure_comma && self->grid.delimiter == ',' && input->param.decimal == P2PI_GUESSED)
-        return p2p_fail(P2P_EPARSE,
-                        "%s: row %zu: a comma may separate thousands: expected numbers without it, or decimal=comma",
-                        input->path, c->comma);
+        return p2p_fail(
+            P2P_EPARSE,
+            "%s: row %zu: a comma may be a thousands separator: expected numbers without it, or decimal=comma",
+            input->path, c->comma);
     if (c->dropped == c->rows)
-        return p2p_fail(P2P_EPARSE, "%s: all %zu rows are dropped for a missing value: expected a complete row",
+        return p2p_fail(P2P_EPARSE, "%s: all %zu rows are dropped because of missing values: expected a complete row",
                         input->path, c->rows);
     warn_of_codes(self);
     return P2P_OK;
@@ -365,7 +366,7 @@ make_distinct(const p2pi_grid *grid, size_t k, char name[P2PI_WORD], p2pi_levels
             return p2p_fail(P2P_EPARSE, "%s: column %zu: expected a name of at most 240 bytes", grid->input->path,
                             k + 1);
     if (copies == 1)
-        p2pi_guess(grid->guesses, "column %zu repeats a name, and is called \"%.64s\"", k + 1, name);
+        p2pi_guess(grid->guesses, "column %zu has a duplicate name and is renamed \"%.64s\"", k + 1, name);
     return p2pi_levels_add(seen, name, &number);
 }
 
