@@ -232,7 +232,7 @@ check_parts(const formula_reader *r, const p2pi_formula_term *term)
     for (size_t i = 0; i < term->count && term->count > 1; i++) {
         p2pi_formula_term part = *term;
 
-        part.of[i] = part.of[--chunk - size.count];
+        part.of[i] = part.of[--part.count];
         if (!has_term(r->model, &part, 0))
             return p2p_fail(P2P_EPARSE, "an interaction with %s lacks one of its parts: expected * instead of :",
                             r->study->columns[part.of[0].column].name);
