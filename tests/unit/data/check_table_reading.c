@@ -119,7 +119,7 @@ static const struct {
     const char *options, *text, *message;
     p2p_status status;
 } refused[] = {
-    { "", " v a\n0 1 2\n1  4\n", "x.csv:2: 3 columns: expected 2; between blanks", P2P_EPARSE },
+    { "", " v a\n0 1 2\n1  4\n", "x.csv:2: 3 columns: expected 2; in a space-separated file", P2P_EPARSE },
     { "", "v a b\n1  2\n0 4 \n",
       "x.csv:2: 2 columns: expected 3; in a space-separated file, write an empty cell as NA", P2P_EPARSE },
     { "", "v,a\r1,2\r0,4\r", "x.csv:1: a line ends with CR alone", P2P_EPARSE },
