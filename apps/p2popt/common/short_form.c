@@ -53,19 +53,20 @@ short_form_name_table(const command *cmd, short_form *self, const char *file)
     short_form_name_output(self, file);
 }
 
-static bool
-needs_study(const short_form *self)
+bool
+short_form_needs_study(const short_form *self)
 {
-    return self->choice.problem_spec.s[0] == '\0';
+    return self->choice.path != NULL && self->choice.problem_spec.s[0] == '\0';
 }
 
 void
 short_form_no_study(const command *cmd, short_form *self, p2p_status status)
 {
     snprintf(self->no_study.s, sizeof self->no_study.s, "%s", p2p_last_error());
-    if (needs_study(self) && status == P2P_ENOTSUP)
-        exit(command_usage_error(cmd, "the Cox model of the option time needs a study, but %s", self->no_study.s));
-    if (needs_study(self))
+    if (short_form_needs_study(self) && status == P2P_ENOTSUP)
+        exit(command_usage_error(cmd, "a Cox model (data option time) can only be fitted as a study, but %s",
+                                 self->no_study.s));
+    if (short_form_needs_study(self))
         exit(command_failure(cmd, status));
 }
 
@@ -76,17 +77,17 @@ file_of(const command *cmd, const short_form *self, int argc, char **argv, const
     const char *file = optind < argc ? argv[optind++] : NULL;
 
     if (optind < argc && self->label != NULL)
-        exit(command_usage_error(cmd,
-                                 "%s and %s: expected one file: join the tables, or let each site run p2popt node "
-                                 "on its own table",
-                                 file, argv[optind]));
+        exit(command_usage_error(
+            cmd, "%s and %s: expected one file; merge the files, or run p2popt node at each site with its local file",
+            file, argv[optind]));
     command_no_operands(cmd, argc, argv);
     if (file != NULL && data != NULL)
         exit(command_usage_error(cmd, "%s and --data %s: expected one file", file, data));
     if (file != NULL && self->label == NULL && strstr(file, "label=") == NULL)
-        exit(command_usage_error(cmd, "%s: expected --label COLUMN for a table, or --data before other data", file));
+        exit(command_usage_error(
+            cmd, "%s: expected --label COLUMN with a data file; for other data sources, use --data", file));
     if (file == NULL && data == NULL && self->label != NULL)
-        exit(command_usage_error(cmd, "--label %s: expected the file of a table", self->label));
+        exit(command_usage_error(cmd, "--label %s: expected a data file as an argument", self->label));
     return file == NULL && self->label != NULL ? data : file;
 }
 
@@ -99,6 +100,7 @@ short_form_choose(const command *cmd, short_form *self, int argc, char **argv, c
 
     if (file == NULL)
         return;
+    self->file = file;
     self->choice = (p2p_table_choice){
         .size = sizeof self->choice, .path = self->path.s, .label = self->label, .problem = *problem, .shard = shard
     };
@@ -107,11 +109,10 @@ short_form_choose(const command *cmd, short_form *self, int argc, char **argv, c
         st = p2p_table_choose(&self->choice);
     if (st != P2P_OK)
         exit(command_failure(cmd, st));
-    if (needs_study(self) && !self->allows_study)
-        exit(command_usage_error(cmd,
-                                 "%s: the Cox model of the option time needs a study: expected the command "
-                                 "invite, run or solve",
-                                 file));
+    if (short_form_needs_study(self) && !self->allows_study)
+        exit(command_usage_error(
+            cmd, "%s: a Cox model (data option time) can only be fitted as a study: use p2popt invite, run or solve",
+            file));
     short_form_name_output(self, file);
     *data = self->choice.data_spec.s;
     *problem = self->choice.problem_spec.s;
@@ -144,7 +145,7 @@ short_form_take(const command *cmd, short_form *self, int argc, char **argv, p2p
     if (self->choice.path == NULL)
         return false;
     st = p2p_swarm_set(swarm, "data", data);
-    if (st == P2P_OK && !needs_study(self))
+    if (st == P2P_OK && !short_form_needs_study(self))
         st = p2p_swarm_set(swarm, "problem", problem);
     if (st == P2P_OK && is_own)
         st = p2p_swarm_set(swarm, "shard", "own");
@@ -171,20 +172,20 @@ short_form_print(const command *cmd, const short_form *self)
     if (self->is_study)
         return;
     if (strstr(choice->data_spec.s, "scale=standard") != NULL)
-        terminal_line(stderr, "%s %s: each column of numbers is scaled to mean 0 and variance 1", command_program,
+        terminal_line(stderr, "%s %s: numeric columns are standardised to mean 0 and variance 1", command_program,
                       cmd->name);
     if (self->no_study.s[0] != '\0')
-        terminal_line(stderr, "%s %s: this run is no study and has no p-values, because %s", command_program,
+        terminal_line(stderr, "%s %s: this run is not a study and reports no p-values, because %s", command_program,
                       cmd->name, self->no_study.s);
     if (self->is_own) {
-        terminal_line(stderr, "%s %s: each site reads its own file at the path %s, unless it names another one",
+        terminal_line(stderr, "%s %s: each site reads its local data from %s, unless it specifies another file",
                       command_program, cmd->name, self->path.s);
         strcpy(sites, " --shard own");
     }
     if (self->nodes > 0)
         snprintf(sites, sizeof sites, " --nodes %zu", self->nodes);
     /* The line is not wrapped, so that it can be copied. */
-    fprintf(stderr, "%s %s: as options: --data %s --problem %s%s\n", command_program, cmd->name,
+    fprintf(stderr, "%s %s: equivalent options: --data %s --problem %s%s\n", command_program, cmd->name,
             shell_quoted(choice->data_spec.s).s, shell_quoted(choice->problem_spec.s).s, sites);
 }
 
@@ -200,6 +201,6 @@ void
 short_form_print_next(const short_form *self)
 {
     if (self->output[0] != '\0')
-        printf("to apply the model: %s predict --model %s/model.json FILE\n", command_program,
+        printf("To apply the model: %s predict --model %s/model.json FILE\n", command_program,
                shell_quoted(self->output).s);
 }

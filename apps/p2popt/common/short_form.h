@@ -9,13 +9,14 @@
 enum { OPTION_LABEL = 1900 };
 
 /* clang-format off */
-#define LABEL_OPTION { "label", OPTION_LABEL, "COLUMN", "column of the table FILE that the model predicts" }
+#define LABEL_OPTION { "label", OPTION_LABEL, "COLUMN", "column of the data FILE to predict" }
 /* clang-format on */
 
 /** Zero it first. */
 typedef struct {
     const char *label;       /* the argument of --label */
-    bool allows_study;       /* the command tries to make a study of it */
+    const char *file;        /* FILE as given */
+    bool allows_study;       /* the command can run a study */
     p2p_table_choice choice; /* choice.path is NULL without the short form */
     p2p_text path;
     char output[P2P_TEXT_MAX + 8];
@@ -39,6 +40,9 @@ void short_form_choose(const command *cmd, short_form *self, int argc, char **ar
  * @param nodes 0: the short form chooses the number, unless the swarm decides it. NULL: each site has its own file.
  */
 bool short_form_take(const command *cmd, short_form *self, int argc, char **argv, p2p_swarm *swarm, size_t *nodes);
+
+/** Returns true if the user asked for a model that only a study can fit, which is the Cox model. */
+bool short_form_needs_study(const short_form *self);
 
 /** Note the last error as the reason why this is no study. It ends the process if only a study has the model. */
 void short_form_no_study(const command *cmd, short_form *self, p2p_status status);

@@ -35,14 +35,13 @@ site_weights_print(const site_weights *self, FILE *out)
         least = fmin(least, self->of[rank]);
         most = fmax(most, self->of[rank]);
     }
-    fputs("weights of the sites:", out);
     if (least == most)
-        fputs(" equal", out);
+        fputs("equal", out);
     else if (self->count > LISTED_MAX)
-        fprintf(out, " from %.3g to %.3g", least, most);
+        fprintf(out, "from %.3g to %.3g", least, most);
     else
         for (size_t rank = 0; rank < self->count; rank++)
-            fprintf(out, " %.3g", self->of[rank]);
+            fprintf(out, "%s%.3g", rank > 0 ? " " : "", self->of[rank]);
     if (least < most)
         fprintf(out, ", based on their row counts; any %zu hold%s at most a third", self->tolerated,
                 self->tolerated > 1 ? "" : "s");

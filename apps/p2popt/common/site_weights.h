@@ -16,7 +16,7 @@ typedef struct {
 p2p_status site_weights_find(site_weights *out, const p2p_swarm *swarm, const p2p_problem *problem, size_t nodes);
 void site_weights_clear(site_weights *self);
 
-/** Print one line. */
+/** Print the weights and a newline, after a label printed by the caller. */
 void site_weights_print(const site_weights *self, FILE *out);
 /** Returns an array, or null. */
 json_t *site_weights_json(const site_weights *self);

@@ -2,6 +2,7 @@
 
 #include "common/json_output.h"
 #include "common/output_file.h"
+#include "common/shell_word.h"
 #include "common/terminal.h"
 
 #include <fnmatch.h>
@@ -84,10 +85,10 @@ study_rehearse(const command *cmd, const char *path, const char *output, int jso
     p2p_status st;
 
     if (option != NULL)
-        return command_usage_error(cmd, "--%s does nothing with --study: expected only --output, --force or --json",
-                                   option);
+        return command_usage_error(
+            cmd, "--%s has no effect with --study, which accepts only --output, --force and --json", option);
     if (optind == argc)
-        return command_usage_error(cmd, "--study %s: expected a table for each site", path);
+        return command_usage_error(cmd, "--study %s: expected one data file per site", path);
     command_protect_in(cmd, output, "study.json");
     command_protect_in(cmd, output, "model.json");
     st = p2p_study_solve(&study, path, NULL, (const char *const *)argv + optind, (size_t)(argc - optind), warn);
@@ -129,9 +130,9 @@ solve_table(const command *cmd, const short_form *table, const char *output, p2p
     p2p_status st;
 
     if (option != NULL)
-        return p2p_fail(P2P_ENOTSUP, "a study has no option --%s", option);
+        return p2p_fail(P2P_ENOTSUP, "studies do not support --%s", option);
     if (is_one_file(output))
-        return p2p_fail(P2P_ENOTSUP, "a study needs a folder as its --output");
+        return p2p_fail(P2P_ENOTSUP, "a study requires a directory as its --output");
     st = p2p_study_draft(&table->choice, &text, &data);
     if (st == P2P_OK)
         st = p2p_study_solve(out, "the study", text, &path, 1, NULL);
@@ -154,10 +155,10 @@ refuse_table(const command *cmd, short_form *table, p2p_status status)
     if (strcmp(problem, "least-squares") == 0)
         problem = "ridge";
     if (problem[0] != '\0')
-        p2p_fail(
-            status,
-            "%s; csv:skip=COLUMN:FILE leaves a column out, and --problem %s%slambda=0.01 fits a model with a penalty",
-            reason, problem, separator);
+        p2p_fail(status,
+                 "%s; exclude a column with csv:skip=COLUMN:FILE, or fit a regularised model with --problem "
+                 "%s%slambda=0.01",
+                 reason, problem, separator);
     return command_failure(cmd, status);
 }
 
@@ -191,4 +192,22 @@ study_fit_table(const command *cmd, short_form *table, const char *output, int j
     if (!json)
         short_form_print_next(table);
     exit(command_flush(cmd));
+}
+
+/* The line is not wrapped, so that it can be copied. */
+void
+study_print_hint(const short_form *table)
+{
+    p2p_text data;
+    char *text = NULL;
+
+    if (table->choice.path != NULL && p2p_study_draft(&table->choice, &text, &data) == P2P_OK) {
+        printf("For p-values: %s solve %s", command_program, shell_quoted(table->file).s);
+        if (table->label != NULL)
+            printf(" --label %s", shell_quoted(table->label).s);
+        if (table->choice.problem != NULL)
+            printf(" --problem %s", shell_quoted(table->choice.problem).s);
+        puts(" --output DIR");
+    }
+    free(text);
 }

@@ -22,4 +22,7 @@ int study_rehearse(const command *cmd, const char *path, const char *output, int
  */
 void study_fit_table(const command *cmd, short_form *table, const char *output, int json);
 
+/** Print the command that gives p-values for the short form, if its model has any. */
+void study_print_hint(const short_form *table);
+
 #endif

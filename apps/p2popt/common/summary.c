@@ -1,11 +1,15 @@
 #include "common/summary.h"
 
+#include "common/digits.h"
 #include "common/swarm_arguments.h"
 #include "common/terminal.h"
 
 #include <p2popt/unstable/units.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+
+enum { VALUE_COLUMN = 16 };
 
 void
 summary_shorten_numbers(const char *spec, char *text, size_t size)
@@ -27,17 +31,126 @@ summary_shorten_numbers(const char *spec, char *text, size_t size)
 }
 
 void
-summary_print_settings(FILE *out, const char *prefix, const p2p_swarm *swarm, size_t dim, const char *parameters)
+summary_print_settings(FILE *out, const char *prefix, const p2p_swarm *swarm)
 {
-    const bool has_parameters = parameters != NULL && parameters[0] != '\0';
-    char method[1024], problem[1024] = "";
+    char method[1024];
 
-    if (dim > 0)
-        snprintf(problem, sizeof problem, "%s, dimension %zu, ", p2p_swarm_get(swarm, "problem"), dim);
-    summary_shorten_numbers(has_parameters ? parameters : p2p_swarm_get(swarm, "method"), method, sizeof method);
-    terminal_line(out, "%s%s%s of %zu %s", prefix, problem, p2p_swarm_get(swarm, "topology"), p2p_swarm_size(swarm),
+    summary_shorten_numbers(p2p_swarm_get(swarm, "method"), method, sizeof method);
+    terminal_line(out, "%s%s of %zu %s", prefix, p2p_swarm_get(swarm, "topology"), p2p_swarm_size(swarm),
                   swarm_has_seats(swarm) ? "seats" : "nodes");
     terminal_line(out, "%s%s with %s", prefix, method, p2p_swarm_get(swarm, "compressor"));
+}
+
+void
+summary_field(const char *label, const char *format, ...)
+{
+    char text[8192];
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    terminal_field(stdout, VALUE_COLUMN, label, "%s", text);
+}
+
+void
+summary_begin_field(const char *label)
+{
+    printf("%-*s", VALUE_COLUMN, label);
+}
+
+static const char *
+plural(size_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
+/* The status begins with the outcome, unless the run was interrupted or its outcome is neither success nor failure. */
+static const char *
+status_word(const summary_run *run)
+{
+    if (run->end == P2P_END_FAILED)
+        return "failed";
+    if (run->end == P2P_END_STOPPED)
+        return "stopped";
+    if (run->end == P2P_END_LEFT)
+        return "left the swarm";
+    if (run->outcome == P2P_UNCHECKED || run->outcome == P2P_APPROXIMATE || run->outcome == P2P_STATIONARY)
+        return "finished";
+    return p2p_outcome_name(run->outcome);
+}
+
+static terminal_style
+status_style(const summary_run *run)
+{
+    if (run->end == P2P_END_FAILED || run->outcome == P2P_NOT_CONVERGED || run->outcome == P2P_PARTIAL)
+        return STYLE_ERROR;
+    return run->outcome == P2P_CONVERGED ? STYLE_GOOD : STYLE_PLAIN;
+}
+
+static void
+print_status(const summary_run *run)
+{
+    const char *word = status_word(run), *outcome = p2p_outcome_name(run->outcome);
+    const bool adds_outcome = run->end != P2P_END_FAILED && strcmp(word, outcome) != 0;
+
+    summary_field("Status", "%s%s%s after %u round%s (%s%s)%s%s", terminal_colour(stdout, status_style(run)), word,
+                  terminal_colour(stdout, STYLE_PLAIN), (unsigned)run->rounds, plural(run->rounds),
+                  p2p_quantity_format(P2P_TIME, run->seconds).s, run->is_simulated ? " of simulated time" : "",
+                  adds_outcome ? "; the result is " : "", adds_outcome ? outcome : "");
+}
+
+void
+summary_print_run(const summary_run *run)
+{
+    const p2p_swarm *swarm = run->swarm;
+    const bool has_parameters = run->parameters != NULL && run->parameters[0] != '\0';
+    const size_t size = p2p_swarm_size(swarm);
+    char method[1024];
+
+    print_status(run);
+    if (run->dim > 0)
+        summary_field("Problem", "%s, %zu parameter%s", p2p_swarm_get(swarm, "problem"), run->dim, plural(run->dim));
+    else
+        summary_field("Problem", "%s", p2p_swarm_get(swarm, "problem"));
+    summary_field("Network", "%zu %s%s, %s%s%s", size, swarm_has_seats(swarm) ? "seat" : "node", plural(size),
+                  p2p_swarm_get(swarm, "topology"), run->transport != NULL ? ", " : "",
+                  run->transport != NULL ? run->transport : "");
+    summary_shorten_numbers(has_parameters ? run->parameters : p2p_swarm_get(swarm, "method"), method, sizeof method);
+    summary_field("Method", "%s, compressor %s", method, p2p_swarm_get(swarm, "compressor"));
+}
+
+void
+summary_print_verdict(const p2p_verdict *verdict)
+{
+    const p2p_text text = p2p_verdict_text(verdict);
+
+    if (strcmp(text.s, p2p_outcome_name(verdict->outcome)) != 0)
+        summary_field("Verdict", "%s", text.s);
+}
+
+void
+summary_print_bound(const p2p_verdict *verdict, p2p_end end)
+{
+    char tolerance[48] = "";
+
+    if (verdict->measure != P2P_MEASURE_BOUND)
+        return;
+    if (verdict->tolerance > 0)
+        snprintf(tolerance, sizeof tolerance, " (tolerance %.3g)", verdict->tolerance);
+    summary_field("Error bound", "f - f* <= %.3g%s%s", verdict->figure,
+                  end == P2P_END_TOLERANCE ? "" : " at the last convergence check", tolerance);
+}
+
+void
+summary_print_scores(double accuracy, double validation_loss, double validation_accuracy)
+{
+    if (!isnan(accuracy))
+        summary_field("Accuracy", "%.*g %% on the training data", PER_CENT(accuracy));
+    if (!isnan(validation_accuracy))
+        summary_field("Validation", "accuracy %.*g %%, loss %.3g", PER_CENT(validation_accuracy), validation_loss);
+    else if (!isnan(validation_loss))
+        summary_field("Validation", "loss %.3g", validation_loss);
 }
 
 double
@@ -50,10 +163,11 @@ void
 summary_print_traffic(const p2p_swarm *swarm, size_t dim, summary_traffic sent)
 {
     const double full = summary_vector_bits(swarm, dim);
+    char vectors[192] = "";
 
-    printf("sent %s %s\n", p2p_quantity_format(P2P_SIZE, sent.bytes).s, sent.whose);
     if (sent.vectors > 0 && full > 0)
-        printf("the vectors had %.3g %% of their uncompressed size: %s of %s each\n",
-               100 * sent.bits / sent.vectors / full, p2p_quantity_format(P2P_SIZE, sent.bits / sent.vectors / 8).s,
-               p2p_quantity_format(P2P_SIZE, full / 8).s);
+        snprintf(vectors, sizeof vectors, "; vectors at %.3g %% of full size (%s of %s each)",
+                 100 * sent.bits / sent.vectors / full, p2p_quantity_format(P2P_SIZE, sent.bits / sent.vectors / 8).s,
+                 p2p_quantity_format(P2P_SIZE, full / 8).s);
+    summary_field("Traffic", "%s sent %s%s", p2p_quantity_format(P2P_SIZE, sent.bytes).s, sent.whose, vectors);
 }

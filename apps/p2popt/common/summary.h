@@ -1,31 +1,53 @@
-/* An operator must see what a swarm does, and what compression saves. init, node and run say it in the same words. */
+/* The labelled fields that `run` and `node` print when they finish. p2popt-run(1) describes each field. */
 #ifndef SUMMARY_H
 #define SUMMARY_H
 
+#include <p2popt/node.h>
 #include <p2popt/swarm.h>
+#include <stdbool.h>
 #include <stdio.h>
+
+/** What was run, and how it ended. */
+typedef struct {
+    const p2p_swarm *swarm;
+    size_t dim;             /* 0: unknown */
+    const char *parameters; /* the method spec in effect; NULL or "": the one in the configuration */
+    const char *transport;  /* NULL: not shown */
+    p2p_end end;
+    p2p_outcome outcome;
+    uint32_t rounds;
+    double seconds;
+    bool is_simulated; /* `seconds` is simulated time */
+} summary_run;
 
 typedef struct {
     double bytes;         /* on the network, to all neighbours */
-    double bits, vectors; /* payload, and the whole vectors that it stands for */
+    double bits, vectors; /* payload, and the number of whole vectors that it represents */
     const char *whose;    /* such as "per node" */
 } summary_traffic;
 
-/** Copy a spec, and round each value with a decimal point to three digits. */
-void summary_shorten_numbers(const char *spec, char *text, size_t size);
+/** Print one field on standard output. The label has at most 14 characters, and the format has no newline. */
+void summary_field(const char *label, const char *format, ...) P2P_PRINTF(2, 3);
 
-/**
- * Print the graph, the method and the compressor. Each line begins with the prefix.
- *
- * @param dim        0: the problem has not been made, and is left out.
- * @param parameters of the method, as in force. NULL or "": those of the description.
- */
-void summary_print_settings(FILE *out, const char *prefix, const p2p_swarm *swarm, size_t dim,
-                            const char *parameters);
+/** Print only the label of a field. The caller prints its value and the newline. */
+void summary_begin_field(const char *label);
 
-/** Returns the bits of a vector without compression. */
-double summary_vector_bits(const p2p_swarm *swarm, size_t dim);
-/** Print the bytes that were sent, and the size of the vectors with and without compression. */
+/** Print the fields that begin every summary: Status, Problem, Network and Method. */
+void summary_print_run(const summary_run *run);
+/** Print the field Verdict, unless it would only repeat the outcome. */
+void summary_print_verdict(const p2p_verdict *verdict);
+/** Print the field Error bound, if the verdict has a bound on f - f*. */
+void summary_print_bound(const p2p_verdict *verdict, p2p_end end);
+/** Print the fields Accuracy and Validation. Values that are NaN are omitted. */
+void summary_print_scores(double accuracy, double validation_loss, double validation_accuracy);
+/** Print the field Traffic: the bytes sent, and the size of a vector with and without compression. */
 void summary_print_traffic(const p2p_swarm *swarm, size_t dim, summary_traffic sent);
+
+/** Print the topology, method and compressor of a swarm that has not run yet. Each line begins with the prefix. */
+void summary_print_settings(FILE *out, const char *prefix, const p2p_swarm *swarm);
+/** Copy a spec, rounding each value with a decimal point to three digits. */
+void summary_shorten_numbers(const char *spec, char *text, size_t size);
+/** Returns the size of an uncompressed vector in bits. */
+double summary_vector_bits(const p2p_swarm *swarm, size_t dim);
 
 #endif

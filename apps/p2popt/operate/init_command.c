@@ -410,7 +410,7 @@ print_weights(const p2p_swarm *swarm)
 
     if (site_weights_find(&weights, swarm, NULL, p2p_swarm_size(swarm)) == P2P_OK && weights.count > 0 &&
         (has_rows || !shares_file)) {
-        fputs("p2popt init: ", stderr);
+        fputs("p2popt init: weights of the sites: ", stderr);
         site_weights_print(&weights, stderr);
         if (!has_rows)
             fputs("p2popt init: if the sites differ in size, give their row counts, as in --rows 2000,600,300,120\n",
@@ -491,7 +491,7 @@ print_hints(const init_request *p, const p2p_swarm *swarm)
     if (!p->keeps_defaults)
         method_choice_print(&self, &p->choice);
     if (p->has_problem || p->choice.method != NULL) /* else the problem of the program decides on the method */
-        summary_print_settings(stderr, "p2popt init: ", swarm, 0, NULL);
+        summary_print_settings(stderr, "p2popt init: ", swarm);
     print_weights(swarm);
     if (needs_consent(swarm))
         terminal_line(stderr, "p2popt init: --allow-unmasked turns off secure aggregation: other sites see each "

@@ -186,7 +186,8 @@ stop_if_incomplete(node_run *run, const p2p_report *r)
         strtod(p2p_swarm_get(run->swarm, "return-timeout"), NULL) > 0)
         return;
     if (!run->request->is_quiet)
-        fputs("p2popt node: a rank has failed, so all ranks stop; --allow-missing continues without it\n", stderr);
+        fputs("p2popt node: stopping all ranks because one has failed; use --allow-missing to continue without it\n",
+              stderr);
     run->gives_up = 1;
     p2p_node_stop(running);
 }
@@ -219,15 +220,16 @@ show_report(node_run *run, const p2p_report *r)
         return;
     fprintf(stderr, "%sround %u", log_file_time(time), (unsigned)r->round);
     if (p2p_report_has_scores(r))
-        fprintf(stderr, "  over %zu sites: value %.3g", r->checked, r->objective);
+        fprintf(stderr, "  objective %.3g (%zu sites)", r->objective, r->checked);
     else if (!isnan(r->value))
-        fprintf(stderr, "  at this site: value %.3g", r->value);
+        fprintf(stderr, "  local objective %.3g", r->value);
     progress_print_quality(stderr, r->accuracy, r->validation_value, r->validation_accuracy);
     if (r->verdict->measure != P2P_MEASURE_NONE && r->verdict->proof == P2P_PROOF_NONE)
-        fprintf(stderr, "  %s %.2e", r->verdict->measure == P2P_MEASURE_BOUND ? "bound" : "residual",
+        fprintf(stderr, "  %s %.2e", r->verdict->measure == P2P_MEASURE_BOUND ? "error bound" : "relative residual",
                 r->verdict->figure);
-    fprintf(stderr, "  %s sent  %zu of %zu neighbours  %s\n", p2p_quantity_format(P2P_SIZE, (double)r->bytes_out).s,
-            r->neighbours - r->absent, r->neighbours, p2p_quantity_format(P2P_TIME, r->seconds).s);
+    fprintf(stderr, "  %s sent  %zu of %zu neighbours up  %s elapsed\n",
+            p2p_quantity_format(P2P_SIZE, (double)r->bytes_out).s, r->neighbours - r->absent, r->neighbours,
+            p2p_quantity_format(P2P_TIME, r->seconds).s);
 }
 
 static int
@@ -411,7 +413,7 @@ on_withdraw(void *user, const char *error)
         return;
     withdraws = 1;
     print_failure(run, p2p_fail(P2P_EUSER, "%s", error));
-    progress_begin("telling the neighbours (Ctrl-C skips this)");
+    progress_begin("notifying the neighbours (press Ctrl-C to skip)");
 }
 
 static void
@@ -471,7 +473,8 @@ static void
 log_remedy(node_run *run)
 {
     if (run->request->remedy != NULL && swarm_has_seats(run->swarm) && has_rounds)
-        run->request->remedy = "if a site never returns, node 0 can empty its seat: p2popt admit DIR --remove NAME";
+        run->request->remedy =
+            "if a site is gone for good, node 0 can free its seat with: p2popt admit DIR --remove NAME";
     if (run->request->remedy != NULL)
         on_log(run, P2P_LOG_WARNING, run->request->rank, run->request->remedy);
     run->request->remedy = NULL;
@@ -517,7 +520,7 @@ try_new_table(node_run *run)
         return;
     }
     p2p_swarm_destroy(&config.swarm);
-    snprintf(line, sizeof line, "SIGHUP: the node keeps its old table: %s", p2p_last_error());
+    snprintf(line, sizeof line, "SIGHUP: reload failed, keeping the current data: %s", p2p_last_error());
     on_log(run, P2P_LOG_WARNING, run->request->rank, line);
 }
 
@@ -638,8 +641,8 @@ find_place(node_run *run, p2p_node_config *config, p2p_identity *identity)
         node_launch_place(&request->launch, config);
     if (st == P2P_OK && request->rank == NO_RANK &&
         p2p_swarm_rank_of(run->swarm, identity->public_key, &request->rank) != P2P_OK)
-        st = p2p_fail(P2P_EREFUSED, "%s: no node of %s has its key %s", request->certificate, request->description,
-                      identity->public_key);
+        st = p2p_fail(P2P_EREFUSED, "%s: no node in %s has the public key %s", request->certificate,
+                      request->description, identity->public_key);
     node_request_place_attack(request);
     config->rank = request->rank;
     run->details = (p2p_node_details){ .byzantine = request->byzantine };
@@ -829,16 +832,15 @@ print_results(const node_run *run, const node_outcome *outcome, p2p_status st, i
 {
     const unsigned rank = (unsigned)run->request->rank;
 
-    node_model_explain(outcome, run->request->json ? stderr : stdout);
     if (run->request->json)
         node_print_json(outcome, rank);
-    else if (st == P2P_OK)
-        node_print_summary(outcome);
+    else if (st == P2P_OK || outcome->last->round > 0)
+        node_print_summary(outcome, st != P2P_OK);
     if (!run->request->json && has_files)
-        terminal_line(stdout, "results in %s: model.json, node-%u.jsonl, node-%u.npy", run->request->output, rank,
-                      rank);
+        summary_field("Result files", "%s: model.json, node-%u.jsonl, node-%u.npy", run->request->output, rank, rank);
     if (!run->request->json && st == P2P_OK)
         node_model_print(outcome, stdout);
+    node_model_explain(outcome, run->request->json ? stderr : stdout);
     site_shares_warn(&outcome->shares, node_command.name);
     failed_sites_print(&run->failed, run->swarm, run->request->json ? stderr : stdout);
 }
@@ -881,7 +883,7 @@ conclude(node_run *run, p2p_status st)
         print_results(run, &run->outcome, st,
                       run->request->output != NULL && run->outcome.x.data != NULL && run->written == EXIT_OK);
     if (run->written != EXIT_OK && p2p_node_end(running) == P2P_END_TOLERANCE && p2p_swarm_size(run->swarm) > 1)
-        terminal_line(stderr, "p2popt node: the run is complete: ask another node for its model.json");
+        terminal_line(stderr, "p2popt node: the run completed, so you can copy model.json from another node");
     if (command_flush(&node_command) != EXIT_OK)
         return EXIT_RUN;
     return failure != EXIT_OK ? failure
@@ -952,7 +954,7 @@ prepare_reload(node_run *run)
                             .state_folder = run->state_folder,
                             .has_locks = 1 };
 
-    on_log(run, P2P_LOG_NOTICE, request->rank, "SIGHUP: the node reads its table again");
+    on_log(run, P2P_LOG_NOTICE, request->rank, "SIGHUP: reloading the data");
     close_node(run);
     *run = next;
     request->listen_fd = 0;
@@ -1018,12 +1020,12 @@ run(int argc, char **argv)
 const command node_command = {
     .name = "node",
     .summary = "Run one node of a swarm",
-    .usage = "{--swarm FILE [TABLE] | FILE --label COLUMN} [OPTION]...",
+    .usage = "{--swarm FILE [DATA] | FILE --label COLUMN} [OPTION]...",
     .options = node_options,
     .run = run,
-    .examples = { { "Run node 0 of a swarm that p2popt init has prepared",
+    .examples = { { "Run node 0 of a swarm created with p2popt init",
                     "p2popt node --swarm swarm.yaml --key node-0.cert_secret" },
-                  { "Name the folder of the model, and continue after a restart",
+                  { "Choose the result directory, and resume from a checkpoint after a restart",
                     "p2popt node --swarm swarm.yaml --key node-0.cert_secret --output result "
                     "--checkpoint saved --resume-if-any" } },
     .operands = "FILE",

@@ -262,7 +262,7 @@ node_health_parse(const char *text, p2p_health *health, p2p_neighbour *neighbour
     parse_figures(object, health);
     json_decref(object);
     return valid ? P2P_OK
-                 : p2p_fail(P2P_EPROTO, "invalid reply: expected the health of a node with %zu neighbours",
+                 : p2p_fail(P2P_EPROTO, "invalid reply: expected the status of a node with %zu neighbours",
                             health->neighbours);
 }
 
@@ -304,7 +304,7 @@ print_seconds(FILE *out, const p2p_health *h)
 static void
 print_neighbours(FILE *out, const p2p_neighbour *n, size_t count)
 {
-    family(out, "neighbour_state", "gauge", "1 for the state that a neighbour is in.");
+    family(out, "neighbour_state", "gauge", "1 for the current state of each neighbour, otherwise 0.");
     for (size_t i = 0; i < count; i++)
         for (p2p_neighbour_state s = P2P_NEIGHBOUR_CONNECTING; s <= P2P_NEIGHBOUR_EMPTY; s++)
             fprintf(out, "p2popt_neighbour_state{neighbour=\"%u\",state=\"%s\"} %d\n", (unsigned)n[i].rank,
@@ -315,7 +315,7 @@ print_neighbours(FILE *out, const p2p_neighbour *n, size_t count)
                 "p2popt_bytes_total{neighbour=\"%u\",direction=\"out\"} %" PRIu64 "\n"
                 "p2popt_bytes_total{neighbour=\"%u\",direction=\"in\"} %" PRIu64 "\n",
                 (unsigned)n[i].rank, n[i].bytes_out, (unsigned)n[i].rank, n[i].bytes_in);
-    family(out, "bits_per_second", "gauge", "Bits per second, over the last second or more.");
+    family(out, "bits_per_second", "gauge", "Bits per second, averaged over at least the last second.");
     for (size_t i = 0; i < count; i++)
         fprintf(out,
                 "p2popt_bits_per_second{neighbour=\"%u\",direction=\"out\"} %.0f\n"
@@ -325,7 +325,8 @@ print_neighbours(FILE *out, const p2p_neighbour *n, size_t count)
     for (size_t i = 0; i < count; i++)
         fprintf(out, "p2popt_neighbour_resyncs_total{neighbour=\"%u\"} %" PRIu64 "\n", (unsigned)n[i].rank,
                 n[i].resyncs);
-    family(out, "neighbour_exchanges_total", "counter", "Hops in which all messages of the neighbour were used.");
+    family(out, "neighbour_exchanges_total", "counter",
+           "Exchanges in which all of the neighbour's messages were used.");
     for (size_t i = 0; i < count; i++)
         fprintf(out, "p2popt_neighbour_exchanges_total{neighbour=\"%u\"} %" PRIu64 "\n", (unsigned)n[i].rank,
                 n[i].exchanges);
@@ -340,24 +341,25 @@ node_health_metrics(p2p_node *node, size_t *len)
     FILE *out = neighbours != NULL ? open_memstream(&text, len) : NULL;
 
     if (out != NULL) {
-        counter(out, "rounds_total", "Rounds finished.", h.round);
-        counter(out, "payload_bits_total", "Payload bits of the vectors. Each message counts once.", h.bits_sent);
+        counter(out, "rounds_total", "Rounds completed.", h.round);
+        counter(out, "payload_bits_total", "Payload bits of the vectors sent, counting each message once.",
+                h.bits_sent);
         print_seconds(out, &h);
         print_neighbours(out, neighbours, h.neighbours);
-        gauge(out, "nodes_in_reach", "Nodes that this node can reach, itself included.", (double)h.reached);
-        gauge(out, "check_age_seconds", "Seconds since the last optimality check.", h.check_age);
-        gauge(out, "checkpoint_age_seconds", "Seconds since the node has written a checkpoint.", h.checkpoint_age);
-        gauge(out, "model_age_seconds", "Seconds since the last good model of a service.", h.model_age);
+        gauge(out, "nodes_in_reach", "Reachable nodes, including this one.", (double)h.reached);
+        gauge(out, "check_age_seconds", "Seconds since the last convergence check.", h.check_age);
+        gauge(out, "checkpoint_age_seconds", "Seconds since the last checkpoint was written.", h.checkpoint_age);
+        gauge(out, "model_age_seconds", "Seconds since the latest converged model, in continuous mode.", h.model_age);
         gauge(out, "consensus_distance", "Root mean square distance to the neighbours.", h.consensus);
-        gauge(out, "residual", "Bound on f - f*, or relative residual, from the last optimality check.", h.residual);
-        gauge(out, "value", "The node's own function at its iterate, in its last report.", h.value);
+        gauge(out, "residual", "Bound on f - f*, or relative residual, from the last convergence check.", h.residual);
+        gauge(out, "value", "Local objective at the node's iterate, as of its last report.", h.value);
         gauge(out, "accuracy", "Fraction of the node's samples that are classified correctly.", h.accuracy);
-        gauge(out, "validation_value", "Loss on the samples that are held out.", h.validation_value);
-        gauge(out, "validation_accuracy", "Accuracy on the samples that are held out.", h.validation_accuracy);
-        counter(out, "refusals_total", "Refused nodes and keys.", h.refusals);
-        counter(out, "bad_messages_total", "Messages that could not be used.", h.bad);
+        gauge(out, "validation_value", "Loss on the validation data.", h.validation_value);
+        gauge(out, "validation_accuracy", "Accuracy on the validation data.", h.validation_accuracy);
+        counter(out, "refusals_total", "Rejected nodes and keys.", h.refusals);
+        counter(out, "bad_messages_total", "Messages discarded as unusable.", h.bad);
         counter(out, "resyncs_total", "Number of resynchronisations of all edges.", h.resyncs);
-        gauge(out, "resident_memory_bytes", "Memory of the process.", (double)p2pi_os_resident_bytes());
+        gauge(out, "resident_memory_bytes", "Memory used by the process.", (double)p2pi_os_resident_bytes());
         fclose(out);
     }
     free(neighbours);

@@ -17,10 +17,11 @@ enum { OPTION_INTERFACE = 1800, MAX_ROWS = 96 };
 static const char placeholder[] = "{rank}";
 
 static const command_option options[] = {
-    OPTION_GROUP("Under a launcher"),
+    OPTION_GROUP("With a launcher such as mpirun or srun"),
     LABEL_OPTION,
     PROBLEM_KEYS,
-    { "interface", OPTION_INTERFACE, "NAME", "network interface to listen on [that of the host name]" },
+    { "interface", OPTION_INTERFACE, "NAME",
+      "network interface to listen on [the one that the host name resolves to]" },
     METHOD_CHOICE_OPTIONS(CLUSTER_LINKS),
     { NULL, 0, NULL, NULL },
 };
@@ -116,7 +117,7 @@ replace_path(p2p_text *spec, const char *file)
     if (strncmp(file, "sample:", 7) == 0 ||
         snprintf(spec->s, sizeof spec->s, "%.*s%s", kept, old.s, path_of(file, old.s)) < (int)sizeof spec->s)
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "%.60s...: the path and its options need more than %d bytes: shorten the path", file,
+    return p2p_fail(P2P_EINVAL, "%.60s...: the path and its options exceed %d bytes; use a shorter path", file,
                     P2P_TEXT_MAX - 1);
 }
 
@@ -140,14 +141,16 @@ read_description(node_launch *self, const char *path)
     p2p_status st;
 
     if (self->option != NULL)
-        exit(command_usage_error(&self->command, "--swarm and --%s: expected the settings in the file or as options",
-                                 self->option));
+        exit(command_usage_error(
+            &self->command,
+            "--swarm cannot be combined with --%s: give the settings either in the file or as options",
+            self->option));
     p2p_swarm_destroy(&self->swarm);
     st = p2p_swarm_read(&self->swarm, path);
     if (st != P2P_OK)
         exit(command_failure(&self->command, st));
     if (p2p_swarm_size(self->swarm) > 0)
-        exit(command_usage_error(&self->command, "--key is missing; a swarm without keys needs --rank instead"));
+        exit(command_usage_error(&self->command, "--key is missing; for a swarm without keys, give --rank instead"));
     command_no_operands(&self->command, self->argc, self->argv);
     self->choice.method = "described";
 }
@@ -188,7 +191,8 @@ node_launch_find(node_launch *self, const char *description, int argc, char **ar
         exit(command_failure(cmd, st));
     if (description == NULL && self->option == NULL && !has_operand(self))
         exit(command_usage_error(cmd, "--swarm is missing%s",
-                                 self->launcher.name != NULL ? ": expected it, or FILE --label COLUMN" : ""));
+                                 self->launcher.name != NULL ? ": give either --swarm FILE or FILE --label COLUMN"
+                                                             : ""));
     swarm_arguments_check(cmd, self->swarm);
     take_data(self);
     if (!p2p_swarm_is_given(self->swarm, "return-timeout")) /* a launched rank cannot return */
@@ -206,11 +210,12 @@ print_choices(node_launch *self, const p2p_swarm *swarm, size_t nodes)
     short_form_print(&self->command, &self->table);
     if (self->table.choice.path != NULL && !has_own_tables(swarm))
         terminal_line(stderr,
-                      "p2popt node: the %zu ranks share the rows of %s; with --shard own, each has its own table",
-                      nodes, self->data.s);
+                      "p2popt node: splitting the rows of %s among %zu ranks; use --shard own if each rank has a "
+                      "separate data set",
+                      self->data.s, nodes);
     method_choice_print(&self->command, &self->choice);
     if (strcmp(self->launcher.name, "P2POPT_MEET") == 0)
-        fprintf(stderr, "p2popt node: rank 0 waits for the other ranks at %s\n", getenv("P2POPT_MEET"));
+        fprintf(stderr, "p2popt node: rank 0 is waiting for the other ranks at %s\n", getenv("P2POPT_MEET"));
 }
 
 /* The choices depend on the table, so only rank 0 makes them. */
@@ -247,7 +252,7 @@ warn_of_replaced(const node_launch *self, const p2p_swarm *given)
             continue;
         if (strcmp(*key, "data") != 0 &&
             (strncmp(own, taken, strlen(own)) != 0 || strchr(":,", taken[strlen(own)]) == NULL))
-            fprintf(stderr, "p2popt node: warning: rank %zu has --%s %s, but takes %s from rank 0\n",
+            fprintf(stderr, "p2popt node: warning: rank %zu was given --%s %s, but uses %s from rank 0\n",
                     self->launcher.rank, *key, own, taken);
     }
 }
@@ -285,9 +290,9 @@ node_launch_start(node_launch *self, p2p_swarm **swarm, const char **output)
         st = keep_own_data(self, is_short_form);
     }
     if (st == P2P_OK && self->place.rank == 0 && p2p_swarm_size(self->swarm) == 1)
-        fputs("p2popt node: warning: the launcher has started only one rank\n", stderr);
+        fputs("p2popt node: warning: the launcher started only one rank\n", stderr);
     else if (st == P2P_OK && self->place.rank == 0)
-        terminal_line(stderr, "p2popt node: %zu ranks have met through %s; rank 0 listens at %s",
+        terminal_line(stderr, "p2popt node: %zu ranks connected through %s; rank 0 is listening on %s",
                       p2p_swarm_size(self->swarm), self->launcher.name, p2p_swarm_endpoint(self->swarm, 0));
     *output = short_form_output(&self->table, *output);
     *swarm = self->swarm;

@@ -12,38 +12,44 @@
 
 const command_option node_options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "swarm", OPTION_NODE_SWARM, "FILE", "the swarm description (required without a launcher)" },
-    { "key", OPTION_NODE_CERTIFICATE, "FILE", "the node's key pair [the only one beside the description]" },
+    { "swarm", OPTION_NODE_SWARM, "FILE",
+      "swarm configuration, as written by p2popt init (required without a launcher)" },
+    { "key", OPTION_NODE_CERTIFICATE, "FILE",
+      "this node's secret key file [the only one next to the configuration]" },
     { "output", OPTION_NODE_OUTPUT, "DIR",
-      "folder for model.json and the reports [result-NAME beside the certificate]" },
+      "directory for model.json and the other result files [result-NAME next to the key file]" },
     WEB_OPTION(OPTION_NODE_WEB),
-    OPTION_GROUP("Reading the own table"),
-    { "na", OPTION_NODE_NA, "WORDS", "further words for a missing value in the table, as in -99/refused" },
-    { "delimiter", OPTION_NODE_DELIMITER, "comma|semicolon|tab|space", "separator of the columns [a guess]" },
-    { "decimal", OPTION_NODE_DECIMAL, "point|comma", "decimal mark [a guess]" },
-    { "encoding", OPTION_NODE_ENCODING, "NAME", "such as utf-16 or windows-1252 [UTF-8, or else Latin-1]" },
-    { "header", OPTION_NODE_HEADER, "yes|no", "whether the first line names the columns [a guess]" },
+    OPTION_GROUP("Reading the local data file"),
+    { "na", OPTION_NODE_NA, "WORDS",
+      "additional strings that mark a missing value, separated by /, as in -99/refused" },
+    { "delimiter", OPTION_NODE_DELIMITER, "comma|semicolon|tab|space", "column separator [detected]" },
+    { "decimal", OPTION_NODE_DECIMAL, "point|comma", "decimal mark [detected]" },
+    { "encoding", OPTION_NODE_ENCODING, "NAME",
+      "text encoding, such as utf-16 or windows-1252 [UTF-8, falling back to Latin-1]" },
+    { "header", OPTION_NODE_HEADER, "yes|no", "whether the first line contains the column names [detected]" },
     OPTION_GROUP(GROUP_METHOD),
     START_OPTION,
     SITE_OPTIONS,
     OPTION_GROUP(GROUP_COMMON),
-    { "listen", OPTION_NODE_LISTEN, "ENDPOINT", "endpoint to bind [from the description]" },
-    { "control", OPTION_NODE_CONTROL, "FILE", "socket for p2popt status, stop and admit, for this user only" },
+    { "listen", OPTION_NODE_LISTEN, "ENDPOINT", "endpoint to listen on [from the configuration]" },
+    { "control", OPTION_NODE_CONTROL, "FILE",
+      "control socket for p2popt status, stop and admit, accessible only to this user" },
     SAVING_OPTIONS,
     ALLOW_MISSING_OPTION(OPTION_NODE_ALLOW_MISSING),
     OPTION_GROUP(GROUP_NETWORK),
-    { "rank", OPTION_NODE_RANK, "I", "rank of this node, from 0 [the node that has the key of --key]" },
-    { "metrics-listen", OPTION_NODE_METRICS_LISTEN, "[ADDRESS:]PORT", "serve metrics to Prometheus [127.0.0.1]" },
+    { "rank", OPTION_NODE_RANK, "I", "rank of this node, counted from 0 [determined by --key]" },
+    { "metrics-listen", OPTION_NODE_METRICS_LISTEN, "[ADDRESS:]PORT",
+      "serve Prometheus metrics at this address [host 127.0.0.1]" },
     OPTION_GROUP(GROUP_BYZANTINE),
     { "byzantine", OPTION_NODE_BYZANTINE, "ATTACK[@NODES]",
-      "run an attack at this node or the named nodes, for tests" },
+      "for testing: make this node, or the listed nodes, attack the others" },
     OPTION_GROUP(GROUP_OUTPUT),
     FORCE_OPTION,
-    { "json", OPTION_NODE_JSON, NULL, "print one JSON object at the end, and nothing else, on standard output" },
-    { "report-every", OPTION_NODE_REPORT_EVERY, "N", "rounds between reports [from the description]" },
-    { "log", OPTION_NODE_LOG, "FILE", "log file instead of standard error; SIGHUP reopens it" },
+    { "json", OPTION_NODE_JSON, NULL, "print the result as one JSON object instead of the summary" },
+    { "report-every", OPTION_NODE_REPORT_EVERY, "N", "rounds between progress reports [from the configuration]" },
+    { "log", OPTION_NODE_LOG, "FILE", "write the log to this file instead of standard error; SIGHUP reopens it" },
     { "log-level", OPTION_NODE_LOG_LEVEL, "error|warning|notice|debug",
-      "least important messages in the log [notice]" },
+      "lowest severity of messages to log [notice]" },
     /* p2popt run gives these to its nodes. */
     { "listen-fd", OPTION_NODE_LISTEN_FD, "N", NULL },
     { "shard-fd", OPTION_NODE_SHARD_FD, "N", NULL },
@@ -110,8 +116,8 @@ take_reading(node_request *self, const command *cmd, int opt, const char *argume
         command_choice(cmd, opt, argument);
     if (strpbrk(argument, ",:") != NULL || (size_t)snprintf(self->reading + used, space, ",%s=%s%s", name,
                                                             opt == OPTION_NODE_NA ? "auto/" : "", argument) >= space)
-        exit(command_usage_error(
-            cmd, "--%s %.60s: expected short words without a comma or a colon, with / between them", name, argument));
+        exit(command_usage_error(cmd, "--%s %.60s: expected short words separated by /, without commas or colons",
+                                 name, argument));
 }
 
 bool
@@ -152,7 +158,7 @@ node_request_take(node_request *self, const command *cmd, int opt, const char *a
     case OPTION_NODE_REPORT_FD:
         self->report_fd = (int)command_integer(cmd, "report-fd", argument, 3, 1 << 20);
         if (fcntl(self->report_fd, F_GETFD) < 0)
-            exit(command_usage_error(cmd, "--report-fd %s: expected an open descriptor", argument));
+            exit(command_usage_error(cmd, "--report-fd %s: expected an open file descriptor", argument));
         return true;
     case OPTION_NODE_KILL_AFTER:
         self->kill_after = (uint32_t)command_integer(cmd, "kill-after", argument, 1, UINT32_MAX);
@@ -179,7 +185,8 @@ take_launcher(node_request *self, int argc, char **argv)
     node_launch *launch = &self->launch;
 
     if (self->listen != NULL || self->listen_fd > 0)
-        exit(command_usage_error(&launch->command, "--listen needs --key; under a launcher, use --interface"));
+        exit(command_usage_error(&launch->command,
+                                 "--listen requires --key; with a launcher, use --interface instead"));
     node_launch_find(launch, self->description, argc, argv);
     self->is_launched = 1;
     self->rank = launch->launcher.rank;
@@ -198,9 +205,9 @@ check_files(node_request *self, int argc, char **argv)
     const char *option = self->launch.place.interface != NULL ? "interface" : self->launch.option;
 
     if (option != NULL)
-        exit(command_usage_error(cmd,
-                                 "--%s is for a start by a launcher: expected no --%s, or the settings in --swarm",
-                                 option, self->certificate != NULL ? "key" : "rank"));
+        exit(command_usage_error(
+            cmd, "--%s applies only with a launcher: either omit --%s or put the settings in the --swarm file",
+            option, self->certificate != NULL ? "key" : "rank"));
     if (optind < argc)
         self->table = argv[optind++];
     command_no_operands(cmd, argc, argv);
@@ -224,14 +231,14 @@ node_request_read(node_request *self, const command *node, int argc, char **argv
     if (self->description != NULL && self->rank == NO_RANK && self->certificate == NULL)
         self->certificate = certificate_find(self->description);
     if (self->site.dry_run && self->rank == NO_RANK && self->certificate == NULL)
-        exit(command_usage_error(cmd, "--dry-run: needs --swarm, and --key or --rank"));
+        exit(command_usage_error(cmd, "--dry-run requires --swarm, and either --key or --rank"));
     if (self->rank == NO_RANK && self->certificate == NULL)
         take_launcher(self, argc, argv);
     else
         check_files(self, argc, argv);
     saving_check(cmd, &self->saving);
     if (self->report_health && self->report_fd < 0)
-        exit(command_usage_error(cmd, "--report-health: needs --report-fd"));
+        exit(command_usage_error(cmd, "--report-health requires --report-fd"));
 }
 
 void

@@ -6,6 +6,7 @@
 #include "run/run_results.h"
 #include "run/site_waits.h"
 
+#include <math.h>
 #include <stdlib.h>
 
 bool
@@ -70,37 +71,56 @@ static void
 print_period(const p2p_report *last)
 {
     if (last->resumed > 0)
-        printf("not totals of the run: the time counts from the restart, and the bytes lack any between round %u and "
-               "the restart\n",
-               (unsigned)last->resumed);
+        summary_field("Note",
+                      "not totals for the whole run: the time is counted from the restart, and the traffic omits "
+                      "anything sent between round %u and the restart",
+                      (unsigned)last->resumed);
     else
-        puts("not totals of the run: the time and the bytes count from the moment at which this process has joined");
+        summary_field("Note",
+                      "not totals for the whole run: time and traffic are counted from when this process joined");
+}
+
+/* A node knows the global objective only from a convergence check. */
+static void
+print_quality(const node_outcome *o, const p2p_verdict *verdict)
+{
+    const p2p_report *r = o->last;
+    const bool is_certified = verdict->outcome == P2P_CONVERGED && verdict->measure < P2P_MEASURE_RESIDUAL;
+
+    if (!isnan(r->objective))
+        summary_field("Objective", "%.6g on the data of %zu node%s", r->objective, r->checked,
+                      r->checked == 1 ? "" : "s");
+    else if (!isnan(r->value))
+        summary_field("Objective", "%.6g on this node's data only", r->value);
+    summary_print_bound(verdict, p2p_node_end(o->node));
+    if (!is_certified || swarm_has_seats(o->swarm))
+        summary_print_verdict(verdict);
+    if (p2p_report_has_scores(r))
+        summary_print_scores(r->accuracy, r->validation_value, r->validation_accuracy);
 }
 
 void
-node_print_summary(const node_outcome *o)
+node_print_summary(const node_outcome *o, bool has_failed)
 {
-    static const char *const ends[] = { "",        "all rounds done", "tolerance reached",
-                                        "stopped", "failed",          "left the swarm" };
-    const p2p_end end = p2p_node_end(o->node);
+    const p2p_report *r = o->last;
     const p2p_verdict verdict = node_verdict(o->node);
-    const bool is_proven = verdict.outcome == P2P_CONVERGED && verdict.measure < P2P_MEASURE_RESIDUAL;
-    const summary_traffic sent = { (double)o->last->bytes_out, (double)o->last->bits_sent,
-                                   (double)o->last->vectors_sent, "from this node" };
+    const summary_traffic sent = { (double)r->bytes_out, (double)r->bits_sent, (double)r->vectors_sent,
+                                   "by this node" };
 
-    summary_print_settings(stdout, "", o->swarm, o->last->x.dim, o->last->parameters);
-    printf("%s after round %u: %s", ends[end], (unsigned)o->last->round,
-           p2p_quantity_format(P2P_TIME, o->last->seconds).s);
-    if (verdict.measure == P2P_MEASURE_BOUND)
-        printf("; bound %.3g for the data of %zu nodes", verdict.figure, o->last->checked);
-    if (!is_proven || swarm_has_seats(o->swarm))
-        printf("%s%s", verdict.measure == P2P_MEASURE_NONE && verdict.proof == P2P_PROOF_NONE ? "; " : "\n",
-               p2p_verdict_text(&verdict).s);
-    putchar('\n');
-    summary_print_traffic(o->swarm, o->last->x.dim, sent);
+    summary_print_run(&(summary_run){ .swarm = o->swarm,
+                                      .dim = r->x.dim,
+                                      .parameters = r->parameters,
+                                      .end = has_failed ? P2P_END_FAILED : p2p_node_end(o->node),
+                                      .outcome = verdict.outcome,
+                                      .rounds = r->round,
+                                      .seconds = r->seconds });
+    if (has_failed)
+        return;
+    print_quality(o, &verdict);
+    summary_print_traffic(o->swarm, r->x.dim, sent);
     if (o->is_incomplete)
-        print_period(o->last);
-    site_work_print(site_work_of(o->last), o->swarm, o->last->rank);
-    site_waits_print(o->last->waiting, "this node", p2p_swarm_label(o->swarm, o->last->waiting.slowest).s);
-    site_shares_print(&o->shares, &verdict, stdout);
+        print_period(r);
+    site_work_print(site_work_of(r), o->swarm, r->rank);
+    site_waits_print(r->waiting, "this node", p2p_swarm_label(o->swarm, r->waiting.slowest).s);
+    site_shares_print(&o->shares, &verdict);
 }

@@ -10,6 +10,6 @@ bool node_has_tolerance(const p2p_swarm *swarm);
 int node_reached(p2p_node *node, const p2p_swarm *swarm);
 
 void node_print_json(const node_outcome *outcome, uint32_t rank);
-void node_print_summary(const node_outcome *outcome);
+void node_print_summary(const node_outcome *outcome, bool has_failed);
 
 #endif

@@ -79,7 +79,7 @@ earlier_result_keep(const char *folder, size_t rank, const char *model)
     P2P_TRY(output_folder(aside));
     for (const char *const *name = is_study ? of_study : of_run; *name != NULL; name++)
         P2P_TRY(move(folder, aside, *name));
-    fprintf(stderr, "p2popt node: the earlier result is now in %s\n", aside);
+    fprintf(stderr, "p2popt node: moved the previous result to %s\n", aside);
     return P2P_OK;
 }
 
@@ -103,7 +103,7 @@ earlier_result_keep_fuller(const char *folder, const failed_sites *failed)
     P2P_TRY(output_folder(path));
     for (size_t k = 0; k < sizeof names / sizeof *names; k++)
         P2P_TRY(move(folder, path, names[k]));
-    fprintf(stderr, "p2popt run: the earlier result is now in %s\n", path);
+    fprintf(stderr, "p2popt run: moved the previous result to %s\n", path);
     return P2P_OK;
 }
 

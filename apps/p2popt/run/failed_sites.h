@@ -8,7 +8,8 @@
 
 #define ALLOW_MISSING_OPTION(opt)                                                                                    \
     {                                                                                                                \
-        "allow-missing", opt, NULL, "exit with status 0 if the result has most sites"                                \
+        "allow-missing", opt, NULL,                                                                                  \
+            "exit with status 0 even if sites are missing, provided that the result includes a majority"             \
     }
 
 typedef struct {

@@ -42,10 +42,11 @@ static p2p_status
 lock(const char *option, const char *folder, long first, long long rank)
 {
     if (folder != NULL && output_folder(folder) != P2P_OK)
-        return p2p_fail(P2P_EIO, "%s; %s names another folder", p2p_last_error(), option);
+        return p2p_fail(P2P_EIO, "%s; use %s to choose another directory", p2p_last_error(), option);
     if (folder == NULL || !is_taken(folder, first, rank))
         return P2P_OK;
-    return p2p_fail(P2P_EIO, "%s %s: another run is using this folder: wait for its end, or name another folder",
+    return p2p_fail(P2P_EIO,
+                    "%s %s: another run is using this directory; wait for it to finish or choose another directory",
                     option, folder);
 }
 

@@ -26,7 +26,7 @@ print_player(const p2p_problem *problem, const p2p_layer *layer, const double *x
             fprintf(out, "  %-12zu %.6g\n", k + 1, entry);
     }
     if (printed > PRINTED_MAX)
-        fprintf(out, "  and %zu more that are not 0; the file of the solution has all entries\n",
+        fprintf(out, "  and %zu more non-zero entries; see the solution file for all of them\n",
                 printed - PRINTED_MAX);
     if (zeros > 0)
         fprintf(out, "  %zu of %zu entries are 0\n", zeros, layer->rows);

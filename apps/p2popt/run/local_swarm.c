@@ -72,7 +72,7 @@ listen_tcp(int *fd, char *endpoint, size_t cap)
     *fd = p2pi_os_socket(AF_INET, SOCK_STREAM);
     if (*fd < 0 || bind(*fd, (struct sockaddr *)&address, sizeof address) != 0 || listen(*fd, 128) != 0 ||
         getsockname(*fd, (struct sockaddr *)&address, &length) != 0)
-        return p2p_fail(P2P_EIO, "a listening socket on 127.0.0.1: %s", strerror(errno));
+        return p2p_fail(P2P_EIO, "cannot open a listening socket on 127.0.0.1: %s", strerror(errno));
     snprintf(endpoint, cap, "tcp://127.0.0.1:%u", (unsigned)ntohs(address.sin_port));
     return P2P_OK;
 }
@@ -162,7 +162,7 @@ write_key(child *c, int *fd)
     snprintf(text, sizeof text, "public-key = \"%s\"\nsecret-key = \"%s\"\n", identity->public_key,
              identity->secret_key);
     if (write_file(fd, "key", text) != 0)
-        st = p2p_fail(P2P_EIO, "node %zu: its key cannot be passed on: %s", c->rank, strerror(errno));
+        st = p2p_fail(P2P_EIO, "node %zu: cannot pass the key to its process: %s", c->rank, strerror(errno));
     sodium_memzero(text, sizeof text);
     if (c->kill_after == 0)
         p2p_identity_clear(identity);
@@ -245,11 +245,12 @@ open_descriptors(child *c, int *fds)
     fds[LISTEN_FD] = c->listen_fd;
     c->listen_fd = c->kill_after > 0 && c->listen_fd >= 0 ? fcntl(c->listen_fd, F_DUPFD_CLOEXEC, 0) : -1;
     if (p2pi_os_pipe(pipe_fd) != 0)
-        return p2p_fail(P2P_EIO, "node %zu: no pipe: %s", c->rank, strerror(errno));
+        return p2p_fail(P2P_EIO, "node %zu: cannot create a pipe: %s", c->rank, strerror(errno));
     c->report_fd = pipe_fd[0];
     fds[REPORT_FD] = pipe_fd[1];
     if (write_file(&fds[DESCRIPTION_FD], "swarm", c->swarm->description_text) != 0)
-        return p2p_fail(P2P_EIO, "node %zu: the description cannot be passed on: %s", c->rank, strerror(errno));
+        return p2p_fail(P2P_EIO, "node %zu: cannot pass the configuration to its process: %s", c->rank,
+                        strerror(errno));
     return c->swarm->secured ? write_key(c, &fds[KEY_FD]) : P2P_OK;
 }
 
@@ -398,7 +399,7 @@ restarts(child *c)
     c->kill_after = 0;
     c->killed = c->last;
     self->saving.resume = P2P_RESUME_IF_ANY;
-    self->handlers->log(self->handlers->user, P2P_LOG_WARNING, c->rank, "killed by --kill; its process starts again");
+    self->handlers->log(self->handlers->user, P2P_LOG_WARNING, c->rank, "killed by --kill; restarting its process");
     if (start_node(c) == P2P_OK)
         return true;
     snprintf(c->why, sizeof c->why, "%s", p2p_last_error());
@@ -429,7 +430,7 @@ reap(child *c)
     if (c->why[0] == '\0' && c->process.signal != 0)
         snprintf(c->why, sizeof c->why, "killed by signal %d (%s)", c->process.signal, strsignal(c->process.signal));
     else if (c->why[0] == '\0')
-        snprintf(c->why, sizeof c->why, "ended with status %d and without a result", c->process.exit_status);
+        snprintf(c->why, sizeof c->why, "exited with status %d without a result", c->process.exit_status);
     self->handlers->lost(self->handlers->user, c->rank, c->why);
 }
 
@@ -440,7 +441,7 @@ take(child *c)
     const int got = report_reader_take(&c->reader, c->report_fd, &handlers);
 
     if (got < 0) {
-        snprintf(c->why, sizeof c->why, "its reports cannot be read");
+        snprintf(c->why, sizeof c->why, "cannot read its reports");
         child_signal(&c->process, SIGKILL);
     }
     if (got <= 0)
@@ -465,7 +466,8 @@ end_stuck(local_swarm *self)
         return;
     for (size_t rank = 0; rank < self->nodes; rank++)
         if (self->children[rank].process.pid != 0 && self->children[rank].why[0] == '\0')
-            snprintf(self->children[rank].why, WHY_SIZE, "sent no report after others had ended, and was killed");
+            snprintf(self->children[rank].why, WHY_SIZE,
+                     "killed because it stopped reporting after other nodes had finished");
     signal_all(self, SIGKILL);
 }
 

@@ -25,7 +25,7 @@ planned_kill_check(planned_kill self, const p2p_swarm *swarm, size_t nodes)
     if (self.round == 0)
         return P2P_OK;
     if (nodes < 2)
-        return p2p_fail(P2P_EINVAL, "--kill: the swarm has 1 node: expected at least 2");
+        return p2p_fail(P2P_EINVAL, "--kill requires at least 2 nodes, but the swarm has only 1");
     if (self.rank >= nodes)
         return p2p_fail(P2P_EINVAL, "--kill: node %zu: expected 0 to %zu", self.rank, nodes - 1);
     if (strcmp(rounds, "auto") != 0 && self.round >= strtoul(rounds, NULL, 10))

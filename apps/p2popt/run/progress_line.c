@@ -8,9 +8,11 @@
 #include <string.h>
 
 void
-progress_line_begin(progress_line *self, const p2p_swarm *swarm)
+progress_line_begin(progress_line *self, const p2p_swarm *swarm, p2p_gap_kind gap)
 {
-    *self = (progress_line){ .starting = 1 };
+    static const char *const names[] = { "f - f*", "duality gap", "distance to solution", "residual" };
+
+    *self = (progress_line){ .starting = 1, .gap_name = names[gap] };
     if (strcmp(p2p_swarm_get(swarm, "tolerance"), "0") == 0)
         self->last_round = (uint32_t)strtoul(p2p_swarm_get(swarm, "rounds"), NULL, 10);
     progress_begin("waiting for the first report");
@@ -33,7 +35,7 @@ progress_print_quality(FILE *out, double accuracy, double validation_value, doub
     if (!isnan(validation_value))
         fprintf(out, "  validation loss %.3g", validation_value);
     if (!isnan(validation_accuracy))
-        fprintf(out, " (%.1f %%)", 100 * validation_accuracy);
+        fprintf(out, " (accuracy %.1f %%)", 100 * validation_accuracy);
 }
 
 static void
@@ -52,18 +54,19 @@ describe(FILE *out, const progress_line *self, const p2p_round_figures *f)
     const double left = f->round < self->last_round ? (self->last_round - f->round) * round_time : NAN;
 
     fprintf(out, "round %u", (unsigned)f->round);
-    print_number(out, isnan(f->gap) ? "value" : "gap", isnan(f->gap) ? f->value : f->gap);
+    print_number(out, isnan(f->gap) ? "objective" : self->gap_name, isnan(f->gap) ? f->value : f->gap);
     if (f->absent > 0)
         fprintf(out, "  %zu links down", f->absent);
     if (!isnan(left))
         fprintf(out, "  ETA %s", p2p_quantity_format(P2P_TIME, ceil(left)).s);
     progress_print_quality(out, f->accuracy, f->validation_value, f->validation_accuracy);
     if (f->verdict.proof == P2P_PROOF_NONE)
-        print_number(out, f->verdict.measure == P2P_MEASURE_BOUND ? "bound" : "residual", f->verdict.figure);
-    print_number(out, "consensus", f->consensus_distance);
+        print_number(out, f->verdict.measure == P2P_MEASURE_BOUND ? "error bound" : "relative residual",
+                     f->verdict.figure);
+    print_number(out, "consensus distance", f->consensus_distance);
     fprintf(out, "  %s sent per node", p2p_quantity_format(P2P_SIZE, f->bytes).s);
     if (!isnan(round_time))
-        fprintf(out, "  %s a round", p2p_quantity_format(P2P_TIME, round_time).s);
+        fprintf(out, "  %s per round", p2p_quantity_format(P2P_TIME, round_time).s);
 }
 
 void

@@ -96,7 +96,7 @@ on_lost(void *user, size_t rank, const char *why)
     dashboard_log(run->page.board, P2P_LOG_ERROR, rank, why);
     if (run->is_byzantine[rank]) {
         if (run->request.level >= P2P_LOG_NOTICE)
-            print_line("a Byzantine node, has ended: ", rank, why);
+            print_line("Byzantine node exited: ", rank, why);
         return;
     }
     if (run->first_loss[0] == '\0')
@@ -119,7 +119,7 @@ on_stopping(void *user)
 {
     (void)user;
     progress_clear();
-    fputs("p2popt run: the nodes end after this round; a second signal kills them\n", stderr);
+    fputs("p2popt run: stopping after this round; a second signal kills the nodes\n", stderr);
 }
 
 static void
@@ -357,7 +357,7 @@ run_swarm(local_run *run)
         spare_reports(run);
     if (run->request.output != NULL)
         P2P_TRY(output_begin(&run->rounds, run->request.output, "run.jsonl"));
-    progress_line_begin(&run->progress, run->swarm);
+    progress_line_begin(&run->progress, run->swarm, p2p_objective_gap_kind(run->objective));
     run->reasons = failure_reasons_new(run->nodes);
     started = monotonic_seconds();
     st = run_has_processes(&run->request) ? run_processes(run) : run_here(run);
@@ -416,12 +416,13 @@ run(int argc, char **argv)
 
 const command run_command = {
     .name = "run",
-    .summary = "Run a swarm on this machine",
+    .summary = "Run all nodes of a swarm on this machine",
     .usage = "[FILE --label COLUMN] [OPTION]...\n--study STUDY FILE... [OPTION]...",
     .options = run_options,
     .run = run,
-    .examples = { { "Learn to predict a column of your table", "p2popt run patients.csv --label outcome" },
-                  { "Simulate a method and a compressor of your choice",
+    .examples = { { "Train a model that predicts one column of a CSV file",
+                    "p2popt run patients.csv --label outcome" },
+                  { "Simulate a chosen topology, method and compressor",
                     "p2popt run --nodes 8 --data sample:heart --transport sim --topology ring --method cold "
                     "--compressor qinf:bits=2" } },
     .operands = "FILE",

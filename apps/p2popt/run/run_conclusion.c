@@ -3,6 +3,7 @@
 #include "common/known_optimum.h"
 #include "common/local_objective.h"
 #include "common/option_names.h"
+#include "common/study_command.h"
 #include "run/earlier_result.h"
 #include "run/model_output.h"
 #include "run/run_results.h"
@@ -289,6 +290,8 @@ print_failure(local_run *run, p2p_status st, double seconds)
         outcome.output = run->request.output;
     if (run->request.json)
         run_print_json(&outcome);
+    else if (!was_stopped && outcome.last.round > 0)
+        run_print_summary(&outcome);
 }
 
 /* A model needs rows that are not scaled, so the table is read again. The run has succeeded even if this fails. */
@@ -320,9 +323,12 @@ print_summary(const local_run *run, const run_outcome *o, const double *x)
     const model_output model = model_of(run, o, x);
 
     run_print_summary(o);
+    model_output_print(&model, stdout);
+    if (run->request.table.choice.path != NULL)
+        putchar('\n');
     if (o->output != NULL)
         short_form_print_next(&run->request.table);
-    model_output_print(&model, stdout);
+    study_print_hint(&run->request.table);
 }
 
 /* If the tool itself has found that the tolerance is met, it has measured f of the remaining nodes. */
@@ -406,7 +412,7 @@ run_conclude(local_run *run, p2p_status status, double seconds)
     if (has_finished(run))
         add_unfinished_nodes(run);
     if (st == P2P_OK && !solved && run_has_processes(&run->request) && end != P2P_END_STOPPED)
-        st = p2p_fail(P2P_EREFUSED, "no node has finished the run%s", run->first_loss);
+        st = p2p_fail(P2P_EREFUSED, "no node finished the run%s", run->first_loss);
     run->end = P2P_END_FAILED;
     if (st == P2P_OK)
         run->end = solved ? end : P2P_END_STOPPED;

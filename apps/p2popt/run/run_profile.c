@@ -31,7 +31,7 @@ run_profile_write(const run_profile *self, const char *path, const p2p_swarm *sw
     size_t count;
 
     if (self->encode == 0)
-        return p2p_fail(P2P_EREFUSED, "--profile %s: no node has reported its times", path);
+        return p2p_fail(P2P_EREFUSED, "--profile %s: no node reported its timings", path);
     P2P_TRY(output_begin_path(&file, path));
     fprintf(file.stream, "# a round of %s, in seconds; layers are ready together, and travel as one message\n",
             p2p_problem_spec(problem));

@@ -30,35 +30,38 @@ const command_option run_options[] = {
     OPTION_GROUP(GROUP_COMMON),
     LABEL_OPTION,
     PROBLEM_KEYS,
-    { "nodes", OPTION_NODES, "N", "number of nodes [from the topology]" },
-    { "output", OPTION_OUTPUT, "DIR", "folder for model.json, run.jsonl and solution.npy" },
+    { "nodes", OPTION_NODES, "N", "number of nodes [set by the topology; 4 with FILE]" },
+    { "output", OPTION_OUTPUT, "DIR", "directory for the result files model.json, run.jsonl and solution.npy" },
     WEB_OPTION(OPTION_WEB),
     METHOD_CHOICE_OPTIONS("those of sim, else " LINK_DEFAULT),
     OPTION_GROUP(GROUP_DATA),
-    STUDY_OPTION("file of a study to rehearse with exact sums. Each FILE is the table of one site"),
+    STUDY_OPTION("run the federated regression analysis defined in the file STUDY, with one FILE per site"),
     OPTION_GROUP(GROUP_METHOD),
     START_OPTION,
     TUNED_OPTION(OPTION_TUNED),
     OPTION_GROUP(GROUP_NETWORK),
-    { "transport", OPTION_TRANSPORT, "TRANSPORT", "tcp or ipc: processes; inproc: threads; sim: simulated [tcp]" },
+    { "transport", OPTION_TRANSPORT, "TRANSPORT",
+      "tcp or ipc: one process per node; inproc: threads; sim: simulated network [tcp]" },
     OPTION_GROUP(GROUP_FAILURES),
     CHOSEN_TIMEOUT("connect-timeout"),
     SAVING_OPTIONS,
     ALLOW_MISSING_OPTION(OPTION_ALLOW_MISSING),
-    { "kill", OPTION_KILL, "NODE:ROUND", "kill the process of a node after a round, and start it again" },
+    { "kill", OPTION_KILL, "NODE:ROUND", "kill the process of NODE after ROUND and restart it, to test recovery" },
     OPTION_GROUP(GROUP_BYZANTINE),
-    { "byzantine", OPTION_BYZANTINE, "ATTACK@NODES", "run an attack at some nodes, such as sign-flip:scale=5@3,5-7" },
+    { "byzantine", OPTION_BYZANTINE, "ATTACK@NODES",
+      "make the listed nodes attack the others, for example sign-flip:scale=5@3,5-7" },
     OPTION_GROUP(GROUP_OUTPUT),
     FORCE_OPTION,
-    { "json", OPTION_JSON, NULL, "print one JSON object at the end, and nothing else, on standard output" },
-    { "quiet", OPTION_QUIET, NULL, "print no progress" },
+    { "json", OPTION_JSON, NULL, "print the result as one JSON object instead of the summary" },
+    { "quiet", OPTION_QUIET, NULL, "do not print progress lines" },
     { "log-level", OPTION_LOG_LEVEL, "error|warning|notice|debug",
-      "least important messages of the nodes [warning]" },
+      "lowest severity of node messages to print [warning]" },
     { "optimum", OPTION_OPTIMUM, "auto|solve|none|FILE",
-      "source of the optimum; auto: solve if this is cheap [auto]" },
-    { "profile", OPTION_PROFILE, "FILE", "file for the times of a round, which p2popt-lab plan --model reads" },
+      "how to obtain the reference optimum f* for reporting f - f*; auto: solve centrally if that is cheap [auto]" },
+    { "profile", OPTION_PROFILE, "FILE", "write per-round timings to FILE, for p2popt-lab plan --model" },
     SWARM_KEY("report-every", NULL,
-              "rounds between reports; 0: only the last [1% of the rounds, at most 100; more if f takes long]"),
+              "rounds between progress reports; 0: final report only [1% of the rounds, at most 100; more if "
+              "evaluating the objective is slow]"),
     { NULL, 0, NULL, NULL },
 };
 
@@ -86,13 +89,13 @@ check_profile(const run_request *self, const p2p_swarm *swarm)
     const char *compressor = p2p_swarm_get(swarm, "compressor");
 
     if (self->profile != NULL && (p2p_swarm_spec(swarm, "compressor")->traits & P2P_SPEC_COMPRESSES))
-        exit(command_usage_error(
-            self->command,
-            "--profile %s: compressor \"%s\": expected identity, because p2popt-lab plan times the compressors",
-            self->profile, compressor));
+        exit(command_usage_error(self->command,
+                                 "--profile %s: compressor \"%s\": expected identity, because p2popt-lab plan "
+                                 "measures the compressors itself",
+                                 self->profile, compressor));
     if (self->profile != NULL && !run_has_processes(self))
         exit(command_usage_error(self->command,
-                                 "--profile %s: expected --transport tcp or ipc, whose nodes are processes",
+                                 "--profile %s requires --transport tcp or ipc, where each node is a process",
                                  self->profile));
 }
 
@@ -190,11 +193,12 @@ run_request_read(run_request *self, const command *cmd, p2p_swarm *swarm, web_pa
     if (run_has_processes(self) && self->kill.round == 0 && !p2p_swarm_is_given(swarm, "return-timeout"))
         p2p_swarm_set(swarm, "return-timeout", "0");
     if (self->kill.round > 0 && !run_has_processes(self))
-        exit(command_usage_error(cmd, "--kill: expected --transport tcp or ipc; the simulator has sim:churn=N"));
+        exit(command_usage_error(cmd, "--kill requires --transport tcp or ipc; in the simulator, use sim:churn=N"));
     self->table.allows_study = true;
     short_form_take(cmd, &self->table, argc, argv, swarm, &self->nodes);
     self->output = short_form_output(&self->table, self->output);
-    study_fit_table(cmd, &self->table, self->output, self->json);
+    if (short_form_needs_study(&self->table))
+        study_fit_table(cmd, &self->table, self->output, self->json);
     protect_results(self);
     short_form_print(cmd, &self->table);
 }

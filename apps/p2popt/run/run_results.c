@@ -4,7 +4,6 @@
 #include "common/json_output.h"
 #include "common/option_names.h"
 #include "common/summary.h"
-#include "common/terminal.h"
 #include "run/site_waits.h"
 
 #include <float.h>
@@ -194,15 +193,6 @@ run_end_name(p2p_end end)
     return names[end];
 }
 
-/* The measure for people, and in JSON. */
-static const char *
-measure_text(p2p_gap_kind which)
-{
-    static const char *const texts[] = { "f - f*", "duality gap", "|z - z*|", "|z - P(z - F(z))|" };
-
-    return texts[which];
-}
-
 static const char *
 measure_name(p2p_gap_kind which)
 {
@@ -296,78 +286,78 @@ is_unconfirmed(const run_outcome *o, const p2p_verdict *verdict)
            verdict->proof == P2P_PROOF_NONE;
 }
 
+/* The gap is measured by this command, which has all the data. The nodes do not know it. */
 static void
-print_error(const run_outcome *o, const p2p_verdict *verdict)
+print_gap(const run_outcome *o)
 {
-    const p2p_round_figures *f = &o->last;
+    static const struct {
+        const char *label, *formula;
+    } kinds[] = { { "Suboptimality", "f - f* = " },
+                  { "Duality gap", "" },
+                  { "Distance", "|z - z*| = " },
+                  { "Residual", "|z - P(z - F(z))| = " } };
+    const double gap = o->last.gap < 0 && -o->last.gap <= rounding_of(o) ? 0 : o->last.gap;
+    char tolerance[48] = "";
 
-    if (verdict->outcome == P2P_CONVERGED)
-        printf("%s%s reached:%s ", terminal_colour(stdout, STYLE_GOOD),
-               o->measure == P2P_GAP_SUBOPTIMALITY ? "optimum" : "solution", terminal_colour(stdout, STYLE_PLAIN));
-    if (verdict->outcome == P2P_NOT_CONVERGED)
-        printf("%snot converged:%s ", terminal_colour(stdout, STYLE_ERROR), terminal_colour(stdout, STYLE_PLAIN));
-    if (verdict->outcome == P2P_PARTIAL)
-        printf("%spartial:%s ", terminal_colour(stdout, STYLE_ERROR), terminal_colour(stdout, STYLE_PLAIN));
-    if (is_unconfirmed(o, verdict))
-        printf("the nodes have not confirmed their result");
-    else if (!isnan(f->gap))
-        printf("%s = %.3g", measure_text(o->measure), f->gap < 0 && -f->gap <= rounding_of(o) ? 0 : f->gap);
-    else if (!isnan(f->value))
-        printf("f = %.3g", f->value);
-    else
-        printf("value unknown");
-    printf(" after %u rounds", (unsigned)f->round);
-    if (o->end == P2P_END_STOPPED)
-        printf(" (stopped)");
-    if (verdict->outcome < P2P_CONVERGED || verdict->outcome == P2P_STATIONARY)
-        printf(" (%s)", p2p_outcome_name(verdict->outcome));
-    else if (verdict->outcome == P2P_CONVERGED && tolerance_of(o) <= 0 && verdict->measure == P2P_MEASURE_BOUND)
-        printf(" (bound %.3g)", verdict->figure);
-    putchar('\n');
+    if (tolerance_of(o) > 0 && o->last.verdict.measure == P2P_MEASURE_NONE && o->last.verdict.proof == P2P_PROOF_NONE)
+        snprintf(tolerance, sizeof tolerance, " (tolerance %.3g)", tolerance_of(o));
+    if (!isnan(gap))
+        summary_field(kinds[o->measure].label, "%s%.3g%s", kinds[o->measure].formula, gap, tolerance);
+}
+
+/* Explains the status where the other fields do not. */
+static void
+print_verdict(const run_outcome *o, const p2p_verdict *verdict)
+{
+    const bool has_missed = verdict->outcome == P2P_NOT_CONVERGED,
+               is_relative = verdict->measure >= P2P_MEASURE_RESIDUAL;
+
+    if (verdict->proof == P2P_PROOF_NONE && is_relative && has_missed && o->end == P2P_END_TOLERANCE)
+        summary_field(
+            "Verdict",
+            "not converged: the nodes stopped at a relative %s of %.3g, which is too large for this problem. "
+            "Try a smaller --tolerance, with --dtype f64",
+            p2p_measure_name(verdict->measure), verdict->figure);
+    else if (verdict->proof != P2P_PROOF_NONE || is_relative || run_drifts(o))
+        summary_print_verdict(verdict);
+    else if (is_unconfirmed(o, verdict))
+        summary_field("Verdict", "not converged: the run ended before the nodes confirmed their result");
+    else if (verdict->no_better)
+        summary_field("Verdict", "%s: the result is no better than %s", p2p_outcome_name(verdict->outcome),
+                      verdict->no_better == P2P_LIKE_CONSTANT ? "a constant prediction" : "the initial point");
+    else if (has_missed && o->end == P2P_END_ROUNDS && isnan(o->last.gap) && verdict->measure == P2P_MEASURE_NONE)
+        summary_field("Verdict", "not converged: the round limit was reached, and the suboptimality is unknown");
 }
 
 static void
-print_verdict(const run_outcome *o)
+print_fit(const run_fit *fit)
 {
-    const p2p_verdict verdict = verdict_of(o);
+    char r2[48] = "";
 
-    print_error(o, &verdict);
-    if (verdict.proof != P2P_PROOF_NONE) {
-        terminal_line(stdout, "%s", p2p_verdict_text(&verdict).s);
-        printf("consensus distance %.3g\n", o->last.consensus_distance);
-        return;
-    }
-    if (verdict.measure >= P2P_MEASURE_RESIDUAL && o->end == P2P_END_TOLERANCE &&
-        verdict.outcome == P2P_NOT_CONVERGED)
-        terminal_line(stdout,
-                      "the nodes have stopped at the relative %s %.3g, which is too large for this problem. "
-                      "Try a smaller --tolerance, with --dtype f64",
-                      p2p_measure_name(verdict.measure), verdict.figure);
-    else if (verdict.measure >= P2P_MEASURE_RESIDUAL || run_drifts(o))
-        terminal_line(stdout, "%s", p2p_verdict_text(&verdict).s);
-    else if (tolerance_of(o) > 0)
-        printf("tolerance %.3g, ", tolerance_of(o));
-    const bool is_no_reason = verdict.outcome == P2P_NOT_CONVERGED && verdict.figure <= verdict.tolerance;
-    if (verdict.measure == P2P_MEASURE_BOUND && !(is_no_reason && o->end != P2P_END_TOLERANCE))
-        printf("%s %.3g, ", o->end == P2P_END_TOLERANCE ? "bound" : "last bound", verdict.figure);
-    printf("consensus distance %.3g\n", o->last.consensus_distance);
-    const bool has_no_measure = isnan(o->last.gap) && verdict.measure == P2P_MEASURE_NONE;
-    if (verdict.outcome == P2P_NOT_CONVERGED && o->end == P2P_END_ROUNDS && has_no_measure && !run_drifts(o))
-        puts("all rounds done, suboptimality unknown");
-    if (verdict.no_better && verdict.measure < P2P_MEASURE_RESIDUAL && !run_drifts(o))
-        printf("the result is no better than %s\n",
-               verdict.no_better == P2P_LIKE_CONSTANT ? "a constant prediction" : "the start");
+    if (!isnan(fit->r2))
+        snprintf(r2, sizeof r2, ", R2 %.*g", NEAR_ONE(fit->r2));
+    summary_field("Fit", "RMSE %.3g%s over all %zu rows", fit->rmse, r2, fit->rows);
 }
 
-/* The user of a simulation asks how long the real links would need, and not how long the simulation has run. */
 static void
-print_time(const run_outcome *o)
+print_quality(const run_outcome *o, const p2p_verdict *verdict)
 {
-    if (is_simulated(o))
-        printf("%s over %s, in simulated time\n", p2p_quantity_format(P2P_TIME, o->last.seconds).s, o->transport);
-    else
-        printf("%s over %s, %s a round\n", p2p_quantity_format(P2P_TIME, o->seconds).s, o->transport,
-               p2p_quantity_format(P2P_TIME, 1 / rate(o)).s);
+    /* A bound within the tolerance would contradict the status of a run that ended before it was confirmed. */
+    const bool is_bound_unconfirmed =
+        verdict->outcome == P2P_NOT_CONVERGED && verdict->figure <= verdict->tolerance && o->end != P2P_END_TOLERANCE;
+
+    if (!isnan(o->last.value))
+        summary_field("Objective", "%.6g", o->last.value);
+    if (!isnan(o->last.personal_value))
+        summary_field("Personalised", "objective %.3g (mean of f_i at the model of node i)", o->last.personal_value);
+    print_gap(o);
+    if (!is_bound_unconfirmed)
+        summary_print_bound(verdict, o->end);
+    print_verdict(o, verdict);
+    summary_field("Consensus", "distance %.3g between the nodes' models", o->last.consensus_distance);
+    summary_print_scores(o->accuracy, o->validation_value, o->validation_accuracy);
+    if (o->fit.rows > 0)
+        print_fit(&o->fit);
 }
 
 static void
@@ -375,46 +365,50 @@ print_cost(const run_outcome *o)
 {
     summary_print_traffic(o->swarm, o->dim,
                           (summary_traffic){ o->last.bytes, o->last.bits, o->last.vectors, "per node" });
-    print_time(o);
+    if (!is_simulated(o) && rate(o) > 0)
+        summary_field("Speed", "%s per round", p2p_quantity_format(P2P_TIME, 1 / rate(o)).s);
+    site_work_print_all(o->work, o->swarm);
+    site_waits_print_cause(o->waits, o->swarm);
+    if (o->advice != NULL && o->advice[0] != '\0')
+        summary_field("Advice", "%s", o->advice);
 }
 
 static void
-print_fit(const run_fit *fit)
+print_sites(const run_outcome *o)
 {
-    printf("RMSE %.3g", fit->rmse);
-    if (!isnan(fit->r2))
-        printf(", R2 %.*g", NEAR_ONE(fit->r2));
-    printf(" over all %zu rows of the table\n", fit->rows);
+    if (o->lost > 0)
+        summary_field("Failures", "%zu of %zu nodes failed; f and f* cover the remaining nodes", o->lost, o->nodes);
+    if (o->unfinished > 0)
+        summary_field("Failures", "%zu of %zu nodes missed the end of the run; the result includes their data",
+                      o->unfinished, o->nodes);
+    if (o->weights->count > 0) {
+        summary_begin_field("Site weights");
+        site_weights_print(o->weights, stdout);
+    }
+    site_shares_print(&o->shares, &o->last.verdict);
 }
 
 void
 run_print_summary(const run_outcome *o)
 {
-    summary_print_settings(stdout, "", o->swarm, o->dim, o->parameters);
-    print_verdict(o);
-    site_weights_print(o->weights, stdout);
-    if (!isnan(o->last.personal_value))
-        printf("personalised objective: %.3g, the mean of f_i at the model of node i\n", o->last.personal_value);
-    if (!isnan(o->accuracy))
-        printf("classifies %.*g %% of the samples\n", PER_CENT(o->accuracy));
-    if (o->fit.rows > 0)
-        print_fit(&o->fit);
-    if (!isnan(o->validation_accuracy))
-        printf("validation: classifies %.*g %% of the samples held out, loss %.3g\n",
-               PER_CENT(o->validation_accuracy), o->validation_value);
-    else if (!isnan(o->validation_value))
-        printf("validation: loss %.3g over the samples held out\n", o->validation_value);
-    print_cost(o);
-    site_work_print_all(o->work, o->swarm);
-    site_waits_print_cause(o->waits, o->swarm);
-    if (o->advice != NULL && o->advice[0] != '\0')
-        puts(o->advice);
-    if (o->lost > 0)
-        printf("%zu of %zu nodes have failed; f and f* cover the remaining nodes\n", o->lost, o->nodes);
-    if (o->unfinished > 0)
-        printf("%zu of %zu nodes have missed the end of the run; the result includes their data\n", o->unfinished,
-               o->nodes);
-    site_shares_print(&o->shares, &o->last.verdict, stdout);
+    const p2p_verdict verdict = verdict_of(o);
+
+    /* The user of a simulation wants to know how long the real links would take, not how long the simulation ran. */
+    summary_print_run(&(summary_run){ .swarm = o->swarm,
+                                      .dim = o->dim,
+                                      .parameters = o->parameters,
+                                      .transport = o->transport,
+                                      .end = o->end,
+                                      .outcome = verdict.outcome,
+                                      .rounds = o->last.round,
+                                      .seconds = is_simulated(o) ? o->last.seconds : o->seconds,
+                                      .is_simulated = is_simulated(o) });
+    if (o->end != P2P_END_FAILED) {
+        print_quality(o, &verdict);
+        print_cost(o);
+        print_sites(o);
+    }
     if (o->output != NULL)
-        terminal_line(stdout, "results in %s: model.json, run.jsonl, solution.npy", o->output);
+        summary_field("Result files", "%s: model.json, %ssolution.npy", o->output,
+                      o->end != P2P_END_FAILED ? "run.jsonl, " : "");
 }

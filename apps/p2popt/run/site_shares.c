@@ -1,6 +1,7 @@
 #include "run/site_shares.h"
 
 #include "common/json_output.h"
+#include "common/summary.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -8,20 +9,20 @@
 enum { WARNINGS_MOST = 5 };
 
 static void
-print_heading(const site_shares *self, FILE *out)
+print_heading(const site_shares *self)
 {
     const char *nodes = self->attack != NULL ? strrchr(self->attack, '@') : NULL;
 
-    fprintf(out, "aggregator %s", self->aggregator);
     if (nodes != NULL)
-        fprintf(out, "; this test has the attack %.*s at node%s %s", (int)(nodes - self->attack), self->attack,
-                strpbrk(nodes, ",-") != NULL ? "s" : "", nodes + 1);
-    fputc('\n', out);
+        summary_field("Aggregator", "%s; simulated attack %.*s by node%s %s", self->aggregator,
+                      (int)(nodes - self->attack), self->attack, strpbrk(nodes, ",-") != NULL ? "s" : "", nodes + 1);
+    else
+        summary_field("Aggregator", "%s", self->aggregator);
 }
 
 /* The verdict knows only the ranks of the sites. */
 static void
-print_uncovered_names(const site_shares *self, const p2p_verdict *verdict, FILE *out)
+print_uncovered_names(const site_shares *self, const p2p_verdict *verdict)
 {
     const bool has_figure = p2p_verdict_has_posts(verdict) && verdict->proof != P2P_PROOF_TOO_FEW_POSTS;
 
@@ -31,29 +32,35 @@ print_uncovered_names(const site_shares *self, const p2p_verdict *verdict, FILE 
         if (name == NULL && self->names != NULL)
             name = self->names[rank];
         if (name != NULL && !p2p_verdict_covers(verdict, rank))
-            fprintf(out, "site %u has the name \"%s\"\n", (unsigned)rank, name);
+            summary_field("Excluded", "site %u is \"%s\"", (unsigned)rank, name);
     }
 }
 
 /* The outcome "not converged" does not say whether the model is of any use. */
 static void
-print_advice(const p2p_verdict *verdict, FILE *out)
+print_advice(const p2p_verdict *verdict)
 {
     if (verdict->proof == P2P_PROOF_UNCOVERED)
-        fputs("the model meets the limit for the covered sites; check the data of the others\n", out);
+        summary_field("Advice",
+                      "the model meets the tolerance on the covered sites; check the data of the excluded sites");
     else if (verdict->proof == P2P_PROOF_ABOVE_LIMIT && verdict->measure == P2P_MEASURE_LOSS_RATIO)
-        fputs("more rounds may lower this loss, unless an attacker or an unusual site raises it\n", out);
+        summary_field("Advice",
+                      "more rounds may lower this loss, unless it is caused by an attacker or an atypical site");
+    else if (verdict->proof == P2P_PROOF_ABOVE_LIMIT)
+        summary_field(
+            "Advice",
+            "the model could not be certified; the cause may be an attack, heterogeneous data or too few rounds");
 }
 
 void
-site_shares_print(const site_shares *self, const p2p_verdict *verdict, FILE *out)
+site_shares_print(const site_shares *self, const p2p_verdict *verdict)
 {
     const bool robust = (p2p_spec_traits("aggregator", self->aggregator) & P2P_SPEC_ROBUST) != 0;
 
     if (robust || self->attack != NULL)
-        print_heading(self, out);
-    print_uncovered_names(self, verdict, out);
-    print_advice(verdict, out);
+        print_heading(self);
+    print_uncovered_names(self, verdict);
+    print_advice(verdict);
 }
 
 void
@@ -71,7 +78,7 @@ site_shares_warn(const site_shares *self, const char *command)
                     text);
     }
     if (count > WARNINGS_MOST)
-        fprintf(stderr, "p2popt %s: warning: in all, the aggregator has left out %zu sites\n", command, count);
+        fprintf(stderr, "p2popt %s: warning: the aggregator excluded %zu sites in total\n", command, count);
 }
 
 static json_t *

@@ -1,6 +1,7 @@
 #include "run/site_waits.h"
 
 #include "common/json_output.h"
+#include "common/summary.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -47,10 +48,11 @@ site_waits_print(p2p_waiting self, const char *node, const char *slowest)
 {
     if (!(self.share >= least_shown))
         return;
-    printf("%s has waited in %.0f %% of its time", node, 100 * self.share);
     if (self.for_slowest >= least_shown)
-        printf(", in %.0f %% only for %s", 100 * self.for_slowest, slowest);
-    putchar('\n');
+        summary_field("Waiting", "%s was idle %.0f %% of the time (%.0f %% waiting for %s alone)", node,
+                      100 * self.share, 100 * self.for_slowest, slowest);
+    else
+        summary_field("Waiting", "%s was idle %.0f %% of the time", node, 100 * self.share);
 }
 
 /* A slow node makes its neighbours wait, and they make their neighbours wait. Only the slow node waits little itself. */

@@ -1,6 +1,7 @@
 #include "run/site_work.h"
 
 #include "common/json_output.h"
+#include "common/summary.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -43,8 +44,9 @@ void
 site_work_print(site_work self, const p2p_swarm *swarm, size_t rank)
 {
     if (self.local_steps > 0)
-        printf("%s has done %" PRIu64 " local step%s, in %.0f %% of its time\n", p2p_swarm_label(swarm, rank).s,
-               self.local_steps, self.local_steps > 1 ? "s" : "", 100 * self.busy);
+        summary_field("Local work", "%s took %" PRIu64 " local step%s and was busy %.0f %% of the time",
+                      p2p_swarm_label(swarm, rank).s, self.local_steps, self.local_steps > 1 ? "s" : "",
+                      100 * self.busy);
 }
 
 void

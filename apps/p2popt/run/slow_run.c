@@ -110,12 +110,11 @@ static bool
 explain_floor(const slow_run *run, FILE *out)
 {
     if (p2p_swarm_tolerated(run->swarm) > 0)
-        terminal_line(out,
-                      "not exact: a robust aggregator has an error floor, which grows with the differences of the "
-                      "sites. More rounds help only above it");
+        terminal_line(out, "not exact: a robust aggregator has an error floor, which grows with the heterogeneity of "
+                           "the data. More rounds help only until that floor is reached");
     else if (has_minibatches(run))
-        terminal_line(out, "slow: the noise of minibatches limits the accuracy. Try --batch 0, or more rounds with "
-                           "the default method and step size");
+        terminal_line(out, "slow: minibatch noise limits the accuracy. Try --batch 0, or more rounds with the "
+                           "default method and step size");
     else if (is_inexact(run))
         terminal_line(out, "slow: the method %s is not exact, so an error floor may limit the accuracy. Try %s",
                       p2p_swarm_spec(run->swarm, "method")->row->name,
@@ -178,8 +177,8 @@ explain_method(const slow_run *run, double condition, FILE *out)
     else
         terminal_line(
             out,
-            "slow: the condition number, about %.3g, and the spectral gap are not the reason. The step size "
-            "may be too large. Try p2popt tune, %s, less compression, or --method auto",
+            "slow: neither the condition number (about %.3g) nor the spectral gap explains the slow convergence. The "
+            "step size may be too large. Try p2popt tune, %s, less compression, or --method auto",
             condition, first_remedy(run, "--dtype f64"));
 }
 

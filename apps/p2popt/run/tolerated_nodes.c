@@ -66,6 +66,6 @@ tolerate_nodes(p2p_swarm *swarm, size_t nodes, const unsigned char *byzantine)
     add_f(canonical, f, text, sizeof text);
     if (f <= 1 || strstr(spec, ":f=") != NULL || strstr(spec, ",f=") != NULL || strcmp(text, canonical) == 0)
         return P2P_OK;
-    fprintf(stderr, "p2popt run: a node has %zu Byzantine neighbours, so the aggregator is %s\n", f, text);
+    fprintf(stderr, "p2popt run: a node has %zu Byzantine neighbours, so the aggregator is set to %s\n", f, text);
     return p2p_swarm_set(swarm, "aggregator", text);
 }

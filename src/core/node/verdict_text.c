@@ -102,9 +102,9 @@ append_members(p2p_text *text, const p2p_verdict *self)
 static void
 append_stall(p2p_text *text, const p2p_verdict *self)
 {
-    APPEND(*text, "; the run has stalled");
+    APPEND(*text, "; progress has stalled");
     if (self->stall == P2P_STALLED_BY_ROUNDING)
-        APPEND(*text, " at the precision of its gradients, and has met the tolerance %g",
+        APPEND(*text, " at the precision of the gradients; a tolerance of %g would have been met",
                pow(10, ceil(log10(STALL_MARGIN * self->figure))));
 }
 
@@ -119,10 +119,10 @@ static const char *
 missing_evidence(p2p_measure measure)
 {
     if (measure == P2P_MEASURE_NEWTON)
-        return "the curvature has not confirmed the estimate of the error";
+        return "the error estimate was not confirmed by the curvature";
     if (measure == P2P_MEASURE_BOUND)
-        return "the run has ended before the nodes agreed on its last check";
-    return "the residual is small, but no check has confirmed that the error is small";
+        return "the run ended before the nodes agreed on the last convergence check";
+    return "the residual is small, but no convergence check confirmed that the error is small";
 }
 
 /* The iterates of a game move along a ray instead of converging. Name the entries that grow. */
@@ -131,13 +131,13 @@ append_ray(p2p_text *text, const p2p_verdict *self)
 {
     const size_t named = sizeof self->growing / sizeof *self->growing;
 
-    APPEND(*text, ": the game seems to have no solution");
+    APPEND(*text, ": the variational inequality appears to have no solution");
     if (self->growing_count > 0)
-        APPEND(*text, "; x grows without limit in %s", self->growing_count == 1 ? "entry" : "entries");
+        APPEND(*text, "; x grows without bound in %s", self->growing_count == 1 ? "entry" : "entries");
     for (size_t k = 0; k < self->growing_count && k < named; k++)
         APPEND(*text, "%s %u", k > 0 ? "," : "", self->growing[k]);
     if (self->growing_count > 0)
-        APPEND(*text, ", counted from 0");
+        APPEND(*text, " (counted from 0)");
 }
 
 static void
@@ -150,18 +150,18 @@ append_figures(p2p_text *text, const p2p_verdict *self)
     else if (self->measure == P2P_MEASURE_BOUND)
         APPEND(*text, ": f - f* is at most %.3g", self->figure);
     else if (self->measure == P2P_MEASURE_RESIDUAL || self->measure == P2P_MEASURE_GRADIENT)
-        APPEND(*text, ": relative residual %.3g (no bound on the error)", self->figure);
+        APPEND(*text, ": relative residual %.3g (not an error bound)", self->figure);
     else if (self->measure == P2P_MEASURE_NEWTON)
         APPEND(*text, ": estimated relative error %.3g", self->figure);
     else if (self->outcome == P2P_NOT_CONVERGED && self->motion == P2P_MOTION_UNMEASURED)
-        APPEND(*text, ": a robust run needs 50 rounds to show that its model has settled");
+        APPEND(*text, ": a robust run needs at least 50 rounds to show that the model has settled");
     else if (self->outcome == P2P_NOT_CONVERGED && self->motion == P2P_MOTION_DRIFT)
         APPEND(*text,
-               ": the model still drifts, by %.3g gradient steps in 25 rounds; it converges slowly, or an attacker "
-               "moves it",
+               ": the model is still drifting (%.3g gradient steps in 25 rounds), because of either slow convergence "
+               "or an attack",
                self->movement);
     else if (self->outcome == P2P_NOT_CONVERGED && !self->no_better)
-        APPEND(*text, ": no check has given a figure");
+        APPEND(*text, ": no convergence check produced an optimality measure");
     if (self->outcome == P2P_NOT_CONVERGED && self->layer[0] != '\0' && !lacks_confirmation(self))
         APPEND(*text, ", largest in layer \"%.*s\"", (int)sizeof self->layer, self->layer);
     if (self->outcome == P2P_NOT_CONVERGED && self->tolerance > 0)
@@ -216,7 +216,7 @@ append_uncovered(p2p_text *text, const p2p_verdict *self)
         if (!p2p_verdict_covers(self, rank) && count++ < NAMED)
             ranks[count - 1] = rank;
     if (count > 0)
-        APPEND(*text, "; the figure does not cover site%s", count > 1 ? "s" : "");
+        APPEND(*text, "; this excludes site%s", count > 1 ? "s" : "");
     for (uint32_t k = 0; k < count && k < NAMED; k++)
         APPEND(*text, "%s %u", k > 0 ? "," : "", ranks[k]);
     if (count > NAMED)
@@ -226,10 +226,12 @@ append_uncovered(p2p_text *text, const p2p_verdict *self)
 static void
 append_proof(p2p_text *text, const p2p_verdict *self)
 {
-    const char *baseline = self->baseline == P2P_LIKE_CONSTANT ? "a constant prediction" : "the start";
+    const char *baseline = self->baseline == P2P_LIKE_CONSTANT ? "a constant prediction" : "the initial point";
+    const bool is_above = self->proof == P2P_PROOF_ABOVE_LIMIT;
 
     if (self->proof == P2P_PROOF_TOO_FEW_POSTS) {
-        APPEND(*text, ": there is no figure, because too few sites have given a valid post for the same model");
+        APPEND(*text,
+               ": could not certify the model, because too few sites sent valid final statistics for the same model");
         return;
     }
     if (!isfinite(self->figure))
@@ -238,15 +240,14 @@ append_proof(p2p_text *text, const p2p_verdict *self)
         APPEND(*text, ": the loss on the honest sites is at most %.3g times that of %s", rounded_up(self->figure),
                baseline);
     else
-        APPEND(*text, ": %s %.3g, where 0 is their optimum and 1 is %s",
-               self->measure == P2P_MEASURE_ERROR_BOUND ? "the error on the honest sites is at most"
-                                                        : "an estimate of the error on the honest sites is",
-               rounded_up(self->figure), baseline);
-    if (self->proof == P2P_PROOF_ABOVE_LIMIT && isfinite(self->figure))
-        APPEND(*text, "; the limit is %.3g", self->tolerance);
+        APPEND(*text, ": the relative excess loss is %s %.3g (0 = optimal for the honest sites, 1 = %s)",
+               self->measure == P2P_MEASURE_ERROR_BOUND ? "at most" : "estimated at", rounded_up(self->figure),
+               baseline);
+    if (is_above && isfinite(self->figure))
+        APPEND(*text, ", above the tolerance of %.3g", self->tolerance);
     append_uncovered(text, self);
-    if (self->proof == P2P_PROOF_ABOVE_LIMIT && self->motion == P2P_MOTION_DRIFT)
-        APPEND(*text, "; the model still drifts");
+    if (is_above && self->motion == P2P_MOTION_DRIFT)
+        APPEND(*text, "; the model is still drifting");
 }
 
 p2p_text
@@ -265,17 +266,17 @@ p2p_verdict_text(const p2p_verdict *given)
     else if (self->has_ray)
         append_ray(&text, self);
     else if (self->motion == P2P_MOTION_STEADY)
-        APPEND(text, ": x still moves steadily; give more rounds, or another step size if you gave one");
+        APPEND(text, ": x is still moving steadily; allow more rounds or, if you set the step size, try another one");
     else
         append_figures(&text, self);
     if (self->motion == P2P_MOTION_DOWNHILL)
-        APPEND(text, "; the loss still falls steeply, so give more rounds");
+        APPEND(text, "; the loss is still falling steeply, so allow more rounds");
     if (self->no_better)
         APPEND(text, "; the result is no better than %s",
-               self->no_better == P2P_LIKE_CONSTANT ? "a constant prediction" : "the start");
+               self->no_better == P2P_LIKE_CONSTANT ? "a constant prediction" : "the initial point");
     if (self->proof >= P2P_PROOF_NO_COMMON_MODEL)
-        APPEND(text, "; the run proves nothing about its error, because %s",
-               self->proof == P2P_PROOF_NO_POSTS ? "this kind of run has no posts"
+        APPEND(text, "; the error cannot be certified, because %s",
+               self->proof == P2P_PROOF_NO_POSTS ? "this kind of run does not exchange final statistics"
                                                  : "the nodes have no common model");
     if (self->missing_count > 0)
         append_missing(&text, self);
