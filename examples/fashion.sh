@@ -14,7 +14,7 @@ train() {
         --data "${DATA:-sample:fashion10k}" --shard shuffled:validation=10% --batch 32 --compressor "$3" \
         --method "choco-opt:step=0.05,gossip=$2,schedule=cosine,total=$rounds" --rounds "$rounds" \
         --report-every $((rounds / 20)) --output "fashion-$1" --force |
-        sed -n "s/^validation: /$1: classifies /p; s/^sent /$1: sent /p"
+        sed -n "s/^Validation */$1: validation /p; s/^Traffic */$1: /p"
 }
 train plain 0.7 identity
 train compressed 0.2 'layers(topk:k=5%)'

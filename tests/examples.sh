@@ -120,17 +120,17 @@ check "listen.c follows its input in its own poll loop, and leaves at the end of
 by_hand() {
     # The ports lie below those that the kernel gives to outgoing connections.
     PORT=$((20000 + $$ % 2000 * 4)) "$SRCDIR/examples/by-hand.sh" >hand.out &&
-        said hand.out "all rounds done after round 300" node-3.npy
+        said hand.out "finished after 300 rounds" node-3.npy
 }
 check "by-hand.sh" by_hand
 own_method() {
-    "$SRCDIR/examples/own-method.sh" >own.out 2>own.err && said own.out "all rounds done after round 400" node-0.npy &&
+    "$SRCDIR/examples/own-method.sh" >own.out 2>own.err && said own.out "finished after 400 rounds" node-0.npy &&
         said own.err "compose:estimator=shift,rate=1,part=3"
 }
 check "own-method.sh runs a method that has no name" own_method
 fashion() {
     ROUNDS=20 HIDDEN=4 DATA=sample:digits "$SRCDIR/examples/fashion.sh" >fashion.out &&
-        is "$(grep -c 'classifies .* held out' fashion.out)" 2 accuracies &&
+        is "$(grep -c 'validation accuracy' fashion.out)" 2 accuracies &&
         said fashion.svg fashion-plain fashion-compressed && is "$(grep -c '^</svg>' fashion.svg)" 1 end
 }
 check "fashion.sh draws the curves of two runs" fashion

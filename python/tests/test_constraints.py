@@ -56,7 +56,7 @@ def test_an_infeasible_dispatch_ends_early_and_names_its_rows():
     """Three generators have 300 MW, and must deliver 400. Row 0 has no part in the conflict."""
     costs = [lambda x, i=i: np.eye(3)[i] * (10 * i + 10 + 0.1 * x[i]) for i in range(3)]
     rows = Linear([[1, -1, 0], [1, 1, 1], [0, 0, 1]], [-50, 400, -np.inf], [50, 400, 100])
-    with pytest.warns(p2popt.ToleranceWarning, match="seems to have no solution"):
+    with pytest.warns(p2popt.ToleranceWarning, match="appears to have no solution"):
         result = p2popt.minimize(
             None, np.zeros(3), jac=costs, bounds=[(0, 100), (0, 100), (0, None)], constraints=rows, rounds=5000
         )
@@ -66,7 +66,7 @@ def test_an_infeasible_dispatch_ends_early_and_names_its_rows():
 
 def test_an_unbounded_program_ends_early_and_names_its_entries():
     costs = [lambda x: np.array([-1, 0, x[2] - 1])] * 2
-    with pytest.warns(p2popt.ToleranceWarning, match="seems to have no solution"):
+    with pytest.warns(p2popt.ToleranceWarning, match="appears to have no solution"):
         result = p2popt.minimize(
             None, np.zeros(3), jac=costs, constraints=Linear([1, -2, 0], -np.inf, 1), rounds=5000
         )

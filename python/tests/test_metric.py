@@ -111,7 +111,7 @@ def test_a_huge_entry_hides_no_error_of_a_small_one():
 
 
 def test_a_problem_without_a_solution_has_stalled():
-    with pytest.warns(p2popt.ToleranceWarning, match="the run has stalled"):
+    with pytest.warns(p2popt.ToleranceWarning, match="progress has stalled"):
         run([lambda x: np.array([1e-9, x[1] - 2])] * 2, np.zeros(2), rounds=600, tolerance="auto")
 
 

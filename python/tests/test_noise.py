@@ -28,7 +28,7 @@ def test_a_start_at_a_tiny_bound_is_as_good_as_zero(bound):
 )
 def test_a_run_that_ends_on_its_way_has_no_success(solution, settings):
     result = p2popt.minimize(None, [0], jac=[noisy(solution - 1), noisy(solution + 1)], **settings)
-    assert not result.success and "still moves" in result.message
+    assert not result.success and "still moving" in result.message
 
 
 def test_a_start_at_the_solution_has_success():
@@ -49,7 +49,7 @@ def noisy_market(**settings):
 
 
 def test_a_noisy_game_that_slows_down_on_its_way_has_no_success():
-    with pytest.warns(p2popt.ToleranceWarning, match="not converged: x still moves steadily; give more rounds"):
+    with pytest.warns(p2popt.ToleranceWarning, match="not converged: x is still moving steadily; allow more rounds"):
         result, error = noisy_market(step=0.01)
     assert not result.success and error > 0.3
 

@@ -363,7 +363,7 @@ def test_a_model_that_has_learnt_nothing_is_no_success():
         optimizer.leave()
         return optimizer.verdict.outcome
 
-    with pytest.warns(p2popt.ToleranceWarning, match="no better than the start"):
+    with pytest.warns(p2popt.ToleranceWarning, match="no better than the initial point"):
         assert ring().run(node) == ["not converged"] * 4
 
 
@@ -421,7 +421,7 @@ def test_the_start_value_has_the_first_statistics():
     assert start_values == pytest.approx([np.mean(firsts)] * 2)
 
 
-@pytest.mark.filterwarnings("ignore:.*no better than the start")
+@pytest.mark.filterwarnings("ignore:.*no better than the initial point")
 @pytest.mark.parametrize("keys", [{}, {"rounds": 10}], ids=["in leave", "in step"])
 def test_a_loss_that_raises_leaves_the_common_model(keys):
     def node(swarm, rank):

@@ -144,7 +144,7 @@ def test_a_call_fails_if_the_figure_omits_a_site_that_nobody_has_named():
     y[SITE == 3] += 100
     unnamed, named = fit(X, y, "least-squares").verdict, fit(X, y, "least-squares", byzantine="stop@3").verdict
     assert (unnamed.outcome, unnamed.proof, unnamed.covered) == ("not converged", "uncovered", (0, 1, 2, 4))
-    assert str(unnamed).endswith("the figure does not cover site 3") and "attack" not in str(unnamed)
+    assert str(unnamed).endswith("this excludes site 3") and "attack" not in str(unnamed)
     assert (named.outcome, named.covered) == ("approximate", unnamed.covered)
 
 
@@ -163,7 +163,7 @@ def test_each_kind_of_model_says_what_it_proves(problem, settings, measure):
     verdict = fit(*table(True), problem, **settings).verdict
     assert (verdict.outcome, verdict.measure) == ("approximate", measure)
     assert ("estimate" in str(verdict)) == (measure == "error-estimate")
-    assert ("proves nothing" in str(verdict)) == (measure is None)
+    assert ("cannot be certified" in str(verdict)) == (measure is None)
 
 
 def test_a_swarm_with_too_many_sets_tests_its_losses():
@@ -188,7 +188,7 @@ def test_a_program_compares_its_estimate_with_its_start(has_values):
     fun = [lambda x, c=c: (x - c) @ (x - c) / 2 for c in CENTRES] if has_values else None
     result = p2popt.minimize(fun, [1, 1], jac=[lambda x, c=c: x - c for c in CENTRES], max_byzantine=1)
     expected = max(np.sum((result.x - c) ** 2) / np.sum((1 - c) ** 2) for c in means_of_sets())
-    assert result.success and "1 is the start" in result.message
+    assert result.success and "1 = the initial point" in result.message
     assert result.verdict.figure == pytest.approx(expected, rel=1e-3)
 
 

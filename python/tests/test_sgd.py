@@ -117,12 +117,12 @@ def test_the_verdict_has_the_loss_of_a_program():
 
 def test_a_program_whose_loss_has_risen_has_no_success():
     solution = np.linalg.lstsq(WITH_ONES, FAR, rcond=None)[0]
-    with pytest.warns(p2popt.ToleranceWarning, match="no better than the start"):
+    with pytest.warns(p2popt.ToleranceWarning, match="no better than the initial point"):
         assert not minimize(FAR, 4, solution, rounds=20).success
 
 
 def test_a_program_that_is_worse_than_a_constant_gets_a_warning():
-    with pytest.warns(RuntimeWarning, match="the loss still falls steeply"):
+    with pytest.warns(RuntimeWarning, match="the loss is still falling steeply"):
         result = minimize(FAR, 10, has_loss=False, topology="path", rounds=250)
     assert result.verdict.is_steep and error_of(result.x) > FAR.std()
 
@@ -135,7 +135,7 @@ def test_a_drifting_entry_is_found_at_any_place(slow):
     def operator(rng):
         return lambda x: slopes * (x - solution + rng.normal(0, 0.1, x.size))
 
-    with pytest.warns(p2popt.ToleranceWarning, match="x still moves steadily"):
+    with pytest.warns(p2popt.ToleranceWarning, match="x is still moving steadily"):
         result = p2popt.solve_vi([operator(np.random.default_rng(k)) for k in range(3)], np.zeros(1024), step=0.2)
     assert not result.success and result.x[slow] < 50
 

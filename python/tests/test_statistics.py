@@ -24,7 +24,7 @@ def read(name="Pima.te"):
 
 def study_of(name, folder):
     table = f"csv:skip=node:{TABLES / name / 'table.csv'}"
-    subprocess.run([os.environ["P2POPT"], "run", table, "--label=Y", "--output", folder], check=True)
+    subprocess.run([os.environ["P2POPT"], "solve", table, "--label=Y", "--output", folder], check=True)
     return p2popt.load_model(folder).statistics
 
 

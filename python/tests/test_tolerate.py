@@ -100,10 +100,10 @@ def test_an_active_bound_does_not_help_an_attacker(method):
         ({}, 100, "approximate"),
         ({"rounds": 900}, 100, "approximate"),
         ({"rounds": 20}, 20, "approximate"),
-        ({"rounds": 500, "method": "byz-ef21:step=1e-6"}, 500, "the model still drifts"),
+        ({"rounds": 500, "method": "byz-ef21:step=1e-6"}, 500, "the model is still drifting"),
         # Without a common model, there is no figure.
-        ({"rounds": 20, "method": "robust-choco"}, 20, "not converged: a robust run needs 50 rounds"),
-        ({"rounds": 500, "method": "robust-choco:step=1e-6"}, 500, "it converges slowly, or an attacker moves it"),
+        ({"rounds": 20, "method": "robust-choco"}, 20, "not converged: a robust run needs at least 50 rounds"),
+        ({"rounds": 500, "method": "robust-choco:step=1e-6"}, 500, "either slow convergence or an attack"),
     ],
 )
 def test_minimize_succeeds_when_its_model_has_settled(settings, rounds, message):

@@ -72,7 +72,7 @@ def test_a_ball_keeps_the_residual():
     points, node, _ = run(gradient, node={"set": "ball:r=0.1"}, tolerance=1e-6)
     assert (node.verdict.outcome, node.verdict.measure) == ("converged", "residual")
     assert node.verdict.figure == pytest.approx(residual(gradient, points[0], project=project), rel=1e-3, abs=1e-15)
-    assert "no bound on the error" in str(node.verdict)
+    assert "not an error bound" in str(node.verdict)
 
 
 def test_the_prox_has_the_step_size_of_each_layer():
@@ -218,7 +218,7 @@ def test_an_infeasible_linear_program_names_its_entry():
     """No x >= 0 has x_0 + x_1 <= -1, so the price x_2 grows without limit."""
     operator = affine([np.array([[0, 0, 1], [0, 0, 1], [-1, -1, 0]])] * NODES, [np.array([1, 1, -1])] * NODES)
     node = {"smoothness": 0, "game": True, "lower": 0}
-    with pytest.warns(p2popt.ToleranceWarning, match="seems to have no solution; x grows without limit in entry 2,"):
+    with pytest.warns(p2popt.ToleranceWarning, match="appears to have no solution; x grows without bound in entry 2 "):
         _, node, _ = run(operator, np.zeros(3), node, method="cold-vi", rounds=3000, tolerance="auto")
     assert node.verdict.growing == (2,) and node.round < 2500
 
@@ -227,7 +227,7 @@ def test_a_game_that_stalls_without_a_ray_names_its_entry(caplog):
     """The price x_2 of the last test grows for the whole run, but its bound excludes a ray."""
     operator = affine([np.array([[0, 0, 1], [0, 0, 1], [-1, -1, 0]])] * NODES, [np.array([1, 1, -1])] * NODES)
     node = {"smoothness": 0, "game": True, "lower": 0, "upper": 1e300}
-    with pytest.warns(p2popt.ToleranceWarning, match="the run has stalled"):
+    with pytest.warns(p2popt.ToleranceWarning, match="progress has stalled"):
         run(operator, np.zeros(3), node, method="cold-vi", rounds=600, tolerance="auto")
     assert "entry 2 of x (counting from 0) has not converged" in caplog.text
 
@@ -337,7 +337,7 @@ def test_solve_says_that_an_attack_has_spoilt_the_model():
     fit = p2popt.solve(
         ROWS, LABELS, "ridge", 4, method="gd", topology="star", rounds=5, byzantine="sign-flip:scale=9@1"
     )
-    assert fit.verdict.outcome == "approximate" and str(fit.verdict).endswith("no better than the start")
+    assert fit.verdict.outcome == "approximate" and str(fit.verdict).endswith("no better than the initial point")
 
 
 @pytest.mark.parametrize("rounds, is_useless", [(1, True), (300, False)])

@@ -53,7 +53,7 @@ other_paths() {
     rank 2 3 --data site-2.csv --label outcome --shard own --allow-unmasked
     rank 0 3 site-0.csv --label outcome --shard own --allow-unmasked --seed 50
     end_with 0 $pid0 $pid1 $pid2 && is_optimal at-1/model.json &&
-        said 1.log "rank 1 has --seed 5, but takes 50 from rank 0" "results in at-1"
+        said 1.log "rank 1 was given --seed 5, but uses 50 from rank 0" "Result files    at-1"
 }
 check "each rank keeps its own path, and takes the other settings from rank 0" other_paths
 
@@ -74,7 +74,7 @@ resumes() {
 }
 signalled() {
     enter signalled && three $saved $endless && logs 0 '^round 20 ' && kill $pid1 && end_with 1 $pid0 $pid1 $pid2 &&
-        resumes "$(rounds_in 0.log 'stopped after round')"
+        resumes "$(rounds_in 0.log 'stopped after')"
 }
 check "SIGTERM at one rank stops all ranks, and they resume with new keys" signalled
 
@@ -82,7 +82,7 @@ killed() {
     enter killed || return 1
     for r in 0 1; do rank $r 3 $saved $endless; done
     rank 2 3 $saved $endless --kill-after 5
-    end_with 137 $pid2 && end_with 1 $pid0 $pid1 && said 0.log "a rank has failed, so all ranks stop" && resumes 1
+    end_with 137 $pid2 && end_with 1 $pid0 $pid1 && said 0.log "stopping all ranks because one has failed" && resumes 1
 }
 check "a rank that is killed before its periodic checkpoint stops the others, and all resume" killed
 
@@ -135,7 +135,7 @@ wrong_variables() {
         refused "P2POPT_NODES=3 and WORLD_SIZE=8 differ" "$both P2POPT_NODES=3 RANK=0 WORLD_SIZE=8" &&
         refused "P2POPT_MEET=host: expected HOST:PORT" "$both P2POPT_MEET=host P2POPT_RANK=0 P2POPT_NODES=2" &&
         refused 'interface "eth99" has no address' "$both P2POPT_RANK=0 P2POPT_NODES=2" --interface eth99 &&
-        refused "--data is for a start by a launcher" "" --rank 0 &&
+        refused "--data applies only with a launcher" "" --rank 0 &&
         refused "--swarm and --data" "" --swarm swarm.yaml
 }
 check "incomplete variables and wrong options give one line" wrong_variables

@@ -13,13 +13,13 @@ ranks() {
 own_tables() {
     enter own && ranks 3 p2popt node 'site-{rank}.csv' --label outcome --allow-unmasked &&
         is_optimal model/model.json &&
-        is "$(grep -c 'after round' log)" 1 "summaries" && is "$(find . -name '*.cert*' -o -name '*.yaml')" "" "files"
+        is "$(grep -c '^Status ' log)" 1 "summaries" && is "$(find . -name '*.cert*' -o -name '*.yaml')" "" "files"
 }
 check "three ranks find the optimum of their tables, without a file" own_tables
 
 common_table() {
     enter common && mv site-0.csv all.csv && ranks 5 p2popt node all.csv --label outcome &&
-        said log "the 5 ranks share the rows of all.csv" &&
+        said log "splitting the rows of all.csv among 5 ranks" &&
         p2popt solve all.csv --label outcome --output central.json || return 1
     echo $(json intercept <all-model/model.json) $(json intercept <central.json) |
         awk '{ print; exit NF != 2 || ($1 - $2) ^ 2 > 1e-12 }'

@@ -52,7 +52,7 @@ logs() { wait_for 180 grep -q -e "$1" job.log || { echo "the job does not log: $
 
 example() {
     enter example && submit && ended COMPLETED && is_optimal model/model.json &&
-        said job.log "3 ranks have met through PMIx; rank 0 listens at tcp://198.51.100.11:" &&
+        said job.log "3 ranks connected through PMIx; rank 0 is listening on tcp://198.51.100.11:" &&
         said model/model.json n1/0 n2/1 n3/2
 }
 check "the example finds the optimum of three tables" example
@@ -68,7 +68,7 @@ check "plain srun needs a meeting address, and works with one" plain
 reaches() { [ "$(rounds_in job.log "^round")" -gt "$1" ]; }
 requeued() {
     enter requeued && submit $crawl $endless && wait_for 120 reaches 39 && scontrol requeue "$job" &&
-        logs 'stopped after round' && first=$(rounds_in job.log 'stopped after round') || return 1
+        logs 'stopped after' && first=$(rounds_in job.log 'stopped after') || return 1
     # Slurm holds a requeued job for two minutes. It may start at any later second than that in which the old one has ended.
     wait_for 120 sh -c "squeue -h -j $job -o %T | grep PENDING" && scontrol update JobId="$job" StartTime=now+2 &&
         logs "resuming from round $first\$" && wait_for 120 reaches $((first + 40)) &&
@@ -77,7 +77,7 @@ requeued() {
 check "a requeued job resumes from the round at which it has stopped" requeued
 
 cancelled() {
-    scancel "$job" && ended CANCELLED && last=$(rounds_in job.log 'stopped after round') && [ "$last" -gt "$first" ] &&
+    scancel "$job" && ended CANCELLED && last=$(rounds_in job.log 'stopped after') && [ "$last" -gt "$first" ] &&
         submit $crawl --rounds $((last + 50)) && ended COMPLETED && logs "resuming from round $last\$" &&
         timeout 180 srun --mpi=pmix -N 3 p2popt node 'site-{rank}.csv' --label outcome $crawl --rounds $((last + 50)) \
             --output whole >whole.log 2>&1 && same_results model whole

@@ -184,7 +184,7 @@ def test_a_dependent_term_is_no_degree_of_freedom():
 
 def test_complete_separation_has_no_result_but_advice():
     write([{"x": j % 17, "y": int(j % 17 > 5)} for j in range(100)])
-    log = call("run t.csv --label y --output none", 1).stderr
+    log = call("solve t.csv --label y --output none", 1).stderr
     assert "completely" in log and "--problem logistic:lambda=0.01" in log and not os.path.exists("none"), log
     fit("t.csv --problem logistic:lambda=0.01")
 

@@ -50,7 +50,7 @@ done
 # is_silent_in_the_post: the others prove their model without that site.
 is_silent_in_the_post() {
     ends $silent 300 && started='' && is "$status" 0 status || { cat silent.out silent.err; return 1; }
-    tr '\n' ' ' <silent.out | grep 'the error on the honest sites is at most .* does *not *cover *site *1'
+    tr '\n' ' ' <silent.out | grep 'the relative excess loss is at most .* excludes *site *1'
 }
 check "real nodes end with a figure if an attacker is silent in the post" is_silent_in_the_post
 plan

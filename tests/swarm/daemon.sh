@@ -34,7 +34,7 @@ orderly() {
         ends $pid 60
         is "$status" 0 status || return 1
     done
-    said 0.out "stopped after round" && said 0.log "node 1 has asked the swarm to stop" &&
+    said 0.out "stopped after" && said 0.log "node 1 has asked the swarm to stop" &&
         said 1.log "node 1 has asked the swarm to stop"
 }
 check "p2popt stop at one node ends the swarm in order, and all logs name that node" orderly
@@ -49,7 +49,7 @@ twice() {
     kill -INT $first && kill -"$1" $first
     ends $first 30
     kill -KILL $pid && wait $pid
-    is "$status" 0 status && said 0.out "left the swarm after round" && test -s "twice-$1/model.json"
+    is "$status" 0 status && said 0.out "left the swarm after" && test -s "twice-$1/model.json"
 }
 check "a second signal does not cost the model" twice INT
 check "nor does another one" twice TERM
@@ -64,7 +64,7 @@ ended() {
 }
 sed -e 's/^rounds:.*/rounds: 20/' -e '1a tolerance: 1e-12' swarm.yaml >short.yaml
 missed() {
-    ended && is "$status" 1 status && said 0.out "all rounds done after round 20" "not converged"
+    ended && is "$status" 1 status && said 0.out "not converged after 20 rounds"
 }
 check "a tolerance that is not met is exit status 1" missed
 managed() {
@@ -81,7 +81,7 @@ unconfirmed() {
     node 0 --swarm flat.yaml
     ends $second 60
     ends $pid 60
-    is "$status" 1 status && said 0.out "not converged: no check has given a figure" && said 0.log "cannot check the tolerance"
+    is "$status" 1 status && said 0.out "not converged: no convergence check produced an optimality measure" && said 0.log "cannot check the tolerance"
 }
 check "without convexity, a node does not claim the tolerance" unconfirmed
 sed -i 's/^tolerance:.*/tolerance: 0/' short.yaml
@@ -111,7 +111,7 @@ limited() {
     ends $pid 60
     ends $second 60
     wait $reader
-    is "$status" 1 status && grep "no checkpoint of round.*File too large" limited.err && said limited.out "all rounds done"
+    is "$status" 1 status && grep "no checkpoint of round.*File too large" limited.err && said limited.out "finished after"
 }
 check "beyond the file size limit checkpoints fail, and the node goes on" limited
 

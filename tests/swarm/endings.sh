@@ -10,7 +10,7 @@ all_sites() { site 0 && site 1 && site 2 && together; }
 # reboots SIGNAL
 reboots() {
     local_swarm "reboot-$1" --return-timeout 600 && all_sites && kill -"$1" $pid2 && ends $pid2 60 &&
-        is "$status" 0 status && said 2.out "left the swarm after round" && test -s results/node-2.npy &&
+        is "$status" 0 status && said 2.out "left the swarm after" && test -s results/node-2.npy &&
         logs 0 "node 2 is gone from round [0-9]*: it has left" && site 2 && logs 2 "continuing from the saved state" &&
         succeeds && for rank in 0 1 2; do logs $rank "node 0 has asked the swarm to stop" || return 1; done
 }
@@ -48,7 +48,7 @@ stopped() {
         "$P2POPT" stop control-0 || return 1
     for rank in 0 1 2; do
         eval "ends \$pid$rank 60"
-        is "$status" "$expected" "status of site $rank" && said $rank.out "stopped after round" "$verdict" || return 1
+        is "$status" "$expected" "status of site $rank" && said $rank.out "stopped after" "$verdict" || return 1
     done
     is "$(json end <results/model.json)" stopped end
 }

@@ -67,7 +67,7 @@ leaf_is_lost() {
     shift
     "$P2POPT" run --nodes 4 --topology star --method cold --problem quadratic:dim=3 --round-timeout 0.1 --quiet \
         --transport sim:latency=10ms,cut=200ms "$@" >run.out
-    is $? "$wanted" status && said run.out "partial: f - f* = " "the result includes 3 of 4 sites, and lacks node 3"
+    is $? "$wanted" status && said run.out "partial after" "f - f* = " "the result includes 3 of 4 sites, and lacks node 3"
 }
 check "p2popt run names the site that its result lacks, and exits with 1" leaf_is_lost 1
 check "p2popt run has --allow-missing" leaf_is_lost 0 --allow-missing
@@ -85,7 +85,7 @@ cut_leaf() {
         lacks=$(grep -c '^the result includes 3 of 4 sites' cut.out)
         is $status "$lacks" status && tail -n 1 cut.out | grep -x 'failed sites: node 3 (from round [0-9]*)' &&
             ! grep 'not converged' cut.out && said cut.out 'f - f* = ' || return 1
-        grep -q '^1 of 4 nodes have missed the end' cut.out || continue
+        grep -q '^Failures *1 of 4 nodes missed the end' cut.out || continue
         missed=$((missed + 1))
         is "$(json sites <cut/model.json | json contributed | xargs)" "true true true true" contributed || return 1
     done

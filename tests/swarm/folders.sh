@@ -21,7 +21,7 @@ stops() {
 }
 refused() {
     timeout 60 "$P2POPT" "$@" 2>second.err
-    is $? 1 status && said second.err "another run is using this folder"
+    is $? 1 status && said second.err "another run is using this directory"
 }
 
 two_runs() {

@@ -102,7 +102,7 @@ check "measured step sizes resume with the same bytes" resumes
 
 on_its_way() {
     ! "$P2POPT" run --quiet --transport sim --nodes 2 --problem robust-ls --data sample:heart --batch 4 --rounds 10 \
-        --tolerance auto --checkpoint short --resume-if-any >log 2>&1 && said log "x still moves steadily"
+        --tolerance auto --checkpoint short --resume-if-any >log 2>&1 && said log "x is still moving steadily"
 }
 stays_on_its_way() { on_its_way && on_its_way && said log "nothing left to do"; }
 check "a noisy game that ends on its way is no success when it resumes" stays_on_its_way

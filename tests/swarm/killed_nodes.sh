@@ -100,7 +100,7 @@ last_one() {
     for victim in $victims; do wait_for 60 has_ended $victim || return 1; done
     kill -INT $pid
     ends $pid 60
-    is "$status" 0 status && said last.out "3 of 4 nodes have failed"
+    is "$status" 0 status && said last.out "3 of 4 nodes failed"
 }
 check "the last node left ends, too, with the rounds of all sites" last_one
 

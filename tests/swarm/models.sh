@@ -68,7 +68,7 @@ refuses() {
     ! "$P2POPT" run "csv:$options:trial.csv" --label "$label" --transport sim --output refused --force "$@" 2>err &&
         said err "$text"
 }
-check "a Cox model in a swarm" refuses $features,time=months status "needs a study, but a study has no option"
+check "a Cox model in a swarm" refuses $features,time=months status "can only be fitted as a study, but studies do not support"
 check "an event without a time" refuses $features,event=1 ill "event=1: expected the time option"
 check "a negative weight" refuses $features,weight=shift ill "expected at least 0"
 check "more successes than trials" refuses $features,trials=w hits "expected integers, from 0 to the trials"

@@ -75,7 +75,7 @@ slow_site() {
         wait_for 60 table "in [5-9]. % only for node 2 (hof)"
     shown=$?
     kill -CONT $pid && "$P2POPT" stop control && ends $first 60 && is $shown 0 "line of status" &&
-        said ulm.out "this node has waited in" "only for node 2 (hof)" || { cat table ulm.err; return 1; }
+        said ulm.out "this node was idle" "waiting for node 2 (hof) alone" || { cat table ulm.err; return 1; }
 }
 check "status and the summary name the slow site" slow_site
 
@@ -116,7 +116,7 @@ restarted_site() {
     shown=$?
     "$P2POPT" stop control
     for pid in $first $second $pid; do ends $pid 60; done
-    is $shown 0 "line of status" && said hof.out "not totals of the run" && ! grep "not totals" ulm.out bonn.out
+    is $shown 0 "line of status" && said hof.out "not totals for the whole run" && ! grep "not totals" ulm.out bonn.out
 }
 check "only the site that has restarted says that its figures are no totals" restarted_site
 
@@ -144,7 +144,7 @@ refuses() {
 }
 mistakes() {
     "$P2POPT" keygen other.cert >/dev/null &&
-        refuses 1 "other.cert: no node of swarm.yaml has its key" node --swarm swarm.yaml --key other.cert &&
+        refuses 1 "other.cert: no node in swarm.yaml has the public key" node --swarm swarm.yaml --key other.cert &&
         refuses 2 "it contains a secret key" init --output t --site other.cert_secret &&
         refuses 2 "it contains no public key" init --output t --site ulm.key &&
         refuses 2 "expected a readable file" init --output t --site absent.cert &&

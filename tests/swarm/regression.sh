@@ -84,33 +84,32 @@ check "a penalised fit keeps all levels, and has no p-values" penalty
 
 here() { "$P2POPT" "$@" all.csv --label ill --output here --force >out 2>err; }
 study() {
-    here "$@" && is_study here && said here/study.json '"sums": "exact"' && ! grep "no study\|warning" err &&
+    here "$@" && is_study here && said here/study.json '"sums": "exact"' && ! grep "not a study\|warning" err &&
         said out "logistic regression, 300 rows, 160 events, deviance 354.461, AIC 362.461" "p-value"
 }
 check "solve fits a study, which has standard errors" study solve
-check "and so does run" study run
 same_as_invite() {
     "$P2POPT" invite --nodes 3 all.csv --label ill --dry-run 2>err && grep -c . here/study.yaml &&
         while read -r line; do said err "$line" || return 1; done <here/study.yaml
 }
 check "it is the study of invite" same_as_invite
-as_json() { here run --json && is "$(json rows <out)" 300 rows; }
+as_json() { here solve --json && is "$(json rows <out)" 300 rows; }
 check "--json prints its results" as_json
-no_study() {
-    here "$@" && is_pooled_fit here && said err "no p-values, because a study has no option" && ! ls here/study.json
-}
-check "an option of the swarm gives the same estimates, and says why there are no p-values" no_study run --nodes 3
-check "and so does an option of solve" no_study solve --nodes 3
-check "also on a star" no_study run --transport sim --topology star --nodes 7
-check "and after failures" no_study run --transport sim:latency=0.05,churn=3,churn-every=0.2,churn-for=1 \
+no_study() { here "$@" && is_pooled_fit here && ! ls here/study.json; }
+says_why() { no_study solve --nodes 3 && said err "no p-values, because studies do not support --nodes"; }
+check "a solver option gives the same estimates, and says why there are no p-values" says_why
+gossips() { no_study "$@" && said out "For p-values: p2popt solve all.csv --label ill"; }
+check "run gives the same estimates, and says how to get p-values" gossips run
+check "also on a star" gossips run --transport sim --topology star --nodes 7
+check "and after failures" gossips run --transport sim:latency=0.05,churn=3,churn-every=0.2,churn-for=1 \
     --return-timeout 100 --allow-missing
-check "and after a restart of a process" no_study run --nodes 3 --kill 2:2 --return-timeout 100 --allow-missing
+check "and after a restart of a process" gossips run --nodes 3 --kill 2:2 --return-timeout 100 --allow-missing
 replaces() {
-    ! "$P2POPT" run all.csv --label ill --output here 2>err && said err --force && is_pooled_fit here &&
-        study run && ! test -e here/solution.npy && ! test -e here/run.jsonl
+    ! "$P2POPT" solve all.csv --label ill --output here 2>err && said err --force && is_pooled_fit here &&
+        study solve && ! test -e here/solution.npy && ! test -e here/run.jsonl
 }
 check "a study replaces the results of a swarm, but only with --force" replaces
-one_output() { "$P2POPT" solve all.csv --label ill --output one.json 2>err && said err "needs a folder" && test -f one.json; }
+one_output() { "$P2POPT" solve all.csv --label ill --output one.json 2>err && said err "requires a directory" && test -f one.json; }
 check "a single file as the output gets the model" one_output
 robust() { here run --transport sim --max-byzantine 1 --rounds 50 && said out "errors: a robust aggregator" && ! grep p-value out; }
 check "a robust fit says that it is no maximum-likelihood fit" robust

@@ -125,7 +125,7 @@ nodes_agree() {
     wait
     started=
     for rank in 1 2 3; do
-        cmp 0/node-0.npy $rank/node-$rank.npy && said $rank/log "at this site: value" && said $rank/log "over 4 sites: value" &&
+        cmp 0/node-0.npy $rank/node-$rank.npy && said $rank/log "local objective" && grep 'objective [^ ]* (4 sites)' $rank/log &&
             is "$(json validation_value <$rank/node.json)" "$(json validation_value <0/node.json)" validation || return
     done
 }

@@ -21,7 +21,7 @@ solve() { rm -rf t-model && "$P2POPT" solve "$@" >out 2>err; }
 chooses() {
     table 60 "$1" "$2" >t.csv && solve t.csv --label 1 --nodes 1 ${5-} ${6-} &&
         said err "csv:$3,missing=drop,scale=standard:t.csv" && grep -e "--problem $4\$" err &&
-        eval "\"\$P2POPT\" solve $(sed -n 's/.*as options: //p' err) --output again.json" &&
+        eval "\"\$P2POPT\" solve $(sed -n 's/.*equivalent options: //p' err) --output again.json" &&
         cmp again.json t-model/model.json && rm again.json && "$P2POPT" predict --model t-model/model.json t.csv
 }
 check "two texts are logistic" chooses y,x 'ill, x' label=y logistic
@@ -92,9 +92,20 @@ runs() {
     "$P2POPT" run all.csv --label ill --force "$@" >out 2>err && said err 'left out as identifiers: "patient"' &&
         said out "p2popt predict --model all-model/model.json" && is_optimal all-model/model.json
 }
-check "run ends with the model of statsmodels" runs
-swarm_runs() { runs --transport tcp && said err "--nodes 4" && said out "(bound "; }
-check "and so does a swarm" swarm_runs
+gossips() {
+    runs && said err "--nodes 4" && said out "Status          converged" "Network         4 nodes" "Error bound" &&
+        ! test -e all-model/study.json && ! grep -i study out err
+}
+check "run gossips to the model of statsmodels, and mentions no study" gossips
+hints() {
+    hint=$(sed -n 's/^For p-values: p2popt //p' out) && eval "\"\$P2POPT\" $hint" >hinted && said hinted p-value &&
+        is_optimal DIR/model.json
+}
+check "its hint is a command that gives p-values" hints
+no_hint() {
+    "$P2POPT" run all.csv --label ill --problem svm --transport sim --output svm >out 2>err && ! grep -i 'for p-values\|study' out err
+}
+check "a model without p-values gets no hint" no_hint
 keeps() {
     for command in run solve; do
         ! "$P2POPT" $command all.csv --label sex -p logistic:positive=male 2>err && said err --force && is_optimal all-model/model.json || return 1
@@ -116,7 +127,7 @@ brief() { is_brief --problem logistic:lambda=0.001 && said err "chooses --method
 check "run prints the spec once, and the choice of auto" brief
 prices() {
     table 200 price,x,size '1e6 * x + 123457 * (j % 7), x, j % 11' >prices.csv &&
-        "$P2POPT" run prices.csv --label price --tolerance 1e-6 --transport sim >out && said out "optimum reached"
+        "$P2POPT" run prices.csv --label price --tolerance 1e-6 --transport sim >out && said out "Status          converged"
 }
 check "a large label reaches a tolerance below the rounding errors of f" prices
 fit_is_that_of_predict() { # TABLE
@@ -148,7 +159,7 @@ sites() {
 }
 check "with init, each site has its own file, and keeps its identifiers" sites
 node_is_brief() {
-    said 2.out "results in out: model.json, node-2.jsonl, node-2.npy" && ls 2/out/node-2.jsonl 2/out/node-2.npy &&
+    said 2.out "Result files    out: model.json, node-2.jsonl, node-2.npy" && ls 2/out/node-2.jsonl 2/out/node-2.npy &&
         "$P2POPT" init --nodes 1 --output one --security none --problem quadratic --method cold --rounds 2 >out &&
         sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" one/swarm.yaml >swarm.yaml &&
         "$P2POPT" node --swarm swarm.yaml --rank 0 2>2.err && grep "parameters: .*=" 2.err && ! grep "parameters: .*[1-9][0-9]\{4\}" 2.err

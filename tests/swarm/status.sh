@@ -39,7 +39,7 @@ figures() {
 # The loss of the node's own data: ln 2 at the start, and less soon.
 objective() {
     told "^iterate: value 0\.[1-5][0-9]* after round [1-9]" && "$P2POPT" status --json node-1 >status.json &&
-        [ "$(json value_round <status.json)" -gt 0 ] && said 1.err "  at this site: value 0."
+        [ "$(json value_round <status.json)" -gt 0 ] && said 1.err "  local objective 0."
 }
 check "the same as JSON, and by an ipc endpoint" figures
 check "the value of the node's objective at its last report" objective

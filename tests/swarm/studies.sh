@@ -117,7 +117,7 @@ mistakes() {
         study "m: linear(days) ~ age" && refused "the option scale has no effect in a study" csv:scale=standard:0/mine.csv &&
         sed '5s/alive\|dead/LIVING/' 0/mine.csv >other.csv && refused 'row 4: status has the undeclared code "LIVING"' other.csv &&
         sed '5s/^[0-9]*/999/' 0/mine.csv >other.csv && refused "row 4: age is 999: expected the declared range" other.csv &&
-        ! p2popt run --study study.yaml 0/mine.csv --nodes 3 2>err && said err "--nodes does nothing with --study" &&
+        ! p2popt run --study study.yaml 0/mine.csv --nodes 3 2>err && said err "--nodes has no effect with --study" &&
         ! p2popt invite --nodes 3 0/mine.csv --study study.yaml --method cold 2>err && said err "--method has no effect in a study"
 }
 check "a mistake in the file or in the table gives one line" mistakes
@@ -161,7 +161,7 @@ check "and if it has too few rows for its limits" refusal limits "" "expected at
 
 other_run() {
     p2popt invite --nodes 3 0/mine.csv --label visits --problem ridge --yes $here 2>err
-    is $? 2 status && said err "this run is no study and has no p-values, because a study has no problem ridge" "--yes does not"
+    is $? 2 status && said err "this run is not a study and reports no p-values, because a study has no problem ridge" "--yes does not"
 }
 check "a short form that is no study says why, and needs the consent" other_run
 plan

@@ -172,7 +172,7 @@ hangup() {
     scene hangup && via='nohup' && invite --nodes 3 $here --method cold --problem logistic:lambda=0.1 --rounds 4000000000 \
         --report-every 50 "$@" && join 1 1 "$@" && join 2 2 "$@" && together &&
         kill -HUP $pid1 $pid2 && together 3 && p2popt stop 0/mine-model/control && exits 0 0 && exits 1 0 && exits 2 0 &&
-        is "$(grep -h '^stopped after round' tickets 1.log 2.log | cut -d: -f1 | uniq -c | awk '{ print $1 }')" 3 "equal ends"
+        is "$(grep -ho '^Status *stopped after [0-9]*' tickets 1.log 2.log | uniq -c | awk '{ print $1 }')" 3 "equal ends"
 }
 check "after nohup, a site outlasts a hangup" hangup
 via=

@@ -49,7 +49,7 @@ missed() {
 }
 check "a tolerance that is not met is exit status 1" missed
 
-alone() { "$P2POPT" run $same --nodes 1 --topology complete --quiet >alone.out && said alone.out "of 1 nodes"; }
+alone() { "$P2POPT" run $same --nodes 1 --topology complete --quiet >alone.out && said alone.out "1 node, complete"; }
 check "a swarm of one node" alone
 
 interrupted() {
@@ -73,7 +73,7 @@ twice() {
     # Stopped nodes cannot end orderly.
     kill -STOP $nodes
     kill -TERM $pid
-    wait_for 60 said twice.err "a second signal kills them" || return 1
+    wait_for 60 said twice.err "a second signal kills the nodes" || return 1
     kill -TERM $pid
     ends $pid 60
     is "$status" 1 status || return 1

@@ -29,7 +29,7 @@ fit() {
 
 converges() {
     printf 'height,span\n100,0\n' >row.csv
-    fit && is "$ends" 00 statuses && said 0.out "tolerance reached" && said 1.out '"outcome": "converged"' &&
+    fit && is "$ends" 00 statuses && said 0.out "Status          converged" && said 1.out '"outcome": "converged"' &&
         "$P2POPT" predict --model 0/out/model.json row.csv |
         awk 'END { print; exit !($NF > 199.999 && $NF < 200.001) }'
 }
@@ -43,7 +43,7 @@ misses() {
 check "a limit that comes first gives the figure, the model and the status 1" misses
 
 counts() {
-    fit --rounds 100 && is "$ends" 00 statuses && said 0.out "after round 100" "; unchecked" && ! grep warning 0.err
+    fit --rounds 100 && is "$ends" 00 statuses && said 0.out "after 100 rounds" "; unchecked" && ! grep warning 0.err
 }
 check "a number of rounds gives these rounds" counts
 
@@ -51,6 +51,6 @@ game() {
     "$P2POPT" run --transport sim --quiet --nodes 4 --problem bilinear-game:set=simplex --method extragradient \
         --topology star >run.out
 }
-solves() { game && said run.out "converged: relative residual" "(no bound on the error)" "duality gap"; }
+solves() { game && said run.out "converged: relative residual" "(not an error bound)" "duality gap"; }
 check "a game ends by its relative residual, and shows its duality gap" solves
 plan

@@ -75,7 +75,7 @@ check "so does a site whose disk fills up while it waits" full_disk
 
 unwritable_model() {
     mkdir 2/out/model.json && node 2 && exits 0 0 && exits 1 0 && exits 2 1 &&
-        said 2.log "ask another node for its model.json" && pooled_fit 3 check 0/out/coefficients.csv
+        said 2.log "copy model.json from another node" && pooled_fit 3 check 0/out/coefficients.csv
 }
 check "its next start completes the run, and it says what to do if it cannot write the model" unwritable_model
 plan

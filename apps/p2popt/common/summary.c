@@ -96,8 +96,8 @@ print_status(const summary_run *run)
 
     summary_field("Status", "%s%s%s after %u round%s (%s%s)%s%s", terminal_colour(stdout, status_style(run)), word,
                   terminal_colour(stdout, STYLE_PLAIN), (unsigned)run->rounds, plural(run->rounds),
-                  p2p_quantity_format(P2P_TIME, run->seconds).s, run->is_simulated ? " of simulated time" : "",
-                  adds_outcome ? "; the result is " : "", adds_outcome ? outcome : "");
+                  p2p_quantity_format(P2P_TIME, run->seconds).s, run->is_simulated ? " simulated" : "",
+                  adds_outcome ? "; " : "", adds_outcome ? outcome : "");
 }
 
 void
@@ -163,11 +163,10 @@ void
 summary_print_traffic(const p2p_swarm *swarm, size_t dim, summary_traffic sent)
 {
     const double full = summary_vector_bits(swarm, dim);
-    char vectors[192] = "";
 
+    summary_field("Traffic", "%s sent %s", p2p_quantity_format(P2P_SIZE, sent.bytes).s, sent.whose);
     if (sent.vectors > 0 && full > 0)
-        snprintf(vectors, sizeof vectors, "; vectors at %.3g %% of full size (%s of %s each)",
-                 100 * sent.bits / sent.vectors / full, p2p_quantity_format(P2P_SIZE, sent.bits / sent.vectors / 8).s,
-                 p2p_quantity_format(P2P_SIZE, full / 8).s);
-    summary_field("Traffic", "%s sent %s%s", p2p_quantity_format(P2P_SIZE, sent.bytes).s, sent.whose, vectors);
+        summary_field(
+            "Compression", "vectors at %.3g %% of full size (%s of %s each)", 100 * sent.bits / sent.vectors / full,
+            p2p_quantity_format(P2P_SIZE, sent.bits / sent.vectors / 8).s, p2p_quantity_format(P2P_SIZE, full / 8).s);
 }

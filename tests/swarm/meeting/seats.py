@@ -295,8 +295,8 @@ def hangup_after_termination():
     os.waitpid(second.processes["node"].pid, os.WUNTRACED)
     for number in signal.SIGTERM, signal.SIGHUP, signal.SIGCONT:
         second.processes["node"].send_signal(number)
-    until(lambda: second.processes["node"].poll() is not None or "reads its table again" in second.log())
-    assert "reads its table again" not in second.log()
+    until(lambda: second.processes["node"].poll() is not None or "reloading the data" in second.log())
+    assert "reloading the data" not in second.log()
 
 
 def other_columns():
@@ -452,7 +452,7 @@ def bad_site():
     for count, table in enumerate(tables, 1):
         third.save(*table)
         third.signal(signal.SIGHUP)
-        until(lambda: third.log().count("keeps its old table") == count)
+        until(lambda: third.log().count("keeping the current data") == count)
     first.start("invite", "--into", "m", "--yes", role="into")
     (guest := Site("guest")).join(first.ticket(role="into"), "_lab:5600", ["--listen", f"tcp://{HOST}:5900"])
     assert guest.ends() != 0 and "_lab" in guest.log() and not (first.folder / "m/swarm.yaml.cards").read_text()
