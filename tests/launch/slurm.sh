@@ -72,7 +72,7 @@ requeued() {
     # Slurm holds a requeued job for two minutes. It may start at any later second than that in which the old one has ended.
     wait_for 120 sh -c "squeue -h -j $job -o %T | grep PENDING" && scontrol update JobId="$job" StartTime=now+2 &&
         logs "resuming from round $first\$" && wait_for 120 reaches $((first + 40)) &&
-        is "$(sed -n 's/.*listens at//p' job.log | sort -u | wc -l)" 2 "ports of rank 0"
+        is "$(sed -n 's/.*is listening on//p' job.log | sort -u | wc -l)" 2 "ports of rank 0"
 }
 check "a requeued job resumes from the round at which it has stopped" requeued
 
