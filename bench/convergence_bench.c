@@ -116,7 +116,8 @@ set_up(p2p_swarm *swarm, const char *method, const char *compressor)
     if ((st = p2p_swarm_set(swarm, "topology", "ring")) != P2P_OK ||
         (st = p2p_swarm_set(swarm, "method", method)) != P2P_OK ||
         (st = p2p_swarm_set(swarm, "compressor", compressor)) != P2P_OK ||
-        (st = p2p_swarm_set(swarm, "rounds", rounds)) != P2P_OK)
+        (st = p2p_swarm_set(swarm, "rounds", rounds)) != P2P_OK ||
+        (st = p2p_swarm_set(swarm, "tolerance", "0")) != P2P_OK)
         return st;
     for (size_t i = 0; i < NODES && st == P2P_OK; i++)
         st = p2p_swarm_add(swarm, NULL, NULL);

@@ -121,6 +121,7 @@ class Split:
         options = ["--data", f"csv:label=y,scale={scale}{',weight=w' * weighted}:{folder}/t.csv"]
         options += ["--shard", "column:site", "--max-byzantine", self.f, "--problem", self.problem]
         options += ["-o", folder / "out", "--force", "--rounds", 1000 if self.model != "mlp" else 300]
+        options += ["--tolerance", 0]
         options += ["--batch", 16] * (self.model == "mlp")
         return options + ["--byzantine", f"{self.attack}@{','.join(map(str, self.bad))}"] * bool(self.attack)
 

@@ -148,7 +148,14 @@ class Table:
 def run_table(seed, folder, scale):
     table = Table(seed)
     table.write(folder / "t.csv")
-    options = ["--data", f"csv:label=y,scale={scale}:{folder}/t.csv", "--shard", "column:site", "--max-byzantine", table.f]
+    options = [
+        "--data",
+        f"csv:label=y,scale={scale}:{folder}/t.csv",
+        "--shard",
+        "column:site",
+        "--max-byzantine",
+        table.f,
+    ]
     options += ["--problem", "logistic" if table.is_logistic else "least-squares", "-o", folder / "out", "--force"]
     status, result = run(*options, *attack_options("worst", table.attackers))
     if outcome_of(status, result) == "ended":
@@ -231,7 +238,16 @@ class Game:
 def run_game(seed, folder):
     game = Game(seed)
     np.savetxt(folder / "g.csv", np.c_[game.m.reshape(-1, 8), game.q.ravel()], delimiter=",")
-    options = ["--data", folder / "g.csv", "--problem", "affine-game", "--nodes", game.sites, "--max-byzantine", game.f]
+    options = [
+        "--data",
+        folder / "g.csv",
+        "--problem",
+        "affine-game",
+        "--nodes",
+        game.sites,
+        "--max-byzantine",
+        game.f,
+    ]
     status, result = run(
         *options, *attack_options("drift:strength=100", game.attackers), "-o", folder / "out", "--force"
     )
@@ -296,7 +312,8 @@ def graphs(folder):
         options += ["-o", folder / "out", "--force"]
         options += ["--method", "robust-choco", "--topology", f"file:{folder}/g.edges" if name in edges else name]
         runs = [
-            run(*options, "--rounds", 1000, *attack_options(attack, [0] if attack else []))[1] for attack in attacks
+            run(*options, "--rounds", 1000, "--tolerance", 0, *attack_options(attack, [0] if attack else []))[1]
+            for attack in attacks
         ]
         errors = [(2 * r["gap"] + r["consensus_distance"] ** 2 / 20) / (y.var() - 2 * r["optimum"]) for r in runs]
         print(f"{name:24}", *(f"{error:10.2g}" for error in errors), file=sys.stderr)
@@ -312,6 +329,6 @@ if __name__ == "__main__":
         with tempfile.TemporaryDirectory() as name:
             real_problems(run, Path(name), *map(int, sys.argv[2:]))
     elif sys.argv[1:] == ["--quick"]:
-        samples(SAMPLES[:1], ["--rounds", 5])
+        samples(SAMPLES[:1], ["--rounds", 5, "--tolerance", 0])
     else:
-        samples(SAMPLES, ["--rounds", 1000])
+        samples(SAMPLES, ["--rounds", 1000, "--tolerance", 0])

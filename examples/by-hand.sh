@@ -9,7 +9,7 @@ cd "$folder"
 
 "$p2popt" init --nodes 4 --output swarm --port-base "${PORT:-5650}" --topology ring --method lead \
     --compressor qinf:bits=4 --problem logistic:lambda=1e-2,weights=samples --data sample:heart \
-    --rounds 300 --report-every 100 >commands
+    --rounds 300 --tolerance 0 --report-every 100 >commands
 echo "Each line of this starts a node:"
 cat commands
 

@@ -17,6 +17,7 @@ problem: "logistic:lambda=1e-2"
 data: "sample:heart"
 shard: "shuffled:validation=20%"
 rounds: 400
+tolerance: 0                # all rounds of the schedule
 security: "none"            # on this machine only
 nodes:
   - endpoint: "ipc://$folder/0"

@@ -40,7 +40,7 @@ has_form() { # PROGRAM [COMMAND]
 # The files and the nodes that the examples of a command assume.
 start_node() { # CONTROL
     p2popt init --nodes 1 --port-base $((28740 + $(ls | wc -l))) --data sample:heart --method cold \
-        --rounds 4000000000 --output "$1.swarm"
+        --rounds 4000000000 --tolerance 0 --output "$1.swarm"
     p2popt node --swarm "$1.swarm/swarm.yaml" --rank 0 --key "$1.swarm/node-0.cert_secret" --control "$1" &
     nodes="$nodes $!"
     until p2popt status "$1" | grep running; do kill -0 $! && sleep 0.1; done
@@ -49,7 +49,7 @@ prepare() {
     case $1 in
     run) cp "$SRCDIR/examples/hospitals/ulm/patients.csv" . ;;
     admit | status | stop) for name in node node-0 node-1; do start_node $name.control; done ;;
-    node) p2popt init --nodes 1 --port-base 28738 --data sample:heart --rounds 20 --output . ;;
+    node) p2popt init --nodes 1 --port-base 28738 --data sample:heart --rounds 20 --tolerance 0 --output . ;;
     probe)
         p2popt init --nodes 2 --port-base 28738 --output .
         p2popt probe --swarm swarm.yaml --key node-1.cert_secret &

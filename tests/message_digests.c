@@ -25,8 +25,11 @@ __wrap_p2pi_engine_hear(p2pi_engine *engine, size_t neighbour, uint32_t number, 
 static p2p_status
 run(const char *method, const char *topology)
 {
-    const char *const keys[][2] = { { "method", method }, { "topology", topology }, { "problem", "quadratic:dim=20" },
-                                    { "rounds", "12" },   { "search", "no" },       { "security", "none" } };
+    const char *const keys[][2] = {
+        { "method", method },  { "topology", topology }, { "problem", "quadratic:dim=20" },
+        { "rounds", "12" },    { "tolerance", "0" },     { "search", "no" },
+        { "security", "none" }
+    };
     p2p_node_config config = { .size = sizeof config };
     p2p_status st = p2p_swarm_new(&config.swarm);
 

@@ -12,7 +12,7 @@ refuses() { # TEXT ARGUMENT...
     "$P2POPT" plot -o never.svg "$@" 2>err
     is $? 2 status && said err "$text" && ! test -e never.svg
 }
-heart="--nodes 3 --transport sim --data sample:heart --shard shuffled:validation=20% --rounds 40 --report-every 4"
+heart="--nodes 3 --transport sim --data sample:heart --shard shuffled:validation=20% --rounds 40 --tolerance 0 --report-every 4"
 "$P2POPT" run $heart --method cold --compressor qinf --seed 2 --output run --json >run.json 2>run.err
 
 during_the_run() {
@@ -74,7 +74,7 @@ check "a run that diverges keeps its curve" diverged
 
 marks() { sed -n "s/^set label at \([^,]*\),.* # \(.*\)/\2 \1/p" script | xargs; }
 of_failures() {
-    "$P2POPT" run --nodes 6 --data sample:heart --method cold --search no --rounds 600 --report-every 1 --allow-missing \
+    "$P2POPT" run --nodes 6 --data sample:heart --method cold --search no --rounds 600 --tolerance 0 --report-every 1 --allow-missing \
         --transport sim:latency=0.02,churn=1,churn-every=10,churn-for=10 --output churn --json >churn.json 2>err || return 1
     set -- $(sed -n 's/.*_round": \([0-9]*\).*/\1/p' churn.json) # the nodes notice an event within 3 rounds
     plot run churn && said plot.svg '>failure<' '>return<' && marks &&

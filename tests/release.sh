@@ -34,7 +34,7 @@ has_soname() { readelf -d "$BUILDDIR/.libs/libp2popt.so" | grep "SONAME.*libp2po
 # beside VERSION: start a swarm whose node 1 has a library with this version.
 beside() {
     echo "const char *p2p_version(void) { return \"$1\"; }" | cc -shared -fPIC -x c -o version.so - &&
-        "$P2POPT" init --nodes 2 --problem quadratic --method cold --rounds 5 --output swarm --force >/dev/null &&
+        "$P2POPT" init --nodes 2 --problem quadratic --method cold --rounds 5 --tolerance 0 --output swarm --force >/dev/null &&
         sed -i "s|tcp://127.0.0.1:|ipc://$work/$n-|" swarm/swarm.yaml || return 1
     "$P2POPT" node --swarm swarm/swarm.yaml --key swarm/node-0.cert_secret >0.log 2>&1 &
     pid0=$!

@@ -17,7 +17,7 @@ export OPENBLAS_CORETYPE=Nehalem OPENBLAS_NUM_THREADS=1
 set -f
 
 result() {
-    "$P2POPT" run --transport sim --nodes 5 --rounds 12 --optimum none --quiet --allow-missing --search no \
+    "$P2POPT" run --transport sim --nodes 5 --rounds 12 --tolerance 0 --optimum none --quiet --allow-missing --search no \
         --output out --force "$@" >/dev/null 2>&1 ||
         { echo "status $? -"; return; }
     cksum <out/solution.npy | awk -F '[ ,:}]+' '

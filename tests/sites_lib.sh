@@ -10,7 +10,7 @@ describe() {
     [ -z "$sites" ] || { kill -9 $sites; wait $sites; } 2>/dev/null
     sites='' started=''
     mkdir "$work/$1" && cd "$work/$1" && shift || return 1
-    "$P2POPT" init --nodes 3 --output . --topology ring --method cold --problem quadratic:dim=8 --rounds 4000000000 \
+    "$P2POPT" init --nodes 3 --output . --topology ring --method cold --problem quadratic:dim=8 --rounds 4000000000 --tolerance 0 \
         --report-every 20 --round-timeout "$(scaled 2 10)" "$@" >hints
 }
 use_local_sockets() { sed -i 's|tcp://127.0.0.1:|ipc://|' swarm.yaml; }
@@ -43,7 +43,7 @@ entries() { tail -c 64 "$1" | od -An -v -w8 -tf8; }
 # The sites make 600 rounds together, stop on request, and have the result of a run without faults.
 succeeds() {
     together 30 && "$P2POPT" stop control-0 >/dev/null || return 1
-    "$P2POPT" run --nodes 3 --topology ring --method cold --problem quadratic:dim=8 --rounds 1000 --transport sim --quiet \
+    "$P2POPT" run --nodes 3 --topology ring --method cold --problem quadratic:dim=8 --rounds 1000 --tolerance 0 --transport sim --quiet \
         --output ideal --force >ideal.out && entries ideal/solution.npy >optimum || return 1
     for rank in 0 1 2; do
         eval "ends \$pid$rank 60"

@@ -101,6 +101,7 @@ typedef struct {
  * g until it is destroyed. Methods that need Hessians or single samples refuse an own loop.
  *
  * If the run has a tolerance, as by default, the node also asks for the gradients of its checks; see p2popt-verdict(7).
+ * If the swarm sets `rounds` to a number and does not set `tolerance`, the tolerance is 0 and the loop gets every round.
  */
 typedef struct {
     size_t size; /* sizeof(p2p_own_loop) */

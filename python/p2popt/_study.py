@@ -107,7 +107,7 @@ class Study:
         """Return the nodes that train alone and average once. Some problems, such as games, have no such method."""
         method = f"local-sgd:step=auto*{{1}},tau={min(settings['rounds'], _LOCAL_STEPS_MOST)}"
         shared = {key: settings[key] for key in ("nodes", *PROBLEM_KEYS) if key in settings}
-        control = Contestant(CONTROL, {**shared, "topology": "star", "method": method, "rounds": 1})
+        control = Contestant(CONTROL, {**shared, "topology": "star", "method": method, "rounds": 1, "tolerance": 0})
         try:
             self.pilot(control)
         except (InvalidArgument, NotSupported) as error:

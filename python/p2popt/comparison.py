@@ -279,6 +279,7 @@ def compare(
         if not isinstance(value, numbers.Integral) or value < least:
             raise InvalidArgument(f"{key}={value!r}: expected an integer from {least}")
     common = {"problem": for_table(problem), "nodes": node_count(nodes, settings.get("topology")), "rounds": rounds}
+    common["tolerance"] = 0  # every method runs all rounds
     contestants, study = _contestants(methods, {**common, **settings}), Study(X, y, {**budget, "seed": seed})
     pilots = [study.pilot(contestant) for contestant in contestants]
     goal = _measure_of(measure, pilots[0], contestants[0])

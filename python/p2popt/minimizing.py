@@ -101,7 +101,7 @@ def _wants_to_stop(callback: Callable[[np.ndarray], Any], x: np.ndarray) -> bool
 
 
 def _run_node(swarm: Swarm, objective: Objective, x0: np.ndarray, callback: Any, **problem: Any) -> Solution:
-    """A limit of the rounds does not switch off the checks, because the caller asks for a verdict."""
+    """Ask for convergence checks explicitly, because a Node with `rounds` and no `tolerance` would run every round."""
     x, g, reported = x0.copy(), np.zeros_like(x0), 0
     with Node(swarm.with_defaults(tolerance="auto"), x, g, **problem) as node:
         node._offer_losses()

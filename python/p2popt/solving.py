@@ -281,10 +281,10 @@ def solve(
         problem: a spec of p2popt-problems(7). As for each table, the defaults are weights=samples,
             intercept=yes, and no penalty for logistic. The intercept is the end of x. The positive class of a classifier is logged.
         nodes: number of nodes. Default: the size of a `Topology`, else 1.
-        rounds: number of rounds, or their limit with a tolerance. By default, an exact method runs until it has
+        rounds: iteration limit, or the budget of a minibatch run. By default, an exact method runs until it has
             converged, and other methods do 1000 rounds; see p2popt-verdict(7).
-        tolerance: the run ends when a proven bound on f - f* is at most this, or else the relative residual. 0: never.
-            Default: "auto", or 0 if `rounds` is given. A ToleranceWarning reports a miss.
+        tolerance: the run ends when a proven bound on f - f* is at most this, or else the relative residual.
+            0 runs all rounds without convergence checks. Default: "auto". A ToleranceWarning reports a miss.
         transport: "sim", "sim:latency=50ms,bandwidth=10Mbps", or "inproc" for threads.
         byzantine: attack of some nodes, such as "sign-flip@3,5"; see p2popt-aggregators(7).
         start: the run begins at this model, such as `fit.model` or a result of `load_model`. Its features must be

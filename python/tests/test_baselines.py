@@ -42,13 +42,23 @@ def distance(table, output, *options):
 
 @pytest.mark.parametrize("compressor", ["auto", "topk:k=1", "sign"])
 def test_motef_is_exact_with_automatic_parameters(table, tmp_path, compressor):
-    options = ["--method=motef", "--topology=ring", f"--compressor={compressor}", "--rounds=1500"]
+    options = ["--method=motef", "--topology=ring", f"--compressor={compressor}", "--rounds=1500", "--tolerance=0"]
     assert distance(table, tmp_path, *options) < 1e-8
 
 
 def test_demo_comes_near_the_optimum_and_nearer_with_a_falling_step_size(table, tmp_path):
-    assert distance(table, tmp_path / "constant", "--method=demo", "--topology=star", "--rounds=1000") < 0.03
     assert (
-        distance(table, tmp_path / "cosine", "--method=demo:schedule=cosine", "--topology=star", "--rounds=1000")
+        distance(table, tmp_path / "constant", "--method=demo", "--topology=star", "--rounds=1000", "--tolerance=0")
+        < 0.03
+    )
+    assert (
+        distance(
+            table,
+            tmp_path / "cosine",
+            "--method=demo:schedule=cosine",
+            "--topology=star",
+            "--rounds=1000",
+            "--tolerance=0",
+        )
         < 1e-4
     )

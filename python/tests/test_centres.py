@@ -71,9 +71,9 @@ def test_a_huge_mean_excuses_no_error(mean, penalty, dtype):
 def test_a_run_without_checks_is_centred_and_begins_at_its_start(method):
     X, y = table()
     solution, least = ridge_optimum(X[:, :20], y, 1e-3)
-    fit = p2popt.solve(X[:, :20], y, "ridge:lambda=1e-3", 4, rounds=400, method=method)
+    fit = p2popt.solve(X[:, :20], y, "ridge:lambda=1e-3", 4, rounds=400, tolerance=0, method=method)
     assert_allclose(fit.value, least, rtol=1e-8)
-    again = p2popt.solve(X[:, :20], y, "ridge:lambda=1e-3", 1, rounds=1, method=method, start=solution)
+    again = p2popt.solve(X[:, :20], y, "ridge:lambda=1e-3", 1, rounds=1, tolerance=0, method=method, start=solution)
     assert_allclose(again.x, solution, rtol=1e-6)
 
 

@@ -35,12 +35,12 @@ def invite():
 
 def solve():
     SwarmRun._add_row = lambda *_: interrupt_once()
-    p2popt.solve(np.eye(4), np.arange(4.0), "ridge", 2, method="cold", rounds=ENDLESS)
+    p2popt.solve(np.eye(4), np.arange(4.0), "ridge", 2, method="cold", rounds=ENDLESS, tolerance=0)
 
 
 def solve_local():
     interrupting = p2popt.LocalProblem(1, lambda w, t: interrupt_once() or t, share=[1])
-    p2popt.solve_local([interrupting, p2popt.LocalProblem(1, lambda w, t: t, share=[1])], rounds=ENDLESS)
+    p2popt.solve_local([interrupting, p2popt.LocalProblem(1, lambda w, t: t, share=[1])], rounds=ENDLESS, tolerance=0)
 
 
 def simulate():

@@ -171,4 +171,4 @@ def test_a_small_table_gets_the_metric_and_keeps_its_bound(method):
     fit = p2popt.solve(rows, labels, tolerance=1e-8, **settings)
     assert (fit.verdict.outcome, fit.verdict.measure) == ("converged", "bound")
     assert fit.rounds < 330 and fit.gap <= 1e-8 and "step=" not in fit.method
-    assert "step=" in p2popt.solve(rows, labels, rounds=10, **settings).method
+    assert "step=" in p2popt.solve(rows, labels, rounds=10, tolerance=0, **settings).method

@@ -57,7 +57,7 @@ class HeavyBall(own.Method, name="py-heavy-ball", traits="root"):
 
 def solve(method, **settings):
     settings = {"problem": "logistic:lambda=0.05", "nodes": 5, "rounds": 40, "shard": "by-label", **settings}
-    return p2popt.solve(X, Y, method=method, report_every=1, **settings)
+    return p2popt.solve(X, Y, method=method, report_every=1, **{"tolerance": 0, **settings})
 
 
 def assert_equal_runs(mine, built_in):

@@ -21,9 +21,8 @@ def table(is_logistic, slopes=(1, -1, 0.5)):
 
 
 def fit(X, y, problem, **settings):
-    return p2popt.solve(
-        X, y, problem, SITES, **{"max-byzantine": 1, "shard": "contiguous", "rounds": 200, **settings}
-    )
+    usual = {"max-byzantine": 1, "shard": "contiguous", "rounds": 200, "tolerance": 0}
+    return p2popt.solve(X, y, problem, SITES, **{**usual, **settings})
 
 
 def loss(u, y, is_logistic):
@@ -168,7 +167,7 @@ def test_each_kind_of_model_says_what_it_proves(problem, settings, measure):
 
 def test_a_swarm_with_too_many_sets_tests_its_losses():
     X, y = table(False)
-    result = p2popt.solve(X, y, "least-squares", 20, max_byzantine=3, shard="contiguous", rounds=30)
+    result = p2popt.solve(X, y, "least-squares", 20, max_byzantine=3, shard="contiguous", rounds=30, tolerance=0)
     losses, constant = ((u - y).reshape(20, -1) ** 2 for u in (X @ result.x[:-1] + result.x[-1], y.mean()))
     sets = (list(s) for s in itertools.combinations(range(20), 17))
     assert (result.verdict.measure, result.verdict.proof) == ("loss-ratio", "given")

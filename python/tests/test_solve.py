@@ -24,7 +24,7 @@ def ridge(x):
 
 
 def test_a_result_prints_its_bits_with_a_unit():
-    result = p2popt.solve(X, Y, problem=RIDGE, nodes=3, method="gd", rounds=20)
+    result = p2popt.solve(X, Y, problem=RIDGE, nodes=3, method="gd", rounds=20, tolerance=0)
     assert repr(result).endswith(f"{result.bits / 1000:.3g} kbit, unchecked>")
 
 
@@ -54,13 +54,15 @@ def test_rows_have_equal_weights_and_an_intercept_by_default(problem):
 
 
 def test_rvfl_chooses_its_own_penalty():
-    fit = p2popt.solve(X, Y > np.median(Y), "rvfl:hidden=20", nodes=2, method="gd", topology="star", rounds=5)
+    fit = p2popt.solve(
+        X, Y > np.median(Y), "rvfl:hidden=20", nodes=2, method="gd", topology="star", rounds=5, tolerance=0
+    )
     assert fit.model.kind == "rvfl"
 
 
 def test_a_run_starts_from_a_model():
     first = p2popt.solve(X, Y, RIDGE, nodes=3)
-    again = p2popt.solve(X, Y, RIDGE, nodes=2, start=first.model, method="dgd:step=1e-12", rounds=1)
+    again = p2popt.solve(X, Y, RIDGE, nodes=2, start=first.model, method="dgd:step=1e-12", rounds=1, tolerance=0)
     assert_allclose(again.x, first.x, atol=1e-9)
     with pytest.raises(p2popt.InvalidArgument, match="it is a regression"):
         p2popt.solve(X, Y > 5, "logistic", start=first.model)
@@ -68,7 +70,9 @@ def test_a_run_starts_from_a_model():
 
 def test_a_run_and_a_comparison_start_from_an_array():
     x = np.linspace(-1, 1, X.shape[1])
-    assert_allclose(p2popt.solve(X, Y, RIDGE, nodes=2, start=x, method="dgd:step=1e-12", rounds=1).x, x, atol=1e-9)
+    assert_allclose(
+        p2popt.solve(X, Y, RIDGE, nodes=2, start=x, method="dgd:step=1e-12", rounds=1, tolerance=0).x, x, atol=1e-9
+    )
     with pytest.raises(p2popt.InvalidArgument, match=f"an array of {x.size} finite numbers"):
         p2popt.solve(X, Y, RIDGE, start=x[1:])
     best, budget = p2popt.solve(X, Y, RIDGE).x, dict(measure="gap", rounds=1, candidates=1, seeds=2)
@@ -95,7 +99,7 @@ def test_a_missed_tolerance_is_reported_with_the_true_gap():
 
 def test_a_site_that_the_rule_leaves_out_is_reported(tmp_path):
     labels = Y + 100 * (np.arange(len(Y)) < len(Y) // 5)
-    settings = dict(rounds=20, method="gd", topology="complete", aggregator="multi-krum")
+    settings = dict(rounds=20, tolerance=0, method="gd", topology="complete", aggregator="multi-krum")
     with pytest.warns(RuntimeWarning, match="excluded site 0"):
         fit = p2popt.solve(X, labels, "ridge", 5, **settings)
     assert [site["share"] for site in fit.shares] == pytest.approx([0, 0.25, 0.25, 0.25, 0.25])
@@ -118,7 +122,9 @@ def test_a_site_that_the_rule_leaves_out_is_reported(tmp_path):
 def test_the_frame_equals_that_of_the_tool(tmp_path, settings):
     pytest.importorskip("pandas")
     pytest.importorskip("matplotlib").use("Agg")
-    settings = dict(settings, problem="ridge", nodes=5, rounds=20, transport="sim:latency=0.01", search="no")
+    settings = dict(
+        settings, problem="ridge", nodes=5, rounds=20, tolerance=0, transport="sim:latency=0.01", search="no"
+    )
     np.save(tmp_path / "rows.npy", np.c_[Y, X])
     command = [os.environ["P2POPT"], "run", "--data=npy:label=first:rows.npy", "--output=."]
     subprocess.run(command + [f"--{key}={value}" for key, value in settings.items()], cwd=tmp_path, check=True)
@@ -137,14 +143,14 @@ def test_the_optimum_is_that_of_the_tool_without_strong_convexity(tmp_path):
     np.save(tmp_path / "rows.npy", np.c_[y, wide])
     command = [os.environ["P2POPT"], "solve", "--nodes=4", "--problem=lasso:lambda=0.01,intercept=no", "--json"]
     tool = json.loads(subprocess.check_output(command + ["--data=npy:label=first:rows.npy"], cwd=tmp_path))
-    fit = p2popt.solve(wide, y, "lasso:lambda=0.01,intercept=no", nodes=4, rounds=2)
+    fit = p2popt.solve(wide, y, "lasso:lambda=0.01,intercept=no", nodes=4, rounds=2, tolerance=0)
     assert fit.optimum == pytest.approx(tool["value"], rel=1e-12)
     assert fit.optimum == pytest.approx(0.469052108013, rel=1e-9) and fit.gap > 0
 
 
 @pytest.mark.parametrize("problem", ["mlp", "logistic-nc"])
 def test_a_problem_that_is_not_convex_has_no_known_optimum(problem):
-    assert np.isnan(p2popt.solve(X, Y > 5, problem, 2, rounds=2).optimum)
+    assert np.isnan(p2popt.solve(X, Y > 5, problem, 2, rounds=2, tolerance=0).optimum)
 
 
 @pytest.mark.filterwarnings("ignore:overflow")
@@ -176,7 +182,7 @@ def test_ctrl_c_ends_an_endless_run(monkeypatch):
     monkeypatch.setattr("p2popt._swarm_run.SwarmRun._add_row", interrupt)
     previous = signal.signal(signal.SIGINT, signal.default_int_handler)
     with pytest.raises(KeyboardInterrupt):
-        p2popt.solve(X, Y, RIDGE, 2, method="cold", rounds=4 * 10**9)
+        p2popt.solve(X, Y, RIDGE, 2, method="cold", rounds=4 * 10**9, tolerance=0)
     signal.signal(signal.SIGINT, previous)
 
 

@@ -101,7 +101,7 @@ def node(start, tmp_path):
     """Writes swarm/swarm.yaml with three nodes, and starts the node of a rank."""
     assert (
         start(
-            "init --nodes 3 --output swarm --topology ring --method dgd --data sample:heart --rounds 100000000 "
+            "init --nodes 3 --output swarm --topology ring --method dgd --data sample:heart --rounds 100000000 --tolerance 0 "
             "--shard shuffled:validation=20% --report-every 100 --connect-timeout 600"
         ).wait(TIMEOUT)
         == 0

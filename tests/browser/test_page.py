@@ -115,7 +115,7 @@ def finish(start, page, arguments):
 
 def test_the_page_writes_units_as_the_library_does(start, page):
     """The texts are those of tests/unit/base/check_units.c."""
-    finish(start, page, f"--nodes 2 --rounds 2 --transport sim {HEART}")
+    finish(start, page, f"--nodes 2 --rounds 2 --tolerance 0 --transport sim {HEART}")
     texts = page.browser.execute_async_script(
         """import('./format.js').then(f => arguments[0]([
         ...[0, 5e-5, 0.9994, 0.9996, 90, 150, 86400, 604800].map(f.duration),
@@ -139,7 +139,7 @@ def test_the_page_writes_units_as_the_library_does(start, page):
 
 @pytest.mark.parametrize("transport", ["tcp", "inproc"])
 def test_the_button_stops_a_run_and_the_numbers_are_those_of_its_file(start, page, transport):
-    run = start(f"run --web --nodes 3 --method dgd --rounds 100000000 --transport {transport} {HEART}")
+    run = start(f"run --web --nodes 3 --method dgd --rounds 100000000 --tolerance 0 --transport {transport} {HEART}")
     page.open(run, "Running")
     page.expect(".rate", "bit/s")
     first = page.texts("#round")
@@ -159,7 +159,7 @@ def test_the_button_stops_a_run_and_the_numbers_are_those_of_its_file(start, pag
 
 def test_the_page_names_the_attack_and_has_the_shares_of_the_model(start, page):
     rule = "--topology complete --method robust-gossip --aggregator nnm|trimmed-mean --byzantine sign-flip:scale=5@3"
-    finish(start, page, f"--nodes 6 --rounds 40 --transport sim {rule} {HEART}")
+    finish(start, page, f"--nodes 6 --rounds 40 --tolerance 0 --transport sim {rule} {HEART}")
     assert {"nnm|trimmed-mean", "sign-flip:scale=5@3"} <= set(page.texts("#settings dd"))
     assert len(page.texts(".node.attacker")) == 1
     assert page.texts("#sites .attacker td")[0] == "node 3 simulated attacker"
@@ -173,13 +173,13 @@ def test_the_page_names_the_slow_node(start, page):
     finish(
         start,
         page,
-        f"--nodes 4 --topology ring --rounds 40 --method cold --transport sim:compute=0.1,slow=10 {HEART}",
+        f"--nodes 4 --topology ring --rounds 40 --tolerance 0 --method cold --transport sim:compute=0.1,slow=10 {HEART}",
     )
     assert re.search(r"Node [02] was idle \d\d.* of the time \(.* on node 3 alone\)", page.texts("#times-note")[0])
 
 
 def test_controls_select_points_and_nodes(start, page):
-    finish(start, page, f"--nodes 3 --method cold --rounds 400 --transport sim:latency=0.02 {HEART}")
+    finish(start, page, f"--nodes 3 --method cold --rounds 400 --tolerance 0 --transport sim:latency=0.02 {HEART}")
     lines = lines_of("out/run.jsonl")
     page.check_layout("3")
     ticks = [float(text) for text in page.texts("#chart-loss .dygraph-axis-label-y")]
@@ -215,7 +215,7 @@ def test_nothing_overlaps(start, page, nodes, topology):
     finish(
         start,
         page,
-        f"--nodes {nodes} --topology {topology} --method cold --search no --rounds 40 --report-every 2 "
+        f"--nodes {nodes} --topology {topology} --method cold --search no --rounds 40 --tolerance 0 --report-every 2 "
         f"--transport sim:latency=0.02 {problem}",
     )
     assert len(page.texts(".node")) == nodes
@@ -240,7 +240,7 @@ def check_marks(page, chart, lines, last):
 
 
 def test_a_live_run_marks_a_failure_and_a_return(start, page):
-    finish(start, page, f"{CHURN} --rounds 600 {HEART}")
+    finish(start, page, f"{CHURN} --rounds 600 --tolerance 0 {HEART}")
     check_marks(page, "#chart-gap", lines_of("out/run.jsonl"), 600)
     assert page.texts("#missing") == []
     page.check_layout("marks")
@@ -248,8 +248,8 @@ def test_a_live_run_marks_a_failure_and_a_return(start, page):
 
 def test_finished_runs_are_overlaid(start, page):
     runs = {
-        "whole": "--nodes 6 --method nids --transport sim:latency=0.02 --rounds 300 --report-every 7",
-        "2026": f"{CHURN} --rounds 600 --report-every 10",
+        "whole": "--nodes 6 --method nids --transport sim:latency=0.02 --rounds 300 --tolerance 0 --report-every 7",
+        "2026": f"{CHURN} --rounds 600 --tolerance 0 --report-every 10",
     }
     for name, arguments in runs.items():
         assert start(f"run {arguments} {HEART} --output '{name}'").wait(TIMEOUT) == 0
@@ -280,7 +280,7 @@ def test_finished_runs_are_overlaid(start, page):
 
 
 def test_a_distance_of_zero_is_drawn(start, page):
-    finish(start, page, f"--nodes 1 --rounds 20 --transport sim {HEART}")
+    finish(start, page, f"--nodes 1 --rounds 20 --tolerance 0 --transport sim {HEART}")
     assert "0" in page.texts("#chart-consensus .dygraph-axis-label-y")
 
 

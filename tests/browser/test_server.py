@@ -79,7 +79,7 @@ def test_a_port_in_use_is_an_error(start, node):
 
 
 def test_only_a_terminal_waits_for_a_browser(start):
-    arguments = "run --web --nodes 2 --transport sim --data sample:heart --rounds 20"
+    arguments = "run --web --nodes 2 --transport sim --data sample:heart --rounds 20 --tolerance 0"
     assert start(arguments).wait(TIMEOUT) == 0
     run = start(arguments, terminal=True)
     run.find("the run has ended")

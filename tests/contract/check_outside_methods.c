@@ -233,6 +233,7 @@ START_TEST(every_node_reaches_the_solution)
         ck_ok(p2p_swarm_set(swarm, "topology", e->topology));
     ck_ok(p2p_swarm_set(swarm, "compressor", e->compressor));
     ck_ok(p2p_swarm_set(swarm, "rounds", "500"));
+    ck_ok(p2p_swarm_set(swarm, "tolerance", "0"));
     for (size_t i = 0; i < NODES; i++)
         ck_ok(p2p_swarm_add(swarm, NULL, NULL));
     config.swarm = swarm;

@@ -28,8 +28,13 @@ static inline p2p_swarm *
 wire_swarm(void)
 {
     static const char *const values[][2] = {
-        { "topology", "path" },  { "problem", "consensus:dim=2" }, { "compressor", "qinf:bits=2" },
-        { "rounds", "1000000" }, { "round-timeout", "0.5" },       { "method", "cold" },
+        { "topology", "path" },
+        { "problem", "consensus:dim=2" },
+        { "compressor", "qinf:bits=2" },
+        { "rounds", "1000000" },
+        { "tolerance", "0" },
+        { "round-timeout", "0.5" },
+        { "method", "cold" },
     };
     p2p_swarm *swarm;
 

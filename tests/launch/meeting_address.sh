@@ -68,8 +68,8 @@ check "a description without nodes has the settings" described
 saved="site-{rank}.csv --label outcome $crawl --checkpoint saved --resume-if-any --output model"
 # resumes ROUND: from this round, and with the result of a run without interruptions.
 resumes() {
-    three $saved --rounds $(($1 + 30)) && end_with 0 $pid0 $pid1 $pid2 && logs 0 "resuming from round $1\$" &&
-        three 'site-{rank}.csv' --label outcome $crawl --rounds $(($1 + 30)) --output whole &&
+    three $saved --rounds $(($1 + 30)) --tolerance 0 && end_with 0 $pid0 $pid1 $pid2 && logs 0 "resuming from round $1\$" &&
+        three 'site-{rank}.csv' --label outcome $crawl --rounds $(($1 + 30)) --tolerance 0 --output whole &&
         end_with 0 $pid0 $pid1 $pid2 && same_results model whole
 }
 signalled() {

@@ -3,8 +3,10 @@
 #include "core/node/stepping.h"
 
 #include <math.h>
+#include <p2popt/unstable/choice.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 static const double latency = 0.05;
 
@@ -30,6 +32,9 @@ cluster_describe(p2p_swarm **out, size_t count, const char *const *keys)
 
     for (; st == P2P_OK && *keys != NULL; keys += 2)
         st = p2p_swarm_set(*out, keys[0], keys[1]);
+    /* A test that gives only `rounds` means exactly that many. */
+    if (st == P2P_OK && strtod(p2p_swarm_get(*out, "rounds"), NULL) > 0 && !p2p_swarm_is_given(*out, "tolerance"))
+        st = p2p_swarm_set(*out, "tolerance", "0");
     for (size_t i = 0; st == P2P_OK && i < count; i++)
         st = p2p_swarm_add(*out, NULL, NULL);
     return st;

@@ -136,11 +136,8 @@ describe(study *self, p2p_random *random, const char *rounds)
     const char *graph = PICK(random, graphs);
     const char *method = PICK(random, methods);
     const char *patience = below(random, 1) < 0.5 ? "auto" : "never";
-    const char *const keys[][2] = { { "topology", graph },
-                                    { "method", method },
-                                    { "straggler-timeout", patience },
-                                    { "rounds", rounds },
-                                    { "round-timeout", "2" } };
+    const char *const keys[][2] = { { "topology", graph }, { "method", method }, { "straggler-timeout", patience },
+                                    { "rounds", rounds },  { "tolerance", "0" }, { "round-timeout", "2" } };
 
     P2P_TRY(p2p_swarm_new(&self->swarm));
     for (size_t i = 0; i < COUNT(keys); i++)

@@ -115,6 +115,7 @@ describe(world *self)
         { "topology", r->topology },
         { "seed", seed },
         { "rounds", "1000000" },
+        { "tolerance", "0" },
         { "search", r->seed % 4 == 0 ? "yes" : "no" }, /* it costs more time than the rounds */
         { "round-timeout", timeout },
         { "max-round-timeout", most },

@@ -22,6 +22,7 @@ run(const char *const *settings)
     ck_ok(p2p_swarm_new(&config.swarm));
     ck_ok(p2p_swarm_set(config.swarm, "problem", "quadratic:dim=36"));
     ck_ok(p2p_swarm_set(config.swarm, "rounds", "2"));
+    ck_ok(p2p_swarm_set(config.swarm, "tolerance", "0"));
     for (; *settings != NULL; settings += 2)
         ck_ok(p2p_swarm_set(config.swarm, settings[0], settings[1]));
     for (int i = 0; i < 2; i++)

@@ -4,7 +4,7 @@
 
 set -- --topology ring --method cold --compressor qinf:bits=4 --problem logistic:lambda=1e-2,weights=samples \
     --data sample:heart
-"$P2POPT" init --nodes 4 --output s "$@" --rounds 4000000000 --report-every 0 --return-timeout 600 --round-timeout 60 \
+"$P2POPT" init --nodes 4 --output s "$@" --rounds 4000000000 --tolerance 0 --report-every 0 --return-timeout 600 --round-timeout 60 \
     >hints || exit 99
 sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >whole.yaml
 
@@ -124,7 +124,7 @@ near() {
         paste a b | awk '{ s += ($1 - $2) ^ 2 } END { print "distance", sqrt(s); exit !(NR > 0 && s < 1e-6) }'
 }
 optimum() {
-    "$P2POPT" run --nodes 4 "$@" --transport sim --rounds 3000 --output whole --force --quiet >whole.out &&
+    "$P2POPT" run --nodes 4 "$@" --transport sim --rounds 3000 --tolerance 0 --output whole --force --quiet >whole.out &&
         for rank in 0 1 2 3; do near whole/solution.npy results/node-$rank.npy || return 1; done
 }
 check "at the optimum of all four" optimum "$@"

@@ -7,13 +7,13 @@ network="--transport tcp --round-timeout 10"
 
 # The honest nodes of this swarm wait for four real timeouts, so it runs beside the other tests.
 "$P2POPT" run --nodes 5 --data sample:breast-cancer --problem logistic:lambda=0.01 --shard shuffled --max-byzantine 1 \
-    --rounds 100 $network --byzantine false-post:kind=silent@1 --quiet >silent.out 2>silent.err &
+    --rounds 100 --tolerance 0 $network --byzantine false-post:kind=silent@1 --quiet >silent.out 2>silent.err &
 silent=$! started=$!
 
 # run_with RULE ATTACK OUT: ten nodes, two of them attackers.
 run_with() {
     "$P2POPT" run --nodes 10 --topology complete --method robust-choco:gossip=1,step=1 --compressor qinf:bits=4 \
-        --aggregator "$1" --problem logistic:lambda=1e-2 --data sample:heart --shard shuffled --rounds 100 \
+        --aggregator "$1" --problem logistic:lambda=1e-2 --data sample:heart --shard shuffled --rounds 100 --tolerance 0 \
         $network --byzantine "$2@3,6" --json --quiet >"$3.json" 2>"$3.err"
 }
 

@@ -71,9 +71,9 @@ check "a resumed run returns the same point, and can have another tolerance" res
 
 small() { "$P2POPT" run --nodes 4 --method cold --problem quadratic --transport sim --quiet --resume-if-any "$@" 2>small.err; }
 keeps_its_kind() {
-    ! small --checkpoint metric --rounds 30 --tolerance auto && ! small --checkpoint metric --rounds 60 &&
+    ! small --checkpoint metric --rounds 30 --tolerance auto && ! small --checkpoint metric --rounds 60 --tolerance 0 &&
         said small.err "contains a preconditioner, which requires convergence checks" && small --checkpoint metric &&
-        small --checkpoint plain --rounds 30 && ! small --checkpoint plain && said small.err "a run without a preconditioner"
+        small --checkpoint plain --rounds 30 --tolerance 0 && ! small --checkpoint plain && said small.err "a run without a preconditioner"
 }
 check "a small problem resumes with its metric, or without one" keeps_its_kind
 plan

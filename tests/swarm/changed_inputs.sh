@@ -14,13 +14,13 @@ edit() { awk -F, -v OFS=, "$2" "$1" >edited && mv edited "$1"; }
 
 run() {
     "$P2POPT" run --nodes 3 --transport sim --quiet --data csv:label=y:t.csv --problem logistic:lambda=0.1 --method cold \
-        --rounds 10 --checkpoint saved "$@" >out 2>err
+        --rounds 10 --tolerance 0 --checkpoint saved "$@" >out 2>err
 }
 first_run() { rm -rf saved && table 1 30 >t.csv && run; }
 refused() {
     reason=$1
     shift
-    run --rounds 20 --resume "$@"
+    run --rounds 20 --tolerance 0 --resume "$@"
     is $? 1 status && said err "$reason"
 }
 other_table() { first_run && edit t.csv "$1" && refused "the rows or columns have changed"; }
@@ -45,7 +45,7 @@ other_weights() {
 check "other weights are refused" other_weights
 same_result() {
     first_run && tr , ';' <t.csv >copy.csv &&
-        run --resume --rounds 20 --data csv:label=y:copy.csv --transport ipc --round-timeout 99 --connect-timeout 99 \
+        run --resume --rounds 20 --tolerance 0 --data csv:label=y:copy.csv --transport ipc --round-timeout 99 --connect-timeout 99 \
             --report-every 3 && said out "20 rounds"
 }
 check "another file name, separator, transport, timeout, report interval and limit are accepted" same_result
@@ -120,7 +120,7 @@ check "site 0 has lost its checkpoint of a finished run, and gets the model" los
 check "a site without a checkpoint may bring other labels" lost_at 2 'NR > 1 { $3 = 1 - $3 } 1'
 
 all_rounds() {
-    new_sites --rounds 30 && mkdir first && for rank in 0 1 2; do cp $rank/model.json first/$rank.json; done
+    new_sites --rounds 30 --tolerance 0 && mkdir first && for rank in 0 1 2; do cp $rank/model.json first/$rank.json; done
     for _ in 1 2 3 4 5; do
         sites 0 && for rank in 0 1 2; do diff first/$rank.json $rank/model.json || return 1; done || return 1
     done
@@ -137,7 +137,7 @@ check "a site without a checkpoint has no success if no round is left" no_round_
 
 # New sums would give another scaling and other weights.
 without_a_site() {
-    scaling=$(model columns) && describe --rounds 60 --min-nodes 2 &&
+    scaling=$(model columns) && describe --rounds 60 --tolerance 0 --min-nodes 2 &&
         awk '/^    (signing-)?key:/ && ++seen[$1] == 3 { next } 1' swarm/swarm.yaml >edited && mv edited swarm/swarm.yaml &&
         sites 0 "0 1" && said 1/log "resuming from round 30" && is "$(model columns)" "$scaling" columns
 }

@@ -3,7 +3,7 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 
 swarm="--nodes 5 --topology complete --method robust-gossip --aggregator trimmed-mean:f=1
-    --problem logistic:lambda=1e-2 --data sample:heart --rounds 120 --connect-timeout 60"
+    --problem logistic:lambda=1e-2 --data sample:heart --rounds 120 --tolerance 0 --connect-timeout 60"
 "$P2POPT" init $swarm --output s >hints || exit 99
 sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
 
@@ -53,7 +53,7 @@ check "all control attacks and sign-flip, in processes" run_withstands tcp sign-
 # Node 4 names round 30 as its newest checkpoint. The other nodes have only round 50.
 false_checkpoint() {
     for rounds in 30 50; do
-        "$P2POPT" run $swarm --transport sim --quiet --rounds $rounds --checkpoint at-$rounds --checkpoint-every 0 || return 1
+        "$P2POPT" run $swarm --transport sim --quiet --rounds $rounds --tolerance 0 --checkpoint at-$rounds --checkpoint-every 0 || return 1
     done
     cp at-30/node-4.checkpoint at-50/ &&
         "$P2POPT" run $swarm --transport sim:latency=0.001 --json --checkpoint at-50 --resume --allow-missing >out.json &&

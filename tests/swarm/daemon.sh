@@ -2,7 +2,7 @@
 # A node as those who operate it see it: its log and how that is rotated, signals, exit status.
 . "$SRCDIR/tests/swarm_lib.sh"
 
-"$P2POPT" init --nodes 2 --method cold --output s --topology path --data sample:heart --rounds 4000000 --round-timeout 60 >hints ||
+"$P2POPT" init --nodes 2 --method cold --output s --topology path --data sample:heart --rounds 4000000 --tolerance 0 --round-timeout 60 >hints ||
     exit 99
 sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
 
@@ -62,7 +62,7 @@ ended() {
     ends $second 60
     ends $pid 60
 }
-sed -e 's/^rounds:.*/rounds: 20/' -e '1a tolerance: 1e-12' swarm.yaml >short.yaml
+sed -e 's/^rounds:.*/rounds: 20/' -e '/^tolerance:/d' -e '1a tolerance: 1e-12' swarm.yaml >short.yaml
 missed() {
     ended && is "$status" 1 status && said 0.out "not converged after 20 rounds"
 }
@@ -133,7 +133,7 @@ check "the error that ends a node is in its log, with the time, and on standard 
 # The wrapper script of libtool has children too, before it becomes the program.
 has_nodes() { readlink /proc/$1/exe | grep -q 'p2popt$' && grep . /proc/$1/task/$1/children; }
 early() {
-    "$P2POPT" run --nodes 8 --method cold --problem quadratic --rounds 4000000 --transport ipc --quiet >early.out 2>early.err &
+    "$P2POPT" run --nodes 8 --method cold --problem quadratic --rounds 4000000 --tolerance 0 --transport ipc --quiet >early.out 2>early.err &
     pid=$!
     started="$started $pid"
     wait_for 60 has_nodes $pid && kill -TERM $pid || return 1
@@ -152,7 +152,7 @@ are_separate() {
     [ "$(grep -c ' 1 --rank' held)" = 8 ] && ! grep -v -e '^ *1 ' -e '^ *8 ' held
 }
 spawned() {
-    "$P2POPT" run --nodes 8 --method dgd:step=0.01 --problem quadratic --rounds 4000000 --quiet >spawned.out 2>&1 &
+    "$P2POPT" run --nodes 8 --method dgd:step=0.01 --problem quadratic --rounds 4000000 --tolerance 0 --quiet >spawned.out 2>&1 &
     pid=$!
     started="$started $pid"
     wait_for 60 are_separate $pid && kill -TERM $pid || return 1

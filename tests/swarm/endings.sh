@@ -126,7 +126,7 @@ late_name() {
         exit $status' - "$1"
 }
 appears() {
-    describe appears --host pod-0,pod-1,pod-2 --rounds 20 &&
+    describe appears --host pod-0,pod-1,pod-2 --rounds 20 --tolerance 0 &&
         late_name '127.0.0.10 pod-0\n127.0.0.11 pod-1\n127.0.0.12 pod-2\n' || show_logs
 }
 never_appears() {

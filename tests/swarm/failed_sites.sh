@@ -3,7 +3,7 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 
 "$P2POPT" init --nodes 4 --method cold --output swarm --topology path --problem logistic:lambda=0.1 --data sample:heart \
-    --rounds 100000000 --round-timeout 60 --connect-timeout 60 >hints || exit 99
+    --rounds 100000000 --tolerance 0 --round-timeout 60 --connect-timeout 60 >hints || exit 99
 sed -i "s|tcp://127.0.0.1:|ipc://$work/|" swarm/swarm.yaml
 
 # node RANK [OPTION]...: start a node. $pidRANK is its process.
@@ -56,7 +56,7 @@ check "a site that has rejoined is named with its rounds, and the status is 0" n
 check "this site names itself" names 3 $pid3 0 rounds
 
 simulated() {
-    "$P2POPT" run --nodes 6 --method cold --transport sim:latency=0.01,churn=2 --problem quadratic:dim=3 --rounds 5000 \
+    "$P2POPT" run --nodes 6 --method cold --transport sim:latency=0.01,churn=2 --problem quadratic:dim=3 --rounds 5000 --tolerance 0 \
         --round-timeout 0.1 --quiet >run.out
     is $? 0 status && tail -n 1 run.out | grep '^failed sites: node '
 }
@@ -96,7 +96,7 @@ check "a leaf misses the last check of cold" cut_leaf 355 405 --method cold --ch
 check "a leaf misses the last round of cold" cut_leaf 2015 2065 --method cold --tolerance 0 --rounds 200
 
 "$P2POPT" init --nodes 4 --method robust-gossip --aggregator trimmed-mean:f=1 --output robust --topology complete \
-    --problem logistic:lambda=0.1 --data sample:heart --rounds 100000000 --round-timeout 60 >hints || exit 99
+    --problem logistic:lambda=0.1 --data sample:heart --rounds 100000000 --tolerance 0 --round-timeout 60 >hints || exit 99
 cp -f robust/* swarm/ && sed -i "s|tcp://127.0.0.1:|ipc://$work/robust-|" swarm/swarm.yaml
 ends $pid1 60
 ends $pid2 60
@@ -110,7 +110,7 @@ check "a robust aggregator names a failed site, and tolerates it" tolerated
 ends $pid1 60
 ends $pid2 60
 "$P2POPT" init --nodes 8 --method robust-gossip --aggregator trimmed-mean:f=1 --output cube --topology hypercube \
-    --problem logistic:lambda=0.1 --data sample:heart --rounds 100000000 --round-timeout 60 >hints || exit 99
+    --problem logistic:lambda=0.1 --data sample:heart --rounds 100000000 --tolerance 0 --round-timeout 60 >hints || exit 99
 cp -f cube/* swarm/ && sed -i "s|tcp://127.0.0.1:|ipc://$work/cube-|" swarm/swarm.yaml && rm -f ./?.err
 for rank in 0 1 2 3 4 6 7; do node $rank; done
 node 5 --json

@@ -4,7 +4,7 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 
 over() {
-    "$P2POPT" run --transport ipc --security none --nodes 3 --topology "$1" --method "$2" --compressor "$3" --rounds 12 \
+    "$P2POPT" run --transport ipc --security none --nodes 3 --topology "$1" --method "$2" --compressor "$3" --rounds 12 --tolerance 0 \
         --problem logistic:lambda=1e-2 --data sample:heart --report-every 1 --output "$1" --force --quiet >"$1.out" 2>&1 || {
         cat "$1.out"
         return 1

@@ -25,7 +25,7 @@ refused() {
 }
 
 two_runs() {
-    start $run --data sample:heart --rounds 4000000 --output out --checkpoint saved
+    start $run --data sample:heart --rounds 4000000 --tolerance 0 --output out --checkpoint saved
     wait_for 60 test -s out/run.jsonl.part && refused $run --data endless.csv --output out &&
         refused $run --data endless.csv --checkpoint ./saved/ --transport sim && refused $node0 --checkpoint saved &&
         stops INT $pid && test -s out/solution.npy && ! grep -v '^{"round":.*}$' out/run.jsonl

@@ -57,13 +57,13 @@ while read -r outcome transport problem options; do
     check "epochs solve $problem over $transport $options" \
         solves "$outcome" --nodes 6 --seed 2 --transport "$transport" --problem "$problem" $options </dev/null
 done <<END
-unchecked sim matrix-game --rounds 2000
+unchecked sim matrix-game --rounds 2000 --tolerance 0
 converged sim matrix-game --dtype f32
 converged sim matrix-game --compressor topk:k=25%
 converged sim matrix-game --method dyna-cold-vi
 converged sim:compute=1ms,slow=3 matrix-game --method cold-vi --straggler-timeout auto
 converged sim:latency=20ms,churn=6,churn-every=2,churn-for=2 matrix-game
-unchecked sim:latency=20ms,churn=6,churn-every=2,churn-for=2 matrix-game --rounds 4000
+unchecked sim:latency=20ms,churn=6,churn-every=2,churn-for=2 matrix-game --rounds 4000 --tolerance 0
 converged sim bilinear-game:set=(simplex|ball:r=0.2)
 END
 
@@ -91,10 +91,10 @@ check "a game from a file has a true verdict far from 0" jobs_in_unix_seconds
 # The checkpoints are from before the first metric, from its passes, from an epoch, and from the waves of a check.
 resumes() {
     set -- --quiet --force --transport inproc --nodes 4 --topology ring --problem matrix-game --method cold-vi
-    "$P2POPT" run "$@" --rounds 150 --output whole >log || return 1
+    "$P2POPT" run "$@" --rounds 150 --tolerance 0 --output whole >log || return 1
     for round in 3 14 54 68 71 73; do
-        "$P2POPT" run "$@" --rounds $round --checkpoint saved$round >log &&
-            "$P2POPT" run "$@" --rounds 150 --checkpoint saved$round --resume --output rest >log &&
+        "$P2POPT" run "$@" --rounds $round --tolerance 0 --checkpoint saved$round >log &&
+            "$P2POPT" run "$@" --rounds 150 --tolerance 0 --checkpoint saved$round --resume --output rest >log &&
             cmp whole/solution.npy rest/solution.npy || return 1
     done
 }

@@ -14,7 +14,7 @@ travels() {
     printf '0 2\n' >office/other/net.txt
     printf '0 1 0.25\n1 2 0.5\n' >office/weights.edges
     printf '0 0\n1 0\n2 0\n' >office/places
-    (cd office && "$P2POPT" init --nodes 3 --method dgd --problem quadratic --rounds 5 --port-base 28900 \
+    (cd office && "$P2POPT" init --nodes 3 --method dgd --problem quadratic --rounds 5 --tolerance 0 --port-base 28900 \
         --output swarm "$@") || return 1
     mv office/swarm machine && rm -r office
     node machine 0 swarm.yaml

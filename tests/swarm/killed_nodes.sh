@@ -4,7 +4,7 @@
 
 # A swarm of eight on local sockets, so that no port can be taken by someone else.
 "$P2POPT" init --nodes 8 --output swarm --topology ring --method cold --compressor qinf:bits=2 \
-    --problem logistic:lambda=1e-2,weights=samples --data sample:heart --rounds 400 --round-timeout 60 \
+    --problem logistic:lambda=1e-2,weights=samples --data sample:heart --rounds 400 --tolerance 0 --round-timeout 60 \
     --connect-timeout 60 >hints || exit 99
 sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" swarm/swarm.yaml >swarm.yaml
 
@@ -70,7 +70,7 @@ lacks_most_rounds() {
 # A node of a run dies in the middle.
 death() {
     "$P2POPT" run --nodes 8 --method cold --compressor qinf:bits=2 --problem logistic:lambda=1e-2,weights=samples \
-        --data sample:heart --rounds 100000000 --report-every 20 --round-timeout 60 --output death --json \
+        --data sample:heart --rounds 100000000 --tolerance 0 --report-every 20 --round-timeout 60 --output death --json \
         >death.json 2>death.err &
     pid=$!
     started="$started $pid"
@@ -90,7 +90,7 @@ check "the others reach their own optimum when a node is killed" death
 
 # Every node but one is killed: the last one must not wait for ever.
 last_one() {
-    "$P2POPT" run --nodes 4 --method cold --problem logistic:lambda=1e-2 --data sample:heart --rounds 100000000 \
+    "$P2POPT" run --nodes 4 --method cold --problem logistic:lambda=1e-2 --data sample:heart --rounds 100000000 --tolerance 0 \
         --report-every 20 --round-timeout 60 --output last >last.out 2>last.err &
     pid=$!
     started="$started $pid"
@@ -107,7 +107,7 @@ check "the last node left ends, too, with the rounds of all sites" last_one
 # A star: without a worker the others go on, without the hub the run ends and says why.
 star_loses() {
     "$P2POPT" run --nodes 5 --topology star --method ef21 --compressor topk:k=30% --problem logistic:lambda=1e-2 \
-        --data sample:heart --rounds 100000000 --report-every 20 --round-timeout 60 --connect-timeout 10 \
+        --data sample:heart --rounds 100000000 --tolerance 0 --report-every 20 --round-timeout 60 --connect-timeout 10 \
         --output star$1 >star.out 2>star.err &
     pid=$!
     started="$started $pid"

@@ -60,7 +60,7 @@ attacker_is_left_out() {
     set -- --problem logistic:lambda=0.5,weights=samples
     "$P2POPT" solve "$@" --data csv:label=y,scale=none:pooled.csv --output pooled --force >solved &&
         "$P2POPT" run "$@" --data csv:label=y,scale=none:all.csv --shard column:name=site --topology complete --method cold \
-            --byzantine silent@0 --transport sim --rounds 2000 --output . --force --json >run.json || return 1
+            --byzantine silent@0 --transport sim --rounds 2000 --tolerance 0 --output . --force --json >run.json || return 1
     is "$(json sites <model.json | json contributed | xargs)" "false true true true" contributed &&
         echo "$(json f <model.json) $(json optimum <run.json) $(json f <pooled/model.json)" |
         awk '{ print; exit ($1 - $3) ^ 2 + ($2 - $3) ^ 2 > 1e-16 }'
@@ -71,7 +71,7 @@ check "p2popt run measures the rows of the honest nodes" attacker_is_left_out
 may_be_discarded() {
     awk 'BEGIN { print "site,u,y"; for (i = 0; i < 50; i++) print "s" i % 5 "," i % 7 "," i % 7 + (i % 5 ? 0 : 1000) }' >far.csv
     "$P2POPT" run --problem ridge --data csv:label=y:far.csv --shard column:name=site --topology complete --method gd \
-        --aggregator multi-krum:f=1 --transport sim --rounds 100 --output robust >robust.out &&
+        --aggregator multi-krum:f=1 --transport sim --rounds 100 --tolerance 0 --output robust >robust.out &&
         is "$(json sites <robust/model.json | json contributed | xargs)" "false true true true true" contributed
 }
 check "a site that a robust rule leaves out has not contributed" may_be_discarded

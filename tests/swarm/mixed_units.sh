@@ -30,14 +30,14 @@ predicts() {
     "$P2POPT" predict --model "$1" words.svm 2>&1 >/dev/null | tee accuracy && grep -E 'accuracy 0[.]8(49|5)' accuracy
 }
 check "the model predicts from the raw columns" predicts words/model.json
-warm_start() { words --method cold --rounds 1 --start words/model.json && near "$(json value <run.json)" $minimum 0.1; }
+warm_start() { words --method cold --rounds 1 --tolerance 0 --start words/model.json && near "$(json value <run.json)" $minimum 0.1; }
 check "a run begins at such a model" warm_start
 resumes() {
-    words --rounds 40 --output whole && words --rounds 17 --checkpoint saved &&
-        words --rounds 40 --checkpoint saved --resume --output resumed && cmp whole/solution.npy resumed/solution.npy
+    words --rounds 40 --tolerance 0 --output whole && words --rounds 17 --tolerance 0 --checkpoint saved &&
+        words --rounds 40 --tolerance 0 --checkpoint saved --resume --output resumed && cmp whole/solution.npy resumed/solution.npy
 }
 check "a resumed run has the same bytes" resumes
-given_step() { words --method cold:step=1e-4 --rounds 1 --compressor identity --output given && first_step given 1e-4; }
+given_step() { words --method cold:step=1e-4 --rounds 1 --tolerance 0 --compressor identity --output given && first_step given 1e-4; }
 # At x = 0, the gradient of the price is the mean of -label price / 2.
 first_step() {
     near "$(entries "$1/solution.npy" | sed -n 2002p)" \
@@ -154,7 +154,7 @@ check "both solve the elastic net" has_solution elastic-net:l1=0.05,l2=0.01 0.56
 
 # Without bounds, the first two entries are negative, and the third one is above 0.01.
 bounded() {
-    run --nodes 4 --data numbers.csv --problem ridge:lambda=0.01,intercept=no --optimum none --rounds 500 --output got \
+    run --nodes 4 --data numbers.csv --problem ridge:lambda=0.01,intercept=no --optimum none --rounds 500 --tolerance 0 --output got \
         --method 'acold:prox=(box:lo=-0.0001220703125,hi=0.0078125)' &&
         entries got/solution.npy | awk '{ print; bad += $1 < -0.0001220703125 || $1 > 0.0078125 }
             NR == 3 { bad += $1 != 0.0078125 } END { exit bad || NR != 5 }'

@@ -39,7 +39,7 @@ check "nodes find their ranks, and all write the same model with the names" same
 
 neighbours() { tail -n 1 "$1"/node-*.jsonl | sed 's/.*"neighbours": *\([0-9]*\).*/\1/'; }
 named_graph() {
-    printf 'hof ulm\nhof Köln\n' >links.edges && describe --topology links.edges --rounds 20 && cp s/graph-0.edges . || return 1
+    printf 'hof ulm\nhof Köln\n' >links.edges && describe --topology links.edges --rounds 20 --tolerance 0 && cp s/graph-0.edges . || return 1
     pids=
     for site in ulm bonn hof; do node $site --force && pids="$pids $pid"; done
     for pid in $pids; do ends $pid 60; done
@@ -49,7 +49,7 @@ check "a name in a graph file means the site of that name" named_graph
 
 table() { "$P2POPT" status control | tr -s ' ' >table && grep -q "$1" table; }
 named_failure() {
-    describe --rounds 4000000000 --report-every 0 --round-timeout 60 || return 1
+    describe --rounds 4000000000 --tolerance 0 --report-every 0 --round-timeout 60 || return 1
     node ulm --control control
     first=$pid
     node bonn
@@ -66,7 +66,7 @@ check "status, logs and the summary name the other sites" named_failure
 # A frozen process is a slow node. It stays frozen until its share of the time is large enough to be shown.
 # On a complete graph, hof could freeze between its two messages of a round. Then ulm would wait for bonn too.
 slow_site() {
-    describe --topology star --rounds 4000000000 --report-every 0 --round-timeout 300 || return 1
+    describe --topology star --rounds 4000000000 --tolerance 0 --report-every 0 --round-timeout 300 || return 1
     node ulm --control control --force
     first=$pid
     node bonn --force
@@ -88,7 +88,7 @@ shows() {
 will_show() { wait_for 60 shows "$@" || { cat raw; return 1; }; }
 # On this path, hof is no neighbour of ulm.
 missing_site() {
-    describe --topology path --rounds 4000000000 --report-every 0 --round-timeout 4 --return-timeout 600 || return 1
+    describe --topology path --rounds 4000000000 --tolerance 0 --report-every 0 --round-timeout 4 --return-timeout 600 || return 1
     node ulm --control control --force
     first=$pid
     node bonn --force
@@ -121,7 +121,7 @@ restarted_site() {
 check "only the site that has restarted says that its figures are no totals" restarted_site
 
 robust_sites() {
-    describe --method robust-gossip --aggregator median --rounds 4000000000 --report-every 0 --round-timeout 60 || return 1
+    describe --method robust-gossip --aggregator median --rounds 4000000000 --tolerance 0 --report-every 0 --round-timeout 60 || return 1
     node ulm --control control --force
     first=$pid
     node bonn --force

@@ -76,7 +76,7 @@ slow_end() {
     where=$1 device=$2 dim=$3
     shift 3
     describe "slow-$where" --problem "consensus:dim=$dim" --method dgd:step=0.5 --compressor identity --search no \
-        --rounds 1 --round-timeout 6 "$@" &&
+        --rounds 1 --tolerance 0 --round-timeout 6 "$@" &&
         inside "$where" tc qdisc replace dev "$device" root tbf rate 1mbit burst 16k limit 100k
 }
 all_hear_all() {
@@ -100,7 +100,7 @@ slow_behind_nat() {
 }
 # The vectors would need 12 minutes.
 interrupted() {
-    describe interrupted --problem consensus:dim=550000 --method dgd:step=0.5 --compressor identity --search no --rounds 1 \
+    describe interrupted --problem consensus:dim=550000 --method dgd:step=0.5 --compressor identity --search no --rounds 1 --tolerance 0 \
         --host 198.51.100.10,198.51.100.12,198.51.100.13 &&
         inside r0 tc qdisc replace dev wan root tbf rate 100kbit burst 16k limit 30k && site 0 ip netns exec "$space-r0" &&
         site 1 ip netns exec "$space-r2" && site 2 ip netns exec "$space-r3" && logs 1 "waiting in round 0" &&

@@ -28,17 +28,17 @@ swarm() {
 minimiser() { tail -c 8 0/out/node-0.npy | od -An -t f8 | awk '{ printf "%.6f\n", $1 }'; }
 
 whole() {
-    swarm own --problem least-squares:intercept=no --rounds 100 && is "$ends" 000 statuses && is "$(minimiser)" 8.000000 "x"
+    swarm own --problem least-squares:intercept=no --rounds 100 --tolerance 0 && is "$ends" 000 statuses && is "$(minimiser)" 8.000000 "x"
 }
 check "each node's whole file counts" whole
 copies() {
-    swarm contiguous --problem least-squares --rounds 100 --connect-timeout 5 && is "$ends" 111 statuses &&
+    swarm contiguous --problem least-squares --rounds 100 --tolerance 0 --connect-timeout 5 && is "$ends" 111 statuses &&
         said 0.err "data differs: node " "if each node has its own data, use shard=own"
 }
 check "files that differ are no copies, and the sentence says what to do" copies
 votes() {
     printf '4,1\n' >0/mine.csv
-    swarm own --problem least-squares:intercept=no --rounds 200 && is "$ends" 000 statuses &&
+    swarm own --problem least-squares:intercept=no --rounds 200 --tolerance 0 && is "$ends" 000 statuses &&
         is "$(minimiser)" 9.684211 "x" # (4 + 9 * 8 + 9 * 12) / 19
 }
 check "the weights use the number of all rows" votes
@@ -54,14 +54,14 @@ agrees() {
 raw_tables() {
     for i in 0 1 2; do cat "$SRCDIR/tests/swarm/sites/$i.csv" >$i/mine.csv; done
     data=csv:label=ill,missing=mean,scale=standard:mine.csv
-    swarm own --topology "$1" --problem logistic:lambda=0.01 --rounds 2000 &&
+    swarm own --topology "$1" --problem logistic:lambda=0.01 --rounds 2000 --tolerance 0 &&
         agrees "$SRCDIR/tests/swarm/sites/coefficients" && said 1.err "6 features, 60 rows in total" \
         '2 classes in column "ill" (first), 5 features from 3 columns, 20 rows, header, semicolon, decimal comma'
 }
 check "raw tables give the coefficients of scikit-learn on a path" raw_tables path
 check "and on a complete graph" raw_tables complete
 robust_sums() {
-    swarm own --method dgd --aggregator trimmed-mean:f=1 --problem logistic:lambda=0.01,weights=samples --rounds 20 &&
+    swarm own --method dgd --aggregator trimmed-mean:f=1 --problem logistic:lambda=0.01,weights=samples --rounds 20 --tolerance 0 &&
         is "$ends" 000 statuses && said 1.err "5 features, with robust means and scaling" &&
         json columns <0/out/model.json >means && grep -q mean means && json columns <2/out/model.json | cmp - means
 }
@@ -70,7 +70,7 @@ misspelt() {
     data=csv:label=germ:mine.csv
     for i in 0 1 2; do printf 'x,germ\n0.5,none\n2.5,viral\n' >$i/mine.csv; done
     sed -i s/viral/Viral/ 2/mine.csv
-    swarm own --problem softmax --rounds 2 &&
+    swarm own --problem softmax --rounds 2 --tolerance 0 &&
         said 0.err 'the sites have 3 classes: "Viral", "none", "viral"' 'column "germ": node 2 has a level that differs'
 }
 check "each site is shown the classes of all sites" misspelt
@@ -78,7 +78,7 @@ one_class() {
     data=libsvm:mine.csv
     echo '1 1:1' >0/mine.csv && echo '2 2:1' >1/mine.csv && echo '2 3:1' >2/mine.csv
     printf '%s\n' -0.93780985 0.93780985 0.93780985 >expected # 1 / (1 + exp x) = 0.3 x
-    swarm own --problem logistic:lambda=0.1 --rounds 300 && agrees expected
+    swarm own --problem logistic:lambda=0.1 --rounds 300 --tolerance 0 && agrees expected
 }
 check "sites with one class each and different widths" one_class
 
@@ -87,13 +87,13 @@ table() { printf "$2"'3,1,1\n5,2,1\n4,1,2\n7,3,1\n' >$1/mine.csv; }
 data=mine.csv
 missing_column() {
     table 0 'price,rooms,area\n' && table 1 'price,area,rooms\n' && table 2 'price,rooms,size\n'
-    swarm "$@" --problem ridge --rounds 20 --connect-timeout 20 && is "$ends" 111 statuses &&
+    swarm "$@" --problem ridge --rounds 20 --tolerance 0 --connect-timeout 20 && is "$ends" 111 statuses &&
         said 1.err 'node 2 has no column "area", which node 0 has' && said 2.err 'node 2 has no column "area"'
 }
 check "a missing column is refused by name" missing_column own
 robust() {
     table 0 'price,rooms,area\n' && table 1 'price,area,rooms\n' && table 2 "price,rooms,$1\n"
-    swarm own --method dgd --aggregator trimmed-mean:f=1 --problem ridge --rounds 20 --connect-timeout 20 &&
+    swarm own --method dgd --aggregator trimmed-mean:f=1 --problem ridge --rounds 20 --tolerance 0 --connect-timeout 20 &&
         is "$ends" "$2" statuses && said 0.err "$3"
 }
 check "also with a robust aggregator" robust size 111 'node 2 has no column "area"'
@@ -102,7 +102,7 @@ check "which accepts another order" robust area 000 "2 features"
 # Five sites with 100 rows. The last one has a row of 1e9, which must not decide the scaling.
 false_row() {
     pids=
-    "$P2POPT" init --nodes 5 --output five --max-byzantine 1 --rows 100,100,100,100,200 --shard own --rounds 60 \
+    "$P2POPT" init --nodes 5 --output five --max-byzantine 1 --rows 100,100,100,100,200 --shard own --rounds 60 --tolerance 0 \
         --data csv:label=y,scale=standard:t.csv --problem logistic:lambda=0.01 >hints 2>init.err || return 1
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" five/swarm.yaml >swarm.yaml
     for i in 0 1 2 3 4; do

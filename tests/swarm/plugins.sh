@@ -46,7 +46,7 @@ runs() {
 check "run has the same solution on each transport" runs
 aggregates() {
     for rule in mean my-medoid; do
-        p2popt run --plugin plugin.so $own --aggregator $rule --byzantine shift:offset=1@3 --rounds 100 --transport sim \
+        p2popt run --plugin plugin.so $own --aggregator $rule --byzantine shift:offset=1@3 --rounds 100 --tolerance 0 --transport sim \
             --json --quiet --output $rule 2>/dev/null | json value >$rule.value
     done
     awk -v mean="$(cat mean.value)" '{ exit !($1 < 0.6 && mean > 1) }' my-medoid.value
@@ -85,13 +85,13 @@ from_the_manual() {
         "$SRCDIR/tests/page-checks/extract-code" "$SRCDIR/man/p2popt-${part%:*}.7" "${part#*:}.c"
     done >mine.c && build mine mine.c &&
         p2popt run --plugin mine.so --plugin plugin.so --plugin ./mine.so $heart --method my-cold --compressor my-block-max:size=2 \
-            --rounds 20 --transport sim --output two
+            --rounds 20 --tolerance 0 --transport sim --output two
 }
 check "the plug-in of the manual works with the compressor of another one" from_the_manual
 
 # ---- sites
 
-p2popt init --plugin plugin.so $own --nodes 2 --security none --rounds 20 --output swarm >commands 2>&1
+p2popt init --plugin plugin.so $own --nodes 2 --security none --rounds 20 --tolerance 0 --output swarm >commands 2>&1
 sed -i "s|tcp://[^\"]*:|ipc://$work/|" swarm/swarm.yaml
 check "init prints the option for the nodes" said commands "p2popt node --swarm swarm/swarm.yaml --plugin plugin.so"
 pair() { # OPTIONS-0 OPTIONS-1

@@ -111,7 +111,7 @@ replaces() {
 check "a study replaces the results of a swarm, but only with --force" replaces
 one_output() { "$P2POPT" solve all.csv --label ill --output one.json 2>err && said err "requires a directory" && test -f one.json; }
 check "a single file as the output gets the model" one_output
-robust() { here run --transport sim --max-byzantine 1 --rounds 50 && said out "errors: a robust aggregator" && ! grep p-value out; }
+robust() { here run --transport sim --max-byzantine 1 --rounds 50 --tolerance 0 && said out "errors: a robust aggregator" && ! grep p-value out; }
 check "a robust fit says that it is no maximum-likelihood fit" robust
 lacks_a_site() {
     describe 3 --problem logistic --method proximal-newton --topology star --tolerance auto && doomed=2 &&
@@ -204,7 +204,7 @@ separation() {
     done
 }
 check "all sites warn of a separation" separation --problem logistic
-check "also with gossip" separation --problem logistic --method newton-tracking --topology complete --rounds 200
+check "also with gossip" separation --problem logistic --method newton-tracking --topology complete --rounds 200 --tolerance 0
 check "and with counts" separation --problem poisson
 warns() { here "$@" && said err "the fit may not exist" && test -s here/model.json; }
 check "run warns with any method" warns run --transport sim --method tree-lbfgs

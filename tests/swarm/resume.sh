@@ -7,13 +7,13 @@ run() { "$P2POPT" run --nodes 4 --seed 3 --quiet --json "$@"; }
 whole() {
     name=$1
     shift
-    run "$@" --rounds 40 --output "$name" --force >"$name.json" 2>"$name.err"
+    run "$@" --rounds 40 --tolerance 0 --output "$name" --force >"$name.json" 2>"$name.err"
 }
 halves() {
     name=$1
     shift
-    run "$@" --rounds 17 --checkpoint "$name.saved" >"$name.first" 2>"$name.err" &&
-        run "$@" --rounds 40 --checkpoint "$name.saved" --resume --output "$name.resumed" >"$name.second" 2>"$name.err"
+    run "$@" --rounds 17 --tolerance 0 --checkpoint "$name.saved" >"$name.first" 2>"$name.err" &&
+        run "$@" --rounds 40 --tolerance 0 --checkpoint "$name.saved" --resume --output "$name.resumed" >"$name.second" 2>"$name.err"
 }
 figures() { for key in rounds value gap bits_per_node consensus_distance; do json $key <"$1" || echo none; done; }
 equal_results() {
@@ -110,7 +110,7 @@ check "threads resume" variant inproc "--transport inproc"
 
 # Nodes killed at different rounds still have one in common.
 killed() {
-    "$P2POPT" run --nodes 4 --seed 3 $common --rounds 4000000 --checkpoint killed --checkpoint-every 50 --quiet \
+    "$P2POPT" run --nodes 4 --seed 3 $common --rounds 4000000 --tolerance 0 --checkpoint killed --checkpoint-every 50 --quiet \
         >killed.out 2>&1 &
     pid=$!
     started="$started $pid"
@@ -123,8 +123,8 @@ killed() {
     done
     # A node that is killed between its two renames has only the previous checkpoint.
     round=$(round_of killed/node-3.checkpoint.previous) &&
-        run $common --rounds $((round + 110)) --checkpoint killed --resume --output killed.resumed >killed.json &&
-        run $common --rounds $((round + 110)) --output killed.whole >whole.json &&
+        run $common --rounds $((round + 110)) --tolerance 0 --checkpoint killed --resume --output killed.resumed >killed.json &&
+        run $common --rounds $((round + 110)) --tolerance 0 --output killed.whole >whole.json &&
         cmp killed.resumed/solution.npy killed.whole/solution.npy
 }
 kill_and_wait() { kill -9 "$1" && ends "$1" 60 && [ "$status" != none ]; }
@@ -133,10 +133,10 @@ check "a swarm that was killed resumes" killed
 
 # What is wrong with a checkpoint is said with its place; the one before stands in for a damaged one.
 saved() {
-    rm -rf saved && run $common --transport sim --rounds 30 --checkpoint saved --checkpoint-every 20 >saved.json &&
+    rm -rf saved && run $common --transport sim --rounds 30 --tolerance 0 --checkpoint saved --checkpoint-every 20 >saved.json &&
         [ "$(round_of saved/node-2.checkpoint)" = 30 ] && [ "$(round_of saved/node-2.checkpoint.previous)" = 20 ]
 }
-resumed() { run $common --transport sim --rounds 40 --checkpoint saved --resume --output resumed --force >resumed.json 2>resumed.err; }
+resumed() { run $common --transport sim --rounds 40 --tolerance 0 --checkpoint saved --resume --output resumed --force >resumed.json 2>resumed.err; }
 damaged() {
     saved && whole straight $common --transport sim && truncate -s 500 saved/node-2.checkpoint && resumed &&
         said resumed.err "saved/node-2.checkpoint: offset 500: the file ends here" &&
@@ -150,8 +150,8 @@ check "a node without any cannot resume" nothing
 # One command line for the first start and for all that follow.
 if_any() {
     set -- $common --checkpoint any --resume-if-any --checkpoint-every 0
-    whole straight $common --transport sim && run "$@" --transport sim --rounds 17 >any.json &&
-        run "$@" --transport ipc --rounds 40 --output any.resumed --force >any.json &&
+    whole straight $common --transport sim && run "$@" --transport sim --rounds 17 --tolerance 0 >any.json &&
+        run "$@" --transport ipc --rounds 40 --tolerance 0 --output any.resumed --force >any.json &&
         cmp any.resumed/solution.npy straight/solution.npy &&
         [ "$(round_of any/node-3.checkpoint.previous)" = 17 ]
 }
@@ -196,7 +196,7 @@ keeps_complete_result() {
 check "a partial result does not destroy a complete one" keeps_complete_result
 foreign() {
     saved
-    run $common --seed 4 --transport sim --rounds 40 --checkpoint saved --resume >foreign.out 2>foreign.err
+    run $common --seed 4 --transport sim --rounds 40 --tolerance 0 --checkpoint saved --resume >foreign.out 2>foreign.err
     is $? 1 status && said foreign.err "saved/node-0.checkpoint: offset 16: written by a run with other settings"
 }
 check "those of another swarm are refused" foreign
@@ -213,17 +213,17 @@ check "resuming needs a folder" usage
 # A limit on the size of files stands for a full disk: the second half writes none, and the first one's still resume.
 full() {
     set -- --transport sim --topology ring --method cold --compressor qinf:bits=4 --problem quadratic:dim=2000
-    whole straight "$@" && run "$@" --rounds 20 --checkpoint full >full.json && cp -r full before &&
-        (trap '' XFSZ; ulimit -f 16 && run "$@" --rounds 90 --checkpoint full --checkpoint-every 10 --resume >full.json 2>full.err)
+    whole straight "$@" && run "$@" --rounds 20 --tolerance 0 --checkpoint full >full.json && cp -r full before &&
+        (trap '' XFSZ; ulimit -f 16 && run "$@" --rounds 90 --tolerance 0 --checkpoint full --checkpoint-every 10 --resume >full.json 2>full.err)
     is $? 0 status && said full.err "no checkpoint of round 30" && diff -r full before &&
-        run "$@" --rounds 40 --checkpoint full --resume --output full.resumed >full.json 2>full.err &&
+        run "$@" --rounds 40 --tolerance 0 --checkpoint full --resume --output full.resumed >full.json 2>full.err &&
         cmp full.resumed/solution.npy straight/solution.npy
 }
 check "a full disk leaves those that were there, the run goes on, and they resume" full
 
 # One node of a running swarm is killed and comes back from its checkpoint.
 back() {
-    "$P2POPT" init --nodes 3 --output s $common --rounds 4000000 --round-timeout 60 >hints &&
+    "$P2POPT" init --nodes 3 --output s $common --rounds 4000000 --tolerance 0 --round-timeout 60 >hints &&
         sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml || return 1
     node 0 && first=$pid
     node 1 && second=$pid

@@ -4,7 +4,7 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 
 describe() {
-    "$P2POPT" init --nodes 4 --output "$1" --topology star --method heavy-ball:up=topk:k=20% --rounds 4000000 \
+    "$P2POPT" init --nodes 4 --output "$1" --topology star --method heavy-ball:up=topk:k=20% --rounds 4000000 --tolerance 0 \
         --problem logistic:lambda=1e-2 --data sample:heart --round-timeout 60 --connect-timeout 10 >"$1.hints" || exit 99
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/$1-\1|" "$1/swarm.yaml" >"$1.yaml"
 }
@@ -70,7 +70,7 @@ goes_on() {
         is "$status" 0 "status of a node" || { cat node-*.err; return 1; }
     done
     "$P2POPT" run --nodes 4 --topology star --method heavy-ball:up=topk:k=20% --problem logistic:lambda=1e-2 \
-        --data sample:heart --rounds "$last" --transport sim --quiet --output whole --force >whole.out || return 1
+        --data sample:heart --rounds "$last" --tolerance 0 --transport sim --quiet --output whole --force >whole.out || return 1
     cmp results/node-2.npy whole/solution.npy
 }
 check "with another hub the run is the one that would have been" goes_on

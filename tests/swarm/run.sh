@@ -3,11 +3,11 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 
 same="--nodes 4 --topology ring --method cold --compressor qinf:bits=2 --problem logistic:lambda=1e-2,weights=samples
-    --data sample:heart --rounds 60 --seed 5"
+    --data sample:heart --rounds 60 --tolerance 0 --seed 5"
 
 # All-reduces, and the same bits over a star and a complete graph.
 reduced() {
-    "$P2POPT" run --nodes 4 --topology $1 --method allreduce:optimiser=heavy-ball,beta=0.5 --compressor $3 --rounds 40 --quiet \
+    "$P2POPT" run --nodes 4 --topology $1 --method allreduce:optimiser=heavy-ball,beta=0.5 --compressor $3 --rounds 40 --tolerance 0 --quiet \
         --problem softmax:lambda=1e-2 --data sample:digits --transport $2 --output $1-$2 >$1-$2.out
 }
 for topology in ring star complete; do
@@ -21,7 +21,7 @@ check "a star and a complete graph reduce to the same bits" cmp star-tcp/solutio
 
 # Every method with a proximal step finds the minimum of f + psi, which is that of the reference solver.
 proximal() {
-    "$P2POPT" run --nodes 6 --topology $1 --method $2 --compressor $3 --rounds 6000 --quiet --json --transport inproc \
+    "$P2POPT" run --nodes 6 --topology $1 --method $2 --compressor $3 --rounds 6000 --tolerance 0 --quiet --json --transport inproc \
         --problem elastic-net:l1=0.02,l2=0.05 --data sample:heart --output proximal --force >proximal.json &&
         awk -v gap="$(json gap <proximal.json)" 'BEGIN { exit !(gap < 1e-13 && gap > -1e-13) }'
 }
@@ -65,7 +65,7 @@ check "layers without sizes are those of the problem" by_layers
 
 # Games, whose methods send in some rounds what they do not in others.
 game() {
-    "$P2POPT" run --nodes 4 --rounds 60 --quiet --transport "$1" --topology "$2" --method "$3" --compressor "$4" \
+    "$P2POPT" run --nodes 4 --rounds 60 --tolerance 0 --quiet --transport "$1" --topology "$2" --method "$3" --compressor "$4" \
         --problem "$5" --seed 3 --output "game-$2-$3-$1" >"game-$2-$3-$1.out" 2>&1 || {
         cat "game-$2-$3-$1.out"
         return 1
@@ -90,7 +90,7 @@ EOF
 nobody_lost() {
     for seed in 1 2 3 4 5; do
         "$P2POPT" run --nodes 3 --topology ring --transport inproc --method cold --compressor qinf:bits=4 --quiet \
-            --problem quadratic:dim=6 --rounds 3000 --seed $seed >inproc.out 2>inproc.err || return 1
+            --problem quadratic:dim=6 --rounds 3000 --tolerance 0 --seed $seed >inproc.out 2>inproc.err || return 1
         ! grep absent inproc.err || return 1
     done
 }
@@ -105,7 +105,7 @@ check "f32 over tcp and in sim" f32
 
 # alone TOPOLOGY COMPRESSOR METHOD...: each has a swarm of one node.
 alone() {
-    same="--nodes 1 --topology $1 --compressor $2 --problem logistic --data sample:heart --rounds 5"
+    same="--nodes 1 --topology $1 --compressor $2 --problem logistic --data sample:heart --rounds 5 --tolerance 0"
     shift 2
     for method; do
         set -- "$@" --method "$method"

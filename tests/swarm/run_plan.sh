@@ -42,7 +42,7 @@ check "seats and minibatches have a default method" has_plan "the method is acol
 check "so have seats and a game" has_plan "cold-vi, the step size is measured" --seats 8 $game
 check "seats measure the step size" has_plan "acold, the step size is measured, and the run ends when a convergence check passes" --seats 8 $table
 check "seats keep L for a step size that decays" has_plan "follows from a formula, and the run ends after a fixed number of rounds" \
-    --seats 8 $table --method cold:schedule=inv,slope=100 --rounds 50
+    --seats 8 $table --method cold:schedule=inv,slope=100 --rounds 50 --tolerance 0
 check "a robust run waits for a plateau" has_plan "ends when the model has settled" --max-byzantine 1 $table
 check "cold keeps its options on a game" has_plan "cold-vi, the step size is given, and the run never ends" \
     $game --method cold:step=0.01 --rounds never

@@ -26,6 +26,6 @@ in_turn() {
         cmp $rank-1/node-$rank.npy $rank-5/node-$rank.npy || return 1
     done
 }
-check "runs that do all their rounds" in_turn --rounds 30
+check "runs that do all their rounds" in_turn --rounds 30 --tolerance 0
 check "runs that end at their tolerance" in_turn --tolerance 1e-6
 plan

@@ -8,7 +8,7 @@ holds() { awk "BEGIN { exit !($1) }" || { echo "expected $1"; return 1; }; }
 heart="--topology ring --data sample:heart --problem logistic:lambda=0.01 --batch 8"
 
 sorted_network_learns() {
-    run --data sample:fashion10k --problem mlp:hidden=16 --shard by-label:validation=20% --rounds 100 &&
+    run --data sample:fashion10k --problem mlp:hidden=16 --shard by-label:validation=20% --rounds 100 --tolerance 0 &&
         holds "$(result validation_accuracy) > 0.7"
 }
 check "a network learns from sorted shards" sorted_network_learns
@@ -36,8 +36,8 @@ check "tune refuses a fixed step size" has_no_use tune
 learns_again() {
     rm -rf saved
     set -- $heart --checkpoint saved "$@"
-    run "$@" --rounds 30 && short=$(result gap) && run "$@" --rounds 30 --resume && is "$(result gap)" "$short" gap &&
-        run "$@" --rounds 1000 --resume && holds "$(result gap) < $short / 2"
+    run "$@" --rounds 30 --tolerance 0 && short=$(result gap) && run "$@" --rounds 30 --tolerance 0 --resume && is "$(result gap)" "$short" gap &&
+        run "$@" --rounds 1000 --tolerance 0 --resume && holds "$(result gap) < $short / 2"
 }
 check "a resumed run learns again" learns_again
 check "also with cold" learns_again --method cold
@@ -63,7 +63,7 @@ for problem in logistic softmax ridge poisson; do
 done
 check "also with cold" ignores_units logistic:lambda=1e-3 --method cold
 
-has_notice() { run --data customers.csv --problem mlp:hidden=2 --rounds 2; said run.log "a neural network learns best"; }
+has_notice() { run --data customers.csv --problem mlp:hidden=2 --rounds 2 --tolerance 0; said run.log "a neural network learns best"; }
 check "a network on raw columns gets a notice" has_notice
 
 # The noise of the labels gives a loss of 1.7e7, and the best linear model has 5e7.
@@ -97,7 +97,7 @@ fails_to_learn() {
 check "an automatic step size must lower the loss" fails_to_learn
 
 links_choose() {
-    set -- --data sample:digits --problem mlp --rounds 20
+    set -- --data sample:digits --problem mlp --rounds 20 --tolerance 0
     run "$@" --links 100Gbit,1us && said run.json local=4 && run "$@" --links 1Mbit,50ms && said run.json local=16 &&
         said run.json "cost accuracy on non-IID data"
 }
@@ -132,7 +132,7 @@ nodes_agree() {
 mkdir 0 1 2 3
 
 equals_run() {
-    set -- --data sample:digits --problem mlp:hidden=16 --shard by-label:validation=20% --rounds 100
+    set -- --data sample:digits --problem mlp:hidden=16 --shard by-label:validation=20% --rounds 100 --tolerance 0
     consent=
     nodes_agree "$@" && run --topology ring "$@" && holds "$(result validation_accuracy) > 0.9" || return
     for figure in value accuracy validation_value validation_accuracy; do

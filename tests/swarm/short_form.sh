@@ -160,7 +160,7 @@ sites() {
 check "with init, each site has its own file, and keeps its identifiers" sites
 node_is_brief() {
     said 2.out "Result files    out: model.json, node-2.jsonl, node-2.npy" && ls 2/out/node-2.jsonl 2/out/node-2.npy &&
-        "$P2POPT" init --nodes 1 --output one --security none --problem quadratic --method cold --rounds 2 >out &&
+        "$P2POPT" init --nodes 1 --output one --security none --problem quadratic --method cold --rounds 2 --tolerance 0 >out &&
         sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" one/swarm.yaml >swarm.yaml &&
         "$P2POPT" node --swarm swarm.yaml --rank 0 2>2.err && grep "parameters: .*=" 2.err && ! grep "parameters: .*[1-9][0-9]\{4\}" 2.err
 }

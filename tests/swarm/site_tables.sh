@@ -89,7 +89,7 @@ robust() { # AWK WARNING
         table $i 60 "glucose -= 5.5; if (site == 1) { $1 }"
     done
     rm -rf s ?/out
-    (cd 0 && "$P2POPT" init mine.csv --label ill --nodes 5 --max-byzantine 1 --rounds 5 --output ../s) || return 1
+    (cd 0 && "$P2POPT" init mine.csv --label ill --nodes 5 --max-byzantine 1 --rounds 5 --tolerance 0 --output ../s) || return 1
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
     pids=
     for i in 0 1 2 3 4; do

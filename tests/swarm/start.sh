@@ -17,7 +17,7 @@ fit old scale=standard:old.csv --method cold --tolerance 1e-12 --rounds 20000 ||
 
 # stays OPTION...: a tiny step leaves the model where it began, although the scaling differs.
 stays() {
-    fit still scale=range:new.csv --start old/model.json --rounds 1 --compressor identity "$@" &&
+    fit still scale=range:new.csv --start old/model.json --rounds 1 --tolerance 0 --compressor identity "$@" &&
         close "$(value still intercept)" "$(value old intercept)" 1e-6
 }
 check "the run begins at the model" stays --method nids:step=1e-12
@@ -37,7 +37,7 @@ not_reached() {
 check "the tolerance of the old model does not count" not_reached
 
 "$P2POPT" init --nodes 2 --output s --data csv:label=outcome,missing=mean,scale=range:new.csv --problem logistic:lambda=0.01 \
-    --method nids:step=1e-12 --compressor identity --rounds 1 >hints 2>&1 || exit 99
+    --method nids:step=1e-12 --compressor identity --rounds 1 --tolerance 0 >hints 2>&1 || exit 99
 sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
 # pair OPTION...: node 0 starts from the old model, and node 1 has these options.
 pair() {

@@ -3,7 +3,7 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 
 "$P2POPT" init --nodes 3 --output s --topology path --method cold --compressor qinf:bits=2 --data sample:heart \
-    --rounds 4000000 --round-timeout 60 >hints || exit 99
+    --rounds 4000000 --tolerance 0 --round-timeout 60 >hints || exit 99
 sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
 
 # node RANK [OPTION]...: start it; $pid is its process.

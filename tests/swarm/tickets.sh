@@ -133,7 +133,7 @@ check "a guest learns that the inviter has stopped" farewell
 # The graph of the file is a path with site 0, ulm, in its middle. The run lasts until it is stopped.
 restart() {
     scene restart && printf 'hof ulm\nulm bonn\n' >0/net.edges &&
-        invite --nodes 3 $here --topology net.edges --method cold --problem logistic:lambda=0.1 --rounds 4000000000 \
+        invite --nodes 3 $here --topology net.edges --method cold --problem logistic:lambda=0.1 --rounds 4000000000 --tolerance 0 \
             --report-every 50 --round-timeout 60 --allow-unmasked --allow-missing --control control &&
         join 1 1 --name bonn --allow-unmasked --allow-missing && join 2 2 --name hof --allow-unmasked --allow-missing $here &&
         together && said 1/mine-model/swarm.yaml edges:0-1/0-2 && refused 1 "is already running" "$(ticket 1)" 1/mine.csv || return 1
@@ -169,7 +169,7 @@ check "a y that was typed before a question approves nobody" typed_ahead
 
 hangup() {
     set -- --allow-unmasked --allow-missing
-    scene hangup && via='nohup' && invite --nodes 3 $here --method cold --problem logistic:lambda=0.1 --rounds 4000000000 \
+    scene hangup && via='nohup' && invite --nodes 3 $here --method cold --problem logistic:lambda=0.1 --rounds 4000000000 --tolerance 0 \
         --report-every 50 "$@" && join 1 1 "$@" && join 2 2 "$@" && together &&
         kill -HUP $pid1 $pid2 && together 3 && p2popt stop 0/mine-model/control && exits 0 0 && exits 1 0 && exits 2 0 &&
         is "$(grep -ho '^Status *stopped after [0-9]*' tickets 1.log 2.log | uniq -c | awk '{ print $1 }')" 3 "equal ends"

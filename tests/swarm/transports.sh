@@ -3,7 +3,7 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 
 same="--nodes 4 --topology ring --method cold --compressor qinf:bits=2 --problem logistic:lambda=1e-2,weights=samples
-    --data sample:heart --rounds 60 --seed 5"
+    --data sample:heart --rounds 60 --tolerance 0 --seed 5"
 
 one_transport() {
     "$P2POPT" run $same --transport "$1" --output "$1" --report-every 7 --json >"$1.json" 2>"$1.err" || {
@@ -53,7 +53,7 @@ alone() { "$P2POPT" run $same --nodes 1 --topology complete --quiet >alone.out &
 check "a swarm of one node" alone
 
 interrupted() {
-    "$P2POPT" run $same --rounds 100000000 --report-every 10 --output stopped --json >stopped.json 2>stopped.err &
+    "$P2POPT" run $same --rounds 100000000 --tolerance 0 --report-every 10 --output stopped --json >stopped.json 2>stopped.err &
     pid=$!
     started="$started $pid"
     wait_for 60 test -s stopped/run.jsonl.part || return 1
@@ -65,7 +65,7 @@ interrupted() {
 check "SIGINT ends the swarm orderly, with results" interrupted
 
 twice() {
-    "$P2POPT" run $same --rounds 100000000 --report-every 10 --output twice >twice.out 2>twice.err &
+    "$P2POPT" run $same --rounds 100000000 --tolerance 0 --report-every 10 --output twice >twice.out 2>twice.err &
     pid=$!
     started="$started $pid"
     wait_for 60 test -s twice/run.jsonl.part || return 1
@@ -87,7 +87,7 @@ check "a second signal kills the nodes" twice
 # insists TRANSPORT: the signals come until the process has ended.
 insists() {
     "$P2POPT" run --transport "$1" --nodes 4 --problem consensus:dim=200000 --method dgd --optimum none --quiet \
-        --rounds 100000000 --report-every 2 --output "insists-$1" >"$1.out" 2>&1 &
+        --rounds 100000000 --tolerance 0 --report-every 2 --output "insists-$1" >"$1.out" 2>&1 &
     pid=$!
     started="$started $pid"
     wait_for 60 test -s "insists-$1/run.jsonl.part" || return 1
@@ -99,7 +99,7 @@ check "a second Ctrl-C does not cost the model of a simulation" insists sim
 check "nor that of threads" insists inproc
 
 orphans() {
-    "$P2POPT" run $same --rounds 100000000 --report-every 10 --output orphans >/dev/null 2>&1 &
+    "$P2POPT" run $same --rounds 100000000 --tolerance 0 --report-every 10 --output orphans >/dev/null 2>&1 &
     pid=$!
     started="$started $pid"
     wait_for 60 test -s orphans/run.jsonl.part || return 1

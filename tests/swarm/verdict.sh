@@ -43,7 +43,7 @@ misses() {
 check "a limit that comes first gives the figure, the model and the status 1" misses
 
 counts() {
-    fit --rounds 100 && is "$ends" 00 statuses && said 0.out "after 100 rounds" "; unchecked" && ! grep warning 0.err
+    fit --rounds 100 --tolerance 0 && is "$ends" 00 statuses && said 0.out "after 100 rounds" "; unchecked" && ! grep warning 0.err
 }
 check "a number of rounds gives these rounds" counts
 

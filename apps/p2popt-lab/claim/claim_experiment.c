@@ -35,6 +35,12 @@ put_words(FILE *out, const claim *c, const char *words)
             fputc(*at == ' ' ? *TRIAL_SEPARATOR : *at, out);
 }
 
+static bool
+has_option(const claim_case *of_case, const char *option)
+{
+    return strstr(of_case->command, option) != NULL || strstr(of_case->arguments, option) != NULL;
+}
+
 static p2p_status
 add_contestant(claim_experiment *self, size_t i)
 {
@@ -47,9 +53,10 @@ add_contestant(claim_experiment *self, size_t i)
         return p2p_fail(P2P_ENOMEM, "no memory for a command");
     fputs(is_command(of_case, "gof") || is_command(of_case, "plan") ? "p2popt-lab" : "p2popt", out);
     put_words(out, c, of_case->command);
-    if (is_command(of_case, "run") && strstr(of_case->command, "--transport") == NULL &&
-        strstr(of_case->arguments, "--transport") == NULL)
+    if (is_command(of_case, "run") && !has_option(of_case, "--transport"))
         put_words(out, c, "--transport sim");
+    if (is_command(of_case, "run") && has_option(of_case, "--rounds") && !has_option(of_case, "--tolerance"))
+        put_words(out, c, "--tolerance 0"); /* the cases of a claim are compared after a fixed number of rounds */
     put_words(out, c, of_case->arguments);
     if (fclose(out) != 0)
         return p2p_fail(P2P_ENOMEM, "no memory for a command");

@@ -55,6 +55,8 @@ put_common(FILE *out, const compare_request *r, int is_control)
     }
     if (is_control || compare_request_get(r, "transport") == NULL)
         put_option(out, "transport", "sim");
+    if (is_control || compare_request_get(r, "tolerance") == NULL) /* every method runs all rounds */
+        put_option(out, "tolerance", "0");
 }
 
 static FILE *

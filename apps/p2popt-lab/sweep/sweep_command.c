@@ -362,13 +362,31 @@ default_method(const sweep *s, size_t combination)
     return "--method=cold";
 }
 
+/* Rows with a given number of rounds are compared after exactly that many. A later --tolerance replaces this one. */
+static char *
+default_tolerance(const sweep *s, size_t combination)
+{
+    for (size_t i = 0; i < s->count; i++)
+        if (strcmp(s->settings[i].name, "rounds") == 0 &&
+            strcmp(s->settings[i].value[value_of(s, i, combination)], "auto") != 0)
+            return "--tolerance=0";
+    return "--tolerance=auto";
+}
+
 static p2p_status
 start(sweep *s, size_t combination, const char *key)
 {
     static char words[SETTINGS_MOST][WORD_SIZE];
     sweep_folder folder = table_folder(s->output, key);
-    char *argv[SETTINGS_MOST + 9] = { "p2popt",   "run",    "--json", "--quiet", default_method(s, combination),
-                                      "--output", folder.s, "--force" };
+    char *argv[SETTINGS_MOST + 10] = { "p2popt",
+                                       "run",
+                                       "--json",
+                                       "--quiet",
+                                       default_method(s, combination),
+                                       "--output",
+                                       folder.s,
+                                       "--force",
+                                       default_tolerance(s, combination) };
 
     for (size_t i = 0; i < s->count; i++) {
         const setting *at = &s->settings[i];
@@ -376,7 +394,7 @@ start(sweep *s, size_t combination, const char *key)
         if ((size_t)snprintf(words[i], WORD_SIZE, "--%s=%s", at->name, at->value[value_of(s, i, combination)]) >=
             WORD_SIZE)
             return p2p_fail(P2P_EINVAL, "--%s: expected fewer than %d characters", at->name, WORD_SIZE);
-        argv[8 + i] = words[i];
+        argv[9 + i] = words[i];
     }
     P2P_TRY(output_folder(folder.s));
     return job_pool_start(&s->jobs, argv, combination);

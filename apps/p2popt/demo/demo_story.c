@@ -8,7 +8,7 @@
 
 #define GRANTS "p2popt run --nodes 8 --data sample:grants --problem logistic:lambda=0.01 --dtype f32"
 #define TO_THE_OPTIMUM GRANTS " --rounds 2000 --tolerance 1e-8 --topology ring"
-#define UNDER_ATTACK GRANTS " --rounds 200 --byzantine sign-flip@3"
+#define UNDER_ATTACK GRANTS " --rounds 200 --tolerance 0 --byzantine sign-flip@3"
 #define SLOW_LINK "--transport sim:latency=20ms,bandwidth=1mbit"
 /* The table is smaller, because one process simulates all nodes. */
 #define WITH_CHURN "p2popt run --nodes 32 --data sample:spam --problem logistic:lambda=0.001 " SLOW_LINK ",churn=100"

@@ -146,8 +146,7 @@ explain_condition(const slow_run *run, double condition, FILE *out)
                           p2p_data_schema(run->data)->column_count > 0 &&
                           p2p_data_schema(run->data)->scale == P2P_SCALE_NONE;
     const char *method = run->method_named ? ", or --method auto" : "";
-    const char *remedy =
-        lacks_checks(run) ? "--tolerance auto without --rounds" : first_remedy(run, "another method");
+    const char *remedy = lacks_checks(run) ? "--tolerance auto" : first_remedy(run, "another method");
     char cause[64] = "the condition number has no known bound";
 
     if (!isinf(condition))

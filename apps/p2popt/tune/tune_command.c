@@ -262,6 +262,8 @@ run(int argc, char **argv)
     st = p2p_swarm_new(&t.request.swarm);
     if (st == P2P_OK)
         st = p2p_swarm_set(t.request.swarm, "rounds", "50000");
+    if (st == P2P_OK) /* the goal ends a trial, and only the goal --tolerance needs convergence checks */
+        st = p2p_swarm_set(t.request.swarm, "tolerance", "0");
     if (st != P2P_OK)
         return command_failure(&tune_command, st);
     self = swarm_arguments_join(&tune_command, t.request.swarm);

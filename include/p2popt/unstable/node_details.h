@@ -102,6 +102,17 @@ P2P_API p2p_problem *p2p_problem_share(p2p_problem *self);
 P2P_API const char *p2p_problem_notice(const p2p_problem *self);
 /** Returns 1 if the method of the swarm works in scaled or centred variables. *smoothness is then set to L in them. */
 P2P_API int p2p_problem_scaled_smoothness(p2p_problem *self, const p2p_swarm *swarm, double *smoothness);
+/**
+ * Returns 1 if a setting turns off preconditioning or automatic step sizes in a method of the COLD family. *out is then
+ * a clause that says what is off and names the setting; otherwise it is empty.
+ *
+ * @param problem     of any node, or NULL if it is not known, which gives 0.
+ * @param is_attacked 1 if the run simulates Byzantine nodes.
+ */
+P2P_API int p2p_swarm_solver_notice(const p2p_swarm *swarm, const p2p_problem *problem, int is_attacked,
+                                    p2p_text *out);
+/** The same for the swarm and the problem of a node. */
+P2P_API int p2p_node_solver_notice(const p2p_node *self, p2p_text *out);
 /** Turn a gradient into the one for these variables. It stays if the method has none. */
 P2P_API void p2p_problem_scale_gradient(const p2p_problem *self, const p2p_swarm *swarm, p2p_vec g);
 /** Returns 1 for a game whose matrix comes from a data set. */

@@ -170,6 +170,16 @@ p2p_node_data(const p2p_node *self)
     return p2pi_machine_data(self->driver.machine);
 }
 
+int
+p2p_node_solver_notice(const p2p_node *self, p2p_text *out)
+{
+    *out = (p2p_text){ "" };
+    if (self == NULL)
+        return 0;
+    P2PI_TURN(self->turns);
+    return p2pi_machine_solver_notice(self->driver.machine, out);
+}
+
 double *
 p2p_node_hessian(const p2p_node *self)
 {

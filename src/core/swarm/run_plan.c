@@ -413,24 +413,73 @@ prefers_measuring(unsigned facts)
     return matches(facts, RUN(SEATS), RUN(SERVICE)) || matches(facts, RUN(SERVICE), RUN(PROGRAM));
 }
 
-/* A metric needs the whole vector, and checks that can pass. */
+/* Returns true if the COLD family preconditions this problem, unless a setting prevents it. */
 static bool
-offers_metric(const p2pi_description *v, const p2p_problem *problem, unsigned more_facts)
+problem_allows_metric(const p2p_problem *problem)
 {
-    const unsigned facts = facts_of(v, problem) | more_facts;
-    const unsigned others = RUN(PROGRAM) | RUN(NOISY) | RUN(ATTACKED) | RUN(PACED);
-    const bool has_checks = v->tolerance != 0 && obstacle_to_checks(facts, "") == NULL;
+    const unsigned others = RUN(AVERAGE) | RUN(NETWORK) | RUN(UPDATES) | RUN(NONCONVEX);
 
-    if ((facts & others) || (v->channel.traits & P2P_SPEC_NOISY) || v->part > 0)
-        return false;
-    return has_checks && p2pi_has_limits(problem);
+    return p2pi_problem_is_built_in(problem) && !(facts_of_flags(problem->flags) & others) &&
+           p2pi_has_limits(problem);
 }
 
-/* A range with a given decay cannot restart. */
-static bool
-options_allow_metric(const p2p_entry *method, const p2p_method_options *values)
+/*
+ * Returns the first setting that rules out the preconditioner, or NULL. The convergence checks build it, so they must
+ * run and be able to pass, and it needs exact gradients and the whole vector in every round. The options step, mu and
+ * scale refer to the original units of x, and a range with a given decay cannot restart.
+ */
+static const char *
+setting_against_metric(const p2pi_description *v, unsigned facts, const p2p_entry *method,
+                       const p2p_method_options *options)
 {
-    return !is_positive(method, values, "decay") && obstacle_to_checks(0, values->prox.s) == NULL;
+    const struct {
+        bool applies;
+        const char *name;
+    } settings[] = {
+        { facts & RUN(STEP), "the setting step" },
+        { is_positive(method, options, "step"), "the method option step" },
+        { is_positive(method, options, "mu"), "the method option mu" },
+        { is_positive(method, options, "scale"), "the method option scale" },
+        { is_positive(method, options, "decay"), "the method option decay" },
+        { !p2pi_schedule_is_constant(&options->schedule), "the step size schedule of the method" },
+        { !options_allow_scales(method, options) || obstacle_to_checks(0, options->prox.s) != NULL,
+          "the method option prox" },
+        { facts & RUN(ROBUST), facts & RUN(TOLERATE) ? "the setting max-byzantine" : "the setting aggregator" },
+        { facts & RUN(ATTACKED), "the setting byzantine" },
+        { facts & RUN(FILTER), "the message filter" },
+        { facts & RUN(BATCH), "the setting batch" },
+        { facts & RUN(PACED), "the setting round-duration" },
+        { v->channel.traits & P2P_SPEC_NOISY, "the setting channel" },
+        { v->part > 0, "the setting chunk-size" },
+        { v->tolerance == 0, "the setting tolerance=0" },
+    };
+
+    for (size_t i = 0; i < sizeof settings / sizeof *settings; i++)
+        if (settings[i].applies)
+            return settings[i].name;
+    return NULL;
+}
+
+int
+p2p_swarm_solver_notice(const p2p_swarm *swarm, const p2p_problem *problem, int is_attacked, p2p_text *out)
+{
+    const unsigned facts = facts_of(&swarm->values, problem) | fact(RUN(ATTACKED), is_attacked);
+    cold_options options = { 0 };
+    p2p_spec method;
+
+    *out = (p2p_text){ "" };
+    if (problem == NULL || p2pi_plan_method(swarm, problem, &method) != P2P_OK ||
+        !read_cold_options(&method, &options))
+        return 0;
+    const char *setting = setting_against_metric(&swarm->values, facts, method.row, &options.common);
+    const bool loses_metric = setting != NULL && problem_allows_metric(problem);
+
+    if (options.common.step > 0)
+        p2pi_text_append(out->s, sizeof out->s, "%sautomatic step sizes are turned off by %s",
+                         loses_metric ? "preconditioning and " : "", setting);
+    else if (loses_metric)
+        p2pi_text_append(out->s, sizeof out->s, "preconditioning is turned off by %s", setting);
+    return out->s[0] != '\0';
 }
 
 /*
@@ -465,9 +514,8 @@ p2pi_plan_constants(const p2pi_description *v, const p2p_problem *problem, unsig
         return plan;
     const bool needs_no_constants = p2pi_plan_trains(facts) && strcmp(v->method.row->name, "acold") == 0;
     const bool can_measure = p2pi_step_is_measurable(&setting, problem, &options.common);
-    const bool has_metric = can_measure && plan.allows_scales &&
-                            options_allow_metric(v->method.row, &options.common) &&
-                            offers_metric(v, problem, more_facts);
+    const bool has_metric = problem_allows_metric(problem) &&
+                            setting_against_metric(v, facts | more_facts, v->method.row, &options.common) == NULL;
     const bool is_large = problem->dim > P2PI_SMALL_MOST;
 
     plan.delays_epochs = has_metric && is_large && !prefers_measuring(facts);
@@ -557,6 +605,12 @@ p2pi_plan_step(p2pi_run_plan *self, const p2p_spec *method, const p2p_method_opt
 }
 
 /* ---- the end */
+
+bool
+p2pi_plan_has_budget(const p2pi_description *v, unsigned more_facts)
+{
+    return v->rounds != P2P_AUTO_INT && !v->is_service && (v->batch > 0 || (more_facts & RUN(OWN_LOOP)));
+}
 
 /*
  * A grace needs a method that keeps its fixed point while an edge is down, and a check that a node can join at any time.

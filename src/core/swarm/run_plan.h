@@ -140,6 +140,13 @@ typedef struct {
     bool keeps_state;     /* core/node/protocol/service.h */
 } p2pi_run_plan;
 
+/**
+ * Returns true if `rounds` is a budget to be used up rather than an iteration limit, so that the default tolerance is 0.
+ * This holds for minibatch runs, which have no convergence checks, and for an application-driven loop (more_facts), which
+ * may count on every round, for example because its objective changes over time.
+ */
+bool p2pi_plan_has_budget(const p2pi_description *values, unsigned more_facts);
+
 /** Predict `keeps_state` before the method has started. problem may be NULL. */
 bool p2pi_plan_expects_state(const p2pi_description *values, const p2p_problem *problem, unsigned more_facts);
 

@@ -290,6 +290,7 @@ follow_defaults(p2p_swarm *self)
     const bool tolerates = v->tolerate > 0;
     p2p_text usual;
 
+    P2P_TRY(follow(self, "tolerance", p2pi_plan_has_budget(v, 0) ? "0" : ""));
     P2P_TRY(follow_graph(self));
     P2P_TRY(follow_method(self));
     P2P_TRY(follow(self, "aggregator", tolerates ? p2pi_tolerant_aggregator(v).s : ""));
@@ -298,14 +299,13 @@ follow_defaults(p2p_swarm *self)
     return compare_compressors(v, usual.s);
 }
 
-/* By default, a run with a number of rounds does all of them, and has at least a hundred reports. */
+/* By default, a run with a number of rounds has at least a hundred reports. */
 static p2p_status
 follow_rounds(p2p_swarm *self)
 {
     const int64_t rounds = self->values.rounds, every = rounds / 100;
     char text[32] = "";
 
-    P2P_TRY(follow(self, "tolerance", rounds == P2P_AUTO_INT || self->values.is_service ? "" : "0"));
     if (rounds != P2P_AUTO_INT)
         snprintf(text, sizeof text, "%d", (int)fmax(1, fmin((double)every, 100)));
     return follow(self, "report-every", text);

@@ -14,6 +14,7 @@ NODES = 4
 keys = {"topology": "complete", "problem": "logistic:lambda=0.01", "data": "sample:heart", "shard": "by-label"}
 keys |= {
     "rounds": 1000,
+    "tolerance": 0,
     "report-every": 0,
     "search": "no",
     "security": "none",

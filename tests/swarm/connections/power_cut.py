@@ -96,6 +96,7 @@ def wait_for(pattern, name, running):
 
 
 init = "p2popt init --nodes 2 --output swarm --force --method cold --problem quadratic --rounds 1000000"
+init += " --tolerance 0"
 init += " --round-timeout 1 --max-round-timeout 2 --connect-timeout 120 --report-every 5"
 if sys.argv[1] == "relay":
     listen = ["", ""]

@@ -89,6 +89,7 @@ run_three(const char *rounds, const outcome *from)
 
     ck_ok(p2p_swarm_new(&config.swarm));
     ck_ok(p2p_swarm_set(config.swarm, "rounds", rounds));
+    ck_ok(p2p_swarm_set(config.swarm, "tolerance", "0"));
     for (size_t i = 0; i < 3; i++)
         ck_ok(p2p_swarm_add(config.swarm, NULL, NULL));
     runs.from = from;

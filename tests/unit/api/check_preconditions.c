@@ -97,6 +97,7 @@ run(const char *method)
     ck_ok(p2p_swarm_set(config.swarm, "topology", "complete"));
     ck_ok(p2p_swarm_set(config.swarm, "search", "no"));
     ck_ok(p2p_swarm_set(config.swarm, "rounds", "100"));
+    ck_ok(p2p_swarm_set(config.swarm, "tolerance", "0"));
     for (size_t i = 0; i < NODES; i++)
         ck_ok(p2p_swarm_add(config.swarm, NULL, NULL));
     st = p2p_swarm_run(&config, "sim", NULL, problem_of, NULL);

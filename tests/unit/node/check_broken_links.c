@@ -42,6 +42,7 @@ start(size_t nodes, const char *const *keys)
 
     swarm = swarm_of(nodes, keys);
     ck_ok(p2p_swarm_set(swarm, "rounds", "600"));
+    ck_ok(p2p_swarm_set(swarm, "tolerance", "0"));
     ck_ok(p2p_swarm_set(swarm, "round-timeout", timeout));
     ck_ok(p2p_swarm_set(swarm, "max-round-timeout", timeout));
     ck_ok(p2p_swarm_set(swarm, "connect-timeout", "2"));

@@ -36,6 +36,7 @@ describe(size_t which)
 {
     swarm = swarm_of(swarms[which].nodes, swarms[which].keys);
     ck_ok(p2p_swarm_set(swarm, "rounds", "4000000000"));
+    ck_ok(p2p_swarm_set(swarm, "tolerance", "0"));
     ck_ok(p2p_swarm_set(swarm, "connect-timeout", "14d"));
     ck_ok(p2p_swarm_set(swarm, "round-timeout", "1"));
     ck_ok(p2p_swarm_set(swarm, "max-round-timeout", "2"));

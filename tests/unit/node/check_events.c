@@ -25,6 +25,7 @@ open_nodes(const char *rounds)
     ck_assert_int_eq(p2p_swarm_set(swarm, "topology", "complete"), P2P_OK);
     ck_assert_int_eq(p2p_swarm_set(swarm, "problem", "quadratic:dim=4"), P2P_OK);
     ck_assert_int_eq(p2p_swarm_set(swarm, "rounds", rounds), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_set(swarm, "tolerance", "0"), P2P_OK);
     for (int i = 0; i < NODES; i++) {
         snprintf(endpoint, sizeof endpoint, "ipc:///tmp/p2popt-events-%d-%d", (int)getpid(), i);
         ck_assert_int_eq(p2p_swarm_add(swarm, endpoint, NULL), P2P_OK);

@@ -24,6 +24,7 @@ start_with_timeout(const char *timeout, const char *const *keys)
 
     swarm = swarm_of(NODES, keys);
     ck_ok(p2p_swarm_set(swarm, "rounds", "1000000"));
+    ck_ok(p2p_swarm_set(swarm, "tolerance", "0"));
     ck_ok(p2p_swarm_set(swarm, "round-timeout", timeout));
     ck_ok(p2p_swarm_set(swarm, "search", "no"));
     config = config_of(swarm, &out);

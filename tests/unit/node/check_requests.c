@@ -85,6 +85,7 @@ describe(size_t n, const char *const *keys)
     swarm = swarm_of(n, keys);
     ck_ok(p2p_swarm_set(swarm, "compressor", "identity"));
     ck_ok(p2p_swarm_set(swarm, "rounds", "20000"));
+    ck_ok(p2p_swarm_set(swarm, "tolerance", "0"));
     ck_ok(p2p_swarm_set(swarm, "round-timeout", n > 0 ? "0.2" : "10"));
     config = config_of(swarm, &out);
     loss = 0;
@@ -393,6 +394,7 @@ START_TEST(all_of_it_works_on_sockets)
     describe(0, KEYS(_i ? "method=cold:step=0.125" : "method=gt:step=0.125",
                      _i ? "straggler-timeout=auto" : "straggler-timeout=none", "topology=path", "security=none"));
     ck_ok(p2p_swarm_set(swarm, "rounds", "100000000"));
+    ck_ok(p2p_swarm_set(swarm, "tolerance", "0"));
     for (size_t i = 0; i < 3; i++) {
         snprintf(data, sizeof data, "ipc://@p2popt-requests-%d-%zu", (int)getpid(), i);
         ck_ok(p2p_swarm_add(swarm, data, NULL));

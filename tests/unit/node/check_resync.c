@@ -62,6 +62,7 @@ describe(const char *method, const char *compressor)
     ck_ok(p2p_swarm_set(swarm, "compressor", compressor));
     ck_ok(p2p_swarm_set(swarm, "problem", "quadratic:dim=3"));
     ck_ok(p2p_swarm_set(swarm, "rounds", "4000000000"));
+    ck_ok(p2p_swarm_set(swarm, "tolerance", "0"));
     ck_ok(p2p_swarm_set(swarm, "round-timeout", "0.2"));
     for (int i = 0; i < OFFICE_NODES; i++)
         ck_ok(p2p_swarm_add(swarm, NULL, NULL));

@@ -71,6 +71,7 @@ describe(uint32_t rank, const char *topology, const char *table, int has_keys)
         ck_ok(p2p_swarm_set(swarms[rank], "aggregator", "cgc"));
         ck_ok(p2p_swarm_set(swarms[rank], "connect-timeout", "5"));
         ck_ok(p2p_swarm_set(swarms[rank], "rounds", "100000"));
+        ck_ok(p2p_swarm_set(swarms[rank], "tolerance", "0"));
     }
     for (uint32_t i = 0; i < nodes; i++)
         ck_ok(p2p_swarm_add_identity(swarms[rank], NULL, has_keys ? &keys[i] : NULL));

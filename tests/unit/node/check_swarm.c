@@ -104,7 +104,11 @@ START_TEST(defaults_and_values)
     ck_assert_str_eq(p2p_swarm_get(s, "dtype"), "f64");
     ck_assert_str_eq(p2p_swarm_get(s, "tolerance"), "auto");
     ck_ok(p2p_swarm_set(s, "rounds", "5"));
+    ck_assert_str_eq(p2p_swarm_get(s, "tolerance"), "auto");
+    ck_ok(p2p_swarm_set(s, "batch", "4")); /* the rounds are now a budget */
     ck_assert_str_eq(p2p_swarm_get(s, "tolerance"), "0");
+    ck_ok(p2p_swarm_set(s, "batch", "0"));
+    ck_assert_str_eq(p2p_swarm_get(s, "tolerance"), "auto");
     ck_assert_ptr_null(p2p_swarm_get(s, "methd"));
     ck_ok(p2p_swarm_set(s, "tolerance", "1e-10"));
     ck_ok(p2p_swarm_set(s, "rounds", "77"));

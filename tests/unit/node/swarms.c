@@ -4,6 +4,7 @@
 #include "core/wire/short_header.h"
 
 #include <math.h>
+#include <p2popt/unstable/choice.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -21,6 +22,9 @@ swarm_of(size_t n, const char *const *keys)
         snprintf(key, sizeof key, "%.*s", (int)(equals - *keys), *keys);
         ck_ok(p2p_swarm_set(s, key, equals + 1));
     }
+    /* A test that gives only `rounds` means exactly that many. */
+    if (strtod(p2p_swarm_get(s, "rounds"), NULL) > 0 && !p2p_swarm_is_given(s, "tolerance"))
+        ck_ok(p2p_swarm_set(s, "tolerance", "0"));
     if (strcmp(p2p_swarm_get(s, "topology"), "ring") == 0) /* the tests of failures expect it at any size */
         ck_ok(p2p_swarm_set(s, "topology", "ring"));
     for (size_t i = 0; i < n; i++)

@@ -180,6 +180,9 @@ copy_values(p2pi_machine *self)
         return P2P_ENOMEM;
     *self->values = *self->node.values;
     self->node.values = self->values;
+    if (p2pi_has_own_loop(self) && !p2pi_swarm_is_given(self->node.swarm, "tolerance") &&
+        p2pi_plan_has_budget(self->values, P2PI_RUN_OWN_LOOP))
+        self->values->tolerance = 0;
     if (self->values->rounds == P2P_AUTO_INT)
         self->values->rounds = P2PI_USUAL_ROUNDS;
     return P2P_OK;
@@ -430,4 +433,12 @@ const p2p_data *
 p2pi_machine_data(const p2pi_machine *self)
 {
     return self->provider->data;
+}
+
+int
+p2pi_machine_solver_notice(const p2pi_machine *self, p2p_text *out)
+{
+    const int is_attacked = (p2pi_config_facts(self) & P2PI_RUN_ATTACKED) != 0;
+
+    return p2p_swarm_solver_notice(self->node.swarm, self->provider->problem, is_attacked, out);
 }

@@ -204,6 +204,8 @@ bool p2pi_machine_publishes(const p2pi_machine *self);
 p2p_status p2pi_machine_check_successor(const p2pi_machine *self, const p2p_node_config *config, p2p_data **rows);
 /** As p2p_node_data. */
 const p2p_data *p2pi_machine_data(const p2pi_machine *self);
+/** As p2p_node_solver_notice. */
+int p2pi_machine_solver_notice(const p2pi_machine *self, p2p_text *out);
 
 /** As p2p_node_hessian. */
 double *p2pi_machine_hessian(const p2pi_machine *self);

@@ -367,8 +367,8 @@ still_moves(const p2pi_machine *self)
 }
 
 /*
- * A noisy game with the tolerance auto has not converged if x still moves. If the user has given the rounds and no
- * tolerance, the run asks for no verdict. Test: test_a_noisy_game_that_slows_down_on_its_way_has_no_success.
+ * A noisy game with the tolerance auto has not converged if x still moves. A minibatch run with a budget of rounds has
+ * tolerance 0, and asks for no verdict. Test: test_a_noisy_game_that_slows_down_on_its_way_has_no_success.
  */
 static bool
 game_ends_on_its_way(const p2pi_machine *self)
