@@ -106,6 +106,7 @@ node_print_summary(const node_outcome *o, bool has_failed)
     const p2p_verdict verdict = node_verdict(o->node);
     const summary_traffic sent = { (double)r->bytes_out, (double)r->bits_sent, (double)r->vectors_sent,
                                    "by this node" };
+    p2p_text notice;
 
     summary_print_run(&(summary_run){ .swarm = o->swarm,
                                       .dim = r->x.dim,
@@ -114,6 +115,8 @@ node_print_summary(const node_outcome *o, bool has_failed)
                                       .outcome = verdict.outcome,
                                       .rounds = r->round,
                                       .seconds = r->seconds });
+    if (p2p_node_solver_notice(o->node, &notice))
+        summary_field("Note", "%s", notice.s);
     if (has_failed)
         return;
     print_quality(o, &verdict);

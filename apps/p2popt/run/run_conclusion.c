@@ -166,8 +166,12 @@ outcome_of(const local_run *run, double seconds)
                             .advice = run->advice,
                             .times = run->times,
                             .last = *p2p_monitor_last(run->monitor) };
+    size_t count;
+    p2p_problem *const *parts = p2p_objective_problems(run->objective, &count);
 
     p2p_monitor_result(run->monitor, NULL, &outcome.end);
+    p2p_swarm_solver_notice(run->swarm, count > 0 ? parts[0] : NULL, run->request.byzantine != NULL,
+                            &outcome.solver_notice);
     return outcome;
 }
 

@@ -403,6 +403,8 @@ run_print_summary(const run_outcome *o)
                                       .rounds = o->last.round,
                                       .seconds = is_simulated(o) ? o->last.seconds : o->seconds,
                                       .is_simulated = is_simulated(o) });
+    if (o->solver_notice.s[0] != '\0')
+        summary_field("Note", "%s", o->solver_notice.s);
     if (o->end != P2P_END_FAILED) {
         print_quality(o, &verdict);
         print_cost(o);

@@ -39,7 +39,8 @@ typedef struct {
     site_shares shares;
     p2p_round_figures last;
     p2p_end end;
-    const char *choice; /* result and reason of --method auto; "": the user has named the method */
+    const char *choice;     /* result and reason of --method auto; "": the user has named the method */
+    p2p_text solver_notice; /* see p2p_swarm_solver_notice */
 } run_outcome;
 
 /** Returns true if the optimum is known, and the result has neither three digits of f* nor six digits of f(0). */
