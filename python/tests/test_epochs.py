@@ -111,7 +111,9 @@ def test_rounding_brings_a_matrix():
 
 def test_rounding_without_an_estimate_names_a_tolerance_that_works():
     result = p2popt.minimize(None, np.zeros(513), jac=rounded_gradients(513))
-    met = re.match(r"not converged.*precision of the gradients; a tolerance of (\S+) would have been met$", result.message)
+    met = re.match(
+        r"not converged.*precision of the gradients; a tolerance of (\S+) would have been met$", result.message
+    )
     assert met and result.nit < 1000
     assert p2popt.minimize(None, np.zeros(513), jac=rounded_gradients(513), tol=float(met[1])).success
 

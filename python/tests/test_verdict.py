@@ -218,7 +218,9 @@ def test_an_infeasible_linear_program_names_its_entry():
     """No x >= 0 has x_0 + x_1 <= -1, so the price x_2 grows without limit."""
     operator = affine([np.array([[0, 0, 1], [0, 0, 1], [-1, -1, 0]])] * NODES, [np.array([1, 1, -1])] * NODES)
     node = {"smoothness": 0, "game": True, "lower": 0}
-    with pytest.warns(p2popt.ToleranceWarning, match="appears to have no solution; x grows without bound in entry 2 "):
+    with pytest.warns(
+        p2popt.ToleranceWarning, match="appears to have no solution; x grows without bound in entry 2 "
+    ):
         _, node, _ = run(operator, np.zeros(3), node, method="cold-vi", rounds=3000, tolerance="auto")
     assert node.verdict.growing == (2,) and node.round < 2500
 

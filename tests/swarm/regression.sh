@@ -56,7 +56,7 @@ ends_early() { [ "$(json rounds <$1/model.json)" -le 150 ] && is "$(json reached
 category() {
     tables && describe 3 --problem logistic:lambda=0 --rounds 200 --tolerance 1e-12 && start --checkpoint saved &&
         is $ends 000 statuses && ends_early 0/out && is_pooled_fit 0/out && cmp 0/out/coefficients.csv 2/out/coefficients.csv &&
-        said 1.out "logistic regression" "odds ratio" "no standard errors: only a study" && ! grep "may not exist" ?.err &&
+        said 1.out "logistic regression" "odds ratio" "no standard errors: this kind of run" && ! grep "may not exist" ?.err &&
         grep "^sex=female  *reference$" 1.out
 }
 check "a column of text has a reference level, and the fit ends" category

@@ -88,10 +88,10 @@ print_quality(const node_outcome *o, const p2p_verdict *verdict)
     const bool is_certified = verdict->outcome == P2P_CONVERGED && verdict->measure < P2P_MEASURE_RESIDUAL;
 
     if (!isnan(r->objective))
-        summary_field("Objective", "%.6g on the data of %zu node%s", r->objective, r->checked,
+        summary_field("Objective", "%.3g on the data of %zu node%s", r->objective, r->checked,
                       r->checked == 1 ? "" : "s");
     else if (!isnan(r->value))
-        summary_field("Objective", "%.6g on this node's data only", r->value);
+        summary_field("Objective", "%.3g on this node's data only", r->value);
     summary_print_bound(verdict, p2p_node_end(o->node));
     if (!is_certified || swarm_has_seats(o->swarm))
         summary_print_verdict(verdict);

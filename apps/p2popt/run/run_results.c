@@ -347,7 +347,7 @@ print_quality(const run_outcome *o, const p2p_verdict *verdict)
         verdict->outcome == P2P_NOT_CONVERGED && verdict->figure <= verdict->tolerance && o->end != P2P_END_TOLERANCE;
 
     if (!isnan(o->last.value))
-        summary_field("Objective", "%.6g", o->last.value);
+        summary_field("Objective", "%.3g", o->last.value);
     if (!isnan(o->last.personal_value))
         summary_field("Personalised", "objective %.3g (mean of f_i at the model of node i)", o->last.personal_value);
     print_gap(o);

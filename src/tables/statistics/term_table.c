@@ -78,7 +78,7 @@ note_of(const p2p_problem *problem, const p2p_training *t)
                "it";
     if (t->reached == P2P_TOLERANCE_MISSED || t->end >= P2P_END_STOPPED)
         return "the run did not converge, so these numbers may not be the final estimates";
-    return "only a study has them, and p-values; see p2popt-regression(7)";
+    return "this kind of run does not compute them; see p2popt-regression(7)";
 }
 
 static size_t
