@@ -41,7 +41,7 @@ def test_solve_makes_a_plain_fit_and_the_file_keeps_its_table(tmp_path):
     table = p2popt.load_model(tmp_path).statistics
     assert_allclose(table.frame().estimate, expected.value, rtol=1e-7)
     assert table.ratio == "odds ratio" and table["age"].ratio == pytest.approx(math.exp(table["age"].estimate))
-    assert "only a study" in table.note and table.frame().p_value.isna().all()
+    assert "does not compute them" in table.note and table.frame().p_value.isna().all()
 
 
 def test_the_estimators_make_plain_fits():

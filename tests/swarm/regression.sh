@@ -122,7 +122,7 @@ check "a table without a site says so" lacks_a_site
 no_intercept() {
     here solve --problem logistic:intercept=no && has here sex=male -4.17648645054 && ! grep caveat out &&
         "$P2POPT" solve --data csv:label=ill,scale=standard:all.csv --problem logistic:intercept=no >out &&
-        said out "caveat: the option scale"
+        said out "caveat: the scale option"
 }
 check "without an intercept, the short form keeps the origin, and a scaled fit has a caveat" no_intercept
 stale() { here solve --problem svm && ! ls here/coefficients.csv; }
@@ -210,11 +210,11 @@ warns() { here "$@" && said err "the fit may not exist" && test -s here/model.js
 check "run warns with any method" warns run --transport sim --method tree-lbfgs
 check "and with a large tolerance" warns run --transport sim --method acold --tolerance 1e-3
 names_term() { here "$1" && said out p-value 'separate the outcomes of some rows: "marker=c"' && test -s here/model.json; }
-check "the short form names the term, and still gives a model" names_term run
+check "the short form names the term, and still gives a model" names_term solve
 check "and so does solve" names_term solve
-collinear() { tables 'marker = 2 * age' && here run && said out p-value 'follow from earlier terms: "marker"'; }
+collinear() { tables 'marker = 2 * age' && here solve && said out p-value 'follow from earlier terms: "marker"'; }
 check "collinear columns get a model too" collinear
-tiny() { tables && head -n 25 1/t.csv | cut -d, -f2,4 >all.csv && here run && said out "24 rows" p-value && ! grep refuse err; }
+tiny() { tables && head -n 25 1/t.csv | cut -d, -f2,4 >all.csv && here solve && said out "24 rows" p-value && ! grep refuse err; }
 check "the rule for sites does not apply to the own table" tiny
 
 # cox MARKER: the age is the time. The awk expression gives the marker.

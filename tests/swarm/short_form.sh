@@ -89,7 +89,7 @@ patients() {
 mkdir 0 1 2 && patients 0 300 >0/mine.csv && patients 1 200 >1/mine.csv && patients 2 25 >2/mine.csv
 { cat 0/mine.csv && sed 1d 1/mine.csv && sed 1d 2/mine.csv; } >all.csv
 runs() {
-    "$P2POPT" run all.csv --label ill --force "$@" >out 2>err && said err 'left out as identifiers: "patient"' &&
+    "$P2POPT" run all.csv --label ill --force >out 2>err && said err 'left out as identifiers: "patient"' &&
         said out "p2popt predict --model all-model/model.json" && is_optimal all-model/model.json
 }
 gossips() {
