@@ -13,7 +13,7 @@ enum { OPTION_OUTPUT = 256, OPTION_WEB };
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     WEB_OPTION(OPTION_WEB),
-    { "output", OPTION_OUTPUT, "DIR", "folder for the results of the steps, which p2popt plot reads" },
+    { "output", OPTION_OUTPUT, "DIR", "keep the results of each run in DIR, for p2popt plot" },
     FORCE_OPTION,
     { NULL, 0, NULL, NULL },
 };
@@ -21,28 +21,26 @@ static const command_option options[] = {
 static void
 print_next_steps(void)
 {
-    printf("\n%sAll results are checked.%s\n", terminal_colour(stdout, STYLE_GOOD),
+    printf("\n%sAll runs gave the expected results.%s\n", terminal_colour(stdout, STYLE_GOOD),
            terminal_colour(stdout, STYLE_PLAIN));
-    puts("To install p2popt, in its source tree:  tools/setup install\n"
-         "To see these runs in a browser:         p2popt demo --web\n"
-         "To fit a model to your own table:       p2popt run TABLE.csv --label COLUMN\n"
-         "To learn how it works:                  man p2popt-tutorial");
+    puts("Install p2popt from its source tree:  tools/setup install\n"
+         "View these runs in a browser:         p2popt demo --web\n"
+         "Fit a model to your own data:         p2popt run FILE.csv --label COLUMN\n"
+         "Learn how it works:                   man p2popt-tutorial");
 }
 
 static p2p_status
 serve(web_page *page, const demo_step *steps)
 {
     const char *folders[DEMO_STEPS], *names[DEMO_STEPS];
-    size_t count = 0;
 
-    for (size_t i = 0; i < DEMO_STEPS; i++)
-        if (steps[i].folder[0] != '\0') {
-            folders[count] = steps[i].folder;
-            names[count++] = steps[i].name;
-        }
-    puts("\nOn the page, the first three runs have their simulated times.");
+    for (size_t i = 0; i < DEMO_STEPS; i++) {
+        folders[i] = steps[i].folder;
+        names[i] = steps[i].name;
+    }
+    puts("\nThe web page shows simulated time for the three runs of part 1.");
     fflush(stdout);
-    return runs_page_serve(page, (run_list){ folders, count, names, count });
+    return runs_page_serve(page, (run_list){ folders, DEMO_STEPS, names, DEMO_STEPS });
 }
 
 static int
@@ -81,10 +79,10 @@ run(int argc, char **argv)
 
 const command demo_command = {
     .name = "demo",
-    .summary = "Show compression, a failure and an attack on a real problem",
+    .summary = "Demonstrate compression, crash recovery and a Byzantine attack",
     .usage = "[OPTION]...",
     .options = options,
     .run = run,
-    .examples = { { "Run the demo in the terminal, in about a minute", "p2popt demo" },
-                  { "Also show the curves in a browser", "p2popt demo --web" } },
+    .examples = { { "Run the demo in the terminal (about a minute)", "p2popt demo" },
+                  { "Also show the convergence curves in a browser", "p2popt demo --web" } },
 };

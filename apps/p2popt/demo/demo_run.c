@@ -37,7 +37,7 @@ read_result(void *runs, const job_outcome *outcome)
     const char *error = json_string_value(json_object_get(result, "error"));
 
     if (result == NULL)
-        return p2p_fail(P2P_EIO, "this command has ended without a result: %s", run->line);
+        return p2p_fail(P2P_EIO, "this command ended without a result: %s", run->line);
     const json_t *verdict = json_object_get(result, "verdict");
     const char *proof = json_string_value(json_object_get(verdict, "proof"));
 

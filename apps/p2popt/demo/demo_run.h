@@ -1,4 +1,4 @@
-/* A run of the demo: p2popt run in a child process, and the figures of its result. */
+/* A run of the demo: p2popt run in a child process, and the numbers that it reports. */
 #ifndef DEMO_RUN_H
 #define DEMO_RUN_H
 
@@ -11,10 +11,10 @@ typedef struct {
     char folder[1024];         /* for its results; "": none */
 
     /* The result. An unknown number is NaN. */
-    char error[400]; /* "": the run has ended in order */
+    char error[400]; /* "": the run ended normally */
     int reached;     /* the bound and the suboptimality are within the tolerance */
     double rounds, bytes, suboptimality, accuracy;
-    double loss_ratio; /* that a robust run has proved */
+    double loss_ratio; /* robust runs: bound on the loss, relative to that of a constant prediction */
     double simulated_seconds;
     double absent_from, absent_until; /* rounds of the first failed node */
 } demo_run;
