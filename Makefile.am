@@ -21,7 +21,8 @@ dist_man_MANS =
 # Several manual pages refer to this file.
 dist_doc_DATA = doc/SECURITY.md
 EXTRA_DIST = README.md CONTRIBUTING.md NEWS LICENSE .clang-format doc/ARCHITECTURE.md doc/PERFORMANCE.md
-EXTRA_DIST += doc/GLOSSARY.md doc/PORTABILITY.md doc/PROTOCOL.md doc/page.png debian conda CITATION.cff .github
+EXTRA_DIST += doc/GLOSSARY.md doc/PORTABILITY.md doc/PROTOCOL.md debian conda CITATION.cff .github
+EXTRA_DIST += doc/convergence.svg doc/innovation.svg doc/page.png
 CLEANFILES =
 
 include_HEADERS = include/p2popt.h
