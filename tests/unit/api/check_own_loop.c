@@ -38,7 +38,7 @@ further_need(const char *method)
     static const char *const needs[][2] = {
         { "newton", "Hessian" },   { "proximal-newton", "Hessian" }, { "fednl", "Hessian" },
         { "dcgd+", "matrix" },     { "diana+", "matrix" },           { "adiana+", "matrix" },
-        { "variance", "samples" }, { "dasha-sync-mvr", "rows" },     { "admm", "per-node variables" },
+        { "variance", "samples" }, { "dasha-sync-mvr", "samples" },  { "admm", "per-node variables" },
     };
 
     for (size_t i = 0; i < sizeof needs / sizeof *needs; i++)
