@@ -1,6 +1,7 @@
 #!/bin/sh
-# This build reads the files of its minor release, and sends the same handshakes; see "Compatibility" in CONTRIBUTING.md.
-# `compatibility.sh --record VERSION` writes a folder of releases/. The folder of a published release never changes.
+# This build reads the configurations, keys and models of all recorded releases. Within its own minor release, it also
+# sends the same handshakes and resumes the checkpoints; see "Compatibility" in CONTRIBUTING.md.
+# `compatibility.sh --record VERSION` writes a folder of releases/. The files of a published release never change.
 # The keys in these folders protect nothing.
 releases=$SRCDIR/tests/compatibility/releases
 . "$SRCDIR/tests/swarm_lib.sh"
@@ -64,6 +65,8 @@ resumes() {
         lines solution unbroken | sort >expected && lines solution resumed | sort >found && agree expected found
 }
 
+still_runs() { begin "$1" $rounds "$1.new" >out && is "$(lines report out | tail -n 1)" $rounds "last round"; }
+
 reads_keys() {
     "$P2POPT" node --swarm sites.yaml --key node-0.cert_secret --dry-run &&
         "$P2POPT" init --site node-0.cert --problem quadratic --output again &&
@@ -72,11 +75,16 @@ reads_keys() {
 
 predicts() { "$P2POPT" predict --model model.json table.csv >found && agree predictions.csv found; }
 
+version=$("$P2POPT" --version | cut -d ' ' -f 2)
 for folder in "$releases"/*; do
     release=${folder##*/}
     cp -R "$folder" "$work" && cd "$work/$release" && chmod -R u+w,go= . || exit 99
     for description in *.yaml; do
         name=${description%.yaml}
+        if [ "${release%.*}" != "${version%.*}" ]; then
+            check "$release: $description still runs" still_runs "$name"
+            continue
+        fi
         check "$release: $name has the recorded swarm code and handshake" same_handshake "$name"
         if [ "$(uname -m)" = x86_64 ]; then # a checkpoint has the arrays as they are in memory
             check "$release: $name resumes to the result of an unbroken run" resumes "$name"
