@@ -44,6 +44,7 @@ libtoolcommon_a_SOURCES = \
 	%D%/site_weights.c %D%/site_weights.h \
 	%D%/study_command.c %D%/study_command.h \
 	%D%/summary.c %D%/summary.h \
+	%D%/summary_field.c %D%/summary_field.h \
 	%D%/swarm_arguments.c %D%/swarm_arguments.h \
 	%D%/swarm_part.c %D%/swarm_part.h \
 	%D%/sweep_table.c %D%/sweep_table.h \

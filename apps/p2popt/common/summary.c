@@ -5,11 +5,8 @@
 #include "common/terminal.h"
 
 #include <p2popt/unstable/units.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-
-enum { VALUE_COLUMN = 16 };
 
 void
 summary_shorten_numbers(const char *spec, char *text, size_t size)
@@ -39,24 +36,6 @@ summary_print_settings(FILE *out, const char *prefix, const p2p_swarm *swarm)
     terminal_line(out, "%s%s of %zu %s", prefix, p2p_swarm_get(swarm, "topology"), p2p_swarm_size(swarm),
                   swarm_has_seats(swarm) ? "seats" : "nodes");
     terminal_line(out, "%s%s with %s", prefix, method, p2p_swarm_get(swarm, "compressor"));
-}
-
-void
-summary_field(const char *label, const char *format, ...)
-{
-    char text[8192];
-    va_list args;
-
-    va_start(args, format);
-    vsnprintf(text, sizeof text, format, args);
-    va_end(args);
-    terminal_field(stdout, VALUE_COLUMN, label, "%s", text);
-}
-
-void
-summary_begin_field(const char *label)
-{
-    printf("%-*s", VALUE_COLUMN, label);
 }
 
 static const char *

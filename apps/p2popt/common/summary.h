@@ -2,6 +2,8 @@
 #ifndef SUMMARY_H
 #define SUMMARY_H
 
+#include "common/summary_field.h"
+
 #include <p2popt/node.h>
 #include <p2popt/swarm.h>
 #include <stdbool.h>
@@ -25,12 +27,6 @@ typedef struct {
     double bits, vectors; /* payload, and the number of whole vectors that it represents */
     const char *whose;    /* such as "per node" */
 } summary_traffic;
-
-/** Print one field on standard output. The label has at most 14 characters, and the format has no newline. */
-void summary_field(const char *label, const char *format, ...) P2P_PRINTF(2, 3);
-
-/** Print only the label of a field. The caller prints its value and the newline. */
-void summary_begin_field(const char *label);
 
 /** Print the fields that begin every summary: Status, Problem, Network and Method. */
 void summary_print_run(const summary_run *run);

@@ -1,7 +1,7 @@
 #include "run/site_shares.h"
 
 #include "common/json_output.h"
-#include "common/summary.h"
+#include "common/summary_field.h"
 
 #include <stdbool.h>
 #include <string.h>

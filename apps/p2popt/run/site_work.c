@@ -1,7 +1,7 @@
 #include "run/site_work.h"
 
 #include "common/json_output.h"
-#include "common/summary.h"
+#include "common/summary_field.h"
 
 #include <inttypes.h>
 #include <stdio.h>

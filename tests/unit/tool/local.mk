@@ -1,6 +1,7 @@
 tool_progress_sources = apps/p2popt/common/command.c apps/p2popt/common/topology_word.c apps/p2popt/common/json_output.c apps/p2popt/common/progress.c apps/p2popt/common/side_thread.c \
 	apps/p2popt/common/command_table.c apps/p2popt/common/completion.c apps/p2popt/common/help.c \
-	apps/p2popt/common/option_names.c apps/p2popt/common/plugin_arguments.c apps/p2popt/common/shell_word.c apps/p2popt/common/signals.c apps/p2popt/common/terminal.c
+	apps/p2popt/common/option_names.c apps/p2popt/common/plugin_arguments.c apps/p2popt/common/shell_word.c apps/p2popt/common/signals.c apps/p2popt/common/terminal.c \
+	apps/p2popt/common/summary_field.c
 
 # Parts of the tool, with the installed library alone.
 check_PROGRAMS += check_tool
