@@ -14,9 +14,9 @@ enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
 #define METHOD_CHOICE_OPTIONS(links) \
     { "method", OPTION_METHOD, "METHOD", "optimisation algorithm; auto picks one for the problem, along with the topology and the compressor unless you set them [auto]" }, \
     SWARM_KEY("compressor", "COMPRESSOR", "how messages are compressed; auto picks a compressor that suits the method [auto]"), \
-    SWARM_KEY("topology", "TOPOLOGY", "graph that says which nodes talk to each other [ring; --method auto uses the exponential graph for 5 or more nodes]"), \
-    SWARM_KEY("rounds", "N|auto", "iteration limit, or the budget of a minibatch run; auto: 100000 for an " \
-                                  "exact method, else 1000 [auto]"), \
+    SWARM_KEY("topology", "TOPOLOGY", "graph that says which nodes talk to each other [usually ring for up to 4 nodes, and exponential for more]"), \
+    SWARM_KEY("rounds", "N|auto", "maximum number of rounds; SGD runs exactly this many; auto: 100000 if the run " \
+                                  "stops at a tolerance, otherwise 1000 [auto]"), \
     OPTION_GROUP(GROUP_METHOD), \
     LR_OPTION, \
     SWARM_KEY("tolerance", "X|auto", "end at this bound on f - f*, or else at this relative residual; 0: run all " \

@@ -9,7 +9,7 @@ enum { OPTION_CHECKPOINT = 600, OPTION_CHECKPOINT_EVERY, OPTION_RESUME, OPTION_R
 /* clang-format off */
 /** The first two rows continue the current group. */
 #define SAVING_OPTIONS \
-    { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder for checkpoints, or for the saved state in continuous mode" }, \
+    { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder in which the state is saved, so that the run can be resumed" }, \
     { "resume-if-any", OPTION_RESUME_IF_ANY, NULL, "resume if any node has checkpoints, otherwise start at round 0" }, \
     OPTION_GROUP(GROUP_FAILURES), \
     { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0 saves only at the end [a tenth of the rounds, at most 1000]" }, \

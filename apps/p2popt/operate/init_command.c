@@ -515,7 +515,8 @@ static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     LABEL_OPTION,
     PROBLEM_KEYS,
-    { "nodes", OPTION_NODES, "N", "number of nodes (required unless --site or a graph file determines it)" },
+    { "nodes", OPTION_NODES, "N",
+      "number of nodes (required unless a graph file or the --site options of --help-all list them)" },
     { "output", OPTION_OUTPUT, "DIR", "folder in which to write swarm.yaml and the keys [swarm]" },
     { "host", OPTION_HOST, "HOST",
       "machines that will run the nodes, separated by commas or repeated: a host name, an IP address, nat for a "
@@ -715,7 +716,6 @@ const command init_command = {
     .examples = { { "Configure four nodes on this machine that share out a sample data set",
                     "p2popt init --nodes 4 --data sample:heart --output four" },
                   { "Configure two machines, each of which reads its local copy of mine.csv",
-                    "p2popt init --nodes 2 --host 10.0.0.1,10.0.0.2 --problem ridge --data mine.csv --shard own "
-                    "--output sites" } },
+                    "p2popt init mine.csv --label outcome --nodes 2 --host 10.0.0.1,10.0.0.2 --output sites" } },
     .operands = "FILE",
 };

@@ -1020,7 +1020,8 @@ run(int argc, char **argv)
 const command node_command = {
     .name = "node",
     .summary = "Run one node of a swarm",
-    .usage = "{--swarm FILE [DATA] | FILE --label COLUMN} [OPTION]...",
+    .usage = "--swarm FILE [DATA_FILE] [OPTION]...\nDATA_FILE --label COLUMN [OPTION]...  (under mpirun, srun or "
+             "torchrun)",
     .options = node_options,
     .run = run,
     .examples = { { "Run node 0 of a swarm created with p2popt init",

@@ -13,11 +13,12 @@
 const command_option node_options[] = {
     OPTION_GROUP(GROUP_COMMON),
     { "swarm", OPTION_NODE_SWARM, "FILE",
-      "swarm configuration, as written by p2popt init (required without a launcher)" },
+      "swarm configuration, as written by p2popt init (required unless mpirun, srun or torchrun starts the nodes)" },
     { "key", OPTION_NODE_CERTIFICATE, "FILE",
       "this node's secret key file [the only one next to the configuration]" },
     { "output", OPTION_NODE_OUTPUT, "DIR",
-      "directory for model.json and the other result files [result-NAME next to the key file]" },
+      "directory for model.json and the other result files [result-N next to the key file, where N is the node's "
+      "number or name]" },
     WEB_OPTION(OPTION_NODE_WEB),
     OPTION_GROUP("Reading the local data file"),
     { "na", OPTION_NODE_NA, "WORDS",
