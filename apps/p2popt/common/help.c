@@ -137,6 +137,7 @@ print_notes(const command *self, bool has_all)
         { "METHOD", "METHOD is a name with options, such as cold:step=0.1; see p2popt list methods." },
         { "COMPRESSOR", "COMPRESSOR is a name with options, such as topk:k=1%; see p2popt list compressors." },
         { "TOPOLOGY", "TOPOLOGY is a name such as ring, or a graph file; see p2popt list topologies." },
+        { "DATA_FILE", "DATA_FILE is this node's data; by default, the file named in the configuration." },
         { "TIME", "TIME is in seconds unless it has a unit, as in 30ms, 5min or 2h." },
         { "SIZE", "SIZE is in bytes unless it has a unit, as in 64kB or 4MiB." },
         { "RATE", "RATE is in bytes per second unless it has a unit, as in 10Mbps, 64kbit or 1MB/s." },

@@ -11,7 +11,9 @@ enum { OPTION_CHOSEN_KEY = 1998, OPTION_SWARM_KEY };
 #define SWARM_KEY(name, argument, help) { name, OPTION_SWARM_KEY, argument, help }
 /** The same for a key whose default --method auto may change. The help appends the change to the default. */
 #define CHOSEN_KEY(name, change) { name, OPTION_CHOSEN_KEY, NULL, change }
-#define PROBLEM_KEYS SWARM_KEY("data", "FILE", NULL), SWARM_KEY("problem", "PROBLEM", NULL)
+#define PROBLEM_KEYS \
+    SWARM_KEY("data", "FILE", "data file, or sample:NAME for a built-in data set; by default, its rows are divided among the nodes"), \
+    SWARM_KEY("problem", "PROBLEM", NULL)
 /* clang-format on */
 
 /**

@@ -186,10 +186,11 @@ conclude_attack(const demo_step *steps)
     for (size_t i = ATTACKED; i <= DEFENDED; i++)
         printf("%*s%-12s %9.2e %16.1f %%\n", INDENT, "", steps[i].name, steps[i].run.suboptimality,
                100 * steps[i].run.accuracy);
-    print_paragraph("The defended model is approximate; the optimum in part 1 has an accuracy of %.1f %%. As a final "
-                    "sanity check, the nodes exchange their losses. Even if one of them lies, the loss on the honest "
-                    "nodes' data is at most %.2f times that of a model that ignores the features.",
-                    100 * steps[COMPRESSED].run.accuracy, ceil(100 * defended->loss_ratio) / 100);
+    print_paragraph(
+        "The defended model is approximate; the optimum in part 1 has an accuracy of %.1f %%. Finally, the nodes "
+        "compare their losses to check that the model has learnt something. It has: even if one node misreported its "
+        "loss, the loss on the honest nodes' data is at least %.0f %% lower than that of a constant prediction.",
+        100 * steps[COMPRESSED].run.accuracy, floor(100 * (1 - defended->loss_ratio)));
 }
 
 static const struct {

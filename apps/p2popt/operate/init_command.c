@@ -516,11 +516,12 @@ static const command_option options[] = {
     LABEL_OPTION,
     PROBLEM_KEYS,
     { "nodes", OPTION_NODES, "N",
-      "number of nodes (required unless a graph file or the --site options of --help-all list them)" },
+      "number of nodes (required unless the nodes are listed in a graph file or with --site; see --help-all)" },
     { "output", OPTION_OUTPUT, "DIR", "folder in which to write swarm.yaml and the keys [swarm]" },
     { "host", OPTION_HOST, "HOST",
-      "machines that will run the nodes, separated by commas or repeated: a host name, an IP address, nat for a "
-      "machine that cannot accept connections, or relay://HOST:PORT [127.0.0.1]" },
+      "machines that will run the nodes, separated by commas: a host name or IP address; the word \"nat\" for a "
+      "machine that can only make outgoing connections; or relay://HOST:PORT for one that is reached through a relay "
+      "server at that address [127.0.0.1]" },
     METHOD_CHOICE_OPTIONS(LINK_DEFAULT),
     OPTION_GROUP(GROUP_METHOD),
     TUNED_OPTION(OPTION_TUNED),

@@ -15,7 +15,7 @@ const command_option node_options[] = {
     { "swarm", OPTION_NODE_SWARM, "FILE",
       "swarm configuration, as written by p2popt init (required unless mpirun, srun or torchrun starts the nodes)" },
     { "key", OPTION_NODE_CERTIFICATE, "FILE",
-      "this node's secret key file [the only one next to the configuration]" },
+      "this node's secret key file; may be omitted if the folder of the configuration contains exactly one" },
     { "output", OPTION_NODE_OUTPUT, "DIR",
       "directory for model.json and the other result files [result-N next to the key file, where N is the node's "
       "number or name]" },

@@ -30,7 +30,9 @@ const command_option run_options[] = {
     OPTION_GROUP(GROUP_COMMON),
     LABEL_OPTION,
     PROBLEM_KEYS,
-    { "nodes", OPTION_NODES, "N", "number of nodes (required unless a graph file lists them) [4 with FILE --label]" },
+    { "nodes", OPTION_NODES, "N",
+      "number of nodes; 4 by default in the form FILE --label COLUMN, otherwise required unless a graph file lists "
+      "the nodes" },
     { "output", OPTION_OUTPUT, "DIR", "directory for the result files model.json, run.jsonl and solution.npy" },
     WEB_OPTION(OPTION_WEB),
     METHOD_CHOICE_OPTIONS("those of sim, else " LINK_DEFAULT),
