@@ -110,7 +110,7 @@ def test_a_method_that_ignores_the_learning_rate_says_so(method, caplog):
     assert (fast < 1.5 * slow or slow == 0) == (NOTICE in caplog.text) == (method != "sgd")
 
 
-@pytest.mark.parametrize("max-byzantine", [0, 1])
+@pytest.mark.parametrize("tolerate", [0, 1])
 def test_a_mean_names_the_nodes_that_it_leaves_out(tolerate, caplog):
     def node(swarm, rank):
         model, means = network(norm=nn.BatchNorm1d), []
