@@ -21,7 +21,11 @@ check_quarantine_CPPFLAGS = $(fault_cppflags)
 check_quarantine_CFLAGS = $(unit_cflags)
 check_quarantine_LDADD = $(unit_ldadd)
 
+dist_check_SCRIPTS += %D%/packet_faults.sh
+TESTS += %D%/packet_faults.sh
+EXTRA_DIST += %D%/packet_faults.py
+
 # Drawn schedules of faults for several methods, and faults of full length: minutes.
 .PHONY: check-faults
-check-faults: check_faults$(EXEEXT) check_endurance$(EXEEXT)
-	FAULT_SEEDS=$${FAULT_SEEDS:-20} FAULTS=long $(MAKE) check TESTS="check_faults check_endurance"
+check-faults: check_faults$(EXEEXT) check_endurance$(EXEEXT) p2popt$(EXEEXT)
+	FAULT_SEEDS=$${FAULT_SEEDS:-20} FAULTS=long $(MAKE) check TESTS="check_faults check_endurance %D%/packet_faults.sh"

@@ -4,6 +4,8 @@
 #include "core/node/protocol/components.h"
 #include "core/node/state/health_record.h"
 #include "core/node/stepping.h"
+#include "core/wire/bundle.h"
+#include "core/wire/short_header.h"
 #include "swarms.h"
 
 #include <math.h>
@@ -649,6 +651,134 @@ START_TEST(each_node_names_the_site_for_which_the_check_waits)
 }
 END_TEST
 
+/* ---- protocol traffic */
+
+typedef struct {
+    size_t site_updates;                /* SITES messages of all nodes */
+    size_t preconditioners[NODES_MOST]; /* by receiver */
+} message_counts;
+
+static int
+count_messages(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    message_counts *counts = user;
+
+    (void)from, (void)delay;
+    for (p2pi_reader r = p2pi_reader_of(packet->bytes, packet->len); p2pi_reader_left(&r) > 0;) {
+        const p2pi_bundled message = p2pi_bundle_next(&r);
+        p2pi_check_message check;
+        p2pi_header h;
+
+        ck_ok(p2pi_any_header_read(&h, message.bytes, message.len));
+        counts->site_updates += h.kind == P2PI_SITES;
+        if (h.kind == P2PI_CHECK &&
+            p2pi_check_message_read(message.bytes + message.len - h.payload, h.payload, &check))
+            counts->preconditioners[to] += check.wave == P2PI_WAVE_METRIC;
+    }
+    return 1;
+}
+
+/* Every site is reported absent and refutes that. One message per entry and edge would be over 500 for each node. */
+START_TEST(a_partition_is_reported_in_batches)
+{
+    message_counts counts = { 0 };
+
+    begin(32, wan, NULL);
+    run_for(1);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), count_messages, &counts);
+    for (uint32_t rank = 0; rank < nodes; rank++)
+        p2pi_sim_side(p2pi_sim_run_network(run), rank, rank % 3 == 0);
+    run_for(15);
+    for (uint32_t rank = 0; rank < nodes; rank++)
+        p2pi_sim_side(p2pi_sim_run_network(run), rank, 0);
+    run_to_success();
+    ck_assert_uint_gt(counts.site_updates, nodes);
+    ck_assert_uint_lt(counts.site_updates, 150 * nodes);
+}
+END_TEST
+
+/* All seven neighbours of node 5 have the preconditioner, but not all of them should send it. */
+START_TEST(a_restarted_node_requests_the_preconditioner)
+{
+    message_counts counts = { 0 };
+
+    begin_kind(1, wan);
+    while (p2pi_optimality_metric(machine(5)->optimality) == NULL)
+        ck_assert(p2pi_sim_run_step(run));
+    run_for(0.3);
+    restart(5, 0.2);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), count_messages, &counts);
+    while (p2pi_optimality_metric(machine(5)->optimality) == NULL || p2pi_members_live(machine(5)->members) < 7)
+        ck_assert(p2pi_sim_run_step(run));
+    ck_assert_uint_lt(counts.preconditioners[5], machine(5)->node.near.degree);
+    run_to_success();
+}
+END_TEST
+
+/* The churn experiment of bench/README.md. A node sends about 150 kB without faults, and sent 900 kB with 0.6.0. */
+START_TEST(protocol_traffic_under_churn_does_not_swamp_the_compression)
+{
+    static const char *const seeds[] = { "seed=1", "seed=2", "seed=3", "seed=4", "seed=5" };
+    const p2p_sim_links links = {
+        .size = sizeof links, .latency = 0.02, .bandwidth = 1e6 / 8, .churn = 100, .churn_every = 1, .churn_for = 1
+    };
+    double mean = 0;
+
+    for (size_t k = 0; k < 5; k++) {
+        if (k > 0)
+            end();
+        begin_with(32, links,
+                   KEYS("topology=exponential", "data=sample:spam", "problem=logistic:lambda=0.001", seeds[k]), NULL);
+        run_to_success();
+        for (size_t rank = 0; rank < nodes; rank++)
+            mean += (double)result[rank].bytes / (double)(5 * nodes);
+    }
+    ck_assert_double_lt(mean, 600e3);
+}
+END_TEST
+
+/* Node 5 learns that node 6 is absent, several seconds before it can complete a round on these slow links. */
+START_TEST(a_restarted_node_keeps_its_timeout_until_it_has_measured_a_round)
+{
+    double unmeasured = 0;
+
+    begin(8, (p2p_sim_links){ .size = sizeof wan, .latency = 1 }, NULL);
+    run_for(30);
+    p2pi_sim_run_kill(run, 6);
+    restart(5, 5);
+    for (; machine(5)->pace.usual_round == 0 && now() < 200; run_for(0.1)) {
+        const double known_for = now() - p2pi_presence_changed_at(p2pi_sites_of(machine(5)));
+
+        unmeasured = fmax(unmeasured, known_for);
+        ck_assert_double_eq(machine(5)->node.values->round_timeout, 10);
+    }
+    ck_assert_double_gt(unmeasured, 1);
+}
+END_TEST
+
+/* Node 3 has found the root absent and taken its role. A neighbour that still follows the old root answers with its call. */
+START_TEST(a_shortened_promise_causes_no_echo)
+{
+    begin(8, wan, NULL);
+    run_for(1);
+    p2pi_optimality *checks = machine(3)->optimality;
+    const uint32_t round = machine(3)->node.round;
+    const uint64_t sent = p2pi_outbox_totals(machine(3)->outbox).bytes;
+    p2pi_check_message call = { .wave = P2PI_WAVE_CALL, .call = { .root = 0, .until = round + 100 } };
+
+    checks->call.shortened = (p2pi_call_terms){ .root = 0, .until = round - 1 };
+    checks->call.terms = (p2pi_call_terms){ .root = 3, .until = round + 100 };
+    p2pi_check_take_call(checks, 0, &call, NULL);
+    p2pi_outbox_flush(machine(3)->outbox);
+    ck_assert_uint_eq(p2pi_outbox_totals(machine(3)->outbox).bytes, sent);
+
+    call.call.until = round - 1; /* a promise that has expired for everybody is still corrected */
+    p2pi_check_take_call(checks, 0, &call, NULL);
+    p2pi_outbox_flush(machine(3)->outbox);
+    ck_assert_uint_gt(p2pi_outbox_totals(machine(3)->outbox).bytes, sent);
+}
+END_TEST
+
 /* ---- a ring has no way around a fault, so a named method does not get one without need */
 
 static bool
@@ -717,6 +847,16 @@ faults_suite(void)
     tcase_add_test(tc, each_node_names_the_site_for_which_the_check_waits);
     tcase_add_test(tc, each_named_method_gets_a_graph_that_it_accepts);
     tcase_add_loop_test(tc, lost_packets_delay_a_run_and_break_no_edge, 0, 2);
+    suite_add_tcase(suite, tc);
+
+    tc = tcase_create("traffic");
+    tcase_add_checked_fixture(tc, NULL, end);
+    tcase_set_timeout(tc, 120);
+    tcase_add_test(tc, a_partition_is_reported_in_batches);
+    tcase_add_test(tc, a_restarted_node_requests_the_preconditioner);
+    tcase_add_test(tc, protocol_traffic_under_churn_does_not_swamp_the_compression);
+    tcase_add_test(tc, a_restarted_node_keeps_its_timeout_until_it_has_measured_a_round);
+    tcase_add_test(tc, a_shortened_promise_causes_no_echo);
     suite_add_tcase(suite, tc);
     return suite;
 }

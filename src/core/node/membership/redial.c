@@ -7,12 +7,15 @@
  * most DOUBLINGS_MAX times. These numbers are tuned.
  */
 enum { PAUSE_LEAST = 2, DOUBLINGS_MAX = 2 };
+/* The first new connection may still restore the edge. A second one shows that it has not. */
+enum { CONNECTIONS_UNTIL_WARNING = 2 };
 
 struct p2pi_redial {
     const p2pi_node_state *node;
     struct {
         int has_answered; /* since the last tick */
         int attempts;     /* since the last answer */
+        int connections;  /* successful attempts since the edge was last live */
         double since;     /* time of the last answer or attempt */
     } of[];
 };
@@ -27,6 +30,16 @@ void
 p2pi_redial_answered(p2pi_redial *self, size_t i)
 {
     self->of[i].has_answered = 1;
+}
+
+void
+p2pi_redial_connected(p2pi_redial *self, size_t i)
+{
+    if (++self->of[i].connections == CONNECTIONS_UNTIL_WARNING)
+        p2pi_node_log(self->node, P2P_LOG_WARNING,
+                      "node %u accepts connections, but the link does not recover; if that node is not just busy, "
+                      "the path may be dropping large packets: check the MTU, especially of a VPN or tunnel",
+                      self->node->near.peers[i]);
 }
 
 /*
@@ -57,7 +70,9 @@ p2pi_redial_tick(p2pi_redial *self)
 {
     const p2pi_node_state *node = self->node;
 
-    for (size_t i = 0; i < node->near.degree; i++)
+    for (size_t i = 0; i < node->near.degree; i++) {
+        if (node->edges[i].state == P2PI_LIVE)
+            self->of[i].connections = 0;
         if (self->of[i].has_answered || node->sessions[i].number == 0) {
             self->of[i].has_answered = self->of[i].attempts = 0;
             self->of[i].since = node->now;
@@ -66,4 +81,5 @@ p2pi_redial_tick(p2pi_redial *self)
             self->of[i].since = node->now;
             node->link->vt->reconnect(node->link, i);
         }
+    }
 }

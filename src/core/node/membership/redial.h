@@ -13,6 +13,8 @@ p2pi_redial *p2pi_redial_new(const p2pi_node_state *node);
 
 /** The neighbour has sent another kind of message. */
 void p2pi_redial_answered(p2pi_redial *self, size_t i);
+/** A connection has replaced a silent one. Warns if that repeatedly fails to restore the edge. */
+void p2pi_redial_connected(p2pi_redial *self, size_t i);
 /** Connect again to the neighbours for which that is due. */
 void p2pi_redial_tick(p2pi_redial *self);
 
