@@ -116,6 +116,8 @@ def _choose(swarm: Swarm, objective: Any, given: Iterable[str], transport: str) 
     choice = sized("p2p_choice", nodes=len(swarm), problem=_first_problem(objective), **borrowed)
     check(lib.p2p_swarm_choose(swarm.handle, choice))
     _logger.info("auto chooses %s", text(choice.reason))
+    if advice := text(choice.graph_advice):
+        warnings.warn(advice, RuntimeWarning, stacklevel=3)
 
 
 class Result:
@@ -300,7 +302,8 @@ def solve(
         NotSupported: the method does not fit the problem or the other settings.
         Diverged: the iterates have diverged.
 
-    A RuntimeWarning reports that a fit without a penalty may not exist; see p2popt-regression(7).
+    A RuntimeWarning reports that a fit without a penalty may not exist; see p2popt-regression(7). If the method
+    is automatic and the topology is directed or time-varying, another one names a better graph; see p2popt-topologies(7).
     """
     nodes = node_count(nodes, settings.get("topology"))
     problem = for_table(problem)

@@ -47,12 +47,20 @@ method_choice_apply(method_choice *self, p2p_swarm *swarm, size_t nodes, p2p_pro
     self->rules.nodes = nodes;
     self->rules.problem = problem;
     self->rules.given = swarm_arguments_all_given(self->keeps);
-    return self->method == NULL ? p2p_swarm_choose(swarm, &self->rules) : P2P_OK;
+    if (self->method != NULL)
+        return P2P_OK;
+    P2P_TRY(p2p_swarm_choose(swarm, &self->rules));
+    if (self->rules.loses_exactness && !self->accepts_inexact)
+        return p2p_fail(P2P_ENOTSUP, "%s", self->rules.graph_advice);
+    return P2P_OK;
 }
 
 void
 method_choice_print(const command *cmd, const method_choice *self)
 {
-    if (self->method == NULL)
-        terminal_line(stderr, "p2popt %s: auto chooses %s", cmd->name, self->rules.reason);
+    if (self->method != NULL)
+        return;
+    terminal_line(stderr, "p2popt %s: auto chooses %s", cmd->name, self->rules.reason);
+    if (self->rules.graph_advice[0] != '\0')
+        terminal_line(stderr, "p2popt %s: %s", cmd->name, self->rules.graph_advice);
 }

@@ -34,7 +34,8 @@ enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
 typedef struct {
     const char *method; /* of the user, or "tuned"; NULL: auto */
     int links_given;
-    const char *keeps; /* a key that the choice must not change, although the user has not given it; or NULL */
+    const char *keeps;    /* a key that the choice must not change, although the user has not given it; or NULL */
+    bool accepts_inexact; /* choose a method even if the graph rules out an exact result */
     p2p_choice rules;
 } method_choice;
 
@@ -45,11 +46,12 @@ bool method_choice_take(const command *cmd, method_choice *self, p2p_swarm *swar
  * Choose, unless the user has named a method. The swarm must not be fixed yet.
  *
  * @param problem the function of one node. NULL: it is opened from the swarm, whose data may be on other machines only.
- * @return P2P_OK; errors of the topology.
+ * @return P2P_OK; errors of the topology; P2P_ENOTSUP: only the direction or the changes of the edges rule out an exact
+ *         result.
  */
 p2p_status method_choice_apply(method_choice *self, p2p_swarm *swarm, size_t nodes, p2p_problem *problem);
 
-/** Print the choice on stderr, unless the user has named a method. */
+/** Print the choice and any advice about the graph on stderr, unless the user has named a method. */
 void method_choice_print(const command *cmd, const method_choice *self);
 
 #endif

@@ -488,7 +488,7 @@ static void
 print_hints(const init_request *p, const p2p_swarm *swarm)
 {
     short_form_print(&self, &p->table);
-    if (!p->keeps_defaults)
+    if (!p->keeps_defaults || p->choice.rules.graph_advice[0] != '\0')
         method_choice_print(&self, &p->choice);
     if (p->has_problem || p->choice.method != NULL) /* else the problem of the program decides on the method */
         summary_print_settings(stderr, "p2popt init: ", swarm);

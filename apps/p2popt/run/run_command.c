@@ -256,6 +256,7 @@ choose_method(local_run *run)
     /* An attack keeps any bound from falling. */
     run->request.choice.keeps = run->request.byzantine != NULL ? "rounds" : NULL;
     run->request.choice.rules.one_vector = run->request.profile != NULL;
+    run->request.choice.rules.is_attacked = run->request.byzantine != NULL;
     run->request.choice.rules.transport = run->request.transport;
     P2P_TRY(method_choice_apply(&run->request.choice, run->swarm, run->nodes, local_objective_first(run->objective)));
     if (!run->request.quiet)

@@ -19,13 +19,16 @@ typedef struct {
     int one_vector;            /* 1: a node must send one vector in each round, as for a profile of the round */
     int is_attacked;           /* 1: some nodes run an attack, which needs plain vectors */
     char reason[640];          /* result: the chosen keys with their values, and why it is not the usual method */
+    char graph_advice[1024]; /* result: if the graph is directed or time-varying, a warning that names a better one */
+    int loses_exactness;     /* result: 1 if that graph would give an exact result, and the given one cannot */
 } p2p_choice;
 
 /**
  * Set the method, topology, compressor, batch, timeouts and end of the run as `--method auto` does, unless they are given.
  *
  * The choice depends on the problem, so choose once and give the description to all nodes. If the data cannot be read,
- * 1000 parameters and 1000 rows are assumed.
+ * 1000 parameters and 1000 rows are assumed. A directed or time-varying graph is not an error: show `graph_advice` to
+ * the user unless it is empty.
  *
  * @return P2P_OK; P2P_EINVAL: an argument is NULL, nodes is 0, or the swarm is fixed; errors of p2p_topology_new.
  *         P2P_ENOTSUP: no method suits the problem with the given aggregator, compressor and topology.

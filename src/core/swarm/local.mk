@@ -7,6 +7,7 @@ libinternal_la_SOURCES += \
 	%D%/demands.c %D%/demands.h \
 	%D%/description.h \
 	%D%/granularity.c %D%/granularity.h \
+	%D%/graph_advice.c %D%/graph_advice.h \
 	%D%/keys.def \
 	%D%/layout.c %D%/layout.h \
 	%D%/node_list.c \

@@ -15,6 +15,7 @@
 #include "core/node/protocol/service.h"
 #include "core/node/protocol/start_model.h"
 #include "core/problem/problems.h"
+#include "core/swarm/graph_advice.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -237,6 +238,16 @@ first_round(const p2pi_machine *self, uint32_t model)
 }
 
 static void
+log_graph_advice(const p2pi_machine *self, int level)
+{
+    const p2p_swarm *swarm = self->node.swarm;
+    const p2pi_graph_advice advice = p2pi_graph_advice_of(swarm, swarm->layout->topology, self->plan.facts);
+
+    if (advice.text[0] != '\0')
+        p2pi_node_log(&self->node, level, "%s", advice.text);
+}
+
+static void
 log_plan(const p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
@@ -248,6 +259,8 @@ log_plan(const p2pi_machine *self)
                       named->name, method->name);
     if (!p2pi_carries_messages(node))
         p2pi_node_log(node, P2P_LOG_NOTICE, "%s", p2pi_plan_text(&self->plan, node->values).s);
+    if (!p2pi_carries_messages(node) && !p2pi_swarm_is_given(node->swarm, "method"))
+        log_graph_advice(self, level);
     p2pi_estimating_log(self, p2pi_start_values_results(self->start_values)->agreed[0].values, level);
 }
 
