@@ -15,6 +15,7 @@ libinternal_la_SOURCES += \
 	%D%/sim/sim_network.c %D%/sim/sim_network.h \
 	%D%/sim/sim_processor.c %D%/sim/sim_processor.h \
 	%D%/zmq/accepted.c %D%/zmq/accepted.h \
+	%D%/zmq/fork_guard.c %D%/zmq/fork_guard.h \
 	%D%/zmq/socket_file.c %D%/zmq/socket_file.h \
 	%D%/zmq/zmq_backlog.c %D%/zmq/zmq_backlog.h \
 	%D%/zmq/zmq_call.c %D%/zmq/zmq_call.h \

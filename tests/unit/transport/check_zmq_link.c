@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/time.h>
+#include <sys/wait.h>
 #include <unistd.h>
 #include <zmq.h>
 
@@ -601,17 +602,37 @@ START_TEST(strangers_cannot_announce_long_frames)
 }
 END_TEST
 
-/* The kernel drops every packet of the connection, as if the neighbour had another address now. */
-START_TEST(connections_without_acknowledgements_are_made_again)
+/* Makes the kernel drop every packet that arrives at the socket. Returns 0 or -1. */
+static int
+drop_packets(int fd)
 {
     struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
     const struct sock_fprog filter = { 1, &drop };
 
+    return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter);
+}
+
+/* Recent kernels require CAP_NET_ADMIN for a filter on a TCP socket. */
+static bool
+filters_need_privileges(void)
+{
+    const int fd = socket(AF_INET, SOCK_STREAM, 0);
+    const bool is_refused = drop_packets(fd) != 0 && errno == EPERM;
+
+    close(fd);
+    return is_refused;
+}
+
+/* The kernel drops every packet of the connection, as if the neighbour had another address now. */
+START_TEST(connections_without_acknowledgements_are_made_again)
+{
+    if (filters_need_privileges())
+        return;
     open_both(1);
     wait_for(a.up && b.up);
     ck_assert_int_eq(send_text(&a, "before", 100), 1);
     wait_for(b.got == 1);
-    ck_assert_int_eq(setsockopt(b.origin, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter), 0);
+    ck_assert_int_eq(drop_packets(b.origin), 0);
     ck_assert_int_eq(send_text(&a, "lost", 100), 1);
     wait_for(a.down && a.up == 2);
     ck_assert_int_eq(send_text(&a, "after", 5), 1);
@@ -1009,12 +1030,12 @@ END_TEST
 /* 0: a direct connection. 1: the sender is behind NAT. 2: the receiver is. The kernel drops the packets for a time. */
 START_TEST(a_long_message_is_unsent_until_it_is_acknowledged)
 {
-    struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
-    const struct sock_fprog filter = { 1, &drop };
     party *sender = _i == 2 ? &b : &a;
     party *receiver = _i == 2 ? &a : &b;
     unsigned got;
 
+    if (filters_need_privileges())
+        return;
     bound = 2 * P2PI_PIECE_BYTES;
     tcp_timeout = 600;
     if (_i == 0)
@@ -1025,7 +1046,7 @@ START_TEST(a_long_message_is_unsent_until_it_is_acknowledged)
     ck_assert(send_text(&a, "hello", 5));
     wait_for(b.up == 1 && b.got == 1);
     got = receiver->got;
-    ck_assert_int_eq(setsockopt(b.origin, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter), 0);
+    ck_assert_int_eq(drop_packets(b.origin), 0);
     ck_assert(send_text(sender, "short", 5));
     ck_assert_uint_eq(p2pi_link_unsent(sender->link, 0), 0);
     ck_assert(send_text(sender, "long", P2PI_PIECE_BYTES));
@@ -1169,6 +1190,90 @@ START_TEST(an_address_in_use_is_reported)
 }
 END_TEST
 
+/* ---- fork */
+
+/* Forks a child that does nothing until the returned descriptor is closed. */
+static int
+fork_idle_child(void)
+{
+    int ends[2];
+    char byte;
+    pid_t child;
+
+    ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+    child = fork();
+    ck_assert_int_ge(child, 0);
+    if (child == 0) {
+        close(ends[0]);
+        _exit(write(ends[1], "", 1) != 1 || read(ends[1], &byte, 1) != 0);
+    }
+    close(ends[1]);
+    ck_assert_int_eq(read(ends[0], &byte, 1), 1);
+    return ends[0];
+}
+
+/* The neighbour sees its connection close, and reaches a new link at the same endpoint. 0: TCP, 1: wildcard, 2: ipc. */
+START_TEST(a_forked_child_does_not_keep_the_endpoint)
+{
+    const p2pi_zmq_member members[2] = { { .rank = 7 }, { .rank = 9 } };
+    int child;
+
+    listen_on(&a);
+    listen_on(&b);
+    close(a.fd);
+    a.fd = 0;
+    if (_i == 2)
+        snprintf(a.endpoint, sizeof a.endpoint, "ipc://@p2popt-check-%ld", (long)getpid());
+    ck_ok(open_party(&b, &a, 7, 0, NULL, members));
+    if (_i == 1)
+        snprintf(a.endpoint, sizeof a.endpoint, "tcp://0.0.0.0:%d", atoi(strrchr(a.endpoint, ':') + 1));
+    ck_ok(open_party(&a, &b, 9, 0, NULL, members));
+    wait_for(a.up && b.up);
+    child = fork_idle_child();
+    ck_assert(send_text(&b, "before", 6));
+    wait_for(a.got == 1);
+
+    p2pi_zmq_close(&a.link);
+    ck_ok(open_party(&a, &b, 9, 0, NULL, members));
+    wait_for(b.down && b.up == 2);
+    ck_assert(send_text(&b, "after", 5));
+    wait_for(a.got == 2);
+    close(child);
+    ck_assert_int_gt(wait(NULL), 0);
+    close_both();
+}
+END_TEST
+
+static bool
+listens_in_a_child(int fd)
+{
+    const pid_t child = fork();
+    int status;
+
+    if (child == 0)
+        _exit(!p2pi_os_is_listening(fd));
+    ck_assert_int_eq(waitpid(child, &status, 0), child);
+    return status == 0;
+}
+
+/* An application that lends its listening socket to a node can pass it to children again once the node has closed. */
+START_TEST(a_forked_child_keeps_the_sockets_of_the_application)
+{
+    party other;
+    int lent;
+
+    listen_on(&other);
+    open_both(0);
+    lent = dup(a.fd);
+    ck_assert(listens_in_a_child(other.fd));
+    ck_assert(!listens_in_a_child(lent));
+    close_both();
+    ck_assert(listens_in_a_child(lent));
+    close(lent);
+    close(other.fd);
+}
+END_TEST
+
 /* ---- a call of a program that is not a node */
 
 static int gate[2]; /* the test has the first end, and the caller the second */
@@ -1247,7 +1352,6 @@ zmq_link_suite(void)
     tcase_add_test(tc, refused_nodes_try_again);
     tcase_add_loop_test(tc, long_messages_do_not_pass, 0, 2);
     tcase_add_loop_test(tc, bytes_that_are_no_zeromq_do_no_harm, 0, 2);
-    tcase_add_test(tc, connections_without_acknowledgements_are_made_again);
     tcase_add_loop_test(tc, long_messages_arrive_in_pieces_up_to_the_bound, 0, 2);
     tcase_add_test(tc, a_buffer_is_reused_after_its_last_frame);
     tcase_add_test(tc, a_huge_buffer_is_kept_from_its_third_use);
@@ -1271,13 +1375,27 @@ zmq_link_suite(void)
     tcase_add_loop_test(tc, the_connection_of_a_removed_member_is_closed, 0, 2);
     tcase_add_test(tc, a_node_behind_nat_receives_over_its_own_connection);
     tcase_add_test(tc, a_busy_node_behind_nat_gets_the_last_messages);
-    tcase_add_loop_test(tc, a_long_message_is_unsent_until_it_is_acknowledged, 0, 3);
     tcase_add_test(tc, a_neighbour_is_not_lost_in_the_middle_of_its_last_message);
     tcase_add_loop_test(tc, a_long_message_in_one_frame_ends_its_connection, 0, 2);
     tcase_add_test(tc, a_failed_handshake_does_not_end_the_wait_for_the_last_messages);
     tcase_add_test(tc, an_address_in_use_is_reported);
     suite_add_tcase(suite, tc);
     /* Valgrind lets signals interrupt even what the kernel does not, and ZeroMQ relies on the kernel. */
+    /* Check cannot skip a test, but it prints the name of the case in each TAP line, where this directive counts. */
+    tc =
+        tcase_create(filters_need_privileges() ? "packet loss # SKIP socket filters need privileges" : "packet loss");
+    tcase_set_timeout(tc, 60);
+    tcase_add_test(tc, connections_without_acknowledgements_are_made_again);
+    tcase_add_loop_test(tc, a_long_message_is_unsent_until_it_is_acknowledged, 0, 3);
+    suite_add_tcase(suite, tc);
+
+    tc = tcase_create("fork");
+    tcase_set_tags(tc, "native");
+    tcase_set_timeout(tc, 60);
+    tcase_add_loop_test(tc, a_forked_child_does_not_keep_the_endpoint, 0, 3);
+    tcase_add_test(tc, a_forked_child_keeps_the_sockets_of_the_application);
+    suite_add_tcase(suite, tc);
+
     tc = tcase_create("signals");
     tcase_set_tags(tc, "native");
     tcase_set_timeout(tc, 60);

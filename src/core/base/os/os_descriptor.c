@@ -8,7 +8,9 @@
 #include <fcntl.h>
 #include <math.h>
 #include <netinet/in.h>
+#include <string.h>
 #include <sys/ioctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -32,6 +34,39 @@ close_on_exec(int fd)
     if (fd >= 0)
         fcntl(fd, F_SETFD, FD_CLOEXEC);
     return fd;
+}
+
+/* The size of the kernel's descriptor table, which Linux reports near the start of this file. 0: it is unknown. */
+static int
+descriptor_table_size(void)
+{
+    static const char label[] = "\nFDSize:\t";
+    const int fd = open("/proc/self/status", O_RDONLY | O_CLOEXEC);
+    char text[1024] = "";
+    const char *at = fd >= 0 && read(fd, text, sizeof text - 1) > 0 ? strstr(text, label) : NULL;
+    int size = 0;
+
+    if (fd >= 0)
+        close(fd);
+    if (at == NULL)
+        return 0;
+    for (at += strlen(label); *at >= '0' && *at <= '9'; at++)
+        size = 10 * size + (*at - '0');
+    return size;
+}
+
+/* The resource limit is only the fallback, because some containers set it to a billion. */
+int
+p2pi_os_descriptor_bound(void)
+{
+    enum { FALLBACK_MAX = 65536 };
+    const int size = descriptor_table_size();
+    struct rlimit limit;
+
+    if (size > 0)
+        return size;
+    return getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < FALLBACK_MAX ? (int)limit.rlim_cur
+                                                                                  : FALLBACK_MAX;
 }
 
 int

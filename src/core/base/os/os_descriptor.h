@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/** Returns a number above all open descriptors of this process. It is safe in a forked child of a program with threads. */
+int p2pi_os_descriptor_bound(void);
 /** As pipe. */
 int p2pi_os_pipe(int ends[2]);
 /** Returns the number of columns of a terminal, or 0 if it is unknown. */

@@ -8,6 +8,7 @@
 #include "core/transport/host_name.h"
 #include "core/transport/traffic.h"
 #include "core/transport/zmq/accepted.h"
+#include "core/transport/zmq/fork_guard.h"
 #include "core/transport/zmq/socket_file.h"
 #include "core/transport/zmq/zmq_peer.h"
 #include "core/transport/zmq/zmq_server.h"
@@ -26,6 +27,7 @@ enum { SHORT_BACKLOG = 4 << 20 };
 typedef struct {
     p2pi_link base;
     p2pi_zmq_server server;
+    p2pi_fork_guard *fork_guard; /* NULL: the router has no listening socket */
     p2pi_zmq_own own;
     double linger;
     char listen[256];     /* the endpoint it is bound to */
@@ -588,7 +590,7 @@ try_bind(zmq_link *self, const char *endpoint)
     if (p2pi_zmq_set(self->server.router, ZMQ_IPV6, p2pi_host_needs_ipv6(self->listen)) &&
         p2pi_zmq_apply(zmq_bind, self->server.router, self->listen) &&
         zmq_getsockopt(self->server.router, ZMQ_LAST_ENDPOINT, self->listen, &size) == 0)
-        return P2P_OK;
+        return p2pi_fork_guard_new(&self->fork_guard, self->listen);
     error = zmq_errno();
     return p2p_fail(error == EADDRNOTAVAIL && p2pi_host_is_named(endpoint) ? P2P_ETIMEDOUT : P2P_EIO,
                     "%s cannot be bound: %s%s", endpoint, zmq_strerror(error),
@@ -743,6 +745,7 @@ p2pi_zmq_close(p2pi_link **link)
     }
     p2pi_socket_file_remove(self->listen, self->file);
     p2pi_zmq_server_close(&self->server);
+    p2pi_fork_guard_destroy(&self->fork_guard);
     for (size_t i = 0; i < self->degree; i++)
         p2pi_zmq_peer_close_tunnels(&self->peers[i], deadline);
     p2pi_zmq_spares_clear(&self->spares);
