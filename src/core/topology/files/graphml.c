@@ -32,7 +32,11 @@ typedef struct {
 static bool
 has_failed(graphml_reader *r)
 {
+#if XML_MAJOR_VERSION > 2 || XML_MINOR_VERSION >= 9 /* Expat 2.9 deprecates the older function */
+    r->graph->line = (size_t)XML_GetCurrentLineNumber64(r->parser);
+#else
     r->graph->line = XML_GetCurrentLineNumber(r->parser);
+#endif
     if (r->graph->status != P2P_OK)
         XML_StopParser(r->parser, XML_FALSE);
     return r->graph->status != P2P_OK;
