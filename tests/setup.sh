@@ -4,11 +4,11 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/p2popt-setup-XXXXXX") || exit 99
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/tree" "$work/tree/tools" "$work/bin"
 cp "$SRCDIR/tools/setup" "$SRCDIR/tools/checks.mk" "$SRCDIR/tools/summary" "$work/tree/tools/"
-# A machine on which two packages are missing, and a user who is not root.
+# A machine on which a few packages are missing, and a user who is not root.
 cat >"$work/bin/dpkg-query" <<'SH'
 #!/bin/sh
 for package; do :; done
-case $package in libzmq3-dev | libyaml-dev) printf 'not-installed' ;; *) printf 'installed' ;; esac
+case $package in libzmq3-dev | libyaml-dev | python3-pytest | man-db | gnuplot-nox) printf 'not-installed' ;; *) printf 'installed' ;; esac
 SH
 printf '#!/bin/sh\necho 1000\n' >"$work/bin/id"
 printf '#!/bin/sh\necho apt-get was called >&2\n' >"$work/bin/apt-get"
@@ -27,9 +27,13 @@ check() {
 }
 said=$(PATH=$work/bin:$PATH "$work/tree/tools/setup" build 2>&1)
 status=$?
-check "a user is told the line for root" "$said" "tools/setup: packages are missing; as root: apt-get update && \
-apt-get install -y --no-install-recommends libzmq3-dev libyaml-dev"
+check "a user is told one line for the build, the tests and the installation, without gnuplot" "$said" "tools/setup: packages are missing; as root: apt-get update && \
+apt-get install -y --no-install-recommends libzmq3-dev libyaml-dev python3-pytest man-db"
 check "and that is exit status 1" $status 1
+cp -R "$work/tree" "$work/my tree"
+said=$(PATH=$work/bin:$PATH "$work/my tree/tools/setup" demo 2>&1)
+check "a blank in the path is explained in one line" "$? $(echo "$said" | wc -l) ${said%%,*}" \
+    "1 1 tools/setup: the path '$work/my tree' contains a blank"
 "$work/tree/tools/setup" frobnicate >/dev/null 2>&1
 check "an unknown word is exit status 2" $? 2
 
@@ -49,12 +53,15 @@ cat >"$work/tree/configure" <<'SH'
 #!/bin/sh
 if [ -e "$work/has-check" ]; then result='ok   a 1 s 1 tests'; else result='FAIL a 1 s 1 tests, 1 failed'; fi
 mkdir -p src tests/unit
+echo "$*" >options
 cat >Makefile <<MAKE
 all test-programs: libinternal.la
-libinternal.la:
+a.o b.o:
+	@echo "  CC      " \$@ && touch \$@
+libinternal.la: a.o b.o
 	echo "build ${PWD##*/}" >>$work/done && touch libinternal.la
 check check-abi check-arm64 check-bench check-claims check-launch check-long check-portable check-quick check-valgrind: all
-	echo "\$@ ${PWD##*/}" >>$work/done && [ ${PWD##*/} != "\$\$DIES" ] && echo "$result"
+	echo "\$@ ${PWD##*/}\$\$AS" >>$work/done && [ ${PWD##*/} != "\$\$DIES" ] && echo "$result"
 check-frameworks: all
 	echo "\$@ \$\$FRAMEWORKS" >>$work/done && echo "ok 2 - b # SKIP no GPU" >tests/frameworks.log && echo "$result, 1 skipped"
 lint:
@@ -72,13 +79,22 @@ cat >"$work/bin/apt-get" <<'SH'
 #!/bin/sh
 case "$* " in install*\ check\ *) touch "$work/has-check" ;; esac
 SH
+# The other user shows in the variable AS, and cannot read the tree if PRIVATE is set.
+cat >"$work/bin/setpriv" <<'SH'
+#!/bin/sh
+user=${1#--reuid=}
+while [ "${1#--}" != "$1" ]; do shift; done
+[ "$1" != test ] || [ -z "$PRIVATE" ] || exit 1
+AS=" as $user" exec "$@"
+SH
+printf '#!/bin/sh\n' >"$work/bin/chown"
 printf '#!/bin/sh\necho 0\n' >"$work/bin/id"
 printf '#!/bin/sh\necho x86_64\n' >"$work/bin/uname"
 printf '#!/bin/sh\nmkdir "$1"\n' >"$work/tree/tools/arm64-sysroot"
 printf '#!/bin/sh\necho "ok 1 - a"\n' >"$work/tree/tools/check-systems"
-chmod +x "$work/tree/configure" "$work/bin/uname" "$work"/tree/tools/*
+chmod +x "$work/tree/configure" "$work"/bin/* "$work"/tree/tools/*
 export work
-unset FRAMEWORKS CONFIGURE_FLAGS
+unset FRAMEWORKS CONFIGURE_FLAGS AS PRIVATE
 # The machine has all programs of this one, except micromamba.
 mkdir "$work/system"
 for folder in /usr/bin /bin; do ln -s "$folder"/* "$work/system" 2>/dev/null; done
@@ -100,14 +116,26 @@ check "the tests find a package that was installed after the demo" "$status $las
 check "CI prints the seconds of the demo, of the builds and of each check" \
     "$(echo "$said" | sed -n 's/^== \([^:]*\):.* [0-9]\{1,3\} s$/\1/p' | paste -s -d ,)" \
     "make all,tools/setup demo,make all,quick,tools/setup check,make test-programs,quick,claims,bench,lint,abi,sanitize,clang,long"
-check "CI repeats no work" "$done" "build clang,build gcc,build sanitize,check sanitize,check-abi gcc,check-bench gcc,\
-check-claims gcc,check-long gcc,check-portable clang,check-quick gcc,lint"
+work_of_ci="build clang,build gcc,build sanitize,check sanitize,check-abi gcc,check-bench gcc,check-claims gcc,\
+check-long gcc,check-portable clang,check-quick gcc as 65534,lint"
+check "CI repeats no work, and runs only the quick suites without privileges" "$done" "$work_of_ci"
+check "the build shows its progress" "$(echo "$said" | grep ' files)$' | paste -s -d , | tr -s ' ')" \
+    " 50 % (1 of 2 files), 100 % (2 of 2 files)"
+strict_builds() { (cd "$work/tree/build" && grep -l -e --enable-werror ./*/options | cut -d / -f 2 | paste -s -d ' '); }
+check "CI treats warnings as errors" "$(strict_builds)" "clang gcc"
+try env PRIVATE=yes .ci/run
+check "CI checks a copy of a tree that the user cannot read" "$status $last: $done" "0 8 passed, 0 failed: $work_of_ci"
+copy=$(echo "$said" | sed -n 's|^== configuring \(.*\)/build/clang$|\1|p')
+check "and removes it" "$(ls -d "${copy:-/}" 2>/dev/null)" ""
+try env DIES=gcc .ci/run
+check "CI ends with the result if a quick suite fails" "$status $last" "1 0 passed, 1 failed"
 try tools/setup check
 check "check runs the quick suites" "$done: $last" "check-quick gcc: 1 passed, 0 failed"
 check "check shows the line of each suite" "$(echo "$said" | grep -c '^quick: ok   a 1 s 1 tests$')" 1
 touch -t 200001010000 "$work/tree/build/quick.began"
 try env DIES=sanitize tools/setup check-all
 check "check-all runs the quick suites again after a change" "$done" "build arm64,build small,$others"
+check "outside CI, warnings are not errors" "$(strict_builds)" ""
 check "a check that leaves no result is a failure" "$status $last" "1 11 passed, 1 failed"
 check "without micromamba, check-all reports what it skips" \
     "$(echo "$said" | grep -cE '^== (frameworks|systems|wheels): skipped')" 3

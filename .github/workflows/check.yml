@@ -1,4 +1,4 @@
-# All checks of tools/setup, each on its own new Debian system.
+# All checks of tools/setup, each on its own new Debian system, and the commands of the README on Debian 13.
 name: check
 on:
   push:
@@ -42,6 +42,28 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: logs-${{ matrix.check }}
+          path: |
+            build/*.out
+            build/*/*.log
+            build/*/tests/**/*.log
+  # As a new user runs them: root only installs the packages, and warnings are not errors.
+  debian-13:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
+    container:
+      image: debian:13
+      options: --init
+    steps:
+      - uses: actions/checkout@v4
+      - run: tools/setup deps
+      - run: useradd --create-home guest && chown -R guest .
+      - run: runuser -u guest -- tools/setup demo
+      - run: runuser -u guest -- tools/setup check
+      - run: runuser -u guest -- tools/setup install
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-debian-13
           path: |
             build/*.out
             build/*/*.log
