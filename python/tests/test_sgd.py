@@ -127,6 +127,25 @@ def test_a_program_that_is_worse_than_a_constant_gets_a_warning():
     assert result.verdict.is_steep and error_of(result.x) > FAR.std()
 
 
+@pytest.mark.filterwarnings("error")
+def test_an_all_zero_column_under_a_penalty_is_not_steep():
+    rng, penalty = np.random.default_rng(1), 1e-2
+    rows = rng.normal(size=(4, 500, 6)) * [1, 1, 1, 1, 1, 0]
+    labels = rows @ np.arange(1.0, 7) + rng.normal(size=(4, 500))
+
+    def gradient(x, site):
+        k = rng.integers(500, size=16)
+        return rows[site, k].T @ (rows[site, k] @ x - labels[site, k]) / 16 + penalty * x
+
+    def loss(x):
+        return np.mean((rows @ x - labels) ** 2) + penalty * x @ x
+
+    result = p2popt.minimize(None, np.full(6, 0.1), jac=[lambda x, site=site: gradient(x, site) for site in range(4)])
+    pooled = rows.reshape(-1, 6)
+    best = np.linalg.solve(pooled.T @ pooled / 2000 + penalty * np.eye(6), pooled.T @ labels.ravel() / 2000)
+    assert result.success and not result.verdict.is_steep and loss(result.x) < 1.01 * loss(best)
+
+
 @pytest.mark.parametrize("slow", [0, 1])
 def test_a_drifting_entry_is_found_at_any_place(slow):
     slopes, solution = np.ones(1024), np.ones(1024)

@@ -1,5 +1,6 @@
 #include "core/node/checks/slope_test.h"
 
+#include <float.h>
 #include <math.h>
 #include <string.h>
 
@@ -68,7 +69,20 @@ p2pi_slope_test_begin(p2pi_slope_test *self)
     self->along = (draw_sums){ 0 };
 }
 
-/* A single row has the variance of a minibatch times its rows. */
+/* Returns true if the draws of an entry vary by more than the rounding error of variance_of. */
+static bool
+has_noise(draw_sums g)
+{
+    return variance_of(g, P2PI_SLOPE_DRAWS) > 2 * DBL_EPSILON * g.squares;
+}
+
+/*
+ * A single row has the variance of a minibatch times its rows.
+ *
+ * The test measures each slope against the sampling noise. An entry without noise, such as the weight of an all-zero
+ * column under a penalty, would have the ratio 1 however small its gradient is. It therefore adds nothing to the mean
+ * square, so that the steepness skips an entry that has no noise at any site.
+ */
 static void
 add_own_terms(p2pi_slope_test *self)
 {
@@ -79,7 +93,8 @@ add_own_terms(p2pi_slope_test *self)
         const double variance = variance_of(g, P2PI_SLOPE_DRAWS);
 
         self->sums[ENTRIES + 2 * k] += g.sum / P2PI_SLOPE_DRAWS;
-        self->sums[ENTRIES + 2 * k + 1] += g.squares / P2PI_SLOPE_DRAWS + (self->batch - 1) * variance;
+        if (has_noise(g))
+            self->sums[ENTRIES + 2 * k + 1] += g.squares / P2PI_SLOPE_DRAWS + (self->batch - 1) * variance;
         uncorrelated += self->own[k].direction * self->own[k].direction * variance;
     }
     self->sums[SITES]++;

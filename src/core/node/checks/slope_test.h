@@ -7,7 +7,8 @@
  * where the means run over all sites. For least squares, this is about the share of the loss that a better model would
  * remove. Correlated entries repeat one slope, so `correlation` is the factor by which they widen the noise along it.
  *
- * The test is an alarm and no proof: it misses errors in flat directions, and must know the rows of a minibatch.
+ * The test is an alarm and no proof: it misses errors in flat directions and in entries without sampling noise, and
+ * must know the rows of a minibatch.
  *
  * Source: Rao, "Large sample tests of statistical hypotheses", Proc. Cambridge Philos. Soc. 44, 1948.
  */
