@@ -99,8 +99,6 @@ main()
     const p2p_topology *graph;
 
     check(p2p_swarm_new(&swarm));
-    check(p2p_swarm_set(swarm, "method", "cold"));
-    check(p2p_swarm_set(swarm, "compressor", "qinf:bits=4"));
     check(p2p_swarm_set(swarm, "rounds", std::to_string(std::size(forecast) * rounds_per_period).c_str()));
     for (size_t i = 0; i < areas.size(); i++) {
         check(p2p_identity_new(&identities[i]));
