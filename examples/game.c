@@ -1,70 +1,50 @@
 /*
- * Players u and v play rock, paper and scissors with stakes. Each of three nodes knows the payments of one move of u.
- * The swarm finds the equilibrium without a step size or a constant; see p2popt-own-game(7).
+ * A matrix game as a variational inequality on a product of two simplices. Players u and v play rock, paper and
+ * scissors for stakes, and each of three nodes knows one row of the payoff matrix; see p2popt-own-game(7).
  */
 #include <p2popt.h>
 #include <stdio.h>
-#include <stdlib.h>
 
-enum { MOVES = 3 };
-static double pays[MOVES][MOVES] = { { 0, 2, -1 }, { -2, 0, 3 }, { 1, -3, 0 } }; /* u pays v */
+enum { MOVES = 3, DIM = 2 * MOVES }; /* x holds the mixed strategy u, followed by v */
+static const double pays[MOVES][MOVES] = { { 0, 2, -1 }, { -2, 0, 3 }, { 1, -3, 0 } }; /* u pays v */
 
-/* Node i has f_i = u_i (row_i . v). Its operator is the gradient in u, and the negative gradient in v. */
+/* Node i has f_i = u_i (row_i . v). Its operator is the gradient in u and the negative gradient in v. */
 static p2p_status
-operator_of_a_row(void *user, p2p_view z, const size_t *idx, size_t count, p2p_vec f)
+operator_of_row(void *user, size_t i, const double *x, double *f)
 {
-    const double *row = user, *u = z.data, *v = u + MOVES;
-    const size_t i = (size_t)(row - pays[0]) / MOVES;
-    double *out = f.data;
+    const double *u = x, *v = x + MOVES;
 
-    (void)idx, (void)count;
-    p2p_vec_zero(f);
+    (void)user;
     for (size_t j = 0; j < MOVES; j++) {
-        out[i] += row[j] * v[j];
-        out[MOVES + j] = -row[j] * u[i];
+        f[i] += pays[i][j] * v[j];
+        f[MOVES + j] = -pays[i][j] * u[i];
     }
     return P2P_OK;
-}
-
-static p2p_status
-problem_of(void *user, size_t rank, p2p_problem **out)
-{
-    static const p2p_layer players[] = { { "u", MOVES, 1, 0, 0 }, { "v", MOVES, 1, MOVES, P2P_LAYER_MAX } };
-    const p2p_problem_vt game = { .size = sizeof game,
-                                  .layers = players,
-                                  .layer_count = 2,
-                                  .flags = P2P_PROBLEM_GAME,
-                                  .grad = operator_of_a_row,
-                                  .set = "simplex|simplex" };
-
-    (void)user;
-    return p2p_problem_callback(out, &game, pays[rank], P2P_F64);
-}
-
-static void
-report(void *user, const p2p_report *r)
-{
-    (void)user;
-    if (r->end != P2P_END_NONE && r->rank == 0)
-        printf("rock %.4f, paper %.4f, scissors %.4f\n%s\n", p2p_vec_get(r->x, 0), p2p_vec_get(r->x, 1),
-               p2p_vec_get(r->x, 2), p2p_verdict_text(r->verdict).s);
 }
 
 int
 main(void)
 {
-    p2p_swarm *swarm = NULL;
-    p2p_node_config config = { .size = sizeof config, .on_report = report };
-    p2p_status st;
+    const p2p_layer players[] = {
+        { .name = "u", .rows = MOVES, .cols = 1, .offset = 0 },
+        { .name = "v", .rows = MOVES, .cols = 1, .offset = MOVES, .flags = P2P_LAYER_MAX },
+    };
+    const p2p_solve_config problem = {
+        .size = sizeof problem,
+        .dim = DIM,
+        .gradient = operator_of_row,
+        .game = 1,
+        .layers = players,
+        .layer_count = 2,
+        .set = "simplex|simplex", /* one set for each layer */
+    };
+    double x[DIM] = { 0 };
+    p2p_verdict verdict = { .size = sizeof verdict };
 
-    if ((st = p2p_swarm_new(&swarm)) == P2P_OK && (st = p2p_swarm_set(swarm, "method", "cold-vi")) == P2P_OK)
-        for (size_t i = 0; i < MOVES && st == P2P_OK; i++)
-            st = p2p_swarm_add(swarm, NULL, NULL);
-    config.swarm = swarm;
-    if (st == P2P_OK)
-        st = p2p_swarm_run(&config, "sim", NULL, problem_of, NULL); /* or "inproc": a thread each */
-    if (st != P2P_OK)
+    if (p2p_solve_in_process(&problem, MOVES, x, &verdict) != P2P_OK) {
         fprintf(stderr, "game: %s\n", p2p_last_error());
-    p2p_swarm_destroy(&swarm);
-    return st == P2P_OK ? EXIT_SUCCESS : EXIT_FAILURE;
+        return 1;
+    }
+    printf("rock %.4f, paper %.4f, scissors %.4f\n%s\n", x[0], x[1], x[2], p2p_verdict_text(&verdict).s);
+    return verdict.outcome == P2P_CONVERGED ? 0 : 1;
 }

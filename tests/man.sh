@@ -90,7 +90,7 @@ sed -n 's/^    X(\(P2P_[A-Z]*\), *\(-\{0,1\}[0-9]*\), *"\(.*\)").*/.It Dv \1 Ta 
     "$SRCDIR/include/p2popt/status.h" >statuses
 sed -n '/^\.Sh ERRORS/,$p' "$man/libp2popt.3" | grep '^\.It Dv P2P_' | diff statuses - >out 2>&1
 result $? "libp2popt(3) has the list of statuses"
-for example in examples/embed.c examples/constraint.c examples/listen.c; do
+for example in examples/embed.c examples/constraint.c examples/game.c examples/listen.c; do
     "$helpers/extract-code" "$man/libp2popt.3" $example | diff "$SRCDIR/$example" - >out 2>&1
     result $? "libp2popt(3) has $example, which is compiled and run by another test"
 done

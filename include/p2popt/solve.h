@@ -30,8 +30,24 @@ typedef p2p_status p2p_gradient_fn(void *user, size_t rank, const double *x, dou
 typedef p2p_status p2p_value_fn(void *user, size_t rank, const double *x, double *value);
 
 /**
+ * Observe the progress of a run, and optionally stop it. It is called on the calling thread after every round except
+ * the last one. p2p_solve_in_process calls it only for node 0.
+ *
+ * After a request to stop, the function is not called again, and all nodes end together a few rounds later. The call
+ * then returns P2P_OK with the node's latest iterate and the outcome P2P_NOT_CONVERGED, unless the run has met its
+ * tolerance in the meantime. With `max-byzantine`, a request stops only the node that makes it, or all nodes of
+ * p2p_solve_in_process, and the final error bound decides the outcome as usual.
+ *
+ * @param x        the node's current iterate, with `dim` entries. It is valid only during the call.
+ * @param progress the verdict so far, which is valid only during the call. `rounds`, `gradients`, `bytes_sent` and
+ *                 `seconds` are current, and `figure` is that of the latest convergence check, or NaN.
+ * @return 0 to continue, or any other value to stop the run.
+ */
+typedef int p2p_progress_fn(void *user, const double *x, const p2p_verdict *progress);
+
+/**
  * A problem for p2p_solve. Set all bytes to 0, then fill the first three members and the others that you need. All
- * nodes must have the same dimension, bounds, set and settings.
+ * nodes must have the same dimension, layers, bounds, set and settings.
  */
 typedef struct {
     size_t size; /* sizeof(p2p_solve_config) */
@@ -40,7 +56,10 @@ typedef struct {
     void *user; /* for the callbacks */
     /** lower[k] <= x[k] <= upper[k]. NULL, -INFINITY and INFINITY mean no bound. */
     const double *lower, *upper;
-    /** A set of p2popt-problems(7), such as "simplex" or "ball:r=2". A simplex and "l1" may have bounds. NULL: none. */
+    /**
+     * A set of p2popt-problems(7), such as "simplex" or "ball:r=2", or one set for each of the `layers`, such as
+     * "simplex|ball:r=2". A simplex and "l1" may have bounds. NULL: none.
+     */
     const char *set;
     /** 1: `gradient` is a monotone operator F_i, and the swarm solves the variational inequality of their mean. */
     int game;
@@ -56,8 +75,18 @@ typedef struct {
      * of this one, as after P2P_LEAVE_TO_REJOIN. NULL: none.
      */
     const volatile int *cancel;
-    /** With minibatches, the verdict gets the loss at the start and at the result, and compares them. NULL: none. */
+    /**
+     * Evaluates f_i, so that the verdict can report the objective. With minibatches, the result is also compared with
+     * the initial point. NULL: the objective is reported as NaN.
+     */
     p2p_value_fn *value;
+    /**
+     * Divides x into consecutive blocks, such as the strategies of two players, each of which can have its own set.
+     * The layers must cover exactly `dim` entries.
+     */
+    const p2p_layer *layers;
+    size_t layer_count;           /* 0: x is a single layer */
+    p2p_progress_fn *on_progress; /* can stop the run, for example at a time limit. NULL: none */
 } p2p_solve_config;
 
 /**
@@ -78,6 +107,9 @@ P2P_API p2p_status p2p_solve(const p2p_solve_config *problem, const char *swarm_
 
 /**
  * As p2p_solve, but run all nodes on the calling thread, with a simulated network. It needs no file and no socket.
+ *
+ * The verdict counts the work of one node, normally node 0. If `value` is given, the verdict always contains the
+ * objective at x, even if the run has not converged.
  *
  * @param nodes number of nodes. The gradient is called with each rank below it.
  * @return as p2p_solve. The failure of one node ends all nodes.

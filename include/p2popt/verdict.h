@@ -94,12 +94,18 @@ typedef struct {
     int has_ray;            /* 1: x moves along a ray, so the game seems to have no solution */
     uint32_t growing_count; /* entries of x that grow along this ray, as far as they fit */
     uint32_t growing[8];    /* their indices, with the largest weight first */
-    double value;           /* with minibatches: the loss of all sites at the result */
-    double start_value;     /* the same at the start of a program */
+    double value;           /* the global objective at the result, including any regulariser; see p2popt-verdict(7) */
+    double start_value;     /* the same at the initial point, for a user-defined problem with minibatches */
     /** With `max-byzantine`: the sites that the figure covers. Rank r has bit r % 8 of byte r / 8. */
     uint8_t covered[P2P_COVERED_MAX / 8];
     p2p_proof proof;
     p2p_likeness baseline; /* with which the figure of that proof compares the result */
+    /* The remaining members describe the work of the reporting node, so they differ between nodes. */
+    uint64_t rounds;     /* completed rounds */
+    uint64_t gradients;  /* evaluations of its gradient or operator, including those for convergence checks */
+    uint64_t bytes_sent; /* to all neighbours, including framing and encryption */
+    /** Time since the first round, which is virtual in a simulation. In solve.h, the wall-clock duration of the call. */
+    double seconds;
 } p2p_verdict;
 
 /** Returns "unchecked", "approximate", "converged", "stationary", "not converged" or "partial". */

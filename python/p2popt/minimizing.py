@@ -1,6 +1,9 @@
 """One call solves the problem of a program, in the manner of scipy.optimize.minimize."""
 
 import dataclasses
+import functools
+import queue
+import time
 import warnings
 from typing import Any, Callable, Mapping, Sequence
 
@@ -8,8 +11,9 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from ._constraints import Constraints, Lagrangian
-from ._library import lib, reals
+from ._library import reals
 from ._objective import Objective
+from ._waiting import call_via, stoppable
 from .errors import InvalidArgument, Refused
 from .node import Node
 from .simulation import simulate
@@ -40,6 +44,8 @@ class Solution:
     nit: int  #: complete rounds
     nfev: int  #: calls of `fun` by this node, or by node 0 in one process
     njev: int  #: gradients of this node, or of node 0 in one process
+    bytes_sent: int  #: by this node, or by node 0 in one process, including framing and encryption
+    execution_time: float  #: wall-clock seconds of the run
     verdict: Verdict  #: the outcome, and the figures of the last check
     multipliers: np.ndarray | None = None  #: for each constraint row: the fall of `fun` if its limit rises by 1
 
@@ -100,41 +106,55 @@ def _wants_to_stop(callback: Callable[[np.ndarray], Any], x: np.ndarray) -> bool
     return False
 
 
-def _run_node(swarm: Swarm, objective: Objective, x0: np.ndarray, callback: Any, **problem: Any) -> Solution:
-    """Ask for convergence checks explicitly, because a Node with `rounds` and no `tolerance` would run every round."""
-    x, g, reported = x0.copy(), np.zeros_like(x0), 0
+def _call_directly(function: Callable[..., Any], *arguments: Any) -> Any:
+    return function(*arguments)
+
+
+def _run_node(
+    swarm: Swarm, objective: Objective, x0: np.ndarray, callback: Any, call: Callable[..., Any], **problem: Any
+) -> Solution:
+    """Run one node. All code of the user is invoked as call(function, *arguments).
+
+    Convergence checks are requested explicitly, because a Node with `rounds` and no `tolerance` would run every round.
+    """
+    x, g, reported, began = x0.copy(), np.zeros_like(x0), 0, time.monotonic()
     with Node(swarm.with_defaults(tolerance="auto"), x, g, **problem) as node:
         node._offer_losses()
         while node.next():
             if callback is not None and node._read(iterate := np.empty_like(x)) and node.round > reported:
                 reported = node.round
-                if _wants_to_stop(callback, iterate):
+                if call(_wants_to_stop, callback, iterate):
                     callback = None
                     node.stop()
             if objective.has_value and node._wants_loss:
-                node._give_loss(objective.value(x))
-            g[:] = objective.gradient(x)
-        value = lib.p2p_node_mean_value(node._node) if objective.has_value else None
+                node._give_loss(call(objective.value, x))
+            g[:] = call(objective.gradient, x)
     if callback is not None and node.round > reported:
-        _wants_to_stop(callback, x.copy())
+        call(_wants_to_stop, callback, x.copy())
     verdict = node.verdict
-    if value is not None and np.isnan(value):
-        value = verdict.value
+    value = verdict.value if objective.has_value else None
     has_settled = verdict.outcome == "approximate" and node.end == "rounds" and not verdict.still_moves
     success = has_settled or verdict.proof == "given" or verdict.outcome in ("converged", "stationary")
-    return Solution(x, value, success, str(verdict), node.round, objective.nfev, objective.njev, verdict)
+    work = node.round, objective.nfev, objective.njev, verdict.bytes_sent, time.monotonic() - began
+    return Solution(x, value, success, str(verdict), *work, verdict)
 
 
 def _run_nodes(
     swarm: Swarm | None, settings: dict, objectives: list[Objective], x0: np.ndarray, callback: Any, **problem: Any
 ) -> Solution:
     if swarm is not None:
-        return _run_node(swarm.replace(**settings), objectives[0], x0, callback, **problem)
+        return _run_node(swarm.replace(**settings), objectives[0], x0, callback, _call_directly, **problem)
+    # Each simulated node has its own thread, but the user's functions must run on this one: only here does Ctrl-C
+    # interrupt them, and they may depend on thread-local state, such as np.errstate or an SQLite connection.
+    calls: queue.SimpleQueue[Any] = queue.SimpleQueue()
+    stop = [0]
+    call = functools.partial(call_via, calls, stop)
 
     def run(swarm: Swarm, rank: int) -> Solution:
-        return _run_node(swarm, objectives[rank], x0, callback if rank == 0 else None, **problem)
+        return _run_node(swarm, objectives[rank], x0, callback if rank == 0 else None, call, **problem)
 
-    results = simulate(len(objectives), **settings).run(run)
+    simulation = simulate(len(objectives), **settings)
+    results = stoppable(lambda: simulation.run(run), stop, calls)
     # A robust run succeeds only if each node does.
     result = next((r for r in results if r.verdict.proof is not None and not r.success), results[0])
     if not objectives[0].has_value:
@@ -219,6 +239,10 @@ def minimize(
     A RuntimeWarning reports a gradient that clearly contradicts `fun` at the start. With minibatches, it also reports
     a result at which the loss still falls steeply. `fun` should then be the loss over all rows of its node.
 
+    `fun`, `jac` and `callback` are always called on the calling thread, so Ctrl-C interrupts them at once and they may
+    use thread-local state. `np.errstate` applies to them, except at the trial points of finite differences, where
+    floating-point errors are ignored because such a point may lie outside the domain of `fun`.
+
     Args:
         fun: fun(x, *args) returns a scalar. It may be None if jac is a function. Without a swarm: one for each node.
         x0: the start, a vector. All nodes begin at the start of node 0, or at the nearest point of the set.
@@ -235,7 +259,8 @@ def minimize(
         layers: as for `Node`. Each layer may have its own set.
         tol: the tolerance of p2popt-verdict(7).
         callback: callback(x) gets the iterate of this node after each round, or that of node 0 in one process.
-            StopIteration ends all nodes a few rounds later.
+            Raising StopIteration, for example at a time limit, ends all nodes a few rounds later. The result then
+            holds the latest iterate, and `success` is False unless the run has met its tolerance in the meantime.
         options: {"maxiter": N} limits the rounds.
         others: keys of p2popt-swarm(5), such as `method` and `topology`. They replace those of the swarm.
 

@@ -29,10 +29,14 @@ class Verdict:
     growing: tuple[int, ...]  #: if a game seems to have no solution: up to 8 entries that grow, the fastest first
     still_moves: bool  #: an inexact run has done all its rounds, and x is still on its way
     is_steep: bool  #: a warning: the loss of a program with minibatches still falls steeply at x
-    value: float  #: with minibatches: the loss of all sites at the result
-    start_value: float  #: the same at the start of a program
+    value: float  #: the global objective at the result, if the nodes have evaluated it there
+    start_value: float  #: the same at the initial point, for a user-defined problem with minibatches
     proof: str | None  #: with `max_byzantine`: "given", or the reason why there is none, such as "above-limit"
     covered: tuple[int, ...]  #: with `max_byzantine`: the ranks that the figure covers
+    rounds: int  #: completed rounds of the reporting node
+    gradients: int  #: its evaluations of the gradient or operator, including those for convergence checks
+    bytes_sent: int  #: by that node to all its neighbours, including framing and encryption
+    seconds: float  #: since its first round. A simulation has a virtual clock
     _text: str = dataclasses.field(repr=False)
 
     def __str__(self) -> str:
@@ -63,6 +67,10 @@ def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
         v.start_value,
         text(lib.p2p_proof_name(v.proof)) if v.proof else None,
         tuple(rank for rank in range(v.sites) if lib.p2p_verdict_covers(v, rank)),
+        v.rounds,
+        v.gradients,
+        v.bytes_sent,
+        v.seconds,
         text(line.s),
     )
 

@@ -1,6 +1,10 @@
 """minimize and solve_vi: their arguments, results and errors."""
 
+import contextlib
 import itertools
+import signal
+import sqlite3
+import threading
 
 import numpy as np
 import processes
@@ -99,6 +103,48 @@ def test_a_callback_stops_the_run():
 
     result = p2popt.minimize(None, [0, 0], jac=GRADIENTS, callback=stop)
     assert not result.success and result.nit < 20
+
+
+def test_the_result_reports_the_work_of_the_run():
+    calls = []
+    result = p2popt.minimize(VALUES, [0, 0], jac=[lambda x: calls.append(x) or GRADIENTS[0](x), *GRADIENTS[1:]])
+    verdict = result.verdict
+    assert (verdict.rounds, verdict.gradients, verdict.bytes_sent) == (result.nit, len(calls), result.bytes_sent)
+    assert result.njev == len(calls) and result.bytes_sent > result.nit and result.execution_time > 0
+    assert verdict.value == pytest.approx(LEAST)
+
+
+def test_ctrl_c_interrupts_finite_differences_at_once():
+    calls = itertools.count(1)
+
+    def simulation(x):
+        if next(calls) == 5:
+            signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
+        return x @ x
+
+    previous, threads = signal.signal(signal.SIGINT, signal.default_int_handler), set(threading.enumerate())
+    try:
+        with pytest.raises(KeyboardInterrupt):
+            p2popt.minimize([simulation] * 2, np.ones(30))
+    finally:
+        signal.signal(signal.SIGINT, previous)
+    assert next(calls) == 6 and set(threading.enumerate()) <= threads
+
+
+def test_all_functions_may_use_a_connection_of_the_calling_thread():
+    with contextlib.closing(sqlite3.connect(":memory:")) as database:
+
+        def offset(x):
+            return x - database.execute("select 3").fetchone()
+
+        fit = p2popt.minimize([lambda x: offset(x) ** 2 / 2] * 2, [0], jac=[offset] * 2, callback=offset)
+        assert_allclose([fit.x, p2popt.solve_vi([offset] * 2, [0]).x], 3, rtol=1e-5)
+
+
+@pytest.mark.parametrize("solve", [p2popt.minimize, p2popt.solve_vi])
+def test_the_errstate_of_the_caller_applies(solve):
+    with np.errstate(divide="raise"), pytest.raises(FloatingPointError, match="divide by zero"):
+        solve([np.log] * 2, [0])
 
 
 def test_a_stationary_point_is_a_success_that_names_what_is_unknown(monkeypatch):

@@ -55,6 +55,12 @@ on_report(void *user, const p2p_report *report)
     if (report->end != P2P_END_NONE)
         printf("report: %zu entries, %zu missing, %s\n", report->x.dim, report->missing_count,
                p2p_outcome_name(report->verdict->outcome));
+    /* The copy has the `size` of the library, which exceeds that of the recorded struct. */
+    p2p_verdict *copy = NEW(p2p_verdict);
+
+    *copy = *report->verdict;
+    if (p2p_verdict_text(copy).s[0] == '\0')
+        errx(1, "a copy of the verdict has no text");
 }
 
 static void

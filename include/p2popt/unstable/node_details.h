@@ -87,8 +87,6 @@ P2P_API int p2p_node_wants_value(const p2p_node *self);
 P2P_API void p2p_node_offer_answers(p2p_node *self);
 /** Give the wanted value, before the gradient. A value that is not finite counts as infinite. */
 P2P_API void p2p_node_give_value(p2p_node *self, double value);
-/** Returns the mean of these values at the result. NaN: the run has not met its tolerance, or a node has given none. */
-P2P_API double p2p_node_mean_value(const p2p_node *self);
 
 /** Returns 1 if the share of a site is below a tenth of its weight. text is then set to a warning, cut at cap. */
 P2P_API int p2p_share_warning(const p2p_site_share *site, char *text, size_t cap);

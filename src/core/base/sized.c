@@ -16,6 +16,18 @@ size_of(const char *what, const void *given, size_t least, size_t *size)
 }
 
 p2p_status
+p2pi_sized_read_prefix(const char *what, const void *given, size_t least, void *own, size_t size)
+{
+    size_t theirs = 0;
+
+    P2P_TRY(size_of(what, given, least, &theirs));
+    memset(own, 0, size);
+    memcpy(own, given, theirs < size ? theirs : size);
+    memcpy(own, &size, sizeof size);
+    return P2P_OK;
+}
+
+p2p_status
 p2pi_sized_read(const char *what, const void *given, size_t least, void *own, size_t size)
 {
     size_t theirs = 0;
@@ -25,10 +37,7 @@ p2pi_sized_read(const char *what, const void *given, size_t least, void *own, si
         if (((const char *)given)[i] != 0)
             return p2p_fail(P2P_ENOTSUP, "%s: byte %zu is set, but this library knows only %zu: use a newer one",
                             what, i, size);
-    memset(own, 0, size);
-    memcpy(own, given, theirs < size ? theirs : size);
-    memcpy(own, &size, sizeof size);
-    return P2P_OK;
+    return p2pi_sized_read_prefix(what, given, least, own, size);
 }
 
 p2p_status

@@ -17,6 +17,9 @@
  */
 p2p_status p2pi_sized_read(const char *what, const void *given, size_t least, void *own, size_t size);
 
+/** As p2pi_sized_read, but ignore the bytes after the first `size` instead of requiring them to be 0. */
+p2p_status p2pi_sized_read_prefix(const char *what, const void *given, size_t least, void *own, size_t size);
+
 /** Fill a struct of the program from `own`. It keeps its size. Members that the library lacks become 0. P2P_EINVAL. */
 p2p_status p2pi_sized_write(const char *what, void *given, const void *own, size_t size);
 

@@ -261,15 +261,6 @@ p2p_node_give_value(p2p_node *self, double value)
         *wanted = isfinite(value) ? value : INFINITY; /* NaN stands for a value that nobody has given */
 }
 
-double
-p2p_node_mean_value(const p2p_node *self)
-{
-    if (self == NULL)
-        return NAN;
-    P2PI_TURN(self->turns);
-    return p2pi_machine_mean_value(self->driver.machine);
-}
-
 int
 p2p_node_lacks(const p2p_node *self, size_t rank)
 {

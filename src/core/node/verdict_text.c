@@ -30,8 +30,8 @@ p2p_outcome_name(p2p_outcome outcome)
 p2p_verdict
 p2p_verdict_none(void)
 {
-    return (p2p_verdict){ sizeof(p2p_verdict), .figure = NAN, .tolerance = NAN,  .duality_gap = NAN,
-                          .movement = NAN,     .value = NAN,  .start_value = NAN };
+    return (p2p_verdict){ sizeof(p2p_verdict), .figure = NAN, .tolerance = NAN,   .duality_gap = NAN,
+                          .movement = NAN,     .value = NAN,  .start_value = NAN, .seconds = NAN };
 }
 
 p2p_outcome
@@ -250,15 +250,19 @@ append_proof(p2p_text *text, const p2p_verdict *self)
         APPEND(*text, "; the model is still drifting");
 }
 
+/*
+ * An application may have copied the verdict of a report, including the library's `size`, into the smaller struct of
+ * an earlier release. The text needs none of the later members, so they are not read.
+ */
 p2p_text
 p2p_verdict_text(const p2p_verdict *given)
 {
     p2p_text text = { "" };
-    p2p_verdict copy;
+    p2p_verdict copy = { 0 };
     const p2p_verdict *self = &copy;
 
-    if (given == NULL ||
-        p2pi_sized_read("p2p_verdict", given, P2PI_SIZE_WITH(p2p_verdict, growing), &copy, sizeof copy) != P2P_OK)
+    if (given == NULL || p2pi_sized_read_prefix("p2p_verdict", given, P2PI_SIZE_WITH(p2p_verdict, growing), &copy,
+                                                P2PI_SIZE_WITH(p2p_verdict, baseline)) != P2P_OK)
         return text;
     APPEND(text, "%s", p2p_outcome_name(self->outcome));
     if (p2p_verdict_has_posts(self))

@@ -12,6 +12,7 @@ p2pi_problem_unchecked_grad(p2p_problem *self, p2p_view x, const size_t *idx, si
     P2P_TRY(p2pi_call_shape(self, "x", x.dim, x.type));
     P2P_TRY(p2pi_call_shape(self, "g", g.dim, g.type));
     P2P_TRY(p2pi_call_samples(self, idx, count));
+    self->gradients++;
     if (self->vt == NULL) {
         P2P_TRY(P2PI_CALL_USER(self, grad, x, idx, count, g));
     } else if (self->type == P2P_F32 && self->vt->grad_f32 != NULL) {

@@ -16,8 +16,9 @@ enum { DIM_MAX = 1 << 24 }; /* entries of x, and shared entries of a message */
 typedef struct {
     p2p_local_vt table;
     void *user;
-    double *g;     /* scratch for a gradient */
-    char spec[96]; /* neighbours compare it */
+    double *g;           /* scratch for a gradient */
+    char spec[96];       /* neighbours compare it */
+    uint64_t *gradients; /* the counter of the enclosing p2p_problem */
 } local_problem;
 
 /* ---- the table */
@@ -131,6 +132,7 @@ attach(p2p_problem *problem, p2p_local_vt f, void *user)
     *self = (local_problem){ .table = f, .user = user, .g = copy_of(arena, NULL, f.dim, sizeof *self->g) };
     snprintf(self->spec, sizeof self->spec, "local:budgets=%zu,equalities=%zu,width=%zu", f.budgets, f.equalities,
              f.width);
+    self->gradients = &problem->gradients;
     problem->spec = self->spec;
     problem->user_data = self;
     return p2pi_arena_status(arena);
@@ -213,6 +215,7 @@ descend(local_problem *self, const double *w, const double *t, double *x, double
     const p2p_local_vt *f = &self->table;
 
     *residual = 0;
+    ++*self->gradients;
     P2P_TRY(check_result("grad", P2PI_CALLBACK(f->grad(self->user, x, self->g)), self->g, f->dim));
     for (size_t k = 0; k < f->dim; k++) {
         const double next = project(f, k, x[k] - (self->g[k] + w[k] * (x[k] - t[k])) / (f->smoothness + w[k]));

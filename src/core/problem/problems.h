@@ -130,6 +130,7 @@ struct p2p_problem {
     uint64_t epoch_seed;
     uint32_t epoch_node, epoch;
     int have_epoch;
+    uint64_t gradients; /* evaluations so far, including those that an application-driven loop has reported */
 };
 
 /** Entries up to which a check can always afford the Hessian as a matrix (core/metric/metric.h). */

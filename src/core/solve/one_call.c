@@ -1,7 +1,9 @@
 /* The one call of a program. It makes a description and a problem of callbacks, and runs one node or all nodes. */
+#include <p2popt/oracle.h>
 #include <p2popt/solve.h>
 #include <p2popt/unstable/node_details.h>
 
+#include "core/base/clock.h"
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/base/sized.h"
@@ -23,6 +25,8 @@ typedef struct {
 
 struct solve_call {
     p2p_solve_config config;
+    p2p_layer whole; /* the layer of a config that has none */
+    double began;    /* p2pi_clock at the start of the call */
     const double *start;
     p2p_swarm *swarm;
     solve_share *shares; /* one for each rank */
@@ -110,10 +114,9 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
     solve_call *self = user;
-    const p2p_layer whole = { "x", self->config.dim, 1, 0, 0 };
     const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = &whole,
-                                   .layer_count = 1,
+                                   .layers = self->config.layers,
+                                   .layer_count = self->config.layer_count,
                                    .flags = self->config.game ? P2P_PROBLEM_GAME : 0,
                                    .grad = gradient,
                                    .value = self->config.value != NULL ? value : NULL,
@@ -145,6 +148,43 @@ gives_result(const solve_call *self, const p2p_report *report)
     return self->node != NULL || (!has_failed && (report->rank == 0 || fails));
 }
 
+/* In one process, the nodes have a virtual clock, which would be useless for a time limit. */
+static double
+elapsed(const solve_call *self)
+{
+    return p2pi_clock() - self->began;
+}
+
+static void
+report_progress(solve_call *self, const p2p_report *report)
+{
+    const bool is_observed = self->node != NULL || report->rank == 0;
+    p2p_verdict progress;
+
+    if (self->config.on_progress == NULL || !is_observed || self->stop)
+        return;
+    progress = *report->verdict;
+    progress.seconds = elapsed(self);
+    if (self->config.on_progress(self->config.user, report->x.data, &progress) == 0)
+        return;
+    self->stop = 1;
+    p2p_node_stop(self->node);
+}
+
+/*
+ * A node calls the result of a stopped run without convergence checks approximate or unchecked, because stopping is the
+ * normal end of a training loop. Here it means that the requested rounds were cut short.
+ */
+static void
+take_result(solve_call *self, const p2p_report *report)
+{
+    self->has_finished = report->end == P2P_END_TOLERANCE || report->end == P2P_END_ROUNDS;
+    memcpy(self->result, report->x.data, self->config.dim * sizeof(double));
+    self->verdict = *report->verdict;
+    if (report->end == P2P_END_STOPPED && !p2p_verdict_has_posts(&self->verdict))
+        self->verdict.outcome = P2P_NOT_CONVERGED;
+}
+
 static void
 on_report(void *user, const p2p_report *report)
 {
@@ -152,14 +192,36 @@ on_report(void *user, const p2p_report *report)
 
     if (report->end == P2P_END_FAILED)
         self->stop = 1;
-    else if (report->end != P2P_END_NONE && gives_result(self, report)) {
-        self->has_finished = report->end == P2P_END_TOLERANCE || report->end == P2P_END_ROUNDS;
-        memcpy(self->result, report->x.data, self->config.dim * sizeof(double));
-        self->verdict = *report->verdict;
-    }
+    else if (report->end == P2P_END_NONE)
+        report_progress(self, report);
+    else if (gives_result(self, report))
+        take_result(self, report);
 }
 
 /* ---- the steps of both forms */
+
+/* The sizes must be compared before the problem is made, because it reads as many bounds as the layers have entries. */
+static p2p_status
+take_layers(solve_call *self)
+{
+    p2p_solve_config *config = &self->config;
+    size_t entries = 0;
+
+    if (config->layer_count == 0) {
+        self->whole = (p2p_layer){ "x", config->dim, 1, 0, 0 };
+        config->layers = &self->whole;
+        config->layer_count = 1;
+    }
+    if (config->layers == NULL)
+        return p2p_fail(P2P_EINVAL, "p2p_solve_config: layers is NULL: expected an array of layer_count = %zu layers",
+                        config->layer_count);
+    for (size_t i = 0; i < config->layer_count; i++)
+        entries += config->layers[i].rows * config->layers[i].cols;
+    if (entries != config->dim)
+        return p2p_fail(P2P_EINVAL, "p2p_solve_config: the layers have %zu entries: expected dim = %zu", entries,
+                        config->dim);
+    return P2P_OK;
+}
 
 static p2p_status
 take_problem(solve_call *self, const p2p_solve_config *given, const double *x, p2p_verdict *verdict)
@@ -169,6 +231,7 @@ take_problem(solve_call *self, const p2p_solve_config *given, const double *x, p
 
     if (given == NULL || x == NULL || verdict == NULL)
         return p2pi_fail_null("p2p_solve");
+    self->began = p2pi_clock();
     self->verdict = p2p_verdict_none();
     P2P_TRY(p2pi_sized_write("p2p_verdict", verdict, &self->verdict, sizeof self->verdict));
     P2P_TRY(p2pi_sized_read("p2p_solve_config", given, P2PI_SIZE_WITH(p2p_solve_config, gradient), config,
@@ -177,6 +240,7 @@ take_problem(solve_call *self, const p2p_solve_config *given, const double *x, p
         return p2p_fail(P2P_EINVAL, "p2p_solve_config: gradient is NULL: expected a function");
     if (config->dim == 0)
         return p2p_fail(P2P_EINVAL, "p2p_solve_config: dim is 0: expected the number of entries of x");
+    P2P_TRY(take_layers(self));
     if ((self->result = calloc(config->dim, sizeof *x)) == NULL)
         return p2pi_fail_memory("p2p_solve", config->dim * sizeof *x);
     if ((bad = p2p_vec_first_nonfinite((p2p_view){ x, config->dim, P2P_F64 })) < config->dim)
@@ -220,14 +284,41 @@ finish_swarm(solve_call *self)
 static p2p_node_config
 config_of(solve_call *self)
 {
-    return (p2p_node_config){
-        .size = sizeof(p2p_node_config), .swarm = self->swarm, .on_report = on_report, .on_log = on_log, .user = self
-    };
+    return (p2p_node_config){ .size = sizeof(p2p_node_config),
+                              .swarm = self->swarm,
+                              .report_every = self->config.on_progress != NULL ? 1 : 0,
+                              .on_report = on_report,
+                              .on_log = on_log,
+                              .user = self };
+}
+
+/* If this process has the functions of all nodes, it can evaluate the objective at a result that no check has seen. */
+static p2p_status
+complete_objective(solve_call *self)
+{
+    const size_t nodes = p2p_swarm_size(self->swarm);
+    const p2p_view x = { self->result, self->config.dim, P2P_F64 };
+    const bool has_all_functions = self->node == NULL || nodes == 1;
+    double sum = 0;
+
+    if (self->config.value == NULL || !has_all_functions || !isnan(self->verdict.value))
+        return P2P_OK;
+    for (size_t rank = 0; rank < nodes; rank++) {
+        __attribute__((cleanup(p2p_problem_destroy))) p2p_problem *problem = NULL;
+        double f, psi;
+
+        P2P_TRY(problem_of(self, rank, &problem));
+        P2P_TRY(p2p_problem_value(problem, x, NULL, 0, &f));
+        P2P_TRY(p2p_problem_regulariser(problem, x, &psi));
+        sum += f + psi;
+    }
+    self->verdict.value = sum / (double)nodes;
+    return P2P_OK;
 }
 
 /* A node that is stopped before its first round reports nothing. */
 static p2p_status
-give_result(const solve_call *self, p2p_status status, double *x, p2p_verdict *verdict)
+give_result(solve_call *self, p2p_status status, double *x, p2p_verdict *verdict)
 {
     if (self->error.status != P2P_OK)
         return p2p_fail(self->error.status, "%s", self->error.text);
@@ -236,6 +327,8 @@ give_result(const solve_call *self, p2p_status status, double *x, p2p_verdict *v
     P2P_TRY(status);
     if (self->verdict.sites == 0)
         return p2p_fail(P2P_EREFUSED, "the swarm was stopped before its first round, so there is no result");
+    P2P_TRY(complete_objective(self));
+    self->verdict.seconds = elapsed(self);
     memcpy(x, self->result, self->config.dim * sizeof *x);
     return p2pi_sized_write("p2p_verdict", verdict, &self->verdict, sizeof self->verdict);
 }

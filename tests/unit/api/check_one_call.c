@@ -153,6 +153,145 @@ START_TEST(wrong_problems_are_refused)
 }
 END_TEST
 
+/* ---- a product of sets */
+
+/* The zero-sum game with the matrix ((2, -1), (-1, 1)). Each player is indifferent if the other one plays (0.4, 0.6). */
+static p2p_status
+matrix_game(void *user, size_t rank, const double *x, double *f)
+{
+    (void)user, (void)rank;
+    f[0] = 2 * x[2] - x[3];
+    f[1] = x[3] - x[2];
+    f[2] = x[1] - 2 * x[0];
+    f[3] = x[0] - x[1];
+    return P2P_OK;
+}
+
+static const p2p_layer players[] = { { "u", 2, 1, 0, 0 }, { "v", 2, 1, 2, P2P_LAYER_MAX } };
+
+START_TEST(each_layer_has_its_own_set)
+{
+    p2p_solve_config problem = { sizeof problem,           4,         matrix_game,
+                                 .set = "simplex|simplex", .game = 1, .layers = players,
+                                 .layer_count = 2 };
+    double x[4] = { 1, 0, 1, 0 };
+    p2p_verdict verdict = { .size = sizeof verdict };
+
+    ck_ok(p2p_solve_in_process(&problem, 2, x, &verdict));
+    ck_assert_int_eq(verdict.outcome, P2P_CONVERGED);
+    for (size_t k = 0; k < 4; k++)
+        ck_assert_double_eq_tol(x[k], k % 2 == 0 ? 0.4 : 0.6, 1e-4);
+    problem.dim = 3;
+    ck_fails(p2p_solve_in_process(&problem, 2, x, &verdict), P2P_EINVAL,
+             "the layers have 4 entries: expected dim = 3");
+    problem.layers = NULL;
+    ck_fails(p2p_solve_in_process(&problem, 2, x, &verdict), P2P_EINVAL, "layers is NULL");
+}
+END_TEST
+
+/* ---- the report of a run */
+
+/* What the callbacks have seen. */
+typedef struct {
+    uint64_t stop_after; /* round; 0: never */
+    uint64_t gradients;  /* of node 0 */
+    p2p_verdict progress;
+} observed_run;
+
+static p2p_status
+distance_gradient(void *user, size_t rank, const double *x, double *g)
+{
+    observed_run *run = user;
+
+    if (rank == 0)
+        run->gradients++;
+    g[0] = 2 * (x[0] - (double)rank);
+    return P2P_OK;
+}
+
+static p2p_status
+squared_distance(void *user, size_t rank, const double *x, double *value)
+{
+    (void)user;
+    *value = (x[0] - (double)rank) * (x[0] - (double)rank);
+    return P2P_OK;
+}
+
+static int
+observe(void *user, const double *x, const p2p_verdict *progress)
+{
+    observed_run *run = user;
+
+    ck_assert(isfinite(x[0]));
+    ck_assert_uint_eq(progress->rounds, run->progress.rounds + 1);
+    ck_assert_uint_eq(progress->gradients, run->gradients);
+    ck_assert_uint_ge(progress->bytes_sent, run->progress.bytes_sent);
+    ck_assert_double_ge(progress->seconds, run->progress.seconds);
+    run->progress = *progress;
+    return progress->rounds == run->stop_after;
+}
+
+static p2p_solve_config
+observed_problem(observed_run *run, const char *settings)
+{
+    return (p2p_solve_config){ sizeof(p2p_solve_config), 1,
+                               distance_gradient,        run,
+                               .settings = settings,     .value = squared_distance,
+                               .on_progress = observe };
+}
+
+START_TEST(the_verdict_has_the_objective_and_the_work)
+{
+    observed_run run = { 0 };
+    p2p_solve_config problem = observed_problem(&run, NULL);
+    p2p_verdict verdict = { .size = sizeof verdict };
+
+    problem.lower = (const double[]){ 2 };
+    ck_ok(p2p_solve_in_process(&problem, 4, (double[]){ 5 }, &verdict));
+    ck_assert_int_eq(verdict.outcome, P2P_CONVERGED);
+    ck_assert_double_eq_tol(verdict.value, (4 + 1 + 0 + 1) / 4.0, 1e-6);
+    ck_assert_uint_eq(verdict.rounds, run.progress.rounds + 1);
+    ck_assert_uint_eq(verdict.gradients, run.gradients);
+    ck_assert(run.progress.bytes_sent > 0 && verdict.bytes_sent >= run.progress.bytes_sent);
+    ck_assert(run.progress.seconds > 0 && verdict.seconds >= run.progress.seconds);
+    run = (observed_run){ 0 };
+    problem.value = NULL;
+    ck_ok(p2p_solve_in_process(&problem, 4, (double[]){ 5 }, &verdict));
+    ck_assert_double_nan(verdict.value);
+}
+END_TEST
+
+START_TEST(the_objective_includes_the_regulariser_with_and_without_convergence)
+{
+    observed_run run = { 0 };
+    p2p_solve_config problem = observed_problem(&run, _i == 0 ? "rounds=2" : NULL);
+    p2p_verdict verdict = { .size = sizeof verdict };
+    double x = 5;
+
+    problem.set = "l1:lambda=1";
+    ck_ok(p2p_solve_in_process(&problem, 4, &x, &verdict));
+    ck_assert_int_eq(verdict.outcome == P2P_NOT_CONVERGED, _i == 0);
+    ck_assert_double_eq_tol(verdict.value, x * x - 3 * x + 3.5 + fabs(x), 1e-9);
+}
+END_TEST
+
+static const char *const stopped_settings[] = { "tolerance=1e-12", "tolerance=0 rounds=1000" };
+
+START_TEST(a_stop_returns_the_latest_iterate_as_not_converged)
+{
+    observed_run run = { .stop_after = 2 };
+    const p2p_solve_config problem = observed_problem(&run, stopped_settings[_i]);
+    p2p_verdict verdict = { .size = sizeof verdict };
+    double x = 50;
+
+    ck_ok(p2p_solve_in_process(&problem, 4, &x, &verdict));
+    ck_assert_int_eq(verdict.outcome, P2P_NOT_CONVERGED);
+    ck_assert_uint_eq(run.progress.rounds, 2);
+    ck_assert(verdict.rounds >= 2 && verdict.rounds < 10 && fabs(x) < 50);
+    ck_assert_double_eq_tol(verdict.value, x * x - 3 * x + 3.5, 1e-9);
+}
+END_TEST
+
 /* ---- cancelling */
 
 static volatile int cancel[2];
@@ -207,6 +346,31 @@ write_swarm_files(void)
     p2p_swarm_destroy(&pair);
 }
 
+/* A temporary working directory with the files of a swarm of two nodes. */
+typedef struct {
+    char path[32], before[4096];
+} swarm_folder;
+
+static swarm_folder
+enter_swarm_folder(void)
+{
+    swarm_folder self = { .path = "/tmp/p2popt-solve-XXXXXX" };
+
+    ck_assert(getcwd(self.before, sizeof self.before) != NULL && mkdtemp(self.path) != NULL && chdir(self.path) == 0);
+    write_swarm_files();
+    return self;
+}
+
+static void
+leave_swarm_folder(const swarm_folder *self)
+{
+    static const char *const files[] = { "key-0", "key-1", "socket-0", "socket-1", "swarm.yaml" };
+
+    for (size_t k = 0; k < sizeof files / sizeof *files; k++)
+        unlink(files[k]);
+    ck_assert(chdir(self->before) == 0 && rmdir(self->path) == 0);
+}
+
 static void *
 solve_as_node_1(void *status)
 {
@@ -243,21 +407,65 @@ cancel_real_nodes(double *x, p2p_verdict *verdict)
 
 START_TEST(a_signal_or_a_thread_cancels_the_call)
 {
-    static const char *const files[] = { "key-0", "key-1", "socket-0", "socket-1", "swarm.yaml" };
-    char folder[] = "/tmp/p2popt-cancel-XXXXXX", before[4096];
+    const swarm_folder folder = enter_swarm_folder();
     double x[2] = { 9, 9 };
     p2p_verdict verdict = { .size = sizeof verdict };
 
-    ck_assert(getcwd(before, sizeof before) != NULL && mkdtemp(folder) != NULL && chdir(folder) == 0);
     ck_assert(sigaction(SIGUSR1, &(struct sigaction){ .sa_handler = set_cancel }, NULL) == 0);
-    write_swarm_files();
     calls = 0;
     ck_fails(p2p_solve_in_process(&endless, 2, x, &verdict), P2P_EUSER, "application cancelled");
     cancel_real_nodes(x, &verdict);
     ck_assert(x[0] == 9 && x[1] == 9 && verdict.outcome == P2P_UNCHECKED);
-    for (size_t k = 0; k < sizeof files / sizeof *files; k++)
-        unlink(files[k]);
-    ck_assert(chdir(before) == 0 && rmdir(folder) == 0);
+    leave_swarm_folder(&folder);
+}
+END_TEST
+
+/* ---- the report of a real node */
+
+typedef struct {
+    const char *key_file, *settings;
+    observed_run run;
+    double x;
+    p2p_verdict verdict;
+    p2p_status status;
+} real_node;
+
+static void *
+solve_as_real_node(void *argument)
+{
+    real_node *node = argument;
+    p2p_solve_config problem = observed_problem(&node->run, node->settings);
+
+    problem.on_progress = node->run.stop_after > 0 ? observe : NULL;
+    node->x = 50;
+    node->verdict.size = sizeof node->verdict;
+    node->status = p2p_solve(&problem, "swarm.yaml", node->key_file, &node->x, &node->verdict);
+    return NULL;
+}
+
+/* In the second iteration, node 0 stops a run that would not end by itself. */
+START_TEST(real_nodes_report_their_run)
+{
+    const char *settings = _i == 0 ? NULL : endless.settings;
+    real_node nodes[] = { { "key-0", settings, .run.stop_after = _i == 0 ? 0 : 2 },
+                          { .key_file = "key-1", settings } };
+    swarm_folder folder = enter_swarm_folder();
+    pthread_t thread;
+
+    ck_assert_int_eq(pthread_create(&thread, NULL, solve_as_real_node, &nodes[1]), 0);
+    solve_as_real_node(&nodes[0]);
+    pthread_join(thread, NULL);
+    leave_swarm_folder(&folder);
+    for (size_t rank = 0; rank < 2; rank++) {
+        const p2p_verdict *verdict = &nodes[rank].verdict;
+
+        ck_assert_int_eq(nodes[rank].status, P2P_OK);
+        ck_assert_int_eq(verdict->outcome, _i == 0 ? P2P_CONVERGED : P2P_NOT_CONVERGED);
+        ck_assert(_i == 0 ? fabs(verdict->value - 0.25) < 1e-9 : isnan(verdict->value));
+        ck_assert(fabs(nodes[rank].x) < 50 && verdict->bytes_sent > 0);
+        ck_assert(verdict->rounds >= 2 && verdict->rounds == nodes[0].verdict.rounds);
+    }
+    ck_assert_uint_eq(nodes[0].verdict.gradients, nodes[0].run.gradients);
 }
 END_TEST
 
@@ -327,7 +535,7 @@ Suite *
 one_call_suite(void)
 {
     Suite *suite = suite_create("one_call");
-    TCase *all = tcase_create("all");
+    TCase *all = tcase_create("all"), *files = tcase_create("files");
 
     tcase_add_test(all, a_limit_of_the_rounds_keeps_the_verdict);
     tcase_add_test(all, each_failure_of_the_gradient_ends_the_call);
@@ -336,6 +544,13 @@ one_call_suite(void)
     tcase_add_test(all, a_signal_or_a_thread_cancels_the_call);
     tcase_add_test(all, wrong_problems_are_refused);
     tcase_add_loop_test(all, the_reports_name_the_default_method, 0, sizeof defaults / sizeof *defaults);
+    tcase_add_test(all, each_layer_has_its_own_set);
+    tcase_add_test(all, the_verdict_has_the_objective_and_the_work);
+    tcase_add_loop_test(all, the_objective_includes_the_regulariser_with_and_without_convergence, 0, 2);
+    tcase_add_loop_test(all, a_stop_returns_the_latest_iterate_as_not_converged, 0, 2);
     suite_add_tcase(suite, all);
+    tcase_set_tags(files, "all-parts"); /* the small library cannot read swarm.yaml */
+    tcase_add_loop_test(files, real_nodes_report_their_run, 0, 2);
+    suite_add_tcase(suite, files);
     return suite;
 }

@@ -191,8 +191,6 @@ p2p_view p2pi_machine_solution(const p2pi_machine *self);
 double *p2pi_machine_wanted_value(p2pi_machine *self);
 /** As p2p_node_offer_answers. */
 void p2pi_machine_offer_answers(p2pi_machine *self);
-/** As p2p_node_mean_value. */
-double p2pi_machine_mean_value(const p2pi_machine *self);
 /** As p2p_node_verdict. */
 p2p_verdict p2pi_machine_verdict(const p2pi_machine *self);
 /** Returns true if the driver computes the gradient of a check. The probe of a check may be outside the domain of f. */

@@ -248,12 +248,6 @@ p2pi_machine_offer_answers(p2pi_machine *self)
     self->verdict.may_ask_at_end = true;
 }
 
-double
-p2pi_machine_mean_value(const p2pi_machine *self)
-{
-    return p2pi_verdict_of(self).value;
-}
-
 /* ---- the evidence */
 
 /*
@@ -524,6 +518,7 @@ p2pi_verdict_of_check(const p2pi_machine *self, const p2pi_verdict *checked, uin
     p2p_verdict v = p2pi_machine_verdict(self);
 
     v.outcome = checked->end == P2P_END_TOLERANCE ? p2p_outcome_at_tolerance(v.measure) : P2P_NOT_CONVERGED;
+    v.value = checked->value;
     memset(v.members, 0, sizeof v.members);
     list_members(self, checked->missing, &v);
     for (uint32_t rank = 0; rank < p2p_swarm_size(self->node.swarm); rank++)
@@ -532,6 +527,58 @@ p2pi_verdict_of_check(const p2pi_machine *self, const p2pi_verdict *checked, uin
             p2p_verdict_add_missing(&v, rank);
         }
     return v;
+}
+
+/* The global objective is known only if the result is the point of a check, at which all nodes have evaluated theirs. */
+static double
+objective_at_result(const p2pi_machine *self)
+{
+    const p2pi_verdict checked = p2pi_verdict_of(self);
+
+    if (p2pi_optimality_scores(self->last_check) != NULL)
+        return score_of(self, P2PI_SCORE_VALUE);
+    if (self->end.reason == P2P_END_ROUNDS && checked.end == P2P_END_ROUNDS)
+        return p2pi_optimality_interim(self->optimality).value;
+    return checked.value;
+}
+
+/* A checkpoint lacks all that was sent after it, so the totals of the driver come first. */
+p2pi_totals
+p2pi_machine_totals(const p2pi_machine *self)
+{
+    const p2pi_counts *saved = &self->resumed.counts;
+    const p2pi_counts counts = self->engine != NULL ? p2pi_engine_counts(self->engine) : *saved;
+    p2pi_totals totals = { self->resumed.traffic.bytes_out,
+                           self->resumed.traffic.bytes_in,
+                           counts.bits,
+                           counts.bits_nominal,
+                           counts.vectors,
+                           NAN };
+
+    if (self->setup.earlier != NULL) {
+        totals = *self->setup.earlier;
+        totals.bits += counts.bits - saved->bits;
+        totals.bits_nominal += counts.bits_nominal - saved->bits_nominal;
+        totals.vectors += counts.vectors - saved->vectors;
+    }
+    totals.bytes_out += p2pi_outbox_totals(self->outbox).bytes;
+    totals.bytes_in += p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).bytes;
+    totals.began = fmin(totals.began, self->run.began);
+    return totals;
+}
+
+static void
+describe_work(const p2pi_machine *self, p2p_verdict *v)
+{
+    v->rounds = self->node.round;
+    v->gradients = p2pi_provider_gradients(self->provider);
+    v->seconds = NAN;
+    if (isnan(self->run.began))
+        return;
+    const p2pi_totals totals = p2pi_machine_totals(self);
+
+    v->bytes_sent = totals.bytes_out;
+    v->seconds = p2pi_processor_time(self->setup.processor, self->node.now) - totals.began;
 }
 
 p2p_verdict
@@ -547,7 +594,7 @@ p2pi_machine_verdict(const p2pi_machine *self)
                       .tolerance = tolerance > 0 ? tolerance : NAN,
                       .duality_gap = NAN,
                       .movement = NAN,
-                      .value = score_of(self, P2PI_SCORE_VALUE),
+                      .value = objective_at_result(self),
                       .start_value =
                           self->plan.facts & P2PI_RUN_PROGRAM ? score_of(self, P2PI_SCORE_START_VALUE) : NAN,
                       .limit = (uint32_t)self->node.values->rounds,
@@ -556,6 +603,7 @@ p2pi_machine_verdict(const p2pi_machine *self)
 
     const bool has_posts = p2pi_proving_describe(self, &v);
 
+    describe_work(self, &v);
     list_members(self, p2pi_verdict_of(self).missing, &v);
     for (size_t k = 0; k < self->missing.count; k++)
         p2p_verdict_add_missing(&v, self->missing.ranks[k]);

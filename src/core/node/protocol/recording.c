@@ -20,31 +20,6 @@ static const double CONSENSUS_CHEAP_SECONDS = 0.01;
 /* A longer measurement is repeated after this multiple of its time, so it takes at most 1 % of the time. */
 enum { CONSENSUS_PERIOD = 100 };
 
-/* A checkpoint lacks all that was sent after it, so the totals of the driver come first. */
-p2pi_totals
-p2pi_machine_totals(const p2pi_machine *self)
-{
-    const p2pi_counts *saved = &self->resumed.counts;
-    const p2pi_counts counts = self->engine != NULL ? p2pi_engine_counts(self->engine) : *saved;
-    p2pi_totals totals = { self->resumed.traffic.bytes_out,
-                           self->resumed.traffic.bytes_in,
-                           counts.bits,
-                           counts.bits_nominal,
-                           counts.vectors,
-                           NAN };
-
-    if (self->setup.earlier != NULL) {
-        totals = *self->setup.earlier;
-        totals.bits += counts.bits - saved->bits;
-        totals.bits_nominal += counts.bits_nominal - saved->bits_nominal;
-        totals.vectors += counts.vectors - saved->vectors;
-    }
-    totals.bytes_out += p2pi_outbox_totals(self->outbox).bytes;
-    totals.bytes_in += p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).bytes;
-    totals.began = fmin(totals.began, self->run.began);
-    return totals;
-}
-
 static p2pi_traffic
 traffic_of(const p2pi_machine *self)
 {

@@ -571,6 +571,8 @@ p2pi_starting_advance(p2pi_machine *self, int report)
 void
 p2pi_machine_gradient(p2pi_machine *self, size_t layer)
 {
+    if (layer == 0 || layer == P2P_ALL_LAYERS) /* once for each gradient */
+        self->provider->problem->gradients++;
     self->run.point.data = NULL;
     if (p2pi_estimating_gradient(self, layer))
         p2pi_starting_advance(self, 0);

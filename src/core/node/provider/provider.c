@@ -14,12 +14,19 @@
 
 /* ---- the problem of a program */
 
+uint64_t
+p2pi_provider_gradients(const p2pi_provider *self)
+{
+    return self->problem != NULL ? self->problem->gradients - self->earlier_gradients : 0;
+}
+
 p2p_status
 p2pi_provider_use(p2pi_provider *self, p2p_problem *problem)
 {
     const p2pi_node_state *node = self->setup.node;
 
     self->problem = problem;
+    self->earlier_gradients = problem->gradients;
     *self->setup.dim = p2p_problem_dim(problem);
     if (p2p_problem_type(problem) != node->type)
         return p2p_fail(P2P_EINVAL, "node %u: the problem has %s vectors, the swarm's dtype is %s", node->rank,

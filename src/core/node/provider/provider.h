@@ -57,11 +57,12 @@ struct p2pi_provider {
     const p2pi_provider_vt *vt;
     void *state; /* of the table vt */
     p2pi_provider_setup setup;
-    p2p_problem *problem;    /* NULL until the columns are pooled */
-    p2p_problem *validation; /* NULL: none */
-    p2p_data *data;          /* NULL: the node has read none */
-    p2pi_data_marks marks;   /* of the data, for the fingerprint that neighbours compare */
-    size_t longest;          /* bytes of a COLUMNS packet; 0: there are none */
+    p2p_problem *problem;       /* NULL until the columns are pooled */
+    p2p_problem *validation;    /* NULL: none */
+    uint64_t earlier_gradients; /* evaluations of a borrowed problem before this node got it */
+    p2p_data *data;             /* NULL: the node has read none */
+    p2pi_data_marks marks;      /* of the data, for the fingerprint that neighbours compare */
+    size_t longest;             /* bytes of a COLUMNS packet; 0: there are none */
     p2pi_site_weights weights;
     p2pi_moment_agreement *agreement;        /* NULL unless the nodes may agree on a metric */
     bool wants_variables;                    /* variables.h */
@@ -118,6 +119,8 @@ bool p2pi_provider_follow(p2pi_provider *self);
 
 /** Give the node this problem. P2P_EINVAL: it has another type. Errors of p2p_swarm_weights. */
 p2p_status p2pi_provider_use(p2pi_provider *self, p2p_problem *problem);
+/** Returns the number of gradient evaluations since the node got its problem. */
+uint64_t p2pi_provider_gradients(const p2pi_provider *self);
 /** The node has its problem. Log the weights of the sites, and warn of a weak protection. */
 void p2pi_provider_report(p2pi_provider *self);
 /** Use config->problem. P2P_EINVAL, P2P_ENOTSUP: a setting needs a table that the node reads itself. */
