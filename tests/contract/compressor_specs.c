@@ -102,6 +102,9 @@ static const char *const combinations[] = {
     "topk:k=20%+lhc:arith=int,lanes=2",
     "lhc(topk:k=10%+qsgd:levels=4,arith=float,cells=2)",
     "ef14(lhc(identity))",
+    "rotated(sign)",
+    "rotated(levels)",
+    "rotated(qinf:bits=2)",
 };
 
 enum { COMBINATIONS = sizeof combinations / sizeof *combinations };

@@ -67,3 +67,5 @@
     { "multipass(topk:k=30%)", 0x2691dd200be96b81 }, { "layers(topk:k=30%)", 0x9af5a7fd526eaa21 },
     { "lhc(topk:k=30%)", 0x16a6cb80de35cf0f }, { "ef14(topk:k=30%)", 0x0168de4dd5c4ce79 },
     { "ef21(topk:k=30%)", 0x119cc75d8b0974cf }, { "rtopk", 0x8214178a049987ca },
+    { "rotated(sign)", 0x64909831bde00d18 }, { "rotated(levels)", 0xfcdca59cb9a98abd },
+    { "rotated(qinf:bits=2)", 0xecabc1a22b1f338d }, { "rotated(topk:k=30%)", 0xe3aa7db918d076aa },

@@ -61,6 +61,7 @@ libinternal_la_SOURCES += \
 	%D%/wrappers/feedback.c \
 	%D%/wrappers/layer_choices.c %D%/wrappers/layer_choices.h \
 	%D%/wrappers/layers.c %D%/wrappers/layers.h %D%/wrappers/layer_table.c %D%/wrappers/layer_table.h \
+	%D%/wrappers/rotated.c \
 	%D%/wrappers/scaled.c
 
 # Loops over every entry.

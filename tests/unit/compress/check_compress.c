@@ -13,6 +13,7 @@ Suite *pipeline_fields_suite(void);
 Suite *pruning_suite(void);
 Suite *reals_suite(void);
 Suite *grid_code_suite(void);
+Suite *rotated_suite(void);
 Suite *rtopk_suite(void);
 Suite *shortcuts_suite(void);
 Suite *symbol_kernels_suite(void);
@@ -22,24 +23,13 @@ Suite *top_selection_suite(void);
 int
 main(void)
 {
-    Suite *suites[] = { coding_suite(),
-                        reals_suite(),
-                        compress_draws_suite(),
-                        top_selection_suite(),
-                        compressor_specs_suite(),
-                        compressor_suite(),
-                        collective_suite(),
-                        pipeline_fields_suite(),
-                        rtopk_suite(),
-                        shortcuts_suite(),
-                        symbol_kernels_suite(),
-                        system_codes_suite(),
-                        message_bits_suite(),
-                        layer_table_suite(),
-                        pruning_suite(),
-                        huffman_groups_suite(),
-                        grid_code_suite(),
-                        own_compressor_suite() };
+    Suite *suites[] = {
+        coding_suite(),           reals_suite(),        compress_draws_suite(), top_selection_suite(),
+        compressor_specs_suite(), compressor_suite(),   collective_suite(),     pipeline_fields_suite(),
+        rotated_suite(),          rtopk_suite(),        shortcuts_suite(),      symbol_kernels_suite(),
+        system_codes_suite(),     message_bits_suite(), layer_table_suite(),    pruning_suite(),
+        huffman_groups_suite(),   grid_code_suite(),    own_compressor_suite()
+    };
 
     return run_suites(sizeof suites / sizeof *suites, suites);
 }

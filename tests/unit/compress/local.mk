@@ -15,7 +15,7 @@ check_compress_SOURCES = \
 	%D%/check_pipeline_fields.c \
 	%D%/check_pruning.c \
 	%D%/check_reals.c \
-	%D%/check_rtopk.c \
+	%D%/check_rotated.c %D%/check_rtopk.c \
 	%D%/check_shortcuts.c \
 	%D%/check_symbol_kernels.c \
 	%D%/check_system_codes.c \
