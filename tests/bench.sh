@@ -26,6 +26,7 @@ script() {
     case $1 in
     auto_situations) prints "^median $number" env BUDGET=0.2 "$PYTHON" "$bench/auto_situations.py" 1 13 ;;
     footprint) prints "^/.*$number\$" env WAIT=0.5 "$bench/footprint.sh" ;;
+    loop_gain) prints "^1000 +0\.[0-9]+\$" "$PYTHON" "$bench/loop_gain.py" ;;
     nist)
         like_nist >Misra1a.dat && prints "^acold: 1 of 1 solved" env P2POPT_LIBRARY=.libs/libp2popt.so \
             PYTHONPATH="$SRCDIR/python:python" "$PYTHON" "$bench/nist.py" . acold
@@ -42,7 +43,7 @@ script() {
 }
 
 parts=$(sed -n "s/^\(usual\|others\)='\(.*\)'\$/\2/p" "$bench/run-bench.sh")
-scripts='auto_situations footprint nist plan-on-a-link read_speed search_grid train-digits tune-situations'
+scripts='auto_situations footprint loop_gain nist plan-on-a-link read_speed search_grid train-digits tune-situations'
 [ $# -gt 0 ] || set -- $parts $scripts
 for name; do
     case $name in

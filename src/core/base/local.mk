@@ -20,6 +20,7 @@ libinternal_la_SOURCES += \
 	%D%/option_value.c %D%/option_value.h \
 	%D%/sized.c %D%/sized.h \
 	%D%/span.c %D%/span.h \
+	%D%/rotation_flags.h \
 	%D%/spec.c %D%/spec.h %D%/spec_reader.h \
 	%D%/suggestion.c \
 	%D%/text.c %D%/text.h \

@@ -1,4 +1,5 @@
 /* p2p_open checks the configuration of a collective, and chooses its route. */
+#include "core/base/rotation_flags.h"
 #include "core/base/sized.h"
 #include "core/engine/part.h"
 
@@ -142,19 +143,26 @@ route_of(const p2p_collective_config *config)
 }
 
 static p2p_status
+wrap_compressor(p2pi_part *self, const char *wrapper)
+{
+    char spec[P2PI_SPEC_MAX + P2PI_WRAPPER_MAX];
+    p2p_compressor *wrapped;
+
+    snprintf(spec, sizeof spec, "%s(%s)", wrapper, self->configured);
+    P2P_TRY(p2pi_comm_compressor(&self->comm, spec, 0, &wrapped));
+    self->compressor = p2p_compressor_spec(wrapped);
+    return P2P_OK;
+}
+
+static p2p_status
 scale_compressor(p2pi_part *self)
 {
-    char spec[P2PI_SPEC_MAX + 8];
-    p2p_compressor *scaled;
     unsigned traits;
 
     P2P_TRY(p2pi_compressor_traits_of(self->configured, &traits));
     if (traits & P2PI_SCALES) /* a part gets the scaled compressor of the whole vector */
         return P2P_OK;
-    snprintf(spec, sizeof spec, "scaled(%s)", self->configured);
-    P2P_TRY(p2pi_comm_compressor(&self->comm, spec, 0, &scaled));
-    self->compressor = p2p_compressor_spec(scaled);
-    return P2P_OK;
+    return wrap_compressor(self, "scaled");
 }
 
 /* A spec of the method may contain that of the swarm. */
@@ -248,6 +256,8 @@ p2p_open(p2p_context *m, p2p_collective **out, const p2p_collective_config *give
     P2P_TRY(allow_restarts(self, &config));
     if (config.flags & P2P_SCALED)
         P2P_TRY(scale_compressor(self));
+    if (config.flags & P2PI_ROTATED)
+        P2P_TRY(wrap_compressor(self, "rotated"));
     if (config.compressor == NULL || config.compressor[0] == '\0')
         config.compressor = self->compressor;
     return open_collective(self, &config, config.compressor == self->compressor || !(traits & P2PI_IDENTITY), out);

@@ -109,8 +109,8 @@ print_parameters(const p2pi_engine *self, char *text, size_t cap)
     const p2pi_part *first = p2pi_first_part(self);
 
     p2pi_spec_format(&first->method->entry, first->options, text, cap);
-    if (self->parts.scaled != NULL)
-        p2pi_text_append(text, cap, " over %s", self->parts.scaled);
+    if (self->parts.wrapped != NULL)
+        p2pi_text_append(text, cap, " over %s", self->parts.wrapped);
 }
 
 /* Each option may get another number later. */

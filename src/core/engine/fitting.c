@@ -1,6 +1,7 @@
 #include "core/engine/fitting.h"
 
 #include "core/base/option_value.h"
+#include "core/base/rotation_flags.h"
 #include "core/base/text.h"
 
 #include <p2popt/local.h>
@@ -14,6 +15,18 @@ is_auto(const char *compressor)
 }
 
 static p2p_status
+check_range(const p2pi_part *part, unsigned has)
+{
+    if ((part->method->traits & P2P_METHOD_RANGE) || !(has & P2P_ABSOLUTE) ||
+        (has & (P2P_CONTRACTIVE | P2P_UNBIASED)))
+        return P2P_OK;
+    return p2p_fail(P2P_ENOTSUP,
+                    "compressor \"%s\" needs a scale from the method: method \"%s\" has none; use a compressor "
+                    "that sends its scale, such as sign",
+                    part->configured, part->method->entry.name);
+}
+
+static p2p_status
 declared_compressor(const p2pi_part *part, unsigned has)
 {
     const p2p_method *method = part->method;
@@ -24,11 +37,8 @@ declared_compressor(const p2pi_part *part, unsigned has)
                         "method \"%s\" always uses its own compression: compressor \"%s\" would have no effect; "
                         "leave it out, or use auto",
                         method->entry.name, part->configured);
-    if (!(method->traits & P2P_METHOD_RANGE) && (has & P2P_ABSOLUTE) && !(has & (P2P_CONTRACTIVE | P2P_UNBIASED)))
-        return p2p_fail(P2P_ENOTSUP,
-                        "compressor \"%s\" needs a scale from the method: method \"%s\" has none; use a compressor "
-                        "that sends its scale, such as sign",
-                        part->configured, method->entry.name);
+    if (!(method->traits & P2PI_METHOD_ROTATES))
+        P2P_TRY(check_range(part, has));
     if (has & P2P_TRACKED)
         return p2p_fail(P2P_ENOTSUP,
                         "compressor \"%s\" keeps a reference vector at its receivers, which the methods already do "
@@ -158,6 +168,8 @@ p2pi_fits_declared(const p2pi_part *part, unsigned compressor_traits)
 static p2p_status
 used_compressor(const p2pi_part *part, unsigned has)
 {
+    if (part->compressor == part->configured) /* the method has not rotated it */
+        P2P_TRY(check_range(part, has));
     if (!(part->uses & P2PI_USES_COMPRESSOR) && !(has & P2P_LOSSLESS))
         return p2p_fail(P2P_ENOTSUP,
                         "method \"%s\" needs uncompressed vectors, but compressor \"%s\" is lossy; use identity",

@@ -12,6 +12,8 @@
 #include <p2popt/pace.h>
 
 /** The function of the method that runs now. */
+enum { P2PI_WRAPPER_MAX = sizeof "rotated()" }; /* characters that P2P_SCALED or P2PI_ROTATED adds to a spec */
+
 typedef enum { P2PI_IN_START, P2PI_IN_SEND, P2PI_IN_OTHER } p2pi_method_call;
 
 /** Features that `start` has used. */
@@ -35,7 +37,7 @@ typedef struct {
     const p2p_method *method;
     p2p_method_options *options; /* the instance of the method begins with them */
     p2pi_comm comm;
-    const char *configured, *compressor; /* compressor of the swarm, before and after P2P_SCALED */
+    const char *configured, *compressor; /* compressor of the swarm, before and after P2P_SCALED or P2PI_ROTATED */
     double chosen_step;                  /* option step as the user has set it */
     const p2pi_scales *scales;           /* as in the config. A part with a prox has the whole vector */
     p2pi_prox prox, box;                 /* of the options prox and clip-value */

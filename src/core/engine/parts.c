@@ -297,14 +297,15 @@ static p2p_status
 divide(p2pi_parts *self, p2pi_engine_config config, vectors v, p2pi_arena *arena)
 {
     const p2pi_part whole = *self->at[0];
-    char scaled[P2PI_SPEC_MAX + 8];
+    char wrapped[P2PI_SPEC_MAX + P2PI_WRAPPER_MAX];
 
     if ((v.options = p2pi_arena_take(arena, config.table->entry.param_size)) == NULL)
         return P2P_ENOMEM;
     memcpy(v.options, whole.options, config.table->entry.param_size);
-    if (self->scaled != NULL) {
-        snprintf(scaled, sizeof scaled, "scaled(%s)", names_compressor(&config) ? config.compressor : "identity");
-        config.compressor = scaled;
+    if (self->wrapped != NULL) {
+        snprintf(wrapped, sizeof wrapped, "%.*s(%s)", (int)strcspn(self->wrapped, "("), self->wrapped,
+                 names_compressor(&config) ? config.compressor : "identity");
+        config.compressor = wrapped;
     }
     p2pi_parts_clear(self);
     if ((self->at = p2pi_arena_array(arena, P2PI_PARTS_MAX, sizeof *self->at)) == NULL)
@@ -324,7 +325,7 @@ start_whole(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v
     P2P_TRY(add_range(self, config, v, 0, dim, &whole));
     P2P_TRY(p2p_options_parse("method", &config->table->entry, colon ? colon + 1 : "", whole->options));
     P2P_TRY(start_part(whole, config));
-    self->scaled = whole->compressor != whole->configured ? whole->compressor : NULL;
+    self->wrapped = whole->compressor != whole->configured ? whole->compressor : NULL;
     return P2P_OK;
 }
 

@@ -23,6 +23,7 @@ libinternal_la_SOURCES += \
 	%D%/gossip/cold.c %D%/gossip/cold_parameters.c %D%/gossip/cold_state.h %D%/gossip/measured_cold.c \
 	%D%/gossip/consensus_gossip.c \
 	%D%/gossip/dgd.c \
+	%D%/gossip/error_gains.c %D%/gossip/error_gains.h \
 	%D%/gossip/gossiping.c %D%/gossip/gossiping.h \
 	%D%/gossip/gradient_tracking.c \
 	%D%/gossip/nids.c \

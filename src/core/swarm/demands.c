@@ -1,14 +1,12 @@
 #include "core/swarm/demands.h"
 
+#include "core/compress/compressor_traits.h"
 #include "core/swarm/tolerate.h"
 
 #include <p2popt/compressor.h>
 #include <p2popt/unstable/topology_details.h>
 
-enum {
-    USUAL_DIM = 1000, /* entries. The handshake compares the method before the dimension may be known */
-    MOMENTUM_BITS = 4 /* for each entry, as in the default compressor of acold */
-};
+enum { USUAL_DIM = 1000 }; /* entries. The handshake compares the method before the dimension may be known */
 
 static unsigned
 demands_of_graph(const p2p_topology *graph)
@@ -23,13 +21,14 @@ demands_of_graph(const p2p_topology *graph)
     return p2p_topology_edges(graph) == others && p2p_topology_at(graph, 0).degree == others ? P2PI_ON_ROOT : 0;
 }
 
-/* Momentum has no proof with compression, so it needs a fine and unbiased quantiser. */
+/* acold would rotate a biased compressor, which mixes the layers that this one is meant to keep apart. */
 static bool
-suits_momentum(const p2p_compressor_constants *c)
+needs_its_layers(const p2p_compressor *compressor)
 {
-    const bool is_quantiser = (c->traits & (P2P_UNBIASED | P2P_SPARSE | P2P_STATEFUL | P2P_LINEAR)) == P2P_UNBIASED;
+    const unsigned traits = p2p_compressor_constants_of(compressor)->traits;
 
-    return (c->traits & P2P_LOSSLESS) || (is_quantiser && c->bits_nominal >= MOMENTUM_BITS * USUAL_DIM);
+    return (p2pi_compressor_traits(compressor) & P2PI_HAS_LAYERWISE) &&
+           (traits & (P2P_CONTRACTIVE | P2P_UNBIASED)) == P2P_CONTRACTIVE;
 }
 
 /* The nodes report a compressor that does not fit their dimension. */
@@ -49,7 +48,7 @@ demands_of_compressor(const p2p_spec *spec)
         demands |= P2PI_ON_UNBIASED;
     if ((c->traits & (P2P_ABSOLUTE | P2P_UNBIASED | P2P_CONTRACTIVE)) == P2P_ABSOLUTE)
         demands |= P2PI_ON_RANGE;
-    if (!suits_momentum(c))
+    if (needs_its_layers(compressor))
         demands |= P2PI_ON_NO_MOMENTUM;
     p2p_compressor_destroy(&compressor);
     return demands;

@@ -21,7 +21,7 @@ enum {
     P2PI_ON_LOSSY = 1 << 5,
     P2PI_ON_UNBIASED = 1 << 6,
     P2PI_ON_RANGE = 1 << 7,      /* it needs a range from the method */
-    P2PI_ON_NO_MOMENTUM = 1 << 8 /* it is too coarse for momentum. The plan knows further reasons */
+    P2PI_ON_NO_MOMENTUM = 1 << 8 /* it does not suit acold. The plan knows further reasons */
 };
 
 /** graph: NULL if it is not yet built. Only the name of the topology then counts. */

@@ -14,6 +14,7 @@ libinternal_la_SOURCES += \
 	%D%/node_names.c %D%/node_names.h \
 	%D%/plugins.c %D%/plugins.h \
 	%D%/round_limit.h \
+	%D%/gossip_error.c %D%/gossip_error.h \
 	%D%/run_plan.c %D%/run_plan.h \
 	%D%/seats.c %D%/seats.h \
 	%D%/swarm.c \

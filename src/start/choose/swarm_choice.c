@@ -5,6 +5,7 @@
 #include "core/base/host.h"
 #include "core/base/sized.h"
 #include "core/base/text.h"
+#include "core/swarm/gossip_error.h"
 #include "core/swarm/graph_advice.h"
 #include "core/swarm/round_limit.h"
 #include "core/swarm/run_plan.h"
@@ -33,6 +34,7 @@ typedef struct {
     p2p_topology *graph;
     p2p_topology_figures figures;
     const p2pi_default_method *method;
+    double slowdown; /* of gossip by a coarse compressor; at least 1 */
     unsigned local_steps;
     p2p_status status; /* the first error of a key */
 } decision;
@@ -99,13 +101,22 @@ has_budget(const decision *self)
     return (flags & P2PI_IF_TRAINS) && !(flags & P2PI_IF_PROGRAM) && strcmp(self->method->name, "acold") == 0;
 }
 
+/* acold divides its consensus step by about 1 + u (error_gains.h), so the nodes take that much longer to agree. */
+static double
+gossip_slowdown(const decision *self)
+{
+    const p2p_shape shape = { (size_t)self->situation.dim, P2P_F64, self->figures.nodes };
+
+    return 1 + p2pi_gossip_excess_error(self->swarm->values.compressor.s, &shape);
+}
+
 static double
 budget_rounds(const decision *self, unsigned local_steps)
 {
     const p2p_topology_figures *g = &self->figures;
     const double condition = g->nodes > 1 && g->gap > 0 ? fmax(1, g->beta / g->gap) : 1;
 
-    return ceil((double)BUDGET_GRADIENTS / local_steps + ROUNDS_TO_MIX * condition);
+    return ceil((double)BUDGET_GRADIENTS / local_steps + ROUNDS_TO_MIX * condition * self->slowdown);
 }
 
 static double
@@ -168,6 +179,7 @@ find_method(decision *self)
         P2P_TRY(p2pi_tolerate_refuse_game(&self->swarm->values, is_given(self, "method")));
     self->method = p2pi_plan_default_method(is->facts, p2pi_demands_of(self->swarm, self->graph) | of_profile);
     P2P_TRY(p2pi_plan_accept(self->method));
+    self->slowdown = has_budget(self) ? gossip_slowdown(self) : 1;
     self->local_steps = has_budget(self) ? choose_local_steps(self) : 1;
     return P2P_OK;
 }

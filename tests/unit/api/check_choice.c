@@ -71,7 +71,7 @@ START_TEST(a_description_has_the_defaults_of_the_choice)
         { 5, "seed", "1", "acold", "exponential" },
         { 48, "method", "acold", "acold", "exponential" },
         { 48, "method", "tree-lbfgs", "tree-lbfgs", "exponential" },
-        { 4, "compressor", "topk:k=2", "cold", "ring" },
+        { 4, "compressor", "topk:k=2", "acold", "ring" },
         { 4, "compressor", "binary", "dyna-cold", "ring" },
         { 4, "topology", "one-peer", "cgt", "one-peer" },
         { 4, "channel", "awgn", "allreduce", "complete" },

@@ -106,6 +106,38 @@ START_TEST(floats_keep_small_steps)
 }
 END_TEST
 
+/* A biased compressor is rotated, unless its error is negligible or the user has rotated it already. */
+static const char *const coarse[][2] = {
+    { "sign", "rotated(sign)" },
+    { "binary", "rotated(binary)" },
+    { "topk:k=25%", "rotated(topk:k=25%)" },
+    { "fp:type=e4m3", "rotated(fp:type=e4m3)" },
+    { "rotated(sign)", NULL },
+    { "fp", NULL },
+    { "terngrad", NULL },
+    { "randk:k=25%", NULL },
+};
+
+START_TEST(any_compressor_reaches_the_optimum)
+{
+    const char *over;
+
+    trial_open(&t, "complete", 4, "quadratic:dim=40", P2P_F64, 1);
+    ck_ok(trial_start(&t, "acold", coarse[_i][0]));
+    over = strstr(p2pi_engine_parameters(t.swarm.engines[0]), " over ");
+    ck_assert_pstr_eq(over != NULL ? over + strlen(" over ") : NULL, coarse[_i][1]);
+    trial_reach(&t, 1e-6, 2000);
+}
+END_TEST
+
+START_TEST(a_rotated_compressor_works_with_floats)
+{
+    trial_open(&t, "ring", 4, "quadratic:dim=40", P2P_F32, 1);
+    ck_ok(trial_start(&t, "acold", "sign"));
+    trial_reach(&t, 1e-5, 500);
+}
+END_TEST
+
 START_TEST(chunks_reach_the_optimum)
 {
     p2pi_engine_config config = { .method = "acold", .compressor = "topk:k=50%", .chunk = 16 * sizeof(double) };
@@ -117,6 +149,7 @@ START_TEST(chunks_reach_the_optimum)
     config.convexity = t.convexity;
     ck_ok(lockstep_new(&t.swarm, &config, t.problems, NULL));
     ck_assert_uint_eq(p2pi_engine_traits_of(t.swarm.engines[0])->messages, 4);
+    ck_assert_ptr_nonnull(strstr(p2pi_engine_parameters(t.swarm.engines[0]), "rotated(topk:k=50%)"));
     trial_reach(&t, 1e-10, 1000);
 }
 END_TEST
@@ -131,8 +164,8 @@ START_TEST(unfit_settings_are_refused_with_a_remedy)
         { "complete", "qinf:bits=4", "trimmed-mean:f=1", "supports only the mean", .batch = 0 },
         { "matchings", "qinf:bits=4", NULL, "changes from round to round", .batch = 0 },
         { "directed-ring", "qinf:bits=4", NULL, "rows and columns sum to 1", .batch = 0 },
-        { "ring", "sign", NULL, "use qinf:bits=4 or topk", .batch = 0 },
-        { "ring", "randk:k=25%", NULL, "use qinf:bits=4 or topk", .batch = 0 },
+        { "ring", "ef14(sign)", NULL, "compressor \"ef14(sign)\" and method", .batch = 0 },
+        { "ring", "ef21(sign)", NULL, "use its inner compressor", .batch = 0 },
     };
 
     trial_open_logistic(&t, rows[_i].topology, 6, "logistic", "sample:heart");
@@ -146,7 +179,8 @@ END_TEST
 
 /* The first has a step size that only cold allows. In the second, the compression error grows. */
 static const char *const unstable[][3] = { { "ring", "acold:step=1.9/L,mu=0.01", "qinf:bits=4" },
-                                           { "complete", "acold:step=0.1/L,gossip=0.9,mu=0.01", "qinf:bits=2" } };
+                                           { "complete", "acold:step=0.1/L,gossip=1,dual=1,mu=0.01",
+                                             "qinf:bits=2" } };
 
 START_TEST(an_unstable_run_diverges_without_the_safeguard)
 {
@@ -200,16 +234,16 @@ START_TEST(nodes_with_different_frictions_find_the_optimum)
 }
 END_TEST
 
-/* step mu = 1 makes the friction 1. */
+/* step mu = 1 makes the friction 1. With a lossy compressor, the references of acold would move more slowly. */
 START_TEST(without_momentum_it_is_cold)
 {
     double expected[TRIAL_DIM];
 
     trial_open(&t, "ring", 8, "quadratic:dim=20", P2P_F64, 1);
-    ck_ok(trial_start(&t, "cold:step=0.1,gossip=0.5,dual=0.25", "topk:k=50%"));
+    ck_ok(trial_start(&t, "cold:step=0.1,gossip=0.5,dual=0.25", "identity"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 30));
     memcpy(expected, p2pi_engine_iterate(t.swarm.engines[3]).data, t.d * sizeof *expected);
-    ck_ok(trial_start(&t, "acold:step=0.1,gossip=0.5,dual=0.25,mu=10", "topk:k=50%"));
+    ck_ok(trial_start(&t, "acold:step=0.1,gossip=0.5,dual=0.25,mu=10", "identity"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 30));
     for (size_t k = 0; k < t.d; k++)
         ck_assert_double_eq_tol(p2p_vec_get(p2pi_engine_iterate(t.swarm.engines[3]), k), expected[k], 1e-12);
@@ -265,6 +299,8 @@ acold_suite(void)
     tcase_add_loop_test(tc, it_takes_proximal_steps, 0, 2);
     tcase_add_loop_test(tc, it_needs_no_mu, 0, 2);
     tcase_add_test(tc, floats_keep_small_steps);
+    tcase_add_loop_test(tc, any_compressor_reaches_the_optimum, 0, sizeof coarse / sizeof *coarse);
+    tcase_add_test(tc, a_rotated_compressor_works_with_floats);
     tcase_add_test(tc, chunks_reach_the_optimum);
     tcase_add_loop_test(tc, unfit_settings_are_refused_with_a_remedy, 0, 6);
     tcase_add_loop_test(tc, an_unstable_run_diverges_without_the_safeguard, 0, 2);

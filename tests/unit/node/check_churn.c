@@ -17,6 +17,7 @@ static const struct {
     { "method=cold", "compressor=topk:k=50%" },
     { "method=acold", "compressor=qinf:bits=4" },
     { "method=acold:mu=0.01", "compressor=qinf:bits=2" },
+    { "method=acold", "compressor=sign" },
     { "method=dyna-cold", "compressor=binary" },
     { "method=lead", "compressor=qinf:bits=4" },
     { "method=nids", "compressor=identity" },

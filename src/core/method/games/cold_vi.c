@@ -144,12 +144,30 @@ choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double ge
 
 /* An automatic gossip also allows the method to scale the compressor (P2P_SCALED). A given one leaves it as it is. */
 static p2p_status
-classify(const cold_vi *self, p2p_context *m, p2pi_compression *c)
+choose_class_gains(cold_vi *self, p2p_context *m, p2pi_compression *c, unsigned *flags)
 {
-    if (!p2p_is_auto(self->gossip))
-        return p2pi_compressor_class_of(m, c);
-    P2P_TRY(p2pi_need_figures(m, "gossip"));
-    return p2pi_scaled_class_of(m, c);
+    const double beta = m->setting->beta;
+
+    if (p2p_is_auto(self->gossip))
+        P2P_TRY(p2pi_scaled_class_of(m, c));
+    if (measures(self, m))
+        choose_gains(self, m, c, beta > LARGE_BETA ? MEASURED_GOSSIP_BETA / beta : MEASURED_GOSSIP);
+    else
+        choose_gains(self, m, c, c->error > LARGE_ERROR ? LARGE_ERROR_GOSSIP : USUAL_GOSSIP);
+    *flags = c->flags;
+    return P2P_OK;
+}
+
+/*
+ * The gains by class are faster for gentle quantisers and for sparsifiers. All other compressors take the rule of
+ * acold (error_gains.h), because their worst-case constants are missing or worsen with the dimension.
+ */
+static bool
+needs_error_gains(const p2p_compressor_constants *constants, const p2pi_compression *c)
+{
+    if (c->loss <= P2PI_GENTLE)
+        return false;
+    return !(constants->traits & P2P_SPARSE) || !(c->delta > 0);
 }
 
 /*
@@ -177,23 +195,22 @@ choose_decay(cold_vi *self, p2p_context *m)
 
 /* ---- start */
 
-/* flags: of the references e, here and in start_fixed. */
 static p2p_status
-start_measured(cold_vi *self, p2p_context *m, unsigned flags)
+start_measured(cold_vi *self, p2p_context *m, p2pi_reference_gains references)
 {
     self->measured.gossip = self->gossip;
     self->measured.dual = self->dual;
     P2P_TRY(p2pi_check_gains(m, self->gossip, self->dual));
-    return p2pi_measured_vi_start(&self->measured, m, &self->common, flags);
+    return p2pi_measured_vi_start(&self->measured, m, &self->common, references);
 }
 
 static p2p_status
-start_fixed(cold_vi *self, p2p_context *m, unsigned flags)
+start_fixed(cold_vi *self, p2p_context *m, p2pi_reference_gains references)
 {
     P2P_TRY(p2pi_check_gains(m, self->gossip, self->dual));
     P2P_TRY(p2p_vector(m, "last", P2P_OWN, 0, &self->last));
     P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->ahead));
-    P2P_TRY(p2pi_open_references(m, "e", 1, flags, &self->e));
+    P2P_TRY(p2pi_open_references(m, "e", references.rate, references.flags, &self->e));
     P2P_TRY(p2p_duals_new(m, "d", &self->d));
     return p2pi_restart_start(&self->restart, m, self->d);
 }
@@ -202,18 +219,25 @@ static p2p_status
 cold_vi_start(void *instance, p2p_context *m)
 {
     cold_vi *self = instance;
+    const p2p_compressor_constants *constants;
+    p2pi_reference_gains references = { .rate = 1 };
     p2pi_compression c;
 
-    P2P_TRY(classify(self, m, &c));
+    P2P_TRY(p2p_constants(m, NULL, 0, &constants, NULL));
+    P2P_TRY(p2pi_compressor_class_of(m, &c));
+    if (p2p_is_auto(self->gossip))
+        P2P_TRY(p2pi_need_figures(m, "gossip"));
+    if (needs_error_gains(constants, &c))
+        P2P_TRY(p2pi_error_gains(m, MEASURED_GOSSIP_BETA, &self->gossip, &self->dual, &references));
+    else
+        P2P_TRY(choose_class_gains(self, m, &c, &references.flags));
     if (measures(self, m)) {
-        choose_gains(self, m, &c,
-                     m->setting->beta > LARGE_BETA ? MEASURED_GOSSIP_BETA / m->setting->beta : MEASURED_GOSSIP);
-        return start_measured(self, m, c.flags | (self->restart.every != 0 ? P2P_RESTARTS : 0));
+        references.flags |= self->restart.every != 0 ? P2P_RESTARTS : 0;
+        return start_measured(self, m, references);
     }
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    choose_gains(self, m, &c, c.error > LARGE_ERROR ? LARGE_ERROR_GOSSIP : USUAL_GOSSIP);
     P2P_TRY(p2p_auto_step(m, step_factor(m->setting, c.loss), STEP_UNSTABLE));
-    return start_fixed(self, m, c.flags);
+    return start_fixed(self, m, references);
 }
 
 /*
@@ -229,11 +253,11 @@ dyna_cold_vi_start(void *instance, p2p_context *m)
     p2pi_if_auto(&self->dual, p2p_is_auto(self->gossip) ? P2PI_DYNA_DUAL : self->gossip);
     p2pi_if_auto(&self->gossip, fmax(P2PI_DYNA_GOSSIP, self->dual));
     if (measures(self, m) && p2p_is_auto(self->decay) && p2p_is_auto(self->scale))
-        return start_measured(self, m, P2P_OWN_RANGE | P2P_RESTARTS);
+        return start_measured(self, m, (p2pi_reference_gains){ 1, P2P_OWN_RANGE | P2P_RESTARTS });
     P2P_TRY(p2p_auto_step(m, COARSE_STEP, STEP_UNSTABLE));
     if (p2p_is_auto(self->decay))
         P2P_TRY(choose_decay(self, m));
-    P2P_TRY(start_fixed(self, m, flags));
+    P2P_TRY(start_fixed(self, m, (p2pi_reference_gains){ 1, flags }));
     if (p2p_is_auto(self->scale))
         P2P_TRY(p2p_agree_max(m, &self->scale));
     return p2p_range(m, self->e, &self->scale, self->decay);
@@ -282,6 +306,6 @@ static const p2p_option dyna_cold_vi_options[] = { STEP, P2PI_OPTIONS_GAINS(cold
                 .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_GAMES | P2P_METHOD_PATIENT | (traits_),    \
                 .start = id##_start, .initial_point = initial_point, .initial = initial, .compressor = compressor_,  \
                 P2PI_STAGES(stages))
-ROW(cold_vi, "cold-vi", "cold for variational inequalities, with the optimistic operator", 0, NULL);
+ROW(cold_vi, "cold-vi", "cold for variational inequalities, with the optimistic operator", P2PI_METHOD_ROTATES, NULL);
 ROW(dyna_cold_vi, "dyna-cold-vi", "dyna-cold for variational inequalities: one bit per entry in a shrinking range",
     P2P_METHOD_RANGE, "binary");

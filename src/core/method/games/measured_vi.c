@@ -134,15 +134,16 @@ p2pi_measured_vi_receive(p2pi_measured_vi *self, p2p_context *m)
 /* ---- start */
 
 p2p_status
-p2pi_measured_vi_start(p2pi_measured_vi *self, p2p_context *m, const p2p_method_options *options, unsigned flags)
+p2pi_measured_vi_start(p2pi_measured_vi *self, p2p_context *m, const p2p_method_options *options,
+                       p2pi_reference_gains gains)
 {
     const p2p_collective_config references = { .size = sizeof references,
                                                .name = "e",
                                                .memory = P2P_REFERENCE,
-                                               .rate = 1,
+                                               .rate = gains.rate,
                                                .gain = 1,
                                                .start = p2p_view_of(m->x),
-                                               .flags = flags | P2P_WEIGHTED,
+                                               .flags = gains.flags | P2P_WEIGHTED,
                                                .tags = 1 };
 
     P2P_TRY(p2pi_measured_step_open(&self->step, m, options));

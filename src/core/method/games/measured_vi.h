@@ -22,6 +22,7 @@
 #ifndef P2PI_MEASURED_VI_H
 #define P2PI_MEASURED_VI_H
 
+#include "core/method/gossip/error_gains.h"
 #include "core/method/gossip/measured_step.h"
 
 typedef struct {
@@ -33,9 +34,9 @@ typedef struct {
     p2p_vec force, next; /* of this round */
 } p2pi_measured_vi;
 
-/** The gains must be set. flags: for the collective of the references. */
+/** The gains must be set. gains: for the collective of the references. */
 p2p_status p2pi_measured_vi_start(p2pi_measured_vi *self, p2p_context *m, const p2p_method_options *options,
-                                  unsigned flags);
+                                  p2pi_reference_gains gains);
 /** m->g is F_i(x_i). */
 p2p_status p2pi_measured_vi_send(p2pi_measured_vi *self, p2p_context *m);
 p2p_status p2pi_measured_vi_receive(p2pi_measured_vi *self, p2p_context *m);

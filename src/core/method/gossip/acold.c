@@ -17,6 +17,8 @@
  * then has the smaller theta / step of its ends, so that its duals cancel. The message has prox_{step r}(y_i) instead of
  * y_i, so that equal messages imply equal iterates.
  *
+ * gossip, dual and rate follow from the error of the compressor (error_gains.h).
+ *
  * v_i is projected on the set, outside of which f may have no gradient.
  *
  * With noisy gradients, the round has local steps and another step rule (noisy_acold.h). For a program with its own
@@ -28,6 +30,7 @@
  * Sources of its parts: COLD, arXiv:2105.06697; APAPC, arXiv:2006.11773; `rate` from LEAD, arXiv:2007.00232; the
  * friction c / k from Su, Boyd, Candes, arXiv:1503.01243.
  */
+#include "core/method/gossip/error_gains.h"
 #include "core/method/gossip/gossiping.h"
 #include "core/method/gossip/measured_mu.h"
 #include "core/method/gossip/measured_step.h"
@@ -50,12 +53,6 @@ static const double STEP_UNSTABLE = 4.0 / 3;
 static const double MEASURED_MU_SHARE = 0.6;
 /* c in the friction c / k of the early rounds k. It gives the momentum (k - 2) / (k + 2). */
 static const double EARLY_FRICTION = 2;
-/* A biased quantiser has automatic gains only below this relative squared error. */
-static const double FINE_BIASED_ERROR = 0.15;
-/* For a fine quantiser, gossip beta = min(1, FINE_GOSSIP rate^FINE_GOSSIP_POWER). Origin: see choose_gains. */
-static const double FINE_GOSSIP = 1.1, FINE_GOSSIP_POWER = 4;
-/* For a sparsifier, gossip beta = min(SPARSE_GOSSIP, SPARSE_GOSSIP_PER_DELTA delta). */
-static const double SPARSE_GOSSIP = 0.4, SPARSE_GOSSIP_PER_DELTA = 4;
 /* `lead` is at most gossip times the spectral gap, divided by this number. */
 static const double LEAD_GAP_DIVISOR = 4;
 
@@ -249,44 +246,6 @@ static const p2p_stage exact_round = { at_v, send_ahead, NULL, update };
 
 /* ---- automatic parameters */
 
-/* Returns true for a lossless compressor, and for a quantiser with a small relative squared error. */
-static bool
-is_fine(const p2p_compressor_constants *c, double error)
-{
-    return (c->traits & P2P_LOSSLESS) ||
-           (!(c->traits & P2P_SPARSE) && error < (c->traits & P2P_UNBIASED ? 1 : FINE_BIASED_ERROR));
-}
-
-/*
- * The compression error returns into later messages. The gains of a quantiser are at least 10 % below the limit of
- * mean-square stability in the worst case: no curvature, and all eigenvalues equal to beta, as on a complete graph.
- * The references of a sparsifier lag, so its dual gain is smaller, as in cold.
- * Test: tests/cli/cases/run-gains-suit-the-compressor.
- */
-static p2p_status
-choose_gains(acold *self, p2p_context *m, double *rate)
-{
-    const double beta = m->setting->nodes > 1 ? m->setting->beta : 1;
-    const p2p_compressor_constants *c;
-    double error = 0;
-
-    P2P_TRY(p2p_constants(m, NULL, 0, &c, &error));
-    *rate = is_fine(c, error) || (c->traits & P2P_UNBIASED) ? 1 / (1 + error) : 1;
-    if (is_fine(c, error)) {
-        p2pi_if_auto(&self->gossip, fmin(1, FINE_GOSSIP * pow(*rate, FINE_GOSSIP_POWER)) / beta);
-    } else if ((c->traits & P2P_SPARSE) && !(c->traits & P2P_RANDOM) && c->delta > 0) {
-        p2pi_if_auto(&self->gossip, fmin(SPARSE_GOSSIP, SPARSE_GOSSIP_PER_DELTA * c->delta) / beta);
-        p2pi_if_auto(&self->dual, c->delta * self->gossip);
-    } else if (p2p_is_auto(self->gossip) || p2p_is_auto(self->dual)) {
-        return p2p_fail(P2P_ENOTSUP,
-                        "method \"acold\" cannot choose gossip and dual automatically for compressor \"%s\"; use "
-                        "qinf:bits=4 or topk, or set both explicitly",
-                        m->setting->compressor);
-    }
-    p2pi_if_auto(&self->dual, self->gossip);
-    return p2pi_check_gains(m, self->gossip, self->dual);
-}
-
 /*
  * The look-ahead must stay stable after any failure of edges, so `lead` uses the least spectral gap that can remain.
  * No connected part of the graph has a spectral gap below w sin^2(pi / n), with w the least weight.
@@ -317,7 +276,7 @@ has_prox(const acold *self, const p2p_context *m)
 static p2p_status
 start_with_noise(acold *self, p2p_context *m)
 {
-    double rate;
+    p2pi_reference_gains references;
 
     if (!p2p_is_auto(self->mu))
         return p2p_fail(P2P_EINVAL, "method \"acold\": mu=%g has no effect with noisy gradients: expected auto",
@@ -325,9 +284,9 @@ start_with_noise(acold *self, p2p_context *m)
     if (self->local == P2P_AUTO_INT)
         self->local = P2PI_USUAL_LOCAL_STEPS;
     p2pi_auto_schedule(m, &self->common);
-    P2P_TRY(choose_gains(self, m, &rate));
+    P2P_TRY(p2pi_error_gains(m, 1, &self->gossip, &self->dual, &references));
     return p2pi_noisy_acold_new(&self->round, m,
-                                (p2pi_noisy_options){ self->common.step, self->gossip, self->dual, rate,
+                                (p2pi_noisy_options){ self->common.step, self->gossip, self->dual, references,
                                                       (size_t)self->local, has_prox(self, m),
                                                       self->common.schedule.total });
 }
@@ -376,6 +335,7 @@ static p2p_status
 start_exact(acold *self, p2p_context *m)
 {
     p2p_collective_config e = { .size = sizeof e, .name = "e", .memory = P2P_REFERENCE, .gain = 1 };
+    p2pi_reference_gains references;
 
     P2P_TRY(p2pi_need_all_samples(m));
     if (self->local > 1 || !p2pi_schedule_is_constant(&self->common.schedule))
@@ -384,7 +344,9 @@ start_exact(acold *self, p2p_context *m)
     self->round = (p2pi_chosen_round){ &exact_round, self };
     p2pi_if_auto(&self->mu, m->setting->convexity);
     P2P_TRY(start_measuring(self, m, &e));
-    P2P_TRY(choose_gains(self, m, &e.rate));
+    P2P_TRY(p2pi_error_gains(m, 1, &self->gossip, &self->dual, &references));
+    e.rate = references.rate;
+    e.flags |= references.flags;
     P2P_TRY(p2p_open(m, &self->e, &e));
     P2P_TRY(p2p_duals_new(m, "d", &self->d));
     P2P_TRY(p2p_vector(m, "p", P2P_OWN, 0, &self->p));
@@ -433,6 +395,7 @@ static const p2p_option options[] = {
 P2PI_METHOD(acold, acold, round, "acold",
             "COLD with momentum: for ill-conditioned problems, and for SGD without tuning",
             "arXiv:2105.06697; arXiv:2006.11773", options,
-            .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_PATIENT | P2PI_METHOD_SCALES,
+            .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_PATIENT | P2PI_METHOD_SCALES |
+                      P2PI_METHOD_ROTATES,
             .start = acold_start, .initial_point = initial_point, .initial = initial, .compressor = "qinf:bits=4",
             P2PI_STAGES(stages));

@@ -13,13 +13,15 @@
 #ifndef P2PI_NOISY_ACOLD_H
 #define P2PI_NOISY_ACOLD_H
 
+#include "core/method/gossip/error_gains.h"
 #include "core/method/gossip/gossiping.h"
 
 enum { P2PI_USUAL_LOCAL_STEPS = 4 }; /* H, if the option `local` is auto */
 
 typedef struct {
     double step; /* may be auto */
-    double gossip, dual, rate;
+    double gossip, dual;
+    p2pi_reference_gains references;
     size_t local;   /* H */
     bool has_prox;  /* the run has a set or a regulariser */
     int64_t rounds; /* of the schedule; not positive: it has no end, and the limit of the run must not matter */

@@ -1,0 +1,10 @@
+/* How a built-in method asks the engine for rotated(C). These bits extend two enumerations of p2popt/method.h. */
+#ifndef P2PI_ROTATION_FLAGS_H
+#define P2PI_ROTATION_FLAGS_H
+
+enum {
+    P2PI_ROTATED = 1 << 30,       /* a flag for p2p_open: the compressor of the swarm, inside rotated() */
+    P2PI_METHOD_ROTATES = 1 << 29 /* a trait of a method that may set this flag, and then needs no range */
+};
+
+#endif
