@@ -56,7 +56,7 @@ prepare() {
         p2popt probe --swarm swarm.yaml --key node-1.cert_secret &
         nodes=$!
         ;;
-    plot) for run in first second; do p2popt run -n 2 -d sample:heart --transport sim -r 20 -o $run; done ;;
+    plot) for run in first second; do p2popt run -n 2 -d sample:heart --transport sim -r 20 --tolerance 0 -o $run; done ;;
     predict) p2popt solve --problem logistic --data sample:heart --output model.json ;;
     plan) seq -f 'layer%g 1000 0.0002' 4 >layers.txt ;;
     gof)
@@ -103,7 +103,7 @@ common_options() { p2popt "$1" --help | sed -n '/^Common options:/,/^$/s/^  ... 
 begin_with_ten() {
     [ "$(common_options init)" = 'label data problem nodes output host method compressor topology rounds' ]
     [ "$(common_options run)" = 'label data problem nodes output web method compressor topology rounds' ]
-    [ "$(common_options node)" = 'swarm certificate output web dry-run allow-unmasked listen control checkpoint resume-if-any' ]
+    [ "$(common_options node)" = 'swarm key output web dry-run allow-unmasked listen control checkpoint resume-if-any' ]
 }
 check "init, run and node begin with ten common options" begin_with_ten
 

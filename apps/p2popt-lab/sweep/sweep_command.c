@@ -35,7 +35,7 @@ static const command_option options[] = {
     { "output", OPTION_OUTPUT, "FILE", "tab-separated output file; an existing file is resumed" },
     { "nodes", OPTION_NODES, "N", "number of nodes [from the topology]" },
     { "jobs", OPTION_JOBS, "N", "number of parallel runs [1]" },
-    SWARM_KEY("method", "METHOD", "optimisation method [cold, or auto with --max-byzantine]"),
+    SWARM_KEY("method", "METHOD", "optimisation method; with --max-byzantine, the default is auto [cold]"),
     SWARM_KEY("compressor", "COMPRESSOR", "message compressor; auto selects the method's default [auto]"),
     SWARM_KEY("topology", "TOPOLOGY", NULL),
     OPTION_GROUP(GROUP_METHOD),

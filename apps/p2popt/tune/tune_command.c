@@ -47,7 +47,7 @@ static const command_option options[] = {
     { "accuracy", OPTION_ACCURACY, "X",
       "goal: reach this accuracy (0 to 1), on the validation data if there is any" },
     SWARM_KEY("tolerance", NULL, "goal: the nodes stop by themselves at this tolerance"),
-    SWARM_KEY("rounds", NULL, NULL),
+    SWARM_KEY("rounds", "N", "maximum number of rounds of a trial [50000]"),
     OPTION_GROUP(GROUP_METHOD),
     { "minimise", OPTION_MINIMISE, "seconds|bits", "the cost to minimise [seconds]" },
     { "seconds", OPTION_SECONDS, "TIME", "CPU time for all trials on one network [45s]" },

@@ -271,11 +271,14 @@ apply_settings(p2p_swarm *swarm, const char *settings)
     return st;
 }
 
+/* The caller asks for a verdict, so the checks stay on. A node with `rounds` and no `tolerance` would run every round. */
 static p2p_status
 finish_swarm(solve_call *self)
 {
     if (self->config.settings != NULL)
         P2P_TRY(apply_settings(self->swarm, self->config.settings));
+    if (!p2pi_swarm_is_given(self->swarm, "tolerance"))
+        P2P_TRY(p2p_swarm_set(self->swarm, "tolerance", "auto"));
     P2P_TRY(p2pi_swarm_layout(self->swarm));
     self->shares = calloc(p2p_swarm_size(self->swarm), sizeof *self->shares);
     return self->shares != NULL ? P2P_OK : p2pi_fail_memory("p2p_solve", p2p_swarm_size(self->swarm));

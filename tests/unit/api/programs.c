@@ -1,8 +1,6 @@
 #include "programs.h"
 
-#include <p2popt/unstable/choice.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 program programs[NODES];
@@ -64,9 +62,6 @@ describe(const char *const *settings)
     ck_ok(p2p_swarm_set(swarm, "round-timeout", "3600"));
     for (; *settings != NULL; settings += 2)
         ck_ok(p2p_swarm_set(swarm, settings[0], settings[1]));
-    /* A test that gives only `rounds` means exactly that many, with callbacks as well as with its own loop. */
-    if (strtod(p2p_swarm_get(swarm, "rounds"), NULL) > 0 && !p2p_swarm_is_given(swarm, "tolerance"))
-        ck_ok(p2p_swarm_set(swarm, "tolerance", "0"));
     for (size_t i = 0; i < NODES; i++) {
         snprintf(endpoint, sizeof endpoint, "ipc:///tmp/p2popt-api-%d-%zu", (int)getpid(), i);
         ck_ok(p2p_swarm_add(swarm, endpoint, NULL));
