@@ -136,7 +136,7 @@ wrong_variables() {
         refused "P2POPT_MEET=host: expected HOST:PORT" "$both P2POPT_MEET=host P2POPT_RANK=0 P2POPT_NODES=2" &&
         refused 'interface "eth99" has no address' "$both P2POPT_RANK=0 P2POPT_NODES=2" --interface eth99 &&
         refused "--data applies only with a launcher" "" --rank 0 &&
-        refused "--swarm and --data" "" --swarm swarm.yaml
+        refused "--swarm cannot be combined with --data" "" --swarm swarm.yaml
 }
 check "incomplete variables and wrong options give one line" wrong_variables
 

@@ -137,7 +137,7 @@ START_TEST(wrong_problems_are_refused)
         { { sizeof usual, 2, bowl, .lower = ones, .upper = crossing }, P2P_EINVAL, "entry 1 has the bounds 1 and 0" },
         { { sizeof usual, 2, bowl, .lower = ones, .set = "simplex" }, P2P_EINVAL, "its bounds allow 2 to 2" },
         { { sizeof usual, 2, bowl, .settings = "rounds 5" }, P2P_EPARSE, "\"rounds\": expected KEY=VALUE" },
-        { { sizeof usual, 2, bowl, .settings = "round=5" }, P2P_EPARSE, "key \"round\": unknown" },
+        { { sizeof usual, 2, bowl, .settings = "round=5" }, P2P_EPARSE, "setting \"round\": unknown" },
         { { sizeof usual, 2, bowl, .settings = "dtype=f32" }, P2P_EINVAL, "f32" },
     };
     double x[2] = { 0, 0 };

@@ -469,7 +469,7 @@ p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
     p2pi_traffic traffic;
 
     if (isnan(self->run.began) || self->node.round == 0 || self->node.lacks_model)
-        return p2p_fail(P2P_ENOTSUP, "no checkpoint: no round is complete");
+        return p2p_fail(P2P_ENOTSUP, "no checkpoint: no round has completed");
     if (self->run.activity > P2PI_RESTORING && !(untouched && p2pi_engine_can_repeat(self->engine)))
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: round %u is only partly complete", self->node.round);
     if (self->exports == NULL && (self->exports = p2pi_checkpoints_new(&self->node, self->given.run_id)) == NULL)
