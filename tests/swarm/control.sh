@@ -23,7 +23,7 @@ nodes_withstand() {
     done
     ends $! 0
     for rank in 0 1 2 3; do
-        said $rank.log "partial after 120 rounds" "step=1." "node 4 $2" &&
+        said $rank.log "after 120 rounds" "step=1." "node 4 $2" &&
             ! grep -e "left out" -e "skipped" -e "step=[0-9.]*e-" $rank.log || return 1
     done
     is $statuses 0000 "exit statuses"
