@@ -49,7 +49,7 @@ twice() {
     kill -INT $first && kill -"$1" $first
     ends $first 30
     kill -KILL $pid && wait $pid
-    is "$status" 0 status && said 0.out "left the swarm after" && test -s "twice-$1/model.json"
+    { [ "$status" = 130 ] || is "$status" 143 status; } && said 0.out "left the swarm after" && test -s "twice-$1/model.json"
 }
 check "a second signal does not cost the model" twice INT
 check "nor does another one" twice TERM

@@ -7,15 +7,15 @@
 local_swarm() { folder=$1 && shift && describe "$folder" --round-timeout 60 "$@" && use_local_sockets; }
 all_sites() { site 0 && site 1 && site 2 && together; }
 
-# reboots SIGNAL
+# reboots SIGNAL STATUS
 reboots() {
     local_swarm "reboot-$1" --return-timeout 600 && all_sites && kill -"$1" $pid2 && ends $pid2 60 &&
-        is "$status" 0 status && said 2.out "left the swarm after" && test -s results/node-2.npy &&
+        is "$status" "$2" status && said 2.out "left the swarm after" "not converged" && test -s results/node-2.npy &&
         logs 0 "node 2 is gone from round [0-9]*: it has left" && site 2 && logs 2 "continuing from the saved state" &&
         succeeds && for rank in 0 1 2; do logs $rank "node 0 has asked the swarm to stop" || return 1; done
 }
-check "SIGTERM makes one site leave, and it resumes after its reboot" reboots TERM
-check "so does Ctrl-C" reboots INT
+check "SIGTERM makes one site leave, and it resumes after its reboot" reboots TERM 143
+check "so does Ctrl-C" reboots INT 130
 
 printed_stop() {
     local_swarm printed 2>"$work/notes" && all_sites &&
@@ -30,15 +30,16 @@ last_site() {
 }
 check "a site waits if all its neighbours have left" last_site
 
-# neighbours_die COMMAND...: the neighbours stand still before the request, and die after it.
+# neighbours_die STATUS COMMAND...: the neighbours stand still before the request, and die after it.
 neighbours_die() {
+    expected=$1 && shift
     local_swarm "die-$1" && all_sites && kill -STOP $pid1 $pid2 && "$@" &&
-        kill -KILL $pid1 $pid2 && ends $pid0 60 && is "$status" 0 status && test -s results/model.json
+        kill -KILL $pid1 $pid2 && ends $pid0 60 && is "$status" "$expected" status && test -s results/model.json
 }
 end_first() { kill -TERM $pid0; }
-check "a site that leaves ends although its last neighbours die" neighbours_die end_first
+check "a site that leaves ends although its last neighbours die" neighbours_die 143 end_first
 stop_first() { "$P2POPT" stop control-0 && logs 0 "has asked the swarm to stop"; }
-check "so does a site that was stopped" neighbours_die stop_first
+check "so does a site that was stopped" neighbours_die 0 stop_first
 
 # stopped STATUS VERDICT OPTION...: the steps are so short that the run is far from its end.
 stopped() {
@@ -57,11 +58,18 @@ check "so has a stop before a given tolerance" stopped 1 "not converged" --toler
 check "a run without a tolerance misses none" stopped 0 unchecked
 check "nor does a run with minibatches" stopped 0 approximate --tolerance auto --data sample:heart --problem logistic --batch 4
 
+# leaves OPTION...
 leaves() {
-    local_swarm leaves --method cold:step=1e-7 --tolerance auto && all_sites && kill -TERM $pid2 && ends $pid2 60 &&
-        is "$status" 0 status
+    local_swarm "leaves-$n" --method cold:step=1e-7 --tolerance auto "$@" && all_sites && kill -TERM $pid2 && ends $pid2 60 &&
+        is "$status" 143 status && said results/model.json '"not converged"'
 }
-check "a site that leaves before the tolerance auto has status 0" leaves
+check "SIGTERM before the tolerance auto leaves a model that is marked as not converged" leaves
+check "so it does with minibatches" leaves --data sample:heart --problem logistic --batch 4
+
+service_leaves() {
+    local_swarm service --rounds never && all_sites && kill -TERM $pid2 && ends $pid2 60 && is "$status" 0 status
+}
+check "in continuous mode, SIGTERM is a normal end" service_leaves
 
 # run_stopped SIGNAL OPTION...
 run_stopped() {
@@ -87,9 +95,10 @@ has_failed_model() {
 }
 
 dead_root() {
-    local_swarm root $heart --method fedcomgate --topology star --round-timeout 10 --connect-timeout 12 &&
-        all_sites && kill -KILL $pid0 &&
+    local_swarm root $heart --method fedcomgate --topology star --round-timeout 10 --return-timeout 2 &&
+        all_sites && wait_for 60 test -s saved-1/node-1.checkpoint.previous && kill -KILL $pid0 &&
         logs 1 "no neighbour is connected; waiting for node 0, for up to" && ends $pid1 60 && is "$status" 1 status &&
+        logs 1 "the others may have finished" && test -s saved-1/node-1.checkpoint &&
         ends $pid2 60 && has_failed_model results && test -s results/node-1.npy -a -s results/node-2.npy &&
         json failed_sites <results/model.json | json rank | grep -x 0
 }
@@ -118,7 +127,7 @@ late_name() {
         for rank in 0 1 2; do
             timeout -s KILL 90 "$P2POPT" node --swarm swarm.yaml --rank $rank --key node-$rank.cert 2>$rank.log &
         done
-        until grep -qs "waiting for this node's host name" 2.log || ! kill -0 $!; do sleep 0.1; done
+        until grep -qs "waiting for this node.s host name" 2.log || ! kill -0 $!; do sleep 0.1; done
         printf "$1" >>hosts
         wait $!
         status=$?

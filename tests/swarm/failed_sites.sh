@@ -116,13 +116,13 @@ for rank in 0 1 2 3 4 6 7; do node $rank; done
 node 5 --json
 wait_for 60 grep '^round' 3.err && kill -KILL $pid3 || exit 99
 unconfirmed_line() {
-    wait_for 60 grep 'node 3 was missing' 0.err && kill -TERM $pid0 && ends $pid0 60 && is "$status" 0 status &&
+    wait_for 60 grep 'node 3 was missing' 0.err && kill -TERM $pid0 && ends $pid0 60 && is "$status" 143 status &&
         said 0.out "missing sites (unconfirmed): node 3 at "
 }
 unconfirmed_json() {
     wait_for 60 grep 'node 3 was missing' 5.err && kill -TERM $pid5 && ends $pid5 60 &&
         json unconfirmed_sites <5.out | grep -w 3 && json unconfirmed_sites <site5/model.json | grep -w 3
 }
-check "a distant node of a sparse robust swarm names the site as unconfirmed, and exits with 0" unconfirmed_line
+check "a distant node of a sparse robust swarm names the site as unconfirmed" unconfirmed_line
 check "the JSON object and the model file name the unconfirmed site" unconfirmed_json
 plan

@@ -14,10 +14,11 @@ start() {
     pid=$!
     started="$started $pid"
 }
+# stops SIGNAL PID STATUS
 stops() {
     kill -"$1" "$2"
     ends "$2" 60
-    is "$status" 0 status
+    is "$status" "$3" status
 }
 refused() {
     timeout 60 "$P2POPT" "$@" 2>second.err
@@ -28,7 +29,7 @@ two_runs() {
     start $run --data sample:heart --rounds 4000000 --tolerance 0 --output out --checkpoint saved
     wait_for 60 test -s out/run.jsonl.part && refused $run --data endless.csv --output out &&
         refused $run --data endless.csv --checkpoint ./saved/ --transport sim && refused $node0 --checkpoint saved &&
-        stops INT $pid && test -s out/solution.npy && ! grep -v '^{"round":.*}$' out/run.jsonl
+        stops INT $pid 0 && test -s out/solution.npy && ! grep -v '^{"round":.*}$' out/run.jsonl
 }
 check "a second run in a folder is refused before it reads data, and the first is complete" two_runs
 
@@ -41,7 +42,7 @@ two_nodes() {
 }
 check "nodes share a folder if their ranks differ" two_nodes
 check "a node with a key cannot write a core dump" grep 'core file size  *0  *0 ' /proc/$pid/limits
-reading_nodes() { stops INT $first && stops TERM $pid && is "$(ls both)" "" files; }
+reading_nodes() { stops INT $first 130 && stops TERM $pid 143 && is "$(ls both)" "" files; }
 check "a signal ends a node that reads its data, and no file stays" reading_nodes
 
 reading_run() {

@@ -59,13 +59,13 @@ check "of a folder that cannot be made" fails_by --output /dev/full/out
 check "and of a control socket that cannot be made" fails_by --control /dev/full/control
 
 interrupted() {
-    kill $pid1 && exits 1 0 && logs 0 "node 1 has withdrawn until it is restarted: it was interrupted"
+    kill $pid1 && exits 1 143 && logs 0 "node 1 has withdrawn until it is restarted: it was interrupted"
 }
 check "a site that is interrupted before the rounds says so" interrupted
 
 # The log is a pipe, so that the limit for files does not apply to it. The first sum needs a line in the sent log.
 full_disk() {
-    mkfifo pipe && start pipe . cat pipe && kill $pid0 && exits 0 0 || return 1
+    mkfifo pipe && start pipe . cat pipe && kill $pid0 && exits 0 143 || return 1
     start 2 2 sh -c 'trap "" XFSZ; exec "$@" 2>../pipe' sh p2popt node --swarm ../swarm.yaml \
         --key ../swarm/node-2.cert_secret --output out --allow-unmasked
     logs pipe "waiting for node" && prlimit --pid $pid2 --fsize=0 && node 0 && node 1 && exits 2 1 &&

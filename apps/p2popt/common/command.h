@@ -7,8 +7,8 @@
 #include <getopt.h>
 #include <p2popt/unstable/all.h>
 
-/** Exit statuses of the tool. */
-enum { EXIT_OK = 0, EXIT_RUN = 1, EXIT_USAGE = 2 };
+/** Exit statuses of the tool. If a command returns EXIT_SIGNAL plus a signal number, the process ends by that signal. */
+enum { EXIT_OK = 0, EXIT_RUN = 1, EXIT_USAGE = 2, EXIT_SIGNAL = 128 };
 
 enum { OPTION_FORCE = 1100 };
 

@@ -15,6 +15,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -79,13 +80,26 @@ unknown_command(const program *self, const char *word)
     return EXIT_USAGE;
 }
 
+static int fatal_signal; /* 0: the process exits normally */
+
+/* systemd counts termination by SIGTERM as a clean stop, unlike any exit status other than 0. */
+static void
+raise_fatal_signal(void)
+{
+    if (fatal_signal == 0)
+        return;
+    fflush(NULL);
+    signals_die(fatal_signal);
+}
+
 static void
 prepare_process(void)
 {
     static char error_line[16384];
 
     signals_prepare();
-    zsys_handler_set(NULL); /* czmq would take SIGINT and SIGTERM */
+    atexit(raise_fatal_signal); /* registered first, so that it runs after all other clean-up */
+    zsys_handler_set(NULL);     /* czmq would take SIGINT and SIGTERM */
     fill_standard_descriptors();
     /* Nodes often share a terminal or a log. Each line is one write, however many calls print it. */
     setvbuf(stderr, error_line, _IOLBF, sizeof error_line);
@@ -108,6 +122,8 @@ run_named(const program *self, int argc, char **argv)
     command_begin(named, argc, argv);
     if ((status = named->run(argc, argv)) == EXIT_OK)
         output_keep_folders();
+    if (status > EXIT_SIGNAL)
+        fatal_signal = status - EXIT_SIGNAL;
     return status;
 }
 

@@ -87,7 +87,12 @@ signals_ignore_broken_pipes(void)
 void
 signals_die(int number)
 {
+    sigset_t fatal;
+
     set_handler(number, SIG_DFL, 0);
+    sigemptyset(&fatal);
+    sigaddset(&fatal, number);
+    pthread_sigmask(SIG_UNBLOCK, &fatal, NULL); /* it is blocked in its own handler */
     raise(number);
 }
 

@@ -74,20 +74,21 @@ typedef struct {
     const char *state_folder; /* of a service; NULL: none */
     int has_locks;            /* from before a reload */
     int advised, gives_up;
-    int replaces; /* an earlier result need not be kept */
-    int missed;   /* a tolerance was set and not met, or a launched run is incomplete */
+    int replaces;        /* an earlier result need not be kept */
+    bool ends_by_signal; /* after a signal has made the site leave. For continuous mode, that is a normal end */
+    int missed;          /* a tolerance was set and not met, or a launched run is incomplete */
 } node_run;
 
 static p2p_node *volatile running;
 static const node_run *volatile reading; /* set while the node reads its data, or withdraws */
 static volatile sig_atomic_t hangup;     /* SIGHUP has asked a service to read its table again */
-static volatile sig_atomic_t signalled;  /* another signal has asked the site to leave */
+static volatile sig_atomic_t signalled;  /* another signal that has asked the site to leave; 0: none */
 static volatile sig_atomic_t withdraws;  /* the start has failed, and its error is printed */
 static volatile sig_atomic_t has_rounds; /* the rounds have begun, so there is a model to lose */
 
 /* Reading data can take long and cannot be interrupted. No result exists yet, so the process ends at once. */
 static void
-end_while_reading(const node_run *run)
+end_while_reading(const node_run *run, int number)
 {
     static const char line[] = "p2popt node: stopped before the first round: there are no results\n";
     const p2p_report end = { .size = sizeof end, .rank = run->request->rank, .end = P2P_END_STOPPED };
@@ -100,16 +101,21 @@ end_while_reading(const node_run *run)
     const int told = run->request->report_fd >= 0 ? report_pipe_report(run->request->report_fd, &end)
                                                   : write(STDERR_FILENO, line, sizeof line - 1) > 0;
 
-    _exit(json_print_stopped() && told && !run->missed ? EXIT_OK : EXIT_RUN);
+    const bool has_printed = json_print_stopped() && told;
+
+    if (has_printed && run->ends_by_signal) {
+        signals_die(number);
+        _exit(EXIT_SIGNAL + number); /* the first process of a container ignores that signal */
+    }
+    _exit(has_printed && !run->missed ? EXIT_OK : EXIT_RUN);
 }
 
 /* p2popt run or a launcher sends the signal to each node. Their checkpoints must have the same round. */
 static void
 on_signal_of_run(int number)
 {
-    (void)number;
     if (reading != NULL)
-        end_while_reading(reading);
+        end_while_reading(reading, number);
     p2p_node_stop(running);
 }
 
@@ -118,10 +124,10 @@ static void
 on_signal(int number)
 {
     if (reading != NULL)
-        end_while_reading(reading);
+        end_while_reading(reading, number);
     if (signalled && !has_rounds)
         signals_die(number);
-    signalled = 1;
+    signalled = number;
     p2p_node_leave(running, P2P_LEAVE_TO_REJOIN);
 }
 
@@ -792,8 +798,11 @@ run_node(node_run *run)
     st = find_place(run, &config, &identity);
     node_request_place_output(run->request, run->swarm);
     site_prepare(&run->request->site, run->request->output, &config);
+    const bool stops_all = run->request->report_fd >= 0 || run->request->is_launched;
+
+    run->ends_by_signal = !stops_all && !swarm_is_service(run->swarm);
     reading = run;
-    signals_catch(run->request->report_fd >= 0 || run->request->is_launched ? on_signal_of_run : on_signal);
+    signals_catch(stops_all ? on_signal_of_run : on_signal);
     signals_ignore_broken_pipes();
     if (st == P2P_OK)
         st = prepare_files(run, &config);
@@ -974,7 +983,10 @@ real_run(node_run *run)
         prepare_reload(run);
         st = run_node(run);
     }
-    return p2p_swarm_study(run->swarm) != NULL ? conclude_study(run, st) : conclude(run, st);
+    const int status = p2p_swarm_study(run->swarm) != NULL ? conclude_study(run, st) : conclude(run, st);
+    const bool has_left = st == P2P_OK && signalled && p2p_node_end(running) == P2P_END_LEFT;
+
+    return has_left && run->ends_by_signal && run->written == EXIT_OK ? EXIT_SIGNAL + signalled : status;
 }
 
 /* Without --checkpoint, the state lies beside the description, like the cards. */

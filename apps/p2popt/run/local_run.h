@@ -37,7 +37,7 @@ typedef struct {
     int missed;           /* a tolerance was asked for and not reached */
     int failure;          /* exit status */
     char parameters[512]; /* of the method, as node 0 has reported them */
-    char advice[256];     /* the first notice that advises patience */
+    char advice[400];     /* the first notice that recommends a straggler timeout */
 } local_run;
 
 #endif

@@ -119,6 +119,7 @@ libinternal_la_SOURCES += \
 	%D%/protocol/linger.c %D%/protocol/linger.h \
 	%D%/protocol/node_verdict.c %D%/protocol/node_verdict.h \
 	%D%/protocol/waits.c %D%/protocol/waits.h \
+	%D%/protocol/suspension.c %D%/protocol/suspension.h \
 	%D%/protocol/ticks.c \
 	%D%/provider/moment_agreement.c %D%/provider/moment_agreement.h \
 	%D%/provider/provider.c %D%/provider/provider.h \

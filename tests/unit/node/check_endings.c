@@ -301,8 +301,61 @@ START_TEST(no_wait_for_a_failed_neighbour_is_silent)
     act(KILL, 1);
     pass_seconds(20);
     line = strstr(out.log, "node 0: waiting");
-    ck_with_log(&out, line != NULL && strstr(line, "node 1") != NULL && strstr(line, "for up to 14 d") != NULL,
+    const char *limit = state_of(0).started ? "for up to 5" : "for up to 14 d";
+
+    ck_with_log(&out, line != NULL && strstr(line, "node 1") != NULL && strstr(line, limit) != NULL,
                 "after %d events", _i);
+    finish();
+}
+END_TEST
+
+START_TEST(a_node_without_neighbours_gives_up_after_the_return_timeout)
+{
+    static const struct {
+        const char *key, *value;
+        double seconds;
+    } cases[] = { { "return-timeout", "auto", 300 },
+                  { "return-timeout", "20", 20 },
+                  { "return-timeout", "1h", 3600 },
+                  { "tolerance", "1e-30", 300 } };
+
+    describe(0);
+    ck_ok(p2p_swarm_set(swarm, cases[_i].key, cases[_i].value));
+    start_described();
+    pass_events(200);
+    act(KILL, 1);
+    pass_seconds(cases[_i].seconds);
+    ck_assert_int_eq(state_of(0).end, P2P_END_NONE);
+    pass_seconds(15);
+    ck_assert_int_eq(state_of(0).end, P2P_END_FAILED);
+    ck_assert_ptr_nonnull(strstr(state_of(0).message, "the others may have finished"));
+    finish();
+}
+END_TEST
+
+START_TEST(continuous_mode_waits_for_the_connect_timeout)
+{
+    describe(0);
+    ck_ok(p2p_swarm_set(swarm, "rounds", "never"));
+    start_described();
+    pass_events(200);
+    act(KILL, 1);
+    pass_seconds(1000);
+    ck_assert_int_eq(state_of(0).end, P2P_END_NONE);
+    ck_log(&out, "waiting for a neighbour for up to 14 d");
+    finish();
+}
+END_TEST
+
+START_TEST(a_restarted_node_that_finds_nobody_says_that_the_others_may_have_finished)
+{
+    start(0);
+    pass_events(200);
+    act(KILL, 0);
+    act(KILL, 1);
+    ck_ok(p2pi_sim_run_revive(run, 0));
+    pass_seconds(5);
+    ck_log(&out, "node 0: if this node was restarted, the others may have finished");
     finish();
 }
 END_TEST
@@ -353,6 +406,9 @@ endings_suite(void)
     tcase_add_test(tc, trouble_with_a_connection_does_not_replace_a_bye);
     tcase_add_test(tc, a_failed_send_without_a_bye_is_a_failure);
     tcase_add_loop_test(tc, no_wait_for_a_failed_neighbour_is_silent, 0, 30);
+    tcase_add_loop_test(tc, a_node_without_neighbours_gives_up_after_the_return_timeout, 0, 4);
+    tcase_add_test(tc, continuous_mode_waits_for_the_connect_timeout);
+    tcase_add_test(tc, a_restarted_node_that_finds_nobody_says_that_the_others_may_have_finished);
     tcase_add_test(tc, all_nodes_log_the_wait_for_a_return);
     tcase_add_test(tc, a_slow_neighbour_is_named_and_holds_up_no_stop);
     suite_add_tcase(suite, tc);

@@ -1,9 +1,13 @@
 /* The default SGD trains a network while a node fails or is slow, or the swarm is stopped. See p2popt-sgd(7). */
+#include "core/base/text.h"
+#include "core/node/checks/check_state.h"
 #include "core/node/protocol/components.h"
 #include "swarms.h"
 
+#include <glob.h>
 #include <math.h>
 #include <p2popt/unstable/node_details.h>
+#include <stdio.h>
 #include <unistd.h>
 
 enum { NODES = 4, LAST = NODES - 1 };
@@ -11,6 +15,7 @@ enum { NODES = 4, LAST = NODES - 1 };
 static p2p_swarm *swarm;
 static p2pi_sim_run *run;
 static p2p_node_config saving; /* the members for checkpoints */
+static char log_text[LOG_SIZE];
 
 /* The last reports. */
 static struct {
@@ -37,6 +42,14 @@ on_report(void *user, const p2p_report *r)
 }
 
 static void
+on_log(void *user, int level, size_t rank, const char *line)
+{
+    (void)user;
+    (void)level;
+    p2pi_text_append(log_text, sizeof log_text, "node %zu: %s\n", rank, line);
+}
+
+static void
 close_run(void)
 {
     p2pi_sim_run_destroy(&run);
@@ -50,11 +63,27 @@ clean_up(void)
     saving = (p2p_node_config){ 0 };
 }
 
+static void
+start_with(const char *const *keys)
+{
+    const p2p_sim_links links = { .size = sizeof links, .latency = 0.01, .compute = 0.01 };
+    p2p_node_config config = saving;
+
+    close_run();
+    memset(ends, 0, sizeof ends);
+    swarm = swarm_of(NODES, keys);
+    config.size = sizeof config;
+    config.swarm = swarm;
+    config.on_report = on_report;
+    config.on_log = on_log;
+    log_text[0] = '\0';
+    ck_ok(p2pi_sim_run_new(&run, &config, &links, NULL, NULL));
+}
+
 /* The keys may be NULL. */
 static void
 start(const char *shard, const char *key, const char *other_key)
 {
-    const p2p_sim_links links = { .size = sizeof links, .latency = 0.01, .compute = 0.01 };
     const char *const keys[] = { "topology=ring",
                                  "data=sample:digits",
                                  "problem=mlp:hidden=12",
@@ -64,15 +93,8 @@ start(const char *shard, const char *key, const char *other_key)
                                  key,
                                  other_key,
                                  NULL };
-    p2p_node_config config = saving;
 
-    close_run();
-    memset(ends, 0, sizeof ends);
-    swarm = swarm_of(NODES, keys);
-    config.size = sizeof config;
-    config.swarm = swarm;
-    config.on_report = on_report;
-    ck_ok(p2pi_sim_run_new(&run, &config, &links, NULL, NULL));
+    start_with(keys);
 }
 
 static p2pi_machine *
@@ -145,7 +167,7 @@ END_TEST
 
 START_TEST(a_late_return_makes_the_result_partial)
 {
-    start("shard=by-label", "rounds=100", NULL);
+    start("shard=by-label", "rounds=100", "return-timeout=0");
     run_to(65);
     p2pi_sim_run_kill(run, LAST);
     run_to(90);
@@ -204,6 +226,170 @@ START_TEST(the_mean_leaves_out_an_old_model)
     p2pi_sim_run_pace(run, LAST, is_slow ? 200 : 1, 0);
     finish(is_slow ? NODES - 1 : NODES);
     ck_assert_uint_eq(digest_of_mean(is_slow ? NODES - 1 : NODES), ends[0].model);
+}
+END_TEST
+
+/* ---- waiting for an absent site */
+
+static void
+pass_seconds(double seconds)
+{
+    const double until = now() + seconds;
+
+    while (now() < until && p2pi_sim_run_step(run))
+        continue;
+}
+
+/* Tests that try many faults train a small model for 60 rounds. */
+static void
+start_small(const char *key, const char *other_key)
+{
+    const char *const keys[] = {
+        "data=sample:heart", "problem=logistic", "batch=2", "rounds=60", key, other_key, NULL
+    };
+
+    start_with(keys);
+}
+
+START_TEST(the_others_train_while_an_absent_site_can_still_count)
+{
+    start_small("topology=ring", "rounds=300");
+    run_to(200);
+    p2pi_sim_run_kill(run, LAST);
+    pass_seconds(20);
+    const uint32_t suspended_in = node(0)->node.round;
+
+    ck_assert_uint_gt(suspended_in, 235);
+    ck_assert_uint_le(suspended_in, 250); /* the site must compute as many rounds as it has missed */
+    pass_seconds(250);
+    ck_assert_uint_eq(node(0)->node.round, suspended_in);
+    ck_assert_ptr_nonnull(
+        strstr(log_text, "node 1: waiting for the return of node 3 before the run can finish, for up to 4"));
+    ck_ok(p2pi_sim_run_revive(run, LAST));
+    finish(NODES);
+}
+END_TEST
+
+START_TEST(the_wait_for_a_site_ends_with_the_return_timeout)
+{
+    const double timeout = _i == 0 ? 300 : 40;
+
+    start_small("topology=ring", _i == 0 ? NULL : "return-timeout=40");
+    run_to(50);
+    const double failed_at = now();
+
+    p2pi_sim_run_kill(run, LAST);
+    finish(NODES - 1);
+    ck_assert_double_eq_tol(now() - failed_at, timeout, 3);
+}
+END_TEST
+
+enum { RESTART, RESTART_FROM_CHECKPOINT, PARTITION };
+
+static const struct {
+    int fault;
+    const char *keys[2];
+} returns[] = { { RESTART, { "topology=path" } },
+                { RESTART, { "topology=complete" } },
+                { RESTART, { "topology=ring", "straggler-timeout=auto" } },
+                { RESTART, { "topology=star", "method=fedcomgate" } },
+                { RESTART_FROM_CHECKPOINT, { "topology=ring" } },
+                { PARTITION, { "topology=path" } },
+                { PARTITION, { "topology=ring" } },
+                { PARTITION, { "topology=complete" } } };
+
+static bool
+has_ended(size_t rank)
+{
+    return ends[rank].end != P2P_END_NONE;
+}
+
+static void
+remove_checkpoints(void)
+{
+    glob_t files = { 0 };
+
+    glob("node-*", 0, NULL, &files);
+    for (size_t k = 0; k < files.gl_pathc; k++)
+        unlink(files.gl_pathv[k]);
+    globfree(&files);
+}
+
+/* Returns false if the fault comes too late: the root has completed the last check, or the node has sent its last beat. */
+static bool
+survives_fault(const char *const *keys, int fault, size_t rank, double at)
+{
+    char text[48];
+
+    remove_checkpoints();
+    saving.checkpoint = fault == RESTART_FROM_CHECKPOINT ? "." : NULL;
+    saving.resume = fault == RESTART_FROM_CHECKPOINT ? P2P_RESUME_IF_ANY : 0;
+    start_small(keys[0], keys[1]);
+    run_to(2);
+    pass_seconds(at);
+    if (node(0)->last_check->s->wave == P2PI_WAVE_END)
+        return false;
+    if (fault == PARTITION)
+        p2pi_sim_side(p2pi_sim_run_network(run), rank, 1);
+    else
+        p2pi_sim_run_kill(run, rank);
+    pass_seconds(30);
+    snprintf(text, sizeof text, "node %zu is absent", rank);
+    if (strstr(log_text, text) == NULL && ends[1].checked == NODES)
+        return false;
+    if (fault == PARTITION)
+        p2pi_sim_side(p2pi_sim_run_network(run), rank, 0);
+    else
+        ck_ok(p2pi_sim_run_revive(run, rank));
+    pass_seconds(30);
+    for (size_t k = 0; k < NODES; k++)
+        ck_assert_msg(has_ended(k) && ends[k].checked == NODES && ends[k].model == ends[0].model,
+                      "%s, fault %d of node %zu after %g s: node %zu has end %d and %zu sites\n%s", keys[0], fault,
+                      rank, at, k, (int)ends[k].end, ends[k].checked,
+                      log_text + (strlen(log_text) > 2000 ? strlen(log_text) - 2000 : 0));
+    finish(NODES);
+    return true;
+}
+
+/* The faults are spread over the rounds, and dense in the last ones and in the last check. */
+START_TEST(a_site_that_returns_in_time_is_included)
+{
+    const char *const *keys = returns[_i].keys;
+
+    start_small(keys[0], keys[1]);
+    run_to(2);
+    const double begun = now();
+
+    run_to(56);
+    const double late = now() - begun;
+
+    for (size_t rank = 0; rank < NODES; rank += LAST) {
+        for (int k = 0; k < 3; k++)
+            ck_assert(survives_fault(keys, returns[_i].fault, rank, k * late / 3));
+        for (int k = 0; survives_fault(keys, returns[_i].fault, rank, late + 0.02 * k); k++)
+            continue;
+    }
+}
+END_TEST
+
+START_TEST(a_suspended_swarm_follows_a_request)
+{
+    const bool stops = _i % 2 == 0;
+
+    start_small("topology=ring", NULL);
+    run_to(_i < 2 ? 40 : 60);
+    p2pi_sim_run_kill(run, LAST);
+    pass_seconds(200);
+    if (stops)
+        p2pi_machine_stop(node(1), now());
+    else
+        p2pi_machine_leave(node(1), now());
+    pass_seconds(3);
+    ck_assert(has_ended(1) && has_ended(0) == stops);
+    if (stops)
+        finish(NODES - 1);
+    else
+        ck_assert_int_eq(ends[1].verdict.outcome, P2P_NOT_CONVERGED);
 }
 END_TEST
 
@@ -268,7 +454,7 @@ END_TEST
 START_TEST(a_partial_result_stays_partial_when_it_resumes)
 {
     saving.checkpoint = ".";
-    start("shard=by-label", "rounds=100", NULL);
+    start("shard=by-label", "rounds=100", "return-timeout=0");
     run_to(65);
     p2pi_sim_run_kill(run, LAST);
     run_to(90);
@@ -314,6 +500,15 @@ sgd_faults_suite(void)
     tcase_add_test(tc, a_stopped_run_resumes_as_if_nothing_had_happened);
     tcase_add_test(tc, a_partial_result_stays_partial_when_it_resumes);
     tcase_add_loop_test(tc, a_run_saves_ten_times_by_default, 0, 2);
+    suite_add_tcase(suite, tc);
+    tc = tcase_create("sgd-waits");
+    tcase_set_timeout(tc, 120);
+    tcase_add_checked_fixture(tc, enter_folder, leave_folder);
+    tcase_add_checked_fixture(tc, NULL, clean_up);
+    tcase_add_test(tc, the_others_train_while_an_absent_site_can_still_count);
+    tcase_add_loop_test(tc, the_wait_for_a_site_ends_with_the_return_timeout, 0, 2);
+    tcase_add_loop_test(tc, a_site_that_returns_in_time_is_included, 0, sizeof returns / sizeof *returns);
+    tcase_add_loop_test(tc, a_suspended_swarm_follows_a_request, 0, 4);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -204,11 +204,11 @@ p2pi_check_confirm(p2pi_optimality *self, p2p_view g)
         accept_point(self);
 }
 
-/* A result that lacks this site claims nothing about its data. */
+/* A result that lacks this site claims nothing about its data, and the last check certifies nothing. */
 static bool
 needs_receipt(const p2pi_optimality *self)
 {
-    return !p2pi_rank_set_has(self->missing, self->node->rank);
+    return !p2pi_check_is_last(self) && !p2pi_rank_set_has(self->missing, self->node->rank);
 }
 
 /*
@@ -248,9 +248,9 @@ p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2
         if (has_receipts && owes_gradient && self->s->has_point && needs_receipt(self))
             ask_to_confirm(self);
     }
-    if (self->s->has_point || self->must_confirm || !(m->flags & P2PI_HAS_POINT) || !has_receipts)
+    if (self->s->has_point || self->must_confirm || !(m->flags & P2PI_HAS_POINT))
         return P2P_OK;
-    return take_point(self);
+    return has_receipts || p2pi_check_is_last(self) ? take_point(self) : P2P_OK;
 }
 
 static bool
@@ -290,10 +290,11 @@ void
 p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop)
 {
     p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_END, hop);
+    const bool serves_returns = self->node->grace > 0 || self->node->rejoins_late;
 
     if (p2pi_optimality_ends_apart(self, i))
         return;
-    if (self->s->has_point && self->node->grace > 0 && may_lack_point(self, i)) {
+    if (self->s->has_point && serves_returns && may_lack_point(self, i)) {
         m.flags = P2PI_HAS_POINT;
         p2pi_check_send_receipts(self, i, hop);
     }

@@ -40,10 +40,10 @@ has_blocks(const p2pi_optimality *self, const p2pi_check_message *m)
 static bool
 has_vector(const p2pi_optimality *self, const p2pi_check_message *m)
 {
-    if (has_scores(self, m))
-        return false;
     if (m->wave == P2PI_WAVE_END)
         return (m->flags & P2PI_HAS_POINT) != 0;
+    if (has_scores(self, m))
+        return false;
     return m->wave == P2PI_WAVE_ITERATES || m->wave == P2PI_WAVE_POINT || m->wave == P2PI_WAVE_GRADIENTS;
 }
 
@@ -79,9 +79,9 @@ bytes_after_blocks(const p2pi_optimality *self, const p2pi_check_message *m)
 static size_t
 bytes_before_sites(const p2pi_optimality *self, const p2pi_check_message *m)
 {
-    if (has_scores(self, m))
-        return sizeof self->scores.sums;
-    return has_vector(self, m) ? p2pi_check_vector_bytes(self) : 0;
+    const size_t scores = has_scores(self, m) ? sizeof self->scores.sums : 0;
+
+    return scores + (has_vector(self, m) ? p2pi_check_vector_bytes(self) : 0);
 }
 
 /* Returns the bytes of the arrays, which are the end of a packet. */
@@ -221,7 +221,8 @@ p2pi_check_unpack(p2pi_optimality *self, const p2pi_packet *packet, p2pi_check_m
     if (has_vector(self, m))
         memcpy(self->work.data, bytes + at, p2pi_check_vector_bytes(self));
     if (has_scores(self, m))
-        memcpy(&self->scores.unpacked, bytes + at, sizeof self->scores.unpacked);
+        memcpy(&self->scores.unpacked, bytes + at + bytes_before_sites(self, m) - sizeof self->scores.unpacked,
+               sizeof self->scores.unpacked);
     return true;
 }
 

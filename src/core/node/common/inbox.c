@@ -302,6 +302,8 @@ p2pi_inbox_state(p2pi_inbox *self, size_t i)
     if (self->of[i].state_round != self->node->round && !resumes(self->node, i))
         return NULL;
     self->of[i].state = NULL;
+    if (state != NULL && self->node->edges[i].state == P2PI_AWAITED) /* both ends count their beats from here */
+        self->of[i].beats = self->beat;
     return state;
 }
 
@@ -374,6 +376,14 @@ p2pi_inbox_waits(const p2pi_inbox *self, size_t i)
     if (i == P2PI_NOBODY)
         return self->wanted > (self->answered > 0 ? self->late : 0);
     return self->of[i].wanted && !(self->of[i].late && self->answered > 0);
+}
+
+bool
+p2pi_inbox_is_ahead(const p2pi_inbox *self, size_t i)
+{
+    const queue *q = &self->of[i];
+
+    return q->beats > self->beat || (q->count > 0 && q->round >= self->node->round);
 }
 
 void

@@ -72,6 +72,8 @@ void p2pi_inbox_close(p2pi_inbox *self);
 /** The hop reads no more vectors of this neighbour. It is late if some are missing. */
 void p2pi_inbox_give_up(p2pi_inbox *self, size_t i);
 bool p2pi_inbox_is_late(const p2pi_inbox *self, size_t i);
+/** Between two rounds or beats: returns true if the neighbour has already begun the next one. */
+bool p2pi_inbox_is_ahead(const p2pi_inbox *self, size_t i);
 
 /* ---- beats: the empty vectors of the hops after the last round (core/node/protocol/closing.h) */
 

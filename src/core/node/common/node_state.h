@@ -132,6 +132,7 @@ typedef struct {
     p2pi_phase phase;
     bool stays;         /* the node has its result, and stays for neighbours that may return (linger.h) */
     bool is_closing;    /* the rounds are over, and the last check has begun (closing.h) */
+    bool rejoins_late;  /* edges are also restored during the last check */
     bool lacks_model;   /* the node has joined without a model, and does no round until it has the common state */
     uint32_t round;     /* number of complete rounds, and of the current round */
     double mean_weight; /* of the f_i of the nodes in reach (tables/weights.c) */

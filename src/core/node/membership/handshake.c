@@ -406,6 +406,9 @@ p2pi_handshake_wait(p2pi_handshake *self, const p2pi_awaited *awaited, double st
     if (self->log_after == 1 && count_missing(self) > 0)
         p2pi_node_log(node, P2P_LOG_NOTICE,
                       "check that these nodes are running and that their addresses and ports are reachable");
+    if (self->log_after == 1 && count_missing(self) > 0 && count_missing(self) == node->near.degree)
+        p2pi_node_log(node, P2P_LOG_NOTICE,
+                      "if this node was restarted, the others may have finished: ask one of them for the model");
     if (self->log_after == warn_after)
         warn_of_nat(self);
     self->log_after *= 2;

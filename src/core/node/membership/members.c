@@ -251,7 +251,8 @@ round_of_model(const p2pi_members *self)
  * The margin doubles if the neighbour had reached the named round before the RESTORE arrived. If it had not passed
  * that round and its reply is late, one end has waited in vain instead. A large margin would then move the round
  * further ahead with each attempt, so it is reset (test: a_sparse_robust_swarm_merges_after_a_partition). It is also
- * reset near the end of the run (test: an_edge_returns_near_the_end).
+ * reset near the end of the run (test: an_edge_returns_near_the_end). If no round is left for the edge, a run that
+ * waits for absent sites restores it during the last check (test: a_site_that_returns_in_time_is_included).
  *
  * A node that waits at the start of a round for another edge names that round, if the neighbour is at least the
  * margin behind (test: test_a_restarted_optimizer_connects_with_the_current_model). Two nodes without the model have
@@ -275,16 +276,19 @@ name_restore_round(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named
     edge->restore = P2PI_NEVER;
     if (later < last && last - later <= m->margin) /* or the edge would stay down for the rest of the run */
         m->margin = MARGIN;
-    if (later >= last || last - later <= m->margin)
+    if (later < last && last - later > m->margin)
+        edge->restore = later + m->margin;
+    else if (self->node->rejoins_late && later <= last)
+        edge->restore = last;
+    else
         return;
-    edge->restore = later + m->margin;
     if (!begun && awaits_state(self) && theirs < later && later - theirs >= m->margin)
         edge->restore = later;
     if (self->node->lacks_model && edge->lacks_model && round_of_model(self) > edge->restore)
         edge->restore = round_of_model(self);
     if (edge->restore == P2PI_NEVER)
         return;
-    P2PI_ASSERT(later <= edge->restore && edge->restore < last); /* both ends can reach it */
+    P2PI_ASSERT(later <= edge->restore && edge->restore <= last); /* both ends can reach it */
     edge->attempt++;
     self->paused_at = NAN;
     p2pi_outbox_edge_message(self->outbox, i, P2PI_RESTORE, edge->restore, "");
@@ -344,9 +348,9 @@ p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p
     const p2pi_header *h = &message->header;
 
     P2PI_ASSERT(h->kind == P2PI_DROPPED || h->kind == P2PI_RESTORE);
-    if (h->kind == P2PI_RESTORE && (leads(self, message->from) || h->round >= last))
+    if (h->kind == P2PI_RESTORE && (leads(self, message->from) || h->round > last))
         return p2pi_because(P2PI_INVALID,
-                            "a restore in round %u by node %u: expected a round below %u and a rank below %u",
+                            "a restore in round %u by node %u: expected a round up to %u and a rank below %u",
                             h->round, h->sender, last, self->node->rank);
     if (edge_message->session != self->node->session)
         return P2PI_NO_CHANGE;
@@ -514,8 +518,9 @@ p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *igno
         p2pi_text_append(failed, sizeof failed, "their seats are empty, and only the inviting site can fill them");
     if (p2pi_members_paused(self))
         return p2p_fail(P2P_ETIMEDOUT,
-                        "node %u: no neighbour is left after round %u, and none has rejoined in %s: %s", node->rank,
-                        node->round, p2p_quantity_format(P2P_TIME, self->pause).s, failed);
+                        "node %u: no neighbour is left after round %u, and the others may have finished; none has "
+                        "rejoined in %s: %s",
+                        node->rank, node->round, p2p_quantity_format(P2P_TIME, self->pause).s, failed);
     if (!can_rejoin && !node->is_founded)
         return p2p_fail(P2P_ETIMEDOUT, "node %u: no neighbour is left after round %u: %s", node->rank, node->round,
                         failed);

@@ -70,7 +70,7 @@ void
 p2pi_changes_edge_up(p2pi_machine *self, size_t i)
 {
     record_own_absence(self);
-    p2pi_optimality_edge_up(self->optimality, i);
+    p2pi_optimality_edge_up(self->node.is_closing ? self->last_check : self->optimality, i);
     p2pi_members_restore(self->members, i);
     p2pi_link_state_spread(self->link_state, i, 1);
     p2pi_changes_graph(self);

@@ -4,6 +4,7 @@
 #include "core/node/protocol/inclusion.h"
 #include "core/node/protocol/recording.h"
 #include "core/node/protocol/requests.h"
+#include "core/node/protocol/suspension.h"
 
 /*
  * The last check gives up after this many times diameter + 1 hops. A check without failures needs five, and each
@@ -37,14 +38,32 @@ p2pi_closing_follow(p2pi_machine *self, size_t i)
     p2pi_patience_catch_up(self->patience, (uint32_t)self->node.values->rounds);
 }
 
+static bool
+is_cut_off(const p2pi_machine *self)
+{
+    return self->node.near.degree > 0 && p2pi_members_live(self->members) == 0;
+}
+
+/* A node without neighbours ends with its own model, unless the others wait for it to rejoin. */
+static bool
+is_left_behind(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    bool is_awaited = node->rejoins_late && !p2pi_is_stopping(self);
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        is_awaited &= !p2pi_has_completed(node, i);
+    return is_cut_off(self) && !is_awaited;
+}
+
 bool
 p2pi_closing_is_due(const p2pi_machine *self)
 {
-    const bool is_cut_off = self->node.near.degree > 0 && p2pi_members_live(self->members) == 0;
-
+    if (p2pi_suspension_owes_result(self))
+        return true;
     if (!self->node.is_closing || self->closing.is_over)
         return false;
-    return !is_cut_off && p2pi_optimality_verdict(self->last_check).end == P2P_END_NONE;
+    return !is_left_behind(self) && p2pi_optimality_verdict(self->last_check).end == P2P_END_NONE;
 }
 
 p2p_status
@@ -84,5 +103,7 @@ p2pi_closing_receive(p2pi_machine *self)
     P2P_TRY(p2pi_optimality_hop(self->last_check, self->closing.hops++, x, 0));
     p2pi_optimality_round(self->last_check, x, p2p_nothing, 0);
     self->closing.is_over = must_end(self);
-    return self->closing.is_over ? p2pi_optimality_last_round(self->last_check, x) : P2P_OK;
+    if (self->closing.is_over || is_cut_off(self)) /* the result may have arrived already */
+        return p2pi_optimality_last_round(self->last_check, x);
+    return P2P_OK;
 }

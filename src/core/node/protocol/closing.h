@@ -7,7 +7,8 @@
  * resumes is not affected.
  *
  * The method rests. In each hop, a node sends a *beat*, which is an empty vector, and waits for the beats of its
- * neighbours. So it detects failures as in a round, and the check starts again on the new tree. No edge is restored.
+ * neighbours. So it detects failures as in a round, and the check starts again on the new tree.
+ * If the run waits for absent sites, the check is suspended instead, and edges are restored between its hops.
  */
 #ifndef P2PI_CLOSING_H
 #define P2PI_CLOSING_H
@@ -18,7 +19,7 @@
 void p2pi_closing_begin(p2pi_machine *self);
 /** A node that is still in its rounds follows a neighbour whose beats have begun. */
 void p2pi_closing_follow(p2pi_machine *self, size_t i);
-/** Returns true if the rounds are complete, and the last check needs another hop. */
+/** Returns true if the rounds are complete, and the last check needs another hop or owes its result. */
 bool p2pi_closing_is_due(const p2pi_machine *self);
 /** Send the messages of a hop. The caller flushes the outbox. P2P_ENOMEM. */
 p2p_status p2pi_closing_send(p2pi_machine *self);

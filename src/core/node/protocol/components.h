@@ -76,6 +76,8 @@
 #include "core/search/estimator.h"
 #include "core/swarm/run_plan.h"
 
+#include <math.h>
+
 typedef enum {
     P2PI_BETWEEN,   /* two rounds */
     P2PI_RESTORING, /* the round waits for the states of neighbours that rejoin */
@@ -292,6 +294,23 @@ static inline bool
 p2pi_has_own_loop(const p2pi_machine *self)
 {
     return self->setup.gradient.data != NULL;
+}
+
+/** Returns true for a run with noisy gradients that suspends its rounds for an absent site (p2pi_suspension_holds). */
+static inline bool
+p2pi_waits_for_sites(const p2pi_machine *self)
+{
+    const unsigned never_waits =
+        P2PI_RUN_ROBUST | P2PI_RUN_BYZANTINE | P2PI_RUN_OWN_LOOP | P2PI_RUN_SERVICE | P2PI_RUN_AVERAGE;
+
+    return (self->plan.facts & P2PI_RUN_NOISY) && !(self->plan.facts & never_waits) && !self->plan.has_checks;
+}
+
+/** Returns true if a request to stop ends the run before its last round. */
+static inline bool
+p2pi_is_stopping(const p2pi_machine *self)
+{
+    return !isnan(self->end.requested_at) || self->termination.stop < self->node.values->rounds;
 }
 
 /** Returns the iterate, in the variables of a robust run if it has some. */

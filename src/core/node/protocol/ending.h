@@ -49,7 +49,7 @@ void p2pi_ending_answer(p2pi_machine *self, size_t i);
 p2pi_change p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message);
 /**
  * Returns true while nodes are absent, and return-timeout has not passed. A robust swarm waits only for too few vectors,
- * and a run with noisy gradients does not wait.
+ * and a run with noisy gradients only if p2pi_waits_for_sites.
  */
 bool p2pi_ending_awaits_return(const p2pi_machine *self);
 /** Returns true if the node stays only for its neighbours (p2p_node_serve), and none of them takes part. */

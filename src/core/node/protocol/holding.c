@@ -18,6 +18,9 @@ enum { NOISY_ROUNDS = 100 };
  */
 enum { DELAYS_MAX = 32, ROUNDS_OF_DELAY = 4 };
 
+/* Minimum time beyond return-timeout in which a node without neighbours may reconnect: the default round-timeout. */
+enum { RECONNECT_SECONDS = 10 };
+
 static bool
 is_noisy(const p2pi_machine *self)
 {
@@ -138,14 +141,29 @@ p2pi_holding_end(p2pi_machine *self, size_t i)
         p2pi_engine_release(self->engine, i);
 }
 
+/* Returns true if the other nodes finish by themselves once they have stopped waiting for this one. */
+static bool
+has_bounded_wait(const p2pi_machine *self)
+{
+    return !self->node.values->is_service && !p2pi_has_own_loop(self) && !p2pi_carries_messages(&self->node);
+}
+
+/*
+ * A node that outwaits the others would wait for a swarm that no longer exists, and connect-timeout is 14 days in a
+ * configuration file. Test: a_node_without_neighbours_gives_up_after_the_return_timeout.
+ */
 double
 p2pi_holding_seconds(const p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
-    const double seconds = fmax(node->values->connect_timeout, fmax(p2pi_return_timeout(node), node->grace));
+    const double awaited = fmax(p2pi_return_timeout(node), node->grace);
+    const double seconds = fmax(node->values->connect_timeout, awaited);
+    const double timeout = isnan(node->values->return_timeout) ? P2PI_GRACE_MOST : node->values->return_timeout;
 
     if (node->is_founded)
         return INFINITY;
+    if (has_bounded_wait(self))
+        return fmin(seconds, timeout + fmax(node->swarm->values.round_timeout, RECONNECT_SECONDS));
     if (!p2pi_engine_traits_of(self->engine)->holds || self->run.rounds == 0)
         return seconds;
     return fmax(seconds, floor(rounds_to_hold(self) * (node->now - self->run.began) / self->run.rounds));

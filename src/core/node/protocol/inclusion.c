@@ -8,19 +8,30 @@
 /* Both numbers are tuned on the faults of BENCH=sgd with sorted shards. */
 enum { GAP_MAX = 12 };                  /* rounds that a node may miss in a row without harm */
 static const double RECOVERY_MAX = 0.2; /* share of the rounds that suffices to learn the data of a site again */
+/* Rounds that pass while an edge is restored. The first attempt needs 2, and the second one 4. */
+enum { REJOIN_ROUNDS = 6 };
+
+static bool
+has_rejoined(const p2pi_machine *self)
+{
+    return self->has_lost_state || self->join_from != P2PI_NOBODY;
+}
 
 /*
- * Returns the rounds that have passed since the model has last moved. A site that has lost its checkpoint does not know
- * its last round, so it takes all rounds that it has missed.
+ * Returns the rounds that have passed since this site last computed one. A restarted node does not know that round,
+ * because its checkpoint is older or missing, so it takes all rounds that it has missed according to its neighbours.
  */
 static uint32_t
 gap_before(const p2pi_machine *self, uint32_t round)
 {
     const uint32_t since = self->age.computed_in > 0 ? self->age.computed_in : self->resumed.round;
+    const uint32_t gap = round > since ? round - since : 0;
 
-    if (self->has_lost_state && self->age.computed_in == 0)
-        return p2pi_round_count_missed(&self->round_count, &self->node, self->node.rank);
-    return round > since ? round - since : 0;
+    if (!has_rejoined(self) || self->age.computed_in > 0)
+        return gap;
+    const uint32_t missed = p2pi_round_count_missed(&self->round_count, &self->node, self->node.rank);
+
+    return self->has_lost_state || missed < gap ? missed : gap;
 }
 
 /* Update the rounds that the node must still compute until is_behind is false. */
@@ -81,6 +92,28 @@ has_missed_most(const p2pi_machine *self, uint32_t rank)
     return 2 * missed > p2pi_round_count_rounds(&self->round_count, &self->node);
 }
 
+/*
+ * Anticipates is_behind and has_missed_most for each absent site. The nodes learn of its failure up to a diameter of
+ * rounds apart, and the last of them decides when the swarm is suspended.
+ */
+bool
+p2pi_inclusion_is_at_risk(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+    const double rounds = (double)node->values->rounds, margin = REJOIN_ROUNDS + (double)node->graph.diameter;
+    const double left = rounds - node->round - margin;
+
+    for (size_t k = 0; k < absences->count && left > 0; k++) {
+        const double gap = p2pi_round_count_missed(&self->round_count, node, absences->list[k].rank) + margin;
+        const bool cannot_recover = gap >= GAP_MAX && left <= fmin(gap, RECOVERY_MAX * rounds) + 1;
+
+        if (absences->list[k].until == P2P_STILL_ABSENT && (cannot_recover || 2 * gap >= rounds))
+            return true;
+    }
+    return left <= 0;
+}
+
 /* Returns the rounds in which others have trained after this program. The vote for the end crosses the graph twice. */
 static double
 idle_rounds(const p2pi_machine *self)
@@ -96,10 +129,11 @@ p2pi_last_share
 p2pi_inclusion_share(const p2pi_machine *self)
 {
     const bool is_current = !is_behind(self);
+    const bool has_saved_model = has_rejoined(self) && self->run.rounds < GAP_MAX; /* its checkpoint may be old */
     const bool was_idle =
         self->end.trained > 0 && idle_rounds(self) > fmax(GAP_MAX, RECOVERY_MAX * self->end.trained);
 
-    return (p2pi_last_share){ .has_model = is_current,
+    return (p2pi_last_share){ .has_model = is_current && !has_saved_model,
                               .has_data = is_current && !was_idle && !has_missed_most(self, self->node.rank) };
 }
 

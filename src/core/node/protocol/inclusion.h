@@ -12,6 +12,8 @@
 void p2pi_inclusion_round(p2pi_machine *self, bool computed);
 /** Returns what this node adds to the last check. */
 p2pi_last_share p2pi_inclusion_share(const p2pi_machine *self);
+/** Returns true if an absent site that returned after one more round might no longer count towards the result. */
+bool p2pi_inclusion_is_at_risk(const p2pi_machine *self);
 /** Put the counts of the rounds into a welcome. */
 void p2pi_inclusion_describe(p2pi_machine *self, p2pi_welcome *welcome);
 /** The run ends, and self->end has the reason: list the sites that the result lacks. */

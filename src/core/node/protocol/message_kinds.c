@@ -289,6 +289,8 @@ take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
 static bool
 has_begun_round(const p2pi_machine *self)
 {
+    if (self->node.is_closing) /* all hops of the last check have the same round */
+        return self->node.round < self->node.values->rounds;
     return self->run.activity > (p2pi_has_own_loop(self) ? P2PI_RESTORING : P2PI_BETWEEN);
 }
 

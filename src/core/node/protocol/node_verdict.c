@@ -37,6 +37,8 @@ plan_end(p2pi_machine *self, unsigned facts)
     self->plan.facts = facts;
     p2pi_plan_end(&self->plan, self->values, p2pi_engine_traits_of(self->engine), p2pi_engine_options(self->engine));
     self->values->rounds = self->plan.rounds;
+    if (p2pi_waits_for_sites(self) && isnan(self->values->return_timeout) && !(facts & P2PI_RUN_NO_RESTARTS))
+        self->values->return_timeout = P2PI_GRACE_MOST;
 }
 
 static void
@@ -97,6 +99,7 @@ make_last_check(p2pi_machine *self)
     if (self->last_check == NULL || !p2pi_link_state_renew_tree(self->link_state))
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
     p2pi_inbox_accept_beats(self->inbox);
+    self->node.rejoins_late = p2pi_waits_for_sites(self) && p2pi_return_timeout(&self->node) > 0;
     return plan_questions(self);
 }
 
@@ -461,7 +464,7 @@ p2pi_verdict_finish(p2pi_machine *self)
 
 /*
  * Only a check can confirm a tolerance. A run that is stopped before has therefore missed it. A node that has done no
- * round when the others finish has no result, so it has no success either. Tests: "a stop before the tolerance
+ * round when the others finish has no result, and one that leaves has an unfinished model. Tests: "a stop before the tolerance
  * auto keeps the model, and has status 1", a_node_without_the_model_has_missed_the_tolerance_auto.
  */
 static bool
@@ -469,7 +472,11 @@ is_stopped_early(const p2pi_machine *self)
 {
     const p2pi_description *v = self->node.values;
 
-    if (self->end.reason != P2P_END_STOPPED || v->is_service)
+    if (v->is_service)
+        return false;
+    if (self->end.reason == P2P_END_LEFT) /* for an application-driven loop, this is the normal end of its data */
+        return !p2pi_has_own_loop(self);
+    if (self->end.reason != P2P_END_STOPPED)
         return false;
     if (self->engine == NULL)
         return isnan(v->tolerance) || self->end.finisher != NULL;

@@ -348,7 +348,7 @@ restore_edges(p2pi_machine *self)
             skip_to(self, next);
         else if (self->node.patient && is_awaited_outside(self, next))
             p2pi_patience_catch_up(self->patience, next);
-        else if (next > self->node.round && is_awaited_outside(self, next))
+        else if (next > self->node.round && next < self->node.values->rounds && is_awaited_outside(self, next))
             p2pi_round_skip_propose(self->round_skip, next);
         for (size_t i = 0; i < self->node.near.degree; i++)
             restore_edge(self, i);

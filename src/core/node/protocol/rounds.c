@@ -17,6 +17,7 @@
 #include "core/node/protocol/returning.h"
 #include "core/node/protocol/sitting_out.h"
 #include "core/node/protocol/start_model.h"
+#include "core/node/protocol/suspension.h"
 
 #include <math.h>
 
@@ -257,12 +258,19 @@ follow_metric(p2pi_machine *self)
     return p2pi_engine_adopt(self->engine, metric, self->node.round, self->is_from_state);
 }
 
-/* With patience, a swarm that resumes first restores its edges. */
+/* Edges are restored first: those of a returning site, and all edges of a swarm that resumes with a straggler timeout. */
 static void
 begin_closing_hop(p2pi_machine *self)
 {
-    self->run.activity = P2PI_RESTORING;
-    if (p2pi_returning_waits(self) || !p2pi_ending_ok(self, p2pi_closing_send(self)))
+    if (self->node.round >= self->node.values->rounds)
+        p2pi_returning_round(self);
+    if (p2pi_returning_waits(self)) {
+        self->run.activity = P2PI_RESTORING;
+        return;
+    }
+    if (p2pi_optimality_scores(self->last_check) != NULL) /* it only owes the result, which precedes its bye */
+        return;
+    if (p2pi_changes_alone(self) || p2pi_suspension_holds(self) || !p2pi_ending_ok(self, p2pi_closing_send(self)))
         return;
     p2pi_changes_flush(self);
     self->run.activity = P2PI_LISTENING;
@@ -299,7 +307,7 @@ prepare_round(p2pi_machine *self)
         return false;
     p2pi_sitting_out_round(self);
     p2pi_returning_round(self);
-    if (p2pi_returning_waits(self)) {
+    if (p2pi_returning_waits(self) || self->node.round >= self->node.values->rounds) { /* it may skip to the end */
         self->run.activity = P2PI_RESTORING;
         return false;
     }
@@ -308,7 +316,7 @@ prepare_round(p2pi_machine *self)
         return false;
     }
     p2pi_outbox_vote(self->outbox, p2pi_ending_count(self), self->termination.stop);
-    if (p2pi_changes_alone(self))
+    if (p2pi_changes_alone(self) || p2pi_suspension_holds(self))
         return false;
     p2pi_holding_round(self);
     return true;
@@ -372,6 +380,8 @@ p2pi_machine_ready(const p2pi_machine *self)
     case P2PI_RESTORING:
         return !p2pi_returning_waits(self);
     default:
+        if (p2pi_suspension_holds(self))
+            return false;
         return !p2pi_members_paused(self->members) || p2pi_optimality_must_confirm(self->optimality);
     }
 }

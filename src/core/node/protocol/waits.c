@@ -218,16 +218,24 @@ awaits_return(const p2pi_machine *self)
     return self->node.phase == P2PI_RUNNING && !is_alone(self) && list_absent(self, who) > 0;
 }
 
+static const char *
+effect_of_absence(const p2pi_machine *self)
+{
+    if (p2pi_waits_for_sites(self))
+        return "before the run can finish";
+    if (!self->plan.has_checks)
+        return "with slow rounds";
+    return self->node.values->is_service ? "before the next model" : "before the tolerance can end the run";
+}
+
 static void
 log_return(const p2pi_machine *self)
 {
     char who[P2PI_WHY_ALL];
     const double left = list_absent(self, who);
-    const char *effect =
-        self->node.values->is_service ? "before the next model" : "before the tolerance can end the run";
 
     p2pi_node_log(&self->node, P2P_LOG_NOTICE, "waiting for the return of %s %s, for up to %s", who,
-                  self->plan.has_checks ? effect : "with slow rounds", rest_of(&self->node, left, self->node.now).s);
+                  effect_of_absence(self), rest_of(&self->node, left, self->node.now).s);
 }
 
 /* A node with a checkpoint has had its first round in an earlier process. */
@@ -333,22 +341,19 @@ p2pi_machine_time_waits(p2pi_machine *self, double now)
                               p2pi_processor_time(self->setup.processor, now));
 }
 
-/* Rounds without a site that has most of the rows gain little, and cost many bytes. */
+/*
+ * Whether a straggler timeout pays depends on how much the data of the slow site differ from the others, which no node
+ * knows, and not on their amount. The advice therefore states the risk.
+ */
 static const char *
 advice_on(const p2pi_machine *self, p2pi_pace pace)
 {
-    const p2pi_node_state *node = &self->node;
-    const double sites = (double)p2pi_seats_members(node->swarm);
-    p2p_absence slow = { (uint32_t)pace.rank, 0, P2P_STILL_ABSENT, 0 };
-    double mean_of_others = 1;
-
-    if (node->patient || !p2pi_engine_traits_of(self->engine)->may_be_patient)
+    if (self->node.patient || !p2pi_engine_traits_of(self->engine)->may_be_patient)
         return "";
-    p2pi_weights_in_reach(&self->provider->weights, node, self->provider->problem,
-                          &(p2pi_absences){ .list = &slow, .count = 1 }, &mean_of_others);
-    if (!pace.is_link && (sites - 1) * mean_of_others < sites / 2)
-        return "; it holds most of the rows, so `straggler-timeout` would not help";
-    return "; " P2P_PATIENCE_ADVICE;
+    if (pace.is_link)
+        return "; " P2P_PATIENCE_ADVICE ", which is recommended if the link loses packets";
+    return "; " P2P_PATIENCE_ADVICE ", which is recommended for packet loss, but can cost far more time and traffic "
+           "if that site has columns or classes of its own";
 }
 
 /* Log once which site or link sets the pace of the rounds. */
