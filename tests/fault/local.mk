@@ -25,7 +25,12 @@ dist_check_SCRIPTS += %D%/packet_faults.sh
 TESTS += %D%/packet_faults.sh
 EXTRA_DIST += %D%/packet_faults.py
 
+dist_check_SCRIPTS += %D%/process_faults.sh
+TESTS += %D%/process_faults.sh
+EXTRA_DIST += %D%/process_faults.py
+
 # Drawn schedules of faults for several methods, and faults of full length: minutes.
 .PHONY: check-faults
 check-faults: check_faults$(EXEEXT) check_endurance$(EXEEXT) p2popt$(EXEEXT)
-	FAULT_SEEDS=$${FAULT_SEEDS:-20} FAULTS=long $(MAKE) check TESTS="check_faults check_endurance %D%/packet_faults.sh"
+	FAULT_SEEDS=$${FAULT_SEEDS:-20} FAULTS=long $(MAKE) check \
+		TESTS="check_faults check_endurance %D%/packet_faults.sh %D%/process_faults.sh"
