@@ -61,7 +61,7 @@ check "nor does a run with minibatches" stopped 0 approximate --tolerance auto -
 # leaves OPTION...
 leaves() {
     local_swarm "leaves-$n" --method cold:step=1e-7 --tolerance auto "$@" && all_sites && kill -TERM $pid2 && ends $pid2 60 &&
-        is "$status" 143 status && said results/model.json '"not converged"'
+        is "$status" 143 status && is "$(json reached <results/model.json)" false reached
 }
 check "SIGTERM before the tolerance auto leaves a model that is marked as not converged" leaves
 check "so it does with minibatches" leaves --data sample:heart --problem logistic --batch 4
