@@ -119,8 +119,8 @@ static const struct {
     { "mixing: file:/etc/passwd", NULL, "names a file" },
     { "security: none", NULL, "tickets need curve" },
     { "data: /etc/passwd\nshard: own", NULL, "need a data set" },
-    { "data: csv:/etc/passwd\nshard: own", "b.csv", "name a file" },
-    { "data: csv:label=1:/etc/passwd\nshard: own", "b.csv", "name a file" },
+    { "data: csv:/etc/passwd\nshard: own", "b.csv", "names a file" },
+    { "data: csv:label=1:/etc/passwd\nshard: own", "b.csv", "names a file" },
     { "data: 'csv:'\nshard: contiguous", "b.csv", "expected own" },
     { "nodes:\n  - endpoint: ipc:///run/socket", NULL, "list nodes" },
 };

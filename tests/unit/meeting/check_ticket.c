@@ -107,7 +107,7 @@ START_TEST(wrong_cards_are_refused)
 {
     p2p_card card;
 
-    ck_fails(p2pi_card_parse(&card, wrong_cards[_i], strlen(wrong_cards[_i])), P2P_EPROTO, "card: ");
+    ck_fails(p2pi_card_parse(&card, wrong_cards[_i], strlen(wrong_cards[_i])), P2P_EPROTO, "peer record: ");
 }
 END_TEST
 
