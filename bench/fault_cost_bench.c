@@ -2,17 +2,23 @@
  * Seconds and bytes up to the verdict under each kind of fault, for the default method and for tree-lbfgs. The yardstick
  * is the run of that method without a fault.
  *
- * Usage: fault_cost_bench DATA NODES... The links have 50 ms and 10 Mbit/s, and a round computes for 10 ms. A run
+ * Usage: fault_cost_bench [--mixed] DATA NODES... With --mixed, it measures only acold with six mixed faults, which is
+ * feasible for large swarms. Runs with restarts also list their bytes by kind of message, without framing and encryption.
+ *
+ * The links have 50 ms and 10 Mbit/s, and a round computes for 10 ms. A run
  * without a verdict from all sites counts as infinite. It is given up after TIME_FACTOR times the simulated seconds of the
  * run without a fault. The slowest run with a verdict needs 15 times as long.
  */
 #include "bench.h"
 #include "core/sim/sim_run.h"
+#include "core/wire/bundle.h"
+#include "core/wire/short_header.h"
 
 #include <math.h>
 #include <p2popt/random.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum { SECONDS_MAX = 600, TIME_FACTOR = 20, ABSENCE_MOST = 10 };
 /* A further limit with restarts. Without a grace, each one floods its links, so a simulated second costs about two real ones. */
@@ -26,6 +32,7 @@ typedef struct {
 
 static const fault_setting settings[] = {
     { .name = "no fault" },
+    { "six mixed faults", .links = { .churn = 6, .churn_every = 1, .churn_for = 1 } },
     { "link cut one way", .links = { .cut = 2, .one_way = 1 } },
     { "a restart each second", .crashes = 1 },
     { "node 100 times slower", .links = { .slow = 100 } },
@@ -36,8 +43,25 @@ static const fault_setting settings[] = {
 };
 
 typedef struct {
-    double seconds, bytes; /* up to the first verdict; bytes of the mean node */
+    double seconds, bytes;         /* up to the first verdict; bytes of the mean node */
+    double by_kind[P2PI_KIND_END]; /* bytes of the mean node */
 } fault_cost;
+
+static int
+count_kinds(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    double *by_kind = user;
+    p2pi_header header;
+
+    (void)from, (void)to, (void)delay;
+    for (p2pi_reader r = p2pi_reader_of(packet->bytes, packet->len); p2pi_reader_left(&r) > 0;) {
+        const p2pi_bundled message = p2pi_bundle_next(&r);
+
+        bench_must(p2pi_any_header_read(&header, message.bytes, message.len), "fault costs");
+        by_kind[header.kind] += (double)message.len;
+    }
+    return 1;
+}
 
 static void
 on_report(void *user, const p2p_report *report)
@@ -48,9 +72,18 @@ on_report(void *user, const p2p_report *report)
         *outcome = report->end == P2P_END_TOLERANCE && report->missing_count == 0 ? 1 : -1;
 }
 
-/* back_at: by rank, the time at which a crashed node returns. bytes: that it had sent. */
+/* A crashed node keeps its last count. */
 static void
-crash_one(p2pi_sim_run *run, p2p_random *random, size_t nodes, double *back_at, double *bytes)
+update_bytes(p2pi_sim_run *run, size_t nodes, double *bytes)
+{
+    for (size_t rank = 0; rank < nodes; rank++)
+        if (p2pi_sim_run_machine(run, rank) != NULL)
+            bytes[rank] = (double)p2pi_machine_totals(p2pi_sim_run_machine(run, rank)).bytes_out;
+}
+
+/* back_at: by rank, the time at which a crashed node returns. */
+static void
+crash_one(p2pi_sim_run *run, p2p_random *random, size_t nodes, double *back_at)
 {
     double u[2];
 
@@ -59,7 +92,6 @@ crash_one(p2pi_sim_run *run, p2p_random *random, size_t nodes, double *back_at, 
 
     if (back_at[rank] > 0)
         return;
-    bytes[rank] = (double)p2pi_machine_totals(p2pi_sim_run_machine(run, rank)).bytes_out;
     back_at[rank] = p2pi_sim_now(p2pi_sim_run_network(run)) + ABSENCE_MOST * u[1];
     p2pi_sim_run_kill(run, rank);
 }
@@ -74,25 +106,29 @@ run_to_verdict(p2pi_sim_run *run, size_t nodes, double crashes, double seconds_m
 
     if (back_at == NULL)
         bench_fail("fault costs", "no memory");
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), count_kinds, cost.by_kind);
     while (*outcome == 0 && cost.seconds < seconds_max && p2pi_sim_run_step(run)) {
         cost.seconds = p2pi_sim_now(p2pi_sim_run_network(run));
         if (cost.seconds < looked_at + 0.1)
             continue;
         looked_at = cost.seconds;
+        update_bytes(run, nodes, bytes);
         for (; crash_at <= cost.seconds; crash_at += 1 / crashes)
-            crash_one(run, &random, nodes, back_at, bytes);
+            crash_one(run, &random, nodes, back_at);
         for (size_t rank = 0; rank < nodes; rank++)
             if (back_at[rank] > 0 && back_at[rank] <= cost.seconds) {
                 back_at[rank] = 0;
                 bench_must(p2pi_sim_run_revive(run, rank), "fault costs");
             }
     }
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), NULL, NULL);
+    update_bytes(run, nodes, bytes);
     for (size_t rank = 0; rank < nodes; rank++)
-        cost.bytes +=
-            back_at[rank] > 0 ? bytes[rank] : (double)p2pi_machine_totals(p2pi_sim_run_machine(run, rank)).bytes_out;
+        cost.bytes += bytes[rank] / (double)nodes;
+    for (size_t kind = 0; kind < P2PI_KIND_END; kind++)
+        cost.by_kind[kind] /= (double)nodes;
     free(back_at);
-    return *outcome > 0 ? (fault_cost){ cost.seconds, cost.bytes / (double)nodes }
-                        : (fault_cost){ INFINITY, INFINITY };
+    return *outcome > 0 ? cost : (fault_cost){ .seconds = INFINITY, .bytes = INFINITY };
 }
 
 static fault_cost
@@ -131,9 +167,22 @@ measure(const char *data, size_t nodes, const char *method, const fault_setting 
     return cost;
 }
 
+/* Kinds with less than 1 % of the bytes are omitted. */
+static void
+report_kinds(const char *run, const char *size, const fault_cost *cost, const fault_cost *clean)
+{
+    char name[96];
+
+    for (int kind = 0; kind < P2PI_KIND_END; kind++)
+        if (cost->by_kind[kind] >= cost->bytes / 100) {
+            snprintf(name, sizeof name, "%s: %s", run, p2pi_kind_name((p2pi_kind)kind));
+            bench_row("fault costs", name, size, cost->by_kind[kind] / 1e3, "kB", clean->by_kind[kind] / 1e3);
+        }
+}
+
 /* tree-lbfgs has no straggler timeout. */
 static void
-compare(const char *data, size_t nodes, const char *method, bool has_patience)
+compare(const char *data, size_t nodes, const char *method, bool has_patience, bool only_mixed)
 {
     fault_cost clean = { 0 };
     char name[64], size[32];
@@ -142,6 +191,8 @@ compare(const char *data, size_t nodes, const char *method, bool has_patience)
     for (const fault_setting *s = settings; s < settings + sizeof settings / sizeof *settings; s++) {
         if (s->patience != NULL && !has_patience)
             continue;
+        if (only_mixed && s != settings && s->links.churn == 0)
+            continue;
         const double most = s->crashes > 0 ? SECONDS_MAX_WITH_RESTARTS : SECONDS_MAX;
         const fault_cost cost =
             measure(data, nodes, method, s, s == settings ? most : fmin(TIME_FACTOR * clean.seconds, most));
@@ -149,6 +200,8 @@ compare(const char *data, size_t nodes, const char *method, bool has_patience)
         snprintf(name, sizeof name, "%s, %s", method, s->name);
         bench_row("fault costs", name, size, cost.seconds, "s", clean.seconds);
         bench_row("fault costs", name, size, cost.bytes / 1e3, "kB", clean.bytes / 1e3);
+        if (s->crashes > 0 || s->links.churn > 0)
+            report_kinds(name, size, &cost, &clean);
         if (s == settings)
             clean = cost;
     }
@@ -157,11 +210,15 @@ compare(const char *data, size_t nodes, const char *method, bool has_patience)
 int
 main(int argc, char **argv)
 {
-    if (argc < 3)
-        bench_fail("usage", "fault_cost_bench DATA NODES...");
-    for (int k = 2; k < argc; k++) {
-        compare(argv[1], strtoul(argv[k], NULL, 10), "acold", true);
-        compare(argv[1], strtoul(argv[k], NULL, 10), "tree-lbfgs", false);
+    const bool only_mixed = argc > 1 && strcmp(argv[1], "--mixed") == 0;
+    const int data = only_mixed ? 2 : 1;
+
+    if (argc < data + 2)
+        bench_fail("usage", "fault_cost_bench [--mixed] DATA NODES...");
+    for (int k = data + 1; k < argc; k++) {
+        compare(argv[data], strtoul(argv[k], NULL, 10), "acold", true, only_mixed);
+        if (!only_mixed)
+            compare(argv[data], strtoul(argv[k], NULL, 10), "tree-lbfgs", false, false);
     }
     return 0;
 }

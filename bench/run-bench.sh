@@ -35,7 +35,8 @@ measure() {
         if [ -n "$quick" ]; then
             bench/fault_cost_bench sample:heart 16 && bench/fault_bench 6 1 12
         else
-            bench/fault_cost_bench sample:spam 32 256 && bench/fault_bench 64 3 1024 10000
+            bench/fault_cost_bench sample:spam 32 256 && bench/fault_cost_bench --mixed sample:spam 1024 &&
+                bench/fault_bench 64 3 1024 10000
         fi
         ;;
     floods) python_bench floods.py ./p2popt ${quick:+1} ;;
