@@ -651,6 +651,119 @@ START_TEST(each_node_names_the_site_for_which_the_check_waits)
 }
 END_TEST
 
+/* ---- endings */
+
+static size_t
+count_in_wave(uint32_t wave)
+{
+    size_t count = 0;
+
+    for (size_t rank = 0; rank < nodes; rank++)
+        count += machine(rank)->optimality != NULL && machine(rank)->optimality->s->wave == wave;
+    return count;
+}
+
+static void
+set_parent(size_t rank, uint32_t parent, uint32_t child)
+{
+    p2pi_optimality *checks = machine(rank)->optimality;
+
+    checks->call.parent = p2pi_neighbour_of(checks->node, parent);
+    checks->call.is_root = false;
+    for (size_t i = 0; i < checks->node->near.degree; i++) {
+        checks->of[i].is_child = checks->node->near.peers[i] == child;
+        checks->duties[i] = checks->of[i].is_child ? P2PI_SENDS_WAVE : 0;
+    }
+}
+
+/* No node is the root, each follows its predecessor on the ring, and each is about to pass on the start of another check. */
+START_TEST(waves_that_circle_do_not_keep_a_failed_root_alive)
+{
+    begin_with(4, wan, KEYS("topology=ring", "tolerance=1e-10"), problem_of);
+    run_for(1);
+    while (count_in_wave(P2PI_WAVE_START) < nodes)
+        ck_assert(p2pi_sim_run_step(run));
+    for (uint32_t rank = 0; rank < nodes; rank++) {
+        set_parent(rank, (rank + 3) % 4, (rank + 1) % 4);
+        machine(rank)->optimality->s->check.made += rank;
+    }
+    run_to_success();
+}
+END_TEST
+
+/* A node whose parent announces a junior root keeps its own root, whose promise the waves of that parent must not renew. */
+START_TEST(the_waves_of_a_new_root_do_not_renew_the_promise_of_the_old_one)
+{
+    begin_with(4, wan, KEYS("topology=path", "tolerance=1e-10"), problem_of);
+    run_for(1);
+    p2pi_optimality *checks = machine(3)->optimality;
+    const p2pi_call_terms old = checks->call.terms;
+    const p2pi_check_message call = { .wave = P2PI_WAVE_CALL, .call = { .root = 2, .since = 5, .until = old.until } };
+
+    p2pi_check_take_call(checks, 0, &call, NULL);
+    while (checks->call.terms.root == old.root && checks->call.terms.number == old.number) {
+        ck_assert_uint_eq(checks->call.terms.until, old.until);
+        ck_assert(p2pi_sim_run_step(run));
+    }
+    run_to_success();
+}
+END_TEST
+
+/* Node 3 crashes in the last round. When it returns, it can at first reach only node 0, which gives it the result. */
+START_TEST(nobody_lingers_for_a_node_that_has_returned_for_the_result)
+{
+    begin_with(4, wan, KEYS("topology=complete", "tolerance=1e-10"), problem_of);
+    while (count_in_wave(P2PI_WAVE_END) == 0)
+        ck_assert(p2pi_sim_run_step(run));
+    p2pi_sim_run_kill(run, 3);
+    run_for(20);
+    ck_assert_uint_eq(out.ended, 3);
+    p2pi_sim_side(p2pi_sim_run_network(run), 1, 1);
+    p2pi_sim_side(p2pi_sim_run_network(run), 2, 1);
+    ck_ok(p2pi_sim_run_revive(run, 3));
+    run_for(3);
+    ck_assert(has_succeeded(3));
+    p2pi_sim_side(p2pi_sim_run_network(run), 1, 0);
+    p2pi_sim_side(p2pi_sim_run_network(run), 2, 0);
+    ck_assert_double_lt(run_to_success(), result[3].at + 15);
+}
+END_TEST
+
+static int
+delay_towards_node_1(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    (void)user, (void)from, (void)packet;
+    *delay += to == 1;
+    return 1;
+}
+
+/* Node 0 completes its rounds while its last vector is still on the way to node 1. */
+START_TEST(a_node_behind_a_relay_waits_for_the_bye)
+{
+    p2p_node_config config;
+
+    nodes = 2;
+    memset(result, 0, sizeof result);
+    swarm = swarm_of(0, KEYS("rounds=3"));
+    for (size_t rank = 0; rank < nodes; rank++) {
+        p2p_identity identity;
+
+        steepness[rank] = 1;
+        ck_ok(p2p_identity_new(&identity));
+        ck_ok(p2p_swarm_add(swarm, "relay://relay.example:443", identity.public_key));
+    }
+    config = config_of(swarm, &out);
+    config.on_report = on_report;
+    ck_ok(p2pi_sim_run_new(&run, &config, &wan, problem_of, NULL));
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), delay_towards_node_1, NULL);
+    while (p2pi_sim_run_step(run))
+        ck_assert(out.ended == 2 ||
+                  !(p2pi_machine_look(machine(0)).has_ended || p2pi_machine_look(machine(1)).has_ended));
+    ck_ok(p2pi_sim_run_status(run));
+    ck_assert_double_lt(now(), fmax(result[0].at, result[1].at) + 2);
+}
+END_TEST
+
 /* ---- protocol traffic */
 
 typedef struct {
@@ -847,6 +960,15 @@ faults_suite(void)
     tcase_add_test(tc, each_node_names_the_site_for_which_the_check_waits);
     tcase_add_test(tc, each_named_method_gets_a_graph_that_it_accepts);
     tcase_add_loop_test(tc, lost_packets_delay_a_run_and_break_no_edge, 0, 2);
+    suite_add_tcase(suite, tc);
+
+    tc = tcase_create("last-rounds");
+    tcase_set_timeout(tc, 120);
+    tcase_add_checked_fixture(tc, NULL, end);
+    tcase_add_test(tc, waves_that_circle_do_not_keep_a_failed_root_alive);
+    tcase_add_test(tc, the_waves_of_a_new_root_do_not_renew_the_promise_of_the_old_one);
+    tcase_add_test(tc, nobody_lingers_for_a_node_that_has_returned_for_the_result);
+    tcase_add_test(tc, a_node_behind_a_relay_waits_for_the_bye);
     suite_add_tcase(suite, tc);
 
     tc = tcase_create("traffic");

@@ -273,15 +273,15 @@ p2pi_optimality_ends_apart(const p2pi_optimality *self, size_t i)
 }
 
 /*
- * A neighbour has the point if it was in the check, its edge has never failed, and no new root has begun another check.
+ * A neighbour has the point if it was in the check, its edge has never failed, and there has been no call, after which it
+ * may have followed another root.
  * Any other one would end without a model. Tests: the_end_carries_the_model, the_model_of_a_majority_reaches_all_sites_that_it_lacks.
  */
 static bool
 may_lack_point(const p2pi_optimality *self, size_t i)
 {
     const p2pi_node_edge *edge = &self->node->edges[i];
-    const bool has_moved_on =
-        self->call.terms.root != self->node->tree.root || self->s->evaluated.made != self->s->result.made;
+    const bool has_moved_on = self->call.terms.number > 0 || self->s->evaluated.made != self->s->result.made;
 
     return result_lacks(self, i) || has_moved_on || edge->restored > 0 || edge->state != P2PI_LIVE;
 }

@@ -152,6 +152,7 @@ struct p2pi_optimality {
         uint8_t *sites;        /* of an open call: those that the root has, or that this node has forwarded */
         size_t parent;         /* P2PI_NOBODY: the node is the root, or knows none */
         uint32_t latest_round; /* in any call */
+        uint64_t latest_wave;  /* position of the newest wave that has renewed the promise of a root */
         bool is_root, is_open, is_answered;
         p2p_status status; /* of the terms that the node has computed between two hops */
     } call;

@@ -5,6 +5,9 @@
  * After a check has ended the run, a node stays for the neighbours that are absent and still have a grace. It has
  * reported its result, and does no rounds. A neighbour that returns joins as usual, and then gets the end and the bye.
  *
+ * A neighbour whose edge is down although it is not absent gets one round-timeout to acknowledge the end with its bye. This
+ * also keeps a node that has returned for the result until the neighbours that wait for it have heard from it.
+ *
  * A neighbour may also have failed in the last rounds without notice. The node therefore waits for the bye of each
  * neighbour. If one is silent instead, its edge is dropped, and its grace begins.
  *
@@ -17,9 +20,9 @@
 
 #include "core/node/protocol/components.h"
 
-/** The node has its result. Set self->node.stays in a run with a grace. */
+/** The node has its result. Set self->node.stays in a run with a grace period, or behind a relay. */
 void p2pi_linger_begin(p2pi_machine *self);
-/** Returns true if the node stays for this neighbour, which is absent. */
+/** Returns true if the node stays for this neighbour, whose edge is down. */
 bool p2pi_linger_awaits(const p2pi_machine *self, size_t i);
 /** A heartbeat of a neighbour has arrived. */
 void p2pi_linger_take_beat(p2pi_machine *self, size_t i);
