@@ -709,6 +709,18 @@ START_TEST(the_waves_of_a_new_root_do_not_renew_the_promise_of_the_old_one)
 }
 END_TEST
 
+/* Node 1 has the bye of a finished neighbour, but not yet its result. */
+START_TEST(the_stop_round_does_not_overtake_the_result)
+{
+    begin_with(3, wan, KEYS("topology=path", "tolerance=1e-10"), problem_of);
+    run_for(1);
+    machine(1)->end.finisher = &machine(1)->node.near.peers[0];
+    p2pi_termination_merge_stop(&machine(1)->termination, machine(1)->node.round + 10);
+    run_for(4 * wan.latency);
+    ck_assert_uint_eq(machine(2)->termination.stop, P2PI_NEVER);
+}
+END_TEST
+
 /* Node 3 crashes in the last round. When it returns, it can at first reach only node 0, which gives it the result. */
 START_TEST(nobody_lingers_for_a_node_that_has_returned_for_the_result)
 {
@@ -967,6 +979,7 @@ faults_suite(void)
     tcase_add_checked_fixture(tc, NULL, end);
     tcase_add_test(tc, waves_that_circle_do_not_keep_a_failed_root_alive);
     tcase_add_test(tc, the_waves_of_a_new_root_do_not_renew_the_promise_of_the_old_one);
+    tcase_add_test(tc, the_stop_round_does_not_overtake_the_result);
     tcase_add_test(tc, nobody_lingers_for_a_node_that_has_returned_for_the_result);
     tcase_add_test(tc, a_node_behind_a_relay_waits_for_the_bye);
     suite_add_tcase(suite, tc);

@@ -279,6 +279,19 @@ begin_closing_hop(p2pi_machine *self)
 }
 
 /*
+ * A stop round that comes from the bye of a finished neighbour is not passed on. It would overtake the result, and end the
+ * next node without it. That node gets END and the bye when this one ends. Test:
+ * the_stop_round_does_not_overtake_the_result.
+ */
+static uint32_t
+stop_to_announce(const p2pi_machine *self)
+{
+    const bool follows_result = self->optimality != NULL && self->node.grace > 0 && self->end.finisher != NULL;
+
+    return follows_result && isnan(self->end.requested_at) ? P2PI_NEVER : self->termination.stop;
+}
+
+/*
  * Do all that comes between two rounds. Returns false if no round can begin now, because the run ends or the node
  * must wait. This is called again when the states of rejoining neighbours have arrived.
  */
@@ -315,7 +328,7 @@ prepare_round(p2pi_machine *self)
         p2pi_ending_finish(self, P2P_END_LEFT);
         return false;
     }
-    p2pi_outbox_vote(self->outbox, p2pi_ending_count(self), self->termination.stop);
+    p2pi_outbox_vote(self->outbox, p2pi_ending_count(self), stop_to_announce(self));
     if (p2pi_changes_alone(self) || p2pi_suspension_holds(self))
         return false;
     p2pi_holding_round(self);
