@@ -12,6 +12,10 @@
 
 enum { DENSE_MAX = 256, DIGITS = 20, LARGE_CONDITION = 100, SLOW_MIXING = 20 };
 
+/* From this relative squared error on, a message carries more noise than signal, and gossip is several times slower. */
+static const double COARSE_ERROR = 1;
+enum { ERROR_ENTRIES = 4096 }; /* at least this many entries are compressed to estimate that error */
+
 /* out = (h T)', where x = T z has the variables z of the method. Two calls give the Hessian in z. h is overwritten. */
 static void
 scale_and_transpose(const slow_run *run, size_t d, double *h, double *out)
@@ -72,6 +76,50 @@ spectral_gap(p2p_swarm *swarm)
     if (p2p_swarm_topology(swarm, &topology) != P2P_OK || p2p_topology_measure(topology, &figures) != P2P_OK)
         return NAN;
     return figures.gap;
+}
+
+/* x and q have the shape of the compressor. A rotation makes any vector look random, so a constant one will do. */
+static double
+mean_error(p2p_compressor *compressor, p2p_vec x, p2p_vec q, uint8_t *message)
+{
+    const uint32_t draws = (uint32_t)(1 + ERROR_ENTRIES / x.dim);
+    double sum = 0;
+    size_t len;
+
+    p2p_vec_fill(x, 1);
+    for (uint32_t round = 0; round < draws; round++) {
+        const p2p_env env = { .round = round, .scale = 1 };
+
+        if (p2p_compressor_encode(compressor, p2p_view_of(x), &env, message, p2p_compressor_bound(compressor),
+                                  &len) != P2P_OK ||
+            p2p_compressor_decode(compressor, &env, message, len, q) != P2P_OK)
+            return NAN;
+        sum += pow(p2p_vec_distance(p2p_view_of(q), p2p_view_of(x)), 2);
+    }
+    return sum / (double)x.dim / draws;
+}
+
+/* The relative squared error of rotated(C), which is comparable between all classes. NaN: C cannot be rotated. */
+static double
+compression_error(const slow_run *run)
+{
+    const size_t dim = p2p_problem_dim(run->parts[0]);
+    const p2p_topology *topology;
+    char spec[P2P_TEXT_MAX + sizeof "rotated()"];
+    p2p_compressor *compressor;
+    double error = NAN, *x;
+
+    snprintf(spec, sizeof spec, "rotated(%s)", p2p_swarm_spec(run->swarm, "compressor")->s);
+    if (p2p_swarm_topology(run->swarm, &topology) != P2P_OK ||
+        p2p_compressor_new(&compressor, spec, &(p2p_shape){ dim, P2P_F64, p2p_topology_size(topology) }) != P2P_OK)
+        return NAN;
+    x = malloc(2 * dim * sizeof *x + p2p_compressor_bound(compressor));
+    if (x != NULL)
+        error = mean_error(compressor, (p2p_vec){ x, dim, P2P_F64 }, (p2p_vec){ x + dim, dim, P2P_F64 },
+                           (uint8_t *)(x + 2 * dim));
+    free(x);
+    p2p_compressor_destroy(&compressor);
+    return error;
 }
 
 static bool
@@ -155,6 +203,25 @@ explain_condition(const slow_run *run, double condition, FILE *out)
                   p2p_problem_samples(run->parts[0]) > 0 ? ", or a larger lambda" : "", method);
 }
 
+/* Returns false if the compressor is no likely cause. The error floor of a robust aggregator hides its effect. */
+static bool
+explain_compressor(const slow_run *run, FILE *out)
+{
+    const p2p_spec *compressor = p2p_swarm_spec(run->swarm, "compressor");
+    double error;
+
+    if (!(compressor->traits & P2P_SPEC_COMPRESSES) || p2p_swarm_tolerated(run->swarm) > 0)
+        return false;
+    error = compression_error(run);
+    if (!(error >= COARSE_ERROR))
+        return false;
+    terminal_line(out,
+                  "slow: the compressor %s is very coarse, with a relative squared error of about %.3g. Try "
+                  "--compressor qinf:bits=4%s",
+                  compressor->s, error, run->has_stalled ? "" : ", or more --rounds");
+    return true;
+}
+
 static void
 explain_graph(const slow_run *run, double gap, FILE *out)
 {
@@ -191,13 +258,14 @@ void
 slow_run_explain(const slow_run *run, FILE *out)
 {
     double condition, gap, digits;
-    int by_floor, by_condition, by_graph;
+    int by_floor, by_compressor, by_condition, by_graph;
 
     if (run->count == 0 || !slow_run_is(run))
         return;
     condition = condition_number(run);
     gap = spectral_gap(run->swarm);
     by_floor = explain_floor(run, out);
+    by_compressor = explain_compressor(run, out);
     /* With an error floor, the rate matters only if the rounds were too few for one digit. */
     digits = by_floor ? 1 : DIGITS;
     /* A robust aggregator stays inexact, however well the problem is conditioned. */
@@ -206,10 +274,12 @@ slow_run_explain(const slow_run *run, FILE *out)
     by_graph = 1 / gap >= SLOW_MIXING && digits / gap >= run->rounds;
     if (run->no_better) /* more rounds would not help */
         by_condition = by_graph = 0;
+    if (by_compressor && !lacks_checks(run)) /* the preconditioner deals with the condition number */
+        by_condition = 0;
     if (by_condition)
         explain_condition(run, condition, out);
     if (by_graph)
         explain_graph(run, gap, out);
-    if (!by_floor && !by_condition && !by_graph)
+    if (!by_floor && !by_compressor && !by_condition && !by_graph)
         explain_method(run, condition, out);
 }
