@@ -184,9 +184,12 @@ START_TEST(processes_gather_in_any_order)
 }
 END_TEST
 
+/* acold rotates sign, so the node that returns must derive the same rotations as its neighbours. */
 START_TEST(a_process_that_is_started_again_joins)
 {
-    crowd_prepare(&c, 8, "tcp", 1, KEYS("rounds=4000000000", "round-timeout=8"));
+    crowd_prepare(&c, 8, "tcp", 1,
+                  _i == 0 ? KEYS("rounds=4000000000", "round-timeout=8")
+                          : KEYS("rounds=4000000000", "round-timeout=8", "method=acold", "compressor=sign"));
     crowd_start_all(&c);
     crowd_until_round(&c, 3, 20);
     crowd_signal(&c, 3, SIGKILL);
@@ -378,7 +381,7 @@ main(void)
     tcase_add_loop_test(tc, processes_find_the_rounds_of_a_schedule, 0, 4);
     tcase_add_test(tc, a_killed_process_leaves_the_others_running);
     tcase_add_loop_test(tc, processes_gather_in_any_order, 0, 3);
-    tcase_add_test(tc, a_process_that_is_started_again_joins);
+    tcase_add_loop_test(tc, a_process_that_is_started_again_joins, 0, 2);
     tcase_add_test(tc, a_stopped_process_is_dropped_and_comes_back);
     tcase_add_test(tc, a_request_stops_all_after_one_round);
     tcase_add_test(tc, a_request_before_the_first_round_stops_all);
