@@ -2,7 +2,7 @@
 # Runs the bench programs of a build folder, prints a table and writes results.json beside them.
 # Usage: run-bench.sh [--quick] [PART...], in the build folder. With --quick, the sizes are tiny and the numbers useless.
 usual='engine sim overlap compressors alternatives memory aggregators gradients kernels'
-others='convergence faults floods gossip language large link masks networks overhead peers regression robust sgd strangers torch worst'
+others='coarse convergence faults floods gossip language large link masks networks overhead peers regression robust sgd strangers torch worst'
 quick=
 [ "${1-}" != --quick ] || { quick=$1 && shift; }
 rows=bench/rows.tsv
@@ -23,6 +23,7 @@ measure() {
     case $1 in
     aggregators) bench/aggregator_bench ${quick:+20 1000} ;;
     alternatives) python_bench alternatives.py ${quick:+64} ;;
+    coarse) python_bench gossip_compressors.py ./p2popt $quick ${BASELINE:+--baseline "$BASELINE"} ;;
     compressors)
         dims=${quick:+1000}
         for dim in ${dims:-10000000 1000000 10000}; do
