@@ -145,8 +145,9 @@ done <table >out 2>&1
 result $? "p2popt-topologies(7) has the measured costs"
 
 rows p2popt-compressors.7 DESCRIPTION >table
-while read -r spec _ rounds kilobytes seconds; do
-    costs "p2popt-compressors.7/$spec" "$rounds" "$kilobytes" "$seconds"
+while read -r spec small_rounds small_kilobytes rounds kilobytes seconds; do
+    costs "p2popt-compressors.7/small-$spec" "$small_rounds" "$small_kilobytes"
+    costs "p2popt-compressors.7/large-$spec" "$rounds" "$kilobytes" "$seconds"
 done <table >out 2>&1
 [ -s table ] && [ ! -s out ]
 result $? "p2popt-compressors(7) has the measured costs"
