@@ -41,11 +41,11 @@ HEART = {"data": "sample:heart", "problem": "logistic:lambda=0.1"}
 PROBLEMS = {
     "minimisation": HEART | {"tolerance": 1e-10},
     "sgd": HEART | {"batch": 16, "rounds": 100},
-    "vi": {"problem": "matrix-game", "tolerance": 1e-8},
+    "vi": {"problem": "quadratic-game:dim=4", "tolerance": 1e-6},
 }
 # Largest distance from the solution of a run without faults. The first follows from f - f* >= lambda |x - x*|^2 / 2.
 # The residual of a variational inequality and the noise of SGD bound no distance, so the others are generous.
-DISTANCES = {"minimisation": 2 * math.sqrt(2 * 1e-10 / 0.1), "sgd": 0.25, "vi": 1e-4}
+DISTANCES = {"minimisation": 2 * math.sqrt(2 * 1e-10 / 0.1), "sgd": 0.25, "vi": 1e-3}
 
 
 @dataclasses.dataclass

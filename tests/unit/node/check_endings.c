@@ -300,9 +300,10 @@ START_TEST(no_wait_for_a_failed_neighbour_is_silent)
     pass_events((unsigned)_i);
     act(KILL, 1);
     pass_seconds(20);
-    line = strstr(out.log, "node 0: waiting");
-    const char *limit = state_of(0).started ? "for up to 5" : "for up to 14 d";
+    const bool has_started = state_of(0).started;
+    const char *limit = has_started ? "for up to 5" : "for up to 14 d";
 
+    line = strstr(out.log, has_started ? "node 0: no neighbour is connected; waiting" : "node 0: waiting");
     ck_with_log(&out, line != NULL && strstr(line, "node 1") != NULL && strstr(line, limit) != NULL,
                 "after %d events", _i);
     finish();
