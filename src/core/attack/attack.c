@@ -198,6 +198,27 @@ drift(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
     return P2P_OK;
 }
 
+enum { STEPS_INFLATE, STEPS_DEFLATE, STEPS_EQUIVOCATE }; /* step-rule:kind */
+enum { MAIN_VECTOR, STEP_VOTES }; /* the order of the vectors in robust_step.c; the sizes follow */
+static const double EXTREME_VOTE = 1e9, EXTREME_LEVEL = 200;
+
+/*
+ * The attack on the step rule of robust SGD. Large votes and small gradient sizes both lengthen the steps. The main
+ * vector drags the model away from its initial point, because the rule derives the step length from that distance.
+ */
+static p2p_status
+step_rule(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
+{
+    const bool inflates = p->number == STEPS_EQUIVOCATE ? scene->receiver % 2 == 0 : p->number == STEPS_INFLATE;
+    const double inflating = scene->kind == STEP_VOTES ? EXTREME_VOTE : -EXTREME_LEVEL;
+
+    if (scene->kind == MAIN_VECTOR)
+        return drift(p, scene, out);
+    for (size_t i = 0; i < out.dim; i++)
+        p2p_vec_set(out, i, inflates ? inflating : -inflating);
+    return P2P_OK;
+}
+
 /* The vector is constant, so a compressor soon transmits it exactly. A rule that clips cuts it to the largest radius. */
 static p2p_status
 worst(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
@@ -275,6 +296,11 @@ static const p2p_option eps_1_options[] = { { "eps", P2P_OPT_REAL, "1", NULL, NU
 static const p2p_option strength_options[] = { { "strength", P2P_OPT_REAL, "1", "0", "1e100",
                                                  "length of the error, in radii of the honest vectors", AMOUNT },
                                                { .key = NULL } };
+static const p2p_option step_rule_options[] = { { "kind", P2P_OPT_CHOICE, "inflate", "inflate|deflate|equivocate",
+                                                  NULL, "intended change of the step sizes", NUMBER },
+                                                { "strength", P2P_OPT_REAL, "100", "0", "1e100",
+                                                  "length of the error, in radii of the honest vectors", AMOUNT },
+                                                { .key = NULL } };
 static const p2p_option length_options[] = {
     { "length", P2P_OPT_REAL, "1e9", "0", "1e100", "length of the vector", AMOUNT }, { .key = NULL }
 };
@@ -333,6 +359,9 @@ static const attack_table tables[] = {
     { ENTRY("worst", "a long vector in the most harmful direction that a search finds", "this project",
             length_options),
       P2PI_TACTIC_VALUE, 0, worst },
+    { ENTRY("step-rule", "forges the step statistics of robust SGD, and drags the model outwards", "this project",
+            step_rule_options),
+      P2PI_TACTIC_VALUE, 1, step_rule },
     { ENTRY("bit-flip", "flips one bit of every entry", "folklore", bit_options), P2PI_TACTIC_VALUE, 0, bit_flip },
     { ENTRY("nan", "sends a first entry that is not finite", "folklore", kind_options), P2PI_TACTIC_NAN, 0, poison },
     { ENTRY("zero", "zeros", "folklore", NULL), P2PI_TACTIC_VALUE, 0, zero },
@@ -454,6 +483,8 @@ p2pi_attack_sees(const p2pi_attack *self)
         return P2PI_SEES_NEAR;
     if (self->table->apply == drift)
         return P2PI_SEES_OPTIMUM;
+    if (self->table->apply == step_rule)
+        return P2PI_SEES_ORIGIN;
     return self->table->min_honest > 0 ? P2PI_SEES_ALL : P2PI_SEES_NOTHING;
 }
 
@@ -466,7 +497,8 @@ p2pi_attack_pushes(const p2pi_attack *self)
 bool
 p2pi_attack_divides(const p2pi_attack *self)
 {
-    return self->table->apply == dissensus || self->table->apply == drift || self->table->apply == equivocate;
+    return self->table->apply == dissensus || self->table->apply == drift || self->table->apply == equivocate ||
+           self->table->apply == step_rule;
 }
 
 void

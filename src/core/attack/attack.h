@@ -25,6 +25,7 @@ typedef struct {
     p2p_view push;    /* worst: the direction in which to pull the model, with the length 1 */
     int gradients;    /* drift, worst: the vectors are gradients, not models */
     p2p_view model;   /* drift: the point of these gradients. No data: it is unknown */
+    uint32_t kind;    /* step-rule: the position of this vector among those of the method, as in p2p_passing */
 } p2pi_attack_scene;
 
 /** At most one attack on vectors, and any attacks on control messages. */
@@ -83,7 +84,8 @@ enum {
     P2PI_SEES_NOTHING,
     P2PI_SEES_ALL,
     P2PI_SEES_NEAR,
-    P2PI_SEES_OPTIMUM /* all nodes, their weights at the receiver, and the optimum */
+    P2PI_SEES_OPTIMUM, /* all nodes, their weights at the receiver, and the optimum */
+    P2PI_SEES_ORIGIN   /* the same, but with the initial point in place of the optimum */
 };
 int p2pi_attack_sees(const p2pi_attack *self);
 /** Returns true if the scene must have a push. */

@@ -11,6 +11,12 @@ hop_of(uint32_t round, uint32_t hop)
     return ((uint64_t)round << 32 | hop) + 1;
 }
 
+static bool
+drifts(const p2pi_role *self)
+{
+    return p2pi_attack_sees(self->attack) == P2PI_SEES_OPTIMUM || p2pi_attack_sees(self->attack) == P2PI_SEES_ORIGIN;
+}
+
 static void
 observe(void *user, const p2p_passing *what)
 {
@@ -21,7 +27,7 @@ observe(void *user, const p2p_passing *what)
     if (self->board == NULL || self->is_byzantine[self->rank])
         return;
     p2pi_board_post(self->board, what->node, hop_of(what->round, what->hop), what->kind, what->x);
-    if (self->model.data != NULL && p2pi_attack_sees(self->attack) == P2PI_SEES_OPTIMUM)
+    if (self->model.data != NULL && drifts(self))
         p2pi_board_post(self->board, what->node, hop_of(what->round, what->hop), model_kind, self->model);
 }
 
@@ -122,7 +128,7 @@ add_nodes(const p2pi_role *self, const p2p_passing *what, p2pi_attack_scene *sce
 {
     scene->vectors = views_of(self);
     scene->weights = self->scene;
-    if (p2pi_attack_sees(self->attack) == P2PI_SEES_OPTIMUM)
+    if (drifts(self))
         add_drift_scene(self, what, scene);
     else if (p2pi_attack_sees(self->attack) == P2PI_SEES_ALL)
         for (size_t i = 0; i < self->nodes; i++)
@@ -149,6 +155,20 @@ limit_entries(p2p_vec v)
     }
 }
 
+/* The node's first model stands for x_0. Without memory for it, the attack uses 0. */
+static void
+note_origin(p2pi_role *self, const p2p_passing *what)
+{
+    const p2p_view x = self->model.data != NULL ? self->model : what->x;
+
+    if (p2pi_attack_sees(self->attack) != P2PI_SEES_ORIGIN || what->kind != 0 || self->optimum.data != NULL)
+        return;
+    if ((self->optimum.data = malloc(x.dim * p2p_dtype_size(x.type))) == NULL)
+        return;
+    self->optimum = (p2p_vec){ self->optimum.data, x.dim, x.type };
+    p2p_vec_copy(self->optimum, x);
+}
+
 static int
 change(void *user, const p2p_passing *what, p2p_vec out)
 {
@@ -161,8 +181,10 @@ change(void *user, const p2p_passing *what, p2p_vec out)
                                 .node = what->node,
                                 .round = what->round,
                                 .push = p2p_view_of(self->push),
-                                .gradients = self->model.data != NULL };
+                                .gradients = self->model.data != NULL,
+                                .kind = what->kind };
 
+    note_origin(self, what);
     if (p2pi_attack_sees(self->attack) && reserve(self, what->x))
         add_nodes(self, what, &scene);
     if (p2pi_attack_apply(self->attack, &scene, out) != P2P_OK)

@@ -21,7 +21,7 @@ typedef struct {
     p2pi_board *received; /* without a board: the last vectors of the neighbours */
     void *scene;          /* memory for the vectors that an attack reads */
     size_t scene_bytes;
-    p2p_vec optimum; /* of the honest nodes, from malloc. No data: it is unknown */
+    p2p_vec optimum; /* of the honest nodes, or x_0 for P2PI_SEES_ORIGIN; from malloc. No data: it is unknown */
     p2p_vec push;    /* of the attack worst, from malloc. No data: it is unknown */
     p2p_view model;  /* the iterate of a node that sends gradients. No data: it sends models */
 
