@@ -117,3 +117,22 @@ def test_the_advice_for_a_game_is_accepted():
         play(similar(), 7, method="cold-vi")
     for method in re.split(", | or ", re.search("use method (.*) with", str(refusal.value))[1]):
         play(similar(), 7, method=f"{method}:step=0.1", rounds=2)
+
+
+@pytest.mark.parametrize("nodes, topology", [(4, "complete"), (9, "torus")])
+def test_minibatches_of_a_user_defined_problem_need_no_step_size(nodes, topology):
+    random = np.random.default_rng(0)
+    slopes = np.array([10.0, -20, 30])
+
+    def site(rows):
+        labels = rows @ slopes + random.normal(size=len(rows))
+
+        def gradient(x):
+            batch = random.integers(len(rows), size=16)
+            return rows[batch].T @ (rows[batch] @ x - labels[batch]) / 16
+
+        return gradient
+
+    sites = [site(random.normal(size=(500, 3))) for _ in range(nodes)]
+    result = p2popt.minimize(None, np.zeros(3), jac=sites, rounds=300, max_byzantine=1, topology=topology)
+    assert result.x == pytest.approx(slopes, abs=0.2)

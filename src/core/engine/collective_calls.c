@@ -279,7 +279,9 @@ p2p_tags_of(p2p_context *m, const p2p_collective *c, size_t i, float *tags)
 p2p_status
 p2p_edges(p2p_context *m, p2p_collective *c, const p2p_edge **edges, size_t *count)
 {
-    if (c == NULL || c->edges == NULL || (c->flags & P2P_RESTARTS) || c->comm->screening.gossip)
+    const bool is_screened = c != NULL && c->comm->screening.gossip && (c->flags & P2P_BY_RULE);
+
+    if (c == NULL || c->edges == NULL || (c->flags & P2P_RESTARTS) || is_screened)
         return wrong_call(m, __func__, "expected gossip with references, without restarts and without an aggregator");
     *edges = c->edges;
     *count = c->comm->group.degree;

@@ -195,14 +195,19 @@ used_topology(const p2pi_part *part)
     return P2P_OK;
 }
 
-/* Returns the number of different vectors that pass the aggregator. */
+/* Returns the number of different vectors that pass the aggregator. Collectives that share references count once. */
 static size_t
 count_screened(const p2pi_part *part)
 {
-    size_t count = count_states(part, P2PI_STATE_REFERENCES);
+    size_t count = 0;
 
-    for (const p2p_collective *c = part->collectives; c != NULL; c = c->next)
-        count += (c->flags & P2P_BY_RULE) && c->references == NULL;
+    for (const p2p_collective *c = part->collectives; c != NULL; c = c->next) {
+        const p2p_collective *owner = c->next;
+
+        while (owner != NULL && owner->references != c->references)
+            owner = owner->next;
+        count += (c->flags & P2P_BY_RULE) && (c->references == NULL || owner == NULL);
+    }
     return count;
 }
 

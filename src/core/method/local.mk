@@ -34,6 +34,7 @@ libinternal_la_SOURCES += \
 	%D%/gossip/noisy_step.c %D%/gossip/noisy_step.h \
 	%D%/gossip/optimiser_acold.c %D%/gossip/optimiser_acold.h \
 	%D%/gossip/robust.c \
+	%D%/gossip/robust_step.c %D%/gossip/robust_step.h \
 	%D%/gossip/safeguard.c %D%/gossip/safeguard.h
 
 # Data-parallel methods: one composition of sources and links, and its rows.
@@ -41,7 +42,6 @@ libinternal_la_SOURCES += \
 	%D%/parallel/byz_ef21.c \
 	%D%/parallel/compose.c %D%/parallel/compose.h %D%/parallel/compose_parts.c \
 	%D%/parallel/downlinks.c \
-	%D%/parallel/limited_step.c %D%/parallel/limited_step.h \
 	%D%/parallel/step_guard.c %D%/parallel/step_guard.h \
 	%D%/parallel/training_rows.c \
 	%D%/parallel/uplinks.c

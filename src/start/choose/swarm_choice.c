@@ -209,8 +209,8 @@ set_method(decision *self)
 }
 
 /*
- * The aggregator has followed the method, and the graph has followed the key tolerate. Only the method of a complete
- * graph needs no step size with minibatches.
+ * The aggregator has followed the method, and the graph has followed the key tolerate. On a sparse graph, a given step
+ * size refers to full gradients.
  */
 static p2p_status
 finish_tolerant(decision *self)
@@ -219,7 +219,7 @@ finish_tolerant(decision *self)
     const bool is_network = (self->situation.flags & (P2PI_IF_NETWORK | P2PI_IF_PROGRAM)) == P2PI_IF_NETWORK;
 
     EXPLAIN(self, " `aggregator` %s `topology` %s", p2p_swarm_get(self->swarm, "aggregator"), v->topology.s);
-    if (is_network && !is_given(self, "method") && p2pi_graph_is_complete(self->graph))
+    if (is_network && !is_given(self, "method") && (p2pi_graph_is_complete(self->graph) || !(v->step > 0)))
         set_number(self, "batch", P2PI_NETWORK_BATCH);
     set_timeouts(self);
     EXPLAIN(self, ", because the swarm must tolerate %lld Byzantine node%s", (long long)v->tolerate,

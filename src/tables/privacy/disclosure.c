@@ -116,6 +116,10 @@ write_other_run(FILE *out, const p2pi_site *site, const p2p_topology *topology)
         fputs("  once, for the aggregator cgc: the second-moment matrix of its features,\n"
               "    or the Hessian of its loss\n",
               out);
+    if ((v->aggregator.traits & P2P_SPEC_ROBUST) && v->batch > 0)
+        fputs("  for an automatic step size: the typical size of each gradient entry, the step length,\n"
+              "    and the slope of its loss along the path from the initial point\n",
+              out);
     if (v->tolerate > 0)
         fputs("  in the final statistics sent to all sites: its loss, gradient and Hessian at the result,\n"
               "    and the number, mean and spread of its labels, or the number of rows in each class\n",

@@ -12,6 +12,7 @@ Suite *acold_suite(void);
 Suite *measured_suite(void);
 Suite *guards_suite(void);
 Suite *rare_rules_suite(void);
+Suite *robust_step_suite(void);
 Suite *parameters_suite(void);
 Suite *movement_suite(void);
 Suite *prox_suite(void);
@@ -23,10 +24,11 @@ Suite *cohorts_suite(void);
 int
 main(void)
 {
-    Suite *suites[] = { allreduce_suite(),  channel_suite(),  cohorts_suite(), byz_ef21_suite(),  ef21_sgdm_suite(),
-                        engine_suite(),     filters_suite(),  papers_suite(),  parts_suite(),     accelerated_suite(),
-                        parameters_suite(), movement_suite(), prox_suite(),    search_suite(),    storage_suite(),
-                        acold_suite(),      measured_suite(), guards_suite(),  rare_rules_suite() };
+    Suite *suites[] = { allreduce_suite(), channel_suite(),     cohorts_suite(),    byz_ef21_suite(),
+                        ef21_sgdm_suite(), engine_suite(),      filters_suite(),    papers_suite(),
+                        parts_suite(),     accelerated_suite(), parameters_suite(), movement_suite(),
+                        prox_suite(),      search_suite(),      storage_suite(),    acold_suite(),
+                        measured_suite(),  guards_suite(),      rare_rules_suite(), robust_step_suite() };
 
     return run_suites(sizeof suites / sizeof suites[0], suites);
 }

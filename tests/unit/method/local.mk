@@ -16,6 +16,7 @@ check_method_SOURCES = \
 	%D%/check_channel.c \
 	%D%/check_cohorts.c \
 	%D%/check_byz_ef21.c \
+	%D%/check_robust_step.c \
 	%D%/check_ef21_sgdm.c \
 	%D%/check_engine.c \
 	%D%/check_filters.c \

@@ -1,7 +1,6 @@
 #include "core/method/gossip/noisy_step.h"
 
 #include <math.h>
-#include <stdbool.h>
 
 /* These numbers are tuned, unless a comment gives another origin. */
 
@@ -56,6 +55,18 @@ p2pi_noisy_step_begin(p2pi_noisy_step *self, p2p_context *m)
     p2p_vec_copy(self->origin, p2p_view_of(m->x));
 }
 
+double
+p2pi_noisy_step_length(const p2pi_noisy_step *self, const p2p_context *m, double factor)
+{
+    return factor * sqrt(sqrt((double)m->setting->nodes)) * self->r * m->scheduled;
+}
+
+double
+p2pi_noisy_step_outwards(const p2pi_noisy_step *self, p2p_view v, p2p_view x)
+{
+    return p2p_vec_dot(v, p2p_view_of(self->origin)) - p2p_vec_dot(v, x);
+}
+
 void
 p2pi_noisy_step_tag(const p2pi_noisy_step *self, float tags[P2PI_NOISY_TAGS])
 {
@@ -80,8 +91,14 @@ mix(p2pi_noisy_step *self, const p2p_edge *edges, size_t count)
     }
 }
 
-double
-p2pi_noisy_step_wish(double distance, double local, uint32_t round)
+static double
+distance_of(const p2pi_noisy_step *self, const p2p_context *m)
+{
+    return p2p_vec_distance(p2p_view_of(m->x), p2p_view_of(self->origin)) / sqrt((double)m->x.dim);
+}
+
+static double
+length_for(double distance, double local, uint32_t round)
 {
     return WISH_FACTOR * distance / sqrt(local * (round + WISH_DELAY));
 }
@@ -89,13 +106,26 @@ p2pi_noisy_step_wish(double distance, double local, uint32_t round)
 void
 p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_context *m, double local, const p2p_edge *edges, size_t count)
 {
-    const double distance = p2p_vec_distance(p2p_view_of(m->x), p2p_view_of(self->origin)) / sqrt((double)m->x.dim);
-    const double wish = fmax(LENGTH_FALL * self->r, p2pi_noisy_step_wish(distance, local, m->round));
+    const double wish = fmax(LENGTH_FALL * self->r, length_for(distance_of(self, m), local, m->round));
 
     mix(self, edges, count);
     self->b *= BRAKE_MEMORY;
     if (self->follows == 0)
         self->r = fmax(fmin(wish, self->b > 0 ? LENGTH_RISE * self->r : self->r), shortest);
+}
+
+/* Without a gain, r falls like 1 / sqrt(round), as the wish does at a constant distance. */
+void
+p2pi_noisy_step_update_by_gain(p2pi_noisy_step *self, const p2p_context *m, bool leads_outwards, double *distance)
+{
+    const double now = distance_of(self, m), gain = leads_outwards ? fmax(0, now - *distance) : 0;
+    const double earned = self->r * (1 - 0.5 / (m->round + WISH_DELAY)) + length_for(gain, 1, m->round);
+    const double wish = fmax(LENGTH_FALL * self->r, length_for(now, 1, m->round));
+
+    *distance = now;
+    self->b *= BRAKE_MEMORY;
+    if (self->follows == 0)
+        self->r = fmax(fmin(fmin(earned, wish), LENGTH_RISE * self->r), shortest);
 }
 
 p2p_status

@@ -16,6 +16,7 @@
 #define P2PI_NOISY_STEP_H
 
 #include <p2popt/unstable/method_details.h>
+#include <stdbool.h>
 
 /** Tags are not negative, so b has two. The first tag belongs to the method. */
 enum { P2PI_TAG_LENGTH = 1, P2PI_TAG_OUTWARDS, P2PI_TAG_INWARDS, P2PI_NOISY_TAGS };
@@ -28,15 +29,24 @@ typedef struct {
     p2p_vec origin;
 } p2pi_noisy_step;
 
-/** Returns the length that this distance from the start asks for. */
-double p2pi_noisy_step_wish(double distance, double local, uint32_t round);
-
 p2p_status p2pi_noisy_step_start(p2pi_noisy_step *self, p2p_context *m);
 /** In the first `send` of a round. */
 void p2pi_noisy_step_begin(p2pi_noisy_step *self, p2p_context *m);
+/** Returns factor n^(1/4) r times the schedule: the step size before its division by the size of an entry. */
+double p2pi_noisy_step_length(const p2pi_noisy_step *self, const p2p_context *m, double factor);
+/** Returns <v, x_0 - x>, a term of b. For a gradient v, it is positive if the step leads away from x_0. */
+double p2pi_noisy_step_outwards(const p2pi_noisy_step *self, p2p_view v, p2p_view x);
 void p2pi_noisy_step_tag(const p2pi_noisy_step *self, float tags[P2PI_NOISY_TAGS]);
 /** At the end of a round with this number of local steps. The edges have the tags. */
 void p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_context *m, double local, const p2p_edge *edges,
                             size_t count);
+/**
+ * The update of a robust run (robust_step.h), in which the caller has already combined r with its neighbours. r grows
+ * only with the distance that this round has gained, and only if the gradients lead outwards.
+ *
+ * @param distance rms(x - x_0) at the previous call, which this call updates.
+ */
+void p2pi_noisy_step_update_by_gain(p2pi_noisy_step *self, const p2p_context *m, bool leads_outwards,
+                                    double *distance);
 
 #endif

@@ -13,12 +13,17 @@
  * Farhadkhani et al., ICML 2023, arXiv:2209.10931; the references: Koloskova, Stich, Jaggi, arXiv:1902.00340.
  */
 #include "core/method/gossip/gossiping.h"
+#include "core/method/gossip/robust_step.h"
+
+/* The automatic momentum with the step sizes of robust_step.h. It equals 1 - eta of byz-ef21. */
+static const double NOISY_MOMENTUM = 0.9;
 
 typedef struct {
     p2p_method_options common;
     double gossip, momentum;
     p2p_collective *mix;
     p2p_vec v;
+    p2pi_robust_step noisy; /* robust-choco: the automatic step sizes for noisy gradients */
 } robust;
 
 /* ---- a round */
@@ -27,10 +32,12 @@ static p2p_status
 robust_send(void *instance, p2p_context *m)
 {
     robust *self = instance;
+    const double step = self->noisy.votes != NULL ? 1 : m->step;
 
+    P2P_TRY(p2pi_robust_step_send(&self->noisy, m));
     if (self->v.data != NULL)
         p2p_vec_axpby(self->v, 1 - self->momentum, p2p_view_of(m->g), self->momentum);
-    p2p_vec_axpy(m->x, -m->step, p2p_view_of(self->v.data != NULL ? self->v : m->g));
+    p2p_vec_axpy(m->x, -step, p2p_view_of(self->v.data != NULL ? self->v : m->g));
     return p2p_send(m, self->mix, p2p_view_of(m->x));
 }
 
@@ -48,19 +55,23 @@ choco_receive(void *instance, p2p_context *m)
     P2P_TRY(p2p_receive(m, self->mix, m->g));
     p2p_vec_axpy(m->g, -1, p2p_remembered(m, self->mix));
     p2p_vec_axpy(m->x, self->gossip, p2p_view_of(m->g));
-    return P2P_OK;
+    return p2pi_robust_step_receive(&self->noisy, m);
 }
 
 /* ---- start */
+
+static p2p_status
+start_momentum(robust *self, p2p_context *m)
+{
+    return self->momentum > 0 ? p2p_vector(m, "v", P2P_OWN, 0, &self->v) : P2P_OK;
+}
 
 static p2p_status
 start(robust *self, p2p_context *m)
 {
     P2P_TRY(p2pi_mixing_step(m, 1, 2, 1));
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    if (self->momentum > 0)
-        return p2p_vector(m, "v", P2P_OWN, 0, &self->v);
-    return P2P_OK;
+    return start_momentum(self, m);
 }
 
 static p2p_status
@@ -76,12 +87,15 @@ static p2p_status
 choco_start(void *instance, p2p_context *m)
 {
     robust *self = instance;
+    const bool is_noisy = p2pi_robust_step_applies(m, self->common.step);
     p2pi_compression c;
 
     p2pi_auto_schedule(m, &self->common);
     P2P_TRY(p2pi_auto_gossip(m, &c, &self->gossip));
-    P2P_TRY(start(self, m));
-    return p2pi_open_references(m, "e", 1, c.flags, &self->mix);
+    p2pi_if_auto(&self->momentum, is_noisy ? NOISY_MOMENTUM : 0);
+    P2P_TRY(is_noisy ? start_momentum(self, m) : start(self, m));
+    P2P_TRY(p2pi_open_references(m, "e", 1, c.flags, &self->mix));
+    return is_noisy ? p2pi_robust_step_start(&self->noisy, m, self->common.step) : P2P_OK;
 }
 
 /* ---- the tables */
@@ -90,9 +104,10 @@ static const p2p_stage gossip_stages[] = { { p2pi_at_x, robust_send, NULL, gossi
 static const p2p_stage choco_stages[] = { { p2pi_at_x, robust_send, NULL, choco_receive } };
 
 #define STEP P2PI_OPTION_STEP("initial step size")
-#define OTHERS P2PI_REAL("momentum", "0", "0", "1)", "weight of the previous gradients", robust, momentum), P2PI_END
-static const p2p_option gossip_options[] = { STEP, P2PI_OPTIONS_SCHEDULE, OTHERS };
-static const p2p_option choco_options[] = { STEP, P2PI_OPTION_GOSSIP(robust), P2PI_OPTIONS_AUTO_SCHEDULE, OTHERS };
+#define MOMENTUM(value) P2PI_REAL("momentum", value, "0", "1)", "weight of the previous gradients", robust, momentum)
+static const p2p_option gossip_options[] = { STEP, P2PI_OPTIONS_SCHEDULE, MOMENTUM("0"), P2PI_END };
+static const p2p_option choco_options[] = { STEP, P2PI_OPTION_GOSSIP(robust), P2PI_OPTIONS_AUTO_SCHEDULE,
+                                            MOMENTUM("auto"), P2PI_END };
 
 #define ROW(id, help, source, compressor_)                                                                           \
     P2PI_METHOD(robust_##id, robust, mix, "robust-" #id, help, source, id##_options, .traits = P2P_METHOD_ROBUST,    \

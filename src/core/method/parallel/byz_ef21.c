@@ -21,8 +21,8 @@
  * the restart: O'Donoghue, Candes, arXiv:1204.3982; the average u: Karimireddy, He, Jaggi, arXiv:2012.10333;
  * games: Malitsky, Tam, arXiv:1808.04162.
  */
+#include "core/method/gossip/robust_step.h"
 #include "core/method/parallel/compose.h"
-#include "core/method/parallel/limited_step.h"
 #include "core/method/parallel/step_guard.h"
 
 /* These numbers are tuned, unless a comment gives another origin. */
@@ -46,12 +46,12 @@ static const double GAME_STEP_UNSTABLE = 0.5, STEP_UNSTABLE = 2;
 typedef struct {
     p2pi_compose base;
     double momentum, eta;
-    p2p_vec v, u;              /* the last move of x, and the average of the gradients. u has no data if eta is 1 */
-    p2p_vec before;            /* of a game: F_i at the previous x */
-    p2p_vec lag;               /* x - a. No data: there is no anchor */
-    p2p_vec y;                 /* scratch */
-    p2pi_step_guard guard;     /* shortens an automatic step size that is too large, if eta is 1 */
-    p2pi_limited_step limited; /* the automatic step size of a network; unused if its origin has no data */
+    p2p_vec v, u;           /* the last move of x, and the average of the gradients. u has no data if eta is 1 */
+    p2p_vec before;         /* of a game: F_i at the previous x */
+    p2p_vec lag;            /* x - a. No data: there is no anchor */
+    p2p_vec y;              /* scratch */
+    p2pi_step_guard guard;  /* shortens an automatic step size that is too large, if eta is 1 */
+    p2pi_robust_step noisy; /* the automatic step sizes for noisy gradients */
 } byz_ef21;
 
 /* ---- a round */
@@ -97,8 +97,9 @@ reflect(const byz_ef21 *self, p2p_context *m)
 static p2p_status
 average(void *instance, p2p_context *m)
 {
-    const byz_ef21 *self = instance;
+    byz_ef21 *self = instance;
 
+    P2P_TRY(p2pi_robust_step_send(&self->noisy, m));
     if (self->before.data != NULL)
         reflect(self, m);
     if (self->u.data == NULL)
@@ -143,19 +144,18 @@ move_anchor(const byz_ef21 *self, const p2p_context *m)
         p2p_vec_zero(self->lag);
 }
 
-static double
-step_size(const byz_ef21 *self, const p2p_context *m)
+static p2p_status
+receive_statistics(void *instance, p2p_context *m)
 {
-    if (self->limited.origin.data != NULL)
-        return p2pi_limited_step_size(&self->limited, m, p2p_view_of(self->base.out));
-    return p2pi_step_guard_size(&self->guard, m);
+    return p2pi_robust_step_receive(&((byz_ef21 *)instance)->noisy, m);
 }
 
 static p2p_status
 descend(void *instance, p2p_context *m)
 {
     byz_ef21 *self = instance;
-    const double step = step_size(self, m);
+    const bool is_scaled = self->noisy.votes != NULL; /* the senders have applied the step sizes */
+    const double step = is_scaled ? 1 : p2pi_step_guard_size(&self->guard, m);
     const p2p_vec next = self->base.out;
     const bool corrected = m->setting->robust && is_corrected(self, m);
 
@@ -166,7 +166,7 @@ descend(void *instance, p2p_context *m)
     if (self->lag.data != NULL)
         p2p_vec_axpy(next, pull * m->setting->smoothness, p2p_view_of(self->lag));
     p2p_vec_axpby(next, 1, p2p_view_of(self->y), -step);
-    P2P_TRY(p2p_prox(m, step, next));
+    P2P_TRY(is_scaled ? p2p_prox_by_entries(m, self->noisy.t, next) : p2p_prox(m, step, next));
     p2p_vec_axpy(self->y, -1, p2p_view_of(next));
     p2p_vec_sub(self->v, p2p_view_of(next), p2p_view_of(m->x));
     if (self->lag.data != NULL)
@@ -180,6 +180,13 @@ descend(void *instance, p2p_context *m)
 
 /* ---- automatic parameters */
 
+/* The workers of a star hear only the root, so they could not pool the statistics of robust_step.h. */
+static bool
+uses_robust_step(const byz_ef21 *self, const p2p_context *m)
+{
+    return p2pi_robust_step_applies(m, self->base.common.step) && m->setting->roots == m->setting->nodes;
+}
+
 /*
  * Set eta and momentum, unless they are given, and return the automatic step size times L. Momentum amplifies the
  * noise of minibatches and the lag of a coarse compressor, so such runs get none. Neither does a program that reports
@@ -192,10 +199,12 @@ choose(byz_ef21 *self, const p2p_context *m, const p2pi_compression *c, int game
     const p2p_setting *at = m->setting;
     const bool updates = p2pi_has_updates(m);
     const bool coarse = c->loss == P2PI_CONTRACTIVE || c->loss == P2PI_ONE_BIT;
-    const bool noisy = at->batch > 0 || !(at->smoothness > 0);
+    const bool is_scaled = uses_robust_step(self, m);
+    const bool noisy = is_scaled || at->batch > 0 || !(at->smoothness > 0);
 
     p2pi_if_auto(&self->eta, noisy && !game && !updates ? NOISY_ETA : 1);
-    const bool needs_plain_steps = game || updates || coarse || self->eta < 1;
+    const bool has_noise = is_scaled || self->eta < 1;
+    const bool needs_plain_steps = game || updates || coarse || has_noise;
     p2pi_if_auto(&self->momentum, needs_plain_steps ? 0 : USUAL_MOMENTUM);
     return (game ? GAME_STEP : 1) * fmin(self->eta, coarse ? c->delta : 1 - sqrt(c->error));
 }
@@ -214,15 +223,14 @@ estimate_start(void *instance, p2p_context *m)
     byz_ef21 *self = instance;
     const bool game = (p2p_problem_flags(m->problem) & P2P_PROBLEM_GAME) != 0;
     const bool is_automatic = p2p_is_auto(self->base.common.step) && !p2pi_has_updates(m);
+    const bool is_scaled = uses_robust_step(self, m);
     p2pi_compression c;
 
     p2pi_auto_schedule(m, &self->base.common);
     P2P_TRY(p2pi_scaled_class_of(m, &c));
     const double step_times_smoothness = choose(self, m, &c, game);
 
-    if (is_automatic && self->eta < 1 && p2pi_limited_step_fits(m))
-        P2P_TRY(p2pi_limited_step_start(&self->limited, m, self->base.common.step));
-    else
+    if (!is_scaled)
         P2P_TRY(p2p_auto_step(m, step_times_smoothness, game ? GAME_STEP_UNSTABLE : STEP_UNSTABLE));
     if (game)
         P2P_TRY(p2p_vector(m, "before", P2P_OWN, 0, &self->before));
@@ -230,13 +238,14 @@ estimate_start(void *instance, p2p_context *m)
         P2P_TRY(p2p_vector(m, "lag", P2P_COMMON, 0, &self->lag));
     if (self->eta < 1)
         P2P_TRY(p2p_vector(m, "u", P2P_OWN, 0, &self->u));
-    if (is_automatic && !game && self->eta == 1)
+    if (is_automatic && !game && !is_scaled && self->eta == 1)
         P2P_TRY(p2pi_step_guard_start(&self->guard, m));
     P2P_TRY(p2p_vector(m, "v", P2P_COMMON, 0, &self->v));
     P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y));
-    return p2p_open(m, &self->base.up,
-                    P2PI_GATHER(NULL, P2PI_REFERENCES(1), .name = "h", .flags = P2P_BY_RULE | c.flags,
-                                .others = game ? uncompressed : NULL));
+    P2P_TRY(p2p_open(m, &self->base.up,
+                     P2PI_GATHER(NULL, P2PI_REFERENCES(1), .name = "h", .flags = P2P_BY_RULE | c.flags,
+                                 .others = game ? uncompressed : NULL)));
+    return is_scaled ? p2pi_robust_step_start(&self->noisy, m, self->base.common.step) : P2P_OK;
 }
 
 /* ---- the tables */
@@ -245,7 +254,9 @@ static const p2pi_source estimate = {
     .start = estimate_start, .point = look_ahead, .compute = average, .step = descend, .chooses_step = 1
 };
 
-static const p2pi_compose_link references = { .send = p2pi_send_up, .updated = p2pi_receive_up };
+static const p2pi_compose_link references = { .send = p2pi_send_up,
+                                              .receive = receive_statistics,
+                                              .updated = p2pi_receive_up };
 
 static const p2p_option options[] = {
     P2PI_STEP,
