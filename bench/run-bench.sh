@@ -2,7 +2,7 @@
 # Runs the bench programs of a build folder, prints a table and writes results.json beside them.
 # Usage: run-bench.sh [--quick] [PART...], in the build folder. With --quick, the sizes are tiny and the numbers useless.
 usual='engine sim overlap compressors alternatives memory aggregators gradients kernels'
-others='coarse convergence faults floods gossip language large link masks networks overhead peers regression robust sgd strangers torch worst'
+others='coarse convergence faults floods gossip language large link masks networks overhead peers regression robust robust-sgd sgd strangers torch worst'
 quick=
 [ "${1-}" != --quick ] || { quick=$1 && shift; }
 rows=bench/rows.tsv
@@ -55,6 +55,7 @@ measure() {
     peers) python_bench peers.py ${quick:+--entries 1000 --turns 1 --rounds 2} && bench/cipher_bench ;;
     regression) python_bench large_regression.py ./p2popt ${quick:+4000} ;;
     robust) python_bench robust_rules.py $quick ;;
+    robust-sgd) python_bench robust_sgd.py ./p2popt $quick ;;
     sgd) python_bench sgd.py ./p2popt $quick ;;
     sim) bench/sim_bench ./p2popt ${quick:+20 10 5} ;;
     strangers) python_bench strangers.py ./p2popt ${quick:+2} ;;
