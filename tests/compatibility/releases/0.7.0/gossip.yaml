@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "TT.ybp1Ea]l3xBW@*Pe)s1eF5+L^sYp2$cf*9pPv"
-    signing-key: "0jM7t6=zJWhLeUYbKhdwHhQorK9LM7ZBG}yd8z*u"
+    key: "wC@&^cXTUD0OoXjF&^9lY<x$+J+YIN+Cu6<*G9bD"
+    signing-key: "-S)(REeb:$F8X^)hR^B^d>F9VfzusjR2&FNjR{tT"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "{:s/xun}3^{W[byY<VpYZYjv355A%Onr^3=ljZy<"
-    signing-key: "dvYI/uPJLGGEb=a4}$3qY%=V}^ZGF0Qwl3bs-$6y"
+    key: "1Nzmt/<Dp-0E<E:]]uak8L*vi+XQf[>c9](j<9Fo"
+    signing-key: "&P(<>D6DPj/*]#e3d+:#(E^TddBXFX-V8Kkfh*fI"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "8?piw[7qQdLa8mhIg)Y}/7r.m1p/^-wk*O+YN2=w"
-    signing-key: "d<TVDGUI/9pL1BQ@-iu)KRadT({:B<P.B&6>?d)1"
+    key: "jJ1s=9?[&EvZdZ%Z!uKKBK?U.*u:(:@d>+ZE4=Pz"
+    signing-key: "@f<!O1IenUND*tD5gK@au6JtF2@Z}HTkja5PDUcm"

@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "Ja7Vnf(AXavM+y<[z6M5Ui4^5QPmP*0WPE++P0:d"
-    signing-key: "jQT[quOz:T=w1bwf%hOb3BHE7EMI^af.ff%2*x@J"
+    key: "IuU.-gck-Q<^IxK.]GXrUe=c[}NV]R*h$eH:e:$p"
+    signing-key: "sj0N])%&NZ@COai0kL.d52YcF+[4TsdShtPb!jW&"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "bv}<c{W3%QVfBHLMTAX5Go8Y3Bm2h#f$wVzfYgU9"
-    signing-key: "H+F>I<zHvr)B[N)!9:z8h?uA9{8XbBMaN)t@f-8/"
+    key: ":-L$bh-O((&>$es@[ssSxf?vlmi#4PITSDjF(Wt7"
+    signing-key: "::ly-Nipo[dC<z#5)^P&1X$V%8#-sN/BtS?eaY%s"

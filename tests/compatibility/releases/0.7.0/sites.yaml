@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "o5}2o]CsR4II]PLzu[S{{n/*BisMkSSVUlPxM{^A"
-    signing-key: "E]nM:p!cyMP%PS/kvR[PX!{O{?1sEM!yN{Utvy8f"
+    key: "2Ue&@DFZ+/iUh=rF^.YNvw#okip<TfEe>u>P4z%7"
+    signing-key: "dI:p6XT?ji[:@2W{>pB.?)tRk8x{3t!LM9G}ly.4"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "-O!M/=vGGk+j}3p)V-v?^fB1{EO44Dyah4NQaHzn"
-    signing-key: "vRvW=&tc-<ko?xg1a=Kgr3ARcf>g-umCyq]>7Kbq"
+    key: "}t.Br3@2TV]+aB=Gz0@Egt5@Z!apyrw9mGtk(kF0"
+    signing-key: "w.8m/(t43wPQ:/XR^QZ3tWJp.hd#KjHZGS5N0Zxv"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "T}]*Wid$H.j0ws^jK]znppHmxZ!b(]Ie#I)K?zVt"
-    signing-key: "<Y]!-vP)q4B{t=J+x#+/4UfDSRUJ/%XR@n[P&X(+"
+    key: "PK)$gx]1<#{AY=%m]%y?yFJh6Xq<<ldYp(cJAed&"
+    signing-key: "Q8b%MbfxC*T:8nbslf:JB/GKN6Si2hd]<f]eq^fz"
