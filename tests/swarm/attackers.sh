@@ -47,6 +47,48 @@ for attack in nan silent replay; do
     check "$attack leaves the honest nodes near their optimum" tolerates $attack
 done
 
+# Robust SGD on five real nodes, of which node 4 attacks. It runs until the test stops it.
+sgd_node() {
+    rank=$1
+    shift
+    : >"sgd/$rank.log"
+    P2POPT_PROGRESS=0 "$P2POPT" node --swarm sgd/swarm.yaml --rank "$rank" --key "sgd/node-$rank.cert" \
+        --control "sgd/control-$rank" --output "sgd/results-$rank" "$@" >"sgd/$rank.out" 2>"sgd/$rank.log" &
+    eval "pid$rank=$!"
+    started="$started $!"
+}
+# has_reports RANK NEIGHBOURS COUNT
+has_reports() { [ "$(grep -c " $2 of 4 neighbours" "sgd/$1.log")" -ge "$3" ]; }
+trains_with() { wait_for 120 has_reports "$@" || { tail -n 8 sgd/*.log; return 1; }; }
+
+# Node 1 has no checkpoint, so it must learn the model and the step length from neighbours that include the attacker.
+restarts_under_attack() {
+    mkdir sgd && "$P2POPT" init --nodes 5 --output sgd --max-byzantine 1 --data sample:breast-cancer --shard shuffled \
+        --problem logistic:lambda=0.01 --batch 16 --rounds 4000000000 --report-every 20 --round-timeout 10 \
+        --port-base 28960 >sgd/hints || return 1
+    for rank in 0 1 2 3; do sgd_node $rank; done
+    sgd_node 4 --byzantine step-rule
+    attacker=$!
+    trains_with 1 4 5 && kill -9 "$pid1" && trains_with 0 3 1 || return 1
+    sgd_node 1
+    trains_with 1 4 25 || return 1
+    stoppers=
+    for rank in 0 1 2 3 4; do
+        "$P2POPT" stop "sgd/control-$rank" >/dev/null 2>&1 &
+        stoppers="$stoppers $!"
+    done
+    wait $stoppers
+    for rank in 0 1 2 3; do
+        eval "ends \$pid$rank 120"
+        is "$status" 0 "status of node $rank" || { tail "sgd/$rank.out" "sgd/$rank.log"; return 1; }
+        "$P2POPT" predict --force --json --model "sgd/results-$rank/model.json" --output sgd/predictions.csv sample:breast-cancer |
+            json accuracy | awk '{ print } $1 > 0.9 { good = 1 } END { exit !good }' || return 1
+    done
+    ends "$attacker" 120
+    started=$silent
+}
+check "real nodes train with an attacker while an honest node is killed and restarted" restarts_under_attack
+
 # is_silent_in_the_post: the others prove their model without that site.
 is_silent_in_the_post() {
     ends $silent 300 && started='' && is "$status" 0 status || { cat silent.out silent.err; return 1; }
