@@ -21,7 +21,7 @@ for method in auto cold dyna-cold; do
     check "more rounds give a better model with $method" more_rounds_help --method $method
 done
 
-falls() { run $heart --rounds 50 "$@" && said run.json schedule=poly,total=50; }
+falls() { run $heart --rounds 100 "$@" && said run.json schedule=poly,total=100; }
 stays() { run $heart --rounds 50 "$@" && ! grep schedule=poly run.json; }
 check "the step size of byz-ef21 falls" falls --topology complete --max-byzantine 1 --tolerance 0.9
 check "so does that of robust-choco" falls --method robust-choco
