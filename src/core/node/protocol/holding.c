@@ -148,6 +148,18 @@ has_bounded_wait(const p2pi_machine *self)
     return !self->node.values->is_service && !p2pi_has_own_loop(self) && !p2pi_carries_messages(&self->node);
 }
 
+/* Returns connect-timeout, or longer if the other nodes would wait for this one or hold its dual vectors for longer. */
+static double
+seconds_of_others(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const double seconds = fmax(node->values->connect_timeout, fmax(p2pi_return_timeout(node), node->grace));
+
+    if (!p2pi_engine_traits_of(self->engine)->holds || self->run.rounds == 0)
+        return seconds;
+    return fmax(seconds, floor(rounds_to_hold(self) * (node->now - self->run.began) / self->run.rounds));
+}
+
 /*
  * A node that outwaits the others would wait for a swarm that no longer exists, and connect-timeout is 14 days in a
  * configuration file. Test: a_node_without_neighbours_gives_up_after_the_return_timeout.
@@ -156,15 +168,10 @@ double
 p2pi_holding_seconds(const p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
-    const double awaited = fmax(p2pi_return_timeout(node), node->grace);
-    const double seconds = fmax(node->values->connect_timeout, awaited);
     const double timeout = isnan(node->values->return_timeout) ? P2PI_GRACE_MOST : node->values->return_timeout;
+    const double limit = timeout + fmax(node->swarm->values.round_timeout, RECONNECT_SECONDS);
 
     if (node->is_founded)
         return INFINITY;
-    if (has_bounded_wait(self))
-        return fmin(seconds, timeout + fmax(node->swarm->values.round_timeout, RECONNECT_SECONDS));
-    if (!p2pi_engine_traits_of(self->engine)->holds || self->run.rounds == 0)
-        return seconds;
-    return fmax(seconds, floor(rounds_to_hold(self) * (node->now - self->run.began) / self->run.rounds));
+    return fmin(seconds_of_others(self), has_bounded_wait(self) ? limit : INFINITY);
 }
