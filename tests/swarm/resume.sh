@@ -100,6 +100,10 @@ variant() {
 }
 check "minibatches resume" variant batch "--transport sim --batch 4 --batch-shuffle yes --method cold:schedule=inv"
 check "so does their step rule" variant noisy "--transport sim --batch 4 --method acold:schedule=inv --compressor qinf"
+robust="--transport sim --batch 4 --compressor qinf --topology complete --aggregator trimmed-mean"
+for method in byz-ef21 robust-choco; do
+    check "so does the step rule of $method" variant $method "$robust --method $method:schedule=inv"
+done
 for attack in sign-flip alie equivocate; do
     check "a run with the attack $attack resumes" variant $attack \
         "--transport sim --topology complete --method choco --aggregator median --byzantine $attack@3"
