@@ -16,13 +16,14 @@ static const char *const attacks[] = { "step-rule:kind=inflate", "step-rule:kind
 
 static trial t;
 
-/* The gradient of node i is weight[i] (x - CENTRE + noise). The nodes from HONEST on attack. */
+/* The gradient of node i is weight[i] (x - CENTRE + noise). The nodes from `honest` on apply the attack. */
 static const double CENTRE = 50;
 static struct {
     double weight[NODES];
     uint32_t calls[NODES];
     const char *set;
     p2p_dtype type;
+    size_t honest;
     p2pi_attack *attack;
 } task;
 
@@ -44,10 +45,15 @@ gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec g)
 static int
 forge(void *user, const p2p_passing *what, p2p_vec out)
 {
-    const p2pi_attack_scene scene = { .own = what->x, .honest = 1, .receiver = what->receiver, .kind = what->kind };
+    const p2pi_attack_scene scene = { .own = what->x,
+                                      .honest = 1,
+                                      .node = what->node,
+                                      .round = what->round,
+                                      .receiver = what->receiver,
+                                      .kind = what->kind };
 
     (void)user;
-    if (task.attack == NULL || what->node < HONEST || what->kind == 0)
+    if (task.attack == NULL || what->node < task.honest || what->kind == 0)
         return 0;
     ck_ok(p2pi_attack_apply(task.attack, &scene, out));
     return 1;
@@ -58,6 +64,7 @@ set_up(void)
 {
     memset(&task, 0, sizeof task);
     task.type = P2P_F64;
+    task.honest = HONEST;
     for (size_t i = 0; i < NODES; i++)
         task.weight[i] = 1;
 }
@@ -213,6 +220,16 @@ START_TEST(the_steps_do_not_depend_on_the_unit_of_the_loss)
 }
 END_TEST
 
+/* All nodes add noise that far exceeds the first step length, as a filter for privacy would. */
+START_TEST(noise_on_the_statistics_does_not_prevent_convergence)
+{
+    task.honest = 0;
+    start_attacked(methods[_i], "noise:sigma=0.05");
+    ck_ok(lockstep_rounds(&t.swarm, 0, ROUNDS));
+    ck_assert_double_eq_tol(entry_of(0), CENTRE, 0.5);
+}
+END_TEST
+
 /* At the bound, the gradients lead outwards for ever, but the model gains no distance. */
 START_TEST(the_length_falls_at_an_active_bound)
 {
@@ -249,6 +266,7 @@ robust_step_suite(void)
     tcase_add_loop_test(tc, a_node_with_too_few_values_uses_its_own, 0, 4);
     tcase_add_loop_test(tc, a_node_that_joins_takes_the_length_of_its_neighbours, 0, 2);
     tcase_add_loop_test(tc, the_steps_do_not_depend_on_the_unit_of_the_loss, 0, 4);
+    tcase_add_loop_test(tc, noise_on_the_statistics_does_not_prevent_convergence, 0, 2);
     tcase_add_test(tc, the_length_falls_at_an_active_bound);
     tcase_add_test(tc, an_aggregator_with_memory_is_accepted);
     suite_add_tcase(suite, tc);
