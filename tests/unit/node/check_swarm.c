@@ -152,7 +152,7 @@ START_TEST(errors_name_the_allowed_values)
         { "aggregator", "meen", "aggregator \"meen\": unknown; did you mean mean?", P2P_EPARSE },
         { "problem", "logistik", "problem \"logistik\": unknown; did you mean logistic?", P2P_EPARSE },
         { "granularity", "layers", "granularity=layers: expected model, layer, or bucket:SIZE", P2P_EINVAL },
-        { "granularity", "bucket:25Mb", "granularity \"bucket:25Mb\": expected", P2P_EINVAL },
+        { "granularity", "bucket:25Mb", "granularity=bucket:25Mb: expected", P2P_EINVAL },
         { "granularity", "bucket:1B", "SIZE from 8B to 10GB", P2P_EINVAL },
     };
     p2p_swarm *s;
@@ -298,8 +298,8 @@ START_TEST(bad_files_name_the_line)
         const char *text, *message;
         p2p_status status;
     } bad[] = {
-        { "", ":1: expected keys", P2P_EPARSE },
-        { "- a\n- b\n", ":1: expected keys", P2P_EPARSE },
+        { "", ":1: expected settings", P2P_EPARSE },
+        { "- a\n- b\n", ":1: expected settings", P2P_EPARSE },
         { "method: cold\nmethd: cold\n", ":2: setting \"methd\": unknown; did you mean method?", P2P_EPARSE },
         { "node: cold\n", "did you mean nodes?", P2P_EPARSE },
         { "rounds: 10\n\nrounds: 11\n", ":3: setting \"rounds\" is given twice, first in line 1", P2P_EPARSE },
