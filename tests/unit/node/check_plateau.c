@@ -1,4 +1,4 @@
-/* The end of a robust run: one node of four, with given models and given votes of its neighbours. */
+/* The end of a robust run: one node with three neighbours, with given models and given votes of its neighbours. */
 #include "core/node/byzantine/plateau.h"
 #include "core/node/protocol/components.h"
 #include "post_office.h"
@@ -26,6 +26,8 @@ typedef struct {
     double period;   /* of the oscillation, in rounds; 0: it is slow */
     double gradient; /* length of the own gradient; 0: it is 1 */
     bool starts_at_solution;
+    double acceleration; /* relative growth of the drift in each round */
+    double steepening;   /* is added to the length of the gradient in each round */
 } scenario;
 
 static const scenario scenarios[] = {
@@ -54,6 +56,16 @@ static const scenario scenarios[] = {
     { 0, 0, 2, 3, 0, 9950, true, .growth = -1e-3, .period = 10 },   /* a spiral must first converge */
 };
 
+/* On a sparse graph. On a complete graph, the same slow drift uses up all rounds. */
+static const scenario sparse_scenarios[] = {
+    { 1e-4, 0, 0, 3, 0, 2050, .has_settled = true },
+    { 1e-4, 0, 0, 2, 0, 2050, .has_settled = true },          /* one member cannot prolong the run */
+    { 1e-4, 0, 0, 3, 0, LIMIT, false, .gradient = 1e-3 },     /* the drift is a tenth of a gradient step */
+    { 1e-4, 0, 0, 3, 0, LIMIT, false, .acceleration = 3e-4 }, /* slow divergence */
+    { 0.01, 0, 0, 3, 0, LIMIT, false, .steepening = 0.01 },   /* steady divergence, which inflates the gradient */
+    { 1e-4, 0, 10, 3, 0, LIMIT, false, .period = 25, .gradient = 0.1 }, /* a wide orbit */
+};
+
 /* The model jumps from its start to 10. A step along the own gradient has the length 1, unless a scenario differs. */
 static uint32_t
 play(const scenario *s, double offset, p2pi_node_state *node, p2pi_plateau *plateau)
@@ -67,12 +79,13 @@ play(const scenario *s, double offset, p2pi_node_state *node, p2pi_plateau *plat
         uint32_t decided;
 
         p2p_random_normal(&random, DIM, x);
-        x[0] = (node->round > 1 || s->starts_at_solution ? 10 : 0) + s->drift * node->round;
+        x[0] = node->round > 1 || s->starts_at_solution ? 10 : 0;
+        x[0] += s->drift * node->round * exp(s->acceleration * node->round);
         x[1] *= s->noise;
         x[2] = s->swing * exp(s->growth * node->round) * sin(node->round * frequency);
         for (size_t k = 0; k < DIM; k++)
             x[k] += offset;
-        p2pi_plateau_note_gradient(plateau, s->gradient > 0 ? s->gradient : 1, 1);
+        p2pi_plateau_note_gradient(plateau, (s->gradient > 0 ? s->gradient : 1) + s->steepening * node->round, 1);
         if (p2pi_plateau_wants_gain(plateau, s->rate))
             p2pi_plateau_note_gain(plateau, 1 + s->gain + s->slope * node->round, s->rate);
         for (size_t i = 0; i < s->honest + s->forging; i++)
@@ -84,11 +97,10 @@ play(const scenario *s, double offset, p2pi_node_state *node, p2pi_plateau *plat
 }
 
 static void
-check_scenario(const scenario *s, double offset)
+check_in_swarm(const scenario *s, double offset, p2p_swarm *swarm)
 {
     static post_office office;
     const p2pi_node_edge edges[] = { { .state = P2PI_LIVE }, { .state = P2PI_LIVE }, { .state = P2PI_LIVE } };
-    p2p_swarm *swarm = swarm_of(4, (const char *[]){ "max-byzantine=1", "problem=quadratic", NULL });
     p2pi_plateau *plateau;
     p2pi_node_state node;
 
@@ -102,6 +114,22 @@ check_scenario(const scenario *s, double offset)
     office_close(&office);
     p2p_swarm_destroy(&swarm);
 }
+
+static void
+check_scenario(const scenario *s, double offset)
+{
+    check_in_swarm(s, offset, swarm_of(4, (const char *[]){ "max-byzantine=1", "problem=quadratic", NULL }));
+}
+
+START_TEST(a_sparse_graph_accepts_a_creeping_model)
+{
+    const char *settings[] = { "max-byzantine=1", "problem=quadratic", "method=robust-choco",
+                               "topology=torus:rows=2,cols=3", NULL };
+
+    check_in_swarm(&sparse_scenarios[_i], 0, swarm_of(6, settings));
+    check_in_swarm(&sparse_scenarios[_i], 1e9, swarm_of(6, settings));
+}
+END_TEST
 
 START_TEST(a_run_ends_only_if_an_honest_model_has_settled)
 {
@@ -124,6 +152,8 @@ plateau_suite(void)
 
     tcase_add_loop_test(tc, a_run_ends_only_if_an_honest_model_has_settled, 0, sizeof scenarios / sizeof *scenarios);
     tcase_add_loop_test(tc, an_offset_does_not_change_the_end, 0, sizeof scenarios / sizeof *scenarios);
+    tcase_add_loop_test(tc, a_sparse_graph_accepts_a_creeping_model, 0,
+                        sizeof sparse_scenarios / sizeof *sparse_scenarios);
     suite_add_tcase(suite, tc);
     return suite;
 }

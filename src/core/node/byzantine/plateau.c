@@ -26,6 +26,9 @@ static const double least_growth = 0.8,
 static const double steady_gain = 0.01;    /* change of the gain that counts as none, as a share of its unit */
 static const double time_constants = 3;    /* after these, gradient descent has left 0.25 % of f - f* */
 
+static const double creeping = 0.02;  /* largest speed of a creeping model, in units per round */
+static const double steepening = 1.2; /* largest growth of its local gradient from one span to the next */
+
 /* One entry of the model. The sums of a span are relative to `base`, so that a large offset costs them no digits. */
 typedef struct {
     double first;    /* its value when the node began to watch */
@@ -41,23 +44,26 @@ typedef struct {
 struct p2pi_plateau {
     const p2pi_node_state *node;
     entry_history *entries;
-    double *counts;      /* scratch: one for each neighbour */
-    uint32_t watched;    /* successive rounds that the node has seen. A restart or a skip begins them again */
-    uint32_t round;      /* the last of them */
-    double farthest;     /* distance from the anchor in this window */
-    double gradient;     /* length of the own gradient */
-    double step;         /* the step size */
-    double travelled;    /* the largest distance from the start, at the end of a window */
-    double precision;    /* the movement in a window that rounding errors explain */
-    double movement;     /* in the last window */
-    bool has_movement;   /* a whole window was measured */
-    bool rests;          /* the first kind of plateau in plateau.h */
-    double squares[2];   /* the mean of |x - base|^2 in each half of the span */
-    double gain;         /* at the beginning of the steady windows */
-    uint32_t steady;     /* their number */
-    bool has_fixed_mean; /* the second kind, according to the last span */
-    uint32_t count;      /* the end count of this node; 0: no vote */
-    uint32_t of[];       /* the last count of each neighbour */
+    double *counts;       /* scratch: one for each neighbour */
+    uint32_t watched;     /* successive rounds that the node has seen. A restart or a skip begins them again */
+    uint32_t round;       /* the last of them */
+    double farthest;      /* distance from the anchor in this window */
+    double gradient;      /* length of the own gradient */
+    double step;          /* the step size */
+    double travelled;     /* the largest distance from the start, at the end of a window */
+    double precision;     /* the movement in a window that rounding errors explain */
+    double movement;      /* in the last window */
+    bool has_movement;    /* a whole window was measured */
+    bool rests;           /* the first kind of plateau in plateau.h */
+    double squares[2];    /* the mean of |x - base|^2 in each half of the span */
+    double gain;          /* at the beginning of the steady windows */
+    uint32_t steady;      /* their number */
+    bool has_fixed_mean;  /* the second kind, according to the last span */
+    double speed;         /* distance per round in the last span; 0: no span was measured */
+    double span_gradient; /* `gradient` at its end */
+    bool creeps;          /* the fourth kind, according to the last span */
+    uint32_t count;       /* the end count of this node; 0: no vote */
+    uint32_t of[];        /* the last count of each neighbour */
 };
 
 p2pi_plateau *
@@ -221,6 +227,30 @@ has_steady_orbit(const p2pi_plateau *self, size_t dim)
 }
 
 /*
+ * The method for sparse graphs has neither momentum nor a preconditioner, so a good model can creep along a flat
+ * direction for many thousands of rounds. Accept this once the gradient that drives it is negligible against the local
+ * gradient, which at that point reflects only the differences between the sites. A diverging model inflates the local
+ * gradient and could pass that test, so neither that gradient nor the speed may be growing.
+ *
+ * The speed is that of a uniform motion with the same variance over the span, so oscillations count as movement too.
+ * The limit was chosen empirically: tolerate-sparse-never-ends creeps at about 0.01 units per round, whereas the model
+ * of tolerate-stops-too-early is still bad at about 0.05. Test: a_sparse_graph_accepts_a_creeping_model.
+ */
+static void
+judge_creep(p2pi_plateau *self, size_t dim, uint32_t span)
+{
+    const double previous = self->speed;
+    double variance = (self->squares[0] + self->squares[1]) / 2;
+
+    for (const entry_history *e = self->entries; e < self->entries + dim; e++)
+        variance -= e->mean * e->mean;
+    self->speed = sqrt(12 * fmax(variance, 0)) / span;
+    self->creeps = self->speed <= creeping * unit_of(self) && self->speed < largest_growth * previous &&
+                   self->gradient <= steepening * self->span_gradient;
+    self->span_gradient = self->gradient;
+}
+
+/*
  * Add x to the sums of the span, and test for a fixed mean at its end. Each span is as long as the run before it, up
  * to a limit. `index` counts the rounds from 0.
  */
@@ -246,8 +276,11 @@ watch_span(p2pi_plateau *self, p2p_view x, uint32_t index)
     }
     if (done % (span / BLOCKS) == 0)
         close_block(self, x.dim, done / (span / BLOCKS) - 1, span / BLOCKS);
-    if (done == span && index >= FIRST_SPAN && self->watched >= span + span / BLOCKS)
-        self->has_fixed_mean = has_fixed_mean(self, x.dim) && has_steady_orbit(self, x.dim);
+    if (done != span || index < FIRST_SPAN || self->watched < span + span / BLOCKS)
+        return;
+    self->has_fixed_mean = has_fixed_mean(self, x.dim) && has_steady_orbit(self, x.dim);
+    if (self->node->layout->figures.diameter > 1) /* the graph is not complete */
+        judge_creep(self, x.dim, span);
 }
 
 bool
@@ -274,7 +307,7 @@ p2pi_plateau_note_gain(p2pi_plateau *self, double gain, double convexity)
 bool
 p2pi_plateau_is_reached(const p2pi_plateau *self)
 {
-    return self->rests || self->has_fixed_mean || self->steady >= STEADY_WINDOWS;
+    return self->rests || self->has_fixed_mean || self->steady >= STEADY_WINDOWS || self->creeps;
 }
 
 bool

@@ -1,5 +1,5 @@
 /*
- * The end of a robust run, which has no checks. Each node watches its own model. The model is on a *plateau* in three cases:
+ * The end of a robust run, which has no checks. Each node watches its own model. The model is on a *plateau* in four cases:
  *
  *   - It rests: it has moved by at most 1e-4 units in the last 25 rounds, or only by rounding errors. The *unit* is one step
  *     along the own gradient, or the distance from the start if that is shorter. Neither depends on the origin of x.
@@ -9,6 +9,8 @@
  *     the same radius in both halves.
  *   - It drifts, but the own loss has stayed within 1 % of its gain for 1000 rounds. Slow convergence along a flat
  *     direction looks the same. So this counts only after a run without attackers must have converged.
+ *   - On a graph that is not complete, it creeps: it moves by at most 0.02 units per round, and neither its speed nor the
+ *     local gradient has grown since the previous span. This is first known after round 2000.
  *
  * A node with such a model votes for the end, with an end count as in agreement/termination.h. It ignores the f lowest
  * counts of its neighbours, so f members can neither end the run nor prolong it. It also votes if f + 1 neighbours are
