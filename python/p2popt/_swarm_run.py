@@ -61,6 +61,7 @@ class SwarmRun:
         lib.p2p_monitor_result(self._monitor, pointer("double", self.x), end)
         verdict = ffi.addressof(lib.p2p_monitor_last(self._monitor), "verdict")
         self.end, self.verdict = end_name(end[0]), verdict_of(verdict, missing)
+        self.raw_verdict = ffi.new("p2p_verdict *", verdict[0])
         shares = ffi.new("p2p_site_share **")
         count = lib.p2p_monitor_shares(self._monitor, shares)
         self.shares = ffi.new("p2p_site_share[]", [shares[0][i] for i in range(count)])

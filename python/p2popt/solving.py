@@ -147,7 +147,7 @@ class Result:
         self.value, self.residual, self.seconds = last["value"], last["residual"], last["seconds"]
         self.rounds, self.bits = last["round"], last["bits_per_node"]
         self._rows, self._absences, self._objective = run.rows, run.absences, objective
-        self._unconfirmed, self._missing = run.unconfirmed, run.missing
+        self._unconfirmed, self._missing, self._raw_verdict = run.unconfirmed, run.missing, run.raw_verdict
         self._is_byzantine, self._shares = run.is_byzantine, run.shares
         self._aggregator, self._attack = swarm["aggregator"], run.attack
         self.shares = [{"rank": site.rank, **{key: getattr(site.use, key) for key in _USE}} for site in run.shares]
@@ -190,7 +190,7 @@ class Result:
         training.aggregator, training.attack = texts
         training.shares, training.share_count = self._shares, len(self._shares)
         training.objective, training.is_stationary = self._objective, self.verdict.outcome == "stationary"
-        training.end = getattr(lib, f"P2P_END_{self.end.upper()}")
+        training.end, training.verdict = getattr(lib, f"P2P_END_{self.end.upper()}"), self._raw_verdict
         training.absences, training.absence_count = self._absences, len(self._absences)
         training.unconfirmed, training.unconfirmed_count = self._unconfirmed, len(self._unconfirmed)
         training.missing, training.missing_count = self._missing, len(self._missing)
@@ -293,8 +293,8 @@ def solve(
             the columns of X, in their order. Its classes are matched by their labels. An array is a point like `fit.x`.
         settings: keys of p2popt-swarm(5), with "_" for "-". The default method is "auto", as in p2popt-run(1).
             It also chooses topology, compressor and batch, unless they are given, and logs its reason.
-            `max_byzantine=1` makes the swarm robust against one Byzantine node. `tolerance` then limits the relative
-            error that the verdict proves, with 0.25 as the default.
+            `max_byzantine=1` makes the swarm robust against one Byzantine node. If the run can bound or estimate
+            its relative error, which requires a complete graph, `tolerance` is the limit for it (0.25 by default).
 
     Raises:
         InvalidArgument: a shape, a spec or a setting is invalid, or a number is not finite. Or the regression has no

@@ -1,6 +1,7 @@
 """The figure of a run with max-byzantine, against numpy."""
 
 import itertools
+import json
 
 import numpy as np
 import pytest
@@ -163,6 +164,21 @@ def test_each_kind_of_model_says_what_it_proves(problem, settings, measure):
     assert (verdict.outcome, verdict.measure) == ("approximate", measure)
     assert ("estimate" in str(verdict)) == (measure == "error-estimate")
     assert ("cannot be certified" in str(verdict)) == (measure is None)
+
+
+def test_a_saved_model_records_what_its_bound_covers(tmp_path):
+    X, y = table(False)
+    y[SITE == 3] += 100
+    result = fit(X, y, "least-squares")
+    result.model.save(tmp_path / "model.json")
+    assert json.loads((tmp_path / "model.json").read_text())["verdict"] == {
+        "outcome": "not converged",
+        "measure": "error-bound",
+        "figure": result.verdict.figure,
+        "tolerance": 0.25,
+        "proof": "uncovered",
+        "covered": [0, 1, 2, 4],
+    }
 
 
 def test_a_swarm_with_too_many_sets_tests_its_losses():

@@ -136,6 +136,21 @@ imputes() {
 }
 check "each site learns that values are imputed" imputes 3
 
+# Only site 0 has the categories "other" and "unsaid". A support vector machine has no table of coefficients.
+drops_categories() {
+    tables 'if (site == 0 && j < 40) sex = j % 2 ? "other" : "unsaid"' && mkdir -p 3 && cp 2/t.csv 3 &&
+        describe 4 --problem "$1" --max-byzantine 1 --rounds 30 --tolerance 0 && start &&
+        said 0.out 'caveat: column "sex": the model and its error bound ignore "other", "unsaid"' &&
+        is "$(json dropped_categories <0/out/model.json | tr -d ' \n')" '[{"name":"sex","levels":["other","unsaid"]}]' dropped &&
+        json verdict <0/out/model.json >verdict && said verdict '"covered"' '"error-' &&
+        ! grep -e 'dropped_categories' -e 'bound ignore' 1.out 1/out/model.json &&
+        ! grep 'missing values\? .* imputed' ?.out ?/out/model.json
+}
+for problem in least-squares svm; do
+    check "a robust $problem fit names the categories that it has dropped" drops_categories $problem
+done
+rm -rf 3
+
 counts_rows() {
     tables 'if (site == 1 && j < 3) age = ""; if (site == 2 && j > 135) sex = "NA"' &&
         describe "$@" --data csv:label=ill,missing=drop,scale=standard:t.csv --problem logistic &&

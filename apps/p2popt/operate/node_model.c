@@ -118,6 +118,8 @@ node_model_print(const node_outcome *o, FILE *out)
         const model_output model = model_of(o, &s);
 
         model_output_print(&model, out);
+        if (model.training.tolerated > 0) /* a robust swarm may have dropped categories of this site */
+            model_output_print_caveats(&model, out);
     }
     close_solved(&s);
 }

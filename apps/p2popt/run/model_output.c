@@ -112,3 +112,19 @@ model_output_print(const model_output *self, FILE *out)
         coefficient_table_print(model, out);
     p2p_model_destroy(&model);
 }
+
+void
+model_output_print_caveats(const model_output *self, FILE *out)
+{
+    model_output without_shares = *self; /* site_shares_warn reports those */
+    p2p_model *model = NULL;
+
+    without_shares.training.share_count = 0;
+    if (make_model(&model, &without_shares) == P2P_OK && p2p_model_statistics(model) == NULL) {
+        const p2p_model_info *info = p2p_model_describe(model);
+
+        for (size_t i = 0; i < info->warning_count; i++)
+            fprintf(out, "%scaveat: %s\n", i == 0 ? "\n" : "", info->warnings[i]);
+    }
+    p2p_model_destroy(&model);
+}

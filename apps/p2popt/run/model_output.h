@@ -26,4 +26,7 @@ p2p_status model_output_write_in(const model_output *self, const char *folder);
 /** Print the table of coefficients if the model has one, or the solution of a game from a file. */
 void model_output_print(const model_output *self, FILE *out);
 
+/** Print the warnings about the data of a model without a table of coefficients, whose caveats would include them. */
+void model_output_print_caveats(const model_output *self, FILE *out);
+
 #endif

@@ -50,11 +50,13 @@ model_of(const local_run *run, const run_outcome *o, const double *x)
 static bool
 write_results(local_run *run, const run_outcome *o, double *x)
 {
-    const model_output model = model_of(run, o, x);
+    const p2p_verdict verdict = run_verdict(o);
+    model_output model = model_of(run, o, x);
     const p2p_array solution = { x, o->dim, 1, 1, P2P_F64 };
     char path[4200];
     int written;
 
+    model.training.verdict = &verdict;
     if (!command_is_forced() && !is_written(run, earlier_result_keep_fuller(run->request.output, &run->failed)))
         return false;
     snprintf(path, sizeof path, "%s/solution.npy", run->request.output);

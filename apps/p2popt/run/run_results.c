@@ -83,8 +83,8 @@ run_reached(const run_outcome *o)
 }
 
 /* The true error decides on a tolerance for f - f*, because the tool knows more than the nodes. */
-static p2p_verdict
-verdict_of(const run_outcome *o)
+p2p_verdict
+run_verdict(const run_outcome *o)
 {
     p2p_verdict verdict = o->last.verdict;
 
@@ -230,7 +230,7 @@ run_print_json(const run_outcome *o)
                                         "problem", "data",       "shard",    "dtype",  "security" };
     const p2p_round_figures *f = &o->last;
     json_t *object = json_object();
-    const p2p_verdict verdict = verdict_of(o);
+    const p2p_verdict verdict = run_verdict(o);
     int reached = run_reached(o);
 
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
@@ -391,7 +391,7 @@ print_sites(const run_outcome *o)
 void
 run_print_summary(const run_outcome *o)
 {
-    const p2p_verdict verdict = verdict_of(o);
+    const p2p_verdict verdict = run_verdict(o);
 
     /* The user of a simulation wants to know how long the real links would take, not how long the simulation ran. */
     summary_print_run(&(summary_run){ .swarm = o->swarm,

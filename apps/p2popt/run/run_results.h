@@ -52,6 +52,8 @@ int run_proof_reached(const p2p_verdict *verdict, double tolerance);
 /** 1 or 0; -1 if there is no tolerance. */
 int run_reached(const run_outcome *outcome);
 
+/** The verdict that the summary, --json and model.json report. */
+p2p_verdict run_verdict(const run_outcome *outcome);
 /** The member "verdict" of a result. */
 json_t *run_verdict_json(const p2p_verdict *verdict, const failed_sites *failed);
 

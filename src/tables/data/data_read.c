@@ -7,12 +7,15 @@
 #include "tables/data/data_summary.h"
 #include "tables/data/feature_map.h"
 #include "tables/data/passes.h"
+#include "tables/data/profile_sum.h"
 #include "tables/data/reference_levels.h"
 #include "tables/data/robust_table.h"
 #include "tables/data/schemas.h"
 #include "tables/data/sites_in_file.h"
 
 #include <p2popt/unstable/data_details.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static const p2p_shard all_rows = { sizeof(p2p_shard), 1, 0, NULL };
@@ -247,6 +250,42 @@ p2pi_site_read(p2p_data **out, p2pi_scan *scan, const p2pi_profile *pooled, cons
     (*out)->own = 1;
     (*out)->total = rule->rows > 0 ? rule->rows : (size_t)pooled->rows;
     return P2P_OK;
+}
+
+static bool
+has_level(const p2pi_column_profile *column, const char *level)
+{
+    return column->level_count > 0 && bsearch(&(p2pi_tally){ .word = level }, column->tallies, column->tally_count,
+                                              sizeof *column->tallies, p2pi_tally_order) != NULL;
+}
+
+p2p_status
+p2pi_site_note_confirmed(p2p_data *data, const p2pi_profile *own, const p2pi_profile *confirmed)
+{
+    p2pi_whole_set *whole = data->whole;
+    p2p_column *dropped = p2pi_arena_array(whole->arena, own->count, sizeof *dropped);
+
+    whole->imputed = 0;
+    whole->dropped = dropped;
+    whole->dropped_count = 0;
+    for (size_t i = 1; i < own->count && dropped != NULL; i++) {
+        const p2pi_column_profile *c = &own->columns[i];
+        const p2pi_column_profile *kept = &confirmed->columns[p2pi_profile_find(confirmed, c->name, i)];
+        char number[32];
+
+        if (p2pi_profile_new_level(kept, c) == NULL)
+            continue;
+        const char **levels = p2pi_arena_array(whole->arena, c->level_count, sizeof *levels);
+        p2p_column *column = &dropped[whole->dropped_count++];
+
+        snprintf(number, sizeof number, "x%zu", i); /* as in the feature names of model.json */
+        *column = (p2p_column){ .name = p2pi_arena_text(whole->arena, c->name != NULL ? c->name : number),
+                                .levels = levels };
+        for (size_t k = 0; k < c->level_count && levels != NULL; k++)
+            if (!has_level(kept, c->levels[k]))
+                levels[column->level_count++] = p2pi_arena_text(whole->arena, c->levels[k]);
+    }
+    return p2pi_arena_status(whole->arena);
 }
 
 /* Returns the option that needs the sums of all sites, or NULL. */

@@ -38,6 +38,9 @@ typedef struct {
     p2pi_interpretation read;
     struct p2pi_scan *scan; /* of an own table that was read for a later node, which takes it; else NULL */
     uint64_t columns;       /* in this case, a digest of the pooled columns */
+    /** In a robust swarm: the columns in which this site has levels without a feature, with only those levels. */
+    const p2p_column *dropped;
+    size_t dropped_count;
 } p2pi_whole_set;
 
 struct p2p_data {

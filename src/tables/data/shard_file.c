@@ -166,6 +166,8 @@ read_set(shard_file *in, p2p_data *self, p2pi_whole_set *whole)
     self->sites = (p2pi_sites){ 0 };
     whole->users = 1;
     whole->scan = NULL;
+    whole->dropped = NULL;
+    whole->dropped_count = 0;
     whole->arena = in->arena;
     pass_arrays(in, self);
     self->site_rows = (size_t *)self->schema.site_rows;

@@ -109,6 +109,14 @@ name_columns(p2p_schema *schema, const p2p_column *columns)
     return P2P_OK;
 }
 
+/* data may be NULL. Returns false without memory. */
+static bool
+add_dropped(p2p_model *self, const p2p_data *data)
+{
+    return data == NULL || data->whole->dropped_count == 0 ||
+           p2pi_model_add_dropped(self->document, data->whole->dropped, data->whole->dropped_count);
+}
+
 /* A difference between the sites can spoil the estimates, so each warning is a caveat. Returns false without memory. */
 static bool
 add_statistics(p2p_model *self, const p2p_problem *problem, const p2p_training *training, const bool *is_dependent)
@@ -148,7 +156,8 @@ take_solution(p2p_model *self, const p2p_problem *problem, const double *x, cons
         P2P_TRY(name_columns(&schema, training->columns));
     self->document = p2pi_model_encode(&self->predictor, data != NULL ? &schema : NULL,
                                        data != NULL ? data->differences : NULL, training);
-    if (self->document == NULL || (predicts && !add_statistics(self, problem, training, is_dependent)))
+    if (self->document == NULL || !add_dropped(self, data) ||
+        (predicts && !add_statistics(self, problem, training, is_dependent)))
         return p2p_fail(P2P_ENOMEM, "no memory for the model");
     return predicts ? p2pi_model_decode(self) : P2P_OK;
 }

@@ -1,6 +1,7 @@
 #include "tables/model/model_encode.h"
 
 #include "core/base/json/json_values.h"
+#include "core/base/text.h"
 #include "core/swarm/node_names.h"
 #include "core/swarm/seats.h"
 
@@ -283,6 +284,66 @@ end_json(const p2p_training *t)
                      json_number(t->tolerance), "reached", reached, "rounds", (json_int_t)t->rounds, "end", end);
 }
 
+/*
+ * A subset of the member "verdict" of --json, which keeps the files of sites with the same result identical. A failed
+ * run saves its last finite model, about which its verdict says nothing.
+ */
+static json_t *
+verdict_json(const p2p_training *t)
+{
+    const p2p_verdict *v = t->verdict;
+    json_t *object, *covered;
+
+    if (v == NULL || t->end == P2P_END_FAILED)
+        return json_null();
+    object = json_pack("{s:s, s:s?, s:o}", "outcome", p2p_outcome_name(v->outcome), "measure",
+                       p2p_measure_name(v->measure), "figure", json_number(v->figure));
+    if (v->proof == P2P_PROOF_NONE)
+        return object;
+    covered = json_array();
+    for (size_t rank = 0; rank < t->nodes; rank++)
+        if (p2p_verdict_covers(v, rank))
+            json_array_append_new(covered, json_integer((json_int_t)rank));
+    json_object_update_new(object, json_pack("{s:o, s:s, s:o}", "tolerance", json_number(v->tolerance), "proof",
+                                             p2p_proof_name(v->proof), "covered", covered));
+    return object;
+}
+
+/* ---- dropped categories */
+
+/* The warning names as many categories as fit into a line of the summary. */
+static json_t *
+dropped_warning(const p2p_column *column)
+{
+    enum { NAMES_WIDTH = 64 };
+    char names[P2PI_NOTICE_MAX] = "";
+    size_t k = 0;
+
+    for (; k < column->level_count && (k == 0 || strlen(names) + strlen(column->levels[k]) < NAMES_WIDTH); k++)
+        p2pi_text_append(names, sizeof names, "%s\"%.*s\"", k > 0 ? ", " : "", NAMES_WIDTH, column->levels[k]);
+    if (k < column->level_count)
+        p2pi_text_append(names, sizeof names, " and %zu more", column->level_count - k);
+    char text[P2PI_NOTICE_MAX] = "";
+
+    p2pi_text_append(text, sizeof text,
+                     "column \"%.32s\": the model and its error bound ignore %s, which too few sites have",
+                     column->name, names);
+    return json_text(text);
+}
+
+bool
+p2pi_model_add_dropped(json_t *document, const p2p_column *columns, size_t count)
+{
+    json_t *list = json_array();
+    int failed = 0;
+
+    for (size_t c = 0; c < count; c++) {
+        failed |= json_array_append_new(list, p2pi_column_encode(&columns[c]));
+        failed |= json_array_insert_new(json_object_get(document, "warnings"), c, dropped_warning(&columns[c]));
+    }
+    return json_object_set_new(document, "dropped_categories", list) == 0 && !failed;
+}
+
 /* ---- the document */
 
 /* Sites have their own paths, but write the same file. Predictions need only the options and the suffix. */
@@ -331,6 +392,7 @@ p2pi_model_encode(const p2pi_predictor *model, const p2p_schema *schema, const p
     failed |= json_object_update_new(all, sites_json(training, schema));
     failed |= json_object_set_new(all, "warnings", warnings_json(differences, schema, training));
     failed |= json_object_update_new(all, end_json(training));
+    failed |= json_object_set_new(all, "verdict", verdict_json(training));
     failed |= json_object_update_new(all, check_json(training));
     if (!failed)
         return all;

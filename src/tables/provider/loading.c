@@ -452,6 +452,7 @@ read_table(p2pi_tables *self)
 {
     const p2pi_node_state *node = self->node;
     const p2pi_profile *pooled = p2pi_column_statistics_result(self->column_statistics);
+    const p2pi_profile *own = &self->scan->profile;
     p2p_status st = read_rows(self, pooled, &self->provider->data);
     p2p_data *data = self->provider->data;
 
@@ -459,13 +460,15 @@ read_table(p2pi_tables *self)
         self->provider->cause = P2PI_CAUSE_CONTENT; /* the error quotes cells */
         return st;
     }
-    if (node->tolerated > 0)
+    if (node->tolerated > 0) {
+        P2P_TRY(p2pi_site_note_confirmed(data, own, pooled));
         p2pi_node_log(node, P2P_LOG_NOTICE,
                       "the sites have agreed on their columns: %zu features, with robust means and scaling",
                       data->schema.features);
-    else
+    } else {
         p2pi_node_log(node, P2P_LOG_NOTICE, "the sites have pooled their columns: %zu features, %zu rows in total",
                       data->schema.features, (size_t)pooled->rows);
+    }
     log_classes(node, &data->schema.label);
     if (pooled->count > 1 && pooled->columns[0].name == NULL)
         p2pi_node_log(node, P2P_LOG_NOTICE, "the files have no header, so the order of their columns is not checked");
