@@ -63,7 +63,8 @@ describe(const char *const *settings)
     for (; *settings != NULL; settings += 2)
         ck_ok(p2p_swarm_set(swarm, settings[0], settings[1]));
     for (size_t i = 0; i < NODES; i++) {
-        snprintf(endpoint, sizeof endpoint, "ipc:///tmp/p2popt-api-%d-%zu", (int)getpid(), i);
+        /* A failed test leaves its socket files behind, and another user could not replace them. */
+        snprintf(endpoint, sizeof endpoint, "ipc:///tmp/p2popt-api-%d-%d-%zu", (int)getuid(), (int)getpid(), i);
         ck_ok(p2p_swarm_add(swarm, endpoint, NULL));
         fill(&programs[i], i);
     }

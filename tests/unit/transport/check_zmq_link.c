@@ -1380,7 +1380,7 @@ zmq_link_suite(void)
     tcase_add_test(tc, a_failed_handshake_does_not_end_the_wait_for_the_last_messages);
     tcase_add_test(tc, an_address_in_use_is_reported);
     suite_add_tcase(suite, tc);
-    /* Valgrind lets signals interrupt even what the kernel does not, and ZeroMQ relies on the kernel. */
+
     /* Check cannot skip a test, but it prints the name of the case in each TAP line, where this directive counts. */
     tc =
         tcase_create(filters_need_privileges() ? "packet loss # SKIP socket filters need privileges" : "packet loss");
@@ -1396,6 +1396,7 @@ zmq_link_suite(void)
     tcase_add_test(tc, a_forked_child_keeps_the_sockets_of_the_application);
     suite_add_tcase(suite, tc);
 
+    /* Valgrind lets signals interrupt even what the kernel does not, and ZeroMQ relies on the kernel. */
     tc = tcase_create("signals");
     tcase_set_tags(tc, "native");
     tcase_set_timeout(tc, 60);
