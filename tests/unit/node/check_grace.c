@@ -559,7 +559,7 @@ END_TEST
 
 START_TEST(a_node_that_is_alone_for_an_hour_says_that_the_swarm_may_have_ended)
 {
-    begin_with_loss(2, 0, KEYS("method=cold", "topology=path", "connect-timeout=5000", "rounds=500"));
+    begin_with_loss(2, 0, KEYS("method=cold", "topology=path", "return-timeout=5000", "rounds=500"));
     run_to(0, 20);
     p2pi_sim_run_kill(run, 1);
     run_for(3500);
